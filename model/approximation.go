@@ -71,8 +71,8 @@ func Approximate(s ApproximationSettings) (*Approximation, error) {
 	}
 	bound := max(math.Abs(s.Low), math.Abs(s.High))
 	middle, half := (s.Low+s.High)/2, (s.High-s.Low)/2
-	on := func(u float64) float64 { return curve.At(middle + half*u) } // on [−1, 1]
-	var powers, series []float64                                       // of t, and Chebyshev's of u
+	on := func(u float64) float64 { return curve.At(middle + half*u) } // the curve in u ∈ [−1, 1], where x = middle + half·u
+	var powers, series []float64                                       // coefficients of powers of t, and of Chebyshev polynomials in u
 	switch s.Method {
 	case "taylor":
 		if curve.taylor == nil {
@@ -85,8 +85,10 @@ func Approximate(s ApproximationSettings) (*Approximation, error) {
 	case "interpolation":
 		series = interpolate(on, s.Degree)
 	case "chebyshev":
+		// The leading coefficients of a far finer interpolant are those of the series.
 		series = interpolate(on, seriesPlaces)[:s.Degree+1]
 	case "least-squares":
+		// Interpolating a polynomial of this degree is exact, and only changes it to the Chebyshev basis.
 		series = interpolate(leastSquaresFit(on, s.Degree), s.Degree)
 	case "minimax":
 		if series, err = remez(on, s.Degree); err != nil {
@@ -96,7 +98,7 @@ func Approximate(s ApproximationSettings) (*Approximation, error) {
 		return nil, fmt.Errorf("unknown method %q; there are %s", s.Method, strings.Join(ApproximationMethods(), ", "))
 	}
 	if series != nil {
-		powers = substitute(chebyshevPowers(series), bound/half, -middle/half)
+		powers = substitute(chebyshevPowers(series), bound/half, -middle/half) // u = (bound·t − middle)/half
 	}
 	a := &Approximation{ApproximationSettings: s, Curve: curve, Polynomial: Polynomial{Interval: bound, Coefficients: tidy(powers)}}
 	a.measure()
@@ -180,6 +182,8 @@ func (a *Approximation) FixedPointOfX() (FixedPointNeed, error) {
 	return a.fixedPoint(a.InPowersOfX(), 1)
 }
 
+// fixedPoint sizes the fixed point for a polynomial in scale·x. With f fractional bits the rounding error is at most worst·2⁻ᶠ, and f
+// is the least for which that is a tenth of the approximation's own error.
 func (a *Approximation) fixedPoint(coefficients []float64, scale float64) (FixedPointNeed, error) {
 	worst, largest := 0.0, 0.0
 	for _, x := range a.Places(400) {
@@ -200,10 +204,11 @@ func hornerError(coefficients []float64, t float64) (units, largest float64) {
 	value, units := 0.0, 0.0
 	for i := len(coefficients) - 1; i >= 0; i-- {
 		if i < len(coefficients)-1 {
+			// value·t carries the earlier error times |t|, one unit of error in t times |value|, and one unit of truncation.
 			units = math.Abs(t)*units + math.Abs(value) + 1
 		}
 		if coefficients[i] != 0 {
-			units += 0.5
+			units += 0.5 // the rounding of the coefficient
 		}
 		value = value*t + coefficients[i]
 		largest = max(largest, math.Abs(value))

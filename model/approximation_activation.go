@@ -42,7 +42,7 @@ func (relu) At(x float64) (value, slope float64) {
 	if x <= 0 {
 		return 0, 0
 	}
-	return x, 1 // also of what is not a number
+	return x, 1 // NaN too, which is passed on
 }
 
 func (relu) Bounds() (value, slope float64) { return math.Inf(1), 1 }
@@ -71,7 +71,7 @@ func (p Polynomial) At(x float64) (value, slope float64) {
 	return value, slope / p.Interval
 }
 
-// Bounds returns the largest ones at 2,001 places of the interval.
+// Bounds returns the largest |value| and |slope| on a grid of 2,001 points of the interval.
 func (p Polynomial) Bounds() (value, slope float64) {
 	const places = 1000 // on either side of 0
 	for i := -places; i <= places; i++ {

@@ -26,8 +26,8 @@ func interpolate(f func(float64) float64, degree int) []float64 {
 	return c
 }
 
-// leastSquaresFit returns the least-squares fit Σ P_k·(2k+1)/2·∫ f·P_k. It integrates by Gauss's rule on each side of 0, where relu has
-// its corner if the interval is even.
+// leastSquaresFit returns the least-squares polynomial Σ P_k·(2k+1)/2·∫ f·P_k, where P_k are the Legendre polynomials. It integrates by
+// Gauss–Legendre quadrature on each side of 0, where relu has its corner if the interval is symmetric.
 func leastSquaresFit(f func(float64) float64, degree int) func(float64) float64 {
 	const places = 200
 	c := make([]float64, degree+1)
@@ -70,6 +70,7 @@ func remez(f func(float64) float64, degree int) ([]float64, error) {
 		u := -math.Cos(math.Pi * float64(i) / float64(count-1))
 		places[i] = u + 0.1*(1-u*u)
 	}
+
 	for range 100 {
 		c, level, err := solveEquioscillation(f, degree, places)
 		if err != nil {
@@ -83,7 +84,7 @@ func remez(f func(float64) float64, degree int) ([]float64, error) {
 		if len(peaks) < count {
 			return nil, errNoMinimax
 		}
-		for len(peaks) > count { // too many: drop the lower end
+		for len(peaks) > count { // too many: drop the end with the smaller error, which keeps the signs alternating
 			if math.Abs(e(peaks[0])) < math.Abs(e(peaks[len(peaks)-1])) {
 				peaks = peaks[1:]
 			} else {
@@ -108,7 +109,7 @@ func solveEquioscillation(f func(float64) float64, degree int, places []float64)
 	a, b := mat.NewDense(n, n, nil), mat.NewVecDense(n, nil)
 	for i, u := range places {
 		for k := range degree + 1 {
-			a.Set(i, k, math.Cos(float64(k)*math.Acos(u)))
+			a.Set(i, k, math.Cos(float64(k)*math.Acos(u))) // T_k(u)
 		}
 		a.Set(i, n-1, float64(1-2*(i%2)))
 		b.SetVec(i, f(u))
@@ -162,7 +163,7 @@ func chebyshevPowers(c []float64) []float64 {
 				next[i] += twice * t[i-1]
 			}
 		}
-		before, t, twice = t, next, 2
+		before, t, twice = t, next, 2 // the factor is 1 only in the first step: T_1 = u·T_0
 	}
 	return out
 }

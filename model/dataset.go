@@ -125,9 +125,9 @@ func (d *Dataset) divide(isTest func(row int) bool) (train, test *Dataset) {
 	return d.Select(parts[0]), d.Select(parts[1])
 }
 
-// HoldBack divides the rows as their hospital has drawn them, whatever fraction and seed a study names. A study that chose the
-// test rows could ask once with a patient and once without. The order of the rows reveals nothing either. It is the same for all
-// studies, so that equal sums have equal bits.
+// HoldBack splits the rows by the hospital's own secret draw, whatever fraction and seed a study names. A study that chose the test
+// rows could ask once with a patient and once without. Rows are sorted by patient, so that their order reveals nothing and is the same
+// in all studies, and equal sums have equal bits.
 func (d *Dataset) HoldBack(s disclosure.Secrets) (train, test *Dataset) {
 	order := make([]int, d.Rows())
 	for i := range order {
@@ -138,8 +138,8 @@ func (d *Dataset) HoldBack(s disclosure.Secrets) (train, test *Dataset) {
 	return sorted.divide(func(row int) bool { return s.HeldBack(sorted.Patients[row]) })
 }
 
-// SplitAlone divides the rows of private studies. Each row enters the test part with the given probability, by the seed and its
-// own values. So adding or removing a patient moves no other row.
+// SplitAlone is the split for differentially private studies. Unlike [Dataset.Split], it decides each row independently, with the given
+// probability, by a hash of the seed and the row's values. So adding or removing a patient moves no other row.
 func (d *Dataset) SplitAlone(fraction float64, seed uint64) (train, test *Dataset, err error) {
 	if !(fraction >= 0 && fraction < 1) {
 		return nil, nil, fmt.Errorf("split rows: the test fraction is %v; it must be at least 0 and below 1", fraction)
@@ -149,7 +149,7 @@ func (d *Dataset) SplitAlone(fraction float64, seed uint64) (train, test *Datase
 		for _, x := range d.Row(row) {
 			mixed = SplitMix64(mixed, math.Float64bits(x))
 		}
-		return float64(mixed>>11)*0x1p-53 < fraction
+		return float64(mixed>>11)*0x1p-53 < fraction // the top 53 bits, as a uniform number in [0, 1)
 	})
 	return train, test, nil
 }

@@ -25,6 +25,7 @@ func (t *Task) DealTables(dir string, hospitals int, seed uint64) (tables [][]by
 	if hospitals < 1 || hospitals > maxParties {
 		return nil, fmt.Errorf("deal task %s: %d hospitals; it must be between 1 and %d", t.Name, hospitals, maxParties)
 	}
+
 	m := &table.Mapping{File: t.SingleFile.File, Folder: dir, Unnamed: t.Table.Columns}
 	text, err := m.Load(context.Background())
 	if err != nil {
@@ -34,6 +35,7 @@ func (t *Task) DealTables(dir string, hospitals int, seed uint64) (tables [][]by
 	if err != nil {
 		return nil, fmt.Errorf("deal task %s: read table %w", t.Name, err)
 	}
+
 	lines, err := table.ReadLines(text, m)
 	if err != nil {
 		return nil, fmt.Errorf("deal task %s: %w", t.Name, err)

@@ -87,7 +87,7 @@ func standardiseUpdate(features []interval, rows *Dataset) []float64 {
 	sums, squares := vector[1:1+len(features)], vector[1+len(features):]
 	for i := range rows.Rows() {
 		for j, x := range rows.Row(i) {
-			unit := (x - features[j].low) / features[j].span
+			unit := (x - features[j].low) / features[j].span // x', in [0, 1]
 			sums[j] += unit
 			squares[j] += unit * unit
 		}
@@ -105,6 +105,7 @@ func standardiseApply(features []interval, sum []float64, sumError float64) (Sta
 	if rows == 0 {
 		return Standardiser{}, ErrNoRows
 	}
+
 	d := len(features)
 	s := Standardiser{Rows: rows, Mean: make([]float64, d), SD: make([]float64, d)}
 	rounding := smallestVariance(sumError, rows)
@@ -123,9 +124,9 @@ func standardiseApply(features []interval, sum []float64, sumError float64) (Sta
 	return s, nil
 }
 
-// smallestVariance returns the largest variance that rounding alone can leave of zero, in units of the declared range squared.
-// Σx'/rows and Σx'²/rows err by at most e = sumError/rows + rows·2⁻⁵³ (the second term is float64 summation). So the variance
-// Σx'²/rows − mean² errs by 3e, since the mean is at most 1.
+// smallestVariance returns the largest variance that rounding alone can leave of zero, in units of the declared range squared. Σx'/rows
+// and Σx'²/rows err by at most e = sumError/rows + rows·2⁻⁵³ (the second term is float64 summation). So the variance Σx'²/rows − mean²
+// errs by 3e + e², since the mean is at most 1, and 4e covers that.
 func smallestVariance(sumError float64, rows int64) float64 {
 	return 4 * (sumError/float64(rows) + float64(float64(rows)*0x1p-53))
 }

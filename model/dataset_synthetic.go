@@ -144,6 +144,7 @@ func (c cohort) draw(random *rand.Rand) patient {
 	}
 	p.heartRate = rounded(heartRate+18*random.NormFloat64(), 60, 210)
 	if random.Float64() < 0.7 {
+		// 70 % have a depression, so dividing by 0.7 gives the cohort's mean. It is rounded to 0.1 mm.
 		p.depression = rounded(10*min(c.depression*random.ExpFloat64()/0.7, 6), 0, 60) / 10
 	}
 	return p

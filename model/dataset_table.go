@@ -136,7 +136,7 @@ func (t *Task) addFeatures(data *Dataset, rows *table.Table, row int) (complete 
 			continue
 		}
 		for level := 1; level < len(f.Levels); level++ {
-			data.X = append(data.X, map[bool]float64{true: 1}[x == float64(level)])
+			data.X = append(data.X, map[bool]float64{true: 1}[x == float64(level)]) // 1 at the row's level, else 0
 		}
 	}
 	return complete

@@ -25,6 +25,7 @@ func (c Codec) Bits() int {
 	return c.FractionBits + c.rangeBits() + c.partyBits() + 1
 }
 
+// rangeBits returns ⌈log₂ Range⌉.
 func (c Codec) rangeBits() int {
 	fraction, exponent := math.Frexp(c.Range)
 	if fraction == 0.5 { // a power of two
@@ -33,6 +34,7 @@ func (c Codec) rangeBits() int {
 	return exponent
 }
 
+// partyBits returns ⌈log₂ Parties⌉.
 func (c Codec) partyBits() int { return bits.Len(uint(c.Parties - 1)) }
 
 // narrowed returns a codec for a smaller range in the same number of bits. The bits that the range no longer needs become
@@ -124,10 +126,11 @@ func (c Codec) Decode(dst []float64, sum []int64) error {
 	return nil
 }
 
-// wideRange splits large values for sums of up to 1,000 hospitals. Each value becomes two whole numbers: the nearest one, and the
-// rest times wideRange.
+// wideRange bounds a word of splitIntoWords. With 10 bits for up to 1,000 hospitals and one for the sign, a sum has maxCodecBits.
 const wideRange = 1 << 49
 
+// splitIntoWords represents each value by two integers, for more precision than one fixed-point number has: the nearest integer, and
+// the remainder times wideRange. Both words can be summed separately.
 func splitIntoWords(values []float64) (pairs []float64) {
 	for _, x := range values {
 		whole := math.RoundToEven(x)
@@ -136,6 +139,7 @@ func splitIntoWords(values []float64) (pairs []float64) {
 	return pairs
 }
 
+// joinWords reverses splitIntoWords, also for a sum of its results.
 func joinWords(pairs []float64) []float64 {
 	values := make([]float64, len(pairs)/2)
 	for i := range values {

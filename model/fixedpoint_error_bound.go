@@ -38,6 +38,7 @@ func (p *Program) WeightErrorBound(path []State) (float64, error) {
 	if len(path) == 0 || path[0].Standardiser == nil {
 		return 0, errors.New("bound the error of the weights: the first state must be the one after round 0")
 	}
+
 	e := p.codec.SumError(p.plan.Hospitals)
 	errorsOfZ := p.standardiserErrors(*path[0].Standardiser, p.unitCodec.SumError(p.plan.Hospitals))
 	var bound float64
@@ -64,15 +65,15 @@ type zError struct{ relative, absolute float64 }
 // standardiserErrors returns ρ and μ of each model input. The intercept's ones come first, and have no error.
 func (p *Program) standardiserErrors(z Standardiser, sumError float64) []zError {
 	found := make([]zError, 1+len(z.SD))
-	mean := sumError/float64(z.Rows) + float64(z.Rows)*0x1p-53
+	mean := sumError/float64(z.Rows) + float64(z.Rows)*0x1p-53 // e, the error of a mean: fixed point and float64 summation
 	for j, scale := range z.SD {
 		sd := scale / p.intervals[j].span
 		if sd == 0 {
 			found[1+j] = zError{absolute: mean * p.intervals[j].span} // z is in the column's own unit
 			continue
 		}
-		variance := mean * (3 + mean)                 // of Σx'²/N, and twice of the mean squared
-		smallest := math.Sqrt(max(0, sd*sd-variance)) // of the exact standard deviation
+		variance := mean * (3 + mean)                 // error of Σx'²/N (e), plus that of the squared mean (2e + e²)
+		smallest := math.Sqrt(max(0, sd*sd-variance)) // lower bound of the exact standard deviation
 		found[1+j] = zError{
 			relative: variance / (sd + smallest) / sd,
 			absolute: mean / sd,
@@ -81,8 +82,8 @@ func (p *Program) standardiserErrors(z Standardiser, sumError float64) []zError 
 	return found
 }
 
-// gradientErrors bounds the error of each entry of the mean gradient at the
-// given weights.
+// gradientErrors bounds the error of each entry of the mean gradient at the given weights, by the formula at
+// [Program.WeightErrorBound]: residual is B, curvature is κ, and shift is Σₖ|wₖ|(ρₖq+μₖ√q). The last term is float64 summation.
 func (p *Program) gradientErrors(weights []float64, z []zError, q, rows float64) []float64 {
 	root := math.Sqrt(q)
 	var shift, length float64

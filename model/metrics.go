@@ -34,7 +34,7 @@ type Metrics struct {
 // binaryMetrics computes exact metrics from the log-odds.
 func binaryMetrics(scores, labels []float64) (Metrics, error) {
 	m, _, err := jointBinaryMetrics(binarySums(scores, labels))
-	if area := areaUnderCurve(scores, labels); area == area {
+	if area := areaUnderCurve(scores, labels); area == area { // not NaN
 		m.AUC, m.AUCError = pointer(area), pointer(0)
 	}
 	return m, err
@@ -48,6 +48,8 @@ func areaUnderCurve(scores, labels []float64) float64 {
 		order[i] = i
 	}
 	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(scores[a], scores[b]) })
+
+	// Take each run of equal scores, from the lowest. Its positives (tied) beat all earlier negatives, and half of its own (others).
 	var positives, negatives, won float64
 	for from := 0; from < len(order); {
 		to, tied := from, 0.
@@ -61,7 +63,8 @@ func areaUnderCurve(scores, labels []float64) float64 {
 	return won / (positives * negatives)
 }
 
-// numberSums returns the sums behind the metrics of a number. Errors and labels are in units of the label's declared range.
+// numberSums returns the sums behind the metrics of a numeric label: the rows, error², |error|, label and label². Errors and labels are
+// in units of the label's declared range.
 func numberSums(scores, labels []float64, label interval) []float64 {
 	sums := make([]float64, numberSumsLength)
 	sums[0] = float64(len(labels))

@@ -37,11 +37,11 @@ func (m Logistic) Gradient(dst, weights []float64, rows Design) {
 	sumResiduals(dst, residuals, rows)
 }
 
-// Row returns the negative log-likelihood of a label of 0 or 1. It computes only one exponential, since questions call it for
-// millions of rows.
+// Row returns the negative log-likelihood of a label of 0 or 1, log(1+e^score) − y·score, and its derivatives p − y and p(1−p). It
+// computes only one exponential, which cannot overflow, since questions call it for millions of rows.
 func (m Logistic) Row(score, y float64) (loss, first, second float64) {
 	e := math.Exp(-math.Abs(score))
-	likely := 1 / (1 + e) // the probability of what is likelier
+	likely := 1 / (1 + e) // the probability of the likelier class
 	p := likely
 	if score < 0 {
 		p = e * likely

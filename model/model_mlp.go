@@ -78,7 +78,7 @@ func (m MLP) Start() []float64 {
 		}
 		reach := math.Sqrt(6 / float64(fan))
 		for i := l.At; i < l.End(); i++ {
-			if m.Penalised(i) {
+			if m.Penalised(i) { // not a bias
 				unit := float64(SplitMix64(m.Seed, uint64(i))>>11) * 0x1p-52 // exact, in [0, 2)
 				weights[i] = (unit - 1) * reach
 			}
@@ -201,12 +201,15 @@ func (m MLP) Gradient(dst, weights []float64, rows Design) {
 		return
 	}
 	p := m.forward(weights, rows)
+
+	// errors is the derivative of the loss by each unit's weighted sum, starting at the output.
 	errors := blas64.General{
 		Rows:   n,
 		Cols:   1,
 		Stride: 1,
 		Data:   p.output,
-	} // of the loss by each unit's weighted sum
+	}
+
 	for i, y := range rows.Y {
 		if m.Binary {
 			errors.Data[i] = Sigmoid(errors.Data[i]) - y
@@ -214,6 +217,7 @@ func (m MLP) Gradient(dst, weights []float64, rows Design) {
 			errors.Data[i] -= (y - m.middle()) / (m.Label.span / 2)
 		}
 	}
+
 	layers := m.Layers()
 	for i := len(layers) - 1; i >= 0; i-- {
 		l := layers[i]
@@ -221,6 +225,8 @@ func (m MLP) Gradient(dst, weights []float64, rows Design) {
 		if i == 0 {
 			return
 		}
+
+		// Propagate the errors to the layer below, through the weights without the biases and through the activation's slopes.
 		before := NewMatrix(n, l.Inputs)
 		blas64.Gemm(blas.NoTrans, blas.NoTrans, 1, errors, WithoutOnes(l.Of(weights)), 0, before)
 		for j, slope := range p.slopes[i-1].Data {
@@ -244,10 +250,14 @@ func (m MLP) GradientReach(rows, hospitals int) float64 {
 	for i, l := range layers[:len(layers)-1] {
 		values[i+1] = max(1, min(bound, slope*largestRow(l.Of(weights))*values[i]))
 	}
+
+	// residual bounds the derivative of the loss by the output, and size turns a bound for one row into one for a hospital's sum.
 	residual, size := 1.0, float64(rows)*math.Sqrt(float64(hospitals)) // as Logistic.GradientReach
 	if last := len(layers) - 1; !m.Binary {
 		residual, size = 1+largestRow(layers[last].Of(weights))*values[last], float64(rows)*float64(hospitals)
 	}
+
+	// Go backwards: a weight's derivative is at most its layer's residual times its input.
 	largest := 0.0
 	for i := len(layers) - 1; i >= 0; i-- {
 		largest = max(largest, residual*values[i])

@@ -19,7 +19,7 @@ type Program struct {
 	trainer   Trainer
 	codec     Codec      // of the evaluation
 	sumCodec  Codec      // of training
-	unitCodec Codec      // of round 0
+	unitCodec Codec      // of round 0, whose values are scaled to the unit interval
 	features  []string   // d names
 	intervals []interval // d declared ranges
 	label     interval   // declared range of a label that is a number
@@ -33,7 +33,7 @@ type Step struct {
 	Name   string // StepStandardise, StepTrain or StepEvaluate
 	Length int    // values in a hospital's vector
 	Codec  Codec  // how they become integers
-	Noisy  bool   // each hospital adds noise to these
+	Noisy  bool   // each hospital adds noise to these integers, for differential privacy
 }
 
 // NewProgram checks everything that can be checked before a run: the task, the settings, and that no sum can leave the
@@ -51,14 +51,16 @@ func NewProgram(plan Plan) (*Program, error) {
 		features: t.FeatureNames(),
 		label:    interval{low: t.Label.Min, span: t.Label.Max - t.Label.Min},
 	}
+
 	for _, r := range t.Ranges() {
 		p.intervals = append(p.intervals, interval{r[0], r[1] - r[0]})
 	}
 	if plan.SmallestGroup > 0 {
 		p.groups = groupsOf(t)
 	}
+
 	p.codec = Codec{FractionBits: t.FixedPoint.FractionBits, Range: t.FixedPoint.Range, Parties: plan.Hospitals}
-	p.unitCodec = p.codec.narrowed(float64(t.MaxRows))
+	p.unitCodec = p.codec.narrowed(float64(t.MaxRows)) // round 0 sums values in [0, 1], so spare bits go to the fraction
 	if plan.Private != nil {
 		p.noisy = newNoisy(plan)
 	}
@@ -121,6 +123,7 @@ func (p *Program) Next(s State) (Step, bool) {
 	return p.noisy.step(step, 0), true
 }
 
+// training returns the step of a training round. p.noisy may be nil.
 func (p *Program) training(round int) Step {
 	return p.noisy.step(Step{Round: round, Name: StepTrain, Length: p.trainer.Length(), Codec: p.sumCodec}, p.model.Size())
 }
@@ -199,6 +202,8 @@ func (p *Program) update(s State, train, test *Dataset) ([]float64, error) {
 	if step.Noisy {
 		return p.noisyUpdate(step, s, rows), nil
 	}
+
+	// The disclosure rules apply to exact sums only.
 	if err := errors.Join(p.checkEnough(train, test), p.checkLate(s, train)); err != nil {
 		return nil, fmt.Errorf("update: round %d: %w", s.Round, err)
 	}
@@ -235,6 +240,7 @@ func (p *Program) Apply(s State, sum []float64) (State, error) {
 	if len(sum) != step.Length {
 		return State{}, fmt.Errorf("apply sum: round %d: %d values, expected %d", s.Round, len(sum), step.Length)
 	}
+
 	next := s
 	switch {
 	case step.Noisy:
@@ -256,16 +262,20 @@ func (p *Program) Apply(s State, sum []float64) (State, error) {
 	if err != nil {
 		return State{}, fmt.Errorf("apply sum: round %d, %s: %w", s.Round, step.Name, err)
 	}
+
+	// An exact evaluation takes several sums in one round, so evaluated advances the round itself.
 	if step.Name != StepEvaluate || step.Noisy {
 		next.Round = s.Round + 1
 	}
+
+	// The encoding refuses NaN and infinities, which is how divergence shows.
 	if _, err := next.MarshalBinary(); err != nil {
 		return State{}, fmt.Errorf("apply sum: round %d, %s: the model diverged, lower the learning rate: %w", s.Round, step.Name, err)
 	}
 	return next, nil
 }
 
-// Open applies what the protocol opens: the sum of encoded updates.
+// Open decodes the revealed sum of encoded updates, and applies it.
 func (p *Program) Open(s State, sum []int64) (State, error) {
 	step, _ := p.Next(s)
 	values := make([]float64, len(sum))
@@ -275,8 +285,7 @@ func (p *Program) Open(s State, sum []int64) (State, error) {
 	return p.Apply(s, values)
 }
 
-// Evaluations returns the largest number of sums that the evaluation takes. A binary label takes two more, which say how well the
-// model ranks patients.
+// Evaluations returns the largest number of sums that the evaluation takes: one, and for a binary label two more for the AUC.
 func (p *Program) Evaluations() int {
 	switch {
 	case !p.plan.Evaluate:

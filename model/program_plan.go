@@ -22,7 +22,7 @@ type Plan struct {
 	// any size.
 	SmallestGroup int
 
-	// Private hides patients by noise, and then no group is too small. nil opens exact sums.
+	// Private makes the study differentially private, and then no group is too small. With nil, exact sums are revealed.
 	Private *Private
 }
 
@@ -52,6 +52,7 @@ func (p Plan) validate() error {
 	if err := p.Task.Validate(); err != nil {
 		return err
 	}
+
 	settings := Training{
 		Trainer:     p.Trainer,
 		Rounds:      p.Rounds,
@@ -59,6 +60,7 @@ func (p Plan) validate() error {
 		LocalEpochs: p.LocalEpochs,
 		L2:          p.L2,
 	}
+
 	if err := settings.validate(); err != nil {
 		return err
 	}

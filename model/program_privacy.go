@@ -9,6 +9,8 @@ import (
 	"consilium/model/privacy"
 )
 
+// Products that enter the shared state are wrapped in float64(…), which forbids fused multiply-add; see the package comment.
+
 // Private makes a study (ε, δ)-differentially private for each patient. Every hospital adds noise from [privacy.AddNoise] to each sum.
 type Private struct {
 	Epsilon float64
@@ -65,7 +67,7 @@ func (p Private) validate(settings Training, kind string) error {
 // noisy holds the Gaussian mechanisms of a private program. The noise has a fixed width in integers, so a mechanism's cost is set by
 // its sensitivity: the integer norm to which one patient's contribution is scaled.
 type noisy struct {
-	scale       int64 // sensitivity of round 0
+	scale       int64 // sensitivity of round 0, which standardises the features
 	gradient    int64 // of a step of training
 	test        int64 // of the evaluation
 	codec       Codec
@@ -74,6 +76,7 @@ type noisy struct {
 	noise       float64 // standard deviation of the noise on their sum, in the same unit
 }
 
+// newNoisy divides the study's ρ among its sums, and turns each share into the sensitivity that the fixed noise allows.
 func newNoisy(plan Plan) *noisy {
 	cost, noises := plan.Private.Cost(), plan.Private.Noises
 	n := &noisy{
@@ -81,7 +84,11 @@ func newNoisy(plan Plan) *noisy {
 		gradient: privacy.Bound(float64(cost*(1-scaleShare))/float64(plan.Rounds), noises),
 		test:     privacy.Bound(cost, noises),
 	}
+
+	// The evaluation has the largest sensitivity. A hospital's word is at most that for each of its rows, plus the largest noise.
 	n.codec = Codec{Range: float64(plan.Task.MaxRows)*float64(n.test) + privacy.Most, Parties: plan.Hospitals}
+
+	// Round 0 sums a count, and x and x² of each numeric feature. All hospitals add noise, so the variances add up.
 	numbers := len(slices.DeleteFunc(slices.Clone(plan.Task.Features), func(f Feature) bool { return f.Kind == Category }))
 	n.scaleLength = 1 + 2*numbers
 	n.longest = math.Sqrt(1 + float64(numbers)/10)
@@ -89,8 +96,8 @@ func newNoisy(plan Plan) *noisy {
 	return n
 }
 
-// step changes what a round of a private program sums: the number of patients, the bounded gradients, and the counts of right and
-// wrong predictions. For a number, the last ones are patients and squared errors.
+// step adapts a step to a private program, and returns it unchanged if n is nil. Round 0 sums the moments, training the clipped
+// gradients, and the evaluation two values (see testContribution).
 func (n *noisy) step(s Step, weights int) Step {
 	if n == nil {
 		return s
@@ -123,6 +130,7 @@ func (p *Program) noisyUpdate(step Step, s State, rows *Dataset) []float64 {
 			privacy.Add(sum, p.testContribution(scores[i], y), 1, p.noisy.test)
 		}
 	}
+
 	vector := make([]float64, len(sum))
 	for i, u := range sum {
 		vector[i] = float64(u)
@@ -130,8 +138,8 @@ func (p *Program) noisyUpdate(step Step, s State, rows *Dataset) []float64 {
 	return vector
 }
 
-// testContribution counts a prediction as right or wrong. For a number it counts the patient, and the squared error in units of the label's
-// range.
+// testContribution returns a test patient's vector, of norm at most 1. For a binary label it marks the prediction as right or wrong.
+// For a number it is (1, e²)/√2, where e is the error in units of the label's range, clipped to 1.
 func (p *Program) testContribution(score, y float64) []float64 {
 	switch {
 	case !p.plan.Task.Label.Binary():
@@ -154,12 +162,15 @@ func (p *Program) applyNoisy(step Step, s State, sum []float64) (State, error) {
 		s.Standardiser = p.noisyScale(sum)
 		return s, nil
 	case StepTrain:
+		// The trainer expects the number of rows first. A private round does not sum it, and uses the noisy count of round 0.
 		vector := append(make([]float64, 0, 1+len(sum)), float64(s.Standardiser.Rows))
 		for _, x := range sum {
 			vector = append(vector, x/float64(p.noisy.gradient))
 		}
 		return p.trainer.Apply(s, vector)
 	}
+
+	// The evaluation: undo the scaling of testContribution. Noise can make a count negative.
 	first, second := max(0, sum[0]/float64(p.noisy.test)), max(0, sum[1]/float64(p.noisy.test))
 	if p.plan.Task.Label.Binary() {
 		s.Metrics = &Metrics{Rows: int64(first + second)}
@@ -168,6 +179,7 @@ func (p *Program) applyNoisy(step Step, s State, sum []float64) (State, error) {
 		}
 		return s, nil
 	}
+
 	s.Metrics = &Metrics{Rows: int64(first * math.Sqrt2)}
 	if first > 0 {
 		s.Metrics.MSE = pointer(second / first * p.label.span * p.label.span)
@@ -193,9 +205,9 @@ func (p *Program) moments(row []float64) []float64 {
 }
 
 // noisyScale makes a standardiser from the noisy sum of moments. The more noise there is, the nearer a mean comes to the middle of the
-// declared range, and a standard deviation to a twelfth of that range. The two values of a level count as −1 and 1.
+// declared range, and a standard deviation to a twelfth of that range. One-hot columns are mapped to −1 and 1.
 func (p *Program) noisyScale(sum []float64) *Standardiser {
-	rows := max(sum[0], 3*p.noisy.noise)
+	rows := max(sum[0], 3*p.noisy.noise) // a divisor: keep it clear of the noise
 	z := &Standardiser{Rows: int64(rows)}
 	numbers, squares := sum[1:1+len(sum)/2], sum[1+len(sum)/2:]
 	for _, f := range p.plan.Task.Features {
@@ -205,6 +217,9 @@ func (p *Program) noisyScale(sum []float64) *Standardiser {
 			}
 			continue
 		}
+
+		// On the scale from −1 to 1, the prior of the mean is 0 ± 1/4, and that of the variance (1/6)² ± 1/16. The floor on the
+		// variance keeps noise from making a standard deviation tiny, which would inflate the feature.
 		half := (f.Max - f.Min) / 2
 		mean := posteriorMean(numbers[0]/rows, p.noisy.noise/rows, 0, 1./4)
 		variance := posteriorMean(squares[0]/rows-float64(mean*mean), p.noisy.noise/rows, 1./36, 1./16)

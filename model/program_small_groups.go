@@ -35,12 +35,13 @@ func (p *Program) Unlimited() *Program {
 // one ends the study.
 type group struct {
 	name    string // ends in "in" or "of"; a number of patients follows
-	derived bool   // the task's own rule makes it
-	from    int    // the first column that identifies them; the label follows the features
-	level   int    // of a category; uncommon: patients without a number's commonest value
-	levels  int    // that it has; each but the first has a column
+	derived bool   // defined by the task's label rule, which could describe one person; see disclosure.SizeOf
+	from    int    // its first column in the data set; the label counts as the column after the features
+	level   int    // index of the category's level, or uncommon
+	levels  int    // number of the category's levels; each but the first has a one-hot column
 }
 
+// uncommon is the level of the group of patients whose value of a numeric column is not the commonest one.
 const uncommon = -1
 
 // groupsOf returns the groups of a task. These are the patients of each level of a category, including the first, and both
@@ -83,6 +84,8 @@ func (g group) count(column func(int) []float64) int {
 	if g.level > 0 {
 		return at(g.level)
 	}
+
+	// The first level has no column: its patients are those of no other level.
 	first := len(column(g.from))
 	for level := 1; level < g.levels; level++ {
 		first -= at(level)
@@ -111,6 +114,8 @@ func (p *Program) checkGroups(sum []float64) error {
 	if p.plan.SmallestGroup == 0 {
 		return nil
 	}
+
+	// The sizes follow the count and the two moments of each feature. The last size is that of the test patients.
 	rare, sizes := &RareError{Smallest: p.plan.SmallestGroup}, sum[1+2*len(p.features):]
 	for i, g := range append(p.groups[:len(p.groups):len(p.groups)], group{name: "models are tested on"}) {
 		size := disclosure.SizeAt(sizes, i)
@@ -129,7 +134,7 @@ func (p *Program) checkGroups(sum []float64) error {
 	return rare
 }
 
-// hasOneLabel reports from the sum of round 0 whether the label is constant.
+// hasOneLabel reports from the sum of round 0 whether the label is constant: no hospital counts a patient in one of its groups.
 func (p *Program) hasOneLabel(sum []float64) bool {
 	for i, g := range p.groups {
 		if g.from == len(p.features) && disclosure.SizeAt(sum[1+2*len(p.features):], i).Hospitals() == 0 {

@@ -22,7 +22,9 @@ func (p *Program) UpdateOfTwo(train *Dataset) ([]float64, error) {
 		}
 	}
 	d := len(p.features)
-	clear(update[1+2*d:])
+	clear(update[1+2*d:]) // the sizes of groups
+
+	// Rebuild Σx and Σx² from the rounded mean and variance (spread). Values lie in [0, 1], so mean² + variance must not exceed 1.
 	rows := max(1, update[0])
 	for j := range d {
 		mean, square := update[1+j]/rows, update[1+d+j]/rows
@@ -37,12 +39,12 @@ func (p *Program) UpdateOfTwo(train *Dataset) ([]float64, error) {
 func RoundedMean(mean, variance float64) float64 {
 	_, exponent := math.Frexp(math.Sqrt(variance))
 	if !(variance >= 1e-12) {
-		exponent = -4
+		exponent = -4 // a constant column: round to 1/64
 	}
 	return math.Ldexp(math.RoundToEven(math.Ldexp(mean, 2-exponent)), exponent-2)
 }
 
-// RoundedSpread rounds x up to three bits.
+// RoundedSpread rounds x up to three significant bits.
 func RoundedSpread(x float64) float64 {
 	fraction, exponent := math.Frexp(x)
 	return math.Ldexp(math.Ceil(fraction*8), exponent-3)

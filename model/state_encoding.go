@@ -84,6 +84,7 @@ func (s *State) code(c *stateCoder) {
 			}
 		}
 	}
+
 	c.counted("weight", &s.Weights)
 	integer(c, "number of training rows", 8, 1<<53, &s.TrainRows)
 	follows := set(c, "set of what follows", s.Metrics != nil, s.Fit != nil, s.OneLabel, s.Scores != nil)
@@ -182,7 +183,7 @@ func integer[T ~int | ~int64 | ~uint8](c *stateCoder, name string, bytes int, la
 	}
 }
 
-// set codes a byte that has a bit for each part that is present.
+// set codes up to eight flags as the bits of one byte, and returns them as written or read.
 func set(c *stateCoder, name string, there ...bool) []bool {
 	bits := 0
 	for i, is := range there {
@@ -197,7 +198,7 @@ func set(c *stateCoder, name string, there ...bool) []bool {
 	return there
 }
 
-// pointed returns what a pointer refers to, and makes it first if the pointer is nil.
+// pointed returns *p, which it first allocates if it is nil.
 func pointed[T any](p **T) *T {
 	if *p == nil {
 		*p = new(T)

@@ -214,6 +214,7 @@ func (t *Task) validateNetwork() error {
 			return fmt.Errorf("model.hidden has a layer of %d units; it must be between 1 and %d", units, maxUnits)
 		}
 	}
+
 	if !slices.Contains(ActivationNames(), m.Activation) {
 		return fmt.Errorf("model.activation is %q; use one of %s", m.Activation, strings.Join(ActivationNames(), ", "))
 	}
@@ -226,12 +227,14 @@ func (t *Task) validateNetwork() error {
 	if len(m.Coefficients) > maxDegree+1 {
 		return fmt.Errorf("model.coefficients are of degree %d, the limit is %d", len(m.Coefficients)-1, maxDegree)
 	}
+
 	for _, x := range append([]float64{m.Interval}, m.Coefficients...) {
 		if math.IsNaN(x) || math.IsInf(x, 0) || m.Interval < 0 {
 			return fmt.Errorf("model.coefficients %v and model.interval %v: they must be finite, the interval positive", m.Coefficients,
 				m.Interval)
 		}
 	}
+
 	if size := newModel(t).Size(); size > maxWeights {
 		return fmt.Errorf("model.hidden makes %d weights, the limit is %d", size, maxWeights)
 	}
@@ -261,6 +264,7 @@ func (t *Task) validateSource() error {
 			kinds++
 		}
 	}
+
 	if kinds != 1 {
 		return fmt.Errorf("give exactly one of [[hospital]], [single_file] and [generator]; the task has %d of them", kinds)
 	}
@@ -270,6 +274,7 @@ func (t *Task) validateSource() error {
 	if t.SingleFile != nil {
 		return checkFileName(t.SingleFile.File)
 	}
+
 	for i, h := range t.Hospitals {
 		if err := checkName(h.Name); err != nil {
 			return fmt.Errorf("hospital %d: name: %w", i+1, err)

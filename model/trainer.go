@@ -31,7 +31,8 @@ type Trainer interface {
 // TrainerNames lists the trainers that a task may name.
 func TrainerNames() []string { return []string{"fedavg", "fedsgd", "newton"} }
 
-// newTrainer returns the trainer of a complete plan, and the codec of its sums.
+// newTrainer returns the trainer of a complete plan, and the codec of its sums. Newton's sums need more digits than the task's codec
+// has, and travel as pairs of integers (see splitIntoWords).
 func newTrainer(p Plan, m Model, task Codec) (t Trainer, codec Codec, err error) {
 	switch p.Trainer {
 	case "fedsgd":

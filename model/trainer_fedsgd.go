@@ -26,7 +26,7 @@ var _ Trainer = FedSGD{}
 // Length returns 1 for the rows plus the number of weights.
 func (t FedSGD) Length() int { return 1 + t.Model.Size() }
 
-// Reach returns that of the gradient, or the number of rows if larger.
+// Reach returns the bound on the gradient, or the number of rows if that is larger.
 func (t FedSGD) Reach(rows, hospitals int) float64 {
 	return max(float64(rows), t.Model.GradientReach(rows, hospitals))
 }

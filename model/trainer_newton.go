@@ -78,11 +78,11 @@ func newNewton(p Plan, m Model) (Newton, error) {
 	return Newton{Model: regression, Rounds: p.Rounds}, nil
 }
 
-// Length counts two whole numbers for each value. These are the rows, the loss, the gradient of k weights, and the k(k+1)/2
-// values of the upper triangle of the Hessian.
+// Length counts two words for each value (see splitIntoWords). The values are the rows, the loss, the gradient of k weights, and the
+// k(k+1)/2 entries of the upper triangle of the Hessian.
 func (t Newton) Length() int { k := t.Model.Size(); return 2 * (2 + k + cholesky.TriangleLength(k)) }
 
-// Reach returns the range of all sums of such numbers.
+// Reach returns the range of a word, which does not depend on the data.
 func (t Newton) Reach(int, int) float64 { return wideRange }
 
 // Update returns the number of rows, the summed loss, the gradient, and the upper triangle of the Hessian row by row.
@@ -97,9 +97,10 @@ func (t Newton) Update(weights []float64, rows Design) []float64 {
 		for j, z := range x {
 			sum[2+j] += first * z
 		}
-		newton.Curve(sum[2+k:], second, x)
+		newton.Curve(sum[2+k:], second, x) // Hessian += second·x·xᵀ
 	}
-	newton.Part(sum[1:])
+
+	newton.Part(sum[1:]) // on overflow, report a loss so bad that the step is halved
 	sum[0] = float64(len(scores))
 	return splitIntoWords(sum)
 }
@@ -111,26 +112,34 @@ func (t Newton) Apply(s State, sum []float64) (State, error) {
 	if err != nil {
 		return State{}, err
 	}
+
+	// The sum holds the rows, the loss, k gradient entries and the Hessian. The search resumes from the saved Fit only if the number of
+	// rows is unchanged, since losses over different patients cannot be compared.
 	k, at := t.Model.Size(), newton.Search{"weights": s.Weights}
 	if f := s.Fit; f != nil && rows == s.TrainRows {
 		maps.Copy(at, newton.Search{"loss": {f.Loss}, "decrement": {f.Decrement}, "slow": {float64(f.Slow)}, "from": f.Point,
 			"dependent": make([]float64, k)})
 	}
+
 	next := at.Take(sum[1], sum[2:2+k], sum[2+k:])
 	fit := &Fit{Rounds: s.Round, Loss: next.One("loss"), Decrement: next.One("decrement"), Slow: int(next.One("slow"))}
 	fit.Outcome, fit.Columns = t.outcome(s, at, next, sum)
 	if fit.Outcome == Searching && s.Round >= t.Rounds {
 		fit.Outcome = Unfinished
 	}
+
 	switch fit.Outcome {
 	case Searching:
 		fit.Point, s.Weights = next["from"], next["weights"]
 	case Converged:
 		unit, variance := t.Model.Unit(), 1.0
 		if t.Model.Quadratic() {
+			// One step minimises a quadratic loss exactly, and lowers it by λ²/2.
 			if fit.Loss = sum[1] - fit.Decrement/2; fit.Loss < 1e-11 {
 				fit.Loss = 0 // nothing that rounding could not have left
 			}
+
+			// The residual variance is RSS/(n−k), and the loss is RSS/2.
 			variance = 2 * fit.Loss / float64(rows-int64(k)) * unit * unit
 		}
 		fit.StandardErrors = standardErrors(newton.Factors(next["second"], k), *s.Standardiser, variance)
@@ -145,14 +154,16 @@ func (t Newton) Apply(s State, sum []float64) (State, error) {
 
 // outcome says how far the search is after a sum. If it has ended without a fit, it also returns the columns to blame.
 func (t Newton) outcome(s State, at, next newton.Search, sum []float64) (Outcome, []int) {
-	if next["second"] == nil { // half a step back
+	if next["second"] == nil { // the loss rose, and the last step was halved
 		return Searching, nil
 	}
 	k := t.Model.Size()
 	c := newton.Factors(next["second"], k)
 	switch {
-	case !t.Model.Quadratic() && s.Fit == nil && math.Abs(sum[2]) > (sum[0]-0.5)/2: // each row adds ½ or −½ at the start
+	// At zero weights each row adds ½ or −½ to the intercept's gradient, so ±rows/2 means that all labels are equal.
+	case !t.Model.Quadratic() && s.Fit == nil && math.Abs(sum[2]) > (sum[0]-0.5)/2:
 		return Separated, nil
+	// Columns are collinear in the first sum of a search, or least squares has no residual degrees of freedom.
 	case at["dependent"] == nil && len(c.Dependent) > 0 || t.Model.Quadratic() && sum[0] <= float64(k):
 		var columns []int
 		for _, j := range c.Dependent {
@@ -164,7 +175,8 @@ func (t Newton) outcome(s State, at, next newton.Search, sum []float64) (Outcome
 		return Separated, markedColumns(next["moving"])
 	case next.One("outcome") == newton.Found || t.Model.Quadratic():
 		return Converged, nil
-	case sum[1] < math.Ln2: // which a single row on the wrong side would have
+	// One misclassified row alone has a loss of at least ln 2, so these weights separate the classes completely.
+	case sum[1] < math.Ln2:
 		move := slices.Clone(next["weights"])
 		for i, w := range s.Weights {
 			move[i] -= w
@@ -185,8 +197,9 @@ func markedColumns(marks []float64) (columns []int) {
 	return columns
 }
 
-// standardErrors returns those of the coefficients on the columns' own scale. These are linear in the weights: βⱼ = wⱼ/scaleⱼ and
-// β₀ = w₀ − Σ βⱼ·meanⱼ. variance is that of a label around its expectation, in the label's unit squared, or 1.
+// standardErrors returns the standard errors of the coefficients on the columns' own scale. These are linear in the weights: βⱼ =
+// wⱼ/scaleⱼ and β₀ = w₀ − Σ βⱼ·meanⱼ. A coefficient aᵀw has the variance variance·aᵀH⁻¹a, where c factors the Hessian H. variance is
+// the residual variance of a linear regression, in the label's unit squared, or 1.
 func standardErrors(c *cholesky.Factors, z Standardiser, variance float64) []float64 {
 	found := make([]float64, c.Order)
 	row := make([]float64, c.Order) // of the linear map

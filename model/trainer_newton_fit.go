@@ -19,7 +19,7 @@ const (
 	Converged                     // the weights are the fit
 	Singular                      // the columns do not determine the weights
 	Separated                     // the columns predict some labels with certainty: no finite fit
-	Blurred                       // is of release 0.1.0, whose sums had fewer digits
+	Blurred                       // only in states of release 0.1.0, whose sums had fewer digits
 	Unfinished                    // the plan has no more rounds
 )
 
@@ -32,7 +32,7 @@ type Fit struct {
 	// in units of [Regression].Unit squared.
 	Loss      float64
 	Decrement float64   // λ² of the last step; see [Newton]
-	Slow      int       // steps in a row that were long for what they gained
+	Slow      int       // consecutive steps without quadratic convergence, a sign of separation
 	Point     []float64 // while searching: weights to go back to when a step was too long
 
 	// StandardErrors of the coefficients are on the columns' own scale, the intercept first. They exist once the search has
@@ -60,6 +60,8 @@ func (p *Program) Coefficients(s State) []Coefficient {
 	if s.Fit == nil || s.Fit.Outcome != Converged || p.checkState(s) != nil {
 		return nil
 	}
+
+	// Undo the standardisation: βⱼ = wⱼ/scaleⱼ and β₀ = w₀ − Σ βⱼ·meanⱼ.
 	table := make([]Coefficient, len(s.Weights))
 	intercept := s.Weights[0]
 	for j, w := range s.Weights {
@@ -70,6 +72,7 @@ func (p *Program) Coefficients(s State) []Coefficient {
 		}
 		table[j] = Coefficient{Name: p.WeightNames()[j], Estimate: estimate}
 	}
+
 	table[0].Estimate = intercept
 	for j := range table {
 		c := &table[j]
@@ -82,7 +85,7 @@ func (p *Program) Coefficients(s State) []Coefficient {
 	return table
 }
 
-// twoSided returns the probability of a statistic at least as far from 0.
+// twoSided returns the two-sided p value of z: from the normal distribution for a binary label, and from Student's t otherwise.
 func (p *Program) twoSided(z float64, degreesOfFreedom int64) float64 {
 	if p.plan.Task.Label.Binary() {
 		return math.Erfc(math.Abs(z) / math.Sqrt2)

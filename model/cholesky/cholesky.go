@@ -29,6 +29,8 @@ func Factor(upper []float64, k int, zero float64, tolerance func(smallest float6
 		}
 	}
 	limit := tolerance(smallest)
+
+	// Factor the matrix scaled to a unit diagonal, row by row. A dependent column keeps a zero diagonal, and later rows skip it.
 	for i := range k {
 		if c.Scale[i] == 0 {
 			c.Dependent = append(c.Dependent, i)
@@ -54,17 +56,16 @@ func Factor(upper []float64, k int, zero float64, tolerance func(smallest float6
 
 func (c *Factors) row(i int) []float64 { return c.lower[i*c.Order : (i+1)*c.Order] }
 
-// Pivot is 1−R² of a column.
+// Pivot returns 1−R² of column j regressed on the columns before it.
 func (c *Factors) Pivot(j int) float64 { return float64(c.row(j)[j] * c.row(j)[j]) }
 
-// Triangle is where entry (i, j), i ≤ j, of a symmetric matrix of order k
-// stands in its upper triangle, written row by row.
+// Triangle returns the index of entry (i, j), i ≤ j, of a symmetric matrix of order k in its upper triangle, packed row by row.
 func Triangle(k, i, j int) int { return i*(2*k-i-1)/2 + j }
 
 // TriangleLength is the number of entries of that triangle.
 func TriangleLength(k int) int { return k * (k + 1) / 2 }
 
-// Dot is a sum of products in order, none of them fused.
+// Dot returns the scalar product, summed in order. float64(…) keeps the compiler from fusing a product with the addition.
 func Dot(a, b []float64) float64 {
 	var sum float64
 	for i, x := range a {
@@ -115,7 +116,8 @@ func (c *Factors) backward(u []float64) []float64 {
 	return x
 }
 
-// Explains lists the columns of which a Dependent column j is a combination.
+// Explains lists the columns of which a Dependent column j is a combination. Back substitution on row j of L gives the coefficients of
+// its regression on the earlier columns.
 func (c *Factors) Explains(j int) []int {
 	if c.Scale[j] == 0 {
 		return nil

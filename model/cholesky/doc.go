@@ -1,3 +1,3 @@
-// Package cholesky solves the equations of a Newton step, with the same bits at every
-// hospital: whatever follows from a sum has to be known to all of them alike.
+// Package cholesky solves the linear system of a Newton step by a Cholesky factorisation that detects collinear columns. Its results
+// have the same bits on every machine, because all hospitals must derive the same state from a sum.
 package cholesky

@@ -9,7 +9,7 @@ import (
 // Few is the smallest number of patients that may differ between two tables, unless none differ. It is a custom, not a proof.
 const Few = 10
 
-// Cut is a table that studies have read.
+// Cut is a snapshot: a table as studies have read it.
 type Cut struct {
 	Lines *table.Lines
 	// Known maps the patient of a row now to that patient's number in earlier snapshots. Patients who are not in it keep the

@@ -52,11 +52,14 @@ func compare(last, now *table.Lines) (all []change) {
 		}
 		return disclosure.Patient(cells)
 	}
+
+	// Pair the rows that are equal in all common columns, by their hash. If the tables' columns differ, even these count as changed.
 	rows := map[uint64][]int{}
 	for row := range last.Rows {
 		k := key(last, row, func(c column) int { return c.last })
 		rows[k] = append(rows[k], row)
 	}
+
 	var added []int
 	found := make([]bool, len(last.Rows))
 	for row := range now.Rows {
@@ -67,16 +70,20 @@ func compare(last, now *table.Lines) (all []change) {
 			added = append(added, row)
 		}
 	}
+
 	var gone []int
 	for row := range last.Rows {
 		if !found[row] {
 			gone = append(gone, row)
 		}
 	}
+
+	// Among the rows that are left, find the patients whose values have changed. The others are new or deleted.
 	partner := numbered(last, now, columns, gone, added)
 	if partner == nil && columns != nil {
 		partner = alike(last, now, columns, gone, added)
 	}
+
 	for _, row := range added {
 		before, changed := partner[row]
 		if !changed {
@@ -86,6 +93,7 @@ func compare(last, now *table.Lines) (all []change) {
 		}
 		all = append(all, change{before, row, true})
 	}
+
 	for _, row := range gone {
 		if !found[row] {
 			all = append(all, change{row, -1, true})
@@ -112,6 +120,7 @@ func numbered(last, now *table.Lines, columns []column, gone, added []int) map[i
 			best, most, rows = c, both, before
 		}
 	}
+
 	if rows == nil {
 		return nil
 	}
@@ -119,6 +128,7 @@ func numbered(last, now *table.Lines, columns []column, gone, added []int) map[i
 	for _, row := range gone {
 		left[row] = true
 	}
+
 	for _, row := range added {
 		if before, ok := rows[string(cellOf(now, row, best.now))]; ok && left[before] {
 			partner[row] = before
@@ -127,8 +137,8 @@ func numbered(last, now *table.Lines, columns []column, gone, added []int) map[i
 	return partner
 }
 
-// distinct maps the values of a column to their rows. It returns nil if a row lacks a value, two rows share one, or the column is
-// a measure.
+// distinct maps the values of a column to their rows. It returns nil if the column cannot be an identifier: a row lacks a value, two
+// rows share one, or a value has a decimal mark, as measurements do.
 func distinct(lines *table.Lines, column int) map[string]int {
 	rows := make(map[string]int, len(lines.Rows))
 	for row := range lines.Rows {
@@ -166,6 +176,8 @@ func alike(last, now *table.Lines, columns []column, gone, added []int) map[int]
 			}
 		}
 	}
+
+	// Match greedily, the most similar pairs first.
 	slices.SortStableFunc(pairs, func(a, b pair) int { return cmp.Compare(b.same, a.same) })
 	taken := map[int]bool{}
 	for _, p := range pairs {

@@ -2,10 +2,10 @@ package disclosure
 
 import "math/rand/v2"
 
-// Patients of a derived group can be scattered: one or two at each of many hospitals. How many they are may be known only if they
-// are enough, since else it would reveal whether a described person is there. A sum can do that.
+// A derived group can be scattered: one or two patients at each of many hospitals, which [SizeOf] reports as zero. Their total may be
+// revealed only if it is large enough, or it would show whether a described person is there. One sum can test that threshold.
 //
-// Each hospital has two places. For each that is empty it adds a random matrix u·vᵀ of some order, over a prime field. Of e empty
+// Each hospital has two places for patients. For each empty one it adds a random matrix u·vᵀ of some order, over a prime field. Of e empty
 // places the sum is U·V, where U has e random columns and V e random rows. Its rank is e where that is less than the order. Otherwise V
 // has full rank, but for a chance of one in a million, and then U·V is as random as U: the same whoever is there, and however many.
 // Between random matrices nothing but a rank is known (Ishai, Kushilevitz 2000, "Randomizing polynomials").
@@ -18,7 +18,7 @@ const (
 	masks = 1 << 21 // multiples of it that hide all but the remainder; sums of 1,000 hospitals stay below 2⁵³
 )
 
-// Empty is a hospital's part: a matrix, row by row.
+// Empty returns a hospital's contribution for that many empty places: a sum of random rank-one matrices, row by row.
 func Empty(places, order int, random *rand.Rand) []float64 {
 	part := make([]float64, order*order)
 	for range places {
@@ -30,13 +30,16 @@ func Empty(places, order int, random *rand.Rand) []float64 {
 			part[i] += float64(u[i/order] * v[i%order] % field)
 		}
 	}
+
+	// Secure aggregation adds integers, not field elements. A random multiple of the prime masks the carries of that sum.
 	for i, x := range part {
 		part[i] = float64(uint64(x)%field + field*random.Uint64N(masks))
 	}
 	return part
 }
 
-// EmptyIn is how many places are empty at all hospitals, or the order if there are as many or more. It takes the sum of the parts.
+// EmptyIn returns the number of empty places at all hospitals, capped at order, from the sum of their [Empty]. That is the rank of the
+// sum over the field, found by Gaussian elimination.
 func EmptyIn(sum []float64, order int) (rank int) {
 	m := make([]uint64, len(sum))
 	for i, x := range sum {
@@ -66,7 +69,7 @@ func EmptyIn(sum []float64, order int) (rank int) {
 	return rank
 }
 
-// power is x to the n-th in the field; to the power of field−2 it is the inverse of x.
+// power returns xⁿ in the field. By Fermat's little theorem, n = field−2 gives the inverse of x.
 func power(x, n uint64) uint64 {
 	result := uint64(1)
 	for ; n > 0; n /= 2 {

@@ -2,24 +2,26 @@ package disclosure
 
 import "slices"
 
-// A sum shows a group of patients where few are in it, or where those of one hospital are. So hospitals first say of each group how
-// many they have, in steps, and everything else is summed only if enough are left whichever hospital's are taken away: be it that
-// it subtracts its own, or that it has invented them.
+// A sum discloses a group of patients if it is small, or if nearly all of it is at one hospital. So hospitals first sum the size of
+// each group, capped at FewestPatients. Anything else is summed only if enough patients are left without those of any one
+// hospital, since that hospital could subtract its own patients, or could have invented them.
 const (
 	FewestPatients  = 10 // of a group, without those of any one hospital
 	FewestHospitals = 3  // that have any
 )
 
-// Steps is how many numbers a Size has.
+// Steps is the length of a [Size].
 const Steps = FewestPatients
 
-// Size is how many hospitals have at least 1, 2, … FewestPatients patients of a group. Nobody learns which.
+// Size describes a group without revealing any hospital's count: entry i is the number of hospitals that have more than i of its
+// patients.
 type Size []float64
 
-// hidden are so many patients of a derived group, which a study has made, that they are not told from none: it could describe a person.
+// hidden is the largest count of a derived group that a hospital reports as zero. A derived group is one that a study defines by its
+// own condition, which could describe a single person.
 const hidden = 2
 
-// SizeOf is a hospital's part of it.
+// SizeOf returns a hospital's contribution to a [Size]: its count of patients in unary, as ones followed by zeros.
 func SizeOf(patients int, derived bool) Size {
 	part := make(Size, Steps)
 	if derived && patients <= hidden {
@@ -31,10 +33,11 @@ func SizeOf(patients int, derived bool) Size {
 	return part
 }
 
-// SizeAt is that of group i, of sizes that stand behind each other.
+// SizeAt returns the size of group i from a concatenation of sizes.
 func SizeAt(sizes []float64, i int) Size { return Size(sizes[Steps*i : Steps*(i+1)]) }
 
-// Left is how many patients there are at least, whichever hospital's are taken away.
+// Left returns a lower bound on the patients that remain without the hospital that has the most. The sum of the entries is the total of
+// the capped counts, and the number of non-zero entries is the largest of them.
 func (s Size) Left() (patients float64) {
 	most := 0.
 	for _, hospitals := range s {
@@ -44,18 +47,19 @@ func (s Size) Left() (patients float64) {
 	return patients - most
 }
 
-// Hospitals is how many are known to have any.
+// Hospitals returns the number of hospitals that report any patient of the group.
 func (s Size) Hospitals() float64 { return s[0] }
 
-// Shows reports whether sums would reveal a group. Nobody is too few in a derived one.
+// Shows reports whether sums over the group would break the disclosure rules. An empty group passes, unless it is derived: then it may
+// hold patients that were reported as zero.
 func (s Size) Shows(derived bool) bool {
 	return (derived || s.Hospitals() > 0) && (s.Left() < FewestPatients || s.Hospitals() < FewestHospitals)
 }
 
-// Spare is how many hospitals can be missing so that the rest still hides the group, or -1.
+// Spare returns how many hospitals may drop out while the rest still passes the rules, or −1 if the group fails them already.
 func (s Size) Spare() (hospitals float64) {
 	rest := slices.Clone(s)
-	for hospitals = -1; !rest.Shows(true); hospitals++ { // the largest goes first
+	for hospitals = -1; !rest.Shows(true); hospitals++ { // the worst case: remove the hospital with the most patients
 		for i := range rest {
 			rest[i] = max(0, rest[i]-1)
 		}
@@ -63,10 +67,13 @@ func (s Size) Spare() (hospitals float64) {
 	return hospitals
 }
 
-// Lots are places next to each other, put together until each lot is large enough by all of its sizes: at(i) has those of
-// place i, none where nobody is known to be. Whatever two have left without a hospital, they have together at least, and so
-// many hospitals as either. It is nil if all together are too few.
+// Lots merges adjacent bins (places) until each merged bin (lot) passes the disclosure rules, and returns the bins of each lot. at(i)
+// returns the sizes that must all pass for bin i, or nil for a bin that stays alone because nobody is known to be in it. Lots returns
+// nil if all bins together are too small.
+//
+// A lot's size is known only by lower bounds: the sum of its bins' [Size.Left], and the largest of their [Size.Hospitals].
 func Lots(places int, at func(i int) []Size) (lots [][]int) {
+	// open is the lot being filled and last the latest complete one, or −1. left and some are the two bounds of the open lot.
 	open, last, left, some := -1, -1, []float64(nil), []float64(nil)
 	for i := range places {
 		sizes := at(i)
@@ -85,6 +92,8 @@ func Lots(places int, at func(i int) []Size) (lots [][]int) {
 			open, last = -1, open
 		}
 	}
+
+	// A remainder that is too small joins the last complete lot.
 	if open >= 0 {
 		if last < 0 {
 			return nil
@@ -95,8 +104,8 @@ func Lots(places int, at func(i int) []Size) (lots [][]int) {
 	return lots
 }
 
-// Uncommon is how many values differ from the commonest one. Added up over hospitals that have FewestPatients each, it is from 1 to
-// FewestPatients−1 whenever so few values differ from the commonest of all.
+// Uncommon returns how many values differ from the commonest one. If 1 to FewestPatients−1 of the pooled values differ from their
+// commonest, the sum of Uncommon over hospitals with at least FewestPatients rows each is in that range too.
 func Uncommon(values []float64) int {
 	times, most := map[float64]int{}, 0
 	for _, x := range values {

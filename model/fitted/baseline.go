@@ -41,8 +41,10 @@ func (b *Baseline) check(scale Scale) error {
 	return nil
 }
 
-// at returns the cumulative hazard at a time that is not after the last, between its values at the neighbouring times.
+// at returns the cumulative hazard at a time that is not after the last, interpolated linearly. low and high bound it: they are its
+// values at the neighbouring times, or the hazard itself where it is known exactly.
 func (b *Baseline) at(time float64) (low, hazard, high float64) {
+	// The hazard is constant between multiples of Step. The 1e-6 keeps rounding from moving a multiple down to the one before.
 	if b.Step > 0 {
 		time = min(time, b.Step*math.Floor(time/b.Step+1e-6))
 	}
@@ -89,6 +91,7 @@ func (b *Baseline) covers(time float64) bool {
 	return b != nil && time >= 0 && time <= b.Times[len(b.Times)-1]
 }
 
+// risks returns 1 − exp(−hazard·ratio) for each patient's hazard ratio.
 func (m *Model) risks(t *table.Table, hazard float64) []float64 {
 	risks := m.Predict(t)
 	for i, ratio := range risks {

@@ -139,6 +139,7 @@ func (m *Model) check() error {
 	if _, err := formula.Parse(m.Population); err != nil && m.Population != "" {
 		return fmt.Errorf("population: %w", err)
 	}
+
 	for _, f := range m.factors() {
 		if err := m.checkFactor(f); err != nil {
 			return err

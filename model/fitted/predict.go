@@ -33,6 +33,7 @@ func (m *Model) Predict(t *table.Table) []float64 {
 			}
 		}
 	}
+
 	offset, outside := make([]float64, t.Rows), m.Outside(t)
 	if m.Offset != nil {
 		offset = m.Offset.values(t)
@@ -57,13 +58,14 @@ func (m *Model) Probabilities(t *table.Table) [][]float64 {
 	outside := m.Outside(t)
 	for i, scores := range all {
 		if outside != nil && outside[i] {
-			scores[0] = math.NaN()
+			scores[0] = math.NaN() // Softmax spreads it to all levels
 		}
 		neural.Softmax(scores)
 	}
 	return all
 }
 
+// classify returns the index of each patient's most probable level, or NaN.
 func (m *Model) classify(t *table.Table) []float64 {
 	classes := slices.Repeat([]float64{math.NaN()}, t.Rows)
 	for i, p := range m.Probabilities(t) {
@@ -82,6 +84,7 @@ func (m *Model) values(t *table.Table) (columns [][]float64) {
 	return columns
 }
 
+// of applies the inverse link function.
 func (s Scale) of(score float64) float64 {
 	switch s {
 	case Probability:
@@ -92,6 +95,7 @@ func (s Scale) of(score float64) float64 {
 	return score
 }
 
+// times returns the coefficient times x. Without an estimate, only patients whose x is 0 can be predicted.
 func (c Coefficient) times(x float64) float64 {
 	switch {
 	case c.Estimate != nil:
@@ -122,7 +126,7 @@ func (f Factor) values(t *table.Table) []float64 {
 
 	for i, x := range values {
 		switch {
-		case x != x:
+		case x != x: // a missing value stays missing
 		case function != nil:
 			values[i] = function(x)
 		case level >= 0 && x == float64(level):

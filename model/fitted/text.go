@@ -64,6 +64,7 @@ func (m *Model) formula() string {
 		}
 		return fmt.Sprintf("%s = a network with layers of %d hidden units, of %s", left, m.Network.Hidden, strings.Join(inputs, ", "))
 	}
+
 	var b strings.Builder
 	for _, c := range m.Coefficients {
 		if c.Estimate == nil {
@@ -80,6 +81,7 @@ func (m *Model) formula() string {
 			b.WriteString("·" + c.String())
 		}
 	}
+
 	if m.Offset != nil {
 		b.WriteString(" + " + m.Offset.String())
 	}

@@ -23,6 +23,7 @@ func (e Expr) span(rows int, columns map[string]Column) (c Column, ok bool, err 
 			return c, false, err
 		}
 	}
+
 	between, length := completedYears, 365.25
 	if e.Text == "months" {
 		between, length = completedMonths, 365.25/12
@@ -30,13 +31,15 @@ func (e Expr) span(rows int, columns map[string]Column) (c Column, ok bool, err 
 	c.Values = make([]float64, rows)
 	for i := range c.Values {
 		to, from, sign := ends[0].Values[i], ends[1].Values[i], 1.0
-		if to != to || from != from {
+		if to != to || from != from { // a date is missing (NaN)
 			c.Values[i] = math.NaN()
 			continue
 		}
 		if to < from {
 			to, from, sign = from, to, -1
 		}
+
+		// The calendar gives the whole part, and the mean length of the unit the fraction, clamped to [whole, whole+1).
 		whole := between(from, to)
 		c.Values[i] = sign * min(max((to-from)/length, whole), math.Nextafter(whole+1, 0))
 		if onTheDay(from, to, e.Text) {

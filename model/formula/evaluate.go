@@ -173,6 +173,8 @@ func (e Expr) logic(rows int, columns map[string]Column) (Column, error) {
 			return Column{}, err
 		}
 	}
+
+	// Three-valued logic, as in R: one operand with this value decides the result, even if the other is missing.
 	decides := map[string]float64{"and": 0, "or": 1}[e.Text]
 	values := make([]float64, rows)
 	for i := range values {
@@ -182,7 +184,7 @@ func (e Expr) logic(rows int, columns map[string]Column) (Column, error) {
 		case x == decides || args[1][i] == decides:
 			values[i] = decides
 		default:
-			values[i] = x + args[1][i] - (1 - decides) // both are the other one, or missing
+			values[i] = x + args[1][i] - (1 - decides) // 1 − decides, or NaN if either is missing
 		}
 	}
 	return Column{Values: values, Levels: Truth}, nil
@@ -190,10 +192,12 @@ func (e Expr) logic(rows int, columns map[string]Column) (Column, error) {
 
 // compare compares two numbers, a date with a text, or a category with a text or number.
 func (e Expr) compare(rows int, columns map[string]Column) (Column, error) {
+	// Put a literal on the right, since the other side's type says how to read it.
 	left, right, swapped := e.Args[0], e.Args[1], false
 	if left.Kind == Text || left.Kind == Number {
 		left, right, swapped = right, left, true
 	}
+
 	c, err := left.Evaluate(rows, columns)
 	if err != nil {
 		return Column{}, err
@@ -221,6 +225,7 @@ func (e Expr) compare(rows int, columns map[string]Column) (Column, error) {
 	if err != nil {
 		return Column{}, err
 	}
+
 	values := make([]float64, rows)
 	for i, x := range c.Values[:rows] {
 		y := other[i]

@@ -5,7 +5,7 @@ import "strconv"
 // maxMembers bounds the values of x %in% 1:30.
 const maxMembers = 30
 
-// membership writes x %in% c(a, b) with comparisons. As in R it is false, and not missing, where x is missing.
+// membership rewrites x %in% c(a, b) as (x == a or x == b) and not is.na(x). As in R it is false, and not missing, where x is missing.
 func (p *parser) membership(e Expr) Expr {
 	x, set := e.Args[0], e.Args[1]
 	values := []Expr{set}

@@ -127,6 +127,7 @@ func (p *parser) advance() {
 		p.next += len(day)
 		return
 	}
+
 	found := tokens.FindStringSubmatch(p.rest)
 	if found == nil && p.rest[0] == '.' { // all other variables, in a formula
 		p.Kind, p.Text, p.rest = Name, ".", p.rest[1:]
@@ -137,6 +138,8 @@ func (p *parser) advance() {
 		p.strange()
 		return
 	}
+
+	// The groups of tokens are in the order of the kinds Name, Number, Text and Operator.
 	p.Kind = Kind(1 + slices.IndexFunc(found[1:], func(s string) bool { return s != "" }))
 	p.Text, p.rest = found[0], p.rest[len(found[0]):]
 	p.next += utf8.RuneCountInString(p.Text)
@@ -170,12 +173,12 @@ func (p *parser) strange() {
 // is reports whether the token is that operator or bracket.
 func (p *parser) is(text string) bool { return p.Kind == Operator && p.Text == text }
 
-// expression reads operators that bind at least as strongly as least, and their operands.
+// expression parses by precedence climbing: it reads the operators that bind at least as strongly as least, and their operands.
 func (p *parser) expression(least int) Expr {
 	left, compared := p.operand(), false
 	for p.Kind == Operator && binding[p.Text] >= least && p.err == nil {
 		e, binds := p.Expr, binding[p.Text]
-		if e.Text == "|" && (left.Kind != Number || left.Text != "1") { // but for (1 | hospital)
+		if e.Text == "|" && (left.Kind != Number || left.Text != "1") { // a logical or, except in a random intercept: (1 | hospital)
 			e.Text = "or"
 		}
 		if binds == comparison && compared {

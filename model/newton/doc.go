@@ -1,3 +1,4 @@
-// Package newton finds the weights at which a sum over the patients of all hospitals is least. The sum is convex. Each hospital adds
-// its loss and derivatives at the shared weights, and all take the same step of Newton's method, with the same bits.
+// Package newton minimises a convex loss, summed over the patients of all hospitals, by Newton's method with step halving. Each
+// hospital adds its loss, gradient and Hessian at the shared weights, and all take the same step, with the same bits. For that,
+// products are wrapped in float64(…), which keeps the compiler from fusing them with an addition.
 package newton

@@ -7,35 +7,46 @@ import (
 	"consilium/model/cholesky"
 )
 
-// Search is how a search stands, in named numbers. "weights" hold where it begins.
+// Search is the state of a minimisation, as named vectors. A new search needs only "weights". The keys are:
+//
+//	weights    where the next sum is evaluated
+//	from       the last accepted weights, towards which a bad step is halved
+//	loss       the loss at "from"; once the search has ended, the predicted loss at "weights"
+//	second     the Hessian at "from", as its upper triangle
+//	decrement  the squared Newton decrement of the last step
+//	slow       the number of consecutive steps without quadratic convergence
+//	dependent  1 for each column that is linearly dependent on earlier ones
+//	moving     1 for each weight that diverges
+//	steps      the number of sums taken
+//	outcome    one of the constants below
 type Search map[string][]float64
 
-// How a search stands, as "outcome".
+// The values of "outcome".
 const (
 	Searching  = iota
 	Found      // "weights" are the optimum, "second" the Hessian there
-	Endless    // weights grow for ever, those that "moving" marks: they separate patients with the event from those without
-	Unfinished // for whoever allows so many steps only
+	Endless    // separation: the weights that "moving" marks diverge, and no finite optimum exists
+	Unfinished // set by a caller whose limit on steps is reached
 )
 
 const (
 	// The squared decrement λ² = gᵀH⁻¹g is the squared length of a step in standard errors.
 	smallDecrement = 1e-13
 
-	// Near an optimum each step is far shorter than the one before. Steps that are not have none
-	// before them (Bach 2010, Electronic Journal of Statistics 4, 384).
+	// Near a finite optimum Newton's method converges quadratically (Bach 2010, Electronic Journal of Statistics 4, 384). So if λ² is
+	// below slowDecrement and yet keeps slowRatio of its size for slowSteps steps in a row, there is no such optimum.
 	slowDecrement = 1e-3
 	slowRatio     = 0.25
 	slowSteps     = 3
-	shareOfStep   = 0.1 // a column takes part in it if it moves by so much of what the first does
+	shareOfStep   = 0.1 // a weight counts as diverging if its step is at least this share of the largest
 
-	noise = 1e-13 // what rounding leaves of a zero in a sum
+	noise = 1e-13 // the rounding error of a sum that should be zero
 
-	SmallestPivot = 1e-11   // is 1−R² of a column that the others do not explain.
+	SmallestPivot = 1e-11   // is the least 1−R² at which a column counts as independent of the earlier ones.
 	WorstLoss     = 1 << 45 // is worse than any loss from which a search continues.
 )
 
-// One is a single figure, 0 when it is not known.
+// One returns the scalar of that name, or 0 if it is not set.
 func (s Search) One(name string) float64 {
 	if len(s[name]) == 0 {
 		return 0
@@ -43,7 +54,8 @@ func (s Search) One(name string) float64 {
 	return s[name][0]
 }
 
-// Part is a hospital's part of a sum, its loss first. Weights so bad that numbers overflow count as worse than any.
+// Part guards a hospital's contribution, whose first value is the loss, against overflow. If any value is too large or NaN, it
+// overwrites the contribution with WorstLoss and zeros, so that [Search.Take] halves the step.
 func Part(values []float64) []float64 {
 	for _, x := range values {
 		if !(math.Abs(x) < WorstLoss) {
@@ -67,14 +79,16 @@ func Curve(second []float64, times float64, x []float64) {
 	}
 }
 
-// Factors are those of a Hessian, without columns that others explain.
+// Factors returns the Cholesky factorisation of a Hessian of order k, with linearly dependent columns left out. The matrix is scaled to
+// a unit diagonal, which magnifies rounding errors by up to 1/smallest diagonal entry, so the tolerance grows with that.
 func Factors(second []float64, k int) *cholesky.Factors {
 	return cholesky.Factor(second, k, noise, func(smallest float64) float64 {
 		return max(SmallestPivot, float64(8*k)*noise/smallest)
 	})
 }
 
-// Take follows a sum at "weights": weights ← weights − H⁻¹g, or half of the last step where that made things worse.
+// Take returns the search after the loss, gradient g (first) and Hessian H (second) were summed at "weights". It steps to weights −
+// H⁻¹g, or halves the last step if the loss has risen by more than rounding.
 func (s Search) Take(loss float64, first, second []float64) Search {
 	next, before := maps.Clone(s), s.One("loss")
 	next["steps"] = []float64{s.One("steps") + 1}
@@ -82,6 +96,7 @@ func (s Search) Take(loss float64, first, second []float64) Search {
 		s.step(next, loss, first, second)
 		return next
 	}
+
 	half := make([]float64, len(first))
 	for i, w := range s["weights"] {
 		half[i] = (s["from"][i] + w) / 2
@@ -90,37 +105,43 @@ func (s Search) Take(loss float64, first, second []float64) Search {
 	return next
 }
 
-// step goes on from weights that are better than those before, and writes to next.
+// step takes a Newton step from accepted weights, decides whether the search has ended, and writes the result to next.
 func (s Search) step(next Search, loss float64, first, second []float64) {
 	c := Factors(second, len(first))
 	dependent := make([]float64, len(first))
 	for _, j := range c.Dependent {
 		dependent[j] = 1
 	}
+
+	// move is H⁻¹g, and the decrement gᵀH⁻¹g = ‖u‖².
 	u := c.Forward(first)
 	move, decrement := c.Solve(u), cholesky.Dot(u, u)
 	weights := make([]float64, len(move))
 	for i, w := range s["weights"] {
 		weights[i] = w - move[i]
 	}
+
 	slow := 0.0
 	if s["loss"] != nil && s.One("decrement") <= slowDecrement && decrement >= float64(slowRatio*s.One("decrement")) {
 		slow = s.One("slow") + 1
 	}
+
+	// loss − λ²/2 is the minimum of the quadratic approximation: the final loss if the search ends here.
 	maps.Copy(next, Search{"loss": {loss - decrement/2}, "decrement": {decrement}, "slow": {slow}, "from": s["weights"],
 		"weights": weights, "dependent": dependent, "second": second})
 	if before := s["dependent"]; before != nil && newly(dependent, before) != nil {
-		// Nobody's outcome depends on a column any more, which it did before.
+		// The Hessian has lost rank: the patients who determined a weight are now predicted with certainty, which is separation.
 		maps.Copy(next, Search{"outcome": {Endless}, "dependent": before, "moving": newly(dependent, before)})
 		return
 	}
+
 	switch {
 	case decrement <= smallDecrement:
 		next["outcome"] = []float64{Found}
 	case slow >= slowSteps:
 		maps.Copy(next, Search{"outcome": {Endless}, "moving": Moving(move)})
 	default:
-		next["loss"] = []float64{loss}
+		next["loss"] = []float64{loss} // the next sum is compared with the observed loss, not the predicted one
 	}
 }
 
@@ -138,7 +159,7 @@ func newly(now, before []float64) []float64 {
 	return marked
 }
 
-// Moving marks the columns that take part in a step without end.
+// Moving marks with 1 the weights that take a large part in a step. Under separation, these are the ones that diverge.
 func Moving(move []float64) []float64 {
 	largest, marked := 0.0, make([]float64, len(move))
 	for _, m := range move {

@@ -19,7 +19,7 @@ const (
 	typeDouble = 11
 )
 
-// graph is a computation that grows node by node. What a node makes has a name, by which others take it.
+// graph is an ONNX GraphProto under construction, with its parts already encoded. Nodes refer to values by name.
 type graph struct {
 	nodes     [][]byte
 	constants [][]byte
@@ -28,7 +28,7 @@ type graph struct {
 	named     int
 }
 
-// node adds an operator that makes something of that name.
+// node adds a NodeProto (1 input, 2 output, 4 op_type, 5 attribute) whose output has the given name, and returns that name.
 func (g *graph) node(name, operator string, inputs []string, attributes ...[]byte) string {
 	var b []byte
 	for _, input := range inputs {
@@ -48,13 +48,13 @@ func (g *graph) call(operator string, inputs ...string) string {
 	return g.node(g.name(), operator, inputs)
 }
 
-// name is one that no variable has: those begin with a letter.
+// name returns a fresh name for an intermediate value. It is a number, so it cannot clash with a variable's.
 func (g *graph) name() string {
 	g.named++
 	return strconv.Itoa(g.named)
 }
 
-// whole is an attribute that is a whole number.
+// whole encodes an integer AttributeProto (1 name, 3 i, 20 type).
 func whole(name string, value int64) []byte {
 	const isInt = 2
 	b := text(nil, 1, name)
@@ -62,7 +62,7 @@ func whole(name string, value int64) []byte {
 	return number(b, 20, isInt)
 }
 
-// doubles is a constant with some dimensions, a single number without any.
+// doubles adds a constant tensor with these dimensions, or a scalar if there are none.
 func (g *graph) doubles(values []float64, dimensions ...int) string {
 	raw := make([]byte, 0, 8*len(values))
 	for _, x := range values {
@@ -82,6 +82,8 @@ func (g *graph) axis() string {
 	return g.constant(typeInt64, []int{1}, func(b []byte) []byte { return text(b, 9, string(binary.LittleEndian.AppendUint64(nil, 1))) })
 }
 
+// constant adds a TensorProto (1 dims, 2 data_type, 8 name) and returns its name. data appends the values, as 6 string_data or 9
+// raw_data.
 func (g *graph) constant(kind uint64, dimensions []int, data func([]byte) []byte) string {
 	name := g.name()
 	var b []byte
@@ -99,7 +101,7 @@ func (g *graph) no() string {
 	return g.constant(typeBool, nil, func(b []byte) []byte { return text(b, 9, "\x00") })
 }
 
-// patients describes an input or output: a list with a value for each patient.
+// patients encodes the ValueInfoProto (1 name, 2 type, 3 doc_string) of an input or output: a vector with a value for each patient.
 func patients(name string, kind uint64, about string) []byte {
 	shape := message(nil, 1, text(nil, 2, "patients"))
 	tensor := message(number(nil, 1, kind), 2, shape)
@@ -108,7 +110,7 @@ func patients(name string, kind uint64, about string) []byte {
 	return text(b, 3, about)
 }
 
-// file is a whole model with notes for people and programs.
+// file encodes the ModelProto (1 ir_version, 2 producer_name, 6 doc_string, 7 graph, 8 opset_import, 14 metadata_props).
 func (g *graph) file(about string, notes [][2]string) []byte {
 	var inside []byte
 	for _, part := range []struct {

@@ -23,6 +23,7 @@ func Marshal(m *fitted.Model) ([]byte, error) {
 	if m.Scale == fitted.Class {
 		return nil, errors.New("a network for more than two classes has no ONNX form here: use predict, or the weights in its JSON file")
 	}
+
 	for _, name := range m.Variables() {
 		b.input(m.Dictionary.Find(name))
 	}
@@ -36,10 +37,13 @@ func Marshal(m *fitted.Model) ([]byte, error) {
 	for _, guard := range b.guards {
 		score = b.call("Add", score, guard)
 	}
+
+	// Inputs and outputs share one namespace.
 	output := "prediction"
 	for m.Dictionary.Find(output) != nil {
 		output += "_"
 	}
+
 	operator := map[fitted.Scale]string{fitted.Probability: "Sigmoid", fitted.Count: "Exp", fitted.Hazard: "Exp",
 		fitted.Value: "Identity"}[m.Scale]
 	b.node(output, operator, []string{score})
@@ -60,7 +64,7 @@ type builder struct {
 	guards []string                 // 0, but NaN for a text that is no level
 }
 
-// input takes a variable's values, and sees to it that nothing is said beyond its range.
+// input declares a variable as an input. A number outside its range, or a text that is no level, makes the prediction NaN.
 func (b *builder) input(v *table.Variable) {
 	if v.Levels == nil {
 		b.inputs = append(b.inputs, patients(v.Name, typeDouble, about(v)))
@@ -78,7 +82,7 @@ func (b *builder) input(v *table.Variable) {
 	b.guards = append(b.guards, b.call("Where", known, b.double(0), b.double(math.NaN())))
 }
 
-// about says what stands in an input.
+// about returns the description of an input.
 func about(v *table.Variable) string {
 	text := v.Label
 	if v.Unit != "" {
@@ -90,6 +94,7 @@ func about(v *table.Variable) string {
 	return text
 }
 
+// factor adds the nodes that compute a factor, and returns the name of their result, as all methods below do.
 func (b *builder) factor(f fitted.Factor) string {
 	if f.Spline != nil {
 		return b.spline(b.factor(fitted.Factor{Variable: f.Variable, Function: f.Spline.Of}), f.Spline)
@@ -123,7 +128,7 @@ func (b *builder) spline(x string, s *fitted.Spline) string {
 	return value
 }
 
-// column is the product of its factors, of which there is one at least.
+// column multiplies the factors of a column, which has at least one.
 func (b *builder) column(c fitted.Column) string {
 	product := b.factor(c.Factors[0])
 	for _, f := range c.Factors[1:] {
@@ -132,7 +137,7 @@ func (b *builder) column(c fitted.Column) string {
 	return product
 }
 
-// sum is that of coefficients times columns. Where there is no estimate, it is NaN unless the column is 0.
+// sum computes the linear predictor. A coefficient without an estimate makes it NaN, unless its column is 0.
 func (b *builder) sum(coefficients []fitted.Coefficient) string {
 	score := b.double(0)
 	for _, c := range coefficients {

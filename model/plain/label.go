@@ -18,7 +18,7 @@ func Label(name string, d *table.Dictionary) string {
 	return inSentence(strings.TrimSpace(label))
 }
 
-// Labels is Label of each.
+// Labels returns the [Label] of each name.
 func Labels(names []string, d *table.Dictionary) []string {
 	labels := make([]string, len(names))
 	for i, name := range names {

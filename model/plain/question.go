@@ -86,6 +86,8 @@ func Read(text string, d *table.Dictionary) (a Asked) {
 	if err != nil || e.Kind != formula.Call || len(e.Args) == 0 || d == nil {
 		return a
 	}
+
+	// Take off a last argument subset = …, without the outer brackets that String adds.
 	if last := e.Args[len(e.Args)-1]; last.Kind == formula.Operator && last.Text == "=" && last.Args[0].Text == "subset" {
 		if e.Args, a.subset = e.Args[:len(e.Args)-1], last.Args[1].String(); last.Args[1].Kind == formula.Operator {
 			a.subset = a.subset[1 : len(a.subset)-1]
@@ -94,18 +96,21 @@ func Read(text string, d *table.Dictionary) (a Asked) {
 			return Asked{}
 		}
 	}
+
 	formulas := func(part formula.Expr) bool {
 		return part.Kind == formula.Call && len(part.Args) > 0 && part.Args[0].Text == "~"
 	}
 	if inner := e.Find(formulas); inner != nil { // such as glm(…) in confint(glm(…))
 		e = *inner
 	}
+
 	e = e.Replace(func(part formula.Expr) formula.Expr {
-		if part.Kind == formula.Operator && part.Text == "|" { // whose patients are alike
+		if part.Kind == formula.Operator && part.Text == "|" { // drop the grouping of a random intercept, (1 | hospital)
 			return part.Args[0]
 		}
 		return part
 	})
+
 	if a.Kind = e.Text; a.Kind == "t.test" || a.Kind == "wilcox.test" {
 		a.Kind = "table1"
 	}
@@ -119,6 +124,8 @@ func Read(text string, d *table.Dictionary) (a Asked) {
 		}
 		return names
 	}
+
+	// The kind of question decides what the two sides of its formula mean.
 	first := e.Args[0]
 	switch {
 	case a.Kind == "table":
@@ -136,7 +143,7 @@ func Read(text string, d *table.Dictionary) (a Asked) {
 			outcome = outcome.Args[len(outcome.Args)-1] // the event; before it stands the time
 		}
 		a.Outcome, a.Of = words.And(Labels(variables(outcome), d)), Labels(variables(first.Args[1]), d)
-		if slices.Contains(first.Args[1].Names(), ".") {
+		if slices.Contains(first.Args[1].Names(), ".") { // as in R: all other variables
 			var others []string
 			for _, v := range d.Variables {
 				if v.File == nil && !v.Identifier && !slices.Contains(first.Args[0].Names(), v.Name) {
@@ -152,7 +159,7 @@ func Read(text string, d *table.Dictionary) (a Asked) {
 	return a
 }
 
-// YesNo reports whether patients have what a variable is called, or not.
+// YesNo reports whether a variable is binary with levels such as no/yes, so that one can speak of patients with and without it.
 func YesNo(v *table.Variable) bool {
 	if v == nil || len(v.Levels) != 2 {
 		return false

@@ -42,6 +42,7 @@ func sampledGaussian(q, z float64, order int) float64 {
 		return alpha / (2 * z * z)
 	}
 
+	// The terms overflow, so they are summed by log-sum-exp. logBinomial is ln(C(α, k) qᵏ (1−q)^(α−k)), updated from k to k+1.
 	logTerms := make([]float64, order+1)
 	logBinomial, logOdds := alpha*math.Log1p(-q), math.Log(q/(1-q))
 	for i := range logTerms {

@@ -5,6 +5,8 @@ import (
 	"math"
 )
 
+// A product in float64(…) cannot be fused with an addition, so it has the same bits on every machine.
+
 // Scale is the fixed point of a sum of clipped vectors. A hospital adds its patients' vectors in floating point, encodes the sum,
 // and adds the noise of [AddNoise]. With or without any one patient, its encoded sums are at most Sensitivity apart.
 type Scale struct {
@@ -99,6 +101,8 @@ func (m Metrics) AddPatient(sum, values []float64) {
 func (m Metrics) Means(sum []int64, hospitals int) (means []float64, patients int) {
 	for i, r := range m.Ranges {
 		mean, count := math.NaN(), m.Decode(sum[2*i]+sum[2*i+1])
+
+		// The count is the sum of two noisy words, hence √2.
 		if count >= max(1, minSignal*math.Sqrt2*m.Noise(hospitals)) {
 			mean = r[0] + float64((r[1]-r[0])*max(0, min(1, m.Decode(sum[2*i])/count)))
 			patients = max(patients, int(math.Round(count)))

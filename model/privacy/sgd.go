@@ -58,6 +58,7 @@ func Calibrate(s Settings) (*SGD, error) {
 		return nil, fmt.Errorf("privacy: delta = %v is below the error of the noise's sampler at epsilon = %v: raise it above %.1g",
 			s.Delta, s.Epsilon, s.Delta-delta)
 	}
+
 	suffices := func(multiples int) bool {
 		charge.Multiplier = float64(multiples) / multiplierGrid
 		return Compose(delta, charge) <= s.Epsilon
@@ -116,6 +117,7 @@ func (m *SGD) SetupScale(length int, norm float64) (Scale, error) {
 // GradientScale returns the scale of a round's sum of gradients. The mean gradient is the decoded sum divided by the expected size
 // of the batch: Sampling times the noisy count of the training patients.
 func (m *SGD) GradientScale(weights int) (Scale, error) {
+	// The multiplier is the standard deviation of the guaranteed noise, Width·√Noises, divided by the sensitivity.
 	return newScale(int64(Width*math.Sqrt(float64(m.Noises))/m.Charge.Multiplier), weights, m.Clip)
 }
 
@@ -126,6 +128,8 @@ func (m *SGD) GradientScale(weights int) (Scale, error) {
 // α(α−1)/2 pairs of α draws, and by Harris's inequality at least the product of the pairs' expectations.
 func (m *SGD) Metrics(ranges [][2]float64, evaluations int) (Metrics, error) {
 	rho := float64(m.Rounds) * sampledGaussian(m.Sampling, m.Charge.Multiplier, minOrder) / minOrder
+
+	// Each metric adds a pair (u, 1−u) of norm at most 1.
 	scale, err := newScale(Bound(rho/float64(evaluations), m.Noises), 2*len(ranges), math.Sqrt(float64(len(ranges))))
 	return Metrics{scale, ranges}, err
 }

@@ -20,7 +20,8 @@ type AUC struct {
 	ConfLow, ConfHigh float64
 }
 
-// IsAccurate reports whether the estimate is certainly within 0.01 of the pooled AUC, so that it can stand without its bounds.
+// IsAccurate reports whether the estimate is certainly within 0.01 of the pooled AUC, so that it can stand without its bounds. All
+// three figures are multiples of 0.01, so comparing with 0.015 is safe from rounding.
 func (a AUC) IsAccurate() bool { return max(a.Estimate-a.Low, a.High-a.Estimate) < 0.015 }
 
 // AUCOf computes the AUC from the sum of [Counts]. It reports false if there is no pair.
@@ -30,6 +31,7 @@ func AUCOf(lots []float64) (AUC, bool) {
 		return AUC{}, false
 	}
 
+	// The bounds are rounded outwards. slack keeps a rounding error from moving them by a whole hundredth.
 	const slack, z95 = 1e-9, 1.959963984540054
 	a := AUC{Estimate: twoDecimals(estimate), Low: math.Floor(float64(100*least)+slack) / 100, High: math.Ceil(float64(100*most)-slack) / 100}
 
@@ -49,6 +51,7 @@ func Area(lots []float64) float64 {
 
 func twoDecimals(x float64) float64 { return math.Round(100*x) / 100 }
 
+// outcomesOf returns the numbers of a group's patients with and without the event.
 func outcomesOf(lot []float64) (with, without float64) {
 	return lot[lotEvents], lot[lotPatients] - lot[lotEvents]
 }
@@ -58,6 +61,8 @@ func concordance(lots []float64) (least, estimate, most float64) {
 	var below, events float64
 	for lot := range slices.Chunk(lots, LotLength) {
 		with, without := outcomesOf(lot)
+
+		// Pairs with a patient of a lower group (below counts those without the event) are concordant. Pairs within the group are open.
 		decided, open := float64(with*below), float64(with*without)
 		estimate += decided + float64(open*concordanceWithin(lot))
 		if isTied(lot) {
@@ -79,6 +84,9 @@ func concordanceWithin(lot []float64) float64 {
 		return 0.5
 	}
 
+	// With aₖ and bₖ the mean of Pₖ among those with and without the event, the densities are Σ (2k+1)·aₖ·Pₖ and the same in b.
+	// Integrating one against the other's distribution function gives ½·(1 + Σ (aₖ₊₁·bₖ − aₖ·bₖ₊₁)), with a₀ = b₀ = 1. The slices hold
+	// sums, and begin at P₁.
 	a, b := lot[lotWith:lotWithout], lot[lotWithout:LotLength]
 	twice := 1 + a[0]/with - b[0]/without
 	for k := range moments - 1 {
@@ -91,7 +99,7 @@ func concordanceWithin(lot []float64) float64 {
 // scores have the same place, so there nothing follows from a variance of 0.
 func isTied(lot []float64) bool {
 	mean := (lot[lotWith] + lot[lotWithout]) / lot[lotPatients]
-	square := (1 + 2*(lot[lotWith+1]+lot[lotWithout+1])/lot[lotPatients]) / 3
+	square := (1 + 2*(lot[lotWith+1]+lot[lotWithout+1])/lot[lotPatients]) / 3 // the mean of u², since P₂(u) = (3u²−1)/2
 	return math.Abs(square-float64(mean*mean)) < 1e-9 && math.Abs(mean) < 0.999
 }
 
@@ -110,6 +118,7 @@ func stdError(lots []float64, auc float64) float64 {
 		with, without := outcomesOf(lot)
 		share, variance := concordanceWithin(lot), 0.
 		if !isTied(lot) {
+			// (Q₁ + Q₂)/2 − A², with Q₁ = A/(2−A) and Q₂ = 2A²/(1+A) for the group's own AUC A.
 			variance = (share/(2-share)+2*share*share/(1+share))/2 - share*share
 		}
 

@@ -1,7 +1,7 @@
 // Package ranking computes the AUC and the calibration of scores across hospitals, without revealing a small group.
 //
-// There are at most ten groups of similar scores. Their limits are agreed before anybody is counted: tenths of a normal distribution
-// with the scores' mean and SD. First hospitals say of each group whether they have enough patients with the event and
-// without it (package disclosure), and limits fall until enough are left without any one hospital's. Only then groups are counted.
-// [AUCOf] gives the AUC with the bounds that these counts allow.
+// Scores are binned at the deciles of a normal distribution with their mean and standard deviation, so the bins (tenths) are fixed
+// before anybody is counted. A first sum ([Sizes]) shows whether each bin has enough patients with and without the event (package
+// disclosure). Adjacent bins are merged into groups (lots) until all have, even without any one hospital's patients. Only then does a
+// second sum ([Counts]) count the groups. [AUCOf] gives the AUC with the bounds that these counts allow.
 package ranking

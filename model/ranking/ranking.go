@@ -7,17 +7,17 @@ import (
 	"consilium/model/disclosure"
 )
 
-// Patient is one whom a model has scored. Outcome is 1 with the event, else 0.
+// Patient is a patient whom a model has scored. Outcome is 1 with the event, else 0.
 type Patient struct{ Score, Outcome, Probability float64 }
 
-// Scale is where scores are: their mean and standard deviation.
+// Scale holds the mean (Middle) and standard deviation (Spread) of the scores, which fix the bins.
 type Scale struct {
 	Middle float64
 	Spread float64
-	Open   bool // one person may see each patient
+	Open   bool // no disclosure rules apply, so bins are not merged
 }
 
-// Length is that of the coming sum: the sizes, or what follows from their sum. It is 0 where patients are too few.
+// Length returns the length of the next sum: of [Sizes] while sizes is nil, and then of [Counts]. It is 0 if patients are too few.
 func (s Scale) Length(sizes []float64) int {
 	if sizes == nil {
 		return SizesLength
@@ -25,7 +25,7 @@ func (s Scale) Length(sizes []float64) int {
 	return LotLength * len(s.lots(sizes))
 }
 
-// Add is a hospital's part of that sum. Scores are log-odds, and an outcome is 1 with the event, else 0.
+// Add returns a hospital's contribution to the next sum. Scores are log-odds, and an outcome is 1 with the event, else 0.
 func (s Scale) Add(sizes, scores, outcomes []float64) []float64 {
 	patients := make([]Patient, len(scores))
 	for i, x := range scores {
@@ -44,12 +44,12 @@ func (s Scale) lots(sizes []float64) [][]int {
 	return Lots(sizes)
 }
 
-// limits between tenths of a normal distribution.
+// limits are the deciles of the standard normal distribution.
 var limits = []float64{-1.2816, -0.8416, -0.5244, -0.2533, 0, 0.2533, 0.5244, 0.8416, 1.2816}
 
 const tenths = 10
 
-// SizesLength is how many numbers Sizes has.
+// SizesLength is the length of [Sizes].
 const SizesLength = 2 * disclosure.Steps * (tenths + 1)
 
 // The sums of a group, in this order.
@@ -65,10 +65,11 @@ const (
 	LotLength = lotWithout + moments // the number of sums
 )
 
-// moments are Legendre's polynomials of a score's place in its group, from 0 to 1, but for the first, which is 1.
+// moments is the number of Legendre moments, P₁ to P₄, that are summed of a score's relative position in its group. They describe the
+// distribution of scores within the group. P₀ is 1, and its sum is the count.
 const moments = 4
 
-// inTenths are a hospital's patients by their scores.
+// inTenths bins a hospital's patients by their scores.
 func inTenths(patients []Patient, s Scale) [][]Patient {
 	all := make([][]Patient, tenths, tenths+1)
 	for _, p := range patients {
@@ -81,7 +82,8 @@ func inTenths(patients []Patient, s Scale) [][]Patient {
 	return all
 }
 
-// Sizes is a hospital's part of the first sum: of each tenth, and of all, the size of those with the event, and of those without.
+// Sizes returns a hospital's contribution to the first sum. For each bin, and then for all patients, it holds the [disclosure.Size] of
+// those with the event and of those without.
 func Sizes(patients []Patient, s Scale) (part []float64) {
 	for _, tenth := range append(inTenths(patients, s), patients) {
 		events := 0
@@ -93,13 +95,15 @@ func Sizes(patients []Patient, s Scale) (part []float64) {
 	return part
 }
 
-// Lots are the groups that follow from that sum: tenths next to each other. It is nil where all together are too few.
+// Lots returns the groups of adjacent bins that the sum of [Sizes] allows, or nil if all patients together are too few.
 func Lots(sizes []float64) [][]int {
 	in := func(i int) []disclosure.Size {
 		return []disclosure.Size{disclosure.SizeAt(sizes, 2*i), disclosure.SizeAt(sizes, 2*i+1)}
 	}
 	lots := disclosure.Lots(tenths, in)
-	if all := in(tenths); lots == nil && !all[0].Shows(true) && !all[1].Shows(true) { // who are enough, but in no tenth
+
+	// The bins' sizes are lower bounds. If they do not suffice but the overall size does, all patients form one group.
+	if all := in(tenths); lots == nil && !all[0].Shows(true) && !all[1].Shows(true) {
 		return [][]int{slices.Concat(everyTenth()...)}
 	}
 	return lots
@@ -112,7 +116,7 @@ func everyTenth() (lots [][]int) {
 	return lots
 }
 
-// Counts is a hospital's part of the second sum: LotLength numbers of each group.
+// Counts returns a hospital's contribution to the second sum: LotLength numbers for each group.
 func Counts(patients []Patient, s Scale, lots [][]int) (part []float64) {
 	all := inTenths(patients, s)
 	for _, lot := range lots {
@@ -125,7 +129,7 @@ func Counts(patients []Patient, s Scale, lots [][]int) (part []float64) {
 	return part
 }
 
-// counts returns the sums of a group whose places begin at from.
+// counts returns the sums of a group that covers the places (see place) from from to from+width.
 func counts(patients []Patient, s Scale, from, width float64) []float64 {
 	lot := make([]float64, LotLength)
 	for _, p := range patients {
@@ -140,7 +144,7 @@ func counts(patients []Patient, s Scale, from, width float64) []float64 {
 	return lot
 }
 
-// place is the share of a normal distribution that is below a score.
+// place maps a score to [0, 1] by the normal distribution function, so that each bin has the width 0.1.
 func (s Scale) place(score float64) float64 {
 	if !(s.Spread > 0) {
 		return 0
@@ -148,7 +152,7 @@ func (s Scale) place(score float64) float64 {
 	return math.Erfc((s.Middle-score)/s.Spread/math.Sqrt2) / 2
 }
 
-// legendre are the polynomials at x, from 0 to 1.
+// legendre returns the Legendre polynomials P₁ to P₄ at 2x−1, for x clipped to [0, 1], by Bonnet's recursion.
 func legendre(x float64) (p [moments]float64) {
 	before, last := 1., 2*min(1, max(0, x))-1
 	first := last
@@ -160,10 +164,10 @@ func legendre(x float64) (p [moments]float64) {
 	return p
 }
 
-// Group is patients whom a model gives similar probabilities.
+// Group is a row of a calibration table: the patients with similar scores, and their observed and expected events.
 type Group struct{ Patients, Events, Predicted float64 }
 
-// Groups are those that opened, from the lowest scores to the highest, without such as nobody is in.
+// Groups returns the non-empty groups of the sum of [Counts], from the lowest scores to the highest.
 func Groups(lots []float64) (list []Group) {
 	for lot := range slices.Chunk(lots, LotLength) {
 		if lot[lotPatients] > 0 {

@@ -1,5 +1,7 @@
 package ranking
 
+// This file serves the stored results of earlier releases of the software.
+
 // releasedCorrection is what releases up to 0.4.0 added to the concordance within a group: by how much the pairs within hospitals
 // differed from their estimate. That is wrong for pairs across unequal hospitals. Its three sums are 0 in new studies, and stored
 // studies keep their figures.

@@ -36,6 +36,7 @@ func baseline(a analysis.Answer, d *table.Dictionary) grid {
 	return g
 }
 
+// variable returns the rows of one variable in a Table 1: its mean and median, or a row for each level.
 func variable(cells []analysis.Cell, groups []string, tests []analysis.Comparison, d *table.Dictionary) grid {
 	name := cells[0].Variable
 	line := func(label, level string, show func(analysis.Cell) string) []string {
@@ -46,6 +47,7 @@ func variable(cells []analysis.Cell, groups []string, tests []analysis.Compariso
 		}
 		return row
 	}
+
 	behind, whole := digitsBehind(cells)
 	decimal := func(x analysis.Number) string { return fixed(x, behind) }
 	mean, value := decimal, func(x analysis.Number) string { return fixed(x, max(behind, quartileDigits(cells))) }
@@ -55,6 +57,7 @@ func variable(cells []analysis.Cell, groups []string, tests []analysis.Compariso
 	if d != nil && d.Find(name) != nil && d.Find(name).Date {
 		mean, value = day, day
 	}
+
 	var g grid
 	if cells[0].Level == "" {
 		g = grid{
@@ -82,6 +85,7 @@ func variable(cells []analysis.Cell, groups []string, tests []analysis.Compariso
 	if slices.ContainsFunc(cells, func(c analysis.Cell) bool { return c.Missing != 0 }) {
 		g = append(g, line("  missing", cells[0].Level, func(c analysis.Cell) string { return c.Missing.String() }))
 	}
+
 	for _, t := range tests {
 		if t.Variable == name {
 			g[0] = append(g[0], compared(t)...)
@@ -93,8 +97,8 @@ func variable(cells []analysis.Cell, groups []string, tests []analysis.Compariso
 	return g
 }
 
-// digitsBehind returns how many decimals all figures of a number have. It is one, if that gives the standard deviation of all
-// patients at least two digits, and none from 100 on. whole says that all quartiles are whole numbers, and need no decimals.
+// digitsBehind returns the decimals for a numeric variable: at least one, and enough for two significant digits of the overall standard
+// deviation, but none if that is 100 or more. whole says that all quartiles are integers, and need no decimals.
 func digitsBehind(cells []analysis.Cell) (behind int, whole bool) {
 	sd := 1.
 	whole = true
@@ -142,6 +146,7 @@ func share(c analysis.Cell) string {
 	return c.N.String() + " (" + fixed(*c.Percent, 1) + ")"
 }
 
+// compared returns the cells for p and the standardised mean difference (SMD).
 func compared(t analysis.Comparison) []string {
 	p, smd := none, none
 	for _, test := range []*analysis.Number{t.ChiSq, t.Welch} {

@@ -8,7 +8,7 @@ import (
 	"consilium/model/table"
 )
 
-// curve shows survival, or the incidence of each cause, and the number at risk. The times are the same for all groups.
+// curve returns a table of the survival, or of each cause's incidence, with the number at risk. The times are the same for all groups.
 func curve(a analysis.Answer, d *table.Dictionary) grid {
 	g := grid{{"", "time", "at risk", curveKind(a).share, "95 % interval"}}
 	for _, group := range groups(a.Curve) {
@@ -21,6 +21,8 @@ func curve(a analysis.Answer, d *table.Dictionary) grid {
 			g = append(g, []string{curveName(group[0], d), short(e.Time, 6), atRisk(e), share,
 				fixed(e.ConfLow, 3) + " to " + fixed(e.ConfHigh, 3)})
 		}
+
+		// Times that were asked for, and lie beyond the curve.
 		for _, late := range a.Times[min(len(values), len(a.Times)):] {
 			g = append(g, []string{curveName(group[0], d), short(late, 6), none, none, "after the curve ends"})
 		}
@@ -96,7 +98,7 @@ func interpolation(a analysis.Answer) string {
 		slices.ContainsFunc(a.Median, func(m analysis.Median) bool { return hasBounds(m.Bounds) }) {
 		text += " A range gives the least and the greatest value that the exact times allow."
 	}
-	if from, to, found := steepInterval(a.Curve); found && a.Step == 0 { // on a fixed grid there are no bounds
+	if from, to, found := steepInterval(a.Curve); found && a.Step == 0 { // on a fixed grid no bounds show this
 		text += " From time " + short(from, 6) + " to " + short(to, 6) + " a curve changes too fast for that: do not report a median, " +
 			"a value or a confidence interval that lies between these times."
 	}
@@ -116,12 +118,14 @@ func steepInterval(curves []analysis.Point) (from, to analysis.Number, found boo
 		for _, p := range curve {
 			after := float64(p.Estimate)
 			if p.Cause != "" {
-				after = 1 - after
+				after = 1 - after // a cumulative incidence rises: treat it as a survival curve
 			}
 			if !math.IsNaN(float64(p.StdError)) { // a curve that has reached 0 has none
 				stdError = float64(p.StdError)
 			}
 
+			// In the middle of an interval the straight line is at the arithmetic mean of its ends, and the curve of a constant hazard
+			// at their geometric mean.
 			if p.Time > start && before-after >= minSteepFall && (before+after)/2-math.Sqrt(before*after) > stdError {
 				from, to, found = min(from, start), max(to, p.Time), true
 			}

@@ -25,6 +25,7 @@ func survivalFigure(a analysis.Answer, d *table.Dictionary) (*drawn, error) {
 		XTicks: axisTimes(a),
 		Below:  &figure.Below{Title: "At risk"},
 	}
+
 	var outlines []figure.Curve
 	for i, group := range groups(a.Curve) {
 		c := figure.Curve{Name: curveName(group[0], d), Style: figure.Style(i % 4)}
@@ -36,6 +37,8 @@ func survivalFigure(a analysis.Answer, d *table.Dictionary) (*drawn, error) {
 		before := analysis.Point{Estimate: start, ConfLow: start, ConfHigh: start}
 		add(0, before)
 		for _, p := range group {
+			// Repeating the previous value makes the curve level: up to an exact time, or up to one step before an interval's first
+			// time.
 			if !a.Intervals {
 				add(float64(p.Time), before)
 			} else if level := p.Start - a.Step; a.Step > 0 && level > before.Time {
@@ -44,6 +47,8 @@ func survivalFigure(a analysis.Answer, d *table.Dictionary) (*drawn, error) {
 			add(float64(p.Time), p)
 			before = p
 		}
+
+		// The numbers at risk, for the table below the axis.
 		row, values := []string{group[0].Risk.String()}, valuesOf(a, group, times(a.Curve))
 		for tick := range f.XTicks[1:] {
 			switch {
@@ -101,6 +106,8 @@ func boundsOutline(a analysis.Answer, curve []analysis.Point) figure.Curve {
 		middle := valuesOf(a, curve, []analysis.Number{(p.Start + p.Time) / 2})[0]
 		if from, to := float64(max(0, p.Start-a.Step)), float64(p.Time); hasBounds(middle.Bounds) {
 			low, high := float64(middle.Bounds[0]), float64(middle.Bounds[1])
+
+			// The four corners and back to the first; NaN breaks the line before the next box.
 			c.X, c.Y = append(c.X, from, to, to, from, from, from), append(c.Y, high, high, low, low, high, math.NaN())
 		}
 	}

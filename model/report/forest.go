@@ -7,7 +7,8 @@ import (
 	"consilium/model/analysis"
 )
 
-// forest is the axis for a column of intervals. Places on it are in per cent of its width.
+// forest is the axis of a forest plot, which is a column of the table. Positions on it are in per cent of its width. low and high are
+// on the scale of the coefficients, so they are logarithms for ratios.
 type forest struct {
 	None  float64 // where there is no difference
 	Ticks []tick
@@ -41,6 +42,7 @@ func (t *tableView) addForest(terms []analysis.Term) {
 			f.low, f.high = min(f.low, x[1]), max(f.high, x[2])
 		}
 	}
+
 	if f.low == f.high {
 		return // nothing but an intercept
 	}
@@ -78,12 +80,15 @@ func (f *forest) ticks() (list []tick) {
 		}
 	} else {
 		list = []tick{show(0, 0)}
+
+		// 1, 2 and 5 times the powers of ten from 10⁻⁵ to 10⁴.
 		for i := range 30 {
 			x := []float64{1, 2, 5}[i%3] * math.Pow(10, float64(i/3-5))
 			sides[0], sides[1] = append(sides[0], show(-x, -x)), append(sides[1], show(x, x))
 		}
 	}
-	const edge, apart = 8, 24 // per cent
+
+	const edge, apart = 8, 24 // per cent: a label's least distance from the ends, and from the line of no difference
 	for _, side := range sides {
 		for _, t := range slices.Backward(side) {
 			if t.At >= edge && t.At <= 100-edge {

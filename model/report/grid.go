@@ -23,6 +23,7 @@ func (g grid) text() string {
 			widths[i] = max(widths[i], utf8.RuneCountInString(cell))
 		}
 	}
+
 	var b strings.Builder
 	for _, row := range g {
 		var line strings.Builder

@@ -37,7 +37,7 @@ type Page struct {
 //go:embed results.html.tmpl
 var resultsText string
 
-// both are templates for the hospital's own page and for a file of its own.
+// within renders the results inside the hospital's own page, and standalone as a file of its own.
 var (
 	within     = template.Must(template.New("within").Parse(resultsText + `{{template "results" .}}`))
 	standalone = page.Standalone(resultsText + `{{define "title"}}{{.Name}}: results{{end}}
@@ -68,6 +68,7 @@ func (p Page) write(with *template.Template) ([]byte, error) {
 	for i, a := range p.Answers {
 		shown[i] = a.Protected()
 	}
+
 	sds := standardDeviations(shown)
 	for i, a := range shown {
 		s := newSection(a, p.Dictionary, sds)
@@ -78,7 +79,7 @@ func (p Page) write(with *template.Template) ([]byte, error) {
 
 	var joint []learning.Report
 	for _, r := range p.Trainings {
-		joint, view.Attendance = append(joint, r.Joint()), nil
+		joint, view.Attendance = append(joint, r.Joint()), nil // the curves show the attendance themselves
 	}
 	var err error
 	if view.Curves, err = learning.HTML(joint); err != nil {
@@ -137,13 +138,15 @@ func newSection(a analysis.Answer, d *table.Dictionary, sds map[string]float64) 
 	if a.Refused != "" {
 		return s
 	}
+
 	s.Explained = slices.Clone(kind.explained)
-	if a.Ends != nil {
+	if a.Ends != nil { // a piecewise baseline hazard
 		s.Explained = slices.Insert(s.Explained, 0, "These figures are approximate, because the hospitals count events in periods of time.")
 	}
 	for _, text := range remarks(a, d) {
 		s.Remarks = append(s.Remarks, strings.FieldsFunc(text, func(r rune) bool { return r == '\n' })...)
 	}
+
 	if a.Rows != nil {
 		s.Patients = patients(a, d)
 	}

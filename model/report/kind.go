@@ -34,7 +34,7 @@ var (
 
 const oddsRatio = "An odds ratio of 1 is no difference. 2 is twice the odds of the outcome."
 
-// ratios explain exp(estimate).
+// ratios has the kind for each meaning of exp(estimate).
 var ratios = map[string]kind{
 	"hazard": {"Hazard ratios", "Hazard ratios: 1 is no difference, 2 is twice as often at any time", []string{aboutTerms, aboutInterval}},
 	"odds":   {"Odds ratios", "Odds ratios: 1 is no difference, 2 is twice the odds", []string{aboutTerms, aboutInterval}},
@@ -62,11 +62,11 @@ func kindOf(a analysis.Answer) kind {
 	return kind{title: "Answer"}
 }
 
-// shown says what a curve shows.
+// shown describes a survival curve or a cumulative incidence.
 type shown struct {
 	kind
-	share string // its estimates
-	start float64
+	share string  // the label of its estimates
+	start float64 // its value at time 0
 }
 
 func curveKind(a analysis.Answer) shown {

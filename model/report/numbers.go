@@ -61,7 +61,7 @@ func probability(p analysis.Number) string {
 }
 
 func interval(low, high analysis.Number, n int) string {
-	if low != low && high != high {
+	if low != low && high != high { // both are NaN
 		return none
 	}
 	return digits(low, n) + " to " + digits(high, n)

@@ -10,7 +10,7 @@ import (
 	"consilium/model/table"
 )
 
-// wholeTerms returns one p for each category and interaction. A single coefficient has its own.
+// wholeTerms returns a line with the joint test of each term that has several coefficients or is an interaction.
 func wholeTerms(a analysis.Answer) (lines []string) {
 	for _, t := range a.TermTests {
 		if t.DF > 1 || strings.Contains(t.Term, ":") {

@@ -49,8 +49,8 @@ func howMany(a analysis.Answer, asked plain.Asked) string {
 		100*float64(*some)/float64(*all))
 }
 
-// relatedTo says which items make the outcome more or less frequent. It leaves out interacting items, since no single coefficient
-// shows their effect.
+// relatedTo says which items make the outcome more or less frequent. It says nothing of a model with interactions: no single coefficient
+// shows the effect of an item there.
 func relatedTo(a analysis.Answer, asked plain.Asked, d *table.Dictionary) string {
 	var more, less []string
 	add := func(name string, up bool) {
@@ -60,26 +60,29 @@ func relatedTo(a analysis.Answer, asked plain.Asked, d *table.Dictionary) string
 			less = append(less, name)
 		}
 	}
+
 	for _, s := range a.Splines {
 		if s.Whole == nil || s.Curve == nil || !(float64(s.Whole.PValue) < significant) {
 			continue
 		}
 		add(splineVariable(s), s.Curve[len(s.Curve)-1].Estimate > s.Curve[0].Estimate)
 	}
+
 	for _, t := range a.Terms {
-		if isBent(t.Term, a) || t.Ratio != a.Terms[0].Ratio { // such as a threshold
+		if isBent(t.Term, a) || t.Ratio != a.Terms[0].Ratio { // a spline's column, or a threshold of an ordinal model
 			continue
 		}
 		if estimated := t.Estimate == t.Estimate; estimated && t.PValue != t.PValue {
-			return "" // it could be chance
+			return "" // an estimate without a p value (NaN): nothing can be claimed
 		}
-		if strings.Contains(t.Term, ":") && d.Find(t.Term) == nil {
+		if strings.Contains(t.Term, ":") && d.Find(t.Term) == nil { // an interaction
 			return ""
 		}
 		if t.Term != interceptTerm && float64(t.PValue) < significant {
 			add(t.Term, t.Estimate > 0)
 		}
 	}
+
 	up, down := "more frequent", "less frequent"
 	if a.Terms[0].Ratio == "" || asked.Kind == "polr" {
 		up, down = "higher", "lower"

@@ -88,10 +88,11 @@ func groupsTable(a analysis.Answer, d *table.Dictionary) tableView {
 	g := baseline(a, d)
 	t := tableView{Caption: baselineKind.caption}
 	sizes := groupSizes(a.Table)
-	t.Groups = len(g[0]) - 2
+	t.Groups = len(g[0]) - 2 // without the columns of the names and of all patients
 	if len(a.Tests) > 0 {
 		t.Groups -= 2 // p and SMD
 	}
+
 	for i, name := range g[0][1:] {
 		c := cellView{Text: name}
 		switch {
@@ -102,6 +103,7 @@ func groupsTable(a analysis.Answer, d *table.Dictionary) tableView {
 		}
 		t.Head = append(t.Head, c)
 	}
+
 	if t.Groups > 0 && asked.By != "" {
 		t.Group = words.Capital(asked.By)
 	}
@@ -143,7 +145,7 @@ func groupSizes(all []analysis.Cell) map[string]*analysis.Count {
 		sizes, hidden := map[string]*analysis.Count{}, false
 		for ; to < len(all) && all[to].Variable == all[from].Variable; to++ {
 			c := all[to]
-			hidden = hidden || c.N < 0 || c.Missing < 0
+			hidden = hidden || c.N < 0 || c.Missing < 0 // suppressed counts are negative
 			if sizes[c.Group] == nil {
 				sizes[c.Group] = new(analysis.Count)
 			}
@@ -185,6 +187,8 @@ func termsTable(a analysis.Answer, d *table.Dictionary, sds map[string]float64) 
 	var drawn []analysis.Term
 	for _, x := range a.Terms {
 		term := strings.TrimPrefix(x.Term, x.Level+":")
+
+		// Leave out the intercept, the columns of splines, and terms on another scale, such as thresholds.
 		if term == interceptTerm && len(a.Terms) > 1 || isBent(x.Term, a) || x.Ratio != ratio {
 			continue
 		}
@@ -199,6 +203,7 @@ func termsTable(a analysis.Answer, d *table.Dictionary, sds map[string]float64) 
 			{digits(value[0], 3), between(value[1], value[2])}, {Text: probability(chance(x))},
 		}})
 	}
+
 	if drawn != nil {
 		t.addForest(drawn)
 	}
@@ -252,6 +257,8 @@ func termRow(name string, t analysis.Term, references map[string]string, d *tabl
 // readableUnits returns the power of ten per which the ratio of a number is shown. It is 1 unless the ratio per unit would be
 // printed as 1.00 from end to end, or as an astronomical number.
 func readableUnits(t analysis.Term) float64 {
+	// size is about the end of the confidence interval that is farther from 0. Factors is the JSON of the term's factors, among which
+	// one with a variable and no level is numeric.
 	size := math.Abs(float64(t.Estimate)) + 2*float64(t.StdError)
 	isNumber := strings.Count(t.Factors, `"variable"`) > strings.Count(t.Factors, `"level"`)
 	if t.Ratio == "" || !isNumber || strings.Contains(t.Term, "ns(") || !(size > 0 && size < 0.005 || size > 20) {

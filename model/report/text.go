@@ -64,6 +64,7 @@ func grids(a analysis.Answer, d *table.Dictionary) (list []grid) {
 			list = append(list, g)
 		}
 	}
+
 	if len(a.Curve) > 0 {
 		if list = append(list, curve(a, nil)); len(a.Median) > 0 {
 			list = append(list, medians(a, nil))
@@ -75,6 +76,7 @@ func grids(a analysis.Answer, d *table.Dictionary) (list []grid) {
 	if g := subgroups(a); g != nil {
 		list = append(list, g)
 	}
+
 	for _, s := range a.Splines {
 		if s.Curve != nil {
 			list = append(list, splineGrid(s, a, d))
@@ -157,7 +159,7 @@ func flow(f *analysis.Flow) string {
 		reasons = append(reasons, countText(f.Incomplete)+" with missing values")
 	}
 
-	if f.Tables < 0 {
+	if f.Tables < 0 { // suppressed
 		return fmt.Sprintf(" Left out: %s.", words.And(reasons))
 	}
 	return fmt.Sprintf(" Left out of %s%s in the tables: %s.", bound, countText(f.Tables), words.And(reasons))
@@ -186,6 +188,7 @@ func imputedText(a analysis.Answer, d *table.Dictionary) string {
 	return fmt.Sprintf(" Missing values were imputed %d times: %s.", a.M, words.And(filled))
 }
 
+// terms returns the table of a regression's coefficients, with their ratios if the model has any.
 func terms(a analysis.Answer) grid {
 	if a.Terms[0].Ratio == "" {
 		g := grid{{"", "estimate", "95 % interval", "std. error", "p"}}
@@ -211,7 +214,7 @@ func terms(a analysis.Answer) grid {
 	return g
 }
 
-// chance returns the p value that belongs to a term's interval.
+// chance returns the p value that matches a term's confidence interval: that of the profile likelihood if there is one.
 func chance(t analysis.Term) analysis.Number {
 	if t.More != nil {
 		if p, ok := (*t.More)["p.profile"]; ok {
@@ -240,12 +243,13 @@ func tests(a analysis.Answer) string {
 		if t != nil && t.DF == 0 {
 			return // there is one group
 		}
-		if t != nil && t.Statistic != t.Statistic { // it would show cells that are hidden
+		if t != nil && t.Statistic != t.Statistic { // NaN: the statistic is withheld, since it would reveal suppressed cells
 			lines = append(lines, fmt.Sprintf("%s: p = %s.", name, probability(t.PValue)))
 		} else if t != nil {
 			lines = append(lines, fmt.Sprintf("%s: χ² = %s, df = %d, p = %s.", name, digits(t.Statistic, 4), t.DF, probability(t.PValue)))
 		}
 	}
+
 	if _, tested := a.Glance["p.value"]; tested && a.Counts != nil {
 		statistic, shown := a.Glance["statistic"]
 		if !shown {
@@ -257,6 +261,7 @@ func tests(a analysis.Answer) string {
 			PValue:    a.Glance["p.value"],
 		})
 	}
+
 	add("Log-rank test", a.LogRank)
 	add("Log-rank test within hospitals", a.LogRankStrata)
 	for _, test := range a.Gray {
@@ -265,6 +270,8 @@ func tests(a analysis.Answer) string {
 	for _, test := range a.GrayStrata {
 		add("Gray's test within hospitals, "+test.Cause, &test.Test)
 	}
+
+	// The tests of proportional hazards, as in R's cox.zph.
 	for _, z := range a.ZPH {
 		name := "Does the hazard ratio of " + z.Term + " change with time"
 		if z.Term == "GLOBAL" {
@@ -274,6 +281,7 @@ func tests(a analysis.Answer) string {
 			add(name, &z.Test)
 		}
 	}
+
 	ratio := func(name string, estimate, low, high, p analysis.Number) {
 		if estimate != estimate && low != low {
 			lines = append(lines, fmt.Sprintf("%s: p = %s.", name, probability(p)))
@@ -282,6 +290,7 @@ func tests(a analysis.Answer) string {
 		lines = append(lines,
 			fmt.Sprintf("%s: odds ratio %s, 95 %% interval %s, p = %s.", name, digits(estimate, 3), interval(low, high, 3), probability(p)))
 	}
+
 	if f := a.Fisher; f != nil {
 		ratio("Fisher's exact test", f.Estimate, f.Conf[0], f.Conf[1], f.PValue)
 	}
@@ -341,6 +350,7 @@ func aucLimits(glance map[string]analysis.Number) string {
 	return " (" + text + ")"
 }
 
+// glance returns the line with a model's summary statistics.
 func glance(a analysis.Answer) string {
 	var list []string
 	if a.Counts != nil {

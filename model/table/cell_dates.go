@@ -26,7 +26,7 @@ type dateParts struct {
 	short bool // the year has two digits
 }
 
-// dateForm is a way to write a date. It has the places of the date's parts in the matches of a regular expression.
+// dateForm is a date format: a regular expression, and the numbers of its groups that hold the year, the month and the day.
 type dateForm struct {
 	form             *regexp.Regexp
 	year, month, day int
@@ -110,7 +110,7 @@ func (d dateParts) days(order byte) (float64, bool) {
 		year, day = day, year
 	}
 	if d.short {
-		if year += 1900; year < 1969 { // as R has it
+		if year += 1900; year < 1969 { // R's rule: 69 to 99 are 19xx, and 00 to 68 are 20xx
 			year += 100
 		}
 	}
@@ -126,6 +126,8 @@ func dayNumber(year, month, day int) (float64, bool) {
 	if month <= 2 {
 		year, month = year-1, month+12
 	}
+
+	// (153·m + 2)/5 is the number of days in the first m months from March, and 719469 is this count's value on 1970-01-01.
 	return float64(365*year + year/4 - year/100 + year/400 + (153*(month-3)+2)/5 + day - 719469), true
 }
 

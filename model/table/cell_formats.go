@@ -18,8 +18,8 @@ type cellFormats struct {
 	missingWords               int // words for a missing value, which say nothing about the column
 	storedFractions            int // numbers with decimals that a workbook stores, which say nothing about the mark in texts
 
-	ambiguousMark   byte      // of those with either mark
-	ambiguousSample []float64 // the first of them, as decimals
+	ambiguousMark   byte      // the mark in the ambiguous numbers
+	ambiguousSample []float64 // the first of them, with that mark read as the decimal mark
 	belowThousand   int       // whole numbers below 1000, as they occur beside 1.200 and 12.300
 }
 
@@ -30,6 +30,8 @@ func (l *cellFormats) add(cell []byte) {
 	if cell = trim(cell); len(cell) == 0 {
 		return
 	}
+
+	// Count the characters that are no digits, up to two, so that plain numbers need no parsing.
 	marks, at := 0, 0
 	for i, c := range cell {
 		if c < '0' || c > '9' {
@@ -39,12 +41,15 @@ func (l *cellFormats) add(cell []byte) {
 			at = i
 		}
 	}
+
 	switch {
 	case marks == 0:
 		l.addInteger(cell)
 	case l.isSettled():
 	case isMissingWord(cell):
 		l.missingWords++
+	// A single point or comma is the decimal mark, unless it could separate thousands: one to three digits before it, without a leading
+	// zero, and exactly three after it.
 	case marks == 1 && (cell[at] == '.' || cell[at] == ',') && (len(cell)-at != 4 || at > 3 || cell[0] == '0'):
 		if l.numbers++; cell[at] == '.' {
 			l.point++
@@ -90,6 +95,7 @@ func (l *cellFormats) addInteger(cell []byte) {
 	switch n := len(cell); {
 	case n < 4:
 		l.belowThousand++
+	// It may be a date without separators: yyyymmdd, perhaps followed by hhmm or hhmmss.
 	case n >= 8 && (cell[0] == '1' || cell[0] == '2') && l.compact < formatSampleSize:
 		year, month, day := parseDigits(cell[:4]), parseDigits(cell[4:6]), parseDigits(cell[6:8])
 		if _, ok := dayNumber(year, month, day); ok && (n == 8 || n == 12 || n == 14) && year > 1850 && year < 2150 {
@@ -101,6 +107,7 @@ func (l *cellFormats) addInteger(cell []byte) {
 	}
 }
 
+// addOther classifies a cell by parsing it with both decimal marks. If both succeed and it has a mark, as in 1,234, it is ambiguous.
 func (l *cellFormats) addOther(cell []byte) {
 	_, point := parseNumber(cell, '.')
 	_, comma := parseNumber(cell, ',')
@@ -174,7 +181,8 @@ func (l *cellFormats) decimalMark() byte {
 	return 0
 }
 
-// countInRange counts the numbers in a range: decimal if the mark is the decimal one, thousands if it separates groups.
+// countInRange counts the sampled ambiguous numbers that lie in a range, under both readings of their mark: as the decimal mark, and as
+// a separator of thousands.
 func (l *cellFormats) countInRange(least, most float64) (decimal, thousands int) {
 	for _, x := range l.ambiguousSample {
 		if x >= least && x <= most {
@@ -193,7 +201,7 @@ func (l *cellFormats) decimalMarkFor(least, most float64, expected byte) byte {
 		return expected
 	}
 	decimal, thousands := l.countInRange(least, most)
-	all, other := len(l.ambiguousSample), byte('.'+','-l.ambiguousMark)
+	all, other := len(l.ambiguousSample), byte('.'+','-l.ambiguousMark) // other is whichever of '.' and ',' the cells do not have
 	switch {
 	case expected != l.ambiguousMark && 2*thousands < all && 10*decimal >= 9*all:
 		return l.ambiguousMark
@@ -227,7 +235,7 @@ func (l *cellFormats) dateOrder() byte {
 	return 0
 }
 
-// addEvidence adds what the columns of one file show together.
+// addEvidence adds another column's evidence on the decimal mark and the order of dates, which the columns of one file tend to share.
 func (l *cellFormats) addEvidence(other *cellFormats) {
 	l.comma, l.point, l.ambiguous = l.comma+other.comma, l.point+other.point, l.ambiguous+other.ambiguous
 	l.day, l.month, l.ambiguousDates = l.day+other.day, l.month+other.month, l.ambiguousDates+other.ambiguousDates

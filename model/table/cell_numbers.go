@@ -30,6 +30,7 @@ func parseNumber(cell []byte, mark byte) (float64, bool) {
 	if negative {
 		rest = rest[1:]
 	}
+
 	var digits, decimals int
 	var whole uint64
 	marked := false
@@ -46,10 +47,12 @@ func parseNumber(cell []byte, mark byte) (float64, bool) {
 			return parseLongNumber(cell, mark)
 		}
 	}
+
+	// A float64 holds every integer of up to 15 digits exactly.
 	if digits == 0 || digits > 15 {
 		return parseLongNumber(cell, mark)
 	}
-	x := float64(whole) / powersOfTen[decimals] // both exact, so that the quotient is the nearest
+	x := float64(whole) / powersOfTen[decimals] // both are exact, so the quotient is correctly rounded
 	if negative {
 		x = -x
 	}
@@ -96,6 +99,8 @@ func ungroup(whole string, mark byte) (string, bool) {
 		if groups[0] == "0" {
 			return whole, false // 0,125 is a small number
 		}
+
+		// The first group has one to three digits, and every other exactly three.
 		for i, g := range groups {
 			if len(g) != 3 && (i > 0 || len(g) == 0 || len(g) > 3) {
 				return whole, false

@@ -31,7 +31,7 @@ type input struct {
 
 	empty              float64            // what an empty cell means
 	known              map[string]float64 // what texts mean that have been found among the rules
-	common             []rule             // the first of them, which a category finds sooner than by a hash
+	common             []rule             // the first four of them, which are quicker to compare than to hash
 	levels             []string           // of texts
 	values             []float64
 	clock              bool     // there are dates with a time
@@ -41,7 +41,7 @@ type input struct {
 	censored           invalidCells // numbers beyond a limit of measurement: ">90"
 	serials            invalidCells // numbers in a column of dates, as Excel counts days
 	missingInOtherUnit invalidCells // numbers that mean missing at the variable, but are in another unit here
-	missingCodes       []float64
+	missingCodes       []float64    // the variable's numeric codes for missing, where an expression converts this column
 }
 
 // rule gives the meaning of a text, or of any plain decimal of the same value.
@@ -111,7 +111,7 @@ func (r *rules) lookUp(text string, mark byte) (float64, bool) {
 	}
 	same := r.decimals[decimal]
 	if at := slices.IndexFunc(same, func(one rule) bool { return !isCode(one.text) || !isCode(text) }); at >= 0 {
-		return same[at].means, len(same) < 2 || !isCode(same[at].text) // 42 may be either
+		return same[at].means, len(same) < 2 || !isCode(same[at].text) // 42 is ambiguous if there are codes such as 042 and 0042
 	}
 	return 0, false
 }
@@ -119,6 +119,8 @@ func (r *rules) lookUp(text string, mark byte) (float64, bool) {
 // maxCachedTexts limits how many texts are remembered with their meanings.
 const maxCachedTexts = 100_000
 
+// read returns the value of a trimmed cell, or NaN if it is missing or invalid. It tries the fast parser first, then the caches, and
+// last the rules.
 func (in *input) read(line int, cell []byte) float64 {
 	if len(cell) == 0 {
 		return in.empty
@@ -165,7 +167,7 @@ func (in *input) readStored(line int, cell []byte) float64 {
 	return in.read(line, cell)
 }
 
-// invalidCellsFor returns where a cell without a meaning is counted.
+// invalidCellsFor returns the tally for a cell that could not be read: censored values, Excel's serial dates, or any other.
 func (in *input) invalidCellsFor(cell []byte) *invalidCells {
 	if in.kind == numbers && isCensored(string(cell)) {
 		return &in.censored
@@ -204,12 +206,12 @@ func (in *input) interpret(cell []byte) (float64, bool) {
 	case dates:
 		return in.readDate(cell)
 	case categories:
-		if x, ok := in.rules.folded[strings.ToLower(text)]; ok && x == x {
+		if x, ok := in.rules.folded[strings.ToLower(text)]; ok && x == x { // NaN marks levels that differ only in case
 			in.folded = append(in.folded, text)
 			return x, true
 		}
 	case texts:
-		if x, ok := in.known[text]; ok { // the same with other accents
+		if x, ok := in.known[text]; ok { // the same text in another Unicode normalisation
 			return x, true
 		}
 		in.levels = append(in.levels, text)
@@ -232,7 +234,7 @@ func (in *input) readDate(cell []byte) (float64, bool) {
 	return d.days(in.order)
 }
 
-// invalidCells are the texts without a meaning, and their places.
+// invalidCells tallies the rows that a finding is about, with their first lines and, if they are given, their texts.
 type invalidCells struct {
 	rows  int
 	lines []int // the first ones

@@ -31,7 +31,7 @@ func (d *Dictionary) Compute(condition *Variable, t *Table) []float64 {
 	}
 	c, err := evaluate(*condition.Value, t.Rows, columns)
 	if err != nil {
-		panic(err) // Condition has found it
+		panic(err) // Condition has checked the expression
 	}
 	return c.Values
 }

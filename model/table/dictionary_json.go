@@ -72,6 +72,7 @@ func (v *Variable) file() variableFile {
 		Codes:   anyOf(v.Codes),
 		Missing: anyOf(v.Missing),
 	}
+
 	if f.Identifier = v.Identifier; v.Levels == nil && v.File == nil && !v.Identifier {
 		f.Range = []any{v.Range[0], v.Range[1]}
 		if v.Date {
@@ -79,7 +80,7 @@ func (v *Variable) file() variableFile {
 		}
 	}
 	if f.Text = v.Text; v.Text {
-		f.File = nil
+		f.File = nil // free text is stored as a file variable, but is not written as one
 	}
 	if v.Step > 0 {
 		f.Step = &v.Step

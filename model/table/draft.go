@@ -45,6 +45,7 @@ func Describe(ctx context.Context, m *Mapping, d *Dictionary) (*Draft, error) {
 		draft.Dictionary = d.text(source, drafting.questions)
 		own.only(d)
 	}
+
 	// Each reading can propose more: first the columns, then their units and words.
 	for range 3 {
 		if draft.Report != nil && !own.adopt(draft.Report, d) {
@@ -106,7 +107,7 @@ func (m *Mapping) adopt(r *Report, d *Dictionary) bool {
 		}
 		for from, to := range f.proposed.recode {
 			if v := d.Find(f.Variable); to == "…" && (v == nil || v.Levels == nil) {
-				continue // the report asks for the number
+				continue // "…" is a placeholder, and the report asks a person for the number
 			}
 			if m.Recode[f.Variable] == nil {
 				m.Recode[f.Variable] = map[string]any{}
@@ -133,6 +134,7 @@ func (d *Dictionary) text(source string, questions map[string]string) string {
 	for _, v := range d.Variables {
 		width = max(width, utf8.RuneCountInString(tomlKey(v.Name)))
 	}
+
 	for _, v := range d.Variables {
 		fields := []string{"label = " + tomlText(v.Label)}
 		if v.Unit != "" {
@@ -194,6 +196,7 @@ func (m *Mapping) text(d *Dictionary, r *Report) string {
 	if m.Columns != nil {
 		fmt.Fprintf(&b, "columns = %s\n", tomlList(m.Columns))
 	}
+
 	for _, set := range [][2]string{{"separator", m.Separator}, {"decimal", m.Decimal}, {"encoding", m.Encoding}, {"dates", m.Dates},
 		{"sheet", m.Sheet}, {"patient", m.Patient}, {"row", m.Row}, {"totals", m.Totals}, {"hidden", m.Hidden}, {"merged", m.Merged},
 		{"layout", m.Layout}, {"runs_in", filepath.ToSlash(m.RunsIn)}} {
@@ -201,6 +204,7 @@ func (m *Mapping) text(d *Dictionary, r *Report) string {
 			fmt.Fprintf(&b, "%s = %s\n", set[0], tomlText(set[1]))
 		}
 	}
+
 	if m.Missing != nil {
 		fmt.Fprintf(&b, "missing = %s\n", tomlList(m.Missing))
 	}
@@ -214,6 +218,7 @@ func (m *Mapping) text(d *Dictionary, r *Report) string {
 			fmt.Fprintf(&b, "column.%s = %s\n", tomlKey(name), tomlText(column))
 		}
 	}
+
 	for _, name := range names {
 		var pairs []string
 		for _, from := range sortedKeys(m.Recode[name]) {

@@ -16,14 +16,14 @@ import (
 // profile describes the cells of a column, at one hospital or at several. A draft is made from it.
 type profile struct {
 	cellFormats
-	name       string // of the column
-	rows       int    // with a value
-	texts      map[string]int
-	count      []int     // rows that have each text, up to maxDistinct texts
-	patientsOf []sharers // of each text
-	truncated  bool      // there are further ones
-	coded      bool      // a text is a code such as 3a or V45.81
-	owners     sharers   // of any value
+	name       string         // of the column
+	rows       int            // with a value
+	texts      map[string]int // each distinct text's index into count and patientsOf
+	count      []int          // rows that have each text, up to maxDistinct texts
+	patientsOf []sharers      // of each text
+	truncated  bool           // the column has more than maxDistinct texts
+	coded      bool           // a text is a code such as 3a or V45.81
+	owners     sharers        // the patients who have any value
 
 	last, step  int // the last whole number, and by how much it exceeded the one before
 	first       int
@@ -55,16 +55,17 @@ func (p *profile) add(cell []byte, stored bool, patient uint64) {
 		p.owners.add(patient)
 	}
 
+	// Once the column is known to hold measurements, dates or too many texts for a category, numeric cells need not be counted.
 	last := cell[len(cell)-1]
 	isNumeric := last >= '0' && max(cell[0], last) <= '9'
 	if (p.fractions() >= formatSampleSize && !p.coded || p.unambiguousDates >= formatSampleSize || p.truncated) && isNumeric {
-		return // a number or date among many: they are no levels
+		return
 	}
 	if slices.ContainsFunc(cell, func(c byte) bool { return c >= utf8.RuneSelf }) {
 		cell = norm.NFC.Bytes(cell)
 	}
 	if !p.falling {
-		p.trackSequence(parseDigits(cell[:min(len(cell), 18)]))
+		p.trackSequence(parseDigits(cell[:min(len(cell), 18)])) // 18 digits fit an int64
 	}
 
 	at, known := p.texts[string(cell)]
@@ -170,6 +171,7 @@ func (p *profile) sharedLevels(keepsRare bool) (levels []string, rows int) {
 			continue
 		}
 
+		// Texts with the same key are read as one level.
 		key := strings.ToLower(text)
 		if plain, ok := plainDecimal(text, '.'); ok && !isCode(text) {
 			key = plain
@@ -179,6 +181,8 @@ func (p *profile) sharedLevels(keepsRare bool) (levels []string, rows int) {
 			l = &level{text: text}
 			byKey[key] = l
 		}
+
+		// Ties go to the first text in the alphabet, so the map's order does not matter.
 		if cmp.Or(p.count[at]-p.rowsWith(l.text), strings.Compare(l.text, text)) > 0 {
 			l.text = text
 		}
@@ -243,6 +247,7 @@ func isGrade(level string) bool {
 // holdsCodes reports whether the numbers of a column are codes, as its name shows or the alphanumeric codes among them do. One such
 // cell among many different numbers is a typing mistake.
 func (p *profile) holdsCodes() bool {
+	// A name such as icd10 decides, if some values look like codes.
 	if p.numbers == 0 || codeName.MatchString(p.name) && len(p.count) > 2 && (p.coded || p.fractions() > 0 || p.codes > 0) {
 		return p.numbers > 0
 	}
@@ -253,6 +258,8 @@ func (p *profile) holdsCodes() bool {
 			rows += p.count[at]
 		}
 	}
+
+	// Among at most 12 distinct values two such cells suffice. Among more, it takes three, and 2 % of the rows.
 	return rows > 1 && (len(p.count) <= 12 || rows > 2 && 50*rows >= p.rows)
 }
 
@@ -280,6 +287,7 @@ func sortLevels(levels []string) []string {
 	}
 	slices.SortFunc(levels, func(a, b string) int { return cmp.Or(cmp.Compare(numberOf(a), numberOf(b)), strings.Compare(a, b)) })
 
+	// The reference is "no" or "alive", even in a language in which it sorts second.
 	if areSynonyms(levels[1], "no", valueSynonyms) || areSynonyms(levels[1], "alive", valueSynonyms) && areSynonyms(levels[0], "dead", valueSynonyms) {
 		levels[0], levels[1] = levels[1], levels[0]
 	}
@@ -328,6 +336,7 @@ func (p *profile) numbersRows() bool {
 		return true
 	}
 
+	// Serial numbers with gaps are still dense, or are long numbers of one magnitude.
 	dense := p.last-p.first < 3*len(p.count)/2
 	long := p.first >= 100_000 && p.last < 2*p.first
 	return !p.falling && !p.wanted && (!p.uneven || dense || long)
@@ -348,6 +357,7 @@ func (p *profile) kind() string {
 		return ""
 	case p.isDate():
 		return "dates"
+	// Censored values such as ">90" were counted as texts, and belong to the numbers.
 	case p.numbers+censored > p.cellFormats.texts-censored || p.unit(p.rows-missing) != "":
 		return "numbers"
 	}

@@ -8,9 +8,9 @@ import (
 
 // Limits on the levels of a drafted category. Names that many patients share are not levels.
 const (
-	maxDraftedLevels = 30
-	maxCodes         = 500
-	maxRareLevels    = 12
+	maxDraftedLevels = 30  // of an ordinary category
+	maxCodes         = 500 // of codes such as diagnoses, of class folders, and of a declared category
+	maxRareLevels    = 12  // of a category whose rare texts are levels too
 )
 
 // valueCounts has the figures of a column from which its type is inferred. Words that surely mean missing count nowhere.

@@ -62,7 +62,8 @@ func (d *drafter) extensionsIn(p *profile, table int) (extensions []string, exis
 		}
 	}
 
-	// A category or a measurement may equal a file's name by chance.
+	// A category or a measurement may equal a file's name by chance, so names without an extension are tried only in a column of mostly
+	// distinct texts.
 	if mayName := (p.truncated || 2*len(p.count) > p.rows) && !p.wanted && !p.cluster; mayName {
 		kinds := l.kindsOfBare(bare)
 		return words.Add(extensions, kinds...), exist || kinds != nil

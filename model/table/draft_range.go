@@ -27,6 +27,7 @@ func (d *drafter) setRange(v *Variable, opened []*loader) bool {
 		return false
 	}
 
+	// The values have been read already, so the codes that turn out to mean missing are blanked here.
 	gone, asked := v.setRangeOf(append(values, d.limits[v.Name]...), d.unattended)
 	for _, o := range opened {
 		for i, in := 0, o.byName[v.Name].plain; len(gone) > 0 && in != nil && i < len(in.values); i++ {
@@ -68,6 +69,8 @@ const (
 // if it is no patient's own: 5 share it, or it is in the year 9999.
 func (d *drafter) setDateRange(v *Variable, opened []*loader) bool {
 	least, most, late := math.Inf(1), math.Inf(-1), map[float64]*sharers{}
+
+	// Adding the table's index in the high bits keeps the patients of different tables apart.
 	each := func(visit func(day *float64, patient uint64)) {
 		for i, o := range opened {
 			for row, in := 0, o.byName[v.Name].plain; in != nil && row < len(in.values); row++ {
@@ -75,6 +78,7 @@ func (d *drafter) setDateRange(v *Variable, opened []*loader) bool {
 			}
 		}
 	}
+
 	each(func(day *float64, patient uint64) {
 		if *day < lateDay {
 			least, most = min(least, *day), max(most, *day)
@@ -95,6 +99,7 @@ func (d *drafter) setDateRange(v *Variable, opened []*loader) bool {
 			endless[day], texts = true, append(texts, dayText(day))
 		}
 	}
+
 	if least > most {
 		return false
 	}
@@ -116,9 +121,9 @@ func (d *drafter) setDateRange(v *Variable, opened []*loader) bool {
 // spread has the figures from which the range of numbers is computed. It keeps 0 and missingCodes apart.
 type spread struct {
 	least, most float64
-	decimals    int
-	some        []float64 // for the median
-	codes       map[float64]int
+	decimals    int             // that the values need; 7 stands for more than 6
+	some        []float64       // a sample of the values, for the median
+	codes       map[float64]int // how often 0 and each of missingCodes occur
 }
 
 func (s *spread) add(x float64) {
@@ -152,11 +157,11 @@ func spreadOf(values []float64) *spread {
 	return s
 }
 
-// setRangeOf sets a variable's range and step from its values. The range ends at round numbers beyond them, since the greatest
-// value belongs to a patient.
+// setRangeOf sets a variable's range and step from its values. The range ends at round numbers beyond them, since an exact extreme
+// would reveal one patient's value.
 //
-// gone has the codes that are far from all other values and so mean missing. With keeps there are none. asked has codes, such as
-// 0 and -1, that a person has to decide about.
+// gone has the codes that are far from all other values and so mean missing. asked has such codes that a person has to decide about:
+// always 0 and −1, and all of them if keeps is set.
 func (v *Variable) setRangeOf(values []float64, keeps bool) (gone []float64, asked []string) {
 	s := spreadOf(values)
 	least, most, decimals, codes := s.least, s.most, s.decimals, s.codes
@@ -164,14 +169,20 @@ func (v *Variable) setRangeOf(values []float64, keeps bool) (gone []float64, ask
 	if len(s.some) > 0 {
 		median = s.some[len(s.some)/2]
 	}
+
 	for _, code := range sortedKeys(codes) {
+		// A positive code stands apart if it is well above the largest value, and a negative one if no value is negative.
 		apart := code > 1.5*most && most > 0
 		switch {
 		case code < 0:
 			apart = s.least >= 0
-		case code == 0: // a body-mass index, but not a number of children
+		// 0 stands apart if the smallest value is above a quarter of the median, and at least 20 steps: so for a body-mass index, but
+		// not for a number of children.
+		case code == 0:
 			apart = s.least > median/4 && s.least*powersOfTen[decimals] >= 20
 		}
+
+		// A rare code below 888, such as 99, may be a patient's true value.
 		apart = apart && (codes[code] >= minSharers || math.Abs(code) >= 888 || code < 0)
 		if apart && !keeps && code != 0 && code != -1 {
 			gone, v.Missing = append(gone, code), append(v.Missing, plainNumber(code))
@@ -181,9 +192,10 @@ func (v *Variable) setRangeOf(values []float64, keeps bool) (gone []float64, ask
 			asked = append(asked, plainNumber(code))
 		}
 	}
+
 	v.Range = widen(least, most, 1/powersOfTen[decimals])
 	if least > 0 && v.Range[0] == 0 && (decimals > 0 || keeps) {
-		v.Range[0] = min(least, 1/powersOfTen[decimals]) // log(x) is defined
+		v.Range[0] = min(least, 1/powersOfTen[decimals]) // positive, so that log(x) is defined on the whole range
 	}
 	if decimals < 7 {
 		v.Step = 1 / powersOfTen[decimals]
@@ -193,6 +205,8 @@ func (v *Variable) setRangeOf(values []float64, keeps bool) (gone []float64, ask
 
 // widen returns the next round numbers outside a range. It stays at 0 or above for values that are never negative.
 func widen(least, most, step float64) [2]float64 {
+	// The ends are multiples of 10^size, the order of magnitude of the range. For a negative size, dividing by 10^−size avoids the
+	// inexact 0.1.
 	size := math.Floor(math.Log10(max(most-least, step)) + 1e-9)
 	round := func(x float64, up float64) float64 {
 		if size < 0 {
@@ -204,7 +218,7 @@ func widen(least, most, step float64) [2]float64 {
 	}
 	low, high := round(least, 0), round(most, 1)
 	if low == least {
-		low = round(least, -1)
+		low = round(least, -1) // the end must not be a patient's value
 	}
 	if least >= 0 {
 		low = max(low, 0)
@@ -212,6 +226,7 @@ func widen(least, most, step float64) [2]float64 {
 	return [2]float64{low, high}
 }
 
+// startOfYear returns 1 January of a day's year, or of so many years later.
 func startOfYear(day float64, later int) float64 {
 	year := dayText(day)[:4]
 	d, _ := splitDate([]byte(year + "-01-01"))

@@ -62,6 +62,8 @@ func (d *drafter) columns() (all []*candidate, err error) {
 				continue
 			}
 			base := cmp.Or(named[p.name], variableName(p.name))
+
+			// Two columns of one table may give the same name, and are then numbered.
 			name := base
 			for n := 2; byName[name] != nil && byName[name].in[i] != nil; n++ {
 				name = base + "_" + strconv.Itoa(n)
@@ -104,6 +106,7 @@ func (d *drafter) draft() (tables []*Table, reports []*Report, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
+
 	d.dictionary, d.questions = &Dictionary{Missing: []string{""}}, map[string]string{}
 	d.kept = map[string][]string{}
 	for _, c := range all {
@@ -111,6 +114,8 @@ func (d *drafter) draft() (tables []*Table, reports []*Report, err error) {
 			d.addVariable(c)
 		}
 	}
+
+	// Ranges need the parsed values, so the tables are first read with unbounded ranges.
 	var opened []*loader
 	for i, s := range d.sheets {
 		o, err := s.load(d.mappings[i], d.dictionary, true)
@@ -119,12 +124,14 @@ func (d *drafter) draft() (tables []*Table, reports []*Report, err error) {
 		}
 		opened = append(opened, o)
 	}
+
 	var empty []string
 	for i := range d.dictionary.Variables {
 		if v := &d.dictionary.Variables[i]; v.Levels == nil && v.File == nil && !v.Identifier && !d.setRange(v, opened) {
 			empty = append(empty, v.Name)
 		}
 	}
+
 	for _, o := range opened {
 		for _, name := range sortedKeys(d.kept) {
 			if d.unattended { // a draft asks instead
@@ -140,6 +147,7 @@ func (d *drafter) draft() (tables []*Table, reports []*Report, err error) {
 			return nil, nil, o.interrupted
 		}
 	}
+
 	d.drop(empty, tables, reports)
 	if len(d.dictionary.Variables) == 0 {
 		var all []string
@@ -192,9 +200,10 @@ func (d *drafter) addVariable(c *candidate) {
 			d.leaveOut(p.name, why+" in "+d.mappings[i].Source()+": a dictionary and a table.toml say what is meant")
 			return
 		} else {
-			all.merge(p, uint64(i)<<40)
+			all.merge(p, uint64(i)<<40) // the offset keeps the patients of different tables apart
 		}
 	}
+
 	if all == nil {
 		d.assign(c) // another table may have values
 		d.leaveOut(c.column(), isEmpty)
@@ -212,6 +221,7 @@ func (d *drafter) addVariable(c *candidate) {
 	if v.Name = c.name; d.unattended && isName(c.column()) {
 		v.Name = c.column() // as it stands in the file
 	}
+
 	c.name = v.Name
 	sure, _, _ := all.missingTexts()
 	for _, text := range sure {
@@ -223,6 +233,7 @@ func (d *drafter) addVariable(c *candidate) {
 	switch {
 	case v.Identifier:
 	case v.Levels == nil:
+		// A provisional range that admits every value, until setRange has seen them.
 		v.Range, d.limits[v.Name] = [2]float64{-math.MaxFloat64 / 4, math.MaxFloat64 / 4}, all.limits()
 	default:
 		d.askLevels(&v)

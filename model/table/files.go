@@ -82,7 +82,7 @@ func (t *Table) TestRows(fraction float64, secrets disclosure.Secrets) []bool {
 		}
 
 		seed := secrets.Draw("test", patient)
-		marks[row] = float64(binary.BigEndian.Uint64(seed[:])) < fraction*(1<<64)
+		marks[row] = float64(binary.BigEndian.Uint64(seed[:])) < fraction*(1<<64) // as in Secrets.HeldBack, with another fraction
 	}
 	return marks
 }

@@ -28,6 +28,7 @@ type fileCell struct {
 	verdict filekind.Verdict
 }
 
+// isUsable reports whether the file was found and is sound. The verdicts up to Compressed are those of readable images.
 func (c *fileCell) isUsable() bool { return c.state.isFound() && c.verdict <= filekind.Compressed }
 
 // findFiles fills the column of a file variable. A row whose file cannot be used is missing, and counted.

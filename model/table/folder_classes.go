@@ -179,12 +179,14 @@ func (o *loader) reportFolder() {
 			label = *t.variable
 		}
 	}
+
 	r.Folder = s.summarise(m, label.Levels)
 	r.Reading = []string{r.Folder.Reading()}
 	if s.listing == nil || r.lenient && !o.drafting { // a snapshot has been accepted, and a prediction needs no classes
 		return
 	}
 
+	// A name that the dictionary or table.toml lists is confirmed as a class.
 	doubtful := maps.Clone(s.doubtful)
 	for _, text := range slices.Concat(label.Levels, label.Codes, sortedKeys(m.Recode[label.Name])) {
 		delete(doubtful, folder.Fold(text))

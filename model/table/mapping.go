@@ -164,6 +164,8 @@ func ReadMapping(path string) (*Mapping, error) {
 // ParseMapping reads the text of a table.toml.
 func ParseMapping(text []byte) (*Mapping, error) {
 	text = norm.NFC.Bytes(text)
+
+	// A line such as recode.x = … that is pasted below [column] would become a key of that table.
 	for _, key := range keysInOrder(text) {
 		if len(key) > 2 && (key[0] == "column" || key[0] == "recode") && (key[1] == "column" || key[1] == "recode") {
 			return nil, atLine(text,
@@ -171,6 +173,7 @@ func ParseMapping(text []byte) (*Mapping, error) {
 				key...)
 		}
 	}
+
 	m := &Mapping{}
 	if err := strict.TOML(text, m); err != nil {
 		return nil, err
@@ -201,6 +204,7 @@ func ParseMapping(text []byte) (*Mapping, error) {
 			return nil, atLine(text, c.wrong, c.key)
 		}
 	}
+
 	for variable, texts := range m.Recode {
 		for from, to := range texts {
 			if _, err := plainText(to); err != nil {

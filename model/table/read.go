@@ -15,9 +15,9 @@ import (
 // target has a value for every row. It is a variable, or a name that only the dictionary's expressions use.
 type target struct {
 	name     string
-	variable *Variable     // nil of such a name
-	plain    *input        // the column that it is
-	expr     *formula.Expr // else, over inputs, or over earlier targets if inputs is nil
+	variable *Variable     // nil if it is not a variable
+	plain    *input        // its column, if it is read directly
+	expr     *formula.Expr // otherwise its expression: over inputs, or over earlier targets if inputs is nil
 	inputs   map[string]*input
 	column   formula.Column
 }
@@ -93,12 +93,15 @@ func (s *sheet) load(m *Mapping, d *Dictionary, drafting bool) (*loader, error) 
 	if err != nil {
 		return nil, err
 	}
+
 	o.prepareInputs(rows)
 	columns := make([]int, len(o.inputs))
 	for i, in := range o.inputs {
 		columns[i] = in.at
 	}
-	if !drafting { // else no question uses them
+
+	// Hash each row to identify its patient. A draft needs no such identities.
+	if !drafting {
 		o.patients = make([]uint64, 0, rows)
 		s.visited = func(cells [][]byte) { o.patients = append(o.patients, disclosure.Patient(cells)) }
 		defer func() { s.visited = nil }()
@@ -146,6 +149,7 @@ func (o *loader) bind() {
 	for _, p := range o.dictionary.Populations {
 		o.bindNames(p.Condition)
 	}
+
 	var known []string
 	for _, t := range o.targets {
 		known = append(known, t.name)
@@ -156,6 +160,8 @@ func (o *loader) bind() {
 		if o.byName[name] != nil {
 			continue
 		}
+
+		// Suggestions compare all pairs of names, so they stop at maxComparisons.
 		if o.report.suggested += len(known); o.report.suggested > maxComparisons {
 			known = nil
 		}
@@ -212,6 +218,7 @@ func (o *loader) bindText(t *target, text string) {
 		o.report.decide(t.name, message)
 		return
 	}
+
 	t.expr, t.inputs = &e, map[string]*input{}
 	for _, name := range e.Names() {
 		at, count := o.sheet.find(name)

@@ -75,6 +75,8 @@ func (p *profile) holdsIdentifiers() bool {
 // privateNumbers says why the range of a column's numbers or dates must not be in a dictionary that goes to other hospitals, or "".
 func (p *profile) privateNumbers() string {
 	whole := p.fractions()+p.ambiguous == 0 && !p.isDate()
+
+	// Patients have several rows, and the column has about one long number for each.
 	onePerPatient := p.repeats && 10*len(p.count) >= 9*p.patients && len(p.count) <= p.patients && p.belowThousand == 0
 	switch {
 	case whole && (p.isNamedIdentifier() || onePerPatient && identifying.MatchString(p.name)):

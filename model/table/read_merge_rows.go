@@ -90,7 +90,7 @@ func (o *loader) identifyPatients(t *Table) {
 		case role != roleCounted:
 		case p.keys[index] != 0:
 			t.Subjects = append(t.Subjects, p.keys[index])
-		case t.Patients != nil: // which stays when rows move
+		case t.Patients != nil: // no identifier: the row's hash, which does not change when rows move
 			t.Subjects = append(t.Subjects, t.Patients[row])
 		default:
 			t.Subjects = append(t.Subjects, uint64(row))

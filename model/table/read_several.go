@@ -26,6 +26,7 @@ func Together(ctx context.Context, mappings []*Mapping, d *Dictionary) (*Diction
 		}
 		tables, reports = append(tables, t), append(reports, r)
 	}
+
 	if d != nil {
 		return d, tables, reports, nil, nil
 	}

@@ -17,10 +17,12 @@ func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps
 
 // prepareInputs decides how to read each input, after its cells have been examined.
 func (o *loader) prepareInputs(rows int) {
+	// The file as a whole gives the default decimal mark. Semicolons as separators suggest a decimal comma.
 	all := &cellFormats{}
 	for _, l := range o.formats {
 		all.addEvidence(l)
 	}
+
 	mark := all.decimalMark()
 	if mark == 0 && o.sheet.separator == ';' {
 		mark = ','
@@ -114,7 +116,7 @@ func (o *loader) chooseFormat(in *input, v *Variable, mark, order byte) {
 	switch {
 	case o.mapping.Decimal != "":
 		in.mark = o.mapping.Decimal[0]
-	case unsure && o.sheet.grid != nil && o.sheet.grid.exactTexts:
+	case unsure && o.sheet.grid != nil && o.sheet.grid.exactTexts: // as releases up to 0.2.0 read a workbook
 		in.mark = '.'
 	case unsure:
 		if o.drafting && mark != '.' && l.hasThreeDecimals() {
@@ -125,6 +127,7 @@ func (o *loader) chooseFormat(in *input, v *Variable, mark, order byte) {
 		}
 		o.report.ambiguousMark(in, l.ambiguous)
 	}
+
 	if o.mapping.Dates != "" {
 		in.order = orderOf(o.mapping.Dates)
 	} else if in.kind == dates && l.ambiguousDates > 0 && in.order == 0 {
@@ -149,12 +152,14 @@ func (o *loader) collectRules(t *target, in *input) {
 		}
 		in.addLocalRule(from, means)
 	}
+
 	for _, text := range o.mapping.Missing {
 		in.addLocalRule(text, math.NaN())
 	}
 	for _, text := range o.dictionary.Missing {
 		in.rules.add(text, text, math.NaN())
 	}
+
 	if v == nil {
 		return
 	}
@@ -162,9 +167,10 @@ func (o *loader) collectRules(t *target, in *input) {
 		if x, isNumber := parseNumber([]byte(text), '.'); t.plain != nil || !isNumber {
 			in.rules.add(text, text, math.NaN())
 		} else {
-			in.missingCodes = append(in.missingCodes, x) // 99 % is none, but 99 mmol/mol is one
+			in.missingCodes = append(in.missingCodes, x) // the column may have another unit: 99 % means missing, but 99 mmol/mol is a value
 		}
 	}
+
 	if t.plain != nil {
 		in.unit = v.Unit
 		v.levelRules(&in.rules)
@@ -237,14 +243,16 @@ func (o *loader) compute(t *target, rows int) {
 		}
 		o.reportUndefined(t, columns)
 	}
+
 	v := t.variable
 	if t.column.Values == nil {
 		t.column.Values = slices.Repeat([]float64{math.NaN()}, rows)
 		if v != nil {
 			t.column.Levels = v.Levels
 		}
-		return // why, has been said
+		return // a finding has the reason already
 	}
+
 	switch {
 	case v == nil:
 		return
@@ -265,7 +273,7 @@ const rowsPerEvaluation = 1 << 14
 
 func evaluate(e formula.Expr, rows int, columns map[string]formula.Column) (formula.Column, error) {
 	whole := formula.Column{Values: make([]float64, rows)}
-	for start := 0; start == 0 || start < rows; start += rowsPerEvaluation {
+	for start := 0; start == 0 || start < rows; start += rowsPerEvaluation { // at least once, to check the expression on an empty table
 		end := min(start+rowsPerEvaluation, rows)
 		part := make(map[string]formula.Column, len(columns))
 		for name, c := range columns {
@@ -286,7 +294,7 @@ func evaluate(e formula.Expr, rows int, columns map[string]formula.Column) (form
 func (o *loader) reportUndefined(t *target, columns map[string]formula.Column) {
 	var m invalidCells
 	for i, x := range t.column.Values {
-		complete := x != x
+		complete := x != x // the result is NaN
 		for _, c := range columns {
 			complete = complete && c.Values[i] == c.Values[i]
 		}
@@ -311,7 +319,7 @@ func (o *loader) convertToLevels(t *target) {
 		switch {
 		case x != x:
 		case isTruth && len(v.Levels) == 2 && !slices.Contains(v.Levels, "yes"):
-			// no and yes are the first and the second
+			// False and true are 0 and 1, which already index the first and the second level.
 		case c.Levels != nil:
 			c.Values[i] = in.read(o.lines[i], []byte(c.Levels[int(x)]))
 		default:
@@ -324,8 +332,10 @@ func (o *loader) convertToLevels(t *target) {
 // roundIntoRange rounds numbers to the variable's step, and makes those out of range missing.
 func (o *loader) roundIntoRange(t *target) {
 	v, values := t.variable, t.column.Values
+
+	// If 1/Step is an integer, dividing by it is more exact than multiplying by Step: 82/10 is the float64 nearest to 8.2.
 	perUnit := math.Round(1 / v.Step)
-	whole := v.Step > 0 && math.Abs(perUnit*v.Step-1) < 1e-9 // 0.1: then 82/10 is the nearest to 8.2
+	whole := v.Step > 0 && math.Abs(perUnit*v.Step-1) < 1e-9
 	completed := v.Step == 1 && t.expr != nil && t.expr.Kind == formula.Call && (t.expr.Text == "years" || t.expr.Text == "months")
 	out := outliers{}
 	rounded := 0
@@ -354,6 +364,7 @@ func (o *loader) roundIntoRange(t *target) {
 			values[i] = math.NaN()
 		}
 	}
+
 	if rounded > 0 && completed {
 		o.report.note(v.Name, "is in completed "+t.expr.Text)
 	} else if rounded > 0 && (t.plain != nil || v.Step >= 1) {

@@ -29,7 +29,7 @@ type Report struct {
 
 	lenient bool
 	strict  bool
-	// suggested counts the names of columns that were searched for variables without one.
+	// suggested counts the names that were compared in search of suggestions; see maxComparisons.
 	suggested int
 }
 
@@ -208,6 +208,7 @@ func (r *Report) Text(show bool) string {
 			}
 		}
 	}
+
 	if r.Folder != nil {
 		fmt.Fprintf(&b, "%s\n", strings.Join(r.Folder.Lines(), "\n"))
 	} else if r.Account != nil {
@@ -216,6 +217,7 @@ func (r *Report) Text(show bool) string {
 	for _, p := range r.Populations {
 		fmt.Fprintf(&b, "population %s: %s\n", p.Population, words.Count(p.Rows, "row"))
 	}
+
 	if len(r.Unused) > 0 && slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.proposed.column != "" }) {
 		fmt.Fprintf(&b, "not used %s\n", tomlList(r.Unused))
 	}
@@ -224,6 +226,7 @@ func (r *Report) Text(show bool) string {
 			strings.Join(slices.DeleteFunc([]string{missingText(r.Missing), usesText(r.Questions)},
 				func(s string) bool { return s == "" }), "; "))
 	}
+
 	for _, q := range r.Questions {
 		if len(q.LeftOut) > 0 {
 			fmt.Fprintf(&b, "         %q: %s\n", q.Question, missingText(q.LeftOut))
@@ -325,6 +328,7 @@ func (o *loader) reportReading() {
 	if len(s.names) > 1 && s.grid == nil {
 		r.Reading = append(r.Reading, separatorName(s.separator))
 	}
+
 	var comma, point []string
 	for _, in := range o.inputs {
 		l := o.formats[in.at]
@@ -336,6 +340,7 @@ func (o *loader) reportReading() {
 			point = append(point, in.name)
 		}
 	}
+
 	switch {
 	case comma != nil && point != nil:
 		r.Reading = append(r.Reading, "decimal comma",
@@ -351,6 +356,7 @@ func (o *loader) reportReading() {
 			}
 		}
 	}
+
 	for i, name := range s.names {
 		if name != "" && o.formats[i] == nil {
 			r.Unused = append(r.Unused, name)
@@ -367,6 +373,7 @@ func (o *loader) reportReading() {
 	} else {
 		o.reportPatients()
 	}
+
 	o.reportRows()
 	if s.damaged > 0 {
 		r.note("", fmt.Sprintf("%s characters could not be read and are �", words.Thousands(s.damaged)))

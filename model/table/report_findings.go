@@ -141,6 +141,7 @@ func (r *Report) listInvalid(t *target, m *invalidCells, what string) (Finding, 
 		hidden.texts = append(hidden.texts, one)
 		f.cells = append(f.cells, fmt.Sprintf("%q %s", one.text, linesText(one.lines, one.rows)))
 	}
+
 	if hidden.rows > 0 {
 		for _, one := range hidden.texts {
 			f.Lines = append(f.Lines, one.lines...)
@@ -252,9 +253,9 @@ func tomlKey(text string) string {
 // outliers are the numbers outside a variable's range.
 type outliers struct {
 	invalidCells
-	present int
+	present int // values that are not missing, in range or not
 	above   int
-	some    []float64
+	some    []float64 // the first outliers, from which likelyUnit guesses
 }
 
 func (o *outliers) add(x float64, above bool, line int) {
@@ -266,7 +267,8 @@ func (o *outliers) add(x float64, above bool, line int) {
 	}
 }
 
-// outOfRange reports the outliers. If most values are, the unit does not fit.
+// outOfRange reports the values outside a variable's range. If most are outside, the unit is probably wrong, and a person has to
+// decide.
 func (r *Report) outOfRange(t *target, out *outliers) {
 	if out.rows == 0 {
 		return
@@ -278,6 +280,7 @@ func (r *Report) outOfRange(t *target, out *outliers) {
 		}
 		return strings.TrimSpace(plainNumber(x) + " " + v.Unit)
 	}
+
 	where := fmt.Sprintf("below %s or above %s", bound(v.Range[0]), bound(v.Range[1]))
 	switch out.above {
 	case out.rows:
@@ -292,6 +295,7 @@ func (r *Report) outOfRange(t *target, out *outliers) {
 		Lines:    out.lines,
 		Message:  fmt.Sprintf("%s of %s values are %s", words.Thousands(out.rows), words.Thousands(out.present), where),
 	}
+
 	if out.rows == 1 {
 		f.Message = fmt.Sprintf("1 of %s values is %s", words.Thousands(out.present), where)
 	}

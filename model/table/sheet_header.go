@@ -82,7 +82,7 @@ func textsOf(cells [][]byte) []string {
 	return texts
 }
 
-// sample visits the first rows from a position on. An error ends it silently, since the survey meets the same error.
+// sample visits the first rows from a position on. An error ends it silently, since classifyRows meets the same error.
 func (s *sheet) sample(from position, rows int, visit func(cells [][]byte)) {
 	reader := s.readFrom(from)
 	for range rows {
@@ -118,6 +118,8 @@ func (s *sheet) usualWidth() (width int) {
 func (s *sheet) skipTitles(m *Mapping) (groups []string) {
 	first, width := s.body.line, s.usualWidth()
 	reader := s.readFrom(s.body)
+
+	// The header is the first row that is more than half filled, or has the full width and more than a single title in it.
 	for range 20 {
 		at := reader.position()
 		if _, err := reader.next(); err != nil {
@@ -129,6 +131,7 @@ func (s *sheet) skipTitles(m *Mapping) (groups []string) {
 		}
 	}
 
+	// Up to three rows of group titles may follow. Only those directly above the names can lend a column its name.
 	for range 3 {
 		titles, names, ok := s.groupTitles(m)
 		if !ok {
@@ -175,11 +178,14 @@ func (s *sheet) groupTitles(m *Mapping) (titles []string, at position, ok bool) 
 			spanned++
 		}
 	}
+
+	// Real names are more varied than the titles above them.
 	more := countDistinct(names) - countDistinct(titles)
 	if spanned == 0 || more < 0 || more == 0 && spanned == 1 || m.usesAny(titles, names) {
 		return nil, at, false
 	}
 
+	// A text that recurs further down its column is a patient's value, so its row is not the header.
 	recurs, aboveValues := s.compareWithRows(names, reader.position())
 	return titles, at, !recurs && (aboveValues || spanned > 1 && len(names) <= len(titles))
 }
@@ -355,5 +361,5 @@ func parseAnyNumber(cell []byte, mark byte) (float64, bool) {
 	if x, ok := parseNumber(cell, mark); ok {
 		return x, true
 	}
-	return parseNumber(cell, '.'+','-mark)
+	return parseNumber(cell, '.'+','-mark) // turns '.' into ',' and the reverse
 }

@@ -187,6 +187,7 @@ func (s *sheet) choosePatients(m *Mapping, candidates []*patientIndex) {
 		return
 	}
 
+	// Patients have several rows. Record each line's patient, and apply row of table.toml.
 	p.keyAt = make([]uint64, s.lines[len(s.lines)-1]+1)
 	latest := make(map[uint64]int, p.patients)
 	for index, key := range p.keys {
@@ -231,8 +232,8 @@ func (o *loader) reportPatients() {
 	}
 
 	text := fmt.Sprintf("%s are of %s, by column %s", words.Count(p.rows, "row"), words.Count(p.patients, "patient"), p.column)
-	isVariable := !o.drafting && !p.named && o.formats[p.at] != nil // the study expects several rows, as for a mixed model
-	askedBefore := p.released && (p.named || p.patients >= fewPatients)
+	isVariable := !o.drafting && !p.named && o.formats[p.at] != nil     // the study expects several rows, as for a mixed model
+	askedBefore := p.released && (p.named || p.patients >= fewPatients) // releases up to 0.2.0 asked about this column too
 	switch {
 	case p.which == rowFirst || p.which == rowLast:
 		r.note("", fmt.Sprintf("%s: the %s of each counts", text, p.which))
@@ -254,7 +255,7 @@ func (o *loader) reportPatients() {
 // sharers collects the patients who share a value, until they are enough for the value to be printed or drafted.
 type sharers struct {
 	n   int
-	who [minSharers - 1]uint64
+	who [minSharers - 1]uint64 // the last patient need not be stored, since counting ends there
 }
 
 // minSharers is the number of patients who must share a text before it is printed or drafted.

@@ -11,16 +11,17 @@ import (
 // of a line, but two short lines can also be one row that a line end within a cell has broken.
 type raggedRows struct {
 	columns int
-	odd     invalidCells
-	short   invalidCells
+	odd     invalidCells // rows that need a decision: too long, broken in two, or a single cell
+	short   invalidCells // rows that merely lack their last cells
 	beside  invalidCells // rows of a workbook with values to the right of the names
 
-	last  int
-	cells int // the last short row, and how many it has
+	last  int // the last row of unusual length
+	cells int // its cells if it is short, and otherwise 0
 }
 
 // add notes a row of unusual length.
 func (l *raggedRows) add(row, line, cells int) {
+	// A line end within a cell splits that cell, so two consecutive short rows have one cell more than there are columns.
 	broken := l.cells > 0 && l.last == row-1 && l.cells+cells == l.columns+1
 	if cells > l.columns || broken || cells == 1 && l.columns > 2 {
 		l.odd.add(fmt.Sprint(cells), line)
@@ -53,6 +54,7 @@ func (l *raggedRows) report(r *Report, s *sheet) {
 	if l.odd.rows == 0 {
 		return
 	}
+
 	var counts []string
 	for _, one := range l.odd.texts {
 		counts = append(counts, one.text)

@@ -80,10 +80,12 @@ func (s *sheet) classifyRows(m *Mapping) error {
 		}
 	}
 
+	// Read the last rows again: that is where footnotes and totals stand.
 	var last []surveyedRow
 	for i := max(0, filled-tailRows); i < filled; i++ {
 		s.sample(tail[i%tailRows], 1, func(cells [][]byte) { last = append(last, surveyedRow{tailIndex[i%tailRows], cells}) })
 	}
+
 	last = s.markFootnotes(m, last)
 	if m.Totals != keepRows && m.Stored != BegunEarlier {
 		s.markSummaries(suspects, last)

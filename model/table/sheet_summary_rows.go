@@ -127,16 +127,20 @@ func (s *sheet) markSummaries(suspects, last []surveyedRow) {
 		return
 	}
 	e := s.sampleColumns(suspects, last[len(last)-1].index)
+
+	// With fewer patients, nothing shows what a patient's row looks like.
 	if e.sampled < 3 {
 		return
 	}
 
+	// If a row with such a word otherwise resembles a patient, the word is a level of its column.
 	for _, row := range suspects {
 		column, label := labelOf(row.cells)
 		if _, ok := summaryLabel(string(label)); ok && e.resemblesPatient(row.cells, column+1) {
 			e.levels[column] = true
 		}
 	}
+
 	for _, row := range suspects {
 		switch {
 		case s.roles[row.index] != roleCounted:
@@ -244,7 +248,8 @@ func (e *summaries) labelled(cells [][]byte) (c *columnSample, group string, ok 
 	return c, group, !e.levels[column] && !e.resemblesPatient(cells, column+1)
 }
 
-// isSubtotal reports whether a row is a summary by its label alone, wherever it stands.
+// isSubtotal reports whether a row is a summary by its label alone, wherever it stands. The label must be foreign to a column of
+// numbers or identifiers, or name one of the column's levels, as "Ward A total" does.
 func (e *summaries) isSubtotal(cells [][]byte) bool {
 	c, group, ok := e.labelled(cells)
 	return ok && (c.needsDigits() && (group == "" || c.prose == 0) || c.texts[group])
@@ -311,6 +316,8 @@ func (e *summaries) mayAggregate(cells [][]byte) bool {
 	numbers, central, large := 0, 0, false
 	e.numbersOf(cells, func(column int, x float64) {
 		m := &e.samples[column].numbers
+
+		// A sum is far above every sampled value. A mean lies within half a standard deviation of the sample's mean.
 		large = large || math.Abs(x) > 2*m.largest && math.Abs(x) >= math.Abs(m.sum)/2
 		if numbers++; math.Abs(x-m.mean()) <= m.sd()/2 {
 			central++
@@ -341,9 +348,10 @@ func (e *summaries) markBlock(block []surveyedRow) {
 		return
 	}
 
+	// The exact test: sum the columns over all patients above, and compare each undecided row with these sums and means.
 	all := make([]moments, len(e.samples))
 	accumulate := func(cells [][]byte) { e.numbersOf(cells, func(column int, x float64) { all[column].add(x) }) }
-	_ = e.walk(func(index, _ int, cells [][]byte) { // the survey has read all rows without an error
+	_ = e.walk(func(index, _ int, cells [][]byte) { // classifyRows has read all rows without an error
 		if index < undecided[0].index && e.roles[index] == roleCounted {
 			accumulate(cells)
 		}
@@ -357,6 +365,7 @@ func (e *summaries) markBlock(block []surveyedRow) {
 			accumulate(row.cells)
 		}
 	}
+
 	for _, row := range undecided {
 		if _, _, isLabelled := e.labelled(row.cells); isLabelled && proven {
 			e.roles[row.index] = roleTotal
@@ -379,17 +388,21 @@ const maxCoincidence = 1e-4
 
 // aggregates reports whether the numbers of a row are the sums or means of their columns, to the digits that the row shows.
 func (e *summaries) aggregates(cells [][]byte, all []moments, isLabelled bool) bool {
+	// coincidence estimates the probability that a patient's values all hit the means: for each column, the width of the rounding
+	// interval over the standard deviation.
 	numbers, sums, means, coincidence := 0, 0, 0, 1.0
 	e.numbersOf(cells, func(column int, x float64) {
 		m, unit := &all[column], lastDigit(trim(cells[column]), e.mark)
 		slack := unit/2 + 1e-9*math.Abs(x)
 		roundings := slack // the summands of an export may be rounded, and their sum not
 		if unit < 1 {
+			// The errors of n rounded summands grow like √n.
 			roundings *= 1 + math.Sqrt(float64(m.n))
 		}
 
 		numbers++
 		switch {
+		// In a column of mostly zeros a patient's value can equal the sum, so a row without a label needs stronger evidence.
 		case math.Abs(x-m.sum) <= roundings && (isLabelled && m.nonzero > 1 || m.nonzero >= 5 && math.Abs(x) >= 3*m.largest):
 			sums++
 		case m.n > 2 && m.sd() > 0 && math.Abs(x-m.mean()) <= slack:
@@ -406,7 +419,7 @@ func (e *summaries) aggregates(cells [][]byte, all []moments, isLabelled bool) b
 // lastDigit returns the place value of a number's last digit: 0.1 for 26.8.
 func lastDigit(cell []byte, mark byte) float64 {
 	at := bytes.LastIndexAny(cell, ".,")
-	if at < 0 || cell[at] != mark && len(cell)-at == 4 {
+	if at < 0 || cell[at] != mark && len(cell)-at == 4 { // an integer, perhaps with a separator of thousands
 		return 1
 	}
 	return math.Pow(10, -float64(len(cell)-at-1))

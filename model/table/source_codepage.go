@@ -14,7 +14,7 @@ type codePage struct {
 	name     string // as in table.toml
 	page     *charmap.Charmap
 	letters  string // small ones
-	frequent string // of letters that are not Latin
+	frequent string // the commonest letters of a script that is not Latin; empty for Latin
 }
 
 const (
@@ -67,7 +67,7 @@ func guessCodePage(text []byte) string {
 	var counts [256]int
 	letters, among := 0, 0
 	isLetter := func(at int) bool {
-		return at >= 0 && at < len(text) && (text[at]|0x20) >= 'a' && (text[at]|0x20) <= 'z'
+		return at >= 0 && at < len(text) && (text[at]|0x20) >= 'a' && (text[at]|0x20) <= 'z' // |0x20 makes an ASCII letter small
 	}
 	for i, c := range text {
 		if c < 0x80 {
@@ -80,6 +80,8 @@ func guessCodePage(text []byte) string {
 		}
 	}
 	isLatin := 2*among > letters
+
+	// Each code page of the right script gets the mean score of the bytes beyond ASCII.
 	best, most, western := "windows-1252", 0.0, 0.0
 	for _, p := range codePages {
 		if (p.frequent == "") != isLatin && p.name != "windows-1252" {
@@ -96,13 +98,16 @@ func guessCodePage(text []byte) string {
 			best, most = p.name, score
 		}
 	}
+
+	// windows-1252 is the default, and another page has to fit well and clearly better.
 	if most < western+0.02 || most < 0.8 {
 		return "windows-1252"
 	}
 	return best
 }
 
-// score says how likely a letter is. Lower-case letters are likely.
+// score rates a decoded character for the page's language: 0 if it is foreign, a little less than 1 for capitals and symbols, and more
+// for the frequent letters that tell Greek and Cyrillic pages apart.
 func (p *codePage) score(r rune) float64 {
 	switch small := unicode.ToLower(r); {
 	case strings.ContainsRune(symbols, r):

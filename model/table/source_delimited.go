@@ -91,6 +91,8 @@ func guessSeparator(data []byte, columns int) byte {
 			best, most = separator, c.rows
 		}
 	}
+
+	// An unusual separator is taken only if no usual one fits, and it splits nine in ten rows alike.
 	for _, separator := range []byte(otherSeparators) {
 		if c := trySeparator(data, separator); most == 0 && c.rows > 0 && c.first && 10*c.rows >= 9*c.all {
 			return separator
@@ -104,11 +106,13 @@ type separatorFit struct {
 	cells, rows int  // the most common number of cells, at least 2, and how many rows have it
 	all         int  // rows that were looked at
 	first       bool // the first row has that many, apart from a separator at its end, or the rows' names
-	named       bool // the first of them are names: not the halves of 6,5
+	named       bool // the first such row has no numbers, so the separator has not merely split a 6,5
 }
 
 func trySeparator(data []byte, separator byte) separatorFit {
 	scan := &scanner{data: data, separator: separator}
+
+	// By the number of cells: how many rows have it, and whether the first of them has no numbers, and ends with an empty cell.
 	rows, named, open := map[int]int{}, map[int]bool{}, map[int]bool{}
 	c, first := separatorFit{}, 0
 	for range 200 {

@@ -27,6 +27,7 @@ func decode(data []byte, encoding string) ([]byte, string, error) {
 		}
 		return data, "UTF-8", nil
 	}
+
 	known, err := htmlindex.Get(encoding)
 	for _, p := range codePages {
 		if p.name == encoding {
@@ -37,6 +38,7 @@ func decode(data []byte, encoding string) ([]byte, string, error) {
 		return nil, "", fmt.Errorf("encoding = %q is not known; there are utf-8, utf-16le, utf-16be, windows-1252, iso-8859-2, "+
 			"macintosh and others", encoding)
 	}
+
 	text, err := known.NewDecoder().Bytes(data)
 	if err != nil {
 		return nil, "", fmt.Errorf("it cannot be read as %s: %w", encoding, err)
@@ -73,6 +75,7 @@ func guessEncoding(data []byte) (string, error) {
 		}
 		at += size
 	}
+
 	if right > wrong {
 		return "", fmt.Errorf("line %d: most of the file is UTF-8, but this line is not; correct it, or write encoding = \"utf-8\" in "+
 			"table.toml: what cannot be read becomes �", line)
@@ -90,6 +93,8 @@ func withNulls(data []byte) (string, error) {
 			nulls[i%2]++
 		}
 	}
+
+	// ASCII in UTF-16 has its zero byte second (little-endian) or first. Ask for 70 % zeros on one side, and below 10 % on the other.
 	switch most := len(start) / 2; {
 	case 10*nulls[1] > 7*most && 10*nulls[0] < most:
 		return "utf-16le", nil

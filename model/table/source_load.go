@@ -37,6 +37,7 @@ func (m *Mapping) Load(ctx context.Context) ([]byte, error) {
 	if m.File == "" {
 		return nil, errors.New("table.toml names no file, command or folder")
 	}
+
 	file, err := account.Open(m.Path())
 	if err != nil {
 		return nil, err
@@ -93,7 +94,7 @@ func LoadFrom(r io.Reader) ([]byte, error) { return readAll(r, 0) }
 
 // readAll reads to the end, or fails at the first limit. size is the expected size, or 0.
 func readAll(r io.Reader, size int) ([]byte, error) {
-	data := make([]byte, 0, max(size+1, 64<<10))
+	data := make([]byte, 0, max(size+1, 64<<10)) // one spare byte, to see EOF without growing
 	lines := &lineLimits{}
 	for {
 		if len(data) == cap(data) {

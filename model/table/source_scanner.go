@@ -12,9 +12,9 @@ type scanner struct {
 	data      []byte
 	at        int
 	separator byte
-	line      int      // on which the next row begins, from 1
-	cells     [][]byte // of the row read last; valid until the next
-	ends      [256]bool
+	line      int       // on which the next row begins, from 1
+	cells     [][]byte  // of the row read last; valid until the next
+	ends      [256]bool // the bytes at which the scan of a cell stops
 }
 
 // next reads a row into cells, and returns the line on which it begins. It returns io.EOF at the end.
@@ -61,6 +61,7 @@ func (s *scanner) quoted(start, quote int) ([]byte, int, error) {
 		}
 		return s.data[start:end], end, nil
 	}
+
 	line, from := s.line, quote+1
 	var joined []byte
 	for {
@@ -71,7 +72,7 @@ func (s *scanner) quoted(start, quote int) ([]byte, int, error) {
 		piece := s.data[from : from+length]
 		s.line += bytes.Count(piece, []byte("\n"))
 		from += length + 1
-		if from < len(s.data) && s.data[from] == '"' { // two are one
+		if from < len(s.data) && s.data[from] == '"' { // a doubled quote stands for one
 			joined = append(append(joined, piece...), '"')
 			from++
 			continue

@@ -106,7 +106,7 @@ func isOMOP(columns []string) bool {
 	return has("person_id") && has("_concept_id")
 }
 
-// refuseMarkup does the same for texts that are not tables.
+// refuseMarkup returns an error with advice for a text that is HTML, XML, JSON or FHIR, and nil for any other.
 func refuseMarkup(text []byte, m *Mapping) error {
 	start := bytes.ToLower(bytes.TrimLeft(text[:min(len(text), 1000)], " \t\r\n"))
 	for _, tag := range []string{"<!doctype", "<html", "<head", "<table", "<meta", "<style", "<body", "<div"} {
@@ -227,13 +227,14 @@ func unzip(data []byte) ([]byte, error) {
 		}
 		tables, names = append(tables, f), append(names, name)
 	}
+
 	switch {
 	case len(tables) == 0:
 		return nil, errors.New("it is a zip archive without a table")
 	case len(tables) > 1:
 		return nil, fmt.Errorf("it is a zip archive with %d files (%s): unpack it, and name the table", len(tables),
 			oneLine(strings.Join(names[:min(len(names), 5)], ", ")))
-	case tables[0].Flags&1 != 0:
+	case tables[0].Flags&1 != 0: // the flag of encryption
 		return nil, errors.New("it is a zip archive with a password: unpack it")
 	}
 	r, err := tables[0].Open()

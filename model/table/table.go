@@ -27,7 +27,7 @@ type Table struct {
 	Files map[string][]string
 	// HeldBack marks the patients on whom models are tested. If it is nil, a study may choose them.
 	HeldBack []bool
-	// Secrets draws the values that replace missing ones.
+	// Secrets seeds the hospital's random draws, such as those of multiple imputation.
 	Secrets disclosure.Secrets
 	// Excluded counts the rows that Restrict has left out, and ExcludedPatients the patients to whom they belong.
 	Excluded, ExcludedPatients int
@@ -116,6 +116,7 @@ func (t *Table) Select(in func(row int) bool) *Table {
 			rows = append(rows, row)
 		}
 	}
+
 	pick := func(columns map[string][]float64) map[string][]float64 {
 		picked := make(map[string][]float64, len(columns))
 		for name, column := range columns {
@@ -127,6 +128,7 @@ func (t *Table) Select(in func(row int) bool) *Table {
 		}
 		return picked
 	}
+
 	some := &Table{
 		Dictionary: t.Dictionary,
 		Rows:       len(rows),
@@ -135,6 +137,7 @@ func (t *Table) Select(in func(row int) bool) *Table {
 		Secrets:    t.Secrets,
 		within:     pick(t.within),
 	}
+
 	some.Patients, some.HeldBack = t.Identities(rows)
 	some.Repeats = t.Repeats
 	if t.Subjects != nil {

@@ -78,6 +78,7 @@ func loadWorkbook(data []byte) (*workbook, error) {
 	if book.sharedStrings, err = p.countStrings(); err != nil {
 		return nil, err
 	}
+
 	styles, err := p.plainStyles()
 	if err != nil {
 		return nil, err
@@ -87,9 +88,12 @@ func loadWorkbook(data []byte) (*workbook, error) {
 	if err != nil {
 		return nil, errUnreadableWorkbook
 	}
+
+	// excelize formats each cell by its style. With the plain styles, dates come out in ISO form and numbers unrounded.
 	book.file.Pkg.Store(stylesPart, styles)
 	book.file.Styles = nil // so that it reads them again
 
+	// Copy shared strings with an unusual name to where excelize looks for them.
 	if p.strings != "" && p.strings != stringsPart {
 		r, err := p.open(p.strings)
 		if err != nil {
@@ -217,11 +221,13 @@ func (b *workbook) chooseSheet(m *Mapping, d *Dictionary) (string, []Finding, er
 	if len(names) == 1 {
 		return names[0], nil, nil
 	}
+
 	all, err := b.previews()
 	if err != nil || len(all) == 0 {
 		return names[0], nil, err
 	}
 
+	// likely is the first sheet that is at least half as full as the fullest, and best the one with the most expected columns.
 	most := slices.MaxFunc(all, func(a, b preview) int { return a.cells - b.cells }).cells
 	likely := all[slices.IndexFunc(all, func(p preview) bool { return 2*p.cells >= most })]
 	wanted := expectedColumns(m, d)
@@ -268,7 +274,7 @@ func otherSheets(m *Mapping, chosen preview, all []preview, findings []Finding) 
 	for _, p := range all {
 		switch common := p.has(chosen.columns); {
 		case p.name == chosen.name:
-		case common > 0 && 4*common >= 3*min(len(p.columns), len(chosen.columns)):
+		case common > 0 && 4*common >= 3*min(len(p.columns), len(chosen.columns)): // three quarters of the narrower sheet's columns
 			same = append(same, p.name)
 		default:
 			other = append(other, p.name)

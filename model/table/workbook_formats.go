@@ -72,6 +72,7 @@ var (
 	elapsed = regexp.MustCompile(`(?i)\[[hms]+\]`)
 )
 
+// shownAs classifies a number format. A built-in format has no code, and is known by its identifier (ECMA-376, part 1, numFmt).
 func shownAs(id int, code string) shown {
 	switch {
 	case code == "" && (id >= 14 && id <= 17 || id >= 27 && id <= 31 || id == 36 || id >= 50 && id <= 58):
@@ -81,6 +82,8 @@ func shownAs(id int, code string) shown {
 	case code == "" && (id >= 18 && id <= 21 || id >= 45 && id <= 47), elapsed.MatchString(code):
 		return asTime
 	}
+
+	// Only the first section of a code counts. A lone m may be the month or the minute, so it decides nothing.
 	code, _, _ = strings.Cut(strings.ToLower(literal.ReplaceAllString(code, "")), ";")
 	date, clock := strings.ContainsAny(code, "yd") || strings.Contains(code, "mmm"), strings.ContainsAny(code, "hs")
 	switch {

@@ -6,7 +6,7 @@ import "io"
 type grid struct {
 	rows  []gridRow
 	width int // of the longest row
-	// filled has the values that merged cells lend to the cells that they cover.
+	// filled maps each cell that a merged cell covers to the cell whose value it takes.
 	filled map[cellPlace]cellPlace
 
 	merged     []cellRange

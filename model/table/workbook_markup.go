@@ -68,6 +68,7 @@ func (p *workbookPackage) inspect(sheet string, sharedStrings, limit int) (*grid
 		}
 	}
 
+	// Libraries that cannot compute formulas store 0 and ask Excel to recalculate. A column of nothing but such zeros has no results.
 	for _, place := range m.zeros {
 		if p.recalculates && !m.computed[place.column] {
 			m.grid.uncomputed = append(m.grid.uncomputed, place)
@@ -85,6 +86,7 @@ func attribute(e xml.StartElement, name string) string {
 	return ""
 }
 
+// start handles an opening tag. In SpreadsheetML, <c> is a cell, <f> its formula, <v> its value, and <is> an inline string.
 func (m *markup) start(e xml.StartElement) error {
 	switch e.Name.Local {
 	case "row":
@@ -151,6 +153,8 @@ func (m *markup) startCell(e xml.StartElement) error {
 	return nil
 }
 
+// endCell notes whether a formula has a result, and whether the cell is a number. Its kind is s for a shared string, str for a
+// formula's text, and n or none for a number.
 func (m *markup) endCell() error {
 	value := bytes.TrimSpace(m.value)
 	switch {

@@ -79,6 +79,7 @@ func openPackage(data []byte) (*workbookPackage, error) {
 			OnLoad string `xml:"fullCalcOnLoad,attr"`
 		} `xml:"calcPr"`
 	}
+
 	name := p.workbookPart()
 	if err := p.decode(name, &book); err != nil {
 		return nil, err
@@ -147,6 +148,7 @@ func hasLocalName(data []byte, f *zip.File) bool {
 		return false
 	}
 
+	// archive/zip gives only the offset of the data, so search backwards for the signature of the local header.
 	header := data[:offset]
 	header = header[max(0, bytes.LastIndex(header[:max(0, len(header)-headerSize+len(zipMark))], []byte(zipMark))):]
 	if len(header) < headerSize {

@@ -27,8 +27,8 @@ type Result struct {
 	Cached bool   `json:"already_there"` // it was here before, and right
 }
 
-// Get puts a file into a folder, which it makes when it is not there. A right file
-// that is there already stays; another one of that name is an [fs.ErrExist].
+// Get downloads a file into a folder, which it creates if necessary. An existing file with the right checksum stays. One with another
+// checksum is an [fs.ErrExist].
 func Get(ctx context.Context, f File, dir string) (Result, error) {
 	result := Result{File: filepath.Join(dir, f.Name), SHA256: f.SHA256, Source: f.URL}
 	content, err := os.ReadFile(result.File)
@@ -71,6 +71,7 @@ func download(ctx context.Context, f File) ([]byte, error) {
 	if answer.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("get %s: the server answers %s", address, answer.Status)
 	}
+
 	content, err := io.ReadAll(io.LimitReader(answer.Body, maxBytes+1))
 	if err != nil {
 		return nil, fmt.Errorf("get %s: after %d bytes: %w", address, len(content), err)

@@ -19,8 +19,7 @@ type File struct {
 	Canonical func(published []byte) []byte
 }
 
-// Mirrored is a file at another web address, in the canonical form: below base,
-// in a folder with the data set's name.
+// Mirrored returns the file as a mirror serves it: at base/set/name, and already in the canonical form.
 func (f File) Mirrored(base, set string) (File, error) {
 	u, err := url.Parse(base)
 	if err == nil && (u.Scheme != "http" && u.Scheme != "https" || u.Host == "") {

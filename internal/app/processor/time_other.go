@@ -4,5 +4,5 @@ package processor
 
 import "time"
 
-// Time is not known here.
+// Time returns 0, since processor time is not measured on this system.
 func Time() time.Duration { return 0 }

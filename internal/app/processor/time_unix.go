@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Time is what this process has used, of all its threads.
+// Time returns the user and system processor time that this process has used, over all its threads.
 func Time() time.Duration {
 	var usage syscall.Rusage
 	if syscall.Getrusage(syscall.RUSAGE_SELF, &usage) != nil {

@@ -39,6 +39,9 @@ func Switch(uid, gid int, groups []int, home string, keepRoot bool) error {
 	if err != nil {
 		return err
 	}
+
+	// Make the account the real ID while root is still the effective one, which leaves root as the saved ID. Then drop the effective
+	// ID.
 	if err := errors.Join(syscall.Setregid(gid, 0), syscall.Setreuid(uid, 0), setEffective(uid, gid)); err != nil {
 		return err
 	}

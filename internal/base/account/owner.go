@@ -103,7 +103,7 @@ func HomeOwner(home, key string, settings ...string) (Owner, error) {
 	owner := OwnerOf(folder)
 	if owner.UID == 0 {
 		files := []string{key}
-		if folder.Mode().Perm()&0o022 != 0 {
+		if folder.Mode().Perm()&0o022 != 0 { // writable by its group or by others
 			files = append(files, settings...)
 		}
 		owner = firstOwnerButRoot(folder.name, files)
@@ -138,6 +138,8 @@ func IsKnown(uid int) bool {
 	if uid != Nobody {
 		return true
 	}
+
+	// Outside any user namespace, the map is the identity on all IDs.
 	mapping, err := os.ReadFile("/proc/self/uid_map")
 	return err != nil || slices.Equal(strings.Fields(string(mapping)), []string{"0", "0", "4294967295"})
 }

@@ -76,7 +76,7 @@ func roundTicks(x scale, first int, shift float64) (ticks []tick) {
 // valueAxis returns a scale that covers the values and ends at ticks.
 func valueAxis(values []float64) (y scale, ticks []tick) {
 	low, high := slices.Min(values), slices.Max(values)
-	if pad := max(math.Abs(high), 1e-3) * 0.05; high-low < pad/100 {
+	if pad := max(math.Abs(high), 1e-3) * 0.05; high-low < pad/100 { // a flat curve needs an axis too
 		low, high = low-pad, high+pad
 	}
 
@@ -85,7 +85,7 @@ func valueAxis(values []float64) (y scale, ticks []tick) {
 	y = scale{first * step, last * step, chartBottom, chartTop}
 	decimals := max(0, int(-math.Floor(math.Log10(step)+1e-9)))
 	for i := first; i <= last; i++ {
-		text := strconv.FormatFloat(i*step+0, 'f', decimals, 64)
+		text := strconv.FormatFloat(i*step+0, 'f', decimals, 64) // +0 turns −0 into 0
 		if len(text) > 6 {
 			text = strconv.FormatFloat(i*step, 'g', 3, 64)
 		}
@@ -145,6 +145,7 @@ func (r Report) chart(metric string, joint []Point) chart {
 			c.Alone = coordinate(y.at(alone))
 		}
 	}
+
 	if value, has := At(joint, r.Chosen).Metrics[metric]; has && r.isChosen() {
 		c.Best = &dot{coordinate(x.at(float64(r.Chosen))), coordinate(y.at(value))}
 	}
@@ -229,6 +230,7 @@ func (r Report) grid(width int) *grid {
 		}
 		g.Rows = append(g.Rows, gridLine{name, coordinate(gridRow * float64(len(g.Rows))), r.spans(x, absences)})
 	}
+
 	for _, hospital := range r.Hospitals {
 		absences := slices.DeleteFunc(r.absences(), func(a Absence) bool { return a.Hospital != hospital })
 		if len(absences) == 0 && len(r.Hospitals) > maxGridRows {

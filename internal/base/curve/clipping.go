@@ -45,6 +45,8 @@ func (r *Report) AddClipping(dir, hospital string) error {
 	c, latest := Clipping{Hospital: hospital}, 0
 	for line := range bytes.Lines(text) {
 		round, bound := 0, ""
+
+		// Skip torn lines, rounds that were noted twice, and rounds that have not ended.
 		if _, torn := fmt.Sscan(string(line), &round, &bound); torn != nil || round <= latest || round > r.Round() {
 			continue
 		}
@@ -88,6 +90,7 @@ func (r Report) clippingCautions() (sentences []string) {
 		sentences = append(sentences,
 			fmt.Sprintf("Updates were clipped in %d %% of the rounds, so the model may differ from pooled training.", 100*clipped/trained))
 	}
+
 	for _, c := range r.Clipped {
 		sentences = append(sentences, fmt.Sprintf("%s's own update was clipped in %s, by the study's setting %s.", words.Name(c.Hospital),
 			words.Count(c.Rounds, "round"), words.And(c.By)))

@@ -99,7 +99,7 @@ func (r Report) csv(curves []Own) []byte {
 	_ = w.Write(head) // into memory
 	for _, c := range curves {
 		for _, p := range c.Points {
-			_ = w.Write(append(r.cells(p), c.Hospital)[:len(head)])
+			_ = w.Write(append(r.cells(p), c.Hospital)[:len(head)]) // cuts off the hospital if it has no column
 		}
 	}
 	w.Flush()

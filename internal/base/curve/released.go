@@ -2,6 +2,8 @@ package curve
 
 import "math"
 
+// This file reads the state of model selection as earlier releases of the software stored it.
+
 // The lengths of the searches that earlier releases have stored. Neither has the set of its best model, so the next comparison of a
 // training that continues is a vote.
 const (
@@ -9,6 +11,7 @@ const (
 	searchLength040 = 6 // it compared only evaluations over the fullest set, and skipped all others
 )
 
+// searchOf040 decodes a search of release 0.4.0. For anything else it returns a search that has not begun.
 func searchOf040(n []float64) Search {
 	if len(n) != searchLength040 {
 		return Search{}

@@ -177,6 +177,7 @@ func (r Report) shown() (Point, bool) {
 	return Point{}, false
 }
 
+// from returns the points from a round on.
 func from(points []Point, round int) []Point {
 	at, _ := slices.BinarySearchFunc(points, round, func(p Point, round int) int { return p.Round - round })
 	return points[at:]

@@ -136,6 +136,7 @@ func (r Report) figures() (caption string, rows [][]string) {
 			counts = append(counts, none)
 		}
 	}
+
 	if caption = fmt.Sprintf("The joint model of round %d, on test examples", joint.Round); r.isValidation() {
 		caption = "The given model"
 	}

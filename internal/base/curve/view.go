@@ -97,6 +97,7 @@ func (r Report) view(titled bool) view {
 		Grid:       r.grid(gridWidth),
 		Attendance: r.attendance(),
 	}
+
 	if titled {
 		v.Title = r.Title
 	}

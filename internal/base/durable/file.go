@@ -14,7 +14,7 @@ func WriteFile(name string, data []byte, mode fs.FileMode) error {
 	return WriteFiles(mode, File{Name: name, Data: data})
 }
 
-// File is what is to be in a file.
+// File is the name and the content of a file to write.
 type File struct {
 	Name string
 	Data []byte
@@ -48,7 +48,7 @@ func WriteFiles(mode fs.FileMode, files ...File) error {
 	return nil
 }
 
-// writeTemporary makes the content of a file durable beside it, and returns where.
+// writeTemporary writes and syncs the content under a temporary name in the file's folder, and returns that name.
 func writeTemporary(file File, mode fs.FileMode) (name string, err error) {
 	f, err := os.CreateTemp(filepath.Dir(file.Name), "."+filepath.Base(file.Name)+".*")
 	if err != nil {
@@ -76,8 +76,7 @@ func SyncDir(dir string) error {
 	return Sync(d)
 }
 
-// Synced, unless nil, is called after every Sync. Measurements slow the disk down by it; it
-// is set before anything is written.
+// Synced, unless nil, is called after every Sync. Measurements use it to simulate a slow disk. It is set before anything is written.
 var Synced func()
 
 // SkipFlush makes Sync return without waiting for the disk. It is for tests, which stop processes but never the machine, and is set

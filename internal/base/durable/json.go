@@ -7,7 +7,7 @@ import (
 	"os"
 )
 
-// ReadFile reads a file; nil where there is none.
+// ReadFile reads a file. It returns nil and no error if the file does not exist.
 func ReadFile(name string) ([]byte, error) {
 	data, err := os.ReadFile(name)
 	if errors.Is(err, fs.ErrNotExist) {

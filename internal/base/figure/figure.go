@@ -97,7 +97,7 @@ func (f Figure) SVG() ([]byte, error) {
 	if _, err := c.WriteTo(&b); err != nil {
 		return nil, fmt.Errorf("draw %q: %w", f.Title, err)
 	}
-	// Readers without the font take one as wide.
+	// Name fallback fonts with the same widths, for browsers that lack Liberation Sans.
 	fallback := bytes.ReplaceAll(b.Bytes(), []byte("font-family:Liberation Sans;"),
 		[]byte("font-family:Liberation Sans,Arial,Helvetica,sans-serif;"))
 	if f.OnPage {
@@ -106,7 +106,7 @@ func (f Figure) SVG() ([]byte, error) {
 	return withoutProlog(fallback), nil
 }
 
-// withoutProlog begins at the element: a prolog has no place inside HTML.
+// withoutProlog drops the XML prolog before the svg element, which has no place inside HTML.
 func withoutProlog(svg []byte) []byte {
 	if at := bytes.Index(svg, []byte("<svg")); at >= 0 {
 		return svg[at:]
@@ -136,6 +136,7 @@ func (f Figure) draw(c draw.Canvas) error {
 	if err != nil {
 		return err
 	}
+
 	room, below, top := vg.Length(0), vg.Length(0), vg.Length(4)
 	if f.OnPage {
 		top = 8 // there is no title above the uppermost label
@@ -150,7 +151,7 @@ func (f Figure) draw(c draw.Canvas) error {
 	}
 	axes := draw.Crop(c, 4+axisLabel, -room-10, 4+below, -top)
 	p.Draw(axes)
-	// gonum makes room for the label of a logarithmic axis where it is not.
+	// The vertical axis's label is drawn here, because gonum reserves its room in the wrong place on a logarithmic axis.
 	style := p.Y.Label.TextStyle
 	style.Rotation, style.XAlign, style.YAlign = math.Pi/2, draw.XCenter, draw.YTop
 	style.Handler = p.TextHandler
@@ -175,6 +176,7 @@ func (f Figure) plot(legend *plot.Legend) (*plot.Plot, error) {
 		&p.Y.Tick.Label} {
 		style.Font = face(style.Font.Size)
 	}
+
 	p.Title.TextStyle.Font.Size, p.Title.Padding = 12, 6
 	if f.OnPage {
 		p.BackgroundColor = color.Transparent
@@ -187,6 +189,7 @@ func (f Figure) plot(legend *plot.Legend) (*plot.Plot, error) {
 		p.X.Tick.Marker = plot.TickerFunc(func(float64, float64) []plot.Tick { return labelled(f.XTicks) })
 		p.X.Min, p.X.Max = slices.Min(f.XTicks), slices.Max(f.XTicks)
 	}
+
 	for i, c := range f.Curves {
 		if err := f.add(p, legend, c, c.colour(i)); err != nil {
 			return nil, fmt.Errorf("draw %q, curve %q: %w", f.Title, c.Name, err)
@@ -198,6 +201,7 @@ func (f Figure) plot(legend *plot.Legend) (*plot.Plot, error) {
 	if f.XMin != 0 {
 		p.X.Min = f.XMin
 	}
+
 	for _, l := range f.Levels {
 		line, err := plotter.NewLine(plotter.XYs{{X: p.X.Min, Y: l.Y}, {X: p.X.Max, Y: l.Y}})
 		if err != nil {
@@ -224,8 +228,8 @@ func scale(a *plot.Axis, log bool) {
 	a.Tick.Marker = plot.TickerFunc(roundTicks)
 }
 
-// decades are the multiples of powers of ten within the axis; the powers have
-// labels, and on an axis of few so do twice and five times a power, or all.
+// decades returns the ticks of a logarithmic axis: 1 to 9 times each power of ten. The powers have labels. On an axis that spans less
+// than a factor of 500, so do twice and five times a power, and below a factor of 5 all ticks do.
 func decades(low, high float64) []plot.Tick {
 	few, one := high/low < 500, high/low < 5
 	var ticks []plot.Tick
@@ -288,6 +292,7 @@ func (f Figure) add(p *plot.Plot, legend *plot.Legend, c Curve, colour color.RGB
 		}
 		p.Add(band)
 	}
+
 	for i, points := range f.visible(c) {
 		if c.Dots {
 			dots, err := plotter.NewScatter(points)
@@ -311,6 +316,7 @@ func (f Figure) add(p *plot.Plot, legend *plot.Legend, c Curve, colour color.RGB
 		}
 		last = points
 	}
+
 	if !c.Ended || last == nil {
 		return nil
 	}
@@ -323,7 +329,7 @@ func (f Figure) add(p *plot.Plot, legend *plot.Legend, c Curve, colour color.RGB
 	return nil
 }
 
-// visible are the stretches of a curve that lie within the figure.
+// visible splits a curve into the runs of points that are finite and lie within the axes.
 func (f Figure) visible(c Curve) []plotter.XYs {
 	var stretches []plotter.XYs
 	broken := true

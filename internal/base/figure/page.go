@@ -32,13 +32,14 @@ func (f Figure) size() (width, height vg.Length) {
 	return pageWidth, height
 }
 
-// styles become attributes: a page may forbid styles within it.
+// These patterns turn inline styles, which a page may forbid, into attributes.
 var (
 	styles   = regexp.MustCompile(`\s*style="([^"]*)"`)
 	property = regexp.MustCompile(`\s*([a-z-]+):([^;]+);?`)
 )
 
-// onPage takes black from the text around the figure, and its size from the room that there is.
+// onPage adapts an SVG to a page. Black and grey become the colour of the surrounding text, inline styles become attributes, and the
+// fixed size is dropped, so that the figure scales to its container.
 func onPage(svg []byte) []byte {
 	const gridLine = "stroke:#E1E1E1"
 	text := strings.NewReplacer("stroke:#000000", "stroke:currentColor", gridLine, "stroke:currentColor;stroke-opacity:0.15",
@@ -116,7 +117,7 @@ func labelled(at []float64) (ticks []plot.Tick) {
 	return ticks
 }
 
-// colour is that of the palette, or of the curve's place.
+// colour returns the curve's chosen colour or, without one, the palette's colour for its place among the curves.
 func (c Curve) colour(place int) color.RGBA {
 	if c.Colour > 0 {
 		place = c.Colour - 1

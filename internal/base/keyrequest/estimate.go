@@ -19,7 +19,7 @@ type Search struct {
 func NewSearch(total, recent int, elapsed time.Duration, expected float64) *Search {
 	return &Search{
 		Seconds:     elapsed.Seconds(),
-		Chance:      -math.Expm1(float64(total) * math.Log1p(-1/max(expected, 1))),
+		Chance:      -math.Expm1(float64(total) * math.Log1p(-1/max(expected, 1))), // 1 − (1 − 1/expected)^total
 		MeanSeconds: elapsed.Seconds() / float64(max(recent, 1)) * expected,
 	}
 }

@@ -6,7 +6,7 @@ import "golang.org/x/sys/cpu"
 
 // moveAdamVector moves a prefix of the weights, with the roundings of Step.adam, and returns its length.
 func (s Step) moveAdamVector(to, from Stored, directions []float64, retain float64) int {
-	n := len(directions) &^ 3
+	n := len(directions) &^ 3 // a multiple of four, the float64s in an AVX register
 	if !cpu.X86.HasAVX || n == 0 {
 		return 0
 	}

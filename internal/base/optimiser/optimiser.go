@@ -64,7 +64,7 @@ type Config struct {
 type Step struct {
 	moments       int
 	rate, epsilon float64
-	beta1, gain1  float64
+	beta1, gain1  float64 // gain is 1 − beta
 	beta2, gain2  float64
 }
 

@@ -81,6 +81,8 @@ func (g Graph) HTML() (template.HTML, error) {
 	if n > maxNames {
 		orbit = 165
 	}
+
+	// A peer's diameter is at most 60 % of its share of the orbit, so that neighbours do not touch.
 	radius := min(maxPeerRadius, 0.3*2*math.Pi*orbit/float64(max(n, 1)))
 
 	peers := make([]placedPeer, n)

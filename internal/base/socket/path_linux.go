@@ -8,8 +8,8 @@ import (
 
 const longest = 107 // bytes of a socket's path that the system takes
 
-// short is a path that is not too long, however long the folder's own is: through the open folder then, which
-// needs /proc. done closes that.
+// short returns a path to the socket that fits the system's limit. If the plain path is too long, it opens the folder and goes through
+// /proc/self/fd. done closes the folder.
 func short(dir, name string) (path string, done func(), err error) {
 	if path := filepath.Join(dir, name); len(path) <= longest {
 		return path, func() {}, nil

@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 )
 
-// Listen makes a socket that only this user can open. One that a killed process has left is replaced: whoever
-// calls has made sure that it is alone.
+// Listen creates a Unix socket that only this user can open. It replaces one that a killed process has left, so the caller must have
+// made sure that no other process is listening.
 func Listen(dir, name string) (net.Listener, error) {
 	path, done, err := short(dir, name)
 	if err != nil {
@@ -31,7 +31,7 @@ func Listen(dir, name string) (net.Listener, error) {
 	return l, nil
 }
 
-// Client makes requests to the process that listens there, whatever their URL's host is.
+// Client returns an HTTP client that connects to the socket, whatever host a URL names.
 func Client(dir, name string) http.Client {
 	return http.Client{
 		Transport: &http.Transport{

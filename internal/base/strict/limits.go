@@ -13,6 +13,8 @@ func checkSize(text []byte) error {
 	if len(text) > mostBytes {
 		return fmt.Errorf("the file has %d bytes, and %d are the limit", len(text), mostBytes)
 	}
+
+	// open counts the unclosed brackets, and parts the dots of the current key. Comments and strings are skipped.
 	line, open, parts := 1, 0, 0
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; c {
@@ -46,7 +48,7 @@ func checkSize(text []byte) error {
 	return nil
 }
 
-// endOfText is behind the text that begins with a quote at start.
+// endOfText returns the index after the TOML string whose opening quote, single or triple, is at start.
 func endOfText(text []byte, start int) int {
 	quote, long := text[start], 1
 	if start+2 < len(text) && text[start+1] == quote && text[start+2] == quote {

@@ -47,6 +47,7 @@ func matches(key toml.Key, known []string) bool {
 
 func isWildcard(part string) bool { return part == anyName || part == anyTree }
 
+// unknown returns the error for an unknown key. It suggests a known one, with the key's own names in place of wildcards.
 func unknown(path string, key toml.Key, known [][]string, text string) error {
 	message := fmt.Sprintf("unknown key %q", path)
 	var candidates []string
@@ -83,6 +84,7 @@ func keys(t reflect.Type, prefix []string) [][]string {
 	if t.Kind() != reflect.Struct {
 		return nil
 	}
+
 	var found [][]string
 	for i := range t.NumField() {
 		tag, _, _ := strings.Cut(t.Field(i).Tag.Get("toml"), ",")
@@ -150,6 +152,7 @@ func DidYouMean(name string, candidates []string) string {
 // editDistance is the fewest insertions, deletions, replacements and swaps of
 // neighbouring bytes that turn a into b (optimal string alignment).
 func editDistance(a, b string) int {
+	// Rows i−2, i−1 and i of the table of distances.
 	before, last, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
 	for j := range row {
 		row[j] = j

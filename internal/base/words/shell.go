@@ -26,7 +26,7 @@ func SplitCommand(command string) []string {
 
 	parser := &shellwords.Parser{}
 	split, err := parser.Parse(command)
-	if err != nil || parser.Position >= 0 {
+	if err != nil || parser.Position >= 0 { // the parser stopped at an operator such as | or ;
 		return strings.Fields(command)
 	}
 	return split

@@ -37,8 +37,7 @@ func Add(names []string, more ...string) []string {
 	return names
 }
 
-// Listed names hospitals as long as a line has room for them, and else says how many they are. It then names a few that are missing
-// from all.
+// Listed names up to 12 hospitals. Of more it gives the number, and names those of all that are absent, if they are at most three.
 func Listed(hospitals, all []string) string {
 	const most, few = 12, 3
 	if len(hospitals) <= most {
@@ -70,7 +69,7 @@ func Name(hospital string) string {
 	return strings.Join(parts, "-")
 }
 
-// Names is Name of each.
+// Names returns the [Name] of each hospital.
 func Names(hospitals []string) []string {
 	names := make([]string, len(hospitals))
 	for i, hospital := range hospitals {
@@ -101,7 +100,7 @@ func Thousands(n int) string {
 	return sign + text
 }
 
-// Count is "1 patient" or "310 patients". Where an s does not make the plural, many says it.
+// Count returns "1 patient" or "310 patients". many gives a plural that is not formed by an s.
 func Count(n int, one string, many ...string) string {
 	return Thousands(n) + " " + Plural(n, one, many...)
 }

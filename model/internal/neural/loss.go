@@ -68,6 +68,8 @@ func Cox(times, events []float64) Loss {
 		if len(times) == 0 {
 			return 0
 		}
+
+		// Subtracting the largest score changes no ratio of risks, and avoids overflow.
 		top, groups := slices.Max(scores.Data), ByTime(times)
 		risk := func(i int) float64 { return math.Exp(max(scores.Data[i]-top, -500)) } // no risk set underflows to 0
 
@@ -81,13 +83,14 @@ func Cox(times, events []float64) Loss {
 				loss -= events[i] * (scores.Data[i] - top)
 			}
 			for l := 0.0; l < tied; l++ {
-				left := atRisk - l/tied*tiedRisk
+				left := atRisk - l/tied*tiedRisk // Efron: the share l/tied of the tied events has left the risk set
 				loss += math.Log(left)
 				surviving[g] += 1 / left
 				dying[g] += (1 - l/tied) / left
 			}
 		}
 
+		// Going forward in time, a patient's derivative is the relative risk times the cumulative hazard, minus the event.
 		hazard := 0.0
 		for g, group := range slices.Backward(groups) {
 			for _, i := range group {

@@ -36,7 +36,7 @@ func (n Network) Start(seed uint64) []float64 {
 	}
 
 	n.eachConnection(func(l model.Layer, i int) {
-		uniform := float64(float64(model.SplitMix64(seed, uint64(i))>>11) * 0x1p-52)
+		uniform := float64(float64(model.SplitMix64(seed, uint64(i))>>11) * 0x1p-52) // in [0, 2), from the top 53 bits
 		weights[i] = (uniform - 1) * math.Sqrt(6/float64(l.Inputs+l.Units))
 	})
 	return weights
@@ -98,7 +98,7 @@ func (n Network) Gradient(weights []float64, x blas64.General, loss Loss) []floa
 	}
 
 	inputs, slopes, delta := n.forward(weights, x)
-	loss(delta)
+	loss(delta) // turns the scores into the derivatives by them
 
 	layers := n.Layers()
 	for i := len(layers) - 1; ; i-- {

@@ -29,7 +29,8 @@ func New(places ...float64) Basis {
 	knots := slices.Concat([]float64{low, low, low}, places, []float64{high, high, high})
 	var free [][]Polynomial
 
-	for i := 1; i < len(knots)-4; i++ { // the first one is what the intercept stands for
+	// Expand each B-spline into its Taylor polynomial on every interval. The first is left out, as the intercept takes its place.
+	for i := 1; i < len(knots)-4; i++ {
 		var b []Polynomial
 		for _, from := range places[:len(places)-1] {
 			b = append(b, Polynomial{
@@ -40,12 +41,14 @@ func New(places ...float64) Basis {
 		free = append(free, b)
 	}
 
+	// A natural spline has no curvature at either boundary knot: two linear constraints on the coefficients.
 	ends := [2][]float64{}
 	for _, b := range free {
 		ends[0] = append(ends[0], b[0].curvature(0))
 		ends[1] = append(ends[1], b[last].curvature(high-places[last]))
 	}
 
+	// Rotate the basis by Qᵀ of the constraints' QR decomposition. All but the first two functions then satisfy them.
 	reflections(ends[0], ends[1])
 	for interval := range places[:len(places)-1] {
 		for power := range 4 {
@@ -64,7 +67,8 @@ func New(places ...float64) Basis {
 	return s
 }
 
-// bSpline returns a derivative at x, from the right, of the B-spline of an order that begins at knot i.
+// bSpline returns a derivative at x, from the right, of the B-spline of an order that begins at knot i. It uses the Cox–de Boor
+// recursion.
 func bSpline(knots []float64, i, order, derivative int, x float64) float64 {
 	if order == 1 {
 		if knots[i] <= x && x < knots[i+1] {
@@ -149,8 +153,8 @@ func (s Basis) Value(column int, x float64) float64 {
 	return p.at(x - origin)
 }
 
-// Bound returns a number that no value of a column exceeds from low to high. Between the ends that is 1, and beyond them a
-// column rises at most by 6 in the length of the interval beside it. The bits are the same at all hospitals.
+// Bound returns a bound on the absolute value of every column from low to high. Between the boundary knots it is 1. Beyond them a
+// column is linear, and changes by at most 6 over the width of the outermost interval. The bits are the same at all hospitals.
 func (s Basis) Bound(low, high float64) float64 {
 	last := len(s.places) - 1
 	before := max(0, s.places[0]-low) / (s.places[1] - s.places[0])

@@ -90,6 +90,7 @@ func (f *file) inspect(extension string) Verdict {
 
 	verdict, head := Sound, f.head()
 	if !formats[at].matches(head) {
+		// The content is not what the extension says. Only a picture in another picture format can still be read.
 		at = slices.IndexFunc(formats, func(one format) bool { return slices.Contains(pictures, one.extensions[0]) && one.matches(head) })
 		if at < 0 || !slices.Contains(pictures, extension) {
 			return OtherKind
@@ -162,7 +163,7 @@ func (f *file) endsWith(marker string) bool {
 
 // contains reports whether a marker occurs at or after an offset.
 func (f *file) contains(offset int64, marker string) bool {
-	for ; offset < f.size && !f.failed; offset += int64(windowSize - len(marker)) {
+	for ; offset < f.size && !f.failed; offset += int64(windowSize - len(marker)) { // windows overlap, so that none cuts the marker
 		if bytes.Contains(f.at(offset, windowSize), []byte(marker)) {
 			return true
 		}

@@ -6,6 +6,8 @@ import (
 	"strconv"
 )
 
+// Each cut… function reports whether a file of its format is truncated.
+
 func cutPNG(f *file) bool {
 	const end = "IEND\xae\x42\x60\x82" // the last chunk and its checksum
 	return !f.endsWith(end) && !f.contains(0, end)
@@ -19,6 +21,7 @@ func cutJPEG(f *file) bool {
 		return false
 	}
 
+	// Skip the segments before the first scan by their lengths, and with them any thumbnail.
 	offset := int64(2)
 	for {
 		segment := f.at(offset, 4)
@@ -58,10 +61,10 @@ func cutNetpbm(f *file) bool {
 	}
 
 	length := number(header[1]) * number(header[2])
-	if header[0][1] == '6' {
+	if header[0][1] == '6' { // P6 has three colour channels
 		length *= 3
 	}
-	if number(header[3]) > 255 {
+	if number(header[3]) > 255 { // two bytes for each sample
 		length *= 2
 	}
 	return int64(len(header[0]))+length > f.size
@@ -93,10 +96,12 @@ func cutTIFF(f *file) bool {
 			return int64(order.Uint32(b))
 		}
 	}
-	if integer(2, 2) != 42 {
+	if integer(2, 2) != 42 { // BigTIFF has 43
 		return false
 	}
 
+	// end becomes the last offset plus the last byte count. An entry has a tag, a type, a count, and its values or, if they take more
+	// than four bytes, their offset.
 	var end int64
 	directory := integer(4, 4)
 	for i := range integer(directory, 2) {

@@ -11,6 +11,7 @@ import (
 	"strings"
 )
 
+// preambleSize covers the 128 free bytes with which a DICOM file begins, and the signature DICM.
 const preambleSize = 132
 
 func hasPreamble(head []byte) bool {
@@ -49,10 +50,13 @@ func inspectDICOM(f *file) Verdict {
 			return CutOff
 		}
 		group, element, vr := binary.LittleEndian.Uint16(header), binary.LittleEndian.Uint16(header[2:]), string(header[4:6])
+
+		// These two transfer syntaxes are explicit big-endian and deflated.
 		if group != metaGroup && (syntax == "" || syntax == "1.2.840.10008.1.2.2" || syntax == "1.2.840.10008.1.2.1.99") {
 			return Sound
 		}
 
+		// Items, and all elements in the syntax "implicit VR little-endian", have a four-byte length and no value representation (VR).
 		var length uint32
 		switch implicit := group == itemGroup || group != metaGroup && syntax == "1.2.840.10008.1.2"; {
 		case implicit:
@@ -121,6 +125,7 @@ func niftiSize(head []byte) float64 {
 		return nifti2
 	}
 
+	// These are offsets of the header's fields. dim holds the number of dimensions, and then their lengths.
 	const dim, bitpix, voxOffset = 40, 72, 108
 	size := float64(order.Uint16(head[bitpix:])) / 8
 	for i := range min(7, int(order.Uint16(head[dim:]))) {
@@ -173,6 +178,8 @@ func cutNumPy(f *file) bool {
 	if len(head) < 12 {
 		return true
 	}
+
+	// The length of the header follows the signature and the version: two bytes in version 1, and four later.
 	start := 10 + int64(binary.LittleEndian.Uint16(head[8:]))
 	if version := head[6]; version > 1 {
 		start = 12 + int64(binary.LittleEndian.Uint32(head[8:]))

@@ -121,6 +121,7 @@ func guessLayout(directories []*directory) []Layout {
 	switch {
 	case len(classes) == 0:
 		return withoutClassLevel(levels, varying, patients)
+	// Two levels could be the classes.
 	case len(classes) > 1 && (patient >= 0 || classes[1].hasClassWords()):
 		return []Layout{newLayout(classes[0].depth, patient), newLayout(classes[1].depth, patient)}
 	case len(patients) > 1 && !patients[0].isIdentifiers() && patients[1].isIdentifiers(): // many sites or doctors above the patients?
@@ -137,6 +138,7 @@ func withoutClassLevel(levels, varying, patients []level) []Layout {
 	sure := slices.IndexFunc(patients, level.isIdentifiers)
 
 	switch {
+	// The levels that vary are series, such as dates. Below a single class, the first of them counts as the patients.
 	case len(patients) == 0 && class >= 0 && len(varying) > 0 && levels[class].hasClassWords():
 		return []Layout{newLayout(class, varying[0].depth)}
 	case len(patients) == 0 && len(varying) > 0:
@@ -147,6 +149,7 @@ func withoutClassLevel(levels, varying, patients []level) []Layout {
 		return []Layout{newLayout(class, patients[0].depth)}
 	case len(varying) == 1: // Doubtful keeps these names private until a dictionary or a layout confirms them
 		return []Layout{newLayout(patients[0].depth, -1)}
+	// Many classes above the patients, or patients without classes.
 	case len(patients) > 1:
 		return []Layout{newLayout(patients[0].depth, patients[1].depth), newLayout(-1, patients[0].depth)}
 	}
@@ -180,8 +183,10 @@ func withoutPatientLevel(class level, varying []level) []Layout {
 	other := others[0]
 	withPatients := newLayout(class.depth, other.depth)
 	switch {
+	// Names that recur under several parents, as in site/class, may be the classes themselves.
 	case !class.hasClassWords() && other.mayBeClasses() && other.repeats:
 		return []Layout{newLayout(other.depth, class.depth), newLayout(other.depth, -1), withPatients, newLayout(class.depth, -1)}
+	// Subfolders that each occur in one class only are patients.
 	case other.depth > class.depth && !other.repeats && (class.hasClassWords() || other.isSeries()):
 		return []Layout{withPatients}
 	}

@@ -53,6 +53,7 @@ func List(ctx context.Context, root string, o Options) (*Listing, error) {
 		}
 		l.Layout = readings[0]
 	}
+
 	for _, d := range labelled {
 		switch {
 		case !l.Layout.isStray(d):
@@ -87,6 +88,7 @@ const withoutClass = "without a class in a test or validation folder"
 
 // unlabelled finds the directories of a held-out split that have no class, as competitions publish them. Each comes with the reason.
 func unlabelled(directories []*directory) map[*directory]string {
+	// usual becomes the depth at which most training images lie. A held-out folder that is shallower, or named "unknown", has no class.
 	depths, names := map[int]int{}, map[string]bool{} // of the training split
 	usual := 0
 	for _, d := range directories {
@@ -123,7 +125,7 @@ func (l Layout) isStray(d *directory) bool {
 
 // withStrays adds a reading without classes if the only one would leave out most images, apart from those of a held-out split.
 func withStrays(readings []Layout, directories []*directory) []Layout {
-	balance := 0
+	balance := 0 // images that the reading keeps, less those that it leaves out
 	for _, d := range directories {
 		switch {
 		case !readings[0].isStray(d):

@@ -67,6 +67,7 @@ func (w *walker) walk(ctx context.Context, dir string, here *directory) error {
 		w.leftOut["linked to a folder that is listed already"]++
 		return err
 	}
+
 	entries, err := os.ReadDir(filepath.Join(w.root, dir))
 	if err != nil {
 		return w.unreadable(dir, err)
