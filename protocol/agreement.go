@@ -175,6 +175,7 @@ func (b *byzantineAgreement) mayStart() bool {
 		return true
 	}
 
+	// Otherwise wait for the attestations of the others, and for answers to their complaints, until the deadline.
 	deadline := uint64(b.r.cfg.Description.Deadlines.Attest)
 	if b.attests == b.r.attests && b.r.publishesOnTimeout() { // a lost box is only reported after the deadline for deals
 		deadline += uint64(b.r.cfg.Description.Deadlines.Deal)
@@ -264,6 +265,7 @@ func (b *byzantineAgreement) propose(v *viewState) error {
 		return b.r.broadcast(slot, a.proposal().encode())
 	}
 
+	// A dealer gets half a view to answer a complaint, before the leader proposes a set without it.
 	if b.awaitsAnswer() && b.r.tick-b.viewStart < uint64(b.r.cfg.Description.Deadlines.View)/2 {
 		return nil
 	}
@@ -272,6 +274,7 @@ func (b *byzantineAgreement) propose(v *viewState) error {
 		c = choice{}
 	}
 
+	// An empty choice lists the abstainers as its justification.
 	if b.r.tooFewUpdates() {
 		c, ok = choice{Holders: b.r.abstained}, false
 	}
@@ -298,6 +301,8 @@ func (b *byzantineAgreement) prevote(v *viewState) error {
 // it is too early to judge. Local objections apply only to fresh proposals: one that a quorum has prevoted may be locked elsewhere,
 // and must remain decidable.
 func (b *byzantineAgreement) prevoteFor(p *proposalState) error {
+	// The locking rule: support only the locked value, unless the proposal cites a quorum of prevotes from the lock's view or later.
+	// The branches treat a proposal that cites such a view, a masked sum that was added before the agreement, and a fresh set.
 	support := b.lockedView < 0 || b.locked == p.id
 	if validView := int64(p.payload.ValidView) - 1; validView >= 0 {
 		if n, _ := b.viewAt(uint32(validView)).count(stepPrevote, p.id); validView >= int64(b.view) || n < b.r.t.Quorum() {

@@ -113,6 +113,8 @@ func (a *attestations) attest(p attestPayload, missing Set, overdue bool) error 
 	r, deadlines := a.r, a.r.cfg.Description.Deadlines
 	slot, last := a.slot, a.own()
 
+	// The first attestation needs enough deals for a set, and few enough missing ones. A later one must not withdraw a claim, and must
+	// add something: a slice at once, or a deal after the deadline or as soon as others wait for it.
 	if last == nil {
 		if len(p.Held) < r.minSet || missing.Len() > r.t.Parties-r.t.LeastHolders() || !overdue {
 			return nil
@@ -293,6 +295,7 @@ func attestsAll(p attestPayload, included []partyHash) bool {
 
 // withoutLeastHeld drops the deal that the fewest hospitals attest.
 func (a *attestations) withoutLeastHeld(included []partyHash) []partyHash {
+	// fewest starts above the size of any Set, which has 64 bits in each word.
 	rarest, fewest := 0, len(a.r.all)*64+1
 	for i, e := range included {
 		if holders := a.holdersOf([]partyHash{e}).Len(); holders < fewest {

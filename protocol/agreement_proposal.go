@@ -205,6 +205,7 @@ func (p proposalPayload) justified(d Description, hash Hash, phase Phase, signed
 		return p.justifiesPresum(d, hash, phase, signed)
 	}
 
+	// Rebuild each attestation from its row, and verify its signature and that it lists all included deals.
 	slicing, claims := d.slicingAt(d.attestSlot(phase)), make([]claim, t.Parties+1)
 	var attesting Set
 	for _, row := range p.Attests {

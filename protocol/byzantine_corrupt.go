@@ -56,6 +56,7 @@ func (c corrupter) mutate(v reflect.Value) {
 		c.try(v, changed)
 		changed.Set(v)
 		first := changed.Index(0)
+		// In a set, bit 1 is hospital 1; bit 0 stands for no hospital.
 		first.SetUint(first.Uint() ^ 2)
 		c.try(v, changed)
 	case reflect.String:

@@ -11,6 +11,7 @@ func Forge(m Message, d Description, signer Signer, pick uint64, vote Hash) (Mes
 		return m, false
 	}
 
+	// pick is a random number. Its residues and bits only choose among the variants, here and in the forged methods.
 	flip := func(h Hash) Hash { h[0] ^= 1; return h }
 	if pick%16 == 15 {
 		content = garbage{byte(pick >> 8), 2, 3}

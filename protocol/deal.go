@@ -30,7 +30,7 @@ const (
 	dealInvalid            // this hospital's part is invalid
 )
 
-// reveal broadcasts this hospital's deal. With commitments it waits until its own is on q lists.
+// reveal broadcasts this hospital's deal. With commitments it waits until its own is on the lists of a quorum (q) of hospitals.
 func (r *Round) reveal() error {
 	slot := Slot{Phase: Deal, Step: stepDeal}
 	if r.own.deal == nil || r.hasPosted(slot) {

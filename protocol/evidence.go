@@ -162,6 +162,7 @@ func (b *byzantineAgreement) premature(c choice) bool {
 		}
 	}
 
+	// With f = 0, wait while an included dealer may still answer a recent complaint. With f > 0, wait while an omitted one may.
 	if b == r.dealAgreement() && !c.aborts() {
 		awaited := false
 		r.eachComplaint(func(by, about Party, _, young bool) {
@@ -176,6 +177,7 @@ func (b *byzantineAgreement) premature(c choice) bool {
 		}
 	}
 
+	// The agreement on deals expects all dealers. The one on masked updates expects the hospitals that joined.
 	expected := r.expectedDeals()
 	if b.attests != r.attests {
 		expected = Set{}

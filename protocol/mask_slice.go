@@ -26,6 +26,8 @@ func (d Description) slicing() *slicing {
 		return nil
 	}
 
+	// Aim at one slice for each hospital: take the fewest chunks of at most ChunkSize that hold an nth of the vector, and then the
+	// smallest chunk size, in whole blocks, with which n such slices cover it.
 	const block = 16 // bytes of an AES block; a mask's keystream can start only at a block
 	n, size := d.Thresholds.Parties, int(d.maskedSize())
 	s := &slicing{
@@ -234,6 +236,7 @@ func (p sumPayload) check(s *slicing, m Message) error {
 // blame accuses every hospital whose sum of slice i differs from right, the root that the witnesses in by have posted.
 func (s *sliceSums) blame(i int, right Hash, by Set) {
 	r := s.r
+	// messageOf finds the message of p whose root for slice i equals root or, if right is false, differs from it.
 	messageOf := func(p Party, right bool, root Hash) (Message, bool) {
 		subject := Party(0)
 		if s.slicing.rank(i, p) >= s.slicing.adders() {
@@ -370,6 +373,7 @@ func (state *maskedState) has(c claim) bool {
 func (m *masking) requestSlices(from Party, state *maskedState, wanted func(slice int) bool) {
 	ref := state.payload.Body.Part
 	begin := -1
+	// begin is the first slice of the current run of wanted ones. The extra iteration ends a run that reaches the last slice.
 	for i := range m.slicing.count + 1 {
 		if i < m.slicing.count && wanted(i) && !state.requested.has(i) && state.slice(i) == nil {
 			state.requested.add(i)

@@ -154,6 +154,7 @@ func (s *sliceSums) mustAdd(i int) bool {
 		return false
 	}
 
+	// Count the matching roots, and the hospitals of earlier rank that may still post one. If they are too few, it is this one's turn.
 	expected := sum.witnesses.Len()
 	for rank := range r.t.Parties {
 		p := s.slicing.partyAt(i, rank)
@@ -254,6 +255,7 @@ func (s *sliceSums) settle(i int) error {
 		sum.root, sum.settled, sum.content = sum.mine.Ref.Root, true, sum.mine.Source
 	case agreed:
 		sum.root, sum.settled = sum.best, true
+		// The source varies with hospital and slice, which spreads the load.
 		from := sum.witnesses.Parties()
 		sum.content = r.fetch(from[(int(r.cfg.Self)+i)%len(from)], s.slicing.sumRef(i, sum.root), nil)
 	}

@@ -181,7 +181,8 @@ func (r validator) checkOpening(p openPayload) error {
 	return checkInlined(p.Body.Part, p.Body.Inline, InlinePublic)
 }
 
-// checkProposal rejects a proposal that is not from the view's leader, or whose valid view does not precede its own view.
+// checkProposal rejects a proposal that is not from the view's leader, or whose valid view does not precede its own view. ValidView is
+// stored plus one, so it may equal the slot's view.
 func (r validator) checkProposal(m Message, p proposalPayload) error {
 	if leader := r.description.leader(m.Slot.View); m.From != leader {
 		return fmt.Errorf("invalid proposal: view %d is led by hospital %d", m.Slot.View, leader)

@@ -31,6 +31,7 @@ func (r *Round) open() error {
 	if err != nil || body == nil {
 		return err
 	}
+
 	inline := min(r.inlineLimit(InlinePublic), max(InlinePublic, maxInlineOpenings/uint64(r.t.Parties)))
 	h, posted, err := r.announce(Body{Public: body.Public, Parts: map[Party]Source{0: body.Parts[0]}}, inline)
 	if err != nil {
@@ -41,6 +42,7 @@ func (r *Round) open() error {
 	}
 
 	r.own.opened = true
+	// Free the private parts of the deal once no hospital can ask for its part any more.
 	if r.own.deal != nil && !r.publishesOnTimeout() && r.mayNeedBox() == (Set{}) {
 		r.own.deal.forgetParts()
 	}

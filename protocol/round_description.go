@@ -79,6 +79,7 @@ type Deadlines struct {
 // is longer if f > 0. It doubles with every round without a result, so it eventually exceeds the network's delay (partial
 // synchrony).
 func (d Deadlines) Again(unopened int, t Thresholds) Deadlines {
+	// The default is a few times what the phases and the views of an undisturbed round may take.
 	phases := uint64(d.Commit) + uint64(d.Deal) + uint64(d.Attest)
 	switch {
 	case d.Stall != 0:

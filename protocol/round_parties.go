@@ -19,7 +19,7 @@ func (p Party) String() string { return strconv.Itoa(int(p)) }
 // Append adds p to a canonical encoding: two bytes, big-endian.
 func (p Party) Append(dst []byte) []byte { return binary.BigEndian.AppendUint16(dst, uint16(p)) }
 
-// Set is a set of parties.
+// Set is a set of parties, as a bitmap in which party p is bit p%64 of word p/64.
 type Set [MaxParties/64 + 1]uint64
 
 // NewSet returns the set of the given parties.
@@ -86,6 +86,7 @@ func (s Set) Within(t Set) bool { return s.Minus(t) == Set{} }
 func (s Set) Parties() []Party {
 	list := make([]Party, 0, s.Len())
 	for i, word := range s {
+		// Each pass clears the lowest set bit.
 		for ; word != 0; word &= word - 1 {
 			list = append(list, Party(64*i+bits.TrailingZeros64(word)))
 		}
@@ -168,7 +169,7 @@ func (t Thresholds) ValidateFederation() error {
 	return nil
 }
 
-// minParties returns the smallest n with n ≥ q+f+c.
+// minParties returns the smallest n with n ≥ q+f+c. With q = ⌊(n+f)/2⌋+1 that means n > 3f+2c.
 func minParties(f, c int) int { return max(3, 3*f+2*c+1) }
 
 // MostDropouts returns the largest c that n hospitals tolerate beside f Byzantine ones, or −1 if n is too small for f.

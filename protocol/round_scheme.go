@@ -111,6 +111,7 @@ func (e *Spoiled) Error() string { return e.Why }
 
 // checkRange returns a *Spoiled if v cannot be the sum of that many updates with |value| ≤ limit.
 func (v Vector) checkRange(updates int, limit uint64) *Spoiled {
+	// If updates·limit exceeds int64, every value is possible.
 	high, bound := bits.Mul64(uint64(updates), limit)
 	if high > 0 || bound > math.MaxInt64 {
 		return nil

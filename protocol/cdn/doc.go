@@ -1,4 +1,4 @@
-// Package cdn has another address: consilium/testnet/poster/cdn, beside the experiment that it is for.
+// Package cdn forwards to consilium/testnet/poster/cdn, to which it has moved, for programs that import this path.
 //
 // Deprecated: import consilium/testnet/poster/cdn.
 package cdn

@@ -135,6 +135,7 @@ func messagesTo(messages [][][]byte, to int) [][]byte {
 func (t *echoBroadcast) complain(wantFirst [][][]byte, first [][]byte, wantSecond [][][]byte, second [][]byte) error {
 	t.step = "complain"
 	body := []byte{noComplaint, 0}
+	// Going down, the last assignment wins: the lowest sender, and the first round of messages before the second.
 	for party := t.parties(); party >= 1; party-- {
 		if second != nil && body[0] != complainFirst && !bytes.Equal(wantSecond[party][t.self()], second[party]) {
 			body = []byte{complainSecond, byte(party)}

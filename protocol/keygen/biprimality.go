@@ -19,6 +19,7 @@ type test struct {
 func testBase(transcript []byte, n *big.Int, repetition int) *big.Int {
 	s := newStream("consilium/keygen/1/base", transcript, n.Bytes(), []byte{byte(repetition)})
 	for {
+		// The 128 extra bits make the bias of the reduction modulo N negligible.
 		g := s.integer((n.BitLen() + 128 + 7) / 8 * 8)
 		if g.Mod(g, n); big.Jacobi(g, n) == 1 {
 			return g
@@ -26,7 +27,8 @@ func testBase(transcript []byte, n *big.Int, repetition int) *big.Int {
 	}
 }
 
-// exponent returns a party's exponent: (pᵢ+qᵢ)/4, or (N+1−pᵢ−qᵢ)/4 for the leader. Its length in bytes is public.
+// exponent returns a party's exponent: (pᵢ+qᵢ)/4, or (N+1−pᵢ−qᵢ)/4 for the leader, where pᵢ and qᵢ are its summands of the factors.
+// The leader's exponent minus all others is φ(N)/4. Its length in bytes is public: that of a factor plus one, or that of N.
 func (l *layout) exponent(n *big.Int, p summands, isLeader bool) []byte {
 	sum := new(big.Int).Add(p.p, p.q)
 	size := l.bits/16 + 1

@@ -88,6 +88,8 @@ func newLayout(parties, threshold, length, candidates int) (*layout, error) {
 // chooseSievePrimes packs as many small primes into groups as the length of a factor allows.
 func (l *layout) chooseSievePrimes() {
 	half := l.bits / 2
+	// step must leave room within a factor for every party's random multiple of it: spanBits, the carries of adding the parties'
+	// multiples, the restriction to the top quarter of the range, and the rounding of span to whole bytes.
 	maxBits := half - 4 - bits.Len(uint(l.parties)) - spanBits - 8
 	l.step = big.NewInt(baseModulus)
 	word, seeds := uint64(1), l.candidates
@@ -114,9 +116,11 @@ func (l *layout) chooseSievePrimes() {
 	}
 
 	for _, r := range all {
+		// These primes are in baseModulus.
 		if r <= paillier.MaxHolders {
 			continue
 		}
+		// A group's product must stay below 2⁶², for wordRing.
 		if bits.Len64(word)+bits.Len64(r) > 61 {
 			flush()
 		}
@@ -142,6 +146,9 @@ func (l *layout) chooseSievePrimes() {
 func (l *layout) divideInterval(half int) {
 	l.low = new(big.Int).Lsh(big.NewInt(3), uint(half-2))
 	l.low.Add(l.low.Div(l.low, l.step), big.NewInt(1))
+
+	// In units of step, each party gets an equal part of the room above low. Its residues take up to one unit for each group and one
+	// for baseModulus, and one is spare. What remains bounds its random multiple, which is drawn in whole bytes.
 	rest := new(big.Int).Lsh(big.NewInt(1), uint(half))
 	rest.Sub(rest.Div(rest, l.step), l.low)
 	rest.Div(rest, big.NewInt(int64(l.parties)))
@@ -201,6 +208,8 @@ func (l *layout) expected() (products, tests float64) {
 		}
 	}
 
+	// density is the probability that one factor is prime, given no divisor below 2¹⁶; ln p = (bits/2)·ln 2. Both factors must be
+	// prime, and both must survive the trial division for the candidate to be tested.
 	const eGammaLn = 1.7810724 * 11.0903549 // e^γ·ln 2¹⁶
 	density := eGammaLn / (float64(l.bits/2) * 0.6931472)
 	tests = 1 / (density * density)

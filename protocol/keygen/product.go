@@ -19,6 +19,8 @@ func (l *layout) summandsOf(seeds [][]byte, isLeader bool) (summands, *stream) {
 			value.Add(value, l.low)
 		}
 
+		// The other terms follow the Chinese remainder theorem. A cofactor is 0 modulo all parts of step but its own, so each term
+		// sets one residue: the leader's unit modulo baseModulus, and modulo each group the sieved residue times the cofactor, a unit.
 		value.Mul(value, l.step)
 		if isLeader {
 			term := new(big.Int).SetUint64(unit * l.baseInverse % baseModulus)
@@ -76,7 +78,8 @@ func (l *layout) dealProduct(s *seeds, picks [][]int, count int, isLeader bool) 
 	return to
 }
 
-// productShares returns a party's shares of p·q + 0 for all candidates, from the shares that it received.
+// productShares returns a party's shares of p·q + 0 for all candidates, from the shares that it received. The sharing of 0
+// rerandomises the product polynomial, which would otherwise reveal more than N.
 func (l *layout) productShares(shares [][]byte, count int) []byte {
 	var out []byte
 	for candidate := range count {

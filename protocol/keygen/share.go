@@ -50,6 +50,7 @@ func (s *sharing) draw(root []byte, party int, own summands) dealing {
 	d.product[1] = s.thetaRing.polynomial(random, phi, s.degree)
 	d.product[2] = s.thetaRing.polynomial(random, new(big.Int).Mul(s.n, mask), 2*s.degree)
 
+	// Over the integers the secret is shared times n!, so that Lagrange interpolation needs no division.
 	d.masks = []*big.Int{factorial.Mul(factorial, mask)}
 	for range s.threshold - 1 {
 		d.masks = append(d.masks, random.integer(s.sizes.Coefficient))

@@ -127,6 +127,7 @@ func (l *layout) pickUnits(opened [][]byte) (picks [][]int, consistent bool) {
 			beyond = g.ring.lagrangeAt(last, 2*l.degree+1)
 		}
 
+		// value is the masked residue, interpolated at 0 from the first 2t'+1 shares. extra is what they predict for the last party.
 		for i := range g.tries {
 			value, extra := uint64(0), uint64(0)
 			for j, c := range g.lagrange {

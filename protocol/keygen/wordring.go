@@ -7,6 +7,8 @@ import (
 
 // wordRing is constant-time arithmetic modulo an odd m < 2⁶² that is a product of primes above MaxHolders. The differences of the
 // points 1…16 are units, so Shamir sharing works as in a field.
+//
+// d + m&-borrow adds m without a branch if a subtraction has borrowed, since -borrow is then all ones.
 type wordRing struct {
 	m       uint64
 	inverse uint64 // 1/m mod 2⁶⁴
@@ -33,6 +35,7 @@ func (r wordRing) reduce(hi, lo uint64) uint64 {
 	return d + r.m&-borrow
 }
 
+// mul returns a·b mod m. Each of the two reductions divides by 2⁶⁴, which the factor 2¹²⁸ cancels.
 func (r wordRing) mul(a, b uint64) uint64 {
 	product := r.reduce(bits.Mul64(a, b))
 	return r.reduce(bits.Mul64(product, r.square))

@@ -3,7 +3,7 @@ package protocoltest
 import "slices"
 
 // Kind describes a kind of fault: where it can be injected, and how reports word it. The simulator injects faults in inject.go,
-// network.go and byzantine.go, and package testnet injects them into real nodes in its faults.go.
+// network.go and byzantine.go, and package testnet injects them into real nodes in its network_faults.go.
 type Kind struct {
 	Name string
 	Away bool // the others have to continue without the hospital

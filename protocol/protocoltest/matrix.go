@@ -64,6 +64,7 @@ func (m Matrix) Thresholds(c Cell) protocol.Thresholds {
 		}
 	}
 
+	// A quorum must remain, which takes n > 3f+2c. Scheme shamir needs 2f more to correct wrong openings.
 	t.Parties = 3*t.Liars + 2*t.Dropouts + 1
 	if c.Scheme == protocol.SchemeShamir && t.Liars > 0 {
 		t.Parties += 2 * t.Liars
@@ -73,7 +74,8 @@ func (m Matrix) Thresholds(c Cell) protocol.Thresholds {
 	return t
 }
 
-// Options returns the options of a cell's run.
+// Options returns the options of a cell's run. Residues and bits of the seed select the variants, so that consecutive seeds go through
+// all of them.
 func (m Matrix) Options(c Cell, seed uint64) Options {
 	t := m.Thresholds(c)
 	n := uint64(t.Parties)

@@ -73,6 +73,7 @@ func (s *sim) transmit(from *hospital, size int) int64 {
 	if s.opt.Links == nil {
 		return 0
 	}
+	// uplink is in microseconds, and size bytes take 8·10⁶·size/Bits of them.
 	from.uplink = max(from.uplink, 1000*s.now) + 8e6*int64(size)/s.opt.Links.Bits
 	return from.uplink/1000 - s.now
 }

@@ -113,6 +113,7 @@ func (s *sim) recordPost(m protocol.Message) {
 	}
 
 	if m.Slot.Phase == protocol.Open && !s.byzantine().Has(m.From) {
+		// An opening begins with the ID of its set.
 		s.opened[m.Round] = withEntry(s.opened[m.Round], protocol.Hash(m.Payload[:32]), true)
 	}
 }

@@ -8,6 +8,7 @@ import (
 // random is the only source of chance in a run.
 type random struct{ *rand.Rand }
 
+// newRandom returns one of the independent streams of a seed. The numbers that callers pass as stream only keep the streams apart.
 func newRandom(seed uint64, stream uint64) *random {
 	var key [32]byte
 	binary.LittleEndian.PutUint64(key[:], seed)

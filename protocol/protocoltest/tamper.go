@@ -39,6 +39,7 @@ func (s *sim) censor(h *hospital, m protocol.Message) protocol.Message {
 // malformed corrupts one field of a message. The corrupted copy goes to all hospitals or to one half, in place of the right
 // message, before it, or after it.
 func (s *sim) malformed(h, to *hospital, m protocol.Message) []protocol.Message {
+	// The choice depends only on the seed and the message, so it is the same for every recipient and every retransmission.
 	pick := newRandom(s.opt.Seed, 1<<40|binary.BigEndian.Uint64(m.Signature[protocol.SignatureSize-8:])).Uint64()
 	if pick%4 == 0 {
 		return []protocol.Message{m}

@@ -13,6 +13,7 @@ type Work interface {
 	Update(p protocol.Party, round uint64) (protocol.Vector, error)
 }
 
+// over reports whether the study ends before a round. Each earlier round without a result has been retried, and adds one.
 func (s *sim) over(round uint64, state protocol.Hash) bool {
 	return round > uint64(s.opt.Rounds)+s.unopened[state] || s.opt.Work != nil && s.opt.Work.Over(round)
 }

@@ -158,15 +158,19 @@ func (m costModel) transfer(part, sent float64, inline bool) float64 {
 	return seconds
 }
 
-// estimate returns how many seconds a round takes with all hospitals connected.
+// estimate returns how many seconds a round takes with all hospitals connected. n is the number of hospitals, k the openings that
+// reconstruct a sum, d the values of an update, and l the values packed into one polynomial.
 func (c Choice) estimate(t protocol.Thresholds, length, limit uint64, m costModel) float64 {
 	n, k, d := float64(t.Parties), float64(t.Openings()), float64(length)
 	if c.Scheme == protocol.SchemeShamir {
+		// With f = 0, k−l recipients get a seed in place of their shares.
 		l, seeds := float64(c.Packing), 0.0
 		if t.Liars == 0 {
 			seeds = k - l
 		}
 
+		// For each polynomial a hospital interpolates n−k+l shares from k points, expands k−l random shares as a dealer and as many as
+		// a recipient, and reconstructs l values from k openings. Every byte is handled once by its sender and once by its recipient.
 		polynomials := math.Ceil(d / l)
 		part := 8 * polynomials
 		dealt, opened := (n-1-seeds)*part, (k-1)*part
@@ -175,6 +179,7 @@ func (c Choice) estimate(t protocol.Thresholds, length, limit uint64, m costMode
 			m.transfer(part, opened, part <= m.public)
 	}
 
+	// In scheme masked a hospital verifies the 2k Feldman commitments of each of the n deals.
 	modulus := Modulus(c.Scheme, t, limit)
 	sliced, _ := Sliced(t, length, modulus)
 	work := n * (2*k*costPoint + costShare)
@@ -184,6 +189,7 @@ func (c Choice) estimate(t protocol.Thresholds, length, limit uint64, m costMode
 // estimateSums estimates the seconds spent on the masked updates and their sum. In a sliced round a hospital sends and receives
 // f+c+1 vectors and adds up max(2, f+1) of the n slices, after which the roots are posted and the sum is gathered.
 func estimateSums(t protocol.Thresholds, length uint64, modulus uint32, sliced bool, m costModel) float64 {
+	// part is the size of a masked update in bytes, so part/4 counts its 32-bit words.
 	n, part := float64(t.Parties), float64(modulus)/8*float64(length)
 	if !sliced {
 		return (2*n*part/4*costMask+2*n*part*costBytes)*nanosecond + m.transfer(part, (n-1)*part, part <= m.public)

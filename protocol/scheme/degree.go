@@ -50,6 +50,7 @@ func (s *Shamir) checkDegree(deal protocol.Body) error {
 		return &protocol.Invalid{Why: "check polynomials: " + err.Error()}
 	}
 
+	// Q is published by its values at 1…k, from which Lagrange interpolation gives its value at any hospital's number.
 	first := make([]int, s.k)
 	for i := range first {
 		first[i] = i + 1

@@ -69,6 +69,7 @@ func (s *Masked) Checksum(vector protocol.Source) ([]byte, error) {
 		for block := range slices.Chunk(chunk, checksumSize) {
 			position++
 			random := splitMix(position)
+			// The top six bits choose the rotation among 64 lanes.
 			weight, lane := random|1, random>>58
 			if size == 4 && len(block) == checksumSize {
 				addWeighted((*[64]uint32)(unrotated[lane:]), (*[checksumSize]byte)(block), uint32(weight))

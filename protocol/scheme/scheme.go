@@ -38,6 +38,8 @@ func New(self protocol.Party, d protocol.Description, key *PaillierKey) (protoco
 // is too small for f.
 func MostDropouts(scheme string, n, f int) int {
 	c, t := protocol.MostDropouts(n, f), protocol.Thresholds{Parties: n, Liars: f}
+	// Beside the quorum, paillier needs enough key holders to decrypt (CheckHolders), and shamir enough openings to correct f wrong
+	// ones (CheckCorrection).
 	switch {
 	case scheme == protocol.SchemePaillier:
 		c = min(c, Holders(t)-HolderThreshold(t)-f)

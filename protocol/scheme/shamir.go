@@ -107,7 +107,7 @@ func CheckCorrection(t protocol.Thresholds) error {
 	return nil
 }
 
-// minPartiesToCorrect returns the smallest n with n ≥ k+2f+c.
+// minPartiesToCorrect returns the smallest n with n ≥ k+2f+c. With k = ⌊(n+f)/2⌋+1 that means n > 5f+2c.
 func minPartiesToCorrect(f, c int) int { return 5*f + 2*c + 1 }
 
 // Name returns "shamir".

@@ -8,8 +8,8 @@ import (
 )
 
 // bitShare is this party's replicated share of a list of 64-bit words (Ito, Saito, Nishizeki 1987). The secret is the XOR of one
-// summand per PRSS set, which all members of the set know. XOR and operations with public values are local. An AND costs one round
-// and one bit from every sender.
+// summand per PRSS set (pseudorandom secret sharing; see subset), which all members of the set know. XOR and operations with public
+// values are local. An AND costs one round and one bit from every sender.
 type bitShare [][]uint64 // indexed like Engine.ownSets
 
 func (e *Engine) newBitShare(words int) bitShare {
@@ -132,6 +132,7 @@ func (e *Engine) findCrossTerms() {
 
 // openBits reveals the XOR of the senders' messages to the given parties. The others get nil.
 func (e *Engine) openBits(message []uint64, to []int) ([]uint64, error) {
+	// Each pair of senders XORs in the same random words, which cancel in the total and hide the single messages.
 	if e.isSender() {
 		for _, j := range e.senders {
 			if j != e.self {

@@ -14,6 +14,8 @@ const (
 )
 
 // sigmoidSeries returns the Chebyshev coefficients of 1/(1+exp(−16t)) − ½. The function is odd, so the even coefficients are zero.
+// They come from Gauss–Chebyshev quadrature, cₘ = (2/N)·Σ f(cos θᵢ)·cos(mθᵢ) at the N angles θᵢ = π(i+½)/N, where the sigmoid of x,
+// minus ½, is tanh(x/2)/2.
 func sigmoidSeries() []float64 {
 	const points = 4 * sigmoidTerms
 	c := make([]float64, sigmoidTerms)
@@ -33,6 +35,7 @@ type series struct {
 	value     *Secret // of a high part that is not a leaf, once it has been reduced
 }
 
+// newSeries splits Σ cₘTₘ recursively. A term c·T_{h+j} becomes 2c·T_j in the high part and −c·T_{h−j} in the low part.
 func newSeries(c []float64) *series {
 	s := &series{c: c}
 	if len(c) <= leafTerms {
@@ -115,6 +118,7 @@ type chebyshev struct {
 	coeffBits int // fractional bits of the coefficients
 }
 
+// chebyshev starts with T₁ = t. The coefficients get the bits that remain beside two factors as precise as t and two integer bits.
 func (e *Engine) chebyshev(t *Secret) *chebyshev {
 	return &chebyshev{e, map[int]*Secret{1: t.Within(1)}, t.Bits, e.magnitude - 2*t.Bits - 2}
 }
@@ -164,5 +168,6 @@ func (c *chebyshev) leaf(s *series) *Secret {
 	return sum
 }
 
-// sigmoidBits returns the fractional bits of the sigmoid's argument and result.
+// sigmoidBits returns the fractional bits of the sigmoid's argument and result. It leaves 18 bits of a product free: 16 for the
+// coefficients, and two for the integer part.
 func (e *Engine) sigmoidBits() int { return (e.magnitude - 18) / 2 }

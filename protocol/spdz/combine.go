@@ -29,7 +29,7 @@ func newCombination(rows [][]float64) combination {
 	return c
 }
 
-// apply returns the product of the matrix and s.
+// apply returns the product of the matrix and s. The matrix gets as many fractional bits as fit beside those of s.
 func (c combination) apply(e *Engine, s *Secret) *Product {
 	size := len(c.scales)
 	bits := min(combinationBits, e.magnitude-s.Bits-math.Ilogb(s.Reach)-3)
@@ -37,9 +37,11 @@ func (c combination) apply(e *Engine, s *Secret) *Product {
 	return e.MatMul(e.Constant(size, size, bits, c.values), s).bounded(1.01 * s.Reach)
 }
 
-// applyCombination returns the combined coefficients C·T·w, the matrix C·T, and H⁻¹·(C·T)ᵀ, from which the variances follow. scaled
-// is H⁻¹·Tᵀ, whose bound determines how many bits are to spare.
+// applyCombination returns the combined coefficients C·T·w, the matrix C·T, and H⁻¹·(C·T)ᵀ, from which the variances follow. C is the
+// combination, T the standardising matrix, w the fitted weights and H their Hessian. scaled is H⁻¹·Tᵀ.
 func (f *fitting) applyCombination(c combination, coefficients, scaled *Secret) (estimates, transform, half *Secret, err error) {
+	// C·T enters two later products: the variances, and H⁻¹·(C·T)ᵀ. It keeps up to six more fractional bits than T, as far as the
+	// wider of the two leaves room.
 	variance := scaleBits + finalBits + math.Ilogb(float64(f.transform.Cols)*f.transform.Reach*scaled.Reach)
 	product := scaleBits + f.inverse.Bits + math.Ilogb(scaled.Reach)
 	spare := max(0, min(6, f.magnitude-max(variance, product)-3))

@@ -18,6 +18,7 @@ func (e *Engine) sumBits(list []bitShare, width, words int) (bitShare, error) {
 			list = list[3:]
 		}
 
+		// A full adder with one AND: the sum is a ⊕ b ⊕ c, and the carry ((a ⊕ c) ∧ (b ⊕ c)) ⊕ c. The carry moves up by one plane.
 		a, b, c := concatBits(x...), concatBits(y...), concatBits(z...)
 		ac, bc := e.xor(a, c), e.xor(b, c)
 		carry, err := e.and(ac, bc)
@@ -50,8 +51,8 @@ func (e *Engine) sumBits(list []bitShare, width, words int) (bitShare, error) {
 	return e.xor(half, concatBits(e.newBitShare(words), carries.part(0, (width-1)*words))), nil
 }
 
-// carries returns the carry out of every bit plane. It merges blocks of 1, 2, 4, … planes, in which the upper half takes the carry
-// out of the lower half.
+// carries returns the carry out of every bit plane. It merges blocks of 1, 2, 4, … planes, in which the upper half takes the carry out
+// of the top plane of the lower half: generate g ← g ⊕ p·g', propagate p ← p·p', where the prime marks that plane.
 func (e *Engine) carries(generate, propagate bitShare, width, words int) (bitShare, error) {
 	g, p := concatBits(generate), concatBits(propagate)
 	for block := 1; block < width; block *= 2 {
@@ -184,6 +185,7 @@ func (e *Engine) signBits(x *Secret, width int) (bitShare, error) {
 		return nil, err
 	}
 
+	// The top bit of m − r is the XOR of their top bits and the borrow out of the lower bits.
 	top := h.low.part((width-1)*h.words, width*h.words)
 	return e.xorPublic(e.xor(top, borrow), low[(width-1)*h.words:]), nil
 }
@@ -253,6 +255,7 @@ func (e *Engine) AnyBeyond(limit float64, list ...*Secret) (bool, error) {
 		return false, ErrNoComparison
 	}
 
+	// An entry x is beyond the limit if limit + x or limit − x is negative.
 	var sides []*Secret
 	for _, s := range list {
 		sides = append(sides, e.AddConstant(s, limit), e.AddConstant(e.Negate(s), limit))

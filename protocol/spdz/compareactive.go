@@ -56,7 +56,7 @@ func (e *Engine) signArithmetic(x *Secret, width int) (*Secret, error) {
 	return sign.Within(1), nil
 }
 
-// xorPublicBit returns s⊕(bit p of m), for a shared bit s and a public m.
+// xorPublicBit returns s⊕(bit p of m), for a shared bit s and a public m. In the field, the XOR of bits b and s is b + (1−2b)·s.
 func (e *Engine) xorPublicBit(s *Secret, m []wide.Element, p int) *Secret {
 	r := e.newSecret(s.Rows, 1, 0, 1)
 	for i := range r.share {
@@ -67,6 +67,8 @@ func (e *Engine) xorPublicBit(s *Secret, m []wide.Element, p int) *Secret {
 }
 
 // borrowArithmetic returns shares of [m < r], where bit holds the shared bits of r and m is taken mod 2^len(bit).
+// A bit generates a borrow where r has a one and m a zero, and propagates one where they are equal. Adjacent blocks are merged until
+// one is left.
 func (e *Engine) borrowArithmetic(m []wide.Element, bit []*Secret) (*Secret, error) {
 	generate, propagate := make([]*Secret, len(bit)), make([]*Secret, len(bit))
 	for p, s := range bit {

@@ -25,6 +25,7 @@ func (e *PausedError) Error() string {
 func ThresholdAfter(left, threshold, least int, passive bool) (int, error) {
 	least = max(1, least)
 	now := min(threshold, (left-1)/2)
+	// Resharing takes t+1 old shares, and with malicious security as many more as the new threshold, to detect wrong ones.
 	needed := threshold + 1
 	if !passive {
 		needed += max(now, least)
@@ -167,6 +168,7 @@ func latestCommon(all [][]checkpointID) (chosen, before []int) {
 			indexes, parties = append(indexes, i), append(parties, list[i].party)
 		}
 
+		// The session identifier breaks ties, so that all parties choose the same.
 		newer := m.epoch > latest.epoch || m.epoch == latest.epoch && string(m.run[:]) > string(latest.run[:])
 		if len(indexes) == len(all) && newer {
 			latest, chosen, before = m, indexes, parties

@@ -17,4 +17,8 @@
 //
 // Every [Secret] carries its number of fractional bits and a public bound on its absolute values, called its reach. An operation
 // whose result could outgrow its mask is refused before anything is sent. A range check is called a promise in the exported names.
+//
+// A value of reach r with f fractional bits takes math.Ilogb(r)+1+f bits, of the [Engine.Magnitude] that a mask can hide. Expressions
+// of the form magnitude − bits − Ilogb(reach) − c therefore give the fractional bits that are left for another factor. Bounds such as
+// 1.01 and 1.1 stand for 1 with a margin for rounding.
 package spdz

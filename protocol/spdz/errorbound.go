@@ -7,9 +7,9 @@ import (
 )
 
 // Entrywise error bounds grow with every training step, because they ignore that gradient descent is a contraction. Without hidden
-// layers a bound on the Euclidean norm of the error can use that. If a step takes w to w', it takes w+δ to
-// w' + (I − η/m·XᵀDX − ηλI)·δ plus its own rounding error, where the diagonal D holds slopes of the output activation between the
-// two predictions.
+// layers a bound on the Euclidean norm of the error can use that. If a step takes w to w', it takes w+δ to w' + (I − η/m·XᵀDX − ηλI)·δ
+// plus its own rounding error. Here η is the learning rate, λ the weight decay, X the m rows of the batch, and the diagonal D holds
+// slopes of the output activation between the two predictions.
 
 // rateError is the largest relative rounding error of the learning rate (see rateBits).
 const rateError = 1.0 / (1 << 7)
@@ -68,6 +68,8 @@ func (r *trainer) contraction(x, w *Secret) float64 {
 			square += x.value(i*d+j) * x.value(i*d+j)
 		}
 
+		// By Cauchy–Schwarz the row's pre-activation z is off by at most ‖x‖·errorNorm. Its entry of D then lies in slope ± within,
+		// which also covers the rounding of the rate. flat takes the smallest entries, and steep the largest.
 		off := math.Sqrt(square) * r.errorNorm
 		slope, curvature := r.Output.slopeAt(z, off, maxCurvature)
 		within := curvature*off + rateError*(math.Abs(slope)+curvature*off)
@@ -80,6 +82,7 @@ func (r *trainer) contraction(x, w *Secret) float64 {
 		}
 	}
 
+	// Add I − ηλI. Weight 0 is the bias, which does not decay.
 	for j := range d {
 		decay := r.Rate * r.L2 * (1 - rateError)
 		if j == 0 {
@@ -140,6 +143,8 @@ func higherDerivatives(p model.Polynomial, t, reach float64) (second, third floa
 // |λ| ≤ (Σλ^(2p))^(1/2p).
 func largestEigenvalue(m []float64, d int) float64 {
 	const doublings = 10 // p = 2⁹: d^(1/1024) is a factor of 1.003 for d = 14
+	// Square the matrix repeatedly. Each time it is first divided by its largest entry, against overflow, and scale collects the
+	// divisors' roots.
 	scale, power := 1.0, m
 	for k := range doublings {
 		norm := 0.0

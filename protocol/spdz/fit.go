@@ -6,13 +6,15 @@ import (
 	"math"
 )
 
-// A logistic regression that reveals only its result runs Newton's method on shares: w ← w + H⁻¹g with g = Xᵀ(y−p) and H = XᵀDX,
-// which is iteratively reweighted least squares (McCullagh, Nelder 1989, 2.5). At w = 0 all entries of D have their maximum ¼, so
-// the first step is that of Böhning and Lindsay (1988, "Monotonicity of quadratic-approximation algorithms"). Keeping their H
-// throughout would take about 20 steps; Newton's method takes eight.
+// A logistic regression that reveals only its result runs Newton's method on shares: w ← w + H⁻¹g with g = Xᵀ(y−p) and H = XᵀDX, where
+// p holds the fitted probabilities and the diagonal D holds p(1−p). That is iteratively reweighted least squares (McCullagh, Nelder
+// 1989, 2.5). At w = 0 all entries of D have their maximum ¼, so the first step is that of Böhning and Lindsay (1988, "Monotonicity of
+// quadratic-approximation algorithms"). Keeping their H throughout would take about 20 steps; Newton's method takes eight.
 //
 // All bounds hold whatever rows a malicious party shares, because weights and linear predictors (scores) are range-checked before
 // anything is computed from them. If a check fails, all later openings are blinded and the fit ends without a result.
+//
+// Name only labels results for the table of ranges, Keep sets a product's fractional bits, and Promise is the range check.
 
 const (
 	fitSteps     = 8  // Newton steps of a logistic regression; enough for an event rate of 1 in 50
@@ -62,6 +64,9 @@ func (e *Engine) newFitting(r Rows, largest float64) (*fitting, error) {
 
 	e.Name("columns of one size")
 	f := &fitting{Engine: e, Rows: r, scale: e.rowScale(r.Patients), transform: transform}
+
+	// A standardised column has a mean square of about 1 at most. So the trace of the mean Hessian is at most largest times the number
+	// of columns, and no single entry of a column exceeds √(2^scale).
 	f.shrink = int(math.Ceil(math.Log2(1.1 * largest * float64(r.X.Cols))))
 	f.columns, err = e.reduceOne(e.MatMul(r.X, transform).bounded(1.1 * math.Ldexp(1, (f.scale+1)/2)).Keep(columnBits))
 	if err != nil {
@@ -98,6 +103,7 @@ func (e *Engine) Logistic(r Rows) (*Fit, error) {
 	return f.revealFit(nil)
 }
 
+// invert stores the inverse of the Hessian. A rough one, within 5 %, is enough for every step but the last.
 func (f *fitting) invert(rough bool) (err error) {
 	f.inverse, err = f.Invert(&Normal{size: f.transform.Cols, steps: f.hessian}, rough)
 	return err
@@ -177,6 +183,7 @@ func (f *fitting) probabilities() (*Secret, error) {
 		}
 	}
 
+	// The scores are reduced twice: precisely for the sigmoid, and coarsely for the range check, which squares them.
 	coarse := f.scores()
 	list, err := f.Reduce(f.scores().Keep(f.sigmoidBits()), coarse.Keep(f.squareBits(coarse.reach)))
 	if err != nil {
@@ -211,6 +218,7 @@ func (f *fitting) step(gradient *Secret, bits, reach int) error {
 		return f.MatMul(f.inverse, gradient).bounded(largest).divPow2(f.shrink)
 	}
 
+	// A second, coarse copy of the step updates f.rounded, whose square must fit in the range check.
 	coarseBits := f.squareBits(math.Ldexp(f.weights.Reach+delta().reach, -reach)) - reach
 	list, err := f.Reduce(delta().Keep(bits), delta().Keep(coarseBits))
 	if err != nil {
@@ -243,6 +251,8 @@ func (f *fitting) revealFit(residuals *Product) (*Fit, error) {
 
 	f.Name("coefficients")
 	k := f.transform.Cols
+	// The products are H·H⁻¹, to check the inverse; the last step times about 2·√patients, to check convergence; the coefficients T·w;
+	// and H⁻¹·Tᵀ.
 	products := []*Product{
 		f.MatMul(f.hessian, f.inverse).bounded(1.1).Keep(residualBits),
 		f.asProduct(f.Scale(f.lastStep, 2, 0).divPow2(-f.scale / 2)).Keep(f.squareBits(2 * math.Ldexp(f.lastStep.Reach, f.scale/2))),
@@ -276,6 +286,7 @@ func (f *fitting) revealFit(residuals *Product) (*Fit, error) {
 	}
 
 	outputs = append(outputs, list[4:]...)
+	// The variances are the diagonal of T·H⁻¹·Tᵀ: the dot product of each row of transform with that column of half.
 	if outputs[1], err = f.reduceOne(f.groupDots(f.column(transform), f.column(f.Transpose(half)), k).Keep(finalBits)); err != nil {
 		return nil, err
 	}
@@ -297,6 +308,7 @@ func (f *fitting) revealFit(residuals *Product) (*Fit, error) {
 
 	fit := &Fit{Estimates: opened[:k], Variances: opened[k : 2*k]}
 	for j := range fit.Variances {
+		// The Hessian was divided by 2^(scale+shrink), so its inverse is too large by that factor.
 		fit.Variances[j] = math.Ldexp(fit.Variances[j], -f.scale-f.shrink)
 	}
 	if f.Combine != nil {

@@ -77,6 +77,7 @@ func (r *trainer) check() (bool, error) {
 		return e.AnyBeyond(1, guarded...)
 	}
 
+	// Promise is the range check on shares, and Broken reveals whether any has failed.
 	if err := e.Promise(guarded...); err != nil {
 		return false, err
 	}

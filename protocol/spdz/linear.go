@@ -5,8 +5,9 @@ import (
 	"math"
 )
 
-// Least squares needs only the second moments of the columns, not the rows: w = (XᵀX)⁻¹Xᵀy. Each hospital shares a triangular
-// factor of its own moment matrix, as for [Engine.Normal].
+// Least squares needs only the second moments of the columns, not the rows: w = (XᵀX)⁻¹Xᵀy. Each hospital shares a triangular factor
+// of its own moment matrix, as for [Engine.Normal]. With the standardising matrix T, the system that is solved is H·w = g for H =
+// TᵀXᵀXT and g = TᵀXᵀy, and the coefficients are T·w.
 
 // linearWeightExp bounds the weights of standardised columns by 2², for an outcome in [−1, 1].
 const linearWeightExp = 2
@@ -48,6 +49,7 @@ func (e *Engine) Linear(m Moments, columns []int) (*Fit, error) {
 		return nil, err
 	}
 
+	// The first k rows of half are XᵀX·T, and the last is yᵀX·T.
 	gradient := e.Transpose(half.Part(k, k+1))
 	gram := func() *Product { return e.MatMul(e.Transpose(f.transform), half.Part(0, k)).bounded(1.1) }
 	bits := e.magnitude/2 - 3
@@ -102,6 +104,8 @@ func (e *Engine) pooledMoments(m Moments, columns []int, fine int) ([]*Secret, e
 
 	e.Name("promise")
 	reach := 4 * float64(e.n*m.Size) // the bound on the moments if parties are malicious
+	// The intercept's moment is the scaled number of patients. Its deviation from the stated number is magnified and moved to the
+	// middle of [0, 1], so that the same range check bounds it by about 1/128.
 	count := e.AddConstant(e.entries(list[1], 0), -float64(m.Patients)*e.MomentScale(m.Patients))
 	countCheck := e.AddConstant(e.Scale(count, 64, 0), e.Room()/2)
 	checked := e.Stack(e.entries(list[1], diagonalOf(len(columns))...), countCheck)

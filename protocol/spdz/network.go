@@ -80,6 +80,7 @@ func (n Network) Constant(e *Engine, flat []float64) (Weights, error) {
 	for _, l := range n.mlp().Layers() {
 		inputs, values := l.Inputs+1, make([]float64, l.End()-l.At)
 		for i := range values {
+			// flat is ordered by unit, and the matrix by input, so this transposes.
 			values[i] = flat[l.At+i%l.Units*inputs+i/l.Units]
 		}
 		w = append(w, e.Constant(inputs, l.Units, e.Fraction, values))

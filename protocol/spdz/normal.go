@@ -35,7 +35,9 @@ const factorBits = 3
 // accuracy requires a relative error of at most tolerance for all eigenvalues from minEigenvalue to 1.
 type accuracy struct{ minEigenvalue, tolerance float64 }
 
-// schedule returns the acceleration factor z of every iteration, and a bound on X after it.
+// schedule returns the acceleration factor z of every iteration, and a bound on X after it. If the eigenvalues of M lie in [a, 1], an
+// iteration maps each m to zm(2−zm). z = 2/(1+a) gives both ends the same image, which makes the next a as large as possible. z is
+// rounded down to factorBits.
 func (g accuracy) schedule() (factors, reach []float64) {
 	x := 1.0
 	for a := g.minEigenvalue; 1-a > g.tolerance; {
@@ -63,7 +65,8 @@ func (e *Engine) Room() float64 {
 // NormalFraction returns the number of fractional bits for Cholesky factors and right-hand sides.
 func (e *Engine) NormalFraction() int { return e.magnitude / 2 }
 
-// stepBits returns the fractional bits of M in the Newton–Schulz iteration.
+// stepBits returns the fractional bits of M in the Newton–Schulz iteration. A product has two factors of that precision, and one of
+// them is scaled by z².
 func (e *Engine) stepBits() int { return e.magnitude/2 - factorBits*2 }
 
 // inverseBits returns the fractional bits of X, for a matrix with size columns.
@@ -169,6 +172,7 @@ func (e *Engine) checkUnitInterval(column *Secret) error {
 		return e.recordViolationClear(units, u)
 	}
 
+	// Each entry is now a small integer, which is in range if it is a root of Π (x − v) over the allowed values v.
 	var factors []*Secret
 	for v := u.low; v <= u.high; v++ {
 		factors = append(factors, e.AddConstant(units, -float64(v)))
@@ -196,6 +200,7 @@ func (e *Engine) newtonSchulz(m *Secret, size int, g accuracy) (*Secret, error) 
 	factors, reach := g.schedule()
 	x := e.diagonal(m.Rows, e.inverseBits(size), 1)
 	for i, z := range factors {
+		// q = z·(2 − z·M) multiplies both X and M. The last iteration needs no new M.
 		q := e.Sub(e.diagonal(m.Rows, m.Bits, 2*z), e.Scale(m, z*z, 2*factorBits))
 		products := []*Product{e.MatMul(x, q).Keep(e.inverseBits(size))}
 		products[0].reach = reach[i]
@@ -293,7 +298,7 @@ func (e *Engine) Refine(n *Normal, x *Secret) (refined, rest *Secret, err error)
 	return results[0], results[1], nil
 }
 
-// RestLimit returns the largest residual of a valid inverse. The error of the refined inverse is the square of the residual, 10⁻⁶.
+// RestLimit returns the largest residual of a valid inverse, about 10⁻³. The error of the refined inverse is its square, 10⁻⁶.
 func (e *Engine) RestLimit() float64 {
 	return math.Ldexp(64, -residualBits) + e.TruncationError(residualBits)
 }

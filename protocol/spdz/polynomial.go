@@ -61,6 +61,7 @@ func (e *Engine) Polynomials(t *Secret, how Evaluation, list ...[]float64) ([]*S
 // error of t.
 func addInputError(value, t *Secret, c []float64) {
 	for i, err := range t.err {
+		// Horner's rule gives p' at t, and a bound on |p″| within err of t.
 		at, slope, curve := t.value(i), 0.0, 0.0
 		for k := len(c) - 1; k >= 1; k-- {
 			slope = slope*at + float64(k)*c[k]
@@ -225,6 +226,7 @@ func (e *Engine) powers(t *Secret, needed []bool) ([]*Secret, error) {
 func (e *Engine) horner(t *Secret, c []float64) (*Secret, error) {
 	even, odd := true, true // ignoring the constant term
 	for i, v := range c[1:] {
+		// v is the coefficient of t^(i+1).
 		even = even && (v == 0 || i%2 == 1)
 		odd = odd && (v == 0 || i%2 == 0)
 	}

@@ -261,6 +261,7 @@ func newLagrangeTables() (p lagrangeTables, err error) {
 
 // lagrangeAt returns the Lagrange coefficients that give f(at) from f(0), …, f(count−1).
 func (p *lagrangeTables) lagrangeAt(count int, at wide.Element) []wide.Element {
+	// The numerator Π (at − k) over k ≠ j is the product of a prefix and a suffix, so one pass in each direction gives all of them.
 	lambda := make([]wide.Element, count)
 	before := wide.FromInt(1)
 	for j := range lambda {

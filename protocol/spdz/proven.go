@@ -202,6 +202,7 @@ func (o *opening) ownShares(dst []wide.Element) {
 	}
 	wide.AddTo(whole, o.addend)
 
+	// One factor for each row of blinding, times λⱼ: 1 for the work row, jˡ for σₗ, j/(i−j)·Vᵢ(j) for ρᵢ, and B(j) for ρ.
 	lambda := e.lagrange[e.self]
 	factors, power := []wide.Element{lambda}, lambda
 	for range e.Threshold {

@@ -149,6 +149,8 @@ type rangeUnits struct {
 // and a square of at most 1 − 2·maxError/one is not.
 func (e *Engine) rangeUnits() rangeUnits {
 	sets := float64(len(e.sets))
+	// The error is a sum of one uniform term for each set, with standard deviation √(sets/12); the tail bound is seven of those. With
+	// one = times·maxError, entries up to √(1 − 2/times) always pass, which gives the 0.8 and 0.57 of Promise.
 	maxError, times := (sets+1)/2, 6.0
 	if many := 7*math.Sqrt(sets/12) + 1; many < maxError {
 		maxError, times = many, 3
@@ -185,6 +187,8 @@ func (e *Engine) testMembership(s *Secret, low, high int) (*Secret, error) {
 	if err != nil {
 		return nil, err
 	}
+	// The centred value x = 2s − low − high is in range if it is one of −k, −k+2, …, k. The random factor hides everything but whether
+	// the product is zero.
 	factors := []*Secret{random}
 	k := high - low
 	for ; k >= 2; k -= 4 { // (x² − k²)·(x² − (k−2)²)

@@ -129,6 +129,7 @@ func (e *Engine) Varying(r Rows) (columns []int, err error) {
 // VaryingSums is Varying for the first row (sums) and the diagonal (squares) of XᵀX. Both are integers, computed from columns with
 // fraction fractional bits. A column is constant if and only if n·Σx² − (Σx)² is zero.
 func (e *Engine) VaryingSums(sums, squares *Secret, patients, fraction int) (columns []int, err error) {
+	// The first test is that the intercept sums to the number of patients. Below, entries with a list of zeros repeats that sum, n.
 	tested := e.entries(sums, 0)
 	e.addPublic(tested, 0, wide.Neg(wide.Mul(wide.FromInt(int64(patients)), wide.PowerOfTwo(2*fraction))))
 	if size := sums.Rows; size > 1 {
@@ -185,6 +186,8 @@ func (e *Engine) standardisingMatrix(squares *Secret, patients int) (*Secret, er
 		return t, nil
 	}
 
+	// Beside the intercept, the diagonal holds Σx², the first row Σx, and entry 0 the count n, all divided by 2^rowScale. (n·Σx² −
+	// (Σx)²)/n is then each column's centred sum of squares, on the same scale.
 	own, sums := e.entries(squares, diagonalOf(size)[1:]...), e.entries(squares, upTo(size)[1:]...)
 	count := e.entries(squares, make([]int, size-1)...)
 	inverse := math.Ldexp(1, e.rowScale(patients)) / float64(patients) // the reciprocal of count
@@ -200,6 +203,7 @@ func (e *Engine) standardisingMatrix(squares *Secret, patients int) (*Secret, er
 		return nil, err
 	}
 
+	// Column j of T has 1/sd on the diagonal, and −mean/sd in the row of the intercept.
 	shifts := e.Hadamard(sums, scales).Times(-inverse, 10).bounded(scales.Reach)
 	list, err := e.Reduce(e.asProduct(scales).Keep(scaleBits), shifts.Keep(scaleBits))
 	if err != nil {
@@ -223,6 +227,8 @@ func (e *Engine) inverseRoots(v *Secret) (*Secret, error) {
 	const fine = 4
 	y, scaled := e.Constant(v.Rows, 1, scaleBits+fine, slices.Repeat([]float64{1}, v.Rows)), v // scaled is vy²
 	for a := minRelativeSD; a < 0.8; {
+		// u = y·√v lies in [a, 1], and a step maps it to u·(up − down·u²), with up = 3z/2 and down = z³/2. This z gives both ends the
+		// same image. The rounding goes towards a smaller u, so that it stays below 1.
 		z := math.Sqrt(3 / (1 + a + a*a))
 		up, down := math.Floor(math.Ldexp(1.5*z, fine))/(1<<fine), math.Ceil(math.Ldexp(z*z*z/2, fine))/(1<<fine)
 		a *= up - down*a*a

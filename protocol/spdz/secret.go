@@ -58,6 +58,8 @@ func toFixed(v float64, fraction int) wide.Element {
 
 // Within returns the same secret with its bound lowered to reach. It checks nothing: the bound must follow from the computation, or
 // from a check such as Engine.AnyBeyond.
+//
+// Within(0) marks arbitrary field elements, whose products are never truncated and so need no bound.
 func (s *Secret) Within(reach float64) *Secret {
 	c := *s
 	c.Reach = min(reach, s.Reach)

@@ -11,7 +11,8 @@ import (
 // MaxParties limits n, because the number of PRSS seeds grows as C(n, t).
 const MaxParties = 10
 
-// subset is a set of n−t parties that share a PRSS seed. The remaining t parties know nothing about the values drawn from it.
+// subset is a set of n−t parties that share a seed for pseudorandom secret sharing (PRSS). The remaining t parties know nothing about
+// the values drawn from it. If every set draws a value r, then Σ weight·r over a party's own sets is its Shamir share of Σ r.
 type subset struct {
 	members []int
 	weight  wide.Element // f(self) for the f of degree t with f(0) = 1 that vanishes at the parties outside

@@ -36,8 +36,8 @@ type Training struct {
 
 // Outcome is the result of a training.
 type Outcome struct {
-	Weights  Weights // the final learning rate
-	Rate     float64 // in the end
+	Weights  Weights
+	Rate     float64 // the final learning rate
 	Halvings int
 	Epochs   int // epochs computed, including those that were rolled back
 }
@@ -358,6 +358,7 @@ func (r *trainer) update(l int, gradient *Product, rows int) *Product {
 	p := gradient.Times(-rate, r.rateBits(gradient, rate, w.Reach)).PlusSecret(e, w)
 	if shrink := r.Rate * r.L2; shrink > 0 {
 		decay := e.Scale(w, -shrink, min(factorPrecision(shrink), p.bits-w.Bits))
+		// The first row holds the biases.
 		clear(decay.share[:w.Cols])
 		clear(decay.mac[:min(w.Cols, len(decay.mac))])
 		clear(decay.err[:min(w.Cols, len(decay.err))])

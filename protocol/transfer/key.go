@@ -17,7 +17,7 @@ type Key struct{ Lo, Hi uint64 }
 
 func (k Key) xor(other Key) Key { return Key{k.Lo ^ other.Lo, k.Hi ^ other.Hi} }
 
-// and returns k if mask is all ones, and zero if it is zero.
+// and returns k if mask is all ones, and zero if it is zero. Callers negate a bit to get such a mask, and so select without a branch.
 func (k Key) and(mask uint64) Key { return Key{k.Lo & mask, k.Hi & mask} }
 
 // AppendKeys appends keys to dst, KeySize bytes each.

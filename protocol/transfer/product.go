@@ -165,6 +165,7 @@ func (n *Numbers) Multiply(x []wide.Element, message []byte) ([]wide.Element, []
 	for d := digits - 1; d >= 0; d-- {
 		n.sums(d, sum, weighted)
 		for i := range parts {
+			// Horner's rule in base 16 combines the digits' shares, from the highest digit down.
 			parts[i] = wide.Add(wide.Mul(parts[i], radix), weighted[i])
 			sum[i] = wide.Sub(x[i], sum[i])
 		}

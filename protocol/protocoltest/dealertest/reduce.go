@@ -62,6 +62,8 @@ func (p *party) Reduce(sums []spdz.Sum) ([]spdz.Shares, error) {
 				return nil, ErrOutgrown
 			}
 
+			// With c = x + r opened, the truncated x is ⌊c/2^Shift⌋ − ⌊r/2^Shift⌋: a public number minus the shared high part of the
+			// mask.
 			public := wide.Sub(wide.Add(opened[at], offset).Shift(uint(s.Shift)), wide.PowerOfTwo(offsetBits-s.Shift))
 			results[i].Value[k], results[i].MAC[k] = wide.Neg(high.Value[at]), wide.Neg(high.MAC[at])
 			p.addPublic(results[i], k, public)

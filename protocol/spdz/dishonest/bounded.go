@@ -185,6 +185,7 @@ func (p *party) combineBits(b *boundedInput, of int, bits []wide.Element) wide.E
 			width = b.widths[i]
 		}
 
+		// Σ 2ᵏ·bits[k], by Horner's rule.
 		var number wide.Element
 		for k := width - 1; k >= 0; k-- {
 			number = wide.Add(wide.Add(number, number), bits[k])
@@ -260,6 +261,7 @@ func (p *party) verifyBits(b *boundedInput, commitments, opened [][]byte) error 
 			return cheat(j, "did not show what it had committed to", nil)
 		}
 
+		// Each bit has tag = key + δ·bit. By linearity the same holds for the opened combination, if it is made of these bits.
 		if tag[0] != wide.Add(p.combineBits(b, j, k.Keys), wide.Mul(k.Delta, b.list[j].opened)) {
 			return cheat(j, "dealt numbers out of range", nil)
 		}

@@ -26,6 +26,7 @@ type destination struct {
 // way.
 func groupProducts(sums []spdz.Sum) []*product {
 	var list, single []*product
+	// A right operand is recognised by the address of its first share.
 	byFactor := map[*wide.Element]*product{}
 	for i, s := range sums {
 		for _, t := range s.Terms {
@@ -69,6 +70,7 @@ func packScalars(single []*product) (list []*product) {
 	unfilled := map[int]*product{} // by number of rows per column
 	for _, q := range single {
 		rows := len(q.rows)
+		// Choose how many to merge, for the fewest bytes per product. The comparison of the two ratios is cross-multiplied.
 		best := 1
 		for count := 2; count <= 4; count++ {
 			if (shape{count * rows, 1, count}).totalBytes()*best < (shape{best * rows, 1, best}).totalBytes()*count {

@@ -208,6 +208,7 @@ func (p *Plan) approximate(name string) (spdz.Activation, error) {
 func (p *Plan) initialWeights() []float64 {
 	w := slices.Clone(p.Program.Start().Weights)
 	if t := &p.Training; t.Activation.Curved() {
+		// The output unit comes last, with a weight for each unit of the last hidden layer and a bias.
 		for i := range w[:t.Size()-t.Hidden[len(t.Hidden)-1]-1] {
 			w[i] /= 2
 		}
@@ -229,6 +230,7 @@ func (p *Plan) isLinear() bool {
 // regression, the original label.
 func (p *Plan) unscaled(z model.Standardiser, w []float64) []float64 {
 	r, clamped := slices.Clone(w), p.clampSDs(z)
+	// Only the first layer sees the features. Without hidden layers it is the one output unit.
 	for unit := range append(p.Training.Hidden, 1)[0] {
 		for j := range z.SD {
 			r[unit*(len(z.SD)+1)+1+j] *= z.Scale(j) / clamped.Scale(j)

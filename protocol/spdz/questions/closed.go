@@ -218,6 +218,7 @@ func paddedSizes() (list []int) {
 // paddedRows returns the smallest of these sizes that holds every hospital's patients. It reveals nothing else about their numbers.
 func (r *run) paddedRows(count int) (int, error) {
 	all := paddedSizes()
+	// Each hospital shares a 1 for every size that it exceeds. A size is enough if their total is zero, and only that is revealed.
 	larger := make([]int64, len(all))
 	for i, size := range all {
 		if count > size {
