@@ -133,6 +133,7 @@ func (m *modulus) at(b batch, i int) batch { return m.slice(b, i, i+1) }
 
 // join returns the concatenation of a and b.
 func (m *modulus) join(a, b batch) batch {
+	// Batches are immutable, so the result shares the full blocks of a.
 	whole := a.count / blockSize
 	out := batch{a.count + b.count, a.blocks[:whole:whole]}
 	if a.count%blockSize == 0 {
@@ -174,6 +175,7 @@ func (m *modulus) appendTo(dst []byte, b batch, from, to int) []byte {
 	for from < to {
 		block, at := b.blocks[from/blockSize], from%blockSize
 		end := min(at+to-from, block.Len())
+		// A kernel batch can only be sliced at multiples of lanes, so encode a wider range and cut the bytes.
 		first := at / lanes * lanes
 		data := block.Slice(first, min((end+lanes-1)/lanes*lanes, block.Len())).Bytes()
 		dst = append(dst, data[(at-first)*m.size:(end-first)*m.size]...)

@@ -28,11 +28,14 @@ func (c *Ciphertexts) CombineVarTime(rows [][]Term) (*Ciphertexts, error) {
 		}
 	}
 
+	// A term with a negative weight raises the ciphertext's inverse to the weight's absolute value.
 	inverses := c.values
 	if negative {
 		inverses = m.inverseVarTime(c.values)
 	}
 
+	// Multiplying ciphertexts adds their plaintexts. Each pass takes one term of every row, so that the exponentiations form a batch.
+	// A row that has run out of terms is multiplied by 1.
 	sum := m.repeatOne(len(rows))
 	for at := range longest {
 		bases, weights := m.repeatOne(len(rows)), make([]*big.Int, len(rows))

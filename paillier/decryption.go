@@ -105,6 +105,7 @@ func (k *ThresholdKey) Combine(partials []*Partials) ([]*big.Int, error) {
 		return nil, errors.New("combine: the partial decryptions do not fit together; verify each")
 	}
 
+	// Each logarithm is the plaintext times 4·(n!)²·θ, for n holders. Divide that factor out, modulo N.
 	scale := new(big.Int).SetUint64(factorial(k.holders))
 	scale.Mul(scale, scale)
 	scale.Mul(scale.Lsh(scale, 2), k.theta)

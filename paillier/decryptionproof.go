@@ -78,6 +78,7 @@ func (k *ThresholdKey) VerifyAllPartials(c *Ciphertexts, partials []*Partials, p
 		return errs
 	}
 
+	// Recompute the two commitments of every proof as base^response / image^challenge. A proof is valid if they hash to its challenge.
 	ab := m.mulVarTime(m.expVarTime(bases, responses...), m.expVarTime(m.inverseVarTime(images), challenges...))
 	pair := 0
 	for i, p := range partials {

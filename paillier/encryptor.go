@@ -57,6 +57,7 @@ func NewEncryptor(key *PublicKey, context []byte, exponentBits int) (*Encryptor,
 			exponentBits, minExponentBits(key), key.Bits()+128)
 	}
 
+	// The 16 extra bytes make the bias of the reduction modulo N negligible.
 	wide := newTranscript("encryption base", key.nBytes(), context).expand(key.size + 16)
 	y := new(big.Int).SetBytes(wide)
 	h := y.Mul(y, y)

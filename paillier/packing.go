@@ -47,6 +47,7 @@ func NewPacking(modulusBits int, maxAbs int64, contributions, length int) (*Pack
 	}
 
 	p := &Packing{maxAbs: maxAbs, contributions: contributions, length: length}
+	// Biased values lie in [0, 2·maxAbs], which bounds the sum in a lane. Each lane and the counter get one spare bit.
 	p.width = bits.Len64(2*uint64(maxAbs)*uint64(contributions)) + 1
 	p.counter = bits.Len64(uint64(contributions)) + 1
 

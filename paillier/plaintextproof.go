@@ -66,12 +66,15 @@ func (e *Encryptor) ProvePlaintexts(random io.Reader, c *Ciphertexts, w *Witness
 	statement := e.statement(c, context)
 	message, exponent := w.combine(plaintextWeights(statement, c.Len()), n, z)
 
+	// Commit to two masks. They are derived from the statement and the witness as well as the seed, so a repeated seed does not repeat
+	// them in a different proof.
 	nonce := newTranscript("plaintext proof nonce", seed, statement, message.Bytes(n), z.bytes(exponent))
 	wide := nonce.expand(e.key.size + 16 + e.nonceBits()/8)
 	maskMessage := reduced(wide[:e.key.size+16], n)
 	maskExponent := wide[e.key.size+16:]
 	a := e.commitment(maskMessage.Bytes(n), maskExponent)
 
+	// Each response is challenge·secret + mask: modulo N for the message, over the integers for the exponent.
 	challenge := e.challenge(statement, a)
 	message = natOf(challenge, n).Mul(message, n).Add(maskMessage, n)
 	exponent = z.mulAdd(z.from(challenge), exponent, z.from(maskExponent))

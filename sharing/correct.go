@@ -41,6 +41,7 @@ func Correct(xs []int, ys []Element, k int) (agrees []bool, count int, err error
 func decodeGao(xs []int, ys []Element, k int) polynomial {
 	vanishing, interpolant := interpolation(xs, ys)
 
+	// Invariant: r ≡ v·interpolant modulo the vanishing polynomial, for both pairs. At the end, v1 is the error locator.
 	r0, r1 := vanishing, interpolant.trim()
 	v0, v1 := polynomial(nil), polynomial{1}
 	for 2*(len(r1)-1) >= len(xs)+k {
@@ -110,11 +111,13 @@ func interpolation(xs []int, ys []Element) (vanishing, interpolant polynomial) {
 	vanishing, interpolant = polynomial{1}, make(polynomial, len(xs))
 	for i, x := range xs {
 		at := Element(x)
+		// The vanishing polynomial is zero at all earlier points, so adding a multiple of it fits the new point without moving them.
 		step := Mul(Sub(ys[i], interpolant.eval(at)), InvVarTime(vanishing.eval(at)))
 		for j, c := range vanishing {
 			interpolant[j] = Add(interpolant[j], Mul(step, c))
 		}
 
+		// Multiply the vanishing polynomial by x − xᵢ.
 		vanishing = append(vanishing, 0)
 		for j := len(vanishing) - 1; j > 0; j-- {
 			vanishing[j] = Sub(vanishing[j-1], Mul(at, vanishing[j]))

@@ -60,6 +60,7 @@ func Add(a, b Element) Element {
 
 // Sub returns a−b.
 func Sub(a, b Element) Element {
+	// Add p−b. The prime is 127 one bits, so p−b is b with those bits flipped.
 	lo, carry := bits.Add64(a.Lo, ^b.Lo, 0)
 	return reduce(lo, a.Hi+(b.Hi^primeHi)+carry)
 }

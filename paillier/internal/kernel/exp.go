@@ -29,6 +29,7 @@ func (m *Modulus) Exp(dst, bases *Batch, exponents [][]byte) {
 		m.expLast(dst, bases, exponentAt(exponents, dst.count-1), length)
 	}
 
+	// Splitting the exponent at N pays once it is more than a quarter longer than N.
 	if c, ok := m.core.(halfCore); ok && length > m.HalfBytes()*5/4 {
 		m.expLong(c, dst, bases, groups, exponents, length)
 		return
@@ -52,6 +53,7 @@ func (m *Modulus) ExpVarTime(dst, bases *Batch, exponents []*big.Int) {
 	dst.mustMatch(bases)
 	mustMatchExponents(len(exponents), dst.count)
 
+	// This is Exp's threshold of 5/4 the length of N, in bits.
 	if _, ok := m.core.(halfCore); ok && maxBitLen(exponents) > 10*m.HalfBytes() {
 		encoded := make([][]byte, len(exponents))
 		for i, x := range exponents {

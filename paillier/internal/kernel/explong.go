@@ -14,6 +14,7 @@ func (m *Modulus) expLong(c halfCore, dst, bases *Batch, groups int, exponents [
 		quotients[i], remainders[i] = m.divide(x, length)
 	}
 
+	// half computes b^u mod N, nth raises that to the N-th power, and own contributes b^v.
 	own := m.newExponentiation(fixedWindow(8 * m.HalfBytes()))
 	defer own.close()
 	half := m.newHalfPower(c, quotients)
