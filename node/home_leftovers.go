@@ -59,6 +59,7 @@ func removeLeftovers(home string) error {
 		}
 	}
 
+	// Package store spools large parts into temporary files with names of its own, which removeIfLeftover would not recognise.
 	spooled, err := fs.Glob(os.DirFS(home), "studies/*/parts/.part-*")
 	for _, name := range spooled {
 		errs = append(errs, os.Remove(filepath.Join(home, name)))
@@ -66,6 +67,8 @@ func removeLeftovers(home string) error {
 	return errors.Join(append(errs, err)...)
 }
 
+// removeIfLeftover removes a file if it is the temporary file of one of o's targets, and no running command may still be writing it.
+// Keys and shares are overwritten first.
 func (o ownedFiles) removeIfLeftover(name string) error {
 	target, isTemporary := durable.TargetOf(filepath.Base(name))
 	matches := func(pattern string) bool {

@@ -31,6 +31,7 @@ func (h *Hospital) AwaitLoss(ctx context.Context) error {
 	return fmt.Errorf("the home %s was taken away from under this node: look at `findmnt -T %[1]s`, put it back, and start again", h.Home)
 }
 
+// isHomeMissing looks for the identity key, because an unmounted home leaves its empty folder behind.
 func isHomeMissing(home string) bool {
 	_, err := os.Stat(filepath.Join(home, identity.KeyFile))
 	return errors.Is(err, fs.ErrNotExist)

@@ -132,6 +132,7 @@ func Open(home string, o Options) (_ *Hospital, err error) {
 		}
 	}
 
+	// A caller that says where to listen needs no config.toml, so only without that is the error fatal.
 	settings, err := ReadSettings(home)
 	if o.Listen == nil {
 		if err != nil {

@@ -120,6 +120,7 @@ func (g *rosterGater) InterceptUpgraded(network.Conn) (bool, control.DisconnectR
 // decides who may connect. If relays is set, the resource limits have room for other hospitals' circuits. sent counts the bytes
 // sent to each hospital.
 func newHost(key crypto.PrivKey, g *rosterGater, relays bool, sent metrics.Reporter) (host.Host, error) {
+	// The low and high watermarks: above three connections for each possible member, libp2p trims them to two.
 	connections, err := connmgr.NewConnManager(2*protocol.MaxParties, 3*protocol.MaxParties)
 	if err != nil {
 		return nil, err
@@ -134,6 +135,7 @@ func newHost(key crypto.PrivKey, g *rosterGater, relays bool, sent metrics.Repor
 		return nil, err
 	}
 
+	// An empty chain of options leaves libp2p's default resolver. See proxiedLookupTimeout for why a proxy needs another.
 	proxy, resolver := g.proxy, libp2p.ChainOptions()
 	if proxy != nil {
 		resolver = libp2p.MultiaddrResolver(timeoutResolver{swarm.ResolverFromMaDNS{Resolver: madns.DefaultResolver}})

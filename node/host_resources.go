@@ -64,6 +64,7 @@ func newResourceGuard(roster coreconnmgr.ConnectionGater, relays bool) (*resourc
 		return nil, errors.Join(err, quic.Close())
 	}
 
+	// Each pending handshake holds a file descriptor, so the two pools get half of libp2p's allowance each.
 	limit := min(maxHandshakes, rcmgr.NewFixedLimiter(limits).GetSystemLimits().GetFDLimit()/2)
 	return &resourceGuard{
 		ConnectionGater: roster,

@@ -168,6 +168,8 @@ func (c collector) Collect(all chan<- prometheus.Metric) {
 	}
 
 	s := h.Status()
+
+	// A node that runs a single study has no counts of studies, so that study is the only one counted.
 	state, counts := s.state(), s.Studies
 	if counts == nil {
 		counts = map[string]int{state: 1}
@@ -180,6 +182,8 @@ func (c collector) Collect(all chan<- prometheus.Metric) {
 	gauge(trainingRoundMetric, float64(s.TrainingRound))
 	gauge(undecidedMetric, float64(len(s.Undecided)))
 	gauge(failingMetric, float64(s.Failing))
+
+	// Without a backup the time is zero, whose Unix time is negative.
 	gauge(backupMetric, float64(max(0, backup.Latest(h.Home).Unix())))
 	for name, version := range s.Versions {
 		gauge(versionMetric, 1, name, version)

@@ -48,6 +48,8 @@ func (h *Hospital) Watch(ctx context.Context, what string, alive func(context.Co
 
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
+
+		// Closing the hospital ends the probes, too.
 		defer context.AfterFunc(h.ctx, cancel)()
 
 		for alive(ctx) == nil {

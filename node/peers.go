@@ -103,6 +103,7 @@ func (p *peerManager) start() {
 	}
 }
 
+// connected clears what was recorded about a member's absence, and notifies the watchers. It ignores guests, who are party 0.
 func (p *peerManager) connected(party protocol.Party) {
 	if party == 0 {
 		return
@@ -189,6 +190,8 @@ func (p *peerManager) keepDialling(party protocol.Party) {
 		case <-time.After(wait):
 		}
 
+		// The loop also runs while the hospital is connected, at the longest interval: dial then refreshes its clock offset and
+		// version, and replaces lost circuits.
 		err := p.dial(party)
 		if redial = p.redial[party]; err == nil {
 			retry, wait = minBackoff, h.Every(maxBackoff)
@@ -198,6 +201,8 @@ func (p *peerManager) keepDialling(party protocol.Party) {
 		if errors.Is(err, errRejected) {
 			redial = nil // a refused connection closes at once, which must not cut the backoff short
 		}
+
+		// The jitter is uniform between half and one and a half times retry.
 		wait = delay + retry/2 + rand.N(retry)
 		retry = min(2*retry, maxBackoff)
 	}
@@ -284,6 +289,8 @@ func (h *Hospital) OnConnect(f func(protocol.Party)) (remove func()) {
 	p := h.peers
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
+	// The list is copied at each change, because notifyWatchers reads it without the lock.
 	p.watchers = append(slices.Clone(p.watchers), &f)
 
 	return func() {
@@ -306,6 +313,7 @@ func (h *Hospital) dial(ctx context.Context, p protocol.Party) error {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout+lookupTimeout)
 	defer cancel()
 
+	// This comes before the test for a connection, so that a connected hospital gets its missing circuits, too.
 	if h.relayClient != nil && !h.hasAddress(p) {
 		return h.relayClient.connect(ctx, p)
 	}

@@ -50,6 +50,7 @@ func KeepMove(home string, r *roster.Roster, addresses []string) error {
 		return &NotAdmittedError{fmt.Sprintf("the key of %s is not in the roster of %s", home, r.Federation)}
 	}
 
+	// The move with the highest number counts. Numbering by the clock keeps that order even if the home has lost its last move.
 	number := uint64(time.Now().UnixMilli())
 	if last, err := moves.Read(home, r, p); err != nil {
 		return err
@@ -279,6 +280,7 @@ func AddressWarning(home string, s Settings, r *roster.Roster, self protocol.Par
 		return ""
 	}
 
+	// The lists are compared as sets. A TCP address stands for the QUIC address of the same port, and vice versa.
 	mine := BothKinds(s.Addresses)
 	subset := func(a, b []string) bool {
 		return !slices.ContainsFunc(a, func(x string) bool { return !slices.Contains(b, x) })

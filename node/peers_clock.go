@@ -46,6 +46,7 @@ func (h *Hospital) measureClockOffset(p protocol.Party) (time.Duration, error) {
 		return 0, err
 	}
 
+	// Cristian's algorithm: the peer is taken to have read its clock halfway through the round trip.
 	oneWay := time.Since(asked) / 2
 	return time.UnixMilli(int64(binary.BigEndian.Uint64(answer[:]))).Sub(asked.Add(oneWay)), nil
 }

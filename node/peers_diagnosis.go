@@ -161,6 +161,7 @@ func explainAt(where string, err error, who func(peer.ID) string) (rank int, why
 		return 6, who(other.Actual) + " answers at " + where + "; the address is wrong, or the key in the roster is an old one"
 	case errors.Is(err, swarm.ErrDialToSelf):
 		return 6, "this hospital's own node answers at " + where + "; the address is wrong"
+	// The multiplexer is negotiated after TLS, which is when the peer's gater closes the connection of a stranger.
 	case strings.Contains(text, "negotiate stream multiplexer") && !timedOut:
 		return 5, rosterMismatch
 	case strings.Contains(text, "certificate has expired or is not yet valid"): // from a node without timeless certificates
@@ -169,6 +170,7 @@ func explainAt(where string, err error, who func(peer.ID) string) (rank int, why
 		return 3, "connection refused at " + where + "; its node is off, or the port is wrong"
 	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
 		return 2, "no route to " + where + "; the machine is off, or this one is not in its network"
+	// libp2p's errors say "negotiate" only once the TCP connection is open.
 	case timedOut && strings.Contains(text, "negotiate"):
 		return 2, "a connection to " + where + ", and then no answer; its node hangs, or a VPN drops large packets"
 	case timedOut:

@@ -122,10 +122,12 @@ func (d *failureDetector) observe() (idle, suspects []network.Conn) {
 		}
 	}
 
+	// Members without a connection keep their last verdict, which fellSilent reports. The others are judged afresh.
 	d.silent = d.silent.Or(seen).Minus(d.heardWithin(overdueTicks))
 	return idle, suspects
 }
 
+// update advances both counts of ticks by one, and resets the count of each direction in which bytes have moved.
 func (a *activity) update(received, sent uint64) {
 	if a.silentTicks++; received != a.received {
 		a.received, a.silentTicks = received, 0
@@ -193,7 +195,7 @@ func (d *failureDetector) chooseWitnesses(suspects []network.Conn) []network.Con
 	var own, others []network.Conn
 	for c, a := range d.conns {
 		switch {
-		case a.silentTicks >= suspectTicks:
+		case a.silentTicks >= suspectTicks: // a suspect is no witness
 		case slices.ContainsFunc(suspects, func(s network.Conn) bool { return s.RemotePeer() == c.RemotePeer() }):
 			own = append(own, c)
 		default:

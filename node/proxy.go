@@ -134,6 +134,7 @@ func (p *webProxy) connect(ctx context.Context, target string) (net.Conn, error)
 		return nil, &proxyError{fmt.Sprintf("the proxy %s cannot be reached: %v", p.describe(), err)}
 	}
 
+	// When ctx ends, a deadline in the past interrupts the request. stop returns false if that has happened.
 	raw := conn
 	stop := context.AfterFunc(ctx, func() { _ = raw.SetDeadline(time.Unix(1, 0)) })
 	if p.url.Scheme == "https" {

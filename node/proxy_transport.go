@@ -71,6 +71,7 @@ func (t *proxyTransport) Dial(ctx context.Context, a multiaddr.Multiaddr, p peer
 		return conn, nil
 	}
 
+	// A proxy from the environment may be meant for other programs, so a direct dial competes with it.
 	direct := func(ctx context.Context) (transport.CapableConn, error) {
 		return t.upgrade(ctx, a, p, func() (manet.Conn, error) {
 			conn, err := new(net.Dialer).DialContext(ctx, "tcp", target)
@@ -182,6 +183,8 @@ func (e *proxiedDialError) Error() string { return errors.Join(e.tunnel, e.direc
 // explain returns a diagnosis and its rank, like explainAt. The proxy's answer outranks every failure that precedes a handshake.
 func (e *proxiedDialError) explain(a multiaddr.Multiaddr, who func(peer.ID) string) (rank int, why string) {
 	const proxyRank = 4
+
+	// Ranks from proxyRank up mean that a node has answered (see explainAt), which says more than any failure of the proxy.
 	_, where, _ := manet.DialArgs(a) // the transport has dialled it
 
 	if refused := (*proxyError)(nil); errors.As(e.tunnel, &refused) {

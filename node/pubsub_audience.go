@@ -21,7 +21,8 @@ func (h *Hospital) RestrictTopic(topic string, admits func(protocol.Party) bool)
 	h.audiences.Store(topic, admits)
 }
 
-// mayReceive reports whether a member is in the audience of a topic.
+// mayReceive reports whether a member is in the audience of a topic. The longest restricted prefix decides: for a/b/c it looks up
+// a/b/c, then a/b, then a.
 func (h *Hospital) mayReceive(p protocol.Party, topic string) bool {
 	for end := len(topic); end > 0; end = strings.LastIndexByte(topic[:end], '/') {
 		if admits, restricted := h.audiences.Load(topic[:end]); restricted {

@@ -280,6 +280,7 @@ func (o *relayClient) newStream(ctx context.Context, p protocol.Party, id libp2p
 	}
 	o.mu.Unlock()
 
+	// Every circuit but the last gets circuitTimeout. The last has no alternative, and gets all the time that the caller allows.
 	conns = append(quick, slow...)
 	last := len(conns) - 1
 	for _, c := range conns[:last] {

@@ -108,6 +108,8 @@ func (p *holePuncher) missingObserver() (observer peer.ID, address multiaddr.Mul
 	for _, i := range rand.Perm(len(conns)) {
 		if c := conns[i]; p.canObserve(c) {
 			for _, signed := range h.addressesOf(h.PartyOf(c.RemotePeer())) {
+				// The signed address may be a DNS name, so the IP address is taken from the connection, and the rest from the signed
+				// one.
 				if a := slices.Concat(c.RemoteMultiaddr()[:1], signed[1:]); p.policy.allows(a) {
 					return c.RemotePeer(), a
 				}
@@ -219,7 +221,7 @@ type punchBackoff struct {
 
 func (b *punchBackoff) isDue() bool { return !time.Now().Before(b.due) }
 
-// postpone is called after each attempt.
+// postpone doubles the delay after an attempt. It starts again from the minimum if no attempt was needed for maxPunchBackoff.
 func (b *punchBackoff) postpone() {
 	if time.Since(b.due) > maxPunchBackoff {
 		b.delay = 0

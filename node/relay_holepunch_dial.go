@@ -130,7 +130,7 @@ type unwatchedNetwork struct{ network.Network }
 
 func (unwatchedNetwork) Notify(network.Notifiee) {}
 
-// SetStreamHandler presents every stream as if this hospital had dialled its connection.
+// SetStreamHandler presents every stream as if this hospital had dialled its connection, since DCUtR answers only on outbound ones.
 func (p punchHost) SetStreamHandler(id libp2p.ID, handle network.StreamHandler) {
 	p.Host.SetStreamHandler(id, func(s network.Stream) { handle(responderStream{s}) })
 }

@@ -50,6 +50,7 @@ func (g *rosterGater) AllowConnect(from peer.ID, _ multiaddr.Multiaddr, to peer.
 // allowCircuits raises the resource limits for the streams that carry circuits, which only members can open. A relay has two such
 // streams for each pair of hospitals, and an endpoint one for each peer.
 func allowCircuits(limits *rcmgr.ScalingLimitConfig, relays bool) {
+	// The limits on streams in each direction: with one peer, and with all peers together.
 	const one, all = 4 * protocol.MaxParties, protocol.MaxParties * protocol.MaxParties
 	limit := func(streams int) rcmgr.BaseLimit {
 		return rcmgr.BaseLimit{

@@ -27,6 +27,8 @@ func (s Settings) Write(home string) error {
 	if err != nil {
 		return err
 	}
+
+	// A file that is missing or invalid is written anew. A valid one is edited line by line, and parsed again before it is saved.
 	file := filepath.Join(home, SettingsFile)
 	present, err := ReadSettings(home)
 	if err != nil {
@@ -130,6 +132,7 @@ func (e Explanation) line() string {
 func setLine(text string, e Explanation) string {
 	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 
+	// lines[first:end] is what the setting replaces. An existing value ends with the first line at which it is valid TOML.
 	first, end := len(lines), len(lines)
 	if number := strict.Line(text, e.Key); number > 0 {
 		first, end = number-1, number

@@ -23,6 +23,7 @@ func Look(ctx context.Context, home string, o Options) (Status, error) {
 		return Status{}, err
 	}
 
+	// Without Listen no handler of clockProtocol is registered, by which the others tell this visit from a node.
 	defer context.AfterFunc(ctx, h.cancel)()
 	var all sync.WaitGroup
 	for _, party := range h.Others() {

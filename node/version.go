@@ -79,6 +79,8 @@ func (h *Hospital) checkVersion(p protocol.Party) {
 
 	h.peers.mu.Lock()
 	defer h.peers.mu.Unlock()
+
+	// The recorded problem is cleared only if it is the incompatibility that this function reported last time.
 	if before := h.peers.incompatible[p]; before != why && h.peers.problem[p] == before {
 		h.peers.problem[p] = "" // that study has ended
 	}

@@ -51,17 +51,20 @@ func Write(to io.Writer, home string, about About, recipients ...age.Recipient) 
 // encrypt writes the encrypted archive. The recipients' private keys are elsewhere, so the archive is checked on its way into
 // the encryption.
 func encrypt(to io.Writer, home string, all []member, about About, recipients []age.Recipient) (files int, err error) {
+	// age does not wrap the error of its writer, so out keeps it: the caller has to recognise a full disk.
 	out := &outlet{Writer: to}
 	defer func() {
-		if out.err != nil { // age does not pass on what it was
+		if out.err != nil {
 			err = fmt.Errorf("write the backup: %w", out.err)
 		}
 	}()
+
 	sealed, err := age.Encrypt(out, recipients...)
 	if err != nil {
 		return 0, fmt.Errorf("encrypt the backup: %w", err)
 	}
 
+	// pack writes the archive into the encryption and into a pipe, from which scan reads it as Restore would.
 	checker, checked := io.Pipe()
 	packed := make(chan error, 1)
 	go func() {
@@ -114,7 +117,7 @@ func (o *outlet) Write(data []byte) (n int, err error) {
 
 const recordFile = "record.jsonl"
 
-// addFile adds what is in a file now, or nothing if the file has gone.
+// addFile adds the present content of a file, or nothing if the file has been deleted since it was listed.
 func addFile(archive *tar.Writer, home string, m member) error {
 	f, err := m.open(home)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -139,6 +142,7 @@ func addFile(archive *tar.Writer, home string, m member) error {
 		}
 	}
 
+	// A running node may be appending to a log, so an incomplete last line is left out.
 	size := info.Size()
 	if strings.HasSuffix(m.name, ".jsonl") {
 		if size, err = wholeLines(f, size); err != nil {
@@ -204,7 +208,7 @@ func dearmor(from io.Reader) io.Reader {
 	return r
 }
 
-// halfway is where files wait, in a home that is being restored, until all are there.
+// halfway is the folder inside a home into which Restore unpacks, before it moves the files into place.
 const halfway = ".restoring"
 
 // ErrNotEmpty says that the folder for a restored home has something in it.
@@ -216,6 +220,7 @@ func Restore(from io.Reader, home string, identities ...age.Identity) (about Abo
 	if err := prepare(home); err != nil {
 		return about, 0, err
 	}
+
 	opened, err := age.Decrypt(dearmor(from), identities...)
 	if wrong := (*age.NoIdentityMatchError)(nil); errors.As(err, &wrong) {
 		return about, 0, errors.New("it is encrypted for another key or passphrase")
@@ -223,6 +228,8 @@ func Restore(from io.Reader, home string, identities ...age.Identity) (about Abo
 	if err != nil {
 		return about, 0, errors.New("it is no backup: `hospital-node backup` writes one")
 	}
+
+	// The whole archive is unpacked and checked before any file reaches its place.
 	half := filepath.Join(home, halfway)
 	defer func() { err = errors.Join(err, os.RemoveAll(half)) }()
 	about, files, err = scan(opened, func(head *tar.Header, content io.Reader) error {
@@ -231,6 +238,7 @@ func Restore(from io.Reader, home string, identities ...age.Identity) (about Abo
 	if err != nil {
 		return about, 0, err
 	}
+
 	lock, err := store.LockHome(home)
 	if err != nil {
 		return about, 0, err
@@ -242,6 +250,7 @@ func Restore(from io.Reader, home string, identities ...age.Identity) (about Abo
 	return about, files, settle(half, home)
 }
 
+// prepare creates the home and an empty folder halfway in it. It refuses a home that has more than an interrupted restore leaves.
 func prepare(home string) error {
 	if err := os.MkdirAll(home, 0o700); err != nil {
 		return err
@@ -255,6 +264,7 @@ func prepare(home string) error {
 			return fmt.Errorf("%s %w: it has %s", home, ErrNotEmpty, name)
 		}
 	}
+
 	half := filepath.Join(home, halfway)
 	if err := os.RemoveAll(half); err != nil {
 		return err
@@ -262,8 +272,7 @@ func prepare(home string) error {
 	return os.Mkdir(half, 0o700)
 }
 
-// scan hands each file of an archive to visit. It reads the archive to its end, which shows that nothing is missing, and refuses
-// one without a key.
+// scan passes each file of an archive to visit. It refuses paths that lead out of the home, and an archive without an identity key.
 func scan(opened io.Reader, visit func(*tar.Header, io.Reader) error) (about About, files int, err error) {
 	damaged := func(err error) error { return fmt.Errorf("the backup is damaged, or cut short: %w", err) }
 	packed, err := gzip.NewReader(opened)
@@ -298,6 +307,7 @@ func scan(opened io.Reader, visit func(*tar.Header, io.Reader) error) (about Abo
 		files++
 	}
 
+	// gzip verifies its checksum, and age its last chunk, only when they are read to the end.
 	if _, err := io.Copy(io.Discard, packed); err != nil {
 		return about, files, damaged(err)
 	}

@@ -65,6 +65,7 @@ func Save(file, home string, about About, recipients ...age.Recipient) (saved Sa
 		return saved, fmt.Errorf("%s returns other bytes than were written: check that disk. Nothing was replaced", filepath.Dir(file))
 	}
 
+	// The existing file counts as this home's own if its hash is on the home's list. Any other may be somebody's only backup.
 	own := readOwn(home)
 	replaced, _, err := hashFile(file)
 	if !errors.Is(err, fs.ErrNotExist) && !slices.ContainsFunc(own, func(b ownBackup) bool { return b.SHA256 == replaced }) {

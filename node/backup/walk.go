@@ -132,6 +132,8 @@ func readableByOwner(home fs.FileInfo, name string, file fs.FileInfo) bool {
 	if owner.UID == 0 || os.Geteuid() != 0 || account.OwnerOf(file).UID == owner.UID {
 		return true
 	}
+
+	// bit is a permission in the position of "others". Shifted by three, it is the same permission for the group.
 	permits := func(info fs.FileInfo, bit fs.FileMode) bool {
 		of, mode := account.OwnerOf(info), info.Mode()
 		return of.UID == owner.UID || of.GID == owner.GID && mode&(bit<<3) != 0 || mode&bit != 0

@@ -13,6 +13,7 @@ import (
 	"consilium/protocol"
 )
 
+// ask sends a request about this download's part, and restarts the stream's deadline.
 func (d *download) ask(s network.Stream, q frame.PartRequest) error {
 	_ = s.SetDeadline(time.Now().Add(chunkTimeout))
 	q.Root = d.ref.Root
@@ -37,11 +38,14 @@ func (d *download) readAll(s network.Stream, party protocol.Party) error {
 	if err := d.takeIndex(s, party); err != nil {
 		return err
 	}
+
+	// The chunks are already on their way. Claiming them keeps other goroutines from requesting them elsewhere.
 	all := d.claim(nil)
 	defer d.giveBack(all)
 	if all.count < d.some.count { // another hospital was faster
 		return nil
 	}
+
 	room, release := borrowRoom()
 	defer release()
 	for i := range all.count {
@@ -52,6 +56,8 @@ func (d *download) readAll(s network.Stream, party protocol.Party) error {
 	return nil
 }
 
+// takeIndex reads a part's index, which has the length and the Merkle leaf of each chunk, and verifies it against the root. The first
+// valid index creates the writer to which the chunks go.
 func (d *download) takeIndex(s network.Stream, party protocol.Party) error {
 	data, err := frame.Read(s, maxIndexFrame)
 	if err != nil {
@@ -60,7 +66,10 @@ func (d *download) takeIndex(s network.Stream, party protocol.Party) error {
 	if len(data) == 0 {
 		return errNotHere
 	}
+
 	x, err := store.DecodeIndex(d.ref, data)
+
+	// The index matches the root, so its sender is honest. The hospital that announced the part gave a wrong size.
 	if errors.Is(err, store.ErrOtherSize) {
 		d.hospital.Refused(d.from, "it announced a part of another size than that has")
 		return err
@@ -69,6 +78,7 @@ func (d *download) takeIndex(s network.Stream, party protocol.Party) error {
 		d.blame(party, "an index of another part than asked for")
 		return err
 	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.w != nil {
@@ -82,11 +92,13 @@ func (d *download) takeIndex(s network.Stream, party protocol.Party) error {
 		d.failed = err
 		return err
 	}
+
+	// Empty chunks are stored now and never requested, because an empty frame is the answer for a missing chunk.
 	for i, length := range x.Lengths {
 		if length > 0 {
 			continue
 		}
-		if err := w.Write(i, nil); err != nil { // an empty frame would mean that the chunk is missing
+		if err := w.Write(i, nil); err != nil {
 			w.Abort()
 			d.liars.Add(party)
 			d.hospital.Refused(party, "an index with an empty chunk that has content")
@@ -97,7 +109,8 @@ func (d *download) takeIndex(s network.Stream, party protocol.Party) error {
 	return nil
 }
 
-// beginSparse makes room for some chunks of a part. All chunks must have the wanted length.
+// beginSparse creates the writer for a download of only some chunks. Every chunk must have d.each bytes, except that the last may be
+// shorter. The caller holds d.mu.
 func (d *download) beginSparse(x store.Index, party protocol.Party) error {
 	last := len(x.Lengths) - 1
 	for i, length := range x.Lengths {
@@ -107,6 +120,7 @@ func (d *download) beginSparse(x store.Index, party protocol.Party) error {
 			return fmt.Errorf("chunk %d of %d bytes", i, length)
 		}
 	}
+
 	w, err := d.parts.Sparse(d.ref, x)
 	if err != nil {
 		d.failed = err
@@ -116,6 +130,7 @@ func (d *download) beginSparse(x store.Index, party protocol.Party) error {
 	return nil
 }
 
+// readHeld asks a hospital which chunks of the part it has.
 func (d *download) readHeld(s network.Stream, party protocol.Party) ([]bool, error) {
 	if err := d.ask(s, frame.PartRequest{What: frame.PartHeld}); err != nil {
 		return nil, err
@@ -127,6 +142,7 @@ func (d *download) readHeld(s network.Stream, party protocol.Party) ([]bool, err
 	if len(data) == 0 {
 		return nil, errNotHere
 	}
+
 	held, err := frame.DecodeHeld(int(d.ref.Chunks), data)
 	if err != nil {
 		d.blame(party, "a list of chunks that cannot be decoded")
@@ -134,7 +150,8 @@ func (d *download) readHeld(s network.Stream, party protocol.Party) ([]bool, err
 	return held, err
 }
 
-// pull requests chunks as long as some are missing. It sends the next request before the last one is answered.
+// pull requests and receives chunks until claim finds no more, with up to spansAtOnce requests in flight. held says which chunks the
+// hospital has, and is nil if it has all. came reports whether any chunk arrived.
 func (d *download) pull(s network.Stream, party protocol.Party, held []bool) (came bool, err error) {
 	var spans []span
 	room, release := borrowRoom()
@@ -144,6 +161,7 @@ func (d *download) pull(s network.Stream, party protocol.Party, held []bool) (ca
 			d.giveBack(left)
 		}
 	}()
+
 	for {
 		for len(spans) < spansAtOnce {
 			next := d.claim(held)
@@ -172,7 +190,8 @@ func (d *download) pull(s network.Stream, party protocol.Party, held []bool) (ca
 	}
 }
 
-// receive reads one chunk.
+// receive reads chunk i into the buffer room, and stores it. A chunk that does not match its Merkle leaf excludes the sender. Any
+// other error of the store is this hospital's own, and ends the download.
 func (d *download) receive(s network.Stream, party protocol.Party, i int, room []byte) error {
 	_ = s.SetDeadline(time.Now().Add(chunkTimeout))
 	chunk, err := frame.ReadInto(s, maxChunkFrame, room)
@@ -206,10 +225,13 @@ func (d *download) claim(held []bool) span {
 	free := func(i int) bool {
 		return !d.w.Has(i) && now.Sub(d.asked[i]) >= askElsewhere && (held == nil || held[i])
 	}
+
 	begin := 0
 	if d.isLarge() {
 		begin = rand.IntN(total)
 	}
+
+	// Search cyclically from begin for the first free chunk, and extend the span over the free chunks that follow it.
 	for at := range total {
 		s := span{first: d.some.first + (begin+at)%total}
 		for s.count < spanLength && s.first+s.count < d.some.first+total && free(s.first+s.count) {

@@ -14,14 +14,14 @@ import (
 )
 
 const (
-	spanLength   = 8 // chunks asked for in one request
-	spansAtOnce  = 2 // unanswered requests to one hospital: the most that a broken connection can cost
-	sourcesFrom  = 4 << 20
-	sources      = 4               // hospitals that a part of sourcesFrom bytes and more is fetched from at once
-	askElsewhere = 5 * time.Second // after this time a missing chunk is requested from another hospital
-	askAgain     = 300 * time.Millisecond
-	maxUnqueued  = protocol.ChunkSize // bytes of a download that needs no place, such as a slice among many hospitals
-	idleAsks     = 5                  // requests to a hospital that has no new chunks
+	spanLength   = 8                      // chunks asked for in one request
+	spansAtOnce  = 2                      // unanswered requests to one hospital, which bounds what a broken connection loses
+	sourcesFrom  = 4 << 20                // bytes from which a part counts as large
+	sources      = 4                      // hospitals from which a large part is fetched at once
+	askElsewhere = 5 * time.Second        // after this time a missing chunk is requested from another hospital
+	askAgain     = 300 * time.Millisecond // between two polls for new chunks
+	maxUnqueued  = protocol.ChunkSize     // bytes of a download that needs no slot (turn.go), such as a slice among many hospitals
+	idleAsks     = 5                      // consecutive requests without a new chunk, after which a hospital is left
 )
 
 // download fetches one part, or some chunks of it. Each of several goroutines requests chunks from one hospital, and no two
@@ -61,9 +61,9 @@ func (x *Exchange) newDownload(want protocol.Want) *download {
 // sparse reports whether only some chunks are wanted.
 func (d *download) sparse() bool { return d.each > 0 }
 
-// run asks the candidates until the part is here, or each was asked. Received chunks are kept for the next attempt. Other
-// hospitals are asked at the same time as the first. For a large part several are asked repeatedly, because they may be fetching
-// it, too. For a small part another one is asked only when the first takes too long.
+// run makes one pass over the candidates, and returns early when the part is complete. Received chunks are kept for the next pass.
+// One goroutine asks the candidates in order. Further ones (askOthers) ask the rest in parallel: from the start for a large part, of
+// which those hospitals may be fetching other chunks, and for a small part only if the first is slow.
 func (d *download) run(ctx context.Context, candidates []protocol.Party) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -77,6 +77,8 @@ func (d *download) run(ctx context.Context, candidates []protocol.Party) {
 			}
 		}
 	})
+
+	// The channel is a queue in rotation: a goroutine takes a hospital, asks it, and puts it back at the end.
 	if len(candidates) > 1 {
 		others := make(chan protocol.Party, len(candidates))
 		for _, party := range candidates[1:] {
@@ -133,13 +135,14 @@ func (d *download) hasIndex() bool {
 	return d.w != nil
 }
 
+// isOver reports whether all wanted chunks are here, or the disk has failed.
 func (d *download) isOver() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.failed != nil || d.w != nil && d.w.Lacks(d.some.first, d.some.count) == 0
 }
 
-// missing returns how many chunks are not here.
+// missing returns how many wanted chunks are not here. A missing index counts as one more, so that its arrival shows as progress.
 func (d *download) missing() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -206,12 +209,14 @@ func (d *download) blame(party protocol.Party, why string) {
 	d.liars.Add(party)
 }
 
-// fetchFrom asks for the index first, and takes its turn when the index has come. So a hospital without the part takes no place.
-// A few chunks are requested together with their index, which saves a stream and a round trip, if they need no place or enough are
-// free.
+// fetchFrom gets the index and then chunks from one hospital. It waits for a slot only once the index is here, so that asking a
+// hospital without the part occupies none.
 func (d *download) fetchFrom(ctx context.Context, party protocol.Party) error {
 	if !d.hasIndex() {
 		f := d.readIndex
+
+		// A few chunks from the announcer are requested together with their index, which saves a stream and a round trip. That skips
+		// the queue, so it is done only if they need no slot, or plenty are free.
 		if party == d.from && 0 < d.some.count && d.some.count <= spanLength && (d.size() <= maxUnqueued || d.turn.takeFree(d.missing)) {
 			f = d.readAll
 		}
@@ -219,13 +224,14 @@ func (d *download) fetchFrom(ctx context.Context, party protocol.Party) error {
 			return err
 		}
 	}
+
 	if err := d.turn.take(ctx, d.missing); err != nil {
 		return err
 	}
 	return d.talk(ctx, party, func(s network.Stream, party protocol.Party) error { return d.readChunks(ctx, s, party) })
 }
 
-// talk opens a stream for f.
+// talk runs f on a new stream to a hospital, and resets the stream when f returns or ctx ends.
 func (d *download) talk(ctx context.Context, party protocol.Party, f func(network.Stream, protocol.Party) error) error {
 	s, err := d.hospital.NewStream(ctx, party, partProtocol)
 	if err != nil {
@@ -239,8 +245,10 @@ func (d *download) talk(ctx context.Context, party protocol.Party, f func(networ
 
 // readChunks requests chunks from one hospital until that has no new ones.
 func (d *download) readChunks(ctx context.Context, s network.Stream, party protocol.Party) error {
+	// A hospital that is fetching the whole part will soon have more chunks. Of a sparse part it fetches only those that it needs
+	// itself, so asking again is useless.
 	patience := idleAsks
-	if d.sparse() { // a hospital does not fetch more of it than it wants
+	if d.sparse() {
 		patience = 1
 	}
 	for idle := 0; !d.isOver() && idle < patience; {
@@ -251,6 +259,7 @@ func (d *download) readChunks(ctx context.Context, s network.Stream, party proto
 				return err
 			}
 		}
+
 		came, err := d.pull(s, party, held)
 		if err != nil || d.isOver() {
 			return err

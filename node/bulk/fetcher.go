@@ -14,10 +14,10 @@ import (
 )
 
 const (
-	fetchRetry    = 300 * time.Millisecond
-	fetchLastWait = 5 * time.Second
-	fetchAtOnce   = 4           // large parts, each from several hospitals; as many small ones as that makes
-	maxCandidates = 2 * sources // hospitals that are asked in one try
+	fetchRetry    = 300 * time.Millisecond // the first backoff after a pass without the part
+	fetchLastWait = 5 * time.Second        // the longest backoff
+	fetchAtOnce   = 4                      // slots for large parts; small ones, which have one source each, get sources times as many
+	maxCandidates = 2 * sources            // hospitals that are asked in one try
 )
 
 // Exchange fetches parts from other hospitals, and serves those that are here. It fetches the same part only once at a time.
@@ -44,7 +44,8 @@ func New(h *node.Hospital, parts *store.Parts) *Exchange {
 	return NewFor(h, parts, func(protocol.Party) bool { return true })
 }
 
-// NewFor serves them only to the hospitals that admits accepts at the time of a request. The others are told that a part is not here.
+// NewFor is like New, but serves only the hospitals that admits accepts at the time of a request. The others are told that a part is
+// not here.
 func NewFor(h *node.Hospital, parts *store.Parts, admits func(protocol.Party) bool) *Exchange {
 	x := &Exchange{
 		admits:   admits,
@@ -63,6 +64,7 @@ func NewFor(h *node.Hospital, parts *store.Parts, admits func(protocol.Party) bo
 func (x *Exchange) Fetch(ctx context.Context, from protocol.Party, ref protocol.Ref) (part *store.Part, err error) {
 	d := x.newDownload(protocol.Want{From: from, Ref: ref})
 	err = x.download(ctx, d, func() (bool, error) {
+		// The store may have the part already. Otherwise the download's result counts.
 		if part, err = x.parts.Open(ref.Root); err == nil && !part.Is(ref) {
 			err = errors.Join(errNotHere, part.Close())
 		}
@@ -94,18 +96,20 @@ func (x *Exchange) ReceiveChunks(ctx context.Context, want protocol.Want) (proto
 // Received returns how many new, verified chunks have arrived so far. While it rises, the downloads are making progress.
 func (x *Exchange) Received() uint64 { return x.received.Load() }
 
-// download retries until it has succeeded or the context ends.
+// download repeats passes of d.run with exponential backoff, until done reports success or an error, or ctx ends.
 func (x *Exchange) download(ctx context.Context, d *download, done func() (bool, error)) error {
 	over, err := x.begin(ctx, fetchKey{d.ref, uint32(d.some.first)})
 	if err != nil {
 		return err
 	}
 	defer over()
+
 	d.turn = newTurn(x.small, x.rank(d.from))
 	if d.isLarge() {
 		d.turn = newTurn(x.large, x.rank(d.from))
 	}
 	defer close(d.turn.over)
+
 	for wait := fetchRetry; ; wait = min(2*wait, fetchLastWait) {
 		if here, err := done(); here || err != nil {
 			return err
@@ -115,6 +119,7 @@ func (x *Exchange) download(ctx context.Context, d *download, done func() (bool,
 		if here, err := done(); here || err != nil {
 			return err
 		}
+
 		if d.missing() < before {
 			wait = askAgain // the connection broke, and the download resumes
 		}

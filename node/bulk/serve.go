@@ -21,6 +21,7 @@ const (
 	maxChunkFrame = 80 << 10
 )
 
+// rooms is a pool of buffers for one chunk each.
 var rooms = sync.Pool{New: func() any { return new([maxChunkFrame]byte) }}
 
 // borrowRoom returns an empty buffer for one chunk at a time. A round of a small model opens many streams, each for a few chunks.
@@ -37,7 +38,7 @@ func (x *Exchange) serve(s network.Stream) {
 	defer release()
 	for {
 		_ = s.SetDeadline(time.Now().Add(chunkTimeout))
-		data, err := frame.Read(s, 64)
+		data, err := frame.Read(s, 64) // an encoded PartRequest has 41 bytes
 		if err == io.EOF {
 			return
 		}
@@ -45,6 +46,7 @@ func (x *Exchange) serve(s network.Stream) {
 			_ = s.Reset()
 			return
 		}
+
 		request, err := frame.DecodePartRequest(data)
 		if err != nil || party == 0 {
 			x.hospital.Refused(party, "a request for a part that cannot be decoded")
@@ -58,6 +60,7 @@ func (x *Exchange) serve(s network.Stream) {
 	}
 }
 
+// answer replies to one request with the index, the bitmap of held chunks, or one frame for each requested chunk.
 func (x *Exchange) answer(s network.Stream, party protocol.Party, q frame.PartRequest, room []byte) error {
 	if !x.admits(party) {
 		return x.writePart(s, nil)
@@ -68,6 +71,7 @@ func (x *Exchange) answer(s network.Stream, party protocol.Party, q frame.PartRe
 		return x.writePart(s, nil)
 	}
 	defer part.Close()
+
 	index := part.Index()
 	switch q.What {
 	case frame.PartIndex:
@@ -75,6 +79,7 @@ func (x *Exchange) answer(s network.Stream, party protocol.Party, q frame.PartRe
 	case frame.PartHeld:
 		return x.writePart(s, frame.EncodeHeld(len(index.Leaves), part.Has))
 	}
+
 	for i := int(q.First); i < int(q.First)+int(q.Count); i++ {
 		if !part.Has(i) {
 			return x.writePart(s, nil)
@@ -92,6 +97,7 @@ func (x *Exchange) answer(s network.Stream, party protocol.Party, q frame.PartRe
 	return nil
 }
 
+// writePart sends a frame of an answer. The traffic counts include the frame's 4-byte length.
 func (x *Exchange) writePart(s network.Stream, data []byte) error {
 	x.hospital.Traffic.PartsOut.Add(int64(4 + len(data)))
 	return x.write(s, data)

@@ -7,10 +7,11 @@ import (
 	"time"
 )
 
-// slowAfter is a period in which a slow download receives fewer than spanLength chunks.
+// slowAfter is the period in which a download must receive spanLength chunks to keep its slot.
 const slowAfter = time.Second
 
-// places limits how many downloads run at a time, so that little data is in flight.
+// places is a counting semaphore with a priority queue. Its slots (places) limit how many downloads run at a time, so that little
+// data is in flight.
 type places struct {
 	all     int
 	mu      sync.Mutex
@@ -33,6 +34,7 @@ func (p *places) take(ctx context.Context, rank int) error {
 		p.mu.Unlock()
 		return nil
 	}
+
 	w := &waiter{rank, make(chan struct{})}
 	p.waiting = append(p.waiting, w)
 	p.mu.Unlock()
@@ -41,6 +43,7 @@ func (p *places) take(ctx context.Context, rank int) error {
 		return nil
 	case <-ctx.Done():
 	}
+
 	p.mu.Lock()
 	i := slices.Index(p.waiting, w)
 	if i >= 0 {
@@ -53,6 +56,7 @@ func (p *places) take(ctx context.Context, rank int) error {
 	return ctx.Err()
 }
 
+// takeFree takes a place without waiting, provided that more than half are free.
 func (p *places) takeFree() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -71,6 +75,7 @@ func (p *places) give() {
 		p.free++
 		return
 	}
+
 	next := 0
 	for i, w := range p.waiting {
 		if w.rank < p.waiting[next].rank {
@@ -81,8 +86,8 @@ func (p *places) give() {
 	p.waiting = slices.Delete(p.waiting, next, next+1)
 }
 
-// turn is the place of one download. A download that receives little loses it: hospitals that withhold a part, or send it slowly,
-// must not block the places of others. Such a download continues without a place, which costs little.
+// turn is one download's claim to a place, shared by its goroutines. A slow download loses its place, so that hospitals which
+// withhold a part or send it slowly cannot block other downloads. It then continues without one, which costs little.
 type turn struct {
 	places *places
 	rank   int
@@ -95,7 +100,8 @@ func newTurn(p *places, rank int) *turn {
 	return &turn{p, rank, make(chan struct{}, 1), make(chan struct{}), make(chan struct{})}
 }
 
-// take waits for the turn, the first time. missing returns how many chunks are not here.
+// take blocks until the download has had a place, and so returns at once from the second call on. Only the goroutine that fills
+// t.asked joins the queue, and the others wait for t.taken. missing returns how many chunks are not here.
 func (t *turn) take(ctx context.Context, missing func() int) error {
 	select {
 	case <-t.taken:
@@ -104,6 +110,7 @@ func (t *turn) take(ctx context.Context, missing func() int) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+
 	if err := t.places.take(ctx, t.rank); err != nil {
 		<-t.asked
 		return err
@@ -120,6 +127,7 @@ func (t *turn) takeFree(missing func() int) bool {
 	default:
 		return false
 	}
+
 	if !t.places.takeFree() {
 		<-t.asked
 		return false
@@ -129,6 +137,7 @@ func (t *turn) takeFree(missing func() int) bool {
 	return true
 }
 
+// watch releases the place when the download ends, or receives fewer than spanLength chunks in a period of slowAfter.
 func (t *turn) watch(missing func() int) {
 	defer t.places.give()
 	for before := missing(); ; {

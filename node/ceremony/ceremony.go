@@ -49,6 +49,7 @@ func Open(home string, id *identity.Identity, r *roster.Roster, bits int, insecu
 		bits:     bits,
 		insecure: insecure,
 	}
+
 	least := paillier.MinBits
 	if insecure {
 		least = paillier.InsecureTestBits
@@ -57,6 +58,7 @@ func Open(home string, id *identity.Identity, r *roster.Roster, bits int, insecu
 		return nil, fmt.Errorf("a key of %d bits is not possible: the length must be a multiple of 128 from %d to %d", bits, least,
 			paillier.MaxBits)
 	}
+
 	t := r.Thresholds()
 	if t.Parties == 2 {
 		return nil, errors.New("two hospitals open no sums, and have no use for a key that decrypts them")
@@ -64,6 +66,7 @@ func Open(home string, id *identity.Identity, r *roster.Roster, bits int, insecu
 	if err := scheme.CheckHolders(t, scheme.Holders(t), scheme.HolderThreshold(t)); err != nil {
 		return nil, err
 	}
+
 	if err := c.Reload(); err != nil {
 		return nil, err
 	}
@@ -76,6 +79,8 @@ func (c *Ceremony) checkSuccessor() error {
 	if err != nil || consented == "" {
 		return err
 	}
+
+	// The consent is no obstacle if it is to the roster with this ceremony's own key: the hospital is then resuming its last step.
 	if made := c.resume.Made; made != nil {
 		key, err := paillier.DecodeThresholdKey(made.Key, paillier.InsecureTestBits)
 		if err != nil {
@@ -170,7 +175,7 @@ func (c *Ceremony) Config(report func(keygen.Progress)) keygen.Config {
 	}
 }
 
-// endorse signs the next roster, and the ceremony's transcript together with its hash.
+// endorse returns this hospital's endorsement of the next roster, followed by its signature on that roster's hash and the transcript.
 func (c *Ceremony) endorse(key *paillier.ThresholdKey, transcript []byte) ([]byte, error) {
 	next, err := c.roster.Rekeyed(key)
 	if err != nil {
@@ -183,6 +188,7 @@ func (c *Ceremony) endorse(key *paillier.ThresholdKey, transcript []byte) ([]byt
 	return append(own, c.identity.Sign(transcriptDomain, said(next, transcript))...), nil
 }
 
+// said returns the bytes that a hospital signs for the transcript: the hash of the next roster, and then the transcript.
 func said(next *roster.Roster, transcript []byte) []byte {
 	hash := next.Hash()
 	return append(hash[:], transcript...)
@@ -235,8 +241,8 @@ func Successor(home string, id *identity.Identity, r *roster.Roster) *roster.Ros
 	return next
 }
 
-// Adopt keeps the share of a roster's key from a ceremony that could not finish in this home. That happens when an endorsement
-// reached only the others. Adopt reports whether there was such a share.
+// Adopt saves this home's share of a roster's key from the checkpoint of a ceremony that did not finish here. That happens when an
+// endorsement reached only the others. Adopt reports whether there was such a share.
 func Adopt(home string, id *identity.Identity, key *paillier.ThresholdKey) (bool, error) {
 	saved, err := readCheckpoint(home, id)
 	if err != nil || saved.State.Made == nil || !bytes.Equal(saved.State.Made.Key, key.Encode()) || len(saved.State.Made.Share) == 0 {
@@ -252,6 +258,8 @@ func Adopt(home string, id *identity.Identity, key *paillier.ThresholdKey) (bool
 	return true, identity.KeepShare(home, share)
 }
 
+// keepShare saves the share in the home, and then replaces the checkpoint by one without it. A result has no share if it comes from
+// such a checkpoint, and then the home must have the share already.
 func (c *Ceremony) keepShare(result *keygen.Result) error {
 	if result.Share == nil {
 		share, err := identity.LoadShare(c.home, result.Key)
@@ -275,13 +283,14 @@ type record struct {
 	Signatures map[string][]byte `json:"signatures"` // by hospital, over both hashes
 }
 
-// Finish keeps the share, which replaces that of the epoch before. It returns the next epoch's roster, signed by all holders. The
+// Finish saves the share, which replaces that of the epoch before, and returns the next epoch's roster, signed by all holders. The
 // checkpoint keeps the key and not the share: hospitals that were killed just before the end may ask for the endorsements again.
 func (c *Ceremony) Finish(result *keygen.Result) (*roster.Roster, error) {
 	next, err := c.roster.Rekeyed(result.Key)
 	if err != nil {
 		return nil, err
 	}
+
 	r := record{
 		Epoch:      next.Epoch,
 		Roster:     next.Hash().String(),
@@ -298,6 +307,7 @@ func (c *Ceremony) Finish(result *keygen.Result) (*roster.Roster, error) {
 		}
 		r.Signatures[next.Name(protocol.Party(party))] = signature
 	}
+
 	if err := c.keepShare(result); err != nil {
 		return nil, err
 	}
@@ -305,6 +315,7 @@ func (c *Ceremony) Finish(result *keygen.Result) (*roster.Roster, error) {
 	if err := next.Consent(c.home, c.identity); err != nil {
 		return nil, err
 	}
+
 	text, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {
 		return nil, err

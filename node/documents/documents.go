@@ -17,13 +17,13 @@ import (
 	"consilium/node/study"
 )
 
-// Folder is where a hospital keeps them.
+// Folder is the folder in a home that has the documents.
 const Folder = "documents"
 
-// Store is the folder of one hospital.
+// Store holds the documents of one home.
 type Store struct {
 	dir  string
-	here sync.Map // SHA-256 of those that were there
+	here sync.Map // the SHA-256 of documents that Has has found, to save it a system call
 }
 
 // Open returns the store of a hospital's folder.
@@ -44,7 +44,7 @@ func (s *Store) Has(d proposal.Document) bool {
 	return true
 }
 
-// Missing returns those that are not here yet.
+// Missing returns the documents of a list that are not here yet.
 func (s *Store) Missing(all []proposal.Document) (missing []proposal.Document) {
 	for _, d := range all {
 		if !s.Has(d) {
@@ -57,7 +57,7 @@ func (s *Store) Missing(all []proposal.Document) (missing []proposal.Document) {
 // Read opens a document.
 func (s *Store) Read(d proposal.Document) (*os.File, error) { return os.Open(s.path(d.SHA256)) }
 
-// Take keeps a document from another hospital, if it is the one that was proposed.
+// Take saves a document from another hospital, if its title, size and hash are those of the proposal.
 func (s *Store) Take(want proposal.Document, from io.Reader) error {
 	d, data, err := read(want.Title, from)
 	if err != nil {
@@ -69,7 +69,7 @@ func (s *Store) Take(want proposal.Document, from io.Reader) error {
 	return s.keep(d, data)
 }
 
-// Add keeps a document of this hospital.
+// Add saves a document that this hospital attaches to a study, and returns its description.
 func (s *Store) Add(title string, from io.Reader) (proposal.Document, error) {
 	d, data, err := read(title, from)
 	if err != nil {
@@ -88,7 +88,8 @@ func (s *Store) keep(d proposal.Document, data []byte) error {
 	return durable.WriteFile(s.path(d.SHA256), data, 0o600)
 }
 
-// read refuses everything but PDF. HTML, for instance, would be a page of this hospital's own.
+// read reads a document and describes it. It accepts only PDF: an HTML file, served by this hospital's page, could run scripts in
+// that page's origin.
 func read(title string, from io.Reader) (d proposal.Document, data []byte, err error) {
 	data, err = io.ReadAll(io.LimitReader(from, proposal.MaxDocument+1))
 	switch {
@@ -103,7 +104,7 @@ func read(title string, from io.Reader) (d proposal.Document, data []byte, err e
 	return proposal.Document{Title: title, Size: int64(len(data)), SHA256: hex.EncodeToString(sum[:])}, data, nil
 }
 
-// Attached returns the documents that a study names beside its file, by their paths.
+// Attached describes the documents that a study names, and returns their paths. dir is the folder of the study's file.
 func Attached(dir string, s *study.Study) (list []proposal.Document, paths []string, err error) {
 	for _, title := range s.DocumentTitles() {
 		path := filepath.Join(dir, s.Documents[title])

@@ -15,14 +15,15 @@ const (
 	MaxBody = 64 << 20
 	// MaxName is the longest name of a computation, in bytes.
 	MaxName = 128
-	// MaxDepth is the largest depth that travels. A larger one travels as this.
+	// MaxDepth is the largest encoded depth, the length of a message's causal chain. A larger one is sent as MaxDepth.
 	MaxDepth = 1<<31 - 1
 
-	maxNumber = 1<<62 - 1 // of a computation on a link, of a run, of an ending
-	piece     = 256 << 10 // a body is read in pieces of so many bytes
+	maxNumber = 1<<62 - 1 // of a run's ID and its count; an ID shares a uint64 with the two bits of Kind
+	piece     = 256 << 10 // bytes allocated for a body at first; the buffer doubles as more arrives
 )
 
-// Hello opens a stream of computations. It names the federation, and this life of the process.
+// Hello opens a stream of computations. It names the federation, and the sender's incarnation: a random number that a process draws
+// when it starts, by which peers detect a restart.
 type Hello struct {
 	Roster      protocol.Hash
 	Incarnation uint64
@@ -45,8 +46,8 @@ func DecodeHello(data []byte) (h Hello, err error) {
 	return h, nil
 }
 
-// Welcome answers a Hello. It names this life of the process, and the number of the first item that it has not received from
-// the other's incarnation.
+// Welcome answers a Hello. It has the receiver's incarnation, and the number of the first item that the receiver lacks from the
+// sender's incarnation, where the sender resumes.
 type Welcome struct {
 	Incarnation uint64
 	Next        uint64
@@ -80,7 +81,7 @@ const (
 	kinds
 )
 
-// Item is one element of a stream of computations. Items count from 0 on each link, by their place.
+// Item is one element of a stream of computations. Its sequence number is not sent: it is its position on the link, from 0.
 type Item struct {
 	Kind Kind
 	ID   uint64 // of the run on this link, from 1
@@ -97,6 +98,7 @@ type Item struct {
 
 // AppendHead appends the encoding of the item without its body, which follows.
 func (i Item) AppendHead(b []byte) []byte {
+	// The first varint has the kind in its two lowest bits, and the ID above them.
 	b = binary.AppendUvarint(b, i.ID<<2|uint64(i.Kind))
 	switch i.Kind {
 	case Begin:
@@ -113,8 +115,8 @@ func (i Item) AppendHead(b []byte) []byte {
 	return b
 }
 
-// ReadItem reads one item. It allocates memory for a body as that comes, and not as it is announced. The error is that of r,
-// io.EOF between two items, or a *FormError.
+// ReadItem reads one item. A body's buffer grows with the bytes that arrive, so that a peer cannot exhaust memory by announcing a
+// length. The error is that of r, io.EOF between two items, or a *FormError.
 func ReadItem(r *bufio.Reader) (i Item, err error) {
 	head, err := readNumber(r, maxNumber<<2|3)
 	if err != nil {
@@ -124,6 +126,7 @@ func ReadItem(r *bufio.Reader) (i Item, err error) {
 	if i.Kind >= kinds || i.ID == 0 {
 		return i, &FormError{fmt.Sprintf("an item of kind %d for computation %d", i.Kind, i.ID)}
 	}
+
 	switch i.Kind {
 	case Begin:
 		err = i.readBegin(r)
@@ -145,6 +148,7 @@ func (i *Item) readBegin(r *bufio.Reader) (err error) {
 	if _, err := io.ReadFull(r, i.Incarnations[:]); err != nil {
 		return err
 	}
+
 	length, err := readNumber(r, MaxName)
 	if err != nil {
 		return err
@@ -168,6 +172,7 @@ func (i *Item) readMessage(r *bufio.Reader) error {
 	if err != nil {
 		return err
 	}
+
 	i.Depth, i.Body = int(depth), make([]byte, min(length, piece))
 	for at := 0; ; {
 		n, err := io.ReadFull(r, i.Body[at:])
@@ -177,13 +182,13 @@ func (i *Item) readMessage(r *bufio.Reader) error {
 		if at += n; uint64(at) == length {
 			return nil
 		}
-		longer := make([]byte, min(length, 2*uint64(at))) // twice what came
+		longer := make([]byte, min(length, 2*uint64(at)))
 		copy(longer, i.Body)
 		i.Body = longer
 	}
 }
 
-// CheckName refuses what cannot be the name of a computation.
+// CheckName validates the name of a computation.
 func CheckName(name string) error {
 	if name == "" || len(name) > MaxName || !utf8.ValidString(name) {
 		return fmt.Errorf("computation %q: a name is 1 to %d bytes of UTF-8", name, MaxName)
@@ -191,12 +196,12 @@ func CheckName(name string) error {
 	return nil
 }
 
-// FormError says that bytes are no encoding.
+// FormError reports a malformed item, as opposed to a broken stream.
 type FormError struct{ Why string }
 
 func (e *FormError) Error() string { return "decode: " + e.Why }
 
-// readNumber reads a number of 0…limit in its shortest form: seven bits a byte, the lowest first.
+// readNumber reads an unsigned varint of at most limit. Unlike binary.ReadUvarint, it accepts only the shortest encoding.
 func readNumber(r io.ByteReader, limit uint64) (uint64, error) {
 	var v uint64
 	for shift := 0; ; shift += 7 {
@@ -207,6 +212,8 @@ func readNumber(r io.ByteReader, limit uint64) (uint64, error) {
 			}
 			return 0, err
 		}
+
+		// The tenth byte has room for only one bit of a uint64, and a final zero byte would be padding.
 		if shift == 63 && b > 1 || b == 0 && shift > 0 {
 			return 0, &FormError{"a number that is too long"}
 		}

@@ -12,7 +12,7 @@ import (
 // rooms are buffers for frames that are being written.
 var rooms = sync.Pool{New: func() any { return new([]byte) }}
 
-// Write writes one frame, in one call.
+// Write writes data as one frame, after its length as 4 big-endian bytes, in a single call of w.Write.
 func Write(w io.Writer, data []byte) error {
 	room := rooms.Get().(*[]byte)
 	defer rooms.Put(room)
@@ -24,7 +24,7 @@ func Write(w io.Writer, data []byte) error {
 // Read reads one frame. It refuses a frame of more than limit bytes before it allocates memory for it.
 func Read(r io.Reader, limit int) ([]byte, error) { return ReadInto(r, limit, nil) }
 
-// ReadInto reads one into room, as far as that is large enough.
+// ReadInto is like Read, but uses the buffer room if that has enough capacity.
 func ReadInto(r io.Reader, limit int, room []byte) ([]byte, error) {
 	var head [4]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -51,7 +51,7 @@ const (
 	PartChunks = 2 // Count chunks from First on
 )
 
-// PartRequest asks for something of a part.
+// PartRequest asks for the index, the held chunks or a range of chunks of the part with the Merkle root Root (package bulk).
 type PartRequest struct {
 	Root  protocol.Hash
 	What  uint8
@@ -74,6 +74,8 @@ func DecodePartRequest(data []byte) (q PartRequest, err error) {
 	}
 	at := copy(q.Root[:], data)
 	q.What, q.First, q.Count = data[at], binary.BigEndian.Uint32(data[at+1:]), binary.BigEndian.Uint32(data[at+5:])
+
+	// A request for chunks must name at least one, and the other requests must leave First and Count zero.
 	if q.What > PartChunks || (q.What == PartChunks) != (q.Count > 0) || q.Count == 0 && q.First > 0 {
 		return q, fmt.Errorf("decode request for a part: %d chunks from chunk %d are invalid in a request of type %d", q.Count, q.First,
 			q.What)
@@ -81,7 +83,7 @@ func DecodePartRequest(data []byte) (q PartRequest, err error) {
 	return q, nil
 }
 
-// EncodeHeld says which of count chunks are held, by a bit each. Chunk 0 is the lowest bit of the first byte.
+// EncodeHeld returns a bitmap of which of count chunks are held. Chunk 0 is the lowest bit of the first byte.
 func EncodeHeld(count int, held func(i int) bool) []byte {
 	b := make([]byte, (count+7)/8)
 	for i := range count {
@@ -94,6 +96,7 @@ func EncodeHeld(count int, held func(i int) bool) []byte {
 
 // DecodeHeld is the inverse of EncodeHeld, and accepts nothing else.
 func DecodeHeld(count int, data []byte) ([]bool, error) {
+	// The unused high bits of the last byte must be zero.
 	if len(data) != (count+7)/8 || count%8 > 0 && data[count/8]>>(count%8) > 0 {
 		return nil, fmt.Errorf("decode the chunks that are held: %d bytes for %d chunks", len(data), count)
 	}

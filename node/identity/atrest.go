@@ -13,7 +13,8 @@ import (
 // the private key. A copy or a backup of such a file alone reveals nothing. A person with the whole home has both.
 const atRestDomain = "consilium/at-rest/1"
 
-// Encrypt seals data for the disk. purpose names the file, so that one cannot stand for another.
+// Encrypt seals data for the disk, and puts the nonce before the ciphertext. purpose names the file and is authenticated, so that one
+// encrypted file cannot be substituted for another.
 func (id *Identity) Encrypt(purpose string, data []byte) ([]byte, error) {
 	aead, err := id.atRest()
 	if err != nil {

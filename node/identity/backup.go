@@ -34,7 +34,7 @@ func SealShare(s *paillier.KeyShare, recipients ...age.Recipient) ([]byte, error
 	return out.Bytes(), nil
 }
 
-// UnsealShare decrypts what SealShare made, and compares the share with its key.
+// UnsealShare decrypts what SealShare made, and verifies the share against the public key.
 func UnsealShare(data []byte, key *paillier.ThresholdKey, identities ...age.Identity) (*paillier.KeyShare, error) {
 	if len(data) > maxBackup {
 		return nil, fmt.Errorf("the file has %d bytes, and the backup of a key share has at most %d: name the file that `keys backup` "+
@@ -43,6 +43,7 @@ func UnsealShare(data []byte, key *paillier.ThresholdKey, identities ...age.Iden
 	if !bytes.HasPrefix(bytes.TrimSpace(data), []byte(armor.Header)) {
 		return nil, errors.New("it is no backup of a share: those begin with " + armor.Header)
 	}
+
 	r, err := age.Decrypt(armor.NewReader(bytes.NewReader(data)), identities...)
 	if wrong := (*age.NoIdentityMatchError)(nil); errors.As(err, &wrong) {
 		return nil, errors.New("decrypt the backup: it is for another key or passphrase")
@@ -57,8 +58,8 @@ func UnsealShare(data []byte, key *paillier.ThresholdKey, identities ...age.Iden
 	return ParseShare(text, key)
 }
 
-// Passphrase encrypts backups for which no key is kept. It takes about a second, on purpose, and should be long: a backup may
-// be copied and tried at leisure.
+// Passphrase returns the age recipient and identity for a passphrase. Each use runs scrypt for about a second. The passphrase should
+// still be long, since whoever copies a backup can guess offline.
 func Passphrase(text string) (age.Recipient, age.Identity, error) {
 	text = strings.TrimRight(text, "\r\n")
 	if len(text) < 12 {

@@ -37,6 +37,7 @@ func Generate(home string) (*Identity, error) {
 	if err != nil {
 		return nil, fmt.Errorf("generate a key: %w", err)
 	}
+
 	file := filepath.Join(home, KeyFile)
 	if _, err := os.Stat(file); !errors.Is(err, fs.ErrNotExist) {
 		if err == nil {
@@ -44,6 +45,7 @@ func Generate(home string) (*Identity, error) {
 		}
 		return nil, fmt.Errorf("write %s: %w", file, err)
 	}
+
 	encoded, err := x509.MarshalPKCS8PrivateKey(private)
 	if err != nil {
 		return nil, fmt.Errorf("encode the key: %w", err)
@@ -59,6 +61,8 @@ func Generate(home string) (*Identity, error) {
 func Load(home string) (*Identity, error) {
 	file := filepath.Join(home, KeyFile)
 	data, err := os.ReadFile(file)
+
+	// A home with a roster has lost its key, and `init` would be the wrong advice: it makes another identity.
 	if _, used := os.Stat(filepath.Join(home, "roster.toml")); errors.Is(err, fs.ErrNotExist) && used == nil {
 		return nil, fmt.Errorf("%s is missing: restore it from your backup. Without one the others have to `remove` this hospital and "+
 			"`invite` it again, with a new home", file)
@@ -69,6 +73,7 @@ func Load(home string) (*Identity, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	block, _ := pem.Decode(data)
 	if block == nil || block.Type != pemType {
 		return nil, fmt.Errorf("%s holds no private key: restore it from your backup", file)
@@ -104,12 +109,12 @@ func Fingerprint(key ed25519.PublicKey) string {
 	return strings.Join(groups, "-")
 }
 
-// Sign signs bytes of a domain, so that no signature stands for anything else.
+// Sign signs a message under a domain separator, so that a signature for one purpose is valid for no other.
 func (id *Identity) Sign(domain string, message []byte) []byte {
 	return ed25519.Sign(id.private, inDomain(domain, message))
 }
 
-// Verify checks a signature of a domain.
+// Verify checks a signature that Sign has made under the same domain.
 func Verify(key ed25519.PublicKey, domain string, message, signature []byte) bool {
 	return len(key) == ed25519.PublicKeySize && ed25519.Verify(key, inDomain(domain, message), signature)
 }

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	noiseDomain  = "consilium/noise/2" // changes with the sampler, so that other noise has another name, and is charged
+	noiseDomain  = "consilium/noise/2" // changes with the sampler, so that different noise gets a new name and is charged to the budget
 	sampleDomain = "consilium/sample/1"
 )
 
@@ -32,15 +32,20 @@ func (id *Identity) AddNoise(study protocol.Hash, state []byte, part protocol.Ve
 	return err
 }
 
-// DrawNoise hides the patients of this hospital in its part of a private sum. The noise follows from a key of the home, the
-// study, the state that the sum is computed at, and the exact part. The state is another one in each round. So a restart
-// repeats the same bytes, and no difference of two parts shows what was hidden: where a patient has changed, so has all noise.
-// Equal noise has equal names, and a name shows nothing else of it.
+// DrawNoise adds this hospital's discrete Gaussian noise, for differential privacy, to its part of a sum.
+//
+// The noise is pseudorandom. Its seed is an HMAC, under a key derived from the identity, of the study, the state at which the sum is
+// computed, and the part without noise. A restart therefore sends the same bytes, and nobody can average the noise away. Any change
+// of the state or the part changes all of the noise, so it does not cancel in the difference of two parts.
+//
+// name is a hash of the seed: it is equal for equal noise, and reveals nothing else about it.
 func (id *Identity) DrawNoise(study protocol.Hash, state []byte, part protocol.Vector) (name string, err error) {
 	key, err := hkdf.Key(sha256.New, id.private.Seed(), nil, noiseDomain, 32)
 	if err != nil {
 		return "", err
 	}
+
+	// The part is hashed in pieces, to avoid a second copy of a long vector.
 	at, exact := sha256.Sum256(state), sha256.New()
 	var encoded []byte
 	for words := range slices.Chunk(part, 1024) {
@@ -57,6 +62,7 @@ func (id *Identity) DrawNoise(study protocol.Hash, state []byte, part protocol.V
 	seed.Write(exact.Sum(nil))
 	drawn := [32]byte(seed.Sum(nil))
 	privacy.AddNoise(part, drawn)
+
 	named := sha256.Sum256(append([]byte(noiseDomain+"/name"), drawn[:]...))
 	return hex.EncodeToString(named[:16]), nil
 }

@@ -9,10 +9,10 @@ import (
 	"consilium/protocol"
 )
 
-// Sealer agrees on box keys by HPKE (RFC 9180) in export-only mode with the hybrid X25519 + ML-KEM-768 key encapsulation. A box
-// stays closed as long as either of the two holds, also against a quantum computer.
+// Sealer establishes the keys of sealed boxes by HPKE (RFC 9180) in export-only mode, with the hybrid KEM X25519 + ML-KEM-768. A box
+// is confidential as long as either of the two is unbroken, and so also against a quantum computer.
 //
-// One from NewSealer remembers the key that it opens boxes with: reading it takes nearly half of the time.
+// A Sealer from NewSealer caches the decoded private key, because decoding takes nearly half of the time of Open.
 type Sealer struct{ own *ownKey }
 
 var _ protocol.Sealer = Sealer{}
@@ -46,8 +46,8 @@ func (Sealer) NewKey() (private, public []byte, err error) {
 	return private, key.PublicKey().Bytes(), err
 }
 
-// CheckKey refuses what Seal refuses. A point of low order shows only when it is used (RFC 9180, section 7.1.4), with whatever
-// scalar.
+// CheckKey returns an error for a public key that Seal would reject. An X25519 point of low order is detected only by its all-zero
+// shared secret (RFC 9180, section 7.1.4), so CheckKey runs a trial exchange, for which any scalar will do.
 func (Sealer) CheckKey(public []byte) error {
 	if _, err := hpke.MLKEM768X25519().NewPublicKey(public); err != nil {
 		return err
@@ -59,12 +59,12 @@ func (Sealer) CheckKey(public []byte) error {
 	return err
 }
 
-// pointSize is the length of the X25519 key, the last part of a public one.
+// pointSize is the length of the X25519 key, which is the last part of a hybrid public key.
 const pointSize = 32
 
 var anyScalar, _ = ecdh.X25519().NewPrivateKey(make([]byte, pointSize)) // it has the right length
 
-// Seal makes a fresh key for the owner of public.
+// Seal returns a fresh symmetric key, and its encapsulation for the owner of public.
 func (Sealer) Seal(public, info []byte) (encapsulation, key []byte, err error) {
 	recipient, err := hpke.MLKEM768X25519().NewPublicKey(public)
 	if err != nil {
@@ -91,6 +91,7 @@ func (s Sealer) Open(private, encapsulation, info []byte) ([]byte, error) {
 	return recipient.Export(exportContext, protocol.KeySize)
 }
 
+// read decodes a private key, or takes it from the cache.
 func (s Sealer) read(private []byte) (hpke.PrivateKey, error) {
 	if s.own != nil && s.own.key != nil && bytes.Equal(s.own.bytes, private) {
 		return s.own.key, nil

@@ -25,7 +25,7 @@ func EncodeShare(s *paillier.KeyShare) []byte {
 
 var errNoShare = errors.New("holds no share of a Paillier key")
 
-// ParseShare reads EncodeShare's text, and compares the share with the key.
+// ParseShare reads EncodeShare's text, and verifies the share against the public key.
 func ParseShare(data []byte, key *paillier.ThresholdKey) (*paillier.KeyShare, error) {
 	block, rest := pem.Decode(data)
 	if block == nil || block.Type != sharePEM || len(rest) > 0 {
@@ -49,6 +49,7 @@ func LoadShare(home string, key *paillier.ThresholdKey) (*paillier.KeyShare, err
 	if block == nil || block.Type != atRestPEM || len(rest) > 0 {
 		return nil, fmt.Errorf("%s %w: restore it with `hospital-node keys restore`", file, errNoShare)
 	}
+
 	id, err := Load(home)
 	if err != nil {
 		return nil, err
@@ -57,6 +58,7 @@ func LoadShare(home string, key *paillier.ThresholdKey) (*paillier.KeyShare, err
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w: restore it with `hospital-node keys restore`", file, err)
 	}
+
 	share, err := key.DecodeKeyShare(plain)
 	if err == nil {
 		err = key.CheckShare(share)

@@ -25,6 +25,9 @@ func (s *State) Found(federation string, names []string) ([]*Invitation, error) 
 	if err := Founders(federation, s.Name, names); err != nil {
 		return nil, err
 	}
+
+	// Founding again starts afresh. The earlier invitations are remembered only so that their holders can be told why they are
+	// refused.
 	s.void(func(*Invited) bool { return true }, asWithdrawn)
 	s.saved = saved{Federation: federation, Voided: s.Voided, Offers: map[string]string{}}
 	return s.Invite(names)
@@ -45,7 +48,7 @@ func (s *State) Tolerate(liars, dropouts int) error {
 	return s.propose()
 }
 
-// Join keeps an invitation until this home is a member.
+// Join saves the invitation by which this home will become a member. A different invitation discards the state of an earlier one.
 func (s *State) Join(i *Invitation) error {
 	if s.Current != nil {
 		return fmt.Errorf("this home belongs to %s already: name another one with --home", s.Current.Federation)
@@ -59,7 +62,7 @@ func (s *State) Join(i *Invitation) error {
 	return nil
 }
 
-// Founders says why these hospitals cannot found a federation.
+// Founders returns an error if the federation's name is invalid, or this hospital and the invited ones are too few or too many.
 func Founders(federation, name string, invited []string) error {
 	if err := roster.CheckName(federation); err != nil {
 		return fmt.Errorf("federation name %q: use lower-case letters, digits and '-'", federation)
@@ -77,6 +80,7 @@ func (s *State) Invite(names []string) ([]*Invitation, error) {
 		return nil, errors.New("the others have to reach the hospital that invites them, and this one has no address: let one invite " +
 			"that has, or write `addresses` into config.toml")
 	}
+
 	var list []*Invitation
 	for _, name := range names {
 		if err := roster.CheckName(name); err != nil {
@@ -102,6 +106,7 @@ func (s *State) Remove(name string) (member bool, err error) {
 	if err := s.mayChange(); err != nil {
 		return false, err
 	}
+
 	member = s.isMember(name)
 	switch {
 	case name == s.Name:
@@ -113,6 +118,7 @@ func (s *State) Remove(name string) (member bool, err error) {
 		}
 	case !s.withdraw(name):
 		return false, fmt.Errorf("nobody is called %s: it is neither a member nor invited by this hospital", name)
+	// An invitation was withdrawn during the founding, and those that remain must still be enough for the chosen thresholds.
 	case s.Current == nil:
 		if err := s.Faults.thresholds(1 + len(s.Invited)).ValidateFederation(); err != nil {
 			return false, fmt.Errorf("%w; invite another one first", err)
@@ -154,6 +160,7 @@ func (s *State) mayChange() error {
 		}
 		return nil
 	}
+
 	consented, err := roster.Consented(s.home, s.Current)
 	if err != nil {
 		return err
@@ -168,7 +175,8 @@ func (s *State) mayChange() error {
 	return nil
 }
 
-// propose makes the next roster after all invited hospitals have joined.
+// propose replaces this hospital's offer by the roster that follows from its invitations and removals. There is no offer while an
+// invited hospital has not joined, or if nothing would change.
 func (s *State) propose() error {
 	delete(s.Offers, s.Name)
 	var joined []roster.Card
@@ -180,6 +188,7 @@ func (s *State) propose() error {
 	if len(s.Missing()) > 0 || len(joined)+len(s.Removed) == 0 {
 		return nil
 	}
+
 	next, err := s.next(joined)
 	if err != nil {
 		return err
@@ -187,6 +196,7 @@ func (s *State) propose() error {
 	return s.keep(s.Name, next)
 }
 
+// next returns the first roster of a new federation, or the successor of the current one, with the hospitals that have joined.
 func (s *State) next(joined []roster.Card) (*roster.Roster, error) {
 	if s.Current == nil {
 		cards := append(joined, s.card)
@@ -194,6 +204,7 @@ func (s *State) next(joined []roster.Card) (*roster.Roster, error) {
 		t := s.Faults.thresholds(len(cards))
 		return roster.New(s.Federation, cards, t.Liars, t.Dropouts)
 	}
+
 	members := slices.DeleteFunc(slices.Clone(s.Current.Members), func(m roster.Member) bool { return slices.Contains(s.Removed, m.Name) })
 	for _, c := range joined {
 		members = append(members, memberOf(c))
@@ -208,7 +219,7 @@ func (s *State) next(joined []roster.Card) (*roster.Roster, error) {
 	return s.Current.SuccessorOf(members, now.Liars, dropouts)
 }
 
-// hearGuest lets a hospital use an invitation, or says why it may not.
+// hearGuest binds an invitation to the card in a guest's message, or returns why it is refused.
 func (s *State) hearGuest(i *Invited, m *Message) (*Refused, error) {
 	now := time.Now().UTC()
 	switch {
@@ -216,7 +227,7 @@ func (s *State) hearGuest(i *Invited, m *Message) (*Refused, error) {
 		return &Refused{Why: Foreign}, nil
 	case i.Card != nil && i.Card.Key != m.Card.Key:
 		return new(asUsed(i)), nil
-	case i.Card != nil:
+	case i.Card != nil: // the same hospital polls again, which it may do even after the expiry
 		return nil, nil
 	case now.After(i.Until):
 		return &Refused{Why: Expired, Since: i.Until}, nil
@@ -263,6 +274,7 @@ func (s *State) holderOf(addresses []string) (string, error) {
 	return "", nil
 }
 
+// knows reports whether a key is that of a member, of this hospital, or of a hospital that has used one of its invitations.
 func (s *State) knows(key []byte) bool {
 	if s.Current != nil {
 		if _, member := s.Current.Find(key); member {

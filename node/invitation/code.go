@@ -16,9 +16,9 @@ const (
 	codeBytes  = 10 // 80 bits
 )
 
-// Code returns a short name of a roster, for a telephone call: 16 letters and digits in four groups. It takes 0.4 s and 128 MiB
-// on purpose. An attacker who changes invitations on their way needs two rosters with one code. To find them he has to try about
-// 2⁴⁰ rosters.
+// Code returns a short authentication string of a roster, to be compared in a telephone call: 16 letters and digits in four groups.
+// An attacker who replaces invitations in transit needs two rosters with the same code. By the birthday bound that takes about 2⁴⁰
+// trials for 80 bits, and scrypt makes each cost 0.4 s and 128 MiB.
 func Code(roster protocol.Hash) (string, error) {
 	key, err := scrypt.Key(roster[:], []byte(codeDomain), 1<<stretch.Code, 8, 1, codeBytes)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"consilium/node/roster"
 )
 
-// Invitation lets one hospital join a federation, once. Any hospital that has it can use it.
+// Invitation lets one hospital join a federation, once. It is a bearer token: whoever has it can use it.
 type Invitation struct {
 	Secret  ed25519.PrivateKey // made for this invitation alone
 	By      string             // the hospital that invites
@@ -41,14 +41,15 @@ func New(by string, byKey ed25519.PublicKey, address, name string, until time.Ti
 		return nil, fmt.Errorf("generate a key: %w", err)
 	}
 	i := &Invitation{secret, by, byKey, address, name, until.UTC().Truncate(time.Second)}
-	_, err = Decode(i.String())
+	_, err = Decode(i.String()) // validates the names and the address as the recipient will
 	return i, err
 }
 
 // Public returns the key that the inviting hospital admits.
 func (i *Invitation) Public() ed25519.PublicKey { return i.Secret.Public().(ed25519.PublicKey) }
 
-// String returns the line that people send: hn1-… of about 200 characters.
+// String returns the line that people send: hn1-… of about 200 characters. It encodes the secret's seed, the inviter's key, the
+// expiry in 4 bytes of Unix time, and then By, Name and Address, each after a byte with its length.
 func (i *Invitation) String() string {
 	b := append(append([]byte{}, i.Secret.Seed()...), i.ByKey...)
 	b = binary.BigEndian.AppendUint32(b, uint32(i.Until.Unix()))
@@ -97,8 +98,10 @@ func parse(b []byte) (*Invitation, error) {
 	if len(b) < fixed {
 		return nil, fmt.Errorf("it has %d bytes, and needs more than %d", len(b), fixed)
 	}
+
 	i := &Invitation{Secret: ed25519.NewKeyFromSeed(b[:ed25519.SeedSize]), ByKey: bytes.Clone(b[ed25519.SeedSize : fixed-4])}
 	i.Until = time.Unix(int64(binary.BigEndian.Uint32(b[fixed-4:])), 0).UTC()
+
 	var parts [3][]byte
 	for at, rest := 0, b[fixed:]; at < len(parts); at++ {
 		if len(rest) == 0 || len(rest) <= int(rest[0]) {
@@ -110,6 +113,7 @@ func parse(b []byte) (*Invitation, error) {
 			return nil, errors.New("it has trailing bytes")
 		}
 	}
+
 	where, err := multiaddr.NewMultiaddrBytes(parts[2])
 	if err != nil {
 		return nil, fmt.Errorf("its address: %w", err)

@@ -18,12 +18,14 @@ import (
 // bringsKey reports whether a roster is the result of a key ceremony. People never confirm such a roster: their node endorses it.
 func bringsKey(r *roster.Roster) bool { return r.JointKey && !r.OnlyMoves() }
 
-// offerKey completes a key ceremony that was interrupted in its last step. An endorsement binds a hospital to the new roster, so
-// from then on that roster travels like any other offer and needs only a quorum. A hospital that holds its share and has not
-// endorsed does so once more members have endorsed than may be dishonest: an honest member endorses only when all hold their shares.
+// offerKey completes a key ceremony that was interrupted in its last step. An endorsement binds a hospital to the new roster, so from
+// then on that roster travels like any other offer and needs only a quorum. A hospital that holds its share and has not endorsed does
+// so once more than f members have: one of them is honest, and an honest member endorses only when all hold their shares.
 //
-// In a federation with more members than holders, this is also how the others accept the key. Nobody consents there until all
-// holders have endorsed it.
+// In a federation with more members than holders, this is also how the others accept the key. Nobody consents there until all holders
+// have endorsed it.
+//
+// consented is the hash of the successor to which this hospital has consented, or "".
 func (s *State) offerKey(consented string, studying bool) error {
 	var offered []*roster.Roster
 	for _, by := range slices.Sorted(maps.Keys(s.Offers)) {
@@ -35,6 +37,8 @@ func (s *State) offerKey(consented string, studying bool) error {
 			offered = append(offered, r)
 		}
 	}
+
+	// A first consent would end all studies under the current roster, so it waits while one runs.
 	if s.Current == nil || consented == "" && (studying || len(offered) == 0) {
 		return nil
 	}
@@ -43,6 +47,7 @@ func (s *State) offerKey(consented string, studying bool) error {
 	if next == nil || err != nil || consented != "" && consented != next.Hash().String() {
 		return err
 	}
+
 	for _, r := range offered {
 		if r.Hash() != next.Hash() {
 			continue
@@ -51,6 +56,8 @@ func (s *State) offerKey(consented string, studying bool) error {
 			return err
 		}
 	}
+
+	// Where only some members hold the key, TookPart returns nil once all of them have signed.
 	endorsed := len(next.Consents) > s.Current.Liars
 	if len(next.Members) > paillier.MaxHolders {
 		endorsed = next.TookPart(s.home) == nil

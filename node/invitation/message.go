@@ -22,7 +22,7 @@ const (
 	proofDomain = "consilium/join/1"
 )
 
-// Message is the only one that each side sends in a conversation.
+// Message is what two hospitals exchange on a stream of the join protocol, one in each direction.
 type Message struct {
 	Card    *roster.Card `json:"card,omitempty"`    // of a guest that wants to join
 	Proof   []byte       `json:"proof,omitempty"`   // that the card belongs to the guest: its signature under the invitation's public key
@@ -91,7 +91,8 @@ func (r *Refused) check() error {
 	return nil
 }
 
-// prove signs that this hospital itself uses an invitation, so that no other can use its card.
+// prove signs an invitation's public key with the hospital's own key. A guest connects under the invitation's key, so without this
+// proof it could present another hospital's card.
 func prove(id *identity.Identity, invitation ed25519.PublicKey) []byte {
 	return id.Sign(proofDomain, invitation)
 }

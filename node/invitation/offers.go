@@ -42,8 +42,8 @@ func (s *State) parse(text string) (*roster.Roster, error) {
 	return &r, nil
 }
 
-// holds reports whether this home has a copy of a roster with all its signatures, so that there is nothing to verify or to keep.
-// When every member passes a roster on, most copies are of that kind.
+// holds reports whether this home's copies of a roster already have all signatures of r, so that there is nothing to verify or to
+// save. Every member passes a roster on, so that is true of most copies that arrive.
 func (s *State) holds(r *roster.Roster) bool {
 	covers := func(held *roster.Roster) bool {
 		return held != nil && held.Hash() == r.Hash() &&
@@ -54,6 +54,7 @@ func (s *State) holds(r *roster.Roster) bool {
 		return true
 	}
 
+	// Several hospitals may offer the same roster, and each of these copies has to be up to date.
 	found := false
 	for by := range s.Offers {
 		held, err := s.offer(by)
@@ -65,6 +66,7 @@ func (s *State) holds(r *roster.Roster) bool {
 	return found
 }
 
+// keep stores a roster as the offer of a hospital.
 func (s *State) keep(by string, r *roster.Roster) error {
 	text, err := r.Encode()
 	if err == nil {
@@ -98,8 +100,9 @@ func (s *State) Find(code string) (r *roster.Roster, others []*roster.Roster, er
 	return nil, others, nil
 }
 
-// Hear takes in a message of another hospital, which the key of its connection identifies. refused is for a guest that is not
-// admitted. An error is the other hospital's fault, or this disk's.
+// Hear merges another hospital's message into the state. from is the key that authenticated its connection: that of an invitation for
+// a guest, and otherwise the hospital's own. refused is the answer for a guest that is not admitted. An error means an invalid
+// message, or a fault of this disk.
 func (s *State) Hear(from ed25519.PublicKey, m *Message) (refused *Refused, err error) {
 	if at := slices.IndexFunc(s.Invited, func(i *Invited) bool { return i.Key.Equal(from) }); at >= 0 {
 		if refused, err = s.hearGuest(s.Invited[at], m); err != nil || refused != nil {
@@ -107,9 +110,11 @@ func (s *State) Hear(from ed25519.PublicKey, m *Message) (refused *Refused, err 
 		}
 		return nil, s.hearRosters("", m.Rosters)
 	}
+
 	if at := slices.IndexFunc(s.Voided, func(v voided) bool { return v.Key.Equal(from) }); at >= 0 {
 		return new(s.Voided[at].Refused), nil
 	}
+
 	by, err := s.nameOf(from)
 	if err != nil {
 		return nil, err
@@ -134,7 +139,8 @@ func (s *State) nameOf(key ed25519.PublicKey) (string, error) {
 	return "", errors.New("the sender is neither a member nor invited")
 }
 
-// hearRosters adds signatures to known rosters, and keeps new ones that a member proposes.
+// hearRosters merges the signatures of known rosters, and stores a new one as the offer of the sender by. For a guest by is "": it
+// may add signatures, but cannot propose a roster.
 func (s *State) hearRosters(by string, texts []string) error {
 	for _, text := range texts {
 		r, err := s.parse(text)
@@ -147,6 +153,7 @@ func (s *State) hearRosters(by string, texts []string) error {
 		if err != nil {
 			return fmt.Errorf("a roster that is proposed: %w", err)
 		}
+
 		known, err := s.merge(r)
 		if err != nil {
 			return err
@@ -163,6 +170,7 @@ func (s *State) hearRosters(by string, texts []string) error {
 	return nil
 }
 
+// merge adds the signatures of r to every copy of that roster here, and reports whether there is one.
 func (s *State) merge(r *roster.Roster) (known bool, err error) {
 	if s.Current != nil && s.Current.Hash() == r.Hash() {
 		return true, s.gather(r)
@@ -186,8 +194,8 @@ func (s *State) merge(r *roster.Roster) (known bool, err error) {
 	return known, nil
 }
 
-// gather adds signatures that came after the roster was in force. A hospital that restores an older home finds its own signatures
-// there. So its people need not confirm the roster again.
+// gather saves signatures that arrive after the roster has come into force. A hospital that is restored from an older backup can then
+// find its own signature in a member's copy, and need not confirm the roster again.
 func (s *State) gather(r *roster.Roster) error {
 	had := len(s.Current.Signatures) + len(s.Current.Consents)
 	if err := s.Current.Merge(r); err != nil {
@@ -232,9 +240,11 @@ func (s *State) has(r *roster.Roster) bool {
 	return m.Name == s.card.Name && slices.Equal(m.Addresses, s.card.Addresses)
 }
 
-// Say returns the message for another hospital, identified by its key.
+// Say returns the message for another hospital, identified by its key as in Hear.
 func (s *State) Say(to ed25519.PublicKey) (*Message, error) {
 	m := &Message{}
+
+	// A guest gets the roster in force if it is a member of that by now, and otherwise this hospital's offer.
 	if at := slices.IndexFunc(s.Invited, func(i *Invited) bool { return i.Key.Equal(to) }); at >= 0 {
 		m.Waiting = s.Missing()
 		if card := s.Invited[at].Card; card != nil && s.Current != nil {
@@ -248,6 +258,8 @@ func (s *State) Say(to ed25519.PublicKey) (*Message, error) {
 		}
 		return m, m.add(own)
 	}
+
+	// The recipient is a member, or the inviter of this home, which needs the home's card.
 	by, err := s.nameOf(to)
 	if err != nil {
 		return nil, err
@@ -257,6 +269,8 @@ func (s *State) Say(to ed25519.PublicKey) (*Message, error) {
 	} else if i != nil && s.Current == nil {
 		m.Card, m.Proof = &s.card, prove(s.id, i.Public())
 	}
+
+	// It gets this hospital's offer, and its own offer back once that has this hospital's signatures.
 	for _, proposer := range []string{s.Name, by} {
 		r, err := s.offer(proposer)
 		if err != nil {
@@ -269,6 +283,8 @@ func (s *State) Say(to ed25519.PublicKey) (*Message, error) {
 			return nil, err
 		}
 	}
+
+	// The roster in force lets a member catch up that has missed a change.
 	if s.Current != nil && s.Current.Epoch > 1 {
 		err = m.add(s.Current)
 	}
@@ -281,7 +297,7 @@ func (m *Message) add(r *roster.Roster) error {
 	return err
 }
 
-// signed reports whether this hospital has given every signature that it can.
+// signed reports whether this hospital has given every signature that it can: as a member of r, and as one of the epoch before.
 func (s *State) signed(r *roster.Roster) bool {
 	by := func(list []roster.Signature, members *roster.Roster) bool {
 		if members == nil {
@@ -293,9 +309,9 @@ func (s *State) signed(r *roster.Roster) bool {
 	return by(r.Signatures, r) && by(r.Consents, r.Before)
 }
 
-// Settle signs the roster that people here have confirmed. It returns the roster that is then in force, or nil. That roster has
-// enough signatures, and this hospital's own if it is still a member. While a study runs, Settle signs no successor: a hospital
-// that has consented to one begins no study before it.
+// Settle signs the offer that an operator here has confirmed, and returns an offer that is ready for Adopt, or nil. Such a roster has
+// enough signatures, including this hospital's own if it is still a member. While a study runs, Settle signs no successor, because a
+// hospital that has consented to one may not compute under the old roster.
 func (s *State) Settle(studying bool) (*roster.Roster, error) {
 	consented, err := s.consented()
 	if err != nil {
@@ -304,7 +320,7 @@ func (s *State) Settle(studying bool) (*roster.Roster, error) {
 	if err := s.offerKey(consented, studying); err != nil {
 		return nil, err
 	}
-	if consented, err = s.consented(); err != nil {
+	if consented, err = s.consented(); err != nil { // offerKey may have consented
 		return nil, err
 	}
 
@@ -313,6 +329,8 @@ func (s *State) Settle(studying bool) (*roster.Roster, error) {
 		if err != nil {
 			return nil, err
 		}
+
+		// A hospital consents to only one successor of a roster.
 		another := consented != "" && consented != r.Hash().String()
 		if s.Confirmed == r.Hash().String() && !s.signed(r) && !(studying && r.Before != nil) && !another {
 			if err := s.sign(r); err != nil {
@@ -322,6 +340,7 @@ func (s *State) Settle(studying bool) (*roster.Roster, error) {
 				return nil, err
 			}
 		}
+
 		missing, err := r.Unsigned()
 		if _, in := r.Find(s.id.Public()); err == nil && len(missing) == 0 && (s.signed(r) || !in) {
 			return r, nil
@@ -352,6 +371,7 @@ func (s *State) Confirm(r *roster.Roster) error {
 	return err
 }
 
+// sign consents to a roster as a member of the epoch before, and signs it as a member of its own, as far as this hospital is either.
 func (s *State) sign(r *roster.Roster) error {
 	if r.Before != nil {
 		if _, was := r.Before.Find(s.id.Public()); was {
@@ -388,7 +408,8 @@ func (s *State) Adopt(r *roster.Roster) error {
 	return s.propose()
 }
 
-// forget removes state that the current roster has settled.
+// forget drops what the current roster has made obsolete: the state of founding or joining, offers that do not succeed it, and
+// removals that have happened.
 func (s *State) forget() {
 	if s.Current == nil {
 		return

@@ -9,12 +9,13 @@ import (
 	"consilium/node/roster"
 )
 
-// Stand says in one line what a home waits for, and what people can do about it. It returns "" if a roster is in force and no
-// other is proposed.
+// Stand returns one line for the operator about a change of membership: what the home waits for, and the next command. It returns ""
+// if a roster is in force and no other is proposed.
 func (s *State) Stand() (string, error) {
 	if missing := s.Missing(); len(missing) > 0 {
 		return fmt.Sprintf("Waiting for %s to join. They need this node: let it run.", words.And(missing)), nil
 	}
+
 	own, err := s.Own()
 	if err != nil {
 		return "", err
@@ -27,6 +28,7 @@ func (s *State) Stand() (string, error) {
 		return fmt.Sprintf("%s: %s. Call all of them together, and read them the code: hospital-node code", own.Federation,
 			words.And(Names(own))), nil
 	}
+
 	for _, by := range slices.Sorted(maps.Keys(s.Offers)) {
 		r, err := s.offer(by)
 		switch {
@@ -46,6 +48,7 @@ func (s *State) Stand() (string, error) {
 			return fmt.Sprintf("Confirmed here. Waiting for %s to do so, too.", words.And(missing)), err
 		}
 	}
+
 	if i, err := s.Invitee(); err != nil || i != nil && len(s.Waiting) > 0 {
 		return fmt.Sprintf("This hospital has joined. %s waits for %s.", i.By, words.And(s.Waiting)), err
 	}

@@ -19,8 +19,8 @@ import (
 	"consilium/protocol"
 )
 
-// File, in a home, has what its people have requested and other hospitals have proposed. It is used until a roster is in force.
-// It contains the secret of the home's own invitation.
+// File, in a home, has the changes of membership that are under way: what its operators have requested, and what other hospitals have
+// proposed. It contains the secret of the home's own invitation.
 const File = "joining.json"
 
 var fingerprint = regexp.MustCompile(`^[a-z2-7-]{1,64}$`)
@@ -37,6 +37,7 @@ type State struct {
 	parsed map[string]*roster.Roster // by text
 }
 
+// saved is the part of State that File holds.
 type saved struct {
 	Invitation string     `json:"invitation,omitempty"` // this home's own, until it is a member
 	Refused    *Refused   `json:"refused,omitempty"`    // and why it is not accepted
@@ -97,16 +98,19 @@ func Read(home, name string, addresses []string) (*State, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s: %w; remove it, and start over with `hospital-node invite` or `join`", filepath.Join(home, File), err)
 	}
+
 	if s.id, err = identity.Load(home); err != nil {
 		return nil, err
 	}
 	if s.card, err = roster.NewCard(s.id, name, addresses); err != nil {
 		return nil, fmt.Errorf("%s: %w; a file that was cut off comes from your backup", filepath.Join(home, "config.toml"), err)
 	}
+
 	s.Voided = slices.DeleteFunc(s.Voided, func(v voided) bool { return time.Now().After(v.Until) })
 	if s.Offers == nil {
 		s.Offers = map[string]string{}
 	}
+
 	current := filepath.Join(home, rosterFile)
 	if _, err := os.Stat(current); errors.Is(err, fs.ErrNotExist) {
 		return s, nil
@@ -135,6 +139,7 @@ func Update(home, name string, addresses []string, f func(*State) error) error {
 	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
 		return fmt.Errorf("lock %s: %w", lock.Name(), err)
 	}
+
 	s, err := Read(home, name, addresses)
 	if err != nil {
 		return err
@@ -146,6 +151,8 @@ func Update(home, name string, addresses []string, f func(*State) error) error {
 	if err := f(s); err != nil {
 		return err
 	}
+
+	// An unchanged state is not written: the node calls Update at every poll, and watches the file's modification time.
 	after, err := json.MarshalIndent(s.saved, "", "  ")
 	if err != nil {
 		return err

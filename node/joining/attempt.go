@@ -33,12 +33,13 @@ type attempt struct {
 	mu              sync.Mutex
 	progress        keygen.Progress
 	since           time.Time // of the current stage
-	reported        time.Time // key candidates tried before the current stage
+	reported        time.Time // of the latest progress
 	stageStartCount int       // candidates when the stage began
 }
 
 // startAttempt claims the hospital and runs the ceremony in a goroutine. It returns nil if a study has claimed the hospital first.
 func (k *keyMaker) startAttempt(ctx context.Context, terms keyrequest.Terms) *attempt {
+	// The ceremony claims the hospital as a study would, and adds nothing to the status.
 	if k.hospital.Study(func(*node.Status) {}) != nil {
 		return nil
 	}
@@ -87,6 +88,8 @@ func (k *keyMaker) runCeremony(ctx context.Context, a *attempt) error {
 	if err := durable.WriteFile(filepath.Join(k.home, fmt.Sprintf("roster-%d.toml", next.Epoch)), text, 0o644); err != nil {
 		return err
 	}
+
+	// The roster is passed to Hear as if this hospital had sent it to itself, which makes it an offer that Members.poll adopts.
 	k.made.Store(true)
 	k.complete.Store(true)
 	return k.update(func(s *invitation.State) error {

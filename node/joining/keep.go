@@ -84,6 +84,8 @@ func Open(h *node.Hospital, o Options) (*Members, error) {
 			return err
 		}
 
+		// A consent to a successor forbids further studies. The node may start all the same if that successor is among the offers,
+		// since it has to run to collect the remaining signatures.
 		if expected, err := s.Consented(); err != nil {
 			return err
 		} else if !expected {
@@ -142,6 +144,7 @@ func (m *Members) poll(ctx context.Context) (changed bool, err error) {
 	var next *roster.Roster
 	pending := false
 	err = m.update(func(s *invitation.State) (err error) {
+		// A hospital that only waits for the holders of a new key is claimed, too, but must be free to sign their roster.
 		if next, err = s.Settle(m.hospital.Studying() && !m.keys.awaitsHolders.Load()); err != nil {
 			return err
 		}

@@ -115,6 +115,7 @@ func (k *keyMaker) step(ctx context.Context) error {
 	notices := maps.Clone(k.notices)
 	k.mu.Unlock()
 
+	// A new request starts afresh. One that has failed counts as no request from here on.
 	if request != nil && request.ID != k.progress.Request {
 		k.stopAttempt()
 		k.progress = keyrequest.Progress{Roster: k.roster, Request: request.ID}
@@ -126,6 +127,7 @@ func (k *keyMaker) step(ctx context.Context) error {
 		request = nil
 	}
 
+	// An attempt claims the hospital itself, so Studying is an obstacle only between attempts.
 	blockers := k.blockers(request, notices)
 	ready := request != nil && !k.complete.Load() && (k.attempt != nil || !k.hospital.Studying())
 	proceed := ready && len(blockers) == 0
@@ -153,6 +155,8 @@ func (k *keyMaker) failureOf(request *keyrequest.Request, notices map[protocol.P
 		}
 	}
 
+	// A failure lists the requests that it ends, by ID, so that an old failure cannot end a later request. One that is taken over
+	// from another member lists only this hospital's.
 	all := []string{request.ID}
 	for _, party := range slices.Sorted(maps.Keys(notices)) {
 		n := notices[party]
@@ -183,7 +187,7 @@ func (k *keyMaker) blockers(request *keyrequest.Request, notices map[protocol.Pa
 		switch {
 		case !k.hospital.IsConnected(party):
 			all[name] = "is not connected"
-		case k.runsCeremonyAlone(party):
+		case k.runsCeremonyAlone(party): // no obstacle, although it sends no notices
 		case k.supports(party, node.JoinProtocol) && !k.supports(party, keyProtocol):
 			all[name] = "runs an older version, whose node has to be stopped for `hospital-node cluster keygen`"
 		case n.Request == nil:
@@ -241,6 +245,7 @@ func (k *keyMaker) report(request *keyrequest.Request, notices map[protocol.Part
 		p.Line, p.Waiting = describeIdle(p), nil
 	}
 
+	// A home in which no key was ever requested gets no progress file.
 	unused := p.Request == "" && p.Line == "" && k.saved.Line == ""
 	if unused || reflect.DeepEqual(*p, k.saved) {
 		return nil
@@ -313,7 +318,7 @@ func (k *keyMaker) partiesToCall() (parties []protocol.Party) {
 		case !k.hospital.IsConnected(party):
 			delete(k.notices, party)
 			delete(k.told, party)
-		case time.Since(told.at) < repeatAfter && reflect.DeepEqual(told.notice, k.own):
+		case time.Since(told.at) < repeatAfter && reflect.DeepEqual(told.notice, k.own): // it has the present notice
 		case k.calling.Has(party) || !k.supports(party, keyProtocol):
 		case k.own.Request != nil || told.notice.Request != nil || k.notices[party].Request != nil:
 			k.calling.Add(party)

@@ -5,7 +5,8 @@ import (
 	"path/filepath"
 )
 
-// askedFile is what release 0.1.0 remembered: sums of random numbers, which do not show which patients were used.
+// This file serves homes in which an earlier release of the software, 0.1.0, has run studies. That release kept askedFile, with sums
+// of random numbers that do not show which patients were used.
 const askedFile = "asked.jsonl"
 
 // Unknown returns a note if all earlier studies ran under release 0.1.0, so that their patients are not known, and otherwise "".

@@ -22,8 +22,8 @@ import (
 	"consilium/protocol"
 )
 
-// Federation is a handful of homes. Which of them are open, and where they listen, it
-// knows from Open.
+// Federation is a set of homes with a common signed roster. Hospitals that are opened with Open and Options find each other's
+// addresses through it.
 type Federation struct {
 	Homes      []string
 	Identities []*identity.Identity
@@ -39,7 +39,7 @@ type Federation struct {
 // HostMaker makes libp2p hosts; nil makes real ones.
 type HostMaker = func(crypto.PrivKey, coreconnmgr.ConnectionGater) (host.Host, error)
 
-// Honest makes a federation of n hospitals of which none lies.
+// Honest makes a federation of n hospitals that tolerates no Byzantine one, and as many dropouts as possible.
 func Honest(t testing.TB, n int) *Federation {
 	t.Helper()
 	return New(t, protocol.Thresholds{Parties: n, Dropouts: protocol.MostDropouts(n, 0)})
@@ -62,6 +62,7 @@ func New(t testing.TB, thresholds protocol.Thresholds) *Federation {
 		}
 		f.Homes, f.Identities, cards = append(f.Homes, home), append(f.Identities, id), append(cards, card)
 	}
+
 	var err error
 	if f.Roster, err = roster.New("test", cards, thresholds.Liars, thresholds.Dropouts); err != nil {
 		t.Fatal(err)
@@ -74,7 +75,7 @@ func New(t testing.TB, thresholds protocol.Thresholds) *Federation {
 	return f
 }
 
-// Options open hospital i, from 0, so that the others find it.
+// Options returns the options with which hospital i, from 0, finds the others. Set VERBOSE in the environment to see its log.
 func (f *Federation) Options(i int) node.Options {
 	level := slog.LevelError
 	if os.Getenv("VERBOSE") != "" {
@@ -104,7 +105,7 @@ func (f *Federation) Open(i int, o node.Options) (*node.Hospital, error) {
 	return h, err
 }
 
-// Hospital is the one that was opened last as number i, from 0; nil before.
+// Hospital returns the latest Hospital that was opened for home i, from 0, or nil.
 func (f *Federation) Hospital(i int) *node.Hospital {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -118,15 +119,15 @@ func (f *Federation) addresses(p protocol.Party) []string {
 	return nil
 }
 
-// Simulate puts the hospitals on a simulated network: 100 Mbit/s, 20 ms from each to
-// each. It is for tests in virtual time (testing/synctest), which close it.
+// Simulate puts the hospitals on a simulated network with links of 100 Mbit/s and a latency of 20 ms. It is for tests in virtual time
+// (testing/synctest), which have to close the network.
 func (f *Federation) Simulate() *simnet.Simnet {
 	net, newHost := Simulated()
 	f.Host = newHost
 	return net
 }
 
-// Simulated is a network, and how hosts on it are made.
+// Simulated starts the network of Simulate, and returns it with a function that creates hosts on it.
 func Simulated() (*simnet.Simnet, HostMaker) {
 	link := simnet.LinkSettings{BitsPerSecond: 100 * simlibp2p.OneMbps}
 	net := &simnet.Simnet{LatencyFunc: simnet.StaticLatency(20 * time.Millisecond), Logger: slog.New(slog.DiscardHandler)}
@@ -139,7 +140,7 @@ func Simulated() (*simnet.Simnet, HostMaker) {
 	}
 }
 
-// VirtualAddress is that of hospital i, from 0, on a simulated network.
+// VirtualAddress returns the multiaddress of hospital i, from 0, on a simulated network.
 func VirtualAddress(i int) string {
 	return fmt.Sprintf("/ip4/%s/udp/8000/quic-v1", simnet.IntToPublicIPv4(i))
 }

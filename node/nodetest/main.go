@@ -9,7 +9,7 @@ import (
 	"go.uber.org/goleak"
 )
 
-// Sample draws one of the cases of a test, another in every run; all in a long run.
+// Sample returns one of a test's cases, chosen by the run's seed, or all of them in a long run.
 func Sample[T any](t testing.TB, cases ...T) []T {
 	t.Helper()
 	if long.Run() {

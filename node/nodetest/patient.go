@@ -10,8 +10,8 @@ import (
 	"consilium/node"
 )
 
-// OnePatient makes the label true of one patient of all hospitals, and returns him: the
-// worst question that a study can ask.
+// OnePatient sets the binary outcome to 1 for a single patient of the whole federation, and returns that patient's features. This is
+// the worst case for disclosure: see CheckRead.
 func OnePatient(tables []*model.Dataset) (patient []float64) {
 	for i, table := range tables {
 		clear(table.Y)
@@ -22,9 +22,11 @@ func OnePatient(tables []*model.Dataset) (patient []float64) {
 	return patient
 }
 
-// CheckRead demands that a model after the first step of gradient descent gives away the
-// only row whose label is true: standardised columns add up to zero, so that all that is
-// left is his.
+// CheckRead asserts that the model after one step of gradient descent reveals the features of OnePatient's patient.
+//
+// From zero weights all patients have the same prediction c, so the step sets weight j to rate/n · Σᵢ (yᵢ − c)·zᵢⱼ, where z is the
+// standardised table of n rows. Its columns sum to zero, so c drops out and rate/n times the one patient's zⱼ remains. Undoing the
+// standardisation gives the feature.
 func CheckRead(t testing.TB, p *model.Program, s model.State, patient []float64) {
 	t.Helper()
 	z, rate := s.Standardiser, p.Plan().Rate
@@ -36,8 +38,8 @@ func CheckRead(t testing.TB, p *model.Program, s model.State, patient []float64)
 	}
 }
 
-// CheckRefused demands that a study that asks about one patient has ended behind its first
-// sum; err is how it ended at hospital i, from 0.
+// CheckRefused asserts that the disclosure rules have aborted a study about one patient after its first sum. err is the study's error
+// at hospital i, from 0.
 func CheckRefused(t testing.TB, i int, err error) {
 	t.Helper()
 	want := `"disease > 0" is true of too few patients: whichever hospital's are taken away, 10 must be left, at 2 others at least`

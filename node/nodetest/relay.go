@@ -11,8 +11,8 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/relay"
 )
 
-// Relay has a host relay for everybody until silent is done. Then it carries nothing more,
-// and does not say so: its circuits stay open.
+// Relay runs a circuit relay for everybody on a host. Once the context silent is done, the relay discards all traffic while its
+// circuits stay open.
 func Relay(t testing.TB, h host.Host, silent context.Context) (end func()) {
 	t.Helper()
 	r, err := relay.New(silentHost{h, silent}, relay.WithInfiniteLimits())

@@ -55,6 +55,8 @@ func (p *Server) write(w http.ResponseWriter, view string, f frame, body any) er
 		f.Version = p.version(all)
 		f.Waiting = len(slices.DeleteFunc(all, func(l service.Listed) bool { return !waits(l) }))
 	}
+
+	// Both templates are rendered into memory, so that an error leaves no half-written page.
 	var main, all bytes.Buffer
 	if err := views.ExecuteTemplate(&main, view, body); err != nil {
 		return fmt.Errorf("write the page: %w", err)
@@ -63,6 +65,7 @@ func (p *Server) write(w http.ResponseWriter, view string, f frame, body any) er
 	if err := views.ExecuteTemplate(&all, "frame.html.tmpl", f); err != nil {
 		return fmt.Errorf("write the page: %w", err)
 	}
+
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(cmp.Or(f.Status, http.StatusOK))
 	_, err := w.Write(visible(all.Bytes()))
@@ -79,7 +82,7 @@ func visible(page []byte) []byte {
 	}, page)
 }
 
-// waits reports whether a person here has still to decide.
+// waits reports whether a study still awaits this hospital's decision.
 func waits(l service.Listed) bool { return l.Mine == "" && !l.State.Closed() }
 
 // sentence ends a text with a full stop.

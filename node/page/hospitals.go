@@ -29,6 +29,7 @@ type memberView struct {
 	Contact                       *contact
 }
 
+// hospitals renders the Hospitals tab: the connection to each other member, and what absences mean for the studies.
 func (p *Server) hospitals(w http.ResponseWriter, r *http.Request, who visitor) error {
 	status := p.hospital.Status()
 	v := hospitalsView{PeerID: status.PeerIDs[status.Name]}
@@ -41,6 +42,7 @@ func (p *Server) hospitals(w http.ResponseWriter, r *http.Request, who visitor) 
 		if about.Contact != "" {
 			m.Contact = technicalContact(about.Contact)
 		}
+
 		if !p.hospital.IsConnected(party) {
 			m.Away, away = true, append(away, m.Name)
 			m.Connection = "Not connected."
@@ -56,6 +58,7 @@ func (p *Server) hospitals(w http.ResponseWriter, r *http.Request, who visitor) 
 		} else if since, known := status.Away[name]; known && m.Away {
 			m.Since = sinceText(since)
 		}
+
 		if why := status.Unreachable[name]; why != "" {
 			m.Connection += " " + sentence(why)
 		}
@@ -69,6 +72,7 @@ func (p *Server) hospitals(w http.ResponseWriter, r *http.Request, who visitor) 
 	if v.Graph, err = ownView(p.own(), v.All).HTML(); err != nil {
 		return err
 	}
+
 	title := "All other hospitals are connected."
 	if away != nil {
 		title = words.And(away) + " cannot be reached."

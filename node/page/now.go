@@ -21,7 +21,7 @@ type nowView struct {
 	Running  []runningLine
 	Next     []studyLine
 	Finished []studyLine
-	Team     []studyLine // whose table does not fit yet
+	Team     []studyLine // studies that the table does not fit yet, which the data team has to mend
 	Ceremony []string    // how far the making of a joint key is
 	Any      bool
 }
@@ -29,7 +29,7 @@ type nowView struct {
 type waitingView struct {
 	ID, Title, By, Purpose string
 	Uses                   string // how many patients
-	Points                 string // how many there are to weigh
+	Points                 string // how many risks the approver has to weigh
 }
 
 type runningLine struct {
@@ -37,7 +37,7 @@ type runningLine struct {
 	Progress  progress
 }
 
-// now shows what matters today, the most urgent first.
+// now renders the start page: studies that await a decision, that run, that are next, and that have finished this month.
 func (p *Server) now(w http.ResponseWriter, r *http.Request, who visitor) error {
 	all, err := p.service.List(r.Context())
 	if err != nil {
@@ -51,6 +51,8 @@ func (p *Server) now(w http.ResponseWriter, r *http.Request, who visitor) error 
 			if err != nil {
 				return err
 			}
+
+			// Reasons say why this hospital's table does not fit the study, so nobody can approve it yet.
 			if len(f.Reasons) > 0 {
 				v.Team = append(v.Team, line)
 				continue
@@ -186,7 +188,8 @@ func (p *pace) forget() {
 	p.study = ""
 }
 
-// left estimates how long a study still takes, at the pace since then.
+// left estimates the remaining time from the mean duration of the rounds since the page first showed the study. The current round
+// counts as remaining. It returns "" until a few rounds have ended.
 func (p *pace) left(study string, step, steps uint64, now time.Time) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()

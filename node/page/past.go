@@ -142,7 +142,7 @@ func (c *recordedStudy) acts(own string) (lines []entry) {
 	return lines
 }
 
-// sent says how much left a hospital, and what the others saw of it.
+// sent returns sentences on how many protected numbers a hospital sent, and over how many hospitals the revealed totals were.
 func sent(own string, steps, numbers int, among []string) string {
 	if numbers == 0 {
 		return ""

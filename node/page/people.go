@@ -206,7 +206,7 @@ const maxFailures, failureWindow = 10, 15 * time.Minute
 
 // signIn checks a passphrase and begins a session. A name is locked after maxFailures wrong ones within failureWindow.
 func (p *people) signIn(name, passphrase string) (cookie string, err error) {
-	if len(passphrase) > 4*maxPassphrase {
+	if len(passphrase) > 4*maxPassphrase { // a character has up to 4 bytes
 		return "", errWrong
 	}
 
@@ -232,6 +232,7 @@ func (p *people) signIn(name, passphrase string) (cookie string, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if subtle.ConstantTimeCompare(key, known.Key) != 1 || !ok {
+		// Only known names are counted, so that guessing names cannot grow the map.
 		if ok {
 			p.failed[name]++
 		}

@@ -35,7 +35,7 @@ type entry struct{ When, Text string }
 
 const maxEntries = 300
 
-// record shows a line for each study, which unfolds to what people did.
+// record renders the Record tab: the verdict on the hash chain, and for each study a line that expands to its decisions and events.
 func (p *Server) record(w http.ResponseWriter, _ *http.Request, who visitor) error {
 	verdict, err := record.Verify(p.hospital.Home)
 	if err != nil {
@@ -48,6 +48,7 @@ func (p *Server) record(w http.ResponseWriter, _ *http.Request, who visitor) err
 	if confirmed := slices.Sorted(maps.Keys(verdict.Confirmed)); confirmed != nil {
 		v.Lead += fmt.Sprintf(" %s confirmed the record.", words.And(words.Names(confirmed)))
 	}
+
 	past, err := p.past()
 	if err != nil {
 		return err
@@ -64,13 +65,14 @@ func (p *Server) record(w http.ResponseWriter, _ *http.Request, who visitor) err
 		line.Entries = entries(c.Events)
 		last.Studies = append(last.Studies, line)
 	}
+
 	if v.Other, err = p.otherEvents(); err != nil {
 		return err
 	}
 	return p.write(w, "record", frame{Title: fmt.Sprintf("What %s has taken part in", v.Hospital), Tab: "record", Who: who}, v)
 }
 
-// entries returns the latest events, as the record says them.
+// entries returns the last maxEntries of some events, each with its time and its sentence.
 func entries(events []record.Event) (all []entry) {
 	for _, e := range events[max(0, len(events)-maxEntries):] {
 		all = append(all, entry{stamp(e.Time), e.Sentence()})
@@ -94,6 +96,8 @@ func (p *Server) otherEvents() (all []pastView, err error) {
 		{"Register entries taken", func(e record.Event) bool { return e.Kind == record.Exported }},
 		{"Other", func(e record.Event) bool { return true }},
 	}
+
+	// An event goes to the first group that accepts it, and the last group accepts all.
 	found := make([][]record.Event, len(groups))
 	for _, e := range events {
 		if e.Study == "" || e.Hash == "" {
@@ -104,6 +108,7 @@ func (p *Server) otherEvents() (all []pastView, err error) {
 			found[i] = append(found[i], e)
 		}
 	}
+
 	for i, events := range found {
 		if len(events) > 0 {
 			last := events[len(events)-1]

@@ -29,14 +29,14 @@ type registerFact struct {
 	Yours     string // what the person has to add or confirm
 }
 
-// register shows the facts of an entry, to print.
+// register renders a study's entry for the register of processing, for printing.
 func (p *Server) register(w http.ResponseWriter, r *http.Request, who visitor) error {
 	c, err := p.recordedStudyOf(r.PathValue("study"))
 	if err != nil {
 		return err
 	}
 	facts, err := p.service.Read(r.Context(), c.ID, "")
-	if err != nil { // of a study with other members the record alone is left
+	if err != nil { // a study of an earlier roster is known only from the record
 		facts = nil
 	}
 	v := registerView{ID: c.ID}
@@ -160,6 +160,8 @@ func (c *recordedStudy) others(own string) (all []string) {
 	return slices.DeleteFunc(all, func(name string) bool { return name == "" || name == own })
 }
 
+// recipients says who received totals of the study. It names the smallest set of hospitals in any sum, since the statement about the
+// size of the totals has to hold for all of them.
 func (c *recordedStudy) recipients(own string) registerFact {
 	f := registerFact{Name: "Recipients", Lines: []string{fmt.Sprintf("Nobody. No number left %s.", own)}}
 	var among, helpers []string
@@ -232,7 +234,7 @@ func (p *Server) receipt(w http.ResponseWriter, r *http.Request, who visitor) er
 	}
 
 	f, err := p.service.Read(r.Context(), c.ID, "")
-	if err != nil { // a study with other members
+	if err != nil { // the service has no documents of a study of an earlier roster
 		return z.Close()
 	}
 	for i, d := range f.Documents {

@@ -22,7 +22,7 @@ import (
 
 type resultsView struct {
 	ID                           string
-	Why                          string // there are none, or not on this page
+	Why                          string // why there are no results, or none on this page
 	Answers, Training            template.HTML
 	Stopped                      bool
 	Finished, Hospitals, Contact string
@@ -32,7 +32,7 @@ type resultsView struct {
 
 type fileView struct {
 	Title, Href, What string
-	Secret            bool // with small counts
+	Secret            bool // it has the small counts that other files suppress
 }
 
 // found is a folder of results with its description. It may belong to a study of an earlier roster.
@@ -41,6 +41,7 @@ type found struct {
 	folder string
 }
 
+// found returns the folder of results of the study with a hash, or errNotFound.
 func (p *Server) found(id string) (found, error) {
 	folder := filepath.Join(p.hospital.Home, "results")
 	entries, _ := os.ReadDir(folder) // none before the first study
@@ -73,6 +74,7 @@ func (p *Server) results(w http.ResponseWriter, r *http.Request, who visitor) er
 		return err
 	}
 
+	// The service knows only the studies of the present roster. Of any other, the page shows the curves and the files.
 	if facts, err := p.service.Read(r.Context(), id, ""); err == nil {
 		v.About, v.Contact = "/studies/"+id, contactOf(facts.Spec, facts.Person, words.Name(facts.AskedBy)).Name
 		hospitals := hospitalsOf(facts)
@@ -81,6 +83,7 @@ func (p *Server) results(w http.ResponseWriter, r *http.Request, who visitor) er
 			return err
 		}
 	}
+
 	v.Files = f.files()
 	switch {
 	case f.Why != "" && trainings != nil:
@@ -138,6 +141,8 @@ func (f found) files() (all []fileView) {
 	if err != nil {
 		return nil
 	}
+
+	// Other files have the index −1, and so come first, in the order of their names.
 	slices.SortStableFunc(entries, func(a, b os.DirEntry) int { return trainingFile(a.Name()) - trainingFile(b.Name()) })
 	for _, e := range entries {
 		name := e.Name()

@@ -49,6 +49,7 @@ func New(s *service.Service, h *node.Hospital, settings Settings) (*Server, erro
 		settings: settings,
 		cookie:   "consilium-" + h.Name(h.Self),
 	}
+
 	var err error
 	if p.people, err = openPeople(h.Home); err != nil {
 		return nil, err
@@ -56,11 +57,14 @@ func New(s *service.Service, h *node.Hospital, settings Settings) (*Server, erro
 	if p.listener, err = listen(settings.Listen); err != nil {
 		return nil, fmt.Errorf("the page: %w", err)
 	}
+
 	_, port, err := net.SplitHostPort(p.listener.Addr().String())
 	if err != nil {
 		return nil, err
 	}
-	// Each home has an origin of its own: cookies are not kept apart by port.
+
+	// The first name is the one that URL gives out. It differs for each home on a machine, because browsers do not separate cookies
+	// by port.
 	p.hosts = []string{h.Name(h.Self) + ".localhost:" + port, "localhost:" + port, "127.0.0.1:" + port, "[::1]:" + port}
 	if settings.URL != "" {
 		u, err := url.Parse(settings.URL)
@@ -147,8 +151,9 @@ type Link struct {
 	URL      string `json:"url"`
 }
 
-// headers forbid everything that the page does not need. Browsers that send no Sec-Fetch-Site, as those of all pages over http,
-// name the origin of a form only if the page may be a referrer.
+// headers are sent with every response, and forbid everything that the page does not need. The referrer policy is not no-referrer:
+// over plain HTTP browsers send no Sec-Fetch-Site, so the protection against cross-origin requests needs a form's Origin header,
+// which that policy would blank.
 var headers = map[string]string{
 	"Content-Security-Policy": "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self'; " +
 		"frame-ancestors 'none'; form-action 'self'; base-uri 'none'",
@@ -167,6 +172,7 @@ func (p *Server) handler() http.Handler {
 		p.refuse(w, http.StatusForbidden, "a page of another origin wanted to decide something",
 			"Another web page tried to decide in your name. The program refused it.")
 	}))
+
 	inner := guard.Handler(p.routes())
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		for name, value := range headers {

@@ -42,6 +42,7 @@ func endOf(results string) time.Time {
 	return about.Ended
 }
 
+// aboutOf reads the description of a study from its folder of results.
 func aboutOf(results string) (about service.About, ok bool) {
 	if results == "" {
 		return about, false
@@ -55,18 +56,20 @@ type studiesView struct {
 	EarlierTitle string
 }
 
-// studies lists all, also those of other members.
+// studies renders the Studies tab: those of the present roster, and then those that only the record knows.
 func (p *Server) studies(w http.ResponseWriter, r *http.Request, who visitor) error {
 	all, err := p.service.List(r.Context())
 	if err != nil {
 		return err
 	}
+
 	var v studiesView
 	known := map[string]bool{}
 	for _, l := range slices.Backward(all) {
 		known[l.Hash] = true
 		v.Now = append(v.Now, p.line(l))
 	}
+
 	past, err := p.past()
 	if err != nil {
 		return err

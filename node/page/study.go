@@ -23,7 +23,7 @@ import (
 type studyView struct {
 	ID, Hospital, By    string
 	Purpose, LegalBasis string
-	Text                string // SHA-256 of what the record says she has read
+	Text                string // SHA-256 of the approval text, which the record keeps with the decision
 	Contact             contact
 	Brief               study.Brief
 	Items               string
@@ -33,11 +33,11 @@ type studyView struct {
 	Reveals             []revealed
 	Earlier             []earlier
 	NoEarlier           string
-	Compared            bool // with earlier studies: it has not started
+	Compared            bool // the comparison with earlier studies is shown, as it is until the study starts
 	Documents           []documentView
 	Decisions           []saidView
 	State, Results      string
-	Starts              string // when the study does
+	Starts              string // when the study starts
 	Blocked             string // why nobody can approve yet
 	MayDecide           bool
 	MayWithdraw         bool
@@ -60,6 +60,7 @@ func (p *Server) study(w http.ResponseWriter, r *http.Request, who visitor) erro
 	if err != nil {
 		return err
 	}
+
 	v := p.view(f)
 	fr := frame{Title: f.Spec.Called(), Tab: "studies", Who: who, Kicker: &place{Text: fmt.Sprintf("Study proposed by %s, %s", v.By,
 		day(f.Proposed))}}
@@ -83,6 +84,7 @@ func (p *Server) study(w http.ResponseWriter, r *http.Request, who visitor) erro
 			return err
 		}
 	}
+
 	v.MayWithdraw = !who.ReadOnly && f.Mine == "yes" && !f.State.Closed()
 	return p.write(w, "study", fr, v)
 }
@@ -90,7 +92,7 @@ func (p *Server) study(w http.ResponseWriter, r *http.Request, who visitor) erro
 // drafter names the author of a draft, who may ask questions but not propose them to the other hospitals.
 func drafter(l service.Listed) string { return cmp.Or(l.Person, "somebody who may ask") }
 
-// view returns what all states of a study have in common.
+// view fills the fields of a study's page that do not depend on the visitor.
 func (p *Server) view(f *service.Shown) studyView {
 	own := p.own()
 	v := studyView{
@@ -98,6 +100,7 @@ func (p *Server) view(f *service.Shown) studyView {
 		Text: f.TextHash(), Contact: contactOf(f.Spec, f.Person, words.Name(f.AskedBy)), Brief: f.Spec.Brief(p.service.Members()),
 		Weigh: p.weigh(f), State: f.Now, Misfits: f.Reasons,
 	}
+
 	if n := len(v.Brief.Items); n > 0 {
 		v.Items = fmt.Sprintf("%s for each patient: %s.", words.Capital(words.Number(n)+" "+words.Plural(n, "item")),
 			words.And(v.Brief.Items))
@@ -108,6 +111,7 @@ func (p *Server) view(f *service.Shown) studyView {
 	if f.Spec.Helps(p.hospital.Name(p.hospital.Self)) {
 		v.Patients = "None."
 	}
+
 	for _, d := range f.Documents {
 		line := documentView{Title: d.Title, Size: words.Bytes(d.Size)}
 		if d.Here {
@@ -123,12 +127,14 @@ func (p *Server) view(f *service.Shown) studyView {
 	for _, c := range f.Consents {
 		v.Reveals = append(v.Reveals, p.revealed(c))
 	}
+
 	v.Decisions = p.decisions(f)
 	v.Starts = fmt.Sprintf("The study starts when all %s hospitals have approved it.", words.Number(f.Needs))
 	if f.Needs < len(f.Decisions) {
 		v.Starts = fmt.Sprintf("The study starts when %s of %s hospitals have approved it.", words.Number(f.Needs),
 			words.Number(len(f.Decisions)))
 	}
+
 	if v.Earlier, v.NoEarlier = p.earlier(f); !f.State.Closed() && f.State != proposal.Running {
 		v.Compared = true
 	}
@@ -223,7 +229,7 @@ func (p *Server) running(ctx context.Context, f *service.Shown) (v *runningView,
 	return v, err
 }
 
-// document sends a file of another hospital. A browser saves it, and never shows it as a page of ours.
+// document sends a study's attachment as a download. It may come from another hospital, so it must never run in this page's origin.
 func (p *Server) document(w http.ResponseWriter, r *http.Request, _ visitor) error {
 	f, err := p.service.Read(r.Context(), r.PathValue("hash"), "")
 	if err != nil {

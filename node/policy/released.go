@@ -1,6 +1,7 @@
 package policy
 
-// Limits of earlier releases. They no longer apply, but a policy file that lifts them stays valid.
+// This file serves policy files that were written for earlier releases of the software. Their limits read and cuts no longer apply,
+// but a file that lifts them stays valid.
 const (
 	read = "read"
 	cuts = "cuts"

@@ -12,11 +12,11 @@ import (
 	"consilium/model/disclosure"
 )
 
-// SecretsFile, in a home, is 32 random bytes. They decide on which patients models are tested, and are part of what the home
-// remembers of questions. With other bytes, it recognises no earlier question.
+// SecretsFile, in a home, has a random key of 32 bytes for pseudorandom draws among the patients, such as who is in the test set. The
+// draws are the same in every study only as long as this file is kept.
 const SecretsFile = "patients.key"
 
-// Secrets returns those of a home, and makes them at the first call.
+// Secrets returns the key in a home's SecretsFile, and creates it at the first call.
 func Secrets(home string) (disclosure.Secrets, error) {
 	file := filepath.Join(home, SecretsFile)
 	key, err := os.ReadFile(file)

@@ -76,6 +76,7 @@ func (m *Mesh) AnswerOnShares(ctx context.Context, study protocol.Hash, part que
 				return err
 			}
 
+			// Before runs once all hospitals are present, so only then does an attempt count towards the limit.
 			own.Before = func() error {
 				met()
 				if err := incrementAttempts(dir, own.Begun); err != nil {

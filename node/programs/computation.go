@@ -135,6 +135,7 @@ func (c *computation) tryReceive(party int) (message interactive.Message, err er
 
 // endingError returns the error for a message that will never come, because the party's part has ended with the given code.
 func (m *Mesh) endingError(party protocol.Party, ending uint64) error {
+	// The codes are those of encodeEnding.
 	if ending > 1 && ending-1 < uint64(len(m.links)) {
 		restarted := protocol.Party(ending - 1)
 		return &RestartedError{restarted, m.name(restarted)}

@@ -24,7 +24,7 @@ const (
 	ackBytes       = 64 << 10 // received bytes that trigger an acknowledgement without ackDelay
 	ackDelay       = 100 * time.Millisecond
 	readBuffer     = 64 << 10
-	helloLength    = 40
+	helloLength    = 40 // bytes of an encoded frame.Hello
 )
 
 // inbound is the receiving half of a link. It serves one stream at a time, and a new stream from the same hospital evicts the old.

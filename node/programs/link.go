@@ -243,7 +243,7 @@ func (l *link) open(ctx context.Context) (_ network.Stream, welcome frame.Welcom
 		return nil, welcome, err
 	}
 
-	data, err := frame.Read(s, 16)
+	data, err := frame.Read(s, 16) // the size of an encoded Welcome
 	if err != nil {
 		return nil, welcome, err
 	}

@@ -109,6 +109,7 @@ func (m *Mesh) learnOnce(ctx context.Context, name, dir string, work learning.St
 			return err
 		}
 
+		// Only a study between two hospitals counts its attempts, because only that one starts over.
 		part.Before = func(at learning.Moment) error {
 			met()
 			if part.BetweenTwo() && at.Round == 0 {
@@ -178,6 +179,8 @@ func checkpointFiles(dir string) [3]string {
 // loaded.
 func saveCheckpoint(dir string, data []byte) error {
 	files := checkpointFiles(dir)
+
+	// First "before" becomes "erased" and is overwritten, then "last" becomes "before".
 	for _, to := range []int{2, 1} {
 		if err := os.Rename(files[to-1], files[to]); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err

@@ -17,7 +17,8 @@ import (
 	"consilium/protocol"
 )
 
-// Book holds the notices of a federation. Hospitals with the same notices draw the same conclusions.
+// Book holds the signed notices of a federation. Hospitals with the same notices derive the same state, in whatever order they
+// arrived.
 type Book struct {
 	t       protocol.Thresholds
 	roster  protocol.Hash
@@ -35,10 +36,10 @@ type Study struct {
 	Name      string
 	Purpose   string
 	Documents []Document
-	Hash      protocol.Hash // that rounds sign
+	Hash      protocol.Hash // of Spec, which the messages of rounds sign
 	Needs     int           // hospitals that have to approve
 	Whole     bool          // every sum needs all hospitals
-	Wait      time.Duration // for hospitals that approved
+	Wait      time.Duration // how long to wait for hospitals that have approved and are not connected
 
 	t      protocol.Thresholds
 	notice *Notice
@@ -64,6 +65,7 @@ func (b *Book) Sign(n Notice, sign func(domain string, message []byte) []byte) *
 // Add adds notices, in any order. It returns the new ones, and an error for each that no honest hospital makes. It drops
 // statements about an unknown study: they come again together with that study.
 func (b *Book) Add(notices ...*Notice) (news []*Notice, errs []error) {
+	// Two passes, proposals first, so that a statement finds its study wherever it stands in the list.
 	for _, proposals := range []bool{true, false} {
 		for _, n := range notices {
 			if (n.Proposal != nil) != proposals {
@@ -78,6 +80,7 @@ func (b *Book) Add(notices ...*Notice) (news []*Notice, errs []error) {
 			}
 		}
 	}
+
 	if len(news) > 0 {
 		b.digest = protocol.Hash{}
 		b.forgetReplaced()
@@ -106,6 +109,7 @@ func (b *Book) add(n *Notice) (isNew bool, err error) {
 	if int(n.By) > len(b.keys) {
 		return false, fmt.Errorf("the notice is from hospital %d, which is not in the roster", n.By)
 	}
+
 	id := b.nameOf(n)
 	if n.Proposal != nil && b.studies[id] != nil {
 		return false, nil
@@ -116,6 +120,8 @@ func (b *Book) add(n *Notice) (isNew bool, err error) {
 	if n.Proposal != nil {
 		return true, b.propose(id, n)
 	}
+
+	// The book keeps one statement of each hospital about a study: that of the latest stage.
 	said, named := b.studies[n.Statement.Study].said, n.named()
 	if old := said[n.By-1]; old != nil && !replaces(named, old) {
 		return false, nil
@@ -125,8 +131,8 @@ func (b *Book) add(n *Notice) (isNew bool, err error) {
 	return true, nil
 }
 
-// replaces reports whether a hospital's statement replaces another one. A hospital that makes two for one stage has lied, and all
-// hospitals choose the same one of them.
+// replaces reports whether a hospital's statement n supersedes its statement old: it does if its stage is later. A hospital that
+// signs two for one stage has equivocated, and the lower hash wins, so that all hospitals keep the same one.
 func replaces(n, old *Notice) bool {
 	if was, is := old.Statement.Stage.order(), n.Statement.Stage.order(); was != is {
 		return is > was
@@ -134,6 +140,8 @@ func replaces(n, old *Notice) bool {
 	return bytes.Compare(n.hash[:], old.hash[:]) < 0
 }
 
+// propose parses a proposal, chooses its scheme for this federation (Settle), and adds the study. The text comes from a peer, so a
+// panic becomes an error.
 func (b *Book) propose(id protocol.Hash, n *Notice) error {
 	s, err := n.Proposal.Parse(id)
 	if err != nil {
@@ -150,6 +158,7 @@ func (b *Book) propose(id protocol.Hash, n *Notice) error {
 	if err != nil {
 		return err
 	}
+
 	b.studies[id] = &Study{
 		ID:        id,
 		By:        n.By,
@@ -169,8 +178,9 @@ func (b *Book) propose(id protocol.Hash, n *Notice) error {
 	return nil
 }
 
-// forgetReplaced drops proposals that their hospital has replaced, if no person elsewhere has answered them. Otherwise one member
-// could fill the others' disks.
+// forgetReplaced drops proposals that their hospital has replaced, unless a person elsewhere has answered them. Each hospital has
+// Places slots for proposals, and a higher Number in a slot replaces a lower one. Without that bound one member could fill the
+// others' disks.
 func (b *Book) forgetReplaced() {
 	type place struct {
 		by    protocol.Party
@@ -229,12 +239,12 @@ func compare(a, b *Study) int {
 	return cmp.Or(a.Proposal.Time.Compare(b.Proposal.Time), bytes.Compare(a.ID[:], b.ID[:]))
 }
 
-// FreePlace returns a place where a hospital can propose another study, and the number that it has there.
+// FreePlace returns a slot in which a hospital has no open study, and the Number that its next proposal there must have.
 func (b *Book) FreePlace(by protocol.Party) (place int, number uint64, err error) {
 	return b.FreePlaceBut(by, nil)
 }
 
-// FreePlaceBut does the same for a hospital that reserves some places.
+// FreePlaceBut is like FreePlace, but skips the slots in kept.
 func (b *Book) FreePlaceBut(by protocol.Party, kept []int) (place int, number uint64, err error) {
 	var latest [Places + 1]uint64
 	var taken [Places + 1]bool

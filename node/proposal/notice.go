@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// MaxNotice limits an encoded notice: the files of a study as base64, and the other fields.
+	// MaxNotice limits an encoded notice to 1.5 MiB, which has room for the files of a study as base64 and for the other fields.
 	MaxNotice = 3 << 20 / 2
 	// Places limits how many studies of one hospital may wait for decisions.
 	Places = 20
@@ -72,9 +72,9 @@ type Statement struct {
 	Stage   Stage         `json:"stage"`
 	Person  string        `json:"person,omitempty"`
 	Reason  string        `json:"reason,omitempty"`  // of a no, or why the study ended without results
-	Begun   bool          `json:"begun,omitempty"`   // of a no: it had taken part
-	Follows bool          `json:"follows,omitempty"` // of a no: no person said so here, it follows from others' decisions
-	After   bool          `json:"after,omitempty"`   // of a no that follows: a person here had approved
+	Begun   bool          `json:"begun,omitempty"`   // of a no: the hospital had taken part
+	Follows bool          `json:"follows,omitempty"` // of a no: the node derived it from others' decisions; no person gave it
+	After   bool          `json:"after,omitempty"`   // of a no that follows: a person there had approved
 	Result  protocol.Hash `json:"result,omitzero"`   // of an end
 	Broken  bool          `json:"broken,omitempty"`  // of an end: the study has no results
 }
@@ -187,6 +187,8 @@ func (p *Proposal) Parse(id protocol.Hash) (*study.Study, error) {
 		}
 		p.parsed = parsed
 	}
+
+	// Propose writes the ID into the study, so each caller gets a copy of the cached one.
 	s := *p.parsed
 	return &s, errors.Join(s.Propose(id), p.checkDocuments(&s))
 }

@@ -39,8 +39,8 @@ func (s *Statement) takesPart() bool {
 	return s.Stage == Began || s.Stage == Ended
 }
 
-// State follows from the statements. A study has ended when at least one honest hospital says so. It is over when too many
-// hospitals have left it for a quorum, whatever the dishonest ones say.
+// State derives the study's state from the statements. Below, n is the number of hospitals, f that of Byzantine ones, and q the
+// quorum.
 func (s *Study) State() State {
 	end, ended := s.End()
 	switch {
@@ -48,6 +48,7 @@ func (s *Study) State() State {
 		return Over
 	case ended:
 		return Finished
+	// Even if f of these refusals are false, more than n−q honest hospitals have left, so no quorum remains.
 	case s.count((*Statement).refuses) > s.t.Parties-s.t.Quorum()+s.t.Liars:
 		return Over
 	case s.Begun():
@@ -61,7 +62,7 @@ func (s *Study) State() State {
 // Begun reports whether a quorum has ever taken part. No sum is revealed without one.
 func (s *Study) Begun() bool { return s.count((*Statement).hasBegun) >= s.t.Quorum() }
 
-// End returns how the study ended. It needs the same statement from more than f hospitals.
+// End returns how the study ended. It needs the same result from more than f hospitals, so that one of them is honest.
 func (s *Study) End() (end Statement, ok bool) {
 	votes := map[protocol.Hash]int{}
 	for _, said := range s.said {
@@ -104,13 +105,14 @@ func (s *Study) Have(result protocol.Hash) protocol.Set {
 	return s.who(func(s *Statement) bool { return s.Stage == Ended && s.Result == result })
 }
 
-// MayRead reports whether a hospital gets the result: it has approved, and has not withdrawn.
+// MayRead reports whether a hospital gets the result: it has approved and not withdrawn, or its node stopped after it had begun only
+// because others had left.
 func (s *Study) MayRead(p protocol.Party) bool {
 	said := s.Said(p)
 	return said != nil && (said.Stage != No || said.Follows && said.Begun)
 }
 
-// Sight holds what a hospital knows beside the notices.
+// Sight is what Next needs beside the notices: one hospital's local knowledge of connections, versions and time.
 type Sight struct {
 	Here   protocol.Set              // connected hospitals, and this one
 	Apart  func(*Study) protocol.Set // hospitals whose version of the program computes it differently; nil: none
@@ -118,14 +120,15 @@ type Sight struct {
 	Name   func(protocol.Party) string
 }
 
-// Move says what a hospital does next. It stops taking part in a study before it says so.
+// Move is what a hospital does next: the statements to sign, and the study to run. It must leave a study before it signs that it has.
 type Move struct {
 	Say []Statement
 	Run *Study // the study that it takes part in, or nil
 }
 
-// Next returns what a hospital does next. It rejects studies that others have ended, and begins those that can begin. It takes
-// part in one study at a time: all hospitals choose the one in which most take part.
+// Next returns what a hospital does next. It leaves studies that others' decisions have ended, and begins one that can begin. A
+// hospital runs one study at a time. So that all converge on the same, each chooses the one in which most hospitals take part, and of
+// equals the oldest.
 func (b *Book) Next(self protocol.Party, sight Sight) (m Move) {
 	most := 0
 	for _, s := range b.Studies() {
@@ -133,6 +136,7 @@ func (b *Book) Next(self protocol.Party, sight Sight) (m Move) {
 		if mine != nil && mine.Stage == No || s.hasEnd() {
 			continue
 		}
+
 		if why := s.ends(mine, sight); why != "" && !(mine != nil && mine.Stage == Ended) {
 			m.Say = append(m.Say, Statement{
 				Study:   s.ID,
@@ -144,6 +148,7 @@ func (b *Book) Next(self protocol.Party, sight Sight) (m Move) {
 			})
 			continue
 		}
+
 		if mine == nil || !s.begins(mine, sight) {
 			continue
 		}
@@ -151,6 +156,7 @@ func (b *Book) Next(self protocol.Party, sight Sight) (m Move) {
 			m.Run, most = s, n
 		}
 	}
+
 	if m.Run != nil && m.Run.Said(self).Stage == Yes {
 		m.Say = append(m.Say, Statement{Study: m.Run.ID, Stage: Began, Person: m.Run.Said(self).Person})
 	}
@@ -163,14 +169,20 @@ func (s *Study) hasEnd() bool { _, ok := s.End(); return ok }
 func (s *Study) ends(mine *Statement, sight Sight) string {
 	refused := s.who((*Statement).refuses).Parties()
 	if len(refused) == 0 {
+		// Without a refusal, only a study that needs all hospitals can end: when all have approved, and the wait for one that is
+		// offline has run out. The suffixes are cut so that 1h0m0s reads 1h.
 		if s.Whole && mine != nil && mine.Stage == Yes && s.complete() && !s.allHere(sight) && sight.Waited(s) && !s.awaitsVersions(sight) {
 			return "not all hospitals were connected within " + strings.TrimSuffix(strings.TrimSuffix(s.Wait.String(), "0s"), "0m")
 		}
 		return ""
 	}
+
 	if asked := s.Said(s.By); asked != nil && asked.refuses() && !asked.Follows {
 		return "stopped by " + sight.Name(s.By) + ", which proposed it"
 	}
+
+	// Refusals end the study if it needs everybody, if too few remain to reveal a sum, or, before it has begun, if too few remain to
+	// give the approvals that it needs.
 	begun := mine != nil && mine.hasBegun()
 	tooFew := s.t.Parties-len(refused) < max(s.t.SmallestSet(), s.Spec.SmallestSet) || // no further aggregate can be opened
 		!s.decrypts(protocol.AllOf(s.t.Parties).Minus(protocol.NewSet(refused...)))

@@ -83,9 +83,12 @@ type Sampled struct {
 	Epsilon    float64 `json:"epsilon"` // of the whole study at the budget's δ, for people
 }
 
-// A line is an event's JSON object whose last member is the line's hash. That is the SHA-256 of two texts in hexadecimal: the
-// hash of the line before, and the digest of this line's bytes before hashKey. So a few lines can be proved to belong to a
-// record, and the others stay at home. The proof needs only the digests of the lines between.
+// A line is an event's JSON object, whose last member is the line's hash:
+//
+// hash = SHA-256(previous line's hash ‖ SHA-256(body))
+//
+// Both parts are in hexadecimal, and the body is the line up to hashKey. Because the body is hashed on its own, an export can prove
+// that some lines belong to the record while it gives only the digests of the lines between them.
 const (
 	hashKey = `,"sha256":"`
 	hashEnd = `"}`
@@ -101,7 +104,7 @@ func (e Event) encode(previous string) (line []byte, hash string, err error) {
 	if err != nil {
 		return nil, "", err
 	}
-	body := object[:len(object)-1]
+	body := object[:len(object)-1] // without the closing brace, so that the hash can follow as a member
 	hash = chain(previous, digest(body))
 	return slices.Concat(body, []byte(hashKey+hash+hashEnd+"\n")), hash, nil
 }
@@ -113,8 +116,8 @@ func digest(text []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// split cuts a line without its break into the hash and the text that it covers. A damaged line may have no hash: then the next
-// line continues from an empty one.
+// split returns the body and the hash of a line without its line break. A damaged line may have no hash, and the next line is then
+// chained to the empty string.
 func split(line []byte) (body []byte, hash string) {
 	at := len(line) - len(hashKey) - hashLen - len(hashEnd)
 	if at < 0 || !bytes.HasPrefix(line[at:], []byte(hashKey)) || !bytes.HasSuffix(line, []byte(hashEnd)) {

@@ -34,6 +34,7 @@ func Export(home, hospital, study string, out io.Writer) (receipt string, err er
 	if verdict.FirstBad > 0 {
 		return "", fmt.Errorf("a changed record proves nothing: %w", &ChangedError{verdict})
 	}
+
 	events, err := Read(home)
 	if err != nil {
 		return "", err
@@ -42,6 +43,9 @@ func Export(home, hospital, study string, out io.Writer) (receipt string, err er
 	if len(all) == 0 {
 		return "", fmt.Errorf("%w: %s", ErrUnknownStudy, study)
 	}
+
+	// The proof runs from the study's first line to its last, or on to the latest line that another hospital has confirmed, whose
+	// hash that hospital can attest.
 	first, last := all[0].first, 0
 	for _, c := range all {
 		receipt += c.text(verdict.Confirmed) + "\n"
@@ -57,6 +61,7 @@ func Export(home, hospital, study string, out io.Writer) (receipt string, err er
 	if err != nil {
 		return "", err
 	}
+
 	z := zip.NewWriter(out)
 	for _, file := range []struct{ name, text string }{{"receipt.txt", receipt}, {"record.txt", proof}, {"verify.sh", verifyScript}} {
 		w, err := z.Create(file.name)
@@ -70,7 +75,7 @@ func Export(home, hospital, study string, out io.Writer) (receipt string, err er
 	return receipt, errors.Join(addResults(z, home, study), z.Close())
 }
 
-// checking says how the receipt is verified.
+// checking returns the receipt's instructions for verifying it.
 func checking(study string, last int, confirmed bool) string {
 	text := fmt.Sprintf("To check this: record.txt has what the record says about %s, and `sh verify.sh` computes the hash of line "+
 		"%d from it.\n", study, last)
@@ -81,7 +86,8 @@ func checking(study string, last int, confirmed bool) string {
 	return text + "`hospital-node record verify` compares it with the record itself.\n"
 }
 
-// proof writes the lines first to last: those of the study, and digests of the others.
+// proof returns the text of record.txt, from which verify.sh recomputes the hash of line last. It begins with the number and the hash
+// of the line before first. Then come the study's lines in full, and of each other line only the digest of its body.
 func proof(home, study string, events []Event, first, last int) (string, error) {
 	var b strings.Builder
 	number, previous := 0, ""
@@ -103,7 +109,7 @@ func proof(home, study string, events []Event, first, last int) (string, error) 
 	return b.String(), err
 }
 
-// exact has the small counts that the other result files hide from readers.
+// exact is the result file that exports leave out, because it has the small counts that the other files suppress.
 const exact = "results.json"
 
 // addResults adds the files of the study's results, if the home has any.

@@ -119,6 +119,7 @@ func Confirm(home string, heads ...Head) error {
 		}
 		text = append(append(text, line...), '\n')
 	}
+
 	file, err := os.OpenFile(filepath.Join(home, HeadsFile), os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o600)
 	if err != nil {
 		return err
@@ -168,14 +169,15 @@ func decodeHead(line []byte) (h Head, err error) {
 	return h, h.valid()
 }
 
-// headsOf returns the signed heads of a home's record, ordered by line. They are the ones that others have confirmed, and those
-// in other homes or files.
+// headsOf returns the signed heads of a home's record, ordered by line: those with a confirmation that the home has kept, and those
+// that others have kept about it. Each of others is a home, or its HeadsFile.
 func headsOf(home string, others []string) ([]Head, error) {
 	kept, err := readHeads(filepath.Join(home, HeadsFile))
 	if err != nil {
 		return nil, err
 	}
 	heads := slices.DeleteFunc(kept, func(h Head) bool { return h.Witness == nil })
+
 	for _, other := range others {
 		id, err := identity.Load(home)
 		if err != nil {
@@ -191,6 +193,7 @@ func headsOf(home string, others []string) ([]Head, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		theirs = slices.DeleteFunc(theirs, func(h Head) bool { return !h.Record.Equal(id.Public()) })
 		if len(theirs) == 0 {
 			return nil, fmt.Errorf("%s has nothing about the record of %s: the two have not finished a study together", name, home)

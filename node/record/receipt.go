@@ -8,19 +8,19 @@ import (
 	"strings"
 )
 
-// course holds what the record says about one study, for its receipt.
+// course collects the events of one study, for its receipt.
 type course struct {
 	name     string
-	hospital string // the record's hospital
-	hash     string // of the study
-	first    int
-	last     int     // lines
+	hospital string  // the record's hospital
+	hash     string  // of the study
+	first    int     // the study's first line in the record, from 1
+	last     int     // and its last
 	answers  []Event // of this hospital
 	began    Event
 	ended    Event
-	sums     traffic
-	rest     traffic // traffic of sums, and other traffic
-	rho      float64 // what the study costs each patient; 0 without noise
+	sums     traffic // rounds that revealed a sum
+	rest     traffic // rounds that revealed none
+	rho      float64 // the study's cost in zero-concentrated differential privacy; 0 without noise
 	epsilon  float64 // of a training on sampled batches, whose rho is only a part of its cost
 }
 
@@ -33,7 +33,8 @@ type traffic struct {
 	helpers []string   // members without patients in these sums
 }
 
-// courses returns the studies with a name. Two texts are two studies.
+// courses returns a course for each study of that name. Studies of one name differ by their hash, and an event without a hash is
+// taken to belong to the latest.
 func courses(events []Event, hospital, name string) (all []*course) {
 	seen := map[string]bool{}
 	for i, e := range events {
@@ -53,6 +54,7 @@ func courses(events []Event, hospital, name string) (all []*course) {
 				first:    i + 1,
 			})
 		}
+
 		all[at].last = i + 1
 		if e.Kind == Round && e.Round != nil { // a round that is repeated after a restart sends the same again
 			again := fmt.Sprint(at, *e.Round, e.Values, e.Included, e.What)
@@ -110,12 +112,16 @@ func (c *course) text(confirmed map[string]int) string {
 			fmt.Fprintf(&b, " %s rejected it on %s%s.", orSomebody(a.Person), day(a.Time), quoted(": ", a.Reason))
 		}
 	}
+
 	if c.began.Rows > 0 {
 		fmt.Fprintf(&b, " The study used %s and %s.", c.began.patients(), words.Count(c.began.Columns, "item"))
 	}
+
+	// A round without a revealed sum may have sent secret shares of records, so the sentence is written only if there was none.
 	if c.rest.rounds == 0 {
 		b.WriteString(" No patient's record left the hospital.")
 	}
+
 	b.WriteString("\n\n" + c.left())
 	if c.epsilon > 0 {
 		fmt.Fprintf(&b, " The totals have noise in them that hides each patient, at a cost of epsilon = %.2f.", c.epsilon)
@@ -125,6 +131,8 @@ func (c *course) text(confirmed map[string]int) string {
 	if c.ended.Reason != "" {
 		fmt.Fprintf(&b, " The study ended: %s.", strings.TrimSuffix(c.ended.Reason, "."))
 	}
+
+	// A confirmation covers the study only if it reaches the study's last line.
 	by := slices.DeleteFunc(slices.Collect(maps.Keys(confirmed)), func(name string) bool { return confirmed[name] < c.last })
 	if len(by) == 0 {
 		by = []string{"no other hospital yet"}

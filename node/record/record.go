@@ -75,7 +75,8 @@ func (r *Record) Close() error {
 	return r.file.Close()
 }
 
-// catchUp reads the lines that other processes have appended.
+// catchUp reads the lines that other processes have appended, and cuts off an incomplete last line. The caller holds the file's
+// exclusive lock, so no writer can still be at work on that line.
 func (r *Record) catchUp() error {
 	rest := io.NewSectionReader(r.file, r.end, math.MaxInt64-r.end)
 	torn, err := eachLine(rest, func(line []byte) error {
@@ -158,7 +159,7 @@ func eachLine(from io.Reader, do func(line []byte) error) (rest []byte, err erro
 	}
 }
 
-// locked keeps readers from seeing half a line, and writers apart.
+// locked runs do under a flock of the file, which is LOCK_EX for writers and LOCK_SH for readers, so that nobody sees half a line.
 func locked(file *os.File, how int, do func() error) error {
 	for {
 		err := syscall.Flock(int(file.Fd()), how)

@@ -10,9 +10,9 @@ type Verdict struct {
 	Confirmed map[string]int // hospitals whose signed heads fit, and the last line that each has confirmed
 }
 
-// Verify finds the first line that was changed, removed or inserted. A line break belongs to the line that it ends. This needs no
-// other hospital. A cut end, or a record rewritten from some line on, shows only by heads that other hospitals have signed.
-// Verify reads these from the home (Confirm), and from other homes or files of heads.
+// Verify finds the first line that was changed, removed or inserted, by checking the hash chain. The chain alone cannot show that the
+// record was truncated, or rewritten from some line on. For that, Verify compares it with the heads that other hospitals have signed:
+// those in the home (see Confirm), and those in others, each of which is a home or a file of heads.
 func Verify(home string, others ...string) (Verdict, error) {
 	heads, err := headsOf(home, others)
 	if err != nil {
@@ -43,6 +43,8 @@ func (c *checker) next(line []byte) {
 	if hash == "" || hash != chain(c.previous, digest(body)) {
 		c.blame("line %d was changed", c.Lines)
 	}
+
+	// The chain continues from the stored hash, even a wrong one. Then the signed heads of this line are compared with it.
 	c.previous = hash
 	for ; len(c.heads) > 0 && c.heads[0].Lines == c.Lines; c.heads = c.heads[1:] {
 		if h := c.heads[0]; h.Hash == hash {

@@ -121,7 +121,7 @@ type ForProgram struct {
 	Interpolated bool `json:"interpolated,omitempty"`
 }
 
-// ForPrograms are the answers of a study as readers see them; with exact, small counts are not hidden.
+// ForPrograms returns the answers of a study for --json and the clients. Small counts are suppressed unless exact is set.
 func ForPrograms(p report.Page, exact bool) []ForProgram {
 	all := []ForProgram{}
 	for _, answer := range p.Answers {

@@ -33,7 +33,7 @@ type modelForm struct {
 	Metrics      *model.Metrics      `json:"secure_metrics"`
 }
 
-// Model writes the model of a task, if its training has found one.
+// Model writes the model of a task. If the fit has failed, it writes nothing and returns nil.
 func Model(folder string, p *model.Program, s model.State) error {
 	if p.FitError(s) != nil {
 		return nil
@@ -55,7 +55,7 @@ type predictionsForm struct {
 	Predictions []float64 `json:"predictions"` // of this hospital's test rows, in their order
 }
 
-// Predictions writes what a hospital has where no model is shown.
+// Predictions writes a hospital's predictions for its test rows, which are its result if the study reveals no model.
 func Predictions(folder, task string, predictions []float64) error {
 	return writeJSON(filepath.Join(folder, PredictionsFile), predictionsForm{task, predictions})
 }
@@ -77,7 +77,7 @@ func Program(folder string, s *study.Study, state []byte) error {
 	return modelfile.WriteProgram(folder, s, state, "", 0)
 }
 
-// Tensors writes the model that a program trained for other programs.
+// Tensors writes the model that a program has trained, as safetensors.
 func Tensors(folder string, b *trainer.Bundle, r *trainer.Result) error {
 	return modelfile.Write(filepath.Join(folder, TensorsFile), b, r.Model)
 }
@@ -113,6 +113,7 @@ func ReadTrained(folder string) (*Trained, error) {
 	if err := json.Unmarshal(text, &about); err != nil {
 		return nil, err
 	}
+
 	program, err := os.ReadFile(filepath.Join(folder, modelfile.ProgramFile))
 	if err != nil {
 		return nil, err
@@ -121,6 +122,7 @@ func ReadTrained(folder string) (*Trained, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	t := &Trained{Study: about.Study, Variables: about.Variables, Dictionary: about.Dictionary, Folder: about.Folder, Number: about.Number}
 	t.Plan, err = trainer.NewPlan(trainer.Plan{
 		Settings: about.Settings,
@@ -133,6 +135,7 @@ func ReadTrained(folder string) (*Trained, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	tensors, err := os.ReadFile(filepath.Join(folder, TensorsFile))
 	if err == nil {
 		t.Values, err = t.Plan.ReadTrained(tensors)
@@ -148,5 +151,5 @@ func writeJSON(file string, value any) error {
 	return durable.WriteFile(file, append(text, '\n'), 0o600)
 }
 
-// Folder is where the results of a study are, in a home.
+// Folder returns the folder in a home that has the results of a study.
 func Folder(home, study string) string { return filepath.Join(home, "results", study) }

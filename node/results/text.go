@@ -10,7 +10,8 @@ import (
 	"consilium/model"
 )
 
-// Coefficients is a regression table for a terminal, empty without coefficients.
+// Coefficients formats a regression table for a terminal, with z statistics for a binary outcome and t statistics otherwise. It
+// returns "" for an empty list.
 func Coefficients(list []model.Coefficient, binary bool) string {
 	if len(list) == 0 {
 		return ""
@@ -40,7 +41,7 @@ func probability(p float64) string {
 	return fmt.Sprintf("%.4f", p)
 }
 
-// Number is a figure of a model; nil is none.
+// Number formats a metric of a model, or a dash for nil.
 func Number(x *float64) string {
 	if x == nil {
 		return "–"
@@ -51,7 +52,7 @@ func Number(x *float64) string {
 	return fmt.Sprintf("%.4f", *x)
 }
 
-// Metrics is "accuracy 0.8100  loss 0.4210".
+// Metrics formats metrics on one line, in the order of their names: "accuracy 0.8100", "loss 0.4210" and so on.
 func Metrics(metrics map[string]float64) string {
 	var list []string
 	for name, value := range metrics {

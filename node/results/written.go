@@ -10,14 +10,17 @@ import (
 	"consilium/model/analysis"
 )
 
-// Checked compares answers that were recomputed from a study's final state with those that the study has left in a folder. Another
-// version of the program may have found other figures from it. Such an answer is refused, and its files stay.
+// Checked compares answers that were recomputed from a study's final state with those in the folder's results.json, which another
+// release may have written. An answer that contradicts the written one is replaced by a refusal, so that a study never has two sets
+// of figures. One that agrees loses the statistics of the whole fit (Glance) that the written one lacks.
 func Checked(folder string, answers []analysis.Answer) []analysis.Answer {
 	text, err := os.ReadFile(filepath.Join(folder, "results.json"))
 	var written struct{ Answers []any }
 	if err != nil || json.Unmarshal(text, &written) != nil || len(written.Answers) != len(answers) {
 		return answers
 	}
+
+	// A round trip through JSON gives the new answer the same generic form as the written one.
 	for i, a := range answers {
 		var anew any
 		if text, err := json.Marshal(a); err == nil && json.Unmarshal(text, &anew) == nil && !contradicts(anew, written.Answers[i]) {
@@ -38,7 +41,8 @@ func hasGlance(answer any, name string) bool {
 	return has
 }
 
-// contradicts reports whether values differ that both have. The last digits may: not every version adds in one order.
+// contradicts reports whether two decoded JSON values differ, ignoring members that only one of two objects has. Numbers may differ
+// by rounding, because releases add in different orders.
 func contradicts(a, b any) bool {
 	switch b := b.(type) {
 	case map[string]any:

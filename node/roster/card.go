@@ -16,8 +16,8 @@ import (
 	"consilium/node/identity"
 )
 
-// Card introduces a hospital to the person who puts a roster together. It is signed with the key that it names, so that no
-// hospital can use another one's key.
+// Card introduces a hospital to the person who puts a roster together. It is self-signed, which proves that the hospital has the
+// private key.
 type Card struct {
 	Name      string   `toml:"name" json:"name"`
 	Key       string   `toml:"key" json:"key"`             // Ed25519, base64
@@ -152,6 +152,7 @@ func (m Member) validate() (ed25519.PublicKey, error) {
 	return key, nil
 }
 
+// appendMember appends the encoding of a member that cards and rosters sign. Every field has a length prefix, so it is unambiguous.
 func appendMember(dst []byte, m Member) []byte {
 	dst = appendString(appendString(appendString(dst, m.Name), m.Key), m.Role)
 	dst = binary.BigEndian.AppendUint32(dst, uint32(len(m.Addresses)))

@@ -30,7 +30,7 @@ func (r *Roster) Successor(cards []Card, liars, dropouts int) (*Roster, error) {
 	return r.SuccessorOf(members, liars, dropouts)
 }
 
-// SuccessorOf does the same with members whose cards were verified before.
+// SuccessorOf is like Successor, for members whose cards were verified before. If only addresses change, the Paillier key stays.
 func (r *Roster) SuccessorOf(members []Member, liars, dropouts int) (*Roster, error) {
 	next, err := r.successor(members, liars, dropouts)
 	if err != nil {
@@ -48,6 +48,8 @@ func (r *Roster) successor(members []Member, liars, dropouts int) (*Roster, erro
 	if err != nil {
 		return nil, err
 	}
+
+	// Past is a flat list, so this roster joins it without its own past, which would otherwise double with every epoch.
 	alone := *r
 	alone.Past = nil
 	text, err := alone.Encode()
@@ -103,8 +105,11 @@ func (r *Roster) Consent(home string, id *identity.Identity) error {
 	if !ok {
 		return fmt.Errorf("this hospital's key %s is not in the roster of epoch %d", identity.Fingerprint(id.Public()), r.Before.Epoch)
 	}
+
 	hash := r.Hash()
 	known, err := Consented(home, r.Before)
+
+	// The consent is on disk before it is signed, so that no crash lets this hospital sign for two successors.
 	switch {
 	case err != nil:
 		return err
@@ -119,6 +124,7 @@ func (r *Roster) Consent(home string, id *identity.Identity) error {
 	return nil
 }
 
+// consent adds or replaces a member's consent, and keeps the list in the order of the epoch before.
 func (r *Roster) consent(s Signature) {
 	r.Consents = slices.DeleteFunc(r.Consents, func(old Signature) bool { return old.Member == s.Member })
 	r.Consents = append(r.Consents, s)
@@ -183,6 +189,7 @@ func (r *Roster) Unsigned() ([]string, error) {
 	if r.Before == nil {
 		return r.unsigned(signed), nil
 	}
+
 	if missing, err := r.Before.Unsigned(); err != nil || len(missing) > 0 {
 		return nil, errors.Join(fmt.Errorf("epoch %d is not signed by %v", r.Before.Epoch, missing), err)
 	}
@@ -190,6 +197,7 @@ func (r *Roster) Unsigned() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var missing []string
 	if len(signed) < r.Thresholds().Quorum() {
 		missing = r.unsigned(signed)

@@ -98,9 +98,9 @@ func (r *Roster) AddEndorsement(p protocol.Party, endorsement []byte) error {
 	return nil
 }
 
-// TookPart refuses to sign for a key that this hospital did not help to make: its author could know the factors. The ceremony
-// itself lets a home consent to the roster with its key. Where only some members hold the key, TookPart demands the endorsements
-// of all these holders instead.
+// TookPart returns an error if the roster claims a jointly made key that this hospital did not help to make, and whose author could
+// therefore know the factors. The evidence of taking part is the home's consent to this roster, which only the ceremony gives. Where
+// only some members hold the key, TookPart demands the endorsements of all these holders instead.
 func (r *Roster) TookPart(home string) error {
 	if !r.JointKey || r.OnlyMoves() { // the hospital may have signed for the key in an earlier epoch
 		return nil

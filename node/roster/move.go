@@ -56,6 +56,7 @@ func (r *Roster) CheckMove(m *Move) (protocol.Party, error) {
 	if m.Federation != r.Federation {
 		return 0, fmt.Errorf("the address was announced in the federation %.64q, and this is %s", m.Federation, r.Federation)
 	}
+
 	at := slices.IndexFunc(r.Members, func(member Member) bool { return member.Key == m.Key })
 	if at < 0 {
 		return 0, fmt.Errorf("the address was announced by a hospital that is not a member of %s", r.Federation)
@@ -66,10 +67,13 @@ func (r *Roster) CheckMove(m *Move) (protocol.Party, error) {
 			return 0, fmt.Errorf("an address of %s has %d bytes, and at most %d are allowed", member.Name, len(a), maxText)
 		}
 	}
+
 	signature, err := base64.StdEncoding.DecodeString(m.Signature)
 	if err != nil || !identity.Verify(member.PublicKey(), moveDomain, m.signed(), signature) {
 		return 0, fmt.Errorf("the address is said to be that of %s, which has not signed it", member.Name)
 	}
+
+	// The new addresses must pass the same checks as those on a card.
 	moved := member
 	moved.Addresses = m.Addresses
 	_, err = moved.validate()

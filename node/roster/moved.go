@@ -18,7 +18,7 @@ func (r *Roster) Settled() *Roster {
 // OnlyMoves reports whether only addresses differ from the epoch before.
 func (r *Roster) OnlyMoves() bool { return r.Before != nil && r.terms() == r.Before.terms() }
 
-// terms returns what hospitals agree on when they take part in a study: all but the epoch and the addresses.
+// terms returns a hash of what hospitals agree on when they take part in a study: the roster without its epoch and its addresses.
 func (r *Roster) terms() protocol.Hash {
 	same := *r
 	same.Epoch, same.Previous, same.Members = 0, "", slices.Clone(r.Members)
@@ -28,7 +28,8 @@ func (r *Roster) terms() protocol.Hash {
 	return same.Hash()
 }
 
-// keepKey copies the Paillier key of the epoch before, if the members that hold its shares are the same.
+// keepKey copies the Paillier key of the epoch before, if the roster would then differ from that epoch only in addresses. After any
+// other change of members or thresholds, the federation needs a new key.
 func (r *Roster) keepKey() {
 	same := *r
 	same.Paillier, same.InsecureTestKey, same.JointKey = r.Before.Paillier, r.Before.InsecureTestKey, r.Before.JointKey

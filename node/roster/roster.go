@@ -27,9 +27,9 @@ type Roster struct {
 	Federation string `toml:"federation"`
 	Epoch      uint64 `toml:"epoch"`
 	Previous   string `toml:"previous"`           // hash of the roster of the epoch before, empty for epoch 1
-	Liars      int    `toml:"liars"`              // f
-	Dropouts   int    `toml:"dropouts"`           // c
-	Threshold  int    `toml:"threshold"`          // k, for people: it follows from the others
+	Liars      int    `toml:"liars"`              // f: members that may be Byzantine
+	Dropouts   int    `toml:"dropouts"`           // c: further members that may be offline
+	Threshold  int    `toml:"threshold"`          // k: openings that reconstruct a sum; it follows from n and f
 	Paillier   string `toml:"paillier,omitempty"` // public part of the key for scheme paillier, base64; the first members hold its shares
 	// JointKey means that the members made the key together, and no dealer did. Each member signs that it took part.
 	JointKey bool `toml:"joint_key,omitempty"`
@@ -92,12 +92,14 @@ func (r *Roster) Validate() error {
 		return fmt.Errorf("threshold %d: %d hospitals with %d liars and %d dropouts have threshold %d", r.Threshold, len(r.Members),
 			r.Liars, r.Dropouts, k)
 	}
+
 	if _, err := r.PaillierKey(); err != nil {
 		return err
 	}
 	if err := r.validateJoint(); err != nil {
 		return err
 	}
+
 	names, keys := map[string]bool{}, map[string]string{}
 	for _, m := range r.Members {
 		if _, err := m.validate(); err != nil {
@@ -188,6 +190,7 @@ func (r *Roster) Merge(other *Roster) error {
 	return nil
 }
 
+// add adds or replaces a member's signature, and keeps the list in the order of the members.
 func (r *Roster) add(s Signature) {
 	r.Signatures = slices.DeleteFunc(r.Signatures, func(old Signature) bool { return old.Member == s.Member })
 	r.Signatures = append(r.Signatures, s)
@@ -204,6 +207,7 @@ func (r *Roster) Find(key ed25519.PublicKey) (protocol.Party, bool) {
 	return 0, false
 }
 
+// number returns the number of the member with a name, or 0.
 func (r *Roster) number(name string) protocol.Party {
 	return protocol.Party(1 + slices.IndexFunc(r.Members, func(m Member) bool { return m.Name == name }))
 }

@@ -21,7 +21,7 @@ import (
 // cutFile, beside a copy of a table, describes the snapshot.
 const cutFile = "cut.json"
 
-// Cut says when a snapshot was taken, and how it is related to earlier ones.
+// Cut describes a snapshot of the table: when it was taken, and how it is related to earlier ones.
 type Cut struct {
 	Date    time.Time         `json:"date"`
 	Name    string            `json:"name"`              // of the table; it stays when the files have other names
@@ -30,13 +30,14 @@ type Cut struct {
 	Changed int               `json:"changed,omitempty"` // patients that differ from Before, if they are few
 	Files   string            `json:"files,omitempty"`   // folder in which the paths of file variables begin
 	Reader  int               `json:"reader,omitempty"`  // version of the rules by which the rows are read; 0 up to release 0.2.0
-	Known   map[uint64]uint64 `json:"known,omitempty"`   // numbers of patients from earlier snapshots, by those of their rows
+	Known   map[uint64]uint64 `json:"known,omitempty"`   // each patient's number in earlier snapshots, by the number of the present row
 }
 
 // currentReader is the version of the rules by which this release finds the patients in a file.
 const currentReader = 1
 
-// Renumber gives patients the numbers that they had in earlier snapshots.
+// Renumber replaces, in place, the numbers of rows by those that the same patients had in earlier snapshots. A row's number is a hash
+// of its cells, so without this a corrected value would make a new patient.
 func (c *Cut) Renumber(patients []uint64) {
 	for i, patient := range patients {
 		if known, ok := c.Known[patient]; ok {
@@ -48,6 +49,7 @@ func (c *Cut) Renumber(patients []uint64) {
 // cutsFile names the latest snapshot of each table that a home has seen.
 const cutsFile = "cuts.json"
 
+// cuts is the content of cutsFile.
 type cuts struct {
 	Current string            `json:"current"` // name of the table for studies that name none
 	Latest  map[string]string `json:"latest"`  // hash of its last snapshot, by name
@@ -88,7 +90,7 @@ func Add(ctx context.Context, home, file string) (Added, error) {
 	return takeIn(ctx, home, file, true)
 }
 
-// takeIn takes in a table. current makes it the one for studies that name no table.
+// takeIn imports a table as a snapshot. current makes it the one for studies that name no table.
 func takeIn(ctx context.Context, home, file string, current bool) (a Added, err error) {
 	export, err := loadExport(ctx, home, file)
 	if err != nil {
@@ -101,12 +103,16 @@ func takeIn(ctx context.Context, home, file string, current bool) (a Added, err 
 	if err := os.MkdirAll(filepath.Join(home, Folder), 0o700); err != nil {
 		return a, err
 	}
+
+	// A new export of the current table keeps that table's name, whatever its file is called, so that it is compared with its
+	// predecessor.
 	name := sourceOf(home, file)
 	if current && all.Current != "" {
 		name = all.Current
 	} else {
 		name = all.nameOf(home, name, export)
 	}
+
 	a, err = export.cut(home, name, all.predecessor(home, name))
 	if err != nil {
 		return a, err
@@ -115,6 +121,7 @@ func takeIn(ctx context.Context, home, file string, current bool) (a Added, err 
 		return a, err
 	}
 	a.Folder = export.summary
+
 	if all.Latest[name] = a.Table.Hash; current {
 		all.Current = name
 	}
@@ -221,7 +228,9 @@ func loadFrom(ctx context.Context, m *table.Mapping, how []byte) (*export, error
 	return e, nil
 }
 
-// cut finds or makes the snapshot that studies use after this export. latest is the hash of the last snapshot, or empty.
+// cut returns the snapshot that studies use after this export, and makes it unless an existing one has the same content. It counts
+// the patients who differ from the last snapshot that a study used, because a small difference allows a differencing attack. latest
+// is the hash of the table's last snapshot, or "" for a table without history.
 func (e *export) cut(home, name, latest string) (a Added, err error) {
 	first := Cut{Date: time.Now().UTC().Truncate(time.Second), Name: name, Export: e.hash, Reader: currentReader}
 	if latest == "" {
@@ -229,10 +238,13 @@ func (e *export) cut(home, name, latest string) (a Added, err error) {
 		a.Table, err = e.keep(home, first)
 		return a, err
 	}
+
 	last, err := tableOf(home, latest)
 	if err != nil || last.Hash == e.hash || last.Cut.Export == e.hash {
 		return Added{Table: last}, err
 	}
+
+	// Nothing was revealed about a snapshot that no study has used, so the comparison is with the one before it.
 	if !began(home, last.Hash) {
 		if last.Cut.Before == "" { // no study has used this table
 			return e.cut(home, name, "")
@@ -245,6 +257,7 @@ func (e *export) cut(home, name, latest string) (a Added, err error) {
 			last = used
 		}
 	}
+
 	before, err := last.lines()
 	if err != nil && last.Cut.Reader == 0 && !errors.Is(err, fs.ErrNotExist) {
 		// An earlier release took in a damaged workbook. It cannot be compared, and must not keep its replacement out.
@@ -255,6 +268,8 @@ func (e *export) cut(home, name, latest string) (a Added, err error) {
 	if err != nil {
 		return a, err
 	}
+
+	// cut.Next matches the patients of both snapshots. If most have no match, this is another table, which starts without history.
 	known, changes := cut.Next(before, e.lines)
 	if changes.Another {
 		return e.cut(home, name, "")
@@ -325,6 +340,7 @@ func removeUnused(home string, all *cuts) error {
 	for _, hash := range all.Latest {
 		used[hash] = true
 	}
+
 	copies, err := os.ReadDir(filepath.Join(home, Folder))
 	for _, copied := range slices.DeleteFunc(copies, func(f fs.DirEntry) bool { return !f.IsDir() || used[f.Name()] }) {
 		info, gone := copied.Info()
@@ -335,8 +351,8 @@ func removeUnused(home string, all *cuts) error {
 	return err
 }
 
-// Few warns that comparing answers over this table with earlier ones could reveal patients' values. It returns "" if that is not
-// so.
+// Few returns a warning if so few patients have changed that comparing answers over this snapshot with earlier ones could reveal
+// their values, and otherwise "".
 func (c Cut) Few() string {
 	if c.Changed == 0 {
 		return ""

@@ -67,6 +67,7 @@ func (t Table) Mapping() (*table.Mapping, error) {
 	return m, nil
 }
 
+// storage tells the reader of tables which release's rules apply to this snapshot, so that a study keeps the rows that it began with.
 func (t Table) storage() table.Storage {
 	switch {
 	case t.Cut.Reader > 0:
@@ -77,6 +78,8 @@ func (t Table) storage() table.Storage {
 	return table.StoredEarlier
 }
 
+// hashOf returns the hash that names a snapshot. how is the text of table.toml, whose length comes first to separate it from the
+// rows.
 func hashOf(how, rows []byte) string {
 	digest := sha256.New()
 	fmt.Fprintf(digest, "%d\n%s", len(how), how)
@@ -84,7 +87,8 @@ func hashOf(how, rows []byte) string {
 	return fmt.Sprintf("%x", digest.Sum(nil))
 }
 
-// writeTable keeps a copy. If there is one that no study has used, it is compared with the table in c instead.
+// writeTable saves a snapshot under its hash. If that exists already, it is reused, and its description is replaced by c unless a
+// study has begun with it.
 func writeTable(home, file string, how, rows []byte, c Cut) (t Table, err error) {
 	hash := hashOf(how, rows)
 	text, err := json.Marshal(c)
@@ -97,12 +101,15 @@ func writeTable(home, file string, how, rows []byte, c Cut) (t Table, err error)
 		}
 		return t, err
 	}
+
 	t = Table{
 		Hash:   hash,
 		Folder: filepath.Join(home, Folder, hash),
 		File:   file,
 		Cut:    c,
 	}
+
+	// The folder is filled under another name and then renamed, so that a crash leaves no partial snapshot under the hash.
 	half := t.Folder + ".half"
 	if err := errors.Join(os.RemoveAll(half), os.MkdirAll(half, 0o700)); err != nil {
 		return t, err
@@ -118,7 +125,8 @@ func writeTable(home, file string, how, rows []byte, c Cut) (t Table, err error)
 	return t, errors.Join(err, durable.SyncDir(filepath.Join(home, Folder)))
 }
 
-// findTable finds the rows, and the text that says how they are read.
+// findTable returns the mapping that says where the rows are and how they are read, and the text of its table.toml, if it has one.
+// file is a table.toml, or rows to read by the home's table.toml, or "" for the source that the home names there or in config.toml.
 func findTable(home, file string) (m *table.Mapping, how []byte, err error) {
 	mapping := filepath.Join(home, table.MappingFile)
 	if strings.EqualFold(filepath.Ext(file), ".toml") {
@@ -157,8 +165,8 @@ func sourceOf(home, file string) string {
 	return m.Path()
 }
 
-// Source returns the table that a study started by hand is taken from: file, if it is given. Otherwise it is the latest snapshot,
-// which has no name, or what the home names. Source returns "" if there is none.
+// Source returns the file from which a study that is started by hand takes its table: file if that is given, and otherwise the source
+// that the home names. It returns "" if the home has a current snapshot, which is then used, or no table at all.
 func Source(home, file string) (string, error) {
 	all, err := readCuts(home)
 	if err != nil || file != "" || all.Current != "" {
@@ -199,6 +207,7 @@ func Current(ctx context.Context, home string) (Table, error) {
 	if err != nil || t.File != cutRows {
 		return t, err
 	}
+
 	// Release 0.1.0 left out patients, so the whole table is taken in again. If it cannot be read, the old rows are used.
 	file := all.Current
 	if file == filepath.Join(home, Folder) {
@@ -238,8 +247,8 @@ const tableFile = "table"
 // readerFile, beside it, exists if a release after 0.2.0 began the study.
 const readerFile = "table-reader"
 
-// For returns the snapshot that a study began with. A study that has not begun gets the latest snapshot of file, or of the home's
-// table.
+// For returns the snapshot that a study began with, given the study's folder. A study that has not begun gets a snapshot of file, or
+// else the home's current one.
 func For(ctx context.Context, home, study, file string) (t Table, began bool, err error) {
 	hash, err := os.ReadFile(filepath.Join(study, tableFile))
 	switch {
@@ -263,7 +272,8 @@ func For(ctx context.Context, home, study, file string) (t Table, began bool, er
 	return t, false, err
 }
 
-// Look returns the snapshot that a home would have if it took in this table. It writes nothing.
+// Look is a dry run of an import: it returns the snapshot that a home would have of this table, and writes nothing. began reports
+// whether the study with the given folder has begun.
 func Look(ctx context.Context, home, study string, m *table.Mapping) (t Table, began bool, err error) {
 	all, err := readCuts(home)
 	if err != nil {
@@ -274,11 +284,14 @@ func Look(ctx context.Context, home, study string, m *table.Mapping) (t Table, b
 		return t, false, err
 	}
 	e.seen = m
+
 	name := all.Current
 	if name == "" {
 		name = all.nameOf(home, sourceOf(home, ""), e)
 	}
 	a, err := e.cut(home, name, all.predecessor(home, name))
+
+	// Rows that the home has already are read by the rules of the release that took their snapshot.
 	if latest, wrong := tableOf(home, all.Latest[name]); wrong == nil && latest.holds(e.rows) {
 		a.Table.Cut.Reader = latest.Cut.Reader
 	}
@@ -299,6 +312,7 @@ func (t Table) Begin(study string) error {
 		return err
 	}
 
+	// Only a new study gets readerFile. One that an earlier release began has to stay recognisable by its absence.
 	if _, err := os.Stat(filepath.Join(study, tableFile)); errors.Is(err, fs.ErrNotExist) {
 		if err := durable.WriteFile(filepath.Join(study, readerFile), fmt.Append(nil, currentReader), 0o600); err != nil {
 			return err
