@@ -76,6 +76,7 @@ func printRootHelp(w io.Writer, root *cobra.Command, all bool) {
 
 	root.InitDefaultHelpFlag()
 	fmt.Fprintf(w, "\nFlags:\n%s\n`hospital-node help COMMAND` explains a command.", root.LocalFlags().FlagUsages())
+
 	if !all {
 		fmt.Fprint(w, " `hospital-node help all` adds the advanced ones.")
 	}

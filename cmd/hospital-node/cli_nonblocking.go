@@ -73,9 +73,13 @@ func (a *app) surviveHangup() {
 	if _, steady := a.stderr.(*nonBlockingWriter); steady {
 		return
 	}
-	if a.stderr == os.Stderr { // tests read what is written at once
+
+	// Resetting screenOnce makes the screen anew, on the new writer. Tests have a stderr of their own, which they read at once.
+	if a.stderr == os.Stderr {
 		a.stderr, a.screenOnce = newNonBlockingWriter(a.stderr), sync.Once{}
 	}
+
+	// Catching these signals is what keeps them from ending the process.
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGHUP, syscall.SIGPIPE)
 	go func() {

@@ -177,7 +177,7 @@ func (a *app) writeDocument(command string, fields any, err error) error {
 		if encodeErr != nil {
 			return encodeErr
 		}
-		if len(more) > 2 {
+		if len(more) > 2 { // more than "{}"
 			out = slices.Concat(out[:len(out)-1], []byte(","), more[1:])
 		}
 	}
@@ -262,6 +262,7 @@ func exitCode(err error) int {
 	return exitFailed
 }
 
+// as reports whether err wraps an error of type T.
 func as[T error](err error) bool {
 	var target T
 	return errors.As(err, &target)
@@ -277,6 +278,8 @@ func mistypedCommand(group *cobra.Command, args []string) string {
 	for i := 0; i < len(args); i++ {
 		switch name, isFlag := strings.CutPrefix(args[i], "--"); {
 		case isFlag:
+			// The next word is the flag's value, unless that follows "=" or the flag needs none. An unknown flag is taken to have
+			// one.
 			if known := group.Flags().Lookup(name); !strings.Contains(name, "=") && (known == nil || known.NoOptDefVal == "") {
 				i++
 			}

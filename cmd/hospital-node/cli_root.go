@@ -48,6 +48,8 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if err != nil {
 		code = a.fail(command, args, err)
 	}
+
+	// A node's log is buffered (see surviveHangup), and has to be flushed before the process exits.
 	if w, steady := a.stderr.(*nonBlockingWriter); steady {
 		w.end()
 	}
@@ -80,6 +82,7 @@ func newRoot(a *app) *cobra.Command {
 			return a.helpOrFail(cmd, args)
 		},
 	}
+
 	root.SetOut(a.stdout)
 	root.SetErr(a.stderr)
 	root.CompletionOptions.HiddenDefaultCmd = true
@@ -89,6 +92,7 @@ func newRoot(a *app) *cobra.Command {
 	root.PersistentFlags().BoolVar(&a.quiet, "quiet", false, "results only, no progress")
 	root.PersistentFlags().BoolVar(&a.verbose, "verbose", false, "log more on standard error")
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return &usageError{flagHint(cmd, a.args, err)} })
+
 	root.AddCommand(
 		newDemo(a), newSim(a), newReproduce(a), newTestnet(a), newData(a), newModel(a), newBackup(a), newRestore(a), newAddress(a),
 		newFound(a), newJoin(a), newCode(a), newConfirm(a), newInvite(a), newRemove(a),
@@ -160,6 +164,7 @@ func fromEnvironment(flags *pflag.FlagSet, lookup func(string) (string, bool)) e
 		if f.Changed || !set || f.Name == "help" || f.Name == "version" { // images often define a variable with their version
 			return
 		}
+
 		values := []string{value}
 		if _, several := f.Value.(pflag.SliceValue); several {
 			values = strings.Split(value, ",")

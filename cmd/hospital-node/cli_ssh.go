@@ -83,6 +83,8 @@ func (a *app) runRemoteCommand(ctx context.Context, home, person, typed string) 
 func (a *app) parseRemoteCommand(typed string) (command string, rest []string, err error) {
 	parser := shellwords.NewParser()
 	words, err := parser.Parse(typed)
+
+	// The parser stops at a shell operator such as ; or |, and Position is then its index.
 	if err == nil && parser.Position >= 0 {
 		err = errors.New("it has several commands")
 	}

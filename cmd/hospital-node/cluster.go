@@ -104,6 +104,7 @@ func makeRoster(a *app, f *clusterNewFlags) (*clusterReport, error) {
 	if err != nil {
 		return nil, &usageError{err}
 	}
+
 	if err := checkUnused(f.out); err != nil {
 		return nil, err
 	}
@@ -147,8 +148,8 @@ func signers(r *roster.Roster) string {
 		len(r.Before.Members), r.Before.Epoch)
 }
 
-// openingThreshold returns how many hospitals open a sum, with the roster's key or without it. curious is how many may collude before the
-// key is known to them.
+// openingThreshold returns the number k of hospitals that reconstruct a sum, by the roster's Paillier key if withKey is set and there
+// is one, and otherwise by secret sharing. curious is the size of the largest coalition that can still decrypt nothing by itself.
 func openingThreshold(r *roster.Roster, withKey bool) (k, curious int) {
 	k = r.Thresholds().Openings()
 	key, err := r.PaillierKey()
@@ -156,19 +157,23 @@ func openingThreshold(r *roster.Roster, withKey bool) (k, curious int) {
 		return k, k - 1
 	}
 	k = key.Threshold()
-	if r.JointKey { // this many could factor N if they kept what they drew for it
+
+	// Distributed key generation needs an honest majority: half of the holders could factor the modulus, if they kept their
+	// randomness.
+	if r.JointKey {
 		return k, min(k-1, (key.Holders()-1)/2)
 	}
 	return k, k - 1
 }
 
-// maxColluders returns how many hospitals may collude, whatever the scheme.
+// maxColluders returns the size of the largest coalition that learns nothing finer than a sum over two other hospitals, under every
+// scheme without packing.
 func maxColluders(r *roster.Roster) int {
 	k, curious := openingThreshold(r, true)
 	return min(curious, scheme.Colluders(k, 1, r.Thresholds().SmallestSet()))
 }
 
-// schemesOf returns the schemes that tolerate what a roster promises.
+// schemesOf reports for each scheme whether it tolerates the faults of t, and the smallest federation in which it would.
 func schemesOf(t protocol.Thresholds) []schemeReport {
 	list := make([]schemeReport, len(sumSchemes))
 	for i, name := range sumSchemes {
@@ -193,12 +198,15 @@ func printTolerance(a *app, r *roster.Roster) {
 		printOutboundOnly(a, r)
 		return
 	}
+
 	a.printf("%s\n%s", study.Readers(t.SmallestSet(), maxColluders(r)), study.Dropouts(t))
 	if t.Liars == 0 {
 		a.printf(" This federation tolerates crashes and lost connections, but no dishonest hospital.\n")
 	} else {
 		a.printf(" This federation tolerates %s.\n", words.Count(t.Liars, "dishonest hospital"))
 	}
+
+	// Traffic grows with the tolerated dropouts, so it is compared with that of the same federation tolerating one.
 	if few, values := (protocol.Thresholds{
 		Parties:  t.Parties,
 		Liars:    t.Liars,
@@ -211,6 +219,7 @@ func printTolerance(a *app, r *roster.Roster) {
 			a.printf("Programs and questions do not pay that: they send 8 MB, and up to 4 MB more after a dropout.\n")
 		}
 	}
+
 	if why, flags := describeHolderLimit(t); why != "" {
 		a.printf("%s To use it, make the roster with %s.\n", why, flags)
 	}
@@ -224,7 +233,7 @@ func printTolerance(a *app, r *roster.Roster) {
 	}
 }
 
-// printOutboundOnly prints what members need whom no other hospital can dial.
+// printOutboundOnly points out that members without an address need a relay, if there are at least two of them.
 func printOutboundOnly(a *app, r *roster.Roster) {
 	var names []string
 	for _, m := range r.Members {

@@ -54,6 +54,8 @@ func describeHolderLimit(t protocol.Thresholds) (why, flags string) {
 
 	why = fmt.Sprintf("Scheme paillier cannot tolerate %d of %d hospitals being dishonest or offline: only %d hold its key, and %d of "+
 		"them must decrypt.", t.Missing(), t.Parties, scheme.Holders(t), scheme.HolderThreshold(t))
+
+	// The advice keeps as many Byzantine hospitals as the holders can tolerate, and then as many dropouts.
 	liars := t.Liars
 	for scheme.MostDropouts(protocol.SchemePaillier, t.Parties, liars) < 0 {
 		liars--

@@ -73,7 +73,7 @@ func newClusterKeygen(a *app) *cobra.Command {
 	return cmd
 }
 
-// takeRoster reads the optional argument.
+// takeRoster sets f.roster to the command's optional argument, or to "".
 func (f *keygenFlags) takeRoster(cmd *cobra.Command, args []string) error {
 	if len(args) > 1 {
 		return oneFile(cmd, args)
@@ -322,7 +322,7 @@ type keygenProgress struct {
 	first keygen.Progress // of the search, in this process
 	since time.Time       // of the search
 	last  keygen.Progress
-	told  int // products that were shown
+	told  int // candidates for the modulus at the last printed line
 }
 
 var stageTexts = map[keygen.Stage]string{

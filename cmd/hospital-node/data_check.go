@@ -164,6 +164,7 @@ func findMapping(f *dataCheckFlags) (*table.Mapping, error) {
 	return m, err
 }
 
+// withoutMapping returns the default mapping for a table that has no table.toml: that of --data, or else the one in config.toml.
 func withoutMapping(f *dataCheckFlags) (*table.Mapping, error) {
 	if f.data != "" {
 		return &table.Mapping{Folder: f.home}, nil

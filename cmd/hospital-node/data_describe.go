@@ -95,6 +95,7 @@ func runDataDescribe(ctx context.Context, a *app, f *dataDescribeFlags) (*dataDe
 	return r, err
 }
 
+// describeData drafts table.toml and, without --dictionary, dictionary.toml. It overwrites neither.
 func describeData(ctx context.Context, _ *app, f *dataDescribeFlags) (*dataDescribeReport, error) {
 	files := []string{filepath.Join(f.out, table.MappingFile)}
 	var d *table.Dictionary
@@ -106,12 +107,14 @@ func describeData(ctx context.Context, _ *app, f *dataDescribeFlags) (*dataDescr
 	} else {
 		files = append(files, filepath.Join(f.out, table.DictionaryFile))
 	}
+
 	for _, file := range files {
 		if _, err := account.Access(f.out, func(string) (fs.FileInfo, error) { return os.Lstat(file) }); err == nil {
 			return nil, &usageError{fmt.Errorf("%s is there already: name another folder with --out, or --dictionary when that is "+
 				"the study's", file)}
 		}
 	}
+
 	m, err := table.MappingOf(f.file)
 	if err != nil {
 		return nil, &usageError{err}
@@ -119,8 +122,10 @@ func describeData(ctx context.Context, _ *app, f *dataDescribeFlags) (*dataDescr
 	if err := m.In(f.out); err != nil {
 		return nil, err
 	}
+
+	// The folder has to exist first, because the mapping's paths lead through it. If it is new, a failure removes it again.
 	_, missing := account.Access(f.out, os.Stat)
-	if err := account.Do(f.out, func() error { return os.MkdirAll(f.out, 0o700) }); err != nil { // the mapping's paths lead through it
+	if err := account.Do(f.out, func() error { return os.MkdirAll(f.out, 0o700) }); err != nil {
 		return nil, &usageError{err}
 	}
 	draft, err := table.Describe(ctx, m, d)
@@ -130,6 +135,7 @@ func describeData(ctx context.Context, _ *app, f *dataDescribeFlags) (*dataDescr
 		}
 		return nil, &usageError{err}
 	}
+
 	for i, text := range []string{draft.Table, draft.Dictionary}[:len(files)] {
 		if err := account.Do(f.out, func() error { return os.WriteFile(files[i], []byte(text), 0o600) }); err != nil {
 			return nil, err

@@ -109,7 +109,7 @@ func getFile(ctx context.Context, file fetch.File, folder string, timeout time.D
 	return result, err
 }
 
-// filesToGet checks the arguments.
+// filesToGet validates the flags, and returns the files of the named data set, with their URLs at the mirror if there is one.
 func filesToGet(f *dataGetFlags) ([]fetch.File, error) {
 	files, ok := fetch.Set(f.name)
 	switch {

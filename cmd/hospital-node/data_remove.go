@@ -168,6 +168,7 @@ func listSnapshots(ctx context.Context, f *dataRemoveFlags) ([]*listedSnapshot, 
 	for _, t := range stored {
 		s := &listedSnapshot{Table: t.Hash, Taken: t.Cut.Date, Current: t.Hash == current, NeededBy: []string{}, stored: t}
 		for _, study := range open {
+			// A study that has not begun will read the current snapshot.
 			if study.table == t.Hash || !study.began && s.Current {
 				s.NeededBy = append(s.NeededBy, study.name)
 			}
@@ -200,6 +201,8 @@ func openStudies(ctx context.Context, f *dataRemoveFlags) ([]*recordedStudy, err
 		return nil, err
 	}
 
+	// A study that was never proposed was started by hand, and only --abandon closes it. A proposed one is closed if the running node
+	// does not list it as open.
 	return slices.DeleteFunc(recordedStudies(events, settings.Name), func(s *recordedStudy) bool {
 		switch {
 		case s.ended || !s.approved && !s.began:
@@ -225,7 +228,7 @@ func recordedStudies(events []record.Event, hospital string) (all []*recordedStu
 
 		switch own := e.Hospital == hospital; {
 		case e.Kind == record.Asked:
-			s.proposed, s.approved = true, s.approved || own
+			s.proposed, s.approved = true, s.approved || own // proposing a study approves it
 		case e.Kind == record.Answered && own:
 			s.approved, s.ended = e.Answer == "yes", e.Answer != "yes"
 		case e.Kind == record.Began:

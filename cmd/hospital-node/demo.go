@@ -103,6 +103,8 @@ func (f *demoFlags) read(cmd *cobra.Command, tables []string) (warnings []string
 		f.Faults = append(f.Faults, "kill:"+drop)
 	}
 	f.ask.Tables = tables
+
+	// `demo --hospitals 2` becomes a regression on secret shares, with a default question.
 	if f.isTwoParty(cmd) {
 		f.ask.Reveal = study.RevealCoefficients
 	}
@@ -174,7 +176,7 @@ func (f *demoFlags) isTwoParty(cmd *cobra.Command) bool {
 		!cmd.Flags().Changed("task") && !cmd.Flags().Changed("scheme") && f.Model == "" && len(f.Faults) == 0
 }
 
-// typedFlags repeats the flags that were set, without some.
+// typedFlags returns the flags that were set, other than those in except, as words of a command line that repeats the run.
 func typedFlags(cmd *cobra.Command, except ...string) []string {
 	var list []string
 	cmd.Flags().Visit(visitor(&list, except))
@@ -204,10 +206,12 @@ func runDemo(ctx context.Context, a *app, f *demoFlags) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	report, err := testnet.Demo(ctx, f.DemoOptions, opt)
 	if ctx.Err() != nil {
 		err = errors.New("interrupted; all hospitals were stopped")
 	}
+
 	if report != nil {
 		report.Replay = strings.Join(append([]string{"hospital-node demo"}, f.chosen...), " ")
 	}
@@ -237,7 +241,7 @@ func (a *app) demoReportFolder() string {
 	return folder
 }
 
-// testnetProgress returns what shows the events of a testnet.
+// testnetProgress returns a printer for the events of a testnet, which updates one line in place on a terminal.
 func (a *app) testnetProgress() *testnet.Progress {
 	p := &testnet.Progress{Tell: a.progressf}
 	if a.live() {
@@ -262,6 +266,7 @@ func (a *app) testnetOptions(out string, tell func(testnet.Event)) (testnet.Opti
 	return opt, nil
 }
 
+// visitor returns a function for FlagSet.Visit that appends each flag with its values to list, quoted for a shell.
 func visitor(list *[]string, except []string) func(*pflag.Flag) {
 	return func(flag *pflag.Flag) {
 		if slices.Contains(except, flag.Name) {

@@ -104,6 +104,7 @@ func runAsk(ctx context.Context, a *app, f *demoFlags) (any, error) {
 		defer os.RemoveAll(folder)
 		f.ask.Study = filepath.Join(folder, proposal.StudyFile)
 	}
+
 	answers, page, err := ask(ctx, a, f)
 	if ctx.Err() != nil {
 		err = errors.New("interrupted; all hospitals were stopped")
@@ -118,17 +119,19 @@ func runAsk(ctx context.Context, a *app, f *demoFlags) (any, error) {
 		a.printf("%s", answers.Text(page.Dictionary))
 	}
 	if err == nil {
+		// If some questions were refused, the command fails, although the other answers are printed and saved.
 		if without := job.Unanswered(answers.Answers); without != nil {
 			err = &kindError{without, kindRefused}
 		}
 	}
+
 	if answers == nil {
 		return nil, err
 	}
 	return &askedReport{answers, titledAnswers(page)}, err
 }
 
-// askedReport has each answer with all that a program needs.
+// askedReport is the testnet's report, with its answers replaced by the fuller form that the clients read.
 type askedReport struct {
 	*testnet.AskReport
 	Answers []results.ForProgram `json:"answers"`
@@ -169,6 +172,7 @@ func unpackStudy(from io.Reader) (folder string, err error) {
 	return folder, nil
 }
 
+// ask reads the tables and questions, runs them on a testnet, and returns its report together with the page of the answers.
 func ask(ctx context.Context, a *app, f *demoFlags) (*testnet.AskReport, reports.Page, error) {
 	o, page, err := f.ask.Read(ctx, f.DemoOptions, a.progressf)
 	if err != nil {

@@ -35,10 +35,10 @@ type flagGroup struct {
 }
 
 type flagRule struct {
-	names   string // separated by spaces
-	acts    demoMode
-	refused demoMode
-	advice  string // for the modes in which it does not act
+	names   string   // separated by spaces
+	acts    demoMode // the modes in which the flags have an effect
+	refused demoMode // the modes in which they are an error
+	advice  string   // for the modes in which it does not act
 	// idle returns why the flag has no effect in spite of its mode, or "". It may be nil.
 	idle func(*demoFlags) string
 }

@@ -96,7 +96,7 @@ func parseSettings(list []string) (map[string]any, error) {
 	return all, nil
 }
 
-// training reads the tables that the program gets.
+// training turns the flags into the options of a testnet's training, and reads the tables that the program gets.
 func (f *demoFlags) training(ctx context.Context, a *app) (o testnet.TrainOptions, err error) {
 	o = testnet.TrainOptions{
 		Command: words.SplitCommand(f.program.command),
@@ -113,14 +113,18 @@ func (f *demoFlags) training(ctx context.Context, a *app) (o testnet.TrainOption
 	o.Program.Batch, o.Program.LocalSteps = f.program.batch, f.program.localSteps
 	o.Epsilon, o.Program.Sampling, o.Program.Clip = f.Privacy, f.program.sampling, f.program.clip
 	o.Program.Warmup, o.Program.Schedule, o.Program.Decay = f.program.warmup, f.program.schedule, f.program.decay
+
+	// As in a study file, the norm is a number or a word such as "auto".
 	if bound, err := strconv.ParseFloat(f.program.norm, 64); err == nil {
 		o.Program.NormKey = bound
 	} else if f.program.norm != "" {
 		o.Program.NormKey = f.program.norm
 	}
+
 	if o.Program.Settings, err = parseSettings(f.program.settings); err != nil {
 		return o, &usageError{err}
 	}
+
 	switch {
 	case f.ask.Levels != nil && f.hasEffect("levels"):
 		var read testnet.AskOptions
@@ -189,6 +193,8 @@ func printTraining(a *app, r *testnet.TrainReport) {
 			if p.Round == 0 {
 				when = "untrained"
 			}
+
+			// every is ⌈(len(evaluated)−1)/lines⌉, so about ten evenly spaced evaluations are printed, and always the last.
 			if every := max(1, (len(evaluated)-2+lines)/lines); i == len(evaluated)-1 || i%every == 0 {
 				a.printf("%-15s %s\n", when, results.Metrics(p.Metrics))
 			}

@@ -9,7 +9,8 @@
 //   - cli_*: what all commands share. Help, JSON documents, errors and exit codes (cli_output.go), the terminal (cli_screen.go),
 //     dropping root's privileges, and the restricted commands of SSH users.
 //   - home_*: `init`, `id`, `backup` and `restore`.
-//   - members_*: `found`, `join`, `invite`, `confirm`, `remove` and `address`. cluster*: the same by hand, with roster files.
+//   - members_*: `found` and `join` (members_join.go); `invite`, `remove`, `code` and `confirm` (members_confirm.go); `address`
+//     (members_address.go). cluster*: the same by hand, with roster files.
 //   - keys_*: the ceremony that makes the threshold Paillier key, and backups of its shares.
 //   - data_*: importing, describing and checking the hospital's table.
 //   - run_*: `run`, as a daemon (run_service.go) or for a single study (run_study.go).
@@ -17,7 +18,9 @@
 //   - study*: proposing, approving and watching studies, and their results.
 //   - program*: checking and serving a training program. model_*: `predict`, `model export` and `model activation`.
 //   - record*: the audit record, and evidence of misbehaviour.
-//   - demo*, testnet*: federations on this machine, injected faults, the simulator (`sim`) and the experiments (`reproduce`).
+//   - demo*, testnet*: federations on this machine. `testnet up`, and `testnet strike` and `heal`, which inject and end faults,
+//     are in testnet_up.go, and `testnet run` is in testnet.go. The simulator is `sim` (testnet_sim.go), and the experiments are
+//     `reproduce` (testnet_reproduce.go).
 //
 // # The path of a command
 //

@@ -92,7 +92,7 @@ func newDoctor(a *app) *cobra.Command {
 	return cmd
 }
 
-// examine checks everything. Its error is the first problem's, for the exit code.
+// examine runs all checks. It returns an error if there is any problem, of the type that gives the exit code.
 func examine(ctx context.Context, f *doctorFlags) (*doctorReport, error) {
 	home, err := node.ReadSettings(f.home)
 	if err != nil {
@@ -110,6 +110,7 @@ func examine(ctx context.Context, f *doctorFlags) (*doctorReport, error) {
 	if err != nil {
 		return nil, &usageError{err}
 	}
+
 	r := &doctorReport{
 		Name:       home.Name,
 		Federation: members.Federation,
@@ -123,6 +124,7 @@ func examine(ctx context.Context, f *doctorFlags) (*doctorReport, error) {
 	if r.Settings, err = settingsOf(f, home); err != nil {
 		return nil, err
 	}
+
 	given := slices.ContainsFunc(r.Settings, func(s setting) bool { return s.Name == "data" && s.Value != "" })
 	if without := withoutTable(f.home); without != "" && !given {
 		r.Notes = append(r.Notes, without)
@@ -134,8 +136,10 @@ func examine(ctx context.Context, f *doctorFlags) (*doctorReport, error) {
 	if err := r.examineAddresses(f.home, members); err != nil {
 		return nil, err
 	}
+
 	self, _ := members.Find(id.Public())
 	r.examineMachine(f.home, node.CheckHome(f.home, members, self))
+
 	s, err := node.Look(ctx, f.home, node.Options{Roster: members})
 	if err != nil {
 		r.Problems = append(r.Problems, "the program could not ask the other hospitals: "+err.Error())
@@ -146,6 +150,7 @@ func examine(ctx context.Context, f *doctorFlags) (*doctorReport, error) {
 		r.Notes = append(r.Notes, "This hospital dials through the proxy "+s.Proxy+".")
 	}
 	r.examineNode(s, home)
+
 	switch unreached := r.examineOthers(s); {
 	case len(unreached) > 0:
 		return r, &unreachableError{unreached}
@@ -163,7 +168,7 @@ func withoutTable(home string) string {
 	return "This member has no table. It can help others to compute, without patients, in studies that name it as a helper."
 }
 
-// examinePolicy looks for limits that only earlier versions had.
+// examinePolicy validates policy.toml, and notes if it lifts disclosure rules that only earlier releases had.
 func (r *doctorReport) examinePolicy(home string) error {
 	rules, err := policy.Of(home)
 	if err != nil {
@@ -241,6 +246,7 @@ func (r *doctorReport) examineOthers(s node.Status) (unreached []string) {
 		}
 		r.Hospitals = append(r.Hospitals, h)
 	}
+
 	r.ClockAhead = node.ClockAhead(s.Clocks)
 	if wrong := describeClockSkew(r.ClockAhead); wrong != "" {
 		whom := fmt.Sprintf("those of the %d others", len(s.Clocks))
@@ -273,6 +279,7 @@ func describeClockSkew(seconds float64) string {
 
 // settingsOf returns the settings that `run` would use for a home, each with its origin.
 func settingsOf(f *doctorFlags, home node.Settings) ([]setting, error) {
+	// A scratch copy of `run` supplies its flags, their defaults, and what the environment would set.
 	run := newRun(&app{})
 	if err := fromEnvironment(run.Flags(), os.LookupEnv); err != nil {
 		return nil, err
@@ -283,6 +290,8 @@ func settingsOf(f *doctorFlags, home node.Settings) ([]setting, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// First come the settings that only config.toml has.
 	var list []setting
 	for _, e := range explained {
 		if run.Flags().Lookup(e.Key) != nil {
@@ -294,6 +303,8 @@ func settingsOf(f *doctorFlags, home node.Settings) ([]setting, error) {
 		}
 		list = append(list, s)
 	}
+
+	// Then come the flags of `run`. One that was given to `doctor` itself, such as --home, counts as given to `run`.
 	run.Flags().VisitAll(func(flag *pflag.Flag) {
 		if given := f.given.Lookup(flag.Name); given != nil {
 			flag = given

@@ -22,6 +22,7 @@ func (r *doctorReport) examineMachine(home string, wrong []string) {
 	if err := node.CanWrite(home); err != nil && !slices.Contains(r.Problems, err.Error()) {
 		r.Problems = append(r.Problems, err.Error())
 	}
+
 	var files syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files); err == nil {
 		r.OpenFiles = uint64(files.Cur)
@@ -52,6 +53,7 @@ func (r *doctorReport) print(a *app) {
 	for _, note := range r.Notes {
 		a.printf("Note: %s\n", note)
 	}
+
 	running := "no node runs here now"
 	if r.Running {
 		running = "its node runs"
@@ -72,6 +74,7 @@ func (r *doctorReport) print(a *app) {
 		}
 		a.printf("%-12s %s\n", h.Name, state)
 	}
+
 	a.printf("%-12s %.1f GB free\n%-12s %d\n\nSettings, and where they come from:\n", "disk", float64(r.DiskFree)/1e9, "open files",
 		r.OpenFiles)
 	for _, s := range r.Settings {

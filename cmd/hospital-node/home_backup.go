@@ -68,6 +68,7 @@ func runBackup(a *app, f *backupFlags) (*backupReport, error) {
 	if err != nil {
 		return nil, &usageError{err}
 	}
+
 	about := backup.About{
 		Hospital: settings.Name,
 		Key:      identity.Fingerprint(id.Public()),
@@ -94,7 +95,7 @@ func runBackup(a *app, f *backupFlags) (*backupReport, error) {
 	return &backupReport{File: f.file, Files: saved.Files, Bytes: saved.Bytes, Of: about, Previous: saved.Previous}, nil
 }
 
-// checkDestination refuses to replace any file but a backup, and to write a backup to the disk that it protects against losing.
+// checkDestination refuses a destination inside the home, and an existing file that is not encrypted by age.
 func (f *backupFlags) checkDestination() error {
 	home, err := resolvePath(f.home)
 	if err != nil {
@@ -180,6 +181,7 @@ func runRestore(a *app, f *backupFlags) (*backupReport, error) {
 	if err != nil {
 		return nil, &usageError{fmt.Errorf("%s: %w", f.file, err)}
 	}
+
 	a.printf("%s is back, as of %s: %s.\n", r.Of.Hospital, r.Of.Time.Local().Format("2 January 2006, 15:04"), words.Count(r.Files, "file"))
 	a.printf("Make sure that the old home runs nowhere. Then: %s\n", installed.startCommand(f.home))
 	if settings, err := node.ReadSettings(f.home); err == nil && settings.Data != "" && !exists(settings.Data) {

@@ -201,6 +201,7 @@ func (f *initFlags) settings() (node.Settings, error) {
 			return c, &usageError{err}
 		}
 	}
+
 	c.Listen = node.BothKinds(c.Listen)
 	if c.Addresses == nil {
 		c.Addresses = dialableAddresses(c.Listen)
@@ -228,6 +229,7 @@ func nameOf(home string) string {
 func dialableAddresses(listen []string) []string {
 	list := []string{}
 	for _, address := range listen {
+		// /ip4/HOST/tcp/PORT splits into "", "ip4", HOST, "tcp" and PORT.
 		parts := strings.Split(address, "/")
 		if len(parts) >= 5 && parts[2] != "0.0.0.0" && parts[2] != "::" && parts[4] != "0" {
 			list = append(list, address)

@@ -41,29 +41,34 @@ func (f *initFlags) merged() (before, after node.Settings, err error) {
 	after.Name = cmp.Or(f.name, before.Name, given.Name)
 	after.Data, after.Proxy = cmp.Or(given.Data, before.Data), cmp.Or(given.Proxy, before.Proxy)
 
+	// A config.toml without a key beside it was prepared by an administrator, and not written by an earlier command. Note that
+	// f.outbound means --outbound for `init`, but for `found` and `join` (f.member) only that no --address was typed.
 	isPrepared := !exists(filepath.Join(f.home, identity.KeyFile))
 	if onlyDials := f.outbound && !f.member; onlyDials || len(f.addresses) > 0 || len(before.Addresses) == 0 {
 		after.Addresses = unlessSame(before.Addresses, given.Addresses)
 	}
+
 	switch {
-	case f.outbound && !f.member || !f.outbound && !f.defaultListen:
+	case f.outbound && !f.member || !f.outbound && !f.defaultListen: // `init --outbound`, or --listen was typed
 		after.Listen = unlessSame(before.Listen, given.Listen)
-	case len(before.Listen) == 0 && len(f.addresses) == 0 && len(before.Addresses) > 0:
+	case len(before.Listen) == 0 && len(f.addresses) == 0 && len(before.Addresses) > 0: // the file has only addresses
 		after.Listen = node.BothKinds(portsOf(before.Addresses))
-	case f.outbound:
-	case len(before.Listen) == 0 || !isPrepared && slices.Equal(before.Listen, initListen):
+	case f.outbound: // `found` or `join` without --address leaves the file's listen
+	case len(before.Listen) == 0 || !isPrepared && slices.Equal(before.Listen, initListen): // none, or only the default of `init`
 		after.Listen = given.Listen
-	case !isPrepared:
+	case !isPrepared: // an earlier command's listen follows the new address
 		after.Listen = listenFor(before, after.Addresses)
 	}
 
+	// `found` and `join` make every member with an address a relay, unless the file says otherwise. `init` needs --relay.
 	if f.member && len(after.Addresses) > 0 && !f.sets("relay") || !f.member && f.relay {
 		after.Relay = true
 	}
 	return before, after, nil
 }
 
-// unlessSame returns the given addresses, unless they only spell out those that are set.
+// unlessSame returns given, or set if given differs from it only in order and in the QUIC or TCP twins that node.BothKinds adds. That
+// avoids rewriting a line of config.toml without need.
 func unlessSame(set, given []string) []string {
 	if slices.Equal(slices.Sorted(slices.Values(node.BothKinds(set))), slices.Sorted(slices.Values(given))) {
 		return set
@@ -80,7 +85,9 @@ func (f *initFlags) sets(key string) bool {
 // writeSettings writes merged settings, and names those whose earlier value a flag or the invitation has replaced.
 func (f *initFlags) writeSettings(a *app, before, after node.Settings) error {
 	err := after.Write(f.home)
-	if errors.Is(err, fs.ErrPermission) && f.member { // the table is imported anyway, and other members can relay
+
+	// A read-only config.toml may be enough without data and relay: the table is imported anyway, and other members can relay.
+	if errors.Is(err, fs.ErrPermission) && f.member {
 		after.Data, after.Relay = before.Data, before.Relay
 		err = after.Write(f.home)
 	}

@@ -134,6 +134,7 @@ func backupShare(f *keysFlags) (*keysReport, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	share, err := identity.LoadShare(f.home, key)
 	if err == nil && share == nil {
 		err = fmt.Errorf("%s holds no share of the key: there is nothing to back up", f.home)
@@ -144,6 +145,7 @@ func backupShare(f *keysFlags) (*keysReport, error) {
 	if err != nil {
 		return nil, withExpectedEpoch(r, err)
 	}
+
 	sealed, err := identity.SealShare(share, recipients...)
 	if err != nil {
 		return nil, err
@@ -180,6 +182,7 @@ func restoreShare(f *keysFlags) (*keysReport, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	share, err := identity.UnsealShare(data, key, identities...)
 	if err == nil {
 		err = f.checkHolder(r, share)
@@ -187,6 +190,7 @@ func restoreShare(f *keysFlags) (*keysReport, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", f.file, withExpectedEpoch(r, err))
 	}
+
 	file := filepath.Join(f.home, identity.ShareFile)
 	if exists(file) && !f.replace {
 		return nil, fmt.Errorf("%s exists: --replace replaces it", file)

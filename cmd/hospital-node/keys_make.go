@@ -116,6 +116,7 @@ func homeRoster(home string) (*roster.Roster, error) {
 	return roster.Read(filepath.Join(home, node.RosterFile))
 }
 
+// keyCode returns the code with which members confirm a proposed key. It covers the roster and the key's terms.
 func keyCode(r *roster.Roster, terms keyrequest.Terms) (string, error) {
 	return invitation.Code(terms.Digest(r.Hash().String()))
 }
@@ -230,6 +231,7 @@ func (w *keyWatch) check() error {
 	case !running:
 		w.show("This hospital's node is not running. The ceremony resumes when it is started.")
 		p.Waiting = map[string]time.Time{"this hospital's node": w.shownAt}
+	// The progress file names the request that the node has read last, so the node has not read this one.
 	case p.Request != w.request.ID && time.Since(w.begun) > nodeAnswersIn:
 		return errors.Join(fmt.Errorf("%s: %w: only a node of this version that runs without --study and --roster makes keys", w.home,
 			store.ErrInUse), w.withdraw("its node makes no keys"))
@@ -254,6 +256,7 @@ func (w *keyWatch) check() error {
 
 // show prints a new line. Lines with counts replace each other on a terminal, and elsewhere come at a slower pace.
 func (w *keyWatch) show(line string) {
+	// A line that differs from the last only in its digits is an update of a counter.
 	withoutDigits := strings.NewReplacer("0", "", "1", "", "2", "", "3", "", "4", "", "5", "", "6", "", "7", "", "8", "", "9", "").Replace
 	counting := withoutDigits(line) == withoutDigits(w.shown)
 	if line == "" || line == w.shown || counting && !w.app.live() && time.Since(w.shownAt) < showSearchEvery {
@@ -261,6 +264,8 @@ func (w *keyWatch) show(line string) {
 	}
 
 	w.shown, w.shownAt = line, time.Now()
+
+	// Lines without a counter, and lines with a command to copy, stay on the screen.
 	if w.app.live() && !strings.ContainsAny(line, "0123456789") || strings.Contains(line, "hospital-node ") {
 		w.app.screen().Clear()
 		w.app.progressf("%s", line)
@@ -296,6 +301,7 @@ func cancelKey(ctx context.Context, a *app, home string) error {
 		return &usageError{errors.New("no key is proposed")}
 	}
 
+	// Rejecting another member's proposal is done by a request of one's own that is withdrawn from the start.
 	request = cmp.Or(request, keyrequest.New(r.Hash().String(), keyrequest.Terms{}))
 	request.Withdrawn = "it was cancelled"
 	if err := request.Write(home); err != nil {
@@ -310,8 +316,9 @@ func cancelKey(ctx context.Context, a *app, home string) error {
 	return nil
 }
 
-// proposedKey returns the terms that other members propose under a code, or nil, and a sentence about them. It waits a moment if wait
-// is set.
+// proposedKey returns the terms of the key that other members propose under a code, with a sentence that names these members, or nil.
+// wait says that the code can mean nothing but a key: then proposedKey gives a proposal a moment to arrive, and a code that matches
+// none of the proposals is an error.
 func proposedKey(ctx context.Context, home string, r *roster.Roster, code string, wait bool) (proposal string, terms *keyrequest.Terms,
 	err error) {
 	var p keyrequest.Progress

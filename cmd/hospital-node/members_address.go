@@ -72,6 +72,7 @@ func changeAddress(a *app, f *addressFlags) (*addressReport, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r := &addressReport{Addresses: after.Addresses, Listen: after.Listen}
 	file := filepath.Join(f.home, node.RosterFile)
 	if !exists(file) && invitation.Begun(f.home) {
@@ -131,7 +132,7 @@ func checkMove(home string, addresses []string) (*roster.Roster, error) {
 	if _, member := members.Find(id.Public()); !member {
 		return nil, &node.NotAdmittedError{Why: fmt.Sprintf("the key of %s is not in the roster of %s", home, members.Federation)}
 	}
-	if _, err := members.NewMove(id, 1, addresses); err != nil {
+	if _, err := members.NewMove(id, 1, addresses); err != nil { // only to validate; node.KeepMove makes the real one
 		return nil, &usageError{err}
 	}
 	return members, nil
@@ -155,14 +156,17 @@ func (f *addressFlags) change(s node.Settings) (node.Settings, error) {
 	return s, err
 }
 
-// listenFor returns where a node with other addresses listens. One that listened at the port, or at the very address, at which it
-// was reached changes to the new one. A router that forwards from elsewhere needs no change.
+// listenFor returns the listen addresses of a node whose public addresses change. It pairs the old and new addresses by position.
+// Where the node listened on an old address's port or IP address, it listens on the new one. Other listen addresses stay, such as a
+// port to which a router forwards.
 func listenFor(before node.Settings, addresses []string) []string {
 	replaced := map[string]string{} // ports, and IP addresses
 	for i, address := range addresses {
 		if i >= len(before.Addresses) {
 			break
 		}
+
+		// In /ip4/HOST/tcp/PORT, part 1 is the kind of host, part 2 the host, and part 4 the port.
 		old, now := strings.Split(before.Addresses[i], "/"), strings.Split(address, "/")
 		if len(old) < 5 || len(now) < 5 {
 			continue
@@ -172,6 +176,7 @@ func listenFor(before node.Settings, addresses []string) []string {
 			replaced[old[2]] = now[2]
 		}
 	}
+
 	listen := slices.Clone(before.Listen)
 	for i, text := range listen {
 		parts := strings.Split(text, "/")

@@ -93,6 +93,8 @@ func showCode(a *app, home string) (*codeReport, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// Without a roster of its own to confirm, this hospital may be proposing a Paillier key.
 	if own == nil && s.Current != nil {
 		if r, err := showKeyCode(a, home, s.Current); r != nil || err != nil {
 			return r, err
@@ -105,6 +107,7 @@ func showCode(a *app, home string) (*codeReport, error) {
 		return nil, &usageError{errors.New("this hospital proposes nothing that has to be confirmed: the code is shown at the one that " +
 			"has invited, and read out there")}
 	}
+
 	r := &codeReport{Federation: own.Federation, Members: invitation.Names(own)}
 	if r.Code, err = invitation.Code(own.Hash()); err != nil {
 		return nil, err
@@ -180,6 +183,7 @@ func confirm(ctx context.Context, a *app, home, typed string) (*confirmReport, e
 		return nil, err
 	}
 
+	// The code of no proposed roster may be that of a proposed Paillier key.
 	if r == nil && s.Current != nil {
 		proposal, terms, err := proposedKey(ctx, home, s.Current, code, len(others) == 0)
 		if err != nil {
@@ -199,10 +203,12 @@ func confirm(ctx context.Context, a *app, home, typed string) (*confirmReport, e
 	if !a.askYes(fmt.Sprintf("%s.%s If you did not hear all %d in ONE call, answer n.", describeMembers(r), chosenTolerance(r), len(r.Members))) {
 		return nil, errors.New("nothing was confirmed")
 	}
+
 	hash := r.Hash().String()
 	if err := changeMembership(home, settings, func(s *invitation.State) error { return s.Confirm(r) }); err != nil {
 		return nil, err
 	}
+
 	report := &confirmReport{Federation: r.Federation, Members: invitation.Names(r)}
 	if report.Confirmed, report.Of, err = signConfirmed(ctx, home, settings, hash); err != nil {
 		return nil, err
@@ -239,6 +245,7 @@ const signTimeout = 10 * time.Second
 // signConfirmed lets the running node sign, or signs itself if none runs. It returns how many hospitals have signed, or 0 if this
 // one has to wait.
 func signConfirmed(ctx context.Context, home string, settings node.Settings, hash string) (have, of int, err error) {
+	// If the lock can be had, no node runs, and so no study.
 	lock, err := store.LockHome(home)
 	if err == nil {
 		err = changeMembership(home, settings, func(s *invitation.State) error { _, err := s.Settle(false); return err })
@@ -246,6 +253,8 @@ func signConfirmed(ctx context.Context, home string, settings node.Settings, has
 	} else if errors.Is(err, store.ErrInUse) {
 		err = nil
 	}
+
+	// A running node signs at its next poll. Wait for the signature to appear in the state.
 	for end := time.Now().Add(signTimeout); err == nil && have == 0 && time.Now().Before(end); {
 		var s *invitation.State
 		if s, err = invitation.Read(home, settings.Name, settings.Addresses); err != nil {

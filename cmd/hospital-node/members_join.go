@@ -102,6 +102,8 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 		return nil, &usageError{fmt.Errorf("--name is needed: the other hospitals would read %q, as the package calls this "+
 			"folder", packageHome)}
 	}
+
+	// The arguments are checked before the home is created.
 	if err := invitation.Founders(f.federation, f.name, f.invite); err != nil {
 		return nil, &usageError{err}
 	}
@@ -113,11 +115,13 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 		return nil, &usageError{errors.New("please add --address. The other hospitals need it to reach you. " +
 			"Example: node.example.org:443. " + oneReachable)}
 	}
+
 	settings, end, err := prepareHome(ctx, a, &f.initFlags)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = end(err) }()
+
 	r := &foundReport{Federation: f.federation}
 	replaced := false
 	err = changeMembership(f.home, settings, func(s *invitation.State) error {
@@ -132,6 +136,7 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 	if err != nil {
 		return nil, err
 	}
+
 	if replaced {
 		a.printf("These take the place of the invitations that this home made before: those are void.\n")
 	}
@@ -150,8 +155,9 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 	return r, nil
 }
 
-// prepareHome makes a home, or takes one that belongs to no federation yet. It keeps nodes from running there until the caller
-// calls end with the command's error. After an error, end restores the home.
+// prepareHome creates a home, or reuses one that belongs to no federation yet, and imports the table. It holds the home's lock until
+// the caller calls end with the command's error. After an error, end puts back the settings and the invitation state of a reused
+// home.
 func prepareHome(ctx context.Context, a *app, f *initFlags) (s node.Settings, end func(error) error, err error) {
 	if err := f.parseAddresses(); err != nil {
 		return s, nil, err
@@ -159,18 +165,20 @@ func prepareHome(ctx context.Context, a *app, f *initFlags) (s node.Settings, en
 
 	table := f.data
 	if strings.EqualFold(filepath.Ext(table), ".toml") {
-		f.data = "" // config.toml names rows
+		f.data = "" // data in config.toml names a file of rows, never a table.toml
 	}
 	f.member, f.outbound, f.relay = true, len(f.addresses) == 0, len(f.addresses) > 0
 	if f.defaultListen = len(f.listen) == 0; f.defaultListen {
 		f.listen = portsOf(f.addresses)
 	}
+
 	isNew := !exists(filepath.Join(f.home, identity.KeyFile))
 	if isNew {
 		if _, err = initHome(a, f); err != nil {
 			return s, nil, err
 		}
 	}
+
 	lock, err := store.LockHome(f.home)
 	if err != nil {
 		return s, nil, err
@@ -185,6 +193,7 @@ func prepareHome(ctx context.Context, a *app, f *initFlags) (s node.Settings, en
 		}
 		return errors.Join(err, lock.Unlock())
 	}
+
 	if !isNew {
 		err = f.changeHome(a)
 	}
@@ -275,6 +284,9 @@ func newJoin(a *app) *cobra.Command {
 			"the node with `run`. It takes part in studies once all members have confirmed the roster\n" +
 			"(`confirm`).",
 		Example: "  hospital-node join hn1-… --home dresden --data dresden.csv",
+
+		// Without --home, the home follows from the name in the invitation. The root command's actAsOwner ran before that was known,
+		// so it is called again.
 		PreRunE: func(cmd *cobra.Command, args []string) error {
 			if f.home != "" {
 				return nil
@@ -312,6 +324,7 @@ func join(ctx context.Context, a *app, f *initFlags, text string) (_ *joinReport
 	if err := changeMembership(f.home, settings, func(s *invitation.State) error { return s.Join(i) }); err != nil {
 		return nil, err
 	}
+
 	r := &joinReport{Name: i.Name, By: i.By, Waiting: []string{}}
 	err = joining.Join(ctx, f.home)
 	if unreached := (*joining.UnreachedError)(nil); errors.As(err, &unreached) {
@@ -322,6 +335,7 @@ func join(ctx context.Context, a *app, f *initFlags, text string) (_ *joinReport
 		r.Joined = true
 		a.printf("%s has joined; %s has invited it.\n", i.Name, i.By)
 	}
+
 	if tables.None(f.home) {
 		a.printf("Import the table, unless this member only helps to compute: hospital-node data add FILE --home %s\n", words.Shell(f.home))
 	}
@@ -333,7 +347,7 @@ func join(ctx context.Context, a *app, f *initFlags, text string) (_ *joinReport
 	return r, err
 }
 
-// changeMembership changes what a home says about members. It reports what people cannot do as a mistake of theirs.
+// changeMembership runs f on the home's invitation state and saves the result. Any error becomes a usageError.
 func changeMembership(home string, s node.Settings, f func(*invitation.State) error) error {
 	err := invitation.Update(home, s.Name, s.Addresses, f)
 	if err != nil {

@@ -75,6 +75,7 @@ func parseListen(typed []string) (listen []string, err error) {
 func portsOf(addresses []string) []string {
 	var all []string
 	for _, address := range addresses {
+		// /dns4/HOST/tcp/443 splits into "", "dns4", HOST and "tcp/443".
 		parts := strings.SplitN(address, "/", 4)
 		if len(parts) < 4 {
 			continue

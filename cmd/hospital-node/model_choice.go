@@ -46,6 +46,7 @@ func (c *modelChoice) read() (*fitted.Model, error) {
 	case c.home == "" || c.study == "":
 		return nil, errors.New("no model is named: name one with --home DIR --study NAME, or with --model FILE")
 	}
+
 	c.resolve()
 	results := filepath.Join(c.home, "results")
 	entries, err := os.ReadDir(results)
@@ -62,7 +63,7 @@ func (c *modelChoice) read() (*fitted.Model, error) {
 	return c.ofStudy(filepath.Join(results, c.study))
 }
 
-// resolve finds the folder of a study that is named by its hash.
+// resolve replaces c.study by the name of its folder of results, if it is a prefix of a study's hash with at least 12 digits.
 func (c *modelChoice) resolve() {
 	if c.home == "" || len(c.study) < 12 {
 		return
@@ -96,6 +97,7 @@ func (c *modelChoice) warnIfUnfinished(ctx context.Context, a *app) {
 	}
 }
 
+// ofStudy returns the model with c.title from a folder of results, or the only one if no title is given.
 func (c *modelChoice) ofStudy(dir string) (*fitted.Model, error) {
 	files, err := fs.Glob(os.DirFS(dir), "model-*.json")
 	if err != nil {
@@ -110,6 +112,7 @@ func (c *modelChoice) ofStudy(dir string) (*fitted.Model, error) {
 		}
 		titles, models = append(titles, m.Title), append(models, m)
 	}
+
 	at := slices.Index(titles, c.title)
 	switch {
 	case len(models) == 0:

@@ -50,6 +50,7 @@ func exportModel(ctx context.Context, a *app, f *modelExportFlags) (*modelExport
 	if f.format == "onnx" && f.out == "" {
 		return nil, &usageError{fmt.Errorf("name the file to write with --out, such as model.onnx")}
 	}
+
 	f.warnIfUnfinished(ctx, a)
 	m, err := f.read()
 	if err != nil {
@@ -62,6 +63,7 @@ func exportModel(ctx context.Context, a *app, f *modelExportFlags) (*modelExport
 	if err != nil {
 		return nil, err
 	}
+
 	r := &modelExportReport{Format: f.format, File: f.out, Model: m}
 	if f.out == "" {
 		a.printVerbatim(string(data))

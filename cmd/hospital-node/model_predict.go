@@ -90,6 +90,8 @@ func runPredict(ctx context.Context, a *app, f *predictFlags) (*predictReport, e
 // predict returns the report, and the rows with their predictions.
 func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []byte, error) {
 	f.warnIfUnfinished(ctx, a)
+
+	// A model that a program has trained predicts by running that program, which is not allowed over ssh.
 	if folder, trained := f.trainedFolder(); trained && a.remote {
 		return nil, nil, &notAllowedError{"Whoever asks", "predict", errors.New("a program of the hospitals' own trained this model")}
 	} else if trained && f.time != nil {
@@ -97,6 +99,7 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 	} else if trained {
 		return predictByProgram(ctx, a, f, folder)
 	}
+
 	m, err := f.read()
 	if err != nil {
 		return nil, nil, &usageError{err}
@@ -112,6 +115,7 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 	if err != nil {
 		return nil, nil, &usageError{err}
 	}
+
 	values := m.Predict(patients)
 	r := &predictReport{
 		Predicts: m.Predicts,
@@ -119,6 +123,9 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 		Patients: patients.Rows,
 		Missing:  read.Missing,
 	}
+
+	// With --time, a Cox model's absolute risk replaces its hazard ratio. It has bounds if the baseline hazard is known only at the
+	// ends of intervals.
 	var bounds []table.NewColumn
 	if f.time != nil {
 		if values, err = m.Risk(patients, *f.time); err != nil {
@@ -136,6 +143,7 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 
 	predictions := trainer.Predictions{Values: values}
 	if m.Scale == fitted.Class {
+		// The model gives the probabilities by patient, and the columns need them by class.
 		predictions.Classes, predictions.Probabilities = m.Network.Levels, make([][]float64, len(m.Network.Levels))
 		for _, ofPatient := range m.Probabilities(patients) {
 			for class, p := range ofPatient {
@@ -158,8 +166,8 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 	return r, rows, nil
 }
 
-// fill takes the predictions for the patients. It lists them for each row of the file, and returns the rows with them. bounds
-// are none, or a lower and an upper one.
+// fill enters the predictions into the report, one for each row of the file, and returns the file's rows with the new columns. bounds
+// is empty, or a column of lower and one of upper bounds.
 func (r *predictReport) fill(layout *table.Layout, p trainer.Predictions, bounds ...table.NewColumn) ([]byte, error) {
 	for _, x := range p.Values {
 		if !math.IsNaN(x) {
@@ -224,7 +232,8 @@ func (f *predictFlags) mapping() (m *table.Mapping, err error) {
 	return m, err
 }
 
-// printSummary prints how the patients were read, and how many have no prediction. It shows no patient's value.
+// printSummary prints how the patients were read, and how many have no prediction. It shows no patient's value. whoBelongs says that
+// the model's variables suffice to decide who is in its population.
 func (r *predictReport) printSummary(a *app, m *fitted.Model, read *table.Report, whoBelongs bool) {
 	read.Findings = slices.DeleteFunc(read.Findings, func(f table.Finding) bool { // table.toml is about other variables, too
 		return f.Variable != "" && m.Dictionary.Find(f.Variable) == nil

@@ -31,12 +31,16 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 	if m.Dictionary == nil {
 		return nil, nil, &usageError{errors.New("the program of this study gets no table, and so predicts for none")}
 	}
+
 	mapping, data, err := f.load(ctx, a.stdin)
 	if err != nil {
 		return nil, nil, &usageError{err}
 	}
 	patients, read, layout, err := table.ReadWithLayout(data, mapping, m.Dictionary)
-	if err == nil && len(read.WithoutColumn()) > 0 { // such as the outcome: the program finds all of them missing
+
+	// New patients lack some variables, such as the outcome. These are mapped to no column and the file is read again, so that the
+	// program gets them as missing values.
+	if err == nil && len(read.WithoutColumn()) > 0 {
 		columns := map[string]string{}
 		maps.Copy(columns, mapping.Column)
 		for _, name := range read.WithoutColumn() {
@@ -51,6 +55,7 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 	if err != nil {
 		return nil, nil, &usageError{err}
 	}
+
 	settings, err := node.ReadSettings(f.home)
 	if err != nil {
 		return nil, nil, &usageError{err}
@@ -74,6 +79,7 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 	if err != nil {
 		return nil, nil, err
 	}
+
 	r := &predictReport{
 		Predicts: "what the program of study " + m.Study + " says",
 		Patients: patients.Rows,

@@ -88,7 +88,9 @@ func newProgramCheck(a *app) *cobra.Command {
 	return cmd
 }
 
+// checkProgram bundles a program's files, runs it in a temporary folder as a federation of one hospital, and writes the bundle.
 func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCheckReport, error) {
+	// Without --file, the program's files are those among the command's arguments.
 	if len(f.files) == 0 {
 		for _, word := range f.command[1:] {
 			if info, err := os.Stat(word); err == nil && info.Mode().IsRegular() {
@@ -100,6 +102,7 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 	if err := cmp.Or(err, f.estimate.check()); err != nil {
 		return nil, &usageError{err}
 	}
+
 	b := &trainer.Bundle{Run: f.command[1:], CheckedWith: f.command[0]}
 	if strings.ContainsRune(b.CheckedWith, filepath.Separator) { // programs start in another folder
 		if b.CheckedWith, err = filepath.Abs(b.CheckedWith); err != nil {
@@ -109,6 +112,7 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 	if err := b.AddFiles(".", f.files); err != nil {
 		return nil, &usageError{err}
 	}
+
 	folder, err := os.MkdirTemp("", "consilium-program-*")
 	if err != nil {
 		return nil, err
@@ -130,6 +134,7 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 		}
 		cohort.HandTo(&cfg, 0, 0)
 	}
+
 	r := &programCheckReport{}
 	start := trainer.Start{
 		Study:    "check",
@@ -170,6 +175,7 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 	if err := durable.WriteThrough(f.out, b.Encode(), 0o644); err != nil {
 		return nil, err
 	}
+
 	a.printf("%s values in %d tensors; metrics: %s\nA round trains for %.1f s, and a hospital posts about %s.\n"+
 		"The largest change of a value is %.2g (range), the length of the whole change %.2g (norm).\n",
 		study.Thousands(r.Values), r.Tensors, cmp.Or(strings.Join(r.Metrics, ", "), "none"), r.Seconds, words.Bytes(int64(r.Bytes)),
@@ -255,6 +261,7 @@ func (r *programCheckReport) train(ctx context.Context, cfg trainer.Config, b *t
 	if err != nil {
 		return err
 	}
+
 	var answer []byte
 	cfg.Trained = func(_ int, _ int64, values []byte) { answer = values }
 	t := trainer.New(ctx, plan, cfg)
@@ -265,6 +272,7 @@ func (r *programCheckReport) train(ctx context.Context, cfg trainer.Config, b *t
 		r.Local += tensor.Size()
 	}
 
+	// With one hospital, a round's sum is that hospital's own update, so it is applied directly.
 	state, err := t.Start()
 	for err == nil {
 		before, _ := plan.Result(state)

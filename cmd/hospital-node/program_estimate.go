@@ -31,6 +31,7 @@ func (f *estimateFlags) check() error {
 	switch {
 	case f.hospitals < 3 || f.hospitals > protocol.MaxParties:
 		return fmt.Errorf("--hospitals %d: the number must be from 3 to %d", f.hospitals, protocol.MaxParties)
+	// The negated form also refuses NaN.
 	case !(f.line >= 0.01):
 		return fmt.Errorf("--line %v: the bandwidth must be at least 0.01 Mbit/s; write a number such as 100", f.line)
 	case f.rounds < 0 || f.batch < 0:
@@ -76,6 +77,7 @@ func (f *estimateFlags) estimate(b *trainer.Bundle, seconds float64, examples in
 		return nil, err
 	}
 
+	// The cheaper variants are updates quantised to 8 bits, low-rank gradients, and a larger batch.
 	plans := []*trainer.Plan{stated}
 	eight := *stated
 	eight.Bits = 8
@@ -96,6 +98,8 @@ func (f *estimateFlags) estimate(b *trainer.Bundle, seconds float64, examples in
 	for _, plan := range plans {
 		computing := seconds
 		if b.Fit() {
+			// The time is taken to be proportional to the examples: a hospital's share of the batch, over the batch that was
+			// measured.
 			computing *= float64(plan.Batch) / float64(f.hospitals) / float64(cmp.Or(min(examples, fitBatch), fitBatch))
 		}
 		costs = append(costs, f.costOf(plan, computing))
@@ -105,10 +109,13 @@ func (f *estimateFlags) estimate(b *trainer.Bundle, seconds float64, examples in
 
 // costOf returns the cost of a plan whose program computes for so many seconds in a round.
 func (f *estimateFlags) costOf(plan *trainer.Plan, computing float64) trainingCost {
+	// Assume no Byzantine hospital, and as many tolerated dropouts as possible.
 	t := protocol.Thresholds{Parties: f.hospitals}
 	t.Dropouts = t.Parties - t.SmallestSet()
 	length, peers := uint64(plan.Longest()), float64(f.hospitals-1)
 
+	// perWord is what a hospital sends for each word of its update, in bytes: 4 to each peer for a masked update, and 8 with scheme
+	// shamir. A masked update is summed in slices instead if that saves slicingSaves.
 	perWord, delay := 4*peers, roundDelay
 	inSlices := 2 * perWord / float64(f.hospitals) // a slice to each adder, and its own slice's sum to each peer
 	if choice, err := scheme.ChooseFirst(t, length, uint64(plan.Limit()), 0); err == nil && choice.Scheme == protocol.SchemeShamir {
@@ -116,6 +123,8 @@ func (f *estimateFlags) costOf(plan *trainer.Plan, computing float64) trainingCo
 	} else if (perWord-inSlices)*float64(length) >= slicingSaves {
 		perWord, delay = inSlices, roundDelay+slicingDelay
 	}
+
+	// A round takes the program's time, the node's, the latency of its messages, and the time to send its bytes at 8 bits each.
 	sent := perWord*float64(length) + bytesPerPeer*peers
 	seconds := computing + secondsPerValue*float64(plan.Size()) + delay + lineOverhead*8*sent/(f.line*1e6)
 

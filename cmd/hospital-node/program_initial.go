@@ -33,6 +33,8 @@ func checkInitial(ctx context.Context, a *app, cfg trainer.Config, b *trainer.Bu
 	if rows == nil {
 		return nil
 	}
+
+	// The table is to blame only if other rows give another model, and the same rows give the same model.
 	other := inspect(halveRows(rows))
 	if other == nil || same(other) || !same(inspect(rows)) {
 		return nil

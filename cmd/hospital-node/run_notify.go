@@ -13,8 +13,8 @@ const (
 	notifyTimeout     = time.Minute
 )
 
-// notify runs the hospital's own command when a study waits for a person. The message is its input, so no text of another
-// hospital becomes part of a command.
+// notify runs the hospital's own command when a study waits for a decision, at most once in minNotifyInterval. The message is the
+// command's standard input, so that no text of another hospital reaches the shell.
 func notify(ctx context.Context, log *slog.Logger, command string, waiting <-chan string, page string) {
 	for {
 		select {
@@ -32,6 +32,7 @@ func notify(ctx context.Context, log *slog.Logger, command string, waiting <-cha
 			}
 			done()
 		}
+
 		select {
 		case <-ctx.Done():
 			return

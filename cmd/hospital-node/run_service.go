@@ -62,6 +62,8 @@ func runService(ctx context.Context, a *app, f *runFlags) (*serviceReport, error
 	if err := node.CheckListen(d.settings.Listen); err != nil {
 		return nil, &usageError{err}
 	}
+
+	// control is the link to a testnet that has started this process and injects its faults. Without --control it does nothing.
 	control, err := testnet.JoinControl(f.control)
 	if err != nil {
 		return nil, &usageError{err}
@@ -70,6 +72,8 @@ func runService(ctx context.Context, a *app, f *runFlags) (*serviceReport, error
 	defer control.Close(nil)
 	tuneGC()
 	d.control = control
+
+	// Each pass runs under one roster. When the home adopts the next, the node is closed and opened again.
 	for {
 		r, err := d.roster(ctx)
 		if r == nil || err != nil {
@@ -163,9 +167,11 @@ func (d *daemon) serve(ctx context.Context, r *roster.Roster) (_ *serviceReport,
 		return nil, false, err
 	}
 	defer func() { err = errors.Join(err, home.Close()) }()
+
+	// A new roster or a lost home cancels ctx with a *rosterEndedError. A roster that --roster names is never replaced.
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
-	if d.flags.roster != "" { // it stays that
+	if d.flags.roster != "" {
 		err = home.MayStudy()
 	} else {
 		err = d.serveMembership(ctx, home, end)
@@ -173,6 +179,8 @@ func (d *daemon) serve(ctx context.Context, r *roster.Roster) (_ *serviceReport,
 	if err != nil {
 		return nil, false, err
 	}
+
+	// The page needs the service, and the service's routes need the page, so the callback reads pages only when it runs.
 	var pages *page.Server
 	waiting := make(chan string, 1)
 	s, err := service.New(home, service.Options{
@@ -187,19 +195,21 @@ func (d *daemon) serve(ctx context.Context, r *roster.Roster) (_ *serviceReport,
 		Asked: func(study *proposal.Study, by string) {
 			select {
 			case waiting <- fmt.Sprintf("%s asks %s to take part in the study %s: %q", by, home.Name(home.Self), study.Name, study.Purpose):
-			default: // one message is enough
+			default: // a notification is pending already
 			}
 		},
 	})
 	if err != nil {
 		return nil, false, err
 	}
+
 	if pages, err = openPage(ctx, d.app, s, home, d.settings); err != nil {
 		return nil, false, err
 	}
 	if d.settings.Notify != "" {
 		home.Go(func() { notify(ctx, home.Logger, d.settings.Notify, waiting, pages.URL()) })
 	}
+
 	d.stopMonitor()
 	err = s.Run(ctx)
 	over := (*rosterEndedError)(nil)

@@ -107,6 +107,8 @@ func runStudy(ctx context.Context, a *app, f *runFlags) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// control is the link to a testnet that has started this process and injects its faults. Without --control it does nothing.
 	control, err := testnet.JoinControl(f.control)
 	if err != nil {
 		return nil, &usageError{err}
@@ -159,8 +161,8 @@ func runStudy(ctx context.Context, a *app, f *runFlags) (any, error) {
 	return report, err
 }
 
-// prepare reads the home, the roster and the study, and makes this hospital's job. First its person has to agree to what the
-// study reveals.
+// prepare reads the home, the roster and the study, and makes this hospital's job. It fails unless the operator has consented to what
+// the study reveals.
 func (f *runFlags) prepare(ctx context.Context, a *app) (*job.Job, node.Options, error) {
 	// A spent privacy budget is no mistake in the arguments, and keeps its own exit code.
 	fail := func(err error) (*job.Job, node.Options, error) {
@@ -174,7 +176,7 @@ func (f *runFlags) prepare(ctx context.Context, a *app) (*job.Job, node.Options,
 	if err != nil {
 		return fail(err)
 	}
-	why, err := s.Settle(r.Thresholds())
+	why, err := s.Settle(r.Thresholds()) // chooses the scheme where the file leaves it open
 	if err != nil {
 		return fail(err)
 	}

@@ -73,6 +73,7 @@ func showStatus(ctx context.Context, a *app, home string) (*statusReport, error)
 	if err != nil {
 		return nil, &usageError{err}
 	}
+
 	running := "not running"
 	if s.Running {
 		running = "running"
@@ -86,6 +87,7 @@ func showStatus(ctx context.Context, a *app, home string) (*statusReport, error)
 	if without := withoutTable(home); without != "" {
 		a.printf("%s\n", without)
 	}
+
 	where := fmt.Sprintf("round %d (%s)", cmp.Or(uint64(s.TrainingRound), s.Round), s.Step)
 	if s.Step == "" {
 		where = "not computing here"
@@ -102,6 +104,7 @@ func showStatus(ctx context.Context, a *app, home string) (*statusReport, error)
 	if s.Study != "" {
 		a.printf("%s, as of %s\n", where, s.Updated.Format(time.RFC3339))
 	}
+
 	if s.Running {
 		if s.Paused != nil && len(s.Waiting) > 0 { // a ceremony says it in its own line
 			a.printf("%s\n", s.Paused)
@@ -114,6 +117,7 @@ func showStatus(ctx context.Context, a *app, home string) (*statusReport, error)
 		}
 		a.printf("connected to %s\n", cmp.Or(strings.Join(s.Connected, ", "), "nobody"))
 	}
+
 	key := ""
 	if r, err := homeRoster(home); err == nil && s.Running && r.Epoch == s.Epoch {
 		a.printf("\n%s\n%s\n", memberTable(r, s), peerTable(r, s))
@@ -122,6 +126,7 @@ func showStatus(ctx context.Context, a *app, home string) (*statusReport, error)
 			a.printf("%s\n", key)
 		}
 	}
+
 	if s.Running {
 		for _, problem := range problemsOf(s) {
 			a.printf("%s\n", problem)

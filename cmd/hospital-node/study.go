@@ -56,6 +56,7 @@ type studiesReport struct {
 }
 
 func newStudy(a *app) *cobra.Command {
+	// one builds a subcommand that takes the name of one study, with the flags that its verb needs.
 	one := func(use, short, long string, run func(context.Context, *app, *studyFlags, string) (*studyReport, error)) *cobra.Command {
 		f := &studyFlags{}
 		c := &cobra.Command{
@@ -87,6 +88,7 @@ func newStudy(a *app) *cobra.Command {
 		}
 		return c
 	}
+
 	cmd := a.group("study", "Propose, approve and follow studies",
 		newStudyPropose(a), newStudyList(a), newStudyResults(a), newStudyVariables(a),
 		one("show", "Show what a study asks, what leaves the hospital, and who sees it", "", showStudy),
@@ -301,6 +303,8 @@ func approveStudy(ctx context.Context, a *app, f *studyFlags, name string) (*stu
 		Reason:  f.reason,
 	}
 	listed, err := client.Answer(ctx, name, reply)
+
+	// The node refuses the approval of a study that nobody has read. So it is shown, and approved by the hash of what was shown.
 	if unread := (*service.UnreadError)(nil); errors.As(err, &unread) && !unread.Other {
 		var shown *service.Shown
 		if shown, err = client.Show(ctx, name, ""); err != nil {

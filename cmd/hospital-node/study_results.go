@@ -64,6 +64,7 @@ func studyResults(ctx context.Context, a *app, f *studyFlags, name string, exact
 		return nil, err
 	}
 	if a.remote {
+		// An ssh user sees nothing that depends on this hospital's patients.
 		*study = study.Outside()
 	}
 
@@ -117,6 +118,7 @@ func findListed(ctx context.Context, f *studyFlags, name string) (*service.Liste
 	if err != nil {
 		return nil, err
 	}
+
 	var found *service.Listed
 	for i, l := range all {
 		if l.Name != name && !(len(name) >= 12 && strings.HasPrefix(l.Hash, name)) {
@@ -166,10 +168,12 @@ func studyVariables(ctx context.Context, a *app, f *studyFlags) (*variablesRepor
 	if err != nil {
 		return nil, &usageError{fmt.Errorf("%s: %w", table.DictionaryFile, err)}
 	}
+
 	r.Variables = d.Entries(nil)
 	for _, p := range d.Populations {
 		r.Populations = append(r.Populations, p.Name)
 	}
+
 	lines := [][]string{{"variable", "values", "label"}}
 	for _, v := range r.Variables {
 		lines = append(lines, []string{v.Name, v.Values(), v.Label})

@@ -35,7 +35,7 @@ func watchStudy(ctx context.Context, a *app, f *studyFlags, name string) (*study
 		w.status = a.statusf
 	}
 
-	waits := 20 // for results
+	waits := 20 // polls for results that have yet to arrive from other hospitals
 	for seen := false; ; seen = true {
 		shown, err := client.Look(ctx, name)
 		if seen && errors.Is(err, service.ErrNotRunning) {
@@ -194,6 +194,9 @@ func (w *watcher) show(l *service.Listed, trainings []curve.Report, now time.Tim
 	if l.Round != w.round || w.since.IsZero() {
 		w.round, w.since = l.Round, now
 	}
+
+	// The node's sentence has the form "Round …, waiting for NAMES. …". The names are shown only if the round is slow. For a
+	// training, showRounds prints the rounds, so the protocol's own count is left out.
 	sentence := l.Now
 	first, _, _ := strings.Cut(strings.TrimSuffix(sentence, "."), ". ")
 	round, awaited, _ := strings.Cut(first, ", waiting for ")
@@ -241,7 +244,9 @@ func (w *watcher) showRounds(r curve.Report, closed bool, now time.Time) {
 	if len(r.Metrics) > 0 && !closed {
 		last--
 	}
-	if !w.following { // of a training that is under way, only the latest round
+
+	// A training that was under way at the first look is shown from its latest round, and one that began later from its start.
+	if !w.following {
 		w.following, w.next = true, max(last, 0)
 		if !w.since.IsZero() {
 			w.next = 0
@@ -302,6 +307,8 @@ func (w *watcher) roundLine(r curve.Report, p curve.Point, metrics []string) str
 	if own, known := w.durationOf(p.Round); known {
 		took = fmt.Sprintf("%.1f s", own.Seconds())
 	}
+
+	// The time left is extrapolated from the remembered rounds. With early stopping (Patience) it is only an upper bound.
 	if first, latest := w.pace[0], w.pace[len(w.pace)-1]; latest.rounds > first.rounds && p.Round > 0 && r.End == curve.Running &&
 		!w.paused {
 		each := latest.at.Sub(first.at) / time.Duration(latest.rounds-first.rounds)

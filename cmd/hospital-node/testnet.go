@@ -55,6 +55,8 @@ func newTestnetRun(a *app) *cobra.Command {
 
 func runTestnet(ctx context.Context, a *app, f *testnetFlags) (any, error) {
 	a.printNoRulesNotice()
+
+	// A manifest is of one of three kinds: a schedule that `explore` has saved, a series of [[studies]], or a single training.
 	if schedule, err := testnet.ReadSchedule(f.manifest); err != nil {
 		return nil, err
 	} else if schedule != nil {
@@ -64,6 +66,7 @@ func runTestnet(ctx context.Context, a *app, f *testnetFlags) (any, error) {
 	if lives != nil || err != nil {
 		return runStudySeries(ctx, a, f, lives, err)
 	}
+
 	show := a.testnetProgress()
 	opt, err := a.testnetOptions(f.out, show.Event)
 	if err != nil {
@@ -81,6 +84,7 @@ func runTestnet(ctx context.Context, a *app, f *testnetFlags) (any, error) {
 	if report == nil {
 		return nil, err
 	}
+
 	report.Replay = "hospital-node testnet run " + words.Shell(f.manifest) + " --mode " + f.mode
 	if f.out != "" {
 		err = errors.Join(err, saveTestnet(f.out, report, err))

@@ -48,7 +48,8 @@ func newTestnetExplore(a *app) *cobra.Command {
 }
 
 func runExplore(ctx context.Context, a *app, e *testnet.Exploration) (*exploreReport, error) {
-	defer debug.SetGCPercent(debug.SetGCPercent(400)) // many short runs, which leave no data
+	// The many short runs keep little memory alive, so the garbage is collected less often. The deferred call restores the setting.
+	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	started := time.Now()
 	e.Tell = func(runs int, found *testnet.Finding) {
 		if found != nil {
@@ -57,6 +58,7 @@ func runExplore(ctx context.Context, a *app, e *testnet.Exploration) (*exploreRe
 		}
 		a.statusf("%d runs in %.0f s", runs, time.Since(started).Seconds())
 	}
+
 	found, runs, err := e.Run(ctx)
 	if ctx.Err() != nil {
 		err = errors.New("interrupted")
@@ -64,6 +66,7 @@ func runExplore(ctx context.Context, a *app, e *testnet.Exploration) (*exploreRe
 	if err == nil && len(found) > 0 {
 		err = errors.New("a run has violated a check, although the federation tolerates its faults")
 	}
+
 	a.printf("%d runs: ", runs)
 	if len(found) == 0 {
 		a.printf("nothing broke.\n")

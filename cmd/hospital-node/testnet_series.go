@@ -12,7 +12,8 @@ import (
 	"consilium/testnet"
 )
 
-// runStudySeries runs a manifest with [[studies]]. Its hospitals keep running, and faults strike them during each study.
+// runStudySeries runs a manifest with [[studies]], whose hospitals keep running while faults are injected during each study. lives
+// and err are what testnet.ReadLives has returned.
 func runStudySeries(ctx context.Context, a *app, f *testnetFlags, lives *testnet.Lives, err error) (*testnet.LivesReport, error) {
 	if err == nil && f.mode != testnet.Process {
 		err = &usageError{fmt.Errorf("--mode %s: a manifest with [[studies]] runs only as processes; leave --mode out", f.mode)}
@@ -24,6 +25,7 @@ func runStudySeries(ctx context.Context, a *app, f *testnetFlags, lives *testnet
 	if err != nil {
 		return nil, err
 	}
+
 	dir := filepath.Join(f.out, "homes")
 	if f.out != "" {
 		err = testnet.FreshDir(dir)
@@ -33,6 +35,7 @@ func runStudySeries(ctx context.Context, a *app, f *testnetFlags, lives *testnet
 	if err != nil {
 		return nil, &usageError{err}
 	}
+
 	within, cancel := context.WithTimeout(ctx, f.timeout)
 	defer cancel()
 	r, err := lives.Play(within, dir, program, func(text string) { a.progressf("%s", text) })
@@ -45,6 +48,7 @@ func runStudySeries(ctx context.Context, a *app, f *testnetFlags, lives *testnet
 	if r == nil {
 		return nil, err
 	}
+
 	r.Replay = "hospital-node testnet run " + words.Shell(f.manifest)
 	if f.out != "" {
 		page, failed := r.Page(err)

@@ -125,6 +125,7 @@ func startTestnet(ctx context.Context, federation *testnet.Federation, study str
 	r.Hospitals, r.TestKey = federation.Standing(), members.HasTestKey()
 
 	if study != "" {
+		// All hospitals but the last two approve it, which leaves those to the user.
 		if r.Study, err = federation.ProposeHalf(ctx, study); err != nil {
 			return nil, err
 		}
@@ -205,7 +206,7 @@ func aligned(lines [][]string) string {
 	return b.String()
 }
 
-// actions are what another terminal can tell a running testnet to do.
+// actions are the subcommands with which another terminal controls a running testnet, such as `testnet strike`.
 var actions = []struct{ use, short string }{
 	{"stop NAME", "Shut a hospital's node down cleanly"},
 	{"start NAME", "Restart a stopped node"},
@@ -311,6 +312,8 @@ func newTestnetExec(a *app) *cobra.Command {
 				return err
 			}
 			run := exec.CommandContext(cmd.Context(), args[1], args[2:]...)
+
+			// The name stands for this executable, which need not be on the PATH. Err holds the failure of that lookup.
 			if args[1] == "hospital-node" {
 				run.Path, run.Err = program, nil
 			}
