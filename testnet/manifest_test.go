@@ -46,7 +46,7 @@ func TestManifestMistakes(t *testing.T) {
 		{"unknown key of the study", study4 + "ronds = 3\n", "",
 			`net.toml: line 5: unknown key "study.ronds"; did you mean "study.rounds"?`},
 		{"not TOML", "hospitals = \n", "", "net.toml: line 1"},
-		{"no task", "hospitals = 4\n", "", "net.toml: study: no task"},
+		{"no task", "hospitals = 4\n", "", "net.toml: study: the study has no task"},
 		{"unknown task", "[study]\ntask = \"haert\"\n", "", `net.toml: line 1: study: unknown task "haert"`},
 		{"questions", "[study]\nname = \"ages\"\n[study.analysis]\nAge = \"lm(age ~ 1)\"\n", "",
 			"net.toml: line 1: study: a testnet trains models: `hospital-node demo"},

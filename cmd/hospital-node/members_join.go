@@ -297,8 +297,7 @@ func newJoin(a *app) *cobra.Command {
 			}
 			f.home = installed.homeFor(i.Name)
 			a.progressf("The home is %s; --home names another.", f.home)
-			a.actAsOwner(cmd, args)
-			return nil
+			return a.actAsOwner(cmd, args)
 		},
 		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
 			return join(cmd.Context(), a, f, strings.Join(args, ""))

@@ -15,6 +15,7 @@ import (
 
 	"consilium/internal/base/account"
 	"consilium/internal/base/curve"
+	"consilium/internal/base/durable"
 	"consilium/internal/base/strict"
 	"consilium/model/fitted"
 	"consilium/node/service"
@@ -68,7 +69,7 @@ func (c *modelChoice) resolve() {
 	if c.home == "" || len(c.study) < 12 {
 		return
 	}
-	files, _ := filepath.Glob(filepath.Join(c.home, "results", "*", service.AboutFile)) // only a wrong pattern causes an error
+	files, _ := durable.Glob(c.home, "results/*/"+service.AboutFile) // only a wrong pattern causes an error
 	for _, file := range files {
 		var about service.About
 		text, err := os.ReadFile(file)

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
+	"consilium/internal/base/durable"
 	"consilium/model/privacy"
 	"consilium/node/record"
 )
@@ -99,7 +99,7 @@ func readCharges(home string) (charges []privacy.Charge, err error) {
 // missing describes a study that has a PaidFile but no charge in the record, or returns "". The hash chain cannot show that: a
 // record's last lines can be cut off unnoticed until other hospitals have countersigned them.
 func missing(home string, all []record.Event) (why string, err error) {
-	files, err := filepath.Glob(filepath.Join(home, "studies", "*", PaidFile))
+	files, err := durable.Glob(home, "studies/*/"+PaidFile)
 	if err != nil {
 		return "", err
 	}

@@ -49,10 +49,11 @@ func (s *State) Stand() (string, error) {
 		}
 	}
 
-	if i, err := s.Invitee(); err != nil || i != nil && len(s.Waiting) > 0 {
-		return fmt.Sprintf("This hospital has joined. %s waits for %s.", i.By, words.And(s.Waiting)), err
+	i, err := s.Invitee()
+	if err != nil || i == nil || len(s.Waiting) == 0 {
+		return "", err
 	}
-	return "", nil
+	return fmt.Sprintf("This hospital has joined. %s waits for %s.", i.By, words.And(s.Waiting)), nil
 }
 
 // Names returns the names of the members.

@@ -13,7 +13,7 @@ import (
 
 // EndRounds erases the logs and the keys of all rounds before the given one. The posts of the last of them stay.
 func EndRounds(dir string, before uint64) error {
-	keys, err := filepath.Glob(filepath.Join(dir, "round-*.key"))
+	keys, err := durable.Glob(dir, "round-*.key")
 	if err != nil {
 		return err
 	}

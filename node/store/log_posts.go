@@ -86,7 +86,7 @@ func ReadPosts(dir string, round uint64) (Posts, error) {
 
 // endPosts removes the posts of all rounds but the one before the given one.
 func endPosts(dir string, before uint64) error {
-	names, err := filepath.Glob(filepath.Join(dir, "round-*.posts"))
+	names, err := durable.Glob(dir, "round-*.posts")
 	if err != nil {
 		return err
 	}

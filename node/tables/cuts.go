@@ -317,7 +317,7 @@ func began(home, hash string) bool {
 // inUse returns the hashes of the copies that studies began with.
 func inUse(home string) (map[string]bool, error) {
 	used := map[string]bool{}
-	files, err := filepath.Glob(filepath.Join(home, "studies", "*", tableFile))
+	files, err := durable.Glob(home, "studies/*/"+tableFile)
 	if err != nil {
 		return nil, err
 	}

@@ -19,6 +19,7 @@ var testnetParts = map[string][]string{
 	"sim":       {"input"},
 	"cohort":    {"input", "rig"},
 	"standing":  {"input", "rig", "cohort"},
+	"live":      {"rig", "standing"},
 }
 
 func TestTestnetImportsPointInwards(t *testing.T) {

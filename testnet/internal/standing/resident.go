@@ -138,6 +138,9 @@ func (r *Resident) Strike(kind string) error {
 	if kinds := protocoltest.ProcessKinds(); !slices.Contains(kinds, kind) {
 		return input.Unknown("fault", kind, kinds)
 	}
+	if kind == protocoltest.Partition {
+		return fmt.Errorf("a partition divides the federation, and is no fault of %s alone: use Federation.Part", r.Name)
+	}
 	if state := r.State(); state != Running {
 		return r.notRunning(state)
 	}
