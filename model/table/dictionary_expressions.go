@@ -12,10 +12,10 @@ func (d *Dictionary) Condition(e formula.Expr) (*Variable, error) {
 	if unknown := e.Find(func(part formula.Expr) bool { return part.Kind == formula.Name && d.Find(part.Text) == nil }); unknown != nil {
 		return nil, unknown.Unknown("variable", d.names())
 	}
-	if err := d.refuseFiles(e); err != nil {
+	if err := d.refuseFiles(e); err != nil { // paths of images and identifiers are no values to compute with
 		return nil, err
 	}
-	if _, err := e.Condition(0, d.columns(e)); err != nil {
+	if _, err := e.Condition(0, d.columns(e)); err != nil { // evaluating no rows checks the types
 		return nil, err
 	}
 	name := strings.TrimSuffix(strings.TrimPrefix(e.String(), "("), ")")

@@ -218,7 +218,7 @@ func (in *inbound) read(r *bufio.Reader) error {
 		}
 
 		in.next.Add(1)
-		in.unacked += 8 + len(i.Body)
+		in.unacked += 8 + len(i.Body) // so that empty items are acknowledged, too
 		if i.Kind == frame.End || in.unacked >= ackBytes {
 			in.unacked = 0
 			signal(in.ackNow)

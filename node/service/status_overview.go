@@ -40,7 +40,7 @@ func (s *Service) publishOverview() {
 
 	for _, study := range s.studies() {
 		state, mine := study.State(), study.Said(s.hospital.Self)
-		if d := s.draftOf(study.ID); d != nil && d.Refused != nil {
+		if d := s.draftOf(study.ID); d != nil && d.Refused != nil { // somebody here rejected it before it was sent
 			state = proposal.Over
 		}
 		o.counts[string(state)]++
@@ -55,6 +55,8 @@ func (s *Service) publishOverview() {
 		case mine.Stage == proposal.No:
 			o.ended[study.Name] = "this hospital has withdrawn from the study"
 		case state == proposal.Running && (s.running == nil || s.running.study.ID == study.ID):
+			// The warning on versions names those left out of this hospital's rounds. If this hospital is the one left out, or no round
+			// runs here, it says instead who has to upgrade.
 			o.running, o.condition, o.versions = study.Name, s.conditionOf(study), s.describeLeftOut(study)
 			if s.continuesWithoutUs(study) {
 				o.versions = s.describeExclusion(study)
@@ -68,6 +70,7 @@ func (s *Service) publishOverview() {
 }
 
 // apply completes a status. A study that no longer runs here has left its last round there, which is corrected by how it ended.
+// studying says that a study is filling in the status itself.
 func (o *overview) apply(status *node.Status, studying bool) {
 	status.Studies, status.Undecided = o.counts, o.undecided
 	status.Paused = o.ceremony

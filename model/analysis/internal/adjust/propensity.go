@@ -35,7 +35,7 @@ const propensityExample = "ps(arm ~ age + sex)"
 
 // readPropensity reads ps(arm ~ …, estimand = "ATT", stabilized = TRUE, trim = 10).
 func readPropensity(o *rcall.Options, e formula.Expr) *propensity {
-	c := o.Inside(e)
+	c := o.Inside(e) // ps(…) is a call within the question, with options of its own
 	left, right, err := c.Formula(propensityExample, "estimand", "stabilized", "trim")
 	own, p := rcall.Options{Call: c, Example: propensityExample, Err: err}, &propensity{}
 	if err == nil {
