@@ -223,6 +223,7 @@ func (b *byzantineAgreement) decisionMessage() (Message, bool) {
 		}
 	}
 
+	// On the fast path all hospitals have attested the same list, so the attestation of hospital 1 serves as well as any.
 	return b.r.findMessage(1, b.attests.slot, func(content any) bool {
 		return slices.Equal(content.(attestPayload).Held, b.decided.Included)
 	})
@@ -327,6 +328,7 @@ func (b *byzantineAgreement) prevoteFor(p *proposalState) error {
 // value is not logged, so after a restart it must be recovered from the prevotes of earlier views.
 func (b *byzantineAgreement) updateValid() {
 	for view, v := range b.views {
+		// Only a later view can replace the valid value. The current view counts once this hospital has prevoted in it (L36).
 		if int64(view) <= b.validView || view > b.view || view == b.view && v.votes[stepPrevote][b.r.cfg.Self] == nil {
 			continue
 		}

@@ -80,6 +80,8 @@ func (a *attestations) possiblyDecided() (list []partyHash, locked bool) {
 
 	others := r.all.Minus(a.firstBy(own[0].digest))
 	locked = others.Within(r.convicted) || others.And(a.senders) == (Set{})
+	// Somebody has attested another list, which rules out the fast path unless that hospital has equivocated. This possibility is kept
+	// open only until the wait for attestations is over.
 	if !locked && a.complete(uint64(r.cfg.Description.Deadlines.Attest)) {
 		return nil, false
 	}

@@ -106,6 +106,7 @@ func (p proposalPayload) encode() []byte {
 		b = append(b, row.Signature...)
 	}
 
+	// Only a sliced round has claims. They form an optional last field: their common length, and then one claim for each row.
 	if len(p.Attests) > 0 && len(p.Attests[0].Claim) > 0 {
 		b = append(b, uint8(len(p.Attests[0].Claim)))
 		for _, row := range p.Attests {

@@ -51,6 +51,8 @@ func (r *Round) reveal() error {
 // seal sends a box to every recipient whose public key has arrived. A hospital that describes the round late still gets its box,
 // even after the decision, because every honest opening may be needed if Byzantine hospitals withhold theirs.
 func (r *Round) seal() error {
+	// A box is a recipient's private part of the deal, encrypted to it. Boxes follow the deal's announcement, and are useless once a set
+	// without this deal is decided.
 	if r.own.deal == nil || !r.hasPosted(Slot{
 		Phase: Deal,
 		Step:  stepDeal,

@@ -32,6 +32,7 @@ func (r *Round) mayDeal() bool {
 
 // awaitsDescriptions reports whether to wait for hospitals that have not described the round.
 func (r *Round) awaitsDescriptions() bool {
+	// began[Describe] holds its tick plus one (see reportTraining).
 	return !r.doneWaiting(r.all.Minus(r.described), r.began[Describe]-1, r.cfg.Description.Deadlines.Commit)
 }
 
@@ -93,6 +94,8 @@ func (r *Round) awaitsDealers() bool {
 		silent = silent.And(r.described)
 	}
 
+	// The round never goes on without more than f+c hospitals. Fewer are awaited until their deadline, which is longer for those that
+	// have reported that they are training.
 	return missing.Len() > r.t.Missing() || !r.mayDeal() ||
 		!r.doneWaiting(silent, began, deadlines.Commit) ||
 		!r.doneWaiting(training, began, max(deadlines.Commit, deadlines.Training))

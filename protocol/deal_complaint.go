@@ -167,6 +167,8 @@ func (r *Round) hasComplaint(j, p Party) bool {
 		return false
 	}
 
+	// With commitments, a deal counts once its commitment is on a quorum of lists. Without them, it counts once it is announced, unless
+	// its dealer is barred.
 	if _, counts := r.quorumCommitment(p); !counts && (r.cfg.Description.commitsFirst() || r.peers[p].deal == nil || r.cfg.Barred.Has(p)) {
 		return false
 	}
@@ -272,6 +274,7 @@ func (r *Round) eachComplaint(visit func(by, about Party, early, recent bool)) {
 		a := r.attests.latest[j]
 		for _, p := range r.all.Minus(a.set).Parties() {
 			if r.hasComplaint(j, p) {
+				// A rejection restarts the dealer's time, because it calls for a second answer: the published part.
 				since, timeout := max(a.since[p], r.peers[j].rejectedAt[p]), r.cfg.Description.Deadlines.View
 				if r.t.Liars == 0 && r.answerInTransit(p, j) { // the content may be as large as a deal
 					timeout += r.cfg.Description.Deadlines.Deal

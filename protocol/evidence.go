@@ -151,6 +151,8 @@ func (b *byzantineAgreement) allHaveLed() bool {
 // be answered, and while the choice omits an expected hospital and attestations are still outstanding.
 func (b *byzantineAgreement) premature(c choice) bool {
 	r := b.r
+	// own is the full set, which others may have decided on the fast path. A vote on another choice must wait. So must a vote on that
+	// set itself, if it includes a convicted hospital and too few of the others attest it.
 	if own, _ := b.attests.possiblyDecided(); own != nil && (!slices.Equal(own, c.Included) ||
 		c.set().And(r.convicted) != (Set{}) && b.attests.holdersOf(own).Minus(r.convicted).Len() < r.t.LeastHolders()) {
 		return true
@@ -271,6 +273,8 @@ func (r *Round) blameOpener(p Party, c choice) {
 	}
 	messages := []Message{opened.message, decision}
 	if r.masking != nil {
+		// The opening is verified against the deals of all that joined, so c becomes that set. Any masked update of the sum names it,
+		// and the first is included to tie the two sets together (see Evidence.verifyOpening).
 		masked, ok := r.findMessage(c.Included[0].Party, Slot{Phase: Mask, Step: stepMasked}, func(content any) bool {
 			return content.(maskedPayload).id() == c.Included[0].Hash
 		})

@@ -70,6 +70,8 @@ func (r *Round) admitConflicts() error {
 func (r *Round) needsConflict(m Message, content any) bool {
 	switch p := content.(type) {
 	case dealPayload:
+		// The new deal must be one that binds its dealer, for which bindingStatus returns dealHeld. It then replaces the known deal if
+		// that is invalid or does not bind.
 		known := r.peers[m.From].deal
 		if r.bindingStatus(m.From, &dealState{payload: p}) != dealHeld || known == nil || known.status == dealHeld &&
 			r.bindingStatus(m.From, known) == dealHeld {

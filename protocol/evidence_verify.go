@@ -327,7 +327,9 @@ func (e Evidence) deal(m Message) (Post, error) {
 // public part; part j is private to hospital j.
 func (e Evidence) body(h header) (Body, error) {
 	body := Body{Public: h.Public, Parts: map[Party]Source{}}
-	if h.Private != (Hash{}) && e.Description.Scheme != SchemeMasked { // masked updates are verified separately
+	// A third party cannot read private parts. A deal of scheme masked has some, but its public Feldman commitments can be checked, and
+	// can expose a wrong opening, without them.
+	if h.Private != (Hash{}) && e.Description.Scheme != SchemeMasked {
 		return Body{}, errors.New("there are parts for single hospitals")
 	}
 
@@ -373,7 +375,7 @@ func (e Evidence) Encode() ([]byte, error) {
 	return b, nil
 }
 
-// maxEvidence limits the messages and the parts of one Evidence. The largest has an opening, the sets and all deals.
+// maxEvidence limits the messages and the parts of one Evidence. The largest has all deals, an opening, two sets and a masked update.
 const maxEvidence = MaxParties + 4
 
 // DecodeEvidence is the inverse of Encode, and accepts nothing else. It verifies nothing.

@@ -109,6 +109,8 @@ func (m *masking) post(c choice) error {
 	r, slot := m.r, Slot{Phase: Mask, Step: stepMasked}
 	root, joined := findHash(c.Included, r.cfg.Self)
 	posted := r.hasPosted(slot)
+	// Masking needs the secrets of the very deal that was certified. An update that was posted before a restart is masked again even
+	// after the decision, so that it can be served.
 	if m.masked || !joined || r.own.deal == nil || r.own.deal.header.root() != root || r.own.lostLog ||
 		r.agreement.decided != nil && !posted {
 		return nil
@@ -326,6 +328,7 @@ func (p maskedPayload) check(d Description) error {
 	if len(p.Body.Public) > 0 || p.Body.Private != (Hash{}) {
 		return fmt.Errorf("a masked update is one part")
 	}
+	// Any root is acceptable, so that only the dimensions are compared.
 	want.Root = p.Body.Part.Root
 	if got := p.Body.Part; got != want {
 		return fmt.Errorf("the masked update has %d bytes in %d chunks instead of %d in %d", got.Size, got.Chunks, want.Size, want.Chunks)

@@ -181,6 +181,7 @@ func (s *presum) retry() error {
 	}
 
 	if a != s.closed {
+		// The roll call of the current attempt is still open. Close it once the wait for answers is over.
 		switch survivors, complete := a.survivors(); {
 		case !complete:
 		case survivors.Len() < r.minSet || !r.cfg.admits(survivors): // with copies the round can wait for a hospital to return
@@ -244,6 +245,7 @@ func (s *presum) certifiedSum(c choice) Source {
 	self := s.m.r.cfg.Self
 	holders, contents := c.Holders.Minus(NewSet(self)).Parties(), make([]Source, len(c.Sums))
 	for i, root := range c.Sums {
+		// The holder that is asked varies with hospital and slice, which spreads the load.
 		contents[i] = s.content(i, root, holders[(int(self)+i)%len(holders)])
 	}
 	if anyMissing(contents) {

@@ -86,6 +86,8 @@ func (s *slicing) assignAdders(joined, survivors Set) []Party {
 
 		var highest Hash
 		for _, p := range survivors.Parties() {
+			// The survivor with the highest hash of round, slice and hospital wins. Party(i) only serves to encode the slice in two
+			// bytes.
 			weight := Digest("consilium/adder/1", binary.BigEndian.AppendUint64(nil, s.round), Party(i).Append(nil), p.Append(nil))
 			if bytes.Compare(weight[:], highest[:]) >= 0 {
 				adders[i], highest = p, weight
@@ -158,6 +160,7 @@ func (a *attempt) attest() error {
 	}
 
 	// The choice is known before its content, so that a hospital on a slow line can propose what the others hold.
+	// An empty choice here is one that has not been filled in yet.
 	if a.choice.aborts() {
 		a.choice.Sums = make([]Hash, len(a.sums))
 		for _, p := range a.set.Parties() {
@@ -234,6 +237,7 @@ func (a *attempt) failed() bool {
 			}
 		}
 	}
+	// If the last roll call left the set unchanged, another would not help; hopeless judges such an attempt instead.
 	return !a.repeats && a.idle()
 }
 

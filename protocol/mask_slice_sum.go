@@ -252,6 +252,7 @@ func (s *sliceSums) settle(i int) error {
 			sum.witnesses.Len(), i)
 	case sum.content != nil:
 	case sum.mine != nil:
+		// This hospital uses its own sum without waiting for witnesses. The first case still applies if they contradict it later.
 		sum.root, sum.settled, sum.content = sum.mine.Ref.Root, true, sum.mine.Source
 	case agreed:
 		sum.root, sum.settled = sum.best, true
@@ -281,6 +282,7 @@ func (s *sliceSums) finish(c choice, vector Source) error {
 		if err != nil {
 			return fmt.Errorf("read chunk %d of the sum: %w", i, err)
 		}
+		// lanes holds the chunk's values as words of Modulus bits.
 		values := rest[:len(lanes)*8/int(r.cfg.Description.Modulus)]
 		s.slicer.Values(values, lanes)
 		rest = rest[len(values):]

@@ -64,6 +64,7 @@ func appendSlot(dst []byte, s Slot) []byte {
 }
 
 // envelopeSize is the size of an encoded message without its payload.
+// The terms are round, description, slot (phase, view, step, subject), sender, length of the payload, and signature.
 const envelopeSize = 8 + 32 + (1 + 4 + 1 + 2) + 2 + 4 + SignatureSize
 
 // Size returns the length of the encoding of m.

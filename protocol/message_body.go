@@ -288,6 +288,7 @@ const MaxPart = 1 << 30
 
 func (r *reader) ref() Ref {
 	ref := Ref{Root: r.hash(), Chunks: r.uint32(), Size: r.uint64()}
+	// A chunk has at least one byte, so the size also bounds the number of chunks.
 	if ref.Size > MaxPart || uint64(ref.Chunks) > ref.Size {
 		r.fail("part of %d chunks and %d bytes", ref.Chunks, ref.Size)
 	}
@@ -304,6 +305,7 @@ func (r *reader) header() (h header) {
 	if flags&hasPrivate != 0 {
 		h.Private = r.hash()
 	}
+	// An unknown flag, or a flag for a zero field, would give the same header a second encoding.
 	if flags > hasPart|hasPrivate || flags&hasPart != 0 && h.Part == (Ref{}) || flags&hasPrivate != 0 && h.Private == (Hash{}) {
 		r.fail("a header that names nothing")
 	}

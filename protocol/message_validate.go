@@ -64,6 +64,7 @@ func (r validator) check(m Message, content any) error {
 	case openPayload:
 		return r.checkOpening(p)
 	case resultPayload:
+		// A sum is served with eight bytes for each value (vectorSource).
 		if size := 8 * d.Length; p.At != (Ref{}) && p.At.Size != size {
 			return fmt.Errorf("the sum has %d bytes instead of %d", p.At.Size, size)
 		}
@@ -93,6 +94,7 @@ func (r validator) checkDeal(from Party, p dealPayload) error {
 			r.scheme.Name())
 	}
 
+	// A scheme deals either one public part alone, or a private part to each hospital.
 	if private := len(shape) > 1; private != (p.Body.Private != Hash{}) {
 		return fmt.Errorf("scheme %s deals single hospitals something: %v", r.scheme.Name(), private)
 	}
@@ -132,6 +134,8 @@ func (r validator) checkBox(m Message, p boxPayload) error {
 	if m.Slot.View > 1 {
 		return fmt.Errorf("the box is sent %d times, and at most 2 are allowed", m.Slot.View+1)
 	}
+	// A generous bound: twice the part leaves room for the tags of its chunks, maxKey for the encapsulated key, and 1024 bytes for the
+	// Merkle proof.
 	if limit := 2*shape.Size + maxKey + 1024; p.Ref.Size > limit {
 		return fmt.Errorf("the box has %d bytes, and at most %d are allowed", p.Ref.Size, limit)
 	}
@@ -161,7 +165,9 @@ func (r validator) checkRejection(m Message) error {
 // checkAttestation bounds the sequence number of an attestation, and checks its claim and its dealers.
 func (r validator) checkAttestation(slot Slot, p attestPayload) error {
 	n, slicing := r.description.Thresholds.Parties, r.description.slicingAt(slot)
-	if limit := uint32(n + 64 + 8*slicing.claimSize()); slot.View > limit { // each needs a further deal or slice
+	// An honest hospital attests again only for a further deal, of which there are n, or a further slice, of which a claim has eight in
+	// each byte. The 64 are slack.
+	if limit := uint32(n + 64 + 8*slicing.claimSize()); slot.View > limit {
 		return fmt.Errorf("the attestation has number %d, and at most %d is allowed", slot.View, limit)
 	}
 	if !slicing.fits(p.Claim) {

@@ -32,6 +32,7 @@ func (r *Round) open() error {
 		return err
 	}
 
+	// An inline opening is pushed to everybody, needed or not, so each hospital gets an nth of the budget for those.
 	inline := min(r.inlineLimit(InlinePublic), max(InlinePublic, maxInlineOpenings/uint64(r.t.Parties)))
 	h, posted, err := r.announce(Body{Public: body.Public, Parts: map[Party]Source{0: body.Parts[0]}}, inline)
 	if err != nil {
@@ -137,6 +138,7 @@ func (r *Round) combine() error {
 // postSum checks that a reconstructed sum is within the range of honest updates, and posts the result.
 func (r *Round) postSum(sum Vector, c choice) error {
 	spoiled := sum.checkRange(len(c.Included), r.cfg.Description.Limit)
+	// Schemes add in rings of different sizes. Reducing to signed 32-bit words gives the same sum under all of them.
 	if r.cfg.Description.Wraps {
 		for i, x := range sum {
 			sum[i] = int64(int32(x))
@@ -275,6 +277,7 @@ func (b *byzantineAgreement) stalled() bool {
 	}
 
 	_, due := b.r.needsSitter()
+	// An impatient round (Config.Impatient) does not wait for the timeout once no set is possible any more.
 	overdue := b.r.cfg.Description.Deadlines.Stall != 0 && b.r.hasDealt() && (due || b.r.tick-b.r.began[Commit] >= b.r.stallTimeout())
 	if !overdue && !(b.r.cfg.Impatient && b.stillPossible().Len() < b.r.minSet) {
 		return false
@@ -282,6 +285,7 @@ func (b *byzantineAgreement) stalled() bool {
 	if deals := b.r.dealAgreement(); b != deals && deals.decided == nil {
 		return false
 	}
+	// Too few hospitals are online for any set. A retry would lack them too, so a patient round waits for their return.
 	if b.r.cfg.Description.Deadlines.Patient && b.r.all.Minus(b.r.offline).Len() < b.r.minSet {
 		return false
 	}

@@ -132,10 +132,12 @@ func (r *Round) finish() error {
 // of them.
 func (r *Round) abortIfStalled(openings int) error {
 	deadline := r.cfg.Description.Deadlines.Stall
-	if r.cfg.Description.Deadlines.Patient || r.cfg.Impatient && r.t.Liars == 0 { // with f = 0 all deals are valid
+	// Deadlines.Again sets Patient only if f = 0. Every deal is then valid, so missing openings are worth waiting for.
+	if r.cfg.Description.Deadlines.Patient || r.cfg.Impatient && r.t.Liars == 0 {
 		return nil
 	}
 
+	// The timeout starts here unless wantOpenings has started it. Adding one keeps tick 0 distinct from 0 for not started.
 	if r.began[Open] == 0 {
 		r.began[Open] = r.tick + 1
 	}

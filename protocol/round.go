@@ -133,6 +133,8 @@ func NewRound(cfg Config, s Scheme) (*Round, error) {
 
 	r.attests = newAttestations(r, cfg.Description.attestSlot(Attest))
 	r.agreement = newAgreement(r, Agree, r.attests)
+	// Scheme masked agrees twice. The attestations of deals serve its first agreement (masking.join), and the agreement on the sum uses
+	// those of masked updates instead.
 	if s.Name() == SchemeMasked {
 		r.masking = newMasking(r)
 		r.agreement = newAgreement(r, Agree, r.masking.attests)
@@ -208,6 +210,8 @@ func (r *Round) Step(e Event) (Effects, error) {
 	r.changed = false
 	refused := r.applyEvent(e)
 
+	// The rules need not run if nothing has changed, except at the first step after a restart. They must not run after a fatal error,
+	// which is any but a *Refusal.
 	if !r.changed && !r.own.restored || refused != nil && !errors.As(refused, new(*Refusal)) {
 		return r.takeEffects(), refused
 	}
@@ -237,6 +241,7 @@ func (r *Round) applyEvent(e Event) error {
 	case Received:
 		return r.receive(e.Message)
 	case Fetched:
+		// A range of chunks, as opposed to a whole part, is only ever requested for slices of a masked update.
 		if e.Count > 0 && r.masking != nil {
 			r.masking.receiveChunks(e)
 		} else if r.wanted[e.Ref] {

@@ -180,6 +180,7 @@ func (e Effects) Split(phase Phase) (before, after Effects, found bool) {
 	save := slices.IndexFunc(e.Save, func(rec Record) bool {
 		return rec.Message != nil && rec.Message.From == self && reaches(*rec.Message)
 	})
+	// A message that is retransmitted after a restart has no new record, and IndexFunc then returns −1.
 	save = max(save, 0)
 
 	before = Effects{

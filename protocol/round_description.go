@@ -89,6 +89,7 @@ func (d Deadlines) Again(unopened int, t Thresholds) Deadlines {
 		d.Stall, d.Patient = saturate32(2*phases+5*uint64(d.View)), true
 	}
 
+	// The doublings are capped so that the shift cannot overflow 64 bits.
 	d.Stall = saturate32(uint64(d.Stall) << min(unopened, 20))
 	return d
 }

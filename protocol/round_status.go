@@ -16,6 +16,8 @@ func (r *Round) Phase() Phase {
 	switch {
 	case r.outcome != nil:
 		return Done
+	// A sliced round is combining before it has a result: once this hospital has posted the sums of its slices or, if the updates were
+	// added before the opening, once it can remove the masks.
 	case r.hasPosted(Slot{Phase: Combine}),
 		r.sums != nil && (r.hasPosted(sumSlot(0)) || r.sums.addUp != nil && r.agreement.decided.presummed()):
 		return Combine
@@ -67,6 +69,7 @@ func (r *Round) Status() Status {
 			waiting(r.all, r.committed.Minus(r.abstained), r.minSet)
 			break
 		}
+		// Abstainers count as committed but give no update, so the smallest set needs that many more hospitals.
 		waiting(r.all, r.committed, max(n-r.t.Missing(), r.minSet+r.abstained.Len()))
 		s.Training = r.training.Minus(r.committed)
 	case Deal:

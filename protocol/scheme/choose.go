@@ -48,6 +48,7 @@ func choose(t protocol.Thresholds, length, limit uint64, colluders int, costs co
 		return masked, nil
 	}
 
+	// The decision uses costs, which may be those of an earlier release. The times that are displayed are always the current estimates.
 	s, m := shamir.estimate(t, length, limit, currentCosts), masked.estimate(t, length, limit, currentCosts)
 	if shamirDiscount*shamir.estimate(t, length, limit, costs) <= masked.estimate(t, length, limit, costs) {
 		shamir.Why = fmt.Sprintf("about %s a round (masked: %s)", milliseconds(s), milliseconds(m))
@@ -98,12 +99,12 @@ func Modulus(scheme string, t protocol.Thresholds, limit uint64) uint32 {
 // Constants of the cost model: computation in nanoseconds of one core, as measured on the machine of docs/performance.md, and the
 // assumed network.
 const (
-	costWeigh  = 0.9   // one share, times one coefficient
-	costFill   = 1.6   // one random element
-	costBytes  = 2.5   // hash, seal or store, and read back: one byte
-	costMask   = 1.1   // one value of one mask of 32 bits
-	costPoint  = 3_000 // one coefficient of one hospital: decode, and verify a share
-	costShare  = 80_000
+	costWeigh  = 0.9    // one share, times one coefficient
+	costFill   = 1.6    // one random element
+	costBytes  = 2.5    // hash, seal or store, and read back: one byte
+	costMask   = 1.1    // one value of one mask of 32 bits
+	costPoint  = 3_000  // one coefficient of one hospital: decode, and verify a share
+	costShare  = 80_000 // one deal of scheme masked, apart from its coefficients
 	nanosecond = 1e-9
 
 	linkBytes   = 12.5e6 // bytes per second: 100 Mbit/s

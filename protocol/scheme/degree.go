@@ -102,6 +102,7 @@ func (s *Shamir) combinations(parts []protocol.Source, length, blinds int, chall
 		values := max(0, min(blockLength, length-offset))
 
 		for rep := range beta {
+			// The append only sizes the buffer; Fill overwrites it with this block's coefficients.
 			beta[rep] = append(beta[rep][:0], block[:values]...)
 			streams[rep].Fill(beta[rep])
 		}

@@ -242,6 +242,7 @@ func (s *Masked) Mask(joined protocol.Certified, update protocol.Vector, seed pr
 		if deal.From == s.self {
 			continue
 		}
+		// The first commitment, to the secret sⱼ itself, is the other hospital's Diffie–Hellman public key.
 		public, _, err := s.commitments(deal.Body, 1)
 		if err != nil {
 			return protocol.Body{}, fmt.Errorf("agree with hospital %d: %w", deal.From, err)

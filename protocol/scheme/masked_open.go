@@ -23,6 +23,7 @@ func (s *Masked) Open(set protocol.Certified, _ protocol.Seed) (protocol.Body, e
 	in := included(set)
 	var shares []byte
 	for _, deal := range set.Joined {
+		// A private part holds the share of s, followed by the share of b (see Masked).
 		both, err := readPart(deal.Body.Parts[s.self], 2*sharing.GroupSize)
 		if err != nil {
 			return protocol.Body{}, fmt.Errorf("read the shares of hospital %d: %w", deal.From, err)
@@ -71,6 +72,7 @@ func (s *Masked) CheckOpening(set protocol.Certified, opening protocol.Post) err
 			return err
 		}
 		if in.Has(deal.From) {
+			// For a hospital in the set the opened share is of b, so the commitments to b are the ones to check.
 			pair = self
 		}
 		if !sharing.ShareCommitmentVarTime(pair, int(opening.From)).Opens(shares[i]) {

@@ -178,6 +178,7 @@ func (s *Paillier) Check(from protocol.Party, deal protocol.Body) error {
 
 // decodeDeal decodes the ciphertexts of a deal.
 func (s *Paillier) decodeDeal(deal protocol.Body) (*paillier.Ciphertexts, error) {
+	// Decoding no bytes gives an empty list, which the chunks then extend.
 	all, err := s.key.Public.DecodeCiphertexts(nil)
 	if err != nil {
 		return nil, err

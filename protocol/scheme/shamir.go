@@ -366,6 +366,8 @@ func (c *shamirCombination) block(i int, sum []int64) error {
 	}
 
 	value := newBlock(length, i)
+	// The first packed points hold the secrets, and each yields the next run of the sum. The other points are those of the surplus
+	// openings, which must equal the interpolated values.
 	for point, weights := range c.lagrange {
 		sharing.Weigh(value, weights, shares[:k])
 		if point < packed {

@@ -93,6 +93,7 @@ func (s *Secret) Shares() Shares { return Shares{slices.Clip(s.share), slices.Cl
 
 // inputOnBackend implements Input on a backend, whose range proof rounds the bound up to a power of two.
 func (e *Engine) inputOnBackend(shapes []Shape, secrets []wide.Element, reach float64) ([]*Secret, error) {
+	// Rounding to fixed point can add half a unit in the last place to a value.
 	width := bitsForBound(reach+math.Ldexp(0.5, -e.Fraction), e.Fraction)
 	list := make([]*Secret, e.n+1)
 	for party := 1; party <= e.n; party++ {

@@ -132,6 +132,7 @@ func (c *chebyshev) product(i, j int) *Product {
 	} else {
 		p.PlusSecret(c.Engine, c.Negate(c.t[i-j]))
 	}
+	// |Tₘ(t)| ≤ 1 for |t| ≤ 1, which is tighter than the bound derived from the factors. The 1 % allows for rounding.
 	p.reach = 1.01
 	return p.Keep(c.valueBits)
 }
@@ -143,6 +144,8 @@ func (c *chebyshev) sum(s *series) *Product {
 		h := c.t[len(s.low.c)]
 		var p *Product
 		if s.high.value != nil {
+			// Multiplying by 1 with coeffBits fractional bits aligns this product with those of leaves, which carry their coefficients'
+			// bits.
 			p = c.Hadamard(h, s.high.value).Times(1, c.coeffBits)
 		} else {
 			p = c.Hadamard(h, c.leaf(s.high))
