@@ -171,6 +171,7 @@ func Fresh(home string, sums []Sum) (fresh []Sum, err error) {
 // PayFor writes into the record what fresh sums of a study cost, before they leave the hospital, or refuses them with a
 // *SpentError.
 func PayFor(home string, c Cost, fresh []Sum) error {
+	// Only the fresh sums are charged, whatever the caller has put into c.Rho.
 	c.Rho = 0
 	names := make([]string, len(fresh))
 	for i, s := range fresh {

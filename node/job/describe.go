@@ -115,6 +115,7 @@ func (sharedTask) takes(j *Job) string {
 	if err != nil || !plan.BetweenTwo() {
 		return ""
 	}
+	// The other hospital's number of rows is not known here, so it is taken to be the same.
 	takes, err := study.Takes(plan, 2*work.Train.Rows())
 	if err != nil {
 		return err.Error()

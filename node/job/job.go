@@ -250,6 +250,7 @@ func (j *Job) checkBudget() error {
 		return nil
 	}
 	j.Cost = j.Study.Cost()
+	// Noise that is sized for one row does not cover a patient with several. A study that has begun keeps its rows and is not stopped.
 	if j.repeats && !j.began && !j.Study.Samples() { // DP-SGD clips all rows of a patient together
 		return errRepeatedPatients
 	}

@@ -70,6 +70,7 @@ func (task) read(ctx context.Context, j *Job, file string) error {
 		return err
 	}
 	j.Table.Cut.Renumber(data.Patients)
+	// The columns are the features and the label.
 	j.Rows, j.Used, j.Columns = r.Rows, data.Rows(), len(of.Features)+1
 	return j.train(data)
 }

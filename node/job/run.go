@@ -95,6 +95,7 @@ func (j *Job) Run(ctx context.Context, h *node.Hospital, o Options) (*Outcome, e
 	}
 
 	if j.Study.HasCurve() {
+		// The count and the sums before it report no training round, and are shown as part of the first.
 		r.condition.Resume(1)
 	}
 	if o.TakesPart == nil { // no service describes this study

@@ -88,6 +88,7 @@ func (r *run) startProgram(ctx context.Context) (rounds.Work, error) {
 // ProgramFolder returns the working folder of a study's program, or "" if the home has none. studyFolder is the name of the study's
 // folder.
 func ProgramFolder(home, studyFolder string) string {
+	// The parent of any study's folder will do, so the hash is zero. Base keeps studyFolder from leading out of it.
 	studies := filepath.Dir(node.StudyDir(home, protocol.Hash{}))
 	folder := filepath.Join(studies, filepath.Base(studyFolder), programFolder)
 	if _, err := os.Stat(folder); studyFolder == "" || err != nil {

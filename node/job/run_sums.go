@@ -28,6 +28,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 		Recorded:  r.Hash,
 		TakesPart: r.TakesPart,
 	}
+	// Only a study with a training program has no Work yet, since that is the running program.
 	if cfg.Work == nil {
 		work, err := r.startProgram(ctx)
 		if err != nil {
@@ -47,6 +48,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 		if p.Finished != nil {
 			r.logRecordError(r.recording.Round(p.Finished))
 		}
+		// Only the report that completes the study has absences. For all others this is nil, and Save stores nothing.
 		missing := attendance.Of(r.Roster, p.Round, p.Absences)
 		if err := attendance.Save(r.Home, r.Study, missing); err != nil {
 			r.hospital.Logger.Error("save who was missing from which rounds", "error", err)

@@ -15,6 +15,7 @@ import (
 // Allowed returns a *SetError if earlier sums leave no admissible set for the study's first sum (see [Sums]). Such a study is
 // refused early, since the others would wait for this hospital in vain. w is nil for a study with a training program.
 func (s *Sums) Allowed(w Work) error {
+	// A computation on shares has no dropouts, so the only possible set is the whole roster.
 	if s.study.Kind().OnShares() {
 		return s.checkFullSet()
 	}

@@ -120,6 +120,7 @@ func (n *Node) replayLog() error {
 	log, from := store.SumLog(n.dir), n.round
 	err := log.Read(from, func(entry []byte) (err error) {
 		u := unsaved{entries: [][]byte{entry}}
+		// The checkpoint is served together with the first entry. nameState would serve it only without entries.
 		if n.round == from {
 			u.checkpoint = new(n.position)
 		}

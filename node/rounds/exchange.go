@@ -114,6 +114,7 @@ func (n *Node) exchangeQueries(ctx context.Context, s io.ReadWriter, party proto
 		return theirs, err
 	}
 	other := protocol.Hash{}
+	// copy takes the study's hash off the front of the frame, and the query is the rest.
 	if theirs, err = protocol.DecodeQuery(data[min(len(data), copy(other[:], data)):]); err != nil {
 		n.hospital.Refused(party, "a query that cannot be decoded")
 		return theirs, err
@@ -187,11 +188,11 @@ type exchangeReport struct {
 // handleExchangeReport updates what the driver knows about the peer.
 func (n *Node) handleExchangeReport(ctx context.Context, c exchangeReport) error {
 	switch {
-	case c.differs == "" && c.complete:
+	case c.differs == "" && c.complete: // the same study, and the peer's messages have arrived
 		return n.countAnswer(ctx, c)
-	case c.differs == "":
+	case c.differs == "": // the same study, and only the queries have crossed
 		n.recordPeerRound(c.party, c.theirs)
-	case !n.finished && n.differing[c.party] != c.study:
+	case !n.finished && n.differing[c.party] != c.study: // another study, which has not been counted for this peer yet
 		return n.countDifference(c.party, c.study, c.differs)
 	}
 	return nil

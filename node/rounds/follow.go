@@ -27,6 +27,7 @@ func (n *Node) follow(ctx context.Context, d protocol.Description) error {
 	r := n.hospital.Roster.Settled()
 	// A different state can be fetched, but a different roster or study cannot.
 	if d.Federation != r.Federation || d.Epoch != r.Epoch || d.Roster != r.Hash() || d.Study != n.cfg.Study.Hash() {
+		// The copy differs only in these fields, so the error names no others.
 		mine := d
 		mine.Federation, mine.Epoch, mine.Roster, mine.Study = r.Federation, r.Epoch, r.Hash(), n.cfg.Study.Hash()
 		return &DiffersError{r.Thresholds().Quorum(), mine.Differences(d)}
@@ -109,6 +110,7 @@ func (n *Node) fetchPieces(ctx context.Context, name protocol.Ref, held []protoc
 	// The name stands either for a manifest, which lists a checkpoint and entries, or for a checkpoint itself.
 	var pieces []protocol.Ref
 	parts := fetchedParts{name: part}
+	// nameState serves a manifest as a single chunk.
 	if small := part.InMemory(); len(small) == 1 {
 		pieces = decodeManifest(small[0])
 	}
@@ -147,6 +149,7 @@ func rebuild(base position, pieces []protocol.Ref, parts fetchedParts, apply app
 		f.unsaved = asCheckpoint(f.position)
 	}
 
+	// Piece 0 is the checkpoint, and the others are entries.
 	for _, ref := range pieces[max(shared, 1):] {
 		entry, err := parts.read(ref)
 		if err == nil {

@@ -31,6 +31,7 @@ func (n *Node) openedBeforeUpgrade(round uint64) (set protocol.Set) {
 		return set
 	}
 
+	// The set was recorded before the opening, so the guard against differencing now requires exactly its hospitals.
 	for party, earlier := range s.rule.required {
 		if earlier.Study == s.study.Name && earlier.Round == round {
 			set.Add(party)

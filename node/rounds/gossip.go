@@ -157,6 +157,7 @@ func (g *gossip) receive(ctx context.Context, sub *pubsub.Subscription) {
 		}
 
 		sendOrDone(ctx, g.node.messages, delivery{decoded.From, decoded})
+		// Private posts, which arrive on g.own, have reached their recipient.
 		if sub == g.sub && g.topology.Load().forwards(g.node.hospital.Self, decoded.From) {
 			if err := g.detours[decoded.From].topic.Publish(ctx, m.GetData()); err != nil && ctx.Err() == nil {
 				g.node.hospital.Logger.Debug("pass on", "slot", decoded.Slot, "error", err)

@@ -125,6 +125,7 @@ func (n *Node) open() (err error) {
 	if err := n.eraseRounds(next); err != nil { // a crash may have left them
 		return err
 	}
+	// Before the first round the number wraps around, and names no file.
 	if err := n.loadPosts(next - 1); err != nil {
 		return err
 	}

@@ -101,6 +101,7 @@ type noiseKey interface {
 // SampledUpdate returns a hospital's update, with its noise, in a round of a training by DP-SGD. surplus is 0 or, in the first attempt
 // at a step, its [Step.Surplus]. Nodes call it themselves; it is exported for checking their sums.
 func SampledUpdate(w Work, key noiseKey, purpose protocol.Hash, state []byte, surplus int) (update protocol.Vector, err error) {
+	// An update at another scale must not repeat the sample and the noise.
 	if surplus > 0 {
 		purpose = protocol.Digest("consilium/surplus/1", purpose[:], binary.BigEndian.AppendUint64(nil, uint64(surplus)))
 	}

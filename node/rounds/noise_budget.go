@@ -28,6 +28,7 @@ func (n *Node) chargeBudget() error {
 	if begun, err := budget.Paid(home, n.dir); err != nil || !begun { // questions that had not begun are charged sum by sum
 		return err
 	}
+	// A restored home has resumed its questions. Recall charges what the record lacks of their full cost.
 	return bill.InRun(n.dir, func(string) error { return bill.Recall(home) })
 }
 

@@ -157,6 +157,7 @@ func (n *Node) turnTo(next position, changes unsaved, files ...durable.File) err
 	}
 
 	errs := []error{n.closeRound()}
+	// The old position had entries in the log of sums, which the new checkpoint replaces.
 	if changes.checkpoint != nil && len(n.pieces) > 1 {
 		errs = append(errs, store.SumLog(n.dir).Trim(changes.checkpoint.round))
 	}
@@ -227,6 +228,7 @@ func (n *Node) abort(why *node.AbortedError) error {
 
 // endAbortedLog replaces the log of sums of an aborted study by a checkpoint.
 func (n *Node) endAbortedLog() error {
+	// The first piece is the checkpoint, so fewer than two means an empty log.
 	if n.aborted == nil || len(n.pieces) < 2 {
 		return nil
 	}
@@ -254,6 +256,8 @@ func (n *Node) endStudy() {
 // Until then an offline hospital may come back for the final state. After seeing that all have finished, a hospital stays for
 // farewellTicks so that the others see it too.
 func (n *Node) linger(ctx context.Context) error {
+	// A hospital has finished when it reports the round target. An aborted study's position stays at its last round, so target is one
+	// further there, and Config.Serve does not apply.
 	end, serve, target := errFinished, n.cfg.Serve, n.round
 	if n.aborted != nil {
 		end, serve, target = n.aborted, false, n.round+1

@@ -45,6 +45,7 @@ func (n *Node) neverConnected(p protocol.Party) bool {
 func (n *Node) absent() protocol.Set {
 	set := n.hospital.Offline()
 	for _, p := range n.hospital.Others() {
+		// A node that has only just started has had no chance to see who is present.
 		if !n.admits(p) || n.roundsEntered >= 2 && n.present[p].last+1 < n.round {
 			set.Add(p)
 		}

@@ -66,6 +66,7 @@ func (n *Node) detectClonedHome() error {
 	if n.recovery != nil { // the home that was lost may have been a round ahead of all others
 		last++
 	}
+	// The first round after a start is exempt, since the peers may not have reported their rounds yet.
 	if n.roundsEntered > 1 && n.round > last {
 		return errCopied
 	}

@@ -233,6 +233,7 @@ func (n *Node) fetch(want protocol.Want) {
 	n.partRounds[want.Ref.Root] = n.round
 	n.tasks.Go(func() {
 		c := content{want: want}
+		// A Count asks for a range of chunks, such as slices of a masked update.
 		if want.Count > 0 {
 			c.source, c.err = n.bulk.ReceiveChunks(ctx, want)
 		} else {
@@ -316,6 +317,8 @@ func (n *Node) describe() (protocol.Description, error) {
 func (n *Node) deadlines() protocol.Deadlines {
 	planned := n.cfg.Study.RoundDeadlines()
 	d := planned.Again(int(n.tries), n.hospital.Roster.Settled().Thresholds())
+	// Patient is set unless the study has chosen Stall or f > 0, in which cases Stall stays as it is. An exact sum is lost with any one
+	// contributor, so it does not wait for those that are offline.
 	if n.step.isOptional() && d.Patient {
 		d.Stall, d.Patient = max(planned.Commit, planned.Deal)+planned.Attest, !n.step.exact
 	}

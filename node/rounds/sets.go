@@ -87,6 +87,7 @@ func (n *Node) recordSum(e protocol.Effects) error {
 	}
 
 	for _, party := range s.rule.barred.parties().Minus(set).Minus(s.warned).Parties() {
+		// Only a barred hospital that could have taken part is worth a warning. One that is offline is missing anyway.
 		if !n.step.isOptional() && (party == n.hospital.Self || n.hospital.IsConnected(party)) {
 			s.warned.Add(party)
 			name := n.hospital.Roster.Name(party)
@@ -141,6 +142,7 @@ func (s *Sums) missed(status protocol.Status) *SetError {
 	if s == nil || status.Phase < protocol.Commit || status.Phase >= protocol.Open {
 		return nil
 	}
+	// After phase Commit only a refused set holds up the round. During it, so does a required hospital that has not committed.
 	if s.rule.refused != nil || status.Phase > protocol.Commit {
 		return s.rule.refused
 	}

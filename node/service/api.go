@@ -67,6 +67,7 @@ func (s *Shown) render() {
 	var b strings.Builder
 	b.WriteString(s.Head + "\n")
 	for _, line := range s.Lines {
+		// Further lines are indented to the text: two blanks, the title of 14, and one blank.
 		fmt.Fprintf(&b, "  %-14s %s\n", line.Title, strings.ReplaceAll(line.Text, "\n", "\n"+strings.Repeat(" ", 17)))
 	}
 	s.Text = b.String() + s.Now + "\n"
@@ -341,6 +342,7 @@ func (s *Service) Propose(ctx context.Context, w Wanted) (*Shown, error) {
 	}
 
 	p := &proposal.Proposal{Person: w.Person, Files: w.Files}
+	// The proposal has no ID before it is signed. This parse only validates, so a zero one will do.
 	spec, err := p.Parse(protocol.Hash{})
 	if err != nil {
 		return nil, invalid(err)
@@ -456,7 +458,7 @@ func (s *Service) Answer(ctx context.Context, name string, reply Reply) (*Listed
 		return nil, err
 	}
 
-	decided := false // or the study has ended
+	decided := false // this hospital has answered, or the study has ended; recordDecision then deals with an approval
 	if err := s.call(ctx, func() error {
 		decided = study.State().Closed() || study.Said(s.hospital.Self) != nil
 		return s.checkWasRead(study, name, reply)

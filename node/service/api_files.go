@@ -46,6 +46,7 @@ func ReadStudy(file string) (map[string][]byte, error) {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 
+	// Propose is called only for its check of the name, so the ID does not matter.
 	if err := s.Propose([32]byte{}); err != nil {
 		return nil, fmt.Errorf("%s: line %d: %w", file, max(1, strict.Line(string(text), "name")), err)
 	}

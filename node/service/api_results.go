@@ -54,6 +54,7 @@ func (s *Service) Results(ctx context.Context, name string, exact bool) (*Result
 		return nil, err
 	}
 
+	// A stopped training has a folder with its model, but no answers.
 	if listed.Results == "" || listed.StoppedAfter > 0 && listed.State != proposal.Finished {
 		return nil, fmt.Errorf("%s has no results here: %s", listed.Name, listed.Now)
 	}

@@ -98,6 +98,7 @@ func (c *countCache) get(ctx context.Context, s *Service, study *proposal.Study)
 }
 
 func (c *countCache) putLocked(table string, study *proposal.Study, j *job.Job) [3]int {
+	// Emptying the cache bounds it, and costs only the reading of tables again.
 	if c.known == nil || len(c.known) > 1000 {
 		c.known = map[string][3]int{}
 	}
@@ -141,6 +142,7 @@ func (s *Service) describeMissingTables(p *proposal.Study, state proposal.State)
 	text := fmt.Sprintf("%s %s no table, and the study waits for one.", words.And(words.Names(names)),
 		words.Plural(len(names), "has", "have"))
 
+	// with counts the hospitals that would be left with patients. Two can compute only regressions, on shares, and one nothing.
 	reveal, with := "", p.Spec.WithPatients(s.hospital.Parties())-len(names)
 	switch {
 	case with < 2 || with == 2 && !p.Spec.Questions().Regressions():

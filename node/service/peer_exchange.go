@@ -94,6 +94,7 @@ func (p *presence) reachable(self protocol.Party, connected protocol.Set, maxAge
 // exchangeInterval returns the period of the anti-entropy. It grows with the federation, which keeps the load on each hospital
 // constant.
 func (s *Service) exchangeInterval() time.Duration {
+	// Up to 20 hospitals it is the minimum. Beyond that a hospital starts about two exchanges a second.
 	return max(minExchangeInterval, time.Duration(s.hospital.Parties())*minExchangeInterval/20)
 }
 
@@ -116,6 +117,7 @@ func (s *Service) open(ctx context.Context) (close func(), err error) {
 
 	h.Host.SetStreamHandler(noticesProtocol, serve(s.serveExchange))
 	h.Host.SetStreamHandler(resultProtocol, serve(s.serveResult))
+	// This one handler accepts two protocol IDs: see headOffer.
 	h.Host.SetStreamHandlerMatch(headOffer, func(id libp2p.ID) bool { return id == headProtocol || id == headOffer }, serve(s.serveHead))
 	h.Host.SetStreamHandler(historyProtocol, serve(s.serveHistory))
 	h.Host.SetStreamHandler(documentProtocol, serve(s.serveDocument))

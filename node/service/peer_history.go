@@ -202,6 +202,7 @@ func (s *Service) serveHistory(ctx context.Context, stream network.Stream, party
 	}
 
 	hash := protocol.Hash{}
+	// copy takes the roster's hash off the front of the frame, and the IDs are the rest.
 	ids := asked[min(len(asked), copy(hash[:], asked)):]
 	var missing []*proposal.Notice
 	if err := s.call(ctx, func() (err error) {

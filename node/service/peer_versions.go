@@ -92,6 +92,7 @@ func (s *Service) describeIncompatible(p *proposal.Study) (names []string, versi
 // mayRead reports whether a notice may be sent to a hospital. Approvals are withheld from an incompatible hospital until it has
 // upgraded, because it would otherwise begin the study.
 func (s *Service) mayRead(party protocol.Party, n *proposal.Notice) bool {
+	// Proposals, rejections and ends cannot make a hospital begin a study.
 	if n.Statement == nil || n.Statement.Stage == proposal.No || n.Statement.Stage == proposal.Ended {
 		return true
 	}

@@ -20,6 +20,7 @@ func initialOf(spec *study.Study) *blob.Ref {
 	if spec.Kind() != study.Program {
 		return nil
 	}
+	// The file does not depend on the federation, so a plan for one party will do.
 	plan, err := spec.ExternalPlan(protocol.Thresholds{Parties: 1})
 	if err != nil {
 		return nil

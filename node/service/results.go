@@ -141,6 +141,8 @@ func (s *Service) fetchResults(ctx context.Context) {
 	for _, study := range s.book.Studies() {
 		end, ended := study.End()
 		mine := study.Said(s.hospital.Self)
+		// A result is settled only once it is both stored and announced, which is this hospital's stage Ended. MayRead implies that mine is
+		// not nil.
 		if !ended || !study.MayRead(s.hospital.Self) || mine.Stage == proposal.Ended && s.isStored(study) || s.fetching[study.ID] {
 			continue
 		}

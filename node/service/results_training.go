@@ -164,6 +164,7 @@ func freeFolder(home, name string) (string, error) {
 	}
 
 	latest := resultsFolder(home, name, number-1)
+	// The name is compared because results/NAME-2 may belong to a study that is itself called NAME-2.
 	if about := readAbout(latest); number == 1 || !about.Partial || about.Name != name {
 		return resultsFolder(home, name, number), nil
 	}

@@ -61,6 +61,7 @@ func (s *Service) startStudy(ctx context.Context, study *proposal.Study) {
 		defer close(r.done)
 		defer cancel() // releases what depends on ctx, also after an error
 		err := panics.Catch(func() error { return s.compute(ctx, r) })
+		// The study was stopped on purpose. Any other return of compute is a failure.
 		if ctx.Err() != nil {
 			return
 		}

@@ -412,6 +412,7 @@ func (s *Service) admitProposal(from protocol.Party, n *proposal.Notice) bool {
 	if n.Proposal == nil || n.By < 1 || int(n.By) > s.hospital.Parties() {
 		return true
 	}
+	// Only a proposal that is new here and displaces an open study counts.
 	if s.book.Proposed(n) != nil || !s.book.Replaces(n) {
 		return true
 	}
@@ -445,6 +446,7 @@ func (s *Service) recordNews(n *proposal.Notice) error {
 	said, study := n.Statement, s.book.Study(n.Statement.Study)
 	event.Kind, event.Study, event.Hash, event.Answer = record.Answered, study.Name, study.ID.String(), "yes"
 	if said.Stage == proposal.Yes || n.First() && said.Approved() { // the last approver begins at once, and publishes only that
+		// A later stage implies the approval, but its reason is not the approval's, nor is the person who withdrew.
 		approved := event
 		if said.Stage != proposal.No {
 			approved.Person = said.Person

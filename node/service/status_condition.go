@@ -25,6 +25,7 @@ func (s *Service) conditionOf(study *proposal.Study) condition.Condition {
 	}
 	c := tracker.Condition(view, time.Now())
 	if s.continuesWithoutUs(study) {
+		// This hospital alone sees too few compatible ones. The study itself is not paused.
 		c.Paused, c.Waiting = nil, nil
 	}
 	return c

@@ -245,7 +245,7 @@ func (s *Service) describeEnding(study *proposal.Study) *Ended {
 		case said == nil || said.Stage != proposal.No:
 		case !said.Follows:
 			return &Ended{s.hospital.Name(party + 1), said.Person, said.Reason, said.Begun}
-		case others.Reason == "" || strings.Contains(said.Reason, couldNotCompute):
+		case others.Reason == "" || strings.Contains(said.Reason, couldNotCompute): // a failure is the cause, and the others only followed
 			others.Reason = said.Reason
 		}
 	}

@@ -258,6 +258,7 @@ func (l *Log) decode(body []byte, kept *Kept) error {
 		}
 		return err
 	case kindSecret:
+		// ReadPosts decodes with a Log that has no key.
 		if l.aead == nil {
 			return errors.New("a secret among what was posted")
 		}

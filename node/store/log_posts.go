@@ -30,6 +30,7 @@ type Posts struct {
 func (p Posts) File(dir string, round uint64) (durable.File, error) {
 	size := len(postsMagic)
 	for _, m := range p.Messages {
+		// One byte is the record's kind.
 		size += frameSize + 1 + m.Size()
 	}
 

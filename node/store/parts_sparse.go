@@ -141,6 +141,7 @@ func (s *Parts) readPack(in *pack) (parts []Sparse) {
 			return parts
 		}
 		length := binary.BigEndian.Uint64(head[32:])
+		// A torn head ends the pack. Twice the largest part leaves room for its index and bitmap.
 		if length == 0 || length > 2*protocol.MaxPart {
 			return parts
 		}
@@ -154,6 +155,7 @@ func (s *Parts) readPack(in *pack) (parts []Sparse) {
 
 // readSparse reads the index at base, and verifies the chunks that the bitmap lists.
 func (s *Parts) readSparse(in *pack, base int64, root protocol.Hash) (Sparse, error) {
+	// A pack has several parts and holes, so the file's size says nothing about this one's.
 	x, err := readIndex(in.file, base, root, -1)
 	if err != nil {
 		return Sparse{}, err

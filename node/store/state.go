@@ -34,6 +34,7 @@ func stateName(dir string) string { return filepath.Join(dir, "state") }
 
 // chunks cuts the state into chunks. It copies only those that contain some of Head.
 func (s State) chunks() protocol.Chunks {
+	// shared is how many bytes of Body fill up the last chunk of Head.
 	shared := min(len(s.Body), protocol.ChunkSize-len(s.Head)%protocol.ChunkSize)
 	chunks := slices.Collect(slices.Chunk(slices.Concat(s.Head, s.Body[:shared]), protocol.ChunkSize))
 	return slices.AppendSeq(chunks, slices.Chunk(s.Body[shared:], protocol.ChunkSize))

@@ -177,6 +177,7 @@ func (s *Study) describePopulation(m Members) string {
 func (s *Study) describeCoalition(m Members) []string {
 	n := s.exposure(m).Coalition
 	sentences := []string{describeCollusion(m, n, "combine their own numbers", m.Self+"'s totals")}
+	// A group's total may cover as few as FewestHospitals hospitals, so fewer than n could subtract their way to one of them.
 	if n >= analysis.FewestHospitals && s.Asks() {
 		sentences = append(sentences, "Fewer can be enough for a group of patients that some hospitals do not have.")
 	}

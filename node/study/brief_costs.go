@@ -43,6 +43,7 @@ func Dropouts(t protocol.Thresholds) string {
 	if t.Dropouts == 0 {
 		return fmt.Sprintf("None of the %s may drop out.", words.Number(t.Parties))
 	}
+	// A sum needs at least three hospitals, so none can begin with two.
 	if t.Parties == 3 {
 		return "One of the three may drop out once it has sent its numbers. The next round waits for it."
 	}

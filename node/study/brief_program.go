@@ -17,6 +17,7 @@ func (program) brief(s *Study, m Members) Brief {
 			smallest),
 		Seen: []string{"The model after each step, and how well it predicts.", "How many examples the hospitals have together."},
 	}
+	// A plan for one party serves to read the program's settings, which do not depend on the federation.
 	if plan, err := s.ExternalPlan(protocol.Thresholds{Parties: 1}); err == nil {
 		s.briefPlan(plan, smallest, &b)
 	}

@@ -28,7 +28,7 @@ type Exposure struct {
 func (s *Study) Exposure(t protocol.Thresholds, keyHolders int) Exposure {
 	e := Exposure{Aggregate: s.smallestAggregate(t), Threshold: s.reconstructionThreshold(t, keyHolders)}
 	e.Coalition = min(e.Threshold, e.Aggregate-1)
-	if e.Aggregate == 2 { // no total of two is revealed
+	if e.Aggregate == 2 { // two hospitals compute on shares and reveal no totals, so there is nothing to subtract from
 		e.Coalition = e.Threshold
 	}
 	return e
@@ -120,6 +120,7 @@ func (s *Study) definitionsOf(q *analysis.Question) (lines []string) {
 		}
 	}
 	for _, v := range d.Only(append(slices.Clone(q.Variables()), s.populationNames(d)...)).Variables {
+		// A label is only wording, and must not make two definitions differ.
 		v.Label = ""
 		lines = append(lines, definition(&v))
 	}

@@ -194,6 +194,7 @@ func (s *Study) checkNoise(asked analysis.Together) error {
 		return errNoSums
 	}
 	if asked.TrainsPrivately() {
+		// One party stands for a federation that is not known yet: see dpsgdSettings.
 		network, err := s.WithSampling(asked, protocol.Thresholds{Parties: 1})
 		if err == nil {
 			charge := network.Charge()

@@ -56,6 +56,7 @@ func (s *Study) findStart(read func(name string) ([]byte, error)) (*blob.Ref, er
 	case s.Start == "":
 		return nil, nil
 	case ProposedName.MatchString(s.Start):
+		// The proposer's node adds this file by NameStart, so it is no error that it is missing before that.
 		if text, err = read(startOfStudy); err != nil {
 			return nil, nil
 		}

@@ -92,6 +92,7 @@ func (s *Study) checkProposal() error {
 // Approvals returns how many hospitals have to approve the study before it begins, in a federation with these thresholds. Fewer
 // than a quorum cannot compute a sum.
 func (s *Study) Approvals(t protocol.Thresholds) int {
+	// Questions sum over all hospitals, so they need all approvals, whatever the key says.
 	if needs, ok := s.Needs.(int64); ok && !s.Asks() {
 		return min(max(int(needs), t.Quorum()), t.Parties)
 	}

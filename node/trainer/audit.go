@@ -14,6 +14,7 @@ import (
 // A run that fails proves nothing, and is ignored. The only error is for an untrained model that contains pooled statistics.
 func Audit(ctx context.Context, b *Bundle, s Start, hospitals ...Config) error {
 	for i := range hospitals {
+		// These runs are trials, so they log nothing and save no tensors.
 		hospitals[i].Log, hospitals[i].Logger, hospitals[i].Keep = nil, nil, ""
 	}
 	if hasPooledInModel(ctx, hospitals[0], b, s) {
@@ -29,6 +30,7 @@ func Audit(ctx context.Context, b *Bundle, s Start, hospitals ...Config) error {
 	var group sync.WaitGroup
 	for i, cfg := range hospitals {
 		group.Go(func() {
+			// Inspect has already run at the first hospital, which gets the test of its rows instead. The others repeat Inspect.
 			if i == 0 && dependsOnOtherRows(ctx, cfg, b, s) {
 				found[i] = []string{faultOfOwnStatistics}
 			} else if again := *b; i > 0 && Inspect(ctx, cfg, &again, s) == nil {

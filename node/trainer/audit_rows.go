@@ -76,6 +76,7 @@ func samplePatients(records [][]string, l tableLayout) (sample, part [][]int) {
 	chosen := rarePatients(records, l, training, min(maxRarePatients, size/3))
 	rare := len(chosen)
 	for i := 0; len(chosen) < size; i++ { // evenly spread, since a table may be sorted by class, and then whoever is left
+		// Each pass over the table takes size evenly spaced patients, and i/size shifts the next pass by one.
 		if patient := (i*len(training)/size + i/size) % len(training); !slices.Contains(chosen, patient) {
 			chosen = append(chosen, patient)
 		}
@@ -122,6 +123,7 @@ func rarePatients(records [][]string, l tableLayout, patients [][]int, most int)
 // rowsByPatient returns the rows of each patient, in the order of their first rows.
 func (l tableLayout) rowsByPatient() (patients [][]int) {
 	for row := range len(l.Test) {
+		// Patients are numbered in the order of their first rows, so a number below len(patients) has been seen.
 		if l.Patients != nil && l.Patients[row] < len(patients) {
 			patients[l.Patients[row]] = append(patients[l.Patients[row]], row)
 		} else {

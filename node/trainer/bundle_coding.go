@@ -70,6 +70,7 @@ func (b *Bundle) metadata() map[string]string {
 		set(keyClasses, classes)
 	} else if r, isNumber := b.coding.ranges[b.Outcome]; isNumber && b.Fit() && r[1] > r[0] {
 		all[keyOutcome] = b.Outcome
+		// consilium.fit scales the outcome's range to [−1, 1], which this undoes.
 		set(keyScale, map[string]float64{"offset": (r[0] + r[1]) / 2, "factor": (r[1] - r[0]) / 2})
 	}
 	return all

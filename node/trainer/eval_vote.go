@@ -102,6 +102,7 @@ func (t *Trainer) evaluateBest(s state) (*ownFigure, error) {
 	defer cancel()
 
 	best := s.sectionInt(sectionBest)
+	// A frame is numbered by the round that would train from its model, which is one after the round that led to it.
 	round := roundHeader{Type: "round", Round: best + 1, Evaluate: true, Joint: s.metrics(t.Metrics)}
 	round.Seed, round.Entropy = t.secrets.roundSeeds(round.Round)
 	answer, err := t.request(ctx, s, s.section(sectionBestModel), round)

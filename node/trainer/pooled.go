@@ -83,6 +83,7 @@ var errNoPooled = errors.New("the program calls consilium.pooled, and the model'
 func (b *Bundle) recordedPooled(recorded map[string]analysis.Statistics) (found map[string]analysis.Statistics) {
 	for _, name := range b.Pooled {
 		s, has := recorded[name]
+		// Counts of another number of levels belong to another coding of the variable.
 		if !has || b.coding != nil && len(s.Counts) != len(b.coding.levels[name]) {
 			return nil
 		}

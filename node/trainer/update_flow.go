@@ -51,6 +51,7 @@ func (t *Trainer) flow() (f flow) {
 func (t *Trainer) completeRows(rows *table.Table) (complete int) {
 	var columns [][]float64
 	for _, name := range t.cfg.variables {
+		// Only the short form has Inputs. Any other program may name an outcome, but handles missing values itself.
 		if len(t.Inputs) > 0 && name == t.Outcome || slices.Contains(t.Inputs, name) {
 			columns = append(columns, rows.Columns[name])
 		}

@@ -147,6 +147,7 @@ func (v View) pause(smallest int, required protocol.Set) (_ *pause.Pause, missin
 // healthy hospitals that are themselves waiting for a lost one, and hospitals that left long ago and delay nobody.
 func (t *Tracker) blame(v View, status protocol.Status, required protocol.Set) protocol.Set {
 	awaited := protocol.NewSet(status.Waiting...)
+	// The protocol waits for nobody else, so only the guard against differencing can hold up the round.
 	if awaited.Minus(protocol.NewSet(v.Self)).Len() == 0 {
 		return required
 	}

@@ -31,6 +31,7 @@ func negateVector(values []byte) (done int) {
 
 func roundVector(words []int64, values []byte, scale float64, dice []byte) (done int) {
 	if done = prefix(len(words)); done > 0 {
+		// 0.5 and 2⁻¹⁶ are the constants of Dither.
 		roundAVX2(&words[0], &values[0], &dice[0], done, &[3]float64{scale, 0.5, 0x1p-16})
 	}
 	return done

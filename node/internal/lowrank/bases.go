@@ -32,6 +32,7 @@ func orthonormalise(dst, columns []float32, length int, seed string) {
 
 	for at := 0; at < len(basis); at += length {
 		earlier, column := basis[:at], basis[at:at+length]
+		// The last column never counts as independent, so it is always drawn: see Bases.
 		independent := at+length < len(basis) && normaliseAgainst(column, earlier, norm)
 		for attempt := 0; !independent; attempt++ {
 			drawSigns(column, fmt.Sprintf("%s %d %d %d", seed, length, at/length, attempt))

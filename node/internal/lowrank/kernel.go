@@ -47,6 +47,7 @@ func addProduct(dst []float32, left factor, right []float32, columns int) {
 
 	doneRows, doneColumns := addProductVector(dst, left, right, columns)
 	for i := range left.rows {
+		// The assembly has done the upper left corner. What remains is the rest of its rows, and all rows below it.
 		first := 0
 		if i < doneRows {
 			first = doneColumns

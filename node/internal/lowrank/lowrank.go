@@ -83,6 +83,7 @@ func (e Expansion) AddTo(dst []float32, index int) {
 	for len(dst) > 0 {
 		row, column := index/e.columns, index%e.columns
 		n := min(len(dst), e.columns-column)
+		// Whole rows are expanded together, as a matrix product. A part of a row is a single linear combination.
 		if rows := min(len(dst)/e.columns, band); column == 0 && rows > 0 {
 			n = rows * e.columns
 			addProduct(dst, factor{e.left[row*e.inner:], rows, e.inner, e.inner}, e.right, e.columns)

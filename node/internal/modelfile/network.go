@@ -82,6 +82,7 @@ func writeNetwork(file string, m *fitted.Model) error {
 	add("mean", []int{inputs}, func(i int) float64 { return n.Columns[i].Mean })
 	add("sd", []int{inputs}, func(i int) float64 { return n.Columns[i].SD })
 	for layer := range len(n.Hidden) + 1 {
+		// The last layer has a unit for each of Levels, or a single one without them.
 		units := max(len(n.Levels), 1)
 		if layer < len(n.Hidden) {
 			units = n.Hidden[layer]

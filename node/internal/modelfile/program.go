@@ -39,6 +39,7 @@ type Manifest struct {
 // WriteProgram writes the models in a state, the program that trained them, and its manifest. studyDir is the study's folder at
 // the hospital with that number, and holds the tensors that stayed there. It may be empty.
 func WriteProgram(folder string, s *study.Study, state []byte, studyDir string, number int) error {
+	// A state reads the same in any federation, so a plan for one party will do.
 	plan, err := s.ExternalPlan(protocol.Thresholds{Parties: 1})
 	if err != nil {
 		return err

@@ -22,5 +22,6 @@ func endpoint(address string) string {
 	if err != nil || len(a) < 2 {
 		return ""
 	}
+	// The first two components are the host and the port. A DNS name is the same in any case, and with a final dot.
 	return strings.ToLower(strings.TrimSuffix(a[0].Value(), ".")) + " " + a[1].Value()
 }

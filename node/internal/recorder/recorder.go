@@ -98,6 +98,7 @@ func (r *Recorder) Shared(values int) error {
 	}
 
 	e := r.event
+	// The records are shared once, before the training, which the record counts as round 0.
 	e.Kind, e.Round, e.What, e.Values = record.Round, new(uint64), "its patients' records, in secret shares", values
 	e.Sent = r.newlySent()
 	return r.record.Append(e)

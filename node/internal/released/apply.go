@@ -79,6 +79,7 @@ func (p *Plan) Apply(encoded []byte, sum []int64) ([]byte, error) {
 		return nil, err
 	}
 	next, _ := p.decodeState(bytes.Clone(encoded))
+	// These sections last for one round: see transientSections in package trainer.
 	for _, name := range []string{"evaluated", "phase", "rankers", "test set"} {
 		next.set(name, nil)
 	}
@@ -162,6 +163,7 @@ func (p *Plan) decodeState(encoded []byte) (state, error) {
 	for _, t := range p.Tensors {
 		size += 4 * t.Size
 	}
+	// The model is followed by one moment of its size for momentum, and by two for Adam.
 	end := head + size*(1+map[string]int{"momentum": 1, "adam": 2}[p.Optimiser])
 	if len(encoded) < end {
 		return state{}, errors.New("the state is shorter than the study's model")

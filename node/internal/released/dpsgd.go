@@ -20,6 +20,7 @@ func (r *round) privateStep() error {
 	r.next.setFloats("hospitals", float64(len(present)))
 
 	if r.s.step() == 0 {
+		// The count is a vector of one value, to which a patient adds 1.
 		scale, err := sgd.SetupScale(1, 1)
 		r.next.setWord(headExamples, uint64(scale.Count(r.take(1)[0], len(present))))
 		return err

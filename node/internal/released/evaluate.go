@@ -167,6 +167,8 @@ func (r *round) auc(phase, outcome int) (more bool) {
 	if phase == 1 {
 		r.next.setFloats("sizes", r.takeCounts(ranking.SizesLength)...)
 	}
+	// The length depends only on the sizes of the groups, so the mean and the spread are left out. A hospital that is alone applies no
+	// disclosure rules.
 	length := ranking.Scale{Open: r.Parties == 1}.Length(r.next.floats("sizes"))
 	if phase == 1 {
 		return length > 0
@@ -193,6 +195,7 @@ func (r *round) confusion(phase int) (more bool) {
 	var large []int
 	sizes := r.next.floats("sizes")
 	for i := range matrix {
+		// Shows means that revealing the cell would break the disclosure rules, which do not apply to a hospital that is alone.
 		if r.Parties == 1 || !disclosure.SizeAt(sizes, i).Shows(true) {
 			large = append(large, i)
 		}

@@ -93,6 +93,7 @@ func (j *journal) complete(r *curve.Report) {
 	r.Own = []curve.Own{}
 	if own, known := j.own[r.Question]; known {
 		own.Points = slices.DeleteFunc(slices.Clone(own.Points), func(p curve.Point) bool { return p.Round > r.Round() })
+		// The baseline goes to the first training that has its metric, and is then used up.
 		for name := range j.alone {
 			if slices.Contains(r.Metrics, name) {
 				own.Alone, j.alone = j.alone, nil

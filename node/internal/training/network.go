@@ -51,6 +51,7 @@ func (s Source) writeNetworks(folder string, at Snapshot) error {
 // removeEarlierRounds removes what was written while the study ran. A network that has diverged since must leave no model.
 func removeEarlierRounds(folder string) (err error) {
 	for _, name := range []string{modelfile.Chosen, modelfile.Last, curve.JointFile, curve.OwnFile, curve.ReportFile, curve.PageFile} {
+		// model.safetensors becomes model*.safetensors, which also matches the files of further networks.
 		files, _ := fs.Glob(os.DirFS(folder), strings.Replace(name, ".", "*.", 1)) // only a wrong pattern is an error
 		for _, file := range files {
 			err = errors.Join(err, os.Remove(filepath.Join(folder, file)))

@@ -95,6 +95,7 @@ func (at Snapshot) setAttendance(r *curve.Report) {
 	}
 
 	for _, run := range at.Attendance.Missing {
+		// Rounds are numbered from 0, so the last argument says whether the absence includes the latest one.
 		r.AddAbsence(run.Hospital, run.FirstTrained, run.LastTrained, run.To+1 >= at.Attendance.Rounds)
 	}
 }
