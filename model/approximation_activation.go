@@ -91,6 +91,7 @@ func NewActivation(name string) Activation { return activations[name] }
 
 // newActivation returns the activation of valid settings.
 func newActivation(m ModelSettings) Activation {
+	// Only the activation "polynomial" may have coefficients. They replace its default, SigmoidPolynomial.
 	if len(m.Coefficients) > 0 {
 		return Polynomial{Interval: m.Interval, Coefficients: m.Coefficients}
 	}

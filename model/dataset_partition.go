@@ -31,6 +31,7 @@ func (t *Task) DealTables(dir string, hospitals int, seed uint64) (tables [][]by
 	if err != nil {
 		return nil, fmt.Errorf("deal task %s: %w", t.Name, err)
 	}
+	// The text is read twice: as the task's rows, to learn which are complete, and as lines, to copy their cells unchanged.
 	_, _, used, err := t.readRows(text, m)
 	if err != nil {
 		return nil, fmt.Errorf("deal task %s: read table %w", t.Name, err)

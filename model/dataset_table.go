@@ -42,6 +42,7 @@ func (t *Task) Dictionary() *table.Dictionary {
 // Mapping returns a hospital's mapping, completed to read the task's table. With it, every mistake in the table needs a decision.
 func (t *Task) Mapping(m *table.Mapping) *table.Mapping {
 	own := *m
+	// Strict, because the headroom of the sums relies on the declared ranges. The task's columns name those of a file without a header.
 	own.Strict, own.Unnamed = true, t.Table.Columns
 	return &own
 }

@@ -81,8 +81,8 @@ func numberSums(scores, labels []float64, label interval) []float64 {
 
 const numberSumsLength = 5
 
-// numberMetrics computes metrics from such sums, each with an error of at most sumError. It keeps to the arithmetic of
-// [Program.Apply].
+// numberMetrics computes metrics from the sum of numberSums, whose entries have an error of at most sumError. As in [Program.Apply], the
+// result has the same bits on every machine: float64(…) keeps a product from being fused with an addition.
 func numberMetrics(sums []float64, label interval, sumError float64) (Metrics, error) {
 	rows, err := countOf(sums[0])
 	if err != nil {
@@ -97,6 +97,7 @@ func numberMetrics(sums []float64, label interval, sumError float64) (Metrics, e
 	m.MSE = pointer(squared * label.span * label.span)
 	m.MAE = pointer(absolute * label.span)
 	variance := sums[4]/n - float64(mean*mean)
+	// R² is undefined for a constant label, whose variance is zero apart from rounding.
 	if variance > smallestVariance(sumError, rows) {
 		m.R2 = pointer(1 - squared/variance)
 	}

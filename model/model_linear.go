@@ -41,7 +41,7 @@ func (m Linear) Gradient(dst, weights []float64, rows Design) {
 	sumResiduals(dst, residuals, rows)
 }
 
-// Row returns the loss of the residual, in units of the largest label.
+// Row returns half the squared residual, and its first and second derivative by the score. Callers pass score and y in units of Unit.
 func (m Linear) Row(score, y float64) (loss, first, second float64) {
 	residual := score - y
 	return residual * residual / 2, residual, 1

@@ -173,6 +173,7 @@ func NewMatrix(rows, columns int) blas64.General {
 // WithoutOnes returns a view of all columns but the first.
 func WithoutOnes(m blas64.General) blas64.General {
 	m.Cols--
+	// The stride stays, so every row begins one entry later. A matrix without rows has no entry to skip.
 	m.Data = m.Data[min(1, len(m.Data)):]
 	return m
 }

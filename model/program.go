@@ -120,6 +120,7 @@ func (p *Program) Next(s State) (Step, bool) {
 	default:
 		return Step{}, false
 	}
+	// This changes only the step of a private study. The number of weights, here 0, matters for training rounds alone.
 	return p.noisy.step(step, 0), true
 }
 
@@ -165,6 +166,7 @@ func (p *Program) checkState(s State) error {
 	if z := s.Standardiser; s.Round > 0 && (z == nil || len(z.Mean) != len(p.features) || len(z.SD) != len(p.features)) {
 		return fmt.Errorf("the state is not standardised over the %d features of task %s", len(p.features), p.plan.Task.Name)
 	}
+	// Only newton has a Fit, and only after round 1, its first training round.
 	if needed := p.plan.Trainer == "newton" && s.Round > 1; needed != (s.Fit != nil) {
 		return fmt.Errorf("the state is not one of trainer %s", p.plan.Trainer)
 	}

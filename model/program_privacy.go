@@ -91,6 +91,8 @@ func newNoisy(plan Plan) *noisy {
 	// Round 0 sums a count, and x and x² of each numeric feature. All hospitals add noise, so the variances add up.
 	numbers := len(slices.DeleteFunc(slices.Clone(plan.Task.Features), func(f Feature) bool { return f.Kind == Category }))
 	n.scaleLength = 1 + 2*numbers
+	// A patient's vector is 1 for the count, then x and x² in [−1, 1]. This norm leaves 1/10 of squared length for each feature, not the 2
+	// of the worst case: unusual patients are clipped, and the noise, which is proportional to the norm, stays small.
 	n.longest = math.Sqrt(1 + float64(numbers)/10)
 	n.noise = math.Sqrt(float64(plan.Hospitals)) * privacy.Width / float64(n.scale) * n.longest
 	return n
@@ -122,6 +124,7 @@ func (p *Program) noisyUpdate(step Step, s State, rows *Dataset) []float64 {
 			x := design.X
 			x.Rows, x.Data = 1, x.Data[i*x.Stride:(i+1)*x.Stride]
 			p.model.Gradient(gradient, s.Weights, Design{X: x, Y: design.Y[i : i+1]})
+			// Each patient's gradient is clipped to the norm 1.
 			privacy.Add(sum, gradient, 1, p.noisy.gradient)
 		}
 	default:
@@ -151,7 +154,7 @@ func (p *Program) testContribution(score, y float64) []float64 {
 	return []float64{0, 1}
 }
 
-// applyNoisy returns the state after a sum with noise. It keeps to the arithmetic of Apply.
+// applyNoisy returns the state after a sum with noise. Like that of Apply, it has the same bits on every machine.
 func (p *Program) applyNoisy(step Step, s State, sum []float64) (State, error) {
 	switch step.Name {
 	case StepStandardise:

@@ -27,6 +27,7 @@ func Replay(p *Program, hospitals []Split, included func(round int) []int) (Stat
 // give equal noise, which hides nothing. It only shows how noise changes a model.
 func Rehearse(p *Program, hospitals []Split, seed uint64) (State, error) {
 	return p.runInClear(hospitals, nil, func(step Step, hospital int, vector []float64) error {
+		// The noise is defined on integers, so the vector is encoded, gets its noise, and is decoded in place for the sum in float64.
 		update := make([]int64, step.Length)
 		if err := step.Codec.Encode(update, vector); err != nil {
 			return err

@@ -171,6 +171,7 @@ func (p *Program) checkLate(s State, train *Dataset) error {
 		constant = append(constant, len(p.features))
 	}
 	for _, column := range constant {
+		// Round 0 counted no group of these patients, so nothing has checked that later sums would hide them.
 		if few := disclosure.Uncommon(train.column(column)); few > 0 {
 			name := "the label"
 			if column < len(p.features) {

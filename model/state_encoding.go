@@ -96,6 +96,8 @@ func (s *State) code(c *stateCoder) {
 	}
 	if s.OneLabel = follows[2]; follows[3] {
 		c.counted("score", &s.Scores)
+		// Scores exist only between the sums of an evaluation: their mean and standard deviation after the first, and with the sizes of
+		// their bins after the second.
 		if n := len(s.Scores); s.Metrics == nil || n != scaleLength && n != scaleLength+ranking.SizesLength {
 			c.fail("no evaluation knows %d numbers of scores", n)
 		}

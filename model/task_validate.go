@@ -159,6 +159,7 @@ func (t *Task) validateLabel() error {
 
 // labelColumn returns the name of the label's column, in a task that has been valid so far.
 func (t *Task) labelColumn() string {
+	// The label follows the features. A rule such as "num > 0" is a comparison whose left operand is the column.
 	if v := t.Dictionary().Variables[len(t.Features)]; v.Value != nil {
 		return v.Value.Args[0].Text
 	}

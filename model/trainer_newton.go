@@ -117,6 +117,7 @@ func (t Newton) Apply(s State, sum []float64) (State, error) {
 	// rows is unchanged, since losses over different patients cannot be compared.
 	k, at := t.Model.Size(), newton.Search{"weights": s.Weights}
 	if f := s.Fit; f != nil && rows == s.TrainRows {
+		// No column is dependent: a search with such a column would have ended as Singular.
 		maps.Copy(at, newton.Search{"loss": {f.Loss}, "decrement": {f.Decrement}, "slow": {float64(f.Slow)}, "from": f.Point,
 			"dependent": make([]float64, k)})
 	}
@@ -145,6 +146,7 @@ func (t Newton) Apply(s State, sum []float64) (State, error) {
 		fit.StandardErrors = standardErrors(newton.Factors(next["second"], k), *s.Standardiser, variance)
 		s.Weights = next["weights"]
 		for i := range s.Weights {
+			// The step was solved in units of Unit. Only a quadratic loss has a unit other than 1, and its one step began at zero weights.
 			s.Weights[i] *= unit
 		}
 	}

@@ -143,6 +143,7 @@ func (p *Program) FitError(s State) error {
 	for _, j := range f.Columns {
 		name := p.WeightNames()[j]
 		e.Columns = append(e.Columns, name)
+		// A column that is dependent without any other is zero after centring, so it is constant, too.
 		if j > 0 && (s.Standardiser.SD[j-1] == 0 || len(f.Columns) == 1) {
 			e.flat = append(e.flat, name)
 		}

@@ -64,6 +64,7 @@ func compare(last, now *table.Lines) (all []change) {
 	found := make([]bool, len(last.Rows))
 	for row := range now.Rows {
 		k := key(now, row, func(c column) int { return c.now })
+		// Without common columns all rows have the same hash, which proves nothing. Of equal rows, each is paired once.
 		if left := rows[k]; len(left) > 0 && columns != nil {
 			all, rows[k], found[left[0]] = append(all, change{left[0], row, !same}), left[1:], true
 		} else {

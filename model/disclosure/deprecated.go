@@ -141,6 +141,8 @@ func (a *Sums) subtract(b *Sums, factor uint64) {
 // values. One random vector of the orthogonal complement decides that, and errs once in 2⁴².
 func (s *Span) Reads(secrets Secrets) (read []Number) {
 	source := secrets.source()
+	// No patient has the Number maxNumbers, so its vector is independent of theirs. Its entries at the pivots are then solved for, so that
+	// answer is orthogonal to every row.
 	test := source.numbers(maxNumbers)
 	for _, pivot := range s.pivots {
 		test[pivot] = 0
@@ -181,6 +183,7 @@ const (
 
 func times(a, b uint64) uint64 {
 	high, low := bits.Mul64(a, b)
+	// The product is h·2⁴² + l, which is congruent to h·beyond + l.
 	rest := low&mask + beyond*(high<<(64-width)|low>>width)
 	return reduced(rest)
 }

@@ -143,6 +143,7 @@ func (m *Model) RiskWarnings(time float64) (warnings []string) {
 	switch {
 	case b.Competing:
 		warnings = append(warnings, "This cause-specific model "+overstates)
+	// A model of release 0.4.0, which lacks Followed, lacks Competing too. An event such as status == 'relapse' suggests other causes.
 	case !b.Followed && strings.Contains(m.Question, "coxph") && strings.Contains(m.Outcome.Variable, "=="):
 		warnings = append(warnings, "If patients can have other events than "+m.Outcome.Variable+", this model "+overstates)
 	}

@@ -79,6 +79,7 @@ func (n *Network) Layers() (layers []Layer) {
 
 // scores returns the outputs, patient by patient. columns holds one slice for each input.
 func (n *Network) scores(columns [][]float64, rows int) []float64 {
+	// Design takes only the numbers of columns and rows from Features and Y, so both can stay blank.
 	patients, z := &model.Dataset{Features: make([]string, len(columns)), Y: make([]float64, rows)}, model.Standardiser{}
 	for row := range rows {
 		for _, c := range columns {

@@ -69,6 +69,7 @@ func (m *Model) Probabilities(t *table.Table) [][]float64 {
 func (m *Model) classify(t *table.Table) []float64 {
 	classes := slices.Repeat([]float64{math.NaN()}, t.Rows)
 	for i, p := range m.Probabilities(t) {
+		// NaN equals nothing, so a patient without probabilities has no index.
 		if at := slices.Index(p, slices.Max(p)); at >= 0 {
 			classes[i] = float64(at)
 		}

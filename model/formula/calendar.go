@@ -74,6 +74,7 @@ func sameLevel(text string, kind Kind, levels []string) int {
 	if at := slices.Index(levels, text); at >= 0 {
 		return at
 	}
+	// Otherwise they are compared as numbers, so that 1 finds the level "1.0".
 	x, err := strconv.ParseFloat(text, 64)
 	if err != nil || kind == Text && isCode(text) {
 		return -1

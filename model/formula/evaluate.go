@@ -211,6 +211,7 @@ func (e Expr) compare(rows int, columns map[string]Column) (Column, error) {
 		var level int
 		level, err = right.level(c)
 		other = slices.Repeat([]float64{float64(level)}, rows)
+	// The message shows the first level as an example. The appended "" serves a column without any.
 	case c.Levels != nil:
 		err = right.Errorf("a category is compared with a text, as in %s == '%s'", left, append(c.Levels, "")[0])
 	case right.Kind == Text:

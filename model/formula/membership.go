@@ -23,6 +23,7 @@ func (p *parser) membership(e Expr) Expr {
 	}
 
 	if x.Kind != Name || len(values) == 0 {
+		// The error takes its column from the current token, and should point at %in%.
 		p.Expr = e
 		p.fail("%%in%% takes a variable and some values, as in stage %%in%% c(1, 2)")
 		return e

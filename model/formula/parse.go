@@ -187,6 +187,7 @@ func (p *parser) expression(least int) Expr {
 		}
 		compared = binds == comparison
 		p.advance()
+		// An operator is left-associative if its right operand may hold only stronger ones.
 		right := binds + 1
 		if binds == powerBinds {
 			right = binds // 2^3^2 is 2^9

@@ -92,6 +92,8 @@ func Factors(second []float64, k int) *cholesky.Factors {
 func (s Search) Take(loss float64, first, second []float64) Search {
 	next, before := maps.Clone(s), s.One("loss")
 	next["steps"] = []float64{s.One("steps") + 1}
+	// The first sum has nothing to be compared with. Later ones get an absolute and a relative allowance for rounding. Here and below,
+	// float64(…) keeps a product from being fused with a sum, so that all hospitals decide alike.
 	if s["loss"] == nil || loss <= before+1e-11+float64(1e-12*math.Abs(before)) {
 		s.step(next, loss, first, second)
 		return next

@@ -103,6 +103,8 @@ func (g *graph) no() string {
 
 // patients encodes the ValueInfoProto (1 name, 2 type, 3 doc_string) of an input or output: a vector with a value for each patient.
 func patients(name string, kind uint64, about string) []byte {
+	// A TensorShapeProto with one dim (1), whose size is the symbol "patients" (2 dim_param). It is the shape (2) of a tensor type with an
+	// elem_type (1).
 	shape := message(nil, 1, text(nil, 2, "patients"))
 	tensor := message(number(nil, 1, kind), 2, shape)
 	b := text(nil, 1, name)

@@ -34,6 +34,7 @@ func Marshal(m *fitted.Model) ([]byte, error) {
 	if m.Offset != nil {
 		score = b.call("Add", score, b.factor(*m.Offset))
 	}
+	// An unknown text would only make all its indicators 0, as the reference level does. Adding its guard makes the score NaN.
 	for _, guard := range b.guards {
 		score = b.call("Add", score, guard)
 	}
@@ -101,6 +102,7 @@ func (b *builder) factor(f fitted.Factor) string {
 	}
 
 	operator := map[string]string{"log": "Log", "sqrt": "Sqrt"}[f.Function]
+	// values is keyed by the factor without its function.
 	f.Function = ""
 	if operator == "" {
 		return b.values[f]
@@ -121,6 +123,7 @@ func (b *builder) spline(x string, s *fitted.Spline) string {
 		return value
 	}
 
+	// Begin with the linear piece left of the first knot. Each knot overrides the value for every x at or beyond it.
 	value := from(math.Inf(-1))
 	for _, place := range places {
 		value = b.call("Where", b.call("GreaterOrEqual", x, b.double(place)), from(place), value)

@@ -111,6 +111,7 @@ func Read(text string, d *table.Dictionary) (a Asked) {
 		return part
 	})
 
+	// These tests have the formula of table1, x ~ group, and ask the same.
 	if a.Kind = e.Text; a.Kind == "t.test" || a.Kind == "wilcox.test" {
 		a.Kind = "table1"
 	}

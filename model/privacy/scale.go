@@ -54,6 +54,7 @@ func (s Scale) Add(sum, vector []float64) {
 
 // Encode rounds a hospital's sum to integers. A coordinate saturates rather than overflows, which brings two sums no further apart.
 func (s Scale) Encode(sum []float64) []int64 {
+	// Limit includes the noise, which is added later and needs up to Most.
 	words, most := make([]int64, len(sum)), float64(s.Limit()-Most)
 	for i, x := range sum {
 		words[i] = int64(math.RoundToEven(max(-most, min(most, x*s.unit))))

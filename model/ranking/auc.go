@@ -127,5 +127,6 @@ func stdError(lots []float64, auc float64) float64 {
 		ofOthers += without * (math.Pow((above+with*share)/events-auc, 2) + variance*math.Pow(with/events, 2))
 		below += without
 	}
+	// The variance of the AUC is S₁₀/events + S₀₁/others, where each S is the sample variance of those patients' shares.
 	return math.Sqrt(ofEvents/(events*max(1, events-1)) + ofOthers/(others*max(1, others-1)))
 }

@@ -90,6 +90,7 @@ func Sizes(patients []Patient, s Scale) (part []float64) {
 		for _, p := range tenth {
 			events += int(p.Outcome)
 		}
+		// A bin counts as a derived group (true), because the study's model decides who is in it.
 		part = append(append(part, disclosure.SizeOf(events, true)...), disclosure.SizeOf(len(tenth)-events, true)...)
 	}
 	return part

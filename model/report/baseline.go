@@ -18,6 +18,7 @@ func baseline(a analysis.Answer, d *table.Dictionary) grid {
 			groups = append(groups, c.Group)
 		}
 	}
+	// Cells of the group "" describe all patients.
 	groups = append(groups, "")
 	head := append([]string{""}, groups[:len(groups)-1]...)
 	head = append(head, "all")
@@ -149,6 +150,7 @@ func share(c analysis.Cell) string {
 // compared returns the cells for p and the standardised mean difference (SMD).
 func compared(t analysis.Comparison) []string {
 	p, smd := none, none
+	// A category has the χ² test, and a number Welch's.
 	for _, test := range []*analysis.Number{t.ChiSq, t.Welch} {
 		if test != nil {
 			p = probability(*test)

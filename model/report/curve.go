@@ -53,6 +53,7 @@ func median(m analysis.Median) string {
 
 // atRisk writes a number at risk, or its bounds where so many patients leave within one interval that interpolation is a guess.
 func atRisk(e analysis.Estimate) string {
+	// A suppressed count is negative.
 	low := max(0, e.RiskLow)
 	if leaving := e.RiskHigh - low; leaving > 10 && leaving > e.Risk {
 		return low.String() + "–" + e.RiskHigh.String()

@@ -28,6 +28,7 @@ func survivalFigure(a analysis.Answer, d *table.Dictionary) (*drawn, error) {
 
 	var outlines []figure.Curve
 	for i, group := range groups(a.Curve) {
+		// The groups cycle through the four line styles.
 		c := figure.Curve{Name: curveName(group[0], d), Style: figure.Style(i % 4)}
 		add := func(time float64, p analysis.Point) {
 			c.X, c.Y = append(c.X, time), append(c.Y, float64(p.Estimate))
@@ -125,6 +126,7 @@ func axisTimes(a analysis.Answer) []float64 {
 
 // calibrationFigure compares predicted probabilities with observed outcomes, in groups of patients.
 func calibrationFigure(a analysis.Answer) (*drawn, error) {
+	// In the palette, colour 7 is black and 8 is grey.
 	groups := figure.Curve{Name: "patients", Dots: true, Colour: 7}
 	top := 0.0
 	for _, b := range a.Calibration {

@@ -132,6 +132,7 @@ type drawn struct {
 func newSection(a analysis.Answer, d *table.Dictionary, sds map[string]float64) section {
 	kind := kindOf(a)
 	s := section{Title: words.Capital(plain.Title(a.Question, d)), Author: a.Title, Question: a.Question, Refused: a.Refused}
+	// A question that cannot be put into words, or was refused, is headed by its author's title or by its kind.
 	if plain.Read(a.Question, d).Kind == "" || a.Refused != "" {
 		s.Title, s.Author = titleOf(a), ""
 	}

@@ -69,6 +69,7 @@ type shown struct {
 	start float64 // its value at time 0
 }
 
+// curveKind describes an answer's curves. Those with a cause are cumulative incidences.
 func curveKind(a analysis.Answer) shown {
 	if a.Curve[0].Cause != "" {
 		return shown{incidenceKind, "with the event", 0}

@@ -30,6 +30,7 @@ func termName(name string, d *table.Dictionary) string {
 	}
 	parts := strings.Split(name, ":")
 	for i, part := range parts {
+		// A group is named sex=male and a coefficient sexmale. Without the "=", both are a variable followed by its level.
 		part = strings.Replace(part, "=", "", 1)
 		at := slices.IndexFunc(d.Variables, func(v table.Variable) bool {
 			return part == v.Name || strings.HasPrefix(part, v.Name) && slices.Contains(v.Levels, part[len(v.Name):])

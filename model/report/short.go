@@ -84,6 +84,7 @@ func relatedTo(a analysis.Answer, asked plain.Asked, d *table.Dictionary) string
 	}
 
 	up, down := "more frequent", "less frequent"
+	// The outcome is a number, or the ordered category of R's polr.
 	if a.Terms[0].Ratio == "" || asked.Kind == "polr" {
 		up, down = "higher", "lower"
 	}

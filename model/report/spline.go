@@ -76,6 +76,7 @@ func splineTests(a analysis.Answer, d *table.Dictionary) string {
 		}
 		lines = append(lines, fmt.Sprintf("%s: %s.", words.Capital(plain.Label(splineVariable(s), d)), strings.Join(said, "; ")))
 	}
+	// probability writes a small p as "<0.001", which takes no equals sign.
 	return strings.ReplaceAll(strings.Join(lines, "\n"), "= <", "< ")
 }
 
@@ -96,6 +97,7 @@ func splineFigures(a analysis.Answer, d *table.Dictionary) (list []drawn, err er
 			c.Low, c.High = append(c.Low, float64(x[1])), append(c.High, float64(x[2]))
 		}
 		f := figure.Figure{X: label(splineVariable(s), d), Y: effectName(ratio), LogY: ratio != "", XMin: c.X[0], OnPage: true}
+		// The line of no difference is grey, colour 8 of the palette.
 		f.Curves = []figure.Curve{c, {Name: "no difference", X: []float64{c.X[0], c.X[len(c.X)-1]}, Y: []float64{none, none},
 			Style: figure.Dashed, Colour: 8}}
 		shown, err := draw(f, "The effect of "+plain.Label(splineVariable(s), d)+"; its numbers are in the table.",

@@ -126,6 +126,7 @@ func (t *tableView) joinPairs() {
 		for end < len(t.Rows) && t.Rows[end].Sub && t.Rows[end].Name != "missing" {
 			end++
 		}
+		// end == i+3: the category's own row is followed by exactly two levels.
 		if name, category := strings.CutSuffix(row.Name, share); category && end == i+3 {
 			second := t.Rows[i+2]
 			copy(row.Cells, second.Cells[:t.Groups+1]) // p and SMD stay
@@ -186,6 +187,7 @@ func termsTable(a analysis.Answer, d *table.Dictionary, sds map[string]float64) 
 	}
 	var drawn []analysis.Term
 	for _, x := range a.Terms {
+		// In a multinomial model, a term begins with the level of the outcome.
 		term := strings.TrimPrefix(x.Term, x.Level+":")
 
 		// Leave out the intercept, the columns of splines, and terms on another scale, such as thresholds.

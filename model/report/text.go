@@ -66,6 +66,7 @@ func grids(a analysis.Answer, d *table.Dictionary) (list []grid) {
 	}
 
 	if len(a.Curve) > 0 {
+		// Without a dictionary the groups keep R's names, as the terms below do.
 		if list = append(list, curve(a, nil)); len(a.Median) > 0 {
 			list = append(list, medians(a, nil))
 		}
@@ -298,6 +299,7 @@ func tests(a analysis.Answer) string {
 		ratio("Mantel–Haenszel, within hospitals", m.Estimate, m.Conf[0], m.Conf[1], m.PValue)
 	}
 	lines = slices.Concat(lines, twoSample(a), wholeTerms(a), standardErrorLines(a))
+	// probability writes a small p as "<0.001", which takes no equals sign.
 	return strings.ReplaceAll(strings.Join(lines, "\n"), "= <", "< ")
 }
 

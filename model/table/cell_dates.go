@@ -47,6 +47,7 @@ var dateForms = sync.OnceValue(func() (forms []dateForm) {
 			yearFirst}, // as HL7
 		dateForm{regexp.MustCompile(`^(\d{4})(\d\d)(\d\d)` + moment), 1, 2, 3, yearFirst},
 		dateForm{regexp.MustCompile(`^(\d{1,2})\.? ?(\pL{3,9})[., ]{0,2}(\d{4}|\d\d)` + moment), 3, 2, 1, dayFirst}, // as SAS and Stata
+		// May 31, 2026 counts as dayFirst too, since splitDate reorders its parts to day, month, year.
 		dateForm{regexp.MustCompile(`^(\pL{3,9})\.? (\d{1,2}),? (\d{4})` + moment), 3, 1, 2, dayFirst})
 })
 

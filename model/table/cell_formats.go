@@ -252,5 +252,6 @@ func (l *cellFormats) merge(other *cellFormats) {
 
 // isDate reports whether a column holds dates, also dates written without separators.
 func (l *cellFormats) isDate() bool {
+	// Numbers such as 20260531 are dates only if all numbers are. compact stops counting at formatSampleSize.
 	return l.dates > max(l.numbers, l.texts) || l.compact > 0 && l.compact == min(l.numbers, formatSampleSize) && l.dates+l.texts == 0
 }

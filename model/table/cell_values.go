@@ -131,6 +131,7 @@ func (in *input) read(line int, cell []byte) float64 {
 			return in.applyNumberRules(line, x)
 		}
 	case dates:
+		// A date such as 9999-12-31 may have a rule, which the fast parser would bypass.
 		if x, ok := parseCommonDate(cell); ok && !in.rules.dates {
 			return x
 		}
@@ -150,6 +151,7 @@ func (in *input) read(line int, cell []byte) float64 {
 		in.invalidCellsFor(cell).add(string(cell), line)
 		return math.NaN()
 	}
+	// For texts, known is no mere cache: it gives equal texts the same level, so it has no limit.
 	if in.kind == texts || len(in.known) < maxCachedTexts {
 		in.known[string(cell)] = x
 	}

@@ -69,5 +69,6 @@ func Extend(data []byte, m *Mapping, name string, values []float64) ([]byte, err
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", m.Source(), err)
 	}
+	// Rows that do not count are dropped (notARow), and values has an entry for each row that is visited.
 	return newLayout(data, s, m, notARow, func(visited int) int { return visited }).Extend(NewColumn{Name: name, Values: values})
 }

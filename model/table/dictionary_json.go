@@ -73,6 +73,7 @@ func (v *Variable) file() variableFile {
 		Missing: anyOf(v.Missing),
 	}
 
+	// Only numbers and dates have a range in the file. That of an identifier is implied.
 	if f.Identifier = v.Identifier; v.Levels == nil && v.File == nil && !v.Identifier {
 		f.Range = []any{v.Range[0], v.Range[1]}
 		if v.Date {

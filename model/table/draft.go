@@ -48,6 +48,7 @@ func Describe(ctx context.Context, m *Mapping, d *Dictionary) (*Draft, error) {
 
 	// Each reading can propose more: first the columns, then their units and words.
 	for range 3 {
+		// A given dictionary has no report yet, so its first pass only reads.
 		if draft.Report != nil && !own.adopt(draft.Report, d) {
 			break
 		}

@@ -57,6 +57,7 @@ func (p *profile) add(cell []byte, stored bool, patient uint64) {
 
 	// Once the column is known to hold measurements, dates or too many texts for a category, numeric cells need not be counted.
 	last := cell[len(cell)-1]
+	// A quick test: the cell ends in a digit, and begins with no letter, since letters sort after '9'.
 	isNumeric := last >= '0' && max(cell[0], last) <= '9'
 	if (p.fractions() >= formatSampleSize && !p.coded || p.unambiguousDates >= formatSampleSize || p.truncated) && isNumeric {
 		return
@@ -329,6 +330,7 @@ func (p *profile) unit(rows int) string {
 // by which the table is sorted grows too, but in uneven steps and over a wide range.
 func (p *profile) numbersRows() bool {
 	others := p.fractions() + p.ambiguous + p.cellFormats.texts + p.missingWords + p.dates
+	// Each row must have a whole number of its own. Among few rows that happens by chance.
 	if others > 0 || p.rows < 20 || slices.Max(p.count) > 1 || !p.truncated && len(p.count) < p.rows {
 		return false
 	}
@@ -367,6 +369,7 @@ func (p *profile) kind() string {
 // conflictWith says why another hospital's column of the same name is a different variable. It returns "" if it may be the same.
 func (p *profile) conflictWith(other *profile) string {
 	mine, theirs := p.kind(), other.kind()
+	// A cluster's values are never compared between hospitals. Codes such as 3 and 3a may be mostly numbers here and mostly texts there.
 	if p.cluster || mine == "" || theirs == "" || p.coded && other.coded {
 		return ""
 	}

@@ -114,6 +114,7 @@ func (p *profile) setType(v *Variable, c valueCounts) (why string) {
 		v.Date, v.Missing = true, c.perhapsMissing
 	case codes && c.levelsCover() && len(c.levels) <= maxCodes, hasLeadingZeros && isCategory:
 		v.Levels = sortLevels(c.levels)
+	// A single shared code is left to the cases below, which recognise a constant column.
 	case codes && len(c.levels) != 1:
 		return "it holds codes, too many of which fewer than 5 patients share: list those that matter as levels in a dictionary"
 	case c.unit != "":

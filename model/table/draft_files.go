@@ -79,6 +79,7 @@ func (l *locator) kindsOfBare(names []string) (kinds []string) {
 		if !state.isFound() {
 			continue
 		}
+		// A file without a known extension counts only if its content is DICOM.
 		if filekind.Of(path) == "" {
 			if is, _ := filekind.IsDICOM(path); !is {
 				continue

@@ -47,6 +47,7 @@ func variableName(column string) string {
 		column = found[1]
 	}
 	name := PlainName(column, "_")
+	// A name in a formula must not begin with a digit. All letters sort after '9'.
 	if name == "" || name[0] <= '9' || slices.Contains(reserved, name) {
 		name = "v_" + name
 	}

@@ -18,6 +18,7 @@ func (d *drafter) setRange(v *Variable, opened []*loader) bool {
 		switch in := o.byName[v.Name].plain; {
 		case in == nil:
 		case values == nil:
+			// The first table needs no copy. Clip makes any later append copy, rather than write into the loader's array.
 			values = slices.Clip(in.values)
 		default:
 			values = append(values, in.values...)
@@ -80,6 +81,7 @@ func (d *drafter) setDateRange(v *Variable, opened []*loader) bool {
 	}
 
 	each(func(day *float64, patient uint64) {
+		// A missing date is NaN, and meets neither condition.
 		if *day < lateDay {
 			least, most = min(least, *day), max(most, *day)
 		} else if *day >= lateDay {

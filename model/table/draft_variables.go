@@ -211,6 +211,7 @@ func (d *drafter) addVariable(c *candidate) {
 	}
 
 	v, why := all.draftVariable()
+	// An unattended draft stays with the person who holds all tables, so its ranges need no protection.
 	if why == "" && v.Levels == nil && !d.unattended {
 		why = all.privateNumbers()
 	}
@@ -247,6 +248,7 @@ func (d *drafter) askLevels(v *Variable) {
 	var levels, perhaps []string
 	for _, level := range v.Levels {
 		switch {
+		// A category needs two levels, so one of only two stays.
 		case !d.unattended && isMissingCode(level) && len(v.Levels) > 2:
 			v.Missing = append(v.Missing, level)
 			continue

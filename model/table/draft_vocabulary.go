@@ -119,6 +119,7 @@ func likelyLevel(text string, levels []string) string {
 		}
 	}
 	for _, word := range wordPattern.FindAllString(text, -1) {
+		// A text such as "sonstige Ursache" probably belongs to the level other.
 		if len(levels) > 2 && len(word) > 3 && slices.Contains(levels, "other") && areSynonyms(word, "other", valueSynonyms) {
 			return "other"
 		}

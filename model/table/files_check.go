@@ -73,6 +73,7 @@ func (o *loader) fileCells(in *input) []fileCell {
 	_, _ = o.sheet.eachPatientRow(func(line int, cells [][]byte) { // has been read without an error before
 		visited++
 		text := string(trim(cells[in.at]))
+		// Skip empty cells, and texts that a rule declares missing.
 		if means, known := in.rules.lookUp(text, '.'); text != "" && !(known && math.IsNaN(means)) {
 			all = append(all, fileCell{text: text, row: o.tableRow(visited), line: line})
 		}

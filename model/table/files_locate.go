@@ -62,6 +62,7 @@ func (l *locator) kindOf(path string) string {
 
 // locate returns the absolute path of the file that a cell names. A file of exactly that name comes first.
 func (l *locator) locate(cell string) (string, pathState) {
+	// Only a well-known extension is refused at once. Any other ending may be part of a name that lacks its extension.
 	if l.kindOf(cell) == "" && filekind.Printable(cell) != "" {
 		return "", pathForeign
 	}

@@ -45,6 +45,7 @@ func (m *Mapping) forListing() *Mapping {
 	if !m.IsListing() {
 		return m
 	}
+	// This is how list writes it. Every image counts, even if its patient has several or its class is called "total".
 	return &Mapping{Separator: ",", Encoding: "utf-8", Row: rowAll, Totals: keepRows}
 }
 

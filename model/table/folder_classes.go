@@ -206,6 +206,8 @@ func (o *loader) reportFolder() {
 				words.Count(len(s.classes), "class folder")),
 			Hint: fmt.Sprintf("layout = %q in table.toml confirms that they are classes", layout),
 		}
+		// If most names are in doubt, offer the other reading too: the level of the classes holds the patients, and their former level is
+		// ignored.
 		if f.Decide = 2*unconfirmed > len(s.classes); f.Decide {
 			patients := strings.Replace(strings.Replace(layout, folder.Patient, folder.Ignored, 1), folder.Class, folder.Patient, 1)
 			f.Hint += fmt.Sprintf(", and layout = %q that they are patients", patients)

@@ -245,6 +245,7 @@ func (o *loader) bindColumn(t *target) {
 				o.byFolded[foldCase(name)] = append(o.byFolded[foldCase(name)], i)
 			}
 		}
+		// This counts the matches, and leaves the last of them in at.
 		for _, at = range o.byFolded[foldCase(t.name)] {
 			count++
 		}
@@ -300,6 +301,7 @@ func (o *loader) detectFormats() (rows int, err error) {
 			columns = append(columns, at)
 		}
 	}
+	// The scan also finds the ragged rows, so it runs once even if no column needs it.
 	if len(columns) > 0 || o.sheet.ragged == nil {
 		err = o.sheet.scanFormats(columns, func(i int, lines []int, cells [][]byte) {
 			o.formats[columns[i]].addCells(o.sheet, columns[i], lines, cells)

@@ -19,6 +19,7 @@ func (v *Variable) setIdentifier(f variableFile) error {
 	return nil
 }
 
+// makeIdentifier gives v the range of its serial numbers, of which a table has at most one for each row.
 func (v *Variable) makeIdentifier() { v.Identifier, v.Range = true, [2]float64{0, MostRows} }
 
 // numberIdentifiers fills the column of an identifier with serial numbers, in the order in which its texts first appear. The texts
@@ -69,6 +70,7 @@ func (p *profile) holdsIdentifiers() bool {
 			rows += p.count[at]
 		}
 	}
+	// The look of the texts decides only if no column is known to group the rows by patient, and never for diagnosis codes such as E11901.
 	return p.isNamedIdentifier() || 2*rows > p.rows && !p.repeats && !codeName.MatchString(p.name)
 }
 

@@ -56,6 +56,7 @@ func (o *loader) firstValues(values []float64, empty float64) []float64 {
 	}
 
 	for visited, x := range values {
+		// A later row replaces an empty cell or a missing value, but never a value.
 		if first := &merged[o.rowOf[visited]]; x != emptyCell && (*first == emptyCell || math.IsNaN(*first)) {
 			*first = x
 		}
@@ -96,5 +97,6 @@ func (o *loader) identifyPatients(t *Table) {
 			t.Subjects = append(t.Subjects, uint64(row))
 		}
 	}
+	// A study that a release up to 0.2.0 began goes on counting each row as a patient.
 	t.Repeats = p.patients < t.Rows && o.mapping.Stored != BegunEarlier
 }

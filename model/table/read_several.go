@@ -49,6 +49,7 @@ func (m *Mapping) sheet(ctx context.Context, d *Dictionary) (*sheet, error) {
 
 func (d *drafter) add(s *sheet, m *Mapping) {
 	own := m.clone()
+	// Nobody is there to decide about cells that do not fit an unattended draft, so they are missing.
 	own.Lenient = d.unattended
 	d.sheets, d.mappings = append(d.sheets, s), append(d.mappings, own)
 }

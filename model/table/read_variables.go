@@ -73,8 +73,8 @@ func kindOf(l *cellFormats, used kind) kind {
 	return numbers
 }
 
-// usedAs says how an expression uses a name. It is a date in days(Entlassung - Aufnahme) and beside '2026-05-31', a text beside
-// 'Typ 2', and a number otherwise.
+// usedAs says how an expression uses a name. It is a date in days(Entlassung - Aufnahme) and beside '2026-05-31', a text beside 'Typ 2',
+// and a number otherwise. Of several uses the greatest kind wins: texts before dates before numbers.
 func usedAs(e formula.Expr, name string) kind {
 	used := numbers
 	for i, a := range e.Args {
@@ -365,6 +365,7 @@ func (o *loader) roundIntoRange(t *target) {
 		}
 	}
 
+	// A computed value, such as a converted unit, nearly always has more digits than the step. That is noted only for whole steps.
 	if rounded > 0 && completed {
 		o.report.note(v.Name, "is in completed "+t.expr.Text)
 	} else if rounded > 0 && (t.plain != nil || v.Step >= 1) {

@@ -132,6 +132,7 @@ func (r *Report) About(d *Dictionary, variables []string, population string) {
 		}
 	}
 
+	// Findings about the whole table have the variable "", and always matter. So do those about the inputs of computed variables.
 	names := append(slices.Clone(variables), "", population)
 	for _, v := range d.Only(variables).Variables {
 		if names = append(names, v.Name); v.Value != nil {
@@ -218,6 +219,7 @@ func (r *Report) Text(show bool) string {
 		fmt.Fprintf(&b, "population %s: %s\n", p.Population, words.Count(p.Rows, "row"))
 	}
 
+	// The unused columns are listed only where a variable's column is in question, as the candidates for it.
 	if len(r.Unused) > 0 && slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.proposed.column != "" }) {
 		fmt.Fprintf(&b, "not used %s\n", tomlList(r.Unused))
 	}

@@ -84,10 +84,12 @@ func (o *loader) reportRows() {
 	}
 
 	var above invalidCells
+	// Titles stand above the names or, in a file without names, above the first row.
 	for line := 1; line < s.header || s.header == 0 && line < s.body.line; line++ {
 		above.addLine(line)
 	}
 	add := func(why string, rows *invalidCells) {
+		// roleCounted has no reason, and its rows are in a.Rows already.
 		if why != "" && rows.rows > 0 {
 			a.Rows, a.Others = a.Rows+rows.rows, append(a.Others, OtherRows{Why: why, Rows: rows.rows, Lines: rows.lines})
 		}

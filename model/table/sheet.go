@@ -64,6 +64,7 @@ func newSheet(data []byte, m *Mapping) (*sheet, error) { return newSheetFor(data
 
 // newSheetFor is newSheet with a dictionary, which may be nil, to choose among encodings and among a workbook's sheets.
 func newSheetFor(data []byte, m *Mapping, d *Dictionary) (*sheet, error) {
+	// forListing drops the file's name and the layout, which the classes below need.
 	given, m := m, m.forListing()
 	data, err := unpack(data, m)
 	if err != nil {

@@ -187,6 +187,7 @@ func (s *sheet) groupTitles(m *Mapping) (titles []string, at position, ok bool) 
 
 	// A text that recurs further down its column is a patient's value, so its row is not the header.
 	recurs, aboveValues := s.compareWithRows(names, reader.position())
+	// Names stand above numbers or dates. In a table of texts alone, it takes several spanned names, all within the titles' width.
 	return titles, at, !recurs && (aboveValues || spanned > 1 && len(names) <= len(titles))
 }
 
@@ -338,6 +339,7 @@ func (s *sheet) holdsUnits(cells [][]byte, below position) bool {
 	texts := make([]string, min(len(cells), len(s.names)))
 	for i := range texts {
 		texts[i] = string(trim(cells[i]))
+		// A text such as <5 or ~70 is a patient's value, too.
 		if isValue(texts[i]) || texts[i] != "" && strings.ContainsAny(texts[i][:1], "<>~=") {
 			return false
 		}

@@ -116,6 +116,7 @@ func (c *patientIndex) add(cells [][]byte) {
 	if c.at < len(cells) {
 		if cell := trim(cells[c.at]); len(cell) > 0 && !isMissingWord(cell) {
 			key = hashOf(cell)
+			// The column's own name occurs where concatenated files repeat their header.
 			c.binary = c.binary && (isWordOf(yesOrNo, cell) || string(cell) == c.column)
 		}
 	}
@@ -241,6 +242,8 @@ func (o *loader) reportPatients() {
 		r.note("", text+": each patient has the first value of each variable")
 	case p.which == rowAll:
 		r.note("", text+": each counts")
+	// A note suffices if few patients repeat, if nobody can be asked, if the study expects several rows, or if an earlier release accepted
+	// the table without asking.
 	case float64(p.rows) < manyRows*float64(p.patients) || r.lenient || isVariable || m.Stored.isEarlier() && !askedBefore:
 		r.note("", text+`: each row counts; row = "first" in table.toml takes one of each patient`)
 	default:

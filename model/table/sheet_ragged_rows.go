@@ -45,6 +45,7 @@ func (l *raggedRows) report(r *Report, s *sheet) {
 	if l.beside.rows > 0 {
 		r.noteRows("", &l.beside, "cells to the right of the named columns are left out in "+words.Count(l.beside.rows, "row"))
 	}
+	// A short last row without a line end is what a truncated copy looks like.
 	if l.cells > 0 && l.last == s.rows-1 && s.endsInRow() {
 		r.decide("", "the table ends within a row: is the file complete?")
 	}

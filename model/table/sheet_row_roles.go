@@ -125,6 +125,7 @@ func (s *sheet) markFootnotes(m *Mapping, last []surveyedRow) []surveyedRow {
 
 	for len(last) > 1 {
 		row := last[len(last)-1]
+		// A footnote is a single cell with a blank or punctuation in it. A lone value or word may be the beginning of a patient's row.
 		if len(row.cells) > 1 || isValue(string(row.cells[0])) || !bytes.ContainsAny(bytes.TrimRight(row.cells[0], " "), " :*-=") {
 			break
 		}

@@ -175,6 +175,7 @@ func (s *sheet) sampleColumns(suspects []surveyedRow, lastIndex int) *summaries 
 	all := &cellFormats{}
 	for _, cells := range rows {
 		for _, cell := range cells {
+			// Only cells that could be decimals show the mark. A date such as 31.05.2026 has two points.
 			if len(cell) < 16 && bytes.ContainsAny(cell, ".,") && bytes.Count(cell, []byte(".")) < 2 {
 				all.add(cell)
 			}
@@ -224,6 +225,8 @@ func (e *summaries) resemblesPatient(cells [][]byte, from int) bool {
 		if _, isNumber := parseAnyNumber(cell, e.mark); isNumber {
 			continue // a count of the column's values
 		}
+		// The cell is a level that patients have, or has the form of the column's dates or identifiers: digits, and blanks or colons
+		// exactly if most of them do.
 		if c.texts[strings.ToLower(string(cell))] || c.needsDigits() && hasDigit(cell) && isProse(cell) == (2*c.prose > c.filled) {
 			return true
 		}
@@ -269,6 +272,8 @@ func (e *summaries) isHeading(cells [][]byte) bool {
 
 	c := &e.samples[column]
 	startsWithDigit := label[0] >= '0' && label[0] <= '9'
+	// The text is prose in an otherwise empty column, or it is unlike the numbers or identifiers of its column: it has no digit, or is
+	// prose as "Ward 3" is.
 	return c.filled == 0 && isProse(label) || c.needsDigits() && !startsWithDigit && (!hasDigit(label) || isProse(label) && c.prose == 0)
 }
 
@@ -285,6 +290,7 @@ func (e *summaries) isRemark(cells [][]byte) bool {
 	case filled == 1:
 		c := &e.samples[column]
 		sentence := bytes.Contains(label, []byte(": ")) || len(bytes.Fields(label)) > 3
+		// In a column that most patients fill, prose is a remark if their texts are single words, or if it is a whole sentence.
 		return isProse(label) && 2*c.filled > e.sampled && (c.prose == 0 && !c.isNumeric() || sentence)
 	}
 	return false
@@ -335,6 +341,7 @@ func (e *summaries) markBlock(block []surveyedRow) {
 		c, group, isLabelled := e.labelled(row.cells)
 		switch {
 		case e.roles[row.index] != roleCounted:
+		// The label stands in a column that patients leave empty, or the row lacks a text that every patient has.
 		case isLabelled && (c.filled == 0 || (group == "" || c.prose == 0) && e.lacksText(row.cells)):
 			e.roles[row.index] = roleTotal
 		case e.isRemark(row.cells):
@@ -410,6 +417,8 @@ func (e *summaries) aggregates(cells [][]byte, all []moments, isLabelled bool) b
 		}
 	})
 
+	// A row of totals may have other figures too, so half of its numbers suffice. A row of means needs all, and a label or odds against
+	// chance.
 	if sums > 0 {
 		return 2*(sums+means) >= numbers
 	}

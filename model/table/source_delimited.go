@@ -131,6 +131,7 @@ func trySeparator(data []byte, separator byte) separatorFit {
 			c.cells, c.rows = cells, rows[cells]
 		}
 	}
+	// The header may have one cell fewer: if the rows end with a separator, or if they begin with R's row names.
 	c.first, c.named = first == c.cells || first == c.cells-1 && (open[c.cells] || first > 1), named[c.cells]
 	return c
 }

@@ -29,6 +29,7 @@ func decode(data []byte, encoding string) ([]byte, string, error) {
 	}
 
 	known, err := htmlindex.Get(encoding)
+	// codePages also has names that HTML lacks, such as cp850.
 	for _, p := range codePages {
 		if p.name == encoding {
 			known, err = p.page, nil
@@ -100,6 +101,7 @@ func withNulls(data []byte) (string, error) {
 		return "utf-16le", nil
 	case 10*nulls[0] > 7*most && 10*nulls[1] < most:
 		return "utf-16be", nil
+	// Fewer than 1 % of zeros in valid UTF-8 are damaged bytes.
 	case 100*(nulls[0]+nulls[1]) < len(start) && utf8.Valid(data):
 		return "utf-8", nil
 	}

@@ -145,6 +145,7 @@ func (l *lineLimits) check(data []byte) error {
 			return errLongLine(l.lines+1, data[l.start:l.seen])
 		}
 		l.start = l.seen
+		// One more line is allowed for the names.
 		if l.lines++; l.lines > MostRows+1 {
 			return fmt.Errorf("it has more than %s lines, which is the limit", words.Thousands(MostRows))
 		}

@@ -77,6 +77,7 @@ func refuseOtherFormat(data []byte, m *Mapping) error {
 		return fmt.Errorf("it is %s", withFileName(other.what, m))
 	}
 
+	// A tar archive has its signature at offset 257, after the first file's name and attributes.
 	if len(data) > 262 && string(data[257:262]) == "ustar" {
 		return errors.New("it is a tar archive: unpack it, and name the file with the table")
 	}

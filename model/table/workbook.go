@@ -140,6 +140,7 @@ func (b *workbook) read(sheet string, limit int) (*grid, error) {
 		}
 
 		for j, cell := range cells {
+			// A date that is formatted with a time has midnight if no time was entered.
 			cells[j] = strings.TrimSuffix(cell, " 00:00:00")
 			size += len(cell)
 		}

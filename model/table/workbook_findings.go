@@ -70,6 +70,7 @@ func (o *loader) reportWorkbook() {
 		}
 	}
 	if p := o.sheet.patients; p != nil {
+		// The column that identifies patients matters to every variable, so its findings are about the table, whose name is "".
 		variables[p.at] = []string{""}
 	}
 
@@ -129,6 +130,7 @@ func (o *loader) reportHidden() {
 	if o.mapping.Hidden == "" {
 		f.Hint = `hidden = "keep" in table.toml counts them, and hidden = "skip" leaves them out`
 	}
+	// Whoever has set a filter may have meant to choose the patients, so a person decides.
 	if o.mapping.Hidden == "" && s.grid.filtered {
 		f.Decide = o.mapping.asksAboutWorkbook()
 		f.Message = fmt.Sprintf("a filter hides %s, which would count", words.Count(hidden.rows, "row"))

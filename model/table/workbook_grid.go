@@ -12,7 +12,8 @@ type grid struct {
 	merged     []cellRange
 	uncomputed []cellPlace // formulas without a result
 	filtered   bool        // the sheet has a filter, which may be what hides rows
-	// exactTexts reads all cells as releases up to 0.2.0 did, which took a text such as 124.300 for a decimal.
+	// exactTexts reads every cell by its text alone, stored numbers too, as releases up to 0.2.0 did. They took a text such as 124.300 for
+	// a decimal.
 	exactTexts bool
 }
 
@@ -51,6 +52,8 @@ func (r *gridRow) cell(column int) []byte {
 	return r.text[r.ends[column-1]:r.ends[column]]
 }
 
+// isStored reports whether a cell is stored as a number, and so has a decimal point whatever mark the texts of its column have. With
+// exactTexts no cell counts as stored, so that all are read by their texts, with one mark for the whole column.
 func (g *grid) isStored(line, column int) bool {
 	if from, ok := g.filled[cellPlace{line, column}]; ok {
 		line, column = from.line, from.column
@@ -79,6 +82,7 @@ func (r *gridReader) next() (int, error) {
 		r.cells = append(r.cells, row.cell(column))
 	}
 
+	// Merged cells may reach beyond the row's last value. r.at has been advanced, so it is the row's line.
 	for column := 0; len(g.filled) > 0 && column < g.width; column++ {
 		if from, ok := g.filled[cellPlace{r.at, column}]; ok {
 			r.cells = pad(r.cells, column+1)

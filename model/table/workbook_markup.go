@@ -159,6 +159,7 @@ func (m *markup) endCell() error {
 	value := bytes.TrimSpace(m.value)
 	switch {
 	case !m.formula:
+	// An empty value is a result only if the formula returns a text, as ="" does.
 	case m.value == nil || len(value) == 0 && m.kind != "str":
 		m.grid.uncomputed = append(m.grid.uncomputed, m.at)
 	case string(value) == "0":

@@ -34,6 +34,7 @@ func damagedWorkbook(format string, args ...any) error {
 
 func newPackage(data []byte) (*workbookPackage, *zip.Reader, error) {
 	archive, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
+	// No part is ever written to disk, so names with backslashes or a leading slash do no harm.
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
 		return nil, nil, err
 	}
@@ -124,6 +125,7 @@ func (p *workbookPackage) firstPresent(names ...string) string {
 func verifyParts(data []byte, archive *zip.Reader) error {
 	var size uint64
 	for _, f := range archive.File {
+		// min keeps a forged size from overflowing the sum.
 		if size += min(f.UncompressedSize64, MostBytes+1); size > MostBytes {
 			return fmt.Errorf("unpacked, %w", errTooLarge(0))
 		}

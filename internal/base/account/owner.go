@@ -71,6 +71,7 @@ func resolve(path string) (steps []step, err error) {
 // Controls reports whether an account can decide where a path leads, because it owns a folder or a symbolic link on the way.
 func Controls(uid int, path string) bool {
 	steps, err := resolve(path)
+	// Owning the file at the end gives no say over where the path leads.
 	if last := len(steps) - 1; err == nil && !steps[last].IsDir() {
 		steps = steps[:last]
 	}
@@ -110,6 +111,7 @@ func HomeOwner(home, key string, settings ...string) (Owner, error) {
 	}
 
 	for _, s := range steps {
+		// The owner of a link on the way could point it at any account's folder, and so choose the account.
 		if uid := OwnerOf(s).UID; s.isLink() && uid != 0 && uid != owner.UID && IsKnown(uid) {
 			return Owner{}, &ForeignLinkError{s.name, folder.name, uid, owner.UID}
 		}

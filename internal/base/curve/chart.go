@@ -172,6 +172,7 @@ func unbroken(own, joint []Point) (parts [][]Point) {
 	begin := 0
 	for i := range own {
 		if i+1 < len(own) {
+			// The line continues if the joint curve has no point between this one and the next.
 			if next := from(joint, own[i].Round+1); len(next) == 0 || next[0].Round >= own[i+1].Round {
 				continue
 			}
@@ -185,6 +186,7 @@ func unbroken(own, joint []Point) (parts [][]Point) {
 func polyline(points []Point, metric string, x, y scale) string {
 	compare := func(a, b Point) int { return int(math.Copysign(1, a.Metrics[metric]-b.Metrics[metric])) }
 	var vertices []string
+	// Each stretch gives two vertices, so this length keeps them within about maxVertices.
 	for stretch := range slices.Chunk(points, 1+2*len(points)/maxVertices) {
 		a, b := slices.MinFunc(stretch, compare), slices.MaxFunc(stretch, compare)
 		if b.Round < a.Round {
@@ -222,6 +224,7 @@ func (r Report) grid(width int) *grid {
 		return nil
 	}
 
+	// A round is at most 40 units wide, and its label stands in its middle, half a round before its end.
 	x := scale{0, float64(r.Round()), gridLeft, min(float64(width)-gridMargin, gridLeft+40*float64(r.Round()))}
 	g, always := &grid{X: roundTicks(x, 1, -0.5), Width: width}, 0
 	add := func(name string, absences []Absence) {

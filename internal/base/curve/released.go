@@ -27,6 +27,7 @@ func (r Rule) Resume(numbers []float64, curve func() []Point) Search {
 		return SearchOf(numbers)
 	}
 
+	// Begin with the worst value, which any candidate beats if the curve lacks that round. evaluations: 1 says that a best model exists.
 	s := Search{Best: Evaluation{Round: int(numbers[0]), Value: -math.MaxFloat64}, evaluations: 1}
 	if r.Least {
 		s.Best.Value = math.MaxFloat64

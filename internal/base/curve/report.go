@@ -90,6 +90,7 @@ type Own struct {
 
 // MarshalJSON adds the report's Text, so that clients show it in the same words.
 func (r Report) MarshalJSON() ([]byte, error) {
+	// This type lacks the method, which would otherwise call itself.
 	type fields Report
 	return json.Marshal(struct {
 		fields

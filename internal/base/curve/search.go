@@ -54,6 +54,7 @@ func (r Rule) Judge(s *Search, candidate Evaluation, tally Tally) (wins bool) {
 
 // Skip counts an evaluation that has no figure, because too few of the hospitals that were present had one.
 func (s *Search) Skip() {
+	// Before the first figure nothing is counted, because evaluations == 0 tells Judge that there is no best model yet.
 	if s.evaluations > 0 {
 		s.evaluations, s.skipped = s.evaluations+1, s.skipped+1
 	}

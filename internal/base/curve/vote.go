@@ -38,14 +38,16 @@ func TallyOf(sum []float64, hospitals int) (Tally, error) {
 
 	voters, margin := sum[0], sum[1]
 	inRange := voters >= 1 && voters <= float64(hospitals) && math.Abs(margin) <= voters
+	// voters − margin is twice the number of votes against the candidate, so it is even.
 	if !inRange || voters != math.Trunc(voters) || math.Mod(voters-margin, 2) != 0 {
 		return Tally{}, errors.New("the sum of a vote is no sum of ballots")
 	}
 	return Tally{int(voters), int(margin)}, nil
 }
 
-// VoteName names a vote by the hashes of both models, for the rule of one set for each aggregate. With the roles swapped, the ballots
-// would only change their signs, so the order does not matter.
+// VoteName names a vote by the hashes of both models. A hospital reveals an aggregate of one name over only one set of hospitals, since
+// two sets would differ by somebody's ballot. With the roles swapped, the ballots would only change their signs, so the order does not
+// matter.
 func VoteName(candidate, best string) string {
 	return min(candidate, best) + "+" + max(candidate, best) + "/" + StepVote
 }

@@ -60,6 +60,7 @@ func Target(name string) (string, error) {
 	}
 
 	for range maxLinks {
+		// Readlink fails where the chain ends: at a file that is no link, or does not exist yet.
 		next, err := os.Readlink(name)
 		folder, base := filepath.Split(name)
 		if err != nil && folder == "" {

@@ -41,6 +41,7 @@ var (
 // onPage adapts an SVG to a page. Black and grey become the colour of the surrounding text, inline styles become attributes, and the
 // fixed size is dropped, so that the figure scales to its container.
 func onPage(svg []byte) []byte {
+	// #E1E1E1 is the grey of the grid, and #5A5A5A that of a Level.
 	const gridLine = "stroke:#E1E1E1"
 	text := strings.NewReplacer("stroke:#000000", "stroke:currentColor", gridLine, "stroke:currentColor;stroke-opacity:0.15",
 		"stroke:#5A5A5A", "stroke:currentColor;stroke-opacity:0.7").Replace(string(svg))
@@ -59,6 +60,7 @@ type Sample struct{ Name, Colour, Dashes string }
 func (f Figure) Legend() (list []Sample) {
 	add := func(name string, c color.Color, dashes []vg.Length) {
 		s := Sample{Name: name, Colour: "currentColor"}
+		// Black takes the colour of the text, as in onPage. RGBA returns 16 bits for each channel.
 		if r, g, b, _ := c.RGBA(); r+g+b > 0 {
 			s.Colour = fmt.Sprintf("#%02x%02x%02x", r>>8, g>>8, b>>8)
 		}

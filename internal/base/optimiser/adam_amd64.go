@@ -11,6 +11,7 @@ func (s Step) moveAdamVector(to, from Stored, directions []float64, retain float
 		return 0
 	}
 
+	// Weights and moments are float32, of 4 bytes each.
 	firsts := func(s Stored) *[3]*byte { // it panics where the assembly would run beyond a slice
 		return &[3]*byte{&s.Weights[:4*n][0], &s.Moments[0][:4*n][0], &s.Moments[1][:4*n][0]}
 	}

@@ -118,8 +118,8 @@ type Stored struct {
 	Moments [2][]byte
 }
 
-// MoveAll is Move for many weights, each of which is first multiplied by retain. It reads and writes every value once, and to may be
-// the same as from.
+// MoveAll is Move for many weights, each of which is first multiplied by retain, the share that weight decay leaves of it. It reads and
+// writes every value once, and to may be the same as from.
 func (s Step) MoveAll(to, from Stored, directions []float64, retain float64) {
 	if s.moments == 2 {
 		s.moveAllAdam(to, from, directions, retain)

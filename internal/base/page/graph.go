@@ -77,6 +77,7 @@ type placedLink struct {
 // HTML returns the drawing as SVG, for a page with the style sheet [Style].
 func (g Graph) HTML() (template.HTML, error) {
 	n := len(g.Peers)
+	// orbit is the radius of the circle. Without names around it, it can fill the drawing.
 	orbit := 118.0
 	if n > maxNames {
 		orbit = 165

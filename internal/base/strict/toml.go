@@ -58,6 +58,7 @@ func unknown(path string, key toml.Key, known [][]string, text string) error {
 				named[i] = key[i]
 			}
 		}
+		// The table in which the unknown key stands is near in spelling, but no useful suggestion.
 		if c := strings.Join(named, "."); !strings.HasPrefix(path, c+".") {
 			candidates = append(candidates, c)
 		}

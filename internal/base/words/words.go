@@ -139,6 +139,7 @@ func Bytes(n int64) string {
 	switch {
 	case n < step:
 		return Count(int(n), "byte")
+	// From 999,500 on, rounding would give "1000 kB".
 	case n < step*step-step/2:
 		return fmt.Sprintf("%d kB", (n+step/2)/step)
 	case n < step*step*step:

@@ -158,6 +158,7 @@ func hazardRatios(t testing.TB, got []map[string]any, r map[string]any, _ bool) 
 		Same(t, ties+"/nobs", g["nobs"], want["nobs"])
 		Same(t, ties+"/nevent", g["nevent"], want["nevent"])
 		Same(t, ties+"/logLik", g["logLik"], logLik[1])
+		// R gives the log-likelihood of the null model and of the fit. Twice their difference is the likelihood-ratio statistic.
 		Same(t, ties+"/statistic", g["statistic"], 2*(logLik[1].(float64)-logLik[0].(float64)))
 	}
 }

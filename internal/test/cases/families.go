@@ -70,7 +70,7 @@ func mixed(t testing.TB, got []map[string]any, r map[string]any, _ bool) {
 	}
 }
 
-// sameTerms compares estimates to so many standard errors, and the errors to as many digits; 0: as Same does.
+// sameTerms checks that estimates and standard errors are within off standard errors of R's. With off = 0 it compares as Same does.
 func sameTerms(t testing.TB, got, want []any, off float64) {
 	t.Helper()
 	for _, w := range want {

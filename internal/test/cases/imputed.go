@@ -9,8 +9,9 @@ func init() {
 	checks["ward-imputed"], checks["transplant-imputed"], checks["diabetes442-imputed-complete"] = imputed, imputed, nothingImputed
 }
 
-// imputed compares answers with multiple imputation. R's are the means of 200 tables, with the standard deviation that 20 have by chance;
-// beside four of these, estimates may differ by a tenth of a standard error, errors by 3 % and the missing information by 0.05.
+// imputed compares answers with multiple imputation. R's figures are means over 200 imputations, and "sd.NAME" is the Monte Carlo standard
+// deviation of a figure from 20. Beyond four of these, an estimate may differ by a tenth of a standard error, a standard error by 3 %, and
+// the fraction of missing information (fmi) by 0.05.
 func imputed(t testing.TB, got []map[string]any, r map[string]any, _ bool) {
 	t.Helper()
 	for name, want := range map[string]any{"m": r["m"], "complete": r["complete"], "filled": r["filled"]} {

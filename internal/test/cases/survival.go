@@ -22,6 +22,7 @@ func sameCox(t testing.TB, got, r map[string]any, coarse bool) {
 		case "logLik":
 			logLik := want.([]any)
 			Same(t, "logLik", g["logLik"], logLik[1])
+			// R gives the log-likelihood of the null model and of the fit. Twice their difference is the likelihood-ratio statistic.
 			Same(t, "statistic", g["statistic"], 2*(logLik[1].(float64)-logLik[0].(float64)))
 		case "std.error":
 			Same(t, "concordance's error", g["std.error.concordance"], want)
@@ -35,8 +36,8 @@ func sameCox(t testing.TB, got, r map[string]any, coarse bool) {
 	}
 }
 
-// proportional compares the tests for hazard ratios that change with time. With R's default, which follows the curve of all, they
-// are near where that is known only by intervals.
+// proportional compares the tests of proportional hazards (cox.zph). The transform "km" uses the pooled Kaplan–Meier curve, which a study
+// knows only in intervals, so there the statistic need only be near.
 func proportional(t testing.TB, transform string, got any, want []any, coarse bool) {
 	t.Helper()
 	list, _ := got.([]any)
@@ -81,6 +82,7 @@ func incidence(t testing.TB, got []map[string]any, r map[string]any, coarse bool
 				curve = append(curve, p)
 			}
 		}
+		// Since −1: all events count, also those at time 0.
 		point := at(curve, want["strata"].(string), -1, want["time"].(float64))
 		point["cause"] = want["cause"]
 		if !coarse {
@@ -127,7 +129,8 @@ func pooled(t testing.TB, got []map[string]any, r map[string]any, _ bool) {
 	nearTerms(t, got[0], r["terms"].([]any), 0.02)
 }
 
-// nearTerms has estimates that are off by at most 0.15 standard errors, and these by a share.
+// nearTerms checks that estimates are within 0.15 standard errors of R's, and that the standard errors have a relative error of at most
+// share.
 func nearTerms(t testing.TB, got map[string]any, r []any, share float64) {
 	t.Helper()
 	for i, w := range r {

@@ -106,6 +106,7 @@ func kaplanMeier(t testing.TB, got []map[string]any, r map[string]any, coarse bo
 	}
 	for i, want := range r["median"].([]any) {
 		want := want.(map[string]any)
+		// A 95 % interval is 2·1.96 standard errors wide.
 		stdError := (want["conf.high"].(float64) - want["conf.low"].(float64)) / 3.92
 		nearOrBounded(t, "median", got[0]["median"].([]any)[i].(map[string]any), want["estimate"].(float64), stdError)
 	}
@@ -118,7 +119,8 @@ func near(t testing.TB, what string, got, want any, off float64) {
 	}
 }
 
-// at is what a curve says at some time: the last estimate, who is still there, and events since.
+// at evaluates the curve of a stratum as R's summary of a survfit does: the latest estimate up to time, the number at risk at time, and
+// the events after since.
 func at(curve []any, strata string, since, time float64) map[string]any {
 	found, events := map[string]any{}, 0.0
 	for _, p := range curve {

@@ -56,6 +56,7 @@ func readFolders(module fs.FS) (map[string]uses, error) {
 		if err != nil {
 			return err
 		}
+		// A folder with a go.mod of its own is another module.
 		if _, err := fs.Stat(module, path.Join(name, "go.mod")); name != "." && err == nil || entry.Name() == "testdata" {
 			return fs.SkipDir
 		}

@@ -20,6 +20,7 @@ type Network struct {
 
 // Layers lists the hidden layers and the output layer.
 func (n Network) Layers() []model.Layer {
+	// An MLP has one output. That layer comes last, so widening it moves no other.
 	layers := model.MLP{Features: n.Inputs, Hidden: n.Hidden}.Layers()
 	layers[len(layers)-1].Units = n.Outputs
 	return layers

@@ -26,6 +26,7 @@ func (p Polynomial) curvature(x float64) float64 { return 2*p[2] + 6*x*p[3] }
 func New(places ...float64) Basis {
 	s, last := Basis{places: places}, len(places)-2 // the last interval
 	low, high := places[0], places[len(places)-1]
+	// Cubic B-splines have the order 4, and each boundary knot is repeated that often.
 	knots := slices.Concat([]float64{low, low, low}, places, []float64{high, high, high})
 	var free [][]Polynomial
 
@@ -159,5 +160,6 @@ func (s Basis) Bound(low, high float64) float64 {
 	last := len(s.places) - 1
 	before := max(0, s.places[0]-low) / (s.places[1] - s.places[0])
 	behind := max(0, high-s.places[last]) / (s.places[last] - s.places[last-1])
+	// float64(…) keeps the product from being fused with the addition.
 	return 1 + float64(6*max(before, behind))
 }

@@ -39,6 +39,7 @@ func cutGIF(f *file) bool {
 
 func cutBMP(f *file) bool {
 	head := f.head()
+	// The smallest headers of a BMP file take 26 bytes. The file's size follows the two letters of its signature.
 	return len(head) < 26 || int64(binary.LittleEndian.Uint32(head[2:])) > f.size
 }
 
@@ -48,6 +49,7 @@ func isWebP(head []byte) bool {
 
 func cutWebP(f *file) bool {
 	head := f.head()
+	// RIFF gives the size of what follows its first 8 bytes.
 	return len(head) < 12 || 8+int64(binary.LittleEndian.Uint32(head[4:])) > f.size
 }
 

@@ -149,6 +149,7 @@ func gunzipHeader(compressed []byte) []byte {
 
 func isCompressedNIfTI(head []byte) bool {
 	header := gunzipHeader(head)
+	// A gzip file of which too little can be unpacked passes, so that it is reported as cut off and not as another kind.
 	return isNIfTI(header) || len(header) < 4 && bytes.HasPrefix(head, []byte("\x1f\x8b"))
 }
 

@@ -138,6 +138,7 @@ func withStrays(readings []Layout, directories []*directory) []Layout {
 		return readings
 	}
 
+	// The other reading takes the level above the first one with a role for the classes. At the top that is -1, which means none.
 	above := slices.IndexFunc(readings[0], func(role string) bool { return role != Ignored }) - 1
 	return append(readings, newLayout(above, -1))
 }

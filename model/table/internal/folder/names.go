@@ -78,6 +78,7 @@ func siblingsOf(names []string) siblings {
 		}
 	}
 
+	// A prefixed name such as seg_train counts only beside another part with that prefix, such as seg_test.
 	s.hasTraining = slices.ContainsFunc(training, func(prefix string) bool { return prefix == "" || parts[prefix] > 1 })
 	return s
 }

@@ -118,6 +118,7 @@ func (w *walker) isRepeated(dir string) (bool, error) {
 	}
 
 	isLitter := func(name string) bool { return name != "." && whyLitter(name) != "" } // also "..", which leaves the root
+	// A target below the root is listed in its own place, unless the walk skips a folder on the way there.
 	if own, err := filepath.Rel(root, target); err == nil && !slices.ContainsFunc(strings.Split(filepath.ToSlash(own), "/"), isLitter) {
 		return true, nil
 	}
