@@ -33,6 +33,7 @@ def divide(folder: pathlib.Path) -> None:
     for hospital in ("cleveland", "hungarian", "switzerland", "va"):
         rows = patients(folder / f"processed.{hospital}.data")
         labels = [row[-1] for row in rows]
+        # These settings reproduce the benchmark's division. It is stratified unless a hospital has almost no patients of one label.
         strata = labels if min(Counter(labels).values()) > 2 else None
         train, test = train_test_split(rows, train_size=0.66, test_size=1 - 0.66, random_state=43, stratify=strata)
 

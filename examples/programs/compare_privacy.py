@@ -76,15 +76,19 @@ def train_centrally(problem: Problem, seed: int, multiplier: float, clip: float 
     model, (inputs, labels) = untrained(problem, seed), problem.train
     func = getattr(torch, "func", None) or importlib.import_module("functorch")  # of torch 1.13
     call = getattr(func, "functional_call", None) or importlib.import_module("torch.nn.utils.stateless").functional_call
+    # eps is the nodes' default, not PyTorch's.
     adam = torch.optim.Adam(model.parameters(), problem.rate, eps=1e-6)
 
     def loss(weights: dict[str, Any], x: Any, y: Any) -> Any:
         return cross_entropy(call(model, weights, (x[None],)), y[None])
 
     for _ in range(ROUNDS):
+        # Poisson sampling, which the accounting of DP-SGD assumes.
         batch = torch.rand(len(labels)) < BATCH / len(labels)
         weights = {name: value.detach() for name, value in model.named_parameters()}
         each = list(func.vmap(func.grad(loss), (None, 0, 0))(weights, inputs[batch], labels[batch]).values())
+        # Each gradient counts with the factor min(1, clip/norm). Without noise the norms are clamped to clip from both sides, so all
+        # factors are 1.
         factors = clip / torch.cat([g.flatten(1) for g in each], 1).norm(dim=1).clamp(clip, None if multiplier else clip)
         for parameter, gradients in zip(model.parameters(), each):
             parameter.grad = (torch.tensordot(factors, gradients, 1) + clip * multiplier * torch.randn_like(parameter)) / BATCH
@@ -100,6 +104,7 @@ def score(problem: Problem, model: Any) -> str:
         return f"accuracy {float((probabilities.argmax(1) == labels).float().mean()):.4f}"
 
     risks, events = probabilities[:, 1], int(labels.sum())
+    # The Mann-Whitney statistic, from the events' mean rank. Sorting twice gives the ranks, from 0.
     auc = (risks.argsort().argsort()[labels == 1].double().mean() - (events - 1) / 2) / (len(labels) - events)
     return f"auc {auc:.4f} predicted {risks.sum():.0f} of {events} events"
 

@@ -15,6 +15,7 @@ test = known & (np.arange(len(y)) % 3 == 0)
 learn = known & ~test
 
 model = SGDClassifier(loss="log_loss", alpha=0.001, learning_rate="constant", eta0=0.01)
+# scikit-learn sets these when it fits. Here the weights come from the node, and are used before any fit.
 model.classes_, model.t_ = np.array([0, 1]), 1.0
 for task in consilium.rounds([("coef", np.zeros((1, len(names)), "f4")), ("intercept", np.zeros(1, "f4"))], ["accuracy"]):
     model.coef_, model.intercept_ = (a.astype(float) for a in task.arrays())

@@ -57,6 +57,7 @@ class _Program:
             raise ConsiliumError(f"{self.command[0]} has not answered: {done.stderr.strip()[-300:]}")
         answer = json.loads(done.stdout)
         error = answer["error"]
+        # Only a study has a state. So a refusal with answers and without a state is a rehearsal's, and its answers are still of use.
         if error is None or error["kind"] == "refused" and "answers" in answer and "state" not in answer:
             return answer  # a rehearsal in which some questions have no answer
         message = error["message"]
@@ -160,6 +161,7 @@ class Study(Mapping[str, "Answer"]):
     def _answers(self) -> dict[str, Answer]:
         if self._cached_answers is None:
             found = self._program.here("study", "results", self._status["hash"])
+            # With a title, these arguments tell `hospital-node predict` where an answer's model is.
             where = ["--study", found["hash"], *self._program.home]
             self._cached_answers = {a["title"]: Answer(a, self._program, [*where, "--title", a["title"]]) for a in found["answers"]}
         return self._cached_answers
@@ -173,6 +175,7 @@ class Study(Mapping[str, "Answer"]):
     def __len__(self) -> int:
         return len(self._answers()) if self.state == "finished" else 0
 
+    # Without this a study would be false until it has finished, like any empty Mapping.
     def __bool__(self) -> bool:
         return True
 

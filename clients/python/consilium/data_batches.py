@@ -22,10 +22,13 @@ class Examples:
 
     def __init__(self, data: Any, device: torch.device, dtype: torch.dtype, collate: Optional[Callable[[list[Any]], Any]] = None,
                  workers: int = 0, patients: Optional[list[int]] = None) -> None:
+        # A Dataset of another length does not follow the table row by row, so it is unknown whose its examples are.
         self.patients = patients if patients is not None and len(patients) == len(data) else None
         self.unreadable: set[int] = set()  # as far as they have been tried
         self._source, self._device, self._dtype = _Source(data, collate or default_collate), device, dtype
 
+        # This list is the loader's sampler, and batches refills it in place. One request is a whole batch, so the loader neither batches
+        # nor collates.
         self._requests: list[tuple[list[int], int]] = []
         self._loader: Any = None
         if workers:
@@ -48,6 +51,7 @@ class Examples:
     def batches(self, indices: Sequence[int], seed: int, size: Optional[int]) -> Iterator[Batch]:
         """This rank's part of the examples, in batches of at most size. All ranks have to exhaust the iterator."""
         mine = list(indices[torchrun.RANK::torchrun.COUNT])
+        # The number of batches is rounded up, and the examples are divided evenly among them. Without a size there is one batch.
         count = -(-len(mine) // (size or len(mine) or 1))
         self._requests[:] = [(mine[i * len(mine) // count:(i + 1) * len(mine) // count], seed) for i in range(count)]
 
@@ -92,6 +96,7 @@ class _Source(torch.utils.data.Dataset):
     def __getitem__(self, request: tuple[list[int], int]) -> Batch:
         indices, seed = request
         items, failures = {}, {}
+        # Seeding takes time, and is skipped for rows of a table without a transform, which draw no random numbers.
         is_random = not isinstance(self.data, Rows) or self.data.reader.augments
         for index in indices:
             if is_random or index == indices[-1]:  # the last seed is also that of the forward pass
@@ -105,6 +110,7 @@ class _Source(torch.utils.data.Dataset):
 
     def _seed(self, seed: int, index: int) -> None:
         """Seeds the generators for one example, so that its augmentation does not depend on batches, workers or ranks."""
+        # 32 bytes each for Python and numpy, 8 for torch and 4 for MONAI.
         digest = hashlib.shake_256(f"example {seed} {index}".encode()).digest(76)
         random.seed(int.from_bytes(digest[:32], "little"))
         np.random.seed(np.frombuffer(digest[32:64], "<u4"))

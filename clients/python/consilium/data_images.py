@@ -27,6 +27,7 @@ class Reader:
 
     def __init__(self, model: torch.nn.Module, transform: Any, cache_bytes: int = CACHE_BYTES) -> None:
         first = next((layer for layer in model.modules() if isinstance(layer, torch.nn.Conv2d)), None)
+        # Pictures become grey or RGB, as the model's first convolution expects. With None each keeps its own.
         self.mode = {1: "L", 3: "RGB"}.get(first.in_channels) if first else None
         self._transform, self._free_bytes = transform, cache_bytes
         self.augments = bool(transform)  # it may draw random numbers
@@ -78,6 +79,7 @@ class Reader:
         if len(values) == 1:
             return _grey_picture(_windowed(values[0], file), self.mode, bool(self._transform), is_deep=file.BitsStored > 8)
 
+        # _read_dicom has scaled a palette's colours to 255 already. Other colours span the stored bits.
         white = 255 if file.PhotometricInterpretation == "PALETTE COLOR" else 2**file.BitsStored - 1
         colours = np.rint(np.moveaxis(values, 0, -1) * (255 / white)).astype("u1")
         return needed("PIL.Image").fromarray(colours).convert(self.mode or "RGB")
@@ -102,9 +104,11 @@ def _read_picture(path: str, mode: Optional[str], for_transform: bool) -> Any:
         if getattr(file, "n_frames", 1) > 1 and file.format != "MPO":  # a camera's JPEG, whose other frames are previews
             raise Unsupported(f"a {file.format} file of {file.n_frames} pages")
         is_tiff = file.format == "TIFF"
+        # TIFF's tag 262 is PhotometricInterpretation, and 0 is WhiteIsZero.
         white_is_zero = is_tiff and file.tag_v2.get(262) == 0
         image = file.copy() if is_tiff else needed("PIL.ImageOps").exif_transpose(file)  # PIL turns a TIFF as it loads it
 
+    # PIL's modes I, I;16 and F hold deep integers and floats. All others have at most 8 bits a channel.
     if not image.mode.startswith(("I", "F")):
         mode = mode or ("L" if image.mode in ("1", "L") else "RGB")
         if image.mode.endswith("A") or "transparency" in image.info:
@@ -150,6 +154,7 @@ def _is_dicom(path: str) -> bool:
     if path.lower().endswith((".dcm", ".dicom", ".tif", ".tiff")):
         return path.lower().endswith((".dcm", ".dicom"))
     with open(path, "rb") as file:
+        # The prefix follows a preamble of 128 bytes.
         return file.read(132)[128:] == b"DICM"
 
 
@@ -178,6 +183,7 @@ def _read_dicom(file: Any) -> np.ndarray:
 
     values = values.astype(float)
     if is_inverted:  # mirrored within the range of the stored bits
+        # The mirror of x is min + max − x. That sum is −1 for signed values, which PixelRepresentation 1 marks.
         values = (-1 if file.PixelRepresentation else 2**file.BitsStored - 1) - values
     frames = values.reshape(-1, *values.shape[-2:])
     for number, frame in enumerate(frames):
@@ -199,6 +205,7 @@ def _windowed(values: np.ndarray, file: Any) -> np.ndarray:
     black, white = sorted(float(rescale.get("RescaleSlope") or 1) * stored + float(rescale.get("RescaleIntercept") or 0)
                           for stored in (lowest, lowest + steps))
     if file.get("ModalityLUTSequence"):
+        # The descriptor's third entry is the number of bits of the table's output.
         black, white = 0, 2**file.ModalityLUTSequence[0].LUTDescriptor[2] - 1
 
     if file.get("WindowCenter") is not None and file.get("WindowWidth") is not None:

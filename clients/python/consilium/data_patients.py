@@ -32,6 +32,7 @@ def _value(study: dict[str, Any], name: str, cell: str) -> Any:
 
 def divide(rows: int) -> tuple[list[int], list[int]]:
     """The numbers of the training rows and of the test rows, as the node has marked them."""
+    # The node sends "1" for each test row and "0" for each other. A table for predictions has no marks.
     marks = training.start().get("test", "").ljust(rows, "0")
     return [i for i in range(rows) if marks[i] != "1"], [i for i in range(rows) if marks[i] == "1"]
 

@@ -47,6 +47,7 @@ def choose_metrics(learner: Learner) -> tuple[list[str], bool, int]:
         raise SystemExit(f"measure returns scores of shape {found['scores'].shape} and labels of shape {found['labels'].shape}: an "
                          f"example has a probability for each of up to {training.MAX_CLASSES} classes and one label, or a probability "
                          "and a label for each binary outcome")
+    # One label with more than two scores is a class, and gets a confusion matrix. Otherwise each binary outcome gets an AUC.
     if outcomes == 1 and columns > 2:
         return names, False, columns
     joint = [f"auc_{i + 1}" for i in range(outcomes)] if outcomes > 1 else ["auc"]
@@ -92,6 +93,7 @@ def find_faults(learner: Learner) -> list[str]:
 
     autocast, learner.autocast = learner.autocast, None  # its rounding would hide the comparison
     try:
+        # The modes are values of model.training. BatchNorm has been reported above, and in training mode would fail the comparison too.
         fault = _compare_with_parts(learner, indices, [False] if has_batch_norm else [True, False])
     finally:
         learner.autocast = autocast
@@ -155,13 +157,16 @@ def _compare_with_parts(learner: Learner, indices: list[int], modes: list[bool])
     if len(indices) < 2:
         return UNVERIFIED % "there is only one"
 
+    # The first part is a third of the batch, but has at least two examples if there are four or more.
     cut = max(len(indices) // 3, min(len(indices) // 2, 2))
+    # Weights of 16 bits round so coarsely that the comparison needs a wider tolerance.
     is_coarse = any(parameter.element_size() < 4 for parameter in learner.model.parameters())
     for mode in modes:
         learner.train_mode() if mode else learner.model.eval()
         try:
             whole, again = _gradient(learner, [indices], 0), _gradient(learner, [indices], 1)
             tolerance = (0.05 if is_coarse else 0.002) * whole.norm()
+            # The two gradients differ only in their seed, so a difference shows that this mode draws random numbers, as dropout does.
             if (whole - again).norm() > tolerance:
                 continue
             parts = _gradient(learner, [indices[:cut], indices[cut:]], 0)
@@ -183,6 +188,7 @@ def _gradient(learner: Learner, parts: list[list[int]], seed: int) -> Any:
     parameters = [parameter for parameter in learner.model.parameters() if parameter.requires_grad]
     learner.model.zero_grad(set_to_none=True)
 
+    # As in Learner.backward, each part is weighted relative to the first denominator, unit, which the last line takes out again.
     total, unit = 0.0, 0.0
     for part in parts:
         batch = learner.learn.load(part, 0)
@@ -196,4 +202,5 @@ def _gradient(learner: Learner, parts: list[list[int]], seed: int) -> Any:
     gradients = [torch.zeros_like(parameter) if parameter.grad is None else parameter.grad for parameter in parameters]
     learner.model.zero_grad(set_to_none=True)
     flat = [(gradient.to_dense() if gradient.is_sparse else gradient).reshape(-1).float().cpu() for gradient in gradients]
+    # The leading zero lets cat accept a model without trainable parameters.
     return torch.cat([torch.zeros(1), *flat]) * (unit / total if total else 0)

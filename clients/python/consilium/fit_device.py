@@ -10,6 +10,7 @@ from . import torchrun
 
 # What torch says of tensors on two devices: in general, of an index, and of a convolution's weight.
 _MIXED_DEVICES = re.compile(r"same device|^Input type \(.*\) and weight type \(.*\) should be the same")
+# Names of operations that write to their first argument: add_ and its like, assignment to an item, and += and its like.
 _IN_PLACE = re.compile(r"[^_]_$|^__(setitem|i(add|sub|mul|div|truediv|floordiv|mod|pow|and|or|xor))__$")
 
 
@@ -28,6 +29,7 @@ def describe(device: torch.device) -> str:
 def choose_autocast(dtype: Optional[torch.dtype], device: torch.device) -> Optional[torch.dtype]:
     """The type that was asked for, by the argument or by a torch.autocast around the call, or None for full precision."""
     if dtype is None:
+        # A matrix product has the type of the enclosing autocast, if there is one.
         dtype = (torch.ones(1, 1, device=device) @ torch.ones(1, 1, device=device)).dtype
     if dtype == torch.float16:
         raise SystemExit("autocast to float16 loses small gradients, because consilium.fit does not scale the loss: use torch.bfloat16")

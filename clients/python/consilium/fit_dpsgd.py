@@ -35,6 +35,7 @@ class Clipper:
         self._learner, self._failures = learner, 0
         self._learn, self._test = indices_by_patient(learner.learn), indices_by_patient(learner.test)
 
+        # _tied maps each further name of a shared tensor to its first name.
         first: dict[int, str] = {}
         weights = {name: value for name, value in model_tensors.tensors(learner.model).items() if learner.kinds[name] == "weight"}
         self._tied = {name: first[id(value)] for name, value in weights.items() if first.setdefault(id(value), name) != name}
@@ -71,6 +72,7 @@ class Clipper:
         """The patients' gradients, singly or as the rows of a matrix. Patients wait until enough of them with batches of one form can go
         together."""
         waiting: dict[Any, list[Part]] = {}
+        # room is how many examples may wait for vmap. A patient who would fill more than half of it takes a backward pass instead.
         room = min(self._learner.micro_batch or MAX_VMAP_EXAMPLES, MAX_VALUES // self._size)
 
         for indices in patients:
@@ -84,6 +86,7 @@ class Clipper:
                     waiting.setdefault(_batch_structure(part[0]), []).append(part)
             except (Exception, SystemExit) as error:
                 self._log_failure(repr(error))
+            # When another patient of this size would not fit, the largest group is computed.
             if sum(examples for group in waiting.values() for _, examples in group) > room - len(indices):
                 yield from self._by_vmap(waiting.pop(max(waiting, key=lambda form: len(waiting[form]))))
 
@@ -122,6 +125,7 @@ class Clipper:
                 if found is not None:
                     found = found.to_dense() if loss.denominator == unit else found.to_dense().double() * (loss.denominator / unit)
                     total[i] = found if total[i] is None else total[i].double() + found
+        # total is Σ (denominator/unit)·∇mean over the parts, so this factor gives Σ denominator·∇mean / terms.
         return Gradient(total, unit / terms if unit else 0.0)
 
     def flatten(self, gradient: Gradient) -> torch.Tensor:
@@ -136,6 +140,7 @@ class Clipper:
                 self._vectorises = self._equals_backward(group[0])
             gradients = self._vmap_gradients(group) if self._vectorises and len(group) > 1 else None
         except (Exception, SystemExit):  # one patient's fault, or a step that torch.func cannot map
+            # None becomes False: a step that fails its first trial is not mapped again. One that has passed it stays True.
             self._vectorises, gradients = bool(self._vectorises), None
 
         if gradients is not None:
@@ -174,6 +179,7 @@ class Clipper:
         mine = []
         for indices in list(self._test.values())[torchrun.RANK::torchrun.COUNT]:
             try:
+                # seed + 1 keeps these random numbers apart from those of the training examples with the same indices.
                 mine.append(_combine([self._learner.measure(*part) for part in self.parts(self._learner.test, indices, seed + 1)]))
             except (Exception, SystemExit) as error:
                 self._log_failure(repr(error))
@@ -207,6 +213,7 @@ class _ClippedSum:
         norms = gradients.norm(dim=1)
         if not (finite := norms.isfinite()).all():
             gradients, norms = gradients[finite], norms[finite]
+        # Each row counts with the factor min(1, clip/norm).
         self.values += (self._clip / norms.clamp(min=self._clip)) @ gradients
         return int((~finite).sum())
 
@@ -244,6 +251,8 @@ class _Step(torch.nn.Module):
             raise TypeError("a pair (mean, count) is not mapped")
 
         node = last_operation(loss, skipping=("Mean",))  # as Mean.of, whose denominator cannot be mapped as a float
+        # Cross-entropy with reduction="mean" (1) has divided by the sum of the class weights. The patient's loss is divided by the number
+        # of targets instead, as in Clipper.gradient.
         if type(node).__name__.startswith("NllLoss") and node._saved_reduction == 1:
             loss = loss * node._saved_total_weight.detach() / node._saved_target.numel()
         return loss.reshape(())
@@ -264,6 +273,7 @@ def _batch_structure(batch: Any) -> Any:
         return dict, *((key, _batch_structure(value)) for key, value in batch.items())
     if type(batch) in (list, tuple):
         return type(batch), *map(_batch_structure, batch)
+    # A new object equals no other key, so a batch with anything but tensors is never grouped.
     return None if batch is None else object()
 
 
@@ -293,6 +303,7 @@ def _combine(parts: list[dict[str, Any]]) -> dict[str, Any]:
 
     if "scores" in patient and training.start().get("confusion") and len(patient["labels"]):
         labels = patient["labels"].reshape(-1)
+        # A negative label stands for an unknown outcome.
         if (known := labels >= 0).any():
             patient.setdefault("accuracy", float(np.mean(patient["scores"].argmax(1)[known] == labels[known])))
     return patient

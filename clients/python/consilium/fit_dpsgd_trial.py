@@ -22,6 +22,7 @@ def try_patients(learner: Learner, clipper: Clipper, modules: Sequence[torch.nn.
     """Puts its verdict into the clipper's description. modules are the model and those that its loss refers to.
 
     It has to precede every other forward pass, since a layer may initialise itself from its first input. It may change the model."""
+    # The node refuses differential privacy for every verdict but "yes", and words the reason (node/trainer/dpsgd.go).
     found, model = clipper.description, learner.train_mode()
     if found["per_patient"] != "yes":
         return
@@ -53,6 +54,7 @@ class _Trial:
                 finite += 1
                 if witness is None and gradient.norm() > negligible:
                     witness = parts, gradient
+            # After MIN_PATIENTS the trial ends as soon as one of them has a gradient, or if all have raised an error.
             if tried >= MIN_PATIENTS and (witness or len(self.errors) == tried):
                 break
 

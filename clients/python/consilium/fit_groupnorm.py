@@ -43,6 +43,7 @@ def has_trained_statistics(layer: nn.Module) -> bool:
 
 
 def _group_norm(layer: nn.Module, keep_layers: bool) -> nn.Module:
+    # A layer is extended if a subclass from outside torch has overridden forward.
     is_extended = not type(layer).forward.__module__.startswith("torch.nn.")
     if is_extended and not keep_layers:
         is_extended = False
@@ -53,6 +54,7 @@ def _group_norm(layer: nn.Module, keep_layers: bool) -> nn.Module:
                          "layers: build the model with GroupNorm")
 
     channels = layer.num_features  # a group has at least four, since one value cannot be normalised
+    # The most groups, up to the paper's default of 32, that are a power of two and divide the channels into multiples of four.
     groups = math.gcd(32, channels // 4) if channels % 4 == 0 else 1
     group = (GroupNormWithLayers if is_extended else nn.GroupNorm)(groups, channels, layer.eps, layer.affine)
     if layer.affine:
@@ -65,6 +67,7 @@ def _group_norm(layer: nn.Module, keep_layers: bool) -> nn.Module:
 def _normalises_then_applies_children(layer: nn.Module) -> bool:
     """Compares a subclass of BatchNorm with that description on random values."""
     layer, random = copy.deepcopy(layer).float().cpu().eval(), torch.Generator().manual_seed(0)
+    # axes counts the spatial dimensions of the input. Its values spread widely, to reach the bends of an activation.
     axes = 0 if isinstance(layer, nn.BatchNorm1d) else 3 if isinstance(layer, nn.BatchNorm3d) else 2
     x = 4 * torch.randn(8, layer.num_features, *[3] * axes, generator=random)
     try:

@@ -144,6 +144,9 @@ class Learner:
         self.model.zero_grad(set_to_none=True)
         order = sample_order(len(self.learn), seed)
 
+        # The gradient is Σ d·∇mean / Σ d over the batches of all ranks, where d is a batch's denominator. Each rank accumulates with
+        # d/unit, for its first d as unit, and _combine_ranks multiplies by unit/Σ d. The loop repeats only to replace examples that
+        # cannot be read.
         used, total, unit, has_nan_loss = 0, 0.0, 0.0, False
         while used < share and len(order):
             chosen, order = order[:share - used].tolist(), order[share - used:]

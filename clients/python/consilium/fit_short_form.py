@@ -38,7 +38,8 @@ class Supervised:
         has_one_target = target.ndim == 1 and output.ndim <= 2
         if has_one_target and self._table:
             self._table.check_outputs(output.numel() // len(target))
-        with torch.enable_grad():  # for Mean.of
+        # Mean.of reads the denominator of a cross-entropy from its autograd node, so the loss needs a graph even in evaluation.
+        with torch.enable_grad():
             found = {"loss": self._loss_of(model, output.detach().requires_grad_(output.is_floating_point()), target)}
 
         if has_one_target and not target.is_floating_point():
@@ -91,11 +92,13 @@ class Supervised:
         output = output.float()
         if not self._is_probability[model.training]:
             return output
+        # logit inverts a sigmoid, and log a softmax up to a constant. The bounds keep a probability of 0 or 1 finite.
         return output.logit(1e-7) if output.ndim == 1 or output.shape[1] == 1 else output.clamp(min=1e-30).log()
 
     def _probabilities(self, model: torch.nn.Module, output: torch.Tensor, examples: int) -> Any:
         """A row of probabilities for each example. A single output is that of the second class."""
         logits = self._logits(model, output.detach().reshape(examples, -1))
+        # The softmax of (0, z) is (1 − sigmoid(z), sigmoid(z)).
         return (torch.cat([torch.zeros_like(logits), logits], 1) if logits.shape[1] == 1 else logits).softmax(1)
 
     def _loss_of(self, model: torch.nn.Module, output: torch.Tensor, target: torch.Tensor) -> Any:
@@ -113,6 +116,7 @@ class Supervised:
             target = self._fit_target(output, target)
 
         value = loss(output, target)
+        # With label smoothing the loss does not end in the autograd node from which Mean.of reads the denominator.
         if type(loss) is torch.nn.CrossEntropyLoss and loss.label_smoothing and loss.reduction == "mean":
             unsmoothed = functional.cross_entropy(output, target, loss.weight, ignore_index=loss.ignore_index)
             return Mean.of(unsmoothed, len(target))._replace(mean=value)  # both have the same denominator

@@ -17,6 +17,7 @@ from .data_table import Rows, Table
 from .fit_learner import NAN_LOSS, Evaluation, Learner
 from .fit_short_form import Supervised
 
+# A node takes no update from fewer examples (docs/programs.md).
 MIN_SHARE = 10  # examples of one hospital in a batch
 TEST_FRACTION = 0.2  # of a Dataset that comes without a test set
 OLD_NODE = "this consilium.fit needs hospital-node 0.4.0 or later: upgrade the node"
@@ -52,6 +53,8 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
     if step and loss:
         raise TypeError("consilium.fit takes step(model, batch) or loss(output, target), and not both")
     study = training.start()
+    # study is the node's first frame. Its "kinds" says that the node tells weights from other tensors, and "inspect" that the program is
+    # only being packed: it is checked and described, and does not train.
     if not study.get("kinds"):
         raise SystemExit(OLD_NODE)
 
@@ -62,10 +65,12 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
     for module in modules:
         module.to(device)
 
+    # The node audits a program that prepares its own rows or brings a loss, for statistics of one hospital's rows and the like.
     is_custom = training.has_read_table or any(given is not None for given in (data, loss, step))
     table, faults = None, []
     if inputs is not None and outcome is not None:
         table = Table(study, training.cells(), [inputs] if isinstance(inputs, str) else list(inputs), outcome)
+        # The cache is divided between the two readers, for training and test, and among the worker processes.
         reader = functools.partial(deprecated.Reader if is_old_model else data_images.Reader, model,
                                    cache_bytes=data_images.CACHE_BYTES // 2 // max(workers, 1))
         test_reader = reader(test_transform or transform)
@@ -159,6 +164,8 @@ def _train(learner: Learner, task: training.Task, joint: dict[str, np.ndarray]) 
     if examples < MIN_SHARE:  # the node leaves this hospital out
         return model_tensors.trained(learner.model, joint), {}
 
+    # The hospital's share of the batch is proportional to its examples. Until the nodes have counted all examples, the other hospitals
+    # are taken to be as large as this one.
     everybody = settings["examples"] or examples * training.start()["parties"]
     share = min(max(round(settings["batch"] * examples / everybody), MIN_SHARE), examples)
     if settings["local_steps"] > 1:
@@ -203,6 +210,7 @@ def _own_loss(model: torch.nn.Module, batch: Any) -> Any:
     if not hasattr(model, "training_step"):
         result = model(**batch)
     elif getattr(model, "automatic_optimization", True):
+        # training_step takes the batch and, if it declares one, the batch's index.
         result = model.training_step(*(batch, 0)[:len(inspect.signature(model.training_step).parameters)])
     else:
         raise SystemExit("this LightningModule steps its optimisers itself: give consilium.fit a step that returns one loss")
@@ -223,6 +231,7 @@ def _modules_of(function: Any, depth: int = 3) -> list[Any]:
         used = [function.__self__, function.__func__]
     elif inspect.isfunction(function):
         used = [function.__globals__.get(name) for name in function.__code__.co_names] + list(function.__defaults__ or ())
+        # A cell that equals a new one is empty, and reading it would raise.
         used += [cell.cell_contents for cell in function.__closure__ or () if cell != types.CellType()]
     else:
         used = []

@@ -22,6 +22,7 @@ def load(model: Optional["torch.nn.Module"], results: Union[str, os.PathLike], n
         return arrays
 
     from . import fit_groupnorm
+    # A file without metadata is of release 0.3.0, which dropped the layers inside a subclass of BatchNorm.
     fit_groupnorm.replace(model, norm, keep_layers=_metadata(file) is not None)
     kinds = model_tensors.kinds(model)
     missing = [name for name, kind in kinds.items() if name not in arrays and kind != "fixed"]
@@ -59,6 +60,7 @@ def preprocessing(results: Union[str, os.PathLike]) -> dict[str, Any]:
 def read(file: pathlib.Path) -> dict[str, np.ndarray]:
     """The tensors of a file. bfloat16 becomes float32."""
     data = file.read_bytes()
+    # The file has the header's length in 8 bytes, the header as JSON, and then the data, from which the offsets count.
     end = 8 + int.from_bytes(data[:8], "little")
     numpy_types = {stored: name for name, stored in model_tensors.TYPES.items()}
 
@@ -69,6 +71,7 @@ def read(file: pathlib.Path) -> dict[str, np.ndarray]:
                 continue
             part = memoryview(data)[end:][slice(*entry["data_offsets"])]
             if entry["dtype"] == "BF16":
+                # A bfloat16 is the upper half of a float32.
                 values = (np.frombuffer(part, "<u2").astype("<u4") << 16).view("<f4")
             else:
                 values = np.frombuffer(part, np.dtype(numpy_types[entry["dtype"]]).newbyteorder("<")).copy()

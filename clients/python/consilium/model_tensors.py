@@ -43,6 +43,7 @@ def kinds(model: "torch.nn.Module", own: Sequence[str] = (), averaged: Sequence[
     def kind(value: Any) -> str:
         if isinstance(value, torch.nn.Parameter):
             return "weight" if value.requires_grad or not learns else "fixed"
+        # A buffer with infinite or NaN values, such as an attention mask, cannot be averaged.
         return "fixed" if value.is_floating_point() and not value.isfinite().all() else "statistic"
 
     found = {name: kind(value) for name, value in state.items()}

@@ -29,6 +29,7 @@ def connect() -> tuple[BinaryIO, BinaryIO]:
     """Reserves standard input and output for the node's frames, and returns them. From now on, what the program prints goes to its log,
     and its random numbers are seeded, so that a model that is made before start() is the same at every hospital."""
     channel = os.fdopen(os.dup(0), "rb", 1 << 20), os.fdopen(os.dup(1), "wb", 0)
+    # The channel has copies of both descriptors. The program's own standard output now goes to standard error, and its input is empty.
     os.dup2(2, 1)
     os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
 
@@ -88,6 +89,7 @@ def start() -> dict[str, Any]:
 
 
 def _seed(seed: int) -> None:
+    # numpy takes an integer seed of at most 32 bits.
     _seed_generators(seed, seed % 2**32, seed)
 
 
@@ -179,6 +181,7 @@ def _floats(values: Any) -> np.ndarray:
 
 def _unpack(tensors: list[_Tensor], body: Any, copy: bool = True) -> dict[str, np.ndarray]:
     """The tensors with which a frame's body begins."""
+    # A frame carries every tensor as float32, so integers are rounded back.
     flat, found, at = np.frombuffer(body, "<f4"), {}, 0
     for t in tensors:
         size = math.prod(t.shape)
@@ -294,6 +297,7 @@ def _auc(scores: np.ndarray, labels: np.ndarray) -> float:
     negative, positive = np.sort(scores[labels == 0]), scores[labels == 1]
     if not len(negative) or not len(positive) or np.isnan(scores).any():
         return math.nan
+    # For each positive score, the two positions add up to twice the negative scores below it, plus those equal to it.
     below = np.searchsorted(negative, positive, "left") + np.searchsorted(negative, positive, "right")
     return float(below.mean() / 2 / len(negative))
 
@@ -303,6 +307,7 @@ def _describe_model(named: list[tuple[str, Any]], kinds: dict[str, str], head: d
     study = start()
     kinds = kinds if study.get("kinds") else {}  # a study that was packed without kinds shares all tensors
     sizes = {name: math.prod(_shape(value)) for name, value in named}
+    # Frozen tensors travel only as a hash if the study was packed so, or if the model has too many values for the node with them.
     hashes = study.get("hash_fixed") or sum(sizes.values()) > study.get("max_values", math.inf)
 
     tensors, described, untrained = [], [], []
@@ -333,12 +338,14 @@ def rounds(named: Iterable[tuple[str, Any]], metrics: Iterable[str] = (), kinds:
     With the number of classes, from 3 to 32, the study has their confusion matrix; outcome is the variable that is predicted.
     fields are further ones of the frame that describes the model."""
     scores, metrics = scores and not classes, list(metrics)
+    # Scores imply the metric auc, and classes accuracy. fit has named its AUCs itself, one for each outcome.
     metrics += [name for name, follows in (("auc", scores and method != "fit"), ("accuracy", classes)) if follows and name not in metrics]
 
     tensors = _describe_model(list(named), kinds or {}, {"type": "model", "metrics": metrics, "scored": scores, "method": method,
                                                    "confusion": classes, "outcome": outcome, **fields})
     while True:
         task = Task(*_receive_frame(), tensors, scores, classes)
+        # Ranks get different seeds, or they would all draw the same dropout masks.
         _seed_from_entropy(task.entropy + torchrun.RANK)
         yield task
 

@@ -19,6 +19,7 @@ def read(folder: str, part: str) -> tuple[np.ndarray, np.ndarray]:
     def values(name: str, header: int) -> np.ndarray:
         return np.frombuffer(gzip.decompress(pathlib.Path(folder, f"{part}-{name}-ubyte.gz").read_bytes()), np.uint8, offset=header)
 
+    # IDX files have a header of 16 bytes for images and 8 for labels. Each 2 × 2 block of the 28 × 28 pixels is averaged.
     images = values("images-idx3", 16).reshape(-1, 14, 2, 14, 2)[:10_000]
     return images.mean((2, 4)).round().astype(np.uint8), values("labels-idx1", 8)[:10_000]
 

@@ -22,6 +22,7 @@ def load(part: str, count: int) -> tuple[Any, Any]:
             return np.frombuffer(file.read(header + count * size), "u1", offset=header)
 
     images = read("images-idx3", 16, 28 * 28).reshape(-1, 1, 14, 2, 14, 2).mean((3, 5), dtype="f4")
+    # The constants are about the mean and the standard deviation of the pixels.
     return torch.from_numpy((images / 255 - 0.286) / 0.33), torch.from_numpy(read("labels-idx1", 8, 1).astype("i8"))
 
 
@@ -30,6 +31,7 @@ def own_rows(labels: Any) -> Any:
     random = np.random.default_rng(seed)
     share = random.dirichlet([1.0] * hospitals, 10) * np.geomspace(1, 4, hospitals)
     share /= share.sum(1, keepdims=True)
+    # Each image goes to a hospital that is drawn from its class's shares, by inverting their cumulative sum.
     owner = (random.random(len(labels))[:, None] > share.cumsum(1)[labels]).sum(1).clip(max=hospitals - 1)
     return torch.from_numpy(owner == hospital)
 
@@ -66,6 +68,7 @@ trained = 0  # rounds
 def train(model: Any, task: Any) -> int:
     global trained
     model.train()
+    # The rate is constant for half of the rounds, and then falls linearly towards 0.
     step = torch.optim.SGD(model.parameters(), 0.08 * min(1, 2 * (1 - trained / study["rounds"])))
     trained += 1
 

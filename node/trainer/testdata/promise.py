@@ -67,6 +67,7 @@ def make_examples(case: dict[str, Any], hospital: int, mean: float, sd: float) -
     that mean and standard deviation."""
     count, positive = DIVISIONS[case["division"]][hospital]
     random = torch.Generator().manual_seed(4 * case["seed"] + hospital)
+    # A UNet has a label for each of its 4 × 4 pixels, and the other models one for each example.
     y = (torch.rand(count, *[4, 4] * (case["model"] == "UNet"), generator=random) < positive).long()
     x = torch.randn(count, 1, 4, 4, generator=random) + y.reshape(count, 1, *(y.shape[1:] or (1, 1)))
 
@@ -161,6 +162,7 @@ def serve(connection: socket.socket) -> None:
         size, bundle = json.loads(stream.readline())["bytes"], b""
         while len(bundle) < size:
             bundle += stream.read(size - len(bundle)) or sys.exit("the node is gone")
+    # The bundle's line run = […] lists the program's arguments, of which the only one is the case.
     case = json.loads(json.loads(re.findall(r"^run = (.*)$", bundle.decode(), re.M)[0])[0])
     if case.get("reference"):
         connection.sendall(json.dumps(reference(case)).encode())
@@ -168,6 +170,7 @@ def serve(connection: socket.socket) -> None:
 
     os.dup2(connection.fileno(), 0)
     os.dup2(connection.fileno(), 1)
+    # In place of torchrun, the process forks into two ranks, which find each other through a file.
     if case["ranks"] == 2:
         store = f"file://{case['folder']}/store-{os.getpid()}"
         rank = int(os.fork() == 0)
