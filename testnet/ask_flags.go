@@ -155,7 +155,8 @@ func (a Asking) rehearse(ctx context.Context, o AskOptions, hospitals int) (AskO
 	page := report.Page{Name: s.Name, Population: s.Population}
 	o.Scheme = cmp.Or(o.Scheme, s.Scheme)
 	o.Questions, o.Coefficients, o.Helpers = s.Questions(), s.Reveal != "", nil
-	if o.Coefficients { // a total has nothing from them
+	// Helpers take part only in a computation on shares. They have no patients to add to a total.
+	if o.Coefficients {
 		o.Helpers = s.Helpers
 	}
 	if s.Privacy != nil {

@@ -128,6 +128,7 @@ func (l *Lives) Play(ctx context.Context, dir, program string, progress func(str
 			return nil, err
 		}
 	}
+	// For Found, −1 stands for as many dropouts as can be tolerated.
 	dropouts := -1
 	if l.Dropouts != nil {
 		dropouts = *l.Dropouts

@@ -20,8 +20,8 @@ const (
 	quorumWait  = 10 * time.Second // for a quorum to return; tests may set less
 	returnWait  = 20 * time.Second // for a hospital that is due back, before the others continue without it
 	overallWait = 2 * time.Minute  // without anything new
-	linger      = 3 * time.Second
-	forever     = 1 << 62
+	linger      = 3 * time.Second  // for which a node that has finished serves slower ones
+	forever     = 1 << 62          // a limit for wait that never passes: 146 years
 )
 
 // loadFactor returns the factor by which this many hospitals take longer than 20: (hospitals/20)², and at least 1. They share this
@@ -215,6 +215,7 @@ func (n *network) checkProgress() error {
 	case n.noQuorumSince.IsZero():
 		n.noQuorumSince = n.now()
 		missing := n.quorumError(phase)
+		// If nobody is away, the quorum is missing because hospitals have no update, and their reason is the error.
 		if err := n.noUpdates(); len(missing.Missing) == 0 && err != nil {
 			return err
 		}

@@ -164,6 +164,7 @@ func (x *programTraining) prepare(ctx context.Context) (*scenario, error) {
 	}
 
 	x.Program.File = "program.toml"
+	// makeStudy passes the settings through TOML, which has the norm only as NormKey.
 	if x.Program.Norm != 0 {
 		x.Program.NormKey = x.Program.Norm
 	}
@@ -252,6 +253,7 @@ func (x *programTraining) log(p protocol.Party) string {
 // lastOutput returns the last output of the program at the first hospital where it failed. Before any round, that is the trial
 // run. Here one person may see all output.
 func (x *programTraining) lastOutput() string {
+	// Hospital 1 comes last because the trial run is in its log.
 	for _, p := range append(x.plain.Failed, 1) {
 		if text := trainer.Last(x.log(p), 12); text != "" {
 			return fmt.Sprintf("\nWhat the program of %s wrote last:\n%s", x.Names[p-1], text)

@@ -55,6 +55,7 @@ func (r *TrainReport) compareWithoutPrivacy(ctx context.Context, o TrainOptions)
 
 	// The batch size is the expected size of the private run's samples: the sampling rate times the number of training rows.
 	o.Program.Batch = max(1, int(math.Round(r.Privacy.Sampling*(1-study.DefaultTestFraction)*float64(rows))))
+	// The settings of privacy are cleared. Only the last model is compared, so no round before it is evaluated.
 	o.Program.Sampling, o.Program.Clip, o.Program.MetricRanges, o.Program.EvaluateEvery = 0, 0, nil, r.Result.Round
 	o.Epsilon, o.Scheme, o.Faults, o.OwnDir = 0, "", nil, ""
 

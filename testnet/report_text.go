@@ -253,6 +253,7 @@ func (b *demoText) shares() {
 	}
 	for _, round := range b.Rounds {
 		for _, d := range round.Dropped {
+			// s.Hospitals took part to the end, so one of them that dropped out has come back.
 			if d.Phase != "" && slices.Contains(s.Hospitals, d.Name) {
 				b.line("Round %d: %s dropped out in phase %s. The others waited, and all resumed.", round.Round, d.Name, d.Phase)
 			}

@@ -36,6 +36,7 @@ type Asked struct {
 // FileTables reads a person's own tables: files, or a table.toml for each. Each of several tables becomes a hospital, named by
 // its file. A single one is dealt to that many hospitals (0 stands for 4). Without the name of a dictionary it drafts one.
 func FileTables(ctx context.Context, dictionary string, files []string, hospitals int, asked ...Asked) (*Cohort, error) {
+	// asked is an optional argument: the first counts, and without one the zero value.
 	a := append(asked, Asked{})[0]
 	c, err := cohort.FromFiles(ctx, dictionary, files, hospitals,
 		cohort.Asked{Variables: a.Variables, Questions: a.questions, Levels: a.levels, Population: a.Population, Strict: a.Strict})

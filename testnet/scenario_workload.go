@@ -126,6 +126,7 @@ func (a aggregation) verify(n *network) (*verdict, error) {
 	}
 
 	for _, h := range n.hospitals[1:] {
+		// After a wrong sum the states differ anyway, and aggregateError reports the cause.
 		if v.aggregateError == 0 && !h.isPermanentlyAbsent() && !bytes.Equal(h.state, v.state) {
 			return v, fmt.Errorf("the final state of %s does not follow from the sums", h.name)
 		}

@@ -103,9 +103,11 @@ func (t *sharedTraining) verify(n *network) (*verdict, error) {
 // checkSums checks that the joint standardisation and the joint metrics equal those from fixed-point sums in the clear.
 func (t *sharedTraining) checkSums(n *network, v *verdict) error {
 	if t.plan.BetweenTwo() {
-		return nil // there are rounded ones, and no metrics
+		return nil // two hospitals reveal only a rounded standardisation, and no metrics
 	}
 	program := n.scenario.program
+	// Two steps are repeated in the clear: the standardisation from the first state, and the evaluation from the final model without its
+	// metrics. A study that lacks one of them has no further step there, or one of training.
 	before := v.joint
 	before.Metrics = nil
 	var wrong []string

@@ -84,6 +84,8 @@ func (n *network) studyRounds() uint64 {
 	if end := n.ended(); end != nil {
 		return end.Round
 	}
+	// The plan does not fix the number of these rounds, so those that were begun count. Otherwise each aborted round adds its repetition
+	// to the plan.
 	if n.scenario.program.EndsByItself() || n.scenario.program.Evaluations() > 1 {
 		return n.latestRound + 1
 	}

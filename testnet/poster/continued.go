@@ -53,7 +53,7 @@ func (c continued) learnAlone(rows model.Design) []float64 {
 	for range c.steps {
 		c.model().Gradient(gradient, weights, rows)
 		for i, g := range gradient {
-			weights[i] -= float64(c.rate * g) // float64(…): never fused, see the package comment
+			weights[i] -= float64(c.rate * g) // not fused: see the comment of continued
 		}
 	}
 	return weights

@@ -16,7 +16,7 @@ type EvaluationCost struct {
 	BytesPerParty int64 `json:"bytes_per_party"`
 }
 
-// CountEvaluation evaluates a polynomial of t, |t| ≤ 1, on shares of n parties, for count values at once. Any threshold of the
+// CountEvaluation evaluates a polynomial of t, |t| ≤ 1, on shares of so many parties, for so many values at once. Any threshold of the
 // parties learn nothing. The engine is passive, and its preparation needs no message. The result is nil if intermediate numbers
 // do not fit. room is how many bits a product may have.
 func CountEvaluation(p model.Polynomial, how spdz.Evaluation, parties, threshold, values int) (cost *EvaluationCost, room int, err error) {
@@ -31,6 +31,7 @@ func CountEvaluation(p model.Polynomial, how spdz.Evaluation, parties, threshold
 			if i == 0 {
 				room = e.Magnitude()
 			}
+			// The cost does not depend on the value, so one arbitrary value is evaluated, and its bytes are multiplied by values.
 			t := e.Constant(1, 1, e.Fraction, []float64{0.5}).Within(1)
 			before := e.Cost()
 			if _, err := e.Polynomials(t, how, p.Coefficients); err != nil {

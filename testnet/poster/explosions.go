@@ -119,6 +119,7 @@ func Explosions(ctx context.Context, opt ExplosionsOptions, shared []ExplosionRu
 		return report, err
 	}
 	report.Runs, report.Shared = append(report.Runs, shared...), shared
+	// The last training on shares is the cure, and the first of the plan has the exact sigmoid.
 	report.Difference = shared[len(shared)-1].Accuracy - report.Runs[0].Accuracy
 	return report, nil
 }

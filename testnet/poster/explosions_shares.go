@@ -58,7 +58,8 @@ func (s *sharedTraining) program(int) interactive.Program {
 	return func(c *interactive.Channel) error {
 		cfg := spdz.Config{Threshold: 1, Passive: true, Fraction: explosionFraction}
 		if s.run.Activation == "taylor" {
-			cfg.Hiding = 40 // its coefficients in powers of x/5 are large
+			// Its coefficients in powers of x/5 are large, so the masks get fewer bits of statistical hiding, to leave them room.
+			cfg.Hiding = 40
 		}
 		if _, err := rand.Read(cfg.Seed[:]); err != nil {
 			return err
@@ -176,6 +177,7 @@ func (s *sharedTraining) input(e *spdz.Engine) (features, labels *spdz.Secret, e
 		xs[party], ys[party] = spdz.Shape{Rows: own, Cols: d}, spdz.Shape{Rows: own, Cols: 1}
 	}
 	var own []float64
+	// Each row is copied without its leading 1, which is the design's column for the bias.
 	for i := first(e.Self()); i < first(e.Self()+1); i++ {
 		own = append(own, s.train.X.Data[i*s.train.X.Stride+1:(i+1)*s.train.X.Stride]...)
 	}

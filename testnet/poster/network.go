@@ -308,6 +308,7 @@ func betweenOnes(train, test *model.Dataset) (model.Design, model.Design) {
 		}
 	}
 	scaled := func(d *model.Dataset) model.Design {
+		// A standardiser of zeros leaves the values as they are, and only adds the column of ones.
 		design := model.Standardiser{Mean: make([]float64, features), SD: make([]float64, features)}.Design(d)
 		for i, x := range design.X.Data {
 			if j := i%(1+features) - 1; j >= 0 && high[j] > low[j] {

@@ -118,6 +118,7 @@ func askShares(c *interactive.Channel, weights, patient []float64) (bool, error)
 	if err != nil {
 		return false, err
 	}
+	// Both lists are indexed by party: 1 inputs the weights as a row, 2 the patient as a column, and 3 nothing.
 	own := [][]float64{1: weights, 2: patient, parties: nil}[c.Self()]
 	inputs, err := e.Input([]spdz.Shape{1: {Rows: 1, Cols: len(weights)}, 2: {Rows: len(patient), Cols: 1}, parties: {}}, own, 1)
 	if err != nil {

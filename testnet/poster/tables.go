@@ -94,6 +94,7 @@ func loadTables(dir string) (*tables, error) {
 	}
 	z := unitScales(d)
 	testRows, parts := posterSplit()
+	// The poster's split leaves two rows unused.
 	if want := len(testRows) + 2; d.Rows() != want+len(parts)*len(parts[0]) {
 		return nil, fmt.Errorf("%s has %d rows; the poster's split is of 442", path, d.Rows())
 	}
@@ -220,8 +221,8 @@ func (c *continuing) Update(state []byte) (protocol.Vector, error) {
 	}
 	update := make(protocol.Vector, len(gradient))
 	if err := c.training.codec().Encode(update, gradient); err != nil {
-		// A node takes part without an update, and waits for the others. Here no node has one, or the tables are not those of
-		// three hospitals.
+		// A node without an update would only wait for the others, or let them go on alone. The poster's tables need all
+		// three hospitals, so the run is ended.
 		err = fmt.Errorf("round %d: the gradients grow without bound, take a smaller step length: %w", s.Round, err)
 		c.fail(err)
 		return nil, err

@@ -150,6 +150,7 @@ func (s *state) headline() (text, tone string) {
 	// The sums tell who takes part. A fault does so earlier, but the others may not have coped with it yet.
 	missing := s.everybody().Minus(s.lastSum)
 	switch r := s.latest(); {
+	// The one absent hospital dropped out during the latest round and did not finish it, but is in its agreed set.
 	case away.Len() == 1 && r != nil && r.report != nil && away.Within(r.agreed.And(r.struck).Minus(r.holders)):
 		return s.few(away) + " has dropped out, and its update still counts.", plain
 	case away.Len() > 0 && !away.Within(missing):
@@ -210,6 +211,7 @@ func (s *state) activity(h *hospital) string {
 		return faults[h.state].label
 	case r == nil || s.overview.isClosed(s.study.Name):
 		return "online"
+	// It has begun no round since it started, or is behind by more than having just finished the previous round.
 	case !h.inRound || h.round+1 < r.number || h.round < r.number && h.phase != protocol.Done:
 		return "catching up"
 	case s.overview.study != nil && s.overview.study.Paused != nil:

@@ -142,6 +142,7 @@ func (s *state) roundView(r *round, chosen selection, selected *hospital, shown 
 	case r.agreed.Len() == 0:
 	case missing.Len() == 0:
 		v.Agreed = fmt.Sprintf("all %d hospitals", len(s.hospitals))
+	// The shorter wording is chosen: "all but" takes about as much room as two names.
 	case r.agreed.Len() <= missing.Len()+2:
 		v.Agreed = s.names(r.agreed)
 	default:

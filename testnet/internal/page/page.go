@@ -66,6 +66,7 @@ func (r *Run) Page(failed error) ([]byte, error) {
 	}
 
 	s.Verdict, s.OK = r.Verdict(failed)
+	// Plural serves as a conditional: it gives the clause about faults if the story has any entry.
 	s.Lead = fmt.Sprintf(
 		"%d hospitals, %s, computed together%s. ",
 		len(r.Hospitals),

@@ -135,6 +135,7 @@ func (c *LearningCurve) pooledCurve() (points []curve.Point) {
 	}
 
 	plan, task := alonePlan(c.program.Plan()), *c.program.Plan().Task
+	// The task's limit on rows is for one hospital, and the pooled table may exceed it.
 	task.MaxRows, plan.Task = max(task.MaxRows, train.Rows()), &task
 	program, err := model.NewProgram(plan)
 	if err != nil {

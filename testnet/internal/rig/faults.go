@@ -65,6 +65,7 @@ func Lie(data []byte, self protocol.Party, cfg *protocol.Config, lies map[string
 		victim := protocoltest.Victim(self, cfg.Description.Thresholds.Parties)
 		return [][]byte{protocol.WithoutHospital(m, cfg.Description, cfg.Signer, victim).Encode()}
 	case on(protocoltest.Malformed):
+		// A validly signed copy with one corrupted field precedes the true message.
 		if list := protocol.Corruptions(m); len(list) > 0 {
 			return [][]byte{protocol.Resigned(m, list[rand.IntN(len(list))], cfg.Description, cfg.Signer).Encode(), data}
 		}

@@ -179,6 +179,7 @@ func (f *batch) options() (protocoltest.Options, error) {
 	}
 
 	if f.Scheme == "auto" {
+		// Choose needs the largest magnitude of a value. It gets that of scheme masked, whose ring --modulus sets.
 		choice, err := scheme.Choose(t, uint64(f.Values), uint64(protocoltest.Options{
 			Thresholds: t,
 			Scheme:     protocol.SchemeMasked,
@@ -264,6 +265,7 @@ func (f *batch) testKeys(opt *protocoltest.Options) error {
 	}
 
 	if f.Scheme != protocol.SchemePaillier {
+		// Party 1's scheme is constructed only so that its own checks apply.
 		_, err := scheme.New(1, d, nil)
 		return err
 	}

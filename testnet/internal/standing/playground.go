@@ -79,6 +79,7 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 	}
 
 	if err == nil {
+		// It tolerates no Byzantine member, and as many dropouts as the scheme allows (−1).
 		federation, err = foundFor(ctx, f.Dir, program, tables, 0, -1, f.Scheme)
 	}
 	if err == nil {
@@ -138,6 +139,7 @@ func (f Playground) check() error {
 	}
 
 	if n := cmp.Or(f.Hospitals, len(f.Tables)); n > 0 {
+		// Only the number of hospitals is checked, as for a real federation. The names are placeholders.
 		if err := invitation.Founders("testnet", "first", make([]string, n-1)); err != nil {
 			return err
 		}

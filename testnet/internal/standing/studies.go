@@ -226,6 +226,7 @@ func (l *studyRun) waitUntil(ctx context.Context, holds func([]service.Listed) b
 	for {
 		var all []service.Listed
 		for _, r := range l.federation.members {
+			// A disconnected node is cut off from its peers only, and still answers on its local interface.
 			if s := r.State(); s != Running && s != "disconnect" {
 				continue
 			}

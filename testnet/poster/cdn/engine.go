@@ -214,6 +214,7 @@ func (e *Engine) Linear(v *Vector, rows [][]paillier.Term, constants []*big.Int)
 			bits = max(bits, t.Weight.BitLen()+v.shareBits)
 		}
 		out.shares = append(out.shares, sum)
+		// Each addition lengthens the largest term by at most one bit.
 		out.shareBits = max(out.shareBits, bits+len(row)+1)
 	}
 	return out, nil
@@ -227,6 +228,7 @@ func (e *Engine) Join(list ...*Vector) (*Vector, error) {
 			return nil, fmt.Errorf("join numbers with %d and %d fractional bits", out.Bits, v.Bits)
 		}
 		if e.plain {
+			// The capacity is cut, so that append copies and the first vector stays as it is.
 			out.clear, out.off = append(out.clear[:len(out.clear):len(out.clear)], v.clear...),
 				append(out.off[:len(out.off):len(out.off)], v.off...)
 			continue

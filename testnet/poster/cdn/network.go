@@ -60,10 +60,10 @@ type step struct {
 	Network
 	e       *Engine
 	weights *Vector
-	z       *Vector
-	s       *Vector // weighted sums, and their squares
-	a       *Vector
-	pull    *Vector // activations; weights behind the unit times its slope
+	z       *Vector // weighted sums
+	s       *Vector // z²
+	a       *Vector // activations
+	pull    *Vector // the unit's slope times its weight to the output
 	errors  *Vector // prediction − label
 }
 
@@ -82,6 +82,7 @@ func (n Network) openings(train bool) []Need {
 		{n.opening(2*f+taylorBits, f+taylorBits), each},
 	}
 	if train {
+		// The pulls have four more fractional bits, by which step.slope divides by 16.
 		needs = append(needs, Need{n.opening(2*f+4, f+4), each}, Need{n.opening(2*f, f), len(n.Inputs)},
 			Need{n.opening(2*f, f+n.RateShift), n.Size()})
 	}
@@ -319,6 +320,8 @@ func (s *step) update() (float64, error) {
 // gradientRows adds up, over the rows of data, deltas times inputs for the hidden weights. For the output's weights it uses the
 // sums that exist already.
 func (s *step) gradientRows() [][]paillier.Term {
+	// The indices are into the vector that update joins: Σ e·a by unit, the deltas by row and unit, and the errors by row. The errors are
+	// only labelled with 2f fractional bits, so their weight is 2^f.
 	rows := make([][]paillier.Term, s.Size())
 	for u := range s.Hidden {
 		for r, inputs := range s.Inputs {

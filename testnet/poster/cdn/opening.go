@@ -54,6 +54,7 @@ func (e *Engine) Prepare(needs ...Need) error {
 	var masks []*mask
 	for _, need := range needs {
 		bits := need.Reach + e.Hiding
+		// Adding the masks of n parties takes at most n further bits.
 		if room := e.Key.Bits() - spareBits; bits+e.n > room {
 			return &RangeError{"a masked number", bits + e.n, room}
 		}
