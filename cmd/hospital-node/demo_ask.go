@@ -142,8 +142,9 @@ type askedReport struct {
 func titledAnswers(page reports.Page) []results.ForProgram {
 	all := results.ForPrograms(page, true)
 	for i := range all {
-		if all[i].Step > 0 {
-			all[i].Answer = all[i].Protected()
+		if exact := all[i].Answer; exact.Step > 0 {
+			all[i].Answer = exact.Protected()
+			all[i].Events, all[i].Glance = exact.Events, exact.Glance // totals, which scripts read and Protected may drop
 		}
 		all[i].Title = cmp.Or(all[i].Title, all[i].Question)
 	}
