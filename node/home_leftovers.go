@@ -52,6 +52,7 @@ const maxWriteTime = time.Minute
 func removeLeftovers(home string) error {
 	var errs []error
 	for _, o := range owned {
+		// Package durable gives its temporary files hidden names.
 		names, err := fs.Glob(os.DirFS(home), path.Join(o.folders, ".*"))
 		errs = append(errs, err)
 		for _, name := range names {

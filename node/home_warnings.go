@@ -55,6 +55,7 @@ func NoMetrics(address string, err error) string {
 func (w *warnings) setMetricsError(address string, err error) {
 	w.Lock()
 	defer w.Unlock()
+	// The zero time expires the cache, so that the next call of Warnings shows the change.
 	w.metrics, w.at = "", time.Time{}
 	if err != nil {
 		w.metrics = NoMetrics(address, err)

@@ -156,6 +156,7 @@ func newHost(key crypto.PrivKey, g *rosterGater, relays bool, sent metrics.Repor
 		// libp2p's black hole detection would block UDP or IPv6 for all hospitals after failures with some.
 		libp2p.UDPBlackHoleSuccessCounter(nil), libp2p.IPv6BlackHoleSuccessCounter(nil),
 		libp2p.ConnectionGater(guard), libp2p.ConnectionManager(connections), libp2p.ResourceManager(guard),
+		// DisableRelay leaves out libp2p's own transport for circuits, which circuitTransport replaces.
 		libp2p.DisableRelay(), libp2p.DisableMetrics(), libp2p.BandwidthReporter(sent), libp2p.DisableIdentifyAddressDiscovery(),
 		libp2p.Ping(false),
 		libp2p.UserAgent(UserAgent()),

@@ -45,6 +45,7 @@ type resourceGuard struct {
 func newResourceGuard(roster coreconnmgr.ConnectionGater, relays bool) (*resourceGuard, error) {
 	scaling := rcmgr.DefaultLimits
 	allowCircuits(&scaling, relays)
+	// The base limit is a floor under the scaled one, and must be low for a process that may open only a few files.
 	scaling.SystemBaseLimit.FD = 32 // libp2p assumes 256, and scales to half of the available descriptors
 	limits := scaling.AutoScale()
 	quic, err := newResources(limits)
@@ -81,6 +82,7 @@ func newResourceGuard(roster coreconnmgr.ConnectionGater, relays bool) (*resourc
 func newResources(limits rcmgr.ConcreteLimitConfig) (network.ResourceManager, error) {
 	none := []rcmgr.ConnLimitPerSubnet{}
 	return rcmgr.NewResourceManager(rcmgr.NewFixedLimiter(limits),
+		// The empty lists lift the limits for IPv4 and IPv6 subnets, and the zero Limiter that on the rate of connections.
 		rcmgr.WithMetricsDisabled(), rcmgr.WithLimitPerSubnet(none, none), rcmgr.WithConnRateLimiters(&rate.Limiter{}))
 }
 

@@ -194,6 +194,7 @@ func (c collector) Collect(all chan<- prometheus.Metric) {
 	defer m.mu.Unlock()
 	gauge(roundMetric, float64(s.Round))
 	seconds := 0.0
+	// The monitor is as old as the last tick of statusLoop, and s is fresh. So its times count only where s still agrees with it.
 	if state == "running" && s.Round == m.round {
 		seconds = time.Since(m.since).Seconds()
 	}

@@ -225,6 +225,7 @@ func (h *Hospital) reloadMoves() {
 		} else {
 			h.followMove(p, m)
 		}
+		// No member has sent this move, so none is left out: 0 is no party.
 		h.broadcastMoves(0)
 	}
 }

@@ -70,6 +70,7 @@ func (h *Hospital) clockOffsets() map[string]float64 {
 func ClockAhead(clocks map[string]float64) float64 {
 	var ahead []float64
 	for _, seconds := range clocks {
+		// Status.Clocks has how far the other clock is ahead, so this one is ahead by the opposite.
 		ahead = append(ahead, -seconds)
 	}
 	if len(ahead) == 0 {

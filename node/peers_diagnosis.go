@@ -40,6 +40,7 @@ func (h *Hospital) Unreachable(p protocol.Party) string {
 		return h.peers.problem[p]
 	}
 
+	// A member without an address is never dialled directly, so no failed dial explains its absence.
 	if !h.hasAddress(p) {
 		return h.explainOutboundOnly(!h.peers.lost[p].IsZero())
 	}

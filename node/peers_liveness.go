@@ -113,7 +113,7 @@ func (d *failureDetector) observe() (idle, suspects []network.Conn) {
 		seen.Add(a.party)
 
 		// The receiver of a long transfer over TCP probes too: the sender sees no acknowledgements, and its own probes are queued
-		// behind its data.
+		// behind its data. So a probe is due every probeTicks while either direction is idle.
 		if ticks := max(a.silentTicks, a.unsentTicks); ticks > 0 && ticks%probeTicks == 0 {
 			idle = append(idle, c)
 		}

@@ -43,6 +43,7 @@ type circuit struct{ relay, to protocol.Party }
 
 // isOutboundOnly reports whether others cannot dial this hospital, because it does not listen or has no address.
 func (h *Hospital) isOutboundOnly() bool {
+	// Under Options.Dial, in tests, a hospital has no address until it listens, so there only Listen counts.
 	return len(h.options.Listen) == 0 || h.options.Dial == nil && !h.hasAddress(h.Self)
 }
 
@@ -110,6 +111,7 @@ func (o *relayClient) keepReservation(relay protocol.Party) {
 			continue
 		}
 
+		// WithNoDial keeps the request from dialling a connection that was just lost. Its text is only a label.
 		ctx := network.WithNoDial(h.ctx, "ask who is connected")
 		err := reserve(ctx, h.Host, h.members.ids[relay])
 		if err == nil {
@@ -196,6 +198,7 @@ func (o *relayClient) connect(ctx context.Context, p protocol.Party) error {
 	results := make(chan error, len(free))
 	for _, relay := range free {
 		h.Go(func() {
+			// The dial runs under the hospital's context, so that the other circuits are completed after connect has returned.
 			err := o.circuits.dial(h.ctx, h.members.ids[relay], h.members.ids[p])
 			o.mu.Lock()
 			delete(o.dialling, circuit{relay, p})

@@ -57,7 +57,8 @@ func allowCircuits(limits *rcmgr.ScalingLimitConfig, relays bool) {
 			Streams:         2 * streams,
 			StreamsInbound:  streams,
 			StreamsOutbound: streams,
-			Memory:          int64(streams) * 3 * relayBuffer,
+			// The relay reserves two buffers for a circuit, and some memory for its own messages.
+			Memory: int64(streams) * 3 * relayBuffer,
 		}
 	}
 

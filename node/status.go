@@ -189,6 +189,7 @@ func ReadStatus(home string) (Status, error) {
 	var s Status
 	data, err := os.ReadFile(filepath.Join(home, statusFile))
 	if errors.Is(err, fs.ErrNotExist) {
+		// A folder without a key and without settings is no home at all, which the error of ReadSettings explains.
 		if _, missing := ReadSettings(home); isHomeMissing(home) && missing != nil {
 			return s, missing
 		}

@@ -46,6 +46,7 @@ func (h *Hospital) describeLink(conns []network.Conn) Link {
 		conns = direct
 	}
 	for _, c := range conns {
+		// tunnelled is the mark that proxyTransport puts on its connections. Only a direct link is reported as proxied.
 		link.Proxy = link.Proxy || !isRelayed(c) && c.Stat().Extra[tunnelled{}] != nil
 		if isRelayed(c) {
 			link.Via = words.Add(link.Via, h.Name(h.PartyOf(relayOf(c))))

@@ -50,6 +50,8 @@ func (a *app) actAsOwner(cmd *cobra.Command, args []string) error {
 		return &usageError{fmt.Errorf("the owner of %s cannot be determined, so the command would keep root's rights: name the folder "+
 			"itself with --home", a.home)}
 	}
+	// The process stays as it is without a home, in a command that keeps root, and where the switch fails. Unless the command drops
+	// root for good, switchTo keeps root as the saved user ID, with which package account opens the paths that are allowed below.
 	if err != nil || cmd.Annotations[keepsRoot] != "" || !a.switchTo(owner, cmd.Annotations[dropsRoot] == "") {
 		return nil // a missing home is made, or reported, by the command
 	}
@@ -168,6 +170,7 @@ func (a *app) explainPermission(err error) string {
 			"names outside the account's folders, and never to `run`"
 	case !inHome:
 		return fact
+	// The home is another account's, so sudo is the remedy. In the next case it is this account's, with a stray file of another.
 	case folderOwner != me && keyOwner != me:
 		return fact + ". Repeat the command with sudo"
 	case filepath.Base(key) == identity.KeyFile:

@@ -170,6 +170,7 @@ func openingThreshold(r *roster.Roster, withKey bool) (k, curious int) {
 // scheme without packing.
 func maxColluders(r *roster.Roster) int {
 	k, curious := openingThreshold(r, true)
+	// The 1 is the packing factor: one secret in each sharing.
 	return min(curious, scheme.Colluders(k, 1, r.Thresholds().SmallestSet()))
 }
 
@@ -178,6 +179,7 @@ func schemesOf(t protocol.Thresholds) []schemeReport {
 	list := make([]schemeReport, len(sumSchemes))
 	for i, name := range sumSchemes {
 		list[i] = schemeReport{name, scheme.MostDropouts(name, t.Parties, t.Liars) >= t.Dropouts, 0}
+		// Three is the smallest federation that reveals sums: of two, each could subtract its own part.
 		for n := 3; n <= protocol.MaxParties && list[i].Least == 0; n++ {
 			if scheme.MostDropouts(name, n, t.Liars) >= t.Dropouts {
 				list[i].Least = n

@@ -219,11 +219,13 @@ func awaitFounding(ctx context.Context, a *app, f *keygenFlags) error {
 			return err
 		}
 		late := f.timeout > 0 && time.Since(begun) >= f.timeout
+		// The roster is looked for once more, since the node may have installed it in the meantime.
 		if (!running || late || !awaitNextPoll(ctx)) && !exists(rosterFile(f.home, "")) {
 			return &node.NotAdmittedError{Why: "no roster is in force yet: let the node run until all hospitals have confirmed the members"}
 		}
 	}
 
+	// If this command had to wait, the node has only just got its roster, and is still starting under it.
 	if shown != "" {
 		awaitService(ctx, f.home)
 	}

@@ -103,6 +103,7 @@ func checkForStudy(ctx context.Context, f *dataCheckFlags) (*table.Report, error
 	if missing != nil && !as[*noTableError](missing) {
 		return nil, missing
 	}
+	// A missing table is no error yet: a member may have only a snapshot, or no patients. Inspect also opens the files that rows name.
 	if missing == nil {
 		m.Inspect = true
 	}

@@ -136,6 +136,7 @@ func describeData(ctx context.Context, _ *app, f *dataDescribeFlags) (*dataDescr
 		return nil, &usageError{err}
 	}
 
+	// With --dictionary, files has only table.toml, and the draft of a dictionary is left out.
 	for i, text := range []string{draft.Table, draft.Dictionary}[:len(files)] {
 		if err := account.Do(f.out, func() error { return os.WriteFile(files[i], []byte(text), 0o600) }); err != nil {
 			return nil, err

@@ -113,6 +113,7 @@ func (f *dataCheckFlags) nextAfterCheck() string {
 	if err != nil {
 		return ""
 	}
+	// The suggested question needs a variable that can be summarised, which neither a file nor an identifier can.
 	at := slices.IndexFunc(d.Variables, func(v table.Variable) bool { return v.File == nil && !v.Identifier })
 	if at < 0 {
 		return ""
@@ -135,6 +136,7 @@ func (f *dataCheckFlags) rehearsalCommand(m *table.Mapping) string {
 	}
 
 	folder, task := filepath.Dir(cmp.Or(f.data, m.Path())), s.Task
+	// The command is suggested only if the task finds its files there, for its default number of hospitals (0), and invents no rows.
 	if _, err := s.ModelTask().Load(folder, 0, s.Seed); err != nil || s.ModelTask().Generator != nil {
 		return ""
 	}

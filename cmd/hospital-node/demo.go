@@ -161,6 +161,7 @@ func (f *demoFlags) defaultFaults(cmd *cobra.Command) []string {
 		return nil
 	case f.Hospitals == 3, f.Trainer == "newton":
 		// The hospital misses no sum: two hospitals cannot form one, and Newton's method could converge before its return.
+		// So hospital 3 is killed in round 2 only in the opening phase, after it has dealt, and is back one round later.
 		return []string{"kill:3@2:open+1"}
 	}
 	return testnet.DefaultFaults()

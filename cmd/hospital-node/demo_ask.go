@@ -140,6 +140,7 @@ type askedReport struct {
 // titledAnswers returns the answers, each with a title. One person has all tables here, so small counts are not hidden. But the curves
 // of a rehearsed study are those of its readers, since the hospitals' finer table would promise more than the study gives.
 func titledAnswers(page reports.Page) []results.ForProgram {
+	// Step is set for a survival curve whose intervals follow the data. Protected returns the form that readers get.
 	all := results.ForPrograms(page, true)
 	for i := range all {
 		if exact := all[i].Answer; exact.Step > 0 {

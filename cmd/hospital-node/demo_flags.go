@@ -148,6 +148,7 @@ func (f *demoFlags) checkFlags(flags *pflag.FlagSet) (warnings []string, err err
 		}
 
 		advice := ""
+		// The advice inTheCall is about nnet(…), and so helps only somebody who asks questions.
 		if rule.advice != "" && (rule.advice != inTheCall || f.mode&questionModes != 0) {
 			advice = "; " + rule.advice
 		}

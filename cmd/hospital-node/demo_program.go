@@ -126,6 +126,7 @@ func (f *demoFlags) training(ctx context.Context, a *app) (o testnet.TrainOption
 	}
 
 	switch {
+	// Only the reader of --ask applies --levels to a drafted dictionary. Its progress is dropped, since the notes are printed below.
 	case f.ask.Levels != nil && f.hasEffect("levels"):
 		var read testnet.AskOptions
 		read, _, err = testnet.Asking{Tables: f.ask.Tables, Levels: f.ask.Levels}.Read(ctx, f.DemoOptions, func(string, ...any) {})

@@ -199,6 +199,7 @@ func problemsOf(s node.Status) []string {
 	if s.Stuck != "" {
 		problems = append(problems, "the node is stuck: "+s.Stuck+". Stop it and start it again: it resumes")
 	}
+	// A node writes its status every second, or every few seconds in a large federation.
 	if time.Since(s.Updated) > 15*time.Second {
 		problems = append(problems,
 			"the program has written no status since "+s.Updated.Format(time.RFC3339)+". It hangs, or the disk is full")

@@ -46,6 +46,7 @@ func examineJoining(ctx context.Context, f *doctorFlags, home node.Settings) (*d
 
 	if invited != nil {
 		err := joining.Join(ctx, f.home) // repeats what `join` has sent
+		// A refusal is an answer, too, and so shows that the inviter can be reached.
 		inviter := doctorHospital{Name: invited.By, Connected: err == nil || as[*invitation.RefusedError](err)}
 		if err != nil {
 			inviter.Why = err.Error()

@@ -169,6 +169,7 @@ func runRestore(a *app, f *backupFlags) (*backupReport, error) {
 	if err != nil {
 		return nil, &usageError{err}
 	}
+	// false gives up root's rights for good, since nothing else needs them.
 	a.switchTo(owner, false)
 
 	r.Of, r.Files, err = backup.Restore(from, f.home, openers...)

@@ -104,6 +104,7 @@ func (f *initFlags) writeSettings(a *app, before, after node.Settings) error {
 		return err
 	}
 	for i, e := range was {
+		// A setting that was empty, in any of TOML's spellings, has only been filled in, which is not worth a line.
 		if e.Value != is[i].Value && !slices.Contains([]string{"", `""`, "[]"}, e.Value) {
 			a.progressf("%s: %s was %s, and is now %s.", filepath.Join(f.home, node.SettingsFile), e.Key, e.Value, is[i].Value)
 		}

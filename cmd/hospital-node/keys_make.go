@@ -243,6 +243,7 @@ func (w *keyWatch) check() error {
 
 	var late []string
 	for _, name := range sortedKeys(p.Waiting) {
+		// The node may have been waiting before this command began, and that time does not count towards its --timeout.
 		if w.timeout > 0 && min(time.Since(p.Waiting[name]), time.Since(w.begun)) >= w.timeout {
 			late = append(late, name)
 		}

@@ -107,6 +107,7 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 	if err := invitation.Founders(f.federation, f.name, f.invite); err != nil {
 		return nil, &usageError{err}
 	}
+	// The default of −1, as many dropouts as possible, is valid whenever 0 is.
 	tolerated := protocol.Thresholds{Parties: 1 + len(f.invite), Liars: f.liars, Dropouts: max(0, f.dropouts)}
 	if err := tolerated.ValidateFederation(); err != nil {
 		return nil, &usageError{err}

@@ -51,6 +51,7 @@ func parseAddresses(typed []string) (addresses []string, err error) {
 			return nil, &usageError{fmt.Errorf("address %s: nobody can reach this hospital there: name the machine as the others see it, "+
 				"such as node.example.org:443", text)}
 		}
+		// Only one of the two groups has matched, so their concatenation is the port.
 		if port, _ := strconv.Atoi(parts[3] + parts[4]); port == 0 {
 			return nil, &usageError{fmt.Errorf("address %s: nobody can reach this hospital at port 0: name the port, such as 443", text)}
 		}

@@ -44,6 +44,7 @@ func awaitCatchUp(ctx context.Context, a *app, home, study string) {
 
 // isCatchingUp reports whether a node is fetching the result of a training, or has recently resumed it and seen no round end yet.
 func isCatchingUp(l *service.Listed, now time.Time) bool {
+	// Included is nil until this node has seen a sum. A node that cannot take part (Troubled) will see none, so nobody waits for it.
 	resumed := l.State == proposal.Running && l.Mine == "yes" && !l.Troubled && l.Included == nil
 	return l.Arriving() || l.Saving || resumed && (l.Started.IsZero() || now.Sub(l.Started) < catchUpTimeout)
 }

@@ -65,6 +65,7 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 		return nil, nil, err
 	}
 	defer os.RemoveAll(scratch)
+	// The program expects a hospital's number, from 1. Results that do not record one have 0.
 	cfg := trainer.Config{
 		Place:    trainer.Place{Command: words.SplitCommand(settings.Program), Folder: scratch, Blobs: f.home, Log: a.stderr},
 		Hospital: settings.Name,

@@ -125,6 +125,7 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 		Place:    trainer.Place{Command: []string{b.CheckedWith}, Folder: folder, Blobs: ".", Log: a.stderr},
 	}
 	if f.table != "" {
+		// The whole table goes to one hospital, which has index 0. Any seed will do to draw its test patients.
 		cohort, err := testnet.FileTables(ctx, f.dictionary, []string{f.table}, 1, testnet.Asked{Strict: true})
 		if err != nil {
 			return nil, err
@@ -266,6 +267,7 @@ func (r *programCheckReport) train(ctx context.Context, cfg trainer.Config, b *t
 	cfg.Trained = func(_ int, _ int64, values []byte) { answer = values }
 	t := trainer.New(ctx, plan, cfg)
 	defer t.Close()
+	// A hospital posts 4 bytes for each value of its update.
 	r.Values, r.Tensors, r.Metrics, r.Bytes = b.Size(), len(b.Tensors), b.Metrics, 4*plan.Longest()
 	r.Local = int(b.HashedValues)
 	for _, tensor := range b.Local {
@@ -286,6 +288,7 @@ func (r *programCheckReport) train(ctx context.Context, cfg trainer.Config, b *t
 		if failed != nil {
 			return failed
 		}
+		// Only the last round of training is timed. Step 0 counts examples, and a Phase above 0 evaluates.
 		if before.Step == plan.Rounds && before.Phase == 0 { // the first round's time includes the program's start
 			r.Seconds = time.Since(began).Seconds()
 		}

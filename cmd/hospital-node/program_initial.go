@@ -40,6 +40,7 @@ func checkInitial(ctx context.Context, a *app, cfg trainer.Config, b *trainer.Bu
 		return nil
 	}
 
+	// Values is set for a small model, which is packed inline. If the fixed tensors depend on the table, that is always an error.
 	if b.Values != "" && other.Fixed == b.Fixed {
 		a.progressf("Warning: %s.", initialFromTable)
 		return nil
@@ -53,6 +54,7 @@ func halveRows(table []byte) []byte {
 	if err != nil {
 		return table
 	}
+	// Row 0 is the header. The number of rows stays, so that only their values can change the model.
 	for i := 2; i < len(rows); i += 2 {
 		rows[i] = rows[i-1]
 	}

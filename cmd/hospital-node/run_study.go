@@ -247,6 +247,7 @@ func (f *runFlags) checkConsent(a *app, j *job.Job) error {
 		return nil
 	}
 	reveals := j.Study.Reveals
+	// --timeout also limits the wait for the hospitals that were in earlier sums.
 	j.Sums.Wait = f.timeout
 	if len(reveals) == 0 {
 		return nil

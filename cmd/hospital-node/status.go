@@ -119,6 +119,7 @@ func showStatus(ctx context.Context, a *app, home string) (*statusReport, error)
 	}
 
 	key := ""
+	// Just after a change of roster, the status may still be that of the epoch before, whose members do not fit the tables.
 	if r, err := homeRoster(home); err == nil && s.Running && r.Epoch == s.Epoch {
 		a.printf("\n%s\n%s\n", memberTable(r, s), peerTable(r, s))
 		if progress, err := keyrequest.ReadProgress(home, r.Hash().String()); err == nil && progress.Line != "" {

@@ -218,6 +218,7 @@ func proposeFromStdin(ctx context.Context, a *app, f *studyFlags) (*studyReport,
 // sentFiles reads {"study.toml": "…", "dictionary.toml": "…"}.
 func sentFiles(from io.Reader) (map[string][]byte, error) {
 	var texts map[string]string
+	// Twice the size of a notice leaves room for JSON's escapes. The node applies the exact limit.
 	if err := json.NewDecoder(io.LimitReader(from, 2*proposal.MaxNotice)).Decode(&texts); err != nil || texts[proposal.StudyFile] == "" {
 		return nil, &usageError{errors.New(`standard input has to be JSON with the study's files: {"study.toml": "…", "dictionary.toml": "…"}`)}
 	}

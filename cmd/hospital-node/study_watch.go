@@ -58,6 +58,7 @@ func watchStudy(ctx context.Context, a *app, f *studyFlags, name string) (*study
 		}
 
 		var trainings []curve.Report
+		// A training that had ended before the first look is not replayed round by round: printEnd summarises it.
 		if shown.Trains && (w.following || !shown.State.Closed()) {
 			if trainings, err = readTraining(ctx, a, client, name, w.next); errors.Is(err, service.ErrNotRunning) {
 				continue
@@ -200,6 +201,7 @@ func (w *watcher) show(l *service.Listed, trainings []curve.Report, now time.Tim
 	sentence := l.Now
 	first, _, _ := strings.Cut(strings.TrimSuffix(sentence, "."), ". ")
 	round, awaited, _ := strings.Cut(first, ", waiting for ")
+	// A wait for a hospital that is known to be offline counts as slow after a second already.
 	switch slow := awaited != "" && (now.Sub(w.since) >= slowRound || awaitsOffline(l, awaited) && now.Sub(w.since) >= time.Second); {
 	case !strings.HasPrefix(sentence, "Round "):
 	case l.Trains && slow:
@@ -254,6 +256,7 @@ func (w *watcher) showRounds(r curve.Report, closed bool, now time.Time) {
 	}
 
 	for _, p := range r.Points {
+		// Round 0 is the untrained model, which gets a line only if it was evaluated.
 		if p.Round >= w.next && p.Round <= last && (p.Round > 0 || len(p.Metrics) > 0) {
 			w.showRound(r, p)
 			w.next = p.Round + 1

@@ -107,6 +107,7 @@ func newTestnetMatrix(a *app) *cobra.Command {
 			"may end with a wrong sum, a disagreement or a hang.",
 		Example: "  hospital-node testnet matrix --scheme shamir --seeds 100",
 		RunE: a.reports(func(cmd *cobra.Command, _ []string) (any, error) {
+			// The simulator runs rounds of secure aggregation, and training on shares has none.
 			names := slices.DeleteFunc(slices.Clone(study.Schemes), func(s string) bool { return s == study.SchemeShares })
 			if schemes != "" {
 				names = strings.Split(schemes, ",")

@@ -86,6 +86,7 @@ func (f *reproduceFlags) check(a *app, given func(string) bool) error {
 	case given("bits") && f.Bits < 1:
 		return fmt.Errorf("--bits %d: a key has 512 bits at least", f.Bits)
 	case !given("bits"):
+		// 0 lets each experiment choose its own length, which the flag's default would override.
 		f.Bits = 0
 	}
 	for _, flag := range []string{"as-published", "bits", "data", "eta", "iterations", "seed"} {

@@ -88,6 +88,7 @@ func runTestnetUp(ctx context.Context, a *app, f *testnet.Playground) error {
 	defer stopPage()
 
 	r := &upReport{Folder: f.Dir, Page: page}
+	// With --model all hospitals approve the study, so that the training starts at once.
 	links, err := startTestnet(ctx, federation, study, f.Model != "", r)
 	if err != nil {
 		return err
@@ -266,6 +267,7 @@ func newTestnetStatus(a *app) *cobra.Command {
 		Short: "Show the state of a testnet's hospitals",
 		Args:  noArgs,
 		RunE: a.reports(func(cmd *cobra.Command, _ []string) (any, error) {
+			// An empty action changes nothing, and only asks for the hospitals' states.
 			return controlTestnet(cmd.Context(), a, dir, "", "", "")
 		}),
 	}
@@ -328,6 +330,7 @@ func newTestnetExec(a *app) *cobra.Command {
 
 // residentOf returns a hospital of a testnet, whether the testnet runs or not.
 func residentOf(dir, name string) (*testnet.Resident, error) {
+	// No node is started here, so no program is named.
 	f, err := testnet.Reopen(dir, "")
 	if err == nil && f == nil {
 		err = &usageError{fmt.Errorf("%s has no testnet: `hospital-node testnet up` makes one, and --dir names another folder", dir)}

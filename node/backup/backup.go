@@ -72,6 +72,7 @@ func encrypt(to io.Writer, home string, all []member, about About, recipients []
 		checked.CloseWithError(err)
 		packed <- err
 	}()
+	// Closing the reader afterwards unblocks pack, should scan have stopped early.
 	_, files, invalid := scan(checker, func(*tar.Header, io.Reader) error { return nil })
 	checker.CloseWithError(invalid)
 

@@ -104,7 +104,8 @@ func (d *download) size() uint64 {
 
 func (d *download) isLarge() bool { return d.size() >= sourcesFrom }
 
-// sources returns how many hospitals are asked at a time.
+// sources returns how many hospitals are asked at a time. For a small part these are the first candidate, and one that stands by
+// in case the first is slow.
 func (d *download) sources(candidates int) int {
 	if d.isLarge() {
 		return min(sources, candidates)

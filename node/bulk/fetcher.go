@@ -65,6 +65,7 @@ func (x *Exchange) Fetch(ctx context.Context, from protocol.Party, ref protocol.
 	d := x.newDownload(protocol.Want{From: from, Ref: ref})
 	err = x.download(ctx, d, func() (bool, error) {
 		// The store may have the part already. Otherwise the download's result counts.
+		// A stored part with this root and another size than was announced counts as missing.
 		if part, err = x.parts.Open(ref.Root); err == nil && !part.Is(ref) {
 			err = errors.Join(errNotHere, part.Close())
 		}

@@ -82,6 +82,7 @@ func (c *Ceremony) checkSuccessor() error {
 
 	// The consent is no obstacle if it is to the roster with this ceremony's own key: the hospital is then resuming its last step.
 	if made := c.resume.Made; made != nil {
+		// Any length is decoded: this hospital has helped to make the key, and Open has checked the length for it.
 		key, err := paillier.DecodeThresholdKey(made.Key, paillier.InsecureTestBits)
 		if err != nil {
 			return err
@@ -230,6 +231,7 @@ func Successor(home string, id *identity.Identity, r *roster.Roster) *roster.Ros
 		return nil
 	}
 
+	// Any length is decoded: Open checked it when the ceremony began, and Rekeyed marks a short key as insecure.
 	key, err := paillier.DecodeThresholdKey(saved.State.Made.Key, paillier.InsecureTestBits)
 	if err != nil {
 		return nil
@@ -297,6 +299,7 @@ func (c *Ceremony) Finish(result *keygen.Result) (*roster.Roster, error) {
 		Transcript: fmt.Sprintf("%x", result.Transcript),
 		Signatures: map[string][]byte{},
 	}
+	// Endorsements is indexed by party, so entry 0 is unused.
 	for party := 1; party < len(result.Endorsements); party++ {
 		roster, signature, err := cut(result.Endorsements[party])
 		if err != nil {

@@ -68,6 +68,7 @@ func Founders(federation, name string, invited []string) error {
 		return fmt.Errorf("federation name %q: use lower-case letters, digits and '-'", federation)
 	}
 	n := 1 + len(invited)
+	// Only the number of hospitals is checked here, under the default thresholds. Tolerate checks those that the founder chooses.
 	return protocol.Thresholds{Parties: n, Dropouts: max(0, protocol.MostDropouts(n, 0))}.ValidateFederation()
 }
 

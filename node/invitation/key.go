@@ -57,7 +57,8 @@ func (s *State) offerKey(consented string, studying bool) error {
 		}
 	}
 
-	// Where only some members hold the key, TookPart returns nil once all of them have signed.
+	// More than f consents include an honest one. Where only some members hold the key, all of these must have signed instead, and
+	// TookPart then returns nil.
 	endorsed := len(next.Consents) > s.Current.Liars
 	if len(next.Members) > paillier.MaxHolders {
 		endorsed = next.TookPart(s.home) == nil

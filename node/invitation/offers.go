@@ -159,6 +159,7 @@ func (s *State) hearRosters(by string, texts []string) error {
 			return err
 		}
 		switch {
+		// Nothing more to do: merge has taken the signatures of a known roster, and a guest cannot propose one.
 		case known || by == "":
 		case s.follows(r):
 			s.Offers[by] = text
@@ -342,6 +343,7 @@ func (s *State) Settle(studying bool) (*roster.Roster, error) {
 		}
 
 		missing, err := r.Unsigned()
+		// A roster that removes this hospital comes into force without its signature.
 		if _, in := r.Find(s.id.Public()); err == nil && len(missing) == 0 && (s.signed(r) || !in) {
 			return r, nil
 		}

@@ -49,6 +49,7 @@ func (s *State) Stand() (string, error) {
 		}
 	}
 
+	// Without any offer, a home that has joined can only say whom its inviter still waits for.
 	i, err := s.Invitee()
 	if err != nil || i == nil || len(s.Waiting) == 0 {
 		return "", err

@@ -80,6 +80,7 @@ func Open(h *node.Hospital, o Options) (*Members, error) {
 	h.Host.SetStreamHandler(node.JoinProtocol, j.serve)
 	h.OnConnect(m.arrived.add)
 	return m, m.update(func(s *invitation.State) error {
+		// Settle is called as if a study ran, so that it gives no new consent to a successor yet.
 		if _, err := s.Settle(true); err != nil { // offers a key that this hospital endorsed before it stopped
 			return err
 		}

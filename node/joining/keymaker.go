@@ -320,6 +320,7 @@ func (k *keyMaker) partiesToCall() (parties []protocol.Party) {
 			delete(k.told, party)
 		case time.Since(told.at) < repeatAfter && reflect.DeepEqual(told.notice, k.own): // it has the present notice
 		case k.calling.Has(party) || !k.supports(party, keyProtocol):
+		// The middle term lets a member hear that the request which it was last told of has ended.
 		case k.own.Request != nil || told.notice.Request != nil || k.notices[party].Request != nil:
 			k.calling.Add(party)
 			parties = append(parties, party)

@@ -87,6 +87,7 @@ func (j *joiner) runLobby(ctx context.Context) error {
 
 // settle returns the roster once all have confirmed it. Until then it returns nil and reports whose confirmation is missing.
 func (j *joiner) settle(s *invitation.State) (*roster.Roster, error) {
+	// No study runs in a home without a roster.
 	r, err := s.Settle(false)
 	if err != nil {
 		return nil, err
@@ -137,6 +138,7 @@ func (j *joiner) askUntilMember(ctx context.Context, i *invitation.Invitation) e
 			return err
 		}
 
+		// Progress, which shows as a new line for the operator, resets the backoff.
 		if signed || j.lastLine != before {
 			pause = tick
 		}

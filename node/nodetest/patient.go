@@ -15,6 +15,7 @@ import (
 func OnePatient(tables []*model.Dataset) (patient []float64) {
 	for i, table := range tables {
 		clear(table.Y)
+		// Any patient will do: this is the eighth of the second hospital.
 		if i == 1 {
 			table.Y[7], patient = 1, table.Row(7)
 		}
@@ -31,6 +32,7 @@ func CheckRead(t testing.TB, p *model.Program, s model.State, patient []float64)
 	t.Helper()
 	z, rate := s.Standardiser, p.Plan().Rate
 	for j, x := range patient {
+		// Weights[0] is the intercept.
 		read := z.Mean[j] + z.Scale(j)*s.Weights[1+j]*float64(z.Rows)/rate
 		if math.Abs(read-x) > 0.01*(1+math.Abs(x)) {
 			t.Errorf("without a limit the patient is not read: feature %d is %v, read as %v", j, x, read)

@@ -88,6 +88,7 @@ func (p *Server) waiting(f *service.Shown) waitingView {
 	if f.All > 0 {
 		v.Uses = fmt.Sprintf("The study would use %s of your %s.", words.Thousands(f.Used), words.Count(f.All, "patient"))
 	}
+	// AllPatients is set only if some patients have several rows. Used and All then count rows.
 	if f.AllPatients > 0 {
 		v.Uses = "The study would use " + words.SomeRowsOf(f.Used, f.UsedPatients, f.All, f.AllPatients) + "."
 	}
@@ -152,6 +153,7 @@ func (p *Server) progress(l service.Listed, trainings []curve.Report) progress {
 		}
 	}
 
+	// "Round i of n" needs a known number of rounds, and one that has begun. n is raised to i, so that the bar never overflows.
 	counts := l.Rounds > 0 && v.Step > 0 && v.Steps > 0
 	if counts {
 		v.Steps = max(v.Step, v.Steps)

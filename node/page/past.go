@@ -58,6 +58,7 @@ func (p *Server) past() ([]*recordedStudy, error) {
 		c.State = c.state(p.hospital.Name(p.hospital.Self))
 		if f, err := p.found(c.ID); err == nil {
 			c.Title = f.Called()
+			// A study that was stopped (Why) has results to show only if it had trained for some rounds.
 			if f.Why == "" || f.Round > 0 {
 				c.Results = "/studies/" + c.ID + "/results"
 			}

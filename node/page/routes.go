@@ -100,6 +100,7 @@ func (p *Server) signedIn(v view) http.HandlerFunc {
 // localPath returns next if it is a path on this site, and "/" otherwise, so that a crafted link cannot redirect to another site after
 // signing in.
 func localPath(next string) string {
+	// Browsers read both //host and /\host as another site.
 	if u, err := url.Parse(next); err != nil || u.Scheme != "" || u.Host != "" || !strings.HasPrefix(next, "/") || strings.HasPrefix(next,
 		"//") || strings.Contains(next, `\`) {
 		return "/"
@@ -208,6 +209,7 @@ func (p *Server) signOut(w http.ResponseWriter, r *http.Request, _ visitor) erro
 			return err
 		}
 	}
+	// A negative MaxAge deletes the cookie.
 	p.setCookie(w, "", -1)
 	http.Redirect(w, r, "/sign-in", http.StatusSeeOther)
 	return nil

@@ -73,6 +73,7 @@ func (p *Server) study(w http.ResponseWriter, r *http.Request, who visitor) erro
 	case waits(f.Listed):
 		fr.Title += fmt.Sprintf(": does %s take part?", v.Hospital)
 		v.MayDecide, v.State = !who.ReadOnly, ""
+	// With the parameter "all", a running study shows its full description instead of its progress.
 	case f.State == proposal.Running && r.URL.Query().Get("all") == "":
 		if f.Paused != nil {
 			fr.Title += " is paused."
@@ -150,6 +151,7 @@ func (p *Server) patients(f *service.Shown) string {
 	if f.Used == f.All {
 		text = words.Capital(fmt.Sprintf("all %s.", words.Count(f.All, "patient")))
 	}
+	// AllPatients is set only if some patients have several rows. Used and All then count rows.
 	if f.AllPatients > 0 {
 		text = words.SomeRowsOf(f.Used, f.UsedPatients, f.All, f.AllPatients) + "."
 	}

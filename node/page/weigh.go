@@ -28,6 +28,7 @@ func (p *Server) weigh(f *service.Shown) (points []string) {
 
 	// Two results can only be subtracted if they have a variable in common.
 	for _, n := range f.Near {
+		// apart reports whether e is the study of n, and is known to share no variable with this one. Nil Items are unknown ones.
 		apart := func(e memory.Earlier) bool {
 			return e.Study == n.Study && e.Items != nil && sameItems(f, e.Items) == nil
 		}
@@ -60,6 +61,7 @@ func (p *Server) weigh(f *service.Shown) (points []string) {
 
 // near warns of an earlier study whose patients differ by one or two, so that the difference of the results would reveal their values.
 func near(n memory.Near, title, by string) string {
+	// The sentence is about the earlier study, and Fewer and More about the new one, so the words are the other way round.
 	how := fmt.Sprintf("used %d more of your patients", n.Fewer)
 	if n.More > 0 {
 		how = fmt.Sprintf("used %d fewer of your patients", n.More)
@@ -105,6 +107,7 @@ func (p *Server) earlier(f *service.Shown) (all []earlier, none string) {
 			line.Items = "not known"
 		}
 		switch {
+		// The line describes the earlier study, and Fewer and More the new one, so the words are the other way round.
 		case e.Fewer > 0 && e.More > 0:
 			line.Patients = fmt.Sprintf("%s in both", words.Thousands(e.Both))
 		case e.Fewer > 0:

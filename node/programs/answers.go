@@ -98,6 +98,7 @@ func (m *Mesh) AnswerOnShares(ctx context.Context, study protocol.Hash, part que
 		restarted, ended := (*RestartedError)(nil), (*questions.EndedError)(nil)
 		switch {
 		case errors.As(err, &ended):
+			// A study on shares has no rounds and no set of contributors to name.
 			end := node.Unusable(0, nil, ended)
 			return nil, report, errors.Join(end, end.Keep(dir))
 		case errors.Is(err, errPeersFinished):

@@ -195,6 +195,7 @@ func (c *computation) peerRestarted(party protocol.Party) {
 		c.dropLocked()
 	case c.started:
 		c.ids[party] = 0 // the ID was valid only for the old incarnation
+		// endings holds encodeEnding plus 1, so 1 is success.
 		if c.endings[party] == 1 {
 			return // its part had finished
 		}

@@ -33,6 +33,7 @@ func ForKeyHolders(h *node.Hospital) *Mesh {
 	if int(h.Self) > holders {
 		return nil
 	}
+	// 1 is the version number of the ceremony's protocol, as in New.
 	return newMesh(h, 1, holders)
 }
 

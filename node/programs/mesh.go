@@ -61,7 +61,7 @@ type lastRun struct {
 }
 
 // New returns a mesh on a hospital. Its links are opened by the first computation, and it is closed with the hospital at the
-// latest.
+// latest. It speaks version 1 of the protocol, that of the key ceremony; a study names its own with ForStudy.
 func New(h *node.Hospital) *Mesh { return ForStudy(h, 1) }
 
 // ForStudy is New for a study whose computation has the given version number. The number is part of the protocol ID, so hospitals

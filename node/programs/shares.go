@@ -73,6 +73,7 @@ func (m *Mesh) LearnOnShares(ctx context.Context, study protocol.Hash, part lear
 
 // abortStudy records that the study has ended permanently without a result, and erases its checkpoints.
 func abortStudy(dir string, why error) error {
+	// The verdict is on the study as a whole, so it names no round and no set of contributors.
 	end := node.Unusable(0, nil, why)
 	return errors.Join(end, end.Keep(filepath.Dir(dir)), eraseCheckpoints(dir))
 }

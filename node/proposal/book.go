@@ -126,6 +126,7 @@ func (b *Book) add(n *Notice) (isNew bool, err error) {
 	if old := said[n.By-1]; old != nil && !replaces(named, old) {
 		return false, nil
 	}
+	// The flag is set on the caller's notice, which Add returns among the new ones. The book keeps a copy with its hash.
 	n.first = said[n.By-1] == nil
 	said[n.By-1] = named
 	return true, nil

@@ -168,6 +168,7 @@ func (s *Statement) Check() error {
 	if s.Stage.order() < 0 {
 		return fmt.Errorf("unknown stage %q", s.Stage)
 	}
+	// Begun and Follows belong to a no, After to a no that follows, and Broken and Result to an end.
 	if (s.Begun || s.Follows) && s.Stage != No || s.After && !s.Follows || (s.Broken || s.Result != protocol.Hash{}) && s.Stage != Ended {
 		return fmt.Errorf("the statement has fields that its stage %q does not allow", s.Stage)
 	}

@@ -137,6 +137,7 @@ func (b *Book) Next(self protocol.Party, sight Sight) (m Move) {
 			continue
 		}
 
+		// A hospital that has the result already does not leave, whatever the others decide afterwards.
 		if why := s.ends(mine, sight); why != "" && !(mine != nil && mine.Stage == Ended) {
 			m.Say = append(m.Say, Statement{
 				Study:   s.ID,
@@ -223,6 +224,7 @@ func (s *Study) begins(mine *Statement, sight Sight) bool {
 	if s.awaitsVersions(sight) {
 		return false
 	}
+	// Next has excluded a no, so any stage but Yes means that this hospital has begun. More than f others include an honest one.
 	if mine.Stage != Yes || s.count((*Statement).takesPart) > s.t.Liars {
 		return true
 	}
@@ -230,6 +232,7 @@ func (s *Study) begins(mine *Statement, sight Sight) bool {
 		return false
 	}
 	here := s.Approved().And(sight.Here)
+	// Once the wait has run out, a quorum begins without the absent hospitals, unless every sum needs them all.
 	return s.allHere(sight) || !s.Whole && sight.Waited(s) && here.Len() >= s.t.Quorum() && s.decrypts(here)
 }
 
@@ -243,5 +246,6 @@ func (s *Study) awaitsVersions(sight Sight) bool {
 	if apart.Len() == 0 {
 		return false
 	}
+	// It waits if it needs everybody, if the compatible hospitals are no quorum, or, before it has begun, until its wait has run out.
 	return s.Whole || s.Approved().And(sight.Here).Minus(apart).Len() < s.t.Quorum() || !s.Begun() && !sight.Waited(s)
 }

@@ -176,6 +176,7 @@ func headsOf(home string, others []string) ([]Head, error) {
 	if err != nil {
 		return nil, err
 	}
+	// The heads without a witness are those of other hospitals' records, which this home keeps for them.
 	heads := slices.DeleteFunc(kept, func(h Head) bool { return h.Witness == nil })
 
 	for _, other := range others {

@@ -66,6 +66,7 @@ func (c *checker) end(rest []byte) {
 	if len(c.heads) > 0 && c.FirstBad == 0 {
 		last := c.heads[len(c.heads)-1]
 		c.blame("line %d is missing: %s saw %d lines on %s", c.Lines+1, last.Hospital, last.Lines, day(last.Time))
+		// blame has named the last line, and the fault is in the first missing one.
 		c.FirstBad = c.Lines + 1
 	}
 }

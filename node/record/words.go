@@ -112,6 +112,7 @@ func (e Event) who() string {
 	return fmt.Sprintf("%s (%s)", e.Person, words.Name(e.Hospital))
 }
 
+// in returns where an event happened, such as " in heart, step 3". Rounds count from 0, and the steps that people read from 1.
 func (e Event) in() string {
 	text := prefixed(" in ", e.Study)
 	if e.Round != nil {

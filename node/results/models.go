@@ -74,6 +74,7 @@ type Trained struct {
 
 // Program writes the shared tensors that a program trained, and the program. Fixed tensors and a hospital's own are left out.
 func Program(folder string, s *study.Study, state []byte) error {
+	// Without a study's folder and a hospital's number, WriteProgram copies no tensors of a hospital's own.
 	return modelfile.WriteProgram(folder, s, state, "", 0)
 }
 
@@ -124,6 +125,7 @@ func ReadTrained(folder string) (*Trained, error) {
 	}
 
 	t := &Trained{Study: about.Study, Variables: about.Variables, Dictionary: about.Dictionary, Folder: about.Folder, Number: about.Number}
+	// The plan only serves to read the model and to predict, which a hospital does alone: hence one party.
 	t.Plan, err = trainer.NewPlan(trainer.Plan{
 		Settings: about.Settings,
 		Bundle:   bundle,

@@ -159,6 +159,7 @@ func (r *Roster) Hash() protocol.Hash {
 	}
 	b = appendString(b, r.Paillier)
 	b = appendString(b, fmt.Sprint(r.InsecureTestKey))
+	// The field is hashed only if it is set, so it leaves the hashes of all other rosters as they are.
 	if r.JointKey {
 		b = appendString(b, "joint")
 	}

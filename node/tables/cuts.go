@@ -134,6 +134,7 @@ func takeIn(ctx context.Context, home, file string, current bool) (a Added, err 
 // predecessor returns the hash of the snapshot with which a new one of a table is compared, or "". That is its latest one or, if that has
 // been removed, the last that remains of those that studies used.
 func (c *cuts) predecessor(home, name string) (hash string) {
+	// Without an entry in Latest, any table but the current one is new. The current one has lost its entry to Table.Remove.
 	if hash = c.Latest[name]; hash != "" || name != c.Current {
 		return hash
 	}
@@ -240,6 +241,7 @@ func (e *export) cut(home, name, latest string) (a Added, err error) {
 	}
 
 	last, err := tableOf(home, latest)
+	// An unchanged export needs no new snapshot. Export differs from Hash where release 0.1.0 put the rows together (cutRows).
 	if err != nil || last.Hash == e.hash || last.Cut.Export == e.hash {
 		return Added{Table: last}, err
 	}

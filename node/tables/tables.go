@@ -61,6 +61,7 @@ func (t Table) Mapping() (*table.Mapping, error) {
 		return nil, err
 	}
 	m.Files, m.Stored = t.Cut.Files, t.storage()
+	// The copy replaces the source that table.toml names. Release 0.1.0 wrote cutRows itself, and always in UTF-8.
 	if m.File, m.Command = t.File, nil; t.File == cutRows {
 		m.Encoding = "utf-8"
 	}
@@ -210,6 +211,7 @@ func Current(ctx context.Context, home string) (Table, error) {
 
 	// Release 0.1.0 left out patients, so the whole table is taken in again. If it cannot be read, the old rows are used.
 	file := all.Current
+	// A table is named after its source, and sourceOf gives this name to the source that the home's own settings name.
 	if file == filepath.Join(home, Folder) {
 		file = ""
 	}
@@ -265,6 +267,7 @@ func For(ctx context.Context, home, study, file string) (t Table, began bool, er
 	case !errors.Is(err, fs.ErrNotExist):
 		return t, false, err
 	case file != "":
+		// The file is for this study alone, and does not become the home's current table.
 		a, err := takeIn(ctx, home, file, false)
 		return a.Table, false, err
 	}
