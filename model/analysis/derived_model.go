@@ -35,6 +35,7 @@ func (q *Question) defineInModel(m *fitted.Model) bool {
 		}
 
 		v.Name = "term_" + strings.Trim(notInName.ReplaceAllString(v.Label, "_"), "_")
+		// Different labels can give the same name, as I(a + b) and I(a * b) do. The same label reuses its variable.
 		for d.Find(v.Name) != nil && d.Find(v.Name).Label != v.Label {
 			v.Name += "_"
 		}

@@ -18,6 +18,7 @@ import (
 // findEmpty returns the levels to drop, given the summed sizes of all groups. A category of the dictionary whose first level has
 // patients keeps its other levels: their terms have no estimate, and a note says so.
 func (q *Question) findEmpty(sizes []float64) (empty []float64) {
+	// A network keeps its columns, and learns nothing from a constant one. A regression on shares has summed no sizes: see emptyLevelsStep.
 	if q.network() != nil || len(sizes) != disclosure.Steps*len(q.spec.Groups) {
 		return nil
 	}
@@ -30,6 +31,7 @@ func (q *Question) findEmpty(sizes []float64) (empty []float64) {
 	for _, v := range variables {
 		var own []float64
 		for i := range v.Levels {
+			// A derived level (v.Value != nil) is never known to be empty, since hospitals report one or two such patients as none.
 			if at := q.spec.GroupIndex(engine.Level{Variable: v, Index: i}); at >= 0 && v.Value == nil &&
 				disclosure.SizeAt(sizes, at).Hospitals() == 0 {
 				own = append(own, float64(at))
@@ -59,6 +61,7 @@ func (q *Question) emptyLevelsStep(state engine.State) engine.Step {
 
 	var plain []int
 	for at, g := range q.spec.Groups {
+		// Only plain levels of the design's categories are counted, and only where two levels would remain without one.
 		if !g.IsDerived() && !g.Clusters && slices.ContainsFunc(q.scope.Coded, g.IsOf) && len(g.Variable().Levels) > 2 {
 			plain = append(plain, at)
 		}
@@ -83,6 +86,7 @@ func (q *Question) emptyLevelsStep(state engine.State) engine.Step {
 
 // given returns the question without the levels that are known to be empty.
 func (q *Question) given(state engine.State) *Question {
+	// A question with scope.Empty is already a result of given.
 	if state[engine.KeyEmpty] == nil || q.scope.Empty != nil {
 		return q
 	}

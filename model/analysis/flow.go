@@ -12,6 +12,7 @@ func (q *Question) flowLength() int {
 	case q.context.Coefficients:
 		return 0
 	case q.context.Population == nil && q.subset == nil:
+		// Nobody can be outside the population, so only the first of flowPart's three values is summed.
 		return 1
 	}
 	return 3
@@ -25,6 +26,8 @@ func (q *Question) flowPart(rows, usable *table.Table) []float64 {
 	if rows.Repeats {
 		patients = max(rows.ExcludedPatients, patientsWithFewerRows(rows, chosen))
 	}
+	// A condition could exclude one described patient, so a hospital reports too few excluded patients as none: see [result.Flow.AtLeast].
+	// A hospital without any rows has nothing to withhold, and neither has a demonstration.
 	if hasTable := chosen.Rows+outside > 0; hasTable && patients < result.MinCount && !q.together {
 		outside, withheld = 0, 1
 	}

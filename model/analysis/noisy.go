@@ -76,7 +76,8 @@ func (n *Noisy) Next(known Known) (parts []Hidden) {
 	return parts
 }
 
-// NoisyRounds is how many sums questions with noise take at most.
+// NoisyRounds is how many sums questions with noise take at most. A logistic regression can take that many: one for the count, three for
+// the scales, one for the second moments, and six Newton steps.
 const NoisyRounds = 11
 
 // Length estimates the length of the longest sum.
@@ -182,6 +183,7 @@ func (n *Noisy) Take(known Known, sum []int64) (Known, error) {
 		if err != nil {
 			return nil, err
 		}
+		// The guarantee counts only the Certain hospitals, but the sum has the independent noise of all.
 		sd := math.Sqrt(float64(n.Hospitals)) * privacy.Width * unit
 		parts[i], sum = b.Learn(own, values, sd), sum[s.Length:]
 	}

@@ -108,6 +108,7 @@ func protectVariable(cells []Cell) {
 				Missing:  c.Missing,
 			}
 		} else if c.Missing < 0 {
+			// N plus Missing is the size of the group, so N would give a hidden Missing away.
 			c.N = Withheld
 		}
 	}
@@ -160,7 +161,7 @@ func protectMissing(cells []Cell) {
 	}
 }
 
-// hide reports whether a table has a cell that is small or already suppressed.
+// hide reports whether a table has a cell that is below MinCount, 0 included, or already suppressed, and so negative.
 func hide(counts [][]Count) bool {
 	return slices.ContainsFunc(counts, func(row []Count) bool {
 		return slices.ContainsFunc(row, func(n Count) bool { return n < MinCount })

@@ -118,6 +118,7 @@ func coarser(all []Period) (table []Period) {
 
 		counted := append([]float64{gone}, since[1:]...)
 		rest := left - num.Sum(counted)
+		// The interval goes on while the events of a cause, or the patients who remain, are few.
 		if slices.ContainsFunc(append(since[1:len(since):len(since)], rest), func(n float64) bool { return Count(n).protected() < 0 }) {
 			continue
 		}

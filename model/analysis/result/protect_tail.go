@@ -64,6 +64,8 @@ func eventsIn(table []Period) (events float64) {
 // splitTail returns the joined intervals of a curve, and the fine intervals that are left for its tail. A fixed follow-up from which few
 // are lost needs no tail, and has an exact value on its last day without one.
 func splitTail(all []Period) (head, rest []Period) {
+	// There is no tail if joining loses no event, patients are known to be at risk on the last day, and at most a quarter are censored
+	// early in the last interval with events.
 	if whole := joinedTable(all); len(whole) > 0 && all[len(all)-1].Timing.Last > 0 && eventsIn(whole) == eventsIn(all) {
 		if last := lastWithEvents(whole); last < 0 || whole[last].Timing.Early <= whole[last].AtRisk/4 {
 			return whole, nil
@@ -71,6 +73,7 @@ func splitTail(all []Period) (head, rest []Period) {
 	}
 
 	head, starts := joinedForwards(all)
+	// The last interval with events can move to the tail if it joins several, and if the head keeps some events without it.
 	if last := lastWithEvents(head); last >= 0 && starts[last+1]-starts[last] > 1 && eventsIn(head[:last]) > 0 {
 		if t := head[last]; t.AtRisk-t.Timing.Early-t.Events() < t.Events() { // its lower bound could lose half of the curve
 			head = head[:last]

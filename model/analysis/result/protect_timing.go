@@ -22,6 +22,7 @@ func joinedTable(all []Period) []Period {
 		if ok {
 			return append(table[:keep], t)
 		}
+		// With enough events it is the few remaining patients that fail, and joining further back cannot change those.
 		if table[keep].Events() > 0 && !slices.ContainsFunc(t.Ended[1:], isSmall) {
 			break
 		}
@@ -107,6 +108,7 @@ func roundUp(n float64) float64 { return MinCount * math.Ceil(n/MinCount) }
 func joinedTiming(parts []Period, events float64) period.Timing {
 	first, last := parts[0], parts[len(parts)-1]
 	t := period.Timing{Step: first.Timing.Step, From: first.Timing.From, Mean: 0.5, Late: roundUp(last.Timing.Late)}
+	// Last stays exact only if it equals the exits of a single interval, which readers see anyway.
 	if t.Last = last.Timing.Last; len(parts) > 1 || t.Last < last.Ended[0]+last.Events() {
 		t.Last = MinCount * math.Floor(t.Last/MinCount)
 	}
@@ -121,6 +123,8 @@ func joinedTiming(parts []Period, events float64) period.Timing {
 		covered += width
 		t.Uneven = t.Uneven || p.Timing.Uneven && p.Events() > 0
 	}
+	// Exits are also heaped if they fill less than half of the time, or if the mean offset exceeds 1/6, the most that a linear density
+	// allows.
 	t.Uneven = t.Uneven || covered < 0.5 || math.Abs(offsets) > events/6
 
 	// Moving one event changes the sum by at most 1, and by about half of that if the events are spread evenly.

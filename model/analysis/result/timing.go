@@ -76,6 +76,7 @@ func addAccuracy(curve []Point, table []Period) {
 			c.causeVariance = (1 - events/t.Events()) / (12 * events)
 			censored := early * (early + events + 1) / (12 * events)
 			if t.Timing.Uneven {
+				// Heaped exits have no random order. With a standard deviation of early/4, the likely error covers all early censorings.
 				censored = max(censored, early*early/16)
 			}
 			c.variance, c.bias = c.variance+censored*math.Pow(change/t.Exposed, 2), c.bias+change*late/events
@@ -212,6 +213,7 @@ func crossing(curve []Point, level float64, height func(Point) Number) (Number, 
 		}
 		if next := slices.IndexFunc(curve[i+1:], func(p Point) bool { return p.Event != 0 }); next >= 0 {
 			later := curve[i+1+next]
+			// The curve stays level until the next event. The first of n events in an interval is expected at the position 1/(n+1).
 			return (time + later.accuracy.timeAt(1/float64(max(1, later.Event)+1))) / 2, i
 		}
 		return (time + curve[len(curve)-1].Time) / 2, i

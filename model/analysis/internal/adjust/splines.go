@@ -109,6 +109,7 @@ func (c splineModel) placed(state engine.State) []design.SplineTerm {
 		if s.Ends == nil {
 			s.Ends, places = places[:2], places[2:]
 		}
+		// The two percentiles coincide if nearly all patients have one value. The declared range then gives the boundary knots.
 		if s.Ends[0] >= s.Ends[1] {
 			s.Ends = []float64{s.Inner.Low, s.Inner.High}
 		}
@@ -177,6 +178,7 @@ func (c splineModel) models(state engine.State) engine.SideBySide {
 	all := ask("", -1, formula.Expr{})
 	for i, s := range splines {
 		if !c.call.LikelihoodOnly && !c.waldOnly {
+			// The term 1 is the intercept, so putting it in the spline's place removes the variable.
 			all = append(all, ask(prefixWithout+strconv.Itoa(i), i, formula.Expr{Kind: formula.Number, Text: "1"})...)
 			all = append(all, ask(prefixLinear+strconv.Itoa(i), i, s.Args[0])...)
 		}
@@ -276,6 +278,7 @@ func addEffectCurve(n design.SplineTerm, effect *result.Spline, a *result.Answer
 		return // it has a curve for each level of another variable, a column without an estimate, or no confidence intervals
 	}
 
+	// The limits take the normal quantile, or Student's in a linear model, whose coefficients are no ratios.
 	times := result.Number(1.96)
 	if df, ok := a.Glance["df.residual"]; ok && a.Terms[0].Ratio == "" {
 		times = result.Number(fit.T95(float64(df)))
@@ -344,6 +347,7 @@ var inverses = map[string]func(float64) float64{
 // foundIntervals returns the groups that have to be counted once the knots were placed at percentiles, which is after the
 // question's other groups were counted.
 func (c splineModel) foundIntervals(state engine.State) []engine.Group {
+	// A demonstration has no disclosure rules, and the intervals between given knots were counted with the other groups.
 	if c.call.Exact || !slices.ContainsFunc(c.splines, func(n design.SplineTerm) bool { return n.Knots == nil && n.DF > 1 }) {
 		return nil
 	}

@@ -74,6 +74,7 @@ func (w weighted) Step(state engine.State) engine.Step {
 func (w weighted) propensityStep(s engine.Step) engine.Step {
 	return engine.Step{Len: s.Len, Local: s.Local, Apply: func(state engine.State, sum []float64) (engine.State, error) {
 		next, err := s.Apply(w.own(state), sum)
+		// These two counts were only lent by own, and are not stored a second time.
 		delete(next, engine.KeyRows)
 		delete(next, engine.KeyStrata)
 		return state.Join(engine.KeyWeighting, next), err
@@ -105,6 +106,7 @@ func (w weighted) boundStep(groups []engine.WeightedGroup) engine.Step {
 					largest[len(largest)-1] = 0 // the group is empty
 				}
 			}
+			// The first group is all patients. refineStep narrows down its largest weight, starting from the interval from 0 to this bound.
 			return own.With(engine.KeyLargest, largest...).With(keyWidth, largest[0]), engine.CheckCounts(sum)
 		},
 	}
@@ -168,7 +170,7 @@ func largestWeightBin(rows *table.Table, places int, of func(largest float64) in
 	return part
 }
 
-// earliest returns the first bin that is not empty.
+// earliest returns the first bin that is not empty. Bins are in descending order of weight, so it holds the largest weight of all.
 func earliest(hospitals []float64) int {
 	return max(0, slices.IndexFunc(hospitals, func(n float64) bool { return n > 0 }))
 }

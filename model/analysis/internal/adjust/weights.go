@@ -32,6 +32,7 @@ func readWeighting(o *rcall.Options) *weighting {
 		o.Err = err
 	case err == nil && given.Range[0] < 0 && given.Range[1] > 0 && o.FindDerived(given.Name) != nil:
 		given.Range[0] = 0 // a negative result, as of successes + (size - successes), counts as missing
+		// signed leads to a note about negative weights. With cbind(…) the weights are the trials, which the user did not write.
 		signed = o.Args[0].Find(func(e formula.Expr) bool { return rcall.IsCall(e, "cbind") }) == nil
 	case err == nil && given.Range[0] < 0:
 		o.Fail(v, "%s can be negative in the dictionary, and a weight cannot", given.Name)

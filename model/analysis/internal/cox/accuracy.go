@@ -22,7 +22,8 @@ const maxError = 0.5
 // linearly beyond h = 1.
 func lostShare(hazard float64) float64 { return hazard * min(1, hazard) / 12 }
 
-// averageError returns the likely error if all patients had the average hazard. It refuses few patients of whom most have the event.
+// averageError returns the likely error, in standard errors, if all patients had the average hazard. It is large in a small study in which
+// most patients have the event, since each interval then has a high cumulative hazard.
 func (p Piecewise) averageError(state engine.State, terms []result.Term) float64 {
 	if p.exact || p.pooledTable().OnCalendar(state) {
 		return 0
@@ -51,6 +52,7 @@ func patientsError(state engine.State, terms []result.Term) (largest float64) {
 	}
 
 	for j, t := range terms {
+		// These are the two losses of lossStep. As in averageError, a random error is added to a shrinkage in proportion to the estimate.
 		order, pull := state[keyLosses][2*j], state[keyLosses][2*j+1]
 		if likely := 2*math.Sqrt(order) + math.Abs(float64(t.Statistic))*(order+pull)/6; likely > largest { // NaN without an estimate
 			largest = likely
@@ -66,6 +68,7 @@ const maxPatientLoss = 0.5
 // is that of the unknown order. The second is the square of the events that a patient is expected to have before the actual one, in its
 // interval: a patient who should have had it far earlier pulls the estimate down, whereas the partial likelihood sees only the order.
 func (p Piecewise) lossStep(state engine.State) engine.Step {
+	// The losses are summed once, if there are estimates. A study that an earlier release began lacks keyChecksError, and has no such sum.
 	if state[keyChecksError] == nil || state[keyLosses] != nil || !fit.HasEstimates(state) || p.diverges(state) != "" {
 		return engine.Step{}
 	}

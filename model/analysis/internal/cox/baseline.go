@@ -51,6 +51,7 @@ func (p Piecewise) isInstant(state engine.State, t result.Period) bool {
 // hazard returns the cumulative hazard of the modelled cause in a period. As in Efron's method, a patient with an event is at risk
 // of half of the others.
 func (p Piecewise) hazard(state engine.State, t result.Period) float64 {
+	// Spread over a period, events of every cause shorten the exposure. At one instant only the ties of the modelled cause do.
 	leaving := t.Events()
 	if p.isInstant(state, t) {
 		leaving = p.events(t)
@@ -67,6 +68,7 @@ func tiedWith(events float64, part survival.Part) float64 {
 // proportion to their exits.
 func (p Piecewise) baseline(state engine.State) baselineHazard {
 	before := -p.pooledTable().Width(state) // there can be events at time 0
+	// The curves begin one step before time 0, without any hazard, and with the censoring curve at 1.
 	b := baselineHazard{[]float64{before}, []float64{0}, []float64{0}, []float64{1}, []float64{0}}
 
 	// Before each period: survival free of any event, the cumulative incidence of the modelled cause, and the censoring curve.
@@ -80,6 +82,7 @@ func (p Piecewise) baseline(state engine.State) baselineHazard {
 		incidence += surviving * events / t.Exposed
 		surviving *= 1 - t.Events()/t.Exposed
 
+		// observed is the number at risk of censoring. Half of a period's events precede the average censoring, and at one instant all do.
 		observed, lost := t.AtRisk-t.Events()/2, 0. // the fall of the censoring curve
 		if instant {
 			observed = t.AtRisk - t.Events()
@@ -161,6 +164,7 @@ func (p Piecewise) fittedBaseline(state engine.State, terms []result.Term) *fitt
 	all := p.pooledTable().Periods(p.timePoints(state), 0)
 	last := all[len(all)-1]
 	add(last.Time)
+	// Reach is 0 in a study of a release up to 0.4.0, whose table does not say how far enough patients were followed.
 	if b.Followed = p.exact || last.Timing.Reach != 0; b.Followed {
 		b.Competing = p.competing
 	}

@@ -101,6 +101,7 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 	case o.Err != nil:
 		return nil, o.Err
 	case len(p.Design.Columns) == 0 && !(o.LikelihoodOnly && p.Design.ByHospital):
+		// A stratified model without columns is allowed as the null model of a likelihood ratio test.
 		return nil, right.Errorf("besides strata(hospital) there is nothing to estimate")
 	case !p.Design.ByHospital && p.Entry != nil && (!p.exact || p.outcome != nil):
 		return nil, right.Errorf("add + strata(hospital): who is observed from a later day on can be alone in an interval of time")
@@ -244,6 +245,7 @@ func (p Model) diverges(state engine.State) string {
 			return v.Levels == nil && (v.Step == 0 || v.Range[1]-v.Range[0] > v.Step)
 		}
 		alone := len(c.Factors) == 1 && isNumber(c.Factors[0])
+		// The columns' weights come last: a Piecewise model has those of its intervals before them.
 		if alone && moving != nil && moving[len(moving)-len(p.Design.Columns)+j] == 1 {
 			return "the Cox model does not converge: " + c.Name + " orders the events, so its coefficient is infinite; " + advice
 		}
@@ -341,6 +343,7 @@ func (p Model) Result(state engine.State) result.Answer {
 
 	if sums := state[keyDiagnostics]; sums != nil {
 		g["concordance"], g["std.error.concordance"], a.Pairs = pairsOf(sums)
+		// The score test holds only at a finite optimum.
 		if state.Scalar(fit.KeyStatus) == fit.Found {
 			a.ZPH = p.zphTests(state[fit.KeyHessian], sums[pairSums:])
 		}

@@ -97,6 +97,7 @@ func (p Piecewise) eventsPerInterval(state engine.State) float64 {
 	if p.by != nil {
 		least = min(least, own/intervalsPerStratum)
 	}
+	// No disclosure rule applies to an exact table, so it gets shorter intervals where those of minEvents would be too coarse.
 	if p.pooledTable().Exact && (events < fewEvents || p.by != nil || p.Entry != nil) {
 		fewest = 1
 	}
@@ -143,6 +144,8 @@ func (p Piecewise) isDominated(state engine.State, periods []result.Period) bool
 		stay, passed := 0., 0. // the mean share of the period's hazard that a patient who exits in it is exposed to
 		for _, part := range p.parts(state, t) {
 			if p.by == nil || t.Timing.Last == num.Sum(t.Ended) {
+				// passed is the share before this part. Within it, ½ + Offset is the mean position of an exit, which is exposed to the end
+				// of its time on the grid, half a step later.
 				stay += float64(part.Share * (passed + float64(part.Share*(0.5+part.Offset+0.5/part.Times))))
 			}
 			passed += part.Share
@@ -217,6 +220,7 @@ func (p Piecewise) tieBias(state engine.State, terms []result.Term) float64 {
 	for s := range p.pooledTable().Groups() {
 		for _, t := range p.in(s).periods(state) {
 			for _, part := range p.parts(state, t) {
+				// Subtract the ties that the life table leads one to expect, on the scale of TiedHazard. The model corrects for those.
 				if !p.pooledTable().OnCalendar(state) && t.AtRisk > 1 {
 					tied -= p.events(t) * part.Share * tiedWith(p.events(t), part) / (t.AtRisk - 1)
 				}
@@ -402,6 +406,7 @@ func (p Piecewise) Step(state engine.State) engine.Step {
 	}
 
 	p.pooled = p.timePoints(state)
+	// There are no usable intervals, so nothing is fitted, and Result refuses.
 	if p.allEnds(state) == nil || state[keyCoarse] != nil {
 		return engine.Step{}
 	}

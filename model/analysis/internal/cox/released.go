@@ -31,6 +31,7 @@ func (p Piecewise) calendarPeriods(state engine.State, list []result.Period) []r
 
 // joinPeriods returns both periods as one.
 func joinPeriods(t result.Period, next result.Period) result.Period {
+	// AtRisk − Exposed is a period's actuarial correction, and the joined period has those of both.
 	both := result.Period{Time: next.Time, AtRisk: t.AtRisk, Exposed: t.Exposed + next.Exposed - next.AtRisk}
 	for i, n := range t.Ended {
 		both.Ended = append(both.Ended, n+next.Ended[i])

@@ -99,6 +99,7 @@ func (b balanced) Result(state engine.State) result.Answer {
 		v := shown.Variables[it.variable]
 		samples, line, s := shown.itemIn(state, it), result.Balance{Variable: v.Name}, design.SpanOf(v.Range[0], v.Range[1])
 		if it.level >= 0 {
+			// weightedSums scales only numbers. A level's indicator was summed as it is, so its span is the identity.
 			line.Level, s = v.Levels[it.level], design.Span{Middle: 0, Half: 1}
 		}
 

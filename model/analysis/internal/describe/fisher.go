@@ -59,6 +59,7 @@ func solveOddsRatio(f func(logRatio float64) float64) float64 {
 	case one > 0 != (least > 0):
 		return num.Brent(func(t float64) float64 { return f(math.Log(t)) }, 0, 1)
 	}
+	// The root is above 1. Its inverse is sought from the machine epsilon on, since an infinite ratio has no probabilities.
 	return 1 / num.Brent(func(t float64) float64 { return f(-math.Log(t)) }, 0x1p-52, 1)
 }
 
@@ -78,6 +79,7 @@ func fisher(n []float64) *result.OddsRatio {
 
 	last := len(p) - 1
 	estimate, low, high := 0.0, 0.0, math.Inf(1)
+	// At either end of the first cell's range the estimate, and the limit on that side, is 0 or infinite.
 	switch at {
 	case 0:
 	case last:

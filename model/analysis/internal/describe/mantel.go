@@ -30,6 +30,7 @@ func (m mantelHaenszel) Step(state engine.State) engine.Step {
 func (m mantelHaenszel) terms(rows *table.Table) []float64 {
 	n := crossed(rows, m.exposure, m.outcome)
 	all := n[0] + n[1] + n[2] + n[3]
+	// One patient says nothing about an association, and the variance would divide by 0.
 	if all < 2 {
 		return make([]float64, mantelTerms)
 	}

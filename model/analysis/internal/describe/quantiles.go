@@ -57,6 +57,7 @@ func swapped(rows *table.Table, name string) *table.Table {
 
 	slices.SortStableFunc(order, func(i, j int) int { return cmp.Compare(rows.Columns[name][i], rows.Columns[name][j]) })
 	for len(order) > 0 {
+		// The last run takes all that remain, so that none is shorter than MinRows.
 		run := order
 		if len(order) >= 2*engine.MinRows {
 			run = order[:engine.MinRows]
@@ -116,6 +117,7 @@ func (q QuantileSearch) ValueAt(r OrderStatistic, in Interval) float64 {
 		return math.NaN()
 	}
 
+	// The interval is divided evenly among its patients, and the order statistic lies in the middle of its own part.
 	share := (r.Place - in.before + 0.5) / in.Held
 	if v.Step == 0 {
 		return v.Range[0] + length*(in.First+float64(width*share))/Finest

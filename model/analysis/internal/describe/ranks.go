@@ -81,6 +81,7 @@ func (s rankBins) of(x float64) (place int, up float64) {
 	if s.single {
 		return int(max(0, min(all-1, math.Round((x-s.variable.Range[0])/s.variable.Step)))), 0.5
 	}
+	// Nextafter keeps a share of 1 in the last bin.
 	at := max(0, min(math.Nextafter(all, 0), s.share(x)*all))
 	alone := s.share(x+half)-s.share(x-half) > 1/all // no other value is in it
 	if place = int(at); alone || place == 0 || place == s.places-1 {
@@ -132,6 +133,7 @@ func (r rankTest) rankSums(state engine.State, rows *table.Table) []float64 {
 		for g := range r.Groups() {
 			for _, x := range r.patients(rows, s.variable, g) {
 				place, up := s.of(x)
+				// For up = ½ this is the midrank of the bin's patients, below + (here + 1)/2.
 				rank := (below[place] + 0.5 + up*here[place]) / below[s.places] // as a share
 				own[g] += rank
 				own[r.Groups()] += rank * rank

@@ -105,6 +105,7 @@ func table1(c rcall.Call) (*engine.Spec, error) {
 		}
 	}
 
+	// Only groups of the dictionary fall back to one overall column if one is small. Derived ones refuse the question.
 	if b.By != nil && b.By.Value == nil {
 		spec.By = b.By
 	}
@@ -170,6 +171,7 @@ func (b Table1) mergeLevels(state engine.State, v, by *table.Variable) [][]int {
 		all := b.sizes(state, engine.Level{Variable: v, Index: i})
 		switch {
 		case v.Value == nil && all.Hospitals() == 0:
+			// A level of the dictionary without patients discloses nobody, and need not be merged. A derived one may hide a few.
 			return nil
 		case by == nil:
 			return []disclosure.Size{all}
@@ -177,6 +179,7 @@ func (b Table1) mergeLevels(state engine.State, v, by *table.Variable) [][]int {
 
 		var sizes []disclosure.Size
 		for g := range by.Levels {
+			// For the same reason an empty group of the dictionary is skipped.
 			if by.Value != nil || b.sizes(state, engine.Level{Variable: by, Index: g}).Hospitals() > 0 {
 				sizes = append(sizes, b.sizes(state, engine.Level{Variable: by, Index: g}, engine.Level{Variable: v, Index: i}))
 			}
@@ -424,6 +427,7 @@ func (b Table1) addNumeric(a *result.Answer, state engine.State, variable, searc
 	v := b.Variables[variable]
 	samples, sizes := b.samples(state, variable), state[keySums][:b.Groups()]
 	all, everybody := pooledMoments(samples), num.Sum(sizes)
+	// Without groups the only sample equals the overall line, so it is skipped.
 	lines, first := append(samples[:len(samples):len(samples)], all), 0
 	if b.By == nil {
 		first = 1

@@ -57,6 +57,7 @@ func readTwoSample(c rcall.Call, option string) (*engine.Spec, error) {
 
 	t := twoSample{byRanks: option == "correct"}
 	_, given := o.Value(option)
+	// option is var.equal, which is FALSE by default, or correct, which is TRUE. Each test reads only its own field.
 	t.pooled, t.corrects = o.Flag(option), o.Flag(option) || !given
 	if o.Err != nil {
 		return nil, o.Err
@@ -69,6 +70,8 @@ func readTwoSample(c rcall.Call, option string) (*engine.Spec, error) {
 	}
 
 	t.Table1 = spec.Method.(Table1)
+	// More than two levels are accepted where some may prove empty: in a sparse category, or in one of the dictionary, which is spec.By.
+	// Result checks that two have patients.
 	if len(t.Variables) != 1 || len(t.By.Levels) > 2 && !t.sparse && spec.By == nil {
 		return nil, right.Errorf("%s compares one number in two groups, as in %s", c.Text, o.Example)
 	}
@@ -91,6 +94,7 @@ func (t twoSample) Result(state engine.State) result.Answer {
 		return result.Answer{Refused: "the test needs two groups of " + b.By.Name + " with patients: choose them with subset = …, " +
 			"or ask table1"}
 	case pooledMoments(groups).Variance < 1e-20*groups[0].Mean*groups[0].Mean || pooledMoments(groups).Variance == 0:
+		// A standard deviation below 10⁻¹⁰ of the mean is rounding error.
 		return result.Answer{Refused: b.Variables[0].Name + " is the same in all patients"}
 	case t.byRanks:
 		a.TwoSample = t.rankSum(state[keyRanks], slices.Index(all, groups[0]), groups[0].N, groups[1].N)

@@ -314,6 +314,7 @@ func readFactor(c rcall.Call, e formula.Expr) (Factor, error) {
 		}
 
 		// c.Positive lists the variables whose values outside the domain of log count as missing.
+		// The sqrt of a variable that can be negative skips this branch, and becomes a derived variable below.
 		if low := rcall.DefinedFrom(v, e.Text); v.Range[0] >= 0 || e.Text == "log" {
 			if low > v.Range[0] && !slices.Contains(c.Positive, v.Name) {
 				c.Positive = append(c.Positive, v.Name)
@@ -349,6 +350,7 @@ func (d *Design) code(term []int, terms [][]int) {
 		case own.Variable.Levels == nil:
 			codes, all = []int{asNumber}, false
 		case len(others) == 0 && d.CellMeans != nil && *d.CellMeans == f:
+			// The category that replaces the intercept is fitted with treatment contrasts, even if it is ordered: see fit.ToCellMeans.
 			codes = codes[1:]
 		case len(others) == 0 || contains(terms, others) || own.isNumberWithLevels():
 			codes, all = own.contrastCodes(), false

@@ -17,6 +17,7 @@ func (d *Design) FittedModel(scale fitted.Scale, outcome *table.Variable, terms 
 	m := &fitted.Model{Scale: scale, Outcome: OutcomeOf(outcome)}
 	add := func(column fitted.Column, estimate float64) {
 		at := slices.IndexFunc(m.Coefficients, func(c fitted.Coefficient) bool { return slices.Equal(c.Factors, column.Factors) })
+		// Contrasts expand into the same indicators several times, whose estimates add up.
 		if at < 0 {
 			m.Coefficients = append(m.Coefficients, fitted.Coefficient{Column: column, Estimate: &estimate})
 		} else {
@@ -44,6 +45,7 @@ func (d *Design) FittedModel(scale fitted.Scale, outcome *table.Variable, terms 
 	}
 
 	if d.Offset != nil {
+		// An offset is a number, which has the level −1.
 		offset := d.Offset.FittedFactor(-1)
 		m.Offset = &offset
 	}

@@ -43,6 +43,7 @@ func Scales(spans []Span, sums []float64, n float64) []Scale {
 	found := make([]Scale, len(spans))
 	for j, s := range spans {
 		found[j] = Scale{s.Middle + s.Half*sums[2*j]/n, s.Half}
+		// Below 10⁻¹³ of the range, a deviation is rounding error.
 		if spread := sums[2*j+1] / n; spread > 1e-13 {
 			found[j].Spread = s.Half * spread
 		}

@@ -96,6 +96,7 @@ func positiveOnly(cells []float64) []float64 {
 func oddsWithNoise(cells []float64, sd float64) []result.Number {
 	variance := 0.0
 	for _, x := range cells {
+		// A count within four standard deviations of 0 could be noise alone.
 		if x < 4*sd {
 			return []result.Number{engine.Undefined, engine.Undefined, engine.Undefined}
 		}
@@ -273,6 +274,7 @@ func (b noisyBaseline) Result(state engine.State) result.Answer {
 	values, sd := state[keyCounts], state.Scalar(keyNoise)
 	sizes := values[:b.Groups()]
 	n := num.Sum(sizes)
+	// As in a cross table, the noise of the total may be a tenth of it at most.
 	if n < 10*sd*math.Sqrt(float64(len(sizes))) {
 		return result.Answer{Refused: tooNoisy}
 	}
@@ -301,6 +303,7 @@ func (b noisyBaseline) Result(state engine.State) result.Answer {
 
 		var lines []describe.SampleMoments
 		for g, own := range append(groups, together) {
+			// The last line is of all patients. It adds up the groups, and with them the variances of their noise.
 			name, size, noise := "", n, sd*math.Sqrt(float64(b.Groups()))
 			if g < len(groups) {
 				name, size, noise = b.By.Levels[g], sizes[g], sd
@@ -336,6 +339,7 @@ func (b noisyBaseline) line(a *result.Answer, v *table.Variable, group string, o
 	}
 
 	mean, deviation := engine.Undefined, engine.Undefined
+	// A mean divides by the count, so it is given only if the noise is less than a tenth of that.
 	if s.N = own[0]; s.N > 10*sd {
 		within := design.SpanOf(v.Range[0], v.Range[1])
 		at := own[1] / s.N

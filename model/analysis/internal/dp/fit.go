@@ -107,6 +107,7 @@ func (f Regression) Learn(state engine.State, values []float64, sd float64) engi
 
 // spentShare returns the share of the question's budget that its sums have used so far.
 func spentShare(state engine.State) float64 {
+	// Scales without a record of what was spent are those of a fit that release 0.2.0 began.
 	if state[keySpent] == nil && state[keyScales] != nil {
 		return releasedShare
 	}
@@ -176,6 +177,7 @@ func (f Regression) minInformation(unitNoise float64) float64 {
 // MinPatients returns the number of patients below which the question is refused, whatever their values are.
 func (f Regression) MinPatients(unitNoise float64) float64 {
 	if !f.Linear {
+		// p·(1−p) is at most ¼.
 		return 4 * f.minInformation(unitNoise)
 	}
 	k := float64(f.size())
@@ -249,6 +251,7 @@ func (f Regression) refusal(state engine.State) string {
 
 	switch state.Scalar(keyRefused) {
 	case tooFewPatients:
+		// Release 0.2.0 did not store the noise, so the patients that are needed are unknown.
 		if unitNoise == 0 {
 			return tooNoisy
 		}

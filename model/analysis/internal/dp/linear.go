@@ -60,6 +60,8 @@ func (f Regression) learnClip(state engine.State, counts []float64, sd float64) 
 	// an exponential tail, and the bound is where that tail has only remaining patients left.
 	clip := binEdge(top + 1)
 	if top > 0 {
+		// The next two bins are added although noise hides them singly. The floor on the bin before keeps the ratio at 4/3 or more, and so
+		// the scale finite.
 		tail := counts[top] + max(0, num.Sum(counts[top+1:min(top+3, histogramBins)]))
 		wider := tail + max(counts[top-1], tail/3)
 		scale := (binEdge(top) - binEdge(top-1)) / (num.RoughLog(wider/tail) + 0.03) // RoughLog is up to 0.06 too small

@@ -75,6 +75,7 @@ func (f Regression) scalesSum(state engine.State) *BoundedSum {
 // learnScales stores the mean and standard deviation of each column. A variance that noise hides is replaced by the size of that
 // noise, and the sum is repeated with a narrower window.
 func (f Regression) learnScales(state engine.State, values []float64, sd float64) engine.State {
+	// Noise could make this sum's own count tiny or negative, so the earlier count bounds it from below.
 	n := max(values[0], state.Scalar(keyCount)/2)
 	blur, rest, resolved := sd/n, values[1:], true
 
@@ -91,6 +92,8 @@ func (f Regression) learnScales(state engine.State, values []float64, sd float64
 			// The noise of the mean enters its square, and that of n both.
 			floor := float64(blur * (1 + float64(2*math.Abs(mean))))
 			variance = max(variance, floor)
+			// A repetition is of no use if the variance stands out from its noise, or if windowWidth standard deviations fill the window
+			// already.
 			resolved = resolved && (variance > 2*floor || variance > 1.0/(windowWidth*windowWidth))
 		}
 		scales = append(scales, w.Middle+float64(w.Half*mean), w.Half*math.Sqrt(variance))
@@ -141,6 +144,7 @@ func (f Regression) momentsSum(state engine.State) *BoundedSum {
 func (f Regression) learnMoments(state engine.State, values []float64, sd float64) engine.State {
 	k := f.size()
 	moments := symmetric(values[k:], k, 1)
+	// The first moment is the total of the Mallows weights. The earlier count keeps noise from making it tiny or negative.
 	n := max(moments[0], state.Scalar(keyCount)/4)
 	moments[0] = n
 
@@ -151,6 +155,8 @@ func (f Regression) learnMoments(state engine.State, values []float64, sd float6
 			whitening[i] = m / (n + ridge)
 		}
 		if c := f.factor(whitening); c.Dependent == nil {
+			// A barely definite matrix would stretch some direction without bound. So its inverse has to be smaller than if all its
+			// eigenvalues were half the ridge.
 			if _, frobenius := inverseNorms(c); frobenius*ridge < 2*math.Sqrt(float64(k))*(n+ridge) {
 				break
 			}

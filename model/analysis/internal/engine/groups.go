@@ -76,6 +76,7 @@ func (g Group) has(rows *table.Table, row int) bool {
 // Count returns the number of usable patients that a group distinguishes from the others.
 func (g Group) Count(usable *table.Table) int {
 	n := g.countRows(usable)
+	// A patient with several rows counts once. Clusters are counted by their distinct values anyway.
 	if usable.Repeats && !g.Clusters {
 		return min(n, g.countPatients(usable))
 	}
@@ -140,6 +141,7 @@ func (g Group) countRows(usable *table.Table) int {
 
 	switch {
 	case g.Number == nil || g.Interval != nil && g.Interval.isInner():
+		// Between two knots every patient counts. Beyond the outer ones only unusual values do: see knots.go.
 		return len(known)
 	case g.Clusters:
 		slices.Sort(known)

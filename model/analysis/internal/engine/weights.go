@@ -34,6 +34,7 @@ type WeightedGroup struct {
 // WeightedGroups returns the groups whose weights are checked: all patients, those at each level, and those that numbers separate.
 func (spec *Spec) WeightedGroups(state State, exact bool) []WeightedGroup {
 	all := []WeightedGroup{{}}
+	// A demonstration has no disclosure rules. It needs only the largest weight of all patients, for the answer.
 	if exact {
 		return all
 	}
@@ -42,6 +43,7 @@ func (spec *Spec) WeightedGroups(state State, exact bool) []WeightedGroup {
 	for _, g := range spec.Groups {
 		switch {
 		case g.Inner && !spec.innerCounted(state):
+			// A study that an earlier release began stores its weights by index, without these groups.
 		case g.Number == nil:
 			all = append(all, WeightedGroup{Group: g})
 		case g.Interval != nil && g.Interval.isInner():

@@ -33,6 +33,7 @@ func RankingStep(s ranking.Scale, state engine.State, predict func(rows *table.T
 	}
 
 	return engine.Store(keyTenths, length, local).Then(func(state engine.State) engine.State {
+		// The counts allow no second sum, so the state records that there is no AUC.
 		if s.Length(state[keyTenths]) == 0 {
 			return state.With(KeyLots, NoLots)
 		}

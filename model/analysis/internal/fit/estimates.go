@@ -94,6 +94,7 @@ func (e Estimates) MarkSeparated(own engine.State, d *design.Design, columns []d
 	}
 
 	for j, c := range columns {
+		// A single weight before the slopes is taken as the intercept, which on the original scale also moves with each slope.
 		if first == 1 {
 			steps[0] -= float64(steps[1+j] * c.Center / c.Spread)
 		}

@@ -49,11 +49,13 @@ func (f Model) WithScales(scales []design.Scale) ScaledModel {
 	if f.Design.ThroughOrigin { // centring would put an intercept back
 		scales = slices.Clone(scales)
 		for j, s := range scales {
+			// Without centring, a column's typical size is its distance from 0 plus its spread.
 			scales[j] = design.Scale{Spread: s.Spread + math.Abs(s.Center)}
 		}
 	}
 
 	if !f.Linear {
+		// Events and counts keep their own scale, so Unit is the identity.
 		return ScaledModel{f, scales, design.Scale{Center: 0, Spread: 1}}
 	}
 	last := len(scales) - 1
@@ -116,6 +118,8 @@ func (s ScaledModel) Influences(weights []float64, rows *table.Table) iter.Seq2[
 			}
 		}
 
+		// The scores include the offsets, so WeightedRow gets 0 for them. own[0] belongs to the common intercept; where there is none, the
+		// first column overwrites it.
 		own := make([]float64, len(weights))
 		for i, score := range scores {
 			_, first, _ := s.WeightedRow(score, outcomes[i], 0, counts[i])

@@ -72,6 +72,7 @@ func DerivativesLength(k int) int { return 3 + k + cholesky.TriangleLength(k) }
 
 // Bounded returns the values of one hospital, limited to what can be encoded.
 func (d Derivatives) Bounded() []float64 {
+	// Part discards a whole contribution in which any value reaches WorstLoss. Extra only describes the fit, and must not cause that.
 	d.Extra = [2]float64{min(d.Extra[0], newton.WorstLoss/2), min(d.Extra[1], newton.WorstLoss/2)}
 	return newton.Part(d.Values())
 }

@@ -74,6 +74,7 @@ func (p profiled) ends(state engine.State) profile {
 
 	for i, c := range s.Combinations(len(own[fit.KeyWeights])) {
 		if a.Terms[i].Estimate == a.Terms[i].Estimate {
+			// The sides −1 and 1 are the lower and the upper limit.
 			ends.aims = append(ends.aims, profileTarget{c, -1}, profileTarget{c, 1})
 		}
 	}

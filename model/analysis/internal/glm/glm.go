@@ -63,6 +63,7 @@ func glm(c rcall.Call) (*engine.Spec, error) {
 	switch family := readFamily(&o); family {
 	case "binomial":
 		r.Likelihood = fit.Binomial
+		// An outcome that is not binary may be a proportion, whose weights are its numbers of trials. cbind(…) has been given such weights.
 		if r.Outcome, err = c.Event(left); err != nil && o.Has("weights") && c.IsProportion(left) {
 			r.Outcome, err = c.Proportion(left)
 			trials = true
@@ -175,6 +176,7 @@ func newSpec(f fit.Model, o rcall.Options, right formula.Expr) (*engine.Spec, er
 			x.Name, x.Low, x.High)
 	}
 
+	// A model without columns is allowed only inside another method, such as the null model of a likelihood ratio test.
 	if f.Design.ByHospital && len(f.Design.Columns) == 0 && !o.LikelihoodOnly {
 		return nil, right.Errorf("besides strata(hospital) there is nothing to estimate")
 	}

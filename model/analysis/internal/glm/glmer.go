@@ -67,6 +67,7 @@ func readMixed(c rcall.Call, instead string, read rcall.Reader, example string,
 		}
 		switch found++; {
 		case err != nil, e.Args[1].Text == "hospital":
+			// For (1 | hospital) by.by stays nil.
 		case e.Args[1].Kind == formula.Name:
 			by.by, err = c.Variable(e.Args[1])
 		case e.Args[1].Kind == formula.Operator && e.Args[1].Text == ":":
@@ -97,8 +98,10 @@ func readMixed(c rcall.Call, instead string, read rcall.Reader, example string,
 
 	if spec.Method = of(spec.Method.(Regression), by); by.by != nil {
 		spec.Needs = engine.Union(spec.Needs, []string{by.by.Name})
+		// The groups have to pass the same disclosure rule as the clusters of a sandwich.
 		spec.Groups = append(spec.Groups, (&fit.Sandwich{Cluster: by.by}).Groups()...)
 	}
+	// The intercepts' standard deviation is a parameter, too.
 	spec.Parameters++
 	return spec, nil
 }

@@ -57,6 +57,7 @@ func glmnet(c rcall.Call) (*engine.Spec, error) {
 	}
 
 	g := ridge{spec.Method.(Regression), o.Number("lambda", math.NaN(), 0, 1e6, 0)}
+	// R's default is alpha = 1, the lasso, so a call without alpha is refused, too.
 	switch alpha := o.Number("alpha", 1, 0, 1, 0); {
 	case o.Err != nil:
 		return nil, o.Err

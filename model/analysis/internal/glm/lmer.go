@@ -168,6 +168,7 @@ func (m linearMixed) solve(sum []float64, n float64) solved {
 // advance chooses the next τ by the secant method on the derivative. It bisects if the secant leaves the bracket, and grows τ at most
 // tenfold while there is no upper bound. The search starts at τ = 0: if the derivative is not negative there, the estimate is 0.
 func (m linearMixed) advance(state engine.State, sum []float64) (engine.State, error) {
+	// The first τ after 0, the relative tolerance, and the limit of steps.
 	const first, close, steps = 0.1, 1e-8, 50
 	ratio, slope := state.Scalar(keyRatio), m.solve(sum, state.Scalar(engine.KeyRows)).slope
 	next := state.With(keyProducts, slices.Clone(sum)...).With(keyBefore, ratio, slope).With(fit.KeySteps, state.Scalar(fit.KeySteps)+1)
@@ -243,6 +244,8 @@ func (m linearMixed) Result(state engine.State) result.Answer {
 
 	// The determinant is needed on the original scales, so the standardisation is undone.
 	sigma, determinant := math.Sqrt(e.Variance)*s.Unit.Spread, 0.0
+	// The factors are those of the matrix scaled to a unit diagonal, so each pivot is multiplied by its scale squared. A dependent column
+	// has no pivot.
 	for j, d := range at.factors.Scale {
 		if p := at.factors.Pivot(j); p > 0 {
 			determinant += 2*math.Log(d) + math.Log(p)
@@ -257,6 +260,7 @@ func (m linearMixed) Result(state engine.State) result.Answer {
 	if m.restricted {
 		a.Glance = map[string]result.Number{"logLik.REML": result.Number(-(deviance + determinant) / 2)}
 	} else {
+		// The two variances are parameters, too.
 		a.Glance = fit.GlanceOf(-deviance/2, n, coefficients+2)
 	}
 	a.Glance["nobs"], a.Glance["sigma"] = result.Number(n), result.Number(sigma)

@@ -56,6 +56,7 @@ func logistf(c rcall.Call) (*engine.Spec, error) {
 func (f firth) optimum(state engine.State) profile {
 	s := f.WithScales(design.Scales(f.Spans(), state[fit.KeyMoments], state.Scalar(engine.KeyRows)))
 	return profile{
+		// The zero profileTarget is the unconstrained optimum.
 		at: s.Pooled, aims: []profileTarget{{}}, start: state[keyStart],
 		penalty: func(weights []float64, second *cholesky.Factors, rows *table.Table) []float64 {
 			return f.penalty(s, weights, second, rows, state.Scalar(engine.KeyRows))
@@ -77,6 +78,7 @@ func (f firth) tests(state engine.State) profile {
 // penalty returns this hospital's share of −½ log|I|, and of its gradient −Σ h(½ − π)x. I is the summed information, π a patient's
 // fitted probability, and h = w·xᵀI⁻¹x the leverage, with w = π(1 − π).
 func (f firth) penalty(s fit.ScaledModel, weights []float64, second *cholesky.Factors, rows *table.Table, patients float64) []float64 {
+	// log|I| is the sum over the pivots, each times its scale squared, since I was scaled to a unit diagonal. A dependent column has none.
 	logarithm := 0.0
 	for j, d := range second.Scale {
 		if p := second.Pivot(j); p > 0 {

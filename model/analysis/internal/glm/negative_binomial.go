@@ -57,6 +57,7 @@ func readNegativeBinomial(c rcall.Call) (*engine.Spec, error) {
 	}
 
 	d := spec.Method.(Regression).Design
+	// θ is a parameter, too.
 	spec.Parameters++
 	spec.Method = overdispersed{
 		engine.SideBySide{{Name: "", Method: maximumLikelihood{negativeBinomial{d, outcome}, d}}, {Name: keyPoisson, Method: spec.Method}},
@@ -87,6 +88,7 @@ func (n negativeBinomial) names(engine.State) []string {
 func (n negativeBinomial) start(state engine.State) []float64 {
 	weights, patients := make([]float64, len(n.names(state))), max(state.Scalar(engine.KeyRows), 1)
 	mean, square := state[keySums][0]/patients, state[keySums][1]/patients
+	// By the method of moments θ is μ²/(variance − μ). The start is at most e³, and is 1 if the counts show no overdispersion.
 	if more := square - float64(mean*mean) - mean; more > 0 {
 		weights[0] = min(3, num.RoughLog(mean*mean/more))
 	}
@@ -101,6 +103,7 @@ func (n negativeBinomial) start(state engine.State) []float64 {
 // Extra[0] is the deviance.
 func (n negativeBinomial) loss(state engine.State, weights []float64, rows *table.Table) fit.Derivatives {
 	d, theta := fit.NewDerivatives(len(weights)), math.Exp(weights[0])
+	// x is laid out as the weights: 0 in the place of log θ, 1 for the intercept, and the columns.
 	offsets, x := n.design.Offsets(rows), make([]float64, len(weights))
 	x[1] = 1
 	for i, columns := range standardised(n.design, state, rows) {

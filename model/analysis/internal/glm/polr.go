@@ -56,7 +56,7 @@ func (o ordinal) start(state engine.State) []float64 {
 	for i, level := range num.NonEmpty(state[keySums]) {
 		if i > 0 {
 			weights[i-1] = num.RoughLog(below) - num.RoughLog(n-below)
-			if i > 1 { // RoughLog is right to 0.06
+			if i > 1 { // RoughLog is approximate, and equal thresholds would give a level the probability 0
 				weights[i-1] = max(weights[i-1], weights[i-2]+0.01)
 			}
 		}

@@ -99,6 +99,7 @@ func (r Regression) searches(state engine.State) iter.Seq2[string, fit.Objective
 func (r Regression) sums(rows *table.Table) []float64 {
 	outcomes, offsets := rows.Columns[r.Outcome.Name], r.Design.Offsets(rows)
 	if r.Linear {
+		// A linear model needs none of the four totals: its outcome is centred, and its likelihood follows from the residuals.
 		return append(make([]float64, 4), r.Moments(rows)...)
 	}
 
@@ -139,6 +140,7 @@ func (r Regression) Result(state engine.State) result.Answer {
 		e.Meat = state[fit.KeyMeat][1:]
 	}
 	e.MarkSeparated(own, r.Design, s.Columns, len(e.Names)-len(s.Columns))
+	// If all patients have the event, a logistic fit diverges and is refused for that. A Poisson fit converges, so it is refused here.
 	if r.Ratio == "risk" && state.Scalar(fit.KeyEvents) == state.Scalar(engine.KeyRows) {
 		e.Refusal = "the outcome is the same in all patients"
 	}
@@ -170,6 +172,7 @@ func (r Regression) Result(state engine.State) result.Answer {
 		fit.AddAUCAndCalibration(&a, state)
 	}
 	if r.Design.CellMeans != nil {
+		// A linear model has t intervals. For the others 0 degrees of freedom stand for the normal distribution.
 		fit.ToCellMeans(&a, r.Design, num.Indicator(r.Linear)*float64(a.Glance["df.residual"]))
 	}
 	if _, ok := a.Glance["r.squared"]; ok && r.Design.Offset != nil {

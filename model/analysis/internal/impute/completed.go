@@ -102,6 +102,7 @@ func (a ChainedEquations) start(state engine.State, rows *table.Table, secrets d
 				if a.covariates[j].levels == 0 {
 					column[row] = meanDeviation * random.NormFloat64()
 				} else {
+					// pick gives the first level the probability that the others leave.
 					column[row] = float64(pick(random, places[j].shares[1:]))
 				}
 			}
@@ -162,6 +163,7 @@ func (a ChainedEquations) completedTable(state engine.State, p *completedData, r
 // replaced returns how many patients each of so many hospitals replaces. Whichever hospital's are taken away, the others still
 // replace disclosure.FewestPatients of a group that a result shows.
 func replaced(hospitals float64) int {
+	// Each replacement involves two patients: one is left out, and one counts twice.
 	return int(math.Ceil(disclosure.FewestPatients / 2 / max(1, hospitals-1)))
 }
 

@@ -40,6 +40,7 @@ func readCovariates(c rcall.Call, spec *engine.Spec, asked formula.Expr) (items 
 	needs := spec.Needs
 	if p, ok := spec.Method.(cox.Model); ok {
 		needs = p.Design.Variables()
+		// A cumulative hazard has no declared range. Its span of 0 to 10 only scales the sums that find its centre and spread.
 		items = append(items, covariate{name: p.Event.Name, levels: 2, compute: func(rows *table.Table) []float64 {
 			return rows.Columns[p.Event.Name]
 		}}, covariate{name: "hazard", to: scalesOf[""][0], span: design.SpanOf(0, 10), compute: p.NelsonAalen})
@@ -66,6 +67,7 @@ func readCovariates(c rcall.Call, spec *engine.Spec, asked formula.Expr) (items 
 	for _, name := range needs {
 		if !slices.ContainsFunc(items, func(i covariate) bool { return i.name == name }) {
 			v, scale := c.LookUp(name), applied[name]
+			// The scale is usable only if it is defined for every value: the range is in its domain, or values outside count as missing.
 			if v.Range[0] <= 0 && !slices.Contains(c.Positive, name) && (scale == "log" || v.Range[0] < 0) {
 				scale = "" // the function is part of a derived variable
 			}

@@ -131,6 +131,7 @@ func readMice(c rcall.Call, mice formula.Expr) (m int, err error) {
 
 	mice.Args = append([]formula.Expr{{}}, mice.Args...) // options stand behind a formula
 	o := rcall.Options{Call: c.Inside(mice), Example: imputedExample}
+	// The seed is only checked here. It takes effect through the question's text: see secrets.
 	o.Number("seed", 0, 0, math.MaxUint32, 1)
 	return int(o.Number("m", defaultImputations, minImputations, maxImputations, 1)), o.Err
 }

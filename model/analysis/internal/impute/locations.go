@@ -130,6 +130,7 @@ func (a ChainedEquations) NextModel(state engine.State) *ImputationModel {
 func (a ChainedEquations) modelAt(state engine.State, step int) *ImputationModel {
 	targets := a.targets(state)
 	e := a.modelOf(state, targets[step%len(targets)])
+	// From the second sweep on, the same covariate's previous model is len(targets) steps back.
 	if e.step = step; step >= len(targets) {
 		e.before = slices.Collect(slices.Chunk(state[ModelKey(step-len(targets))], e.coefficients()))
 	}
@@ -151,8 +152,10 @@ func (a ChainedEquations) modelOf(state engine.State, target int) *ImputationMod
 				e.levels, e.shares = append(e.levels, level), append(e.shares, p.shares[level])
 			}
 		case a.covariates[i].levels == 0:
+			// A number has no level, which −1 marks. completedData holds it standardised by p.Scale already, so it enters as it is.
 			e.others = append(e.others, predictor{i, -1, design.Scale{Center: 0, Spread: 1}})
 		case len(levels) > 0:
+			// A category has an indicator for each observed level but the first, centred at that level's share.
 			for _, level := range levels[1:] {
 				e.others = append(e.others, predictor{i, level, design.Scale{Center: p.shares[level], Spread: 1}})
 			}

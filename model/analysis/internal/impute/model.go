@@ -32,7 +32,8 @@ type ImputationModel struct {
 	free   float64 // intercepts
 }
 
-// predictor is a number, or a level of a category less its share.
+// predictor is a column of the model: a number, or the indicator of a level less its share. item is the index of the covariate, level is −1
+// for a number, and place centres the column.
 type predictor struct {
 	item, level int
 	place       design.Scale
@@ -226,6 +227,7 @@ func (e *ImputationModel) center() []float64 {
 	}
 
 	for l := range e.scores() {
+		// With strata each hospital finds its own intercepts, and the common ones stay 0.
 		if e.before == nil && !e.strata {
 			at[l*e.Width()] = num.RoughLog(e.shares[1+l]) - num.RoughLog(e.shares[0])
 		}

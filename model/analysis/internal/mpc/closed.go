@@ -59,6 +59,7 @@ func (r ClosedFit) inOwnUnit(f Fitted) *Fitted {
 	times := s.Spread / r.unit()
 	f.Estimates, f.Residuals = slices.Clone(f.Estimates), f.Residuals*times*times
 	for i, j := range f.Varying {
+		// Column 0 is the intercept, which takes the centre back.
 		if f.Estimates[i] = float64(f.Estimates[i] * times); j == 0 {
 			f.Estimates[i] += s.Center / r.unit()
 		}
@@ -70,6 +71,7 @@ func (r ClosedFit) inOwnUnit(f Fitted) *Fitted {
 // outcomeScale brings the outcome of a linear model, less its offset, within ±1.
 func (r ClosedFit) outcomeScale() design.Scale {
 	s := design.SpanOf(r.Outcome.Range[0], r.Outcome.Range[1])
+	// Only an outcome that is far from 0, such as a year, is centred. Its bound then shrinks by the centre.
 	if !r.Linear || !design.FarFromZero(s) {
 		return design.Scale{Center: 0, Spread: r.unit()}
 	}
@@ -82,6 +84,7 @@ func (r ClosedFit) outcomeScale() design.Scale {
 func (r ClosedFit) combine() [][]float64 {
 	// Undo the scaling of the inputs, then their centring, and apply the scaling of the formula's columns.
 	rows := make([][]float64, 1+len(r.Design.Columns))
+	// The first span is the intercept's, whose column is 1.
 	for j, s := range append([]design.Span{{Half: 1}}, r.inputs.Spans()...) {
 		rows[j] = make([]float64, len(rows))
 		rows[j][j] = 1 / largest(s)

@@ -70,7 +70,8 @@ func (r StepwiseFit) Restart(state engine.State) engine.State {
 	return state
 }
 
-// StepsOfTwo returns the largest number of steps between two hospitals.
+// StepsOfTwo returns the largest number of steps between two hospitals. A linear model reaches its optimum in one, and a second gives the
+// variances and the goodness of fit there.
 func (r StepwiseFit) StepsOfTwo() int {
 	if r.Linear {
 		return 2
@@ -81,6 +82,7 @@ func (r StepwiseFit) StepsOfTwo() int {
 // means returns the number of events, and the rounded mean of each column.
 func (r StepwiseFit) means(rows *table.Table) []float64 {
 	x, part := r.values(rows), make([]float64, 1+len(r.spans()))
+	// The events give the common intercept of a logistic model its start. No other model needs them, so they are not revealed.
 	if !r.Linear && !r.Design.ByHospital {
 		part[0] = num.Sum(rows.Columns[r.Outcome.Name])
 	}
@@ -145,6 +147,7 @@ func roundedMean(x [][]float64, column int) float64 {
 }
 
 func (r StepwiseFit) storeMeans(state engine.State, sum []float64) (engine.State, error) {
+	// These are the two cases in which release 0.2.0 scaled differently. Result needs keyCentred to distinguish its states.
 	if r.Linear && r.Design.Offset != nil || slices.ContainsFunc(r.Design.Factors, func(f design.Factor) bool { return f.Origin != 0 }) {
 		state = state.With(keyCentred, 1)
 	}
@@ -232,6 +235,7 @@ func stepLimit(state engine.State) int {
 
 // hasConverged reports whether the last step was so short that its standard errors hold at the optimum.
 func hasConverged(state engine.State, moved float64) bool {
+	// Two hospitals have only maxStepsOfTwo steps, so the looser tolerance suffices for them.
 	return moved <= convergenceTol || engine.MinHospitals(state) == engine.BetweenTwo && moved <= lastStepTol
 }
 
@@ -293,6 +297,7 @@ func choleskyFactor(h []float64, k int) []float64 {
 // figures returns half the mean loss, and in a linear model also the outcome's mean and half its mean square.
 func (r StepwiseFit) figures(state engine.State, rows *table.Table, loss float64) []float64 {
 	n := state.Scalar(engine.KeyRows)
+	// The halving keeps each figure within ±1, as the shares require. withLosses undoes it.
 	figures := []float64{loss / n / 2}
 	if r.Linear && !r.Design.ByHospital {
 		_, outcomes, offsets := r.scaled(state).Matrix(rows, 0)
@@ -355,6 +360,7 @@ func (r StepwiseFit) WithSolution(state engine.State, s Solution, room float64) 
 
 // Result is the coefficients, and how well the model fits.
 func (r StepwiseFit) Result(state engine.State) result.Answer {
+	// Without keyCentred either an earlier release stored the state, or the design needed no centring and equals the formula's.
 	if state[keyCentred] == nil {
 		r.Design, r.released = r.formula, true
 	}
@@ -429,6 +435,7 @@ func (r StepwiseFit) withLosses(state engine.State) engine.State {
 		return state
 	}
 
+	// With a binary outcome the likelihood has no constant, and the saturated model no loss. A linear model uses neither.
 	state = state.With(fit.KeyRest, 0, 0).With(keyModelLoss, 2*figures[0]*n)
 
 	// The null loss is half the outcome's sum of squares around its mean, or the binomial loss at the overall rate. With strata, or

@@ -106,6 +106,7 @@ func (n Network) addExpectedEvents(a *result.Answer, state engine.State) {
 		if record == nil || record[0] != n.chosenRecord(state).round {
 			continue
 		}
+		// record is a round, and the events that its weights expect.
 		others, observed := state[keyClasses][0], state[keyClasses][1]
 		if min(others, observed) >= result.MinCount {
 			a.Glance["nevent.expected"], a.Glance["nevent.observed"] = result.Number(record[1]), result.Number(observed)
@@ -122,6 +123,7 @@ func addExpectedTestEvents(a *result.Answer) {
 		expected, observed, rows = expected+float64(bin.N)*float64(bin.Predicted), observed+float64(bin.Event), rows+float64(bin.N)
 	}
 
+	// The count of the rarer class has a standard deviation of about its square root.
 	if fewer := min(observed, rows-observed); fewer >= result.MinCount {
 		engine.AddNote(a, compareEvents("test", expected, observed, max(maxMiscalibration*fewer, num.Z95*math.Sqrt(fewer))))
 	}

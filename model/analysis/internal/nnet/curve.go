@@ -124,6 +124,7 @@ func (n Network) points(state engine.State) (all []curve.Point) {
 func (n Network) chosenRecord(state engine.State) roundRecord {
 	all := roundRecords(state)
 	if keepsBest(state) {
+		// The records are of consecutive rounds, but need not begin at 0: see storedCurve.
 		return all[int(state.Scalar(keyBestRound)-all[0].round)]
 	}
 	return all[len(all)-1]

@@ -56,6 +56,7 @@ func (n Network) localGradient(state engine.State, train *table.Table) []float64
 // meanGradient returns the gradient of the penalised loss for each row, given the sum of the hospitals' gradients over so many rows.
 func (n Network) meanGradient(weights, sum []float64, rows float64) []float64 {
 	gradient := slices.Clone(sum)
+	// With local steps each hospital has added its share of the penalty already.
 	if n.localSteps == 1 {
 		n.shape.AddDecay(gradient, weights, n.decay)
 	}
@@ -64,6 +65,7 @@ func (n Network) meanGradient(weights, sum []float64, rows float64) []float64 {
 
 // descend returns the state with the weights and the optimiser's moments after one step.
 func (n Network) descend(state engine.State, gradient []float64) engine.State {
+	// The optimiser counts its steps from where it last started afresh: see resumed.
 	number, config := int(state.Scalar(keyRound)-state.Scalar(keyResumed)), n.optimiser
 	if n.IsPrivate { // a rate that falls to 0 averages the noise of the last rounds
 		config.Rate *= optimiser.Schedule{Steps: n.Rounds, Cosine: true}.Factor(number)

@@ -77,6 +77,7 @@ func (n Network) evaluateRows(weights []float64, x blas64.General, outcomes []fl
 		}
 	}
 	if n.time != nil {
+		// For survival times the pairs replace what the loop has counted.
 		sums[evalNumerator], sums[evalDenominator] = concordantPairs(scores.Data, test.Columns[n.time.Name], outcomes)
 	}
 
@@ -201,6 +202,7 @@ func aucOf(glance map[string]result.Number) curve.AUC {
 
 // AccuracyAlone trains on one hospital's patients, and returns the accuracy of the chosen network on its test patients.
 func (n Network) AccuracyAlone(ctx context.Context, usable *table.Table) (share float64, ok bool) {
+	// The test patients are fixed first, since exact, which is set below, would change how they are drawn.
 	fixed := *usable
 	fixed.HeldBack, usable = n.heldBack(usable), &fixed
 	n.exact = true // nothing is revealed, so few patients may train many weights

@@ -158,6 +158,7 @@ const patientsPerWeight = 3
 
 // refusal says why there is no network, or returns "".
 func (n Network) refusal(state engine.State) string {
+	// A study that an earlier release began counted no patients. Its training rows, the first of the moments, stand in for them.
 	switch patients := cmp.Or(state.Scalar(keyPatients), state.Scalar(fit.KeyMoments)); {
 	case state[keyHidden] != nil:
 		return "too few patients for noise of this strength: allow a larger epsilon, or take fewer variables"

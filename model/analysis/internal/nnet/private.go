@@ -57,6 +57,7 @@ func (p *Private) setScales() (err error) {
 	if p.Linear {
 		second[1] = 2 * maxLoss
 	}
+	// Both kinds of test sums are scaled for the budget that they share: maxEvaluations sums of metrics, and one of risks.
 	if p.metrics, err = p.Mechanism.Metrics([][2]float64{{0, maxLoss}, second}, maxEvaluations+1); err != nil {
 		return err
 	}
@@ -124,6 +125,8 @@ func (p *Private) presenceUnit() int64 { return 2*privacy.Most*int64(p.Hospitals
 func (p *Private) attendance(word int64) (hospitals, surplus int, err error) {
 	units := (word + p.presenceUnit()/2) / p.presenceUnit()
 	count, levels := units%int64(p.Hospitals+1), units/int64(p.Hospitals+1)
+	// levels is count·(1+surplus), so it is a multiple of count, and the surplus is below count. Updates of release 0.4.0 add nothing to
+	// it.
 	if count < 1 || levels > count*count || levels > count && levels%count != 0 {
 		return 0, 0, engine.ErrBadSum
 	}
@@ -145,6 +148,7 @@ func (p *Private) withSurplus(surplus int) *Private {
 // Position returns the number, from 1, of the next sum among those that the training is charged for, and the number of hospitals in
 // the sum before it, or 0 if that is unknown.
 func (p *Private) Position(state engine.State) (number, lastSet int, err error) {
+	// The order is fixed: the scales, the rounds, the last evaluation, and the risks.
 	switch p.phase(state) {
 	case phaseScales:
 		number = 1

@@ -27,6 +27,7 @@ func (n Network) addPrivateResults(a *result.Answer, state engine.State) {
 
 	var unresolved []string
 	for _, j := range state[keyUnresolved] {
+		// The index after the last column is that of a numeric outcome.
 		unresolved = append(unresolved, append(n.Design.Names(), n.Outcome.Name)[int(j)])
 	}
 	if unresolved != nil {
@@ -42,6 +43,7 @@ func (n Network) addPrivateResults(a *result.Answer, state engine.State) {
 			"calibrate the network on other patients before you read its output as a risk.")
 	}
 
+	// These are the mean risk, the share of events and their noise. A single 0 means that the noise hid them.
 	if risks := state[keyRisks]; len(risks) == 3 {
 		a.Glance["risk.expected"], a.Glance["risk.observed"] = result.Number(risks[0]), result.Number(risks[1])
 		engine.AddNote(a, fmt.Sprintf("In the test set its mean risk is %.1f %%, and %.1f %% had the event; the noise moves "+
@@ -60,6 +62,7 @@ func (n Network) Cost(state engine.State, usable []*table.Table) string {
 	var divided []*table.Table
 	for _, rows := range usable {
 		own := *rows
+		// The split is fixed here, since the plain network would draw other test patients.
 		own.HeldBack = n.heldBack(rows)
 		divided = append(divided, &own)
 	}

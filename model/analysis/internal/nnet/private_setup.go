@@ -105,6 +105,7 @@ func (p *Private) takeSetup(state engine.State, words []int64, hospitals int) en
 
 	var classes []float64
 	for range p.countedClasses() {
+		// A class counts at least as much as its noise, since the initial biases take its logarithm.
 		classes = append(classes, max(next(), blur)*patients/classWeight)
 	}
 
@@ -112,6 +113,7 @@ func (p *Private) takeSetup(state engine.State, words []int64, hospitals int) en
 		state = state.With(keyUnresolved, unresolved...)
 	}
 	state = state.With(fit.KeyMoments, moments...).With(keyRound, 1).With(keyTrained, 0)
+	// There is no second sum to refine the noisy scales, so the standardiser that follows them is the identity.
 	state = state.With(keyMean, make([]float64, p.shape.Inputs)...).With(keySD, slices.Repeat([]float64{1}, p.shape.Inputs)...)
 	return state.With(fit.KeyWeights, p.initialWeights(standardiser(state), classes)...)
 }

@@ -12,6 +12,7 @@ import (
 func (n Network) Resumed(state engine.State) Network {
 	if n.time != nil && n.Rule.Metric == "" && state[keyBestRound] != nil {
 		n.Rule = curve.Rule{Metric: metricLoss, Least: true}
+		// The default patience applied only to a call without rounds, which the default number of rounds is taken to show.
 		if n.Rounds == defaultRounds {
 			n.Rule.Patience = defaultPatience
 		}

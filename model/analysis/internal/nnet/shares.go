@@ -51,6 +51,7 @@ func (n Network) SharedInput(state engine.State, rows *table.Table) (SharedTrain
 // sharedTask describes the training to the engine that computes on shares, whose input is a task. A numeric outcome comes scaled to
 // its range.
 func (n Network) sharedTask(state engine.State) *model.Task {
+	// The rows come from SharedInput, so the table's format and the generator only complete the task.
 	task := &model.Task{
 		Name:       "nnet",
 		MaxRows:    10_000_000,
@@ -83,6 +84,7 @@ func (n Network) sharedTask(state engine.State) *model.Task {
 // WithTrained returns the state after the training on shares. weights is nil if the training left the fixed-point range.
 func (n Network) WithTrained(state engine.State, weights []float64) engine.State {
 	if weights == nil {
+		// No round is revealed, so 0 stands for the round in which it diverged.
 		return state.With(keyDiverged, 0)
 	}
 

@@ -35,6 +35,7 @@ func (n Network) scalesStep() engine.Step {
 }
 
 func (n Network) scales(state engine.State) []design.Scale {
+	// The first stored value is the number of training rows, and the moments follow it.
 	return design.Scales(n.Spans(), state[fit.KeyMoments][1:], state.Scalar(fit.KeyMoments))
 }
 
@@ -124,6 +125,7 @@ func (n Network) initialWeights(z *model.Standardiser, classes []float64) []floa
 	}
 
 	const prior = 0.5 // Jeffreys's, which keeps the bias of an empty class finite
+	// Two classes have one output, the log-odds. More have a softmax, with the log frequency of each.
 	if len(classes) == 2 {
 		weights[n.outputBias(0)] = logarithm((classes[1] + prior) / (classes[0] + prior))
 		return weights

@@ -143,6 +143,7 @@ func (n Network) takeStep(state engine.State, sum []float64) (engine.State, erro
 // move descends along a summed gradient, which follows the counts of hospitals and rows, unless the training stops early.
 func (n Network) move(state engine.State, step []float64) engine.State {
 	hospitals, rows, gradient := step[0], step[1], step[2:]
+	// With local steps the sum is no gradient at the current weights, so it does not give their expected events.
 	if n.localSteps == 1 {
 		state = withExpectedEvents(state, rows, gradient[n.outputBias(0)])
 	}
@@ -162,6 +163,7 @@ func (n Network) move(state engine.State, step []float64) engine.State {
 // the gradients at biases of 0, and a training that now keeps its last model forgets its best one.
 func (n Network) resumed(state engine.State) engine.State {
 	taken := state.Scalar(keyRound) - 1
+	// Every step of this release stores keyLossChange, so steps without it were taken by an earlier one.
 	if taken == 0 || state[keyLossChange] != nil {
 		return state
 	}

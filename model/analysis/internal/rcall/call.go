@@ -141,6 +141,7 @@ func (c Call) CheckOrder(e formula.Expr, v *table.Variable, needed string) error
 // Numeric finds a variable that is a number.
 func (c Call) Numeric(e formula.Expr) (*table.Variable, error) {
 	v, err := c.Variable(e)
+	// A drafted dictionary has made a category of a column with two numbers. These numbers are used, as in R.
 	if err == nil && v.AsNumber {
 		return c.computed(formula.Expr{Kind: formula.Call, Text: "as.numeric", At: e.At, Args: []formula.Expr{e}})
 	}
@@ -200,6 +201,7 @@ func (c *Call) TakeSubset() (*Derivation, error) {
 		return nil, condition.Errorf("rows have no numbers across hospitals: a subset is a condition, as in subset = age >= 18; " +
 			"to choose rows, mark them in a column")
 	}
+	// A name alone, as in subset = adult, means that this logical variable is true.
 	if condition.Kind == formula.Name {
 		condition = Operator("==", condition, formula.Expr{Kind: formula.Text, Text: formula.Truth[1], At: condition.At})
 	}

@@ -55,6 +55,7 @@ func (c Call) computed(e formula.Expr) (*table.Variable, error) {
 
 	d := &Derivation{Variable: v, Reads: value.Names(), Evaluate: func(rows *table.Table) []float64 {
 		column, _ := value.Evaluate(rows.Rows, c.columns(value, rows)) // its errors do not depend on the rows
+		// slack keeps a value at an end of the range from becoming missing by rounding.
 		values, slack := slices.Clone(column.Values), 1e-9*(v.Range[1]-v.Range[0])
 		for i, x := range values {
 			if v.Levels == nil && (x < v.Range[0]-slack || x > v.Range[1]+slack) {
@@ -158,6 +159,7 @@ func (c Call) arithmetic(e formula.Expr) (value formula.Expr, err error) {
 		case IsCall(part, "as.integer", "unclass"):
 			err = cmp.Or(err, part.Errorf("%s(…) is for a category whose levels are texts: write as.numeric(…)", part.Text))
 		case IsCall(part, "as.numeric"):
+			// Multiplying by 1 makes a number of a condition, and of a category with numeric codes: see usedAsNumber.
 			return Operator("*", part.Args[0], one)
 		case IsCall(part, "log1p"):
 			part.Text, part.Args = "log", []formula.Expr{Operator("+", part.Args[0], one)}

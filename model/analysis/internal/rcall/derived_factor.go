@@ -62,6 +62,7 @@ func levelsOf(v *table.Variable, at formula.Expr) ([]string, error) {
 	}
 
 	var levels []string
+	// The 1e-9 keeps an end of the range that is a multiple of a decimal step from being lost to rounding.
 	for i := math.Ceil(v.Range[0]/v.Step - 1e-9); i <= v.Range[1]/v.Step+1e-9; i++ {
 		levels = append(levels, NumberExpr(i*v.Step, 0).Text)
 	}
@@ -163,6 +164,7 @@ func (c Call) relevel(e formula.Expr) (*table.Variable, error) {
 
 	ref := args["ref"]
 	at := slices.Index(source.Levels, ref.Text)
+	// A place is accepted only for a category of the dictionary. For a derived one, such as factor(stage), it would depend on the data.
 	if place, ok := Constant(ref); ok && c.FindDerived(source.Name) == nil {
 		at = int(place) - 1
 	} else if ok {
@@ -223,6 +225,7 @@ func (c Call) atLevel(v *table.Variable, text string, index int) []formula.Expr 
 	case d != nil && v.Levels != nil && d.Definitions != nil:
 		return d.Definitions[index : index+1]
 	case d != nil || v.Levels == nil && v.Step != math.Trunc(v.Step):
+		// A derived variable without conditions has none to give, and equality with a fraction would depend on rounding.
 		return nil
 	case v.Levels == nil:
 		return []formula.Expr{Operator("==", name, formula.Expr{Kind: formula.Number, Text: text})}

@@ -22,6 +22,7 @@ func extentOf(step float64, values ...float64) extent {
 // positive returns the part of the range in which a logarithm or a quotient exists.
 func (x extent) positive() extent {
 	if x.low <= 0 {
+		// The least positive value is one step. A continuous number has none, so its range is cut at a billionth of its upper end.
 		x.low = max(x.step, 1e-9*x.high)
 	}
 
@@ -43,6 +44,7 @@ func (c Call) setRange(v *table.Variable, e formula.Expr) error {
 	// Infer the days in one unit of the result from the ratio of the steps, or else of the ranges, and name the unit if that is within
 	// 5 % of a known one.
 	source := c.Dictionary.Find(e.Names()[0])
+	// A source without a unit of time is taken to be in days.
 	days := daysPer[source.Unit]
 	if days == 0 {
 		days = 1
@@ -66,6 +68,7 @@ func (c Call) setRange(v *table.Variable, e formula.Expr) error {
 func (c Call) extent(e formula.Expr) extent {
 	if e.Names() == nil {
 		column, _ := e.Evaluate(1, nil)
+		// A constant is a multiple of itself, so that is its step.
 		return extentOf(math.Abs(column.Values[0]), column.Values[0])
 	}
 
@@ -76,6 +79,7 @@ func (c Call) extent(e formula.Expr) extent {
 			return extent{v.Range[0], v.Range[1], v.Step}
 		}
 		if codes := NumericCodes(v); codes != nil {
+			// The step is 1 if all codes are whole numbers, and else 0.
 			return extentOf(num.Indicator(!slices.ContainsFunc(codes, func(x float64) bool { return x != math.Trunc(x) })), codes...)
 		}
 		return extent{0, 1, 1}

@@ -112,9 +112,11 @@ func (all Kinds) check(k Kind, e formula.Expr, mode string) error {
 		}
 
 		advice := "leave it out"
+		// That advice presupposes a regression's formula, and is given only where the kind takes splines with given knots.
 		if text, ok := optionAdvice[used.name]; ok && slices.Contains(allowed, optionGivenKnots) {
 			advice = text
 		}
+		// An option that plain sums do not take is not offered at all. Any other is lacking only in this mode.
 		if !slices.Contains(k.Modes[ModeSums], used.name) {
 			return used.at.Errorf("%s does not take %s: %s", k.Name, used.name, advice)
 		}

@@ -185,7 +185,7 @@ func completeName(name formula.Expr, parameters []string) formula.Expr {
 	return name
 }
 
-// optionWords are names of arguments that someone may write without a value.
+// optionWords are names of arguments that someone may write without a value. They must not be dropped as the name of a data frame.
 var optionWords = Plus(SandwichArguments, "ties", "times", "failcode", "alpha", "lambda", "hidden", "rounds", "rate", "epochs", "seed", "m")
 
 // isData reports whether an argument without a name can be a data frame.
@@ -216,6 +216,7 @@ func (r *rewriter) named(function string, a formula.Expr, kept []formula.Expr) [
 	case name == "method" && function == "coxph":
 		return append(kept, Argument("ties", value))
 	case !neutral:
+		// A neutral argument is dropped. With a value that is not listed for it, it could change the result, and is refused.
 		return append(kept, a)
 	case values != nil && (value.Args != nil || !slices.Contains(values, value.Text)):
 		r.fail(a.Args[0], "%s = %s is not offered: only %[1]s = %[3]s is", name, Deparse(value), values[0])

@@ -38,6 +38,7 @@ func leastExits(sum []float64) float64 {
 // withDerivedIntervals ends the search with one piece for each interval. Patients may exit where none was reported, so the intervals
 // leave no gaps, and any exit of the last one may be later than its end. before are the pieces of the round before.
 func (l LifeTable) withDerivedIntervals(state engine.State, pieces, before []piece) engine.State {
+	// Coarse counts can report every half as empty.
 	if len(pieces) == 0 {
 		pieces = before
 	}
@@ -48,6 +49,7 @@ func (l LifeTable) withDerivedIntervals(state engine.State, pieces, before []pie
 	var whole []piece
 	intervals := joinPieces(pieces, tailStart(pieces))
 	for i, v := range intervals {
+		// The exact exits are unknown. With minExits, intervalsOf later makes an interval of each piece.
 		p := piece{0, v.lastPiece().last, minExits}
 		if i > 0 {
 			// A single time keeps its ties if the gap before it goes to the interval before, unless that is a single time, too.

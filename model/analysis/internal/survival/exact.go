@@ -22,6 +22,7 @@ func (l LifeTable) isSparse() bool {
 func (l LifeTable) blockStep(state engine.State) engine.Step {
 	blocks, size := state[keyBlocks], int(state.Scalar(keyBlockSize))
 	if size == 0 {
+		// The search begins with one block, of a power of two, that covers the whole grid.
 		blocks, size = []float64{0}, 1<<bits.Len(uint(l.cells()))
 	}
 	if size == 1 || len(blocks) == 0 {

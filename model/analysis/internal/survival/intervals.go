@@ -18,9 +18,9 @@ import (
 
 const (
 	minExits   = disclosure.FewestPatients // in an interval, and in a piece whose positions are summed
-	minToHalve = 2 * minExits
-	minCrowd   = 4 * minExits
-	maxCuts    = 50
+	minToHalve = 2 * minExits              // exits of a piece that may be halved
+	minCrowd   = 4 * minExits              // exits at one time that get an interval of their own
+	maxCuts    = 50                        // of the time axis, each of which reveals one more count
 	// The moments of the positions in a piece of fewer than minTimes times could be solved for the exits at each time.
 	minTimes = 16
 )
@@ -268,6 +268,8 @@ func joinPieces(pieces []piece, tail int) (intervals []interval) {
 
 	switch {
 	case intervals == nil && held != nil:
+		// Fewer than minExits exits are left over. They are the only interval, count as late after a crowded time, or join the last
+		// interval.
 		return []interval{{pieces: held}}
 	case held != nil && afterCrowded():
 		intervals[len(intervals)-1].late = exitsIn(held)

@@ -75,6 +75,8 @@ func (l LifeTable) exitCells(rows *table.Table) []int {
 
 // entryCell returns the place of an entry. The patient is at risk from the next time on.
 func (l LifeTable) entryCell(time float64) int {
+	// On the exits' own grid an entry between two times belongs to the earlier; 1e-6 allows for the rounding of decimals. On the fine grid
+	// of a continuous time it is rounded as the exits are.
 	if l.step() == l.Exit.Step {
 		return int(math.Floor(time/l.step() + 1e-6))
 	}
@@ -316,6 +318,7 @@ func (l LifeTable) FailureCurve(state engine.State) func(time float64) float64 {
 		for _, p := range PartsAt(moments, t.Time) {
 			if t.Timing.Step > 0 { // a point in the middle gives the exits their mean position
 				times = append(times, p.From, (p.From+p.To)/2)
+				// A line through (0, 0), (½, m) and (1, 1) is a distribution function with the mean ¾ − m/2, which is to be ½ + Offset.
 				shares = append(shares, failed, failed+rise*p.Share*max(0, min(1, 0.5-2*p.Offset)))
 			}
 			failed += rise * p.Share
@@ -326,6 +329,7 @@ func (l LifeTable) FailureCurve(state engine.State) func(time float64) float64 {
 	if l.Exact {
 		return func(time float64) float64 { return CurveBefore(times, shares, time, true) }
 	}
+	// A linear curve has no jump at the time itself, so "just before" is one step earlier.
 	return func(time float64) float64 { return CurveBefore(times, shares, time-l.step(), false) }
 }
 

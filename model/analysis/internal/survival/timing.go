@@ -142,6 +142,7 @@ func (m TimePoint) isUneven() bool {
 	}
 
 	offset, square := m.positions()
+	// The mean square may be off by 2.5 standard errors.
 	return math.Abs(offset) > 1./6 || math.Abs(square-uniformSquare(m.times)) > 2.5*math.Sqrt(1/(180*m.exits))
 }
 
