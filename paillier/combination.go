@@ -104,6 +104,8 @@ func (e *Encryptor) Multiply(random io.Reader, c *Ciphertexts, rows [][]SecretTe
 	}
 
 	m := e.key.modulus
+	// Each sum starts as a fresh encryption of 0, which rerandomises it. As in CombineVarTime, each pass takes one term of every row.
+	// Factors are padded to one length, and a row without a term gets the factor 0.
 	sum := e.table.exp(exponents)
 	for at := range longest {
 		bases, factors := m.repeatOne(len(rows)), make([][]byte, len(rows))

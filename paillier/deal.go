@@ -56,6 +56,7 @@ func dealPolynomial(key *PublicKey, z *integers, coefficients []*bigmod.Nat, the
 		}
 		encoded := z.bytes(value)
 		shares[i] = &KeyShare{holder: i + 1, value: encoded[len(encoded)-shareBits/8:]}
+		// Holder i's verification value is V^(n!·f(i)), against which its partial decryptions are proved.
 		exponents[i] = mulSmall(shares[i].value, factorial(n))
 	}
 
@@ -75,6 +76,7 @@ func dealPolynomial(key *PublicKey, z *integers, coefficients []*bigmod.Nat, the
 
 // drawSecret returns n!·β·φ(N).
 func drawSecret(random io.Reader, key *PrivateKey, z *integers, n int) (*bigmod.Nat, error) {
+	// The 16 extra bytes make the bias of the reduction modulo N negligible.
 	wide, err := read(random, key.public.size+16)
 	if err != nil {
 		return nil, err

@@ -34,6 +34,7 @@ func (t transcript) number(v int) { t.field(binary.BigEndian.AppendUint64(nil, u
 func (t transcript) batch(m *modulus, b batch) {
 	t.length(b.len() * m.size)
 	var buffer []byte
+	// Encoding 64 residues at a time bounds the buffer, and does not affect the hash.
 	for i := 0; i < b.len(); i += 64 {
 		buffer = m.appendTo(buffer[:0], b, i, min(i+64, b.len()))
 		t.write(buffer)

@@ -33,6 +33,7 @@ func (z *integers) fromBig(v *big.Int) *bigmod.Nat { return z.from(v.Bytes()) }
 
 // mulAdd returns a·b + c without modifying its arguments.
 func (z *integers) mulAdd(a, b, c *bigmod.Nat) *bigmod.Nat {
+	// bigmod computes in place, so a is copied first.
 	return z.from(z.bytes(a)).Mul(b, z.modulus).Add(c, z.modulus)
 }
 

@@ -127,6 +127,7 @@ func (k *ThresholdKey) checkPolynomial() error {
 
 		difference := left.Sub(left, right)
 		if x == 0 {
+			// φ(N) is a multiple of the order of V modulo N, but not modulo N², so this equation holds only modulo N.
 			difference.Mod(difference, k.n)
 		}
 		if difference.Sign() != 0 {

@@ -69,6 +69,7 @@ func (e *Encryptor) ProvePlaintexts(random io.Reader, c *Ciphertexts, w *Witness
 	// Commit to two masks. They are derived from the statement and the witness as well as the seed, so a repeated seed does not repeat
 	// them in a different proof.
 	nonce := newTranscript("plaintext proof nonce", seed, statement, message.Bytes(n), z.bytes(exponent))
+	// The first mask takes 16 bytes more than N, which makes the bias of its reduction negligible.
 	wide := nonce.expand(e.key.size + 16 + e.nonceBits()/8)
 	maskMessage := reduced(wide[:e.key.size+16], n)
 	maskExponent := wide[e.key.size+16:]

@@ -54,6 +54,7 @@ func blumPrime(random io.Reader, bits int) (*big.Int, error) {
 		if err != nil {
 			return nil, err
 		}
+		// The two top bits give the product its full length, and the two low bits make the candidate 3 mod 4.
 		candidate[0] |= 0xc0
 		candidate[len(candidate)-1] |= 3
 		if p := new(big.Int).SetBytes(candidate); p.ProbablyPrime(32) {

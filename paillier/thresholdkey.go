@@ -42,6 +42,7 @@ func newThresholdKey(key *PublicKey, n, k, shareBits int, theta *big.Int, verifi
 
 // verificationBase returns V = H(N)² mod N², a square that no party can choose.
 func verificationBase(key *PublicKey) batch {
+	// The hash is 16 bytes longer than N², which makes the bias of the reduction negligible.
 	wide := newTranscript("verification base", key.nBytes()).expand(2*key.size + 16)
 	v := new(big.Int).SetBytes(wide)
 	v.Mul(v, v)
@@ -96,6 +97,8 @@ func (k *ThresholdKey) Encode() []byte {
 // DecodeThresholdKey decodes the output of Encode, and checks N as NewPublicKey does. It cannot check that the shares decrypt; the
 // holders verify that by a trial decryption.
 func DecodeThresholdKey(data []byte, minBits int) (*ThresholdKey, error) {
+	// The longest encoding: the length of N, then N and θ, a verification value of twice that size for each holder, and the four bytes
+	// of n, k and the length of a share.
 	if len(data) > 2+MaxBits/8*(2+2*MaxHolders)+4 {
 		return nil, fmt.Errorf("open threshold key: %d bytes are too many", len(data))
 	}

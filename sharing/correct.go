@@ -29,6 +29,7 @@ func Correct(xs []int, ys []Element, k int) (agrees []bool, count int, err error
 		}
 	}
 
+	// With more than (m−k)/2 points off the polynomial, another one might fit as well.
 	if 2*(m-count) > m-k {
 		clear(agrees)
 		return agrees, 0, nil

@@ -34,6 +34,7 @@ func NewExpander(seed [SeedSize]byte, stream uint64) *Expander {
 	var iv [aes.BlockSize]byte
 	binary.BigEndian.PutUint64(iv[:], stream)
 	x := &Expander{keystream: cipher.NewCTR(block, iv[:])}
+	// The buffer counts as used up, so that the first Fill generates it.
 	x.used = len(x.buffer)
 	return x
 }

@@ -41,7 +41,8 @@ func NewDealer(n, k, l, behind int) (*Dealer, error) {
 // party returns the index, from 0, of the i-th party after the offset.
 func (d *Dealer) party(i int) int { return (d.offset + i) % d.n }
 
-// Seeded reports whether NewDealer(n, k, l, behind) draws the shares of party x at random.
+// Seeded reports whether NewDealer(n, k, l, behind) draws the shares of party x at random: whether x is among the first k−l in
+// the cyclic order that starts after party behind.
 func Seeded(n, k, l, behind, x int) bool { return (x-1-behind%n+n)%n < k-l }
 
 // Extend computes the shares of the parties that are not seeded. shares has a block for every party, and those of the seeded

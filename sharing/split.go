@@ -21,6 +21,7 @@ func Split(random io.Reader, secrets []int64, n, k int) ([]Share, error) {
 	if k < 2 {
 		return nil, fmt.Errorf("split: a threshold of %d would make every share the secret itself; it is at least 2", k)
 	}
+	// One secret for each polynomial. The parties that follow party n, cyclically, are 1 to k−1, and get the random shares.
 	dealer, err := NewDealer(n, k, 1, n)
 	if err != nil {
 		return nil, fmt.Errorf("split: %w", err)

@@ -15,7 +15,7 @@ type Channel struct {
 	outbox  []Message
 	awaited int
 	depth   int
-	wait    func(party int) bool
+	wait    func(party int) bool // suspends the program until that party's next message; false after Machine.Stop
 	stopped bool
 }
 
@@ -50,6 +50,7 @@ func (c *Channel) Receive(party int) ([]byte, error) {
 	}
 
 	m := c.inbox[party][0]
+	// Clear the entry, or the slice's array would keep the body alive.
 	c.inbox[party][0] = Message{}
 	c.inbox[party] = c.inbox[party][1:]
 	c.depth = max(c.depth, m.Depth)

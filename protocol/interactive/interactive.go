@@ -45,6 +45,7 @@ func New(self, parties int, program Program) (*Machine, error) {
 	}
 
 	m := &Machine{channel: &Channel{self: self, parties: parties, inbox: make([][]Message, parties+1)}}
+	// iter.Pull runs the program as a coroutine. Channel.Receive suspends it by yielding the party that it waits for.
 	m.resume, m.stop = iter.Pull(func(yield func(int) bool) {
 		m.channel.wait = yield
 		m.err = program(m.channel)

@@ -62,6 +62,7 @@ func (b *batch) matchesSeeds(all []*seeds, chosen int) bool {
 			q.Add(q, own.q)
 		}
 
+		// b.step is the product of the sieved primes, none of which divides N if the sieve was run honestly.
 		if new(big.Int).Mul(p, q).Cmp(n) != 0 || new(big.Int).GCD(nil, nil, n, b.step).Cmp(one) != 0 {
 			return false
 		}

@@ -69,6 +69,7 @@ func (c *ceremony) run() error {
 	}
 
 	if !made {
+		// A key or a candidate that not all parties hold is useless, and is made again.
 		c.state.Made = nil
 		if !found {
 			if err := c.search(); err != nil {

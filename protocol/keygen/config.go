@@ -121,6 +121,7 @@ func (f *Found) check(l *layout) error {
 		return nil
 	}
 
+	// A candidate has a seed of its own, and for each group of the sieve one for p and one for q (see seedIndexes).
 	seeds := 1 + 2*len(l.groups)
 	lists := append([][][]byte{f.Seeds}, f.Hashes...)
 	valid := f.Batch >= 0 && f.modulus().BitLen() == l.bits && len(f.Hashes) == l.parties

@@ -103,6 +103,7 @@ func (l *layout) chooseSievePrimes() {
 		m := new(big.Int).SetUint64(word)
 		l.step.Mul(l.step, m)
 		ring := newWordRing(word)
+		// A candidate needs two units modulo the group's product, one for p and one for q.
 		g := group{
 			ring:     ring,
 			product:  m,

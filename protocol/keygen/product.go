@@ -169,6 +169,7 @@ func (b *batch) openProduct(shares []*big.Int) (*big.Int, status) {
 		return new(big.Int), divisible
 	}
 
+	// One gcd with the product of all small primes does the trial division.
 	if new(big.Int).GCD(nil, nil, n, new(big.Int).Mod(b.primes, n)).Cmp(one) != 0 {
 		return n, divisible
 	}

@@ -18,6 +18,7 @@ type bigRing struct {
 // newBigRing rounds bits up to a multiple of 64.
 func newBigRing(bits int) bigRing {
 	bits = (bits + 63) / 64 * 64
+	// The primes that divide 16!.
 	small := big.NewInt(2 * 3 * 5 * 7 * 11 * 13)
 	for c := int64(1); ; c++ {
 		m := new(big.Int).Lsh(big.NewInt(1), uint(bits))

@@ -58,6 +58,7 @@ func (s *stream) below(n *big.Int) *big.Int {
 	size := (n.BitLen() + 7) / 8
 	for {
 		b := s.bytes(size)
+		// Clear the bits above the length of n, so that at least half of the draws are accepted.
 		b[0] &= byte(1<<(8-(8*size-n.BitLen())) - 1)
 		if v := new(big.Int).SetBytes(b); v.Cmp(n) < 0 {
 			return v

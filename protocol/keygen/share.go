@@ -39,6 +39,7 @@ func (s *sharing) draw(root []byte, party int, own summands) dealing {
 	if party == s.leader {
 		phi.Sub(new(big.Int).Add(s.n, one), phi)
 	} else {
+		// The negative summand is represented modulo the ring's m.
 		phi.Sub(s.thetaRing.m, phi)
 	}
 

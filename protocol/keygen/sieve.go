@@ -171,6 +171,7 @@ func (b *batch) sieve() error {
 		if len(commitments[party]) != len(own) {
 			return &CheatError{party, b.net.step, "a commitment of another length"}
 		}
+		// Honest commitments differ, because the seeds are derived from the party's number. An equal one is a copy.
 		if i := slices.IndexFunc(commitments[1:party], func(c []byte) bool { return string(c) == string(commitments[party]) }); i >= 0 {
 			return &CheatError{party, b.net.step, fmt.Sprintf("it commits to what party %d has committed to", i+1)}
 		}

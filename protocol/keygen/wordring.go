@@ -48,6 +48,7 @@ func (r wordRing) add(a, b uint64) uint64 {
 
 // draw returns an element from 16 bytes of s, within statistical distance 2⁻⁶⁰ of uniform.
 func (r wordRing) draw(s *stream) uint64 {
+	// The mask keeps hi below m, as reduce requires. Its division by 2⁶⁴ only permutes the residues.
 	hi, lo := s.word(), s.word()
 	return r.reduce(hi&r.mask, lo)
 }

@@ -301,6 +301,7 @@ func (h *hospital) verifyEvidence(e protocol.Evidence) error {
 
 	var key *scheme.PaillierKey
 	if h.sim.opt.Key != nil {
+		// Verification uses only public data, so the view of hospital 1 serves as well as any.
 		key = h.sim.opt.Key(1)
 	}
 	scheme, err := honestScheme(1, e.Description, key)

@@ -25,6 +25,7 @@ func (p partialSource) Chunk(i int) ([]byte, error) {
 // them all.
 func (s *sim) fetchChunks(h *hospital, want protocol.Want) {
 	incarnation := h.incarnation
+	// The sources are not chosen yet, so the request takes the delay of h's own link.
 	s.after(s.delay(h, h), "fetch", h.party, want.Ref.Root, func() error {
 		if h.incarnation != incarnation {
 			return nil
@@ -116,6 +117,7 @@ func (h *hospital) offerChunk(want protocol.Want, i int, to *hospital) []byte {
 	}
 
 	chunk, err := content.Chunk(i)
+	// Every chunk has want.Each bytes, except that the part's last holds the remainder.
 	last := want.Ref.Size - uint64(want.Ref.Chunks-1)*uint64(want.Each)
 	if err != nil || len(chunk) != int(want.Each) && !(i == int(want.Ref.Chunks)-1 && len(chunk) == int(last)) {
 		return nil

@@ -22,6 +22,7 @@ func standInSignature(p protocol.Party, message []byte) []byte {
 	d := sha256.New()
 	d.Write(binary.BigEndian.AppendUint16([]byte("stand-in signature"), uint16(p)))
 	d.Write(message)
+	// Zeros pad the hash at the front. The simulator identifies a message by the last 32 bytes of its signature.
 	return d.Sum(append(make([]byte, 0, protocol.SignatureSize), make([]byte, protocol.SignatureSize-sha256.Size)...))
 }
 

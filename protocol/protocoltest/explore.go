@@ -14,6 +14,8 @@ func Draw(seed uint64) Schedule {
 		return drawNarrow(seed, r)
 	}
 
+	// Two runs in three have a Byzantine hospital, and one in three has two rounds. An entry that is repeated in a list is drawn more
+	// often.
 	s := Schedule{Liars: min(r.IntN(3), 1)}
 	m := &s.Simulation
 	m.Seed, m.Rounds, m.Values = seed, 1+r.IntN(6)/4, 3+r.IntN(6)

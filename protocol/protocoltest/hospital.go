@@ -312,6 +312,7 @@ func (h *hospital) apply(e protocol.Effects) error {
 			continue
 		}
 		before, after, due := e.Split(f.Phase)
+		// In the fault's own round, wait for its phase. If that round has passed without it, inject the fault now.
 		if h.disk.round == f.Round && !due {
 			continue
 		}
@@ -403,6 +404,7 @@ func (h *hospital) observe() {
 func (h *hospital) scheduleTick(incarnation int) {
 	every := h.sim.tick()
 	if h.activeFaults[ClockSkew] {
+		// Hospitals with even numbers tick every millisecond, and the others twenty times too slowly.
 		every = []int64{1, 20 * every}[h.party%2]
 	}
 

@@ -13,6 +13,7 @@ func (h *hospital) inject(f Fault, e protocol.Effects) bool {
 	if !f.Lie() {
 		h.sim.faulty.Add(h.party)
 	}
+	// The others may be waiting at the barrier for this hospital, which may now be away.
 	if h.sim.opt.Gate {
 		h.sim.after(0, "gate", 0, [32]byte{}, h.sim.openGate)
 	}
@@ -209,6 +210,7 @@ func (s *sim) drawFaults() {
 		}
 
 		s.faulty.Add(h.party)
+		// The fault begins within 600 ms for each round and lasts up to four seconds. A kill is timed by the records saved instead.
 		at := s.random.between(0, 600*int64(s.opt.Rounds))
 		span := s.random.between(10, 4000)
 		switch kind := []string{Kill, Kill, Kill, Pause, Disconnect, Slow, Lossy, Corrupt, Duplicate, ClockSkew}[s.random.IntN(10)]; kind {

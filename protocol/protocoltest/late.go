@@ -23,6 +23,7 @@ func (s *sim) lateness(to *hospital, m protocol.Message) (late int64, inTransit 
 		return 0, false
 	}
 
+	// The end of the signature identifies the message. The draw below depends only on it, the recipient and the run's seed.
 	key := delivery{to.party, [32]byte(m.Signature[protocol.SignatureSize-32:])}
 	until, known := s.late[key]
 	if !known {

@@ -119,6 +119,7 @@ func (m Matrix) Options(c Cell, seed uint64) Options {
 	}
 
 	for i := range uint64(max(m.Liars, 1)) {
+		// The colluders are three places apart in the roster, which leaves the place after the first free for the second fault.
 		addFault(c.Kind, seed+3*i, c.Phase, 0)
 	}
 	if m.Beside != "" {

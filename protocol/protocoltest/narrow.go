@@ -9,6 +9,7 @@ import (
 // Under adverse message orders, few processes and few faults expose most bugs of a consensus protocol (Winter et al., "Randomized
 // Testing of Byzantine Fault Tolerant Algorithms", OOPSLA 2023), and such a run costs a tenth as much.
 func drawNarrow(seed uint64, r *random) Schedule {
+	// Three runs in four have a Byzantine hospital. Below, an entry that is repeated in a list is drawn more often.
 	s := Schedule{Hospitals: 4, Liars: min(r.IntN(4), 1)}
 	m := &s.Simulation
 	m.Seed, m.Rounds, m.Values, m.RestartAfter = seed, 1, 3, r.between(5, noticeAfter/2)

@@ -155,6 +155,7 @@ func (s *sim) send(from, to *hospital, m protocol.Message) {
 		return
 	}
 
+	// The end of the signature identifies the message in the trace; the start of a fake signature is zeros (standInSignature).
 	id := [32]byte(m.Signature[protocol.SignatureSize-32:])
 	s.after(max(s.transmit(from, m.Size())+s.delay(from, to)+s.adversarialDelay(to, m), late), "message", to.party, id,
 		func() error { return to.deliver(protocol.Received{Message: m}) })
@@ -213,6 +214,7 @@ func (s *sim) fetch(h *hospital, want protocol.Want) {
 	}
 
 	incarnation := h.incarnation
+	// The source is not chosen yet, so the request takes the delay of h's own link.
 	s.after(s.delay(h, h), "fetch", h.party, want.Ref.Root, func() error {
 		if h.incarnation != incarnation {
 			return nil

@@ -22,6 +22,7 @@ func (h *hospital) conclude(o protocol.Outcome) error {
 		return h.nextRound(o.Set, h.sim.tries[h.disk.state]+1)
 	}
 
+	// The invariants concern honest hospitals only, so a Byzantine one's sum is not checked.
 	if h.sim.byzantine().Has(h.party) {
 		h.note(Note{What: Summed, Outcome: &o})
 		return h.nextRound(o.Hash, 0)
@@ -121,6 +122,7 @@ func (s *sim) recordPost(m protocol.Message) {
 // recordFirstPost records when hospital p first committed in a round or, for p = 0, when the first deal was revealed.
 func (s *sim) recordFirstPost(round uint64, p protocol.Party) {
 	if key := [2]uint64{round, uint64(p)}; s.firstPostAt[key] == 0 {
+		// Offset by one, since 0 means not yet.
 		s.firstPostAt[key] = s.now + 1
 	}
 }

@@ -268,6 +268,7 @@ func (s *sim) loop() error {
 
 		e := heap.Pop(&s.queue).(*event)
 		s.now = e.at
+		// Give up after a long time without progress, but not before a stalled round has had time to end and be retried.
 		if s.now-max(s.progress, s.healsAt) > max(stallAfter, 2*s.stall) || s.now > s.maxTime() {
 			return nil
 		}

@@ -99,6 +99,7 @@ func (s *standIn) proof(what string, from protocol.Party, part protocol.Chunks, 
 	for _, chunk := range part {
 		d.Write(chunk)
 	}
+	// The padding stands for the bulk of a real proof.
 	return append(d.Sum(nil), make([]byte, 4*ciphertextSize)...)
 }
 

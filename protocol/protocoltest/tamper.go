@@ -41,6 +41,7 @@ func (s *sim) censor(h *hospital, m protocol.Message) protocol.Message {
 func (s *sim) malformed(h, to *hospital, m protocol.Message) []protocol.Message {
 	// The choice depends only on the seed and the message, so it is the same for every recipient and every retransmission.
 	pick := newRandom(s.opt.Seed, 1<<40|binary.BigEndian.Uint64(m.Signature[protocol.SignatureSize-8:])).Uint64()
+	// Separate bits of pick decide whether to corrupt (three messages in four), which corruption to use, and how to send it.
 	if pick%4 == 0 {
 		return []protocol.Message{m}
 	}
@@ -92,11 +93,12 @@ func (s *sim) equivocate(h *hospital, m protocol.Message) []protocol.Message {
 	if !known {
 		pick := newRandom(s.opt.Seed, uint64(h.party)<<32|uint64(m.Slot.Phase)<<24|uint64(m.Slot.View)<<8|uint64(m.Slot.Step)).Uint64()
 		var vote protocol.Hash // for another set that was proposed, or for none
+		// With several proposals the forged vote is for the latest. With one, a bit of pick chooses between it and nil.
 		if sets := s.adversary.proposed[viewKey(m)]; len(sets) > 1 || pick&64 > 0 && len(sets) > 0 {
 			vote = sets[len(sets)-1]
 		}
 
-		if pick&(7<<20) != 0 { // else it stays silent
+		if pick&(7<<20) != 0 { // one time in eight it stays silent
 			if forged, ok := protocol.Forge(m, h.session.Round().Described(), h.signer(), pick, vote); ok {
 				other = &forged
 				s.observeProposal(forged)

@@ -22,6 +22,7 @@ func TestKeys(bits int, t protocol.Thresholds) ([]*scheme.PaillierKey, error) {
 
 	keys := make([]*scheme.PaillierKey, t.Parties+1)
 	for party := range keys {
+		// The copies share one Encryptor, whose table is expensive to compute.
 		key := *first
 		if party >= 1 && party <= len(shares) {
 			key.Share = shares[party-1]

@@ -32,6 +32,8 @@ func newCombination(rows [][]float64) combination {
 // apply returns the product of the matrix and s. The matrix gets as many fractional bits as fit beside those of s.
 func (c combination) apply(e *Engine, s *Secret) *Product {
 	size := len(c.scales)
+	// The rows have an L1 norm of 1, so the product is bounded like s, plus 1 % for their rounding. Its integer part takes Ilogb + 1
+	// bits, and two more are spare.
 	bits := min(combinationBits, e.magnitude-s.Bits-math.Ilogb(s.Reach)-3)
 
 	return e.MatMul(e.Constant(size, size, bits, c.values), s).bounded(1.01 * s.Reach)

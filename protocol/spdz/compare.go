@@ -142,6 +142,7 @@ func (e *Engine) flatten(list []*Secret) (*Secret, int) {
 	all := &Secret{Cols: 1}
 	for _, s := range list {
 		if s.Reach > 0 {
+			// Ilogb + 1 integer bits, the fractional bits, and the sign bit.
 			width = max(width, math.Ilogb(s.Reach)+2+s.Bits)
 		}
 		all.share = append(all.share, s.share...)
@@ -174,6 +175,7 @@ func (e *Engine) signBits(x *Secret, width int) (bitShare, error) {
 		return nil, err
 	}
 
+	// The offset makes x + r non-negative, so that the field element has the bits of the integer.
 	offset := wide.PowerOfTwo(e.magnitude) // 0 mod 2^width
 	for i := range m {
 		m[i] = wide.Add(m[i], offset)
@@ -242,8 +244,9 @@ func (e *Engine) negativeClear(s *Secret) *Secret {
 		if v < 0 {
 			r.share[i] = wide.FromInt(1)
 		}
+		// s.err bounds the distance from the value on shares. If zero lies within that distance, the result can be off by 1.
 		if s.err != nil && math.Abs(v) <= s.err[i] {
-			r.err[i] = 1 // on shares the sign may differ
+			r.err[i] = 1
 		}
 	}
 	return r

@@ -14,6 +14,7 @@ func (e *Engine) signArithmetic(x *Secret, width int) (*Secret, error) {
 	}
 
 	count := x.Len()
+	// Each comparison takes width shared random bits. They come in words of 64, so each bit position is padded to whole words.
 	padded := (count + 63) / 64 * 64
 	c, err := e.takeDaBits(padded / 64 * width)
 	if err != nil {
@@ -40,6 +41,7 @@ func (e *Engine) signArithmetic(x *Secret, width int) (*Secret, error) {
 		return nil, err
 	}
 	for i := range m {
+		// This makes x + r non-negative, so that the field element has the bits of the integer. It does not change the low width bits.
 		m[i] = wide.Add(m[i], wide.PowerOfTwo(e.magnitude))
 	}
 
@@ -115,6 +117,7 @@ func bitOf(v wide.Element, p int) uint64 {
 
 // openAnyNonZero reveals whether any of the numbers is non-zero, by opening their inner product with a secret random vector.
 func (e *Engine) openAnyNonZero(numbers *Secret) (bool, error) {
+	// A bound of 0 marks arbitrary field elements, whose product is not truncated.
 	numbers = numbers.Within(0)
 	random, err := e.randomSecret(numbers.Rows)
 	if err != nil {

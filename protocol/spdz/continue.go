@@ -157,6 +157,8 @@ func (e *Engine) Continue(kept ...*Checkpoint) (*Continued, error) {
 func latestCommon(all [][]checkpointID) (chosen, before []int) {
 	latest := checkpointID{epoch: -1}
 	for _, m := range all[1] {
+		// Parties count from 1, so entry 0 is a placeholder. A common checkpoint is also one of party 1, whose list gives the
+		// candidates.
 		indexes, parties := []int{0}, []int{0}
 		for _, list := range all[1:] {
 			i := slices.IndexFunc(list, func(o checkpointID) bool {

@@ -162,6 +162,8 @@ func newEngine(n, self int, cfg Config) (*Engine, error) {
 
 	// A k-bit value plus C masks of k+κ bits must not wrap around the field: 2^(k+1) + C·2^(k+κ) < 2^127.
 	e.magnitude = wide.Bits - 1 - cfg.Hiding - bits.Len(uint(len(e.sets)-1))
+	// κ = 40 is the customary minimum of statistical security. A product has twice the fractional bits, and 8 are left for its integer
+	// part.
 	if cfg.Fraction < 1 || cfg.Hiding < 40 || e.magnitude < 2*cfg.Fraction+8 {
 		return nil, fmt.Errorf("%d fraction bits, hidden by %d: numbers have %d bits, at least %d are needed",
 			cfg.Fraction, cfg.Hiding, e.magnitude, 2*cfg.Fraction+8)

@@ -120,6 +120,7 @@ func (a Activation) maxCurvature() float64 {
 	largest, third := 0.0, 0.0
 	for i := range points + 1 {
 		var second float64
+		// The grid covers t = x/Interval from −1 to 1. The bound on the third derivative is the same at every point.
 		second, third = higherDerivatives(a.Polynomial, 2*float64(i)/points-1, 1)
 		largest = max(largest, math.Abs(second))
 	}

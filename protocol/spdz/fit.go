@@ -80,6 +80,7 @@ func (e *Engine) newFitting(r Rows, largest float64) (*fitting, error) {
 
 // Logistic fits a logistic regression in about 220 rounds. No column but the intercept may be constant.
 func (e *Engine) Logistic(r Rows) (*Fit, error) {
+	// A patient's loss has the second derivative p(1−p) ≤ ¼.
 	f, err := e.newFitting(r, 0.25)
 	if err != nil {
 		return nil, err
@@ -91,6 +92,7 @@ func (e *Engine) Logistic(r Rows) (*Fit, error) {
 	for step := range fitSteps - 1 {
 		gradient, err := f.derivatives()
 		if err == nil {
+			// firstSteps was step 1, so this is step number step+2. Only the last needs an accurate inverse, which gives the variances.
 			err = f.invert(step+2 < fitSteps)
 		}
 		if err == nil {
@@ -121,6 +123,7 @@ func (f *fitting) hessianProduct(a, b *Secret) *Product {
 // never overshoot, however large the offsets are.
 func (f *fitting) firstSteps() error {
 	f.Name("derivatives")
+	// At zero weights p is ½, and the division by 2² is D = ¼.
 	list, err := f.Reduce(f.hessianProduct(f.transposed, f.columns).divPow2(2), f.gradient(f.half()))
 	if err != nil {
 		return err
@@ -214,6 +217,7 @@ func (e *Engine) squareBits(reach float64) int {
 func (f *fitting) step(gradient *Secret, bits, reach int) error {
 	f.Name("step")
 	delta := func() *Product {
+		// By Cauchy–Schwarz the step is bounded by the norm of the inverse times that of the gradient, whose entries are at most 1.1.
 		largest := 1.1 * f.inverse.Reach * math.Sqrt(float64(gradient.Rows))
 		return f.MatMul(f.inverse, gradient).bounded(largest).divPow2(f.shrink)
 	}
@@ -234,6 +238,7 @@ func (f *fitting) checkRanges(others ...*Secret) error {
 	if f.weights.Reach > math.Ldexp(1, f.boundExp) {
 		others = append(others, f.rounded.divPow2(f.boundExp))
 		f.weights, f.rounded = f.weights.Within(math.Ldexp(1, f.boundExp)), f.rounded.Within(math.Ldexp(1, f.boundExp))
+		// The last step is the difference of two weights within the bound, hence at most twice the bound.
 		f.lastStep = f.lastStep.Within(math.Ldexp(2, f.boundExp))
 	}
 	if len(others) == 0 {
@@ -268,6 +273,7 @@ func (f *fitting) revealFit(residuals *Product) (*Fit, error) {
 	}
 
 	// The diagonal of H·H⁻¹ − I must be small.
+	// The factor 4k turns the range check on [−1, 1] into a bound of 1/(4k) on each of the k entries.
 	residual := f.Scale(f.AddConstant(f.entries(list[0], diagonalOf(k)...), -1), 4*float64(k), 0)
 	coarse, err := f.reduceOne(f.asProduct(residual).Keep(f.squareBits(residual.Reach)))
 	if err != nil {

@@ -46,6 +46,7 @@ func (r *trainer) rollBack(epoch int) (int, error) {
 	if r.lastChecked.failures++; r.lastChecked.failures > maxFailures && r.prevChecked.weights != nil {
 		r.lastChecked, r.prevChecked = r.prevChecked, checkedWeights{}
 	}
+	// The pending range checks and deferred products belong to the abandoned steps.
 	r.weights, r.guarded, r.engine.deferred = r.lastChecked.weights, nil, nil
 	r.Rate /= 2
 	r.outcome.Rate = r.Rate
@@ -54,6 +55,7 @@ func (r *trainer) rollBack(epoch int) (int, error) {
 	switch {
 	case r.outcome.Halvings > maxInitialHalvings && r.lastChecked.epoch == r.First:
 		return epoch, fmt.Errorf("%w: the weights to start from are outside, or nearly so, whatever the rate", ErrOutOfRange)
+	// The rate is now below a billionth of the original, so halving again is pointless.
 	case r.outcome.Halvings > 30:
 		return epoch, ErrOutOfRange
 	}

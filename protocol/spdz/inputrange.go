@@ -68,6 +68,8 @@ func (e *Engine) PromiseRows(list ...*Secret) error {
 		flat := *s
 		flat.Rows, flat.Cols = s.Len(), 1
 		p := e.groupDots(&flat, &flat, s.Cols)
+		// p is each row's sum of squares. Dividing by a power of two above four times its bound puts honest rows below ¼, where the
+		// check against 1 always passes.
 		_, exponent := math.Frexp(p.reach)
 		exponent = max(0, exponent) + 2
 		lengths = append(lengths, p.Times(math.Ldexp(1, -exponent), exponent))
@@ -101,6 +103,7 @@ func (e *Engine) proveBits(own, ownSums []wide.Element, dealt []*Secret, sums []
 		}
 	}
 
+	// A dealer's challenges come from the transcript as it stood after that dealer's own message (see dealShares).
 	ownTranscript := e.checker.dealt[e.self]
 	ownTranscript.absorb(e.self, nil)
 	if len(proofs[e.self]) > 0 { // send before waiting for the others

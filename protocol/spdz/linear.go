@@ -29,6 +29,7 @@ func (e *Engine) MomentScale(patients int) float64 { return math.Ldexp(1, -e.row
 // Linear fits a linear regression in about 65 rounds. columns holds the indexes of the intercept and of the predictors, which must
 // not be constant.
 func (e *Engine) Linear(m Moments, columns []int) (*Fit, error) {
+	// The moments are multiplied by T, which has scaleBits fractional bits. They get the rest, but for three bits of integer part.
 	fineBits := e.magnitude - scaleBits - 3
 	squares, err := e.pooledMoments(m, append(columns[:len(columns):len(columns)], m.Size-1), fineBits)
 	if err != nil {
@@ -38,6 +39,7 @@ func (e *Engine) Linear(m Moments, columns []int) (*Fit, error) {
 	// Standardise the columns, which gives the normal equations H·w = g.
 	k := len(columns)
 	rows := Rows{Told: m.Told, Combine: m.Combine}
+	// H has k diagonal entries of at most 1.1 each, so dividing it by 2^shrink brings its trace below 1, as Invert requires.
 	f := &fitting{Engine: e, Rows: rows, scale: e.rowScale(m.Patients), shrink: int(math.Ceil(math.Log2(1.1 * float64(k))))}
 	withOutcome := e.FirstColumns(squares[0], k)
 	if f.transform, err = e.standardisingMatrix(e.FirstColumns(squares[1].Part(0, k), k).Within(1), m.Patients); err != nil {
@@ -52,6 +54,7 @@ func (e *Engine) Linear(m Moments, columns []int) (*Fit, error) {
 	// The first k rows of half are XᵀX·T, and the last is yᵀX·T.
 	gradient := e.Transpose(half.Part(k, k+1))
 	gram := func() *Product { return e.MatMul(e.Transpose(f.transform), half.Part(0, k)).bounded(1.1) }
+	// Two factors with this precision leave six bits for the integer part of their product.
 	bits := e.magnitude/2 - 3
 	list, err := e.Reduce(gram().divPow2(f.shrink).Keep(f.stepBits()), gram().Keep(bits), e.asProduct(gradient).Keep(bits))
 	if err != nil {

@@ -222,6 +222,7 @@ func (a Activation) apply(e *Engine, p *forwardPass, z *Product, withSlope bool,
 		if err != nil {
 			return nil, nil, err
 		}
+		// The derivative of ReLU is 1 − [x < 0], and its value is x times that.
 		slope = e.AddConstant(e.Negate(negative[0]), 1).Within(1)
 
 		ready()
@@ -290,6 +291,7 @@ func (p *forwardPass) checkPending(e *Engine) error {
 		return nil
 	}
 
+	// Promise is the range check. With a dishonest majority every product is expensive, so entries are checked in groups.
 	promise := e.Promise
 	if e.Dishonest {
 		promise = e.checkRangeBatched

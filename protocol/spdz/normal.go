@@ -72,6 +72,7 @@ func (e *Engine) stepBits() int { return e.magnitude/2 - factorBits*2 }
 // inverseBits returns the fractional bits of X, for a matrix with size columns.
 func (e *Engine) inverseBits(size int) int {
 	_, reach := accuracy{minEigenvalue(size), fineTolerance}.schedule()
+	// X must fit in the product X·g of Towards, where g has NormalFraction bits and the result is at most X's bound times √size.
 	return e.magnitude - e.NormalFraction() - math.Ilogb(reach[len(reach)-1]*math.Sqrt(float64(size))) - 1
 }
 
@@ -98,6 +99,7 @@ func (e *Engine) Normal(size int, factors []*Secret, own []float64, accurate boo
 
 	if e.backend != nil {
 		for i, r := range results {
+			// A Backend has computed only the lower triangle.
 			results[i] = e.mirrored(r, size)
 		}
 	}
@@ -133,6 +135,8 @@ func (e *Engine) sumOfSquares(size int, factors []*Secret, own []float64) (func(
 				all.Plus(p)
 			}
 		}
+		// No entry of a positive semi-definite matrix exceeds its trace, which honest parties keep below 1. The callers range-check the
+		// sum before they use it.
 		all.reach = 0.99
 		return all.Keep(keep)
 	}, nil
@@ -263,6 +267,7 @@ func (e *Engine) Towards(x, g, remainders *Secret) (*Secret, error) {
 	}
 	columns := e.Transpose(result)
 	rest := e.Transpose(columns.Part(1, 2))
+	// The remainders were magnified by 2^remainderBits. Moving the binary point divides that out.
 	rest.Bits += remainderBits
 	return e.Add(e.Transpose(columns.Part(0, 1)), rest), nil
 }
@@ -300,5 +305,6 @@ func (e *Engine) Refine(n *Normal, x *Secret) (refined, rest *Secret, err error)
 
 // RestLimit returns the largest residual of a valid inverse, about 10⁻³. The error of the refined inverse is its square, 10⁻⁶.
 func (e *Engine) RestLimit() float64 {
+	// 64 units of 2⁻¹⁶ are 2⁻¹⁰.
 	return math.Ldexp(64, -residualBits) + e.TruncationError(residualBits)
 }

@@ -32,6 +32,7 @@ func (e *Engine) Input(shapes []Shape, values []float64, reach float64) ([]*Secr
 
 	secrets := make([]wide.Element, len(values))
 	for i, v := range values {
+		// Negated, so that NaN is rejected too.
 		if !(math.Abs(v) <= reach) {
 			return nil, fmt.Errorf("share inputs: value %d is beyond %v", i, reach)
 		}
@@ -41,6 +42,7 @@ func (e *Engine) Input(shapes []Shape, values []float64, reach float64) ([]*Secr
 	if e.backend != nil {
 		return e.inputOnBackend(shapes, secrets, reach)
 	}
+	// Rounding to fixed point can add half a unit in the last place to the bound.
 	list, err := e.inputElements(shapes, secrets, e.Fraction, reach+math.Ldexp(0.5, -e.Fraction))
 	if err == nil && e.active() {
 		err = e.proveRanges(secrets, list)
@@ -139,6 +141,8 @@ func (e *Engine) dealShares(secrets []wide.Element, list []*Secret) error {
 
 		wide.AddTo(share, received)
 		if e.active() {
+			// Check compares the parties' hashes of all messages (view). The dealer's range proof takes its challenges from a separate
+			// hash, which covers no other dealer's message of this round (see proveBits).
 			body := wide.Append(nil, received)
 			e.checker.dealt[dealer] = before
 			e.checker.dealt[dealer].absorb(dealer, body)

@@ -164,6 +164,7 @@ func neededPowers(list [][]float64, h int) []bool {
 		for i, v := range c {
 			switch {
 			case v == 0:
+			// A short polynomial, or the low part of a long one, uses tⁱ itself. The high part uses t^h·t^(i−h).
 			case len(c) <= h+1, i < h:
 				needed[i] = true
 			default:
@@ -314,5 +315,6 @@ func factorPrecision(factor float64) int {
 	if fraction == 0.5 {
 		return max(0, 1-exponent) // a power of two
 	}
+	// The factor is below 2^exponent, so this keeps 11 significant bits.
 	return max(0, 11-exponent)
 }

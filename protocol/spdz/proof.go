@@ -51,6 +51,7 @@ const (
 // proofLength returns the number of field elements in a proof about vectors of the given length. A proof also consumes that many
 // masks: its last two elements are published unmasked, and two masks pad the vectors instead.
 func proofLength(length int) int {
+	// The count starts with the final a and b. A fold into k parts publishes 2k−2 values, and the last fold has length+1 parts.
 	published := 2
 	for length > maxFinalFold {
 		published += 2*foldParts - 2
@@ -198,6 +199,7 @@ func (f *folding) fold(parts, claimed int) {
 
 // publishProducts writes the unmasked values c(1), c(2), … into the proof.
 func (f *folding) publishProducts(parts, length int) {
+	// A faster routine for the usual fold, whose four parts define cubic polynomials.
 	if parts == 4 {
 		dots := wide.CubicDots(f.a, f.b)
 		copy(f.published, dots[:])
@@ -279,6 +281,7 @@ func (p *lagrangeTables) lagrangeAt(count int, at wide.Element) []wide.Element {
 
 // challenge derives a random evaluation point that differs from all interpolation points.
 func (e *Engine) challenge(t *transcript) wide.Element {
+	// The interpolation points of every fold are below first.
 	const first = 2*maxFinalFold + 2
 	s, _ := t.challengePair()
 	if q := e.checker.challenges; q > 0 {

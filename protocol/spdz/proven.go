@@ -90,6 +90,7 @@ func (e *Engine) newOpening(products []*Product, masks []wide.Element) *opening 
 	}
 
 	o.lambda = reuse(&e.scratch.lambda, o.count)
+	// The extra foldParts entries are room for the padding that a fold appends.
 	o.scratch = claim{a: reuse(&e.scratch.a, o.length+foldParts), b: reuse(&e.scratch.b, o.length+foldParts)}
 	o.drawBlinding()
 	return o
@@ -196,6 +197,7 @@ func (o *opening) ownShares(dst []wide.Element) {
 		part := whole[at : at+len(p.share)]
 		copy(part, p.share)
 		if p.linear != nil {
+			// p.share includes the linear summand, and so does addend, which is added below.
 			wide.SubTo(part, p.linear)
 		}
 		at += len(p.share)

@@ -35,6 +35,7 @@ func (e *Engine) checkAtMostOne(powers []*Product) error {
 	u, total := e.rangeUnits(), 0
 	for _, p := range powers {
 		total += len(p.share)
+		// Scale and truncate so that the stored integer of the result is u.one times the value.
 		p.Times(math.Ldexp(float64(u.one), -u.bits), u.bits).Keep(u.bits)
 	}
 	results, err := e.Reduce(powers...)
@@ -94,6 +95,7 @@ func (e *Engine) checkRangeBatched(list ...*Secret) error {
 	var sums, fourths []*Product
 	for _, s := range squares {
 		for _, part := range e.splitIntoGroups(s, squareGroup) {
+			// A sum of squares is checked against 2·squareGroup, so a group within [−1, 1] uses only half of the range and passes.
 			sums = append(sums, e.asProduct(e.groupSums(part, min(part.Rows, squareGroup))).
 				Times(0.5/squareGroup, factorPrecision(0.5/squareGroup)))
 		}

@@ -86,6 +86,7 @@ func (e *Engine) reduce(products []*Product) ([]*Secret, error) {
 func (e *Engine) drawMasks(masks, share []wide.Element, shift uint) {
 	width := e.magnitude + e.Hiding
 	for _, k := range e.ownSets {
+		// k.weight turns a value that the set draws into this party's Shamir share of it (see subset).
 		minus, x := wide.Neg(k.weight), k.masks
 		if shift == 0 {
 			width, x = wide.Bits, k.uniform

@@ -36,7 +36,7 @@ func (e *Engine) rowScale(patients int) int {
 }
 
 // maxRowSquares returns the largest sum of squares that PromiseRows accepts for a row of that many columns, an outcome and an
-// offset.
+// offset. The factor 8 is the slack of that check, which rounds the bound up to a power of two and allows four times that.
 func maxRowSquares(columns int) float64 { return 8 * float64(columns+2) }
 
 // RowFraction returns the number of fractional bits with which rows can be shared, so that their sums of squares fit.
@@ -224,6 +224,7 @@ const minRelativeSD = 1.0 / 256
 // inverseRoots returns 1/√v within 20 % for every v in [minRelativeSD², 1], and an underestimate for smaller v. It uses Newton's
 // iteration y ← y(3−vy²)/2, accelerated as in [accuracy.schedule] so that the smallest value grows fastest and none overshoots.
 func (e *Engine) inverseRoots(v *Secret) (*Secret, error) {
+	// fine is the number of fractional bits of a step's coefficients, and of the extra bits that y carries.
 	const fine = 4
 	y, scaled := e.Constant(v.Rows, 1, scaleBits+fine, slices.Repeat([]float64{1}, v.Rows)), v // scaled is vy²
 	for a := minRelativeSD; a < 0.8; {

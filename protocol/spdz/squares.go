@@ -28,6 +28,7 @@ func (e *Engine) verifiedSquares(size int, factors []*Secret, own []float64) (*S
 		coins.Fill(left)
 		coins.Fill(right)
 		l, square := e.triangle(factors[party], size), e.mirrored(triangles[party], size)
+		// left and right are χ and ψ. row and column are χᵀL and ψᵀL, whose dot product must equal all, which is χᵀ·square·ψ.
 		row, column := e.combineRows(left, l), e.combineRows(right, l)
 		all := e.combineRows(right, e.Transpose(e.combineRows(left, square)))
 		p := e.groupDots(e.Transpose(row), e.Transpose(column), size).PlusSecret(e, e.Negate(all))

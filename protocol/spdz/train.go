@@ -176,6 +176,7 @@ func (r *trainer) epoch(epoch int) (int, error) {
 	}
 
 	r.lastChecked, r.prevChecked = checkedWeights{weights: r.weights, epoch: epoch + 1}, r.lastChecked
+	// The weights follow the features and the labels.
 	copy(r.state[2:], r.weights)
 	if err := r.save(epoch + 1); err != nil {
 		return epoch, err
@@ -199,6 +200,7 @@ func (r *trainer) steps(order []int) error {
 			return err
 		}
 		if from == 0 && r.outcome.Epochs == 0 { // the first step has shown how many comparisons a step needs
+			// Preprocess in one batch for the remaining steps of the epoch.
 			if err := r.engine.Refill((len(order) - 1) / r.Batch); err != nil {
 				return err
 			}
@@ -258,7 +260,9 @@ func (r *trainer) order(epoch int) []int {
 		return order
 	}
 
-	random := wide.NewExpander([wide.SeedSize]byte{}, r.Seed<<20|uint64(epoch)) // public
+	// A Fisher–Yates shuffle. The order is public, so the key is zero; the stream number combines the seed with the epoch in its low 20
+	// bits.
+	random := wide.NewExpander([wide.SeedSize]byte{}, r.Seed<<20|uint64(epoch))
 	for i := len(order) - 1; i > 0; i-- {
 		j := int(random.Below(32).Lo % uint64(i+1))
 		order[i], order[j] = order[j], order[i]
@@ -371,6 +375,8 @@ func (r *trainer) update(l int, gradient *Product, rows int) *Product {
 // otherwise, as happens after repeated halving. The relative error is at most 2⁻³, and a power of two is exact.
 func (r *trainer) rateBits(gradient *Product, rate, weights float64) int {
 	wanted := factorPrecision(rate)
+	// available is what the update w − rate·gradient leaves, with the rate doubled to cover its rounding. The result keeps at least four
+	// significant bits of the rate, even if Reduce then finds that the update does not fit.
 	available := r.engine.magnitude - gradient.bits - math.Ilogb(2*rate*gradient.reach+weights) - 1
 	_, exponent := math.Frexp(rate)
 	return min(wanted, max(available, 4-exponent, 0))

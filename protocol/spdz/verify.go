@@ -56,6 +56,7 @@ func (e *Engine) Check() error {
 
 // openProofResults exchanges the hashes of the views and the masked shares of all proof results, and verifies both.
 func (e *Engine) openProofResults() error {
+	// Mask each sender's result with values of the PRSS sets that do not contain that sender, whose polynomials vanish at its point.
 	senders, dealers := append([]wide.Element(nil), e.checker.proofResults...), e.checker.dealerResults
 	for _, k := range e.ownSets {
 		x := wide.NewExpander(deriveSeed("compared", k.seed[:], e.checker.view[:]), e.checker.openings)
@@ -89,11 +90,13 @@ func (e *Engine) openProofResults() error {
 	}
 
 	for _, i := range e.senders {
+		// A sender's proofs are about its own shares, so their result vanishes at its number.
 		if err := e.checkVanishes(i, i, i, points); err != nil {
 			return err
 		}
 	}
 	for i := 1; i <= e.n; i++ {
+		// A dealer's range proofs are about the secrets, so their result vanishes at 0. The dealers' results follow the senders'.
 		if err := e.checkVanishes(i, 0, len(senders)+i, points); err != nil {
 			return err
 		}
@@ -147,6 +150,7 @@ func (e *Engine) randomSecret(count int) (*Secret, error) {
 // tossChallenge opens a fresh random seed and returns its stream of public coins. The caller must ensure that all parties have
 // already received everything that the coins will challenge.
 func (e *Engine) tossChallenge() (*wide.Expander, error) {
+	// Two field elements give a seed of 254 bits.
 	coin, err := e.randomSecret(2)
 	if err != nil {
 		return nil, err

@@ -72,6 +72,7 @@ func (e *Engine) zeroOrRandom(factors []*Secret) (*Secret, error) {
 // would not fit in one product.
 func (e *Engine) Quadratic(x *Secret, lists [][]float64) (*Secret, error) {
 	size := float64(x.Rows)
+	// Each part gets the most fractional bits with which its sum fits. The low parts are below 2^−coarse, which frees that many bits.
 	coarse := e.magnitude - x.Bits - math.Ilogb(x.Reach*size) - 1
 	fine := coarse + e.magnitude - x.Bits - math.Ilogb(x.Reach*size*size) - 1
 	first := e.newSecret(len(lists), 1, x.Bits+coarse, x.Reach*size)

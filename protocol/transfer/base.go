@@ -63,6 +63,8 @@ func (o *BaseOffer) Chooser(choice []byte) (*Chooser, error) {
 			}
 
 			other := encoded[(1-side)*pointSize : (2-side)*pointSize]
+			// A side's public key is its point plus the hash of the other point, so the receiver can know the secret key of only one
+			// side.
 			sent.Add(sent, hashToGroup(o.session, i, side, other))
 			pairs[i][side] = baseKey(o.session, i, side, o.message, encoded, sent.ScalarMult(o.secrets[i], sent))
 		}
@@ -95,6 +97,8 @@ func NewBaseChoice(random *wide.Expander, session []byte) *BaseChoice {
 		other := pointFromSeed(seed[:]).Bytes()
 		c.secrets[i] = newScalar(random)
 		own := point().ScalarBaseMult(c.secrets[i])
+		// The sender takes each side's point plus the hash of the other as that side's public key. Subtracting the hash makes the chosen
+		// side's key the one whose secret this party knows.
 		own.Subtract(own, hashToGroup(session, i, side, other))
 
 		first, second := own.Bytes(), other

@@ -83,6 +83,7 @@ func (b *Bits) Check(shown []byte) error {
 
 	var wrong Key
 	for i, row := range b.rows {
+		// The verifier's row is q = t ⊕ bit·s (see extension.go). Differences are collected without a branch, since the bits are secret.
 		q := row.xor(s.and(b.mask(i)))
 		difference := Key(wide.Sub(b.corrections[i], correction(&b.hasher, q, s, delta[0], i)))
 		wrong.Lo, wrong.Hi = wrong.Lo|difference.Lo, wrong.Hi|difference.Hi

@@ -75,6 +75,7 @@ func blocks(count int) int { return (count+blockBits-1)/blockBits + 1 }
 
 // ChoiceSize returns the length in bytes of the receiver's message for count OTs.
 func ChoiceSize(count int) int {
+	// The columns u, the hash R(x), and a hash R(t) for each column.
 	return KeySize * (baseTransfers*blocks(count) + 1 + baseTransfers)
 }
 
@@ -144,6 +145,7 @@ func (o *Offerer) offer(message []byte, count int) ([]Key, error) {
 		clear(masked)
 		subtle.ConstantTimeCopy(o.choices.bit(i), masked, u)
 		subtle.XORBytes(column, column, masked)
+		// The hash is linear, so an honest receiver's column satisfies R(q) = R(t) ⊕ sᵢ·R(x). The variable choices holds R(x).
 		difference := h.sum(column).xor(keyAt(check[KeySize*(i+1):])).xor(choices.and(-uint64(o.choices.bit(i))))
 		wrong.Lo, wrong.Hi = wrong.Lo|difference.Lo, wrong.Hi|difference.Hi
 	}

@@ -94,6 +94,8 @@ func NewFactor(value wide.Element, keys []Key, message []byte) (*Factor, error) 
 	for d := range digits {
 		nodes, keys := &f.nodes[d], keys[d*digitBits:]
 		digit := bits.digit(d)
+		// The first OT gave the node of level 0 that is off the digit's path: node 0 if the digit's lowest bit is set, and otherwise
+		// node 1. one and second are masks of all ones or zeros, which select without a branch on the secret digit.
 		one := -(digit & 1)
 		nodes[0], nodes[1] = keys[0].and(one), keys[0].and(^one)
 

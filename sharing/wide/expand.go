@@ -85,5 +85,6 @@ func (x *Expander) Words(dst []uint64) {
 func (x *Expander) Bytes(p []byte) {
 	clear(p)
 	x.used = len(x.buffer)
+	// p takes fresh keystream, and the rest of the buffer is discarded.
 	x.keystream.XORKeyStream(p, p)
 }

@@ -27,6 +27,8 @@ func FromUint(lo, hi uint64) Element { return reduce(lo, hi&primeHi) }
 // Int returns the signed representative of e, which is e or e−p, whichever is smaller in magnitude, and reports whether it fits an
 // int64.
 func (e Element) Int() (v int64, fits bool) {
+	// For e in the upper half, e − p = e + 1 − 2¹²⁷: add 1 and set bit 127, which gives its two's complement in 128 bits. That fits an
+	// int64 if the upper word only extends the sign of the lower.
 	sign := -(e.Hi >> 62) // all ones in the upper half
 	lo, carry := bits.Add64(e.Lo, sign&1, 0)
 	hi := (e.Hi | sign<<63) + carry

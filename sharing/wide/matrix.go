@@ -56,6 +56,7 @@ func (s *accumulator) reduced() Element {
 	hi, carry = bits.Add64(hi, up, 0)
 	over += carry
 
+	// over has weight 2¹²⁸ ≡ 2, and the top bit of hi has weight 2¹²⁷ ≡ 1.
 	lo, carry = bits.Add64(lo, over<<1|hi>>63, 0)
 	return reduce(lo, hi&primeHi+carry)
 }

@@ -53,6 +53,7 @@ func (m *Modulus) OnePlusN(dst *Batch, messages []byte) error {
 			group[lane] = 1
 			digitsOf(group[high+lane:], lanes, messages[i*size:(i+1)*size], m.core.radix())
 		}
+		// A Montgomery product with R² converts the pair to Montgomery form.
 		m.core.mul(group, group, m.rSquared, *scratch)
 	}
 	return nil

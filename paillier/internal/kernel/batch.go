@@ -78,6 +78,7 @@ func (b *Batch) SetBytes(data []byte) error {
 			digitsOf(wide[lane:], lanes, data[i*size:(i+1)*size], m.core.radix())
 		}
 		group := b.group(g)
+		// split gives x/R, and its Montgomery product with R³ is x·R, the Montgomery form.
 		m.core.split(group, wide, *scratch)
 		m.core.mul(group, group, m.rCubed, *scratch)
 	}

@@ -103,6 +103,7 @@ func (f *FixedBase) Exp(dst *Batch, exponents [][]byte) error {
 					index[lane] = windowOf(exponentAt(exponents, g*lanes+lane), i*f.window, f.window)
 				}
 				power := dst.group(g)
+				// The first window's entry initialises the power, which saves a multiplication by 1.
 				if i == 0 {
 					f.m.core.pickShared(power, table, index)
 					continue

@@ -28,8 +28,8 @@ type fma struct {
 
 const (
 	fmaLanes  = 4
-	fmaHeader = 8 // rows of a workspace before its arrays
-	fmaLow    = 16
+	fmaHeader = 8  // rows of a workspace before its arrays
+	fmaLow    = 16 // this and the following are offsets in parts, and must match unitLow, unitHigh and unitMiddle in gen/fma.go
 	fmaHigh   = fmaLow + 4
 	fmaEnd    = fmaHigh + 4 + 2
 )
@@ -95,6 +95,7 @@ func (c *fma) join(wide, a, scratch []uint64) {
 	copy(low, a[:h])
 	copy(high, a[h:2*h])
 	reduceFMA(&wide[0], &scratch[0], &c.rows[0], 8*c.part())
+	// Reduce both halves below N, and form the integer x₀ + x₁·N. timesModulusFMA leaves the columns of x₁·N in low.
 	canonical[[fmaLanes]uint64](wide, c.modulus)
 	timesModulusFMA(&wide[h], &scratch[0], &c.rows[0], 8*c.part())
 	addColumns[[fmaLanes]uint64](wide, low)

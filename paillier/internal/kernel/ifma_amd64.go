@@ -51,6 +51,7 @@ func newIFMA(modulus *big.Int) core {
 	return c
 }
 
+// steps returns the length of a half in the assembly's unit, a step of five digits.
 func (c *ifma) steps() int { return c.n / 5 }
 
 // scratch returns the words needed for two sums of products, two quotients, and multiplyParts. The assembly reads one unused block

@@ -55,6 +55,7 @@ type row interface{ [4]uint64 | [8]uint64 }
 func canonical[R row](x, modulus []uint64) {
 	var none, carry R
 	h := len(modulus) * len(carry)
+	// Subtracting N from x₀ adds 1 to x₁. Subtracting N from x₁ changes the number by N², so that carry is dropped.
 	subtractFrom(x[:h], modulus, &none, &carry)
 	subtractFrom(x[h:2*h], modulus, &carry, &none)
 }
@@ -104,7 +105,7 @@ func addColumns[R row](x, columns []uint64) {
 	}
 }
 
-// scaledDouble returns a digit times 2^−77, as the bits of a double.
+// scaledDouble returns a digit times 2^−77, as the bits of a double. gen/fma.go derives that factor.
 func scaledDouble(digit uint64) uint64 {
 	return math.Float64bits(math.Ldexp(float64(digit), -77))
 }

@@ -56,6 +56,7 @@ func Kernels() []string {
 
 	assembly := os.Getenv("CONSILIUM_NOASM") != "1"
 	simd := assembly && os.Getenv("CONSILIUM_NOSIMD") != "1"
+	// fma is offered twice: before adx on processors where it is faster, and after it on the others.
 	add(IFMA, simd && hasIFMA())
 	add(FMA, simd && hasFMA() && prefersFMA())
 	add(ADX, assembly && hasADX())

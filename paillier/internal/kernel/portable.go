@@ -24,7 +24,7 @@ func newPortable(modulus *big.Int, adx bool) *portable {
 func (c *portable) lanes() int   { return 1 }
 func (c *portable) digits() int  { return c.n }
 func (c *portable) radix() int   { return 64 }
-func (c *portable) scratch() int { return 5*c.n + 2 }
+func (c *portable) scratch() int { return 5*c.n + 2 } // see buffers
 
 // buffers splits scratch into two zeroed sums of products and a quotient. The sums may exceed 2n limbs by two bits, so they get one
 // more limb.
@@ -48,6 +48,7 @@ func (c *portable) square(dst, a, scratch []uint64) {
 	low, high, quotient := c.buffers(scratch)
 	c.addSquare(low, a[:n])
 	c.addProduct(high, a[:n], a[n:2*n])
+	// (a₀ + a₁·N)² = a₀² + 2·a₀a₁·N mod N², so the high half is doubled.
 	var top uint64
 	for i, x := range high {
 		high[i], top = x<<1|top, x>>63
@@ -88,6 +89,7 @@ func (c *portable) join(wide, a, scratch []uint64) {
 	copy(high, a[n:2*n])
 	c.reduce(wide, low, high, quotient)
 
+	// The reduction has divided by R and left the halves x₀ and x₁. The integer is x₀ + x₁·N.
 	low, high, _ = c.buffers(scratch)
 	copy(low, wide[:n])
 	copy(high, wide[n:2*n])

@@ -42,6 +42,7 @@ func (m *Modulus) paddedGroup(b *Batch, g int) []uint64 {
 func (m *Modulus) foldLanes(group, scratch []uint64) {
 	moved := alignedWords(len(group))
 	for distance := m.core.lanes() / 2; distance > 0; distance /= 2 {
+		// Lanes are interleaved, so an offset of distance words puts lane l+distance at lane l. The upper lanes are not read again.
 		copy(moved, group[distance:])
 		m.core.mul(group, group, moved, scratch)
 	}
@@ -180,6 +181,7 @@ func (m *Modulus) interleaved(bases *Batch, exponents []*big.Int) *Batch {
 // Interleaving costs sixteen products per group for the table, and one and a half per digit, including the scan.
 func bucketWindow(bits, groups int) int {
 	best, bestCost := 0, groups*(bits/4+bits/8+16)
+	// Each window takes one product for each group, and two for each of its 2^w buckets. The squarings add one for each bit.
 	for w := 2; w <= 10; w++ {
 		if cost := (bits + w - 1) / w * (groups + 2<<w); cost+bits < bestCost {
 			best, bestCost = w, cost+bits

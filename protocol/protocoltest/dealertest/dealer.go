@@ -126,6 +126,7 @@ func (p *party) Input(counts []int, own []wide.Element, width int) ([]spdz.Share
 		numbers := append([]wide.Element(nil), received[j]...)
 		wide.AddTo(numbers, masks[j])
 		for _, v := range numbers {
+			// v lies in [−2^width, 2^width) if v + 2^width has at most width+1 bits. Width 0 asks for no check.
 			if up := wide.Add(v, wide.PowerOfTwo(width)); width > 0 && !up.Shift(uint(width+1)).IsZero() {
 				return nil, &spdz.CheatError{Party: j, What: "shared a number that is out of range"}
 			}

@@ -80,6 +80,7 @@ func (p *party) proveTags(list []*authenticated) error {
 		for i := range factors {
 			factors[i] = p.coefficient(coins)
 		}
+		// The last value is the random mask. Its coefficient is fixed at 1, so that it hides the combination whatever the coins are.
 		factors[len(factors)-1] = wide.FromInt(1)
 
 		if j != p.self {
@@ -109,6 +110,8 @@ func (p *party) proveTags(list []*authenticated) error {
 			if err := wide.Decode(received[:], from[j]); err != nil {
 				return cheat(j, "sent what is no sum", err)
 			}
+			// received holds the combinations of the owner's values and of its tags, and sum that of this party's keys: tag + key =
+			// Δ_j·x.
 			if wide.Add(received[1], sum) != wide.Mul(p.delta, received[0]) {
 				return cheat(j, "told different numbers", nil)
 			}

@@ -74,6 +74,8 @@ func (p *party) dealBounded(numbers []wide.Element, counts, widths []int) ([]spd
 // tagBits authenticates the values and their bits. The OTs for the bits travel in the same messages as the MACs.
 func (p *party) tagBits(b *boundedInput, numbers []wide.Element) error {
 	p.sessions++
+	// As the verifier of each party's bits, this party first receives in a set of OTs with random choices, from which transfer.Bits
+	// extends.
 	choices := make([][]transfer.Key, p.n+1)
 	for j := range choices {
 		choices[j] = []transfer.Key{p.randomKey()}

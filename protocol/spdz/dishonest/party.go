@@ -81,6 +81,7 @@ func newParty(c *interactive.Channel, cfg Config) (*party, error) {
 	if cfg.Random == nil {
 		return nil, fmt.Errorf("begin computing: no source of randomness")
 	}
+	// An engine in the clear is made only to validate the configuration before anything is sent.
 	if _, err := spdz.Clear(c.Parties(), cfg.Config); err != nil {
 		return nil, err
 	}
@@ -88,6 +89,7 @@ func newParty(c *interactive.Channel, cfg Config) (*party, error) {
 		return nil, fmt.Errorf("read randomness: %w", err)
 	}
 
+	// The engine draws from stream 0 of the seed, so the expander here takes stream 1.
 	p := &party{
 		Config:   cfg,
 		channel:  c,
@@ -111,6 +113,7 @@ func (p *party) Sent() (bytes, messages int64) { return p.bytes, p.messages }
 
 // One returns this party's share of the number 1.
 func (p *party) One() spdz.Shares {
+	// Party 1 holds the whole value. The MAC of 1 is Δ, of which every party has its share.
 	one := newShares(1)
 	if p.self == 1 {
 		one.Value[0] = wide.FromInt(1)

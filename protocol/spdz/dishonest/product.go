@@ -30,6 +30,8 @@ func groupProducts(sums []spdz.Sum) []*product {
 	byFactor := map[*wide.Element]*product{}
 	for i, s := range sums {
 		for _, t := range s.Terms {
+			// An elementwise product is split into scalar products, one for each entry of B, whose rows are the entries of A that it
+			// multiplies.
 			if t.Inner == 0 {
 				for k := range t.A.Len() {
 					at := k * t.B.Len() / t.A.Len()
@@ -176,6 +178,7 @@ func (p *party) multiply(sums []spdz.Sum, pieces []*piece) ([]spdz.Shares, error
 		product := q.triple.product(p, opened[:sizeA], opened[sizeA:sizeA+sizeB])
 		for i := range q.rows {
 			to := q.of.rows[q.row+i]
+			// A row of merged scalar products (packScalars) has one wanted column, which may lie in another piece.
 			if k := to.column - q.col; to.column >= 0 {
 				if k >= 0 && k < q.cols {
 					accumulate(part(results[to.result], to.at, to.at+1), to.coefficient, part(product, i*q.cols+k, i*q.cols+k+1))

@@ -12,6 +12,7 @@ import (
 // Input shares one list from every party (see spdz.Backend). With a width, the values are also input bit by bit as their range
 // proof. A long list is split into batches.
 func (p *party) Input(counts []int, own []wide.Element, width int) ([]spdz.Shares, error) {
+	// A value costs one OT product for its MAC, and one key for each bit of its range proof, including the sign.
 	perBatch := 1 + p.maxBatch/(transfer.ProductSize+(width+1)*transfer.KeySize)
 	out := make([]spdz.Shares, p.n+1)
 	for {

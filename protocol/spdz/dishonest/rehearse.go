@@ -45,6 +45,7 @@ func Forecast(parties int, cfg spdz.Config, program func(e *spdz.Engine) error) 
 
 		err = program(e)
 		r.sent += r.need.bytes()
+		// Preprocessing takes at least two batches, of triples and of masks, and a further one for each maxBatch bytes.
 		cost = spdz.Cost{Bytes: r.sent * int64(parties-1), Rounds: r.rounds + batchRounds*(2+int(r.need.bytes()/int64(p.maxBatch)))}
 		return err
 	})
@@ -80,6 +81,7 @@ func (r *rehearsal) Input(counts []int, _ []wide.Element, width int) ([]spdz.Sha
 	out := make([]spdz.Shares, len(counts))
 	for j, count := range counts {
 		out[j] = newShares(count)
+		// Parties may input different numbers of values, so the average is counted.
 		r.sent += int64(count * bytesOfNumber(width+1) / r.n)
 	}
 	r.rounds += batchRounds
@@ -114,6 +116,7 @@ func (r *rehearsal) Reduce(sums []spdz.Sum) ([]spdz.Shares, error) {
 }
 
 func (r *rehearsal) Draw(count int) (spdz.Shares, error) {
+	// The three rounds of party.deal: authenticate, toss a coin, prove the tags.
 	r.sent, r.rounds = r.sent+int64(count*bytesOfNumber(0)), r.rounds+3
 	return newShares(count), nil
 }

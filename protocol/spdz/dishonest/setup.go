@@ -21,6 +21,7 @@ func (p *party) setUp() error {
 	if err != nil {
 		return err
 	}
+	// Broadcast sends each other party two messages: the body, and a hash as its echo.
 	p.bytes += int64((p.n - 1) * (len(body) + sha256.Size))
 	p.messages += int64(2 * (p.n - 1))
 

@@ -40,6 +40,7 @@ func (n demand) bytes() (sum int64) {
 	for s, count := range n.triples {
 		sum += int64(count * s.totalBytes())
 	}
+	// A mask is input as two values, its low and its high part, which have at most wide.Bits − 2 bits together (see maskBits).
 	return sum + int64(n.truncated()*(bytesOfNumber(wide.Bits-2)+bytesOfNumber(0)))
 }
 
@@ -100,6 +101,7 @@ func (s shape) bytes() int {
 // totalBytes is bytes plus the cost of authenticating the triple.
 func (s shape) totalBytes() int {
 	s = s.canonical()
+	// The entries of a, and those of b and c, counted with one further column.
 	return s.bytes() + (s.rows*s.inner+(s.rows+s.inner)*(s.cols+1))*bytesOfNumber(0)
 }
 
@@ -197,6 +199,7 @@ func (p *party) takeTriple(s shape) (*triple, error) {
 		return t, err
 	}
 
+	// If c = a·b, then cᵀ = bᵀ·aᵀ.
 	return &triple{
 		shape: s,
 		used:  true,

@@ -80,6 +80,8 @@ func (r *run) standardiseBetweenTwo() error {
 // Forecast estimates the bytes that each of two hospitals sends, and the rounds that the training takes. rows is the number of rows
 // of both; the cost does not depend on their values.
 func (p *Plan) Forecast(rows int) (spdz.Cost, error) {
+	// No data is at hand, so each feature's declared range stands in: its lower end as the mean, and its width as the standard
+	// deviation.
 	z := model.Standardiser{}
 	for _, r := range p.Program.Plan().Task.Ranges() {
 		z.Mean, z.SD = append(z.Mean, r[0]), append(z.SD, r[1]-r[0])

@@ -37,6 +37,7 @@ func (p *Plan) Clear(z model.Standardiser, rows []*model.Dataset) (weights []flo
 		bound = max(bound, v)
 	}
 	if p.isLinear() {
+		// A linear regression is reported on the label's original scale (see unscaled), which scales its error too.
 		bound *= p.label.half
 	}
 	return p.unscaled(z, weights), bound, nil
@@ -66,6 +67,7 @@ func (p *Plan) constants(e *spdz.Engine, z model.Standardiser, x, y []float64) (
 	}
 
 	features := e.Constant(len(y), p.Training.Inputs, e.Fraction, x)
+	// As in Engine.Input, rounding can add half a unit in the last place.
 	features.Reach = p.featureBound(z) + math.Ldexp(0.5, -e.Fraction)
 	labels := e.Constant(len(y), 1, e.Fraction, y)
 	labels.Reach = 1 + math.Ldexp(0.5, -e.Fraction)

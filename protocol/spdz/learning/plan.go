@@ -231,6 +231,7 @@ func (p *Plan) isLinear() bool {
 func (p *Plan) unscaled(z model.Standardiser, w []float64) []float64 {
 	r, clamped := slices.Clone(w), p.clampSDs(z)
 	// Only the first layer sees the features. Without hidden layers it is the one output unit.
+	// Each unit has a bias followed by one weight for each feature.
 	for unit := range append(p.Training.Hidden, 1)[0] {
 		for j := range z.SD {
 			r[unit*(len(z.SD)+1)+1+j] *= z.Scale(j) / clamped.Scale(j)
@@ -252,6 +253,7 @@ func (p *Plan) encodeRows(z model.Standardiser, d *model.Dataset) (x, y []float6
 	design := p.clampSDs(z).Design(d)
 	constant := z.Constant()
 	for i := range design.Rows() {
+		// Column 0 of the design matrix is the intercept.
 		row := design.X.Data[i*design.X.Stride+1 : (i+1)*design.X.Stride]
 		for _, j := range constant {
 			row[j] = 0 // even if a malicious party has falsely made it appear constant

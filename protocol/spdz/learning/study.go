@@ -126,6 +126,7 @@ func (r *run) steps() ([]step, error) {
 	if err != nil || !resumes {
 		return steps, err
 	}
+	// The checkpoint replaces the first two steps: it holds the standardiser and the shared rows.
 	return append([]step{{"resume", r.resume}}, steps[2:]...), nil
 }
 
@@ -347,6 +348,7 @@ func (r *run) open() error {
 	}
 
 	r.result.State.Weights = r.unscaled(*r.result.State.Standardiser, w)
+	// Move the program's state past the standardisation and all training rounds, so that its next round is the evaluation.
 	r.result.State.Round = r.Program.Plan().Rounds + 1
 	r.result.State.TrainRows = int64(r.x.Rows)
 	return nil

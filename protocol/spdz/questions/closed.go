@@ -32,6 +32,7 @@ func (r *run) fit(i int, q *analysis.Question) error {
 
 	r.result.Solved += len(found.Estimates) + len(found.Variances)
 	if q.Linear() {
+		// A linear regression also reveals its residual sum of squares.
 		r.result.Solved++
 	}
 
@@ -49,6 +50,7 @@ func (r *run) fit(i int, q *analysis.Question) error {
 func (r *run) linear(q *analysis.Question, patients int) (varying []int, fit *spdz.Fit, err error) {
 	e := r.engine
 	own := q.Moments(r.Rows, e.MomentScale(patients))
+	// Exact sums and sums of squares show which columns are constant. A helper's shape has no rows, so the slicing leaves it no input.
 	shapes := r.shapes(2 * len(own.Sums))
 	list, err := e.Integers(shapes, slices.Concat(own.Sums, own.Squares)[:shapes[e.Self()].Rows])
 	if err != nil {
@@ -69,6 +71,7 @@ func (r *run) linear(q *analysis.Question, patients int) (varying []int, fit *sp
 
 	for party, s := range list {
 		if party > 0 && s.Len() == 0 {
+			// spdz.Moments marks a party without patients by a nil factor.
 			list[party] = nil
 		}
 	}
@@ -92,6 +95,8 @@ func (r *run) logistic(q *analysis.Question, patients int) (varying []int, fit *
 
 	columns := own.Columns
 	if own.Strata {
+		// A fit stratified by hospital appends columns for the hospitals' own intercepts. Below, these and the common intercept are
+		// removed from the revealed coefficients.
 		own = own.Within(r.hospitalIndex())
 	}
 
@@ -237,6 +242,7 @@ func (r *run) paddedRows(count int) (int, error) {
 	}
 
 	for i, yes := range enough {
+		// A malicious party could cancel this hospital's 1 with a −1, so the size is also checked locally.
 		if yes && count <= all[i] {
 			return all[i], nil
 		}

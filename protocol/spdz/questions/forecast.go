@@ -13,6 +13,7 @@ func Forecast(ask analysis.Together, d *table.Dictionary) (all spdz.Cost, err er
 	for i, need := range ask.Needs(table.Empty(d)) {
 		k, steps := need.Parameters, ask[i].StepsOfTwo()
 		for step := range steps {
+			// Only the shapes matter for the cost. A packed Cholesky factor of k parameters has k(k+1)/2 entries.
 			own := analysis.Equations{
 				Factor:   make([]float64, k*(k+1)/2),
 				Gradient: make([]float64, k),

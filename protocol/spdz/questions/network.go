@@ -22,6 +22,7 @@ func (r *run) train(i int, q *analysis.Question) error {
 
 	r.report(StepFit, len(own.Rows.X)+len(own.Rows.Y))
 	weights, err := plan.TrainOn(r.engine, own.Standardiser, own.Rows)
+	// A training that diverges does not end the study: the question is recorded without weights.
 	if err != nil && !errors.Is(err, spdz.ErrOutOfRange) {
 		return err
 	}

@@ -58,6 +58,7 @@ func (r *run) maxTrace() float64 {
 func (r *run) solve(i int, q *analysis.Question) error {
 	known, e := r.known(i), r.engine
 	own := q.Equations(known, r.Rows, r.maxTrace())
+	// own.Told is the information that this hospital's patients contribute to the step.
 	if r.isSteered(i, own.Told) {
 		return &EndedError{ErrSteered}
 	}
@@ -120,6 +121,8 @@ func (r *run) solution(own analysis.Equations, opened []float64) analysis.Soluti
 		s.Variances[i] *= scale * scale
 	}
 
+	// Without holds the residuals of the inverted Hessian. Those within the rounding error are cleared, so a non-zero one marks a
+	// column for which the inversion has failed.
 	for i, v := range s.Without {
 		if math.Abs(v) <= r.engine.RestLimit() {
 			s.Without[i] = 0

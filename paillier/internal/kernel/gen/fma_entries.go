@@ -86,6 +86,7 @@ func (a *assembler) entry(name, arguments string, count int) {
 
 // prepare converts the half of an argument that starts at the given unit into an operand.
 func (a *assembler) prepare(argument string, half, operand int, scale string) {
+	// The argument's offset in the frame, in bytes: a and b follow dst, and x comes first.
 	offset := map[string]int{"a": 8, "b": 16, "x": 0}[argument]
 	a.op("MOVQ %s+%d(FP), SI", argument, offset)
 	if half > 0 {
@@ -124,6 +125,7 @@ func (a *assembler) karatsubaProduct(function string, to int, operands []int) {
 
 // eachRow emits a loop over the rows of that many units at DI.
 func (a *assembler) eachRow(name string, units int, work func()) {
+	// R10 is the size of a unit in bytes, and a row has 32.
 	a.op("IMUL3Q $%d, R10, CX", units)
 	a.op("SHRQ $5, CX")
 	a.loops++

@@ -76,6 +76,7 @@ func (a *assembler) remainderDigits() {
 func (a *assembler) lastColumn() {
 	const sum, next = "Y0", "Y5"
 	a.op("VMOVDQU %d(BX), %s", fmaTop, sum)
+	// Adding 2^52 − 1 makes the final shift round up.
 	a.op("VPADDQ %s, %s, %s", constantFMA("mask"), sum, sum)
 	a.clear(next)
 	a.op("MOVQ R14, SI")

@@ -73,6 +73,7 @@ func (a *assembler) comment(text string) { fmt.Fprintf(a, "\t// %s\n", text) }
 func (a *assembler) zero(register string) { a.op("VPXORQ %s, %s, %s", register, register, register) }
 
 func (a *assembler) loadMask() {
+	// The truth table 0xff sets all bits, and the shift leaves the low 52.
 	a.op("VPTERNLOGQ $0xff, %s, %s, %s", mask, mask, mask)
 	a.op("VPSRLQ $12, %s, %s", mask, mask)
 }

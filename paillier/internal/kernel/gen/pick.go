@@ -35,6 +35,7 @@ func (a *assembler) pick() {
 
 	a.label("pick_entry")
 	a.op("VPCMPEQQ %s, %s, K1", number, index)
+	// chosen becomes all ones in the lanes whose index is this entry, and zero in the others.
 	a.op("VPTERNLOGQ.Z $0xff, %s, %s, K1, %s", chosen, chosen, chosen)
 	for k := range blockRows {
 		a.op("VPTERNLOGQ $0xf8, %d(R9), %s, Z%d", k*row, chosen, k) // or (chosen and row)
