@@ -28,6 +28,8 @@ type TrainPrivacy struct {
 	// those after the same training without clipping and noise, on batches of the expected size.
 	With    map[string]float64 `json:"with"`
 	Without map[string]float64 `json:"without"`
+
+	isVoid bool // the program mixes patients, so epsilon does not hold
 }
 
 func (o TrainOptions) privacy() *study.Privacy {
@@ -43,7 +45,7 @@ func describePrivacy(plan *trainer.Plan) *TrainPrivacy {
 		return nil
 	}
 	return &TrainPrivacy{Epsilon: m.Epsilon, Delta: m.Delta, Sampling: m.Sampling, Clip: m.Clip, Multiplier: m.Charge.Multiplier,
-		Noises: m.Noises}
+		Noises: m.Noises, isVoid: plan.ExceedsSensitivity()}
 }
 
 // compareWithoutPrivacy repeats a training without clipping, noise, faults or output, and records the final metrics of both runs.
@@ -88,8 +90,11 @@ func (r *TrainReport) exactMetrics() map[string]float64 {
 // Text says what the noise protects, and what it has cost.
 func (p *TrainPrivacy) Text() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "Differential privacy for each patient: epsilon = %v, delta = %v, sampling = %v, clip = %v.\n", p.Epsilon, p.Delta,
-		p.Sampling, p.Clip)
+	claim := "Differential privacy for each patient:"
+	if p.isVoid {
+		claim = "No differential privacy, because the program mixes patients. The noise was sized for"
+	}
+	fmt.Fprintf(&b, "%s epsilon = %v, delta = %v, sampling = %v, clip = %v.\n", claim, p.Epsilon, p.Delta, p.Sampling, p.Clip)
 	fmt.Fprintf(&b, "The noise of any %s gives the noise multiplier %v.\n", words.Count(p.Noises, "hospital"), p.Multiplier)
 	if len(p.With) == 0 {
 		return b.String()

@@ -90,3 +90,9 @@ func TestAPrivateDemonstrationSaysWhatItCost(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+func TestADemoClaimsNoPrivacyThatDoesNotHold(t *testing.T) {
+	if text := (&TrainPrivacy{Epsilon: 3, isVoid: true}).Text(); !strings.HasPrefix(text, "No differential privacy") {
+		t.Error(text)
+	}
+}

@@ -207,7 +207,7 @@ func (f *Federation) ProposeHalf(ctx context.Context, file string) (name string,
 		return "", err
 	}
 
-	for _, r := range all[1 : len(all)-2] {
+	for _, r := range all[1:max(1, len(all)-2)] {
 		if err := r.Approve(ctx, shown.Hash); err != nil {
 			return "", err
 		}
