@@ -26,7 +26,7 @@ func (a AUC) IsAccurate() bool { return max(a.Estimate-a.Low, a.High-a.Estimate)
 
 // AUCOf computes the AUC from the sum of [Counts]. It reports false if there is no pair.
 func AUCOf(lots []float64) (AUC, bool) {
-	least, estimate, most := concordance(lots)
+	least, estimate, most := concordance(lots, concordanceWithin)
 	if math.IsNaN(estimate) {
 		return AUC{}, false
 	}
@@ -43,12 +43,6 @@ func AUCOf(lots []float64) (AUC, bool) {
 	return a, true
 }
 
-// Area returns the estimate of [AUCOf], or NaN if there is no pair.
-func Area(lots []float64) float64 {
-	_, estimate, _ := concordance(lots)
-	return twoDecimals(estimate)
-}
-
 func twoDecimals(x float64) float64 { return math.Round(100*x) / 100 }
 
 // outcomesOf returns the numbers of a group's patients with and without the event.
@@ -57,14 +51,15 @@ func outcomesOf(lot []float64) (with, without float64) {
 }
 
 // concordance returns the share of concordant pairs, between the least and the greatest that the counts allow. Ties count half.
-func concordance(lots []float64) (least, estimate, most float64) {
+// within estimates that share in one group.
+func concordance(lots []float64, within func(lot []float64) float64) (least, estimate, most float64) {
 	var below, events float64
 	for lot := range slices.Chunk(lots, LotLength) {
 		with, without := outcomesOf(lot)
 
 		// Pairs with a patient of a lower group (below counts those without the event) are concordant. Pairs within the group are open.
 		decided, open := float64(with*below), float64(with*without)
-		estimate += decided + float64(open*concordanceWithin(lot))
+		estimate += decided + float64(open*within(lot))
 		if isTied(lot) {
 			decided, open = decided+float64(open/2), 0
 		}
@@ -77,8 +72,8 @@ func concordance(lots []float64) (least, estimate, most float64) {
 	return least / pairs, estimate / pairs, most / pairs
 }
 
-// concordanceWithin estimates the share of concordant pairs in one group, as that of two polynomial densities with the group's moments.
-func concordanceWithin(lot []float64) float64 {
+// smoothConcordance estimates the share of concordant pairs in one group, as that of two polynomial densities with the group's moments.
+func smoothConcordance(lot []float64) float64 {
 	with, without := outcomesOf(lot)
 	if with*without == 0 {
 		return 0.5

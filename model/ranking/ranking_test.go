@@ -197,3 +197,20 @@ func TestTooFewPatients(t *testing.T) {
 		t.Errorf("%v", lots)
 	}
 }
+
+func TestAUCOfWellSeparatedScores(t *testing.T) {
+	for _, gap := range []float64{-8, 3, 4, 5, 6, 8, 20} { // between the outcomes' mean scores, in standard deviations
+		random := rand.New(rand.NewPCG(1, 1))
+		hospitals, all := make([][]Patient, 4), []Patient(nil)
+		for i := range 480 {
+			outcome := float64(i % 3 / 2)
+			p := Patient{Score: gap*outcome + random.NormFloat64(), Outcome: outcome}
+			hospitals[i%4], all = append(hospitals[i%4], p), append(all, p)
+		}
+
+		got, _ := AUCOf(joint(hospitals, Scale{Middle: gap / 3, Spread: math.Sqrt(1 + gap*gap*2/9)}))
+		if want := exact(all); math.Abs(got.Estimate-want) > 0.015 {
+			t.Errorf("at a gap of %v the AUC is %.3f, and its estimate %+v", gap, want, got)
+		}
+	}
+}

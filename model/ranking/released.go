@@ -12,3 +12,10 @@ func releasedCorrection(lot []float64) float64 {
 	}
 	return (concordant - estimated) / pairs
 }
+
+// Area returns the AUC as releases up to 0.4.0 estimated it, or NaN if there is no pair. Their logged sums have to lead to the same
+// bits. For new sums, [AUCOf] is more accurate and has bounds.
+func Area(lots []float64) float64 {
+	_, estimate, _ := concordance(lots, smoothConcordance)
+	return twoDecimals(estimate)
+}

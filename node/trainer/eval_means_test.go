@@ -38,8 +38,7 @@ func TestUnknownLabelsAreSkippedForTheirOutcome(t *testing.T) {
 	})
 
 	r := observe(t, f.plan, f.state)
-	// No group may hold one outcome alone, so all patients form one, and its moments put a perfect ranking at 0.9.
-	if r.Metrics["auc_1"] != 0.9 || r.Metrics["auc_2"] != 0.1 || r.Tested != 3*n || r.Hospitals != 4 {
+	if second, told := r.Metrics["auc_2"]; r.Metrics["auc_1"] != 1 || second != 0 || !told || r.Tested != 3*n || r.Hospitals != 4 {
 		t.Errorf("%v of %d test examples, and %d hospitals train", r.Metrics, r.Tested, r.Hospitals)
 	}
 
