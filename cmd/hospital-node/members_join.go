@@ -114,7 +114,7 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 	}
 	if len(f.addresses) == 0 && len(prepared.Addresses) == 0 {
 		return nil, &usageError{errors.New("please add --address. The other hospitals need it to reach you. " +
-			"Example: node.example.org:443. " + oneReachable)}
+			"Example: node.example.org:443. " + strings.TrimSuffix(oneReachable, "."))}
 	}
 
 	settings, end, err := prepareHome(ctx, a, &f.initFlags)
