@@ -18,7 +18,8 @@ since() { for n in a b c d; do "$HN" status --home $n --json | grep -o '"since":
 twelve_links() { [ "$(since | wc -l)" = 12 ]; }
 within 10 twelve_links || exit 1
 before=$(since)
-tc qdisc add dev to-c root tbf rate 100kbit burst 4kb latency 10s && tc -n c qdisc add dev eth0 root tbf rate 100kbit burst 4kb latency 10s ||
+# Two seconds of queue in each direction. A line that delivers nothing for seven cannot be told from a dead one.
+tc qdisc add dev to-c root tbf rate 100kbit burst 4kb latency 2s && tc -n c qdisc add dev eth0 root tbf rate 100kbit burst 4kb latency 2s ||
   leave_out "it needs tc with tbf"
 sleep 25 # three times the silence that closes a connection
 expect "c's line was full" "*backlog [1-9]*" "$(tc -s qdisc show dev to-c; tc -n c -s qdisc show dev eth0)"

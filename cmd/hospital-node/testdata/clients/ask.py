@@ -7,7 +7,7 @@ import consilium
 home, questions = sys.argv[1], json.loads(sys.argv[2])
 federation = consilium.Federation(home)
 study = federation.ask(questions, purpose="Each kind, from Python").wait(timeout=300)
-assert federation.ask(questions, purpose="Each kind, from Python")._now["hash"] == study._now["hash"], "hospitals are asked again"
+assert federation.ask(questions, purpose="Each kind, from Python")._status["hash"] == study._status["hash"], "hospitals are asked again"
 with open(f"{home}/results/{study.name}/results.json", encoding="utf-8") as file:
     results = json.load(file)["answers"]
 
