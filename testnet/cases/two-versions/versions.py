@@ -62,7 +62,7 @@ hospitals = 4
 """
 STUDIES = {  # a study of each kind: its text, and whether both versions compute it alike
     "own-program": ('dictionary = "dictionary.toml"\nrounds = 2\n[program]\nfile = "program.toml"\n', False),
-    "task": ('task = "visits.toml"\nscheme = "shamir"\n', VERSION != "0.1.0"),
+    "task": ('task = "visits.toml"\nscheme = "shamir"\n', False),
     "questions": ('dictionary = "dictionary.toml"\n[analysis]\n"Odds" = "glm(readmitted ~ age + sex, binomial)"\n', False),
     "task-on-shares": ('task = "visits.toml"\nscheme = "spdz"\nrounds = 2\n', VERSION != "0.1.0"),
     "questions-on-shares": ('dictionary = "dictionary.toml"\nreveal = "coefficients"\n[analysis]\n"Age" = "lm(age ~ sex)"\n', False),
