@@ -165,13 +165,19 @@ func TestDropoutsOnTheTestnetsPage(t *testing.T) {
 	browser := open(t)
 	for scheme, update := range map[string]string{"shamir": "deal", "masked": "mask", "paillier": "deal"} {
 		t.Run(scheme, func(t *testing.T) {
-			p := watch(t, browser, "--scheme", scheme)
+			var p livePage
 			others := fourHospitals[:3]
-			p.do("holds the nodes", press("pace/full"), holds(has(".training svg.rounds"), ""), setPace("step"),
-				says("6 libp2p connections"), stepUntil(has("th.next[title^='Phase "+update+"']")))
 
-			p.do("kills West once its update is in", strike("west", "kill", "open"), says("Kill: once its update is in the agreed set."),
-				stepUntil(textIncludes("finished without West")), says("3 of 4 hospitals go on without West."), says("3 libp2p connections"))
+			// On a busy machine a fault can miss its phase, and strike in the next round. The page then says so, and the test starts over.
+			for attempt, missed := 0, true; missed && attempt < 3; attempt++ {
+				p = watch(t, browser, "--scheme", scheme)
+				p.do("holds the nodes", press("pace/full"), holds(has(".training svg.rounds"), ""), setPace("step"),
+					says("6 libp2p connections"), stepUntil(has("th.next[title^='Phase "+update+"']")))
+
+				p.do("kills West once its update is in", strike("west", "kill", "open"), says("Kill: once its update is in the agreed set."),
+					stepUntil(textIncludes("finished without West")), says("3 of 4 hospitals go on without West."), says("3 libp2p connections"),
+					chromedp.Evaluate(textIncludes("before it had posted its update"), &missed))
+			}
 			p.expectRound("finished with the update of West", fourHospitals, others)
 			p.expectRound("finished without West", others, others)
 
