@@ -44,7 +44,7 @@ func New(h *node.Hospital, parts *store.Parts) *Exchange {
 	return NewFor(h, parts, func(protocol.Party) bool { return true })
 }
 
-// NewFor is like New, but serves only the hospitals that admits accepts at the time of a request. The others are told that a part is
+// NewFor is like New, but serves only the hospitals that admits accepts at the time of a request. To the others it reports that a part is
 // not here.
 func NewFor(h *node.Hospital, parts *store.Parts, admits func(protocol.Party) bool) *Exchange {
 	x := &Exchange{

@@ -80,7 +80,7 @@ type Invited struct {
 	Used  time.Time         `json:"used,omitzero"`
 }
 
-// voided is an invitation that can no longer be used. Its key may connect until the invitation would have expired, and is told
+// voided is an invitation that can no longer be used. Its key may connect until the invitation would have expired, and learns
 // why: a connection that is merely closed looks the same as a fault of the network.
 type voided struct {
 	Key     ed25519.PublicKey `json:"key"`

@@ -487,7 +487,7 @@ func TestOneAddressForTwoIsRefused(t *testing.T) {
 	require.NoError(t, chur.join(invitations[1], bern))
 }
 
-// TestVoidInvitationsAreAnswered: whoever holds a withdrawn or replaced invitation may connect, is told so, and does not join.
+// TestVoidInvitationsAreAnswered: whoever holds a withdrawn or replaced invitation may connect, gets a refusal, and does not join.
 func TestVoidInvitationsAreAnswered(t *testing.T) {
 	for name, void := range map[string]func(*State) error{
 		"remove": func(s *State) error { _, err := s.Remove("aachen"); return err },
