@@ -20,7 +20,8 @@ type ApproximationSettings struct {
 	Degree   int     // 1…MaxDegree
 }
 
-// Approximation is a polynomial that stands for a curve on an interval.
+// Approximation is a polynomial that approximates an activation function on an interval. Secret shares can only be added and multiplied,
+// so a network that is trained on them needs one in place of the function.
 type Approximation struct {
 	ApproximationSettings
 	Curve Curve
@@ -133,7 +134,7 @@ func (a *Approximation) measure() {
 	a.Outside = max(math.Abs(outside[0]), math.Abs(outside[1]))
 }
 
-// Places returns places at equal distances, including both ends of the interval.
+// Places returns steps+1 evenly spaced points, including both ends of the interval.
 func (a *Approximation) Places(steps int) []float64 {
 	places := make([]float64, steps+1)
 	for i := range places {
@@ -194,6 +195,7 @@ func (a *Approximation) fixedPoint(coefficients []float64, scale float64) (Fixed
 	if f = max(f, 1); f > 60 {
 		return FixedPointNeed{}, ErrNoFixedPoint
 	}
+	// A product of two values has twice their integer and fractional bits until it is truncated, and one bit for the sign.
 	whole := max(0, int(math.Floor(math.Log2(largest)))+1)
 	return FixedPointNeed{FractionBits: f, WholeBits: whole, ProductBits: 2*f + 2*whole + 1}, nil
 }

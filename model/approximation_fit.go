@@ -9,7 +9,8 @@ import (
 	"gonum.org/v1/gonum/mat"
 )
 
-// All functions of this file work on [−1, 1].
+// This file has the numerical methods behind [Approximate]. All of them work on [−1, 1], and T_k is the Chebyshev polynomial of degree
+// k.
 
 // interpolate returns the Chebyshev coefficients of the polynomial through f at the zeros of T_(degree+1).
 func interpolate(f func(float64) float64, degree int) []float64 {
@@ -122,7 +123,8 @@ func solveEquioscillation(f func(float64) float64, degree int, places []float64)
 	return c[:n-1], c[n-1], nil
 }
 
-// alternatingPeaks returns the places of the largest |e| between its changes of sign.
+// alternatingPeaks returns the point of the largest |e| in each stretch between two changes of sign. It searches a Chebyshev grid, which
+// is densest near ±1, as the extremes are.
 func alternatingPeaks(e func(float64) float64, steps int) []float64 {
 	var peaks []float64
 	best, sign := 0.0, 0.0

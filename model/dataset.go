@@ -75,8 +75,8 @@ func Pool(datasets ...*Dataset) (*Dataset, error) {
 	return pooled, nil
 }
 
-// Streams of one seed keep two uses of it from drawing the same numbers. Synthetic hospitals use streamSynthetic,
-// streamSynthetic+1, ….
+// These are the streams of the PCG generator. Each use of a seed has its own, so that two uses do not draw the same numbers. Synthetic
+// hospital i uses streamSynthetic+i.
 const (
 	streamSplit uint64 = iota + 1
 	streamDeal

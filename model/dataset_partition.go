@@ -9,8 +9,9 @@ import (
 	"consilium/model/table"
 )
 
-// DealTables writes the rows of a task with a single file or a generator into a text file for each hospital. [Task.ReadTable] of
-// the i-th file gives the rows of the i-th hospital of [Task.Load]. The files lack rows with missing values.
+// DealTables returns a CSV text for each hospital of a demonstration, so that each node can read a table of its own. It serves tasks
+// with a single file or a generator. [Task.ReadTable] of the i-th text gives the rows of the i-th hospital of [Task.Load], so rows with
+// missing values are left out.
 func (t *Task) DealTables(dir string, hospitals int, seed uint64) (tables [][]byte, err error) {
 	if t.Generator != nil {
 		for i := 0; i < hospitals && err == nil; i++ {

@@ -95,8 +95,8 @@ func standardiseUpdate(features []interval, rows *Dataset) []float64 {
 	return vector
 }
 
-// standardiseApply computes the standardiser from the sum of round 0. sumError bounds the error of each entry of the sum. A
-// spread within that error counts as none.
+// standardiseApply computes the standardiser from the sum of round 0. sumError bounds the error of each entry of the sum. A variance
+// that this error could explain counts as 0.
 func standardiseApply(features []interval, sum []float64, sumError float64) (Standardiser, error) {
 	rows, err := countOf(sum[0])
 	if err != nil {

@@ -103,6 +103,7 @@ func (t *Task) Encode(rows *table.Table, source string) (*Dataset, Report, error
 	return data, r, err
 }
 
+// encode is Encode that also returns the indices of the rows that it keeps.
 func (t *Task) encode(rows *table.Table, source string) (data *Dataset, r Report, used []int, err error) {
 	data = &Dataset{Features: t.FeatureNames(), Binary: t.Label.Binary()}
 	variables := t.Dictionary().Variables

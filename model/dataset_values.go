@@ -12,7 +12,8 @@ func parseNumber(text string) (x float64, ok bool) {
 	return x, err == nil && strings.Trim(text, "0123456789+-.eE") == ""
 }
 
-// sameValue compares two numbers as numbers ("1" equals "1.0"), and anything else as text.
+// sameValue reports whether two levels of a task would match the same cell. It compares numbers by value ("1" equals "1.0"), and
+// anything else as text.
 func sameValue(a, b string) bool {
 	x, isNumber := parseNumber(a)
 	y, isToo := parseNumber(b)

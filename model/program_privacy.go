@@ -49,6 +49,7 @@ func (p Private) Check() error {
 	return nil
 }
 
+// validate also refuses the trainers and models for which no bound on one patient's influence is implemented, or useful.
 func (p Private) validate(settings Training, kind string) error {
 	if err := p.Check(); err != nil {
 		return err

@@ -161,7 +161,8 @@ func (p *Program) checkEnough(train, test *Dataset) error {
 	return nil
 }
 
-// checkLate refuses the rows of a hospital that was not in the first sum, if it would be the only one with a level or a label.
+// checkLate refuses the rows of a hospital that missed round 0, if a column that was constant there varies in them. Later sums over that
+// column would be this hospital's alone.
 func (p *Program) checkLate(s State, train *Dataset) error {
 	if p.plan.SmallestGroup == 0 || s.Standardiser == nil {
 		return nil

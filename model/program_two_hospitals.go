@@ -5,8 +5,9 @@ import (
 	"math"
 )
 
-// A sum over two hospitals shows each the other's part. So means and SDs are rounded before they are added, no groups are
-// counted, and each hospital checks only its own patients.
+// A sum over two hospitals shows each the other's part. So in round 0 of such a training, each hospital rounds its means and variances
+// coarsely before it adds them: standardising needs no more precision, and exact moments would reveal more about its patients. No groups
+// are counted, and each hospital checks only its own patients.
 
 // UpdateOfTwo returns a hospital's Update in round 0 if two hospitals train. Apply takes the sum of both, in the Unlimited
 // program. If this hospital's own patients are too few, it returns an error, and the hospital contributes nothing. That error is
@@ -35,7 +36,8 @@ func (p *Program) UpdateOfTwo(train *Dataset) ([]float64, error) {
 	return update, nil
 }
 
-// RoundedMean rounds a mean to a quarter of the power of two above the standard deviation.
+// RoundedMean rounds a mean to a multiple of 2ᵉ/4, where 2ᵉ is the least power of two above the standard deviation. That moves it by at
+// most a quarter of a standard deviation.
 func RoundedMean(mean, variance float64) float64 {
 	_, exponent := math.Frexp(math.Sqrt(variance))
 	if !(variance >= 1e-12) {
@@ -44,7 +46,7 @@ func RoundedMean(mean, variance float64) float64 {
 	return math.Ldexp(math.RoundToEven(math.Ldexp(mean, 2-exponent)), exponent-2)
 }
 
-// RoundedSpread rounds x up to three significant bits.
+// RoundedSpread rounds a variance or a standard deviation up to three significant bits.
 func RoundedSpread(x float64) float64 {
 	fraction, exponent := math.Frexp(x)
 	return math.Ldexp(math.Ceil(fraction*8), exponent-3)

@@ -31,7 +31,7 @@ type Fit struct {
 	// Loss is the negative log-likelihood at the accepted weights. For linear regression it is half the residual sum of squares,
 	// in units of [Regression].Unit squared.
 	Loss      float64
-	Decrement float64   // λ² of the last step; see [Newton]
+	Decrement float64   // the squared Newton decrement gᵀH⁻¹g of the last step; see package newton
 	Slow      int       // consecutive steps without quadratic convergence, a sign of separation
 	Point     []float64 // while searching: weights to go back to when a step was too long
 

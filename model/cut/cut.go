@@ -12,8 +12,9 @@ const Few = 10
 // Cut is a snapshot: a table as studies have read it.
 type Cut struct {
 	Lines *table.Lines
-	// Known maps the patient of a row now to that patient's number in earlier snapshots. Patients who are not in it keep the
-	// row's number.
+	// Known maps the hash of a row (table.Line.Patient) to the patient's number, for patients whose row has changed since they first
+	// appeared. The number of any other patient is the hash of the row. Secret draws, such as that of the test patients, depend on this
+	// number, and so survive a corrected value.
 	Known map[uint64]uint64
 }
 
@@ -30,7 +31,7 @@ type Changes struct {
 // Few reports whether a caller with answers over both tables could work out values of the patients who differ.
 func (c Changes) Few() bool { return c.All > 0 && c.All < Few && !c.Columns }
 
-// Next returns the numbers that patients of the present table have from an earlier snapshot, and what has changed since.
+// Next compares the present table with the last snapshot. It returns the [Cut.Known] of the next snapshot, and what has changed.
 func Next(last Cut, now *table.Lines) (known map[uint64]uint64, c Changes) {
 	c.Columns = !slices.Equal(last.Lines.Names, now.Names)
 	known, stayed := map[uint64]uint64{}, 0

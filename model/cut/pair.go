@@ -40,8 +40,8 @@ func cellOf(lines *table.Lines, row, column int) []byte {
 	return bytes.TrimSpace(lines.Rows[row].Cells[column])
 }
 
-// compare matches the patients of both tables. It first pairs unchanged rows, then those with the same patient number. If no
-// column numbers patients, it pairs the most similar rows.
+// compare matches the patients of both tables for [Next]. It first pairs unchanged rows, then those with the same value in a column of
+// identifiers. Without such a column, it pairs the most similar rows.
 func compare(last, now *table.Lines) (all []change) {
 	columns := common(last, now)
 	same := len(columns) == len(last.Names) && len(columns) == len(now.Names)
@@ -103,8 +103,9 @@ func compare(last, now *table.Lines) (all []change) {
 	return all
 }
 
-// numbered pairs rows by the column that numbers patients. In both tables no value of it occurs twice, and most occur in both. It
-// returns nil if there is no such column.
+// numbered pairs rows by a column of identifiers: one in which no value occurs twice in either table, and most values occur in both.
+// gone and added are the unpaired rows of last and of now, and the result maps rows of now to rows of last. It returns nil if there is
+// no such column.
 func numbered(last, now *table.Lines, columns []column, gone, added []int) map[int]int {
 	var best column
 	most := min(len(last.Rows), len(now.Rows)) / 2

@@ -10,6 +10,10 @@ import (
 	"sync"
 )
 
+// This file keeps the exported names of a disclosure rule that is no longer applied. It tested whether the columns that had been summed
+// so far could be combined to isolate one patient. Each column was compressed into a random linear sketch over a prime field ([Sums]),
+// and [Span.Reads] found the patients whose unit vector lay in the span of these sketches.
+
 // Dimensions is the length of a sketch, and so the largest rank that a [Span] can detect.
 //
 // Deprecated: no disclosure rule uses sketches of columns.

@@ -2,13 +2,14 @@ package disclosure
 
 import "math/rand/v2"
 
-// A derived group can be scattered: one or two patients at each of many hospitals, which [SizeOf] reports as zero. Their total may be
-// revealed only if it is large enough, or it would show whether a described person is there. One sum can test that threshold.
+// This file is a private threshold test. A group that a study defines by its own condition can be scattered: one or two patients at each
+// of many hospitals, which [SizeOf] reports as zero. Their total may be revealed only if it is large enough, or it would show whether a
+// described person is there. One sum of matrices reveals the total if it reaches a threshold, and nothing otherwise.
 //
-// Each hospital has two places for patients. For each empty one it adds a random matrix u·vᵀ of some order, over a prime field. Of e empty
-// places the sum is U·V, where U has e random columns and V e random rows. Its rank is e where that is less than the order. Otherwise V
-// has full rank, but for a chance of one in a million, and then U·V is as random as U: the same whoever is there, and however many.
-// Between random matrices nothing but a rank is known (Ishai, Kushilevitz 2000, "Randomizing polynomials").
+// Each hospital has two places for such patients. For each empty place it adds a random rank-one matrix u·vᵀ of order n, over a prime
+// field. With e empty places in all, the sum is U·V, where U has e random columns and V e random rows. If e < n, which means many
+// patients, its rank is e. If e ≥ n, V has full rank but for a chance of one in a million, and U·V is then uniformly random, whatever e
+// is. So the sum reveals its rank and nothing else (Ishai, Kushilevitz 2000, "Randomizing polynomials").
 
 // Places is how many patients a hospital can have without revealing that it has any.
 const Places = hidden

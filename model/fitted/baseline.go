@@ -120,7 +120,8 @@ func (m *Model) RiskBounds(t *table.Table, time float64) (low, high []float64) {
 	return m.risks(t, max(0, least-margin)), m.risks(t, most+margin)
 }
 
-// minSteepRise is the rise of the hazard from which the order of its events matters even at its end.
+// minSteepRise is the rise of the cumulative hazard within one interval from which RiskBounds gives bounds even at that interval's end.
+// With so many events, their unknown order within the interval affects the hazard noticeably.
 const minSteepRise = 0.25
 
 // riseTo returns the rise by which the cumulative hazard reached one of its values.

@@ -14,7 +14,7 @@ import (
 	"consilium/model/table"
 )
 
-// Model predicts an outcome from a patient's variables. Its JSON is a contract.
+// Model predicts an outcome from a patient's variables. Its JSON is the model file that users keep, so its fields must not change.
 type Model struct {
 	// Formula and Predicts describe the fields below for people, and are made from them.
 	Formula  string `json:"formula"`

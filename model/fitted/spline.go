@@ -7,7 +7,8 @@ import (
 	"consilium/model/internal/spline"
 )
 
-// Spline is one column of R's ns(x, knots, Boundary.knots).
+// Spline is one column of the natural cubic spline basis of R's ns(x, knots, Boundary.knots). A model file stores the knots, from which
+// the basis is built again for predictions.
 type Spline struct {
 	Of       string     `json:"of,omitempty"` // log or sqrt, if x is that function of the variable
 	Knots    []float64  `json:"knots"`
@@ -17,6 +18,7 @@ type Spline struct {
 
 const maxKnots = 100
 
+// places returns all knots in ascending order, the two boundary knots included.
 func (s *Spline) places() []float64 { return slices.Concat(s.Boundary[:1], s.Knots, s.Boundary[1:]) }
 
 func (s *Spline) check() error {
@@ -31,6 +33,7 @@ func (s *Spline) check() error {
 	return nil
 }
 
+// isIncreasing reports whether values are strictly increasing.
 func isIncreasing(values []float64) bool {
 	return slices.IsSorted(values) && len(slices.Compact(slices.Clone(values))) == len(values)
 }

@@ -14,8 +14,8 @@ func (e Expr) isSpan() bool {
 		len(e.Args[0].Args) == 2
 }
 
-// span returns the time between two columns in years or months. ok is false where they are no dates. The result is whole on each
-// anniversary, and does not reach the next whole number before it.
+// span evaluates years(a - b) or months(a - b) by the calendar, so that an age reaches 18 exactly on the birthday, which dividing by
+// 365.25 would miss by a day at times. ok is false unless a and b are both dates.
 func (e Expr) span(rows int, columns map[string]Column) (c Column, ok bool, err error) {
 	var ends [2]Column
 	for i, a := range e.Args[0].Args {

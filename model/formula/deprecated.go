@@ -2,6 +2,9 @@ package formula
 
 import "slices"
 
+// This file keeps the exported names of a disclosure rule that is no longer applied. It expanded a computed variable into its summands,
+// and a condition into its disjuncts, so that each part could be checked for describing few patients.
+
 // Term is one summand of an expression, with its value in each row.
 //
 // Deprecated: no disclosure rule expands expressions.
@@ -146,6 +149,7 @@ func (x *expansion) whole(e Expr) ([]Term, error) {
 	return []Term{t}, nil
 }
 
+// also records the terms of an expression that is an argument or a divisor, and so is no summand itself.
 func (x *expansion) also(e Expr) error {
 	terms, err := x.terms(e)
 	x.inner = append(x.inner, terms...)
@@ -190,6 +194,7 @@ func (e Expr) Clauses(yes bool) (all []Expr, err error) {
 	return all, nil
 }
 
+// atom returns the clauses of a condition without and, or and not: itself or its negation, and both forms of each comparison inside it.
 func (e Expr) atom(yes bool) ([]Expr, error) {
 	all := []Expr{e}
 	if !yes {

@@ -116,6 +116,7 @@ var functions = map[string]func(float64) float64{
 // extremes are the functions of two numbers.
 var extremes = map[string]func(x, y float64) float64{"pmin": math.Min, "pmax": math.Max}
 
+// call evaluates a function: is.na, pmin or pmax, or one of functions.
 func (e Expr) call(rows int, columns map[string]Column) (Column, error) {
 	if e.Text == "is.na" && len(e.Args) == 1 {
 		return e.isMissing(rows, columns)
@@ -165,6 +166,7 @@ func (e Expr) compute(f func(x, y float64) float64, rows int, columns map[string
 	return Column{Values: values}, nil
 }
 
+// logic evaluates and, or and not.
 func (e Expr) logic(rows int, columns map[string]Column) (Column, error) {
 	var args [2][]float64
 	for i, a := range e.Args {

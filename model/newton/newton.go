@@ -67,7 +67,8 @@ func Part(values []float64) []float64 {
 	return values
 }
 
-// Curve adds times·x·xᵀ to a Hessian, the upper triangle row by row.
+// Curve adds one row's term times·x·xᵀ to a Hessian, which is stored as its upper triangle, row by row. times is the second derivative
+// of that row's loss by its score.
 func Curve(second []float64, times float64, x []float64) {
 	for i, a := range x {
 		a *= times

@@ -8,7 +8,8 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// The fields' numbers are those of onnx.proto, the types' of TensorProto.DataType there.
+// This file encodes ONNX's protocol buffers by hand. The numbers in the comments and calls below are the field numbers of onnx.proto,
+// and the type… constants are values of its TensorProto.DataType.
 const (
 	irVersion = 9  // of the file's format
 	operators = 19 // version of the operators; the first in which Equal compares texts

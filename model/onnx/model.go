@@ -59,6 +59,7 @@ func Marshal(m *fitted.Model) ([]byte, error) {
 	}), nil
 }
 
+// builder translates a model into a graph. It computes what [fitted.Model.Predict] does, one operator at a time.
 type builder struct {
 	graph
 	values map[fitted.Factor]string // of the factors that are a variable itself, or one of its levels

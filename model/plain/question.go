@@ -21,6 +21,7 @@ func Question(text string, d *table.Dictionary) string {
 	return a.question(text)
 }
 
+// question fills in the sentence of the question's kind. table1 and survfit have several, depending on their groups.
 func (a Asked) question(text string) string {
 	kind, known := analysis.KindNamed(a.Kind)
 	each := "combination"

@@ -5,7 +5,8 @@ import (
 	"math"
 )
 
-// A product in float64(…) cannot be fused with an addition, so it has the same bits on every machine.
+// This file has the fixed-point encodings of the sums of [SGD]. Products are wrapped in float64(…), which keeps them from being fused
+// with an addition, so that all hospitals get the same bits.
 
 // Scale is the fixed point of a sum of clipped vectors. A hospital adds its patients' vectors in floating point, encodes the sum,
 // and adds the noise of [AddNoise]. With or without any one patient, its encoded sums are at most Sensitivity apart.

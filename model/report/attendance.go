@@ -43,6 +43,7 @@ func (a *Attendance) Sentences() (sentences []string) {
 	return sentences
 }
 
+// describe returns the sentence about one hospital's absences.
 func (a *Attendance) describe(hospital string) string {
 	var runs []string
 	var missed uint64

@@ -7,7 +7,8 @@ import (
 	"consilium/model/analysis"
 )
 
-// CSV returns an answer's main table with all digits and R's names.
+// CSV returns an answer's main table with all digits, and with the column names of R's broom::tidy where it has any. An answer fills
+// only the fields of its kind, which therefore choose the table. Small counts are suppressed, as in every other form.
 func CSV(a analysis.Answer) string {
 	a = a.Protected()
 	var g grid

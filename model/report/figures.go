@@ -149,6 +149,7 @@ func calibrationFigure(a analysis.Answer) (*drawn, error) {
 		"Calibration: each dot is a group of patients. On the dashed line the model's probabilities are right.")
 }
 
+// draw renders a figure. says is its text for screen readers, and how the caption that explains how to read it.
 func draw(f figure.Figure, says, how string) (*drawn, error) {
 	svg, err := f.SVG()
 	if err != nil {

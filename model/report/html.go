@@ -44,6 +44,7 @@ var (
 {{define "main"}}<h1>{{.Name}}: results</h1><p class="lead">{{.About}}</p>{{template "results" .}}{{end}}`)
 )
 
+// resultsView is the data of results.html.tmpl.
 type resultsView struct {
 	Page
 	About    string
@@ -129,6 +130,7 @@ type drawn struct {
 	Says, How string // what it shows, for people who cannot see it; and how to read it
 }
 
+// newSection lays out one answer. sds has the standard deviations of variables, by which termRow chooses readable units.
 func newSection(a analysis.Answer, d *table.Dictionary, sds map[string]float64) section {
 	kind := kindOf(a)
 	s := section{Title: words.Capital(plain.Title(a.Question, d)), Author: a.Title, Question: a.Question, Refused: a.Refused}

@@ -2,7 +2,7 @@ package report
 
 import "consilium/model/analysis"
 
-// kind explains an answer to people before they read it.
+// kind holds the fixed texts with which the results page presents one type of answer to lay readers.
 type kind struct {
 	title     string
 	caption   string   // of its table
@@ -42,6 +42,7 @@ var ratios = map[string]kind{
 	"rate":   {"Rate ratios", "Rate ratios: 1 is no difference, 2 is twice as often", []string{aboutTerms, aboutInterval}},
 }
 
+// kindOf recognises the type of an answer by the fields that it fills.
 func kindOf(a analysis.Answer) kind {
 	switch {
 	case a.Refused != "":

@@ -8,6 +8,7 @@ import (
 	"consilium/model/analysis"
 )
 
+// none stands in a table for a number that is undefined or suppressed.
 const none = "–"
 
 // maxPlain is the size from which numbers are written with an exponent.
@@ -60,6 +61,7 @@ func probability(p analysis.Number) string {
 	return fixed(p, 3)
 }
 
+// interval writes a confidence interval with n significant digits.
 func interval(low, high analysis.Number, n int) string {
 	if low != low && high != high { // both are NaN
 		return none

@@ -60,7 +60,7 @@ func inWords(row string, d *table.Dictionary) string {
 	return termName(term, d) + ", where " + words.And(conditions)
 }
 
-// subgroups compares patients within the levels of a variable that a term interacts with.
+// subgroups returns the table of subgroup effects: a term's effect within each level of a variable that it interacts with.
 func subgroups(a analysis.Answer) grid {
 	if len(a.Effects) == 0 {
 		return nil
@@ -80,7 +80,8 @@ func subgroups(a analysis.Answer) grid {
 	return g
 }
 
-// balance compares the groups before and after weighting. A difference below 0.1 standard deviations counts as none.
+// balance returns the covariate balance of a propensity-weighted analysis: the groups' means and their standardised mean difference
+// (SMD), before and after weighting.
 func balance(a analysis.Answer) grid {
 	if len(a.Balance) == 0 {
 		return nil

@@ -11,6 +11,7 @@ import (
 	"consilium/model/table"
 )
 
+// Limits of the summary at the top of the results page: its sentences, and the p value below which it mentions a term.
 const (
 	mostInShort = 6
 	significant = 0.05
@@ -65,6 +66,7 @@ func relatedTo(a analysis.Answer, asked plain.Asked, d *table.Dictionary) string
 		if s.Whole == nil || s.Curve == nil || !(float64(s.Whole.PValue) < significant) {
 			continue
 		}
+		// A spline has no single coefficient, so its direction is that from the first point of its curve to the last.
 		add(splineVariable(s), s.Curve[len(s.Curve)-1].Estimate > s.Curve[0].Estimate)
 	}
 

@@ -162,6 +162,7 @@ func groupSizes(all []analysis.Cell) map[string]*analysis.Count {
 	return nil
 }
 
+// sized writes the size of a group, or nothing if it is suppressed.
 func sized(n *analysis.Count) string {
 	if n == nil {
 		return ""
@@ -283,6 +284,7 @@ func scaled(x analysis.Term, times float64) analysis.Term {
 	return x
 }
 
+// units writes what follows "per": "10 years", or the singular "year" for one unit.
 func units(times float64, unit string) string {
 	unit = cmp.Or(unit, "units")
 	if times != 1 {

@@ -225,6 +225,7 @@ func chance(t analysis.Term) analysis.Number {
 	return t.PValue
 }
 
+// crosstab returns a contingency table, with the levels of the first variable as rows.
 func crosstab(a analysis.Answer) grid {
 	g := grid{append([]string{""}, a.Levels[1]...)}
 	for i, row := range a.Counts {

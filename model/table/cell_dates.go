@@ -17,8 +17,8 @@ const (
 	yearFirst  = 'y'
 )
 
-// dateParts are the three numbers of a date in their order in the text. begin is yearFirst if they begin with the year, and
-// dayFirst if a point or a month's name shows it. It is 0 if it may be either.
+// dateParts are the three numbers of a date in their order in the text. begin is the order as far as the text shows it: yearFirst for
+// 2026-05-31, dayFirst for 31.05.2026 and 31-MAY-2026, and 0 for 05/07/2026, which may begin with the day or the month.
 type dateParts struct {
 	part  [3]int
 	begin byte
@@ -144,7 +144,7 @@ func daysIn(year, month int) int {
 	return 31
 }
 
-// parseCommonDate reads 2026-05-31 and 31.05.2026, the two commonest forms.
+// parseCommonDate is the fast path for 2026-05-31 and 31.05.2026, the two commonest forms, which spares them the regular expressions.
 func parseCommonDate(cell []byte) (days float64, ok bool) {
 	if len(cell) != 10 {
 		return 0, false

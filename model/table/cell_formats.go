@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// cellFormats collects what a first reading shows about the cells of a column. Without it, 1,234 could be a thousand or one, and
-// 05/07/2026 could be in May or in July.
+// cellFormats collects evidence on how the cells of a column are written, in a pass over the rows before any value is parsed. Without
+// it, 1,234 could be a thousand or one, and 05/07/2026 could be in May or in July. loader.chooseFormat draws the conclusions.
 type cellFormats struct {
 	numbers, dates, texts      int
 	comma, point, ambiguous    int // numbers whose decimal mark is a comma, is a point, or may be either
@@ -26,6 +26,7 @@ type cellFormats struct {
 // formatSampleSize is the number of cells that show how all are written. A later cell that is written differently does not fit.
 const formatSampleSize = 10_000
 
+// add classifies one cell as a number, a date, a word for missing or a text, and counts what it shows about the format.
 func (l *cellFormats) add(cell []byte) {
 	if cell = trim(cell); len(cell) == 0 {
 		return
@@ -148,6 +149,7 @@ func (l *cellFormats) addDate(cell []byte) {
 	switch {
 	case d.begin != 0:
 		l.unambiguousDates++
+	// A part above 12 cannot be the month, and so shows the order.
 	case d.part[0] > 12:
 		l.day, l.unambiguousDates = l.day+1, l.unambiguousDates+1
 	case d.part[1] > 12:
@@ -195,7 +197,8 @@ func (l *cellFormats) countInRange(least, most float64) (decimal, thousands int)
 	return decimal, thousands
 }
 
-// decimalMarkFor returns the decimal mark that puts nearly all numbers into a range, where the expected mark puts most outside.
+// decimalMarkFor uses a variable's range to choose the decimal mark of ambiguous numbers such as 1,234. It keeps the expected mark,
+// unless that puts fewer than half of them into the range and the other mark at least nine in ten.
 func (l *cellFormats) decimalMarkFor(least, most float64, expected byte) byte {
 	if l.ambiguous == 0 {
 		return expected
@@ -221,6 +224,7 @@ func (l *cellFormats) hasThreeDecimals() bool {
 	for _, x := range l.ambiguousSample {
 		least, most = min(least, x), max(most, x)
 	}
+	// Values within a factor of 1.5 of each other are typical of a pH or a specific gravity.
 	return least > 0 && most < 1.5*least
 }
 

@@ -111,7 +111,8 @@ func ungroup(whole string, mark byte) (string, bool) {
 	return whole, true
 }
 
-// plainDecimal returns the shortest text of a decimal without an exponent: 1 for "01.0".
+// plainDecimal returns the canonical text of a decimal without an exponent, "1" for "01.0", so that codes and levels can be compared by
+// value without rounding. It reports false for any other text.
 func plainDecimal(text string, mark byte) (string, bool) {
 	sign := ""
 	if strings.HasPrefix(text, "-") || strings.HasPrefix(text, "+") {

@@ -44,14 +44,16 @@ type input struct {
 	missingCodes       []float64    // the variable's numeric codes for missing, where an expression converts this column
 }
 
-// rule gives the meaning of a text, or of any plain decimal of the same value.
+// rule maps a cell's text, or any plain decimal of the same value, to the value that is stored for it: a recoded number, the index of a
+// level, or NaN for missing. loader.collectRules makes the rules from table.toml and the dictionary.
 type rule struct {
 	text   string
 	number float64 // NaN if it is none
 	means  float64
 }
 
-// rules are found by their text and by their value. The first of equal rules counts.
+// rules indexes the rules of a column by text (texts), by canonical decimal (decimals) and by value (numbers, for the fast parser). Of
+// several rules for one text the first counts.
 type rules struct {
 	texts    map[string]float64
 	decimals map[string][]rule
@@ -60,6 +62,7 @@ type rules struct {
 	dates    bool // one is about a date, such as 9999-12-31 for missing
 }
 
+// add adds a rule. decimal is the text with a decimal point, under which the rule also applies to other spellings of that number.
 func (r *rules) add(text, decimal string, means float64) {
 	if r.texts == nil {
 		r.texts, r.decimals = map[string]float64{}, map[string][]rule{}
@@ -182,6 +185,7 @@ func (in *input) invalidCellsFor(cell []byte) *invalidCells {
 	return &in.invalid
 }
 
+// applyNumberRules returns what a parsed number means: NaN for a code such as 999, its replacement if it is recoded, or else itself.
 func (in *input) applyNumberRules(line int, x float64) float64 {
 	for i := range in.rules.numbers {
 		if in.rules.numbers[i].number == x {
@@ -223,6 +227,7 @@ func (in *input) interpret(cell []byte) (float64, bool) {
 	return 0, false
 }
 
+// readDate parses a date in any form. It refuses a year of two digits unless table.toml allows them, since the century is unknown.
 func (in *input) readDate(cell []byte) (float64, bool) {
 	d, ok := splitDate(cell)
 	if !ok || d.short && !in.short {
@@ -246,6 +251,7 @@ type invalidCells struct {
 	patients *patientIndex // nil if each line is a patient
 }
 
+// invalidText tallies one text among invalid cells. A report may print it only if enough patients share it.
 type invalidText struct {
 	text  string
 	rows  int

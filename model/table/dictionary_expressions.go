@@ -6,8 +6,8 @@ import (
 	"consilium/model/formula"
 )
 
-// Condition makes a variable of a condition that is not in the dictionary, such as outcome == 'relapse'. It uses the dictionary's
-// variables.
+// Condition turns a condition in a question, such as outcome == 'relapse', into a binary variable that is not part of the dictionary. It
+// checks the names and types in the condition, so that [Dictionary.Compute] cannot fail.
 func (d *Dictionary) Condition(e formula.Expr) (*Variable, error) {
 	if unknown := e.Find(func(part formula.Expr) bool { return part.Kind == formula.Name && d.Find(part.Text) == nil }); unknown != nil {
 		return nil, unknown.Unknown("variable", d.names())
@@ -22,7 +22,7 @@ func (d *Dictionary) Condition(e formula.Expr) (*Variable, error) {
 	return &Variable{Name: name, Levels: formula.Truth, Value: &e}, nil
 }
 
-// Compute returns the value of such a condition in each row: 0, 1, or NaN where a missing value leaves it open.
+// Compute evaluates a variable from [Dictionary.Condition] in each row: 0, 1, or NaN where a missing value leaves it undecided.
 func (d *Dictionary) Compute(condition *Variable, t *Table) []float64 {
 	columns := d.columns(*condition.Value)
 	for name, c := range columns {

@@ -11,7 +11,8 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// dictionaryJSON is the dictionary beside a model. Its variables have the form and the order of dictionary.toml.
+// dictionaryJSON is a dictionary as a model's JSON file embeds it, so that predictions read new patients as the training did. Its
+// variables have the form and the order of dictionary.toml.
 type dictionaryJSON struct {
 	Missing   []string `json:"missing"`
 	Variables []Entry  `json:"variables"`
@@ -40,7 +41,8 @@ func (e Entry) Values() string {
 	return strings.TrimSpace(fmt.Sprintf("%v to %v %s", e.Range[0], e.Range[1], e.Unit))
 }
 
-// Entries returns variables as people ask about them, without how a table is read. It returns all if names is empty.
+// Entries returns the named variables, or all if names is nil, for descriptions of results. It leaves out codes, missing-value codes and
+// expressions, which only say how a table is read.
 func (d *Dictionary) Entries(names []string) (all []Entry) {
 	wanted := asSet(names)
 	for _, v := range d.Variables {

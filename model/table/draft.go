@@ -46,7 +46,8 @@ func Describe(ctx context.Context, m *Mapping, d *Dictionary) (*Draft, error) {
 		own.only(d)
 	}
 
-	// Each reading can propose more: first the columns, then their units and words.
+	// Read the table with the mapping so far, adopt what the report proposes, and repeat. Once a variable has its column, the next
+	// reading can propose a conversion of its unit or a recoding of its words.
 	for range 3 {
 		// A given dictionary has no report yet, so its first pass only reads.
 		if draft.Report != nil && !own.adopt(draft.Report, d) {
@@ -126,7 +127,7 @@ func (m *Mapping) adopt(r *Report, d *Dictionary) bool {
 	return changed
 }
 
-// text writes a dictionary.toml.
+// text writes a dictionary.toml. questions has, by variable, a question for the reader, which becomes a comment on its line.
 func (d *Dictionary) text(source string, questions map[string]string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# Drafted from %s. Read each line, mend it, and give the file to all hospitals.\n", source)

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// profile describes the cells of a column, at one hospital or at several. A draft is made from it.
+// profile summarises the cells of a column, at one hospital or at several. draftVariable infers the variable's type from it.
 type profile struct {
 	cellFormats
 	name       string         // of the column
@@ -25,7 +25,7 @@ type profile struct {
 	coded      bool           // a text is a code such as 3a or V45.81
 	owners     sharers        // the patients who have any value
 
-	last, step  int // the last whole number, and by how much it exceeded the one before
+	last, step  int // the last whole number, and its increase; these fields up to uneven serve numbersRows
 	first       int
 	falling     bool // not each is greater than the one before
 	uneven      bool // they grow by different steps
@@ -35,8 +35,8 @@ type profile struct {
 	identifies bool // it is the column that identifies patients
 	repeats    bool // patients have several rows
 	uncomputed bool // it has formulas without results
-	wanted     bool // a question of a demonstration uses it
-	declared   bool // its user has said that it is a category
+	wanted     bool // a question uses it (Mapping.Asked)
+	declared   bool // a question treats it as a category (Mapping.Categories)
 	cluster    bool // such questions use it only to group rows
 	classes    bool // it holds the names of a listing's class folders
 	offset     bool // such questions use it only in an offset
@@ -82,7 +82,7 @@ func (p *profile) add(cell []byte, stored bool, patient uint64) {
 	p.patientsOf[at].add(patient)
 }
 
-// trackSequence notes the next whole number of a column that has been rising so far.
+// trackSequence notes the next whole number of a column that has been rising so far. x is -1 for any other cell, which ends the rise.
 func (p *profile) trackSequence(x int) {
 	if p.rows == 1 {
 		p.first = x
@@ -221,6 +221,7 @@ func (p *profile) missingTexts() (sure, perhaps []string, rows int) {
 
 const isEmpty = "it is empty"
 
+// isEmpty reports whether the column has nothing but empty cells and words that surely mean missing.
 func (p *profile) isEmpty() bool {
 	sure, _, _ := p.missingTexts()
 	rows := p.rows
@@ -264,8 +265,8 @@ func (p *profile) holdsCodes() bool {
 	return rows > 1 && (len(p.count) <= 12 || rows > 2 && 50*rows >= p.rows)
 }
 
-// limits returns the limits of measurement that at least 5 patients exceed. A range includes them, since table.toml will put a number
-// near the limit in their place.
+// limits returns the limits of the censored values, such as 90 for ">90", that at least 5 patients share. A drafted range includes them,
+// since table.toml will recode such a value as a number near its limit.
 func (p *profile) limits() (limits []float64) {
 	for text, at := range p.texts {
 		if limit, ok := censoringLimit(text); ok && p.patientsOf[at].enough() {

@@ -15,6 +15,7 @@ const (
 
 // draftFiles drafts a column that names existing files, and reports whether the column needs no further draft.
 func (d *drafter) draftFiles(c *candidate) bool {
+	// A column that one of the tables lacks is no variable. addVariable reports that.
 	if slices.Contains(c.in, nil) {
 		return false
 	}
@@ -47,6 +48,7 @@ func (d *drafter) extensionsIn(p *profile, table int) (extensions []string, exis
 	}
 	l := d.locators[table]
 
+	// bare collects the texts without a known extension, such as img_001 for img_001.png.
 	var bare []string
 	tried := 0
 	for _, text := range sortedKeys(p.texts) {

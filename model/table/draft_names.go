@@ -19,6 +19,7 @@ func oneLine(text string) string {
 	return strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || isControl(r) }), " ")
 }
 
+// bracketed splits a column's name such as "Weight (kg)" into the label and the unit.
 var bracketed = regexp.MustCompile(`^(.+?)\s*[(\[]([^)\]]+)[)\]]$`)
 
 // plainLetters replaces letters that are more than a letter with an accent.

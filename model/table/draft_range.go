@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// setRange sets the range over all tables. It returns false if there is no value.
+// setRange drafts a variable's range from its values in all tables, and records the questions that they raise for the draft's reader. It
+// returns false if there is no value.
 func (d *drafter) setRange(v *Variable, opened []*loader) bool {
 	if v.Date {
 		return d.setDateRange(v, opened)
@@ -92,6 +93,8 @@ func (d *drafter) setDateRange(v *Variable, opened []*loader) bool {
 		}
 	})
 
+	// Go through the late dates in rising order. One within a century of the latest date so far extends the range. Any other is a
+	// placeholder for "no end", if it cannot be a single patient's own.
 	endless, texts := map[float64]bool{}, []string(nil)
 	for _, day := range sortedKeys(late) {
 		switch {
@@ -120,7 +123,8 @@ func (d *drafter) setDateRange(v *Variable, opened []*loader) bool {
 	return true
 }
 
-// spread has the figures from which the range of numbers is computed. It keeps 0 and missingCodes apart.
+// spread summarises the numbers of a column for setRangeOf. It counts 0 and missingCodes separately from the other values, since they
+// must not stretch the range if they turn out to mean missing.
 type spread struct {
 	least, most float64
 	decimals    int             // that the values need; 7 stands for more than 6
@@ -162,8 +166,8 @@ func spreadOf(values []float64) *spread {
 // setRangeOf sets a variable's range and step from its values. The range ends at round numbers beyond them, since an exact extreme
 // would reveal one patient's value.
 //
-// gone has the codes that are far from all other values and so mean missing. asked has such codes that a person has to decide about:
-// always 0 and −1, and all of them if keeps is set.
+// gone has the codes that are far from all other values and so mean missing. asked has such codes that stay values until a person
+// decides: always 0 and −1, and all of them if keeps is set, as it is for an unattended draft.
 func (v *Variable) setRangeOf(values []float64, keeps bool) (gone []float64, asked []string) {
 	s := spreadOf(values)
 	least, most, decimals, codes := s.least, s.most, s.decimals, s.codes

@@ -21,7 +21,8 @@ type LeftOut struct {
 type drafter struct {
 	sheets   []*sheet
 	mappings []*Mapping // of which the columns are set
-	// unattended says that no person is asked. A number that may mean missing then counts as a value.
+	// unattended says that the draft is used at once, as by [Together], and nobody reviews it. A number that may mean missing then
+	// counts as a value.
 	unattended bool
 
 	dictionary *Dictionary
@@ -243,7 +244,8 @@ func (d *drafter) addVariable(c *candidate) {
 	d.dictionary.Variables = append(d.dictionary.Variables, v)
 }
 
-// askLevels asks whether some levels mean missing. It removes numbers that hardly mean anything else.
+// askLevels records the questions about a drafted category: whether its levels are in the right order, and whether some mean missing.
+// Unless the draft is unattended, it moves levels such as -99 to the variable's missing-value codes.
 func (d *drafter) askLevels(v *Variable) {
 	var levels, perhaps []string
 	for _, level := range v.Levels {

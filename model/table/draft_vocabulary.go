@@ -11,7 +11,8 @@ import (
 	"consilium/model/formula"
 )
 
-// The lists below make proposals and drafts, which a person reads. No value of a variable is read by them.
+// This file has the vocabulary from which drafts and hints are made: words for missing values, synonyms of levels and of columns, and
+// conversions of units. No number or level is read by it until a suggestion stands in a dictionary or a table.toml.
 
 // missingWords are ways to write that a value was not measured. Some are also values, such as pain "none".
 var missingWords = setOf(`none - -- --- ? ?? n.d. nd n.b. k.a. unknown unbekannt unbek.
@@ -161,6 +162,8 @@ type unit struct {
 	formula string // behind the column's name
 }
 
+// units are the conversions that likelyUnit tries. Those of glucose, cholesterol and creatinine follow from the molar masses, and those
+// of HbA1c are the master equation between the NGSP (%) and IFCC (mmol/mol) scales. "rea" matches creatinine and Kreatinin.
 var units = []unit{
 	{to: "%", from: "mmol/mol", times: 0.09148, plus: 2.152, formula: " * 0.09148 + 2.152", of: "a1c"},
 	{to: "mmol/mol", from: "%", times: 10.929, plus: -23.5, formula: " * 10.929 - 23.5", of: "a1c"},
@@ -207,6 +210,7 @@ func likelyUnit(v *Variable, values []float64) *unit {
 	return nil
 }
 
+// convert returns the expression for table.toml that converts a column, such as Glucose / 18.016.
 func (u *unit) convert(column string) string {
 	return formula.Expr{Kind: formula.Name, Text: column}.String() + u.formula
 }

@@ -74,6 +74,7 @@ func (m *Mapping) FileRoot() string {
 func (t *Table) TestRows(fraction float64, secrets disclosure.Secrets) []bool {
 	marks := make([]bool, t.Rows)
 	for row := range marks {
+		// Identify the patient by the most stable key at hand: the identifier, else the hash of the row, else its position.
 		patient := uint64(row)
 		if t.Subjects != nil {
 			patient = t.Subjects[row]

@@ -67,7 +67,8 @@ func (o *loader) findFiles(t *target, rows int) {
 	o.report.missing(t.name, values)
 }
 
-// fileCells reads a column again, because paths must keep their bytes and inputs normalise Unicode.
+// fileCells returns the cells of a file variable or of free text that are not missing. It reads the column again, because an input
+// normalises Unicode, and a path must keep its bytes.
 func (o *loader) fileCells(in *input) []fileCell {
 	all, visited := make([]fileCell, 0, o.sheet.rows), -1
 	_, _ = o.sheet.eachPatientRow(func(line int, cells [][]byte) { // has been read without an error before
@@ -117,6 +118,7 @@ type fileTally struct {
 	kinds            []string       // extensions of the usable files
 }
 
+// fileGroup tallies the cells that have one fault, and keeps the first of their paths for --show.
 type fileGroup struct {
 	invalidCells
 	paths []string
@@ -224,6 +226,7 @@ func (t *fileTally) writeRemarks(inspected bool) {
 	}
 }
 
+// note adds a finding about a group of cells, unless the group is empty.
 func (t *fileTally) note(g *fileGroup, decide bool, message, hint string) {
 	if g.rows == 0 {
 		return

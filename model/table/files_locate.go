@@ -95,7 +95,8 @@ func (l *locator) locate(cell string) (string, pathState) {
 	return path, state
 }
 
-// alternatives returns the files that a path with slashes may mean.
+// alternatives returns the files that a path with slashes may mean, where none has exactly that name: those that differ in letter case
+// or Unicode normalisation, as in a table from another operating system, and those that have an extension more.
 func (l *locator) alternatives(name string) ([]string, pathState) {
 	dir := l.root
 	if filepath.IsAbs(name) {
@@ -123,7 +124,8 @@ func (l *locator) alternatives(name string) ([]string, pathState) {
 	return l.named(dir, base), pathRespelled
 }
 
-// named returns the path of the entry of a folder that has a name or, without one, of all whose names fold alike.
+// named returns the path of the folder's entry with exactly this name if there is one, and otherwise the paths of all entries whose
+// names are equal to it under folder.Fold.
 func (l *locator) named(dir, name string) (paths []string) {
 	same := l.listing(dir)[folder.Fold(name)]
 	if slices.Contains(same, name) {
@@ -135,6 +137,7 @@ func (l *locator) named(dir, name string) (paths []string) {
 	return paths
 }
 
+// listing returns the names in a folder by their folded form. It reads each folder once.
 func (l *locator) listing(dir string) map[string][]string {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()

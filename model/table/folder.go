@@ -73,6 +73,7 @@ func (m *Mapping) load(ctx context.Context) ([]byte, *folder.Listing, error) {
 	return m.list(ctx)
 }
 
+// list walks the folder and returns its listing as CSV, with a column of patients only if folders identify them.
 func (m *Mapping) list(ctx context.Context) ([]byte, *folder.Listing, error) {
 	layout, err := folder.ParseLayout(m.Layout)
 	if err != nil {
@@ -119,6 +120,7 @@ func (o *loader) listedColumn(v *Variable) int {
 	if v == nil || v.Text || v.File == nil && v.Levels == nil || !o.mapping.IsListing() {
 		return -1
 	}
+	// If a second variable of the same type needs a column too, it is unknown which of the two is meant.
 	for _, other := range o.dictionary.Variables {
 		alike := (other.File != nil) == (v.File != nil) && (other.Levels != nil) == (v.Levels != nil)
 		if alike && !other.Text && other.Name != v.Name && other.Value == nil {

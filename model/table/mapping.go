@@ -66,12 +66,13 @@ type Storage int
 const (
 	// NotStored is a file or a command's output.
 	NotStored Storage = iota
-	// Snapshot is compared with other snapshots without a dictionary, so table.toml has to name a sheet or an encoding that only the
-	// dictionary would suggest.
+	// Snapshot is a stored copy of a table. Snapshots are compared with each other without a dictionary, so table.toml has to name a
+	// sheet or an encoding that only the dictionary would suggest.
 	Snapshot
-	// StoredEarlier is a snapshot of a release up to 0.2.0. Doubts that those releases did not raise are notes.
+	// StoredEarlier is a snapshot that a release up to 0.2.0 took. Checks that were added since then give notes and need no decision.
 	StoredEarlier
-	// BegunEarlier is such a snapshot for a study that such a release began. It has exactly the rows and values that it had then.
+	// BegunEarlier is such a snapshot, read for a study that began under such a release. It is read by that release's rules, so that the
+	// study continues on exactly the same rows and values.
 	BegunEarlier
 )
 

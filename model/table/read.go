@@ -12,7 +12,7 @@ import (
 	"consilium/model/formula"
 )
 
-// target has a value for every row. It is a variable, or a name that only the dictionary's expressions use.
+// target is a column that the loader has to produce: a variable, or a column of the file that only the dictionary's expressions use.
 type target struct {
 	name     string
 	variable *Variable     // nil if it is not a variable
@@ -22,7 +22,8 @@ type target struct {
 	column   formula.Column
 }
 
-// loader is the state while a table is read.
+// loader is the state while a table is read. bind gives each target its inputs, which are columns of the file. load parses their cells,
+// and finish computes the targets from them.
 type loader struct {
 	mapping     *Mapping
 	dictionary  *Dictionary
@@ -267,6 +268,7 @@ func (o *loader) bindColumn(t *target) {
 // foldCase returns the same text for names that differ only in letter case. Upper case comes first because σ and ς share it.
 func foldCase(name string) string { return strings.ToLower(strings.ToUpper(name)) }
 
+// bindPlain makes a target read column at directly. count is the number of columns with that name, which must be 1.
 func (o *loader) bindPlain(t *target, at, count int) {
 	if count > 1 {
 		o.report.decide(t.name, fmt.Sprintf("%d columns are called %q: give them different names", count, o.sheet.names[at]))

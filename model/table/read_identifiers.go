@@ -33,6 +33,7 @@ func (o *loader) numberIdentifiers(t *target, rows int) {
 		return
 	}
 
+	// The input was read as texts, so each value is already the index of its text in order of appearance.
 	for row, serial := range t.plain.values {
 		if !math.IsNaN(serial) && !isMissingWord([]byte(t.plain.levels[int(serial)])) {
 			t.column.Values[row] = serial
@@ -74,7 +75,8 @@ func (p *profile) holdsIdentifiers() bool {
 	return p.isNamedIdentifier() || 2*rows > p.rows && !p.repeats && !codeName.MatchString(p.name)
 }
 
-// privateNumbers says why the range of a column's numbers or dates must not be in a dictionary that goes to other hospitals, or "".
+// privateNumbers returns the reason for which a column of numbers or dates must be left out of a draft, or "". The draft goes to other
+// hospitals, and would show the range of identifiers, or of the values of very few patients.
 func (p *profile) privateNumbers() string {
 	whole := p.fractions()+p.ambiguous == 0 && !p.isDate()
 

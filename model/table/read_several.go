@@ -34,6 +34,7 @@ func Together(ctx context.Context, mappings []*Mapping, d *Dictionary) (*Diction
 	return draft.dictionary, tables, reports, draft.left, err
 }
 
+// sheet loads the table that a mapping names, and finds its header and its patients' rows. d may be nil.
 func (m *Mapping) sheet(ctx context.Context, d *Dictionary) (*sheet, error) {
 	data, listing, err := m.load(ctx)
 	if err != nil {
@@ -47,6 +48,7 @@ func (m *Mapping) sheet(ctx context.Context, d *Dictionary) (*sheet, error) {
 	return s, nil
 }
 
+// add adds a table to a draft. The drafter fills in the mapping's columns, and so works on a copy.
 func (d *drafter) add(s *sheet, m *Mapping) {
 	own := m.clone()
 	// Nobody is there to decide about cells that do not fit an unattended draft, so they are missing.

@@ -112,6 +112,7 @@ func (d *Dictionary) usedAs(name string) kind {
 func (o *loader) chooseFormat(in *input, v *Variable, mark, order byte) {
 	l := o.formats[in.at]
 	in.mark, in.order, in.short = cmp.Or(l.decimalMark(), mark, '.'), cmp.Or(l.dateOrder(), order), orderHasShortYear(o.mapping.Dates)
+	// unsure says that the column has numbers such as 1,234, and no cell that shows its decimal mark.
 	unsure := in.kind == numbers && l.ambiguous > 0 && l.decimalMark() == 0
 	switch {
 	case o.mapping.Decimal != "":
@@ -119,6 +120,7 @@ func (o *loader) chooseFormat(in *input, v *Variable, mark, order byte) {
 	case unsure && o.sheet.grid != nil && o.sheet.grid.exactTexts: // as releases up to 0.2.0 read a workbook
 		in.mark = '.'
 	case unsure:
+		// A draft has no range to go by. Values such as 7.380 and 7.412 are decimals even in a file that otherwise has decimal commas.
 		if o.drafting && mark != '.' && l.hasThreeDecimals() {
 			in.mark = l.ambiguousMark
 		}
@@ -128,6 +130,7 @@ func (o *loader) chooseFormat(in *input, v *Variable, mark, order byte) {
 		o.report.ambiguousMark(in, l.ambiguous)
 	}
 
+	// Dates such as 05/07/2026 without any evidence on their order need a decision. Until then they are read with the day first.
 	if o.mapping.Dates != "" {
 		in.order = orderOf(o.mapping.Dates)
 	} else if in.kind == dates && l.ambiguousDates > 0 && in.order == 0 {
@@ -271,6 +274,7 @@ func (o *loader) compute(t *target, rows int) {
 // rowsPerEvaluation is the number of rows for which an expression is computed at once. Each of its steps takes memory.
 const rowsPerEvaluation = 1 << 14
 
+// evaluate computes an expression for all rows, rowsPerEvaluation at a time.
 func evaluate(e formula.Expr, rows int, columns map[string]formula.Column) (formula.Column, error) {
 	whole := formula.Column{Values: make([]float64, rows)}
 	for start := 0; start == 0 || start < rows; start += rowsPerEvaluation { // at least once, to check the expression on an empty table

@@ -148,7 +148,8 @@ func (r *Report) About(d *Dictionary, variables []string, population string) {
 	}
 }
 
-// Overlook turns mistakes in fewer than 5 rows into notes, and their values are missing. It serves a first look at a table.
+// Overlook turns decisions about fewer than 5 rows of a variable into notes, and the values stay missing. A testnet calls it, so that a
+// few typing mistakes do not stop a rehearsal.
 func (r *Report) Overlook() {
 	for i := range r.Findings {
 		if f := &r.Findings[i]; f.Decide && f.Variable != "" && f.Rows > 0 && f.Rows < minSharers {

@@ -9,6 +9,9 @@ import (
 	"consilium/internal/base/words"
 )
 
+// This file words the findings about single variables: a missing column, invalid cells and values out of range. Where it can, a
+// finding's hint is the line for table.toml that would settle it.
+
 // maxComparisons limits the names of columns that are compared with those of variables in search of a suggestion.
 const maxComparisons = 200_000
 
@@ -191,6 +194,7 @@ func propose(v *Variable, texts []*invalidText) proposal {
 	return p
 }
 
+// hint writes a proposal as lines for table.toml. hidden counts the rows whose texts are too rare to be printed.
 func (p proposal) hint(variable string, texts []*invalidText, hidden int) string {
 	var pairs, hints []string
 	for _, one := range texts {

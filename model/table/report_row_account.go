@@ -104,11 +104,13 @@ func (o *loader) reportRows() {
 	s.noteOmissions(r, &byRole)
 }
 
+// noteOmissions adds a note for each kind of row that was left out by a guess, so that a person can notice a wrong one.
 func (s *sheet) noteOmissions(r *Report, byRole *[len(reasons)]invalidCells) {
 	last := len(s.roles) - 1 // of the patients
 	for last >= 0 && !s.roles[last].isPatient() {
 		last--
 	}
+	// Count what stands above the last patient: empty rows there are unusual, and a remark there is a heading and no footnote.
 	between, repeated, headings := 0, s.count(roleNames), 0
 	for _, role := range s.roles[:last+1] {
 		switch role {

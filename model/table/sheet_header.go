@@ -48,6 +48,8 @@ func (s *sheet) readNames(m *Mapping) error {
 	if s.grid != nil && given != nil { // a workbook does not store the empty cells at the end of a row
 		names = append(names, make([]string, max(0, len(given)-len(names)))...)
 	}
+	// The names come from the first row if it is a header, and otherwise from the mapping. A first row of values is never used as names,
+	// since messages print names.
 	nameless := given == nil && s.holdsValues(names, below)
 
 	s.start = s.body

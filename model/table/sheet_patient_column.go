@@ -44,7 +44,7 @@ var (
 		`[ _.-]*(id|nr|no|num|number|nummer)$|^(id|mrn|pid|ahv|usubjid|patient)$`)
 )
 
-// patientIndex is a column that identifies patients, or may do so.
+// patientIndex is a column that identifies patients, or is a candidate for that, with the hash of each row's identifier.
 type patientIndex struct {
 	at        int
 	column    string
@@ -76,6 +76,7 @@ func (s *sheet) patientCandidates(m *Mapping) (all []*patientIndex, err error) {
 		return nil, fmt.Errorf("patient = %q: the table has no such column%s", m.Patient, didYouMean(m.Patient, s.names))
 	}
 
+	// A snapshot of a release up to 0.2.0 keeps the column that this release chose, if another choice could change which rows count.
 	released := slices.IndexFunc(s.names, releasedPatientName.MatchString)
 	if m.Stored == BegunEarlier || m.Stored == StoredEarlier && (m.Row == rowFirst || m.Row == rowLast) { // the same rows must count
 		if released < 0 {
@@ -169,8 +170,9 @@ func (c *patientIndex) isPlausible(m *Mapping) bool {
 	return true
 }
 
-// choosePatients takes the candidate by which the table has the fewest patients, and marks the rows that do not count. A column with
-// an ambiguous name is considered only if no other identifies most rows.
+// choosePatients takes the candidate by which the table has the fewest patients, since an admission's number splits one patient into
+// several. It then marks the rows that do not count. A column with an ambiguous name is considered only if no other identifies most
+// rows.
 func (s *sheet) choosePatients(m *Mapping, candidates []*patientIndex) {
 	candidates = slices.DeleteFunc(candidates, func(c *patientIndex) bool {
 		c.count(s.roles)

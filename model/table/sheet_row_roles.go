@@ -46,6 +46,8 @@ func (s *sheet) classifyRows(m *Mapping) error {
 		return err
 	}
 
+	// Whether a row is a total or a remark shows only in comparison with the others. So this pass gives provisional roles, and keeps the
+	// suspects and the positions of the last rows for markSummaries.
 	var suspects []surveyedRow
 	var tail [tailRows]position // a ring of the last rows with values
 	var tailIndex [tailRows]int

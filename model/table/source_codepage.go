@@ -9,7 +9,8 @@ import (
 	"golang.org/x/text/encoding/charmap"
 )
 
-// codePage writes letters beyond ASCII as single bytes. It has the letters of one group of languages.
+// codePage pairs a single-byte encoding with the letters beyond ASCII of one group of languages. A file does not say which code page it
+// is in, so guessCodePage takes the pair in which its bytes decode to that language's letters.
 type codePage struct {
 	name     string // as in table.toml
 	page     *charmap.Charmap
@@ -65,6 +66,7 @@ const symbols = "\u00a0°µ²³€±§–—’‘“”„…·•½¼¾£×÷�
 // they stand among other letters, in Greek and Cyrillic among themselves.
 func guessCodePage(text []byte) string {
 	var counts [256]int
+	// letters counts the bytes beyond ASCII, and among those of them that stand beside an ASCII letter.
 	letters, among := 0, 0
 	isLetter := func(at int) bool {
 		return at >= 0 && at < len(text) && (text[at]|0x20) >= 'a' && (text[at]|0x20) <= 'z' // |0x20 makes an ASCII letter small

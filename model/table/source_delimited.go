@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// separators are in the order of preference. Others are tried if none of these fits.
+// separators are the usual ones, in the order of preference. otherSeparators are tried if none of them fits.
 const (
 	separators      = "\t;|,"
 	otherSeparators = "^~ "
@@ -109,6 +109,7 @@ type separatorFit struct {
 	named       bool // the first such row has no numbers, so the separator has not merely split a 6,5
 }
 
+// trySeparator splits the first rows of a file with a separator, and says how regular the result is.
 func trySeparator(data []byte, separator byte) separatorFit {
 	scan := &scanner{data: data, separator: separator}
 

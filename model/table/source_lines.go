@@ -10,7 +10,8 @@ import (
 	"consilium/model/disclosure"
 )
 
-// Lines are the patients' rows of a table as the file has them, for callers that keep some of them. Head and Text of a workbook are CSV.
+// Lines are the patients' rows of a table as the file has them, without any dictionary. They serve callers that compare two snapshots or
+// deal a file's rows out to several hospitals. For a workbook, Head and Text are CSV.
 type Lines struct {
 	Head      []byte // what stands above the rows, in UTF-8
 	Separator byte

@@ -57,6 +57,7 @@ func (m *Mapping) Load(ctx context.Context) ([]byte, error) {
 	return data, nil
 }
 
+// run runs the mapping's command and returns its output. The output of a command that fails may lack rows, and is discarded.
 func (m *Mapping) run(ctx context.Context) ([]byte, error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
@@ -81,6 +82,7 @@ func (m *Mapping) run(ctx context.Context) ([]byte, error) {
 	return data, nil
 }
 
+// errTooLarge is the error for a table beyond MostBytes. bytes is its size, or 0 if that is unknown.
 func errTooLarge(bytes int64) error {
 	if bytes > 0 {
 		return fmt.Errorf("it has %.1f GB, and %d GB are the limit: export only the rows and columns of the study", float64(bytes)/1e9,
@@ -124,6 +126,7 @@ type lineLimits struct {
 	notText     bool
 }
 
+// check examines the part of data that is new since the last call. data is all that has been read so far.
 func (l *lineLimits) check(data []byte) error {
 	if l.seen == 0 && len(data) > 0 {
 		l.notText = isPacked(data)
@@ -173,8 +176,8 @@ func tooManyColumns(line int) error {
 		words.Thousands(MostColumns))
 }
 
-// psqlWarning says that psql reports success even after an error of the database. Then rows remain that a later statement would
-// have removed.
+// psqlWarning returns a warning if the command runs psql without ON_ERROR_STOP, and "" otherwise. psql then exits with 0 even after a
+// failed statement, so the export may hold rows that this statement should have removed.
 func (m *Mapping) psqlWarning() string {
 	if len(m.Command) == 0 || !strings.Contains(strings.Join(m.Command, " "), "psql") || strings.Contains(strings.Join(m.Command, " "),
 		"ON_ERROR_STOP") {

@@ -14,7 +14,7 @@ import (
 	"consilium/internal/base/words"
 )
 
-// Layout relates the rows of a table to the rows of its file, for results that a person lays beside that file.
+// Layout maps the rows of a table back to the rows of its file, so that predictions can be written beside the rows that they are for.
 type Layout struct {
 	sheet     *sheet
 	mapping   *Mapping
@@ -51,7 +51,8 @@ func ReadWithLayout(data []byte, m *Mapping, d *Dictionary) (*Table, *Report, *L
 	return t, o.report, l, nil
 }
 
-// newLayout marks the rows that do not count as others. tableRow is the table's row for each one that does.
+// newLayout maps each row below the names to its row in the table. tableRow does that for the n-th row that counts. Rows that do not
+// count get the value of others, which is notInTable or notARow.
 func newLayout(data []byte, s *sheet, m *Mapping, others int, tableRow func(visited int) int) *Layout {
 	l := &Layout{sheet: s, mapping: m, rowOf: make([]int, len(s.roles))}
 	l.byteOrderMark, l.crlf = !utf8.Valid(data) || bytes.HasPrefix(data, []byte("\ufeff")), bytes.Contains(data, []byte("\r\n"))

@@ -246,6 +246,8 @@ func (b *workbook) chooseSheet(m *Mapping, d *Dictionary) (string, []Finding, er
 		proposed: proposal{sheet: best.name},
 	}
 	findings := otherSheets(m, best, all, []Finding{chosen})
+	// A last finding that needs a decision says that other sheets have the same columns, and may hold further patients. A draft would
+	// adopt the proposed sheet and so hide that question.
 	if findings[len(findings)-1].Decide && len(findings) > 1 { // a draft must not answer that question
 		findings[0].proposed = proposal{}
 	}

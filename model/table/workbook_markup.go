@@ -29,6 +29,7 @@ type markup struct {
 	computed map[int]bool // columns in which a formula has another result
 }
 
+// errMisplacedCell is for a row or a cell that is out of order or malformed. inspect replaces it by an error that names the row.
 var errMisplacedCell = errors.New("misplaced cell")
 
 // inspect reads the markup of a sheet into a grid without texts. With a limit above 0 it stops after that many rows.
@@ -60,6 +61,7 @@ func (p *workbookPackage) inspect(sheet string, sharedStrings, limit int) (*grid
 			}
 		}
 
+		// Each cell may become a value of 8 bytes. Empty cells count too, since a small file can place cells far apart.
 		if m.size > MostBytes/8 {
 			return nil, fmt.Errorf("sheet %s: %w", tomlText(sheet), errTooLarge(0))
 		}

@@ -32,6 +32,7 @@ func damagedWorkbook(format string, args ...any) error {
 	return fmt.Errorf("the Excel workbook is damaged: %s; copy or export it again", fmt.Sprintf(format, args...))
 }
 
+// newPackage indexes the parts of an archive by name, without verifying them.
 func newPackage(data []byte) (*workbookPackage, *zip.Reader, error) {
 	archive, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
 	// No part is ever written to disk, so names with backslashes or a leading slash do no harm.

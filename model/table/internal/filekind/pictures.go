@@ -6,7 +6,8 @@ import (
 	"strconv"
 )
 
-// Each cut… function reports whether a file of its format is truncated.
+// This file has the checks that [Inspect] makes of picture formats. Each cut… function reports whether a file is truncated, as by an
+// interrupted copy: its end marker is missing, or it is shorter than its header says.
 
 func cutPNG(f *file) bool {
 	const end = "IEND\xae\x42\x60\x82" // the last chunk and its checksum

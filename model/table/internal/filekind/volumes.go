@@ -11,6 +11,9 @@ import (
 	"strings"
 )
 
+// This file has the checks that [Inspect] makes of DICOM, NIfTI and NumPy files. Each compares the length that the header promises with
+// the size of the file.
+
 // preambleSize covers the 128 free bytes with which a DICOM file begins, and the signature DICM.
 const preambleSize = 132
 
@@ -32,8 +35,8 @@ const pixelGroup = 0x7fe0
 
 var pixelElements = []uint16{0x0008, 0x0009, 0x0010}
 
-// inspectDICOM follows the lengths of the data elements to the pixels. A file is sound where it cannot follow them: without a
-// preamble, in a big-endian or deflated data set, and in a sequence of unknown representation.
+// inspectDICOM skips from data element to data element by their lengths until it has passed the pixels. It returns Sound for a file that
+// it cannot parse: one without a preamble, a big-endian or deflated data set, or a sequence of unknown value representation.
 func inspectDICOM(f *file) Verdict {
 	const metaGroup, transferSyntax, itemGroup, item, undefined = 0x0002, 0x0010, 0xfffe, 0xe000, math.MaxUint32
 	if !hasPreamble(f.head()) {
@@ -71,6 +74,8 @@ func inspectDICOM(f *file) Verdict {
 			length, offset = binary.LittleEndian.Uint32(header[8:]), offset+12
 		}
 
+		// nesting counts the open sequences and items of undefined length, each of which a delimiter closes. Pixels within one, such as
+		// an icon, are not the image.
 		hasPixels = hasPixels || nesting == 0 && group == pixelGroup && slices.Contains(pixelElements, element)
 
 		switch {
@@ -174,6 +179,7 @@ var (
 	digits      = regexp.MustCompile(`\d+`)
 )
 
+// cutNumPy compares the file's size with that of the header plus the item size times the product of the shape.
 func cutNumPy(f *file) bool {
 	head := f.head()
 	if len(head) < 12 {

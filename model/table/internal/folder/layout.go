@@ -65,6 +65,7 @@ type level struct {
 	repeats bool     // most names occur in several folders of the level above
 }
 
+// levelsOf collects the names of the folders at each depth, from the top.
 func levelsOf(directories []*directory) (levels []level) {
 	for depth := 0; ; depth++ {
 		names, parents, repeated := map[string]string{}, map[string]string{}, map[string]bool{}
@@ -87,6 +88,7 @@ func levelsOf(directories []*directory) (levels []level) {
 	}
 }
 
+// isSeries reports whether the names are dates or numbered examinations, which divide one patient's images.
 func (l level) isSeries() bool { return mostMatch(l.names, seriesName) }
 
 func (l level) hasClassWords() bool { return haveClassWords(l.names) }
@@ -104,9 +106,11 @@ func (l level) mayBeClasses() bool { return !l.isSeries() && !l.isPatients() }
 // guessLayout works out the layout from the names at each level. If several are plausible it returns them all, the likeliest first.
 func guessLayout(directories []*directory) []Layout {
 	levels := levelsOf(directories)
+	// A level with a single name, such as export/, separates no images, and so can hold neither several classes nor several patients.
 	varying := filter(levels, func(l level) bool { return len(l.names) > 1 })
 	classes, patients := filter(varying, level.mayBeClasses), filter(varying, level.isPatients)
 
+	// Narrow the candidates for the classes: prefer levels with words of diagnoses, and otherwise those above the patients.
 	if named := filter(classes, level.hasClassWords); len(named) > 0 {
 		classes = named
 	} else if len(patients) > 0 && len(classes) > 0 && classes[0].depth < patients[0].depth { // what lies below a patient are views
@@ -135,6 +139,7 @@ func guessLayout(directories []*directory) []Layout {
 // withoutClassLevel guesses where no level has a few names of classes. A hospital may have a single class, or a great many.
 func withoutClassLevel(levels, varying, patients []level) []Layout {
 	class := onlyClass(levels, varying)
+	// patients has the levels whose names may be patients', and sure is the first of them with clear identifiers such as PAT-17.
 	sure := slices.IndexFunc(patients, level.isIdentifiers)
 
 	switch {
@@ -145,6 +150,7 @@ func withoutClassLevel(levels, varying, patients []level) []Layout {
 		return []Layout{newLayout(-1, varying[0].depth)}
 	case len(patients) == 0:
 		return []Layout{newLayout(class, -1)}
+	// The first such level is the patients' if it has identifiers, or lies below a single class such as normal/.
 	case sure == 0 || class >= 0 && levels[class].hasClassWords():
 		return []Layout{newLayout(class, patients[0].depth)}
 	case len(varying) == 1: // Doubtful keeps these names private until a dictionary or a layout confirms them

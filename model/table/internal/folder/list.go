@@ -43,6 +43,7 @@ func List(ctx context.Context, root string, o Options) (*Listing, error) {
 		return nil, err
 	}
 
+	// Test folders without classes would mislead the guess of the layout, so they are set aside first.
 	omitted := unlabelled(w.directories)
 	labelled := slices.DeleteFunc(slices.Clone(w.directories), func(d *directory) bool { return omitted[d] != "" })
 	l := &Listing{Layout: o.Layout}
@@ -86,7 +87,8 @@ func List(ctx context.Context, root string, o Options) (*Listing, error) {
 
 const withoutClass = "without a class in a test or validation folder"
 
-// unlabelled finds the directories of a held-out split that have no class, as competitions publish them. Each comes with the reason.
+// unlabelled finds the directories of a held-out split that have no class, as competitions publish them. It maps each to the reason for
+// which it is left out.
 func unlabelled(directories []*directory) map[*directory]string {
 	// usual becomes the depth at which most training images lie. A held-out folder that is shallower, or named "unknown", has no class.
 	depths, names := map[int]int{}, map[string]bool{} // of the training split
@@ -123,7 +125,10 @@ func (l Layout) isStray(d *directory) bool {
 	return len(d.names) <= slices.Index(l, Patient)
 }
 
-// withStrays adds a reading without classes if the only one would leave out most images, apart from those of a held-out split.
+// withStrays questions a guessed layout that would discard most images. readings are the plausible layouts, and a stray is an image that
+// lies above the level of the classes, and so has none. With 1.png … 9.png beside old/1.png, the only guess is "class", which keeps one
+// image of ten. A second reading is therefore added, so that List refuses the folder as ambiguous and a person chooses. Strays of a
+// held-out split do not count, since test images are often published without classes.
 func withStrays(readings []Layout, directories []*directory) []Layout {
 	balance := 0 // images that the reading keeps, less those that it leaves out
 	for _, d := range directories {
@@ -138,11 +143,13 @@ func withStrays(readings []Layout, directories []*directory) []Layout {
 		return readings
 	}
 
-	// The other reading takes the level above the first one with a role for the classes. At the top that is -1, which means none.
+	// The second reading has its classes one level above the first level with a role, and no patients. Above the top level that index is
+	// -1, which means no classes.
 	above := slices.IndexFunc(readings[0], func(role string) bool { return role != Ignored }) - 1
 	return append(readings, newLayout(above, -1))
 }
 
+// ambiguous returns the error for a folder with several plausible layouts. It gives counts and no names, which could be patients'.
 func ambiguous(root string, readings []Layout, directories []*directory) error {
 	texts := make([]string, len(readings))
 	for i, l := range readings {

@@ -56,11 +56,12 @@ const (
 // Fold returns the same text for names that differ only in letter case, in Unicode normalisation or in blanks around them.
 func Fold(name string) string { return strings.ToLower(norm.NFC.String(strings.TrimSpace(name))) }
 
-// siblings describes the subfolders of one folder.
+// siblings describes the subfolders of one folder. A name such as "test" may be a split or a class, and its siblings decide which.
 type siblings struct {
 	hasTraining bool // one is the training part of a split
-	allSplits   bool
-	hasImages   bool // one is called images
+	// Every subfolder is named like a part of a split. A prefixed name such as seg_test counts only if it is the only subfolder.
+	allSplits bool
+	hasImages bool // one is called images
 }
 
 func siblingsOf(names []string) siblings {
@@ -125,6 +126,7 @@ func haveClassWords(names []string) bool {
 			matches, distinct[Fold(match[2])] = matches+1, true
 		}
 	}
+	// A fifth of the names suffices, since classWord knows only some diagnoses.
 	return 5*matches >= len(names) && (len(names) <= maxPlainClasses || 3*len(distinct) >= len(names))
 }
 
