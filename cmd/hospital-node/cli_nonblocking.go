@@ -11,6 +11,8 @@ import (
 	"time"
 )
 
+// This file keeps a long-running node (`run`) independent of the terminal or log reader that it was started with.
+
 const (
 	maxPendingLines = 4096
 	flushTimeout    = time.Second

@@ -21,6 +21,9 @@ import (
 	"consilium/node/identity"
 )
 
+// This file deals with commands that root types for a home which belongs to a service account: the switch to that account, access to the
+// files that root names, and advice after a "permission denied".
+
 // Annotations of commands that treat root differently from the others.
 const (
 	keepsRoot = "keeps-root" // it starts as root, since the backup and its keys are root's

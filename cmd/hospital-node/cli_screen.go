@@ -7,6 +7,9 @@ import (
 	"consilium/internal/app/terminal"
 )
 
+// Commands write for people only through these methods, which apply --json, --quiet and --verbose. Results go to standard output, and
+// progress, warnings and the log to standard error.
+
 // screen returns the renderer of all output for people.
 func (a *app) screen() *terminal.Screen {
 	a.screenOnce.Do(func() { a.terminal = terminal.New(a.stdout, a.stderr) })

@@ -14,6 +14,9 @@ import (
 	"github.com/spf13/pflag"
 )
 
+// This file has `client`, the forced command of an ssh key, through which an analyst without an account's rights proposes studies and reads
+// their results (docs/clients.md).
+
 // remoteCommands lists the commands and flags that are allowed over ssh. None of the flags names a file, so that a remote user can
 // neither read nor write one.
 var remoteCommands = map[string][]string{

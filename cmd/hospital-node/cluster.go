@@ -15,6 +15,8 @@ import (
 	"consilium/protocol/scheme"
 )
 
+// This file has `cluster new`, `verify` and `show`, and the description of what a roster tolerates. "Liars" are Byzantine hospitals.
+
 type clusterReport struct {
 	Federation string         `json:"federation"`
 	Epoch      uint64         `json:"epoch"`

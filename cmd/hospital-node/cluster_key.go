@@ -14,6 +14,9 @@ import (
 	"consilium/protocol/scheme"
 )
 
+// This file has what the commands on rosters and keys share about the threshold Paillier key. At most paillier.MaxHolders members hold a
+// share of it, which are the first of the roster.
+
 // keyReport describes a roster's Paillier key.
 type keyReport struct {
 	Bits         int  `json:"bits"`
@@ -32,6 +35,7 @@ func exists(file string) bool {
 // stopped before it had every endorsement.
 func ensureKeyShare(home string, r *roster.Roster, id *identity.Identity) error {
 	key, err := r.PaillierKey()
+	// There is nothing to ensure for a key from a dealer, or at a member that is no holder.
 	if self, _ := r.Find(id.Public()); err != nil || !r.JointKey || int(self) > key.Holders() {
 		return err
 	}

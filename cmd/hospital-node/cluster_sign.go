@@ -77,6 +77,7 @@ func signRoster(a *app, f *clusterSignFlags) (*roster.Roster, error) {
 	if err := signAs(a, r, f.home, id); err != nil {
 		return nil, err
 	}
+	// Unsigned verifies all signatures, including the merged ones. Missing ones are no error here.
 	if _, err := r.Unsigned(); err != nil {
 		return nil, &usageError{fmt.Errorf("%s: %w", f.files[0], err)}
 	}
@@ -98,6 +99,7 @@ func signAs(a *app, r *roster.Roster, home string, id *identity.Identity) error 
 				return &usageError{err}
 			}
 			defer lock.Unlock()
+			// A roster may claim a jointly made key whose author knows the factors. TookPart refuses to sign that.
 			if err := r.TookPart(home); err != nil {
 				return &node.NotAdmittedError{Why: err.Error()}
 			}

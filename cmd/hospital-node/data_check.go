@@ -103,7 +103,8 @@ func checkForStudy(ctx context.Context, f *dataCheckFlags) (*table.Report, error
 	if missing != nil && !as[*noTableError](missing) {
 		return nil, missing
 	}
-	// A missing table is no error yet: a member may have only a snapshot, or no patients. Inspect also opens the files that rows name.
+	// missing is nil, or says that no source of a table is configured. That is no error yet: a member may have only a snapshot, or no
+	// patients. Inspect also opens the files that rows name.
 	if missing == nil {
 		m.Inspect = true
 	}
@@ -130,6 +131,7 @@ func checkForStudy(ctx context.Context, f *dataCheckFlags) (*table.Report, error
 	if err != nil {
 		return nil, err
 	}
+	// Settle chooses the scheme as the nodes will, and fails if this federation cannot run the study.
 	if _, err := s.Settle(r.Thresholds()); err != nil {
 		return nil, err
 	}
@@ -140,7 +142,9 @@ func checkForStudy(ctx context.Context, f *dataCheckFlags) (*table.Report, error
 	} else {
 		j, err = job.Check(ctx, place, s, m)
 	}
-	if err == nil && j.Fit == nil { // the task generates its rows, so no table was checked
+	// The study can run, but has read no table, as when a task generates its rows. There is then no report, and the command succeeds
+	// unless no source is configured either: missing is then the advice to describe one.
+	if err == nil && j.Fit == nil {
 		return nil, missing
 	}
 	return j.Fit, place.Refuse(s.Name, err)

@@ -18,6 +18,8 @@ import (
 	"consilium/node/study"
 )
 
+// This file has what `data describe` and `data check` need for --study, and the next command that each of them suggests.
+
 // findStudy reads a study by its file, or by the name under which a hospital has proposed it.
 func findStudy(ctx context.Context, home, name string) (s *study.Study, err error) {
 	if home == "" || exists(name) || strings.EqualFold(filepath.Ext(name), ".toml") {

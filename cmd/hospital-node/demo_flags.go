@@ -12,6 +12,9 @@ import (
 	"consilium/protocol"
 )
 
+// This file has the one table that says which flag of `demo` applies to which of its modes. The help, the warnings and the refusals all
+// follow from it.
+
 // demoMode is a set of the things that demo can do. One command line does one of them.
 type demoMode int
 
@@ -86,6 +89,7 @@ var demoFlagGroups = []flagGroup{
 	}},
 }
 
+// withoutFiles and the four functions below it are values of flagRule.idle.
 func withoutFiles(f *demoFlags) string {
 	if len(f.ask.Tables) == 0 && (f.Task == "" || f.Task == "synthetic") {
 		return "no --task reads files"

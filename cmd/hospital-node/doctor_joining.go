@@ -18,6 +18,7 @@ func examineJoining(ctx context.Context, f *doctorFlags, home node.Settings) (*d
 	if err != nil {
 		return nil, err
 	}
+	// stand is a sentence that says what the founding waits for. invited is this home's invitation, and nil at the founder.
 	stand, err := state.Stand()
 	if err != nil {
 		return nil, &usageError{err}
@@ -60,7 +61,7 @@ func examineJoining(ctx context.Context, f *doctorFlags, home node.Settings) (*d
 	return r, &usageError{errors.New(stand)}
 }
 
-// tryListening opens a home's addresses for a moment.
+// tryListening checks that a node could listen on the home's addresses, by opening them for a moment.
 func tryListening(home string, listen []string) error {
 	id, err := identity.Load(home)
 	if err != nil {

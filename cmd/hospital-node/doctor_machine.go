@@ -12,6 +12,7 @@ import (
 	"consilium/node"
 )
 
+// minOpenFiles is the limit on open files below which doctor reports a problem. Connections and the store's files count towards it.
 const minOpenFiles = 256
 
 // examineMachine checks the disk and the limits, and adds what is wrong with the home. The limit on open files is that of this

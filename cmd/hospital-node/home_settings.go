@@ -13,6 +13,9 @@ import (
 	"consilium/node/identity"
 )
 
+// `init`, `found` and `join` may find a config.toml in the home, which an administrator has prepared or an earlier attempt has left. This
+// file merges their flags into it.
+
 // existingSettings returns the settings of a config.toml that an administrator has prepared or an earlier command has written.
 // Without that file they are empty.
 func existingSettings(home string) (node.Settings, error) {

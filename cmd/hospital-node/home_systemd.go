@@ -8,6 +8,9 @@ import (
 	"consilium/internal/base/words"
 )
 
+// Commands that advise how to start a node, or choose a default home, find out here whether the home is that of an installed systemd
+// service.
+
 // installation says where the package, or the manual's steps for a tarball, put the systemd service.
 type installation struct {
 	homes string   // the folder that has the home of each unit, under the unit's name

@@ -24,6 +24,10 @@ import (
 	"consilium/node/store"
 )
 
+// This file has `keys make` beside a running node. The command and the node talk through two files in the home (package keyrequest): the
+// command writes this hospital's consent, and polls the progress that the node writes. Without a running node the ceremony runs in
+// cluster_keygen.go.
+
 const (
 	pollEvery       = 200 * time.Millisecond // how often a command reads what its node has written
 	nodeAnswersIn   = 30 * time.Second       // a node that has not read a request by then makes no keys

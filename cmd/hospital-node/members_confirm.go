@@ -20,6 +20,9 @@ import (
 	"consilium/protocol"
 )
 
+// This file has `code`, `confirm`, `invite` and `remove`. The code is a short authentication string of the proposed roster: members who
+// compare it by voice detect an invitation that was replaced on its way.
+
 type codeReport struct {
 	Code       string   `json:"code"`
 	Federation string   `json:"federation"`
@@ -248,6 +251,7 @@ func signConfirmed(ctx context.Context, home string, settings node.Settings, has
 	// If the lock can be had, no node runs, and so no study.
 	lock, err := store.LockHome(home)
 	if err == nil {
+		// Settle signs the confirmed roster; false says that no study runs.
 		err = changeMembership(home, settings, func(s *invitation.State) error { _, err := s.Settle(false); return err })
 		err = errors.Join(err, lock.Unlock())
 	} else if errors.Is(err, store.ErrInUse) {

@@ -45,6 +45,7 @@ type foundReport struct {
 	Invitations []invitedReport `json:"invitations"`
 }
 
+// oneReachable is the advice on addresses that `found` and `address` print.
 const oneReachable = "One member must be reachable from all others; a rented machine without patients will do."
 
 func newFound(a *app) *cobra.Command {

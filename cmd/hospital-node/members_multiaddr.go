@@ -14,6 +14,8 @@ import (
 	"consilium/node/roster"
 )
 
+// This file turns the values of --address and --listen into libp2p multiaddresses.
+
 // dialable matches the multiaddresses for which a node has a transport. Its groups are the kind of host, the host, and the port for
 // TCP or for QUIC.
 var dialable = regexp.MustCompile(`^/(ip4|ip6|dns|dns4|dns6)/([^/]+)/(?:tcp/(\d+)|udp/(\d+)/quic-v1)$`)

@@ -12,6 +12,9 @@ import (
 	"consilium/node/service"
 )
 
+// `predict`, `model export` and `study results` are often typed right after a node was restarted. This file keeps them from answering with
+// the model that the node had when it stopped.
+
 const (
 	launchTimeout  = 3 * time.Second  // for a node that was put into the background by the line before
 	catchUpTimeout = 20 * time.Second // for a node to hear from the others what it has missed

@@ -21,6 +21,8 @@ import (
 	"consilium/node/service"
 )
 
+// `predict` and `model export` find their model through modelChoice.
+
 // modelChoice names a model: by a file, or by a study of a home and the question's title.
 type modelChoice struct {
 	file  string

@@ -14,6 +14,8 @@ import (
 	"consilium/protocol/scheme"
 )
 
+// This file estimates, for `program check`, the time, traffic and disk writes of a whole training from one measured round.
+
 // estimateFlags describe the training whose cost program check estimates.
 type estimateFlags struct {
 	rounds, batch, hospitals int

@@ -10,6 +10,9 @@ import (
 	"consilium/node/trainer"
 )
 
+// The initial weights are packed with a program, and so reach every hospital. This file has the part of `program check` that tests whether
+// they depend on the author's table, and saves them.
+
 const initialFromTable = "the untrained model depends on the patients in --table, and every hospital of the study would get it. Make " +
 	"the model before the program reads the table, and take constants such as a mean from the dictionary or the literature"
 

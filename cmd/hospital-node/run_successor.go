@@ -12,6 +12,8 @@ import (
 	"consilium/node/store"
 )
 
+// This file has two steps of a node's start: waiting for the home's lock, and adopting the roster of the next epoch.
+
 // homeLockTimeout is how long a starting node waits for its home. The previous process may still be ending, and commands hold the lock
 // for a moment to see whether a node runs.
 const homeLockTimeout = 5 * time.Second

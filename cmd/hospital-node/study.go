@@ -234,10 +234,12 @@ func listStudies(ctx context.Context, a *app, f *studyFlags, name []string) (*st
 
 	for i, l := range all {
 		if a.remote {
+			// An ssh user sees nothing that depends on this hospital's patients.
 			l = l.Outside()
 			all[i] = l
 		}
-		if open[l.Name] > 1 { // then commands take the hash
+		// Two open studies of one name can be told apart only by their hashes, of which commands take 12 digits.
+		if open[l.Name] > 1 {
 			l.Name += " " + l.Hash[:12]
 		}
 		rows := ""
@@ -325,6 +327,7 @@ func approveStudy(ctx context.Context, a *app, f *studyFlags, name string) (*stu
 	return &studyReport{Listed: *listed}, nil
 }
 
+// refuseStudy serves both `study reject` and `study stop`, which send the same answer: a reply without approval.
 func refuseStudy(ctx context.Context, a *app, f *studyFlags, name string) (*studyReport, error) {
 	client := service.NewClient(f.home)
 	listed, err := client.Answer(ctx, name, service.Reply{Person: cmp.Or(f.as, personName()), Reason: f.reason})

@@ -85,7 +85,7 @@ func runExplore(ctx context.Context, a *app, e *testnet.Exploration) (*exploreRe
 	return &exploreReport{runs, append([]testnet.Finding{}, found...)}, err
 }
 
-// runSchedule repeats a manifest that explore has kept.
+// runSchedule replays, for `testnet run`, a manifest that explore has saved, and fails if the run violates an invariant again.
 func runSchedule(ctx context.Context, a *app, s *protocoltest.Schedule) (any, error) {
 	what, err := s.Broke(ctx.Err)
 	if err == nil && what != protocoltest.BrokeNothing {

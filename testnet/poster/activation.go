@@ -18,6 +18,8 @@ import (
 	"consilium/testnet"
 )
 
+// This file is `hospital-node model activation`. B is the larger end of the interval, and t = x/B the polynomial's variable.
+
 // ActivationOptions say which polynomial to compute, and where to evaluate it.
 type ActivationOptions struct {
 	model.ApproximationSettings

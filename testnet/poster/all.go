@@ -17,6 +17,8 @@ import (
 	"consilium/testnet"
 )
 
+// This file is `hospital-node reproduce all`, which runs the poster's experiments and collects them on one page.
+
 //go:embed all.html.tmpl
 var allText string
 

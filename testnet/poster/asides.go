@@ -8,7 +8,8 @@ import (
 	"consilium/internal/base/words"
 )
 
-// These experiments are about methods that the poster names and did not explore.
+// This file has the reports of two experiments on methods that the poster names and did not explore: `reproduce garbled`, which
+// predictions.go computes, and `reproduce reference1`, which vectors.go computes.
 
 // garbledExhibit asks one hospital's model about another's patients.
 type garbledExhibit struct {

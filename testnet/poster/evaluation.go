@@ -16,9 +16,9 @@ type EvaluationCost struct {
 	BytesPerParty int64 `json:"bytes_per_party"`
 }
 
-// CountEvaluation evaluates a polynomial of t, |t| ≤ 1, on shares of so many parties, for so many values at once. Any threshold of the
-// parties learn nothing. The engine is passive, and its preparation needs no message. The result is nil if intermediate numbers
-// do not fit. room is how many bits a product may have.
+// CountEvaluation measures, for [Activation], the cost of evaluating a polynomial of t, |t| ≤ 1, on so many values at once. It runs the
+// evaluation on Shamir shares among parties in this process, with privacy threshold threshold. The engine is passively secure, and its
+// preprocessing needs no message. The result is nil if intermediate numbers do not fit. room is how many bits a product may have.
 func CountEvaluation(p model.Polynomial, how spdz.Evaluation, parties, threshold, values int) (cost *EvaluationCost, room int, err error) {
 	cfg := spdz.Config{Threshold: threshold, Passive: true} // and seeds of zeros: the numbers are no secret
 	programs := make([]interactive.Program, parties)

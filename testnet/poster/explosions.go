@@ -84,9 +84,10 @@ type explosions struct {
 	test  model.Design
 }
 
-// Explosions runs the poster's experiment E3: a network on Pima with a polynomial for the sigmoid. Figure 2 varies the
-// approximation, and figure 3 the degree and the depth, both in the clear. Other trainings run on shares of three hospitals.
-// There one polynomial explodes, and guards protect it and a better one.
+// Explosions computes the poster's figure 2 or 3. A network on Pima has a polynomial in place of the sigmoid, and "explodes": its training
+// diverges once a weighted sum leaves the polynomial's interval. Figure 2 varies the approximation, and figure 3 the degree and the depth,
+// both in the clear. Other trainings run on shares of three hospitals. There one polynomial explodes, a range check holds it, and a better
+// one with clipping, "the cure", trains to the end.
 //
 // shared has the trainings on shares of a figure that was computed before with the same options. If it is nil, they run here.
 func Explosions(ctx context.Context, opt ExplosionsOptions, shared []ExplosionRun) (*ExplosionsReport, error) {

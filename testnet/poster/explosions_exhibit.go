@@ -12,6 +12,8 @@ import (
 	"consilium/internal/base/words"
 )
 
+// This file presents the trainings of explosions.go as `reproduce figure2` and `figure3`.
+
 // Lengths of the figures' trainings.
 const (
 	figureIterations      = 20_000
@@ -140,7 +142,8 @@ func (r *figureExhibit) answer() string {
 	)
 }
 
-// cured reports whether the clipped training did not explode, and predicts as well as the exact one.
+// cured reports whether the clipped training, which is the last run, did not explode, and is within two points of the exact sigmoid's
+// accuracy.
 func (r *figureExhibit) cured() bool {
 	return r.Runs[len(r.Runs)-1].ExplodedAt == nil && math.Abs(r.Difference) <= 0.02
 }

@@ -41,6 +41,8 @@ func (x *explosions) onShares(ctx context.Context, p *computers, r *ExplosionRun
 // errExploded ends a training that has exploded.
 var errExploded = errors.New("the training has exploded")
 
+// sharedTraining is one training on shares. The three parties run in this process, and record in it the weights that they open, which its
+// fields call a look.
 type sharedTraining struct {
 	*explosions
 	run *ExplosionRun
@@ -129,8 +131,8 @@ func (s *sharedTraining) halved(times int) {
 	s.run.Halvings = times
 }
 
-// see notes opened weights, once for all parties, which must have the same. When a training goes back it repeats iterations. Then
-// the earlier notes about them do not count.
+// see records the weights that a party has opened after an iteration, and returns errExploded if the training has diverged. The guard may
+// roll a training back and repeat iterations, whose earlier points are then dropped.
 func (s *sharedTraining) see(party, iteration int, weights []float64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

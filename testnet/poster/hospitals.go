@@ -15,6 +15,8 @@ import (
 	"consilium/testnet"
 )
 
+// This file has the three hospitals on which the experiments run their multi-party computations, and their Paillier key.
+
 // Every experiment has three hospitals. If they hold a Paillier key, two of them decrypt.
 const (
 	parties   = 3

@@ -122,6 +122,8 @@ func (t *pass) loss(labels []float64) float64 {
 	return loss
 }
 
+// note records iteration i, whose largest |weighted sum| is largest. It adds a point to the trajectory if keep is set, and whenever the
+// training first leaves the interval or explodes. The negated comparison counts NaN as an explosion.
 func (r *course) note(e network, t *pass, i int, largest float64, keep bool, labels []float64) {
 	if !(largest <= explodedBeyond) {
 		r.explodedAt, keep = i, true
@@ -148,7 +150,7 @@ type pass struct {
 	values  blas64.General   // of the output
 	clipped int
 	widest  float64 // the largest |weighted sum| of the last pass, before the guard
-	chance  uint64
+	chance  uint64  // counter of the generator for stochastic rounding
 	units   float64 // 2^FractionBits
 }
 

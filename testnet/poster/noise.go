@@ -13,7 +13,8 @@ import (
 	"consilium/testnet/internal/noisecost"
 )
 
-// noiseExhibit shows how much accuracy noise costs.
+// noiseExhibit is `reproduce noise`, which shows how much accuracy differential privacy costs the task heart, by epsilon and number of
+// patients. Points has all noiseEpsilons for the first of noiseShares, then for the second, and so on.
 type noiseExhibit struct {
 	Experiment string       `json:"experiment"`
 	Seeds      int          `json:"seeds"`
@@ -110,6 +111,7 @@ func (n *noiseExhibit) Section() Section {
 	for _, epsilon := range noiseEpsilons {
 		row := []string{"no noise", "–"}
 		if epsilon > 0 {
+			// Rho converts (epsilon, delta) to zCDP, from which Recognised bounds the success of membership inference.
 			row = []string{fmt.Sprint(epsilon), fmt.Sprintf("%.0f", privacy.Recognised(privacy.Rho(epsilon, n.Delta)))}
 		}
 		for i := range noiseShares {

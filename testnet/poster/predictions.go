@@ -16,6 +16,8 @@ import (
 	"consilium/testnet/poster/garbled"
 )
 
+// This file computes `reproduce garbled`: one private prediction by a garbled circuit and on secret shares, with the cost of each.
+
 // Prediction is the cost of one question about one patient.
 type Prediction struct {
 	Hospitals int     `json:"hospitals"`

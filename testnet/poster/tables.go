@@ -54,8 +54,8 @@ type Cell struct {
 	Published *float64 `json:"published"` // what the poster prints; null where it has no such cell
 }
 
-// Tables runs the poster's experiment E1. Three real nodes sum gradients under Paillier encryption, and each continues from its
-// own weights.
+// Tables computes the cells of the poster's tables 1.0 and 2.0. Three real nodes sum gradients under Paillier encryption, and each
+// continues from its own weights (see continued).
 func Tables(ctx context.Context, opt TablesOptions) (*TablesReport, error) {
 	experiment, err := loadTables(opt.Data)
 	if err != nil {

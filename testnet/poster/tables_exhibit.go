@@ -127,7 +127,7 @@ func tableSlips(table string) []string {
 	return list
 }
 
-// comesOut reports whether a printed figure was reproduced, apart from its sign.
+// comesOut reports whether a figure that the poster prints with two decimals was reproduced, apart from its sign, which it omits.
 func (c Cell) comesOut() bool { return math.Abs(math.Abs(c.Difference)-*c.Published) <= 0.02 }
 
 // answer says how many of the printed figures were reproduced. One is a misprint.

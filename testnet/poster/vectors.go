@@ -22,8 +22,8 @@ const (
 
 var vectorModulus = new(big.Int).Exp(big.NewInt(vectorScale), big.NewInt(5), nil)
 
-// encryptVector encrypts numbers x from 0 on. The ciphertext is w·x − T·a for the key T, with a row for each number, and then a,
-// which has a random part for each bit of w·x.
+// encryptVector encrypts non-negative numbers x. The ciphertext is w·x − T·a followed by a, where the key T has a row for each number. The
+// vector a is a sum of random vectors, one for each set bit of w·x.
 func encryptVector(random *rand.Rand, key [][]int64, x []int64) []*big.Int {
 	a := make([]int64, len(key[0]))
 	for _, v := range x {
@@ -141,6 +141,7 @@ func Vectors(seed uint64) (*VectorsReport, error) {
 	}
 	r.Seconds, r.Bytes = took.Seconds(), len(ciphertext)*len(vectorModulus.Bytes())
 	for i, x := range decryptVector(found, ciphertext) {
+		// T·a is less than w, so rounding (w·x − T·a)/w up gives x without any key.
 		up := new(big.Int).Add(ciphertext[i], big.NewInt(vectorScale-1))
 		r.Patient[i].Sent, r.Patient[i].Found, r.Patient[i].Divided = ciphertext[i].String(), x, up.Div(
 			up,

@@ -72,9 +72,9 @@ func xorNetwork(iterations int) cdn.Network {
 	}
 }
 
-// XOR runs the poster's experiment E2. Three hospitals train a network on XOR, whose weights are encrypted under their threshold
-// key from the first iteration to the last. The initial weights are sums of what each hospital draws itself, so no hospital knows
-// them either. At the end the predictions open and, for comparison, the weights.
+// XOR repeats the poster's encrypted network. Three hospitals train a network on XOR, whose weights are encrypted under their threshold key
+// from the first iteration to the last. The initial weights are sums of what each hospital draws itself, so no hospital knows them either.
+// At the end the predictions are decrypted and, for comparison, the weights.
 func XOR(ctx context.Context, opt XOROptions) (*XORReport, error) {
 	network := xorNetwork(opt.Iterations)
 	if opt.Iterations > mostXORIterations {
@@ -103,6 +103,7 @@ func XOR(ctx context.Context, opt XOROptions) (*XORReport, error) {
 	return x.report, nil
 }
 
+// xor is one run of the experiment. Its three parties run in this process, and share it.
 type xor struct {
 	opt       XOROptions
 	network   cdn.Network

@@ -1,2 +1,3 @@
-// Package processor measures processor time.
+// Package processor measures the CPU time of this process. Experiments report it, because it depends on the machine's load less than
+// wall-clock time does.
 package processor

@@ -2,7 +2,9 @@ package curve
 
 import "fmt"
 
-// AUC says how well a joint AUC of the chosen model is known. It is computed from groups of similar scores.
+// AUC describes the precision of the chosen model's area under the ROC curve, over the test examples of all hospitals. Hospitals cannot
+// pool single scores, so it is computed from counts in bins of scores. Bounds covers the error of that binning, and Interval the sampling
+// error.
 type AUC struct {
 	Metric   string  `json:"metric"`
 	Estimate float64 `json:"estimate"`

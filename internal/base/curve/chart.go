@@ -81,6 +81,7 @@ func valueAxis(values []float64) (y scale, ticks []tick) {
 	}
 
 	step := tickStep(high - low)
+	// The 1e-9 keeps a rounding error from adding a tick beyond a value that lies on one.
 	first, last := math.Floor(low/step+1e-9), math.Ceil(high/step-1e-9)
 	y = scale{first * step, last * step, chartBottom, chartTop}
 	decimals := max(0, int(-math.Floor(math.Log10(step)+1e-9)))

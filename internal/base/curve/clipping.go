@@ -12,6 +12,9 @@ import (
 	"consilium/internal/base/words"
 )
 
+// A hospital's update is clipped if it exceeds a bound of the study. This file keeps the hospital's own note of that, and writes the
+// report's cautions about clipping.
+
 // clippingFile, in a hospital's private folder, has a line for each of its updates that was clipped: the round, and the key of the
 // bound. It is not synced, since nothing but a remark depends on it.
 const clippingFile = "clipped.txt"

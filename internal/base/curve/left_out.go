@@ -10,6 +10,9 @@ import (
 	"consilium/internal/base/words"
 )
 
+// A hospital's training program may skip some of its examples. The counts are kept in a file, so that they survive a restart, and become a
+// caution in that hospital's own report.
+
 // leftOutFile, in a hospital's private folder, has its LeftOut as JSON.
 const leftOutFile = "left-out.json"
 

@@ -6,6 +6,8 @@ import (
 	"consilium/internal/base/words"
 )
 
+// This file has the two tables that a report may show for a classifier: its calibration, or its confusion matrix.
+
 // Group is a row of a calibration table: test examples to which a model gives similar probabilities.
 type Group struct {
 	Examples  int     `json:"examples"`

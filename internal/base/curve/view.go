@@ -12,6 +12,8 @@ import (
 	"consilium/internal/base/words"
 )
 
+// This file renders a report as HTML: within a hospital's page, or as the standalone report.html of a training's results.
+
 //go:embed view.html.tmpl
 var viewText string
 

@@ -17,6 +17,7 @@ func ReadFile(name string) ([]byte, error) {
 }
 
 // WriteJSON writes a value as indented JSON that everybody may read.
+// It replaces the file atomically, as [WriteFile] does.
 func WriteJSON(name string, value any) error {
 	data, err := json.MarshalIndent(value, "", "  ")
 	if err != nil {

@@ -15,6 +15,8 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 )
 
+// This file adapts a figure to a web page (Figure.OnPage), and draws the table under its axis and the bands around its curves.
+
 // A figure on a page has the width of a phone's screen, so that its letters can be read there.
 const (
 	pageWidth  = 380
@@ -81,7 +83,7 @@ func (f Figure) Legend() (list []Sample) {
 // levelDashes are those of a level.
 var levelDashes = []vg.Length{2, 3}
 
-// Below is a table under the horizontal axis, such as how many are still observed.
+// Below is a table under the horizontal axis, such as the numbers at risk of a Kaplan–Meier plot.
 type Below struct {
 	Title string
 	Rows  [][]string // a cell for each of XTicks, with the names and colours of the curves

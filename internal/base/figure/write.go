@@ -7,7 +7,7 @@ import (
 	"consilium/internal/base/durable"
 )
 
-// Write writes the figure to NAME.svg and NAME.png, and returns the two.
+// Write writes the figure to NAME.svg and NAME.png in dir, and returns both paths.
 func (f Figure) Write(dir, name string) ([]string, error) {
 	svg, err := f.SVG()
 	png, pngErr := f.PNG()

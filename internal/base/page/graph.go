@@ -9,7 +9,7 @@ import (
 
 // Graph is a drawing of hospitals on a circle, with their connections.
 type Graph struct {
-	Says  string // what it shows, for people who hear the page
+	Says  string // what it shows, for screen readers
 	Peers []Peer // clockwise from the top
 	Links []Link
 }

@@ -13,9 +13,8 @@ var Style string
 //go:embed standalone.html.tmpl
 var standalone string
 
-// Standalone parses a page that is a file of its own and asks for nothing else: no script, no font, no request. The text
-// defines the blocks main and title, and where needed footer and style, which adds to [Style]. The block table, with a
-// Table, is there for all.
+// Standalone parses the template of a self-contained HTML file, which loads no script, font or other resource. The text must define the
+// templates "main" and "title". It may define "footer", and "style", which adds to [Style], and may call "table" with a [Table].
 func Standalone(text string) *template.Template {
 	t := template.New("page").Funcs(template.FuncMap{"sheet": func() template.CSS { return template.CSS(Style) }})
 	return template.Must(template.Must(t.Parse(standalone)).Parse(text))
@@ -23,7 +22,7 @@ func Standalone(text string) *template.Template {
 
 // Table is rows of cells under a head. Wide ones scroll sideways.
 type Table struct {
-	Name string // for people who hear the page
+	Name string // for screen readers
 	Head []string
 	Rows [][]string
 }

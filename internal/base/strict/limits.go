@@ -14,7 +14,7 @@ func checkSize(text []byte) error {
 		return fmt.Errorf("the file has %d bytes, and %d are the limit", len(text), mostBytes)
 	}
 
-	// open counts the unclosed brackets, and parts the dots of the current key. Comments and strings are skipped.
+	// open counts the unclosed brackets, and parts the dots of the current dotted key. Comments and strings are skipped.
 	line, open, parts := 1, 0, 0
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; c {

@@ -6,6 +6,8 @@ import (
 	"unicode"
 )
 
+// These functions make text that another hospital has chosen safe to show in a terminal and to write into a CSV file.
+
 // Printable replaces the characters that could act on a terminal or reorder a line, such as ESC and U+202E, in a name that another
 // hospital has chosen. It keeps the joiners that Persian and Indic scripts need.
 func Printable(name string) string {
@@ -17,7 +19,8 @@ func Printable(name string) string {
 	}, name)
 }
 
-// Cell puts an apostrophe before a text that a spreadsheet would compute: -2+3, but not -2.5.
+// Cell prevents CSV injection: it puts an apostrophe before a text that a spreadsheet would evaluate as a formula, such as -2+3. A number
+// such as -2.5 stays as it is.
 func Cell(text string) string {
 	if text == "" || !strings.Contains("=+-@\t\r", text[:1]) {
 		return text

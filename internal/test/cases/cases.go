@@ -16,7 +16,7 @@ import (
 //go:embed expected transplant
 var files embed.FS
 
-// Case is what to ask, and what R answers.
+// Case is a set of questions about one data set, with R's answers.
 type Case struct {
 	Name     string         `json:"-"`
 	Data     string         // ward, transplant, heart or diabetes442
@@ -25,7 +25,7 @@ type Case struct {
 	Expected map[string]any // with R's names
 }
 
-// All are the cases of some data, and of all without a name.
+// All returns the cases on one data set, or every case if data is empty.
 func All(t testing.TB, data string) (all []Case) {
 	t.Helper()
 	names, err := fs.Glob(files, "expected/*.json")
@@ -38,7 +38,7 @@ func All(t testing.TB, data string) (all []Case) {
 	return all
 }
 
-// Read is one case.
+// Read returns the case in expected/NAME.json.
 func Read(t testing.TB, name string) Case {
 	t.Helper()
 	text, err := files.ReadFile("expected/" + name + ".json")
@@ -54,7 +54,7 @@ func Ward(t testing.TB, dir string) (dictionary string, tables []string) {
 	return Invented(t, "ward", dir)
 }
 
-// Invented is the same for any invented data: the ward, or the registry of transplantations.
+// Invented is [Ward] for either synthetic data set: "ward" or "transplant".
 func Invented(t testing.TB, data, dir string) (dictionary string, tables []string) {
 	t.Helper()
 	folder, err := fs.Sub(files, data)

@@ -10,7 +10,8 @@ import (
 	"consilium/internal/test/require"
 )
 
-// checks compare the answers of a case, as their JSON is read, with R's. Without one, a case has terms and single figures: see figures.
+// checks has the comparison for each case, by its name. The package comment explains the parameters. A case without an entry is compared by
+// figures.
 var checks = map[string]func(t testing.TB, got []map[string]any, r map[string]any, coarse bool){
 	"heart-crosstab":            crosstab,
 	"heart-odds-ratios":         regression,
@@ -49,9 +50,8 @@ var checks = map[string]func(t testing.TB, got []map[string]any, r map[string]an
 	"transplant-mixed":          mixed,
 }
 
-// Check compares the answers to all questions of the case with R's. They are a list of
-// analysis.Answer, or of what its JSON is read as. Those of a study are coarse: curves are known in
-// intervals.
+// Check compares the answers to all questions of the case with R's. answers is a list of analysis.Answer, or its decoded JSON. coarse is
+// set for the answers of a real study, whose curves are known only in intervals.
 func (c Case) Check(t testing.TB, answers any, coarse bool) {
 	t.Helper()
 	if coarse {
@@ -76,8 +76,9 @@ func (c Case) Check(t testing.TB, answers any, coarse bool) {
 	check(t, got, c.Expected, coarse)
 }
 
-// Same compares figures with R's. Counts are equal, estimates within 10⁻⁴ of their standard errors;
-// intervals have five right digits and all else has six.
+// Same compares a decoded JSON value with R's, recursively, and ignores fields that R's lacks. Estimates must be within 10⁻⁴ standard
+// errors. Confidence limits and p-values may have a relative error of 10⁻⁵, and all other numbers of 10⁻⁶. path names the value in
+// messages, and selects the tolerance.
 func Same(t testing.TB, path string, got, want any) {
 	t.Helper()
 	switch want := want.(type) {
@@ -116,6 +117,7 @@ func Same(t testing.TB, path string, got, want any) {
 	}
 }
 
+// glance returns an answer's single figures, such as nobs and logLik.
 func glance(answer map[string]any) map[string]any {
 	g, _ := answer["glance"].(map[string]any)
 	return g

@@ -5,7 +5,10 @@ import (
 	"testing"
 )
 
-// object is a part of a JSON object, or an empty one.
+// This file has the comparisons for cases about standard errors and weights: Wald tests, robust and clustered errors, and propensity
+// scores. The package comment explains their parameters.
+
+// object follows a path of keys through decoded JSON, and returns the object there, or nil.
 func object(v any, path ...string) map[string]any {
 	o, _ := v.(map[string]any)
 	for _, key := range path {
@@ -14,6 +17,7 @@ func object(v any, path ...string) map[string]any {
 	return o
 }
 
+// termTests compares the covariance and the Wald tests of a glm and a Cox model, and the treatment's effect among smokers.
 func termTests(t testing.TB, got []map[string]any, r map[string]any, _ bool) {
 	t.Helper()
 	Same(t, "nobs", glance(got[0])["nobs"], r["nobs"])
@@ -21,6 +25,7 @@ func termTests(t testing.TB, got []map[string]any, r map[string]any, _ bool) {
 		Same(t, "covariance", got[i]["covariance"], object(want["vcov"])["rows"])
 		Same(t, "term.tests", got[i]["term.tests"], want["wald"])
 	}
+	// R's second.group has that effect, and the terms of the model from which R took it, which are not compared.
 	among := object(r["second.group"])
 	delete(among, "terms")
 	for _, e := range got[0]["effects"].([]any) {
@@ -63,6 +68,7 @@ func clustered(t testing.TB, got []map[string]any, r map[string]any, _ bool) {
 	}
 }
 
+// propensity compares four answers: a glm weighted for the ATE and for the ATT, a weighted Cox model, and the balance of the covariates.
 func propensity(t testing.TB, got []map[string]any, r map[string]any, coarse bool) {
 	t.Helper()
 	for i, estimand := range []string{"ATE", "ATT"} {
@@ -79,6 +85,7 @@ func propensity(t testing.TB, got []map[string]any, r map[string]any, coarse boo
 	lines, _ := got[3]["balance"].([]any)
 	for variable, items := range object(r["ATE"], "balance") {
 		for item, want := range object(items) {
+			// R names a row of a category by variable and level together.
 			found := slices.IndexFunc(lines, func(line any) bool {
 				level, _ := object(line)["level"].(string)
 				return object(line)["variable"] == variable && (variable == item || variable+level == item)

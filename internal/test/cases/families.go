@@ -6,7 +6,11 @@ import (
 	"testing"
 )
 
-// splines compares curves. Where knots are found from intervals they move a little, and a curve by as much as its error allows.
+// This file has the comparisons for splines, mixed models and the further families of regression. The package comment explains their
+// parameters.
+
+// splines compares a spline with given knots and one with given degrees of freedom. A study places the knots of the second at quantiles
+// that it knows only from intervals, so they move a little, and its curve may differ from R's by 0.3 standard errors.
 func splines(t testing.TB, got []map[string]any, r map[string]any, coarse bool) {
 	t.Helper()
 	for i, name := range []string{"knots.given", "df.given"} {
@@ -87,9 +91,10 @@ func sameTerms(t testing.TB, got, want []any, off float64) {
 			near(t, w["term"].(string)+" std.error", g["std.error"], se, off*se)
 			continue
 		}
-		for _, others := range []string{"std.error.logistf", "confint.low", "confint.high"} { // as right, by other ways
+		for _, others := range []string{"std.error.logistf", "confint.low", "confint.high"} { // R's results by other methods
 			delete(w, others)
 		}
+		// A p-value that R has rounded to 0 allows no relative comparison.
 		if w["p.profile"] == 0.0 {
 			delete(w, "p.profile")
 		}

@@ -35,7 +35,8 @@ func imputed(t testing.TB, got []map[string]any, r map[string]any, _ bool) {
 	}
 }
 
-// nothingImputed is what is left where nobody lacks a value: the plain answer, with the degrees of freedom of a pooled one.
+// nothingImputed compares multiple imputation on complete data, which must give the plain answer, with the degrees of freedom of Rubin's
+// rules.
 func nothingImputed(t testing.TB, got []map[string]any, r map[string]any, _ bool) {
 	t.Helper()
 	Same(t, "m", got[0]["m"], r["m"])

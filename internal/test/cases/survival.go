@@ -6,6 +6,8 @@ import (
 	"testing"
 )
 
+// This file has the comparisons for survival analysis and rank tests. The package comment explains their parameters.
+
 // cox compares a Cox model with the figures that R has of it.
 func cox(t testing.TB, got []map[string]any, r map[string]any, coarse bool) {
 	t.Helper()
@@ -60,7 +62,7 @@ func proportional(t testing.TB, transform string, got any, want []any, coarse bo
 	}
 }
 
-// causeSpecific has a model for each cause.
+// causeSpecific compares a cause-specific Cox model for each of two competing causes.
 func causeSpecific(t testing.TB, got []map[string]any, r map[string]any, coarse bool) {
 	t.Helper()
 	for i, cause := range []string{"relapse", "died"} {
@@ -75,7 +77,7 @@ func incidence(t testing.TB, got []map[string]any, r map[string]any, coarse bool
 	Same(t, "events", got[0]["events"], r["events"])
 	for _, w := range r["curve"].([]any) {
 		want := maps.Clone(w.(map[string]any))
-		delete(want, "std.error.cuminc") // Aalen's error
+		delete(want, "std.error.cuminc") // Aalen's standard error, as cuminc gives it, is not compared
 		var curve []any
 		for _, p := range got[0]["curve"].([]any) {
 			if p.(map[string]any)["cause"] == want["cause"] {
@@ -103,7 +105,8 @@ func incidence(t testing.TB, got []map[string]any, r map[string]any, coarse bool
 	}
 }
 
-// fineGray has the ties counted as Efron and as Breslow.
+// fineGray compares Fine–Gray models: two stratified ones, with Efron's and Breslow's handling of ties, and an approximate one without
+// strata.
 func fineGray(t testing.TB, got []map[string]any, r map[string]any, _ bool) {
 	t.Helper()
 	for i, ties := range []string{"efron", "breslow"} {
@@ -121,7 +124,7 @@ func fineGray(t testing.TB, got []map[string]any, r map[string]any, _ bool) {
 	nearTerms(t, got[2], r["without.strata"].(map[string]any)["terms"].([]any), 0.04)
 }
 
-// pooled is a Cox model without strata: near, since the hazard is taken to be constant in intervals.
+// pooled compares a Cox model without strata. It is only near R's, since it takes the hazard to be constant within intervals.
 func pooled(t testing.TB, got []map[string]any, r map[string]any, _ bool) {
 	t.Helper()
 	Same(t, "nobs", glance(got[0])["nobs"], r["nobs"])
@@ -144,7 +147,7 @@ func nearTerms(t testing.TB, got map[string]any, r []any, share float64) {
 	}
 }
 
-// ranks compares the tests for medians. In a study those who share an interval are tied.
+// ranks compares Kruskal–Wallis tests. In a study, values in one interval are tied, so the statistic is only near R's.
 func ranks(t testing.TB, got []map[string]any, r map[string]any, coarse bool) {
 	t.Helper()
 	for i, table := range []string{"first", "second"} {

@@ -8,6 +8,10 @@ import (
 	"consilium/model/analysis/result"
 )
 
+// This file has the comparisons for table1 and Kaplan–Meier curves. The package comment explains their parameters.
+
+// table1 compares a table of baseline characteristics. R's figures are nested by variable, and the answer has flat lists of cells and
+// tests, in which find looks them up.
 func table1(t testing.TB, got []map[string]any, r map[string]any, _ bool) {
 	t.Helper()
 	find := func(list, variable, level, group string) map[string]any {
@@ -82,6 +86,7 @@ func nearOrBounded(t testing.TB, what string, got map[string]any, want, stdError
 	}
 }
 
+// kaplanMeier compares the curves at R's times, the log-rank tests and the medians.
 func kaplanMeier(t testing.TB, got []map[string]any, r map[string]any, coarse bool) {
 	t.Helper()
 	since, strata := 0.0, ""
@@ -89,6 +94,7 @@ func kaplanMeier(t testing.TB, got []map[string]any, r map[string]any, coarse bo
 		want := want.(map[string]any)
 		time := want["time"].(float64)
 		if want["strata"] != strata {
+			// A new curve begins, and −1 makes events at time 0 count.
 			since, strata = -1, want["strata"].(string)
 		}
 		point := at(got[0]["curve"].([]any), strata, since, time)

@@ -1,3 +1,3 @@
-// Package docs checks the project's documents: links lead somewhere, and what
-// they say people can type is there.
+// Package docs has only tests, which check the project's documents: that links resolve, and that the commands and flags which they name
+// exist.
 package docs

@@ -1,3 +1,2 @@
-// Package golden compares what a test got with what a file says, and rewrites
-// the file when the test runs with -update: read the difference in review.
+// Package golden compares a test's output with a golden file. With -update it rewrites the file, whose difference is then reviewed.
 package golden

@@ -15,8 +15,8 @@ import (
 // Run reports whether the environment variable CONSILIUM_LONG is 1.
 func Run() bool { return os.Getenv("CONSILIUM_LONG") == "1" }
 
-// Seed is 1, so that a test says the same thing twice. CONSILIUM_SEEDS=new draws another number in every run. A test
-// that fails shows it, and CONSILIUM_SEED=NUMBER repeats it.
+// Seed returns the seed of a randomised test: 1, so that it is reproducible, or a fresh one with CONSILIUM_SEEDS=new. A test that fails
+// logs it, and CONSILIUM_SEED=NUMBER repeats it.
 func Seed(t testing.TB) uint64 {
 	t.Helper()
 	seed := uint64(1)
@@ -33,7 +33,7 @@ func Seed(t testing.TB) uint64 {
 	return seed
 }
 
-// Seeds are few numbers in a row from [Seed] on, or all in a long run.
+// Seeds yields consecutive seeds from [Seed] on: few of them, or all in a long run.
 func Seeds(t testing.TB, few, all int) iter.Seq[uint64] {
 	t.Helper()
 	first, count := Seed(t), few
@@ -49,8 +49,8 @@ func Seeds(t testing.TB, few, all int) iter.Seq[uint64] {
 	}
 }
 
-// Some takes one case in so many, beginning with one that the seed chooses, or all in a
-// long run. A prime number does not fall in step with nested loops.
+// Some returns a function that samples the cases of a test: it is true for one call in every, with an offset that the seed chooses, and
+// always in a long run. every should be prime, so that it does not fall in step with nested loops.
 func Some(t testing.TB, every uint64) (takes func() bool) {
 	t.Helper()
 	if Run() {

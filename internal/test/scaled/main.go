@@ -20,7 +20,7 @@ import (
 	"strings"
 )
 
-// longOnly stands among the uses of everything in a file with the build constraint long.
+// longOnly is a pseudo-name, which every declaration in a file with the build constraint long is taken to use.
 const longOnly = "//go:build long"
 
 // causes are the names whose use makes a test depend on the kind of run.

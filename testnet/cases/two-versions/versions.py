@@ -67,6 +67,7 @@ STUDIES = {  # a study of each kind: its text, and whether both versions compute
     "task-on-shares": ('task = "visits.toml"\nscheme = "spdz"\nrounds = 2\n', VERSION != "0.1.0"),
     "questions-on-shares": ('dictionary = "dictionary.toml"\nreveal = "coefficients"\n[analysis]\n"Age" = "lm(age ~ sex)"\n', False),
 }
+# A training program without the Python library, which speaks the node's frames itself (docs/programs.md): a line of JSON, then bytes.
 TRAINER = '''"""The mean age, found in steps."""
 import array, csv, io, json, sys
 
@@ -266,6 +267,7 @@ for name in ["chur", "dresden"]:
     said = document(name, "status")
     expect(f"{name} names the versions of the others", said.get("versions", {}).get("aachen") == VERSION, said)
 for name in ["aachen", "bern"]:
+    # Release 0.1.0 reports the other version in its status, and the later releases in the study's sentence.
     told = document(name, "status")["unreachable"].get("chur", "") if VERSION == "0.1.0" else studies(name)["questions"]["now"]
     expect(f"{name}, of the old version, is told", "version" in told, told)
 ask_with_new_keys()

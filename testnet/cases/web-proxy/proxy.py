@@ -10,9 +10,11 @@ LOGIN = b"Basic " + base64.b64encode(b"node:hunter2")
 
 
 class Tunnel(socketserver.StreamRequestHandler):
+    # Unbuffered, so that no byte of the tunnel is read together with the request's head.
     rbufsize = 0
 
     def handle(self) -> None:
+        # The lines of the request up to the empty one. Its second word is the HOST:PORT of CONNECT.
         head = b"".join(iter(lambda: self.rfile.readline().strip(b"\r\n"), b""))
         target = head.split()[1].decode()
         if LOGIN not in head or target not in HOSTS:
@@ -21,6 +23,7 @@ class Tunnel(socketserver.StreamRequestHandler):
 
         with socket.create_connection((HOSTS[target], 443)) as far, selectors.DefaultSelector() as ends:
             self.wfile.write(b"HTTP/1.1 200 OK\r\n\r\n")
+            # Each socket is registered with the opposite one as its data, to which its bytes are copied.
             ends.register(self.connection, selectors.EVENT_READ, far)
             ends.register(far, selectors.EVENT_READ, self.connection)
             while True:

@@ -70,6 +70,7 @@ func device(name string) (*os.File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("/dev/net/tun: %w", err)
 	}
+	// A TAP device carries Ethernet frames, and IFF_NO_PI omits the kernel's header before each.
 	request.SetUint16(unix.IFF_TAP | unix.IFF_NO_PI)
 	if err := unix.IoctlIfreq(fd, unix.TUNSETIFF, request); err != nil {
 		return nil, fmt.Errorf("make device %s: %w", name, err)

@@ -6,7 +6,8 @@ import (
 	"strconv"
 )
 
-// markNumbers notes which drafted categories are columns of two numbers.
+// markNumbers marks the drafted categories whose two levels are numbers, such as 0 and 1. The draft makes a category of any column with two
+// values, and only these can be turned back into numbers by --numeric.
 func (c *Cohort) markNumbers() {
 	isText := func(level string) bool {
 		_, err := strconv.ParseFloat(level, 64)
@@ -18,8 +19,9 @@ func (c *Cohort) markNumbers() {
 	}
 }
 
-// SetCoding makes regressions code drafted variables as R does: ordered ones by polynomial contrasts, and columns of two numbers by
-// these numbers. As in [Cohort.SetLevels], variables that the draft has left out and identifiers are passed over.
+// SetCoding applies --ordered and --numeric of `demo`, with which the R client passes on the types of a data frame's columns. Regressions
+// then code the variables as R does: ordered ones by polynomial contrasts, and columns of two numbers by these numbers. As in
+// [Cohort.SetLevels], variables that the draft has left out and identifiers are passed over.
 func (c *Cohort) SetCoding(ordered, numeric []string) error {
 	for i := range c.Dictionary.Variables {
 		v := &c.Dictionary.Variables[i]

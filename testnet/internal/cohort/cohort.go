@@ -15,6 +15,8 @@ import (
 	"consilium/testnet/internal/input"
 )
 
+// dictionaries has NAME.toml for each built-in task, and NAME.table.toml where the default mapping cannot read its files.
+//
 //go:embed dictionaries/*.toml
 var dictionaries embed.FS
 

@@ -19,8 +19,9 @@ import (
 	"consilium/testnet/internal/rig"
 )
 
-// Refusals checks a study as real hospitals with these tables would, and returns all their reasons to refuse it. Members beyond
-// the tables are helpers.
+// Refusals checks a study as real hospitals with these tables would, and returns all their reasons to refuse it, such as their disclosure
+// rules. `demo --study` calls it before it rehearses the study. The check needs homes and a signed roster, which are made in a temporary
+// folder; no node starts. Members beyond the tables are helpers.
 func Refusals(ctx context.Context, s *study.Study, names, tables []string) error {
 	dir, err := os.MkdirTemp("", "consilium-rehearsal-*")
 	if err != nil {

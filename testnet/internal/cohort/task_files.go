@@ -17,7 +17,9 @@ func TaskFiles(s *study.Study, hospitals []string, folder, dir string) (files []
 	files = make([]string, len(hospitals))
 
 	switch {
-	case task.Generator != nil && s.Scheme != study.SchemeShares: // resharing renumbers hospitals, which must keep their rows
+	// A node generates synthetic rows from its number, and needs no file. On secret shares it gets one all the same, in the last case:
+	// resharing renumbers the hospitals, and each must keep its rows.
+	case task.Generator != nil && s.Scheme != study.SchemeShares:
 	case task.Hospitals != nil:
 		for i := range files {
 			if files[i], err = filepath.Abs(filepath.Join(folder, task.Hospitals[i].File)); err != nil {

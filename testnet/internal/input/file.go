@@ -64,7 +64,7 @@ func (f File) AtString(err error, text, key string) error {
 	return f.At(err, key)
 }
 
-// atLine leaves out a line that is 0.
+// atLine prefixes an error with the file's name and a line number. Line 0 stands for an unknown line, and is left out.
 func (f File) atLine(err error, line int) error {
 	if line == 0 {
 		return fmt.Errorf("%s: %w", f.name, err)

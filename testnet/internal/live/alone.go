@@ -96,10 +96,14 @@ func readWork(ctx context.Context, place job.Place, s *study.Study) (rounds.Ques
 	return work, nil
 }
 
-// standardise takes the sums that precede the training. It returns nil if no training follows.
+// standardise computes, on one hospital's rows, the sums that precede the training, such as the columns' means and variances. It returns
+// the state before the first round of training, or nil if no training follows.
 //
-// These sums count hospitals and patients, and a study refuses to train on as few as one hospital has, because its gradients would
-// give them away. Nothing is revealed here, so each row counts many times, which leaves the columns' means and variances as they are.
+// These sums count hospitals and patients, and a study refuses to train on as few as one hospital has, because its gradients would give
+// them away. Nothing is revealed here, so each row counts aloneCopies times, which leaves the means and variances as they are.
+//
+// A question is driven as at a node: Next is the length of the next sum, or 0 at the end, Add computes a table's part of it, and Take
+// applies the sum.
 func (c *comparison) standardise(rows *table.Table) analysis.Known {
 	known := analysis.Known{}
 	for c.question.TrainingRound(known) == 0 {

@@ -52,6 +52,7 @@ func (p *post) column() protocol.Phase {
 	case phase == protocol.Commit && p.round.Scheme != protocol.SchemePaillier: // it still trains, or abstains
 		return protocol.Describe
 	case phase == protocol.Check:
+		// Requests for missing shares are part of confirming what has arrived.
 		return protocol.Attest
 	default:
 		return phase

@@ -6,6 +6,8 @@ import (
 	"consilium/testnet/internal/standing"
 )
 
+// This file has the page's texts for faults, phases, schemes and paces.
+
 // faultWords describe a hospital's state.
 type faultWords struct {
 	label string // below its name

@@ -28,6 +28,7 @@ func Measure(prepare func(seed uint64) (*model.Program, []model.Split, error), e
 		// Thin the training rows: SplitAlone drops each row independently with probability 1 − share.
 		var tests []*model.Dataset
 		for i := range splits {
+			// The offset makes this draw independent of the split between training and test rows.
 			if splits[i].Train, _, err = splits[i].Train.SplitAlone(1-share, seed+1000); err != nil {
 				return p, err
 			}

@@ -25,7 +25,8 @@ type cell struct{ Class, Sign, Means string }
 // cellIn is the cell of a hospital that was there all the time.
 var cellIn = cell{"in", "✓", "its numbers count"}
 
-// grid returns nil if no round has ended.
+// grid builds the run's grid, or returns nil if no round has ended. If the last fault came after the last finished round, its round is
+// added, so that the grid shows where the run stopped.
 func (r *Run) grid() *grid {
 	rounds := slices.Clone(r.Rounds)
 	if all := r.incidents(); len(all) > 0 && len(rounds) > 0 && all[len(all)-1].Round > rounds[len(rounds)-1].Round {

@@ -6,6 +6,8 @@ import (
 	"consilium/node"
 )
 
+// Package testnet fills in these types from its report. Those with JSON tags are also part of that report.
+
 // Run has what the page shows of a run of one study.
 type Run struct {
 	Header

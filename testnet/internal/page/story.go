@@ -9,6 +9,8 @@ import (
 	"consilium/protocol/protocoltest"
 )
 
+// This file turns a run's faults into the sentences of the page: the verdict, and an account of each round with a fault.
+
 // incident is a fault that hit one or more hospitals in the same round and phase.
 type incident struct {
 	Fault

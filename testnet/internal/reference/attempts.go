@@ -38,10 +38,12 @@ func (all *Attempts) Note(m learning.Moment, plan *learning.Plan, members []int,
 	a := (*all)[i]
 	party := 1 + slices.Index(a.members, hospital)
 	a.seeds[party] = seed
+	// All parties pass the same moments, so the costs are taken from one of them.
 	if party != 1 {
 		return resumed
 	}
 
+	// Round 0 shares the rows, rounds 1 to Epochs train, and the round after them opens the model.
 	if a.first < 0 && m.Round > 0 {
 		a.first, a.before = m.Round-1, m.Cost
 	}

@@ -40,6 +40,10 @@ func NewLearningCurve(program *model.Program, hospitals []string, splits []model
 }
 
 // Apply takes the next sum, over the included hospitals. After a training step it returns the test loss, and otherwise nil.
+//
+// A task's first sum (model.StepStandardise) yields the features' means and standard deviations, and leaves the weights as they are. Its
+// point is round 0 of the curve: the untrained model, which cannot be evaluated before the features have their scales. Every later sum adds
+// one point, so a point's index is its round of training.
 func (c *LearningCurve) Apply(step string, sum protocol.Vector, included []string) *float64 {
 	if c == nil || c.stopped || step == model.StepEvaluate {
 		return nil

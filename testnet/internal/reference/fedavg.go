@@ -109,6 +109,7 @@ func (x *FedAvg) Compare(p protocol.Party, included []protocol.Party) {
 	if err != nil {
 		return
 	}
+	// Step 0 only counts the examples.
 	if before.Step == 0 {
 		x.Counted = after.Examples
 	}
@@ -116,6 +117,7 @@ func (x *FedAvg) Compare(p protocol.Party, included []protocol.Party) {
 		x.Metrics, x.Tested = append(x.Metrics, after.Metrics), after.Tested
 	}
 
+	// Only a round of training with plain averaging and without noise has an exact counterpart in the clear.
 	if after.Round > before.Round && included != nil && x.plan.Optimiser == trainer.Average && x.plan.Privacy == nil {
 		x.MaxDiff = max(x.MaxDiff, x.distanceFromPlain(before, after, included))
 	}

@@ -13,7 +13,8 @@ import (
 	"consilium/protocol"
 )
 
-// Plain recomputes the rounds of a study without secure aggregation.
+// Plain recomputes the rounds of a study without secure aggregation, by asking each hospital's Work for its update and adding them up. A
+// testnet checks the nodes' sums against it. All hospitals apply a sum alike, so that step uses the Work of party 1.
 type Plain struct {
 	Study      *study.Study
 	Names      []string             // of the hospitals
@@ -104,6 +105,7 @@ func (c Plain) update(p protocol.Party, state []byte) (protocol.Vector, error) {
 
 	// Under DP-SGD the hospital draws its sample and its noise from its identity and the round, which is repeated here.
 	if _, samples := work.(rounds.PrivateNetwork); samples {
+		// A first attempt demands more hospitals than Floor, so that its sum needs less noise. A repeated round demands only Floor.
 		surplus := 0
 		if !c.Repeats {
 			surplus = step.Surplus(c.Floor)

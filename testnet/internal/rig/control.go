@@ -61,8 +61,9 @@ func (c *Control) Watch(o *node.Options) {
 	}
 }
 
-// Direct installs the hooks that ask the testnet before each round and phase. The returned context ends with the testnet. o is nil
-// if the hospital is already open (see Watch).
+// Direct puts a single study (`run --study`) under the testnet's control: it installs the hooks that ask the testnet before each round and
+// phase, apply its message faults, and report progress. The returned context ends with the testnet. o is nil if the hospital is already
+// open (see Watch). [Control.Mangle] does the same for the studies of a long-running node.
 func (c *Control) Direct(ctx context.Context, o *node.Options, cfg *rounds.Config) context.Context {
 	if c == nil {
 		return ctx

@@ -105,6 +105,7 @@ func (l *Links) ParsePairs(names []string) error {
 		}
 
 		one := Links{Profile: cmp.Or(pair.Profile, l.Profile), Latency: pair.Latency, Loss: pair.Loss}
+		// A pair without a profile of its own inherits the latency and loss of the other links, and not those of their profile.
 		if pair.Profile == "" {
 			one.Latency = cmp.Or(one.Latency, l.latency.String())
 			one.Loss = cmp.Or(one.Loss, &l.loss)
@@ -128,6 +129,7 @@ func (l *Links) Between(a, b protocol.Party) (latency time.Duration, loss float6
 	return l.latency, l.loss
 }
 
+// minBits is the lowest bandwidth that a manifest may set, in bits per second.
 const minBits = 64_000
 
 // IsSet reports whether a manifest has any setting of links.

@@ -8,6 +8,8 @@ import (
 	"consilium/protocol/spdz/learning"
 )
 
+// These types are the wire format of the control socket between a testnet ([Process]) and a node that it has started ([Control]).
+
 // Message goes from a node to the testnet. Traffic may accompany any of the other fields.
 type Message struct {
 	Listening []string         `json:"listening,omitempty"` // the node's addresses, once it runs

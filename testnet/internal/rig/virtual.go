@@ -67,6 +67,7 @@ func watchOutside(outside, inside context.Context, cancel context.CancelCauseFun
 
 // NewVirtualNet returns a simulated network with the latency and packet loss of the links.
 func NewVirtualNet(links *Links) *simnet.Simnet {
+	// Hospital p has the p-th address of the simulated network (see VirtualAddress). Only pairs with links of their own need the lookup.
 	parties := map[string]protocol.Party{}
 	for p := range protocol.Party(protocol.MaxParties) {
 		parties[simnet.IntToPublicIPv4(int(p)+1).String()] = p + 1

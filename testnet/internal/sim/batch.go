@@ -22,7 +22,7 @@ import (
 	"consilium/testnet/internal/input"
 )
 
-// Settings has runs of the pure machine, in the form of the flags of `hospital-node sim`.
+// Settings describes a batch of simulated runs of the protocol's state machine. Its fields are the flags of `hospital-node sim`.
 type Settings struct {
 	Hospitals    int
 	Values       int
@@ -41,7 +41,8 @@ type Settings struct {
 	Sliced       string
 }
 
-// Report has their results. Its fields are a contract.
+// Report has the results of a batch. Its fields are a contract. Wrong counts the runs with a wrong sum, Split those in which hospitals
+// disagree, and Hung those that did not end.
 type Report struct {
 	Runs      int            `json:"runs"`
 	Completed int            `json:"completed"`

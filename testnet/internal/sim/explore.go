@@ -17,7 +17,7 @@ import (
 	"consilium/protocol/protocoltest"
 )
 
-// Finding is a run with a failure, made as small as possible.
+// Finding is a schedule of faults that violates an invariant, after shrinking. Strikes is the number of its faults.
 type Finding struct {
 	Manifest string `json:"manifest"` // plays it again
 	Kind     string `json:"kind"`     // what broke: see package protocoltest
@@ -59,6 +59,7 @@ func (e *Search) Run(ctx context.Context) (found []Finding, runs int, err error)
 
 var errTimeUp = errors.New("the time is over")
 
+// work runs schedules, seed after seed. One that violates an invariant in a new way is shrunk and saved.
 func (e *Search) work(ctx context.Context) error {
 	stop := func() error { return context.Cause(ctx) }
 	for {

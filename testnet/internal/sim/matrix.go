@@ -25,6 +25,7 @@ type MatrixRow struct {
 // RunMatrix injects each fault into the smallest federation that tolerates it, once for each seed. With an error it still returns
 // the finished rows.
 func RunMatrix(ctx context.Context, cells []protocoltest.Cell, seeds int, progress func(string, ...any)) ([]MatrixRow, error) {
+	// For coverage, one run in 16 has bodies too large for a message, and some runs of scheme masked are sliced (AddFirst).
 	m, rows, bad, shown := protocoltest.Matrix{Large: 16, AddFirst: true}, []MatrixRow{}, 0, time.Now()
 	for i, c := range cells {
 		s, err := protocoltest.BatchOf(1, seeds, func(seed uint64) protocoltest.Options {

@@ -6,7 +6,8 @@ import (
 	"consilium/protocol/protocoltest"
 )
 
-// Training adapts a model's program to the simulator. It knows the state before a round once any hospital has reached that round.
+// Training adapts a task's program to the simulator, for `testnet run --mode sim`. All simulated hospitals share one list of states, which
+// the first to finish a round extends.
 type Training struct {
 	program *model.Program
 	last    uint64

@@ -70,6 +70,7 @@ type request struct {
 func (p *pacer) update(change func()) {
 	p.mu.Lock()
 	change()
+	// At full speed, every gate at which a node waits opens at once.
 	for p.pace() == Full && len(p.held) > 0 && p.openNext() {
 	}
 

@@ -19,6 +19,8 @@ import (
 	"consilium/protocol/protocoltest"
 )
 
+// This file runs one study of a manifest with [[studies]], from its proposal to the comparison of the results, and injects its faults.
+
 // Moments are the stages of a study at which a fault can be injected, in order.
 var Moments = []string{"waits", "begins", "runs", "ended"}
 

@@ -50,7 +50,8 @@ func New(c *interactive.Channel, cfg Config) (*Engine, error) {
 // Truncation rounds to the nearest. The engine refuses numbers that leave their declared range.
 func Clear(n int) *Engine { return &Engine{n: n, plain: true} }
 
-// Vector is a list of encrypted integers that stand for fractions.
+// Vector is a list of fixed-point numbers. It has ciphertexts, and after [Engine.Truncate] also additive shares of the same numbers, which
+// the first factor of a product needs. In the engine that [Clear] makes it has the numbers themselves, with error bounds.
 type Vector struct {
 	Bits int // fraction bits
 

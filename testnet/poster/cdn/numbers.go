@@ -7,6 +7,8 @@ import (
 	"consilium/paillier"
 )
 
+// This file has small helpers: index patterns for the engine's operations, and conversions between floats and fixed point.
+
 // unitRows returns the identity matrix, as rows for Engine.Linear.
 func unitRows(count int) [][]paillier.Term {
 	rows := make([][]paillier.Term, count)
@@ -61,7 +63,8 @@ func Fixed(v float64, bits int) *big.Int {
 	return out
 }
 
-// Bounds returns how far the numbers of a computation on encryptions may be from these in the clear.
+// Bounds returns, for a vector of the engine that [Clear] makes, how far each number may be from that of the same computation on
+// ciphertexts, whose truncation rounds at random.
 func (v *Vector) Bounds() []float64 {
 	out := make([]float64, len(v.off))
 	for i, off := range v.off {

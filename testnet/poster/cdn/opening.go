@@ -10,6 +10,9 @@ import (
 	"consilium/paillier"
 )
 
+// This file has probabilistic truncation: a number is decrypted under a random mask, the low bits of the result are dropped, and the mask's
+// high part is subtracted again. The package comment has the formula and its privacy.
+
 // Opening says how numbers open behind masks. |number| < 2^Reach in units of the last place, and Drop bits are removed. Reach ≥
 // Drop.
 type Opening struct {
@@ -174,7 +177,8 @@ func (e *Engine) Truncate(list []Truncated, reveal *Vector) ([]*Vector, []*big.I
 // lift returns a multiple of 2^Drop that makes every number positive.
 func (o Opening) lift() *big.Int { return new(big.Int).Lsh(big.NewInt(1), uint(o.Reach)) }
 
-// bias returns the average sum of the low parts of n masks, less half a unit for rounding down.
+// bias returns (n−1)/2·2^Drop, which is subtracted before decryption to make the truncation unbiased. The low parts of n masks add n/2
+// units on average, and rounding down takes half a unit away.
 func (o Opening) bias(n int) *big.Int {
 	b := new(big.Int).Lsh(big.NewInt(int64(n-1)), uint(o.Drop))
 	return b.Rsh(b, 1)
@@ -220,6 +224,7 @@ func (e *Engine) unmasked(t Truncated, m *mask, opened []*big.Int) (*Vector, err
 	return out, err
 }
 
+// truncateClear is Truncate for the engine in the clear. It rounds to the nearest, and widens each number's error bound.
 func (e *Engine) truncateClear(list []Truncated, reveal *Vector) ([]*Vector, []*big.Int, error) {
 	results := make([]*Vector, len(list))
 	for i, t := range list {

@@ -80,7 +80,8 @@ func (e *Engine) Multiply(list ...Bilinear) ([]*Vector, error) {
 	return results, nil
 }
 
-// terms returns this party's |shares| of a row, and their common sign.
+// terms returns the absolute values of this party's shares in a row, as constant-length secret exponents, and their common sign. from is
+// the index at which b.B begins among the joined ciphertexts.
 func (b Bilinear) terms(row []Pair, from int) ([]paillier.SecretTerm, int64, error) {
 	var terms []paillier.SecretTerm
 	sign := 0
@@ -103,6 +104,7 @@ func (b Bilinear) terms(row []Pair, from int) ([]paillier.SecretTerm, int64, err
 	return terms, 1, nil
 }
 
+// multiplyClear is Multiply for the engine in the clear, with the propagation of its error bounds.
 func multiplyClear(list []Bilinear) []*Vector {
 	var results []*Vector
 	for _, b := range list {

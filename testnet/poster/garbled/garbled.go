@@ -85,8 +85,8 @@ func (c *circuit) and(a, b label) label {
 	return hashA.xor(first.when(a[0])).xor(hashB).xor(second.xor(a).when(b[0]))
 }
 
-// negative returns the sign of the sum of numbers, whose bits begin with the lowest. They are products of a weight and a bit of a
-// measurement. So each counts twice as much as the one before, up to the next measurement.
+// negative adds numbers in two's complement, lowest bit first, and returns the label of the sum's sign. Number n is a weight times bit
+// n%numberBits of its measurement, so it is added shifted by that many bits, as in schoolbook multiplication.
 func (c *circuit) negative(numbers [][numberBits]label) label {
 	c.hashed = numberBits // hashes up to here were for the transfer
 	var all [sumBits]label
