@@ -30,5 +30,5 @@ func (t *Turns) Take(ctx context.Context) (release func(), ok bool) {
 }
 
 // Every scales the interval of periodic work that involves all other hospitals to the size of the federation: twice as long with
-// twenty hospitals, and six times with a hundred.
+// twenty hospitals, and six times with a hundred. So the work of one node in a second does not grow with the federation.
 func (h *Hospital) Every(d time.Duration) time.Duration { return d * time.Duration(1+h.Parties()/20) }

@@ -8,8 +8,9 @@ import (
 	"consilium/protocol"
 )
 
-// Announcement returns a member's latest signed addresses, as a home knows them, in a line for AcceptAnnouncement. The line is not
-// secret. It is the only way to tell members that can neither be dialled nor reach anybody who knows.
+// Announcement returns a member's latest signed addresses (its roster.Move) as a line that operators send by mail, and paste into
+// AcceptAnnouncement. The line is not secret. Moves normally spread over connections (peers_addresses.go), which fails for a member
+// that accepts none and knows only addresses that are out of date.
 func Announcement(home string, r *roster.Roster, p protocol.Party) (string, error) {
 	m, err := moves.Read(home, r, p)
 	if err != nil {

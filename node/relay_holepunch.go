@@ -69,8 +69,9 @@ func (p *holePuncher) start() error {
 	return nil
 }
 
-// keepObserver keeps a QUIC connection to a member with an address while another member is relayed. libp2p races QUIC against TCP
-// and keeps only the winner, and over TCP nobody sees the UDP address of this hospital.
+// keepObserver keeps a QUIC connection to a member with an address while another member is relayed. That member, the observer,
+// reports this hospital's public UDP address in the identify protocol, as a STUN server would. The connection may not exist by
+// itself, because libp2p races QUIC against TCP and keeps only the winner.
 func (p *holePuncher) keepObserver() {
 	h := p.hospital
 	tick := time.NewTicker(h.Every(time.Second))

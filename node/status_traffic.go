@@ -16,7 +16,7 @@ type Counters struct {
 type Traffic struct {
 	GossipBytes int64 `json:"gossip_bytes"`
 	StreamBytes int64 `json:"stream_bytes"`
-	PartBytes   int64 `json:"part_bytes"` // the share of StreamBytes that is bulk transfer, with indices
+	PartBytes   int64 `json:"part_bytes"` // the share of StreamBytes that is bulk transfer, including the lists of chunks
 	Dropped     int64 `json:"gossip_dropped"`
 	Rejected    int64 `json:"gossip_rejected"`
 	Reconnects  int64 `json:"reconnects"`

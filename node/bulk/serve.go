@@ -12,8 +12,8 @@ import (
 	"consilium/protocol"
 )
 
-// Parts of bodies that do not fit into a message are fetched by their Merkle root. Each chunk is checked by itself. Parts come
-// from the hospital that announced them. Large ones also come from hospitals that have some chunks already.
+// This file is the serving side of a transfer. A hospital serves every part of which it has any chunks, even while it is still
+// downloading the rest. The requests are those of frame.PartRequest.
 const (
 	partProtocol  = "/consilium/part/2"
 	chunkTimeout  = 30 * time.Second // for one chunk, or for the index

@@ -10,6 +10,9 @@ import (
 	"consilium/protocol"
 )
 
+// This file has the wire format of the links of package programs, which carry interactive multi-party computations: a Hello, a
+// Welcome in reply, and then Items. node/programs/link.go explains the acknowledgements and retransmission.
+
 const (
 	// MaxBody is the longest body of one message of a computation, in bytes.
 	MaxBody = 64 << 20

@@ -17,7 +17,7 @@ import (
 // maxBackup bounds a backup that is read: a share has a few kilobytes.
 const maxBackup = 1 << 20
 
-// SealShare encrypts a share for the recipients of its backup (age-encryption.org/v1), as text.
+// SealShare encrypts a hospital's Paillier key share for `keys backup`, in the ASCII armor of age (age-encryption.org/v1).
 func SealShare(s *paillier.KeyShare, recipients ...age.Recipient) ([]byte, error) {
 	var out bytes.Buffer
 	text := armor.NewWriter(&out)
@@ -69,7 +69,7 @@ func Passphrase(text string) (age.Recipient, age.Identity, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	recipient.SetWorkFactor(stretch.Backup)
+	recipient.SetWorkFactor(stretch.Backup) // log₂ of scrypt's cost N
 	own, err := age.NewScryptIdentity(text)
 	return recipient, own, err
 }

@@ -18,7 +18,7 @@ const (
 	atRestPEM = "CONSILIUM ENCRYPTED PAILLIER KEY SHARE" // in a home
 )
 
-// EncodeShare returns the text of a share's file. It is as secret as the share.
+// EncodeShare returns a share as unencrypted PEM, which SealShare encrypts for a backup. It is as secret as the share.
 func EncodeShare(s *paillier.KeyShare) []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: sharePEM, Bytes: s.Encode()})
 }

@@ -148,6 +148,7 @@ func (questions) read(ctx context.Context, j *Job, file string) error {
 	if err := j.findHelpers(); err != nil {
 		return err
 	}
+	// A helper takes part in the computation with an empty table, and reads none of its own.
 	if j.Helps() {
 		none := table.Empty(j.Study.Variables())
 		j.Work = rounds.Questions{Ask: asked, Rows: none, Hospitals: t.Parties, Helpers: j.helpers}

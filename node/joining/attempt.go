@@ -89,9 +89,11 @@ func (k *keyMaker) runCeremony(ctx context.Context, a *attempt) error {
 		return err
 	}
 
-	// The roster is passed to Hear as if this hospital had sent it to itself, which makes it an offer that Members.poll adopts.
+	// made tells the other members that the ceremony has succeeded here, and complete keeps another attempt from starting.
 	k.made.Store(true)
 	k.complete.Store(true)
+
+	// The roster is passed to Hear as if this hospital had sent it to itself, which makes it an offer that Members.poll adopts.
 	return k.update(func(s *invitation.State) error {
 		_, err := s.Hear(id.Public(), &invitation.Message{Rosters: []string{string(text)}})
 		return err

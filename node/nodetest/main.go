@@ -21,6 +21,7 @@ func Sample[T any](t testing.TB, cases ...T) []T {
 
 // Main is the TestMain of a package that opens hospitals: no goroutine may be left, and none dials through the machine's proxy.
 func Main(m *testing.M) {
+	// The tests mostly wait, so several run at a time, and only long runs sync their files.
 	long.PrepareNodes()
 	_ = os.Unsetenv("HTTPS_PROXY")
 	_ = os.Unsetenv("https_proxy")

@@ -10,6 +10,9 @@ import (
 	"consilium/node"
 )
 
+// Tests of the disclosure rules use this file for an attack in two halves: without the rules a model gives one patient's record away
+// (CheckRead), and with them the same study is aborted (CheckRefused).
+
 // OnePatient sets the binary outcome to 1 for a single patient of the whole federation, and returns that patient's features. This is
 // the worst case for disclosure: see CheckRead.
 func OnePatient(tables []*model.Dataset) (patient []float64) {

@@ -8,7 +8,8 @@ import (
 	"consilium/internal/base/words"
 )
 
-// ceremony returns sentences about the making of a joint key, or none unless this hospital has agreed to one that is not made yet.
+// ceremony returns the start page's sentences about a distributed Paillier key generation. There are none unless this hospital has
+// agreed to a key that is not made yet.
 func (p *Server) ceremony() []string {
 	progress, err := keyrequest.ReadProgress(p.hospital.Home, p.hospital.Roster.Hash().String())
 	if err != nil { // package joining logs a damaged report
@@ -23,6 +24,7 @@ func describeCeremony(progress keyrequest.Progress) []string {
 		return nil
 	case progress.Paused != nil:
 		return []string{progress.Paused.Sentences("It")}
+		// The hospitals test random candidates until one is an RSA modulus, so there is a probability of having ended, and no time left.
 	case search != nil:
 		return []string{
 			fmt.Sprintf("The search for the key has taken %s so far.", lapse(search.Seconds)),

@@ -62,7 +62,7 @@ func technicalContact(text string) *contact {
 	return &c
 }
 
-// Short returns the person without department and hospital.
+// Short returns the person without department and hospital, or "" if there is no number or address at which to reach them.
 func (c contact) Short() string {
 	if c.Tel == "" && c.Mail == "" {
 		return ""

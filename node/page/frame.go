@@ -24,7 +24,7 @@ var views = template.Must(template.ParseFS(viewFiles, "views/*.html.tmpl"))
 type frame struct {
 	Status     int    // of the response; 0: 200
 	Title      string // the first sentence of the page
-	Kicker     *place // above it
+	Kicker     *place // a small line above it, often a link back
 	Tab        string // now, studies, hospitals or record
 	Alone      bool   // nothing stands beside the text
 	Hospital   string
@@ -38,7 +38,7 @@ type frame struct {
 // place is a link, or a text where Href is empty.
 type place struct{ Text, Href string }
 
-// Live reports whether a browser without script reloads the page.
+// Live reports whether the page reloads itself periodically in a browser without scripts. Only the start page does.
 func (f frame) Live() bool { return f.Tab == "now" }
 
 // own returns this hospital's name, as people write it.

@@ -16,7 +16,8 @@ func (p *Server) version(all []service.Listed) string {
 	return fmt.Sprintf("%x", sha256.Sum256(text))[:16]
 }
 
-// live sends an event when something may have changed, at most once a second. The page then reloads itself.
+// live serves the stream of server-sent events to which page.js listens. It sends one when the version has changed, at most once a
+// second, and the page then reloads itself.
 func (p *Server) live(w http.ResponseWriter, r *http.Request, _ visitor) error {
 	w.Header().Set("Content-Type", "text/event-stream")
 	flusher := http.NewResponseController(w)

@@ -81,7 +81,8 @@ func abortStudy(dir string, why error) error {
 var errPeersFinished = errors.New("the others have ended")
 
 // attempt runs one computation. A hospital that already has the result gives up with errPeersFinished after resultWait, unless the
-// program has called met by then to report that all parties are present.
+// program has called met by then to report that all parties are present. It has restarted after saving the result, and cannot know
+// whether the others still need it in order to finish, or have finished and left.
 func (m *Mesh) attempt(ctx context.Context, name string, hasResult bool,
 	program func(c *interactive.Channel, met func()) error) (Report, error) {
 	ctx, cancel := context.WithCancelCause(ctx)

@@ -24,7 +24,7 @@ type course struct {
 	epsilon  float64 // of a training on sampled batches, whose rho is only a part of its cost
 }
 
-// traffic sums up events of rounds.
+// traffic totals the numbers that this hospital sent in some rounds of a study.
 type traffic struct {
 	rounds  int
 	values  int

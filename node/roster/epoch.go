@@ -14,9 +14,9 @@ import (
 	"consilium/protocol"
 )
 
-// A successor of a roster names the hash of the roster before it. It needs signatures of q members of the epoch before, and of q
-// of its own. An honest member consents to one successor, and any two quorums share an honest member. So an epoch has at most one
-// successor.
+// A successor of a roster names the hash of the roster before it. It needs the consents of a quorum of the epoch before, and the
+// signatures of a quorum of its own. An honest member consents to one successor, and any two quorums share an honest member. So an
+// epoch has at most one successor.
 
 const consentDomain = "consilium/successor/1"
 

@@ -6,6 +6,9 @@ import (
 	"consilium/protocol"
 )
 
+// Members can sign a new epoch in which only addresses differ. Such an epoch must not invalidate running studies or the Paillier key,
+// so this file recognises it. A Move (move.go) is the other way to change an address, and needs no new epoch.
+
 // Settled returns the roster of the earliest epoch since which only addresses have changed. Rounds sign its epoch and its hash,
 // so a move of a hospital interrupts no study.
 func (r *Roster) Settled() *Roster {

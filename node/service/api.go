@@ -128,6 +128,7 @@ func (s *Service) api() http.Handler {
 	mux.HandleFunc("GET /dictionary", jsonHandler(func(r *http.Request) (any, error) { return s.Dictionary(r.Context()) }))
 	mux.HandleFunc("POST /studies", jsonHandler(func(r *http.Request) (any, error) {
 		var w Wanted
+		// JSON has the files in base64, which makes them a third longer.
 		if err := json.NewDecoder(http.MaxBytesReader(nil, r.Body, 2*study.MaxFile)).Decode(&w); err != nil {
 			return nil, err
 		}
@@ -476,6 +477,7 @@ func (s *Service) Answer(ctx context.Context, name string, reply Reply) (*Listed
 	}
 
 	err = s.call(ctx, func() (err error) {
+		// The page does not call Show. It sends the hash of the text with the decision, and declare takes it from s.shown.
 		if reply.Text != "" {
 			if err := s.rememberShown(study.Name, study.ID.String(), reply.Text); err != nil {
 				return err
@@ -537,6 +539,7 @@ func (s *Service) recordDecision(study *proposal.Study, reply Reply) error {
 	case reply.Approve && mine != nil:
 		return nil // it is approved already
 	case !reply.Approve:
+		// A hospital that is past the stage Yes has begun to compute, so its rejection is a withdrawal.
 		statement.Stage, statement.Begun = proposal.No, mine != nil && mine.Stage != proposal.Yes
 		statement.Reason = cmp.Or(reply.Reason, "no reason given")
 		if s.running != nil && s.running.study == study { // stop first, so that nothing leaves the hospital after its rejection

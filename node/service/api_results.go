@@ -152,6 +152,7 @@ func (s *Service) latestDictionary() (text []byte) {
 func (s *Service) findOrPrepare(ctx context.Context, w *Wanted) (*Shown, error) {
 	var text struct{ Dictionary string }
 	_, _ = toml.Decode(string(w.Files[proposal.StudyFile]), &text) // Propose reports syntax errors
+	// given means that the files are complete. Without their dictionary, only the study file can be compared with earlier ones.
 	given := text.Dictionary == "" || w.Files[text.Dictionary] != nil
 	if own, err := os.ReadFile(filepath.Join(s.hospital.Home, table.DictionaryFile)); err == nil && !given {
 		w.Files[text.Dictionary], given = own, true

@@ -122,14 +122,15 @@ func (s *Service) newJob(ctx context.Context, spec *study.Study) (*job.Job, erro
 	return j, errors.Join(reasons...)
 }
 
-// explainTableless rewords the refusal of a study that would add members without a table to an earlier set. They have no totals to
-// reveal, and removing one could cost the federation its only relay. The refusal stands, because a member's word that it has no
-// table binds nobody, whereas a helper's rows are never summed.
+// explainTableless rewords the refusal of a study that would add members without a table to an earlier set. The usual text warns of
+// their totals and advises to remove them from the roster, but they have no totals, and one may be the federation's only relay.
+// The study is refused all the same: nobody can verify that a member has no table, whereas a helper's rows are never summed.
 func (s *Service) explainTableless(j *job.Job, err error) error {
 	var set *rounds.SetError
 	if !errors.As(err, &set) || set.Waits() || len(set.Hospitals) == 0 || j.FindsData() {
 		return err
 	}
+	// The usual text stays unless every hospital that it names is a member without a table, and not yet a helper.
 	members := s.memberNames()
 	for _, name := range set.Hospitals {
 		if at := slices.Index(members, name); at < 0 || j.Study.Helps(name) || !s.Hospital(protocol.Party(at+1)).NoTable {

@@ -58,6 +58,7 @@ type presence struct {
 func (s *Service) reachable() protocol.Set {
 	s.presence.Lock()
 	defer s.presence.Unlock()
+	// Hellos are renewed at every interval, so one that is three intervals old has missed its renewal twice.
 	return s.presence.reachable(s.hospital.Self, protocol.NewSet(s.hospital.Connected()...), 3*s.exchangeInterval(), time.Now()).
 		And(protocol.AllOf(s.hospital.Parties()))
 }

@@ -91,6 +91,8 @@ func (s *Service) withdraw(study *proposal.Study, cause error, reason string) {
 	}
 	s.hospital.Logger.Error("this hospital leaves a study", "study", study.Name, "error", cause)
 
+	// Follows marks a no that no person gave. With it the hospital may still read the result (Study.MayRead), and its no does not
+	// stop the study even if it is the proposer. A study that needs all hospitals ends in any case.
 	statement := proposal.Statement{
 		Study:   study.ID,
 		Stage:   proposal.No,

@@ -291,6 +291,7 @@ func (s *Service) declare(statement proposal.Statement, note string) error {
 		event.Answer = "no"
 	case proposal.Ended:
 		event.Kind, event.Result, event.Person, s.headUnconfirmed = record.Ended, statement.Result.String(), "", true
+		// The end replaces the approval in the book, so it carries the approver's name on.
 		if mine := study.Said(s.hospital.Self); mine != nil {
 			statement.Person = mine.Person
 		}

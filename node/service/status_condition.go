@@ -41,6 +41,7 @@ func (s *Service) membersOf(study *proposal.Study) condition.View {
 		Incompatible: s.incompatible(study),
 		Smallest:     study.Spec.SmallestSet,
 	}
+	// Every sum of such a study needs all hospitals.
 	if study.Whole {
 		view.Smallest = s.hospital.Parties()
 	}
@@ -71,6 +72,7 @@ func (s *Service) describeProgress(study *proposal.Study, c condition.Condition)
 		return s.describeExclusion(study)
 	}
 
+	// The others have begun and nothing runs here, so the versions keep this hospital out. A pause names them itself, below.
 	if upgrades := s.describeUpgrades(study); upgrades != "" && s.running == nil && c.Paused == nil {
 		return upgrades
 	}
@@ -104,6 +106,7 @@ func (s *Service) describeRound(study *proposal.Study, c condition.Condition) (t
 		return "Fetching the program's files from the other hospitals", false
 	case at == nil:
 		return "Running", false
+		// A training on shares reports the epochs that it has finished, of a number that is fixed in advance.
 	case at.OnShares && !at.Early && at.Round > 0:
 		return fmt.Sprintf("Step %d of %d is done", at.Round, at.Last), false
 	default:

@@ -205,6 +205,8 @@ func (s *Service) describeState(study *proposal.Study, l Listed, c condition.Con
 		undecided := s.displayNames(protocol.AllOf(s.hospital.Parties()), func(p protocol.Party) bool { return study.Said(p) == nil })
 		return strings.TrimSpace(words.And(undecided) + words.Plural(len(undecided), " has", " have") + " not decided yet. " +
 			s.describeUpgrades(study))
+		// An upgrade is named as the obstacle only while no study runs here. If this study runs, the book has decided that it can begin
+		// without the incompatible hospitals. If another one runs, this one has to wait for it whatever the versions are.
 	case l.State == proposal.Waiting && s.running == nil && s.describeUpgrades(study) != "":
 		return s.describeUpgrades(study)
 	case l.State == proposal.Waiting:

@@ -7,7 +7,8 @@ import (
 	"path/filepath"
 )
 
-// usedFile, in the home, has a line for each answered question. It also has one for each group from a study's own condition.
+// usedFile, in the home, has a line for each answered question, and one for each subgroup that a condition in the question selects.
+// Package memory compares new questions with these lines, to warn of differencing attacks.
 const usedFile = "used.jsonl"
 
 // Used says which of this hospital's patients a question used. It has a bit for each, in the order in which the home first saw

@@ -12,8 +12,8 @@ import (
 	"consilium/protocol"
 )
 
-// The posts of a round are kept for one more round: hospitals that have finished it may be the only ones with enough posts for
-// the others. Posts are signed, public among the hospitals, and contain no secrets.
+// The posts of a round, its signed protocol messages, are kept for one more round: a slower hospital may be able to get them only
+// from those that have finished. They are public among the hospitals, and contain no secrets.
 const postsMagic = "consilium posts 1\n"
 
 func postsName(dir string, round uint64) string {

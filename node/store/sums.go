@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// sumsFile, in the home, has a line for each sum that this hospital helped to open.
+// sumsFile, in the home, has a line for each sum that this hospital helped to reveal. Package rounds reads it to refuse a second sum
+// at the same model over another set of hospitals, whose difference from the first would be some hospitals' own totals.
 const sumsFile = "sums.jsonl"
 
 // Sum says which hospitals were in a sum. It contains no secrets.

@@ -15,7 +15,7 @@ import (
 	"consilium/protocol/scheme"
 )
 
-// Members names the hospitals of a federation from the view of the reader's hospital. All names are as people write them.
+// Members names the hospitals of a federation from the view of the reader's hospital. All names are capitalised for display.
 type Members struct {
 	Self       string
 	Others     []string
@@ -130,6 +130,7 @@ func (s *Study) briefQuestions(m Members, b Brief, steps ...string) Brief {
 	}
 
 	b.Exact = append([]Fact{{"Questions", exact}}, s.definitions()...)
+	// Opens says in one sentence for each question which aggregates it reveals. Equal sentences are shown once.
 	opens := strings.Split(asked.Opens(), "\n")
 	slices.Sort(opens)
 	b.Exact = append(b.Exact, Fact{"Numbers sent", steps}, Fact{"Shown to all", slices.Compact(opens)})

@@ -10,6 +10,8 @@ import (
 	shares "consilium/protocol/spdz/questions"
 )
 
+// This file has the sentences on collusion, dropouts and running time that a study's brief shares with the commands and the testnet.
+
 // Number writes a count up to twelve as a word.
 func Number(n int) string {
 	if n < 0 || n > 12 {

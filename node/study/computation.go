@@ -22,7 +22,7 @@ var Computations = map[Kind]int{
 	QuestionsOnShares: 5, // since 0.5.0
 }
 
-// FirstComputation is the number for versions that name none.
+// FirstComputation is the number of every kind in release 0.1.0, which does not announce its numbers.
 const FirstComputation = 1
 
 // Kind returns the kind of study, which follows from the keys that it sets. What differs between the kinds is in kind.go and in
@@ -42,7 +42,7 @@ func (s *Study) Kind() Kind {
 	return Task
 }
 
-// OnShares reports whether hospitals compute on secret shares, and open no sums.
+// OnShares reports whether hospitals compute on secret shares, and reveal no sums.
 func (k Kind) OnShares() bool { return k == TaskOnShares || k == QuestionsOnShares }
 
 // SharesRecords reports whether patients' records leave the hospitals, split into secret shares.

@@ -10,6 +10,10 @@ import (
 	"consilium/protocol"
 )
 
+// Two sums at the same model, over different sets of hospitals, reveal by subtraction the totals of the hospitals that are in only
+// one of them. The guard against that (rounds.Sums) recognises such a pair, even across studies, by the names that this file gives
+// to the model behind each sum.
+
 // AtFirst names the model at which the first sums of all studies are computed: the untrained one. Studies may use different
 // columns, but all of them count patients and labels there.
 const AtFirst = "first"
@@ -19,8 +23,8 @@ func (s *Study) ComputedAt(t protocol.Thresholds) (func(state []byte) string, er
 	return kinds[s.Kind()].computedAt(s, t)
 }
 
-// computedAt names a task's model by its hash. All sums of the trainer newton count as first sums: after a few steps its models
-// hardly differ.
+// computedAt names a task's model by its hash. All sums of the trainer newton count as first sums: it converges in a few steps, after
+// which its models have different hashes and yet nearly the same sums.
 func (task) computedAt(s *Study, t protocol.Thresholds) (func(state []byte) string, error) {
 	trained, err := s.Program(t)
 	if err != nil {

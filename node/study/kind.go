@@ -25,6 +25,7 @@ type kind interface {
 	brief(s *Study, m Members) Brief
 }
 
+// The implementations of kind, one for each Kind. They have no state. A kind on shares overrides what differs from its kind by sums.
 type (
 	task      struct{}
 	questions struct{}

@@ -124,6 +124,7 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 			"another, two studies' means could differ by one patient; leave out test_fraction", DefaultTestFraction), "test_fraction")
 	}
 
+	// The plan has resolved the key norm into a number, and has calibrated the noise, whose charge does not depend on the federation.
 	s.External.Norm = plan.Norm
 	if m := plan.Mechanism(); m != nil {
 		s.sampled = &m.Charge

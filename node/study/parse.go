@@ -80,7 +80,7 @@ func parse(data []byte, readFile func(name string) ([]byte, error), stored bool)
 	return s, s.validate()
 }
 
-// New makes the study that Parse would read from the text that Encode writes.
+// New makes a study from a value in memory. It encodes s as TOML and parses that, so the study has a text and a hash like any other.
 func New(s Study) (*Study, error) {
 	var b bytes.Buffer
 	if err := toml.NewEncoder(&b).Encode(s); err != nil {

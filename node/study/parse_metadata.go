@@ -62,7 +62,7 @@ func keyOf(field reflect.StructField) string {
 	return key
 }
 
-// checkMetadata checks the texts for people beside the purpose. Errors begin with the line.
+// checkMetadata checks the title, the legal basis, the contact and the documents, which approvers read. Errors begin with the line.
 func (s *Study) checkMetadata() error {
 	at := func(err error, key ...string) error {
 		if err == nil {
@@ -70,6 +70,7 @@ func (s *Study) checkMetadata() error {
 		}
 		return fmt.Errorf("line %d: %w", max(1, strict.Line(string(s.file.text), key...)), err)
 	}
+	// texts checks every string field of a struct. table is the TOML table in which its keys stand.
 	texts := func(of any, table ...string) (err error) {
 		for field, value := range reflect.ValueOf(of).Fields() {
 			if text, is := value.Interface().(string); is {

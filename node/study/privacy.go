@@ -100,7 +100,8 @@ func (s *Study) Split(rows *model.Dataset) (train, test *model.Dataset, err erro
 	return rows.Split(*s.TestFraction, s.Seed)
 }
 
-// Cost returns the study's privacy cost for each patient, as ρ. It returns 0 for exact sums, for which no such bound is known.
+// Cost returns the study's privacy cost for each patient, as the ρ of zero-concentrated differential privacy. It returns 0 for exact
+// sums, for which no such bound is known.
 func (s *Study) Cost() float64 {
 	if s.Privacy == nil {
 		return 0

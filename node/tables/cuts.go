@@ -21,7 +21,8 @@ import (
 // cutFile, beside a copy of a table, describes the snapshot.
 const cutFile = "cut.json"
 
-// Cut describes a snapshot of the table: when it was taken, and how it is related to earlier ones.
+// Cut describes a snapshot of the table (a data cut): when it was taken, and how it is related to earlier ones. Snapshots of one
+// table form a chain under its Name, so that a study over a new export can be checked for differencing against earlier studies.
 type Cut struct {
 	Date    time.Time         `json:"date"`
 	Name    string            `json:"name"`              // of the table; it stays when the files have other names
@@ -181,7 +182,7 @@ func (c *cuts) continued(home string, e *export) string {
 	return ""
 }
 
-// export holds a table as it is at its source.
+// export holds a table as it is at its source, such as the hospital's latest export of its database, before it becomes a snapshot.
 type export struct {
 	file  string // name of the file
 	how   []byte // table.toml, or nothing
@@ -310,7 +311,8 @@ func (t Table) lines() (cut.Cut, error) {
 	return cut.Cut{Lines: lines, Known: t.Cut.Known}, err
 }
 
-// began reports whether a study has begun with a copy. It returns true if that cannot be read.
+// began reports whether a study has begun with a snapshot. If that cannot be read it returns true, the cautious answer: such a
+// snapshot is kept as it is, and its successor is compared with it.
 func began(home, hash string) bool {
 	used, err := inUse(home)
 	return err != nil || used[hash]

@@ -1,5 +1,8 @@
 package lowrank
 
+// This file has the matrix products behind projection and expansion. Each lets assembly (kernel_amd64.go) do as much as fills whole
+// vector registers, and finishes in Go. A BLAS would not do: its order of additions, and so its bits, depend on the processor.
+
 // addCombination adds a linear combination of rows, which begin stride values apart, to dst. Each element takes the terms in their
 // order, so vector instructions and the portable loop give the same bits.
 func addCombination(dst, coefficients, rows []float32, stride int) {

@@ -21,6 +21,8 @@ func Fitted(a analysis.Answer, p report.Page) *fitted.Model {
 	}
 	m := *a.Model
 	if a.Rows != nil {
+		// Rows.Patients is set only where some patients have several rows. Told is the count of rows that readers see, which is
+		// rounded where the exact one may not be shown.
 		m.Patients = cmp.Or(a.Rows.Patients, a.Rows.Told())
 	}
 	m.Study, m.Population, m.Date = p.Name, condition(p.Dictionary, p.Population), p.When.Format(time.DateOnly)

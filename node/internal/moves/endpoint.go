@@ -8,7 +8,7 @@ import (
 )
 
 // Overlap reports whether two lists of multiaddresses name the same host and port. A node uses one port for TCP and QUIC, so the
-// transport does not matter. Two names of one machine are not detected.
+// transport does not matter. Two names of one machine are not detected. It keeps a member from taking another's address by mistake.
 func Overlap(a, b []string) bool {
 	return slices.ContainsFunc(a, func(x string) bool {
 		at := endpoint(x)

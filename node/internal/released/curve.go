@@ -5,6 +5,8 @@ import (
 	"slices"
 )
 
+// This file is release 0.4.0's form of eval_curve.go in package trainer: the learning curve, the best model and early stopping.
+
 // Columns of a row of the learning curve, which has a float64 for each.
 const (
 	columnRound   = 0
@@ -39,6 +41,7 @@ func (r *round) addPoint() {
 		best, isNumber := float64(r.s.integer("best")), func(x float64) bool { return !math.IsNaN(x) }
 		for pair := range slices.Chunk(earlier, 2*length) {
 			first, second := decodeFloats(pair[:length]), decodeFloats(pair[len(pair)-length:])
+			// The second of a pair is kept if it is the best round, or if the first is neither the best nor evaluated.
 			if second[columnRound] == best || first[columnRound] != best && !slices.ContainsFunc(first[columnMetrics:], isNumber) {
 				pair = pair[len(pair)-length:]
 			}
@@ -59,6 +62,7 @@ func (r *round) record(round int, model []byte, tested int, metrics []float64, h
 
 	rows, length := slices.Clone(r.curveRows(r.next)), r.rowLength()
 	row := rows[len(rows)-length:]
+	// The round that evaluated the model may also have trained the next one, whose row is then the last.
 	if int(decodeFloats(row)[columnRound]) > round {
 		row = rows[len(rows)-2*length:][:length]
 	}
@@ -78,7 +82,9 @@ func (r *round) record(round int, model []byte, tested int, metrics []float64, h
 	return exhausted
 }
 
-// search is the state of the search for the best round, in which only evaluations over the fullest set of hospitals count.
+// search is the state of the search for the best round, in which only evaluations over the fullest set of hospitals count. It has
+// the best round, the evaluations since, the rank of its set (see rankSet) and its value. evaluations counts all of them, and
+// missed the latest ones in a row that were skipped.
 type search struct{ round, since, size, value, evaluations, missed float64 }
 
 // judge counts an evaluation, and reports whether its model is the best so far. size ranks its set of hospitals (see rankSet): a

@@ -7,7 +7,10 @@ import (
 	"consilium/model/privacy"
 )
 
-// maxNoise is the largest absolute value that the sampler of release 0.4.0 could draw.
+// This file is release 0.4.0's form of dpsgd_sum.go in package trainer.
+
+// maxNoise is the largest absolute value that the sampler of release 0.4.0 could draw. It combined samples up to 427 in two steps
+// x₁ + m·x₂, with m = 15 and m = 200 (see gaussian.go in package privacy).
 const maxNoise = 427 * 16 * 201
 
 // privateStep applies a round under differential privacy: who is present, and then the count, or the gradient and the metrics.
@@ -37,6 +40,8 @@ func (r *round) privateStep() error {
 	return nil
 }
 
+// noisyGradient reads the noisy sum of the clipped gradients, divides it by the expected size of the batch, and takes the joint step
+// against it. Tied weights share their words.
 func (r *round) noisyGradient(sgd *privacy.SGD) error {
 	sums, length := map[string][]int64{}, 0
 	for _, t := range r.Tensors {
@@ -61,6 +66,8 @@ func (r *round) noisyGradient(sgd *privacy.SGD) error {
 	return nil
 }
 
+// noisyMetrics reads the noisy means of the metrics that have a range. Their budget is divided among ⌈Rounds/EvaluateEvery⌉
+// evaluations.
 func (r *round) noisyMetrics(sgd *privacy.SGD, present []int) (err error) {
 	var bounded privacy.Metrics
 	if r.MetricRanges != nil {

@@ -12,6 +12,9 @@ import (
 	"consilium/model/ranking"
 )
 
+// This file is release 0.4.0's form of eval.go, eval_means.go, eval_auc.go and eval_confusion.go in package trainer, which explain
+// the rounds and the sections of the state. A training round says who has which metric, and short rounds then sum the metrics.
+
 // evaluation lists the rounds that sum the metrics of a model. Its JSON is the section "pending".
 type evaluation struct {
 	Round   int
@@ -44,6 +47,7 @@ func (r *round) evaluates() bool {
 		return false
 	}
 
+	// consilium.fit evaluates once an epoch by default. The section "pass" has the examples of all hospitals.
 	every := max(r.EvaluateEvery, 1)
 	if batch := r.Batch * r.LocalSteps; r.EvaluateEvery == 0 && r.Fit {
 		every = max((r.s.integer("pass")+batch-1)/batch, 1)
@@ -136,6 +140,7 @@ func (r *round) evaluate(e *evaluation) {
 	r.advance(e)
 }
 
+// means reads the test examples, and then the weighted total and the weight of each metric.
 func (r *round) means(metrics []int) {
 	if len(metrics) == 0 {
 		return
@@ -148,6 +153,7 @@ func (r *round) means(metrics []int) {
 	}
 }
 
+// noteMetric stores a metric in the section "measured", which has the most test examples behind any metric, and then the metrics.
 func (r *round) noteMetric(i int, value, tested float64) {
 	measured := r.next.floats("measured")
 	measured[0], measured[1+i] = max(measured[0], min(tested, math.MaxInt32)), value

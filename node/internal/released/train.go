@@ -71,7 +71,7 @@ func (r *round) norm() {
 		return
 	}
 	if sum := r.take(2); sum[1] > 0 {
-		r.next.setFloats("log length", float64(sum[0])/float64(sum[1]<<16))
+		r.next.setFloats("log length", float64(sum[0])/float64(sum[1]<<16)) // a total with 16 fractional bits, and a count
 	}
 }
 
@@ -84,6 +84,7 @@ func (r *round) rms() {
 	means := make([]float64, len(r.Tensors))
 	for i, t := range r.Tensors {
 		if t.Quantised {
+			// Three digits of 20 bits, the lowest first, with 30 fractional bits in all.
 			for j, digit := range r.take(3) {
 				means[i] += math.Ldexp(float64(digit), 20*j-30)
 			}
@@ -106,7 +107,9 @@ func (r *round) mayOverflow() bool {
 }
 
 func (t Tensor) isCompressed() bool { return t.LowRank.Rank > 0 }
-func (t Tensor) isWide() bool       { return !t.Weight && !t.Integer && t.Range == 0 }
+
+// isWide reports whether a value takes two words, the low one of 22 bits, as that of a running statistic does.
+func (t Tensor) isWide() bool { return !t.Weight && !t.Integer && t.Range == 0 }
 
 // change reads the weighted changes of all tensors, and takes the joint step.
 func (r *round) change() {
@@ -157,7 +160,8 @@ func (r *round) change() {
 	r.setBases(projections)
 }
 
-// unit returns the mean change that 1 in the sum of a tensor stands for.
+// unit returns the mean change that 1 in the sum of a tensor stands for. A hospital's largest integer, limit, stands for a change of
+// bound. Hospitals weighted their changes by the last round's examples, which the ratio corrects: see fixedPointUnit in package trainer.
 func (r *round) unit(t Tensor) float64 {
 	words := (1<<31 - 1) / int64(r.Parties)
 	limit, bound := float64(words), cmp.Or(t.Range, r.Range, 16)

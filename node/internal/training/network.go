@@ -14,6 +14,9 @@ import (
 	"consilium/node/internal/modelfile"
 )
 
+// This file has what a Source does for a study whose questions train networks by nnet. program.go has the same for a user's program.
+
+// networks decodes the training of each nnet question from the state that hospitals share.
 func (s Source) networks(state []byte) ([]analysis.Training, error) {
 	var known analysis.Known
 	if err := known.UnmarshalBinary(state); err != nil {

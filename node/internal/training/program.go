@@ -9,6 +9,9 @@ import (
 	"consilium/protocol"
 )
 
+// This file has what a Source does for a study that trains with a user's program. network.go has the same for nnet.
+
+// programReports returns the one report of the program's training, or none before its first round has ended.
 func (s Source) programReports(state []byte) ([]curve.Report, error) {
 	plan, err := s.Study.ExternalPlan(protocol.Thresholds{Parties: 1}) // a state reads the same in any federation
 	if err != nil {

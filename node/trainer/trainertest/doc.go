@@ -1,2 +1,4 @@
-// Package trainertest is a program that trains, for tests: the test binary itself, started once more.
+// Package trainertest is a fake training program for tests, which needs no Python: the test binary starts itself as a child process
+// and speaks the frames of docs/programs.md. It adds a known change to the model in each round, or injects the fault that the
+// study's settings name.
 package trainertest
