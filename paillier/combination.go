@@ -7,6 +7,9 @@ import (
 	"math/big"
 )
 
+// This file has the homomorphic operations beyond addition: linear combinations of ciphertexts with public or with secret coefficients,
+// and the helpers that computations on ciphertexts need. All rest on Enc(a)·Enc(b) = Enc(a+b) and Enc(a)ʷ = Enc(w·a).
+
 // Term is the index of a ciphertext and a public weight, which may be negative.
 type Term struct {
 	Index  int

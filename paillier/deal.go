@@ -38,6 +38,7 @@ func Deal(random io.Reader, key *PrivateKey, n, k int) (*ThresholdKey, []*KeySha
 		coefficients[j] = z.from(a)
 	}
 
+	// θ = f(0) mod N is public. Combine divides by it.
 	theta := new(big.Int).SetBytes(reduced(z.bytes(coefficients[0]), key.n).Bytes(key.n))
 	t, shares := dealPolynomial(public, z, coefficients, theta, n, dealtShareBits(public, n, k))
 	return t, shares, nil

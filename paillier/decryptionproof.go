@@ -36,6 +36,7 @@ func (k *ThresholdKey) prove(seed []byte, s *KeyShare, c *Ciphertexts, p *Partia
 	return k.proveWith(nonce, statement, s, c)
 }
 
+// proveWith computes the proof (e, z) for the nonce w. The response is computed over the integers, since nobody knows the group's order.
 func (k *ThresholdKey) proveWith(nonce, statement []byte, s *KeyShare, c *Ciphertexts) *DecryptionProof {
 	m := k.modulus
 	bases := k.bases(statement, c)
@@ -127,6 +128,7 @@ func (k *ThresholdKey) combination(statement []byte, b batch) batch {
 	return k.modulus.combinationVarTime(b, weights)
 }
 
+// challenge returns e, the hash of the statement and the commitments a and b.
 func (k *ThresholdKey) challenge(statement []byte, ab batch) []byte {
 	t := newTranscript("decryption proof challenge", statement)
 	t.batch(k.modulus, ab)

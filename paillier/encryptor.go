@@ -71,6 +71,7 @@ func NewEncryptor(key *PublicKey, context []byte, exponentBits int) (*Encryptor,
 	return e, nil
 }
 
+// newEncryptor computes hᴺ and its table for a given h, without any check.
 func newEncryptor(key *PublicKey, h *big.Int, exponentBits int) *Encryptor {
 	base := key.modulus.expVarTime(key.modulus.fromInts(h), key.n) // all public
 	e := &Encryptor{key: key, exponentBits: exponentBits, base: base}
@@ -107,6 +108,7 @@ func (e *Encryptor) Encrypt(random io.Reader, messages []*big.Int) (*Ciphertexts
 	return &Ciphertexts{e.key, c}, &Witness{encoded, exponents}, nil
 }
 
+// drawExponents reads the secret exponent r of each of count encryptions.
 func (e *Encryptor) drawExponents(random io.Reader, count int) ([][]byte, error) {
 	out := make([][]byte, count)
 	for i := range out {

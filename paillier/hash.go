@@ -10,8 +10,8 @@ import (
 // digestSize is the length of a statement's digest in bytes.
 const digestSize = 32
 
-// transcript hashes a domain and length-prefixed fields with SHAKE256, so that different domains or lists of fields never give the
-// same input.
+// transcript is the hash behind the Fiat–Shamir challenges, the nonces and the values that no party may choose. It feeds a domain and
+// length-prefixed fields to SHAKE256, so that different domains or lists of fields never give the same input.
 type transcript struct{ shake *sha3.SHAKE }
 
 func newTranscript(domain string, fields ...[]byte) transcript {

@@ -145,6 +145,7 @@ func (p *Packing) Unpack(plaintexts []*big.Int, contributions int) ([]int64, err
 // words returns the number of 64-bit words of a plaintext, plus one that put and get may use.
 func (p *Packing) words() int { return (p.lanes*p.width+p.counter)/64 + 2 }
 
+// split converts a plaintext to words, from which get extracts the lanes.
 func (p *Packing) split(v *big.Int) laneWords {
 	lanes := make(laneWords, p.words())
 	data := v.FillBytes(make([]byte, 8*len(lanes)))

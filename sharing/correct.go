@@ -19,6 +19,7 @@ func Correct(xs []int, ys []Element, k int) (agrees []bool, count int, err error
 
 	agrees = make([]bool, m)
 	found := decodeGao(xs, ys, k)
+	// More than k coefficients mean that decoding has failed.
 	if len(found) > k {
 		return agrees, 0, nil
 	}

@@ -2,6 +2,7 @@
 
 package sharing
 
+// vectorLanes returns 0, since this build has no assembly: the Go loops of mask.go process all lanes. See mask_amd64.go.
 func (Ring) vectorLanes(int) int { return 0 }
 
 // Without vector lanes these are never called.

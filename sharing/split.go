@@ -15,8 +15,8 @@ type Share struct {
 }
 
 // Split shares a vector of secrets among n parties, so that any k shares determine it and fewer reveal nothing but its length.
-// Each secret must lie within ±[MaxInt]. Split reads [SeedSize] bytes from random, which should be crypto/rand.Reader, and
-// expands them into the coefficients, so secrecy rests on that expansion (see [Expander]).
+// Each secret must lie within ±[MaxInt]. Split reads [SeedSize] bytes from random, which should be crypto/rand.Reader, and expands them
+// into the random shares that fix the polynomials, so secrecy rests on that expansion (see [Expander]).
 func Split(random io.Reader, secrets []int64, n, k int) ([]Share, error) {
 	if k < 2 {
 		return nil, fmt.Errorf("split: a threshold of %d would make every share the secret itself; it is at least 2", k)
@@ -76,7 +76,8 @@ func (s Share) matches(other Share) error {
 }
 
 // Combine reconstructs the secrets from the shares of different parties, and refuses fewer than their threshold. Shares beyond
-// the threshold are checked against the others. With exactly the threshold, a wrong share goes unnoticed; [Correct] finds one.
+// the threshold are checked against the others. With exactly the threshold, a wrong share goes unnoticed. With at least two more,
+// [Correct] can locate it.
 func Combine(shares []Share) ([]int64, error) {
 	if len(shares) == 0 || shares[0].Threshold < 2 {
 		return nil, errors.New("combine: there is no share that Split has made")
@@ -107,6 +108,7 @@ func Combine(shares []Share) ([]int64, error) {
 		return nil
 	}
 
+	// The first k shares determine the polynomials. Every further share must lie on them.
 	for _, extra := range shares[k:] {
 		if err := interpolate(extra.Party); err != nil {
 			return nil, err

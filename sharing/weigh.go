@@ -29,6 +29,8 @@ func Weigh(dst []Element, weights []Element, rows [][]Element) {
 	}
 }
 
+// weighSix adds six weighted rows to dst, and leaves each sum below p+8 (see fold). weighThree, weighTwo and weighOne do the same for
+// fewer rows. They are unrolled by hand, because dealing and reconstructing shares spend their time here.
 func weighSix(dst []Element, w [6]Element, rows [6][]Element) {
 	a, b, c := rows[0][:len(dst)], rows[1][:len(dst)], rows[2][:len(dst)]
 	d, e, f := rows[3][:len(dst)], rows[4][:len(dst)], rows[5][:len(dst)]

@@ -86,4 +86,5 @@ func gmp(modulus *big.Int, secret bool) power {
 	}
 }
 
+// first returns the address of a slice's bytes for C.
 func first(b []byte) *C.uchar { return (*C.uchar)(&b[0]) }

@@ -5,7 +5,8 @@ import (
 	"math/big"
 )
 
-// Digit j of a number starts at bit radix·j. radix is 64 or at most 57, so one eight-byte load holds a whole digit.
+// This file converts between big-endian bytes and a kernel's digits, least significant first. Digit j starts at bit radix·j. radix is 64
+// or at most 57, so one eight-byte load holds a whole digit. stride is the number of lanes, since a group interleaves its numbers.
 
 // digitsOf splits the big-endian number b into digits of radix bits, and writes them to dst[0], dst[stride], … up to the end of
 // dst. b must fit. The memory accesses do not depend on its value.

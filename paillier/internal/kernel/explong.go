@@ -25,6 +25,7 @@ func (m *Modulus) expLong(c halfCore, dst, bases *Batch, groups int, exponents [
 		nth.fillTable(c, half.power, *own.scratch)
 		own.fillTable(own.table, bases.group(g))
 
+		// One chain of squarings serves both factors: the public N with sliding windows, and the secret v with fixed windows.
 		power := dst.group(g)
 		copy(power, m.one)
 		for bit := m.n.BitLen() - 1; bit >= 0; bit-- {

@@ -58,6 +58,7 @@ func (c *ifma) steps() int { return c.n / 5 }
 // past each sum, and subtracts a block of zeros past the first quotient.
 func (c *ifma) scratch() int { return (6*c.n+3*digitBlock)*ifmaLanes + c.partsScratch() }
 
+// buffers splits scratch into the columns of the low and of the high product, the quotient of the low reduction, and the rest.
 func (c *ifma) buffers(scratch []uint64) (low, high, quotient, rest []uint64) {
 	sum, q := (2*c.n+digitBlock)*ifmaLanes, (c.n+digitBlock)*ifmaLanes
 	low, scratch = scratch[:sum], scratch[sum:]

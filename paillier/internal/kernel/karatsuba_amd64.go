@@ -31,7 +31,8 @@ func (c *ifma) parts(scratch []uint64) (middle []uint64, differences [4]*uint64)
 	return middle, differences
 }
 
-// multiplyParts sets high = a₀b₁ + a₁b₀ and low = a₀b₀.
+// multiplyParts sets high = a₀b₁ + a₁b₀ and low = a₀b₀, where a₀ and a₁ are the halves of the dual form. Each half is split again into
+// two parts of p words. Every product then takes three calls: for the lower parts, the upper parts and the differences.
 func (c *ifma) multiplyParts(low, high, a, b, scratch []uint64) {
 	middle, d := c.parts(scratch)
 	h, p, digits, m := c.half(), c.half()/2, c.n/2, c.steps()/2

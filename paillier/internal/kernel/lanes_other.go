@@ -4,6 +4,9 @@ package kernel
 
 import "math/big"
 
+// The SIMD kernels exist only in amd64 assembly. In other builds these stubs report them absent, so Kernels never offers them and their
+// constructors are never called.
+
 func hasIFMA() bool    { return false }
 func hasFMA() bool     { return false }
 func prefersFMA() bool { return false }

@@ -2,7 +2,8 @@ package kernel
 
 import "math/bits"
 
-// The loops below are constant-time: bits.Mul64 and bits.Add64 are branch-free intrinsics on every 64-bit architecture.
+// This file has the multi-precision arithmetic of the portable kernel, on 64-bit limbs with the least significant first. It is
+// constant-time: bits.Mul64 and bits.Add64 are branch-free intrinsics on every 64-bit architecture.
 
 // addFour adds x·y to z, which is as long as y, and sets carry to the four limbs above z. Multiplying by four limbs at once keeps
 // the carries in registers, and loads and stores each limb of z once per four products. That is 1.2 times as fast as one limb at a
@@ -41,7 +42,7 @@ func addCarried(z, x *[4]uint64, carry uint64) uint64 {
 	return carry
 }
 
-// multiplyLow sets z = x·y mod 2^256.
+// multiplyLow sets z = x·y mod 2^256, as Montgomery reduction needs for one 256-bit digit of its quotient.
 func multiplyLow(z, x, y *[4]uint64) {
 	h0, z0 := bits.Mul64(x[0], y[0])
 	h1, l1 := bits.Mul64(x[0], y[1])
@@ -121,7 +122,8 @@ func doubleAdd(z, x *[8]uint64, carry, top uint64) (uint64, uint64) {
 
 // The functions below process four limbs at a time, so that the carry stays in the processor's flag.
 
-// addDifference adds x·R − y to the 2n+1 limbs of z. y has n limbs, a multiple of four, x is 0 or 1, and R = 2^(64n).
+// addDifference adds x·R − y to the 2n+1 limbs of z, the correction of the high half in portable.reduce. y has n limbs, a multiple of
+// four, x is 0 or 1, and R = 2^(64n).
 func addDifference(z, y []uint64, x uint64) {
 	n := len(y)
 	var borrow uint64

@@ -2,6 +2,9 @@
 
 package kernel
 
+// The adx kernel exists only in amd64 assembly (limbs_amd64.go). In other builds hasADX reports it absent, so portable keeps to its Go
+// loops and never calls these stubs.
+
 func hasADX() bool { return false }
 
 func squareADX(_, _ *uint64, _ int)                              { panic(noADX) }

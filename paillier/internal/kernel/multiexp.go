@@ -74,6 +74,7 @@ type slidingTerm struct {
 	size   int
 }
 
+// newSlidingTerm recodes a public exponent, from its lowest bit up, and allocates a table for the largest digit that occurs.
 func (m *Modulus) newSlidingTerm(exponent *big.Int) slidingTerm {
 	width := slidingWindow(exponent.BitLen())
 	t := slidingTerm{digits: make([]uint64, exponent.BitLen()), size: m.groupWords()}
@@ -100,6 +101,7 @@ func slidingWindow(bits int) int {
 	return w
 }
 
+// fillTable computes the odd powers of a group of bases, each from the one before times the square.
 func (t *slidingTerm) fillTable(c core, base, scratch []uint64) {
 	copy(t.table, base)
 	if len(t.table) <= t.size {

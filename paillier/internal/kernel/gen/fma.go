@@ -36,7 +36,8 @@ const (
 func columnFMA(k int) string { return fmt.Sprintf("Y%d", k) }   // 0 … 5
 func spareFMA(k int) string  { return fmt.Sprintf("Y%d", 6+k) } // 0 … 4
 
-// fmaConstants are rows of four equal words.
+// fmaConstants are rows of four equal words. lower and upper are c and −c, with which a column below the middle and one from the middle
+// on begin, to cancel what the products leave. The suffix 2 doubles that for a sum of two products, and Lift adds lift.
 var fmaConstants = []struct {
 	name  string
 	value uint64

@@ -12,6 +12,8 @@ const (
 
 // fmaEntries emits the functions that Go calls. Each sets the rounding mode on entry and restores it on return.
 func (a *assembler) fmaEntries() {
+	// In dual form the low columns are a₀b₀ and the high ones a₀b₁ + a₁b₀. Of each pair of factors one is "whole" and one "scaled", as
+	// the product of two digits in fma.go requires.
 	a.entry("mulFMA", "dst, a, b, scratch, modulus *uint64, half int", 6)
 	a.prepare("a", 0, operandA0, "whole")
 	a.prepare("a", 2, operandA1, "whole")
@@ -53,6 +55,7 @@ func (a *assembler) fmaEntries() {
 	a.entry("reduceFMA", "dst, scratch, modulus *uint64, half int", 4)
 	a.reduceAndReturn()
 
+	// The plain product x·N, with which fma.join turns the dual form into an integer. It takes whole halves, so R10 is doubled.
 	a.entry("timesModulusFMA", "x, scratch, modulus *uint64, half int", 4)
 	a.prepare("x", 0, 0, "whole")
 	a.unit(0, "R12")
@@ -165,6 +168,7 @@ func (a *assembler) reduceAndReturn() {
 	a.restore()
 }
 
+// restore ends a function that entry began: it restores the caller's rounding mode and returns.
 func (a *assembler) restore() {
 	a.op("LDMXCSR mode-8(SP)")
 	a.finish()

@@ -16,6 +16,7 @@ func (a *assembler) fmaPicks() {
 	a.op("VMOVDQU (AX), %s", index)
 	a.ones(one)
 
+	// number counts the entries. one holds −1 in each lane, so subtracting it increments the count.
 	a.label("pick_rows")
 	a.op("MOVQ SI, R9")
 	a.op("MOVQ entries+24(FP), CX")
@@ -39,6 +40,7 @@ func (a *assembler) fmaPicks() {
 	a.pickArguments()
 	a.op("VMOVDQU (AX), %s", index)
 	a.ones(one)
+	// VPERMD selects 32-bit words. Entry e = index mod 4 of a row has the words 2e and 2e+1, and index/4 says which row has it.
 	a.op("VPSRLQ $62, %s, %s", one, places) // 3
 	a.op("VPAND %s, %s, %s", places, index, places)
 	a.add(places, places) // the lower word of a lane; the upper one is the next
@@ -65,6 +67,7 @@ func (a *assembler) fmaPicks() {
 	a.storeRows("shared_rows", false)
 }
 
+// pickArguments loads dst to DI, table to SI, index to AX and rows to BX.
 func (a *assembler) pickArguments() {
 	a.op("MOVQ dst+0(FP), DI")
 	a.op("MOVQ table+8(FP), SI")
@@ -75,6 +78,7 @@ func (a *assembler) pickArguments() {
 // ones sets a register to −1 in each lane.
 func (a *assembler) ones(register string) { a.op("VPCMPEQQ %s, %s, %s", register, register, register) }
 
+// clearRows zeroes the counter of entries and the registers that collect the selected rows.
 func (a *assembler) clearRows(number string) {
 	a.clear(number)
 	for k := range pickRows {

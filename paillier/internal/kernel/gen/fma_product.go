@@ -1,5 +1,9 @@
 package main
 
+// This file emits the fma kernel's schoolbook products, by product scanning in steps of five columns; fma.go explains the digits, the
+// rows and the constants. The factors have n digits. A first loop makes the columns below n, which get more products with each step, and
+// a second loop those from n on, which get fewer. R9 is the step's offset in bytes within its loop.
+
 // fmaProducts emits t = x·y and t = x·y + z·w, for factors of R10 bytes. t is at R11, x and y are at R12 and R13, and z and w at
 // R14 and R15.
 func (a *assembler) fmaProducts() {
@@ -9,6 +13,8 @@ func (a *assembler) fmaProducts() {
 	a.fmaProduct("sum", "2", [][2]string{{"R12", "R13"}, {"R14", "R15"}})
 }
 
+// fmaProduct emits the sum of the products of pairs of factors, which are given by their registers. name prefixes the labels, and times
+// is the suffix of the constants that cancel the bias of that many products.
 func (a *assembler) fmaProduct(name, times string, pairs [][2]string) {
 	a.clear(columnFMA(5))
 	a.op("XORL R9, R9")
@@ -34,6 +40,7 @@ func (a *assembler) fmaProduct(name, times string, pairs [][2]string) {
 	a.op("RET")
 }
 
+// digitName returns i as one character, to make a label unique.
 func digitName(i int) string { return string(rune('0' + i)) }
 
 // storeColumns stores five columns and advances to the next step.

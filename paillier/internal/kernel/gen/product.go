@@ -1,8 +1,10 @@
 package main
 
-// In the functions below R8 is the step c, from 0 to 2m−1. A half has 5m digits, and R10 holds m. R11 points into t and advances
-// with c. The tiles of step c have their five rows at 5I and their ten rows at 5J, with I+J = c and J even.
+// This file emits the ifma kernel's products and squares; doc.go explains rows, columns, tiles and steps. R8 is the step c, from 0 to
+// 2m−1. A half has 5m digits, and R10 holds m. R11 points into the result t and advances with c. The tiles of step c have their five
+// rows at 5I and their ten rows at 5J, with I+J = c and J even.
 
+// products emits t = a·b, t = 2·a·b and t = a·b + c·d. The numbers are the arguments' offsets in the frame.
 func (a *assembler) products() {
 	a.function("productIFMA", "t, a, b *uint64, m int", 4)
 	a.productLoop("product", [][2]int{{8, 16}}, 24, false)
@@ -12,6 +14,7 @@ func (a *assembler) products() {
 	a.productLoop("sum", [][2]int{{8, 16}, {24, 32}}, 40, false)
 }
 
+// argumentNames gives the name that the assembler requires beside a frame offset.
 var argumentNames = map[int]string{0: "t", 8: "a", 16: "b", 24: "c", 32: "d"}
 
 // productLoop emits t = Σ x·y over pairs of arguments, which are given by their frame offsets.

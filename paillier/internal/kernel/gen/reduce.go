@@ -10,6 +10,8 @@ func (a *assembler) reductions() {
 
 const digit = 8 // bytes of a digit of N
 
+// reduction emits one reduction. Its first loop takes the m lower steps, in each of which it finds five digits of q that cancel five
+// columns. result then sums the upper steps. subtract says that s is subtracted from t.
 func (a *assembler) reduction(name, arguments string, count int, subtract bool) {
 	a.function(name, arguments, count)
 	a.op("MOVQ r+0(FP), R12")
@@ -93,6 +95,7 @@ func (a *assembler) result(name string) {
 	a.op("JLT %s_result", name)
 }
 
+// loadColumn loads column k of the step from t, less the digit of s if subtract is set.
 func (a *assembler) loadColumn(k int, subtract bool) {
 	a.op("VMOVDQU64 %d(R11), %s", k*row, column(k))
 	if subtract {
