@@ -10,7 +10,10 @@ import (
 	"consilium/model/table"
 )
 
-// ErrSumOfTwo refuses what two hospitals cannot do.
+// This file serves federations of two hospitals. There, secure aggregation hides nothing, since each can subtract its own part from a
+// sum. So only regressions on secret shares are answered, and each hospital checks the sizes of its own groups.
+
+// ErrSumOfTwo is the error for a question that would reveal a sum over two hospitals.
 var ErrSumOfTwo = errors.New("this opens sums over all hospitals, and from a sum of two each could subtract its own. " +
 	"Two hospitals can fit lm(…) and glm(…, binomial) with reveal = \"coefficients\", and train models with scheme spdz; for " +
 	"everything else invite a third hospital that has patients")
@@ -35,7 +38,8 @@ func (t Together) Regressions() bool {
 	return true
 }
 
-// BetweenTwo returns the initial state of a study between two hospitals.
+// BetweenTwo returns the initial state of a study between two hospitals. It lowers each question's minimum number of hospitals from
+// three to two: see [engine.MinHospitals].
 func (t Together) BetweenTwo() Known {
 	known := Known{}
 	for i := range t {

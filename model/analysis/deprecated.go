@@ -43,6 +43,7 @@ func (t Together) Columns(rows *table.Table) []Asked {
 	return all
 }
 
+// add appends the columns of a variable: a number itself, or an indicator for each level of a category but the first.
 func (a *Asked) add(v *table.Variable, values []float64) {
 	column := func(name string, of func(x float64) float64) {
 		mapped := make([]float64, len(a.Values[0]))

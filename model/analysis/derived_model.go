@@ -10,10 +10,12 @@ import (
 	"consilium/model/table"
 )
 
+// notInName matches the characters that a variable's name must not have.
 var notInName = regexp.MustCompile(`[^\pL\pN_.]+`)
 
-// defineInModel makes the derived variables of a model's factors variables of its dictionary, so that it predicts from the
-// patients' own columns. It reports false if a factor cannot be written so.
+// defineInModel makes a fitted model self-contained. A term such as I(weight/height^2) or cut(age, …) exists only in the question, so it
+// becomes a computed variable term_… of the model's own dictionary, and the model predicts from the patients' plain columns. It reports
+// false if a term has no such definition; the answer then has no model.
 func (q *Question) defineInModel(m *fitted.Model) bool {
 	d := *q.context.Dictionary
 	d.Variables = slices.Clone(d.Variables)

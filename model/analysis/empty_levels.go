@@ -84,7 +84,8 @@ func (q *Question) emptyLevelsStep(state engine.State) engine.Step {
 	})
 }
 
-// given returns the question without the levels that are known to be empty.
+// given returns the question as it is read again without the levels that the state lists as empty. The result is cached in variants,
+// since every step asks for it.
 func (q *Question) given(state engine.State) *Question {
 	// A question with scope.Empty is already a result of given.
 	if state[engine.KeyEmpty] == nil || q.scope.Empty != nil {
@@ -145,7 +146,8 @@ func (q *Question) noteReferences(a *Answer) {
 	}
 }
 
-// noteCoding points out the columns of two numbers that a draft has made categories, unless 0 and 1 give R's coefficients anyway.
+// noteCoding adds a note for each numeric column with two values that a drafted dictionary has made a category, whereas R would take it
+// as a number. With the values 0 and 1 both give the same coefficients, and there is no note.
 func (q *Question) noteCoding(a *Answer) {
 	for _, v := range q.scope.Coded {
 		if v.FromNumbers && !v.AsNumber && a.Terms != nil && !slices.Equal(rcall.NumericCodes(v), []float64{0, 1}) {

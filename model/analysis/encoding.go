@@ -59,7 +59,7 @@ func (k *Known) UnmarshalBinary(data []byte) error {
 	return nil
 }
 
-// Limit bounds the values of Encode, and its integers: the sums of 1,000 hospitals stay below 2⁶⁰.
+// Limit bounds both the values that Encode accepts and the integers that it returns, so that a sum over 1,000 hospitals stays below 2⁶⁰.
 const Limit = 1 << 49
 
 // Encode writes each value as two integers, the nearest whole number and 2⁴⁹ times the rest. So counts are exact, and no study

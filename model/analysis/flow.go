@@ -6,6 +6,9 @@ import (
 	"consilium/model/table"
 )
 
+// The flow is the count of patients that a CONSORT or STROBE flow diagram shows: how many rows of the tables were outside the
+// population, how many had missing values, and how many were analysed. It is summed beside the first count of patients.
+
 // flowLength returns how many values the flow adds to the sum that counts the patients. Studies on shares reveal no flow.
 func (q *Question) flowLength() int {
 	switch {
@@ -50,7 +53,7 @@ func patientsWithFewerRows(all, selected *table.Table) (patients int) {
 	return patients
 }
 
-// flowOf returns nil for a study on shares, and for one that an earlier release computed.
+// flowOf reads the summed flow from the state. It returns nil for a study on shares, and for one that an earlier release computed.
 func flowOf(state engine.State) *Flow {
 	sum := state[keyFlow]
 	if len(sum) == 0 {

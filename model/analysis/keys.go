@@ -1,10 +1,14 @@
 package analysis
 
-// Keys of the state. Their texts are stored with every study, so they never change.
+// These are the keys that this package adds to a question's [engine.State], the map in which revealed sums are kept between rounds.
+// Their texts are stored with every study, so they never change.
 const (
-	keyLevels   = "levels"   // hospitals that have each level, after a fit on shares has failed
-	keyMissing  = "missing"  // patients in whom each required variable is missing
-	keyPatients = "patients" // to whom the usable rows belong; absent if each has one row
-	keyFlow     = "flow"     // see flowPart
-	keyFew      = "few"      // 1 for each group that the check on shares found too small
+	// keyLevels holds, for each level of a regression's categories, the number of hospitals that have a patient at it. A regression on
+	// shares does not reveal this beforehand. emptyLevelsStep sums it only if the fit is singular, to find an empty reference level.
+	keyLevels = "levels"
+
+	keyMissing  = "missing"  // for each required variable, the rows in which it is missing; see patientsStep
+	keyPatients = "patients" // the patients to whom the usable rows belong; absent if each has one row
+	keyFlow     = "flow"     // the rows that were left out, by reason; see flowPart
+	keyFew      = "few"      // 1 for each group that the check on shares found too small; see [Question.Checked]
 )

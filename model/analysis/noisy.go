@@ -52,7 +52,8 @@ func (q *Question) bounded() (dp.Mechanism, error) {
 	return b, err
 }
 
-// Hidden is the part of a sum that belongs to one question. Equal parts get equal noise.
+// Hidden identifies one question's part of a noisy sum. The caller derives the noise's seed from it, so that a repeated question gets
+// the same noise again, and averaging over repetitions gains nothing.
 type Hidden struct {
 	Question string // its text and definitions, and not how a study calls it
 	Known    Known  // before this sum

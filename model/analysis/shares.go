@@ -11,6 +11,11 @@ import (
 	"consilium/model/table"
 )
 
+// This file connects questions to the computations on secret shares, which the caller runs between ordinary sums. There are two modes.
+// With reveal = "coefficients", each Newton step is solved on shares and revealed: Solves, Equations, Solved. With reveal = "answer",
+// the whole fit runs on shares, and only its result is revealed: Closes, Moments or Patients, Fitted. In both, the sizes of groups are
+// first checked on shares: Sparse, Checked. Package mpc has the statistics.
+
 // Only reports whether the question is a regression on secret shares, which reveals only its coefficients.
 func (q *Question) Only() bool { return q.shared() != nil || q.closed() != nil }
 
@@ -19,7 +24,8 @@ func (q *Question) Solves(known Known) bool {
 	return q.shared() != nil && q.refused(engine.State(known)) == "" && q.shared().AwaitsShares(engine.State(known))
 }
 
-// Equations is this hospital's part of the coming step.
+// Equations returns this hospital's part of the coming step. room bounds the trace of the summed Hessian, so that it fits the caller's
+// fixed point.
 func (q *Question) Equations(known Known, rows *table.Table, room float64) Equations {
 	q = q.given(engine.State(known))
 	return Equations(q.shared().Equations(engine.State(known), q.usable(q.contributed(rows)), room))

@@ -7,7 +7,8 @@ import (
 	"consilium/model/analysis/internal/rcall"
 )
 
-// subject finds the parts of the question.
+// subject describes a question for programs that read its answer: its kind, its variables, and its outcome, family or the names of a
+// cross table's two margins.
 func (q *Question) subject() Subject {
 	e := q.parsed
 	a := Subject{Kind: e.Text, Event: q.scope.EventLabel, Variables: q.context.Dictionary.Entries(q.Variables())}
@@ -16,6 +17,7 @@ func (q *Question) subject() Subject {
 		a.Names = []string{rcall.Deparse(e.Args[0]), rcall.Deparse(e.Args[1])}
 	case len(e.Args) > 0 && e.Args[0].Text == "~" && hasOutcome(e.Text):
 		outcome := e.Args[0].Args[0]
+		// Of Surv(time, event), the event is the outcome.
 		if outcome.Text == "Surv" && len(outcome.Args) > 0 {
 			outcome = outcome.Args[len(outcome.Args)-1]
 		}

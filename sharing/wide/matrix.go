@@ -129,8 +129,9 @@ func Combine(dst, factors, v []Element) {
 	}
 }
 
-// CubicDots treats the four quarters of a as the values at 0, 1, 2 and 3 of a vector of cubic polynomials, and likewise b. It
-// returns the inner product of the two vectors at the points 1…6.
+// CubicDots treats the four quarters of a as the values at 0, 1, 2 and 3 of a vector of cubic polynomials, and likewise b. It returns
+// the inner product of the two vectors at the points 1…6. That is a polynomial of degree 6, which a prover in package spdz publishes
+// when it folds a claim about an inner product to a quarter of its length.
 func CubicDots(a, b []Element) (dots [6]Element) {
 	length := len(a) / 4
 	var s [6]accumulator

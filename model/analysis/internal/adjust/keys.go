@@ -1,6 +1,7 @@
 package adjust
 
-// Keys of the state. Their texts are stored with every study, so they never change.
+// These are the keys that this package adds to a question's [engine.State], the map in which revealed sums are kept between rounds. The
+// first two serve splines.go, and the others weighted.go. Their texts are stored with every study, so they never change.
 const (
 	keyMeans         = "means"          // totals of the variables of splines
 	keyKnotIntervals = "knot intervals" // patients between the knots that were found

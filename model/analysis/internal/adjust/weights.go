@@ -25,6 +25,8 @@ func readWeighting(o *rcall.Options) *weighting {
 		return &weighting{propensity: readPropensity(o, v)}
 	}
 
+	// Weights must not be negative. A variable of the dictionary whose range allows that is refused. The range of an expression is only
+	// a bound from interval arithmetic, so it is cut at 0 instead.
 	given, err := o.Numeric(v)
 	signed := false
 	switch {

@@ -80,6 +80,7 @@ func isOneOfSeveralCauses(d *table.Dictionary, event *table.Variable) bool {
 	}) != nil
 }
 
+// newSpec reads the right side and the options that coxph and crr share. Without strata(hospital) the method becomes a [Piecewise].
 func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error) {
 	var err error
 	if p.Design, err = design.Read(o.Call, right); err != nil {
@@ -140,6 +141,7 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 	return spec, nil
 }
 
+// search returns the objective of Newton's method: this hospital's negative log partial likelihood, summed over its strata.
 func (p Model) search(state engine.State) fit.Objective {
 	return fit.Objective{Columns: p.Design.Names(), Evaluate: func(weights []float64, rows *table.Table) fit.Derivatives {
 		total := fit.NewDerivatives(len(weights)).Values()

@@ -1,12 +1,13 @@
 package cox
 
-// Keys of the state. Their texts are stored with every study, so they never change.
+// These are the keys that this package adds to a question's [engine.State], the map in which revealed sums are kept between rounds.
+// Their texts are stored with every study, so they never change.
 const (
 	keyChecksError = "checks error" // present if a piecewise model was begun by release 0.5.0 or later
-	keyLosses      = "losses"       // of information through the intervals, by the patients' own hazards
+	keyLosses      = "losses"       // information that a piecewise model loses by grouping times; see lossStep
 	keyObserved    = "observed"     // moments of the follow-up times
-	keyNullLoss    = "null"         // the loss of the null model
+	keyNullLoss    = "null"         // the negative log partial likelihood at zero coefficients
 	keyDiagnostics = "checks"       // sums for the concordance and for cox.zph
 	keyCoarse      = "coarse"       // present if a release up to 0.3.0 found too few intervals
-	keyTied        = "tied"         // the sum of the hazards at tied events
+	keyTied        = "tied"         // the sum of the hazards at tied events; see tiesStep
 )

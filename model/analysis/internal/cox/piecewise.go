@@ -372,7 +372,7 @@ func (p Piecewise) search(state engine.State) fit.Objective {
 	}}
 }
 
-// influences returns the patients' scores.
+// influences yields each patient's score vector, the gradient of its log-likelihood, for the meat of the sandwich.
 func (p Piecewise) influences(state engine.State, rows *table.Table) iter.Seq2[int, []float64] {
 	weights, intervals := state[fit.KeyWeights], len(p.allEnds(state))
 	return func(yield func(int, []float64) bool) {

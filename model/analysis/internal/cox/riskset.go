@@ -170,6 +170,8 @@ func (p Model) cohorts(state engine.State, rows *table.Table) (sorted *table.Tab
 	return sorted, list
 }
 
+// center standardises the columns and subtracts their means in the cohort, in place. The partial likelihood is invariant under that
+// shift, and the sums over risk sets lose fewer digits.
 func (c cohort) center(scales []design.Scale) {
 	x := c.x
 	for j, s := range scales {

@@ -1,6 +1,7 @@
 package describe
 
-// Keys of the state. Their texts are stored with every study, so they never change.
+// These are the keys that this package adds to a question's [engine.State], the map in which revealed sums are kept between rounds.
+// Their texts are stored with every study, so they never change.
 const (
 	keyCounts    = "counts"    // the cells of a contingency table
 	keyTerms     = "terms"     // the sums of Mantel and Haenszel's estimator

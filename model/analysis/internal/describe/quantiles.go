@@ -96,6 +96,7 @@ func (q QuantileSearch) positions(v *table.Variable) float64 {
 	return Finest
 }
 
+// position maps a value to its integer position in the variable's range. Searches work on positions, so that bins have exact edges.
 func (q QuantileSearch) position(v *table.Variable, x float64) float64 {
 	share := (x - v.Range[0]) / (v.Range[1] - v.Range[0])
 	if q.Exact && v.Step > 0 {

@@ -35,6 +35,7 @@ type rankBins struct {
 	single   bool // each value has a bin of its own
 }
 
+// bins returns the bins of a numeric variable. number is an index into r.numbers.
 func (r rankTest) bins(state engine.State, number int) rankBins {
 	v, patients := r.Variables[r.numbers[number]], 0.
 	for g := range r.Groups() {
@@ -119,6 +120,7 @@ func (r rankTest) histograms(state engine.State, rows *table.Table) (part []floa
 	return part
 }
 
+// rankSums returns, for each variable, the sum of this hospital's ranks in each group, and then the sum of all their squares.
 func (r rankTest) rankSums(state engine.State, rows *table.Table) []float64 {
 	part, from := make([]float64, len(r.numbers)*(r.Groups()+1)), 0
 	for i := range r.numbers {

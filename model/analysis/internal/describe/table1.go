@@ -330,6 +330,7 @@ func (b Table1) scale(state engine.State, variable, group int) design.Scale {
 	return design.Scales([]design.Span{design.SpanOf(v.Range[0], v.Range[1])}, s[1:], s[0])[0]
 }
 
+// check returns an error if a count in the first sum is negative or fractional, which no honest hospitals can cause.
 func (b Table1) check(state engine.State) error {
 	for i, v := range b.Variables {
 		for g := range b.Groups() {
@@ -538,6 +539,7 @@ func anova(samples []SampleMoments) (equal, welch result.Number) {
 	return equal, fit.FTail(f/(1+2*(k-2)*correction), k-1, 1/(3*correction))
 }
 
+// addCategorical adds the lines of a categorical variable, its χ² test and, for two groups, its standardised difference.
 func (b Table1) addCategorical(a *result.Answer, state engine.State, variable int) {
 	v := b.Variables[variable]
 	cells, sizes := []float64{}, state[keySums][:b.Groups()]

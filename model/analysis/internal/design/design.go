@@ -272,6 +272,7 @@ func noFactor(e formula.Expr) *formula.Expr {
 	return nil
 }
 
+// product returns the interaction of two terms: the sorted union of their factors.
 func product(a, b []int) []int {
 	all := slices.Concat(a, b)
 	slices.Sort(all)
@@ -421,6 +422,7 @@ func (d *Design) Spans() (spans []Span) {
 	return spans
 }
 
+// span returns the range of a column, by interval arithmetic on the ranges of its factors.
 func (c Column) span(d *Design) Span {
 	low, high := 1., 1.
 	for i, f := range c.Factors {

@@ -10,9 +10,9 @@ import (
 	"consilium/model/table"
 )
 
-// Models for new patients are made of answers: the formula's columns and offset, with the estimates.
+// This file turns a design and its estimates into a [fitted.Model], which predicts for new patients and is saved as a model file.
 
-// FittedModel takes the coefficients of terms, whose intercept comes first.
+// FittedModel returns the model of a regression. terms has the intercept, and then the estimate of each column.
 func (d *Design) FittedModel(scale fitted.Scale, outcome *table.Variable, terms []result.Term) *fitted.Model {
 	m := &fitted.Model{Scale: scale, Outcome: OutcomeOf(outcome)}
 	add := func(column fitted.Column, estimate float64) {

@@ -84,6 +84,7 @@ func (t noisyTable) Result(state engine.State) result.Answer {
 	return a
 }
 
+// positiveOnly returns noisy counts with the negative ones replaced by 0.
 func positiveOnly(cells []float64) []float64 {
 	all := make([]float64, len(cells))
 	for i, x := range cells {

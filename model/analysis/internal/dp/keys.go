@@ -1,6 +1,8 @@
 package dp
 
-// Keys of the state. Their texts are stored with every study, so they never change.
+// These are the keys that this package adds to a question's [engine.State], the map in which revealed sums are kept between rounds.
+// Those from keySpent on belong to a [Regression], roughly in the order of its stages. Their texts are stored with every study, so they
+// never change.
 const (
 	keyCounts           = "counts"      // the only sum of a table or curve
 	keyNoise            = "noise"       // the standard deviation of its noise

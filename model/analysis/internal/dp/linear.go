@@ -48,6 +48,7 @@ func (f Regression) histogramSum(state engine.State) *BoundedSum {
 // learnClip chooses the bound on residuals. It extrapolates the tail exponentially from the highest bins that stand out of the
 // noise, to where so few patients remain that the noise of the gradient exceeds what they lose.
 func (f Regression) learnClip(state engine.State, counts []float64, sd float64) engine.State {
+	// top becomes the highest bin whose count stands out of the noise.
 	top := histogramBins - 1
 	for top >= 0 && counts[top] < significant*sd {
 		top--

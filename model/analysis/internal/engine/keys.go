@@ -1,11 +1,12 @@
 package engine
 
-// Keys of the state. Their texts are stored with every study, so they never change.
+// These are the keys of a question's [State] that all methods share. The first six are set before a method begins, for the disclosure
+// rules; see package analysis, enough.go. Their texts are stored with every study, so they never change.
 const (
 	KeyHospitals = "hospitals" // hospitals with enough patients: in all, for each optional variable, and in the test set
 	KeyGroups    = "groups"    // the size of each group, as package disclosure counts it
-	KeyAny       = "any"       // hospitals that have any patient of a doubtful group
-	KeyScattered = "scattered" // patients of groups that are spread over many hospitals
+	KeyAny       = "any"       // hospitals that have any patient of each group of [Spec.Doubtful]
+	KeyScattered = "scattered" // patients of each group of [Spec.Scattered], or 0 if they are too few
 	KeyEmpty     = "empty"     // the levels without patients, as indices of groups
 	KeyBetween   = "between"   // 2 where only two hospitals take part
 	KeyRows      = "rows"      // usable patients

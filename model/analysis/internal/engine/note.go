@@ -7,7 +7,7 @@ import (
 	"consilium/model/analysis/result"
 )
 
-// AddNote adds a sentence to the note.
+// AddNote appends a sentence to an answer's note, the remarks that are printed below its tables.
 func AddNote(a *result.Answer, text string) { a.Note = strings.TrimSpace(a.Note + " " + text) }
 
 // Undefined is a figure that has no value. It is null in JSON.

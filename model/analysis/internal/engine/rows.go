@@ -6,7 +6,7 @@ import (
 	"consilium/model/table"
 )
 
-// RowRange selects consecutive rows of a table.
+// RowRange returns a view of the rows [from, to) of a table's columns, so that blocks of rows can be processed in parallel.
 func RowRange(t *table.Table, from, to int) *table.Table {
 	some := &table.Table{Dictionary: t.Dictionary, Rows: to - from, Columns: make(map[string][]float64, len(t.Columns))}
 	for name, values := range t.Columns {

@@ -2,15 +2,16 @@ package engine
 
 import "consilium/model/disclosure"
 
-// Scattered is a derived group that could be large enough through one or two patients at each of many hospitals. Only whether it is
-// gets revealed, and if so the number of patients: see [disclosure.Empty].
+// Scattered is a derived group that looks too small in the first sum, where hospitals report one or two such patients as none, and that
+// could be large enough through these hidden patients. A private threshold test ([disclosure.Empty]) then reveals their number if it
+// suffices, and nothing otherwise.
 type Scattered struct {
 	Group  int
 	Places int // slots for patients at the hospitals that reported none
 	Order  int // of the matrix: one more than the slots that may be empty
 }
 
-// maxOrder keeps a matrix in a few thousand numbers.
+// maxOrder limits a matrix to 4,096 numbers. A group that would need a larger one is not tested, and counts as too small.
 const maxOrder = 64
 
 // Scattered returns the groups that need this check.

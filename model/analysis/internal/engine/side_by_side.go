@@ -1,6 +1,7 @@
 package engine
 
-// SideBySide runs several methods in the same rounds, so that their results can be compared. The first answers the question itself.
+// SideBySide runs several methods in the same rounds, such as a model and the nested models of its likelihood ratio tests. The first
+// answers the question itself.
 type SideBySide []namedMethod
 
 type namedMethod struct {

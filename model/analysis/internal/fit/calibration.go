@@ -56,7 +56,7 @@ func oncePerPatient(rows *table.Table, scores, outcomes []float64) (keptScores, 
 	return keptScores, keptOutcomes
 }
 
-// NoLots, stored under KeyLots, means that no AUC is computed.
+// NoLots, stored under KeyLots as its only value, means that no AUC is computed.
 const NoLots = 0
 
 // AddAUCAndCalibration adds the area under the ROC curve, and how probabilities compare with what happened. As for survival curves,

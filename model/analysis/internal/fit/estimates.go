@@ -269,4 +269,5 @@ func GlanceOf(logLik, n, parameters float64) map[string]result.Number {
 		"AIC": result.Number(2*parameters - 2*logLik), "BIC": result.Number(math.Log(n)*parameters - 2*logLik)}
 }
 
+// RevealsCoefficients begins the text with which a regression tells those who approve a study what it reveals.
 const RevealsCoefficients = "How strongly each item is related to the outcome"

@@ -12,6 +12,7 @@ import (
 	"consilium/model/table"
 )
 
+// lmOptions are the features of a formula and a call that lm and glm accept when they are computed from plain sums.
 var lmOptions = slices.Concat(rcall.AllTerms, rcall.SandwichOptions, []string{rcall.OptionHospitalStrata, rcall.OptionOffset})
 
 var GLMKind = rcall.Kind{
