@@ -144,13 +144,15 @@ func (p livePage) recorded(hospital string, round int) (included []string) {
 
 var fourHospitals = []string{"north", "south", "east", "west"}
 
-// expectRound checks the round that a log entry is about against what is expected, and against the history of each node that has
-// finished it.
-func (p livePage) expectRound(entry string, inSet, opened []string) {
+// expectRound checks the round that a log entry is about, which the other three have opened without West, and compares its set with
+// the history of each node that has finished it. A set of three will do, since a node that is starved of time misses a deadline.
+func (p livePage) expectRound(entry string, hasWest bool) {
 	p.t.Helper()
 	r := p.readRound(entry)
-	if !slices.Equal(r.InSet, inSet) || !slices.Equal(r.Updates, inSet) || !slices.Equal(r.Opened, opened) || len(r.HasSum) == 0 {
-		p.t.Errorf("%s: the page shows %+v; want the set %v, opened by %v", entry, r, inSet, opened)
+	if slices.Contains(r.InSet, "west") != hasWest || slices.Contains(r.Updates, "west") != hasWest || len(r.InSet) < 3 ||
+		slices.ContainsFunc(r.InSet, func(hospital string) bool { return !slices.Contains(r.Updates, hospital) }) ||
+		!slices.Equal(r.Opened, fourHospitals[:3]) || len(r.HasSum) == 0 {
+		p.t.Errorf("%s: the page shows %+v", entry, r)
 	}
 	for _, hospital := range r.HasSum {
 		if own := p.recorded(hospital, r.Number); !slices.Equal(own, r.InSet) {
@@ -165,21 +167,15 @@ func TestDropoutsOnTheTestnetsPage(t *testing.T) {
 	browser := open(t)
 	for scheme, update := range map[string]string{"shamir": "deal", "masked": "mask", "paillier": "deal"} {
 		t.Run(scheme, func(t *testing.T) {
-			var p livePage
-			others := fourHospitals[:3]
+			p := watch(t, browser, "--scheme", scheme)
+			p.do("holds the nodes", press("pace/full"), holds(has(".training svg.rounds"), ""), setPace("step"),
+				says("6 libp2p connections"), stepUntil(has("th.next[title^='Phase "+update+"']")))
 
-			// On a busy machine a fault can miss its phase, and strike in the next round. The page then says so, and the test starts over.
-			for attempt, missed := 0, true; missed && attempt < 3; attempt++ {
-				p = watch(t, browser, "--scheme", scheme)
-				p.do("holds the nodes", press("pace/full"), holds(has(".training svg.rounds"), ""), setPace("step"),
-					says("6 libp2p connections"), stepUntil(has("th.next[title^='Phase "+update+"']")))
-
-				p.do("kills West once its update is in", strike("west", "kill", "open"), says("Kill: once its update is in the agreed set."),
-					stepUntil(textIncludes("finished without West")), says("3 of 4 hospitals go on without West."), says("3 libp2p connections"),
-					chromedp.Evaluate(textIncludes("before it had posted its update"), &missed))
-			}
-			p.expectRound("finished with the update of West", fourHospitals, others)
-			p.expectRound("finished without West", others, others)
+			p.do("kills West once its update is in", strike("west", "kill", "open"), says("Kill: once its update is in the agreed set."),
+				stepUntil(`/West was killed[^]*finished without West/.test(document.body.innerText)`),
+				says("3 of 4 hospitals go on without West."), says("3 libp2p connections"))
+			p.expectRound("finished with the update of West", true)
+			p.expectRound("finished without West", false)
 
 			p.do("selects a post", click("tr[data-hospital=south] .cell."+update), says("South to "), says("/consilium/testnet/"),
 				holds(`/^([0-9a-f]{8} ){7}/.test(document.querySelector(".bytes").innerText)`, ""))

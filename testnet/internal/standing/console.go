@@ -6,16 +6,12 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/testnet/internal/input"
 	"consilium/testnet/internal/rig"
 )
-
-// gossipFlush is how long an aimed fault waits for the node's earlier posts to leave. Pubsub does not report when it has written them.
-const gossipFlush = 100 * time.Millisecond
 
 // Event is news of a federation. The zero value says that the pace, the gate at which nodes wait, or an aim has changed.
 type Event struct {
@@ -38,12 +34,13 @@ type Console struct {
 
 	mu      sync.Mutex
 	observe func(Event)
-	aims    map[string]Aim // by hospital
+	aims    map[string]Aim  // by hospital
+	inSet   map[string]bool // by hospital: it has reported an agreed set with its own update, in its present round
 }
 
 func newFederation(dir, program string) *Federation {
 	f := &Federation{Dir: dir, program: program}
-	f.console = &Console{federation: f, aims: map[string]Aim{}}
+	f.console = &Console{federation: f, aims: map[string]Aim{}, inSet: map[string]bool{}}
 	f.console.pacer.changed = func() { f.console.emit(Event{}) }
 	return f
 }
@@ -89,7 +86,8 @@ func (c *Console) Pace() (pace Pace, next Gate, waiting bool) {
 }
 
 // Strike injects a fault at the first of the named hospitals; a partition has the others on its side. If phase is not empty, the
-// fault waits until the hospital is next about to enter that phase.
+// fault waits until the hospital is about to enter that phase while no other is past it; for phase Open, also until its update is in
+// the agreed set.
 func (c *Console) Strike(ctx context.Context, kind string, names []string, phase string) error {
 	if phase == "" {
 		return c.federation.execute(ctx, strings.Join(names, ","), "strike", kind)
@@ -134,7 +132,7 @@ func (c *Console) Heal(ctx context.Context, hospital string) error {
 	return c.federation.execute(ctx, hospital, "heal", "")
 }
 
-// takeAim removes a hospital's aim if it is due, and returns it.
+// takeAim removes a hospital's aim if it is due, and returns it. isDue is called under the lock.
 func (c *Console) takeAim(hospital string, isDue func(Aim) bool) (Aim, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -158,22 +156,40 @@ func (c *Console) setState(hospital, state string) {
 // lock, so it must not take that lock.
 func (c *Console) handle(r *Resident, p *rig.Process, m rig.Message) {
 	if m.At == nil || m.Study == nil {
+		if m.Observed != nil {
+			c.trackAgreedSet(r, *m.Observed)
+		}
 		c.emit(Event{Hospital: r.Name, Message: &m})
 		return
 	}
 
-	// The node asks to pass a gate. When the pacer opens it, a fault that is aimed at this phase is injected before the answer.
-	gate, answer := gateAt(*m.At), func() { p.Send(rig.Order{Answer: m.Question}) }
-	c.pacer.request(*m.Study, request{from: r, gate: gate, release: func() {
-		aim, due := c.takeAim(r.Name, func(a Aim) bool { return a.Phase == gate.Phase })
-		if !due {
-			answer()
-			return
-		}
-		time.AfterFunc(gossipFlush, func() {
-			// This fails only if another fault has come first, or the testnet is shutting down.
-			_ = c.Strike(context.Background(), aim.Kind, aim.names, "")
-			answer()
-		})
-	}})
+	gate := gateAt(*m.At)
+	c.pacer.request(*m.Study, request{
+		from:      r,
+		gate:      gate,
+		release:   func() { p.Send(rig.Order{Answer: m.Question}) },
+		takeFault: func() func() { return c.takeFault(r.Name, gate.Phase) },
+	})
+}
+
+// trackAgreedSet notes whether a hospital's update is in the agreed set. A node reports the set before it asks to open the sum.
+func (c *Console) trackAgreedSet(r *Resident, o rig.Observation) {
+	if o.Began == nil && o.Entered == nil {
+		return
+	}
+	party := protocol.Party(slices.Index(c.federation.members, r) + 1)
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.inSet[r.Name] = o.Entered != nil && o.Entered.Certified.Has(party)
+}
+
+// takeFault disarms a hospital's fault if it is due before a phase, and returns a function that injects it, or nil.
+func (c *Console) takeFault(hospital string, phase protocol.Phase) (inject func()) {
+	aim, due := c.takeAim(hospital, func(a Aim) bool { return a.Phase == phase && (phase != protocol.Open || c.inSet[hospital]) })
+	if !due {
+		return nil
+	}
+	// This fails only if another fault has come first, or the testnet is shutting down.
+	return func() { _ = c.Strike(context.Background(), aim.Kind, aim.names, "") }
 }

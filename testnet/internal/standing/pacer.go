@@ -26,6 +26,9 @@ var Paces = []Pace{Stepwise, Slow, Normal, Full}
 
 var gateDelays = map[Pace]time.Duration{Slow: 1500 * time.Millisecond, Normal: 300 * time.Millisecond}
 
+// gossipFlush is how long an aimed fault waits for the node's earlier posts to leave. Pubsub does not report when it has written them.
+const gossipFlush = 100 * time.Millisecond
+
 // slowMotion is the name of the study that people watch. It runs at pace Normal and any other at Full, until somebody chooses one.
 const slowMotion = "slow-motion"
 
@@ -57,6 +60,8 @@ type pacer struct {
 	opened *Gate     // the latest open gate of that study, or nil
 	held   []request
 	timer  *time.Timer // runs while nodes are held at a timed pace
+
+	injecting int // faults that are being injected; no node passes a gate meanwhile
 }
 
 // request is a node's wish to pass a gate.
@@ -64,6 +69,10 @@ type request struct {
 	from    *Resident
 	gate    Gate
 	release func()
+
+	// takeFault disarms the fault that is aimed at the node at this gate, and returns a function that injects it, or nil. It is called
+	// under the pacer's lock.
+	takeFault func() (inject func())
 }
 
 // update applies a change under the lock, and then releases the nodes that may pass.
@@ -74,12 +83,15 @@ func (p *pacer) update(change func()) {
 	for p.pace() == Full && len(p.held) > 0 && p.openNext() {
 	}
 
+	p.held = slices.DeleteFunc(p.held, p.startFault)
+
 	var released []request
 	p.held = slices.DeleteFunc(p.held, func(r request) bool {
-		if p.isOpen(r.gate) {
+		passes := p.injecting == 0 && p.isOpen(r.gate)
+		if passes {
 			released = append(released, r)
 		}
-		return p.isOpen(r.gate)
+		return passes
 	})
 	p.schedule()
 	p.mu.Unlock()
@@ -88,6 +100,26 @@ func (p *pacer) update(change func()) {
 		r.release()
 	}
 	p.changed()
+}
+
+// startFault begins to inject the fault that is aimed at a request, and reports whether there is one. The node is released afterwards.
+// Only the latest open gate counts: at an earlier one the others have moved on, and would see the fault in another phase or round.
+func (p *pacer) startFault(r request) bool {
+	if p.opened == nil || r.gate != *p.opened {
+		return false
+	}
+	inject := r.takeFault()
+	if inject == nil {
+		return false
+	}
+
+	p.injecting++
+	time.AfterFunc(gossipFlush, func() {
+		inject()
+		r.release()
+		p.update(func() { p.injecting-- })
+	})
+	return true
 }
 
 func (p *pacer) isOpen(g Gate) bool { return p.opened != nil && g.compare(*p.opened) <= 0 }

@@ -15,12 +15,20 @@ import (
 type pacedNodes struct {
 	pacer
 	released sync.Map
+	aims     map[string]protocol.Phase // a fault that has struck counts as the release of "fault at NAME"
 }
 
 func newPacedNodes() *pacedNodes { return &pacedNodes{pacer: pacer{changed: func() {}}} }
 
 func (p *pacedNodes) ask(study, name string, round uint64, phase protocol.Phase) {
-	p.request(rig.Study{Name: study}, request{gate: Gate{round, phase}, release: func() { p.released.Store(name, true) }})
+	takeFault := func() func() {
+		if aimed, found := p.aims[name]; !found || aimed != phase {
+			return nil
+		}
+		delete(p.aims, name)
+		return func() { p.released.Store("fault at "+name, true) }
+	}
+	p.request(rig.Study{Name: study}, request{gate: Gate{round, phase}, release: func() { p.released.Store(name, true) }, takeFault: takeFault})
 }
 
 // expect checks which requests have been released since the last call.
@@ -83,4 +91,40 @@ func TestEachStudyBeginsWithClosedGates(t *testing.T) {
 	p.setPace(Stepwise)
 	p.ask("second", "held", 0, protocol.Describe)
 	p.expect(t)
+}
+
+// Three of four hospitals finish a round without the fourth. If they did so while its fault was on the way, it would strike in the next.
+func TestNobodyPassesAGateUntilAnAimedFaultHasStruck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPacedNodes()
+		p.aims = map[string]protocol.Phase{"west": protocol.Open}
+		p.setPace(Stepwise)
+		p.ask("s", "north", 7, protocol.Open)
+		p.step()
+		p.ask("s", "north", 8, protocol.Describe)
+		p.expect(t, "north")
+
+		p.ask("s", "west", 7, protocol.Open)
+		p.ask("s", "south", 7, protocol.Open)
+		p.step() // takes effect after the fault
+		p.expect(t)
+		time.Sleep(gossipFlush)
+		synctest.Wait()
+		p.expect(t, "fault at west", "north", "south", "west")
+	})
+}
+
+func TestAnAimedFaultStaysArmedWhileItsNodeIsBehind(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPacedNodes()
+		p.aims = map[string]protocol.Phase{"west": protocol.Open}
+		p.ask("s", "north", 8, protocol.Describe)
+		p.ask("s", "west", 7, protocol.Open)
+		time.Sleep(time.Hour)
+		p.expect(t, "north", "west")
+
+		p.ask("s", "west", 8, protocol.Open)
+		time.Sleep(time.Hour)
+		p.expect(t, "fault at west", "west")
+	})
 }
