@@ -149,6 +149,7 @@ var startingSDs = []float64{0.1, 0.25, 0.5, 1, 2, 4}
 
 func (m randomIntercept) names() []string { return append([]string{"sd"}, m.Regression.Names()...) }
 
+// search returns the objective of Newton's method: the marginal loss, over the standard deviation and the coefficients.
 func (m randomIntercept) search(state engine.State) fit.Objective {
 	s := m.Scaled(state)
 	return fit.Objective{

@@ -123,6 +123,7 @@ func (f firth) sums(rows *table.Table) []float64 {
 	return append([]float64{num.Sum(rows.Columns[f.Outcome.Name])}, f.Moments(rows)...)
 }
 
+// begin stores the first sum, and starts from the intercept that fits the share of events.
 func (f firth) begin(state engine.State, sum []float64) (engine.State, error) {
 	start := make([]float64, len(f.Names()))
 	start[0] = f.Start(sum[0]/max(state.Scalar(engine.KeyRows), 1), 1)

@@ -119,6 +119,7 @@ func standardised(d *design.Design, state engine.State, rows *table.Table) [][]f
 	return x
 }
 
+// columnScales returns the centre and spread of each column, from the summed moments.
 func columnScales(d *design.Design, state engine.State) []design.Scale {
 	return design.Scales(d.Spans(), state[fit.KeyMoments], state.Scalar(engine.KeyRows))
 }

@@ -38,6 +38,7 @@ const (
 	smallStep       = 1e-12 // a search has converged when its step, in standard errors and squared, is this small
 )
 
+// searchAt returns the prefix of the state of search i.
 func searchAt(i int) string { return keySearch + strconv.Itoa(i) }
 
 // part returns what is known of a search.

@@ -152,6 +152,7 @@ func (a ChainedEquations) Step(state engine.State) engine.Step {
 	return a.analysisStep(state)
 }
 
+// storeMissing stores the sum of countMissing: the missing values of each covariate, the complete cases, and the sums for the locations.
 func (a ChainedEquations) storeMissing(state engine.State, sum []float64) (engine.State, error) {
 	some := len(a.covariates) + 1
 	if err := engine.CheckCounts(sum[:some]); err != nil {

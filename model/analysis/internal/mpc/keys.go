@@ -1,12 +1,14 @@
 package mpc
 
-// Keys of the state. Their texts are stored with every study, so they never change.
+// These are the keys that this package adds to a question's [engine.State], the map in which revealed values are kept between rounds.
+// Those up to keyFigures serve [StepwiseFit], and the next four [ClosedFit]. Their texts are stored with every study, so they never
+// change.
 const (
 	keyMeans                = "centers"    // rounded means of the columns
 	keyVariances            = "spreads"    // rounded variances of the columns
 	keyCentred              = "centred"    // present if the design was centred, which release 0.2.0 never did
 	keyMoved                = "moved"      // the largest change in the last step
-	keySingular             = "without"    // how far each column is from having an inverse
+	keySingular             = "without"    // if the Hessian is singular: from 0 to 1, how much each column is to blame
 	keyFigures              = "figures"    // sums for the goodness of fit
 	keyEstimates            = "estimates"  // coefficients of a closed fit
 	keyCoefficientVariances = "variances"  // their variances

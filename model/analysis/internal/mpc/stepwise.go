@@ -92,6 +92,7 @@ func (r StepwiseFit) means(rows *table.Table) []float64 {
 	return part
 }
 
+// variances returns this hospital's share of each column's variance around the joint mean, rounded up to three bits.
 func (r StepwiseFit) variances(state engine.State, rows *table.Table) []float64 {
 	x, part := r.values(rows), make([]float64, len(r.spans()))
 	for j := range part {
@@ -146,6 +147,7 @@ func roundedMean(x [][]float64, column int) float64 {
 	return model.RoundedMean(mean, square)
 }
 
+// storeMeans stores the first sum: the events, and the centre of each column.
 func (r StepwiseFit) storeMeans(state engine.State, sum []float64) (engine.State, error) {
 	// These are the two cases in which release 0.2.0 scaled differently. Result needs keyCentred to distinguish its states.
 	if r.Linear && r.Design.Offset != nil || slices.ContainsFunc(r.Design.Factors, func(f design.Factor) bool { return f.Origin != 0 }) {

@@ -129,6 +129,7 @@ func addExpectedTestEvents(a *result.Answer) {
 	}
 }
 
+// compareEvents words the calibration-in-the-large of a network: expected against observed events.
 func compareEvents(set string, expected, observed, tolerance float64) string {
 	text := fmt.Sprintf("In the %s set the network expects %.1f events, and %.0f were observed", set, expected, observed)
 	switch {

@@ -171,6 +171,7 @@ func (n Network) recordEvaluation(state engine.State, sums []float64, set []int)
 	return n.judge(state, search, candidate, curve.Tally{})
 }
 
+// search returns the state of early stopping. If none is stored, it is rebuilt from the learning curve.
 func (n Network) search(state engine.State) curve.Search {
 	return n.Rule.Resume(state[keySearch], func() []curve.Point { return n.points(state) })
 }

@@ -19,6 +19,7 @@ func (n Network) inputs(state engine.State, rows *table.Table) (x blas64.General
 	return d.X, d.Y
 }
 
+// loss returns the loss that suits the outcome. rows is needed only for survival times.
 func (n Network) loss(rows *table.Table, outcomes []float64) neural.Loss {
 	switch {
 	case n.Linear:

@@ -1,6 +1,8 @@
 package nnet
 
-// Keys of the state. Their texts are stored with every study, so they never change.
+// These are the keys that this package adds to a question's [engine.State], the map in which a training keeps its progress between
+// rounds. The weights themselves are under fit.KeyWeights. A vote is how hospitals choose between two models that were evaluated on
+// different sets of hospitals. The texts are stored with every study, so they never change.
 const (
 	keyMean         = "mean"              // of the scaled columns
 	keySD           = "sd"                // of the scaled columns
@@ -24,7 +26,7 @@ const (
 	keyClasses      = "classes"           // training rows of each class; absent likewise
 	keyLossChange   = "loss change"       // in all rounds, and in the late ones
 	keyExpected     = "expected"          // a round, and the events that its weights expect in the training set
-	keyHidden       = "hidden"            // present if the noise hides the training patients
+	keyHidden       = "hidden"            // with differential privacy: present if the count of training patients is lost in the noise
 	keyUnresolved   = "unresolved"        // the columns whose variance the noise hides
 	keyLastSet      = "last set"          // hospitals in the latest sum of a private training
 	keyRisks        = "risks"             // the test set's mean risk, its share of events, and their noise; a single 0 if hidden
