@@ -52,8 +52,9 @@ func (q *Question) bounded() (dp.Mechanism, error) {
 	return b, err
 }
 
-// Hidden identifies one question's part of a noisy sum. The caller derives the noise's seed from it, so that a repeated question gets
-// the same noise again, and averaging over repetitions gains nothing.
+// Hidden describes one question's part of a noisy sum. A node adds up the lengths of the parts to size the round, and their costs to
+// charge the privacy budget. It draws the noise itself, for the whole sum. Question and Known serve only a deprecated function in
+// node/rounds/deprecated.go, which seeds the noise of each part with them.
 type Hidden struct {
 	Question string // its text and definitions, and not how a study calls it
 	Known    Known  // before this sum

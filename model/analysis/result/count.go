@@ -2,7 +2,8 @@ package result
 
 import "strconv"
 
-// Count is a number of patients. A suppressed count is Small or Withheld, which are negative.
+// Count is a number of patients. [Answer.Protected] replaces a count that readers must not see by one of the negative codes Small and
+// Withheld, so a test for a suppressed count is n < 0.
 type Count float64
 
 // MinCount is the smallest count that a protected answer shows.

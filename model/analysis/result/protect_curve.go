@@ -9,9 +9,9 @@ import (
 	"consilium/model/analysis/internal/num"
 )
 
-// How many patients had the event follows from how far a curve falls and how many were at risk. So readers get a curve whose
-// intervals are joined until they hold no small count. It is computed again from the joined counts, so readers cannot compute
-// any others.
+// Suppressing the small counts of a survival curve is not enough: the number of events follows from the height of a step and the number
+// at risk. So the intervals are merged until none has a small count, and the curve for readers is estimated again from the merged counts
+// alone.
 
 // withoutSmallSteps returns the answer with its curves estimated again from joined intervals, and with the medians of these curves.
 func (a Answer) withoutSmallSteps() Answer {

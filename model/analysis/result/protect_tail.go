@@ -8,10 +8,10 @@ import (
 	"consilium/model/analysis/internal/period"
 )
 
-// The last events of a curve are often few and far apart. Joined to the interval before them, they would make it span most of the
-// censorings, and nothing would be known of the curve within it. So they stay apart, as a tail. Readers get its numbers at risk, and
-// a limit of its events, but not which of its exits are events. If d events are followed by n patients at risk, the curve has fallen
-// by at most the factor n/(n+d), whenever they were.
+// This file protects the end of a survival curve, where events are few and far apart. Merging them into the preceding interval would
+// hide them, but that interval would then span most of the censorings, and the curve within it would be unknown. So the end is kept
+// apart, as a tail. Readers get its numbers at risk and an upper bound on its events, but not which exits are events. That suffices to
+// bound the curve: if d events leave n patients at risk, it has fallen by at most the factor n/(n+d), whenever they occurred.
 
 // tail is the end of a group's curve for readers.
 type tail struct {

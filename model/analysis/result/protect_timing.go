@@ -7,8 +7,9 @@ import (
 	"consilium/model/analysis/internal/period"
 )
 
-// A study's curve for readers is computed from joined intervals, too. Their timing comes from the finer table, and would give its
-// small counts away if it were exact. So each of its figures is rounded to a multiple of MinCount patients.
+// This file merges the fine intervals of a study's life table into those that readers see; protect_curve.go says why. A merged interval
+// keeps a [period.Timing], so that the curve can be interpolated within it. Exact figures there would reveal the small counts of the
+// fine intervals, so each is rounded to a multiple of MinCount patients.
 
 // joinedTable joins a group's intervals until each has no event or enough of them, and until no few patients are left after it.
 // Censorings that are too few are counted in a later interval. The last few events join the latest interval with events of their cause;
@@ -79,6 +80,7 @@ func joined(all, before []Period, first, last int) (Period, bool) {
 	return t, true
 }
 
+// isSmall reports whether a count is from 1 to MinCount−1. Unlike [Count.isSmall], it is false for 0.
 func isSmall(n float64) bool { return Count(n).protected() < 0 }
 
 // surviving returns the share of patients without any event at the end of a table.

@@ -34,8 +34,9 @@ type CauseTest struct {
 	Test
 }
 
-// Concordance is the share of comparable pairs in which the patient with the earlier event has the higher risk, with ties counting
-// half (Harrell and others 1982, Journal of the American Medical Association 247, 2543).
+// The concordance of a Cox model, Harrell's C, is computed from [Pairs]. It is the share of comparable pairs in which the patient with
+// the earlier event has the higher risk, with ties counting half (Harrell and others 1982, Journal of the American Medical Association
+// 247, 2543).
 
 // Pairs counts pairs of patients in one hospital, as R does.
 type Pairs struct {

@@ -2,7 +2,8 @@ package result
 
 import "encoding/json"
 
-// Clients read a list of points as a data frame, so bounds are two scalar fields. Both are left out where there are none.
+// boundFields is the JSON form of [Bounds]. The R and Python clients read a list of points as a data frame, so the bounds are two scalar
+// fields and no array. Both are left out where there are none.
 
 type boundFields struct {
 	Low  *Number `json:"bound.low,omitempty"`

@@ -22,7 +22,8 @@ import (
 	"consilium/model/table"
 )
 
-// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+// Sums of products are written float64(a*b) + c. The conversion stops the compiler from emitting a fused multiply-add, which only some
+// processors have and which rounds differently: all hospitals must compute the same bits.
 
 // splineModel wraps a question with splines, such as glm(died ~ ns(age, 3), binomial). It finds the knots and reads the question
 // again with them. Beside it, it fits the model without each spline and with a linear term instead, for likelihood ratio tests of

@@ -13,7 +13,8 @@ import (
 	"consilium/model/fitted"
 )
 
-// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+// Sums of products are written float64(a*b) + c. The conversion stops the compiler from emitting a fused multiply-add, which only some
+// processors have and which rounds differently: all hospitals must compute the same bits.
 
 // baselineHazard is the cumulative hazard of all patients, which is linear between its times. It gives the baseline hazard of
 // [Piecewise] its shape within each interval.

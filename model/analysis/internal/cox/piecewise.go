@@ -18,7 +18,8 @@ import (
 	"consilium/model/table"
 )
 
-// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+// Sums of products are written float64(a*b) + c. The conversion stops the compiler from emitting a fused multiply-add, which only some
+// processors have and which rounds differently: all hospitals must compute the same bits.
 
 // Piecewise is Cox's model with one baseline hazard for all hospitals: a Poisson regression of events on the time that patients
 // are at risk (Holford 1980, Biometrics 36, 299; Laird, Olivier 1981, Journal of the American Statistical Association 76, 231).

@@ -10,7 +10,8 @@ import (
 	"consilium/model/table"
 )
 
-// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+// Sums of products are written float64(a*b) + c. The conversion stops the compiler from emitting a fused multiply-add, which only some
+// processors have and which rounds differently: all hospitals must compute the same bits.
 
 // A linear regression with noise has to clip residuals, and clipping a skewed outcome biases the fit. So the bound is chosen from
 // a noisy histogram of the residuals, far enough in their tail that the bias is small beside the noise.

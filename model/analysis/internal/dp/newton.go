@@ -11,7 +11,8 @@ import (
 	"consilium/model/table"
 )
 
-// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+// Sums of products are written float64(a*b) + c. The conversion stops the compiler from emitting a fused multiply-add, which only some
+// processors have and which rounds differently: all hospitals must compute the same bits.
 
 // A logistic regression with noise takes Newton steps with small shares of the budget until it is near the optimum, and then one
 // with all that is left. Earlier sums that were taken near the optimum are averaged with the last, so their budget is not lost.

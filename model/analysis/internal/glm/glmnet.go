@@ -14,7 +14,8 @@ import (
 	"consilium/model/table"
 )
 
-// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+// Sums of products are written float64(a*b) + c. The conversion stops the compiler from emitting a fused multiply-add, which only some
+// processors have and which rounds differently: all hospitals must compute the same bits.
 
 // ridge is a regression whose coefficients are drawn towards 0. Half of λ times their squares, for columns with standard
 // deviation 1, is added to the mean loss of a patient (Hoerl, Kennard 1970, Technometrics 12, 55; Friedman, Hastie, Tibshirani

@@ -14,7 +14,8 @@ import (
 	"consilium/model/table"
 )
 
-// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+// Sums of products are written float64(a*b) + c. The conversion stops the compiler from emitting a fused multiply-add, which only some
+// processors have and which rounds differently: all hospitals must compute the same bits.
 
 // linearMixed is linear regression with random intercepts, which the patients of a physician, or of a hospital, share. It is
 // fitted by restricted maximum likelihood (Patterson, Thompson 1971, Biometrika 58, 545). Let τ be the ratio of the intercepts'

@@ -13,7 +13,8 @@ import (
 	"consilium/model/table"
 )
 
-// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+// Sums of products are written float64(a*b) + c. The conversion stops the compiler from emitting a fused multiply-add, which only some
+// processors have and which rounds differently: all hospitals must compute the same bits.
 
 // negativeBinomial is a regression of counts that vary more than Poisson's: with the mean μ their variance is μ + μ²/θ
 // (Venables, Ripley 2002, Modern Applied Statistics with S, 7.4). The search finds log θ, an intercept and the columns' weights

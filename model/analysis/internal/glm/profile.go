@@ -12,7 +12,8 @@ import (
 	"consilium/model/table"
 )
 
-// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+// Sums of products are written float64(a*b) + c. The conversion stops the compiler from emitting a fused multiply-add, which only some
+// processors have and which rounds differently: all hospitals must compute the same bits.
 
 // profile runs constrained Newton searches on one likelihood side by side: for the optimum, for the optimum with a linear
 // combination of the weights fixed at 0, and for the 95 % profile likelihood limits of such a combination (Venzon, Moolgavkar 1988,

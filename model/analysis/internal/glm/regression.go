@@ -17,7 +17,8 @@ import (
 	"consilium/model/table"
 )
 
-// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+// Sums of products are written float64(a*b) + c. The conversion stops the compiler from emitting a fused multiply-add, which only some
+// processors have and which rounds differently: all hospitals must compute the same bits.
 
 // Regression finds the coefficients of a generalised linear model by maximum likelihood from sums over the patients of all
 // hospitals. Each hospital adds its loss and derivatives at the shared weights, and all take Newton's step, which is

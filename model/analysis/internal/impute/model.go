@@ -11,7 +11,8 @@ import (
 	"consilium/model/cholesky"
 )
 
-// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+// Sums of products are written float64(a*b) + c. The conversion stops the compiler from emitting a fused multiply-add, which only some
+// processors have and which rounds differently: all hospitals must compute the same bits.
 
 // ImputationModel is the conditional model of one covariate given the main effects of all others: linear for a number, and
 // multinomial logistic for a category.

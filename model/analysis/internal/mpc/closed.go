@@ -14,7 +14,8 @@ import (
 	"consilium/model/table"
 )
 
-// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+// Sums of products are written float64(a*b) + c. The conversion stops the compiler from emitting a fused multiply-add, which only some
+// processors have and which rounds differently: all hospitals must compute the same bits.
 
 // ClosedFit is a regression of which only the final result is revealed. Hospitals secret-share their rows, or for a linear model
 // their cross-products, and all iterations run on the shares. Before that, only hospitals and patients are counted.

@@ -16,7 +16,8 @@ import (
 	"consilium/model/table"
 )
 
-// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+// Sums of products are written float64(a*b) + c. The conversion stops the compiler from emitting a fused multiply-add, which only some
+// processors have and which rounds differently: all hospitals must compute the same bits.
 
 // StepwiseFit is a regression whose gradient and Hessian stay secret. Hospitals secret-share them, the Newton step is solved on the
 // shares, and only the step is revealed. Before that, sums of rounded means and variances standardise the columns.

@@ -10,7 +10,8 @@ import (
 	"consilium/model/analysis/result"
 )
 
-// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+// Sums of products are written float64(a*b) + c. The conversion stops the compiler from emitting a fused multiply-add, which only some
+// processors have and which rounds differently: all hospitals must compute the same bits.
 
 // Convergence is judged from the gradients, which are revealed anyway, and so without a sum of the training loss. Unlike that loss,
 // they also stay comparable when a hospital drops out.

@@ -171,7 +171,7 @@ func (n Network) recordEvaluation(state engine.State, sums []float64, set []int)
 	return n.judge(state, search, candidate, curve.Tally{})
 }
 
-// search returns the state of early stopping. If none is stored, it is rebuilt from the learning curve.
+// search returns the state of early stopping. The learning curve is needed only to convert one that release 0.3.0 stored.
 func (n Network) search(state engine.State) curve.Search {
 	return n.Rule.Resume(state[keySearch], func() []curve.Point { return n.points(state) })
 }

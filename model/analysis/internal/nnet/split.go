@@ -55,6 +55,7 @@ func (n Network) drawStratified(rows *table.Table, patients [][]int) []bool {
 	return first.Drawn(n.Test, n.seed)
 }
 
+// trainingSet and testSet are the two halves of Split, in the form that [engine.Step.Over] takes.
 func (n Network) trainingSet(rows *table.Table) *table.Table {
 	train, _ := n.Split(rows)
 	return train

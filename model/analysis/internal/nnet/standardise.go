@@ -12,7 +12,8 @@ import (
 	"consilium/model/table"
 )
 
-// A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
+// Sums of products are written float64(a*b) + c. The conversion stops the compiler from emitting a fused multiply-add, which only some
+// processors have and which rounds differently: all hospitals must compute the same bits.
 
 // Columns are standardised in two sums. The first finds rough scales, because a declared range can be a million times as wide as the
 // values, and the second the means and standard deviations of the scaled columns.

@@ -26,6 +26,7 @@ const (
 	phaseDone
 )
 
+// phase infers the progress of the training from the keys that the state has so far. The order of the cases is that of the phases.
 func (n Network) phase(state engine.State) trainingPhase {
 	switch {
 	case n.IsPrivate:
@@ -110,8 +111,9 @@ func (n Network) expectedEventsStep(state engine.State) engine.Step {
 	}
 }
 
-// maxWeight is beyond what columns of unit spread lead to. A training that gets there would go on until a hospital's part could not
-// be encoded, and all questions would wait for it.
+// maxWeight is the size of a weight at which a training counts as diverged. Standardised columns never need so large a weight. Without
+// this stop the weights would grow until a hospital's gradient overflowed the fixed-point encoding, and the round, which all questions
+// of the study share, could not finish.
 const maxWeight = 100
 
 func hasDiverged(state engine.State) bool {

@@ -12,6 +12,10 @@ import (
 	"consilium/model/table"
 )
 
+// Early stopping compares the test metric of two rounds. If different hospitals took part in them, the two values are of different
+// patients and cannot be compared. Each hospital then evaluates both models on its own test patients and votes for the better one, in a
+// secure sum of its own. Package internal/base/curve has the rule and the ballots.
+
 // WithHospitals returns the state to which the sum of these hospitals is applied, so that its evaluation is known by its set. With nil
 // the set is unknown, and no vote is held. A vote itself keeps the set of the evaluation that it follows.
 func (n Network) WithHospitals(state engine.State, hospitals []int) engine.State {

@@ -2,9 +2,9 @@ package num
 
 import "math"
 
-// Brent finds where f is 0 between two points at which its signs differ (Brent 1973, Algorithms for Minimization without
-// Derivatives, 4). It takes the steps of R's uniroot and stops where that does. R's answers have an error of up to 10⁻⁴, and a
-// reader who compares sees the same digits.
+// Brent finds a root of f between two points at which its signs differ (Brent 1973, Algorithms for Minimization without Derivatives, 4).
+// It takes the same steps as R's uniroot, with the same loose tolerance of about 10⁻⁴, on purpose: a user who compares an answer with
+// R's then sees the same digits.
 func Brent(f func(float64) float64, from, to float64) float64 {
 	const epsilon = 0x1p-52
 	tolerance := math.Pow(epsilon, 0.25)

@@ -4,13 +4,14 @@ package period
 
 import "math"
 
-// Timing is what a study knows of the times of one group's exits within an interval. It is zero in exact and in noisy tables.
+// Timing is what a study knows of the times of one group's exits within an interval. An exit is an event or a censoring. Package
+// survival fills it in, and package result uses it to interpolate and bound the curve. It is zero in exact and in noisy tables.
 type Timing struct {
 	Step      float64 // times are its multiples
 	From      float64 // the exits are after this time
 	Mean      float64 // the estimated mean position of the events, from 0 at From to 1 at the end
 	MeanError float64 // its standard error
-	Uneven    bool    // exits are heaped, so that their order is not random
+	Uneven    bool    // exits cluster at some times, such as visits, so their order is not random
 	Early     float64 // at most so many patients are censored before an event
 	Last      float64 // at least so many are at risk at the end
 	Late      float64 // at most so many are counted at the end, but exit later
@@ -33,7 +34,8 @@ func (t Timing) rate() float64 {
 	return 2 * x * (3 - x*x) / (1 - x*x)
 }
 
-// Share returns the share of the events up to a position.
+// Share returns the share of the interval's events up to a position from 0 to 1. It is the distribution function of that truncated
+// exponential distribution, which is uniform if Mean is ½.
 func (t Timing) Share(position float64) float64 {
 	if rate := t.rate(); rate != 0 {
 		return math.Expm1(rate*position) / math.Expm1(rate)

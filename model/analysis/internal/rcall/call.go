@@ -9,7 +9,8 @@ import (
 	"consilium/model/table"
 )
 
-// Call is a question's text in its context.
+// Call is what the reader of a kind of question works with: the parsed call, such as glm(died ~ age, binomial), with the study's
+// dictionary and settings. Its methods resolve the call's terms to variables, and their errors point at a column of the text.
 type Call struct {
 	formula.Expr
 	Context

@@ -12,6 +12,9 @@ import (
 	"consilium/model/table"
 )
 
+// This file derives categories: R's factor, relevel and cut, and the combinations of several categories. Each result is a [Derivation],
+// which a hospital evaluates on its own rows.
+
 // maxFactorLevels bounds the values of a number that becomes a category.
 const maxFactorLevels = 101
 
@@ -128,6 +131,7 @@ func levelIndex(v *table.Variable, levels []string, e formula.Expr) int {
 	return slices.Index(v.Codes, text)
 }
 
+// setLabels renames the levels of v if the call has the argument labels.
 func setLabels(v *table.Variable, args map[string]formula.Expr) error {
 	given, ok := args["labels"]
 	if !ok {
@@ -292,6 +296,7 @@ type intervals struct {
 	outer  bool // the outermost break on the open side belongs to its interval, too
 }
 
+// closed reports whether interval i includes its left and its right end.
 func (b intervals) closed(i int) (left, right bool) {
 	return !b.right || b.outer && i == 0, b.right || b.outer && i == len(b.breaks)-2
 }
@@ -343,6 +348,7 @@ func (b intervals) conditions(x formula.Expr, within [2]float64) (list []formula
 	return list
 }
 
+// labels names the intervals as R does, such as "(50,70]".
 func (b intervals) labels() (labels []string) {
 	text := func(x float64) string { return strings.TrimPrefix(strconv.FormatFloat(x, 'g', -1, 64), "+") }
 	for i, high := range b.breaks[1:] {

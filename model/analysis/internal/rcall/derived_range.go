@@ -117,6 +117,7 @@ func (x extent) apply(function formula.Expr) extent {
 	return extentOf(step, ends.Values...)
 }
 
+// combine returns the range of a binary operation on x and y.
 func (x extent) combine(operator string, y extent) extent {
 	switch operator {
 	case "+":

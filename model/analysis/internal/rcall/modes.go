@@ -9,6 +9,9 @@ import (
 	"consilium/model/formula"
 )
 
+// Not every question can be answered under every kind of protection. Each [Kind] therefore lists the modes that it supports, and for
+// each mode the options. [Kinds.CheckMode] finds the options in a question's text and refuses any combination that is not listed.
+
 // Modes are the ways in which hospitals compute an answer. Their names are the keys of [Kind.Modes].
 const (
 	ModeSums         = "sums"          // secure aggregation reveals each sum
@@ -100,6 +103,7 @@ func (all Kinds) CheckMode(e formula.Expr, mode string) error {
 	return nil
 }
 
+// check is CheckMode for one call, without the questions inside it.
 func (all Kinds) check(k Kind, e formula.Expr, mode string) error {
 	allowed, stated := k.Modes[mode]
 	if !stated {
@@ -209,6 +213,7 @@ func optionNames(e formula.Expr) (names []string) {
 	return names
 }
 
+// argumentOption returns the option that name = value stands for. R's defaults, robust = FALSE and conf.type = "log", are no options.
 func argumentOption(name string, value formula.Expr) []string {
 	switch {
 	case name == "weights" && value.Kind == formula.Call && value.Text == "ps":

@@ -44,7 +44,8 @@ var aliases = map[string]string{
 	"survdiff": "survfit", "kruskal.test": "table1", "oneway.test": "table1", "chisq.test": "table", "fisher.test": "table",
 }
 
-// neutralArguments change no estimate, either with any value or with one of those listed. The keys are a name, or function/name.
+// neutralArguments are arguments of R that change no estimate, and are dropped so that a call can be pasted from a script. A key is the
+// argument's name, or function/name. Its list has the values that are accepted; nil accepts any.
 var neutralArguments = map[string][]string{
 	"na.action": {"na.omit", "na.exclude"},
 	"x":         logicals, "y": logicals, "model": logicals, "trace": logicals, "Hess": logicals,
@@ -85,6 +86,7 @@ func Argument(name string, value formula.Expr) formula.Expr {
 	return Operator("=", formula.Expr{Kind: formula.Name, Text: name, At: value.At}, value)
 }
 
+// fail records an error at e, unless there is an earlier one.
 func (r *rewriter) fail(e formula.Expr, format string, args ...any) {
 	r.err = cmp.Or(r.err, e.Errorf(format, args...))
 }

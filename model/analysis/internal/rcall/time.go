@@ -6,9 +6,15 @@ import (
 	"consilium/model/formula"
 )
 
-// IsPlainTime reports whether a question has no way to move a patient whom it describes away from all others on an axis of time. That
-// needs a recorded time, and patients who are chosen by that time alone or regardless of it. With subset = hiv & (age < 29 | age > 70),
-// a count of exits before the age of 70 says whether the one patient of 28 has HIV, and so does one below the limit of pmin(age, 29).
+// IsPlainTime reports whether it is safe to reveal exact counts of exits along this time. If not, package survival searches for its
+// intervals with coarse counts.
+//
+// The danger is a question that places one known patient far from all others on the time axis. Suppose the time is age, and one patient
+// is known to be 28. With subset = hiv & (age < 29 | age > 70), the number of exits before 70 is 1 if that patient has HIV and 0
+// otherwise. The time pmin(age, 29) with subset = hiv isolates the patient in the same way.
+//
+// So a time is plain if it is a recorded one (see recordedTime), and if the question does not both cut or select by that time and select
+// by another column.
 func (c Call) IsPlainTime(time formula.Expr) bool {
 	recorded, ok := c.recordedTime(time)
 	if !ok {
@@ -41,6 +47,7 @@ func (c Call) choosesBy(isColumn func(name string) bool) bool {
 	return c.expanded(c.Expr).Find(func(e formula.Expr) bool { return canBeUndefined(e) && c.reads(e, isColumn) }) != nil
 }
 
+// reads reports whether an expression depends on such a column, directly or through a computed variable.
 func (c Call) reads(e formula.Expr, isColumn func(name string) bool) bool {
 	return slices.ContainsFunc(c.expanded(e).Names(), isColumn)
 }

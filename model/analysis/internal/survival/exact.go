@@ -68,10 +68,12 @@ const (
 	maxKeptCells    = 500
 )
 
+// hasManyCells reports whether the combinations have to be counted first.
 func (s Curves) hasManyCells() bool {
 	return s.Exact && s.kept == nil && s.Groups() > engine.MaxColumns
 }
 
+// cellStep counts the patients in each combination of groups and strata.
 func (s Curves) cellStep() engine.Step {
 	return engine.StoreCounts(keyCells, s.Groups(), func(rows *table.Table) []float64 {
 		counts := make([]float64, s.Groups())

@@ -2,11 +2,11 @@ package survival
 
 import "consilium/model/analysis/internal/num"
 
-// Gray's test compares groups in the cumulative incidence of a cause, where other causes can come first (Gray 1988,
-// Annals of Statistics 16, 1141). At risk are patients without an event. Those with another event stay at risk as long as they
-// would still be observed. It is a log-rank test on these, and adds up over strata.
+// Gray's test compares the cumulative incidence of one cause between groups, under competing risks (Gray 1988, Annals of Statistics 16,
+// 1141). It is a log-rank test on the subdistribution risk set, in which a patient with a competing event stays at risk for as long as
+// the patient would have remained uncensored. Scores and covariances add up over strata, and so over hospitals.
 
-// gray returns the sums of a cause, from a life table by group.
+// gray returns the score of Gray's test for one cause and its covariance, from a life table by group.
 func gray(moments []TimePoint, groups, cause int) logRankSums {
 	v := newGrayVariance(groups)
 	sums, incidence := newLogRank(groups), 0.                          // of the cause in all groups, if they do not differ
@@ -116,6 +116,7 @@ func (v *grayVariance) pass(m TimePoint, cause int, surviving []float64, happene
 	}
 }
 
+// add accumulates the influence of the events in group k at the current time. moves gives their immediate effect on each group's score.
 func (v *grayVariance) add(k int, stays, variance float64, moves func(group int) float64) {
 	v.own[k] += stays * stays * variance
 	for i := range v.groups {

@@ -6,8 +6,9 @@ import (
 	"consilium/model/cholesky"
 )
 
-// logRankSums are a group's events less those expected if groups did not differ, with their covariances. They leave out the
-// first group, which follows from the others (Mantel 1966, Cancer Chemotherapy Reports 50, 163). Over strata they add up.
+// logRankSums are the score of the log-rank test, observed minus expected events in each group, and its covariance (Mantel 1966, Cancer
+// Chemotherapy Reports 50, 163). The first group is left out, since the scores add up to 0. Both add up over strata, so the secure sum
+// of the hospitals' values gives the test stratified by hospital.
 type logRankSums struct {
 	difference []float64
 	covariance []float64 // upper triangle
@@ -17,6 +18,7 @@ func newLogRank(groups int) logRankSums {
 	return logRankSums{make([]float64, groups-1), make([]float64, cholesky.TriangleLength(groups-1))}
 }
 
+// logRankOf is the inverse of values.
 func logRankOf(values []float64, groups int) logRankSums {
 	return logRankSums{values[1:groups], values[groups:]}
 }
@@ -28,6 +30,7 @@ func (l logRankSums) values() []float64 {
 	return append(append([]float64{0}, l.difference...), l.covariance...)
 }
 
+// logRank computes the sums from a life table by group.
 func logRank(moments []TimePoint, groups int) logRankSums {
 	l := newLogRank(groups)
 	for _, m := range moments {
