@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Only hub has an address. a, b and c stand behind routers of their own that masquerade: they connect directly, and finish a training
-# after hub was killed. Then c's router picks a random port for each destination, which cannot be punched: c trains through hub.
+# Only hub has an address. a, b and c stand behind routers of their own that masquerade: they connect directly, go on training
+# when hub is killed, and finish another training without it. Then c's router picks a random port for each destination, which cannot be
+# punched: c trains through hub.
 . "$(dirname "$0")/../lib.sh"
 isolate
 unset HTTPS_PROXY https_proxy
@@ -33,26 +34,35 @@ hospitals() {
 }
 route() { "$HN" status --home "$1" 2>/dev/null | grep -q "^  $2  *$3"; } # FROM TO CONNECTION
 all_direct() { route a b direct && route a c direct && route b a direct && route b c direct && route c a direct && route c b direct; }
-past() { [ "$("$HN" status --home a --json | grep -o '"round":[0-9]*' | cut -d: -f2)" -ge "$1" ]; }
+round() { "$HN" status --home a --json | grep -o '"round":[0-9]*' | cut -d: -f2; }
+past() { [ "$(round)" -ge "$1" ] 2>/dev/null; }
+losses() { cat a.log b.log c.log | grep -c '"[abc] is not connected'; }
+
+short_study() { # NAME LINE HOSPITAL...: a proposes it, and these approve it
+  printf 'name = "%s"\ntask = "synthetic"\nrounds = 20\ntick = "50ms"\n%s\n' "$1" "$2" >"$1.toml"
+  "$HN" study propose "$1.toml" --home a >/dev/null 2>&1 || exit 1
+  for n in "${@:3}"; do within 30 approves $n "$1" || exit 1; done
+}
 
 hospitals
 expect "a, b and c connect directly" yes "$(yes_no within 30 all_direct)"
 [ -z "$FAILED" ] || exit 1
-study one 80 a b c hub 2>/dev/null
-within 30 past 3
+study endless 100000 a b c hub 2>/dev/null
+within 30 past 3 || exit 1
+before=$(losses) # a slow start is logged in the same words
 stop hub
-expect "the training has not ended yet" no "$(yes_no holds a one)"
+expect "the training goes on" yes "$(yes_no within 30 past $(($(round) + 20)))"
+"$HN" study stop endless --home a >/dev/null 2>&1 || exit 1
+short_study one 'needs = 3' b c
 results one a b c
 expect "they are still connected directly" yes "$(yes_no all_direct)"
-expect "only hub is reported lost" 0 "$(cat a.log b.log c.log | grep -c '"[abc] is not connected')"
+expect "only hub is reported lost" "$before" "$(losses)"
 stop a b c
 
 masquerade c fully-random
 hospitals
 expect "a and b connect directly" yes "$(yes_no within 30 route a b direct)"
 expect "c is relayed" yes "$(yes_no within 30 route c a 'relayed by hub')"
-printf 'name = "two"\ntask = "synthetic"\nrounds = 20\ntick = "50ms"\nsmallest_set = 4\n' >two.toml # no sum without c
-"$HN" study propose two.toml --home a >/dev/null 2>&1 || exit 1
-for n in b c hub; do within 30 approves $n two || exit 1; done
+short_study two 'smallest_set = 4' b c hub # no sum without c
 results two a b c hub
 expect "c is still relayed" yes "$(yes_no route c b 'relayed by hub')"
