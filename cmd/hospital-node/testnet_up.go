@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/internal/base/words"
+	"consilium/node/service"
 	"consilium/testnet"
 )
 
@@ -188,10 +190,15 @@ func printUp(a *app, f *testnet.Playground, r *upReport, links []string) {
 	a.printf("  hospital-node testnet strike %s:%s%s\n  hospital-node testnet heal %[2]s%[3]s\n\n", fault, last[1].Name, dir)
 }
 
+// faultStates turn the kinds of fault that are verbs into states.
+var faultStates = map[string]string{
+	"kill": "killed", "pause": "paused", "disconnect": "disconnected", "partition": "partitioned", "duplicate": "duplicating",
+}
+
 func printHospitalStates(a *app, all []testnet.Standing) {
 	lines := [][]string{{"hospital", "is", "home", "log"}}
 	for _, h := range all {
-		lines = append(lines, []string{h.Name, h.State, h.Home, h.Log})
+		lines = append(lines, []string{h.Name, cmp.Or(faultStates[h.State], h.State), h.Home, h.Log})
 	}
 	a.printf("%s", aligned(lines))
 }
@@ -268,11 +275,34 @@ func newTestnetStatus(a *app) *cobra.Command {
 		Args:  noArgs,
 		RunE: a.reports(func(cmd *cobra.Command, _ []string) (any, error) {
 			// An empty action changes nothing, and only asks for the hospitals' states.
-			return controlTestnet(cmd.Context(), a, dir, "", "", "")
+			r, err := controlTestnet(cmd.Context(), a, dir, "", "", "")
+			if err == nil {
+				printPausedStudies(cmd.Context(), a, r.Hospitals)
+			}
+			return r, err
 		}),
 	}
 	dirFlag(cmd, &dir)
 	return cmd
+}
+
+// printPausedStudies names the studies that lack hospitals, as the first node without a fault sees them.
+func printPausedStudies(ctx context.Context, a *app, all []testnet.Standing) {
+	for _, h := range all {
+		if h.State != "running" {
+			continue
+		}
+		studies, err := service.NewClient(h.Home).List(ctx)
+		if err != nil { // it is starting or stopping
+			continue
+		}
+		for _, s := range studies {
+			if s.Paused != nil {
+				a.printf("\n%s: %s\n", s.Name, s.Now)
+			}
+		}
+		return
+	}
 }
 
 func newTestnetLogs(a *app) *cobra.Command {

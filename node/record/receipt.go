@@ -109,7 +109,7 @@ func (c *course) text(confirmed map[string]int) string {
 		case a.Follows:
 			fmt.Fprintf(&b, " Its part ended on %s%s.", day(a.Time), prefixed(": ", a.Reason))
 		default:
-			fmt.Fprintf(&b, " %s rejected it on %s%s.", orSomebody(a.Person), day(a.Time), quoted(": ", a.Reason))
+			fmt.Fprintf(&b, " %s rejected it on %s%s", orSomebody(a.Person), day(a.Time), endWithQuote(a.Reason))
 		}
 	}
 

@@ -15,12 +15,12 @@ func (e Event) Sentence() string {
 	case Stopped:
 		return fmt.Sprintf("The program stopped%s.", prefixed(": ", e.Reason))
 	case Asked:
-		return fmt.Sprintf("%s proposed %s%s.%s", e.who(), e.Study, quoted(": ", e.Purpose), e.reveals(" It shows %s to all hospitals."))
+		return fmt.Sprintf("%s proposed %s%s%s", e.who(), e.Study, endWithQuote(e.Purpose), e.reveals(" It shows %s to all hospitals."))
 	case Answered:
 		return e.answered()
 	case Lifted:
 		return fmt.Sprintf("%s switched off the rule%s for "+
-			"%s%s.", orSomebody(e.Person), quoted(" ", e.What), e.Study, quoted(": ", e.Reason))
+			"%s%s", orSomebody(e.Person), quoted(" ", e.What), e.Study, endWithQuote(e.Reason))
 	case Began:
 		if e.Rows == 0 {
 			return fmt.Sprintf("%s started without patients of this hospital.", e.Study)
@@ -66,9 +66,9 @@ func (e Event) answered() string {
 	case e.Follows:
 		return fmt.Sprintf("%s did not take part in %s%s.", e.who(), e.Study, prefixed(": ", e.Reason))
 	case e.Answer == "yes":
-		return fmt.Sprintf("%s approved %s%s%s.", e.who(), e.Study, e.reveals(", and that all hospitals see %s"), quoted(": ", e.Reason))
+		return fmt.Sprintf("%s approved %s%s%s", e.who(), e.Study, e.reveals(", and that all hospitals see %s"), endWithQuote(e.Reason))
 	}
-	return fmt.Sprintf("%s rejected %s%s.", e.who(), e.Study, quoted(": ", e.Reason))
+	return fmt.Sprintf("%s rejected %s%s", e.who(), e.Study, endWithQuote(e.Reason))
 }
 
 // reveals inserts the totals that a study shows into a text. It returns "" if there are none.
@@ -147,6 +147,14 @@ func quoted(before, text string) string {
 		return ""
 	}
 	return before + "“" + text + "”"
+}
+
+// endWithQuote ends a sentence with a person's words, if there are any. It adds a full stop unless they end a sentence themselves.
+func endWithQuote(text string) string {
+	if strings.TrimRight(text, ".?!") != text {
+		return quoted(": ", text)
+	}
+	return quoted(": ", text) + "."
 }
 
 func day(t time.Time) string   { return t.UTC().Format("2 January 2006") }

@@ -45,7 +45,7 @@ func TestSentences(t *testing.T) {
 	want := []string{
 		"The program started, version 0.5.",
 		"Chur proposed another.",
-		"L. Keller (Bern) proposed los-pilot: “Who stays long?”.",
+		"L. Keller (Bern) proposed los-pilot: “Who stays long?”",
 		"P. Roth (Aachen) approved los-pilot.",
 		"Anna Weber (Dresden) approved los-pilot.",
 		"los-pilot started with 1,338 of 1,600 patients and 9 items.",

@@ -84,13 +84,13 @@ func (n *Node) apply(o protocol.Outcome) (position, error) {
 			FalseUpdate: true,
 		}
 	case o.Unopened != "" && n.step.isOptional():
-		n.hospital.Logger.Warn("the round has no sum, and its metrics stay empty", "round", n.round, "why", o.Unopened)
+		n.hospital.Logger.Info("the round has no sum, and its metrics stay empty", "round", n.round, "why", o.Unopened)
 		n.applied = n.applySum(nil, nil)
 	case len(o.Idle) > 0 && n.triesAtFloor() >= maxIdleRounds: // a failure at a raised minimum does not count: see noise_surplus.go
 		why := "three rounds in a row have no sum: too many hospitals have no update (%s). Each has the reason in its own log"
 		return position{}, &node.AbortedError{Round: n.round, Why: fmt.Sprintf(why, strings.Join(n.hospital.Roster.Names(o.Idle), ", "))}
 	case o.Unopened != "":
-		n.hospital.Logger.Warn("the round has no sum, and the next one repeats its step", "round", n.round, "why", o.Unopened)
+		n.hospital.Logger.Info("the round has no sum, and the next one repeats its step", "round", n.round, "why", o.Unopened)
 		return n.position.again(), nil
 	}
 

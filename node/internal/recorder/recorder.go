@@ -136,6 +136,14 @@ var whatIsSummed = map[string]string{
 	model.StepEvaluate:    "how good the model is",
 }
 
+// describeSum says what a round has summed. The sums that evaluate a network of a study with questions are named as its training is.
+func describeSum(done *rounds.RoundReport, asks bool) string {
+	if asks && done.Step == model.StepTrain && done.Trains == 0 {
+		return whatIsSummed[model.StepEvaluate]
+	}
+	return whatIsSummed[done.Step]
+}
+
 // Round records an aggregate: its hospitals, its subject, and the bytes that went to each hospital.
 func (r *Recorder) Round(done *rounds.RoundReport) error {
 	if r == nil {
@@ -145,7 +153,7 @@ func (r *Recorder) Round(done *rounds.RoundReport) error {
 	e := r.event
 	e.Kind, e.Round, e.Reason = record.Round, &done.Round, done.Unopened
 	r.include(&e, done.Included)
-	e.What, e.Values = whatIsSummed[done.Step], len(done.Sum)
+	e.What, e.Values = describeSum(done, r.study.Asks()), len(done.Sum)
 	if r.study.Asks() {
 		e.Values /= 2 // two integers for each
 	}
