@@ -24,6 +24,11 @@ type Statistics struct {
 	Mean   float64   `json:"mean"`
 	SD     float64   `json:"sd"`               // with the divisor n − 1
 	Counts []float64 `json:"counts,omitempty"` // of a category's levels, in place of Mean and SD
+
+	// With differential privacy, SE is the standard error that the noise gives Mean, or each of Counts. IsRough says that the noise is
+	// large beside a count, the standard deviation or the variance.
+	SE      float64 `json:"se,omitempty"`
+	IsRough bool    `json:"rough,omitempty"`
 }
 
 // NewPooling refuses a name that is neither a number nor a category of the dictionary.

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"consilium/internal/base/words"
 	"consilium/model"
 	"consilium/model/analysis"
 	"consilium/model/privacy"
@@ -153,9 +154,9 @@ func (p *Plan) poolingBlock(s state) block {
 			if set != nil && !slices.Contains(set, float64(t.party())) {
 				return nil
 			}
-			words, err := analysis.Encode(questions.Add(known, t.trainingRows))
+			encoded, err := analysis.Encode(questions.Add(known, t.trainingRows))
 			v[t.party()-1] = 1
-			copy(v[p.Parties:], words)
+			copy(v[p.Parties:], encoded)
 			return err
 		},
 		apply: func(next state, sum protocol.Vector) error {
@@ -242,4 +243,32 @@ func (p *Plan) noisyPoolingBlock() block {
 			return next.setPooled(p.pooling.NoisyStatistics(scale, sum, hospitals))
 		},
 	}
+}
+
+// maxRoughListed limits the variables whose noise a warning spells out.
+const maxRoughListed = 6
+
+// describeRoughPooled warns of the statistics that the noise has made rough, also of those that came with the initial model.
+func (p *Plan) describeRoughPooled(s state) []string {
+	all := decodePreprocessing(s.section(sectionPreprocessing)).Pooled
+	rough := slices.DeleteFunc(slices.Clone(p.Pooled), func(name string) bool { return !all[name].IsRough })
+	if len(rough) == 0 {
+		return nil
+	}
+
+	sentences := []string{fmt.Sprintf("Noise has made the figures of consilium.pooled rough for %s.", words.Count(len(rough), "variable"))}
+	for _, name := range rough[:min(len(rough), maxRoughListed)] {
+		found := all[name]
+		if found.Counts != nil {
+			sentences = append(sentences, fmt.Sprintf("The rarest level of %s has a count of %.0f (standard error %.0f).", name,
+				slices.Min(found.Counts), found.SE))
+			continue
+		}
+
+		decimals := max(0, 1-int(math.Floor(math.Log10(found.SE)))) // for two digits of the standard error
+		sentences = append(sentences, fmt.Sprintf("The mean of %s is %.*f (standard error %.*f).", name, decimals, found.Mean,
+			decimals, found.SE))
+	}
+	return append(sentences, "A rough standard deviation can be many times too large.",
+		"Narrow the ranges in the dictionary, or write published figures into the program.")
 }

@@ -249,6 +249,60 @@ func TestPooledStatisticsShareTheNoisyCount(t *testing.T) {
 	}
 }
 
+// noisyPooled returns the state after the noisy sum of four hospitals.
+func noisyPooled(t *testing.T, plan *Plan, tables []*table.Table, seed byte) []byte {
+	plan.Pooled = pooledVariables
+	plan.NameClasses(tables[0].Dictionary)
+	var all protocol.Vector
+	for i, rows := range tables {
+		train := rows.Select(func(row int) bool { return !isTestRow(row) })
+		all = addWithNoise(t, plan, all, noisyPoolingWords(t, plan, i+1, train), [32]byte{byte(i), seed})
+	}
+
+	state, err := plan.Apply(plan.initialState(nil), all)
+	require.NoError(t, err)
+	return state
+}
+
+func TestRoughPooledStatisticsDrawAWarning(t *testing.T) {
+	for _, c := range []struct {
+		size   int
+		deaths float64
+		rough  []string
+	}{
+		{3000, 0.3, []string{"marker"}}, // whose range is far too wide
+		{3000, 0.001, []string{"marker", "died"}},
+		{60, 0.3, pooledVariables},
+	} {
+		plan := privatePlan(t, nil)
+		s, err := plan.decodeState(noisyPooled(t, plan, pooledTables(t, 1, c.deaths, c.size, c.size, c.size, c.size), 0))
+		require.NoError(t, err)
+
+		warnings := strings.Join(plan.warningsAt(s), " ")
+		for _, name := range pooledVariables {
+			if strings.Contains(warnings, " of "+name+" ") != slices.Contains(c.rough, name) || !strings.Contains(warnings, "(standard error ") {
+				t.Errorf("%+v, %s: %s", c, name, warnings)
+			}
+		}
+	}
+}
+
+func TestPooledStandardErrorsAreCalibrated(t *testing.T) {
+	const seeds = 200
+	plan, tables := privatePlan(t, nil), pooledTables(t, 1, 0.3, 300, 300, 300, 300)
+	age, died := plainStatistics(tables, "age"), plainStatistics(tables, "died")
+
+	var ofMean, ofCount float64 // mean squares of the errors, in standard errors
+	for seed := range byte(seeds) {
+		got := pooledIn(t, plan, noisyPooled(t, plan, tables, seed))
+		ofMean += math.Pow((got["age"].Mean-age.Mean)/got["age"].SE, 2) / seeds
+		ofCount += math.Pow((got["died"].Counts[0]-died.Counts[0])/got["died"].SE, 2) / seeds
+	}
+	if !(math.Abs(ofMean-1) < 0.3 && math.Abs(ofCount-1) < 0.3) { // three standard deviations of such a mean square
+		t.Errorf("the mean squares are %.2f for a mean and %.2f for a count, want 1", ofMean, ofCount)
+	}
+}
+
 // The noise is calibrated to the sensitivity, which a patient with many rows at the ends of all ranges must not exceed.
 func TestOnePatientMovesPooledStatisticsWithinTheSensitivity(t *testing.T) {
 	rows := tableOf(t, pooledDictionary, "marker,age,died\n0,50,no\n3,20,yes\n"+strings.Repeat("1000000,0,yes\n", 40))

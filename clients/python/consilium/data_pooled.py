@@ -1,6 +1,6 @@
 """consilium.pooled: statistics over the training patients of all hospitals, in place of those of one hospital's rows."""
 import dataclasses, math, os
-from typing import Union
+from typing import Any, Union
 
 from . import model_file
 
@@ -12,11 +12,16 @@ class Statistics:
     """A variable, over the training rows that have a value.
 
     count is the number of these rows. A number has its mean, and its standard deviation sd with the divisor n − 1. A category has
-    counts instead, one for each level, in the order in which consilium.patients numbers them."""
+    counts instead, one for each level, in the order in which consilium.patients numbers them.
+
+    With differential privacy, se is the standard error that the noise gives the mean, or each of the counts. rough says that the
+    noise is large beside these figures, of which the results warn; sd can then be many times too large."""
     count: float
     mean: float = math.nan
     sd: float = math.nan
     counts: tuple[float, ...] = ()
+    se: float = 0.0
+    rough: bool = False
 
 
 def pooled(*names: str, results: Union[str, os.PathLike, None] = None) -> dict[str, Statistics]:
@@ -47,5 +52,9 @@ def pooled(*names: str, results: Union[str, os.PathLike, None] = None) -> dict[s
     for name in names:
         if name not in known:
             raise SystemExit(f"there are no pooled statistics of {name!r}, because {lack}")
-    return {name: Statistics(known[name]["count"], counts=tuple(known[name]["counts"])) if "counts" in known[name]
-            else Statistics(**known[name]) for name in names}
+    return {name: _statistics(known[name]) for name in names}
+
+
+def _statistics(figures: dict[str, Any]) -> Statistics:
+    found = Statistics(**figures)
+    return dataclasses.replace(found, mean=math.nan, sd=math.nan, counts=tuple(found.counts)) if found.counts else found

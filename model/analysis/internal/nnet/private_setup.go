@@ -75,7 +75,7 @@ const (
 	smallestVariance = 1.0 / 256
 )
 
-// minSignal is how many standard deviations of its noise the number of training patients has to reach.
+// minSignal is how many standard deviations of its noise a figure has to reach, such as the number of training patients.
 const minSignal = 3
 
 // takeSetup stores the noisy number of patients, the scales of the columns, and the initial weights.
@@ -123,11 +123,15 @@ func (p *Private) takeSetup(state engine.State, words []int64, hospitals int) en
 func shrinkMoments(first, second, blur float64) (mean, variance float64, isResolved bool) {
 	mean = shrink(min(1, max(-1, first)), blur, 0, priorMeanSD)
 
-	// The variance is (second + 1)/2 − mean², so its noise is at most blur/2 plus 2·|mean|·blur.
-	varianceBlur := float64(blur * (0.5 + float64(2*math.Abs(mean))))
+	varianceBlur := noiseOfVariance(mean, blur)
 	measured := float64((second+1)/2) - float64(mean*mean)
 	variance = max(smallestVariance, varianceBlur, shrink(measured, varianceBlur, priorVariance, priorVarianceSD))
 	return mean, variance, measured >= max(smallestVariance, varianceBlur)
+}
+
+// noiseOfVariance bounds the standard deviation of the noise in (second + 1)/2 − mean² by blur/2 plus 2·|mean|·blur.
+func noiseOfVariance(mean, blur float64) float64 {
+	return float64(blur * (0.5 + float64(2*math.Abs(mean))))
 }
 
 // shrink returns the posterior mean of a quantity with a normal prior, given a measurement with normal noise.

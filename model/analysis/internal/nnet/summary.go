@@ -2,6 +2,7 @@ package nnet
 
 import (
 	"math"
+	"slices"
 
 	"consilium/model/analysis/internal/design"
 	"consilium/model/analysis/internal/engine"
@@ -76,6 +77,8 @@ func (Summary) Reveals() string {
 type Figures struct {
 	Count, Mean, SD float64
 	Counts          []float64
+	SE              float64 // of the noise in Mean, or in each of Counts
+	IsRough         bool    // the noise is large beside the figures
 }
 
 // Figures reads the state after the last step.
@@ -114,19 +117,25 @@ func (s Summary) NoisyPart(value float64) []float64 {
 }
 
 // NoisyFigures reads the sum of these parts, of which each value has noise with that standard deviation. Programs divide by counts and
-// standard deviations, so all of them are positive.
+// standard deviations, so all of them are positive. The figures are rough if a count or the variance is within minSignal standard errors
+// of zero, or the standard deviation within as many standard errors of the mean.
 func (s Summary) NoisyFigures(sum []float64, noise float64) (f Figures) {
 	if s.Levels != nil {
 		for _, count := range sum {
 			f.Counts = append(f.Counts, max(count, noise, 1))
 		}
-		f.Count = num.Sum(f.Counts)
+		f.Count, f.SE, f.IsRough = num.Sum(f.Counts), noise, slices.Min(f.Counts) < minSignal*noise
 		return f
 	}
 
 	f.Count = max(sum[0], noise, 1)
-	mean, variance, _ := shrinkMoments(sum[1]/f.Count, sum[2]/f.Count, noise/f.Count)
+	blur := noise / f.Count
+	mean, variance, isResolved := shrinkMoments(sum[1]/f.Count, sum[2]/f.Count, blur)
 	span := s.spans()[0]
 	f.Mean, f.SD = span.Middle+float64(span.Half*mean), span.Half*math.Sqrt(variance)
+
+	// The mean is a ratio of two noisy sums, and the delta method gives its standard error.
+	f.SE = span.Half * blur * math.Sqrt(1+float64(mean*mean))
+	f.IsRough = !isResolved || variance < minSignal*noiseOfVariance(mean, blur) || f.SD < minSignal*f.SE
 	return f
 }
