@@ -151,7 +151,12 @@ func (f *demoFlags) training(ctx context.Context, a *app) (o testnet.TrainOption
 
 // runProgramDemo lets a user's program train at hospitals on this machine.
 func runProgramDemo(ctx context.Context, a *app, f *demoFlags) (*testnet.TrainReport, error) {
-	r, err := trainProgram(ctx, a, f)
+	o, err := f.training(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+
+	r, err := trainProgram(ctx, a, o, f.out)
 	if ctx.Err() != nil {
 		err = errors.New("interrupted; all hospitals were stopped")
 	}
@@ -160,25 +165,26 @@ func runProgramDemo(ctx context.Context, a *app, f *demoFlags) (*testnet.TrainRe
 	}
 	if r != nil && r.Course != nil && f.out != "" { // also if it failed or was interrupted
 		r.Model = filepath.Join(f.out, results.TensorsFile)
+		start := trainer.Start{Study: "demo", Rounds: o.Rounds, Seed: o.Seed, Settings: o.Program.Settings}
 		err = cmp.Or(err, errors.Join(
 			results.Course(f.out, r.Bundle, r.Course),
+			results.DemoManifest(f.out, r.Bundle, o.Dictionary, start),
 			curve.Write(f.out, "demo", r.Training),
 			durable.WriteJSON(filepath.Join(f.out, "report.json"), r),
 		))
 	}
 	if err == nil && !a.json {
 		printTraining(a, r)
+		if r.Model != "" && len(r.Bundle.Inputs) > 0 { // the short form of fit, which is known to predict
+			a.printf("Predict: hospital-node predict FILE --model %s --program %s\n", words.Shell(f.out), words.Shell(f.program.command))
+		}
 	}
 	return r, err
 }
 
-func trainProgram(ctx context.Context, a *app, f *demoFlags) (*testnet.TrainReport, error) {
-	o, err := f.training(ctx, a)
-	if err != nil {
-		return nil, err
-	}
+func trainProgram(ctx context.Context, a *app, o testnet.TrainOptions, out string) (*testnet.TrainReport, error) {
 	show := a.testnetProgress()
-	opt, err := a.testnetOptions(f.out, show.Event)
+	opt, err := a.testnetOptions(out, show.Event)
 	if err != nil {
 		return nil, err
 	}

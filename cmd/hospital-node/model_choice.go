@@ -140,8 +140,8 @@ func unknownName(what, name string, known []string) error {
 
 func readModel(file string) (*fitted.Model, error) {
 	if filepath.Ext(file) == ".safetensors" {
-		return nil, fmt.Errorf("%s has only the weights of a program's model: name its study with --study, or load it in Python with "+
-			"consilium.load (docs/training.md)", file)
+		return nil, fmt.Errorf("%s has only the weights of a program's model: name its study with --study, or the folder of its demo "+
+			"with --model, or load it in Python with consilium.load (docs/training.md)", file)
 	}
 
 	data, err := account.ReadFile(file)

@@ -22,6 +22,7 @@ type predictFlags struct {
 	modelChoice
 	patients string
 	out      string
+	program  string   // the command that trained the model in a demo
 	time     *float64 // nil: the hazard ratio, and not a risk
 }
 
@@ -56,6 +57,7 @@ func newPredict(a *app) *cobra.Command {
 			"the rows come from standard input under the dictionary's names.",
 		Example: "  hospital-node predict --home north --study readmission-30d new.csv --out scored.csv\n" +
 			"  hospital-node predict --model readmission.json new.csv\n" +
+			"  hospital-node predict --model out --program 'python3 train.py' new.csv\n" +
 			"  hospital-node predict --model survival.json --time 365 new.csv",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
@@ -67,10 +69,18 @@ func newPredict(a *app) *cobra.Command {
 			if f.patients = args[0]; cmd.Flags().Changed("time") {
 				f.time = &time
 			}
+			if _, trained := f.trainedFolder(); !trained || f.file == "" {
+				// The environment may name a program for demo's sake.
+				if flag := cmd.Flags().Lookup("program"); flag.Changed && flag.Annotations[envAnnotation] == nil {
+					return nil, &usageError{errors.New("--program needs --model DIR, the folder that demo --program --out DIR has written")}
+				}
+			}
 			return runPredict(cmd.Context(), a, f)
 		}),
 	}
 	f.define(cmd)
+	cmd.Flags().Lookup("model").Usage = "a model's JSON file from model export or demo --out, or the folder of a program's demo"
+	cmd.Flags().StringVar(&f.program, "program", "", "with such a folder: the command that trained the model, as for demo")
 	cmd.Flags().StringVar(&f.out, "out", "", "file for the rows with their predictions (default: standard output)")
 	cmd.Flags().Float64Var(&time, "time", 0, "for a Cox model without strata: predict the risk of the event up to this time")
 	return cmd

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"consilium/internal/base/words"
@@ -17,9 +18,43 @@ import (
 
 // trainedFolder returns the folder of a model that a program has trained.
 func (c *modelChoice) trainedFolder() (folder string, trained bool) {
+	if c.file != "" {
+		if folder = c.file; filepath.Base(folder) == results.TensorsFile {
+			folder = filepath.Dir(folder)
+		}
+		return folder, c.study+c.title == "" && results.HasTrained(folder)
+	}
+
 	c.resolve()
 	folder = results.Folder(c.home, c.study)
-	return folder, c.file == "" && c.home != "" && c.study != "" && results.HasTrained(folder)
+	return folder, c.home != "" && c.study != "" && results.HasTrained(folder)
+}
+
+// programConfig says where and how the program of a model runs. scratch is an empty folder.
+func (f *predictFlags) programConfig(m *results.Trained, scratch string) (trainer.Config, error) {
+	// The program expects a hospital's number, from 1. Results that do not record one have 0.
+	cfg := trainer.Config{Number: max(m.Number, 1)}
+
+	// A model from --model was approved by nobody. So only the typed command runs, in the current folder as in a demo, and no code
+	// that came with the model is unpacked.
+	if f.file != "" {
+		cfg.Hospital, cfg.Place = "demo", trainer.Place{Command: words.SplitCommand(f.program), Folder: ".", Library: scratch}
+		if len(cfg.Command) == 0 {
+			return cfg, errors.New("a program trained this model: name its command as for demo, such as --program 'python3 train.py'")
+		}
+		m.Plan.Run, m.Plan.Files, m.Plan.Blobs = nil, nil, nil
+		return cfg, nil
+	}
+
+	settings, err := node.ReadSettings(f.home)
+	if err != nil {
+		return cfg, err
+	}
+	cfg.Hospital, cfg.Place = settings.Name, trainer.Place{Command: words.SplitCommand(settings.Program), Folder: scratch, Blobs: f.home}
+	if trained := job.ProgramFolder(f.home, m.Folder); trained != "" { // the program may have kept layers there
+		cfg.Folder = trained
+	}
+	return cfg, nil
 }
 
 // predictByProgram lets the program that trained a model predict for new patients.
@@ -56,25 +91,16 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 		return nil, nil, &usageError{err}
 	}
 
-	settings, err := node.ReadSettings(f.home)
-	if err != nil {
-		return nil, nil, &usageError{err}
-	}
 	scratch, err := os.MkdirTemp("", "consilium-program-*")
 	if err != nil {
 		return nil, nil, err
 	}
 	defer os.RemoveAll(scratch)
-	// The program expects a hospital's number, from 1. Results that do not record one have 0.
-	cfg := trainer.Config{
-		Place:    trainer.Place{Command: words.SplitCommand(settings.Program), Folder: scratch, Blobs: f.home, Log: a.stderr},
-		Hospital: settings.Name,
-		Number:   max(m.Number, 1),
-		Keep:     folder,
+	cfg, err := f.programConfig(m, scratch)
+	if err != nil {
+		return nil, nil, &usageError{err}
 	}
-	if trained := job.ProgramFolder(f.home, m.Folder); trained != "" { // the program may have kept layers there
-		cfg.Folder = trained
-	}
+	cfg.Log, cfg.Keep = a.stderr, folder
 	cfg.SetTable(patients, m.Variables, nil)
 	predictions, err := trainer.PredictClasses(ctx, m.Plan, cfg, m.Values, patients.Rows)
 	if err != nil {
@@ -91,5 +117,9 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 	}
 
 	rows, err := r.fill(layout, predictions)
+	if err == nil && r.Predicted < r.Patients {
+		a.progressf("%d of %d patients have a prediction. An input may be missing, unreadable or outside its range in the dictionary.",
+			r.Predicted, r.Patients)
+	}
 	return r, rows, err
 }

@@ -57,6 +57,48 @@ func TestPredictByProgram(t *testing.T) {
 	}
 }
 
+// The folder of a demo predicts by the command that the user names, and by no code that the folder brings.
+func TestPredictAfterDemo(t *testing.T) {
+	t.Parallel()
+
+	dir := t.TempDir()
+	write := func(name, text string) string {
+		file := filepath.Join(dir, name)
+		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+		return file
+	}
+	program, out := strings.Join(trainertest.Command(), " "), filepath.Join(dir, "out")
+	dictionary := write("dictionary.toml", "[variable]\nage = { range = [0, 120] }\nill = { levels = [\"no\", \"yes\"] }\n")
+	typeCommand(t, exitOK, "demo", write("all.csv", "age,ill\n"+strings.Repeat("50,no\n60,yes\n70,no\n", 40)),
+		"--dictionary", dictionary, "--program", program, "--rounds", "1", "--out", out)
+
+	patients := write("new.csv", "age\n40\n70\n")
+	for _, model := range []string{out, filepath.Join(out, results.TensorsFile)} {
+		got := typeCommand(t, exitOK, "predict", patients, "--model", model, "--program", program)
+		if !strings.Contains(strings.ReplaceAll(got, "\t", ","), "age,prediction\n40,1\n70,2\n") {
+			t.Errorf("--model %s predicts\n%s", model, got)
+		}
+	}
+
+	for want, flags := range map[string][]string{
+		"name its command":     {"--model", out},
+		"--program needs":      {"--model", filepath.Join(out, "last.safetensors"), "--program", program},
+		"has only the weights": {"--model", filepath.Join(out, "last.safetensors")},
+	} {
+		if got := typeCommand(t, exitInput, append([]string{"predict", patients}, flags...)...); !strings.Contains(got, want) {
+			t.Errorf("%q: %s, want %q", flags, got, want)
+		}
+	}
+
+	m, err := results.ReadTrained(out)
+	require.NoError(t, err)
+	m.Plan.Run, m.Plan.Files = []string{"other.py"}, []trainer.File{{Name: "other.py"}}
+	_, err = (&predictFlags{modelChoice: modelChoice{file: out}, program: program}).programConfig(m, t.TempDir())
+	if err != nil || m.Plan.Run != nil || m.Plan.Files != nil {
+		t.Errorf("the model's own files would be unpacked or run: %v", err)
+	}
+}
+
 func TestProgramSettings(t *testing.T) {
 	all, err := parseSettings([]string{"lr=0.1", "steps=3", "name=os:system", "on=true"})
 	if err != nil || all["lr"] != 0.1 || all["steps"] != int64(3) || all["name"] != "os:system" || all["on"] != true {

@@ -88,6 +88,25 @@ func Course(folder string, b *trainer.Bundle, c *trainer.Course) error {
 	return modelfile.WriteShared(folder, b, c)
 }
 
+// DemoManifest writes what ReadTrained needs beside the model of a demo, which has no study. The program got all variables of the
+// dictionary, or no table if that is nil.
+func DemoManifest(folder string, b *trainer.Bundle, d *table.Dictionary, s trainer.Start) error {
+	m := modelfile.Manifest{
+		Study:      s.Study,
+		Rounds:     s.Rounds,
+		Seed:       s.Seed,
+		Settings:   trainer.Settings{Settings: s.Settings},
+		Dictionary: d,
+		Program:    string(b.Encode()),
+	}
+	if d != nil {
+		for _, v := range d.Variables {
+			m.Variables = append(m.Variables, v.Name)
+		}
+	}
+	return writeJSON(filepath.Join(folder, modelfile.ManifestFile), m)
+}
+
 // OwnTensors copies the tensors that a hospital trained for itself from the folder keep ([trainer.Config.Keep]), if it has any.
 func OwnTensors(folder, keep string, c *trainer.Course) error {
 	return modelfile.CopyOwn(folder, keep, c)
@@ -104,7 +123,7 @@ func HasTrained(folder string) bool {
 	return err == nil
 }
 
-// ReadTrained reads what Program has written.
+// ReadTrained reads what Program or a demo has written.
 func ReadTrained(folder string) (*Trained, error) {
 	text, err := os.ReadFile(filepath.Join(folder, modelfile.ManifestFile))
 	if err != nil {
@@ -115,9 +134,11 @@ func ReadTrained(folder string) (*Trained, error) {
 		return nil, err
 	}
 
-	program, err := os.ReadFile(filepath.Join(folder, modelfile.ProgramFile))
-	if err != nil {
-		return nil, err
+	program := []byte(about.Program)
+	if about.Program == "" {
+		if program, err = os.ReadFile(filepath.Join(folder, modelfile.ProgramFile)); err != nil {
+			return nil, err
+		}
 	}
 	bundle, err := trainer.ParseBundle(program)
 	if err != nil {

@@ -34,6 +34,8 @@ type Manifest struct {
 	Dictionary *table.Dictionary `json:"dictionary"`
 	Folder     string            `json:"folder,omitempty"` // of the study, below the home's folder of studies
 	Number     int               `json:"number,omitempty"` // of this hospital
+	// Program is the text of ProgramFile after a demo, whose folder may hold a file of that name which the author has packed.
+	Program string `json:"program,omitempty"`
 }
 
 // WriteProgram writes the models in a state, the program that trained them, and its manifest. studyDir is the study's folder at
@@ -53,7 +55,7 @@ func WriteProgram(folder string, s *study.Study, state []byte, studyDir string, 
 		return err
 	}
 
-	m := Manifest{s.Name, plan.Rounds, plan.Seed, plan.Settings, s.ExternalVariables(), s.Variables(), "", number}
+	m := Manifest{s.Name, plan.Rounds, plan.Seed, plan.Settings, s.ExternalVariables(), s.Variables(), "", number, ""}
 	if studyDir != "" {
 		m.Folder = filepath.Base(studyDir)
 	}
