@@ -1,7 +1,7 @@
 """Compares a training with [privacy] at five real nodes with DP-SGD at a trusted server, on the same patients with the same settings.
 
     python3 compare_privacy.py table             # 4,000 invented patients, of whom 4 % have the event
-    python3 compare_privacy.py images [FOLDER]   # the README's network on 3,000 images of Fashion-MNIST
+    python3 compare_privacy.py images [FOLDER]   # the network of fashion/ on 3,000 images of Fashion-MNIST
 
 The studies leave clip, smallest_set and colluders at their defaults. With --kill, one hospital is killed halfway through each training
 and stays away. It runs in an empty folder, and needs torch and hospital-node on the PATH. The nodes use the interpreter that PYTHON

@@ -1,4 +1,4 @@
-// Package sum is the README's example of the Go library.
+// Package sum is the example of docs/library.md.
 package sum
 
 import (

@@ -60,13 +60,13 @@ func TestSecureSumWithoutAHome(t *testing.T) {
 	}
 }
 
-func TestTheReadmeShowsThisFile(t *testing.T) {
+func TestTheManualShowsThisFile(t *testing.T) {
 	source, err := os.ReadFile("sum.go")
 	require.NoError(t, err)
-	readme, err := os.ReadFile(filepath.Join("..", "..", "README.md"))
+	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "library.md"))
 	require.NoError(t, err)
 
-	if _, code, _ := strings.Cut(string(source), "\n"); !strings.Contains(string(readme), "```go\n"+code+"```") {
-		t.Error("README.md differs from examples/sum/sum.go")
+	if _, code, _ := strings.Cut(string(source), "\n"); !strings.Contains(string(page), "```go\n"+code+"```") {
+		t.Error("docs/library.md differs from examples/sum/sum.go")
 	}
 }
