@@ -53,24 +53,21 @@ func (r *Round) reveal() error {
 func (r *Round) seal() error {
 	// A box is a recipient's private part of the deal, encrypted to it. Boxes follow the deal's announcement, and are useless once a set
 	// without this deal is decided.
-	if r.own.deal == nil || !r.hasPosted(Slot{
-		Phase: Deal,
-		Step:  stepDeal,
-	}) || r.dealAgreement().decided != nil && !r.dealAgreement().decided.set().Has(r.cfg.Self) {
+	if r.own.deal == nil || !r.hasPosted(Slot{Phase: Deal, Step: stepDeal}) {
 		return nil
 	}
 
-	missing := r.recipients().Minus(r.own.boxed)
-	if missing == (Set{}) {
+	missing, decided := r.unboxed(), r.dealAgreement().decided
+	if missing == (Set{}) || decided != nil && !decided.set().Has(r.cfg.Self) {
 		return nil
 	}
 	return r.sealFor(missing, 0)
 }
 
-// recipients returns the hospitals for which boxes can be sealed now.
-func (r *Round) recipients() Set {
+// unboxed returns the hospitals whose box can be sealed now, and has not been.
+func (r *Round) unboxed() Set {
 	var s Set
-	for _, p := range r.described.Minus(NewSet(r.cfg.Self)).Parties() {
+	for _, p := range r.described.Minus(r.own.boxed).Minus(NewSet(r.cfg.Self)).Parties() {
 		if _, ok := r.own.deal.body.Parts[p]; ok {
 			s.Add(p)
 		}

@@ -89,9 +89,12 @@ func (r *Round) answerComplaints() error {
 		return nil
 	}
 
-	for _, j := range r.all.Parties() {
+	for _, j := range r.attests.senders.Parties() {
+		if !r.hasComplaint(j, r.cfg.Self) {
+			continue
+		}
 		part, private := r.own.deal.body.Parts[j]
-		if !private || !r.hasComplaint(j, r.cfg.Self) {
+		if !private {
 			continue
 		}
 

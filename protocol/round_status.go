@@ -85,11 +85,8 @@ func (r *Round) Status() Status {
 		if c := r.masking.join.decided; c == nil {
 			waiting(r.all, r.masking.join.voters(), q)
 		} else {
-			_, held := r.masking.held()
-			if r.masking.presum.sparesCopies() {
-				held = r.masking.presum.delivered()
-			}
-			waiting(c.set(), held, max(r.minSet, c.set().Len()-r.t.Missing()))
+			joined := c.set()
+			waiting(joined, r.masking.delivered(), max(r.minSet, joined.Len()-r.t.Missing()))
 		}
 	case Agree:
 		waiting(r.all, r.agreement.voters(), q)
@@ -105,6 +102,15 @@ func (r *Round) Status() Status {
 		s.Training, s.Abstained = r.training.Minus(r.committed), r.abstained
 	}
 	return s
+}
+
+// delivered returns the hospitals from which nothing more is awaited in phase Mask.
+func (m *masking) delivered() Set {
+	if m.presum.sparesCopies() {
+		return m.presum.delivered()
+	}
+	_, held := m.held()
+	return held
 }
 
 // voters returns the hospitals that have voted in this hospital's current step of the view.

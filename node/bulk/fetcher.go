@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -168,12 +169,18 @@ func (x *Exchange) begin(ctx context.Context, key fetchKey) (over func(), err er
 
 // candidates returns the announcer first, and then some of the other hospitals in random order. The next try may get others.
 func (x *Exchange) candidates(from protocol.Party) []protocol.Party {
-	list := x.hospital.Connected()
-	rand.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
-	for i, party := range list {
-		if party == from {
-			list[0], list[i] = list[i], list[0]
+	others := x.hospital.Others()
+	rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
+	if i := slices.Index(others, from); i > 0 {
+		others[0], others[i] = others[i], others[0]
+	}
+
+	// A round has about 2n downloads, so looking up all n connections for each would cost quadratic time.
+	var list []protocol.Party
+	for _, party := range others {
+		if len(list) < maxCandidates && x.hospital.IsConnected(party) {
+			list = append(list, party)
 		}
 	}
-	return list[:min(len(list), maxCandidates)]
+	return list
 }

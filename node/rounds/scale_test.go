@@ -83,13 +83,14 @@ func TestDropoutsCostOneMoreVector(t *testing.T) {
 	})
 }
 
-// A transfer that outlasts the deadline while it advances causes no copies: each hospital sends 1.5 vectors.
+// A transfer that outlasts the deadline while it advances causes no copies: each hospital sends 1.5 vectors, where copies
+// would make it 2.1. Chunks that are overdue are requested again from a random hospital, which adds up to about 0.1.
 func TestSlowLineCausesNoCopies(t *testing.T) {
 	long.SkipIfShort(t)
 
 	synctest.Test(t, func(t *testing.T) {
 		s := scenario{hospitals: 4, words: 900_000, slowLine: 3}
-		if c := s.run(t); c.parts > 1.6*4*float64(s.words) || c.included != 4 || c.elapsed < 12*time.Second {
+		if c := s.run(t); c.parts > 1.9*4*float64(s.words) || c.included != 4 || c.elapsed < 12*time.Second {
 			t.Errorf("%+v", c)
 		}
 	})
