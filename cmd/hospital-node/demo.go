@@ -180,7 +180,7 @@ func (f *demoFlags) isTwoParty(cmd *cobra.Command) bool {
 // typedFlags returns the flags that were set, other than those in except, as words of a command line that repeats the run.
 func typedFlags(cmd *cobra.Command, except ...string) []string {
 	var list []string
-	cmd.Flags().Visit(visitor(&list, except))
+	cmd.Flags().Visit(appendFlagTo(&list, except))
 	return list
 }
 
@@ -267,8 +267,8 @@ func (a *app) testnetOptions(out string, tell func(testnet.Event)) (testnet.Opti
 	return opt, nil
 }
 
-// visitor returns a function for FlagSet.Visit that appends each flag with its values to list, quoted for a shell.
-func visitor(list *[]string, except []string) func(*pflag.Flag) {
+// appendFlagTo returns a function for FlagSet.Visit that appends each flag with its values to list, quoted for a shell.
+func appendFlagTo(list *[]string, except []string) func(*pflag.Flag) {
 	return func(flag *pflag.Flag) {
 		if slices.Contains(except, flag.Name) {
 			return

@@ -71,7 +71,7 @@ func findVectorKey(numbers int, ciphertexts [][]*big.Int) ([][]int64, error) {
 	for j := range columns { // Gauss and Jordan
 		pivot := j + slices.IndexFunc(rows[min(j, len(rows)):], func(row []int64) bool { return row[j] != 0 })
 		if pivot < j {
-			return nil, errors.New("the key has more columns than that: take another ciphertext")
+			return nil, errors.New("the ciphertexts do not determine every column of the key: add another ciphertext")
 		}
 		rows[j], rows[pivot] = rows[pivot], rows[j]
 		inverse := new(big.Int).ModInverse(big.NewInt(rows[j][j]), big.NewInt(vectorPrime)).Int64()

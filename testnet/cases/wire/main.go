@@ -43,7 +43,7 @@ func main() {
 
 func run(l line, names []string) error {
 	if len(names) != 2 {
-		return fmt.Errorf("%d devices, want two", len(names))
+		return fmt.Errorf("name two devices, not %d, as in `wire left right`", len(names))
 	}
 	a, err := device(names[0])
 	if err != nil {

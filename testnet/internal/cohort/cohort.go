@@ -122,7 +122,7 @@ func FromTask(ctx context.Context, name, folder string, hospitals int, seed uint
 	}
 
 	if hospitals > len(task.Hospitals) {
-		return nil, &input.Error{Cause: fmt.Errorf("--hospitals %d: task %s has %d", hospitals, name, len(task.Hospitals))}
+		return nil, &input.Error{Cause: fmt.Errorf("--hospitals %d: task %s has only %d hospitals", hospitals, name, len(task.Hospitals))}
 	}
 
 	for i, h := range task.Hospitals {

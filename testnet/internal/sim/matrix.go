@@ -52,7 +52,7 @@ func RunMatrix(ctx context.Context, cells []protocoltest.Cell, seeds int, progre
 	}
 
 	if bad > 0 {
-		return rows, fmt.Errorf("%d runs broke something", bad)
+		return rows, fmt.Errorf("%d runs violated an invariant, although the federation tolerates their faults", bad)
 	}
 	return rows, nil
 }

@@ -38,9 +38,10 @@ func New(c *interactive.Channel, cfg Config) (*Engine, error) {
 	cfg.Hiding = cmp.Or(cfg.Hiding, DefaultHiding)
 	switch {
 	case cfg.Key == nil || cfg.Share == nil || cfg.Encryptor == nil || cfg.Random == nil:
-		return nil, fmt.Errorf("begin computing: no key, share, encryptor or randomness")
+		return nil, fmt.Errorf("begin computing: the Config is incomplete: set its Key, Share, Encryptor and Random")
 	case c.Parties() < 2 || c.Parties() > cfg.Key.Holders() || cfg.Share.Holder() != c.Self():
-		return nil, fmt.Errorf("begin computing: party %d of %d holds share %d of %d", c.Self(), c.Parties(), cfg.Share.Holder(),
+		return nil, fmt.Errorf("begin computing: party %d of %d holds share %d of %d, but each party needs the share with its own "+
+			"number, and there must be from 2 parties to as many as shares", c.Self(), c.Parties(), cfg.Share.Holder(),
 			cfg.Key.Holders())
 	}
 	return &Engine{Config: cfg, channel: c, n: c.Parties()}, nil
@@ -78,7 +79,7 @@ type GarbledError struct {
 }
 
 func (e *GarbledError) Error() string {
-	return fmt.Sprintf("party %d sent garbage: %v", e.Party, e.Why)
+	return fmt.Sprintf("party %d sent a malformed message: %v", e.Party, e.Why)
 }
 
 func (e *GarbledError) Unwrap() error { return e.Why }
@@ -96,7 +97,7 @@ func (e *Engine) tell(own *paillier.Ciphertexts) ([]*paillier.Ciphertexts, error
 			continue
 		}
 		if all[party], err = e.Key.DecodeCiphertexts(bodies[party]); err == nil && all[party].Len() != own.Len() {
-			err = fmt.Errorf("%d ciphertexts, not %d", all[party].Len(), own.Len())
+			err = fmt.Errorf("it has %d ciphertexts instead of %d", all[party].Len(), own.Len())
 		}
 		if err != nil {
 			return nil, &GarbledError{party, err}
@@ -170,7 +171,7 @@ func (e *Engine) decrypt(c *paillier.Ciphertexts) ([]*big.Int, error) {
 		p := own
 		if party != e.channel.Self() {
 			if p, err = e.Key.DecodePartials(party, bodies[party]); err == nil && p.Len() != c.Len() {
-				err = fmt.Errorf("%d partial decryptions, not %d", p.Len(), c.Len())
+				err = fmt.Errorf("it has %d partial decryptions instead of %d", p.Len(), c.Len())
 			}
 			if err != nil {
 				return nil, &GarbledError{party, err}
@@ -226,7 +227,7 @@ func (e *Engine) Join(list ...*Vector) (*Vector, error) {
 	out := *list[0]
 	for _, v := range list[1:] {
 		if v.Bits != out.Bits {
-			return nil, fmt.Errorf("join numbers with %d and %d fractional bits", out.Bits, v.Bits)
+			return nil, fmt.Errorf("vectors with %d and %d fractional bits cannot be joined: bring them to one scale first", out.Bits, v.Bits)
 		}
 		if e.plain {
 			// The capacity is cut, so that append copies and the first vector stays as it is.

@@ -47,10 +47,11 @@ func (n Network) features() int { return len(n.Inputs[0]) }
 func (n Network) Validate() error {
 	switch {
 	case len(n.Inputs) == 0 || len(n.Labels) != len(n.Inputs) || len(n.Inputs[0]) == 0:
-		return errors.New("train: no rows, or not one label for each")
+		return errors.New("train: the network needs at least one row with at least one input, and one label for each row")
 	case n.Hidden < 1 || n.Iterations < 1 || n.RateShift < 0 || n.Fraction < 8 || n.Whole < 1 || n.Fraction+n.RateShift > maxBits:
-		return fmt.Errorf("train: %d hidden units, %d iterations, rate 2^-%d, %d.%d bits", n.Hidden, n.Iterations, n.RateShift, n.Whole,
-			n.Fraction)
+		return fmt.Errorf("train: Hidden is %d, Iterations %d, Whole %d, RateShift %d and Fraction %d; the first three must be at "+
+			"least 1, RateShift at least 0, and Fraction from 8 to %d less RateShift", n.Hidden, n.Iterations, n.Whole, n.RateShift,
+			n.Fraction, maxBits)
 	}
 	return nil
 }
@@ -96,7 +97,8 @@ func (n Network) Train(e *Engine, start *Vector, each func(iteration int, loss f
 		return nil, err
 	}
 	if start.Len() != n.Size() || start.Bits != n.Fraction {
-		return nil, fmt.Errorf("train: %d weights with %d fractional bits for %d with %d", start.Len(), start.Bits, n.Size(),
+		return nil, fmt.Errorf("train: the start has %d weights with %d fractional bits, and the network needs %d with %d",
+			start.Len(), start.Bits, n.Size(),
 			n.Fraction)
 	}
 	s := &step{Network: n, e: e, weights: start}

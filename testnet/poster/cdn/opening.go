@@ -42,7 +42,7 @@ type RangeError struct {
 }
 
 func (e *RangeError) Error() string {
-	return fmt.Sprintf("%s needs %d bits; there are %d", e.What, e.Needed, e.Have)
+	return fmt.Sprintf("%s needs %d bits, and only %d are available", e.What, e.Needed, e.Have)
 }
 
 // spareBits is how many bits of N stay free above a masked number.
@@ -130,7 +130,7 @@ func (e *Engine) Truncate(list []Truncated, reveal *Vector) ([]*Vector, []*big.I
 		return e.truncateClear(list, reveal)
 	}
 	if len(e.stock) < len(list) {
-		return nil, nil, fmt.Errorf("truncate: masks for %d openings of %d", len(e.stock), len(list))
+		return nil, nil, fmt.Errorf("truncate: there are masks for only %d of %d openings: call Prepare first", len(e.stock), len(list))
 	}
 	var all *paillier.Ciphertexts
 	add := func(c *paillier.Ciphertexts) (err error) {
@@ -144,7 +144,7 @@ func (e *Engine) Truncate(list []Truncated, reveal *Vector) ([]*Vector, []*big.I
 	for i, t := range list {
 		m := e.stock[i]
 		if m.Opening != t.Opening || m.Count != t.Len() {
-			return nil, nil, fmt.Errorf("truncate: opening %d is of another shape than its masks", i+1)
+			return nil, nil, fmt.Errorf("truncate: opening %d does not match its masks: give Prepare the same openings in the same order", i+1)
 		}
 		c, err := e.masked(t, m)
 		if err == nil {

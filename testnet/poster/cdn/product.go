@@ -32,7 +32,7 @@ func (e *Engine) Multiply(list ...Bilinear) ([]*Vector, error) {
 	var signs [][]paillier.Term // ±1 for each row
 	for _, b := range list {
 		if b.A.shares == nil {
-			return nil, errors.New("multiply: the first factor is not shared")
+			return nil, errors.New("multiply: the first factor has no additive shares: pass it through Truncate first")
 		}
 		from := 0
 		if factors == nil {
@@ -88,7 +88,7 @@ func (b Bilinear) terms(row []Pair, from int) ([]paillier.SecretTerm, int64, err
 	for _, p := range row {
 		share := b.A.shares[p.A]
 		if s := share.Sign(); s != 0 && sign != 0 && s != sign {
-			return nil, 0, errors.New("multiply: shares of both signs, which happens once in 2^hiding runs; begin again")
+			return nil, 0, errors.New("multiply: a row has shares of both signs, which happens once in 2^Hiding runs: run it again")
 		} else if s != 0 {
 			sign = s
 		}

@@ -24,7 +24,7 @@ const (
 )
 
 // ErrMalformed says that the other hospital's message does not belong to this protocol.
-var ErrMalformed = errors.New("a message that is not of a garbled prediction")
+var ErrMalformed = errors.New("the message does not belong to a garbled prediction")
 
 // label is what a wire carries in place of a bit. One label stands for 0. For 1 it is the same, xor a difference that all wires
 // have in common. The garbler knows both. The first bit selects the entry of a gate, and reveals nothing else.
@@ -120,7 +120,7 @@ func Garble(c *interactive.Channel, asks int, weights []int) error {
 	}
 	numbers := make([][numberBits]label, len(weights)*numberBits)
 	if len(choices) != len(numbers)*pointSize {
-		return fmt.Errorf("%w: %d bytes for %d weights", ErrMalformed, len(choices), len(weights))
+		return fmt.Errorf("%w: it has %d bytes, and %d weights need %d", ErrMalformed, len(choices), len(weights), len(numbers)*pointSize)
 	}
 
 	// The two labels of a wire must differ in their first bit, for point-and-permute.
@@ -135,7 +135,7 @@ func Garble(c *interactive.Channel, asks int, weights []int) error {
 		choice := choices[n*pointSize:][:pointSize]
 		point, err := ristretto255.NewIdentityElement().SetCanonicalBytes(choice)
 		if err != nil {
-			return fmt.Errorf("%w: choice %d is no point", ErrMalformed, n)
+			return fmt.Errorf("%w: choice %d is not a point of ristretto255", ErrMalformed, n)
 		}
 		forZero := transferKey(first, choice, point.ScalarMult(secret, point))
 		forOne := transferKey(first, choice, point.Subtract(point, squared))
@@ -164,7 +164,7 @@ func Evaluate(c *interactive.Channel, garbles int, patient []int) (bool, error) 
 	}
 	public, err := ristretto255.NewIdentityElement().SetCanonicalBytes(first)
 	if err != nil {
-		return false, fmt.Errorf("%w: no point to begin with", ErrMalformed)
+		return false, fmt.Errorf("%w: the garbler's public key is not a point of ristretto255", ErrMalformed)
 	}
 	numbers, keys := make([][numberBits]label, len(patient)*numberBits), []label{}
 	bit := func(n int) byte { return byte(patient[n/numberBits] >> (n % numberBits) & 1) }
@@ -191,7 +191,7 @@ func Evaluate(c *interactive.Channel, garbles int, patient []int) (bool, error) 
 	}
 	sign := e.negative(numbers)
 	if e.short || len(e.message) != 1 {
-		return false, fmt.Errorf("%w: %d bytes for %d measurements", ErrMalformed, len(last), len(patient))
+		return false, fmt.Errorf("%w: its %d bytes are not the circuit for %d measurements", ErrMalformed, len(last), len(patient))
 	}
 	return (sign[0]^e.message[0])&1 == 0, nil
 }
