@@ -143,7 +143,7 @@ func (x *explosions) allShared(ctx context.Context) ([]ExplosionRun, error) {
 		return run, nil
 	}
 	explodes := x.run("taylor", 5, 5, []int{4})
-	explodes.Iterations = min(explodes.Iterations, mostUnguarded)
+	explodes.Iterations = min(explodes.Iterations, maxUnguardedIterations)
 	exploded, err := train(explodes)
 	if err != nil {
 		return nil, err
@@ -186,7 +186,7 @@ func loadExplosions(opt ExplosionsOptions) (*explosions, error) {
 		return nil, fmt.Errorf("%s has %d rows; the experiment is for 768", path, d.Rows())
 	}
 	x := &explosions{opt: opt}
-	x.train, x.test = betweenOnes(train, test)
+	x.train, x.test = scaleToUnitRange(train, test)
 	return x, nil
 }
 
@@ -218,8 +218,8 @@ func (x *explosions) plan() []ExplosionRun {
 	return list
 }
 
-// mostUnguarded ends the training that should explode on shares, if it does not.
-const mostUnguarded = 2500
+// maxUnguardedIterations ends the training that should explode on shares, if it does not.
+const maxUnguardedIterations = 2500
 
 // Guards on shares. A check runs every checkEvery iterations, with one comparison for all. It reports whether any weighted sum of
 // any row has left the interval since the last check. Then the weights return to those of the last check, and the rate is halved.

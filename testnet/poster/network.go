@@ -298,9 +298,9 @@ func copyOf(m blas64.General) blas64.General {
 	return m
 }
 
-// betweenOnes scales every column to [−1, 1] by its least and largest value among the training rows. Test rows beyond are limited
+// scaleToUnitRange scales every column to [−1, 1] by its least and largest value among the training rows. Test rows beyond are limited
 // to the ends. It adds a column of ones in front.
-func betweenOnes(train, test *model.Dataset) (model.Design, model.Design) {
+func scaleToUnitRange(train, test *model.Dataset) (model.Design, model.Design) {
 	features := len(train.Features)
 	low, high := make([]float64, features), make([]float64, features)
 	for j := range features {

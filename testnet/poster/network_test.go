@@ -140,7 +140,7 @@ func TestExplosionRefuses(t *testing.T) {
 func TestBetweenOnesUsesTrainingRowsOnly(t *testing.T) {
 	train := &model.Dataset{Features: []string{"a", "b"}, X: []float64{0, 5, 10, 5}, Y: []float64{0, 1}, Binary: true}
 	test := &model.Dataset{Features: train.Features, X: []float64{5, 7, 40, 5}, Y: []float64{1, 0}, Binary: true}
-	a, b := betweenOnes(train, test)
+	a, b := scaleToUnitRange(train, test)
 	want := [][]float64{{1, -1, 0, 1, 1, 0}, {1, 0, 0, 1, 1, 0}}
 	for i, d := range []model.Design{a, b} {
 		for j, v := range d.X.Data {

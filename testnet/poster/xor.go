@@ -49,11 +49,11 @@ type XORReport struct {
 	SecondsPerIteration float64   `json:"seconds_per_iteration"`
 }
 
-// mostXORIterations limits the fraction bits to some 480, since bounds on products are float64.
-const mostXORIterations = 160
+// maxXORIterations limits the fraction bits to some 480, since bounds on products are float64.
+const maxXORIterations = 160
 
-// firstReach bounds a hospital's part of an initial weight.
-const firstReach = 1
+// maxInitialPart bounds a hospital's part of an initial weight.
+const maxInitialPart = 1
 
 // xorNetwork returns six hidden units with the sigmoid's Taylor polynomial of degree 3. The inputs 0 and 1 become −1 and 1, so that
 // every weight learns from every row. The textbook network of two units often stalls in a local minimum.
@@ -77,9 +77,9 @@ func xorNetwork(iterations int) cdn.Network {
 // At the end the predictions are decrypted and, for comparison, the weights.
 func XOR(ctx context.Context, opt XOROptions) (*XORReport, error) {
 	network := xorNetwork(opt.Iterations)
-	if opt.Iterations > mostXORIterations {
+	if opt.Iterations > maxXORIterations {
 		return nil, &testnet.InputError{Cause: fmt.Errorf("--iterations %d: at most %d; 50 are enough for 999 of 1,000 seeds",
-			opt.Iterations, mostXORIterations)}
+			opt.Iterations, maxXORIterations)}
 	}
 	if err := network.Validate(); err != nil {
 		return nil, &testnet.InputError{Cause: err}
@@ -150,7 +150,7 @@ func (x *xor) part(party int) []*big.Int {
 	random := mathrand.New(mathrand.NewPCG(x.opt.Seed, uint64(party)))
 	list := make([]*big.Int, x.network.Size())
 	for i := range list {
-		list[i] = cdn.Fixed(firstReach*(2*random.Float64()-1), x.network.Fraction)
+		list[i] = cdn.Fixed(maxInitialPart*(2*random.Float64()-1), x.network.Fraction)
 	}
 	return list
 }

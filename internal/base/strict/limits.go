@@ -4,14 +4,14 @@ import "fmt"
 
 // Limits of a TOML file, which may come from another hospital: the decoder's time and memory grow with the square of the depth.
 const (
-	mostBytes = 4 << 20
-	mostDepth = 20 // of brackets, and parts of a key
+	maxBytes = 4 << 20
+	maxDepth = 20 // of brackets, and parts of a key
 )
 
 // checkSize refuses a text that is too long or too deep for any file of this program, before it is decoded.
 func checkSize(text []byte) error {
-	if len(text) > mostBytes {
-		return fmt.Errorf("the file has %d bytes, and %d are the limit", len(text), mostBytes)
+	if len(text) > maxBytes {
+		return fmt.Errorf("the file has %d bytes, and %d are the limit", len(text), maxBytes)
 	}
 
 	// open counts the unclosed brackets, and parts the dots of the current dotted key. Comments and strings are skipped.
@@ -25,7 +25,7 @@ func checkSize(text []byte) error {
 				i++
 			}
 		case '"', '\'':
-			end := endOfText(text, i)
+			end := endOfString(text, i)
 			for _, c := range text[i:end] {
 				if c == '\n' {
 					line++
@@ -41,15 +41,15 @@ func checkSize(text []byte) error {
 		case '.':
 			parts++
 		}
-		if open > mostDepth || parts > mostDepth {
-			return fmt.Errorf("line %d: it is nested more than %d deep, which no file of this program is", line, mostDepth)
+		if open > maxDepth || parts > maxDepth {
+			return fmt.Errorf("line %d: it is nested more than %d deep, which no file of this program is", line, maxDepth)
 		}
 	}
 	return nil
 }
 
-// endOfText returns the index after the TOML string whose opening quote, single or triple, is at start.
-func endOfText(text []byte, start int) int {
+// endOfString returns the index after the TOML string whose opening quote, single or triple, is at start.
+func endOfString(text []byte, start int) int {
 	quote, long := text[start], 1
 	if start+2 < len(text) && text[start+1] == quote && text[start+2] == quote {
 		long = 3

@@ -84,8 +84,8 @@ func (e *GarbledError) Error() string {
 
 func (e *GarbledError) Unwrap() error { return e.Why }
 
-// tell posts ciphertexts, and returns those of all parties, by party from 1.
-func (e *Engine) tell(own *paillier.Ciphertexts) ([]*paillier.Ciphertexts, error) {
+// exchange posts ciphertexts, and returns those of all parties, by party from 1.
+func (e *Engine) exchange(own *paillier.Ciphertexts) ([]*paillier.Ciphertexts, error) {
 	bodies, err := e.channel.Tell(own.Encode())
 	if err != nil {
 		return nil, err
@@ -106,9 +106,9 @@ func (e *Engine) tell(own *paillier.Ciphertexts) ([]*paillier.Ciphertexts, error
 	return all, nil
 }
 
-// tellSum posts ciphertexts, and returns the sums over all parties.
-func (e *Engine) tellSum(own *paillier.Ciphertexts) (*paillier.Ciphertexts, error) {
-	all, err := e.tell(own)
+// exchangeSum posts ciphertexts, and returns the sums over all parties.
+func (e *Engine) exchangeSum(own *paillier.Ciphertexts) (*paillier.Ciphertexts, error) {
+	all, err := e.exchange(own)
 	if err != nil {
 		return nil, err
 	}
@@ -130,7 +130,7 @@ func (e *Engine) Sum(bits int, own []*big.Int) (*Vector, error) {
 	if err != nil {
 		return nil, err
 	}
-	sum, err := e.tellSum(c)
+	sum, err := e.exchangeSum(c)
 	if err != nil {
 		return nil, fmt.Errorf("add up encryptions: %w", err)
 	}

@@ -83,7 +83,7 @@ func (e *Engine) Prepare(needs ...Need) error {
 	if err != nil {
 		return err
 	}
-	sum, err := e.tellSum(c)
+	sum, err := e.exchangeSum(c)
 	if err != nil {
 		return fmt.Errorf("prepare masks: %w", err)
 	}

@@ -62,7 +62,7 @@ func (e *Engine) Multiply(list ...Bilinear) ([]*Vector, error) {
 	if own, err = own.CombineVarTime(signs); err != nil {
 		return nil, err
 	}
-	sum, err := e.tellSum(own)
+	sum, err := e.exchangeSum(own)
 	if err != nil {
 		return nil, fmt.Errorf("multiply: %w", err)
 	}
