@@ -6,6 +6,9 @@ import (
 	"math/big"
 )
 
+// This file checks a batch after the fact. Every random value of a party follows from a committed seed, so opening the seeds of the
+// discarded candidates lets all parties recompute its messages, without zero-knowledge proofs.
+
 // ErrUnexplained reports a failed ceremony in which all messages match the parties' seeds. It should never occur.
 var ErrUnexplained = errors.New("the ceremony went wrong and nobody deviated")
 

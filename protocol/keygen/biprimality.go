@@ -7,6 +7,9 @@ import (
 	"consilium/paillier"
 )
 
+// This file has the distributed biprimality test (Boneh, Franklin, "Efficient Generation of Shared RSA Keys", 2001), which checks that N is
+// a product of two primes while each party knows only its summands of them.
+
 // test records one or more repetitions of the biprimality test for some candidates.
 type test struct {
 	candidates []int

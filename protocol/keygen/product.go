@@ -5,6 +5,9 @@ import (
 	"math/big"
 )
 
+// This file has the step "product" of a batch: the parties compute each candidate N = (Σpᵢ)·(Σqᵢ) by one multiplication of Shamir sharings
+// of degree t' (layout.degree), and reveal nothing else.
+
 // summands holds a party's additive shares of p and q for one candidate.
 type summands struct{ p, q *big.Int }
 

@@ -9,6 +9,9 @@ import (
 	"math/big"
 )
 
+// A party derives all its randomness for a batch from seeds to which it commits first. It later opens those of the discarded candidates, so
+// that the others can audit its messages (audit.go).
+
 const seedSize = 32
 
 // stream is a SHAKE256 output stream, seeded with a domain and length-prefixed fields.

@@ -7,6 +7,10 @@ import (
 	"slices"
 )
 
+// This file has the distributed sieve, which makes p and q coprime to the small primes without revealing them. In a "try" the parties share
+// a random residue and a random mask modulo a group of these primes, and open their product. If that is a unit, so is the residue, which
+// then becomes part of a factor (product.go).
+
 // batch is one party's state for one batch of candidates.
 type batch struct {
 	*layout

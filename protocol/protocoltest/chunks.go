@@ -6,6 +6,9 @@ import (
 	"consilium/protocol"
 )
 
+// This file simulates the download of ranges of chunks, which sliced rounds use: there a hospital fetches only its slices of the others'
+// masked updates. Whole parts are fetched in network.go.
+
 // partialSource holds some chunks of a part, by index.
 type partialSource map[int][]byte
 

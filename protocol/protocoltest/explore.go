@@ -35,7 +35,7 @@ func Draw(seed uint64) Schedule {
 			Parties:  s.Hospitals,
 			Liars:    s.Liars,
 			Dropouts: s.Dropouts,
-		}, r.IntN(3)) // 0 as 1
+		}, r.IntN(3)) // after an error the packing is 0, which stands for 1
 	}
 	if m.Sliced {
 		m.Values = 4 * s.Hospitals

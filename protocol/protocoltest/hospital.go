@@ -103,6 +103,7 @@ func (h *hospital) start() error {
 		Signer:     h.signer(),
 		Patience:   uint64(catchUpTicks * tickEvery / h.sim.tick()),
 	}, h.disk.round)
+	// The posts of the previous round let it answer hospitals that are still in that round.
 	h.session.Recall(h.disk.round-1, h.disk.posts)
 
 	incarnation := h.incarnation

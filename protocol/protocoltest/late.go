@@ -6,6 +6,9 @@ import (
 	"consilium/protocol"
 )
 
+// This file implements Hardship.Late: some messages reach a hospital only after its deadlines, as they may before the global stabilisation
+// time in the model of partial synchrony.
+
 // delivery identifies a message on its way to one hospital.
 type delivery struct {
 	to protocol.Party

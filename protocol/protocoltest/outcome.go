@@ -8,6 +8,8 @@ import (
 	"consilium/protocol"
 )
 
+// This file moves a simulated hospital from one round to the next, and checks each outcome against the invariants.
+
 // conclude ends the round at this hospital and begins the next.
 func (h *hospital) conclude(o protocol.Outcome) error {
 	h.pastEvidence = append(h.pastEvidence, h.session.Round().Evidence()...)

@@ -8,8 +8,8 @@ import (
 	"consilium/protocol/scheme"
 )
 
-// TestKeys returns the keys of all hospitals, by party from 1. They are dealt from PUBLISHED primes of bits/2 bits, and protect
-// nothing.
+// TestKeys returns the threshold Paillier keys of all hospitals, by party from 1. A hospital that is no holder gets no share, nor does
+// entry 0. They are dealt from PUBLISHED primes of bits/2 bits, and protect nothing.
 func TestKeys(bits int, t protocol.Thresholds) ([]*scheme.PaillierKey, error) {
 	public, shares, err := testkey.Deal(bits, scheme.Holders(t), scheme.HolderThreshold(t))
 	if err != nil {

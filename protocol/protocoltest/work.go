@@ -2,6 +2,8 @@ package protocoltest
 
 import "consilium/protocol"
 
+// This file has three things through which a caller configures and observes a run: its updates, its links, and its notes.
+
 // Work supplies the updates of the rounds 0 to Last, in place of random values.
 type Work interface {
 	Last() uint64

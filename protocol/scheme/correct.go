@@ -8,6 +8,8 @@ import (
 	"consilium/sharing"
 )
 
+// This file finds the wrong openings of scheme shamir, of which f may come from Byzantine hospitals. k is the threshold of the sharing.
+
 // findWrong decodes the openings as a Reed–Solomon code, and returns a *BadOpening for one that is not on the polynomials of the
 // others. If k+f openings are consistent, k of them are honest and determine the polynomials. With fewer it returns
 // ErrMoreOpenings.

@@ -8,6 +8,9 @@ import (
 	"consilium/sharing"
 )
 
+// This file has the unmasking of scheme masked. As in [Masked], s is a hospital's Diffie–Hellman secret for its pairwise masks, and b the
+// seed of its self mask.
+
 // included returns the hospitals whose updates are in the set.
 func included(set protocol.Certified) protocol.Set {
 	var s protocol.Set

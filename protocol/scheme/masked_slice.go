@@ -9,6 +9,10 @@ import (
 	"consilium/sharing"
 )
 
+// In a sliced round of scheme masked, no hospital adds up whole updates: each adds up some slices, which are runs of chunks, and the others
+// fetch those sums. This file has the arithmetic for that, and the checksum of rounds that add before they unmask. A lane is one value of
+// the ring.
+
 var (
 	_ protocol.Slicer = (*Masked)(nil)
 	_ protocol.Adder  = (*Masked)(nil)

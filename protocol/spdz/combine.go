@@ -12,6 +12,7 @@ type combination struct {
 // combinationBits is the precision of the matrix, as far as the field allows.
 const combinationBits = 24
 
+// newCombination normalises the rows of a matrix, none of which may be zero.
 func newCombination(rows [][]float64) combination {
 	var c combination
 	for _, row := range rows {

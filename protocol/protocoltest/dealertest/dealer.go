@@ -60,6 +60,8 @@ func (p *party) deal(numbers []wide.Element) spdz.Shares {
 func (p *party) additiveShare(v wide.Element) (own wide.Element) {
 	for j := 1; j <= p.n; j++ {
 		share := v
+		// v is what remains to be shared, and the last party gets all of it. Every party draws all summands, so that their streams stay in
+		// step.
 		if j < p.n {
 			share = p.dealer.Element()
 		}
