@@ -20,8 +20,10 @@ class Table:
 
         self._cells, self._levels, self._ranges = cells, study.get("levels", {}), study.get("ranges", {})
         self.inputs, self._outcome = inputs, outcome
+        # The file variables whose DICOM files are scaled to [0, 1], like the pictures among which they may stand.
         self._unit_scale = study.get("unit_scale", ())
         self._files = [name for name in inputs if name in study.get("files", ())]
+        # The loop raises for the first variable that is no file, category or number.
         for name in {*inputs, outcome} - {*self._files, *self._levels, *self._ranges}:
             raise SystemExit(f"variable {name!r} is neither a number nor a category, and cannot be learnt from or predicted: "
                              "prepare it yourself, from consilium.patients()")

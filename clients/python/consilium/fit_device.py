@@ -75,6 +75,7 @@ class MovingOperands:
             return self._function(model, batch)
 
 
+# Intercepts every torch operation, and repeats one that failed for mixed devices with its tensors moved to the device.
 class _RetryOnDevice(torch.overrides.TorchFunctionMode):
     def __init__(self, device: torch.device) -> None:
         super().__init__()

@@ -28,6 +28,7 @@ def replace(model: nn.Module, norm: Optional[str], keep_layers: bool = True) -> 
         raise ValueError(f'norm={norm!r} is not supported: "group" replaces BatchNorm, and None keeps it')
 
     replaced = {}
+    # Unlike named_children, _modules lists a layer under each of its names if it is used twice.
     for name, layer in list(model._modules.items()) if norm else ():
         if isinstance(layer, BatchNorm):
             setattr(model, name, _group_norm(layer, keep_layers))

@@ -15,6 +15,7 @@ class Frozen:
 
     def __init__(self, value: Any, hashed: bool) -> None:
         self.hashed = hashed
+        # A hashed tensor is too large to copy, so value is the program's own, and only _compared remembers how it was.
         self.value = value if hashed else array(value).copy()
         self._compared = self._sample(value).copy() if hashed else self.value
 

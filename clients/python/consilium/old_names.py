@@ -17,6 +17,7 @@ class Finder:
             return None
         return importlib.machinery.ModuleSpec(name, self)  # type: ignore[arg-type]
 
+    # None asks Python for an empty placeholder. After exec_module the import returns whatever sys.modules then has under that name.
     def create_module(self, spec: importlib.machinery.ModuleSpec) -> None:
         return None
 
