@@ -138,7 +138,8 @@ func (a Asking) complete(all analysis.Together, d *table.Dictionary) (analysis.T
 	return all.Complete(a.Complete...), nil
 }
 
-// rehearse proposes the questions as a study among hospitals would, and refuses what hospitals would refuse.
+// rehearse is Read for `demo --study`: it takes the questions and settings from a study file, and refuses what real hospitals with these
+// tables would refuse.
 func (a Asking) rehearse(ctx context.Context, o AskOptions, hospitals int) (AskOptions, report.Page, error) {
 	s, err := study.Read(a.Study)
 	if err == nil && !s.Asks() {

@@ -13,6 +13,9 @@ import (
 	"consilium/protocol"
 )
 
+// This file is `demo --ask … --reveal`. The hospitals then solve regressions by multi-party computation on secret shares, and reveal
+// coefficients instead of the sums from which these follow.
+
 // AskShares describes a computation on shares that answered questions.
 type AskShares struct {
 	Sums         int   `json:"sums_opened"`         // numbers that were revealed as sums over all hospitals
@@ -86,7 +89,7 @@ func askOnShares(ctx context.Context, ask AskOptions, opt Options, where inProce
 		return nil, &InputError{Cause: fmt.Errorf("scheme %s adds up sums, and with --reveal hospitals compute on shares: leave one of them "+
 			"out", ask.Scheme)}
 	}
-	ask.Scheme = protocol.SchemeShamir // of the roster's thresholds
+	ask.Scheme = protocol.SchemeShamir // only to derive the roster's thresholds: no round of that scheme runs
 	ask.Cohort = ask.Cohort.with(ask.Helpers)
 	q, err := newQuestions(ask)
 	if err != nil {

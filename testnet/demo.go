@@ -6,7 +6,8 @@ import (
 	"consilium/model"
 )
 
-// Demo runs a demonstration. Once the hospitals have started it also returns a report with an error, as far as the run went.
+// Demo runs `hospital-node demo` for a task: it starts the nodes, trains with the given faults, and verifies the result against the same
+// training in the clear. Once the hospitals have started it also returns a report with an error, as far as the run went.
 func Demo(ctx context.Context, demo DemoOptions, opt Options) (*DemoReport, error) {
 	s, err := prepare(demo)
 	if err != nil {

@@ -19,7 +19,8 @@ func NoiseAccuracy(task, folder string, epsilon, share float64, seeds int) (Nois
 	}, epsilon, share, seeds)
 }
 
-// Skips reports whether a long training may leave out the line of a round that has the same hospitals as the last.
+// Skips reports whether a long training may leave out the line of a round that has the same hospitals as the last. Of more than 100 rounds
+// it keeps every 25th.
 //
 // Deprecated: [Progress] chooses the rounds that it prints.
 func Skips(round, rounds uint64) bool { return rounds > 100 && (round+1)%25 != 0 }

@@ -7,6 +7,8 @@ import (
 	"consilium/testnet/internal/standing"
 )
 
+// This file exports the long-running testnet of `hospital-node testnet up`, which internal/standing and internal/live implement.
+
 // Federation is a set of long-running hospitals on this machine. Each is a process with a home, a table and a log in one folder,
 // and ends with this process. Start starts the nodes, Live runs a study on them, Part partitions the network, and Close ends them.
 type Federation = standing.Federation

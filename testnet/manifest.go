@@ -86,6 +86,7 @@ func readManifest(file, mode string) (*scenario, error) {
 	return s, nil
 }
 
+// wait reads quorum_wait. Like the other steps of readManifest, it fills in a part of the scenario, and places its errors at their line.
 func (r *manifestReader) wait(s *scenario) error {
 	if r.QuorumWait == "" {
 		return nil

@@ -8,7 +8,8 @@ import (
 	"consilium/protocol"
 )
 
-// Event is something that happened, for people who watch.
+// Event is a step of a running testnet, which Options.Tell receives and the report's timeline keeps. What is its kind, and the list of
+// kinds below says which fields each one sets.
 type Event struct {
 	Time     time.Time
 	Hospital string

@@ -44,7 +44,8 @@ func (h *hospital) beforeRound(ctx context.Context, round uint64) error {
 	return nil
 }
 
-// openGate opens the gate. All hospitals that have returned have now caught up with the others.
+// openGate marks the beginning of a round, when the first hospital passes its barrier. All hospitals that have returned have now caught up
+// with the others.
 func (n *network) openGate(round uint64, r *roundRecord) {
 	for _, h := range n.hospitals[1:] {
 		if !h.isAbsent() && h.round == round {
@@ -210,6 +211,7 @@ func (n *network) beginPartition(f *protocoltest.Fault, round uint64) {
 		other.disconnected, other.absence = true, f
 		n.round(round).dropped[p] = f.Phase
 	}
+	// A timed partition is ended by a timer, since no round may pass during it. The simulator ends its own.
 	if f.Lasts > 0 && n.scenario.mode != Sim {
 		time.AfterFunc(gossipFlush+time.Duration(f.Lasts)*time.Millisecond, func() {
 			n.mu.Lock()

@@ -38,7 +38,7 @@ type hospital struct {
 	outcome      *job.Outcome // in this process
 	finished     bool
 	ended        *node.AbortedError // the study, before its end
-	killed       bool               // killed
+	killed       bool
 	paused       bool
 	disconnected bool
 	unreachable  protocol.Set        // the hospitals from which it is cut off

@@ -13,8 +13,9 @@ import (
 	"consilium/testnet/internal/sim"
 )
 
-// simulate runs the hospitals as pure machines of package protocoltest. Equal seeds give equal runs, bit for bit. As in every
-// mode, the study's trainer makes the updates from the hospitals' rows.
+// simulate is mode sim. It runs only the protocol's state machine for each hospital, in the simulator of package protocoltest, without
+// nodes or connections. Equal seeds give equal runs, bit for bit. As in every mode, the study's trainer makes the updates from the
+// hospitals' rows.
 func (n *network) simulate(ctx context.Context) error {
 	s := n.scenario
 	work := sim.NewTraining(s.program, s.workload.lastRound(), func(state model.State, p protocol.Party) (protocol.Vector, error) {

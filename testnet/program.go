@@ -139,6 +139,7 @@ func (x *programTraining) prepare(ctx context.Context) (*scenario, error) {
 		return nil, err
 	}
 
+	// As `program check` does, Inspect asks the program for its model, and Audit tests it.
 	bundle := &trainer.Bundle{}
 	ctx, cancel := context.WithTimeout(ctx, x.Wait)
 	defer cancel()

@@ -7,6 +7,8 @@ import (
 	"consilium/testnet/internal/standing"
 )
 
+// This file converts the reports of `testnet run` to the input of internal/page, which writes report.html.
+
 // Page returns the report as one HTML page without scripts, fonts or requests. failed is the error that ended the run, or nil.
 func (r *Report) Page(failed error) ([]byte, error) { return r.forPage(failed).Page(failed) }
 

@@ -14,8 +14,9 @@ type phaseCost struct {
 	bytes   int64
 }
 
-// enterPhase charges the time and bytes since the last call to the hospital's present phase, and begins the next. Done is the time
-// between rounds; neither that time nor an absence is charged. The caller holds the network's lock.
+// enterPhase charges the time and bytes since the last call to the hospital's present phase, and begins the next. Done stands for the pause
+// between rounds, whose bytes count and whose time does not; nor does the time of an absence. h.attributedBytes is the traffic that has
+// been charged so far, and never decreases. The caller holds the network's lock.
 func (h *hospital) enterPhase(next protocol.Phase) {
 	n, sent := h.network, h.traffic()
 	total, now := sent.GossipBytes+sent.StreamBytes, n.now()

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// Happening is one entry of a timeline.
+// Happening is an [Event] as report.json and timeline.json have it. What is the event's kind, and only the fields that mean something for
+// that kind are set.
 type Happening struct {
 	Seconds  float64 `json:"seconds"` // since the start
 	Hospital string  `json:"hospital,omitempty"`
@@ -27,6 +28,7 @@ func (n *network) timelineEntries() []Happening {
 		if e.What == Start {
 			start = e.Time
 		}
+		// Times are rounded to a tenth of a millisecond.
 		seconds := math.Round(e.Time.Sub(start).Seconds()*1e4) / 1e4
 		h := Happening{
 			Seconds:  seconds,

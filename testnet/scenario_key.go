@@ -22,6 +22,7 @@ func (s *scenario) dealKey() (err error) {
 		}
 		return nil
 	}
+	// The published key is short by default, to keep demonstrations fast. A fresh one has the length of real keys.
 	if bits == 0 {
 		if bits = TestKeyBits; fresh {
 			bits = paillier.DefaultBits

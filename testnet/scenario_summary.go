@@ -8,6 +8,8 @@ import (
 	"consilium/protocol"
 )
 
+// This file writes the lines with which a run introduces itself (workload.summary): who computes what, and under which scheme.
+
 // schemeSummaries says how each scheme hides a hospital's update.
 var schemeSummaries = map[string]string{
 	protocol.SchemeShamir:   "each update is posted as Shamir secret shares",
@@ -35,6 +37,7 @@ func (s *scenario) describeRounds(subject, dropouts string) string {
 	}
 
 	threshold := s.workload.threshold()
+	// threshold hospitals reconstruct a secret, and one fewer learn nothing.
 	lines = append(lines, s.study.Secrecy(s.t, threshold, threshold-1))
 	if s.key != nil {
 		lines = append(lines, s.key.Describe()+".")

@@ -8,6 +8,9 @@ import (
 	"consilium/testnet/internal/rig"
 )
 
+// When a hospital is gone for good during a training on secret shares, the others reshare and continue as a smaller committee under a new
+// roster (shares_run.go). This file restarts their nodes in it.
+
 // committee has the hospitals that compute together. The first has all hospitals, and only a training on shares replaces it. The
 // network's lock guards it.
 type committee struct {
@@ -49,12 +52,14 @@ func (n *network) runInCommittees(ctx context.Context, h *hospital) ([]byte, err
 		n.mu.Lock()
 		c := n.committee
 		n.mu.Unlock()
+		// A hospital that the committee has left behind idles until the run ends.
 		if c.partyOf(h) == 0 {
 			<-ctx.Done()
 			return nil, ctx.Err()
 		}
 
 		state, err := n.runIn(ctx, h, c)
+		// Only a node that was stopped because its committee was replaced starts again here. runWithRestarts handles a crash.
 		if c.replaced.Err() == nil || ctx.Err() != nil || errors.Is(err, rig.ErrCrash) {
 			return state, err
 		}

@@ -99,7 +99,7 @@ func (r *sharesRun) note(h *hospital, m learning.Moment) {
 	r.show(m)
 }
 
-// begin completes the report of the earlier round.
+// begin records that a round has begun, which ends the one before.
 func (r *sharesRun) begin(round uint64) {
 	n := r.network
 	n.round(round).step = r.stepOf(round)

@@ -13,10 +13,10 @@ import (
 	"consilium/testnet/internal/sim"
 )
 
-// Simulation has runs of the pure machine, in the form of the flags of `hospital-node sim`.
+// Simulation describes a batch of simulated runs of the protocol's state machine. Its fields are the flags of `hospital-node sim`.
 type Simulation = sim.Settings
 
-// SimulationReport has their results. Its fields are a contract.
+// SimulationReport has the results of a [Simulation]. Its fields are a contract.
 type SimulationReport = sim.Report
 
 // MatrixRow is the result of one fault in one phase and scheme. Its fields are a contract.
@@ -28,10 +28,11 @@ func StrikeAll(ctx context.Context, cells []protocoltest.Cell, seeds int, progre
 	return sim.RunMatrix(ctx, cells, seeds, progress)
 }
 
-// Finding is a run with a failure, made as small as possible.
+// Finding is a schedule of faults that violates an invariant, after shrinking.
 type Finding = sim.Finding
 
-// Exploration searches for runs of the pure machine that fail although the federation tolerates their faults.
+// Exploration is `hospital-node testnet explore`: a random search for simulated runs that violate an invariant although the federation
+// tolerates their faults.
 type Exploration struct {
 	Seed uint64
 	Time time.Duration

@@ -12,7 +12,8 @@ import (
 	"consilium/testnet/internal/rig"
 )
 
-// Sums are rounds of real nodes in this process, each with its own work.
+// Sums runs rounds of secure aggregation among real nodes in this process, on a computation that the caller supplies: Works has one for
+// each hospital. The poster's tables use it for a training that no study offers.
 type Sums struct {
 	Study  study.Study // says how the rounds are run; its task is not trained
 	Works  []rounds.Work
