@@ -8,6 +8,10 @@ import (
 	"consilium/sharing/wide"
 )
 
+// This file computes the signs of shared numbers, on which ReLU, clipping and range guards are built. A number is opened under a random
+// mask whose bits are shared, and a binary circuit subtracts the mask again to obtain the sign bit. That circuit is only semi-honest, so
+// with malicious security sign switches to compareactive.go.
+
 // sumBits adds bit-sliced numbers mod 2^width. Carry-save adders reduce three summands to two until only two are left, which a
 // parallel-prefix adder then adds (Sklansky 1960).
 func (e *Engine) sumBits(list []bitShare, width, words int) (bitShare, error) {

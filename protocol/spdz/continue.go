@@ -9,6 +9,9 @@ import (
 	"strings"
 )
 
+// This file lets a training resume after an interruption. The remaining parties find the latest Checkpoint that all of them hold, and
+// reshare it if the parties or the threshold have changed.
+
 // PausedError reports that too few parties remain to continue. No data is lost: training resumes when enough have returned.
 type PausedError struct {
 	Left   int

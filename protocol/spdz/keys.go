@@ -8,6 +8,9 @@ import (
 	"consilium/sharing/wide"
 )
 
+// This file sets up the seeds from which the parties later draw all correlated randomness without messages: one for each PRSS set (see
+// subset), and one for each pair of parties. New runs it once.
+
 // Stream numbers that separate the uses of a PRSS set's seed.
 const (
 	streamMasks       = iota // bounded masks for truncation

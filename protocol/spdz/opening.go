@@ -10,6 +10,9 @@ import (
 	"consilium/sharing/wide"
 )
 
+// This file holds the ways into and out of a computation: parties share their inputs, and open results to all or to one of them. The
+// opening of masked products, which every multiplication needs, is in reduce.go and proven.go.
+
 // Shape is the public size of an input.
 type Shape struct {
 	Rows int

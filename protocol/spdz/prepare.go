@@ -6,6 +6,9 @@ import (
 	"consilium/sharing/wide"
 )
 
+// This file holds the preprocessing for the comparisons of compare.go: random masks whose bits are shared too, and random bits that convert
+// a binary result back to the field. Neither depends on the compared values, so many can be made in one batch.
+
 // comparisonMask holds the masks r = Σ r_A of 64·words comparisons, where r_A is the bounded value of PRSS set A. Each mask is
 // shared additively, and its low bits are also shared as bits.
 type comparisonMask struct {

@@ -7,6 +7,10 @@ import (
 	"consilium/sharing/wide"
 )
 
+// This file is the distributed zero-knowledge proof of an inner product, on which malicious security rests. One party proves a claim about
+// shared vectors, and all others verify it together on their shares. proven.go uses it for the openings of products, and inputrange.go for
+// the bounds of inputs. The verifiers' results are accumulated and opened only in Engine.Check.
+
 // transcript is a running hash of messages, from which the challenges are derived (Fiat, Shamir 1986). Parties with different
 // transcripts get independent challenges.
 type transcript [sha256.Size]byte

@@ -5,6 +5,9 @@ import (
 	"math"
 )
 
+// This file does the public bookkeeping of bit lengths: it refuses a result that could outgrow its mask, and records the widest result of
+// each named step for reports. It looks only at bounds. The checks of the secret values themselves are in rangecheck.go.
+
 // Range describes how many of the available bits an intermediate result needs.
 type Range struct {
 	Name      string  `json:"name"`

@@ -7,6 +7,9 @@ import (
 	"consilium/sharing/wide"
 )
 
+// This file implements the degree reduction and truncation that the package comment describes. The rest of a multiplication is local
+// (product.go). Its last functions do the same in the clear, for the engine that Clear returns.
+
 // Reduce performs the degree reduction of all products in one round. It truncates each result to the engine's fractional bits, or
 // to those set by Keep.
 func (e *Engine) Reduce(products ...*Product) ([]*Secret, error) {

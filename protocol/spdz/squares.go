@@ -6,6 +6,9 @@ import (
 	"consilium/sharing/wide"
 )
 
+// This file computes the Hessian of a regression on a Backend, where products are expensive. Each party has shared the Cholesky factor L of
+// its own Hessian, which guarantees that the sum is positive semi-definite (see Engine.Normal).
+
 // verifiedSquares returns the packed lower triangle of Σ L·Lᵀ on a Backend, exactly, with twice the fractional bits of L. Each
 // party computes its own L·Lᵀ and shares that too. For 14 columns, 105 inputs then replace 560 products.
 //

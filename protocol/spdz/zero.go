@@ -7,6 +7,9 @@ import (
 	"consilium/sharing/wide"
 )
 
+// This file holds the zero test, by which a study decides a yes-or-no question about secret counts without revealing them: whether a group
+// is too small, or a column constant. It also holds Quadratic, which gives the variances of a regression's results.
+
 // Integers shares one list of integers from every party. shapes holds their column shapes, indexed by party from 1. The inputs have
 // no range proof, so they may be used in Zero but not in products that are truncated.
 func (e *Engine) Integers(shapes []Shape, values []int64) ([]*Secret, error) {

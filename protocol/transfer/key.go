@@ -9,6 +9,8 @@ import (
 	"consilium/sharing/wide"
 )
 
+// This file has the 128-bit strings of the OTs, and the hashes and the pseudorandom generator that are built from fixed-key AES.
+
 // KeySize is the length of a key in bytes.
 const KeySize = 16
 

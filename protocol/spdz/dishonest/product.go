@@ -5,6 +5,9 @@ import (
 	"consilium/sharing/wide"
 )
 
+// This file is the online multiplication behind Reduce. Triples are the main cost, so the products of a round are first regrouped to need
+// few of them (groupProducts), then cut into pieces that fit a message (splitProducts), and then computed (multiply).
+
 // product is a matrix product a·b, whose rows may belong to different sums.
 type product struct {
 	shape

@@ -9,6 +9,9 @@ import (
 	"consilium/sharing/wide"
 )
 
+// This file holds what New sets up once: the session identifier, the base OTs, the pairwise seeds and the MAC key. It also holds two
+// services that every later step uses, OT extension with all peers (choose) and coin tossing (toss).
+
 const nonceSize = 32
 
 // setUp agrees on the session identifier, runs the base OTs of every pair of parties, and draws this party's share of Δ.

@@ -5,6 +5,9 @@ import (
 	"consilium/sharing/wide"
 )
 
+// This file holds the local linear algebra on spdz.Shares. A MAC is linear in its value, so each function applies the same map to the
+// shares of the values and of the MACs, and sends nothing.
+
 func newShares(count int) spdz.Shares {
 	return spdz.Shares{Value: make([]wide.Element, count), MAC: make([]wide.Element, count)}
 }

@@ -12,6 +12,9 @@ import (
 	"consilium/sharing/wide"
 )
 
+// This file manages the preprocessed material: it counts what a computation needs, produces it in batches, and hands each triple and mask
+// out once. Reduce consumes it. The byte counts size the batches and feed Forecast.
+
 // mask is a truncation pair: the sums of r and of r≫shift over one random r from each party. Each r is shifted separately, so the
 // second sum is below the shifted first sum by up to n ulp.
 type mask struct {

@@ -53,7 +53,7 @@ func (s *Settings) checkBetweenTwo(t *model.Task) error {
 	return nil
 }
 
-// newTwoPartyEngine starts a computation that is secure against either party.
+// newTwoPartyEngine starts a computation that is secure against either party. It is a variable so that tests can replace it.
 var newTwoPartyEngine = func(c *interactive.Channel, cfg spdz.Config) (*spdz.Engine, error) {
 	return dishonest.New(c, dishonest.Config{Config: cfg, Random: bytes.NewReader(cfg.Seed[:])})
 }

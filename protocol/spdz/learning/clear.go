@@ -10,6 +10,9 @@ import (
 	"consilium/sharing/wide"
 )
 
+// This file runs a plan's training on an engine in the clear. A hospital does that only on zeros, to choose the precision (fraction). The
+// testnet, which has all rows, uses Clear and Replay to check the weights of a training on shares.
+
 // Clear runs the same training in the clear on the pooled rows. It returns the weights, and a bound on their distance from the
 // weights of a training on shares.
 func (p *Plan) Clear(z model.Standardiser, rows []*model.Dataset) (weights []float64, bound float64, err error) {

@@ -5,6 +5,8 @@ import (
 	"consilium/protocol/spdz"
 )
 
+// This file is the entry point for package questions, which trains a neural network as one question among others, on its own engine.
+
 // TrainOn trains on an engine that another protocol has started, and reveals the weights. z standardises the rows of all hospitals.
 // It saves no checkpoints, so after a restart the calling protocol starts over. It returns [spdz.ErrOutOfRange] if the training
 // diverges at every learning rate.

@@ -10,6 +10,8 @@ import (
 	"consilium/protocol/spdz"
 )
 
+// This file holds what a hospital stores: the checkpoints from which an interrupted study resumes, and the final result.
+
 // savedState is what a hospital stores so that an interrupted study can resume: the public state and its shares. The saved states
 // of t+1 hospitals reveal all rows.
 type savedState struct {

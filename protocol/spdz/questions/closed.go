@@ -10,6 +10,9 @@ import (
 	"consilium/protocol/spdz"
 )
 
+// This file fits the regressions of a study with reveal = "answer". Unlike in solve.go, no Newton step is revealed: the hospitals share
+// their data once, as second moments for a linear regression and as rows for a logistic one, and only the final fit is opened.
+
 // StepFit is the step that fits a whole model on shared rows, without revealing any iterate.
 const StepFit = "fit"
 

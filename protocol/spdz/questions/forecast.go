@@ -7,6 +7,9 @@ import (
 	"consilium/protocol/spdz/dishonest"
 )
 
+// This file serves the cost estimate that a hospital reads before it approves a study between two hospitals (see package node/study). It
+// dry-runs the code of step.go on zeros.
+
 // Forecast estimates the bytes that each hospital sends and the rounds that these regressions take between two hospitals without
 // helpers. It assumes the maximum number of steps, and sends nothing.
 func Forecast(ask analysis.Together, d *table.Dictionary) (all spdz.Cost, err error) {

@@ -11,6 +11,9 @@ import (
 	"consilium/protocol/spdz"
 )
 
+// This file drives the regressions of a study with reveal = "coefficients". It hands this hospital's gradient and Hessian to one Newton
+// step on shares (step.go), checks the revealed step for signs of a malicious party, and stores it as the question's state.
+
 // EndedError ends a study permanently, because a new attempt would fail in the same way.
 type EndedError struct{ Cause error }
 
