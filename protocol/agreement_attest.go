@@ -6,6 +6,10 @@ import (
 	"slices"
 )
 
+// This file supplies the values on which agreement.go votes. Each hospital signs which deals, or masked updates, it holds. A leader finds a
+// set that enough hospitals hold in full (candidate), and attaches their attestations as proof (justify). That proof ensures that a
+// certified set can be opened even if its dealers drop out.
+
 // attestState holds the latest attestation of a hospital.
 type attestState struct {
 	message Message

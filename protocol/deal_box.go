@@ -7,6 +7,9 @@ import (
 	"fmt"
 )
 
+// This file encrypts the private parts of a deal. A box may be relayed or broadcast, so it cannot rely on the encryption of a connection.
+// Round.seal in deal.go sends boxes, and Round.ownPart opens them.
+
 // KeySize is the length of a Sealer's keys: AES-256.
 const KeySize = 32
 

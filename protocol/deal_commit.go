@@ -2,6 +2,10 @@ package protocol
 
 import "fmt"
 
+// This file holds the start of a round, up to the point at which it is known whose deals to wait for. Every hospital signs the description,
+// and prepares its deal once its update is ready. Only scheme paillier really commits first (commitsFirst). In the other schemes phase
+// commit carries only abstentions and reports that a hospital is still training.
+
 // describe begins the round by broadcasting the description and an ephemeral public key for boxes.
 func (r *Round) describe() error {
 	if r.hasPosted(Slot{Phase: Describe}) || r.own.lostLog {

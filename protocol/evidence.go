@@ -5,6 +5,10 @@ import (
 	"slices"
 )
 
+// This file has two parts. The first turns what a hospital observes into Evidence (accuse and the blame functions), which
+// evidence_verify.go checks for third parties. The second holds the reasons for which a hospital refuses or delays its prevote on a valid
+// proposal (objectsTo, censors, premature). These add to Tendermint, and keep a leader from choosing the set at will.
+
 // EvidenceKind is the kind of Byzantine behaviour that an Evidence proves.
 type EvidenceKind uint8
 

@@ -5,6 +5,9 @@ import (
 	"fmt"
 )
 
+// This file encodes and validates the three messages of an attempt at a masked sum. The type presum in mask_presum.go describes the
+// protocol.
+
 // rollCallPayload begins a later attempt, and says that its sender is still there.
 type rollCallPayload struct{}
 
