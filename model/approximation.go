@@ -48,8 +48,8 @@ func ApproximationMethods() []string {
 
 // Limits of an interval: its least width, and how far from 0 it may end.
 const (
-	leastWidth = 1e-3
-	mostBound  = 1e6
+	minWidth = 1e-3
+	maxBound = 1e6
 )
 
 // seriesPlaces is the number of places from which a Chebyshev series is computed. The result is exact to float64 for functions
@@ -65,8 +65,8 @@ func Approximate(s ApproximationSettings) (*Approximation, error) {
 	switch {
 	case !(s.Low < s.High):
 		return nil, fmt.Errorf("the interval [%v, %v] is empty: the lower end comes first", s.Low, s.High)
-	case s.High-s.Low < leastWidth || max(-s.Low, s.High) > mostBound:
-		return nil, fmt.Errorf("the interval [%v, %v]: it is %v wide at least, and within ±%v", s.Low, s.High, leastWidth, mostBound)
+	case s.High-s.Low < minWidth || max(-s.Low, s.High) > maxBound:
+		return nil, fmt.Errorf("the interval [%v, %v]: it is %v wide at least, and within ±%v", s.Low, s.High, minWidth, maxBound)
 	case s.Degree < 1 || s.Degree > MaxDegree:
 		return nil, fmt.Errorf("degree %d is not in 1…%d", s.Degree, MaxDegree)
 	}

@@ -20,8 +20,8 @@ type change struct {
 // column is a column of both tables.
 type column struct{ last, now int }
 
-// common returns the columns of both tables. It returns none where most columns differ: then it is another table.
-func common(last, now *table.Lines) (all []column) {
+// commonColumns returns the columns of both tables. It returns none where most columns differ: then it is another table.
+func commonColumns(last, now *table.Lines) (all []column) {
 	for i, name := range last.Names {
 		if at := slices.Index(now.Names, name); at >= 0 && name != "" {
 			all = append(all, column{i, at})
@@ -43,7 +43,7 @@ func cellOf(lines *table.Lines, row, column int) []byte {
 // compare matches the patients of both tables for [Next]. It first pairs unchanged rows, then those with the same value in a column of
 // identifiers. Without such a column, it pairs the most similar rows.
 func compare(last, now *table.Lines) (all []change) {
-	columns := common(last, now)
+	columns := commonColumns(last, now)
 	same := len(columns) == len(last.Names) && len(columns) == len(now.Names)
 	key := func(lines *table.Lines, row int, at func(column) int) uint64 {
 		cells := make([][]byte, len(columns))
@@ -80,9 +80,9 @@ func compare(last, now *table.Lines) (all []change) {
 	}
 
 	// Among the rows that are left, find the patients whose values have changed. The others are new or deleted.
-	partner := numbered(last, now, columns, gone, added)
+	partner := pairByIdentifier(last, now, columns, gone, added)
 	if partner == nil && columns != nil {
-		partner = alike(last, now, columns, gone, added)
+		partner = pairBySimilarity(last, now, columns, gone, added)
 	}
 
 	for _, row := range added {
@@ -103,10 +103,10 @@ func compare(last, now *table.Lines) (all []change) {
 	return all
 }
 
-// numbered pairs rows by a column of identifiers: one in which no value occurs twice in either table, and most values occur in both.
-// gone and added are the unpaired rows of last and of now, and the result maps rows of now to rows of last. It returns nil if there is
-// no such column.
-func numbered(last, now *table.Lines, columns []column, gone, added []int) map[int]int {
+// pairByIdentifier pairs rows by a column of identifiers: one in which no value occurs twice in either table, and most values occur in
+// both. gone and added are the unpaired rows of last and of now, and the result maps rows of now to rows of last. It returns nil if
+// there is no such column.
+func pairByIdentifier(last, now *table.Lines, columns []column, gone, added []int) map[int]int {
 	var best column
 	most := min(len(last.Rows), len(now.Rows)) / 2
 	var rows map[string]int
@@ -153,14 +153,13 @@ func distinct(lines *table.Lines, column int) map[string]int {
 	return rows
 }
 
-// mostPairs limits the comparisons of alike. In a larger table whose patients have no numbers, changed patients count as deleted
-// and new.
-const mostPairs = 1 << 23
+// maxPairs limits the comparisons of pairBySimilarity. In a larger table without identifiers, changed patients count as deleted and new.
+const maxPairs = 1 << 23
 
-// alike pairs the rows that have the most values in common, and at least half of them.
-func alike(last, now *table.Lines, columns []column, gone, added []int) map[int]int {
+// pairBySimilarity pairs the rows that have the most values in common, and at least half of them.
+func pairBySimilarity(last, now *table.Lines, columns []column, gone, added []int) map[int]int {
 	partner := map[int]int{}
-	if len(gone)*len(added) > mostPairs {
+	if len(gone)*len(added) > maxPairs {
 		return partner
 	}
 	type pair struct{ before, now, same int }

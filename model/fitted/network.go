@@ -27,14 +27,14 @@ type Standardised struct {
 	SD   float64 `json:"sd"`
 }
 
-// mostUnits limits the units of a layer, so that sizes do not overflow.
-const mostUnits = 100_000
+// maxUnits limits the units of a layer, so that sizes do not overflow.
+const maxUnits = 100_000
 
 func (n *Network) check() error {
 	if model.NewActivation(n.Activation) == nil && len(n.Hidden) > 0 {
 		return unknown("activation", n.Activation, model.ActivationNames())
 	}
-	if len(n.Hidden) > mostUnits || slices.ContainsFunc(n.Hidden, func(units int) bool { return units < 1 || units > mostUnits }) {
+	if len(n.Hidden) > maxUnits || slices.ContainsFunc(n.Hidden, func(units int) bool { return units < 1 || units > maxUnits }) {
 		return errors.New("the layers' sizes do not fit its weights")
 	}
 	if weights := n.perceptron().Size(); weights != len(n.Weights) {

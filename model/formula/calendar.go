@@ -42,7 +42,7 @@ func (e Expr) span(rows int, columns map[string]Column) (c Column, ok bool, err 
 		// The calendar gives the whole part, and the mean length of the unit the fraction, clamped to [whole, whole+1).
 		whole := between(from, to)
 		c.Values[i] = sign * min(max((to-from)/length, whole), math.Nextafter(whole+1, 0))
-		if onTheDay(from, to, e.Text) {
+		if isAnniversary(from, to, e.Text) {
 			c.Values[i] = sign * whole
 		}
 	}
@@ -63,8 +63,8 @@ func completedMonths(from, to float64) float64 {
 	return float64(months)
 }
 
-// onTheDay reports whether a date is an anniversary, or the same day of another month.
-func onTheDay(from, to float64, unit string) bool {
+// isAnniversary reports whether a date is an anniversary, or the same day of another month.
+func isAnniversary(from, to float64, unit string) bool {
 	a, b := moment(from), moment(to)
 	return a.Day() == b.Day() && (unit == "months" || a.Month() == b.Month())
 }

@@ -203,7 +203,7 @@ func (e Expr) atom(yes bool) ([]Expr, error) {
 
 	for _, a := range e.Args {
 		a.walk(func(part Expr) {
-			if part.Kind == Operator && binding[part.Text] == comparison {
+			if part.Kind == Operator && precedence[part.Text] == comparison {
 				all = append(all, part, Expr{Kind: Operator, Text: "not", Args: []Expr{part}, At: part.At})
 			}
 		})
@@ -219,6 +219,6 @@ func (e Expr) atom(yes bool) ([]Expr, error) {
 //
 // Deprecated: no disclosure rule expands expressions.
 func (e Expr) Compares() (compares bool) {
-	e.walk(func(part Expr) { compares = compares || part.Kind == Operator && binding[part.Text] <= comparison })
+	e.walk(func(part Expr) { compares = compares || part.Kind == Operator && precedence[part.Text] <= comparison })
 	return compares
 }

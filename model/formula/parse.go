@@ -32,8 +32,8 @@ type Expr struct {
 // Longest limits the bytes of an expression.
 const Longest = 10_000
 
-// binding says how strongly each operator binds, as in R.
-var binding = map[string]int{
+// precedence says how strongly each operator binds, as in R.
+var precedence = map[string]int{
 	"=": 1, "~": 2, "|": 3, "or": 4, "and": 5, "==": 7, "!=": 7, "<": 7, "<=": 7, ">": 7, ">=": 7,
 	"+": 8, "-": 8, "*": 9, "/": 9, "%in%": 10, ":": 11, "^": 13,
 }
@@ -135,7 +135,7 @@ func (p *parser) advance() {
 		return
 	}
 	if found == nil {
-		p.strange()
+		p.failOnCharacter()
 		return
 	}
 
@@ -157,8 +157,8 @@ func (p *parser) advance() {
 	}
 }
 
-// strange reports a character that cannot begin any part of an expression.
-func (p *parser) strange() {
+// failOnCharacter reports a character that cannot begin any part of an expression.
+func (p *parser) failOnCharacter() {
 	first, _ := utf8.DecodeRuneInString(p.rest)
 	switch c := string(first); {
 	case strings.Contains("'\"`", c):
@@ -176,8 +176,8 @@ func (p *parser) is(text string) bool { return p.Kind == Operator && p.Text == t
 // expression parses by precedence climbing: it reads the operators that bind at least as strongly as least, and their operands.
 func (p *parser) expression(least int) Expr {
 	left, compared := p.operand(), false
-	for p.Kind == Operator && binding[p.Text] >= least && p.err == nil {
-		e, binds := p.Expr, binding[p.Text]
+	for p.Kind == Operator && precedence[p.Text] >= least && p.err == nil {
+		e, binds := p.Expr, precedence[p.Text]
 		if e.Text == "|" && (left.Kind != Number || left.Text != "1") { // a logical or, except in a random intercept: (1 | hospital)
 			e.Text = "or"
 		}

@@ -132,9 +132,9 @@ func (s Search) step(next Search, loss float64, first, second []float64) {
 	// loss − λ²/2 is the minimum of the quadratic approximation: the final loss if the search ends here.
 	maps.Copy(next, Search{"loss": {loss - decrement/2}, "decrement": {decrement}, "slow": {slow}, "from": s["weights"],
 		"weights": weights, "dependent": dependent, "second": second})
-	if before := s["dependent"]; before != nil && newly(dependent, before) != nil {
+	if before := s["dependent"]; before != nil && newlyDependent(dependent, before) != nil {
 		// The Hessian has lost rank: the patients who determined a weight are now predicted with certainty, which is separation.
-		maps.Copy(next, Search{"outcome": {Endless}, "dependent": before, "moving": newly(dependent, before)})
+		maps.Copy(next, Search{"outcome": {Endless}, "dependent": before, "moving": newlyDependent(dependent, before)})
 		return
 	}
 
@@ -148,8 +148,8 @@ func (s Search) step(next Search, loss float64, first, second []float64) {
 	}
 }
 
-// newly marks columns that depend on others now and did not before; nil if there are none.
-func newly(now, before []float64) []float64 {
+// newlyDependent marks columns that depend on others now and did not before; nil if there are none.
+func newlyDependent(now, before []float64) []float64 {
 	marked, any := make([]float64, len(now)), false
 	for i := range now {
 		if now[i] > before[i] {

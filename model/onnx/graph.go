@@ -55,8 +55,8 @@ func (g *graph) name() string {
 	return strconv.Itoa(g.named)
 }
 
-// whole encodes an integer AttributeProto (1 name, 3 i, 20 type).
-func whole(name string, value int64) []byte {
+// intAttribute encodes an integer AttributeProto (1 name, 3 i, 20 type).
+func intAttribute(name string, value int64) []byte {
 	const isInt = 2
 	b := text(nil, 1, name)
 	b = number(b, 3, uint64(value))
@@ -97,13 +97,13 @@ func (g *graph) constant(kind uint64, dimensions []int, data func([]byte) []byte
 	return name
 }
 
-// no is a constant that is false.
-func (g *graph) no() string {
+// falseConstant returns the name of a constant that is false.
+func (g *graph) falseConstant() string {
 	return g.constant(typeBool, nil, func(b []byte) []byte { return text(b, 9, "\x00") })
 }
 
-// patients encodes the ValueInfoProto (1 name, 2 type, 3 doc_string) of an input or output: a vector with a value for each patient.
-func patients(name string, kind uint64, about string) []byte {
+// valueInfo encodes the ValueInfoProto (1 name, 2 type, 3 doc_string) of an input or output: a vector with a value for each patient.
+func valueInfo(name string, kind uint64, about string) []byte {
 	// A TensorShapeProto with one dim (1), whose size is the symbol "patients" (2 dim_param). It is the shape (2) of a tensor type with an
 	// elem_type (1).
 	shape := message(nil, 1, text(nil, 2, "patients"))

@@ -48,7 +48,7 @@ func Marshal(m *fitted.Model) ([]byte, error) {
 	operator := map[fitted.Scale]string{fitted.Probability: "Sigmoid", fitted.Count: "Exp", fitted.Hazard: "Exp",
 		fitted.Value: "Identity"}[m.Scale]
 	b.node(output, operator, []string{score})
-	b.outputs = append(b.outputs, patients(output, typeDouble, m.Predicts))
+	b.outputs = append(b.outputs, valueInfo(output, typeDouble, m.Predicts))
 	about := m.Predicts + ": " + m.Formula
 	if m.Population != "" {
 		about += "; for patients with " + m.Population
@@ -69,13 +69,13 @@ type builder struct {
 // input declares a variable as an input. A number outside its range, or a text that is no level, makes the prediction NaN.
 func (b *builder) input(v *table.Variable) {
 	if v.Levels == nil {
-		b.inputs = append(b.inputs, patients(v.Name, typeDouble, about(v)))
+		b.inputs = append(b.inputs, valueInfo(v.Name, typeDouble, about(v)))
 		within := b.call("And", b.call("GreaterOrEqual", v.Name, b.double(v.Range[0])), b.call("LessOrEqual", v.Name, b.double(v.Range[1])))
 		b.values[fitted.Factor{Variable: v.Name}] = b.call("Where", within, v.Name, b.double(math.NaN()))
 		return
 	}
-	b.inputs = append(b.inputs, patients(v.Name, typeString, about(v)))
-	known := b.no()
+	b.inputs = append(b.inputs, valueInfo(v.Name, typeString, about(v)))
+	known := b.falseConstant()
 	for _, level := range v.Levels {
 		is := b.call("Equal", v.Name, b.text(level))
 		known = b.call("Or", known, is)
@@ -169,7 +169,7 @@ func (b *builder) network(n *fitted.Network) string {
 		scaled := b.call("Div", b.call("Sub", b.column(c.Column), b.double(c.Mean)), b.double(c.SD))
 		columns = append(columns, b.call("Unsqueeze", scaled, axis))
 	}
-	values := b.node(b.name(), "Concat", columns, whole("axis", 1))
+	values := b.node(b.name(), "Concat", columns, intAttribute("axis", 1))
 	operator := map[string]string{"sigmoid": "Sigmoid", "tanh": "Tanh", "relu": "Relu"}[n.Activation]
 	for i, l := range n.Layers() {
 		var weights []float64

@@ -49,7 +49,7 @@ func variable(cells []analysis.Cell, groups []string, tests []analysis.Compariso
 		return row
 	}
 
-	behind, whole := digitsBehind(cells)
+	behind, whole := decimalsFor(cells)
 	decimal := func(x analysis.Number) string { return fixed(x, behind) }
 	mean, value := decimal, func(x analysis.Number) string { return fixed(x, max(behind, quartileDigits(cells))) }
 	if whole {
@@ -98,9 +98,9 @@ func variable(cells []analysis.Cell, groups []string, tests []analysis.Compariso
 	return g
 }
 
-// digitsBehind returns the decimals for a numeric variable: at least one, and enough for two significant digits of the overall standard
+// decimalsFor returns the decimals for a numeric variable: at least one, and enough for two significant digits of the overall standard
 // deviation, but none if that is 100 or more. whole says that all quartiles are integers, and need no decimals.
-func digitsBehind(cells []analysis.Cell) (behind int, whole bool) {
+func decimalsFor(cells []analysis.Cell) (behind int, whole bool) {
 	sd := 1.
 	whole = true
 	for _, c := range cells {

@@ -13,8 +13,8 @@ import (
 
 // Limits of the summary at the top of the results page: its sentences, and the p value below which it mentions a term.
 const (
-	mostInShort = 6
-	significant = 0.05
+	maxSummaryLines = 6
+	significant     = 0.05
 )
 
 // inShort sums the results up in a few sentences: how many patients have the outcome, and what it is related to.
@@ -27,7 +27,7 @@ func inShort(answers []analysis.Answer, d *table.Dictionary) (lines []string) {
 		case len(a.Terms) > 0 && asked.Outcome != "":
 			line = relatedTo(a, asked, d)
 		}
-		if line != "" && len(lines) < mostInShort {
+		if line != "" && len(lines) < maxSummaryLines {
 			lines = append(lines, line)
 		}
 	}
@@ -71,7 +71,7 @@ func relatedTo(a analysis.Answer, asked plain.Asked, d *table.Dictionary) string
 	}
 
 	for _, t := range a.Terms {
-		if isBent(t.Term, a) || t.Ratio != a.Terms[0].Ratio { // a spline's column, or a threshold of an ordinal model
+		if isSplineColumn(t.Term, a) || t.Ratio != a.Terms[0].Ratio { // a spline's column, or a threshold of an ordinal model
 			continue
 		}
 		if estimated := t.Estimate == t.Estimate; estimated && t.PValue != t.PValue {

@@ -17,8 +17,8 @@ func splineVariable(s analysis.Spline) string {
 	return strings.TrimRight(s.Term[strings.LastIndex(s.Term, "(")+1:], ")")
 }
 
-// isBent reports whether a term is one basis column of a spline, whose coefficient cannot be interpreted alone.
-func isBent(term string, a analysis.Answer) bool {
+// isSplineColumn reports whether a term is one basis column of a spline, whose coefficient cannot be interpreted alone.
+func isSplineColumn(term string, a analysis.Answer) bool {
 	return slices.ContainsFunc(a.Splines, func(s analysis.Spline) bool { return s.Curve != nil && strings.HasPrefix(term, s.Term) })
 }
 

@@ -192,7 +192,7 @@ func termsTable(a analysis.Answer, d *table.Dictionary, sds map[string]float64) 
 		term := strings.TrimPrefix(x.Term, x.Level+":")
 
 		// Leave out the intercept, the columns of splines, and terms on another scale, such as thresholds.
-		if term == interceptTerm && len(a.Terms) > 1 || isBent(x.Term, a) || x.Ratio != ratio {
+		if term == interceptTerm && len(a.Terms) > 1 || isSplineColumn(x.Term, a) || x.Ratio != ratio {
 			continue
 		}
 		name, times := termRow(term, x, a.Reference, d, sds)
@@ -203,7 +203,7 @@ func termsTable(a analysis.Answer, d *table.Dictionary, sds map[string]float64) 
 		drawn = append(drawn, x)
 		value := effectOf(x)
 		t.Rows = append(t.Rows, rowView{Name: name, Cells: []cellView{
-			{digits(value[0], 3), between(value[1], value[2])}, {Text: probability(chance(x))},
+			{digits(value[0], 3), between(value[1], value[2])}, {Text: probability(pValueOf(x))},
 		}})
 	}
 

@@ -195,7 +195,7 @@ func terms(a analysis.Answer) grid {
 		g := grid{{"", "estimate", "95 % interval", "std. error", "p"}}
 		for _, t := range a.Terms {
 			g = append(g, []string{t.Term, digits(t.Estimate, 4), interval(t.ConfLow, t.ConfHigh, 4), digits(t.StdError, 3),
-				probability(chance(t))})
+				probability(pValueOf(t))})
 		}
 		return g
 	}
@@ -210,13 +210,13 @@ func terms(a analysis.Answer) grid {
 		if t.Ratio == "" { // such as a threshold
 			shown = []string{none, none}
 		}
-		g = append(g, append(append([]string{t.Term}, shown...), digits(t.Estimate, 4), digits(t.StdError, 3), probability(chance(t))))
+		g = append(g, append(append([]string{t.Term}, shown...), digits(t.Estimate, 4), digits(t.StdError, 3), probability(pValueOf(t))))
 	}
 	return g
 }
 
-// chance returns the p value that matches a term's confidence interval: that of the profile likelihood if there is one.
-func chance(t analysis.Term) analysis.Number {
+// pValueOf returns the p value that matches a term's confidence interval: that of the profile likelihood if there is one.
+func pValueOf(t analysis.Term) analysis.Number {
 	if t.More != nil {
 		if p, ok := (*t.More)["p.profile"]; ok {
 			return p

@@ -176,7 +176,7 @@ func MedianOf(strata string, curve []Point, intervals bool) Median {
 		return interpolatedMedian(strata, curve)
 	}
 
-	when := func(height func(Point) Number) Number { return half(curve, intervals, height) }
+	when := func(height func(Point) Number) Number { return timeAtHalf(curve, intervals, height) }
 	return Median{
 		Strata:   strata,
 		Estimate: when(func(p Point) Number { return p.Estimate }),
@@ -188,9 +188,9 @@ func MedianOf(strata string, curve []Point, intervals bool) Median {
 // rounding is the difference up to which two heights of a curve are equal.
 const rounding = 1e-8
 
-// half returns the time at which a curve falls to ½. If it stays at exactly ½ for a while, that is the middle of that stretch, as in
+// timeAtHalf returns the time at which a curve falls to ½. If it stays at exactly ½ for a while, that is the middle of that stretch, as in
 // R. With intervals the curve is linear between its points.
-func half(curve []Point, intervals bool, height func(Point) Number) Number {
+func timeAtHalf(curve []Point, intervals bool, height func(Point) Number) Number {
 	before, at := Number(1), Number(0)
 	for i, p := range curve {
 		h := height(p)

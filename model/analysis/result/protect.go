@@ -12,7 +12,7 @@ func (a Answer) Protected() Answer {
 		rows := *a.Rows
 		rows.Hides, rows.Flow, a.Rows = true, rows.Flow.protected(), &rows
 	}
-	if hide(a.Counts) {
+	if hasSmallCell(a.Counts) {
 		a = a.withoutCells()
 	}
 
@@ -55,7 +55,7 @@ func (a Answer) Protected() Answer {
 // withoutCells suppresses the small cells of a contingency table. They could be computed from a statistic or an odds ratio, so these
 // go, too. A p value stays, rounded to two digits.
 func (a Answer) withoutCells() Answer {
-	a.Counts, a.Expected, a.OddsRatio = hidden(a.Counts), nil, nil
+	a.Counts, a.Expected, a.OddsRatio = suppressed(a.Counts), nil, nil
 	glance := map[string]Number{}
 	for _, name := range []string{"nobs", "parameter"} {
 		if x, ok := a.Glance[name]; ok {
@@ -131,7 +131,7 @@ func protectVariable(cells []Cell) {
 		counts = append(counts, row)
 	}
 
-	for i, row := range hidden(counts) {
+	for i, row := range suppressed(counts) {
 		for j, n := range row {
 			if c := &cells[i*columns+j]; n < 0 {
 				c.N, c.Percent = n, nil
@@ -155,22 +155,22 @@ func protectMissing(cells []Cell) {
 		}
 	}
 
-	complement(len(some), func(i int) *Count { return some[i] })
+	suppressComplement(len(some), func(i int) *Count { return some[i] })
 	for i := range cells {
 		cells[i].Missing = cells[i%columns].Missing
 	}
 }
 
-// hide reports whether a table has a cell that is below MinCount, 0 included, or already suppressed, and so negative.
-func hide(counts [][]Count) bool {
+// hasSmallCell reports whether a table has a cell that is below MinCount, 0 included, or already suppressed, and so negative.
+func hasSmallCell(counts [][]Count) bool {
 	return slices.ContainsFunc(counts, func(row []Count) bool {
 		return slices.ContainsFunc(row, func(n Count) bool { return n < MinCount })
 	})
 }
 
-// hidden returns a table in which each count below 5 is suppressed. Complementary suppression then hides further cells, until no row
+// suppressed returns a table in which each count below 5 is suppressed. Complementary suppression then hides further cells, until no row
 // or column has exactly one hidden cell, which would follow from its total.
-func hidden(counts [][]Count) [][]Count {
+func suppressed(counts [][]Count) [][]Count {
 	shown := make([][]Count, len(counts))
 	for i, row := range counts {
 		shown[i] = slices.Clone(row)
@@ -184,18 +184,18 @@ func hidden(counts [][]Count) [][]Count {
 	for again := true; again; {
 		again = false
 		for i := range shown {
-			again = complement(len(shown[i]), func(j int) *Count { return &shown[i][j] }) || again
+			again = suppressComplement(len(shown[i]), func(j int) *Count { return &shown[i][j] }) || again
 		}
 		for j := range shown[0] {
-			again = complement(len(shown), func(i int) *Count { return &shown[i][j] }) || again
+			again = suppressComplement(len(shown), func(i int) *Count { return &shown[i][j] }) || again
 		}
 	}
 
 	return shown
 }
 
-// complement suppresses the smallest remaining count where exactly one is suppressed, and reports whether it did.
-func complement(n int, at func(int) *Count) bool {
+// suppressComplement suppresses the smallest remaining count where exactly one is suppressed, and reports whether it did.
+func suppressComplement(n int, at func(int) *Count) bool {
 	gone, least := 0, Count(math.Inf(1))
 	for i := range n {
 		if c := *at(i); c < 0 {

@@ -66,7 +66,7 @@ func (a Answer) withoutSmallSteps() Answer {
 // the intervals that its readers have seen, since the difference between two ways of joining them would be a small count.
 func protectedCurves(strata string, causes []string, table []Period, confType string) (points []Point, events float64) {
 	// The table shows which release stored it: Reach is set since 0.5.0, Timing since 0.4.0, and earlier tables are on a fixed grid.
-	join := coarser
+	join := joinedOnGrid
 	switch {
 	case eventsIn(table) < MinCount:
 		return nil, 0
@@ -102,9 +102,9 @@ func tableOf(curves []Point) (causes []string, table []Period) {
 	return causes, table
 }
 
-// coarser joins a group's intervals on a fixed grid until each cause has no event in an interval, or at least MinCount. Fewer than
+// joinedOnGrid joins a group's intervals on a fixed grid until each cause has no event in an interval, or at least MinCount. Fewer than
 // MinCount censorings are carried into the next interval. The table ends before fewer than MinCount patients remain.
-func coarser(all []Period) (table []Period) {
+func joinedOnGrid(all []Period) (table []Period) {
 	left, since := all[0].AtRisk, make([]float64, len(all[0].Ended))
 	for _, t := range all {
 		for i, n := range t.Ended {
@@ -149,7 +149,7 @@ func protectedBins(all []Bin) []Bin {
 		counts[0], counts[1] = append(counts[0], b.Event), append(counts[1], b.N-b.Event)
 	}
 
-	for i, n := range hidden(counts)[0] {
+	for i, n := range suppressed(counts)[0] {
 		if n < 0 {
 			shown[i].Event, shown[i].Observed = n, undefined
 		}

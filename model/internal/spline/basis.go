@@ -50,15 +50,15 @@ func New(places ...float64) Basis {
 	}
 
 	// Rotate the basis by Qᵀ of the constraints' QR decomposition. All but the first two functions then satisfy them.
-	reflections(ends[0], ends[1])
+	householderVectors(ends[0], ends[1])
 	for interval := range places[:len(places)-1] {
 		for power := range 4 {
 			values := make([]float64, len(free))
 			for i := range free {
 				values[i] = free[i][interval][power]
 			}
-			mirror(ends[0], 0, values)
-			mirror(ends[1], 1, values)
+			applyHouseholder(ends[0], 0, values)
+			applyHouseholder(ends[1], 1, values)
 			for i := range free {
 				free[i][interval][power] = values[i]
 			}
@@ -97,9 +97,9 @@ func bSpline(knots []float64, i, order, derivative int, x float64) float64 {
 	return sum
 }
 
-// reflections computes the Householder reflections of the two boundary constraints, whose null space are the natural splines. Signs
-// and scales follow R's qr, so that the coefficients equal R's.
-func reflections(first, second []float64) {
+// householderVectors computes the Householder reflections of the two boundary constraints, whose null space are the natural splines.
+// Signs and scales follow R's qr, so that the coefficients equal R's.
+func householderVectors(first, second []float64) {
 	for from, column := range [][]float64{first, second} {
 		length := 0.0
 		for _, x := range column[from:] {
@@ -113,13 +113,13 @@ func reflections(first, second []float64) {
 		}
 		column[from]++
 		if from == 0 {
-			mirror(column, 0, second)
+			applyHouseholder(column, 0, second)
 		}
 	}
 }
 
-// mirror applies a Householder reflection to the values from an index on.
-func mirror(column []float64, from int, values []float64) {
+// applyHouseholder applies a Householder reflection to the values from an index on.
+func applyHouseholder(column []float64, from int, values []float64) {
 	along := 0.0
 	for i, x := range column[from:] {
 		along += x * values[from+i]
