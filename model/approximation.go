@@ -66,7 +66,7 @@ func Approximate(s ApproximationSettings) (*Approximation, error) {
 	case !(s.Low < s.High):
 		return nil, fmt.Errorf("the interval [%v, %v] is empty: the lower end comes first", s.Low, s.High)
 	case s.High-s.Low < minWidth || max(-s.Low, s.High) > maxBound:
-		return nil, fmt.Errorf("the interval [%v, %v]: it is %v wide at least, and within ±%v", s.Low, s.High, minWidth, maxBound)
+		return nil, fmt.Errorf("the interval [%v, %v] must be at least %v wide and lie within ±%v", s.Low, s.High, minWidth, maxBound)
 	case s.Degree < 1 || s.Degree > MaxDegree:
 		return nil, fmt.Errorf("degree %d is not in 1…%d", s.Degree, MaxDegree)
 	}

@@ -1,7 +1,6 @@
 package model
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -164,7 +163,8 @@ func (f *Fit) check(weights int) error {
 		return fmt.Errorf("the fit has outcome %d", f.Outcome)
 	}
 	if len(f.Point) != points || len(f.StandardErrors) != standardErrors {
-		return errors.New("the fit is that of another model")
+		return fmt.Errorf("the fit has %d values and %d standard errors, but this model needs %d and %d",
+			len(f.Point), len(f.StandardErrors), points, standardErrors)
 	}
 	if slices.ContainsFunc(f.Columns, func(j int) bool { return j < 0 || j >= weights }) {
 		return fmt.Errorf("the fit names a weight that is not among the %d", weights)

@@ -63,7 +63,7 @@ func (k *ThresholdKey) checkOwner(s *KeyShare) error {
 	case s.holder < 1 || s.holder > k.holders:
 		return fmt.Errorf("holder %d is not in 1…%d", s.holder, k.holders)
 	case len(s.value) != k.shareBits/8:
-		return errors.New("it is of another length")
+		return fmt.Errorf("the share has %d bytes, but those of this key have %d", len(s.value), k.shareBits/8)
 	}
 	return nil
 }

@@ -30,7 +30,7 @@ type Baseline struct {
 func (b *Baseline) check(scale Scale) error {
 	switch {
 	case scale != Hazard:
-		return fmt.Errorf("it belongs to the scale %q", Hazard)
+		return fmt.Errorf("only a model on the scale %q can have one, and this is on the scale %q", Hazard, scale)
 	case len(b.Times) == 0 || !isIncreasing(b.Times) || b.Step < 0:
 		return errors.New("it needs times in ascending order, and a step that is not negative")
 	case len(b.Hazards) != len(b.Times) || !slices.IsSorted(b.Hazards) || b.Hazards[0] < 0:

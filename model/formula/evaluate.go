@@ -58,7 +58,7 @@ func (e Expr) Evaluate(rows int, columns map[string]Column) (Column, error) {
 	case "=":
 		return Column{}, e.Errorf("write == to compare")
 	case "~", ":", "|":
-		return Column{}, e.Errorf("%s belongs into a question, not into a value or a condition", e.Text)
+		return Column{}, e.Errorf("%s can be used only in the formula of a question, and not in a value or a condition", e.Text)
 	}
 	return e.compute(arithmetic[e.Text], rows, columns)
 }

@@ -72,7 +72,7 @@ func TestEvaluateErrors(t *testing.T) {
 		"age and smoker":           "column 1: age is no condition",
 		"age = 3":                  "column 5: write == to compare",
 		"age + 'x'":                "column 7: a text can only be compared",
-		"age ~ weight":             "column 5: ~ belongs into a question",
+		"age ~ weight":             "column 5: ~ can be used only in the formula of a question",
 	} {
 		e, err := Parse(text)
 		if err != nil {

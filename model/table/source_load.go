@@ -35,7 +35,7 @@ func (m *Mapping) Load(ctx context.Context) ([]byte, error) {
 		return data, err
 	}
 	if m.File == "" {
-		return nil, errors.New("table.toml names no file, command or folder")
+		return nil, errors.New("table.toml names no file, command or folder: set one of these keys to say where the table is")
 	}
 
 	file, err := account.Open(m.Path())
@@ -150,7 +150,7 @@ func (l *lineLimits) check(data []byte) error {
 		l.start = l.seen
 		// One more line is allowed for the names.
 		if l.lines++; l.lines > MostRows+1 {
-			return fmt.Errorf("it has more than %s lines, which is the limit", words.Thousands(MostRows))
+			return fmt.Errorf("it has more than %s lines, which is the limit: export only the rows of the study", words.Thousands(MostRows))
 		}
 	}
 

@@ -231,7 +231,7 @@ func unzip(data []byte) ([]byte, error) {
 
 	switch {
 	case len(tables) == 0:
-		return nil, errors.New("it is a zip archive without a table")
+		return nil, errors.New("it is a zip archive without a table: unpack it, and name the table's file")
 	case len(tables) > 1:
 		return nil, fmt.Errorf("it is a zip archive with %d files (%s): unpack it, and name the table", len(tables),
 			oneLine(strings.Join(names[:min(len(names), 5)], ", ")))

@@ -74,7 +74,7 @@ func newLayout(data []byte, s *sheet, m *Mapping, others int, tableRow func(visi
 
 func (l *Layout) checkLength(values []float64) error {
 	if len(values) != l.tableRows {
-		return fmt.Errorf("%d values for %s", len(values), words.Count(l.tableRows, "row"))
+		return fmt.Errorf("a new column has %d values for %s: it needs one for each row", len(values), words.Count(l.tableRows, "row"))
 	}
 	return nil
 }

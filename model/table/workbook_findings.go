@@ -1,7 +1,6 @@
 package table
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
@@ -42,7 +41,8 @@ func (s *sheet) fillMerged() error {
 		r, ok := s.clip(r)
 		for line := r.first.line + 1; ok && line <= r.last.line; line++ {
 			if covered++; covered > maxFilled {
-				return errors.New("merged cells cover more than " + words.Thousands(maxFilled) + " cells, which is the limit")
+				return fmt.Errorf("merged cells cover more than %s cells, which is the limit: unmerge them in the workbook",
+					words.Thousands(maxFilled))
 			}
 			filled[cellPlace{line, r.first.column}] = r.first
 		}

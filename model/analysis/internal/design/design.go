@@ -172,7 +172,7 @@ func (d *Design) expand(c rcall.Call, e formula.Expr) ([][]int, error) {
 	if e.Kind == formula.Call && e.Text == "offset" && len(e.Args) == 1 {
 		f, err := readFactor(c, e.Args[0])
 		if err == nil && (f.Variable.Levels != nil || d.Offset != nil) {
-			err = e.Errorf("there is one offset, and it is a number")
+			err = e.Errorf("a formula can have only one offset, which must be a number and not a category")
 		}
 		d.Offset = &f
 		return nil, err
@@ -218,7 +218,7 @@ func (d *Design) expand(c rcall.Call, e formula.Expr) ([][]int, error) {
 		return nil, err
 	}
 	if e.Text != "+" && (len(left)+1)*(len(right)+1) > engine.MaxColumns {
-		return nil, e.Errorf("these are more than %d terms", engine.MaxColumns)
+		return nil, e.Errorf("these are more than %d terms, which is the limit: leave out interactions", engine.MaxColumns)
 	}
 
 	// a + b has the terms of both, a:b their products, and a*b all of these.

@@ -56,7 +56,7 @@ func (k State) Scalar(name string) float64 {
 }
 
 var (
-	ErrKnown  = errors.New("these bytes are not what hospitals know between rounds")
+	ErrKnown  = errors.New("the state of the questions is not validly encoded")
 	ErrBadSum = errors.New("the sum cannot come from patients' rows: a hospital's part was wrong")
 )
 

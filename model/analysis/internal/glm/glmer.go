@@ -83,7 +83,7 @@ func readMixed(c rcall.Call, instead string, read rcall.Reader, example string,
 		err = slope.Errorf("random slopes are not offered: (1 | %s) comes nearest", rcall.Deparse(slope.Args[1]))
 	}
 	if err == nil && found != 1 {
-		err = c.Errorf("one random intercept is asked for, as in %s", example)
+		err = c.Errorf("the formula needs exactly one random intercept, as in %s", example)
 	}
 	if err != nil {
 		return nil, err

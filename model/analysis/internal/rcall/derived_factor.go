@@ -141,7 +141,7 @@ func setLabels(v *table.Variable, args map[string]formula.Expr) error {
 	var labels []string
 	for _, l := range listOf(given) {
 		if l.Kind != formula.Text && l.Kind != formula.Number || l.Text == "" || slices.Contains(labels, l.Text) {
-			return l.Errorf("labels are different texts, as in labels = c(\"low\", \"high\")")
+			return l.Errorf("labels must be different texts that are not empty, as in labels = c(\"low\", \"high\")")
 		}
 		labels = append(labels, l.Text)
 	}
@@ -185,7 +185,7 @@ func (c Call) relevel(e formula.Expr) (*table.Variable, error) {
 // them it distinguishes no other patients than the dictionary could, so its levels count as plain ones for the disclosure rules.
 func (c Call) relabelled(e formula.Expr, source *table.Variable, all, levels []string) (*table.Variable, error) {
 	if len(levels) < 2 {
-		return nil, e.Errorf("a category has at least two levels")
+		return nil, e.Errorf("a category needs at least two levels, and %s has fewer", Deparse(e))
 	}
 
 	// The disclosure rules treat a variable with a Value as derived.

@@ -311,7 +311,7 @@ func BindArguments(e formula.Expr, parameters ...string) (map[string]formula.Exp
 	}
 
 	if len(positional) > 0 {
-		return nil, positional[0].Errorf("%s does not belong into %s(…)", Deparse(positional[0]), e.Text)
+		return nil, positional[0].Errorf("%s is one argument too many for %s(…): leave it out", Deparse(positional[0]), e.Text)
 	}
 	if _, ok := bound[parameters[0]]; !ok {
 		return nil, e.Errorf("%s(…) needs a variable", e.Text)

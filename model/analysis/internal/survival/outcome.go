@@ -33,7 +33,7 @@ func ReadSurv(c rcall.Call, e formula.Expr) (Outcome, error) {
 // ReadCauses reads Surv(…), in which the event can have several causes.
 func ReadCauses(c rcall.Call, e formula.Expr) (l Outcome, err error) {
 	if e.Kind != formula.Call || e.Text != "Surv" || len(e.Args) == 0 || len(e.Args) > 3 {
-		return l, e.Errorf("here stands how long patients were observed and whether it happened, as in Surv(days, died)")
+		return l, e.Errorf("the outcome must be a survival time with its event, as in Surv(days, died)")
 	}
 	if e, err = positionalSurv(e); err != nil {
 		return l, err

@@ -122,7 +122,8 @@ func readTimes(c rcall.Call, of *table.Variable) (times []result.Number, err err
 		times = append(times, result.Number(time))
 	}
 	if len(times) > maxTimes {
-		o.Fail(c.Expr, "%d times, at most %d: the answer has the whole curve, too", len(times), maxTimes)
+		o.Fail(c.Expr, "times has %d values, and the limit is %d: take fewer, since the answer has the whole curve, too",
+			len(times), maxTimes)
 	}
 
 	slices.Sort(times)

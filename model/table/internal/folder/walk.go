@@ -166,7 +166,8 @@ func (w *walker) addFile(ctx context.Context, file string, mode fs.FileMode, in 
 	}
 
 	if len(w.order) == w.maxImages {
-		return fmt.Errorf("%s has more than %s images, which is the limit", w.root, words.Thousands(w.maxImages))
+		return fmt.Errorf("%s has more than %s images, which is the limit: name a folder with only those of the study",
+			w.root, words.Thousands(w.maxImages))
 	}
 	if in.images == 0 {
 		w.directories = append(w.directories, in)
