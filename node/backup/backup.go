@@ -50,9 +50,9 @@ func Write(to io.Writer, home string, about About, recipients ...age.Recipient) 
 
 // encrypt writes the encrypted archive. The recipients' private keys are elsewhere, so the archive is checked on its way into
 // the encryption.
-func encrypt(to io.Writer, home string, all []member, about About, recipients []age.Recipient) (files int, err error) {
+func encrypt(to io.Writer, home string, all []homeFile, about About, recipients []age.Recipient) (files int, err error) {
 	// age does not wrap the error of its writer, so out keeps it: the caller has to recognise a full disk.
-	out := &outlet{Writer: to}
+	out := &errorKeeper{Writer: to}
 	defer func() {
 		if out.err != nil {
 			err = fmt.Errorf("write the backup: %w", out.err)
@@ -83,7 +83,7 @@ func encrypt(to io.Writer, home string, all []member, about About, recipients []
 }
 
 // pack writes the files of a home as a compressed archive.
-func pack(to io.Writer, home string, all []member, about About) error {
+func pack(to io.Writer, home string, all []homeFile, about About) error {
 	packed := gzip.NewWriter(to)
 	archive := tar.NewWriter(packed)
 	text, err := json.MarshalIndent(about, "", "  ")
@@ -102,13 +102,13 @@ func pack(to io.Writer, home string, all []member, about About) error {
 	return errors.Join(archive.Close(), packed.Close())
 }
 
-// outlet keeps the first error of a writer.
-type outlet struct {
+// errorKeeper keeps the first error of a writer.
+type errorKeeper struct {
 	io.Writer
 	err error
 }
 
-func (o *outlet) Write(data []byte) (n int, err error) {
+func (o *errorKeeper) Write(data []byte) (n int, err error) {
 	n, err = o.Writer.Write(data)
 	if o.err == nil {
 		o.err = err
@@ -119,7 +119,7 @@ func (o *outlet) Write(data []byte) (n int, err error) {
 const recordFile = "record.jsonl"
 
 // addFile adds the present content of a file, or nothing if the file has been deleted since it was listed.
-func addFile(archive *tar.Writer, home string, m member) error {
+func addFile(archive *tar.Writer, home string, m homeFile) error {
 	f, err := m.open(home)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -209,8 +209,8 @@ func dearmor(from io.Reader) io.Reader {
 	return r
 }
 
-// halfway is the folder inside a home into which Restore unpacks, before it moves the files into place.
-const halfway = ".restoring"
+// stagingFolder is the folder inside a home into which Restore unpacks, before it moves the files into place.
+const stagingFolder = ".restoring"
 
 // ErrNotEmpty says that the folder for a restored home has something in it.
 var ErrNotEmpty = errors.New("is not empty")
@@ -231,7 +231,7 @@ func Restore(from io.Reader, home string, identities ...age.Identity) (about Abo
 	}
 
 	// The whole archive is unpacked and checked before any file reaches its place.
-	half := filepath.Join(home, halfway)
+	half := filepath.Join(home, stagingFolder)
 	defer func() { err = errors.Join(err, os.RemoveAll(half)) }()
 	about, files, err = scan(opened, func(head *tar.Header, content io.Reader) error {
 		return extract(content, filepath.Join(half, filepath.FromSlash(head.Name)), head.ModTime)
@@ -248,10 +248,10 @@ func Restore(from io.Reader, home string, identities ...age.Identity) (about Abo
 	if err := store.MarkRestored(half, time.Now()); err != nil {
 		return about, 0, err
 	}
-	return about, files, settle(half, home)
+	return about, files, moveIntoHome(half, home)
 }
 
-// prepare creates the home and an empty folder halfway in it. It refuses a home that has more than an interrupted restore leaves.
+// prepare creates the home and an empty stagingFolder in it. It refuses a home that has more than an interrupted restore leaves.
 func prepare(home string) error {
 	if err := os.MkdirAll(home, 0o700); err != nil {
 		return err
@@ -261,12 +261,12 @@ func prepare(home string) error {
 		return err
 	}
 	for _, entry := range there {
-		if name := entry.Name(); name != halfway && name != "lost+found" && name != "lock" {
+		if name := entry.Name(); name != stagingFolder && name != "lost+found" && name != "lock" {
 			return fmt.Errorf("%s %w: it has %s", home, ErrNotEmpty, name)
 		}
 	}
 
-	half := filepath.Join(home, halfway)
+	half := filepath.Join(home, stagingFolder)
 	if err := os.RemoveAll(half); err != nil {
 		return err
 	}
@@ -333,8 +333,8 @@ func extract(from io.Reader, name string, changed time.Time) error {
 	return errors.Join(err, f.Sync(), f.Close(), os.Chtimes(name, changed, changed))
 }
 
-// settle moves what was unpacked into the home, the key last: a folder without a key is no home.
-func settle(half, home string) error {
+// moveIntoHome moves what was unpacked into the home, the key last: a folder without a key is no home.
+func moveIntoHome(half, home string) error {
 	all, err := os.ReadDir(half)
 	if err != nil {
 		return err

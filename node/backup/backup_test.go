@@ -137,7 +137,7 @@ func TestRestoreRefuses(t *testing.T) {
 	if _, _, err := Restore(bytes.NewReader(file.Bytes()), home, key); !errors.Is(err, ErrNotEmpty) {
 		t.Errorf("over another home: %v", err)
 	}
-	write(t, back, halfway+"/config.toml", "of a restore that was killed")
+	write(t, back, stagingFolder+"/config.toml", "of a restore that was killed")
 	_, _, err = Restore(bytes.NewReader(file.Bytes()), back, key)
 	require.NoError(t, err)
 }

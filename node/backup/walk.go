@@ -16,8 +16,8 @@ import (
 // authorizedKeys lists the people who may ask over ssh. It is the only hidden file that a backup includes.
 const authorizedKeys = ".ssh/authorized_keys"
 
-// member is a file of a home.
-type member struct {
+// homeFile is a file of a home.
+type homeFile struct {
 	name   string // relative to the home, with slashes
 	linked bool   // it is reached through a symbolic link inside the home
 }
@@ -26,30 +26,30 @@ type member struct {
 type walker struct {
 	home        string
 	destination fs.FileInfo // the folder that receives the backup; may be nil
-	files       []member
+	files       []homeFile
 }
 
 // listHome returns the files to back up. The record comes last, so that it has every event on which the other files rest.
-func listHome(home string, destination fs.FileInfo) ([]member, error) {
+func listHome(home string, destination fs.FileInfo) ([]homeFile, error) {
 	info, err := os.Stat(home)
 	if err != nil {
 		return nil, err
 	}
 	w := &walker{home: home, destination: destination}
-	if err := w.folder(member{name: "."}, info, nil); err != nil {
+	if err := w.folder(homeFile{name: "."}, info, nil); err != nil {
 		return nil, err
 	}
 
-	if at := slices.IndexFunc(w.files, func(m member) bool { return m.name == recordFile }); at >= 0 {
+	if at := slices.IndexFunc(w.files, func(m homeFile) bool { return m.name == recordFile }); at >= 0 {
 		record := w.files[at]
 		w.files = append(slices.Delete(w.files, at, at+1), record)
 	}
 	return w.files, nil
 }
 
-func (w *walker) path(m member) string { return filepath.Join(w.home, filepath.FromSlash(m.name)) }
+func (w *walker) path(m homeFile) string { return filepath.Join(w.home, filepath.FromSlash(m.name)) }
 
-func (w *walker) folder(dir member, info fs.FileInfo, parents []fs.FileInfo) error {
+func (w *walker) folder(dir homeFile, info fs.FileInfo, parents []fs.FileInfo) error {
 	if w.destination != nil && os.SameFile(info, w.destination) {
 		return fmt.Errorf("%s belongs to the home, and the backup would be lost with it: name a file on another disk", w.path(dir))
 	}
@@ -69,9 +69,9 @@ func (w *walker) folder(dir member, info fs.FileInfo, parents []fs.FileInfo) err
 	return nil
 }
 
-func (w *walker) entry(dir member, entry fs.DirEntry, parents []fs.FileInfo) error {
+func (w *walker) entry(dir homeFile, entry fs.DirEntry, parents []fs.FileInfo) error {
 	isLink := entry.Type()&fs.ModeSymlink != 0
-	m := member{name: path.Join(dir.name, entry.Name()), linked: dir.linked || isLink}
+	m := homeFile{name: path.Join(dir.name, entry.Name()), linked: dir.linked || isLink}
 	if isTransient(m.name) || isLink && inProgramFolder(m.name) {
 		return nil
 	}
@@ -118,7 +118,7 @@ func inProgramFolder(inside string) bool {
 }
 
 // open opens the file. One that was no link when the home was listed may not lead out of the home now.
-func (m member) open(home string) (*os.File, error) {
+func (m homeFile) open(home string) (*os.File, error) {
 	if m.linked {
 		return os.Open(filepath.Join(home, filepath.FromSlash(m.name)))
 	}

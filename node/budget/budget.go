@@ -105,11 +105,11 @@ func (b Bill) pay(home string, sums []string) error {
 	if err := b.Afford(home); err != nil {
 		return err
 	}
-	return b.note(home, sums, "")
+	return b.appendCharge(home, sums, "")
 }
 
-// note appends the charge to the record, without checking the budget.
-func (b Bill) note(home string, sums []string, reason string) error {
+// appendCharge appends the charge to the record, without checking the budget.
+func (b Bill) appendCharge(home string, sums []string, reason string) error {
 	e := record.Event{Kind: record.Cost, Study: b.Study, Hash: b.Hash, Rho: b.Charge.Rho, Sums: sums, Reason: reason}
 	if c := b.Charge; c.Steps > 0 {
 		e.Sampled = &record.Sampled{Steps: c.Steps, Sampling: c.Sampling, Multiplier: c.Multiplier, Epsilon: privacy.Compose(Delta, c)}
@@ -144,7 +144,7 @@ func (b Bill) Recall(home string) error {
 	}
 
 	b.Charge.Rho -= paid
-	return b.note(home, nil, afterRestore)
+	return b.appendCharge(home, nil, afterRestore)
 }
 
 // Fresh returns the sums that have not been paid for yet.

@@ -77,7 +77,7 @@ func readCharges(home string) (charges []privacy.Charge, err error) {
 		}
 	}
 	if verdict.FirstBad == 0 {
-		if verdict.Why, err = missing(home, all); err != nil {
+		if verdict.Why, err = findMissingCharge(home, all); err != nil {
 			return nil, err
 		}
 	}
@@ -96,9 +96,9 @@ func readCharges(home string) (charges []privacy.Charge, err error) {
 	return charges, nil
 }
 
-// missing describes a study that has a PaidFile but no charge in the record, or returns "". The hash chain cannot show that: a
+// findMissingCharge describes a study that has a PaidFile but no charge in the record, or returns "". The hash chain cannot show that: a
 // record's last lines can be cut off unnoticed until other hospitals have countersigned them.
-func missing(home string, all []record.Event) (why string, err error) {
+func findMissingCharge(home string, all []record.Event) (why string, err error) {
 	files, err := durable.Glob(home, "studies/*/"+PaidFile)
 	if err != nil {
 		return "", err

@@ -186,11 +186,11 @@ func (c *Ceremony) endorse(key *paillier.ThresholdKey, transcript []byte) ([]byt
 	if err != nil {
 		return nil, err
 	}
-	return append(own, c.identity.Sign(transcriptDomain, said(next, transcript))...), nil
+	return append(own, c.identity.Sign(transcriptDomain, transcriptMessage(next, transcript))...), nil
 }
 
-// said returns the bytes that a hospital signs for the transcript: the hash of the next roster, and then the transcript.
-func said(next *roster.Roster, transcript []byte) []byte {
+// transcriptMessage returns the bytes that a hospital signs for the transcript: the hash of the next roster, and then the transcript.
+func transcriptMessage(next *roster.Roster, transcript []byte) []byte {
 	hash := next.Hash()
 	return append(hash[:], transcript...)
 }
@@ -201,21 +201,21 @@ func (c *Ceremony) verify(party int, key *paillier.ThresholdKey, transcript, end
 	if err != nil {
 		return err
 	}
-	roster, record, err := cut(endorsement)
+	roster, record, err := splitEndorsement(endorsement)
 	if err != nil {
 		return err
 	}
 	if err := next.AddEndorsement(protocol.Party(party), roster); err != nil {
 		return err
 	}
-	if !identity.Verify(next.Members[party-1].PublicKey(), transcriptDomain, said(next, transcript), record) {
+	if !identity.Verify(next.Members[party-1].PublicKey(), transcriptDomain, transcriptMessage(next, transcript), record) {
 		return errors.New("its signature of what was said does not verify")
 	}
 	return nil
 }
 
-// cut splits a hospital's endorsement into that of the roster and the signature of the transcript.
-func cut(endorsement []byte) (roster, record []byte, err error) {
+// splitEndorsement splits a hospital's endorsement into that of the roster and the signature of the transcript.
+func splitEndorsement(endorsement []byte) (roster, record []byte, err error) {
 	at := len(endorsement) - ed25519.SignatureSize
 	if at < 0 {
 		return nil, nil, fmt.Errorf("an endorsement of %d bytes is malformed", len(endorsement))
@@ -301,7 +301,7 @@ func (c *Ceremony) Finish(result *keygen.Result) (*roster.Roster, error) {
 	}
 	// Endorsements is indexed by party, so entry 0 is unused.
 	for party := 1; party < len(result.Endorsements); party++ {
-		roster, signature, err := cut(result.Endorsements[party])
+		roster, signature, err := splitEndorsement(result.Endorsements[party])
 		if err != nil {
 			return nil, err
 		}

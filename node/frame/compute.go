@@ -21,8 +21,8 @@ const (
 	// MaxDepth is the largest encoded depth, the length of a message's causal chain. A larger one is sent as MaxDepth.
 	MaxDepth = 1<<31 - 1
 
-	maxNumber = 1<<62 - 1 // of a run's ID and its count; an ID shares a uint64 with the two bits of Kind
-	piece     = 256 << 10 // bytes allocated for a body at first; the buffer doubles as more arrives
+	maxNumber       = 1<<62 - 1 // of a run's ID and its count; an ID shares a uint64 with the two bits of Kind
+	firstBodyBuffer = 256 << 10 // bytes allocated for a body at first; the buffer doubles as more arrives
 )
 
 // Hello opens a stream of computations. It names the federation, and the sender's incarnation: a random number that a process draws
@@ -176,7 +176,7 @@ func (i *Item) readMessage(r *bufio.Reader) error {
 		return err
 	}
 
-	i.Depth, i.Body = int(depth), make([]byte, min(length, piece))
+	i.Depth, i.Body = int(depth), make([]byte, min(length, firstBodyBuffer))
 	for at := 0; ; {
 		n, err := io.ReadFull(r, i.Body[at:])
 		if err != nil {

@@ -18,7 +18,7 @@ func TestItems(t *testing.T) {
 	items := []Item{
 		{Kind: Begin, ID: 1, Run: 3, Incarnations: [8]byte{1, 2}, Name: "keygen/batch-17"},
 		{Kind: Message, ID: 1, Depth: 5, Body: []byte("body")},
-		{Kind: Message, ID: 1, Depth: MaxDepth, Body: bytes.Repeat([]byte{7}, 3*piece+11)},
+		{Kind: Message, ID: 1, Depth: MaxDepth, Body: bytes.Repeat([]byte{7}, 3*firstBodyBuffer+11)},
 		{Kind: Message, ID: 900, Body: []byte{}},
 		{Kind: End, ID: 1, Ending: 5},
 	}
@@ -72,7 +72,7 @@ func TestAnnouncedBodiesTakeNoMemory(t *testing.T) {
 		t.Fatal(err)
 	}
 	runtime.ReadMemStats(&after)
-	if taken := after.TotalAlloc - before.TotalAlloc; taken > 2*piece {
+	if taken := after.TotalAlloc - before.TotalAlloc; taken > 2*firstBodyBuffer {
 		t.Errorf("%d bytes for a body that never came", taken)
 	}
 }

@@ -9,13 +9,13 @@ import (
 	"consilium/protocol"
 )
 
-// rooms are buffers for frames that are being written.
-var rooms = sync.Pool{New: func() any { return new([]byte) }}
+// writeBuffers are buffers for frames that are being written.
+var writeBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // Write writes data as one frame, after its length as 4 big-endian bytes, in a single call of w.Write.
 func Write(w io.Writer, data []byte) error {
-	room := rooms.Get().(*[]byte)
-	defer rooms.Put(room)
+	room := writeBuffers.Get().(*[]byte)
+	defer writeBuffers.Put(room)
 	*room = append(binary.BigEndian.AppendUint32((*room)[:0], uint32(len(data))), data...)
 	_, err := w.Write(*room)
 	return err

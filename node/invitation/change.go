@@ -194,7 +194,7 @@ func (s *State) propose() error {
 	if err != nil {
 		return err
 	}
-	return s.keep(s.Name, next)
+	return s.setOffer(s.Name, next)
 }
 
 // next returns the first roster of a new federation, or the successor of the current one, with the hospitals that have joined.

@@ -73,7 +73,7 @@ func (s *State) offerKey(consented string, studying bool) error {
 	if err := next.Sign(s.id); err != nil {
 		return err
 	}
-	return s.keep(s.Name, next)
+	return s.setOffer(s.Name, next)
 }
 
 // expectedKey returns the roster with a key that this hospital may sign, or nil. For a holder that is the key of its own ceremony.
@@ -157,7 +157,7 @@ func (s *State) AdoptSuccessor() (*roster.Roster, error) {
 			continue
 		}
 		r, err := roster.Read(filepath.Join(s.home, entry.Name()))
-		if err != nil || !s.follows(r) || !s.signed(r) { // most files are no rosters
+		if err != nil || !s.mayComeIntoForce(r) || !s.signed(r) { // most files are no rosters
 			continue
 		}
 		_, member := r.Find(s.id.Public())

@@ -42,9 +42,9 @@ func (s *State) parse(text string) (*roster.Roster, error) {
 	return &r, nil
 }
 
-// holds reports whether this home's copies of a roster already have all signatures of r, so that there is nothing to verify or to
+// hasAllSignatures reports whether this home's copies of a roster already have all signatures of r, so that there is nothing to verify or to
 // save. Every member passes a roster on, so that is true of most copies that arrive.
-func (s *State) holds(r *roster.Roster) bool {
+func (s *State) hasAllSignatures(r *roster.Roster) bool {
 	covers := func(held *roster.Roster) bool {
 		return held != nil && held.Hash() == r.Hash() &&
 			!slices.ContainsFunc(r.Signatures, func(g roster.Signature) bool { return !slices.Contains(held.Signatures, g) }) &&
@@ -66,8 +66,8 @@ func (s *State) holds(r *roster.Roster) bool {
 	return found
 }
 
-// keep stores a roster as the offer of a hospital.
-func (s *State) keep(by string, r *roster.Roster) error {
+// setOffer stores a roster as the offer of a hospital.
+func (s *State) setOffer(by string, r *roster.Roster) error {
 	text, err := r.Encode()
 	if err == nil {
 		s.Offers[by] = string(text)
@@ -144,7 +144,7 @@ func (s *State) nameOf(key ed25519.PublicKey) (string, error) {
 func (s *State) hearRosters(by string, texts []string) error {
 	for _, text := range texts {
 		r, err := s.parse(text)
-		if err == nil && s.holds(r) {
+		if err == nil && s.hasAllSignatures(r) {
 			continue
 		}
 		if err == nil {
@@ -161,7 +161,7 @@ func (s *State) hearRosters(by string, texts []string) error {
 		switch {
 		// Nothing more to do: merge has taken the signatures of a known roster, and a guest cannot propose one.
 		case known || by == "":
-		case s.follows(r):
+		case s.mayComeIntoForce(r):
 			s.Offers[by] = text
 		case s.Current == nil:
 			return fmt.Errorf("%s proposes a roster in which this hospital is another one, or at other addresses than in config.toml: "+
@@ -174,7 +174,7 @@ func (s *State) hearRosters(by string, texts []string) error {
 // merge adds the signatures of r to every copy of that roster here, and reports whether there is one.
 func (s *State) merge(r *roster.Roster) (known bool, err error) {
 	if s.Current != nil && s.Current.Hash() == r.Hash() {
-		return true, s.gather(r)
+		return true, s.saveLateSignatures(r)
 	}
 	for by := range s.Offers {
 		held, err := s.offer(by)
@@ -188,16 +188,16 @@ func (s *State) merge(r *roster.Roster) (known bool, err error) {
 		if err := held.Merge(r); err != nil {
 			return false, err
 		}
-		if err := s.keep(by, held); err != nil {
+		if err := s.setOffer(by, held); err != nil {
 			return false, err
 		}
 	}
 	return known, nil
 }
 
-// gather saves signatures that arrive after the roster has come into force. A hospital that is restored from an older backup can then
-// find its own signature in a member's copy, and need not confirm the roster again.
-func (s *State) gather(r *roster.Roster) error {
+// saveLateSignatures saves signatures that arrive after the roster has come into force. A hospital that is restored from an older
+// backup can then find its own signature in a member's copy, and need not confirm the roster again.
+func (s *State) saveLateSignatures(r *roster.Roster) error {
 	had := len(s.Current.Signatures) + len(s.Current.Consents)
 	if err := s.Current.Merge(r); err != nil {
 		return err
@@ -212,9 +212,9 @@ func (s *State) gather(r *roster.Roster) error {
 	return durable.WriteFile(filepath.Join(s.home, rosterFile), text, 0o600)
 }
 
-// follows reports whether a roster may come into force here. It has to come after the current one. In a home that joins, it must
+// mayComeIntoForce reports whether a roster may come into force here. It has to come after the current one. In a home that joins, it must
 // have this hospital and the one that has invited it.
-func (s *State) follows(r *roster.Roster) bool {
+func (s *State) mayComeIntoForce(r *roster.Roster) bool {
 	if s.Current != nil {
 		for before := r.Before; before != nil; before = before.Before {
 			if before.Hash() == s.Current.Hash() {
@@ -228,11 +228,11 @@ func (s *State) follows(r *roster.Roster) bool {
 		return s.Federation == r.Federation // a federation that this home founds
 	}
 	_, has := r.Find(i.ByKey)
-	return has && s.has(r)
+	return has && s.containsSelf(r)
 }
 
-// has reports whether a roster contains this hospital with its current card.
-func (s *State) has(r *roster.Roster) bool {
+// containsSelf reports whether a roster contains this hospital with its current card.
+func (s *State) containsSelf(r *roster.Roster) bool {
 	p, ok := r.Find(s.id.Public())
 	if !ok {
 		return false
@@ -337,7 +337,7 @@ func (s *State) Settle(studying bool) (*roster.Roster, error) {
 			if err := s.sign(r); err != nil {
 				return nil, err
 			}
-			if err := s.keep(by, r); err != nil {
+			if err := s.setOffer(by, r); err != nil {
 				return nil, err
 			}
 		}
@@ -406,20 +406,20 @@ func (s *State) Adopt(r *roster.Roster) error {
 		return err
 	}
 	s.Current = r
-	s.forget()
+	s.dropObsolete()
 	return s.propose()
 }
 
-// forget drops what the current roster has made obsolete: the state of founding or joining, offers that do not succeed it, and
+// dropObsolete drops what the current roster has made obsolete: the state of founding or joining, offers that do not succeed it, and
 // removals that have happened.
-func (s *State) forget() {
+func (s *State) dropObsolete() {
 	if s.Current == nil {
 		return
 	}
 	s.Invitation, s.Federation, s.Faults, s.Refused, s.Waiting = "", "", nil, nil, nil
 	maps.DeleteFunc(s.Offers, func(by, _ string) bool {
 		r, err := s.offer(by)
-		return err != nil || !s.follows(r)
+		return err != nil || !s.mayComeIntoForce(r)
 	})
 	if s.Confirmed == s.Current.Hash().String() {
 		s.Confirmed = ""

@@ -118,7 +118,7 @@ func Read(home, name string, addresses []string) (*State, error) {
 	if s.Current, err = roster.Read(current); err != nil {
 		return nil, err
 	}
-	s.forget()
+	s.dropObsolete()
 	return s, nil
 }
 

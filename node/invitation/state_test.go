@@ -381,7 +381,7 @@ func TestMembersGoWithoutTheirYes(t *testing.T) {
 	all[0].tellAll(all[2])
 	all[2].must(func(s *State) error {
 		r, err := s.Settle(false)
-		if r == nil || s.has(r) {
+		if r == nil || s.containsSelf(r) {
 			t.Errorf("chur does not know that it is out: %v", r)
 		}
 		return err

@@ -27,7 +27,7 @@ func describeCeremony(progress keyrequest.Progress) []string {
 		// The hospitals test random candidates until one is an RSA modulus, so there is a probability of having ended, and no time left.
 	case search != nil:
 		return []string{
-			fmt.Sprintf("The search for the key has taken %s so far.", lapse(search.Seconds)),
+			fmt.Sprintf("The search for the key has taken %s so far.", elapsedText(search.Seconds)),
 			fmt.Sprintf("It ends by chance. Of 100 such searches, %d would have ended by now.", search.Percent()),
 		}
 	case len(progress.Waiting) > 0:
@@ -36,8 +36,8 @@ func describeCeremony(progress keyrequest.Progress) []string {
 	return []string{"Studies wait until the key is made."}
 }
 
-// lapse writes a time that has passed as people say it.
-func lapse(seconds float64) string {
+// elapsedText writes a time that has passed as people say it.
+func elapsedText(seconds float64) string {
 	if minutes := int(seconds / time.Minute.Seconds()); minutes > 0 {
 		return words.Count(minutes, "minute")
 	}

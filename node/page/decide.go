@@ -67,7 +67,7 @@ func (p *Server) askForReason(w http.ResponseWriter, r *http.Request, who visito
 	}
 
 	v := rejectView{
-		ID: f.Hash, Hospital: p.own(), By: words.Name(f.AskedBy), Withdraw: f.Mine == "yes", Patient: f.State == proposal.Asked,
+		ID: f.Hash, Hospital: p.ownName(), By: words.Name(f.AskedBy), Withdraw: f.Mine == "yes", Patient: f.State == proposal.Asked,
 		Contact: contactOf(f.Spec, f.Person, words.Name(f.AskedBy)), Wrong: wrong, Readers: "All hospitals read",
 	}
 	ends := p.endsWithoutUs(f)

@@ -41,19 +41,19 @@ type place struct{ Text, Href string }
 // Live reports whether the page reloads itself periodically in a browser without scripts. Only the start page does.
 func (f frame) Live() bool { return f.Tab == "now" }
 
-// own returns this hospital's name, as people write it.
-func (p *Server) own() string { return words.Name(p.hospital.Name(p.hospital.Self)) }
+// ownName returns this hospital's name, as people write it.
+func (p *Server) ownName() string { return words.Name(p.hospital.Name(p.hospital.Self)) }
 
 // write writes a view in its frame.
 func (p *Server) write(w http.ResponseWriter, view string, f frame, body any) error {
-	f.Hospital, f.Federation = p.own(), p.hospital.Roster.Federation
+	f.Hospital, f.Federation = p.ownName(), p.hospital.Roster.Federation
 	if f.Who.Name != "" {
 		all, err := p.service.List(p.hospital.Life())
 		if err != nil {
 			return err
 		}
 		f.Version = p.version(all)
-		f.Waiting = len(slices.DeleteFunc(all, func(l service.Listed) bool { return !waits(l) }))
+		f.Waiting = len(slices.DeleteFunc(all, func(l service.Listed) bool { return !awaitsDecision(l) }))
 	}
 
 	// Both templates are rendered into memory, so that an error leaves no half-written page.
@@ -68,12 +68,12 @@ func (p *Server) write(w http.ResponseWriter, view string, f frame, body any) er
 
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(cmp.Or(f.Status, http.StatusOK))
-	_, err := w.Write(visible(all.Bytes()))
+	_, err := w.Write(replaceControls(all.Bytes()))
 	return err
 }
 
-// visible replaces control and bidirectional characters, with which another hospital's text could disguise what an approver reads.
-func visible(page []byte) []byte {
+// replaceControls replaces control and bidirectional characters, with which another hospital's text could disguise what an approver reads.
+func replaceControls(page []byte) []byte {
 	return bytes.Map(func(r rune) rune {
 		if r != '\n' && r != '\t' && (unicode.Is(unicode.Cc, r) || unicode.Is(unicode.Bidi_Control, r)) {
 			return unicode.ReplacementChar
@@ -82,8 +82,8 @@ func visible(page []byte) []byte {
 	}, page)
 }
 
-// waits reports whether a study still awaits this hospital's decision.
-func waits(l service.Listed) bool { return l.Mine == "" && !l.State.Closed() }
+// awaitsDecision reports whether a study still awaits this hospital's decision.
+func awaitsDecision(l service.Listed) bool { return l.Mine == "" && !l.State.Closed() }
 
 // sentence ends a text with a full stop.
 func sentence(text string) string {

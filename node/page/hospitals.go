@@ -69,14 +69,14 @@ func (p *Server) hospitals(w http.ResponseWriter, r *http.Request, who visitor) 
 	}
 
 	var err error
-	if v.Graph, err = ownView(p.own(), v.All).HTML(); err != nil {
+	if v.Graph, err = ownView(p.ownName(), v.All).HTML(); err != nil {
 		return err
 	}
 
 	title := "All other hospitals are connected."
 	if away != nil {
 		title = words.And(away) + " cannot be reached."
-		if v.Studies, err = p.withoutThem(r, away); err != nil {
+		if v.Studies, err = p.describeAbsences(r, away); err != nil {
 			return err
 		}
 	}
@@ -116,8 +116,8 @@ func roundTripText(ms float64) string {
 
 func sinceText(t time.Time) string { return t.Local().Format("2 January, 15:04") }
 
-// withoutThem says which studies continue without some hospitals, and which wait.
-func (p *Server) withoutThem(r *http.Request, away []string) (lines []string, err error) {
+// describeAbsences says which studies continue without some hospitals, and which wait.
+func (p *Server) describeAbsences(r *http.Request, away []string) (lines []string, err error) {
 	all, err := p.service.List(r.Context())
 	if err != nil {
 		return nil, err

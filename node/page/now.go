@@ -43,10 +43,10 @@ func (p *Server) now(w http.ResponseWriter, r *http.Request, who visitor) error 
 	if err != nil {
 		return err
 	}
-	v := nowView{Hospital: p.own(), ReadOnly: who.ReadOnly, Any: len(all) > 0, Ceremony: p.ceremony()}
+	v := nowView{Hospital: p.ownName(), ReadOnly: who.ReadOnly, Any: len(all) > 0, Ceremony: p.ceremony()}
 	for _, l := range all {
 		switch line := p.line(l); {
-		case waits(l):
+		case awaitsDecision(l):
 			f, err := p.service.Read(r.Context(), l.Hash, "")
 			if err != nil {
 				return err
@@ -200,13 +200,13 @@ func (p *pace) left(study string, step, steps uint64, now time.Time) string {
 		p.study, p.step, p.at = study, step, now
 	}
 	if done := step - p.step; done >= enough {
-		return about(now.Sub(p.at) / time.Duration(done) * time.Duration(steps-step+1))
+		return timeLeftText(now.Sub(p.at) / time.Duration(done) * time.Duration(steps-step+1))
 	}
 	return ""
 }
 
-// about writes a duration as people say it.
-func about(left time.Duration) string {
+// timeLeftText writes a duration as people say it.
+func timeLeftText(left time.Duration) string {
 	switch {
 	case left < 45*time.Second:
 		return "Less than a minute left."

@@ -97,8 +97,8 @@ func (c *recordedStudy) has(kind record.Kind) bool {
 	return slices.ContainsFunc(c.Events, func(e record.Event) bool { return e.Kind == kind })
 }
 
-// acts returns a sentence for each decision and milestone of the study. Its rounds are summarised in the sentence about its end.
-func (c *recordedStudy) acts(own string) (lines []entry) {
+// milestones returns a sentence for each decision and milestone of the study. Its rounds are summarised in the sentence about its end.
+func (c *recordedStudy) milestones(own string) (lines []entry) {
 	steps, numbers := 0, 0
 	var among []string
 	for _, e := range c.Events {
@@ -133,7 +133,7 @@ func (c *recordedStudy) acts(own string) (lines []entry) {
 		case record.Ended:
 			text = "The study stopped without results." + reason
 			if e.Reason == "" {
-				text = "The study finished." + sent(own, steps, numbers, among)
+				text = "The study finished." + describeSent(own, steps, numbers, among)
 			}
 		}
 		if text != "" {
@@ -143,8 +143,8 @@ func (c *recordedStudy) acts(own string) (lines []entry) {
 	return lines
 }
 
-// sent returns sentences on how many protected numbers a hospital sent, and over how many hospitals the revealed totals were.
-func sent(own string, steps, numbers int, among []string) string {
+// describeSent returns sentences on how many protected numbers a hospital sent, and over how many hospitals the revealed totals were.
+func describeSent(own string, steps, numbers int, among []string) string {
 	if numbers == 0 {
 		return ""
 	}

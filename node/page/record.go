@@ -41,7 +41,7 @@ func (p *Server) record(w http.ResponseWriter, _ *http.Request, who visitor) err
 	if err != nil {
 		return err
 	}
-	v := recordView{Hospital: p.own(), Lines: words.Thousands(verdict.Lines), Lead: "No entry was changed."}
+	v := recordView{Hospital: p.ownName(), Lines: words.Thousands(verdict.Lines), Lead: "No entry was changed."}
 	if verdict.FirstBad > 0 {
 		v.Changed, v.Lead = fmt.Sprintf("Entry %d of the record was changed.", verdict.FirstBad), ""
 	}
@@ -60,7 +60,7 @@ func (p *Server) record(w http.ResponseWriter, _ *http.Request, who visitor) err
 		}
 		last := &v.Years[len(v.Years)-1]
 		line := pastView{ID: c.ID, Title: c.Title, State: c.State, Day: c.Last.Format("2 January"), Results: c.Results,
-			Acts: c.acts(p.hospital.Name(p.hospital.Self))}
+			Acts: c.milestones(p.hospital.Name(p.hospital.Self))}
 		line.EntriesTitle = fmt.Sprintf("All %s of the record", words.Count(len(c.Events), "entry", "entries"))
 		line.Entries = entries(c.Events)
 		last.Studies = append(last.Studies, line)

@@ -67,7 +67,7 @@ func (p *Server) registerFacts(c *recordedStudy, f *service.Shown) ([]registerFa
 
 	own := p.hospital.Name(p.hospital.Self)
 	began := c.event(record.Began)
-	all := []registerFact{{Name: "Controller", Lines: []string{cmp.Or(settings.Title, p.own())}}}
+	all := []registerFact{{Name: "Controller", Lines: []string{cmp.Or(settings.Title, p.ownName())}}}
 	if settings.DataProtectionOfficer != "" {
 		all[0].Lines = append(all[0].Lines, "Data-protection officer: "+settings.DataProtectionOfficer)
 	} else {
@@ -93,7 +93,7 @@ func (p *Server) registerFacts(c *recordedStudy, f *service.Shown) ([]registerFa
 		if f.Spec.LegalBasis != "" {
 			basis = registerFact{Name: "Legal basis", Lines: []string{fmt.Sprintf("%s, as %s states it.", f.Spec.LegalBasis,
 				words.Name(f.AskedBy))},
-				Yours: fmt.Sprintf("For you to confirm for %s.", p.own())}
+				Yours: fmt.Sprintf("For you to confirm for %s.", p.ownName())}
 		}
 		if items := f.Spec.Brief(p.service.Members()).Items; len(items) > 0 {
 			which.Lines = []string{words.Capital(words.And(items)) + ". Health data (Art. 9)."}
@@ -104,10 +104,10 @@ func (p *Server) registerFacts(c *recordedStudy, f *service.Shown) ([]registerFa
 	all = append(all, purpose, basis)
 	if began.Rows > 0 {
 		all = append(all, registerFact{Name: "Whose data", Lines: []string{fmt.Sprintf("%s of %s", words.Count(began.RowsUsed, "patient"),
-			p.own())}}, which)
+			p.ownName())}}, which)
 	}
-	all = append(all, c.recipients(p.own()), p.countries(),
-		registerFact{Name: "Erasure", Lines: []string{fmt.Sprintf("%s keeps the copy of the table that this study used.", p.own())},
+	all = append(all, c.recipients(p.ownName()), p.countries(),
+		registerFact{Name: "Erasure", Lines: []string{fmt.Sprintf("%s keeps the copy of the table that this study used.", p.ownName())},
 			Yours: "For you to add: until when."},
 		registerFact{Name: "Security", Lines: []string{"No single hospital can read the numbers that another one sends.",
 			"All connections are encrypted."}})

@@ -31,10 +31,10 @@ func (p *Server) routes() http.Handler {
 			http.ServeContent(w, r, name, time.Time{}, strings.NewReader(text))
 		})
 	}
-	all.HandleFunc("GET /enter/{token}", p.open(p.showLink))
-	all.HandleFunc("POST /enter/{token}", p.open(p.useLink))
-	all.HandleFunc("GET /sign-in", p.open(p.showSignIn))
-	all.HandleFunc("POST /sign-in", p.open(p.signIn))
+	all.HandleFunc("GET /enter/{token}", p.public(p.showLink))
+	all.HandleFunc("POST /enter/{token}", p.public(p.useLink))
+	all.HandleFunc("GET /sign-in", p.public(p.showSignIn))
+	all.HandleFunc("POST /sign-in", p.public(p.signIn))
 	all.HandleFunc("POST /sign-out", p.signedIn(p.signOut))
 	all.HandleFunc("GET /{$}", p.signedIn(p.now))
 	all.HandleFunc("GET /studies", p.signedIn(p.studies))
@@ -50,7 +50,7 @@ func (p *Server) routes() http.Handler {
 	all.HandleFunc("GET /record/{study}", p.signedIn(p.register))
 	all.HandleFunc("POST /record/{study}", p.signedIn(p.receipt))
 	all.HandleFunc("GET /live", p.signedIn(p.live))
-	all.HandleFunc("GET /", p.open(func(http.ResponseWriter, *http.Request, visitor) error { return errNotFound }))
+	all.HandleFunc("GET /", p.public(func(http.ResponseWriter, *http.Request, visitor) error { return errNotFound }))
 	return all
 }
 
@@ -66,8 +66,8 @@ type refusedError struct {
 
 func (e refusedError) Error() string { return e.why }
 
-// open wraps views that need no session.
-func (p *Server) open(v view) http.HandlerFunc {
+// public wraps views that need no session.
+func (p *Server) public(v view) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if err := v(w, r, visitor{}); err != nil {
 			who, _ := p.visitor(r)
@@ -139,7 +139,8 @@ func (p *Server) showLink(w http.ResponseWriter, r *http.Request, _ visitor) err
 	if err != nil {
 		return err
 	}
-	body := map[string]any{"Hospital": p.own(), "Person": l.Person, "ReadOnly": l.ReadOnly, "Wrong": formError(r), "Shortest": minPassphrase}
+	body := map[string]any{"Hospital": p.ownName(), "Person": l.Person, "ReadOnly": l.ReadOnly, "Wrong": formError(r),
+		"Shortest": minPassphrase}
 	return p.write(w, "enter", frame{Title: "Welcome, " + l.Person}, body)
 }
 

@@ -25,7 +25,7 @@ type studyLine struct {
 
 func (p *Server) line(l service.Listed) studyLine {
 	line := studyLine{
-		ID: l.Hash, Title: l.Called(), Href: "/studies/" + l.Hash, State: l.Now, Waits: waits(l), By: words.Name(l.AskedBy), Day: l.Asked,
+		ID: l.Hash, Title: l.Called(), Href: "/studies/" + l.Hash, State: l.Now, Waits: awaitsDecision(l), By: words.Name(l.AskedBy), Day: l.Asked,
 	}
 	if at, err := time.Parse(time.DateOnly, l.Asked); err == nil {
 		line.Day = day(at)

@@ -70,7 +70,7 @@ func (p *Server) study(w http.ResponseWriter, r *http.Request, who visitor) erro
 		fr.Title += fmt.Sprintf(": shall %s propose it?", v.Hospital)
 		v.MayDecide = !who.ReadOnly
 		v.Starts = fmt.Sprintf("If you approve it, %s proposes it to the other hospitals. %s", v.Hospital, v.Starts)
-	case waits(f.Listed):
+	case awaitsDecision(f.Listed):
 		fr.Title += fmt.Sprintf(": does %s take part?", v.Hospital)
 		v.MayDecide, v.State = !who.ReadOnly, ""
 	// With the parameter "all", a running study shows its full description instead of its progress.
@@ -95,7 +95,7 @@ func drafter(l service.Listed) string { return cmp.Or(l.Person, "somebody who ma
 
 // view fills the fields of a study's page that do not depend on the visitor.
 func (p *Server) view(f *service.Shown) studyView {
-	own := p.own()
+	own := p.ownName()
 	v := studyView{
 		ID: f.Hash, Hospital: own, By: words.Name(f.AskedBy), Purpose: f.Purpose, LegalBasis: strings.TrimSuffix(f.Spec.LegalBasis, "."),
 		Text: f.TextHash(), Contact: contactOf(f.Spec, f.Person, words.Name(f.AskedBy)), Brief: f.Spec.Brief(p.service.Members()),
@@ -200,7 +200,7 @@ type runningView struct {
 
 func (p *Server) running(ctx context.Context, f *service.Shown) (v *runningView, err error) {
 	trainings := p.training(ctx, f.Listed)
-	v = &runningView{Hospital: p.own(), Progress: p.progress(f.Listed, trainings)}
+	v = &runningView{Hospital: p.ownName(), Progress: p.progress(f.Listed, trainings)}
 	if c, err := p.recordedStudyOf(f.Hash); err == nil && c.has(record.Began) {
 		v.Started = fmt.Sprintf("Started at %s UTC.", c.event(record.Began).Time.Format("15:04"))
 	}

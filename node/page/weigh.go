@@ -23,7 +23,7 @@ func (p *Server) weigh(f *service.Shown) (points []string) {
 	by := words.Name(f.AskedBy)
 	if f.Spec.Scheme == protocol.SchemePaillier && p.hospital.Roster.HasTestKey() {
 		points = append(points, fmt.Sprintf("The encryption key is a test key and protects nothing. Every member could read %s's own "+
-			"numbers. For real patients, ask your IT team for a new key first.", p.own()))
+			"numbers. For real patients, ask your IT team for a new key first.", p.ownName()))
 	}
 
 	// Two results can only be subtracted if they have a variable in common.
@@ -39,7 +39,7 @@ func (p *Server) weigh(f *service.Shown) (points []string) {
 		if c, err := p.recordedStudyOf(n.Study); err == nil {
 			title = c.Title
 		}
-		points = append(points, near(n, title, by))
+		points = append(points, differencingWarning(n, title, by))
 	}
 
 	if f.Implausible != nil {
@@ -50,7 +50,7 @@ func (p *Server) weigh(f *service.Shown) (points []string) {
 	}
 	if f.Spec.SharesRecords() && !f.Spec.Helps(p.hospital.Name(p.hospital.Self)) {
 		points = append(points, fmt.Sprintf("Your patients' records leave %s, split into secret shares. One hospital alone cannot "+
-			"read them. You can ask %s for a study that needs only totals.", p.own(), by))
+			"read them. You can ask %s for a study that needs only totals.", p.ownName(), by))
 	}
 	if f.Spec.Kind() == study.Program {
 		points = append(points, "All hospitals receive the model. A malicious program could hide patients' data in it. Have somebody "+
@@ -59,8 +59,9 @@ func (p *Server) weigh(f *service.Shown) (points []string) {
 	return points
 }
 
-// near warns of an earlier study whose patients differ by one or two, so that the difference of the results would reveal their values.
-func near(n memory.Near, title, by string) string {
+// differencingWarning warns of an earlier study whose patients differ by one or two, so that the difference of the results would
+// reveal their values.
+func differencingWarning(n memory.Near, title, by string) string {
 	// The sentence is about the earlier study, and Fewer and More about the new one, so the words are the other way round.
 	how := fmt.Sprintf("used %d more of your patients", n.Fewer)
 	if n.More > 0 {

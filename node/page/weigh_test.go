@@ -13,7 +13,7 @@ func TestAQuestionOfTheSameStudyIsNoEarlierStudy(t *testing.T) {
 		"new": "The question “Smokers” used 1 more of your patients.",
 	} {
 		n := memory.Near{Now: memory.Group{Study: "new"}, Study: study, Before: "Smokers", Fewer: 1}
-		if got := near(n, "Title", "Bern"); !strings.HasPrefix(got, want) {
+		if got := differencingWarning(n, "Title", "Bern"); !strings.HasPrefix(got, want) {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

@@ -110,7 +110,7 @@ func (b *Book) add(n *Notice) (isNew bool, err error) {
 		return false, fmt.Errorf("the notice is from hospital %d, which is not in the roster", n.By)
 	}
 
-	id := b.nameOf(n)
+	id := b.studyID(n)
 	if n.Proposal != nil && b.studies[id] != nil {
 		return false, nil
 	}
@@ -122,7 +122,7 @@ func (b *Book) add(n *Notice) (isNew bool, err error) {
 	}
 
 	// The book keeps one statement of each hospital about a study: that of the latest stage.
-	said, named := b.studies[n.Statement.Study].said, n.named()
+	said, named := b.studies[n.Statement.Study].said, n.withHash()
 	if old := said[n.By-1]; old != nil && !replaces(named, old) {
 		return false, nil
 	}
@@ -173,7 +173,7 @@ func (b *Book) propose(id protocol.Hash, n *Notice) error {
 		Whole:     s.Asks() || s.Kind().OnShares(),
 		Wait:      wait,
 		t:         b.t,
-		notice:    n.named(),
+		notice:    n.withHash(),
 		said:      make([]*Notice, b.t.Parties),
 	}
 	return nil
@@ -204,11 +204,11 @@ func (s *Study) answered() bool {
 		func(n *Notice) bool { return n != nil && n.By != s.By && (!n.Statement.Follows || n.Statement.After) })
 }
 
-// nameOf returns the ID of the study that a notice proposes.
-func (b *Book) nameOf(n *Notice) protocol.Hash { return sha256.Sum256(n.signed(b.roster)) }
+// studyID returns the ID of the study that a notice proposes.
+func (b *Book) studyID(n *Notice) protocol.Hash { return sha256.Sum256(n.signed(b.roster)) }
 
 // Proposed returns the study that a notice proposes, or nil if the book does not have it.
-func (b *Book) Proposed(n *Notice) *Study { return b.studies[b.nameOf(n)] }
+func (b *Book) Proposed(n *Notice) *Study { return b.studies[b.studyID(n)] }
 
 // Holds reports whether the book has the study of a notice. Notices of other studies are dropped at once.
 func (b *Book) Holds(n *Notice) bool {

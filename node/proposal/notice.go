@@ -117,8 +117,8 @@ func (n Notice) signed(roster protocol.Hash) []byte {
 	return append(roster[:], n.Encode()...)
 }
 
-// named returns the notice with its hash.
-func (n Notice) named() *Notice {
+// withHash returns the notice with its hash.
+func (n Notice) withHash() *Notice {
 	n.hash = sha256.Sum256(n.Encode())
 	return &n
 }

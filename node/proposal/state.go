@@ -53,7 +53,7 @@ func (s *Study) State() State {
 		return Over
 	case s.Begun():
 		return Running
-	case s.complete():
+	case s.hasApprovals():
 		return Waiting
 	}
 	return Asked
@@ -84,8 +84,8 @@ func (s *Study) Said(p protocol.Party) *Statement {
 	return nil
 }
 
-// who returns the hospitals with a statement for which f is true.
-func (s *Study) who(f func(*Statement) bool) (set protocol.Set) {
+// partiesWhere returns the hospitals with a statement for which f is true.
+func (s *Study) partiesWhere(f func(*Statement) bool) (set protocol.Set) {
 	for i, said := range s.said {
 		if said != nil && f(said.Statement) {
 			set.Add(protocol.Party(i + 1))
@@ -95,14 +95,14 @@ func (s *Study) who(f func(*Statement) bool) (set protocol.Set) {
 }
 
 // Approved returns the hospitals that take part, or will.
-func (s *Study) Approved() protocol.Set { return s.who((*Statement).approves) }
+func (s *Study) Approved() protocol.Set { return s.partiesWhere((*Statement).approves) }
 
 // TakePart returns the hospitals that have begun, and not left.
-func (s *Study) TakePart() protocol.Set { return s.who((*Statement).takesPart) }
+func (s *Study) TakePart() protocol.Set { return s.partiesWhere((*Statement).takesPart) }
 
 // Have returns the hospitals that have a result.
 func (s *Study) Have(result protocol.Hash) protocol.Set {
-	return s.who(func(s *Statement) bool { return s.Stage == Ended && s.Result == result })
+	return s.partiesWhere(func(s *Statement) bool { return s.Stage == Ended && s.Result == result })
 }
 
 // MayRead reports whether a hospital gets the result: it has approved and not withdrawn, or its node stopped after it had begun only
@@ -138,7 +138,7 @@ func (b *Book) Next(self protocol.Party, sight Sight) (m Move) {
 		}
 
 		// A hospital that has the result already does not leave, whatever the others decide afterwards.
-		if why := s.ends(mine, sight); why != "" && !(mine != nil && mine.Stage == Ended) {
+		if why := s.reasonToEnd(mine, sight); why != "" && !(mine != nil && mine.Stage == Ended) {
 			m.Say = append(m.Say, Statement{
 				Study:   s.ID,
 				Stage:   No,
@@ -150,7 +150,7 @@ func (b *Book) Next(self protocol.Party, sight Sight) (m Move) {
 			continue
 		}
 
-		if mine == nil || !s.begins(mine, sight) {
+		if mine == nil || !s.shouldTakePart(mine, sight) {
 			continue
 		}
 		if n := s.count((*Statement).takesPart); m.Run == nil || n > most {
@@ -166,13 +166,13 @@ func (b *Book) Next(self protocol.Party, sight Sight) (m Move) {
 
 func (s *Study) hasEnd() bool { _, ok := s.End(); return ok }
 
-// ends says why a study ends without results for a hospital that has not rejected it. It returns "" if the study continues.
-func (s *Study) ends(mine *Statement, sight Sight) string {
-	refused := s.who((*Statement).refuses).Parties()
+// reasonToEnd says why a study ends without results for a hospital that has not rejected it. It returns "" if the study continues.
+func (s *Study) reasonToEnd(mine *Statement, sight Sight) string {
+	refused := s.partiesWhere((*Statement).refuses).Parties()
 	if len(refused) == 0 {
 		// Without a refusal, only a study that needs all hospitals can end: when all have approved, and the wait for one that is
 		// offline has run out. The suffixes are cut so that 1h0m0s reads 1h.
-		if s.Whole && mine != nil && mine.Stage == Yes && s.complete() && !s.allHere(sight) && sight.Waited(s) && !s.awaitsVersions(sight) {
+		if s.Whole && mine != nil && mine.Stage == Yes && s.hasApprovals() && !s.allHere(sight) && sight.Waited(s) && !s.awaitsVersions(sight) {
 			return "not all hospitals were connected within " + strings.TrimSuffix(strings.TrimSuffix(s.Wait.String(), "0s"), "0m")
 		}
 		return ""
@@ -186,7 +186,7 @@ func (s *Study) ends(mine *Statement, sight Sight) string {
 	// give the approvals that it needs.
 	begun := mine != nil && mine.hasBegun()
 	tooFew := s.t.Parties-len(refused) < max(s.t.SmallestSet(), s.Spec.SmallestSet) || // no further aggregate can be opened
-		!s.decrypts(protocol.AllOf(s.t.Parties).Minus(protocol.NewSet(refused...)))
+		!s.canDecrypt(protocol.AllOf(s.t.Parties).Minus(protocol.NewSet(refused...)))
 	if s.State() == Over || s.Whole || tooFew || !begun && !s.Begun() && s.t.Parties-len(refused) < s.Needs {
 		return s.refusal(sight)
 	}
@@ -195,9 +195,9 @@ func (s *Study) ends(mine *Statement, sight Sight) string {
 
 // refusal names the first hospital, in the order of the roster, whose person has rejected the study or withdrawn.
 func (s *Study) refusal(sight Sight) string {
-	own := s.who(func(said *Statement) bool { return said.refuses() && !said.Follows }).Parties()
+	own := s.partiesWhere(func(said *Statement) bool { return said.refuses() && !said.Follows }).Parties()
 	if len(own) == 0 { // the book has only statements of hospitals that follow
-		own = s.who((*Statement).refuses).Parties()
+		own = s.partiesWhere((*Statement).refuses).Parties()
 	}
 	if s.Said(own[0]).Begun {
 		return sight.Name(own[0]) + " withdrew"
@@ -205,22 +205,22 @@ func (s *Study) refusal(sight Sight) string {
 	return "rejected by " + sight.Name(own[0])
 }
 
-// complete reports whether the study has the approvals that it needs.
-func (s *Study) complete() bool {
-	return s.count((*Statement).approves) >= s.Needs && s.decrypts(s.Approved())
+// hasApprovals reports whether the study has the approvals that it needs.
+func (s *Study) hasApprovals() bool {
+	return s.count((*Statement).approves) >= s.Needs && s.canDecrypt(s.Approved())
 }
 
-// decrypts reports whether enough holders of the Paillier key are among these hospitals, or the study needs no key. A quorum
+// canDecrypt reports whether enough holders of the Paillier key are among these hospitals, or the study needs no key. A quorum
 // implies that only where every member is a holder.
-func (s *Study) decrypts(hospitals protocol.Set) bool {
+func (s *Study) canDecrypt(hospitals protocol.Set) bool {
 	return s.Spec.Scheme != protocol.SchemePaillier || hospitals.And(protocol.AllOf(scheme.Holders(s.t))).Len() >= scheme.HolderThreshold(s.t)
 }
 
 func (s *Study) allHere(sight Sight) bool { return s.Approved().Within(sight.Here) }
 
-// begins reports whether a hospital that approved takes part. It does if it has begun, or if an honest hospital has. Otherwise
+// shouldTakePart reports whether a hospital that approved takes part. It does if it has begun, or if an honest hospital has. Otherwise
 // enough hospitals must have approved and be connected.
-func (s *Study) begins(mine *Statement, sight Sight) bool {
+func (s *Study) shouldTakePart(mine *Statement, sight Sight) bool {
 	if s.awaitsVersions(sight) {
 		return false
 	}
@@ -228,12 +228,12 @@ func (s *Study) begins(mine *Statement, sight Sight) bool {
 	if mine.Stage != Yes || s.count((*Statement).takesPart) > s.t.Liars {
 		return true
 	}
-	if !s.complete() {
+	if !s.hasApprovals() {
 		return false
 	}
 	here := s.Approved().And(sight.Here)
 	// Once the wait has run out, a quorum begins without the absent hospitals, unless every sum needs them all.
-	return s.allHere(sight) || !s.Whole && sight.Waited(s) && here.Len() >= s.t.Quorum() && s.decrypts(here)
+	return s.allHere(sight) || !s.Whole && sight.Waited(s) && here.Len() >= s.t.Quorum() && s.canDecrypt(here)
 }
 
 // awaitsVersions reports whether hospitals that approved have to upgrade first. A study that can run without some hospitals waits

@@ -159,7 +159,7 @@ func (e Event) clean() Event {
 	return e
 }
 
-const mostCharacters = 200
+const maxCharacters = 200
 
 // Line makes a text one printable line of at most 200 characters. A character that cannot be shown becomes a space, and an
 // ellipsis marks a cut.
@@ -171,8 +171,8 @@ func Line(text string) string {
 		return ' '
 	}, text)
 	text = strings.Join(strings.Fields(text), " ")
-	if characters := []rune(text); len(characters) > mostCharacters {
-		return string(characters[:mostCharacters-1]) + "…"
+	if characters := []rune(text); len(characters) > maxCharacters {
+		return string(characters[:maxCharacters-1]) + "…"
 	}
 	return text
 }

@@ -39,7 +39,7 @@ func Export(home, hospital, study string, out io.Writer) (receipt string, err er
 	if err != nil {
 		return "", err
 	}
-	all := courses(events, hospital, study)
+	all := groupByStudy(events, hospital, study)
 	if len(all) == 0 {
 		return "", fmt.Errorf("%w: %s", ErrUnknownStudy, study)
 	}
@@ -56,7 +56,7 @@ func Export(home, hospital, study string, out io.Writer) (receipt string, err er
 		confirmed = max(confirmed, line)
 	}
 	last = max(last, confirmed)
-	receipt += checking(study, last, confirmed == last)
+	receipt += verificationInstructions(study, last, confirmed == last)
 	proof, err := proof(home, study, events, first, last)
 	if err != nil {
 		return "", err
@@ -75,8 +75,8 @@ func Export(home, hospital, study string, out io.Writer) (receipt string, err er
 	return receipt, errors.Join(addResults(z, home, study), z.Close())
 }
 
-// checking returns the receipt's instructions for verifying it.
-func checking(study string, last int, confirmed bool) string {
+// verificationInstructions returns the receipt's instructions for verifying it.
+func verificationInstructions(study string, last int, confirmed bool) string {
 	text := fmt.Sprintf("To check this: record.txt has what the record says about %s, and `sh verify.sh` computes the hash of line "+
 		"%d from it.\n", study, last)
 	if confirmed {
@@ -109,8 +109,8 @@ func proof(home, study string, events []Event, first, last int) (string, error) 
 	return b.String(), err
 }
 
-// exact is the result file that exports leave out, because it has the small counts that the other files suppress.
-const exact = "results.json"
+// unsuppressedFile is the result file that exports leave out, because it has the small counts that the other files suppress.
+const unsuppressedFile = "results.json"
 
 // addResults adds the files of the study's results, if the home has any.
 func addResults(z *zip.Writer, home, study string) error {
@@ -122,7 +122,7 @@ func addResults(z *zip.Writer, home, study string) error {
 		if name == "." && errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
-		if err != nil || !entry.Type().IsRegular() || name == exact {
+		if err != nil || !entry.Type().IsRegular() || name == unsuppressedFile {
 			return err
 		}
 		file, err := results.Open(name)

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// course collects the events of one study, for its receipt.
-type course struct {
+// studyEvents collects the events of one study, for its receipt.
+type studyEvents struct {
 	name     string
 	hospital string  // the record's hospital
 	hash     string  // of the study
@@ -33,21 +33,21 @@ type traffic struct {
 	helpers []string   // members without patients in these sums
 }
 
-// courses returns a course for each study of that name. Studies of one name differ by their hash, and an event without a hash is
+// groupByStudy collects the events of each study of that name. Studies of one name differ by their hash, and an event without a hash is
 // taken to belong to the latest.
-func courses(events []Event, hospital, name string) (all []*course) {
+func groupByStudy(events []Event, hospital, name string) (all []*studyEvents) {
 	seen := map[string]bool{}
 	for i, e := range events {
 		if e.Study != name || e.Kind == Exported {
 			continue
 		}
-		at := slices.IndexFunc(all, func(c *course) bool { return c.hash == e.Hash })
+		at := slices.IndexFunc(all, func(c *studyEvents) bool { return c.hash == e.Hash })
 		if e.Hash == "" {
 			at = len(all) - 1
 		}
 		if at < 0 {
 			at = len(all)
-			all = append(all, &course{
+			all = append(all, &studyEvents{
 				name:     name,
 				hospital: hospital,
 				hash:     e.Hash,
@@ -68,7 +68,7 @@ func courses(events []Event, hospital, name string) (all []*course) {
 	return all
 }
 
-func (c *course) add(e Event) {
+func (c *studyEvents) add(e Event) {
 	if (e.Kind == Began || e.Kind == Round) && c.began.Time.IsZero() {
 		c.began = e
 	}
@@ -99,9 +99,9 @@ func (t *traffic) add(e Event) {
 }
 
 // text returns the receipt for a data-protection officer. Everything in it comes from the record.
-func (c *course) text(confirmed map[string]int) string {
+func (c *studyEvents) text(confirmed map[string]int) string {
 	var b strings.Builder
-	b.WriteString(c.part())
+	b.WriteString(c.describeParticipation())
 	for _, a := range c.answers {
 		switch {
 		case a.Answer == "yes":
@@ -122,7 +122,7 @@ func (c *course) text(confirmed map[string]int) string {
 		b.WriteString(" No patient's record left the hospital.")
 	}
 
-	b.WriteString("\n\n" + c.left())
+	b.WriteString("\n\n" + c.describeSent())
 	if c.epsilon > 0 {
 		fmt.Fprintf(&b, " The totals have noise in them that hides each patient, at a cost of epsilon = %.2f.", c.epsilon)
 	} else if c.rho > 0 {
@@ -149,8 +149,8 @@ func (c *course) text(confirmed map[string]int) string {
 	return b.String()
 }
 
-// part says when the hospital took part, and with which others.
-func (c *course) part() string {
+// describeParticipation says when the hospital took part, and with which others.
+func (c *studyEvents) describeParticipation() string {
 	hospital, begin, end := words.Name(c.hospital), c.began.Time, c.ended.Time
 	if begin.IsZero() {
 		return fmt.Sprintf("%s has not taken part in %s.", hospital, c.name)
@@ -167,8 +167,8 @@ func (c *course) part() string {
 	return fmt.Sprintf("%s took part in %s%s %s.", hospital, c.name, prefixed(" with ", words.And(words.Names(with))), when)
 }
 
-// left says which numbers left the hospital.
-func (c *course) left() string {
+// describeSent says which numbers left the hospital.
+func (c *studyEvents) describeSent() string {
 	hospital := words.Name(c.hospital)
 	sent := func(t traffic) string {
 		return fmt.Sprintf("%s sent %s in %s", hospital, words.Count(t.values, "protected number"), words.Count(t.rounds, "step"))

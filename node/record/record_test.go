@@ -62,7 +62,7 @@ func TestAppendReadsBack(t *testing.T) {
 	if err != nil || len(events) != 2 || lines != 2 || len(hash) != hashLen || !reflect.DeepEqual(events[0], want) {
 		t.Fatalf("%+v, %v, head %d %s", events, err, lines, hash)
 	}
-	if reason := []rune(events[1].Reason); len(reason) != mostCharacters || !strings.HasPrefix(string(reason), "two lines éé") {
+	if reason := []rune(events[1].Reason); len(reason) != maxCharacters || !strings.HasPrefix(string(reason), "two lines éé") {
 		t.Errorf("a reason is %q", string(reason))
 	}
 	if events[1].Time.IsZero() {

@@ -41,7 +41,7 @@ func (c *checker) next(line []byte) {
 	c.Lines++
 	body, hash := split(line)
 	if hash == "" || hash != chain(c.previous, digest(body)) {
-		c.blame("line %d was changed", c.Lines)
+		c.setFault("line %d was changed", c.Lines)
 	}
 
 	// The chain continues from the stored hash, even a wrong one. Then the signed heads of this line are compared with it.
@@ -50,7 +50,7 @@ func (c *checker) next(line []byte) {
 		if h := c.heads[0]; h.Hash == hash {
 			c.Confirmed[h.Hospital] = h.Lines
 		} else {
-			c.blame("line %d is not the one that %s saw on %s: it was written anew, perhaps with lines before it", c.Lines, h.Hospital,
+			c.setFault("line %d is not the one that %s saw on %s: it was written anew, perhaps with lines before it", c.Lines, h.Hospital,
 				day(h.Time))
 		}
 	}
@@ -60,19 +60,19 @@ func (c *checker) next(line []byte) {
 func (c *checker) end(rest []byte) {
 	if len(rest) > 0 {
 		c.Lines++
-		c.blame("line %d has no end: it was changed, or the power failed while it was written; then the next start of the node cuts "+
+		c.setFault("line %d has no end: it was changed, or the power failed while it was written; then the next start of the node cuts "+
 			"it off", c.Lines)
 	}
 	if len(c.heads) > 0 && c.FirstBad == 0 {
 		last := c.heads[len(c.heads)-1]
-		c.blame("line %d is missing: %s saw %d lines on %s", c.Lines+1, last.Hospital, last.Lines, day(last.Time))
+		c.setFault("line %d is missing: %s saw %d lines on %s", c.Lines+1, last.Hospital, last.Lines, day(last.Time))
 		// blame has named the last line, and the fault is in the first missing one.
 		c.FirstBad = c.Lines + 1
 	}
 }
 
-// blame records the first fault, in the line read last.
-func (c *checker) blame(format string, args ...any) {
+// setFault records the first fault, in the line read last.
+func (c *checker) setFault(format string, args ...any) {
 	if c.FirstBad == 0 {
 		c.FirstBad, c.Why = c.Lines, fmt.Sprintf(format, args...)
 	}

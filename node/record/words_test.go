@@ -109,7 +109,7 @@ func TestDecisionsAreTold(t *testing.T) {
 
 func receiptOf(events []Event, study string) string {
 	var text string
-	for _, c := range courses(events, "dresden", study) {
+	for _, c := range groupByStudy(events, "dresden", study) {
 		text += c.text(map[string]int{"bern": 11, "aachen": 12, "chur": 10})
 	}
 	return text
@@ -194,7 +194,7 @@ func TestExportIsVerifiedByItself(t *testing.T) {
 	}
 	results := filepath.Join(home, "results", "los-pilot")
 	require.NoError(t, os.MkdirAll(results, 0o700))
-	for _, name := range []string{"answer-1.csv", exact} {
+	for _, name := range []string{"answer-1.csv", unsuppressedFile} {
 		require.NoError(t, os.WriteFile(filepath.Join(results, name), []byte("age"), 0o600))
 	}
 	dir := export(t, home)
@@ -208,7 +208,7 @@ func TestExportIsVerifiedByItself(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(dir, "results", "answer-1.csv")); err != nil {
 		t.Error(err)
 	}
-	if _, err := os.Stat(filepath.Join(dir, "results", exact)); err == nil {
+	if _, err := os.Stat(filepath.Join(dir, "results", unsuppressedFile)); err == nil {
 		t.Error("counts that readers do not see are in the receipt")
 	}
 	file := filepath.Join(dir, "record.txt")

@@ -44,7 +44,7 @@ func (r *Roster) successor(members []Member, liars, dropouts int) (*Roster, erro
 	if missing, err := r.Unsigned(); err != nil || len(missing) > 0 {
 		return nil, fmt.Errorf("the roster of epoch %d is not signed yet: %v, %w", r.Epoch, missing, err)
 	}
-	next, err := of(r.Federation, members, liars, dropouts)
+	next, err := newFirstEpoch(r.Federation, members, liars, dropouts)
 	if err != nil {
 		return nil, err
 	}
@@ -145,8 +145,8 @@ func Consented(home string, before *Roster) (string, error) {
 	return string(data), err
 }
 
-// signatures returns the members that have validly signed a hash.
-func signatures(list []Signature, members *Roster, domain string, hash protocol.Hash) (map[string]bool, error) {
+// validSigners returns the members that have validly signed a hash.
+func validSigners(list []Signature, members *Roster, domain string, hash protocol.Hash) (map[string]bool, error) {
 	signed := map[string]bool{}
 	for _, s := range list {
 		p := members.number(s.Member)
@@ -182,7 +182,7 @@ func (r *Roster) unsigned(signed map[string]bool) []string {
 // signed. A key that some members have made for all also needs each of them. An invalid signature is an error, also one of an
 // earlier epoch.
 func (r *Roster) Unsigned() ([]string, error) {
-	signed, err := signatures(r.Signatures, r, rosterDomain, r.Hash())
+	signed, err := validSigners(r.Signatures, r, rosterDomain, r.Hash())
 	if err != nil {
 		return nil, err
 	}
@@ -193,7 +193,7 @@ func (r *Roster) Unsigned() ([]string, error) {
 	if missing, err := r.Before.Unsigned(); err != nil || len(missing) > 0 {
 		return nil, errors.Join(fmt.Errorf("epoch %d is not signed by %v", r.Before.Epoch, missing), err)
 	}
-	consents, err := signatures(r.Consents, r.Before, consentDomain, r.Hash())
+	consents, err := validSigners(r.Consents, r.Before, consentDomain, r.Hash())
 	if err != nil {
 		return nil, err
 	}

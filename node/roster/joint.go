@@ -119,7 +119,7 @@ func (r *Roster) TookPart(home string) error {
 
 // checkDelegatedKey returns an error unless all holders have endorsed the roster, and it changes nothing but the key.
 func (r *Roster) checkDelegatedKey() error {
-	signed, err := signatures(r.Signatures, r, rosterDomain, r.Hash())
+	signed, err := validSigners(r.Signatures, r, rosterDomain, r.Hash())
 	if err != nil {
 		return err
 	}

@@ -57,10 +57,10 @@ func New(federation string, cards []Card, liars, dropouts int) (*Roster, error) 
 	for _, c := range cards {
 		members = append(members, c.member())
 	}
-	return of(federation, members, liars, dropouts)
+	return newFirstEpoch(federation, members, liars, dropouts)
 }
 
-func of(federation string, members []Member, liars, dropouts int) (*Roster, error) {
+func newFirstEpoch(federation string, members []Member, liars, dropouts int) (*Roster, error) {
 	r := &Roster{
 		Federation: federation,
 		Epoch:      1,

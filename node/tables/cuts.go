@@ -88,11 +88,11 @@ type Added struct {
 // Add takes in a hospital's whole table. Studies that begin later use it. file is a table.toml or the rows themselves. If it is
 // empty, Add reads the table that the home names.
 func Add(ctx context.Context, home, file string) (Added, error) {
-	return takeIn(ctx, home, file, true)
+	return importTable(ctx, home, file, true)
 }
 
-// takeIn imports a table as a snapshot. current makes it the one for studies that name no table.
-func takeIn(ctx context.Context, home, file string, current bool) (a Added, err error) {
+// importTable imports a table as a snapshot. current makes it the one for studies that name no table.
+func importTable(ctx context.Context, home, file string, current bool) (a Added, err error) {
 	export, err := loadExport(ctx, home, file)
 	if err != nil {
 		return a, err
@@ -114,7 +114,7 @@ func takeIn(ctx context.Context, home, file string, current bool) (a Added, err 
 		name = all.nameOf(home, name, export)
 	}
 
-	a, err = export.cut(home, name, all.predecessor(home, name))
+	a, err = export.snapshot(home, name, all.predecessor(home, name))
 	if err != nil {
 		return a, err
 	}
@@ -163,13 +163,13 @@ func (c *cuts) nameOf(home, source string, e *export) string {
 	if c.Latest[source] != "" {
 		return source
 	}
-	return cmp.Or(c.continued(home, e), source)
+	return cmp.Or(c.continuedTable(home, e), source)
 }
 
-// continued returns the name of the table that an export under a new name continues, or "".
-func (c *cuts) continued(home string, e *export) string {
+// continuedTable returns the name of the table that an export under a new name continues, or "".
+func (c *cuts) continuedTable(home string, e *export) string {
 	for name, hash := range c.Latest {
-		t, err := tableOf(home, hash)
+		t, err := openSnapshot(home, hash)
 		if err != nil {
 			continue
 		}
@@ -230,10 +230,10 @@ func loadFrom(ctx context.Context, m *table.Mapping, how []byte) (*export, error
 	return e, nil
 }
 
-// cut returns the snapshot that studies use after this export, and makes it unless an existing one has the same content. It counts
+// snapshot returns the snapshot that studies use after this export, and makes it unless an existing one has the same content. It counts
 // the patients who differ from the last snapshot that a study used, because a small difference allows a differencing attack. latest
 // is the hash of the table's last snapshot, or "" for a table without history.
-func (e *export) cut(home, name, latest string) (a Added, err error) {
+func (e *export) snapshot(home, name, latest string) (a Added, err error) {
 	first := Cut{Date: time.Now().UTC().Truncate(time.Second), Name: name, Export: e.hash, Reader: currentReader}
 	if latest == "" {
 		a.New = true
@@ -241,7 +241,7 @@ func (e *export) cut(home, name, latest string) (a Added, err error) {
 		return a, err
 	}
 
-	last, err := tableOf(home, latest)
+	last, err := openSnapshot(home, latest)
 	// An unchanged export needs no new snapshot. Export differs from Hash where release 0.1.0 put the rows together (cutRows).
 	if err != nil || last.Hash == e.hash || last.Cut.Export == e.hash {
 		return Added{Table: last}, err
@@ -250,9 +250,9 @@ func (e *export) cut(home, name, latest string) (a Added, err error) {
 	// Nothing was revealed about a snapshot that no study has used, so the comparison is with the one before it.
 	if !began(home, last.Hash) {
 		if last.Cut.Before == "" { // no study has used this table
-			return e.cut(home, name, "")
+			return e.snapshot(home, name, "")
 		}
-		switch used, err := tableOf(home, last.Cut.Before); {
+		switch used, err := openSnapshot(home, last.Cut.Before); {
 		case errors.Is(err, fs.ErrNotExist): // it has been removed, and its successor is the closest to it
 		case err != nil || used.Cut.Export == e.hash:
 			return Added{Table: used}, err
@@ -275,7 +275,7 @@ func (e *export) cut(home, name, latest string) (a Added, err error) {
 	// cut.Next matches the patients of both snapshots. If most have no match, this is another table, which starts without history.
 	known, changes := cut.Next(before, e.lines)
 	if changes.Another {
-		return e.cut(home, name, "")
+		return e.snapshot(home, name, "")
 	}
 	a.New, a.Changes, first.Before, first.Known, first.Changed = true, changes, last.Hash, known, 0
 	if changes.Few() {

@@ -28,7 +28,7 @@ func Snapshots(home string) (all []Table, current string, err error) {
 
 	for _, entry := range entries {
 		if entry.IsDir() {
-			t, _ := tableOf(home, entry.Name()) // what a crash has left holds patients too, and has a name and a folder
+			t, _ := openSnapshot(home, entry.Name()) // what a crash has left holds patients too, and has a name and a folder
 			all = append(all, t)
 		}
 	}

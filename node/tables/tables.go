@@ -96,7 +96,7 @@ func writeTable(home, file string, how, rows []byte, c Cut) (t Table, err error)
 	if err != nil {
 		return t, err
 	}
-	if t, err := tableOf(home, hash); err == nil {
+	if t, err := openSnapshot(home, hash); err == nil {
 		if !began(home, hash) {
 			t.Cut, err = c, durable.WriteFile(filepath.Join(t.Folder, cutFile), text, 0o600)
 		}
@@ -204,7 +204,7 @@ func Current(ctx context.Context, home string) (Table, error) {
 	if all.Latest[all.Current] == "" {
 		return Table{}, errors.New("this hospital has removed its snapshot of the table: `hospital-node data add FILE` takes a new one")
 	}
-	t, err := tableOf(home, all.Latest[all.Current])
+	t, err := openSnapshot(home, all.Latest[all.Current])
 	if err != nil || t.File != cutRows {
 		return t, err
 	}
@@ -221,8 +221,8 @@ func Current(ctx context.Context, home string) (Table, error) {
 	return t, nil
 }
 
-// tableOf finds the copy with a hash.
-func tableOf(home, hash string) (Table, error) {
+// openSnapshot finds the copy with a hash.
+func openSnapshot(home, hash string) (Table, error) {
 	t := Table{Hash: hash, Folder: filepath.Join(home, Folder, hash)}
 	text, err := os.ReadFile(filepath.Join(t.Folder, cutFile))
 	if err != nil {
@@ -255,7 +255,7 @@ func For(ctx context.Context, home, study, file string) (t Table, began bool, er
 	hash, err := os.ReadFile(filepath.Join(study, tableFile))
 	switch {
 	case err == nil:
-		t, err = tableOf(home, string(hash))
+		t, err = openSnapshot(home, string(hash))
 		if _, gone := os.Stat(t.Folder); errors.Is(gone, fs.ErrNotExist) {
 			err = errors.New("the copy of the table that this study began with has been removed")
 		} else if err != nil {
@@ -268,7 +268,7 @@ func For(ctx context.Context, home, study, file string) (t Table, began bool, er
 		return t, false, err
 	case file != "":
 		// The file is for this study alone, and does not become the home's current table.
-		a, err := takeIn(ctx, home, file, false)
+		a, err := importTable(ctx, home, file, false)
 		return a.Table, false, err
 	}
 	t, err = Current(ctx, home)
@@ -292,10 +292,10 @@ func Look(ctx context.Context, home, study string, m *table.Mapping) (t Table, b
 	if name == "" {
 		name = all.nameOf(home, sourceOf(home, ""), e)
 	}
-	a, err := e.cut(home, name, all.predecessor(home, name))
+	a, err := e.snapshot(home, name, all.predecessor(home, name))
 
 	// Rows that the home has already are read by the rules of the release that took their snapshot.
-	if latest, wrong := tableOf(home, all.Latest[name]); wrong == nil && latest.holds(e.rows) {
+	if latest, wrong := openSnapshot(home, all.Latest[name]); wrong == nil && latest.holds(e.rows) {
 		a.Table.Cut.Reader = latest.Cut.Reader
 	}
 	a.Table.seen, a.Table.File = m, m.Source()
