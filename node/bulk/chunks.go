@@ -117,7 +117,7 @@ func (d *download) beginSparse(x store.Index, party protocol.Party) error {
 		if int(length) != d.each && (i < last || int(length) > d.each || length == 0) {
 			d.liars.Add(party)
 			d.hospital.Refused(party, "a part whose chunks are not as long as in the round's description")
-			return fmt.Errorf("chunk %d of %d bytes", i, length)
+			return fmt.Errorf("chunk %d has %d bytes, and the round's description says %d", i, length, d.each)
 		}
 	}
 

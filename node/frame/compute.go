@@ -127,7 +127,7 @@ func ReadItem(r *bufio.Reader) (i Item, err error) {
 	}
 	i.Kind, i.ID = Kind(head&3), head>>2
 	if i.Kind >= kinds || i.ID == 0 {
-		return i, &FormError{fmt.Sprintf("an item of kind %d for computation %d", i.Kind, i.ID)}
+		return i, &FormError{fmt.Sprintf("an item has the kind %d and the ID %d, and needs a kind below 3 and an ID from 1", i.Kind, i.ID)}
 	}
 
 	switch i.Kind {
@@ -161,7 +161,7 @@ func (i *Item) readBegin(r *bufio.Reader) (err error) {
 		return err
 	}
 	if i.Name = string(name); i.Run == 0 || CheckName(i.Name) != nil {
-		return &FormError{fmt.Sprintf("run %d of a computation with a bad name", i.Run)}
+		return &FormError{fmt.Sprintf("run %d begins, and needs a number from 1 and a name of 1 to %d bytes of UTF-8", i.Run, MaxName)}
 	}
 	return nil
 }
@@ -218,14 +218,14 @@ func readNumber(r io.ByteReader, limit uint64) (uint64, error) {
 
 		// The tenth byte has room for only one bit of a uint64, and a final zero byte would be padding.
 		if shift == 63 && b > 1 || b == 0 && shift > 0 {
-			return 0, &FormError{"a number that is too long"}
+			return 0, &FormError{"a number is padded, or has more than 64 bits"}
 		}
 		if v |= uint64(b&0x7f) << shift; b < 0x80 {
 			break
 		}
 	}
 	if v > limit {
-		return 0, &FormError{fmt.Sprintf("%d where at most %d is allowed", v, limit)}
+		return 0, &FormError{fmt.Sprintf("a number is %d where at most %d is allowed", v, limit)}
 	}
 	return v, nil
 }

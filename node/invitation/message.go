@@ -62,7 +62,7 @@ func DecodeMessage(data []byte) (*Message, error) {
 	d := json.NewDecoder(bytes.NewReader(data))
 	d.DisallowUnknownFields()
 	if err := d.Decode(m); err != nil {
-		return nil, fmt.Errorf("a message that cannot be read: %w", err)
+		return nil, fmt.Errorf("the message about members cannot be read: %w", err)
 	}
 	if d.More() || len(m.Rosters) > maxRosters || len(m.Waiting) > protocol.MaxParties {
 		return nil, errors.New("the message about members is too long")

@@ -146,10 +146,10 @@ func replaces(n, old *Notice) bool {
 func (b *Book) propose(id protocol.Hash, n *Notice) error {
 	s, err := n.Proposal.Parse(id)
 	if err != nil {
-		return fmt.Errorf("a study that cannot be run: %w", err)
+		return fmt.Errorf("the proposed study cannot be run: %w", err)
 	}
 	if err := panics.Catch(func() error { _, err := s.Settle(b.t); return err }); err != nil {
-		return fmt.Errorf("a study that this federation cannot run: %w", err)
+		return fmt.Errorf("this federation cannot run the proposed study: %w", err)
 	}
 	wait, err := s.WaitFor()
 	if err != nil {

@@ -100,7 +100,7 @@ func Decode(data []byte) (n Notice, err error) {
 		return n, fmt.Errorf("the notice has %d bytes, and at most %d are allowed", len(data), MaxNotice)
 	}
 	if err := json.Unmarshal(data, &n); err != nil {
-		return n, fmt.Errorf("no notice: %w", err)
+		return n, fmt.Errorf("the notice is not valid JSON: %w", err)
 	}
 	if err := n.check(); err != nil {
 		return n, err

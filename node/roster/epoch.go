@@ -41,8 +41,11 @@ func (r *Roster) SuccessorOf(members []Member, liars, dropouts int) (*Roster, er
 }
 
 func (r *Roster) successor(members []Member, liars, dropouts int) (*Roster, error) {
-	if missing, err := r.Unsigned(); err != nil || len(missing) > 0 {
-		return nil, fmt.Errorf("the roster of epoch %d is not signed yet: %v, %w", r.Epoch, missing, err)
+	if missing, err := r.Unsigned(); err != nil {
+		return nil, fmt.Errorf("the roster of epoch %d is not signed yet: %w", r.Epoch, err)
+	} else if len(missing) > 0 {
+		return nil, fmt.Errorf("the roster of epoch %d is not signed yet: it can have a successor once %s have signed", r.Epoch,
+			words.And(missing))
 	}
 	next, err := newFirstEpoch(r.Federation, members, liars, dropouts)
 	if err != nil {

@@ -180,7 +180,8 @@ func (r *Roster) Sign(id *identity.Identity) error {
 // Merge adds the signatures of another copy of the same roster.
 func (r *Roster) Merge(other *Roster) error {
 	if r.Hash() != other.Hash() {
-		return fmt.Errorf("another roster: %s, and this is %s", other.Hash().Short(), r.Hash().Short())
+		return fmt.Errorf("that is another roster (%s) than this one (%s): merge only copies of the same roster", other.Hash().Short(),
+			r.Hash().Short())
 	}
 	for _, s := range other.Signatures {
 		r.add(s)

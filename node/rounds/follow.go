@@ -93,7 +93,7 @@ func (n *Node) catchUp(ctx context.Context, d protocol.Description, held []proto
 	case err != nil:
 		return err
 	case f.round != d.Round:
-		return fmt.Errorf("it is of round %d", f.round)
+		return fmt.Errorf("the fetched state is of round %d instead", f.round)
 	}
 	f.replaces = replaces
 	sendOrDone(ctx, n.positions, f)

@@ -48,7 +48,7 @@ func (s *Shown) TextHash() string { return fmt.Sprintf("%x", sha256.Sum256([]byt
 // rememberShown durably stores which study, by ID, and which text, by hash, were shown under a name.
 func (s *Service) rememberShown(name, id, text string) error {
 	if _, err := hex.DecodeString(text); err != nil || len(text) != 2*sha256.Size {
-		return errors.New("the text that was read is named by no SHA-256")
+		return errors.New("the text that was read must be named by its SHA-256, in 64 hexadecimal digits: show the study again")
 	}
 
 	s.shown[name] = shownText{id, text}

@@ -325,7 +325,7 @@ func (s *Service) exchangeHellos(ctx context.Context, stream io.ReadWriter, part
 
 	for _, p := range theirs.Connected {
 		if p < 1 || p > protocol.MaxParties {
-			return false, fmt.Errorf("it is connected with hospital %d", p)
+			return false, fmt.Errorf("the peer reports a connection to hospital %d, and numbers are from 1 to %d", p, protocol.MaxParties)
 		}
 	}
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
@@ -108,7 +109,7 @@ func (s *Service) admitHead(party protocol.Party) error {
 		}
 	}
 	if s.heads[party]++; s.heads[party] > ended+maxExtraHeads {
-		return errors.New("more heads of its record than it has ended studies")
+		return fmt.Errorf("it has sent more heads of its record than the allowed %d beyond one for each ended study", maxExtraHeads)
 	}
 	return nil
 }

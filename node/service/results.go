@@ -208,7 +208,7 @@ func (s *Service) getResult(ctx context.Context, party protocol.Party, p *propos
 	}
 
 	if err := json.Unmarshal(data, &r); err != nil {
-		return r, nil, fmt.Errorf("a result that cannot be read: %w", err)
+		return r, nil, fmt.Errorf("the result cannot be decoded: %w", err)
 	}
 	return r, data, nil
 }

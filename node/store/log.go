@@ -260,7 +260,7 @@ func (l *Log) decode(body []byte, kept *Kept) error {
 	case kindSecret:
 		// ReadPosts decodes with a Log that has no key.
 		if l.aead == nil {
-			return errors.New("a secret among what was posted")
+			return errors.New("a record holds a secret, and the file of posts may hold none")
 		}
 		size := l.aead.NonceSize()
 		if len(data) < size {

@@ -117,11 +117,11 @@ func (b *Bundle) checkBlobs() error {
 	}
 	for _, ref := range b.Blobs {
 		if !pathName.MatchString(ref.Name) {
-			return fmt.Errorf("a file named %q: its path begins in the program's folder, and has letters, digits, '_', '-' and '.'",
-				ref.Name)
+			return fmt.Errorf("the file %q needs another name, so that its path begins in the program's folder and has only letters, "+
+				"digits, '_', '-' and '.'", ref.Name)
 		}
 		if taken[strings.ToLower(ref.Name)] {
-			return fmt.Errorf("two files are named %q", ref.Name)
+			return fmt.Errorf("two files are named %q, if case is ignored: rename one of them", ref.Name)
 		}
 		if err := ref.Check(); err != nil {
 			return err
