@@ -2,6 +2,7 @@ package proposal
 
 import (
 	"strings"
+	"time"
 
 	"consilium/protocol"
 	"consilium/protocol/scheme"
@@ -171,9 +172,9 @@ func (s *Study) reasonToEnd(mine *Statement, sight Sight) string {
 	refused := s.partiesWhere((*Statement).refuses).Parties()
 	if len(refused) == 0 {
 		// Without a refusal, only a study that needs all hospitals can end: when all have approved, and the wait for one that is
-		// offline has run out. The suffixes are cut so that 1h0m0s reads 1h.
+		// offline has run out.
 		if s.Whole && mine != nil && mine.Stage == Yes && s.hasApprovals() && !s.allHere(sight) && sight.Waited(s) && !s.awaitsVersions(sight) {
-			return "not all hospitals were connected within " + strings.TrimSuffix(strings.TrimSuffix(s.Wait.String(), "0s"), "0m")
+			return "not all hospitals were connected within " + shortDuration(s.Wait)
 		}
 		return ""
 	}
@@ -248,4 +249,9 @@ func (s *Study) awaitsVersions(sight Sight) bool {
 	}
 	// It waits if it needs everybody, if the compatible hospitals are no quorum, or, before it has begun, until its wait has run out.
 	return s.Whole || s.Approved().And(sight.Here).Minus(apart).Len() < s.t.Quorum() || !s.Begun() && !sight.Waited(s)
+}
+
+// shortDuration formats d without its trailing zero units: 1h for 1h0m0s.
+func shortDuration(d time.Duration) string {
+	return strings.Replace(strings.Replace(d.String(), "m0s", "m", 1), "h0m", "h", 1)
 }

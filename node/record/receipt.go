@@ -117,8 +117,7 @@ func (c *studyEvents) text(confirmed map[string]int) string {
 		fmt.Fprintf(&b, " The study used %s and %s.", c.began.patients(), words.Count(c.began.Columns, "item"))
 	}
 
-	// A round without a revealed sum may have sent secret shares of records, so the sentence is written only if there was none.
-	if c.rest.rounds == 0 {
+	if !c.mayHaveSharedRecords() {
 		b.WriteString(" No patient's record left the hospital.")
 	}
 
@@ -147,6 +146,12 @@ func (c *studyEvents) text(confirmed map[string]int) string {
 		}
 	}
 	return b.String()
+}
+
+// mayHaveSharedRecords reports whether secret shares of records may have left the hospital: in a round that revealed no sum, as in a
+// training on shares, or in a fit on shares, which only the recorder's description tells from a sum.
+func (c *studyEvents) mayHaveSharedRecords() bool {
+	return c.rest.rounds > 0 || slices.ContainsFunc(c.sums.what, func(what string) bool { return strings.HasPrefix(what, "patients' values") })
 }
 
 // describeParticipation says when the hospital took part, and with which others.

@@ -143,6 +143,10 @@ func TestReceiptClaimsNoMore(t *testing.T) {
 	if got := receiptOf(events, "los-pilot"); !strings.Contains(got, "only totals over at least 3 hospitals") {
 		t.Errorf("a smaller sum: %s", got)
 	}
+	events[8].What = "patients' values, in shares of which only the last coefficients are opened"
+	if got := receiptOf(events, "los-pilot"); strings.Contains(got, "No patient's record left") {
+		t.Errorf("a fit on shares: %s", got)
+	}
 	events[8].Included, events[8].What = nil, "shares of the rows" // training on shares
 	got := receiptOf(events, "los-pilot")
 	if strings.Contains(got, "No patient's record "+
