@@ -33,12 +33,10 @@ type SessionConfig struct {
 	// Stranded is the timeout, in ticks, for a round that no quorum has begun. When it expires, this hospital also follows fewer
 	// hospitals than a quorum into the next round, where they may be waiting for it. 0 means never.
 	Stranded uint64
-	// Restarted limits Stranded to the rounds for which it reports that an upgrade has discarded their log. Nil means all rounds.
-	Restarted func(round uint64) bool
-	// Opened returns the set whose sum this hospital had helped to open in a round before an upgrade discarded its log. The round's
-	// deadlines do not run until all of that set have described it again, and this hospital follows those that have finished it. Nil
-	// means that there is no such round.
-	Opened func(round uint64) Set
+	// Restarted reports whether an upgrade has restarted a round, and limits Stranded to such rounds. awaited has the hospitals that
+	// may have opened or finished the round before the upgrade. The round stands still until all of them have described it again, and
+	// this hospital follows those that have finished it. Nil means all rounds, with nobody awaited.
+	Restarted func(round uint64) (awaited Set, restarted bool)
 	// Past reports whether a description belongs to a finished round of another study. Peers may retransmit messages that were
 	// signed then, and these are ignored. Nil means that there was no other study.
 	Past func(Description) bool
@@ -85,7 +83,7 @@ func (s *Session) Begin(r *Round) (Effects, []error) {
 		if m.Round != r.cfg.Description.Round {
 			continue
 		}
-		effects, err := r.Step(Received{m})
+		effects, err := s.Step(Received{m})
 		out.add(effects)
 		if err != nil {
 			errs = append(errs, err)
@@ -113,10 +111,8 @@ func (s *Session) Step(e Event) (Effects, error) {
 		return Effects{}, s.receiveOtherRound(m.Message)
 	}
 
-	if _, ticks := e.(Ticked); ticks {
-		if awaited := s.awaitedAfterUpgrade(); awaited != (Set{}) {
-			return Effects{Behind: s.targetAfterUpgrade(awaited)}, nil
-		}
+	if out, held := s.holdAfterUpgrade(e); held {
+		return out, nil
 	}
 
 	var out Effects
@@ -222,8 +218,7 @@ func (s *Session) minorityTarget() *Description {
 		}
 
 		d, err := DecodeDescription(a.payload.Description)
-		if err == nil && d.Round == s.next && d.Study == own.Study && d.Roster == own.Roster &&
-			(s.cfg.Restarted == nil || s.cfg.Restarted(own.Round)) {
+		if err == nil && d.Round == s.next && d.Study == own.Study && d.Roster == own.Roster && s.mayBeStranded(own.Round) {
 			return &d
 		}
 	}

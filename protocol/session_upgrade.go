@@ -2,21 +2,41 @@ package protocol
 
 import "cmp"
 
-// An upgrade that changes a round's sum discards the round's log. If this hospital had already sent its opening, another may have
-// combined the sum and moved on, and it alone knows the result. The round must then not be summed a second time: the two sums would have
-// different noise or error memories, and the hospital that is ahead would lose a round that it has finished.
+// An upgrade that changes a round's sum restarts the round. If hospitals had sent their openings, another may have combined the sum and
+// moved on, and it alone knows the result. The round must then not be summed a second time: the two sums would have different noise or
+// error memories, and the hospital that is ahead would lose a round that it has finished.
 
-// awaitedAfterUpgrade returns the hospitals that may have finished the current round before an upgrade: those in the set that this
-// hospital helped to open, unless they have described the round again.
-func (s *Session) awaitedAfterUpgrade() Set {
-	r := s.current
-	if s.cfg.Opened == nil || r == nil || r.outcome != nil {
-		return Set{}
+// mayBeStranded reports whether SessionConfig.Stranded applies to a round.
+func (s *Session) mayBeStranded(round uint64) bool {
+	if s.cfg.Restarted == nil {
+		return true
 	}
-	return s.cfg.Opened(r.cfg.Description.Round).Minus(r.described)
+	_, restarted := s.cfg.Restarted(round)
+	return restarted
 }
 
-// targetAfterUpgrade returns the description of the round to catch up with while hospitals are awaited, or nil. One of the set suffices
+// holdAfterUpgrade keeps ticks, and all messages but descriptions, from a restarted round while hospitals are awaited, so that this
+// hospital neither gives up on them nor votes. Anti-entropy delivers the messages again.
+func (s *Session) holdAfterUpgrade(e Event) (out Effects, held bool) {
+	r := s.current
+	if s.cfg.Restarted == nil || r == nil || r.outcome != nil {
+		return out, false
+	}
+	awaited, _ := s.cfg.Restarted(r.cfg.Description.Round)
+	if awaited = awaited.Minus(r.described); awaited == (Set{}) {
+		return out, false
+	}
+
+	switch e := e.(type) {
+	case Ticked:
+		return Effects{Behind: s.targetAfterUpgrade(awaited)}, true
+	case Received:
+		return out, e.Message.Slot.Phase != Describe
+	}
+	return out, false
+}
+
+// targetAfterUpgrade returns the description of the round to catch up with while hospitals are awaited, or nil. One of them suffices
 // where all members follow the protocol, since this hospital has seen for itself that the round was about to end.
 func (s *Session) targetAfterUpgrade(awaited Set) *Description {
 	var next *Description

@@ -260,6 +260,9 @@ func (n *Node) tick(ctx context.Context) error {
 		}
 	}
 
+	if n.openedBeforeUpgrade && n.nobodyHasFinished() {
+		return n.skipOpenedStep()
+	}
 	if err := n.awaitSum(); err != nil {
 		return err
 	}

@@ -51,7 +51,7 @@ func (n *Node) adoptPosition(f fetched) error {
 	}
 	// A quorum's position can prove that a private step had no sum, and may be repeated. After an upgrade has restarted the round,
 	// the position may come from fewer hospitals, and proves nothing.
-	if !n.wasRestarted(n.round) {
+	if _, restarted := n.restart.of(n.round); !restarted {
 		if err := n.freeStep(f.position); err != nil {
 			return err
 		}

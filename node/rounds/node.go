@@ -80,7 +80,7 @@ func New(h *node.Hospital, cfg Config) (_ *Node, err error) {
 
 	// The roster is checked after everything that may refuse the study, because that check also marks the study as begun.
 	for _, prepare := range []func() error{n.loadState, n.checkEarlierSums, n.checkRestored, n.chargeBudget, n.loadStepMark,
-		n.checkRoster, n.open} {
+		n.loadRestart, n.checkRoster, n.open} {
 		if err := prepare(); err != nil {
 			return nil, err
 		}
@@ -117,8 +117,7 @@ func (n *Node) open() (err error) {
 		Signer:     h.Signer,
 		Patience:   catchUpTicks,
 		Stranded:   2 * catchUpTicks,
-		Restarted:  n.wasRestarted,
-		Opened:     n.openedBeforeUpgrade,
+		Restarted:  n.restart.of,
 		Past:       n.isStale,
 	}, next)
 

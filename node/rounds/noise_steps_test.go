@@ -95,14 +95,15 @@ func TestMembersCannotRewindAPrivateTraining(t *testing.T) {
 					cfg := f.config(i)
 					cfg.Work, cfg.Linger = chargedSteps{party: i + 1, parties: 7, steps: 4}, time.Second
 					cfg.Hooks.BeforeRound = func(_ context.Context, round uint64) error {
-						switch {
-						case round == 3 && i >= 3:
+						if round == 3 && i >= 3 {
 							time.Sleep(2 * time.Second)
 							return errCrash
-						case round == 3 && a.upgraded:
-							return os.WriteFile(filepath.Join(f.dir(i), restartedFile), []byte("3"), 0o600)
 						}
 						return nil
+					}
+					if a.upgraded && i < 3 {
+						require.NoError(t, os.MkdirAll(f.dir(i), 0o700))
+						require.NoError(t, durable.WriteJSON(filepath.Join(f.dir(i), restartFile), restart{Round: new(uint64(3))}))
 					}
 					if i == 0 {
 						cfg.Reached = func(r Reached) { followed = followed || r.Round == a.forged.round && r.State[0] < 3 }

@@ -103,8 +103,8 @@ func (n *Node) apply(o protocol.Outcome) (position, error) {
 	return n.position.after(n.applied.state, n.missingFrom(o), n.step.Trains), nil
 }
 
-// missingFrom returns the hospitals whose updates a round lacks. The position of a task has none, because release 0.2.0 may run
-// at another hospital and has to reach the same position.
+// missingFrom returns the hospitals whose updates a round lacks. The position of a task has none, as in all earlier releases:
+// hospitals that finish the same round before and after an upgrade have to reach the same position.
 func (n *Node) missingFrom(o protocol.Outcome) protocol.Set {
 	if n.cfg.Study.Kind() == study.Task {
 		return protocol.Set{}

@@ -8,7 +8,7 @@ import (
 	"consilium/protocol"
 )
 
-// This file serves data of earlier releases of the software: the log of sums of 0.4.0, and the positions of 0.2.0.
+// This file serves data of earlier releases of the software: the log of sums of 0.4.0, and the positions of tasks.
 
 // asRelease040 makes the Apply of a training take a sum of release 0.4.0. The entries of that release name no computation. They
 // cannot be mistaken for later ones: their fifth byte is the size of a word, 4 or 8.
@@ -16,8 +16,8 @@ func asRelease040(apply applyFunc) applyFunc {
 	return func(state []byte, sum protocol.Vector) ([]byte, error) { return apply(released.Tag(state), sum) }
 }
 
-// witnessedAbsences reconstructs the absences of a task from the history of the rounds that this hospital finished. They cannot be
-// part of the position, whose encoding is shared with release 0.2.0. This hospital was itself missing from the rounds that it
+// witnessedAbsences reconstructs the absences of a task from the history of the rounds that this hospital finished. They are not
+// part of a task's position: see Node.missingFrom. This hospital was itself missing from the rounds that it
 // skipped, except perhaps from the first, in which it may have posted its update before it went offline.
 func witnessedAbsences(history []byte, self protocol.Party, parties int) []Absence {
 	var p position

@@ -39,6 +39,7 @@ type driverState struct {
 	replacing      bool                     // that state is being fetched
 
 	stepMark stepMark // of a private training
+	restart  restart
 
 	memoryLoss
 	ending
@@ -62,6 +63,8 @@ type current struct {
 
 	sittingOut bool         // this hospital signs nothing in the round, having lost its log
 	uninformed protocol.Set // hospitals that have yet to be told so
+
+	openedBeforeUpgrade bool // this hospital signs nothing in the round, whose charged step it helped to open under an earlier release
 }
 
 // ending is the state of a study that has ended here.
@@ -135,7 +138,7 @@ func (n *Node) enterRound(ctx context.Context) error {
 		return err
 	}
 
-	if n.trained = round.Answered(); !n.trained { // true if the log has its answer from before a restart
+	if n.trained = round.Answered() || n.openedBeforeUpgrade; !n.trained { // the log may have its answer from before a restart
 		n.train()
 	}
 	return n.handle(ctx, 0, n.ticked())
@@ -358,7 +361,7 @@ func (n *Node) putPart(part protocol.Chunks, round uint64) (protocol.Ref, error)
 }
 
 // restore creates the round and replays its log, if there is one. A round that an earlier release logged under a different
-// description starts afresh.
+// description is restarted: see follow_upgrade.go.
 func (n *Node) restore(d protocol.Description) (*protocol.Round, error) {
 	scheme, err := scheme.New(n.hospital.Self, d, n.cfg.Paillier)
 	if err != nil {
@@ -371,9 +374,11 @@ func (n *Node) restore(d protocol.Description) (*protocol.Round, error) {
 
 	log, saved, err := store.OpenLog(n.dir, d.Round, d.Hash())
 	if errors.Is(err, store.ErrOtherRound) {
-		n.hospital.Logger.Info("this version sums other numbers: the round restarts", "round", d.Round)
-		if err := n.markRestarted(); err != nil {
+		if err := n.markRestarted(saved.Records); err != nil {
 			return nil, err
+		}
+		if n.openedBeforeUpgrade { // the old log stays, and says so again after a restart
+			return protocol.Follow(cfg, scheme)
 		}
 		if err := store.ForgetRound(n.dir, d.Round); err != nil {
 			return nil, err
@@ -414,7 +419,7 @@ func (n *Node) roundConfig(d protocol.Description, scheme protocol.Scheme) (prot
 		Spool:       n.spool,
 		Impatient:   n.surplus() > 0,
 		MinRate:     minRate(n.cfg.Study.TickLength()),
-		AddFirst:    d.Wraps || n.cfg.Study.Kind() != study.Task, // a task is still computed together with release 0.2.0
+		AddFirst:    d.Wraps || n.cfg.Study.Kind() != study.Task, // a task replicates the slices of every update instead
 	}
 	// The round asks whether another follows as soon as it has the sum. The result is kept for Node.apply.
 	cfg.GoesOn = func(sum protocol.Vector) bool {

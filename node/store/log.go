@@ -73,7 +73,7 @@ type Kept struct {
 }
 
 // OpenLog opens the log of a round, or begins it, and returns its content. binding is the hash of the round's description. A log
-// with another one belongs to another round.
+// with another one belongs to another round, and its content is returned with ErrOtherRound.
 func OpenLog(dir string, round uint64, binding protocol.Hash) (*Log, Kept, error) {
 	l := &Log{name: logName(dir, round)}
 	key, fresh, err := roundKey(keyName(dir, round), l.name)
@@ -100,7 +100,10 @@ func OpenLog(dir string, round uint64, binding protocol.Hash) (*Log, Kept, error
 	kept, err := l.load(binding, fresh)
 	if err != nil {
 		l.Close()
-		return nil, Kept{}, err
+		if !errors.Is(err, ErrOtherRound) {
+			kept = Kept{}
+		}
+		return nil, kept, err
 	}
 	return l, kept, nil
 }
@@ -159,13 +162,24 @@ func (l *Log) read(binding protocol.Hash, acknowledged int64, kept *Kept) error 
 	if _, err := io.ReadFull(from, header); err != nil {
 		return &DamagedError{l.name, 0, "it has no header"}
 	}
-	switch of, same := strings.CutPrefix(string(header), logMagic); {
-	case !same:
+	of, same := strings.CutPrefix(string(header), logMagic)
+	if !same {
 		return &DamagedError{l.name, 0, "it does not begin as a log does"}
-	case of != string(binding[:]):
-		return l.diagnoseOtherBinding(from, protocol.Hash([]byte(of)))
+	}
+	if err := l.readRecords(from, acknowledged, kept); err != nil || of == string(binding[:]) {
+		return err
 	}
 
+	// The first message distinguishes an intact log of another description from one with a damaged header.
+	first := slices.IndexFunc(kept.Records, func(r protocol.Record) bool { return r.Message != nil })
+	if first >= 0 && kept.Records[first].Message.Description != protocol.Hash([]byte(of)) {
+		return &DamagedError{l.name, 0, "its records are of another round"}
+	}
+	return ErrOtherRound
+}
+
+// readRecords is read for the records after the header.
+func (l *Log) readRecords(from io.Reader, acknowledged int64, kept *Kept) error {
 	l.size = int64(headerSize)
 	for {
 		body, err := readRecord(from)
@@ -183,30 +197,6 @@ func (l *Log) read(binding protocol.Hash, acknowledged int64, kept *Kept) error 
 			return &DamagedError{l.name, l.size, err.Error()}
 		}
 		return nil // written when the machine stopped, and never acknowledged
-	}
-}
-
-// diagnoseOtherBinding distinguishes an intact log of another description from one with a damaged header. Its records say for which
-// description they were signed.
-func (l *Log) diagnoseOtherBinding(from io.Reader, binding protocol.Hash) error {
-	var kept Kept
-	for {
-		body, err := readRecord(from)
-		if err == io.EOF {
-			return ErrOtherRound
-		}
-		if err == nil {
-			err = l.decode(body, &kept)
-		}
-		if err != nil {
-			return &DamagedError{l.name, 0, err.Error()}
-		}
-		if n := len(kept.Records); n > 0 && kept.Records[n-1].Message != nil {
-			if kept.Records[n-1].Message.Description != binding {
-				return &DamagedError{l.name, 0, "its records are of another round"}
-			}
-			return ErrOtherRound
-		}
 	}
 }
 

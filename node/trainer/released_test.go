@@ -1,6 +1,7 @@
 package trainer
 
 import (
+	"bytes"
 	"compress/gzip"
 	"encoding/json"
 	"hash/crc32"
@@ -189,5 +190,43 @@ func TestATrainingContinuesFromEveryStateOfRelease040(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// A step that was opened before an upgrade, and whose sum was lost, is spent. Only a private training may skip one.
+func TestAPrivateTrainingOfRelease040SkipsAStep(t *testing.T) {
+	plans, logged := loggedPlans(t), readLoggedTrainings(t)
+	if _, err := plans["FedAdam"].Apply(replayLogged(t, plans["FedAdam"], logged["FedAdam"])[1], nil); err == nil {
+		t.Error("an exact training has skipped a step")
+	}
+
+	p, skips := plans["private"], 0
+	for _, state := range replayLogged(t, p, logged["private"]) {
+		round := p.TrainingRound(state)
+		next, err := p.Apply(state, nil)
+		if (err == nil) != (round > 0) {
+			t.Fatalf("skipping round %d: %v", round, err)
+		}
+		if round == 0 {
+			continue
+		}
+		skips++
+
+		before, _ := p.decodeState(state)
+		after, _ := p.decodeState(next)
+		if after.step() != round+1 || !bytes.Equal(after.model, before.model) || !bytes.Equal(after.moments, before.moments) {
+			t.Errorf("skipping round %d leads to step %d, or changes the model or its moments", round, after.step())
+		}
+		for step, _, _ := p.Next(next); step != ""; step, _, _ = p.Next(next) {
+			next = privateRound(t, p, next, 1.5, 1, 2, 3, 4)
+		}
+		c, err := p.Course(next)
+		require.NoError(t, err)
+		if len(c.Points) != p.Rounds+1 || c.Points[round].Hospitals != 0 {
+			t.Errorf("round %d was skipped, and the curve is %+v", round, c.Points)
+		}
+	}
+	if skips != p.Rounds {
+		t.Errorf("%d of %d rounds were tried", skips, p.Rounds)
 	}
 }
