@@ -11,8 +11,10 @@ import (
 // plus its own rounding error. Here η is the learning rate, λ the weight decay, X the m rows of the batch, and the diagonal D holds
 // slopes of the output activation between the two predictions.
 
-// rateError is the largest relative rounding error of the learning rate (see rateBits).
-const rateError = 1.0 / (1 << 7)
+// noteRounding raises rateError to the relative error of a factor of the update that is rounded to so many fractional bits.
+func (r *trainer) noteRounding(factor float64, bits int) {
+	r.rateError = max(r.rateError, math.Abs(math.Ldexp(toFixed(factor, bits).Float(), -bits)/factor-1))
+}
 
 // hasContractionBound reports whether that bound applies: the network has no hidden layer, and its output is differentiable.
 func (r *trainer) hasContractionBound() bool {
@@ -52,7 +54,7 @@ func (r *trainer) stepError(x *Secret) float64 {
 	}
 
 	rounded := r.engine.TruncationError(r.weights[0].Bits) * math.Sqrt(float64(d))
-	return (1+rateError)*r.Rate/float64(x.Rows)*math.Sqrt(largestEigenvalue(squares, d)*predictions) + rounded
+	return (1+r.rateError)*r.Rate/float64(x.Rows)*math.Sqrt(largestEigenvalue(squares, d)*predictions) + rounded
 }
 
 // contraction bounds the spectral norm of I − η/m·XᵀDX − ηλI. The matrix decreases with D in the Loewner order, so its eigenvalues
@@ -72,7 +74,7 @@ func (r *trainer) contraction(x, w *Secret) float64 {
 		// which also covers the rounding of the rate. flat takes the smallest entries, and steep the largest.
 		off := math.Sqrt(square) * r.errorNorm
 		slope, curvature := r.Output.slopeAt(z, off, maxCurvature)
-		within := curvature*off + rateError*(math.Abs(slope)+curvature*off)
+		within := curvature*off + r.rateError*(math.Abs(slope)+curvature*off)
 		for j := range d {
 			for k := range d {
 				product := rate * x.value(i*d+j) * x.value(i*d+k)
@@ -84,12 +86,12 @@ func (r *trainer) contraction(x, w *Secret) float64 {
 
 	// Add I − ηλI. Weight 0 is the bias, which does not decay.
 	for j := range d {
-		decay := r.Rate * r.L2 * (1 - rateError)
+		decay := r.Rate * r.L2
 		if j == 0 {
 			decay = 0
 		}
-		flat[j*d+j] += 1 - decay
-		steep[j*d+j] += 1 - decay
+		flat[j*d+j] += 1 - decay*(1-r.rateError)
+		steep[j*d+j] += 1 - decay*(1+r.rateError)
 	}
 	return max(largestEigenvalue(flat, d), largestEigenvalue(steep, d))
 }

@@ -328,7 +328,7 @@ func (f *fitting) revealFit(residuals *Product) (*Fit, error) {
 
 // column returns a view of all entries as one column.
 func (e *Engine) column(s *Secret) *Secret {
-	c := *s
+	c := s.view()
 	c.Rows, c.Cols = s.Len(), 1
 	return &c
 }

@@ -65,7 +65,7 @@ func (e *Engine) PromiseRows(list ...*Secret) error {
 			continue
 		}
 
-		flat := *s
+		flat := s.view()
 		flat.Rows, flat.Cols = s.Len(), 1
 		p := e.groupDots(&flat, &flat, s.Cols)
 		// p is each row's sum of squares. Dividing by a power of two above four times its bound puts honest rows below ¼, where the

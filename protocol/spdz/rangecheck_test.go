@@ -155,3 +155,49 @@ func TestRatesAreNotZero(t *testing.T) {
 		}
 	}
 }
+
+// The bound on a training's error must allow for the rate that was used, which is coarse where the update leaves little room.
+func TestTheErrorBoundKnowsTheRoundingOfTheRate(t *testing.T) {
+	e, err := Clear(3, Config{Threshold: 1})
+	require.NoError(t, err)
+
+	const rate, reach = 1.0 / 3, 1000
+	worst := 0.0
+	for bits := 20; bits < 70; bits++ {
+		r := &trainer{engine: e, weights: Weights{e.Constant(1, 1, e.Fraction, []float64{0})}}
+		r.Rate = rate
+		used := r.update(0, e.newProduct(1, 1, bits, reach), 1).reach / reach
+		off := math.Abs(used/rate - 1)
+		if worst = max(worst, off); off > r.rateError+1e-6 {
+			t.Errorf("beside %d bits the rate is off by %v, and the bound allows for %v", bits, off, r.rateError)
+		}
+	}
+	if worst < 1.0/64 {
+		t.Errorf("the rate was never off by more than %v", worst)
+	}
+}
+
+// A range check caches the square of a matrix, which is not that of a part or a multiple of it.
+func TestPolynomialsOfAViewOfACheckedMatrix(t *testing.T) {
+	run(t, 3, Config{Threshold: 1}, 1, func(e *Engine) error {
+		x, err := shared(e, 2, 1, []float64{0.25, 0.75}, 1)
+		if err == nil {
+			err = e.checkRangeBatched(x)
+		}
+		if err != nil {
+			return err
+		}
+
+		for i, view := range []*Secret{x.Part(1, 2), x.Part(0, 1), x.divPow2(1)} {
+			squares, err := e.Polynomials(view, Powers, []float64{0, 0, 1})
+			if err != nil {
+				return err
+			}
+			got, err := e.Open(squares[0])
+			if want := []float64{0.5625, 0.0625, 0.015625}[i]; err != nil || len(got) != view.Len() || math.Abs(got[0]-want) > 1e-3 {
+				return fmt.Errorf("the square of view %d is %v (%v), want %v", i, got, err, want)
+			}
+		}
+		return nil
+	})
+}

@@ -58,7 +58,7 @@ func (p *Product) divPow2(bits int) *Product {
 }
 
 func (s *Secret) divPow2(bits int) *Secret {
-	c := *s
+	c := s.view()
 	c.Bits += bits
 	c.Reach = math.Ldexp(c.Reach, -bits)
 	return &c
@@ -72,7 +72,7 @@ func (p *Product) bounded(reach float64) *Product {
 
 // asIntegers returns a view of the fixed-point representations as integers, whose products are not truncated.
 func (s *Secret) asIntegers() *Secret {
-	c := *s
+	c := s.view()
 	c.Bits, c.Reach = 0, 0
 	return &c
 }

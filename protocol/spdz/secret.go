@@ -170,9 +170,16 @@ func (e *Engine) Select(a *Secret, rows []int) *Secret {
 	return r
 }
 
+// view returns a copy that shares the entries of s, for a caller that changes their shape or scale. The cached square would then be wrong.
+func (s *Secret) view() Secret {
+	c := *s
+	c.square = nil
+	return c
+}
+
 // Part returns the rows [from, to) as a view.
 func (s *Secret) Part(from, to int) *Secret {
-	c := *s
+	c := s.view()
 	c.Rows = to - from
 	c.share = s.share[from*s.Cols : to*s.Cols]
 	if s.mac != nil {

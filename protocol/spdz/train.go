@@ -135,6 +135,7 @@ type trainer struct {
 	prevChecked      checkedWeights // those of the check before; its weights are nil if there is none
 	guarded          []*Secret
 	errorNorm        float64 // in the clear: bounds the norm of the difference from the weights on shares
+	rateError        float64 // the largest relative rounding error of the learning rate and the decay so far
 	outcome          *Outcome
 	predictionErrors []float64 // in the clear: error bounds of the last step's predictions
 }
@@ -359,9 +360,13 @@ func (r *trainer) update(l int, gradient *Product, rows int) *Product {
 	e := r.engine
 	rate := r.Rate / float64(rows)
 	w := r.weights[l]
-	p := gradient.Times(-rate, r.rateBits(gradient, rate, w.Reach)).PlusSecret(e, w)
+	bits := r.rateBits(gradient, rate, w.Reach)
+	r.noteRounding(rate, bits)
+	p := gradient.Times(-rate, bits).PlusSecret(e, w)
 	if shrink := r.Rate * r.L2; shrink > 0 {
-		decay := e.Scale(w, -shrink, min(factorPrecision(shrink), p.bits-w.Bits))
+		bits = min(factorPrecision(shrink), p.bits-w.Bits)
+		r.noteRounding(shrink, bits)
+		decay := e.Scale(w, -shrink, bits)
 		// The first row holds the biases.
 		clear(decay.share[:w.Cols])
 		clear(decay.mac[:min(w.Cols, len(decay.mac))])
