@@ -132,12 +132,12 @@ func Open(home string, o Options) (_ *Hospital, err error) {
 		}
 	}
 
-	// A caller that says where to listen needs no config.toml, so only without that is the error fatal.
+	// A caller that says where to listen needs no config.toml, but one that exists must be valid: it may name a proxy.
 	settings, err := ReadSettings(home)
+	if err != nil && (o.Listen == nil || !errors.Is(err, ErrNoHome)) {
+		return nil, err
+	}
 	if o.Listen == nil {
-		if err != nil {
-			return nil, err
-		}
 		h.options.Listen, h.options.Relay = settings.Listen, settings.Relay
 	}
 

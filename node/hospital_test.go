@@ -117,6 +117,21 @@ func TestAdmission(t *testing.T) {
 	}
 }
 
+// A node that ignored the file would dial directly where its operator has asked for a proxy.
+func TestInvalidSettingsAreRefusedAlsoWithOwnListenAddresses(t *testing.T) {
+	f := nodetest.Honest(t, 3)
+	settings := "proxy = \"http://127.0.0.1:1\"\nmetrcs = \"\"\n"
+	require.NoError(t, os.WriteFile(filepath.Join(f.Homes[0], node.SettingsFile), []byte(settings), 0o600))
+
+	h, err := node.Open(f.Homes[0], f.Options(0))
+	if err == nil {
+		h.Close()
+	}
+	if err == nil || !strings.Contains(err.Error(), "metrcs") {
+		t.Errorf("a misspelt key: %v", err)
+	}
+}
+
 func TestStatusDescribesTheNode(t *testing.T) {
 	f := nodetest.Honest(t, 3)
 	if _, err := node.ReadStatus(f.Homes[0]); err == nil || !strings.Contains(err.Error(), "no node has run") {
