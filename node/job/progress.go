@@ -31,6 +31,7 @@ type Follower struct {
 	since time.Time // when the round began
 	begun time.Time
 	first uint64 // Round at the start of a training on shares
+	ended int    // rounds since begun, which may be fewer than the study has had
 	told  string // hospitals in the last sum that was shown
 
 	condition condition.Tracker
@@ -92,8 +93,9 @@ const maxRoundsShown, everyRound = 100, 25
 // showRound shows a finished round.
 func (p *Follower) showRound(s Progress) {
 	r, left := s.Finished, ""
-	if done := r.Round + 1; done <= s.Last { // rounds are numbered from 0; the estimate uses their mean duration so far
-		each := time.Since(p.begun) / time.Duration(done)
+	p.ended++
+	if done := r.Round + 1; done <= s.Last { // rounds are numbered from 0; the estimate uses their mean duration in this run
+		each := time.Since(p.begun) / time.Duration(p.ended)
 		left = ", " + words.TimeLeft(each*time.Duration(s.Last+1-done), s.Early)
 	}
 
@@ -196,7 +198,7 @@ func (p *Follower) watch(ctx context.Context, giveUp context.CancelCauseFunc) {
 
 // describeWait says whom a slow round waits for, or returns "".
 func (p *Follower) describeWait(last Progress) string {
-	c := p.condition.Condition(condition.Direct(p.Hospital), time.Now())
+	c := p.condition.Condition(condition.Direct(p.Hospital, last.scheme), time.Now())
 	names := p.Hospital.Roster.Names(c.Waiting)
 	if last.Missed != nil && len(names) == 0 {
 		names = last.Missed.Hospitals

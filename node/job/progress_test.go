@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"net"
 	"regexp"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"consilium/internal/test/await"
@@ -27,6 +29,26 @@ func TestFinishedStudyIsNotSlow(t *testing.T) {
 		if _, _, slow := p.slow(); slow {
 			t.Errorf("a study that is over is slow: %+v", last)
 		}
+	}
+}
+
+// The rounds before a resume have taken none of this run's time.
+func TestTimeLeftAfterAResume(t *testing.T) {
+	var line string
+	p := &Follower{
+		Hospital: &node.Hospital{Roster: nodetest.Honest(t, 3).Roster},
+		Say:      func(format string, args ...any) { line = fmt.Sprintf(format, args...) },
+	}
+
+	synctest.Test(t, func(t *testing.T) {
+		p.Step(Progress{Progress: rounds.Progress{Round: 90}, Last: 100})
+		for round := uint64(90); round < 92; round++ {
+			time.Sleep(5 * time.Second)
+			p.Step(Progress{Progress: rounds.Progress{Round: round, Finished: &rounds.RoundReport{Round: round}}, Last: 100})
+		}
+	})
+	if !strings.HasSuffix(line, ", 45 s left") {
+		t.Errorf("with nine rounds of 5 s to go: %s", line)
 	}
 }
 

@@ -50,6 +50,7 @@ type Progress struct {
 	Attendance *report.Attendance // once the study is complete, if a hospital was missing from a round
 
 	trainingRounds int // that are planned, without those that count or evaluate; 0: unknown
+	scheme         string
 }
 
 // Outcome holds the results of a job.
@@ -122,11 +123,12 @@ func (r *run) ready() {
 // completeStatus adds the condition of a study that runs by hand to the status of the node.
 func (r *run) completeStatus(s *node.Status, studying bool) {
 	if studying && s.Study == r.Study.Name {
-		r.condition.Condition(condition.Direct(r.hospital), time.Now()).Apply(s, r.Roster)
+		r.condition.Condition(condition.Direct(r.hospital, r.Study.Scheme), time.Now()).Apply(s, r.Roster)
 	}
 }
 
 func (r *run) reportProgress(p Progress) {
+	p.scheme = r.Study.Scheme
 	r.condition.Observe(p.Progress, time.Now())
 	if r.Progress != nil {
 		r.Progress(p)

@@ -40,6 +40,7 @@ func (s *Service) membersOf(study *proposal.Study) condition.View {
 		Online:       s.reachable(),
 		Incompatible: s.incompatible(study),
 		Smallest:     study.Spec.SmallestSet,
+		Scheme:       study.Spec.Scheme,
 	}
 	// Every sum of such a study needs all hospitals.
 	if study.Whole {

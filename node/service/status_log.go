@@ -1,7 +1,9 @@
 package service
 
 import (
+	"cmp"
 	"fmt"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -115,7 +117,7 @@ func (s *Service) logState(study *proposal.Study) {
 	case proposal.Running:
 		s.log(study, "starts")
 	case proposal.Finished:
-		s.log(study, "finished; its results are in results/"+study.Name)
+		s.log(study, describeFinished(s.hospital.Home, study))
 	case proposal.Over:
 		why := end.Reason
 		if why == "" {
@@ -123,6 +125,13 @@ func (s *Service) logState(study *proposal.Study) {
 		}
 		s.log(study, "stopped without results: "+why)
 	}
+}
+
+// describeFinished names the folder of a study's results, which is NAME-2 if an earlier study had the name. It may be written a moment
+// later.
+func describeFinished(home string, study *proposal.Study) string {
+	found, free := findResults(home, study.Name, study.ID.String())
+	return "finished; its results are in results/" + filepath.Base(cmp.Or(found, free))
 }
 
 // logWaiting logs why a study stands still, and logs again when it resumes.

@@ -11,6 +11,7 @@ import (
 	"consilium/node/roster"
 	"consilium/node/rounds"
 	"consilium/protocol"
+	"consilium/protocol/scheme"
 )
 
 // minStandstill is how long no round must have ended before a study counts as paused. Hospitals that cannot dial each other still
@@ -34,21 +35,23 @@ type View struct {
 	Online       protocol.Set // including this hospital
 	Incompatible protocol.Set // their release computes the study differently
 	Smallest     int          // hospitals in a sum, by the study's files; it applies until a round has reported its own
+	Scheme       string
 }
 
 // Direct returns the view of a study that people run by hand. All members take part, and only own connections are known.
-func Direct(h *node.Hospital) View {
+func Direct(h *node.Hospital, studyScheme string) View {
 	return View{
 		Roster:       h.Roster,
 		Self:         h.Self,
 		Participants: protocol.AllOf(h.Parties()),
 		Online:       protocol.NewSet(append(h.Connected(), h.Self)...),
+		Scheme:       studyScheme,
 	}
 }
 
 // PauseOfAll returns the pause of a key ceremony, which needs a connection to every member, or nil.
 func PauseOfAll(h *node.Hospital) *pause.Pause {
-	paused, _ := Direct(h).pause(h.Parties(), protocol.Set{})
+	paused, _ := Direct(h, "").pause(h.Parties(), protocol.Set{})
 	return paused
 }
 
@@ -129,11 +132,13 @@ func (v View) pause(smallest int, required protocol.Set) (_ *pause.Pause, missin
 
 	missing = candidates.Minus(available)
 	if available.Len() >= needed {
-		// There are enough, but the guard against differencing may insist on particular ones.
-		if missing = missing.And(required); missing.Len() == 0 {
+		// There are enough, but the guard against differencing may insist on particular ones, and a Paillier key on its holders.
+		required = missing.And(required)
+		holders, lacking := v.lackingHolders(available.Or(required))
+		if missing = required.Or(missing.And(holders)); missing.Len() == 0 {
 			return nil, missing
 		}
-		needed = available.Len() + missing.Len()
+		needed = available.Len() + required.Len() + lacking
 	}
 
 	p := &pause.Pause{Online: available.Len(), Hospitals: candidates.Len(), Needed: needed, Missing: v.Roster.Names(missing.Parties())}
@@ -141,6 +146,17 @@ func (v View) pause(smallest int, required protocol.Set) (_ *pause.Pause, missin
 		p.Incompatible = v.Roster.Names(incompatible.Parties())
 	}
 	return p, missing
+}
+
+// lackingHolders returns the holders of the study's Paillier key, and how many more of them must join a set for it to decrypt. It
+// returns no holders if the set has enough.
+func (v View) lackingHolders(set protocol.Set) (holders protocol.Set, lacking int) {
+	t := v.Roster.Thresholds()
+	holders = protocol.AllOf(scheme.Holders(t))
+	if lacking = scheme.HolderThreshold(t) - set.And(holders).Len(); lacking <= 0 || v.Scheme != protocol.SchemePaillier {
+		return protocol.Set{}, 0
+	}
+	return holders, lacking
 }
 
 // blame returns the hospitals that hold up a round which can still end. The protocol's own list is the wrong one to show: it has

@@ -58,6 +58,26 @@ func TestPauseAndBlame(t *testing.T) {
 	}
 }
 
+// Of 20 members, the first 16 hold the key and 9 of those decrypt. A quorum of 11 may have too few of them.
+func TestAPauseCountsTheHoldersOfAPaillierKey(t *testing.T) {
+	all := protocol.AllOf(20)
+	view := View{Roster: nodetest.Honest(t, 20).Roster, Self: 20, Participants: all, Online: all.Minus(protocol.AllOf(8))}
+	if c := new(Tracker).Condition(view, time.Unix(1000, 0)); c.Paused != nil {
+		t.Errorf("without a key: %v", c.Paused)
+	}
+
+	view.Scheme = protocol.SchemePaillier
+	c := new(Tracker).Condition(view, time.Unix(1000, 0))
+	if c.Paused == nil || c.Paused.Online != 12 || c.Paused.Needed != 13 || len(c.Paused.Missing) != 8 {
+		t.Errorf("with eight holders: %+v", c)
+	}
+
+	view.Online.Add(8)
+	if c := new(Tracker).Condition(view, time.Unix(1000, 0)); c.Paused != nil {
+		t.Errorf("with nine holders: %v", c.Paused)
+	}
+}
+
 // A roster that tolerates fewer dropouts than it could needs more hospitals than a quorum.
 func TestNeeded(t *testing.T) {
 	for thresholds, want := range map[protocol.Thresholds]int{
