@@ -140,7 +140,7 @@ func (s *Service) decideDraft(d *draft, reply Reply) (*proposal.Study, error) {
 	}
 
 	d.Refused = &Ended{By: s.hospital.Name(s.hospital.Self), Person: reply.Person, Reason: cmp.Or(reply.Reason, "no reason given")}
-	return d.study, errors.Join(s.saveDrafts(), s.record.Append(record.Event{
+	return d.study, errors.Join(s.recordOnce(record.Event{
 		Kind:     record.Answered,
 		Study:    d.study.Name,
 		Hash:     d.study.ID.String(),
@@ -148,7 +148,7 @@ func (s *Service) decideDraft(d *draft, reply Reply) (*proposal.Study, error) {
 		Person:   reply.Person,
 		Answer:   "no",
 		Reason:   d.Refused.Reason,
-	}))
+	}), s.saveDrafts())
 }
 
 // describeDraft overrides the state in the listing of a draft.

@@ -64,6 +64,7 @@ type Service struct {
 	pauses          map[protocol.Hash]time.Duration // between attempts to download something of a study
 	heads           map[protocol.Party]int          // record heads that each hospital has submitted
 	stored          map[protocol.Hash]bool          // results known to be on disk
+	recorded        map[recordedFact]bool           // by earlier runs
 	history         []*epoch                        // earlier epochs, the earliest first
 	journal         studyLog
 	headUnconfirmed bool // a study has ended since confirmRecord was last called
@@ -126,6 +127,7 @@ func New(h *node.Hospital, o Options) (*Service, error) {
 	if s.record, err = record.Open(h.Home); err != nil {
 		return nil, errors.Join(err, s.notices.Close(), s.closeHistory())
 	}
+	s.loadRecorded()
 	return s, nil
 }
 
@@ -298,18 +300,11 @@ func (s *Service) declare(statement proposal.Statement, note string) error {
 	}
 
 	if statement.Stage != proposal.Began { // the job records the start, together with the rows that it uses
-		if err := s.record.Append(event); err != nil {
+		if err := s.recordOnce(event); err != nil {
 			return err
 		}
 	}
 	return s.publish(proposal.Notice{Statement: &statement})
-}
-
-// Note appends an event that concerns no study to the audit record. An error is only logged.
-func (s *Service) Note(e record.Event) {
-	if err := s.record.Append(e); err != nil {
-		s.hospital.Logger.Error("write the record", "error", err)
-	}
 }
 
 // publish signs a notice of this hospital and sends it.
@@ -318,13 +313,19 @@ func (s *Service) publish(n proposal.Notice) error {
 	return s.send(s.book.Sign(n, s.hospital.Sign))
 }
 
-// send adds a signed notice to the book, makes it durable, and only then starts the exchanges that spread it.
+// send adds a signed notice to the book, makes it durable, and only then starts the exchanges that spread it. It records a
+// proposal; a statement is in the record already.
 func (s *Service) send(signed *proposal.Notice) error {
 	news, errs := s.book.Add(signed)
 	if len(errs) > 0 {
 		return errors.Join(errs...)
 	}
-	if err := s.notices.append(news); err != nil {
+
+	var err error
+	if signed.Proposal != nil {
+		err = s.recordProposal(s.book.Proposed(signed))
+	}
+	if err := errors.Join(err, s.notices.append(news)); err != nil { // the book has the notice, so the file must get it in any case
 		return err
 	}
 	s.notify(0)
@@ -360,13 +361,12 @@ func (s *Service) receive(from protocol.Party, notices []*proposal.Notice) error
 	if err := s.chargeFromNotices(s.book, s.hospital.Self, news); err != nil {
 		return err
 	}
-	if err := s.notices.append(news); err != nil {
-		return err
-	}
+	var errs []error
 	for _, n := range news {
-		if err := s.recordNews(n); err != nil {
-			return err
-		}
+		errs = append(errs, s.recordNews(n))
+	}
+	if err := errors.Join(append(errs, s.notices.append(news))...); err != nil {
+		return err
 	}
 
 	s.notify(from)
@@ -384,12 +384,15 @@ func (s *Service) announce(signed *proposal.Notice) (*proposal.Study, error) {
 	if err := s.send(signed); err != nil {
 		return nil, err
 	}
-	study := s.book.Proposed(signed)
-	return study, s.record.Append(record.Event{
+	return s.book.Proposed(signed), nil
+}
+
+func (s *Service) recordProposal(study *proposal.Study) error {
+	return s.recordOnce(record.Event{
 		Kind:     record.Asked,
 		Study:    study.Name,
 		Hash:     study.ID.String(),
-		Hospital: s.hospital.Name(s.hospital.Self),
+		Hospital: s.hospital.Name(study.By),
 		Person:   study.Proposal.Person,
 		Purpose:  study.Purpose,
 		Reveals:  study.Spec.Reveals,
@@ -430,18 +433,16 @@ func (s *Service) admitProposal(from protocol.Party, n *proposal.Notice) bool {
 
 // recordNews writes another hospital's proposal or decision to the audit record.
 func (s *Service) recordNews(n *proposal.Notice) error {
-	event := record.Event{Kind: record.Asked, Hospital: s.hospital.Name(n.By)}
-	if p := n.Proposal; p != nil {
+	event := record.Event{Hospital: s.hospital.Name(n.By)}
+	if n.Proposal != nil {
 		study := s.book.Proposed(n)
 		if study == nil { // replaced at once
 			return nil
 		}
-		event.Study, event.Hash, event.Person, event.Purpose, event.Reveals = study.Name, study.ID.String(), p.Person, study.Purpose,
-			study.Spec.Reveals
 		if s.options.Asked != nil {
 			s.options.Asked(study, event.Hospital)
 		}
-		return s.record.Append(event)
+		return s.recordProposal(study)
 	}
 
 	said, study := n.Statement, s.book.Study(n.Statement.Study)
@@ -455,7 +456,7 @@ func (s *Service) recordNews(n *proposal.Notice) error {
 		if said.Stage == proposal.Yes {
 			approved.Reason = said.Reason
 		}
-		if err := s.record.Append(approved); err != nil {
+		if err := s.recordOnce(approved); err != nil {
 			return err
 		}
 	}
@@ -464,5 +465,5 @@ func (s *Service) recordNews(n *proposal.Notice) error {
 		return nil
 	}
 	event.Answer, event.Person, event.Reason, event.Follows = "no", said.Person, said.Reason, said.Follows
-	return s.record.Append(event)
+	return s.recordOnce(event)
 }
