@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/base/defaults"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/study"
 	"consilium/node/trainer"
 )
 
@@ -58,13 +58,13 @@ func TestAPrivateProgramSurvivesADropoutUnderEveryScheme(t *testing.T) {
 			weights := make([]float32, values)
 			_, err = binary.Decode(r.Result.Model, binary.LittleEndian, weights)
 			require.NoError(t, err)
-			if want := -study.DefaultClip * float64(updates) / 4; math.Abs(float64(weights[0])/want-1) > 0.4 {
+			if want := -defaults.Clip * float64(updates) / 4; math.Abs(float64(weights[0])/want-1) > 0.4 {
 				t.Errorf("the first weight is %v, want about %v", weights[0], want)
 			}
 
 			squares := 0.0
 			for _, w := range weights[1:] {
-				squares += math.Pow(float64(w)*r.Privacy.Sampling*float64(r.Result.Examples)/r.Privacy.Multiplier/study.DefaultClip, 2)
+				squares += math.Pow(float64(w)*r.Privacy.Sampling*float64(r.Result.Examples)/r.Privacy.Multiplier/defaults.Clip, 2)
 			}
 			if variance := squares / float64(values-1); math.Abs(variance/wantVariance-1) > 6*math.Sqrt(2/float64(values)) {
 				t.Errorf("the noise has %v times the variance that one round is charged for, want %v", variance, wantVariance)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"consilium/internal/base/defaults"
 	"consilium/model"
 	"consilium/node/identity"
 	"consilium/node/study"
@@ -93,7 +94,7 @@ func (s *scenario) makeStudy(hospitals int, settings study.Study, readTask func(
 	settings.Tick = cmp.Or(settings.Tick, tickFor(hospitals).String())
 
 	if settings.External != nil && settings.Privacy != nil { // as in a proposal
-		settings.External.Clip = cmp.Or(settings.External.Clip, study.DefaultClip)
+		settings.External.Clip = cmp.Or(settings.External.Clip, defaults.Clip)
 	}
 
 	// The settings go through TOML and the ordinary parser, which validates them and gives the text that the nodes read.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"consilium/model/privacy"
+	"consilium/node/internal/charges"
 	"consilium/node/policy"
 	"consilium/node/record"
 )
@@ -67,7 +68,7 @@ func (b Bill) Sentence(home string) (string, error) {
 
 // PaidFile, in a study's folder in the home, begins with the hash of a study that was paid for. The ledger refuses a
 // record without that study's charge.
-const PaidFile = "paid"
+const PaidFile = charges.PaidFile
 
 // Cost names a study that pays for each of its sums. See [PayFor].
 type Cost struct {
@@ -127,7 +128,7 @@ const afterRestore = "charged in full after a restore"
 
 // charged returns the ρ that the record has charged for a study, and whether Recall has charged it in full.
 func charged(home, hash string) (rho float64, recalled bool, err error) {
-	lines, err := costLines(home, hash)
+	lines, err := charges.Lines(home, hash)
 	for _, e := range lines {
 		rho, recalled = rho+e.Rho, recalled || e.Reason == afterRestore
 	}

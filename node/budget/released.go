@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"consilium/internal/base/durable"
+	"consilium/node/internal/charges"
 	"consilium/node/record"
 )
 
@@ -13,7 +14,7 @@ import (
 // paidWithoutRun reports whether a release up to 0.4.0 has charged this training. Its line in the record names neither a run nor a
 // table, so the study's folder has to show that the line is about this run and this table.
 func (b Bill) paidWithoutRun(home, dir string) (bool, error) {
-	run, err := durable.ReadFile(filepath.Join(dir, runFile))
+	run, err := durable.ReadFile(filepath.Join(dir, charges.RunFile))
 	if err != nil || run != nil {
 		return false, err
 	}
@@ -22,6 +23,6 @@ func (b Bill) paidWithoutRun(home, dir string) (bool, error) {
 		return false, err
 	}
 
-	lines, err := costLines(home, b.Hash)
+	lines, err := charges.Lines(home, b.Hash)
 	return slices.ContainsFunc(lines, func(e record.Event) bool { return e.Sums == nil }), err
 }

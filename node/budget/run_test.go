@@ -6,24 +6,25 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
+	"consilium/node/internal/charges"
 )
 
 func TestATrainingIsChargedOnceForEachRunAndTable(t *testing.T) {
 	home, bill := t.TempDir(), training(t, 0, 1)
 	dir := filepath.Join(home, "studies", "a")
-	expect := func(after string, charges int, paid bool) {
+	expect := func(after string, want int, paid bool) {
 		t.Helper()
-		lines, err := costLines(home, bill.Hash)
+		lines, err := charges.Lines(home, bill.Hash)
 		require.NoError(t, err)
-		found, err := Paid(home, dir)
+		found, err := charges.Paid(home, dir)
 		require.NoError(t, err)
-		if len(lines) != charges || found != paid {
-			t.Fatalf("after %s the record has %d charges, want %d; Paid is %v", after, len(lines), charges, found)
+		if len(lines) != want || found != paid {
+			t.Fatalf("after %s the record has %d charges, want %d; Paid is %v", after, len(lines), want, found)
 		}
 	}
 
 	require.NoError(t, os.MkdirAll(dir, 0o700))
-	if bill.InRun(dir, func(string) error { return os.ErrClosed }) == nil {
+	if charges.InRun(dir, bill.Hash, bill.Table, func(string) error { return os.ErrClosed }) == nil {
 		t.Fatal("the failure of a charge is not returned")
 	}
 	expect("a crash before the charge", 0, false)
@@ -62,7 +63,7 @@ func TestATrainingThatAnEarlierReleaseChargedIsNotChargedAgain(t *testing.T) {
 	require.NoError(t, os.MkdirAll(dir, 0o700))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, PaidFile), []byte(bill.Hash+" "+bill.Table), 0o600))
 	require.NoError(t, bill.PayOnce(home, dir))
-	if lines, err := costLines(home, bill.Hash); err != nil || len(lines) != 1 {
+	if lines, err := charges.Lines(home, bill.Hash); err != nil || len(lines) != 1 {
 		t.Errorf("the record has %d charges (%v)", len(lines), err)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"consilium/node"
 	"consilium/node/budget"
 	"consilium/node/identity"
+	"consilium/node/internal/charges"
 	"consilium/node/policy"
 	"consilium/node/roster"
 	"consilium/node/rounds"
@@ -254,7 +255,7 @@ func (j *Job) checkBudget() error {
 	if j.repeats && !j.began && !j.Study.Samples() { // DP-SGD clips all rows of a patient together
 		return errRepeatedPatients
 	}
-	if paid, err := budget.Paid(j.Home, j.dir()); err != nil || paid {
+	if paid, err := charges.Paid(j.Home, j.dir()); err != nil || paid {
 		return err
 	}
 	return budget.Bill{Study: j.Study.Name, Charge: j.Study.Charge()}.Afford(j.Home)

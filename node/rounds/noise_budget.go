@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"consilium/node/budget"
+	"consilium/node/internal/charges"
 )
 
 // chargeBudget charges a training with differential privacy to the home's budget, before anything is computed. It does so once,
@@ -25,11 +26,11 @@ func (n *Node) chargeBudget() error {
 	if n.recovery == nil { // not a restored home
 		return nil
 	}
-	if begun, err := budget.Paid(home, n.dir); err != nil || !begun { // questions that had not begun are charged sum by sum
+	if begun, err := charges.Paid(home, n.dir); err != nil || !begun { // questions that had not begun are charged sum by sum
 		return err
 	}
 	// A restored home has resumed its questions. Recall charges what the record lacks of their full cost.
-	return bill.InRun(n.dir, func(string) error { return bill.Recall(home) })
+	return charges.InRun(n.dir, bill.Hash, bill.Table, func(string) error { return bill.Recall(home) })
 }
 
 // chargeSum charges one sum of a study with questions, unless the record has paid for that very noise.
@@ -43,7 +44,7 @@ func (n *Node) chargeSum(sum budget.Sum) error {
 	if err != nil {
 		return err
 	}
-	return bill.InRun(n.dir, func(string) error {
+	return charges.InRun(n.dir, bill.Hash, bill.Table, func(string) error {
 		return budget.PayFor(n.hospital.Home, budget.Cost{Study: bill.Study, Hash: bill.Hash, Table: bill.Table}, fresh)
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"consilium/internal/base/defaults"
 	"consilium/internal/base/panics"
 	"consilium/internal/base/socket"
 	"consilium/internal/base/words"
@@ -353,7 +354,7 @@ func (s *Service) Propose(ctx context.Context, w Wanted) (*Shown, error) {
 			return shown, err
 		}
 	}
-	if text := spec.TextWithDefaults(); text != nil { // only now, so that an error names the author's line
+	if text := defaults.Record(spec.Text()); text != nil { // only now, so that an error names the author's line
 		w.Files = maps.Clone(w.Files)
 		w.Files[proposal.StudyFile] = text
 		return s.Propose(ctx, w)

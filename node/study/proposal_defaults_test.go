@@ -3,6 +3,7 @@ package study
 import (
 	"testing"
 
+	"consilium/internal/base/defaults"
 	"consilium/internal/test/require"
 	"consilium/protocol"
 )
@@ -29,8 +30,8 @@ func TestAProposalRecordsTheDefaultClipAndAStoredStudyKeepsItsOwn(t *testing.T) 
 			t.Errorf("%q is stored, and clips at %v", program, clip)
 		}
 
-		proposed, clip := clipOf(stored.TextWithDefaults())
-		if clip != DefaultClip || proposed.TextWithDefaults() != nil || proposed.Charge() != stored.Charge() {
+		proposed, clip := clipOf(defaults.Record(stored.Text()))
+		if clip != defaults.Clip || defaults.Record(proposed.Text()) != nil || proposed.Charge() != stored.Charge() {
 			t.Errorf("%q is proposed as %q, and clips at %v", program, proposed.Text(), clip)
 		}
 	}
@@ -38,7 +39,7 @@ func TestAProposalRecordsTheDefaultClipAndAStoredStudyKeepsItsOwn(t *testing.T) 
 	for _, settings := range []string{"", "clip = 1\n" + withEpsilon} {
 		s, err := parsePrivateProgram("", settings, clippingProgram)
 		require.NoError(t, err)
-		if text := s.TextWithDefaults(); text != nil {
+		if text := defaults.Record(s.Text()); text != nil {
 			t.Errorf("%q is changed to %q", settings, text)
 		}
 	}
