@@ -8,9 +8,11 @@ import (
 	"math"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"testing"
 
 	"consilium/internal/base/curve"
+	"consilium/internal/base/panics"
 	"consilium/internal/test/require"
 	"consilium/node/internal/released"
 	"consilium/protocol"
@@ -201,7 +203,7 @@ func TestAPrivateTrainingOfRelease040SkipsAStep(t *testing.T) {
 	}
 
 	p, skips := plans["private"], 0
-	for _, state := range replayLogged(t, p, logged["private"]) {
+	for _, state := range replayLogged(t, p, logged["private"])[:len(logged["private"].Rounds)] {
 		round := p.TrainingRound(state)
 		next, err := p.Apply(state, nil)
 		if (err == nil) != (round > 0) {
@@ -228,5 +230,20 @@ func TestAPrivateTrainingOfRelease040SkipsAStep(t *testing.T) {
 	}
 	if skips != p.Rounds {
 		t.Errorf("%d of %d rounds were tried", skips, p.Rounds)
+	}
+}
+
+// A fetched entry of the old form is applied before its checksum can be compared, and its values are not checked.
+func TestAForgedSumOfRelease040CausesNoPanic(t *testing.T) {
+	logged := readLoggedTrainings(t)
+	for name, p := range loggedPlans(t) {
+		for i, state := range replayLogged(t, p, logged[name])[:len(logged[name].Rounds)] {
+			for _, word := range []int64{0, -1, math.MaxInt64, math.MinInt64} {
+				sum := slices.Repeat(protocol.Vector{word}, len(logged[name].Rounds[i].Sum))
+				if err := panics.Catch(func() error { _, _ = p.Apply(released.Tag(state), sum); return nil }); err != nil {
+					t.Errorf("%s, round %d, a sum of %d: %v", name, i, word, err)
+				}
+			}
+		}
 	}
 }

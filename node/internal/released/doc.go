@@ -6,8 +6,8 @@
 // trainer is free to change. It decodes sums and never encodes one: every new round is summed by package trainer.
 //
 // Nothing here may change its results. It shares the codecs (quantise, lowrank), the groups of scores (ranking, disclosure), the schedule
-// of the rate and the calibration of the noise with today's code. TestSumsOfRelease040LeadToTheSameStates in package trainer pins all of
-// them: whoever has to change one copies its old form into this package first.
+// of the rate, the accountant and the defaults of a study's keys with today's code. TestSumsOfRelease040LeadToTheSameStates in package
+// trainer pins them: whoever has to change one copies its old form into this package first.
 //
 // Start at [Plan.Apply], in apply.go. train.go has a round of training, evaluate.go the short rounds that sum metrics, curve.go the
 // learning curve and the best model, and dpsgd.go the rounds under differential privacy.

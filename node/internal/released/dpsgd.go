@@ -13,9 +13,27 @@ import (
 // x₁ + m·x₂, with m = 15 and m = 200 (see gaussian.go in package privacy).
 const maxNoise = 427 * 16 * 201
 
+// calibrate returns the noise of release 0.4.0, which set no part of δ aside for the error of the sampler. With a large ε and a small
+// δ its multiplier is lower than today's.
+func calibrate(s privacy.Settings) (*privacy.SGD, error) {
+	sgd, err := privacy.Calibrate(s)
+	if err != nil {
+		return nil, err
+	}
+
+	const grid = 1000 // the multiplier is a multiple of 1/grid
+	for lower, steps := sgd.Charge, math.Round(sgd.Charge.Multiplier*grid)-1; steps > 0; steps-- {
+		if lower.Multiplier = steps / grid; privacy.Compose(s.Delta, lower) > s.Epsilon {
+			break
+		}
+		sgd.Charge = lower
+	}
+	return sgd, nil
+}
+
 // privateStep applies a round under differential privacy: who is present, and then the count, or the gradient and the metrics.
 func (r *round) privateStep() error {
-	sgd, err := privacy.Calibrate(*r.Privacy)
+	sgd, err := calibrate(*r.Privacy)
 	if err != nil {
 		return err
 	}
