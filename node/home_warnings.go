@@ -197,6 +197,11 @@ func Disk(home string) (free, inodes uint64, counted bool, err error) {
 // diskWarningPrefix begins every text of diskWarning.
 const diskWarningPrefix = "the disk of "
 
+// withDiskWarning replaces the warning about the disk, or adds it.
+func withDiskWarning(warnings []string, now string) []string {
+	return append(slices.DeleteFunc(warnings, func(w string) bool { return strings.HasPrefix(w, diskWarningPrefix) }), now)
+}
+
 // diskHasRecovered asks for twice the minimum, so that a disk which hovers at the limit is not logged at every crossing.
 func diskHasRecovered(home string) bool {
 	free, inodes, counted, err := Disk(home)

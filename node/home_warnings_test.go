@@ -1,6 +1,9 @@
 package node
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
 
 func TestLowDiskIsLoggedOnce(t *testing.T) {
 	var w warnings
@@ -9,5 +12,13 @@ func TestLowDiskIsLoggedOnce(t *testing.T) {
 	}
 	if !w.isNew("identity.key can be read by everybody") {
 		t.Error("it hides another warning")
+	}
+}
+
+func TestAFullDiskReplacesTheLastFigureInTheStatus(t *testing.T) {
+	full := diskFullText("home")
+	got := withDiskWarning([]string{diskWarningPrefix + "home has 69 MB left", "the clock is off"}, full)
+	if !slices.Equal(got, []string{"the clock is off", full}) {
+		t.Errorf("the status warns %q", got)
 	}
 }

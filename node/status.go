@@ -206,6 +206,10 @@ func ReadStatus(home string) (Status, error) {
 		return s, fmt.Errorf("%s: %w", filepath.Join(home, statusFile), err)
 	}
 
+	if now := diskWarning(home); now == diskFullText(home) { // the node cannot write that into its status
+		s.Warnings = withDiskWarning(s.Warnings, now)
+	}
+
 	s.Running, err = IsRunning(home)
 	if !s.Running {
 		s.Connected, s.Unreachable, s.Clocks, s.Versions = []string{}, map[string]string{}, map[string]float64{}, map[string]string{}
