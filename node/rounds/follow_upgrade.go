@@ -99,6 +99,6 @@ func (n *Node) skipOpenedStep() error {
 	}
 	n.hospital.Logger.Warn("an upgrade interrupted this round while its sum was being revealed, and no hospital has stored the sum: "+
 		"the private training skips the step", "round", n.round)
-	next := n.position.after(state, n.position.stillAbsent(), n.step.Trains)
+	next := n.position.after(state, protocol.AllOf(n.hospital.Parties()), n.step.Trains) // the model has nobody's update
 	return n.turnTo(next, asCheckpoint(next))
 }
