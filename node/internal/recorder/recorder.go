@@ -59,7 +59,9 @@ func (r *Recorder) Begin(in Input, person string) error {
 	}
 
 	// A crash may have come between the lines below.
-	approved := func(e record.Event) bool { return e.Kind == record.Answered && e.Hash == r.event.Hash && e.Person == person }
+	approved := func(e record.Event) bool {
+		return e.Kind == record.Answered && e.Hash == r.event.Hash && e.Person == person
+	}
 	if person != "" && !slices.ContainsFunc(all, approved) {
 		e := r.event
 		e.Kind, e.Answer, e.Hospital = record.Answered, "yes", r.hospital.Name(r.hospital.Self)
