@@ -2,6 +2,7 @@ package onnx
 
 import (
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -22,6 +23,9 @@ func Marshal(m *fitted.Model) ([]byte, error) {
 	}
 	if m.Scale == fitted.Class {
 		return nil, errors.New("a network for more than two classes has no ONNX form here: use predict, or the weights in its JSON file")
+	}
+	if n := m.Network; n != nil && len(n.Hidden) > 0 && activations[n.Activation] == "" {
+		return nil, fmt.Errorf("the activation %q has no ONNX form here: use predict, or the weights in its JSON file", n.Activation)
 	}
 
 	for _, name := range m.Variables() {
@@ -161,6 +165,9 @@ func (b *builder) sum(coefficients []fitted.Coefficient) string {
 	return score
 }
 
+// activations are the operators of the hidden units.
+var activations = map[string]string{"sigmoid": "Sigmoid", "tanh": "Tanh", "relu": "Relu"}
+
 // network makes a row of each patient's standardised columns and leads it through the layers.
 func (b *builder) network(n *fitted.Network) string {
 	axis := b.axis()
@@ -170,7 +177,6 @@ func (b *builder) network(n *fitted.Network) string {
 		columns = append(columns, b.call("Unsqueeze", scaled, axis))
 	}
 	values := b.node(b.name(), "Concat", columns, intAttribute("axis", 1))
-	operator := map[string]string{"sigmoid": "Sigmoid", "tanh": "Tanh", "relu": "Relu"}[n.Activation]
 	for i, l := range n.Layers() {
 		var weights []float64
 		for _, unit := range l.Weights {
@@ -179,7 +185,7 @@ func (b *builder) network(n *fitted.Network) string {
 		transposed := b.node(b.name(), "Transpose", []string{b.doubles(weights, len(l.Bias), len(l.Weights[0]))})
 		values = b.call("Add", b.call("MatMul", values, transposed), b.doubles(l.Bias, len(l.Bias)))
 		if i < len(n.Hidden) {
-			values = b.call(operator, values)
+			values = b.call(activations[n.Activation], values)
 		}
 	}
 	return b.call("Squeeze", values, axis)
