@@ -40,7 +40,7 @@ func TestLimits(t *testing.T) {
 		}
 	}
 	write("[budget]\nepsilon = 3\n[lift.patients]\nname = \"A. Meier\"\nreason = \"invented rows\"\n")
-	if check(3, 0) != "" || check(26, 9) != Parameters {
+	if check(3, 0) != "" || check(3, 9) != Parameters || check(26, 9) != Parameters {
 		t.Error("one limit is lifted, and not the other")
 	}
 	for text, want := range map[string]string{
