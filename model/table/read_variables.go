@@ -147,7 +147,7 @@ func (o *loader) collectRules(t *target, in *input) {
 		to, _ := plainText(o.mapping.Recode[t.name][from]) // was checked when it was read
 		means, ok := in.recoded(v, to)
 		if !ok {
-			o.report.wrongRecode(t, from, to)
+			o.report.wrongRecode(t, in, from, to)
 			means = math.NaN()
 		}
 		if from == "" {

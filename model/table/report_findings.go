@@ -49,9 +49,12 @@ func (r *Report) ambiguousOrder(in *input, rows int) {
 	})
 }
 
-func (r *Report) wrongRecode(t *target, from, to string) {
+func (r *Report) wrongRecode(t *target, in *input, from, to string) {
 	wanted := "no number"
-	if t.variable != nil && t.variable.Levels != nil {
+	switch {
+	case in.kind == dates:
+		wanted = "no date such as 2026-05-31"
+	case t.variable != nil && t.variable.Levels != nil:
 		wanted = "no level; write one of " + strings.Join(t.variable.Levels, ", ") + ", or \"\" for missing"
 	}
 	r.decide(t.name, fmt.Sprintf("recode.%s in table.toml: %q becomes %q, which is %s", t.name, from, to, wanted))

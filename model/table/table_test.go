@@ -68,6 +68,8 @@ func TestFindings(t *testing.T) {
 		"a strange name": {number, "column.y = 'x'", "x\n1", "noted    y  in table.toml is no variable of this dictionary"},
 		"a bad recoding": {category, "recode.x = { w = 'femal' }", "x\nw",
 			`"w" becomes "femal", which is no level; write one of female, male, or "" for missing`},
+		"a bad recoding of a date": {"x = { range = [2020-01-01, 2030-01-01] }", "recode.x = { open = '31.12.2026' }", "x\nopen\n2026-01-02",
+			`"open" becomes "31.12.2026", which is no date such as 2026-05-31`},
 		"an unclear mark": {"x = { range = [0, 2000] }", "", "x;y\n1,234;1",
 			`noted    x  has a comma or point before three digits in 1 row, and is read as with decimal = ","`},
 		"a doubtful code": {"x = { range = [0, 200], missing = [99] }", "column.x = 'y*1'", "y\n99\n5",
