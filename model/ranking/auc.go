@@ -6,8 +6,8 @@ import (
 )
 
 // A pair of a patient with the event and one without is concordant if the first has the higher score, and the AUC is the share of
-// such pairs. The counts decide every pair of two different groups. Within a group the share is estimated from moments, and could be
-// anything from 0 to 1, which gives bounds that hold for all data.
+// such pairs. The counts decide every pair of two different groups. Within a group the share is estimated from moments, which also
+// give it bounds that hold for all data.
 //
 // The AUC and its bounds enter replicated states, so products are rounded explicitly where a processor could fuse them with a sum.
 
@@ -50,7 +50,7 @@ func outcomesOf(lot []float64) (with, without float64) {
 	return lot[lotEvents], lot[lotPatients] - lot[lotEvents]
 }
 
-// concordance returns the share of concordant pairs, between the least and the greatest that the counts allow. Ties count half.
+// concordance returns the share of concordant pairs, between the least and the greatest that the sums allow. Ties count half.
 // within estimates that share in one group.
 func concordance(lots []float64, within func(lot []float64) float64) (least, estimate, most float64) {
 	var below, events float64
@@ -60,11 +60,9 @@ func concordance(lots []float64, within func(lot []float64) float64) (least, est
 		// Pairs with a patient of a lower group (below counts those without the event) are concordant. Pairs within the group are open.
 		decided, open := float64(with*below), float64(with*without)
 		estimate += decided + float64(open*within(lot))
-		if isTied(lot) {
-			decided, open = decided+float64(open/2), 0
-		}
 
-		least, most = least+decided, most+decided+open
+		leastWithin, mostWithin := boundsWithin(lot)
+		least, most = least+decided+float64(open*leastWithin), most+decided+float64(open*mostWithin)
 		below, events = below+without, events+with
 	}
 

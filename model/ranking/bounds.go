@@ -1,23 +1,40 @@
 package ranking
 
-// A model that separates the outcomes well leaves one large group, because no group may hold one outcome alone. Polynomial densities
-// cannot follow two narrow peaks, and would put a perfect ranking at about 0.9. The same moments then prove a much higher concordance.
+import "math"
 
-// concordanceWithin estimates the share of concordant pairs in one group. If the moments rule out the smooth estimate, it returns the
-// middle of the range that they leave.
+// The counts leave the order within a group open, but its moments limit the share of concordant pairs: to about 0.2 to 0.8 where both
+// outcomes have the same scores, and to nearly 1 where the model separates them. That matters most for a good model, which leaves one
+// large group because no group may hold one outcome alone.
+
+// boundsWithin returns the least and the greatest share of concordant pairs that the moments of a group allow.
+func boundsWithin(lot []float64) (least, most float64) {
+	with, without := outcomesOf(lot)
+	if with*without == 0 || isTied(lot) {
+		return 0.5, 0.5
+	}
+
+	// The difference between the scores of a pair is mixed with a little of a uniform one. That keeps its moments those of a
+	// distribution although the sums were rounded, and its bounds well-conditioned where the scores have few values.
+	const mixed = 1. / 1024
+	uniform := [...]float64{1, 0, 4. / 3, 0, 16. / 5} // on [−2, 2]
+	d := differenceMoments(powerMoments(lot[lotWith:lotWithout], with), powerMoments(lot[lotWithout:LotLength], without))
+	for k := range d {
+		d[k] += float64(mixed * (uniform[k] - d[k]))
+	}
+
+	above, below := leastShares(d)
+	if !(above+below <= 1) { // no distribution has these moments, so the sums are too coarse
+		return 0, 1
+	}
+	return max(0, above-mixed) / (1 - mixed), min(1, (1-below)/(1-mixed))
+}
+
+// concordanceWithin estimates the share of concordant pairs in one group. Polynomial densities cannot follow two narrow peaks, and
+// would put a perfect ranking at about 0.9. Where the bounds rule out that smooth estimate, their middle replaces it.
 func concordanceWithin(lot []float64) float64 {
 	smooth := smoothConcordance(lot)
-	with, without := outcomesOf(lot)
-	if with*without == 0 || lot[lotReleased] > 0 { // a stored study keeps its figure
-		return smooth
-	}
-
-	events, others := powerMoments(lot[lotWith:lotWithout], with), powerMoments(lot[lotWithout:LotLength], without)
-	if discordant := maxShareNotAbove(events, others); discordant < 1-smooth {
-		return 1 - discordant/2
-	}
-	if concordant := maxShareNotAbove(others, events); concordant < smooth {
-		return concordant / 2
+	if least, most := boundsWithin(lot); (smooth < least || smooth > most) && !(lot[lotReleased] > 0) { // a stored study keeps its figure
+		return (least + most) / 2
 	}
 	return smooth
 }
@@ -28,11 +45,8 @@ func powerMoments(sums []float64, n float64) [moments + 1]float64 {
 	return [...]float64{1, p1, (1 + float64(2*p2)) / 3, (float64(3*p1) + float64(2*p3)) / 5, (7 + float64(20*p2) + float64(8*p4)) / 35}
 }
 
-// maxShareNotAbove bounds P(D ≤ 0) for the difference D = X − Y of two independent variables with these moments. For any positive r
-// and s, q(D) = (1 − D/r)(1 − D/s) is at least 1 where D ≤ 0, so the probability is at most E[q(D)²] by Markov's inequality. The best
-// roots are near the mean of D, and a grid is enough to find them.
-func maxShareNotAbove(x, y [moments + 1]float64) float64 {
-	var d [moments + 1]float64 // E[Dᵏ], by the binomial theorem
+// differenceMoments returns the moments of X − Y from those of two independent variables, by the binomial theorem.
+func differenceMoments(x, y [moments + 1]float64) (d [moments + 1]float64) {
 	for k := range d {
 		coefficient := 1.
 		for j := range k + 1 {
@@ -40,20 +54,29 @@ func maxShareNotAbove(x, y [moments + 1]float64) float64 {
 			coefficient = -coefficient * float64(k-j) / float64(j+1)
 		}
 	}
+	return d
+}
 
-	// Dividing by the fourth power of a smaller mean would magnify the rounding of the sums.
-	const minMean, stepsPerMean = 0.2, 8
-	if !(d[1] >= minMean) {
-		return 1
+// leastShares returns lower bounds of P(D > 0) and P(D < 0) for a variable with these moments. By the Chebyshev–Markov–Stieltjes
+// inequalities both are attained by the distribution on 0 and two other points that has the same moments.
+func leastShares(d [moments + 1]float64) (above, below float64) {
+	// Weighted by D⁴, the reciprocal 1/D has the moments d[3], d[2] and d[1] over d[4]. The reciprocals of the two points are the nodes
+	// of its Gaussian quadrature, which stay finite where a point goes to infinity.
+	mean := d[3] / d[4]
+	variance := d[2]/d[4] - float64(mean*mean)
+	skew := (d[1]/d[4]-float64(mean*mean*mean))/variance - float64(3*mean)
+	gap := math.Sqrt(float64(skew*skew) + float64(4*variance))
+	if !(variance > 0) {
+		return math.NaN(), math.NaN()
 	}
 
-	bound := 1.
-	for i := stepsPerMean / 2; i <= 2*stepsPerMean; i++ {
-		for j := i; j <= 2*stepsPerMean; j++ {
-			r, s := d[1]*float64(i)/stepsPerMean, d[1]*float64(j)/stepsPerMean
-			b, c := -(r+s)/(r*s), 1/(r*s) // q(D) = 1 + b·D + c·D²
-			bound = min(bound, 1+float64(2*b*d[1])+float64((float64(b*b)+float64(2*c))*d[2])+float64(2*b*c*d[3])+float64(c*c*d[4]))
+	for _, side := range [...]float64{-gap, gap} {
+		node, weight := mean+float64((skew+side)/2), (1-skew/side)/2
+		if share := float64(d[4] * weight * node * node * node * node); node > 0 {
+			above += share
+		} else {
+			below += share
 		}
 	}
-	return max(0, bound)
+	return above, below
 }

@@ -90,8 +90,7 @@ func deLong(all []Patient, auc float64) float64 {
 }
 
 // withReferralCentre returns screening sites and one hospital of far higher risks, with scores that are the true log-odds.
-func withReferralCentre(random *rand.Rand) (hospitals [][]Patient, all []Patient, s Scale) {
-	centre := -2.5 + 3*random.Float64()
+func withReferralCentre(random *rand.Rand, centre float64) (hospitals [][]Patient, all []Patient, s Scale) {
 	for _, mean := range []float64{-3.5, -3.5, -3.5, centre} {
 		var own []Patient
 		for range 400 {
@@ -112,7 +111,7 @@ func TestAUCIsWithinItsBounds(t *testing.T) {
 	for i := range 80 {
 		hospitals, all, s := invented(random, i%3 == 0)
 		if i%4 == 1 {
-			hospitals, all, s = withReferralCentre(random)
+			hospitals, all, s = withReferralCentre(random, -2.5+3*random.Float64())
 		}
 		lots := joint(hospitals, s)
 		got, ok := AUCOf(lots)
@@ -209,8 +208,85 @@ func TestAUCOfWellSeparatedScores(t *testing.T) {
 		}
 
 		got, _ := AUCOf(joint(hospitals, Scale{Middle: gap / 3, Spread: math.Sqrt(1 + gap*gap*2/9)}))
-		if want := exact(all); math.Abs(got.Estimate-want) > 0.015 {
+		if want := exact(all); math.Abs(got.Estimate-want) > 0.015 || math.Abs(gap) >= 8 && got.High-got.Low > 0.025 {
 			t.Errorf("at a gap of %v the AUC is %.3f, and its estimate %+v", gap, want, got)
 		}
 	}
+}
+
+// TestBoundsHoldForAnyScores tries the scores that come nearest to the bounds: a few values, with the outcomes just beside each other.
+// The sums are rounded as a secure sum of 16 fractional bits would round them.
+func TestBoundsHoldForAnyScores(t *testing.T) {
+	random, nearest := rand.New(rand.NewPCG(5, 6)), 1.
+	for i := range 3000 {
+		var all []Patient
+		shift := []float64{0, 1e-3, -1e-3, 0.3, -2, 6}[i%6]
+		for range 1 + random.IntN(4) {
+			score := random.NormFloat64() * []float64{0.05, 1, 5}[random.IntN(3)]
+			for outcome := range 2 {
+				for range 10 + random.IntN(20) {
+					all = append(all, Patient{Score: score + shift*float64(outcome), Outcome: float64(outcome)})
+				}
+			}
+		}
+
+		lot := counts(all, Scale{Spread: 1}, 0, 1)
+		for k, x := range lot {
+			lot[k] = math.Round(x*(1<<16)) / (1 << 16)
+		}
+		least, most := boundsWithin(lot)
+		want := exact(all)
+		if want < least || want > most {
+			t.Errorf("scores %d: %.4f is outside %.4f to %.4f", i, want, least, most)
+		}
+		if least > 0.1 && least < 0.49 {
+			nearest = min(nearest, want-least)
+		}
+	}
+	if nearest > 0.02 {
+		t.Errorf("no scores come within %.3f of a lower bound", nearest)
+	}
+}
+
+// TestConfidenceIntervalCoversTheAUC draws many federations with one referral centre. The further its risks are from the others', the
+// fewer groups the rules leave. Both limits have two decimals, so the AUC of the population is compared to that precision.
+func TestConfidenceIntervalCoversTheAUC(t *testing.T) {
+	const draws = 300
+	for _, centre := range []float64{-2.5, -1, 0.5, 3} {
+		random, want := rand.New(rand.NewPCG(7, 8)), populationAUC(centre)
+		covered, worst, width := 0., 0., 0.
+		for i := range draws {
+			hospitals, all, s := withReferralCentre(random, centre)
+			got, ok := AUCOf(joint(hospitals, s))
+			if !ok {
+				t.Fatalf("centre at %v: no AUC", centre)
+			}
+			if got.ConfLow-0.005 <= want && want <= got.ConfHigh+0.005 {
+				covered++
+			}
+			if width += (got.High - got.Low) / draws; i < 20 {
+				pooled := exact(all)
+				if worst = max(worst, math.Abs(got.Estimate-pooled)); pooled < got.Low || pooled > got.High {
+					t.Errorf("centre at %v: %+v, and %v of all pairs", centre, got, pooled)
+				}
+			}
+		}
+
+		t.Logf("centre at %v: AUC %.3f, covered in %.1f %%, at most %.3f off, bounds %.2f wide", centre, want, 100*covered/draws, worst, width)
+		if covered < 0.9*draws || worst > 0.02 {
+			t.Fail()
+		}
+	}
+}
+
+// populationAUC integrates over the scores of withReferralCentre.
+func populationAUC(centre float64) float64 {
+	var events, others, concordant float64
+	for score := -8.; score < 8; score += 0.001 {
+		density := 3*math.Exp(-2*(score+3.5)*(score+3.5)) + math.Exp(-2*(score-centre)*(score-centre))
+		with := density / (1 + math.Exp(-score))
+		concordant += with * (others + (density-with)/2)
+		events, others = events+with, others+density-with
+	}
+	return concordant / (events * others)
 }

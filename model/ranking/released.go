@@ -1,7 +1,5 @@
 package ranking
 
-import "slices"
-
 // This file serves the stored results of earlier releases of the software.
 
 // releasedCorrection is what releases up to 0.4.0 added to the concordance within a group: by how much the pairs within hospitals
@@ -20,14 +18,4 @@ func releasedCorrection(lot []float64) float64 {
 func Area(lots []float64) float64 {
 	_, estimate, _ := concordance(lots, smoothConcordance)
 	return twoDecimals(estimate)
-}
-
-// IsOfEarlierRelease reports whether a sum of [Counts] was made by a release up to 0.4.0.
-func IsOfEarlierRelease(lots []float64) bool {
-	for lot := range slices.Chunk(lots, LotLength) {
-		if lot[lotReleased] > 0 {
-			return true
-		}
-	}
-	return false
 }

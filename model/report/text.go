@@ -340,7 +340,7 @@ var glances = []struct{ name, label string }{
 	{"parameter", "degrees of freedom"}, {"df.residual", "residual degrees of freedom"}, {"p.value", "p"},
 }
 
-// aucLimits returns what follows the AUC: its bounds, if it needs them, and its confidence interval.
+// aucLimits returns what follows the AUC: its confidence interval, and its bounds if it needs them.
 func aucLimits(glance map[string]analysis.Number) string {
 	if _, ok := glance["auc.conf.low"]; !ok {
 		return ""
@@ -348,7 +348,8 @@ func aucLimits(glance map[string]analysis.Number) string {
 
 	text := "95 % interval " + fixed(glance["auc.conf.low"], 2) + " to " + fixed(glance["auc.conf.high"], 2)
 	if low, ok := glance["auc.bound.low"]; ok {
-		text = "approximate, between " + fixed(low, 2) + " and " + fixed(glance["auc.bound.high"], 2) + "; " + text
+		text += "; from grouped scores, so the exact AUC of these patients is between " + fixed(low, 2) + " and " +
+			fixed(glance["auc.bound.high"], 2)
 	}
 	return " (" + text + ")"
 }

@@ -72,7 +72,7 @@ func AddAUCAndCalibration(a *result.Answer, state engine.State) {
 	}
 
 	a.Glance["auc"] = result.Number(auc.Estimate)
-	if ranking.IsOfEarlierRelease(state[KeyLots]) { // a hospital that fetches such a study must write the results that the others have
+	if hasReleasedCorrection(state[KeyLots]) { // a hospital that fetches such a study must write the results that the others have
 		return
 	}
 	a.Glance["auc.conf.low"], a.Glance["auc.conf.high"] = result.Number(auc.ConfLow), result.Number(auc.ConfHigh)
