@@ -3,10 +3,12 @@ package analysis
 import (
 	"encoding/json"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/analysis/result"
@@ -116,6 +118,47 @@ func TestSearchCountsNoDescribedPatient(t *testing.T) {
 		}
 		if known["pieces"] == nil || (known["derived"] == nil) != isExact {
 			t.Errorf("%s: the pieces are %v, and derived is %v", text, known["pieces"], known["derived"])
+		}
+	}
+}
+
+// TestOutlierOfARecordedTimeIsNotLocated moves one patient about beyond all others, at either end of a recorded column. The hospitals
+// have to learn the same in every round, and never count fewer than 10 exits at that end.
+func TestOutlierOfARecordedTimeIsNotLocated(t *testing.T) {
+	for _, c := range []struct {
+		text, column string
+		places       []float64
+	}{
+		{"survfit(Surv(age, died) ~ 1, subset = hiv == 1)", "age", []float64{18, 28, 35}},
+		{"survfit(Surv(age + 40, died) ~ 1, subset = hiv == 1)", "age", []float64{18, 28, 35}},
+		{"survfit(Surv(age, died) ~ hiv)", "age", []float64{95, 104, 110}},
+		{"survfit(Surv(days/365.25, died) ~ 1, subset = hiv == 1)", "days", []float64{2500, 4700, 8000}},
+		{"coxph(Surv(age, died) ~ hiv)", "age", []float64{18, 28, 35}},
+		{"coxph(Surv(days, died) ~ age, subset = hiv == 1)", "days", []float64{2500, 4700, 8000}},
+	} {
+		for seed := range long.Seeds(t, 2, 20) {
+			var views [][]Known
+			for _, place := range c.places {
+				d, tables := withYoungPatient(seed, 700, 1)
+				tables[0].Columns[c.column][0] = place
+
+				q, known, rounds := question(t, c.text, Context{Dictionary: d}), Known{}, []Known(nil)
+				for q.Next(known) > 0 {
+					known = afterSum(t, q, known, tables)
+					if p := known["pieces"]; len(p) > 0 && min(p[2], p[len(p)-1]) < FewestPatients {
+						t.Errorf("%s, at %v: the pieces are %v", c.text, place, p)
+					}
+					rounds = append(rounds, known)
+				}
+				if a := q.Answer(known)[0]; a.Refused != "" || known["derived"] != nil {
+					t.Errorf("%s: %q, derived %v", c.text, a.Refused, known["derived"])
+				}
+				views = append(views, rounds)
+			}
+
+			if !reflect.DeepEqual(views[0], views[1]) || !reflect.DeepEqual(views[0], views[2]) {
+				t.Errorf("%s, seed %d: the hospitals can tell %v apart", c.text, seed, c.places)
+			}
 		}
 	}
 }

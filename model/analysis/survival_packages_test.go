@@ -129,6 +129,9 @@ func compareValue(t *testing.T, s packageData, shown Answer, want inR, n map[str
 	n["values with bounds"] += int(num.Indicator(got.Bounds != Bounds{}))
 	if num.Sum(s.Columns["died"]) > 100 {
 		n["values with over 100 events"]++
+		if !narrow {
+			t.Logf("%s: the bounds %.3f are wider than R's interval, %.3f to %.3f", name, got.Bounds, want.Low, want.High)
+		}
 		n["values with over 100 events, wider than R's interval"] += int(num.Indicator(!narrow))
 	}
 }

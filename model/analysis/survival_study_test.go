@@ -166,11 +166,9 @@ func TestSearchRevealsFewCounts(t *testing.T) {
 			}
 
 			before, after := slices.Collect(slices.Chunk(state["pieces"], 3)), slices.Collect(slices.Chunk(next["pieces"], 3))
-			later := float64(c.patients) // exits after a piece
 			for _, p := range before {
-				later -= p[2]
 				kept := slices.ContainsFunc(after, func(other []float64) bool { return slices.Equal(p, other) })
-				if !kept && (p[2] < 10 || p[2] < 20 && later >= 10) {
+				if isLast := p[0] == before[len(before)-1][0]; !kept && p[2] < 20 && !isLast {
 					t.Errorf("%+v: a piece of %v exits is halved", c, p[2])
 				}
 			}
@@ -183,9 +181,9 @@ func TestSearchRevealsFewCounts(t *testing.T) {
 
 		large := 0
 		for p := range slices.Chunk(state["pieces"], 3) {
-			large += int(num.Indicator(p[2] >= 10 && p[1]-p[0] >= 15))
+			large += int(num.Indicator(p[2] >= 10 && p[1]-p[0] >= 15 && p[0] > 0 && p[1] < state["pieces"][len(state["pieces"])-2]))
 		}
-		if pieces := len(state["pieces"]) / 3; pieces == 0 || pieces > 51 || len(state["positions"]) != 2*large || rounds > 50 {
+		if pieces := len(state["pieces"]) / 3; pieces == 0 || pieces > 65 || len(state["positions"]) != 2*large || rounds > 50 {
 			t.Errorf("%+v: %d pieces, %d sums of positions in %d of them, %d rounds", c, pieces, len(state["positions"]), large, rounds)
 		}
 		mixed := 0

@@ -139,7 +139,7 @@ func (t Together) Rounds() int {
 			rounds = max(rounds, m.Rounds())
 		case survival.Curves, cox.Model, cox.Piecewise:
 			if !q.context.Exact { // the search for the intervals of its life table
-				rounds = max(rounds, 20)
+				rounds = max(rounds, 25)
 			}
 		}
 	}

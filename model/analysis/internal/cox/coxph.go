@@ -177,7 +177,7 @@ func (p Model) hasDiagnostics(state engine.State) bool {
 // counted. The diagnostics and the meat of the sandwich come last.
 func (p Model) Step(state engine.State) engine.Step {
 	if state[fit.KeyMoments] == nil {
-		return p.firstStep()
+		return p.firstStep(true) // for the tests of proportional hazards
 	}
 
 	search, times := p.search(state).Step(state), engine.Step{}
@@ -208,14 +208,17 @@ func (p Model) Step(state engine.State) engine.Step {
 	return engine.Concat(checks, meat)
 }
 
-// firstStep sums the events, and the moments of the times and of the columns.
-func (p Model) firstStep() engine.Step {
+// firstStep sums the events and the moments of the columns. The moments of the times could show an outlier, and are 0 unless withTimes.
+func (p Model) firstStep(withTimes bool) engine.Step {
 	k := len(p.Design.Columns)
 	return engine.Step{
 		Len: 1 + 2 + 2*k,
 		Local: func(rows *table.Table) []float64 {
-			return slices.Concat([]float64{num.Sum(rows.Columns[p.Event.Name])},
-				design.Moments([]design.Span{design.SpanOf(0, p.Exit.Range[1])}, design.AsColumn(rows.Columns[p.Exit.Name])),
+			times := make([]float64, 2)
+			if withTimes {
+				times = design.Moments([]design.Span{design.SpanOf(0, p.Exit.Range[1])}, design.AsColumn(rows.Columns[p.Exit.Name]))
+			}
+			return slices.Concat([]float64{num.Sum(rows.Columns[p.Event.Name])}, times,
 				design.Moments(p.Design.Spans(), p.Design.Matrix(rows, k)))
 		},
 		Apply: func(state engine.State, sum []float64) (engine.State, error) {

@@ -400,7 +400,7 @@ func (p Piecewise) influences(state engine.State, rows *table.Table) iter.Seq2[i
 // of the sandwich.
 func (p Piecewise) Step(state engine.State) engine.Step {
 	if state[fit.KeyMoments] == nil {
-		return engine.Concat(p.firstStep(), p.tiesStep())
+		return engine.Concat(p.firstStep(false), p.tiesStep())
 	}
 	if s := p.pooledTable().Step(state); s.Len > 0 {
 		return s.Then(p.begin)

@@ -50,7 +50,7 @@ func (l LifeTable) withDerivedIntervals(state engine.State, pieces, before []pie
 	intervals := joinPieces(pieces, tailStart(pieces))
 	for i, v := range intervals {
 		// The exact exits are unknown. With minExits, intervalsOf later makes an interval of each piece.
-		p := piece{0, v.lastPiece().last, minExits}
+		p := piece{last: v.lastPiece().last, exits: minExits}
 		if i > 0 {
 			// A single time keeps its ties if the gap before it goes to the interval before, unless that is a single time, too.
 			if previous := &whole[i-1]; v.times() == 1 && (previous.times() > 1 || i == len(intervals)-1) {

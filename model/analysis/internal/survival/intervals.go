@@ -13,14 +13,14 @@ import (
 
 // A study finds the intervals of its life table by bisection. Each round halves some pieces of the time axis, and sums how many
 // patients exit in each half, without their group or event. Pieces with few exits are then joined into intervals, and only these
-// are counted by group and event. The search is part of the replicated state, so it uses no operation whose rounding differs
-// between processors.
+// are counted by group and event. Outliers are kept out of these counts: see ends.go for a recorded time, and derived.go for one that
+// the question computes. The search is part of the replicated state, so it uses no operation whose rounding differs between processors.
 
 const (
 	minExits   = disclosure.FewestPatients // in an interval, and in a piece whose positions are summed
 	minToHalve = 2 * minExits              // exits of a piece that may be halved
 	minCrowd   = 4 * minExits              // exits at one time that get an interval of their own
-	maxCuts    = 50                        // of the time axis, each of which reveals one more count
+	maxCuts    = 64                        // of the time axis, each of which reveals one more count
 	// The moments of the positions in a piece of fewer than minTimes times could be solved for the exits at each time.
 	minTimes = 16
 )
@@ -29,6 +29,7 @@ const (
 type piece struct {
 	first, last int
 	exits       float64
+	isEnd       bool // it holds the outliers of one end of the axis: see ends.go
 }
 
 func (p piece) times() int { return p.last - p.first + 1 }
@@ -39,7 +40,7 @@ func (p piece) isCrowded() bool { return p.times() == 1 && p.exits >= minCrowd }
 // isLastDay reports whether the piece could be a common last day of follow-up, if few exits follow it.
 func (p piece) isLastDay() bool { return p.times() == 1 && p.exits >= minExits }
 
-func (p piece) hasPositions() bool { return p.exits >= minExits && p.times() >= minTimes }
+func (p piece) hasPositions() bool { return p.exits >= minExits && p.times() >= minTimes && !p.isEnd }
 
 // offset returns the position of a time relative to the middle of the piece, between −½ and ½.
 func (p piece) offset(cell int) float64 { return (float64(cell-p.first)+0.5)/float64(p.times()) - 0.5 }
@@ -53,7 +54,10 @@ func exitsIn(pieces []piece) (exits float64) {
 
 func piecesOf(state engine.State) (pieces []piece) {
 	for p := range slices.Chunk(state[keyPieces], 3) {
-		pieces = append(pieces, piece{int(p[0]), int(p[1]), p[2]})
+		pieces = append(pieces, piece{first: int(p[0]), last: int(p[1]), exits: p[2]})
+	}
+	if pieces != nil && state[keyEnds] != nil {
+		pieces[0].isEnd, pieces[len(pieces)-1].isEnd = true, true
 	}
 	return pieces
 }
@@ -72,28 +76,36 @@ func withPieces(state engine.State, pieces []piece) engine.State {
 	return state.With(keyPieces, values...)
 }
 
-// halvingStep halves the pieces that need it most. It is the zero Step when the search has ended.
-func (l LifeTable) halvingStep(state engine.State) engine.Step {
+// searchStep returns the next sum of the search for intervals. It is the zero Step when the search has ended.
+func (l LifeTable) searchStep(state engine.State) engine.Step {
 	if state[keyLate] != nil {
 		return engine.Step{}
 	}
 
 	pieces := piecesOf(state)
-
-	// The search begins with the whole axis, which is given enough exits to be halved.
-	if pieces == nil {
-		pieces = []piece{{0, l.cells() - 1, minExits}}
+	switch ends := l.endsStep(state); {
+	case l.derived && pieces == nil: // the whole axis is given enough exits to be halved
+		pieces = []piece{{last: l.cells() - 1, exits: minExits}}
+	case l.derived:
+	case ends.Len > 0:
+		return ends
+	case pieces == nil:
+		return l.countingStep(nil, nil, l.firstPieces(state))
 	}
 
 	var halves, whole []piece
-	for i, halve := range toHalve(pieces) {
+	for i, halve := range l.toHalve(pieces) {
 		if p, middle := pieces[i], (pieces[i].first+pieces[i].last)/2; halve {
-			halves = append(halves, piece{p.first, middle, 0}, piece{middle + 1, p.last, 0})
+			halves = append(halves, piece{first: p.first, last: middle}, piece{first: middle + 1, last: p.last})
 		} else {
 			whole = append(whole, p)
 		}
 	}
+	return l.countingStep(pieces, whole, halves)
+}
 
+// countingStep counts the exits in the halves. With the pieces that stay whole, they replace the pieces of the round before.
+func (l LifeTable) countingStep(before, whole, halves []piece) engine.Step {
 	// Exits are reported exactly, or coarsely if the question computes the time: see derived.go.
 	width, encode, decode := 1, func(n float64) []float64 { return []float64{n} }, func(sum []float64) float64 { return sum[0] }
 	if l.derived {
@@ -121,18 +133,18 @@ func (l LifeTable) halvingStep(state engine.State) engine.Step {
 					next = append(next, half)
 				}
 			}
-			if len(next) < len(pieces) && !l.derived { // a piece has lost its exits
+			if len(next) < max(1, len(before)) && !l.derived { // a piece has lost its exits
 				return nil, engine.ErrBadSum
 			}
 			slices.SortFunc(next, func(a, b piece) int { return cmp.Compare(a.first, b.first) })
 
 			switch {
-			case slices.Contains(toHalve(next), true):
+			case slices.Contains(l.toHalve(next), true):
 				state = withPieces(state, next)
 			case l.derived:
-				state = l.withDerivedIntervals(state, next, pieces)
+				state = l.withDerivedIntervals(state, next, before)
 			default:
-				state = withoutStragglers(state, next)
+				state = l.withLateEnd(state, next)
 			}
 			return state, engine.CheckCounts(sum)
 		},
@@ -148,33 +160,28 @@ func tailStart(pieces []piece) int {
 	return at
 }
 
-// withoutStragglers stores the final pieces. The last few exits after a last day of follow-up are counted on that day.
-func withoutStragglers(state engine.State, pieces []piece) engine.State {
-	if at := tailStart(pieces); pieces[at].isLastDay() {
-		return withPieces(state, pieces[:at+1]).With(keyLate, exitsIn(pieces[at+1:]))
-	}
-	return withPieces(state, pieces).With(keyLate, 0)
-}
-
-// toHalve chooses the pieces of the next round. The piece in which the last minExits exits begin is halved for as long as it
-// has that many, to find the end of follow-up, and cuts are reserved for that. The other cuts go to the pieces with the greatest need.
-func toHalve(pieces []piece) []bool {
+// toHalve chooses the pieces of the next round: those with the greatest need, but neither end of a recorded time.
+func (l LifeTable) toHalve(pieces []piece) []bool {
 	if len(pieces) == 0 {
 		return nil
 	}
 
-	chosen, last := make([]bool, len(pieces)), tailStart(pieces)
+	chosen, first, last := make([]bool, len(pieces)), 1, len(pieces)-1
 	cuts := maxCuts + 1 - len(pieces)
 
-	// Narrowing that piece to a single time can take log₂ of its times in cuts.
-	if p := pieces[last]; p.exits >= minExits && p.times() > 1 {
-		chosen[last], cuts = true, cuts-bits.Len(uint(p.times()-1))
+	// On a derived axis the end of follow-up is still to be found. The piece in which the last minExits exits begin is halved for as
+	// long as it has that many. That can take log₂ of its times in cuts, which are reserved.
+	if l.derived {
+		first, last = 0, tailStart(pieces)
+		if p := pieces[last]; p.exits >= minExits && p.times() > 1 {
+			chosen[last], cuts = true, cuts-bits.Len(uint(p.times()-1))
+		}
 	}
 
 	var candidates []int
 	need, total := needs(pieces), 0.
 	for i, p := range pieces[:last] {
-		if p.exits >= minToHalve && p.times() > 1 {
+		if i >= first && p.exits >= minToHalve && p.times() > 1 {
 			candidates, total = append(candidates, i), total+need[i]
 		}
 	}

@@ -85,11 +85,12 @@ func (l LifeTable) entryCell(time float64) int {
 }
 
 // ExitTimes returns the patients' last times with the same bits as in the table, whatever the rounding of decimals. None is after
-// the table's end.
+// the table's end or before its early end, so that a sum of exposures does not show how far out an outlier is.
 func (l LifeTable) ExitTimes(state engine.State, rows *table.Table) []float64 {
 	times, step, ends := make([]float64, rows.Rows), l.step(), l.ends(state)
+	earliest := earliestCell(state)
 	for i, cell := range l.exitCells(rows) {
-		times[i] = min(float64(cell)*step, float64(ends[len(ends)-1])*l.Width(state))
+		times[i] = min(float64(max(earliest, cell))*step, float64(ends[len(ends)-1])*l.Width(state))
 	}
 	return times
 }
@@ -138,7 +139,7 @@ func (l LifeTable) Step(state engine.State) engine.Step {
 	case l.isSparse():
 		search = l.blockStep(state)
 	case !l.Exact:
-		search, positions = l.halvingStep(state), l.positionStep(state)
+		search, positions = l.searchStep(state), l.positionStep(state)
 	}
 	if search.Len > 0 {
 		return search
@@ -196,6 +197,7 @@ type TimePoint struct {
 	late    float64 // see [interval]
 	located float64 // the share of exits whose positions are summed
 	derived bool    // see derived.go
+	isEnd   bool    // see ends.go
 	reach   period.Reach
 
 	eventOffset float64 // the mean position of the events, as [Part.Offset]; NaN if it is not summed

@@ -196,7 +196,7 @@ func (s Curves) Reveals() string {
 }
 
 // RevealsExits describes the search for the intervals of a study's life table.
-const RevealsExits = "How many patients were last seen in each of up to 51 periods, without group or event. These numbers can be small. " +
+const RevealsExits = "How many patients were last seen in each of up to 65 periods, without group or event. These numbers can be small. " +
 	"Average times of at least 10 patients in a period."
 
 // maxTimes limits the times that survfit(…, times = c(…)) may ask for.

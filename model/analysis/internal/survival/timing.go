@@ -46,7 +46,7 @@ func (l LifeTable) describeIntervals(state engine.State, moments []TimePoint) {
 				part.Offset, part.square, positions = positions[0]/p.exits, positions[1]/p.exits, positions[2:]
 				m.located += part.Share
 			}
-			m.parts = append(m.parts, part)
+			m.parts, m.isEnd = append(m.parts, part), m.isEnd || p.isEnd
 		}
 		if m.derived {
 			m.exits = m.allExits()
@@ -137,7 +137,7 @@ func (m TimePoint) positions() (offset, square float64) {
 // isUneven reports whether the exits contradict a density that is linear in time, as they do around the dates of visits. Such a
 // density has a mean offset of at most 1/6, and the mean square of a uniform one, whose variance is 1/180 for each exit.
 func (m TimePoint) isUneven() bool {
-	if m.derived { // nothing is known of the positions
+	if m.derived || m.isEnd { // nothing is known of the positions
 		return m.times > 1
 	}
 
