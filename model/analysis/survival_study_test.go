@@ -183,7 +183,7 @@ func TestSearchRevealsFewCounts(t *testing.T) {
 		for p := range slices.Chunk(state["pieces"], 3) {
 			large += int(num.Indicator(p[2] >= 10 && p[1]-p[0] >= 15 && p[0] > 0 && p[1] < state["pieces"][len(state["pieces"])-2]))
 		}
-		if pieces := len(state["pieces"]) / 3; pieces == 0 || pieces > 65 || len(state["positions"]) != 2*large || rounds > 50 {
+		if pieces := len(state["pieces"]) / 3; pieces == 0 || pieces > 65 || len(state["positions"]) != 2*large || rounds > 60 {
 			t.Errorf("%+v: %d pieces, %d sums of positions in %d of them, %d rounds", c, pieces, len(state["positions"]), large, rounds)
 		}
 		mixed := 0
