@@ -129,9 +129,9 @@ func SamplePurpose(study protocol.Hash, round uint64, table string) protocol.Has
 	return protocol.Digest("consilium/sampled round/1", study[:], binary.BigEndian.AppendUint64(nil, round), []byte(table))
 }
 
-// addNoise adds this hospital's share of the noise to its update. The seed depends on the study, so no two studies share noise, and
-// only a restart within one study repeats it. Questions are charged for each sum before it leaves; a training was charged when it
-// began.
+// addNoise adds this hospital's share of the noise to its update. The seed depends on the study, the state and the update, so
+// noise is only ever repeated on the same values, after a restart. Questions are charged for each sum before it leaves; the training
+// of a task was charged when it began.
 func (n *Node) addNoise(state []byte, update protocol.Vector) error {
 	q, asks := n.cfg.Work.(NoisyQuestions)
 	study := n.cfg.Study.Hash()

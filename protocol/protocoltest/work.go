@@ -4,8 +4,9 @@ import "consilium/protocol"
 
 // This file has three things through which a caller configures and observes a run: its updates, its links, and its notes.
 
-// Work supplies the updates of the rounds 0 to Last, in place of random values.
+// Work supplies the updates of the rounds from 0 on, in place of random values.
 type Work interface {
+	// Last returns the last round of a run without retries. It replaces Options.Rounds.
 	Last() uint64
 	// Over reports whether the study ends before this round, which a hospital has reached. That may be before Last.
 	Over(round uint64) bool
@@ -15,7 +16,8 @@ type Work interface {
 	Update(p protocol.Party, round uint64) (protocol.Vector, error)
 }
 
-// over reports whether the study ends before a round. Each earlier round without a result has been retried, and adds one.
+// over reports whether the study ends before a round. Each earlier round without a result has been retried under a new number, so the
+// run lasts one round longer for it.
 func (s *sim) over(round uint64, state protocol.Hash) bool {
 	return round > uint64(s.opt.Rounds)+s.unopened[state] || s.opt.Work != nil && s.opt.Work.Over(round)
 }
@@ -56,13 +58,13 @@ type Note struct {
 
 // Values of Note.What.
 const (
-	Arrived   = "arrived" // a hospital has come to the gate of a round
-	Began     = "began"   // a hospital begins a round, or resumes it
-	Stepped   = "stepped" // it has processed an event of the round
-	Summed    = "summed"  // it holds the sum
-	Ended     = "ended"   // the study has ended early
-	Struck    = "struck"  // a fault was injected
-	Recovered = "recovered"
+	Arrived   = "arrived"   // a hospital has come to the gate of a round
+	Began     = "began"     // a hospital begins a round, or resumes it
+	Stepped   = "stepped"   // it has processed an event of the round
+	Summed    = "summed"    // it holds the sum
+	Ended     = "ended"     // the study has ended early
+	Struck    = "struck"    // a fault was injected
+	Recovered = "recovered" // the fault has ended
 	Completed = "completed" // it has finished the last round
 )
 

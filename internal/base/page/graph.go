@@ -66,7 +66,7 @@ type placedPeer struct {
 	Label, Anchor string
 	LabelAt       point // from the centre of the peer
 	Percent       int
-	Reaches       []point
+	Reaches       []point // the other ends of its links, along which its posts travel
 }
 
 type placedLink struct {

@@ -14,10 +14,11 @@ import (
 
 // Early stopping compares the test metric of two rounds. If different hospitals took part in them, the two values are of different
 // patients and cannot be compared. Each hospital then evaluates both models on its own test patients and votes for the better one, in a
-// secure sum of its own. Package internal/base/curve has the rule and the ballots.
+// secure sum of its own. Package internal/base/curve has the rule and the ballots. A private training holds no vote, since ballots have
+// no noise.
 
-// WithHospitals returns the state to which the sum of these hospitals is applied, so that its evaluation is known by its set. With nil
-// the set is unknown, and no vote is held. A vote itself keeps the set of the evaluation that it follows.
+// WithHospitals records in the state which hospitals the next sum covers, so that two evaluations can be told to differ in their set.
+// With nil the set is unknown, and no vote is held. A vote itself keeps the set of the evaluation that it follows.
 func (n Network) WithHospitals(state engine.State, hospitals []int) engine.State {
 	if n.Rule.Metric == "" || n.phase(state) != phaseStep && n.phase(state) != phaseEvaluate {
 		return state
