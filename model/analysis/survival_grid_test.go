@@ -247,3 +247,10 @@ func TestSurvivalGrid(t *testing.T) {
 		}
 	}
 }
+
+// In these trials the true events of a tail are more, and earlier, than the imputed ones.
+func TestStandardErrorInATail(t *testing.T) {
+	for _, c := range []trial{{3652, true, inDays, 200, 0.3, 0.5}, {3652, true, inDays, 800, 0.02, 0.5}} {
+		compareCurves(t, fmt.Sprintf("%+v", c), "arm", c.simulate(uint64(slices.Index(trials(), c))), 1826)
+	}
+}

@@ -167,6 +167,11 @@ func (t tail) addBounds(curves [][]Point) {
 				low, high = start.low, min(1, start.high+free*(1-kept))
 			}
 
+			// The imputed events can be fewer and later than the true ones, so the standard error allows for the most that there can be.
+			if most := t.most[c]; most > 0 && p.Cause == "" {
+				p.StdError = max(p.StdError, Number(math.Hypot(float64(curve[first-1].StdError), high*(1-kept)/math.Sqrt(most))))
+			}
+
 			p.Event, p.Censor, p.Estimate = t.hidden[c], Withheld, max(Number(low), min(Number(high), p.Estimate))
 			p.accuracy.low, p.accuracy.high, p.accuracy.tailExits = low, high, exits
 			if p.Bounds = between(curve[first+i-1], *p, 1).bounds(); p.Bounds != (Bounds{}) {
