@@ -42,6 +42,7 @@ type Hospital struct {
 	gater       *rosterGater
 	lock        *store.Lock
 	peers       *peerManager
+	bulk        *bulkConns
 	relay       *relay.Relay // nil if it does not relay
 	relayClient *relayClient // nil if it accepts connections
 	holePuncher *holePuncher // nil if the settings forbid it; it runs only beside relayClient
@@ -191,6 +192,7 @@ func (h *Hospital) initHost(proxy *webProxy) error {
 		return fmt.Errorf("make a libp2p host: %w", err)
 	}
 
+	h.bulk = newBulkConns(h)
 	h.Gossip, err = newPubSub(h)
 	return err
 }
@@ -288,6 +290,9 @@ func (h *Hospital) Close() error {
 	var errs []error
 	if h.relay != nil {
 		errs = append(errs, h.relay.Close())
+	}
+	if h.bulk != nil {
+		h.bulk.close()
 	}
 	if h.Host != nil {
 		errs = append(errs, h.Host.Close())

@@ -17,6 +17,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/transport"
+	"github.com/libp2p/go-libp2p/p2p/muxer/yamux"
 	"github.com/libp2p/go-libp2p/p2p/net/connmgr"
 	"github.com/libp2p/go-libp2p/p2p/net/swarm"
 	libp2ptls "github.com/libp2p/go-libp2p/p2p/security/tls"
@@ -134,6 +135,9 @@ func newHost(key crypto.PrivKey, g *rosterGater, relays bool, sent metrics.Repor
 	if err != nil {
 		return nil, err
 	}
+	if guard.bulkTransport, err = newBulkTransport(security, guard); err != nil {
+		return nil, err
+	}
 
 	// An empty chain of options leaves libp2p's default resolver. See proxiedLookupTimeout for why a proxy needs another.
 	proxy, resolver := g.proxy, libp2p.ChainOptions()
@@ -144,6 +148,7 @@ func newHost(key crypto.PrivKey, g *rosterGater, relays bool, sent metrics.Repor
 	return libp2p.New(
 		libp2p.Identity(key), libp2p.NoListenAddrs, resolver,
 		libp2p.Security(libp2ptls.ID, func() *tlsTransport { return security }),
+		libp2p.Muxer(yamux.ID, yamux.DefaultTransport), libp2p.Muxer(bulkMuxerID, bulkMuxer(false)),
 		libp2p.Transport(func(u transport.Upgrader, r network.ResourceManager) (transport.Transport, error) {
 			guard.upgrader = guardedUpgrader{u, guard}
 			direct, err := tcp.NewTCPTransport(guard.upgrader, r, nil, tcp.DisableReuseport(), tcp.WithConnectionTimeout(dialTimeout))

@@ -105,7 +105,7 @@ type guardedUpgrader struct {
 }
 
 func (u guardedUpgrader) UpgradeGatedMaListener(t transport.Transport, l transport.GatedMaListener) transport.Listener {
-	return u.Upgrader.UpgradeGatedMaListener(t, guardedListener{l, u.guard})
+	return bulkListener{u.Upgrader.UpgradeGatedMaListener(t, guardedListener{l, u.guard}), u.guard}
 }
 
 type guardedListener struct {

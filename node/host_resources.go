@@ -33,6 +33,9 @@ type resourceGuard struct {
 
 	upgrader transport.Upgrader // for connections over TCP and through relays
 
+	bulkTransport transport.Transport         // dials bulk connections
+	acceptBulk    func(transport.CapableConn) // serves an inbound one; set before the host listens, or never
+
 	members *handshakePool // over TCP, from members' addresses
 	others  *handshakePool
 

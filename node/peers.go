@@ -87,7 +87,13 @@ func (p *peerManager) start() {
 			h.leaveCircuits(c)
 			p.connected(h.PartyOf(c.RemotePeer()))
 		},
-		DisconnectedF: func(_ network.Network, c network.Conn) { p.disconnected(h.PartyOf(c.RemotePeer())) },
+		DisconnectedF: func(_ network.Network, c network.Conn) {
+			party := h.PartyOf(c.RemotePeer())
+			if isDirectQUIC(c) {
+				h.Go(func() { h.bulk.drop(party) }) // closing may block on a full line
+			}
+			p.disconnected(party)
+		},
 	})
 
 	for _, party := range h.Connected() { // these connected before the notifications began

@@ -138,11 +138,11 @@ func (a *activity) update(received, sent uint64) {
 }
 
 // transportBytes returns how many bytes a connection to a member has received and sent below its streams. A member's TCP
-// connections and circuits share one count.
+// connections and circuits share one count. What arrives on bulk connections counts for QUIC, which they may starve on a full line.
 func (h *Hospital) transportBytes(c network.Conn) (received, sent uint64) {
 	if conn := (*quic.Conn)(nil); c.As(&conn) {
 		stats := conn.ConnectionStats()
-		return stats.BytesReceived, stats.BytesSent
+		return stats.BytesReceived + h.bulk.members[h.PartyOf(c.RemotePeer())].received.Load(), stats.BytesSent
 	}
 	count := h.members.tlsBytes[c.RemotePeer()]
 	return count.received.Load(), count.sent.Load()

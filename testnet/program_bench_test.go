@@ -126,7 +126,7 @@ func (c fitCase) measureDDP(b *testing.B, compression int) {
 }
 
 // rounds leaves some steps after the measured ones, so that no process has ended when its usage is read.
-func (c fitCase) rounds() int { return c.warmUp + c.steps + 4 }
+func (c fitCase) rounds() int { return c.warmUp + c.steps + 2 }
 
 // stepper is a hospital's processes, and the file that gets a mark after each of its steps.
 type stepper struct {
@@ -228,8 +228,8 @@ func benchmarkFederation(b *testing.B, dir string, hospitals int, lines shapedLi
 
 	var settings []node.Settings
 	for i, port := range free {
-		quic := []string{fmt.Sprintf("/ip4/%s/udp/%d/quic-v1", lines.address(i), port)}
-		settings = append(settings, node.Settings{Name: fmt.Sprint("h", i), Listen: quic, Addresses: quic, Program: benchmarkPython()})
+		both := node.BothKinds([]string{fmt.Sprintf("/ip4/%s/udp/%d/quic-v1", lines.address(i), port)}) // as `init` makes them
+		settings = append(settings, node.Settings{Name: fmt.Sprint("h", i), Listen: both, Addresses: both, Program: benchmarkPython()})
 	}
 	members, err := MakeHomes(dir, settings)
 	require.NoError(b, err)
