@@ -201,8 +201,8 @@ const (
 )
 
 // valuesPerRecord limits the values of an update in one log record, so that the store never needs memory for a second copy of the
-// update.
-const valuesPerRecord = 8 << 10
+// update. With its head, a record just fits a size class of the allocator.
+const valuesPerRecord = 8<<10 - 16
 
 // updateWidth returns how many bytes a value of an update takes in a record.
 func (r *Round) updateWidth() int {
@@ -214,19 +214,31 @@ func (r *Round) updateWidth() int {
 
 // encode returns the log records of the deal's secrets, with width bytes for each value of the update.
 func (d *dealing) encode(width int) (records [][]byte) {
-	record := append(append([]byte{secretDealing}, d.seed[:]...), d.nonce[:]...)
-	for at := 0; at < len(d.update); at += valuesPerRecord {
-		for _, v := range d.update[at:min(at+valuesPerRecord, len(d.update))] {
-			if width == 4 {
-				record = binary.BigEndian.AppendUint32(record, uint32(v))
-			} else {
-				record = binary.BigEndian.AppendUint64(record, uint64(v))
-			}
-		}
-		records = append(records, record)
-		record = append(make([]byte, 0, 1+width*valuesPerRecord), secretUpdate)
+	head := slices.Concat([]byte{secretDealing}, d.seed[:], d.nonce[:])
+	for values := range slices.Chunk(d.update, valuesPerRecord) {
+		record := make([]byte, len(head)+width*len(values))
+		putWords(record[copy(record, head):], values, width)
+		records, head = append(records, record), []byte{secretUpdate}
 	}
 	return records
+}
+
+// putWords writes values as big-endian words of 4 or 8 bytes.
+func putWords(words []byte, values Vector, width int) {
+	if width == 8 {
+		for i, v := range values {
+			binary.BigEndian.PutUint64(words[8*i:8*i+8], uint64(v))
+		}
+		return
+	}
+
+	for ; len(values) >= 4 && len(words) >= 16; values, words = values[4:], words[16:] { // four at a time, with no bounds checks
+		binary.BigEndian.PutUint64(words, uint64(values[0])<<32|uint64(uint32(values[1])))
+		binary.BigEndian.PutUint64(words[8:], uint64(values[2])<<32|uint64(uint32(values[3])))
+	}
+	for i, v := range values {
+		binary.BigEndian.PutUint32(words[4*i:], uint32(v))
+	}
 }
 
 // restoreUpdate reads the values of one record, and derives the deal again after the last of them. If the log ends earlier, nothing

@@ -9,12 +9,18 @@ import (
 // postResult signs the hash of a sum, or that the sum is spoiled. It signs nothing if the next round will confirm the sum
 // (Config.GoesOn). With f > 0 it also serves the sum, for hospitals that cannot reconstruct it (adoptResult).
 func (r *Round) postResult(sum Vector, spoiled *Spoiled) error {
-	p := resultPayload{Sum: sum.hash(r.hash, r.agreement.decidedID)}
 	if goesOn := r.cfg.GoesOn; spoiled == nil && r.t.Liars == 0 && goesOn != nil && goesOn(sum) {
-		r.result.sum, r.result.hash, r.result.implicit, r.changed = sum, p.Sum, true, true
+		// Nobody signs this hash. A choice that was added up before the opening has the Merkle roots of the masked sum, so its ID
+		// determines the sum, which need not be hashed again.
+		hashed := sum
+		if r.agreement.decided.presummed() {
+			hashed = nil
+		}
+		r.result.sum, r.result.hash, r.result.implicit, r.changed = sum, hashed.hash(r.hash, r.agreement.decidedID), true, true
 		return nil
 	}
 
+	p := resultPayload{Sum: sum.hash(r.hash, r.agreement.decidedID)}
 	switch {
 	case spoiled != nil:
 		sum, r.result.spoiled, p.Sum = nil, spoiled.Why, spoiledHash(r.hash, r.agreement.decidedID)

@@ -201,7 +201,7 @@ func (e Effects) Split(phase Phase) (before, after Effects, found bool) {
 // Outcome says how the round ended.
 type Outcome struct {
 	Sum      Vector  // nil if there is no sum, for one of the reasons below
-	Hash     Hash    // of the sum, or of a spoiled result; signed by a quorum unless the study continues (GoesOn)
+	Hash     Hash    // identifies the sum, or a spoiled result; signed by a quorum unless the study continues (GoesOn)
 	Set      Hash    // identifies the certified set
 	Included []Party // hospitals whose updates are in the sum
 	Holders  []Party // hospitals that attested all included updates

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"consilium/internal/base/durable"
+	"consilium/node/internal/hugepage"
 	"consilium/node/store"
 	"consilium/node/study"
 	"consilium/protocol"
@@ -169,7 +170,7 @@ func wordSize(sum protocol.Vector) int {
 
 func encodeEntry(next position, sum protocol.Vector) []byte {
 	size, head := wordSize(sum), next.encode().Head
-	b := make([]byte, 0, len(entryMagic)+1+entryHead+size*len(sum)+len(head))
+	b := hugepage.Make[byte](len(entryMagic) + 1 + entryHead + size*len(sum) + len(head))[:0]
 	b = append(append(b, entryMagic...), byte(study.Computations[study.Program]))
 	b = append(binary.BigEndian.AppendUint32(b, crc32.Checksum(next.state, castagnoli)), byte(size))
 	b = binary.BigEndian.AppendUint64(b, uint64(len(sum)))

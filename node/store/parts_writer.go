@@ -258,12 +258,22 @@ func (s *Parts) Spool(sources []protocol.Source) (parts []protocol.Part, err err
 		longest = max(longest, source.Chunks())
 	}
 	// The sources are read side by side: chunk c of each, before chunk c+1 of any.
+	var room []byte
 	for c := range longest {
 		for i, w := range writers {
 			if c >= w.chunks {
 				continue
 			}
-			chunk, err := sources[i].Chunk(c)
+			// The chunks of a part that has a file are written at once, so they can all pass through one buffer.
+			var buffer []byte
+			if w.file != nil {
+				if room == nil {
+					room = make([]byte, 0, protocol.ChunkSize)
+				}
+				buffer = room
+			}
+
+			chunk, err := protocol.ReadChunk(sources[i], c, buffer)
 			if err == nil {
 				err = w.add(chunk)
 			}

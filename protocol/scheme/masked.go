@@ -4,6 +4,7 @@ import (
 	"crypto/hkdf"
 	"crypto/sha256"
 	"fmt"
+	"slices"
 
 	"consilium/protocol"
 	"consilium/sharing"
@@ -265,13 +266,16 @@ func (u maskedUpdate) perChunk() int { return u.chunk / u.ring.Size() }
 
 func (u maskedUpdate) Chunks() int { return (len(u.update) + u.perChunk() - 1) / u.perChunk() }
 
-func (u maskedUpdate) Chunk(i int) ([]byte, error) {
+func (u maskedUpdate) Chunk(i int) ([]byte, error) { return u.ChunkInto(i, nil) }
+
+func (u maskedUpdate) ChunkInto(i int, buf []byte) ([]byte, error) {
 	if i < 0 || i >= u.Chunks() {
 		return nil, fmt.Errorf("mask chunk %d: there are only %d", i, u.Chunks())
 	}
 
 	values := u.update[i*u.perChunk() : min((i+1)*u.perChunk(), len(u.update))]
-	lanes := make([]byte, len(values)*u.ring.Size())
+	size := len(values) * u.ring.Size()
+	lanes := slices.Grow(buf[:0], size)[:size]
 	u.ring.Put(lanes, values)
 	var m sharing.Masker
 	m.Add(u.ring, lanes, i*u.chunk, u.masks)
