@@ -19,13 +19,18 @@ func BenchmarkFitStepByTheClock(b *testing.B) {
 		b.Skip("it needs root, and a build in HOSPITAL_NODE")
 	}
 
-	for _, c := range []fitCase{
-		{program: "testdata/step/perceptron.py", hospitals: 4, side: 14, batch: 64, warmUp: 3, steps: 16},
-		{program: "testdata/step/resnet18.py", hospitals: 4, side: 32, batch: 64, warmUp: 3, steps: 16},
-	} {
-		b.Run(strings.TrimSuffix(filepath.Base(c.program), ".py"), func(b *testing.B) {
+	for _, model := range []struct {
+		name       string
+		side       int
+		exactSteps int // of ResNet-18, one cycle of the log of sums
+	}{{"perceptron", 14, 16}, {"resnet18", 32, 4}} {
+		b.Run(model.name, func(b *testing.B) {
+			c := fitCase{program: "testdata/step/" + model.name + ".py", hospitals: 4, side: model.side, batch: 64, warmUp: 3}
 			c.lines = shapeLines(b, c.hospitals)
 			for _, rank := range []int{0, 16} {
+				if c.steps = 16; rank == 0 {
+					c.steps = model.exactSteps
+				}
 				b.Run(fmt.Sprintf("rank=%d/ddp", rank), func(b *testing.B) { c.measureDDP(b, rank) })
 				for _, build := range builds {
 					b.Run(fmt.Sprintf("rank=%d/%s", rank, filepath.Base(build)), func(b *testing.B) {

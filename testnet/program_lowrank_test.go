@@ -33,21 +33,8 @@ func TestLowRankGradientsUnderEveryScheme(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	train := func(scheme string, rank int) []byte {
-		o := programAt("", map[string]any{"values": 2400, "rows": 40, "withoutMetrics": true})
-		o.Scheme, o.Rounds, o.Faults = scheme, 6, []string{"kill:hospital-2@3:describe+1"}
-		o.Program.Rank, o.Program.Optimiser, o.Program.Rate = rank, trainer.Average, 1
-
-		r, err := Train(t.Context(), o, quietOptions())
-		require.NoError(t, err)
-		if slices.Contains(r.Rounds[3].Included, "hospital-2") || len(r.Rounds[6].Included) != 4 {
-			t.Errorf("%s: round 3 sums %v, and round 6 %v", scheme, r.Rounds[3].Included, r.Rounds[6].Included)
-		}
-		return r.Result.Model
-	}
-
-	exact, low := train("shamir", 0), train("shamir", 4)
-	if d := distanceBetween(t, low, exact) / distanceBetween(t, exact, make([]byte, len(exact))); d == 0 || d > 0.05 {
+	exact, low := trainWithRestart(t, "shamir", 40, 60, trainer.Settings{}), trainWithRestart(t, "shamir", 40, 60, trainer.Settings{Rank: 4})
+	if d := relativeDistance(t, low, exact); d == 0 || d > 0.05 {
 		t.Errorf("the model is %.2g from that of exact sums", d)
 	}
 	others := []string{"masked"}
@@ -55,10 +42,47 @@ func TestLowRankGradientsUnderEveryScheme(t *testing.T) {
 		others = append(others, "paillier")
 	}
 	for _, scheme := range others {
-		if !bytes.Equal(train(scheme, 4), low) {
+		if !bytes.Equal(trainWithRestart(t, scheme, 40, 60, trainer.Settings{Rank: 4}), low) {
 			t.Errorf("%s gives another model than shamir", scheme)
 		}
 	}
+}
+
+func TestEightBitProjectionsUnderEveryScheme(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	both := trainer.Settings{Rank: 16, Bits: 8}
+	exact, low := trainWithRestart(t, "masked", 96, 160, trainer.Settings{}), trainWithRestart(t, "masked", 96, 160, both)
+	if d := relativeDistance(t, low, exact); d == 0 || d > 0.1 {
+		t.Errorf("the model is %.2g from that of exact sums", d)
+	}
+	if !long.Run() {
+		return
+	}
+	for _, scheme := range []string{"shamir", "paillier"} {
+		if !bytes.Equal(trainWithRestart(t, scheme, 96, 160, both), low) {
+			t.Errorf("%s gives another model than masked", scheme)
+		}
+	}
+}
+
+// trainWithRestart returns a matrix after six steps, of which a killed hospital misses the third.
+func trainWithRestart(t *testing.T, scheme string, rows, columns int, compression trainer.Settings) []byte {
+	o := programAt("", map[string]any{"values": rows * columns, "rows": rows, "withoutMetrics": true})
+	o.Scheme, o.Rounds, o.Faults = scheme, 6, []string{"kill:hospital-2@3:describe+1"}
+	o.Program.Rank, o.Program.Bits, o.Program.Optimiser, o.Program.Rate = compression.Rank, compression.Bits, trainer.Average, 1
+
+	r, err := Train(t.Context(), o, quietOptions())
+	require.NoError(t, err)
+	if slices.Contains(r.Rounds[3].Included, "hospital-2") || len(r.Rounds[6].Included) != 4 {
+		t.Errorf("%s: round 3 sums %v, and round 6 %v", scheme, r.Rounds[3].Included, r.Rounds[6].Included)
+	}
+	return r.Result.Model
+}
+
+func relativeDistance(t *testing.T, got, want []byte) float64 {
+	return distanceBetween(t, got, want) / distanceBetween(t, want, make([]byte, len(want)))
 }
 
 // The accuracy of low-rank gradients is measured by testdata/lowrank.py, which has to compute what real nodes do. The test runs where

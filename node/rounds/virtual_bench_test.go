@@ -63,11 +63,17 @@ func BenchmarkFitStepOnTheLine(b *testing.B) {
 	b.Run("resnet18/bits=32", func(b *testing.B) { masked(11_181_642).reportLine(b, 4) })
 	b.Run("resnet18/bits=8", func(b *testing.B) { masked(quantise.Words(11_181_642)).reportLine(b, 4) })
 	b.Run("resnet18/rank=16", func(b *testing.B) { masked(589_498).reportLine(b, 4) })
-	b.Run("resnet18/rank=16/paillier", func(b *testing.B) {
-		m := &measuring{way: way{scheme: protocol.SchemePaillier}, length: 589_498, limit: math.MaxInt32 / 4}
-		m.reportLine(b, 4)
-		b.ReportMetric(m.cpu.Seconds()/float64(4*m.rounds), "cpu-s/hospital")
-	})
+
+	paillier := way{scheme: protocol.SchemePaillier}
+	for name, m := range map[string]*measuring{
+		"bits=32": {way: paillier, length: 589_498, limit: math.MaxInt32 / 4},
+		"bits=8":  {way: paillier, length: 163_571, limit: math.MaxInt32, wraps: true},
+	} {
+		b.Run("resnet18/rank=16/paillier/"+name, func(b *testing.B) {
+			m.reportLine(b, 4)
+			b.ReportMetric(m.cpu.Seconds()/float64(4*m.rounds), "cpu-s/hospital")
+		})
+	}
 }
 
 func (m *measuring) reportLine(b *testing.B, n int) {

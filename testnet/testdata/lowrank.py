@@ -1,12 +1,13 @@
-"""Simulates consilium.fit with low-rank gradients at four hospitals in one process, to measure what the compression costs in accuracy.
+"""Simulates consilium.fit with low-rank gradients at several hospitals in one process, to measure what the compression costs in accuracy.
 
-    python3 lowrank.py accuracy SEED RANK [away]   trains on Fashion-MNIST; rank 0 stands for exact sums
-    python3 lowrank.py trial RANK ROUNDS FILE      writes the weights after a short training on random pictures, as float32
-    python3 lowrank.py                             is the program with which real nodes repeat that trial
+    python3 lowrank.py accuracy SEED RANK [OPTION…]   trains on Fashion-MNIST; rank 0 stands for exact sums
+    python3 lowrank.py trial RANK ROUNDS FILE         writes the weights after a short training on random pictures, as float32
+    python3 lowrank.py                                is the program with which real nodes repeat that trial
 
-With "away", the largest hospital misses the first third of each quarter of the training but the first.
+With the option "away", the largest hospital misses the first third of each quarter of the training but the first. The others are
+hospitals=4, width=56, bits=32 and bfloat16=1. bits=8 quantises the projections, and bfloat16=0 is for processors without that type.
 """
-import gzip, hashlib, math, sys
+import functools, gzip, hashlib, math, sys
 from collections.abc import Callable
 from typing import Any
 
@@ -59,11 +60,35 @@ def basis(sums: Any, label: str) -> Any:
     return q
 
 
+class Quantiser:
+    """Sums a tensor in 8 bits a value, as node/internal/quantise does, with other random numbers."""
+    BLOCK = 4096
+    HADAMARD = functools.reduce(torch.kron, [torch.tensor([[1.0, 1.0], [1.0, -1.0]])] * 6) / 8  # a block is transformed as 64 × 64
+
+    def __init__(self) -> None:
+        self.rms = 0.0
+
+    def mean(self, shares: Any, values: Any) -> Any:
+        """Takes a row of values for each party. The scale is that of the step before, so values that have outgrown it are clipped."""
+        parties, length = values.shape
+        padded, levels = -(-length // self.BLOCK) * self.BLOCK, 127 - parties
+        step = 5 * max(self.rms, 2**-40) * math.sqrt(length / padded) / levels
+        self.rms = float(shares @ values.norm(dim=1)) / math.sqrt(length)
+
+        signs, limits = torch.rand(padded).round() * 2 - 1, (shares * levels).ceil().view(-1, 1, 1, 1)
+        scaled = functional.pad(values * (shares / step)[:, None], (0, padded - length)) * signs
+        blocks = scaled.view(parties, 64, 64, -1).permute(0, 3, 1, 2)
+        rotated = (self.HADAMARD @ blocks @ self.HADAMARD).clamp(-limits, limits)
+        digits = (rotated + torch.rand(rotated.shape)).floor().sum(0)
+        return ((self.HADAMARD @ digits @ self.HADAMARD).permute(1, 2, 0).flatten() * signs * step)[:length]
+
+
 class Matrix:
     """The joint bases of one weight matrix, and each party's error memory."""
 
-    def __init__(self, weight: Any, rank: int, seed: int) -> None:
-        self.seed, self.memory = seed, dict[int, Any]()
+    def __init__(self, weight: Any, rank: int, seed: int, bits: int) -> None:
+        self.seed, self.memory, self.norm = seed, dict[int, Any](), 0.0
+        self.quantiser = Quantiser() if bits == 8 and rank * (len(weight) + weight[0].numel()) >= Quantiser.BLOCK else None
         self.renew(torch.zeros(len(weight), rank), torch.zeros(weight[0].numel(), rank), 0)
 
     def renew(self, a: Any, b: Any, step: int) -> None:
@@ -75,21 +100,29 @@ class Matrix:
 
     def joint(self, gradients: dict[int, tuple[float, Any]], step: int) -> Any:
         self.memory = {party: gradient.flatten(1) + self.memory.get(party, 0) for party, (_, gradient) in gradients.items()}
-        sum_a = sum_b = 0
-        for party, m in self.memory.items():
-            a, b, share = m @ self.q, m.T @ self.p, gradients[party][0]
+        shares, projections = torch.tensor([share for share, _ in gradients.values()]), []
+        if self.quantiser and step == 1:  # the first two scales follow from the first gradients, as in node/trainer/update_8bit.go
+            self.norm = float(shares @ torch.stack([m.norm() for m in self.memory.values()]))
+            self.quantiser.rms = self.norm / math.sqrt(len(self.p) * len(self.q))
+        if self.quantiser and step == 2:
+            self.quantiser.rms = 2 * self.norm / math.sqrt(self.p.numel() + self.q.numel())
+
+        for m in self.memory.values():
+            a, b = m @ self.q, m.T @ self.p
             m.addmm_(*self.factors(a, b), alpha=-1)
-            sum_a, sum_b = sum_a + share * a, sum_b + share * b
+            projections.append(torch.cat([a, b]).flatten())
+        mean = self.quantiser.mean(shares, torch.stack(projections)) if self.quantiser else shares @ torch.stack(projections)
+        sum_a, sum_b = mean.view(-1, self.p.shape[1]).split([len(self.p), len(self.q)])
 
         joint = torch.mm(*self.factors(sum_a, sum_b))
         self.renew(sum_a, sum_b, step)
         return joint
 
 
-def train(model: Any, rank: int, seed: int, rates: list[float], batches: Callable[[int], Batches], bfloat16: bool) -> None:
+def train(model: Any, rank: int, seed: int, rates: list[float], batches: Callable[[int], Batches], bfloat16: bool, bits: int) -> None:
     weights = list(model.parameters())
     adam = torch.optim.Adam(weights, eps=1e-6)
-    matrices = {i: Matrix(w, rank, seed) for i, w in enumerate(weights)
+    matrices = {i: Matrix(w, rank, seed, bits) for i, w in enumerate(weights)
                 if rank and w.ndim > 1 and w.numel() >= 2000 and rank * (len(w) + w[0].numel()) < w.numel()}
 
     for step, rate in enumerate(rates, 1):
@@ -114,15 +147,18 @@ def fashion(part: str) -> tuple[Any, Any]:
     return functional.avg_pool2d(read("images-idx3", 16).view(-1, 1, 28, 28) / 255, 2), read("labels-idx1", 8).long()
 
 
-def accuracy(seed: int, rank: int, away: bool) -> float:
-    """Each class is dealt by Dirichlet(0.5). The compression is linear, so hospitals that are always together act as one party."""
+def accuracy(seed: int, rank: int, away: bool, hospitals: int = 4, width: int = 56, bits: int = 32, bfloat16: int = 1) -> float:
+    """Each class is dealt by Dirichlet(0.5). With 32 bits the compression is linear, so hospitals that are always together act as one
+    party."""
     (x, y), random = fashion("train"), np.random.RandomState(seed)
-    owners = (random.rand(len(y), 1) > random.dirichlet([0.5] * 4, 10).cumsum(1)[y.numpy(), :3]).sum(1)
-    rows = sorted((np.flatnonzero(owners == hospital) for hospital in range(4)), key=len, reverse=True)
-    parties = {0: [0], 1: [1, 2, 3]} if away else {1: [0, 1, 2, 3]}
+    owners = (random.rand(len(y), 1) > random.dirichlet([0.5] * hospitals, 10).cumsum(1)[y.numpy(), :-1]).sum(1)
+    rows = sorted((np.flatnonzero(owners == hospital) for hospital in range(hospitals)), key=len, reverse=True)
+    parties = {0: [0], 1: list(range(1, hospitals))} if away else {1: list(range(hospitals))}
+    if bits == 8:
+        parties = {hospital: [hospital] for hospital in range(hospitals)}
 
     def batches(step: int) -> Batches:
-        is_away = step > STEPS // 4 and (step - 1) % (STEPS // 4) < STEPS // 12
+        is_away = away and step > STEPS // 4 and (step - 1) % (STEPS // 4) < STEPS // 12
         sizes = {party: sum(len(rows[h]) for h in members) for party, members in parties.items() if party or not is_away}
         drawn = [random.choice(own, max(round(BATCH * len(own) / len(y)), 10), replace=False) for own in rows]
 
@@ -134,11 +170,11 @@ def accuracy(seed: int, rank: int, away: bool) -> float:
         return found
 
     cosine = [(1 + math.cos(math.pi * max(i - WARMUP, 0) / (STEPS - WARMUP))) / 2 for i in range(STEPS)]
-    model = resnet10(56, seed).to(memory_format=torch.channels_last)
-    train(model, rank, seed, [RATE * min((i + 1) / WARMUP, factor) for i, factor in enumerate(cosine)], batches, bfloat16=True)
+    model = resnet10(width, seed).to(memory_format=torch.channels_last)
+    train(model, rank, seed, [RATE * min((i + 1) / WARMUP, factor) for i, factor in enumerate(cosine)], batches, bool(bfloat16), bits)
 
     pictures, labels = fashion("t10k")
-    with torch.no_grad(), torch.autocast("cpu"):
+    with torch.no_grad(), torch.autocast("cpu", enabled=bool(bfloat16)):
         return 100 * (torch.cat([model(part) for part in pictures.split(250)]).argmax(1) == labels).float().mean().item()
 
 
@@ -153,14 +189,15 @@ def trial(rank: int, rounds: int) -> bytes:
     everybody = sum(len(y) for _, y in examples)
     batches = {party: (len(y) / everybody, x, y, torch.full(y.shape, 1 / len(y))) for party, (x, y) in enumerate(examples)}
 
-    train(model, rank, TRIAL_SEED, [RATE] * rounds, lambda step: batches, bfloat16=False)
+    train(model, rank, TRIAL_SEED, [RATE] * rounds, lambda step: batches, bfloat16=False, bits=32)
     return nn.utils.parameters_to_vector(model.parameters()).detach().numpy().astype("<f4").tobytes()
 
 
 if __name__ == "__main__":
     torch.set_num_threads(1)
     if sys.argv[1:2] == ["accuracy"]:
-        print(*sys.argv[2:], f"{accuracy(int(sys.argv[2]), int(sys.argv[3]), 'away' in sys.argv):.2f} %")
+        options = {key: int(value) for key, value in (option.split("=") for option in sys.argv[4:] if option != "away")}
+        print(*sys.argv[2:], f"{accuracy(int(sys.argv[2]), int(sys.argv[3]), 'away' in sys.argv, **options):.2f} %")
     elif sys.argv[1:2] == ["trial"]:
         with open(sys.argv[4], "wb") as out:
             out.write(trial(int(sys.argv[2]), int(sys.argv[3])))
