@@ -65,7 +65,7 @@ func (h *Hospital) Greet(p protocol.Party) {
 //
 // pubsub.WithNoAuthor must stay out: it also rejects every message that names an author, as those of releases 0.1.0 and 0.2.0 do.
 func newPubSub(h *Hospital) (*pubsub.PubSub, error) {
-	router, err := pubsub.NewPubSub(h.ctx, audienceHost{h.Host, h}, &directRouter{self: h.Host.ID()},
+	router, err := pubsub.NewPubSub(h.ctx, audienceHost{&migratingHost{Host: h.Host, hospital: h}, h}, &directRouter{self: h.Host.ID()},
 		pubsub.WithMaxMessageSize(maxPubSubMessage),
 		pubsub.WithPeerOutboundQueueSize(pubSubQueueSize), pubsub.WithValidateQueueSize(pubSubQueueSize),
 		pubsub.WithMessageSignaturePolicy(pubsub.StrictNoSign), pubsub.WithMessageIdFn(messageID), pubsub.WithSeenMessagesTTL(seenTTL),

@@ -21,7 +21,6 @@ import (
 	"github.com/multiformats/go-multiaddr"
 
 	"consilium/internal/test/await"
-	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/nodetest"
@@ -72,9 +71,6 @@ func gossipsDirectly(from, to *node.Hospital) bool {
 
 // TestPunchedConnectionOutlivesItsRelay: pubsub moves to the direct connection, and delivers in both directions without the relay.
 func TestPunchedConnectionOutlivesItsRelay(t *testing.T) {
-	if !long.Run() {
-		t.Skip("it can hang, probably because pubsub forgets a peer's subscriptions when a stream is replaced; CONSILIUM_LONG=1 runs it")
-	}
 	t.Parallel()
 	all := aroundRelay(t, 1, 2)
 	pair := all[1:]
