@@ -222,3 +222,30 @@ func TestTailHidesItsEvents(t *testing.T) {
 		t.Errorf("readers tell %d of the counts from 1 to 4 apart", len(views))
 	}
 }
+
+// A patient who exits before a common first day is counted, but Cox's exposures must not tell when.
+func TestExitBeforeACommonFirstDayIsNotLocated(t *testing.T) {
+	var views []Known
+	for _, age := range []float64{18, 35} {
+		d, tables := withYoungPatient(1, 700, 1)
+		for _, rows := range tables {
+			for i := range 30 {
+				rows.Columns["age"][i] = 40
+			}
+		}
+		tables[0].Columns["age"][0] = age
+
+		q, known := question(t, "coxph(Surv(age, died) ~ hiv)", Context{Dictionary: d}), Known{}
+		for q.Next(known) > 0 {
+			known = afterSum(t, q, known, tables)
+		}
+		if refused := q.Answer(known)[0].Refused; refused != "" {
+			t.Fatal(refused)
+		}
+		views = append(views, known)
+	}
+
+	if !reflect.DeepEqual(views[0], views[1]) {
+		t.Error("the hospitals can tell the two ages apart")
+	}
+}

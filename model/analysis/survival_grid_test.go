@@ -254,3 +254,32 @@ func TestStandardErrorInATail(t *testing.T) {
 		compareCurves(t, fmt.Sprintf("%+v", c), "arm", c.simulate(uint64(slices.Index(trials(), c))), 1826)
 	}
 }
+
+// Where hospitals have a handful of patients each, hiding the two most extreme of each leaves few from which to find the ends of the axis.
+func TestCoxAmongTinyHospitalsIsRightOrRefused(t *testing.T) {
+	answered := 0
+	for _, size := range [][2]int{{20, 4}, {12, 5}, {3, 11}, {4, 11}, {3, 15}, {8, 12}, {20, 11}} {
+		hospitals, each := size[0], size[1]
+		for seed := range long.Seeds(t, 10, 50) {
+			all := trial{1826, true, inDays, hospitals * each, 0.6, 1}.simulate(seed)
+			var tables []*table.Table
+			for h := range hospitals {
+				tables = append(tables, all.Select(func(row int) bool { return row%hospitals == h }))
+			}
+
+			got := ask(t, question(t, "coxph(Surv(time, died) ~ age)", Context{Dictionary: all.Dictionary}), tables)[0]
+			if got.Refused != "" {
+				continue
+			}
+
+			answered++
+			want := pooledCox(t, "age", all)[0]
+			if math.Abs(float64((got.Terms[0].Estimate-want.Estimate)/want.StdError)) > 0.5 {
+				t.Errorf("%v, seed %d: %v, pooled %v ± %v", size, seed, got.Terms[0].Estimate, want.Estimate, want.StdError)
+			}
+		}
+	}
+	if answered == 0 {
+		t.Error("every model was refused")
+	}
+}

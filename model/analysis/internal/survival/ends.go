@@ -141,10 +141,14 @@ func (l LifeTable) firstPieces(state engine.State) (pieces []piece) {
 
 // earliestCell returns the time at which earlier exits are bottom-coded. It lies in the first piece.
 func earliestCell(state engine.State) int {
-	if ends := endsOf(state); ends != nil && !ends[0].isCommonDay() {
+	switch ends := endsOf(state); {
+	case ends == nil:
+		return 0
+	case ends[0].isCommonDay(): // that day is a piece of its own
+		return max(0, ends[0].first-1)
+	default:
 		return ends[0].first
 	}
-	return 0
 }
 
 // withLateEnd stores the final pieces. Exits after the late end are counted at that end. How many they are is known after a common
