@@ -129,7 +129,11 @@ func TestAudienceFollowsApprovals(t *testing.T) {
 			group := &fifth
 			if i < 4 {
 				group = &approvers
-				cfg.Hooks.BeforeRound = func(_ context.Context, r uint64) error { round.Store(r); return nil }
+				cfg.Hooks.BeforeRound = func(_ context.Context, r uint64) error {
+					round.Store(r)
+					time.Sleep(2 * time.Second) // unpaced, all rounds could pass before hospital 5 begins its next exchange
+					return nil
+				}
 				cfg.TakesPart = func(p protocol.Party) bool { return p != 5 || approves <= round.Load() && round.Load() < withdraws }
 			}
 			if i == 0 {
