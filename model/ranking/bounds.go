@@ -7,15 +7,17 @@ import "math"
 // large group because no group may hold one outcome alone.
 
 // boundsWithin returns the least and the greatest share of concordant pairs that the moments of a group allow.
-func boundsWithin(lot []float64) (least, most float64) {
+func boundsWithin(lot []float64) (least, most float64) { return boundsMixed(lot, 1./(1<<10)) }
+
+// boundsMixed is boundsWithin after the difference between the scores of a pair has been mixed with this share of a uniform one. That
+// keeps its moments those of a distribution although the sums were rounded, and its bounds well-conditioned where the scores have few
+// values.
+func boundsMixed(lot []float64, mixed float64) (least, most float64) {
 	with, without := outcomesOf(lot)
 	if with*without == 0 || isTied(lot) {
 		return 0.5, 0.5
 	}
 
-	// The difference between the scores of a pair is mixed with a little of a uniform one. That keeps its moments those of a
-	// distribution although the sums were rounded, and its bounds well-conditioned where the scores have few values.
-	const mixed = 1. / 1024
 	uniform := [...]float64{1, 0, 4. / 3, 0, 16. / 5} // on [−2, 2]
 	d := differenceMoments(powerMoments(lot[lotWith:lotWithout], with), powerMoments(lot[lotWithout:LotLength], without))
 	for k := range d {
@@ -33,7 +35,16 @@ func boundsWithin(lot []float64) (least, most float64) {
 // would put a perfect ranking at about 0.9. Where the bounds rule out that smooth estimate, their middle replaces it.
 func concordanceWithin(lot []float64) float64 {
 	smooth := smoothConcordance(lot)
-	if least, most := boundsWithin(lot); (smooth < least || smooth > most) && !(lot[lotReleased] > 0) { // a stored study keeps its figure
+	if lot[lotReleased] > 0 { // a stored study keeps its figure
+		return smooth
+	}
+
+	// The safety margin of the printed bounds would cost a perfect ranking a hundredth. An estimate can do with a smaller one.
+	least, most := boundsWithin(lot)
+	if low, high := boundsMixed(lot, 1./(1<<16)); least <= low && low <= high && high <= most {
+		least, most = low, high
+	}
+	if smooth < least || smooth > most {
 		return (least + most) / 2
 	}
 	return smooth

@@ -208,7 +208,8 @@ func TestAUCOfWellSeparatedScores(t *testing.T) {
 		}
 
 		got, _ := AUCOf(joint(hospitals, Scale{Middle: gap / 3, Spread: math.Sqrt(1 + gap*gap*2/9)}))
-		if want := exact(all); math.Abs(got.Estimate-want) > 0.015 || math.Abs(gap) >= 8 && got.High-got.Low > 0.025 {
+		if want := exact(all); math.Abs(got.Estimate-want) > 0.015 ||
+			math.Abs(gap) >= 8 && (got.Estimate != want || got.High-got.Low > 0.025) {
 			t.Errorf("at a gap of %v the AUC is %.3f, and its estimate %+v", gap, want, got)
 		}
 	}
