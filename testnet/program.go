@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"consilium/internal/base/curve"
+	"consilium/internal/base/defaults"
 	"consilium/node/results"
 	"consilium/node/rounds"
 	"consilium/node/study"
@@ -165,6 +166,9 @@ func (x *programTraining) prepare(ctx context.Context) (*scenario, error) {
 	}
 
 	x.Program.File = "program.toml"
+	if x.privacy() != nil && (x.Scheme == "" || x.Scheme == "auto") && bundle.Size() >= defaults.LargeModel { // as in a proposal
+		x.Scheme = protocol.SchemeMasked
+	}
 	// makeStudy passes the settings through TOML, which has the norm only as NormKey.
 	if x.Program.Norm != 0 {
 		x.Program.NormKey = x.Program.Norm

@@ -29,7 +29,7 @@ func TestAPrivateProgramSurvivesADropoutUnderEveryScheme(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	for scheme, values := range map[string]int{"shamir": 4000, "masked": 4000, "paillier": 60} {
+	for scheme, values := range map[string]int{"shamir": 4000, "masked": 4000, "paillier": 60, "auto": defaults.LargeModel} {
 		if scheme == "paillier" && !long.Run() {
 			continue
 		}
@@ -94,5 +94,21 @@ func TestAPrivateDemonstrationSaysWhatItCost(t *testing.T) {
 func TestADemoClaimsNoPrivacyThatDoesNotHold(t *testing.T) {
 	if text := (&TrainPrivacy{Epsilon: 3, isVoid: true}).Text(); !strings.HasPrefix(text, "No differential privacy") {
 		t.Error(text)
+	}
+}
+
+// Without slices, or under shamir, each of four hospitals would send three vectors of 64-bit words.
+func TestLargePrivateModelIsSummedInMaskedSlices(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	o := privateProgram(t, defaults.LargeModel)
+	o.Rounds = 1
+	r, err := train(t.Context(), o, quietOptions())
+	require.NoError(t, err)
+
+	step := r.Rounds[1]
+	if vectors := float64(step.BytesStream) / (4 * 8 * defaults.LargeModel); r.Scheme != "masked" || vectors < 1.4 || vectors > 2 {
+		t.Errorf("under %s a hospital sends %.2f vectors, want 1.5 under masked", r.Scheme, vectors)
 	}
 }

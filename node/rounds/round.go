@@ -305,9 +305,11 @@ func (n *Node) describe() (protocol.Description, error) {
 	}
 	d.Modulus = scheme.Modulus(d.Scheme, d.Thresholds, d.Limit)
 	d.Sliced, _ = s.Slices(d.Thresholds, d.Length, d.Limit)
-	// A masked sum of a program's 32-bit words has its own rule for slicing.
-	if d.Scheme == protocol.SchemeMasked && (d.Wraps || s.Kind() == study.Program && d.Modulus == 32) {
-		d.Modulus, d.Sliced = 32, slicesWords(s, d.Thresholds, d.Length)
+	if d.Scheme == protocol.SchemeMasked && d.Wraps {
+		d.Modulus = 32
+	}
+	if d.Scheme == protocol.SchemeMasked && (d.Wraps || s.Kind() == study.Program) {
+		d.Sliced = slicesUpdate(s, d.Thresholds, d.Length*uint64(d.Modulus/8))
 	}
 	if key := n.cfg.Paillier; key != nil && s.Scheme == protocol.SchemePaillier {
 		d.Key = key.Digest()
@@ -334,20 +336,20 @@ func (n *Node) smallestSet() int { return max(n.cfg.Study.SmallestSet, n.step.Sm
 // minSaving is how many bytes slices must spare each hospital to be worth their further round trips.
 const minSaving = 1 << 20
 
-// slicesWords reports whether to slice a masked sum of 32-bit words that is added before the opening. scheme.Sliced cannot
-// decide that, because it has to keep the choice of the first release.
-func slicesWords(s *study.Study, t protocol.Thresholds, length uint64) bool {
+// slicesUpdate reports whether to slice a masked sum that is added before the opening, and whose updates have size bytes.
+// scheme.Sliced cannot decide that, because it has to keep the choice of the first release.
+func slicesUpdate(s *study.Study, t protocol.Thresholds, size uint64) bool {
 	if s.Sliced != nil {
 		return *s.Sliced
 	}
 
-	// Compare how many vectors of 4·length bytes a hospital transfers without slices and with them. With no malicious hospital to
+	// Compare how many vectors a hospital transfers without slices and with them. With no malicious hospital to
 	// tolerate, slices cost 2(n−1)/n vectors, as a reduce-scatter and an all-gather do.
 	vectors := scheme.Vectors(t, true)
 	if t.Liars == 0 {
 		vectors = 2 * float64(t.Parties-1) / float64(t.Parties)
 	}
-	return (scheme.Vectors(t, false)-vectors)*4*float64(length) >= minSaving
+	return (scheme.Vectors(t, false)-vectors)*float64(size) >= minSaving
 }
 
 // putPart serves a small part until the end of the round after its own.

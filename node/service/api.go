@@ -13,7 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/base/defaults"
 	"consilium/internal/base/panics"
 	"consilium/internal/base/socket"
 	"consilium/internal/base/words"
@@ -354,7 +353,7 @@ func (s *Service) Propose(ctx context.Context, w Wanted) (*Shown, error) {
 			return shown, err
 		}
 	}
-	if text := defaults.Record(spec.Text()); text != nil { // only now, so that an error names the author's line
+	if text := s.withDefaults(spec); text != nil { // only now, so that an error names the author's line
 		w.Files = maps.Clone(w.Files)
 		w.Files[proposal.StudyFile] = text
 		return s.Propose(ctx, w)

@@ -8,11 +8,13 @@ import (
 	"os"
 	"path/filepath"
 
+	"consilium/internal/base/defaults"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/node/budget"
 	"consilium/node/proposal"
 	"consilium/node/store"
+	"consilium/node/study"
 	"consilium/protocol"
 )
 
@@ -94,6 +96,18 @@ func (s *Service) findFinishedDuplicate(ctx context.Context, files map[string][]
 		shown.Known = true
 	}
 	return shown, err
+}
+
+// withDefaults returns the text to propose in place of a private program's, or nil: see defaults.Record.
+func (s *Service) withDefaults(spec *study.Study) []byte {
+	if spec.Kind() != study.Program || spec.Privacy == nil {
+		return nil
+	}
+	plan, err := spec.ExternalPlan(s.hospital.Roster.Thresholds())
+	if err != nil { // the proposal is refused with this error later
+		return nil
+	}
+	return defaults.Record(spec.Text(), plan.Bundle.Size())
 }
 
 // describeRepeats points to the results of earlier studies that asked the same as an open study with differential privacy, since

@@ -30,8 +30,8 @@ func TestAProposalRecordsTheDefaultClipAndAStoredStudyKeepsItsOwn(t *testing.T) 
 			t.Errorf("%q is stored, and clips at %v", program, clip)
 		}
 
-		proposed, clip := clipOf(defaults.Record(stored.Text()))
-		if clip != defaults.Clip || defaults.Record(proposed.Text()) != nil || proposed.Charge() != stored.Charge() {
+		proposed, clip := clipOf(defaults.Record(stored.Text(), 1))
+		if clip != defaults.Clip || defaults.Record(proposed.Text(), 1) != nil || proposed.Charge() != stored.Charge() {
 			t.Errorf("%q is proposed as %q, and clips at %v", program, proposed.Text(), clip)
 		}
 	}
@@ -39,8 +39,43 @@ func TestAProposalRecordsTheDefaultClipAndAStoredStudyKeepsItsOwn(t *testing.T) 
 	for _, settings := range []string{"", "clip = 1\n" + withEpsilon} {
 		s, err := parsePrivateProgram("", settings, clippingProgram)
 		require.NoError(t, err)
-		if text := defaults.Record(s.Text()); text != nil {
+		if text := defaults.Record(s.Text(), 1); text != nil {
 			t.Errorf("%q is changed to %q", settings, text)
+		}
+	}
+}
+
+func TestAProposalRecordsTheSchemeOfALargePrivateModel(t *testing.T) {
+	const large = defaults.LargeModel
+	for _, c := range []struct {
+		top, settings string
+		weights       int
+		want          string
+	}{
+		{"", withEpsilon, large, "masked"},
+		{"", "clip = 1\n" + withEpsilon, large, "masked"},
+		{"# scheme = 'auto'\nscheme = 'auto'\n", withEpsilon, large, "masked"},
+		{"sliced = true\n", withEpsilon, large, "masked"},
+		{"", withEpsilon, large - 1, "shamir"},
+		{"", "", large, "shamir"},
+		{"scheme = 'shamir'\n", withEpsilon, large, "shamir"},
+		{"scheme = 'paillier'\n", withEpsilon, large, "paillier"},
+		{"sliced = false\n", withEpsilon, large, "shamir"},
+		{"colluders = 1\n", withEpsilon, large, "shamir"},
+		{"packing = 1\n", withEpsilon, large, "shamir"},
+	} {
+		s, err := parsePrivateProgram(c.top, c.settings, clippingProgram)
+		require.NoError(t, err)
+		if text := defaults.Record(s.Text(), c.weights); text != nil {
+			s, err = Parse(text, func(string) ([]byte, error) { return []byte(clippingProgram), nil })
+			require.NoError(t, err)
+		}
+
+		// The program itself is small, so a scheme that is left open becomes shamir.
+		_, err = s.Settle(protocol.Thresholds{Parties: 5, Dropouts: 2})
+		require.NoError(t, err)
+		if s.Scheme != c.want || defaults.Record(s.Text(), c.weights) != nil {
+			t.Errorf("%+v is proposed as %q, and runs under %s", c, s.Text(), s.Scheme)
 		}
 	}
 }

@@ -2,6 +2,7 @@
 package defaults
 
 import (
+	"bytes"
 	"fmt"
 	"regexp"
 	"slices"
@@ -14,32 +15,77 @@ import (
 // stored studies were approved and begun with that.
 const Clip = 3
 
-// clipPlaces are the places after which the key clip can be inserted: a [program] header, an inline table, or the start of the file
-// for a dotted key.
-var clipPlaces = []struct {
-	after *regexp.Regexp
-	key   string
-}{
-	{regexp.MustCompile(`(?m)^[ \t]*\[[ \t]*["']?program["']?[ \t]*\].*`), "\nclip = %v"},
-	{regexp.MustCompile(`(?m)^[ \t]*["']?program["']?[ \t]*=[ \t]*\{`), " clip = %v,"},
-	{regexp.MustCompile(`^\x{feff}?`), "program.clip = %v\n"},
+// LargeModel is the number of weights from which a new proposal of a private program that leaves the scheme open gets masked. Its
+// sum is then sliced, and takes half the bytes of shamir or fewer. The automatic choice cannot take that into account: it is not
+// stored, so it has to stay what the hospitals approved under earlier releases.
+const LargeModel = 1 << 18
+
+// keys are those of a study that decide on its defaults.
+type keys struct {
+	Scheme             string
+	Packing, Colluders int
+	Sliced             *bool
+	Privacy, Program   map[string]any
 }
 
-// Record returns the text to propose in place of a valid study's, which records [Clip], or nil if the study needs no change.
-func Record(text []byte) []byte {
-	var keys struct{ Privacy, Program map[string]any }
-	if _, err := toml.Decode(string(text), &keys); err != nil || keys.Privacy == nil || keys.Program == nil || keys.Program["clip"] != nil {
+// An edit replaces one match of a pattern. The replacement may refer to the match as ${0}.
+type edit struct {
+	pattern     *regexp.Regexp
+	replacement string
+}
+
+var (
+	startOfFile = regexp.MustCompile(`^\x{feff}?`)
+
+	// clipEdits insert the key after a [program] header, into an inline table, or as a dotted key.
+	clipEdits = []edit{
+		{regexp.MustCompile(`(?m)^[ \t]*\[[ \t]*["']?program["']?[ \t]*\].*`), fmt.Sprintf("${0}\nclip = %v", Clip)},
+		{regexp.MustCompile(`(?m)^[ \t]*["']?program["']?[ \t]*=[ \t]*\{`), fmt.Sprintf("${0} clip = %v,", Clip)},
+		{startOfFile, fmt.Sprintf("${0}program.clip = %v\n", Clip)},
+	}
+
+	// schemeEdits insert the key, or replace a value that leaves the scheme open.
+	schemeEdits = []edit{
+		{startOfFile, "${0}scheme = \"masked\"\n"},
+		{regexp.MustCompile(`(scheme["']?[ \t]*=[ \t]*)["'](?:auto)?["']`), `${1}"masked"`},
+	}
+)
+
+// Record returns the text to propose in place of a valid study's, or nil if the study needs no change. It records [Clip], and the
+// scheme of a [LargeModel]. weights is the size of the program's model.
+func Record(text []byte, weights int) []byte {
+	var k keys
+	if _, err := toml.Decode(string(text), &k); err != nil || k.Privacy == nil || k.Program == nil {
 		return nil
 	}
 
-	for _, place := range clipPlaces {
-		for _, match := range place.after.FindAllIndex(text, -1) { // a match may lie inside a multi-line string, so the result is checked
-			changed := slices.Concat(text[:match[1]], fmt.Appendf(nil, place.key, Clip), text[match[1]:])
-			var decoded struct{ Program struct{ Clip float64 } }
-			if _, err := toml.Decode(string(changed), &decoded); err == nil && decoded.Program.Clip == Clip {
+	recorded := text
+	if k.Program["clip"] == nil {
+		recorded = apply(recorded, clipEdits, func(k keys) bool { return k.Program["clip"] != nil })
+	}
+	// packing and colluders can make shamir the cheaper scheme, and so does sliced = false.
+	isOpen := (k.Scheme == "" || k.Scheme == "auto") && k.Packing == 0 && k.Colluders == 0 && (k.Sliced == nil || *k.Sliced)
+	if isOpen && weights >= LargeModel {
+		recorded = apply(recorded, schemeEdits, func(k keys) bool { return k.Scheme == "masked" })
+	}
+
+	if bytes.Equal(recorded, text) {
+		return nil
+	}
+	return recorded
+}
+
+// apply returns the text with the first edit that has the wanted effect, or unchanged. The effect is checked because a match may lie
+// inside a comment or a multi-line string.
+func apply(text []byte, edits []edit, hasEffect func(keys) bool) []byte {
+	for _, e := range edits {
+		for _, match := range e.pattern.FindAllSubmatchIndex(text, -1) {
+			changed := slices.Concat(text[:match[0]], e.pattern.Expand(nil, []byte(e.replacement), text, match), text[match[1]:])
+			var k keys
+			if _, err := toml.Decode(string(changed), &k); err == nil && hasEffect(k) {
 				return changed
 			}
 		}
 	}
-	return nil
+	return text
 }
