@@ -148,6 +148,14 @@ func describeSum(done *rounds.RoundReport, asks bool) string {
 	return whatIsSummed[done.Step]
 }
 
+// countValues returns how many values a round has summed. An exact value of a question takes two words, and a noisy one takes one.
+func countValues(done *rounds.RoundReport, s *study.Study) int {
+	if s.Asks() && s.Privacy == nil {
+		return len(done.Sum) / 2
+	}
+	return len(done.Sum)
+}
+
 // Round records an aggregate: its hospitals, its subject, and the bytes that went to each hospital.
 func (r *Recorder) Round(done *rounds.RoundReport) error {
 	if r == nil {
@@ -157,10 +165,7 @@ func (r *Recorder) Round(done *rounds.RoundReport) error {
 	e := r.event
 	e.Kind, e.Round, e.Reason = record.Round, &done.Round, done.Unopened
 	r.include(&e, done.Included)
-	e.What, e.Values = describeSum(done, r.study.Asks()), len(done.Sum)
-	if r.study.Asks() {
-		e.Values /= 2 // two integers for each
-	}
+	e.What, e.Values = describeSum(done, r.study.Asks()), countValues(done, r.study)
 	e.Sent = r.newlySent()
 	return r.record.Append(e)
 }

@@ -3,8 +3,11 @@ package recorder
 import (
 	"testing"
 
+	"consilium/internal/test/require"
 	"consilium/model"
 	"consilium/node/rounds"
+	"consilium/node/study"
+	"consilium/protocol"
 )
 
 func TestTheEvaluationOfANetworkIsNoStepOfTheModel(t *testing.T) {
@@ -19,6 +22,20 @@ func TestTheEvaluationOfANetworkIsNoStepOfTheModel(t *testing.T) {
 	} {
 		if got := describeSum(&rounds.RoundReport{Step: model.StepTrain, Trains: c.trains}, c.asks); got != c.want {
 			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}
+
+func TestOnlyExactQuestionsHaveTwoWordsPerValue(t *testing.T) {
+	const (
+		text       = "name = 'a'\ndictionary = 'd.toml'\n[analysis]\nage = 'lm(age ~ 1)'\n"
+		dictionary = "[variable]\nage = { range = [0, 120] }\n"
+	)
+	for privacy, want := range map[string]int{"": 3, "[privacy]\nepsilon = 1\n": 6} {
+		s, err := study.Parse([]byte(text+privacy), func(string) ([]byte, error) { return []byte(dictionary), nil })
+		require.NoError(t, err)
+		if got := countValues(&rounds.RoundReport{Sum: make(protocol.Vector, 6)}, s); got != want {
+			t.Errorf("with %q, six words count as %d values, want %d", privacy, got, want)
 		}
 	}
 }
