@@ -4,8 +4,8 @@
     python3 compare_privacy.py images [FOLDER]   # the network of fashion/ on 3,000 images of Fashion-MNIST
 
 The studies leave clip, smallest_set and colluders at their defaults. With --kill, one hospital is killed halfway through each training
-and stays away. It runs in an empty folder, and needs torch and hospital-node on the PATH. The nodes use the interpreter that PYTHON
-names, or this one. Every model is scored on patients whom no hospital has.
+and stays away, and a further trusted server loses the same patients. It runs in an empty folder, and needs torch and hospital-node on
+the PATH. The nodes use the interpreter that PYTHON names, or this one. Every model is scored on patients whom no hospital has.
 """
 import argparse, importlib, json, os, pathlib, re, subprocess, sys, time
 from typing import Any, NamedTuple
@@ -31,6 +31,7 @@ class Problem(NamedTuple):
     rate: float
     train: tuple[Any, Any]  # inputs and labels
     test: tuple[Any, Any]
+    killed: list[int]  # the training patients of the hospital that --kill stops
 
 
 def table() -> Problem:
@@ -39,7 +40,8 @@ def table() -> Problem:
     y = random.uniform(size=len(x)) < 1 / (1 + np.exp(4 - x[:, :5] @ [3, -2, 2, 1, -1] - 3 * x[:, 0] * x[:, 5]))
 
     os.mkdir("data")
-    for name, rows in zip(prepare.HOSPITALS, np.split(np.arange(4000), len(prepare.HOSPITALS))):
+    shares = np.split(np.arange(4000), len(prepare.HOSPITALS))
+    for name, rows in zip(prepare.HOSPITALS, shares):
         lines = [",".join([*INPUTS, "event"]), *(",".join([*map(str, x[i]), "yes" if y[i] else "no"]) for i in rows)]
         pathlib.Path("data", name + ".csv").write_text("\n".join(lines) + "\n")
     variables = [*(f"{name} = {{ range = [-1, 1] }}" for name in INPUTS), 'event = { levels = ["no", "yes"] }']
@@ -47,7 +49,7 @@ def table() -> Problem:
 
     inputs, labels = torch.tensor(x).float(), torch.tensor(y).long()
     return Problem("nn.Sequential(nn.Linear(10, 16), nn.ReLU(), nn.Linear(16, 2))", f'inputs={INPUTS}, outcome="event"', 0.02,
-                   (inputs[:4000], labels[:4000]), (inputs[4000:], labels[4000:]))
+                   (inputs[:4000], labels[:4000]), (inputs[4000:], labels[4000:]), shares[-1].tolist())
 
 
 def images(source: str = prepare.DEBIAN) -> Problem:
@@ -60,7 +62,8 @@ def images(source: str = prepare.DEBIAN) -> Problem:
     pathlib.Path("dictionary.toml").write_text(pathlib.Path(prepare.__file__).with_name("dictionary.toml").read_text())
     model = ("nn.Sequential(nn.Conv2d(1, 16, 3, padding=1), nn.GroupNorm(4, 16), nn.ReLU(), nn.MaxPool2d(2), nn.Conv2d(16, 32, 3), "
              "nn.GroupNorm(4, 32), nn.ReLU(), nn.MaxPool2d(2), nn.Flatten(), nn.Linear(128, 10))")
-    return Problem(model, 'inputs="image", outcome="finding"', 0.01, tensors("train", 3000), tensors("t10k", 10_000))
+    killed = [int(file.stem) for file in pathlib.Path("data", prepare.HOSPITALS[-1]).glob("*/*.png")]
+    return Problem(model, 'inputs="image", outcome="finding"', 0.01, tensors("train", 3000), tensors("t10k", 10_000), killed)
 
 
 def untrained(problem: Problem, seed: int) -> Any:
@@ -71,8 +74,8 @@ def untrained(problem: Problem, seed: int) -> Any:
     return scope["model"]
 
 
-def train_centrally(problem: Problem, seed: int, multiplier: float, clip: float = CLIP) -> Any:
-    """DP-SGD with Adam. With a multiplier of 0 it neither clips nor adds noise."""
+def train_centrally(problem: Problem, seed: int, multiplier: float, clip: float = CLIP, kill: bool = False) -> Any:
+    """DP-SGD with Adam. With a multiplier of 0 it neither clips nor adds noise. With kill, the second half lacks problem.killed."""
     model, (inputs, labels) = untrained(problem, seed), problem.train
     func = getattr(torch, "func", None) or importlib.import_module("functorch")  # of torch 1.13
     call = getattr(func, "functional_call", None) or importlib.import_module("torch.nn.utils.stateless").functional_call
@@ -82,9 +85,11 @@ def train_centrally(problem: Problem, seed: int, multiplier: float, clip: float 
     def loss(weights: dict[str, Any], x: Any, y: Any) -> Any:
         return cross_entropy(call(model, weights, (x[None],)), y[None])
 
-    for _ in range(ROUNDS):
+    for step in range(ROUNDS):
         # Poisson sampling, which the accounting of DP-SGD assumes.
         batch = torch.rand(len(labels)) < BATCH / len(labels)
+        if kill and step >= ROUNDS // 2:
+            batch[problem.killed] = False
         weights = {name: value.detach() for name, value in model.named_parameters()}
         each = list(func.vmap(func.grad(loss), (None, 0, 0))(weights, inputs[batch], labels[batch]).values())
         # Each gradient counts with the factor min(1, clip/norm). Without noise the norms are clamped to clip from both sides, so all
@@ -166,6 +171,9 @@ def compare(problem: Problem, tables: list[str], python: str, options: argparse.
             for clip in (CLIP, 1):
                 model = train_centrally(problem, seed, multiplier, clip)
                 print(f"seed {seed}, epsilon {epsilon:g}, server, clip {clip}:", score(problem, model), flush=True)
+            if options.kill:
+                model = train_centrally(problem, seed, multiplier, kill=True)
+                print(f"seed {seed}, epsilon {epsilon:g}, server without the killed hospital:", score(problem, model), flush=True)
 
 
 def main() -> None:
