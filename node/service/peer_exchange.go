@@ -72,11 +72,13 @@ func (p *presence) reachable(self protocol.Party, connected protocol.Set, maxAge
 
 	set := protocol.NewSet(self)
 	for _, party := range connected.Parties() {
-		h := &p.hellos[party]
-		if h.at.IsZero() {
-			continue // its version is not known yet
+		if !p.hellos[party].at.IsZero() { // otherwise its version is not known yet
+			set.Add(party)
 		}
-		set.Add(party)
+	}
+
+	for _, party := range connected.Parties() {
+		h := &p.hellos[party]
 		if now.Sub(h.at) >= maxAge {
 			continue
 		}
@@ -84,7 +86,7 @@ func (p *presence) reachable(self protocol.Party, connected protocol.Set, maxAge
 		// A hospital that has just died is still in the others' hellos. Only a report from after they must have noticed shows that
 		// merely the link to it is down.
 		for _, reported := range h.Connected {
-			if h.at.After(p.lostAt[reported].Add(lossNoticedWithin)) {
+			if !set.Has(reported) && h.at.After(p.lostAt[reported].Add(lossNoticedWithin)) {
 				set.Add(reported)
 			}
 		}
