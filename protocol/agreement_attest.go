@@ -120,7 +120,7 @@ func (a *attestations) attest(p attestPayload, missing Set, overdue bool) error 
 	// The first attestation needs enough deals for a set, and few enough missing ones. A later one must not withdraw a claim, and must
 	// add something: a slice at once, or a deal after the deadline or as soon as others wait for it.
 	if last == nil {
-		if len(p.Held) < r.minSet || missing.Len() > r.t.Parties-r.t.LeastHolders() || !overdue {
+		if len(p.Held) < r.fewestToAttest() || missing.Len() > r.t.Parties-r.t.LeastHolders() || !overdue {
 			return nil
 		}
 		if a.voted() || !r.cfg.admits(r.all) { // sequence number 0 would let others take the fast path
@@ -140,6 +140,16 @@ func (a *attestations) attest(p attestPayload, missing Set, overdue bool) error 
 
 	a.began = r.tick
 	return r.broadcast(slot, p.encode())
+}
+
+// fewestToAttest returns how many deals a hospital must hold for its first attestation. An impatient round has to end when too few
+// remain for its own minimum. Hospitals that hold the deal of a dropout can agree to that only once the others have said that they
+// lack it: until then the set may look possible, or decided on the fast path.
+func (r *Round) fewestToAttest() int {
+	if r.cfg.Impatient {
+		return r.t.SmallestSet()
+	}
+	return r.minSet
 }
 
 // own returns this hospital's latest attestation, or nil.

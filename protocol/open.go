@@ -294,14 +294,14 @@ func (b *byzantineAgreement) stalled() bool {
 	return !ok && b.proposableSum() == nil
 }
 
-// stillPossible returns the hospitals that can be in the agreement's set if no absent one returns.
+// stillPossible returns the hospitals that can be in the agreement's set if no absent one returns. An absent hospital whose content
+// enough others hold can be in it too, but then there is a candidate.
 func (b *byzantineAgreement) stillPossible() Set {
 	r, eligible := b.r, b.r.all
 	if deals := r.dealAgreement(); b != deals && deals.decided != nil {
 		eligible = deals.decided.set()
 	}
-	lost := r.absent.Minus(r.heldFor(b)).Minus(b.attests.attested())
-	return eligible.Minus(lost).Minus(r.cfg.Barred).Minus(r.abstained)
+	return eligible.Minus(r.absent).Minus(r.cfg.Barred).Minus(r.abstained)
 }
 
 // forget erases the round's secrets and drops its large content. Only the messages remain, for hospitals that lag. Erasure is best

@@ -81,3 +81,32 @@ func TestWhatWasPostedOutlivesTheRound(t *testing.T) {
 		}
 	}
 }
+
+// A round needs all five hospitals, and one dies at every point at which it saves something, so also while its content is being
+// fetched. The round is completed or repeated, and never waits for the deadline stall.
+func TestImpatientRoundDoesNotWaitForTheDead(t *testing.T) {
+	long.SkipIfShort(t)
+
+	const n, stall = 5, 1000 // ticks
+	takes := long.Some(t, 3)
+	for seed := range long.Seeds(t, 1, 2) {
+		for at := 1; at <= savePoints(n); at++ {
+			if !takes() {
+				continue
+			}
+			for name, opt := range map[string]Options{
+				"shamir":    options(n, 0, 2, seed+uint64(at)),
+				"masked":    maskedOptions(n, 0, 2, seed+uint64(at)),
+				"copies":    slicedOptions(n, 0, 2, seed+uint64(at)),
+				"add first": addFirstOptions(n, seed+uint64(at)),
+			} {
+				opt.Values, opt.Coarse, opt.Stall, opt.impatient = 5000, true, stall, true
+				opt.CrashAt, opt.RestartAfter = map[protocol.Party]int{protocol.Party(1 + opt.Seed%n): at}, -1
+
+				if res := mustComplete(t, opt); res.Unopened > 1 || res.Virtual >= stall*tickEvery {
+					t.Errorf("%s, seed %d, crash %v: %d retries in %d ms", name, opt.Seed, opt.CrashAt, res.Unopened, res.Virtual)
+				}
+			}
+		}
+	}
+}

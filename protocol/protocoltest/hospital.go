@@ -191,6 +191,10 @@ func (h *hospital) restoreRound() (*protocol.Round, error) {
 		Wraps:      h.sim.opt.Wraps,
 	}
 	d.Sliced = h.sim.opt.Sliced != nil && h.sim.opt.Sliced(values, limit)
+	impatient := h.sim.opt.impatient && h.sim.tries[h.disk.state] == 0
+	if impatient {
+		d.Smallest, d.Deadlines.Patient = uint32(d.Thresholds.Parties), false
+	}
 
 	var key *scheme.PaillierKey
 	if h.sim.opt.Key != nil {
@@ -210,6 +214,7 @@ func (h *hospital) restoreRound() (*protocol.Round, error) {
 		Random:      h.random,
 		Longest:     1, // so that a few thousand values are already fetched separately
 		AddFirst:    h.sim.opt.AddFirst,
+		Impatient:   impatient,
 		GoesOn:      func(protocol.Vector) bool { return !h.sim.over(d.Round+1, h.disk.state) },
 	}
 

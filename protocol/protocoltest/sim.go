@@ -60,6 +60,8 @@ type Options struct {
 	ServeNobody bool
 	// Stall is Deadlines.Stall. 0 leaves it to Deadlines.Again.
 	Stall uint32
+	// impatient gives the first try of every round a minimum of all hospitals, as a private training does while all are present.
+	impatient bool
 	// FalseHolders makes Byzantine hospitals claim slices of masked updates that they do not hold.
 	FalseHolders bool
 	// Withhold, if set, reports whether a Byzantine hospital withholds a chunk of owner's masked update from a hospital. If it is
