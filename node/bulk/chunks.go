@@ -3,7 +3,9 @@ package bulk
 import (
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
+	"sync/atomic"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
@@ -194,7 +196,7 @@ func (d *download) pull(s network.Stream, party protocol.Party, held []bool) (ca
 // other error of the store is this hospital's own, and ends the download.
 func (d *download) receive(s network.Stream, party protocol.Party, i int, room []byte) error {
 	_ = s.SetDeadline(time.Now().Add(chunkTimeout))
-	chunk, err := frame.ReadInto(s, maxChunkFrame, room)
+	chunk, err := frame.ReadInto(countingReader{s, &d.received}, maxChunkFrame, room)
 	if err != nil {
 		return err
 	}
@@ -202,7 +204,6 @@ func (d *download) receive(s network.Stream, party protocol.Party, i int, room [
 		return errNotHere
 	}
 
-	known := d.w.Has(i)
 	switch err = d.w.Write(i, chunk); {
 	case errors.Is(err, store.ErrMismatch):
 		d.blame(party, "a chunk of another part than asked for")
@@ -210,10 +211,20 @@ func (d *download) receive(s network.Stream, party protocol.Party, i int, room [
 		d.mu.Lock()
 		d.failed = err
 		d.mu.Unlock()
-	case !known:
-		d.received.Add(1)
 	}
 	return err
+}
+
+// countingReader adds the bytes that it reads to a counter.
+type countingReader struct {
+	reader io.Reader
+	count  *atomic.Uint64
+}
+
+func (r countingReader) Read(b []byte) (int, error) {
+	n, err := r.reader.Read(b)
+	r.count.Add(uint64(n))
+	return n, err
 }
 
 // claim finds chunks to request: those that the other hospital has, and that were not requested lately. It takes those of large

@@ -191,8 +191,9 @@ type cutStream struct {
 
 func (s *cutStream) Write(b []byte) (int, error) {
 	if s.left -= len(b); s.left < 0 {
+		n, _ := s.Stream.Write(b[:max(0, s.left+len(b))])
 		_ = s.CloseWrite()
-		return 0, errors.New("cut")
+		return n, errors.New("cut")
 	}
 	return s.Stream.Write(b)
 }

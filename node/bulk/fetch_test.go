@@ -218,3 +218,16 @@ func TestPartsGoOnlyToHospitalsThatAreAdmitted(t *testing.T) {
 		all[1].mustFetch(ctx, t, 1, ref)
 	})
 }
+
+func TestHalfAChunkCountsAsProgress(t *testing.T) {
+	virtually(t, 2, func(ctx context.Context, t *testing.T, all []*Exchange) {
+		_, ref := has(t, 20, all[0])
+		all[0].answers(func(s network.Stream) { all[0].serve(&cutStream{Stream: s, left: protocol.ChunkSize / 2}) })
+		all[1].fetchInVain(ctx, t, 1, ref)
+
+		time.Sleep(10 * time.Second)
+		if all[1].Received() == 0 {
+			t.Error("no progress is reported")
+		}
+	})
+}

@@ -95,7 +95,8 @@ func (x *Exchange) ReceiveChunks(ctx context.Context, want protocol.Want) (proto
 	return w, nil
 }
 
-// Received returns how many new, verified chunks have arrived so far. While it rises, the downloads are making progress.
+// Received returns how many bytes of chunks have arrived so far. While it rises, the downloads are making progress. Incomplete chunks
+// count, because a slow line that serves many hospitals at once takes longer than a deadline for one chunk to each.
 func (x *Exchange) Received() uint64 { return x.received.Load() }
 
 // download repeats passes of d.run with exponential backoff, until done reports success or an error, or ctx ends.

@@ -19,8 +19,8 @@ func minRate(tick time.Duration) uint64 { return uint64(minLineRate * tick.Secon
 // ticked returns the event that advances the round's clock, with what this node knows about who is worth waiting for.
 func (n *Node) ticked() protocol.Ticked {
 	received := n.bulk.Received()
-	e := protocol.Ticked{Absent: n.absent(), Progress: received != n.chunksReceived}
-	n.chunksReceived = received
+	e := protocol.Ticked{Absent: n.absent(), Progress: received != n.bytesReceived}
+	n.bytesReceived = received
 
 	for _, party := range n.hospital.Others() {
 		if n.present[party].sitsOut == n.round+1 { // sitsOut is one more than the round, so that 0 means none

@@ -27,16 +27,16 @@ type driverState struct {
 	current            // the running round
 	roundsEntered int  // since this node started
 
-	partRounds     map[protocol.Hash]uint64 // the round to which each stored part belongs, by root
-	savedEvidence  map[string]bool          // by file name
-	hooked         [protocol.Done + 1]bool  // phases of this round whose Hooks.BeforePhase has run
-	chunksReceived uint64                   // at the last tick
-	quietTicks     int                      // since the last new message
-	late           bool                     // this hospital's last update came too late for its sum
-	lastReported   protocol.Status          // by reportPhase
-	fetchingRound  uint64                   // the latest round whose position was requested
-	replaced       uint64                   // one more than the last round that was restarted from the quorum's state
-	replacing      bool                     // that state is being fetched
+	partRounds    map[protocol.Hash]uint64 // the round to which each stored part belongs, by root
+	savedEvidence map[string]bool          // by file name
+	hooked        [protocol.Done + 1]bool  // phases of this round whose Hooks.BeforePhase has run
+	bytesReceived uint64                   // at the last tick
+	quietTicks    int                      // since the last new message
+	late          bool                     // this hospital's last update came too late for its sum
+	lastReported  protocol.Status          // by reportPhase
+	fetchingRound uint64                   // the latest round whose position was requested
+	replaced      uint64                   // one more than the last round that was restarted from the quorum's state
+	replacing     bool                     // that state is being fetched
 
 	stepMark stepMark // of a private training
 	restart  restart
