@@ -1,9 +1,12 @@
 package main
 
 import (
+	"fmt"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	"consilium/node/roster"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )
@@ -26,5 +29,34 @@ func TestHolderLimitNamesThresholdsThatWork(t *testing.T) {
 	advised := protocol.Thresholds{Parties: 30, Liars: 2, Dropouts: 4}
 	if err := scheme.CheckHolders(advised, 16, scheme.HolderThreshold(advised)); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestFoundAdvisesFewerDropoutsForAKey(t *testing.T) {
+	var invited []string
+	for i := range 19 {
+		invited = append(invited, fmt.Sprintf("h%02d", i+2))
+	}
+	found := []string{"found", "woods", "--home", filepath.Join(t.TempDir(), "h01"), "--address", "127.0.0.1:4001", "--invite", strings.Join(invited, ",")}
+
+	if out := typeCommand(t, exitOK, found...); !strings.Contains(out, "repeat this command with --tolerate-dropouts 7") {
+		t.Errorf("twenty members get no advice:\n%s", out)
+	}
+	if out := typeCommand(t, exitOK, append(found, "--tolerate-dropouts", "7")...); strings.Contains(out, "repeat this command") {
+		t.Errorf("the advice does not help:\n%s", out)
+	}
+}
+
+func TestMembersReadWhoHoldsTheKey(t *testing.T) {
+	r := &roster.Roster{}
+	for i := range 17 {
+		if text := describeHolders(r); text != "" {
+			t.Fatalf("%d members read: %s", i, text)
+		}
+		r.Members = append(r.Members, roster.Member{Name: fmt.Sprintf("h%02d", i+1)})
+	}
+
+	if text := describeHolders(r); !strings.Contains(text, "h15 and h16. Any eight of them together can factor it") {
+		t.Errorf("17 members read: %s", text)
 	}
 }

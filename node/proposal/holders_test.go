@@ -36,6 +36,10 @@ func TestPaillierStudyNeedsItsHolders(t *testing.T) {
 	if next(all).Run == nil || next(all.Minus(protocol.NewSet(8))).Run != nil {
 		t.Error("it must begin when the ninth holder is connected, and only then")
 	}
+	ninthIsOld := func(*Study) protocol.Set { return protocol.NewSet(8) }
+	if self.book.Next(self.self, Sight{Here: all, Apart: ninthIsOld, Waited: func(*Study) bool { return true }}).Run != nil {
+		t.Error("it begins although the ninth holder runs another version")
+	}
 
 	answer(No, 1, 7)
 	if next(all).Run == nil {

@@ -247,8 +247,9 @@ func (s *Study) awaitsVersions(sight Sight) bool {
 	if apart.Len() == 0 {
 		return false
 	}
-	// It waits if it needs everybody, if the compatible hospitals are no quorum, or, before it has begun, until its wait has run out.
-	return s.Whole || s.Approved().And(sight.Here).Minus(apart).Len() < s.t.Quorum() || !s.Begun() && !sight.Waited(s)
+	// It waits if it needs everybody, if the compatible hospitals are too few, or, before it has begun, until its wait has run out.
+	compatible := s.Approved().And(sight.Here).Minus(apart)
+	return s.Whole || compatible.Len() < s.t.Quorum() || !s.canDecrypt(compatible) || !s.Begun() && !sight.Waited(s)
 }
 
 // shortDuration formats d without its trailing zero units: 1h for 1h0m0s.

@@ -130,3 +130,16 @@ func TestSecurityPageStatesTheExposure(t *testing.T) {
 		}
 	}
 }
+
+func TestTheBriefSaysThatEightHoldersCanFactorTheKey(t *testing.T) {
+	s, err := New(Study{Task: "synthetic", Scheme: protocol.SchemePaillier})
+	require.NoError(t, err)
+
+	const want = "Only 16 of the 20 hospitals hold shares of the encryption key. Any eight of them together can factor the key"
+	for n, says := range map[int]bool{16: false, 20: true} {
+		brief := fmt.Sprint(s.Brief(Members{Self: "Dresden", Thresholds: protocol.Thresholds{Parties: n, Dropouts: 7}}))
+		if strings.Contains(brief, want) != says || strings.Contains(brief, "hold shares") != says {
+			t.Errorf("among %d: %s", n, brief)
+		}
+	}
+}
