@@ -83,6 +83,13 @@ func (h *Hospital) loadMoves() error {
 	return nil
 }
 
+// hasMoved reports whether this hospital has announced an address in place of the roster's.
+func (h *Hospital) hasMoved() bool {
+	h.moves.Lock()
+	defer h.moves.Unlock()
+	return h.moves.latest[h.Self] != nil
+}
+
 // currentAddresses returns the multiaddresses of a member's latest move, or else those of the roster.
 func (h *Hospital) currentAddresses(p protocol.Party) []string {
 	h.moves.Lock()
@@ -184,6 +191,10 @@ func (h *Hospital) applyMove(p protocol.Party, m *roster.Move) (isNew bool, err 
 	h.moves.Lock()
 	defer h.moves.Unlock()
 	if !moves.Supersedes(h.Roster, p, m, h.moves.latest[p]) {
+		return false, nil
+	}
+	// A newer move may have been pasted since the last reload. A damaged file is replaced.
+	if pasted, err := moves.Read(h.Home, h.Roster, p); err == nil && pasted != nil && pasted.Number > m.Number {
 		return false, nil
 	}
 

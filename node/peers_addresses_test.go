@@ -6,12 +6,15 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/frame"
+	"consilium/node/internal/moves"
 	"consilium/node/nodetest"
 	"consilium/node/roster"
 )
@@ -76,9 +79,39 @@ func TestAnnouncementOfFormerMemberIsSkipped(t *testing.T) {
 	s, err := second.NewStream(t.Context(), 1, "/consilium/addresses/1")
 	require.NoError(t, err)
 	require.NoError(t, frame.Write(s, list))
-	require.NoError(t, s.Close())
+	_ = s.Close() // it fails if the other side has closed first
 	await.Until(t, "hospital 1 keeps the new address", func() bool {
 		there, err := node.AddressesIn(first.Home, f.Roster, 3)
 		return err == nil && slices.Equal(there, second.Addresses())
+	})
+}
+
+// The node reads a pasted announcement only at its next reload. An older one that arrives before that must not replace it.
+func TestPastedAnnouncementOutlivesAnOlderOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := nodetest.Honest(t, 3)
+		defer f.Simulate().Close()
+		first, second := listen(t, f, 0, f.Options(0)), listen(t, f, 1, f.Options(1))
+		defer first.Close()
+		defer second.Close()
+		await.Until(t, "the two connect", func() bool { return second.IsConnected(1) })
+
+		older, err := f.Roster.NewMove(f.Identities[2], 2, []string{"/ip4/127.0.0.1/udp/2/quic-v1"})
+		require.NoError(t, err)
+		pasted, err := f.Roster.NewMove(f.Identities[2], 3, []string{"/ip4/127.0.0.1/udp/3/quic-v1"})
+		require.NoError(t, err)
+		list, err := json.Marshal([]*roster.Move{older})
+		require.NoError(t, err)
+
+		s, err := second.NewStream(t.Context(), 1, "/consilium/addresses/1")
+		require.NoError(t, err)
+		require.NoError(t, moves.Write(first.Home, first.Name(3), pasted))
+		require.NoError(t, frame.Write(s, list))
+		_ = s.Close() // it fails if the other side has closed first
+
+		time.Sleep(5 * time.Second)
+		if there, err := node.AddressesIn(first.Home, f.Roster, 3); err != nil || !slices.Equal(there, pasted.Addresses) {
+			t.Errorf("hospital 3 is at %v (%v)", there, err)
+		}
 	})
 }

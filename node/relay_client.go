@@ -181,15 +181,21 @@ func (h *Hospital) relayWarning(relays []protocol.Party) string {
 func (h *Hospital) explainOutboundOnly(lost bool) string {
 	if o := h.relayClient; o != nil {
 		o.mu.Lock()
-		defer o.mu.Unlock()
-		if o.relays.Len() == 0 {
+		relays := o.relays
+		o.mu.Unlock()
+		if relays.Len() == 0 {
 			return "neither lets anybody in, and no hospital that is here relays"
 		}
 	}
 	if lost {
 		return "it was here, and connects again by itself"
 	}
-	return "it connects to the others by itself, and has not come yet"
+
+	const waiting = "it connects to the others by itself, and has not come yet"
+	if h.hasMoved() {
+		return waiting + "; if it has missed this hospital's new address, it needs the line that `hospital-node address` has printed"
+	}
+	return waiting
 }
 
 // connect dials the missing circuits to another outbound-only hospital in parallel, and returns as soon as there is a connection.

@@ -208,6 +208,8 @@ func TestDiagnosisOfOutboundOnlyMember(t *testing.T) {
 	}
 	check(first, 3, "has not come yet")
 	check(second, 3, "no hospital that is here relays")
+	require.NoError(t, node.KeepMove(first.Home, f.Roster, first.Addresses()))
+	until(t, "the new address is a possible cause", func() bool { return strings.Contains(first.Unreachable(3), "hospital-node address") })
 	until(t, "the second is here, and has said what it is", func() bool {
 		told, _ := first.Host.Peerstore().SupportsProtocols(first.PeerID(2), "/consilium/clock/1")
 		return first.IsConnected(2) && len(told) > 0
