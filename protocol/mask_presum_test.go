@@ -175,3 +175,16 @@ func TestWrappingIsPartOfTheDescription(t *testing.T) {
 		t.Error("words of more than 32 bits are accepted")
 	}
 }
+
+// An attempt that fails when it is the last one leads to copies.
+func TestAttemptsAreBounded(t *testing.T) {
+	w := addFirstWorld(t, Set{})
+	w.carryUpTo(isPresumOf(5, 0))
+	s := w.rounds[1].masking.presum
+	s.attempts = s.attempts[:1]
+
+	require.NoError(t, w.step(1, Ticked{Absent: NewSet(5)}))
+	if !s.fellBack || s.current.number != 0 {
+		t.Errorf("it is in attempt %d, and has fallen back: %v", s.current.number, s.fellBack)
+	}
+}

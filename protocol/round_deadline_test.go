@@ -84,3 +84,17 @@ func TestSittingOutEndsTheWait(t *testing.T) {
 		}
 	}
 }
+
+// Content that has not arrived within stall is still awaited for as long as it takes at the minimum rate.
+func TestRoundStallsOnlyAfterTheAllowance(t *testing.T) {
+	w := addFirstWorld(t, Set{})
+	w.carryUpTo(func(m Message) bool { return m.Slot.Phase == Attest })
+	r := w.rounds[1]
+	r.cfg.MinRate, r.cfg.Description.Deadlines.Stall, r.cfg.Description.Deadlines.Patient = 1, 100, false
+
+	for ticks, want := range map[uint64]bool{100: false, 99 + r.dealBytes: false, 100 + r.dealBytes: true} {
+		if r.tick = r.began[Commit] + ticks; r.dealAgreement().stalled() != want {
+			t.Errorf("after %d ticks, with %d bytes of deals: stalled is %v", ticks, r.dealBytes, !want)
+		}
+	}
+}
