@@ -53,9 +53,9 @@ func countLevels(rows *table.Table, v *table.Variable) string {
 	return strings.Join(all, ", ")
 }
 
-// describeEarlierAggregates reports how many aggregates over this hospital's patients earlier studies have revealed. One exact aggregate
-// discloses little about a patient, but the disclosure accumulates.
-func (s *Service) describeEarlierAggregates() string {
+// describeEarlierAggregates reports how many aggregates over this hospital's patients were revealed before the study with that hash.
+// One exact aggregate discloses little about a patient, but the disclosure accumulates.
+func (s *Service) describeEarlierAggregates(hash string) string {
 	events, err := record.Read(s.hospital.Home)
 	if err != nil {
 		return ""
@@ -63,6 +63,9 @@ func (s *Service) describeEarlierAggregates() string {
 
 	numbers, studies, self := 0, map[string]bool{}, s.hospital.Name(s.hospital.Self)
 	for _, e := range events {
+		if e.Kind == record.Round && e.Hash == hash {
+			break
+		}
 		if e.Kind == record.Round && slices.Contains(e.Included, self) {
 			numbers += e.Values
 			studies[e.Hash] = true

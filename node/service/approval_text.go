@@ -118,7 +118,7 @@ func (s *Service) describe(p *proposal.Study, j *job.Job, why error, shown *Show
 	for _, line := range append(lines,
 		Line{"Noise", describeNoise(j)},
 		Line{"Asked before", strings.Join(shown.Repeats, "\n")},
-		Line{"So far", s.describeEarlierAggregates()},
+		Line{"So far", s.describeEarlierAggregates(shown.Hash)},
 		Line{"Reveals", describeConsents(shown.Consents)},
 		Line{"Answers", answersText(shown.Decisions)}) {
 		if line.Text != "" {

@@ -4,8 +4,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/proposal"
 	"consilium/node/record"
@@ -62,5 +64,19 @@ func TestACrashNeitherLosesNorDoublesALineOfTheRecord(t *testing.T) {
 		require.NoError(t, receive())
 		f.answer(1, name, true)
 		check(when, 1)
+	}
+}
+
+func TestAStudyIsNotAmongThoseBeforeIt(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	f := newFederation(t, 3)
+	hash := f.wait(0, f.approved("first", ""), proposal.Finished).Hash
+	if got := f.services[0].describeEarlierAggregates(hash); !strings.Contains(got, "no earlier study") {
+		t.Errorf("before the study: %s", got)
+	}
+	if got := f.services[0].describeEarlierAggregates("of a later study"); !strings.Contains(got, "1 earlier study") {
+		t.Errorf("before a later study: %s", got)
 	}
 }

@@ -99,10 +99,17 @@ func (s *Service) findFinishedDuplicate(ctx context.Context, files map[string][]
 }
 
 // withDefaults returns the text to propose in place of a private program's, or nil: see defaults.Record.
-func (s *Service) withDefaults(spec *study.Study) []byte {
+func (s *Service) withDefaults(ctx context.Context, spec *study.Study, files map[string][]byte) []byte {
 	if spec.Kind() != study.Program || spec.Privacy == nil {
 		return nil
 	}
+
+	// An earlier release proposed the files as they were. With other files, sending them again would make a second study.
+	isOpen := false
+	if err := s.call(ctx, func() error { isOpen = s.findOpenDuplicate(files) != nil; return nil }); err != nil || isOpen {
+		return nil
+	}
+
 	plan, err := spec.ExternalPlan(s.hospital.Roster.Thresholds())
 	if err != nil { // the proposal is refused with this error later
 		return nil

@@ -11,6 +11,7 @@ import (
 
 	"filippo.io/age"
 
+	"consilium/internal/base/defaults"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -20,8 +21,7 @@ import (
 	"consilium/node/policy"
 	"consilium/node/proposal"
 	"consilium/node/tables"
-	"consilium/node/trainer"
-	"consilium/node/trainer/trainertest"
+	"consilium/protocol"
 )
 
 // A study with noise is proposed like any other. Where it costs more than is left it cannot be approved.
@@ -160,29 +160,51 @@ func TestNoiseIsRefusedForRepeatedRows(t *testing.T) {
 	}
 }
 
-func TestAProposalOfAPrivateProgramRecordsItsClip(t *testing.T) {
+const privateStudy = "name = \"net\"\n[program]\nfile = \"program.toml\"\n[privacy]\nepsilon = 1\n"
+
+// privateProgramFiles returns a private study of a program with so many weights, which sets neither clip nor scheme.
+func privateProgramFiles(weights int) map[string][]byte {
+	program := fmt.Appendf(nil, "method = 'fit'\nper_patient = 'yes'\n[[tensor]]\nname = 'w'\ndtype = 'F32'\nshape = [%d]\n", weights)
+	return map[string][]byte{proposal.StudyFile: []byte(privateStudy), "program.toml": program}
+}
+
+func TestAProposalOfAPrivateProgramRecordsItsDefaults(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	f := newFederation(t, 3)
-	bundle := &trainer.Bundle{Files: []trainer.File{{Name: "train.py", Text: "pass\n"}}}
-	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}
-	require.NoError(t, trainer.Inspect(t.Context(), cfg, bundle, trainer.Start{}))
-	bundle.Method, bundle.PerPatient = "fit", "yes"
+	withClip := strings.Replace(privateStudy, "[program]\n", "[program]\nclip = 3\n", 1)
+	for weights, want := range map[int]string{4: withClip, defaults.LargeModel: "scheme = \"masked\"\n" + withClip} {
+		client := NewClient(newFederation(t, 3).Homes[0])
+		for _, again := range []bool{false, true} {
+			shown, err := client.Propose(t.Context(), Wanted{Files: privateProgramFiles(weights), Draft: true, Ask: true})
+			require.NoError(t, err)
+			if shown.Known != again {
+				t.Errorf("sent again: %v; known: %v", again, shown.Known)
+			}
+		}
 
-	const text = "name = \"net\"\n[program]\nfile = \"program.toml\"\n[privacy]\nepsilon = 1\n"
-	client := NewClient(f.Homes[0])
-	for _, again := range []bool{false, true} {
-		files := map[string][]byte{proposal.StudyFile: []byte(text), "program.toml": bundle.Encode()}
-		shown, err := client.Propose(t.Context(), Wanted{Files: files, Draft: true, Ask: true})
-		require.NoError(t, err)
-		if shown.Known != again {
-			t.Errorf("sent again: %v; known: %v", again, shown.Known)
+		if files, err := client.Files(t.Context(), "net"); err != nil || string(files[proposal.StudyFile]) != want {
+			t.Errorf("the proposal of %d weights is %q (%v)", weights, files[proposal.StudyFile], err)
 		}
 	}
+}
 
-	files, err := client.Files(t.Context(), "net")
-	if want := strings.Replace(text, "[program]\n", "[program]\nclip = 3\n", 1); err != nil || string(files[proposal.StudyFile]) != want {
-		t.Errorf("the proposal is %q (%v)", files[proposal.StudyFile], err)
+// Release 0.4.0 recorded no defaults. The files of its open proposal must remain that study, or it would be charged twice.
+func TestAnOpenProposalWithoutDefaultsGetsNone(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	s, files := newFederation(t, 3).services[0], privateProgramFiles(4)
+	p := &proposal.Proposal{Files: files}
+	spec, err := p.Parse(protocol.Hash{})
+	require.NoError(t, err)
+	if s.withDefaults(t.Context(), spec, files) == nil {
+		t.Fatal("a new proposal gets no defaults")
+	}
+
+	_, _, err = s.proposeNew(t.Context(), p, spec, false)
+	require.NoError(t, err)
+	if text := s.withDefaults(t.Context(), spec, files); text != nil {
+		t.Errorf("the open proposal would be repeated as %q", text)
 	}
 }
