@@ -27,11 +27,11 @@ func (y *year) old() *Resident {
 	return nil
 }
 
-// draft writes a study: a question, or the training of a task.
+// draft writes a study: a question, or a task on shares, which is the only kind that runs beside the earlier release.
 func (y *year) draft(name string, number int, task bool) (map[string][]byte, error) {
 	head := fmt.Sprintf("name = %q\ntick = \"20ms\"\n", name)
-	if task {
-		return map[string][]byte{"study.toml": []byte(head + "task = \"synthetic\"\nrounds = 2\n")}, nil
+	if task { // without test patients, because the releases state different errors for an AUC
+		return map[string][]byte{"study.toml": []byte(head + "task = \"synthetic\"\nscheme = \"spdz\"\nrounds = 2\ntest_fraction = 0\n")}, nil
 	}
 
 	dictionary, err := os.ReadFile(filepath.Join(y.dir, "dictionary.toml"))

@@ -436,7 +436,7 @@ func released(t *testing.T) string {
 	if program := os.Getenv("CONSILIUM_BEFORE"); program != "" {
 		return program
 	}
-	const release = "b4b9b043"
+	const release = "ffc1f94e"
 	if exec.Command("git", "cat-file", "-e", release+"^{commit}").Run() != nil {
 		t.Skipf("this clone lacks the history with release %s: git fetch --unshallow", release)
 	}
