@@ -10,7 +10,7 @@ import "unsafe"
 const minSize = 8 << 20
 
 // Make returns make([]T, n). Where the system has no huge pages, it does no more than that.
-func Make[T byte | int64](n int) []T {
+func Make[T byte | int64 | float64](n int) []T {
 	buffer := make([]T, n)
 	if size := n * int(unsafe.Sizeof(T(0))); size >= minSize {
 		advise(unsafe.Slice((*byte)(unsafe.Pointer(&buffer[0])), size))
