@@ -12,6 +12,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 	libp2p "github.com/libp2p/go-libp2p/core/protocol"
+	"github.com/libp2p/go-yamux/v5"
 	"github.com/multiformats/go-multistream"
 	"github.com/quic-go/quic-go"
 
@@ -76,10 +77,13 @@ func (d *failureDetector) start() {
 	})
 }
 
-// tick probes the idle connections, and starts a poll about those that have been silent for too long.
+// tick asks quiet connections for a sign of life, and starts a poll about those that have been silent for too long.
 func (d *failureDetector) tick() {
-	idle, suspects := d.observe()
+	idle, halfIdle, suspects := d.observe()
 	for _, c := range idle {
+		d.hospital.Go(func() { ping(c) })
+	}
+	for _, c := range halfIdle {
 		d.hospital.Go(func() { _, _ = d.probe(c, probeTimeout) }) // only the traffic matters
 	}
 
@@ -91,8 +95,9 @@ func (d *failureDetector) tick() {
 	}
 }
 
-// observe updates the activity of all connections to members.
-func (d *failureDetector) observe() (idle, suspects []network.Conn) {
+// observe updates the activity of all connections to members. Of those that are due for a sign of life, idle ones have been quiet in
+// both directions, and halfIdle ones in only one.
+func (d *failureDetector) observe() (idle, halfIdle, suspects []network.Conn) {
 	h := d.hospital
 	open := h.Host.Network().Conns()
 
@@ -114,8 +119,11 @@ func (d *failureDetector) observe() (idle, suspects []network.Conn) {
 
 		// The receiver of a long transfer over TCP probes too: the sender sees no acknowledgements, and its own probes are queued
 		// behind its data. So a probe is due every probeTicks while either direction is idle.
-		if ticks := max(a.silentTicks, a.unsentTicks); ticks > 0 && ticks%probeTicks == 0 {
+		switch ticks := max(a.silentTicks, a.unsentTicks); {
+		case ticks == probeTicks && min(a.silentTicks, a.unsentTicks) >= probeTicks-1: // the last answer may have come a tick later
 			idle = append(idle, c)
+		case ticks > 0 && ticks%probeTicks == 0:
+			halfIdle = append(halfIdle, c)
 		}
 		if a.silentTicks >= suspectTicks {
 			suspects = append(suspects, c)
@@ -124,7 +132,7 @@ func (d *failureDetector) observe() (idle, suspects []network.Conn) {
 
 	// Members without a connection keep their last verdict, which fellSilent reports. The others are judged afresh.
 	d.silent = d.silent.Or(seen).Minus(d.heardWithin(overdueTicks))
-	return idle, suspects
+	return idle, halfIdle, suspects
 }
 
 // update advances both counts of ticks by one, and resets the count of each direction in which bytes have moved.
@@ -224,6 +232,17 @@ func (d *failureDetector) poll(witnesses []network.Conn) (answered, heard protoc
 	}
 	all.Wait()
 	return answered, heard
+}
+
+// ping sends one packet, which the transport at the other end answers. That costs a fraction of a probe's stream, and a federation
+// has n² idle connections. It would not do for a busy one, because yamux sends no ping while an earlier one is unanswered. A ping
+// that fails is followed by a probe.
+func ping(c network.Conn) {
+	if conn := (*quic.Conn)(nil); c.As(&conn) {
+		_ = conn.SendDatagram([]byte{0}) // nobody reads it, and QUIC acknowledges it
+	} else if session := (*yamux.Session)(nil); c.As(&session) {
+		_, _ = session.Ping()
+	}
 }
 
 // probe asks the member at the other end of a connection whom it has heard lately.

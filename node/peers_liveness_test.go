@@ -215,3 +215,19 @@ func TestFullDownlinkBlamesNobody(t *testing.T) {
 		}
 	})
 }
+
+// A stream for each idle connection every few seconds would occupy the machine of a testnet with a hundred hospitals.
+func TestIdleConnectionsNeedNoStreams(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := watchFederation(t, 4)
+		var probes atomic.Int64
+		for _, h := range w.all {
+			h.Host.SetStreamHandler("/consilium/alive/1", func(s corenetwork.Stream) { probes.Add(1); _ = s.Reset() })
+		}
+
+		time.Sleep(time.Minute)
+		if dropped, log := w.seenBy(1); probes.Load() > 0 || len(dropped) > 0 {
+			t.Errorf("%d probes in a minute, and h1 has dropped %v:\n%s", probes.Load(), dropped, log)
+		}
+	})
+}
