@@ -9,6 +9,7 @@ import (
 	"consilium/internal/base/defaults"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/privacy"
 	"consilium/node/trainer"
 )
 
@@ -22,6 +23,15 @@ func privateProgram(t *testing.T, values int) TrainOptions {
 
 	o.Epsilon, o.Rounds, o.Program.Optimiser, o.Program.Rate, o.Program.Sampling = 3, 4, trainer.Average, 1, 0.5
 	return o
+}
+
+// shareOfVariance returns the variance of one hospital's noise, as a share of what a round is charged for. The clipped gradient leaves
+// √values of the sensitivity, and 1/1024 of the rest, to rounding. In a large model that is several standard errors of the estimate.
+func shareOfVariance(p *TrainPrivacy, surplus, values int) float64 {
+	noises := float64(p.Noises + surplus)
+	sensitivity := privacy.Width * math.Sqrt(noises) / p.Multiplier
+	ratio := sensitivity / (sensitivity - math.Sqrt(float64(values))) / (1 - 1.0/1024)
+	return ratio * ratio / noises
 }
 
 // The weights without a gradient end as the sum of all noise, divided by the expected size of a batch.
@@ -46,7 +56,7 @@ func TestAPrivateProgramSurvivesADropoutUnderEveryScheme(t *testing.T) {
 				n := len(round.Included)
 				if n > 0 {
 					if sums++; sums > 1 && sums <= 1+o.Rounds { // the first counts, and the last evaluates
-						updates, wantVariance = updates+n, wantVariance+float64(n)/float64(r.Privacy.Noises+minimum-3)
+						updates, wantVariance = updates+n, wantVariance+float64(n)*shareOfVariance(r.Privacy, minimum-3, values)
 					}
 				}
 				minimum = max(n, 3)
