@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"consilium/internal/base/words"
@@ -117,9 +118,15 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 	}
 
 	rows, err := r.fill(layout, predictions)
-	if err == nil && r.Predicted < r.Patients {
-		a.progressf("%d of %d patients have a prediction. An input may be missing, unreadable or outside its range in the dictionary.",
-			r.Predicted, r.Patients)
+	if err != nil {
+		return nil, nil, err
 	}
-	return r, rows, err
+
+	// A program may predict despite a value that it got as missing, so the reader's findings are shown in any case.
+	read.Findings = slices.DeleteFunc(read.Findings, func(f table.Finding) bool { // the outcome, mapped to no column above
+		column, mapped := mapping.Column[f.Variable]
+		return mapped && column == ""
+	})
+	a.progressf("%s%d of %d patients have a prediction.", read.Text(false), r.Predicted, r.Patients)
+	return r, rows, nil
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -78,6 +79,13 @@ func TestPredictAfterDemo(t *testing.T) {
 		if !strings.Contains(strings.ReplaceAll(got, "\t", ","), "age,prediction\n40,1\n70,2\n") {
 			t.Errorf("--model %s predicts\n%s", model, got)
 		}
+	}
+
+	var notes strings.Builder
+	_, err := runPredict(t.Context(), &app{stdout: io.Discard, stderr: &notes},
+		&predictFlags{modelChoice: modelChoice{file: out}, program: program, patients: write("typo.csv", "age\n40\n700\n")})
+	if err != nil || !strings.Contains(notes.String(), "above 120, and missing (line 3)") || strings.Contains(notes.String(), "table.toml") {
+		t.Errorf("with a value outside its range: %v\n%s", err, &notes)
 	}
 
 	for want, flags := range map[string][]string{
