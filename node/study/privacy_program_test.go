@@ -1,6 +1,7 @@
 package study
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -82,5 +83,26 @@ func TestApproversReadWhatPrivacyTrusts(t *testing.T) {
 	}
 	if strings.Contains(all, "reconstruct") || strings.Contains(all, "Which hospitals can measure") {
 		t.Errorf("the text is that of a study without privacy: %s", all)
+	}
+}
+
+func TestPrivateUpdateThatCannotBeSentIsRefused(t *testing.T) {
+	for _, c := range []struct {
+		top              string
+		parties, weights int
+		want             string
+	}{
+		{"scheme = \"masked\"\n", 4, 1<<27 - 100, ""},
+		{"scheme = \"masked\"\n", 4, 1 << 27, "freeze a part"},
+		{"scheme = \"shamir\"\npacking = 1\n", 7, 1 << 27, "freeze a part"},
+		{"scheme = \"shamir\"\npacking = 2\n", 7, 1 << 27, ""},
+	} {
+		s, err := parsePrivateProgram(c.top, withEpsilon, strings.Replace(clippingProgram, "[1]", fmt.Sprintf("[%d]", c.weights), 1))
+		require.NoError(t, err)
+
+		_, err = s.Settle(protocol.Thresholds{Parties: c.parties, Dropouts: 1})
+		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%q with %d weights: %v, want %q", c.top, c.weights, err, c.want)
+		}
 	}
 }
