@@ -37,6 +37,7 @@ func TestMain(m *testing.M) {
 
 	// The commands of these tests run in this binary. The gate's step demo runs the real program, which pays these costs in full.
 	stretch.Code, stretch.Backup, durable.SkipFlush = 4, 4, true
+	long.RelaxGC()
 
 	testscript.Main(m, map[string]func(){"hospital-node": main})
 }
@@ -63,6 +64,7 @@ func runScripts(t *testing.T, folder string) {
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("DATA", realdata.Dir())
 			env.Setenv("HOME", env.WorkDir)
+			env.Setenv("GOGC", os.Getenv("GOGC"))
 			env.Setenv("LOOPBACK", loopback())
 			mirrors(env)
 			return nil

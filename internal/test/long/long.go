@@ -6,7 +6,10 @@ import (
 	"math/rand/v2"
 	"os"
 	"runtime"
+	"runtime/debug"
+	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"consilium/internal/base/durable"
@@ -84,6 +87,25 @@ func PrepareNodes() {
 	if err := flag.Set("test.parallel", strconv.Itoa(max(4, runtime.GOMAXPROCS(0)))); err != nil {
 		panic(err)
 	}
-	flag.Parse()
-	durable.SkipFlush = !Run() && flag.Lookup("test.bench").Value.String() == ""
+	durable.SkipFlush = isQuick()
+	RelaxGC()
+}
+
+// RelaxGC is called by the TestMain of a package whose tests allocate much. Their heaps are small, so at the default pace the garbage
+// collector takes a fifth of their time. It sets GOGC, so that child processes follow, except in long runs and benchmarks.
+func RelaxGC() {
+	if !isQuick() || os.Getenv("GOGC") != "" {
+		return
+	}
+	const percent = 800
+	debug.SetGCPercent(percent)
+	if err := os.Setenv("GOGC", strconv.Itoa(percent)); err != nil {
+		panic(err)
+	}
+}
+
+// isQuick reports whether this is neither a long run nor a benchmark. It reads the arguments itself, because a test binary that plays
+// a program must not parse them as a test's flags.
+func isQuick() bool {
+	return !Run() && !slices.ContainsFunc(os.Args, func(arg string) bool { return strings.HasPrefix(arg, "-test.bench") })
 }

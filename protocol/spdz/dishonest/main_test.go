@@ -1,0 +1,12 @@
+package dishonest
+
+import (
+	"testing"
+
+	"consilium/internal/test/long"
+)
+
+func TestMain(m *testing.M) {
+	long.RelaxGC()
+	m.Run()
+}

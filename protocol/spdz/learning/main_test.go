@@ -1,0 +1,12 @@
+package learning
+
+import (
+	"testing"
+
+	"consilium/internal/test/long"
+)
+
+func TestMain(m *testing.M) {
+	long.RelaxGC()
+	m.Run()
+}
