@@ -98,7 +98,7 @@ func TestDefaultDemo(t *testing.T) {
 
 // A neural network learns under every scheme. Secure aggregation is exact, so the three schemes that open sums give one model.
 func TestNeuralNetworkInEveryScheme(t *testing.T) {
-	long.SkipIfShort(t)
+	long.SkipUnlessSlow(t)
 	t.Parallel()
 
 	var first []float64

@@ -12,7 +12,7 @@ import (
 
 // The network is split into halves for 90 seconds. Within 30 seconds after that, real nodes continue, and end with one model.
 func TestAPartitionInHalvesHeals(t *testing.T) {
-	long.SkipIfShort(t)
+	long.SkipUnlessSlow(t)
 
 	for _, phase := range []string{"commit", "agree"} {
 		file := filepath.Join(t.TempDir(), "halves.toml")

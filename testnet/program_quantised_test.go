@@ -9,7 +9,7 @@ import (
 
 // Real nodes train with 8-bit updates under every scheme, while a hospital is killed and comes back. The changes are up to 1/8.
 func TestEightBitsUnderEveryScheme(t *testing.T) {
-	long.SkipIfShort(t)
+	long.SkipUnlessSlow(t)
 	t.Parallel()
 
 	for scheme, values := range map[string]int{"shamir": 5000, "paillier": 4096, "masked": 750_000} { // the last is sliced

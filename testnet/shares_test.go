@@ -116,7 +116,7 @@ func TestSharesManifests(t *testing.T) {
 
 // Two hospitals train on oblivious transfer. If one was away, both begin anew.
 func TestSharesOfTwo(t *testing.T) {
-	long.SkipIfShort(t)
+	long.SkipUnlessSlow(t)
 	t.Parallel()
 
 	few := 0.9

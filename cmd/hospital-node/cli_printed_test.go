@@ -35,7 +35,7 @@ single_file = { file = "my export.csv", hospitals = 3 }
 // TestPrintedCommandsRun starts from commands whose paths have blanks and an apostrophe, and lets a shell run every command that they
 // print, and every command that those print.
 func TestPrintedCommandsRun(t *testing.T) {
-	long.SkipIfShort(t)
+	long.SkipUnlessSlow(t)
 	t.Parallel()
 
 	export := "age,died\n"

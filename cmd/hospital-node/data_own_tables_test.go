@@ -22,7 +22,7 @@ import (
 // TestOwnTablesOnly runs four processes, each under a user who can read only that hospital's table and home. They arrive at R's
 // figures over all tables.
 func TestOwnTablesOnly(t *testing.T) {
-	long.SkipIfShort(t)
+	long.SkipUnlessSlow(t)
 
 	if os.Getuid() != 0 {
 		t.Skip("only root can run processes under four users")

@@ -35,7 +35,7 @@ var (
 // TestGuide types the commands of docs/guide.md against four processes. The environment asks for a short key. Beyond what the guide
 // says, Dresden's node is killed in the middle of the key ceremony.
 func TestGuide(t *testing.T) {
-	long.SkipIfShort(t)
+	long.SkipUnlessSlow(t)
 
 	t.Parallel()
 

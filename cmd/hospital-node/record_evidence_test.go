@@ -101,7 +101,7 @@ func TestEvidenceVerifyNeedsOnlyTheRoster(t *testing.T) {
 // One real node lies in every way, each in its own rounds, since a wrong opening that comes late is not checked. Its evidence
 // convinces a third party that has the roster and the file. With another roster or a changed byte it proves nothing else.
 func TestEvidenceOfRealNodes(t *testing.T) {
-	long.SkipIfShort(t)
+	long.SkipUnlessSlow(t)
 
 	for scheme, n := range map[string]int{protocol.SchemeMasked: 4, protocol.SchemePaillier: 4, protocol.SchemeShamir: 6} {
 		if scheme != protocol.SchemeMasked && !long.Run() {

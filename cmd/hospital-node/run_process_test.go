@@ -100,7 +100,7 @@ func freePort(t *testing.T) string {
 // TestKillMinusNine kills a process again and again, at moments spread over the whole study. Whatever was on the disk, the
 // hospital comes back and ends with the same model.
 func TestKillMinusNine(t *testing.T) {
-	long.SkipIfShort(t)
+	long.SkipUnlessSlow(t)
 
 	rounds, kills := 15, 2
 	if long.Run() {

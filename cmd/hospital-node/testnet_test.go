@@ -234,7 +234,7 @@ rounds = 4
 // The exit code is 6 when the quorum does not come back, 3 when it takes too long, and 1 when interrupted. No process is left,
 // not even a paused hospital.
 func TestTestnetLeavesNothing(t *testing.T) {
-	long.SkipIfShort(t)
+	long.SkipUnlessSlow(t)
 	t.Parallel()
 
 	t.Run("quorum", func(t *testing.T) {

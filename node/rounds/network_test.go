@@ -45,7 +45,7 @@ const (
 // A regression waits for who is away, because it sums the same hospitals in each round. A network goes on
 // without them once nothing else is asked any more, and only if the others are enough.
 func TestOnlyANetworkGoesOnWithoutAHospital(t *testing.T) {
-	long.SkipIfShort(t)
+	long.SkipUnlessSlow(t)
 
 	for _, c := range []struct {
 		name     string

@@ -40,7 +40,7 @@ func checkLeftovers(t *testing.T, before use, studies int) {
 // One study after the other in one process takes no more and more of the machine, and after a
 // restart of all, who was away from the first and the last has their results.
 func TestManyStudies(t *testing.T) {
-	long.SkipIfShort(t)
+	long.SkipUnlessSlow(t)
 
 	studies := 12
 	if long.Run() {

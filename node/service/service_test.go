@@ -206,7 +206,7 @@ func TestAStudyIsProposedApprovedAndRun(t *testing.T) {
 
 // A study on shares is proposed like any other, also between two.
 func TestAStudyOnSharesIsProposed(t *testing.T) {
-	long.SkipIfShort(t)
+	long.SkipUnlessSlow(t)
 
 	for n, few := range map[int]string{2: "test_fraction = 0.9\n", 4: ""} {
 		f := newFederation(t, n)

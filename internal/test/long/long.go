@@ -72,6 +72,15 @@ func SkipIfShort(t testing.TB) {
 	}
 }
 
+// SkipUnlessSlow skips a test that takes several seconds of processor time and has no useful sample, unless CONSILIUM_SLOW is 1. The
+// gate's step slow runs these tests.
+func SkipUnlessSlow(t testing.TB) {
+	t.Helper()
+	if os.Getenv("CONSILIUM_SLOW") != "1" && !Run() {
+		t.Skip("slow: CONSILIUM_SLOW=1 runs it")
+	}
+}
+
 // SkipUnlessInterpreters skips a test that spends seconds in PyTorch or R, unless CONSILIUM_INTERPRETERS is 1. The gate sets that in
 // the steps that install them.
 func SkipUnlessInterpreters(t testing.TB) {

@@ -1,7 +1,7 @@
-// Command scaled lists the tests that do more in a long run, or that draw their cases. Each line has a package and a pattern for
-// `go test -run`. It is run in the module's root:
+// Command scaled lists the tests that do more in a long run, that draw their cases, or that are slow. Each line has a package and a
+// pattern for `go test -run`. It is run in the module's root:
 //
-//	go run ./internal/test/scaled long|seeds
+//	go run ./internal/test/scaled long|seeds|slow
 //
 // It follows names through the test files of each folder without resolving their types, so it may list a test too many.
 package main
@@ -27,6 +27,7 @@ const longOnly = "//go:build long"
 var causes = map[string][]string{
 	"long":  {"long.Run", "long.Seeds", "long.Some", "nodetest.Sample", longOnly},
 	"seeds": {"long.Seed", "long.Seeds", "long.Some", "nodetest.Sample", "rapid.Check", "rapid.MakeCheck"},
+	"slow":  {"long.SkipUnlessSlow"},
 }
 
 // uses maps each name that a folder's test files declare to the names that its declarations mention.
@@ -35,7 +36,7 @@ type uses map[string][]string
 func main() {
 	log.SetFlags(0)
 	if len(os.Args) != 2 || causes[os.Args[1]] == nil {
-		log.Fatal("usage: scaled long|seeds")
+		log.Fatal("usage: scaled long|seeds|slow")
 	}
 
 	folders, err := readFolders(os.DirFS("."))
