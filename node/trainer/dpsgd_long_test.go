@@ -43,9 +43,9 @@ func TestTheFirstLayerOfAProgramShowsRowsOnlyWithoutPrivacy(t *testing.T) {
 
 		read := map[int]bool{}
 		for round := 0; round <= rounds; round++ {
-			// The first layer's gradient is at some offset of the sum, and the attack tries them all.
+			// The first layer's gradient follows a few counts, whose number depends on the layout, so the attack tries many offsets.
 			sum, next := playRound(t, state, hospitals, round)
-			for offset := 0; offset < 8 && round > 0; offset++ {
+			for offset := 0; offset < 16 && round > 0; offset++ {
 				weights, biases := sum[offset:], sum[offset+units*columns:]
 				for j := range units {
 					matches := func(row patientRow) bool { return isQuotient(row.x, weights[j*columns:], biases[j]) }
