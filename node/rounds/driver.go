@@ -104,7 +104,12 @@ func (n *Node) drive(ctx context.Context) error {
 // handle applies one event to the session and carries out its effects. by is the hospital that delivered a message, and 0 for other
 // events. Misbehaviour of peers is counted, not returned, so an error means that this hospital cannot continue.
 func (n *Node) handle(ctx context.Context, by protocol.Party, e protocol.Event) error {
+	abandoned := n.hasAbandonedRound()
 	effects, refused := n.session.Step(e)
+	if abandoned { // its outcome would be applied to the wrong state, and its messages would not be logged
+		effects = protocol.Effects{Behind: effects.Behind}
+	}
+
 	if err := n.handleRefusal(ctx, by, refused); err != nil {
 		return err
 	}
@@ -119,6 +124,13 @@ func (n *Node) handle(ctx context.Context, by protocol.Party, e protocol.Event) 
 		n.quietTicks = 0
 	}
 	return n.carryOut(ctx, effects)
+}
+
+// hasAbandonedRound reports whether the session still runs a round that the driver has closed unfinished, as it does on catching up.
+// That lasts until the next round begins, which a hook or a recovery can delay.
+func (n *Node) hasAbandonedRound() bool {
+	r := n.session.Round()
+	return n.current.ctx == nil && r != nil && r.Phase() != protocol.Done
 }
 
 // handleRefusal attributes a refused message to its author or, if its signature is invalid, to the hospital that forwarded it. It

@@ -233,6 +233,10 @@ type content struct {
 // fetch downloads content in the background, and hands it to the driver. Node.persist makes it durable before anything depends on it.
 func (n *Node) fetch(want protocol.Want) {
 	ctx, contents := n.current.ctx, n.contents
+	if ctx == nil { // the round is closed
+		return
+	}
+
 	n.partRounds[want.Ref.Root] = n.round
 	n.tasks.Go(func() {
 		c := content{want: want}
