@@ -32,5 +32,8 @@ func LockHome(home string) (*Lock, error) {
 	return &Lock{f}, nil
 }
 
-// Unlock releases the home.
-func (l *Lock) Unlock() error { return l.file.Close() }
+// Unlock releases the home. Closing the file would not be enough: a child that another goroutine has just forked shares the lock
+// until it executes its program.
+func (l *Lock) Unlock() error {
+	return errors.Join(syscall.Flock(int(l.file.Fd()), syscall.LOCK_UN), l.file.Close())
+}

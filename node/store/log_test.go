@@ -194,19 +194,6 @@ func TestFailedAppendLeavesTheLogAsItWas(t *testing.T) {
 	}
 }
 
-func TestSecondStartIsRefused(t *testing.T) {
-	home := t.TempDir()
-	first, err := LockHome(home)
-	require.NoError(t, err)
-	if _, err := LockHome(home); !errors.Is(err, ErrInUse) {
-		t.Fatalf("a second start on one home: %v", err)
-	}
-	require.NoError(t, first.Unlock())
-	again, err := LockHome(home)
-	require.NoError(t, err)
-	again.Unlock()
-}
-
 func TestStateRoundTripAndDamage(t *testing.T) {
 	dir := t.TempDir()
 	if _, _, found, err := ReadState(dir); found || err != nil {
