@@ -50,6 +50,7 @@ func (o *Options) Choice(name, otherwise string, allowed ...string) string {
 	}
 	if v.Kind != formula.Name && v.Kind != formula.Text || !slices.Contains(allowed, v.Text) {
 		o.Fail(v, "%s is %s, and not %s", name, words.Or(allowed), v)
+		return otherwise // callers may go on before they look at the error
 	}
 	return v.Text
 }
