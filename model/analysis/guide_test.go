@@ -16,6 +16,8 @@ import (
 // The guide ends by comparing the joint network with a hospital's own. On average over the test patients that nodes may choose the
 // joint one is better everywhere, even if Chur, which the guide kills, contributes nothing.
 func TestTheGuideEndsWithAWin(t *testing.T) {
+	long.SkipUnlessSlow(t)
+
 	folder, hospitals := filepath.Join("..", "..", "examples", "guide"), []string{"aachen", "bern", "chur", "dresden"}
 	d, err := table.ReadDictionary(filepath.Join(folder, "dictionary.toml"))
 	require.NoError(t, err)
@@ -30,8 +32,9 @@ func TestTheGuideEndsWithAWin(t *testing.T) {
 		tables = append(tables, rows)
 	}
 
-	joint, alone, runs := make([]float64, len(tables)), make([]float64, len(tables)), 0.0
-	for seed := range long.Seeds(t, 2, 30) {
+	const splits = 30 // in the mean of a few, the sampling error is as large as the gain
+	joint, alone := make([]float64, len(tables)), make([]float64, len(tables))
+	for seed := range long.Seeds(t, splits, splits) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		for _, rows := range tables {
 			rows.HeldBack = make([]bool, rows.Rows)
@@ -46,12 +49,11 @@ func TestTheGuideEndsWithAWin(t *testing.T) {
 			own, _ := Together{q}.RightAlone(t.Context(), rows)
 			joint[i], alone[i] = joint[i]+together, alone[i]+own
 		}
-		runs++
 	}
 
 	for i, name := range hospitals {
-		t.Logf("%s: joint %.3f, alone %.3f", name, joint[i]/runs, alone[i]/runs)
-		if alone[i] == 0 || (joint[i]-alone[i])/runs < 0.02 {
+		t.Logf("%s: joint %.3f, alone %.3f", name, joint[i]/splits, alone[i]/splits)
+		if alone[i] == 0 || (joint[i]-alone[i])/splits < 0.02 {
 			t.Errorf("the joint network is not 2 points better at %s", name)
 		}
 	}
