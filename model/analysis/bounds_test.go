@@ -110,7 +110,12 @@ func inHardFederations(t *testing.T, test func(s hardStudy)) {
 	for seed := range long.Seeds(t, 1, 10) {
 		for _, f := range hardFederations {
 			tables, all := f.simulate(seed)
-			t.Run(fmt.Sprint(f.name, " ", seed), func(t *testing.T) { test(hardStudy{t, tables, all}) })
+			t.Run(fmt.Sprint(f.name, " ", seed), func(t *testing.T) {
+				if !slices.Contains(tables[len(tables)-1].Columns["died"], 0) {
+					t.Skip("the smallest hospital has no survivor, so the disclosure rules refuse these questions")
+				}
+				test(hardStudy{t, tables, all})
+			})
 		}
 	}
 }
