@@ -180,6 +180,18 @@ func TestBoundsOfCurvesAndMedians(t *testing.T) {
 	})
 }
 
+// At the visit of day 1092 the study's curve is 0.497 and the exact one 0.501, whose median is therefore the next visit.
+func TestMedianAtAStepNearOneHalfHasBounds(t *testing.T) {
+	heavyTies := hardFederations[len(hardFederations)-1]
+	tables, all := heavyTies.simulate(1886764119)
+
+	const exact = 1274
+	got := hardStudy{t, tables, all}.shown("survfit(Surv(abs(time), died) ~ 1)").Median[0]
+	if got.Bounds[0] > exact || got.Bounds[1] < exact {
+		t.Errorf("the bounds of %+v do not contain %d", got, exact)
+	}
+}
+
 func TestBoundsOfHazardRatios(t *testing.T) {
 	answered := map[string]int{}
 	inHardFederations(t, func(s hardStudy) {

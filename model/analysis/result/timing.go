@@ -263,7 +263,12 @@ func interpolatedMedian(strata string, curve []Point) Median {
 		}
 		earliest, _ := crossing(curve, 0.5+likely, estimate)
 		latest, _ := crossing(curve, 0.5-likely, estimate)
-		if isNear(earliest) && isNear(latest) && (!c.Uneven || c.times == 1) || isNear(bounds[0]) && isNear(bounds[1]) {
+		isStable := !c.Uneven
+		if c.times == 1 {
+			// Where times are heavily tied, a step that stops just short of ½ moves the median to the next step, however far that is.
+			isStable = c.high < 0.5-rounding
+		}
+		if isNear(earliest) && isNear(latest) && isStable || isNear(bounds[0]) && isNear(bounds[1]) {
 			return m
 		}
 	} else if end := curve[len(curve)-1]; float64(end.Estimate)-between(end, end, 1).likely > 0.5 {
