@@ -20,6 +20,8 @@ func TestWrongOptionsAreRefusedInEveryKind(t *testing.T) {
 	for _, kind := range Kinds() {
 		for _, example := range kind.Examples {
 			call, _, _ := strings.Cut(strings.TrimSuffix(example, ")"), ", failcode")
+			question(t, call+")", Context{Dictionary: ward}) // so that only the option can be the reason of a refusal
+
 			for _, option := range options {
 				for _, value := range []string{`""`, "unknown", "unknown()", "c(-1, unknown)"} {
 					text := fmt.Sprintf("%s, %s = %s)", call, option, value)
