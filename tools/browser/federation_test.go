@@ -66,7 +66,11 @@ func start(t *testing.T, more ...string) *federation {
 	run.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM} // also when this test is killed
 	started, ended := make(chan error), make(chan error, 1)
 	go func() {
-		runtime.LockOSThread() // the signal comes when the thread that started it ends
+		// The signal comes when the thread that started the process ends. A thread that stays locked ends with its goroutine, and
+		// would take with it a browser that it had started earlier.
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+
 		started <- run.Start()
 		ended <- run.Wait()
 	}()
