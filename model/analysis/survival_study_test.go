@@ -86,12 +86,22 @@ func TestSurvivalBetweenVisits(t *testing.T) {
 	}
 }
 
+// withTwoCauses simulates a trial in which two of seven deaths have another cause.
+func withTwoCauses(c trial, seed uint64) *table.Table {
+	all := changed(c, seed, func(row int, time, died float64) (float64, float64) { return time, died * float64(1+row%7/5) })
+	all.Dictionary.Variables[1] = levels("died", "no", "of cancer", "otherwise")
+	return all
+}
+
+// Six deaths lie late in an interval in which the number at risk falls from 126 to 38, which raises the exact standard error by a ninth.
+func TestStandardErrorAllowsForTheOrderOfExits(t *testing.T) {
+	compareCurves(t, "late events", "arm", withTwoCauses(trial{1826, true, inDays, 1500, 0.4, 1}, 2368908306), 1643)
+}
+
 func TestIncidenceInAStudy(t *testing.T) {
 	for seed := range long.Seeds(t, 1, 20) {
 		for _, c := range []trial{{90, false, inDays, 600, 0.3, 0.5}, {1826, true, inDays, 1500, 0.4, 1}} {
-			all := changed(c, seed, func(row int, time, died float64) (float64, float64) { return time, died * float64(1+row%7/5) })
-			all.Dictionary.Variables[1] = levels("died", "no", "of cancer", "otherwise")
-
+			all := withTwoCauses(c, seed)
 			name := fmt.Sprintf("seed %d, %+v", seed, c)
 			end := c.days * (1 - num.Indicator(c.open)/10) // with open follow-up hardly anybody is left on the last day
 			if answered := compareCurves(t, name, "arm", all, end/10, end/2, end); !c.open && !answered[2] {

@@ -166,7 +166,9 @@ func interpolate(before, next Point, exits Count, time Number, confType string) 
 		Estimate: p.Estimate, StdError: p.StdError, ConfLow: p.ConfLow, ConfHigh: p.ConfHigh, Bounds: v.bounds()}
 	if e.Bounds != (Bounds{}) {
 		e.ConfLow, e.ConfHigh = min(e.ConfLow, e.Bounds[0]), max(e.ConfHigh, e.Bounds[1])
-		e.StdError = max(e.StdError, (e.Bounds[1]-e.Bounds[0])/Number(2*num.Z95))
+		// The unknown order of the exits is an error of its own, beside that of sampling. Late events also weigh more than early ones
+		// in the exact variance, so the intervals' standard error alone can be a sixth too small.
+		e.StdError = Number(math.Hypot(float64(e.StdError), (v.high-v.low)/(2*num.Z95)))
 	}
 
 	// The exits that are not known to be at the interval's end are spread evenly over its times, of which gone have passed.
