@@ -138,6 +138,13 @@ func TestCoxOfFewPatients(t *testing.T) {
 	}
 }
 
+// With 17 to 21 events these trials have one or two intervals, in which their estimates are 0.6 to 0.9 standard errors off.
+func TestCoxInOneOrTwoIntervalsIsRightOrRefused(t *testing.T) {
+	for _, seed := range []uint64{4281244173, 4281245049, 4281246555, 4281246501} {
+		compareCox(t, fmt.Sprint("seed ", seed), "arm + age", trial{1826, false, inDays, 45, 0.5, 1}.simulate(seed))
+	}
+}
+
 func TestCoxOfALevelWithoutEvents(t *testing.T) {
 	all := trial{1826, false, inDays, 600, 0.5, 1}.simulate(1)
 	all.Dictionary.Variables[2] = levels("arm", "a", "b", "c")

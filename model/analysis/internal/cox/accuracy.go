@@ -18,6 +18,10 @@ import (
 // maxError is the likely error, in standard errors, up to which a model is answered.
 const maxError = 0.5
 
+// maxPatientsError is the limit of [patientsError]. One or two intervals also miss the shape of the baseline hazard, so that the error
+// can be twice the likely one.
+func maxPatientsError(intervals int) float64 { return min(maxError, 0.2*float64(intervals)) }
+
 // lostShare returns the share of an event's information that is lost at a cumulative hazard h in its interval: h²/12, which grows only
 // linearly beyond h = 1.
 func lostShare(hazard float64) float64 { return hazard * min(1, hazard) / 12 }

@@ -475,7 +475,7 @@ func (p Piecewise) Result(state engine.State) result.Answer {
 	if p.averageError(state, a.Terms) > maxError {
 		return result.Answer{Refused: "a large share of the patients at risk have the event within one interval of time" + tooCoarse}
 	}
-	if patientsError(state, a.Terms) > maxError {
+	if patientsError(state, a.Terms) > maxPatientsError(len(ends)) {
 		return result.Answer{Refused: "some patients have so high a hazard that their order within an interval of time could move an " +
 			"estimate by half a standard error: add + strata(hospital), which is exact, or take the logarithm of a skewed variable"}
 	}
