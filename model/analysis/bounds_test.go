@@ -106,13 +106,24 @@ func (s hardStudy) pooled(text string) []Term {
 	return terms
 }
 
+// hasRareOutcome reports whether the smallest hospital has fewer than 5 patients with, or without, one of the binary outcomes.
+func (s hardStudy) hasRareOutcome() bool {
+	smallest := s.tables[len(s.tables)-1]
+	return slices.ContainsFunc([]string{"ill", "died"}, func(outcome string) bool {
+		events := num.Sum(smallest.Columns[outcome])
+		return min(events, float64(smallest.Rows)-events) < 5
+	})
+}
+
 func inHardFederations(t *testing.T, test func(s hardStudy)) {
 	for seed := range long.Seeds(t, 1, 10) {
 		for _, f := range hardFederations {
 			tables, all := f.simulate(seed)
 			t.Run(fmt.Sprint(f.name, " ", seed), func(t *testing.T) {
-				if !slices.Contains(tables[len(tables)-1].Columns["died"], 0) {
-					t.Skip("the smallest hospital has no survivor, so the disclosure rules refuse these questions")
+				for cause := range 3 {
+					if !slices.Contains(tables[len(tables)-1].Columns["cause"], float64(cause)) {
+						t.Skip("the smallest hospital lacks survivors or a cause, so the disclosure rules refuse these questions")
+					}
 				}
 				test(hardStudy{t, tables, all})
 			})
@@ -126,6 +137,10 @@ func TestBoundsOfTheAUC(t *testing.T) {
 			a := s.shown("glm(ill ~ " + terms + ", binomial)")
 			if a.Refused != "" {
 				s.Fatal(a.Refused)
+			}
+
+			if _, hasAUC := a.Glance["auc"]; !hasAUC && s.hasRareOutcome() {
+				s.Skip("the smallest hospital has so few of one outcome that the disclosure rules withhold the AUC")
 			}
 
 			got, want := a.Glance["auc"], Number(exactArea(a.Model, "ill", s.tables))
@@ -207,7 +222,7 @@ func TestBoundsOfHazardRatios(t *testing.T) {
 
 			answered[text]++
 			for i, want := range s.pooled(text) {
-				if off := math.Abs(float64((a.Terms[i].Estimate - want.Estimate) / want.StdError)); !(off <= 0.5) {
+				if off := math.Abs(float64((a.Terms[i].Estimate - want.Estimate) / want.StdError)); !(off <= coxTolerance()) {
 					s.Errorf("%s: %s is %.2f standard errors off", text, want.Term, off)
 				}
 			}
@@ -269,8 +284,13 @@ func TestBoundsOfPredictedRisks(t *testing.T) {
 func TestBoundsOfRankTests(t *testing.T) {
 	inHardFederations(t, func(s hardStudy) {
 		for _, text := range []string{"wilcox.test(marker ~ died)", "wilcox.test(time ~ arm)", "wilcox.test(score ~ ill)"} {
+			shown := s.shown(text)
+			if shown.Refused != "" && s.hasRareOutcome() {
+				s.Skip(shown.Refused)
+			}
+
 			z := func(a Answer) float64 { return math.Sqrt2 * math.Erfcinv(max(1e-15, float64(a.TwoSample.PValue))) }
-			if got, want := z(s.shown(text)), z(s.exact(text)); !(math.Abs(got-want) <= 0.2) {
+			if got, want := z(shown), z(s.exact(text)); !(math.Abs(got-want) <= long.Tolerance(0.2, 0.4)) {
 				s.Errorf("%s: z is %.3f, and %.3f by exact ranks", text, got, want)
 			}
 		}

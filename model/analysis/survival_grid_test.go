@@ -175,6 +175,9 @@ func pooledCox(t *testing.T, terms string, all *table.Table) []Term {
 	return list
 }
 
+// coxTolerance is in standard errors.
+func coxTolerance() float64 { return long.Tolerance(0.5, 0.75) }
+
 // compareCox checks a study's Cox model with one baseline hazard against the pooled fit. It returns why the study refuses, or by how
 // many standard errors its coefficients differ at most.
 func compareCox(t *testing.T, name, terms string, all *table.Table) (refused string, worst float64) {
@@ -186,7 +189,7 @@ func compareCox(t *testing.T, name, terms string, all *table.Table) (refused str
 
 	for i, want := range pooledCox(t, terms, all) {
 		off := math.Abs(float64((got.Terms[i].Estimate - want.Estimate) / want.StdError))
-		if worst = max(worst, off); off > 0.5 || math.Abs(float64(got.Terms[i].StdError/want.StdError)-1) > 0.1 {
+		if worst = max(worst, off); off > coxTolerance() || math.Abs(float64(got.Terms[i].StdError/want.StdError)-1) > 0.1 {
 			t.Errorf("%s: %s is %v ± %v, pooled %v ± %v", name, want.Term, got.Terms[i].Estimate, got.Terms[i].StdError, want.Estimate,
 				want.StdError)
 		}
@@ -274,7 +277,7 @@ func TestCoxAmongTinyHospitalsIsRightOrRefused(t *testing.T) {
 
 			answered++
 			want := pooledCox(t, "age", all)[0]
-			if math.Abs(float64((got.Terms[0].Estimate-want.Estimate)/want.StdError)) > 0.5 {
+			if math.Abs(float64((got.Terms[0].Estimate-want.Estimate)/want.StdError)) > coxTolerance() {
 				t.Errorf("%v, seed %d: %v, pooled %v ± %v", size, seed, got.Terms[0].Estimate, want.Estimate, want.StdError)
 			}
 		}

@@ -122,7 +122,7 @@ func TestIncidenceInAStudy(t *testing.T) {
 // Where most of few patients have the event, the intervals are too coarse for one baseline hazard. Any answer has to be near.
 func TestCoxOfFewPatients(t *testing.T) {
 	refusals := map[int]int{}
-	for seed := range long.Seeds(t, 3, 100) {
+	for seed := range long.Seeds(t, 36, 100) {
 		for _, patients := range []int{45, 70, 120, 250} {
 			for _, terms := range []string{"arm + age", "age + strata(arm)"} {
 				all := trial{1826, seed%2 == 0, inDays, patients, []float64{0.5, 0.7, 0.9}[seed%3], 1}.simulate(seed)

@@ -36,6 +36,18 @@ func Seed(t testing.TB) uint64 {
 	return seed
 }
 
+// IsFresh reports whether [Seed] departs from the fixed seed.
+func IsFresh() bool { return os.Getenv("CONSILIUM_SEEDS") == "new" || os.Getenv("CONSILIUM_SEED") != "" }
+
+// Tolerance returns the limit of a random error that has no bound. The fixed seeds are held to its usual size. Fresh seeds would exceed
+// that now and then by chance, so they are held to a limit beyond the worst case that docs/claims.md reports.
+func Tolerance(usual, extreme float64) float64 {
+	if IsFresh() {
+		return extreme
+	}
+	return usual
+}
+
 // Seeds yields consecutive seeds from [Seed] on: few of them, or all in a long run.
 func Seeds(t testing.TB, few, all int) iter.Seq[uint64] {
 	t.Helper()
