@@ -38,12 +38,20 @@ func TestFromAnotherMachine(t *testing.T) {
 	if err := command("ip netns add visitor"); err != nil {
 		t.Skipf("this machine allows no other: %v", err)
 	}
-	t.Cleanup(func() { _ = command("ip netns del visitor") })
+
+	// Chromium aborts its requests when an address comes or goes. So the link gets no IPv6 address, which would appear a second later,
+	// and is deleted by name, since the kernel dismantles a namespace in the background.
+	t.Cleanup(func() {
+		_ = command("ip link del house")
+		_ = command("ip netns del visitor")
+	})
 	for _, line := range []string{
-		"ip link add house type veth peer name desk netns visitor", "ip addr add " + proxyAt + "/24 dev house", "ip link set house up",
+		"ip link add house type veth peer name desk netns visitor",
+		"ip link set house addrgenmode none", "ip -n visitor link set desk addrgenmode none",
+		"ip addr add " + proxyAt + "/24 dev house", "ip link set house up",
 		"ip -n visitor addr add " + visitorAt + "/24 dev desk", "ip -n visitor link set desk up", "ip -n visitor link set lo up",
 	} {
-		if err := command(line); err != nil {
+		if err := command(line); err != nil && !strings.Contains(line, "addrgenmode") { // which fails in a kernel without IPv6
 			t.Fatal(err)
 		}
 	}
