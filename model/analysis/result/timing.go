@@ -36,6 +36,9 @@ type accuracy struct {
 	tailExits   float64 // the exits in an interval of a [tail], whose events are hidden; else 0
 }
 
+// isReleased reports whether the point is of a study that release 0.4.0 stored, whose figures have to stay those in its files.
+func (c accuracy) isReleased() bool { return c.Reach == 0 && !c.isProtected }
+
 // timeAt returns the first time of the grid at or after a position in the interval.
 func (c accuracy) timeAt(position float64) Number {
 	return Number(num.Tidy(c.From + c.Step*max(1, math.Ceil(position*c.times-1e-6))))
@@ -166,9 +169,14 @@ func interpolate(before, next Point, exits Count, time Number, confType string) 
 		Estimate: p.Estimate, StdError: p.StdError, ConfLow: p.ConfLow, ConfHigh: p.ConfHigh, Bounds: v.bounds()}
 	if e.Bounds != (Bounds{}) {
 		e.ConfLow, e.ConfHigh = min(e.ConfLow, e.Bounds[0]), max(e.ConfHigh, e.Bounds[1])
+
 		// The unknown order of the exits is an error of its own, beside that of sampling. Late events also weigh more than early ones
 		// in the exact variance, so the intervals' standard error alone can be a sixth too small.
-		e.StdError = Number(math.Hypot(float64(e.StdError), (v.high-v.low)/(2*num.Z95)))
+		combine := math.Hypot
+		if c.isReleased() {
+			combine = math.Max
+		}
+		e.StdError = Number(combine(float64(e.StdError), (v.high-v.low)/(2*num.Z95)))
 	}
 
 	// The exits that are not known to be at the interval's end are spread evenly over its times, of which gone have passed.
@@ -268,7 +276,7 @@ func interpolatedMedian(strata string, curve []Point) Median {
 		isStable := !c.Uneven
 		if c.times == 1 {
 			// Where times are heavily tied, a step that stops just short of ½ moves the median to the next step, however far that is.
-			isStable = c.high < 0.5-rounding
+			isStable = c.high < 0.5-rounding || c.isReleased()
 		}
 		if isNear(earliest) && isNear(latest) && isStable || isNear(bounds[0]) && isNear(bounds[1]) {
 			return m
