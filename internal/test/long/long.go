@@ -37,7 +37,9 @@ func Seed(t testing.TB) uint64 {
 }
 
 // IsFresh reports whether [Seed] departs from the fixed seed.
-func IsFresh() bool { return os.Getenv("CONSILIUM_SEEDS") == "new" || os.Getenv("CONSILIUM_SEED") != "" }
+func IsFresh() bool {
+	return os.Getenv("CONSILIUM_SEEDS") == "new" || os.Getenv("CONSILIUM_SEED") != ""
+}
 
 // Tolerance returns the limit of a random error that has no bound. The fixed seeds are held to its usual size. Fresh seeds would exceed
 // that now and then by chance, so they are held to a limit beyond the worst case that docs/claims.md reports.
