@@ -15,6 +15,7 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/net/swarm"
 	"github.com/multiformats/go-multiaddr"
 
+	"consilium/node/internal/streams"
 	"consilium/protocol"
 )
 
@@ -79,7 +80,7 @@ func newPeerManager(h *Hospital) *peerManager {
 // start subscribes to connection events, and starts a dialling loop for every other member.
 func (p *peerManager) start() {
 	h := p.hospital
-	h.Host.SetStreamHandler(clockProtocol, serveClock)
+	streams.Handle(h.Host, clockProtocol, streams.Members(h), serveClock)
 	p.detector.start()
 
 	h.Host.Network().Notify(&network.NotifyBundle{

@@ -20,6 +20,7 @@ import (
 	"consilium/node/frame"
 	"consilium/node/identity"
 	"consilium/node/internal/moves"
+	"consilium/node/internal/streams"
 	"consilium/node/roster"
 	"consilium/protocol"
 )
@@ -102,9 +103,9 @@ func (h *Hospital) currentAddresses(p protocol.Party) []string {
 
 // startMoves registers the handler for moves, and sends the known moves over every new connection.
 func (h *Hospital) startMoves() {
-	h.Host.SetStreamHandler(moveProtocol, func(s network.Stream) {
+	streams.Handle(h.Host, moveProtocol, streams.Members(h), func(s network.Stream, from streams.Caller) {
 		h.Go(func() {
-			if err := h.receiveMoves(s); err != nil {
+			if err := h.receiveMoves(s, from.Party); err != nil {
 				h.Logger.Debug("hear where hospitals are", "error", err)
 				_ = s.Reset()
 				return
@@ -146,11 +147,7 @@ func (h *Hospital) sendMoves(to protocol.Party) {
 }
 
 // receiveMoves verifies and applies a member's list of moves, and forwards the known moves if any was new.
-func (h *Hospital) receiveMoves(s network.Stream) error {
-	from := h.PartyOf(s.Conn().RemotePeer())
-	if from == 0 {
-		return errors.New("the sender is not in the roster")
-	}
+func (h *Hospital) receiveMoves(s network.Stream, from protocol.Party) error {
 	_ = s.SetDeadline(time.Now().Add(moveTimeout))
 	data, err := frame.Read(s, maxMoves)
 	if err != nil {

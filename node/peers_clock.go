@@ -10,6 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	libp2p "github.com/libp2p/go-libp2p/core/protocol"
 
+	"consilium/node/internal/streams"
 	"consilium/protocol"
 )
 
@@ -20,7 +21,7 @@ const clockProtocol = libp2p.ID("/consilium/clock/1")
 const clockTimeout = 5 * time.Second
 
 // serveClock handles a stream of clockProtocol.
-func serveClock(s network.Stream) {
+func serveClock(s network.Stream, _ streams.Caller) {
 	_ = s.SetDeadline(time.Now().Add(clockTimeout))
 	if _, err := s.Write(binary.BigEndian.AppendUint64(nil, uint64(time.Now().UnixMilli()))); err != nil {
 		_ = s.Reset()

@@ -16,6 +16,7 @@ import (
 	"github.com/multiformats/go-multistream"
 	"github.com/quic-go/quic-go"
 
+	"consilium/node/internal/streams"
 	"consilium/protocol"
 )
 
@@ -62,7 +63,7 @@ type activity struct {
 // start registers the handler for probes, and watches the connections until the hospital is closed.
 func (d *failureDetector) start() {
 	h := d.hospital
-	h.Host.SetStreamHandler(livenessProtocol, d.serve)
+	streams.Handle(h.Host, livenessProtocol, streams.Members(h), d.serve)
 	h.Go(func() {
 		tick := time.NewTicker(livenessTick)
 		defer tick.Stop()
@@ -273,7 +274,7 @@ func (d *failureDetector) probe(c network.Conn, timeout time.Duration) (audible 
 }
 
 // serve handles a stream of livenessProtocol.
-func (d *failureDetector) serve(s network.Stream) {
+func (d *failureDetector) serve(s network.Stream, _ streams.Caller) {
 	d.mu.Lock()
 	audible := d.heardWithin(suspectTicks)
 	d.mu.Unlock()

@@ -30,7 +30,7 @@ func nowhere(i, count int) protocol.Ref {
 
 // slowly serves a part one chunk at a time, and waits before each.
 func slowly(x *Exchange, wait time.Duration) network.StreamHandler {
-	return func(s network.Stream) { x.serve(&lateStream{s, x, wait}) }
+	return func(s network.Stream) { x.serveAnybody(&lateStream{s, x, wait}) }
 }
 
 type lateStream struct {

@@ -12,6 +12,7 @@ import (
 
 	"consilium/internal/test/await"
 	"consilium/internal/test/require"
+	"consilium/node/internal/streams"
 
 	"github.com/libp2p/go-libp2p/core/network"
 
@@ -196,4 +197,9 @@ func (s *cutStream) Write(b []byte) (int, error) {
 		return n, errors.New("cut")
 	}
 	return s.Stream.Write(b)
+}
+
+// serveAnybody is the honest handler without its audience, for tests that wrap it.
+func (x *Exchange) serveAnybody(s network.Stream) {
+	x.serve(s, streams.Caller{Party: x.hospital.PartyOf(s.Conn().RemotePeer())})
 }

@@ -31,7 +31,7 @@ func TestFetchGoesOnBehindACut(t *testing.T) {
 			if cuts.Add(1) <= 3 {
 				s = &cutStream{Stream: s, left: 7 * protocol.ChunkSize}
 			}
-			all[0].serve(s)
+			all[0].serveAnybody(s)
 		})
 		all[1].mustFetch(ctx, t, 1, ref)
 		sent := all[0].sent()
@@ -149,7 +149,7 @@ func TestFetchSomeChunks(t *testing.T) {
 		if cuts.Add(1) <= 2 {
 			s = &cutStream{Stream: s, left: 5 * protocol.ChunkSize}
 		}
-		all[0].serve(s)
+		all[0].serveAnybody(s)
 	})
 	mustRead(all[3], some(ref, 1, 10, 12))
 	mustRead(all[3], some(ref, 1, 38, 2))
@@ -177,7 +177,7 @@ func TestSlowLineIsSpared(t *testing.T) {
 	virtually(t, 4, func(ctx context.Context, t *testing.T, all []*Exchange) {
 		_, ref := has(t, 100, all[0])
 		line := make(chan struct{}, 1)
-		all[0].answers(func(s network.Stream) { all[0].serve(&slowStream{s, line}) })
+		all[0].answers(func(s network.Stream) { all[0].serveAnybody(&slowStream{s, line}) })
 		began := time.Now()
 		var group sync.WaitGroup
 		for _, x := range all[1:] {
@@ -222,7 +222,7 @@ func TestPartsGoOnlyToHospitalsThatAreAdmitted(t *testing.T) {
 func TestHalfAChunkCountsAsProgress(t *testing.T) {
 	virtually(t, 2, func(ctx context.Context, t *testing.T, all []*Exchange) {
 		_, ref := has(t, 20, all[0])
-		all[0].answers(func(s network.Stream) { all[0].serve(&cutStream{Stream: s, left: protocol.ChunkSize / 2}) })
+		all[0].answers(func(s network.Stream) { all[0].serveAnybody(&cutStream{Stream: s, left: protocol.ChunkSize / 2}) })
 		all[1].fetchInVain(ctx, t, 1, ref)
 
 		time.Sleep(10 * time.Second)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"consilium/node"
+	"consilium/node/internal/streams"
 	"consilium/node/store"
 	"consilium/protocol"
 )
@@ -45,8 +46,7 @@ func New(h *node.Hospital, parts *store.Parts) *Exchange {
 	return NewFor(h, parts, func(protocol.Party) bool { return true })
 }
 
-// NewFor is like New, but serves only the hospitals that admits accepts at the time of a request. To the others it reports that a part is
-// not here.
+// NewFor is like New, but serves only the hospitals that admits accepts at the time of a request.
 func NewFor(h *node.Hospital, parts *store.Parts, admits func(protocol.Party) bool) *Exchange {
 	x := &Exchange{
 		admits:   admits,
@@ -56,7 +56,7 @@ func NewFor(h *node.Hospital, parts *store.Parts, admits func(protocol.Party) bo
 		small:    newPlaces(fetchAtOnce * sources),
 		underWay: map[fetchKey]chan struct{}{},
 	}
-	h.Host.SetStreamHandler(partProtocol, x.serve)
+	streams.Handle(h.Host, partProtocol, streams.Participants(h, admits), x.serve)
 	return x
 }
 

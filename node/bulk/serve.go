@@ -9,6 +9,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/node/frame"
+	"consilium/node/internal/streams"
 	"consilium/protocol"
 )
 
@@ -31,9 +32,8 @@ func borrowRoom() (room []byte, release func()) {
 }
 
 // serve answers requests one after the other. An empty frame means that the requested content, or the rest of it, is not here.
-func (x *Exchange) serve(s network.Stream) {
+func (x *Exchange) serve(s network.Stream, from streams.Caller) {
 	defer s.Close()
-	party := x.hospital.PartyOf(s.Conn().RemotePeer())
 	room, release := borrowRoom()
 	defer release()
 	for {
@@ -48,12 +48,12 @@ func (x *Exchange) serve(s network.Stream) {
 		}
 
 		request, err := frame.DecodePartRequest(data)
-		if err != nil || party == 0 {
-			x.hospital.Refused(party, "a request for a part that cannot be decoded")
+		if err != nil {
+			x.hospital.Refused(from.Party, "a request for a part that cannot be decoded")
 			_ = s.Reset()
 			return
 		}
-		if err := x.answer(s, party, request, room); err != nil {
+		if err := x.answer(s, from.Party, request, room); err != nil {
 			_ = s.Reset()
 			return
 		}
@@ -62,7 +62,7 @@ func (x *Exchange) serve(s network.Stream) {
 
 // answer replies to one request with the index, the bitmap of held chunks, or one frame for each requested chunk.
 func (x *Exchange) answer(s network.Stream, party protocol.Party, q frame.PartRequest, room []byte) error {
-	if !x.admits(party) {
+	if !x.admits(party) { // it has withdrawn since it opened the stream
 		return x.writePart(s, nil)
 	}
 

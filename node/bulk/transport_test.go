@@ -35,7 +35,7 @@ func TestOnlyLargePartsComeOverTCP(t *testing.T) {
 		x := New(h, parts)
 		h.Host.SetStreamHandler(partProtocol, func(s network.Stream) {
 			usedTCP.Store(strings.HasSuffix(s.ID(), "-bulk"))
-			x.serve(s)
+			x.serveAnybody(s)
 		})
 		require.NoError(t, h.Listen())
 		all = append(all, x)

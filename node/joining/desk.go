@@ -12,6 +12,7 @@ import (
 
 	"consilium/node"
 	"consilium/node/frame"
+	"consilium/node/internal/streams"
 	"consilium/node/invitation"
 )
 
@@ -80,7 +81,7 @@ func (j *joiner) printOnce(line string) {
 }
 
 // serve handles a stream of the join protocol from a guest or a member.
-func (j *joiner) serve(s network.Stream) {
+func (j *joiner) serve(s network.Stream, _ streams.Caller) {
 	if err := j.answer(s); err != nil {
 		j.Logger.Debug("answer a hospital that joins, or one that tells of a roster", "error", err)
 		_ = s.Reset()

@@ -15,6 +15,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/identity"
+	"consilium/node/internal/streams"
 	"consilium/node/invitation"
 	"consilium/node/roster"
 	"consilium/paillier"
@@ -77,7 +78,7 @@ func Open(h *node.Hospital, o Options) (*Members, error) {
 	}
 
 	m := &Members{joiner: j, hospital: h, keys: newKeyMaker(j, h), delivered: map[protocol.Party]*delivery{}}
-	h.Host.SetStreamHandler(node.JoinProtocol, j.serve)
+	streams.Handle(h.Host, node.JoinProtocol, streams.Guests(), j.serve)
 	h.OnConnect(m.arrived.add)
 	return m, m.update(func(s *invitation.State) error {
 		// Settle is called as if a study ran, so that it gives no new consent to a successor yet.

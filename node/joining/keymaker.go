@@ -20,6 +20,7 @@ import (
 	"consilium/node"
 	"consilium/node/frame"
 	"consilium/node/internal/condition"
+	"consilium/node/internal/streams"
 	"consilium/node/record"
 	"consilium/paillier"
 	"consilium/protocol"
@@ -81,7 +82,7 @@ func newKeyMaker(j *joiner, h *node.Hospital) *keyMaker {
 	}
 	k.saved = k.progress
 
-	h.Host.SetStreamHandler(keyProtocol, k.answer)
+	streams.Handle(h.Host, keyProtocol, streams.Members(h), k.answer)
 	return k
 }
 
@@ -342,26 +343,22 @@ func (k *keyMaker) call(ctx context.Context, party protocol.Party) {
 	stream, err := k.hospital.NewStream(ctx, party, keyProtocol)
 	if err == nil {
 		defer context.AfterFunc(ctx, func() { _ = stream.Reset() })()
-		err = k.exchange(stream)
+		err = k.exchange(stream, party)
 	}
 	if err != nil {
 		k.Logger.Debug("exchange notices about a key", "hospital", k.hospital.Name(party), "error", err)
 	}
 }
 
-func (k *keyMaker) answer(stream network.Stream) {
-	if err := k.exchange(stream); err != nil {
+func (k *keyMaker) answer(stream network.Stream, from streams.Caller) {
+	if err := k.exchange(stream, from.Party); err != nil {
 		k.Logger.Debug("answer a notice about a key", "error", err)
 	}
 }
 
 // exchange sends this hospital's notice and stores the peer's. The protocol is symmetric.
-func (k *keyMaker) exchange(stream network.Stream) error {
+func (k *keyMaker) exchange(stream network.Stream, party protocol.Party) error {
 	defer stream.Close()
-	party := k.hospital.PartyOf(stream.Conn().RemotePeer())
-	if party == 0 {
-		return errors.New("the peer is not in the roster")
-	}
 	_ = stream.SetDeadline(time.Now().Add(exchangeTimeout))
 
 	k.mu.Lock()

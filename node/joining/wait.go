@@ -10,6 +10,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/identity"
+	"consilium/node/internal/streams"
 	"consilium/node/invitation"
 	"consilium/node/roster"
 	"consilium/node/store"
@@ -63,7 +64,7 @@ func (j *joiner) runLobby(ctx context.Context) error {
 		return err
 	}
 	defer lobby.Close()
-	lobby.Host.SetStreamHandler(node.JoinProtocol, j.serve)
+	streams.Handle(lobby.Host, node.JoinProtocol, streams.Guests(), j.serve)
 	if err := lobby.Listen(j.Listen); err != nil {
 		return err
 	}

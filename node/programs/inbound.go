@@ -12,6 +12,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/node/frame"
+	"consilium/node/internal/streams"
 	"consilium/protocol"
 	"consilium/protocol/interactive"
 )
@@ -56,17 +57,9 @@ func newInbound(l *link) *inbound {
 
 // serve is the handler of incoming streams. It checks that the peer is a member with the same roster, and hands the stream to that
 // member's link.
-func (m *Mesh) serve(s network.Stream) {
+func (m *Mesh) serve(s network.Stream, from streams.Caller) {
 	defer s.Reset()
-	party := m.hospital.PartyOf(s.Conn().RemotePeer())
-	if party == 0 || party == m.hospital.Self {
-		m.refuse(0, "not in the roster")
-		return
-	}
-	if !m.has(party) {
-		m.refuse(party, "it takes no part in this computation")
-		return
-	}
+	party := from.Party
 
 	_ = s.SetDeadline(time.Now().Add(helloTimeout))
 	data, err := frame.Read(s, helloLength)

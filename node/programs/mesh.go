@@ -16,6 +16,7 @@ import (
 	libp2p "github.com/libp2p/go-libp2p/core/protocol"
 
 	"consilium/node"
+	"consilium/node/internal/streams"
 	"consilium/protocol"
 )
 
@@ -95,9 +96,18 @@ func newMesh(h *node.Hospital, number, parties int) *Mesh {
 			m.links[p].connected()
 		}
 	})
-	h.Host.SetStreamHandler(m.protocol, m.serve)
+	streams.Handle(h.Host, m.protocol, streams.Participants(h, m.admits), m.serve)
 	h.Go(func() { <-m.ctx.Done(); _ = m.Close() })
 	return m
+}
+
+// admits reports whether a member belongs to the mesh, and counts a refusal if it does not.
+func (m *Mesh) admits(party protocol.Party) bool {
+	if party == m.hospital.Self || !m.has(party) {
+		m.refuse(party, "it takes no part in this computation")
+		return false
+	}
+	return true
 }
 
 // refuse records why a hospital's streams are refused. The hospital will retry, so only a new reason is counted and logged.

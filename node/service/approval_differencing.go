@@ -14,6 +14,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/node/frame"
+	"consilium/node/internal/streams"
 	"consilium/node/job"
 	"consilium/node/rounds"
 	"consilium/node/study"
@@ -35,10 +36,7 @@ type setsRequest struct {
 }
 
 // serveSets sends a member the sets of hospitals in earlier first aggregates over this hospital's table.
-func (s *Service) serveSets(ctx context.Context, stream network.Stream, party protocol.Party) error {
-	if party == 0 {
-		return errors.New("the peer is not in the roster")
-	}
+func (s *Service) serveSets(ctx context.Context, stream network.Stream, _ streams.Caller) error {
 	data, err := frame.Read(stream, maxHello)
 	if err != nil {
 		return err

@@ -17,6 +17,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/node/internal/blob"
+	"consilium/node/internal/streams"
 	"consilium/node/proposal"
 	"consilium/node/study"
 	"consilium/protocol"
@@ -124,17 +125,15 @@ func (s *Service) awaitBlobs(ctx context.Context, spec *study.Study) error {
 }
 
 // serveBlob sends a binary file of a study to a hospital that has approved the study.
-func (s *Service) serveBlob(ctx context.Context, stream network.Stream, party protocol.Party) error {
-	var wanted [2]protocol.Hash // study and file
-	for i := range wanted {
-		if _, err := io.ReadFull(stream, wanted[i][:]); err != nil {
-			return err
-		}
+func (s *Service) serveBlob(ctx context.Context, stream network.Stream, from streams.Caller) error {
+	var wanted protocol.Hash
+	if _, err := io.ReadFull(stream, wanted[:]); err != nil {
+		return err
 	}
 
 	var refs []blob.Ref
 	err := s.call(ctx, func() error {
-		if p := s.book.Study(wanted[0]); p != nil && party != 0 && p.Approved().Has(party) {
+		if p := s.book.Study(from.Study); p != nil {
 			refs = p.Spec.Blobs()
 		}
 		return nil
@@ -142,9 +141,9 @@ func (s *Service) serveBlob(ctx context.Context, stream network.Stream, party pr
 	if err != nil {
 		return err
 	}
-	at := slices.IndexFunc(refs, func(r blob.Ref) bool { return r.SHA256 == hex.EncodeToString(wanted[1][:]) })
+	at := slices.IndexFunc(refs, func(r blob.Ref) bool { return r.SHA256 == hex.EncodeToString(wanted[:]) })
 	if at < 0 {
-		return errors.New("it asks for a file that belongs to no study which it has approved")
+		return errors.New("it asks for a file that does not belong to the study")
 	}
 
 	file, err := os.Open(refs[at].In(s.hospital.Home))

@@ -17,6 +17,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/node/documents"
+	"consilium/node/internal/streams"
 	"consilium/node/proposal"
 	"consilium/node/study"
 	"consilium/protocol"
@@ -91,7 +92,7 @@ func (s *Service) askForDocument(ctx context.Context, party protocol.Party, stud
 }
 
 // serveDocument sends a member a document that is attached to a known study.
-func (s *Service) serveDocument(ctx context.Context, stream network.Stream, party protocol.Party) error {
+func (s *Service) serveDocument(ctx context.Context, stream network.Stream, _ streams.Caller) error {
 	var wanted [2]protocol.Hash // study and document
 	for i := range wanted {
 		if _, err := io.ReadFull(stream, wanted[i][:]); err != nil {
@@ -103,7 +104,7 @@ func (s *Service) serveDocument(ctx context.Context, stream network.Stream, part
 	if err := s.call(ctx, func() error { found = s.book.Study(wanted[0]); return nil }); err != nil {
 		return err
 	}
-	if party == 0 || found == nil {
+	if found == nil {
 		return errors.New("it asks for a document of a study that is not known here")
 	}
 

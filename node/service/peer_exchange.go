@@ -3,7 +3,6 @@ package service
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"sync"
@@ -14,6 +13,7 @@ import (
 
 	"consilium/node"
 	"consilium/node/frame"
+	"consilium/node/internal/streams"
 	"consilium/node/proposal"
 	"consilium/node/study"
 	"consilium/protocol"
@@ -107,25 +107,20 @@ func (s *Service) open(ctx context.Context) (close func(), err error) {
 	h := s.hospital
 	s.startExchange = func(party protocol.Party) { s.tasks.Go(func() { s.exchange(ctx, party) }) }
 
-	serve := func(serve func(context.Context, network.Stream, protocol.Party) error) network.StreamHandler {
-		return func(stream network.Stream) {
-			s.tasks.Go(func() {
-				if err := withDeadline(ctx, stream, resultTimeout,
-					func() error { return serve(ctx, stream, h.PartyOf(stream.Conn().RemotePeer())) }); err != nil {
-					h.Logger.Debug("serve", "protocol", stream.Protocol(), "error", err)
-				}
-			})
-		}
+	var served []libp2p.ID
+	handle := func(id libp2p.ID, to streams.Audience, serve handler, aliases ...libp2p.ID) {
+		streams.Handle(h.Host, id, to, s.asTask(ctx, serve), aliases...)
+		served = append(served, id)
 	}
 
-	h.Host.SetStreamHandler(noticesProtocol, serve(s.serveExchange))
-	h.Host.SetStreamHandler(resultProtocol, serve(s.serveResult))
-	// This one handler accepts two protocol IDs: see headOffer.
-	h.Host.SetStreamHandlerMatch(headOffer, func(id libp2p.ID) bool { return id == headProtocol || id == headOffer }, serve(s.serveHead))
-	h.Host.SetStreamHandler(historyProtocol, serve(s.serveHistory))
-	h.Host.SetStreamHandler(documentProtocol, serve(s.serveDocument))
-	h.Host.SetStreamHandler(blobProtocol, serve(s.serveBlob))
-	h.Host.SetStreamHandler(setsProtocol, serve(s.serveSets))
+	members := streams.Members(h)
+	handle(noticesProtocol, members, s.serveExchange)
+	handle(historyProtocol, members, s.serveHistory)
+	handle(documentProtocol, members, s.serveDocument)
+	handle(setsProtocol, members, s.serveSets)
+	handle(headOffer, members, s.serveHead, headProtocol)
+	handle(resultProtocol, s.participants(ctx, s.getsResult), s.serveResult)
+	handle(blobProtocol, s.participants(ctx, s.hasApproved), s.serveBlob)
 
 	unwatch := h.OnConnect(func(party protocol.Party) {
 		s.startExchange(party)
@@ -135,8 +130,7 @@ func (s *Service) open(ctx context.Context) (close func(), err error) {
 	})
 
 	close = func() {
-		for _, each := range []libp2p.ID{noticesProtocol, resultProtocol, headOffer, historyProtocol, documentProtocol, setsProtocol,
-			blobProtocol} {
+		for _, each := range served {
 			h.Host.RemoveStreamHandler(each)
 		}
 		unwatch()
@@ -148,6 +142,40 @@ func (s *Service) open(ctx context.Context) (close func(), err error) {
 	}
 	s.tasks.Go(func() { s.exchangeLoop(ctx) })
 	return close, nil
+}
+
+// handler serves one stream of a peer that its audience has admitted.
+type handler func(context.Context, network.Stream, streams.Caller) error
+
+// asTask runs a handler under a deadline, as a task that Run waits for.
+func (s *Service) asTask(ctx context.Context, serve handler) func(network.Stream, streams.Caller) {
+	return func(stream network.Stream, from streams.Caller) {
+		s.tasks.Go(func() {
+			if err := withDeadline(ctx, stream, resultTimeout, func() error { return serve(ctx, stream, from) }); err != nil {
+				s.hospital.Logger.Debug("serve", "protocol", stream.Protocol(), "error", err)
+			}
+		})
+	}
+}
+
+// participants returns the audience of a request that names a study. takesPart runs in the main loop.
+func (s *Service) participants(ctx context.Context, takesPart func(protocol.Hash, protocol.Party) bool) streams.Audience {
+	return streams.ParticipantsOfRequest(s.hospital, func(id protocol.Hash, party protocol.Party) bool {
+		var admitted bool
+		err := s.call(ctx, func() error { admitted = takesPart(id, party); return nil })
+		return err == nil && admitted
+	})
+}
+
+// getsResult reports whether a member may read the result of a study, of any epoch.
+func (s *Service) getsResult(id protocol.Hash, party protocol.Party) bool {
+	return s.findReadable(id, party) != nil
+}
+
+// hasApproved reports whether a member has approved a study of this epoch, and has not withdrawn.
+func (s *Service) hasApproved(id protocol.Hash, party protocol.Party) bool {
+	study := s.book.Study(id)
+	return study != nil && study.Approved().Has(party)
 }
 
 func (s *Service) exchangeLoop(ctx context.Context) {
@@ -221,7 +249,8 @@ func (s *Service) exchangeOnce(ctx context.Context, party protocol.Party) error 
 }
 
 // serveExchange is the responder's side: it pushes first, and then pulls.
-func (s *Service) serveExchange(ctx context.Context, stream network.Stream, party protocol.Party) error {
+func (s *Service) serveExchange(ctx context.Context, stream network.Stream, from streams.Caller) error {
+	party := from.Party
 	same, err := s.exchangeHellos(ctx, stream, party)
 	if err != nil || same {
 		return err
@@ -282,10 +311,6 @@ func (s *Service) writeFrame(w io.Writer, data []byte) error {
 // exchangeHellos sends this hospital's hello and stores the peer's. same reports that there is nothing to exchange, because the
 // digests are equal or the rosters differ.
 func (s *Service) exchangeHellos(ctx context.Context, stream io.ReadWriter, party protocol.Party) (same bool, err error) {
-	if party == 0 {
-		return false, errors.New("the peer is not in the roster")
-	}
-
 	mine := hello{
 		Version:   node.Version,
 		Computes:  s.computes,

@@ -14,6 +14,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/node/frame"
+	"consilium/node/internal/streams"
 	"consilium/node/proposal"
 	"consilium/node/roster"
 	"consilium/node/study"
@@ -192,10 +193,7 @@ func (s *Service) fetchHistory(ctx context.Context, party protocol.Party, e *epo
 }
 
 // serveHistory reads a roster's hash and a list of IDs, and sends the other notices of that epoch if the peer was a member of it.
-func (s *Service) serveHistory(ctx context.Context, stream network.Stream, party protocol.Party) error {
-	if party == 0 {
-		return errors.New("the peer is not in the roster")
-	}
+func (s *Service) serveHistory(ctx context.Context, stream network.Stream, from streams.Caller) error {
 	asked, err := frame.Read(stream, maxIDs)
 	if err != nil {
 		return err
@@ -207,7 +205,7 @@ func (s *Service) serveHistory(ctx context.Context, stream network.Stream, party
 	var missing []*proposal.Notice
 	if err := s.call(ctx, func() (err error) {
 		for _, e := range s.history {
-			if e.roster.Hash() == hash && e.partyOf(s, party) != 0 {
+			if e.roster.Hash() == hash && e.partyOf(s, from.Party) != 0 {
 				missing, err = e.book.Lacked(ids)
 			}
 		}

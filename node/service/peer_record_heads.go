@@ -10,6 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/node/frame"
+	"consilium/node/internal/streams"
 	"consilium/node/proposal"
 	"consilium/node/record"
 	"consilium/protocol"
@@ -68,10 +69,8 @@ func (s *Service) askToConfirm(ctx context.Context, party protocol.Party, head r
 }
 
 // serveHead verifies the head of another hospital's record, stores it as evidence, and returns it countersigned.
-func (s *Service) serveHead(ctx context.Context, stream network.Stream, party protocol.Party) error {
-	if party == 0 {
-		return errors.New("the peer is not in the roster")
-	}
+func (s *Service) serveHead(ctx context.Context, stream network.Stream, from streams.Caller) error {
+	party := from.Party
 	if err := s.call(ctx, func() error { return s.admitHead(party) }); err != nil {
 		s.hospital.Refused(party, err.Error())
 		return err

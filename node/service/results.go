@@ -17,6 +17,7 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/node/internal/attendance"
+	"consilium/node/internal/streams"
 	"consilium/node/proposal"
 	"consilium/node/roster"
 	"consilium/protocol"
@@ -214,17 +215,12 @@ func (s *Service) getResult(ctx context.Context, party protocol.Party, p *propos
 }
 
 // serveResult sends the encoded result of a study to a member that may read it.
-func (s *Service) serveResult(ctx context.Context, stream network.Stream, party protocol.Party) error {
-	var id protocol.Hash
-	if _, err := io.ReadFull(stream, id[:]); err != nil {
-		return err
-	}
-
+func (s *Service) serveResult(ctx context.Context, stream network.Stream, from streams.Caller) error {
 	var file string
 	if err := s.call(ctx, func() error {
-		study := s.findReadable(id, party)
+		study := s.findReadable(from.Study, from.Party)
 		if study == nil {
-			return errors.New("it asks for the result of a study in which it has no part")
+			return errors.New("it has withdrawn from the study")
 		}
 		file = s.resultPath(study)
 		return nil
