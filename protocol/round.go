@@ -257,7 +257,7 @@ func (r *Round) applyEvent(e Event) error {
 		}
 		r.own.trained, r.own.update, r.changed = true, e.Update, true
 	case Ticked:
-		r.tick++
+		r.tick += 1 + e.Skipped
 		if e.Progress {
 			r.progressAt = r.tick
 		}

@@ -108,6 +108,9 @@ type Ticked struct {
 	SittingOut Set
 	// Progress reports that new chunks of a wanted part have arrived since the last tick.
 	Progress bool
+	// Skipped is the number of ticks that have passed undelivered before this one. It lets a simulation cross an idle period in a
+	// few steps.
+	Skipped uint64
 }
 
 func (Received) event() {}

@@ -27,10 +27,10 @@ func (p partialSource) Chunk(i int) ([]byte, error) {
 // fetchChunks simulates the download of a range of chunks. It collects them from all reachable hospitals, and retries until h has
 // them all.
 func (s *sim) fetchChunks(h *hospital, want protocol.Want) {
-	incarnation := h.incarnation
+	obsolete := h.downloadGuard()
 	// The sources are not chosen yet, so the request takes the delay of h's own link.
 	s.after(s.delay(h, h), "fetch", h.party, want.Ref.Root, func() error {
-		if h.incarnation != incarnation {
+		if obsolete() {
 			return nil
 		}
 
@@ -45,7 +45,7 @@ func (s *sim) fetchChunks(h *hospital, want protocol.Want) {
 
 		stored := h.disk.chunksOf(want.Ref.Root)
 		wait, found := int64(0), len(stored)
-		for _, other := range s.hospitals[1:] {
+		for _, other := range s.sources(want) {
 			if other == h || !s.connected(h, other) || other.paused {
 				continue
 			}
@@ -57,7 +57,7 @@ func (s *sim) fetchChunks(h *hospital, want protocol.Want) {
 				}
 			}
 			if size > 0 {
-				wait = max(wait, s.transmit(other, size))
+				wait = max(wait, s.transmit(other, h, size))
 			}
 		}
 
@@ -66,12 +66,14 @@ func (s *sim) fetchChunks(h *hospital, want protocol.Want) {
 			complete = complete && stored[i] != nil
 		}
 		s.res.Fetched += int64(len(stored)-found) * int64(want.Each)
+		schedule := s.after
 		if !complete {
+			schedule = s.poll
 			wait = retryFetch
 		}
 
-		s.after(wait, "fetched", h.party, want.Ref.Root, func() error {
-			if h.incarnation != incarnation {
+		schedule(wait, "fetched", h.party, want.Ref.Root, func() error {
+			if obsolete() {
 				return nil
 			}
 			if !complete {

@@ -37,6 +37,7 @@ type hospital struct {
 	crashAt      int               // −1 for never
 	uplink       int64             // microseconds: when it will have sent everything
 	pastEvidence []protocol.Evidence
+	presence
 }
 
 // disk holds what survives a crash.
@@ -89,8 +90,13 @@ func (h *hospital) sealer() protocol.Sealer {
 	return standInSealer{h.random}
 }
 
-// start boots a hospital from its disk, after a random delay.
+// start boots a hospital from its disk, after a random delay. An absent one boots when it returns.
 func (h *hospital) start() error {
+	if h.absent {
+		h.startDue = true
+		return nil
+	}
+
 	h.incarnation++
 	h.alive, h.paused, h.atGate, h.frozen, h.pending = true, false, false, nil, nil
 	h.serving = map[protocol.Hash]protocol.Source{}
@@ -101,7 +107,7 @@ func (h *hospital) start() error {
 		Epoch:      1,
 		Thresholds: h.sim.opt.Thresholds,
 		Signer:     h.signer(),
-		Patience:   uint64(catchUpTicks * tickEvery / h.sim.tick()),
+		Patience:   h.sim.catchUpTicks(),
 	}, h.disk.round)
 	// The posts of the previous round let it answer hospitals that are still in that round.
 	h.session.Recall(h.disk.round-1, h.disk.posts)
@@ -113,6 +119,10 @@ func (h *hospital) start() error {
 		}
 		if err := h.begin(); err != nil {
 			return err
+		}
+		if h.sim.opt.Timing != nil {
+			h.startClock(incarnation)
+			return nil
 		}
 		h.scheduleTick(incarnation)
 		h.scheduleSync(incarnation)
@@ -159,7 +169,7 @@ func (h *hospital) enter() error {
 		return err // the buffered messages were enough to end the round
 	}
 
-	h.sim.after(h.sim.random.between(minDelay, maxDelay), "train", h.party, [32]byte{}, func() error {
+	h.sim.afterIdle(h.computeTime(), "train", h.party, func() error {
 		if h.incarnation != incarnation || h.disk.round != number {
 			return nil
 		}
@@ -170,6 +180,14 @@ func (h *hospital) enter() error {
 		return h.deliver(protocol.Trained{Update: update})
 	})
 	return h.deliver(protocol.Ticked{})
+}
+
+// computeTime returns how long the hospital takes for its update.
+func (h *hospital) computeTime() int64 {
+	if timing := h.sim.opt.Timing; timing != nil {
+		return timing.Compute(h.party, h.disk.round)
+	}
+	return h.sim.random.between(minDelay, maxDelay)
 }
 
 // restoreRound builds the round that the disk names, with this hospital's Byzantine faults, and replays its log.
@@ -201,10 +219,6 @@ func (h *hospital) restoreRound() (*protocol.Round, error) {
 		key = h.sim.opt.Key(h.party)
 		d.Key = key.Digest()
 	}
-	scheme, err := honestScheme(h.party, d, key)
-	if err != nil {
-		return nil, err
-	}
 
 	cfg := protocol.Config{
 		Self:        h.party,
@@ -218,6 +232,16 @@ func (h *hospital) restoreRound() (*protocol.Round, error) {
 		GoesOn:      func(protocol.Vector) bool { return !h.sim.over(d.Round+1, h.disk.state) },
 	}
 
+	if timing := h.sim.opt.Timing; timing != nil {
+		cfg.Longest = 0
+		cfg.GoesOn = func(sum protocol.Vector) bool { return timing.GoesOn(d.Round, sum, h.session.Round().Certified()) }
+		timing.Configure(&cfg)
+	}
+
+	scheme, err := honestScheme(h.party, cfg.Description, key)
+	if err != nil {
+		return nil, err
+	}
 	if h.sim.opt.wrongAdders.Has(h.party) {
 		scheme = miscomputing(scheme)
 	}
@@ -345,6 +369,10 @@ func (h *hospital) carryOut(e protocol.Effects) error {
 		e.Save = nil // of the round before
 	}
 
+	if len(e.Save) > 0 {
+		h.quiet = 0
+		h.sim.wake()
+	}
 	for _, rec := range e.Save {
 		h.disk.records = append(h.disk.records, rec)
 		if h.saved++; h.saved == h.crashAt {
@@ -388,7 +416,7 @@ func (h *hospital) carryOut(e protocol.Effects) error {
 
 // observe reports a hospital's status, and counts a new view or phase as progress of the run.
 func (h *hospital) observe() {
-	if h.session.Round() == nil || h.atGate {
+	if h.session.Round() == nil || h.atGate || h.sim.opt.Timing != nil {
 		return
 	}
 	if !h.finished {

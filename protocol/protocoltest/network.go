@@ -68,8 +68,12 @@ func (s *sim) delay(a, b *hospital) int64 {
 	return d
 }
 
-// transmit queues size bytes on a hospital's uplink, and returns the milliseconds until they have left.
-func (s *sim) transmit(from *hospital, size int) int64 {
+// transmit counts size bytes and queues them on a hospital's uplink. It returns the milliseconds until they have left.
+func (s *sim) transmit(from, to *hospital, size int) int64 {
+	s.res.Sent[from.party-1] += int64(size)
+	if s.opt.Timing != nil {
+		return s.transmitTimed(from, to, size)
+	}
 	if s.opt.Links == nil {
 		return 0
 	}
@@ -157,7 +161,7 @@ func (s *sim) send(from, to *hospital, m protocol.Message) {
 
 	// The end of the signature identifies the message in the trace; the start of a fake signature is zeros (standInSignature).
 	id := [32]byte(m.Signature[protocol.SignatureSize-32:])
-	s.after(max(s.transmit(from, m.Size())+s.delay(from, to)+s.adversarialDelay(to, m), late), "message", to.party, id,
+	s.after(max(s.transmit(from, to, m.Size())+s.delay(from, to)+s.adversarialDelay(to, m), late), "message", to.party, id,
 		func() error { return to.deliver(protocol.Received{Message: m}) })
 }
 
@@ -188,6 +192,7 @@ func (s *sim) query(h, other *hospital) {
 	}
 
 	query := h.session.Query()
+	s.res.Sent[h.party-1] += int64(len(query.Digest))
 	s.after(s.delay(h, other), "query", other.party, [32]byte{}, func() error {
 		if !s.connected(h, other) || other.paused {
 			return nil
@@ -213,17 +218,17 @@ func (s *sim) fetch(h *hospital, want protocol.Want) {
 		return
 	}
 
-	incarnation := h.incarnation
+	obsolete := h.downloadGuard()
 	// The source is not chosen yet, so the request takes the delay of h's own link.
 	s.after(s.delay(h, h), "fetch", h.party, want.Ref.Root, func() error {
-		if h.incarnation != incarnation {
+		if obsolete() {
 			return nil
 		}
 		if content, ok := h.disk.parts[want.Ref.Root]; ok { // never a partialSource: no part is wanted both whole and in chunks
 			return h.deliver(protocol.Fetched{Ref: want.Ref, Source: content})
 		}
 
-		for _, other := range s.hospitals[1:] {
+		for _, other := range s.sources(want) {
 			content, ok := other.offer(want.Ref.Root, h)
 			if !ok || !s.connected(h, other) || other.paused {
 				continue
@@ -234,14 +239,14 @@ func (s *sim) fetch(h *hospital, want protocol.Want) {
 				return err
 			}
 
-			wait := s.transmit(other, int(want.Ref.Size))
+			wait := s.transmit(other, h, int(want.Ref.Size))
 			if wait == 0 {
 				h.disk.parts[want.Ref.Root] = copied
 				return h.deliver(protocol.Fetched{Ref: want.Ref, Source: copied})
 			}
 
 			s.after(wait, "fetched", h.party, want.Ref.Root, func() error {
-				if h.incarnation != incarnation {
+				if obsolete() {
 					return nil
 				}
 				h.disk.parts[want.Ref.Root] = copied
@@ -250,14 +255,30 @@ func (s *sim) fetch(h *hospital, want protocol.Want) {
 			return nil
 		}
 
-		s.after(retryFetch, "retry", h.party, want.Ref.Root, func() error {
-			if h.incarnation == incarnation {
+		s.poll(retryFetch, "retry", h.party, want.Ref.Root, func() error {
+			if !obsolete() {
 				s.fetch(h, want)
 			}
 			return nil
 		})
 		return nil
 	})
+}
+
+// downloadGuard returns a function that reports whether a download that begins now has become obsolete: by a crash or, in a timed
+// run, by the end of its round.
+func (h *hospital) downloadGuard() (obsolete func() bool) {
+	incarnation := h.incarnation
+	round := h.disk.round
+	return func() bool { return h.incarnation != incarnation || h.sim.opt.Timing != nil && h.disk.round != round }
+}
+
+// sources returns the hospitals in the order in which they are asked for a part. A timed run begins with its author, as nodes do.
+func (s *sim) sources(want protocol.Want) []*hospital {
+	if s.opt.Timing == nil || want.From == 0 {
+		return s.hospitals[1:]
+	}
+	return slices.Concat(s.hospitals[want.From:], s.hospitals[1:want.From])
 }
 
 // offer returns a whole part that this hospital has made or fetched, unless it withholds it from the requester.

@@ -138,6 +138,11 @@ func (s *sim) couldCopy(round uint64, included []protocol.Party) bool {
 
 // checkSum compares an outcome with the plaintext sum of its set, and records any violated invariant.
 func (s *sim) checkSum(round uint64, o protocol.Outcome) error {
+	// The Work of a timed run keeps only the updates of the latest round, and the hash covers the sum.
+	if _, checked := s.results[round][o.Hash]; checked && s.opt.Timing != nil {
+		return nil
+	}
+
 	s.results[round] = withEntry(s.results[round], o.Hash, protocol.NewSet(o.Included...))
 	s.res.Copied = s.res.Copied || s.couldCopy(round, o.Included)
 

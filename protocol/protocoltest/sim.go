@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash"
+	"slices"
 
 	"consilium/protocol"
 	"consilium/protocol/scheme"
@@ -53,6 +54,8 @@ type Options struct {
 	Gate bool
 	// Links, if set, replaces delays of 1 to 40 ms without a limit on bandwidth.
 	Links *Links
+	// Timing, if set, replaces the simulator's own ticks, deadlines and anti-entropy by those of nodes, and adds absences in time.
+	Timing *Timing
 	// Adaptive enables an adversarial scheduler for the first minute, which delays the messages that would complete a quorum.
 	Adaptive bool
 	Hardship
@@ -101,11 +104,12 @@ type Result struct {
 	Unproved  bool   // evidence does not convince a third party
 	LeftOut   bool   // a sum omits an honest hospital that had no fault
 	Named     []protocol.Party
-	Bytes     int64 // posted by all hospitals together, each post once
-	Fetched   int64 // bytes fetched as ranges of chunks
-	Messages  int64 // posted
-	Virtual   int64 // milliseconds of virtual time
-	Unopened  int   // rounds that ended without a set and were retried
+	Bytes     int64   // posted by all hospitals together, each post once
+	Fetched   int64   // bytes fetched as ranges of chunks
+	Sent      []int64 // by hospital, from 0: the bytes of all its messages, queries and parts, once for each recipient
+	Messages  int64   // posted
+	Virtual   int64   // milliseconds of virtual time
+	Unopened  int     // rounds that ended without a set and were retried
 	Included  []protocol.Set
 	Trace     [sha256.Size]byte
 }
@@ -149,14 +153,23 @@ func (s *sim) deadlines(state protocol.Hash) protocol.Deadlines {
 
 // tick returns the length of a tick in milliseconds.
 func (s *sim) tick() int64 {
+	if s.opt.Timing != nil {
+		return s.opt.Timing.Tick
+	}
 	if s.opt.Coarse {
 		return coarseFactor * tickEvery
 	}
 	return tickEvery
 }
 
-// catchUpTicks is SessionConfig.Patience, in fine ticks.
-const catchUpTicks = 50
+// catchUpTicks returns SessionConfig.Patience. Coarse ticks keep its duration.
+func (s *sim) catchUpTicks() uint64 {
+	const ticks = 50
+	if s.opt.Coarse {
+		return ticks / coarseFactor
+	}
+	return ticks
+}
 
 // sim is the state of one run.
 type sim struct {
@@ -185,6 +198,7 @@ type sim struct {
 	results       map[uint64]map[protocol.Hash]protocol.Set // by round: result hash to included
 	res           Result
 	trace         hash.Hash
+	clock
 }
 
 // Run runs one simulation.
@@ -235,6 +249,7 @@ func newSim(opt Options) (*sim, error) {
 	s.unopened, s.tries = map[protocol.Hash]uint64{}, map[protocol.Hash]int{}
 	s.opened, s.results = map[uint64]map[protocol.Hash]bool{}, map[uint64]map[protocol.Hash]protocol.Set{}
 
+	s.res.Sent = make([]int64, opt.Thresholds.Parties)
 	s.hospitals = make([]*hospital, opt.Thresholds.Parties+1)
 	for p := 1; p < len(s.hospitals); p++ {
 		h, err := newHospital(s, protocol.Party(p))
@@ -252,6 +267,9 @@ func newSim(opt Options) (*sim, error) {
 	s.drawFaults()
 
 	for _, h := range s.hospitals[1:] {
+		if opt.Timing != nil {
+			h.scheduleAbsence()
+		}
 		if err := h.start(); err != nil {
 			return nil, err
 		}
@@ -270,8 +288,7 @@ func (s *sim) loop() error {
 
 		e := heap.Pop(&s.queue).(*event)
 		s.now = e.at
-		// Give up after a long time without progress, but not before a stalled round has had time to end and be retried.
-		if s.now-max(s.progress, s.healsAt) > max(stallAfter, 2*s.stall) || s.now > s.maxTime() {
+		if s.hasGivenUp() {
 			return nil
 		}
 
@@ -281,6 +298,14 @@ func (s *sim) loop() error {
 		}
 	}
 	return nil
+}
+
+// hasGivenUp reports whether the run has made no progress for a long time. A stalled round gets the time to end and be retried.
+func (s *sim) hasGivenUp() bool {
+	if s.opt.Timing != nil {
+		return s.now-s.activeAt > maxIdleTime
+	}
+	return s.now-max(s.progress, s.healsAt) > max(stallAfter, 2*s.stall) || s.now > s.maxTime()
 }
 
 func (s *sim) maxTime() int64 {
@@ -298,9 +323,14 @@ func (s *sim) traceEvent(e *event) {
 	s.trace.Write(e.id[:])
 }
 
-// finished reports whether every honest hospital has finished or is permanently away.
+// finished reports whether every honest hospital has finished or is permanently away. A timed run does not wait for those that
+// are offline at its end, so one honest hospital suffices there.
 func (s *sim) finished() bool {
 	byzantine := s.byzantine()
+	if s.opt.Timing != nil {
+		return slices.ContainsFunc(s.hospitals[1:], func(h *hospital) bool { return h.finished && !byzantine.Has(h.party) })
+	}
+
 	for _, h := range s.hospitals[1:] {
 		if !h.finished && !h.goneForGood() && !byzantine.Has(h.party) {
 			return false

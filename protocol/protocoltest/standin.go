@@ -64,14 +64,14 @@ func (s *standIn) Prove(deal protocol.Body, _ protocol.Seed) ([]byte, error) { r
 func (s *standIn) MostAnswers() int { return 0 }
 
 func (s *standIn) Deal(update protocol.Vector, seed protocol.Seed) (protocol.Body, error) {
-	if len(update)*8+len(seed) > int(s.PartSize()) {
+	content := append([]byte{}, seed[:]...) // two deals of one update differ
+	for _, v := range update {
+		content = binary.AppendVarint(content, v)
+	}
+	if len(content) > int(s.PartSize()) {
 		return protocol.Body{}, errors.New("the stand-in has no room for the update")
 	}
 
-	content := append([]byte{}, seed[:]...) // two deals of one update differ
-	for _, v := range update {
-		content = binary.BigEndian.AppendUint64(content, uint64(v))
-	}
 	part := s.chunks(content)
 	return protocol.Body{Public: s.proof("deal", s.self, part), Parts: map[protocol.Party]protocol.Source{0: part}}, nil
 }
@@ -141,8 +141,17 @@ func (s *standIn) sum(set protocol.Certified) (protocol.Vector, error) {
 		for _, chunk := range part {
 			content = append(content, chunk...)
 		}
+		content = content[len(protocol.Seed{}):]
 		for i := range sum {
-			sum[i] += int64(binary.BigEndian.Uint64(content[len(protocol.Seed{})+8*i:]))
+			value, size := binary.Varint(content)
+			content = content[max(size, 0):]
+			sum[i] += value
+		}
+	}
+
+	if s.description.Wraps {
+		for i, value := range sum {
+			sum[i] = int64(int32(value))
 		}
 	}
 	return sum, nil

@@ -1,0 +1,240 @@
+package protocoltest
+
+import (
+	"math"
+
+	"consilium/protocol"
+)
+
+// Timing makes a run keep time as a federation of nodes does, so that its duration and its bytes can be measured. Hospitals go
+// offline and return at any moment, anti-entropy runs only on a new connection or after silence, and idle time is skipped. The run
+// needs Options.Work and Options.Links, sends no Stepped notes, and ends when the first hospital has finished the last round.
+//
+// All times are in milliseconds.
+type Timing struct {
+	Tick int64
+	// Absence returns the first absence of a hospital that ends after the given time, or false if none follows. An absent hospital
+	// is switched off: it loses all that is not on its disk.
+	Absence func(p protocol.Party, after int64) (from, to int64, ok bool)
+	// Bandwidth returns the bits a second of a hospital's line, in each direction. It replaces Links.Bits.
+	Bandwidth func(p protocol.Party) int64
+	// Compute returns how long a hospital takes for its update of a round.
+	Compute func(p protocol.Party, round uint64) int64
+	// Configure completes the description and the options of a round. It replaces Work.Shape.
+	Configure func(cfg *protocol.Config)
+	// GoesOn reports whether the study continues after the sum of a round.
+	GoesOn func(round uint64, sum protocol.Vector, included protocol.Set) bool
+}
+
+// These follow a node's driver.
+const (
+	quietTicks   = 10 // without a new message before a hospital starts anti-entropy
+	maxExchanges = 4  // that a returning hospital starts at a time
+)
+
+// maxIdleTime ends a timed run in which nothing has happened for a year.
+const maxIdleTime = 366 * 24 * 3_600_000
+
+// idleStretch bounds the error of skipping idle time: a timeout expires late by at most this fraction of the silence before it.
+const idleStretch = 8
+
+// clock is the state that only a timed run has.
+type clock struct {
+	activeAt int64    // when a hospital last sent something, finished computing, left or returned
+	sleepers []*timer // the timers that idleness has stretched
+}
+
+// timer is a periodic action, which runs once however often it is scheduled.
+type timer struct {
+	do    func() error
+	fired bool
+}
+
+func (t *timer) fire() error {
+	if t.fired {
+		return nil
+	}
+	t.fired = true
+	return t.do()
+}
+
+// presence is the state of a hospital that only a timed run has.
+type presence struct {
+	absent         bool
+	startDue       bool  // it starts when its absence ends
+	tickedAt       int64 // of its last tick
+	quiet          int64 // ticks since it last stored a message or ran anti-entropy
+	downlink       int64 // microseconds: when it will have received everything
+	receivingUntil int64 // when its last download ends
+}
+
+// poll schedules the next turn of a periodic action. In a timed run the interval grows with the silence, so an idle period costs
+// a number of events that is logarithmic in its length.
+func (s *sim) poll(interval int64, what string, p protocol.Party, id [32]byte, do func() error) {
+	stretched := (s.now - s.activeAt) / idleStretch
+	if s.opt.Timing == nil || stretched <= interval {
+		s.after(interval, what, p, id, do)
+		return
+	}
+
+	t := &timer{do: do}
+	s.sleepers = append(s.sleepers, t)
+	s.after(stretched, what, p, id, t.fire)
+}
+
+// wake ends an idle period. The stretched timers fire before any event that is scheduled from now on, so every hospital's clock is
+// up to date when the next message arrives.
+func (s *sim) wake() {
+	s.activeAt = s.now
+	for _, t := range s.sleepers {
+		if !t.fired {
+			s.after(0, "wake", 0, [32]byte{}, t.fire)
+		}
+	}
+	s.sleepers = nil
+}
+
+// afterIdle is after for an event that may end an idle period.
+func (s *sim) afterIdle(delay int64, what string, p protocol.Party, do func() error) {
+	s.after(delay, what, p, [32]byte{}, func() error {
+		if len(s.sleepers) == 0 {
+			s.activeAt = s.now
+			return do()
+		}
+		s.wake()
+		s.after(0, what, p, [32]byte{}, do)
+		return nil
+	})
+}
+
+// scheduleAbsence schedules the hospital's next absence. One that has already begun takes effect at once.
+func (h *hospital) scheduleAbsence() {
+	s := h.sim
+	from, to, ok := s.opt.Timing.Absence(h.party, s.now)
+	if !ok {
+		return
+	}
+
+	leave := func() error {
+		h.absent = true
+		s.faulty.Add(h.party)
+		if h.alive {
+			h.crash()
+			h.startDue = true
+		}
+		return nil
+	}
+	if from <= s.now {
+		_ = leave() // it cannot fail
+	} else {
+		s.afterIdle(from-s.now, "absence", h.party, leave)
+	}
+
+	s.afterIdle(to-s.now, "return", h.party, func() error {
+		h.absent = false
+		h.scheduleAbsence()
+		if !h.startDue {
+			return nil
+		}
+		h.startDue = false
+		return h.start()
+	})
+}
+
+// startClock starts the ticks of a hospital that has just booted, and its anti-entropy with all that it finds online.
+func (h *hospital) startClock(incarnation int) {
+	s := h.sim
+	h.tickedAt = s.now
+	h.quiet = 0
+	h.scheduleTimedTick(incarnation)
+
+	started := int64(0)
+	for i := range s.opt.Thresholds.Parties - 1 {
+		other := s.hospitals[(int(h.party)+i)%s.opt.Thresholds.Parties+1]
+		if !s.connected(h, other) {
+			continue
+		}
+
+		// An exchange takes a round trip for the queries and one way for the answer.
+		turn := started / maxExchanges * 3 * s.delay(h, other)
+		started++
+		s.after(turn, "connect", h.party, [32]byte{}, func() error {
+			if h.incarnation == incarnation {
+				s.exchange(h, other)
+			}
+			return nil
+		})
+	}
+}
+
+// scheduleTimedTick schedules the next tick, which stands for all that an idle period has skipped.
+func (h *hospital) scheduleTimedTick(incarnation int) {
+	s := h.sim
+	s.poll(s.tick(), "tick", h.party, [32]byte{}, func() error {
+		if h.incarnation != incarnation {
+			return nil
+		}
+		h.scheduleTimedTick(incarnation)
+
+		ticks := (s.now - h.tickedAt) / s.tick()
+		if ticks == 0 {
+			return nil
+		}
+		receiving := h.receivingUntil > h.tickedAt
+		h.tickedAt += ticks * s.tick()
+
+		h.quiet += ticks
+		if h.quiet >= quietTicks && !h.paused {
+			h.quiet = 0
+			h.exchangeWhenQuiet()
+		}
+		return h.deliver(protocol.Ticked{Absent: s.notAwaitedBy(h), Progress: receiving, Skipped: uint64(ticks - 1)})
+	})
+}
+
+// exchangeWhenQuiet runs anti-entropy with a random hospital that is online, and with those that Round.Owing names.
+func (h *hospital) exchangeWhenQuiet() {
+	s := h.sim
+	online := protocol.AllOf(s.opt.Thresholds.Parties).Minus(s.unreachableFrom(h)).Minus(protocol.NewSet(h.party)).Parties()
+	if len(online) > 0 {
+		s.exchange(h, s.hospitals[online[s.random.IntN(len(online))]])
+	}
+
+	if r := h.session.Round(); r != nil {
+		for _, p := range r.Owing().Parties() {
+			s.exchange(h, s.hospitals[p])
+		}
+	}
+}
+
+// exchange runs anti-entropy in both directions, as nodes do.
+func (s *sim) exchange(a, b *hospital) {
+	s.query(a, b)
+	s.query(b, a)
+}
+
+// notAwaitedBy returns the hospitals that h need not wait for: those that it suspects, and those that have returned and are still
+// more than a round behind.
+func (s *sim) notAwaitedBy(h *hospital) protocol.Set {
+	set := s.suspectedBy(h)
+	for _, other := range s.hospitals[1:] {
+		if other.disk.round+1 < h.disk.round {
+			set.Add(other.party)
+		}
+	}
+	return set
+}
+
+// transmitTimed queues size bytes on the sender's uplink and the recipient's downlink, and returns the milliseconds until both have
+// carried them.
+func (s *sim) transmitTimed(from, to *hospital, size int) int64 {
+	microseconds := func(h *hospital) int64 {
+		return int64(math.Ceil(8e6 * float64(size) / float64(s.opt.Timing.Bandwidth(h.party))))
+	}
+
+	from.uplink = max(from.uplink, 1000*s.now) + microseconds(from)
+	to.downlink = max(to.downlink, 1000*s.now) + microseconds(to)
+	done := max(from.uplink, to.downlink) / 1000
+	to.receivingUntil = max(to.receivingUntil, done)
+	return done - s.now
+}
