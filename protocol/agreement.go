@@ -6,8 +6,8 @@ import "slices"
 // single height. L22 and the like cite the lines of that algorithm. The paper's rounds are called views here, since a round is one
 // secure aggregation.
 //
-// The paper's 2f+1 becomes the quorum q = ⌊(n+f)/2⌋+1. Safety holds for n > 3f without any assumption on timing. With f = 0 the
-// agreement tolerates any crashes that leave q hospitals.
+// The paper's 2f+1 becomes the quorum q (Thresholds.Quorum). Safety holds against fewer than 2q−n Byzantine hospitals, without any
+// assumption on timing. With f = 0 the agreement tolerates any crashes that leave q hospitals.
 //
 // The paper keeps step_p and lockedValue_p in variables. Here they are derived from this hospital's own votes, which are logged
 // before they are sent, so a restart cannot lose a lock.
@@ -378,8 +378,10 @@ func (b *byzantineAgreement) timeouts(v *viewState) error {
 	prevoteTimeout := expired(&v.prevotesAt, prevotes)
 	precommitTimeout := expired(&v.precommitsAt, precommits)
 
+	over := precommitTimeout || nils >= r.t.Quorum() // after a quorum of nil precommits this view cannot decide
+
 	switch {
-	case (precommitTimeout || nils >= r.t.Quorum()) && b.view < maxView: // after a quorum of nil precommits this view cannot decide
+	case over && r.tick-b.viewStart >= b.minViewTicks() && b.view < maxView:
 		b.enterView(b.view + 1)
 	case v.votes[stepPrevote][self] == nil:
 		if r.absent.Has(b.leader(b.view)) || r.tick-b.viewStart >= timeout {
@@ -391,6 +393,14 @@ func (b *byzantineAgreement) timeouts(v *viewState) error {
 		}
 	}
 	return nil
+}
+
+// minViewTicks returns how long the current view lasts at least. Views that fail at once, as when their leaders are unreachable, would
+// otherwise follow each other at the speed of the network and use up maxPosts before a partition heals. The first eight last a tick
+// each, and the first 600 together a million. Views that were skipped cost no messages, and do not count.
+func (b *byzantineAgreement) minViewTicks() uint64 {
+	failed := min(uint64(b.view), uint64(len(b.order)))
+	return 1 + failed*failed/64
 }
 
 // vote broadcasts a prevote or precommit. Before supporting a choice it retransmits the boxes that silent hospitals would need to
