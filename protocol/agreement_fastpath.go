@@ -9,8 +9,8 @@ import "slices"
 //
 // If one hospital attests twice, as a cloned home does, only some see the certificate. The second attestation then counts if a majority
 // attests the same, and is passed on. The others vote meanwhile and reach the same set, because they ask a dealer before excluding it on
-// a complaint. Progress is not guaranteed if messages also take longer than a view. For even n two sums still cannot be opened, which
-// would take n+2 openings where there are n+1.
+// a complaint. Progress is not guaranteed if messages also take longer than a view. For even n, or with the safe quorum, two sums still cannot
+// be opened, which would take at least n+2 openings where there are n+1.
 
 // firstAttestation is an attestation with sequence number 0. An equivocating hospital has more than one.
 type firstAttestation struct {

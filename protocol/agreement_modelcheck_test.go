@@ -229,7 +229,7 @@ func TestNoScheduleDecidesTwoSets(t *testing.T) {
 			for c := 0; c <= MostDropouts(n, f); c++ {
 				// Even with two certificates an honest hospital opens only one set. k−f honest openings of each set would need
 				// more hospitals than there are.
-				if k := (Thresholds{n, f, c}).Openings(); 2*(k-f) <= n-f {
+				if k := (Thresholds{Parties: n, Liars: f, Dropouts: c}).Openings(); 2*(k-f) <= n-f {
 					t.Errorf("n %d, f %d, c %d: two sets find k openings", n, f, c)
 				}
 			}

@@ -38,6 +38,7 @@ type Description struct {
 const (
 	flagSliced = 1 << iota
 	flagWraps
+	flagSafeQuorum // releases up to 0.5.0 refuse a description that has it
 )
 
 func (d Description) flags() (flags uint8) {
@@ -47,15 +48,20 @@ func (d Description) flags() (flags uint8) {
 	if d.Wraps {
 		flags |= flagWraps
 	}
+	if d.Thresholds.SafeQuorum {
+		flags |= flagSafeQuorum
+	}
 	return flags
 }
 
 func (r *reader) flags(d *Description) {
 	flags := r.uint8()
-	if flags > flagSliced|flagWraps {
+	if flags > flagSliced|flagWraps|flagSafeQuorum {
 		r.fail("unknown flags %#x", flags)
 	}
-	d.Sliced, d.Wraps = flags&flagSliced != 0, flags&flagWraps != 0
+	d.Sliced = flags&flagSliced != 0
+	d.Wraps = flags&flagWraps != 0
+	d.Thresholds.SafeQuorum = flags&flagSafeQuorum != 0
 }
 
 // Deadlines holds the timeouts of the phases, in ticks. Each is at least 1, except for Stall. Timeouts are local and affect only
@@ -177,6 +183,9 @@ func (d Description) SmallestSet() int { return max(d.Thresholds.SmallestSet(), 
 // Hash identifies d.
 func (d Description) Hash() Hash { return Digest("consilium/description/1", d.Encode()) }
 
+// counts formats n, f and c.
+func (t Thresholds) counts() string { return fmt.Sprintf("{%d %d %d}", t.Parties, t.Liars, t.Dropouts) }
+
 // Differences describes, for an error message, how another hospital's description differs from d.
 func (d Description) Differences(other Description) string {
 	var diffs []string
@@ -195,7 +204,8 @@ func (d Description) Differences(other Description) string {
 	note("the model", d.State.Root.Short(), other.State.Root.Short())
 	note("the scheme", d.Scheme, other.Scheme)
 	note("the key", d.Key.Short(), other.Key.Short())
-	note("the threshold setting", d.Thresholds, other.Thresholds)
+	note("the threshold setting", d.Thresholds.counts(), other.Thresholds.counts())
+	note("the safe quorum", d.Thresholds.SafeQuorum, other.Thresholds.SafeQuorum)
 	note("the smallest set", d.Smallest, other.Smallest)
 	note("the number of values", d.Length, other.Length)
 	note("the largest value", d.Limit, other.Limit)

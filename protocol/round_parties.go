@@ -107,11 +107,38 @@ type Thresholds struct {
 	Parties  int // n: hospitals in the roster
 	Liars    int // f: Byzantine hospitals, which may deviate in any way
 	Dropouts int // c: further hospitals that may be offline or slow
+
+	// SafeQuorum sizes the quorum as if f were at least 1. It is a choice of a study's rounds, and never set in a roster. Set it
+	// with [Thresholds.WithSafeQuorum].
+	SafeQuorum bool
 }
 
 // Quorum returns q = ⌊(n+f)/2⌋+1. Any two quorums intersect in more than f hospitals, hence in an honest one, so two sets cannot
-// both be certified.
-func (t Thresholds) Quorum() int { return (t.Parties+t.Liars)/2 + 1 }
+// both be certified. With SafeQuorum it returns ⌊(n+max(f, 1))/2⌋+1.
+func (t Thresholds) Quorum() int {
+	f := t.Liars
+	if t.SafeQuorum {
+		f = max(f, 1)
+	}
+	return (t.Parties+f)/2 + 1
+}
+
+// WithSafeQuorum returns thresholds in which any two quorums share at least two hospitals, with c lowered to fit if necessary.
+//
+// Two majorities of an odd n share just one hospital. If that one equivocates and controls who hears whom, it has two sets opened, and
+// reads single updates. The safe quorum prevents that at the price of one dropout.
+//
+// The thresholds are returned as they are if n is even or f > 0, where they are safe already, and among three, where the only
+// possible set has all hospitals.
+func (t Thresholds) WithSafeQuorum() Thresholds {
+	if t.Liars > 0 || t.Parties%2 == 0 || t.Parties <= 3 {
+		return t
+	}
+
+	t.SafeQuorum = true
+	t.Dropouts = min(t.Dropouts, t.Parties-t.Quorum())
+	return t
+}
 
 // Openings returns the reconstruction threshold k: k openings determine a sum, and k−1 reveal nothing. It equals the quorum, so a
 // set that was not certified cannot be opened.
@@ -148,6 +175,9 @@ func (t Thresholds) Validate() error {
 	case f > MaxParties || c > MaxParties || minParties(f, c) > MaxParties:
 		return fmt.Errorf("no federation tolerates %d dishonest and %d offline hospitals: it has at most %d hospitals, more than three "+
 			"for each liar and two for each dropout", f, c, MaxParties)
+	case t.SafeQuorum && f == 0 && n < t.Quorum()+c:
+		return fmt.Errorf("%d hospitals do not tolerate %d offline ones with the safe quorum: %d must remain; %d hospitals would do",
+			n, c, t.Quorum(), 2*c+2)
 	case n < t.Quorum()+f+c:
 		return fmt.Errorf("%d hospitals do not tolerate %d dishonest and %d offline ones: a quorum of %d must remain; %d hospitals "+
 			"would do",

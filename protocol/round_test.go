@@ -321,7 +321,7 @@ func TestThresholds(t *testing.T) {
 		{3, 0, 1, 2}, {4, 1, 0, 3}, {4, 0, 1, 3}, {5, 0, 2, 3}, {5, 1, 0, 4}, {6, 1, 1, 4},
 		{7, 2, 0, 5}, {10, 2, 1, 7}, {10, 3, 0, 7}, {20, 6, 0, 14}, {100, 33, 0, 67},
 	} {
-		th := Thresholds{c.n, c.f, c.c}
+		th := Thresholds{Parties: c.n, Liars: c.f, Dropouts: c.c}
 		if err := th.Validate(); err != nil || th.Openings() != c.k {
 			t.Errorf("n %d, f %d, c %d: k = %d, %v; want %d", c.n, c.f, c.c, th.Openings(), err, c.k)
 		}
@@ -341,7 +341,7 @@ func TestThresholds(t *testing.T) {
 		{10, 85, 1, "no federation tolerates"}, {10, 85, 0, "256 hospitals would do"}, {3, 1, 0, "4 hospitals would do"},
 		{4, 1, 1, "6 hospitals would do"}, {4, 0, 2, "5 hospitals would do"}, {4, -1, 0, "negative"},
 	} {
-		err := Thresholds{c.n, c.f, c.c}.Validate()
+		err := Thresholds{Parties: c.n, Liars: c.f, Dropouts: c.c}.Validate()
 		if err == nil || !strings.Contains(err.Error(), c.why) {
 			t.Errorf("n %d, f %d, c %d: %v, want %q", c.n, c.f, c.c, err, c.why)
 		}
@@ -349,8 +349,8 @@ func TestThresholds(t *testing.T) {
 	for n := 3; n <= 100; n++ {
 		for f := 0; f <= n; f++ {
 			c := MostDropouts(n, f)
-			fits := c >= 0 && Thresholds{n, f, c}.Validate() == nil
-			if fits != (n > 3*f) || fits && (Thresholds{n, f, c + 1}).Validate() == nil {
+			fits := c >= 0 && Thresholds{Parties: n, Liars: f, Dropouts: c}.Validate() == nil
+			if fits != (n > 3*f) || fits && (Thresholds{Parties: n, Liars: f, Dropouts: c + 1}).Validate() == nil {
 				t.Fatalf("n %d, f %d: most dropouts %d", n, f, c)
 			}
 		}
