@@ -6,7 +6,14 @@ import (
 )
 
 // ErrFalseUpdate says that hospitals that follow the program cannot have produced a sum.
-var ErrFalseUpdate = errors.New("a hospital has not followed the program")
+var ErrFalseUpdate error = falseUpdateError{}
+
+type falseUpdateError struct{}
+
+func (falseUpdateError) Error() string { return "a hospital has not followed the program" }
+
+// FalseUpdate lets packages that know no model recognise the error.
+func (falseUpdateError) FalseUpdate() {}
 
 // ErrNoRows says that the included hospitals have no training rows, so there is nothing to divide by.
 var ErrNoRows = errors.New("the included hospitals have no training rows; include one that has")

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"consilium/internal/base/durable"
-	"consilium/model"
 )
 
 // AbortedError reports that a study has ended permanently and without results. All hospitals reach the same verdict.
@@ -32,9 +31,11 @@ func (e *AbortedError) Error() string {
 	return text
 }
 
-// Unusable returns the error that aborts a study because the sum of a round cannot be used.
+// Unusable returns the error that aborts a study because the sum of a round cannot be used. An err that wraps an error with the
+// method FalseUpdate, such as model.ErrFalseUpdate, proves a false update.
 func Unusable(round uint64, included []string, err error) *AbortedError {
-	return &AbortedError{round, err.Error(), included, errors.Is(err, model.ErrFalseUpdate)}
+	var proof interface{ FalseUpdate() }
+	return &AbortedError{round, err.Error(), included, errors.As(err, &proof)}
 }
 
 // endedFile holds the AbortedError in the folder of an aborted study.

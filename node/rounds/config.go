@@ -1,10 +1,12 @@
 package rounds
 
 import (
-	"context"
+	"errors"
+	"fmt"
 	"time"
 
 	"consilium/node"
+	"consilium/node/internal/driver"
 	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
@@ -44,19 +46,7 @@ type Config struct {
 }
 
 // Hooks are the points at which a testnet injects faults into a study.
-type Hooks struct {
-	// BeforeRound is called before a round begins.
-	BeforeRound func(ctx context.Context, round uint64) error
-	// BeforePhase is called when the first message of a phase is about to be saved and sent. It may block. An error stops the
-	// study here at once, as a crash does.
-	BeforePhase func(ctx context.Context, round uint64, phase protocol.Phase) error
-	// Outgoing returns what is published in place of a message.
-	Outgoing func(data []byte) [][]byte
-	// Published is called with each post, as it is handed to pubsub. It must neither block nor keep data.
-	Published func(topic string, data []byte)
-	// Round may change a round's configuration and replace its scheme, to make this hospital Byzantine.
-	Round func(cfg *protocol.Config, scheme protocol.Scheme) protocol.Scheme
-}
+type Hooks = driver.Hooks
 
 // Progress is a node's report of one step.
 type Progress struct {
@@ -79,14 +69,88 @@ type Progress struct {
 }
 
 // RoundReport describes a finished round. It holds nothing that the protocol has not revealed to all hospitals.
-type RoundReport struct {
-	Round    uint64           `json:"round"`
-	Step     string           `json:"step"`
-	Included []protocol.Party `json:"included"`
-	Sum      protocol.Vector  `json:"-"`
-	Set      protocol.Hash    `json:"-"`
-	Started  time.Time        `json:"started"`
-	Seconds  float64          `json:"seconds"`
-	Unopened string           `json:"unopened,omitempty"` // why the round has no sum, or empty
-	Trains   int              `json:"-"`                  // as in Step
+type RoundReport = driver.RoundReport
+
+// Absence is a run of consecutive rounds whose aggregates lack one hospital's update. All hospitals agree on the absences of a
+// study, including the hospital that was offline. The exception is a study of a task, where each knows only what it has witnessed.
+type Absence = driver.Absence
+
+// DiffersError reports that a quorum agrees on a description of the round that differs from this hospital's.
+type DiffersError = driver.DiffersError
+
+// description returns what the driver has to know about the study.
+func (p *part) description() driver.Description {
+	s := p.Study
+	_, logs := p.Work.(sumLogger)
+	d := driver.Description{
+		Name:        s.Name,
+		Hash:        s.Hash(),
+		Computation: s.Computation(),
+		Text:        s.Text(),
+		Differences: s.Differences,
+		Scheme:      s.Scheme,
+		Packing:     s.Packing,
+		Sliced:      s.Sliced,
+		SmallestSet: s.SmallestSet,
+		Tick:        s.TickLength(),
+		Deadlines:   s.RoundDeadlines(),
+		LogsSums:    logs,
+	}
+
+	switch s.Kind() {
+	case study.Task:
+		d.Released = driver.Released{FirstSlicing: true, ReplicatesSlices: true, LocalAbsences: true}
+	case study.Program:
+		d.Released = driver.Released{StepSuffix: fmt.Sprint("/", s.Computation())}
+	default:
+		d.Released = driver.Released{FirstSlicing: true}
+	}
+	return d
+}
+
+// driverConfig returns the driver's form of the Config.
+func (p *part) driverConfig() driver.Config {
+	cfg := driver.Config{
+		Paillier:  p.Paillier,
+		Work:      drivenWork{p},
+		Linger:    p.Linger,
+		Serve:     p.Serve,
+		SitOut:    p.SitOut,
+		Replayer:  replayer(p.Work.Apply),
+		TakesPart: p.TakesPart,
+		Approved:  p.Approved,
+		Reached:   p.Reached,
+		Hooks:     p.Hooks,
+	}
+
+	if p.Sums != nil {
+		cfg.Guard = guard{p}
+	}
+	if p.Progress != nil {
+		cfg.Progress = func(report driver.Progress) { p.Progress(progressOf(report)) }
+	}
+	if program, trains := p.Work.(External); trains {
+		cfg.Status = program.addToStatus
+	}
+	return cfg
+}
+
+func progressOf(p driver.Progress) Progress {
+	missed, _ := errors.AsType[*SetError](p.Missed)
+	return Progress{
+		Round:         p.Round,
+		Step:          p.Step,
+		Phase:         p.Phase,
+		Status:        p.Status,
+		Missed:        missed,
+		Finished:      p.Finished,
+		Complete:      p.Complete,
+		State:         p.State,
+		Absences:      p.Absences,
+		Ended:         p.Ended,
+		NoUpdate:      p.NoUpdate,
+		Certified:     p.Certified,
+		TrainingRound: p.TrainingRound,
+		Smallest:      p.Smallest,
+	}
 }

@@ -12,11 +12,13 @@ import (
 	"time"
 
 	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 	"consilium/model"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/nodetest"
 	"consilium/node/study"
+	"consilium/paillier/testkey"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )
@@ -87,6 +89,28 @@ func (f *federation) allEnd(round uint64, life func(ctx context.Context, cfg set
 		}
 	}
 	return ends[0]
+}
+
+// testKeys returns each hospital's share of a published key, or nil for a scheme that needs none. With 0 bits it is a dealt
+// key of 2048 bits, and otherwise one that its holders have made together.
+func testKeys(t *testing.T, name string, bits int, thresholds protocol.Thresholds) []*scheme.PaillierKey {
+	t.Helper()
+	keys := make([]*scheme.PaillierKey, thresholds.Parties)
+	if name != protocol.SchemePaillier {
+		return keys
+	}
+
+	share := testkey.Joint
+	if bits == 0 {
+		share, bits = testkey.Deal, 2048
+	}
+	public, shares, err := share(bits, scheme.Holders(thresholds), scheme.HolderThreshold(thresholds))
+	require.NoError(t, err)
+	for i := range keys {
+		keys[i], err = scheme.NewPaillierKey(public, shares[i])
+		require.NoError(t, err)
+	}
+	return keys
 }
 
 // A false update ends the study at all hospitals, by a sentence that says whose
@@ -172,7 +196,7 @@ func TestLateHospitalLearnsOfTheEnd(t *testing.T) {
 }
 
 // useless is work that can do nothing with its sum, though nobody was false.
-type useless struct{ numbers }
+type useless struct{ Work }
 
 func (useless) Apply([]byte, protocol.Vector) ([]byte, error) { return nil, model.ErrNoRows }
 
@@ -183,7 +207,7 @@ func TestHonestFailureEndsTheStudy(t *testing.T) {
 
 	f := newFederation(t, 4, study.Study{})
 	for i := range f.work {
-		f.work[i] = useless{numbers{party: i + 1, rounds: 2, length: 3}}
+		f.work[i] = useless{f.work[i]}
 	}
 	end := f.allEnd(0, f.run)
 	if text := end.Error(); end.FalseUpdate || !strings.Contains(text, model.ErrNoRows.Error()) || strings.Contains(text, "talk") {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"consilium/internal/test/require"
@@ -65,6 +66,16 @@ func newFederationWith(t testing.TB, thresholds protocol.Thresholds, s study.Stu
 	return f
 }
 
+// virtually runs a test in virtual time, on a simulated network.
+func virtually(t *testing.T, n int, s study.Study, test func(t *testing.T, f *federation)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, n, s)
+		defer f.Simulate().Close()
+		test(t, f)
+	})
+}
+
 func trainings(t testing.TB, s *study.Study, thresholds protocol.Thresholds) []Work {
 	t.Helper()
 	program, err := s.Program(thresholds)
@@ -115,7 +126,7 @@ func (f *federation) run(ctx context.Context, cfg setup, i int) ([]byte, error) 
 	if err != nil {
 		return nil, err
 	}
-	defer n.hospital.Close()
+	defer f.Hospital(i).Close()
 	return n.Run(ctx)
 }
 

@@ -22,7 +22,7 @@ type remembering struct{ Work }
 func (w remembering) Next(state []byte) (Step, bool, error) {
 	step, more, err := w.Work.Next(state)
 	s, _ := model.UnmarshalState(state)
-	step.once = s.Round > 1
+	step.terms.Once = s.Round > 1
 	return step, more, err
 }
 
@@ -83,8 +83,8 @@ func TestOnlyLowRankStepsWithAMemoryAreSummedOnce(t *testing.T) {
 		require.NoError(t, err)
 		for round := range 4 {
 			step, _, err := work.Next(state)
-			if require.NoError(t, err); step.once != (rank > 0 && round > 1) {
-				t.Errorf("rank %d, round %d: once is %v", rank, round, step.once)
+			if require.NoError(t, err); step.terms.Once != (rank > 0 && round > 1) {
+				t.Errorf("rank %d, round %d: once is %v", rank, round, step.terms.Once)
 			}
 
 			sum := make(protocol.Vector, step.Length)

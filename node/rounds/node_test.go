@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"strings"
 	"sync"
 	"testing"
@@ -14,8 +13,11 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 
+	"consilium/internal/base/curve"
 	"consilium/internal/test/await"
 	"consilium/model"
+	"consilium/node/internal/driver"
+	"consilium/node/internal/released"
 	"consilium/node/nodetest"
 	"consilium/node/programs"
 	"consilium/node/study"
@@ -37,111 +39,6 @@ func TestHospitalsTrain(t *testing.T) {
 			}
 		})
 	}
-}
-
-// A hospital that was away for rounds fetches the model that a quorum signed
-// for, and goes on from there.
-func TestLateHospitalFollows(t *testing.T) {
-	long.SkipIfShort(t)
-	t.Parallel()
-
-	f := newFederation(t, 4, study.Study{Rounds: 6})
-	reached, there := make(chan struct{}), make(chan struct{})
-	var once sync.Once
-	followed := false
-	f.runAll(func(ctx context.Context, i int) ([]byte, error) {
-		cfg := f.config(i)
-		cfg.Linger = 20 * time.Second
-		if i == 0 {
-			cfg.Progress = func(p Progress) {
-				if p.Round >= 2 {
-					once.Do(func() { close(reached) })
-				}
-			}
-			// This one has begun round 3, so that the late one can follow a quorum, and goes on when it is there. Without both
-			// there is no quorum that ends the study.
-			cfg.Hooks.BeforePhase = func(ctx context.Context, round uint64, phase protocol.Phase) error {
-				if round == 3 && phase == protocol.Commit {
-					select {
-					case <-there:
-					case <-ctx.Done():
-					}
-				}
-				return nil
-			}
-		}
-		if i == 3 {
-			<-reached
-			first := true
-			cfg.Progress = func(p Progress) {
-				if p.Finished != nil && first {
-					first = false
-					followed = p.Round > 1
-					close(there)
-				}
-			}
-		}
-		return f.run(ctx, cfg, i)
-	})
-	if !followed {
-		t.Fatal("the late hospital did not jump to a later round: the test shows nothing")
-	}
-}
-
-// "run waits and goes on by itself when they return": two of four are not there
-// for a while.
-func TestQuorumReturns(t *testing.T) {
-	long.SkipIfShort(t)
-
-	f := newFederation(t, 4, study.Study{Rounds: 1})
-	waiting := make(chan struct{})
-	var once sync.Once
-	f.runAll(func(ctx context.Context, i int) ([]byte, error) {
-		cfg := f.config(i)
-		if i == 0 {
-			cfg.Progress = func(p Progress) {
-				if p.Phase == protocol.Describe && len(p.Status.Waiting) == 2 {
-					once.Do(func() { close(waiting) })
-				}
-			}
-		}
-		if i >= 2 {
-			<-waiting
-		}
-		return f.run(ctx, cfg, i)
-	})
-}
-
-// A hospital whose rows do not fit the fixed point takes part without dealing,
-// and nothing of it is clipped.
-func TestUpdateThatDoesNotFitIsLeftOut(t *testing.T) {
-	long.SkipIfShort(t)
-
-	f := newFederation(t, 4, study.Study{Rounds: 1})
-	f.work[3] = refusing{f.work[3]}
-	var mu sync.Mutex
-	included := map[uint64][]protocol.Party{}
-	f.runAll(func(ctx context.Context, i int) ([]byte, error) {
-		cfg := f.config(i)
-		cfg.Logger = slog.New(slog.DiscardHandler)
-		cfg.Progress = func(p Progress) {
-			if p.Finished != nil {
-				mu.Lock()
-				included[p.Round] = p.Finished.Included
-				mu.Unlock()
-			}
-		}
-		return f.run(ctx, cfg, i)
-	})
-	if got := protocol.NewSet(included[1]...); got != protocol.NewSet(1, 2, 3) {
-		t.Fatalf("the sum is over %v", got)
-	}
-}
-
-type refusing struct{ Work }
-
-func (r refusing) Update([]byte) (protocol.Vector, error) {
-	return nil, errors.New("value 3 is 1e99 and the range is 1e6")
 }
 
 // A hospital without rows and one with a single class train like the others.
@@ -256,26 +153,38 @@ func TestHospitalsComputeBesideTheirRounds(t *testing.T) {
 	})
 }
 
-// One study after the other runs on hospitals that stay open.
-func TestStudiesFollowEachOther(t *testing.T) {
-	long.SkipIfShort(t)
+// surplusEcho is a sampled work whose update is the surplus that it was given, far above the noise.
+type surplusEcho struct{ zeroGradients }
 
+func (*surplusEcho) UpdateWithSurplus(_ []byte, _ [32]byte, surplus int) (protocol.Vector, error) {
+	return protocol.Vector{int64(surplus) << 30}, nil
+}
+
+func TestANoisyUpdateIsSizedForTheRoundsSurplus(t *testing.T) {
 	f := newFederation(t, 3, study.Study{Rounds: 1})
-	for i := range f.Homes {
-		h, err := f.Open(i, f.Options(i))
-		require.NoError(t, err)
-		defer h.Close()
+	h, err := f.Open(0, f.Options(0))
+	require.NoError(t, err)
+	defer h.Close()
+
+	work := drivenWork{&part{Config{Study: f.study, Work: &surplusEcho{}}, h}}
+	update, err := work.Update(driver.Attempt{Step: Step{Noisy: true}.forDriver(), Surplus: 2})
+	require.NoError(t, err)
+	if surplus := (update[0] + 1<<29) >> 30; len(update) != 1 || surplus != 2 {
+		t.Errorf("%d values for a surplus of %d", len(update), surplus)
 	}
-	for _, name := range []string{"first", "second"} {
-		var err error
-		f.study, err = study.New(study.Study{Name: name, Task: "synthetic", Rounds: 1, Tick: "20ms"})
-		require.NoError(t, err)
-		f.runAll(func(ctx context.Context, i int) ([]byte, error) {
-			n, err := New(f.Hospital(i), f.config(i).Config)
-			if err != nil {
-				return nil, err
-			}
-			return n.Run(ctx)
-		})
+}
+
+func TestNobodyIsAbsentForAbstainingFromAVote(t *testing.T) {
+	if !(Step{Name: curve.StepVote}).forDriver().Voluntary || (Step{Name: model.StepTrain}).forDriver().Voluntary {
+		t.Error("votes, and only they, are voluntary")
+	}
+}
+
+func TestSumsOfRelease040AreReplayedByItsArithmetic(t *testing.T) {
+	r := replayer(func(state []byte, _ protocol.Vector) ([]byte, error) { return state, nil })
+	state, err := r.Unnamed([]byte("state"), nil)
+	require.NoError(t, err)
+	if _, tagged := released.CutTag(state); !tagged {
+		t.Errorf("the work gets the state %q", state)
 	}
 }

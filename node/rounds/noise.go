@@ -72,24 +72,24 @@ type surplusSampler interface {
 }
 
 // noisyUpdate returns this hospital's update in a round, with its noise.
-func (n *Node) noisyUpdate(round uint64, state []byte, surplus int) (protocol.Vector, error) {
-	if _, samples := n.cfg.Work.(sampler); !samples {
-		update, err := n.cfg.Work.Update(state)
+func (p *part) noisyUpdate(round uint64, state []byte, surplus int) (protocol.Vector, error) {
+	if _, samples := p.Work.(sampler); !samples {
+		update, err := p.Work.Update(state)
 		if err != nil {
 			return nil, err
 		}
-		return update, n.addNoise(state, update)
+		return update, p.addNoise(state, update)
 	}
 
 	// A restart repeats the sample and the noise of its round. A retry has the same state but a new round number, and draws both
 	// afresh, as does a run on another table.
 	table, err := "", error(nil)
-	if n.cfg.Sums != nil {
-		if table, err = n.cfg.Sums.content(); err != nil {
+	if p.Sums != nil {
+		if table, err = p.Sums.content(); err != nil {
 			return nil, err
 		}
 	}
-	return SampledUpdate(n.cfg.Work, n.hospital, SamplePurpose(n.cfg.Study.Hash(), round, table), state, surplus)
+	return SampledUpdate(p.Work, p.hospital, SamplePurpose(p.Study.Hash(), round, table), state, surplus)
 }
 
 // noiseKey derives a hospital's secret samples and noise. A node.Hospital and an identity.Identity are both one.
@@ -132,22 +132,22 @@ func SamplePurpose(study protocol.Hash, round uint64, table string) protocol.Has
 // addNoise adds this hospital's share of the noise to its update. The seed depends on the study, the state and the update, so
 // noise is only ever repeated on the same values, after a restart. Questions are charged for each sum before it leaves; the training
 // of a task was charged when it began.
-func (n *Node) addNoise(state []byte, update protocol.Vector) error {
-	q, asks := n.cfg.Work.(NoisyQuestions)
-	study := n.cfg.Study.Hash()
-	if !asks || n.cfg.Sums == nil {
-		return n.hospital.AddNoise(study, state, update)
+func (p *part) addNoise(state []byte, update protocol.Vector) error {
+	q, asks := p.Work.(NoisyQuestions)
+	study := p.Study.Hash()
+	if !asks || p.Sums == nil {
+		return p.hospital.AddNoise(study, state, update)
 	}
 
 	// A study that was started by hand can be restarted on another table. The noise depends on the table, so that equal answers
 	// cannot disclose that its patients are the same.
-	table, err := n.cfg.Sums.content()
+	table, err := p.Sums.content()
 	if err != nil {
 		return err
 	}
 	var sum budget.Sum
 	purpose := protocol.Digest("consilium/noise of a table/1", study[:], []byte(table))
-	if sum.Name, err = n.hospital.DrawNoise(purpose, state, update); err != nil {
+	if sum.Name, err = p.hospital.DrawNoise(purpose, state, update); err != nil {
 		return err
 	}
 
@@ -155,8 +155,8 @@ func (n *Node) addNoise(state []byte, update protocol.Vector) error {
 	if err != nil {
 		return err
 	}
-	for _, p := range parts {
-		sum.Rho += p.Cost
+	for _, hidden := range parts {
+		sum.Rho += hidden.Cost
 	}
-	return n.chargeSum(sum)
+	return p.chargeSum(sum)
 }

@@ -42,18 +42,18 @@ func TestEverySampledRoundHasItsOwnSampleAndNoise(t *testing.T) {
 	require.NoError(t, err)
 
 	work := &zeroGradients{}
-	var nodes []*Node
+	var nodes []*part
 	for i := range 2 {
 		h, err := f.Open(i, f.Options(i))
 		require.NoError(t, err)
 		defer h.Close()
-		nodes = append(nodes, &Node{hospital: h, cfg: Config{Study: f.study, Work: work}})
+		nodes = append(nodes, &part{hospital: h, Config: Config{Study: f.study, Work: work}})
 	}
-	otherStudy := &Node{hospital: nodes[0].hospital, cfg: Config{Study: other, Work: work}}
-	otherTable := &Node{hospital: nodes[0].hospital, cfg: Config{Study: f.study, Work: work,
+	otherStudy := &part{hospital: nodes[0].hospital, Config: Config{Study: other, Work: work}}
+	otherTable := &part{hospital: nodes[0].hospital, Config: Config{Study: f.study, Work: work,
 		Sums: &Sums{content: func() (string, error) { return "another table", nil }}}}
 
-	draw := func(n *Node, round uint64, state string) protocol.Vector {
+	draw := func(n *part, round uint64, state string) protocol.Vector {
 		v, err := n.noisyUpdate(round, []byte(state), 0)
 		require.NoError(t, err)
 		return v

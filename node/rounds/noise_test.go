@@ -113,7 +113,7 @@ func TestTheBudgetEnds(t *testing.T) {
 	begin := func() error {
 		n, err := k.start(k.keeping(0), 0)
 		if err == nil {
-			err = errors.Join(n.Close(), n.hospital.Close())
+			err = errors.Join(n.Close(), k.Hospital(0).Close())
 		}
 		return err
 	}

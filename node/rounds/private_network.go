@@ -41,7 +41,7 @@ func (w PrivateNetwork) Next(state []byte) (Step, bool, error) {
 	}
 
 	var err error
-	step.charged, step.lastSet, err = w.Network.PrivateStep(known)
+	step.terms.Charged, step.terms.LastSet, err = w.Network.PrivateStep(known)
 	return step, step.Length > 0, err
 }
 

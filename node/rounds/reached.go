@@ -1,82 +1,39 @@
 package rounds
 
 import (
-	"path/filepath"
-
 	"consilium/internal/base/curve"
 	"consilium/model/analysis"
 	"consilium/model/table"
-	"consilium/node/store"
+	"consilium/node/internal/driver"
+	"consilium/node/internal/released"
+	"consilium/node/study"
 	"consilium/protocol"
 )
 
 // Reached is the replicated state of a study between two rounds, identical at all hospitals. Its slices must not be modified.
-type Reached struct {
-	Round    uint64 // the next one
-	State    []byte
-	Absences []Absence
-}
-
-func (p position) public() Reached {
-	return Reached{Round: p.round, State: p.state, Absences: p.absences}
-}
+type Reached = driver.Reached
 
 // ReadReached returns the checkpoint that is saved in the folder of a study. found is false before the first round has ended. A
 // program with a large model may have come further: see [Replay].
-func ReadReached(dir string) (r Reached, found bool, err error) {
-	p, found, err := readCheckpoint(dir)
-	return p.public(), found, err
-}
-
-func readCheckpoint(dir string) (p position, found bool, err error) {
-	_, encoded, found, err := store.ReadState(dir)
-	if found {
-		p, err = decodePosition(encoded)
-	}
-	return p, found && err == nil, err
-}
+func ReadReached(dir string) (r Reached, found bool, err error) { return driver.ReadReached(dir) }
 
 // Replay returns the latest position that is saved in the folder of a study. apply is the Apply of its Work.
 func Replay(dir string, apply func([]byte, protocol.Vector) ([]byte, error)) (r Reached, found bool, err error) {
-	p, found, err := replay(dir, apply)
-	return p.public(), found, err
-}
-
-func replay(dir string, apply applyFunc) (p position, found bool, err error) {
-	if p, found, err = readCheckpoint(dir); found {
-		err = store.SumLog(dir).Read(p.round, func(entry []byte) (err error) {
-			p, err = p.replay(entry, apply)
-			return err
-		})
-	}
-	return p, found && err == nil, err
+	return driver.Replay(dir, replayer(apply))
 }
 
 // EndLog replaces the log of sums in the folder of a study by a checkpoint. A node does that itself when it finishes. EndLog is for
 // a study that has ended otherwise, and will not be resumed here.
 func EndLog(dir string, apply func([]byte, protocol.Vector) ([]byte, error)) error {
-	if store.SumLog(dir).IsEmpty() {
-		return nil
-	}
-
-	parts, err := store.OpenParts(filepath.Join(dir, partsFolder))
-	if err != nil {
-		return err
-	}
-	if err := parts.DropEntries(); err != nil {
-		return err
-	}
-	p, found, err := replay(dir, apply)
-	if !found {
-		return err
-	}
-	return saveCheckpoint(dir, p)
+	return driver.EndLog(dir, replayer(apply))
 }
 
-// reportReached passes the current position to Config.Reached.
-func (n *Node) reportReached() {
-	if n.cfg.Reached != nil {
-		n.cfg.Reached(n.position.public())
+// replayer returns what replays the logged sums of a training program, including those that release 0.4.0 has logged.
+func replayer(apply func([]byte, protocol.Vector) ([]byte, error)) driver.Replayer {
+	return driver.Replayer{
+		Computation: study.Computations[study.Program],
+		Apply:       apply,
+		Unnamed:     func(state []byte, sum protocol.Vector) ([]byte, error) { return apply(released.Tag(state), sum) },
 	}
 }
 
