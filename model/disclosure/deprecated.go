@@ -2,12 +2,13 @@ package disclosure
 
 import (
 	"encoding/binary"
-	"errors"
 	"math"
 	"math/bits"
 	"math/rand/v2"
 	"slices"
 	"sync"
+
+	"consilium/internal/base/sketch"
 )
 
 // This file keeps the exported names of a disclosure rule that is no longer applied. It tested whether the columns that had been summed
@@ -17,7 +18,7 @@ import (
 // Dimensions is the length of a sketch, and so the largest rank that a [Span] can detect.
 //
 // Deprecated: no disclosure rule uses sketches of columns.
-const Dimensions = 256
+const Dimensions = sketch.Dimensions
 
 // source seeds the random vector of each [Number].
 type source [32]byte
@@ -40,19 +41,12 @@ func (s source) numbers(n Number) (list Sums) {
 type Sums [Dimensions]uint64
 
 // Check returns an error if an entry is not an element of the field.
-func (s Sums) Check() error {
-	for _, x := range s {
-		if x >= prime {
-			return errors.New("a number is too large for the sum of a column")
-		}
-	}
-	return nil
-}
+func (s Sums) Check() error { return sketch.Check(s) }
 
 // Number selects a patient's random vector. In a large table several patients share one, and their values are added.
 //
 // Deprecated: no disclosure rule uses sketches of columns.
-type Number uint64
+type Number = sketch.Number
 
 const maxNumbers = 1 << 12
 
@@ -176,7 +170,7 @@ func (a *Sums) times(b *Sums) (sum uint64) {
 }
 
 // prime is the order of the field of the sketches.
-const prime = 1<<42 - 11
+const prime = sketch.Prime
 
 // An element has width bits, and 2⁴² is congruent to beyond.
 const (

@@ -8,7 +8,7 @@ import (
 	"encoding/hex"
 	"slices"
 
-	"consilium/model/privacy"
+	"consilium/internal/base/gaussian"
 	"consilium/protocol"
 )
 
@@ -61,7 +61,7 @@ func (id *Identity) DrawNoise(study protocol.Hash, state []byte, part protocol.V
 	seed.Write(at[:])
 	seed.Write(exact.Sum(nil))
 	drawn := [32]byte(seed.Sum(nil))
-	privacy.AddNoise(part, drawn)
+	gaussian.AddNoise(part, drawn)
 
 	named := sha256.Sum256(append([]byte(noiseDomain+"/name"), drawn[:]...))
 	return hex.EncodeToString(named[:16]), nil

@@ -1,7 +1,5 @@
 package store
 
-//lint:file-ignore SA1019 these forms are built on those of package disclosure
-
 import (
 	"encoding/binary"
 	"encoding/json"
@@ -11,7 +9,7 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/model/disclosure"
+	"consilium/internal/base/sketch"
 )
 
 // StateFile returns the file with the state that a round starts from.
@@ -37,13 +35,13 @@ const askedFile = "asked.jsonl"
 //
 // Deprecated: the program neither writes nor reads asked.jsonl.
 type Asked struct {
-	Time    time.Time           `json:"time"`
-	Study   string              `json:"study"`
-	Hash    string              `json:"hash"`    // of the study
-	Table   string              `json:"table"`   // path of this hospital's
-	Content string              `json:"content"` // SHA-256 of that
-	Without []disclosure.Number `json:"without"` // patients whom the study leaves out
-	Columns []AskedColumn       `json:"columns"`
+	Time    time.Time       `json:"time"`
+	Study   string          `json:"study"`
+	Hash    string          `json:"hash"`    // of the study
+	Table   string          `json:"table"`   // path of this hospital's
+	Content string          `json:"content"` // SHA-256 of that
+	Without []sketch.Number `json:"without"` // patients whom the study leaves out
+	Columns []AskedColumn   `json:"columns"`
 }
 
 // AskedColumn is the sketch of one column.
@@ -57,7 +55,7 @@ type AskedColumn struct {
 // PackedSums is a sketch that JSON encodes as 8 big-endian bytes an entry.
 //
 // Deprecated: the program neither writes nor reads asked.jsonl.
-type PackedSums disclosure.Sums
+type PackedSums [sketch.Dimensions]uint64
 
 // MarshalJSON writes the bytes in base64.
 func (s PackedSums) MarshalJSON() ([]byte, error) {
@@ -82,7 +80,7 @@ func (s *PackedSums) UnmarshalJSON(text []byte) error {
 	for i := range s {
 		s[i] = binary.BigEndian.Uint64(data[8*i:])
 	}
-	return disclosure.Sums(*s).Check()
+	return sketch.Check(*s)
 }
 
 // ReadAsked returns the entries of a home's asked.jsonl.

@@ -1,6 +1,6 @@
 //go:build long
 
-package privacy
+package gaussian
 
 import (
 	"math"
