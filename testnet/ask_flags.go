@@ -44,19 +44,20 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format
 		Helpers:      a.Helpers,
 		Epsilon:      from.Privacy,
 		Seed:         from.Seed,
+		Dropouts:     from.Dropouts,
 	}, report.Page{Name: "Demonstration"}
 	if len(a.Tables) > 0 {
 		progress("Reading %s.", strings.Join(a.Tables, ", "))
 	}
 	if a.Study != "" {
-		return a.rehearse(ctx, o, from.Hospitals)
+		return a.rehearse(ctx, o, from)
 	}
 
 	o.exact = true
 	var err error
 	if len(a.Tables) > 0 {
 		o.Cohort, err = FileTables(ctx, a.Dictionary, a.Tables, from.Hospitals,
-			Asked{Variables: cohort.NamesIn(a.Questions), questions: a.Questions, levels: a.Levels})
+			Asked{Variables: cohort.NamesIn(a.Questions), questions: a.Questions, levels: a.Levels, Split: from.Split, Seed: from.Seed})
 	} else {
 		o.Cohort, err = TaskTables(ctx, from.Task, from.Data, from.Hospitals, from.Seed)
 	}
@@ -140,7 +141,7 @@ func (a Asking) complete(all analysis.Together, d *table.Dictionary) (analysis.T
 
 // rehearse is Read for `demo --study`: it takes the questions and settings from a study file, and refuses what real hospitals with these
 // tables would refuse.
-func (a Asking) rehearse(ctx context.Context, o AskOptions, hospitals int) (AskOptions, report.Page, error) {
+func (a Asking) rehearse(ctx context.Context, o AskOptions, from DemoOptions) (AskOptions, report.Page, error) {
 	s, err := study.Read(a.Study)
 	if err == nil && !s.Asks() {
 		err = fmt.Errorf(
@@ -167,9 +168,9 @@ func (a Asking) rehearse(ctx context.Context, o AskOptions, hospitals int) (AskO
 		o.smallestSet, o.colluders = s.SmallestSet, s.Colluders
 	}
 
-	o.Cohort, err = FileTables(ctx, filepath.Join(filepath.Dir(a.Study), s.Dictionary), a.Tables, hospitals,
+	o.Cohort, err = FileTables(ctx, filepath.Join(filepath.Dir(a.Study), s.Dictionary), a.Tables, from.Hospitals,
 		Asked{Variables: s.Questions().Variables(), questions: slices.Sorted(maps.Values(s.Analysis)), Population: s.Population,
-			Strict: true})
+			Strict: true, Split: from.Split, Seed: from.Seed})
 	if err != nil {
 		return o, page, err
 	}

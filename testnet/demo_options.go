@@ -51,6 +51,9 @@ type DemoOptions struct {
 	Rate       float64 // learning rate; 0: the task's
 	LocalSteps int     // in a round of fedavg; 0: the task's
 
+	Split    string // of a single table: see [Asked]
+	Dropouts *int   // how many hospitals may be offline at a time; nil: as many as the scheme tolerates
+
 	quorumTimeout time.Duration // for a quorum to come back; 0: quorumWait
 }
 
@@ -150,6 +153,7 @@ func (s *scenario) load(opt DemoOptions) error {
 		Liars:    liars,
 		Dropouts: max(0, scheme.MostDropouts(s.study.Scheme, len(s.hospitals), liars)),
 	}
+	s.tolerate(opt.Dropouts)
 	return checkThresholds(s.t, s.study.Scheme)
 }
 

@@ -39,6 +39,8 @@ type TrainOptions struct {
 
 	Bits     int  // of the Paillier key; 0: TestKeyBits
 	FreshKey bool // deal a Paillier key instead of using the published one
+
+	Dropouts *int // how many hospitals may be offline at a time; nil: as many as the scheme tolerates
 }
 
 // TrainReport is the result of such a training. Its fields are a contract of the command line.
@@ -136,6 +138,7 @@ func (x *programTraining) prepare(ctx context.Context) (*scenario, error) {
 	s := newScenario(x.Names, x.Scheme)
 	s.name, s.workload, x.scenario = "demo", x, s
 	s.keyBits, s.freshKey = x.Bits, x.FreshKey
+	s.tolerate(x.Dropouts)
 	if err := s.t.Validate(); err != nil {
 		return nil, err
 	}

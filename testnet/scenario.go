@@ -69,6 +69,13 @@ func newScenario(names []string, scheme string) *scenario {
 	return s
 }
 
+// tolerate sets how many dropouts the federation tolerates. nil keeps the default.
+func (s *scenario) tolerate(dropouts *int) {
+	if dropouts != nil {
+		s.t.Dropouts = *dropouts
+	}
+}
+
 // InputError says what is wrong with arguments or files.
 type InputError = input.Error
 

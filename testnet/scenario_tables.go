@@ -29,6 +29,11 @@ type Asked struct {
 	Population string
 	Strict     bool // what a hospital would have to decide stops the answer, also where few patients have it
 
+	// Split deals a single table by a Dirichlet distribution over a column, and is written COLUMN:ALPHA. Seed draws it. Without it
+	// the patients are dealt in turn.
+	Split string
+	Seed  uint64
+
 	questions []string // as they are written, for the variables that group rows
 	levels    []string // as in Asking
 }
@@ -38,8 +43,15 @@ type Asked struct {
 func FileTables(ctx context.Context, dictionary string, files []string, hospitals int, asked ...Asked) (*Cohort, error) {
 	// asked is an optional argument: the first counts, and without one the zero value.
 	a := append(asked, Asked{})[0]
-	c, err := cohort.FromFiles(ctx, dictionary, files, hospitals,
-		cohort.Asked{Variables: a.Variables, Questions: a.questions, Levels: a.levels, Population: a.Population, Strict: a.Strict})
+	c, err := cohort.FromFiles(ctx, dictionary, files, hospitals, cohort.Asked{
+		Variables:  a.Variables,
+		Questions:  a.questions,
+		Levels:     a.levels,
+		Population: a.Population,
+		Strict:     a.Strict,
+		Split:      a.Split,
+		Seed:       a.Seed,
+	})
 	return (*Cohort)(c), err
 }
 

@@ -22,6 +22,7 @@ import (
 type demoFlags struct {
 	testnet.DemoOptions
 	testFraction float64
+	dropouts     int
 	drops        []string
 	out          string
 	ask          askFlags
@@ -74,6 +75,8 @@ func (f *demoFlags) command(a *app) *cobra.Command {
 	flags.StringVar(&f.Model, "model", "", "mlp trains a neural network with 8 hidden units (default: the task's regression)")
 	flags.StringVar(&f.Data, "data", "", "folder with the task's files (default for a task's file: its folder)")
 	flags.IntVar(&f.Hospitals, "hospitals", 0, "number of hospitals (default: the task's)")
+	flags.StringVar(&f.Split, "split", "",
+		"COLUMN:ALPHA: deal a single TABLE by a Dirichlet distribution over that column, such as died:0.3 (default: evenly)")
 	f.ask.define(flags)
 	f.program.define(flags)
 	flags.StringVar(&f.Scheme, "scheme", "",
@@ -86,9 +89,10 @@ func (f *demoFlags) command(a *app) *cobra.Command {
 	flags.Float64Var(&f.testFraction, "test-fraction", 0.34, "fraction of each hospital's rows held out for testing, in [0, 1)")
 	flags.StringArrayVar(&f.drops, "drop", nil, "NAME@ROUND[:PHASE][+N]: kill a hospital, for N rounds or for good; repeatable")
 	flags.StringArrayVar(&f.Faults, "fault", nil, "KIND:NAME@ROUND[:PHASE][+N]: inject a fault (docs/testnet.md); repeatable")
+	flags.IntVar(&f.dropouts, "tolerate-dropouts", 0, "hospitals that may be offline at a time (default: as many as possible)")
 	flags.StringVar(&f.Mode, "mode", "",
 		"inprocess, process (one for each hospital) or virtual (simulated time and network) (default inprocess)")
-	flags.Uint64Var(&f.Seed, "seed", 1, "seed of the train/test split and of synthetic rows")
+	flags.Uint64Var(&f.Seed, "seed", 1, "seed of the train/test split, of --split and of synthetic rows")
 	flags.IntVar(&f.Bits, "bits", 0,
 		fmt.Sprintf("length of the Paillier key (default: the built-in insecure test key of %d)", testnet.TestKeyBits))
 	flags.BoolVar(&f.FreshKey, "fresh-key", false, "deal a fresh Paillier key, of 3072 bits unless --bits says otherwise")
@@ -103,6 +107,13 @@ func (f *demoFlags) read(cmd *cobra.Command, tables []string) (warnings []string
 		f.Faults = append(f.Faults, "kill:"+drop)
 	}
 	f.ask.Tables = tables
+	if cmd.Flags().Changed("tolerate-dropouts") {
+		f.Dropouts = &f.dropouts
+	}
+	if cmd.Flags().Changed("split") && (f.Split == "" || len(tables) == 0) {
+		return nil, &usageError{errors.New("--split deals one table or folder of images by one of its columns, as in " +
+			"`hospital-node demo patients.csv --split readmitted:0.3 --program 'python3 train.py'`")}
+	}
 
 	// `demo --hospitals 2` becomes a regression on secret shares, with a default question.
 	if f.isTwoParty(cmd) {
@@ -158,6 +169,8 @@ func (f *demoFlags) defaultFaults(cmd *cobra.Command) []string {
 	given := cmd.Flags().Changed
 	switch {
 	case given("task"), given("scheme") && (!given("model") || f.Scheme == study.SchemeShares):
+		return nil
+	case f.Dropouts != nil && *f.Dropouts == 0:
 		return nil
 	case f.Hospitals == 3, f.Trainer == "newton":
 		// The hospital misses no sum: two hospitals cannot form one, and Newton's method could converge before its return.

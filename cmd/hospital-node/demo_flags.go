@@ -54,7 +54,7 @@ const (
 
 var demoFlagGroups = []flagGroup{
 	{"Hospitals and their data", []flagRule{
-		{names: "task hospitals dictionary", acts: everyMode},
+		{names: "task hospitals split dictionary", acts: everyMode},
 		{names: "data", acts: everyMode, idle: withoutFiles},
 		{names: "levels", acts: askMode | programMode, advice: forAsk, idle: withoutDraft},
 		{names: "seed out", acts: everyMode},
@@ -65,7 +65,7 @@ var demoFlagGroups = []flagGroup{
 		{names: "passive", acts: taskMode, refused: questionModes | programMode},
 	}},
 	{"Faults", []flagRule{
-		{names: "drop fault", acts: everyMode},
+		{names: "drop fault tolerate-dropouts", acts: everyMode},
 		{names: "mode", acts: taskMode, refused: questionModes | programMode},
 	}},
 	{"Training a task", []flagRule{

@@ -28,9 +28,10 @@ func demoInput(t *testing.T, args []string) (input string, warnings []string, er
 	switch f.mode {
 	case programMode:
 		o, readErr := f.training(t.Context(), a)
-		options, err = []any{o.Command, o.Program, o.Rounds, o.Scheme, o.Faults, o.Seed, o.Bits, o.FreshKey, o.Epsilon, o.Names, o.Drafted}, readErr
+		options, err = []any{o.Command, o.Program, o.Rounds, o.Scheme, o.Faults, o.Seed, o.Bits, o.FreshKey, o.Epsilon, o.Names, o.Drafted,
+			o.Dropouts}, readErr
 	case askMode:
-		options = []any{f.ask, f.Task, f.Data, f.Hospitals, f.Scheme, f.Faults, f.Privacy, f.Seed} // what Asking.Read takes
+		options = []any{f.ask, f.Task, f.Data, f.Hospitals, f.Scheme, f.Faults, f.Privacy, f.Seed, f.Split, f.Dropouts} // what Asking.Read takes
 	}
 
 	text, _ := json.Marshal([]any{f.mode, options, f.out})

@@ -105,6 +105,8 @@ func (f *demoFlags) training(ctx context.Context, a *app) (o testnet.TrainOption
 		Faults:  f.Faults,
 		Seed:    f.Seed,
 		OwnDir:  f.out,
+
+		Dropouts: f.Dropouts,
 	}
 	if f.hasEffect("bits") {
 		o.Bits, o.FreshKey = f.Bits, f.FreshKey
@@ -132,7 +134,7 @@ func (f *demoFlags) training(ctx context.Context, a *app) (o testnet.TrainOption
 		read, _, err = testnet.Asking{Tables: f.ask.Tables, Levels: f.ask.Levels}.Read(ctx, f.DemoOptions, func(string, ...any) {})
 		o.Cohort = read.Cohort
 	case len(f.ask.Tables) > 0:
-		o.Cohort, err = testnet.FileTables(ctx, f.ask.Dictionary, f.ask.Tables, f.Hospitals)
+		o.Cohort, err = testnet.FileTables(ctx, f.ask.Dictionary, f.ask.Tables, f.Hospitals, testnet.Asked{Split: f.Split, Seed: f.Seed})
 	case f.Task != "":
 		o.Cohort, err = testnet.TaskTables(ctx, f.Task, f.Data, f.Hospitals, f.Seed)
 	default:

@@ -45,33 +45,57 @@ func (c *Cohort) addTable(ctx context.Context, name string, m *table.Mapping) er
 	return nil
 }
 
-// partition deals the rows of the only table round-robin among the hospitals. The rows of a cluster, or else of a patient, stay
-// together, because hospitals never share either.
-func (c *Cohort) partition(hospitals int, clusters ...string) {
-	hospitals = cmp.Or(hospitals, DefaultHospitals)
-	all := c.Tables[0]
-
-	groupOf := func(row int) uint64 { return uint64(row) }
+// groupRows numbers the groups of rows that stay together, in order of appearance, and returns the group of each row. A group is a
+// cluster, or else a patient, because hospitals never share either.
+func groupRows(all *table.Table, byPatient bool, clusters []string) []int {
+	keyOf := func(row int) uint64 { return uint64(row) }
 	if at := slices.IndexFunc(clusters, func(name string) bool { return all.Columns[name] != nil }); at >= 0 {
 		column := all.Columns[clusters[at]]
-		groupOf = func(row int) uint64 { return math.Float64bits(column[row]) }
-	} else if all.Repeats && all.CountPatients(nil) >= hospitals {
-		groupOf = func(row int) uint64 { return all.Subjects[row] }
+		keyOf = func(row int) uint64 { return math.Float64bits(column[row]) }
+	} else if all.Repeats && byPatient {
+		keyOf = func(row int) uint64 { return all.Subjects[row] }
 	}
 
-	owners, ownerOfGroup := make([]int, all.Rows), map[uint64]int{}
-	for row := range owners {
-		owner, dealt := ownerOfGroup[groupOf(row)]
-		if !dealt {
-			owner = len(ownerOfGroup) % hospitals
-			ownerOfGroup[groupOf(row)] = owner
+	groups := make([]int, all.Rows)
+	numbers := map[uint64]int{}
+	for row := range groups {
+		if _, seen := numbers[keyOf(row)]; !seen {
+			numbers[keyOf(row)] = len(numbers)
 		}
-		owners[row] = owner
+		groups[row] = numbers[keyOf(row)]
+	}
+	return groups
+}
+
+// dealEvenly deals the only table round-robin among the hospitals.
+func (c *Cohort) dealEvenly(hospitals int, clusters ...string) {
+	groups := groupRows(c.Tables[0], c.Tables[0].CountPatients(nil) >= hospitals, clusters)
+	c.partition(hospitals, func(row int) int { return groups[row] % hospitals })
+}
+
+// dealBy deals the only table among the hospitals by a Dirichlet distribution.
+func (c *Cohort) dealBy(s *split, left []table.LeftOut, hospitals int, clusters []string) error {
+	v, err := s.variable(c.Dictionary, left)
+	if err != nil {
+		return err
 	}
 
+	groups := groupRows(c.Tables[0], true, clusters)
+	owners, note, err := s.owners(v, c.Tables[0].Columns[v.Name], groups, hospitals)
+	if err != nil {
+		return err
+	}
+	c.partition(hospitals, func(row int) int { return owners[groups[row]] })
+	c.Notes = append(c.Notes, note)
+	return nil
+}
+
+// partition replaces the only table by one for each hospital.
+func (c *Cohort) partition(hospitals int, ownerOf func(row int) int) {
+	all := c.Tables[0]
 	c.Names, c.Tables = nil, nil
 	for h := range hospitals {
-		t := all.Select(func(row int) bool { return owners[row] == h })
+		t := all.Select(func(row int) bool { return ownerOf(row) == h })
 		t.Patients = nil // so the seed alone chooses the patients for tests
 		c.Names, c.Tables = append(c.Names, fmt.Sprintf("hospital-%d", h+1)), append(c.Tables, t)
 	}
@@ -117,7 +141,7 @@ func FromTask(ctx context.Context, name, folder string, hospitals int, seed uint
 		if err := c.addTable(ctx, "all", m); err != nil {
 			return nil, err
 		}
-		c.partition(hospitals)
+		c.dealEvenly(cmp.Or(hospitals, DefaultHospitals))
 		return c, nil
 	}
 

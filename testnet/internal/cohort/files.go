@@ -1,6 +1,7 @@
 package cohort
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
@@ -24,6 +25,9 @@ type Asked struct {
 	Levels     []string // as for [Cohort.SetLevels]: the draft keeps the rare levels of these variables
 	Population string
 	Strict     bool // what a hospital would have to decide stops the answer, also where few patients have it
+
+	Split string // COLUMN:ALPHA deals a single table by a Dirichlet distribution over that column; empty: evenly
+	Seed  uint64 // of the split
 }
 
 // NamesIn returns the names in some questions, without that of a data frame, which may resemble a column's.
@@ -99,35 +103,57 @@ func offsetsOf(questions []string) (only []string) {
 // FromFiles reads a user's tables, each a data file or a table.toml. Several tables become one hospital each, named after the
 // file; a single one is partitioned among that many hospitals (0: the default). Without a dictionary it drafts one.
 func FromFiles(ctx context.Context, dictionary string, files []string, hospitals int, about Asked) (*Cohort, error) {
-	c, err := readFiles(ctx, dictionary, files, about)
+	c, err := fromFiles(ctx, dictionary, files, hospitals, about)
 	if err != nil {
 		return nil, &input.Error{Cause: err}
 	}
+	return c, nil
+}
 
+func fromFiles(ctx context.Context, dictionary string, files []string, hospitals int, about Asked) (*Cohort, error) {
+	var by *split
+	if about.Split != "" {
+		var err error
+		if by, err = parseSplit(about.Split, about.Seed); err != nil {
+			return nil, err
+		}
+		if len(files) != 1 {
+			return nil, fmt.Errorf("split deals a single table, and there are %d: each is a hospital already", len(files))
+		}
+	}
+
+	c, left, err := readFiles(ctx, dictionary, files, about)
+	if err != nil {
+		return nil, err
+	}
+
+	clusters, _ := clustersOf(about.Questions)
 	switch {
+	case by != nil:
+		return c, c.dealBy(by, left, cmp.Or(hospitals, DefaultHospitals), clusters)
 	case len(files) == 1:
-		clusters, _ := clustersOf(about.Questions)
-		c.partition(hospitals, clusters...)
+		c.dealEvenly(cmp.Or(hospitals, DefaultHospitals), clusters...)
 	case hospitals != 0 && hospitals != len(files):
-		return nil, &input.Error{Cause: fmt.Errorf(
-			"--hospitals %d, and there are %d tables: each is a hospital, only a single one is dealt out", hospitals, len(files))}
+		return nil, fmt.Errorf("--hospitals %d, and there are %d tables: each is a hospital, only a single one is dealt out",
+			hospitals, len(files))
 	}
 
 	for i, name := range c.Names {
 		if slices.Contains(c.Names[:i], name) {
-			return nil, &input.Error{Cause: fmt.Errorf("two tables are those of hospital %q: hospitals are named by their files", name)}
+			return nil, fmt.Errorf("two tables are those of hospital %q: hospitals are named by their files", name)
 		}
 	}
 	return c, nil
 }
 
-func readFiles(ctx context.Context, dictionary string, files []string, asked Asked) (*Cohort, error) {
+// readFiles reads each file as one hospital's table. It also returns the columns that a drafted dictionary leaves out.
+func readFiles(ctx context.Context, dictionary string, files []string, asked Asked) (*Cohort, []table.LeftOut, error) {
 	var d *table.Dictionary
 	var mappings []*table.Mapping
 	var err error
 	if dictionary != "" {
 		if d, err = table.ReadDictionary(dictionary); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 	}
 
@@ -136,7 +162,7 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 	for _, file := range files {
 		m, err := table.MappingOf(file)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		m.Asked, m.Clusters, m.Offsets = asked.Variables, clusters, offsetsOf(asked.Questions)
 		m.Inspect = asked.Variables == nil // no question reads a file
@@ -150,13 +176,13 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 	var reports []*table.Report
 	var left []table.LeftOut
 	if c.Dictionary, c.Tables, reports, left, err = table.Together(ctx, mappings, d); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if d == nil {
 		c.markNumbers()
 		c.Drafted = Describe(c.Dictionary)
 		if err := c.renameAsAsked(asked.Variables, left, reports); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 	}
 
@@ -168,11 +194,11 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 			r.Overlook()
 		}
 		if err := r.Err(); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 	}
 	c.Notes = notes(reports, asked.Variables)
-	return c, nil
+	return c, left, nil
 }
 
 // notes says how tables were read. It gives each note once, with all hospitals to which it applies.
