@@ -2,7 +2,6 @@ package node_test
 
 import (
 	"log/slog"
-	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -11,13 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/libp2p/go-libp2p"
-	"github.com/libp2p/go-libp2p/core/connmgr"
-	"github.com/libp2p/go-libp2p/core/crypto"
-	"github.com/libp2p/go-libp2p/core/host"
 	corenetwork "github.com/libp2p/go-libp2p/core/network"
-	"github.com/libp2p/go-libp2p/x/simlibp2p"
-	"github.com/marcopolo/simnet"
 
 	"consilium/internal/test/require"
 	"consilium/node"
@@ -35,8 +28,8 @@ const (
 
 // watchedFederation is a connected federation in virtual time, which notes every disconnection and every line of the logs.
 type watchedFederation struct {
-	all    []*node.Hospital
-	delays atomic.Pointer[delays]
+	all        []*node.Hospital
+	federation *nodetest.Federation
 
 	mu      sync.Mutex
 	dropped map[int]protocol.Set // by hospital: those that it has lost at some time
@@ -56,21 +49,9 @@ func (l logOf) Write(line []byte) (int, error) {
 }
 
 func watchFederation(t *testing.T, n int) *watchedFederation {
-	f, w := nodetest.Honest(t, n), &watchedFederation{dropped: map[int]protocol.Set{}, logs: map[int]string{}}
-	w.delay(func(int, int) time.Duration { return healthy })
-
-	numbers := map[string]int{}
-	for i := range n {
-		numbers[simnet.IntToPublicIPv4(i).String()] = i + 1
-	}
-	number := func(a net.Addr) int { return numbers[a.(*net.UDPAddr).IP.String()] }
-	network := &simnet.Simnet{
-		LatencyFunc: func(p *simnet.Packet) time.Duration { return (*w.delays.Load())(number(p.From), number(p.To)) },
-		Logger:      slog.New(slog.DiscardHandler),
-	}
-	network.Start()
-	t.Cleanup(network.Close)
-	f.Host = simulatedHosts(network)
+	f := nodetest.Honest(t, n)
+	f.Simulate()
+	w := &watchedFederation{federation: f, dropped: map[int]protocol.Set{}, logs: map[int]string{}}
 
 	for i := range n {
 		o, before := f.Options(i), protocol.Set{}
@@ -96,17 +77,9 @@ func watchFederation(t *testing.T, n int) *watchedFederation {
 	return w
 }
 
-func simulatedHosts(network *simnet.Simnet) nodetest.HostMaker {
-	link := simnet.LinkSettings{BitsPerSecond: 100 * simlibp2p.OneMbps}
-	return func(key crypto.PrivKey, gater connmgr.ConnectionGater) (host.Host, error) {
-		return libp2p.New(libp2p.Identity(key), libp2p.NoListenAddrs, libp2p.ConnectionGater(gater),
-			simlibp2p.QUICSimnet(network, simnet.NodeBiDiLinkSettings{Downlink: link, Uplink: link}),
-			libp2p.DisableIdentifyAddressDiscovery(), libp2p.ResourceManager(&corenetwork.NullResourceManager{}),
-			libp2p.DisableMetrics(), libp2p.DisableRelay(), libp2p.Ping(false))
-	}
+func (w *watchedFederation) delay(d delays) {
+	w.federation.Delay(func(from, to int) time.Duration { return d(from+1, to+1) })
 }
-
-func (w *watchedFederation) delay(d delays) { w.delays.Store(&d) }
 
 // slowDown delays the packets that match, and no others.
 func (w *watchedFederation) slowDown(by time.Duration, match func(from, to int) bool) {

@@ -1,12 +1,11 @@
 package node
 
 import (
-	"log/slog"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/libp2p/go-libp2p"
+	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -14,9 +13,9 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/pb"
 	"github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/proto"
 	"github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/util"
-	"github.com/libp2p/go-libp2p/x/simlibp2p"
-	"github.com/marcopolo/simnet"
+	"github.com/multiformats/go-multiaddr"
 
+	"consilium/internal/base/simhost"
 	"consilium/internal/test/require"
 )
 
@@ -42,21 +41,21 @@ func answersWith(t *testing.T, relay host.Host, status pb.Status, until time.Tim
 // TestARelayWhoseClockIsBehind: a relay whose clock is two hours behind still works.
 func TestARelayWhoseClockIsBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		net := &simnet.Simnet{LatencyFunc: simnet.StaticLatency(time.Millisecond), Logger: slog.New(slog.DiscardHandler)}
+		net := simhost.NewNetwork(func(int, int) time.Duration { return time.Millisecond })
 		net.Start()
 		defer net.Close()
-		link := simnet.LinkSettings{BitsPerSecond: simlibp2p.OneMbps}
-		open := func(address string) host.Host {
-			h, err := libp2p.New(libp2p.ListenAddrStrings(address), libp2p.DisableRelay(), libp2p.DisableMetrics(),
-				libp2p.ResourceManager(&network.NullResourceManager{}), libp2p.DisableIdentifyAddressDiscovery(),
-				simlibp2p.QUICSimnet(net, simnet.NodeBiDiLinkSettings{Downlink: link, Uplink: link}))
+		open := func(i int) host.Host {
+			key, _, err := crypto.GenerateEd25519Key(nil)
 			require.NoError(t, err)
+			h, err := simhost.Maker(net, simhost.Mbps, UserAgent())(key, nil)
+			require.NoError(t, err)
+			require.NoError(t, h.Network().Listen(multiaddr.StringCast(simhost.Address(i))))
 			return h
 		}
-		hospital, relay := open("/ip4/1.0.0.1/udp/8000/quic-v1"), open("/ip4/1.0.0.2/udp/8000/quic-v1")
+		hospital, relay := open(0), open(1)
 		defer hospital.Close()
 		defer relay.Close()
-		at := peer.AddrInfo{ID: relay.ID(), Addrs: relay.Addrs()}
+		at := peer.AddrInfo{ID: relay.ID(), Addrs: relay.Network().ListenAddresses()}
 		require.NoError(t, hospital.Connect(t.Context(), at))
 
 		answersWith(t, relay, pb.Status_OK, time.Now().Add(reservationTTL-2*time.Hour))

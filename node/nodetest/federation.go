@@ -5,17 +5,17 @@ import (
 	"log/slog"
 	"os"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/libp2p/go-libp2p"
 	coreconnmgr "github.com/libp2p/go-libp2p/core/connmgr"
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/host"
-	"github.com/libp2p/go-libp2p/core/network"
-	"github.com/libp2p/go-libp2p/x/simlibp2p"
 	"github.com/marcopolo/simnet"
 
+	"consilium/internal/base/simhost"
+	"consilium/internal/base/socket"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/roster"
@@ -31,9 +31,10 @@ type Federation struct {
 	Listen     string // /ip4/127.0.0.1/tcp/0 unless a test wants another
 	Host       HostMaker
 
-	t    testing.TB
-	mu   sync.Mutex
-	open []*node.Hospital // by index
+	t     testing.TB
+	mu    sync.Mutex
+	open  []*node.Hospital // by index
+	delay atomic.Pointer[func(from, to int) time.Duration]
 }
 
 // HostMaker makes libp2p hosts; nil makes real ones.
@@ -119,28 +120,42 @@ func (f *Federation) addresses(p protocol.Party) []string {
 	return nil
 }
 
-// Simulate puts the hospitals on a simulated network with links of 100 Mbit/s and a latency of 20 ms. It is for tests in virtual time
-// (testing/synctest), which have to close the network.
+// latency is the one-way delay of the simulated network.
+const latency = 20 * time.Millisecond
+
+// Simulate prepares the federation for a test in virtual time (testing/synctest). It puts the hospitals on a simulated network with
+// links of 100 Mbit/s and a latency of 20 ms, and replaces the Unix sockets of their homes with pipes. The network is closed when the
+// test ends, or earlier by the caller.
 func (f *Federation) Simulate() *simnet.Simnet {
-	net, newHost := Simulated()
+	net, newHost := startNetwork(func(from, to int) time.Duration {
+		if delay := f.delay.Load(); delay != nil {
+			return (*delay)(from, to)
+		}
+		return latency
+	})
 	f.Host = newHost
+	f.t.Cleanup(net.Close)
+
+	for _, home := range f.Homes {
+		f.t.Cleanup(socket.InMemory(home))
+	}
 	return net
 }
 
+// Delay sets the one-way delay of each packet that is sent from now on over the network of Simulate. Hospitals count from 0, and a
+// delay of -1 loses the packet. The function is called concurrently.
+func (f *Federation) Delay(delay func(from, to int) time.Duration) { f.delay.Store(&delay) }
+
 // Simulated starts the network of Simulate, and returns it with a function that creates hosts on it.
 func Simulated() (*simnet.Simnet, HostMaker) {
-	link := simnet.LinkSettings{BitsPerSecond: 100 * simlibp2p.OneMbps}
-	net := &simnet.Simnet{LatencyFunc: simnet.StaticLatency(20 * time.Millisecond), Logger: slog.New(slog.DiscardHandler)}
+	return startNetwork(func(int, int) time.Duration { return latency })
+}
+
+func startNetwork(delay func(from, to int) time.Duration) (*simnet.Simnet, HostMaker) {
+	net := simhost.NewNetwork(delay)
 	net.Start()
-	return net, func(key crypto.PrivKey, gate coreconnmgr.ConnectionGater) (host.Host, error) {
-		return libp2p.New(libp2p.Identity(key), libp2p.NoListenAddrs, libp2p.ConnectionGater(gate),
-			simlibp2p.QUICSimnet(net, simnet.NodeBiDiLinkSettings{Downlink: link, Uplink: link}),
-			libp2p.DisableIdentifyAddressDiscovery(), libp2p.ResourceManager(&network.NullResourceManager{}),
-			libp2p.DisableMetrics(), libp2p.DisableRelay(), libp2p.Ping(false))
-	}
+	return net, simhost.Maker(net, 100*simhost.Mbps, node.UserAgent())
 }
 
 // VirtualAddress returns the multiaddress of hospital i, from 0, on a simulated network.
-func VirtualAddress(i int) string {
-	return fmt.Sprintf("/ip4/%s/udp/8000/quic-v1", simnet.IntToPublicIPv4(i))
-}
+func VirtualAddress(i int) string { return simhost.Address(i) }

@@ -64,7 +64,7 @@ func BenchmarkPropose(b *testing.B) {
 		b.ReportMetric((processor.Time()-start).Seconds()/float64(b.N), "cpu-s/op")
 	})
 	b.Run("propose", func(b *testing.B) {
-		f := newFederation(b, 4)
+		f := newRealFederation(b, 4)
 		_, err := tables.Add(b.Context(), f.Homes[0], file)
 		require.NoError(b, err)
 		start, n := processor.Time(), 0

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
@@ -18,50 +19,52 @@ import (
 func TestAStudyWaitsForVersions(t *testing.T) {
 	long.SkipIfShort(t)
 
-	f := newFederation(t, 4)
-	f.end(0)
-	f.older = true
-	f.start(0)
-	await.Until(t, "the others have heard of the older version", func() bool {
-		for _, s := range f.services[1:] {
-			s.presence.Lock()
-			older := s.isIncompatible(1, study.Task)
-			s.presence.Unlock()
-			if !older {
-				return false
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 4)
+		f.end(0)
+		f.older = true
+		f.start(0)
+		await.Until(t, "the others have heard of the older version", func() bool {
+			for _, s := range f.services[1:] {
+				s.presence.Lock()
+				older := s.isIncompatible(1, study.Task)
+				s.presence.Unlock()
+				if !older {
+					return false
+				}
 			}
-		}
-		return true
-	})
-	name := f.propose(1, "name = \"pilot\"\n"+small)
-	for _, i := range []int{0, 2, 3} {
-		f.wait(i, name, proposal.Asked)
-		f.answer(i, name, true)
-	}
-	for _, i := range []int{1, 2, 3} {
-		f.waitFor(i, name, func(l Listed) bool {
-			return l.State == proposal.Waiting && strings.HasPrefix(l.Now, "It waits until") && strings.Contains(l.Now, "version")
+			return true
 		})
-	}
-	if l := f.wait(0, name, proposal.Asked); l.Mine != "yes" {
-		t.Errorf("the older version hears of approvals: %+v", l)
-	}
-	for _, home := range f.Homes {
-		events, err := record.Read(home)
-		require.NoError(t, err)
-		for _, e := range events {
-			if e.Kind == record.Began || e.Kind == record.Round {
-				t.Errorf("something was sent: %+v", e)
+		name := f.propose(1, "name = \"pilot\"\n"+small)
+		for _, i := range []int{0, 2, 3} {
+			f.wait(i, name, proposal.Asked)
+			f.answer(i, name, true)
+		}
+		for _, i := range []int{1, 2, 3} {
+			f.waitFor(i, name, func(l Listed) bool {
+				return l.State == proposal.Waiting && strings.HasPrefix(l.Now, "It waits until") && strings.Contains(l.Now, "version")
+			})
+		}
+		if l := f.wait(0, name, proposal.Asked); l.Mine != "yes" {
+			t.Errorf("the older version hears of approvals: %+v", l)
+		}
+		for _, home := range f.Homes {
+			events, err := record.Read(home)
+			require.NoError(t, err)
+			for _, e := range events {
+				if e.Kind == record.Began || e.Kind == record.Round {
+					t.Errorf("something was sent: %+v", e)
+				}
 			}
 		}
-	}
-	f.end(0)
-	f.older = false
-	f.start(0)
-	for i := range 4 {
-		f.wait(i, name, proposal.Finished)
-	}
-	f.sameResults(name, 0, 1, 2, 3)
+		f.end(0)
+		f.older = false
+		f.start(0)
+		for i := range 4 {
+			f.wait(i, name, proposal.Finished)
+		}
+		f.sameResults(name, 0, 1, 2, 3)
+	})
 }
 
 // waitFor waits until a study is as it should be at a hospital.

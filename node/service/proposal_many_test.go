@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
@@ -42,54 +43,56 @@ func checkLeftovers(t *testing.T, before use, studies int) {
 func TestManyStudies(t *testing.T) {
 	long.SkipUnlessSlow(t)
 
-	studies := 12
-	if long.Run() {
-		studies = 200 // a second each
-	}
-	f := newFederation(t, 4)
-	run := func(i int, hospitals ...int) string {
-		name := f.propose(i%3, fmt.Sprintf("name = \"study-%d\"\nneeds = 3\nwait = \"1s\"\n%s", i, strings.Replace(small, "3", "1", 1)))
-		for _, h := range hospitals {
-			if h != i%3 {
-				f.answerAll(name, h)
+	synctest.Test(t, func(t *testing.T) {
+		studies := 12
+		if long.Run() {
+			studies = 200 // a second each
+		}
+		f := newFederation(t, 4)
+		run := func(i int, hospitals ...int) string {
+			name := f.propose(i%3, fmt.Sprintf("name = \"study-%d\"\nneeds = 3\nwait = \"1s\"\n%s", i, strings.Replace(small, "3", "1", 1)))
+			for _, h := range hospitals {
+				if h != i%3 {
+					f.answerAll(name, h)
+				}
+			}
+			return name
+		}
+		// away has hospital 4 approve a study, and miss it.
+		away := func(i int) string {
+			name := run(i, 3)
+			f.end(3)
+			for h := range 3 {
+				if h != i%3 {
+					f.answerAll(name, h)
+				}
+			}
+			return name
+		}
+		first := away(0)
+		var before use
+		for i := 1; i < studies-1; i++ {
+			name := run(i, 0, 1, 2)
+			for h := range 3 {
+				f.wait(h, name, proposal.Finished)
+			}
+			if i == studies/2 {
+				before = measure(t)
 			}
 		}
-		return name
-	}
-	// away has hospital 4 approve a study, and miss it.
-	away := func(i int) string {
-		name := run(i, 3)
-		f.end(3)
+		checkLeftovers(t, before, studies/2)
+		f.start(3)
+		last := away(studies - 1)
 		for h := range 3 {
-			if h != i%3 {
-				f.answerAll(name, h)
-			}
+			f.wait(h, last, proposal.Finished)
+			f.end(h)
 		}
-		return name
-	}
-	first := away(0)
-	var before use
-	for i := 1; i < studies-1; i++ {
-		name := run(i, 0, 1, 2)
-		for h := range 3 {
-			f.wait(h, name, proposal.Finished)
+		for h := range 4 {
+			f.start(h)
 		}
-		if i == studies/2 {
-			before = measure(t)
+		for _, name := range []string{first, last} {
+			f.wait(3, name, proposal.Finished)
+			f.sameResults(name, 0, 1, 2, 3)
 		}
-	}
-	checkLeftovers(t, before, studies/2)
-	f.start(3)
-	last := away(studies - 1)
-	for h := range 3 {
-		f.wait(h, last, proposal.Finished)
-		f.end(h)
-	}
-	for h := range 4 {
-		f.start(h)
-	}
-	for _, name := range []string{first, last} {
-		f.wait(3, name, proposal.Finished)
-		f.sameResults(name, 0, 1, 2, 3)
-	}
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -23,60 +24,64 @@ func (f *federation) lines(i int, kind record.Kind, hospital string) int {
 
 // A crash between the record and the notices is imitated by a file of notices that takes no more lines, or has lost them.
 func TestACrashNeitherLosesNorDoublesALineOfTheRecord(t *testing.T) {
-	f := newFederation(t, 3)
-	f.end(1)
-	f.end(2)
-	name := f.propose(0, "name = \"pilot\"\n"+small)
-	var notices []*proposal.Notice
-	require.NoError(t, f.services[0].call(t.Context(), func() error { notices = f.services[0].book.Notices(); return nil }))
-	f.end(0) // from here on hospital 2 is alone, and hears only what the test tells it
-
-	receive := func() error {
-		return f.services[1].call(t.Context(), func() error { return f.services[1].receive(1, notices) })
-	}
-	restartWithoutNotices := func() {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 3)
 		f.end(1)
-		require.NoError(t, os.Remove(filepath.Join(f.Homes[1], "notices-"+f.Roster.Settled().Hash().Short()+".jsonl")))
-		f.start(1)
-	}
-	check := func(when string, answers int) {
-		t.Helper()
-		if asked, answered := f.lines(1, record.Asked, "h1"), f.lines(1, record.Answered, "h2"); asked != 1 || answered != answers {
-			t.Errorf("%s: the record has %d proposals and %d own answers, want 1 and %d", when, asked, answered, answers)
+		f.end(2)
+		name := f.propose(0, "name = \"pilot\"\n"+small)
+		var notices []*proposal.Notice
+		require.NoError(t, f.services[0].call(t.Context(), func() error { notices = f.services[0].book.Notices(); return nil }))
+		f.end(0) // from here on hospital 2 is alone, and hears only what the test tells it
+
+		receive := func() error {
+			return f.services[1].call(t.Context(), func() error { return f.services[1].receive(1, notices) })
 		}
-	}
+		restartWithoutNotices := func() {
+			f.end(1)
+			require.NoError(t, os.Remove(filepath.Join(f.Homes[1], "notices-"+f.Roster.Settled().Hash().Short()+".jsonl")))
+			f.start(1)
+		}
+		check := func(when string, answers int) {
+			t.Helper()
+			if asked, answered := f.lines(1, record.Asked, "h1"), f.lines(1, record.Answered, "h2"); asked != 1 || answered != answers {
+				t.Errorf("%s: the record has %d proposals and %d own answers, want 1 and %d", when, asked, answered, answers)
+			}
+		}
 
-	f.start(1)
-	readOnly, err := os.Open(f.services[1].notices.Name())
-	require.NoError(t, err)
-	require.NoError(t, f.services[1].call(t.Context(), func() error {
-		defer f.services[1].notices.File.Close()
-		f.services[1].notices.File = readOnly
-		return nil
-	}))
-	if receive() == nil {
-		t.Fatal("the notices were stored")
-	}
-	check("after a crash before the notices", 0)
+		f.start(1)
+		readOnly, err := os.Open(f.services[1].notices.Name())
+		require.NoError(t, err)
+		require.NoError(t, f.services[1].call(t.Context(), func() error {
+			defer f.services[1].notices.File.Close()
+			f.services[1].notices.File = readOnly
+			return nil
+		}))
+		if receive() == nil {
+			t.Fatal("the notices were stored")
+		}
+		check("after a crash before the notices", 0)
 
-	for _, when := range []string{"after the notices came again", "after the answer was repeated"} {
-		restartWithoutNotices()
-		require.NoError(t, receive())
-		f.answer(1, name, true)
-		check(when, 1)
-	}
+		for _, when := range []string{"after the notices came again", "after the answer was repeated"} {
+			restartWithoutNotices()
+			require.NoError(t, receive())
+			f.answer(1, name, true)
+			check(when, 1)
+		}
+	})
 }
 
 func TestAStudyIsNotAmongThoseBeforeIt(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	f := newFederation(t, 3)
-	hash := f.wait(0, f.approved("first", ""), proposal.Finished).Hash
-	if got := f.services[0].describeEarlierAggregates(hash); !strings.Contains(got, "no earlier study") {
-		t.Errorf("before the study: %s", got)
-	}
-	if got := f.services[0].describeEarlierAggregates("of a later study"); !strings.Contains(got, "1 earlier study") {
-		t.Errorf("before a later study: %s", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 3)
+		hash := f.wait(0, f.approved("first", ""), proposal.Finished).Hash
+		if got := f.services[0].describeEarlierAggregates(hash); !strings.Contains(got, "no earlier study") {
+			t.Errorf("before the study: %s", got)
+		}
+		if got := f.services[0].describeEarlierAggregates("of a later study"); !strings.Contains(got, "1 earlier study") {
+			t.Errorf("before a later study: %s", got)
+		}
+	})
 }

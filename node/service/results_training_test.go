@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"consilium/internal/base/curve"
 	"consilium/internal/test/await"
@@ -86,34 +87,36 @@ func readResult(t *testing.T, folder, name string) string {
 func TestADamagedBinaryFileIsFetchedLessAndLessOften(t *testing.T) {
 	long.SkipIfShort(t)
 
-	f := newFederation(t, 3)
-	hash, err := f.proposeProgram(f.packProgram(), "rounds = 1\n")
-	require.NoError(t, err)
-	served, _ := filepath.Glob(filepath.Join(f.Homes[0], blob.Folder, "*"))
-	require.NoError(t, os.WriteFile(served[0], []byte("\x00overridden"), 0o600))
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 3)
+		hash, err := f.proposeProgram(f.packProgram(), "rounds = 1\n")
+		require.NoError(t, err)
+		served, _ := filepath.Glob(filepath.Join(f.Homes[0], blob.Folder, "*"))
+		require.NoError(t, os.WriteFile(served[0], []byte("\x00overridden"), 0o600))
 
-	f.end(1)
-	folder := filepath.Join(f.Homes[1], blob.Folder)
-	require.NoError(t, os.Mkdir(folder, 0o700))
-	require.NoError(t, os.WriteFile(filepath.Join(folder, ".partial-X"), []byte("\x00pre"), 0o600))
-	f.start(1)
-	f.look(1, hash, func(*Listed) bool { return true })
-	f.answer(1, hash, true)
+		f.end(1)
+		folder := filepath.Join(f.Homes[1], blob.Folder)
+		require.NoError(t, os.Mkdir(folder, 0o700))
+		require.NoError(t, os.WriteFile(filepath.Join(folder, ".partial-X"), []byte("\x00pre"), 0o600))
+		f.start(1)
+		f.look(1, hash, func(*Listed) bool { return true })
+		f.answer(1, hash, true)
 
-	s := f.services[1]
-	await.Until(t, "the pause has doubled twice", func() (longer bool) {
-		require.NoError(t, s.call(t.Context(), func() error {
-			longer = s.pauses[s.book.Studies()[0].ID] >= 4*blobPoll
-			return nil
-		}))
-		return longer
-	})
+		s := f.services[1]
+		await.Until(t, "the pause has doubled twice", func() (longer bool) {
+			require.NoError(t, s.call(t.Context(), func() error {
+				longer = s.pauses[s.book.Studies()[0].ID] >= 4*blobPoll
+				return nil
+			}))
+			return longer
+		})
 
-	require.NoError(t, os.WriteFile(served[0], []byte("\x00pretrained"), 0o600))
-	await.Until(t, "the home has the right file and no other", func() bool {
-		files, _ := os.ReadDir(folder)
-		content, _ := os.ReadFile(filepath.Join(folder, filepath.Base(served[0])))
-		return len(files) == 1 && string(content) == "\x00pretrained"
+		require.NoError(t, os.WriteFile(served[0], []byte("\x00pretrained"), 0o600))
+		await.Until(t, "the home has the right file and no other", func() bool {
+			files, _ := os.ReadDir(folder)
+			content, _ := os.ReadFile(filepath.Join(folder, filepath.Base(served[0])))
+			return len(files) == 1 && string(content) == "\x00pretrained"
+		})
 	})
 }
 
@@ -122,7 +125,7 @@ func TestATrainingIsStoppedAndContinued(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	f := newFederation(t, 4)
+	f := newRealFederation(t, 4)
 	folder, stalled := f.packProgram(), f.stall(3, 3)
 
 	first, err := f.proposeProgram(folder, "rounds = 100000\n")

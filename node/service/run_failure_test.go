@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"consilium/internal/test/await"
@@ -60,68 +61,72 @@ func TestAPanicEndsTheStudyAndTheNextOneRuns(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	f := newFederation(t, 4)
-	for i := range 4 {
-		f.alter(i, func(s *Service) {
-			s.options.Rounds = func(ctx context.Context, name string, cfg *rounds.Config) context.Context {
-				if name == "at-the-proposer" && i == 0 {
-					name = "update"
-				}
-				cfg.Work = buggy{cfg.Work, name}
-				return ctx
-			}
-		})
-	}
-
-	for _, name := range []string{"update", "apply"} {
-		f.approved(name, "")
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 4)
 		for i := range 4 {
-			now := f.wait(i, name, proposal.Over).Now
-			if !strings.Contains(now, "could not compute it: internal error in service.buggy.") || strings.Contains(now, "98765") {
-				t.Errorf("%s, hospital %d: %s", name, i+1, now)
+			f.alter(i, func(s *Service) {
+				s.options.Rounds = func(ctx context.Context, name string, cfg *rounds.Config) context.Context {
+					if name == "at-the-proposer" && i == 0 {
+						name = "update"
+					}
+					cfg.Work = buggy{cfg.Work, name}
+					return ctx
+				}
+			})
+		}
+
+		for _, name := range []string{"update", "apply"} {
+			f.approved(name, "")
+			for i := range 4 {
+				now := f.wait(i, name, proposal.Over).Now
+				if !strings.Contains(now, "could not compute it: internal error in service.buggy.") || strings.Contains(now, "98765") {
+					t.Errorf("%s, hospital %d: %s", name, i+1, now)
+				}
 			}
 		}
-	}
 
-	// Three hospitals suffice for this study, so they continue, and the fourth gets the result.
-	f.sameResults(f.approved("at-the-proposer", ""), 0, 1, 2, 3)
-	f.until(1, "at-the-proposer", "has results", func(l Listed) bool { return l.Results != "" })
-	if r, err := f.services[1].Results(t.Context(), "at-the-proposer", false); err != nil || !strings.Contains(r.Text, "H1 was missing") {
-		t.Errorf("the results are %+v: %v", r, err)
-	}
+		// Three hospitals suffice for this study, so they continue, and the fourth gets the result.
+		f.sameResults(f.approved("at-the-proposer", ""), 0, 1, 2, 3)
+		f.until(1, "at-the-proposer", "has results", func(l Listed) bool { return l.Results != "" })
+		if r, err := f.services[1].Results(t.Context(), "at-the-proposer", false); err != nil || !strings.Contains(r.Text, "H1 was missing") {
+			t.Errorf("the results are %+v: %v", r, err)
+		}
+	})
 }
 
 func TestResultsThatCannotBeWrittenHoldUpNoStudy(t *testing.T) {
 	long.SkipIfShort(t)
 
-	f := newFederation(t, 3)
-	var repaired atomic.Bool
-	for i := range 3 {
-		f.alter(i, func(s *Service) {
-			write := s.writeResults
-			s.writeResults = func(p job.Place, folder string, spec *study.Study, state []byte) error {
-				if spec.Name == "first" && !repaired.Load() {
-					panic("NaN data point")
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 3)
+		var repaired atomic.Bool
+		for i := range 3 {
+			f.alter(i, func(s *Service) {
+				write := s.writeResults
+				s.writeResults = func(p job.Place, folder string, spec *study.Study, state []byte) error {
+					if spec.Name == "first" && !repaired.Load() {
+						panic("NaN data point")
+					}
+					return write(p, folder, spec, state)
 				}
-				return write(p, folder, spec, state)
-			}
+			})
+		}
+
+		f.approved("first", "")
+		f.sameResults(f.approved("second", ""), 0, 1, 2)
+		var first Listed
+		await.Until(t, "the first study says why it has no results", func() bool {
+			first = f.wait(0, "first", proposal.Finished)
+			return first.Unwritten
 		})
-	}
+		if first.Arriving() || !strings.Contains(first.Now, "could not write the results: internal error") {
+			t.Errorf("%+v", first)
+		}
 
-	f.approved("first", "")
-	f.sameResults(f.approved("second", ""), 0, 1, 2)
-	var first Listed
-	await.Until(t, "the first study says why it has no results", func() bool {
-		first = f.wait(0, "first", proposal.Finished)
-		return first.Unwritten
+		repaired.Store(true)
+		f.alter(0, forgetWhenItFailed)
+		f.sameResults("first", 0)
 	})
-	if first.Arriving() || !strings.Contains(first.Now, "could not write the results: internal error") {
-		t.Errorf("%+v", first)
-	}
-
-	repaired.Store(true)
-	f.alter(0, forgetWhenItFailed)
-	f.sameResults("first", 0)
 }
 
 // forgetWhenItFailed makes the next attempt due.
@@ -135,34 +140,36 @@ func forgetWhenItFailed(s *Service) {
 func TestAStudyThatKeepsFailingGivesWay(t *testing.T) {
 	long.SkipIfShort(t)
 
-	f := newFederation(t, 3)
-	var failures atomic.Int32
-	f.alter(2, func(s *Service) {
-		s.options.Rounds = func(ctx context.Context, name string, cfg *rounds.Config) context.Context {
-			if name == "stuck" {
-				cfg.Hooks.BeforeRound = func(context.Context, uint64) error {
-					failures.Add(1)
-					return errors.New("the table of Ms X is odd")
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 3)
+		var failures atomic.Int32
+		f.alter(2, func(s *Service) {
+			s.options.Rounds = func(ctx context.Context, name string, cfg *rounds.Config) context.Context {
+				if name == "stuck" {
+					cfg.Hooks.BeforeRound = func(context.Context, uint64) error {
+						failures.Add(1)
+						return errors.New("the table of Ms X is odd")
+					}
 				}
+				return ctx
 			}
-			return ctx
+		})
+		retry := func() { f.alter(2, forgetWhenItFailed) }
+
+		f.approved("stuck", "smallest_set = 3\n")
+		await.Until(t, "it is retried while it holds up nothing", func() bool { retry(); return failures.Load() > maxAttempts })
+		f.wait(0, "stuck", proposal.Running)
+
+		f.approved("next", "")
+		await.Until(t, "the next study finishes", func() bool {
+			retry()
+			_, err := os.Stat(filepath.Join(f.Homes[0], "results", "next"))
+			return err == nil
+		})
+		if now := f.wait(0, "stuck", proposal.Over).Now; !strings.Contains(now, "it failed repeatedly") || strings.Contains(now, "Ms X") {
+			t.Error(now)
 		}
 	})
-	retry := func() { f.alter(2, forgetWhenItFailed) }
-
-	f.approved("stuck", "smallest_set = 3\n")
-	await.Until(t, "it is retried while it holds up nothing", func() bool { retry(); return failures.Load() > maxAttempts })
-	f.wait(0, "stuck", proposal.Running)
-
-	f.approved("next", "")
-	await.Until(t, "the next study finishes", func() bool {
-		retry()
-		_, err := os.Stat(filepath.Join(f.Homes[0], "results", "next"))
-		return err == nil
-	})
-	if now := f.wait(0, "stuck", proposal.Over).Now; !strings.Contains(now, "it failed repeatedly") || strings.Contains(now, "Ms X") {
-		t.Error(now)
-	}
 }
 
 // The hospital that was offline gets the same account as those that saw it leave.
@@ -170,45 +177,47 @@ func TestResultsSayWhoWasMissing(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	f := newFederation(t, 4)
-	f.end(3)
-	gone := make(chan struct{})
-	f.hook = func(_ context.Context, round uint64, _ protocol.Phase) error {
-		if round < 8 {
-			return nil
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 4)
+		f.end(3)
+		gone := make(chan struct{})
+		f.hook = func(_ context.Context, round uint64, _ protocol.Phase) error {
+			if round < 8 {
+				return nil
+			}
+			close(gone)
+			return errors.New("a crash")
 		}
-		close(gone)
-		return errors.New("a crash")
-	}
-	f.start(3)
-	f.hook = nil
-	furnish(t, f.Homes...)
-	for i := range 3 {
-		f.alter(i, func(s *Service) { s.writeResults = job.Place.Write })
-	}
+		f.start(3)
+		f.hook = nil
+		furnish(t, f.Homes...)
+		for i := range 3 {
+			f.alter(i, func(s *Service) { s.writeResults = job.Place.Write })
+		}
 
-	text := "name = \"net\"\ndictionary = \"d.toml\"\ntick = \"20ms\"\n[analysis]\nQ = \"nnet(sex ~ age, hidden = c(2), rounds = 8)\"\n"
-	files := map[string][]byte{proposal.StudyFile: []byte(text), "d.toml": []byte(askedDictionary)}
-	_, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files})
-	require.NoError(t, err)
-	f.answerAll("net", 1, 2, 3)
-	<-gone
-	f.end(3)
-	f.wait(0, "net", proposal.Finished)
-	f.start(3)
-
-	for _, i := range []int{0, 3} {
-		await.Until(t, "the results are there", func() bool { return f.wait(i, "net", proposal.Finished).Results != "" })
-		r, err := f.services[i].Results(t.Context(), "net", false)
+		text := "name = \"net\"\ndictionary = \"d.toml\"\ntick = \"20ms\"\n[analysis]\nQ = \"nnet(sex ~ age, hidden = c(2), rounds = 8)\"\n"
+		files := map[string][]byte{proposal.StudyFile: []byte(text), "d.toml": []byte(askedDictionary)}
+		_, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files})
 		require.NoError(t, err)
-		if said := r.Attendance.Sentences(); len(said) != 1 || !strings.HasPrefix(said[0], "H4 was missing from round 8 on") {
-			t.Errorf("hospital %d: %q", i+1, said)
+		f.answerAll("net", 1, 2, 3)
+		<-gone
+		f.end(3)
+		f.wait(0, "net", proposal.Finished)
+		f.start(3)
+
+		for _, i := range []int{0, 3} {
+			await.Until(t, "the results are there", func() bool { return f.wait(i, "net", proposal.Finished).Results != "" })
+			r, err := f.services[i].Results(t.Context(), "net", false)
+			require.NoError(t, err)
+			if said := r.Attendance.Sentences(); len(said) != 1 || !strings.HasPrefix(said[0], "H4 was missing from round 8 on") {
+				t.Errorf("hospital %d: %q", i+1, said)
+			}
 		}
-	}
-	for file, want := range map[string]string{"results.json": `"hospital": "h4"`, "index.html": "H4 was missing from the final test"} {
-		data, err := os.ReadFile(filepath.Join(f.Homes[0], "results", "net", file))
-		if err != nil || !strings.Contains(string(data), want) {
-			t.Errorf("%s lacks %s: %v", file, want, err)
+		for file, want := range map[string]string{"results.json": `"hospital": "h4"`, "index.html": "H4 was missing from the final test"} {
+			data, err := os.ReadFile(filepath.Join(f.Homes[0], "results", "net", file))
+			if err != nil || !strings.Contains(string(data), want) {
+				t.Errorf("%s lacks %s: %v", file, want, err)
+			}
 		}
-	}
+	})
 }

@@ -190,7 +190,7 @@ func furnish(t *testing.T, homes ...string) {
 
 // proposed is what a study leaves that hospitals have approved.
 func (k *kindOfStudy) proposed(t *testing.T, files map[string][]byte) string {
-	f := newFederation(t, 4)
+	f := newRealFederation(t, 4)
 	furnish(t, f.Homes[:3]...)
 	for _, s := range f.services {
 		s.writeResults = job.Place.Write

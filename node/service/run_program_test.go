@@ -22,7 +22,7 @@ func TestAProgramIsProposed(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	f := newFederation(t, 4)
+	f := newRealFederation(t, 4)
 	command := strings.Join(trainertest.Command(), " ")
 	bundle := &trainer.Bundle{Files: []trainer.File{{Name: "train.py", Text: "pass\n"}}}
 	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}

@@ -35,7 +35,7 @@ func TestAModelTravelsAndIsValidated(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	f := newFederation(t, 3)
+	f := newRealFederation(t, 3)
 	folder, bundle := f.packProgram(), &trainer.Bundle{}
 	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}
 	require.NoError(t, trainer.Inspect(t.Context(), cfg, bundle, trainer.Start{Settings: map[string]any{"values": 20_000, "first": 7}}))
@@ -69,7 +69,7 @@ func TestAProgramIsProposedWithoutItsUntrainedModel(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	f := newFederation(t, 3)
+	f := newRealFederation(t, 3)
 	folder, bundle := f.packProgram(), &trainer.Bundle{}
 	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}
 	require.NoError(t, trainer.Inspect(t.Context(), cfg, bundle, trainer.Start{Settings: map[string]any{"values": 20_000}}))
@@ -90,7 +90,7 @@ func TestStatusAndMetricsShowAFailingProgram(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	f := newFederation(t, 4)
+	f := newRealFederation(t, 4)
 	folder := f.packProgram()
 	require.NoError(t, os.WriteFile(filepath.Join(f.Homes[3], "config.toml"), []byte("name = \"x\"\nprogram = \"./missing\"\n"), 0o600))
 	hash := f.runProgram(folder, "rounds = 100000\n", "")

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"consilium/internal/test/await"
@@ -39,8 +40,21 @@ type federation struct {
 	newer    bool                                                // it computes tasks as a later release would
 }
 
+// newFederation starts n services on a simulated network. It must be called in virtual time.
 func newFederation(t testing.TB, n int) *federation {
-	f := &federation{Federation: nodetest.Honest(t, n), t: t, services: make([]*Service, n), stop: make([]func(), n)}
+	homes := nodetest.Honest(t, n)
+	homes.Simulate()
+	return startFederation(t, homes)
+}
+
+// newRealFederation starts n services on TCP and Unix sockets, for tests whose training programs are processes.
+func newRealFederation(t testing.TB, n int) *federation {
+	return startFederation(t, nodetest.Honest(t, n))
+}
+
+func startFederation(t testing.TB, homes *nodetest.Federation) *federation {
+	n := len(homes.Homes)
+	f := &federation{Federation: homes, t: t, services: make([]*Service, n), stop: make([]func(), n)}
 	for i, home := range f.Homes {
 		require.NoError(t, os.WriteFile(filepath.Join(home, "config.toml"), []byte("name = \"x\"\n"), 0o600))
 		f.start(i)
@@ -172,78 +186,84 @@ const small = "task = \"synthetic\"\nrounds = 3\ntick = \"20ms\"\n"
 func TestAStudyIsProposedApprovedAndRun(t *testing.T) {
 	long.SkipIfShort(t)
 
-	f := newFederation(t, 4)
-	name := f.propose(1, "name = \"pilot\"\npurpose = \"Does it work?\"\n"+small)
-	for _, i := range []int{0, 2, 3} {
-		f.wait(i, name, proposal.Asked)
-		f.answer(i, name, true)
-	}
-	for i := range 4 {
-		f.wait(i, name, proposal.Finished)
-	}
-	f.sameResults("pilot", 0, 1, 2, 3)
-	await.Until(t, "hospital 1 has its results", func() bool { return f.wait(0, name, proposal.Finished).Results != "" })
-	s := f.services[0] // trouble on the way is no news when the result is there
-	require.NoError(t, s.call(t.Context(), func() error {
-		for _, study := range s.book.Studies() {
-			s.failures[study.ID] = localFailure{why: "the disk was full"}
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 4)
+		name := f.propose(1, "name = \"pilot\"\npurpose = \"Does it work?\"\n"+small)
+		for _, i := range []int{0, 2, 3} {
+			f.wait(i, name, proposal.Asked)
+			f.answer(i, name, true)
 		}
-		return nil
-	}))
-	if now := f.wait(0, name, proposal.Finished).Now; now != "Finished." {
-		t.Error(now)
-	}
-	for i, home := range f.Homes {
-		await.State(t, "the others have confirmed the record", func() (any, bool) {
-			v, err := record.Verify(home)
-			if err != nil || v.FirstBad != 0 {
-				t.Fatalf("hospital %d: %+v, %v", i+1, v, err)
+		for i := range 4 {
+			f.wait(i, name, proposal.Finished)
+		}
+		f.sameResults("pilot", 0, 1, 2, 3)
+		await.Until(t, "hospital 1 has its results", func() bool { return f.wait(0, name, proposal.Finished).Results != "" })
+		s := f.services[0] // trouble on the way is no news when the result is there
+		require.NoError(t, s.call(t.Context(), func() error {
+			for _, study := range s.book.Studies() {
+				s.failures[study.ID] = localFailure{why: "the disk was full"}
 			}
-			return v, len(v.Confirmed) == 3 && v.Lines >= 8
-		})
-	}
+			return nil
+		}))
+		if now := f.wait(0, name, proposal.Finished).Now; now != "Finished." {
+			t.Error(now)
+		}
+		for i, home := range f.Homes {
+			await.State(t, "the others have confirmed the record", func() (any, bool) {
+				v, err := record.Verify(home)
+				if err != nil || v.FirstBad != 0 {
+					t.Fatalf("hospital %d: %+v, %v", i+1, v, err)
+				}
+				return v, len(v.Confirmed) == 3 && v.Lines >= 8
+			})
+		}
+	})
 }
 
 // A study on shares is proposed like any other, also between two.
 func TestAStudyOnSharesIsProposed(t *testing.T) {
 	long.SkipUnlessSlow(t)
 
-	for n, few := range map[int]string{2: "test_fraction = 0.9\n", 4: ""} {
-		f := newFederation(t, n)
-		name := f.propose(0, "name = \"shares\"\nscheme = \"spdz\"\n"+few+small)
-		all := []int{0, 1, 2, 3}[:n]
-		f.answerAll(name, all[1:]...)
-		told := ""
-		for n == 2 && told != "Step 1 of 3 is done." && told != "Step 2 of 3 is done." { // with more it is over before anybody looks
-			list, err := f.services[0].List(t.Context())
-			require.NoError(t, err)
-			if told = list[0].Now; list[0].State == proposal.Finished {
-				t.Errorf("%d hospitals: nobody was told how far it is", n)
-				break
+	synctest.Test(t, func(t *testing.T) {
+		for n, few := range map[int]string{2: "test_fraction = 0.9\n", 4: ""} {
+			f := newFederation(t, n)
+			name := f.propose(0, "name = \"shares\"\nscheme = \"spdz\"\n"+few+small)
+			all := []int{0, 1, 2, 3}[:n]
+			f.answerAll(name, all[1:]...)
+			told := ""
+			for n == 2 && told != "Step 1 of 3 is done." && told != "Step 2 of 3 is done." { // with more it is over before anybody looks
+				list, err := f.services[0].List(t.Context())
+				require.NoError(t, err)
+				if told = list[0].Now; list[0].State == proposal.Finished {
+					t.Errorf("%d hospitals: nobody was told how far it is", n)
+					break
+				}
+				time.Sleep(time.Millisecond)
 			}
-			time.Sleep(time.Millisecond)
+			for _, i := range all {
+				f.wait(i, name, proposal.Finished)
+			}
+			f.sameResults(name, all...)
 		}
-		for _, i := range all {
-			f.wait(i, name, proposal.Finished)
-		}
-		f.sameResults(name, all...)
-	}
+	})
 }
 
 // On shares nothing goes on without all: people read for whom it waits.
 func TestStudyOnSharesWaitsForOfflineHospital(t *testing.T) {
-	f := newFederation(t, 2)
-	name := f.propose(0, "name = \"shares\"\nscheme = \"spdz\"\ntask = \"synthetic\"\nrounds = 30\n")
-	f.answer(1, name, true)
-	f.wait(0, name, proposal.Running)
-	f.end(1)
-	await.Until(t, "people read for whom it waits", func() bool {
-		return f.wait(0, name, proposal.Running).Paused != nil
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 2)
+		name := f.propose(0, "name = \"shares\"\nscheme = \"spdz\"\ntask = \"synthetic\"\nrounds = 30\n")
+		f.answerAll(name, 1)
+		f.wait(0, name, proposal.Running)
+		f.end(1)
+		await.Until(t, "people read for whom it waits", func() bool {
+			return f.wait(0, name, proposal.Running).Paused != nil
+		})
+		if now := f.wait(0, name, proposal.Running).Now; !strings.HasPrefix(now, "Paused: 1 of 2 hospitals is online, and 2 are needed.") ||
+			!strings.HasSuffix(now, "waiting for H2.") {
+			t.Error(now)
+		}
 	})
-	if now := f.wait(0, name, proposal.Running).Now; !strings.HasPrefix(now, "Paused: 1 of 2 hospitals is online, and 2 are needed.") ||
-		!strings.HasSuffix(now, "waiting for H2.") {
-		t.Error(now)
-	}
 }
 
 func (f *federation) sameResults(name string, hospitals ...int) {
@@ -271,37 +291,39 @@ func TestACrashInAnyPhaseChangesNothing(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	f := newFederation(t, 4)
-	phases := []protocol.Phase{protocol.Describe, protocol.Commit, protocol.Deal, protocol.Attest, protocol.Agree, protocol.Open,
-		protocol.Combine}
-	for _, round := range []uint64{0, 2} {
-		for _, phase := range nodetest.Sample(t, phases...) {
-			name := fmt.Sprintf("round-%d-%s", round, phase)
-			crashed := make(chan bool)
-			f.end(3)
-			f.hook = func(_ context.Context, at uint64, in protocol.Phase) error {
-				if at != round || in < phase { // not every scheme commits
-					return nil
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 4)
+		phases := []protocol.Phase{protocol.Describe, protocol.Commit, protocol.Deal, protocol.Attest, protocol.Agree, protocol.Open,
+			protocol.Combine}
+		for _, round := range []uint64{0, 2} {
+			for _, phase := range nodetest.Sample(t, phases...) {
+				name := fmt.Sprintf("round-%d-%s", round, phase)
+				crashed := make(chan bool)
+				f.end(3)
+				f.hook = func(_ context.Context, at uint64, in protocol.Phase) error {
+					if at != round || in < phase { // not every scheme commits
+						return nil
+					}
+					close(crashed)
+					return errors.New("a crash")
 				}
-				close(crashed)
-				return errors.New("a crash")
+				f.start(3)
+				f.hook = nil
+				f.propose(0, "name = \""+name+"\"\n"+small)
+				for _, i := range []int{1, 2, 3} {
+					f.wait(i, name, proposal.Asked)
+					f.answer(i, name, true)
+				}
+				<-crashed
+				f.end(3)
+				f.start(3)
+				for i := range 4 {
+					f.wait(i, name, proposal.Finished)
+				}
+				f.sameResults(name, 0, 1, 2, 3)
 			}
-			f.start(3)
-			f.hook = nil
-			f.propose(0, "name = \""+name+"\"\n"+small)
-			for _, i := range []int{1, 2, 3} {
-				f.wait(i, name, proposal.Asked)
-				f.answer(i, name, true)
-			}
-			<-crashed
-			f.end(3)
-			f.start(3)
-			for i := range 4 {
-				f.wait(i, name, proposal.Finished)
-			}
-			f.sameResults(name, 0, 1, 2, 3)
 		}
-	}
+	})
 }
 
 // One that was away for the last half of a study has its result, also when the others have
@@ -310,23 +332,25 @@ func TestOfflineHospitalFetchesTheResult(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	f := newFederation(t, 4)
-	stalled := f.stall(3, 5)
-	name := f.propose(0, "name = \"long\"\n"+strings.Replace(small, "3", "12", 1))
-	f.answerAll(name, 1, 2, 3)
-	stalled()
-	f.end(3)
-	for i := range 3 {
-		f.wait(i, name, proposal.Finished)
-	}
-	f.sameResults(name, 0, 1, 2) // the others may say that it has ended a moment before
-	for i := range 3 {
-		f.end(i)
-	}
-	f.start(1)
-	f.start(3)
-	f.wait(3, name, proposal.Finished)
-	f.sameResults(name, 0, 1, 2, 3)
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 4)
+		stalled := f.stall(3, 5)
+		name := f.propose(0, "name = \"long\"\n"+strings.Replace(small, "3", "12", 1))
+		f.answerAll(name, 1, 2, 3)
+		stalled()
+		f.end(3)
+		for i := range 3 {
+			f.wait(i, name, proposal.Finished)
+		}
+		f.sameResults(name, 0, 1, 2) // the others may say that it has ended a moment before
+		for i := range 3 {
+			f.end(i)
+		}
+		f.start(1)
+		f.start(3)
+		f.wait(3, name, proposal.Finished)
+		f.sameResults(name, 0, 1, 2, 3)
+	})
 }
 
 func (f *federation) answerAll(name string, hospitals ...int) {
@@ -342,24 +366,26 @@ func TestUnannouncedResultIsPublished(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	f := newFederation(t, 4)
-	f.end(1)
-	f.written = func(i int, crash func()) {
-		f.wait(i, "long", proposal.Finished) // the others have said so
-		crash()
-	}
-	f.start(1)
-	f.written = nil
-	stalled := f.stall(3, 2)
-	name := f.propose(0, "name = \"long\"\n"+strings.Replace(small, "3", "12", 1))
-	f.answerAll(name, 1, 2, 3)
-	stalled()
-	f.end(3)
-	f.sameResults(name, 0, 1, 2)
-	for i := range 3 {
-		f.end(i)
-	}
-	f.start(1)
-	f.start(3)
-	f.sameResults(name, 1, 3)
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 4)
+		f.end(1)
+		f.written = func(i int, crash func()) {
+			f.wait(i, "long", proposal.Finished) // the others have said so
+			crash()
+		}
+		f.start(1)
+		f.written = nil
+		stalled := f.stall(3, 2)
+		name := f.propose(0, "name = \"long\"\n"+strings.Replace(small, "3", "12", 1))
+		f.answerAll(name, 1, 2, 3)
+		stalled()
+		f.end(3)
+		f.sameResults(name, 0, 1, 2)
+		for i := range 3 {
+			f.end(i)
+		}
+		f.start(1)
+		f.start(3)
+		f.sameResults(name, 1, 3)
+	})
 }

@@ -13,6 +13,10 @@ import (
 // Listen creates a Unix socket that only this user can open. It replaces one that a killed process has left, so the caller must have
 // made sure that no other process is listening.
 func Listen(dir, name string) (net.Listener, error) {
+	if listeners := memoryListeners(dir); listeners != nil {
+		return listenInMemory(listeners, name), nil
+	}
+
 	path, done, err := short(dir, name)
 	if err != nil {
 		return nil, err
@@ -37,6 +41,10 @@ func Client(dir, name string) http.Client {
 		Transport: &http.Transport{
 			DisableKeepAlives: true,
 			DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+				if listeners := memoryListeners(dir); listeners != nil {
+					return dialInMemory(ctx, listeners, name)
+				}
+
 				path, done, err := short(dir, name)
 				if err != nil {
 					return nil, err

@@ -10,9 +10,10 @@ import (
 )
 
 const (
-	maxWait = 5 * time.Minute  // for one condition
-	maxRun  = 15 * time.Minute // for everything that a test runs under one Context
-	spare   = 10 * time.Second // to report what hangs before go test ends the process
+	maxWait        = 5 * time.Minute  // for one condition
+	maxVirtualWait = time.Hour        // for one condition in virtual time
+	maxRun         = 15 * time.Minute // for everything that a test runs under one Context
+	spare          = 10 * time.Second // to report what hangs before go test ends the process
 
 	firstPoll, slowestPoll = 5 * time.Millisecond, 50 * time.Millisecond // looking takes processor time from what is awaited
 )
@@ -48,6 +49,9 @@ func deadline(t testing.TB) (end time.Time, ok bool) {
 	return limited.Deadline()
 }
 
+// isVirtual reports whether the caller runs in virtual time, whose clock starts in the year 2000.
+func isVirtual() bool { return time.Now().Year() < 2020 }
+
 // Until polls until f returns true, and fails the test if that takes minutes.
 func Until(t testing.TB, what string, f func() bool) {
 	t.Helper()
@@ -57,12 +61,17 @@ func Until(t testing.TB, what string, f func() bool) {
 	})
 }
 
-// State polls until look accepts the state that it sees, and returns that state. If that takes minutes, it fails the test with
-// the state that was seen last. look must accept every later state as well, since polling can miss one that passes.
+// State polls until look accepts the state that it sees, and returns that state. If that takes minutes, or an hour of virtual
+// time, it fails the test with the state that was seen last. look must accept every later state as well, since polling can miss one
+// that passes.
 func State[T any](t testing.TB, what string, look func() (state T, ok bool)) T {
 	t.Helper()
 	ctx, cancel := limited(t, maxWait)
 	defer cancel()
+	if isVirtual() {
+		ctx, cancel = context.WithTimeout(ctx, maxVirtualWait)
+		defer cancel()
+	}
 
 	for poll := firstPoll; ; poll = min(poll+poll/8, slowestPoll) {
 		state, ok := look()

@@ -40,15 +40,29 @@ func (o *overdue) Fatalf(format string, args ...any) {
 	runtime.Goexit()
 }
 
-func TestStateFailsWithWhatItSawLast(t *testing.T) {
-	test, done := &overdue{TB: t}, make(chan struct{})
-	go func() {
-		defer close(done)
-		State(test, "the study is asked", func() (string, bool) { return "finished", false })
-	}()
-	<-done
+// deadlineless is a test without a deadline, as in virtual time.
+type deadlineless struct{ *overdue }
 
-	if want := "waiting until the study is asked: timeout; last seen: finished"; test.failure != want {
-		t.Errorf("got %q, want %q", test.failure, want)
+func (deadlineless) Deadline() (time.Time, bool) { return time.Time{}, false }
+
+func TestStateFailsWithWhatItSawLast(t *testing.T) {
+	check := func(t *testing.T, test testing.TB, failure *string) {
+		done := make(chan struct{})
+		go func() {
+			defer close(done)
+			State(test, "the study is asked", func() (string, bool) { return "finished", false })
+		}()
+		<-done
+
+		if want := "waiting until the study is asked: timeout; last seen: finished"; *failure != want {
+			t.Errorf("got %q, want %q", *failure, want)
+		}
 	}
+
+	late := &overdue{TB: t}
+	check(t, late, &late.failure)
+	synctest.Test(t, func(t *testing.T) {
+		virtual := &overdue{TB: t}
+		check(t, deadlineless{virtual}, &virtual.failure)
+	})
 }

@@ -4,21 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"math/rand/v2"
-	"net"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/libp2p/go-libp2p"
 	"github.com/libp2p/go-libp2p/core/connmgr"
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/host"
-	p2pnetwork "github.com/libp2p/go-libp2p/core/network"
-	"github.com/libp2p/go-libp2p/x/simlibp2p"
 	"github.com/marcopolo/simnet"
 
+	"consilium/internal/base/simhost"
 	"consilium/node"
 	"consilium/protocol"
 )
@@ -67,45 +63,19 @@ func watchOutside(outside, inside context.Context, cancel context.CancelCauseFun
 
 // NewVirtualNet returns a simulated network with the latency and packet loss of the links.
 func NewVirtualNet(links *Links) *simnet.Simnet {
-	// Hospital p has the p-th address of the simulated network (see VirtualAddress). Only pairs with links of their own need the lookup.
-	parties := map[string]protocol.Party{}
-	for p := range protocol.Party(protocol.MaxParties) {
-		parties[simnet.IntToPublicIPv4(int(p)+1).String()] = p + 1
-	}
-
-	at := func(a net.Addr) protocol.Party {
-		if len(links.between) == 0 {
-			return 0
+	return simhost.NewNetwork(func(from, to int) time.Duration {
+		latency, loss := links.Between(protocol.Party(from), protocol.Party(to))
+		if loss > 0 && rand.Float64() < loss {
+			return simhost.Lost
 		}
-		host, _, _ := net.SplitHostPort(a.String())
-		return parties[host]
-	}
-
-	return &simnet.Simnet{
-		Logger: slog.New(slog.DiscardHandler),
-		LatencyFunc: func(p *simnet.Packet) time.Duration {
-			latency, loss := links.Between(at(p.From), at(p.To))
-			if loss > 0 && rand.Float64() < loss {
-				p.To = &net.UDPAddr{} // the network only loses packets without a recipient
-			}
-			return latency
-		},
-	}
+		return latency
+	})
 }
 
 // VirtualAddress returns a hospital's listen address on the simulated network.
-func VirtualAddress(p protocol.Party) string {
-	return fmt.Sprintf("/ip4/%s/udp/8000/quic-v1", simnet.IntToPublicIPv4(int(p)))
-}
+func VirtualAddress(p protocol.Party) string { return simhost.Address(int(p)) }
 
-// VirtualHost makes libp2p hosts on a simulated network. They use QUIC, whose packet connection can be replaced, and no resource
-// manager, whose clock is the real one.
+// VirtualHost makes libp2p hosts on a simulated network, with the bandwidth of the links.
 func VirtualHost(net *simnet.Simnet, links *Links) func(crypto.PrivKey, connmgr.ConnectionGater) (host.Host, error) {
-	side := simnet.LinkSettings{BitsPerSecond: int(links.Bits)}
-	return func(key crypto.PrivKey, gate connmgr.ConnectionGater) (host.Host, error) {
-		return libp2p.New(libp2p.Identity(key), libp2p.UserAgent(node.UserAgent()), libp2p.NoListenAddrs, libp2p.ConnectionGater(gate),
-			simlibp2p.QUICSimnet(net, simnet.NodeBiDiLinkSettings{Downlink: side, Uplink: side}),
-			libp2p.DisableIdentifyAddressDiscovery(), libp2p.ResourceManager(&p2pnetwork.NullResourceManager{}),
-			libp2p.DisableMetrics(), libp2p.DisableRelay(), libp2p.Ping(false))
-	}
+	return simhost.Maker(net, int(links.Bits), node.UserAgent())
 }
