@@ -18,9 +18,10 @@ import (
 	"consilium/protocol"
 )
 
-// loggedTraining is a training as release 0.4.0 has summed it. Its first state has Length zeros.
+// loggedTraining is a training as a release has summed it.
 type loggedTraining struct {
-	Length int
+	Length int    // of the first state under 0.4.0, which has only zeros
+	First  []byte // the first state under 0.5.0
 	Rounds []loggedRound
 }
 
@@ -29,7 +30,7 @@ type loggedRound struct {
 	Checksum uint32 // of the next state
 }
 
-// loggedPlans returns the plans of testdata/sums-0.4.0.json.gz. That file was written with release 0.4.0, and is never written again.
+// loggedPlans returns the plans of testdata/sums-RELEASE.json.gz. Each file was written with its release, and is never written again.
 func loggedPlans(t *testing.T) map[string]*Plan {
 	weight := func(name string, shape ...int) Tensor {
 		return Tensor{Name: name, DType: "F32", Shape: shape, Kind: kindWeight}
@@ -126,8 +127,8 @@ func inventedUpdate(p *Plan, s state, number int) *update {
 	return u
 }
 
-func readLoggedTrainings(t *testing.T) (all map[string]loggedTraining) {
-	f, err := os.Open("testdata/sums-0.4.0.json.gz")
+func readLoggedTrainings(t *testing.T, release string) (all map[string]loggedTraining) {
+	f, err := os.Open("testdata/sums-" + release + ".json.gz")
 	require.NoError(t, err)
 	defer f.Close()
 
@@ -155,7 +156,7 @@ func replayLogged(t *testing.T, p *Plan, logged loggedTraining) [][]byte {
 }
 
 func TestSumsOfRelease040LeadToTheSameStates(t *testing.T) {
-	logged := readLoggedTrainings(t)
+	logged := readLoggedTrainings(t, "0.4.0")
 	for name, p := range loggedPlans(t) {
 		t.Run(name, func(t *testing.T) {
 			states := replayLogged(t, p, logged[name])
@@ -166,9 +167,29 @@ func TestSumsOfRelease040LeadToTheSameStates(t *testing.T) {
 	}
 }
 
+// Release 0.5.0 has logged sums of computation 4. A release that applies sums differently raises that number, keeps the old arithmetic
+// for these sums, and calls it here.
+func TestSumsOfRelease050LeadToTheSameStates(t *testing.T) {
+	logged := readLoggedTrainings(t, "0.5.0")
+	for name, p := range loggedPlans(t) {
+		state := logged[name].First
+		for i, round := range logged[name].Rounds {
+			var err error
+			state, err = p.Apply(state, round.Sum)
+			if got := crc32.ChecksumIEEE(state); err != nil || got != round.Checksum {
+				t.Fatalf("%s, round %d: the state has the checksum %08x, want %08x as under 0.5.0 (%v)", name, i, got, round.Checksum, err)
+			}
+		}
+
+		if step, _, err := p.Next(state); step != "" || err != nil {
+			t.Errorf("%s: the last sum is followed by step %q, want the end (%v)", name, step, err)
+		}
+	}
+}
+
 // An upgrade may come after any round, also between those of an evaluation.
 func TestATrainingContinuesFromEveryStateOfRelease040(t *testing.T) {
-	logged := readLoggedTrainings(t)
+	logged := readLoggedTrainings(t, "0.4.0")
 	for name, p := range loggedPlans(t) {
 		t.Run(name, func(t *testing.T) {
 			for i, state := range replayLogged(t, p, logged[name]) {
@@ -197,7 +218,7 @@ func TestATrainingContinuesFromEveryStateOfRelease040(t *testing.T) {
 
 // A step that was opened before an upgrade, and whose sum was lost, is spent. Only a private training may skip one.
 func TestAPrivateTrainingOfRelease040SkipsAStep(t *testing.T) {
-	plans, logged := loggedPlans(t), readLoggedTrainings(t)
+	plans, logged := loggedPlans(t), readLoggedTrainings(t, "0.4.0")
 	if _, err := plans["FedAdam"].Apply(replayLogged(t, plans["FedAdam"], logged["FedAdam"])[1], nil); err == nil {
 		t.Error("an exact training has skipped a step")
 	}
@@ -235,7 +256,7 @@ func TestAPrivateTrainingOfRelease040SkipsAStep(t *testing.T) {
 
 // A fetched entry of the old form is applied before its checksum can be compared, and its values are not checked.
 func TestAForgedSumOfRelease040CausesNoPanic(t *testing.T) {
-	logged := readLoggedTrainings(t)
+	logged := readLoggedTrainings(t, "0.4.0")
 	for name, p := range loggedPlans(t) {
 		for i, state := range replayLogged(t, p, logged[name])[:len(logged[name].Rounds)] {
 			for _, word := range []int64{0, -1, math.MaxInt64, math.MinInt64} {
