@@ -2,11 +2,14 @@ package docs
 
 import (
 	"io/fs"
+	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
+	"consilium/internal/test/mentions"
 	"consilium/internal/test/require"
 )
 
@@ -24,6 +27,32 @@ func TestClaimsHaveTests(t *testing.T) {
 			if !code[name] {
 				t.Errorf("%s names %s, which is no test", file, name)
 			}
+		}
+	}
+}
+
+var claimedTest = regexp.MustCompile("`(Test\\w+)`(†?)")
+
+// Exactly those tests of docs/claims.md have a dagger which `go test ./...` leaves out, at least on a machine with nothing but Go.
+func TestClaimsMarkTestsThatDoNotRunByDefault(t *testing.T) {
+	folders, err := mentions.ReadFolders(os.DirFS(root))
+	require.NoError(t, err)
+
+	causes := []string{mentions.LongOnly, "long.SkipUnlessSlow", "long.SkipUnlessInterpreters", `"CONSILIUM_PYTHON"`, `"python3"`}
+	runs := map[string]bool{}
+	for _, folder := range folders {
+		leftOut := folder.TestsUsing(causes)
+		for name := range folder {
+			runs[name] = runs[name] || !slices.Contains(leftOut, name)
+		}
+	}
+
+	for _, m := range claimedTest.FindAllStringSubmatch(read(t, filepath.Join(root, "docs", "claims.md")), -1) {
+		switch name, marked := m[1], m[2] != ""; {
+		case marked && runs[name]:
+			t.Errorf("docs/claims.md: `go test ./...` runs %s: remove its †", name)
+		case !marked && !runs[name]:
+			t.Errorf("docs/claims.md: `go test ./...` leaves out %s: write † after it", name)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package mentions
 
 import (
 	"slices"
@@ -9,9 +9,9 @@ import (
 )
 
 func TestUsesAreFollowedThroughHelpers(t *testing.T) {
-	folders, err := readFolders(fstest.MapFS{
+	folders, err := ReadFolders(fstest.MapFS{
 		"a/a_test.go": {Data: []byte(`package a
-			func TestPlain(t *testing.T) { long.SkipIfShort(t) }
+			func TestPlain(t *testing.T) { long.SkipIfShort(t); os.Getenv("PYTHON") }
 			func TestMethod(t *testing.T) { newWorld().step() }
 			func TestTable(t *testing.T) { for range cases {} }
 			func TestDrawn(t *testing.T) { rapid.Check(t, nil) }`)},
@@ -28,9 +28,13 @@ func TestUsesAreFollowedThroughHelpers(t *testing.T) {
 	if len(folders) != 1 {
 		t.Errorf("%d folders are read, and the module has one", len(folders))
 	}
-	for run, want := range map[string][]string{"long": {"TestMethod", "TestTable", "TestWhole"}, "seeds": {"TestDrawn", "TestMethod"}} {
-		if got := folders["a"].testsUsing(causes[run]); !slices.Equal(got, want) {
-			t.Errorf("%s: got %v, want %v", run, got, want)
+	for _, c := range []struct{ names, want []string }{
+		{[]string{"long.Run", "long.Some", LongOnly}, []string{"TestMethod", "TestTable", "TestWhole"}},
+		{[]string{"long.Some", "rapid.Check"}, []string{"TestDrawn", "TestMethod"}},
+		{[]string{`"PYTHON"`}, []string{"TestPlain"}},
+	} {
+		if got := folders["a"].TestsUsing(c.names); !slices.Equal(got, c.want) {
+			t.Errorf("%v: got %v, want %v", c.names, got, c.want)
 		}
 	}
 }
