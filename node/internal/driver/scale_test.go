@@ -12,18 +12,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/libp2p/go-libp2p"
-	"github.com/libp2p/go-libp2p/core/connmgr"
-	"github.com/libp2p/go-libp2p/core/crypto"
-	"github.com/libp2p/go-libp2p/core/host"
-	"github.com/libp2p/go-libp2p/core/network"
-	"github.com/libp2p/go-libp2p/x/simlibp2p"
-	"github.com/marcopolo/simnet"
-
 	"consilium/internal/app/processor"
 	"consilium/internal/base/durable"
+	"consilium/internal/base/simhost"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/node"
 	"consilium/node/internal/quantise"
 	"consilium/protocol"
 )
@@ -124,7 +118,7 @@ func (s scenario) run(tb testing.TB) cost {
 		cfg.Linger, cfg.Logger = time.Hour, slog.New(slog.DiscardHandler)
 		cfg.Hooks.BeforeRound = func(context.Context, uint64) error { <-begin; return nil }
 		if i == 0 && s.slowLine > 0 {
-			cfg.NewHost = hostOnLine(lines, s.slowLine)
+			cfg.NewHost = simhost.Maker(lines, s.slowLine*simhost.Mbps, node.UserAgent())
 		}
 
 		if turn, dies := s.dropoutTurn(i); dies {
@@ -217,15 +211,4 @@ func (s scenario) checkSums(tb testing.TB, reports []*RoundReport) int {
 		}
 	}
 	return len(reports[0].Included)
-}
-
-// hostOnLine makes hosts on a simulated network whose lines have the given Mbit/s.
-func hostOnLine(lines *simnet.Simnet, mbits int) func(crypto.PrivKey, connmgr.ConnectionGater) (host.Host, error) {
-	link := simnet.LinkSettings{BitsPerSecond: mbits * simlibp2p.OneMbps}
-	return func(key crypto.PrivKey, gate connmgr.ConnectionGater) (host.Host, error) {
-		return libp2p.New(libp2p.Identity(key), libp2p.NoListenAddrs, libp2p.ConnectionGater(gate),
-			simlibp2p.QUICSimnet(lines, simnet.NodeBiDiLinkSettings{Downlink: link, Uplink: link}),
-			libp2p.DisableIdentifyAddressDiscovery(), libp2p.ResourceManager(&network.NullResourceManager{}),
-			libp2p.DisableMetrics(), libp2p.DisableRelay(), libp2p.Ping(false))
-	}
 }
