@@ -90,5 +90,6 @@ func (p *propensity) uncertain(state engine.State) string {
 	if a := p.model.Result(state); a.Refused != "" {
 		return "ps(…) has no model: " + a.Refused
 	}
-	return "ps(…) predicts perfectly which treatment some patients got, so the groups do not overlap: leave out what decides it"
+	return "ps(…) predicts perfectly which treatment some patients got, so the groups do not overlap: choose with subset = … the " +
+		"patients who could get either treatment"
 }

@@ -193,7 +193,7 @@ func (w weighted) refused(state engine.State) string {
 			where = " where " + g.String()
 		}
 		if w.propensity != nil {
-			why = "the groups hardly overlap. Leave out of ps(…) what decides the treatment, or cut the weights: trim = 10"
+			why = "the groups hardly overlap. Choose with subset = … the patients who could get either treatment, or cut the weights: trim = 10"
 		}
 		return fmt.Sprintf("one patient has more than a tenth of the weight%s, so that sums would show him: %s", where, why)
 	}

@@ -121,11 +121,11 @@ const noisySteps = 20
 func newNoisySurvival(s survival.Curves) (Mechanism, error) {
 	switch {
 	case len(s.CauseNames()) > 0:
-		return nil, errors.New("several causes have no answer with noise: ask about one, as in Surv(days, outcome == \"relapse\")")
+		return nil, errors.New("several causes have no answer with noise: ask without [privacy], or about the time to any event")
 	case s.Entry != nil:
 		return nil, errors.New("delayed entry has no answer with noise: ask without [privacy]")
 	case s.Strata:
-		return nil, errors.New("strata(hospital) has no answer with noise: leave it out")
+		return nil, errors.New("strata(hospital) has no answer with noise: ask without [privacy]")
 	}
 	return noisySurvival{Curves: s}, nil
 }

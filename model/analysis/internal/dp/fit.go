@@ -56,11 +56,11 @@ func newNoisyFit(r glm.Regression) (Mechanism, error) {
 	case r.Ratio == fit.Poisson.Ratio:
 		return nil, errors.New("glm(…, poisson) has no answer with noise: nobody can bound what one patient adds to it")
 	case r.Sandwich != nil || r.Weighted:
-		return nil, errors.New("weights, robust = TRUE and cluster have no answer with noise: leave them out")
+		return nil, errors.New("weights, robust = TRUE and cluster have no answer with noise: ask without [privacy]")
 	case r.Design.ByHospital:
-		return nil, errors.New("strata(hospital) has no answer with noise: leave it out")
+		return nil, errors.New("strata(hospital) has no answer with noise: ask without [privacy]")
 	case r.Design.Offset != nil:
-		return nil, errors.New("offset(…) has no answer with noise: leave it out")
+		return nil, errors.New("offset(…) has no answer with noise: ask without [privacy]")
 	}
 	return Regression{r.Model}, nil
 }

@@ -235,7 +235,7 @@ func (spec *Spec) TooSmall(state State, i int) string {
 		return "" // no sum has a patient of that level
 	}
 	if g.Clusters {
-		return fmt.Sprintf("%s has too few clusters: fewer than %d are left when one hospital's are taken away; ask for robust = TRUE",
+		return fmt.Sprintf("%s has too few clusters: fewer than %d are left when one hospital's are taken away; ask about more clusters",
 			g.Number.Name, disclosure.FewestPatients)
 	}
 
@@ -275,13 +275,11 @@ func (spec *Spec) advice(state State, i int) string {
 	}
 
 	if advise := spec.Advice[g.Variable().Name]; advise != nil && len(g.Levels) == 1 {
-		if advice := advise(g.Levels[0].Index); advice != "" {
-			return "; " + advice
-		}
+		return "; " + advise(g.Levels[0].Index)
 	}
 
 	for _, l := range slices.Backward(g.Levels) {
-		if len(l.Variable.Levels) < 3 {
+		if len(l.Variable.Levels) < 3 || spec.Advice[l.Variable.Name] != nil {
 			continue
 		}
 

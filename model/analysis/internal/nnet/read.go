@@ -89,7 +89,7 @@ func (n *Network) readOutcome(c rcall.Call, left formula.Expr) (names []string, 
 			return nil, err
 		}
 		if l.Entry != nil {
-			return nil, left.Errorf("nnet takes no delayed entry: write Surv(time, event), or ask coxph")
+			return nil, left.Errorf("nnet takes no delayed entry: ask coxph")
 		}
 		n.Outcome, n.time = l.Event, l.Exit
 		return l.Variables(), nil

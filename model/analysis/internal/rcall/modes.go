@@ -67,6 +67,17 @@ var optionAdvice = map[string]string{
 	OptionStrata: "add the variable to the formula instead",
 }
 
+// omissibleIf has the options without which an answer is biased or its standard errors are wrong, unless a condition holds.
+var omissibleIf = map[string]string{
+	OptionHospitalStrata: "the hospital is no confounder",
+	OptionStrata:         "that variable is no confounder",
+	OptionOffset:         "it is the same for all patients",
+	OptionRobust:         "the model's variance is right",
+	OptionCluster:        "the rows are independent",
+	OptionWeights:        "all rows count equally",
+	optionPropensity:     "the formula has all its confounders",
+}
+
 // Mode returns the mode that is known when a question is read. Noise and the number of hospitals are checked later.
 func (c Context) Mode() string {
 	switch {
@@ -116,6 +127,9 @@ func (all Kinds) check(k Kind, e formula.Expr, mode string) error {
 		}
 
 		advice := "leave it out"
+		if condition, ok := omissibleIf[used.name]; ok {
+			advice += " only if " + condition
+		}
 		// That advice presupposes a regression's formula, and is given only where the kind takes splines with given knots.
 		if text, ok := optionAdvice[used.name]; ok && slices.Contains(allowed, optionGivenKnots) {
 			advice = text

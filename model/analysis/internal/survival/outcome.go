@@ -1,7 +1,6 @@
 package survival
 
 import (
-	"fmt"
 	"math"
 	"slices"
 
@@ -121,18 +120,18 @@ func (l Outcome) Invalid() map[string]func(rows *table.Table, row int) bool {
 	}}
 }
 
-// Advice says what to do if too few patients are censored or have the event. A rare cause can be joined with another, as any level.
+// Advice says what to do if the disclosure rules refuse a level of the event. The rules also refuse a large level that too few
+// hospitals have, so it never says that the level is rare. It never moves patients between censoring and an event, which would bias
+// the curve.
 func (l Outcome) Advice() map[string]func(level int) string {
 	return map[string]func(int) string{l.Event.Name: func(level int) string {
 		switch {
-		case level == 0 && l.CauseNames() == nil && l.Entry == nil:
-			return fmt.Sprintf("so few are censored that you can count all as events, with Surv(%s), or ask about more patients", l.Exit.Name)
 		case level == 0:
-			return "too few are censored: ask about more patients"
-		case l.CauseNames() == nil:
-			return "too few have the event: ask about more patients, or a longer follow-up"
+			return "ask about more patients, or with more hospitals that have censored patients"
+		case len(l.CauseNames()) < 3:
+			return "ask about more patients, or a longer follow-up"
 		}
-		return ""
+		return "join it with another cause in the dictionary, but not with " + l.Event.Levels[0] + ", which is censoring"
 	}}
 }
 
