@@ -319,7 +319,7 @@ func TestCalendarGridOfEarlierReleases(t *testing.T) {
 }
 
 func TestAdviceWhereFewAreCensoredOrHaveTheEvent(t *testing.T) {
-	for few, advice := range []string{"count all as events, with Surv(time)", "a longer follow-up"} {
+	for few, advice := range []string{"more hospitals that have censored patients", "a longer follow-up"} {
 		all := changed(trial{365, false, inDays, 300, 0.5, 1}, 1, func(row int, time, _ float64) (float64, float64) {
 			return time, num.Indicator(row < 6 == (few == 1))
 		})
@@ -328,6 +328,29 @@ func TestAdviceWhereFewAreCensoredOrHaveTheEvent(t *testing.T) {
 		} {
 			if a := ask(t, question(t, text, Context{Dictionary: all.Dictionary}), inThirds(all))[0]; !strings.Contains(a.Refused, advice) {
 				t.Errorf("%s: %q", text, a.Refused)
+			}
+		}
+	}
+}
+
+// Readers see fewer than five censorings only in a later interval, so their numbers at risk can be too high.
+func TestBoundsOfTheNumberAtRisk(t *testing.T) {
+	for seed := range long.Seeds(t, 3, 30) {
+		for _, patients := range []int{150, 900} {
+			all := changed(trial{1826, true, inDays, patients, 0.4, 1}, seed, func(_ int, time, died float64) (float64, float64) {
+				return time, died
+			})
+			a := ask(t, question(t, "survfit(Surv(time, died) ~ 1)", Context{Dictionary: all.Dictionary}), inThirds(all))[0].Protected()
+			if len(a.Curve) == 0 {
+				t.Fatalf("no curve: %s", a.Refused)
+			}
+
+			for day := Number(0); day <= a.Curve[len(a.Curve)-1].Time; day++ {
+				got := a.CurveAt([]Number{day})[0]
+				want := Count(all.CountPatients(func(row int) bool { return Number(all.Columns["time"][row]) >= day }))
+				if got.RiskLow > want || got.RiskHigh < want {
+					t.Fatalf("seed %d, day %v: %v of %d are at risk, and the bounds are %v to %v", seed, day, want, patients, got.RiskLow, got.RiskHigh)
+				}
 			}
 		}
 	}

@@ -59,6 +59,9 @@ func (a Answer) evaluate(curve []Point, time Number) Estimate {
 	var e Estimate
 	if next.accuracy.Step > 0 {
 		e = interpolate(before, next, a.leaving(next), time, a.ConfType)
+		if next.accuracy.isProtected && mayDeferCensorings(curve[:i+1], time) {
+			e.RiskLow = max(0, e.RiskLow-(MinCount-1))
+		}
 	} else {
 		e = a.stepOrLine(before, next, time)
 	}
@@ -67,6 +70,16 @@ func (a Answer) evaluate(curve []Point, time Number) Estimate {
 		e.Risk, e.RiskLow, e.RiskHigh = e.Risk.protected(), e.RiskLow.protected(), e.RiskHigh.protected()
 	}
 	return e
+}
+
+// mayDeferCensorings reports whether the number at risk at a time in the last interval of a protected curve can include patients who
+// were censored before. Fewer than MinCount censorings are shown as none, and counted in a later interval.
+func mayDeferCensorings(curve []Point, time Number) bool {
+	last := len(curve) - 1
+	if curve[last].accuracy.timesBefore(time) == 0 { // nobody has left this interval yet
+		last--
+	}
+	return last >= 0 && curve[last].Censor == 0
 }
 
 // stepOrLine evaluates an exact curve, which is a step function, or one on a fixed grid, which is linear between its points.

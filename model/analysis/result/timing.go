@@ -44,6 +44,17 @@ func (c accuracy) timeAt(position float64) Number {
 	return Number(num.Tidy(c.From + c.Step*max(1, math.Ceil(position*c.times-1e-6))))
 }
 
+// stepSlack is the share of a step that allows for the rounding of decimals.
+const stepSlack = 1e-4
+
+// stepsTo returns the distance from the start of the interval to a time, in steps of the grid.
+func (c accuracy) stepsTo(time Number) float64 { return (float64(time)*(1+1e-9) - c.From) / c.Step }
+
+// timesBefore returns how many of the interval's times on the grid are before a time in it.
+func (c accuracy) timesBefore(time Number) float64 {
+	return max(0, min(c.times-1, math.Ceil(c.stepsTo(time)-stepSlack)-1))
+}
+
 // origin returns the point that a curve has before its first.
 func origin(cause string) Point {
 	if cause != "" {
@@ -149,10 +160,8 @@ func (v value) bounds() Bounds {
 // interpolate evaluates a study's curve in the interval that ends at next, in which so many patients exit. Inside the interval the
 // standard error is the largest that the curve can have there. Where there are bounds, the confidence interval covers them.
 func interpolate(before, next Point, exits Count, time Number, confType string) Estimate {
-	const slack = 1e-4 // of a step, for the rounding of decimals
 	c := next.accuracy
-	steps := (float64(time)*(1+1e-9) - c.From) / c.Step
-	position, gone := max(0, min(1, math.Floor(steps+slack)/c.times)), max(0, min(c.times-1, math.Ceil(steps-slack)-1))
+	position := max(0, min(1, math.Floor(c.stepsTo(time)+stepSlack)/c.times))
 	if time == next.Time {
 		position = 1
 	}
@@ -180,7 +189,8 @@ func interpolate(before, next Point, exits Count, time Number, confType string) 
 	}
 
 	// The exits that are not known to be at the interval's end are spread evenly over its times, of which gone have passed.
-	if earlier := max(0, float64(exits)-c.Last); gone > 0 {
+	if gone := c.timesBefore(time); gone > 0 {
+		earlier := max(0, float64(exits)-c.Last)
 		e.Risk, e.RiskLow = e.Risk-Count(math.Round(earlier*gone/c.times)), e.Risk-Count(earlier)
 	}
 	return e
