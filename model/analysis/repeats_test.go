@@ -71,3 +71,16 @@ func TestCalibrationGroupsCountPatients(t *testing.T) {
 		}
 	}
 }
+
+func TestAUCOfRepeatedRowsHasNoConfidenceInterval(t *testing.T) {
+	for _, text := range []string{"glm(y ~ x0, binomial)", "glm(y ~ x0, binomial, cluster = id)", "nnet(y ~ x0, hidden = 1, rounds = 2)"} {
+		for _, exact := range []bool{false, true} {
+			a := ask(t, question(t, text, Context{Dictionary: visits, Exact: exact}), visitTables())[0]
+			_, hasAUC := a.Glance["auc"]
+			_, hasInterval := a.Glance["auc.conf.low"]
+			if !hasAUC || hasInterval || !strings.Contains(a.Note, "The AUC has no confidence interval") {
+				t.Errorf("%s: %v, with the note %q %s", text, a.Glance, a.Note, a.Refused)
+			}
+		}
+	}
+}

@@ -16,8 +16,12 @@ type AUC struct {
 	Estimate float64
 	// Low and High contain the AUC of the pooled patients.
 	Low, High float64
-	// ConfLow and ConfHigh are a 95 % confidence interval around Estimate. It allows for sampling, and not for the grouping.
+	// ConfLow and ConfHigh are a 95 % confidence interval, which allows for sampling and for the grouping. Both are 0 if Dependent is set.
 	ConfLow, ConfHigh float64
+	// Widened says that sampling alone would give a narrower interval.
+	Widened bool
+	// Dependent says that some patient has several scores: see [MarkDependent].
+	Dependent bool
 }
 
 // IsAccurate reports whether the estimate is certainly within 0.01 of the pooled AUC, so that it can stand without its bounds. All
@@ -35,12 +39,30 @@ func AUCOf(lots []float64) (AUC, bool) {
 	const slack, z95 = 1e-9, 1.959963984540054
 	a := AUC{Estimate: twoDecimals(estimate), Low: math.Floor(float64(100*least)+slack) / 100, High: math.Ceil(float64(100*most)-slack) / 100}
 
+	if a.Dependent = lots[lotReleased] == 0 && lots[lotDependent] > 0; a.Dependent {
+		return a, true
+	}
+
 	// The interval is symmetric on the logit scale, which keeps it between 0 and 1 (Qin, Hotilovac 2008).
 	if a.ConfLow, a.ConfHigh = a.Estimate, a.Estimate; estimate > 0 && estimate < 1 {
 		odds, factor := estimate/(1-estimate), math.Exp(z95*stdError(lots, estimate)/(estimate*(1-estimate)))
 		a.ConfLow, a.ConfHigh = twoDecimals(odds/(odds+factor)), twoDecimals(odds/(odds+1/factor))
 	}
+
+	// The error of the grouping does not shrink with more patients, so it can exceed that of sampling.
+	low, high := plausibleConcordance(lots)
+	low, high = twoDecimals(low), twoDecimals(high)
+	a.Widened = low < a.ConfLow || high > a.ConfHigh
+	a.ConfLow, a.ConfHigh = min(a.ConfLow, low), max(a.ConfHigh, high)
 	return a, true
+}
+
+// MarkDependent notes in a hospital's part of the sum of [Counts] that some patient has several scores. The sum then shows how many
+// hospitals have such patients, and its AUC has no confidence interval, since DeLong's variance is that of independent scores.
+func MarkDependent(part []float64) {
+	if len(part) >= LotLength {
+		part[lotDependent] = 1
+	}
 }
 
 func twoDecimals(x float64) float64 { return math.Round(100*x) / 100 }

@@ -50,6 +50,35 @@ func concordanceWithin(lot []float64) float64 {
 	return smooth
 }
 
+// plausibleConcordance returns the range of the AUC that the estimates within the groups leave open. The bounds hold for any scores,
+// and for smooth ones are many times wider than the estimate's error.
+func plausibleConcordance(lots []float64) (low, high float64) {
+	_, low, _ = concordance(lots, func(lot []float64) float64 {
+		least, _ := boundsWithin(lot)
+		return max(least, concordanceWithin(lot)-truncationError(lot))
+	})
+	_, high, _ = concordance(lots, func(lot []float64) float64 {
+		_, most := boundsWithin(lot)
+		return min(most, concordanceWithin(lot)+truncationError(lot))
+	})
+	return low, high
+}
+
+// truncationError estimates how far concordanceWithin can be off. The terms that the series of smoothConcordance omits are products of
+// both outcomes' higher moments, which are judged by the last two that are known.
+func truncationError(lot []float64) float64 {
+	// With a factor of 2 the interval missed the pooled AUC of very skewed scores in a tenth of the simulations, and with 4 in none.
+	const safetyFactor = 4
+
+	with, without := outcomesOf(lot)
+	if with*without == 0 || concordanceWithin(lot) != smoothConcordance(lot) { // the bounds have ruled out the series
+		return 1
+	}
+
+	lastTwo := func(end int) float64 { return math.Hypot(lot[end-2], lot[end-1]) }
+	return safetyFactor * lastTwo(lotWithout) / with * lastTwo(LotLength) / without
+}
+
 // powerMoments turns the sums of P₁(u) to P₄(u) over n patients into the means of u⁰ to u⁴.
 func powerMoments(sums []float64, n float64) [moments + 1]float64 {
 	p1, p2, p3, p4 := sums[0]/n, sums[1]/n, sums[2]/n, sums[3]/n

@@ -57,7 +57,8 @@ const (
 	lotPatients  = iota
 	lotEvents    // patients with the event
 	lotPredicted // the sum of their probabilities
-	lotReleased  // three sums that are 0 since release 0.5.0: see releasedCorrection
+	lotReleased  // 0 since release 0.5.0; if it is not, this sum and the next two are those of releasedCorrection
+	lotDependent // in the first group, the hospitals at which a patient has several scores
 
 	lotWith    = lotReleased + 3 // the moments of the scores with the event, and then of those without
 	lotWithout = lotWith + moments

@@ -5,6 +5,8 @@ import (
 	"math"
 	"math/rand/v2"
 	"testing"
+
+	"consilium/internal/test/long"
 )
 
 // exact is the share of all pairs in which the patient with the event has the higher score.
@@ -124,7 +126,7 @@ func TestAUCIsWithinItsBounds(t *testing.T) {
 		if want < got.Low || want > got.High || math.Abs(off) > 0.015 || got.IsAccurate() && math.Abs(off) > 0.01 {
 			t.Errorf("model %d: %+v, and %v of all pairs", i, got, want)
 		}
-		if se := deLong(all, want); math.Abs(got.ConfHigh-got.ConfLow-3.92*se) > 0.01+0.15*3.92*se {
+		if se := deLong(all, want); !got.Widened && math.Abs(got.ConfHigh-got.ConfLow-3.92*se) > 0.01+0.15*3.92*se {
 			t.Errorf("model %d: %+v, and DeLong's interval is %.3f wide", i, got, 3.92*se)
 		}
 		models, bias, worst = models+1, bias+off, max(worst, math.Abs(off))
@@ -265,7 +267,7 @@ func TestConfidenceIntervalCoversTheAUC(t *testing.T) {
 			if got.ConfLow-0.005 <= want && want <= got.ConfHigh+0.005 {
 				covered++
 			}
-			if width += (got.High - got.Low) / draws; i < 20 {
+			if width += (got.ConfHigh - got.ConfLow) / draws; i < 20 {
 				pooled := exact(all)
 				if worst = max(worst, math.Abs(got.Estimate-pooled)); pooled < got.Low || pooled > got.High {
 					t.Errorf("centre at %v: %+v, and %v of all pairs", centre, got, pooled)
@@ -273,8 +275,8 @@ func TestConfidenceIntervalCoversTheAUC(t *testing.T) {
 			}
 		}
 
-		t.Logf("centre at %v: AUC %.3f, covered in %.1f %%, at most %.3f off, bounds %.2f wide", centre, want, 100*covered/draws, worst, width)
-		if covered < 0.9*draws || worst > 0.02 {
+		t.Logf("centre at %v: AUC %.3f, covered in %.1f %%, at most %.3f off, %.2f wide", centre, want, 100*covered/draws, worst, width)
+		if covered < 0.95*draws || worst > 0.02 {
 			t.Fail()
 		}
 	}
@@ -290,4 +292,67 @@ func populationAUC(centre float64) float64 {
 		events, others = events+with, others+density-with
 	}
 	return concordant / (events * others)
+}
+
+// withMarker returns three hospitals whose score is a log-normal marker. Its logarithm is higher by gap standard deviations in the
+// 15 % with the event, so the AUC of the population is Φ(gap/√2).
+func withMarker(random *rand.Rand, patients int, gap, skew float64) (hospitals [][]Patient, s Scale) {
+	hospitals = make([][]Patient, 3)
+	var squares float64
+	for i := range patients {
+		var p Patient
+		if random.Float64() < 0.15 {
+			p.Outcome = 1
+		}
+		p.Score = math.Exp(skew * (gap*p.Outcome + random.NormFloat64()))
+
+		at := min(i%5, 2)
+		hospitals[at] = append(hospitals[at], p)
+		s.Middle += p.Score / float64(patients)
+		squares += p.Score * p.Score / float64(patients)
+	}
+	s.Spread = math.Sqrt(squares - s.Middle*s.Middle)
+	return hospitals, s
+}
+
+// A strong or skewed marker leaves few groups, and so an error of the estimate that more patients do not reduce.
+func TestConfidenceIntervalCoversTheAUCOfSkewedScores(t *testing.T) {
+	draws := 20
+	if long.Run() {
+		draws = 400
+	}
+
+	for _, patients := range []int{400, 1500, 6000} {
+		for _, skew := range []float64{0.05, 0.6, 1.5} {
+			for _, gap := range []float64{0.5, 1.5, 2.7, 4} {
+				random := rand.New(rand.NewPCG(9, 10))
+				want := math.Erfc(-gap/2) / 2
+				covered, width := 0, 0.
+				for range draws {
+					got, _ := AUCOf(joint(withMarker(random, patients, gap, skew)))
+					if got.ConfLow-0.005 <= want && want <= got.ConfHigh+0.005 {
+						covered++
+					}
+					width += (got.ConfHigh - got.ConfLow) / float64(draws)
+				}
+
+				t.Logf("%d patients, skew %v: AUC %.3f, covered in %d of %d, %.2f wide", patients, skew, want, covered, draws, width)
+				isSmooth := skew < 0.1 && gap < 2 // then the bounds are up to 0.6 wide, and the interval must not follow them
+				if float64(covered) < 0.9*float64(draws) || isSmooth && width > 0.2 {
+					t.Fail()
+				}
+			}
+		}
+	}
+}
+
+func TestDependentScoresHaveNoConfidenceInterval(t *testing.T) {
+	lots := joint(withMarker(rand.New(rand.NewPCG(1, 2)), 900, 1, 0.05))
+	want, _ := AUCOf(lots)
+	want.ConfLow, want.ConfHigh, want.Widened, want.Dependent = 0, 0, false, true
+
+	MarkDependent(lots)
+	if got, _ := AUCOf(lots); got != want {
+		t.Errorf("%+v, want %+v", got, want)
+	}
 }

@@ -340,18 +340,21 @@ var glances = []struct{ name, label string }{
 	{"parameter", "degrees of freedom"}, {"df.residual", "residual degrees of freedom"}, {"p.value", "p"},
 }
 
-// aucLimits returns what follows the AUC: its confidence interval, and its bounds if it needs them.
+// aucLimits returns what follows the AUC: its confidence interval if it has one, and its bounds if it needs them.
 func aucLimits(glance map[string]analysis.Number) string {
-	if _, ok := glance["auc.conf.low"]; !ok {
-		return ""
+	var limits []string
+	if low, ok := glance["auc.conf.low"]; ok {
+		limits = append(limits, "95 % interval "+fixed(low, 2)+" to "+fixed(glance["auc.conf.high"], 2))
+	}
+	if low, ok := glance["auc.bound.low"]; ok {
+		limits = append(limits, "from grouped scores, so the exact AUC of these patients is between "+fixed(low, 2)+" and "+
+			fixed(glance["auc.bound.high"], 2))
 	}
 
-	text := "95 % interval " + fixed(glance["auc.conf.low"], 2) + " to " + fixed(glance["auc.conf.high"], 2)
-	if low, ok := glance["auc.bound.low"]; ok {
-		text += "; from grouped scores, so the exact AUC of these patients is between " + fixed(low, 2) + " and " +
-			fixed(glance["auc.bound.high"], 2)
+	if limits == nil {
+		return ""
 	}
-	return " (" + text + ")"
+	return " (" + strings.Join(limits, "; ") + ")"
 }
 
 // glance returns the line with a model's summary statistics.

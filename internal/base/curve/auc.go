@@ -3,14 +3,17 @@ package curve
 import "fmt"
 
 // AUC describes the precision of the chosen model's area under the ROC curve, over the test examples of all hospitals. Hospitals cannot
-// pool single scores, so it is computed from counts in bins of scores. Bounds covers the error of that binning, and Interval the sampling
-// error.
+// pool single scores, so it is computed from counts in bins of scores. Bounds covers the error of that binning, and Interval both that
+// and the sampling error.
 type AUC struct {
 	Metric   string  `json:"metric"`
 	Estimate float64 `json:"estimate"`
 	// Bounds contain the AUC of the pooled test examples. They are zero where the estimate is within 0.01 of it.
-	Bounds   [2]float64 `json:"bounds,omitzero"`
-	Interval [2]float64 `json:"conf.int"` // the 95 % confidence interval
+	Bounds [2]float64 `json:"bounds,omitzero"`
+	// Interval is the 95 % confidence interval. It is zero if Dependent is set, and for the networks of releases up to 0.4.0.
+	Interval  [2]float64 `json:"conf.int,omitzero"`
+	Widened   bool       `json:"widened,omitempty"`   // sampling alone would give a narrower interval
+	Dependent bool       `json:"dependent,omitempty"` // some patient has several test examples
 }
 
 // aucCautions returns the bounds and the confidence interval of each joint AUC.
@@ -25,8 +28,18 @@ func (r Report) aucCautions() (sentences []string) {
 			sentences = append(sentences, fmt.Sprintf("%s is approximate: that of all test examples is between %.2f and %.2f.", name,
 				a.Bounds[0], a.Bounds[1]))
 		}
-		sentences = append(sentences, fmt.Sprintf("%s of %.2f has the 95 %% interval %.2f to %.2f.", name, a.Estimate, a.Interval[0],
-			a.Interval[1]))
+
+		if a.Interval != [2]float64{} {
+			sentences = append(sentences, fmt.Sprintf("%s of %.2f has the 95 %% interval %.2f to %.2f.", name, a.Estimate, a.Interval[0],
+				a.Interval[1]))
+		}
+		if a.Widened {
+			sentences = append(sentences, "That interval is widened to allow for the grouping of the scores.")
+		}
+		if a.Dependent {
+			sentences = append(sentences, name+" has no 95 % interval.",
+				"There are more test examples than test patients, so the examples are not independent.")
+		}
 	}
 	return sentences
 }

@@ -26,7 +26,12 @@ func RankingStep(s ranking.Scale, state engine.State, predict func(rows *table.T
 		if state[keyTenths] == nil && rows.Repeats {
 			scores, outcomes = oncePerPatient(rows, scores, outcomes)
 		}
-		return s.Add(state[keyTenths], scores, outcomes)
+
+		part := s.Add(state[keyTenths], scores, outcomes)
+		if state[keyTenths] != nil && engine.CountPatients(rows) < rows.Rows {
+			ranking.MarkDependent(part)
+		}
+		return part
 	}
 	if state[keyTenths] != nil {
 		return engine.Store(KeyLots, length, local)
@@ -63,6 +68,9 @@ const NoLots = 0
 // bounds are given only where the figure cannot stand alone.
 func AddAUCAndCalibration(a *result.Answer, state engine.State) {
 	if len(state[KeyLots]) < ranking.LotLength {
+		if HasBegunRanking(state) && HasRanking(state) {
+			engine.AddNote(a, "The AUC and the calibration are withheld: without one hospital's patients, too few have one of the outcomes.")
+		}
 		return
 	}
 
@@ -75,9 +83,17 @@ func AddAUCAndCalibration(a *result.Answer, state engine.State) {
 	if hasReleasedCorrection(state[KeyLots]) { // a hospital that fetches such a study must write the results that the others have
 		return
 	}
-	a.Glance["auc.conf.low"], a.Glance["auc.conf.high"] = result.Number(auc.ConfLow), result.Number(auc.ConfHigh)
 	if !auc.IsAccurate() {
 		a.Glance["auc.bound.low"], a.Glance["auc.bound.high"] = result.Number(auc.Low), result.Number(auc.High)
+	}
+
+	if auc.Dependent || a.Errors != nil && a.Errors.Clusters > 0 {
+		engine.AddNote(a, "The AUC has no confidence interval, because the rows of one patient or cluster are not independent.")
+		return
+	}
+	a.Glance["auc.conf.low"], a.Glance["auc.conf.high"] = result.Number(auc.ConfLow), result.Number(auc.ConfHigh)
+	if auc.Widened {
+		engine.AddNote(a, "The AUC's confidence interval is widened to allow for the grouping of the scores.")
 	}
 }
 

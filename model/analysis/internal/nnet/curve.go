@@ -42,7 +42,7 @@ func (n Network) Progress(state engine.State) (Progress, bool) {
 		Best:         n.fittedModel(n.fitted(state, n.chosen(state))),
 	}
 	if p.Done && !p.Refused {
-		p.AUC = aucOf(n.Result(state).Glance)
+		p.AUC = aucOf(n.Result(state).Glance, state)
 	}
 	if n.Test > 0 {
 		p.Metrics = n.metricNames()

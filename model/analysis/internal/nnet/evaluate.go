@@ -193,11 +193,18 @@ func (n Network) addTestMetrics(a *result.Answer, state engine.State) {
 }
 
 // aucOf returns the AUC of an answer as a training's report has it.
-func aucOf(glance map[string]result.Number) curve.AUC {
+func aucOf(glance map[string]result.Number, state engine.State) curve.AUC {
 	limits := func(name string) [2]float64 {
 		return [2]float64{float64(glance[name+".low"]), float64(glance[name+".high"])}
 	}
-	return curve.AUC{Metric: "auc", Estimate: float64(glance["auc"]), Bounds: limits("auc.bound"), Interval: limits("auc.conf")}
+	auc := curve.AUC{Metric: "auc", Estimate: float64(glance["auc"]), Bounds: limits("auc.bound"), Interval: limits("auc.conf")}
+
+	if auc.Estimate > 0 {
+		summed, _ := ranking.AUCOf(state[fit.KeyLots])
+		auc.Widened = summed.Widened && auc.Interval != [2]float64{}
+		auc.Dependent = summed.Dependent
+	}
+	return auc
 }
 
 // AccuracyAlone trains on one hospital's patients, and returns the accuracy of the chosen network on its test patients.
