@@ -24,6 +24,8 @@ type dateParts struct {
 	begin byte
 	clock bool // a time of the day follows
 	short bool // the year has two digits
+
+	clockText string // that time
 }
 
 // dateForm is a date format: a regular expression, and the numbers of its groups that hold the year, the month and the day.
@@ -63,7 +65,7 @@ func splitDate(cell []byte) (d dateParts, ok bool) {
 			continue
 		}
 		month := string(found[f.month])
-		d = dateParts{begin: f.begin, clock: len(found[4]) > 0, short: len(found[f.year]) == 2}
+		d = dateParts{begin: f.begin, clock: len(found[4]) > 0, short: len(found[f.year]) == 2, clockText: string(found[4])}
 		if named := monthNamed(month); named > 0 {
 			month, d.begin = strconv.Itoa(named), cmp.Or(d.begin, dayFirst)
 		}

@@ -24,6 +24,7 @@ type Line struct {
 	Text    []byte   // with its end, in UTF-8
 	Cells   [][]byte // of each name
 	Patient uint64   // [disclosure.Patient]
+	Number  int      // of its first line in the file, from 1
 }
 
 // ReadLines splits a table into the rows of its patients, including those that row in table.toml leaves out. m says how the file is
@@ -50,7 +51,7 @@ func ReadLines(data []byte, m *Mapping) (*Lines, error) {
 		}
 		if role.isPatient() {
 			cells := pad(slices.Clone(reader.row()), len(s.names))
-			l.Rows = append(l.Rows, Line{s.textBetween(from, reader.position()), cells, disclosure.Patient(cells)})
+			l.Rows = append(l.Rows, Line{s.textBetween(from, reader.position()), cells, disclosure.Patient(cells), from.line})
 		}
 	}
 	return l, nil
