@@ -62,12 +62,17 @@ func (s Description) Round(t protocol.Thresholds, step Step, tries uint32) proto
 		d.Sliced = s.slices(d)
 	}
 
-	return protocol.Config{
+	cfg := protocol.Config{
 		Description: d,
 		Impatient:   surplus > 0,
 		MinRate:     minRate(s.Tick),
 		AddFirst:    d.Wraps || !s.Released.ReplicatesSlices,
 	}
+	if step.IsOptional() {
+		cfg.Barred = protocol.AllOf(t.Parties).Minus(step.Contributors)
+		cfg.Admits = func(set protocol.Set) bool { return set.Within(step.Contributors) }
+	}
+	return cfg
 }
 
 // deadlines returns the deadlines of a round. An optional sum is given up sooner than another round is repeated, and does not wait

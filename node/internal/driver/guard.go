@@ -45,18 +45,17 @@ func (n *Node) loadRule() (err error) {
 	return err
 }
 
-// restrictSets configures a round to accept only the sets of hospitals that the guard and the step allow.
+// restrictSets narrows the sets that a round accepts to those that the guard allows.
 func (n *Node) restrictSets(cfg *protocol.Config) {
-	cfg.Admits = n.rule.Admits
-	cfg.Barred = n.rule.Barred
-	if !n.step.IsOptional() {
-		return
-	}
+	cfg.Barred = cfg.Barred.Or(n.rule.Barred)
 
-	contributors := n.step.Contributors
-	admits := n.rule.Admits
-	cfg.Barred = cfg.Barred.Or(protocol.AllOf(n.hospital.Parties()).Minus(contributors))
-	cfg.Admits = func(set protocol.Set) bool { return set.Within(contributors) && (admits == nil || admits(set)) }
+	byStep := cfg.Admits
+	byGuard := n.rule.Admits
+	if byStep == nil {
+		cfg.Admits = byGuard
+	} else if byGuard != nil {
+		cfg.Admits = func(set protocol.Set) bool { return byStep(set) && byGuard(set) }
+	}
 }
 
 // abstains reports whether this hospital has nothing to add to an optional sum, or knows that the guard leaves it no admissible set.

@@ -1,0 +1,17 @@
+package rounds
+
+import (
+	"consilium/node/study"
+	"consilium/protocol"
+)
+
+// RoundConfig returns the configuration under which nodes attempt this step after tries rounds without a sum. It lets a simulator run
+// exactly their rounds. The caller adds the federation, the round's number and state, and what belongs to one hospital.
+func (s Step) RoundConfig(of *study.Study, t protocol.Thresholds, tries int) protocol.Config {
+	p := &part{Config: Config{Study: of}}
+	return p.description().Round(t, s.forDriver(), uint32(tries))
+}
+
+// Contributors returns the only hospitals that may be in the sum of an optional step, such as a vote, and is empty for any other. An
+// optional step is never repeated: if its round ends without a sum, Work.Apply gets nil.
+func (s Step) Contributors() protocol.Set { return s.terms.Contributors }
