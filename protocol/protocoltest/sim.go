@@ -303,7 +303,7 @@ func (s *sim) loop() error {
 // hasGivenUp reports whether the run has made no progress for a long time. A stalled round gets the time to end and be retried.
 func (s *sim) hasGivenUp() bool {
 	if s.opt.Timing != nil {
-		return s.now-s.activeAt > maxIdleTime
+		return s.now-s.activeAt > maxIdleTime || s.opt.Timing.GivesUp()
 	}
 	return s.now-max(s.progress, s.healsAt) > max(stallAfter, 2*s.stall) || s.now > s.maxTime()
 }

@@ -8,7 +8,7 @@ import (
 
 // Timing makes a run keep time as a federation of nodes does, so that its duration and its bytes can be measured. Hospitals go
 // offline and return at any moment, anti-entropy runs only on a new connection or after silence, and idle time is skipped. The run
-// needs Options.Work and Options.Links, sends no Stepped notes, and ends when the first hospital has finished the last round.
+// needs Options.Work and Options.Links, sends a Stepped note only after a silence, and ends when the first hospital has finished the last round.
 //
 // All times are in milliseconds.
 type Timing struct {
@@ -24,6 +24,8 @@ type Timing struct {
 	Configure func(cfg *protocol.Config)
 	// GoesOn reports whether the study continues after the sum of a round.
 	GoesOn func(round uint64, sum protocol.Vector, included protocol.Set) bool
+	// GivesUp reports whether to end the run unfinished.
+	GivesUp func() bool
 }
 
 // These follow a node's driver.
@@ -187,6 +189,7 @@ func (h *hospital) scheduleTimedTick(incarnation int) {
 		if h.quiet >= quietTicks && !h.paused {
 			h.quiet = 0
 			h.exchangeWhenQuiet()
+			h.note(Note{What: Stepped})
 		}
 		return h.deliver(protocol.Ticked{Absent: s.notAwaitedBy(h), Progress: receiving, Skipped: uint64(ticks - 1)})
 	})

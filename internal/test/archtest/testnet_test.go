@@ -19,7 +19,10 @@ var testnetParts = map[string][]string{
 	"sim":       {"input"},
 	"cohort":    {"input", "rig"},
 	"standing":  {"input", "rig", "cohort"},
-	"live":      {"rig", "standing"},
+	"live":      {"rig", "reference", "standing"},
+
+	"availability": nil,
+	"sweep":        {"availability", "reference"},
 }
 
 func TestTestnetImportsPointInwards(t *testing.T) {

@@ -16,12 +16,10 @@ import (
 	"consilium/node/study"
 	"consilium/node/tables"
 	"consilium/protocol"
+	"consilium/testnet/internal/reference"
 )
 
-const (
-	lossMetric  = "loss"
-	aloneCopies = 1000 // see standardise
-)
+const lossMetric = "loss"
 
 // errNoComparison says that a study's training cannot be repeated at one hospital.
 var errNoComparison = errors.New("only nnet without privacy is compared with each hospital alone")
@@ -71,7 +69,7 @@ func newComparison(ctx context.Context, members *roster.Roster, homes []string, 
 		}
 		c.question = work.Ask[question-1 : question]
 		c.names, c.tables = append(c.names, members.Name(party)), append(c.tables, work.Rows)
-		c.states = append(c.states, c.standardise(work.Rows))
+		c.states = append(c.states, reference.Standardise(c.question, work.Rows))
 	}
 	return c, nil
 }
@@ -94,32 +92,6 @@ func readWork(ctx context.Context, place job.Place, s *study.Study) (rounds.Ques
 	}
 	work, _ := j.Work.(rounds.Questions)
 	return work, nil
-}
-
-// standardise computes, on one hospital's rows, the sums that precede the training, such as the columns' means and variances. It returns
-// the state before the first round of training, or nil if no training follows.
-//
-// These sums count hospitals and patients, and a study refuses to train on as few as one hospital has, because its gradients would give
-// them away. Nothing is revealed here, so each row counts aloneCopies times, which leaves the means and variances as they are.
-//
-// A question is driven as at a node: Next is the length of the next sum, or 0 at the end, Add computes a table's part of it, and Take
-// applies the sum.
-func (c *comparison) standardise(rows *table.Table) analysis.Known {
-	known := analysis.Known{}
-	for c.question.TrainingRound(known) == 0 {
-		if c.question.Next(known) == 0 {
-			return nil
-		}
-		sum := c.question.Add(known, rows)
-		for i := range sum {
-			sum[i] *= aloneCopies
-		}
-		var err error
-		if known, err = c.question.Take(known, sum); err != nil {
-			return nil
-		}
-	}
-	return known
 }
 
 // rounds returns how many rounds have been evaluated, counting round 0.
@@ -154,11 +126,7 @@ func (c *comparison) train(known analysis.Known, rows *table.Table) analysis.Kno
 	if c.question.TrainingRound(known) == 0 {
 		return nil
 	}
-	next, err := c.question.Take(known, c.question.Add(known, rows))
-	if err != nil {
-		return nil
-	}
-	return next
+	return reference.TakeSum(c.question, known, rows)
 }
 
 // curves returns each hospital's own curve, on the same patients as each point of the joint one. The nodes test a round's model in

@@ -11,6 +11,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/node/study"
+	"consilium/testnet/internal/reference"
 	"consilium/testnet/internal/standing"
 )
 
@@ -99,7 +100,7 @@ func TestCopiesInTheStandardisationLeaveTheModelAlone(t *testing.T) {
 	for c.question.TrainingRound(known) <= 10 {
 		copies, sum := 1.0, make([]float64, c.question.Next(known))
 		if c.question.TrainingRound(known) == 0 {
-			copies = aloneCopies
+			copies = reference.Copies
 		}
 		for _, rows := range c.tables {
 			for j, value := range c.question.Add(known, rows) {

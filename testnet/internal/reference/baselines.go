@@ -13,40 +13,61 @@ type Baselines struct {
 // Compare trains the baselines in the clear. Without a joint model it trains only each hospital's own. dropouts says that some round
 // lacked a hospital.
 func Compare(program *model.Program, splits []model.Split, joint *model.State, dropouts bool) (*Baselines, error) {
+	train, test, err := pool(splits)
+	if err != nil {
+		return nil, err
+	}
+
+	b := &Baselines{Alone: learnEachAlone(program, splits, test)}
+	if joint == nil {
+		return b, nil
+	}
+	if b.Joint, err = program.Evaluate(*joint, test); err != nil {
+		return nil, err
+	}
+	if b.Pooled, err = learnAlone(program.Plan(), train, test); err != nil {
+		return nil, err
+	}
+	if dropouts && program.Plan().Private == nil { // with noise, the difference would be that of the noise
+		b.Undisturbed, _ = learn(program, splits, test) // empty where these rows together have no fit
+	}
+	return b, nil
+}
+
+// WithoutFederation returns Baselines.Pooled and Baselines.Alone. Either is empty where its training fails.
+func WithoutFederation(program *model.Program, splits []model.Split) (pooled model.Metrics, alone []model.Metrics, err error) {
+	train, test, err := pool(splits)
+	if err != nil {
+		return pooled, nil, err
+	}
+	pooled, _ = learnAlone(program.Plan(), train, test)
+	return pooled, learnEachAlone(program, splits, test), nil
+}
+
+// pool joins the training rows of all hospitals, and their test rows.
+func pool(splits []model.Split) (train, test *model.Dataset, err error) {
 	var trains, tests []*model.Dataset
 	for _, s := range splits {
-		trains, tests = append(trains, s.Train), append(tests, s.Test)
-	}
-	train, err := model.Pool(trains...)
-	if err != nil {
-		return nil, err
-	}
-	test, err := model.Pool(tests...)
-	if err != nil {
-		return nil, err
+		trains = append(trains, s.Train)
+		tests = append(tests, s.Test)
 	}
 
-	b := &Baselines{}
-	if joint != nil {
-		if b.Joint, err = program.Evaluate(*joint, test); err != nil {
-			return nil, err
-		}
-		if b.Pooled, err = learnAlone(program.Plan(), train, test); err != nil {
-			return nil, err
-		}
-		if dropouts && program.Plan().Private == nil { // with noise, the difference would be that of the noise
-			b.Undisturbed, _ = learn(program, splits, test) // empty where these rows together have no fit
-		}
+	if train, err = model.Pool(trains...); err != nil {
+		return nil, nil, err
 	}
+	test, err = model.Pool(tests...)
+	return train, test, err
+}
 
+func learnEachAlone(program *model.Program, splits []model.Split, test *model.Dataset) (all []model.Metrics) {
 	for _, s := range splits {
 		alone, err := learnAlone(program.Plan(), s.Train, test)
 		if err != nil { // no rows, no fit, or a learning rate that is too high for these rows
 			alone = model.Metrics{}
 		}
-		b.Alone = append(b.Alone, alone)
+		all = append(all, alone)
 	}
-	return b, nil
+	return all
 }
 
 // alonePlan returns the plan for training on one table.

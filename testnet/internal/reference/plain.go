@@ -30,7 +30,7 @@ func (c Plain) Round(state []byte, included []protocol.Party) (sum protocol.Vect
 	if sum, err = c.sum(state, included); err != nil {
 		return nil, nil, err
 	}
-	next, err = applyOver(c.Work(1), state, sum, included)
+	next, err = ApplyOver(c.Work(1), state, sum, included)
 	return sum, next, err
 }
 
@@ -44,8 +44,8 @@ func afterUnopened(w rounds.Work, state []byte) ([]byte, error) {
 	return w.Apply(state, nil)
 }
 
-// applyOver applies a sum as a node does.
-func applyOver(w rounds.Work, state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error) {
+// ApplyOver applies a sum as a node does.
+func ApplyOver(w rounds.Work, state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error) {
 	if q, asks := w.(rounds.Questions); asks {
 		return q.ApplyOver(state, sum, included)
 	}

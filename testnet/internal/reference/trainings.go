@@ -82,7 +82,7 @@ func (t *Trainings) FindAbsences(w rounds.Work, parties int, last uint64, opened
 			run := &all[running[p]]
 			run.To, run.FirstTrained, run.LastTrained = round, cmp.Or(run.FirstTrained, step.Trains), max(run.LastTrained, step.Trains)
 		}
-		state, err = applyOver(w, state, sums[0], included)
+		state, err = ApplyOver(w, state, sums[0], included)
 	}
 
 	t.Reached.Absences = all

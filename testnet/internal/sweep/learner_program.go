@@ -1,0 +1,199 @@
+package sweep
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"consilium/model/table"
+	"consilium/node/rounds"
+	"consilium/node/trainer"
+	"consilium/protocol"
+	"consilium/testnet/internal/reference"
+)
+
+// Program is the Learner of a user's training program. Each hospital runs it in a process of its own, which survives absences.
+type Program struct {
+	Plan *trainer.Plan
+	// Config returns a hospital's configuration for this run. Party 0 gets a private folder and a log of its own, and no rows.
+	Config func(protocol.Party) trainer.Config
+	// Tables and Tests hold each hospital's rows and its test patients. They are nil if the program finds its data itself.
+	Tables    []*table.Table
+	Tests     [][]bool
+	Variables []string // that the program gets
+	// Output returns the end of what a hospital's program has written, for errors.
+	Output  func(protocol.Party) string
+	Cleanup func()
+
+	ctx      context.Context
+	trainers map[protocol.Party]*trainer.Trainer
+}
+
+// Open prepares the hospitals' programs. Each starts when it is first needed, and ends with ctx or Close.
+func (p *Program) Open(ctx context.Context) *Program {
+	p.ctx = ctx
+	p.trainers = map[protocol.Party]*trainer.Trainer{}
+	return p
+}
+
+func (p *Program) trainer(party protocol.Party) *trainer.Trainer {
+	if p.trainers[party] == nil {
+		p.trainers[party] = trainer.New(p.ctx, p.Plan, p.Config(party))
+	}
+	return p.trainers[party]
+}
+
+// Work returns a hospital's trainer.
+func (p *Program) Work(party protocol.Party) rounds.Work {
+	return explainedWork{rounds.External{Trainer: p.trainer(party)}, func() string { return p.Output(party) }}
+}
+
+// explainedWork adds the program's last output to a failure. One person holds all tables here, and may read it.
+type explainedWork struct {
+	rounds.External
+	output func() string
+}
+
+func (w explainedWork) Update(state []byte) (protocol.Vector, error) {
+	update, err := w.External.Update(state)
+	if err != nil {
+		return nil, fmt.Errorf("%w%s", err, w.output())
+	}
+	return update, nil
+}
+
+// Observe returns nil, since scoring every model would double what the programs compute.
+func (*Program) Observe([]byte) *Scores { return nil }
+
+// Result lets every hospital's program evaluate the kept model.
+func (p *Program) Result(state []byte) (*Scores, error) { return p.score(state, p.trainer) }
+
+func (p *Program) score(state []byte, trainerOf func(protocol.Party) *trainer.Trainer) (*Scores, error) {
+	if len(p.Plan.Metrics) == 0 {
+		return nil, nil
+	}
+
+	scores := &Scores{}
+	for _, party := range protocol.AllOf(p.Plan.Parties).Parties() {
+		point, err := trainerOf(party).EvaluateResult(state)
+		if err != nil {
+			return nil, fmt.Errorf("score the model at hospital %d: %w%s", party, err, p.Output(party))
+		}
+
+		metrics := finite(point.Metrics)
+		for name := range metrics {
+			if strings.Contains(strings.ToLower(name), "auc") { // it is no mean over examples
+				delete(metrics, name)
+			}
+		}
+		scores.Round = point.Round
+		scores.add(metrics, point.Tested)
+	}
+	return scores.pool(), nil
+}
+
+// Baselines lets the program train on each hospital's rows alone, and on all of them together. Each training chooses its model on its
+// own test patients. A program that finds its data by its hospital's number has no baselines, since each of them runs as number 1.
+func (p *Program) Baselines(ctx context.Context) (*Baselines, error) {
+	if len(p.Plan.Metrics) == 0 || p.Tables == nil {
+		return nil, nil
+	}
+
+	single := *p.Plan
+	single.Parties = 1
+	single.SmallestSet = 1
+	alone := &Program{Plan: &single, Config: func(party protocol.Party) trainer.Config {
+		cfg := p.Config(party)
+		cfg.Number = 1
+		cfg.Secrets = reference.Secrets(p.Plan.Seed, 1, 1)
+		if party == 0 {
+			cfg.SetTable(concatenate(p.Tables), p.Variables, slices.Concat(p.Tests...))
+		}
+		return cfg
+	}}
+	defer alone.Open(ctx).closeTrainers()
+
+	figures := func(party protocol.Party) Metrics {
+		state, err := trainAlone(ctx, alone.trainer(party))
+		if err != nil {
+			return nil
+		}
+		scores, err := p.score(state, alone.trainer)
+		if err != nil {
+			return nil
+		}
+		return scores.All
+	}
+
+	b := &Baselines{}
+	for _, party := range protocol.AllOf(p.Plan.Parties).Parties() {
+		b.Alone = append(b.Alone, figures(party))
+	}
+	b.Pooled = figures(0)
+	return b, ctx.Err()
+}
+
+// trainAlone runs a plan of one hospital, whose update is the sum. It leaves the program running, to score other models.
+func trainAlone(ctx context.Context, t *trainer.Trainer) ([]byte, error) {
+	state, err := t.Start()
+	for err == nil && ctx.Err() == nil {
+		var step string
+		if step, _, err = t.Next(state); err != nil || step == "" {
+			break
+		}
+
+		var update protocol.Vector
+		if update, err = t.Update(state); err == nil {
+			state, err = t.Plan.Apply(state, update)
+		}
+	}
+	return state, err
+}
+
+// concatenate returns one table with the rows of all. Patients of different hospitals stay different.
+func concatenate(tables []*table.Table) *table.Table {
+	all := table.Empty(tables[0].Dictionary)
+	all.Files = map[string][]string{}
+	serials := uint64(0)
+	for _, t := range tables {
+		for name, column := range t.Columns {
+			// The column of a file or a text holds indices into the table's own list.
+			offset := float64(len(all.Files[name]))
+			for _, value := range column {
+				all.Columns[name] = append(all.Columns[name], value+offset)
+			}
+		}
+		for name, files := range t.Files {
+			all.Files[name] = append(all.Files[name], files...)
+		}
+
+		serialOf := map[uint64]uint64{}
+		for row := range t.Rows {
+			subject := uint64(row)
+			if t.Subjects != nil {
+				subject = t.Subjects[row]
+			}
+			if _, seen := serialOf[subject]; !seen {
+				serialOf[subject] = serials
+				serials++
+			}
+			all.Subjects = append(all.Subjects, serialOf[subject])
+		}
+		all.Rows += t.Rows
+		all.Repeats = all.Repeats || t.Repeats
+	}
+	return all
+}
+
+func (p *Program) closeTrainers() {
+	for _, t := range p.trainers {
+		t.Close()
+	}
+}
+
+// Close ends the programs, and removes their files.
+func (p *Program) Close() {
+	p.closeTrainers()
+	p.Cleanup()
+}

@@ -1,0 +1,79 @@
+package sweep
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"consilium/protocol"
+	"consilium/testnet/internal/availability"
+)
+
+// A study is paused while fewer hospitals are online than its round needs, or while the round waits for particular hospitals that
+// are offline, such as those that hold the shares of the agreed set.
+
+// demand is how many hospitals a round needs online, from the time at which it begins.
+type demand struct {
+	from      time.Duration
+	hospitals int
+}
+
+// wait is what a hospital of the running round was waiting for after a silence.
+type wait struct {
+	at      time.Duration
+	awaited protocol.Set
+	needed  int
+}
+
+func (s *simulation) demandOfRunning() demand {
+	needed := s.Thresholds.Parties - s.Thresholds.Missing()
+	if step := s.positions[s.running()].step; step.Contributors() == (protocol.Set{}) {
+		needed = max(needed, s.roundConfig(s.running()).Description.SmallestSet())
+	}
+	return demand{s.now, needed}
+}
+
+// pauses returns the pauses up to now. The run must have its hospitals' absences.
+func (s *simulation) pauses() []availability.Interval {
+	// A change takes effect at its time. A wait holds until the next change of any other kind, which may end it.
+	type change struct {
+		at    time.Duration
+		apply func()
+	}
+	online := protocol.AllOf(len(s.Hospitals))
+	needed := 0
+	blocked := false
+
+	var changes []change
+	for i, h := range s.run.Hospitals {
+		hospital := protocol.NewSet(protocol.Party(i + 1))
+		for _, absence := range h.Absences {
+			changes = append(changes,
+				change{absence.From, func() { online = online.Minus(hospital) }},
+				change{absence.To, func() {
+					online = online.Or(hospital)
+					blocked = false
+				}})
+		}
+	}
+	for _, d := range s.demands {
+		changes = append(changes, change{d.from, func() {
+			needed = d.hospitals
+			blocked = false
+		}})
+	}
+	for _, w := range s.waits {
+		changes = append(changes, change{w.at, func() { blocked = w.awaited.And(online).Len() < w.needed }})
+	}
+	changes = append(changes, change{s.now, func() {}})
+	slices.SortStableFunc(changes, func(a, b change) int { return cmp.Compare(a.at, b.at) })
+
+	var pauses []availability.Interval
+	for i, c := range changes[:len(changes)-1] {
+		c.apply()
+		if blocked || online.Len() < needed {
+			pauses = append(pauses, availability.Interval{From: c.at, To: changes[i+1].at})
+		}
+	}
+	return availability.Union(pauses)
+}

@@ -1,0 +1,212 @@
+package sweep
+
+import (
+	"cmp"
+	"fmt"
+	"html"
+	"html/template"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"consilium/internal/base/figure"
+	"consilium/testnet/internal/availability"
+)
+
+// drawing is a figure of the page, which is also a file of its own.
+type drawing struct {
+	File    string
+	Caption string
+	SVG     template.HTML
+}
+
+const rateAxis = "share of the time that a hospital is away (%)"
+
+func (r *Report) drawings() (all []drawing, err error) {
+	if len(r.runs) == 0 {
+		return nil, nil
+	}
+
+	add := func(file, caption string, f figure.Figure) {
+		if err != nil || !slices.ContainsFunc(f.Curves[0].Y, func(y float64) bool { return !math.IsNaN(y) }) {
+			return
+		}
+		var svg []byte
+		svg, err = f.SVG()
+		all = append(all, drawing{file, caption, template.HTML(svg)})
+	}
+
+	const scored = "Every model is scored on the test patients of all hospitals. Bands are one standard deviation over the seeds; " +
+		"that of the hospitals alone runs from the worst to the best."
+	metrics := r.metrics()
+	if len(metrics) > 0 {
+		add("quality.svg", scored, r.qualityFigure(metrics[0]))
+	}
+	if slices.Index(metrics, accuracyMetric) > 0 {
+		add("accuracy.svg", scored, r.qualityFigure(accuracyMetric))
+	}
+	add("duration.svg", "The duration of the finished runs. The band runs from the shortest to the longest.", r.durationFigure())
+
+	caption := "Who was away when, in the first run of each rate. Red marks the pauses."
+	return append(all, drawing{"absences.svg", caption, r.timelines()}), err
+}
+
+// rates returns the horizontal axis: the groups in ascending order, and their rates in percent. A single rate is drawn as a short
+// segment, since a band needs two points.
+func (r *Report) rates() (groups []group, x, ticks []float64) {
+	groups = slices.SortedFunc(slices.Values(r.groups()), func(a, b group) int { return cmp.Compare(a.away, b.away) })
+	for _, g := range groups {
+		x = append(x, math.Round(g.away*1e6)/1e4)
+	}
+	if len(groups) == 1 {
+		return []group{groups[0], groups[0]}, []float64{x[0] - 0.5, x[0] + 0.5}, x
+	}
+	return groups, x, x
+}
+
+// bandCurve returns the mean of some samples, with a band of one standard deviation.
+func bandCurve(name string, x []float64, sampleAt func(i int) sample) figure.Curve {
+	c := figure.Curve{Name: name, X: x}
+	for i := range x {
+		s := sampleAt(i)
+		c.Y = append(c.Y, s.mean())
+		c.Low = append(c.Low, s.mean()-s.sd())
+		c.High = append(c.High, s.mean()+s.sd())
+	}
+	return c
+}
+
+func (r *Report) qualityFigure(metric string) figure.Figure {
+	groups, x, ticks := r.rates()
+	f := figure.Figure{Title: "The model against absence", X: rateAxis, Y: metric, XTicks: ticks}
+	f.Curves = []figure.Curve{
+		bandCurve("federated", x, func(i int) sample { return groups[i].sample(overall(metric)) }),
+		bandCurve("its worst hospital", x, func(i int) sample { return groups[i].sample(worstHospital(metric)) }),
+	}
+
+	var pooled sample
+	byHospital := make([]sample, len(r.runs[0].Hospitals))
+	for _, b := range r.baselines {
+		pooled = pooled.with(b.Pooled.value(metric))
+		for i, alone := range b.Alone {
+			byHospital[i] = byHospital[i].with(alone.value(metric))
+		}
+	}
+	var alone sample
+	for _, s := range byHospital {
+		alone = alone.with(s.mean())
+	}
+
+	constant := func(y float64) []float64 { return slices.Repeat([]float64{y}, len(x)) }
+	if len(pooled) > 0 {
+		f.Curves = append(f.Curves, figure.Curve{Name: "pooled training", X: x, Y: constant(pooled.mean()), Style: figure.Dashed})
+	}
+	if len(alone) > 0 {
+		f.Curves = append(f.Curves, figure.Curve{
+			Name:  "each hospital alone",
+			X:     x,
+			Y:     constant(alone.mean()),
+			Low:   constant(slices.Min(alone)),
+			High:  constant(slices.Max(alone)),
+			Style: figure.Dotted,
+		})
+	}
+	return f
+}
+
+func (r *Report) durationFigure() figure.Figure {
+	groups, x, ticks := r.rates()
+	var all sample
+	for _, g := range groups {
+		all = append(all, g.sample(seconds)...)
+	}
+	if len(all) == 0 {
+		return figure.Figure{Curves: []figure.Curve{{}}}
+	}
+
+	scale, unit := unitOf(all.quantile(0.5))
+	c := figure.Curve{Name: "median", X: x}
+	for _, g := range groups {
+		durations := g.sample(seconds)
+		if len(durations) == 0 {
+			durations = sample{math.NaN()}
+		}
+		c.Y = append(c.Y, durations.quantile(0.5)/scale)
+		c.Low = append(c.Low, slices.Min(durations)/scale)
+		c.High = append(c.High, slices.Max(durations)/scale)
+	}
+	return figure.Figure{
+		Title:  "Duration against absence",
+		X:      rateAxis,
+		Y:      "median duration (" + unit + ")",
+		XTicks: ticks,
+		LogY:   slices.Max(all) > 20*slices.Min(all),
+		Curves: []figure.Curve{c},
+	}
+}
+
+// Dimensions of the timelines, in pixels.
+const (
+	timelineWidth = 790
+	labelWidth    = 110
+	trackWidth    = timelineWidth - labelWidth - 10
+	titleHeight   = 30
+	rowHeight     = 14
+	maxRowsHeight = 280 // of one run; rows become thinner and lose their names beyond it
+)
+
+// timelines draws who was away when, for the first run of each rate.
+func (r *Report) timelines() template.HTML {
+	var b strings.Builder
+	y := 0.0
+	for _, g := range r.groups() {
+		run := g.runs[0]
+		fmt.Fprintf(&b, `<text x="%d" y="%.1f" font-weight="bold">%s away, seed %d</text>`, labelWidth, y+titleHeight-8, percent(g.away), run.Seed)
+		fmt.Fprintf(&b, `<text x="%d" y="%.1f" text-anchor="end">%s</text>`, labelWidth+trackWidth, y+titleHeight-8, formatSeconds(seconds(run)))
+		y += titleHeight
+
+		height := min(rowHeight, maxRowsHeight/float64(len(run.Hospitals)))
+		for _, h := range run.Hospitals {
+			name := h.Name
+			if height < rowHeight {
+				name = ""
+			}
+			drawTrack(&b, name, y, height, h.Absences, run.Duration, "#475569")
+			y += height
+		}
+		drawTrack(&b, "paused", y, rowHeight, run.Pauses, run.Duration, "#c0392b")
+		y += rowHeight
+	}
+
+	return template.HTML(fmt.Sprintf(`<svg xmlns="http://www.w3.org/2000/svg" width="%[1]d" height="%[2].0f" viewBox="0 0 %[1]d %[2].0f" `+
+		`font-family="Liberation Sans,Arial,sans-serif" font-size="12"><rect width="100%%" height="100%%" fill="white"/>%[3]s</svg>`,
+		timelineWidth, y+10, b.String()))
+}
+
+// drawTrack draws one row. Each column of pixels is as dark as the intervals cover it, so the drawing stays small and true however
+// many there are.
+func drawTrack(b *strings.Builder, name string, y, height float64, intervals []availability.Interval, end time.Duration, colour string) {
+	fmt.Fprintf(b, `<text x="%d" y="%.1f" text-anchor="end">%s</text>`, labelWidth-6, y+height-3, html.EscapeString(name))
+	fmt.Fprintf(b, `<rect x="%d" y="%.1f" width="%d" height="%.1f" fill="#eef1f4"/>`, labelWidth, y, trackWidth, 0.85*height)
+
+	var cover [trackWidth]float64
+	for _, interval := range intervals {
+		from := trackWidth * float64(interval.From) / float64(end)
+		to := trackWidth * float64(interval.To) / float64(end)
+		for x := int(from); x < trackWidth && float64(x) < to; x++ {
+			cover[x] += min(to, float64(x+1)) - max(from, float64(x))
+		}
+	}
+
+	shade := func(x int) float64 { return math.Round(4*cover[x]) / 4 }
+	for from, to := 0, 0; from < trackWidth; from = to {
+		for to < trackWidth && shade(to) == shade(from) {
+			to++
+		}
+		if shade(from) > 0 {
+			fmt.Fprintf(b, `<rect x="%d" y="%.1f" width="%d" height="%.1f" fill="%s" opacity="%g"/>`, labelWidth+from, y, to-from, 0.85*height,
+				colour, shade(from))
+		}
+	}
+}

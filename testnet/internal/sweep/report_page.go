@@ -1,0 +1,42 @@
+package sweep
+
+import (
+	"bytes"
+	_ "embed"
+	"html/template"
+	"sync"
+
+	"consilium/internal/base/page"
+)
+
+//go:embed report.html.tmpl
+var pageText string
+
+var pageTemplate = sync.OnceValue(func() *template.Template { return page.Standalone(pageText) })
+
+// pageView is what the template shows.
+type pageView struct {
+	Introduction string
+	Summary      page.Table
+	Durations    []string // a sentence for each rate
+	Quorum       page.Table
+	Notes        []string
+	Drawings     []drawing
+}
+
+func (r *Report) page(drawings []drawing) ([]byte, error) {
+	view := pageView{Drawings: drawings}
+	if len(r.runs) > 0 {
+		view.Introduction = r.introduction()
+		view.Summary = r.summary()
+		view.Quorum = r.quorumTable()
+		view.Notes = r.notes()
+	}
+	for _, g := range r.groups() {
+		view.Durations = append(view.Durations, percent(g.away)+" away: "+g.durationSentence())
+	}
+
+	var out bytes.Buffer
+	err := pageTemplate().Execute(&out, view)
+	return out.Bytes(), err
+}

@@ -1,0 +1,174 @@
+package sweep
+
+import (
+	"bytes"
+	"encoding/csv"
+	"encoding/json"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"consilium/protocol"
+)
+
+// records is a table that is written both as CSV and as JSON. A figure that is NaN is an empty cell, or null.
+type records struct {
+	columns []string
+	rows    [][]any
+}
+
+// tables returns the three tables of a sweep by their names. Their columns are a contract of the command line.
+func (r *Report) tables() map[string]records {
+	// The column loss is always there, and a metric does not replace another column.
+	reserved := slices.Concat(runColumns, roundColumns, hospitalColumns, []string{lossMetric})
+	metrics := slices.DeleteFunc(r.metrics(), func(name string) bool { return slices.Contains(reserved, name) })
+	metrics = slices.Insert(metrics, 0, lossMetric)
+
+	runs := records{columns: slices.Concat(runColumns, metrics)}
+	for _, name := range metrics {
+		runs.columns = append(runs.columns, "worst_"+name)
+	}
+	rounds := records{columns: slices.Concat(roundColumns, metrics)}
+	hospitals := records{columns: slices.Concat(hospitalColumns, metrics)}
+
+	for _, run := range r.runs {
+		runs.rows = append(runs.rows, run.row(metrics))
+		rounds.rows = append(rounds.rows, run.roundRows(metrics)...)
+		hospitals.rows = append(hospitals.rows, run.hospitalRows(metrics)...)
+	}
+	return map[string]records{"runs": runs, "rounds": rounds, "hospitals": hospitals}
+}
+
+var runColumns = []string{"away", "seed", "finished", "seconds", "paused", "in_sum", "mb_each", "rounds", "repeated", "kept_round"}
+
+func (r *Run) row(metrics []string) []any {
+	repeated := 0
+	for _, round := range r.Rounds {
+		if round.Repeated {
+			repeated++
+		}
+	}
+	kept := math.NaN()
+	if r.Scores != nil {
+		kept = float64(r.Scores.Round)
+	}
+
+	row := []any{r.Away, r.Seed, r.Finished, seconds(r), r.Paused(), r.InSum(), r.MegabytesEach(), len(r.Rounds), repeated, kept}
+	for _, name := range metrics {
+		row = append(row, overall(name)(r))
+	}
+	for _, name := range metrics {
+		row = append(row, worstHospital(name)(r))
+	}
+	return row
+}
+
+var roundColumns = []string{"away", "seed", "round", "step", "training_round", "start", "seconds", "repeated", "in_sum", "missing"}
+
+func (r *Run) roundRows(metrics []string) (rows [][]any) {
+	var start time.Duration
+	for number, round := range r.Rounds {
+		var missing []string
+		for i, h := range r.Hospitals {
+			if !slices.Contains(round.Included, protocol.Party(i+1)) {
+				missing = append(missing, h.Name)
+			}
+		}
+
+		row := []any{r.Away, r.Seed, number, round.Step, round.Trains, start.Seconds(), (round.End - start).Seconds(), round.Repeated,
+			len(round.Included), strings.Join(missing, " ")}
+		rows = append(rows, round.Metrics.appendTo(row, metrics))
+		start = round.End
+	}
+	return rows
+}
+
+var hospitalColumns = []string{"away", "seed", "hospital", "offline", "absences", "in_sums", "mb", "tested"}
+
+func (r *Run) hospitalRows(metrics []string) (rows [][]any) {
+	sums := r.countedSums()
+	for i, h := range r.Hospitals {
+		included := 0
+		for _, set := range sums {
+			if slices.Contains(set, protocol.Party(i+1)) {
+				included++
+			}
+		}
+
+		var own Metrics
+		tested := math.NaN()
+		if r.Scores != nil {
+			own = r.Scores.Hospitals[i]
+			tested = float64(r.Scores.Tested[i])
+		}
+
+		row := []any{r.Away, r.Seed, h.Name, r.share(h.Absences), len(h.Absences), float64(included) / float64(len(sums)),
+			float64(h.Bytes) / 1e6, tested}
+		rows = append(rows, own.appendTo(row, metrics))
+	}
+	return rows
+}
+
+func (m Metrics) appendTo(row []any, names []string) []any {
+	for _, name := range names {
+		row = append(row, m.value(name))
+	}
+	return row
+}
+
+func (t records) csv() []byte {
+	var out bytes.Buffer
+	w := csv.NewWriter(&out)
+	_ = w.Write(t.columns) // a buffer takes everything
+	for _, row := range t.rows {
+		cells := make([]string, len(row))
+		for i, value := range row {
+			if x, isFloat := value.(float64); !isFloat {
+				cells[i] = fmt.Sprint(value)
+			} else if !math.IsNaN(x) {
+				cells[i] = strconv.FormatFloat(x, 'f', -1, 64)
+			}
+		}
+		_ = w.Write(cells)
+	}
+	w.Flush()
+	return out.Bytes()
+}
+
+func (t records) objects() []map[string]any {
+	objects := []map[string]any{}
+	for _, row := range t.rows {
+		object := map[string]any{}
+		for i, value := range row {
+			if x, isFloat := value.(float64); isFloat && math.IsNaN(x) {
+				value = nil
+			}
+			object[t.columns[i]] = value
+		}
+		objects = append(objects, object)
+	}
+	return objects
+}
+
+// MarshalJSON returns the rows of the CSV files, and a summary of each rate.
+func (r *Report) MarshalJSON() ([]byte, error) {
+	rates := records{columns: []string{"away", "runs", "finished", "median_seconds", "p95_seconds", "tolerated", "without_quorum"}}
+	for _, g := range r.groups() {
+		durations := g.sample(seconds)
+		median, p95 := math.NaN(), math.NaN()
+		if len(durations) > 0 {
+			median, p95 = durations.quantile(0.5), durations.quantile(0.95)
+		}
+		setting := g.runs[0].Setting
+		rates.rows = append(rates.rows, []any{g.away, len(g.runs), len(durations), median, p95, setting.Tolerated, setting.WithoutQuorum})
+	}
+
+	document := map[string]any{"planned": r.Planned, "done": r.Done, "reused": r.Reused, "rates": rates.objects()}
+	for name, t := range r.tables() {
+		document[name] = t.objects()
+	}
+	return json.Marshal(document)
+}

@@ -1,0 +1,216 @@
+package sweep
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"consilium/internal/base/page"
+	"consilium/internal/base/words"
+)
+
+// leftOut says what a simulated run does not count.
+const leftOut = "Sums are computed by the real protocol; only Paillier is replaced, by a stand-in with its sizes and rules. " +
+	"Times leave out cryptography and the disk. Bytes leave out libp2p's framing and upkeep, and the model that a returning hospital fetches."
+
+// minRunsForPercentile is the number of runs below which a 95th percentile is little more than the largest value.
+const minRunsForPercentile = 20
+
+// Text returns the report for a terminal. A sweep of a single rate plans a study, and also gets the time without a quorum.
+func (r *Report) Text() string {
+	var b strings.Builder
+	if len(r.runs) == 0 {
+		return "This shard has no run.\n"
+	}
+
+	fmt.Fprintf(&b, "%s\n\n%s\n", r.introduction(), aligned(r.summary()))
+	if groups := r.groups(); len(groups) == 1 {
+		fmt.Fprintf(&b, "%s\n%s\n", groups[0].durationSentence(), aligned(r.quorumTable()))
+	}
+	for _, note := range r.notes() {
+		fmt.Fprintf(&b, "%s\n", note)
+	}
+	return b.String()
+}
+
+func (r *Report) introduction() string {
+	first := r.runs[0]
+	return fmt.Sprintf("%d hospitals under scheme %s, of which %d may be offline. %s", len(first.Hospitals), first.Setting.Scheme,
+		first.Setting.Tolerated, first.Setting.Assumptions)
+}
+
+// summary has a row for each rate, with the mean and the standard deviation of its finished runs.
+func (r *Report) summary() page.Table {
+	type column struct {
+		head   string
+		figure func(*Run) float64
+		format func(sample) string
+	}
+
+	var columns []column
+	if metrics := r.metrics(); len(metrics) > 0 {
+		columns = []column{{metrics[0], overall(metrics[0]), formatMetric}, {"worst hospital", worstHospital(metrics[0]), formatMetric}}
+	}
+	columns = append(columns,
+		column{"in a sum", (*Run).InSum, func(s sample) string { return s.format(1, 1, "") }},
+		column{"paused", (*Run).Paused, formatShares},
+		column{"duration", seconds, formatDurations},
+		column{"MB each", (*Run).MegabytesEach, func(s sample) string { return s.format(1, decimalsOf(s.mean(), 2), "") }})
+
+	t := page.Table{Name: "Results by absence rate", Head: []string{"away", "finished"}}
+	for _, c := range columns {
+		t.Head = append(t.Head, c.head)
+	}
+	for _, g := range r.groups() {
+		row := []string{percent(g.away), fmt.Sprintf("%d of %d", len(g.sample(seconds)), len(g.runs))}
+		for _, c := range columns {
+			row = append(row, c.format(g.sample(c.figure)))
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	return t
+}
+
+// quorumTable has the calculated share of the time without a quorum, for each number of tolerated dropouts and each rate.
+func (r *Report) quorumTable() page.Table {
+	t := page.Table{Name: "Time without a quorum", Head: []string{"tolerated dropouts"}}
+	groups := r.groups()
+	for _, g := range groups {
+		t.Head = append(t.Head, "no quorum at "+percent(g.away))
+	}
+
+	const negligible = 1e-6
+	setting := r.runs[0].Setting
+	for tolerated := range setting.WithoutQuorum {
+		row := []string{strconv.Itoa(tolerated)}
+		if tolerated == setting.Tolerated {
+			row[0] += " (simulated)"
+		}
+
+		matters := tolerated == 0 || tolerated == setting.Tolerated
+		for _, g := range groups {
+			shares := g.runs[0].Setting.WithoutQuorum
+			row = append(row, formatProbability(shares[tolerated], negligible))
+			matters = matters || shares[tolerated-1] >= negligible
+		}
+		if matters {
+			t.Rows = append(t.Rows, row)
+		}
+	}
+	return t
+}
+
+// durationSentence answers how long a study will take.
+func (g group) durationSentence() string {
+	durations := g.sample(seconds)
+	if len(durations) == 0 {
+		return "No run has finished, so there is no duration.\n"
+	}
+
+	text := fmt.Sprintf("The median duration is %s, the 95th percentile %s and the longest %s, in %s.", formatSeconds(durations.quantile(0.5)),
+		formatSeconds(durations.quantile(0.95)), formatSeconds(slices.Max(durations)), words.Count(len(durations), "finished run"))
+	if len(durations) < minRunsForPercentile {
+		text += fmt.Sprintf(" A percentile needs at least %d.", minRunsForPercentile)
+	}
+	return text + "\n"
+}
+
+// notes explain the table, and name what has gone wrong.
+func (r *Report) notes() (notes []string) {
+	if r.Done < r.Planned {
+		notes = append(notes, fmt.Sprintf("These are %d of %d runs: other shards have the rest.", r.Done, r.Planned))
+	}
+	for _, g := range r.groups() {
+		if i := slices.IndexFunc(g.runs, func(run *Run) bool { return !run.Finished }); i >= 0 {
+			notes = append(notes, fmt.Sprintf("At %s, the row leaves out the runs that were given up, such as seed %d in %s.", percent(g.away),
+				g.runs[i].Seed, g.runs[i].Why))
+		}
+	}
+
+	warned := map[string]bool{}
+	for _, run := range r.runs {
+		for _, h := range run.Hospitals {
+			if h.NoUpdate != "" && !warned[h.Name] {
+				warned[h.Name] = true
+				notes = append(notes, fmt.Sprintf("With seed %d, %s took part without an update: %s.", run.Seed, h.Name, h.NoUpdate))
+			}
+		}
+	}
+
+	legend := "Figures are means ± standard deviations over the seeds."
+	if len(r.metrics()) > 0 {
+		legend += " Models are scored on the test patients of all hospitals, also of the absent ones."
+	}
+	return append(notes, legend, leftOut)
+}
+
+func aligned(t page.Table) string {
+	var b strings.Builder
+	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	for _, row := range slices.Insert(slices.Clone(t.Rows), 0, t.Head) {
+		fmt.Fprintln(w, strings.Join(row, "\t"))
+	}
+	w.Flush()
+	return b.String()
+}
+
+// format writes the mean and, of several values, the standard deviation, both divided by scale.
+func (s sample) format(scale float64, decimals int, unit string) string {
+	switch len(s) {
+	case 0:
+		return "–"
+	case 1:
+		return fmt.Sprintf("%.*f%s", decimals, s.mean()/scale, unit)
+	}
+	return fmt.Sprintf("%.*f ± %.*f%s", decimals, s.mean()/scale, decimals, s.sd()/scale, unit)
+}
+
+// decimalsOf returns how many decimals give a number that many significant digits.
+func decimalsOf(x float64, digits int) int {
+	if x == 0 || math.IsNaN(x) {
+		return 0
+	}
+	return max(0, digits-1-int(math.Floor(math.Log10(math.Abs(x)))))
+}
+
+func formatMetric(s sample) string { return s.format(1, decimalsOf(s.mean(), 3), "") }
+
+func formatShares(s sample) string { return s.format(0.01, min(decimalsOf(100*s.mean(), 2), 2), " %") }
+
+func formatDurations(s sample) string {
+	scale, unit := unitOf(s.mean())
+	return s.format(scale, decimalsOf(s.mean()/scale, 2), " "+unit)
+}
+
+func formatSeconds(x float64) string { return formatDurations(sample{x}) }
+
+// unitOf returns the unit in which a number of seconds has at most two digits, or else days.
+func unitOf(seconds float64) (scale float64, name string) {
+	switch d := time.Duration(seconds * float64(time.Second)); {
+	case d >= 100*time.Hour:
+		return 24 * 3600, "days"
+	case d >= 100*time.Minute:
+		return 3600, "h"
+	case d >= 100*time.Second:
+		return 60, "min"
+	}
+	return 1, "s"
+}
+
+// formatProbability writes a percentage with at least two significant digits and one decimal.
+func formatProbability(p, negligible float64) string {
+	switch {
+	case p == 0:
+		return "0 %"
+	case p < negligible:
+		return "< " + percent(negligible)
+	}
+	return fmt.Sprintf("%.*f %%", max(1, decimalsOf(100*p, 2)), 100*p)
+}
+
+// percent writes a rate as it was given.
+func percent(rate float64) string { return strconv.FormatFloat(100*rate, 'f', -1, 32) + " %" }

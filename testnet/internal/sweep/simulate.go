@@ -1,0 +1,322 @@
+package sweep
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"gonum.org/v1/gonum/stat"
+
+	"consilium/internal/base/words"
+	"consilium/model"
+	"consilium/protocol"
+	"consilium/protocol/protocoltest"
+	"consilium/testnet/internal/availability"
+)
+
+// Run is the result of one simulated study. It depends only on the Federation, and has no figure of real time.
+type Run struct {
+	Away     float64 `json:"away"`
+	Seed     uint64  `json:"seed"`
+	Finished bool    `json:"finished"`
+	Why      string  `json:"why,omitempty"` // it has not finished
+	NoQuorum bool    `json:"no_quorum,omitempty"`
+
+	Duration  time.Duration           `json:"duration"`
+	Pauses    []availability.Interval `json:"pauses"`
+	Rounds    []Round                 `json:"rounds"`
+	Hospitals []Attendance            `json:"hospitals"`
+	Scores    *Scores                 `json:"scores"` // of the kept model; nil if there is none
+	State     string                  `json:"state"`  // SHA-256 of the final state, which holds the weights
+
+	Setting Setting `json:"setting"`
+}
+
+// Round is a finished round of a run.
+type Round struct {
+	Step     string           `json:"step"`
+	Trains   int              `json:"trains"` // the round of training that it attempts, from 1; 0 for any other step
+	End      time.Duration    `json:"end"`
+	Included []protocol.Party `json:"included"` // empty if it has no sum
+	Repeated bool             `json:"repeated"` // the next round attempts its step again
+	Metrics  Metrics          `json:"metrics"`  // of the model after it, on all test patients, if the Learner observes them
+}
+
+// Attendance describes one hospital in a run.
+type Attendance struct {
+	Name     string                  `json:"name"`
+	Absences []availability.Interval `json:"absences"`
+	Bytes    int64                   `json:"bytes"`               // sent
+	NoUpdate string                  `json:"no_update,omitempty"` // why it first had none
+}
+
+// Setting holds what a report says about the federation of a run.
+type Setting struct {
+	Scheme      string `json:"scheme"`
+	Tolerated   int    `json:"tolerated"` // hospitals that may be offline
+	Assumptions string `json:"assumptions"`
+	// WithoutQuorum is the calculated share of the time without a quorum, for each possible number of tolerated dropouts.
+	WithoutQuorum []float64 `json:"without_quorum"`
+}
+
+// maxAbsences, times the number of hospitals, is how many absences a single round may outlast before its run is given up.
+const maxAbsences = 300
+
+var errNoQuorum = errors.New("too few hospitals are online together to finish a round")
+
+// studyError is a failure that every node would report, such as a training that diverges. It ends a run, but not a sweep.
+type studyError struct{ error }
+
+// simulation is the state of one run.
+type simulation struct {
+	*replica
+	run       *Run
+	schedules []*availability.Schedule
+	scripted  [][]availability.Interval // by hospital: absences through scripted faults; one that lasts has To = 0
+	demands   []demand                  // by round
+	waits     []wait
+
+	now      time.Duration
+	absences int   // since the last round ended
+	err      error // that ends the run
+}
+
+// Simulate runs the study of a federation once. A study that cannot finish is a result. An error means that ctx has ended, that a
+// model could not be scored, or that the protocol has broken an invariant.
+func Simulate(ctx context.Context, f *Federation) (*Run, error) {
+	r, err := newReplica(f)
+	if err != nil {
+		return nil, err
+	}
+
+	s := &simulation{replica: r, run: &Run{Seed: f.Seed}, scripted: make([][]availability.Interval, len(f.Hospitals))}
+	for _, h := range f.Hospitals {
+		s.schedules = append(s.schedules, h.Absences.Draw(f.Seed, h.Name, f.Start))
+	}
+	s.demands = append(s.demands, s.demandOfRunning())
+
+	result, err := protocoltest.Run(s.options(ctx))
+	if err != nil {
+		return nil, err
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	if result.Wrong || result.Split || result.Slandered {
+		return nil, fmt.Errorf("seed %d: the simulator found a broken invariant: wrong %v, split %v, named %v", f.Seed, result.Wrong,
+			result.Split, result.Named)
+	}
+	return s.run, s.finish(result)
+}
+
+func (s *simulation) options(ctx context.Context) protocoltest.Options {
+	return protocoltest.Options{
+		Thresholds: s.Thresholds,
+		Scheme:     s.Study.Scheme,
+		Faults:     slices.Clone(s.Faults),
+		Seed:       s.Seed,
+		Work:       s.replica,
+		Links:      s.Links,
+		Watch:      s.watch,
+		Timing: &protocoltest.Timing{
+			Tick:      max(1, s.Study.TickLength().Milliseconds()),
+			Absence:   s.nextAbsence,
+			Bandwidth: func(p protocol.Party) int64 { return s.Hospitals[p-1].Bandwidth },
+			Compute:   func(p protocol.Party, round uint64) int64 { return s.computeTime(p, round).Milliseconds() },
+			Configure: s.configure,
+			GoesOn:    s.goesOn,
+			GivesUp:   func() bool { return s.err != nil },
+		},
+		Stop: ctx.Err,
+	}
+}
+
+// nextAbsence is Timing.Absence.
+func (s *simulation) nextAbsence(p protocol.Party, after int64) (from, to int64, ok bool) {
+	s.now = max(s.now, time.Duration(after)*time.Millisecond)
+	s.absences++
+	if s.absences > maxAbsences*len(s.Hospitals) && s.err == nil {
+		s.err = errNoQuorum
+	}
+
+	absence, ok := s.schedules[p-1].Next(time.Duration(after) * time.Millisecond)
+	return absence.From.Milliseconds(), absence.To.Milliseconds(), ok
+}
+
+// watch records an event of the simulator.
+func (s *simulation) watch(note protocoltest.Note) {
+	if s.err != nil {
+		return
+	}
+
+	s.now = time.Duration(note.At) * time.Millisecond
+	switch note.What {
+	case protocoltest.Summed:
+		if note.Round == s.running() {
+			s.endRound(*note.Outcome)
+		}
+	case protocoltest.Ended:
+		s.err = studyError{errors.New(note.Outcome.Aborted + note.Outcome.Spoiled)}
+	case protocoltest.Stepped:
+		if note.Round == s.running() {
+			s.waits = append(s.waits, wait{s.now, protocol.NewSet(note.Status.Waiting...), note.Status.Needed})
+		}
+	case protocoltest.Struck, protocoltest.Recovered:
+		s.recordFault(*note.Fault, note.What == protocoltest.Struck)
+	}
+}
+
+// recordFault notes the beginning or the end of a scripted fault that takes hospitals offline.
+func (s *simulation) recordFault(f protocoltest.Fault, begins bool) {
+	if !protocoltest.KindOf(f.Kind).Away {
+		return
+	}
+
+	for _, p := range f.Parties() {
+		absences := s.scripted[p-1]
+		open := slices.IndexFunc(absences, func(a availability.Interval) bool { return a.To == 0 })
+		if begins {
+			s.scripted[p-1] = append(absences, availability.Interval{From: s.now})
+		} else if open >= 0 {
+			absences[open].To = s.now
+		}
+	}
+}
+
+// endRound records the running round, and advances the shared state.
+func (s *simulation) endRound(o protocol.Outcome) {
+	round := Round{Step: s.positions[s.running()].step.Name, End: s.now, Included: o.Included}
+	if round.Step == model.StepTrain {
+		round.Trains = s.run.trainingRounds() + 1
+	}
+
+	var err error
+	if round.Repeated, err = s.conclude(o); err != nil {
+		s.err = studyError{err}
+		return
+	}
+	if !round.Repeated {
+		if scores := s.Learner.Observe(s.state); scores != nil && round.Trains > 0 {
+			round.Metrics = scores.All
+		}
+	}
+
+	s.run.Rounds = append(s.run.Rounds, round)
+	s.demands = append(s.demands, s.demandOfRunning())
+	s.absences = 0
+}
+
+// finish completes the run's result.
+func (s *simulation) finish(result protocoltest.Result) (err error) {
+	run := s.run
+	run.Duration = s.now
+	run.Setting = s.setting()
+	for i, h := range s.Hospitals {
+		a := Attendance{Name: h.Name, Absences: s.absencesOf(i), Bytes: result.Sent[i]}
+		if err := s.noUpdate[protocol.Party(i+1)]; err != nil {
+			a.NoUpdate = words.Printable(err.Error())
+		}
+		run.Hospitals = append(run.Hospitals, a)
+	}
+	run.Pauses = s.pauses()
+
+	run.Finished = s.err == nil && result.Completed
+	if !run.Finished {
+		cause := s.err
+		if cause == nil {
+			cause = errNoQuorum
+		}
+		run.NoQuorum = errors.Is(cause, errNoQuorum)
+		run.Why = fmt.Sprintf("round %d: %v", s.running(), cause)
+		return nil
+	}
+
+	run.State = StateDigest(s.state)
+	run.Scores, err = s.Learner.Result(s.state)
+	return err
+}
+
+// StateDigest returns Run.State for the final state of a study.
+func StateDigest(state []byte) string { return fmt.Sprintf("%x", sha256.Sum256(state)) }
+
+// absencesOf returns the drawn and the scripted absences of a hospital, up to now.
+func (s *simulation) absencesOf(hospital int) []availability.Interval {
+	absences := s.schedules[hospital].Until(s.now)
+	for _, scripted := range s.scripted[hospital] {
+		if scripted.To == 0 {
+			scripted.To = s.now
+		}
+		absences = append(absences, scripted)
+	}
+	return availability.Union(absences)
+}
+
+func (s *simulation) setting() Setting {
+	var models []availability.Model
+	for _, h := range s.Hospitals {
+		models = append(models, h.Absences)
+	}
+
+	t := s.Thresholds
+	most := t.Parties - t.SmallestSet()
+	return Setting{
+		Scheme:        s.Study.Scheme,
+		Tolerated:     min(t.Missing(), most),
+		Assumptions:   s.Assumptions,
+		WithoutQuorum: availability.Outages(models)[:most+1],
+	}
+}
+
+// trainingRounds returns the number of rounds of training that have a sum.
+func (r *Run) trainingRounds() int {
+	for _, round := range slices.Backward(r.Rounds) {
+		if round.Trains > 0 && !round.Repeated {
+			return round.Trains
+		}
+	}
+	return 0
+}
+
+// countedSums returns the sets of the training's sums or, in a study that trains nothing, those of all sums.
+func (r *Run) countedSums() (sets [][]protocol.Party) {
+	trains := r.trainingRounds() > 0
+	for _, round := range r.Rounds {
+		if len(round.Included) > 0 && (round.Trains > 0 || !trains) {
+			sets = append(sets, round.Included)
+		}
+	}
+	return sets
+}
+
+// InSum returns the mean number of hospitals in a sum, or NaN if there was none.
+func (r *Run) InSum() float64 {
+	var sizes []float64
+	for _, set := range r.countedSums() {
+		sizes = append(sizes, float64(len(set)))
+	}
+	return stat.Mean(sizes, nil)
+}
+
+// Paused returns the share of the run's duration in which it waited for hospitals to return.
+func (r *Run) Paused() float64 { return r.share(r.Pauses) }
+
+// share returns the share of the run's duration that disjoint intervals take.
+func (r *Run) share(intervals []availability.Interval) float64 {
+	var total time.Duration
+	for _, interval := range intervals {
+		total += interval.To - interval.From
+	}
+	return float64(total) / float64(max(r.Duration, 1))
+}
+
+// MegabytesEach returns the mean of what the hospitals have sent.
+func (r *Run) MegabytesEach() float64 {
+	var total int64
+	for _, h := range r.Hospitals {
+		total += h.Bytes
+	}
+	return float64(total) / 1e6 / float64(len(r.Hospitals))
+}

@@ -1,0 +1,247 @@
+package sweep
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"consilium/internal/base/durable"
+)
+
+// Experiment is a study whose absence rate and seed vary. Its methods are called concurrently.
+type Experiment interface {
+	// Open prepares one run. The caller closes the federation's Learner.
+	Open(ctx context.Context, away float64, seed uint64) (*Federation, error)
+	// Inputs returns everything on which that run depends, or digests of it.
+	Inputs(away float64, seed uint64) ([]byte, error)
+	// Manifest returns the file that replays a run, for a place in the given folder.
+	Manifest(run *Run, folder string) ([]byte, error)
+}
+
+// Sweep runs an experiment for every pair of an absence rate and a seed.
+type Sweep struct {
+	Experiment
+	Rates   []float64
+	Seeds   []uint64
+	Workers int // runs at a time
+
+	// Dir, unless it is empty, gets every finished run and the report. A run that it already has is not repeated.
+	Dir string
+	// Shard of Shards selects the part that this process does, from 0. Shards is 1 for the whole.
+	Shard, Shards int
+
+	// Progress is called at the start and after each run, by one goroutine at a time.
+	Progress func(done, total int)
+}
+
+// runsFolder, in Sweep.Dir, has a manifest and a result for each run, and the baselines of each seed.
+const runsFolder = "runs"
+
+// job is one run, or the baselines of one seed.
+type job struct {
+	away      float64
+	seed      uint64
+	baselines bool
+}
+
+func (j job) name() string {
+	if j.baselines {
+		return fmt.Sprintf("baselines-seed-%d", j.seed)
+	}
+	return fmt.Sprintf("away-%s-seed-%d", strconv.FormatFloat(j.away, 'f', -1, 64), j.seed)
+}
+
+// result is what a job saves.
+type result struct {
+	Inputs    string     `json:"inputs"` // SHA-256 of Experiment.Inputs
+	Run       *Run       `json:"run,omitempty"`
+	Baselines *Baselines `json:"baselines,omitempty"`
+}
+
+// jobs lists the whole sweep. Only the page shows baselines, so they are trained only if there is a folder for it.
+func (s *Sweep) jobs() (jobs []job) {
+	for _, away := range s.Rates {
+		for _, seed := range s.Seeds {
+			jobs = append(jobs, job{away: away, seed: seed})
+		}
+	}
+	if s.Dir != "" {
+		for _, seed := range s.Seeds {
+			jobs = append(jobs, job{seed: seed, baselines: true})
+		}
+	}
+	return jobs
+}
+
+// Execute does this process's part of the sweep, and reports on all runs that have been done so far, also by other shards.
+func (s *Sweep) Execute(ctx context.Context) (*Report, error) {
+	if s.Dir != "" {
+		if err := os.MkdirAll(filepath.Join(s.Dir, runsFolder), 0o755); err != nil {
+			return nil, err
+		}
+	}
+
+	jobs := s.jobs()
+	results := make([]*result, len(jobs))
+	if _, err := s.load(jobs, results); err != nil {
+		return nil, err
+	}
+	reused := s.report(results).Done
+	if err := s.compute(ctx, jobs, results); err != nil {
+		return nil, err
+	}
+
+	// Another shard may finish while the report is being written, and write its own first. So the report is written again until it
+	// has everything, and the last one to be written is complete.
+	for {
+		report := s.report(results)
+		report.Reused = reused
+		if s.Dir == "" {
+			return report, nil
+		}
+		if err := report.Write(s.Dir); err != nil {
+			return nil, err
+		}
+		if found, err := s.load(jobs, results); found == 0 || err != nil {
+			return report, err
+		}
+	}
+}
+
+// compute does the jobs of this shard that have no result yet.
+func (s *Sweep) compute(ctx context.Context, jobs []job, results []*result) error {
+	var due []int
+	for i := range jobs {
+		if i%s.Shards == s.Shard && results[i] == nil {
+			due = append(due, i)
+		}
+	}
+
+	var mu sync.Mutex
+	done := 0
+	s.Progress(done, len(due))
+
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(s.Workers)
+	for _, i := range due {
+		group.Go(func() (err error) {
+			if results[i], err = s.do(ctx, jobs[i]); err != nil {
+				return err
+			}
+
+			mu.Lock()
+			defer mu.Unlock()
+			done++
+			s.Progress(done, len(due))
+			return nil
+		})
+	}
+	return group.Wait()
+}
+
+// do computes and saves the result of a job.
+func (s *Sweep) do(ctx context.Context, j job) (*result, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	inputs, err := s.digest(j)
+	if err != nil {
+		return nil, err
+	}
+	f, err := s.Open(ctx, j.away, j.seed)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Learner.Close()
+
+	r := &result{Inputs: inputs}
+	if j.baselines {
+		r.Baselines, err = f.Learner.Baselines(ctx)
+	} else if r.Run, err = Simulate(ctx, f); err == nil {
+		r.Run.Away = j.away
+	}
+	if err != nil {
+		return nil, err
+	}
+	return r, s.save(j, r)
+}
+
+func (s *Sweep) digest(j job) (string, error) {
+	inputs, err := s.Inputs(j.away, j.seed)
+	return fmt.Sprintf("%x", sha256.Sum256(inputs)), err
+}
+
+func (s *Sweep) file(j job, extension string) string {
+	return filepath.Join(s.Dir, runsFolder, j.name()+extension)
+}
+
+// save writes a job's result last, so that a job with a result has all its files.
+func (s *Sweep) save(j job, r *result) error {
+	if s.Dir == "" {
+		return nil
+	}
+
+	if r.Run != nil {
+		manifest, err := s.Manifest(r.Run, filepath.Join(s.Dir, runsFolder))
+		if err != nil {
+			return err
+		}
+		if err := durable.WriteFile(s.file(j, ".toml"), manifest, 0o644); err != nil {
+			return err
+		}
+	}
+
+	encoded, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	return durable.WriteFile(s.file(j, ".json"), encoded, 0o644)
+}
+
+// load fills in the missing results that the folder has, and returns their number. One that is damaged, or of other inputs, is passed
+// over and will be replaced.
+func (s *Sweep) load(jobs []job, results []*result) (found int, err error) {
+	for i, j := range jobs {
+		if s.Dir == "" || results[i] != nil {
+			continue
+		}
+
+		encoded, err := durable.ReadFile(s.file(j, ".json"))
+		if err != nil {
+			return found, err
+		}
+		inputs, err := s.digest(j)
+		if err != nil {
+			return found, err
+		}
+
+		r := &result{}
+		if json.Unmarshal(encoded, r) == nil && r.Inputs == inputs && (j.baselines || r.Run != nil) {
+			results[i] = r
+			found++
+		}
+	}
+	return found, nil
+}
+
+func (s *Sweep) report(results []*result) *Report {
+	report := &Report{Planned: len(s.Rates) * len(s.Seeds)}
+	for _, r := range results {
+		switch {
+		case r == nil:
+		case r.Run != nil:
+			report.runs = append(report.runs, r.Run)
+		case r.Baselines != nil:
+			report.baselines = append(report.baselines, r.Baselines)
+		}
+	}
+	report.Done = len(report.runs)
+	return report
+}
