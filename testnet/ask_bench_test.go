@@ -59,8 +59,9 @@ func askVirtually(b *testing.B, ask AskOptions, links rig.Links) (seconds float6
 		s.mode, s.links = Virtual, links
 		n, err := s.run(b.Context(), opt)
 		require.NoError(b, err)
-		r := &AskReport{}
-		require.NoError(b, s.report(n, r))
+		v, err := s.verify(n)
+		require.NoError(b, err)
+		r := v.questions
 		for _, sum := range r.sums {
 			opened += len(sum) / 2
 		}

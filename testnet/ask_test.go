@@ -89,9 +89,9 @@ func TestEachSumIsComputedOnce(t *testing.T) {
 	for i := range c.Tables {
 		c.Tables[i] = &table.Table{Dictionary: c.Dictionary}
 	}
-	r := &AskReport{}
-	require.NoError(t, s.report(n, r))
-	if r.AggregateError != 0 || r.Rows == nil || r.Rows.Used == 0 || len(s.updates) != 4*len(r.Rounds) {
+	v, err := s.verify(n)
+	require.NoError(t, err)
+	if r := v.questions; r.AggregateError != 0 || r.Rows == nil || r.Rows.Used == 0 || len(s.updates) != 4*len(r.Rounds) {
 		t.Errorf("%d updates for %d rounds, and %+v", len(s.updates), len(r.Rounds), r)
 	}
 }

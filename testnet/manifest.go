@@ -23,7 +23,10 @@ import (
 type Manifest struct {
 	Name       string             `toml:"name"`
 	Hospitals  int                `toml:"hospitals"`         // how many; the task's default, unless they are listed
-	Data       string             `toml:"data"`              // folder with the task's files
+	Data       string             `toml:"data"`              // folder with the task's files; without a task, one table or folder of images to deal out
+	Split      string             `toml:"split"`             // of that table: see [Asked]
+	Model      string             `toml:"model"`             // "mlp" trains a neural network in place of a built-in task's regression
+	Program    string             `toml:"program"`           // command that trains; with a file below [study.program], only its interpreter
 	Liars      int                `toml:"tolerate_liars"`    // f
 	Dropouts   *int               `toml:"tolerate_dropouts"` // c; the most by default
 	QuorumWait string             `toml:"quorum_wait"`       // for a quorum to come back, such as "10s"
@@ -43,10 +46,11 @@ type ManifestHospital struct {
 // Run runs the testnet that a manifest describes. Once the hospitals have started it also returns a report with an error, as far
 // as the run went.
 func Run(ctx context.Context, manifest, mode string, opt Options) (*Report, error) {
-	s, err := readManifest(manifest, mode)
+	s, err := readManifest(ctx, manifest, mode)
 	if err != nil {
 		return nil, &InputError{Cause: err}
 	}
+	defer s.close()
 	return runAndVerify(ctx, s, opt)
 }
 
@@ -57,7 +61,7 @@ type manifestReader struct {
 }
 
 // readManifest checks everything that can be checked before hospitals start.
-func readManifest(file, mode string) (*scenario, error) {
+func readManifest(ctx context.Context, file, mode string) (*scenario, error) {
 	if modes := []string{Process, Virtual, Sim}; !slices.Contains(modes, mode) {
 		return nil, input.Choice("mode", mode, modes)
 	}
@@ -66,19 +70,43 @@ func readManifest(file, mode string) (*scenario, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &manifestReader{file: f}
-	if err := f.Decode(&r.Manifest); err != nil {
+	var m Manifest
+	if err := f.Decode(&m); err != nil {
 		return nil, err
 	}
-
-	s := &scenario{
-		name:          r.Name,
-		mode:          mode,
-		quorumTimeout: quorumWait,
-		folder:        r.file.Path(r.Data),
+	if mode == Sim && !m.trainsTask() {
+		return nil, f.At(fmt.Errorf("mode %s trains a task: run questions and programs in mode %s or %s", Sim, Virtual, Process), "study")
 	}
-	for _, step := range []func(*scenario) error{r.wait, r.links, r.makeStudy, r.load, r.pairs, r.thresholds, r.plan, r.faults} {
+	return newManifestScenario(ctx, m, f, mode)
+}
+
+// newManifestScenario returns the scenario of a manifest, which the caller has to close. Its workload is a [taskTraining] or a
+// [sharedTraining], [questions], or a [programTraining].
+func newManifestScenario(ctx context.Context, m Manifest, file input.File, mode string) (*scenario, error) {
+	r := &manifestReader{Manifest: m, file: file}
+	s := &scenario{
+		name:          m.Name,
+		mode:          mode,
+		seed:          m.Study.Seed,
+		quorumTimeout: quorumWait,
+		folder:        file.Path(m.Data),
+	}
+
+	readCohort := func(s *scenario) error { return r.readCohort(ctx, s) }
+	planProgram := func(s *scenario) error { return r.planProgram(ctx, s) }
+	var steps []func(*scenario) error
+	switch {
+	case m.trainsTask():
+		steps = append(steps, r.wait, r.links, r.makeStudy, r.load, r.pairs, r.thresholds, r.plan, r.faults)
+	case m.hasProgram():
+		steps = append(steps, r.wait, r.links, r.checkTableKeys, readCohort, r.pairs, r.thresholds, planProgram, r.faults)
+	default:
+		steps = append(steps, r.wait, r.links, r.checkTableKeys, readCohort, r.pairs, r.thresholds, r.planQuestions, r.faults)
+	}
+
+	for _, step := range steps {
 		if err := step(s); err != nil {
+			s.close()
 			return nil, err
 		}
 	}
@@ -86,7 +114,7 @@ func readManifest(file, mode string) (*scenario, error) {
 	return s, nil
 }
 
-// wait reads quorum_wait. Like the other steps of readManifest, it fills in a part of the scenario, and places its errors at their line.
+// wait reads quorum_wait. Like the other steps of a manifest, it fills in a part of the scenario, and places its errors at their line.
 func (r *manifestReader) wait(s *scenario) error {
 	if r.QuorumWait == "" {
 		return nil
@@ -117,18 +145,36 @@ func (r *manifestReader) pairs(s *scenario) error {
 	return nil
 }
 
-// makeStudy makes the study. Deadlines that the manifest leaves out are set, in ticks, to suit hospitals on one machine.
-func (r *manifestReader) makeStudy(s *scenario) error {
+// settings returns the keys of [study]. Deadlines that the manifest leaves out are set, in ticks, to suit hospitals on one machine.
+func (r *manifestReader) settings() study.Study {
 	settings := r.Study
 	settings.Name = cmp.Or(settings.Name, r.Name)
 	d := &settings.Deadlines
 	d.Commit, d.Deal, d.Attest, d.View = cmp.Or(d.Commit, 150), cmp.Or(d.Deal, 150), cmp.Or(d.Attest, 75), cmp.Or(d.View, 25)
+	return settings
+}
 
-	readTask := func(name string) ([]byte, error) { return os.ReadFile(r.file.Path(name)) }
-	if err := s.makeStudy(max(r.Hospitals, len(r.Members)), settings, readTask); err != nil {
-		return r.file.At(fmt.Errorf("study: %w", err), "study")
+// makeStudy makes the study of a task.
+func (r *manifestReader) makeStudy(s *scenario) error {
+	if r.Split != "" {
+		return r.file.At(errSplitNeedsTable, "split")
 	}
-	return nil
+
+	settings := r.settings()
+	readTask := func(name string) ([]byte, error) { return os.ReadFile(r.file.Path(name)) }
+	if r.Model != "" {
+		task := DemoOptions{Task: cmp.Or(settings.Task, "synthetic"), Model: r.Model, Scheme: settings.Scheme}
+		if !task.hasOwnTask() && !slices.Contains(model.EmbeddedNames(), task.Task) {
+			return r.inStudy(input.Unknown("task", task.Task, model.EmbeddedNames()))
+		}
+		name, text, err := task.taskFile()
+		if err != nil {
+			return r.file.At(err, "model")
+		}
+		settings.Task = name
+		readTask = func(string) ([]byte, error) { return text, nil }
+	}
+	return r.inStudy(s.makeStudy(max(r.Hospitals, len(r.Members)), settings, readTask))
 }
 
 // load reads all hospitals' rows.
@@ -147,7 +193,7 @@ func (r *manifestReader) load(s *scenario) (err error) {
 
 	// The hospitals are listed. Either each names its own table, or they only give their names to the task's tables.
 	if r.Hospitals != 0 {
-		return r.file.At(errors.New("hospitals is a number, and the hospitals are listed too: leave one of them out"), "hospitals")
+		return r.file.At(errCountAndList, "hospitals")
 	}
 	if err := r.checkMembers(); err != nil {
 		return err
@@ -166,6 +212,8 @@ func (r *manifestReader) load(s *scenario) (err error) {
 	}
 	return nil
 }
+
+var errCountAndList = errors.New("hospitals is a number, and the hospitals are listed too: leave one of them out")
 
 func (r *manifestReader) checkMembers() error {
 	seen := map[string]bool{}
@@ -206,12 +254,10 @@ func (r *manifestReader) thresholds(s *scenario) error {
 	s.t = protocol.Thresholds{
 		Parties:  len(s.hospitals),
 		Liars:    r.Liars,
-		Dropouts: max(0, scheme.MostDropouts(s.study.Scheme, len(s.hospitals), r.Liars)),
+		Dropouts: max(0, scheme.MostDropouts(r.Study.Scheme, len(s.hospitals), r.Liars)),
 	}
-	if r.Dropouts != nil {
-		s.t.Dropouts = *r.Dropouts
-	}
-	if err := checkThresholds(s.t, s.study.Scheme); err != nil {
+	s.tolerate(r.Dropouts)
+	if err := checkThresholds(s.t, r.Study.Scheme); err != nil {
 		// Report the error at the line of the setting that is most likely to be at fault.
 		for _, key := range []string{"tolerate_dropouts", "tolerate_liars", "hospitals"} {
 			if r.file.Has(key) {
@@ -223,11 +269,14 @@ func (r *manifestReader) thresholds(s *scenario) error {
 	return nil
 }
 
-func (r *manifestReader) plan(s *scenario) error {
-	if err := s.plan(); err != nil {
-		return r.file.At(fmt.Errorf("study: %w", err), "study")
+func (r *manifestReader) plan(s *scenario) error { return r.inStudy(s.plan()) }
+
+// inStudy places an error at [study]. It returns nil for nil.
+func (r *manifestReader) inStudy(err error) error {
+	if err == nil {
+		return nil
 	}
-	return nil
+	return r.file.At(fmt.Errorf("study: %w", err), "study")
 }
 
 func (r *manifestReader) faults(s *scenario) error {

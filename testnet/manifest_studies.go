@@ -69,7 +69,7 @@ func ReadLives(file string) (*Lives, error) {
 
 func (l *Lives) check() error {
 	switch {
-	case l.Study.Name+l.Study.Task+l.Study.Dictionary != "":
+	case l.Study.Name+l.Study.Task+l.Study.Dictionary+l.Split+l.Model != "" || !l.trainsTask():
 		return l.file.At(errors.New("the manifest has both [study], which runs at once, and [[studies]], which are proposed in turn: "+
 			"remove one of the two"), "study")
 	case len(l.Faults) > 0:

@@ -48,8 +48,11 @@ func TestManifestMistakes(t *testing.T) {
 		{"not TOML", "hospitals = \n", "", "net.toml: line 1"},
 		{"no task", "hospitals = 4\n", "", "net.toml: study: the study has no task"},
 		{"unknown task", "[study]\ntask = \"haert\"\n", "", `net.toml: line 1: study: unknown task "haert"`},
-		{"questions", "[study]\nname = \"ages\"\n[study.analysis]\nAge = \"lm(age ~ 1)\"\n", "",
-			"net.toml: line 1: study: a testnet trains models: `hospital-node demo"},
+		{"questions in sim", "[study]\n[study.analysis]\nAge = \"lm(age ~ 1)\"\n", Sim, "net.toml: line 1: mode sim trains a task"},
+		{"unknown variable", "[study]\n[study.analysis]\nAge = \"lm(aeg ~ 1)\"\n", Virtual, "aeg"},
+		{"split of a task", "split = \"age:1\"\n" + study4, "", "net.toml: line 1: split deals the single table"},
+		{"no program", "[study.program]\nrate = 0.1\n", Virtual, "no program is named"},
+		{"unknown model", "model = \"cnn\"\n" + study4, "", "net.toml: line 1: --model cnn"},
 		{"unknown scheme", study4 + "scheme = \"xor\"\n", "", `net.toml: line 2: study: scheme "xor"`},
 		{"unknown trainer", study4 + "trainer = \"adam\"\n", "", "net.toml: line 2: study: "},
 		{"two hospitals", "hospitals = 2\n[study]\ntask = \"synthetic\"\n", "", "net.toml: "},
@@ -147,7 +150,7 @@ func TestExampleManifests(t *testing.T) {
 	for _, file := range files {
 		t.Run(filepath.Base(file), func(t *testing.T) {
 			for _, mode := range []string{Process, Virtual, Sim} {
-				if _, err := readManifest(file, mode); err != nil && !(errors.Is(err, errNoLinks) && mode == Process) {
+				if _, err := readManifest(t.Context(), file, mode); err != nil && !(errors.Is(err, errNoLinks) && mode == Process) {
 					t.Errorf("mode %s: %v", mode, err)
 				}
 			}

@@ -161,6 +161,9 @@ func (h *hospital) recordProgress(p rounds.Progress) {
 		h.finished, h.ended, h.status = true, p.Ended, p.Status
 		h.enterPhase(protocol.Done)
 		h.recordRecovery(p.Round)
+		if p.Complete && n.scenario.mode == Process { // other nodes report each round to n.trainings
+			n.trainings.Reached = rounds.Reached{Round: p.Round, State: p.State, Absences: p.Absences}
+		}
 		if p.Complete {
 			n.emit(Event{Hospital: h.name, Round: p.Round, What: Complete})
 		} else {

@@ -150,6 +150,9 @@ func (p *processRunner) run(ctx context.Context, h *hospital, c *committee) ([]b
 
 // runVirtually runs real nodes in this process, on a simulated network and in virtual time.
 func (s *scenario) runVirtually(ctx context.Context, opt Options) (n *network, err error) {
+	s.realTime = rig.NewRealTime()
+	defer s.realTime.Stop()
+
 	failed := rig.InVirtualTime(ctx, func(ctx context.Context) error {
 		if s.links.Bits == 0 { // no manifest has set the links, so they get the default profile
 			if s.links, err = (rig.Links{}).Parse(); err != nil {

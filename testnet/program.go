@@ -10,10 +10,12 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"consilium/internal/base/curve"
 	"consilium/internal/base/defaults"
+	"consilium/internal/base/words"
 	"consilium/node/results"
 	"consilium/node/rounds"
 	"consilium/node/study"
@@ -76,6 +78,23 @@ type programTraining struct {
 	plan  *trainer.Plan
 	dir   string // of the logs
 	plain reference.FedAvg
+
+	workDir      string // in which the program starts; empty: the current folder
+	testFraction float64
+}
+
+// newProgramTraining returns a workload that has no scenario yet, and has to be closed.
+func newProgramTraining(o TrainOptions) (*programTraining, error) {
+	dir, err := os.MkdirTemp("", "consilium-programs-*")
+	o.Wait = cmp.Or(o.Wait, programWait)
+	return &programTraining{TrainOptions: o, dir: dir, testFraction: study.DefaultTestFraction}, err
+}
+
+// close removes the programs' folders, unless an error refers to the logs in them.
+func (x *programTraining) close() {
+	if len(x.plain.Failed) == 0 {
+		os.RemoveAll(x.dir)
+	}
 }
 
 // Train lets a program train at real nodes in this process.
@@ -89,17 +108,11 @@ func Train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, erro
 
 func train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, error) {
 	started := time.Now()
-	dir, err := os.MkdirTemp("", "consilium-programs-*")
+	x, err := newProgramTraining(o)
 	if err != nil {
 		return nil, err
 	}
-	o.Wait = cmp.Or(o.Wait, programWait)
-	x := &programTraining{TrainOptions: o, dir: dir}
-	defer func() {
-		if len(x.plain.Failed) == 0 { // otherwise the error refers to the logs in it
-			os.RemoveAll(dir)
-		}
-	}()
+	defer x.close()
 
 	s, err := x.prepare(ctx)
 	if err != nil {
@@ -112,8 +125,8 @@ func train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, erro
 
 	r := x.report(n)
 	r.Seconds = time.Since(started).Seconds()
-	if err == nil {
-		_, err = x.verify(n)
+	if end := n.ended(); err == nil && end != nil {
+		err = end
 	}
 	if err != nil {
 		err = fmt.Errorf("%w%s", err, x.lastOutput())
@@ -133,66 +146,18 @@ func (x *programTraining) saveOwn(course *trainer.Course) (err error) {
 	return err
 }
 
-// prepare starts the program once, to learn what it trains.
+// prepare makes the scenario of a demonstration.
 func (x *programTraining) prepare(ctx context.Context) (*scenario, error) {
 	s := newScenario(x.Names, x.Scheme)
-	s.name, s.workload, x.scenario = "demo", x, s
+	s.name = "demo"
 	s.keyBits, s.freshKey = x.Bits, x.FreshKey
 	s.tolerate(x.Dropouts)
 	if err := s.t.Validate(); err != nil {
 		return nil, err
 	}
 
-	// As `program check` does, Inspect asks the program for its model, and Audit tests it.
-	bundle := &trainer.Bundle{}
-	ctx, cancel := context.WithTimeout(ctx, x.Wait)
-	defer cancel()
-	start := trainer.Start{
-		Study:    "demo",
-		Parties:  s.t.Parties,
-		Rounds:   x.Rounds,
-		Seed:     x.Seed,
-		Settings: x.Program.Settings,
-	}
-	var hospitals []trainer.Config
-	for i := range x.Names {
-		hospitals = append(hospitals, x.config(protocol.Party(i+1), nil))
-	}
-	if err := trainer.Inspect(ctx, hospitals[0], bundle, start); err != nil {
-		return nil, fmt.Errorf("%w%s", err, x.lastOutput())
-	}
-	if refusal := bundle.LossRefusal(); refusal != nil && x.privacy() != nil {
-		return nil, refusal
-	}
-	if err := trainer.Audit(ctx, bundle, start, hospitals...); err != nil {
-		return nil, err
-	}
-
-	x.Program.File = "program.toml"
-	if x.privacy() != nil && (x.Scheme == "" || x.Scheme == "auto") && bundle.Size() >= defaults.LargeModel { // as in a proposal
-		x.Scheme = protocol.SchemeMasked
-	}
-	// makeStudy passes the settings through TOML, which has the norm only as NormKey.
-	if x.Program.Norm != 0 {
-		x.Program.NormKey = x.Program.Norm
-	}
-	if err := s.makeStudy(len(x.Names), x.settings(), func(string) ([]byte, error) { return bundle.Encode(), nil }); err != nil {
-		return nil, err
-	}
-	var err error
-	if s.why, err = s.study.Settle(s.t); err != nil {
-		return nil, err
-	}
-	if x.plan, err = s.study.ExternalPlan(s.t); err != nil {
-		return nil, err
-	}
-	x.plan.Bundle = bundle // which has the values of the untrained model
-	if len(x.Tables) > 0 {
-		x.plan.NameClasses(x.Tables[0].Dictionary)
-	}
-	x.plain.Follow(x.plan)
-
-	if err := errors.Join(s.dealKey(), s.checkScheme()); err != nil {
+	settings := study.Study{Name: "demo", Scheme: x.Scheme, Rounds: x.Rounds, Seed: x.Seed, Privacy: x.privacy(), Deadlines: demoDeadlines}
+	if err := x.planStudy(ctx, s, settings); err != nil {
 		return nil, err
 	}
 	for _, text := range x.Faults {
@@ -203,18 +168,71 @@ func (x *programTraining) prepare(ctx context.Context) (*scenario, error) {
 	return s, nil
 }
 
-func (x *programTraining) settings() study.Study {
-	deadlines := demoDeadlines
-	deadlines.Training = uint32(x.Wait / tickFor(len(x.Names)))
-	return study.Study{
-		Name:      "demo",
-		Scheme:    x.Scheme,
-		Rounds:    x.Rounds,
-		Seed:      x.Seed,
-		External:  &x.Program,
-		Privacy:   x.privacy(),
-		Deadlines: deadlines,
+// planStudy starts the program once, to learn what it trains. It then completes the settings of the study, and makes the training
+// the scenario's workload.
+func (x *programTraining) planStudy(ctx context.Context, s *scenario, settings study.Study) error {
+	s.workload, x.scenario = x, s
+
+	// As `program check` does, Inspect asks the program for its model, and Audit tests it.
+	bundle := &trainer.Bundle{}
+	ctx, cancel := context.WithTimeout(ctx, x.Wait)
+	defer cancel()
+	start := trainer.Start{
+		Study:    settings.Name,
+		Parties:  s.t.Parties,
+		Rounds:   x.Rounds,
+		Seed:     x.Seed,
+		Settings: x.Program.Settings,
 	}
+	var hospitals []trainer.Config
+	for i := range x.Names {
+		hospitals = append(hospitals, x.config(protocol.Party(i+1), nil))
+	}
+	if err := trainer.Inspect(ctx, hospitals[0], bundle, start); err != nil {
+		return fmt.Errorf("%w%s", err, x.lastOutput())
+	}
+	if refusal := bundle.LossRefusal(); refusal != nil && settings.Privacy != nil {
+		return refusal
+	}
+	if err := trainer.Audit(ctx, bundle, start, hospitals...); err != nil {
+		return err
+	}
+
+	x.Program.File = "program.toml"
+	if settings.Privacy != nil && (settings.Scheme == "" || settings.Scheme == "auto") && bundle.Size() >= defaults.LargeModel { // as in a proposal
+		settings.Scheme = protocol.SchemeMasked
+	}
+	// makeStudy passes the settings through TOML, which has the norm only as NormKey.
+	if x.Program.Norm != 0 {
+		x.Program.NormKey = x.Program.Norm
+	}
+	settings.External = &x.Program
+	settings.Deadlines.Training = cmp.Or(settings.Deadlines.Training, uint32(x.Wait/tickFor(len(x.Names))))
+	read := func(name string) ([]byte, error) {
+		if name == settings.Dictionary {
+			return s.readDictionary(name)
+		}
+		return bundle.Encode(), nil
+	}
+	if err := s.makeStudy(len(x.Names), settings, read); err != nil {
+		return err
+	}
+	var err error
+	if s.why, err = s.study.Settle(s.t); err != nil {
+		return err
+	}
+	if x.plan, err = s.study.ExternalPlan(s.t); err != nil {
+		return err
+	}
+	x.plan.Bundle = bundle // which has the values of the untrained model
+	if len(x.Tables) > 0 {
+		x.plan.NameClasses(x.Tables[0].Dictionary)
+	}
+	x.plain.Follow(x.plan)
+
+	// A node starts its program in a folder of its home, and this one has its files elsewhere.
+	s.programCommand = strings.Join(convert(append([]string{"sh", "-c", `cd "$0" && exec "$@"`, x.workDir}, x.Command...), words.Shell), " ")
+	return errors.Join(s.dealKey(), s.checkScheme())
 }
 
 func (x *programTraining) config(p protocol.Party, logger *slog.Logger) trainer.Config {
@@ -223,11 +241,15 @@ func (x *programTraining) config(p protocol.Party, logger *slog.Logger) trainer.
 		Number:   int(p),
 		Logger:   logger,
 		Limit:    x.Wait,
-		Place:    trainer.Place{Command: x.Command, Folder: ".", Library: x.privateDir(p)},
+		Place:    trainer.Place{Command: x.Command, Folder: cmp.Or(x.workDir, "."), Library: x.privateDir(p)},
 		Keep:     x.privateDir(p),
 	}
 	if len(x.Tables) > 0 {
-		x.HandTo(&cfg, int(p)-1, x.Seed)
+		variables := x.Program.Variables
+		if len(variables) == 0 {
+			variables = x.variables()
+		}
+		x.handTo(&cfg, int(p)-1, x.Seed, variables, x.testFraction)
 	}
 	if log, err := trainer.OpenLog(x.log(p)); err == nil {
 		cfg.Log = log
@@ -283,17 +305,14 @@ func (x *programTraining) report(n *network) *TrainReport {
 		Tested:    x.plain.Tested,
 	}
 	r.Privacy = describePrivacy(x.plan)
-	// The distance from plain FedAvg means something only if the training has nothing that FedAvg lacks.
+	// The distance from plain FedAvg means something only if the training has nothing that FedAvg lacks, and if the programs
+	// answer in this process.
 	if p := x.plan; p.Privacy == nil && p.Rank == 0 && p.Optimiser == trainer.Average &&
-		p.Warmup == 0 && p.Schedule == "" && p.Decay == 0 {
+		p.Warmup == 0 && p.Schedule == "" && p.Decay == 0 && s.mode != Process {
 		r.FedAvg = &x.plain.MaxDiff
 	}
 
-	for number := range n.latestRound + 1 {
-		if n.rounds[number] != nil { // no round has begun if no hospital could start
-			r.Rounds = append(r.Rounds, n.roundResult(number))
-		}
-	}
+	r.Rounds = n.roundResults()
 	for _, h := range n.hospitals[1:] {
 		if result, err := x.plan.Result(h.state); err == nil && (r.Result == nil || result.Step > r.Result.Step) {
 			r.Result = result
@@ -317,7 +336,7 @@ func (x *programTraining) report(n *network) *TrainReport {
 func (x *programTraining) work(p protocol.Party, logger *slog.Logger) rounds.Work {
 	cfg := x.config(p, logger)
 	cfg.Secrets = x.secrets(p)
-	return x.plain.Work(p, cfg)
+	return x.plain.Work(p, cfg, x.realTime.Do)
 }
 
 func (x *programTraining) lastRound() uint64 { return uint64(x.plan.LastRoundFor(x.plain.Counted)) }
@@ -334,10 +353,11 @@ func (x *programTraining) observe(p protocol.Party, report *rounds.RoundReport) 
 	x.plain.Compare(p, report.Included)
 }
 
-// verify only reports an aborted study, since observe has compared each round with federated averaging in the clear.
+// verify only adds the training to the verdict, since observe has compared each round with federated averaging in the clear.
 func (x *programTraining) verify(n *network) (*verdict, error) {
-	if end := n.ended(); end != nil {
-		return &verdict{ended: end}, end
+	v := &verdict{ended: n.ended(), program: x.report(n)}
+	if v.ended != nil {
+		return v, fmt.Errorf("%w%s", v.ended, x.lastOutput())
 	}
-	return &verdict{}, nil
+	return v, nil
 }

@@ -8,6 +8,7 @@ import (
 	"consilium/internal/base/curve"
 	"consilium/model"
 	"consilium/model/privacy"
+	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/study"
 	"consilium/testnet/internal/page"
@@ -118,6 +119,12 @@ type Report struct {
 	Version        string      `json:"version"` // of the program
 	Timeline       []Happening `json:"timeline"`
 	DemoReport
+
+	// A study with questions or a program has its results here. Rounds then has all its sums, and the fields about a task are empty.
+	Questions *AskReport   `json:"questions,omitempty"`
+	Program   *TrainReport `json:"program,omitempty"`
+
+	dictionary *table.Dictionary // of the questions
 }
 
 // Check is a condition that must hold at the end.
@@ -130,7 +137,7 @@ type Recovery = page.Recovery
 func (n *network) report(v *verdict) *Report {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	s, plan := n.scenario, n.scenario.program.Plan()
+	s := n.scenario
 	r := &Report{
 		Name:       s.name,
 		Mode:       s.mode,
@@ -142,9 +149,7 @@ func (n *network) report(v *verdict) *Report {
 		Version:    node.Version,
 		DemoReport: DemoReport{
 			Scheme:    s.study.Scheme,
-			Trainer:   plan.Trainer,
 			Task:      s.study.Task,
-			Model:     plan.Task.Model.Kind,
 			Hospitals: s.names(),
 			Threshold: s.workload.threshold(),
 			exposure:  s.study.Exposure(s.t, 0),
@@ -154,11 +159,32 @@ func (n *network) report(v *verdict) *Report {
 			Seed:      s.study.Seed,
 		},
 	}
-	if p := plan.Private; p != nil {
-		r.Privacy = &Privacy{p.Epsilon, p.Delta, p.Cost(), p.Noises, privacy.Recognised(p.Cost())}
-	}
 	if s.key != nil {
 		r.Bits, r.Key = s.key.Public.Bits(), s.key.Describe()
+	}
+
+	if s.program != nil {
+		n.addTask(r)
+	} else {
+		r.Rounds = append(r.Rounds, n.roundResults()...)
+		r.Seed, r.dictionary = s.seed, s.cohort.Dictionary
+	}
+	if v != nil {
+		r.Checks, r.Ended, r.AggregateError = v.checks, v.ended, v.aggregateError
+		r.Questions, r.Program = v.questions, v.program
+		if v.metrics != nil {
+			n.addVerdict(r, v)
+		}
+	}
+	return r
+}
+
+// addTask adds the settings of a task's training, and its rounds by their steps.
+func (n *network) addTask(r *Report) {
+	plan := n.scenario.program.Plan()
+	r.Trainer, r.Model = plan.Trainer, plan.Task.Model.Kind
+	if p := plan.Private; p != nil {
+		r.Privacy = &Privacy{p.Epsilon, p.Delta, p.Cost(), p.Noises, privacy.Recognised(p.Cost())}
 	}
 
 	for number := range n.latestRound + 1 {
@@ -176,13 +202,6 @@ func (n *network) report(v *verdict) *Report {
 			r.Evaluate = r.Evaluate.with(result)
 		}
 	}
-	if v != nil {
-		r.Checks, r.Ended, r.AggregateError = v.checks, v.ended, v.aggregateError
-		if v.metrics != nil {
-			n.addVerdict(r, v)
-		}
-	}
-	return r
 }
 
 // addVerdict adds what the hospitals learned, and the models to compare with.
@@ -217,6 +236,16 @@ func (v *verdict) comparison(s *scenario, of func(model.Metrics) *float64) *Comp
 		c.Local[h.Name] = of(v.metrics.Alone[i])
 	}
 	return c
+}
+
+// roundResults returns all rounds that have begun.
+func (n *network) roundResults() (all []RoundResult) {
+	for number := range n.latestRound + 1 {
+		if n.rounds[number] != nil {
+			all = append(all, n.roundResult(number))
+		}
+	}
+	return all
 }
 
 func (n *network) roundResult(number uint64) RoundResult {

@@ -3,7 +3,6 @@ package testnet
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -36,8 +35,10 @@ type scenario struct {
 	mode          string
 	study         *study.Study
 	workload      workload
-	studyText     []byte // the text of the study's file
-	taskText      []byte // of a task that is not embedded
+	studyText     []byte            // the text of the study's file
+	studyFiles    map[string][]byte // that the study names: a task, a dictionary, a program
+	cohort        *Cohort           // the tables of a manifest's questions or program
+	seed          uint64            // of a manifest
 	program       *model.Program
 	hospitals     []model.Hospital
 	files         []string // of each hospital; empty where its rows are invented or dealt out
@@ -55,6 +56,10 @@ type scenario struct {
 	why           string                   // how the scheme was chosen, empty when it was given
 
 	caveatAtEnd bool // the report says what the scheme reveals, so the first lines do not
+
+	programCommand string        // that nodes in separate processes run for the study's program
+	realTime       *rig.RealTime // for programs, while the nodes run in virtual time
+	cleanUp        func()        // may be nil
 }
 
 // demoDeadlines are in ticks, for hospitals on one machine.
@@ -63,10 +68,22 @@ var demoDeadlines = study.Deadlines{Commit: 75, Deal: 75, Attest: 50, View: 25}
 // newScenario returns a scenario of hospitals in this process, without the rows of a task.
 func newScenario(names []string, scheme string) *scenario {
 	s := &scenario{mode: InProcess, quorumTimeout: quorumWait, t: rig.MaxDropouts(len(names), scheme)}
+	s.setNames(names)
+	return s
+}
+
+// setNames gives the scenario hospitals without the rows of a task.
+func (s *scenario) setNames(names []string) {
 	for _, name := range names {
 		s.hospitals = append(s.hospitals, model.Hospital{Name: name})
 	}
-	return s
+}
+
+// close removes the temporary files of the scenario's workload.
+func (s *scenario) close() {
+	if s.cleanUp != nil {
+		s.cleanUp()
+	}
 }
 
 // tolerate sets how many dropouts the federation tolerates. nil keeps the default.
@@ -93,11 +110,8 @@ func convert[From, To any](all []From, f func(From) To) []To {
 }
 
 // makeStudy makes the study that so many hospitals would agree on. Its ticks suit hospitals on one machine, unless it says how long
-// they are. readTask reads a task file that the study names.
-func (s *scenario) makeStudy(hospitals int, settings study.Study, readTask func(name string) ([]byte, error)) error {
-	if settings.Analysis != nil {
-		return errors.New("a testnet trains models: `hospital-node demo TABLE... --ask` puts questions to hospitals on one machine")
-	}
+// they are. read reads a file that the study names.
+func (s *scenario) makeStudy(hospitals int, settings study.Study, read func(name string) ([]byte, error)) error {
 	settings.Tick = cmp.Or(settings.Tick, tickFor(hospitals).String())
 
 	if settings.External != nil && settings.Privacy != nil { // as in a proposal
@@ -110,10 +124,12 @@ func (s *scenario) makeStudy(hospitals int, settings study.Study, readTask func(
 		return err
 	}
 	s.studyText = text.Bytes()
+	s.studyFiles = map[string][]byte{}
 	var err error
 	s.study, err = study.Parse(s.studyText, func(name string) ([]byte, error) {
-		s.taskText, err = readTask(name)
-		return s.taskText, err
+		content, err := read(name)
+		s.studyFiles[name] = content
+		return content, err
 	})
 	return err
 }

@@ -57,12 +57,8 @@ func (s *scenario) writeHomes(dir string) (*folder, error) {
 		return nil, err
 	}
 	files := map[string][]byte{f.rosterFile(): text, f.studyFile(): s.studyText}
-	if s.taskText != nil {
-		name := s.study.Task
-		if s.study.External != nil {
-			name = s.study.External.File
-		}
-		files[filepath.Join(dir, name)] = s.taskText
+	for name, content := range s.studyFiles {
+		files[filepath.Join(dir, name)] = content
 	}
 	for name, content := range files {
 		if err := durable.WriteFile(name, content, 0o600); err != nil {
@@ -86,12 +82,9 @@ func (s *scenario) homeSettings(dir string) ([]node.Settings, error) {
 		return settings, nil
 	}
 
-	tables := s.files
-	if tables == nil {
-		var err error
-		if tables, err = cohort.TaskFiles(s.study, s.names(), s.folder, dir); err != nil {
-			return nil, err
-		}
+	tables, err := s.tableFiles(dir)
+	if err != nil {
+		return nil, err
 	}
 
 	free, err := ports.Free(len(settings))
@@ -101,8 +94,25 @@ func (s *scenario) homeSettings(dir string) ([]node.Settings, error) {
 	for i := range settings {
 		address := fmt.Sprintf("/ip4/127.0.0.1/tcp/%d", free[i])
 		settings[i].Listen, settings[i].Addresses, settings[i].Data = []string{address}, []string{address}, tables[i]
+		settings[i].Program = s.programCommand
 	}
 	return settings, nil
+}
+
+// tableFiles returns the table of each node in a separate process, and writes into dir those that exist only in memory. The name is
+// empty for a node that needs none.
+func (s *scenario) tableFiles(dir string) ([]string, error) {
+	var err error
+	switch {
+	case s.files != nil:
+	case s.cohort == nil:
+		return cohort.TaskFiles(s.study, s.names(), s.folder, dir)
+	case s.cohort.Tables == nil:
+		s.files = make([]string, len(s.hospitals))
+	default:
+		s.files, err = (*cohort.Cohort)(s.cohort).WriteTables(dir)
+	}
+	return s.files, err
 }
 
 // MakeHomes makes a home for each hospital in a folder, with its key and its settings.

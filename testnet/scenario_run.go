@@ -29,6 +29,9 @@ func runAndVerify(ctx context.Context, s *scenario, opt Options) (*Report, error
 	if err == nil {
 		v, err = s.workload.verify(n)
 	}
+	if err == nil && s.program == nil {
+		n.checkAgreement(v)
+	}
 	report := n.report(v)
 	s.workload.amendReport(n, report)
 	report.Started, report.Seconds = started.UTC().Truncate(time.Second), time.Since(started).Seconds()

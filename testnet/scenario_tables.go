@@ -90,8 +90,12 @@ func (c *Cohort) last(count int) (parties []int) {
 
 // HandTo gives a hospital's rows to a program, with all variables of the dictionary. The seed draws the test patients.
 func (c *Cohort) HandTo(cfg *trainer.Config, hospital int, seed uint64) {
+	c.handTo(cfg, hospital, seed, c.variables(), study.DefaultTestFraction)
+}
+
+func (c *Cohort) handTo(cfg *trainer.Config, hospital int, seed uint64, variables []string, testFraction float64) {
 	t, secrets := c.Tables[hospital], disclosure.Secrets{Key: binary.BigEndian.AppendUint64(nil, seed)}
-	cfg.SetTable(t, c.variables(), t.TestRows(study.DefaultTestFraction, secrets))
+	cfg.SetTable(t, variables, t.TestRows(testFraction, secrets))
 }
 
 // CSV returns a hospital's rows for a program, with all variables of the dictionary.

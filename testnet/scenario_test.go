@@ -19,7 +19,7 @@ func TestManyHospitalsHaveLongerTicks(t *testing.T) {
 	}
 	for name, prepared := range map[string]func() (*scenario, error){
 		"demo":     func() (*scenario, error) { return prepare(DemoOptions{Hospitals: 60}) },
-		"manifest": func() (*scenario, error) { return readManifest(file, Virtual) },
+		"manifest": func() (*scenario, error) { return readManifest(t.Context(), file, Virtual) },
 	} {
 		s, err := prepared()
 		if err != nil {

@@ -1,6 +1,8 @@
 package testnet
 
 import (
+	"bytes"
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -27,6 +29,8 @@ type verdict struct {
 	metrics        *reference.Baselines // nil when the verifier did not get that far
 	ended          *node.AbortedError   // how the study ended before its end; nil when it did not
 	noModel        error                // why the hospitals have no model, unless a fault was meant to cause that
+	questions      *AskReport           // of a study with questions
+	program        *TrainReport         // of a study with a training program
 }
 
 // check records a check, and reports whether it passed. wrong lists the violations; fine is the detail to show if there are none.
@@ -86,7 +90,7 @@ func (n *network) studyRounds() uint64 {
 	}
 	// The plan does not fix the number of these rounds, so those that were begun count. Otherwise each aborted round adds its repetition
 	// to the plan.
-	if n.scenario.program.EndsByItself() || n.scenario.program.Evaluations() > 1 {
+	if p := n.scenario.program; p == nil || p.EndsByItself() || p.Evaluations() > 1 {
 		return n.latestRound + 1
 	}
 	rounds := n.scenario.workload.lastRound() + 1
@@ -187,6 +191,26 @@ func (n *network) checkModels(v *verdict) {
 		fine += fmt.Sprintf("; %d gone for good", gone)
 	}
 	v.check("one model everywhere", wrong, fine)
+}
+
+// checkAgreement checks a study of questions or a program: the hospitals agree on every set, and end in one state.
+func (n *network) checkAgreement(v *verdict) {
+	n.checkSets(v)
+
+	var first *hospital
+	var wrong []string
+	finished := 0
+	for _, h := range n.hospitals[1:] {
+		if !h.finished || h.isByzantine() {
+			continue
+		}
+		finished++
+		if first = cmp.Or(first, h); !bytes.Equal(h.state, first.state) {
+			wrong = append(wrong, fmt.Sprintf("%s ends in another state than %s", h.name, first.name))
+		}
+	}
+	v.check("one result everywhere", wrong, fmt.Sprintf("%d hospitals hold it", finished))
+	n.checkAccusations(v)
 }
 
 // ended returns why the study ended early, as the first honest hospital reports it.

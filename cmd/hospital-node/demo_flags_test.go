@@ -29,7 +29,7 @@ func demoInput(t *testing.T, args []string) (input string, warnings []string, er
 	case programMode:
 		o, readErr := f.training(t.Context(), a)
 		options, err = []any{o.Command, o.Program, o.Rounds, o.Scheme, o.Faults, o.Seed, o.Bits, o.FreshKey, o.Epsilon, o.Names, o.Drafted,
-			o.Dropouts}, readErr
+			o.Notes, o.Dropouts}, readErr
 	case askMode:
 		options = []any{f.ask, f.Task, f.Data, f.Hospitals, f.Scheme, f.Faults, f.Privacy, f.Seed, f.Split, f.Dropouts} // what Asking.Read takes
 	}
@@ -49,6 +49,7 @@ func TestNoFlagOfDemoIsIgnored(t *testing.T) {
 	values := map[string]string{
 		"task": "pima", "dictionary": filepath.Join(filepath.Dir(table), "dictionary.toml"), "levels": `sex=["male", "female"]`,
 		"reveal": "answer", "setting": "a=1", "test-fraction": "0.5", "hospitals": "5", "ask": "table(arm)",
+		"split": "sex:0.5",
 	}
 
 	newDemo(&app{stdout: io.Discard, stderr: io.Discard}).Flags().VisitAll(func(flag *pflag.Flag) {

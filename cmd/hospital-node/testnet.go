@@ -100,12 +100,14 @@ func runTestnet(ctx context.Context, a *app, f *testnetFlags) (any, error) {
 func saveTestnet(dir string, report *testnet.Report, failed error) error {
 	page, err := report.Page(failed)
 	return errors.Join(err,
+		report.WriteResults(filepath.Join(dir, "results")),
 		durable.WriteJSON(filepath.Join(dir, "report.json"), report),
 		durable.WriteJSON(filepath.Join(dir, "timeline.json"), report.Timeline),
 		durable.WriteFile(filepath.Join(dir, "report.html"), page, 0o644))
 }
 
 func printTestnet(a *app, r *testnet.Report) {
+	a.printf("%s", r.ResultsText())
 	a.printf("%s in mode %s: %d hospitals, %d rounds, %.1f s", r.Name, r.Mode, len(r.Hospitals), len(r.Rounds), r.Seconds)
 	if r.VirtualSeconds != nil {
 		a.printf(" for %.1f s of virtual time", *r.VirtualSeconds)

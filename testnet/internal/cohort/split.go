@@ -19,7 +19,7 @@ import (
 
 const (
 	maxNumericClasses = 10 // a number with more values is cut at its deciles
-	minPatients       = 10 // of a hospital, unless that is more than half of an equal share
+	minPatients       = 30 // of a hospital, so that 10 remain to train on; at most half of an equal share
 	missingClass      = -1
 
 	// Outside this range of α the result no longer changes, and the draws overflow.

@@ -10,7 +10,8 @@ import (
 	"consilium/internal/base/strict"
 )
 
-// File is the text of a manifest. It adds its name and the line to errors.
+// File is the text of a manifest. It adds its name and the line to errors. The zero File stands for a manifest in memory,
+// whose paths are relative to the current folder.
 type File struct{ name, text string }
 
 // Read reads a manifest.
@@ -66,6 +67,9 @@ func (f File) AtString(err error, text, key string) error {
 
 // atLine prefixes an error with the file's name and a line number. Line 0 stands for an unknown line, and is left out.
 func (f File) atLine(err error, line int) error {
+	if f.name == "" {
+		return err
+	}
 	if line == 0 {
 		return fmt.Errorf("%s: %w", f.name, err)
 	}

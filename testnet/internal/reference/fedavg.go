@@ -32,10 +32,13 @@ func (x *FedAvg) Follow(plan *trainer.Plan) {
 	x.plan, x.answers, x.last = plan, map[int]map[protocol.Party]answer{}, map[protocol.Party]transition{}
 }
 
-// Work starts a hospital's trainer, and returns its work with every answer and state recorded.
-func (x *FedAvg) Work(p protocol.Party, cfg trainer.Config) rounds.Work {
+// Work starts a hospital's trainer, and returns its work with every answer and state recorded. Everything that may start or end the
+// program is called through run, which lets it leave virtual time.
+func (x *FedAvg) Work(p protocol.Party, cfg trainer.Config, run func(func())) rounds.Work {
 	cfg.Trained = func(step int, examples int64, values []byte) { x.record(step, p, answer{examples, values}) }
-	return recordedWork{rounds.External{Trainer: trainer.New(context.Background(), x.plan, cfg)}, x, p}
+	w := recordedWork{plain: x, party: p, run: run}
+	run(func() { w.Trainer = trainer.New(context.Background(), x.plan, cfg) })
+	return w
 }
 
 // answer is a program's locally trained model, with its number of examples.
@@ -61,21 +64,34 @@ type recordedWork struct {
 	rounds.External
 	plain *FedAvg
 	party protocol.Party
+	run   func(func())
 }
 
+// Start returns the state before the first round.
+func (w recordedWork) Start() (state []byte, err error) {
+	w.run(func() { state, err = w.External.Start() })
+	return state, err
+}
+
+// Close ends the program.
+func (w recordedWork) Close() { w.run(w.External.Close) }
+
 // Update returns the program's part in a round.
-func (w recordedWork) Update(state []byte) (protocol.Vector, error) {
-	return w.noteFailure(w.External.Update(state))
+func (w recordedWork) Update(state []byte) (v protocol.Vector, err error) {
+	w.run(func() { v, err = w.External.Update(state) })
+	return w.noteFailure(v, err)
 }
 
 // UpdateSampled is Update with differential privacy.
-func (w recordedWork) UpdateSampled(state []byte, seed [32]byte) (protocol.Vector, error) {
-	return w.noteFailure(w.External.UpdateSampled(state, seed))
+func (w recordedWork) UpdateSampled(state []byte, seed [32]byte) (v protocol.Vector, err error) {
+	w.run(func() { v, err = w.External.UpdateSampled(state, seed) })
+	return w.noteFailure(v, err)
 }
 
 // UpdateWithSurplus is UpdateSampled in a round above the study's smallest set.
-func (w recordedWork) UpdateWithSurplus(state []byte, seed [32]byte, surplus int) (protocol.Vector, error) {
-	return w.noteFailure(w.External.UpdateWithSurplus(state, seed, surplus))
+func (w recordedWork) UpdateWithSurplus(state []byte, seed [32]byte, surplus int) (v protocol.Vector, err error) {
+	w.run(func() { v, err = w.External.UpdateWithSurplus(state, seed, surplus) })
+	return w.noteFailure(v, err)
 }
 
 func (w recordedWork) noteFailure(v protocol.Vector, err error) (protocol.Vector, error) {
@@ -88,8 +104,8 @@ func (w recordedWork) noteFailure(v protocol.Vector, err error) (protocol.Vector
 }
 
 // Apply returns the state after a round.
-func (w recordedWork) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
-	next, err := w.External.Apply(state, sum)
+func (w recordedWork) Apply(state []byte, sum protocol.Vector) (next []byte, err error) {
+	w.run(func() { next, err = w.External.Apply(state, sum) })
 	w.plain.mu.Lock()
 	defer w.plain.mu.Unlock()
 	w.plain.last[w.party] = transition{state, next}

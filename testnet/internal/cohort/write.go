@@ -1,0 +1,90 @@
+package cohort
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"github.com/BurntSushi/toml"
+
+	"consilium/internal/base/durable"
+	"consilium/model/table"
+)
+
+// DictionaryText returns a dictionary.toml for the tables as they are in memory: codes are resolved, and computed variables are
+// columns like any other.
+func (c *Cohort) DictionaryText() ([]byte, error) {
+	var text bytes.Buffer
+	for _, entry := range c.Dictionary.Entries(nil) {
+		// An entry's JSON has the keys of the file, without the empty ones.
+		var keys map[string]any
+		encoded, err := json.Marshal(entry)
+		if err == nil {
+			err = json.Unmarshal(encoded, &keys)
+		}
+		if err != nil {
+			return nil, err
+		}
+		delete(keys, "name")
+
+		fmt.Fprintf(&text, "[variable.%q]\n", entry.Name)
+		if err := toml.NewEncoder(&text).Encode(keys); err != nil {
+			return nil, err
+		}
+	}
+	return text.Bytes(), nil
+}
+
+// WriteTables writes each hospital's rows into a folder, for nodes in separate processes, and returns the table.toml of each. They
+// fit [Cohort.DictionaryText].
+func (c *Cohort) WriteTables(dir string) (mappings []string, err error) {
+	if dir, err = filepath.Abs(dir); err != nil {
+		return nil, err
+	}
+
+	var files []durable.File
+	for i, name := range c.Names {
+		rows, patient := withPatientColumn(c.Tables[i])
+		var columns []string
+		for _, v := range rows.Dictionary.Variables {
+			columns = append(columns, v.Name)
+		}
+
+		mapping := fmt.Appendf(nil, "file = %q\npatient = %q\n%s", name+".csv", patient, writtenFormat)
+		mappings = append(mappings, filepath.Join(dir, name+".table.toml"))
+		files = append(files,
+			durable.File{Name: filepath.Join(dir, name+".csv"), Data: rows.CSV(columns)},
+			durable.File{Name: mappings[i], Data: mapping})
+	}
+	return mappings, durable.WriteFiles(0o600, files...)
+}
+
+// writtenFormat describes the files of WriteTables, so that nothing is guessed from a hospital's few rows.
+const writtenFormat = `separator = ","
+decimal = "."
+encoding = "utf-8"
+row = "all"
+totals = "keep"
+`
+
+// withPatientColumn returns a table with one more column, which numbers its patients, and the name of that column.
+func withPatientColumn(t *table.Table) (*table.Table, string) {
+	name := "patient_number"
+	for t.Dictionary.Find(name) != nil {
+		name += "_"
+	}
+
+	var numbers []float64
+	for _, patient := range groupRows(t, true, nil) {
+		numbers = append(numbers, float64(patient+1))
+	}
+
+	wider := *t
+	wider.Dictionary = &table.Dictionary{Variables: append(slices.Clone(t.Dictionary.Variables), table.Variable{Name: name})}
+	wider.Columns = maps.Clone(t.Columns)
+	wider.Columns[name] = numbers
+	return &wider, name
+}

@@ -1,0 +1,194 @@
+package testnet
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"consilium/internal/base/words"
+	"consilium/model/table"
+	"consilium/node/study"
+	"consilium/node/trainer"
+	"consilium/testnet/internal/cohort"
+)
+
+// This file reads the manifests whose study has questions, such as nnet, or a training program. Their hospitals have tables with a
+// dictionary, in place of the rows of a task.
+
+func (m *Manifest) hasProgram() bool { return m.Program != "" || m.Study.External != nil }
+
+func (m *Manifest) trainsTask() bool { return !m.hasProgram() && m.Study.Analysis == nil }
+
+// checkTableKeys refuses the keys that have no meaning for questions or a program.
+func (r *manifestReader) checkTableKeys(*scenario) error {
+	ownTables := r.Members != nil && r.Members[0].Data != ""
+	at := func(text string, key ...string) error { return r.file.At(errors.New(text), key...) }
+
+	switch {
+	case r.hasProgram() && r.Study.Analysis != nil:
+		return at("a study asks questions, or has a program that trains: make two manifests", "study", "analysis")
+	case r.Model != "":
+		return at("model is for a task; a network has its settings in the question or the program", "model")
+	case r.Study.Reveal != "" || r.Study.Helpers != nil:
+		return at("a manifest injects faults into rounds of sums: rehearse reveal and helpers with `hospital-node demo --study`", "study")
+	case r.Study.Start != "" || r.Study.External != nil && r.Study.External.Validate:
+		return at("a manifest trains from the untrained model: leave out start and validate", "study")
+	case r.Members != nil && r.Hospitals != 0:
+		return at(errCountAndList.Error(), "hospitals")
+	case ownTables && (r.Data != "" || r.Study.Task != ""):
+		return at("every hospital has a table of its own: leave out task, and data at the top", "data")
+	case r.Split != "" && (ownTables || r.Data == "" || r.Study.Task != ""):
+		return at(errSplitNeedsTable.Error(), "split")
+	case r.Study.Dictionary != "" && (r.Study.Task != "" || !ownTables && r.Data == ""):
+		return at("dictionary is about one's own tables: name one with data, or one in each [[hospital]]", "study", "dictionary")
+	}
+	return r.checkMembers()
+}
+
+var errSplitNeedsTable = errors.New("split deals the single table of questions or a program: name it with data, at the top")
+
+// readCohort reads the hospitals' tables: one for each, a single one that is dealt out, or those of a built-in task. A program may
+// also find its data itself.
+func (r *manifestReader) readCohort(ctx context.Context, s *scenario) (err error) {
+	hospitals := max(r.Hospitals, len(r.Members))
+	var files []string
+	for _, m := range r.Members {
+		if m.Data != "" {
+			files = append(files, r.file.Path(m.Data))
+		}
+	}
+	if files == nil && r.Data != "" && r.Study.Task == "" {
+		files = []string{r.file.Path(r.Data)}
+	}
+
+	switch {
+	case files != nil:
+		s.cohort, err = FileTables(ctx, r.file.Path(r.Study.Dictionary), files, hospitals, r.asked())
+	case r.Study.Task != "" || !r.hasProgram():
+		s.cohort, err = TaskTables(ctx, r.Study.Task, s.folder, hospitals, s.seed)
+	default:
+		s.cohort = NoTables(hospitals)
+	}
+	if err != nil {
+		return r.file.At(err, "data")
+	}
+
+	for i, m := range r.Members {
+		s.cohort.Names[i] = m.Name
+	}
+	s.setNames(s.cohort.Names)
+
+	if r.Study.Population == "" {
+		return nil
+	}
+	for i, rows := range s.cohort.Tables {
+		if s.cohort.Tables[i], err = rows.Restrict(r.Study.Population); err != nil {
+			return r.file.At(err, "study", "population")
+		}
+	}
+	return nil
+}
+
+// asked says which variables the study uses, and how a single table is dealt.
+func (r *manifestReader) asked() Asked {
+	a := Asked{Population: r.Study.Population, Split: r.Split, Seed: r.Study.Seed}
+	if r.Study.Analysis != nil {
+		a.questions = slices.Sorted(maps.Values(r.Study.Analysis))
+		a.Variables = cohort.NamesIn(a.questions)
+	}
+	return a
+}
+
+// tableStudy returns the study as the nodes get it. Their tables have the population's patients alone, under the dictionary of
+// [cohort.Cohort.DictionaryText].
+func (r *manifestReader) tableStudy(s *scenario) study.Study {
+	settings := r.settings()
+	settings.Name = cmp.Or(settings.Name, "testnet")
+	settings.Task = ""
+	if s.cohort.Dictionary != nil {
+		settings.Dictionary = table.DictionaryFile
+		settings.Population = ""
+	}
+	return settings
+}
+
+// planQuestions makes the workload of [study.analysis].
+func (r *manifestReader) planQuestions(s *scenario) error {
+	settings := r.tableStudy(s)
+	settings.Seed = 0 // a study with questions has none, and the hospitals' secrets follow from the scenario's
+
+	err := s.makeStudy(len(s.hospitals), settings, s.readDictionary)
+	if err == nil {
+		err = planStudyQuestions(s, len(r.Faults) > 0)
+	}
+	return r.inStudy(err)
+}
+
+// planProgram starts the study's program once, to learn what it trains, and makes its workload.
+func (r *manifestReader) planProgram(ctx context.Context, s *scenario) error {
+	settings := r.tableStudy(s)
+	o := TrainOptions{Cohort: s.cohort, Command: words.SplitCommand(r.Program), Rounds: settings.Rounds, Seed: s.seed}
+	if settings.External != nil {
+		o.Program = *settings.External
+	}
+	if len(o.Program.Variables) == 0 && s.cohort.Dictionary != nil {
+		o.Program.Variables = s.cohort.variables()
+	}
+	for _, name := range o.Program.Variables {
+		if s.cohort.Dictionary == nil || s.cohort.Dictionary.Find(name) == nil {
+			return r.file.At(fmt.Errorf("the hospitals' tables have no variable %q", name), "study", "program", "variables")
+		}
+	}
+
+	x, err := newProgramTraining(o)
+	if err != nil {
+		return err
+	}
+	s.cleanUp = x.close
+	x.testFraction = *cmp.Or(settings.TestFraction, &x.testFraction)
+
+	switch {
+	case o.Program.File != "":
+		err = x.unpack(r.file.Path(o.Program.File))
+	case len(o.Command) == 0:
+		err = errors.New(`no program is named: write program = "python3 train.py" at the top, or file below [study.program]`)
+	default:
+		x.workDir, err = filepath.Abs(r.file.Path("."))
+	}
+	if err == nil {
+		err = x.planStudy(ctx, s, settings)
+	}
+	return r.inStudy(err)
+}
+
+// unpack makes the training run a program that `program check` has packed. Command then names only the interpreter, if anything.
+func (x *programTraining) unpack(file string) error {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	packed, err := trainer.ParseBundle(text)
+	if err != nil {
+		return fmt.Errorf("%s: %w", file, err)
+	}
+
+	if len(x.Command) == 0 {
+		x.Command = words.SplitCommand(cmp.Or(packed.CheckedWith, "python3"))
+	}
+	x.Command = slices.Concat(x.Command, packed.Run)
+	x.workDir = filepath.Join(x.dir, "program")
+	if err := packed.Unpack(x.workDir); err != nil {
+		return err
+	}
+	return packed.CopyBlobs(x.workDir, filepath.Dir(file))
+}
+
+// readDictionary returns the dictionary of the scenario's tables, whatever a study calls it.
+func (s *scenario) readDictionary(string) ([]byte, error) {
+	return (*cohort.Cohort)(s.cohort).DictionaryText()
+}

@@ -1,0 +1,54 @@
+package testnet
+
+import (
+	"errors"
+	"os"
+	"strings"
+
+	"consilium/internal/base/curve"
+	"consilium/model/report"
+	"consilium/node/results"
+)
+
+// ResultsText returns the answers of a manifest's questions, or the outcome of its program, for people. It is empty for a task.
+func (r *Report) ResultsText() string {
+	var b strings.Builder
+	if r.Questions != nil {
+		for _, answer := range r.Questions.Answers {
+			b.WriteString(report.Text(answer, r.dictionary) + "\n")
+		}
+	}
+	if r.Program != nil {
+		for _, training := range r.Program.Training {
+			b.WriteString(training.Text() + "\n")
+		}
+	}
+	return b.String()
+}
+
+// WriteResults writes the answers, models and learning curves of a manifest's questions or program into a folder, as a node does. It
+// writes nothing for a task.
+func (r *Report) WriteResults(folder string) error {
+	trained := r.Program != nil && r.Program.Course != nil
+	if r.Questions == nil && !trained {
+		return nil
+	}
+	if err := os.MkdirAll(folder, 0o700); err != nil {
+		return err
+	}
+
+	if trained {
+		return errors.Join(results.Course(folder, r.Program.Bundle, r.Program.Course), curve.Write(folder, r.Name, r.Program.Training))
+	}
+
+	q := r.Questions
+	page := report.Page{
+		Name:       r.Name,
+		When:       r.Started,
+		Hospitals:  r.Hospitals,
+		Dictionary: r.dictionary,
+		Answers:    q.Answers,
+		Trainings:  q.Training,
+	}
+	return errors.Join(results.Answers(folder, page), results.Networks(folder, q.Networks), curve.Write(folder, r.Name, q.Training))
+}
