@@ -10,6 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/node/frame"
+	"consilium/node/internal/streams"
 	"consilium/node/store"
 	"consilium/protocol"
 )
@@ -118,7 +119,7 @@ func (n *Node) fetchStudy(ctx context.Context, from protocol.Party) ([]byte, err
 }
 
 // serveStudy sends the text of this node's study.
-func (n *Node) serveStudy(s network.Stream) {
+func (n *Node) serveStudy(s network.Stream, _ streams.Caller) {
 	defer s.Close()
 	_ = s.SetDeadline(time.Now().Add(studyTimeout))
 	if err := n.writeFrame(s, n.study.Text); err != nil {

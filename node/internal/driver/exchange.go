@@ -11,6 +11,7 @@ import (
 	libp2p "github.com/libp2p/go-libp2p/core/protocol"
 
 	"consilium/node/frame"
+	"consilium/node/internal/streams"
 	"consilium/protocol"
 )
 
@@ -51,23 +52,20 @@ func (n *Node) exchangeWith(ctx context.Context, party protocol.Party) {
 }
 
 // serveExchange handles an exchange that another hospital has initiated.
-func (n *Node) serveExchange(s network.Stream) {
+func (n *Node) serveExchange(s network.Stream, from streams.Caller) {
 	defer s.Close()
 	ctx, cancel := context.WithTimeout(n.life, exchangeTimeout)
 	defer cancel()
 
-	party := n.hospital.PartyOf(s.Conn().RemotePeer())
-	if party != 0 {
-		n.hospital.Greet(party) // the peer may be asking because pubsub does not reach it
-	}
-	if err := n.exchange(ctx, s, party, false); err != nil {
+	n.hospital.Greet(from.Party) // the peer may be asking because pubsub does not reach it
+	if err := n.exchange(ctx, s, from.Party, false); err != nil {
 		_ = s.Reset()
 	}
 }
 
 // exchange runs either side of the protocol. Both send their queries; then the responder sends its answer, and then the caller.
 func (n *Node) exchange(ctx context.Context, s network.Stream, party protocol.Party, caller bool) error {
-	if party == 0 || !n.admits(party) {
+	if !n.admits(party) { // also for the caller, which sends as much as it gets
 		return errors.New("the peer has not approved the study")
 	}
 	_ = s.SetDeadline(time.Now().Add(exchangeTimeout))

@@ -13,6 +13,7 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/node"
 	"consilium/node/bulk"
+	"consilium/node/internal/streams"
 	"consilium/node/store"
 	"consilium/protocol"
 )
@@ -131,8 +132,8 @@ func (n *Node) open() (err error) {
 		return err
 	}
 
-	h.Host.SetStreamHandler(n.exchangeProtocol(), n.serveExchange)
-	h.Host.SetStreamHandler(studyProtocol, n.serveStudy)
+	streams.Handle(h.Host, n.exchangeProtocol(), streams.Participants(h, n.admits), n.serveExchange)
+	streams.Handle(h.Host, studyProtocol, streams.Members(h), n.serveStudy)
 	return h.Listen()
 }
 
