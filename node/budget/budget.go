@@ -114,6 +114,12 @@ func (b Bill) appendCharge(home string, sums []string, reason string) error {
 	e := record.Event{Kind: record.Cost, Study: b.Study, Hash: b.Hash, Rho: b.Charge.Rho, Sums: sums, Reason: reason}
 	if c := b.Charge; c.Steps > 0 {
 		e.Sampled = &record.Sampled{Steps: c.Steps, Sampling: c.Sampling, Multiplier: c.Multiplier, Epsilon: privacy.Compose(Delta, c)}
+	} else {
+		paid, _, err := charged(home, b.Hash)
+		if err != nil {
+			return err
+		}
+		e.Epsilon = privacy.Epsilon(paid+c.Rho, Delta)
 	}
 
 	r, err := record.Open(home)

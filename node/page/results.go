@@ -6,18 +6,15 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"time"
 
 	"consilium/internal/base/curve"
 	"consilium/internal/base/words"
 	"consilium/model/report"
 	"consilium/node/internal/attendance"
-	"consilium/node/internal/modelfile"
+	"consilium/node/internal/outlet"
 	"consilium/node/service"
 	"consilium/node/study"
-	"consilium/node/trainer"
 )
 
 type resultsView struct {
@@ -32,7 +29,7 @@ type resultsView struct {
 
 type fileView struct {
 	Title, Href, What string
-	Secret            bool // it has the small counts that other files suppress
+	Secret            bool // it is not for readers
 }
 
 // found is a folder of results with its description. It may belong to a study of an earlier roster.
@@ -116,62 +113,23 @@ func (p *Server) answers(s *study.Study, folder string, hospitals []string, when
 		Dictionary: s.Variables(), Answers: answers, Attendance: missing})
 }
 
-// trainingFiles describes the files that a training leaves, in the order in which they are listed. Href is the file's name.
-var trainingFiles = []fileView{
-	{Href: modelfile.Chosen, Title: "Model", What: "The result, as safetensors"},
-	{Href: modelfile.Last, Title: "Last model", What: "Of the last round, which was not the best"},
-	{Href: trainer.OwnFile, Title: "Your own layers", What: "They never left your hospital"},
-	{Href: modelfile.LastOwn, Title: "Your own layers, last", What: "They belong to the last model"},
-	{Href: curve.JointFile, Title: "Learning curve", What: "CSV, all hospitals"},
-	{Href: curve.OwnFile, Title: "Your learning curve", What: "CSV, your test examples only"},
-	{Href: curve.PageFile, Title: "Training as one page", What: "With your hospital's own figures"},
-	{Href: curve.ReportFile, Title: "Training, for programs", What: "JSON, with your hospital's own figures"},
-	{Href: modelfile.ProgramFile, Title: "Program", What: "As all hospitals approved it"},
-	{Href: modelfile.ManifestFile, Title: "Settings of the program", What: "Needed to predict"},
-}
-
-// trainingFile returns the place of a file in trainingFiles, or -1.
-func trainingFile(name string) int {
-	return slices.IndexFunc(trainingFiles, func(v fileView) bool { return v.Href == name })
-}
-
-// files lists the files of the results that can be downloaded, with a title for each.
+// files lists the files of the results that can be downloaded.
 func (f found) files() (all []fileView) {
-	entries, err := os.ReadDir(f.folder)
-	if err != nil {
-		return nil
-	}
-
-	// Other files have the index −1, and so come first, in the order of their names.
-	slices.SortStableFunc(entries, func(a, b os.DirEntry) int { return trainingFile(a.Name()) - trainingFile(b.Name()) })
-	for _, e := range entries {
-		name := e.Name()
-		v := fileView{Title: name, Href: "/studies/" + f.Study + "/results/" + name, What: "File"}
-		switch {
-		case name == service.AboutFile || strings.HasPrefix(name, "."):
-			continue
-		case trainingFile(name) >= 0:
-			v.Title, v.What = trainingFiles[trainingFile(name)].Title, trainingFiles[trainingFile(name)].What
-		case name == "index.html":
-			v.Title, v.What = "Results as one page", "To send or print"
-		case name == "results.json":
-			v.Title, v.Secret = "Exact results", true
-		case strings.HasPrefix(name, "answer-"):
-			v.Title, v.What = "Table "+strings.TrimSuffix(strings.TrimPrefix(name, "answer-"), ".csv"), "CSV, all digits"
-		case strings.HasPrefix(name, "model"):
-			v.Title, v.What = "Model "+strings.Trim(strings.TrimSuffix(strings.TrimPrefix(name, "model"), ".json"), "-"),
-				"To use with new patients"
+	listed, _ := outlet.List(f.folder, outlet.Hospital) // a folder that cannot be read has none
+	for _, file := range listed {
+		if file.Title != "" {
+			href := "/studies/" + f.Study + "/results/" + file.Name
+			all = append(all, fileView{Title: file.Title, Href: href, What: file.What, Secret: file.Audience != outlet.Readers})
 		}
-		all = append(all, v)
 	}
 	return all
 }
 
-// resultFile sends one of the files that a study has left. A page among them may have styles, and no script.
+// resultFile sends one of the listed files that a study has left. A page among them may have styles, and no script.
 func (p *Server) resultFile(w http.ResponseWriter, r *http.Request, _ visitor) error {
 	f, err := p.found(r.PathValue("hash"))
 	name := r.PathValue("file")
-	if err != nil || filepath.Base(name) != name {
+	if _, listed := outlet.Find(name); err != nil || !listed {
 		return errNotFound
 	}
 	file, err := os.OpenInRoot(f.folder, name)

@@ -2,6 +2,7 @@ package record
 
 import (
 	"bytes"
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -50,7 +51,7 @@ type Event struct {
 	Person   string           `json:"person,omitempty"`
 	Purpose  string           `json:"purpose,omitempty"`
 	Answer   string           `json:"answer,omitempty"`    // yes or no
-	Reason   string           `json:"reason,omitempty"`    // of a no, or of an end without results
+	Reason   string           `json:"reason,omitempty"`    // of a no, of a round without a sum, or of an end without results
 	Follows  bool             `json:"follows,omitempty"`   // of a no: no person there said so; Reason says why its part ended
 	Reveals  []string         `json:"reveals,omitempty"`   // hospitals whose own totals the study shows; of a yes: it accepts that by name
 	Shown    string           `json:"shown,omitempty"`     // SHA-256 of the text that the person read before answering
@@ -62,6 +63,7 @@ type Event struct {
 	RowsUsed int              `json:"rows_used,omitempty"` // by the study
 	Columns  int              `json:"columns,omitempty"`   // used by the study
 	Rho      float64          `json:"rho,omitempty"`       // what it costs each patient
+	Epsilon  float64          `json:"epsilon,omitempty"`   // of the study's Rho so far, at the budget's δ, for people
 	Sums     []string         `json:"sums,omitempty"`      // names of the noise that Rho pays for
 	Sampled  *Sampled         `json:"sampled,omitempty"`   // what a training by DP-SGD costs beside Rho
 	Round    *uint64          `json:"round,omitempty"`
@@ -69,8 +71,10 @@ type Event struct {
 	Helpers  []string         `json:"helpers,omitempty"`  // members without patients who have helped to compute it
 	What     string           `json:"what,omitempty"`     // the numbers, for people: "row count, means and spreads"; or the disclosure rule
 	Values   int              `json:"values,omitempty"`   // protected numbers that left
+	Records  bool             `json:"records,omitempty"`  // those numbers are secret shares of patients' records
 	Sent     map[string]int64 `json:"sent,omitempty"`     // bytes to each hospital
 	Result   string           `json:"result,omitempty"`   // hash
+	Salted   bool             `json:"salted,omitempty"`   // Result is salted with a secret of the participants, and so the same in their exports
 	Note     string           `json:"note,omitempty"`     // a person's own file number; it leaves this hospital only with a receipt
 	Count    int              `json:"count,omitempty"`    // of messages refused, in an hour
 }
@@ -88,8 +92,11 @@ type Sampled struct {
 // hash = SHA-256(previous line's hash ‖ SHA-256(body))
 //
 // Both parts are in hexadecimal, and the body is the line up to hashKey. Because the body is hashed on its own, an export can prove
-// that some lines belong to the record while it gives only the digests of the lines between them.
+// that some lines belong to the record while it gives only the digests of the lines between them. Each body ends with a random salt, so
+// that nobody confirms a guess of it from its digest, or from a head.
 const (
+	saltKey = `,"salt":"`
+	saltLen = 26 // of rand.Text
 	hashKey = `,"sha256":"`
 	hashEnd = `"}`
 	hashLen = 2 * sha256.Size // in hexadecimal
@@ -104,10 +111,14 @@ func (e Event) encode(previous string) (line []byte, hash string, err error) {
 	if err != nil {
 		return nil, "", err
 	}
-	body := object[:len(object)-1] // without the closing brace, so that the hash can follow as a member
+	body := object[:len(object)-1] // without the closing brace, so that the salt and the hash can follow as members
+	body = append(body, saltKey+newSalt()+`"`...)
 	hash = chain(previous, digest(body))
 	return slices.Concat(body, []byte(hashKey+hash+hashEnd+"\n")), hash, nil
 }
+
+// newSalt returns 130 random bits.
+func newSalt() string { return rand.Text()[:saltLen] }
 
 func chain(previous, bodyDigest string) string { return digest([]byte(previous + bodyDigest)) }
 

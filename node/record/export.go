@@ -6,10 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
+
+	"consilium/node/internal/outlet"
 )
 
 //go:embed verify.sh
@@ -24,7 +25,7 @@ func (e *ChangedError) Error() string { return e.Why }
 var ErrUnknownStudy = errors.New("the record has no such study")
 
 // Export writes a zip file about a study, and returns the receipt. The file has receipt.txt for the data-protection officer, and
-// the study's results if the home has any. It also has the record's lines about the study, with their proof. hospital is the name
+// the study's results for readers, if the home has any. It also has the record's lines about the study, with their proof. hospital is the name
 // of the home's hospital. Of other studies only digests of lines leave the home.
 func Export(home, hospital, study string, out io.Writer) (receipt string, err error) {
 	verdict, err := Verify(home)
@@ -35,7 +36,11 @@ func Export(home, hospital, study string, out io.Writer) (receipt string, err er
 		return "", fmt.Errorf("a changed record proves nothing: %w", &ChangedError{verdict})
 	}
 
-	events, err := Read(home)
+	events, err := readPublic(home)
+	if err != nil {
+		return "", err
+	}
+	unsalted, err := withholdUnsaltedEnds(home, study, events)
 	if err != nil {
 		return "", err
 	}
@@ -55,7 +60,10 @@ func Export(home, hospital, study string, out io.Writer) (receipt string, err er
 	for _, line := range verdict.Confirmed {
 		confirmed = max(confirmed, line)
 	}
-	last = max(last, confirmed)
+	first, last = avoidUnsaltedEnds(unsalted, first, all[len(all)-1].first, max(last, confirmed))
+	if len(unsalted) > 0 {
+		receipt += unsaltedNote
+	}
 	receipt += verificationInstructions(study, last, confirmed == last)
 	proof, err := proof(home, study, events, first, last)
 	if err != nil {
@@ -109,32 +117,47 @@ func proof(home, study string, events []Event, first, last int) (string, error) 
 	return b.String(), err
 }
 
-// unsuppressedFile is the result file that exports leave out, because it has the small counts that the other files suppress.
-const unsuppressedFile = "results.json"
-
-// addResults adds the files of the study's results, if the home has any.
+// addResults adds the files of the study's results that are for readers, if the home has any.
 func addResults(z *zip.Writer, home, study string) error {
 	if !filepath.IsLocal(study) || strings.ContainsAny(study, `/\`) || study == "." {
 		return nil // this name has no folder of results
 	}
-	results := os.DirFS(filepath.Join(home, "results", study))
-	return fs.WalkDir(results, ".", func(name string, entry fs.DirEntry, err error) error {
-		if name == "." && errors.Is(err, fs.ErrNotExist) {
-			return nil
+	folder := filepath.Join(home, "results", study)
+	files, err := outlet.List(folder, outlet.Readers)
+	if err != nil {
+		return err
+	}
+
+	for _, f := range files {
+		if err := addResult(z, folder, f); err != nil {
+			return fmt.Errorf("export %s: %w", filepath.Join(folder, f.Name), err)
 		}
-		if err != nil || !entry.Type().IsRegular() || name == unsuppressedFile {
-			return err
-		}
-		file, err := results.Open(name)
-		if err != nil {
-			return err
-		}
-		defer file.Close()
-		w, err := z.Create("results/" + name)
-		if err != nil {
-			return err
-		}
+	}
+	return nil
+}
+
+func addResult(z *zip.Writer, folder string, f outlet.File) error {
+	file, err := os.Open(filepath.Join(folder, f.Name))
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	w, err := z.Create("results/" + f.Name)
+	if err != nil {
+		return err
+	}
+	if f.Redact == nil { // a model can be large
 		_, err = io.Copy(w, file)
 		return err
-	})
+	}
+
+	content, err := io.ReadAll(file)
+	if err != nil {
+		return err
+	}
+	if content, err = f.Redact(content); err != nil {
+		return err
+	}
+	_, err = w.Write(content)
+	return err
 }

@@ -21,7 +21,8 @@ type studyEvents struct {
 	sums     traffic // rounds that revealed a sum
 	rest     traffic // rounds that revealed none
 	rho      float64 // the study's cost in zero-concentrated differential privacy; 0 without noise
-	epsilon  float64 // of a training on sampled batches, whose rho is only a part of its cost
+	epsilon  float64 // the same as ε; releases up to 0.5.0 recorded it only for trainings on sampled batches
+	records  bool    // secret shares of patients' records have left the hospital
 }
 
 // traffic totals the numbers that this hospital sent in some rounds of a study.
@@ -75,7 +76,13 @@ func (c *studyEvents) add(e Event) {
 	c.rho += e.Rho
 	if e.Sampled != nil {
 		c.epsilon += e.Sampled.Epsilon
+	} else if e.Epsilon > 0 {
+		c.epsilon = e.Epsilon
 	}
+	if e.Kind == Round && (e.Records || sharedRecordsUntil050(e)) {
+		c.records = true
+	}
+
 	switch {
 	case e.Kind == Answered && e.Hospital == c.hospital:
 		c.answers = append(c.answers, e)
@@ -117,7 +124,7 @@ func (c *studyEvents) text(confirmed map[string]int) string {
 		fmt.Fprintf(&b, " The study used %s and %s.", c.began.patients(), words.Count(c.began.Columns, "item"))
 	}
 
-	if !c.mayHaveSharedRecords() {
+	if !c.records {
 		b.WriteString(" No patient's record left the hospital.")
 	}
 
@@ -146,12 +153,6 @@ func (c *studyEvents) text(confirmed map[string]int) string {
 		}
 	}
 	return b.String()
-}
-
-// mayHaveSharedRecords reports whether secret shares of records may have left the hospital: in a round that revealed no sum, as in a
-// training on shares, or in a fit on shares, which only the recorder's description tells from a sum.
-func (c *studyEvents) mayHaveSharedRecords() bool {
-	return c.rest.rounds > 0 || slices.ContainsFunc(c.sums.what, func(what string) bool { return strings.HasPrefix(what, "patients' values") })
 }
 
 // describeParticipation says when the hospital took part, and with which others.

@@ -22,6 +22,7 @@ const File = "record.jsonl"
 // Record is an open record. Several goroutines and several processes may append to it: a command writes into the record of a
 // running node.
 type Record struct {
+	home  string
 	mutex sync.Mutex
 	file  *os.File
 	end   int64 // end of the last whole line that was read
@@ -36,7 +37,7 @@ func Open(home string) (*Record, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the record: %w", err)
 	}
-	r := &Record{file: file}
+	r := &Record{home: home, file: file}
 	if err := errors.Join(locked(file, syscall.LOCK_EX, r.catchUp), durable.SyncDir(home)); err != nil {
 		file.Close()
 		return nil, fmt.Errorf("open the record: %w", err)
@@ -98,6 +99,9 @@ func (r *Record) write(e Event) error {
 	if e.Time.IsZero() {
 		e.Time = time.Now()
 	}
+	if err := e.commit(r.home); err != nil {
+		return err
+	}
 	line, hash, err := e.encode(r.hash)
 	if err != nil {
 		return err
@@ -114,6 +118,14 @@ func (r *Record) write(e Event) error {
 
 // Read reads all events of a home. The first one is line 1. It does not check whether lines were changed: Verify does.
 func Read(home string) (events []Event, err error) {
+	if events, err = readPublic(home); err != nil {
+		return events, err
+	}
+	return events, openCommitments(home, events)
+}
+
+// readPublic is Read as readers see the events, with commitments in place of private values.
+func readPublic(home string) (events []Event, err error) {
 	_, err = readFile(home, func(line []byte) error {
 		e, err := decode(line)
 		if err != nil {

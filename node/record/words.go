@@ -27,11 +27,7 @@ func (e Event) Sentence() string {
 		}
 		return fmt.Sprintf("%s started with %s and %s.", e.Study, e.patients(), words.Count(e.Columns, "item"))
 	case Cost:
-		if e.Sampled != nil {
-			return fmt.Sprintf("Noise protects each patient in %s. It costs epsilon = %.2f of this hospital's privacy budget.", e.Study,
-				e.Sampled.Epsilon)
-		}
-		return fmt.Sprintf("Noise protects each patient in %s. It costs rho = %.4f of this hospital's privacy budget.", e.Study, e.Rho)
+		return e.cost()
 	case Round:
 		return e.round()
 	case Ended:
@@ -79,12 +75,29 @@ func (e Event) reveals(text string) string {
 	return fmt.Sprintf(text, words.And(words.Names(e.Reveals))+"'s own totals")
 }
 
+func (e Event) cost() string {
+	text := fmt.Sprintf("Noise protects each patient in %s.", e.Study)
+	if e.Sampled != nil {
+		return text + fmt.Sprintf(" It costs epsilon = %.2f of this hospital's privacy budget.", e.Sampled.Epsilon)
+	}
+
+	text += fmt.Sprintf(" It costs rho = %.4f of this hospital's privacy budget.", e.Rho)
+	if e.Epsilon > 0 {
+		text += fmt.Sprintf(" So far the study has cost epsilon = %.2f.", e.Epsilon)
+	}
+	return text
+}
+
 func (e Event) round() string {
 	text := e.Study
 	if e.Round != nil {
 		text += fmt.Sprintf(", step %d", *e.Round+1)
 	}
-	text += fmt.Sprintf(": this hospital sent %s%s.", words.Count(e.Values, "protected number"), prefixed(": ", e.What))
+	if e.Reason != "" {
+		text += fmt.Sprintf(" was abandoned without a total%s.", prefixed(": ", e.Reason))
+	} else {
+		text += fmt.Sprintf(": this hospital sent %s%s.", words.Count(e.Values, "protected number"), prefixed(": ", e.What))
+	}
 	if len(e.Included) > 0 {
 		text += fmt.Sprintf(" The total covers %s.", words.And(words.Names(e.Included)))
 	}

@@ -198,7 +198,7 @@ func TestExportIsVerifiedByItself(t *testing.T) {
 	}
 	results := filepath.Join(home, "results", "los-pilot")
 	require.NoError(t, os.MkdirAll(results, 0o700))
-	for _, name := range []string{"answer-1.csv", unsuppressedFile} {
+	for _, name := range []string{"answer-1.csv", "results.json"} {
 		require.NoError(t, os.WriteFile(filepath.Join(results, name), []byte("age"), 0o600))
 	}
 	dir := export(t, home)
@@ -212,7 +212,7 @@ func TestExportIsVerifiedByItself(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(dir, "results", "answer-1.csv")); err != nil {
 		t.Error(err)
 	}
-	if _, err := os.Stat(filepath.Join(dir, "results", unsuppressedFile)); err == nil {
+	if _, err := os.Stat(filepath.Join(dir, "results", "results.json")); err == nil {
 		t.Error("counts that readers do not see are in the receipt")
 	}
 	file := filepath.Join(dir, "record.txt")
@@ -231,5 +231,28 @@ func TestExportIsVerifiedByItself(t *testing.T) {
 	require.NoError(t, os.WriteFile(name, bytes.Replace(text, []byte("Anna"), []byte("Anne"), 1), 0o600))
 	if _, err := Export(home, "dresden", "los-pilot", io.Discard); err == nil || !strings.Contains(err.Error(), "line 5 was changed") {
 		t.Errorf("a receipt of a changed record: %v", err)
+	}
+}
+
+func TestAbandonedRoundsCostsAndSharedRecords(t *testing.T) {
+	abandoned := Event{Kind: Round, Study: "los-pilot", Hash: "5d", Round: some(uint64(2)), Reason: "fewer than 3 hospitals have an update"}
+	if got := abandoned.Sentence(); got != "los-pilot, step 3 was abandoned without a total: fewer than 3 hospitals have an update." {
+		t.Error(got)
+	}
+	if got := receiptOf(append(pilot(), abandoned), "los-pilot"); !strings.Contains(got, "No patient's record left") {
+		t.Errorf("an abandoned round counts as shared records: %s", got)
+	}
+
+	cost := Event{Kind: Cost, Study: "los-pilot", Hash: "5d", Rho: 0.0306, Epsilon: 1}
+	for _, got := range []string{cost.Sentence(), receiptOf(append(pilot(), cost), "los-pilot")} {
+		if !strings.Contains(got, "epsilon = 1.00") {
+			t.Error(got)
+		}
+	}
+
+	events := pilot()
+	events[6].Records = true
+	if got := receiptOf(events, "los-pilot"); strings.Contains(got, "No patient's record left") {
+		t.Errorf("a fit on shares with another description: %s", got)
 	}
 }

@@ -104,6 +104,7 @@ func (r *Recorder) Shared(values int) error {
 	e := r.event
 	// The records are shared once, before the training, which the record counts as round 0.
 	e.Kind, e.Round, e.What, e.Values = record.Round, new(uint64), "its patients' records, in secret shares", values
+	e.Records = true
 	e.Sent = r.newlySent()
 	return r.record.Append(e)
 }
@@ -124,6 +125,7 @@ func (r *Recorder) Answering(p questions.Progress) error {
 
 	e, number := r.event, uint64(p.Number)
 	e.Kind, e.Round, e.What, e.Values, e.Sent = record.Round, &number, whatIsShared[p.Step], p.Values, r.newlySent()
+	e.Records = p.Step == questions.StepFit
 	r.include(&e, protocol.AllOf(r.hospital.Parties()).Parties())
 	return r.record.Append(e)
 }
@@ -170,7 +172,8 @@ func (r *Recorder) Round(done *rounds.RoundReport) error {
 	return r.record.Append(e)
 }
 
-// End records the hash of the study's last state or, if why is not nil, the reason why there is none.
+// End records the hash of the study's last state or, if why is not nil, the reason why there is none. The record salts either
+// for readers.
 func (r *Recorder) End(state []byte, why error) error {
 	if r == nil {
 		return nil

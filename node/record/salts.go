@@ -1,0 +1,87 @@
+package record
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"consilium/internal/base/durable"
+)
+
+// Exports give a study's lines to readers, so no line may contain what readers must not learn, nor its plain hash, which they could
+// confirm by guessing. In place of such a value a line has the commitment SHA-256(salt ‖ value). The openings stay in the home, and
+// Read puts the values back.
+
+// saltsFile has a line with each salt, a space, and its value.
+const saltsFile = "record-salts.txt"
+
+// onlyParticipantsKnow is what readers get in place of the reason of an abort.
+const onlyParticipantsKnow = "only the hospitals that took part know why"
+
+// privateField is a field of an event that readers get only as a commitment, after a prefix.
+type privateField struct {
+	value  *string
+	prefix string
+}
+
+// privateFields returns the fields of an event that depend on patients' values.
+func (e *Event) privateFields() []privateField {
+	fields := []privateField{{value: &e.Table}, {value: &e.Shown}} // the text that was shown counts missing values
+	if !e.Salted {
+		fields = append(fields, privateField{value: &e.Result})
+	}
+	if e.Kind == Ended { // the reason may quote a sum, or name a small group
+		fields = append(fields, privateField{&e.Reason, onlyParticipantsKnow + "; the reason has the checksum "})
+	}
+	return fields
+}
+
+// commit replaces an event's private values by commitments, once their openings are durable. The caller holds the record's lock.
+func (e *Event) commit(home string) error {
+	var openings strings.Builder
+	for _, field := range e.privateFields() {
+		value := Line(*field.value)
+		if value == "" {
+			continue
+		}
+		salt := newSalt()
+		openings.WriteString("\n" + salt + " " + value) // the break comes first, to end a line that a power cut has torn
+		*field.value = field.prefix + digest([]byte(salt+value))
+	}
+	if openings.Len() == 0 {
+		return nil
+	}
+
+	file, err := os.OpenFile(filepath.Join(home, saltsFile), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = file.WriteString(openings.String())
+	return errors.Join(err, durable.Sync(file), file.Close(), durable.SyncDir(home))
+}
+
+// openCommitments puts the private values back into events. A commitment whose opening is lost or was changed stays as it is.
+func openCommitments(home string, events []Event) error {
+	text, err := durable.ReadFile(filepath.Join(home, saltsFile))
+	if err != nil {
+		return err
+	}
+	values := map[string]string{} // by commitment
+	for line := range bytes.SplitSeq(text, []byte("\n")) {
+		salt, value, _ := strings.Cut(string(line), " ")
+		if len(salt) == saltLen { // or one commitment would open to several values
+			values[digest([]byte(salt+value))] = Line(value)
+		}
+	}
+
+	for i := range events {
+		for _, field := range events[i].privateFields() {
+			if value, found := values[strings.TrimPrefix(*field.value, field.prefix)]; found {
+				*field.value = value
+			}
+		}
+	}
+	return nil
+}
