@@ -121,7 +121,7 @@ func (b *Book) add(n *Notice) (isNew bool, err error) {
 		return true, b.propose(id, n)
 	}
 
-	// The book keeps one statement of each hospital about a study: that of the latest stage.
+	// The book keeps one statement of each hospital about a study: that of the highest rank.
 	said, named := b.studies[n.Statement.Study].said, n.withHash()
 	if old := said[n.By-1]; old != nil && !replaces(named, old) {
 		return false, nil
@@ -132,10 +132,10 @@ func (b *Book) add(n *Notice) (isNew bool, err error) {
 	return true, nil
 }
 
-// replaces reports whether a hospital's statement n supersedes its statement old: it does if its stage is later. A hospital that
-// signs two for one stage has equivocated, and the lower hash wins, so that all hospitals keep the same one.
+// replaces reports whether a hospital's statement n supersedes its statement old: it does if its rank is higher. A hospital that
+// signs two of one rank has equivocated, and the lower hash wins, so that all hospitals keep the same one.
 func replaces(n, old *Notice) bool {
-	if was, is := old.Statement.Stage.order(), n.Statement.Stage.order(); was != is {
+	if was, is := old.Statement.rank(), n.Statement.rank(); was != is {
 		return is > was
 	}
 	return bytes.Compare(n.hash[:], old.hash[:]) < 0

@@ -54,7 +54,7 @@ type Proposal struct {
 // Stage says how far a hospital is in a study. A later stage replaces an earlier one.
 type Stage string
 
-// The stages, in their order. A no is final.
+// The stages, in their order. A no is final, unless the hospital may still read the result: see Statement.rank.
 const (
 	Yes   Stage = "yes"
 	Began Stage = "began" // it takes part in the first round, or has done so
@@ -66,16 +66,28 @@ var stages = []Stage{Yes, Began, No, Ended}
 
 func (s Stage) order() int { return slices.Index(stages, s) }
 
+// rank orders the statements of one hospital about one study, of which a book keeps the highest. A no that forgoes the result ranks
+// above an end. Otherwise a member could reject a study, sign that it has ended, and be sent the result.
+func (s *Statement) rank() int {
+	if !s.mayRead() {
+		return len(stages)
+	}
+	return s.Stage.order()
+}
+
+// mayRead implements Study.MayRead.
+func (s *Statement) mayRead() bool { return s.Stage != No || s.Follows && s.Begun }
+
 // Statement says where a hospital stands in a study.
 type Statement struct {
 	Study   protocol.Hash `json:"study"` // the ID of the proposal
 	Stage   Stage         `json:"stage"`
 	Person  string        `json:"person,omitempty"`
-	Reason  string        `json:"reason,omitempty"`  // of a no, or why the study ended without results
+	Reason  string        `json:"reason,omitempty"`  // all members read it, so it never depends on patients
 	Begun   bool          `json:"begun,omitempty"`   // of a no: the hospital had taken part
 	Follows bool          `json:"follows,omitempty"` // of a no: the node derived it from others' decisions; no person gave it
 	After   bool          `json:"after,omitempty"`   // of a no that follows: a person there had approved
-	Result  protocol.Hash `json:"result,omitzero"`   // of an end
+	Result  protocol.Hash `json:"result,omitzero"`   // of an end: the salted hash of the result
 	Broken  bool          `json:"broken,omitempty"`  // of an end: the study has no results
 }
 

@@ -63,15 +63,26 @@ func (s *Study) State() State {
 // Begun reports whether a quorum has ever taken part. No sum is revealed without one.
 func (s *Study) Begun() bool { return s.count((*Statement).hasBegun) >= s.t.Quorum() }
 
-// End returns how the study ended. It needs the same result from more than f hospitals, so that one of them is honest.
+// End returns how the study ended, once enough hospitals have the result for any other to verify it. That takes the same hash from more
+// than f hospitals, one of which is honest, or any hashes from more than 2f: honest hospitals may have salted one result differently.
 func (s *Study) End() (end Statement, ok bool) {
-	votes := map[protocol.Hash]int{}
+	type outcome struct {
+		broken bool
+		result protocol.Hash
+	}
+	same := map[outcome]int{}
+	alike := map[bool]int{} // by Broken
 	for _, said := range s.said {
 		if said == nil || said.Statement.Stage != Ended {
 			continue
 		}
-		if votes[said.Statement.Result]++; votes[said.Statement.Result] > s.t.Liars {
-			return *said.Statement, true
+
+		end := said.Statement
+		o := outcome{end.Broken, end.Result}
+		same[o]++
+		alike[end.Broken]++
+		if same[o] > s.t.Liars || alike[end.Broken] > 2*s.t.Liars {
+			return *end, true
 		}
 	}
 	return Statement{}, false
@@ -110,7 +121,7 @@ func (s *Study) Have(result protocol.Hash) protocol.Set {
 // because others had left.
 func (s *Study) MayRead(p protocol.Party) bool {
 	said := s.Said(p)
-	return said != nil && (said.Stage != No || said.Follows && said.Begun)
+	return said != nil && said.mayRead()
 }
 
 // Sight is what Next needs beside the notices: one hospital's local knowledge of connections, versions and time.

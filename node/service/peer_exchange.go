@@ -120,6 +120,7 @@ func (s *Service) open(ctx context.Context) (close func(), err error) {
 	handle(setsProtocol, members, s.serveSets)
 	handle(headOffer, members, s.serveHead, headProtocol)
 	handle(resultProtocol, s.participants(ctx, s.getsResult), s.serveResult)
+	handle(saltProtocol, s.participants(ctx, s.getsResult), s.serveSalt)
 	handle(blobProtocol, s.participants(ctx, s.hasApproved), s.serveBlob)
 
 	unwatch := h.OnConnect(func(party protocol.Party) {

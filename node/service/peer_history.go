@@ -101,19 +101,19 @@ func (e *epoch) list(home string, study *proposal.Study) Listed {
 		l.Mine = *mine
 	}
 
-	end, _ := study.End()
+	why := whyAborted(home, study)
 	switch {
 	case l.State == proposal.Finished:
 		l.Now = "Finished."
-	case end.Reason != "":
-		l.Now = "Stopped without results: " + end.Reason
+	case why != "":
+		l.Now = "Stopped without results: " + why
 	case l.State == proposal.Over:
 		l.Now = "Stopped without results."
 	default:
 		l.State, l.Now = proposal.Over, "The members or their key changed before it ended. Propose it again."
 	}
 	if l.State == proposal.Over {
-		l.Ended = &Ended{Reason: cmp.Or(end.Reason, l.Now)}
+		l.Ended = &Ended{Reason: cmp.Or(why, l.Now)}
 	}
 	return l
 }
@@ -220,23 +220,23 @@ func (s *Service) serveHistory(ctx context.Context, stream network.Stream, from 
 // fetchEarlier fetches results of earlier epochs that this hospital may read and does not have.
 func (s *Service) fetchEarlier(ctx context.Context) {
 	type lost struct {
-		epoch *epoch
-		study *proposal.Study
-		end   proposal.Statement
-		from  []protocol.Party
+		epoch  *epoch
+		study  *proposal.Study
+		signed signedResults
+		from   []protocol.Party
 	}
 
 	var all []lost
 	if err := s.call(ctx, func() error {
 		for _, e := range s.history {
 			for _, study := range e.book.Studies() {
-				end, ended := study.End()
+				_, ended := study.End()
 				if !ended || !study.MayRead(e.self) || s.isStored(study) {
 					continue
 				}
-				have, missing := study.Have(end.Result), lost{e, study, end, nil}
+				missing := lost{e, study, signedResultsOf(study, e.roster), nil}
 				for _, party := range s.hospital.Connected() {
-					if then := e.partyOf(s, party); then != 0 && have.Has(then) {
+					if then := e.partyOf(s, party); then != 0 && missing.signed.by.Has(then) {
 						missing.from = append(missing.from, party)
 					}
 				}
@@ -248,24 +248,16 @@ func (s *Service) fetchEarlier(ctx context.Context) {
 		return
 	}
 
+	// No notice announces these results, because earlier epochs are closed.
 	for _, each := range all {
-		for _, party := range each.from {
-			err := s.fetchEarlierResult(ctx, party, each.epoch, each.study, each.end.Result)
-			if err == nil {
-				break
-			}
-			s.hospital.Logger.Warn("get a result", "study", each.study.Name, "from", s.hospital.Name(party), "error", err)
+		r, data, ok := s.fetchResult(ctx, each.study, each.signed, each.from)
+		if !ok {
+			continue
+		}
+		if err := s.saveResult(each.study, each.epoch.roster, r, data); err != nil {
+			s.hospital.Logger.Warn("write the results", "study", each.study.Name, "error", err)
 		}
 	}
-}
-
-// fetchEarlierResult fetches and saves a result. Unlike fetchResult it publishes no notice, because earlier epochs are closed.
-func (s *Service) fetchEarlierResult(ctx context.Context, party protocol.Party, e *epoch, p *proposal.Study, want protocol.Hash) error {
-	r, data, err := s.getResult(ctx, party, p, want)
-	if err != nil {
-		return err
-	}
-	return s.saveResult(p, e.roster, r, data)
 }
 
 // isStored reports whether the result of a study is in the home. A positive answer is cached, so results that the operator deletes

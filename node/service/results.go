@@ -23,8 +23,8 @@ import (
 	"consilium/protocol"
 )
 
-// A hospital that was offline when a study ended fetches the result from any other. It verifies the result against a hash that more
-// than f hospitals, and so at least one honest one, have signed.
+// A hospital that was offline when a study ended fetches the result from any other. It accepts a result whose hash more
+// than f hospitals, and so at least one honest one, have signed, each with its salt.
 const (
 	resultProtocol = "/consilium/result/1"
 	resultTimeout  = 10 * time.Minute
@@ -114,6 +114,15 @@ func resultsOf(home string, p *proposal.Study) string {
 	return ""
 }
 
+// whyAborted returns why a study was aborted, or "". A hospital without its result has only the text of the notices.
+func whyAborted(home string, p *proposal.Study) string {
+	end, _ := p.End()
+	if !end.Broken {
+		return ""
+	}
+	return cmp.Or(readAbout(resultsOf(home, p)).Why, end.Reason)
+}
+
 // resultsFolder returns the folder of the first, second, … study of a name.
 func resultsFolder(home, name string, number int) string {
 	if number > 1 {
@@ -140,7 +149,7 @@ func findResults(home, name, study string) (found, free string) {
 // result saved just before a crash may not have been announced, and then no other hospital would fetch it from here.
 func (s *Service) fetchResults(ctx context.Context) {
 	for _, study := range s.book.Studies() {
-		end, ended := study.End()
+		_, ended := study.End()
 		mine := study.Said(s.hospital.Self)
 		// A result is settled only once it is both stored and announced, which is this hospital's stage Ended. MayRead implies that mine is
 		// not nil.
@@ -151,7 +160,8 @@ func (s *Service) fetchResults(ctx context.Context) {
 			continue
 		}
 
-		from := study.Have(end.Result).And(protocol.NewSet(s.hospital.Connected()...)).Parties()
+		signed := signedResultsOf(study, s.hospital.Roster)
+		from := signed.by.And(protocol.NewSet(s.hospital.Connected()...)).Parties()
 		if _, err := os.Stat(s.resultPath(study)); err == nil {
 			from = append([]protocol.Party{s.hospital.Self}, from...)
 		}
@@ -160,14 +170,11 @@ func (s *Service) fetchResults(ctx context.Context) {
 		}
 
 		s.download(ctx, study.ID, func() bool {
-			for _, party := range from {
-				err := s.fetchResult(ctx, party, study, end.Result)
-				if err == nil {
-					return true
-				}
-				s.hospital.Logger.Warn("get a result", "study", study.Name, "from", s.hospital.Name(party), "error", err)
+			r, _, ok := s.fetchResult(ctx, study, signed, from)
+			if ok {
+				s.conclude(ctx, study, r)
 			}
-			return false
+			return ok
 		})
 	}
 }
@@ -177,17 +184,61 @@ func (s *Service) resultPath(study *proposal.Study) string {
 	return filepath.Join(s.hospital.StudyDir(study.Hash), ResultFile)
 }
 
-// fetchResult obtains a result, saves it, and announces that this hospital has it.
-func (s *Service) fetchResult(ctx context.Context, party protocol.Party, p *proposal.Study, want protocol.Hash) error {
-	r, _, err := s.getResult(ctx, party, p, want)
-	if err == nil {
-		s.conclude(ctx, p, r)
-	}
-	return err
+// signedResults holds what the notices say about a study's result, for use outside the main loop.
+type signedResults struct {
+	signers map[protocol.Hash]int // how many hospitals have signed each hash
+	by      protocol.Set          // all of those
+	liars   int
 }
 
-// getResult reads a result from the local disk or from another hospital, and verifies it against the signed hash.
-func (s *Service) getResult(ctx context.Context, party protocol.Party, p *proposal.Study, want protocol.Hash) (r result, data []byte,
+func signedResultsOf(study *proposal.Study, of *roster.Roster) signedResults {
+	signed := signedResults{signers: map[protocol.Hash]int{}, liars: of.Thresholds().Liars}
+	for _, party := range protocol.AllOf(len(of.Members)).Parties() {
+		if said := study.Said(party); said != nil && said.Stage == proposal.Ended {
+			signed.signers[said.Result]++
+			signed.by.Add(party)
+		}
+	}
+	return signed
+}
+
+// fetchResult asks hospitals in turn, until it has a result that more than f have signed. Copies that differ only in their salt count as
+// one result.
+func (s *Service) fetchResult(ctx context.Context, p *proposal.Study, signed signedResults, from []protocol.Party) (r result, data []byte,
+	ok bool) {
+	counted := map[protocol.Hash]bool{} // by the salted hash
+	votes := map[protocol.Hash]int{}    // by the unsalted one
+	for _, party := range from {
+		r, data, err := s.getResult(ctx, party, p, signed)
+		if err != nil {
+			s.hospital.Logger.Warn("get a result", "study", p.Name, "from", s.hospital.Name(party), "error", err)
+			continue
+		}
+
+		salted := sha256.Sum256(data)
+		if counted[salted] {
+			continue
+		}
+		counted[salted] = true
+		unsalted := r.unsaltedHash()
+		votes[unsalted] += signed.signers[salted]
+		if votes[unsalted] > signed.liars {
+			return r, data, true
+		}
+	}
+	return result{}, nil, false
+}
+
+// unsaltedHash identifies a result whatever its salt. It must not leave the hospital.
+func (r result) unsaltedHash() protocol.Hash {
+	r.Salt = nil
+	hash := sha256.New()
+	_ = json.NewEncoder(hash).Encode(r) // it was decoded from JSON
+	return protocol.Hash(hash.Sum(nil))
+}
+
+// getResult reads a result from the local disk or from another hospital, and verifies that some hospital has signed its hash.
+func (s *Service) getResult(ctx context.Context, party protocol.Party, p *proposal.Study, signed signedResults) (r result, data []byte,
 	err error) {
 	if party == s.hospital.Self {
 		data, err = os.ReadFile(s.resultPath(p))
@@ -201,7 +252,7 @@ func (s *Service) getResult(ctx context.Context, party protocol.Party, p *propos
 		return r, nil, err
 	}
 
-	if sha256.Sum256(data) != want {
+	if signed.signers[sha256.Sum256(data)] == 0 {
 		if party != s.hospital.Self {
 			s.hospital.Refused(party, "a result that is not the one that was signed")
 		}

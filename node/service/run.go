@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"consilium/node/internal/training"
 	"consilium/node/job"
 	"consilium/node/proposal"
+	"consilium/node/record"
 	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/node/trainer"
@@ -33,6 +35,7 @@ type runningStudy struct {
 	lastIncluded atomic.Pointer[protocol.Set] // the hospitals in the last aggregate
 	accuracy     accuracyLog
 	condition    condition.Tracker
+	salt         func() []byte // of the result; blocks until it is chosen
 
 	tracker atomic.Pointer[training.Tracker] // nil unless the study trains
 
@@ -42,8 +45,16 @@ type runningStudy struct {
 
 // startStudy starts or resumes this hospital's part in a study, in a goroutine of its own.
 func (s *Service) startStudy(ctx context.Context, study *proposal.Study) {
+	// The salt is fetched while the study runs. Stopping the study does not cancel that, or a result would get another salt just because
+	// some hospital has finished first.
+	life := ctx
+	sources := saltSources(study)
+	salt := sync.OnceValue(func() []byte { return s.chooseSalt(life, study, sources) })
+	s.tasks.Go(func() { salt() })
+
 	ctx, cancel := context.WithCancel(ctx)
 	r := &runningStudy{
+		salt:  salt,
 		study: study,
 		since: time.Now(),
 		stop:  cancel,
@@ -138,7 +149,7 @@ func (s *Service) compute(ctx context.Context, r *runningStudy) error {
 		TakesPart: func(p protocol.Party) bool { return r.participants.Load().Has(p) },
 		Progress:  r.setProgress,
 		Over: func(state []byte, end *node.AbortedError) {
-			outcome := result{State: state, Ended: end}
+			outcome := result{State: state, Ended: end, Salt: r.salt()}
 			if at := r.progress.Load(); at != nil && r.study.Spec.Kind() != study.Task { // a task's attendance differs between hospitals
 				outcome.Attendance = at.Attendance
 			}
@@ -170,13 +181,19 @@ func (r *runningStudy) setProgress(p job.Progress) {
 	r.progress.Store(&p)
 }
 
-// result is the outcome of a study. Its JSON is identical at every hospital, and its hash is signed.
+// result is the outcome of a study. Its JSON is identical at every hospital that has the same salt, and its hash is signed.
 type result struct {
 	State []byte             `json:"state,omitempty"` // the final state
 	Ended *node.AbortedError `json:"ended,omitempty"` // why there is no answer
 
 	Attendance *report.Attendance `json:"attendance,omitempty"`
+
+	Salt []byte `json:"salt,omitempty"` // see saltProtocol
 }
+
+// abortedReason is all that a notice says of why a study was aborted. The reason itself may quote a sum or name a small group, and so is
+// part of the result. Releases up to 0.5.0 print this text as it is.
+const abortedReason = "the study was aborted, and the hospitals that took part know why"
 
 // conclude saves the result of a study, and then announces that the study has ended here. It does so even if the results cannot be
 // written, so that the next study can begin; fetchResults writes them later.
@@ -187,13 +204,16 @@ func (s *Service) conclude(ctx context.Context, study *proposal.Study, r result)
 	}
 
 	statement := proposal.Statement{Study: study.ID, Stage: proposal.Ended, Result: sha256.Sum256(data)}
+	local := record.Event{Salted: r.Salt != nil}
 	if r.Ended != nil {
-		statement.Broken, statement.Reason = true, oneLine(r.Ended.Error())
+		statement.Broken = true
+		statement.Reason = abortedReason
+		local.Reason = r.Ended.Error()
 	}
 
 	s.post(ctx, func() {
 		s.recordWriteOutcome(study, writeErr)
-		if err := s.declare(statement, ""); err != nil {
+		if err := s.declareWith(statement, local); err != nil {
 			s.hospital.Logger.Error("say that a study has ended", "study", study.Name, "error", err)
 		}
 		s.wake()

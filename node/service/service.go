@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -271,21 +272,28 @@ func (s *Service) view() proposal.Sight {
 
 // declare writes a statement of this hospital to the audit record, and then publishes it. The approver's note stays in the record.
 func (s *Service) declare(statement proposal.Statement, note string) error {
+	return s.declareWith(statement, record.Event{Note: note})
+}
+
+// declareWith is declare with an event that has what only the record gets, and not the notice.
+func (s *Service) declareWith(statement proposal.Statement, event record.Event) error {
 	study := s.book.Study(statement.Study)
-	if mine := study.Said(s.hospital.Self); mine != nil && mine.Stage == statement.Stage { // already declared, as before a restart
+	switch mine := study.Said(s.hospital.Self); {
+	case mine == nil:
+	case mine.Stage == statement.Stage: // already declared, as before a restart
+		return nil
+	case mine.Stage == proposal.Ended && statement.Stage == proposal.No:
+		return fmt.Errorf("%s has ended at this hospital, so it is too late to withdraw", study.Name)
+	case !study.MayRead(s.hospital.Self): // it withdrew just as the study ended, and that is final
 		return nil
 	}
 
-	event := record.Event{
-		Kind:     record.Answered,
-		Study:    study.Name,
-		Hash:     study.ID.String(),
-		Hospital: s.hospital.Name(s.hospital.Self),
-		Person:   statement.Person,
-		Reason:   statement.Reason,
-		Follows:  statement.Follows,
-		Note:     note,
-	}
+	event.Kind = record.Answered
+	event.Study, event.Hash = study.Name, study.ID.String()
+	event.Hospital = s.hospital.Name(s.hospital.Self)
+	event.Person = statement.Person
+	event.Reason = cmp.Or(event.Reason, statement.Reason)
+	event.Follows = statement.Follows
 	switch statement.Stage {
 	case proposal.Yes:
 		event.Answer, event.Shown, event.Reveals = "yes", s.shown[study.Name].Text, study.Spec.Reveals

@@ -95,9 +95,11 @@ type Decision struct {
 // Called returns the study's title, or else its name.
 func (l Listed) Called() string { return cmp.Or(l.Title, l.Name) }
 
-// Arriving reports whether a study that this hospital approved has finished, and its results have yet to be fetched.
+// Arriving reports whether a study that this hospital approved has ended, and its results, or the reason why it was aborted, have yet to
+// be fetched.
 func (l Listed) Arriving() bool {
-	return l.State == proposal.Finished && l.Mine == "yes" && l.Results == "" && !l.Unwritten
+	aborted := l.Ended != nil && l.Ended.Reason == abortedReason
+	return (l.State == proposal.Finished || aborted) && l.Mine == "yes" && l.Results == "" && !l.Unwritten
 }
 
 // list returns the current listing of a study of this epoch. It runs in the main loop.
@@ -192,7 +194,7 @@ func (s *Service) describeState(study *proposal.Study, l Listed, c condition.Con
 	case l.State == proposal.Finished:
 		return "Finished."
 	case l.State == proposal.Over && end.Reason != "":
-		return "Stopped without results: " + end.Reason
+		return "Stopped without results: " + l.Ended.Reason
 	case l.State == proposal.Over:
 		return l.Ended.String()
 	case l.Mine == "":
@@ -236,8 +238,8 @@ func (s *Service) displayNames(set protocol.Set, keep func(protocol.Party) bool)
 // describeEnding returns why a study has ended without results. It prefers the reason for an abort, then a person's rejection, the first
 // in roster order, and then a node's own withdrawal.
 func (s *Service) describeEnding(study *proposal.Study) *Ended {
-	if end, _ := study.End(); end.Reason != "" {
-		return &Ended{Reason: end.Reason}
+	if why := whyAborted(s.hospital.Home, study); why != "" {
+		return &Ended{Reason: why}
 	}
 
 	others := &Ended{} // from a node, such as one that has waited in vain

@@ -60,7 +60,7 @@ func (s *Service) logStudies(now time.Time) {
 		for _, line := range s.answersSince(logged, study) {
 			s.log(study, line)
 		}
-		if state := study.State(); state != logged.state {
+		if state := study.State(); state != logged.state && !s.awaitsReason(study) {
 			logged.state, logged.since, logged.round = state, now, 0
 			s.logState(study)
 		}
@@ -109,8 +109,12 @@ func (s *Service) answersSince(logged *loggedStudy, study *proposal.Study) (line
 	return lines
 }
 
+// awaitsReason reports whether a study was aborted, and this hospital is about to learn why.
+func (s *Service) awaitsReason(study *proposal.Study) bool {
+	return study.MayRead(s.hospital.Self) && whyAborted(s.hospital.Home, study) == abortedReason
+}
+
 func (s *Service) logState(study *proposal.Study) {
-	end, _ := study.End()
 	switch study.State() {
 	case proposal.Waiting:
 		s.log(study, "all decisions are there")
@@ -119,7 +123,7 @@ func (s *Service) logState(study *proposal.Study) {
 	case proposal.Finished:
 		s.log(study, describeFinished(s.hospital.Home, study))
 	case proposal.Over:
-		why := end.Reason
+		why := whyAborted(s.hospital.Home, study)
 		if why == "" {
 			why = s.describeEnding(study).String()
 		}
