@@ -19,7 +19,7 @@ import (
 	"consilium/testnet/internal/rig"
 )
 
-// Manifest describes a testnet. Names of files are relative to its own folder.
+// Manifest describes a testnet. Names of files are relative to its own folder, or to Folder.
 type Manifest struct {
 	Name       string             `toml:"name"`
 	Hospitals  int                `toml:"hospitals"`         // how many; the task's default, unless they are listed
@@ -35,12 +35,29 @@ type Manifest struct {
 	Links      Links              `toml:"links"`
 	Members    []ManifestHospital `toml:"hospital"`
 	Studies    []ManifestStudy    `toml:"studies"` // instead of [study]: proposed and approved by nodes that keep running
+	Folder     string             `toml:"folder"`
+
+	// These make the manifest a sweep of absences in time: see [Sweep].
+	Away   any             `toml:"away"`   // a share of the time, a list of them, or a weekly pattern such as "sat,sun"
+	Trace  string          `toml:"trace"`  // a table of absences
+	Outage string          `toml:"outage"` // mean length of a random absence
+	Step   string          `toml:"step"`   // time for the update of a training round
+	Start  string          `toml:"start"`  // of the study, for patterns and traces; drawn by default
+	Runs   int             `toml:"runs"`   // seeds for each rate
+	Replay *ManifestReplay `toml:"replay"`
 }
 
 // ManifestHospital is one hospital of a manifest that lists them.
 type ManifestHospital struct {
 	Name string `toml:"name"`
 	Data string `toml:"data"` // its table; left out, its rows are the task's
+
+	// In a sweep, these replace the keys at the top of the manifest, and the bandwidth of [Links].
+	Away      any    `toml:"away"`
+	Trace     string `toml:"trace"`
+	Outage    string `toml:"outage"`
+	Step      string `toml:"step"`
+	Bandwidth string `toml:"bandwidth"`
 }
 
 // Run runs the testnet that a manifest describes. Once the hospitals have started it also returns a report with an error, as far
@@ -66,18 +83,33 @@ func readManifest(ctx context.Context, file, mode string) (*scenario, error) {
 		return nil, input.Choice("mode", mode, modes)
 	}
 
-	f, err := input.Read(file)
+	m, f, err := decodeManifest(file)
 	if err != nil {
 		return nil, err
 	}
-	var m Manifest
-	if err := f.Decode(&m); err != nil {
+	if err := m.checkTimedKeys(f, mode); err != nil {
 		return nil, err
 	}
 	if mode == Sim && !m.trainsTask() {
-		return nil, f.At(fmt.Errorf("mode %s trains a task: run questions and programs in mode %s or %s", Sim, Virtual, Process), "study")
+		return nil, f.At(fmt.Errorf("mode %s runs questions and programs as a sweep: add away = 0 at the top, or use mode %s or %s", Sim, Virtual, Process), "study")
 	}
-	return newManifestScenario(ctx, m, f, mode)
+
+	s, err := newManifestScenario(ctx, m, f, mode)
+	if err != nil || m.Replay == nil {
+		return s, err
+	}
+	if s.workload, err = newReplay(s, m.Replay); err != nil {
+		s.close()
+		return nil, f.At(err, "replay", "sets")
+	}
+	return s, nil
+}
+
+func decodeManifest(name string) (m Manifest, file input.File, err error) {
+	if file, err = input.Read(name); err == nil {
+		err = file.Decode(&m)
+	}
+	return m, file.Within(m.Folder), err
 }
 
 // newManifestScenario returns the scenario of a manifest, which the caller has to close. Its workload is a [taskTraining] or a

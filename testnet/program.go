@@ -3,8 +3,6 @@ package testnet
 import (
 	"cmp"
 	"context"
-	"crypto/ed25519"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -264,16 +262,7 @@ func (x *programTraining) privateDir(p protocol.Party) string {
 
 // secrets derives a hospital's secrets from the seed, so that the demonstration can be repeated.
 func (x *programTraining) secrets(p protocol.Party) *trainer.Secrets {
-	var identities []ed25519.PrivateKey
-	var members []ed25519.PublicKey
-	for i := range x.Names {
-		seed := sha256.Sum256(fmt.Append(nil, "consilium/demo ", x.Seed, i))
-		identities = append(identities, ed25519.NewKeyFromSeed(seed[:]))
-		members = append(members, identities[i].Public().(ed25519.PublicKey))
-	}
-
-	secrets, _ := trainer.NewSecrets(identities[p-1], members, nil) // these keys are valid
-	return secrets
+	return reference.Secrets(x.Seed, len(x.Names), p)
 }
 
 func (x *programTraining) log(p protocol.Party) string {
@@ -285,11 +274,19 @@ func (x *programTraining) log(p protocol.Party) string {
 func (x *programTraining) lastOutput() string {
 	// Hospital 1 comes last because the trial run is in its log.
 	for _, p := range append(x.plain.Failed, 1) {
-		if text := trainer.Last(x.log(p), 12); text != "" {
-			return fmt.Sprintf("\nWhat the program of %s wrote last:\n%s", x.Names[p-1], text)
+		if text := x.lastOutputOf(p); text != "" {
+			return text
 		}
 	}
 	return ""
+}
+
+func (x *programTraining) lastOutputOf(p protocol.Party) string {
+	text := trainer.Last(x.log(p), 12)
+	if text == "" {
+		return ""
+	}
+	return fmt.Sprintf("\nWhat the program of %s wrote last:\n%s", x.Names[p-1], text)
 }
 
 // report returns the report, after the network's hospitals have ended.

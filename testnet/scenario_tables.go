@@ -94,8 +94,12 @@ func (c *Cohort) HandTo(cfg *trainer.Config, hospital int, seed uint64) {
 }
 
 func (c *Cohort) handTo(cfg *trainer.Config, hospital int, seed uint64, variables []string, testFraction float64) {
-	t, secrets := c.Tables[hospital], disclosure.Secrets{Key: binary.BigEndian.AppendUint64(nil, seed)}
-	cfg.SetTable(t, variables, t.TestRows(testFraction, secrets))
+	cfg.SetTable(c.Tables[hospital], variables, c.testRows(hospital, seed, testFraction))
+}
+
+// testRows marks the rows of a hospital's test patients.
+func (c *Cohort) testRows(hospital int, seed uint64, fraction float64) []bool {
+	return c.Tables[hospital].TestRows(fraction, disclosure.Secrets{Key: binary.BigEndian.AppendUint64(nil, seed)})
 }
 
 // CSV returns a hospital's rows for a program, with all variables of the dictionary.

@@ -244,6 +244,8 @@ func exitCode(err error) int {
 		return exitQuorum
 	}
 	switch {
+	case errors.Is(err, testnet.ErrNoQuorum):
+		return exitQuorum
 	case as[*testnet.QuorumError](err) || as[*job.QuorumError](err) || as[*absentError](err) || as[*notJoinedError](err):
 		return exitQuorum
 	case as[*usageError](err) || as[*testnet.InputError](err) || as[*service.WrongError](err) || as[*store.DamagedError](err) ||

@@ -27,6 +27,7 @@ type demoFlags struct {
 	out          string
 	ask          askFlags
 	program      programFlags
+	sweep        sweepFlags
 	mode         demoMode
 	chosen       []string // as typed, for the command that repeats the demonstration
 }
@@ -47,6 +48,8 @@ func (f *demoFlags) command(a *app) *cobra.Command {
 			"(docs/programs.md). --ask answers statistical questions, written as in R, and --study rehearses a\n" +
 			"study file under the disclosure rules. Two hospitals can only fit regressions, or train with\n" +
 			"--scheme spdz (docs/two-hospitals.md).\n\n" +
+			"--away simulates hospitals that are offline for a share of the time, for several rates and seeds, and\n" +
+			"reports what that costs the model and the study's duration (docs/dropouts.md).\n\n" +
 			"A network of --ask trains on without a hospital. Other questions and --scheme spdz need all\n" +
 			"hospitals, so a fault with +N ends as soon as the others have noticed it.\n" +
 			"With spdz a round is one training step with the phases open and combine, and round 0\n" +
@@ -54,6 +57,7 @@ func (f *demoFlags) command(a *app) *cobra.Command {
 			"(docs/spdz.md).",
 		Example: "  hospital-node demo\n  hospital-node demo --model mlp --scheme paillier\n" +
 			"  hospital-node demo patients.csv --program 'python3 train.py'\n" +
+			"  hospital-node demo --model mlp --hospitals 10 --away 0,0.1,0.3,0.5 --runs 5 --out sweep\n" +
 			"  hospital-node demo --task heart --data data/heart --drop cleveland@3:open\n" +
 			"  hospital-node demo aachen.csv bern.csv chur.csv --dictionary dictionary.toml --ask 'table1(age + sex ~ arm)'",
 		Args: cobra.ArbitraryArgs,
@@ -79,6 +83,7 @@ func (f *demoFlags) command(a *app) *cobra.Command {
 		"COLUMN:ALPHA: deal a single TABLE by a Dirichlet distribution over that column, such as died:0.3 (default: evenly)")
 	f.ask.define(flags)
 	f.program.define(flags)
+	f.sweep.define(flags)
 	flags.StringVar(&f.Scheme, "scheme", "",
 		"aggregation scheme: shamir, masked, paillier or auto; spdz trains on secret shares of the rows (default auto)")
 	flags.BoolVar(&f.Passive, "passive", false, "with --scheme spdz: assume semi-honest hospitals, which is cheaper")
@@ -115,6 +120,10 @@ func (f *demoFlags) read(cmd *cobra.Command, tables []string) (warnings []string
 			"`hospital-node demo patients.csv --split readmitted:0.3 --program 'python3 train.py'`")}
 	}
 
+	if err := f.checkSweep(cmd); err != nil {
+		return nil, err
+	}
+
 	// `demo --hospitals 2` becomes a regression on secret shares, with a default question.
 	if f.isTwoParty(cmd) {
 		f.ask.Reveal = study.RevealCoefficients
@@ -128,7 +137,7 @@ func (f *demoFlags) read(cmd *cobra.Command, tables []string) (warnings []string
 	case cmd.Flags().Changed("program"):
 		f.mode, check = programMode, f.checkProgram
 	case f.ask.Study != "":
-		f.mode, check = studyMode, f.ask.check
+		f.mode, check = studyMode, f.checkStudy
 	case f.ask.given():
 		f.mode, check = askMode, f.ask.check
 	}
@@ -137,6 +146,14 @@ func (f *demoFlags) read(cmd *cobra.Command, tables []string) (warnings []string
 		return nil, err
 	}
 	return warnings, check(cmd)
+}
+
+// checkStudy checks the arguments of --study. A sweep also takes a study that trains, which may need no tables.
+func (f *demoFlags) checkStudy(cmd *cobra.Command) error {
+	if f.sweep.away != "" && len(f.ask.Tables) == 0 && len(f.ask.Questions) == 0 {
+		return nil
+	}
+	return f.ask.check(cmd)
 }
 
 // checkTask checks and completes the arguments for training the model of a task.
@@ -168,6 +185,8 @@ func (f *demoFlags) checkTask(cmd *cobra.Command) error {
 func (f *demoFlags) defaultFaults(cmd *cobra.Command) []string {
 	given := cmd.Flags().Changed
 	switch {
+	case given("away"):
+		return nil
 	case given("task"), given("scheme") && (!given("model") || f.Scheme == study.SchemeShares):
 		return nil
 	case f.Dropouts != nil && *f.Dropouts == 0:
@@ -187,7 +206,7 @@ const defaultQuestion = "glm(disease ~ age + sex + chol + thalach, binomial)"
 // train no model, since they open no sum.
 func (f *demoFlags) isTwoParty(cmd *cobra.Command) bool {
 	return f.Hospitals == 2 && len(f.ask.Tables) == 0 && !f.ask.given() && !cmd.Flags().Changed("program") &&
-		!cmd.Flags().Changed("task") && !cmd.Flags().Changed("scheme") && f.Model == "" && len(f.Faults) == 0
+		!cmd.Flags().Changed("task") && !cmd.Flags().Changed("scheme") && f.Model == "" && len(f.Faults) == 0 && f.sweep.away == ""
 }
 
 // typedFlags returns the flags that were set, other than those in except, as words of a command line that repeats the run.
@@ -198,6 +217,9 @@ func typedFlags(cmd *cobra.Command, except ...string) []string {
 }
 
 func runDemo(ctx context.Context, a *app, f *demoFlags) (any, error) {
+	if f.sweep.away != "" {
+		return runDemoSweep(ctx, a, f)
+	}
 	if f.mode == programMode {
 		return runProgramDemo(ctx, a, f)
 	}

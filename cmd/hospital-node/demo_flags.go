@@ -68,6 +68,9 @@ var demoFlagGroups = []flagGroup{
 		{names: "drop fault tolerate-dropouts", acts: everyMode},
 		{names: "mode", acts: taskMode, refused: questionModes | programMode},
 	}},
+	{"Absences in time", []flagRule{
+		{names: "away outage step runs shard", acts: everyMode},
+	}},
 	{"Training a task", []flagRule{
 		{names: "model trainer test-fraction", acts: taskMode, refused: questionModes | programMode, advice: inTheCall},
 	}},
@@ -147,7 +150,8 @@ func (f *demoFlags) hasEffect(name string) bool {
 func (f *demoFlags) checkFlags(flags *pflag.FlagSet) (warnings []string, err error) {
 	flags.Visit(func(flag *pflag.Flag) {
 		rule, own := ruleOf(flag.Name)
-		if !own || f.hasEffect(flag.Name) || err != nil {
+		implied := flag.Name == "mode" && f.sweep.away != "" // checkSweep has seen to it
+		if !own || implied || f.hasEffect(flag.Name) || err != nil {
 			return
 		}
 

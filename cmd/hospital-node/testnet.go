@@ -24,6 +24,7 @@ type testnetFlags struct {
 	manifest string
 	mode     string
 	out      string
+	shard    string
 	timeout  time.Duration
 }
 
@@ -43,20 +44,21 @@ func newTestnetRun(a *app) *cobra.Command {
 		Args: oneFile,
 		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
 			f.manifest = args[0]
-			return runTestnet(cmd.Context(), a, f)
+			return runTestnet(cmd.Context(), a, f, cmd.Flags().Changed)
 		}),
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.mode, "mode", testnet.Process, "process, virtual or sim")
+	flags.StringVar(&f.mode, "mode", testnet.Process, "process, virtual or sim; a manifest with absences in time is simulated unless a mode is named")
+	flags.StringVar(&f.shard, "shard", "", shardUsage)
 	flags.StringVar(&f.out, "out", "", "folder for report.html, report.json, timeline.json, and the hospitals' homes and logs")
 	flags.DurationVar(&f.timeout, "timeout", 10*time.Minute, "time limit for the whole run")
 	return cmd
 }
 
-func runTestnet(ctx context.Context, a *app, f *testnetFlags) (any, error) {
+func runTestnet(ctx context.Context, a *app, f *testnetFlags, given func(flag string) bool) (any, error) {
 	a.printNoRulesNotice()
 
-	// A manifest is of one of three kinds: a schedule that `explore` has saved, a series of [[studies]], or a single training.
+	// A manifest is of one of four kinds: a schedule that `explore` has saved, a series of [[studies]], a sweep, or a single study.
 	if schedule, err := testnet.ReadSchedule(f.manifest); err != nil {
 		return nil, err
 	} else if schedule != nil {
@@ -65,6 +67,14 @@ func runTestnet(ctx context.Context, a *app, f *testnetFlags) (any, error) {
 	lives, err := testnet.ReadLives(f.manifest)
 	if lives != nil || err != nil {
 		return runStudySeries(ctx, a, f, lives, err)
+	}
+	if f.mode == testnet.Sim || !given("mode") {
+		if report, err := runManifestSweep(ctx, a, f, given("timeout")); report != nil || err != nil {
+			return report, err
+		}
+	}
+	if f.shard != "" {
+		return nil, &usageError{errors.New("--shard divides a sweep in mode sim: give the manifest a key such as away = [0, 0.1]")}
 	}
 
 	show := a.testnetProgress()
@@ -94,6 +104,27 @@ func runTestnet(ctx context.Context, a *app, f *testnetFlags) (any, error) {
 		a.printf("Everything is in %s; open %s in a browser.\n", f.out, filepath.Join(f.out, "report.html"))
 	}
 	return report, err
+}
+
+// runManifestSweep runs a manifest with absences in time, and returns nil for any other. A sweep may take hours, so it has a time
+// limit only if one is given.
+func runManifestSweep(ctx context.Context, a *app, f *testnetFlags, limited bool) (*testnet.SweepReport, error) {
+	opt, err := a.sweepOptions(f.out, f.shard)
+	if err != nil {
+		return nil, err
+	}
+
+	within := ctx
+	if limited {
+		var cancel context.CancelFunc
+		within, cancel = context.WithTimeout(ctx, f.timeout)
+		defer cancel()
+	}
+	report, err := testnet.SweepFile(within, f.manifest, opt)
+	if err != nil && errors.Is(within.Err(), context.DeadlineExceeded) {
+		err = fmt.Errorf("%w: not finished after %v (--timeout)", testnet.ErrTimeout, f.timeout)
+	}
+	return report, a.printSweep(ctx, report, f.out, err)
 }
 
 // saveTestnet writes the files that a testnet leaves, also a failed one.

@@ -12,12 +12,33 @@ import (
 
 // File is the text of a manifest. It adds its name and the line to errors. The zero File stands for a manifest in memory,
 // whose paths are relative to the current folder.
-type File struct{ name, text string }
+type File struct {
+	name   string
+	text   string
+	folder string // to which its paths are relative
+}
 
 // Read reads a manifest.
 func Read(name string) (File, error) {
 	data, err := os.ReadFile(name)
-	return File{name, strings.ReplaceAll(string(data), "\r\n", "\n")}, err
+	return File{name, strings.ReplaceAll(string(data), "\r\n", "\n"), filepath.Dir(name)}, err
+}
+
+// InMemory reports whether f is the zero File.
+func (f File) InMemory() bool { return f.name == "" }
+
+// Within returns the file with its paths relative to a folder that it names. An empty name changes nothing.
+func (f File) Within(folder string) File {
+	if folder == "" {
+		return f
+	}
+
+	// Joining would cancel a leading ".." against a symbolic link.
+	if real, err := filepath.EvalSymlinks(f.folder); err == nil {
+		f.folder = real
+	}
+	f.folder = f.Path(folder)
+	return f
 }
 
 // Decode parses the text into v, and refuses unknown keys.
@@ -33,7 +54,7 @@ func (f File) Path(name string) string {
 	if name == "" || filepath.IsAbs(name) {
 		return name
 	}
-	return filepath.Join(filepath.Dir(f.name), name)
+	return filepath.Join(f.folder, name)
 }
 
 // Has reports whether the manifest sets a key.
@@ -67,7 +88,7 @@ func (f File) AtString(err error, text, key string) error {
 
 // atLine prefixes an error with the file's name and a line number. Line 0 stands for an unknown line, and is left out.
 func (f File) atLine(err error, line int) error {
-	if f.name == "" {
+	if f.InMemory() {
 		return err
 	}
 	if line == 0 {

@@ -3,6 +3,7 @@ package sweep
 import (
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"consilium/model"
@@ -74,18 +75,22 @@ func (r *replica) Update(p protocol.Party, round uint64) (protocol.Vector, error
 	}
 
 	update, computed := r.updates[p]
-	if computed {
-		return update, nil
+	if !computed {
+		update = r.compute(p)
+		r.updates[p] = update
 	}
+	return slices.Clone(update), nil // a round erases its update when it ends
+}
+
+func (r *replica) compute(p protocol.Party) protocol.Vector {
 	update, err := r.Learner.Work(p).Update(r.state)
-	if err != nil {
-		update = nil
-		if r.noUpdate[p] == nil {
-			r.noUpdate[p] = err
-		}
+	if err == nil {
+		return update
 	}
-	r.updates[p] = update
-	return update, nil
+	if r.noUpdate[p] == nil {
+		r.noUpdate[p] = err
+	}
+	return nil
 }
 
 // computeTime returns how long a hospital takes for its update. Only training counts.

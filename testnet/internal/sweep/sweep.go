@@ -21,8 +21,8 @@ type Experiment interface {
 	Open(ctx context.Context, away float64, seed uint64) (*Federation, error)
 	// Inputs returns everything on which that run depends, or digests of it.
 	Inputs(away float64, seed uint64) ([]byte, error)
-	// Manifest returns the file that replays a run, for a place in the given folder.
-	Manifest(run *Run, folder string) ([]byte, error)
+	// ReplayFile returns the file that replays a run, for a place in the given folder.
+	ReplayFile(run *Run, folder string) ([]byte, error)
 }
 
 // Sweep runs an experiment for every pair of an absence rate and a seed.
@@ -189,7 +189,7 @@ func (s *Sweep) save(j job, r *result) error {
 	}
 
 	if r.Run != nil {
-		manifest, err := s.Manifest(r.Run, filepath.Join(s.Dir, runsFolder))
+		manifest, err := s.ReplayFile(r.Run, filepath.Join(s.Dir, runsFolder))
 		if err != nil {
 			return err
 		}

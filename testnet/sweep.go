@@ -1,0 +1,245 @@
+package testnet
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"runtime"
+	"slices"
+	"sync"
+
+	"github.com/pbnjay/memory"
+
+	"consilium/node/study"
+	"consilium/node/trainer"
+	"consilium/protocol"
+	"consilium/testnet/internal/cohort"
+	"consilium/testnet/internal/input"
+	"consilium/testnet/internal/sweep"
+)
+
+// SweepOptions say where the results of a sweep go, and which part of it this process does.
+type SweepOptions struct {
+	// Dir gets each finished run, the CSV files, the figures and report.html. A run that it already has is not repeated. Empty keeps
+	// nothing.
+	Dir string
+	// Shard, from 1, of Shards selects a part of the runs. With Shards 0 the process does all.
+	Shard, Shards int
+	// Progress, if set, is called at the start and after each run.
+	Progress func(done, total int)
+}
+
+// SweepReport holds the results of a sweep. Its JSON form is a contract of the command line.
+type SweepReport = sweep.Report
+
+// ErrNoQuorum says that no run of a sweep has finished, because too few hospitals were online together.
+var ErrNoQuorum = errors.New("quorum not reached")
+
+// Sweep simulates the study of a manifest for each of its absence rates and seeds. Paths are relative to the current folder, and a
+// hospital without a name is named after its table. If no run finishes, Sweep returns the report with an error.
+func Sweep(ctx context.Context, m Manifest, opt SweepOptions) (*SweepReport, error) {
+	m.Members = slices.Clone(m.Members)
+	for i, member := range m.Members {
+		m.Members[i].Name = cmp.Or(member.Name, cohort.HospitalName(member.Data))
+	}
+	return runSweep(ctx, m, input.File{}, opt)
+}
+
+// SweepFile is Sweep for a manifest in a file. It returns nil and no error if the manifest has no key of absences in time.
+func SweepFile(ctx context.Context, manifest string, opt SweepOptions) (*SweepReport, error) {
+	m, file, err := decodeManifest(manifest)
+	if err != nil {
+		return nil, &InputError{Cause: err}
+	}
+	if m.timedKey() == "" {
+		return nil, nil
+	}
+	return runSweep(ctx, m, file, opt)
+}
+
+func runSweep(ctx context.Context, m Manifest, file input.File, opt SweepOptions) (*SweepReport, error) {
+	e := &experiment{manifestReader: manifestReader{Manifest: m, file: file}, ctx: ctx, out: opt.Dir}
+	defer e.close()
+
+	s, err := e.plan()
+	if err != nil {
+		return nil, &InputError{Cause: err}
+	}
+	s.Dir = opt.Dir
+	s.Shards = max(opt.Shards, 1)
+	s.Shard = (opt.Shard + s.Shards - 1) % s.Shards
+	s.Progress = opt.Progress
+	if s.Progress == nil {
+		s.Progress = func(int, int) {}
+	}
+
+	report, err := s.Execute(ctx)
+	if err != nil {
+		return nil, err
+	}
+	switch why, noQuorum := report.NoneFinished(); {
+	case why == "" || report.Done < report.Planned:
+		return report, nil
+	case noQuorum:
+		return report, fmt.Errorf("%w in any run: lower the absences, or tolerate more dropouts", ErrNoQuorum)
+	default:
+		return report, fmt.Errorf("no run has finished: %s", why)
+	}
+}
+
+// experiment is the study of a manifest, for package sweep.
+type experiment struct {
+	manifestReader
+	ctx context.Context // of the whole sweep, which the runs of one seed share
+	out string
+
+	files []byte // digests of the files that it reads
+
+	mu        sync.Mutex
+	scenarios map[uint64]func() (*scenario, error) // by seed
+}
+
+// Default numbers of seeds. A 95th percentile needs 20, and programs are slow.
+const (
+	defaultRuns        = 20
+	defaultProgramRuns = 3
+	maxRuns            = 100_000
+)
+
+// plan checks what can be checked before any run, and returns the sweep.
+func (e *experiment) plan() (*sweep.Sweep, error) {
+	if err := e.checkSimulable(); err != nil {
+		return nil, err
+	}
+	rates, _, err := e.sweptRates()
+	if err != nil {
+		return nil, err
+	}
+
+	runs := cmp.Or(e.Runs, defaultRuns)
+	if e.hasProgram() {
+		runs = cmp.Or(e.Runs, defaultProgramRuns)
+	}
+	if runs < 1 || runs > maxRuns {
+		return nil, e.atKey(fmt.Errorf("%d is out of range: write a number of seeds from 1 to %d", runs, maxRuns), "runs")
+	}
+
+	s := &sweep.Sweep{Experiment: e, Rates: rates, Workers: e.workers()}
+	e.scenarios = map[uint64]func() (*scenario, error){}
+	for i := range runs {
+		s.Seeds = append(s.Seeds, e.Study.Seed+uint64(i))
+	}
+	e.files, err = e.digestFiles()
+	return s, err
+}
+
+// checkSimulable refuses the studies whose rounds the simulator would not run as nodes do.
+func (e *experiment) checkSimulable() error {
+	const useNodes = "is not simulated under absences in time: drop hospitals from real nodes instead, by --drop in `demo`, or by faults " +
+		"in mode " + Virtual
+	switch {
+	case e.Studies != nil:
+		return e.file.At(errors.New("absences in time are for one [study], not for [[studies]]"), e.timedKey())
+	case e.Study.Privacy != nil:
+		return e.file.At(errors.New("differential privacy "+useNodes), "study", "privacy")
+	case e.Study.External != nil && e.Study.External.Rank != 0:
+		return e.file.At(errors.New("a training with a rank "+useNodes), "study", "program", "rank")
+	case e.Study.Scheme == study.SchemeShares:
+		return e.file.At(errors.New("scheme "+study.SchemeShares+" "+useNodes), "study", "scheme")
+	}
+	return nil
+}
+
+// programMemory is a generous estimate of what one hospital's program takes, such as PyTorch with a small model.
+const programMemory = 512 << 20
+
+// workers returns how many runs fit on this machine at a time. A run uses one core, and keeps a process for each hospital's program.
+func (e *experiment) workers() int {
+	cores := runtime.GOMAXPROCS(0)
+	if !e.hasProgram() {
+		return cores
+	}
+	hospitals := cmp.Or(max(e.Hospitals, len(e.Members)), cohort.DefaultHospitals)
+	return max(1, min(cores, int(memory.TotalMemory()/programMemory)/hospitals))
+}
+
+// scenarioOf returns the study and the tables of a seed. All its runs share them, so a table is read and a program is checked once.
+func (e *experiment) scenarioOf(seed uint64) (*scenario, error) {
+	e.mu.Lock()
+	if e.scenarios[seed] == nil {
+		m := e.Manifest
+		m.Study.Seed = seed
+		e.scenarios[seed] = sync.OnceValues(func() (*scenario, error) { return newManifestScenario(e.ctx, m, e.file, Sim) })
+	}
+	prepare := e.scenarios[seed]
+	e.mu.Unlock()
+
+	s, err := prepare()
+	if err != nil {
+		return nil, &InputError{Cause: err}
+	}
+	return s, nil
+}
+
+func (e *experiment) close() {
+	for _, prepare := range e.scenarios {
+		if s, err := prepare(); err == nil {
+			s.close()
+		}
+	}
+}
+
+// Open returns the federation of one run.
+func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*sweep.Federation, error) {
+	s, err := e.scenarioOf(seed)
+	if err != nil {
+		return nil, err
+	}
+
+	f := &sweep.Federation{Thresholds: s.t, Faults: s.faults, Seed: seed}
+	if err := e.describeTiming(f, s, away); err != nil {
+		return nil, &InputError{Cause: err}
+	}
+
+	switch w := s.workload.(type) {
+	case *questions:
+		f.Learner = sweep.NewQuestions(w.Questions, w.Tables)
+	case *programTraining:
+		f.Learner, err = w.learner(ctx)
+	default:
+		f.Learner = sweep.Task{Program: s.program, Splits: s.splits}
+	}
+	return f, err
+}
+
+// learner returns the programs of one run, which have folders of their own.
+func (x *programTraining) learner(ctx context.Context) (sweep.Learner, error) {
+	run, err := newProgramTraining(x.TrainOptions)
+	if err != nil {
+		return nil, err
+	}
+	run.workDir = x.workDir
+	run.testFraction = x.testFraction
+
+	p := &sweep.Program{
+		Plan:      x.plan,
+		Tables:    x.Tables,
+		Variables: x.Program.Variables,
+		Cleanup:   func() { os.RemoveAll(run.dir) },
+		Config: func(party protocol.Party) trainer.Config {
+			hospital := max(party, 1)
+			cfg := run.config(hospital, nil)
+			cfg.Secrets = run.secrets(hospital)
+			cfg.Keep = run.privateDir(party)
+			cfg.Library = cfg.Keep
+			return cfg
+		},
+		Output: func(party protocol.Party) string { return run.lastOutputOf(max(party, 1)) },
+	}
+	for i := range x.Tables {
+		p.Tests = append(p.Tests, x.testRows(i, x.Seed, x.testFraction))
+	}
+	return p.Open(ctx), nil
+}

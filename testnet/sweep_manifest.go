@@ -1,0 +1,207 @@
+package testnet
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/BurntSushi/toml"
+
+	"consilium/internal/base/words"
+	"consilium/model/table"
+	"consilium/node"
+	"consilium/testnet/internal/sweep"
+)
+
+// This file writes the manifest of one run of a sweep, and finds out whether a saved run still has the same inputs.
+
+// single returns the manifest of one run.
+func (e *experiment) single(away float64, seed uint64) Manifest {
+	m := e.Manifest
+	m.Runs = 1
+	m.Study.Seed = seed
+	m.Folder = ""
+	m.Replay = nil
+	if _, pattern, _ := e.sweptRates(); pattern == nil { // plan has checked the key
+		m.Away = away
+	}
+	return m
+}
+
+// Inputs returns the run's manifest, with the version of this program and the digests of the files that it reads.
+func (e *experiment) Inputs(away float64, seed uint64) ([]byte, error) {
+	text, err := encodeManifest(e.single(away, seed))
+	return slices.Concat([]byte(node.Version), text, e.files), err
+}
+
+// ReplayFile returns the manifest of a run with the sets of its sums.
+func (e *experiment) ReplayFile(run *sweep.Run, folder string) ([]byte, error) {
+	m := e.single(run.Away, run.Seed)
+	var err error
+	if m.Folder, err = relativePath(folder, e.file.Path(".")); err != nil {
+		return nil, err
+	}
+
+	if run.Finished {
+		m.Replay = &ManifestReplay{State: run.State}
+		for _, round := range run.Rounds {
+			if round.Repeated {
+				continue
+			}
+			var names []string
+			for _, p := range round.Included {
+				names = append(names, run.Hospitals[p-1].Name)
+			}
+			m.Replay.Sets = append(m.Replay.Sets, strings.Join(names, " "))
+		}
+	}
+
+	const head = "# One run of a sweep. `hospital-node testnet run FILE` simulates it again. With --mode virtual, real nodes sum the sets below\n" +
+		"# [replay], and must end in the same state.\n"
+	text, err := encodeManifest(m)
+	return append([]byte(head), text...), err
+}
+
+// relativePath returns the path of target as seen from a folder. Symbolic links are resolved first, since ".." does not undo them.
+func relativePath(folder, target string) (string, error) {
+	paths := []string{folder, target}
+	for i, path := range paths {
+		absolute, err := filepath.Abs(path)
+		if err != nil {
+			return "", err
+		}
+		if paths[i], err = filepath.EvalSymlinks(absolute); err != nil {
+			return "", err
+		}
+	}
+	return filepath.Rel(paths[0], paths[1])
+}
+
+func encodeManifest(m Manifest) ([]byte, error) {
+	var text bytes.Buffer
+	encoder := toml.NewEncoder(&text)
+	encoder.Indent = ""
+	err := encoder.Encode(keysOf(reflect.ValueOf(m)))
+	return text.Bytes(), err
+}
+
+// keysOf returns the TOML keys of a struct whose fields are not zero. The encoder would write every key, and a manifest with some
+// hundred defaults is unreadable.
+func keysOf(v reflect.Value) map[string]any {
+	keys := map[string]any{}
+	for _, field := range reflect.VisibleFields(v.Type()) {
+		name, _, _ := strings.Cut(field.Tag.Get("toml"), ",")
+		value := v.FieldByIndex(field.Index)
+		if name == "" || name == "-" || value.IsZero() {
+			continue
+		}
+
+		switch value = reflect.Indirect(value); {
+		case value.Kind() == reflect.Struct:
+			keys[name] = keysOf(value)
+		case value.Kind() == reflect.Slice && value.Type().Elem().Kind() == reflect.Struct:
+			var tables []map[string]any
+			for _, element := range value.Seq2() {
+				tables = append(tables, keysOf(element))
+			}
+			keys[name] = tables
+		default:
+			keys[name] = value.Interface()
+		}
+	}
+	return keys
+}
+
+// digestFiles returns a digest of what the manifest reads: tables, traces, the dictionary, the task, and the program with the files of
+// its language beside it. A file that cannot be read is passed over here, and reported by whoever needs it.
+func (e *experiment) digestFiles() ([]byte, error) {
+	digest := sha256.New()
+	names := []string{e.Trace, e.Study.Dictionary}
+	for _, member := range e.Members {
+		names = append(names, member.Trace)
+	}
+	if e.Study.External != nil {
+		names = append(names, e.Study.External.File)
+	}
+	for _, name := range names {
+		e.digestPath(digest, e.file.Path(name))
+	}
+
+	// A task has read its rows from files that only it knows.
+	if e.trainsTask() {
+		s, err := e.scenarioOf(e.Study.Seed)
+		if err != nil {
+			return nil, err
+		}
+		fmt.Fprint(digest, s.studyFiles)
+		for _, h := range s.hospitals {
+			fmt.Fprint(digest, h.Data)
+		}
+		return digest.Sum(nil), nil
+	}
+
+	tables := []string{e.Data}
+	for _, member := range e.Members {
+		tables = append(tables, member.Data)
+	}
+	for _, name := range tables {
+		e.digestPath(digest, e.file.Path(name))
+		if mapping, err := table.MappingOf(e.file.Path(name)); err == nil && mapping.Path() != e.file.Path(name) && mapping.File != "" {
+			e.digestPath(digest, mapping.Path())
+		}
+	}
+
+	for _, word := range words.SplitCommand(e.Program) {
+		script := e.file.Path(word)
+		if info, err := os.Stat(script); err != nil || info.IsDir() {
+			continue
+		}
+		siblings, _ := os.ReadDir(filepath.Dir(script))
+		for _, sibling := range siblings {
+			extension := cmp.Or(filepath.Ext(script), "/")
+			if !sibling.IsDir() && (sibling.Name() == filepath.Base(script) || filepath.Ext(sibling.Name()) == extension) {
+				e.digestPath(digest, filepath.Join(filepath.Dir(script), sibling.Name()))
+			}
+		}
+	}
+	return digest.Sum(nil), nil
+}
+
+// digestPath writes the content of a file or, for a folder of images, the names and sizes of its files.
+func (e *experiment) digestPath(digest io.Writer, path string) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return
+	}
+
+	if info.Mode().IsRegular() {
+		if f, err := os.Open(path); err == nil {
+			defer f.Close()
+			_, _ = io.Copy(digest, f)
+		}
+		return
+	}
+
+	results, _ := os.Stat(e.out)
+	_ = fs.WalkDir(os.DirFS(path), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return nil
+		}
+		switch info, err := entry.Info(); {
+		case err != nil:
+		case results != nil && os.SameFile(info, results):
+			return fs.SkipDir
+		case !entry.IsDir():
+			fmt.Fprintln(digest, name, info.Size())
+		}
+		return nil
+	})
+}
