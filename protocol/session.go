@@ -52,7 +52,28 @@ type archive struct {
 type futureMessages struct {
 	description *Message // of the latest round that the peer has begun
 	payload     describePayload
+	earlier     *Message  // its description of the round before that one, if known
 	buffered    []Message // of the next round
+}
+
+// isNews reports whether the peer's description of a round would be kept.
+func (f *futureMessages) isNews(round uint64) bool {
+	return f.description == nil || round > f.description.Round || f.earlier == nil && round+1 == f.description.Round
+}
+
+// record keeps a description for which isNews holds.
+func (f *futureMessages) record(m *Message, payload describePayload) {
+	switch latest := f.description; {
+	case latest != nil && m.Round < latest.Round:
+		f.earlier = m
+		return
+	case latest != nil && m.Round == latest.Round+1:
+		f.earlier = latest
+	default:
+		f.earlier = nil
+	}
+	f.description = m
+	f.payload = payload
 }
 
 // maxBuffered limits the messages of one peer that are buffered for the next round. An honest peer sends only a few in each phase
@@ -145,7 +166,7 @@ func (s *Session) receiveOtherRound(m Message) error {
 	}
 
 	a := &s.future[m.From]
-	if m.Slot == (Slot{Phase: Describe}) && (a.description == nil || m.Round > a.description.Round) {
+	if m.Slot == (Slot{Phase: Describe}) && a.isNews(m.Round) {
 		p, err := decodeDescribe(m.Payload)
 		if err != nil || Digest("consilium/description/1", p.Description) != m.Description {
 			return &Refusal{From: m.From, Lie: true, Why: "the description is not the one that the message is signed for"}
@@ -155,7 +176,7 @@ func (s *Session) receiveOtherRound(m Message) error {
 				return nil
 			}
 		}
-		a.description, a.payload = &m, p
+		a.record(&m, p)
 	}
 
 	if m.Round == s.next && len(a.buffered) < maxBuffered &&
@@ -168,29 +189,48 @@ func (s *Session) receiveOtherRound(m Message) error {
 // catchUpTarget returns the description of a round that a quorum has begun and that this hospital cannot reach by itself, or nil.
 // It is called once a tick, and counts how long this hospital has lagged.
 func (s *Session) catchUpTarget() *Description {
+	m := s.describedByQuorum()
+	if m == nil {
+		return nil
+	}
+
+	if m.Round == s.next && (s.current == nil || s.current.outcome != nil) {
+		return nil // this hospital is about to begin it
+	}
+	// A hospital that has lost its log may lack its own attestation, and with it the certificate, however long it waits.
+	s.lagTicks++
+	if s.lagTicks <= s.cfg.Patience && m.Round == s.next && !s.current.own.lostLog {
+		return nil // the missing messages of the current round may still arrive
+	}
+
+	p, _ := decodeDescribe(m.Payload) // receiveOtherRound has decoded it
+	d, err := DecodeDescription(p.Description)
+	if err != nil {
+		return nil
+	}
+	return &d
+}
+
+// describedByQuorum returns a description of a later round that a quorum has signed, or nil. It prefers the peers' latest rounds.
+func (s *Session) describedByQuorum() *Message {
 	votes := map[Hash]int{}
-	for p := range s.future {
-		a := &s.future[p]
-		if a.description == nil || a.description.Round < s.next {
-			continue
+	completes := func(m *Message) bool {
+		if m == nil || m.Round < s.next {
+			return false
 		}
-		if votes[a.description.Description]++; votes[a.description.Description] < s.cfg.Thresholds.Quorum() {
-			continue
-		}
+		votes[m.Description]++
+		return votes[m.Description] >= s.cfg.Thresholds.Quorum()
+	}
 
-		if a.description.Round == s.next && (s.current == nil || s.current.outcome != nil) {
-			return nil // this hospital is about to begin it
+	for _, peer := range s.future {
+		if completes(peer.description) {
+			return peer.description
 		}
-		// A hospital that has lost its log may lack its own attestation, and with it the certificate, however long it waits.
-		if s.lagTicks++; s.lagTicks <= s.cfg.Patience && a.description.Round == s.next && !s.current.own.lostLog {
-			return nil // the missing messages of the current round may still arrive
+	}
+	for _, peer := range s.future {
+		if completes(peer.earlier) {
+			return peer.earlier
 		}
-
-		d, err := DecodeDescription(a.payload.Description)
-		if err != nil {
-			return nil
-		}
-		return &d
 	}
 	return nil
 }
@@ -278,8 +318,10 @@ func (s *Session) answer(q Query) ([]Message, error) {
 			return nil, err
 		}
 		answer = missing
-	} else if s.current == nil && q.Round < s.previous.round {
-		for _, p := range s.previous.posts { // between rounds, these descriptions let the sender catch up
+	} else if q.Round < s.previous.round && (s.current == nil || s.current.described.Len() < s.cfg.Thresholds.Quorum()) {
+		// No quorum vouches for the current round, which may be waiting for the sender itself. The sender can catch up with the
+		// previous round, and finish that from its posts.
+		for _, p := range s.previous.posts {
 			if p.message.Slot == (Slot{Phase: Describe}) {
 				answer = append(answer, p.message)
 			}
