@@ -50,7 +50,7 @@ func (s *sim) after(delay int64, what string, to protocol.Party, id [32]byte, do
 
 // connected reports whether two hospitals can reach each other.
 func (s *sim) connected(a, b *hospital) bool {
-	return a.alive && b.alive && !a.isolated && !b.isolated && !s.partitioned(a, b)
+	return a.alive && b.alive && !a.isolated && !b.isolated && !a.offline && !b.offline && !s.partitioned(a, b)
 }
 
 // delay returns the delay of one message between two hospitals.
@@ -162,7 +162,12 @@ func (s *sim) send(from, to *hospital, m protocol.Message) {
 	// The end of the signature identifies the message in the trace; the start of a fake signature is zeros (standInSignature).
 	id := [32]byte(m.Signature[protocol.SignatureSize-32:])
 	s.after(max(s.transmit(from, to, m.Size())+s.delay(from, to)+s.adversarialDelay(to, m), late), "message", to.party, id,
-		func() error { return to.deliver(protocol.Received{Message: m}) })
+		func() error {
+			if from.offline || to.offline { // the connection has closed with the message under way
+				return nil
+			}
+			return to.deliver(protocol.Received{Message: m})
+		})
 }
 
 // unreachableFrom returns the hospitals that a hospital cannot reach now.

@@ -14,7 +14,7 @@ import (
 type Timing struct {
 	Tick int64
 	// Absence returns the first absence of a hospital that ends after the given time, or false if none follows. An absent hospital
-	// is switched off: it loses all that is not on its disk.
+	// keeps running, and its connections are closed.
 	Absence func(p protocol.Party, after int64) (from, to int64, ok bool)
 	// Bandwidth returns the bits a second of a hospital's line, in each direction. It replaces Links.Bits.
 	Bandwidth func(p protocol.Party) int64
@@ -62,6 +62,8 @@ func (t *timer) fire() error {
 
 // presence is the state of a hospital that only a timed run has.
 type presence struct {
+	offline        bool
+	offlineSince   int64
 	absent         bool
 	startDue       bool  // it starts when its absence ends
 	tickedAt       int64 // of its last tick
@@ -117,39 +119,40 @@ func (h *hospital) scheduleAbsence() {
 		return
 	}
 
-	leave := func() error {
-		h.absent = true
-		s.faulty.Add(h.party)
-		if h.alive {
-			h.crash()
-			h.startDue = true
-		}
-		return nil
-	}
 	if from <= s.now {
-		_ = leave() // it cannot fail
+		h.goOffline()
 	} else {
-		s.afterIdle(from-s.now, "absence", h.party, leave)
+		s.afterIdle(from-s.now, "absence", h.party, func() error {
+			h.goOffline()
+			return nil
+		})
 	}
 
 	s.afterIdle(to-s.now, "return", h.party, func() error {
-		h.absent = false
+		h.offline = false
 		h.scheduleAbsence()
-		if !h.startDue {
-			return nil
-		}
-		h.startDue = false
-		return h.start()
+		h.reconnect()
+		return nil
 	})
 }
 
-// startClock starts the ticks of a hospital that has just booted, and its anti-entropy with all that it finds online.
+func (h *hospital) goOffline() {
+	h.offline = true
+	h.offlineSince = h.sim.now
+	h.sim.faulty.Add(h.party)
+}
+
+// startClock starts the ticks of a hospital that has just booted. One that has restarted also has to catch up.
 func (h *hospital) startClock(incarnation int) {
-	s := h.sim
-	h.tickedAt = s.now
+	h.tickedAt = h.sim.now
 	h.quiet = 0
 	h.scheduleTimedTick(incarnation)
+	h.reconnect()
+}
 
+// reconnect runs anti-entropy with all hospitals that this one can reach, a few at a time.
+func (h *hospital) reconnect() {
+	s := h.sim
 	started := int64(0)
 	for i := range s.opt.Thresholds.Parties - 1 {
 		other := s.hospitals[(int(h.party)+i)%s.opt.Thresholds.Parties+1]
@@ -161,9 +164,7 @@ func (h *hospital) startClock(incarnation int) {
 		turn := started / maxExchanges * 3 * s.delay(h, other)
 		started++
 		s.after(turn, "connect", h.party, [32]byte{}, func() error {
-			if h.incarnation == incarnation {
-				s.exchange(h, other)
-			}
+			s.exchange(h, other)
 			return nil
 		})
 	}
@@ -186,7 +187,7 @@ func (h *hospital) scheduleTimedTick(incarnation int) {
 		h.tickedAt += ticks * s.tick()
 
 		h.quiet += ticks
-		if h.quiet >= quietTicks && !h.paused {
+		if h.quiet >= quietTicks && !h.paused && !h.offline {
 			h.quiet = 0
 			h.exchangeWhenQuiet()
 			h.note(Note{What: Stepped})
@@ -216,17 +217,20 @@ func (s *sim) exchange(a, b *hospital) {
 	s.query(b, a)
 }
 
-// notAwaitedBy returns the hospitals that h need not wait for: those that it suspects, and those that have returned and are still
-// more than a round behind.
+// notAwaitedBy returns the hospitals that h need not wait for: those to which it has lost its connection, and those that have
+// returned and are still more than a round behind.
 func (s *sim) notAwaitedBy(h *hospital) protocol.Set {
 	set := s.suspectedBy(h)
 	for _, other := range s.hospitals[1:] {
-		if other.disk.round+1 < h.disk.round {
+		if other != h && (h.isMissed() || other.isMissed()) || other.disk.round+1 < h.disk.round {
 			set.Add(other.party)
 		}
 	}
 	return set
 }
+
+// isMissed reports whether the hospital has been offline for long enough to be noticed.
+func (h *hospital) isMissed() bool { return h.offline && h.sim.now-h.offlineSince >= noticeAfter }
 
 // transmitTimed queues size bytes on the sender's uplink and the recipient's downlink, and returns the milliseconds until both have
 // carried them.
