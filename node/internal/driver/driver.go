@@ -221,6 +221,9 @@ func (n *Node) persist(e protocol.Effects) error {
 		}
 		n.partRounds[part.Ref.Root] = n.round
 	}
+	if err := n.markOpened(e); err != nil {
+		return err
+	}
 	return n.recordSum(e)
 }
 

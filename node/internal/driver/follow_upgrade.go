@@ -71,7 +71,7 @@ func (n *Node) markRestarted(records []protocol.Record) error {
 	}
 
 	if n.openedBeforeUpgrade { // so that no position from another member can lead this hospital into the step again
-		if err := n.saveStepMark(stepMark{Step: n.step.Charged, Spent: true, Round: n.round}); err != nil {
+		if err := n.saveStepMark(stepMark{Step: n.step.Charged, Spent: true, Round: n.round, Opened: n.step.Charged}); err != nil {
 			return err
 		}
 	}

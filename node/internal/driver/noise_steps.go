@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"consilium/internal/base/durable"
 	"consilium/protocol"
@@ -23,6 +24,8 @@ type stepMark struct {
 	Spent       bool   `json:"spent"`
 	Round       uint64 `json:"round"`
 	Description string `json:"description"` // its hash
+	// Opened is the latest step of which this hospital has sent an opening, or 0.
+	Opened int `json:"opened,omitzero"`
 }
 
 // loadStepMark reads the mark. A study of release 0.4.0 has none, and in a backup it may be newer than the position, so both start
@@ -72,16 +75,40 @@ func (n *Node) spendStep() error {
 	if n.step.Charged == 0 {
 		return nil
 	}
-	return n.saveStepMark(stepMark{Step: n.step.Charged, Spent: true, Round: n.round, Description: n.describedAs.String()})
+	return n.saveStepMark(stepMark{
+		Step:        n.step.Charged,
+		Spent:       true,
+		Round:       n.round,
+		Description: n.describedAs.String(),
+		Opened:      n.stepMark.Opened,
+	})
+}
+
+// markOpened notes durably that the effects send this hospital's opening of a charged step. The round's log has the opening too, but a
+// restarted hospital may follow a quorum before it has read the log.
+func (n *Node) markOpened(e protocol.Effects) error {
+	isOpening := func(m protocol.Message) bool { return m.From == n.hospital.Self && m.Slot.Phase == protocol.Open }
+	if n.step.Charged <= n.stepMark.Opened || !slices.ContainsFunc(e.Send, isOpening) {
+		return nil
+	}
+
+	m := n.stepMark
+	m.Opened = n.step.Charged
+	return n.saveStepMark(m)
 }
 
 // freeStep frees the marked step if next is a retry that follows the marked round without any sum in between. The position must follow
 // from the round's certificate, or have been described by a quorum. A round that this hospital has already left stays spent, whatever
-// others say about it.
+// others say about it. So does a step whose opening it has sent: it has seen a certified set, so whoever claims that there was none
+// has equivocated, and may hold the sum.
 func (n *Node) freeStep(next position) error {
-	// The last next.tries rounds before next had no sum, so the marked round has to be among them.
 	m := n.stepMark
-	if !m.Spent || m.Round < n.round || m.Round >= next.round || next.round-m.Round > uint64(next.tries) {
+	if !m.Spent || m.Opened >= m.Step {
+		return nil
+	}
+
+	// The last next.tries rounds before next had no sum, so the marked round has to be among them.
+	if m.Round < n.round || m.Round >= next.round || next.round-m.Round > uint64(next.tries) {
 		return nil
 	}
 	return n.saveStepMark(stepMark{Step: m.Step})

@@ -67,16 +67,18 @@ func TestMembersCannotRewindAPrivateTraining(t *testing.T) {
 		forged    position
 		upgraded  bool // the others have just discarded their round's log
 		followed  bool
+		opened    bool // the four stop only when the others have sent their openings of the last sum
 	}
 	first := []byte{0, 0}
 	for i, a := range []attack{
-		{"a quorum", 4, position{round: 10, state: first}, false, true},
-		{"two after an upgrade, with a retry of all rounds", 2, position{round: 4, tries: 4, state: first}, true, true},
-		{"two", 2, position{round: 4, state: first}, false, false},
-		{"two after an upgrade, many rounds ahead", 2, position{round: 10, state: first}, true, false},
-		{"a quorum with a retry of the last sum", 4, position{round: 4, tries: 2, state: []byte{2, 0}}, false, true},
+		{"a quorum", 4, position{round: 10, state: first}, false, true, false},
+		{"a quorum with a retry of a step that was opened", 4, position{round: 4, tries: 1, state: []byte{3, 7}}, false, true, true},
+		{"two after an upgrade, with a retry of all rounds", 2, position{round: 4, tries: 4, state: first}, true, true, false},
+		{"two", 2, position{round: 4, state: first}, false, false, false},
+		{"two after an upgrade, many rounds ahead", 2, position{round: 10, state: first}, true, false, false},
+		{"a quorum with a retry of the last sum", 4, position{round: 4, tries: 2, state: []byte{2, 0}}, false, true, false},
 	} {
-		if i >= 1 && !long.Run() {
+		if i >= 2 && !long.Run() {
 			break
 		}
 		t.Run(a.name, func(t *testing.T) {
@@ -89,19 +91,23 @@ func TestMembersCannotRewindAPrivateTraining(t *testing.T) {
 				for i := range 7 {
 					cfg := f.config(i)
 					cfg.Work, cfg.Linger = chargedSteps{party: i + 1, parties: 7, steps: 4}, time.Second
-					cfg.Hooks.BeforeRound = func(_ context.Context, round uint64) error {
-						if round == 3 && i >= 3 {
+					stop := func(now bool) error {
+						if now && i >= 3 {
 							time.Sleep(2 * time.Second)
 							return errCrash
 						}
 						return nil
+					}
+					cfg.Hooks.BeforeRound = func(_ context.Context, round uint64) error { return stop(round == 3 && !a.opened) }
+					cfg.Hooks.BeforePhase = func(_ context.Context, round uint64, phase protocol.Phase) error {
+						return stop(round == 3 && phase == protocol.Open)
 					}
 					if a.upgraded && i < 3 {
 						require.NoError(t, os.MkdirAll(f.dir(i), 0o700))
 						require.NoError(t, durable.WriteJSON(filepath.Join(f.dir(i), restartFile), restart{Round: new(uint64(3))}))
 					}
 					if i == 0 {
-						cfg.Reached = func(r Reached) { followed = followed || r.Round == a.forged.round && r.State[0] < 3 }
+						cfg.Reached = func(r Reached) { followed = followed || r.Round == a.forged.round && r.State[0] == a.forged.state[0] }
 						cfg.Progress = func(p Progress) {
 							if p.Finished != nil && slices.Contains(p.Finished.Included, 1) {
 								sums++
@@ -119,12 +125,15 @@ func TestMembersCannotRewindAPrivateTraining(t *testing.T) {
 						if err != nil {
 							t.Error(err)
 						}
-						cfg.Hooks.BeforeRound = nil
+						cfg.Hooks = Hooks{}
 						_, _ = f.run(ctx, cfg, i) // it ends as it may
 					})
 				}
 				all.Wait()
 
+				if a.opened { // the four could have combined the last sum
+					sums++
+				}
 				if sums < 3 || sums > 4 || followed != a.followed {
 					t.Errorf("hospital 1 is in %d sums of a training that has 4; it has followed the forged state: %v", sums, followed)
 				}
