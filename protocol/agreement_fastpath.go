@@ -37,8 +37,12 @@ func (a *attestations) needsConflict(m Message) bool {
 
 // allowsFastPath reports whether the agreement may decide without a vote. That requires f = 0. It excludes scheme paillier, where
 // the lists of commitments decide which deals count, and sliced updates, whose holders attest again when they take over a slice.
+//
+// With the safe quorum it excludes packed shares too. A hospital that attests twice can lead a few others onto the fast path while the
+// rest decide otherwise. Their openings are fewer than k, which hides everything only if a polynomial has one value.
 func (a *attestations) allowsFastPath() bool {
-	return a.r.t.Liars == 0 && !a.r.cfg.Description.commitsFirst() && a.slicing == nil
+	d := &a.r.cfg.Description
+	return d.Thresholds.Liars == 0 && !d.commitsFirst() && a.slicing == nil && (d.Packing <= 1 || !d.Thresholds.SafeQuorum)
 }
 
 // fastPathChoice returns the full set if the first attestations of all hospitals agree on it.

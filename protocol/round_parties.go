@@ -108,8 +108,8 @@ type Thresholds struct {
 	Liars    int // f: Byzantine hospitals, which may deviate in any way
 	Dropouts int // c: further hospitals that may be offline or slow
 
-	// SafeQuorum sizes the quorum as if f were at least 1. It is a choice of a study's rounds, and never set in a roster. Set it
-	// with [Thresholds.WithSafeQuorum].
+	// SafeQuorum sizes the quorum as if f were at least 1, and makes rounds with packed shares vote. It is a choice of a study's
+	// rounds, and never set in a roster. [Thresholds.WithSafeQuorum] sets it where it changes the quorum.
 	SafeQuorum bool
 }
 
