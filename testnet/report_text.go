@@ -230,8 +230,12 @@ func (b *demoText) caveat() string {
 	} else if b.Key != "" {
 		key = ", and this process knows the key's factors"
 	}
-	return fmt.Sprintf("Each hospital saw only the sums and the model, but %s that collude could work out another's update%s "+
+	caveat := fmt.Sprintf("Each hospital saw only the sums and the model, but %s that collude could work out another's update%s "+
 		"(SECURITY.md).", words.Number(min(e.Coalition, e.Threshold)), key)
+	if e.Equivocating == 1 {
+		caveat += fmt.Sprintf(" So could one that cheats and controls the connections, unless a study has quorum = %q.", study.QuorumSafe)
+	}
+	return caveat
 }
 
 func (b *demoText) traffic() {

@@ -209,6 +209,9 @@ func printTolerance(a *app, r *roster.Roster) {
 	} else {
 		a.printf(" This federation tolerates %s.\n", words.Count(t.Liars, "dishonest hospital"))
 	}
+	if risk := describeMajority(t); risk != "" {
+		a.printf("%s\n", risk)
+	}
 
 	// Traffic grows with the tolerated dropouts, so it is compared with that of the same federation tolerating one.
 	if few, values := (protocol.Thresholds{
@@ -235,6 +238,17 @@ func printTolerance(a *app, r *roster.Roster) {
 	if t.Parties == 3 {
 		a.printf("Of three hospitals, one may drop out only after it has dealt: a sum of two would show each the other's update.\n")
 	}
+}
+
+// describeMajority warns of a federation that tolerates too many dropouts for the safe quorum. It returns "" for any other.
+func describeMajority(t protocol.Thresholds) string {
+	safe := t.WithSafeQuorum()
+	if safe.Dropouts == t.Dropouts {
+		return ""
+	}
+	return fmt.Sprintf("To tolerate %d dropouts among %d, a training needs only a majority, so its smallest coalition is 1: one dishonest "+
+		"member that controls the connections can read the others' updates. A study with quorum = %q prevents that and tolerates %d; "+
+		"proposals with [privacy] get that key by default.", t.Dropouts, t.Parties, study.QuorumSafe, safe.Dropouts)
 }
 
 // printOutboundOnly points out that members without an address need a relay, if there are at least two of them.

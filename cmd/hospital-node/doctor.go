@@ -133,6 +133,9 @@ func examine(ctx context.Context, f *doctorFlags) (*doctorReport, error) {
 		r.Notes = append(r.Notes, "The federation's Paillier key is a test key and protects nothing. Before any study with scheme paillier "+
 			"on real patients, replace it: hospital-node keys make")
 	}
+	if risk := describeMajority(members.Thresholds()); risk != "" {
+		r.Notes = append(r.Notes, risk)
+	}
 	if err := r.examineAddresses(f.home, members); err != nil {
 		return nil, err
 	}

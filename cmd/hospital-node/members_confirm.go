@@ -17,7 +17,6 @@ import (
 	"consilium/node/roster"
 	"consilium/node/store"
 	"consilium/node/study"
-	"consilium/protocol"
 )
 
 // This file has `code`, `confirm`, `invite` and `remove`. The code is a short authentication string of the proposed roster: members who
@@ -237,7 +236,7 @@ func (a *app) askYes(question string) bool {
 
 // chosenTolerance returns a sentence about the faults that a roster tolerates, unless those are the default.
 func chosenTolerance(r *roster.Roster) string {
-	if r.Liars == 0 && r.Dropouts == max(0, protocol.MostDropouts(len(r.Members), 0)) {
+	if r.Liars == 0 && r.Dropouts == invitation.DefaultDropouts(len(r.Members), 0) {
 		return ""
 	}
 	return fmt.Sprintf(" It tolerates %s and %s.", words.Count(r.Liars, "dishonest hospital"), words.Count(r.Dropouts, "dropout"))

@@ -65,7 +65,7 @@ func newFound(a *app) *cobra.Command {
 				return nil, &usageError{fmt.Errorf("--tolerate-dropouts %d: it must not be negative", f.dropouts)}
 			}
 			if !cmd.Flags().Changed("tolerate-dropouts") {
-				f.dropouts = -1 // as many as the final number of members allows
+				f.dropouts = -1 // the default for the final number of members
 			}
 			return found(cmd.Context(), a, f)
 		}),
@@ -80,7 +80,8 @@ func newFound(a *app) *cobra.Command {
 		"names of the other hospitals; docs/two-hospitals.md says what only two can do",
 	)
 	cmd.Flags().IntVar(&f.liars, "tolerate-liars", 0, "how many hospitals may deviate from the protocol in any way (Byzantine)")
-	cmd.Flags().IntVar(&f.dropouts, "tolerate-dropouts", 0, "how many further hospitals may be offline (default: as many as possible)")
+	cmd.Flags().IntVar(&f.dropouts, "tolerate-dropouts", 0,
+		"how many further hospitals may be offline (default: as many as the safe quorum allows)")
 	return cmd
 }
 
@@ -108,7 +109,7 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 	if err := invitation.Founders(f.federation, f.name, f.invite); err != nil {
 		return nil, &usageError{err}
 	}
-	// The default of −1, as many dropouts as possible, is valid whenever 0 is.
+	// The default, which −1 stands for, is valid whenever 0 is.
 	tolerated := protocol.Thresholds{Parties: 1 + len(f.invite), Liars: f.liars, Dropouts: max(0, f.dropouts)}
 	if err := tolerated.ValidateFederation(); err != nil {
 		return nil, &usageError{err}
@@ -147,7 +148,10 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 		a.printf("\n%s", study.BetweenTwo)
 	}
 	if f.dropouts < 0 {
-		tolerated.Dropouts = protocol.MostDropouts(tolerated.Parties, f.liars)
+		tolerated.Dropouts = invitation.DefaultDropouts(tolerated.Parties, f.liars)
+	}
+	if risk := describeMajority(tolerated); risk != "" {
+		a.printf("\n%s\n", risk)
 	}
 	if why, flags := describeHolderLimit(tolerated); why != "" {
 		a.printf("\n%s To use it, repeat this command with %s before you send the invitations.\n", why, flags)

@@ -185,6 +185,10 @@ func (f *runFlags) prepare(ctx context.Context, a *app) (*job.Job, node.Options,
 	}
 	if !s.Kind().OnShares() { // a study on shares describes its secrecy in its own plan
 		k, curious := openingThreshold(r, s.Scheme == protocol.SchemePaillier)
+		if s.Scheme != protocol.SchemePaillier { // the study may have a larger quorum than the roster
+			k = s.RoundThresholds(r.Thresholds()).Openings()
+			curious = k - 1
+		}
 		a.progressf("%s", s.Secrecy(r.Thresholds(), k, curious))
 	}
 

@@ -211,13 +211,20 @@ func (s *State) next(joined []roster.Card) (*roster.Roster, error) {
 		members = append(members, memberOf(c))
 	}
 
-	// A federation that has chosen to tolerate fewer dropouts than it could keeps that choice.
 	now := s.Current.Thresholds()
-	dropouts := max(0, protocol.MostDropouts(len(members), now.Liars))
-	if now.Dropouts < protocol.MostDropouts(now.Parties, now.Liars) {
-		dropouts = min(dropouts, now.Dropouts)
+	return s.Current.SuccessorOf(members, now.Liars, nextDropouts(now, len(members)))
+}
+
+// nextDropouts returns the c of a federation that changes to n members. One that tolerates fewer dropouts than the default keeps that
+// choice, and one that tolerates more keeps the majority.
+func nextDropouts(now protocol.Thresholds, n int) int {
+	switch usual := DefaultDropouts(now.Parties, now.Liars); {
+	case now.Dropouts < usual:
+		return min(now.Dropouts, DefaultDropouts(n, now.Liars))
+	case now.Dropouts > usual:
+		return max(0, protocol.MostDropouts(n, now.Liars))
 	}
-	return s.Current.SuccessorOf(members, now.Liars, dropouts)
+	return DefaultDropouts(n, now.Liars)
 }
 
 // hearGuest binds an invitation to the card in a guest's message, or returns why it is refused.

@@ -101,7 +101,7 @@ func TestAnEndorsedKeyComesIntoForce(t *testing.T) {
 
 func TestAFounderChoosesWhatIsTolerated(t *testing.T) {
 	all, _ := found(t, "bern", "aachen", "chur", "dresden", "erfurt")
-	for _, c := range []struct{ liars, dropouts, want int }{{0, -1, 2}, {1, -1, 0}, {0, 1, 1}} {
+	for _, c := range []struct{ liars, dropouts, want int }{{0, -1, 1}, {1, -1, 0}, {0, 2, 2}, {0, 0, 0}} {
 		all[0].must(func(s *State) error { return s.Tolerate(c.liars, c.dropouts) })
 		r, err := all[0].state().Own()
 		require.NoError(t, err)

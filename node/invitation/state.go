@@ -43,7 +43,7 @@ type saved struct {
 	Refused    *Refused   `json:"refused,omitempty"`    // and why it is not accepted
 	Waiting    []string   `json:"waiting,omitempty"`    // hospitals that the inviting hospital waits for
 	Federation string     `json:"federation,omitempty"` // federation that this home founds
-	Faults     *faults    `json:"faults,omitempty"`     // that it is to tolerate; nil: nobody malicious, and as many dropouts as possible
+	Faults     *faults    `json:"faults,omitempty"`     // that it is to tolerate; nil: nobody malicious, and DefaultDropouts
 	Invited    []*Invited `json:"invited,omitempty"`    // by this hospital
 	Voided     []voided   `json:"voided,omitempty"`     // earlier invitations by this hospital
 	Removed    []string   `json:"removed,omitempty"`    // members that are to leave
@@ -55,7 +55,7 @@ type saved struct {
 // faults are the founder's choice of what a federation tolerates.
 type faults struct {
 	Liars    int `json:"liars"`
-	Dropouts int `json:"dropouts"` // negative: as many as possible
+	Dropouts int `json:"dropouts"` // negative: DefaultDropouts
 }
 
 // thresholds applies the choice to a number of hospitals.
@@ -66,9 +66,16 @@ func (f *faults) thresholds(parties int) protocol.Thresholds {
 
 	t := protocol.Thresholds{Parties: parties, Liars: f.Liars, Dropouts: f.Dropouts}
 	if t.Dropouts < 0 {
-		t.Dropouts = max(0, protocol.MostDropouts(parties, t.Liars))
+		t.Dropouts = DefaultDropouts(parties, t.Liars)
 	}
 	return t
+}
+
+// DefaultDropouts returns the c of a federation of n members that has not chosen one: the largest that leaves the safe quorum
+// beside f Byzantine members.
+func DefaultDropouts(n, f int) int {
+	most := protocol.Thresholds{Parties: n, Liars: f, Dropouts: max(0, protocol.MostDropouts(n, f))}
+	return most.WithSafeQuorum().Dropouts
 }
 
 // Invited is a hospital that this one has invited.

@@ -172,7 +172,7 @@ func (b *Book) propose(id protocol.Hash, n *Notice) error {
 		Needs:     s.Approvals(b.t),
 		Whole:     s.Asks() || s.Kind().OnShares(),
 		Wait:      wait,
-		t:         b.t,
+		t:         s.RoundThresholds(b.t),
 		notice:    n.withHash(),
 		said:      make([]*Notice, b.t.Parties),
 	}

@@ -92,6 +92,7 @@ func (p *part) description() driver.Description {
 		Packing:     s.Packing,
 		Sliced:      s.Sliced,
 		SmallestSet: s.SmallestSet,
+		SafeQuorum:  s.Quorum == study.QuorumSafe,
 		Tick:        s.TickLength(),
 		Deadlines:   s.RoundDeadlines(),
 		LogsSums:    logs,

@@ -46,7 +46,7 @@ func VerifyEvidence(r *roster.Roster, file []byte) (protocol.Evidence, *roster.R
 	for r != nil && d.Roster != r.Hash() {
 		r = r.Before
 	}
-	if r == nil || d.Thresholds != r.Thresholds() || d.Federation != r.Federation || d.Epoch != r.Epoch {
+	if r == nil || !fitsRoster(d.Thresholds, r.Thresholds()) || d.Federation != r.Federation || d.Epoch != r.Epoch {
 		return e, r, &NotEvidenceError{errors.New("it is about a round of another roster")}
 	}
 
@@ -55,6 +55,15 @@ func VerifyEvidence(r *roster.Roster, file []byte) (protocol.Evidence, *roster.R
 		return e, r, err
 	}
 	return e, r, e.Verify(identity.NewSigner(nil, r.Keys()).Verify, identity.Sealer{}, scheme)
+}
+
+// fitsRoster reports whether a study could give a round these thresholds under a roster.
+func fitsRoster(round, roster protocol.Thresholds) bool {
+	if round.SafeQuorum {
+		roster = roster.WithSafeQuorum()
+		roster.SafeQuorum = true
+	}
+	return round == roster
 }
 
 // NotEvidenceError reports that a file cannot be decoded as evidence, or belongs to another roster.

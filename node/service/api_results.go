@@ -13,6 +13,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"consilium/internal/base/defaults"
 	"consilium/internal/base/panics"
 	"consilium/model/analysis"
 	"consilium/model/report"
@@ -162,7 +163,8 @@ func (s *Service) findOrPrepare(ctx context.Context, w *Wanted) (*Shown, error) 
 		if given {
 			return maps.EqualFunc(files, w.Files, bytes.Equal)
 		}
-		return bytes.Equal(files[proposal.StudyFile], w.Files[proposal.StudyFile])
+		proposed, wanted := files[proposal.StudyFile], w.Files[proposal.StudyFile]
+		return bytes.Equal(proposed, wanted) || bytes.Equal(proposed, defaults.WithSafeQuorum(wanted))
 	}
 
 	name := ""

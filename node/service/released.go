@@ -2,6 +2,7 @@ package service
 
 import (
 	"fmt"
+	"slices"
 
 	"consilium/internal/base/words"
 	"consilium/node"
@@ -13,23 +14,30 @@ import (
 // lastWithoutForeword is the last release that does not know the keys of study.Foreword.
 const lastWithoutForeword = "0.1.0"
 
-// checkKeysKnown refuses a study with keys that release 0.1.0 does not know, if a member runs that release: it would ignore the
-// study.
-func (s *Service) checkKeysKnown(spec *study.Study) error {
-	if spec.Foreword.Keys() == nil {
-		return nil
-	}
+// releasesWithoutQuorum do not know the key quorum.
+var releasesWithoutQuorum = []string{"0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"}
 
-	var old []string
+// membersRunning returns the names of the other members that last announced one of these earlier releases.
+func (s *Service) membersRunning(releases ...string) (names []string) {
 	s.presence.Lock()
 	defer s.presence.Unlock()
 	for _, party := range s.hospital.Others() {
-		if version := s.presence.hellos[party].Version; version == lastWithoutForeword && node.Version != version {
-			old = append(old, words.Name(s.hospital.Name(party)))
+		if version := s.presence.hellos[party].Version; version != node.Version && slices.Contains(releases, version) {
+			names = append(names, words.Name(s.hospital.Name(party)))
 		}
 	}
+	return names
+}
 
-	if old == nil {
+// checkKeysKnown refuses a study with keys that a member's release does not know, since that member would ignore the study.
+func (s *Service) checkKeysKnown(spec *study.Study) error {
+	if old := s.membersRunning(releasesWithoutQuorum...); old != nil && spec.Quorum != "" {
+		return fmt.Errorf("%s %s a version that does not know quorum. Ask for an update there, or leave this key out",
+			words.And(old), words.Plural(len(old), "runs", "run"))
+	}
+
+	old := s.membersRunning(lastWithoutForeword)
+	if old == nil || spec.Foreword.Keys() == nil {
 		return nil
 	}
 	return fmt.Errorf("%s %s version %s, which does not know %s. Ask for an update there, or leave these keys out",

@@ -98,9 +98,12 @@ func (s *Service) findFinishedDuplicate(ctx context.Context, files map[string][]
 	return shown, err
 }
 
-// withDefaults returns the text to propose in place of a private program's, or nil: see defaults.Record.
+// withDefaults returns the text to propose in place of a study's, or nil if it lacks none of the defaults of new studies. The
+// caller asks again about that text.
 func (s *Service) withDefaults(ctx context.Context, spec *study.Study, files map[string][]byte) []byte {
-	if spec.Kind() != study.Program || spec.Privacy == nil {
+	// A member of an earlier release could not take part with the safe quorum. Approvers read what the majority risks.
+	lacksQuorum := spec.DefaultsToSafeQuorum(s.hospital.Roster.Thresholds()) && s.membersRunning(releasesWithoutQuorum...) == nil
+	if !lacksQuorum && (spec.Kind() != study.Program || spec.Privacy == nil) {
 		return nil
 	}
 
@@ -108,6 +111,9 @@ func (s *Service) withDefaults(ctx context.Context, spec *study.Study, files map
 	isOpen := false
 	if err := s.call(ctx, func() error { isOpen = s.findOpenDuplicate(files) != nil; return nil }); err != nil || isOpen {
 		return nil
+	}
+	if lacksQuorum {
+		return defaults.WithSafeQuorum(spec.Text())
 	}
 
 	plan, err := spec.ExternalPlan(s.hospital.Roster.Thresholds())

@@ -42,6 +42,9 @@ func (s *Service) membersOf(study *proposal.Study) condition.View {
 		Smallest:     study.Spec.SmallestSet,
 		Scheme:       study.Spec.Scheme,
 	}
+	if t := study.Spec.RoundThresholds(s.hospital.Roster.Thresholds()); t.SafeQuorum {
+		view.Smallest = max(view.Smallest, t.SmallestSet())
+	}
 	// Every sum of such a study needs all hospitals.
 	if study.Whole {
 		view.Smallest = s.hospital.Parties()

@@ -62,7 +62,7 @@ func (s *Study) Brief(m Members) Brief {
 	for _, hospital := range s.Reveals {
 		b.Seen = append(b.Seen, fmt.Sprintf("%s's own totals, which follow from this study and an earlier one.", words.Name(hospital)))
 	}
-	b.Exact = append(b.Exact, Fact{"Protection", []string{s.describeScheme()}})
+	b.Exact = append(b.Exact, Fact{"Protection", append([]string{s.describeScheme()}, s.describeQuorum(m)...)})
 	return b
 }
 
@@ -176,10 +176,11 @@ func (s *Study) describePopulation(m Members) string {
 
 // describeCoalition says how many hospitals together could work out this one's totals.
 func (s *Study) describeCoalition(m Members) []string {
-	n := s.exposure(m).Coalition
-	sentences := []string{describeCollusion(m, n, "combine their own numbers", m.Self+"'s totals")}
-	// A group's total may cover as few as FewestHospitals hospitals, so fewer than n could subtract their way to one of them.
-	if n >= analysis.FewestHospitals && s.Asks() {
+	e := s.exposure(m)
+	sentences := []string{describeCollusion(m, e.Coalition, "combine their own numbers", m.Self+"'s totals")}
+	sentences = append(sentences, e.describeEquivocation()...)
+	// A group's total may cover as few as FewestHospitals hospitals, so a smaller coalition could subtract its way to one of them.
+	if e.Coalition >= analysis.FewestHospitals && s.Asks() {
 		sentences = append(sentences, "Fewer can be enough for a group of patients that some hospitals do not have.")
 	}
 	return sentences

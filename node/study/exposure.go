@@ -10,8 +10,8 @@ import (
 	"consilium/protocol/scheme"
 )
 
-// Exposure says how well a study hides one hospital from members that follow the protocol and pool all they know. It assumes
-// that every hospital in an aggregate has patients in it.
+// Exposure says how well a study hides one hospital from members that pool all they know. They follow the protocol, except in
+// Equivocating. It assumes that every hospital in an aggregate has patients in it.
 type Exposure struct {
 	// Aggregate is the smallest number of hospitals with patients that any revealed aggregate covers.
 	Aggregate int
@@ -21,23 +21,41 @@ type Exposure struct {
 	// Coalition is the smallest number of other members who can compute one hospital's own totals, either by reconstruction or by
 	// subtracting their own updates from the smallest aggregate.
 	Coalition int
+	// Equivocating is the smallest number of members who can do the same by having two sets opened in one round. They must
+	// equivocate, and control who hears whom. It is 0 unless they are fewer than Coalition.
+	Equivocating int
 }
 
 // Exposure returns the exposure of a settled study in a federation. keyHolders is the number of holders of the federation's
 // Paillier key; 0 means as many as make a key together.
 func (s *Study) Exposure(t protocol.Thresholds, keyHolders int) Exposure {
+	t = s.RoundThresholds(t)
 	e := Exposure{Aggregate: s.smallestAggregate(t), Threshold: s.reconstructionThreshold(t, keyHolders)}
 	e.Coalition = min(e.Threshold, e.Aggregate-1)
 	if e.Aggregate == 2 { // two hospitals compute on shares and reveal no totals, so there is nothing to subtract from
 		e.Coalition = e.Threshold
 	}
+
+	// Two quorums can certify different sets if all members that they share equivocate.
+	fewest := 2*t.Quorum() - t.Parties
+	if s.Packing > 1 && !t.SafeQuorum { // the fast path can yield more shares of a second set than packing hides
+		fewest = 1
+	}
+	setsVary := !s.waitsForAll() && max(t.SmallestSet(), s.SmallestSet) < t.Parties
+	if setsVary && fewest < e.Coalition {
+		e.Equivocating = fewest
+	}
 	return e
 }
 
-// smallestAggregate returns Exposure.Aggregate. Only a training by sums tolerates dropouts; all else covers every hospital.
+// waitsForAll reports whether every aggregate covers all hospitals. Only a training by sums tolerates dropouts.
+func (s *Study) waitsForAll() bool {
+	return s.Kind().OnShares() || s.Asks() && s.Questions().Weights() == 0
+}
+
+// smallestAggregate returns Exposure.Aggregate.
 func (s *Study) smallestAggregate(t protocol.Thresholds) int {
-	waitsForAll := s.Kind().OnShares() || s.Asks() && s.Questions().Weights() == 0
-	if waitsForAll {
+	if s.waitsForAll() {
 		return s.WithPatients(t.Parties)
 	}
 

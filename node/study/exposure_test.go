@@ -1,6 +1,7 @@
 package study
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -107,23 +108,33 @@ func TestRepeatsComparesDefinitions(t *testing.T) {
 	}
 }
 
-// The table in SECURITY.md has "smallest aggregate / smallest coalition" for each kind of study and number of hospitals.
+// The table in SECURITY.md has "smallest aggregate / smallest coalition" for each kind of study and number of hospitals, and the
+// smallest coalition that equivocates. Package protocoltest measures the latter.
 func TestSecurityPageStatesTheExposure(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join(module.Root(t), "SECURITY.md"))
 	require.NoError(t, err)
 
-	for name, text := range map[string]string{
-		"statistics, `shamir` or `masked`": asks("", "table1(age)"),
-		"statistics, `paillier`":           asks(`scheme = "paillier"`, "table1(age)"),
-		"training, `shamir` or `masked`":   asks("", aNetwork),
-		"training, `paillier`":             asks(`scheme = "paillier"`, aNetwork),
-		"on shares (`spdz`, `reveal`)":     asks(`reveal = "coefficients"`, "lm(age ~ sex)"),
+	following := func(e Exposure) string { return fmt.Sprintf("%d / %d", e.Aggregate, e.Coalition) }
+	equivocating := func(e Exposure) string { return fmt.Sprint(cmp.Or(e.Equivocating, e.Coalition)) }
+	const safe, paillier = "quorum = 'safe'\n", "scheme = 'paillier'\n"
+	for _, c := range []struct {
+		name, text string
+		cell       func(Exposure) string
+	}{
+		{"statistics, `shamir` or `masked`", asks(safe, "table1(age)"), following},
+		{"statistics, `paillier`", asks(safe+paillier, "table1(age)"), following},
+		{"on shares (`spdz`, `reveal`)", asks(`reveal = "coefficients"`, "lm(age ~ sex)"), following},
+		{"training, safe quorum", asks(safe, aNetwork), following},
+		{"training, safe quorum", asks(safe+paillier, aNetwork), following},
+		{"training, majority", asks("", aNetwork), following},
+		{"training, majority", asks(paillier, aNetwork), following},
+		{"equivocating, safe quorum", asks(safe, aNetwork), equivocating},
+		{"equivocating, majority", asks("", aNetwork), equivocating},
 	} {
-		row := "| " + name + " |"
+		row := "| " + c.name + " |"
 		for _, n := range []int{3, 4, 5, 6, 7, 8, 10, 16} {
-			s, thresholds := settled(t, text, layered, n)
-			e := s.Exposure(thresholds, 0)
-			row += fmt.Sprintf(" %d / %d |", e.Aggregate, e.Coalition)
+			s, thresholds := settled(t, c.text, layered, n)
+			row += " " + c.cell(s.Exposure(thresholds, 0)) + " |"
 		}
 		if !strings.Contains(string(page), row+"\n") {
 			t.Errorf("SECURITY.md lacks the row\n%s", row)

@@ -162,7 +162,7 @@ func (s *Study) ExternalPlan(t protocol.Thresholds) (*trainer.Plan, error) {
 		Rounds:      s.Rounds,
 		Seed:        s.Seed,
 		Smallest:    model.SmallestGroup,
-		SmallestSet: max(t.SmallestSet(), s.SmallestSet),
+		SmallestSet: max(s.RoundThresholds(t).SmallestSet(), s.SmallestSet),
 	})
 	if err != nil {
 		return nil, err

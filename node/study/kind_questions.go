@@ -289,10 +289,19 @@ func (s *Study) checkPopulation(d *table.Dictionary) error {
 
 // checkThresholds returns an error if the federation's thresholds differ from those in the study.
 func (s *Study) checkThresholds(t protocol.Thresholds) error {
-	if want := s.Thresholds; want != nil && (want.Liars != t.Liars || want.Dropouts != t.Dropouts) {
+	want := s.Thresholds
+	if want == nil {
+		return nil
+	}
+
+	// The safe quorum may lower c, and the study may state it either way.
+	assumed := protocol.Thresholds{Parties: t.Parties, Liars: want.Liars, Dropouts: want.Dropouts}
+	if assumed.ValidateFederation() == nil {
+		assumed = s.RoundThresholds(assumed)
+	}
+	if actual := s.RoundThresholds(t); assumed.Liars != actual.Liars || assumed.Dropouts != actual.Dropouts {
 		return fmt.Errorf("study %s counts on %d liars and %d dropouts, the roster on %d and %d: correct its [thresholds], or leave them "+
-			"out", s.Name, want.Liars, want.Dropouts,
-			t.Liars, t.Dropouts)
+			"out", s.Name, want.Liars, want.Dropouts, t.Liars, t.Dropouts)
 	}
 	return nil
 }

@@ -87,7 +87,7 @@ func WithNoise(asked analysis.Together, p *Privacy, colluders int, t protocol.Th
 // minHonestNoises returns how many hospitals' noise every sum has at least. That is the smallest set without the malicious hospitals, who
 // may add none, and the colluders, who can subtract their own. The study assumes one colluder unless it sets a number.
 func (s *Study) minHonestNoises(t protocol.Thresholds) int {
-	return max(t.SmallestSet(), s.SmallestSet) - t.Liars - max(1, s.Colluders)
+	return max(s.RoundThresholds(t).SmallestSet(), s.SmallestSet) - t.Liars - max(1, s.Colluders)
 }
 
 // Split divides a hospital's rows into training rows and test rows.

@@ -94,7 +94,7 @@ func (s *Study) checkProposal() error {
 func (s *Study) Approvals(t protocol.Thresholds) int {
 	// Questions sum over all hospitals, so they need all approvals, whatever the key says.
 	if needs, ok := s.Needs.(int64); ok && !s.Asks() {
-		return min(max(int(needs), t.Quorum()), t.Parties)
+		return min(max(int(needs), s.RoundThresholds(t).Quorum()), t.Parties)
 	}
 	return t.Parties
 }

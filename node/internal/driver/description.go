@@ -22,6 +22,7 @@ type Description struct {
 	Packing     uint32 // values in a polynomial of scheme shamir
 	Sliced      *bool  // whether scheme masked slices its updates; nil: where that saves traffic
 	SmallestSet int    // minimum number of hospitals in any sum, if higher than the roster's
+	SafeQuorum  bool   // see protocol.Thresholds.WithSafeQuorum
 
 	Tick      time.Duration
 	Deadlines protocol.Deadlines // in ticks
@@ -31,9 +32,19 @@ type Description struct {
 	Released Released
 }
 
+// Thresholds returns the thresholds of the study's rounds, given those of the roster. It is idempotent.
+func (s Description) Thresholds(t protocol.Thresholds) protocol.Thresholds {
+	if s.SafeQuorum {
+		t = t.WithSafeQuorum()
+		t.SafeQuorum = t.SafeQuorum || s.Packing > 1 // packed rounds must vote, also among an even number
+	}
+	return t
+}
+
 // Round returns what follows from a study and its thresholds for a round that attempts a step after tries rounds without a sum. It is
 // a pure function. The caller adds the roster, the round's number, its state, the key, and what belongs to one hospital.
 func (s Description) Round(t protocol.Thresholds, step Step, tries uint32) protocol.Config {
+	t = s.Thresholds(t)
 	d := protocol.Description{
 		Study:        s.Hash,
 		Step:         step.Name + s.Released.StepSuffix,

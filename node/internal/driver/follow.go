@@ -30,7 +30,7 @@ func (n *Node) follow(ctx context.Context, d protocol.Description) error {
 		// The copy differs only in these fields, so the error names no others.
 		mine := d
 		mine.Federation, mine.Epoch, mine.Roster, mine.Study = r.Federation, r.Epoch, r.Hash(), n.study.Hash
-		return &DiffersError{r.Thresholds().Quorum(), mine.Differences(d)}
+		return &DiffersError{n.thresholds().Quorum(), mine.Differences(d)}
 	}
 
 	n.fetchingRound = d.Round

@@ -116,7 +116,7 @@ func (n *Node) open() (err error) {
 		Self:       h.Self,
 		Federation: h.Roster.Federation,
 		Epoch:      h.Roster.Settled().Epoch,
-		Thresholds: h.Roster.Thresholds(),
+		Thresholds: n.thresholds(),
 		Signer:     h.Signer,
 		Patience:   catchUpTicks,
 		Stranded:   2 * catchUpTicks,
@@ -215,6 +215,9 @@ func (n *Node) report(p Progress) {
 	p.Smallest = n.study.smallestSet(n.step)
 	if n.step.IsOptional() { // the study continues without this sum
 		p.Smallest = n.study.SmallestSet
+	}
+	if t := n.thresholds(); t.SafeQuorum { // readers of the report know only the roster's quorum
+		p.Smallest = max(p.Smallest, t.SmallestSet())
 	}
 	n.progress.Store(&p)
 	n.cfg.Progress(p)

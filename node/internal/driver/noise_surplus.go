@@ -18,7 +18,7 @@ func (s Step) Surplus(floor int) int { return max(0, s.LastSet-s.LastSet/10-floo
 
 // floor returns the smallest set that any round of a step may reveal.
 func (s Description) floor(t protocol.Thresholds, step Step) int {
-	return max(t.SmallestSet(), s.smallestSet(step))
+	return max(s.Thresholds(t).SmallestSet(), s.smallestSet(step))
 }
 
 // Surplus returns by how many hospitals the minimum set of a round exceeds the floor, after tries rounds without a sum.

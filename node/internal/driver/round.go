@@ -273,7 +273,9 @@ func (n *Node) handleContent(ctx context.Context, c content) error {
 }
 
 // thresholds returns those under which the study's rounds run.
-func (n *Node) thresholds() protocol.Thresholds { return n.hospital.Roster.Settled().Thresholds() }
+func (n *Node) thresholds() protocol.Thresholds {
+	return n.study.Thresholds(n.hospital.Roster.Settled().Thresholds())
+}
 
 // describe returns this hospital's description of the round, and serves the state that it names to hospitals that are behind.
 func (n *Node) describe() (protocol.Description, error) {

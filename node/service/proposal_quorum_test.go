@@ -1,0 +1,89 @@
+package service
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/node/nodetest"
+	"consilium/node/proposal"
+	"consilium/protocol"
+)
+
+// federationOfFive starts five services whose roster tolerates that many dropouts. It must be called in virtual time.
+func federationOfFive(t *testing.T, dropouts int) *federation {
+	homes := nodetest.New(t, protocol.Thresholds{Parties: 5, Dropouts: dropouts})
+	homes.Simulate()
+	return startFederation(t, homes)
+}
+
+// The roster would go on without two hospitals, so the pause is the work of the study's quorum.
+func TestFiveWithTheSafeQuorumGoOnWithoutOneAndPauseWithoutTwo(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		f := federationOfFive(t, 2)
+		name := f.propose(0, "quorum = \"safe\"\n"+endless)
+		f.answerAll(name, 1, 2, 3, 4)
+		f.until(0, name, "trains", func(l Listed) bool { return l.Round > 1 })
+
+		f.end(4)
+		lost := f.wait(0, name, proposal.Running).Round
+		f.until(0, name, "goes on without one", func(l Listed) bool { return l.Round > lost+2 && l.Paused == nil })
+
+		f.end(3)
+		paused := f.until(0, name, "is paused", func(l Listed) bool { return l.Paused != nil })
+		time.Sleep(20 * time.Second) // several times the deadline for a missing hospital
+		l := f.wait(0, name, proposal.Running)
+		if l.Round != paused.Round || !strings.HasPrefix(l.Now, "Paused: 3 of 5 hospitals are online, and 4 are needed.") {
+			t.Errorf("it was paused in round %d, and now: %s", paused.Round, l.Now)
+		}
+
+		f.start(4)
+		f.until(0, name, "resumes", func(l Listed) bool { return l.Round > paused.Round+1 && l.Paused == nil })
+	})
+}
+
+func TestAProposalGetsTheSafeQuorumUnlessAMemberDoesNotKnowIt(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		f := federationOfFive(t, 1)
+		propose := func(text string) (*Shown, error) {
+			return NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: map[string][]byte{proposal.StudyFile: []byte(text + small)}})
+		}
+
+		first, err := propose("name = \"new\"\n")
+		require.NoError(t, err)
+		again, err := propose("name = \"new\"\n")
+		require.NoError(t, err)
+		if !strings.Contains(first.Text, "Four of the five members") || again.Hash != first.Hash {
+			t.Errorf("the same file makes the studies %s and %s:\n%s", first.Hash, again.Hash, first.Text)
+		}
+		f.answerAll("new", 1, 2, 3, 4)
+		for i := range 5 {
+			f.wait(i, "new", proposal.Finished)
+		}
+		f.sameResults("new", 0, 1, 2, 3, 4)
+
+		f.end(4)
+		time.Sleep(time.Second) // its last hello may still be on its way
+		f.services[0].presence.Lock()
+		f.services[0].presence.hellos[5].Version = "0.5.0"
+		f.services[0].presence.Unlock()
+
+		mixed, err := propose("name = \"mixed\"\n")
+		require.NoError(t, err)
+		if !strings.Contains(mixed.Text, "One hospital alone is enough") {
+			t.Errorf("approvers are not warned of the majority:\n%s", mixed.Text)
+		}
+		if _, err := propose("name = \"strict\"\nquorum = \"safe\"\n"); err == nil || !strings.Contains(err.Error(), "H5 runs a version") {
+			t.Errorf("a key that H5 cannot read: %v", err)
+		}
+	})
+}
