@@ -25,7 +25,7 @@ func TestNobodyIsAloneInHisPartOfTheRange(t *testing.T) {
 				b := question(t, "table1(age ~ died)", Context{Dictionary: ward, Exact: exact}).spec.Method.(describe.Table1)
 				q := b.Quartiles(engine.State{"sums": {90, 90, 90, 0, 0, 90, 0, 0}})
 				for _, rows := range tables {
-					first[died] += q.Step(q.Start(engine.State{})).Local(rows)[6*describe.Splits]
+					first[died] += q.Step(q.Start(engine.State{})).Local(rows)[6*describe.BinsPerRound]
 				}
 			}
 			if first[0] != first[1] {

@@ -68,8 +68,8 @@ func (c splineModel) search(n float64) describe.QuantileSearch {
 	for _, s := range c.splines {
 		for _, share := range percentiles(s) {
 			at := float64((n - 1) * share)
-			q.Searches = append(q.Searches, describe.OrderStatistic{Variable: s.Inner.Variable, Group: 0, Place: math.Floor(at)},
-				describe.OrderStatistic{Variable: s.Inner.Variable, Group: 0, Place: math.Ceil(at)})
+			q.Searches = append(q.Searches, describe.OrderStatistic{Variable: s.Inner.Variable, Group: 0, Rank: math.Floor(at)},
+				describe.OrderStatistic{Variable: s.Inner.Variable, Group: 0, Rank: math.Ceil(at)})
 		}
 	}
 
@@ -95,8 +95,8 @@ func (c splineModel) placed(state engine.State) []design.SplineTerm {
 		var places []float64
 		for _, share := range percentiles(*s) {
 			// R's quantile of type 7 interpolates between the order statistics around the position (n − 1)·share.
-			lower := q.ValueAt(q.Searches[at], describe.IntervalOf(state, at))
-			upper := q.ValueAt(q.Searches[at+1], describe.IntervalOf(state, at+1))
+			lower := q.Value(state, at)
+			upper := q.Value(state, at+1)
 			between := float64((state.Scalar(engine.KeyRows) - 1) * share)
 			x := lower + float64((between-math.Floor(between))*(upper-lower))
 			places = append(places, num.Tidy(s.Inner.At(x)))

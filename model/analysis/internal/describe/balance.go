@@ -12,101 +12,120 @@ import (
 )
 
 // balanced is a Table 1 that also gives the covariate balance before and after weighting.
-type balanced struct {
-	Table1
-	spec  *engine.Spec
-	exact bool
+type balanced struct{ Table1 }
+
+// covariate is a line of the balance table: a numeric variable, or the indicator of a level other than the first.
+type covariate struct {
+	variable int // index in the disclosable table
+	isLevel  bool
+	level    int
 }
 
-// item is a number, or a level other than the first.
-type item struct {
-	variable int
-	level    int // -1 for a number
+// weightedSum holds the sums of a covariate in a group. They are stored under keyBalance, by covariate and then by group.
+type weightedSum struct {
+	weight float64 // of the patients who have a value
+	total  float64 // of weight times value; a numeric value has its range as −1…1
 }
 
-// items returns the items that can be shown. It leaves out those in which few patients have most of the weight.
-func (b balanced) items(state engine.State) (shown Table1, list []item) {
+func (s weightedSum) values() []float64 { return []float64{s.weight, s.total} }
+
+// weightedSumOf decodes the sums of one covariate in one of so many groups.
+func weightedSumOf(state engine.State, covariate, group, groups int) weightedSum {
+	values := state[keyBalance][2*(covariate*groups+group):]
+	return weightedSum{weight: values[0], total: values[1]}
+}
+
+// covariates returns the disclosable table and its covariates. It leaves out those in which few patients have most of the weight.
+func (b balanced) covariates(state engine.State) (shown Table1, list []covariate) {
 	shown = b.disclosable(state)
-	weak := b.spec.DominatedGroups(state, b.exact)
+	dominated := b.spec.DominatedGroups(state, b.exact)
 	for i, v := range shown.Variables {
-		if shown.overall[v.Name] || slices.ContainsFunc(weak, func(g engine.Group) bool { return g.IsOf(v) }) {
+		if shown.overallOnly[v.Name] || slices.ContainsFunc(dominated, func(g engine.Group) bool { return g.IsOf(v) }) {
 			continue
 		}
 		if v.Levels == nil {
-			list = append(list, item{i, -1})
-			continue
+			list = append(list, covariate{variable: i})
 		}
-		for level := range v.Levels[1:] {
-			list = append(list, item{i, 1 + level})
+		for level := 1; level < len(v.Levels); level++ {
+			list = append(list, covariate{variable: i, isLevel: true, level: level})
 		}
 	}
 
 	return shown, list
 }
 
-// Step puts two weighted sums for each item and group before the table's first step.
+// Step puts the weighted sums before the table's first step.
 func (b balanced) Step(state engine.State) engine.Step {
-	plain := b.Table1.Step(state)
+	unweighted := b.Table1.Step(state)
 	if state[keyBalance] != nil {
-		return plain
+		return unweighted
 	}
 
-	shown, items := b.items(state)
+	shown, covariates := b.covariates(state)
 
 	// A step of length 0 is skipped, so the empty result is stored with the table's own step.
-	if len(items) == 0 {
-		return plain.Then(func(state engine.State) engine.State { return state.With(keyBalance, []float64{}...) })
+	if len(covariates) == 0 {
+		return unweighted.Then(func(state engine.State) engine.State { return state.With(keyBalance, []float64{}...) })
 	}
 
-	sums := engine.Store(keyBalance, 2*len(items)*shown.Groups(), func(rows *table.Table) []float64 {
-		return weightedSums(shown, items, rows)
-	})
-	return engine.Concat(sums, plain)
-}
-
-// weightedSums returns, for each item and group, the weight of the patients who have a value and the weighted sum of the values.
-func weightedSums(shown Table1, items []item, rows *table.Table) (part []float64) {
-	weights := engine.WeightsOf(rows)
-	for _, it := range items {
-		v := shown.Variables[it.variable]
-		sums, s := make([]float64, 2*shown.Groups()), design.SpanOf(v.Range[0], v.Range[1])
-		for row, x := range rows.Columns[v.Name] {
-			if x != x {
-				continue
+	weighted := engine.Store(keyBalance, 2*len(covariates)*shown.Groups(), func(rows *table.Table) (part []float64) {
+		for _, c := range covariates {
+			for _, s := range shown.localWeightedSums(rows, c) {
+				part = append(part, s.values()...)
 			}
-			if it.level < 0 {
-				x = (x - s.Middle) / s.Half
-			} else {
-				x = num.Indicator(slices.Contains(shown.mergedLevels[v.Name][it.level], int(x)))
-			}
-			g := 0
-			if shown.By != nil {
-				g = int(rows.Columns[shown.By.Name][row])
-			}
-			sums[2*g] += weights[row]
-			sums[2*g+1] += weights[row] * x
 		}
-		part = append(part, sums...)
-	}
-
-	return part
+		return part
+	})
+	return engine.Concat(weighted, unweighted)
 }
 
+// localWeightedSums returns this hospital's sums of a covariate in each group.
+func (t Table1) localWeightedSums(rows *table.Table, c covariate) []weightedSum {
+	v := t.Variables[c.variable]
+	span := design.SpanOf(v.Range[0], v.Range[1])
+	weights := engine.WeightsOf(rows)
+
+	sums := make([]weightedSum, t.Groups())
+	for row, x := range rows.Columns[v.Name] {
+		switch {
+		case math.IsNaN(x):
+			continue
+		case c.isLevel:
+			x = num.Indicator(t.rowOf(v, int(x)) == c.level)
+		default:
+			x = (x - span.Middle) / span.Half
+		}
+
+		g := 0
+		if t.By != nil {
+			g = int(rows.Columns[t.By.Name][row])
+		}
+		sums[g].weight += weights[row]
+		sums[g].total += weights[row] * x
+	}
+	return sums
+}
+
+// Result adds the means of each covariate before and after weighting to the table.
 func (b balanced) Result(state engine.State) result.Answer {
 	a := b.Table1.Result(state)
-	shown, items := b.items(state)
-	for i, it := range items {
-		v := shown.Variables[it.variable]
-		samples, line, s := shown.itemIn(state, it), result.Balance{Variable: v.Name}, design.SpanOf(v.Range[0], v.Range[1])
-		if it.level >= 0 {
-			// weightedSums scales only numbers. A level's indicator was summed as it is, so its span is the identity.
-			line.Level, s = v.Levels[it.level], design.Span{Middle: 0, Half: 1}
+	shown, covariates := b.covariates(state)
+	sums := shown.sums(state)
+
+	for i, c := range covariates {
+		v := shown.Variables[c.variable]
+		line := result.Balance{Variable: v.Name}
+		span := design.SpanOf(v.Range[0], v.Range[1])
+		if c.isLevel {
+			line.Level = v.Levels[c.level]
+			span = design.Span{Middle: 0, Half: 1} // an indicator was summed as it is
 		}
 
-		for g, own := range samples {
-			sums := state[keyBalance][2*(i*shown.Groups()+g):]
-			line.Before.Mean = append(line.Before.Mean, result.Number(own.Mean))
-			line.After.Mean = append(line.After.Mean, result.Number(s.Middle+s.Half*sums[1]/sums[0]))
+		samples := shown.covariateSamples(sums, c)
+		for g, unweighted := range samples {
+			s := weightedSumOf(state, i, g, shown.Groups())
+			line.Before.Mean = append(line.Before.Mean, result.Number(unweighted.Mean))
+			line.After.Mean = append(line.After.Mean, result.Number(span.Middle+span.Half*s.total/s.weight))
 		}
 
 		// Both standardised mean differences use the unweighted variances, so that they can be compared.
@@ -122,16 +141,16 @@ func (b balanced) Result(state engine.State) result.Answer {
 	return a
 }
 
-// itemIn returns the samples of an item in the groups. A level is 1 in patients who have it, and 0 in the others.
-func (b Table1) itemIn(state engine.State, it item) []SampleMoments {
-	if it.level < 0 {
-		return b.samples(state, it.variable)
+// covariateSamples returns the unweighted size, mean and variance of a covariate in each group.
+func (t Table1) covariateSamples(sums tableSums, c covariate) (samples []SampleMoments) {
+	if !c.isLevel {
+		return t.samples(sums, c.variable)
 	}
-	var samples []SampleMoments
-	for g := range b.Groups() {
-		counts := b.sums(state, it.variable, g)
-		n, share := num.Sum(counts), counts[it.level]/num.Sum(counts)
-		samples = append(samples, SampleMoments{n, share, share * (1 - share) * n / (n - 1)})
+
+	for _, group := range sums.cells[c.variable] {
+		n := num.Sum(group.counts)
+		share := group.counts[c.level] / n
+		samples = append(samples, SampleMoments{N: n, Mean: share, Variance: share * (1 - share) * n / (n - 1)})
 	}
 	return samples
 }

@@ -152,12 +152,12 @@ func withoutEmptyMargins(cells []float64, levels [][]string) (kept []float64, na
 // AddCounts writes counts, width of them in a row, beside the expected ones.
 func AddCounts(a *result.Answer, cells, expected []float64, width int) {
 	for from := 0; from < len(cells); from += width {
-		var shown []result.Count
-		var even []result.Number
+		var countRow []result.Count
+		var expectedRow []result.Number
 		for j := range width {
-			shown, even = append(shown, Rounded(cells[from+j])), append(even, result.Number(expected[from+j]))
+			countRow, expectedRow = append(countRow, Rounded(cells[from+j])), append(expectedRow, result.Number(expected[from+j]))
 		}
-		a.Counts, a.Expected = append(a.Counts, shown), append(a.Expected, even)
+		a.Counts, a.Expected = append(a.Counts, countRow), append(a.Expected, expectedRow)
 	}
 }
 
@@ -168,32 +168,32 @@ func (t Contingency) Reveals() string {
 // PearsonTest is Pearson's test. It compares counts with those expected if rows and columns were independent, and leaves out
 // empty levels. For four cells, corrected is the statistic with Yates's correction, and otherwise the same (R's chisq.test).
 func PearsonTest(cells []float64, width int) (expected []float64, statistic, corrected float64, df int) {
-	rows, columns, all := make([]float64, len(cells)/width), make([]float64, width), 0.0
+	rows, columns, total := make([]float64, len(cells)/width), make([]float64, width), 0.0
 	for i, n := range cells {
 		rows[i/width] += n
 		columns[i%width] += n
-		all += n
+		total += n
 	}
 
 	expected = make([]float64, len(cells))
-	least := 0.5 // Yates's correction is never more than any difference
+	yates := 0.5 // Yates's correction is never more than any difference
 	for i, n := range cells {
-		expected[i] = rows[i/width] * columns[i%width] / all
+		expected[i] = rows[i/width] * columns[i%width] / total
 		if expected[i] > 0 {
-			least = min(least, math.Abs(n-expected[i]))
+			yates = min(yates, math.Abs(n-expected[i]))
 		}
 	}
 
 	df = (num.CountPositive(rows) - 1) * (num.CountPositive(columns) - 1)
 	if num.CountPositive(rows) != 2 || num.CountPositive(columns) != 2 {
-		least = 0
+		yates = 0
 	}
 
 	for i, n := range cells {
 		if expected[i] > 0 {
-			off := math.Abs(n - expected[i])
-			statistic += off * off / expected[i]
-			corrected += (off - least) * (off - least) / expected[i]
+			deviation := math.Abs(n - expected[i])
+			statistic += deviation * deviation / expected[i]
+			corrected += (deviation - yates) * (deviation - yates) / expected[i]
 		}
 	}
 	return expected, statistic, corrected, df

@@ -14,45 +14,68 @@ import (
 // the National Cancer Institute 22, 719). Each hospital adds terms of its own four cells, which no other hospital sees.
 type mantelHaenszel struct{ exposure, outcome *table.Variable }
 
-const mantelTerms = 7
+// mantelSums are the terms that add up over strata. With the cells a, b, c, d and their total n, a stratum has P = (a+d)/n,
+// Q = (b+c)/n, R = ad/n and S = bc/n (Robins, Breslow, Greenland 1986, Biometrics 42, 311).
+type mantelSums struct {
+	r, s         float64 // the numerator and the denominator of the odds ratio
+	pr, psqr, qs float64 // P·R, P·S + Q·R and Q·S, which give the variance of its logarithm
+	excess       float64 // a minus its expectation, for the test
+	variance     float64 // the hypergeometric variance of a
+}
+
+// values returns the terms as they are summed and stored.
+func (m mantelSums) values() []float64 {
+	return []float64{m.r, m.s, m.pr, m.psqr, m.qs, m.excess, m.variance}
+}
+
+// mantelSumsOf is the inverse of [mantelSums.values].
+func mantelSumsOf(v []float64) mantelSums {
+	return mantelSums{v[0], v[1], v[2], v[3], v[4], v[5], v[6]}
+}
 
 // Step sums the terms, once.
 func (m mantelHaenszel) Step(state engine.State) engine.Step {
 	if state[keyTerms] != nil {
 		return engine.Step{}
 	}
-	return engine.Store(keyTerms, mantelTerms, m.terms)
+	return engine.Store(keyTerms, len(mantelSums{}.values()), func(rows *table.Table) []float64 { return m.terms(rows).values() })
 }
 
-// terms returns this hospital's seven terms. The first two are the numerator and the denominator of the odds ratio, and the next three
-// give the variance of its logarithm (Robins, Breslow, Greenland 1986, Biometrics 42, 311, whose P, Q, R and S are p, q, r and s). The
-// last two, for the test, are the first cell minus its expectation, and its hypergeometric variance.
-func (m mantelHaenszel) terms(rows *table.Table) []float64 {
-	n := crossed(rows, m.exposure, m.outcome)
-	all := n[0] + n[1] + n[2] + n[3]
-	// One patient says nothing about an association, and the variance would divide by 0.
-	if all < 2 {
-		return make([]float64, mantelTerms)
+// terms returns the terms of this hospital's stratum.
+func (m mantelHaenszel) terms(rows *table.Table) mantelSums {
+	cells := crossed(rows, m.exposure, m.outcome)
+	a, b, c, d := cells[0], cells[1], cells[2], cells[3]
+	n := a + b + c + d
+	if n < 2 { // one patient says nothing about an association, and the variance would divide by 0
+		return mantelSums{}
 	}
-	p, q := (n[0]+n[3])/all, (n[1]+n[2])/all
-	r, s := n[0]*n[3]/all, n[1]*n[2]/all
-	row, column := n[0]+n[1], n[0]+n[2]
-	return []float64{r, s, p * r, p*s + q*r, q * s,
-		n[0] - row*column/all, row * (all - row) * column * (all - column) / (all * all * (all - 1))}
+
+	p, q := (a+d)/n, (b+c)/n
+	r, s := a*d/n, b*c/n
+	row, column := a+b, a+c
+	return mantelSums{
+		r:        r,
+		s:        s,
+		pr:       p * r,
+		psqr:     p*s + q*r,
+		qs:       q * s,
+		excess:   a - row*column/n,
+		variance: row * (n - row) * column * (n - column) / (n * n * (n - 1)),
+	}
 }
 
 // Result computes R's mantelhaen.test, with its continuity correction.
 func (m mantelHaenszel) Result(state engine.State) result.Answer {
-	v := state[keyTerms]
-	r, s := v[0], v[1]
-	ratio := r / s
-	factor := math.Exp(num.Z95 * math.Sqrt(v[2]/(2*r*r)+v[3]/(2*r*s)+v[4]/(2*s*s)))
-	off := math.Abs(v[5])
-	if off >= 0.5 {
-		off -= 0.5
+	t := mantelSumsOf(state[keyTerms])
+	ratio := t.r / t.s
+	factor := math.Exp(num.Z95 * math.Sqrt(t.pr/(2*t.r*t.r)+t.psqr/(2*t.r*t.s)+t.qs/(2*t.s*t.s)))
+
+	excess := math.Abs(t.excess)
+	if excess >= 0.5 {
+		excess -= 0.5
 	}
 
-	statistic := result.Number(off * off / v[6])
+	statistic := result.Number(excess * excess / t.variance)
 	return result.Answer{
 		Glance: map[string]result.Number{
 			"nobs":      result.Number(state.Scalar(engine.KeyRows)),

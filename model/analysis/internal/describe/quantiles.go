@@ -1,15 +1,10 @@
 package describe
 
 import (
-	"cmp"
-	"maps"
 	"math"
-	"slices"
 
-	"consilium/model"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/num"
-	"consilium/model/analysis/result"
 	"consilium/model/table"
 )
 
@@ -21,7 +16,7 @@ import (
 type QuantileSearch struct {
 	Searches []OrderStatistic
 	// ValuesOf returns, for a hospital's table, the values that each search ranks.
-	ValuesOf func(rows *table.Table) func(r OrderStatistic) []float64
+	ValuesOf func(rows *table.Table) func(o OrderStatistic) []float64
 	Exact    bool
 }
 
@@ -29,72 +24,26 @@ type QuantileSearch struct {
 type OrderStatistic struct {
 	Variable *table.Variable
 	Group    int
-	Place    float64 // from 0
+	Rank     float64 // k, from 0
 }
 
 const (
-	Splits = 16
-	// MinHeld is the least number of patients in an interval that a search narrows down to, unless quantiles are exact.
-	MinHeld = 10
+	// BinsPerRound is the number of bins into which a round splits an interval.
+	BinsPerRound = 16
+	// MinPatients is the least number of patients in an interval that a search narrows down to, unless quantiles are exact.
+	MinPatients = 10
 )
 
-// places7 returns the two order statistics between which a quartile of R's type 7 lies, and the weight of the upper one.
-func places7(n float64, quarter int) (lower, upper, share float64) {
-	at := float64((n-1)*float64(quarter)) / 4
-	lower = math.Floor(at)
-	return lower, math.Ceil(at), at - lower
-}
-
-// swapped returns a table in which values are permuted within runs of at least MinRows neighbours (data swapping: Dalenius, Reiss
-// 1982, Journal of Statistical Planning and Inference 6, 73). Otherwise the histograms would reveal the group of a patient who is
-// alone in a bin. The overall quartiles do not change, and the quartiles of groups hardly do.
-func swapped(rows *table.Table, name string) *table.Table {
-	values, order := slices.Clone(rows.Columns[name]), []int(nil)
-	for i, x := range values {
-		if x == x {
-			order = append(order, i)
-		}
-	}
-
-	slices.SortStableFunc(order, func(i, j int) int { return cmp.Compare(rows.Columns[name][i], rows.Columns[name][j]) })
-	for len(order) > 0 {
-		// The last run takes all that remain, so that none is shorter than MinRows.
-		run := order
-		if len(order) >= 2*engine.MinRows {
-			run = order[:engine.MinRows]
-		}
-		shuffled := slices.Clone(run)
-		slices.SortFunc(shuffled, func(i, j int) int { return cmp.Compare(shuffleKey(rows, i), shuffleKey(rows, j)) })
-		for k, i := range run {
-			values[shuffled[k]] = rows.Columns[name][i]
-		}
-		order = order[len(run):]
-	}
-
-	same := *rows
-	same.Columns = maps.Clone(rows.Columns)
-	same.Columns[name] = values
-	return &same
-}
-
-// shuffleKey returns a pseudorandom key of a patient that does not depend on the other rows.
-func shuffleKey(rows *table.Table, row int) uint64 {
-	if rows.Patients != nil {
-		row = int(rows.Patients[row])
-	}
-	return model.SplitMix64(0, uint64(row))
-}
-
-// Finest is the number of positions in the range of a continuous variable: 16¹³.
-const Finest = 1 << 52
+// MaxPositions is the number of positions in the range of a continuous variable: 16¹³.
+const MaxPositions = 1 << 52
 
 // positions returns the number of positions in a variable's range: one for each possible value if quantiles are exact, and else
-// Finest, which a search never gets down to.
+// MaxPositions, which a search never gets down to.
 func (q QuantileSearch) positions(v *table.Variable) float64 {
 	if q.Exact && v.Step > 0 {
 		return math.Round((v.Range[1]-v.Range[0])/v.Step) + 1
 	}
-	return Finest
+	return MaxPositions
 }
 
 // position maps a value to its integer position in the variable's range. Searches work on positions, so that bins have exact edges.
@@ -103,76 +52,96 @@ func (q QuantileSearch) position(v *table.Variable, x float64) float64 {
 	if q.Exact && v.Step > 0 {
 		return math.Round(share * (q.positions(v) - 1))
 	}
-	return min(math.Floor(share*Finest), Finest-1)
+	return min(math.Floor(share*MaxPositions), MaxPositions-1)
 }
 
-// ValueAt estimates an order statistic from its final interval, as if the patients there were evenly spaced. It is NaN if the search
-// never narrowed the declared range.
-func (q QuantileSearch) ValueAt(r OrderStatistic, in Interval) float64 {
-	v, length := r.Variable, r.Variable.Range[1]-r.Variable.Range[0]
+// Value estimates the order statistic of a search from its final interval, as if the patients there were evenly spaced. It is NaN
+// if the search never narrowed the declared range.
+func (q QuantileSearch) Value(state engine.State, search int) float64 {
+	o := q.Searches[search]
+	in := IntervalOf(state, search)
+	v := o.Variable
+	length := v.Range[1] - v.Range[0]
 	if q.Exact && v.Step > 0 {
 		return v.Range[0] + length*in.First/(q.positions(v)-1)
 	}
 
-	width := math.Abs(in.Width)
-	if width == Finest {
+	if in.Width == MaxPositions {
 		return math.NaN()
 	}
 
 	// The interval is divided evenly among its patients, and the order statistic lies in the middle of its own part.
-	share := (r.Place - in.before + 0.5) / in.Held
+	share := (o.Rank - in.below + 0.5) / in.Patients
 	if v.Step == 0 {
-		return v.Range[0] + length*(in.First+float64(width*share))/Finest
+		return v.Range[0] + length*(in.First+float64(in.Width*share))/MaxPositions
 	}
 
 	// A variable with a step has only some values in the interval. Each is taken to have the same number of patients.
 	const rounding = 1e-9
-	low := math.Ceil(length*in.First/Finest/v.Step - rounding)
-	values := math.Ceil(length*(in.First+width)/Finest/v.Step-rounding) - low
+	low := math.Ceil(length*in.First/MaxPositions/v.Step - rounding)
+	values := math.Ceil(length*(in.First+in.Width)/MaxPositions/v.Step-rounding) - low
 	return v.Range[0] + float64(v.Step*(low+math.Floor(share*max(1, values))))
 }
 
-// narrow reports whether an interval holds one value of a number with a step.
-func (q QuantileSearch) narrow(v *table.Variable, width float64) bool {
-	return !q.Exact && v.Step > 0 && float64(width/Finest)*(v.Range[1]-v.Range[0]) < v.Step
+// isSingleValue reports whether an interval holds one value of a number with a step.
+func (q QuantileSearch) isSingleValue(v *table.Variable, width float64) bool {
+	return !q.Exact && v.Step > 0 && float64(width/MaxPositions)*(v.Range[1]-v.Range[0]) < v.Step
 }
 
-// Interval is the state of one search. A negative width marks a search that has ended before reaching a single position.
+// Interval is the state of one search: the positions among which its order statistic lies.
 type Interval struct {
-	First  float64
-	Width  float64 // number of positions from First on
-	before float64 // patients below the interval
-	Held   float64 // patients in the interval
+	First    float64
+	Width    float64 // number of positions from First on
+	below    float64 // patients below the interval
+	Patients float64 // in the interval
+	stopped  bool    // a narrower interval would have too few patients, or would say no more
 }
+
+// isOpen reports whether the search takes another round.
+func (in Interval) isOpen() bool { return !in.stopped && in.Width > 1 }
+
+// An Interval is stored as four values, in the order of its fields. The stored width of a stopped search is negative.
+const storedIntervalLength = 4
 
 // IntervalOf returns the current interval of a search.
 func IntervalOf(state engine.State, search int) Interval {
-	at := state[keyIntervals][4*search:]
-	return Interval{at[0], at[1], at[2], at[3]}
+	v := state[keyIntervals][storedIntervalLength*search:]
+	return Interval{First: v[0], Width: math.Abs(v[1]), below: v[2], Patients: v[3], stopped: v[1] < 0}
 }
 
-func (in Interval) values() []float64 { return []float64{in.First, in.Width, in.before, in.Held} }
+// withIntervals stores the interval of each search.
+func withIntervals(state engine.State, intervals []Interval) engine.State {
+	var values []float64
+	for _, in := range intervals {
+		width := in.Width
+		if in.stopped {
+			width = -width
+		}
+		values = append(values, in.First, width, in.below, in.Patients)
+	}
+	return state.With(keyIntervals, values...)
+}
 
 // Start begins each search with the whole range.
 func (q QuantileSearch) Start(state engine.State) engine.State {
-	var intervals []float64
-	for _, r := range q.Searches {
-		// The width is a power of 16, so that every split is exact. An empty group has a negative Place, and its search ends at once.
+	var intervals []Interval
+	for _, o := range q.Searches {
+		// The width is a power of 16, so that every split is exact. An empty group has a negative Rank, and its search ends at once.
 		width := 1.0
-		for width < q.positions(r.Variable) && r.Place >= 0 {
-			width *= Splits
+		for width < q.positions(o.Variable) && o.Rank >= 0 {
+			width *= BinsPerRound
 		}
-		intervals = append(intervals, Interval{Width: width}.values()...)
+		intervals = append(intervals, Interval{Width: width})
 	}
-	return state.With(keyIntervals, intervals...)
+	return withIntervals(state, intervals)
 }
 
 // Step sums a histogram of 16 bins for each search that has not ended.
 func (q QuantileSearch) Step(state engine.State) engine.Step {
 	s := engine.Step{Local: func(rows *table.Table) []float64 { return q.histograms(state, rows) }, Apply: q.refine}
 	for i := range q.Searches {
-		if IntervalOf(state, i).Width > 1 {
-			s.Len += Splits
+		if IntervalOf(state, i).isOpen() {
+			s.Len += BinsPerRound
 		}
 	}
 	return s
@@ -181,100 +150,80 @@ func (q QuantileSearch) Step(state engine.State) engine.Step {
 // histograms returns this hospital's counts.
 func (q QuantileSearch) histograms(state engine.State, rows *table.Table) (part []float64) {
 	values := q.ValuesOf(rows)
-	for i, r := range q.Searches {
+	for i, o := range q.Searches {
 		in := IntervalOf(state, i)
-		if in.Width <= 1 {
+		if !in.isOpen() {
 			continue
 		}
-		held := make([]float64, Splits)
-		for _, x := range values(r) {
-			if at := math.Floor((q.position(r.Variable, x) - in.First) / (in.Width / Splits)); at >= 0 && at < Splits {
-				held[int(at)]++
+		counts := make([]float64, BinsPerRound)
+		for _, x := range values(o) {
+			if at := math.Floor((q.position(o.Variable, x) - in.First) / (in.Width / BinsPerRound)); at >= 0 && at < BinsPerRound {
+				counts[int(at)]++
 			}
 		}
-		part = append(part, held...)
+		part = append(part, counts...)
 	}
 
 	return part
 }
 
-// refine narrows each search to the bin that holds its order statistic. If that bin has too few patients, the search ends with the
-// shortest run of bins around it that has enough.
+// refine narrows each open search by its summed histogram.
 func (q QuantileSearch) refine(state engine.State, sum []float64) (engine.State, error) {
-	var intervals []float64
-	for i, r := range q.Searches {
-		in := IntervalOf(state, i)
-		if in.Width <= 1 {
-			intervals = append(intervals, in.values()...)
-			continue
-		}
-
-		held := sum[:Splits]
-		sum = sum[Splits:]
-		if err := engine.CheckCounts(held); err != nil {
-			return nil, err
-		}
-
-		from, before := 0, in.before
-		for from < Splits-1 && before+held[from] <= r.Place {
-			before += held[from]
-			from++
-		}
-
-		to, ended := from+1, false
-		if !q.Exact && held[from] < MinHeld {
-			from, to = around(held, from)
-			ended = true
-		}
-
-		part := in.Width / Splits
-		in = Interval{
-			in.First + float64(float64(from)*part),
-			float64(to-from) * part,
-			in.before + num.Sum(held[:from]),
-			num.Sum(held[from:to]),
-		}
-
-		if ended || q.narrow(r.Variable, in.Width) {
-			in.Width = -in.Width
-		}
-		intervals = append(intervals, in.values()...)
+	if err := engine.CheckCounts(sum); err != nil {
+		return nil, err
 	}
 
-	return state.With(keyIntervals, intervals...), nil
+	var intervals []Interval
+	for i, o := range q.Searches {
+		in := IntervalOf(state, i)
+		if in.isOpen() {
+			in = q.narrowed(o, in, sum[:BinsPerRound])
+			sum = sum[BinsPerRound:]
+		}
+		intervals = append(intervals, in)
+	}
+
+	return withIntervals(state, intervals), nil
 }
 
-// around returns the shortest run of bins that includes bin at and holds MinHeld patients. Of several such runs it takes the fullest.
+// narrowed returns the bin of an interval that holds an order statistic. If that bin has too few patients, the search stops at the
+// shortest run of bins around it that has enough.
+func (q QuantileSearch) narrowed(o OrderStatistic, in Interval, counts []float64) Interval {
+	bin := 0
+	for below := in.below; bin < BinsPerRound-1 && below+counts[bin] <= o.Rank; bin++ {
+		below += counts[bin]
+	}
+
+	from, to := bin, bin+1
+	tooFew := !q.Exact && counts[bin] < MinPatients
+	if tooFew {
+		from, to = binsAround(counts, bin)
+	}
+
+	binWidth := in.Width / BinsPerRound
+	width := float64(to-from) * binWidth
+	return Interval{
+		First:    in.First + float64(float64(from)*binWidth),
+		Width:    width,
+		below:    in.below + num.Sum(counts[:from]),
+		Patients: num.Sum(counts[from:to]),
+		stopped:  tooFew || q.isSingleValue(o.Variable, width),
+	}
+}
+
+// binsAround returns the shortest run of bins that includes bin at and holds MinPatients patients. Of several such runs it takes the fullest.
 // It returns all bins if there is none.
-func around(held []float64, at int) (from, to int) {
-	for parts := 1; parts < len(held); parts++ {
+func binsAround(counts []float64, at int) (from, to int) {
+	for length := 1; length < len(counts); length++ {
 		fullest := 0.0
-		for first := max(0, at-parts+1); first <= min(at, len(held)-parts); first++ {
-			if n := num.Sum(held[first : first+parts]); n >= MinHeld && n > fullest {
-				from, to, fullest = first, first+parts, n
+		for first := max(0, at-length+1); first <= min(at, len(counts)-length); first++ {
+			if n := num.Sum(counts[first : first+length]); n >= MinPatients && n > fullest {
+				from, to, fullest = first, first+length, n
 			}
 		}
 		if fullest > 0 {
 			return from, to
 		}
 	}
-	return 0, len(held)
-}
-
-// values returns the three quartiles of n patients, from the six searches that begin at from.
-func (q QuantileSearch) values(state engine.State, from int, n float64) (quartile [3]result.Number) {
-	for i := range quartile {
-		if n == 0 {
-			quartile[i] = engine.Undefined
-			continue
-		}
-		_, _, share := places7(n, i+1)
-		var between [2]float64
-		for j := range between {
-			at := from + 2*i + j
-			between[j] = q.ValueAt(q.Searches[at], IntervalOf(state, at))
-		}
-		quartile[i] = result.Number(num.Tidy(between[0] + share*(between[1]-between[0])))
-	}
-	return quartile
+	return 0, len(counts)
 }

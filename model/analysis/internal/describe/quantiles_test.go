@@ -25,7 +25,7 @@ func TestWhereAQuartileLies(t *testing.T) {
 			}
 			held = append(held, float64(n))
 		}
-		if from, to := around(held, c.at); from != c.from || to != c.to {
+		if from, to := binsAround(held, c.at); from != c.from || to != c.to {
 			t.Errorf("around part %d of %s lie %d to %d, want %d to %d", c.at, c.held, from, to, c.from, c.to)
 		}
 	}

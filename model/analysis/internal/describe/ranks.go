@@ -2,6 +2,7 @@ package describe
 
 import (
 	"math"
+	"slices"
 
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
@@ -18,12 +19,39 @@ import (
 // In a study a bin holds about ten patients, and ranks within a bin are interpolated linearly.
 type rankTest struct {
 	Table1
-	numbers []int // indices of the numeric variables
+	sums   tableSums
+	tested []int // indices of the numeric variables; none without groups
+}
+
+// rankTest returns the rank tests of a disclosable table.
+func (t Table1) rankTest(state engine.State) rankTest {
+	r := rankTest{Table1: t, sums: t.sums(state)}
+	for i, v := range t.Variables {
+		if t.By != nil && v.Levels == nil {
+			r.tested = append(r.tested, i)
+		}
+	}
+	return r
+}
+
+// rankSums are the sums of one variable's ranks. A rank is divided by the number of all patients, so that it is at most 1.
+type rankSums struct {
+	byGroup []float64
+	squares float64 // of all groups
+}
+
+// values returns the sums as they are stored under keyRanks, where one tested variable follows the other.
+func (s rankSums) values() []float64 { return append(slices.Clone(s.byGroup), s.squares) }
+
+// rankSumsOf decodes the rank sums of a variable.
+func (r rankTest) rankSumsOf(state engine.State, variable int) rankSums {
+	values := state[keyRanks][slices.Index(r.tested, variable)*(r.Groups()+1):]
+	return rankSums{byGroup: values[:r.Groups()], squares: values[r.Groups()]}
 }
 
 const (
-	maxBins        = 10_000  // of a number
-	maxExactValues = 500_000 // that are counted one by one, of all numbers together
+	maxBins        = 10_000  // of a variable
+	maxExactValues = 500_000 // that are counted one by one, of all variables together
 )
 
 // rankBins divides the range of a variable into bins of equal probability under the normal or shifted log-normal distribution that
@@ -31,40 +59,44 @@ const (
 type rankBins struct {
 	variable *table.Variable
 	quartile [3]float64
-	places   int
+	count    int
 	single   bool // each value has a bin of its own
 }
 
-// bins returns the bins of a numeric variable. number is an index into r.numbers.
-func (r rankTest) bins(state engine.State, number int) rankBins {
-	v, patients := r.Variables[r.numbers[number]], 0.
-	for g := range r.Groups() {
-		patients += r.sums(state, r.numbers[number], g)[0]
-	}
+// bins returns the bins of each tested variable. The quartiles must be known.
+func (r rankTest) bins(state engine.State) (all []rankBins) {
+	search := r.Quartiles(state)
+	for _, variable := range r.tested {
+		v := r.Variables[variable]
+		patients := r.sums.observed(variable)
+		length := v.Range[1] - v.Range[0]
 
-	s, values := rankBins{variable: v, places: maxBins}, math.Round((v.Range[1]-v.Range[0])/v.Step)+1
-	switch {
-	case !r.exact:
-		s.places = int(max(1, min(maxBins, math.Floor(patients/disclosure.FewestPatients))))
-	case values <= float64(max(maxBins, maxExactValues/len(r.numbers))):
-		s.places, s.single = int(values), true
-	}
-
-	// Each number has six searches for each group, followed by the six for all patients, which are read here.
-	found := r.Quartiles(state).values(state, 6*(r.Groups()+1)*number+6*r.Groups(), patients)
-	for i, q := range found {
-		if s.quartile[i] = float64(q); q != q { // nothing but the range is known
-			s.quartile[i] = v.Range[0] + (v.Range[1]-v.Range[0])*float64(1+i)/4
+		s := rankBins{variable: v, count: maxBins}
+		switch values := math.Round(length/v.Step) + 1; {
+		case !r.exact:
+			s.count = int(max(1, min(maxBins, math.Floor(patients/disclosure.FewestPatients))))
+		case values <= float64(max(maxBins, maxExactValues/len(r.tested))):
+			s.count = int(values)
+			s.single = true
 		}
-	}
 
-	least := max(v.Step, (v.Range[1]-v.Range[0])/Finest) // keeps the quartiles distinct, since share divides by their distances
-	s.quartile[0], s.quartile[2] = min(s.quartile[0], s.quartile[1]-least), max(s.quartile[2], s.quartile[1]+least)
-	return s
+		for i, q := range search.quartiles(state, v, r.overall(), patients) {
+			s.quartile[i] = float64(q)
+			if math.IsNaN(float64(q)) { // nothing but the range is known
+				s.quartile[i] = v.Range[0] + length*float64(1+i)/4
+			}
+		}
+
+		gap := max(v.Step, length/MaxPositions) // keeps the quartiles distinct, since cdf divides by their distances
+		s.quartile[0] = min(s.quartile[0], s.quartile[1]-gap)
+		s.quartile[2] = max(s.quartile[2], s.quartile[1]+gap)
+		all = append(all, s)
+	}
+	return all
 }
 
-// share returns the distribution function at x.
-func (s rankBins) share(x float64) float64 {
+// cdf returns the distribution function at x.
+func (s rankBins) cdf(x float64) float64 {
 	const third = 0.6744897501960817 // of the normal distribution, the third quartile
 
 	// z maps the three quartiles to −1, 0 and 1: linearly if they are symmetric, and otherwise by a shifted logarithm.
@@ -76,91 +108,98 @@ func (s rankBins) share(x float64) float64 {
 	return math.Erfc(-z*third/math.Sqrt2) / 2
 }
 
-// of returns the bin of a value and its relative position there, which is ½ in the two unbounded bins.
-func (s rankBins) of(x float64) (place int, up float64) {
-	half, all := s.variable.Step/2, float64(s.places)
+// locate returns the bin of a value and its relative position there. That is ½ in the two unbounded bins, and in a bin of one value.
+func (s rankBins) locate(x float64) (bin int, position float64) {
+	v := s.variable
+	count := float64(s.count)
 	if s.single {
-		return int(max(0, min(all-1, math.Round((x-s.variable.Range[0])/s.variable.Step)))), 0.5
+		return int(max(0, min(count-1, math.Round((x-v.Range[0])/v.Step)))), 0.5
 	}
-	// Nextafter keeps a share of 1 in the last bin.
-	at := max(0, min(math.Nextafter(all, 0), s.share(x)*all))
-	alone := s.share(x+half)-s.share(x-half) > 1/all // no other value is in it
-	if place = int(at); alone || place == 0 || place == s.places-1 {
-		return place, 0.5
+
+	// Nextafter keeps a probability of 1 in the last bin.
+	at := max(0, min(math.Nextafter(count, 0), s.cdf(x)*count))
+	bin = int(at)
+	fillsBin := s.cdf(x+v.Step/2)-s.cdf(x-v.Step/2) > 1/count
+	if fillsBin || bin == 0 || bin == s.count-1 {
+		return bin, 0.5
 	}
-	return place, at - math.Floor(at)
+	return bin, at - math.Floor(at)
 }
 
-// Step sums the patients in each bin, and then the ranks of each group with the squares of all. The quartiles must be known.
+// Step sums the patients in each bin, and then the ranks.
 func (r rankTest) Step(state engine.State) engine.Step {
 	switch {
 	case state[keyRanks] != nil:
 		return engine.Step{}
 	case state[keyBins] != nil:
-		return engine.Store(keyRanks, len(r.numbers)*(r.Groups()+1), func(rows *table.Table) []float64 { return r.rankSums(state, rows) })
+		return engine.Store(keyRanks, len(r.tested)*(r.Groups()+1), func(rows *table.Table) []float64 { return r.localRanks(state, rows) })
 	}
 
 	length := 0
-	for i := range r.numbers {
-		length += r.bins(state, i).places
+	for _, s := range r.bins(state) {
+		length += s.count
 	}
-	return engine.StoreCounts(keyBins, length, func(rows *table.Table) []float64 { return r.histograms(state, rows) })
+	return engine.StoreCounts(keyBins, length, func(rows *table.Table) []float64 { return r.localHistograms(state, rows) })
 }
 
-func (r rankTest) histograms(state engine.State, rows *table.Table) (part []float64) {
-	for i := range r.numbers {
-		s := r.bins(state, i)
-		own := make([]float64, s.places)
-		for _, x := range r.patients(rows, s.variable, r.Groups()) {
-			place, _ := s.of(x)
-			own[place]++
+// localHistograms counts this hospital's patients in the bins of each tested variable.
+func (r rankTest) localHistograms(state engine.State, rows *table.Table) (part []float64) {
+	for _, s := range r.bins(state) {
+		counts := make([]float64, s.count)
+		for _, x := range r.observed(rows, s.variable, r.overall()) {
+			bin, _ := s.locate(x)
+			counts[bin]++
 		}
-		part = append(part, own...)
+		part = append(part, counts...)
 	}
 	return part
 }
 
-// rankSums returns, for each variable, the sum of this hospital's ranks in each group, and then the sum of all their squares.
-func (r rankTest) rankSums(state engine.State, rows *table.Table) []float64 {
-	part, from := make([]float64, len(r.numbers)*(r.Groups()+1)), 0
-	for i := range r.numbers {
-		s := r.bins(state, i)
-		below, here := []float64{0}, state[keyBins][from:from+s.places]
-		for _, n := range here {
-			below = append(below, below[len(below)-1]+n)
-		}
-		from += s.places
+// localRanks returns this hospital's [rankSums] of each tested variable.
+func (r rankTest) localRanks(state engine.State, rows *table.Table) (part []float64) {
+	histograms := state[keyBins]
+	for _, s := range r.bins(state) {
+		counts := histograms[:s.count]
+		histograms = histograms[s.count:]
 
-		own := part[i*(r.Groups()+1):][:r.Groups()+1]
+		below := make([]float64, s.count)
+		patients := 0.0
+		for bin, n := range counts {
+			below[bin] = patients
+			patients += n
+		}
+
+		sums := rankSums{byGroup: make([]float64, r.Groups())}
 		for g := range r.Groups() {
-			for _, x := range r.patients(rows, s.variable, g) {
-				place, up := s.of(x)
-				// For up = ½ this is the midrank of the bin's patients, below + (here + 1)/2.
-				rank := (below[place] + 0.5 + up*here[place]) / below[s.places] // as a share
-				own[g] += rank
-				own[r.Groups()] += rank * rank
+			for _, x := range r.observed(rows, s.variable, g) {
+				// At the position ½ this is the midrank of the bin's patients, below + (count + 1)/2.
+				bin, position := s.locate(x)
+				rank := (below[bin] + 0.5 + position*counts[bin]) / patients
+				sums.byGroup[g] += rank
+				sums.squares += rank * rank
 			}
 		}
+		part = append(part, sums.values()...)
 	}
 
 	return part
 }
 
-// test returns the Kruskal–Wallis test of one number: n − 1 times the ranks' sum of squares between groups, divided by their total sum
-// of squares. This form includes the correction for ties, and does not depend on the ranks' scale.
-func (r rankTest) test(state engine.State, number int) *result.Test {
-	sums := state[keyRanks][number*(r.Groups()+1):][:r.Groups()+1]
-	size, all := make([]float64, r.Groups()), num.Sum(sums[:r.Groups()])
-	for g := range size {
-		size[g] = r.sums(state, r.numbers[number], g)[0]
-	}
+// kruskalWallis returns the test of one variable: n − 1 times the ranks' sum of squares between groups, divided by their total sum of
+// squares. This form includes the correction for ties, and does not depend on the ranks' scale.
+func (r rankTest) kruskalWallis(state engine.State, variable int) *result.Test {
+	ranks := r.rankSumsOf(state, variable)
+	total := num.Sum(ranks.byGroup)
+	n := r.sums.observed(variable)
 
-	n, between := num.Sum(size), 0.
-	for g, patients := range size {
-		if patients > 0 {
-			off := sums[g]/patients - all/n
-			between += patients * off * off
+	between := 0.0
+	groups := 0
+	for g, c := range r.sums.cells[variable] {
+		if c.observed > 0 {
+			deviation := ranks.byGroup[g]/c.observed - total/n
+			between += c.observed * deviation * deviation
+			groups++
 		}
 	}
-	return fit.ChiSquared((n-1)*between/(sums[r.Groups()]-all*all/n), num.CountPositive(size)-1)
+	return fit.ChiSquared((n-1)*between/(ranks.squares-total*total/n), groups-1)
 }

@@ -72,7 +72,7 @@ func readTwoSample(c rcall.Call, option string) (*engine.Spec, error) {
 	t.Table1 = spec.Method.(Table1)
 	// More than two levels are accepted where some may prove empty: in a sparse category, or in one of the dictionary, which is spec.By.
 	// Result checks that two have patients.
-	if len(t.Variables) != 1 || len(t.By.Levels) > 2 && !t.sparse && spec.By == nil {
+	if len(t.Variables) != 1 || len(t.By.Levels) > 2 && !t.sparseGroups && spec.By == nil {
 		return nil, right.Errorf("%s compares one number in two groups, as in %s", c.Text, o.Example)
 	}
 	spec.Method = t
@@ -82,24 +82,25 @@ func readTwoSample(c rcall.Call, option string) (*engine.Spec, error) {
 
 // Result adds the test to the table.
 func (t twoSample) Result(state engine.State) result.Answer {
-	a, b := t.Table1.Result(state), t.disclosable(state)
-	if b.By == nil || len(b.Variables) == 0 {
+	a := t.Table1.Result(state)
+	shown := t.disclosable(state)
+	if shown.By == nil || len(shown.Variables) == 0 {
 		return result.Answer{Refused: "the groups cannot be compared. " + a.Note}
 	}
 
-	all := b.samples(state, 0)
+	all := shown.samples(shown.sums(state), 0)
 	groups := withPatients(all)
 	switch {
 	case len(groups) != 2 || groups[0].N < 2 || groups[1].N < 2:
-		return result.Answer{Refused: "the test needs two groups of " + b.By.Name + " with patients: choose them with subset = …, " +
+		return result.Answer{Refused: "the test needs two groups of " + shown.By.Name + " with patients: choose them with subset = …, " +
 			"or ask table1"}
 	case pooledMoments(groups).Variance < 1e-20*groups[0].Mean*groups[0].Mean || pooledMoments(groups).Variance == 0:
 		// A standard deviation below 10⁻¹⁰ of the mean is rounding error.
-		return result.Answer{Refused: b.Variables[0].Name + " is the same in all patients"}
+		return result.Answer{Refused: shown.Variables[0].Name + " is the same in all patients"}
 	case t.byRanks:
-		a.TwoSample = t.rankSum(state[keyRanks], slices.Index(all, groups[0]), groups[0].N, groups[1].N)
+		a.TwoSample = t.wilcoxon(shown.rankTest(state).rankSumsOf(state, 0), slices.Index(all, groups[0]), groups[0].N, groups[1].N)
 	default:
-		a.TwoSample = t.means(groups[0], groups[1])
+		a.TwoSample = t.tTest(groups[0], groups[1])
 	}
 
 	if t.byRanks && !t.exact {
@@ -112,8 +113,8 @@ func (t twoSample) Result(state engine.State) result.Answer {
 	return a
 }
 
-// means is the t test (Student 1908, Biometrika 6, 1; Welch 1947, Biometrika 34, 28).
-func (t twoSample) means(x, y SampleMoments) *result.TwoSample {
+// tTest is the t test (Student 1908, Biometrika 6, 1; Welch 1947, Biometrika 34, 28).
+func (t twoSample) tTest(x, y SampleMoments) *result.TwoSample {
 	vx, vy := x.Variance/x.N, y.Variance/y.N
 	method, variance, df := "Welch's t test", vx+vy, (vx+vy)*(vx+vy)/(vx*vx/(x.N-1)+vy*vy/(y.N-1))
 	if t.pooled {
@@ -133,15 +134,17 @@ func (t twoSample) means(x, y SampleMoments) *result.TwoSample {
 	}
 }
 
-// rankSum is the normal approximation of Wilcoxon's test, with the variance of the midranks (1945, Biometrics Bulletin 1, 80). The
-// sums are those of [rankTest], in which a rank is a share of all patients.
-func (t twoSample) rankSum(sums []float64, first int, n1, n2 float64) *result.TwoSample {
-	n, last := n1+n2, len(sums)-1
-	all, squares := n*num.Sum(sums[:last]), n*n*sums[last]
-	variance := n1 * n2 / (n * (n - 1)) * (squares - all*all/n)
+// wilcoxon is the normal approximation of Wilcoxon's test, with the variance of the midranks (1945, Biometrics Bulletin 1, 80). first
+// is the index of the group that has n1 patients.
+func (t twoSample) wilcoxon(ranks rankSums, first int, n1, n2 float64) *result.TwoSample {
+	// The summed ranks were divided by n.
+	n := n1 + n2
+	total := n * num.Sum(ranks.byGroup)
+	squares := n * n * ranks.squares
+	variance := n1 * n2 / (n * (n - 1)) * (squares - total*total/n)
 
 	// The first group's rank sum minus its expectation. Adding n1·n2/2 gives R's W, which is a multiple of ½.
-	difference := n*sums[first] - n1*all/n
+	difference := n*ranks.byGroup[first] - n1*total/n
 	distance, method := math.Abs(difference), "Wilcoxon's rank sum test"
 	if t.corrects {
 		distance, method = max(0, distance-0.5), method+" with continuity correction"
@@ -152,9 +155,4 @@ func (t twoSample) rankSum(sums []float64, first int, n1, n2 float64) *result.Tw
 		Statistic: result.Number(math.Round(2*(difference+n1*n2/2)) / 2),
 		PValue:    result.Number(fit.NormalTwoSided(distance / math.Sqrt(variance))),
 	}
-}
-
-// withPatients leaves out empty groups.
-func withPatients(samples []SampleMoments) []SampleMoments {
-	return slices.DeleteFunc(slices.Clone(samples), func(s SampleMoments) bool { return s.N == 0 })
 }

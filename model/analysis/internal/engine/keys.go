@@ -15,3 +15,6 @@ const (
 	KeyLargest   = "largest"   // under that prefix, the largest weight of each group
 	KeySizes     = "sizes"     // and the size of each group in units of that weight
 )
+
+// HospitalsWithOptional returns the number of hospitals that have enough values of variable i of [Spec.Optional].
+func HospitalsWithOptional(state State, i int) float64 { return state[KeyHospitals][1+i] }

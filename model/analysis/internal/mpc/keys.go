@@ -7,8 +7,8 @@ const (
 	keyMeans                = "centers"    // rounded means of the columns
 	keyVariances            = "spreads"    // rounded variances of the columns
 	keyCentred              = "centred"    // present if the design was centred, which release 0.2.0 never did
-	keyMoved                = "moved"      // the largest change in the last step
-	keySingular             = "without"    // if the Hessian is singular: from 0 to 1, how much each column is to blame
+	keyLastMove             = "moved"      // the largest change in the last step
+	keySingularity          = "without"    // if the Hessian is singular: from 0 to 1, how much each column is to blame
 	keyFigures              = "figures"    // sums for the goodness of fit
 	keyEstimates            = "estimates"  // coefficients of a closed fit
 	keyCoefficientVariances = "variances"  // their variances

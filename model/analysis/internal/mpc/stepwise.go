@@ -59,7 +59,7 @@ func (r StepwiseFit) AwaitsShares(state engine.State) bool {
 
 // IsSingular reports whether the search has ended with a Hessian that has no inverse.
 func (r StepwiseFit) IsSingular(state engine.State) bool {
-	return state.Part(fit.KeyModel)[keySingular] != nil
+	return searchStateOf(state).singularity != nil
 }
 
 // Restart returns the state without the fit and the scales of its columns.
@@ -173,13 +173,13 @@ func (r StepwiseFit) begin(state engine.State, sum []float64) (engine.State, err
 	}
 
 	state = state.With(keyVariances, sum...)
-	own := engine.State{fit.KeyWeights: make([]float64, len(r.Names()))}
+	search := searchState{status: fit.Searching, weights: make([]float64, len(r.Names()))}
 	if r.isOutcomeConstant(state) {
-		own[fit.KeyStatus] = []float64{fit.Diverged}
+		search.status = fit.Diverged
 	} else if !r.Design.ByHospital && !r.Linear {
-		own[fit.KeyWeights][0] = r.Start(state.Scalar(fit.KeyEvents)/state.Scalar(engine.KeyRows), 1)
+		search.weights[0] = r.Start(state.Scalar(fit.KeyEvents)/state.Scalar(engine.KeyRows), 1)
 	}
-	return state.Join(fit.KeyModel, own), nil
+	return search.storeIn(state), nil
 }
 
 // isOutcomeConstant reports whether all patients are known to have the same outcome.
@@ -201,31 +201,30 @@ func (r StepwiseFit) scaled(state engine.State) fit.ScaledModel {
 }
 
 // varying returns the indices of the weights whose columns are not constant, and of the intercept.
-func (r StepwiseFit) varying(state engine.State) (places []int) {
+func (r StepwiseFit) varying(state engine.State) (indices []int) {
 	first := len(r.Names()) - len(r.Design.Columns)
 	for i := range r.Names() {
 		if i < first || state[keyVariances][i-first] > 0 {
-			places = append(places, i)
+			indices = append(indices, i)
 		}
 	}
-	return places
+	return indices
 }
 
-// traceScale returns the factor that keeps the Hessian's trace within room. A column's mean square is at most 1, and the curvature
+// traceScale returns the factor that keeps the Hessian's trace within maxTrace. A column's mean square is at most 1, and the curvature
 // of a patient's loss at most ¼, or 1 in a linear model.
-func (r StepwiseFit) traceScale(size int, room float64) float64 {
+func (r StepwiseFit) traceScale(size int, maxTrace float64) float64 {
 	curvature := 0.25
 	if r.Linear {
 		curvature = 1
 	}
-	return 0.99 * room / curvature / float64(size)
+	return 0.99 * maxTrace / curvature / float64(size)
 }
 
 // isLastStep reports whether the coming step is expected to be the last.
 func (r StepwiseFit) isLastStep(state engine.State) bool {
-	own := state.Part(fit.KeyModel)
-	return own[keyMoved] != nil && (r.Linear || own.Scalar(keyMoved) <= lastStepTol) ||
-		own.Scalar(fit.KeySteps) == float64(stepLimit(state)-1)
+	search := searchStateOf(state)
+	return search.steps > 0 && (r.Linear || search.lastMove <= lastStepTol) || search.steps == stepLimit(state)-1
 }
 
 // stepLimit is how many steps a fit may take.
@@ -243,85 +242,65 @@ func hasConverged(state engine.State, moved float64) bool {
 }
 
 // Equations returns this hospital's input to the coming Newton step: its part of the mean gradient, and the Cholesky factor of its
-// part of the mean Hessian, scaled so that the trace of the sum stays within room, the range of the fixed-point solver.
-func (r StepwiseFit) Equations(state engine.State, rows *table.Table, room float64) Equations {
-	own, places, n := state.Part(fit.KeyModel), r.varying(state), state.Scalar(engine.KeyRows)
-	d := r.scaled(state).Derivatives(own[fit.KeyWeights], rows)
-	k := len(places)
+// part of the mean Hessian, scaled so that the trace of the sum stays within maxTrace, the range of the fixed-point solver.
+func (r StepwiseFit) Equations(state engine.State, rows *table.Table, maxTrace float64) Equations {
+	search := searchStateOf(state)
+	n := state.Scalar(engine.KeyRows)
+	d := r.scaled(state).Derivatives(search.weights, rows)
+
+	varying := r.varying(state)
+	k := len(varying)
 	e := Equations{
-		Scale:    r.traceScale(k, room),
+		Scale:    r.traceScale(k, maxTrace),
 		Gradient: make([]float64, k),
 		Last:     r.isLastStep(state),
 	}
+	e.Rough = !r.Linear && !e.Last && (search.steps == 0 || search.lastMove > roughStepTol)
 
-	e.Rough = !r.Linear && !e.Last && (own[keyMoved] == nil || own.Scalar(keyMoved) > roughStepTol)
-	second := make([]float64, k*k)
-	for i, p := range places {
+	hessian := make([]float64, k*k)
+	for i, p := range varying {
 		e.Gradient[i] = d.Gradient[p] / n
-		for j, q := range places {
-			second[i*k+j] = d.Hessian[cholesky.Triangle(len(d.Gradient), min(p, q), max(p, q))] / n * e.Scale
+		for j, q := range varying {
+			hessian[i*k+j] = d.Hessian[cholesky.Triangle(len(d.Gradient), min(p, q), max(p, q))] / n * e.Scale
 		}
 	}
 
 	for i := range k {
-		e.Told += second[i*k+i] / e.Scale
+		e.Told += hessian[i*k+i] / e.Scale
 	}
 
-	e.Factor = choleskyFactor(second, k)
+	e.Factor = choleskyFactor(hessian, k)
 	if e.Last {
-		e.Figures = r.figures(state, rows, d.Loss)
-		e.Combinations = r.combinations(state, places)
+		e.Figures = r.localGoodnessOfFit(state, rows, d.Loss).values()
+		e.Combinations = r.combinations(state, varying)
 	}
 	return e
 }
 
-// choleskyFactor returns L, row by row, for a positive semi-definite matrix L·Lᵀ. What it adds to the diagonal exceeds the rounding
-// errors, and is far below the precision of the shares (Higham 2002, Accuracy and Stability of Numerical Algorithms, 10.1).
-func choleskyFactor(h []float64, k int) []float64 {
-	l := make([]float64, 0, k*(k+1)/2)
-	row := func(i int) []float64 { return l[i*(i+1)/2:] }
-	for i := range k {
-		for j := range i + 1 {
-			v := h[i*k+j]
-			for m := range j {
-				v -= row(i)[m] * row(j)[m]
-			}
-			if i == j {
-				l = append(l, math.Sqrt(max(v, 0)+1e-12))
-			} else {
-				l = append(l, v/row(j)[j])
-			}
-		}
-	}
-
-	return l
-}
-
-// figures returns half the mean loss, and in a linear model also the outcome's mean and half its mean square.
-func (r StepwiseFit) figures(state engine.State, rows *table.Table, loss float64) []float64 {
+// localGoodnessOfFit returns this hospital's part, given the summed loss of its patients.
+func (r StepwiseFit) localGoodnessOfFit(state engine.State, rows *table.Table, loss float64) goodnessOfFit {
 	n := state.Scalar(engine.KeyRows)
-	// The halving keeps each figure within ±1, as the shares require. withLosses undoes it.
-	figures := []float64{loss / n / 2}
-	if r.Linear && !r.Design.ByHospital {
-		_, outcomes, offsets := r.scaled(state).Matrix(rows, 0)
-		figures = append(figures, 0, 0)
-		for i, y := range outcomes {
-			y -= offsets[i]
-			figures[1] += y / n
-			figures[2] += y * y / n / 2
-		}
+	g := goodnessOfFit{halfLoss: loss / n / 2, hasOutcome: r.Linear && !r.Design.ByHospital}
+	if !g.hasOutcome {
+		return g
 	}
 
-	return figures
+	_, outcomes, offsets := r.scaled(state).Matrix(rows, 0)
+	for i, y := range outcomes {
+		y -= offsets[i]
+		g.outcomeMean += y / n
+		g.halfSquare += y * y / n / 2
+	}
+	return g
 }
 
 // combinations returns the linear combinations of the varying weights that give the formula's coefficients, each divided by its own
 // entry.
-func (r StepwiseFit) combinations(state engine.State, places []int) [][]float64 {
+func (r StepwiseFit) combinations(state engine.State, varying []int) [][]float64 {
 	all := r.scaled(state).Combinations(len(r.Names()))
-	list := make([][]float64, len(places))
-	for i, p := range places {
-		for _, q := range places {
+	list := make([][]float64, len(varying))
+	for i, p := range varying {
+		for _, q := range varying {
 			list[i] = append(list[i], all[p][q]/all[p][p])
 		}
 	}
@@ -330,35 +309,40 @@ func (r StepwiseFit) combinations(state engine.State, places []int) [][]float64 
 }
 
 // WithSolution takes the Newton step that was solved on shares, and decides whether the search has ended.
-func (r StepwiseFit) WithSolution(state engine.State, s Solution, room float64) engine.State {
-	// The Hessian was multiplied by traceScale, so the solved step and variances are too large by its inverse.
-	own, places := state.Part(fit.KeyModel), r.varying(state)
-	shrink, weights, moved, moves := r.traceScale(len(places), room), slices.Clone(own[fit.KeyWeights]), 0.0, make([]float64, len(places))
+func (r StepwiseFit) WithSolution(state engine.State, s Solution, maxTrace float64) engine.State {
+	// The Hessian was multiplied by scale, so the solved step and variances have to be multiplied by it, too.
+	varying := r.varying(state)
+	scale := r.traceScale(len(varying), maxTrace)
+	moves := make([]float64, len(varying))
 	for i, v := range s.Step {
-		moves[i] = float64(shrink * v)
+		moves[i] = float64(scale * v)
 	}
 
-	for i, p := range places {
-		weights[p] -= moves[i]
-		moved = max(moved, math.Abs(moves[i]))
+	search := searchStateOf(state)
+	search.steps++
+	search.lastMove = 0
+	search.weights = slices.Clone(search.weights)
+	for i, p := range varying {
+		search.weights[p] -= moves[i]
+		search.lastMove = max(search.lastMove, math.Abs(moves[i]))
 	}
 
-	next := own.With(fit.KeyWeights, weights...).With(keyMoved, moved).With(fit.KeySteps, own.Scalar(fit.KeySteps)+1)
-	without := slices.ContainsFunc(s.Without, func(x float64) bool { return x > 0 })
 	switch {
-	case without:
-		next = next.With(fit.KeyStatus, fit.Diverged).With(keySingular, s.Without...)
-	case r.isLastStep(state) && (r.Linear || hasConverged(state, moved)):
-		variances := make([]float64, len(s.Variances))
+	case slices.ContainsFunc(s.Without, func(x float64) bool { return x > 0 }):
+		search.status = fit.Diverged
+		search.singularity = s.Without
+	case r.isLastStep(state) && (r.Linear || hasConverged(state, search.lastMove)):
+		search.status = fit.Found
+		search.figures = s.Figures
+		search.variances = make([]float64, len(s.Variances))
 		for i, v := range s.Variances {
-			variances[i] = float64(v*shrink) / state.Scalar(engine.KeyRows)
+			search.variances[i] = float64(v*scale) / state.Scalar(engine.KeyRows)
 		}
-		next = next.With(fit.KeyStatus, fit.Found).With(keyCoefficientVariances, variances...).With(keyFigures, s.Figures...)
-	case next.Scalar(fit.KeySteps) >= float64(stepLimit(state)):
-		next = next.With(fit.KeyStatus, fit.Unfinished)
+	case search.steps >= stepLimit(state):
+		search.status = fit.Unfinished
 	}
 
-	return state.Join(fit.KeyModel, next)
+	return search.storeIn(state)
 }
 
 // Result is the coefficients, and how well the model fits.
@@ -387,12 +371,14 @@ func (r StepwiseFit) Reveals() string {
 
 // estimates returns the coefficients at the end of the search, or the reason why there are none.
 func (r StepwiseFit) estimates(state engine.State) fit.Estimates {
-	own, names, places := state.Part(fit.KeyModel), r.Names(), r.varying(state)
+	search := searchStateOf(state)
+	names := r.Names()
+	varying := r.varying(state)
 	e := fit.Estimates{
 		Names:     names,
 		Terms:     r.Design.TermsOf(len(names)),
 		Columns:   r.Design.FactorsOf(len(names)),
-		Weights:   own[fit.KeyWeights],
+		Weights:   search.weights,
 		Variance:  1,
 		Missing:   make([]string, len(names)),
 		Variances: make([]float64, len(names)),
@@ -400,31 +386,31 @@ func (r StepwiseFit) estimates(state engine.State) fit.Estimates {
 		Ratio:     r.Ratio,
 	}
 
+	var singular []string // the terms that make the Hessian singular
 	for i, name := range names {
-		at := slices.Index(places, i)
+		at := slices.Index(varying, i)
 		switch {
 		case at < 0:
 			e.Missing[i] = "it is the same in all patients"
 			e.Cholesky.Dependent = append(e.Cholesky.Dependent, i)
-		case own[keyCoefficientVariances] != nil:
-			e.Variances[i] = own[keyCoefficientVariances][at]
-		case own[keySingular] != nil && own[keySingular][at] > 0 && name != design.Intercept:
-			// Collect the singular terms behind the others, for the refusal below.
-			e.Terms = append(e.Terms, e.Terms[i])
+		case search.variances != nil:
+			e.Variances[i] = search.variances[at]
+		case search.singularity != nil && search.singularity[at] > 0 && name != design.Intercept:
+			singular = append(singular, e.Terms[i])
 		}
 	}
 
-	switch terms := slices.Compact(e.Terms[len(names):]); {
+	switch terms := slices.Compact(singular); {
 	case r.isOutcomeConstant(state):
 		e.Refusal = "the outcome is the same in all patients"
-	case own.Scalar(fit.KeyStatus) == fit.Diverged:
+	case search.status == fit.Diverged:
 		follows := "of " + strings.Join(terms, ", ") + " one follows"
 		if len(terms) == 1 {
 			follows = terms[0] + " follows"
 		}
 		e.Refusal = fmt.Sprintf("there is no unique fit: %s from the others, or predicts some patients' outcomes perfectly; leave "+
 			"it out%s", follows, r.Design.SingularityAdvice())
-	case own.Scalar(fit.KeyStatus) == fit.Unfinished:
+	case search.status == fit.Unfinished:
 		e.Refusal = fmt.Sprintf("no optimum was found in %d steps", stepLimit(state))
 	}
 
@@ -433,44 +419,25 @@ func (r StepwiseFit) estimates(state engine.State) fit.Estimates {
 
 // withLosses adds the losses that the fit is described by: of the model, and of an intercept alone.
 func (r StepwiseFit) withLosses(state engine.State) engine.State {
-	n, figures := state.Scalar(engine.KeyRows), state.Part(fit.KeyModel)[keyFigures]
+	figures := searchStateOf(state).figures
 	if figures == nil {
 		return state
 	}
+	g := goodnessOfFitOf(figures)
+	n := state.Scalar(engine.KeyRows)
 
 	// With a binary outcome the likelihood has no constant, and the saturated model no loss. A linear model uses neither.
-	state = state.With(fit.KeyRest, 0, 0).With(keyModelLoss, 2*figures[0]*n)
+	state = fit.Constants{}.StoreIn(state).With(keyModelLoss, 2*g.halfLoss*n)
 
 	// The null loss is half the outcome's sum of squares around its mean, or the binomial loss at the overall rate. With strata, or
 	// with an offset in a logistic model, it does not follow from what was revealed.
 	switch events := state.Scalar(fit.KeyEvents); {
 	case r.Design.ByHospital:
 	case r.Linear:
-		state = state.With(keyNullLoss, n*(figures[2]-figures[1]*figures[1]/2))
+		state = state.With(keyNullLoss, n*(g.halfSquare-g.outcomeMean*g.outcomeMean/2))
 	case r.Design.Offset == nil:
 		state = state.With(keyNullLoss, -events*math.Log(events/n)-(n-events)*math.Log(1-events/n))
 	}
 
 	return state
-}
-
-// Equations is documented as analysis.Equations, which converts to it.
-type Equations struct {
-	Factor       []float64
-	Scale        float64
-	Gradient     []float64
-	Rough        bool
-	Told         float64
-	Last         bool
-	Figures      []float64
-	Combinations [][]float64
-	Kept         bool
-}
-
-// Solution is documented as analysis.Solution, which converts to it.
-type Solution struct {
-	Step      []float64
-	Variances []float64
-	Figures   []float64
-	Without   []float64
 }
