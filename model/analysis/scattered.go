@@ -27,7 +27,7 @@ func (q *Question) scatteredPart(s engine.Scattered, usable *table.Table) []floa
 	}
 
 	// The seed covers the question, the group and its members, so the matrix changes whenever the input to this check does.
-	purpose := fmt.Sprintf("scattered %s %s {group:%d places:%d order:%d} %x", q.Text, g, s.Group, s.Places, s.Order, g.Members(usable))
+	purpose := fmt.Sprintf("scattered %s %s {group:%d places:%d order:%d} %x", q.Text, g, s.Group, s.Slots, s.Order, g.Members(usable))
 	seed := usable.Secrets.Draw(purpose, uint64(usable.Rows))
 	return disclosure.Empty(empty, s.Order, rand.New(rand.NewChaCha8(seed)))
 }

@@ -7,5 +7,5 @@ const (
 	keyKnotIntervals = "knot intervals" // patients between the knots that were found
 	keyWidth         = "width"          // of the interval that holds the largest weight
 	keyRefined       = "refined"        // how often that interval was narrowed
-	keyTotals        = "totals"         // sums of the weights and of their squares
+	keyTotals        = "totals"         // see [armWeights]
 )

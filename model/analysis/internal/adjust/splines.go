@@ -87,28 +87,28 @@ func percentiles(n design.SplineTerm) (shares []float64) {
 	return shares
 }
 
-// placed returns the splines with all their knots. A variable with few distinct values can get fewer than were asked for.
-func (c splineModel) placed(state engine.State) []design.SplineTerm {
+// withFoundKnots returns the splines with all their knots. A variable with few distinct values can get fewer than were asked for.
+func (c splineModel) withFoundKnots(state engine.State) []design.SplineTerm {
 	q, all, at := c.search(state.Scalar(engine.KeyRows)), slices.Clone(c.splines), 0
 	for i := range all {
 		s := &all[i]
-		var places []float64
+		var found []float64
 		for _, share := range percentiles(*s) {
 			// R's quantile of type 7 interpolates between the order statistics around the position (n − 1)·share.
 			lower := q.Value(state, at)
 			upper := q.Value(state, at+1)
 			between := float64((state.Scalar(engine.KeyRows) - 1) * share)
 			x := lower + float64((between-math.Floor(between))*(upper-lower))
-			places = append(places, num.Tidy(s.Inner.At(x)))
+			found = append(found, num.Tidy(s.Inner.At(x)))
 			at += 2
 		}
 
-		if slices.ContainsFunc(places, math.IsNaN) {
-			places = nil // nothing is known but the range
-			s.Knots, s.Ends = s.Places()[1:s.DF], []float64{s.Inner.Low, s.Inner.High}
+		if slices.ContainsFunc(found, math.IsNaN) {
+			found = nil // nothing is known but the range
+			s.Knots, s.Ends = s.AllKnots()[1:s.DF], []float64{s.Inner.Low, s.Inner.High}
 		}
 		if s.Ends == nil {
-			s.Ends, places = places[:2], places[2:]
+			s.Ends, found = found[:2], found[2:]
 		}
 		// The two percentiles coincide if nearly all patients have one value. The declared range then gives the boundary knots.
 		if s.Ends[0] >= s.Ends[1] {
@@ -116,7 +116,7 @@ func (c splineModel) placed(state engine.State) []design.SplineTerm {
 		}
 
 		if s.Knots == nil {
-			s.Knots = places
+			s.Knots = found
 		}
 		s.Knots = slices.Compact(slices.DeleteFunc(slices.Clone(s.Knots), func(x float64) bool { return x <= s.Ends[0] || x >= s.Ends[1] }))
 		s.DF = len(s.Knots) + 1
@@ -125,8 +125,8 @@ func (c splineModel) placed(state engine.State) []design.SplineTerm {
 	return all
 }
 
-// withPlaces returns the call of ns with its knots written out.
-func withPlaces(n design.SplineTerm) formula.Expr {
+// callWithKnots returns the call of ns with its knots written out.
+func callWithKnots(n design.SplineTerm) formula.Expr {
 	list := func(name string, values []float64) formula.Expr {
 		c := formula.Expr{Kind: formula.Call, Text: "c", At: n.At}
 		for _, x := range values {
@@ -160,7 +160,7 @@ func (c splineModel) withKnots(splines []design.SplineTerm, other int, instead f
 		case i == other:
 			return instead
 		}
-		return withPlaces(splines[i])
+		return callWithKnots(splines[i])
 	})
 
 	return asked
@@ -168,7 +168,7 @@ func (c splineModel) withKnots(splines []design.SplineTerm, other int, instead f
 
 // models returns the question itself, and for each spline the models that it is compared with.
 func (c splineModel) models(state engine.State) engine.SideBySide {
-	splines := c.placed(state)
+	splines := c.withFoundKnots(state)
 	ask := func(name string, other int, instead formula.Expr) (m engine.SideBySide) {
 		if spec, err := c.read(c.withKnots(splines, other, instead)); err == nil { // an interaction has no model without its variable
 			m = engine.SideBySide{{Name: name, Method: spec.Method}}
@@ -232,7 +232,7 @@ func (c splineModel) Result(state engine.State) result.Answer {
 	if a.Refused != "" {
 		return a
 	}
-	for i, s := range c.placed(state) {
+	for i, s := range c.withFoundKnots(state) {
 		effect := result.Spline{Term: s.Name(), Knots: numbers(s.Knots), Boundary: numbers(s.Ends)}
 		within := design.SpanOf(s.Inner.Variable.Range[0], s.Inner.Variable.Range[1])
 		addEffectCurve(s, &effect, &a, within.Middle+within.Half*state[keyMeans][i]/state.Scalar(engine.KeyRows))
@@ -265,8 +265,8 @@ func numbers(values []float64) []result.Number {
 // addEffectCurve adds the spline's effect, with confidence limits, at round values between the boundary knots. The reference is the
 // round value nearest to the mean.
 func addEffectCurve(n design.SplineTerm, effect *result.Spline, a *result.Answer, mean float64) {
-	s, back := spline.New(n.Places()...), inverses[n.Inner.Applied]
-	low, high := back(n.Ends[0]), back(n.Ends[1])
+	s, inverse := spline.New(n.AllKnots()...), inverses[n.Inner.Applied]
+	low, high := inverse(n.Ends[0]), inverse(n.Ends[1])
 	unit := max(n.Inner.Variable.Step, roundUnit(high-low))
 	effect.Reference = result.Number(num.Tidy(unit * math.Round(mean/unit)))
 	var terms []int
@@ -280,9 +280,9 @@ func addEffectCurve(n design.SplineTerm, effect *result.Spline, a *result.Answer
 	}
 
 	// The limits take the normal quantile, or Student's in a linear model, whose coefficients are no ratios.
-	times := result.Number(1.96)
+	quantile := result.Number(1.96)
 	if df, ok := a.Glance["df.residual"]; ok && a.Terms[0].Ratio == "" {
-		times = result.Number(fit.T95(float64(df)))
+		quantile = result.Number(fit.T95(float64(df)))
 	}
 
 	// With the difference d between the basis at a value and at the reference, the effect is dᵀβ and its variance dᵀVd.
@@ -298,7 +298,7 @@ func addEffectCurve(n design.SplineTerm, effect *result.Spline, a *result.Answer
 			}
 		}
 		e.StdError = result.Number(math.Sqrt(max(0, float64(variance))))
-		e.ConfLow, e.ConfHigh = e.Estimate-times*e.StdError, e.Estimate+times*e.StdError
+		e.ConfLow, e.ConfHigh = e.Estimate-quantile*e.StdError, e.Estimate+quantile*e.StdError
 		effect.Curve = append(effect.Curve, e)
 	}
 }
@@ -345,7 +345,7 @@ var inverses = map[string]func(float64) float64{
 	"sqrt": func(x float64) float64 { return x * x },
 }
 
-// foundIntervals returns the groups that have to be counted once the knots were placed at percentiles, which is after the
+// foundIntervals returns the groups that have to be counted once the knots were withFoundKnots at percentiles, which is after the
 // question's other groups were counted.
 func (c splineModel) foundIntervals(state engine.State) []engine.Group {
 	// A demonstration has no disclosure rules, and the intervals between given knots were counted with the other groups.
@@ -353,7 +353,7 @@ func (c splineModel) foundIntervals(state engine.State) []engine.Group {
 		return nil
 	}
 
-	spec, err := c.read(c.withKnots(c.placed(state), -1, formula.Expr{}))
+	spec, err := c.read(c.withKnots(c.withFoundKnots(state), -1, formula.Expr{}))
 	if err != nil {
 		return nil
 	}

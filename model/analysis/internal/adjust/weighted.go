@@ -103,7 +103,7 @@ func (w weighted) boundStep(groups []engine.WeightedGroup) engine.Step {
 		Apply: func(own engine.State, sum []float64) (engine.State, error) {
 			var largest []float64
 			for hospitals := range slices.Chunk(sum, weightBounds) {
-				if largest = append(largest, w.bound(earliest(hospitals))); num.Sum(hospitals) == 0 {
+				if largest = append(largest, w.bound(firstOccupied(hospitals))); num.Sum(hospitals) == 0 {
 					largest[len(largest)-1] = 0 // the group is empty
 				}
 			}
@@ -124,7 +124,7 @@ func refineStep(own engine.State) engine.Step {
 		},
 		Apply: func(own engine.State, sum []float64) (engine.State, error) {
 			width := own.Scalar(keyWidth) / refinementBins
-			own = own.With(engine.KeyLargest, own.Scalar(engine.KeyLargest)-float64(float64(earliest(sum))*width)).With(keyWidth, width)
+			own = own.With(engine.KeyLargest, own.Scalar(engine.KeyLargest)-float64(float64(firstOccupied(sum))*width)).With(keyWidth, width)
 			return own.With(keyRefined, own.Scalar(keyRefined)+1), engine.CheckCounts(sum)
 		},
 	}
@@ -163,16 +163,16 @@ func (w weighted) bound(step int) float64 {
 }
 
 // largestWeightBin returns a vector with a 1 in the bin of this hospital's largest weight, or zeros if it has no patients.
-func largestWeightBin(rows *table.Table, places int, of func(largest float64) int) []float64 {
-	part := make([]float64, places)
+func largestWeightBin(rows *table.Table, bins int, of func(largest float64) int) []float64 {
+	part := make([]float64, bins)
 	if rows.Rows > 0 {
-		part[min(max(of(slices.Max(engine.WeightsOf(rows))), 0), places-1)] = 1
+		part[min(max(of(slices.Max(engine.WeightsOf(rows))), 0), bins-1)] = 1
 	}
 	return part
 }
 
-// earliest returns the first bin that is not empty. Bins are in descending order of weight, so it holds the largest weight of all.
-func earliest(hospitals []float64) int {
+// firstOccupied returns the first bin that is not empty. Bins are in descending order of weight, so it holds the largest weight of all.
+func firstOccupied(hospitals []float64) int {
 	return max(0, slices.IndexFunc(hospitals, func(n float64) bool { return n > 0 }))
 }
 
@@ -224,10 +224,11 @@ func (w weighted) Result(state engine.State) result.Answer {
 
 	// The effective sample size is Kish's, (Σw)²/Σw².
 	summary := &result.Weights{Largest: result.Number(own.Scalar(engine.KeyLargest))}
-	for arm := range w.arms() {
-		sum, squares := own[keyTotals][2*arm], own[keyTotals][2*arm+1]
-		summary.Sum += result.Number(sum)
-		summary.Effective = append(summary.Effective, result.Number(sum*sum/squares))
+	smallestArm := math.Inf(1)
+	for _, arm := range armWeightsOf(own) {
+		summary.Sum += result.Number(arm.total)
+		summary.Effective = append(summary.Effective, result.Number(arm.total*arm.total/arm.squares))
+		smallestArm = min(smallestArm, arm.total)
 	}
 
 	// Only a Cox model with a piecewise baseline hazard has Ends, and Errors is nil for model-based standard errors: see
@@ -245,12 +246,9 @@ func (w weighted) Result(state engine.State) result.Answer {
 		}
 	}
 
-	// least is the total weight of the smaller arm. A demonstration is not refused for a dominant weight, so it warns instead.
-	note, least := "", own[keyTotals][0]
-	if w.arms() > 1 {
-		least = min(least, own[keyTotals][2])
-	}
-	if w.exact && own.Scalar(engine.KeyLargest) > least/disclosure.FewestPatients {
+	// A demonstration is not refused for a dominant weight, so it warns instead.
+	note := ""
+	if w.exact && own.Scalar(engine.KeyLargest) > smallestArm/disclosure.FewestPatients {
 		note = " The largest weight is more than a tenth of what a group has in all: the answer rests on few patients."
 	}
 	if w.signed {

@@ -1,6 +1,8 @@
 package adjust
 
 import (
+	"slices"
+
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/rcall"
 	"consilium/model/formula"
@@ -74,18 +76,32 @@ func (w weighting) arms() int {
 	return 1
 }
 
-// totals returns for each arm the sum of the weights and of their squares.
-func (w weighting) totals(rows *table.Table) []float64 {
-	sums := make([]float64, 2*w.arms())
+// armWeights are the sums of the weights in one arm. They are stored under keyTotals, one arm after the other.
+type armWeights struct{ total, squares float64 }
+
+func armWeightsOf(own engine.State) (arms []armWeights) {
+	for values := range slices.Chunk(own[keyTotals], 2) {
+		arms = append(arms, armWeights{total: values[0], squares: values[1]})
+	}
+	return arms
+}
+
+// totals returns this hospital's [armWeights] of each arm.
+func (w weighting) totals(rows *table.Table) (part []float64) {
+	arms := make([]armWeights, w.arms())
 	for i, x := range engine.WeightsOf(rows) {
 		arm := 0
 		if w.propensity != nil {
 			arm = int(rows.Columns[w.propensity.model.Outcome.Name][i])
 		}
-		sums[2*arm] += x
-		sums[2*arm+1] += x * x
+		arms[arm].total += x
+		arms[arm].squares += x * x
 	}
-	return sums
+
+	for _, arm := range arms {
+		part = append(part, arm.total, arm.squares)
+	}
+	return part
 }
 
 // WithWeights extends the reader of a kind by the argument weights, which that reader has to accept or refuse.

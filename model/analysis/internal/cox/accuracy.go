@@ -56,9 +56,9 @@ func patientsError(state engine.State, terms []result.Term) (largest float64) {
 	}
 
 	for j, t := range terms {
-		// These are the two losses of lossStep. As in averageError, a random error is added to a shrinkage in proportion to the estimate.
-		order, pull := state[keyLosses][2*j], state[keyLosses][2*j+1]
-		if likely := 2*math.Sqrt(order) + math.Abs(float64(t.Statistic))*(order+pull)/6; likely > largest { // NaN without an estimate
+		// As in averageError, a random error is added to a shrinkage in proportion to the estimate.
+		l := informationLossOf(state, j)
+		if likely := 2*math.Sqrt(l.order) + math.Abs(float64(t.Statistic))*(l.order+l.pull)/6; likely > largest { // NaN without an estimate
 			largest = likely
 		}
 	}
@@ -68,9 +68,21 @@ func patientsError(state engine.State, terms []result.Term) (largest float64) {
 // maxPatientLoss limits what one patient adds to a loss, and so what the sum reveals of an outlier. It suffices for a refusal.
 const maxPatientLoss = 0.5
 
-// lossStep sums two losses for each coefficient over the patients with an event, weighted by their shares of its information. The first
-// is that of the unknown order. The second is the square of the events that a patient is expected to have before the actual one, in its
-// interval: a patient who should have had it far earlier pulls the estimate down, whereas the partial likelihood sees only the order.
+// informationLoss holds two sums for a coefficient over the patients with an event, weighted by their shares of its information. They
+// are stored under keyLosses, one coefficient after the other.
+type informationLoss struct {
+	order float64 // lost because the order of exits within an interval is unknown
+	// pull is the square of the events that a patient is expected to have before the actual one, in its interval. A patient who should
+	// have had it far earlier pulls the estimate down, whereas the partial likelihood sees only the order.
+	pull float64
+}
+
+func informationLossOf(state engine.State, coefficient int) informationLoss {
+	values := state[keyLosses][2*coefficient:]
+	return informationLoss{order: values[0], pull: values[1]}
+}
+
+// lossStep sums the [informationLoss] of each coefficient.
 func (p Piecewise) lossStep(state engine.State) engine.Step {
 	// The losses are summed once, if there are estimates. A study that an earlier release began lacks keyChecksError, and has no such sum.
 	if state[keyChecksError] == nil || state[keyLosses] != nil || !fit.HasEstimates(state) || p.diverges(state) != "" {
@@ -78,9 +90,9 @@ func (p Piecewise) lossStep(state engine.State) engine.Step {
 	}
 
 	columns := len(p.Design.Columns)
-	return engine.Store(keyLosses, 2*columns, func(rows *table.Table) []float64 {
+	return engine.Store(keyLosses, 2*columns, func(rows *table.Table) (part []float64) {
 		weights, hazards, influences := state[fit.KeyWeights], p.intervalHazards(state), influenceRows(state, columns)
-		sums := make([]float64, 2*columns)
+		losses := make([]informationLoss, columns)
 		for _, own := range p.Patients(state, weights, rows) {
 			if own.Event < 0 || hazards[own.Event] == 0 || own.weight == 0 {
 				continue
@@ -97,11 +109,15 @@ func (p Piecewise) lossStep(state engine.State) engine.Step {
 				// The event moves coefficient j by so many standard errors: the row times the interval's indicator and the columns.
 				influence := row[own.Event] + cholesky.Dot(row[len(hazards):], own.x)
 				share := own.weight * influence * influence
-				sums[2*j] += min(maxPatientLoss, share*lostShare(hazard))
-				sums[2*j+1] += min(maxPatientLoss, share*expected*expected/4)
+				losses[j].order += min(maxPatientLoss, share*lostShare(hazard))
+				losses[j].pull += min(maxPatientLoss, share*expected*expected/4)
 			}
 		}
-		return sums
+
+		for _, l := range losses {
+			part = append(part, l.order, l.pull)
+		}
+		return part
 	})
 }
 
@@ -118,7 +134,7 @@ func (p Piecewise) intervalHazards(state engine.State) (hazards []float64) {
 				}
 			}
 
-			total := shape.along(shape.hazard, periods[len(periods)-1].Time)
+			total := shape.interpolate(shape.hazard, periods[len(periods)-1].Time)
 			if p.exact && times == 1 {
 				before = total
 			}

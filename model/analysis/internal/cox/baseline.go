@@ -19,22 +19,22 @@ import (
 // baselineHazard is the cumulative hazard of all patients, which is linear between its times. It gives the baseline hazard of
 // [Piecewise] its shape within each interval.
 type baselineHazard struct {
-	time    []float64
-	hazard  []float64
-	staying []float64 // the same, weighted by the censoring curve, for competing events: see [cohort.subdistribution]
-	stayed  []float64 // that curve
-	tied    []float64 // Efron's correction for tied events
+	time           []float64
+	hazard         []float64
+	weightedHazard []float64 // the same, weighted by the censoring curve, for competing events: see [cohort.subdistribution]
+	uncensored     []float64 // the censoring curve
+	tied           []float64 // Efron's correction for tied events
 }
 
 // add extends the curves to a later time.
-func (b *baselineHazard) add(time, hazard, staying, stayed, tied float64) {
+func (b *baselineHazard) add(time, hazard, weightedHazard, uncensored, tied float64) {
 	last := len(b.time) - 1
-	b.time, b.hazard, b.staying = append(b.time, time), append(b.hazard, b.hazard[last]+hazard), append(b.staying, b.staying[last]+staying)
-	b.stayed, b.tied = append(b.stayed, stayed), append(b.tied, tied)
+	b.time, b.hazard, b.weightedHazard = append(b.time, time), append(b.hazard, b.hazard[last]+hazard), append(b.weightedHazard, b.weightedHazard[last]+weightedHazard)
+	b.uncensored, b.tied = append(b.uncensored, uncensored), append(b.tied, tied)
 }
 
-// along interpolates one of b's cumulative curves, hazard or staying, linearly at a time.
-func (b baselineHazard) along(sums []float64, time float64) float64 {
+// interpolate returns one of b's cumulative curves, hazard or weightedHazard, at a time.
+func (b baselineHazard) interpolate(sums []float64, time float64) float64 {
 	return survival.CurveBefore(b.time, sums, time, false)
 }
 
@@ -73,7 +73,7 @@ func (p Piecewise) baseline(state engine.State) baselineHazard {
 	b := baselineHazard{[]float64{before}, []float64{0}, []float64{0}, []float64{1}, []float64{0}}
 
 	// Before each period: survival free of any event, the cumulative incidence of the modelled cause, and the censoring curve.
-	surviving, incidence, stayed := 1., 0., 1.
+	surviving, incidence, uncensored := 1., 0., 1.
 
 	for _, t := range p.periods(state) {
 		events, hazard, instant := p.events(t), p.hazard(state, t), p.isInstant(state, t)
@@ -89,23 +89,23 @@ func (p Piecewise) baseline(state engine.State) baselineHazard {
 			observed = t.AtRisk - t.Events()
 		}
 		if observed > 0 {
-			lost = stayed * t.Ended[0] / observed
+			lost = uncensored * t.Ended[0] / observed
 		}
 
 		for _, part := range p.parts(state, t) {
 			// The curves are flat over a gap without exits.
 			if t.Timing.Step > 0 && part.From > b.time[len(b.time)-1] {
-				b.add(part.From, 0, 0, stayed, 0)
+				b.add(part.From, 0, 0, uncensored, 0)
 			}
 
-			// meanStayed is the mean of the censoring curve over the part. By Efron's method a patient with an event escapes the
+			// meanUncensored is the mean of the censoring curve over the part. By Efron's method a patient with an event escapes the
 			// hazard of half of the events that are tied with it.
-			tied, meanStayed := 0., stayed-lost*part.Share*(1-1/part.Times)/2
+			tied, meanUncensored := 0., uncensored-lost*part.Share*(1-1/part.Times)/2
 			if events > 0 && !p.breslow {
 				tied = hazard / events * tiedWith(events, part) / 2
 			}
-			stayed -= lost * part.Share
-			b.add(part.To, hazard*part.Share, hazard*part.Share*meanStayed, stayed, tied)
+			uncensored -= lost * part.Share
+			b.add(part.To, hazard*part.Share, hazard*part.Share*meanUncensored, uncensored, tied)
 		}
 	}
 
@@ -155,7 +155,7 @@ func (p Piecewise) fittedBaseline(state engine.State, terms []result.Term) *fitt
 
 			if left, held = left-events, held+events; events > 0 && (p.exact || left == 0 || min(left, held) >= minEvents) {
 				add(min(max(0, from), t.Time-step)) // time 0 has a hazard only if it is an interval of its own
-				total += math.Exp(weights[i]+shift) * (shape.along(shape.hazard, t.Time) - shape.along(shape.hazard, from))
+				total += math.Exp(weights[i]+shift) * (shape.interpolate(shape.hazard, t.Time) - shape.interpolate(shape.hazard, from))
 				add(t.Time)
 				held = 0
 			}
@@ -175,7 +175,7 @@ func (p Piecewise) fittedBaseline(state engine.State, terms []result.Term) *fitt
 		if len(all) > 1 {
 			end = all[len(all)-2].Time
 		}
-		endWithFollowUp(b, num.Tidy(end), func(time float64) float64 { return shape.along(shape.hazard, time) })
+		endWithFollowUp(b, num.Tidy(end), func(time float64) float64 { return shape.interpolate(shape.hazard, time) })
 	}
 	return b
 }

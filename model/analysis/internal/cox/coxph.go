@@ -195,7 +195,7 @@ func (p Model) Step(state engine.State) engine.Step {
 
 	var checks, meat engine.Step
 	if p.hasDiagnostics(state) && state[keyDiagnostics] == nil {
-		length := pairSums + len(p.transforms())*zphLength(len(p.Design.Columns))
+		length := concordanceLength + len(p.transforms())*zphLength(len(p.Design.Columns))
 		checks = engine.Store(keyDiagnostics, length, func(rows *table.Table) []float64 { return p.diagnostics(state, rows) })
 	}
 	if p.needsSandwich(state) {
@@ -222,7 +222,8 @@ func (p Model) firstStep(withTimes bool) engine.Step {
 				design.Moments(p.Design.Spans(), p.Design.Matrix(rows, k)))
 		},
 		Apply: func(state engine.State, sum []float64) (engine.State, error) {
-			state = state.With(fit.KeyEvents, sum[0]).With(keyObserved, sum[1:3]...).With(fit.KeyMoments, sum[3:]...)
+			events, times, columns := sum[0], sum[1:3], sum[3:]
+			state = state.With(fit.KeyEvents, events).With(keyObserved, times...).With(fit.KeyMoments, columns...)
 			return state.With(fit.KeyWeights, make([]float64, k)...), engine.CheckCounts(sum[:1])
 		},
 	}
@@ -242,7 +243,7 @@ func (p Model) diverges(state engine.State) string {
 		return "the Cox model does not converge: a variable nearly orders the events; " + advice
 	}
 
-	moving := state[fit.KeyMoving]
+	diverging := state[fit.KeyDiverging]
 	for j, c := range p.Design.Columns {
 		// A number with only two values is an indicator, and diverges as a level does.
 		isNumber := func(f int) bool {
@@ -251,7 +252,7 @@ func (p Model) diverges(state engine.State) string {
 		}
 		alone := len(c.Factors) == 1 && isNumber(c.Factors[0])
 		// The columns' weights come last: a Piecewise model has those of its intervals before them.
-		if alone && moving != nil && moving[len(moving)-len(p.Design.Columns)+j] == 1 {
+		if alone && diverging != nil && diverging[len(diverging)-len(p.Design.Columns)+j] == 1 {
 			return "the Cox model does not converge: " + c.Name + " orders the events, so its coefficient is infinite; " + advice
 		}
 	}
@@ -277,15 +278,13 @@ func eachOf(cohorts []cohort, of func(c cohort) [][]float64) iter.Seq2[int, []fl
 // diagnostics returns the sums for the concordance and for the tests of proportional hazards.
 func (p Model) diagnostics(state engine.State, rows *table.Table) []float64 {
 	rows, cohorts := p.cohorts(state, rows)
-	pairs, zph := make([]float64, 5), make([]float64, len(p.transforms())*zphLength(len(p.Design.Columns)))
+	var pairs pairCounts
+	zph := make([]float64, len(p.transforms())*zphLength(len(p.Design.Columns)))
 
-	// Meat sums the squares and the product of each patient's two influences, by cluster if there are clusters. Its first value, the
-	// number of clusters, is dropped below.
-	squares := cmp.Or(p.sandwich, &fit.Sandwich{}).Meat(2, rows, eachOf(cohorts, func(c cohort) [][]float64 {
-		sums, influences := c.concordance(c.scores(state[fit.KeyWeights]))
-		for i, x := range sums {
-			pairs[i] += x
-		}
+	// Meat sums the squares and the product of each patient's two influences, by cluster if there are clusters.
+	meat := cmp.Or(p.sandwich, &fit.Sandwich{}).Meat(2, rows, eachOf(cohorts, func(c cohort) [][]float64 {
+		own, influences := c.concordance(c.scores(state[fit.KeyWeights]))
+		pairs.add(own)
 		return influences
 	}))
 
@@ -294,7 +293,9 @@ func (p Model) diagnostics(state engine.State, rows *table.Table) []float64 {
 			zph[i] += x
 		}
 	}
-	return slices.Concat(pairs, squares[1:], zph)
+
+	sums := concordanceSums{pairCounts: pairs, aa: meat.Triangle[0], an: meat.Triangle[1], nn: meat.Triangle[2]}
+	return append(sums.values(), zph...)
 }
 
 // partialLikelihood returns the negative log partial likelihood with its derivatives. Each event adds log Σ exp(score) over its risk
@@ -347,10 +348,10 @@ func (p Model) Result(state engine.State) result.Answer {
 	}
 
 	if sums := state[keyDiagnostics]; sums != nil {
-		g["concordance"], g["std.error.concordance"], a.Pairs = pairsOf(sums)
+		g["concordance"], g["std.error.concordance"], a.Pairs = concordanceSumsOf(sums).result()
 		// The score test holds only at a finite optimum.
 		if state.Scalar(fit.KeyStatus) == fit.Found {
-			a.ZPH = p.zphTests(state[fit.KeyHessian], sums[pairSums:])
+			a.ZPH = p.zphTests(state[fit.KeyHessian], sums[concordanceLength:])
 		}
 	}
 	return a

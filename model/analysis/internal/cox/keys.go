@@ -4,10 +4,10 @@ package cox
 // Their texts are stored with every study, so they never change.
 const (
 	keyChecksError = "checks error" // present if a piecewise model was begun by release 0.5.0 or later
-	keyLosses      = "losses"       // information that a piecewise model loses by grouping times; see lossStep
+	keyLosses      = "losses"       // see [informationLoss]
 	keyObserved    = "observed"     // moments of the follow-up times
 	keyNullLoss    = "null"         // the negative log partial likelihood at zero coefficients
-	keyDiagnostics = "checks"       // sums for the concordance and for cox.zph
+	keyDiagnostics = "checks"       // [concordanceSums], followed by the sums for cox.zph
 	keyCoarse      = "coarse"       // present if a release up to 0.3.0 found too few intervals
 	keyTied        = "tied"         // the sum of the hazards at tied events; see tiesStep
 )

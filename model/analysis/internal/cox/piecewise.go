@@ -262,7 +262,7 @@ func (p Piecewise) spells(ends []float64, b baselineHazard, rows *table.Table, r
 	entry := p.entry(b, rows, row)
 
 	for i, end := range ends {
-		expected := b.along(b.hazard, min(to, end)) - b.along(b.hazard, min(to, max(begin, entry)))
+		expected := b.interpolate(b.hazard, min(to, end)) - b.interpolate(b.hazard, min(to, max(begin, entry)))
 
 		// Efron's correction for the events that are tied with the patient's own.
 		if died && to > begin && to <= end {
@@ -271,8 +271,8 @@ func (p Piecewise) spells(ends []float64, b baselineHazard, rows *table.Table, r
 
 		// After a competing event at s the patient stays at risk with Fine and Gray's weight G(t)/G(s), where G is the censoring
 		// curve.
-		if after := max(to, begin); other && after < end && b.stayed[max(day, 1)-1] > 0 {
-			expected += (b.along(b.staying, end) - b.along(b.staying, after)) / b.stayed[max(day, 1)-1]
+		if after := max(to, begin); other && after < end && b.uncensored[max(day, 1)-1] > 0 {
+			expected += (b.interpolate(b.weightedHazard, end) - b.interpolate(b.weightedHazard, after)) / b.uncensored[max(day, 1)-1]
 		}
 		if expected > 0 {
 			list = append(list, spell{i, expected})

@@ -29,8 +29,8 @@ func (c *cumulativeHazard) add(time, hazard float64, drift []float64) {
 	c.time, c.hazard, c.drift = append(c.time, time), append(c.hazard, c.hazard[last]+hazard), append(c.drift, next)
 }
 
-// pass subtracts from a score the compensator over (from, to] of a patient with the columns x and the given relative risk.
-func (c *cumulativeHazard) pass(score []float64, risk float64, x []float64, from, to float64) {
+// subtractCompensator subtracts from a score the compensator over (from, to] of a patient with the columns x and the given relative risk.
+func (c *cumulativeHazard) subtractCompensator(score []float64, risk float64, x []float64, from, to float64) {
 	first, last := c.upTo(from), c.upTo(to)
 	hazard := c.hazard[last] - c.hazard[first]
 	for j := range score {
@@ -69,9 +69,9 @@ func (c cohort) scoreResiduals(weights []float64) [][]float64 {
 			from = c.from[i]
 		}
 
-		all.pass(score, risk, x, from, c.time[i])
+		all.subtractCompensator(score, risk, x, from, c.time[i])
 		if c.other != nil && c.other[i] {
-			weighted.pass(score, risk/c.censoring(c.time[i]), x, c.time[i], math.Inf(1))
+			weighted.subtractCompensator(score, risk/c.censoring(c.time[i]), x, c.time[i], math.Inf(1))
 		}
 		if c.died[i] {
 			for days[next].time > c.time[i] {
@@ -79,7 +79,7 @@ func (c cohort) scoreResiduals(weights []float64) [][]float64 {
 			}
 			d := days[next]
 			for j := range score { // with Efron's correction for ties
-				score[j] += x[j] - d.mean[j] + risk*(x[j]*d.less-d.lessDrift[j])
+				score[j] += x[j] - d.mean[j] + risk*(x[j]*d.escapedHazard-d.escapedDrift[j])
 			}
 		}
 		scores[i] = num.Multiple(c.weight[i], score)
@@ -96,8 +96,8 @@ type eventTime struct {
 	mean   []float64 // of the columns, the same for each who dies
 	// By Efron's method, patients with an event on this day are exposed to only a part of its hazard and drift. These are the parts
 	// that they escape.
-	less      float64
-	lessDrift []float64
+	escapedHazard float64
+	escapedDrift  []float64
 }
 
 // hazards returns the event times, the latest first.
@@ -106,15 +106,15 @@ func (c cohort) hazards(scores []float64) (days []eventTime) {
 	mean, deaths := make([]float64, k), 0.
 	for d := range c.deaths(scores) {
 		if len(days) == 0 || days[len(days)-1].time != d.time {
-			next := eventTime{time: d.time, drift: make([]float64, k), mean: make([]float64, k), lessDrift: make([]float64, k)}
+			next := eventTime{time: d.time, drift: make([]float64, k), mean: make([]float64, k), escapedDrift: make([]float64, k)}
 			days, deaths = append(days, next), 0
 		}
 		day, hazard := &days[len(days)-1], d.weight/d.risk()
 		deaths++
-		day.hazard, day.less = day.hazard+hazard, day.less+d.share*hazard
+		day.hazard, day.escapedHazard = day.hazard+hazard, day.escapedHazard+d.share*hazard
 		for j, m := range d.mean(mean) {
 			day.drift[j] += hazard * m
-			day.lessDrift[j] += d.share * hazard * m
+			day.escapedDrift[j] += d.share * hazard * m
 			day.mean[j] += (m - day.mean[j]) / deaths
 		}
 	}

@@ -44,17 +44,17 @@ func (c cohort) deaths(scores []float64) iter.Seq[death] {
 	return func(yield func(death) bool) {
 		k := len(c.x[0])
 
-		// there sums the patients at risk, and stay those whose competing event is earlier than the current time. A Derivatives serves
+		// riskSet sums the patients at risk, and stay those whose competing event is earlier than the current time. A Derivatives serves
 		// as the container: Loss is Σ risk, Gradient Σ risk·x, and Hessian Σ risk·x·xᵀ.
-		there, stay, entries := fit.NewDerivatives(k), c.staying(scores), c.latestFirst()
-		d := death{atRisk: there, dying: fit.NewDerivatives(k)}
+		riskSet, stay, entries := fit.NewDerivatives(k), c.staying(scores), c.latestFirst()
+		d := death{atRisk: riskSet, dying: fit.NewDerivatives(k)}
 		for _, day := range c.days() {
 			deaths, weight := 0, 0.
 			d.time = c.time[day.from]
 			d.dying.Reset()
 			for i := day.from; i < day.to; i++ {
 				risk := c.weight[i] * math.Exp(scores[i])
-				there.AddRisk(risk, c.x[i])
+				riskSet.AddRisk(risk, c.x[i])
 				switch {
 				case c.died[i]:
 					deaths, weight = deaths+1, weight+c.weight[i]
@@ -67,13 +67,13 @@ func (c cohort) deaths(scores []float64) iter.Seq[death] {
 			// Going backwards in time, patients leave the risk set when their entry is passed.
 			for ; len(entries) > 0 && c.from[entries[0]] >= d.time; entries = entries[1:] {
 				i := entries[0]
-				there.AddRisk(-c.weight[i]*math.Exp(scores[i]), c.x[i])
+				riskSet.AddRisk(-c.weight[i]*math.Exp(scores[i]), c.x[i])
 			}
 			if deaths == 0 {
 				continue
 			}
-			if d.atRisk = there; stay != nil {
-				d.atRisk = there.Plus(c.censoring(d.time), *stay)
+			if d.atRisk = riskSet; stay != nil {
+				d.atRisk = riskSet.Plus(c.censoring(d.time), *stay)
 			}
 
 			d.weight = weight / float64(deaths)
@@ -127,12 +127,12 @@ func (d death) mean(mean []float64) []float64 {
 }
 
 // variance adds a multiple of the risk-weighted covariance of the columns to a Hessian.
-func (d death) variance(times float64, mean []float64, to fit.Derivatives) {
-	scale := times / d.risk()
+func (d death) variance(factor float64, mean []float64, to fit.Derivatives) {
+	scale := factor / d.risk()
 	for i := range to.Hessian {
 		to.Hessian[i] += scale * (d.atRisk.Hessian[i] - d.share*d.dying.Hessian[i])
 	}
-	to.AddOuter(-times, mean)
+	to.AddOuter(-factor, mean)
 }
 
 // cohorts returns the patients of this hospital, in an order in which each cohort is together. Their scaled columns are taken
@@ -188,21 +188,21 @@ func (c cohort) center(scales []design.Scale) {
 
 // inOrder sorts the patients by stratum and then by descending exit time, and returns the size of each stratum that has any.
 func (p Model) inOrder(rows *table.Table) (sorted *table.Table, sizes []int) {
-	type place struct {
+	type sortKey struct {
 		stratum int
 		time    float64
 		row     int
 	}
 
-	order := make([]place, rows.Rows)
+	order := make([]sortKey, rows.Rows)
 	for i, time := range rows.Columns[p.Exit.Name] {
-		order[i] = place{time: time, row: i}
+		order[i] = sortKey{time: time, row: i}
 		for _, v := range p.Design.Strata {
 			order[i].stratum = order[i].stratum*len(v.Levels) + int(rows.Columns[v.Name][i])
 		}
 	}
 
-	slices.SortFunc(order, func(a, b place) int {
+	slices.SortFunc(order, func(a, b sortKey) int {
 		if a.stratum != b.stratum {
 			return a.stratum - b.stratum
 		}

@@ -47,13 +47,13 @@ func (p Model) transformed(state engine.State) (functions []func(time float64) f
 // zphLength returns the length of one transform's sums for k columns: a score vector and two upper triangles.
 func zphLength(k int) int { return k + 2*cholesky.TriangleLength(k) }
 
-// zph returns a cohort's sums for each g: the score of the interactions x·g(t), their cross-information with x (beside), and their own
+// zph returns a cohort's sums for each g: the score of the interactions x·g(t), their cross-information with x (cross), and their own
 // information (own).
 func (c cohort) zph(scores []float64, functions []func(time float64) float64) (sums []float64) {
 	k := len(c.x[0])
 	mean := make([]float64, k)
 	for _, g := range functions {
-		score, beside, own := make([]float64, k), fit.NewDerivatives(k), fit.NewDerivatives(k)
+		score, cross, own := make([]float64, k), fit.NewDerivatives(k), fit.NewDerivatives(k)
 		for i, died := range c.died {
 			for j, x := range c.x[i] {
 				if died {
@@ -67,10 +67,10 @@ func (c cohort) zph(scores []float64, functions []func(time float64) float64) (s
 			for j, m := range d.mean(mean) {
 				score[j] -= d.weight * at * m
 			}
-			d.variance(d.weight*at, mean, beside)
+			d.variance(d.weight*at, mean, cross)
 			d.variance(d.weight*at*at, mean, own)
 		}
-		sums = append(append(append(sums, score...), beside.Hessian...), own.Hessian...)
+		sums = append(append(append(sums, score...), cross.Hessian...), own.Hessian...)
 	}
 
 	return sums
@@ -82,7 +82,7 @@ func (p Model) zphTests(information, sums []float64) (tests []result.ZPH) {
 	k := len(d.Columns)
 	terms := d.TermsOf(k)
 	for _, transform := range p.transforms() {
-		score, beside, own := sums[:k], sums[k:k+len(information)], sums[k+len(information):zphLength(k)]
+		score, cross, own := sums[:k], sums[k:k+len(information)], sums[k+len(information):zphLength(k)]
 		sums = sums[zphLength(k):]
 		test := func(name string, of func(column int) bool) {
 			var columns []int
@@ -91,7 +91,7 @@ func (p Model) zphTests(information, sums []float64) (tests []result.ZPH) {
 					columns = append(columns, j)
 				}
 			}
-			if t := scoreTest(k, columns, information, score, beside, own); t.DF > 0 {
+			if t := scoreTest(k, columns, information, score, cross, own); t.DF > 0 {
 				tests = append(tests, result.ZPH{Term: name, Test: *t, Transform: transform})
 			}
 		}
@@ -106,21 +106,21 @@ func (p Model) zphTests(information, sums []float64) (tests []result.ZPH) {
 }
 
 // scoreTest tests the interactions of some columns with time. The score of the model's own columns is 0 at the optimum.
-func scoreTest(k int, columns []int, information, score, beside, own []float64) *result.Test {
+func scoreTest(k int, columns []int, information, score, cross, own []float64) *result.Test {
 	order := k + len(columns)
 	at := func(triangle []float64, i, j int) float64 {
 		return triangle[cholesky.Triangle(k, min(i, j), max(i, j))]
 	}
 	joint, scores := make([]float64, 0, cholesky.TriangleLength(order)), make([]float64, order)
 
-	// The joint information is the block matrix [information beside; besideᵀ own], and the statistic is scoresᵀ·joint⁻¹·scores.
+	// The joint information is the block matrix [information cross; besideᵀ own], and the statistic is scoresᵀ·joint⁻¹·scores.
 	for i := range order {
 		for j := i; j < order; j++ {
 			switch {
 			case j < k:
 				joint = append(joint, at(information, i, j))
 			case i < k:
-				joint = append(joint, at(beside, i, columns[j-k]))
+				joint = append(joint, at(cross, i, columns[j-k]))
 			default:
 				joint = append(joint, at(own, columns[i-k], columns[j-k]))
 			}

@@ -211,8 +211,8 @@ func (q QuantileSearch) narrowed(o OrderStatistic, in Interval, counts []float64
 	}
 }
 
-// binsAround returns the shortest run of bins that includes bin at and holds MinPatients patients. Of several such runs it takes the fullest.
-// It returns all bins if there is none.
+// binsAround returns the shortest run of bins that includes bin at and holds MinPatients patients. Of several such runs it takes the
+// fullest. It returns all bins if there is none.
 func binsAround(counts []float64, at int) (from, to int) {
 	for length := 1; length < len(counts); length++ {
 		fullest := 0.0

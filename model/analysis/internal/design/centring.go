@@ -28,7 +28,7 @@ func (d *Design) Centred(inProducts bool) *Design {
 		interacts, closed := false, true
 		for _, c := range d.Columns {
 			if slices.Contains(c.Factors, i) && len(c.Factors) > 1 {
-				interacts, closed = true, closed && d.place(c.without(i)) >= 0
+				interacts, closed = true, closed && d.coefficientIndex(c.without(i)) >= 0
 			}
 		}
 		if closed && (interacts || !inProducts) { // else the origin is part of the model
@@ -45,8 +45,8 @@ func (c Column) without(f int) Column {
 	return Column{Factors: slices.Delete(slices.Clone(c.Factors), at, at+1), levels: slices.Delete(slices.Clone(c.levels), at, at+1)}
 }
 
-// place returns the index of a column's coefficient: 0 for the intercept, and -1 if the design lacks the column.
-func (d *Design) place(c Column) int {
+// coefficientIndex returns the index of a column's coefficient: 0 for the intercept, and -1 if the design lacks the column.
+func (d *Design) coefficientIndex(c Column) int {
 	if len(c.Factors) == 0 {
 		return 0
 	}
@@ -70,9 +70,9 @@ func (d *Design) Uncentre(coefficients [][]float64) (changed bool) {
 				continue
 			}
 
-			lower := coefficients[d.place(c.without(i))] // β·(x − origin)·z adds −origin·β to the coefficient of z
-			for at, times := range coefficients[1+j] {
-				lower[at] -= float64(f.Origin * times)
+			lower := coefficients[d.coefficientIndex(c.without(i))] // β·(x − origin)·z adds −origin·β to the coefficient of z
+			for at, weight := range coefficients[1+j] {
+				lower[at] -= float64(f.Origin * weight)
 			}
 			changed = true
 		}

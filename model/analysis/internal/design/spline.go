@@ -74,7 +74,7 @@ func ReadSpline(c rcall.Call, e formula.Expr) (n SplineTerm, err error) {
 		return n, e.Errorf("Boundary.knots are two numbers, as in Boundary.knots = c(40, 85)")
 	case n.DF > maxSplineDF:
 		return n, e.Errorf("the spline has %d degrees of freedom, and the limit is %d: take a smaller df or fewer knots", n.DF, maxSplineDF)
-	case !num.IsIncreasing(n.Places()):
+	case !num.IsIncreasing(n.AllKnots()):
 		return n, e.Errorf("the knots must be different numbers that lie between the Boundary.knots")
 	}
 
@@ -84,8 +84,8 @@ func ReadSpline(c rcall.Call, e formula.Expr) (n SplineTerm, err error) {
 // Name returns the name of the term, such as ns(age).
 func (n SplineTerm) Name() string { return "ns(" + n.Inner.Name + ")" }
 
-// Places returns the ends with the knots between them. Until they are found they stand evenly in the range.
-func (n SplineTerm) Places() []float64 {
+// AllKnots returns the boundary knots with the inner ones between them. Until they are found they are evenly spaced in the range.
+func (n SplineTerm) AllKnots() []float64 {
 	ends, knots := n.Ends, n.Knots
 	if len(ends) != 2 {
 		ends = []float64{n.Inner.Low, n.Inner.High}
@@ -118,8 +118,8 @@ func splineFactors(c rcall.Call, e formula.Expr) (columns []Factor, err error) {
 		return nil, err
 	}
 
-	places := n.Places()
-	s := spline.New(places...)
+	knots := n.AllKnots()
+	s := spline.New(knots...)
 	bound := s.Bound(n.Inner.Low, n.Inner.High)
 	for j := range s.Columns {
 		columns = append(columns, Factor{
@@ -127,7 +127,7 @@ func splineFactors(c rcall.Call, e formula.Expr) (columns []Factor, err error) {
 			Spline:   n.Name(),
 			Variable: n.Inner.Variable,
 			Applied:  "ns",
-			basis:    &fitted.Spline{Of: n.Inner.Applied, Knots: places[1:n.DF], Boundary: [2]float64{places[0], places[n.DF]}, Column: j + 1},
+			basis:    &fitted.Spline{Of: n.Inner.Applied, Knots: knots[1:n.DF], Boundary: [2]float64{knots[0], knots[n.DF]}, Column: j + 1},
 			function: func(x float64) float64 { return s.Value(j, n.Inner.At(x)) },
 			Low:      -bound,
 			High:     bound,

@@ -218,24 +218,24 @@ func (s noisySurvival) noisyCurve(strata string, cells []float64, sd float64) (c
 	return curve
 }
 
-// noisyBaseline is a Table 1 of means, standard deviations and proportions.
-type noisyBaseline struct {
+// noisyTable1 is a Table 1 of means, standard deviations and proportions.
+type noisyTable1 struct {
 	describe.Table1
 	singleSum
 }
 
-// places returns the offset of each variable's sums for the first group, which the other groups follow, and the total length.
-func (b noisyBaseline) places() (places []int, length int) {
+// offsets returns the offset of each variable's sums for the first group, which the other groups follow, and the total length.
+func (b noisyTable1) offsets() (offsets []int, length int) {
 	length = b.Groups()
 	for _, v := range b.Variables {
-		places = append(places, length)
+		offsets = append(offsets, length)
 		length += describe.SumsPerCell(v) * b.Groups()
 	}
-	return places, length
+	return offsets, length
 }
 
-func (b noisyBaseline) Sum(engine.State) *BoundedSum {
-	places, length := b.places()
+func (b noisyTable1) Sum(engine.State) *BoundedSum {
+	offsets, length := b.offsets()
 
 	// A patient adds 1 to the size of a group, 1 to a level of each category, and (1, u, u²) with |u| ≤ 1 for each number.
 	squaredNorm := 1.0
@@ -256,7 +256,7 @@ func (b noisyBaseline) Sum(engine.State) *BoundedSum {
 
 			vector[g] = 1
 			for j, v := range b.Variables {
-				x, at := rows.Columns[v.Name][i], places[j]+g*describe.SumsPerCell(v)
+				x, at := rows.Columns[v.Name][i], offsets[j]+g*describe.SumsPerCell(v)
 				switch {
 				case x != x: // missing
 				case v.Levels != nil:
@@ -271,7 +271,7 @@ func (b noisyBaseline) Sum(engine.State) *BoundedSum {
 	}}
 }
 
-func (b noisyBaseline) Result(state engine.State) result.Answer {
+func (b noisyTable1) Result(state engine.State) result.Answer {
 	values, sd := state[keyCounts], state.Scalar(keyNoise)
 	sizes := values[:b.Groups()]
 	n := num.Sum(sizes)
@@ -286,12 +286,12 @@ func (b noisyBaseline) Result(state engine.State) result.Answer {
 		Note:   fmt.Sprintf("It moves each count by about %.0f. There are no quartiles and no tests.", math.Ceil(sd)),
 	}
 
-	places, _ := b.places()
+	offsets, _ := b.offsets()
 	for j, v := range b.Variables {
 		groups := make([][]float64, 0, b.Groups()+1)
 		together := make([]float64, describe.SumsPerCell(v))
 		for g := range b.Groups() {
-			own := values[places[j]+g*describe.SumsPerCell(v) : places[j]+(g+1)*describe.SumsPerCell(v)]
+			own := values[offsets[j]+g*describe.SumsPerCell(v) : offsets[j]+(g+1)*describe.SumsPerCell(v)]
 			groups = append(groups, own)
 			for i, x := range own {
 				together[i] += x
@@ -313,26 +313,30 @@ func (b noisyBaseline) Result(state engine.State) result.Answer {
 		}
 
 		if len(groups) == 2 {
-			a.Tests = append(a.Tests, result.Comparison{Variable: v.Name, SMD: b.apart(v, groups, lines)})
+			smd := describe.StandardisedMeanDifference(lines[0], lines[1])
+			if v.Levels != nil {
+				smd = describe.StandardisedDifference(positiveOnly(groups[0]), positiveOnly(groups[1]), v)
+			}
+			a.Tests = append(a.Tests, result.Comparison{Variable: v.Name, SMD: &smd})
 		}
 	}
 
 	return a
 }
 
-// line adds the figures of a variable in a group, and returns the moments of a number. own holds a count for each level, or Σ1, Σu and
+// line adds the figures of a variable in a group, and returns the moments of a number. sums holds a count for each level, or Σ1, Σu and
 // Σu² of the positions u in the variable's range; sd is the noise in each.
-func (b noisyBaseline) line(a *result.Answer, v *table.Variable, group string, own []float64, size, sd float64) (s describe.SampleMoments) {
+func (b noisyTable1) line(a *result.Answer, v *table.Variable, group string, sums []float64, size, sd float64) (s describe.SampleMoments) {
 	if v.Levels != nil {
-		there := max(1, num.Sum(own))
+		observed := max(1, num.Sum(sums))
 		for i, level := range v.Levels {
-			percent := result.Number(100 * min(1, max(0, own[i]/there)))
+			percent := result.Number(100 * min(1, max(0, sums[i]/observed)))
 			a.Table = append(a.Table, result.Cell{
 				Variable: v.Name,
 				Level:    level,
 				Group:    group,
-				N:        describe.Rounded(own[i]),
-				Missing:  describe.Rounded(size - there),
+				N:        describe.Rounded(sums[i]),
+				Missing:  describe.Rounded(size - observed),
 				Percent:  &percent,
 			})
 		}
@@ -341,11 +345,11 @@ func (b noisyBaseline) line(a *result.Answer, v *table.Variable, group string, o
 
 	mean, deviation := engine.Undefined, engine.Undefined
 	// A mean divides by the count, so it is given only if the noise is less than a tenth of that.
-	if s.N = own[0]; s.N > 10*sd {
+	if s.N = sums[0]; s.N > 10*sd {
 		within := design.SpanOf(v.Range[0], v.Range[1])
-		at := own[1] / s.N
+		at := sums[1] / s.N
 		s.Mean = within.Middle + within.Half*at
-		variance := own[2]/s.N - at*at
+		variance := sums[2]/s.N - at*at
 		if variance < 2*sd/s.N*(1+at*at) { // within two standard deviations of its noise
 			variance = math.NaN()
 		}
@@ -356,22 +360,13 @@ func (b noisyBaseline) line(a *result.Answer, v *table.Variable, group string, o
 	a.Table = append(a.Table, result.Cell{
 		Variable: v.Name,
 		Group:    group,
-		N:        describe.Rounded(own[0]),
-		Missing:  describe.Rounded(size - own[0]),
+		N:        describe.Rounded(sums[0]),
+		Missing:  describe.Rounded(size - sums[0]),
 		Mean:     &mean,
 		SD:       &deviation,
 	})
 
 	return s
-}
-
-// apart returns the standardised difference of two groups.
-func (b noisyBaseline) apart(v *table.Variable, groups [][]float64, lines []describe.SampleMoments) *result.Number {
-	smd := result.Number((lines[1].Mean - lines[0].Mean) / math.Sqrt((lines[0].Variance+lines[1].Variance)/2))
-	if v.Levels != nil {
-		smd = describe.StandardisedDifference(positiveOnly(groups[0]), positiveOnly(groups[1]), v)
-	}
-	return &smd
 }
 
 // IsCounted reports whether the only sum of a question that takes one is known.

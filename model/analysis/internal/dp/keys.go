@@ -22,6 +22,6 @@ const (
 	keySampling         = "sampling"    // variances of the coefficients without noise
 	keyVariances        = "variances"   // and with noise
 	keyReleasedHessian  = "last"        // as release 0.2.0 stored it
-	keyReleasedBlur     = "blur"        // the noise in that Hessian
+	keyReleasedNoise    = "blur"        // the noise in that Hessian
 	keyReleasedVariance = "variance"    // that release's residual variance
 )

@@ -36,7 +36,7 @@ func MechanismOf(m engine.Method) (Mechanism, error) {
 	case describe.Contingency:
 		return noisyTable{Contingency: m}, nil
 	case describe.Table1:
-		return noisyBaseline{Table1: m}, nil
+		return noisyTable1{Table1: m}, nil
 	case survival.Curves:
 		return newNoisySurvival(m)
 	case glm.Regression:

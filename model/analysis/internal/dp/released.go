@@ -25,15 +25,15 @@ func (f Regression) releasedResult(state engine.State) result.Answer {
 	if !f.Linear {
 		// The Hessian was summed before the last step. It is about proportional to p(1−p) of the average patient, whose log-odds are
 		// the intercept, so the ratio of these curvatures carries it to the final weights.
-		_, _, before := f.Row(state.Scalar(fit.KeyFrom), 0, 0)
+		_, _, before := f.Row(state.Scalar(fit.KeyPrevious), 0, 0)
 		_, _, after := f.Row(state[fit.KeyWeights][0], 0, 0)
 		hessian = num.Multiple(after/before, hessian)
 	}
 	factors := cholesky.Factor(hessian, f.size(), 0, func(float64) float64 { return 0 })
 	trace, _ := inverseNorms(factors)
 
-	// blur is the standard deviation of the noise in the Hessian's entries, and noise that in the gradient's.
-	blur, noise := state.Scalar(keyReleasedBlur), state.Scalar(keyNoise)
+	// hessianNoise is the standard deviation of the noise in the Hessian's entries, and noise that in the gradient's.
+	hessianNoise, noise := state.Scalar(keyReleasedNoise), state.Scalar(keyNoise)
 
 	a := result.Answer{
 		Rows:   &result.Rows{Used: int(n), About: true},
@@ -46,8 +46,8 @@ func (f Regression) releasedResult(state engine.State) result.Answer {
 		// about three times that share to ‖x‖².
 		u := factors.Forward(c)
 		x := factors.Solve(u)
-		along, square := factors.Forward(x), cholesky.Dot(x, x)
-		inflated := 1 + blur*blur*(trace*square+cholesky.Dot(along, along))/cholesky.Dot(u, u)
+		v, square := factors.Forward(x), cholesky.Dot(x, x)
+		inflated := 1 + hessianNoise*hessianNoise*(trace*square+cholesky.Dot(v, v))/cholesky.Dot(u, u)
 		variance := state.Scalar(keyReleasedVariance)*cholesky.Dot(u, u)/inflated + noise*noise*square/(inflated*inflated*inflated)
 
 		estimate := cholesky.Dot(c, state[fit.KeyWeights])

@@ -31,9 +31,10 @@ func (f Regression) windows(state engine.State) []design.Span {
 		return windows
 	}
 
+	scales := scalesOf(state)
 	for j, w := range windows {
-		if half := windowWidth * state[keyScales][2*j+1]; half < w.Half && !f.isLevel(j) {
-			windows[j] = design.Span{Middle: state[keyScales][2*j], Half: half}
+		if half := windowWidth * scales[j].Spread; half < w.Half && !f.isLevel(j) {
+			windows[j] = design.Span{Middle: scales[j].Center, Half: half}
 		}
 	}
 	return windows
@@ -78,42 +79,55 @@ func (f Regression) scalesSum(state engine.State) *BoundedSum {
 func (f Regression) learnScales(state engine.State, values []float64, sd float64) engine.State {
 	// Noise could make this sum's own count tiny or negative, so the earlier count bounds it from below.
 	n := max(values[0], state.Scalar(keyCount)/2)
-	blur, rest, resolved := sd/n, values[1:], true
+	meanNoise, rest, resolved := sd/n, values[1:], true
 
-	var scales []float64
+	var scales []design.Scale
 	for j, w := range f.windows(state) {
 		mean := min(1, max(-1, rest[0]/n))
 
-		// An indicator's position is ±1, so its variance follows from its mean. blur is the noise in a mean.
-		variance := max(1-float64(mean*mean), 2*blur, 0.01)
+		// An indicator's position is ±1, so its variance follows from its mean.
+		variance := max(1-float64(mean*mean), 2*meanNoise, 0.01)
 		if rest = rest[1:]; !f.isLevel(j) {
 			variance = float64((rest[0]/n+1)/2) - float64(mean*mean)
 			rest = rest[1:]
 
 			// The noise of the mean enters its square, and that of n both.
-			floor := float64(blur * (1 + float64(2*math.Abs(mean))))
+			floor := float64(meanNoise * (1 + float64(2*math.Abs(mean))))
 			variance = max(variance, floor)
 			// A repetition is of no use if the variance stands out from its noise, or if windowWidth standard deviations fill the window
 			// already.
 			resolved = resolved && (variance > 2*floor || variance > 1.0/(windowWidth*windowWidth))
 		}
-		scales = append(scales, w.Middle+float64(w.Half*mean), w.Half*math.Sqrt(variance))
+		scales = append(scales, design.Scale{Center: w.Middle + float64(w.Half*mean), Spread: w.Half * math.Sqrt(variance)})
 	}
 
 	scalings := state.Scalar(keyScalings) + 1
-	if state = state.With(keyScales, scales...).With(keyScalings, scalings); resolved || scalings == maxScalings {
+	if state = withScales(state, scales).With(keyScalings, scalings); resolved || scalings == maxScalings {
 		state = state.With(keyScaled, 1)
 	}
 	return state
 }
 
-// scaledBy returns the model with the stored scales.
-func (f Regression) scaledBy(state engine.State) fit.ScaledModel {
-	var scales []design.Scale
+// withScales stores the centre and the spread of each column.
+func withScales(state engine.State, scales []design.Scale) engine.State {
+	var values []float64
+	for _, s := range scales {
+		values = append(values, s.Center, s.Spread)
+	}
+	return state.With(keyScales, values...)
+}
+
+// scalesOf is the inverse of withScales.
+func scalesOf(state engine.State) (scales []design.Scale) {
 	for pair := range slices.Chunk(state[keyScales], 2) {
 		scales = append(scales, design.Scale{Center: pair[0], Spread: pair[1]})
 	}
-	return f.WithScales(scales)
+	return scales
+}
+
+// scaledBy returns the model with the stored scales.
+func (f Regression) scaledBy(state engine.State) fit.ScaledModel {
+	return f.WithScales(scalesOf(state))
 }
 
 // centred returns an outcome minus its mean, within ±1, and the unit in which that is measured.

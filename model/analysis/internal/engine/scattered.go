@@ -6,9 +6,9 @@ import "consilium/model/disclosure"
 // could be large enough through these hidden patients. A private threshold test ([disclosure.Empty]) then reveals their number if it
 // suffices, and nothing otherwise.
 type Scattered struct {
-	Group  int
-	Places int // slots for patients at the hospitals that reported none
-	Order  int // of the matrix: one more than the slots that may be empty
+	Group int
+	Slots int // for patients at the hospitals that reported none
+	Order int // of the matrix: one more than the slots that may be empty
 }
 
 // maxOrder limits a matrix to 4,096 numbers. A group that would need a larger one is not tested, and counts as too small.
@@ -24,13 +24,13 @@ func (spec *Spec) Scattered(state State) (list []Scattered) {
 
 		// Each hospital that reported no patient may hide up to disclosure.Places. The group is large enough if at least needed of
 		// these slots are filled, which is when the summed matrix, whose rank is the number of empty slots, is singular.
-		places := disclosure.Places * int(state.Scalar(KeyHospitals)-s.Hospitals())
+		slots := disclosure.Places * int(state.Scalar(KeyHospitals)-s.Hospitals())
 		needed := disclosure.FewestPatients - int(s.Left())
 		if s.Hospitals() == 0 {
 			needed += disclosure.Places // those of the hospital that is taken away
 		}
-		if order := places - needed + 1; order > 0 && order <= maxOrder {
-			list = append(list, Scattered{i, places, order})
+		if order := slots - needed + 1; order > 0 && order <= maxOrder {
+			list = append(list, Scattered{i, slots, order})
 		}
 	}
 	return list

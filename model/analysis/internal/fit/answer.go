@@ -75,20 +75,21 @@ func (s ScaledModel) Combinations(weights int) [][]float64 {
 	return all
 }
 
-// glance returns the goodness of fit of a model that is not linear. The loss omits the constant of the log-likelihood, rest; best is
-// the loss of the saturated model.
+// glance returns the goodness of fit of a model that is not linear.
 func (s ScaledModel) glance(state engine.State, n, parameters float64) map[string]result.Number {
-	loss, rest, best := state.Part(KeyModel).Scalar(KeyLoss), state[KeyRest][0], state[KeyRest][1]
-	logLik := -loss - rest
-	g := GlanceOf(logLik, n, parameters)
-	g["deviance"] = result.Number(2 * (loss - best))
+	search := state.Part(KeyModel)
+	loss := search.Scalar(KeyLoss)
+	constants := ConstantsOf(state)
+
+	g := GlanceOf(-loss-constants.Omitted, n, parameters)
+	g["deviance"] = result.Number(2 * (loss - constants.Saturated))
 	g["df.residual"] = result.Number(n - parameters)
-	if along := state.Part(KeyModel)[KeyExtra]; along != nil {
-		g["pearson.dispersion"] = result.Number(along[0] / (n - parameters)) // about 1 if the model is right
+	if search[KeyExtra] != nil {
+		g["pearson.dispersion"] = result.Number(ExtraOf(search).LackOfFit / (n - parameters)) // about 1 if the model is right
 	}
 
 	if state.Part(KeyNull)[KeyLoss] != nil {
-		g["null.deviance"] = result.Number(2 * (state.Part(KeyNull).Scalar(KeyLoss) - best))
+		g["null.deviance"] = result.Number(2 * (state.Part(KeyNull).Scalar(KeyLoss) - constants.Saturated))
 	}
 	return g
 }
@@ -101,9 +102,9 @@ func (s ScaledModel) glanceLinear(state engine.State, n, parameters float64) map
 	g := GlanceOf(-n/2*(math.Log(2*math.Pi*squares/n)+1), n, parameters+1) // the variance is a parameter, too
 	g["sigma"], g["deviance"], g["df.residual"] = result.Number(math.Sqrt(squares/df)), result.Number(squares), result.Number(df)
 	if intercept := num.Indicator(!s.Design.ThroughOrigin); !s.Design.ByHospital && parameters > intercept {
-		all := 2 * state.Part(KeyNull).Scalar(KeyLoss) * s.Unit.Spread * s.Unit.Spread
-		f := (all - squares) / (parameters - intercept) / (squares / df)
-		g["r.squared"], g["adj.r.squared"] = result.Number(1-squares/all), result.Number(1-squares/df/(all/(n-intercept)))
+		total := 2 * state.Part(KeyNull).Scalar(KeyLoss) * s.Unit.Spread * s.Unit.Spread
+		f := (total - squares) / (parameters - intercept) / (squares / df)
+		g["r.squared"], g["adj.r.squared"] = result.Number(1-squares/total), result.Number(1-squares/df/(total/(n-intercept)))
 		g["statistic"], g["p.value"] = result.Number(f), FTail(f, parameters-intercept, df)
 	}
 

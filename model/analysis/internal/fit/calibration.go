@@ -11,36 +11,38 @@ import (
 )
 
 // HasRanking reports whether the two sums of package ranking are known, or the single one of release 0.1.0.
-func HasRanking(state engine.State) bool { return state[KeyLots] != nil || state[keyBins] != nil }
+func HasRanking(state engine.State) bool {
+	return state[KeyScoreGroups] != nil || state[keyBins] != nil
+}
 
 // HasBegunRanking reports whether the groups of scores are fixed. Their scale must not change afterwards.
-func HasBegunRanking(state engine.State) bool { return state[keyTenths] != nil }
+func HasBegunRanking(state engine.State) bool { return state[keyDeciles] != nil }
 
 // RankingStep returns the next of the two sums from which the AUC and the calibration follow.
 func RankingStep(s ranking.Scale, state engine.State, predict func(rows *table.Table) (scores, outcomes []float64)) engine.Step {
-	// The first sum (keyTenths) counts patients by score, which fixes groups that are large enough to reveal. The second (KeyLots)
-	// sums within these groups.
-	length := s.Length(state[keyTenths])
+	// The first sum (keyDeciles) counts patients by score, which fixes groups that are large enough to reveal. The second
+	// (KeyScoreGroups) sums within these groups.
+	length := s.Length(state[keyDeciles])
 	local := func(rows *table.Table) []float64 {
 		scores, outcomes := predict(rows)
-		if state[keyTenths] == nil && rows.Repeats {
+		if state[keyDeciles] == nil && rows.Repeats {
 			scores, outcomes = oncePerPatient(rows, scores, outcomes)
 		}
 
-		part := s.Add(state[keyTenths], scores, outcomes)
-		if state[keyTenths] != nil && engine.CountPatients(rows) < rows.Rows {
+		part := s.Add(state[keyDeciles], scores, outcomes)
+		if state[keyDeciles] != nil && engine.CountPatients(rows) < rows.Rows {
 			ranking.MarkDependent(part)
 		}
 		return part
 	}
-	if state[keyTenths] != nil {
-		return engine.Store(KeyLots, length, local)
+	if state[keyDeciles] != nil {
+		return engine.Store(KeyScoreGroups, length, local)
 	}
 
-	return engine.Store(keyTenths, length, local).Then(func(state engine.State) engine.State {
+	return engine.Store(keyDeciles, length, local).Then(func(state engine.State) engine.State {
 		// The counts allow no second sum, so the state records that there is no AUC.
-		if s.Length(state[keyTenths]) == 0 {
-			return state.With(KeyLots, NoLots)
+		if s.Length(state[keyDeciles]) == 0 {
+			return state.With(KeyScoreGroups, NoAUC)
 		}
 		return state
 	})
@@ -61,26 +63,26 @@ func oncePerPatient(rows *table.Table, scores, outcomes []float64) (keptScores, 
 	return keptScores, keptOutcomes
 }
 
-// NoLots, stored under KeyLots as its only value, means that no AUC is computed.
-const NoLots = 0
+// NoAUC, stored under KeyScoreGroups as its only value, means that no AUC is computed.
+const NoAUC = 0
 
 // AddAUCAndCalibration adds the area under the ROC curve, and how probabilities compare with what happened. As for survival curves,
 // bounds are given only where the figure cannot stand alone.
 func AddAUCAndCalibration(a *result.Answer, state engine.State) {
-	if len(state[KeyLots]) < ranking.LotLength {
+	if len(state[KeyScoreGroups]) < ranking.LotLength {
 		if HasBegunRanking(state) && HasRanking(state) {
 			engine.AddNote(a, "The AUC and the calibration are withheld: without one hospital's patients, too few have one of the outcomes.")
 		}
 		return
 	}
 
-	auc, ok := ranking.AUCOf(state[KeyLots])
+	auc, ok := ranking.AUCOf(state[KeyScoreGroups])
 	if a.Glance["auc"], a.Calibration = result.Number(math.NaN()), bins(state); !ok {
 		return
 	}
 
 	a.Glance["auc"] = result.Number(auc.Estimate)
-	if hasReleasedCorrection(state[KeyLots]) { // a hospital that fetches such a study must write the results that the others have
+	if hasReleasedCorrection(state[KeyScoreGroups]) { // a hospital that fetches such a study must write the results that the others have
 		return
 	}
 	if !auc.IsAccurate() {
@@ -99,7 +101,7 @@ func AddAUCAndCalibration(a *result.Answer, state engine.State) {
 
 // bins returns the calibration table: the predicted and the observed risk in each group of scores.
 func bins(state engine.State) (list []result.Bin) {
-	for _, g := range ranking.Groups(state[KeyLots]) {
+	for _, g := range ranking.Groups(state[KeyScoreGroups]) {
 		list = append(list, result.Bin{
 			N:         result.Count(g.Patients),
 			Event:     result.Count(g.Events),

@@ -13,18 +13,18 @@ import (
 func ToCellMeans(a *result.Answer, d *design.Design, df float64) {
 	f, b := *d.CellMeans, coefficientSet{a.Terms, a.Covariance, df}
 	first := d.Factors[f].UsedLevels()[0]
-	own := func(c design.Column) bool { return slices.Equal(c.Factors, []int{f}) }
+	isOfCategory := func(c design.Column) bool { return slices.Equal(c.Factors, []int{f}) }
 
 	// Each new coefficient is a sum of old ones, which rows records: the reference level takes the intercept, and every other level
 	// the intercept plus its contrast.
 	var terms []result.Term
 	var rows [][]float64
-	add := func(t result.Term, places ...int) {
+	add := func(t result.Term, indices ...int) {
 		row := make([]float64, len(b.terms))
-		for _, at := range places {
+		for _, at := range indices {
 			row[at] = 1
 		}
-		if len(places) > 1 {
+		if len(indices) > 1 {
 			factors := t.Factors
 			t = b.combined(t.Term, row)
 			t.Factors = factors
@@ -33,12 +33,12 @@ func ToCellMeans(a *result.Answer, d *design.Design, df float64) {
 	}
 
 	for j, c := range d.Columns {
-		if j == slices.IndexFunc(d.Columns, own) {
+		if j == slices.IndexFunc(d.Columns, isOfCategory) {
 			t := a.Terms[0]
 			t.Term, t.Factors = design.Column{}.Times(d, f, first).Name, design.FactorsText(d.Factors[f].FittedFactor(first))
 			add(t, 0)
 		}
-		if own(c) {
+		if isOfCategory(c) {
 			add(a.Terms[1+j], 0, 1+j)
 		} else {
 			add(a.Terms[1+j], 1+j)

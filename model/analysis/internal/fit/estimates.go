@@ -33,42 +33,38 @@ type Estimates struct {
 }
 
 // NewEstimates reads the final state of a search whose last weights belong to the design's columns.
-func NewEstimates(own engine.State, names []string, d *design.Design) Estimates {
-	return EstimatesOf(own, names, d.TermsOf(len(names)), d.FactorsOf(len(names)))
+func NewEstimates(search engine.State, names []string, d *design.Design) Estimates {
+	return EstimatesOf(search, names, d.TermsOf(len(names)), d.FactorsOf(len(names)))
 }
 
 // EstimatesOf is [NewEstimates] with the term and the factors of each weight given.
-func EstimatesOf(own engine.State, names, terms, columns []string) Estimates {
+func EstimatesOf(search engine.State, names, terms, columns []string) Estimates {
 	e := Estimates{
 		Names:    names,
 		Terms:    terms,
 		Columns:  columns,
-		Weights:  own[KeyWeights],
+		Weights:  search[KeyWeights],
 		Variance: 1,
+		Meat:     MeatOf(search).Triangle,
 		Missing:  make([]string, len(names)),
 	}
 
-	// The first value is the number of clusters.
-	if varied := own[KeyMeat]; varied != nil {
-		e.Meat = varied[1:]
-	}
-
-	e.Cholesky = Factorise(own[KeyHessian], len(names))
-	if own.Scalar(KeyStatus) == Unfinished {
+	e.Cholesky = Factorise(search[KeyHessian], len(names))
+	if search.Scalar(KeyStatus) == Unfinished {
 		e.Refusal = fmt.Sprintf("no optimum was found in %d steps", maxSteps)
 	}
 
 	for i, name := range names {
 		switch {
-		case own[KeyDependent][i] == 1 && e.Cholesky.Scale[i] == 0:
+		case search[KeyDependent][i] == 1 && e.Cholesky.Scale[i] == 0:
 			e.Missing[i] = "it is the same in all patients"
-		case own[KeyDependent][i] == 1 && strings.Count(columns[i], `"variable"`) > 1: // an interaction: R drops it, too
+		case search[KeyDependent][i] == 1 && strings.Count(columns[i], `"variable"`) > 1: // an interaction: R drops it, too
 			e.Missing[i] = "it is aliased with earlier columns, as where no patient has a combination of levels"
-		case own[KeyDependent][i] == 1 && e.Refusal == "":
+		case search[KeyDependent][i] == 1 && e.Refusal == "":
 			e.Refusal = fmt.Sprintf("there is no unique fit: of %s one follows from the others; leave it out", e.collinear(i))
-		case own[KeyMoving] != nil && own[KeyMoving][i] == 1:
+		case search[KeyDiverging] != nil && search[KeyDiverging][i] == 1:
 			e.Missing[i] = design.Separated
-			if name == design.Intercept && num.Sum(own[KeyMoving]) == 1 {
+			if name == design.Intercept && num.Sum(search[KeyDiverging]) == 1 {
 				e.Refusal = "the outcome is the same in all patients"
 			}
 		}
@@ -80,15 +76,15 @@ func EstimatesOf(own engine.State, names, terms, columns []string) Estimates {
 // MarkSeparated marks the estimates that diverge under separation, judged by the last Newton step. The search has judged them on the
 // standardised scale; here the step is converted to the original scale of indicators and of the intercept, on which a rare level moves
 // far. first is the index of the first slope among the weights.
-func (e Estimates) MarkSeparated(own engine.State, d *design.Design, columns []design.Scale, first int) {
-	if own[KeyMoving] == nil || e.Refusal != "" {
+func (e Estimates) MarkSeparated(search engine.State, d *design.Design, columns []design.Scale, first int) {
+	if search[KeyDiverging] == nil || e.Refusal != "" {
 		return
 	}
 
 	steps := make([]float64, len(e.Names))
 	for i := range steps {
-		steps[i] = own[KeyWeights][i] - own[KeyFrom][i]
-		if steps[i] == 0 && own[KeyMoving][i] == 1 {
+		steps[i] = search[KeyWeights][i] - search[KeyPrevious][i]
+		if steps[i] == 0 && search[KeyDiverging][i] == 1 {
 			return // no outcome depends on it any more, so it took no step
 		}
 	}
@@ -132,14 +128,14 @@ func (e Estimates) Term(i int, combination []float64) result.Term {
 		return t
 	}
 
-	estimate, square := cholesky.Dot(combination, e.Weights), 0.0
+	estimate, variance := cholesky.Dot(combination, e.Weights), 0.0
 	if e.Variances != nil {
-		square = combination[i] * combination[i] * e.Variances[i] * e.Variance
+		variance = combination[i] * combination[i] * e.Variances[i] * e.Variance
 	} else {
-		square = cholesky.Dot(e.covarianceFactors(combination))
+		variance = cholesky.Dot(e.covarianceFactors(combination))
 	}
 
-	t := NewTerm(e.Names[i], e.Ratio, estimate, math.Sqrt(square), e.DF)
+	t := NewTerm(e.Names[i], e.Ratio, estimate, math.Sqrt(variance), e.DF)
 	t.Factors = e.Columns[i]
 	if e.Meat != nil {
 		// The model-based standard error is reported beside the robust one. For u = Forward(c), ‖u‖² is cᵀA⁻¹c.
@@ -219,12 +215,12 @@ func Slopes(weights, first int, columns []design.Scale, unit float64) (combinati
 
 // Combinations returns the linear combination that gives the intercept on the original scales, followed by [Slopes].
 func Combinations(weights, first int, columns []design.Scale, unit float64) [][]float64 {
-	raw := make([]float64, weights)
-	raw[first] = unit
+	intercept := make([]float64, weights)
+	intercept[first] = unit
 	for j, c := range columns {
-		raw[first+1+j] = -unit * c.Center / c.Spread
+		intercept[first+1+j] = -unit * c.Center / c.Spread
 	}
-	return append([][]float64{raw}, Slopes(weights, first+1, columns, unit)...)
+	return append([][]float64{intercept}, Slopes(weights, first+1, columns, unit)...)
 }
 
 // AddTerms writes the terms, and their covariance matrix where it is known. The first of them has the name of weight from.

@@ -2,6 +2,7 @@ package fit
 
 import (
 	"math"
+	"slices"
 
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/num"
@@ -32,35 +33,39 @@ func (f Model) profiledIntercept(weights []float64, x [][]float64, outcomes, off
 	intercept := f.bestIntercept(scores, outcomes, offsets, counts)
 	curvature := make([]float64, len(x))
 	sums := num.InBlocks(len(x), func(from, to int) []float64 {
-		d, center := NewDerivatives(len(weights)), make([]float64, 1+len(weights)) // the sum of curvatures, and of them times x
+		d := NewDerivatives(len(weights))
+		total := 0.0 // ΣW
+		c := make([]float64, len(weights))
 		for i := from; i < to; i++ {
 			loss, first, second := f.WeightedRow(intercept+scores[i], outcomes[i], offsets[i], counts[i])
 			d.Loss += loss
-			d.Extra[0] += pearson(first, second)
+			d.Extra.LackOfFit += pearson(first, second)
 			curvature[i] = second
-			center[0] += second
+			total += second
 			for j, v := range x[i] {
 				d.Gradient[j] += first * v
-				center[1+j] += second * v
+				c[j] += second * v
 			}
 		}
 
-		return append(center, d.Values()...)
+		return slices.Concat([]float64{total}, c, d.Values())
 	})
 
-	center, d := sums[:1+len(weights)], DerivativesOf(sums[1+len(weights):], len(weights))
-	if center[0] == 0 {
+	total := sums[0]
+	c := sums[1 : 1+len(weights)]
+	d := DerivativesOf(sums[1+len(weights):], len(weights))
+	if total == 0 {
 		return d
 	}
 
 	// XᵀWX − ccᵀ/ΣW is the weighted sum of squares of the columns around their weighted means c/ΣW, which a second pass adds up.
 	d.Hessian = num.InBlocks(len(x), func(from, to int) []float64 {
-		part, own := NewDerivatives(len(weights)), make([]float64, len(weights))
+		part, centred := NewDerivatives(len(weights)), make([]float64, len(weights))
 		for i := from; i < to; i++ {
 			for j, v := range x[i] {
-				own[j] = v - center[1+j]/center[0]
+				centred[j] = v - c[j]/total
 			}
-			part.AddOuter(curvature[i], own)
+			part.AddOuter(curvature[i], centred)
 		}
 		return part.Hessian
 	})

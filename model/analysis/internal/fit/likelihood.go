@@ -12,9 +12,10 @@ import (
 type Likelihood struct {
 	// Row is a patient's loss, and its first and second derivative by the score.
 	Row func(score, y, offset float64) (loss, first, second float64)
-	// Rest is the constant that the loss leaves out, and Best the loss of the saturated model.
-	Rest func(y float64) float64
-	Best func(y float64) float64
+	// Omitted is the term of the negative log-likelihood that the loss leaves out.
+	Omitted func(y float64) float64
+	// Saturated is the loss of the saturated model.
+	Saturated func(y float64) float64
 	// Start returns the starting intercept from the mean outcome and the mean of exp(offset), with the same bits at every hospital.
 	Start func(mean, exposure float64) float64
 	Ratio string // what exp(coefficient) is
@@ -42,10 +43,10 @@ var (
 		Row: func(score, y, offset float64) (loss, first, second float64) {
 			return model.Logistic{}.Row(score+offset, y)
 		},
-		Rest:  func(float64) float64 { return 0 },
-		Best:  entropy,
-		Start: func(mean, _ float64) float64 { return num.RoughLog(mean) - num.RoughLog(1-mean) },
-		Ratio: "odds",
+		Omitted:   func(float64) float64 { return 0 },
+		Saturated: entropy,
+		Start:     func(mean, _ float64) float64 { return num.RoughLog(mean) - num.RoughLog(1-mean) },
+		Ratio:     "odds",
 	}
 
 	// Poisson: y has the expectation eˢ.
@@ -55,8 +56,8 @@ var (
 			mean := math.Exp(s)
 			return mean - y*s, mean - y, mean
 		},
-		Rest: func(y float64) float64 { l, _ := math.Lgamma(y + 1); return l },
-		Best: func(y float64) float64 {
+		Omitted: func(y float64) float64 { l, _ := math.Lgamma(y + 1); return l },
+		Saturated: func(y float64) float64 {
 			if y == 0 {
 				return 0
 			}
@@ -72,9 +73,9 @@ var (
 			r := score + offset - y
 			return r * r / 2, r, 1
 		},
-		Rest:  func(float64) float64 { return 0 },
-		Best:  func(float64) float64 { return 0 },
-		Start: func(float64, float64) float64 { return 0 }, // outcomes are centred
+		Omitted:   func(float64) float64 { return 0 },
+		Saturated: func(float64) float64 { return 0 },
+		Start:     func(float64, float64) float64 { return 0 }, // outcomes are centred
 	}
 )
 

@@ -118,19 +118,19 @@ func (s ScaledModel) Influences(weights []float64, rows *table.Table) iter.Seq2[
 			}
 		}
 
-		// The scores include the offsets, so WeightedRow gets 0 for them. own[0] belongs to the common intercept; where there is none, the
-		// first column overwrites it.
-		own := make([]float64, len(weights))
+		// The scores include the offsets, so WeightedRow gets 0 for them. influence[0] belongs to the common intercept; where there is
+		// none, the first column overwrites it.
+		influence := make([]float64, len(weights))
 		for i, score := range scores {
 			_, first, _ := s.WeightedRow(score, outcomes[i], 0, counts[i])
-			own[0] = first
+			influence[0] = first
 			for j, v := range x[i] {
 				if curvature > 0 {
 					v -= center[j] / curvature
 				}
-				own[len(own)-len(center)+j] = first * v
+				influence[len(influence)-len(center)+j] = first * v
 			}
-			if !yield(i, own) {
+			if !yield(i, influence) {
 				return
 			}
 		}
@@ -146,7 +146,7 @@ func (s ScaledModel) Derivatives(weights []float64, rows *table.Table) Derivativ
 }
 
 // Pooled returns the derivatives with one intercept for all hospitals. The other weights belong to the first columns, so a single
-// weight gives the null model. Extra holds Pearson's χ² and the sum of squares of the linear predictor around the intercept.
+// weight gives the null model.
 func (s ScaledModel) Pooled(weights []float64, rows *table.Table) Derivatives {
 	return DerivativesOf(num.InBlocks(rows.Rows, func(from, to int) []float64 {
 		d := NewDerivatives(len(weights))
@@ -160,8 +160,8 @@ func (s ScaledModel) Pooled(weights []float64, rows *table.Table) Derivatives {
 			score := cholesky.Dot(weights, x)
 			loss, first, second := s.WeightedRow(score, outcomes[i], offsets[i], counts[i])
 			d.Loss += loss
-			d.Extra[0] += pearson(first, second)
-			d.Extra[1] += counts[i] * (score - weights[0]) * (score - weights[0])
+			d.Extra.LackOfFit += pearson(first, second)
+			d.Extra.ScoreSquares += counts[i] * (score - weights[0]) * (score - weights[0])
 			for j := range x {
 				d.Gradient[j] += first * x[j]
 			}

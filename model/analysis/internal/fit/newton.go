@@ -1,6 +1,7 @@
 package fit
 
 import (
+	"math"
 	"slices"
 
 	"consilium/model/analysis/internal/engine"
@@ -19,7 +20,7 @@ type Objective struct {
 // Derivatives are a loss with its gradient and its Hessian, which is stored as the upper triangle, row by row.
 type Derivatives struct {
 	Loss     float64
-	Extra    [2]float64 // further sums that the answer needs at the optimum, such as Pearson's χ²
+	Extra    Extra
 	Gradient []float64
 	Hessian  []float64
 }
@@ -31,16 +32,16 @@ func NewDerivatives(k int) Derivatives {
 
 // Values returns all figures as one vector.
 func (d Derivatives) Values() []float64 {
-	return slices.Concat([]float64{d.Loss, d.Extra[0], d.Extra[1]}, d.Gradient, d.Hessian)
+	return slices.Concat([]float64{d.Loss}, d.Extra.values(), d.Gradient, d.Hessian)
 }
 
 // DerivativesOf reads such a vector for k weights, without copying it.
 func DerivativesOf(values []float64, k int) Derivatives {
-	return Derivatives{values[0], [2]float64{values[1], values[2]}, values[3 : 3+k], values[3+k:]}
+	return Derivatives{Loss: values[0], Extra: Extra{values[1], values[2]}, Gradient: values[3 : 3+k], Hessian: values[3+k:]}
 }
 
-// AddOuter adds times·x·xᵀ to the Hessian.
-func (d Derivatives) AddOuter(times float64, x []float64) { newton.Curve(d.Hessian, times, x) }
+// AddOuter adds factor·x·xᵀ to the Hessian.
+func (d Derivatives) AddOuter(factor float64, x []float64) { newton.Curve(d.Hessian, factor, x) }
 
 // The status of a search, as it is stored under KeyStatus.
 const (
@@ -73,13 +74,13 @@ func DerivativesLength(k int) int { return 3 + k + cholesky.TriangleLength(k) }
 // Bounded returns the values of one hospital, limited to what can be encoded.
 func (d Derivatives) Bounded() []float64 {
 	// Part discards a whole contribution in which any value reaches WorstLoss. Extra only describes the fit, and must not cause that.
-	d.Extra = [2]float64{min(d.Extra[0], newton.WorstLoss/2), min(d.Extra[1], newton.WorstLoss/2)}
+	d.Extra = Extra{min(d.Extra.LackOfFit, newton.WorstLoss/2), min(d.Extra.ScoreSquares, newton.WorstLoss/2)}
 	return newton.Part(d.Values())
 }
 
 // NewtonUpdate returns the state of a search after the summed derivatives at its current weights.
 func NewtonUpdate(state engine.State, d Derivatives) engine.State {
-	next := engine.State(newton.Search(state).Take(d.Loss, d.Gradient, d.Hessian)).With(KeyExtra, d.Extra[:]...)
+	next := engine.State(newton.Search(state).Take(d.Loss, d.Gradient, d.Hessian)).With(KeyExtra, d.Extra.values()...)
 	if next.Scalar(KeyStatus) == Searching && next.Scalar(KeySteps) >= maxSteps {
 		next[KeyStatus] = []float64{Unfinished}
 	}
@@ -87,7 +88,18 @@ func NewtonUpdate(state engine.State, d Derivatives) engine.State {
 }
 
 // Factorise returns the Cholesky factors of a Hessian of order k, without its linearly dependent columns.
-func Factorise(second []float64, k int) *cholesky.Factors { return newton.Factors(second, k) }
+func Factorise(hessian []float64, k int) *cholesky.Factors { return newton.Factors(hessian, k) }
+
+// LogDeterminant returns the logarithm of the determinant of a factorised matrix, without its dependent columns.
+func LogDeterminant(f *cholesky.Factors) (sum float64) {
+	// The factors are those of the matrix scaled to a unit diagonal, so each pivot is multiplied by its scale squared.
+	for j, scale := range f.Scale {
+		if pivot := f.Pivot(j); pivot > 0 {
+			sum += 2*math.Log(scale) + math.Log(pivot)
+		}
+	}
+	return sum
+}
 
 // Reset sets the loss and the derivatives to 0.
 func (d *Derivatives) Reset() {
@@ -96,14 +108,14 @@ func (d *Derivatives) Reset() {
 	d.Loss = 0
 }
 
-// Plus returns d + times·other.
-func (d Derivatives) Plus(times float64, other Derivatives) Derivatives {
-	sum := Derivatives{Loss: d.Loss + times*other.Loss, Gradient: slices.Clone(d.Gradient), Hessian: slices.Clone(d.Hessian)}
+// Plus returns d + factor·other.
+func (d Derivatives) Plus(factor float64, other Derivatives) Derivatives {
+	sum := Derivatives{Loss: d.Loss + factor*other.Loss, Gradient: slices.Clone(d.Gradient), Hessian: slices.Clone(d.Hessian)}
 	for i, x := range other.Gradient {
-		sum.Gradient[i] += times * x
+		sum.Gradient[i] += factor * x
 	}
 	for i, x := range other.Hessian {
-		sum.Hessian[i] += times * x
+		sum.Hessian[i] += factor * x
 	}
 	return sum
 }

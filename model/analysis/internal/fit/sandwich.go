@@ -42,7 +42,7 @@ func (r *Sandwich) Describe(a *result.Answer, state engine.State) {
 	if a.Errors = (&result.Errors{Type: "robust"}); r == nil || r.Cluster == nil {
 		return
 	}
-	*a.Errors = result.Errors{Type: "clustered", Clusters: int(state.Scalar(KeyMeat))}
+	*a.Errors = result.Errors{Type: "clustered", Clusters: int(MeatOf(state).Clusters)}
 	if n := a.Errors.Clusters; n < fewClusters {
 		a.Note = strings.TrimSpace(fmt.Sprintf("%s %d clusters are few: the standard errors are too small.", a.Note, n))
 	}
@@ -76,7 +76,7 @@ func (r *Sandwich) Step(coefficients int, scores func(rows *table.Table) (*table
 		Len: 1 + cholesky.TriangleLength(coefficients),
 		Local: func(rows *table.Table) []float64 {
 			rows, each := scores(rows)
-			return r.Meat(coefficients, rows, each)
+			return r.Meat(coefficients, rows, each).values()
 		},
 		Apply: func(state engine.State, sum []float64) (engine.State, error) {
 			return state.With(KeyMeat, sum...), engine.CheckCounts(sum[:1])
@@ -84,14 +84,14 @@ func (r *Sandwich) Step(coefficients int, scores func(rows *table.Table) (*table
 	}
 }
 
-// Meat returns this hospital's number of clusters, and the upper triangle of its part of B.
-func (r *Sandwich) Meat(coefficients int, rows *table.Table, scores iter.Seq2[int, []float64]) []float64 {
+// Meat returns this hospital's part of the meat.
+func (r *Sandwich) Meat(coefficients int, rows *table.Table, scores iter.Seq2[int, []float64]) Meat {
 	sum := NewDerivatives(coefficients)
 	if r.Cluster == nil {
 		for _, score := range scores {
 			sum.AddOuter(1, score)
 		}
-		return append([]float64{float64(rows.Rows)}, sum.Hessian...)
+		return Meat{Clusters: float64(rows.Rows), Triangle: sum.Hessian}
 	}
 
 	clusters, order := map[float64][]float64{}, []float64(nil)
@@ -108,5 +108,5 @@ func (r *Sandwich) Meat(coefficients int, rows *table.Table, scores iter.Seq2[in
 	for _, name := range order {
 		sum.AddOuter(1, clusters[name])
 	}
-	return append([]float64{float64(len(order))}, sum.Hessian...)
+	return Meat{Clusters: float64(len(order)), Triangle: sum.Hessian}
 }

@@ -81,15 +81,15 @@ func (b coefficientSet) tests(d *design.Design) (list []result.TermTest) {
 }
 
 // wald returns βᵀV⁻¹β of some coefficients.
-func (b coefficientSet) wald(some []int) float64 {
+func (b coefficientSet) wald(indices []int) float64 {
 	var upper, estimates []float64
-	for i, at := range some {
+	for i, at := range indices {
 		estimates = append(estimates, float64(b.terms[at].Estimate))
-		for _, other := range some[i:] {
+		for _, other := range indices[i:] {
 			upper = append(upper, float64(b.covariance[at][other]))
 		}
 	}
-	u := cholesky.Factor(upper, len(some), 0, func(float64) float64 { return newton.SmallestPivot }).Forward(estimates)
+	u := cholesky.Factor(upper, len(indices), 0, func(float64) float64 { return newton.SmallestPivot }).Forward(estimates)
 	return cholesky.Dot(u, u)
 }
 
@@ -136,15 +136,15 @@ func (b coefficientSet) effects(d *design.Design) (list []result.SubgroupEffect)
 }
 
 // combined returns the term of a linear combination of the coefficients.
-func (b coefficientSet) combined(name string, times []float64) result.Term {
+func (b coefficientSet) combined(name string, combination []float64) result.Term {
 	estimate := 0.
-	for i, x := range times {
+	for i, x := range combination {
 		if x != 0 {
 			estimate += x * float64(b.terms[i].Estimate)
 		}
 	}
 
-	return NewTerm(name, b.terms[0].Ratio, estimate, math.Sqrt(b.covarianceOf(times, times)), b.df)
+	return NewTerm(name, b.terms[0].Ratio, estimate, math.Sqrt(b.covarianceOf(combination, combination)), b.df)
 }
 
 // covarianceOf returns the covariance of two linear combinations of the coefficients.

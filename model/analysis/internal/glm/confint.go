@@ -63,22 +63,21 @@ func hasSandwich(o rcall.Options) bool {
 	return spec.Method.(Regression).Sandwich != nil
 }
 
-// ends returns two searches for each coefficient that has an estimate. They start at the optimum.
-func (p profiled) ends(state engine.State) profile {
+// limits returns two searches for each coefficient that has an estimate. They start at the optimum.
+func (p profiled) limits(state engine.State) profile {
 	s, own := p.Scaled(state), state.Part(fit.KeyModel)
 	a := p.Regression.Result(state)
-	ends := profile{at: s.Derivatives, start: own[fit.KeyWeights], least: own.Scalar(fit.KeyLoss)}
+	limits := profile{derivatives: s.Derivatives, start: own[fit.KeyWeights], minLoss: own.Scalar(fit.KeyLoss)}
 	if a.Refused != "" {
-		return ends
+		return limits
 	}
 
 	for i, c := range s.Combinations(len(own[fit.KeyWeights])) {
 		if a.Terms[i].Estimate == a.Terms[i].Estimate {
-			// The sides −1 and 1 are the lower and the upper limit.
-			ends.aims = append(ends.aims, profileTarget{c, -1}, profileTarget{c, 1})
+			limits.targets = append(limits.targets, profileTarget{c, lowerLimit}, profileTarget{c, upperLimit})
 		}
 	}
-	return ends
+	return limits
 }
 
 // Step fits the model, and then searches for the confidence limits.
@@ -86,7 +85,7 @@ func (p profiled) Step(state engine.State) engine.Step {
 	if s := p.Regression.Step(state); s.Len > 0 {
 		return s
 	}
-	return p.ends(state).Step(state)
+	return p.limits(state).Step(state)
 }
 
 func (p profiled) Result(state engine.State) result.Answer {
@@ -95,7 +94,7 @@ func (p profiled) Result(state engine.State) result.Answer {
 		return a
 	}
 
-	ends, at := p.ends(state), 0
+	limits, at := p.limits(state), 0
 	for i := range a.Terms {
 		t := &a.Terms[i]
 		if t.Estimate != t.Estimate {
@@ -107,7 +106,7 @@ func (p profiled) Result(state engine.State) result.Answer {
 		if t.Term == design.Intercept {
 			shift = result.Number(-p.Design.MiddleOffset())
 		}
-		t.ConfLow, t.ConfHigh = ends.reached(state, at)+shift, ends.reached(state, at+1)+shift
+		t.ConfLow, t.ConfHigh = limits.reached(state, at)+shift, limits.reached(state, at+1)+shift
 		at += 2
 	}
 	engine.AddNote(&a, "The intervals are by profile likelihood.")

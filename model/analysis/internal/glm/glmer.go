@@ -223,37 +223,37 @@ func (m randomIntercept) integrated(s fit.ScaledModel, weights []float64, rows *
 			}
 			return loss, first, second
 		}
-		top, width := peak(at)
-		addIntegral(&d, weights, columns, row, group, top, width)
+		mode, width := findMode(at)
+		addIntegral(&d, weights, columns, row, group, mode, width)
 	}
 
 	return d
 }
 
-// peak returns the mode of exp(−loss) for a convex loss, found by Newton's method, and the standard deviation of the Laplace
+// findMode returns the mode of exp(−loss) for a convex loss, found by Newton's method, and the standard deviation of the Laplace
 // approximation there.
-func peak(at func(float64) (loss, first, second float64)) (top, width float64) {
+func findMode(at func(float64) (loss, first, second float64)) (mode, width float64) {
 	for range 100 {
-		_, first, second := at(top)
+		_, first, second := at(mode)
 		move := max(-1, min(1, first/second))
-		if top, width = top-move, 1/math.Sqrt(second); math.Abs(move) < 1e-10 {
+		if mode, width = mode-move, 1/math.Sqrt(second); math.Abs(move) < 1e-10 {
 			break
 		}
 	}
-	return top, width
+	return mode, width
 }
 
 // rowLoss returns a row's loss at a random intercept, with its first and second derivative.
 type rowLoss func(row int, intercept float64) (loss, first, second float64)
 
-// addIntegral adds one group's marginal loss and derivatives to d, by adaptive quadrature on a grid that is centred at top and scaled
+// addIntegral adds one group's marginal loss and derivatives to d, by adaptive quadrature on a grid that is centred at mode and scaled
 // by width. The weights are (sd, intercept, slopes), so a patient's linear predictor has the gradient (z, 1, x).
-func addIntegral(d *fit.Derivatives, weights []float64, columns [][]float64, row rowLoss, group []int, top, width float64) {
+func addIntegral(d *fit.Derivatives, weights []float64, columns [][]float64, row rowLoss, group []int, mode, width float64) {
 	k, sd, points := len(weights), weights[0], int(2*quadratureReach/quadratureStep)+1
 	losses, scores := make([]float64, points), make([][]float64, points)
 	curvature := make([][]float64, points) // of each patient
 	for q := range points {
-		z := top + width*(float64(q)*quadratureStep-quadratureReach)
+		z := mode + width*(float64(q)*quadratureStep-quadratureReach)
 		losses[q], scores[q], curvature[q] = z*z/2, make([]float64, k), make([]float64, len(group))
 		for g, i := range group {
 			loss, first, second := row(i, sd*z)
@@ -278,7 +278,7 @@ func addIntegral(d *fit.Derivatives, weights []float64, columns [][]float64, row
 	// p is the posterior weight of a point. The covariance of the gradient g enters the Hessian as −Σ p·ggᵀ + mean·meanᵀ.
 	mean, moments := make([]float64, k), make([][3]float64, len(group)) // of each patient's curvature times 1, z and z²
 	for q := range points {
-		p, z := math.Exp(least-losses[q])/sum, top+width*(float64(q)*quadratureStep-quadratureReach)
+		p, z := math.Exp(least-losses[q])/sum, mode+width*(float64(q)*quadratureStep-quadratureReach)
 		for j, x := range scores[q] {
 			mean[j] += p * x
 		}
@@ -328,7 +328,7 @@ func (m randomIntercept) Result(state engine.State) result.Answer {
 	}
 
 	e.Ratio = m.Ratio
-	logLik, parameters := -own.Scalar(fit.KeyLoss)-state[fit.KeyRest][0], float64(len(e.Names)-len(e.Cholesky.Dependent))
+	logLik, parameters := -own.Scalar(fit.KeyLoss)-fit.ConstantsOf(state).Omitted, float64(len(e.Names)-len(e.Cholesky.Dependent))
 	a := result.Answer{Note: e.Note(m.Design), Glance: fit.GlanceOf(logLik, state.Scalar(engine.KeyRows), parameters)}
 	e.AddTerms(&a, 1, fit.Combinations(len(e.Names), 1, s.Columns, 1))
 

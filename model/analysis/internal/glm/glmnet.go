@@ -152,7 +152,7 @@ func (g ridge) Result(state engine.State) result.Answer {
 	engine.AddNote(&a, "Estimates are drawn towards 0. Nobody knows by how much, so there is no p and no interval.")
 
 	// With the penalised Hessian A = H + P, the effective degrees of freedom are tr(A⁻¹H) = k − tr(A⁻¹P).
-	plain, penalties, df := g.Regression.Result(state), g.penalties(state), float64(k)
+	unpenalised, penalties, df := g.Regression.Result(state), g.penalties(state), float64(k)
 	for j, p := range penalties {
 		unit := make([]float64, k)
 		unit[j] = 1
@@ -176,8 +176,8 @@ func (g ridge) Result(state engine.State) result.Answer {
 		}
 
 		more := result.Figures{"std.error.simple": t.StdError, "ml.estimate": engine.Undefined}
-		if t.More = &more; plain.Refused == "" {
-			more["ml.estimate"] = plain.Terms[i].Estimate
+		if t.More = &more; unpenalised.Refused == "" {
+			more["ml.estimate"] = unpenalised.Terms[i].Estimate
 		}
 
 		t.StdError = result.Number(math.Sqrt(max(0, float64(t.StdError*t.StdError)-square)))

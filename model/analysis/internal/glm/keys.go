@@ -15,7 +15,7 @@ const (
 	keyClusters     = "groups.of"     // glmer: the number of random intercepts
 	keyMixed        = "mixed"         // prefix of the search with random intercepts
 	keyRatio        = "ratio"         // lmer: the current ratio τ of the intercepts' variance to the residual one
-	keyProducts     = "at"            // the cross-products at the last τ
+	keyProducts     = "at"            // see [ratioSums]
 	keyBefore       = "before"        // the last τ, and the derivative there
 	keyLow          = "low"           // lower bound of τ
 	keyHigh         = "high"          // upper bound of τ

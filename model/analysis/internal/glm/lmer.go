@@ -70,46 +70,68 @@ func (m linearMixed) Step(state engine.State) engine.Step {
 
 	return engine.Step{
 		Len:   3 + 2*cholesky.TriangleLength(m.size()),
-		Local: func(rows *table.Table) []float64 { return m.products(state, rows) },
+		Local: func(rows *table.Table) []float64 { return m.localSums(state, rows).values() },
 		Apply: m.advance,
 	}
 }
 
-// products returns, at τ, the number of groups, Σ log(1+nτ) and Σ n/(1+nτ). The products of 1, the columns and the outcome follow,
-// with their derivative by τ.
-func (m linearMixed) products(state engine.State, rows *table.Table) []float64 {
-	size, ratio, sums := m.size(), state.Scalar(keyRatio), make([]float64, 3)
-	products, slopes := fit.NewDerivatives(size), fit.NewDerivatives(size)
+// ratioSums are the sums at one τ, with n the size of a group. The latest are stored under keyProducts.
+type ratioSums struct {
+	groups      float64
+	logDet      float64   // log|V| = Σ log(1+nτ)
+	logDetSlope float64   // its derivative by τ, Σ n/(1+nτ)
+	products    []float64 // of 1, the columns and the outcome, under V⁻¹; an upper triangle
+	slopes      []float64 // their derivative by τ
+}
+
+func (s ratioSums) values() []float64 {
+	return slices.Concat([]float64{s.groups, s.logDet, s.logDetSlope}, s.products, s.slopes)
+}
+
+func (m linearMixed) ratioSumsOf(v []float64) ratioSums {
+	length := cholesky.TriangleLength(m.size())
+	return ratioSums{groups: v[0], logDet: v[1], logDetSlope: v[2], products: v[3 : 3+length], slopes: v[3+length:]}
+}
+
+// localSums returns this hospital's sums at the current τ.
+func (m linearMixed) localSums(state engine.State, rows *table.Table) (sums ratioSums) {
+	size := m.size()
+	ratio := state.Scalar(keyRatio)
+	products := fit.NewDerivatives(size)
+	slopes := fit.NewDerivatives(size)
 	x, outcomes, offsets := m.Scaled(state).Matrix(rows, len(m.Design.Columns))
-	one := make([]float64, size)
-	one[0] = 1
+	row := make([]float64, size)
+	row[0] = 1
 
 	for _, group := range m.rows(rows) {
-		n, all := float64(len(group)), make([]float64, size)
+		n := float64(len(group))
+		totals := make([]float64, size)
 		for _, i := range group {
-			copy(one[1:], x[i])
-			one[size-1] = outcomes[i] - offsets[i]
-			products.AddOuter(1, one)
-			for j, v := range one {
-				all[j] += v
+			copy(row[1:], x[i])
+			row[size-1] = outcomes[i] - offsets[i]
+			products.AddOuter(1, row)
+			for j, v := range row {
+				totals[j] += v
 			}
 		}
 
 		// With the group's totals t, its products under the inverse covariance are Σxxᵀ − c·ttᵀ, and dc/dτ is 1/(1+nτ)².
-		products.AddOuter(-ratio/(1+n*ratio), all)
-		slopes.AddOuter(-1/((1+n*ratio)*(1+n*ratio)), all)
-		sums[0]++
-		sums[1] += math.Log(1 + n*ratio)
-		sums[2] += n / (1 + n*ratio)
+		products.AddOuter(-ratio/(1+n*ratio), totals)
+		slopes.AddOuter(-1/((1+n*ratio)*(1+n*ratio)), totals)
+		sums.groups++
+		sums.logDet += math.Log(1 + n*ratio)
+		sums.logDetSlope += n / (1 + n*ratio)
 	}
 
-	return slices.Concat(sums, products.Hessian, slopes.Hessian)
+	sums.products = products.Hessian
+	sums.slopes = slopes.Hessian
+	return sums
 }
 
-// solved holds the least squares at τ.
-type solved struct {
-	factors *cholesky.Factors // of XᵀV⁻¹X
-	second  []float64
+// leastSquares holds the least squares at τ.
+type leastSquares struct {
+	hessian []float64 // XᵀV⁻¹X
+	factors *cholesky.Factors
 	weights []float64
 	squares float64 // the residual sum of squares
 	slope   float64 // the derivative of −2·log-likelihood by τ
@@ -117,24 +139,23 @@ type solved struct {
 
 // solve computes generalised least squares from the summed products of n patients. V is the covariance in units of the residual
 // variance, and M the matrix of products, whose last row belongs to the outcome.
-func (m linearMixed) solve(sum []float64, n float64) solved {
+func (m linearMixed) solve(sums ratioSums, n float64) leastSquares {
 	size := m.size()
-	last, length := size-1, cholesky.TriangleLength(size)
-	products, slopes := sum[3:3+length], sum[3+length:]
-	part := func(of []float64, i, j int) float64 { return of[cholesky.Triangle(size, min(i, j), max(i, j))] }
-	var square []float64
+	last := size - 1
+	entry := func(of []float64, i, j int) float64 { return of[cholesky.Triangle(size, min(i, j), max(i, j))] }
+	var hessian []float64
 	right := make([]float64, last)
 
 	for i := range last {
-		right[i] = part(products, i, last)
+		right[i] = entry(sums.products, i, last)
 		for j := i; j < last; j++ {
-			square = append(square, part(products, i, j))
+			hessian = append(hessian, entry(sums.products, i, j))
 		}
 	}
 
-	s := solved{factors: fit.Factorise(square, last), second: square}
+	s := leastSquares{factors: fit.Factorise(hessian, last), hessian: hessian}
 	u := s.factors.Forward(right)
-	s.weights, s.squares = s.factors.Solve(u), part(products, last, last)-cholesky.Dot(u, u)
+	s.weights, s.squares = s.factors.Solve(u), entry(sums.products, last, last)-cholesky.Dot(u, u)
 
 	// The derivative of the residual sum of squares is rᵀM′r with r = (−β, 1). The derivative of log|A| for A = XᵀV⁻¹X is the trace
 	// of A⁻¹A′.
@@ -148,7 +169,7 @@ func (m linearMixed) solve(sum []float64, n float64) solved {
 	for i := range size {
 		column := make([]float64, size)
 		for j := range size {
-			column[j] = part(slopes, i, j)
+			column[j] = entry(sums.slopes, i, j)
 		}
 		slope += float64(r[i] * cholesky.Dot(column, r))
 		if i < last {
@@ -156,29 +177,32 @@ func (m linearMixed) solve(sum []float64, n float64) solved {
 		}
 	}
 
-	// With the residual variance profiled out, −2·log-likelihood is Σ log(1+nτ) + log|A| + left·log(squares) plus a constant. Maximum
+	// With the residual variance profiled out, −2·log-likelihood is Σ log(1+nτ) + log|A| + df·log(squares) plus a constant. Maximum
 	// likelihood lacks log|A|, and loses no degrees of freedom.
-	left := n - float64(last-len(s.factors.Dependent))
+	df := n - float64(last-len(s.factors.Dependent))
 	if !m.restricted {
-		left, trace = n, 0
+		df, trace = n, 0
 	}
-	s.slope = sum[2] + trace + float64(left*slope)/s.squares
+	s.slope = sums.logDetSlope + trace + float64(df*slope)/s.squares
 	return s
 }
 
 // advance chooses the next τ by the secant method on the derivative. It bisects if the secant leaves the bracket, and grows τ at most
 // tenfold while there is no upper bound. The search starts at τ = 0: if the derivative is not negative there, the estimate is 0.
 func (m linearMixed) advance(state engine.State, sum []float64) (engine.State, error) {
-	// The first τ after 0, the relative tolerance, and the limit of steps.
-	const first, close, steps = 0.1, 1e-8, 50
-	ratio, slope := state.Scalar(keyRatio), m.solve(sum, state.Scalar(engine.KeyRows)).slope
+	const (
+		firstRatio = 0.1  // the first τ after 0
+		tolerance  = 1e-8 // relative
+		maxSteps   = 50
+	)
+
+	ratio, slope := state.Scalar(keyRatio), m.solve(m.ratioSumsOf(sum), state.Scalar(engine.KeyRows)).slope
 	next := state.With(keyProducts, slices.Clone(sum)...).With(keyBefore, ratio, slope).With(fit.KeySteps, state.Scalar(fit.KeySteps)+1)
-	before := state[keyBefore]
-	if before == nil {
+	if state[keyBefore] == nil {
 		if slope >= 0 {
 			return next.With(fit.KeyStatus, fit.Found), nil
 		}
-		return next.With(keyLow, 0).With(keyRatio, first), nil
+		return next.With(keyLow, 0).With(keyRatio, firstRatio), nil
 	}
 
 	if slope < 0 {
@@ -187,15 +211,17 @@ func (m linearMixed) advance(state engine.State, sum []float64) (engine.State, e
 		next = next.With(keyHigh, ratio)
 	}
 
-	to, low, high := ratio-float64(slope*(ratio-before[0]))/(slope-before[1]), next.Scalar(keyLow), next[keyHigh]
-	switch {
-	case high == nil && !(to > low && to < 10*low):
+	lastRatio, lastSlope := state[keyBefore][0], state[keyBefore][1]
+	to := ratio - float64(slope*(ratio-lastRatio))/(slope-lastSlope)
+	low, high := next.Scalar(keyLow), next.Scalar(keyHigh)
+	switch isBounded := next[keyHigh] != nil; {
+	case !isBounded && !(to > low && to < 10*low):
 		to = 10 * low
-	case high != nil && !(to > low && to < high[0]):
-		to = (low + high[0]) / 2
+	case isBounded && !(to > low && to < high):
+		to = (low + high) / 2
 	}
 
-	if move := to - ratio; math.Abs(move) <= close*ratio || next.Scalar(fit.KeySteps) >= steps {
+	if move := to - ratio; math.Abs(move) <= tolerance*ratio || next.Scalar(fit.KeySteps) >= maxSteps {
 		return next.With(fit.KeyStatus, fit.Found), nil
 	}
 	return next.With(keyRatio, to), nil
@@ -211,60 +237,55 @@ func (m linearMixed) Result(state engine.State) result.Answer {
 		return result.Answer{Refused: why}
 	}
 
-	s, n, sum := m.Scaled(state), state.Scalar(engine.KeyRows), state[keyProducts]
-	at := m.solve(sum, n)
+	s := m.Scaled(state)
+	n := state.Scalar(engine.KeyRows)
+	sums := m.ratioSumsOf(state[keyProducts])
+	solution := m.solve(sums, n)
 	own := engine.State{
-		fit.KeyWeights:   at.weights,
-		fit.KeyHessian:   at.second,
-		fit.KeyDependent: make([]float64, len(at.weights)),
+		fit.KeyWeights:   solution.weights,
+		fit.KeyHessian:   solution.hessian,
+		fit.KeyDependent: make([]float64, len(solution.weights)),
 		fit.KeyStatus:    {fit.Found},
 	}
 
-	for _, j := range at.factors.Dependent {
+	for _, j := range solution.factors.Dependent {
 		own[fit.KeyDependent][j] = 1
 	}
 
 	e := fit.NewEstimates(own, m.Names(), m.Design)
-	left := n - float64(len(at.weights)-len(at.factors.Dependent))
-	if e.Refusal == "" && left <= 0 {
+	df := n - float64(len(solution.weights)-len(solution.factors.Dependent))
+	if e.Refusal == "" && df <= 0 {
 		e.Refusal = fmt.Sprintf("too few patients: %v", n)
 	}
 	if e.Refusal != "" {
 		return result.Answer{Refused: e.Refusal}
 	}
 
-	coefficients := n - left
+	coefficients := n - df
 	if !m.restricted {
-		left = n
+		df = n
 	}
 
-	e.Variance = at.squares / left
+	e.Variance = solution.squares / df
 	a := result.Answer{Note: e.Note(m.Design)}
-	e.AddTerms(&a, 0, s.Combinations(len(at.weights)))
+	e.AddTerms(&a, 0, s.Combinations(len(solution.weights)))
 	a.Terms[0] = e.Shifted(a.Terms[0], s.Unit.Center-m.Design.MiddleOffset())
 
-	// The determinant is needed on the original scales, so the standardisation is undone.
-	sigma, determinant := math.Sqrt(e.Variance)*s.Unit.Spread, 0.0
-	// The factors are those of the matrix scaled to a unit diagonal, so each pivot is multiplied by its scale squared. A dependent column
-	// has no pivot.
-	for j, d := range at.factors.Scale {
-		if p := at.factors.Pivot(j); p > 0 {
-			determinant += 2*math.Log(d) + math.Log(p)
-		}
-	}
-
+	// σ and the determinant are needed on the original scales, so the standardisation is undone.
+	sigma := math.Sqrt(e.Variance) * s.Unit.Spread
+	logDet := fit.LogDeterminant(solution.factors)
 	for _, c := range s.Columns {
-		determinant += 2 * math.Log(c.Spread)
+		logDet += 2 * math.Log(c.Spread)
 	}
 
-	deviance := left*(math.Log(2*math.Pi*sigma*sigma)+1) + sum[1]
+	deviance := df*(math.Log(2*math.Pi*sigma*sigma)+1) + sums.logDet
 	if m.restricted {
-		a.Glance = map[string]result.Number{"logLik.REML": result.Number(-(deviance + determinant) / 2)}
+		a.Glance = map[string]result.Number{"logLik.REML": result.Number(-(deviance + logDet) / 2)}
 	} else {
 		// The two variances are parameters, too.
 		a.Glance = fit.GlanceOf(-deviance/2, n, coefficients+2)
 	}
 	a.Glance["nobs"], a.Glance["sigma"] = result.Number(n), result.Number(sigma)
-	m.describe(&a, sum[0], sigma*math.Sqrt(state.Scalar(keyRatio)))
+	m.describe(&a, sums.groups, sigma*math.Sqrt(state.Scalar(keyRatio)))
 	return a
 }

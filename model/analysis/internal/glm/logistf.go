@@ -1,7 +1,6 @@
 package glm
 
 import (
-	"math"
 	"slices"
 
 	"consilium/model/analysis/internal/design"
@@ -52,14 +51,19 @@ func logistf(c rcall.Call) (*engine.Spec, error) {
 	return spec, nil
 }
 
+// scaled returns the model with its columns standardised by the summed moments.
+func (f firth) scaled(state engine.State) fit.ScaledModel {
+	return f.WithScales(design.Scales(f.Spans(), state[fit.KeyMoments], state.Scalar(engine.KeyRows)))
+}
+
 // optimum returns the search for the estimates.
 func (f firth) optimum(state engine.State) profile {
-	s := f.WithScales(design.Scales(f.Spans(), state[fit.KeyMoments], state.Scalar(engine.KeyRows)))
+	s := f.scaled(state)
 	return profile{
 		// The zero profileTarget is the unconstrained optimum.
-		at: s.Pooled, aims: []profileTarget{{}}, start: state[keyStart],
-		penalty: func(weights []float64, second *cholesky.Factors, rows *table.Table) []float64 {
-			return f.penalty(s, weights, second, rows, state.Scalar(engine.KeyRows))
+		derivatives: s.Pooled, targets: []profileTarget{{}}, start: state[keyStart],
+		penalty: func(weights []float64, hessian *cholesky.Factors, rows *table.Table) []float64 {
+			return f.penalty(s, weights, hessian, rows, state.Scalar(engine.KeyRows))
 		},
 	}
 }
@@ -67,28 +71,19 @@ func (f firth) optimum(state engine.State) profile {
 // tests returns three searches for each coefficient: with the coefficient fixed at 0, and for both confidence limits.
 func (f firth) tests(state engine.State) profile {
 	p, own := f.optimum(state), state.Part(keyOptimum).Part(searchAt(0))
-	p.start, p.least, p.aims = own[fit.KeyWeights], own.Scalar(fit.KeyLoss), nil
-	for _, c := range f.WithScales(design.Scales(f.Spans(), state[fit.KeyMoments],
-		state.Scalar(engine.KeyRows))).Combinations(len(p.start)) {
-		p.aims = append(p.aims, profileTarget{c, 0}, profileTarget{c, -1}, profileTarget{c, 1})
+	p.start, p.minLoss, p.targets = own[fit.KeyWeights], own.Scalar(fit.KeyLoss), nil
+	for _, c := range f.scaled(state).Combinations(len(p.start)) {
+		p.targets = append(p.targets, profileTarget{c, atZero}, profileTarget{c, lowerLimit}, profileTarget{c, upperLimit})
 	}
 	return p
 }
 
 // penalty returns this hospital's share of −½ log|I|, and of its gradient −Σ h(½ − π)x. I is the summed information, π a patient's
 // fitted probability, and h = w·xᵀI⁻¹x the leverage, with w = π(1 − π).
-func (f firth) penalty(s fit.ScaledModel, weights []float64, second *cholesky.Factors, rows *table.Table, patients float64) []float64 {
-	// log|I| is the sum over the pivots, each times its scale squared, since I was scaled to a unit diagonal. A dependent column has none.
-	logarithm := 0.0
-	for j, d := range second.Scale {
-		if p := second.Pivot(j); p > 0 {
-			logarithm += 2*math.Log(d) + math.Log(p)
-		}
-	}
-
+func (f firth) penalty(s fit.ScaledModel, weights []float64, hessian *cholesky.Factors, rows *table.Table, patients float64) []float64 {
 	// Every hospital knows the whole determinant, so each adds a share in proportion to its patients.
 	sums := make([]float64, 1+len(weights))
-	sums[0] = -logarithm / 2 * float64(rows.Rows) / patients
+	sums[0] = -fit.LogDeterminant(hessian) / 2 * float64(rows.Rows) / patients
 	columns, outcomes, offsets := s.Matrix(rows, len(weights)-1)
 	x := make([]float64, len(weights))
 	x[0] = 1
@@ -98,7 +93,7 @@ func (f firth) penalty(s fit.ScaledModel, weights []float64, second *cholesky.Fa
 		_, first, w := f.Row(cholesky.Dot(weights, x), outcomes[i], offsets[i])
 
 		// ‖u‖² is xᵀI⁻¹x, and first is π − y.
-		u := second.Forward(x)
+		u := hessian.Forward(x)
 		for j, v := range x {
 			sums[1+j] -= w * cholesky.Dot(u, u) * (0.5 - first - outcomes[i]) * v
 		}
@@ -146,7 +141,7 @@ func (f firth) Result(state engine.State) result.Answer {
 	}
 
 	e.Ratio = f.Ratio
-	s, p := f.WithScales(design.Scales(f.Spans(), state[fit.KeyMoments], state.Scalar(engine.KeyRows))), f.tests(state)
+	s, p := f.scaled(state), f.tests(state)
 	a := result.Answer{
 		Note: e.Note(f.Design),
 		Glance: map[string]result.Number{

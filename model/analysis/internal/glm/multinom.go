@@ -57,9 +57,9 @@ func (n nominal) names(state engine.State) (names []string) {
 
 // start chooses intercepts that give each level as many patients as it has.
 func (n nominal) start(state engine.State) []float64 {
-	weights, there := make([]float64, len(n.names(state))), num.NonEmpty(state[keySums])
-	for i, level := range there[1:] {
-		weights[i*(1+len(n.design.Columns))] = num.RoughLog(state[keySums][level]) - num.RoughLog(state[keySums][there[0]])
+	weights, observed := make([]float64, len(n.names(state))), num.NonEmpty(state[keySums])
+	for i, level := range observed[1:] {
+		weights[i*(1+len(n.design.Columns))] = num.RoughLog(state[keySums][level]) - num.RoughLog(state[keySums][observed[0]])
 	}
 	return weights
 }
@@ -67,15 +67,15 @@ func (n nominal) start(state engine.State) []float64 {
 // loss sums −log P of each patient's level. Level k has the gradient (pₖ − [y = k])·x, and the Hessian is (diag(p) − ppᵀ) ⊗ xxᵀ. The
 // first observed level is the reference, whose score is 0.
 func (n nominal) loss(state engine.State, weights []float64, rows *table.Table) fit.Derivatives {
-	d, there, size := fit.NewDerivatives(len(weights)), num.NonEmpty(state[keySums]), 1+len(n.design.Columns)
-	scores, own, mean := make([]float64, len(there)), make([]float64, len(weights)), make([]float64, len(weights))
+	d, observed, size := fit.NewDerivatives(len(weights)), num.NonEmpty(state[keySums]), 1+len(n.design.Columns)
+	scores, own, mean := make([]float64, len(observed)), make([]float64, len(weights)), make([]float64, len(weights))
 	x, frequencies := make([]float64, size), engine.WeightsOf(rows)
 	x[0] = 1
 
 	for i, columns := range standardised(n.design, state, rows) {
 		copy(x[1:], columns)
 		largest, sum, w := 0.0, 0.0, frequencies[i]
-		for k := range there[1:] {
+		for k := range observed[1:] {
 			scores[1+k] = cholesky.Dot(weights[k*size:(k+1)*size], x)
 			largest = max(largest, scores[1+k])
 		}
@@ -86,16 +86,16 @@ func (n nominal) loss(state engine.State, weights []float64, rows *table.Table) 
 		}
 
 		d.Loss += w * (largest + math.Log(sum))
-		for k, level := range there {
-			p, is := math.Exp(scores[k]-largest)/sum, num.Indicator(level == int(rows.Columns[n.outcome.Name][i]))
-			if d.Loss -= w * is * scores[k]; k == 0 {
+		for k, level := range observed {
+			p, indicator := math.Exp(scores[k]-largest)/sum, num.Indicator(level == int(rows.Columns[n.outcome.Name][i]))
+			if d.Loss -= w * indicator * scores[k]; k == 0 {
 				continue
 			}
 			clear(own)
 			for j, v := range x {
 				at := (k-1)*size + j
 				own[at], mean[at] = v, p*v
-				d.Gradient[at] += w * (p - is) * v
+				d.Gradient[at] += w * (p - indicator) * v
 			}
 			d.AddOuter(w*p, own)
 		}
@@ -127,10 +127,10 @@ func (n nominal) answer(state engine.State) result.Answer {
 	}
 
 	e.AddTerms(&a, 0, all)
-	there := num.NonEmpty(state[keySums])
-	engine.AddNote(&a, fmt.Sprintf("Odds are those of each value of %s against %s.", n.outcome.Name, n.outcome.Levels[there[0]]))
+	observed := num.NonEmpty(state[keySums])
+	engine.AddNote(&a, fmt.Sprintf("Odds are those of each value of %s against %s.", n.outcome.Name, n.outcome.Levels[observed[0]]))
 	for i := range a.Terms {
-		a.Terms[i].Level = n.outcome.Levels[there[1+i/size]]
+		a.Terms[i].Level = n.outcome.Levels[observed[1+i/size]]
 	}
 	return a
 }

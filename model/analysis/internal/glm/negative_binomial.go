@@ -68,17 +68,29 @@ func readNegativeBinomial(c rcall.Call) (*engine.Spec, error) {
 
 const nbExample = "glm.nb(visits ~ age + offset(log(months)))"
 
-// sums returns the totals of y, y², exp(offset) and log y!, which is the constant that the loss omits.
+// countTotals are what a negative binomial regression stores under keySums.
+type countTotals struct {
+	counts, squares float64 // y and y²
+	exposure        float64 // exp(offset)
+	logFactorials   float64 // log y!, the constant that the loss omits
+}
+
+func countTotalsOf(state engine.State) countTotals {
+	v := state[keySums]
+	return countTotals{counts: v[0], squares: v[1], exposure: v[2], logFactorials: v[3]}
+}
+
+// sums returns this hospital's [countTotals], in their stored order.
 func (n negativeBinomial) sums(rows *table.Table) []float64 {
-	sums := make([]float64, 4)
+	var t countTotals
 	offsets := n.design.Offsets(rows)
 	for i, y := range rows.Columns[n.outcome.Name] {
-		sums[0] += y
-		sums[1] += y * y
-		sums[2] += math.Exp(offsets[i])
-		sums[3] += fit.Poisson.Rest(y)
+		t.counts += y
+		t.squares += y * y
+		t.exposure += math.Exp(offsets[i])
+		t.logFactorials += fit.Poisson.Omitted(y)
 	}
-	return sums
+	return []float64{t.counts, t.squares, t.exposure, t.logFactorials}
 }
 
 func (n negativeBinomial) names(engine.State) []string {
@@ -88,12 +100,13 @@ func (n negativeBinomial) names(engine.State) []string {
 // start takes θ from the variance of all counts. Columns explain a part of that, so the search raises θ.
 func (n negativeBinomial) start(state engine.State) []float64 {
 	weights, patients := make([]float64, len(n.names(state))), max(state.Scalar(engine.KeyRows), 1)
-	mean, square := state[keySums][0]/patients, state[keySums][1]/patients
+	totals := countTotalsOf(state)
+	mean, square := totals.counts/patients, totals.squares/patients
 	// By the method of moments θ is μ²/(variance − μ). The start is at most e³, and is 1 if the counts show no overdispersion.
-	if more := square - float64(mean*mean) - mean; more > 0 {
-		weights[0] = min(3, num.RoughLog(mean*mean/more))
+	if excess := square - float64(mean*mean) - mean; excess > 0 {
+		weights[0] = min(3, num.RoughLog(mean*mean/excess))
 	}
-	weights[1] = fit.Poisson.Start(mean, state[keySums][2]/patients)
+	weights[1] = fit.Poisson.Start(mean, totals.exposure/patients)
 	return weights
 }
 
@@ -101,7 +114,7 @@ func (n negativeBinomial) start(state engine.State) []float64 {
 //
 //	log Γ(y+θ)/Γ(θ) + θ·log θ + y·log μ − (y+θ)·log(μ+θ).
 //
-// Extra[0] is the deviance.
+// Extra.LackOfFit is the deviance.
 func (n negativeBinomial) loss(state engine.State, weights []float64, rows *table.Table) fit.Derivatives {
 	d, theta := fit.NewDerivatives(len(weights)), math.Exp(weights[0])
 	// x is laid out as the weights: 0 in the place of log θ, 1 for the intercept, and the columns.
@@ -135,7 +148,7 @@ func (n negativeBinomial) loss(state engine.State, weights []float64, rows *tabl
 			d.Gradient[1+j] += theta * (mean - y) / all * x[1+j]
 		}
 		d.AddOuter(theta*mean/all, x)
-		d.Extra[0] += 2 * (y*math.Log(max(y, 1)) - y*score - (y+theta)*math.Log((y+theta)/all))
+		d.Extra.LackOfFit += 2 * (y*math.Log(max(y, 1)) - y*score - (y+theta)*math.Log((y+theta)/all))
 	}
 
 	return d
@@ -151,7 +164,7 @@ func (n negativeBinomial) answer(state engine.State) result.Answer {
 		return result.Answer{Refused: e.Refusal}
 	}
 
-	logLik := -own.Scalar(fit.KeyLoss) - state[keySums][3]
+	logLik := -own.Scalar(fit.KeyLoss) - countTotalsOf(state).logFactorials
 	a := result.Answer{
 		Note:   e.Note(n.design),
 		Glance: fit.GlanceOf(logLik, state.Scalar(engine.KeyRows), float64(len(names)-len(e.Cholesky.Dependent))),
@@ -160,7 +173,7 @@ func (n negativeBinomial) answer(state engine.State) result.Answer {
 	// The standard error of θ follows from that of log θ by the delta method.
 	theta := math.Exp(own[fit.KeyWeights][0])
 	a.Glance["theta"], a.Glance["SE.theta"] = result.Number(theta), result.Number(theta/math.Sqrt(own[fit.KeyHessian][0]))
-	a.Glance["deviance"] = result.Number(own[fit.KeyExtra][0])
+	a.Glance["deviance"] = result.Number(fit.ExtraOf(own).LackOfFit)
 	e.Ratio = "rate"
 	e.AddTerms(&a, 1, fit.Combinations(len(names), 1, columns, 1))
 	a.Terms[0] = e.Shifted(a.Terms[0], -n.design.MiddleOffset())

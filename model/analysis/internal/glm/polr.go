@@ -43,9 +43,9 @@ func (o ordinal) sums(rows *table.Table) []float64 { return levelCounts(o.outcom
 
 // names returns the thresholds between observed levels, such as none|mild, followed by the columns.
 func (o ordinal) names(state engine.State) (names []string) {
-	there := num.NonEmpty(state[keySums])
-	for i, level := range there[1:] {
-		names = append(names, o.outcome.Levels[there[i]]+"|"+o.outcome.Levels[level])
+	observed := num.NonEmpty(state[keySums])
+	for i, level := range observed[1:] {
+		names = append(names, o.outcome.Levels[observed[i]]+"|"+o.outcome.Levels[level])
 	}
 	return append(names, o.design.Names()...)
 }
@@ -68,13 +68,13 @@ func (o ordinal) start(state engine.State) []float64 {
 
 // loss sums −log(F(a) − F(b)), where a and b are θₖ − βᵀx at the thresholds above and below a patient's level.
 func (o ordinal) loss(state engine.State, weights []float64, rows *table.Table) fit.Derivatives {
-	d, there := fit.NewDerivatives(len(weights)), num.NonEmpty(state[keySums])
-	thresholds, frequencies := len(there)-1, engine.WeightsOf(rows)
+	d, observed := fit.NewDerivatives(len(weights)), num.NonEmpty(state[keySums])
+	thresholds, frequencies := len(observed)-1, engine.WeightsOf(rows)
 
 	// above and below are the gradients of a and b with respect to the weights.
 	above, below, both := make([]float64, len(weights)), make([]float64, len(weights)), make([]float64, len(weights))
 	for i, x := range standardised(o.design, state, rows) {
-		k, score := slices.Index(there, int(rows.Columns[o.outcome.Name][i])), 0.0
+		k, score := slices.Index(observed, int(rows.Columns[o.outcome.Name][i])), 0.0
 		clear(above)
 		clear(below)
 		for j, v := range x {

@@ -19,19 +19,26 @@ import (
 // combination of the weights fixed at 0, and for the 95 % profile likelihood limits of such a combination (Venzon, Moolgavkar 1988,
 // Applied Statistics 37, 87).
 type profile struct {
-	at    func(weights []float64, rows *table.Table) fit.Derivatives
-	aims  []profileTarget
-	start []float64
-	least float64 // the loss at the optimum
+	derivatives func(weights []float64, rows *table.Table) fit.Derivatives
+	targets     []profileTarget
+	start       []float64
+	minLoss     float64 // the loss at the optimum
 	// penalty, if not nil, returns what is added to the loss and the gradient once the Hessian is known. It takes a sum of its own.
-	penalty func(weights []float64, second *cholesky.Factors, rows *table.Table) []float64
+	penalty func(weights []float64, hessian *cholesky.Factors, rows *table.Table) []float64
 }
 
 // profileTarget is what a search looks for.
 type profileTarget struct {
-	along []float64 // a combination of weights; nil: the optimum
-	side  float64   // −1 or 1: the end of its interval on that side; 0: where it is 0
+	combination []float64 // of the weights; nil: the unconstrained optimum
+	side        float64   // lowerLimit, atZero or upperLimit
 }
+
+// A side is the direction from the optimum in which a confidence limit lies.
+const (
+	lowerLimit = -1
+	atZero     = 0 // no limit: the optimum under the constraint that the combination is 0
+	upperLimit = 1
+)
 
 const (
 	halfCritical    = 3.841458820694124 / 2 // half of the 95 % point of χ² with one degree of freedom
@@ -53,37 +60,37 @@ func (p profile) part(state engine.State, i int) engine.State {
 
 // Step advances all searches that have not ended.
 func (p profile) Step(state engine.State) engine.Step {
-	steps := make([]engine.Step, len(p.aims))
-	for i, a := range p.aims {
-		steps[i] = p.searchStep(a, p.part(state, i)).Under(searchAt(i))
+	steps := make([]engine.Step, len(p.targets))
+	for i, target := range p.targets {
+		steps[i] = p.searchStep(target, p.part(state, i)).Under(searchAt(i))
 	}
 	return engine.Concat(steps...)
 }
 
 // searchStep advances one search. With a penalty, which depends on the summed Hessian, an iteration takes two sums.
-func (p profile) searchStep(a profileTarget, own engine.State) engine.Step {
+func (p profile) searchStep(target profileTarget, own engine.State) engine.Step {
 	k := len(p.start)
 	switch {
 	case own.Scalar(fit.KeyStatus) != fit.Searching:
 		return engine.Step{}
 	case own[keyUnpenalised] != nil:
-		return p.penaltyStep(a, own)
+		return p.penaltyStep(target, own)
 	}
 
 	return engine.Step{
 		Len:   fit.DerivativesLength(k),
-		Local: func(rows *table.Table) []float64 { return p.at(own[fit.KeyWeights], rows).Bounded() },
+		Local: func(rows *table.Table) []float64 { return p.derivatives(own[fit.KeyWeights], rows).Bounded() },
 		Apply: func(_ engine.State, sum []float64) (engine.State, error) {
 			if p.penalty != nil {
 				return own.With(keyUnpenalised, slices.Clone(sum)...), nil
 			}
-			return p.step(a, own, fit.DerivativesOf(sum, k)), nil
+			return p.step(target, own, fit.DerivativesOf(sum, k)), nil
 		},
 	}
 }
 
 // penaltyStep adds the penalty to the stored derivatives, and completes the iteration.
-func (p profile) penaltyStep(a profileTarget, own engine.State) engine.Step {
+func (p profile) penaltyStep(target profileTarget, own engine.State) engine.Step {
 	k := len(p.start)
 	return engine.Step{
 		Len: 1 + k,
@@ -97,7 +104,7 @@ func (p profile) penaltyStep(a profileTarget, own engine.State) engine.Step {
 				d.Gradient[j] += x
 			}
 
-			next := p.step(a, own, d)
+			next := p.step(target, own, d)
 			delete(next, keyUnpenalised)
 			return next, nil
 		},
@@ -106,50 +113,50 @@ func (p profile) penaltyStep(a profileTarget, own engine.State) engine.Step {
 
 // step takes the Newton step that meets the search's constraint in the quadratic approximation of the loss. If the last step made the
 // loss worse, it is halved instead.
-func (p profile) step(a profileTarget, own engine.State, d fit.Derivatives) engine.State {
+func (p profile) step(target profileTarget, own engine.State, d fit.Derivatives) engine.State {
 	next := own.With(fit.KeySteps, own.Scalar(fit.KeySteps)+1)
 	worse := own[fit.KeyLoss] != nil && d.Loss > own.Scalar(fit.KeyLoss)+1e-9
 	switch {
-	case a.side != 0:
+	case target.side != atZero:
 		// The loss has to rise towards a limit. Four times the intended rise is about twice the distance, and counts as overshooting.
-		worse = d.Loss > p.least+4*halfCritical
-	case a.along != nil && own.Scalar(fit.KeySteps) < 2:
+		worse = d.Loss > p.minLoss+4*halfCritical
+	case target.combination != nil && own.Scalar(fit.KeySteps) < 2:
 		worse = false // the first step goes to where the combination is 0, which costs something
 	}
 
 	if next.Scalar(fit.KeySteps) >= maxProfileSteps {
 		next[fit.KeyStatus] = []float64{fit.Unfinished}
 	}
-	if worse && own[fit.KeyFrom] != nil {
+	if worse && own[fit.KeyPrevious] != nil {
 		half := make([]float64, len(own[fit.KeyWeights]))
 		for i, w := range own[fit.KeyWeights] {
-			half[i] = (own[fit.KeyFrom][i] + w) / 2
+			half[i] = (own[fit.KeyPrevious][i] + w) / 2
 		}
 		next[fit.KeyWeights] = half
 		return next
 	}
 
-	// Forward changes to coordinates in which the Hessian is the identity. There the gradient is u, and the step is times·along − u
-	// with a Lagrange multiplier, times. It changes the combination by times·‖along‖² − u·along, and the loss by (times²·‖along‖² −
-	// ‖u‖²)/2. The first is solved for a combination of 0, the second for a loss of least + halfCritical.
+	// Forward changes to coordinates in which the Hessian is the identity. There the gradient is u, the combination c, and
+	// the step λ·c − u with a Lagrange multiplier λ. It changes the combination by λ·‖c‖² − u·c, and the loss by (λ²·‖c‖² − ‖u‖²)/2.
+	// The first is solved for a combination of 0, the second for a loss of minLoss + halfCritical.
 	f := fit.Factorise(d.Hessian, len(d.Gradient))
-	u, times, along := f.Forward(d.Gradient), 0.0, make([]float64, len(d.Gradient))
-	if a.along != nil {
-		along = f.Forward(a.along)
-		square := cholesky.Dot(along, along)
+	u, lambda, c := f.Forward(d.Gradient), 0.0, make([]float64, len(d.Gradient))
+	if target.combination != nil {
+		c = f.Forward(target.combination)
+		square := cholesky.Dot(c, c)
 		if square == 0 { // a column that is the same in all patients
 			next[fit.KeyStatus] = []float64{fit.Unfinished}
 			return next
 		}
-		if a.side == 0 {
-			times = (cholesky.Dot(u, along) - cholesky.Dot(a.along, own[fit.KeyWeights])) / square
-		} else if room := 2*(halfCritical+p.least-d.Loss) + cholesky.Dot(u, u); room > 0 {
-			times = a.side * math.Sqrt(room/square)
+		if target.side == atZero {
+			lambda = (cholesky.Dot(u, c) - cholesky.Dot(target.combination, own[fit.KeyWeights])) / square
+		} else if rise := 2*(halfCritical+p.minLoss-d.Loss) + cholesky.Dot(u, u); rise > 0 {
+			lambda = target.side * math.Sqrt(rise/square)
 		}
 	}
 
 	for i := range u {
-		u[i] = float64(times*along[i]) - u[i]
+		u[i] = float64(lambda*c[i]) - u[i]
 	}
 
 	weights := f.Solve(u)
@@ -162,7 +169,7 @@ func (p profile) step(a profileTarget, own engine.State, d fit.Derivatives) engi
 		dependent[j] = 1
 	}
 
-	next[fit.KeyFrom], next[fit.KeyWeights], next[fit.KeyLoss] = own[fit.KeyWeights], weights, []float64{d.Loss}
+	next[fit.KeyPrevious], next[fit.KeyWeights], next[fit.KeyLoss] = own[fit.KeyWeights], weights, []float64{d.Loss}
 	next[fit.KeyHessian], next[fit.KeyDependent] = d.Hessian, dependent
 	if cholesky.Dot(u, u) <= smallStep {
 		next[fit.KeyStatus] = []float64{fit.Found}
@@ -176,5 +183,5 @@ func (p profile) reached(state engine.State, i int) result.Number {
 	if own.Scalar(fit.KeyStatus) != fit.Found {
 		return engine.Undefined
 	}
-	return result.Number(cholesky.Dot(p.aims[i].along, own[fit.KeyWeights]))
+	return result.Number(cholesky.Dot(p.targets[i].combination, own[fit.KeyWeights]))
 }

@@ -35,7 +35,7 @@ type Regression struct {
 // and the counts for the AUC follow at the optimum.
 func (r Regression) Step(state engine.State) engine.Step {
 	if state[fit.KeyMoments] == nil {
-		return engine.Step{Len: 4 + 2*len(r.Spans()), Local: r.sums, Apply: r.begin}
+		return engine.Step{Len: outcomeTotalsLength + 2*len(r.Spans()), Local: r.sums, Apply: r.begin}
 	}
 
 	var searches []engine.Step
@@ -64,15 +64,33 @@ func (r Regression) hasAUC() bool {
 	return r.Ratio == "odds" && !r.Design.ByHospital && !r.Weighted && !r.LikelihoodOnly
 }
 
+// outcomeTotals begin the first sum of a regression. The moments of the columns follow them.
+type outcomeTotals struct {
+	outcome  float64
+	exposure float64 // exp(offset)
+	fit.Constants
+}
+
+const outcomeTotalsLength = 4
+
+func (t outcomeTotals) values() []float64 {
+	return []float64{t.outcome, t.exposure, t.Omitted, t.Saturated}
+}
+
+func outcomeTotalsOf(v []float64) outcomeTotals {
+	return outcomeTotals{outcome: v[0], exposure: v[1], Constants: fit.Constants{Omitted: v[2], Saturated: v[3]}}
+}
+
 // begin stores the first sum, and starts each search from the intercept that fits the mean outcome.
 func (r Regression) begin(state engine.State, sum []float64) (engine.State, error) {
-	n := max(state.Scalar(engine.KeyRows), 1)
-	state = state.With(fit.KeyEvents, sum[0]).With(fit.KeyRest, sum[2], sum[3]).With(fit.KeyMoments, sum[4:]...)
+	totals := outcomeTotalsOf(sum)
+	state = totals.Constants.StoreIn(state).With(fit.KeyEvents, totals.outcome).With(fit.KeyMoments, sum[outcomeTotalsLength:]...)
 
+	n := max(state.Scalar(engine.KeyRows), 1)
 	for name, o := range r.searches(state) {
 		start := make([]float64, len(o.Columns))
 		if !r.Design.ByHospital && !r.Design.ThroughOrigin {
-			start[0] = r.Start(sum[0]/n, sum[1]/n)
+			start[0] = r.Start(totals.outcome/n, totals.exposure/n)
 		}
 		state = state.Join(name, engine.State{fit.KeyWeights: start})
 	}
@@ -95,30 +113,30 @@ func (r Regression) searches(state engine.State) iter.Seq2[string, fit.Objective
 	}
 }
 
-// sums returns the totals of the outcome, of exp(offset), of the likelihood's constant and of the saturated loss, followed by the
-// moments of the columns.
+// sums returns this hospital's part of the first sum.
 func (r Regression) sums(rows *table.Table) []float64 {
-	outcomes, offsets := rows.Columns[r.Outcome.Name], r.Design.Offsets(rows)
+	var t outcomeTotals
 	if r.Linear {
-		// A linear model needs none of the four totals: its outcome is centred, and its likelihood follows from the residuals.
-		return append(make([]float64, 4), r.Moments(rows)...)
+		// A linear model needs none of the totals: its outcome is centred, and its likelihood follows from the residuals.
+		return append(t.values(), r.Moments(rows)...)
 	}
 
-	var mean, exposure, rest, best float64
+	outcomes := rows.Columns[r.Outcome.Name]
+	offsets := r.Design.Offsets(rows)
 	for i, count := range engine.WeightsOf(rows) {
 		y := outcomes[i]
-		mean += y
-		exposure += math.Exp(offsets[i])
-		rest += count * r.Rest(y)
-		best += count * r.Best(y)
+		t.outcome += y
+		t.exposure += math.Exp(offsets[i])
+		t.Omitted += count * r.Omitted(y)
+		t.Saturated += count * r.Saturated(y)
 
 		// A proportion of count trials has a binomial coefficient in its likelihood.
 		if r.Ratio == fit.Binomial.Ratio && y > 0 && y < 1 {
-			rest -= combin.LogGeneralizedBinomial(count, count*y)
+			t.Omitted -= combin.LogGeneralizedBinomial(count, count*y)
 		}
 	}
 
-	return append([]float64{mean, exposure, rest, best}, r.Moments(rows)...)
+	return append(t.values(), r.Moments(rows)...)
 }
 
 func (r Regression) Reveals() string {
@@ -137,9 +155,7 @@ func (r Regression) Result(state engine.State) result.Answer {
 	own, s := state.Part(fit.KeyModel), r.Scaled(state)
 	e := fit.NewEstimates(own, r.Names(), r.Design)
 	e.Ratio = r.Ratio
-	if state[fit.KeyMeat] != nil {
-		e.Meat = state[fit.KeyMeat][1:]
-	}
+	e.Meat = fit.MeatOf(state).Triangle
 	e.MarkSeparated(own, r.Design, s.Columns, len(e.Names)-len(s.Columns))
 	// If all patients have the event, a logistic fit diverges and is refused for that. A Poisson fit converges, so it is refused here.
 	if r.Ratio == "risk" && state.Scalar(fit.KeyEvents) == state.Scalar(engine.KeyRows) {
@@ -186,11 +202,12 @@ func (r Regression) Result(state engine.State) result.Answer {
 // squares around it. With an offset or without an intercept the moments of the scores take a sum of their own.
 func (r Regression) rankingStep(state engine.State, predict func(rows *table.Table) (scores, outcomes []float64)) engine.Step {
 	own, n := state.Part(fit.KeyModel), state.Scalar(engine.KeyRows)
-	mean, variance := own[fit.KeyWeights][0], own[fit.KeyExtra][1]/n
+	mean, variance := own[fit.KeyWeights][0], fit.ExtraOf(own).ScoreSquares/n
 
 	if sums := state[keyScoreMoments]; sums != nil {
-		mean = sums[0] / n
-		variance = max(0, sums[1]/n-float64(mean*mean))
+		total, squares := sums[0], sums[1]
+		mean = total / n
+		variance = max(0, squares/n-float64(mean*mean))
 	} else if (r.Design.Offset != nil || r.Design.ThroughOrigin) && !fit.HasBegunRanking(state) {
 		return engine.Store(keyScoreMoments, 2, func(rows *table.Table) []float64 {
 			scores, _ := predict(rows)

@@ -17,12 +17,12 @@ import (
 // completedData are this hospital's m imputations after some steps. They follow from the shared state and the hospital's secrets, so
 // they are the same after a restart.
 type completedData struct {
-	rows    int
-	values  [][][]float64 // by imputation and covariate, on the models' scale; complete covariates are shared
-	lacking [][]int       // rows without a value, by covariate
-	secrets disclosure.Secrets
-	last    []float64 // the coefficients of the latest step
-	steps   int
+	rows        int
+	values      [][][]float64 // by imputation and covariate, on the models' scale; complete covariates are shared
+	missingRows [][]int       // rows without a value, by covariate
+	secrets     disclosure.Secrets
+	last        []float64 // the coefficients of the latest step
+	steps       int
 }
 
 // completedCache keeps the imputations of the latest round, so that the next round need not repeat all steps.
@@ -78,32 +78,32 @@ func (a ChainedEquations) impute(state engine.State, rows *table.Table) *complet
 
 // start draws each missing value from the variable's marginal distribution.
 func (a ChainedEquations) start(state engine.State, rows *table.Table, secrets disclosure.Secrets) *completedData {
-	p := &completedData{rows: rows.Rows, secrets: secrets, lacking: make([][]int, len(a.covariates)), values: make([][][]float64, a.M)}
-	places, columns := a.Locations(state), make([][]float64, len(a.covariates))
+	p := &completedData{rows: rows.Rows, secrets: secrets, missingRows: make([][]int, len(a.covariates)), values: make([][][]float64, a.M)}
+	locations, columns := a.Locations(state), make([][]float64, len(a.covariates))
 	for j, i := range a.covariates {
 		columns[j] = i.values(rows)
 		for row, x := range columns[j] {
 			if x != x {
-				p.lacking[j] = append(p.lacking[j], row)
+				p.missingRows[j] = append(p.missingRows[j], row)
 			} else if i.levels == 0 {
-				columns[j][row] = places[j].Scale.Standardise(x)
+				columns[j][row] = locations[j].Scale.Standardise(x)
 			}
 		}
 	}
 
 	for k := range p.values {
 		p.values[k] = slices.Clone(columns)
-		for j, lacking := range p.lacking {
-			if lacking == nil {
+		for j, missingRows := range p.missingRows {
+			if missingRows == nil {
 				continue
 			}
 			random, column := p.random("start", j, k), slices.Clone(columns[j])
-			for _, row := range lacking {
+			for _, row := range missingRows {
 				if a.covariates[j].levels == 0 {
 					column[row] = meanDeviation * random.NormFloat64()
 				} else {
 					// pick gives the first level the probability that the others leave.
-					column[row] = float64(pick(random, places[j].shares[1:]))
+					column[row] = float64(pick(random, locations[j].shares[1:]))
 				}
 			}
 			p.values[k][j] = column
@@ -135,16 +135,16 @@ func (i covariate) values(rows *table.Table) []float64 {
 func (a ChainedEquations) completedTable(state engine.State, p *completedData, rows *table.Table, k int) *table.Table {
 	filled := *rows
 	filled.Columns = maps.Clone(rows.Columns)
-	places := a.Locations(state)
-	for j, lacking := range p.lacking {
-		if lacking == nil {
+	locations := a.Locations(state)
+	for j, missingRows := range p.missingRows {
+		if missingRows == nil {
 			continue
 		}
 		i := a.covariates[j]
 		column := slices.Clone(rows.Columns[i.name])
-		for _, row := range lacking {
+		for _, row := range missingRows {
 			if column[row] = p.values[k][j][row]; i.levels == 0 {
-				column[row] = i.from(places[j].Center + column[row]*places[j].Spread)
+				column[row] = i.from(locations[j].Center + column[row]*locations[j].Spread)
 			}
 		}
 		filled.Columns[i.name] = column

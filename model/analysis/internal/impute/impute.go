@@ -154,11 +154,11 @@ func (a ChainedEquations) Step(state engine.State) engine.Step {
 
 // storeMissing stores the sum of countMissing: the missing values of each covariate, the complete cases, and the sums for the locations.
 func (a ChainedEquations) storeMissing(state engine.State, sum []float64) (engine.State, error) {
-	some := len(a.covariates) + 1
-	if err := engine.CheckCounts(sum[:some]); err != nil {
+	counts := len(a.covariates) + 1
+	if err := engine.CheckCounts(sum[:counts]); err != nil {
 		return nil, err
 	}
-	return a.begin(state.With(keyMissing, sum[:some-1]...).With(keyComplete, sum[some-1]).With(keyLocations, sum[some:]...)), nil
+	return a.begin(state.With(keyMissing, sum[:counts-1]...).With(keyComplete, sum[counts-1]).With(keyLocations, sum[counts:]...)), nil
 }
 
 // modelStep fits one imputation model in each of the m imputations.
@@ -223,7 +223,7 @@ func (a ChainedEquations) refused(state engine.State) string {
 
 	for i := range a.covariates {
 		e, missing := a.modelOf(state, i), state[keyMissing][i]
-		switch needed := float64(e.Width()-1) + e.free + minResidualDF; {
+		switch needed := float64(e.Width()-1) + e.fittedIntercepts + minResidualDF; {
 		case missing == 0:
 		case e.n-missing < needed:
 			return fmt.Sprintf("too few patients have %s for its imputation model, which needs %v: leave out variables, or ask without "+
@@ -243,7 +243,7 @@ func (a ChainedEquations) begin(state engine.State) engine.State {
 	}
 	for k := range a.imputations(state) {
 		state = state.Join(ImputationKey(k), engine.State{
-			engine.KeyRows: state[engine.KeyRows], engine.KeyStrata: state[engine.KeyStrata], fit.KeyLots: {fit.NoLots},
+			engine.KeyRows: state[engine.KeyRows], engine.KeyStrata: state[engine.KeyStrata], fit.KeyScoreGroups: {fit.NoAUC},
 		})
 	}
 	return state

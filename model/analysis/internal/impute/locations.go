@@ -84,7 +84,8 @@ func (a ChainedEquations) Locations(state engine.State) []Location {
 			sums = sums[i.levels:]
 			continue
 		}
-		found[j].Scale = design.Scales([]design.Span{i.span}, sums[1:3], sums[0])[0]
+		weight, moments := sums[0], sums[1:3]
+		found[j].Scale = design.Scales([]design.Span{i.span}, moments, weight)[0]
 		sums = sums[3:]
 	}
 
@@ -93,9 +94,9 @@ func (a ChainedEquations) Locations(state engine.State) []Location {
 
 // targets returns the incomplete covariates that need a model. A covariate with one observed level needs none.
 func (a ChainedEquations) targets(state engine.State) (targets []int) {
-	places := a.Locations(state)
+	locations := a.Locations(state)
 	for i, n := range state[keyMissing] {
-		if n > 0 && (a.covariates[i].levels == 0 || len(places[i].levels()) > 1) {
+		if n > 0 && (a.covariates[i].levels == 0 || len(locations[i].levels()) > 1) {
 			targets = append(targets, i)
 		}
 	}
@@ -139,12 +140,12 @@ func (a ChainedEquations) modelAt(state engine.State, step int) *ImputationModel
 
 // modelOf returns the model of a covariate, given all others.
 func (a ChainedEquations) modelOf(state engine.State, target int) *ImputationModel {
-	e, places := &ImputationModel{target: target, strata: a.strata, n: state.Scalar(engine.KeyRows), free: 1}, a.Locations(state)
+	e, locations := &ImputationModel{target: target, strata: a.strata, n: state.Scalar(engine.KeyRows), fittedIntercepts: 1}, a.Locations(state)
 	if a.strata {
-		e.free = state.Scalar(engine.KeyStrata)
+		e.fittedIntercepts = state.Scalar(engine.KeyStrata)
 	}
 
-	for i, p := range places {
+	for i, p := range locations {
 		levels := p.levels()
 		switch {
 		case i == target:

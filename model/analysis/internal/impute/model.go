@@ -30,14 +30,15 @@ type ImputationModel struct {
 	step   int
 	strata bool
 	n      float64 // patients
-	free   float64 // intercepts
+
+	fittedIntercepts float64 // one, or with strata one for each hospital
 }
 
-// predictor is a column of the model: a number, or the indicator of a level less its share. item is the index of the covariate, level is −1
-// for a number, and place centres the column.
+// predictor is a column of the model: a number, or the indicator of a level less its share.
 type predictor struct {
-	item, level int
-	place       design.Scale
+	covariate int          // its index
+	level     int          // −1 for a number
+	scale     design.Scale // centres the column
 }
 
 // Width returns the number of columns.
@@ -67,11 +68,11 @@ func (e *ImputationModel) coefficients() int {
 func (e *ImputationModel) row(values [][]float64, i int, x []float64) {
 	x[0] = 1
 	for j, t := range e.others {
-		v := values[t.item][i]
+		v := values[t.covariate][i]
 		if t.level >= 0 {
 			v = num.Indicator(v == float64(t.level))
 		}
-		x[1+j] = t.place.Standardise(v)
+		x[1+j] = t.scale.Standardise(v)
 	}
 }
 
@@ -107,11 +108,11 @@ func (e *ImputationModel) add(p *completedData, k int) []float64 {
 
 	// The Hessian is (diag(p) − ppᵀ) ⊗ xxᵀ for the levels' probabilities p: one builds its first term, and both its second.
 	sum, x := fit.NewDerivatives(len(at)), x[:e.Width()]
-	likely, both, one := make([]float64, e.scores()), make([]float64, len(at)), make([]float64, len(at))
+	probabilities, both, one := make([]float64, e.scores()), make([]float64, len(at)), make([]float64, len(at))
 	for i, w := range weights {
 		e.row(values, i, x)
-		e.probabilities(at, intercepts, x, likely)
-		for l, probability := range likely {
+		e.predict(at, intercepts, x, probabilities)
+		for l, probability := range probabilities {
 			clear(one)
 			for j, v := range x {
 				both[l*len(x)+j], one[l*len(x)+j] = probability*v, v
@@ -122,7 +123,7 @@ func (e *ImputationModel) add(p *completedData, k int) []float64 {
 		sum.AddOuter(-w, both)
 	}
 
-	for l := range likely {
+	for l := range probabilities {
 		if e.strata {
 			sum.Eliminate(l * len(x))
 		}
@@ -130,22 +131,22 @@ func (e *ImputationModel) add(p *completedData, k int) []float64 {
 	return append(sum.Gradient, sum.Hessian...)
 }
 
-// probabilities returns the probabilities of all levels but the first.
-func (e *ImputationModel) probabilities(coefficients, intercepts, x, likely []float64) {
+// predict writes the probabilities of all levels but the first.
+func (e *ImputationModel) predict(coefficients, intercepts, x, probabilities []float64) {
 	largest := 0.
-	for l := range likely {
-		likely[l] = intercepts[l] + cholesky.Dot(coefficients[l*len(x):(l+1)*len(x)], x)
-		largest = max(largest, likely[l])
+	for l := range probabilities {
+		probabilities[l] = intercepts[l] + cholesky.Dot(coefficients[l*len(x):(l+1)*len(x)], x)
+		largest = max(largest, probabilities[l])
 	}
 
 	all := math.Exp(-largest)
-	for l, score := range likely {
-		likely[l] = math.Exp(score - largest)
-		all += likely[l]
+	for l, score := range probabilities {
+		probabilities[l] = math.Exp(score - largest)
+		all += probabilities[l]
 	}
 
-	for l := range likely {
-		likely[l] /= all
+	for l := range probabilities {
+		probabilities[l] /= all
 	}
 }
 
@@ -168,7 +169,7 @@ func (e *ImputationModel) solve(sum []float64) []float64 {
 	}
 
 	k, last := e.Width(), e.Width()
-	products, with := make([]float64, 0, len(sum)), make([]float64, k)
+	products, withTarget := make([]float64, 0, len(sum)), make([]float64, k)
 	for i := range k {
 		for j := i; j < k; j++ {
 			x := sum[cholesky.Triangle(k+1, i, j)]
@@ -177,44 +178,44 @@ func (e *ImputationModel) solve(sum []float64) []float64 {
 			}
 			products = append(products, x)
 		}
-		with[i] = sum[cholesky.Triangle(k+1, i, last)]
+		withTarget[i] = sum[cholesky.Triangle(k+1, i, last)]
 	}
 
-	// ‖u‖² is the explained sum of squares and sum[0] the total weight, so around is the weighted mean squared residual.
+	// ‖u‖² is the explained sum of squares and sum[0] the total weight, so meanSquare is the weighted mean squared residual.
 	c := fit.Factorise(products, k)
-	u := c.Forward(with)
-	around := max(0, sum[len(sum)-1]-cholesky.Dot(u, u)) / max(sum[0], 1)
+	u := c.Forward(withTarget)
+	meanSquare := max(0, sum[len(sum)-1]-cholesky.Dot(u, u)) / max(sum[0], 1)
 
-	// Two corrections turn it into the residual variance, with the residual degrees of freedom, free. Least squares shrink the
-	// residuals by free/n, and the random weights do so once more. A posterior draw of the variance has a mean that is free/(free−2)
+	// Two corrections turn it into the residual variance, with the residual degrees of freedom, df. Least squares shrink the
+	// residuals by df/n, and the random weights do so once more. A posterior draw of the variance has a mean that is df/(df−2)
 	// times the estimate (Gelman and others, Bayesian Data Analysis, 3.2).
-	free := max(3, e.n-e.free-float64(k-1-len(c.Dependent)))
-	return append(c.Solve(u), math.Sqrt(around*e.n/free*e.n/(free-2)))
+	df := max(3, e.n-e.fittedIntercepts-float64(k-1-len(c.Dependent)))
+	return append(c.Solve(u), math.Sqrt(meanSquare*e.n/df*e.n/(df-2)))
 }
 
 // newton takes one step from the coefficients of the sweep before. They hardly move between sweeps, so one is enough.
 func (e *ImputationModel) newton(sum []float64) []float64 {
-	at := e.center()
-	first, second := append([]float64(nil), sum[:len(at)]...), append([]float64(nil), sum[len(at):]...)
-	for i, w := range at {
+	coefficients := e.center()
+	gradient, hessian := append([]float64(nil), sum[:len(coefficients)]...), append([]float64(nil), sum[len(coefficients):]...)
+	for i, w := range coefficients {
 		precision := priorPrecision
 		if i%e.Width() == 0 { // an intercept
 			precision = ridgePenalty
 		}
-		first[i] += float64(precision * w)
-		second[cholesky.Triangle(len(at), i, i)] += precision
+		gradient[i] += float64(precision * w)
+		hessian[cholesky.Triangle(len(coefficients), i, i)] += precision
 	}
 
-	c := fit.Factorise(second, len(at))
-	move, longest := c.Solve(c.Forward(first)), float64(longestStep)
+	c := fit.Factorise(hessian, len(coefficients))
+	move, longest := c.Solve(c.Forward(gradient)), float64(longestStep)
 	for _, m := range move {
 		longest = max(longest, math.Abs(m))
 	}
 
 	for i, m := range move {
-		at[i] -= float64(m * (longestStep / longest))
+		coefficients[i] -= float64(m * (longestStep / longest))
 	}
-	return at
+	return coefficients
 }
 
 // center returns the mean of the coefficients for all m tables in the sweep before. At first, it has only the shares of the
@@ -245,25 +246,25 @@ func (e *ImputationModel) draw(p *completedData, k int, fitted []float64) {
 		for i := range weights {
 			weights[i] = random.ExpFloat64()
 		}
-		intercepts = e.intercepts(fitted, values, weights, p.lacking[e.target])
+		intercepts = e.intercepts(fitted, values, weights, p.missingRows[e.target])
 	}
 
-	likely := make([]float64, e.scores())
-	for _, i := range p.lacking[e.target] {
+	probabilities := make([]float64, e.scores())
+	for _, i := range p.missingRows[e.target] {
 		e.row(values, i, x)
 		if e.levels == nil {
 			values[e.target][i] = intercepts[0] + cholesky.Dot(fitted[:len(x)], x) + fitted[len(x)]*random.NormFloat64()
 			continue
 		}
-		e.probabilities(fitted, intercepts, x, likely)
-		values[e.target][i] = float64(e.levels[pick(random, likely)])
+		e.predict(fitted, intercepts, x, probabilities)
+		values[e.target][i] = float64(e.levels[pick(random, probabilities)])
 	}
 }
 
 // pick draws a level, given the probabilities of all levels but the first.
-func pick(random *rand.Rand, likely []float64) int {
+func pick(random *rand.Rand, probabilities []float64) int {
 	at := random.Float64()
-	for l, probability := range likely {
+	for l, probability := range probabilities {
 		if at -= probability; at < 0 {
 			return 1 + l
 		}
@@ -274,12 +275,12 @@ func pick(random *rand.Rand, likely []float64) int {
 // intercepts computes this hospital's own intercepts, which never leave it. They make the weighted predictions add up to the weighted
 // observed values. A hospital with fewer than MinRows observed values matches the average of all hospitals instead, which is 0 for a
 // standardised number.
-func (e *ImputationModel) intercepts(fitted []float64, values [][]float64, weights []float64, lacking []int) []float64 {
+func (e *ImputationModel) intercepts(fitted []float64, values [][]float64, weights []float64, missingRows []int) []float64 {
 	x, found := make([]float64, e.Width()), make([]float64, e.scores())
 	weights = append([]float64(nil), weights...)
-	average := len(weights)-len(lacking) < engine.MinRows
+	average := len(weights)-len(missingRows) < engine.MinRows
 	if !average {
-		for _, i := range lacking {
+		for _, i := range missingRows {
 			weights[i] = 0
 		}
 	}
@@ -310,13 +311,13 @@ func (e *ImputationModel) intercepts(fitted []float64, values [][]float64, weigh
 	}
 
 	// For a category the intercepts are found by bounded Newton steps, with the diagonal of the Hessian.
-	likely := make([]float64, len(found))
+	probabilities := make([]float64, len(found))
 	for range 50 {
 		slope, curvature, longest := make([]float64, len(found)), make([]float64, len(found)), 0.
 		for i, w := range weights {
 			e.row(values, i, x)
-			e.probabilities(fitted, found, x, likely)
-			for l, probability := range likely {
+			e.predict(fitted, found, x, probabilities)
+			for l, probability := range probabilities {
 				slope[l] += w * probability
 				curvature[l] += w * probability * (1 - probability)
 			}

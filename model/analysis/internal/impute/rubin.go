@@ -30,8 +30,8 @@ func rubin(estimates, variances []float64, complete, surplus float64) (estimate,
 	// lambda is the share of the total variance that is due to missing values. Barnard and Rubin's degrees of freedom combine those of
 	// the observed data with Rubin's original (m − 1)/lambda², by adding their inverses.
 	between = (1 + 1/m) * max(0, between-surplus*within)
-	all := within + between
-	lambda, riv, df := between/all, between/within, math.Inf(1)
+	total := within + between
+	lambda, riv, df := between/total, between/within, math.Inf(1)
 	if !math.IsInf(complete, 1) {
 		df = (complete + 1) / (complete + 3) * complete * (1 - lambda)
 	}
@@ -50,7 +50,7 @@ func rubin(estimates, variances []float64, complete, surplus float64) (estimate,
 		"riv":    result.Number(riv),
 	}
 
-	return estimate, math.Sqrt(all), more
+	return estimate, math.Sqrt(total), more
 }
 
 // Result pools the results of all imputations.

@@ -31,13 +31,12 @@ func (n Network) withLossChange(before, after engine.State, gradient []float64) 
 		change += float64(gradient[i] * move)
 	}
 
-	totals := make([]float64, 2)
-	copy(totals, before[keyLossChange])
-	totals[0] += math.Abs(change)
+	totals := lossChangeOf(before)
+	totals.all += math.Abs(change)
 	if n.isLate(before.Scalar(keyRound)) {
-		totals[1] += math.Abs(change)
+		totals.late += math.Abs(change)
 	}
-	return after.With(keyLossChange, totals...)
+	return totals.storeIn(after)
 }
 
 // convergenceWarning returns "" if the loss has settled, or if the test patients chose a model well before the end.
@@ -47,9 +46,9 @@ func (n Network) convergenceWarning(state engine.State) string {
 	}
 
 	const rounding = 1e-12
-	totals := state[keyLossChange]
-	if totals == nil || state[keyStopped] != nil || n.chosenRecord(state).round < float64(n.Rounds-max(1, n.Rounds/10)) ||
-		totals[1] <= maxLateChange*totals[0]+rounding {
+	totals := lossChangeOf(state)
+	if state[keyLossChange] == nil || state[keyStopped] != nil || n.chosenRecord(state).round < float64(n.Rounds-max(1, n.Rounds/10)) ||
+		totals.late <= maxLateChange*totals.all+rounding {
 		return ""
 	}
 	if n.testLossRises(state) {
@@ -84,12 +83,12 @@ func withExpectedEvents(state engine.State, rows, excess float64) engine.State {
 		return state
 	}
 
-	round := state.Scalar(keyRound) - 1
-	record := []float64{round, state[keyClasses][1] + excess}
-	if best := state[keyBestRound]; best != nil && best[0] == round {
-		state = state.With(keyBestExpected, record...)
+	observed := state[keyClasses][1]
+	e := expectedEvents{round: state.Scalar(keyRound) - 1, events: observed + excess}
+	if state[keyBestRound] != nil && state.Scalar(keyBestRound) == e.round {
+		state = e.storeIn(state, keyBestExpected)
 	}
-	return state.With(keyExpected, record...)
+	return e.storeIn(state, keyExpected)
 }
 
 // maxMiscalibration is the relative difference between expected and observed events beyond which an answer warns.
@@ -103,15 +102,16 @@ func (n Network) addExpectedEvents(a *result.Answer, state engine.State) {
 		return
 	}
 
-	for _, record := range [][]float64{state[keyBestExpected], state[keyExpected]} {
-		if record == nil || record[0] != n.chosenRecord(state).round {
+	for _, key := range []string{keyBestExpected, keyExpected} {
+		expected, ok := expectedEventsOf(state, key)
+		if !ok || expected.round != n.chosenRecord(state).round {
 			continue
 		}
-		// record is a round, and the events that its weights expect.
+
 		others, observed := state[keyClasses][0], state[keyClasses][1]
 		if min(others, observed) >= result.MinCount {
-			a.Glance["nevent.expected"], a.Glance["nevent.observed"] = result.Number(record[1]), result.Number(observed)
-			engine.AddNote(a, compareEvents("training", record[1], observed, maxMiscalibration*min(others, observed)))
+			a.Glance["nevent.expected"], a.Glance["nevent.observed"] = result.Number(expected.events), result.Number(observed)
+			engine.AddNote(a, compareEvents("training", expected.events, observed, maxMiscalibration*min(others, observed)))
 		}
 		return
 	}

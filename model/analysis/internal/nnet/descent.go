@@ -45,7 +45,7 @@ func (n Network) localGradient(state engine.State, train *table.Table) []float64
 	weights = slices.Clone(weights)
 	for range n.localSteps {
 		gradient := n.shape.Gradient(weights, x, loss)
-		n.shape.AddDecay(gradient, weights, n.decay*rows/state.Scalar(fit.KeyMoments)) // this hospital's share of the penalty
+		n.shape.AddDecay(gradient, weights, n.decay*rows/trainingRows(state)) // this hospital's share of the penalty
 		for i, g := range gradient {
 			total[i] += g
 			weights[i] -= n.optimiser.Rate * g / rows

@@ -141,26 +141,30 @@ func (n Network) testMoments(state engine.State, test *table.Table) []float64 {
 	if n.Linear {
 		values = outcomes
 	}
-	sums := []float64{float64(test.Rows), 0, 0}
+
+	var total, squares float64
 	for _, v := range values {
-		sums[1], sums[2] = sums[1]+v, sums[2]+v*v
+		total += v
+		squares += v * v
 	}
-	return sums
+	return []float64{float64(test.Rows), total, squares}
 }
 
-// takeMoments stores "tested": the test patients, their right predictions or squared errors, and the two moments. The second
-// figure comes from the chosen round's evaluation, because summing it again without one hospital would reveal that hospital's.
+// takeMoments stores the sum of testMoments. The metric comes from the chosen round's evaluation, because summing it again without one
+// hospital would reveal that hospital's.
 func (n Network) takeMoments(state engine.State, sum []float64) (engine.State, error) {
 	e := n.chosenRecord(state).evaluation
-	return state.With(keyTested, sum[0], e[evalNumerator]*(sum[0]/max(1, e[evalPatients])), sum[1], sum[2]), engine.CheckCounts(sum[:1])
+	t := testSums{patients: sum[0], total: sum[1], squares: sum[2]}
+	t.metric = e[evalNumerator] * (t.patients / max(1, e[evalPatients]))
+	return t.storeIn(state), engine.CheckCounts(sum[:1])
 }
 
 // ranks returns the mean and standard deviation of the test patients' scores, which scale the bins for the AUC.
 func (n Network) ranks(state engine.State) ranking.Scale {
-	tested := state[keyTested]
-	patients := max(1, tested[0])
-	mean := tested[2] / patients
-	return ranking.Scale{Middle: mean, Spread: math.Sqrt(max(0, tested[3]/patients-float64(mean*mean))), Open: n.exact}
+	tested, _ := testSumsOf(state)
+	patients := max(1, tested.patients)
+	mean := tested.total / patients
+	return ranking.Scale{Middle: mean, Spread: math.Sqrt(max(0, tested.squares/patients-float64(mean*mean))), Open: n.exact}
 }
 
 // addTestMetrics adds the figures of the test patients to an answer.
@@ -173,22 +177,22 @@ func (n Network) addTestMetrics(a *result.Answer, state engine.State) {
 		}
 	}
 
-	tested := state[keyTested]
-	if tested == nil {
+	if state[keyTested] == nil {
 		return
 	}
-	patients := tested[0]
+
+	tested, _ := testSumsOf(state)
+	patients := tested.patients
 	a.Glance["nobs.test"] = result.Number(patients)
 	if n.Linear {
 		scales := n.scales(state)
 		unit := scales[len(scales)-1].Spread
 
-		// tested is laid out by takeMoments: the patients, their squared errors, and the sum and sum of squares of the outcome.
-		a.Glance[metricMSE] = result.Number(tested[1] / patients * unit * unit)
-		a.Glance["r.squared"] = result.Number(1 - tested[1]/(tested[3]-tested[2]*tested[2]/patients))
+		a.Glance[metricMSE] = result.Number(tested.metric / patients * unit * unit)
+		a.Glance["r.squared"] = result.Number(1 - tested.metric/(tested.squares-tested.total*tested.total/patients))
 		return
 	}
-	a.Glance[metricAccuracy] = result.Number(tested[1] / patients)
+	a.Glance[metricAccuracy] = result.Number(tested.metric / patients)
 	fit.AddAUCAndCalibration(a, state)
 }
 
@@ -200,7 +204,7 @@ func aucOf(glance map[string]result.Number, state engine.State) curve.AUC {
 	auc := curve.AUC{Metric: "auc", Estimate: float64(glance["auc"]), Bounds: limits("auc.bound"), Interval: limits("auc.conf")}
 
 	if auc.Estimate > 0 {
-		summed, _ := ranking.AUCOf(state[fit.KeyLots])
+		summed, _ := ranking.AUCOf(state[fit.KeyScoreGroups])
 		auc.Widened = summed.Widened && auc.Interval != [2]float64{}
 		auc.Dependent = summed.Dependent
 	}

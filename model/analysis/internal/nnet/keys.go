@@ -15,20 +15,20 @@ const (
 	keyBestWeights  = "best weights"      // the weights of that round
 	keyTestSet      = "test set"          // the numbers of the hospitals in the latest evaluation; absent if they are unknown
 	keyVote         = "vote"              // present while the latest weights await a vote
-	keyHeldStep     = "held step"         // the hospitals, their rows and the gradient, until the vote says whether the training stops
+	keyHeldStep     = "held step"         // a [gradientSum], until the vote says whether the training stops
 	keyStopped      = "stopped"           // present after early stopping
 	keyDiverged     = "diverged"          // the round in which the weights left their bound
-	keyTested       = "tested"            // sums over the test patients of the chosen model
+	keyTested       = "tested"            // see [testSums]
 	keyFirstMoment  = "adam first"        // of the optimiser
 	keySecondMoment = "adam second"       // of the optimiser
 	keyResumed      = "resumed"           // rounds that an earlier release took, after which the optimiser started afresh
 	keyPatients     = "training patients" // absent if an earlier release began the study
 	keyClasses      = "classes"           // training rows of each class; absent likewise
-	keyLossChange   = "loss change"       // in all rounds, and in the late ones
-	keyExpected     = "expected"          // a round, and the events that its weights expect in the training set
+	keyLossChange   = "loss change"       // see [lossChange]
+	keyExpected     = "expected"          // the [expectedEvents] of the latest round
 	keyHidden       = "hidden"            // with differential privacy: present if the count of training patients is lost in the noise
 	keyUnresolved   = "unresolved"        // the columns whose variance the noise hides
 	keyLastSet      = "last set"          // hospitals in the latest sum of a private training
-	keyRisks        = "risks"             // the test set's mean risk, its share of events, and their noise; a single 0 if hidden
-	keyBestExpected = "best expected"     // as keyExpected, for the best round
+	keyRisks        = "risks"             // see [testRisks]
+	keyBestExpected = "best expected"     // the [expectedEvents] of the best round
 )

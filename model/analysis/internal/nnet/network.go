@@ -159,7 +159,7 @@ const patientsPerWeight = 3
 // refusal says why there is no network, or returns "".
 func (n Network) refusal(state engine.State) string {
 	// A study that an earlier release began counted no patients. Its training rows, the first of the moments, stand in for them.
-	switch patients := cmp.Or(state.Scalar(keyPatients), state.Scalar(fit.KeyMoments)); {
+	switch patients := cmp.Or(state.Scalar(keyPatients), trainingRows(state)); {
 	case state[keyHidden] != nil:
 		return "too few patients for noise of this strength: allow a larger epsilon, or take fewer variables"
 	case !n.exact && !n.IsPrivate && patientsPerWeight*float64(n.shape.Size()) > patients:

@@ -261,7 +261,7 @@ func (p *Private) gradientBlock(state engine.State) block {
 		for i, word := range words {
 			total[i] = p.gradient.Decode(word) / p.Mechanism.Sampling
 		}
-		patients := state.Scalar(fit.KeyMoments)
+		patients := trainingRows(state)
 		next := p.descend(state, p.meanGradient(state[fit.KeyWeights], total, patients))
 		if hasDiverged(next) {
 			return state.With(keyDiverged, state.Scalar(keyRound))
@@ -310,9 +310,9 @@ func (p *Private) risksBlock(state engine.State) block {
 	apply := func(state engine.State, words []int64, hospitals int) engine.State {
 		means, patients := p.risks.Means(words, hospitals)
 		if slices.ContainsFunc(means, math.IsNaN) {
-			return state.With(keyRisks, 0)
+			return testRisks{hidden: true}.storeIn(state)
 		}
-		return state.With(keyRisks, means[0], means[1], p.risks.Noise(hospitals)/float64(patients))
+		return testRisks{expected: means[0], observed: means[1], noise: p.risks.Noise(hospitals) / float64(patients)}.storeIn(state)
 	}
 
 	return block{p.risks.Scale, add, apply}

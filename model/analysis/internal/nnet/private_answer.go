@@ -15,7 +15,7 @@ import (
 // addPrivateResults adds the noisy figures of the test patients to an answer, and says what noise and clipping have done.
 func (n Network) addPrivateResults(a *result.Answer, state engine.State) {
 	e := n.chosenRecord(state).evaluation
-	a.Rows = &result.Rows{Used: int(state.Scalar(fit.KeyMoments) + e[evalPatients]), About: true}
+	a.Rows = &result.Rows{Used: int(trainingRows(state) + e[evalPatients]), About: true}
 	for name, value := range n.metrics(state, e) {
 		a.Glance[name], a.Glance["nobs.test"] = result.Number(value), result.Number(e[evalPatients])
 	}
@@ -43,11 +43,10 @@ func (n Network) addPrivateResults(a *result.Answer, state engine.State) {
 			"calibrate the network on other patients before you read its output as a risk.")
 	}
 
-	// These are the mean risk, the share of events and their noise. A single 0 means that the noise hid them.
-	if risks := state[keyRisks]; len(risks) == 3 {
-		a.Glance["risk.expected"], a.Glance["risk.observed"] = result.Number(risks[0]), result.Number(risks[1])
+	if risks := testRisksOf(state); !risks.hidden {
+		a.Glance["risk.expected"], a.Glance["risk.observed"] = result.Number(risks.expected), result.Number(risks.observed)
 		engine.AddNote(a, fmt.Sprintf("In the test set its mean risk is %.1f %%, and %.1f %% had the event; the noise moves "+
-			"each figure by up to about %.1f points.", 100*risks[0], 100*risks[1], 100*num.Z95*risks[2]))
+			"each figure by up to about %.1f points.", 100*risks.expected, 100*risks.observed, 100*num.Z95*risks.noise))
 	}
 	engine.AddNote(a, n.describeSplit())
 }

@@ -91,12 +91,12 @@ func (p *Private) takeSetup(state engine.State, words []int64, hospitals int) en
 		return p.setup.Decode(words[0]) / patients
 	}
 
-	moments, blur, unresolved := []float64{patients}, noise/patients, []float64(nil)
+	moments, meanNoise, unresolved := []float64{patients}, noise/patients, []float64(nil)
 	for j := range p.Spans() {
 		mean, variance := min(1, max(-1, next())), 1.0 // of an indicator with two equal halves
 		if !p.isIndicator(j) {
 			var isResolved bool
-			if mean, variance, isResolved = shrinkMoments(mean, next(), blur); !isResolved {
+			if mean, variance, isResolved = shrinkMoments(mean, next(), meanNoise); !isResolved {
 				unresolved = append(unresolved, float64(j))
 			}
 		}
@@ -106,7 +106,7 @@ func (p *Private) takeSetup(state engine.State, words []int64, hospitals int) en
 	var classes []float64
 	for range p.countedClasses() {
 		// A class counts at least as much as its noise, since the initial biases take its logarithm.
-		classes = append(classes, max(next(), blur)*patients/classWeight)
+		classes = append(classes, max(next(), meanNoise)*patients/classWeight)
 	}
 
 	if unresolved != nil {
@@ -118,20 +118,20 @@ func (p *Private) takeSetup(state engine.State, words []int64, hospitals int) en
 	return state.With(fit.KeyWeights, p.initialWeights(standardiser(state), classes)...)
 }
 
-// shrinkMoments estimates the mean and the variance of u from the means of u and 2u² − 1, whose noise has the standard deviation blur.
+// shrinkMoments estimates the mean and the variance of u from the means of u and 2u² − 1, whose noise has the standard deviation meanNoise.
 // isResolved reports whether the variance stands out from the noise.
-func shrinkMoments(first, second, blur float64) (mean, variance float64, isResolved bool) {
-	mean = shrink(min(1, max(-1, first)), blur, 0, priorMeanSD)
+func shrinkMoments(first, second, meanNoise float64) (mean, variance float64, isResolved bool) {
+	mean = shrink(min(1, max(-1, first)), meanNoise, 0, priorMeanSD)
 
-	varianceBlur := noiseOfVariance(mean, blur)
+	varianceNoise := noiseOfVariance(mean, meanNoise)
 	measured := float64((second+1)/2) - float64(mean*mean)
-	variance = max(smallestVariance, varianceBlur, shrink(measured, varianceBlur, priorVariance, priorVarianceSD))
-	return mean, variance, measured >= max(smallestVariance, varianceBlur)
+	variance = max(smallestVariance, varianceNoise, shrink(measured, varianceNoise, priorVariance, priorVarianceSD))
+	return mean, variance, measured >= max(smallestVariance, varianceNoise)
 }
 
-// noiseOfVariance bounds the standard deviation of the noise in (second + 1)/2 − mean² by blur/2 plus 2·|mean|·blur.
-func noiseOfVariance(mean, blur float64) float64 {
-	return float64(blur * (0.5 + float64(2*math.Abs(mean))))
+// noiseOfVariance bounds the standard deviation of the noise in (second + 1)/2 − mean² by meanNoise/2 plus 2·|mean|·meanNoise.
+func noiseOfVariance(mean, meanNoise float64) float64 {
+	return float64(meanNoise * (0.5 + float64(2*math.Abs(mean))))
 }
 
 // shrink returns the posterior mean of a quantity with a normal prior, given a measurement with normal noise.

@@ -35,7 +35,7 @@ func (n Network) AwaitsShares(state engine.State) bool { return n.phase(state) =
 func (n Network) SharedInput(state engine.State, rows *table.Table) (SharedTraining, error) {
 	train, _ := n.Split(rows)
 	s := SharedTraining{Standardiser: *standardiser(state), Rows: n.Dataset(state, train)}
-	s.Standardiser.Rows = int64(state.Scalar(fit.KeyMoments))
+	s.Standardiser.Rows = int64(trainingRows(state))
 
 	if n.Linear {
 		for i, y := range s.Rows.Y {
@@ -64,7 +64,7 @@ func (n Network) sharedTask(state engine.State) *model.Task {
 	}
 
 	// The penalty is decay·Σw² on the summed loss, and a task's is L2/2·Σw² on the mean loss.
-	task.Training.L2 = 2 * n.decay / state.Scalar(fit.KeyMoments)
+	task.Training.L2 = 2 * n.decay / trainingRows(state)
 
 	scales := n.scales(state)
 	for j, w := range n.Design.Spans() {
@@ -92,7 +92,7 @@ func (n Network) WithTrained(state engine.State, weights []float64) engine.State
 	if output := n.shape.Layers()[len(n.shape.Hidden)].At; n.Linear {
 		weights = append(weights[:output:output], num.Multiple(outcomeReach, weights[output:])...)
 	}
-	return withNextRound(state.With(fit.KeyWeights, weights...), float64(n.Rounds), state.Scalar(fit.KeyMoments),
+	return withNextRound(state.With(fit.KeyWeights, weights...), float64(n.Rounds), trainingRows(state),
 		state.Scalar(engine.KeyStrata))
 }
 
@@ -102,7 +102,7 @@ func (n Network) refusalOnShares(state engine.State) string {
 		units += hidden
 	}
 
-	switch patients := state.Scalar(fit.KeyMoments); {
+	switch patients := trainingRows(state); {
 	case state[keyDiverged] != nil:
 		return fmt.Sprintf("the network does not stay within the fixed-point range on secret shares: take rate = %v, add decay, take "+
 			"fewer units, or narrow the ranges in the dictionary", n.optimiser.Rate/5)

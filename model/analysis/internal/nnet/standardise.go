@@ -37,7 +37,7 @@ func (n Network) scalesStep() engine.Step {
 
 func (n Network) scales(state engine.State) []design.Scale {
 	// The first stored value is the number of training rows, and the moments follow it.
-	return design.Scales(n.Spans(), state[fit.KeyMoments][1:], state.Scalar(fit.KeyMoments))
+	return design.Scales(n.Spans(), state[fit.KeyMoments][1:], trainingRows(state))
 }
 
 // Dataset returns the scaled columns and outcomes.

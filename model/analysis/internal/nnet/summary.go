@@ -129,13 +129,13 @@ func (s Summary) NoisyFigures(sum []float64, noise float64) (f Figures) {
 	}
 
 	f.Count = max(sum[0], noise, 1)
-	blur := noise / f.Count
-	mean, variance, isResolved := shrinkMoments(sum[1]/f.Count, sum[2]/f.Count, blur)
+	meanNoise := noise / f.Count
+	mean, variance, isResolved := shrinkMoments(sum[1]/f.Count, sum[2]/f.Count, meanNoise)
 	span := s.spans()[0]
 	f.Mean, f.SD = span.Middle+float64(span.Half*mean), span.Half*math.Sqrt(variance)
 
 	// The mean is a ratio of two noisy sums, and the delta method gives its standard error.
-	f.SE = span.Half * blur * math.Sqrt(1+float64(mean*mean))
-	f.IsRough = !isResolved || variance < minSignal*noiseOfVariance(mean, blur) || f.SD < minSignal*f.SE
+	f.SE = span.Half * meanNoise * math.Sqrt(1+float64(mean*mean))
+	f.IsRough = !isResolved || variance < minSignal*noiseOfVariance(mean, meanNoise) || f.SD < minSignal*f.SE
 	return f
 }

@@ -50,13 +50,15 @@ func (n Network) phase(state engine.State) trainingPhase {
 		return phaseDone
 	case state[keyTested] == nil:
 		return phaseMoments
-	case n.Linear || len(state[keyTested]) != 4 || fit.HasRanking(state): // the AUC needs the four figures of takeMoments
+	}
+
+	if _, complete := testSumsOf(state); n.Linear || !complete || fit.HasRanking(state) {
 		return phaseDone
 	}
 	return phaseRanks
 }
 
-// StepLength returns the length of a training round's sum: the hospitals, their patients, the gradient and the evaluation.
+// StepLength returns the length of a training round's sum: a [gradientSum] and the evaluation.
 func (n Network) StepLength() int { return 2 + n.shape.Size() + n.evaluationLength() }
 
 // Step returns the sum of the current phase.
@@ -71,8 +73,8 @@ func (n Network) Step(state engine.State) engine.Step {
 	case phaseStep:
 		return engine.Step{Len: n.StepLength(), Apply: n.takeStep, Local: func(rows *table.Table) []float64 {
 			train, test := n.Split(rows)
-			counts := []float64{num.Indicator(train.Rows > 0), float64(train.Rows)}
-			return slices.Concat(counts, n.localGradient(state, train), n.evaluate(state, test))
+			own := gradientSum{hospitals: num.Indicator(train.Rows > 0), rows: float64(train.Rows), gradient: n.localGradient(state, train)}
+			return append(own.values(), n.evaluate(state, test)...)
 		}}
 	case phaseEvaluate:
 		local := func(test *table.Table) []float64 { return n.evaluate(state, test) }
@@ -127,8 +129,9 @@ func (n Network) isExhausted(state engine.State) bool {
 
 // takeStep records the evaluation of the current weights, and moves them. If they await a vote, the move waits for it.
 func (n Network) takeStep(state engine.State, sum []float64) (engine.State, error) {
-	step, evaluation := sum[:2+n.shape.Size()], sum[2+n.shape.Size():]
-	if engine.CheckCounts(sum[:2]) != nil || sum[1] == 0 {
+	step := gradientSumOf(sum[:2+n.shape.Size()])
+	evaluation := sum[2+n.shape.Size():]
+	if engine.CheckCounts([]float64{step.hospitals, step.rows}) != nil || step.rows == 0 {
 		return nil, engine.ErrBadSum
 	}
 
@@ -137,28 +140,27 @@ func (n Network) takeStep(state engine.State, sum []float64) (engine.State, erro
 		return nil, err
 	}
 	if state[keyVote] != nil {
-		return state.With(keyHeldStep, step...), nil
+		return state.With(keyHeldStep, step.values()...), nil
 	}
 	return n.move(state, step), nil
 }
 
-// move descends along a summed gradient, which follows the counts of hospitals and rows, unless the training stops early.
-func (n Network) move(state engine.State, step []float64) engine.State {
-	hospitals, rows, gradient := step[0], step[1], step[2:]
+// move descends along a summed gradient, unless the training stops early.
+func (n Network) move(state engine.State, step gradientSum) engine.State {
 	// With local steps the sum is no gradient at the current weights, so it does not give their expected events.
 	if n.localSteps == 1 {
-		state = withExpectedEvents(state, rows, gradient[n.outputBias(0)])
+		state = withExpectedEvents(state, step.rows, step.gradient[n.outputBias(0)])
 	}
 	if n.isExhausted(state) {
 		return state.With(keyStopped, 1)
 	}
 
-	gradient = n.meanGradient(state[fit.KeyWeights], gradient, rows)
+	gradient := n.meanGradient(state[fit.KeyWeights], step.gradient, step.rows)
 	next := n.descend(state, gradient)
 	if hasDiverged(next) {
 		return state.With(keyDiverged, state.Scalar(keyRound))
 	}
-	return withNextRound(n.withLossChange(state, next, gradient), state.Scalar(keyRound), rows, hospitals)
+	return withNextRound(n.withLossChange(state, next, gradient), state.Scalar(keyRound), step.rows, step.hospitals)
 }
 
 // resumed adapts the state of a training that an earlier release began. The optimiser starts afresh, since its moments are inflated by

@@ -67,7 +67,7 @@ func (n Network) takeVote(state engine.State, sum []float64) (engine.State, erro
 	if step == nil { // the last weights have been evaluated
 		return state, nil
 	}
-	return n.move(state, step), nil
+	return n.move(state, gradientSumOf(step)), nil
 }
 
 func without(state engine.State, keys ...string) engine.State {

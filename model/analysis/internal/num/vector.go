@@ -27,19 +27,19 @@ func CountPositive(values []float64) (n int) {
 }
 
 // NonEmpty returns the levels that any patient has.
-func NonEmpty(counts []float64) (there []int) {
+func NonEmpty(counts []float64) (levels []int) {
 	for level, n := range counts {
 		if n > 0 {
-			there = append(there, level)
+			levels = append(levels, level)
 		}
 	}
-	return there
+	return levels
 }
 
 // IsIncreasing reports whether the values increase strictly. There must be at least one.
-func IsIncreasing(places []float64) bool {
-	for i := range places[1:] {
-		if !(places[i] < places[i+1]) {
+func IsIncreasing(values []float64) bool {
+	for i := range values[1:] {
+		if !(values[i] < values[i+1]) {
 			return false
 		}
 	}

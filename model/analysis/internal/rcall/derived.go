@@ -181,15 +181,15 @@ func (c Call) isTextCategory(e formula.Expr) bool {
 	return NumericCodes(v) == nil && !isCondition && !slices.EqualFunc(v.Levels, logicalLevels, strings.EqualFold)
 }
 
-// levelNumber returns the place of a patient's level, from 1, as R's as.numeric does for a factor.
+// levelNumber returns the position of a patient's level, from 1, as R's as.numeric does for a factor.
 func levelNumber(category formula.Expr, levels []string) formula.Expr {
-	place := NumberExpr(1, category.At)
+	position := NumberExpr(1, category.At)
 	for i, level := range levels[1:] {
 		is := Operator("==", category, formula.Expr{Kind: formula.Text, Text: level, At: category.At})
-		place = Operator("+", place, Operator("*", is, NumberExpr(float64(i+1), category.At)))
+		position = Operator("+", position, Operator("*", is, NumberExpr(float64(i+1), category.At)))
 	}
 
-	return place
+	return position
 }
 
 // columns returns the variables of an expression. A category that is coded by numbers has these where it is used as a number.

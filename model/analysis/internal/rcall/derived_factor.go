@@ -155,7 +155,7 @@ func setLabels(v *table.Variable, args map[string]formula.Expr) error {
 	return nil
 }
 
-// relevel reads relevel(x, ref = "b"). As in R, a number is the place of the level.
+// relevel reads relevel(x, ref = "b"). As in R, a number is the position of the level.
 func (c Call) relevel(e formula.Expr) (*table.Variable, error) {
 	args, err := BindArguments(e, "x", "ref")
 	if err != nil {
@@ -168,9 +168,9 @@ func (c Call) relevel(e formula.Expr) (*table.Variable, error) {
 
 	ref := args["ref"]
 	at := slices.Index(source.Levels, ref.Text)
-	// A place is accepted only for a category of the dictionary. For a derived one, such as factor(stage), it would depend on the data.
-	if place, ok := Constant(ref); ok && c.FindDerived(source.Name) == nil {
-		at = int(place) - 1
+	// A position is accepted only for a category of the dictionary. For a derived one, such as factor(stage), it would depend on the data.
+	if position, ok := Constant(ref); ok && c.FindDerived(source.Name) == nil {
+		at = int(position) - 1
 	} else if ok {
 		at = -1 // the levels that R counts are those with patients
 	}
@@ -194,11 +194,11 @@ func (c Call) relabelled(e formula.Expr, source *table.Variable, all, levels []s
 		v.Value = &e
 	}
 
-	// places maps the index of each of all values to its new level. A number is first converted to that index, by its step.
-	places := make([]float64, len(all))
+	// newLevels maps the index of each of all values to its new level. A number is first converted to that index, by its step.
+	newLevels := make([]float64, len(all))
 	for i, text := range all {
-		if places[i] = float64(slices.Index(levels, text)); places[i] < 0 {
-			places[i] = math.NaN()
+		if newLevels[i] = float64(slices.Index(levels, text)); newLevels[i] < 0 {
+			newLevels[i] = math.NaN()
 		}
 	}
 
@@ -210,7 +210,7 @@ func (c Call) relabelled(e formula.Expr, source *table.Variable, all, levels []s
 				indices[i] = max(0, min(float64(len(all)-1), math.Round(x/source.Step)-math.Ceil(source.Range[0]/source.Step-1e-9)))
 			}
 		}
-		return recode(indices, places)
+		return recode(indices, newLevels)
 	}}
 
 	if len(levels) == len(all) {

@@ -1,8 +1,6 @@
 package survival
 
 import (
-	"math"
-
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/disclosure"
 )
@@ -61,10 +59,9 @@ func (l LifeTable) withDerivedIntervals(state engine.State, pieces, before []pie
 		whole = append(whole, p)
 	}
 
-	// The number of later exits is unknown. describeIntervals caps this value at all exits of the last interval.
 	late := 0.
 	if whole[len(whole)-1].last < l.cells()-1 {
-		late = math.MaxInt32
+		late = unknownLate
 	}
 	return withPieces(state, whole).With(keyLate, late).With(keyDerived, 1)
 }

@@ -151,8 +151,11 @@ func earliestCell(state engine.State) int {
 	}
 }
 
+// unknownLate is stored under keyLate if the number of late exits is unknown. describeIntervals caps it at all exits of the last interval.
+const unknownLate = math.MaxInt32
+
 // withLateEnd stores the final pieces. Exits after the late end are counted at that end. How many they are is known after a common
-// last day only, and describeIntervals caps the unknown number at all exits of the last interval.
+// last day only.
 func (l LifeTable) withLateEnd(state engine.State, pieces []piece) engine.State {
 	late, last := endsOf(state)[1], &pieces[len(pieces)-1]
 	lateEnd := l.cells() - 1 - late.first
@@ -161,7 +164,7 @@ func (l LifeTable) withLateEnd(state engine.State, pieces []piece) engine.State 
 		return withPieces(state, pieces[:len(pieces)-1]).With(keyLate, last.exits)
 	case last.first <= lateEnd && lateEnd < last.last:
 		last.last = lateEnd
-		return withPieces(state, pieces).With(keyLate, math.MaxInt32)
+		return withPieces(state, pieces).With(keyLate, unknownLate)
 	}
 	return withPieces(state, pieces).With(keyLate, 0)
 }

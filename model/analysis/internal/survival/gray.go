@@ -7,7 +7,7 @@ import "consilium/model/analysis/internal/num"
 // the patient would have remained uncensored. Scores and covariances add up over strata, and so over hospitals.
 
 // gray returns the score of Gray's test for one cause and its covariance, from a life table by group.
-func gray(moments []TimePoint, groups, cause int) logRankSums {
+func gray(points []TimePoint, groups, cause int) logRankSums {
 	v := newGrayVariance(groups)
 	sums, incidence := newLogRank(groups), 0.                          // of the cause in all groups, if they do not differ
 	surviving, own := make([]float64, groups), make([]float64, groups) // before each time: without any event, and with this one
@@ -15,13 +15,13 @@ func gray(moments []TimePoint, groups, cause int) logRankSums {
 		surviving[g] = 1
 	}
 
-	for _, m := range moments {
+	for _, m := range points {
 		// atRisk/surviving estimates how many of a group would be uncensored if no event removed anybody; weight is its total. Times 1
 		// − own it is the group's subdistribution risk set, in proportion to which the events that happened are expected.
-		var happened, weight, subdistribution float64
+		var events, weight, subdistribution float64
 		for g := range groups {
 			if m.atRisk[g] > 0 {
-				happened += m.Ended[g][cause]
+				events += m.Ended[g][cause]
 				weight += m.atRisk[g] / surviving[g]
 				subdistribution += m.atRisk[g] * (1 - own[g]) / surviving[g]
 			}
@@ -33,12 +33,12 @@ func gray(moments []TimePoint, groups, cause int) logRankSums {
 
 		for g := 1; g < groups; g++ {
 			if m.atRisk[g] > 0 {
-				sums.difference[g-1] += m.Ended[g][cause] - happened*m.atRisk[g]*(1-own[g])/surviving[g]/subdistribution
+				sums.difference[g-1] += m.Ended[g][cause] - events*m.atRisk[g]*(1-own[g])/surviving[g]/subdistribution
 			}
 		}
 
-		next := incidence + happened/weight
-		v.pass(m, cause, surviving, happened, weight, incidence, next)
+		next := incidence + events/weight
+		v.addTime(m, cause, surviving, events, weight, incidence, next)
 		for g := range groups {
 			if m.atRisk[g] > 0 {
 				own[g] += surviving[g] * m.Ended[g][cause] / m.atRisk[g]
@@ -52,13 +52,13 @@ func gray(moments []TimePoint, groups, cause int) logRankSums {
 }
 
 // grayVariance accumulates the covariance of Gray's score. An event in group k moves score i at once, and again through the estimated
-// incidence at all later times. Its whole influence is a + stays·L, where L is the final value of later[i][k] and a is known at the
+// incidence at all later times. Its whole influence is a + carry·L, where L is the final value of later[i][k] and a is known at the
 // time of the event. So the products of two influences are summed in three parts, which covariance combines.
 type grayVariance struct {
 	groups int
 	later  [][]float64 // how a change of the incidence moves each score, by the group that changes
 	sum    [][]float64 // Σ aᵢ·aⱼ·variance
-	beside [][]float64 // Σ aᵢ·stays·variance, by the group of the event
+	cross  [][]float64 // Σ aᵢ·carry·variance, by the group of the event
 	own    []float64   // Σ stays²·variance, by the group of the event
 }
 
@@ -72,8 +72,8 @@ func newGrayVariance(groups int) *grayVariance {
 	return &grayVariance{groups, square(), square(), square(), make([]float64, groups)}
 }
 
-// pass adds one time. surviving is each group's survival just before it, and before and after are the pooled incidence.
-func (v *grayVariance) pass(m TimePoint, cause int, surviving []float64, happened, weight, before, after float64) {
+// addTime adds one time. surviving is each group's survival just before it, and before and after are the pooled incidence.
+func (v *grayVariance) addTime(m TimePoint, cause int, surviving []float64, events, weight, before, after float64) {
 	moves := make([][]float64, v.groups) // of each score, by one event in a group
 	for i := range moves {
 		moves[i] = make([]float64, v.groups)
@@ -81,7 +81,7 @@ func (v *grayVariance) pass(m TimePoint, cause int, surviving []float64, happene
 			if m.atRisk[i] > 0 && m.atRisk[k] > 0 {
 				share := m.atRisk[k] / surviving[k] / weight
 				moves[i][k] = m.atRisk[i] / surviving[i] * (num.Indicator(i == k) - share)
-				v.later[i][k] += moves[i][k] * happened / (weight * (1 - before))
+				v.later[i][k] += moves[i][k] * events / (weight * (1 - before))
 			}
 		}
 	}
@@ -94,15 +94,15 @@ func (v *grayVariance) pass(m TimePoint, cause int, surviving []float64, happene
 		left := surviving[k] * (1 - m.events(k)/m.atRisk[k])
 
 		// Events of the cause, with the hypergeometric correction for ties.
-		if happened > 0 {
-			stays, variance := 1., surviving[k]*happened/(weight*m.atRisk[k])
+		if events > 0 {
+			carry, variance := 1., surviving[k]*events/(weight*m.atRisk[k])
 			if left > 0 {
-				stays = 1 - (1-after)/left
+				carry = 1 - (1-after)/left
 			}
-			if happened > 1 {
-				variance *= 1 - (happened-1)/(weight*surviving[k]-1)
+			if events > 1 {
+				variance *= 1 - (events-1)/(weight*surviving[k]-1)
 			}
-			v.add(k, stays, variance, func(i int) float64 { return moves[i][k] })
+			v.add(k, carry, variance, func(i int) float64 { return moves[i][k] })
 		}
 
 		// Competing events move no score at once, only through the later incidence.
@@ -117,13 +117,13 @@ func (v *grayVariance) pass(m TimePoint, cause int, surviving []float64, happene
 }
 
 // add accumulates the influence of the events in group k at the current time. moves gives their immediate effect on each group's score.
-func (v *grayVariance) add(k int, stays, variance float64, moves func(group int) float64) {
-	v.own[k] += stays * stays * variance
+func (v *grayVariance) add(k int, carry, variance float64, moves func(group int) float64) {
+	v.own[k] += carry * carry * variance
 	for i := range v.groups {
-		a := moves(i) - stays*v.later[i][k]
-		v.beside[i][k] += a * stays * variance
+		a := moves(i) - carry*v.later[i][k]
+		v.cross[i][k] += a * carry * variance
 		for j := range v.groups {
-			v.sum[i][j] += a * (moves(j) - stays*v.later[j][k]) * variance
+			v.sum[i][j] += a * (moves(j) - carry*v.later[j][k]) * variance
 		}
 	}
 }
@@ -134,7 +134,7 @@ func (v *grayVariance) covariance() (triangle []float64) {
 		for j := i; j < v.groups; j++ {
 			x := v.sum[i][j]
 			for k := range v.groups {
-				x += v.later[i][k]*v.later[j][k]*v.own[k] + v.later[i][k]*v.beside[j][k] + v.later[j][k]*v.beside[i][k]
+				x += v.later[i][k]*v.later[j][k]*v.own[k] + v.later[i][k]*v.cross[j][k] + v.later[j][k]*v.cross[i][k]
 			}
 			triangle = append(triangle, x)
 		}

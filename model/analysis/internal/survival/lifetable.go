@@ -64,7 +64,7 @@ func (l LifeTable) step() float64 {
 // cells returns the number of times on the grid, from 0 on. The 1e-9 keeps a rounding error from adding one.
 func (l LifeTable) cells() int { return 1 + int(math.Ceil(l.Exit.Range[1]/l.step()-1e-9)) }
 
-// exitCells returns the place of each patient's last time on the grid.
+// exitCells returns the index of each patient's last time on the grid.
 func (l LifeTable) exitCells(rows *table.Table) []int {
 	cells, step, last := make([]int, rows.Rows), l.step(), l.cells()-1
 	for i, time := range rows.Columns[l.Exit.Name] {
@@ -73,7 +73,7 @@ func (l LifeTable) exitCells(rows *table.Table) []int {
 	return cells
 }
 
-// entryCell returns the place of an entry. The patient is at risk from the next time on.
+// entryCell returns the index of an entry. The patient is at risk from the next time on.
 func (l LifeTable) entryCell(time float64) int {
 	// On the exits' own grid an entry between two times belongs to the earlier; 1e-6 allows for the rounding of decimals. On the fine grid
 	// of a continuous time it is rounded as the exits are.
@@ -98,7 +98,7 @@ func (l LifeTable) ExitTimes(state engine.State, rows *table.Table) []float64 {
 // EntryTime returns the time of an exact table after which a patient is at risk.
 func (l LifeTable) EntryTime(time float64) float64 { return float64(l.entryCell(time)) * l.step() }
 
-// ends returns the last time of each interval, as a place on the grid.
+// ends returns the last time of each interval, as an index on the grid.
 func (l LifeTable) ends(state engine.State) (ends []int) {
 	switch {
 	case l.OnCalendar(state):
@@ -252,41 +252,41 @@ func (l LifeTable) Pooled(state engine.State) []TimePoint {
 		times = append(times, float64(end)*l.Width(state))
 	}
 
-	moments := l.timePoints(times, state[keyCounts])
-	l.describeIntervals(state, moments)
-	return moments
+	points := l.timePoints(times, state[keyCounts])
+	l.describeIntervals(state, points)
+	return points
 }
 
 // timePoints unpacks counts that are laid out by time, then by group, then as cellWidth describes.
 func (l LifeTable) timePoints(times, sum []float64) []TimePoint {
-	moments := make([]TimePoint, len(times))
+	points := make([]TimePoint, len(times))
 	for i, time := range times {
-		moments[i].Time = time
+		points[i].Time = time
 		for range l.Groups() {
-			ended, came := sum[:l.endings()], sum[l.endings():l.cellWidth()]
-			moments[i].Entered, moments[i].Ended = append(moments[i].Entered, num.Sum(came)), append(moments[i].Ended, ended)
+			ended, entered := sum[:l.endings()], sum[l.endings():l.cellWidth()]
+			points[i].Entered, points[i].Ended = append(points[i].Entered, num.Sum(entered)), append(points[i].Ended, ended)
 			sum = sum[l.cellWidth():]
 		}
 	}
-	return AtRisk(moments, l.Groups())
+	return AtRisk(points, l.Groups())
 }
 
 // AtRisk counts, from the end, the patients who are at risk just before each time.
-func AtRisk(moments []TimePoint, groups int) []TimePoint {
+func AtRisk(points []TimePoint, groups int) []TimePoint {
 	left := make([]float64, groups)
-	for j := len(moments) - 1; j >= 0; j-- {
+	for j := len(points) - 1; j >= 0; j-- {
 		for g := range left {
-			left[g] += num.Sum(moments[j].Ended[g]) - moments[j].Entered[g]
+			left[g] += num.Sum(points[j].Ended[g]) - points[j].Entered[g]
 		}
-		moments[j].atRisk = slices.Clone(left)
+		points[j].atRisk = slices.Clone(left)
 	}
-	return moments
+	return points
 }
 
 // Periods returns the life table of one group, at the times at which it has exits. Patients who enter or are censored within an
 // interval count as exposed for half of it (Berkson, Gage 1950), except that those censored at the time of an event are at risk of it.
-func (l LifeTable) Periods(moments []TimePoint, group int) (list []result.Period) {
-	for _, m := range moments {
+func (l LifeTable) Periods(points []TimePoint, group int) (list []result.Period) {
+	for _, m := range points {
 		if num.Sum(m.Ended[group]) == 0 {
 			continue
 		}
@@ -314,10 +314,10 @@ func (m TimePoint) actuarialCorrection(group int, early float64) float64 {
 // FailureCurve returns the share of all patients who had an event before a time, the strata taken together.
 func (l LifeTable) FailureCurve(state engine.State) func(time float64) float64 {
 	times, shares := []float64{-l.step()}, []float64{0} // after each time
-	moments, failed := l.Pooled(state), 0.
-	for _, t := range l.Periods(moments, 0) {
+	points, failed := l.Pooled(state), 0.
+	for _, t := range l.Periods(points, 0) {
 		rise := (1 - failed) * t.Events() / t.Exposed
-		for _, p := range PartsAt(moments, t.Time) {
+		for _, p := range PartsAt(points, t.Time) {
 			if t.Timing.Step > 0 { // a point in the middle gives the exits their mean position
 				times = append(times, p.From, (p.From+p.To)/2)
 				// A line through (0, 0), (½, m) and (1, 1) is a distribution function with the mean ¾ − m/2, which is to be ½ + Offset.

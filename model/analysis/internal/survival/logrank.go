@@ -31,9 +31,9 @@ func (l logRankSums) values() []float64 {
 }
 
 // logRank computes the sums from a life table by group.
-func logRank(moments []TimePoint, groups int) logRankSums {
+func logRank(points []TimePoint, groups int) logRankSums {
 	l := newLogRank(groups)
-	for _, m := range moments {
+	for _, m := range points {
 		var events, risk float64
 		for g := range groups {
 			events += m.events(g)

@@ -134,19 +134,19 @@ func readTimes(c rcall.Call, of *table.Variable) (times []result.Number, err err
 func (s Curves) compared() int { return s.Groups() / max(1, s.layers) }
 
 // tests compares the groups within each stratum: by the log-rank test, or by Gray's for each cause.
-func (s Curves) tests(moments []TimePoint) (list []logRankSums) {
+func (s Curves) tests(points []TimePoint) (list []logRankSums) {
 	n := s.compared()
 	for cause := range max(1, len(s.CauseNames())) {
 		sums := newLogRank(n).values()
 		for first := 0; first < s.Groups(); first += n {
-			own := make([]TimePoint, len(moments))
-			for i, m := range moments {
+			own := make([]TimePoint, len(points))
+			for i, m := range points {
 				own[i] = TimePoint{Time: m.Time, atRisk: m.atRisk[first : first+n], Ended: m.Ended[first : first+n]}
 			}
 
 			test := logRank
 			if s.CauseNames() != nil {
-				test = func(moments []TimePoint, groups int) logRankSums { return gray(moments, groups, 1+cause) }
+				test = func(points []TimePoint, groups int) logRankSums { return gray(points, groups, 1+cause) }
 			}
 			for i, x := range test(own, n).values() {
 				sums[i] += x
@@ -213,7 +213,7 @@ func (s Curves) Result(state engine.State) result.Answer {
 		a.Step = result.Number(s.step())
 	}
 
-	moments, events := s.Pooled(state), 0.
+	points, events := s.Pooled(state), 0.
 	if s.CauseNames() != nil {
 		a.Events = map[string]result.Count{}
 	}
@@ -223,7 +223,7 @@ func (s Curves) Result(state engine.State) result.Answer {
 			strata = s.labels[g]
 		}
 
-		table := s.Periods(moments, g)
+		table := s.Periods(points, g)
 		if len(table) == 0 {
 			continue
 		}
@@ -245,7 +245,7 @@ func (s Curves) Result(state engine.State) result.Answer {
 	}
 	a.Glance["nevent"] = result.Number(events)
 	if s.compared() > 1 {
-		s.compare(&a, state, moments)
+		s.compare(&a, state, points)
 	}
 
 	a.Times, a.Summary = s.Times, a.CurveAt(s.Times)
@@ -253,8 +253,8 @@ func (s Curves) Result(state engine.State) result.Answer {
 }
 
 // compare adds the tests: within hospitals, and of all patients together where their curves are known.
-func (s Curves) compare(a *result.Answer, state engine.State, moments []TimePoint) {
-	within, together := s.within(state[keyLogRank]), s.tests(moments)
+func (s Curves) compare(a *result.Answer, state engine.State, points []TimePoint) {
+	within, together := s.within(state[keyLogRank]), s.tests(points)
 	if s.Strata {
 		a.Note = "The test compares patients within hospitals. The curves are of all hospitals together."
 	}

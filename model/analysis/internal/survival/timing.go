@@ -22,23 +22,23 @@ type Part struct {
 }
 
 // PartsAt returns how the exits are spread over the interval that ends at a time point. In an exact table that is one time.
-func PartsAt(moments []TimePoint, time float64) []Part {
-	at, _ := slices.BinarySearchFunc(moments, time, func(m TimePoint, time float64) int { return cmp.Compare(m.Time, time) })
-	if moments[at].parts == nil {
+func PartsAt(points []TimePoint, time float64) []Part {
+	at, _ := slices.BinarySearchFunc(points, time, func(m TimePoint, time float64) int { return cmp.Compare(m.Time, time) })
+	if points[at].parts == nil {
 		return []Part{{To: time, Times: 1, Share: 1}}
 	}
-	return moments[at].parts
+	return points[at].parts
 }
 
 // uniformSquare is the variance of the position under a uniform distribution on so many times.
 func uniformSquare(times float64) float64 { return (1 - 1/(times*times)) / 12 }
 
 // describeIntervals adds to each time point of a study what the search has found out about its interval.
-func (l LifeTable) describeIntervals(state engine.State, moments []TimePoint) {
+func (l LifeTable) describeIntervals(state engine.State, points []TimePoint) {
 	step, positions, eventPositions := l.step(), state[keyPositions], state[keyEventPositions]
 	intervals := intervalsOf(state)
 	for i, v := range intervals {
-		m := &moments[i]
+		m := &points[i]
 		m.exits, m.late, m.times, m.derived = exitsIn(v.pieces), v.late, float64(v.times()), state[keyDerived] != nil
 		for _, p := range v.pieces {
 			part := Part{From: float64(p.first-1) * step, To: float64(p.last) * step, Times: float64(p.times()), Share: p.exits / m.exits}
@@ -94,9 +94,9 @@ func (l LifeTable) eventPositionStep(state engine.State) engine.Step {
 	}
 
 	var large []piece
-	moments := l.Pooled(state)
+	points := l.Pooled(state)
 	for i, v := range intervalsOf(state) {
-		if moments[i].hasEventPositions() {
+		if points[i].hasEventPositions() {
 			large = append(large, v.lastPiece())
 		}
 	}
