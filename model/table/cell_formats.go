@@ -183,6 +183,16 @@ func (l *cellFormats) decimalMark() byte {
 	return 0
 }
 
+// guessDecimalMark returns the decimal mark of a whole sheet, given the formats of all its cells, or 0 if nothing shows it. Where the
+// cells do not, semicolons as separators suggest a decimal comma.
+func (s *sheet) guessDecimalMark(all *cellFormats) byte {
+	mark := all.decimalMark()
+	if mark == 0 && s.separator == ';' {
+		return ','
+	}
+	return mark
+}
+
 // countInRange counts the sampled ambiguous numbers that lie in a range, under both readings of their mark: as the decimal mark, and as
 // a separator of thousands.
 func (l *cellFormats) countInRange(least, most float64) (decimal, thousands int) {

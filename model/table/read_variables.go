@@ -17,16 +17,12 @@ func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps
 
 // prepareInputs decides how to read each input, after its cells have been examined.
 func (o *loader) prepareInputs(rows int) {
-	// The file as a whole gives the default decimal mark. Semicolons as separators suggest a decimal comma.
+	// The file as a whole gives the default decimal mark.
 	all := &cellFormats{}
 	for _, l := range o.formats {
 		all.addEvidence(l)
 	}
-
-	mark := all.decimalMark()
-	if mark == 0 && o.sheet.separator == ';' {
-		mark = ','
-	}
+	mark := o.sheet.guessDecimalMark(all)
 
 	o.lines = make([]int, 0, rows)
 	for index, role := range o.sheet.roles {

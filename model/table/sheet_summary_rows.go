@@ -2,6 +2,7 @@ package table
 
 import (
 	"bytes"
+	"cmp"
 	"math"
 	"regexp"
 	"slices"
@@ -181,9 +182,8 @@ func (s *sheet) sampleColumns(suspects []surveyedRow, lastIndex int) *summaries 
 			}
 		}
 	}
-	if e.mark, e.sampled = '.', len(rows); all.decimalMark() == ',' || all.decimalMark() == 0 && s.separator == ';' {
-		e.mark = ','
-	}
+	e.mark = cmp.Or(s.guessDecimalMark(all), '.')
+	e.sampled = len(rows)
 
 	for _, cells := range rows {
 		for i, cell := range cells {

@@ -172,10 +172,7 @@ func (s *sheet) decimalMark(m *Mapping) (string, error) {
 			all.add(cell)
 		}
 	}, nil)
-	if mark := all.decimalMark(); mark == ',' || mark == 0 && s.separator == ';' {
-		return ",", err
-	}
-	return ".", err
+	return string(cmp.Or(s.guessDecimalMark(all), '.')), err
 }
 
 // sixDigits writes a number for people.
