@@ -37,7 +37,7 @@
 //     the connection unless the roster has them.
 //  4. Pubsub (pubsub.go) and the streams of [Hospital.NewStream] share the connection, and [Hospital.Status] lists it
 //     (status_links.go). If a dial fails, the status has a diagnosis instead (peers_diagnosis.go).
-//  5. Beside a QUIC connection, [Hospital.NewBulkStream] dials a TCP connection for large downloads (peers_bulk.go).
+//  5. Beside a QUIC connection, a hospital dials a TCP connection for large downloads (peers_bulk.go).
 //
 // # Files
 //

@@ -57,20 +57,26 @@ func newBulkConns(h *Hospital) *bulkConns {
 	return b
 }
 
-// NewBulkStream is like NewStream, for a download of megabytes by package bulk. If the hospital is connected by QUIC and has a TCP
-// address, the stream uses a TCP connection that carries nothing else. It never waits for that connection: until there is one, and
-// where TCP is blocked, it returns an ordinary stream.
-func (h *Hospital) NewBulkStream(ctx context.Context, p protocol.Party, id libp2p.ID) (network.Stream, error) {
-	if main := h.bulk.quicConn(p); main != nil {
-		if c := h.bulk.dialledConn(p); c != nil {
-			if s, err := c.OpenStream(ctx); err == nil {
-				stream := h.bulk.newStream(s, main, network.DirOutbound)
-				stream.protocol, stream.rw = id, multistream.NewMSSelect(s, id) // negotiates along with the first request
-				return stream, nil
-			}
-		}
+// open returns a stream on a TCP connection that carries only large downloads, to a member that is connected by QUIC and has a TCP
+// address. It never waits for that connection: until there is one, and where TCP is blocked, it returns nil.
+func (b *bulkConns) open(ctx context.Context, p protocol.Party, id libp2p.ID) network.Stream {
+	main := b.quicConn(p)
+	if main == nil {
+		return nil
 	}
-	return h.NewStream(ctx, p, id)
+	c := b.dialledConn(p)
+	if c == nil {
+		return nil
+	}
+	s, err := c.OpenStream(ctx)
+	if err != nil {
+		return nil
+	}
+
+	stream := b.newStream(s, main, network.DirOutbound)
+	stream.protocol = id
+	stream.rw = multistream.NewMSSelect(s, id) // negotiates along with the first request
+	return stream
 }
 
 // quicConn returns a direct QUIC connection to a member, or nil.

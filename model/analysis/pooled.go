@@ -13,6 +13,8 @@ import (
 
 // Pooling computes the statistics by which a training program standardises its variables, as nnet does for its columns. Exact figures
 // take the sums of [Pooling.Questions], under the disclosure rules. With differential privacy one noisy sum replaces them.
+//
+// It serves package trainer. Other programs get these figures from the question table1.
 type Pooling struct {
 	summaries []nnet.Summary
 	questions Together

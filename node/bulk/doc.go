@@ -8,5 +8,5 @@
 // A part of 4 MiB or more comes from up to four peers at once in no fixed order, so that peers have different chunks to trade. Four
 // downloads run at a time, and one gives up its slot when it receives fewer than 8 chunks per second, so a stalling peer cannot
 // block the others. Content of at most one chunk needs no slot. A slow source is bypassed after 5 s, and the source of a wrong
-// chunk is dropped. Such a large part comes over TCP where that is possible: see [node.Hospital.NewBulkStream].
+// chunk is dropped. Such a large part comes over TCP where that is possible.
 package bulk

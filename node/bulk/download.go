@@ -9,6 +9,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
+	"consilium/node/internal/streams"
 	"consilium/node/store"
 	"consilium/protocol"
 )
@@ -235,12 +236,11 @@ func (d *download) fetchFrom(ctx context.Context, party protocol.Party) error {
 // talk runs f on a new stream to a hospital, and resets the stream when f returns or ctx ends.
 func (d *download) talk(ctx context.Context, party protocol.Party, f func(network.Stream, protocol.Party) error) error {
 	// TCP restarts its slow start after each pause, and only a large part saves more processor time than that costs.
-	newStream := d.hospital.NewStream
 	if d.isLarge() {
-		newStream = d.hospital.NewBulkStream
+		ctx = streams.ForBulk(ctx)
 	}
 
-	s, err := newStream(ctx, party, partProtocol)
+	s, err := d.hospital.NewStream(ctx, party, partProtocol)
 	if err != nil {
 		return err
 	}
