@@ -152,7 +152,7 @@ func (f *estimateFlags) describe(b *trainer.Bundle, costs []trainingCost) string
 	w := tabwriter.NewWriter(&text, 0, 0, 3, ' ', 0)
 	fmt.Fprintln(w, "\ttime\tsent\twritten to disk")
 	for _, c := range costs {
-		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\n", c.Settings, roughTime(c.Seconds), words.Bytes(c.Sent), words.Bytes(c.Written))
+		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\n", c.Settings, words.RoughDuration(c.Seconds), words.Bytes(c.Sent), words.Bytes(c.Written))
 	}
 	_ = w.Flush() // into memory
 
@@ -160,14 +160,4 @@ func (f *estimateFlags) describe(b *trainer.Bundle, costs []trainingCost) string
 		text.WriteString("The last row assumes twice the rate, at which the larger batch tends to need half the rounds.\n")
 	}
 	return text.String() + "\n"
-}
-
-func roughTime(seconds float64) string {
-	switch {
-	case seconds < 100:
-		return fmt.Sprintf("%.0f s", seconds)
-	case seconds < 100*60:
-		return fmt.Sprintf("%.0f min", seconds/60)
-	}
-	return fmt.Sprintf("%.1f h", seconds/3600)
 }

@@ -2,7 +2,6 @@ package page
 
 import (
 	"fmt"
-	"time"
 
 	"consilium/internal/base/keyrequest"
 	"consilium/internal/base/words"
@@ -27,19 +26,11 @@ func describeCeremony(progress keyrequest.Progress) []string {
 		// The hospitals test random candidates until one is an RSA modulus, so there is a probability of having ended, and no time left.
 	case search != nil:
 		return []string{
-			fmt.Sprintf("The search for the key has taken %s so far.", elapsedText(search.Seconds)),
+			fmt.Sprintf("The search for the key has taken %s so far.", words.SpokenDuration(search.Seconds)),
 			fmt.Sprintf("It ends by chance. Of 100 such searches, %d would have ended by now.", search.Percent()),
 		}
 	case len(progress.Waiting) > 0:
 		return []string{"It is waiting for " + words.And(words.Names(progress.Awaited())) + "."}
 	}
 	return []string{"Studies wait until the key is made."}
-}
-
-// elapsedText writes a time that has passed as people say it.
-func elapsedText(seconds float64) string {
-	if minutes := int(seconds / time.Minute.Seconds()); minutes > 0 {
-		return words.Count(minutes, "minute")
-	}
-	return "less than a minute"
 }

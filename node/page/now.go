@@ -205,15 +205,13 @@ func (p *pace) left(study string, step, steps uint64, now time.Time) string {
 	return ""
 }
 
-// timeLeftText writes a duration as people say it.
+// timeLeftText returns a sentence about the remaining time.
 func timeLeftText(left time.Duration) string {
-	switch {
-	case left < 45*time.Second:
-		return "Less than a minute left."
-	case left < 90*time.Minute:
-		return fmt.Sprintf("About %s left.", words.Count(int((left+30*time.Second)/time.Minute), "minute"))
+	text := words.SpokenDuration(left.Seconds())
+	if text != words.LessThanAMinute {
+		text = "about " + text
 	}
-	return fmt.Sprintf("About %s left.", words.Count(int((left+30*time.Minute)/time.Hour), "hour"))
+	return words.Capital(text) + " left."
 }
 
 func day(t time.Time) string { return t.UTC().Format("2 January 2006") }

@@ -76,13 +76,7 @@ func formatCost(cost spdz.Cost) (size, takes string) {
 	bytes := float64(cost.Bytes)
 	// Processor time and transfer grow with the bytes, and each round of messages adds one latency.
 	seconds := bytes*(secondsPerByte+1/bytesPerSecond) + oneWayLatency*float64(cost.Rounds)
-	if size = fmt.Sprintf("%.1f GB", bytes/1e9); bytes < 1e9 {
-		size = fmt.Sprintf("%.0f MB", bytes/1e6)
-	}
-	if takes = fmt.Sprintf("%.0f minutes", seconds/60); seconds < 100 {
-		takes = fmt.Sprintf("%.0f seconds", max(2, seconds))
-	}
-	return size, takes
+	return words.Bytes(int64(cost.Bytes)), words.RoughDuration(max(2, seconds))
 }
 
 // describeTwoPartyCost says what regressions cost two hospitals that compute alone, and how to reduce that.

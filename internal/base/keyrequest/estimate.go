@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"time"
+
+	"consilium/internal/base/words"
 )
 
 // Search describes the search for a modulus. Candidates are independent, so the search is memoryless: the time left never shrinks,
@@ -28,16 +30,6 @@ func NewSearch(total, recent int, elapsed time.Duration, expected float64) *Sear
 func (s *Search) Percent() int { return min(int(100*s.Chance), 99) }
 
 func (s *Search) String() string {
-	return fmt.Sprintf("searching for %s; %d %% of searches have ended by now, and the mean is %s", roughly(s.Seconds), s.Percent(),
-		roughly(s.MeanSeconds))
-}
-
-func roughly(seconds float64) string {
-	switch {
-	case seconds < 90:
-		return fmt.Sprintf("%.0f s", math.Ceil(seconds))
-	case seconds < 90*60:
-		return fmt.Sprintf("%.0f min", seconds/60)
-	}
-	return fmt.Sprintf("%.1f h", seconds/3600)
+	return fmt.Sprintf("searching for %s; %d %% of searches have ended by now, and the mean is %s",
+		words.RoughDuration(math.Ceil(s.Seconds)), s.Percent(), words.RoughDuration(math.Ceil(s.MeanSeconds)))
 }

@@ -2,18 +2,68 @@ package words
 
 import (
 	"fmt"
+	"math"
+	"strconv"
 	"time"
 )
 
-// TimeLeft writes an estimate of the remaining time in seconds, minutes or hours. atMost marks a job that may end early.
-func TimeLeft(left time.Duration, atMost bool) string {
-	text := fmt.Sprintf("%.0f s left", left.Seconds())
-	if left >= 100*time.Minute {
-		text = fmt.Sprintf("%.1f h left", left.Hours())
-	} else if left >= 100*time.Second {
-		text = fmt.Sprintf("%.0f min left", left.Minutes())
+// Durations are given in seconds, as the reports and estimates have them.
+const (
+	minute = 60
+	hour   = 60 * minute
+	day    = 24 * hour
+)
+
+// Duration writes a measured time with at least two digits: "0.24 s", "36 s", "4.2 min", "7.5 h", "12 days".
+func Duration(seconds float64) string {
+	size, unit := seconds, "s"
+	switch {
+	case seconds >= 2*day:
+		size, unit = seconds/day, "days"
+	case seconds >= 100*minute:
+		size, unit = seconds/hour, "h"
+	case seconds >= 100:
+		size, unit = seconds/minute, "min"
 	}
 
+	// The limits are those from which rounding would give "1.00" and "10.0".
+	decimals := 0
+	if size < 0.995 {
+		decimals = 2
+	} else if size < 9.95 {
+		decimals = 1
+	}
+	return strconv.FormatFloat(size, 'f', decimals, 64) + " " + unit
+}
+
+// RoughDuration writes an estimated time: "4 s", "12 min", "2.5 h".
+func RoughDuration(seconds float64) string {
+	switch {
+	case seconds < 100:
+		return fmt.Sprintf("%.0f s", seconds)
+	case seconds < 100*minute:
+		return fmt.Sprintf("%.0f min", seconds/minute)
+	}
+	return fmt.Sprintf("%.1f h", seconds/hour)
+}
+
+// LessThanAMinute is the shortest [SpokenDuration].
+const LessThanAMinute = "less than a minute"
+
+// SpokenDuration writes a time for lay readers: "less than a minute", "12 minutes", "3 hours".
+func SpokenDuration(seconds float64) string {
+	switch {
+	case seconds < 45:
+		return LessThanAMinute
+	case seconds < 90*minute:
+		return Count(int(math.Round(seconds/minute)), "minute")
+	}
+	return Count(int(math.Round(seconds/hour)), "hour")
+}
+
+// TimeLeft writes an estimate of the remaining time. atMost marks a job that may end early.
+func TimeLeft(left time.Duration, atMost bool) string {
+	text := RoughDuration(left.Seconds()) + " left"
 	if atMost {
 		return "at most " + text
 	}

@@ -109,7 +109,7 @@ func (r *Run) facts() []fact {
 			longest = max(longest, back.Seconds)
 		}
 		if longest > 0 {
-			text += ". Whoever came back had caught up with the others in " + seconds(longest) + " or less"
+			text += ". Whoever came back had caught up with the others in " + words.Duration(longest) + " or less"
 		}
 		list = append(list, fact{"Outages", text + "."})
 	}
@@ -186,7 +186,7 @@ func (r *Run) costs() []figures {
 		return []figures{
 			{
 				Title: "Time and data",
-				Text:  fmt.Sprintf("The run took %s. A hospital sent %s.", seconds(r.Seconds), words.Bytes(r.SharesBytes)),
+				Text:  fmt.Sprintf("The run took %s. A hospital sent %s.", words.Duration(r.Seconds), words.Bytes(r.SharesBytes)),
 			},
 		}
 	}
@@ -207,7 +207,7 @@ func (r *Run) costs() []figures {
 		return words.Bytes(n)
 	}
 	for _, p := range r.Phases {
-		name, took := p.Phase, seconds(p.Seconds)
+		name, took := p.Phase, words.Duration(p.Seconds)
 		if name == "done" {
 			name, took = "between rounds", "–"
 		}
@@ -215,7 +215,7 @@ func (r *Run) costs() []figures {
 		total.Seconds, total.Bytes = total.Seconds+p.Seconds, total.Bytes+p.Bytes
 	}
 
-	t.Rows = append(t.Rows, []string{"all steps", seconds(total.Seconds), sent(total.Bytes)})
+	t.Rows = append(t.Rows, []string{"all steps", words.Duration(total.Seconds), sent(total.Bytes)})
 	if r.Mode == modeSim {
 		t.Note = "This kind of test has no network, so there is nothing sent to count. Its times are simulated."
 	}

@@ -71,7 +71,7 @@ func (r *Series) Page(failed error) ([]byte, error) {
 			},
 		)
 
-		times.Rows = append(times.Rows, []string{study.Name, seconds(study.Seconds)})
+		times.Rows = append(times.Rows, []string{study.Name, words.Duration(study.Seconds)})
 	}
 
 	s.Tables = []figures{times}

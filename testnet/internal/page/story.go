@@ -157,7 +157,7 @@ func (i incident) subject() string {
 func (i incident) duration() string {
 	switch away := i.away(); {
 	case i.Lasts > 0:
-		return " for " + seconds(i.Lasts)
+		return " for " + words.Duration(i.Lasts)
 	case away && i.For == 0:
 		return " and did not come back"
 	case away && i.For == 1:
@@ -291,7 +291,7 @@ func (r *Run) describeRecoveries(round uint64) []string {
 			"Once back, %s caught up with the others in %s%s.",
 			words.Plural(len(all), "it", "they"),
 			words.Plural(len(all), "", "at most "),
-			seconds(slices.Max(all)),
+			words.Duration(slices.Max(all)),
 		),
 	}
 }

@@ -90,11 +90,3 @@ func formatNumber(value *float64) string {
 	}
 	return fmt.Sprintf("%.4g", *value)
 }
-
-// seconds writes a time with the precision that matters to people.
-func seconds(s float64) string {
-	if s < 1 {
-		return fmt.Sprintf("%.2f s", s)
-	}
-	return fmt.Sprintf("%.1f s", s)
-}
