@@ -7,7 +7,7 @@
 set -uo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd) project=$PWD
 work=$(mktemp -d) && trap 'rm -rf "$work"' EXIT
-export GOWORK=off GOFLAGS="-buildvcs=false" CGO_ENABLED=0 LC_ALL=C
+export GOWORK=off GOFLAGS="${GOFLAGS:-} -buildvcs=false" CGO_ENABLED=0 LC_ALL=C
 cannot() { echo "names.sh: $*" >&2; exit 2; }
 [ "$(sed -n 's/^module //p' go.mod 2>/dev/null)" = consilium ] || cannot "run this in the project's root"
 
