@@ -1,0 +1,103 @@
+# shellcheck shell=bash
+# Runs the steps of the gate. The script that sources this file stands in the project's root, defines a function step_NAME for each
+# step, lists those of the whole gate in $all, and calls run_steps.
+
+# Each step leaves STEP.log with its output, STEP.tests with the times of its tests, and STEP.passed if it need not run again.
+logs=$PWD/.ci/logs
+
+# run_steps [--again] [STEP...]: runs the steps, also after one has failed, prints a summary, and exits with 1 if any has failed.
+# It must not be called in a condition, where bash would ignore set -e in all steps.
+run_steps() {
+  local name again=${CI:-}
+  if [ "${1:-}" = --again ]; then
+    again=yes
+    shift
+  fi
+  # shellcheck disable=SC2086
+  [ $# != 0 ] || set -- $all
+  for name; do
+    declare -F "step_$name" >/dev/null || { echo "there is no step $name, only:" $(compgen -A function step_ | cut -d_ -f2-) >&2; exit 2; }
+  done
+
+  rows=()
+  failed=()
+  timed=()
+  scratch=$(mktemp -d)
+  mkdir -p "$logs"
+  trap 'rm -rf "$scratch"' EXIT
+  trap 'failed+=("$name (interrupted)"); print_summary; exit 130' INT TERM
+
+  for name; do
+    timed+=("$logs/$name.tests")
+    if [ -z "$again" ] && has_passed "$name"; then
+      echo "== $name has passed on this tree: --again repeats it"
+      add_row "$name" skipped -
+    else
+      run_step "$name"
+    fi
+  done
+
+  print_summary
+  [ ${#failed[@]} = 0 ] || exit 1
+}
+
+run_step() {
+  local name=$1 began=$SECONDS before code verdict=passed
+  before=$(fingerprint)
+  rm -f "$logs/$name.passed" "$scratch/left-out"
+  export TEST_TIMES=$logs/$name.tests
+  : >"$TEST_TIMES"
+  echo "== $name"
+
+  set +e
+  (set -e; "step_$name") </dev/null 2>&1 | tee "$logs/$name.log"
+  code=${PIPESTATUS[0]}
+  set -e
+
+  if [ "$code" != 0 ]; then
+    verdict=FAILED
+    failed+=("$name")
+  elif [ -e "$scratch/left-out" ]; then
+    verdict=incomplete
+  elif [ -n "$before" ] && [ "$before" = "$(fingerprint)" ]; then
+    echo "$before" >"$logs/$name.passed"
+  fi
+  echo "== $name $verdict in $((SECONDS - began)) s"
+  add_row "$name" "$verdict" $((SECONDS - began))
+}
+
+# left_out TEXT: reports that this machine lacks something that the step needs. The step does not fail, but runs again next time.
+left_out() {
+  echo "left out: $*"
+  touch "$scratch/left-out"
+}
+
+# has_passed STEP: succeeds if the step has passed on this tree. Steps outside $all search for new failures, and always run.
+has_passed() {
+  [[ " $all " == *" $1 "* && -s $logs/$1.passed && $(<"$logs/$1.passed") == "$(fingerprint)" ]]
+}
+
+# fingerprint prints a hash of what a verdict depends on: the files that git does not ignore, whether committed or not, the
+# toolchain, the user, and the variables that tests read. It prints nothing in CI, or where git cannot list the files.
+fingerprint() {
+  local tree
+  [ -z "${CI:-}" ] || return 0
+  tree=$(export GIT_INDEX_FILE=$scratch/index && git add --all 2>/dev/null && git write-tree) || return 0
+  { echo "$tree $UID"; go version; env | sed -n '/^CONSILIUM_/p' | sort; } | git hash-object --stdin
+}
+
+add_row() { rows+=("$(printf '%-12s %-10s %7s' "$@")"); }
+
+print_summary() {
+  local slowest
+  slowest=$(sort -rn "${timed[@]}" 2>/dev/null | awk 'NR <= 20 { printf "%7.1f  %s %s\n", $1, $2, $3 }') || true
+  [ -z "$slowest" ] || printf '\n%s\n%s\n' "seconds  the slowest tests" "$slowest"
+
+  printf '\n%-12s %-10s %7s\n' step verdict seconds
+  printf '%s\n' "${rows[@]}"
+  if [ ${#failed[@]} = 0 ]; then
+    echo "== all passed in $SECONDS s"
+  else
+    echo "== FAILED after $SECONDS s: ${failed[*]}. Each step's output is in .ci/logs/STEP.log"
+  fi
+}

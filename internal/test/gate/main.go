@@ -1,0 +1,147 @@
+// Command gate turns the events of `go test -json` into what go test prints without -v, and records how long each test took:
+//
+//	go test ./... -json | go run ./internal/test/gate [-skipped] [-times FILE]
+//
+// The verdict is the exit code of go test, so the pipeline needs pipefail.
+package main
+
+import (
+	"bufio"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"io"
+	"log"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+func main() {
+	log.SetFlags(0)
+	skipped := flag.Bool("skipped", false, "print the tests that were skipped, with their reasons")
+	name := flag.String("times", os.DevNull, "append the seconds, the package and the name of each test to this `file`")
+	flag.Parse()
+
+	times, err := os.OpenFile(*name, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer times.Close()
+
+	c := condenser{out: os.Stdout, times: times, printsSkipped: *skipped}
+	if err := c.read(os.Stdin); err != nil {
+		log.Fatal(err)
+	}
+}
+
+// event is a line of go test -json: see go doc cmd/test2json.
+type event struct {
+	Action, Package, Test, Output string
+	Elapsed                       float64
+}
+
+// condenser prints each package when it ends, so that the output of packages is not interleaved.
+type condenser struct {
+	out, times    io.Writer
+	printsSkipped bool
+	running       map[string]*packageRun
+}
+
+// packageRun is the output of one package so far.
+type packageRun struct {
+	logs     map[string][]string // of the tests that have not ended
+	parallel map[string]bool
+	reported []string // the tests that have failed or, on request, were skipped, with their logs
+	other    []string // what no test has logged, such as a panic and the last line
+}
+
+var (
+	framing = regexp.MustCompile(`^(=== [A-Z]+ | *--- (PASS|FAIL|SKIP): )`)
+	logged  = regexp.MustCompile(`^( {4}\S+\.go:\d+: | {8})`) // a line of t.Log, or its continuation
+)
+
+func (c *condenser) read(events io.Reader) error {
+	c.running = map[string]*packageRun{}
+	lines := bufio.NewScanner(events)
+	lines.Buffer(nil, 1<<26)
+	for lines.Scan() {
+		var e event
+		switch err := json.Unmarshal(lines.Bytes(), &e); {
+		case err != nil:
+			fmt.Fprintln(c.out, lines.Text())
+		case e.Package == "": // the compiler's or vet's
+			fmt.Fprint(c.out, e.Output)
+		default:
+			c.handle(e)
+		}
+	}
+
+	// Packages are left if go test was killed.
+	for _, name := range slices.Sorted(maps.Keys(c.running)) {
+		c.endPackage(event{Action: "fail", Package: name})
+	}
+	return lines.Err()
+}
+
+func (c *condenser) handle(e event) {
+	run := c.running[e.Package]
+	if run == nil {
+		run = &packageRun{logs: map[string][]string{}, parallel: map[string]bool{}}
+		c.running[e.Package] = run
+	}
+
+	switch e.Action {
+	case "pause":
+		run.parallel[e.Test] = true
+	case "output":
+		if e.Test != "" && logged.MatchString(e.Output) || run.endsMidLine(e.Test) {
+			run.logs[e.Test] = append(run.logs[e.Test], e.Output)
+		} else if !framing.MatchString(e.Output) {
+			run.other = append(run.other, e.Output)
+		}
+	case "pass", "fail", "skip":
+		if e.Test == "" {
+			c.endPackage(e)
+		} else {
+			c.endTest(run, e)
+		}
+	}
+}
+
+// endsMidLine reports whether a test's log ends within a line. go test splits long lines among several events.
+func (run *packageRun) endsMidLine(test string) bool {
+	lines := run.logs[test]
+	return len(lines) > 0 && !strings.HasSuffix(lines[len(lines)-1], "\n")
+}
+
+func (c *condenser) endTest(run *packageRun, e event) {
+	if e.Action == "fail" || e.Action == "skip" && c.printsSkipped {
+		run.reported = append(run.reported, fmt.Sprintf("--- %s: %s (%.2fs)\n", strings.ToUpper(e.Action), e.Test, e.Elapsed))
+		run.reported = append(run.reported, run.logs[e.Test]...)
+	}
+	delete(run.logs, e.Test)
+
+	// A test's time includes that of its subtests, unless they are parallel.
+	if e.Elapsed > 0 && (!strings.Contains(e.Test, "/") || run.parallel[e.Test]) {
+		fmt.Fprintf(c.times, "%.2f %s %s\n", e.Elapsed, e.Package, e.Test)
+	}
+}
+
+func (c *condenser) endPackage(e event) {
+	run := c.running[e.Package]
+	delete(c.running, e.Package)
+
+	lines := run.reported
+	if e.Action == "fail" {
+		for _, test := range slices.Sorted(maps.Keys(run.logs)) {
+			lines = append(append(lines, "--- UNFINISHED: "+test+"\n"), run.logs[test]...)
+		}
+		lines = append(lines, run.other...)
+	} else if len(run.other) > 0 {
+		lines = append(lines, run.other[len(run.other)-1]) // "ok", or "?" for a package without tests
+	}
+	fmt.Fprint(c.out, strings.Join(lines, ""))
+}
