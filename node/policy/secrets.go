@@ -1,7 +1,9 @@
 package policy
 
 import (
+	"crypto/hmac"
 	"crypto/rand"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,9 +12,10 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/model/disclosure"
+	"consilium/node/identity"
 )
 
-// SecretsFile, in a home, has a random key of 32 bytes for pseudorandom draws among the patients, such as who is in the test set. The
+// SecretsFile, in a home, has a secret key of 32 bytes for pseudorandom draws among the patients, such as who is in the test set. The
 // draws are the same in every study only as long as this file is kept.
 const SecretsFile = "patients.key"
 
@@ -21,12 +24,26 @@ func Secrets(home string) (disclosure.Secrets, error) {
 	file := filepath.Join(home, SecretsFile)
 	key, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		key = make([]byte, 32)
-		_, _ = rand.Read(key) // never fails
+		key = newKey(home)
 		err = durable.WriteFile(file, key, 0o600)
 	}
 	if err == nil && len(key) != 32 {
 		err = fmt.Errorf("%s is damaged: put it back from a copy", file)
 	}
 	return disclosure.Secrets{Key: key}, err
+}
+
+// newKey derives the key from the home's identity, so that a backup from before the first study leads to the same test patients. A
+// folder without an identity gets a random key.
+func newKey(home string) []byte {
+	id, err := identity.Load(home)
+	if err != nil {
+		key := make([]byte, sha256.Size)
+		_, _ = rand.Read(key) // never fails
+		return key
+	}
+
+	mac := hmac.New(sha256.New, id.Private().Seed())
+	mac.Write([]byte("consilium/patients key/1"))
+	return mac.Sum(nil)
 }

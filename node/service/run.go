@@ -137,6 +137,9 @@ func (s *Service) compute(ctx context.Context, r *runningStudy) error {
 	if err != nil {
 		return err
 	}
+	if err := s.bindSnapshot(ctx, r, j); err != nil {
+		return err
+	}
 	if j.Sums != nil && j.Sums.Beyond() != nil { // the error itself stays out of the log, since it contains counts of patients
 		s.hospital.Logger.Warn("this hospital has too few patients for some questions: `hospital-node study show` says why",
 			"study", r.study.Name)

@@ -53,6 +53,8 @@ func (s *Service) fail(r *runningStudy, err error) {
 	case errors.As(err, &bug):
 		s.hospital.Logger.Error("a study has panicked: please report this", "study", r.study.Name, "panic", bug.Kind, "stack", bug.Stack)
 		s.withdraw(r.study, err, bug.Error())
+	case errors.Is(err, errOtherTable):
+		s.withdraw(r.study, err, err.Error())
 	case errors.As(err, &spent):
 		s.withdraw(r.study, err, "the privacy budget does not cover it")
 	case errors.As(err, &set) && !set.Waits():

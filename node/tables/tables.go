@@ -299,8 +299,13 @@ func Look(ctx context.Context, home, study string, m *table.Mapping) (t Table, b
 		a.Table.Cut.Reader = latest.Cut.Reader
 	}
 	a.Table.seen, a.Table.File = m, m.Source()
-	_, before := os.Stat(filepath.Join(study, tableFile))
-	return a.Table, before == nil, err
+	return a.Table, Begun(study), err
+}
+
+// Begun reports whether the study with the given folder is bound to a snapshot.
+func Begun(study string) bool {
+	_, err := os.Stat(filepath.Join(study, tableFile))
+	return err == nil
 }
 
 // holds reports whether a snapshot has these rows.
