@@ -21,7 +21,8 @@ import (
 
 func newData(a *app) *cobra.Command {
 	return a.group("data", "Import and check a hospital's table, or "+
-		"download public data", newDataDescribe(a), newDataCheck(a), newDataAdd(a), newDataRemove(a), newDataGet(a))
+		"download public data", newDataDescribe(a), newDataCheck(a), newDataAdd(a), newDataHeldOut(a), newDataRemove(a),
+		newDataGet(a))
 }
 
 type dataGetFlags struct {

@@ -157,6 +157,11 @@ func (t Together) Weights() (weights int) {
 	return weights
 }
 
+// HoldsOut reports whether there are networks among the questions, and none of them learns from the test patients.
+func (t Together) HoldsOut() bool {
+	return t.Weights() > 0 && !slices.ContainsFunc(t, func(q *Question) bool { return q.network() != nil && q.network().Test == 0 })
+}
+
 // locate returns the question to which a key of the joint state belongs, and the key within that question.
 func (t Together) locate(key string) (question int, rest string, ok bool) {
 	prefix, rest, found := strings.Cut(key, "/")

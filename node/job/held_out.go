@@ -1,0 +1,118 @@
+package job
+
+import (
+	"context"
+	"errors"
+	"math"
+	"os"
+	"slices"
+
+	"consilium/model/table"
+	"consilium/node/rounds"
+	"consilium/node/store"
+	"consilium/node/study"
+	"consilium/node/tables"
+)
+
+var errNoTestPatients = errors.New("it holds out no patients of the table: name a study that trains a program or nnet with test patients")
+
+// HeldOut returns the snapshot with which a study has trained here, with a further column held_out. That is "yes" in the rows of test
+// patients, "no" in those of training patients, and empty outside the study's population. The text holds patients' records, and must
+// not leave the hospital.
+func (p Place) HeldOut(ctx context.Context, s *study.Study) (text []byte, rows int, err error) {
+	j := &Job{Place: p, Study: s, kind: kindOf(s)}
+	if !s.HasCurve() || s.Variables() == nil || s.Kind() == study.Program && s.External.Validate {
+		return nil, 0, errNoTestPatients
+	}
+	if !tables.Begun(j.dir()) {
+		return nil, 0, errors.New("this hospital has not begun it with a table")
+	}
+
+	test, err := j.findTestRows(ctx)
+	if err != nil {
+		return nil, 0, err
+	}
+	if !slices.Contains(test, true) {
+		return nil, 0, errNoTestPatients
+	}
+	return j.markSnapshot(ctx, test)
+}
+
+// findTestRows reads the job's patients, and marks the test rows among them by the code that did so in the study.
+func (j *Job) findTestRows(ctx context.Context) ([]bool, error) {
+	if j.Study.Kind() == study.Program {
+		if err := j.readPatients(ctx, ""); err != nil {
+			return nil, err
+		}
+		return j.testRows()
+	}
+
+	// Only a testnet leaves no record of its sums. It applies no disclosure rules, and so divides a network's patients differently.
+	if sums, err := store.ReadSums(j.Home); err != nil || len(sums) == 0 {
+		return nil, errors.Join(err, errors.New("this home has no record of its sums, as in a testnet, so a network's test patients are unknown"))
+	}
+	if !j.Study.Questions().HoldsOut() {
+		return nil, errNoTestPatients
+	}
+	if err := j.kind.read(ctx, j, ""); err != nil {
+		return nil, err
+	}
+	if err := j.applyDisclosureRules(); err != nil {
+		return nil, err
+	}
+
+	if private, is := j.Work.(rounds.PrivateNetwork); is {
+		return private.Rows.HeldBack, nil
+	}
+	return j.Work.(rounds.Questions).Rows.HeldBack, nil
+}
+
+// markSnapshot adds the column held_out to all rows of the snapshot, of which the study may have used only some.
+func (j *Job) markSnapshot(ctx context.Context, test []bool) (text []byte, rows int, err error) {
+	m, err := j.openTable(ctx, "")
+	if err != nil {
+		return nil, 0, err
+	}
+	if m.Stored == table.BegunEarlier {
+		return nil, 0, errors.New("a release up to 0.2.0 began it, and drew its test patients differently")
+	}
+	data, err := os.ReadFile(j.Table.Rows())
+	if err != nil {
+		return nil, 0, err
+	}
+	dictionary, _ := j.Study.Reads()
+	all, _, layout, err := table.ReadWithLayout(data, m, dictionary)
+	if err != nil {
+		return nil, 0, err
+	}
+	j.Table.Cut.Renumber(all.Patients)
+
+	isTest := map[uint64]bool{}
+	for row, patient := range patientKeys(j.Patients) {
+		isTest[patient] = test[row]
+	}
+
+	column := table.NewColumn{Name: "held_out", Levels: []string{"no", "yes"}}
+	for _, patient := range patientKeys(all) {
+		switch tested, isUsed := isTest[patient]; {
+		case !isUsed:
+			column.Values = append(column.Values, math.NaN())
+		case tested:
+			column.Values = append(column.Values, 1)
+			rows++
+		default:
+			column.Values = append(column.Values, 0)
+		}
+	}
+
+	text, err = layout.Extend(column)
+	return text, rows, err
+}
+
+// patientKeys identifies the patient of each row: by the identifier if the table has one, and otherwise by the row's cells.
+func patientKeys(t *table.Table) []uint64 {
+	if t.Subjects != nil {
+		return t.Subjects
+	}
+	return t.Patients
+}

@@ -1,0 +1,81 @@
+package service
+
+import (
+	"encoding/csv"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"consilium/internal/test/require"
+	"consilium/node"
+	"consilium/node/job"
+	"consilium/node/proposal"
+)
+
+// heldOut counts the rows of a hospital's snapshot by their column held_out.
+func (f *federation) heldOut(i int, name string) (map[string]int, error) {
+	f.t.Helper()
+	roster, err := f.Hospital(i).Roster.Encode()
+	require.NoError(f.t, err)
+	require.NoError(f.t, os.WriteFile(filepath.Join(f.Homes[i], node.RosterFile), roster, 0o600))
+
+	spec, members, err := StoredStudy(f.Homes[i], name)
+	require.NoError(f.t, err)
+	place, err := job.PlaceOf(f.Homes[i], members)
+	require.NoError(f.t, err)
+	text, _, err := place.HeldOut(f.t.Context(), spec)
+	if err != nil {
+		return nil, err
+	}
+
+	records, err := csv.NewReader(strings.NewReader(string(text))).ReadAll()
+	require.NoError(f.t, err)
+	counts := map[string]int{}
+	for _, record := range records[1:] {
+		counts[record[len(record)-1]]++
+	}
+	return counts, nil
+}
+
+func TestHeldOutPatientsAreThoseThatANetworkTested(t *testing.T) {
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 3)
+		for i := range 3 {
+			f.addTable(i, 150)
+		}
+
+		dictionary := []byte(askedDictionary + "[population]\nolder = \"age > 42\"\n")
+		run := func(name, options string) (tested int) {
+			question := "[analysis]\nSex = \"nnet(sex ~ age, hidden = 1, rounds = 2" + options + ")\"\n"
+			_, spec, err := f.ask(dictionary, name, "population = \"older\"\ntick = \"20ms\"\n"+question)
+			require.NoError(t, err)
+			f.answerAll(name, 1, 2)
+			for i := range 3 {
+				f.wait(i, name, proposal.Finished)
+			}
+			return int(f.answersOf(0, spec)[0].Glance["nobs.test"])
+		}
+
+		tested, marked := run("tested", ""), 0
+		for i := range 3 {
+			f.addTable(i, 200) // the study's own snapshot counts
+			counts, err := f.heldOut(i, "tested")
+			if err != nil || counts[""] == 0 || counts[""]+counts["no"]+counts["yes"] != 150 {
+				t.Errorf("hospital %d: %v, %v", i+1, counts, err)
+			}
+			marked += counts["yes"]
+		}
+		if marked != tested || tested == 0 {
+			t.Errorf("%d patients are marked, and %d were tested", marked, tested)
+		}
+
+		run("untested", ", test = 0")
+		if counts, err := f.heldOut(0, "untested"); err == nil {
+			t.Errorf("a network has learned from all patients, and they are marked %v", counts)
+		}
+	})
+}
