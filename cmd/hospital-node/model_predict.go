@@ -173,6 +173,7 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 		}
 	}
 	r.printSummary(a, m, read, outside != nil)
+	r.warnOfInvalidValues(read)
 	return r, rows, nil
 }
 
@@ -208,6 +209,23 @@ func (r *predictReport) fill(layout *table.Layout, p trainer.Predictions, bounds
 		r.Low, r.High = listed[len(listed)-2], listed[len(listed)-1]
 	}
 	return layout.Extend(columns...)
+}
+
+// warnOfInvalidValues adds a warning with the variable and the lines of values that were read as missing. People have read that in the
+// summary, but the clients get only the report.
+func (r *predictReport) warnOfInvalidValues(read *table.Report) {
+	invalid := table.Report{}
+	for _, f := range read.Findings {
+		if f.Variable != "" && f.Rows > 0 {
+			f.Variable += ":"
+			f.Hint = "" // it is about table.toml
+			invalid.Findings = append(invalid.Findings, f)
+		}
+	}
+
+	for _, note := range invalid.Notes(nil) {
+		r.Warnings = append(r.Warnings, note+". Lines are counted with the header.")
+	}
 }
 
 // load reads the file of the new patients. On standard input the columns have the dictionary's names, whatever the home's own

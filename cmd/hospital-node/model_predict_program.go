@@ -128,5 +128,6 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 		return mapped && column == ""
 	})
 	a.progressf("%s%d of %d patients have a prediction.", read.Text(false), r.Predicted, r.Patients)
+	r.warnOfInvalidValues(read)
 	return r, rows, nil
 }

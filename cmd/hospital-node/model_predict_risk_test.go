@@ -30,3 +30,19 @@ func TestPredictGivesTheRiskAtATime(t *testing.T) {
 		t.Error(out)
 	}
 }
+
+// The clients show only the warnings of the report.
+func TestPredictWarnsOfAValueOutOfRange(t *testing.T) {
+	const linear = `{"question": "lm(bmi ~ age)", "scale": "value", "outcome": {"variable": "bmi"},
+		"coefficients": [{"name": "age", "factors": [{"variable": "age"}], "estimate": 0.1}],
+		"dictionary": {"variables": [{"name": "age", "range": [18, 110]}]}}`
+	dir := t.TempDir()
+	model, patients := filepath.Join(dir, "model.json"), filepath.Join(dir, "new.csv")
+	require.NoError(t, os.WriteFile(model, []byte(linear), 0o600))
+	require.NoError(t, os.WriteFile(patients, []byte("id,age\na,60\nb,17\nc,70\n"), 0o600))
+
+	const want = `"warnings":["age: 1 of 3 values is below 18, and missing (line 3).`
+	if out := typeCommand(t, 0, "predict", "--model", model, patients, "--json"); !strings.Contains(out, want) {
+		t.Error(out)
+	}
+}
