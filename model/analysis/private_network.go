@@ -50,6 +50,9 @@ func (n *PrivateNetwork) Questions() Together { return n.questions }
 // Charge returns the privacy cost of all sums together.
 func (n *PrivateNetwork) Charge() privacy.Charge { return n.training.Mechanism.Charge }
 
+// Clip returns the bound on the L2 norm of one patient's gradient.
+func (n *PrivateNetwork) Clip() float64 { return n.training.Mechanism.Clip }
+
 // Size returns the length of the longest sum, and the largest magnitude of a hospital's word with its noise.
 func (n *PrivateNetwork) Size() (length int, limit int64) {
 	return n.training.Longest(), n.training.Limit()

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"consilium/internal/base/words"
+	"consilium/protocol"
 )
 
 // briefDPSGD adds what differential privacy covers in a training by DP-SGD, and what it does not.
@@ -29,9 +30,23 @@ func (s *Study) briefDPSGD(b *Brief) {
 	b.Exact = append(b.Exact, Fact{"Privacy", []string{
 		fmt.Sprintf("Epsilon = %v and delta = %v for each patient, by DP-SGD.", s.Privacy.Epsilon, delta),
 		fmt.Sprintf("At most %d steps, each with a secret random %.3g %% of the training patients.", c.Steps, 100*c.Sampling),
+		fmt.Sprintf("What one patient adds to a step is cut back to the length clip = %v.", s.clipNorm()),
 		fmt.Sprintf("The noise is at least %v times the most that one patient adds to a step.", c.Multiplier),
 		fmt.Sprintf("That allows for %s whose own noise is left out or subtracted.", words.Count(colluders, "hospital")),
 	}})
+}
+
+// clipNorm returns the bound on a patient's gradient. It does not depend on the federation, and parsing has calibrated the same
+// mechanism, so there is no error.
+func (s *Study) clipNorm() float64 {
+	alone := protocol.Thresholds{Parties: 1}
+	if s.Kind() == Program {
+		plan, _ := s.ExternalPlan(alone)
+		return plan.Mechanism().Clip
+	}
+
+	network, _ := s.WithSampling(s.Questions(), alone)
+	return network.Clip()
 }
 
 func againstColluders(n int) string {

@@ -1,14 +1,31 @@
 package study
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+
+	"consilium/internal/test/require"
 )
 
 func TestTheBriefSaysHowManyPatientsNoiseNeeds(t *testing.T) {
 	for epsilon, want := range map[string]string{"1": "about 520 patients", "8": "about 120 patients"} {
 		if _, all := briefAmongFour(t, asks("[privacy]\nepsilon = "+epsilon, "lm(weight ~ age)")); !strings.Contains(all, want) {
 			t.Errorf("epsilon = %s: %q is missing in %s", epsilon, want, all)
+		}
+	}
+}
+
+func TestTheBriefNamesTheClip(t *testing.T) {
+	program, err := parsePrivateProgram("", "clip = 2.5\n"+withEpsilon, clippingProgram)
+	require.NoError(t, err)
+	var b Brief
+	program.briefDPSGD(&b)
+
+	_, network := briefAmongFour(t, asks("[privacy]\nepsilon = 1", "nnet(weight ~ age, clip = 2.5)"))
+	for _, text := range []string{fmt.Sprint(b), network} {
+		if !strings.Contains(text, "the length clip = 2.5.") {
+			t.Error(text)
 		}
 	}
 }
