@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
+	"consilium/internal/base/curve"
+	"consilium/model/table"
 	"consilium/protocol"
 )
 
@@ -82,6 +85,68 @@ func TestAllOutcomesHaveOneSet(t *testing.T) {
 
 		if metrics := observe(t, f.plan, f.state).Metrics; fmt.Sprint(sets) != want.sets || len(metrics) != want.metrics {
 			t.Errorf("a hospital misses outcome %d: the sets %v, and the metrics %v", missed+1, sets, metrics)
+		}
+	}
+}
+
+func TestAUCHasNoIntervalIfOneHospitalHasMoreExamplesThanPatients(t *testing.T) {
+	random := rand.New(rand.NewPCG(5, 6))
+	var scores, labels []float64
+	for i := range 200 {
+		scores = append(scores, random.NormFloat64()+float64(i%2))
+		labels = append(labels, float64(i%2))
+	}
+
+	for _, fewest := range []int{200, 20} {
+		rows := &table.Table{Dictionary: &table.Dictionary{}, Rows: 400, Repeats: true}
+		test := make([]bool, rows.Rows)
+		for row := range rows.Rows {
+			rows.Subjects = append(rows.Subjects, uint64(row/(200/fewest)))
+			test[row] = row < 200
+		}
+		var cfg Config
+		cfg.SetTable(rows, nil, test)
+
+		b := oneWeight("auc")
+		b.Scores = true
+		f := newFederation(t, Settings{}, b)
+		f.step(func(_ string, number int, model []byte) *update {
+			u := &update{examples: 100, values: model, scores: scores, labels: labels, testPatients: 200}
+			if number == 2 {
+				u.testPatients = cfg.countTestPatients()
+			}
+			return u
+		})
+
+		r := f.report()
+		if len(r.AUC) != 1 {
+			t.Fatal(r.AUC)
+		}
+		if isDependent := fewest < 200; r.AUC[0].Dependent != isDependent || (r.AUC[0].Interval == [2]float64{}) != isDependent {
+			t.Errorf("200 examples of %d patients: %+v", fewest, r.AUC[0])
+		}
+	}
+}
+
+func TestWithheldAUCIsExplained(t *testing.T) {
+	for events, want := range map[int]bool{2: true, 30: false} {
+		scores, labels := make([]float64, 60), make([]float64, 60)
+		for i := range events {
+			scores[i] = 1
+			labels[i] = 1
+		}
+
+		b := oneWeight("auc")
+		b.Scores = true
+		f := newFederation(t, Settings{}, b)
+		for f.report().End == curve.Running {
+			f.step(func(_ string, _ int, model []byte) *update {
+				return &update{examples: 100, values: model, scores: scores, labels: labels}
+			})
+		}
+
+		if text := f.report().Text(); strings.Contains(text, "AUC is withheld") != want {
+			t.Errorf("%d events at each hospital: %s", events, text)
 		}
 	}
 }
