@@ -198,7 +198,7 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 		return nil, err
 	}
 
-	f := &sweep.Federation{Thresholds: s.t, Faults: s.faults, Seed: seed}
+	f := &sweep.Federation{Thresholds: s.study.RoundThresholds(s.t), Faults: s.faults, Seed: seed}
 	if err := e.describeTiming(f, s, away); err != nil {
 		return nil, &InputError{Cause: err}
 	}

@@ -34,7 +34,7 @@ func demoInput(t *testing.T, args []string) (input string, warnings []string, er
 		options = []any{f.ask, f.Task, f.Data, f.Hospitals, f.Scheme, f.Faults, f.Privacy, f.Seed, f.Split, f.Dropouts} // what Asking.Read takes
 	}
 
-	text, _ := json.Marshal([]any{f.mode, options, f.out})
+	text, _ := json.Marshal([]any{f.mode, options, f.out, f.sweep.away})
 	return string(text), warnings, err
 }
 

@@ -175,9 +175,15 @@ func overall(metric string) func(*Run) float64 {
 	}
 }
 
+// ruleOf says whether smaller or larger values of a metric are better.
+func ruleOf(metric string) curve.Rule {
+	rule, _ := curve.ParseRule(metric, 0, []string{metric}) // the metric is among the names
+	return rule
+}
+
 // worstHospital returns the function that gives a metric of a run's model at the hospital that it serves worst by that metric.
 func worstHospital(metric string) func(*Run) float64 {
-	rule, _ := curve.ParseRule(metric, 0, []string{metric}) // the metric is among the names
+	rule := ruleOf(metric)
 	return func(run *Run) float64 {
 		worst := math.NaN()
 		if run.Scores == nil {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"consilium/internal/base/figure"
+	"consilium/internal/base/words"
 	"consilium/testnet/internal/availability"
 )
 
@@ -37,8 +38,7 @@ func (r *Report) drawings() (all []drawing, err error) {
 		all = append(all, drawing{file, caption, template.HTML(svg)})
 	}
 
-	const scored = "Every model is scored on the test patients of all hospitals. Bands are one standard deviation over the seeds; " +
-		"that of the hospitals alone runs from the worst to the best."
+	const scored = "Every model is scored on the test patients of all hospitals. Bands are one standard deviation over the seeds."
 	metrics := r.metrics()
 	if len(metrics) > 0 {
 		add("quality.svg", scored, r.qualityFigure(metrics[0]))
@@ -85,33 +85,35 @@ func (r *Report) qualityFigure(metric string) figure.Figure {
 		bandCurve("its worst hospital", x, func(i int) sample { return groups[i].sample(worstHospital(metric)) }),
 	}
 
-	var pooled sample
-	byHospital := make([]sample, len(r.runs[0].Hospitals))
+	// The baselines of each seed are reduced to one figure, since a split gives the same name to other patients in every seed.
+	rule := ruleOf(metric)
+	var pooled, bestAlone, medianAlone sample
 	for _, b := range r.baselines {
 		pooled = pooled.with(b.Pooled.value(metric))
-		for i, alone := range b.Alone {
-			byHospital[i] = byHospital[i].with(alone.value(metric))
+
+		var alone sample
+		for _, metrics := range b.Alone {
+			alone = alone.with(metrics.value(metric))
 		}
-	}
-	var alone sample
-	for _, s := range byHospital {
-		alone = alone.with(s.mean())
+		if len(alone) == 0 {
+			continue
+		}
+		best := slices.Max(alone)
+		if rule.Least {
+			best = slices.Min(alone)
+		}
+		bestAlone = bestAlone.with(best)
+		medianAlone = medianAlone.with(alone.quantile(0.5))
 	}
 
-	constant := func(y float64) []float64 { return slices.Repeat([]float64{y}, len(x)) }
-	if len(pooled) > 0 {
-		f.Curves = append(f.Curves, figure.Curve{Name: "pooled training", X: x, Y: constant(pooled.mean()), Style: figure.Dashed})
+	level := func(name string, s sample, style figure.Style) {
+		if len(s) > 0 {
+			f.Curves = append(f.Curves, figure.Curve{Name: name, X: x, Y: slices.Repeat([]float64{s.mean()}, len(x)), Style: style})
+		}
 	}
-	if len(alone) > 0 {
-		f.Curves = append(f.Curves, figure.Curve{
-			Name:  "each hospital alone",
-			X:     x,
-			Y:     constant(alone.mean()),
-			Low:   constant(slices.Min(alone)),
-			High:  constant(slices.Max(alone)),
-			Style: figure.Dotted,
-		})
-	}
+	level("pooled training", pooled, figure.Dashed)
+	level("best hospital alone", bestAlone, figure.DashDotted)
+	level("median hospital alone", medianAlone, figure.Dotted)
 	return f
 }
 
@@ -162,8 +164,12 @@ func (r *Report) timelines() template.HTML {
 	y := 0.0
 	for _, g := range r.groups() {
 		run := g.runs[0]
+		if g.away == 0 && len(r.groups()) > 1 && run.hasNoAbsence() {
+			continue
+		}
+
 		fmt.Fprintf(&b, `<text x="%d" y="%.1f" font-weight="bold">%s away, seed %d</text>`, labelWidth, y+titleHeight-8, percent(g.away), run.Seed)
-		fmt.Fprintf(&b, `<text x="%d" y="%.1f" text-anchor="end">%s</text>`, labelWidth+trackWidth, y+titleHeight-8, formatSeconds(seconds(run)))
+		fmt.Fprintf(&b, `<text x="%d" y="%.1f" text-anchor="end">%s</text>`, labelWidth+trackWidth, y+titleHeight-8, words.Duration(seconds(run)))
 		y += titleHeight
 
 		height := min(rowHeight, maxRowsHeight/float64(len(run.Hospitals)))
@@ -179,9 +185,13 @@ func (r *Report) timelines() template.HTML {
 		y += rowHeight
 	}
 
-	return template.HTML(fmt.Sprintf(`<svg xmlns="http://www.w3.org/2000/svg" width="%[1]d" height="%[2].0f" viewBox="0 0 %[1]d %[2].0f" `+
+	return template.HTML(fmt.Sprintf(`<svg xmlns="http://www.w3.org/2000/svg" width="%[1]d" height="%[2]d" viewBox="0 0 %[1]d %[2]d" `+
 		`font-family="Liberation Sans,Arial,sans-serif" font-size="12"><rect width="100%%" height="100%%" fill="white"/>%[3]s</svg>`,
-		timelineWidth, y+10, b.String()))
+		timelineWidth, int(y)+10, b.String()))
+}
+
+func (r *Run) hasNoAbsence() bool {
+	return !slices.ContainsFunc(r.Hospitals, func(h Attendance) bool { return len(h.Absences) > 0 })
 }
 
 // drawTrack draws one row. Each column of pixels is as dark as the intervals cover it, so the drawing stays small and true however

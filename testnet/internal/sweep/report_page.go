@@ -18,7 +18,7 @@ var pageTemplate = sync.OnceValue(func() *template.Template { return page.Standa
 type pageView struct {
 	Introduction string
 	Summary      page.Table
-	Durations    []string // a sentence for each rate
+	Durations    page.Table
 	Quorum       page.Table
 	Notes        []string
 	Drawings     []drawing
@@ -30,10 +30,8 @@ func (r *Report) page(drawings []drawing) ([]byte, error) {
 		view.Introduction = r.introduction()
 		view.Summary = r.summary()
 		view.Quorum = r.quorumTable()
+		view.Durations = r.durationTable()
 		view.Notes = r.notes()
-	}
-	for _, g := range r.groups() {
-		view.Durations = append(view.Durations, percent(g.away)+" away: "+g.durationSentence())
 	}
 
 	var out bytes.Buffer

@@ -28,8 +28,8 @@ func (r *Report) Text() string {
 	}
 
 	fmt.Fprintf(&b, "%s\n\n%s\n", r.introduction(), aligned(r.summary()))
-	if groups := r.groups(); len(groups) == 1 {
-		fmt.Fprintf(&b, "%s\n%s\n", groups[0].durationSentence(), aligned(r.quorumTable()))
+	if len(r.groups()) == 1 {
+		fmt.Fprintf(&b, "%s\n%s\n", aligned(r.durationTable()), aligned(r.quorumTable()))
 	}
 	for _, note := range r.notes() {
 		fmt.Fprintf(&b, "%s\n", note)
@@ -104,19 +104,23 @@ func (r *Report) quorumTable() page.Table {
 	return t
 }
 
-// durationSentence answers how long a study will take.
-func (g group) durationSentence() string {
-	durations := g.sample(seconds)
-	if len(durations) == 0 {
-		return "No run has finished, so there is no duration.\n"
-	}
+// durationTable answers how long a study will take.
+func (r *Report) durationTable() page.Table {
+	t := page.Table{Name: "Duration", Head: []string{"away", "median duration", "95th percentile", "longest"}}
+	for _, g := range r.groups() {
+		durations := g.sample(seconds)
+		if len(durations) == 0 {
+			t.Rows = append(t.Rows, []string{percent(g.away), "–", "–", "–"})
+			continue
+		}
 
-	text := fmt.Sprintf("The median duration is %s, the 95th percentile %s and the longest %s, in %s.", formatSeconds(durations.quantile(0.5)),
-		formatSeconds(durations.quantile(0.95)), formatSeconds(slices.Max(durations)), words.Count(len(durations), "finished run"))
-	if len(durations) < minRunsForPercentile {
-		text += fmt.Sprintf(" A percentile needs at least %d.", minRunsForPercentile)
+		percentile := words.Duration(durations.quantile(0.95))
+		if len(durations) < minRunsForPercentile {
+			percentile += " (of only " + words.Count(len(durations), "run") + ")"
+		}
+		t.Rows = append(t.Rows, []string{percent(g.away), words.Duration(durations.quantile(0.5)), percentile, words.Duration(slices.Max(durations))})
 	}
-	return text + "\n"
+	return t
 }
 
 // notes explain the table, and name what has gone wrong.
@@ -179,19 +183,19 @@ func decimalsOf(x float64, digits int) int {
 
 func formatMetric(s sample) string { return s.format(1, decimalsOf(s.mean(), 3), "") }
 
-func formatShares(s sample) string { return s.format(0.01, min(decimalsOf(100*s.mean(), 2), 2), " %") }
+func formatShares(s sample) string {
+	return s.format(0.01, min(decimalsOf(100*max(s.mean(), s.sd()), 2), 2), " %")
+}
 
 func formatDurations(s sample) string {
 	scale, unit := unitOf(s.mean())
 	return s.format(scale, decimalsOf(s.mean()/scale, 2), " "+unit)
 }
 
-func formatSeconds(x float64) string { return formatDurations(sample{x}) }
-
-// unitOf returns the unit in which a number of seconds has at most two digits, or else days.
+// unitOf returns the unit in which words.Duration writes a number of seconds.
 func unitOf(seconds float64) (scale float64, name string) {
 	switch d := time.Duration(seconds * float64(time.Second)); {
-	case d >= 100*time.Hour:
+	case d >= 48*time.Hour:
 		return 24 * 3600, "days"
 	case d >= 100*time.Minute:
 		return 3600, "h"

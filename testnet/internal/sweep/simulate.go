@@ -63,7 +63,7 @@ type Setting struct {
 }
 
 // maxAbsences, times the number of hospitals, is how many absences a single round may outlast before its run is given up.
-const maxAbsences = 300
+const maxAbsences = 3000
 
 var errNoQuorum = errors.New("too few hospitals are online together to finish a round")
 
@@ -76,6 +76,7 @@ type simulation struct {
 	run       *Run
 	schedules []*availability.Schedule
 	scripted  [][]availability.Interval // by hospital: absences through scripted faults; one that lasts has To = 0
+	lost      protocol.Set              // by scripted faults that never end
 	demands   []demand                  // by round
 	waits     []wait
 
@@ -138,7 +139,11 @@ func (s *simulation) options(ctx context.Context) protocoltest.Options {
 func (s *simulation) nextAbsence(p protocol.Party, after int64) (from, to int64, ok bool) {
 	s.now = max(s.now, time.Duration(after)*time.Millisecond)
 	s.absences++
-	if s.absences > maxAbsences*len(s.Hospitals) && s.err == nil {
+	limit := maxAbsences * len(s.Hospitals)
+	if s.lost.Len() > s.Thresholds.Missing() { // only a round that is all but over can still end
+		limit = 2 * len(s.Hospitals)
+	}
+	if s.absences > limit && s.err == nil {
 		s.err = errNoQuorum
 	}
 
@@ -176,6 +181,10 @@ func (s *simulation) recordFault(f protocoltest.Fault, begins bool) {
 	}
 
 	for _, p := range f.Parties() {
+		if f.ForGood() {
+			s.lost.Add(p)
+		}
+
 		absences := s.scripted[p-1]
 		open := slices.IndexFunc(absences, func(a availability.Interval) bool { return a.To == 0 })
 		if begins {
@@ -318,5 +327,5 @@ func (r *Run) MegabytesEach() float64 {
 	for _, h := range r.Hospitals {
 		total += h.Bytes
 	}
-	return float64(total) / 1e6 / float64(len(r.Hospitals))
+	return float64(total/int64(len(r.Hospitals))) / 1e6
 }

@@ -1,0 +1,62 @@
+package main
+
+import (
+	"io"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+
+	"consilium/internal/test/require"
+	"consilium/testnet"
+)
+
+// sweepManifest returns the manifest of a command line of demo.
+func sweepManifest(t *testing.T, args ...string) (testnet.Manifest, error) {
+	t.Helper()
+	f := &demoFlags{}
+	cmd := f.command(&app{stdout: io.Discard, stderr: io.Discard})
+	require.NoError(t, cmd.ParseFlags(args))
+	if _, err := f.read(cmd, cmd.Flags().Args()); err != nil {
+		return testnet.Manifest{}, err
+	}
+	return f.manifest()
+}
+
+// Every flag that demo accepts beside --away reaches the manifest.
+func TestNoFlagOfASweepIsIgnored(t *testing.T) {
+	table := filepath.Join("..", "..", "examples", "guide", "bern.csv")
+	for base, flags := range map[string][]string{
+		"--away 0.1": {
+			"--task pima", "--data d", "--model mlp", "--hospitals 5", "--seed 2", "--scheme masked", "--trainer newton", "--rounds 3", "--rate 2",
+			"--test-fraction 0", "--drop 1@1", "--fault slow:1@1", "--tolerate-dropouts 0", "--outage 1h", "--step 1m", "--runs 2",
+		},
+		"--away 0.1 --program train " + table: {
+			"--split sex:1", "--dictionary d.toml", "--setting a=1", "--optimiser adam", "--warmup 1", "--schedule cosine", "--decay 0.1",
+			"--batch 8", "--norm auto", "--update-bits 8", "--local-steps 2", "--rounds 3", "--rate 2",
+		},
+	} {
+		without, err := sweepManifest(t, strings.Fields(base)...)
+		require.NoError(t, err)
+		for _, flag := range flags {
+			with, err := sweepManifest(t, strings.Fields(base+" "+flag)...)
+			require.NoError(t, err)
+			if reflect.DeepEqual(with, without) {
+				t.Errorf("%s is ignored beside %s", flag, base)
+			}
+		}
+	}
+}
+
+func TestFlagsThatDoNotGoWithASweep(t *testing.T) {
+	for args, want := range map[string]string{
+		"--runs 3":                  "--runs is for absences in time",
+		"--away 0.1 --privacy 1":    "--privacy does not go with --away",
+		"--away 0.1 --mode process": "--mode process",
+		"--away 0.1 --runs 0":       "--runs 0",
+	} {
+		if _, err := sweepManifest(t, strings.Fields(args)...); exitCode(err) != exitInput || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want an input error with %q", args, err, want)
+		}
+	}
+}
