@@ -251,7 +251,7 @@ func TestABadSweepNamesItsLine(t *testing.T) {
 		"away = 0.1" + study + "[study.privacy]\nepsilon = 1":      "line 4: differential privacy is not simulated",
 		"away = 0.1\nfaults = [\"false-update:1@1:deal\"]" + study: "line 2: fault false-update",
 	} {
-		file := write(t, manifest, map[string]string{"bad.csv": "from,to\n1,2\n3,soon\n"})
+		file := write(t, manifest, map[string]string{"bad.csv": "hospital,from,to\neast,1,2\neast,3,soon\n"})
 		_, err := SweepFile(t.Context(), file, SweepOptions{})
 		if input := (*InputError)(nil); !errors.As(err, &input) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want an input error with %q", manifest, err, want)

@@ -206,7 +206,7 @@ func (r *manifestReader) readTraces(names []string) ([]*availability.Trace, erro
 	traces := make([]*availability.Trace, len(names))
 	if r.Trace != "" {
 		var err error
-		if traces, err = availability.ReadTraces(r.file.Path(r.Trace), names); err != nil {
+		if traces, err = availability.ReadTraces(r.file.Path(r.Trace), names, ""); err != nil {
 			return nil, r.atKey(err, "trace")
 		}
 	}
@@ -215,7 +215,7 @@ func (r *manifestReader) readTraces(names []string) ([]*availability.Trace, erro
 		if member.Trace == "" {
 			continue
 		}
-		own, err := availability.ReadTraces(r.file.Path(member.Trace), names)
+		own, err := availability.ReadTraces(r.file.Path(member.Trace), names, member.Name)
 		if err != nil {
 			return nil, r.file.AtHospital(i, fmt.Errorf("hospital %s: trace: %w", member.Name, err))
 		}

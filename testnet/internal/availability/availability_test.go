@@ -94,7 +94,7 @@ func TestTracesAreReadAsTablesAre(t *testing.T) {
 		"from,to\n18h,31h30m\n",
 		"from,to\n64800,113400\n",
 	} {
-		traces, err := parseTraces([]byte(text), []string{"north", "south"})
+		traces, err := parseTraces([]byte(text), []string{"north", "south"}, "north")
 		require.NoError(t, err)
 		if got := (Model{Trace: traces[0]}).Draw(1, "north", start).Until(week); !slices.Equal(got, want) {
 			t.Errorf("%q gives %v, want %v", text, got, want)
@@ -112,9 +112,10 @@ func TestABadTraceNamesItsLine(t *testing.T) {
 		head + "north,2027-01-05 25:00,2027-01-06\n": "line 3, column from",
 		head + "north,01/02/2027,03/02/2027\n":       "may begin with the day or with the month",
 		"from,to\n10,20\n30,-4\n":                    "line 3, column to",
-		"day,hours\nmon,3\ntue,4\n":                  "needs the columns from and to",
+		"day,hours\nmon,3\ntue,4\n":                  "needs the columns hospital, from and to",
+		"from,to\n46400.75,46401.25\n":               "line 2: 46400.75 may be seconds, or a spreadsheet",
 	} {
-		if _, err := parseTraces([]byte(text), []string{"north"}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := parseTraces([]byte(text), []string{"north"}, "north"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want an error with %q", text, err, want)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -22,9 +23,9 @@ type Trace struct {
 }
 
 // ReadTraces reads a table of absences, and returns the trace of each of the hospitals. The columns from and to hold dates with
-// times, or else seconds or durations since the start of the study. With a column hospital a row applies to the hospital that it
-// names, and otherwise to all.
-func ReadTraces(file string, hospitals []string) ([]*Trace, error) {
+// times, or else seconds or durations since the start of the study. The column hospital says whose absence a row is. A file that has
+// an owner needs no such column.
+func ReadTraces(file string, hospitals []string, owner string) ([]*Trace, error) {
 	f, err := os.Open(file)
 	if err != nil {
 		return nil, err
@@ -35,22 +36,23 @@ func ReadTraces(file string, hospitals []string) ([]*Trace, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	traces, err := parseTraces(data, hospitals)
+	traces, err := parseTraces(data, hospitals, owner)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	return traces, nil
 }
 
-func parseTraces(data []byte, hospitals []string) ([]*Trace, error) {
+func parseTraces(data []byte, hospitals []string, owner string) ([]*Trace, error) {
 	lines, err := table.ReadLines(data, &table.Mapping{})
 	if err != nil {
 		return nil, err
 	}
 	from := findColumn(lines, "from", "start", "begin")
 	to := findColumn(lines, "to", "end", "until")
-	if from < 0 || to < 0 {
-		return nil, fmt.Errorf("a trace needs the columns from and to, and this has %s: name them in its first line", strings.Join(lines.Names, ", "))
+	named := findColumn(lines, "hospital", "name", "site")
+	if from < 0 || to < 0 || named < 0 && owner == "" {
+		return nil, fmt.Errorf("a trace needs the columns hospital, from and to, and this has %s: name them in its first line", strings.Join(lines.Names, ", "))
 	}
 
 	all, err := readIntervals(lines, from, to)
@@ -62,26 +64,22 @@ func parseTraces(data []byte, hospitals []string) ([]*Trace, error) {
 	for i := range traces {
 		traces[i] = &Trace{dated: all.dated, first: all.first, last: all.last}
 	}
-	owner := findColumn(lines, "hospital", "name", "site")
 	for i, row := range lines.Rows {
 		absence := all.absences[i]
 		if absence.To < absence.From {
 			return nil, fmt.Errorf("line %d: the absence ends before it begins: correct from or to", row.Number)
 		}
 
-		concerned := traces
-		if owner >= 0 {
-			name := string(bytes.TrimSpace(row.Cells[owner]))
-			at := slices.IndexFunc(hospitals, func(known string) bool { return strings.EqualFold(known, name) })
-			if at < 0 {
-				return nil, fmt.Errorf("line %d: hospital %q is none of %s%s", row.Number, name, strings.Join(hospitals, ", "),
-					strict.DidYouMean(name, hospitals))
-			}
-			concerned = traces[at : at+1]
+		name := owner
+		if named >= 0 {
+			name = string(bytes.TrimSpace(row.Cells[named]))
 		}
-		for _, t := range concerned {
-			t.absences = append(t.absences, absence)
+		at := slices.IndexFunc(hospitals, func(known string) bool { return strings.EqualFold(known, name) })
+		if at < 0 {
+			return nil, fmt.Errorf("line %d: hospital %q is none of %s%s", row.Number, name, strings.Join(hospitals, ", "),
+				strict.DidYouMean(name, hospitals))
 		}
+		traces[at].absences = append(traces[at].absences, absence)
 	}
 
 	for _, t := range traces {
@@ -104,6 +102,10 @@ func readIntervals(lines *table.Lines, from, to int) (*Trace, error) {
 	if _, err := parseOffset(lines.Rows[0].Cells[from]); err != nil || isCompactDate(lines.Rows[0].Cells[from]) {
 		return readDatedIntervals(lines, from, to)
 	}
+	if !slices.ContainsFunc(lines.Rows, func(row table.Line) bool { return !isSerialDate(row.Cells[from]) || !isSerialDate(row.Cells[to]) }) {
+		return nil, fmt.Errorf("line %d: %s may be seconds, or a spreadsheet's number for a date: add the unit s, or format the cells as dates",
+			lines.Rows[0].Number, lines.Rows[0].Cells[from])
+	}
 
 	for _, row := range lines.Rows {
 		var ends [2]time.Duration
@@ -122,6 +124,12 @@ func readIntervals(lines *table.Lines, from, to int) (*Trace, error) {
 func isCompactDate(cell []byte) bool {
 	_, err := time.Parse("20060102", string(bytes.TrimSpace(cell)))
 	return err == nil
+}
+
+// isSerialDate reports whether a cell is a number that a spreadsheet would show as a date from 2000 to 2050.
+func isSerialDate(cell []byte) bool {
+	days, err := strconv.ParseFloat(strings.Replace(strings.TrimSpace(string(cell)), ",", ".", 1), 64)
+	return err == nil && days >= 36526 && days <= 54789
 }
 
 // parseOffset reads a time since the start of the study, as a duration or a number of seconds.

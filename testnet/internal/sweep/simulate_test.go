@@ -64,7 +64,7 @@ func (f *Federation) trace(t *testing.T, rows string) *Federation {
 	for _, h := range f.Hospitals {
 		names = append(names, h.Name)
 	}
-	traces, err := availability.ReadTraces(file, names)
+	traces, err := availability.ReadTraces(file, names, "")
 	require.NoError(t, err)
 	for i := range f.Hospitals {
 		f.Hospitals[i].Absences.Trace = traces[i]
