@@ -127,15 +127,15 @@ func (n *Node) serveStudy(s network.Stream, _ streams.Caller) {
 	}
 }
 
-// isStale reports whether a description belongs to another study, in a round that this home has finished. Such messages are
-// ignored: a member could otherwise replay them to stop every later study, and an honest one sends them while it serves an earlier
+// isStale reports whether a description belongs to another study, in a round that this home has finished or was left in. Such messages
+// are ignored: a member could otherwise replay them to stop every later study, and an honest one sends them while it serves an earlier
 // study.
 func (n *Node) isStale(d protocol.Description) bool {
 	if d.Study == n.study.Hash {
 		return false
 	}
 	round, _, found, err := store.ReadState(n.hospital.StudyDir(d.Study))
-	return err == nil && found && round > d.Round
+	return err == nil && found && round >= d.Round
 }
 
 // DiffersError reports that a quorum agrees on a description of the round that differs from this hospital's.
