@@ -19,6 +19,8 @@ type Config struct {
 	Linger time.Duration
 	// Serve keeps the node serving after the last round until the context ends.
 	Serve bool
+	// Leave, once it is closed, makes Run return as soon as no connected hospital needs this one to finish a round. It may be nil.
+	Leave <-chan struct{}
 	// SitOut makes the node follow a round whose log is damaged without sending anything, instead of stopping.
 	SitOut bool
 	// Guard restricts the sets of hospitals that a sum may have. If it is nil, every set that is large enough is accepted.

@@ -268,6 +268,9 @@ func (n *Node) tick(ctx context.Context) error {
 	if n.finished {
 		return n.linger(ctx)
 	}
+	if n.mayLeave(ctx) {
+		return errFinished
+	}
 	n.repeatSitOut(ctx)
 	if n.isRecovering() {
 		if err := n.tickRecovery(ctx); err != nil {

@@ -72,6 +72,7 @@ type ending struct {
 	finished      bool
 	aborted       *node.AbortedError // why it ended early
 	done          time.Time          // when it finished
+	leavesAt      *uint64            // the round in which it has seen Config.Leave
 	farewellCount int                // ticks since all others were known to have finished
 }
 

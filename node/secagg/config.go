@@ -1,0 +1,117 @@
+package secagg
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"consilium/node"
+	"consilium/node/identity"
+	"consilium/node/internal/driver"
+	"consilium/protocol"
+	"consilium/protocol/scheme"
+)
+
+// Config describes a series of sums. All members must use the same, except for Node.
+type Config struct {
+	// Scheme is "shamir", "masked" or "paillier". The default is "shamir".
+	Scheme string
+	// Length is the number of values in a vector.
+	Length int
+	// Limit is the largest magnitude of a value in one member's vector. Times the number of members, it must be below 2⁵⁹.
+	Limit int64
+	// Timeout is how long a round waits for a further member once it has enough for a sum. A member whose connection has been lost
+	// is not waited for. The default is a minute, and the range is from a second to a day.
+	Timeout time.Duration
+	// Node optionally gives this member a logger, or overrides the settings of its home.
+	Node node.Options
+}
+
+const (
+	tick           = 100 * time.Millisecond
+	defaultTimeout = time.Minute
+	maxSum         = 1<<59 - 1 // fits every scheme
+
+	// computation is the version of what peers send each other. Raise it when that changes.
+	computation = 1
+)
+
+// withDefaults returns the configuration with its defaults filled in, or says what is wrong with it.
+func (c Config) withDefaults() (Config, error) {
+	c.Scheme = cmp.Or(c.Scheme, protocol.SchemeShamir)
+	c.Timeout = cmp.Or(c.Timeout, defaultTimeout)
+
+	switch {
+	case c.Scheme != protocol.SchemeShamir && c.Scheme != protocol.SchemeMasked && c.Scheme != protocol.SchemePaillier:
+		return c, fmt.Errorf("scheme %q is unknown: choose shamir, masked or paillier", c.Scheme)
+	case c.Length < 1 || c.Limit < 1:
+		return c, fmt.Errorf("the Length is %d and the Limit %d: set both to at least 1", c.Length, c.Limit)
+	case c.Timeout < time.Second || c.Timeout > 24*time.Hour:
+		return c, fmt.Errorf("the Timeout is %v: choose from 1s to 24h", c.Timeout)
+	}
+	return c, nil
+}
+
+// description returns the driver's description of the series with that name.
+func (c Config) description(name string) driver.Description {
+	text := fmt.Sprintf("name=%q scheme=%s length=%d limit=%d timeout=%v", name, c.Scheme, c.Length, c.Limit, c.Timeout)
+	timeout := uint32(c.Timeout / tick)
+	return driver.Description{
+		Name:        name,
+		Hash:        protocol.Digest("consilium/secagg/1", []byte(text)),
+		Computation: computation,
+		Text:        []byte(text),
+		Differences: func(theirs []byte) string { return fmt.Sprintf("%#q here, %#.300q at the others", text, theirs) },
+		Scheme:      c.Scheme,
+		SafeQuorum:  true,
+		Tick:        tick,
+		Deadlines:   protocol.Deadlines{Commit: timeout, Training: timeout, Deal: 100, Attest: 100, View: 20},
+	}
+}
+
+// step returns the sum of every round.
+func (c Config) step() driver.Step { return driver.Step{Name: "sum", Length: c.Length, Limit: c.Limit} }
+
+// checkRoster refuses a configuration that the member's roster cannot run.
+func (c Config) checkRoster(h *node.Hospital) error {
+	t := h.Roster.Thresholds()
+	if err := t.Validate(); err != nil {
+		return err
+	}
+	if most := maxSum / int64(t.Parties); c.Limit > most {
+		return fmt.Errorf("the Limit is %d, and a sum over %d members could overflow: choose at most %d", c.Limit, t.Parties, most)
+	}
+	if c.Scheme == protocol.SchemeShamir {
+		return scheme.CheckCorrection(t)
+	}
+	return nil
+}
+
+// paillierKey returns the roster's key with this member's share, or nil for a scheme that needs none.
+func (c Config) paillierKey(h *node.Hospital) (*scheme.PaillierKey, error) {
+	if c.Scheme != protocol.SchemePaillier {
+		return nil, nil
+	}
+
+	public, err := h.Roster.PaillierKey()
+	switch {
+	case err != nil:
+		return nil, err
+	case public == nil:
+		return nil, errors.New("the roster has no Paillier key: pass its length to Found, or run `hospital-node keys make`")
+	case h.Roster.HasTestKey():
+		return nil, errors.New("the roster's Paillier key is a test key, which protects nothing: run `hospital-node keys make`")
+	}
+
+	// In a large federation only the first members hold a share. The others encrypt, and need none.
+	share, err := identity.LoadShare(h.Home, public)
+	if err != nil {
+		return nil, err
+	}
+	if share == nil && int(h.Self) <= public.Holders() {
+		return nil, fmt.Errorf("%s is missing: restore it from a backup", filepath.Join(h.Home, identity.ShareFile))
+	}
+	return scheme.NewPaillierKey(public, share)
+}
