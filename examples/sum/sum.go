@@ -1,4 +1,4 @@
-// Package sum is the example of docs/library.md.
+// Package sum takes one secure sum on a hospital node. examples/secure-sum takes many, with the smaller package secagg.
 package sum
 
 import (

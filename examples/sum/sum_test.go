@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 
@@ -57,16 +56,5 @@ func TestSecureSum(t *testing.T) {
 func TestSecureSumWithoutAHome(t *testing.T) {
 	if _, _, err := secureSum(t.Context(), t.TempDir(), []int64{1}); err == nil {
 		t.Error("an empty folder has opened")
-	}
-}
-
-func TestTheManualShowsThisFile(t *testing.T) {
-	source, err := os.ReadFile("sum.go")
-	require.NoError(t, err)
-	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "library.md"))
-	require.NoError(t, err)
-
-	if _, code, _ := strings.Cut(string(source), "\n"); !strings.Contains(string(page), "```go\n"+code+"```") {
-		t.Error("docs/library.md differs from examples/sum/sum.go")
 	}
 }
