@@ -4,8 +4,6 @@ from typing import Any, Union
 
 from . import model_file
 
-asked: list[str] = []  # the variables that the program has named, which its node records while it is packed
-
 
 @dataclasses.dataclass(frozen=True)
 class Statistics:
@@ -39,7 +37,7 @@ def pooled(*names: str, results: Union[str, os.PathLike, None] = None) -> dict[s
     if results is not None:
         known, lack = model_file.preprocessing(results).get("pooled", {}), f"the model in {results} was trained without them"
     else:
-        from . import training  # which would take over standard output
+        from . import training  # only here, since importing it may take over standard output
         study = training.start()
         known, lack = study.get("pooled", {}), "they were not asked for when the program was packed: call consilium.pooled before fit"
         if not study["rows"]:
@@ -47,7 +45,7 @@ def pooled(*names: str, results: Union[str, os.PathLike, None] = None) -> dict[s
         for name in names:
             if name not in study.get("levels", {}) and name not in study.get("ranges", {}):
                 raise SystemExit(f"variable {name!r} is neither a number nor a category of the table, so consilium.pooled cannot sum it")
-        asked.extend(name for name in dict.fromkeys(names) if name not in asked)
+        training.pooled_variables.extend(name for name in dict.fromkeys(names) if name not in training.pooled_variables)
 
     for name in names:
         if name not in known:

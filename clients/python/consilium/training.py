@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, BinaryIO, NamedTuple, Optional
 
 import numpy as np
 
-from . import data_pooled, model_frozen, model_tensors, torchrun
+from . import model_frozen, model_tensors, torchrun
 from .model_tensors import array
 
 if TYPE_CHECKING:
@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 
 MAX_CLASSES = 32  # of a confusion matrix
 has_read_table = False  # the program has called table or patients
+pooled_variables: list[str] = []  # that the program has named to consilium.pooled; the node records them while it is packed
 _study: Any = None
 _torch_seed = 0
 
@@ -327,7 +328,7 @@ def _describe_model(named: list[tuple[str, Any]], kinds: dict[str, str], head: d
     hashed = [(t.name, t.fixed.value) for t in tensors if t.fixed and t.fixed.hashed]
     if hashed:
         head.update(fixed_hash=model_frozen.digest(hashed), hashed_values=sum(sizes[name] for name, _ in hashed))
-    _write_frame({**head, "tensors": described, "loads_fixed": True, "pooled": data_pooled.asked}, untrained)
+    _write_frame({**head, "tensors": described, "loads_fixed": True, "pooled": pooled_variables}, untrained)
     return tensors
 
 

@@ -13,7 +13,7 @@ from torch.nn import functional
 from torch.utils.data import TensorDataset
 
 import consilium, mock_gpu
-from consilium import data_patients, data_pooled, fit_groupnorm, fitting, flower, training
+from consilium import data_patients, fit_groupnorm, fitting, flower, training
 
 RANDOM = np.random.RandomState(0)
 MARKER = RANDOM.uniform(-1, 1, 60).round(3)
@@ -255,7 +255,7 @@ class GeneralForm(unittest.TestCase):
             found.update(consilium.pooled("marker", "ill"))
             consilium.fit(line(), inputs="marker", outcome="ill")
 
-        with mock.patch.object(data_pooled, "asked", []):
+        with mock.patch.object(training, "pooled_variables", []):
             (packed,), _ = run(program, [], pooled=stored, **TABLE)
             for name, cause in ("size", "not asked for when the program was packed"), ("weight", "neither a number nor a category"):
                 self.assertRaisesRegex(SystemExit, cause, run, lambda: consilium.pooled(name), pooled=stored, **TABLE)
