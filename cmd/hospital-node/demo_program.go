@@ -50,7 +50,7 @@ func (f *programFlags) define(flags *pflag.FlagSet) {
 		"8 quantises the updates of large tensors, to a quarter of the bytes (default 32)")
 	flags.IntVar(&f.rank, "rank", 0, "with consilium.fit: sum low-rank gradients of this rank, such as 16 (default: exact ones)")
 	flags.Float64Var(&f.rate, "rate", 0,
-		"learning rate of the joint step (default: the task's; of a program 1, for adam 0.01, of fit 0.001)")
+		"learning rate of the joint step (default: the task's; of a program 1, for adam 0.01, of fit 0.001, with --privacy up to 0.1)")
 	flags.IntVar(&f.warmup, "warmup", 0, "rounds over which the learning rate rises to --rate")
 	flags.StringVar(&f.schedule, "schedule", "", "the learning rate after them, constant or cosine (default constant)")
 	flags.Float64Var(&f.decay, "decay", 0, "decoupled weight decay, as in AdamW")
@@ -96,6 +96,33 @@ func parseSettings(list []string) (map[string]any, error) {
 	return all, nil
 }
 
+// trainerSettings returns the keys of [program] that the flags set.
+func (f *programFlags) trainerSettings() (s trainer.Settings, err error) {
+	s = trainer.Settings{
+		Optimiser:  f.optimiser,
+		Rate:       f.rate,
+		Bits:       f.bits,
+		Rank:       f.rank,
+		Batch:      f.batch,
+		LocalSteps: f.localSteps,
+		Sampling:   f.sampling,
+		Clip:       f.clip,
+		Warmup:     f.warmup,
+		Schedule:   f.schedule,
+		Decay:      f.decay,
+	}
+
+	// As in a study file, the norm is a number or a word such as "auto".
+	if bound, err := strconv.ParseFloat(f.norm, 64); err == nil {
+		s.NormKey = bound
+	} else if f.norm != "" {
+		s.NormKey = f.norm
+	}
+
+	s.Settings, err = parseSettings(f.settings)
+	return s, err
+}
+
 // training turns the flags into the options of a testnet's training, and reads the tables that the program gets.
 func (f *demoFlags) training(ctx context.Context, a *app) (o testnet.TrainOptions, err error) {
 	o = testnet.TrainOptions{
@@ -111,19 +138,8 @@ func (f *demoFlags) training(ctx context.Context, a *app) (o testnet.TrainOption
 	if f.hasEffect("bits") {
 		o.Bits, o.FreshKey = f.Bits, f.FreshKey
 	}
-	o.Program = trainer.Settings{Optimiser: f.program.optimiser, Rate: f.program.rate, Bits: f.program.bits, Rank: f.program.rank}
-	o.Program.Batch, o.Program.LocalSteps = f.program.batch, f.program.localSteps
-	o.Epsilon, o.Program.Sampling, o.Program.Clip = f.Privacy, f.program.sampling, f.program.clip
-	o.Program.Warmup, o.Program.Schedule, o.Program.Decay = f.program.warmup, f.program.schedule, f.program.decay
-
-	// As in a study file, the norm is a number or a word such as "auto".
-	if bound, err := strconv.ParseFloat(f.program.norm, 64); err == nil {
-		o.Program.NormKey = bound
-	} else if f.program.norm != "" {
-		o.Program.NormKey = f.program.norm
-	}
-
-	if o.Program.Settings, err = parseSettings(f.program.settings); err != nil {
+	o.Epsilon = f.Privacy
+	if o.Program, err = f.program.trainerSettings(); err != nil {
 		return o, &usageError{err}
 	}
 

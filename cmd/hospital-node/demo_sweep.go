@@ -18,7 +18,6 @@ import (
 	"consilium/internal/base/curve"
 	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
-	"consilium/node/trainer"
 	"consilium/testnet"
 )
 
@@ -251,31 +250,4 @@ func (a *app) printSweep(ctx context.Context, report *testnet.SweepReport, out s
 		a.printf("Everything is in %s; open %s in a browser.\n", out, filepath.Join(out, curve.PageFile))
 	}
 	return err
-}
-
-// trainerSettings returns the keys of [program] that the flags set.
-func (f *programFlags) trainerSettings() (s trainer.Settings, err error) {
-	s = trainer.Settings{
-		Optimiser:  f.optimiser,
-		Rate:       f.rate,
-		Bits:       f.bits,
-		Rank:       f.rank,
-		Batch:      f.batch,
-		LocalSteps: f.localSteps,
-		Sampling:   f.sampling,
-		Clip:       f.clip,
-		Warmup:     f.warmup,
-		Schedule:   f.schedule,
-		Decay:      f.decay,
-	}
-
-	// As in a study file, the norm is a number or a word such as "auto".
-	if bound, err := strconv.ParseFloat(f.norm, 64); err == nil {
-		s.NormKey = bound
-	} else if f.norm != "" {
-		s.NormKey = f.norm
-	}
-
-	s.Settings, err = parseSettings(f.settings)
-	return s, err
 }

@@ -36,11 +36,35 @@ func TestAProposalRecordsTheDefaultClipAndAStoredStudyKeepsItsOwn(t *testing.T) 
 		}
 	}
 
-	for _, settings := range []string{"", "clip = 1\n" + withEpsilon} {
+	for _, settings := range []string{"", "clip = 1\nrate = 0.001\n" + withEpsilon} {
 		s, err := parsePrivateProgram("", settings, clippingProgram)
 		require.NoError(t, err)
 		if text := defaults.Record(s.Text(), 1); text != nil {
 			t.Errorf("%q is changed to %q", settings, text)
+		}
+	}
+}
+
+func TestAProposalRecordsTheRateOfASmallPrivateModel(t *testing.T) {
+	for _, c := range []struct {
+		top, settings string
+		weights       int
+		want          float64
+	}{
+		{"", "", 257, 0.1},
+		{"", "optimizer = 'adam'\n", 2000, 0.03},
+		{"rounds = 1000\n", "", 257, 0.03},
+		{"", "", 20_000, 0.01},
+		{"", "", 100_000, 0},
+		{"", "rate = 0.002\n", 257, 0.002},
+		{"", "optimiser = 'momentum'\n", 257, 0},
+	} {
+		stored, err := parsePrivateProgram(c.top, c.settings+withEpsilon, clippingProgram)
+		require.NoError(t, err)
+		proposed, err := Parse(defaults.Record(stored.Text(), c.weights), func(string) ([]byte, error) { return []byte(clippingProgram), nil })
+		require.NoError(t, err)
+		if got := proposed.External.Rate; got != c.want {
+			t.Errorf("%+v is proposed with the rate %v", c, got)
 		}
 	}
 }

@@ -15,6 +15,23 @@ import (
 // stored studies were approved and begun with that.
 const Clip = 3
 
+// Rate returns the learning rate of a new private training with Adam that sets none, for a model of so many weights, or 0 if the
+// rate of 0.001 that stored studies have is to stay. At that rate a small model spends its budget before it has learnt anything. The
+// noise carries the model a distance of rate·√(weights·rounds), so the rate falls as the root of both. docs/differential-privacy.md has
+// the measurements.
+func Rate(weights, rounds int) float64 {
+	const defaultRounds = 200
+	switch size := float64(weights) * float64(max(rounds, defaultRounds)) / defaultRounds; {
+	case size <= 500:
+		return 0.1
+	case size <= 5_000:
+		return 0.03
+	case size <= 50_000:
+		return 0.01
+	}
+	return 0
+}
+
 // LargeModel is the number of weights from which a new proposal of a private program that leaves the scheme open gets masked. Its
 // sum is then sliced, and takes half the bytes of shamir or fewer. The automatic choice cannot take that into account: it is not
 // stored, so it has to stay what the hospitals approved under earlier releases.
@@ -22,8 +39,9 @@ const LargeModel = 1 << 18
 
 // keys are those of a study that decide on its defaults.
 type keys struct {
-	Scheme             string
+	Scheme, Start      string
 	Packing, Colluders int
+	Rounds             int
 	Sliced             *bool
 	Privacy, Program   map[string]any
 }
@@ -35,14 +53,9 @@ type edit struct {
 }
 
 var (
-	startOfFile = regexp.MustCompile(`^\x{feff}?`)
-
-	// clipEdits insert the key after a [program] header, into an inline table, or as a dotted key.
-	clipEdits = []edit{
-		{regexp.MustCompile(`(?m)^[ \t]*\[[ \t]*["']?program["']?[ \t]*\].*`), fmt.Sprintf("${0}\nclip = %v", Clip)},
-		{regexp.MustCompile(`(?m)^[ \t]*["']?program["']?[ \t]*=[ \t]*\{`), fmt.Sprintf("${0} clip = %v,", Clip)},
-		{startOfFile, fmt.Sprintf("${0}program.clip = %v\n", Clip)},
-	}
+	startOfFile   = regexp.MustCompile(`^\x{feff}?`)
+	programHeader = regexp.MustCompile(`(?m)^[ \t]*\[[ \t]*["']?program["']?[ \t]*\].*`)
+	inlineProgram = regexp.MustCompile(`(?m)^[ \t]*["']?program["']?[ \t]*=[ \t]*\{`)
 
 	// schemeEdits insert the key, or replace a value that leaves the scheme open.
 	schemeEdits = []edit{
@@ -51,8 +64,8 @@ var (
 	}
 )
 
-// Record returns the text to propose in place of a valid study's, or nil if the study needs no change. It records [Clip], and the
-// scheme of a [LargeModel]. weights is the size of the program's model.
+// Record returns the text to propose in place of a valid study's, or nil if the study needs no change. It records [Clip], [Rate],
+// and the scheme of a [LargeModel]. weights is the size of the program's model.
 func Record(text []byte, weights int) []byte {
 	var k keys
 	if _, err := toml.Decode(string(text), &k); err != nil || k.Privacy == nil || k.Program == nil {
@@ -60,8 +73,11 @@ func Record(text []byte, weights int) []byte {
 	}
 
 	recorded := text
+	if rate := Rate(weights, k.Rounds); rate != 0 && k.takesDefaultRate() {
+		recorded = setProgramKey(recorded, "rate", rate)
+	}
 	if k.Program["clip"] == nil {
-		recorded = apply(recorded, clipEdits, func(k keys) bool { return k.Program["clip"] != nil })
+		recorded = setProgramKey(recorded, "clip", Clip)
 	}
 	// packing and colluders can make shamir the cheaper scheme, and so does sliced = false.
 	isOpen := (k.Scheme == "" || k.Scheme == "auto") && k.Packing == 0 && k.Colluders == 0 && (k.Sliced == nil || *k.Sliced)
@@ -73,6 +89,22 @@ func Record(text []byte, weights int) []byte {
 		return nil
 	}
 	return recorded
+}
+
+// takesDefaultRate reports whether the study trains a new model by Adam, and sets no rate. A trained model needs smaller steps.
+func (k keys) takesDefaultRate() bool {
+	isAdam := func(key string) bool { return k.Program[key] == nil || k.Program[key] == "adam" }
+	return k.Program["rate"] == nil && k.Start == "" && isAdam("optimiser") && isAdam("optimizer")
+}
+
+// setProgramKey inserts a key after a [program] header, into an inline table, or as a dotted key.
+func setProgramKey(text []byte, key string, value float64) []byte {
+	edits := []edit{
+		{programHeader, fmt.Sprintf("${0}\n%s = %v", key, value)},
+		{inlineProgram, fmt.Sprintf("${0} %s = %v,", key, value)},
+		{startOfFile, fmt.Sprintf("${0}program.%s = %v\n", key, value)},
+	}
+	return apply(text, edits, func(k keys) bool { return k.Program[key] != nil })
 }
 
 // apply returns the text with the first edit that has the wanted effect, or unchanged. The effect is checked because a match may lie
