@@ -40,6 +40,8 @@ type TrainOptions struct {
 	Bits     int  // of the Paillier key; 0: TestKeyBits
 	FreshKey bool // deal a Paillier key instead of using the published one
 
+	isRepeat bool // of a private training, without privacy
+
 	Dropouts *int // how many hospitals may be offline at a time; nil: as many as the scheme tolerates
 }
 
@@ -192,13 +194,18 @@ func (x *programTraining) planStudy(ctx context.Context, s *scenario, settings s
 	if refusal := bundle.LossRefusal(); refusal != nil && settings.Privacy != nil {
 		return refusal
 	}
-	if err := trainer.Audit(ctx, bundle, start, hospitals...); err != nil {
+	if x.isRepeat { // the first training has audited the program
+		bundle.AuditsRows = false
+	} else if err := trainer.Audit(ctx, bundle, start, hospitals...); err != nil {
 		return err
 	}
 
 	x.Program.File = "program.toml"
 	if settings.Privacy != nil && (settings.Scheme == "" || settings.Scheme == "auto") && bundle.Size() >= defaults.LargeModel { // as in a proposal
 		settings.Scheme = protocol.SchemeMasked
+	}
+	if settings.Privacy != nil && cmp.Or(x.Program.Optimiser, x.Program.Optimizer, trainer.Adam) == trainer.Adam { // likewise
+		x.Program.Rate = cmp.Or(x.Program.Rate, defaults.Rate(bundle.Size(), x.Rounds))
 	}
 	// makeStudy passes the settings through TOML, which has the norm only as NormKey.
 	if x.Program.Norm != 0 {
@@ -322,6 +329,7 @@ func (x *programTraining) report(n *network) *TrainReport {
 		for i, name := range x.Names {
 			_ = report.AddClipping(x.privateDir(protocol.Party(i+1)), name) // the joint remark on clipping stands without it
 			_ = report.AddLeftOut(x.privateDir(protocol.Party(i+1)), name)
+			_ = report.AddRemarks(x.privateDir(protocol.Party(i+1)), name)
 		}
 		r.Training = []curve.Report{report}
 		r.Course, _ = x.plan.Course(n.trainings.Reached.State) // Report has read the same state

@@ -29,7 +29,8 @@ type TrainPrivacy struct {
 	With    map[string]float64 `json:"with"`
 	Without map[string]float64 `json:"without"`
 
-	isVoid bool // the program mixes patients, so epsilon does not hold
+	isVoid bool    // the program mixes patients, so epsilon does not hold
+	rate   float64 // with its default
 }
 
 func (o TrainOptions) privacy() *study.Privacy {
@@ -45,7 +46,7 @@ func describePrivacy(plan *trainer.Plan) *TrainPrivacy {
 		return nil
 	}
 	return &TrainPrivacy{Epsilon: m.Epsilon, Delta: m.Delta, Sampling: m.Sampling, Clip: m.Clip, Multiplier: m.Charge.Multiplier,
-		Noises: m.Noises, isVoid: plan.ExceedsSensitivity()}
+		Noises: m.Noises, isVoid: plan.ExceedsSensitivity(), rate: plan.Rate}
 }
 
 // compareWithoutPrivacy repeats a training without clipping, noise, faults or output, and records the final metrics of both runs.
@@ -60,6 +61,8 @@ func (r *TrainReport) compareWithoutPrivacy(ctx context.Context, o TrainOptions)
 	// The settings of privacy are cleared. Only the last model is compared, so no round before it is evaluated.
 	o.Program.Sampling, o.Program.Clip, o.Program.MetricRanges, o.Program.EvaluateEvery = 0, 0, nil, r.Result.Round
 	o.Epsilon, o.Scheme, o.Faults, o.OwnDir = 0, "", nil, ""
+	o.Program.Rate = r.Privacy.rate
+	o.isRepeat = true
 
 	plain, err := train(ctx, o, Options{Logger: slog.New(slog.DiscardHandler), Tell: func(Event) {}})
 	if err != nil {

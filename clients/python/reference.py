@@ -19,7 +19,7 @@ SECTIONS = {
     "Asking": "client.Federation client.Study client.Answer client.Training client.rehearse",
     "Errors": "client.ConsiliumError client.Refused client.NoAnswer",
 }
-FOR_FIT_ONLY = ("answer_clipped",)
+FOR_FIT_ONLY = ("answer_clipped", "answer_fingerprints")
 
 
 def find(path: str) -> Any:

@@ -9,7 +9,8 @@ import (
 	"consilium/internal/test/require"
 )
 
-// TestAuditFindsStatisticsOfOwnRows needs torch, like TestFitEqualsPooledTraining. testdata/habits.py has the programs.
+// TestAuditFindsStatisticsOfOwnRows needs torch, like TestFitEqualsPooledTraining. testdata/habits.py and ports.py have
+// the programs.
 func TestAuditFindsStatisticsOfOwnRows(t *testing.T) {
 	python := os.Getenv("CONSILIUM_PYTHON")
 	if python == "" {
@@ -18,15 +19,20 @@ func TestAuditFindsStatisticsOfOwnRows(t *testing.T) {
 	place := servePromise(t, python)
 
 	const silent, own = "^$", "^One patient's gradient depends[^|]*$"
+	const resampled, unchecked = "^[^|]*repeats or drops examples[^|]*$", "^It could not be checked[^|]*$"
 	for habit, want := range map[string]string{
-		"constants": silent, "augmented": silent, "filtered and shuffled": silent, "random split": silent, "noise for the table": silent,
+		"constants": silent, "augmented": silent, "filtered and shuffled": silent, "random split": silent,
+		"constantly oversampled": silent, "test rows too": silent,
+		"GRU": silent, "transformer": silent, "multiple instances": silent, "sparse embedding": silent,
+		"randomly oversampled": resampled, "evenly oversampled": resampled, "own width": "model of another shape",
+		"noise for the table": unchecked, "undersampled": unchecked,
 		"pooled": silent, "pooled in a buffer": "contains figures from consilium.pooled",
 		"own mean": own, "own mean, augmented": own, "own mean, random split": own, "own imputation": own, "own class weight": own,
 		"mean at one hospital": "^The loss of a batch is not the weighted mean[^|]*$",
 	} {
 		t.Run(habit, func(t *testing.T) {
 			var hospitals []Config
-			for i, rows := range pooledTables(t, 1, 0.1, 300, 60, 60) {
+			for i, rows := range pooledTables(t, 1, 0.1, 450, 90, 90) {
 				test := make([]bool, rows.Rows)
 				for row := range test {
 					test[row] = isTestRow(row)

@@ -3,11 +3,14 @@ package trainer
 import (
 	"bytes"
 	"log/slog"
+	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	"consilium/internal/base/curve"
 	"consilium/internal/test/require"
 )
 
@@ -52,5 +55,44 @@ for task in consilium.rounds([("w", np.zeros(1, "f4"))], method="fit"):
 		if got, err := Predict(t.Context(), s.plan, s.config(1, ""), model, 1); err != nil || got[0] != float64(isOld) {
 			t.Errorf("old %d: the program is told %v, %v", isOld, got, err)
 		}
+	}
+}
+
+func TestALibraryWithoutAVersionTrainsPrivatelyWithAWarning(t *testing.T) {
+	for _, isOld := range []bool{false, true} {
+		plan := privatePlan(t, func(p *Plan) {
+			p.Tensors = []Tensor{{Name: "w", DType: "F32", Shape: []int{4}}}
+			p.Metrics = []string{"loss"}
+			p.Tied = nil
+			p.Settings.Settings = map[string]any{"clips": true, "oldLibrary": isOld}
+		})
+		keep := t.TempDir()
+		h := start(t, plan, "a1", func(cfg *Config) { cfg.Keep = keep })
+		_, err := h.UpdateSampled(plan.initialState(nil), [32]byte{})
+		require.NoError(t, err)
+
+		var report curve.Report
+		require.NoError(t, report.AddRemarks(keep, "a1"))
+		if warns := len(report.Remarks) > 0; warns != isOld {
+			t.Errorf("with an old library (%v) the remarks are %v", isOld, report.Remarks)
+		}
+	}
+}
+
+func TestAnEpochIsAPassOverAllExamples(t *testing.T) {
+	s, err := packPython(t, "numpy", `
+import consilium, numpy as np
+for task in consilium.rounds([("w", np.zeros(1, "f4"))], method="fit", epochs=True):
+    assert consilium.start()["epochs"]
+    task.answer([task.arrays()[0] + task.fit["steps_per_epoch"]], 1000)
+`, Config{})
+	require.NoError(t, err)
+
+	var seen []float64
+	cfg := s.config(1, "")
+	cfg.Trained = func(_ int, _ int64, values []byte) { seen = append(seen, math.Round(float32At(values, 0))) }
+	s.train(cfg, nil, 2)
+	if want := []float64{1, 4}; !slices.Equal(seen, want) { // the first round precedes the count, and 1,000 examples fill 4 batches
+		t.Errorf("the steps per epoch are %v, want %v", seen, want)
 	}
 }

@@ -106,7 +106,8 @@ class _Source(torch.utils.data.Dataset):
             except Exception as error:
                 _raise_machine_fault(error)
                 failures[index] = _describe(error)
-        return Batch(list(items), self._collate(list(items.values())) if items else None, failures)
+        readable = [index for index in indices if index in items]
+        return Batch(readable, self._collate([items[index] for index in readable]) if items else None, failures)
 
     def _seed(self, seed: int, index: int) -> None:
         """Seeds the generators for one example, so that its augmentation does not depend on batches, workers or ranks."""

@@ -25,15 +25,14 @@ class Statistics:
 def pooled(*names: str, results: Union[str, os.PathLike, None] = None) -> dict[str, Statistics]:
     """The Statistics of some variables over the training patients of all hospitals, by name.
 
-        found = consilium.pooled("age", "died")
-        age = (row["age"] - found["age"].mean) / found["age"].sd
-        pos_weight = found["died"].counts[0] / found["died"].counts[1]
+        age = consilium.pooled("age")["age"]
+        x = (row["age"] - age.mean) / age.sd
 
     Call it before fit or run. The nodes sum the figures once, before the program starts, and store them with the model. With
     differential privacy they are noisy, and count patients. While a program is packed they are stand-ins that follow from the
     dictionary, so they must not enter the model's state_dict.
 
-    Outside a node, results names a study's folder of results or its model's file, whose stored figures are returned."""
+    Outside a node, results names a folder of results or a model's file, whose figures are returned."""
     if results is not None:
         known, lack = model_file.preprocessing(results).get("pooled", {}), f"the model in {results} was trained without them"
     else:

@@ -10,8 +10,9 @@ from .data_batches import Examples
 from .fit_learner import NAN_LOSS, Learner, sample_order
 
 MAX_EXAMPLES = 32  # of the batch that is compared with its parts
-DIFFERS = "the training will differ from the pooled one"
-UNVERIFIED = f"It could not be verified that the loss is a mean over the examples, because %s. If it is not, {DIFFERS}."
+DIFFERS = "so the training will differ from the pooled one"
+UNVERIFIED = ("It could not be verified that the loss is a mean over the examples, because %s. If it is not, the training will differ from "
+              "the pooled one.")
 KEEP_STATISTICS = "To keep the pretrained statistics, call model.train() and then eval() on the BatchNorm layers, before consilium.fit."
 
 
@@ -34,7 +35,7 @@ def noting_reduced_depth(faults: list[str]) -> Iterator[None]:
 def choose_metrics(learner: Learner) -> tuple[list[str], bool, int]:
     """The names of the metrics, whether there are scores for an AUC, and the classes of a confusion matrix, or 0."""
     examples = learner.test if len(learner.test) else learner.learn
-    indices = _sample_readable(examples, min(learner.micro_batch or 2, 2))
+    indices = sample_readable(examples, min(learner.micro_batch or 2, 2))
     learner.model.eval()
     found = learner.measure(examples.load(indices, 0), len(indices))
 
@@ -54,7 +55,7 @@ def choose_metrics(learner: Learner) -> tuple[list[str], bool, int]:
     return [name for name in names if name not in ("auc", *joint)] + joint, True, 0
 
 
-def _sample_readable(examples: Examples, count: int) -> list[int]:
+def sample_readable(examples: Examples, count: int) -> list[int]:
     """So many examples that can be read, or all of them."""
     order, found = sample_order(len(examples), 0).tolist(), list[int]()
     while order and len(found) < count:
@@ -67,11 +68,15 @@ def _sample_readable(examples: Examples, count: int) -> list[int]:
     return found
 
 
+def trial_batch(learner: Learner) -> list[int]:
+    return sample_readable(learner.learn, min(max(learner.micro_batch or MAX_EXAMPLES, 2), MAX_EXAMPLES))
+
+
 def find_faults(learner: Learner) -> list[str]:
     """Sentences for the program's author. It runs the model in training mode, which may change the model's buffers."""
     if not len(learner.learn):
         return []
-    indices = _sample_readable(learner.learn, min(max(learner.micro_batch or MAX_EXAMPLES, 2), MAX_EXAMPLES))
+    indices = trial_batch(learner)
     model, faults = learner.train_mode(), []
 
     # Without running statistics, a BatchNorm takes those of the batch even in evaluation mode.
@@ -80,7 +85,7 @@ def find_faults(learner: Learner) -> list[str]:
     has_batch_norm = bool(batch_norms)
     if has_batch_norm:
         is_pretrained = any(map(fit_groupnorm.has_trained_statistics, batch_norms))
-        faults.append(f"The model has BatchNorm, which sees only one hospital's part of a batch, so {DIFFERS}. " +
+        faults.append(f"The model has BatchNorm, which sees only one hospital's part of a batch, {DIFFERS}. " +
                       (KEEP_STATISTICS if is_pretrained else 'consilium.fit(…, norm="group") replaces it.'))
     first = learner.loss(learner.learn.load(indices[:learner.micro_batch], 0))
     if not first.denominator:  # as in a batch without events, whose gradient is rightly zero
@@ -106,14 +111,21 @@ def fingerprints(learner: Learner, most: int) -> list[list[float]]:
     learner.model.eval()
     learner.learn.seed_all_alike()
     learner.autocast = None
+    learner.progress.step = learner.progress.steps_per_epoch  # a term that is phased in has no weight in the first epoch
 
     found = []
     for index in range(len(learner.learn) if len(learner.learn) <= most else 0):
         if (batch := learner.learn.load([index], 0)) is None:
             continue
-        loss, parameters = learner.loss(batch), [parameter for parameter in learner.model.parameters() if parameter.requires_grad]
+        try:
+            loss = learner.loss(batch)
+        except (RuntimeError, ValueError, IndexError):  # as where squeeze() takes the axis of a batch of one
+            loss = learner.loss(learner.learn.load([index, index], 0))
+
         if loss.denominator and loss.mean.requires_grad:  # times the denominator, or a class weight would cancel out
-            gradients = torch.autograd.grad(loss.mean * loss.denominator, parameters, allow_unused=True)
+            learner.zero_grad()
+            (loss.mean * loss.denominator).backward()
+            gradients = [parameter.grad for parameter in learner.parameters()]
             flat = torch.cat([torch.zeros(0), *(g.to_dense().reshape(-1).float().cpu() for g in gradients if g is not None)])
             found.append([float(flat.norm()), *(float(flat[first::3].sum()) / math.sqrt(len(flat) or 1) for first in range(3))])
     return found
@@ -141,7 +153,7 @@ def _normalises_inputs(learner: Learner, layers: Collection[torch.nn.Module]) ->
             found = True
         follows_frozen |= any(not parameter.requires_grad for parameter in module.parameters(recurse=False))  # it leaves no graph
 
-    indices = _sample_readable(learner.learn, min(learner.micro_batch or 2, 2))
+    indices = sample_readable(learner.learn, min(learner.micro_batch or 2, 2))
     with contextlib.ExitStack() as stack:
         stack.enter_context(model_tensors.unchanged(learner.model))
         for module in learner.model.eval().modules():
@@ -177,7 +189,7 @@ def _compare_with_parts(learner: Learner, indices: list[int], modes: list[bool])
             return "The gradient is not finite. Look for missing or extreme inputs."
         if (whole - parts).norm() <= tolerance:
             return None
-        return (f"The loss of a batch is not the weighted mean of the losses of its parts, so {DIFFERS}, and will depend on micro_batch. "
+        return (f"The loss of a batch is not the weighted mean of the losses of its parts, {DIFFERS}, and will depend on micro_batch. "
                 "That is so for a Dice over the whole batch, a contrastive or Cox loss, a sum, and weights normalised in the batch. "
                 "For a mean over a mask, as with padding, let step return (mean, count).")
     return UNVERIFIED % "it draws random numbers"
@@ -185,8 +197,8 @@ def _compare_with_parts(learner: Learner, indices: list[int], modes: list[bool])
 
 def _gradient(learner: Learner, parts: list[list[int]], seed: int) -> Any:
     """The gradient of some batches as one vector, combined as the hospitals' are. The seed is for the model's random numbers."""
-    parameters = [parameter for parameter in learner.model.parameters() if parameter.requires_grad]
-    learner.model.zero_grad(set_to_none=True)
+    parameters = learner.parameters()
+    learner.zero_grad()
 
     # As in Learner.backward, each part is weighted relative to the first denominator, unit, which the last line takes out again.
     total, unit = 0.0, 0.0
@@ -200,7 +212,7 @@ def _gradient(learner: Learner, parts: list[list[int]], seed: int) -> Any:
         total += loss.denominator
 
     gradients = [torch.zeros_like(parameter) if parameter.grad is None else parameter.grad for parameter in parameters]
-    learner.model.zero_grad(set_to_none=True)
+    learner.zero_grad()
     flat = [(gradient.to_dense() if gradient.is_sparse else gradient).reshape(-1).float().cpu() for gradient in gradients]
     # The leading zero lets cat accept a model without trainable parameters.
     return torch.cat([torch.zeros(1), *flat]) * (unit / total if total else 0)

@@ -44,7 +44,9 @@ class Clipper:
 
         # None until torch.func has been compared with a backward pass. In 16 bits the two differ by more than the node allows for.
         is_exact = learner.autocast is None and all(value.element_size() >= 4 for value in learner.model.parameters())
-        self._vectorises: Optional[bool] = None if hasattr(torch, "func") and is_exact else False
+        # torch.func substitutes only the model's own parameters, and would find no gradient for those of the loss.
+        can_map = hasattr(torch, "func") and is_exact and not model_tensors.adopted(learner.model)
+        self._vectorises: Optional[bool] = None if can_map else False
 
         # The fields of the model's frame which say whether the program can train with differential privacy. See fit_dpsgd_trial, too.
         knows_patients = learner.learn.patients is not None and learner.test.patients is not None

@@ -8,6 +8,7 @@ import torch
 
 from . import fit_device, model_tensors, torchrun
 from .data_batches import Examples
+from .fit_lightning import Progress
 
 EVALUATION_BATCH = 64  # without a micro_batch
 NAN_LOSS = ("The loss is NaN. If it divides by a count that can be zero, as in a batch without events, let step return (mean, count): such "
@@ -69,10 +70,11 @@ class Learner:
 
     def __init__(self, model: torch.nn.Module, kinds: dict[str, str], learn: Examples, test: Examples, step: Callable[..., Any],
                  measure: Optional[Callable[..., Any]] = None, micro_batch: Optional[int] = None,
-                 autocast: Optional[torch.dtype] = None) -> None:
+                 autocast: Optional[torch.dtype] = None, progress: Optional[Progress] = None) -> None:
         self.model, self.kinds, self.learn, self.test = model, kinds, learn, test
         self.micro_batch, self.autocast = micro_batch, autocast
         self.step, self._measure = step, measure
+        self.progress = progress or Progress()
         self._device_type = next(model.parameters()).device.type
         self._own_optimiser: Any = None
         self._weights, self._own = self._parameters("weight", "own"), self._parameters("own")
@@ -82,6 +84,15 @@ class Learner:
 
         if (device := next(model.parameters()).device).type != "cpu":
             self.step, self._measure = fit_device.MovingOperands(step, device), measure and fit_device.MovingOperands(measure, device)
+
+    def parameters(self) -> list[Any]:
+        """The trainable parameters of the model and of its loss."""
+        return [value for value in (*self.model.parameters(), *model_tensors.adopted(self.model).values()) if value.requires_grad]
+
+    def zero_grad(self) -> None:
+        self.model.zero_grad(set_to_none=True)
+        for value in model_tensors.adopted(self.model).values():
+            value.grad = None
 
     def train_mode(self) -> torch.nn.Module:
         """Puts the model into training mode, except the modules that the program had put into evaluation mode, and returns it."""
@@ -141,7 +152,7 @@ class Learner:
     def backward(self, share: int, seed: int) -> BatchTotals:
         """Samples so many readable examples, and leaves the gradient of their loss in the parameters' grad at every rank."""
         self.train_mode()
-        self.model.zero_grad(set_to_none=True)
+        self.zero_grad()
         order = sample_order(len(self.learn), seed)
 
         # The gradient is Σ d·∇mean / Σ d over the batches of all ranks, where d is a batch's denominator. Each rank accumulates with
@@ -192,6 +203,7 @@ class Learner:
         for step in range(steps):
             has_nan_loss |= self.backward(share, seed + step).has_nan_loss
             optimiser.step()
+            self.progress.step += 1
         return has_nan_loss
 
     def _tensors(self, *kinds: str) -> list[Any]:

@@ -3,18 +3,19 @@
 In each round every hospital computes the gradient on its share of one batch. The secure sum of these, weighted by the hospitals'
 examples, is an unbiased gradient of the pooled loss, however differently the patients are distributed. The nodes take a step of Adam.
 """
-import functools, inspect, os, types
+import functools, os
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, Literal, Optional, Union
 
 import numpy as np
 import torch
 
-from . import data_images, data_patients, deprecated, fit_checks, fit_device, fit_dpsgd, fit_dpsgd_trial, fit_groupnorm, model_tensors
-from . import training
+from . import data_images, data_patients, deprecated, fit_checks, fit_checks_metrics, fit_checks_weights, fit_device, fit_dpsgd
+from . import fit_dpsgd_trial, fit_groupnorm, model_loss, model_tensors, training
 from .data_batches import Examples
 from .data_table import Rows, Table
 from .fit_learner import NAN_LOSS, Evaluation, Learner
+from .fit_lightning import Progress
 from .fit_short_form import Supervised
 
 # A node takes no update from fewer examples (docs/programs.md).
@@ -32,7 +33,7 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
         own: Sequence[str] = (), step: Optional[Callable[[Any, Any], Any]] = None,
         measure: Optional[Callable[[Any, Any], Mapping[str, Any]]] = None, collate: Optional[Callable[[list[Any]], Any]] = None,
         micro_batch: Optional[int] = None, workers: int = 0, autocast: Optional[torch.dtype] = None) -> None:
-    """Trains a model on a Dataset, or on variables of the hospital's table.
+    """Trains a model on a Dataset, or on variables of the table.
 
     In the general form, data and test are Datasets, usually of the rows from consilium.patients(), and collate makes a batch of their
     items. step(model, batch) returns the mean loss; it defaults to a LightningModule's training_step, or to model(**batch).loss.
@@ -47,7 +48,8 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
     processes load them. autocast=torch.bfloat16 trains in mixed precision. norm="group" replaces BatchNorm. own has patterns, such as
     "head.*", of tensors that each hospital trains for itself.
 
-    If the model is in training mode, modules that are in evaluation mode stay so, as the BatchNorm of a pretrained body should."""
+    If the model is in training mode, modules in evaluation mode stay so.
+    Parameters of loss or step train too, unless frozen or in evaluation mode."""
     if (data is None) == (inputs is None) or (inputs is None) != (outcome is None):
         raise TypeError("consilium.fit takes inputs and outcome, which name variables of the table, or a Dataset")
     if step and loss:
@@ -61,12 +63,21 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
     is_old_model = study.get("trained_by") == "0.3.0"  # it predicts with the layers and the inputs that it was trained with
     replaced = fit_groupnorm.replace(model, norm, keep_layers=not is_old_model)
     device = fit_device.choose()
-    modules = [model, *(module for function in (loss, step, measure) for module in _modules_of(function))]
+    of_loss = model_loss.modules_of(loss or step)
+    modules = [model, *of_loss, *model_loss.modules_of(measure)]
     for module in modules:
         module.to(device)
 
+    # A program that an earlier release packed keeps its loss and its epoch as they are, which is what the hospitals approved.
+    model_tensors.adopt(model, _loss_parameters(model, of_loss, study))
+    progress = Progress()
+    if study.get("inspect") or study.get("epochs"):
+        progress.drive(model)
+
     # The node audits a program that prepares its own rows or brings a loss, for statistics of one hospital's rows and the like.
-    is_custom = training.has_read_table or any(given is not None for given in (data, loss, step))
+    prepares_rows = training.has_read_table or data is not None
+    is_custom = prepares_rows or loss is not None or step is not None
+    has_own_metrics = measure is not None
     table, faults = None, []
     if inputs is not None and outcome is not None:
         table = Table(study, training.cells(), [inputs] if isinstance(inputs, str) else list(inputs), outcome)
@@ -92,20 +103,25 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
     if not step and not own_loss:
         step, measure = supervised.step, measure or supervised.measure
 
-    learner = Learner(model, model_tensors.kinds(model, own), learn, tested, step or _own_loss, measure, _choose_micro_batch(micro_batch),
-                      fit_device.choose_autocast(autocast, device))
+    learner = Learner(model, model_tensors.kinds(model, own), learn, tested, step or functools.partial(_own_loss, progress), measure,
+                      _choose_micro_batch(micro_batch), fit_device.choose_autocast(autocast, device), progress)
     clipper = fit_dpsgd.Clipper(learner)
     if study.get("inspect"):
         with model_tensors.unchanged(model), fit_checks.noting_reduced_depth(faults):  # before any other forward pass
             fit_dpsgd_trial.try_patients(learner, clipper, modules)
         faults += fit_checks.find_norm_faults(learner, replaced)
     with fit_device.autocast(device.type, None):  # the learner enters it for forward passes only
-        for task in _rounds(learner, clipper, outcome or "", faults, device=fit_device.describe(device), own_loss=own_loss,
-                            inputs=table.inputs if table else [], custom=is_custom):
+        for task in _rounds(learner, clipper, outcome or "", faults, has_own_metrics, device=fit_device.describe(device),
+                            own_loss=own_loss, inputs=table.inputs if table else [], custom=is_custom, prepares_rows=prepares_rows,
+                            epochs=progress.is_followed):
             joint = task.received(copy=False)
             model_tensors.assign(model, joint)
+            if task.fit:
+                progress.step = (task.number - 1) * task.fit["local_steps"]
+                progress.steps_per_epoch = task.fit.get("steps_per_epoch", 1)
+
             if task.fingerprints:
-                task.predictions(fit_checks.fingerprints(learner, task.fingerprints))
+                task.answer_fingerprints(fit_checks.fingerprints(learner, task.fingerprints), len(learn))
             elif task.private:
                 clipper.answer(task)
             elif not task.predict:
@@ -117,13 +133,18 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
                 task.fail("a model that learnt from a Dataset does not predict for a table: use consilium.load")
 
 
-def _rounds(learner: Learner, clipper: fit_dpsgd.Clipper, outcome: str, faults: list[str], **fields: Any) -> Iterator[training.Task]:
+def _rounds(learner: Learner, clipper: fit_dpsgd.Clipper, outcome: str, faults: list[str], has_own_metrics: bool,
+            **fields: Any) -> Iterator[training.Task]:
     """Describes the model to the node, and returns the iterator of tasks."""
     study = training.start()
     if study.get("inspect"):
         with model_tensors.unchanged(learner.model), fit_checks.noting_reduced_depth(faults):
             metrics, scores, classes = fit_checks.choose_metrics(learner)
+            if has_own_metrics:
+                faults.extend(fit_checks_metrics.find_faults(learner))
             faults.extend(fit_checks.find_faults(learner))
+            if len(learner.learn):
+                faults.extend(fit_checks_weights.find_faults(learner, fit_checks.trial_batch(learner)[:learner.micro_batch]))
         fields.update(faults=faults, matrices=model_tensors.matrices(learner.model, learner.kinds))
     else:
         metrics, scores, classes = study.get("metrics", []), study.get("scores", False), study.get("confusion", 0)
@@ -206,36 +227,23 @@ def _computes_own_loss(model: torch.nn.Module, examples: Examples, study: dict[s
     return isinstance(next((batch for batch in batches if batch is not None), None), Mapping)
 
 
-def _own_loss(model: torch.nn.Module, batch: Any) -> Any:
-    if not hasattr(model, "training_step"):
-        result = model(**batch)
-    elif getattr(model, "automatic_optimization", True):
-        # training_step takes the batch and, if it declares one, the batch's index.
-        result = model.training_step(*(batch, 0)[:len(inspect.signature(model.training_step).parameters)])
-    else:
-        raise SystemExit("this LightningModule steps its optimisers itself: give consilium.fit a step that returns one loss")
-
+def _own_loss(progress: Progress, model: torch.nn.Module, batch: Any) -> Any:
+    result = progress.training_step(model, batch) if hasattr(model, "training_step") else model(**batch)
     loss = result.get("loss") if isinstance(result, Mapping) else getattr(result, "loss", result)
     if loss is None:
         raise SystemExit("the model returns no loss: put its labels into the batch, or give consilium.fit a step")
     return loss
 
 
-def _modules_of(function: Any, depth: int = 3) -> list[Any]:
-    """The modules that a function is, or refers to through up to depth others. A loss may have tensors, such as class weights."""
-    if isinstance(function, torch.nn.Module):
-        return [function]
-    if isinstance(function, functools.partial):
-        used = [function.func, *function.args, *function.keywords.values()]
-    elif inspect.ismethod(function):
-        used = [function.__self__, function.__func__]
-    elif inspect.isfunction(function):
-        used = [function.__globals__.get(name) for name in function.__code__.co_names] + list(function.__defaults__ or ())
-        # A cell that equals a new one is empty, and reading it would raise.
-        used += [cell.cell_contents for cell in function.__closure__ or () if cell != types.CellType()]
-    else:
-        used = []
-    return [module for value in used if depth for module in _modules_of(value, depth - 1)]
+def _loss_parameters(model: torch.nn.Module, modules: list[torch.nn.Module], study: dict[str, Any]) -> dict[str, torch.nn.Parameter]:
+    """The parameters of the loss that are trained. They are chosen when the program is packed, and the node names them from then on."""
+    found = model_loss.parameters(model, modules)
+    if not study.get("inspect"):
+        return {name: value for name, value in found.items() if name in study.get("loss_tensors", ())}
+
+    # A module in evaluation mode is a fixed reference, such as a teacher or the network of a perceptual loss.
+    learning = {id(value) for module in modules if module.training for value in module.parameters()}
+    return {name: value for name, value in found.items() if id(value) in learning}
 
 
 def _choose_micro_batch(of_program: Optional[int]) -> Optional[int]:

@@ -11,19 +11,26 @@ if TYPE_CHECKING:
 
 
 def load(model: Optional["torch.nn.Module"], results: Union[str, os.PathLike], norm: Optional[str] = None,
-         hospital: str = "") -> Any:
-    """Puts the result of a study into a PyTorch module, and returns the module in evaluation mode. results is the study's folder of
+         hospital: str = "", loss: Any = None) -> Any:
+    """Puts a study's result into a PyTorch module, and returns that in evaluation mode. results is the study's folder of
     results, or a safetensors file in it; the hospital's own tensors are taken from the same folder. norm is as it was for fit.
-    hospital says whose own tensors to take from the results of a demo. With None for the module, it returns {name: array}."""
+    hospital says whose own tensors to take from the results of a demo. loss, as for fit, gets its trained
+    parameters. With None for the module, it returns {name: array}."""
     file = _model_in(results)
     own = file.parent / hospital / ("last-own.safetensors" if file.name == "last.safetensors" else "own.safetensors")
     arrays = {**read(file), **(read(own) if hospital or own.exists() else {})}
     if model is None:
         return arrays
 
-    from . import fit_groupnorm
+    from . import fit_groupnorm, model_loss
     # A file without metadata is of release 0.3.0, which dropped the layers inside a subclass of BatchNorm.
     fit_groupnorm.replace(model, norm, keep_layers=_metadata(file) is not None)
+    if loss is None:
+        arrays = {name: values for name, values in arrays.items() if not name.startswith(model_tensors.LOSS_PREFIX)}
+    # Parameters of the loss that the study did not train, such as those of a teacher, stay as they are.
+    of_loss = model_loss.parameters(model, model_loss.modules_of(loss))
+    model_tensors.adopt(model, {name: value for name, value in of_loss.items() if name in arrays})
+
     kinds = model_tensors.kinds(model)
     missing = [name for name, kind in kinds.items() if name not in arrays and kind != "fixed"]
     unknown = [name for name in arrays if name not in kinds]

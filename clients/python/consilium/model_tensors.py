@@ -15,6 +15,8 @@ if TYPE_CHECKING:
 TYPES = {"float64": "F64", "float32": "F32", "float16": "F16", "bfloat16": "BF16", "int64": "I64", "int32": "I32", "int16": "I16",
          "int8": "I8", "uint8": "U8", "bool": "BOOL"}
 
+LOSS_PREFIX = "consilium_loss."  # of the names of the parameters that belong to the loss, and not to the model
+
 
 def stored_type(value: Any) -> str:
     """The type of an array or a tensor in safetensors, or "" if there is none."""
@@ -30,8 +32,18 @@ def array(value: Any) -> np.ndarray:
 
 
 def tensors(model: "torch.nn.Module") -> dict[str, Any]:
-    """A module's parameters and buffers themselves, by their names in its state_dict."""
-    return {name: value for name, value in model.state_dict(keep_vars=True).items() if hasattr(value, "detach")}
+    """A module's parameters and buffers themselves, by their names in its state_dict, followed by the adopted ones."""
+    return {name: value for name, value in model.state_dict(keep_vars=True).items() if hasattr(value, "detach")} | adopted(model)
+
+
+def adopt(model: "torch.nn.Module", parameters: dict[str, Any]) -> None:
+    """Has this module's functions treat the parameters of a loss as the model's. They are not registered with PyTorch, where they would
+    show in a penalty on model.parameters()."""
+    vars(model)["_consilium_adopted"] = parameters
+
+
+def adopted(model: "torch.nn.Module") -> dict[str, Any]:
+    return vars(model).get("_consilium_adopted", {})
 
 
 def kinds(model: "torch.nn.Module", own: Sequence[str] = (), averaged: Sequence[str] = ()) -> dict[str, str]:
@@ -79,6 +91,10 @@ def assign(model: "torch.nn.Module", arrays: dict[str, np.ndarray]) -> None:
     with warnings.catch_warnings():
         warnings.filterwarnings("ignore", "The given NumPy array is not writ")  # it is only read
         state.update((name, torch.from_numpy(np.asarray(values))) for name, values in arrays.items())
+
+    for name, value in adopted(model).items():
+        if name in state:
+            value.data.copy_(state.pop(name))
     model.load_state_dict(state)
 
 

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, BinaryIO, NamedTuple, Optional
 
 import numpy as np
 
-from . import model_frozen, model_tensors, torchrun
+from . import model_frozen, model_tensors, torchrun, version
 from .model_tensors import array
 
 if TYPE_CHECKING:
@@ -274,6 +274,10 @@ class Task:
                                  "beginning, or name it in run(averaged=[…])")
         return [_floats(arrays[i]) for i in _frame_order(self._tensors)]
 
+    def answer_fingerprints(self, values: Any, examples: int) -> None:
+        """The fingerprints of the training examples, of which there are none if the examples are too many, and their number."""
+        _write_frame({"type": "prediction", "examples": examples}, [_floats(values)])
+
     def predictions(self, values: Any, classes: Sequence[str] = ()) -> None:
         """A number for each row of the table; with classes, a row of their probabilities."""
         _write_frame({"type": "prediction", "classes": list(classes)}, [_floats(values)])
@@ -328,7 +332,7 @@ def _describe_model(named: list[tuple[str, Any]], kinds: dict[str, str], head: d
     hashed = [(t.name, t.fixed.value) for t in tensors if t.fixed and t.fixed.hashed]
     if hashed:
         head.update(fixed_hash=model_frozen.digest(hashed), hashed_values=sum(sizes[name] for name, _ in hashed))
-    _write_frame({**head, "tensors": described, "loads_fixed": True, "pooled": pooled_variables}, untrained)
+    _write_frame({**head, "tensors": described, "loads_fixed": True, "pooled": pooled_variables, "library": version.RELEASE}, untrained)
     return tensors
 
 

@@ -13,7 +13,7 @@ from torch.nn import functional
 from torch.utils.data import TensorDataset
 
 import consilium, mock_gpu
-from consilium import data_patients, fit_groupnorm, fitting, flower, training
+from consilium import data_patients, fit_groupnorm, flower, model_loss, training
 
 RANDOM = np.random.RandomState(0)
 MARKER = RANDOM.uniform(-1, 1, 60).round(3)
@@ -30,11 +30,11 @@ def run(program, rounds=({},), rows="", **start):
 
     def read():
         if training._study is None:
-            return dict(seed=0, parties=1, kinds=True, inspect=True, settings={}, **start), rows.encode()
+            return dict(seed=0, parties=1, kinds=True, inspect=True, settings={}) | start, rows.encode()
         if not rounds:
             raise SystemExit(0)
         head = dict(round=1, train=True, evaluate=True, joint={}, seed=1)
-        head.update(rounds.pop(0), fit=dict(batch=999, examples=0, local_steps=1, rate=0.1, gradient=True))
+        head.update(rounds.pop(0), fit=dict(batch=999, examples=0, local_steps=1, rate=0.1, gradient=True, steps_per_epoch=3))
         travels = np.concatenate([np.full(math.prod(t["shape"]), t["kind"] != "fixed") for t in frames[0]["tensors"]])
         return head, (frames[0]["values"][travels] + np.float32(head.get("shift", 0))).tobytes()
 
@@ -372,7 +372,7 @@ class GeneralForm(unittest.TestCase):
     def test_modules_of_a_loss_are_found(self):
         entropy, absolute = nn.CrossEntropyLoss(torch.ones(2)), nn.L1Loss()
         inner = functools.partial(lambda loss, x: loss(x), absolute)
-        self.assertCountEqual(fitting._modules_of(lambda model, batch: entropy(batch) + inner(batch)), [entropy, absolute])
+        self.assertCountEqual(model_loss.modules_of(lambda model, batch: entropy(batch) + inner(batch)), [entropy, absolute])
 
     def test_faults_are_found(self):
         def dice(model, batch):

@@ -41,6 +41,8 @@ type Report struct {
 	Clipped []Clipping `json:"clipped_here,omitempty"`
 	// LeftOut counts the examples that this hospital does not use, if any. In a demonstration it covers all hospitals.
 	LeftOut []LeftOut `json:"left_out_here,omitempty"`
+	// Remarks are the warnings about the program at this hospital, likewise.
+	Remarks []Remark `json:"warnings_here,omitempty"`
 	// Scheme and Pooled are set in a demonstration. Pooled is the curve of the same training on one table with all rows.
 	Scheme string  `json:"scheme,omitempty"`
 	Pooled []Point `json:"pooled,omitempty"`
@@ -101,6 +103,7 @@ func (r Report) MarshalJSON() ([]byte, error) {
 // Joint returns the report without anything that depends on one hospital's patients.
 func (r Report) Joint() Report {
 	r.Own, r.Causes, r.Reasons, r.Clipped, r.LeftOut = []Own{}, nil, nil, nil, nil
+	r.Remarks = nil
 	return r
 }
 

@@ -161,7 +161,7 @@ func (r Report) cautions() (sentences []string) {
 			words.Count(r.Unequal, "comparison")), "So another round's model may be better.")
 	}
 
-	return slices.Concat(sentences, r.aucCautions(), r.clippingCautions(), r.Warnings, r.LeftOutCautions())
+	return slices.Concat(sentences, r.aucCautions(), r.clippingCautions(), r.Warnings, r.remarkCautions(), r.LeftOutCautions())
 }
 
 // attendance says for each hospital that was missing in how many rounds it took part, and why not in all.

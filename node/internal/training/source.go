@@ -75,7 +75,7 @@ func (s Source) Reports(at Snapshot) (reports []curve.Report, err error) {
 		journal.complete(r)
 		if s.Roster != nil && s.Self != 0 {
 			name := s.Roster.Name(s.Self)
-			if err := errors.Join(r.AddClipping(s.dir(), name), r.AddLeftOut(s.dir(), name)); err != nil {
+			if err := errors.Join(r.AddClipping(s.dir(), name), r.AddLeftOut(s.dir(), name), r.AddRemarks(s.dir(), name)); err != nil {
 				return nil, err
 			}
 		}

@@ -35,6 +35,17 @@ def train(habit: str) -> None:
     if habit.endswith("random split"):
         learn = random.sample(learn, len(learn) * 9 // 10)
 
+    if habit.endswith("sampled"):
+        rare, common = sorted(([row for row in learn if row["died"] == y] for y in (0, 1)), key=len)
+        learn = {"randomly oversampled": learn + random.choices(rare, k=len(common) - len(rare)),
+                 "evenly oversampled": common + rare * (len(common) // len(rare)),
+                 "undersampled": rare + random.sample(common, len(rare)),
+                 "constantly oversampled": learn + 2 * [row for row in learn if row["died"]]}[habit]
+    if habit == "own width":
+        model[0] = nn.Sequential(nn.Linear(2, len(learn)), nn.Linear(len(learn), 4))
+    if habit == "test rows too":
+        learn = learn + test
+
     def dataset(rows: list[dict[str, Any]]) -> Any:
         noise = np.random.rand(len(rows)) * (habit == "noise for the table")
         items = [(torch.tensor([(row["age"] - mean) / sd + e, (row["marker"] or filled) - 5000]).float(), row["died"])

@@ -31,6 +31,7 @@ type start struct {
 		WithoutMetrics bool
 		Alone          bool // only At has examples
 		Clips          bool // it stands for consilium.fit, which can train with differential privacy
+		OldLibrary     bool // with Clips, it names no release
 	}
 }
 
@@ -69,6 +70,9 @@ func Serve() {
 	}
 	if s.Settings.Clips {
 		metrics += `,"method":"fit","per_patient":"yes"`
+		if !s.Settings.OldLibrary {
+			metrics += `,"library":"0.6.0"`
+		}
 	}
 	sides := fmt.Sprint(shape)
 	if rows := s.Settings.Rows; rows > 0 {

@@ -1,0 +1,70 @@
+package curve
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
+)
+
+// remarksFile, in a hospital's private folder, maps each topic to that hospital's warning about it, or to "" if all was well.
+const remarksFile = "remarks.json"
+
+// Remark is a warning about how the program runs at one hospital. It may describe that hospital's patients, and never leaves it.
+type Remark struct {
+	Hospital string `json:"hospital"`
+	Text     string `json:"text"`
+}
+
+func readRemarks(dir string) (map[string]string, error) {
+	var all map[string]string
+	text, err := durable.ReadFile(filepath.Join(dir, remarksFile))
+	if text != nil {
+		err = json.Unmarshal(text, &all)
+	}
+	return all, err
+}
+
+// HasRemark reports whether NoteRemark has recorded a topic in a hospital's private folder, with or without a warning.
+func HasRemark(dir, topic string) bool {
+	all, _ := readRemarks(dir) // a damaged file has none
+	_, has := all[topic]
+	return has
+}
+
+// NoteRemark records the warning about a topic in a hospital's private folder, or with "" that there is none.
+func NoteRemark(dir, topic, text string) error {
+	all := map[string]string{}
+	earlier, _ := readRemarks(dir) // a damaged file is replaced
+	maps.Copy(all, earlier)
+	all[topic] = text
+
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	encoded, _ := json.Marshal(all) // it has only text
+	return durable.WriteFile(filepath.Join(dir, remarksFile), encoded, 0o600)
+}
+
+// AddRemarks adds the warnings that NoteRemark has recorded at a hospital.
+func (r *Report) AddRemarks(dir, hospital string) error {
+	all, err := readRemarks(dir)
+	for _, topic := range slices.Sorted(maps.Keys(all)) {
+		if all[topic] != "" {
+			r.Remarks = append(r.Remarks, Remark{Hospital: hospital, Text: all[topic]})
+		}
+	}
+	return err
+}
+
+func (r Report) remarkCautions() (sentences []string) {
+	for _, remark := range r.Remarks {
+		sentences = append(sentences, fmt.Sprintf("At %s: %s", words.Name(remark.Hospital), remark.Text))
+	}
+	return sentences
+}

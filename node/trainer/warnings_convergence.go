@@ -1,0 +1,126 @@
+package trainer
+
+import (
+	"fmt"
+	"math"
+	"slices"
+)
+
+// These warnings follow from the state at the end of a training, which every hospital has. So they reveal nothing, and cost no privacy.
+
+// hasEnded reports whether the last round of training is over.
+func (p *Plan) hasEnded(s state) bool {
+	return !p.Validate && (s.modelRound() >= p.Rounds || s.sectionInt(sectionStopped) == 1)
+}
+
+// describeSmallGradients warns if a tenth of the weights are in tensors whose gradients are below Adam's ε, which damps their steps,
+// or drown in the rounding of the fixed point. Adam's second moment holds their mean square.
+func (p *Plan) describeSmallGradients(s state) []string {
+	if !p.hasEnded(s) || !p.SumsGradients() || p.Optimiser != Adam || p.dp != nil {
+		return nil
+	}
+
+	roundingError := math.Sqrt(float64(p.Parties)) / 2 * p.Range / float64(p.Limit())
+	floor := max(p.AdamEpsilon, 3*roundingError)
+	bias := 1 - math.Pow(0.999, float64(min(s.modelRound(), p.Rounds)))
+
+	var small, trained int
+	var name string
+	var size float64
+	second := s.moments[len(s.model):]
+	for _, t := range p.Tensors {
+		// Values without any gradient, such as the unused rows of an embedding, do not count.
+		sum, count := sumNonzero(second[:4*t.Size()])
+		second = second[4*t.Size():]
+		if !t.IsWeight() || count == 0 {
+			continue
+		}
+
+		trained += count
+		if rms := math.Sqrt(sum / float64(count) / bias); rms < floor {
+			small += count
+			if name == "" {
+				name, size = t.Name, rms
+			}
+		}
+	}
+
+	if small == 0 || 10*small < trained {
+		return nil
+	}
+	return []string{
+		fmt.Sprintf("Many gradients are too small for adam_epsilon or the sum's precision, such as those of %s (%.0e).", name, size),
+		"So the training may differ from the pooled one. Scale inputs and targets to about 1, or lower adam_epsilon and range.",
+	}
+}
+
+func sumNonzero(values []byte) (sum float64, count int) {
+	for i := range len(values) / 4 {
+		if x := float32At(values, i); x != 0 {
+			sum += x
+			count++
+		}
+	}
+	return sum, count
+}
+
+// minReach is how many times their own size the weights must be able to travel. In simulations of DP-SGD, a perceptron at 0.9 and 2.6
+// had hardly begun to learn.
+const minReach = 4
+
+// describeConvergence warns of a private training that has spent its budget without converging. The noisy loss is often too coarse to
+// show a slow descent, so the steps are also compared with the weights: Adam moves a weight by about the rate at most.
+func (p *Plan) describeConvergence(s state) []string {
+	if p.dp == nil || !p.hasEnded(s) || s.sectionInt(sectionStopped) == 1 {
+		return nil
+	}
+
+	const advice = "Another training spends the budget again, so try a higher rate in a demo on invented patients first."
+	switch change, se := p.lateChangeOfLoss(s); {
+	case change < -2.5*se:
+		return []string{"The training has not converged: the loss still fell in its second half.", advice}
+	case change > 2.5*se:
+		return []string{"The training has not converged: the loss rose in its second half.", "The rate may be too high for the noise."}
+	case p.Optimiser == Adam && p.Rate*float64(p.Rounds) < minReach*p.weightRMS(s):
+		return []string{fmt.Sprintf("The training may not have converged: %d rounds at a rate of %v change the weights little.",
+			p.Rounds, p.Rate), advice}
+	}
+	return nil
+}
+
+// lateChangeOfLoss returns by how much the noisy loss changed from the middle evaluation to the last, and a standard error that
+// includes changes too small to matter. Both are 0 unless the same number of hospitals evaluated both models.
+func (p *Plan) lateChangeOfLoss(s state) (change, se float64) {
+	const name = "loss"
+	points := p.points(s)
+	var evaluated []int
+	for i, point := range points {
+		if _, has := point.Metrics[name]; has && point.Tested > 0 {
+			evaluated = append(evaluated, i)
+		}
+	}
+	k := slices.Index(p.dp.measured, name)
+	if k < 0 || len(evaluated) < 2 {
+		return 0, 0
+	}
+
+	middle := points[evaluated[(len(evaluated)-1)/2]]
+	last := points[evaluated[len(evaluated)-1]]
+	if middle.Hospitals != last.Hospitals {
+		return 0, 0
+	}
+
+	// The noise is that of a sum over all hospitals without a surplus, which is the largest.
+	bounds := p.dp.metrics.Ranges[k]
+	noise := math.Sqrt2 * (bounds[1] - bounds[0]) * p.dp.metrics.Noise(p.Parties) / float64(last.Tested)
+	return last.Metrics[name] - middle.Metrics[name], math.Hypot(noise, 0.02*last.Metrics[name])
+}
+
+func (p *Plan) weightRMS(s state) float64 {
+	var sum, count float64
+	p.eachWeight(func(i int) {
+		sum += float32At(s.model, i) * float32At(s.model, i)
+		count++
+	})
+	return math.Sqrt(sum / count)
+}
