@@ -85,7 +85,8 @@ func Export(home, hospital, study string, out io.Writer) (receipt string, err er
 
 // verificationInstructions returns the receipt's instructions for verifying it.
 func verificationInstructions(study string, last int, confirmed bool) string {
-	text := fmt.Sprintf("To check this: record.txt has what the record says about %s, and `sh verify.sh` computes the hash of line "+
+	text := "Since version 0.6.0 the checksums of a table and of a result include a secret salt.\n"
+	text += fmt.Sprintf("To check this: record.txt has what the record says about %s, and `sh verify.sh` computes the hash of line "+
 		"%d from it.\n", study, last)
 	if confirmed {
 		return text + fmt.Sprintf("The hospitals that confirmed that line keep the same hash in record-heads.jsonl, beside "+
