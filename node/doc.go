@@ -1,12 +1,8 @@
 // Package node is one hospital's libp2p node: its home directory, its identity, the signed roster of its federation, its
 // connections and its pubsub router. Only members of the roster can connect.
 //
-// Start with [Open], and hand the [Hospital] to a package that computes. To add a vector to those of the other members by secure
-// aggregation, every member runs:
-//
-//	h, err := node.Open(home, node.Options{})
-//	defer h.Close()
-//	sum, included, err := rounds.Sum(ctx, h, "pilot", []int64{1, 2}, 1000)
+// Start with [Open], and hand the [Hospital] to a package that computes. A program that only sums vectors by secure aggregation starts
+// with package secagg instead, which opens the home itself.
 //
 // `hospital-node found` and `join` make a home. A program can make a federation itself, here with all members in one process:
 //
@@ -71,7 +67,8 @@
 //
 // Computation: protocols driven over network and disk.
 //
-//   - rounds: secure aggregation, as one Sum or as many rounds of a Work of your own. It applies no disclosure rules by itself.
+//   - secagg: secure aggregation of plain vectors, round after round. It imports no model, and applies no disclosure rules.
+//   - rounds: secure aggregation in a study, or of a Work of your own. Both packages run on internal/driver.
 //   - programs: interactive multi-party computation on secret shares, and key generation. It runs no training programs.
 //   - trainer: federated training with a user's program, such as a PyTorch script.
 //   - bulk: chunked peer-to-peer transfer of large updates and models.
@@ -93,6 +90,6 @@
 //   - backup: encrypted backups of a whole home.
 //   - nodetest: homes and federations for tests.
 //
-// A user of the library needs identity, roster and study, and then rounds, programs or job. The other packages are parts of the
+// A user of the library needs secagg alone, or identity, roster and study with rounds, programs or job. The others are parts of the
 // hospital-node command, as are the methods of Hospital beyond Open, Listen, Addresses and Close.
 package node
