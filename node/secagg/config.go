@@ -76,6 +76,10 @@ func (c Config) step() driver.Step { return driver.Step{Name: "sum", Length: c.L
 
 // checkRoster refuses a configuration that the member's roster cannot run.
 func (c Config) checkRoster(h *node.Hospital) error {
+	if err := h.MayStudy(); err != nil { // first, because the successor that the home lacks may have the key
+		return err
+	}
+
 	t := h.Roster.Thresholds()
 	if err := t.Validate(); err != nil {
 		return err
@@ -100,9 +104,9 @@ func (c Config) paillierKey(h *node.Hospital) (*scheme.PaillierKey, error) {
 	case err != nil:
 		return nil, err
 	case public == nil:
-		return nil, errors.New("the roster has no Paillier key: pass its length to Found, or run `hospital-node keys make`")
+		return nil, errors.New("the roster has no Paillier key: pass its length to Found, or run `hospital-node cluster keygen`")
 	case h.Roster.HasTestKey():
-		return nil, errors.New("the roster's Paillier key is a test key, which protects nothing: run `hospital-node keys make`")
+		return nil, errors.New("the roster's Paillier key is a test key, which protects nothing: run `hospital-node cluster keygen`")
 	}
 
 	// In a large federation only the first members hold a share. The others encrypt, and need none.

@@ -19,8 +19,10 @@
 //	err := secagg.Found(dir, map[string]string{"aachen": "127.0.0.1:0", "bern": "127.0.0.1:0", "chur": "127.0.0.1:0"}, 3072)
 //
 // Whoever runs Found sees every secret, so it suits trials, and members who trust one dealer. Otherwise each member makes its own home
-// with `hospital-node found` or `join`, and `hospital-node keys make` generates a Paillier key without a dealer (package
-// protocol/keygen). Join takes homes of either origin.
+// with `hospital-node found` or `join`. In homes of either origin the members can generate a Paillier key without a dealer (package
+// protocol/keygen), by each running this before it joins:
+//
+//	hospital-node cluster keygen --home HOME --out HOME/roster.toml
 //
 // # Schemes
 //
