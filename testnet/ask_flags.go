@@ -246,6 +246,6 @@ func (r *AskReport) Text(d *table.Dictionary) string {
 		fmt.Fprintf(&b, "A study computes %s otherwise, to protect patients: --study rehearses that.\n", words.And(figures))
 	}
 	b.WriteString("Counts below 5 are not shown to readers. The hospitals that take part know the totals.\n")
-	fmt.Fprintf(&b, "\n%s in %.1f s.\n\nAgain: %s\n", words.Count(rounds, "round"), r.Seconds, r.Replay)
+	fmt.Fprintf(&b, "\n%s in %.1f s.\n%s\nAgain: %s\n", words.Count(rounds, "round"), r.Seconds, r.Pauses.Text(), r.Replay)
 	return b.String()
 }

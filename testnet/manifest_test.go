@@ -168,7 +168,11 @@ func TestExampleManifests(t *testing.T) {
 // passed checks what every good testnet must show.
 func passed(t *testing.T, r *Report) {
 	t.Helper()
-	if len(r.Checks) != 3 {
+	want := 3
+	if slices.ContainsFunc(r.Timeline, func(h Happening) bool { return h.What == Strike }) {
+		want++
+	}
+	if len(r.Checks) != want {
 		t.Fatalf("checks: %+v", r.Checks)
 	}
 	for _, check := range r.Checks {

@@ -12,16 +12,18 @@ import (
 
 	"consilium/node"
 	"consilium/protocol"
+	"consilium/protocol/protocoltest"
 	"consilium/testnet/internal/reference"
 )
 
 const (
 	demoTick    = 20 * time.Millisecond
-	quorumWait  = 10 * time.Second // for a quorum to return; tests may set less
-	returnWait  = 20 * time.Second // for a hospital that is due back, before the others continue without it
-	overallWait = 2 * time.Minute  // without anything new
-	linger      = 3 * time.Second  // for which a node that has finished serves slower ones
-	forever     = 1 << 62          // a limit for wait that never passes: 146 years
+	checkEvery  = 100 * time.Millisecond // of the quorum
+	quorumWait  = 10 * time.Second       // for a quorum to return; tests may set less
+	returnWait  = 20 * time.Second       // for a hospital that is due back, before the others continue without it
+	overallWait = 2 * time.Minute        // without anything new
+	linger      = 3 * time.Second        // for which a node that has finished serves slower ones
+	forever     = 1 << 62                // a limit for wait that never passes: 146 years
 )
 
 // loadFactor returns the factor by which this many hospitals take longer than 20: (hospitals/20)², and at least 1. They share this
@@ -52,6 +54,11 @@ type network struct {
 	recoveries    []Recovery
 	lastChange    time.Time // when something last changed
 	noQuorumSince time.Time // since when a quorum is missing, zero when not
+	pauses        QuorumPauses
+	injections    []*injection
+	lies          []protocoltest.Fault // the scenario's faults, in which each timed lie gets a last round when it ends
+	lastReturn    time.Time            // when a hospital last came back
+	latestStep    string               // of the latest round that a hospital has entered
 	fatal         error
 	steps         map[int]*roundRecord // by the program's number of a round
 	accused       map[string]int       // by hospital: evidence that honest hospitals keep
@@ -67,6 +74,8 @@ func newNetwork(s *scenario, opt Options) *network {
 		logger:     opt.Logger,
 		now:        time.Now,
 		lastChange: time.Now(),
+		pauses:     QuorumPauses{},
+		lies:       slices.Clone(s.faults),
 		changed:    make(chan struct{}),
 		rounds:     map[uint64]*roundRecord{},
 		hospitals:  []*hospital{nil},
@@ -163,17 +172,20 @@ func (n *network) run(ctx context.Context) error {
 	err := n.supervise(ctx)
 	cancel()
 	all.Wait()
+
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.stopTimers()
 	return err
 }
 
 // supervise waits for the end. That is when all have finished, a quorum has been gone for too long, or a hospital cannot
 // continue.
 func (n *network) supervise(ctx context.Context) error {
-	const look = 100 * time.Millisecond
 	for {
 		var over error
 		done := false
-		err := n.wait(ctx, look, func() bool {
+		err := n.wait(ctx, checkEvery, func() bool {
 			over = n.fatal
 			done = !slices.ContainsFunc(n.hospitals[1:], func(h *hospital) bool { return !h.finished && !h.isPermanentlyAbsent() && !h.isByzantine() })
 			return done || over != nil
@@ -208,35 +220,26 @@ func (n *network) checkAnyFinished() error {
 func (n *network) checkProgress() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	phase, lacking := n.quorumLacking()
+	wasPaused := !n.noQuorumSince.IsZero()
+	phase, lacking := n.trackPause()
 	switch {
-	case !lacking:
-		n.noQuorumSince = time.Time{}
-	case n.noQuorumSince.IsZero():
-		n.noQuorumSince = n.now()
-		missing := n.quorumError(phase)
-		// If nobody is away, the quorum is missing because hospitals have no update, and their reason is the error.
-		if err := n.noUpdates(); len(missing.Missing) == 0 && err != nil {
+	case lacking && wasPaused:
+		if err := n.awaitQuorum(phase); err != nil {
 			return err
 		}
-		n.emit(Event{
-			Round:  missing.Round,
-			Phase:  phase,
-			What:   Waiting,
-			Detail: strings.Join(missing.Missing, ", "),
-		})
+	case lacking && n.quorumError(phase).Missing == nil:
+		// If nobody is away, the quorum is missing because hospitals have no update, and their reason is the error.
+		return n.noUpdates()
+	case lacking:
 		return nil // it is acted on if it lasts until the next check
-	case n.scenario.workload.traits().waitsForAll: // a fault is over when the others have noticed it
-		// No round passes without the absent hospital, so a fault whose length is counted in rounds would never expire.
-		n.endExpiredFaults(n.latestRound, true)
-		n.signal()
-	case n.now().Sub(n.noQuorumSince) >= n.scenario.quorumTimeout:
-		return n.quorumError(phase)
 	}
 	if err := n.scenario.workload.resolveAbsences(n, lacking); err != nil {
 		return err
 	}
 
+	if n.isWaitingOut() {
+		return nil
+	}
 	limit := overallWait*loadFactor(len(n.scenario.hospitals)) + n.scenario.workload.traits().computeTime
 	if n.now().Sub(n.lastChange) >= limit {
 		return fmt.Errorf("%w: round %d, %v", ErrTimeout, n.latestRound, limit)
@@ -257,33 +260,4 @@ func (n *network) noUpdates() error {
 		return nil
 	}
 	return fmt.Errorf("round %d: %s came without an update: %s", n.latestRound, strings.Join(names, ", "), why)
-}
-
-func (n *network) quorumError(phase protocol.Phase) *QuorumError {
-	e := &QuorumError{Round: n.latestRound, Phase: phase}
-	for _, h := range n.hospitals[1:] {
-		if h.isAbsent() && n.committee.partyOf(h) > 0 {
-			e.Missing = append(e.Missing, h.name)
-		}
-	}
-	return e
-}
-
-// quorumLacking reports whether some hospital needs messages of more hospitals than there are.
-func (n *network) quorumLacking() (protocol.Phase, bool) {
-	for _, h := range n.hospitals[1:] {
-		if h.isAbsent() || h.finished || h.isByzantine() {
-			continue
-		}
-		present := 0
-		for _, p := range h.status.Waiting {
-			if !n.hospitals[p].isAbsent() {
-				present++
-			}
-		}
-		if h.status.Needed > present {
-			return h.status.Phase, true
-		}
-	}
-	return 0, false
 }

@@ -16,11 +16,17 @@ import (
 
 // wrapScheme is the hook that replaces a round's scheme.
 func (h *hospital) wrapScheme(cfg *protocol.Config, scheme protocol.Scheme) protocol.Scheme {
-	s := h.network.scenario
 	h.network.mu.Lock()
 	h.config = cfg
 	h.network.mu.Unlock()
-	return protocoltest.Lying(cfg, scheme, protocoltest.Lies(s.faults, h.party, cfg.Description.Round), s.study.Seed)
+	return protocoltest.Lying(cfg, scheme, h.liesIn(cfg.Description.Round), h.network.scenario.study.Seed)
+}
+
+// liesIn returns the hospital's Byzantine faults in a round, each with the phase at which it starts.
+func (h *hospital) liesIn(round uint64) map[string]protocol.Phase {
+	h.network.mu.Lock()
+	defer h.network.mu.Unlock()
+	return protocoltest.Lies(h.network.lies, h.party, round)
 }
 
 // applyByzantineFaults returns what the hospital publishes in place of data.
@@ -32,7 +38,7 @@ func (h *hospital) applyByzantineFaults(data []byte) [][]byte {
 	if cfg == nil {
 		return [][]byte{data}
 	}
-	return rig.Lie(data, h.party, cfg, protocoltest.Lies(h.network.scenario.faults, h.party, cfg.Description.Round))
+	return rig.Lie(data, h.party, cfg, h.liesIn(cfg.Description.Round))
 }
 
 // hasMisbehaved reports whether a hospital has told all its lies before this round, or has begun to lie for good.

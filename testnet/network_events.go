@@ -30,6 +30,7 @@ type Event struct {
 	hasLoss bool // of its training rounds
 
 	shownStep      string   // if set, people see it in place of Step
+	prolongs       bool     // the fault keeps a hospital away that is away already
 	hospitals      []string // all of them
 	trainingRounds int      // that are planned; 0 if that is unknown
 }
@@ -46,7 +47,7 @@ const (
 	Finish    = "finish"    // a hospital holds the round's sum
 	RoundDone = "round"     // the first hospital holds the round's sum, over Included; Detail says why there is none, if there is none
 	Waiting   = "waiting"   // a quorum is missing; Detail names the hospitals that are away
-	Back      = "back"      // a fault is over
+	Back      = "back"      // an absence is over; after Seconds, unless it has lasted its rounds
 	Recover   = "recovered" // a hospital that was away has caught up, after Seconds
 	Shared    = "shared"    // training on shares has reached Step, or finished Round epochs; Bytes were sent so far
 	Resumed   = "resumed"   // training on shares continues from the checkpoint before Round, or from the start; Detail names the hospitals

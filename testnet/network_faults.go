@@ -23,7 +23,7 @@ func (h *hospital) beforeRound(ctx context.Context, round uint64) error {
 	h.round = round
 	n.latestRound = max(n.latestRound, round)
 	n.round(round)
-	n.endExpiredFaults(round, false)
+	n.endExpiredFaults(round)
 	n.signal()
 	n.mu.Unlock()
 
@@ -54,6 +54,7 @@ func (n *network) openGate(round uint64, r *roundRecord) {
 	}
 	r.opened, r.begun = true, n.now()
 	n.emit(Event{Round: round, What: Begin})
+	n.mergeDueFaults(round)
 }
 
 // allAtGate reports whether all hospitals that are needed are at the gate of a round, or further, and reach each other. Those that
@@ -72,79 +73,42 @@ func (n *network) allAtGate(round uint64) bool {
 	})
 }
 
-// endExpiredFaults ends the faults that are over when a round begins. With complete, as at the end of the study, it ends every absence
-// that is not permanent.
-func (n *network) endExpiredFaults(round uint64, complete bool) {
-	for _, h := range n.hospitals[1:] {
-		for kind, on := range h.activeFaults {
-			if on && h.faultExpired(kind, round) {
-				h.activeFaults[kind] = false
-				if h.node != nil {
-					h.node.SetMessageFaults(h.messageFaults())
-				}
-			}
-		}
-		if f := h.absence; f != nil && f.For > 0 && (complete || round >= f.End()) {
-			h.endFault(f)
-		}
-	}
-}
-
-// endFault ends the fault for which a hospital is away. For a partition it does so for all on its side.
-func (h *hospital) endFault(f *protocoltest.Fault) {
-	for _, p := range f.Parties() {
-		other := h.network.hospitals[p]
-		if other.absence == nil || *other.absence != *f {
-			continue
-		}
-		// Restart the clock of its phase, so that the time of its absence is not counted as a cost.
-		other.enterPhase(other.phase)
-		other.killed, other.paused, other.disconnected = false, false, false
-		other.absence, other.lastAbsence, other.returnedAt = nil, f, h.network.now()
-		round := f.End()
-		if round == 0 { // after a time
-			round = h.network.latestRound
-		}
-		h.network.emit(Event{
-			Hospital: other.name,
-			Round:    round,
-			What:     Back,
-			Detail:   f.Kind,
-		})
-	}
-	h.network.applyPartitions()
-}
-
-// faultExpired reports whether a fault of this kind has ended before a round.
-func (h *hospital) faultExpired(kind string, round uint64) bool {
-	return slices.ContainsFunc(h.network.scenario.faults, func(f protocoltest.Fault) bool {
-		return f.Party == h.party && f.Kind == kind && f.For > 0 && round >= f.End()
-	})
-}
-
-// beforePhase begins the faults that are due in this round and phase.
+// beforePhase begins the faults that are due in this round and phase, up to the first that takes the hospital away.
 func (h *hospital) beforePhase(ctx context.Context, round uint64, phase protocol.Phase) error {
+	for {
+		f := h.injectDueFault(round, phase)
+		if f == nil {
+			return nil
+		}
+		if isAbsence(f) {
+			return h.executeFault(ctx, f)
+		}
+	}
+}
+
+// injectDueFault begins one fault that is due, and returns it. It returns nil if there is none.
+func (h *hospital) injectDueFault(round uint64, phase protocol.Phase) *protocoltest.Fault {
 	n := h.network
 	n.mu.Lock()
+	defer n.mu.Unlock()
 	i := slices.IndexFunc(h.faults, func(f *protocoltest.Fault) bool {
 		return round > f.Round || round == f.Round && phase >= f.Phase
 	})
 	if i < 0 {
-		n.mu.Unlock()
 		return nil
 	}
 	f := h.faults[i]
 
 	h.faults = slices.Delete(h.faults, i, i+1)
 	h.injectFault(f, round)
-	n.endExpiredFaults(n.latestRound, false) // the others may wait at the gate of the round in which this hospital is due back
+	n.endExpiredFaults(n.latestRound) // the others may wait at the gate of the round in which this hospital is due back
 	n.signal()
-	n.mu.Unlock()
-	return h.executeFault(ctx, f)
+	return f
 }
 
 // injectFault notes that a fault begins. The caller holds the network's lock.
 func (h *hospital) injectFault(f *protocoltest.Fault, round uint64) {
+	prolongs := h.isAbsent() && isAbsence(f)
 	for _, p := range f.Parties() {
 		h.network.emit(Event{
 			Hospital: h.network.hospitals[p].name,
@@ -154,8 +118,10 @@ func (h *hospital) injectFault(f *protocoltest.Fault, round uint64) {
 			Detail:   f.Kind,
 			For:      f.For,
 			Seconds:  float64(f.Lasts) / 1000,
+			prolongs: prolongs && p == h.party,
 		})
 	}
+	h.network.track(f)
 
 	// Book the time that it has spent in its phase, while it still counts as present.
 	h.enterPhase(h.phase)
@@ -170,21 +136,19 @@ func (h *hospital) injectFault(f *protocoltest.Fault, round uint64) {
 		h.network.beginPartition(f, round)
 		return
 	default:
-		h.activeFaults[f.Kind] = true
 		if h.node != nil {
 			h.node.SetMessageFaults(h.messageFaults())
 		}
 		return
 	}
-	h.absence = f
-	h.network.round(round).dropped[h.party] = f.Phase
+	if !prolongs {
+		h.absence = f
+		h.network.round(round).dropped[h.party] = f.Phase
+	}
 }
 
-// executeFault carries out the fault. Messages that the hospital sent before this phase leave the machine first.
+// executeFault takes the hospital away. Messages that it sent before this phase leave the machine first.
 func (h *hospital) executeFault(ctx context.Context, f *protocoltest.Fault) error {
-	if !protocoltest.KindOf(f.Kind).Away {
-		return nil
-	}
 	select {
 	case <-time.After(gossipFlush):
 	case <-ctx.Done():
@@ -210,15 +174,6 @@ func (n *network) beginPartition(f *protocoltest.Fault, round uint64) {
 		other := n.hospitals[p]
 		other.disconnected, other.absence = true, f
 		n.round(round).dropped[p] = f.Phase
-	}
-	// A timed partition is ended by a timer, since no round may pass during it. The simulator ends its own.
-	if f.Lasts > 0 && n.scenario.mode != Sim {
-		time.AfterFunc(gossipFlush+time.Duration(f.Lasts)*time.Millisecond, func() {
-			n.mu.Lock()
-			defer n.mu.Unlock()
-			n.hospitals[f.Party].endFault(f)
-			n.signal()
-		})
 	}
 }
 
@@ -277,7 +232,7 @@ func (h *hospital) outgoing(data []byte) [][]byte {
 func (h *hospital) messageFaults() rig.MessageFaults {
 	m := rig.MessageFaults{}
 	for _, kind := range protocoltest.Kinds() {
-		if h.activeFaults[kind] && rig.IsMessageFault(kind) {
+		if rig.IsMessageFault(kind) && h.suffers(kind) {
 			m = append(m, kind)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -43,7 +44,6 @@ type hospital struct {
 	disconnected bool
 	unreachable  protocol.Set        // the hospitals from which it is cut off
 	absence      *protocoltest.Fault // why it is away
-	activeFaults map[string]bool     // slow, lossy, corrupt, duplicate, and lies
 	config       *protocol.Config    // of the round that it is in
 	faults       []*protocoltest.Fault
 	lastAbsence  *protocoltest.Fault // what it recovers from
@@ -60,12 +60,11 @@ var nowhere = position{phase: protocol.Done}
 
 func newHospital(n *network, p protocol.Party, name string) *hospital {
 	h := &hospital{
-		network:      n,
-		party:        p,
-		name:         name,
-		at:           nowhere,
-		phase:        protocol.Done,
-		activeFaults: map[string]bool{},
+		network: n,
+		party:   p,
+		name:    name,
+		at:      nowhere,
+		phase:   protocol.Done,
 	}
 	for i := range n.scenario.faults {
 		if f := &n.scenario.faults[i]; f.Party == p {
@@ -78,7 +77,7 @@ func newHospital(n *network, p protocol.Party, name string) *hospital {
 func (h *hospital) isAbsent() bool { return h.killed || h.paused || h.disconnected }
 
 func (h *hospital) isPermanentlyAbsent() bool {
-	return h.isAbsent() && h.absence != nil && h.absence.ForGood()
+	return h.isAbsent() && slices.ContainsFunc(h.absences(), (*injection).ForGood)
 }
 
 // runWithRestarts runs the hospital's node, and restarts it after each crash that is not for good.
@@ -174,7 +173,7 @@ func (h *hospital) recordProgress(p rounds.Progress) {
 				Detail:   p.Ended.Error(),
 			})
 		}
-		n.endExpiredFaults(p.Round, true)
+		n.endTemporaryFaults()
 		return
 	}
 
@@ -212,6 +211,9 @@ func (h *hospital) recordPhase(p rounds.Progress) {
 	r := n.round(p.Round)
 	if at := (position{p.Round, p.Phase}); at != h.at {
 		h.at = at
+		if p.Round == n.latestRound {
+			n.latestStep = p.Step
+		}
 		h.enterPhase(p.Phase)
 		n.emit(Event{
 			Hospital: h.name,

@@ -2,6 +2,7 @@ package testnet
 
 import (
 	"context"
+	"os"
 	"sync/atomic"
 
 	"github.com/libp2p/go-libp2p/core/connmgr"
@@ -149,28 +150,44 @@ func (p *processRunner) run(ctx context.Context, h *hospital, c *committee) ([]b
 }
 
 // runVirtually runs real nodes in this process, on a simulated network and in virtual time.
-func (s *scenario) runVirtually(ctx context.Context, opt Options) (n *network, err error) {
+func (s *scenario) runVirtually(ctx context.Context, opt Options) (*network, error) {
+	if err := s.defaultLinks(); err != nil {
+		return nil, err
+	}
+	if opt.Dir == "" { // a run that is abandoned removes nothing
+		dir, err := os.MkdirTemp("", "consilium-testnet-*")
+		if err != nil {
+			return nil, err
+		}
+		defer os.RemoveAll(dir)
+		opt.Dir = dir
+	}
 	s.realTime = rig.NewRealTime()
 	defer s.realTime.Stop()
 
+	var ended atomic.Pointer[network]
 	failed := rig.InVirtualTime(ctx, func(ctx context.Context) error {
-		if s.links.Bits == 0 { // no manifest has set the links, so they get the default profile
-			if s.links, err = (rig.Links{}).Parse(); err != nil {
-				return err
-			}
-		}
 		links := &s.links
 		net := rig.NewVirtualNet(links)
 		net.Start()
 		defer net.Close()
 		// Adding a host to the simulated network is not safe for concurrent use, so nodes start one at a time. They queue on a
 		// channel, because waiting for a mutex would stop the virtual clock.
-		n, err = s.runOn(ctx, opt, inProcessRunner{
+		n, err := s.runOn(ctx, opt, inProcessRunner{
 			listen:   rig.VirtualAddress,
 			newHost:  rig.VirtualHost(net, links),
 			starting: make(chan struct{}, 1),
 		})
+		ended.Store(n)
 		return err
 	})
-	return n, failed
+	return ended.Load(), failed
+}
+
+// defaultLinks gives the links the default profile, unless a manifest has set them.
+func (s *scenario) defaultLinks() (err error) {
+	if s.links.Bits == 0 {
+		s.links, err = rig.Links{}.Parse()
+	}
+	return err
 }

@@ -40,16 +40,26 @@ func (n *network) simulate(ctx context.Context) error {
 			return sliced
 		}
 	}
+	if err := s.defaultLinks(); err != nil {
+		return err
+	}
 	opt.Links = s.simulatedLinks()
 
 	start, at := n.timeline[0].Time, int64(0) // setting up took real time: equal seeds have equal timelines
 	n.now = func() time.Time { return start.Add(time.Duration(at) * time.Millisecond) }
 	var failed error
+	var nextCheck int64
 	opt.Evidence = func(e protocol.Evidence) { n.recordEvidence(e.Liar, nil) }
 	opt.Watch = func(note protocoltest.Note) {
 		at = note.At
 		if failed == nil {
 			failed = n.handleSimNote(work, note)
+		}
+
+		// The quorum is checked as often as that of real nodes. While all hospitals are down, only faults make notes.
+		if at >= nextCheck || note.Fault != nil {
+			nextCheck = at + checkEvery.Milliseconds()
+			n.trackPause()
 		}
 	}
 	opt.Stop = func() error {
@@ -75,11 +85,8 @@ func (n *network) simulate(ctx context.Context) error {
 	return n.checkAnyFinished()
 }
 
-// simulatedLinks returns the links of the scenario, or nil if links take no time.
+// simulatedLinks returns the links of the scenario.
 func (s *scenario) simulatedLinks() *protocoltest.Links {
-	if !s.links.IsSet() {
-		return nil
-	}
 	return &protocoltest.Links{
 		Bits: s.links.Bits,
 		Between: func(a, b protocol.Party) (int64, float64) {
@@ -93,6 +100,7 @@ func (s *scenario) simulatedLinks() *protocoltest.Links {
 // record and one verifier.
 func (n *network) handleSimNote(work *sim.Training, note protocoltest.Note) error {
 	h := n.hospitals[note.Hospital]
+	h.pastTraffic.GossipBytes = note.Sent // the simulator has no streams
 	switch note.What {
 	case protocoltest.Arrived:
 		n.mu.Lock()
@@ -144,11 +152,17 @@ func (n *network) handleSimNote(work *sim.Training, note protocoltest.Note) erro
 	case protocoltest.Struck:
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		h.injectFault(note.Fault, note.Round)
+		round := note.Round
+		if h.isAbsent() { // it is still in the round in which it left
+			round = n.latestRound
+		}
+		h.injectFault(note.Fault, round)
 	case protocoltest.Recovered:
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		h.endFault(note.Fault)
+		if same := n.ongoing(func(f *protocoltest.Fault) bool { return *f == *note.Fault }); same != nil {
+			n.endFault(same[0], note.Early)
+		}
 	}
 	return nil
 }

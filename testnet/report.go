@@ -47,6 +47,7 @@ type DemoReport struct {
 	Ended          *node.AbortedError  `json:"ended"`   // how the study ended before its end, or null
 	Seed           uint64              `json:"seed"`
 	Seconds        float64             `json:"seconds"`
+	Pauses         QuorumPauses        `json:"pauses"`
 
 	exposure study.Exposure
 	training []curve.Report // of a demonstration that ended with a model
@@ -155,6 +156,7 @@ func (n *network) report(v *verdict) *Report {
 			exposure:  s.study.Exposure(s.t, 0),
 			Liars:     s.t.Liars,
 			Named:     n.accused,
+			Pauses:    n.pauses,
 			Rounds:    []RoundResult{},
 			Seed:      s.study.Seed,
 		},

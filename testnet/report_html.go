@@ -1,7 +1,9 @@
 package testnet
 
 import (
+	"cmp"
 	"errors"
+	"slices"
 
 	"consilium/testnet/internal/page"
 	"consilium/testnet/internal/standing"
@@ -37,6 +39,13 @@ func (r *Report) forPage(failed error) *page.Run {
 		case Strike:
 			f := page.Fault{Hospital: h.Hospital, Kind: h.Detail, Phase: h.Phase, Round: h.Round, For: h.For, Lasts: h.Lasts}
 			run.Faults = append(run.Faults, f)
+		case Back: // the fault may have been cut short
+			for i, f := range slices.Backward(run.Faults) {
+				if f.Hospital == h.Hospital && f.Kind == h.Detail {
+					run.Faults[i].Lasts = cmp.Or(h.Lasts, f.Lasts)
+					break
+				}
+			}
 		case Waiting:
 			run.Waits = append(run.Waits, h.Round)
 		}

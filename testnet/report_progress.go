@@ -55,13 +55,13 @@ func (p *Progress) Event(e Event) {
 	case Start:
 		p.Tell("%s", e.Detail)
 	case Strike:
-		fault := ": " + e.Detail
-		if e.Detail == "kill" {
-			fault = " is killed"
-		}
-		p.Tell("  ! %s%s in phase %s of %s", e.Hospital, fault, e.Phase, p.roundOf(e))
+		p.fault(e)
 	case Back:
-		p.Tell("  + %s is back before %s", e.Hospital, p.roundOf(e))
+		if e.Seconds > 0 {
+			p.Tell("  + %s is back in %s, after %.1f s", e.Hospital, p.roundOf(e), e.Seconds)
+		} else {
+			p.Tell("  + %s is back before %s", e.Hospital, p.roundOf(e))
+		}
 	case Waiting:
 		p.Tell("  … %s, phase %s: waiting for %s", p.roundOf(e), e.Phase, e.Detail)
 	case Resumed:
@@ -72,6 +72,17 @@ func (p *Progress) Event(e Event) {
 		p.stepOnShares(e)
 	case RoundDone:
 		p.round(e)
+	}
+}
+
+func (p *Progress) fault(e Event) {
+	switch {
+	case e.prolongs:
+		p.Tell("  ! %s stays away: %s in %s", e.Hospital, e.Detail, p.roundOf(e))
+	case e.Detail == "kill":
+		p.Tell("  ! %s is killed in phase %s of %s", e.Hospital, e.Phase, p.roundOf(e))
+	default:
+		p.Tell("  ! %s: %s in phase %s of %s", e.Hospital, e.Detail, e.Phase, p.roundOf(e))
 	}
 }
 

@@ -17,7 +17,7 @@ type Happening struct {
 	What     string  `json:"what"`
 	Detail   string  `json:"detail,omitempty"`
 	For      uint64  `json:"for,omitempty"`   // rounds that a fault lasts; none for good
-	Lasts    float64 `json:"lasts,omitempty"` // seconds, of a partition, instead
+	Lasts    float64 `json:"lasts,omitempty"` // seconds, instead; with "back", those that have passed
 }
 
 // timelineEntries returns the events in the form of the report.
@@ -38,7 +38,7 @@ func (n *network) timelineEntries() []Happening {
 			Detail:   e.Detail,
 			For:      e.For,
 		}
-		if e.What == Strike {
+		if e.What == Strike || e.What == Back {
 			h.Lasts = e.Seconds
 		}
 		switch e.What {

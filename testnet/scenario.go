@@ -218,8 +218,7 @@ func (s *scenario) addFault(text string) error {
 		}
 	}
 
-	// A partition that heals after a time must not run into the timeout for a missing quorum.
-	s.faults, s.quorumTimeout = append(s.faults, f), max(s.quorumTimeout, time.Duration(f.Lasts)*time.Millisecond+quorumWait)
+	s.faults = append(s.faults, f)
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package testnet
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -32,6 +33,9 @@ func runAndVerify(ctx context.Context, s *scenario, opt Options) (*Report, error
 	if err == nil && s.program == nil {
 		n.checkAgreement(v)
 	}
+	if err == nil {
+		n.checkDurations(v)
+	}
 	report := n.report(v)
 	s.workload.amendReport(n, report)
 	report.Started, report.Seconds = started.UTC().Truncate(time.Second), time.Since(started).Seconds()
@@ -39,13 +43,8 @@ func runAndVerify(ctx context.Context, s *scenario, opt Options) (*Report, error
 		virtual := n.timeline[len(n.timeline)-1].Time.Sub(n.timeline[0].Time).Seconds()
 		report.VirtualSeconds = &virtual
 	}
-	for _, check := range report.Checks {
-		if err == nil && !check.OK {
-			err = fmt.Errorf("check failed: %s: %s", check.Name, check.Detail)
-		}
-	}
 	if err == nil {
-		err = v.noModel
+		err = cmp.Or(v.failure(), v.noModel)
 	}
 	return report, err
 }

@@ -195,9 +195,9 @@ func (t *sharedTraining) checkFault(f protocoltest.Fault) error {
 	case f.Kind != protocoltest.Kill && f.Kind != protocoltest.Pause && f.Kind != protocoltest.Disconnect:
 		return fmt.Errorf("fault %s: a hospital of scheme %s suffers kill, pause and disconnect; what a liar does is in the tests of "+
 			"protocol/spdz", f, t.study.Scheme)
-	case t.t.Parties == 2 && f.For == 0:
+	case t.t.Parties == 2 && f.ForGood():
 		return fmt.Errorf("fault %s: two hospitals cannot go on without one of them; give it a return, as in %s+1", f, f)
-	case f.Round == 0 && f.For == 0:
+	case f.Round == 0 && f.ForGood():
 		return fmt.Errorf("fault %s: before its rows are shared nobody goes on without a hospital; give it a return, as in %s+1", f, f)
 	}
 	return nil
@@ -227,22 +227,21 @@ func (c *committee) onlyAbsentRemain() bool {
 	return !slices.ContainsFunc(c.members[1:], busy) && slices.ContainsFunc(c.members[1:], (*hospital).isAbsent)
 }
 
-// resolveAbsences acts when all others wait for hospitals that are away. It ends every temporary fault. If there is none, the remaining
-// hospitals reshare and continue, if they are enough.
+// resolveAbsences acts when all others wait for hospitals that are away. It ends every fault that is counted in rounds, and waits for
+// timed ones while the training lasts. If there are neither, the remaining hospitals reshare and continue, if they are enough.
 func (t *sharedTraining) resolveAbsences(n *network, quorumLacking bool) error {
 	if !quorumLacking && !n.committee.onlyAbsentRemain() {
 		return nil
 	}
 
-	temporary := false
-	for _, h := range n.hospitals[1:] {
-		if f := h.absence; h.isAbsent() && f != nil && f.For > 0 {
-			temporary = true
-			h.endFault(f)
+	temporary := n.ongoing(func(f *protocoltest.Fault) bool { return !f.ForGood() })
+	for _, in := range temporary {
+		if in.For > 0 || !quorumLacking {
+			n.endFault(in, true)
+			n.signal()
 		}
 	}
-	if temporary {
-		n.signal()
+	if temporary != nil {
 		return nil
 	}
 	return t.seen.reshare()

@@ -43,6 +43,16 @@ func (v *verdict) check(name string, wrong []string, fine string) bool {
 	return c.OK
 }
 
+// failure returns an error for the first check that has failed, or nil.
+func (v *verdict) failure() error {
+	for _, c := range v.checks {
+		if !c.OK {
+			return fmt.Errorf("check failed: %s: %s", c.Name, c.Detail)
+		}
+	}
+	return nil
+}
+
 // verify compares the run with the same computation in the clear. Mistakes of the hospitals are failed checks. An error is the
 // verifier's own.
 func (n *network) verify() (*verdict, error) {

@@ -92,7 +92,8 @@ func (f *demoFlags) command(a *app) *cobra.Command {
 	flags.StringVar(&f.Trainer, "trainer", "", "fedsgd, fedavg or newton (default: the task's)")
 	flags.IntVar(&f.Rounds, "rounds", 0, "training rounds; newton ends by itself (default: the task's)")
 	flags.Float64Var(&f.testFraction, "test-fraction", 0.34, "fraction of each hospital's rows held out for testing, in [0, 1)")
-	flags.StringArrayVar(&f.drops, "drop", nil, "NAME@ROUND[:PHASE][+N]: kill a hospital, for N rounds or for good; repeatable")
+	flags.StringArrayVar(&f.drops, "drop", nil,
+		"NAME@ROUND[:PHASE][+N]: kill a hospital, for N rounds, for a time such as +90s, or for good; repeatable")
 	flags.StringArrayVar(&f.Faults, "fault", nil, "KIND:NAME@ROUND[:PHASE][+N]: inject a fault (docs/testnet.md); repeatable")
 	flags.IntVar(&f.dropouts, "tolerate-dropouts", 0, "hospitals that may be offline at a time (default: as many as possible)")
 	flags.StringVar(&f.Mode, "mode", "",

@@ -144,6 +144,7 @@ func printTestnet(a *app, r *testnet.Report) {
 		a.printf(" for %.1f s of virtual time", *r.VirtualSeconds)
 	}
 	a.printf("\n")
+	a.printf("%s", r.Pauses.Text())
 	for _, back := range r.Recoveries {
 		a.printf("%s is where the others are %.2f s after %s was over\n", back.Hospital, back.Seconds, back.Fault)
 	}

@@ -173,7 +173,7 @@ func (r *testnetRun) processes() []string {
 func (r *testnetRun) good(faults int) {
 	r.t.Helper()
 	d := &r.document
-	if !d.OK || len(d.Checks) != 3 {
+	if !d.OK || len(d.Checks) != 3+min(faults, 1) {
 		r.t.Fatalf("%+v", d)
 	}
 	for _, check := range d.Checks {

@@ -22,6 +22,7 @@ type Summary struct {
 	Messages  int64
 	Virtual   int64             // milliseconds, of all runs
 	Unopened  int               // rounds without a result that were retried, of all runs
+	Pauses    int               // as in Result, of all runs
 	Bad       []uint64          // seeds of runs that broke an invariant
 	Trace     [sha256.Size]byte // hash of all runs' traces
 }
@@ -105,4 +106,5 @@ func (s *Summary) add(r Result, seed uint64) {
 	s.Messages += r.Messages
 	s.Virtual += r.Virtual
 	s.Unopened += r.Unopened
+	s.Pauses += r.Pauses
 }

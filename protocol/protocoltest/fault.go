@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
+	"unicode"
 
 	"consilium/internal/base/strict"
 	"consilium/protocol"
@@ -12,7 +14,7 @@ import (
 )
 
 // Fault is a fault to inject at a hospital, written KIND:NAME@WHEN[+SPAN]. A partition has several names, separated by commas. WHEN
-// is ROUND:PHASE, or a moment in a study, such as "runs".
+// is ROUND:PHASE, or a moment in a study, such as "runs". SPAN is a number of rounds, or a time such as 90s.
 type Fault struct {
 	Kind   string
 	Name   string // as written: a hospital's name or its roster number
@@ -20,7 +22,7 @@ type Fault struct {
 	Round  uint64
 	Phase  protocol.Phase
 	Moment string       // instead of Round and Phase
-	For    uint64       // rounds that it lasts; 0 if it is permanent
+	For    uint64       // rounds that it lasts; 0 if it is permanent or timed
 	Apart  protocol.Set // of a partition: the hospitals that can only reach each other
 	Lasts  int64        // milliseconds after which a fault is over, whatever the round; 0: see For
 }
@@ -82,7 +84,7 @@ func ParseFault(text string, names []string) (Fault, error) { return Grammar{Nam
 func (g Grammar) Parse(text string) (Fault, error) {
 	f, err := g.parse(text)
 	if err != nil {
-		form := "KIND:NAME@ROUND[:PHASE][+N]"
+		form := "KIND:NAME@ROUND[:PHASE][+N], where N is a number of rounds or a time such as 90s"
 		if g.Moments != nil {
 			form = "KIND:NAME@MOMENT[+SECONDS]"
 		}
@@ -141,13 +143,23 @@ func (g Grammar) when(f *Fault, text string) (err error) {
 	return err
 }
 
-// span parses the duration of a fault: a number of rounds, or of seconds for a fault during which rounds may not advance.
+// maxDuration limits a timed fault, during which hospitals keep ticking.
+const maxDuration = 24 * time.Hour
+
+// span parses how long a fault lasts: a number of rounds, or a time with its unit. A fault at a moment has no rounds, and takes seconds.
 func (g Grammar) span(f *Fault, text string) (err error) {
-	seconds, timed := strings.CutSuffix(text, "s")
-	if g.Moments != nil || timed && f.Kind == Partition {
-		length, err := strconv.ParseFloat(seconds, 64)
+	if g.Moments != nil {
+		length, err := strconv.ParseFloat(strings.TrimSuffix(text, "s"), 64)
 		if f.Lasts = int64(length * 1000); err != nil || f.Lasts < 1 || length > 3600 {
 			return fmt.Errorf("%q is no time: a form is 90s, and an hour the most", text)
+		}
+		return nil
+	}
+
+	if strings.ContainsFunc(text, unicode.IsLetter) {
+		length, err := time.ParseDuration(text)
+		if f.Lasts = length.Milliseconds(); err != nil || f.Lasts < 1 || length > maxDuration {
+			return fmt.Errorf("%q is no time from 1ms to 24h, and not a number of rounds", text)
 		}
 		return nil
 	}

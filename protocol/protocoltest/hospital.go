@@ -90,13 +90,8 @@ func (h *hospital) sealer() protocol.Sealer {
 	return standInSealer{h.random}
 }
 
-// start boots a hospital from its disk, after a random delay. An absent one boots when it returns.
+// start boots a hospital from its disk, after a random delay.
 func (h *hospital) start() error {
-	if h.absent {
-		h.startDue = true
-		return nil
-	}
-
 	h.incarnation++
 	h.alive, h.paused, h.atGate, h.frozen, h.pending = true, false, false, nil, nil
 	h.serving = map[protocol.Hash]protocol.Source{}
@@ -139,6 +134,9 @@ func (h *hospital) begin() error {
 		h.sim.log(h.party, "finished")
 		h.note(Note{What: Completed})
 		h.sim.reached(h.disk.round)
+		if h.sim.opt.Work != nil { // without a study the run lasts until every fault has ended
+			h.sim.endTemporaryFaults()
+		}
 		return nil
 	}
 

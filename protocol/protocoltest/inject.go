@@ -5,14 +5,8 @@ import "consilium/protocol"
 // inject starts a fault, just before the hospital sends its first message of the fault's phase or a later one. e holds the effects
 // from that message on. inject returns true if the hospital cannot carry them out now.
 func (h *hospital) inject(f Fault, e protocol.Effects) bool {
-	if f.For > 0 {
-		h.sim.whenReached(f.End(), func() error { return h.recover(f) })
-	}
+	h.sim.track(f)
 
-	h.permanent = f.ForGood() && !f.Lie()
-	if !f.Lie() {
-		h.sim.faulty.Add(h.party)
-	}
 	// The others may be waiting at the barrier for this hospital, which may now be away.
 	if h.sim.opt.Gate {
 		h.sim.after(0, "gate", 0, [32]byte{}, h.sim.openGate)
@@ -49,13 +43,16 @@ func (h *hospital) jumpClock() {
 	})
 }
 
-// recover ends a fault.
-func (h *hospital) recover(f Fault) error {
+// noteRecovery reports that a fault is over.
+func (h *hospital) noteRecovery(f Fault, early bool) {
 	h.sim.log(h.party, "recovers from %s", f.Kind)
-	h.note(Note{What: Recovered, Fault: &f})
+	h.note(Note{What: Recovered, Fault: &f, Early: early})
 	h.sim.progress = h.sim.now
+}
 
-	switch f.Kind {
+// undo removes the effect of a kind of fault.
+func (h *hospital) undo(kind string) error {
+	switch kind {
 	case Kill, DiskFull:
 		if h.alive {
 			return nil
@@ -68,7 +65,7 @@ func (h *hospital) recover(f Fault) error {
 	case Partition:
 		h.sim.apart = protocol.Set{}
 	default:
-		h.activeFaults[f.Kind] = false
+		h.activeFaults[kind] = false
 	}
 	return nil
 }
@@ -82,12 +79,6 @@ func (s *sim) partition(f Fault) {
 
 	for _, p := range s.apart.Parties() {
 		s.faulty.Add(p)
-		s.hospitals[p].permanent = f.ForGood()
-	}
-
-	if f.Lasts > 0 {
-		s.healsAt = max(s.healsAt, s.now+f.Lasts)
-		s.after(f.Lasts, "recovery", f.Party, [32]byte{}, func() error { return s.hospitals[f.Party].recover(f) })
 	}
 }
 
@@ -173,35 +164,6 @@ func (s *sim) suspectedBy(h *hospital) protocol.Set {
 	return set
 }
 
-// reached records that some hospital has begun a round, and ends the faults that last until then.
-func (s *sim) reached(round uint64) {
-	if round <= s.furthest {
-		return
-	}
-
-	s.furthest = round
-	for _, w := range s.recoveries {
-		if w.round == round {
-			s.after(0, "recovery", 0, [32]byte{}, w.do)
-		}
-	}
-}
-
-// recovery is an action that waits for a round.
-type recovery struct {
-	round uint64
-	do    func() error
-}
-
-// whenReached schedules do for the moment when the first hospital begins a round.
-func (s *sim) whenReached(round uint64, do func() error) {
-	if round <= s.furthest {
-		s.after(0, "recovery", 0, [32]byte{}, do)
-		return
-	}
-	s.recoveries = append(s.recoveries, recovery{round, do})
-}
-
 // drawFaults draws random faults for hospitals.
 func (s *sim) drawFaults() {
 	for _, h := range s.hospitals[1:] {
@@ -243,5 +205,8 @@ func (s *sim) injectFor(h *hospital, f Fault, span int64) {
 		h.activeFaults[f.Kind] = true
 	}
 
-	s.after(span, "recovery", h.party, [32]byte{}, func() error { return h.recover(f) })
+	s.after(span, "recovery", h.party, [32]byte{}, func() error {
+		h.noteRecovery(f, false)
+		return h.undo(f.Kind)
+	})
 }

@@ -30,7 +30,7 @@ func (h *hospital) conclude(o protocol.Outcome) error {
 		return h.nextRound(o.Hash, 0)
 	}
 
-	if err := h.sim.checkSum(h.disk.round, o); err != nil {
+	if err := h.sim.checkSum(h.session.Round().Described(), o); err != nil {
 		return err
 	}
 	h.sim.log(h.party, "sum of %v", protocol.NewSet(o.Included...))
@@ -38,25 +38,20 @@ func (h *hospital) conclude(o protocol.Outcome) error {
 	return h.nextRound(o.Hash, 0)
 }
 
-// end ends the study at this hospital, after a certified abort or a spoiled sum. Hospitals that were to recover in a later round
+// end ends the study at this hospital, after a certified abort or a spoiled sum. Hospitals that were to recover later
 // recover now.
 func (h *hospital) end(o protocol.Outcome) error {
 	h.sim.log(h.party, "the study ends in round %d: %s", h.disk.round, o.Aborted+o.Spoiled)
 	h.finished = true
 	h.note(Note{What: Ended, Outcome: &o})
 
-	for _, w := range h.sim.recoveries {
-		if w.round > h.sim.furthest {
-			h.sim.after(0, "recovery", 0, [32]byte{}, w.do)
-		}
-	}
-	h.sim.recoveries = nil
+	h.sim.endTemporaryFaults()
 
 	switch {
 	case h.sim.byzantine().Has(h.party):
 	case o.Spoiled != "":
 		h.sim.aborted[h.disk.round] = SpoiledSum
-		return h.sim.checkSum(h.disk.round, o)
+		return h.sim.checkSum(h.session.Round().Described(), o)
 	default:
 		h.sim.aborted[h.disk.round] = o.Aborted
 	}
@@ -137,7 +132,8 @@ func (s *sim) couldCopy(round uint64, included []protocol.Party) bool {
 }
 
 // checkSum compares an outcome with the plaintext sum of its set, and records any violated invariant.
-func (s *sim) checkSum(round uint64, o protocol.Outcome) error {
+func (s *sim) checkSum(d protocol.Description, o protocol.Outcome) error {
+	round := d.Round
 	// The Work of a timed run keeps only the updates of the latest round, and the hash covers the sum.
 	if _, checked := s.results[round][o.Hash]; checked && s.opt.Timing != nil {
 		return nil
@@ -163,7 +159,7 @@ func (s *sim) checkSum(round uint64, o protocol.Outcome) error {
 	}
 
 	for i := range plain {
-		if s.opt.Wraps {
+		if d.Wraps {
 			plain[i] = int64(int32(plain[i]))
 		}
 		if plain[i] != o.Sum[i] {

@@ -110,6 +110,7 @@ type Result struct {
 	Messages  int64   // posted
 	Virtual   int64   // milliseconds of virtual time
 	Unopened  int     // rounds that ended without a set and were retried
+	Pauses    int     // periods in which faults that end had taken the quorum away
 	Included  []protocol.Set
 	Trace     [sha256.Size]byte
 }
@@ -183,7 +184,6 @@ type sim struct {
 	furthest      uint64      // the latest round that any hospital has begun
 	progress      int64       // when a new message was last sent
 	stall         int64       // the longest Deadlines.Stall so far, in milliseconds
-	recoveries    []recovery
 	adversary     adversary
 	late          map[delivery]int64 // when a late message may arrive
 	apart         protocol.Set       // one side of the current partition
@@ -199,6 +199,7 @@ type sim struct {
 	res           Result
 	trace         hash.Hash
 	clock
+	script
 }
 
 // Run runs one simulation.
@@ -305,7 +306,7 @@ func (s *sim) hasGivenUp() bool {
 	if s.opt.Timing != nil {
 		return s.now-s.activeAt > maxIdleTime || s.opt.Timing.GivesUp()
 	}
-	return s.now-max(s.progress, s.healsAt) > max(stallAfter, 2*s.stall) || s.now > s.maxTime()
+	return s.now-max(s.progress, s.healsAt) > max(stallAfter, 2*s.stall) || s.now-s.healsAt > s.maxTime()
 }
 
 func (s *sim) maxTime() int64 {
@@ -422,7 +423,11 @@ func (s *sim) noQuorum() string {
 			away.Add(protocol.Party(p))
 		}
 	}
+	return s.quorumMissing(away)
+}
 
+// quorumMissing is noQuorum if exactly these hospitals were away.
+func (s *sim) quorumMissing(away protocol.Set) string {
 	for _, h := range s.hospitals[1:] {
 		if h.away() || h.finished || h.session.Round() == nil || s.byzantine().Has(h.party) {
 			continue

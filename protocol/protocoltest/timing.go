@@ -64,8 +64,6 @@ func (t *timer) fire() error {
 type presence struct {
 	offline        bool
 	offlineSince   int64
-	absent         bool
-	startDue       bool  // it starts when its absence ends
 	tickedAt       int64 // of its last tick
 	quiet          int64 // ticks since it last stored a message or ran anti-entropy
 	downlink       int64 // microseconds: when it will have received everything

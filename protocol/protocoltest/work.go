@@ -54,6 +54,8 @@ type Note struct {
 	Status   protocol.Status   // with Stepped
 	Outcome  *protocol.Outcome // with Summed and Ended
 	Fault    *Fault            // with Struck and Recovered
+	Early    bool              // with Recovered: the fault was cut short, because the study had ended or could not go on
+	Sent     int64             // bytes that the hospital has sent so far, as in Result.Sent
 }
 
 // Values of Note.What.
@@ -74,6 +76,7 @@ func (h *hospital) note(n Note) {
 		return
 	}
 	n.At, n.Hospital, n.Round = h.sim.now, h.party, h.disk.round
+	n.Sent = h.sim.res.Sent[h.party-1]
 	if n.What == Stepped {
 		n.Status = h.session.Round().Status()
 	}

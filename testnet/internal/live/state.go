@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
+	"consilium/node/trainer"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/testnet/internal/rig"
@@ -260,10 +261,18 @@ func (s *state) begin(study rig.Study, number uint64, start rig.RoundStart) {
 	}
 }
 
+// repetition says that a round without a sum is repeated, unless the study does without its metrics.
+func (r *round) repetition() string {
+	if trainer.SumsMetrics(r.report.Step) {
+		return ""
+	}
+	return " It is repeated."
+}
+
 // noteOutcome logs how a round ended, if that differs from the one before.
 func (s *state) noteOutcome(r *round) {
 	if why := r.report.Unopened; why != "" {
-		s.note(warning, "%s has no sum: %s.", r.title, why)
+		s.note(warning, "%s has no sum: %s.%s", r.title, why, r.repetition())
 		return
 	}
 	if r.trains == 0 && s.trained > 0 { // an evaluation may ask only some of the hospitals

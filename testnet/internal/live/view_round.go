@@ -138,7 +138,7 @@ func (s *state) roundView(r *round, chosen selection, selected *hospital, shown 
 
 	switch missing := s.everybody().Minus(r.agreed); {
 	case r.report != nil && r.report.Unopened != "":
-		v.Agreed, v.Outcome = "none", "The round has no sum: "+r.report.Unopened+"."
+		v.Agreed, v.Outcome = "none", "The round has no sum: "+r.report.Unopened+"."+r.repetition()
 	case r.agreed.Len() == 0:
 	case missing.Len() == 0:
 		v.Agreed = fmt.Sprintf("all %d hospitals", len(s.hospitals))

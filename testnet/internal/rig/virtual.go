@@ -26,7 +26,28 @@ import (
 // only to exist, as long as no code fails it, so an empty one is enough. That was measured with Go 1.26, and TestVirtualTime
 // watches it. testing.RunTests, the official way to a *testing.T, runs nothing in a program that `go test` has not built. It goes
 // through a list of processor counts that only testing.M.Run fills, and that one parses the command line and prints PASS.
-func InVirtualTime(ctx context.Context, f func(ctx context.Context) error) (err error) {
+//
+// f learns of the end of ctx only while the virtual clock runs. If it has not returned soon after that in real time, it is abandoned.
+func InVirtualTime(ctx context.Context, f func(ctx context.Context) error) error {
+	result := make(chan error, 1)
+	go func() { result <- inBubble(ctx, f) }()
+
+	select {
+	case err := <-result:
+		return err
+	case <-ctx.Done():
+	}
+	select {
+	case err := <-result:
+		return err
+	case <-time.After(abandonAfter):
+		return ctx.Err()
+	}
+}
+
+const abandonAfter = 3 * time.Second
+
+func inBubble(ctx context.Context, f func(ctx context.Context) error) (err error) {
 	defer func() {
 		if standstill := recover(); standstill != nil {
 			err = fmt.Errorf("virtual time came to a standstill: %v", standstill)

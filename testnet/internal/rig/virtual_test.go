@@ -53,3 +53,21 @@ func TestVirtualTime(t *testing.T) {
 
 // standStill waits for ever. TestMain knows it.
 func standStill() { <-make(chan struct{}) }
+
+// A goroutine that waits for something outside stops the virtual clock. The end of the context still ends the call.
+func TestAFrozenClockIsAbandoned(t *testing.T) {
+	t.Parallel()
+
+	outside := make(chan struct{})
+	defer close(outside)
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+
+	err := InVirtualTime(ctx, func(context.Context) error {
+		<-outside
+		return nil
+	})
+	if !errors.Is(err, context.Canceled) {
+		t.Error(err)
+	}
+}

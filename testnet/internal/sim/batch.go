@@ -53,6 +53,7 @@ type Report struct {
 	LeftOut   int            `json:"left_out"` // runs in which an honest hospital that was there in every phase is not in the sum
 	Named     map[string]int `json:"named"`
 	Faults    map[string]int `json:"faults"` // that were injected, by kind
+	Pauses    int            `json:"pauses"` // in which faults that end had taken the quorum away, of all runs
 	Bytes     float64        `json:"bytes_per_hospital"`
 	Messages  float64        `json:"messages_per_hospital"`
 	Virtual   float64        `json:"virtual_ms"` // mean of a run
@@ -72,6 +73,9 @@ func (r *Report) Text() string {
 		fmt.Fprintf(&b, "  aborted %s: %s\n", words.Count(r.Aborted[reason], "time"), reason)
 	}
 	fmt.Fprintln(&b, r.injected())
+	if r.Pauses > 0 {
+		fmt.Fprintf(&b, "The runs had %s without a quorum.\n", words.Count(r.Pauses, "pause"))
+	}
 	fmt.Fprintf(&b, "In a run a hospital posted %s in %.1f messages, in %.0f virtual ms.\ntrace %s\n",
 		words.Bytes(int64(r.Bytes)), r.Messages, r.Virtual, r.Trace)
 	return b.String()
@@ -334,6 +338,7 @@ func (f *batch) report(opt protocoltest.Options, s protocoltest.Summary, took ti
 		Split:     s.Split,
 		Hung:      s.Hung,
 		LeftOut:   s.LeftOut,
+		Pauses:    s.Pauses,
 		Named:     map[string]int{},
 		Bytes:     float64(s.Bytes) / each,
 		Messages:  float64(s.Messages) / each,
