@@ -75,8 +75,11 @@ func (n *Node) catchUp(ctx context.Context, d protocol.Description, held []proto
 		return err
 	}
 
-	n.rebuilding.Lock()
-	defer n.rebuilding.Unlock()
+	if !sendOrDone(ctx, n.rebuilding, struct{}{}) {
+		return ctx.Err()
+	}
+	defer func() { <-n.rebuilding }()
+
 	reply := make(chan position, 1)
 	if !sendOrDone(ctx, n.bases, chan<- position(reply)) {
 		return ctx.Err()

@@ -38,7 +38,7 @@ type Node struct {
 	stop       context.CancelFunc
 	tasks      node.Tasks
 	driving    sync.Mutex    // held while the driver runs
-	rebuilding sync.Mutex    // held while a fetched position is rebuilt
+	rebuilding chan struct{} // held while a fetched position is rebuilt; waiting for a mutex would stop a virtual clock
 	erasing    chan struct{} // a lock, held while the secrets of earlier rounds are erased
 	studying   bool          // the node has claimed the hospital
 	unwatch    func()        // removes the callback for new connections
@@ -54,7 +54,8 @@ func New(h *node.Hospital, study Description, cfg Config) (_ *Node, err error) {
 		dir:      h.StudyDir(study.Hash),
 		inbox: inbox{make(chan delivery), make(chan exchangeReport), make(chan chan<- protocol.Query), make(chan request),
 			make(chan chan<- position), make(chan fetched), make(chan error)},
-		erasing: make(chan struct{}, 1),
+		erasing:    make(chan struct{}, 1),
+		rebuilding: make(chan struct{}, 1),
 	}
 
 	n.progress.Store(&Progress{})
