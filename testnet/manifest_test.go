@@ -48,7 +48,7 @@ func TestManifestMistakes(t *testing.T) {
 		{"not TOML", "hospitals = \n", "", "net.toml: line 1"},
 		{"no task", "hospitals = 4\n", "", "net.toml: study: the study has no task"},
 		{"unknown task", "[study]\ntask = \"haert\"\n", "", `net.toml: line 1: study: unknown task "haert"`},
-		{"questions in sim", "[study]\n[study.analysis]\nAge = \"lm(age ~ 1)\"\n", Sim, "net.toml: line 1: mode sim trains a task"},
+		{"questions in sim", "[study]\n[study.analysis]\nAge = \"lm(age ~ 1)\"\n", Sim, "net.toml: line 1: mode sim runs questions"},
 		{"unknown variable", "[study]\n[study.analysis]\nAge = \"lm(aeg ~ 1)\"\n", Virtual, "aeg"},
 		{"split of a task", "split = \"age:1\"\n" + study4, "", "net.toml: line 1: split deals the single table"},
 		{"no program", "[study.program]\nrate = 0.1\n", Virtual, "no program is named"},

@@ -37,6 +37,7 @@ func (r *DemoReport) Text() string {
 		b.dropouts()
 		b.check()
 	}
+	b.WriteString(r.Pauses.Text())
 	b.line("Again: %s", r.Replay)
 
 	b.WriteString(results.Coefficients(r.Coefficients, r.MSE == nil))
@@ -99,11 +100,10 @@ func (b *demoText) metrics() {
 // comparisonTable compares each hospital's own model with the joint and the pooled one. The first row is the head. There are no
 // rows without test patients.
 func (b *demoText) comparisonTable() (caption string, rows [][]string) {
-	all, joint, test := 0, 0, 0
+	all, test := 0, 0
 	for _, h := range b.Rows {
-		if all, test = all+h.Train, test+h.Test; b.trained(h.Name) {
-			joint += h.Train
-		}
+		all += h.Train
+		test += h.Test
 	}
 	if test == 0 {
 		return "", nil
@@ -116,6 +116,7 @@ func (b *demoText) comparisonTable() (caption string, rows [][]string) {
 		}
 	}
 
+	joint := b.patientsInARound()
 	rows = [][]string{head}
 	add := func(name string, patients int, value func(*Comparison) *float64) {
 		row := []string{name, strconv.Itoa(patients)}
@@ -129,7 +130,30 @@ func (b *demoText) comparisonTable() (caption string, rows [][]string) {
 	}
 	add("all together", joint, func(c *Comparison) *float64 { return c.Joint })
 	add("in one table", all, func(c *Comparison) *float64 { return c.Pooled })
-	return fmt.Sprintf("On the %d test patients of all hospitals", test), rows
+
+	caption = fmt.Sprintf("On the %d test patients of all hospitals", test)
+	if joint < all {
+		caption += fmt.Sprintf(" (a round of training had %d of the %d patients, on average)", joint, all)
+	}
+	return caption, rows
+}
+
+// patientsInARound returns the mean number of patients in the sums of the training. On secret shares all rows are dealt at the start.
+func (b *demoText) patientsInARound() int {
+	patients := 0
+	sums := 0
+	for _, round := range b.Rounds {
+		if round.Unopened != "" {
+			continue
+		}
+		sums++
+		for _, h := range b.Rows {
+			if b.Shares != nil || slices.Contains(round.Included, h.Name) {
+				patients += h.Train
+			}
+		}
+	}
+	return patients / max(1, sums)
 }
 
 // trained reports whether a hospital's patients are in any round of the training. On secret shares all rows are dealt at the start.

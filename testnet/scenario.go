@@ -139,6 +139,7 @@ func (s *scenario) plan() (err error) {
 	if s.why, err = s.study.Settle(s.t); err != nil {
 		return err
 	}
+	s.t = s.study.RoundThresholds(s.t)
 	if err := s.dealKey(); err != nil {
 		return err
 	}

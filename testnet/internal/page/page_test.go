@@ -36,7 +36,7 @@ func TestPageExplainsAll(t *testing.T) {
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		require.NoError(t, err)
-		for _, name := range regexp.MustCompile(`(?:v\.check\(|sumsName = )"([^"]+)"`).FindAllStringSubmatch(string(text), -1) {
+		for _, name := range regexp.MustCompile(`(?:v\.check\(|(?:sums|durations)Name = )"([^"]+)"`).FindAllStringSubmatch(string(text), -1) {
 			if checks++; checkWords[name[1]][1] == "" {
 				t.Errorf("no words for the check %q", name[1])
 			}

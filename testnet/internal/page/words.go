@@ -49,7 +49,11 @@ var checkWords = map[string][2]string{
 		"The test knows all numbers, which no hospital does. It added them up itself and compared.",
 	},
 	"one model everywhere": {"All have the same result", "Every hospital that was there in the end holds the same model, bit for bit."},
-	"one end everywhere":   {"The study ended for all alike", "No hospital went on with something that the others had given up."},
+	"every fault lasted as planned": {
+		"The faults happened as planned",
+		"Each lasted as long as the plan says, unless the study ended first or could not go on.",
+	},
+	"one end everywhere": {"The study ended for all alike", "No hospital went on with something that the others had given up."},
 	"whoever is named has lied": {"Nobody is accused wrongly",
 		"Hospitals keep signed proof against those that lie. None of it speaks against an honest one."},
 	"the model is that of the same training in the clear": {
