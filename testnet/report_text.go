@@ -153,7 +153,7 @@ func (b *demoText) patientsInARound() int {
 			}
 		}
 	}
-	return patients / max(1, sums)
+	return (patients + sums/2) / max(1, sums)
 }
 
 // trained reports whether a hospital's patients are in any round of the training. On secret shares all rows are dealt at the start.

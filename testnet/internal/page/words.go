@@ -49,6 +49,11 @@ var checkWords = map[string][2]string{
 		"The test knows all numbers, which no hospital does. It added them up itself and compared.",
 	},
 	"one model everywhere": {"All have the same result", "Every hospital that was there in the end holds the same model, bit for bit."},
+	"the nodes end with the weights of the simulated run": {
+		"The result is that of the simulation",
+		"Real hospitals added up the same sets as a simulated run, and came to the same model, bit for bit.",
+	},
+	"one result everywhere": {"All have the same result", "Every hospital that was there in the end holds the same result, bit for bit."},
 	"every fault lasted as planned": {
 		"The faults happened as planned",
 		"Each lasted as long as the plan says, unless the study ended first or could not go on.",
