@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -58,7 +59,7 @@ func newFound(a *app) *cobra.Command {
 			"confirms in one call. docs/guide.md walks through these steps.\n\n" + oneReachable,
 		Example: "  hospital-node found heart --home bern --data bern.csv --address node.bern.example:443 --invite " +
 			"aachen,chur,dresden",
-		Args: oneArg("the federation, such as heart"),
+		Args: f.checkArgs,
 		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
 			f.federation = args[0]
 			if f.dropouts < 0 {
@@ -83,6 +84,17 @@ func newFound(a *app) *cobra.Command {
 	cmd.Flags().IntVar(&f.dropouts, "tolerate-dropouts", 0,
 		"how many further hospitals may be offline (default: as many as the safe quorum allows)")
 	return cmd
+}
+
+// checkArgs recognises a list for --invite that the shell has split at a space, and trims the names of a quoted one.
+func (f *foundFlags) checkArgs(cmd *cobra.Command, args []string) error {
+	for i, name := range f.invite {
+		f.invite[i] = strings.TrimSpace(name)
+	}
+	if len(f.invite) > 0 && len(args) > 1 || slices.Contains(f.invite, "") {
+		return &usageError{errors.New("name one federation, and the hospitals with commas and no spaces, as in --invite aachen,chur")}
+	}
+	return oneArg("the federation, such as heart")(cmd, args)
 }
 
 // memberFlags defines the flags of found and join. They are fewer than those of init.
