@@ -233,7 +233,11 @@ func (j *Job) testRows() ([]bool, error) {
 	if j.Study.External.Validate {
 		return slices.Repeat([]bool{true}, j.Patients.Rows), nil
 	}
+	return j.drawnRows()
+}
 
+// drawnRows marks the rows of the patients whom this hospital's secret puts into the study's test fraction.
+func (j *Job) drawnRows() ([]bool, error) {
 	secrets, err := policy.Secrets(j.Home)
 	if err != nil {
 		return nil, err

@@ -308,7 +308,17 @@ func (program) read(ctx context.Context, j *Job, file string) error {
 		return runs
 	}
 	j.Columns = len(j.Study.ExternalVariables())
-	return errors.Join(j.readPatients(ctx, file), runs)
+	if err := j.readPatients(ctx, file); err != nil || !j.Study.ValidatesTestPatients() {
+		return errors.Join(err, runs)
+	}
+
+	// The program gets the test rows alone, since one that brings its own Dataset would evaluate all that it gets.
+	test, err := j.drawnRows()
+	if err == nil {
+		j.Patients = j.Patients.Select(func(row int) bool { return test[row] })
+		j.Used = j.Patients.Rows
+	}
+	return errors.Join(err, runs)
 }
 
 func (program) last(j *Job) (number uint64, early bool) {

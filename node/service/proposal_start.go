@@ -25,6 +25,9 @@ func (s *Service) resolveStartModel(ctx context.Context, files map[string][]byte
 		if ref, err = s.modelOf(ctx, spec.Start); err != nil {
 			return fmt.Errorf("start %q: %w", spec.Start, err)
 		}
+		if err := s.checkHeldOut(ctx, spec); err != nil {
+			return err
+		}
 		study.NameStart(files, *ref)
 	}
 	if !ref.IsIn(s.hospital.Home) {
@@ -36,6 +39,26 @@ func (s *Service) resolveStartModel(ctx context.Context, files map[string][]byte
 		_, err = plan.ReadStart(ref.In(s.hospital.Home))
 	}
 	return err
+}
+
+// checkHeldOut refuses a validation on more test patients than the training of its model has held out. Test sets are nested, so any
+// smaller fraction is safe.
+func (s *Service) checkHeldOut(ctx context.Context, spec *study.Study) error {
+	if !spec.ValidatesTestPatients() {
+		return nil
+	}
+
+	return s.call(ctx, func() error {
+		earlier, err := s.find(spec.Start)
+		if err != nil {
+			_, earlier = s.findEarlier(spec.Start)
+		}
+		if earlier == nil || *spec.TestFraction <= *earlier.Spec.TestFraction {
+			return nil
+		}
+		return fmt.Errorf("test_fraction = %v includes training patients, since %s has held out only %v: write at most that",
+			*spec.TestFraction, earlier.Name, *earlier.Spec.TestFraction)
+	})
 }
 
 // modelOf stores the model of an earlier study as a binary file.

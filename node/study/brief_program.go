@@ -44,6 +44,10 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 		warnings = append(warnings, "The untrained model does not come with this study. "+
 			"A hospital whose program makes another one cannot take part.")
 	}
+	if plan.Validate && s.Variables() != nil && ProposedName.MatchString(s.Start) && !s.ValidatesTestPatients() {
+		warnings = append(warnings, "If the model has learned from some of these patients, the figures will be too good.",
+			"With test_fraction, only the test patients are evaluated.")
+	}
 	if warnings != nil {
 		b.Exact = append(b.Exact, Fact{"Warning", warnings})
 	}
@@ -54,7 +58,11 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 	}
 
 	if plan.Validate {
-		b.Questions = []string{"How well does a given model predict for all patients of these hospitals? It is not trained."}
+		patients := "all patients"
+		if s.ValidatesTestPatients() {
+			patients = "the test patients"
+		}
+		b.Questions = []string{"How well does a given model predict for " + patients + " of these hospitals? It is not trained."}
 		b.Seen = []string{"How well the model predicts, and on how many examples."}
 		b.Possible = append(b.Possible, "Whoever chose the model's weights can make a result describe one patient.")
 	} else if s.Privacy == nil {

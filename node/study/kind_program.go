@@ -50,8 +50,11 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 			"[program.settings]", key), key)
 	}
 
-	if s.External.Validate && (s.TestFraction != nil || s.Privacy != nil) {
-		return at(errors.New("validate gives exact figures for all patients: leave out test_fraction and [privacy]"), "program", "validate")
+	if s.External.Validate && s.Privacy != nil {
+		return at(errors.New("validate gives exact figures: leave out [privacy]"), "program", "validate")
+	}
+	if s.External.Validate && s.TestFraction != nil && *s.TestFraction == 0 {
+		return at(errors.New("test_fraction = 0 leaves nobody to validate on: leave it out to evaluate all patients"), "test_fraction")
 	}
 	if s.Scheme == SchemeShares {
 		return at(fmt.Errorf("scheme %s trains on shared rows; a program's updates are summed with shamir, masked or paillier",

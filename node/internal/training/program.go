@@ -22,6 +22,8 @@ func (s Source) programReports(state []byte) ([]curve.Report, error) {
 	if err != nil || r.Round() == 0 && r.End != curve.Finished { // only a validation finishes without a round of training
 		return nil, err
 	}
+
+	r.Warnings = append(r.Warnings, s.validationWarnings()...)
 	return []curve.Report{r}, nil
 }
 

@@ -1,0 +1,65 @@
+package service
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"consilium/internal/base/curve"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/node/job"
+	"consilium/node/proposal"
+)
+
+func TestValidationKnowsTheTrainingPatients(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	f := newRealFederation(t, 3)
+	folder := f.packProgram()
+	require.NoError(t, os.WriteFile(filepath.Join(folder, "d.toml"), []byte(askedDictionary), 0o600))
+	for i := range 3 {
+		f.addTable(i, 150)
+		f.alter(i, func(s *Service) { s.writeResults = job.Place.Write })
+	}
+
+	const keys = "dictionary = \"d.toml\"\n"
+	run := func(more, programKeys string) (hash string, r curve.Report) {
+		hash = f.runProgram(folder, keys+more, programKeys)
+		for i := range 3 {
+			f.look(i, hash, func(l *Listed) bool { return l.Results != "" && l.State == proposal.Finished })
+		}
+		reports, err := f.services[1].Training(t.Context(), hash, 0)
+		require.NoError(t, err)
+		return hash, reports[0]
+	}
+
+	training, _ := run("rounds = 1\n", "")
+	start := fmt.Sprintf("start = %q\n", training[:16])
+	if _, r := run(start, "validate = true\n"); !strings.Contains(r.Text(), `was trained on patients of this federation, in the study "images"`) {
+		t.Error(r.Text())
+	}
+
+	if _, err := f.proposeProgramWith(folder, keys+start+"test_fraction = 0.5\n", "validate = true\n"); err == nil ||
+		!strings.Contains(err.Error(), "held out only 0.34") {
+		t.Errorf("a validation on more patients than were held out: %v", err)
+	}
+
+	validation, r := run(start+"test_fraction = 0.34\n", "validate = true\n")
+	if text := r.Text(); strings.Contains(text, "was trained on") || !strings.Contains(text, "Only the test patients") {
+		t.Error(text)
+	}
+
+	counts, err := f.heldOut(1, training)
+	require.NoError(t, err)
+	spec, _, err := StoredStudy(f.Homes[1], validation)
+	require.NoError(t, err)
+	j, err := job.New(t.Context(), f.services[1].place(), spec, "")
+	require.NoError(t, err)
+	if counts["yes"] != j.Patients.Rows || counts["no"] == 0 {
+		t.Errorf("%d patients are validated, and the training has marked %v", j.Patients.Rows, counts)
+	}
+}
