@@ -129,6 +129,9 @@ func (r Report) figures() (caption string, rows [][]string) {
 	}
 
 	counts := []string{"test examples"}
+	if r.isValidation() { // they need not be new to the model
+		counts[0] = "examples"
+	}
 	for _, p := range columns {
 		if p.Tested > 0 {
 			counts = append(counts, words.Thousands(p.Tested))
