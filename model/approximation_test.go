@@ -21,7 +21,7 @@ func TestTaylorSeries(t *testing.T) {
 		a, err := Approximate(ApproximationSettings{Function: name, Method: "taylor", Low: -3, High: 3, Degree: 7})
 		require.NoError(t, err)
 		for i, c := range a.InPowersOfX() {
-			if math.Abs(c-coefficients[i]) > 1e-15 {
+			if !(math.Abs(c-coefficients[i]) <= 1e-15) {
 				t.Errorf("%s: coefficient of x^%d is %v, want %v", name, i, c, coefficients[i])
 			}
 		}
@@ -37,10 +37,10 @@ func TestKnownPolynomialsOfTheSigmoid(t *testing.T) {
 	require.NoError(t, err)
 	published := []float64{0.5, 1.73496, 0, -4.19407, 0, 5.43402, 0, -2.50739}
 	for i, c := range SigmoidPolynomial().Coefficients {
-		if math.Abs(c-cut.Polynomial.Coefficients[i]) > 1e-7 {
+		if !(math.Abs(c-cut.Polynomial.Coefficients[i]) <= 1e-7) {
 			t.Errorf("coefficient %d of the series is %v, SigmoidPolynomial has %v", i, cut.Polynomial.Coefficients[i], c)
 		}
-		if math.Abs(a.Polynomial.Coefficients[i]-published[i]) > 0.004 {
+		if !(math.Abs(a.Polynomial.Coefficients[i]-published[i]) <= 0.004) {
 			t.Errorf("coefficient %d is %v, the paper has %v", i, a.Polynomial.Coefficients[i], published[i])
 		}
 	}
@@ -71,10 +71,10 @@ func TestEachMethodIsBestAtWhatItSays(t *testing.T) {
 					largest[method] = a.MaxError
 				}
 				for method := range largest {
-					if square["least-squares"] > square[method]*1.02+1e-18 {
+					if !(square["least-squares"] <= square[method]*1.02+1e-18) {
 						t.Errorf("%+v: least squares has %v, %s %v", s, square["least-squares"], method, square[method])
 					}
-					if largest["minimax"] > largest[method]*(1+1e-6)+1e-12 {
+					if !(largest["minimax"] <= largest[method]*(1+1e-6)+1e-12) {
 						t.Errorf("%+v: minimax has %v, %s %v", s, largest["minimax"], method, largest[method])
 					}
 				}
@@ -88,7 +88,7 @@ func TestInterpolationGoesThroughChebyshevsPoints(t *testing.T) {
 	require.NoError(t, err)
 	for j := range 7 {
 		x := 1.5 + 2.5*math.Cos(math.Pi*(float64(j)+0.5)/7)
-		if y, _ := a.Polynomial.At(x); math.Abs(y-math.Tanh(x)) > 1e-12 {
+		if y, _ := a.Polynomial.At(x); !(math.Abs(y-math.Tanh(x)) <= 1e-12) {
 			t.Errorf("at %v: %v, not %v", x, y, math.Tanh(x))
 		}
 	}
@@ -105,7 +105,7 @@ func TestFixedPointBitsAreEnough(t *testing.T) {
 			require.NoError(t, err)
 			inX, err := a.FixedPointOfX()
 			require.NoError(t, err)
-			if off := worstInIntegers(a, a.Polynomial.Coefficients, 1/a.Polynomial.Interval, need.FractionBits); off > a.MaxError/10 {
+			if off := worstInIntegers(a, a.Polynomial.Coefficients, 1/a.Polynomial.Interval, need.FractionBits); !(off <= a.MaxError/10) {
 				t.Errorf("%s %d: %d bits are off by %v, more than a tenth of %v", method, degree, need.FractionBits, off, a.MaxError)
 			}
 			if inX.FractionBits < need.FractionBits+2*(degree-1) {

@@ -29,7 +29,7 @@ func TestStandardiserIsThatOfThePooledRows(t *testing.T) {
 				mean, variance := stat.PopMeanVariance(column, nil)
 				sd := math.Sqrt(variance)
 				span := p.intervals[j].span // fixed point has a resolution in units of the declared range
-				if math.Abs(z.Mean[j]-mean) > 1e-9*span || math.Abs(z.SD[j]-sd) > 1e-9*span {
+				if !(math.Abs(z.Mean[j]-mean) <= 1e-9*span) || !(math.Abs(z.SD[j]-sd) <= 1e-9*span) {
 					t.Errorf("%s: mean %v and sd %v, directly %v and %v", feature, z.Mean[j], z.SD[j], mean, sd)
 				}
 			}
@@ -54,7 +54,7 @@ func TestStandardiserInPlainFloats(t *testing.T) {
 			wantMean = 1 // the intercept's ones
 		}
 		n := float64(design.Rows())
-		if math.Abs(sum/n-wantMean) > 1e-12 || math.Abs(squares/n-1) > 1e-12 {
+		if !(math.Abs(sum/n-wantMean) <= 1e-12) || !(math.Abs(squares/n-1) <= 1e-12) {
 			t.Errorf("column %d has mean %v and mean square %v", j, sum/n, squares/n)
 		}
 	}
@@ -78,7 +78,7 @@ func TestConstantColumns(t *testing.T) {
 			if !slices.Equal(z.Constant(), []int{0, 2}) || z.Scale(0) != 1 || z.Scale(1) == 1 {
 				t.Errorf("age %v: constant %v, sd %v", age, z.Constant(), z.SD)
 			}
-			if math.Abs(run.Weights[1]) > 1e-6 || run.Weights[3] != 0 || run.Weights[2] == 0 {
+			if !(math.Abs(run.Weights[1]) <= 1e-6) || run.Weights[3] != 0 || run.Weights[2] == 0 {
 				t.Errorf("age %v: weights %v; those of constant columns must stay zero", age, run.Weights)
 			}
 		}

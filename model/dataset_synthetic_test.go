@@ -21,7 +21,7 @@ func TestGenerate(t *testing.T) {
 	}
 	for i, h := range hospitals {
 		positive := float64(count(h.Data.Y, 1)) / float64(h.Data.Rows())
-		if positive < 0.1 || positive > 0.99 || h.Report.Dropped != 0 {
+		if !(positive >= 0.1 && positive <= 0.99) || h.Report.Dropped != 0 {
 			t.Errorf("%s: %.2f positive, %+v", h.Name, positive, h.Report)
 		}
 		one, err := GenerateHospital(1, i, 6)
@@ -93,7 +93,7 @@ func TestSyntheticHospitalsGainTogether(t *testing.T) {
 		}
 	}
 	for h, g := range gain {
-		if g < 0.02 {
+		if !(g >= 0.02) {
 			t.Errorf("hospital %d gains only %.3f of accuracy in the mean", h, g)
 		}
 	}

@@ -218,7 +218,7 @@ func FuzzReadTable(f *testing.F) {
 		}
 		for i := range data.Rows() {
 			row := data.Row(i)
-			if !(row[0] >= 0 && row[0] <= 120) || row[1]+row[2] > 1 || data.Y[i] != 0 && data.Y[i] != 1 {
+			if !(row[0] >= 0 && row[0] <= 120) || !(row[1]+row[2] <= 1) || data.Y[i] != 0 && data.Y[i] != 1 {
 				t.Errorf("row %v, label %v", row, data.Y[i])
 			}
 		}

@@ -65,7 +65,7 @@ func TestWeightErrorBound(t *testing.T) {
 				require.NoError(t, err)
 				d := maxDiff(path[len(path)-1].Weights, clear.Weights)
 				t.Logf("%d bits, seed %d: weights differ by %.1e, bound %.1e", c.fractionBits, seed, d, bound)
-				if d > bound || bound > c.promise {
+				if !(d <= bound) || !(bound <= c.promise) {
 					t.Errorf("weights differ by %g, bound %g, promised %g", d, bound, c.promise)
 				}
 			}
@@ -92,7 +92,7 @@ func TestDefaultRatesContract(t *testing.T) {
 				}
 			}
 			t.Logf("rate %v, 2/L %.2f", task.Training.Rate, 2/worst)
-			if task.Training.Rate > 2/worst {
+			if !(task.Training.Rate <= 2/worst) {
 				t.Errorf("rate %v, but 2/L is %.3f", task.Training.Rate, 2/worst)
 			}
 		})

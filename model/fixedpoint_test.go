@@ -46,7 +46,7 @@ func TestSumsOfEncodingsAreWithinTheBound(t *testing.T) {
 		var decoded [1]float64
 		require.NoError(t, c.Decode(decoded[:], []int64{sum}))
 		diff, _ := new(big.Float).Sub(exact, big.NewFloat(decoded[0])).Float64()
-		if bound := c.SumError(c.Parties) + math.Abs(decoded[0])*0x1p-53; math.Abs(diff) > bound {
+		if bound := c.SumError(c.Parties) + math.Abs(decoded[0])*0x1p-53; !(math.Abs(diff) <= bound) {
 			t.Fatalf("the sum is off by %g, bound %g", diff, bound)
 		}
 	})
@@ -151,7 +151,7 @@ func FuzzCodec(f *testing.F) {
 		if err := c.Decode(decoded[:], encoded[:]); err != nil {
 			t.Fatalf("%+v encodes %v but does not decode it: %v", c, x, err)
 		}
-		if diff := math.Abs(decoded[0] - x); diff > c.Resolution()/2+math.Abs(x)*0x1p-53 {
+		if diff := math.Abs(decoded[0] - x); !(diff <= c.Resolution()/2+math.Abs(x)*0x1p-53) {
 			t.Fatalf("%+v: %v became %v", c, x, decoded[0])
 		}
 		if encoded[0]*int64(parties) > 1<<(c.Bits()-1) || encoded[0]*int64(parties) < -1<<(c.Bits()-1) {

@@ -94,7 +94,7 @@ func TestNetworkGradients(t *testing.T) {
 			if !m.Binary {
 				want = 1 + 4*want // middle and half of the label's range
 			}
-			if math.Abs(score-want) > 1e-9 {
+			if !(math.Abs(score-want) <= 1e-9) {
 				t.Fatalf("row %d scores %v, want %v", i, score, want)
 			}
 		}
@@ -109,7 +109,7 @@ func TestNetworkGradients(t *testing.T) {
 			if _, kinked := m.Activation.(relu); kinked && !reflect.DeepEqual(slopesUp, slopesDown) {
 				continue // the differences straddle a kink
 			}
-			if want := (up - down) / (2 * h); math.Abs(gradient[i]-want) > 1e-5*(1+math.Abs(want)) {
+			if want := (up - down) / (2 * h); !(math.Abs(gradient[i]-want) <= 1e-5*(1+math.Abs(want))) {
 				t.Fatalf("derivative %d is %v, by differences %v", i, gradient[i], want)
 			}
 		}
@@ -132,11 +132,11 @@ func TestHorner(t *testing.T) {
 			size += math.Abs(c) * math.Pow(1+math.Abs(x/p.Interval), float64(i)) * 10
 		}
 		gotValue, gotSlope := p.At(x)
-		if math.Abs(gotValue-value) > 1e-13*size || math.Abs(gotSlope-slope) > 1e-12*size/p.Interval {
+		if !(math.Abs(gotValue-value) <= 1e-13*size) || !(math.Abs(gotSlope-slope) <= 1e-12*size/p.Interval) {
 			t.Fatalf("value %v and slope %v, want %v and %v", gotValue, gotSlope, value, slope)
 		}
 		if most, steepest := p.Bounds(); math.Abs(x) <= p.Interval &&
-			(math.Abs(gotValue) > most+1e-4*size || math.Abs(gotSlope) > steepest+1e-4*size) {
+			(!(math.Abs(gotValue) <= most+1e-4*size) || !(math.Abs(gotSlope) <= steepest+1e-4*size)) {
 			t.Fatalf("value %v and slope %v, beyond %v and %v", gotValue, gotSlope, most, steepest)
 		}
 	})
@@ -150,16 +150,16 @@ func TestSigmoidPolynomial(t *testing.T) {
 	for x := -8.0; x <= 8; x += 1.0 / 64 {
 		value, slope := p.At(x)
 		if want := 0.5 + 0.212883373*x - 0.00759651638*x*x*x + 1.4440529e-4*math.Pow(x, 5) - 9.8037189e-7*math.Pow(x,
-			7); math.Abs(value-want) > 1e-8 {
+			7); !(math.Abs(value-want) <= 1e-8) {
 			t.Fatalf("%v at %v, want %v", value, x, want)
 		}
 		if want := 0.212883373 - 3*0.00759651638*x*x + 5*1.4440529e-4*math.Pow(x, 4) - 7*9.8037189e-7*math.Pow(x,
-			6); math.Abs(slope-want) > 1e-8 {
+			6); !(math.Abs(slope-want) <= 1e-8) {
 			t.Fatalf("slope %v at %v, want %v", slope, x, want)
 		}
 		worst = max(worst, math.Abs(value-Sigmoid(x)))
 	}
-	if worst > 0.026 || worst < 0.025 {
+	if !(worst <= 0.026 && worst >= 0.025) {
 		t.Errorf("off by up to %v, documented as 0.026", worst)
 	}
 }
@@ -202,8 +202,8 @@ func TestNetworkStart(t *testing.T) {
 			sum, squares, largest = sum+weights[j], squares+weights[j]*weights[j], max(largest, math.Abs(weights[j]))
 		}
 		// The weights are uniform on [−r, r]: mean 0 and variance r²/3, within four standard errors.
-		if math.Abs(sum/count) > 4*reach/math.Sqrt(3*count) || math.Abs(3*squares/count/reach/reach-1) > 4/math.Sqrt(count) ||
-			largest > reach {
+		if !(math.Abs(sum/count) <= 4*reach/math.Sqrt(3*count)) || !(math.Abs(3*squares/count/reach/reach-1) <= 4/math.Sqrt(count)) ||
+			!(largest <= reach) {
 			t.Errorf("layer %d: mean %v, mean square %v, largest %v of %v", i, sum/count, squares/count, largest, reach)
 		}
 	}
@@ -260,7 +260,7 @@ func TestNetworksTrain(t *testing.T) {
 			clear := replay(t, p, splits)
 			end := path[len(path)-1]
 			d := maxDiff(end.Weights, clear.Weights)
-			if d > 1e-6 {
+			if !(d <= 1e-6) {
 				t.Errorf("weights differ from the replay's by %g", d)
 			}
 			checkMetrics(t, p, end, pooled(t, splits).Test)
@@ -274,7 +274,7 @@ func TestNetworksTrain(t *testing.T) {
 			}
 			first, last := loss(path[0]), loss(path[40])
 			t.Logf("weights %.1e apart, loss from %.4g to %.4g", d, first, last)
-			if last > 0.9*first {
+			if !(last <= 0.9*first) {
 				t.Errorf("the loss went from %v to %v", first, last)
 			}
 			if _, err := p.WeightErrorBound(path); err == nil {
@@ -309,7 +309,7 @@ func TestNetworkOverHospitalsIsThePooledOne(t *testing.T) {
 	splits := studySplits(t, task, 0, 1)
 	p := newProgram(t, Plan{Task: task, Rounds: 20, Rate: 1, L2: 0.01})
 	all := Split{Train: pooledTrain(t, splits)}
-	if d := maxDiff(replay(t, p, splits).Weights, replay(t, p, []Split{all}).Weights); d > 1e-11 {
+	if d := maxDiff(replay(t, p, splits).Weights, replay(t, p, []Split{all}).Weights); !(d <= 1e-11) {
 		t.Errorf("weights differ by %g", d)
 	}
 }
@@ -333,7 +333,7 @@ func TestNetworkReach(t *testing.T) {
 			}
 		}
 		t.Logf("%s: reach %.0f, largest %.0f", activation, reach, largest)
-		if largest > reach {
+		if !(largest <= reach) {
 			t.Errorf("%s: a derivative of %v, beyond %v", activation, largest, reach)
 		}
 	}

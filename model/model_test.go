@@ -64,7 +64,7 @@ func TestGradients(t *testing.T) {
 				moved[i] += h
 				up := textbookLoss(m, moved, rows)
 				moved[i] -= 2 * h
-				if want := (up - textbookLoss(m, moved, rows)) / (2 * h); math.Abs(gradient[i]-want) > 1e-4 {
+				if want := (up - textbookLoss(m, moved, rows)) / (2 * h); !(math.Abs(gradient[i]-want) <= 1e-4) {
 					t.Fatalf("%T: derivative %d is %v, by differences %v", m, i, gradient[i], want)
 				}
 			}
@@ -89,7 +89,7 @@ func TestGradientReachHolds(t *testing.T) {
 		gradient := make([]float64, len(s.Weights))
 		p.model.Gradient(gradient, s.Weights, s.Standardiser.Design(split.Train))
 		for i, g := range gradient {
-			if math.Abs(g) > reach {
+			if !(math.Abs(g) <= reach) {
 				t.Errorf("hospital %d: derivative %d is %v, beyond %v", h, i, g, reach)
 			}
 		}
@@ -147,10 +147,10 @@ func TestLogisticFitOfAFourfoldTable(t *testing.T) {
 	s := replay(t, newProgram(t, Plan{Task: task, Rounds: 400, Rate: 4, Hospitals: 1}), []Split{{Train: d}})
 	slope := s.Weights[2] / s.Standardiser.SD[1]
 	intercept := s.Weights[0] - slope*s.Standardiser.Mean[1]
-	if wantSlope := math.Log(30.0 * 40 / (15 * 10)); math.Abs(slope-wantSlope) > 1e-9 {
+	if wantSlope := math.Log(30.0 * 40 / (15 * 10)); !(math.Abs(slope-wantSlope) <= 1e-9) {
 		t.Errorf("slope %v, log odds ratio %v", slope, wantSlope)
 	}
-	if wantIntercept := math.Log(10.0 / 40); math.Abs(intercept-wantIntercept) > 1e-9 {
+	if wantIntercept := math.Log(10.0 / 40); !(math.Abs(intercept-wantIntercept) <= 1e-9) {
 		t.Errorf("intercept %v, log-odds %v", intercept, wantIntercept)
 	}
 }
@@ -167,12 +167,12 @@ func TestLinearFitOfDiabetes442(t *testing.T) {
 	want := []float64{-10.0098663, -239.8156437, 519.8459200, 324.3846455, -792.1756385, 476.7390210, 101.0432683, 177.0632377,
 		751.2736996, 67.6266922}
 	for j, w := range want {
-		if got := s.Weights[1+j] * math.Sqrt(442); math.Abs(got-w) > 1e-5 {
+		if got := s.Weights[1+j] * math.Sqrt(442); !(math.Abs(got-w) <= 1e-5) {
 			t.Errorf("%s: coefficient %.6f, published %.6f", task.FeatureNames()[j], got, w)
 		}
 	}
 	m := must[Metrics](t)(p.Evaluate(s, split.Train))
-	if math.Abs(*m.MSE-2859.69634759) > 1e-6 || math.Abs(*m.R2-0.51774842222) > 1e-9 || math.Abs(s.Weights[0]-152.13348416) > 1e-6 {
+	if !(math.Abs(*m.MSE-2859.69634759) <= 1e-6) || !(math.Abs(*m.R2-0.51774842222) <= 1e-9) || !(math.Abs(s.Weights[0]-152.13348416) <= 1e-6) {
 		t.Errorf("mean squared error %.6f, R² %.9f, intercept %.6f", *m.MSE, *m.R2, s.Weights[0])
 	}
 }
@@ -187,12 +187,12 @@ func TestLogisticFitOfHeart(t *testing.T) {
 	s := replay(t, p, []Split{split})
 	gradient := make([]float64, len(s.Weights))
 	p.model.Gradient(gradient, s.Weights, s.Standardiser.Design(split.Train))
-	if g := maxDiff(gradient, make([]float64, len(gradient))) / float64(split.Train.Rows()); g > 1e-9 {
+	if g := maxDiff(gradient, make([]float64, len(gradient))) / float64(split.Train.Rows()); !(g <= 1e-9) {
 		t.Errorf("gradient %g at the end", g)
 	}
 	start := s
 	start.Weights = p.model.Start()
-	if d := maxDiff(newtonFit(t, p, start, split.Train).Weights, s.Weights); d > 1e-7 {
+	if d := maxDiff(newtonFit(t, p, start, split.Train).Weights, s.Weights); !(d <= 1e-7) {
 		t.Errorf("weights differ by %g from Newton's", d)
 	}
 }
@@ -212,7 +212,7 @@ func TestPenalty(t *testing.T) {
 			if i > 0 {
 				balance += l2 * s.Weights[i]
 			}
-			if math.Abs(balance) > 1e-9 {
+			if !(math.Abs(balance) <= 1e-9) {
 				t.Errorf("%s: weight %d is out of balance by %g", trainer, i, balance)
 			}
 		}

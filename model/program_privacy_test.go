@@ -54,10 +54,10 @@ func TestNoiseCostsLittle(t *testing.T) {
 		told += *s.Metrics.Accuracy / seeds
 	}
 	t.Logf("accuracy %.4f, with noise %.4f, as the hospitals are told %.4f", exact, private, told)
-	if private < exact-0.02 {
+	if !(private >= exact-0.02) {
 		t.Errorf("noise costs %.1f of 100 right answers", 100*(exact-private))
 	}
-	if math.Abs(told-private) > 0.02 {
+	if !(math.Abs(told-private) <= 0.02) {
 		t.Errorf("hospitals are told an accuracy of %.3f, and it is %.3f", told, private)
 	}
 }
@@ -92,7 +92,7 @@ func TestOnePatientIsBounded(t *testing.T) {
 				}
 				cost := square / (2 * 2 * privacy.Width * privacy.Width) // of two sure noises
 				if share := map[string]float64{StepStandardise: scaleShare, StepTrain: (1 - scaleShare) / 3,
-					StepEvaluate: 1}[step.Name]; cost > plan.Private.Cost()*share {
+					StepEvaluate: 1}[step.Name]; !(cost <= plan.Private.Cost()*share) {
 					t.Fatalf("%s: a patient costs %v in round %d, which is more than %v", kind.Kind, cost, s.Round,
 						plan.Private.Cost()*share)
 				}
@@ -119,7 +119,7 @@ func TestSplitAloneMovesNobodyElse(t *testing.T) {
 	d := hospitals[0].Data
 	train, test, err := d.SplitAlone(0.34, 7)
 	require.NoError(t, err)
-	if share := float64(test.Rows()) / float64(d.Rows()); math.Abs(share-0.34) > 5*math.Sqrt(0.34*0.66/float64(d.Rows())) {
+	if share := float64(test.Rows()) / float64(d.Rows()); !(math.Abs(share-0.34) <= 5*math.Sqrt(0.34*0.66/float64(d.Rows()))) {
 		t.Errorf("%.2f of the rows are test rows", share)
 	}
 	fewerTrain, fewerTest, err := d.Select(slices.Collect(upTo(d.Rows()-1))).SplitAlone(0.34, 7)
@@ -188,7 +188,7 @@ func TestMembershipIsHidden(t *testing.T) {
 		if len(difference) != len(noise[0]) {
 			t.Fatalf("%d numbers are opened, and %d have noise", len(difference), len(noise[0]))
 		}
-		if got := advantage(difference, noise); got > most+0.02 || got < most/2 {
+		if got := advantage(difference, noise); !(got <= most+0.02 && got >= most/2) {
 			t.Errorf("ε = %v: an advantage of %.3f, promised at most %.3f", epsilon, got, most)
 		}
 		if got := advantage(difference, make([][]int64, 10)); got != 1 {

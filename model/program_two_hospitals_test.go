@@ -24,7 +24,7 @@ func TestUpdateOfTwo(t *testing.T) {
 			func(v float64) bool { return v != math.Trunc(v) && slices.Contains(update[1:], v) }) {
 			t.Error("an exact sum is in it")
 		}
-		if rest := update[1+2*d:]; slices.Max(rest) > 0 {
+		if rest := update[1+2*d:]; !(slices.Max(rest) <= 0) {
 			t.Errorf("counts of patients are in it: %v", rest)
 		}
 		without, err := p.UpdateOfTwo(s.Train.Select(seq(1, s.Train.Rows())))
@@ -49,8 +49,8 @@ func TestUpdateOfTwo(t *testing.T) {
 	require.NoError(t, err)
 	exact, _ := standardiseApply(p.intervals, standardiseUpdate(p.intervals, pooledTrain(t, splits)), 0)
 	for j, sd := range exact.SD {
-		if off := math.Abs(state.Standardiser.Mean[j]-exact.Mean[j]) / exact.Scale(j); off > 0.25 ||
-			math.Abs(state.Standardiser.Scale(j)/sd-1) > 0.2 {
+		if off := math.Abs(state.Standardiser.Mean[j]-exact.Mean[j]) / exact.Scale(j); !(off <= 0.25) ||
+			!(math.Abs(state.Standardiser.Scale(j)/sd-1) <= 0.2) {
 			t.Errorf("%s: mean %v and spread %v, exactly %v and %v", p.features[j], state.Standardiser.Mean[j], state.Standardiser.SD[j],
 				exact.Mean[j], sd)
 		}

@@ -36,16 +36,16 @@ func TestHeartComparison(t *testing.T) {
 		pooledRun := replay(t, one, []Split{all})
 		secure := record("fedsgd", joint, run)
 		clear := record("pooled", one, pooledRun)
-		if d := math.Abs(*secure.Accuracy - *clear.Accuracy); d > 0.001 {
+		if d := math.Abs(*secure.Accuracy - *clear.Accuracy); !(d <= 0.001) {
 			t.Errorf("seed %d: fedsgd's accuracy differs from pooled training's by %v", seed, d)
 		}
 		optimum := newtonFit(t, one, pooledRun, all.Train)
 		converged := record("pooled optimum", one, optimum)
-		if d := math.Abs(*clear.Accuracy - *converged.Accuracy); d > 0.01 {
+		if d := math.Abs(*clear.Accuracy - *converged.Accuracy); !(d <= 0.01) {
 			t.Errorf("seed %d: 30 rounds are %v of accuracy away from the converged fit", seed, d)
 		}
 		onTrain := func(s State) float64 { return *must[Metrics](t)(one.Evaluate(s, all.Train)).LogLoss }
-		if d := onTrain(pooledRun) - onTrain(optimum); d < 0 || d > 0.001 {
+		if d := onTrain(pooledRun) - onTrain(optimum); !(d >= 0 && d <= 0.001) {
 			t.Errorf("seed %d: the training log-loss is %v above that of the converged fit", seed, d)
 		}
 		for _, epochs := range []int{5, 20} {
@@ -60,7 +60,7 @@ func TestHeartComparison(t *testing.T) {
 		"hungarian", "switzerland", "va"} {
 		m := mean[name]
 		t.Logf("mean    %-17s accuracy %.4f  AUC %.4f  log-loss %.4f", name, m[0], m[1], m[2])
-		if m[0] > mean["fedsgd"][0] {
+		if !(m[0] <= mean["fedsgd"][0]) {
 			t.Errorf("%s is more accurate than fedsgd in the mean", name)
 		}
 	}

@@ -24,7 +24,7 @@ func TestProbabilities(t *testing.T) {
 		{linear, 40, 100, 2.462107602e-63},
 	}
 	for _, c := range cases {
-		if got := c.p.twoSided(c.z, c.df); math.Abs(got-c.want) > 1e-4*c.want {
+		if got := c.p.twoSided(c.z, c.df); !(math.Abs(got-c.want) <= 1e-4*c.want) {
 			t.Errorf("%v with %d degrees of freedom: %v, want %v", c.z, c.df, got, c.want)
 		}
 	}
@@ -149,7 +149,7 @@ func TestNearlySeparatedDataHaveAFit(t *testing.T) {
 		t.Fatalf("%v after %d rounds", err, p.Rounds(s))
 	}
 	estimates, _ := rawFit(t, pooledTrain(t, splits))
-	if d := maxDiff([]float64{p.Coefficients(s)[3].Estimate}, estimates[3:]); d > 1e-7 {
+	if d := maxDiff([]float64{p.Coefficients(s)[3].Estimate}, estimates[3:]); !(d <= 1e-7) {
 		t.Errorf("off by %v", d)
 	}
 }
@@ -163,7 +163,7 @@ func TestExactLinearFit(t *testing.T) {
 	p := newProgram(t, newtonPlan(numberTask(t)))
 	path := runFixedPoint(t, p, splits, nil)
 	for j, c := range p.Coefficients(path[1]) {
-		if want := []float64{3, 1, -20, 0}[j]; math.Abs(c.Estimate-want) > 1e-6 || c.StdError != 0 || c.Z != nil || c.P != nil {
+		if want := []float64{3, 1, -20, 0}[j]; !(math.Abs(c.Estimate-want) <= 1e-6) || c.StdError != 0 || c.Z != nil || c.P != nil {
 			t.Errorf("%+v, want %v without error", c, want)
 		}
 	}

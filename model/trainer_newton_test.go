@@ -102,7 +102,7 @@ func TestNewtonIsThePooledFit(t *testing.T) {
 				if p.Rounds(s) > 10 || !task.Label.Binary() && p.Rounds(s) != 1 {
 					t.Errorf("%d rounds", p.Rounds(s))
 				}
-				if d := maxDiff(s.Weights, replay(t, p, splits).Weights); d > 1e-8 {
+				if d := maxDiff(s.Weights, replay(t, p, splits).Weights); !(d <= 1e-8) {
 					t.Errorf("weights differ from the replay's by %g", d)
 				}
 				estimates, standardErrors := rawFit(t, pooled(t, splits).Train)
@@ -210,7 +210,7 @@ func TestOvershootingStepsAreHalved(t *testing.T) {
 			}
 			s = next
 		}
-		if p.FitError(s) != nil || maxDiff(s.Weights, fit.Weights) > 1e-5 {
+		if p.FitError(s) != nil || !(maxDiff(s.Weights, fit.Weights) <= 1e-5) {
 			t.Fatalf("after %d halvings: %v, weights %v, want %v", halved, p.FitError(s), s.Weights, fit.Weights)
 		}
 	})

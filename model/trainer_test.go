@@ -51,11 +51,11 @@ func TestFedSGDIsPooledGradientDescent(t *testing.T) {
 		joint := replay(t, p, splits)
 		train := pooled(t, splits).Train
 		want := descend(joint.Standardiser.Design(train), make([]float64, 14), p.Plan().Rounds, p.Plan().Rate, 0.01)
-		if d := maxDiff(joint.Weights, want); d > 1e-12 {
+		if d := maxDiff(joint.Weights, want); !(d <= 1e-12) {
 			t.Errorf("weights differ by %g from the textbook's", d)
 		}
 		one := replay(t, p, []Split{{Train: train}})
-		if d := maxDiff(joint.Weights, one.Weights); d > 1e-12 {
+		if d := maxDiff(joint.Weights, one.Weights); !(d <= 1e-12) {
 			t.Errorf("weights differ by %g from those of one hospital with all rows", d)
 		}
 		if joint.TrainRows != int64(train.Rows()) {
@@ -85,7 +85,7 @@ func TestFedAvgIsTheWeightedAverageOfLocalDescents(t *testing.T) {
 				weights[i] = next[i] / total
 			}
 		}
-		if d := maxDiff(s.Weights, weights); d > 1e-12 {
+		if d := maxDiff(s.Weights, weights); !(d <= 1e-12) {
 			t.Errorf("weights differ by %g from the average of local descents", d)
 		}
 	})
@@ -95,7 +95,7 @@ func TestFedAvgWithOneEpochIsFedSGD(t *testing.T) {
 	tablesUnderTest(t, func(t *testing.T, task *Task, splits []Split) {
 		sgd := replay(t, newProgram(t, Plan{Task: task, Trainer: "fedsgd"}), splits)
 		avg := replay(t, newProgram(t, Plan{Task: task, Trainer: "fedavg", LocalEpochs: 1}), splits)
-		if d := maxDiff(sgd.Weights, avg.Weights); d > 1e-12 {
+		if d := maxDiff(sgd.Weights, avg.Weights); !(d <= 1e-12) {
 			t.Errorf("weights differ by %g", d)
 		}
 	})
@@ -115,7 +115,7 @@ func TestReachOfUpdates(t *testing.T) {
 			reach := p.trainer.Reach(most, len(splits))
 			for h, split := range splits {
 				vector := must[[]float64](t)(p.Update(s, split.Train, nil))
-				if d := maxDiff(vector, make([]float64, len(vector))); d > reach {
+				if d := maxDiff(vector, make([]float64, len(vector))); !(d <= reach) {
 					t.Errorf("%s, hospital %d: an update of %v, beyond %v", trainer, h, d, reach)
 				}
 			}

@@ -161,7 +161,7 @@ func TestBoundsOfCurvesAndMedians(t *testing.T) {
 				s.Fatalf("%s has no curve: %s", surv, shown.Refused)
 			}
 			for _, p := range shown.Curve {
-				if float64(p.Time) > slices.Max(s.all.Columns["time"]) {
+				if !(float64(p.Time) <= slices.Max(s.all.Columns["time"])) {
 					s.Errorf("%s: a point after the follow-up, at %v", surv, p.Time)
 				}
 			}
@@ -202,7 +202,7 @@ func TestMedianAtAStepNearOneHalfHasBounds(t *testing.T) {
 
 	const exact = 1274
 	got := hardStudy{t, tables, all}.shown("survfit(Surv(abs(time), died) ~ 1)").Median[0]
-	if got.Bounds[0] > exact || got.Bounds[1] < exact {
+	if !(got.Bounds[0] <= exact) || !(got.Bounds[1] >= exact) {
 		t.Errorf("the bounds of %+v do not contain %d", got, exact)
 	}
 }
@@ -273,7 +273,7 @@ func TestBoundsOfPredictedRisks(t *testing.T) {
 			if half := (1 - want) * hazard * ratios[0] / math.Sqrt(max(1, events)) / 2; low == nil {
 				low, high = []float64{risks[0] - half}, []float64{risks[0] + half}
 			}
-			if want < low[0] || want > high[0] {
+			if !(want >= low[0] && want <= high[0]) {
 				s.Errorf("up to day %v: %.4f, from %.4f to %.4f; by day %.4f", time, risks[0], low[0], high[0], want)
 			}
 		}
@@ -317,7 +317,7 @@ func TestFollowUpIsCutByPmin(t *testing.T) {
 	if len(got.Summary) != 1 {
 		t.Fatalf("no value on the last day: %q, %+v", got.Refused, got.Curve)
 	}
-	if want := s.exact("survfit(Surv(time, died) ~ 1, times = 280)").Summary[0]; math.Abs(float64(got.Summary[0].Estimate-want.Estimate)) > 1e-9 {
+	if want := s.exact("survfit(Surv(time, died) ~ 1, times = 280)").Summary[0]; !(math.Abs(float64(got.Summary[0].Estimate-want.Estimate)) <= 1e-9) {
 		t.Errorf("%+v, and by day %+v", got.Summary[0], want)
 	}
 }

@@ -102,7 +102,7 @@ func TestFamiliesWithoutAnOptimum(t *testing.T) {
 		t.Errorf("Firth's estimate is %+v", x)
 	}
 	ridge := ask(t, question(t, "glmnet(died ~ smoker + age + weight, binomial, alpha = 0, lambda = 0.1)", c), tables)[0]
-	if ridge.Refused != "" || math.Abs(float64(ridge.Terms[3].Estimate-ridge.Terms[4].Estimate)) > 1e-9 {
+	if ridge.Refused != "" || !(math.Abs(float64(ridge.Terms[3].Estimate-ridge.Terms[4].Estimate)) <= 1e-9) {
 		t.Errorf("ridge regression divides an effect between equal columns: %+v", ridge)
 	}
 }
@@ -137,7 +137,7 @@ func TestRandomIntercepts(t *testing.T) {
 		"glmer(rejected ~ sex + (1 | physician), binomial)": "glm(rejected ~ sex, binomial)",
 	} {
 		a, b := ask(t, question(t, mixed, c), tables)[0], ask(t, question(t, plain, c), tables)[0]
-		if a.Glance["sd"] > 1e-6 {
+		if !(a.Glance["sd"] <= 1e-6) {
 			t.Errorf("%s: groups differ by %v", mixed, a.Glance["sd"])
 		}
 		for i, term := range a.Terms {

@@ -53,7 +53,7 @@ func TestTheGuideEndsWithAWin(t *testing.T) {
 
 	for i, name := range hospitals {
 		t.Logf("%s: joint %.3f, alone %.3f", name, joint[i]/splits, alone[i]/splits)
-		if alone[i] == 0 || (joint[i]-alone[i])/splits < 0.02 {
+		if alone[i] == 0 || !((joint[i]-alone[i])/splits >= 0.02) {
 			t.Errorf("the joint network is not 2 points better at %s", name)
 		}
 	}

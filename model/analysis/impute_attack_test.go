@@ -27,7 +27,7 @@ func TestNobodyIsReadFromFilledInValues(t *testing.T) {
 				q := question(t, text, Context{Dictionary: ward, Exact: together})
 				return ageFromTables(learn(t, q, tables), q.spec.Method.(impute.ChainedEquations), 1)
 			})
-			if together && math.Abs(follows-1) > 1e-6 || !together && math.Abs(follows) > 0.5 {
+			if together && !(math.Abs(follows-1) <= 1e-6) || !together && !(math.Abs(follows) <= 0.5) {
 				t.Errorf("%s is missing, in one person's hands %v: guesses follow the patients' ages by %v", lacks, together, follows)
 			}
 		}
@@ -97,7 +97,7 @@ func TestNobodyIsReadWhileGapsAreFilled(t *testing.T) {
 		age := a.Locations(engine.State(known))[1]
 		return age.Center + age.Spread*slope(filled, times)
 	})
-	if math.Abs(follows) > 0.5 {
+	if !(math.Abs(follows) <= 0.5) {
 		t.Errorf("guesses follow the patients' ages by %v", follows)
 	}
 }

@@ -102,7 +102,7 @@ func TestSimulatedStudiesAsR(t *testing.T) {
 		for _, got := range ask(t, q, simulate(study))[0].Terms {
 			spread := r["std.error"][got.Term]
 			differs := (float64(got.Estimate) - r["estimate"][got.Term]) / spread
-			if off[got.Term] += differs; math.Abs(differs) > 0.45 || math.Abs(float64(got.StdError)/spread-1) > 0.15 {
+			if off[got.Term] += differs; !(math.Abs(differs) <= 0.45) || !(math.Abs(float64(got.StdError)/spread-1) <= 0.15) {
 				t.Errorf("study %d, %s: %v (%v), R says %v (%v)", study, got.Term, got.Estimate, got.StdError,
 					r["estimate"][got.Term], spread)
 			}
@@ -114,7 +114,7 @@ func TestSimulatedStudiesAsR(t *testing.T) {
 	for name := range off {
 		t.Logf("%s: %.3f standard errors off R's on average, and %d of %d intervals hold the truth", name, off[name]/float64(some),
 			within[name], some)
-		if some == studies && (math.Abs(off[name]/studies) > 0.06 || within[name] < studies*88/100) {
+		if some == studies && (!(math.Abs(off[name]/studies) <= 0.06) || within[name] < studies*88/100) {
 			t.Errorf("%s is wrong on average", name)
 		}
 	}

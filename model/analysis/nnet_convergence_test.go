@@ -108,13 +108,13 @@ func TestADefaultNetworkWithoutHiddenLayersIsTheLogisticRegression(t *testing.T)
 				expected, observed, loss := judge(a.Model, train)
 				_, _, least := judge(reference.Model, train)
 				t.Logf("%s: expected/observed %.4f, log-loss/glm's %.5f", name, expected/observed, loss/least)
-				if math.Abs(expected/observed-1) > 0.1 || loss > 1.01*least {
+				if !(math.Abs(expected/observed-1) <= 0.1) || !(loss <= 1.01*least) {
 					t.Errorf("%s: %.1f events expected, %v observed; the log-loss is %.1f, glm's %.1f", name, expected, observed, loss, least)
 				}
 				if strings.Contains(a.Note, "not converged") && loss < 1.00001*least {
 					t.Errorf("%s: a false warning: %s", name, a.Note)
 				}
-				if got := float64(a.Glance["nevent.expected"]); math.Abs(got-expected) > 1e-6 || float64(a.Glance["nevent.observed"]) != observed {
+				if got := float64(a.Glance["nevent.expected"]); !(math.Abs(got-expected) <= 1e-6) || float64(a.Glance["nevent.observed"]) != observed {
 					t.Errorf("%s: the answer has %v, and its model expects %v of %v events", name, a.Glance, expected, observed)
 				}
 			}
@@ -131,11 +131,11 @@ func TestNetworksPredictThePooledEventsWithAReferralCentre(t *testing.T) {
 			expected, observed, _ := judge(a.Model, tables)
 			t.Logf("seed %d%s: %.3f; %s", seed, options, expected/observed, a.Note)
 			mayLag := options != "" && long.IsFresh() // a hidden layer is still learning at the last round in a few draws of a hundred
-			if math.Abs(expected/observed-1) > 0.1 || strings.Contains(a.Note, "not converged") && !mayLag {
+			if !(math.Abs(expected/observed-1) <= 0.1) || strings.Contains(a.Note, "not converged") && !mayLag {
 				t.Errorf("seed %d%s: %.1f events expected, %v observed. %s", seed, options, expected, observed, a.Note)
 			}
 
-			if inTraining, _, _ := judge(a.Model, trainingSets(tables)); math.Abs(float64(a.Glance["nevent.expected"])-inTraining) > 1e-6 {
+			if inTraining, _, _ := judge(a.Model, trainingSets(tables)); !(math.Abs(float64(a.Glance["nevent.expected"])-inTraining) <= 1e-6) {
 				t.Errorf("seed %d%s: the answer has %v, and its model expects %v events", seed, options, a.Glance, inTraining)
 			}
 		}
@@ -183,7 +183,7 @@ func TestATrainingOfAnEarlierReleaseConverges(t *testing.T) {
 
 		q := question(t, "nnet(died ~ age + marker, rounds = 150"+now+")", c)
 		a := q.Answer(continueUntil(t, q, known, tables, func(Known) bool { return false }))[0]
-		if expected, observed, _ := judge(a.Model, trainingSets(tables)); math.Abs(expected/observed-1) > 0.05 {
+		if expected, observed, _ := judge(a.Model, trainingSets(tables)); !(math.Abs(expected/observed-1) <= 0.05) {
 			t.Errorf("begun with%s: %.1f events expected, %v observed. %s", then, expected, observed, a.Note)
 		}
 	}
@@ -216,7 +216,7 @@ func TestARehearsalUnderTheRulesHoldsBackWhatANodeDoes(t *testing.T) {
 
 	for exact, share := range map[bool]float64{false: disclosure.TestShare, true: 0.1} {
 		a := ask(t, question(t, "nnet(died ~ age, rounds = 1, test = 0.1)", Context{Dictionary: riskFactors, Exact: exact}), tables)[0]
-		if got := float64(a.Glance["nobs.test"]) / 2000; math.Abs(got-share) > 0.04 || !strings.Contains(a.Note, "about 34 %") {
+		if got := float64(a.Glance["nobs.test"]) / 2000; !(math.Abs(got-share) <= 0.04) || !strings.Contains(a.Note, "about 34 %") {
 			t.Errorf("exact %v: %v are held back, want %v. %s", exact, got, share, a.Note)
 		}
 	}

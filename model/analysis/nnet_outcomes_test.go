@@ -38,7 +38,7 @@ func tumourTables(spread float64) (tables []*table.Table) {
 func TestNetworkLearnsManyClasses(t *testing.T) {
 	tables := tumourTables(0.8)
 	a := ask(t, question(t, "nnet(kind ~ ., hidden = 8, rounds = 60)", Context{Dictionary: tumours, Exact: true}), tables)[0]
-	if a.Refused != "" || a.Glance["accuracy"] < 0.93 {
+	if a.Refused != "" || !(a.Glance["accuracy"] >= 0.93) {
 		t.Fatalf("%q, %v", a.Refused, a.Glance)
 	}
 
@@ -52,7 +52,7 @@ func TestNetworkLearnsManyClasses(t *testing.T) {
 	classes, probabilities, right := m.Predict(rows), m.Probabilities(rows), 0
 	for i, class := range classes[1:] {
 		right += int(num.Indicator(class == rows.Columns["kind"][1+i]))
-		if p := probabilities[1+i]; len(p) != 4 || math.Abs(num.Sum(p)-1) > 1e-12 {
+		if p := probabilities[1+i]; len(p) != 4 || !(math.Abs(num.Sum(p)-1) <= 1e-12) {
 			t.Fatalf("patient %d has the probabilities %v", 1+i, p)
 		}
 	}
@@ -76,7 +76,7 @@ func TestNetworksWithoutHiddenLayersAreRegressions(t *testing.T) {
 	answer := func(text string) Answer { return ask(t, question(t, text, c), tables)[0] }
 	compare := func(name string, got []float64, want []Term) {
 		for j, term := range want {
-			if math.Abs(got[j]-float64(term.Estimate)) > 0.01*float64(term.StdError) {
+			if !(math.Abs(got[j]-float64(term.Estimate)) <= 0.01*float64(term.StdError)) {
 				t.Errorf("%s: %s is %v, want %v", name, term.Term, got[j], term.Estimate)
 			}
 		}
@@ -84,7 +84,7 @@ func TestNetworksWithoutHiddenLayersAreRegressions(t *testing.T) {
 
 	cox := answer("nnet(Surv(days, died) ~ age + arm" + converged)
 	compare("Cox", slopesOf(cox.Network, 0), answer("coxph(Surv(days, died) ~ age + arm + strata(hospital))").Terms)
-	if cox.Model.Scale != fitted.Hazard || math.Abs(cox.Network.Weights[0]) > 1e-12 {
+	if cox.Model.Scale != fitted.Hazard || !(math.Abs(cox.Network.Weights[0]) <= 1e-12) {
 		t.Errorf("the model has the scale %q, and the average patient the score %v", cox.Model.Scale, cox.Network.Weights[0])
 	}
 
@@ -103,7 +103,7 @@ func TestDecayIsARidgePenalty(t *testing.T) {
 
 	for _, options := range []string{"rate = 0.5, rounds = 40", `optimizer = "adam", rate = 0.05, rounds = 250`} {
 		a := ask(t, question(t, "nnet(bmi ~ age, decay = 100, test = 0, "+options+")", c), tables)[0]
-		if got, want := slopesOf(a.Network, 0)[0], float64(plain.Terms[1].Estimate)*n/(n+200); math.Abs(got/want-1) > 1e-3 {
+		if got, want := slopesOf(a.Network, 0)[0], float64(plain.Terms[1].Estimate)*n/(n+200); !(math.Abs(got/want-1) <= 1e-3) {
 			t.Errorf("%s: the slope is %v, want %v", options, got, want)
 		}
 	}
@@ -121,7 +121,7 @@ func TestTheBestRoundIsKept(t *testing.T) {
 	}
 	best := training.Curve[training.BestRound]
 	for round, e := range training.Curve {
-		if e.Round != round || e.Metrics["loss"] < best.Metrics["loss"] {
+		if e.Round != round || !(e.Metrics["loss"] >= best.Metrics["loss"]) {
 			t.Errorf("round %d is %+v, and the best %+v", round, e, best)
 		}
 	}
@@ -139,7 +139,7 @@ func TestTheBestRoundIsKept(t *testing.T) {
 		own := all.EvaluateHere(known, rows)[0]
 		lastLoss += own.Metrics["loss"] * float64(own.Tested)
 	}
-	if n := float64(last.Tested); math.Abs(bestLoss/n-best.Metrics["loss"]) > 1e-9 || math.Abs(lastLoss/n-last.Metrics["loss"]) > 1e-9 {
+	if n := float64(last.Tested); !(math.Abs(bestLoss/n-best.Metrics["loss"]) <= 1e-9) || !(math.Abs(lastLoss/n-last.Metrics["loss"]) <= 1e-9) {
 		t.Errorf("the losses are %v and %v, and the curve has %v and %v", bestLoss/n, lastLoss/n, best.Metrics, last.Metrics)
 	}
 }

@@ -22,7 +22,7 @@ func TestRight(t *testing.T) {
 		}
 		shares, patients = shares+share*float64(test.Rows), patients+float64(test.Rows)
 	}
-	if joint := known["tested"][1]; math.Abs(shares-joint) > 1e-9 {
+	if joint := known["tested"][1]; !(math.Abs(shares-joint) <= 1e-9) {
 		t.Errorf("%v of %v are right at home, %v in the sum", shares, patients, joint)
 	}
 	alone, ok := all.RightAlone(t.Context(), tables[0])

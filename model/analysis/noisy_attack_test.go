@@ -54,7 +54,7 @@ func TestAttacksWithNoise(t *testing.T) {
 				// A value that changes is a patient less and another one more: twice the cost.
 				most := privacy.Recognised(2*cost*float64(len(a.studies))) / 100
 				t.Logf("epsilon = %v: right in %d of %d, and %.0f are promised", epsilon, right, seeds, most*seeds)
-				if float64(right) > seeds*most+5*math.Sqrt(seeds*most*(1-most)) {
+				if !(float64(right) <= seeds*most+5*math.Sqrt(seeds*most*(1-most))) {
 					t.Errorf("epsilon = %v: right in %d of %d, and %.0f are promised", epsilon, right, seeds, most*seeds)
 				}
 			}

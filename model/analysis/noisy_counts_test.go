@@ -57,14 +57,14 @@ func TestCountsWithNoise(t *testing.T) {
 				}
 			}
 		}
-		if mean := float64(*answers[3].Table[0].Mean); math.Abs(mean-58) > 3 {
+		if mean := float64(*answers[3].Table[0].Mean); !(math.Abs(mean-58) <= 3) {
 			t.Errorf("seed %d: a mean age of %.1f, and it is about 58", seed, mean)
 		}
 	}
 	t.Logf("of %d: odds ratios %d, curves %d, false alarms %d", runs, odds, survived, tests)
 	for what, share := range map[string]float64{"odds ratio": float64(odds) / runs, "curve": float64(survived) / runs,
 		"no false alarm": 1 - float64(tests)/runs} {
-		if share < 0.92 || share > 0.98 {
+		if !(share >= 0.92 && share <= 0.98) {
 			t.Errorf("%s: %.3f of %d are right, and 0.95 should be", what, share, runs)
 		}
 	}

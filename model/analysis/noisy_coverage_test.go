@@ -143,7 +143,7 @@ func (p *finitePopulation) coverage(t *testing.T, n, epsilon float64, studies in
 	covered = make([]float64, len(p.truth))
 	for range studies {
 		a, spent := p.study(b, r, p.sample(r, n), epsilon)
-		if spent > 1+1e-12 {
+		if !(spent <= 1+1e-12) {
 			t.Fatalf("%s: the sums cost %v of the budget", p.name, spent)
 		}
 		answered += num.Indicator(a.Refused == "")
@@ -202,7 +202,7 @@ func TestOrdinaryRegressionsWithNoiseAreAnswered(t *testing.T) {
 	long.SkipIfShort(t)
 
 	for _, oddsRatio := range []float64{1.5, 12} {
-		if answered, _ := logisticPopulation(0.1, oddsRatio).coverage(t, 5000, 2.3, 100); answered < 95 {
+		if answered, _ := logisticPopulation(0.1, oddsRatio).coverage(t, 5000, 2.3, 100); !(answered >= 95) {
 			t.Errorf("odds ratio %v: %v of 100 studies of 5,000 patients are answered", oddsRatio, answered)
 		}
 	}

@@ -30,7 +30,7 @@ func TestNoisyStatesOfRelease020(t *testing.T) {
 	a := n.Answer(finished)[0]
 	slope := a.Terms[1]
 	if n.Next(finished) != nil || !strings.Contains(a.Note, "ask again") ||
-		math.Abs(float64(slope.Estimate)+0.13751891276848963) > 1e-12 || math.Abs(float64(slope.StdError)-0.04029797118134384) > 1e-12 {
+		!(math.Abs(float64(slope.Estimate)+0.13751891276848963) <= 1e-12) || !(math.Abs(float64(slope.StdError)-0.04029797118134384) <= 1e-12) {
 		t.Errorf("the stored answer is %+v, with the note %q", slope, a.Note)
 	}
 
@@ -40,7 +40,7 @@ func TestNoisyStatesOfRelease020(t *testing.T) {
 		begun, err = n.Take(begun, n.Add(begun, tables[0]))
 		require.NoError(t, err)
 	}
-	if a := n.Answer(begun)[0]; a.Refused != "" || math.Abs(cost-0.2*(1-0.12)) > 1e-12 {
+	if a := n.Answer(begun)[0]; a.Refused != "" || !(math.Abs(cost-0.2*(1-0.12)) <= 1e-12) {
 		t.Errorf("a fit that the release began costs %v more, and is refused with %q", cost, a.Refused)
 	}
 }

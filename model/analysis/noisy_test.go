@@ -129,7 +129,7 @@ func TestIntervalsWithNoiseAreHonest(t *testing.T) {
 			}
 			share, wide := float64(inside)/float64(all), wider/float64(all)
 			t.Logf("%d refused; %.1f %% of %d are in their interval, which is %.1f %% wider", refused, 100*share, all, 100*wide)
-			if share < least || wide > c.wider {
+			if !(share >= least) || !(wide <= c.wider) {
 				t.Errorf("it should be 95 %%, and at most %.0f %% wider", 100*c.wider)
 			}
 		})
@@ -173,7 +173,7 @@ func TestNobodyAddsMoreThanTheBound(t *testing.T) {
 						square += x * x
 					}
 					if seen = max(seen, math.Sqrt(square)/s.Sensitivity); len(vector) != s.Length ||
-						math.Sqrt(square) > s.Sensitivity*(1+1e-12) {
+						!(math.Sqrt(square) <= s.Sensitivity*(1+1e-12)) {
 						t.Fatalf("%s: a vector of %d numbers is %.3f long, and at most %.3f is right", text, len(vector),
 							math.Sqrt(square), s.Sensitivity)
 					}
@@ -185,7 +185,7 @@ func TestNobodyAddsMoreThanTheBound(t *testing.T) {
 			known, err = n.Take(known, sum)
 			require.NoError(t, err)
 		}
-		if seen < 0.5 {
+		if !(seen >= 0.5) {
 			t.Errorf("%s: nobody comes near the limit, so there is more noise than patients need", text)
 		}
 	}

@@ -39,7 +39,7 @@ func TestNobodyHasMuchOfAnInterval(t *testing.T) {
 				}
 			}
 			for i, end := range ends {
-				if events[i] < FewestPatients || longest[i] > 0.12*time[i] {
+				if !(events[i] >= FewestPatients) || !(longest[i] <= 0.12*time[i]) {
 					t.Errorf("%s: of the interval until %v one patient has %.2f, with %v events", text, end, longest[i]/time[i], events[i])
 				}
 			}

@@ -45,12 +45,12 @@ func TestAPrivateNetworkScalesItsWordsToTheSurplus(t *testing.T) {
 		fine, raised := take(known, surplus)
 		for i := 1; i < len(fine); i++ {
 			want := float64(coarse[i]) * math.Sqrt(float64(noises+surplus)/noises)
-			if math.Abs(float64(fine[i])-want) > 2+1e-3*math.Abs(want) || fine[0]+privacy.Most > limit {
+			if !(math.Abs(float64(fine[i])-want) <= 2+1e-3*math.Abs(want)) || fine[0]+privacy.Most > limit {
 				t.Fatalf("sum %d: word %d is %d, want %.0f", number, i, fine[i], want)
 			}
 		}
 		for i, want := range n.state(atFloor)["weights"] {
-			if got := n.state(raised)["weights"][i]; math.Abs(got-want) > 1e-3 {
+			if got := n.state(raised)["weights"][i]; !(math.Abs(got-want) <= 1e-3) {
 				t.Fatalf("sum %d: weight %d is %v, and %v at the floor", number, i, got, want)
 			}
 		}

@@ -119,7 +119,7 @@ func TestOnePatientMovesEverySumByAtMostItsCharge(t *testing.T) {
 				moved := n.Add(known, other.rows, seed)
 				train, test := cost(words[from:], moved[from:]), cost(words[1:from], moved[1:from])
 				onBothSides := other.tested && train > 0 || !other.tested && test > 0
-				if len(moved) != len(words) || moved[0] != words[0] || train > allowed || onBothSides {
+				if len(moved) != len(words) || moved[0] != words[0] || !(train <= allowed) || onBothSides {
 					t.Fatalf("%s, neighbour %d, step %d: costs of %v in training and %v in testing, where %v is charged",
 						call, i, steps, train, test, allowed)
 				}
@@ -129,11 +129,11 @@ func TestOnePatientMovesEverySumByAtMostItsCharge(t *testing.T) {
 			}
 		})
 
-		if steps != charge.Steps || largest < 0.9 {
+		if steps != charge.Steps || !(largest >= 0.9) {
 			t.Errorf("%s: %d steps of %d; the most extreme patient reaches %v of the charge", call, steps, charge.Steps, largest)
 		}
 		spent := slices.Max(onTest)
-		if epsilon := privacy.Compose(1e-5, privacy.Charge{Rho: spent}); spent == 0 || epsilon > 8 {
+		if epsilon := privacy.Compose(1e-5, privacy.Charge{Rho: spent}); spent == 0 || !(epsilon <= 8) {
 			t.Errorf("%s: a test patient's sums cost ρ = %v, or ε = %v", call, spent, epsilon)
 		}
 	}
@@ -185,7 +185,7 @@ func TestAPrivateNetworkIsNearlyThatOfATrustedServer(t *testing.T) {
 		if !a.Rows.About || !strings.Contains(a.Note, "biases the predicted risks") || !strings.Contains(a.Note, "its mean risk is") {
 			t.Errorf("seed %d: %v. %s", seed, a.Rows, a.Note)
 		}
-		if got := float64(a.Glance["risk.expected"] / a.Glance["risk.observed"]); math.Abs(got-events) > 0.25 {
+		if got := float64(a.Glance["risk.expected"] / a.Glance["risk.observed"]); !(math.Abs(got-events) <= 0.25) {
 			t.Errorf("seed %d: by the answer the network expects %v of the events, and exactly %v", seed, got, events)
 		}
 		if points := n.questions.Trainings(known)[0].Curve; len(points) != 201 || points[40].Metrics["loss"] == 0 || points[41].Tested > 0 {
@@ -198,7 +198,7 @@ func TestAPrivateNetworkIsNearlyThatOfATrustedServer(t *testing.T) {
 	if long.IsFresh() {
 		floor = 0.65 // the drawn patients alone move both AUCs between 0.69 and 0.79
 	}
-	if joint/runs < max(floor, central/runs-0.015) || ratio/runs < 0.6 {
+	if !(joint/runs >= max(floor, central/runs-0.015)) || !(ratio/runs >= 0.6) {
 		t.Errorf("AUC %.3f, at a trusted server %.3f; expected/observed %.2f", joint/runs, central/runs, ratio/runs)
 	}
 }

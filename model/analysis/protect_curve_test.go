@@ -63,7 +63,7 @@ func TestCurveTellsNoSmallCount(t *testing.T) {
 			open++
 		}
 		shown := a.Protected()
-		if least := working(shown.Curve); least < 4.99 {
+		if least := working(shown.Curve); !(least >= 4.99) {
 			t.Fatalf("%v patients follow from %+v\nof %+v", least, shown.Curve, a.Curve)
 		}
 		rest, told := shown.Glance["nevent"]
@@ -79,7 +79,7 @@ func TestCurveTellsNoSmallCount(t *testing.T) {
 			t.Fatalf("%v events follow from the total", rest)
 		}
 	}
-	if t.Logf("with 40 at risk a curve for readers is at most %.3f off", worst); open < 1500 || worst > 0.05 {
+	if t.Logf("with 40 at risk a curve for readers is at most %.3f off", worst); open < 1500 || !(worst <= 0.05) {
 		t.Errorf("the attack finds small counts in %d of 2,000 open curves; readers' curves are %v off", open, worst)
 	}
 }
@@ -120,7 +120,7 @@ func TestIncidenceTellsNoSmallCount(t *testing.T) {
 		if leastRise(a.Curve) < 4.99 {
 			open++
 		}
-		if least := leastRise(a.Protected().Curve); least < 4.99 {
+		if least := leastRise(a.Protected().Curve); !(least >= 4.99) {
 			t.Fatalf("%v patients follow from %+v\nof %+v", least, a.Protected().Curve, a.Curve)
 		}
 	}

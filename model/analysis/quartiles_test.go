@@ -73,7 +73,7 @@ func TestQuartileTellsNobodysValue(t *testing.T) {
 		values = append(values, 18+math.Round(float64(i*i%97)*2)/10)
 	}
 	told, in := answer(values)
-	if in.Patients < describe.MinPatients {
+	if !(in.Patients >= describe.MinPatients) {
 		t.Fatalf("the median comes from %v patients", in.Patients)
 	}
 	low, high := v.Range[0]+70*in.First/describe.MaxPositions, v.Range[0]+70*(in.First+in.Width)/describe.MaxPositions

@@ -34,7 +34,7 @@ func TestRanksOfAWideRange(t *testing.T) {
 	const r = 30.6227554820446 // kruskal.test(ferritin ~ stage)
 	for exact, off := range map[bool]float64{true: 1e-9, false: 0.5} {
 		got := ask(t, question(t, "table1(ferritin ~ stage)", Context{Dictionary: dictionary, Exact: exact}), tables)[0].Tests[0].Ranks
-		if math.Abs(float64(*got)-r) > off {
+		if !(math.Abs(float64(*got)-r) <= off) {
 			t.Errorf("exact: %t: %v, R says %v", exact, *got, r)
 		}
 	}

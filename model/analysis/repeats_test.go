@@ -66,7 +66,7 @@ func TestCalibrationGroupsCountPatients(t *testing.T) {
 		t.Fatalf("no calibration: %q", a.Refused)
 	}
 	for _, bin := range a.Calibration {
-		if events, others := bin.Event/8, (bin.N-bin.Event)/8; events < FewestPatients || others < FewestPatients {
+		if events, others := bin.Event/8, (bin.N-bin.Event)/8; !(events >= FewestPatients) || !(others >= FewestPatients) {
 			t.Errorf("a group has %v patients with the event and %v without", events, others)
 		}
 	}

@@ -46,7 +46,7 @@ func TestWeightsAreRepeatedRows(t *testing.T) {
 		got := ask(t, question(t, text+", weights = weight)", c), tables)[0]
 		want := ask(t, question(t, text+")", c), repeated)[0]
 		for i, term := range got.Terms {
-			if math.Abs(float64(term.Estimate-want.Terms[i].Estimate)) > 1e-6*float64(term.StdError) {
+			if !(math.Abs(float64(term.Estimate-want.Terms[i].Estimate)) <= 1e-6*float64(term.StdError)) {
 				t.Errorf("%s: %s is %v, and with repeated rows %v", text, term.Term, term.Estimate, want.Terms[i].Estimate)
 			}
 		}

@@ -30,7 +30,7 @@ func TestCoarseCurve(t *testing.T) {
 			worst = max(worst, math.Abs(byDay-float64(p.Estimate)))
 		}
 	}
-	if t.Logf("%d points, at most %.4f apart; medians %v and %v", len(coarse.Curve), worst, coarse.Median, exact.Median); worst > 0.01 {
+	if t.Logf("%d points, at most %.4f apart; medians %v and %v", len(coarse.Curve), worst, coarse.Median, exact.Median); !(worst <= 0.01) {
 		t.Errorf("a point is %v off", worst)
 	}
 }
@@ -56,7 +56,7 @@ func TestNobodyIsAloneInAnInterval(t *testing.T) {
 	if fewest(true) != 1 {
 		t.Error("nobody is alone in a demonstration: this test sees nothing")
 	}
-	if n := fewest(false); n < FewestPatients {
+	if n := fewest(false); !(n >= FewestPatients) {
 		t.Errorf("%v patients are told apart", n)
 	}
 }

@@ -209,7 +209,7 @@ func TestTailHidesItsEvents(t *testing.T) {
 
 		shown := ask(t, question(t, "survfit(Surv(time, died) ~ 1, times = c(1000, 1826))", Context{Dictionary: all.Dictionary}),
 			inThirds(all))[0].Protected()
-		if end := shown.Curve[len(shown.Curve)-1]; end.Event != result.Small || shown.Summary[1].Bounds[0] < 0.5 {
+		if end := shown.Curve[len(shown.Curve)-1]; end.Event != result.Small || !(shown.Summary[1].Bounds[0] >= 0.5) {
 			t.Errorf("the curve ends with %+v, and at five years it is %+v", end, shown.Summary[1])
 		}
 

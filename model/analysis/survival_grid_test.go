@@ -132,7 +132,7 @@ func compareCurves(t *testing.T, name, groups string, all *table.Table, times ..
 			if ok = ok && near; err != nil {
 				t.Errorf("%s: %s at %v: %v", name, want.Strata, time, err)
 			}
-			if got.StdError < 0.9*want.StdError {
+			if !(got.StdError >= 0.9*want.StdError) {
 				t.Errorf("%s: %s at %v: standard error %v, exactly %v", name, want.Strata, time, got.StdError, want.StdError)
 			}
 		}
@@ -189,7 +189,7 @@ func compareCox(t *testing.T, name, terms string, all *table.Table) (refused str
 
 	for i, want := range pooledCox(t, terms, all) {
 		off := math.Abs(float64((got.Terms[i].Estimate - want.Estimate) / want.StdError))
-		if worst = max(worst, off); off > coxTolerance() || math.Abs(float64(got.Terms[i].StdError/want.StdError)-1) > 0.1 {
+		if worst = max(worst, off); !(off <= coxTolerance()) || !(math.Abs(float64(got.Terms[i].StdError/want.StdError)-1) <= 0.1) {
 			t.Errorf("%s: %s is %v ± %v, pooled %v ± %v", name, want.Term, got.Terms[i].Estimate, got.Terms[i].StdError, want.Estimate,
 				want.StdError)
 		}
@@ -245,7 +245,7 @@ func TestSurvivalGrid(t *testing.T) {
 		t.Logf("%-45s %3d of %3d answered", key, answered[key], asked[key])
 	}
 	for _, key := range []string{"coxph", "~ 1 at the end", "~ 1 at half, 150 events or more"} {
-		if float64(answered[key]) < 0.95*float64(asked[key])-1 {
+		if !(float64(answered[key]) >= 0.95*float64(asked[key])-1) {
 			t.Errorf("%s: %d of %d are answered", key, answered[key], asked[key])
 		}
 	}
@@ -277,7 +277,7 @@ func TestCoxAmongTinyHospitalsIsRightOrRefused(t *testing.T) {
 
 			answered++
 			want := pooledCox(t, "age", all)[0]
-			if math.Abs(float64((got.Terms[0].Estimate-want.Estimate)/want.StdError)) > coxTolerance() {
+			if !(math.Abs(float64((got.Terms[0].Estimate-want.Estimate)/want.StdError)) <= coxTolerance()) {
 				t.Errorf("%v, seed %d: %v, pooled %v ± %v", size, seed, got.Terms[0].Estimate, want.Estimate, want.StdError)
 			}
 		}

@@ -56,7 +56,7 @@ func TestSurvivalOnTheLastDay(t *testing.T) {
 				}
 
 				got, want := shownAt(t, all, days), 1-num.Sum(all.Columns["died"])/800
-				if math.Abs(float64(got.Estimate)-want) > 1e-9 || got.Bounds != (Bounds{}) || float64(got.RiskLow) < 800*want-15 {
+				if !(math.Abs(float64(got.Estimate)-want) <= 1e-9) || got.Bounds != (Bounds{}) || !(float64(got.RiskLow) >= 800*want-15) {
 					t.Errorf("day %v, %d stragglers: %+v, want %v", days, stragglers, got, want)
 				}
 			}
@@ -111,7 +111,7 @@ func TestIncidenceInAStudy(t *testing.T) {
 			const text = `crr(Surv(time, died) ~ arm + age, failcode = "of cancer")`
 			got := ask(t, question(t, text, Context{Dictionary: all.Dictionary}), inThirds(all))[0]
 			for i, want := range ask(t, question(t, text, Context{Dictionary: all.Dictionary, Exact: true}), inThirds(all))[0].Terms {
-				if got.Terms == nil || math.Abs(float64((got.Terms[i].Estimate-want.Estimate)/want.StdError)) > 0.15 {
+				if got.Terms == nil || !(math.Abs(float64((got.Terms[i].Estimate-want.Estimate)/want.StdError)) <= 0.15) {
 					t.Errorf("%s: %q, %+v, by day %+v", name, got.Refused, got.Terms, want)
 				}
 			}
@@ -206,7 +206,7 @@ func TestSearchRevealsFewCounts(t *testing.T) {
 		mixed := 0
 		for interval := range slices.Chunk(state["counts"], 4) {
 			mixed += int(num.Indicator(min(interval[0]+interval[2], interval[1]+interval[3]) >= FewestPatients))
-			if num.Sum(interval) < FewestPatients {
+			if !(num.Sum(interval) >= FewestPatients) {
 				t.Errorf("%+v: an interval has the counts %v", c, interval)
 			}
 		}
@@ -266,7 +266,7 @@ func TestStudyCurveShowsNoSmallCount(t *testing.T) {
 			}
 
 			if p.Censor == result.Withheld { // a tail shows its numbers at risk only
-				if before.Censor == result.Withheld && before.Risk-p.Risk < 5 || p.Risk < 5 || p.Event > 0 {
+				if before.Censor == result.Withheld && before.Risk-p.Risk < 5 || !(p.Risk >= 5) || !(p.Event <= 0) {
 					t.Errorf("%+v: the tail has %+v after %+v", c, p, before)
 				}
 				before = p
@@ -308,7 +308,7 @@ func TestCalendarGridOfEarlierReleases(t *testing.T) {
 	stored["0/times"], stored["0/counts"] = append([]float64{0, 800}, make([]float64, 44)...), []float64{648, 152}
 
 	finished := Together{curves}
-	if got := finished.Answer(stored)[0].Summary[0].Estimate; finished.Next(stored) != 0 || math.Abs(float64(got)-(1-152./476)) > 1e-12 {
+	if got := finished.Answer(stored)[0].Summary[0].Estimate; finished.Next(stored) != 0 || !(math.Abs(float64(got)-(1-152./476)) <= 1e-12) {
 		t.Errorf("a finished study is read as %v", got)
 	}
 
@@ -348,7 +348,7 @@ func TestBoundsOfTheNumberAtRisk(t *testing.T) {
 			for day := Number(0); day <= a.Curve[len(a.Curve)-1].Time; day++ {
 				got := a.CurveAt([]Number{day})[0]
 				want := Count(all.CountPatients(func(row int) bool { return Number(all.Columns["time"][row]) >= day }))
-				if got.RiskLow > want || got.RiskHigh < want {
+				if !(got.RiskLow <= want) || !(got.RiskHigh >= want) {
 					t.Fatalf("seed %d, day %v: %v of %d are at risk, and the bounds are %v to %v", seed, day, want, patients, got.RiskLow, got.RiskHigh)
 				}
 			}

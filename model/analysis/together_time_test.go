@@ -18,7 +18,7 @@ func TestTimeIsLinearInQuestions(t *testing.T) {
 		ask(t, Together(slices.Repeat([]*Question{q}, questions)), tables)
 		return (processor.Time() - start).Seconds()
 	}
-	if few, many := seconds(200), seconds(3200); many > 48*few {
+	if few, many := seconds(200), seconds(3200); !(many <= 48*few) {
 		t.Errorf("200 questions take %.2f s, and 3,200 take %.2f s", few, many)
 	}
 }

@@ -58,11 +58,11 @@ func TestCholesky(t *testing.T) {
 			norm = max(norm, math.Abs(solved[j])*math.Sqrt(h.At(j, j)))
 		}
 		for j := range k {
-			if d := math.Abs(back.AtVec(j) - g[j]); d > 1e-11*math.Sqrt(h.At(j, j))*norm {
+			if d := math.Abs(back.AtVec(j) - g[j]); !(d <= 1e-11*math.Sqrt(h.At(j, j))*norm) {
 				t.Fatalf("H·x differs from g by %v in place %d", d, j)
 			}
 		}
-		if got, want := Dot(u, u), Dot(solved, g); math.Abs(got-want) > 1e-6*got {
+		if got, want := Dot(u, u), Dot(solved, g); !(math.Abs(got-want) <= 1e-6*got) {
 			t.Fatalf("gᵀH⁻¹g is %v, want %v", got, want)
 		}
 	})

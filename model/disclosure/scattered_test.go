@@ -52,7 +52,7 @@ func TestEmptyPlacesHideAPatient(t *testing.T) {
 	r1, z1, w1 := mean(2, 2, 2, 2)
 	r2, z2, w2 := mean(2, 2, 1, 2) // he is there
 	for _, d := range []float64{(r1 - r2) / 0.29, (z1 - z2) / 0.5, (w1 - w2) / 0.58} {
-		if d*d > 25*2./(times*order*order) {
+		if !(d*d <= 25*2./(times*order*order)) {
 			t.Errorf("with him the sum is another one: %v %v %v, and %v %v %v", r1, z1, w1, r2, z2, w2)
 		}
 	}

@@ -22,12 +22,12 @@ func TestEpsilon(t *testing.T) {
 		{10, 10, 1.30811834291, 1.19936957}, {20, 30, 1.11798173697, 1.02383258},
 	} {
 		got := Epsilon(c.steps/(2*c.width*c.width), 1e-5)
-		if math.Abs(got-c.epsilon) > 1e-9 || got < c.exact {
+		if !(math.Abs(got-c.epsilon) <= 1e-9) || !(got >= c.exact) {
 			t.Errorf("width %v, %v steps: ε = %.11f, not %.11f", c.width, c.steps, got, c.epsilon)
 		}
 	}
 	for epsilon, rho := range map[float64]float64{1: 0.0305565952, 3: 0.2242491682, 8: 1.229714526} {
-		if got := Rho(epsilon, 1e-5); math.Abs(got-rho) > 1e-9 {
+		if got := Rho(epsilon, 1e-5); !(math.Abs(got-rho) <= 1e-9) {
 			t.Errorf("ε = %v allows ρ = %.10f, not %.10f", epsilon, got, rho)
 		}
 	}
@@ -42,12 +42,12 @@ func TestRhoStaysWithin(t *testing.T) {
 		epsilon := rapid.Float64Range(0.01, 50).Draw(t, "epsilon")
 		delta := math.Pow(10, -rapid.Float64Range(2, 12).Draw(t, "digits"))
 		rho := Rho(epsilon, delta)
-		if got := Epsilon(rho, delta); got > epsilon || got < epsilon*(1-1e-6) {
+		if got := Epsilon(rho, delta); !(got <= epsilon && got >= epsilon*(1-1e-6)) {
 			t.Fatalf("ρ = %v is ε = %v", rho, got)
 		}
 		noises := rapid.IntRange(1, 100).Draw(t, "noises")
 		bound := float64(Bound(rho, noises))
-		if bound*bound/(2*float64(noises)*Width*Width) > rho {
+		if !(bound*bound/(2*float64(noises)*Width*Width) <= rho) {
 			t.Fatalf("a bound of %v costs more than %v", bound, rho)
 		}
 	})

@@ -27,7 +27,7 @@ func TestComposeEqualsOpacus(t *testing.T) {
 		whole := Charge{Steps: c.steps, Sampling: c.q, Multiplier: c.multiplier}
 		half := Charge{Steps: c.steps / 2, Sampling: c.q, Multiplier: c.multiplier}
 		for _, got := range []float64{Compose(1e-5, whole), Compose(1e-5, half, half)} {
-			if math.Abs(got-c.epsilon) > 5e-5 {
+			if !(math.Abs(got-c.epsilon) <= 5e-5) {
 				t.Errorf("%+v: epsilon = %.5f", c, got)
 			}
 		}
@@ -37,7 +37,7 @@ func TestComposeEqualsOpacus(t *testing.T) {
 		t.Errorf("charges of rho alone come to %v, and by their own conversion to %v", got, want)
 	}
 	unsampled := Charge{Steps: 50, Sampling: 1, Multiplier: 20}
-	if got := Compose(1e-5, unsampled, Charge{Rho: 50. / 800}); math.Abs(got-2.1680) > 5e-5 {
+	if got := Compose(1e-5, unsampled, Charge{Rho: 50. / 800}); !(math.Abs(got-2.1680) <= 5e-5) {
 		t.Errorf("a charge of rho counts otherwise than the same sums as steps: %v", got)
 	}
 }
@@ -56,7 +56,7 @@ func TestCalibratedSumsCostWhatIsCharged(t *testing.T) {
 		require.NoError(t, err)
 		less := m.Charge
 		less.Multiplier -= 1. / multiplierGrid
-		if Compose(s.Delta, m.Charge) > s.Epsilon || Compose(s.Delta, less) <= s.Epsilon {
+		if !(Compose(s.Delta, m.Charge) <= s.Epsilon) || Compose(s.Delta, less) <= s.Epsilon {
 			t.Errorf("%+v: %+v is not the least noise", s, m.Charge)
 		}
 
@@ -72,7 +72,7 @@ func TestCalibratedSumsCostWhatIsCharged(t *testing.T) {
 		training := Charge{Rho: rho(setup), Steps: s.Rounds, Sampling: m.Sampling, Multiplier: multiplier(gradient)}
 		test := Charge{Rho: rho(setup) + evaluations*rho(metrics.Scale)}
 		for order := minOrder; order <= maxOrder; order++ {
-			if charged := m.Charge.renyi(order); training.renyi(order) > charged || test.renyi(order) > charged {
+			if charged := m.Charge.renyi(order); !(training.renyi(order) <= charged) || !(test.renyi(order) <= charged) {
 				t.Fatalf("%+v, order %d: a training patient pays %v and a test patient %v, and %v is charged", s, order,
 					training.renyi(order), test.renyi(order), charged)
 			}
@@ -130,15 +130,15 @@ func TestPatientsAreSampledIndependently(t *testing.T) {
 			if a == b {
 				p = q
 			}
-			if z := (together[a][b] - draws*p) / math.Sqrt(draws*p*(1-p)); math.Abs(z) > 4.5 {
+			if z := (together[a][b] - draws*p) / math.Sqrt(draws*p*(1-p)); !(math.Abs(z) <= 4.5) {
 				t.Errorf("patients %d and %d are sampled together %v times: z = %.1f", a, b, together[a][b], z)
 			}
 		}
 	}
-	if variance := squares / draws; math.Abs(variance/(patients*q*(1-q))-1) > 0.04 {
+	if variance := squares / draws; !(math.Abs(variance/(patients*q*(1-q))-1) <= 0.04) {
 		t.Errorf("the size of a sample has the variance %v, which is not binomial", variance)
 	}
-	if rate := again / (draws * patients); math.Abs(rate-q*q) > 0.001 {
+	if rate := again / (draws * patients); !(math.Abs(rate-q*q) <= 0.001) {
 		t.Errorf("a patient is in two successive samples at the rate %v", rate)
 	}
 	if all := (&SGD{Settings: Settings{Sampling: 1}}).Sample([32]byte{}, patients); len(all) != patients {
@@ -168,7 +168,7 @@ func TestOnePatientMovesASumByItsSensitivityAtMost(t *testing.T) {
 			scale.Add(with, filled(x))
 
 			words := scale.Encode(with)
-			if d := distance(words, scale.Encode(sum)); d > float64(scale.Sensitivity) {
+			if d := distance(words, scale.Encode(sum)); !(d <= float64(scale.Sensitivity)) {
 				t.Errorf("%s, values of %v: the sum moves by %v of %d", name, x, d, scale.Sensitivity)
 			}
 			if slices.Max(words)+Most > scale.Limit() {
@@ -196,7 +196,7 @@ func TestMetricsAreClippedMeans(t *testing.T) {
 
 	with := slices.Clone(sum)
 	m.AddPatient(with, []float64{math.Inf(1), -1e9, 7})
-	if d := distance(m.Encode(with), m.Encode(sum)); d > float64(m.Sensitivity) || d < 0.99*float64(m.Sensitivity) {
+	if d := distance(m.Encode(with), m.Encode(sum)); !(d <= float64(m.Sensitivity) && d >= 0.99*float64(m.Sensitivity)) {
 		t.Errorf("an extreme patient moves the sum by %v of %d", d, m.Sensitivity)
 	}
 }

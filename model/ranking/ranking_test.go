@@ -123,16 +123,16 @@ func TestAUCIsWithinItsBounds(t *testing.T) {
 
 		want := exact(all)
 		off := got.Estimate - want
-		if want < got.Low || want > got.High || math.Abs(off) > 0.015 || got.IsAccurate() && math.Abs(off) > 0.01 {
+		if !(want >= got.Low && want <= got.High) || !(math.Abs(off) <= 0.015) || got.IsAccurate() && !(math.Abs(off) <= 0.01) {
 			t.Errorf("model %d: %+v, and %v of all pairs", i, got, want)
 		}
-		if se := deLong(all, want); !got.Widened && math.Abs(got.ConfHigh-got.ConfLow-3.92*se) > 0.01+0.15*3.92*se {
+		if se := deLong(all, want); !got.Widened && !(math.Abs(got.ConfHigh-got.ConfLow-3.92*se) <= 0.01+0.15*3.92*se) {
 			t.Errorf("model %d: %+v, and DeLong's interval is %.3f wide", i, got, 3.92*se)
 		}
 		models, bias, worst = models+1, bias+off, max(worst, math.Abs(off))
 
 		for _, g := range Groups(lots) {
-			if g.Events < 10 || g.Patients-g.Events < 10 {
+			if !(g.Events >= 10) || !(g.Patients-g.Events >= 10) {
 				t.Errorf("model %d: a group of %v patients, %v with the event", i, g.Patients, g.Events)
 			}
 		}
@@ -152,7 +152,7 @@ func TestAUCOfTiedScoresNeedsNoBounds(t *testing.T) {
 	}
 
 	got, _ := AUCOf(joint([][]Patient{own, own, own}, Scale{Middle: 0.5, Spread: 0.5}))
-	if want := exact(own); !got.IsAccurate() || math.Abs(got.Estimate-want) > 0.005 {
+	if want := exact(own); !got.IsAccurate() || !(math.Abs(got.Estimate-want) <= 0.005) {
 		t.Errorf("%+v, and %v of all pairs", got, want)
 	}
 }
@@ -174,7 +174,7 @@ func TestGroupsAreLargeWithoutAnyHospital(t *testing.T) {
 				lots[i] -= x
 			}
 			for _, g := range Groups(lots) {
-				if g.Events < 10 || g.Patients-g.Events < 10 {
+				if !(g.Events >= 10) || !(g.Patients-g.Events >= 10) {
 					t.Fatalf("%v patients are left, %v with the event", g.Patients, g.Events)
 				}
 			}
@@ -210,8 +210,8 @@ func TestAUCOfWellSeparatedScores(t *testing.T) {
 		}
 
 		got, _ := AUCOf(joint(hospitals, Scale{Middle: gap / 3, Spread: math.Sqrt(1 + gap*gap*2/9)}))
-		if want := exact(all); math.Abs(got.Estimate-want) > 0.015 ||
-			math.Abs(gap) >= 8 && (got.Estimate != want || got.High-got.Low > 0.025) {
+		if want := exact(all); !(math.Abs(got.Estimate-want) <= 0.015) ||
+			math.Abs(gap) >= 8 && (got.Estimate != want || !(got.High-got.Low <= 0.025)) {
 			t.Errorf("at a gap of %v the AUC is %.3f, and its estimate %+v", gap, want, got)
 		}
 	}
@@ -239,14 +239,14 @@ func TestBoundsHoldForAnyScores(t *testing.T) {
 		}
 		least, most := boundsWithin(lot)
 		want := exact(all)
-		if want < least || want > most {
+		if !(want >= least && want <= most) {
 			t.Errorf("scores %d: %.4f is outside %.4f to %.4f", i, want, least, most)
 		}
 		if least > 0.1 && least < 0.49 {
 			nearest = min(nearest, want-least)
 		}
 	}
-	if nearest > 0.02 {
+	if !(nearest <= 0.02) {
 		t.Errorf("no scores come within %.3f of a lower bound", nearest)
 	}
 }
@@ -269,7 +269,7 @@ func TestConfidenceIntervalCoversTheAUC(t *testing.T) {
 			}
 			if width += (got.ConfHigh - got.ConfLow) / draws; i < 20 {
 				pooled := exact(all)
-				if worst = max(worst, math.Abs(got.Estimate-pooled)); pooled < got.Low || pooled > got.High {
+				if worst = max(worst, math.Abs(got.Estimate-pooled)); !(pooled >= got.Low && pooled <= got.High) {
 					t.Errorf("centre at %v: %+v, and %v of all pairs", centre, got, pooled)
 				}
 			}

@@ -85,7 +85,7 @@ func checkCase(t *testing.T, dir, refused string, tables []*Table, variables []s
 	estimates, errors := logistic(t, design(tables, variables...))
 	for name, fit := range want.Fit {
 		i := 1 + slices.Index(variables, name) // (Intercept) is in none
-		if math.Abs(estimates[i]-fit[0]) > 1e-4*fit[1] || math.Abs(errors[i]/fit[1]-1) > 1e-4 {
+		if !(math.Abs(estimates[i]-fit[0]) <= 1e-4*fit[1]) || !(math.Abs(errors[i]/fit[1]-1) <= 1e-4) {
 			t.Errorf("%s: %g ± %g, want %g ± %g", name, estimates[i], errors[i], fit[0], fit[1])
 		}
 	}

@@ -164,7 +164,7 @@ func checkExport(t *testing.T, expected string, tables []*Table) {
 	}
 	estimates, errors := logistic(t, complete)
 	for i, term := range want.Expected.Terms {
-		if math.Abs(estimates[i]-term.Estimate) > 1e-4*term.Error || math.Abs(errors[i]/term.Error-1) > 1e-5 {
+		if !(math.Abs(estimates[i]-term.Estimate) <= 1e-4*term.Error) || !(math.Abs(errors[i]/term.Error-1) <= 1e-5) {
 			t.Errorf("%s: %g ± %g, want %g ± %g", term.Term, estimates[i], errors[i], term.Estimate, term.Error)
 		}
 	}

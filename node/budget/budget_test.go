@@ -30,7 +30,7 @@ func TestTheFortyFirstStudyIsRefused(t *testing.T) {
 	if err := Pay(home, study(40)); !errors.As(err, &spent) {
 		t.Fatalf("the 41st study: %v", err)
 	}
-	if rho, err := Spent(home); err != nil || math.Abs(rho-40*study(0).Rho) > 1e-12 {
+	if rho, err := Spent(home); err != nil || !(math.Abs(rho-40*study(0).Rho) <= 1e-12) {
 		t.Errorf("%v is spent, %v", rho, err)
 	}
 	file := filepath.Join(home, record.File)

@@ -54,7 +54,7 @@ func TestBothKindsOfChargesShareTheBudget(t *testing.T) {
 	}
 
 	rho, err := Spent(home)
-	if want := privacy.Compose(Delta, charges...); err != nil || math.Abs(privacy.Epsilon(rho, Delta)-want) > 1e-9 || want > Epsilon {
+	if want := privacy.Compose(Delta, charges...); err != nil || !(math.Abs(privacy.Epsilon(rho, Delta)-want) <= 1e-9) || !(want <= Epsilon) {
 		t.Errorf("epsilon = %v is spent, want %v; %v", privacy.Epsilon(rho, Delta), want, err)
 	}
 }
@@ -67,7 +67,7 @@ func TestARestoredHomePaysOnceForATraining(t *testing.T) {
 	for _, home := range []string{paid, forgotten, forgotten} {
 		require.NoError(t, b.Recall(home))
 		events, err := record.Read(home)
-		if err != nil || len(events) != 1 || events[0].Sampled == nil || math.Abs(events[0].Sampled.Epsilon-3) > 0.01 {
+		if err != nil || len(events) != 1 || events[0].Sampled == nil || !(math.Abs(events[0].Sampled.Epsilon-3) <= 0.01) {
 			t.Errorf("the record has %+v, %v", events, err)
 		}
 	}

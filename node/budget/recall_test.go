@@ -20,7 +20,7 @@ func TestRecallChargesUpToTheFullCostOnce(t *testing.T) {
 	require.NoError(t, PayFor(home, c, []Sum{{Name: "second", Rho: c.Rho / 2}})) // the study continues
 	require.NoError(t, Pay(home, study(3)))
 
-	if spent, err := Spent(home); err != nil || math.Abs(spent-3*c.Rho) > 1e-12 {
+	if spent, err := Spent(home); err != nil || !(math.Abs(spent-3*c.Rho) <= 1e-12) {
 		t.Errorf("three studies of %v cost %v: %v", c.Rho, spent, err)
 	}
 }

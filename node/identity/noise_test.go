@@ -34,7 +34,7 @@ func TestNoiseIsDrawnOnceForEachThing(t *testing.T) {
 		for i := range first {
 			product += float64(first[i]) * float64(other[i]) / privacy.Width / privacy.Width
 		}
-		if z := product / math.Sqrt(values); math.Abs(z) > 5 {
+		if z := product / math.Sqrt(values); !(math.Abs(z) <= 5) {
 			t.Errorf("with another %s the noise is correlated: %.1f standard deviations", what, z)
 		}
 	}

@@ -74,11 +74,11 @@ func TestEverySampledRoundHasItsOwnSampleAndNoise(t *testing.T) {
 	names, noises = append(names, "a restart with another update"), append(noises, draw(nodes[0], 1, "a"))
 
 	for i, a := range noises {
-		if ratio := meanProduct(a, a) / (privacy.Width * privacy.Width); math.Abs(ratio-1) > 6*math.Sqrt(2./zeroLength) {
+		if ratio := meanProduct(a, a) / (privacy.Width * privacy.Width); !(math.Abs(ratio-1) <= 6*math.Sqrt(2./zeroLength)) {
 			t.Errorf("%s has %v times the variance that is charged", names[i], ratio)
 		}
 		for j, b := range noises[:i] {
-			if r := meanProduct(a, b) / (privacy.Width * privacy.Width); math.Abs(r) > 6/math.Sqrt(zeroLength) {
+			if r := meanProduct(a, b) / (privacy.Width * privacy.Width); !(math.Abs(r) <= 6/math.Sqrt(zeroLength)) {
 				t.Errorf("the noises of %s and of %s have the correlation %v", names[i], names[j], r)
 			}
 		}

@@ -76,8 +76,8 @@ func TestAStudyOfCoefficientsIsProposed(t *testing.T) {
 			}
 			for i, want := range terms["sums"] {
 				got := terms[name][i]
-				if got.Term != want.Term || math.Abs(float64(got.Estimate-want.Estimate)) > near*float64(want.StdError) ||
-					math.Abs(float64(got.StdError/want.StdError-1)) > near {
+				if got.Term != want.Term || !(math.Abs(float64(got.Estimate-want.Estimate)) <= near*float64(want.StdError)) ||
+					!(math.Abs(float64(got.StdError/want.StdError-1)) <= near) {
 					t.Errorf("%s: %+v, and by sums %+v", name, got, want)
 				}
 			}

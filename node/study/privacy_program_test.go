@@ -57,7 +57,7 @@ func TestTheNoiseOfAProgramSurvivesDropoutsAndColluders(t *testing.T) {
 		require.NoError(t, err)
 
 		m, epsilon := plan.Mechanism(), privacy.Compose(DefaultDelta, s.Charge())
-		if m.Noises != want || m.Charge != s.Charge() || epsilon > 3 || epsilon < 2.99 {
+		if m.Noises != want || m.Charge != s.Charge() || !(epsilon <= 3 && epsilon >= 2.99) {
 			t.Errorf("%q: the noise of %d hospitals, want %d; %+v is charged as %+v", top, m.Noises, want, m.Charge, s.Charge())
 		}
 		if plan.Rule.Metric != "" {

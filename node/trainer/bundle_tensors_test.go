@@ -29,10 +29,10 @@ func TestStatisticsAreAveragedPlainly(t *testing.T) {
 			})
 		}
 
-		if math.Abs(float32At(r.Model, 1)-25000) > 0.01 || math.Abs(float32At(r.Model, 2)+0.0025) > 1e-6 || float32At(r.Model, 3) != 300 {
+		if !(math.Abs(float32At(r.Model, 1)-25000) <= 0.01) || !(math.Abs(float32At(r.Model, 2)+0.0025) <= 1e-6) || float32At(r.Model, 3) != 300 {
 			t.Errorf("%s: statistics %v, %v and %v", optimiser, float32At(r.Model, 1), float32At(r.Model, 2), float32At(r.Model, 3))
 		}
-		if r.Shortened > 0 || optimiser == Average && math.Abs(float32At(r.Model, 0)-0.45) > 1e-6 {
+		if r.Shortened > 0 || optimiser == Average && !(math.Abs(float32At(r.Model, 0)-0.45) <= 1e-6) {
 			t.Errorf("%s: the norm counts statistics: the weight is %v", optimiser, float32At(r.Model, 0))
 		}
 	}
@@ -54,17 +54,17 @@ func TestAutoNormStopsAFaultAndNothingElse(t *testing.T) {
 		return weight, shortened
 	}
 
-	if w, _ := train(int64(0), 100); math.Abs(w-1) < 1 {
+	if w, _ := train(int64(0), 100); !(math.Abs(w-1) >= 1) {
 		t.Fatalf("the fault is harmless: %v", w)
 	}
-	if w, shortened := train("auto", 100); math.Abs(w-1) > 0.1 || shortened == 0 {
+	if w, shortened := train("auto", 100); !(math.Abs(w-1) <= 0.1) || shortened == 0 {
 		t.Errorf("with a fault: weight %v, %d changes shortened", w, shortened)
 	}
 	want, _ := train(nil, 1)
-	if w, _ := train("auto", 1); math.Abs(w-want) > 1e-3 {
+	if w, _ := train("auto", 1); !(math.Abs(w-want) <= 1e-3) {
 		t.Errorf("without a fault: weight %v, and %v without a bound", w, want)
 	}
-	if w, _ := train("auto", 0); math.Abs(w-1) > 0.15 {
+	if w, _ := train("auto", 0); !(math.Abs(w-1) <= 0.15) {
 		t.Errorf("a change of length 0 stops the training at %v", w)
 	}
 }
@@ -104,7 +104,7 @@ func TestFitIsAdamOnThePooledGradient(t *testing.T) {
 		m, v = 0.9*m+0.1*g, 0.999*v+0.001*g*g
 		w -= 0.001 * m / (1 - math.Pow(0.9, step)) / (math.Sqrt(v/(1-math.Pow(0.999, step))) + 1e-6)
 
-		if r := f.round(answer); math.Abs(float32At(r.Model, 0)-w) > 1e-7 || r.Evaluated != (int(step)%4 == 1) {
+		if r := f.round(answer); !(math.Abs(float32At(r.Model, 0)-w) <= 1e-7) || r.Evaluated != (int(step)%4 == 1) {
 			t.Errorf("round %v: weight %v, want %v; evaluated: %v", step, float32At(r.Model, 0), w, r.Evaluated)
 		}
 	}
@@ -136,7 +136,7 @@ func TestAStateOfTheLastReleaseGoesOn(t *testing.T) {
 		t.Fatal(r, err)
 	}
 	r := f.round(func(int, []byte) *update { return &update{examples: 100, values: floats(2.5), metrics: []float64{0}} })
-	if r.Round != 7 || math.Abs(float32At(r.Model, 0)-3.4) > 1e-6 {
+	if r.Round != 7 || !(math.Abs(float32At(r.Model, 0)-3.4) <= 1e-6) {
 		t.Errorf("round %d, weight %v", r.Round, float32At(r.Model, 0))
 	}
 	if _, err := f.plan.Result(f.state[:len(f.state)-1]); err == nil {

@@ -36,11 +36,11 @@ func TestTheScaleOfARoundFitsItsSurplus(t *testing.T) {
 	for _, surplus := range []int{0, 1, 2, 10, parties - 3} {
 		noise := privacy.Width * math.Sqrt(float64(p.dp.Noises+surplus))
 		one := encodeWithSurplus(t, p, state, 1, surplus, clippedSums{[]float64{0.6, 0.8}, []float64{1, 0}})[parties:]
-		if z, charged := noise/math.Hypot(float64(one[0]), float64(one[1])), p.dp.Charge.Multiplier; z < charged || z > 1.01*charged {
+		if z, charged := noise/math.Hypot(float64(one[0]), float64(one[1])), p.dp.Charge.Multiplier; !(z >= charged && z <= 1.01*charged) {
 			t.Errorf("surplus %d: the noise is %v times a patient's gradient, and %v is charged", surplus, z, charged)
 		}
 		atFloor := float64(p.dp.metrics.Sensitivity+1) / (privacy.Width * math.Sqrt(float64(p.dp.Noises)))
-		if share := float64(one[2]) / noise / atFloor; share > 1 || share < 0.99 {
+		if share := float64(one[2]) / noise / atFloor; !(share <= 1 && share >= 0.99) {
 			t.Errorf("surplus %d: a test patient has %v times the weight that is charged", surplus, share)
 		}
 
@@ -63,7 +63,7 @@ func TestTheScaleOfARoundFitsItsSurplus(t *testing.T) {
 		require.NoError(t, err)
 
 		step := float32At(after.Model, 0) - float32At(before.Model, 0)
-		if math.Abs(step+0.6) > 0.01 || math.Abs(after.Metrics["loss"]-1.5) > 0.01 || number != 4 || lastSet != n {
+		if !(math.Abs(step+0.6) <= 0.01) || !(math.Abs(after.Metrics["loss"]-1.5) <= 0.01) || number != 4 || lastSet != n {
 			t.Errorf("surplus %d: a step of %v, the metrics %v, and sum %d after %d hospitals", surplus, step, after.Metrics, number, lastSet)
 		}
 	}

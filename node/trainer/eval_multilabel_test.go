@@ -44,7 +44,7 @@ func TestEachBinaryOutcomeHasAJointAUC(t *testing.T) {
 				}
 			}
 		}
-		if math.Abs(r.Metrics[name]-want) > 0.01 {
+		if !(math.Abs(r.Metrics[name]-want) <= 0.01) {
 			t.Errorf("%s is %.3f, and pooled %.3f", name, r.Metrics[name], want)
 		}
 	}

@@ -131,7 +131,7 @@ func TestPooledStatisticsAreThoseOfThePooledTable(t *testing.T) {
 
 		for name, got := range pooledIn(t, plan, state) {
 			want := plainStatistics(tables, name)
-			if got.Count != want.Count || !slices.Equal(got.Counts, want.Counts) || math.Hypot(got.Mean-want.Mean, got.SD-want.SD) > 1e-8 {
+			if got.Count != want.Count || !slices.Equal(got.Counts, want.Counts) || !(math.Hypot(got.Mean-want.Mean, got.SD-want.SD) <= 1e-8) {
 				t.Errorf("%s has %+v, want %+v", name, got, want)
 			}
 		}
@@ -239,8 +239,8 @@ func TestPooledStatisticsShareTheNoisyCount(t *testing.T) {
 	require.NoError(t, err)
 
 	got, age, died := pooledIn(t, plan, state), plainStatistics(tables, "age"), plainStatistics(tables, "died")
-	if math.Abs(got["age"].Mean-age.Mean) > 1 || math.Abs(got["age"].SD-age.SD) > 1 || got["age"].Mean == age.Mean ||
-		math.Abs(got["died"].Counts[1]/died.Counts[1]-1) > 0.05 {
+	if !(math.Abs(got["age"].Mean-age.Mean) <= 1) || !(math.Abs(got["age"].SD-age.SD) <= 1) || got["age"].Mean == age.Mean ||
+		!(math.Abs(got["died"].Counts[1]/died.Counts[1]-1) <= 0.05) {
 		t.Errorf("%+v, want about %+v and %+v", got, age, died)
 	}
 	if step, _, _ := plan.Next(state); step != StepTrain || plan.LastRound() != plain.LastRound() ||
@@ -316,7 +316,7 @@ func TestOnePatientMovesPooledStatisticsWithinTheSensitivity(t *testing.T) {
 	for i := range with {
 		distance = math.Hypot(distance, float64(with[i]-without[i]))
 	}
-	if bound := float64(plan.pooling.noisy.Sensitivity); distance > bound || distance < 0.9*bound {
+	if bound := float64(plan.pooling.noisy.Sensitivity); !(distance <= bound && distance >= 0.9*bound) {
 		t.Errorf("the patient moves the sum by %v, and the sensitivity is %v", distance, bound)
 	}
 }

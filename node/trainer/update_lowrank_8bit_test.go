@@ -81,7 +81,7 @@ func TestEightBitProjectionsFollowExactSums(t *testing.T) {
 		}
 
 		lag, lowLag := relativeDistance(got.Model, want.Model, 0, wideSize), relativeDistance(low.Model, want.Model, 0, wideSize)
-		if lag == lowLag || lag > 1.25*lowLag {
+		if lag == lowLag || !(lag <= 1.25*lowLag) {
 			t.Errorf("%s: %.4f from exact sums, and %.4f with 32 bits", name, lag, lowLag)
 		}
 		if !bytes.Equal(got.Model[:4*wideSize], got.Model[4*wideSize:8*wideSize]) {

@@ -70,7 +70,7 @@ func TestSmallChangesSurviveAmongAnyNumberOfHospitals(t *testing.T) {
 		for i, x := range want {
 			bias, worst = bias+(float32At(model, i)-x)/(2*size), max(worst, math.Abs(float32At(model, i)-x))
 		}
-		if worst > 1e-6 || math.Abs(bias) > 2e-8 {
+		if !(worst <= 1e-6) || !(math.Abs(bias) <= 2e-8) {
 			t.Errorf("among %d hospitals a value is off by %.2g, and their mean by %.2g", hospitals, worst, bias)
 		}
 	}
@@ -103,7 +103,7 @@ func TestTheJointGradientOfAHundredIsThePooledOne(t *testing.T) {
 			distance, length = math.Hypot(distance, float32At(model, k)-total/patients), math.Hypot(length, total/patients)
 		}
 		t.Logf("seed %d: %.2g of the length, with values of %.2g", seed, distance/length, length/math.Sqrt(size))
-		if distance > 1e-4*length {
+		if !(distance <= 1e-4*length) {
 			t.Errorf("seed %d: the joint gradient is off by %.2g of its length", seed, distance/length)
 		}
 	}

@@ -66,7 +66,7 @@ func TestEstimatesAreAsMeasured(t *testing.T) {
 				continue
 			}
 			got[name] = m.choice.estimate(th, c.length, m.limit, currentCosts)
-			if ratio := got[name] / m.took; ratio < 0.67 || ratio > 1.5 {
+			if ratio := got[name] / m.took; !(ratio >= 0.67 && ratio <= 1.5) {
 				t.Errorf("%d hospitals, %d values: %s is estimated at %.3f s and took %.3f", c.n, c.length, name, got[name], m.took)
 			}
 		}

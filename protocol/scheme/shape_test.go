@@ -22,7 +22,7 @@ func TestShapesAreMadeOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		for dealer := protocol.Party(1); dealer <= 30; dealer++ {
-			if got := testing.AllocsPerRun(10, func() { s.Shape(dealer) }); got > 0 {
+			if got := testing.AllocsPerRun(10, func() { s.Shape(dealer) }); !(got <= 0) {
 				t.Fatalf("scheme %s allocates %v times for the shape of a deal", name, got)
 			}
 		}

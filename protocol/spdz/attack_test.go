@@ -150,7 +150,7 @@ func TestWrongProductsPassAsSeldomAsStated(t *testing.T) {
 		}
 		want = 1 - want
 		t.Logf("%d challenges, steps of degree %v: %.3f passed, stated %.3f", c.q, c.degrees, rate, want)
-		if deviation := math.Sqrt(want * (1 - want) / runs); math.Abs(rate-want) > 5*deviation {
+		if deviation := math.Sqrt(want * (1 - want) / runs); !(math.Abs(rate-want) <= 5*deviation) {
 			t.Errorf("of %d challenges, steps of degree %v: a wrong product passed %.3f of the time, want %.3f", c.q, c.degrees, rate, want)
 		}
 	}

@@ -122,11 +122,11 @@ func TestInvertBetweenTwo(t *testing.T) {
 		require.NoError(t, report.Err())
 		rough, fine := off(h, opened[0], c.size), off(h, opened[1], c.size)
 		t.Logf("%+v: rough %.1e, fine %.1e, %d rounds", c, rough, fine, report.Rounds)
-		if rough > 2e-3 || fine > 1e-5 {
+		if !(rough <= 2e-3) || !(fine <= 1e-5) {
 			t.Errorf("%+v: 1 − H·X is %.1e, refined %.1e", c, rough, fine)
 		}
 		for _, v := range opened[2] {
-			if math.Abs(v) > limit {
+			if !(math.Abs(v) <= limit) {
 				t.Errorf("%+v: a rest of %v, beyond %v", c, v, limit)
 			}
 		}

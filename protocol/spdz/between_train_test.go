@@ -21,7 +21,7 @@ func TestTrainingBetweenTwo(t *testing.T) {
 	for name, c := range spdz.Trainings() {
 		t.Run(name, func(t *testing.T) {
 			want, bounds := c.InTheClear(t, 2, count)
-			if worst := slices.Max(bounds); worst > 0.1 {
+			if worst := slices.Max(bounds); !(worst <= 0.1) {
 				t.Errorf("a bound of %v says nothing", worst)
 			}
 			require.NoError(t, between(2, interactivetest.Options{}, func(e *spdz.Engine) error {

@@ -35,7 +35,7 @@ func TestSigmoid(t *testing.T) {
 				worst = max(worst, math.Abs(v-1/(1+math.Exp(-sigmoidReach*values[i]))))
 			}
 			t.Logf("%d parties: off by %.1e", parties, worst)
-			if worst > 2e-4 {
+			if !(worst <= 2e-4) {
 				t.Errorf("%d parties: off by %.1e", parties, worst)
 			}
 			return nil

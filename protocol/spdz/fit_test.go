@@ -139,7 +139,7 @@ func TestLogistic(t *testing.T) {
 		for j := range w {
 			off, spread := (fit.Estimates[j]-w[j])/spreads[j], math.Sqrt(fit.Variances[j])/spreads[j]-1
 			t.Logf("%s: %.4f ± %.4f, off by %.1e errors, these by %.1e", c.name, w[j], spreads[j], off, spread)
-			if math.Abs(off) > 0.01 || math.Abs(spread) > 0.01 {
+			if !(math.Abs(off) <= 0.01) || !(math.Abs(spread) <= 0.01) {
 				t.Errorf("%s: %v is %v with an error of %v", c.name, w[j], fit.Estimates[j], math.Sqrt(fit.Variances[j]))
 			}
 		}
@@ -169,7 +169,7 @@ func TestLinear(t *testing.T) {
 			squares += d * d
 		}
 		fit := fitOnShares(t, parties, x, y, k, true)
-		if math.Abs(fit.Residuals/squares-1) > 1e-3 {
+		if !(math.Abs(fit.Residuals/squares-1) <= 1e-3) {
 			t.Errorf("%d parties: residuals of %v, and %v", parties, fit.Residuals, squares)
 		}
 		for j := range w {
@@ -179,7 +179,7 @@ func TestLinear(t *testing.T) {
 			variance := cholesky.Dot(u, u)
 			off, spread := (fit.Estimates[j]-w[j])/math.Sqrt(variance*squares/(count-k)), math.Sqrt(fit.Variances[j]/variance)-1
 			t.Logf("%d parties: %.5f, off by %.1e errors, these by %.1e", parties, w[j], off, spread)
-			if math.Abs(off) > 0.01 || math.Abs(spread) > 0.01 {
+			if !(math.Abs(off) <= 0.01) || !(math.Abs(spread) <= 0.01) {
 				t.Errorf("%d parties: %v is %v, errors are off by %v", parties, w[j], fit.Estimates[j], spread)
 			}
 		}
@@ -204,7 +204,7 @@ func TestFitsStayInRange(t *testing.T) {
 			if name == "averages" { // sums of what each party knows of its own
 				continue
 			}
-			if worst = max(worst, largest); largest > 2 {
+			if worst = max(worst, largest); !(largest <= 2) {
 				t.Errorf("seed %d, %s: a number is %.1f times as large as it may be", seed, name, largest)
 			}
 		}

@@ -141,7 +141,7 @@ func TestInvert(t *testing.T) {
 			})
 			t.Logf("%+v: rough %.1e, fine %.1e, rest %.1e of %.1e, %d rounds", c, q.off(got.rough), q.off(got.fine), got.rest, got.limit,
 				got.rounds)
-			if got.broken || q.off(got.rough) > 1e-3 || q.off(got.fine) > 1e-6 || math.Abs(got.rest) > got.limit {
+			if got.broken || !(q.off(got.rough) <= 1e-3) || !(q.off(got.fine) <= 1e-6) || !(math.Abs(got.rest) <= got.limit) {
 				t.Errorf("%+v, seed %d: 1 − H·X is %.1e, refined %.1e, %+v", c, seed, q.off(got.rough), q.off(got.fine), got)
 			}
 		}
@@ -159,11 +159,11 @@ func TestInvertSingular(t *testing.T) {
 	})
 	_, reach := accuracy{minEigenvalue(5), fineTolerance}.schedule()
 	for _, v := range got.rough {
-		if got.broken || math.Abs(v) > reach[len(reach)-1] {
+		if got.broken || !(math.Abs(v) <= reach[len(reach)-1]) {
 			t.Errorf("the inverse has %v, broken %v", v, got.broken)
 		}
 	}
-	if got.rest < 0.4 {
+	if !(got.rest >= 0.4) {
 		t.Errorf("of two columns one follows from the other, and the rest is %v", got.rest)
 	}
 }
@@ -179,7 +179,7 @@ func TestNormalTooLarge(t *testing.T) {
 		t.Error("a trace above 1 was taken")
 	}
 	for _, v := range got.rough {
-		if math.Abs(v) < 1e9 {
+		if !(math.Abs(v) >= 1e9) {
 			t.Errorf("%v opened after a broken promise", v)
 		}
 	}

@@ -76,7 +76,7 @@ func TestPolynomialsOfFewBits(t *testing.T) {
 		for how := range Evaluation(2) {
 			got, err := e.Polynomials(e.Constant(1, 1, bits, []float64{0.5}), how, []float64{0.25, 0, 1, 0.5})
 			require.NoError(t, err)
-			if v := got[0].value(0); math.Abs(v-0.5625) > math.Ldexp(1, -min(bits, 8)) {
+			if v := got[0].value(0); !(math.Abs(v-0.5625) <= math.Ldexp(1, -min(bits, 8))) {
 				t.Errorf("%d bits, way %d: %v, want 0.5625", bits, how, v)
 			}
 		}

@@ -168,11 +168,11 @@ func TestTheErrorBoundKnowsTheRoundingOfTheRate(t *testing.T) {
 		r.Rate = rate
 		used := r.update(0, e.newProduct(1, 1, bits, reach), 1).reach / reach
 		off := math.Abs(used/rate - 1)
-		if worst = max(worst, off); off > r.rateError+1e-6 {
+		if worst = max(worst, off); !(off <= r.rateError+1e-6) {
 			t.Errorf("beside %d bits the rate is off by %v, and the bound allows for %v", bits, off, r.rateError)
 		}
 	}
-	if worst < 1.0/64 {
+	if !(worst >= 1.0/64) {
 		t.Errorf("the rate was never off by more than %v", worst)
 	}
 }

@@ -60,7 +60,7 @@ func TestStandard(t *testing.T) {
 					sum, square = sum+v/count, square+math.Ldexp(v*v, -e.rowScale(count))
 				}
 				t.Logf("%d parties, column %d: mean %.3f, square %.3f", parties, j, sum, square)
-				if j > 0 && math.Abs(sum) > 0.1 || j > 0 && square < 0.5 || square > 1.05 {
+				if j > 0 && !(math.Abs(sum) <= 0.1) || j > 0 && square < 0.5 || !(square <= 1.05) {
 					t.Errorf("%d parties, column %d: mean %.3f, square %.3f", parties, j, sum, square)
 				}
 			}

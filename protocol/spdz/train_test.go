@@ -142,7 +142,7 @@ func TestTrainingAgainstTheClear(t *testing.T) {
 				for _, b := range bounds {
 					worst = max(worst, b)
 				}
-				if worst > 0.1 {
+				if !(worst <= 0.1) {
 					t.Errorf("a bound of %v says nothing", worst)
 				}
 				t.Logf("bound %.2g", worst)
@@ -187,7 +187,7 @@ func TestClearIsGradientDescent(t *testing.T) {
 		}
 	}
 	for j := range want {
-		if math.Abs(got[j]-want[j]) > 1e-3 {
+		if !(math.Abs(got[j]-want[j]) <= 1e-3) {
 			t.Errorf("weight %d: %v, want %v", j, got[j], want[j])
 		}
 	}
@@ -218,7 +218,7 @@ func TestLargestEigenvalue(t *testing.T) {
 	// The matrix has the eigenvalues 3, −5 and 1 in a rotated basis.
 	c, s := math.Cos(0.7), math.Sin(0.7)
 	m := []float64{3*c*c - 5*s*s, 8 * c * s, 0, 8 * c * s, 3*s*s - 5*c*c, 0, 0, 0, 1}
-	if got := largestEigenvalue(m, 3); got < 5-1e-9 || got > 5.02 {
+	if got := largestEigenvalue(m, 3); !(got >= 5-1e-9 && got <= 5.02) {
 		t.Errorf("%v, want 5", got)
 	}
 }
@@ -230,7 +230,7 @@ func TestBoundsOfLongTrainingsMeanSomething(t *testing.T) {
 		c.Batch, c.Epochs, c.Every = 0, 60, 60
 		cfg := Config{Threshold: 1, Passive: true}
 		want, bounds := trainClear(t, 3, cfg, c, 40)
-		if bounds[0] > 0.02 {
+		if !(bounds[0] <= 0.02) {
 			t.Errorf("%s: a bound of %v after 60 steps", name, bounds[0])
 		}
 		t.Logf("%s: bound %.2g", name, bounds[0])

@@ -64,7 +64,7 @@ func TestContinuedInTheClear(t *testing.T) {
 		test := z.Design(d.Select(testRows))
 		for i := range rows {
 			got := training.errorOf(alone[i], test) - training.errorOf(training.weights(alone[i], state), test)
-			if math.Abs(got-c.want[i]) > 0.006 {
+			if !(math.Abs(got-c.want[i]) <= 0.006) {
 				t.Errorf("η %v, %d steps, hospital %d: %.3f, want %.2f", c.rate, c.steps, i+1, got, c.want[i])
 			}
 		}

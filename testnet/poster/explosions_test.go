@@ -37,7 +37,7 @@ func TestExplosions(t *testing.T) {
 			t.Errorf("%s, %s: exploded at %d", r.Name, r.On, *r.ExplodedAt)
 		}
 	}
-	if math.Abs(report.Difference) > 0.005 {
+	if !(math.Abs(report.Difference) <= 0.005) {
 		t.Errorf("clipped, the accuracy is %v away from the exact sigmoid's", report.Difference)
 	}
 	if !long.Run() {

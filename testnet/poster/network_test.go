@@ -77,7 +77,7 @@ func TestExplosionTakesTheGradient(t *testing.T) {
 		up, down := append([]float64(nil), start...), append([]float64(nil), start...)
 		up[i], down[i] = up[i]+h, down[i]-h
 		want := start[i] - e.rate*(squared(up)-squared(down))/(2*h)
-		if math.Abs(run.weights[i]-want) > 1e-8 {
+		if !(math.Abs(run.weights[i]-want) <= 1e-8) {
 			t.Errorf("weight %d is %v, not %v", i, run.weights[i], want)
 		}
 	}
@@ -92,7 +92,7 @@ func TestPolynomialsExplode(t *testing.T) {
 	}
 	fixed := free
 	fixed.fractionBits = 16
-	if at := explode(t, fixed).explodedAt; math.Abs(float64(at-floats.explodedAt)) > 0.1*float64(floats.explodedAt) {
+	if at := explode(t, fixed).explodedAt; !(math.Abs(float64(at-floats.explodedAt)) <= 0.1*float64(floats.explodedAt)) {
 		t.Errorf("fixed point explodes at %d, floats at %d", at, floats.explodedAt)
 	}
 	clipped := fixed

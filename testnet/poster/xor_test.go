@@ -27,7 +27,7 @@ func TestXOR(t *testing.T) {
 		t.Errorf("losses %v", r.Loss)
 	}
 	for i, p := range r.Predictions {
-		if math.Abs(p-r.Clear[i]) > 1e-8 {
+		if !(math.Abs(p-r.Clear[i]) <= 1e-8) {
 			t.Errorf("input %v gives %v, in the clear %v", r.Inputs[i], p, r.Clear[i])
 		}
 	}

@@ -103,7 +103,7 @@ func TestVotesKeepAGoodModelUnderDropouts(t *testing.T) {
 
 		voted := percentile95(true)
 		t.Logf("%s: %.1f %% with votes, %.1f %% without", name, 100*voted, 100*percentile95(false))
-		if voted > tolerance {
+		if !(voted <= tolerance) {
 			t.Errorf("%s: the kept model is up to %.1f %% worse than the best", name, 100*voted)
 		}
 	}

@@ -58,14 +58,14 @@ func TestTheSamplerHasTheExactProbabilities(t *testing.T) {
 	for x := range uint64(tableSize + 1) {
 		for _, y := range []uint64{0, 1, 255, 21_845, 43_690, stride - 2, stride - 1} {
 			exponent := y * (y + 2*stride*x)
-			if units := tables().acceptance(exponent).unitsFrom(exactDensity(exponent)); units > 77 {
+			if units := tables().acceptance(exponent).unitsFrom(exactDensity(exponent)); !(units <= 77) {
 				t.Errorf("the probability of accepting %d is off by %v units", stride*x+y, units)
 			}
 		}
 	}
 
 	proposals, _ := total.Float64()
-	if rate := Width * math.Sqrt(2*math.Pi) / (2 * stride * proposals); rate < 0.75 {
+	if rate := Width * math.Sqrt(2*math.Pi) / (2 * stride * proposals); !(rate >= 0.75) {
 		t.Errorf("%v of the trials are accepted", rate)
 	}
 }
@@ -159,7 +159,7 @@ func TestNoiseIsTheWideGaussian(t *testing.T) {
 		}
 		return high - low
 	}
-	if z := chiSquare(shape, inCell, n); math.Abs(z) > 5 {
+	if z := chiSquare(shape, inCell, n); !(math.Abs(z) <= 5) {
 		t.Errorf("the shape is %.1f standard deviations from what it should be", z)
 	}
 	for _, step := range []int64{2, 255, 4096} {
@@ -167,7 +167,7 @@ func TestNoiseIsTheWideGaussian(t *testing.T) {
 		for _, x := range values {
 			rests[(x%step+step)%step]++
 		}
-		if z := chiSquare(rests, func(int) float64 { return 1 / float64(step) }, n); math.Abs(z) > 5 {
+		if z := chiSquare(rests, func(int) float64 { return 1 / float64(step) }, n); !(math.Abs(z) <= 5) {
 			t.Errorf("rests by %d are %.1f standard deviations from uniform", step, z)
 		}
 	}

@@ -24,7 +24,7 @@ func TestATrialTakesTheSameTimeForAllValues(t *testing.T) {
 			fastest[side] = min(fastest[side], time.Since(start))
 		}
 	}
-	if ratio := float64(fastest[0]) / float64(fastest[1]); ratio < 0.9 || ratio > 1.1 {
+	if ratio := float64(fastest[0]) / float64(fastest[1]); !(ratio >= 0.9 && ratio <= 1.1) {
 		t.Errorf("1 takes %v, the largest value %v", fastest[0], fastest[1])
 	}
 }

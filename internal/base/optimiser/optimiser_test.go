@@ -29,7 +29,7 @@ func TestStepsFollowThePublishedRules(t *testing.T) {
 
 			var got float64
 			step := c.Step(i + 1)
-			if got, m, v = step.Move(-g, m, v); math.Abs(got-want) > 1e-14 {
+			if got, m, v = step.Move(-g, m, v); !(math.Abs(got-want) <= 1e-14) {
 				t.Errorf("%s, step %d: moves by %v, want %v", name, i+1, got, want)
 			}
 		}
@@ -76,7 +76,7 @@ func TestScheduleWarmsUpAndFallsAlongACosine(t *testing.T) {
 	var checksum uint64
 	for n := 1; n <= s.Steps; n++ {
 		want := min(float64(n)/40, (1+math.Cos(math.Pi*float64(max(n-41, 0))/960))/2)
-		if got := s.Factor(n); math.Abs(got-want) > 1e-14 || got <= 0 {
+		if got := s.Factor(n); !(math.Abs(got-want) <= 1e-14) || got <= 0 {
 			t.Fatalf("step %d: factor %v, want %v", n, got, want)
 		}
 		checksum = 31*checksum + math.Float64bits(s.Factor(n))

@@ -34,7 +34,7 @@ func TestGradientsMatchFiniteDifferences(t *testing.T) {
 				moved[i] += shift
 				return c.loss(n.Scores(moved, x))
 			}
-			if want := (at(1e-5) - at(-1e-5)) / 2e-5; math.Abs(got-want) > 1e-6 {
+			if want := (at(1e-5) - at(-1e-5)) / 2e-5; !(math.Abs(got-want) <= 1e-6) {
 				t.Errorf("%s: derivative %d is %v, want %v", name, i, got, want)
 			}
 		}

@@ -36,10 +36,10 @@ func TestSplineAsR(t *testing.T) {
 				t.Fatalf("%v has %d columns, R has %d", c.places, len(s.Columns), len(want))
 			}
 			for j, w := range want {
-				if got := s.Value(j, x); math.Abs(got-w) > 1e-12 {
+				if got := s.Value(j, x); !(math.Abs(got-w) <= 1e-12) {
 					t.Errorf("%v: column %d at %v is %v, R says %v", c.places, j+1, x, got, w)
 				}
-				if got := s.Value(j, x); math.Abs(got) > s.Bound(x, x) {
+				if got := s.Value(j, x); !(math.Abs(got) <= s.Bound(x, x)) {
 					t.Errorf("%v: %v at %v is more than %v", c.places, got, x, s.Bound(x, x))
 				}
 			}

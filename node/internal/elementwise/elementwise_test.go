@@ -23,7 +23,7 @@ func TestRoundingHasNoBiasAndKeepsItsLimit(t *testing.T) {
 				t.Fatalf("%v becomes %d, beyond the limit", x, word)
 			}
 		}
-		if bias := float64(total)/n - float64(x)*scale; math.Abs(bias) > 1e-5 {
+		if bias := float64(total)/n - float64(x)*scale; !(math.Abs(bias) <= 1e-5) {
 			t.Errorf("%v has a bias of %.2g steps", x, bias)
 		}
 	}

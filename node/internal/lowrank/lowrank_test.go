@@ -92,7 +92,7 @@ func TestCompressionLeavesWhatIsOrthogonalToBothBases(t *testing.T) {
 		want.Product(complement(p), m, complement(q))
 
 		projections := s.Compress(matrix, bases)
-		if d := distance(dense(matrix, s.Rows), &want); d > 1e-5*mat.Norm(m, 2) {
+		if d := distance(dense(matrix, s.Rows), &want); !(d <= 1e-5*mat.Norm(m, 2)) {
 			t.Errorf("%v: the residual is off by %g", s, d)
 		}
 
@@ -100,7 +100,7 @@ func TestCompressionLeavesWhatIsOrthogonalToBothBases(t *testing.T) {
 		for at := 0; at < len(matrix); at += 100 {
 			e.AddTo(matrix[at:min(at+100, len(matrix))], at)
 		}
-		if d := distance(dense(matrix, s.Rows), m); d > 1e-5*mat.Norm(m, 2) {
+		if d := distance(dense(matrix, s.Rows), m); !(d <= 1e-5*mat.Norm(m, 2)) {
 			t.Errorf("%v: residual and expansion differ from the matrix by %g", s, d)
 		}
 	}
@@ -149,7 +149,7 @@ func TestEveryGradientArrivesInTheEnd(t *testing.T) {
 		}
 		bases = s.Bases(s.Compress(memory, bases), fmt.Sprint(step))
 	}
-	if held := norm(memory) / norm(late); held > 10 {
+	if held := norm(memory) / norm(late); !(held <= 10) {
 		t.Errorf("the memory holds %.1f of %d late gradients", held, steps/2)
 	}
 }

@@ -76,7 +76,7 @@ func TestWeightedMean(t *testing.T) {
 			}
 
 			got, clipped := aggregate(t, New(Params{Length: length, Parties: parties, Examples: total, RMS: 0.01}), changes...)
-			if e := relativeError(got, want); e > tolerance || clipped {
+			if e := relativeError(got, want); !(e <= tolerance) || clipped {
 				t.Errorf("%d parties, %d values: relative error %.3f, clipped %v", parties, length, e, clipped)
 			}
 		}
@@ -98,7 +98,7 @@ func TestRoundingIsUnbiased(t *testing.T) {
 		single = relativeError(got, x)
 	}
 
-	if e := relativeError(average, x); e > 1.15*single/math.Sqrt(repeats) {
+	if e := relativeError(average, x); !(e <= 1.15*single/math.Sqrt(repeats)) {
 		t.Errorf("the error of one rounding is %.3f, and of the mean of %d still %.3f", single, repeats, e)
 	}
 }
@@ -119,7 +119,7 @@ func TestRotationSpreadsRowsAndColumns(t *testing.T) {
 		}
 
 		c := New(Params{Length: len(x), Parties: 4, Examples: 1, RMS: math.Sqrt(squares / float64(len(x)))})
-		if got, clipped := aggregate(t, c, changeOf(x, 1, 0)); relativeError(got, x) > 0.02 || clipped {
+		if got, clipped := aggregate(t, c, changeOf(x, 1, 0)); !(relativeError(got, x) <= 0.02) || clipped {
 			t.Errorf("%s: relative error %.3f, clipped %v", name, relativeError(got, x), clipped)
 		}
 	}

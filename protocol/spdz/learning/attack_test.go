@@ -40,7 +40,7 @@ func TestFalseScales(t *testing.T) {
 			}
 			trained++
 			reach := p.featureBound(*state.Standardiser)
-			if reach > 1/minRelativeSD+0.01 {
+			if !(reach <= 1/minRelativeSD+0.01) {
 				t.Fatalf("features may be %v, with means %v and spreads %v", reach, state.Standardiser.Mean, state.Standardiser.SD)
 			}
 			x, _ := p.encodeRows(*state.Standardiser, c.splits[0].Train)

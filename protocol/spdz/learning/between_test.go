@@ -158,7 +158,7 @@ func TestForecast(t *testing.T) {
 		}
 		results, report := c.run(p, []int{0, 1}, nil, interactivetest.Options{})
 		require.NoError(t, report.Err())
-		if took := results[0].Cost; math.Abs(float64(said.Bytes)/float64(took.Bytes)-1) > 0.15 { // the rest is for sharing the rows
+		if took := results[0].Cost; !(math.Abs(float64(said.Bytes)/float64(took.Bytes)-1) <= 0.15) { // the rest is for sharing the rows
 			t.Errorf("%v units: %+v was said, and it took %+v", units, said, took)
 		}
 	}

@@ -93,7 +93,7 @@ func (c *cohort) checkWeights(p *Plan, r *Result) {
 	want, bound, err := p.Clear(*r.State.Standardiser, rows)
 	require.NoError(c.t, err)
 	for i, w := range want {
-		if d := math.Abs(w - r.State.Weights[i]); d > min(bound, 0.01) {
+		if d := math.Abs(w - r.State.Weights[i]); !(d <= min(bound, 0.01)) {
 			c.t.Errorf("weight %d: %v, in the clear %v, bound %v", i, r.State.Weights[i], w, bound)
 		}
 	}
@@ -137,7 +137,7 @@ func TestPredictionsOnly(t *testing.T) {
 			for j, w := range open[i].State.Weights {
 				z += w * design.X.Data[k*design.X.Stride+j]
 			}
-			if math.Abs(got-model.Sigmoid(z)) > 0.08 { // of the polynomial
+			if !(math.Abs(got-model.Sigmoid(z)) <= 0.08) { // of the polynomial
 				t.Errorf("hospital %d, row %d: %v, want %v", i, k, got, model.Sigmoid(z))
 			}
 		}

@@ -70,11 +70,11 @@ func TestAsBySums(t *testing.T) {
 			spread = max(spread, math.Abs(float64(g.StdError/w.StdError-1)))
 		}
 		t.Logf("%d hospitals: estimates are off by %.1e standard errors, and these by %.1e of themselves", hospitals, worst, spread)
-		if worst > 1e-6 || spread > 1e-6 {
+		if !(worst <= 1e-6) || !(spread <= 1e-6) {
 			t.Errorf("%d hospitals: estimates are off by %.1e standard errors, and these by %.1e of themselves", hospitals, worst, spread)
 		}
 		for _, name := range []string{"logLik", "null.deviance", "AIC"} {
-			if d := float64(got.Glance[name]/want.Glance[name] - 1); math.Abs(d) > 1e-6 {
+			if d := float64(got.Glance[name]/want.Glance[name] - 1); !(math.Abs(d) <= 1e-6) {
 				t.Errorf("%d hospitals: %s is %v, and by sums %v", hospitals, name, got.Glance[name], want.Glance[name])
 			}
 		}

@@ -22,7 +22,7 @@ func TestForecast(t *testing.T) {
 	require.NoError(t, err)
 	_, report := run(all, []*table.Table{together(four[:2]...), together(four[2:]...)}, interactivetest.Options{Seed: 1})
 	require.NoError(t, report.Err())
-	if sent := float64(report.Sent[1]); math.Abs(float64(said.Bytes)/sent-1) > 0.1 {
+	if sent := float64(report.Sent[1]); !(math.Abs(float64(said.Bytes)/sent-1) <= 0.1) {
 		t.Errorf("each sends %v bytes, and the forecast is %d", sent, said.Bytes)
 	}
 }

@@ -49,7 +49,7 @@ func TestHelperOpensNothingMore(t *testing.T) {
 		}
 		for name, values := range alone[0].Known {
 			for j, v := range r.Known[name] {
-				if math.Abs(v-values[j]) > 1e-6*max(1, math.Abs(v)) {
+				if !(math.Abs(v-values[j]) <= 1e-6*max(1, math.Abs(v))) {
 					t.Errorf("%s: %v, and between two %v", name, v, values[j])
 				}
 			}

@@ -128,7 +128,7 @@ func TestOpenedOfAnAnswer(t *testing.T) {
 		t.Fatalf("%v", numbers)
 	}
 	for i, v := range slices.Concat(estimates, variances) {
-		if ratio := numbers[4+i] / v; math.Abs(ratio-math.Ldexp(1, math.Ilogb(ratio*1.01))) > 1e-9*ratio {
+		if ratio := numbers[4+i] / v; !(math.Abs(ratio-math.Ldexp(1, math.Ilogb(ratio*1.01))) <= 1e-9*ratio) {
 			t.Errorf("number %d is %v, and no coefficient or error", i, numbers[4+i])
 		}
 	}

@@ -94,7 +94,7 @@ func asBySums(t *testing.T, name string, got, want analysis.Answer) {
 	for i, w := range want.Terms {
 		g := got.Terms[i]
 		off, spread := math.Abs(float64((g.Estimate-w.Estimate)/w.StdError)), math.Abs(float64(g.StdError/w.StdError-1))
-		if off > 1e-5 || spread > 1e-4 {
+		if !(off <= 1e-5) || !(spread <= 1e-4) {
 			t.Errorf("%s, %s: off by %.1e standard errors, and these by %.1e of themselves", name, g.Term, off, spread)
 		}
 	}

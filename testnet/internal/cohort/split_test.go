@@ -92,7 +92,7 @@ func TestProportionsAreDirichlet(t *testing.T) {
 		}
 
 		mean, variance := stat.MeanVariance(draws, nil)
-		if want := (n - 1) / (n * n * (n*alpha + 1)); math.Abs(mean*n-1) > 0.05 || math.Abs(variance/want-1) > 0.05 {
+		if want := (n - 1) / (n * n * (n*alpha + 1)); !(math.Abs(mean*n-1) <= 0.05) || !(math.Abs(variance/want-1) <= 0.05) {
 			t.Errorf("α = %v: mean %.4f, variance %.5f; want %.4f and %.5f", alpha, mean, variance, 1.0/n, want)
 		}
 	}

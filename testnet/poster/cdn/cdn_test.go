@@ -111,7 +111,7 @@ func TestTrainingAgainstTheClear(t *testing.T) {
 	require.NoError(t, err)
 	floats, floatLosses := network.floats(Floats(startOf(network), network.Fraction))
 	for i, w := range Floats(want.clear, network.Fraction) {
-		if math.Abs(w-floats[i]) > 1e-6 {
+		if !(math.Abs(w-floats[i]) <= 1e-6) {
 			t.Errorf("weight %d in fixed point is %v, in floats %v", i, w, floats[i])
 		}
 	}
@@ -119,7 +119,7 @@ func TestTrainingAgainstTheClear(t *testing.T) {
 		start, err := e.Sum(network.Fraction, part(e, startOf(network)))
 		require.NoError(t, err)
 		weights, err := network.Train(e, start, func(i int, loss float64) {
-			if math.Abs(loss-losses[i-1]) > 1e-9 || math.Abs(loss-floatLosses[i-1]) > 1e-6 {
+			if !(math.Abs(loss-losses[i-1]) <= 1e-9) || !(math.Abs(loss-floatLosses[i-1]) <= 1e-6) {
 				t.Errorf("iteration %d: loss %v, in the clear %v, in floats %v", i, loss, losses[i-1], floatLosses[i-1])
 			}
 		})

@@ -20,7 +20,7 @@ func TestRubin(t *testing.T) {
 		estimate, spread, i := rubin(list("estimates"), list("variances"), r["dfcom"].(float64), 0)
 		for figure, got := range map[string]float64{"estimate": estimate, "std.error": spread, "df": float64(i["df"]),
 			"fmi": float64(i["fmi"]), "lambda": float64(i["lambda"]), "riv": float64(i["riv"])} {
-			if want := r[figure].(float64); math.Abs(got/want-1) > 1e-11 {
+			if want := r[figure].(float64); !(math.Abs(got/want-1) <= 1e-11) {
 				t.Errorf("%s, %s is %v, R says %v", name, figure, got, want)
 			}
 		}
