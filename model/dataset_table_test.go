@@ -121,8 +121,8 @@ func TestReadTableFile(t *testing.T) {
 	}
 	require.NoError(t, os.WriteFile(name, []byte("age,pain,ill\n1,9,0\n"), 0o600))
 	_, _, err = task.ReadTableFile(name)
-	if err == nil || !strings.Contains(err.Error(), "pain: a text in 1 row is no level (line 2)") {
-		t.Error(err)
+	if want := "pain: a text in 1 row is no level (line 2)"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an error with %q", err, want)
 	}
 }
 

@@ -14,7 +14,8 @@ func TestATaskFileTakesTheWordsOfOtherTrainings(t *testing.T) {
 	}
 
 	both := strings.Replace(text, "l2 = 0.0", "local_steps = 3", 1)
-	if _, err := ParseTask("a.toml", []byte(both)); err == nil || !strings.Contains(err.Error(), "the same key") {
-		t.Error(err)
+	_, err := ParseTask("a.toml", []byte(both))
+	if want := "the same key"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an error with %q", err, want)
 	}
 }

@@ -134,8 +134,9 @@ func TestInvalidSettingsAreRefusedAlsoWithOwnListenAddresses(t *testing.T) {
 
 func TestStatusDescribesTheNode(t *testing.T) {
 	f := nodetest.Honest(t, 3)
-	if _, err := node.ReadStatus(f.Homes[0]); err == nil || !strings.Contains(err.Error(), "no node has run") {
-		t.Fatal(err)
+	_, err := node.ReadStatus(f.Homes[0])
+	if want := "no node has run"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Fatalf("got %v, want an error with %q", err, want)
 	}
 	h, err := f.Open(0, f.Options(0))
 	require.NoError(t, err)

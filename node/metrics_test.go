@@ -34,7 +34,7 @@ func TestMetrics(t *testing.T) {
 	h1.Refused(3, "nothing")
 	code, text := get(h1, http.MethodGet, "/metrics")
 	if code != http.StatusOK {
-		t.Fatal(code, text)
+		t.Fatalf("%v, %v, want %v", code, text, http.StatusOK)
 	}
 	for _, line := range []string{
 		`consilium_up{hospital="h2"} 1`, `consilium_up{hospital="h3"} 0`, `consilium_studies{state="running"} 1`,

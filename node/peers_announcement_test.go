@@ -61,7 +61,7 @@ func TestPastedAnnouncementIsVerified(t *testing.T) {
 		{"an invitation", "hn1-abcd", "not an announcement"},
 	} {
 		if _, err := node.AcceptAnnouncement(home, f.Roster, c.text); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v", c.name, err)
+			t.Errorf("%s: %v, want an error with %q", c.name, err, c.want)
 		}
 	}
 	if now, _ := os.ReadFile(moves.File(home, "h1")); !slices.Equal(now, saved) {

@@ -19,7 +19,7 @@ func TestVersionConflictDiffersFromStudyConflict(t *testing.T) {
 		{[]libp2p.ID{"/consilium/exchange/2", "/consilium/exchange/1", "/consilium/part/2"}, false},
 	} {
 		if got := protocolsConflict(ours, c.theirs); got != c.differs {
-			t.Errorf("%v: %v", c.theirs, got)
+			t.Errorf("%v: %v, want %v", c.theirs, got, c.differs)
 		}
 	}
 }
@@ -30,7 +30,7 @@ func TestOtherVersions(t *testing.T) {
 		"Until then, a training that the versions compute differently goes on among those of one version if they are enough, " +
 		"and other such studies wait"
 	if got := s.OtherVersions(); got != want {
-		t.Errorf("%s", got)
+		t.Errorf("got %s, want %v", got, want)
 	}
 	if got := (Status{Version: "1", Versions: map[string]string{"chur": "1"}}).OtherVersions(); got != "" {
 		t.Errorf("%s", got)
@@ -40,7 +40,7 @@ func TestOtherVersions(t *testing.T) {
 		"": "unknown", "1\x1b[2J": "unknown", "a b": "unknown",
 	} {
 		if got := ReadableVersion(said); got != want {
-			t.Errorf("%q: %q", said, got)
+			t.Errorf("%q: %q, want %v", said, got, want)
 		}
 	}
 }

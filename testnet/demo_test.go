@@ -347,7 +347,7 @@ func TestInterruptLeavesNothing(t *testing.T) {
 		},
 	})
 	if !errors.Is(err, context.Canceled) {
-		t.Fatal(err)
+		t.Fatalf("got %v, want %v", err, context.Canceled)
 	}
 	if after := temporaries(t); len(after) > len(before) {
 		t.Fatalf("left behind: %v", after)

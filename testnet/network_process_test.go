@@ -35,7 +35,7 @@ func TestProcessThatFails(t *testing.T) {
 	opt := silent()
 	opt.Program = filepath.Join(t.TempDir(), "nothing")
 	if _, err := Run(t.Context(), write(t, study4, nil), Process, opt); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want %v", err, os.ErrNotExist)
 	}
 	if after := temporaries(t); len(after) > len(before) {
 		t.Errorf("left behind: %v", after)
@@ -50,6 +50,6 @@ func TestProcessThatHangs(t *testing.T) {
 	defer cancel()
 	_, err := Run(ctx, write(t, study4, nil), Process, program(t, "trap '' TERM INT HUP; while :; do read line <&3; done"))
 	if !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want %v", err, context.DeadlineExceeded)
 	}
 }

@@ -64,8 +64,9 @@ func TestANetworkTrainsOnWithoutAHospital(t *testing.T) {
 	}
 
 	for _, faults := range [][]string{{"kill:north@0:commit"}, {"kill:north@7:commit", "kill:south@8:commit"}} {
-		if _, err := askAll(t, c, "", faults, network); err == nil || !strings.Contains(err.Error(), "would not come back") {
-			t.Errorf("%v: %v", faults, err)
+		_, err := askAll(t, c, "", faults, network)
+		if want := "would not come back"; err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v: %v, want an error with %q", faults, err, want)
 		}
 	}
 }

@@ -102,8 +102,8 @@ func TestAPrivateDemonstrationSaysWhatItCost(t *testing.T) {
 }
 
 func TestADemoClaimsNoPrivacyThatDoesNotHold(t *testing.T) {
-	if text := (&TrainPrivacy{Epsilon: 3, isVoid: true}).Text(); !strings.HasPrefix(text, "No differential privacy") {
-		t.Error(text)
+	if text, want := (&TrainPrivacy{Epsilon: 3, isVoid: true}).Text(), "No differential privacy"; !strings.HasPrefix(text, want) {
+		t.Errorf("got %v, want it to begin with %q", text, want)
 	}
 }
 

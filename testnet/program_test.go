@@ -83,8 +83,8 @@ func TestErrorNamesTheFailedHospitals(t *testing.T) {
 	for p := range x.Names {
 		require.NoError(t, os.WriteFile(x.log(protocol.Party(p+1)), []byte(x.Names[p]+" wrote"), 0o600))
 	}
-	if words := x.lastOutput(); !strings.Contains(words, "hospital-4 wrote") {
-		t.Error(words)
+	if words, want := x.lastOutput(), "hospital-4 wrote"; !strings.Contains(words, want) {
+		t.Errorf("got %v, want it to contain %q", words, want)
 	}
 }
 
@@ -109,8 +109,8 @@ func TestAllProgramsFail(t *testing.T) {
 	o.Names = []string{"a4", "b4", "c4", "d4"}
 	o.Program.Settings["everywhere"] = true
 	_, err := Train(t.Context(), o, quietOptions())
-	if err == nil || !strings.Contains(err.Error(), "three rounds in a row have no sum") {
-		t.Fatal(err)
+	if want := "three rounds in a row have no sum"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Fatalf("got %v, want an error with %q", err, want)
 	}
 }
 

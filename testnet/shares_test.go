@@ -139,7 +139,7 @@ func TestSharesOfTwo(t *testing.T) {
 	} {
 		opt.Hospitals, opt.Rounds = 2, 2
 		if _, err := run(t, *opt); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%+v: %v", *opt, err)
+			t.Errorf("%+v: %v, want an error with %q", *opt, err, want)
 		}
 	}
 }

@@ -194,7 +194,7 @@ func TestBackupFollowsNoLinkIntoAClosedFolder(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(m.private, "phrase"), []byte("correct horse battery staple"), 0o644))
 	require.NoError(t, os.Symlink(filepath.Join(m.private, "phrase"), filepath.Join(m.home, "notes")))
 
-	if said := m.run(0, false, "backup file.age --passphrase-file phrase"); !strings.Contains(said, "may not read") {
-		t.Error(said)
+	if said, want := m.run(0, false, "backup file.age --passphrase-file phrase"), "may not read"; !strings.Contains(said, want) {
+		t.Errorf("got %v, want it to contain %q", said, want)
 	}
 }

@@ -18,7 +18,7 @@ func TestThresholdOfKey(t *testing.T) {
 	r := &roster.Roster{Dropouts: 7, Members: make([]roster.Member, 18), Paillier: base64.StdEncoding.EncodeToString(key.Encode())}
 	var out bytes.Buffer
 	printTolerance(&app{stdout: &out}, r)
-	if text := out.String(); !strings.Contains(text, "Nine hospitals that combine their numbers") {
-		t.Error(text)
+	if text, want := out.String(), "Nine hospitals that combine their numbers"; !strings.Contains(text, want) {
+		t.Errorf("got %v, want it to contain %q", text, want)
 	}
 }

@@ -68,6 +68,6 @@ func TestOnlySlowStepsPrintProgress(t *testing.T) {
 		report("files checked", done, 5000)
 	}
 	if want := "2,000 of 5,000 files checked\n4,000 of 5,000 files checked\n"; out.String() != want {
-		t.Error(out.String())
+		t.Errorf("got %v, want %v", out.String(), want)
 	}
 }

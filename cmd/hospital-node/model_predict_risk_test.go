@@ -26,8 +26,9 @@ func TestPredictGivesTheRiskAtATime(t *testing.T) {
 		}
 	}
 
-	if out := typeCommand(t, 4, "predict", "--model", model, "--time", "731", patients, "--json"); !strings.Contains(out, "from 0 to 730") {
-		t.Error(out)
+	out = typeCommand(t, 4, "predict", "--model", model, "--time", "731", patients, "--json")
+	if want := "from 0 to 730"; !strings.Contains(out, want) {
+		t.Errorf("got %v, want it to contain %q", out, want)
 	}
 }
 
@@ -43,6 +44,6 @@ func TestPredictWarnsOfAValueOutOfRange(t *testing.T) {
 
 	const want = `"warnings":["age: 1 of 3 values is below 18, and missing (line 3).`
 	if out := typeCommand(t, 0, "predict", "--model", model, patients, "--json"); !strings.Contains(out, want) {
-		t.Error(out)
+		t.Errorf("got %v, want it to contain %q", out, want)
 	}
 }

@@ -60,8 +60,8 @@ func TestWatchNamesHospitalsOnlyInASlowRound(t *testing.T) {
 		}
 	}
 
-	if got := strings.Join(lines, "|"); got != "glm: Round 1.|glm: Round 1, waiting for Chur." {
-		t.Error(got)
+	if got, want := strings.Join(lines, "|"), "glm: Round 1.|glm: Round 1, waiting for Chur."; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

@@ -59,7 +59,7 @@ func TestAdviceSaysWhenAnOptionCanBeLeftOut(t *testing.T) {
 		"nnet(Surv(months, days, died) ~ age)":   "nnet takes no delayed entry: ask coxph",
 	} {
 		if _, err := Ask(text, Context{Dictionary: ward}); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", text, err)
+			t.Errorf("%s: %v, want an error with %q", text, err, want)
 		}
 	}
 }

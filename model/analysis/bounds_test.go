@@ -214,8 +214,8 @@ func TestBoundsOfHazardRatios(t *testing.T) {
 			"coxph(Surv(abs(time), died) ~ arm + log(marker))", `crr(Surv(time, cause) ~ arm + marker, failcode = "cancer")`} {
 			a := s.shown(text)
 			if a.Refused != "" {
-				if !strings.Contains(a.Refused, "strata(hospital)") {
-					s.Errorf("%s: %s", text, a.Refused)
+				if want := "strata(hospital)"; !strings.Contains(a.Refused, want) {
+					s.Errorf("%s: %s, want it to contain %q", text, a.Refused, want)
 				}
 				continue
 			}

@@ -234,8 +234,9 @@ func TestAStoredSearchThatWentStaleKeepsTheLastNetwork(t *testing.T) {
 	if training.BestRound != 30 || training.Last != nil || !strings.Contains(a.Note, "last network and not the best") {
 		t.Errorf("the network of round %d is kept. %s", training.BestRound, a.Note)
 	}
-	if r, _ := training.Report(); !strings.Contains(r.Text(), "the last model is kept") {
-		t.Error(r.Text())
+	r, _ := training.Report()
+	if want := "the last model is kept"; !strings.Contains(r.Text(), want) {
+		t.Errorf("got %v, want it to contain %q", r.Text(), want)
 	}
 	if _, compared := a.Glance["nevent.expected"]; compared {
 		t.Errorf("three hospitals' expected events are compared with the events of four: %s", a.Note)

@@ -49,8 +49,9 @@ func TestSplinesOfFewValues(t *testing.T) {
 func TestHugeOptionsAreRefusedAtOnce(t *testing.T) {
 	for _, text := range []string{"lm(bmi ~ ns(age, df = 3000000000000))", "lm(bmi ~ ns(age, 3000000000000))",
 		"nnet(died ~ age, hidden = 3000000000000)", "pool(with(mice(m = 3000000000000), lm(bmi ~ age)))"} {
-		if _, err := Ask(text, Context{Dictionary: ward}); err == nil || !strings.Contains(err.Error(), "and not 3") {
-			t.Errorf("%s: %v", text, err)
+		_, err := Ask(text, Context{Dictionary: ward})
+		if want := "and not 3"; err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want an error with %q", text, err, want)
 		}
 	}
 }

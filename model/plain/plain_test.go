@@ -47,7 +47,7 @@ func TestQuestionsInWords(t *testing.T) {
 		{"no question (", "no question (", "No question ("},
 	} {
 		if got := Question(c.question, d); got != c.words {
-			t.Errorf("%s: %q", c.question, got)
+			t.Errorf("%s: %q, want %v", c.question, got, c.words)
 		}
 		if got := Title(c.question, d); got != c.title {
 			t.Errorf("%s: title %q", c.question, got)

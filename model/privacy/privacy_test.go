@@ -57,7 +57,7 @@ func TestSentence(t *testing.T) {
 	const want = "Somebody who knows everything about everybody else could tell whether a given person is among our patients " +
 		"in at most 55 of 100 cases after this study, 78 when the whole budget is used; 50 is guessing."
 	if got := Sentence(Rho(1, 1e-5), Rho(8, 1e-5)); got != want {
-		t.Error(got)
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
 

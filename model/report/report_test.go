@@ -117,11 +117,12 @@ func TestForeignText(t *testing.T) {
 		"\x1b\u009b\u202e") {
 		t.Errorf("%q", text)
 	}
-	if text := (grid{{"Zürich", "-2+3", "-2.5", "@SUM(A1)"}}).csv(); text != "\ufeffZürich,'-2+3,-2.5,'@SUM(A1)\n" {
-		t.Errorf("%q", text)
+	text := (grid{{"Zürich", "-2+3", "-2.5", "@SUM(A1)"}}).csv()
+	if want := "\ufeffZürich,'-2+3,-2.5,'@SUM(A1)\n"; text != want {
+		t.Errorf("got %q, want %q", text, want)
 	}
-	if text := (grid{{"a"}}).csv(); text != "a\n" {
-		t.Errorf("%q", text)
+	if text, want := (grid{{"a"}}).csv(), "a\n"; text != want {
+		t.Errorf("got %q, want %q", text, want)
 	}
 }
 

@@ -125,8 +125,9 @@ func TestNothingIsComputedFromFiles(t *testing.T) {
 		"late = { range = [0, 9], value = \"scan + 1\" }", "[population]\nfirst = \"scan < 1\"", "x = { file = [] }",
 		"x = { file = [\"*.png\"] }", "x = { file = [\"png\"], range = [0, 1] }",
 	} {
-		if _, err := ParseDictionary([]byte(imageDictionary + line)); err == nil || !strings.Contains(err.Error(), "file") {
-			t.Errorf("%s: %v", line, err)
+		_, err := ParseDictionary([]byte(imageDictionary + line))
+		if want := "file"; err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want an error with %q", line, err, want)
 		}
 	}
 }
@@ -134,7 +135,8 @@ func TestNothingIsComputedFromFiles(t *testing.T) {
 func TestListingEndsAtACycleOfLinks(t *testing.T) {
 	root := imageFolder(t, "normal/1.png")
 	require.NoError(t, os.Symlink(root, filepath.Join(root, "normal", "back")))
-	if _, err := (&Mapping{File: root}).Load(t.Context()); err == nil || !strings.Contains(err.Error(), "link") {
-		t.Error(err)
+	_, err := (&Mapping{File: root}).Load(t.Context())
+	if want := "link"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an error with %q", err, want)
 	}
 }

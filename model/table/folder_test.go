@@ -112,8 +112,8 @@ func TestFolderWithoutClassesNeedsADecision(t *testing.T) {
 	d, _ := parse(t, imageDictionary, "")
 	_, report, err := Open(t.Context(), &Mapping{File: imageFolder(t, images(6, "PAT-%d/a.png")...)}, d)
 	require.NoError(t, err)
-	if err := report.Err(); err == nil || !strings.Contains(err.Error(), "layout") {
-		t.Error(err)
+	if err, want := report.Err(), "layout"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an error with %q", err, want)
 	}
 }
 
@@ -220,6 +220,6 @@ func TestExaminingFilesReportsProgressAndCanBeInterrupted(t *testing.T) {
 	})
 
 	if _, _, err := Open(ctx, &Mapping{File: imageFolder(t, images(20, "normal/%d.png")...)}, d); !errors.Is(err, context.Canceled) {
-		t.Error(err)
+		t.Errorf("got %v, want %v", err, context.Canceled)
 	}
 }

@@ -33,7 +33,7 @@ func TestFreeTextReachesOnlyAProgram(t *testing.T) {
 		"other = { text = true, range = [0, 1] }\n": "free text has no range",
 	} {
 		if _, err := ParseDictionary([]byte(dictionary + more)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", more, err)
+			t.Errorf("%s: %v, want an error with %q", more, err, want)
 		}
 	}
 }

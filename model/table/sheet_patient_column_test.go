@@ -101,8 +101,8 @@ died = { levels = ["no", "yes"] }`
 `
 	table, report := readText(t, dictionary, "row = 'merge'\nrecode.died = { '' = 'no' }", text)
 	require.NoError(t, report.Err())
-	if got := string(table.CSV([]string{"age", "died"})); got != "age,died\n61,yes\n45,no\n,no\n" {
-		t.Error(got)
+	if got, want := string(table.CSV([]string{"age", "died"})), "age,died\n61,yes\n45,no\n,no\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 
 	first, _ := readText(t, dictionary, "row = 'first'", text)
@@ -112,7 +112,7 @@ died = { levels = ["no", "yes"] }`
 	const want = "6 rows in the file: 3 patients (by column study_id), 1 with the columns' names (line 1), 2 merged into the " +
 		"patient's first row (lines 4, 5)"
 	if got := report.Account.String(); got != want {
-		t.Error(got)
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
 
@@ -132,13 +132,14 @@ func TestIdentifier(t *testing.T) {
 	const dictionary = "[variable]\nward = { identifier = true }\n"
 	table, report := readText(t, dictionary, "", "ward,x\nK-77,1\n042,1\nNA,1\n42,1\nK-77,1\n")
 	require.NoError(t, report.Err())
-	if got := fmt.Sprint(table.Columns["ward"]); got != "[0 1 NaN 3 0]" {
-		t.Error(got)
+	if got, want := fmt.Sprint(table.Columns["ward"]), "[0 1 NaN 3 0]"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 
 	for _, use := range []string{"twice = { range = [0, 9], value = '2 * ward' }", "[population]\nfirst = 'ward == 0'"} {
-		if _, err := ParseDictionary([]byte(dictionary + use)); err == nil || !strings.Contains(err.Error(), "is an identifier") {
-			t.Errorf("%s: %v", use, err)
+		_, err := ParseDictionary([]byte(dictionary + use))
+		if want := "is an identifier"; err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want an error with %q", use, err, want)
 		}
 	}
 

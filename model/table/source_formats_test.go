@@ -145,7 +145,7 @@ func TestOneTableInManyFiles(t *testing.T) {
 			want = string(first[0].CSV([]string{"age", "admitted", "bmi", "note"}))
 		}
 		if got != want {
-			t.Errorf("%s:\n%s", name, got)
+			t.Errorf("%s:\n%s, want %v", name, got, want)
 		}
 	}
 }
@@ -231,8 +231,9 @@ func TestLimits(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "big.csv")
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
 	require.NoError(t, os.Truncate(file, MostBytes+1)) // sparse
-	if _, err := (&Mapping{File: file}).Load(t.Context()); err == nil || !strings.Contains(err.Error(), "1 GB are the limit") {
-		t.Error(err)
+	_, err := (&Mapping{File: file}).Load(t.Context())
+	if want := "1 GB are the limit"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an error with %q", err, want)
 	}
 }
 

@@ -71,7 +71,7 @@ func TestAdviceNamesTheFile(t *testing.T) {
 		{"o'brien.parquet", "PAR1", `"-nullvalue", "", "-c", "from 'o''brien.parquet'"]`},
 	} {
 		if _, err := newSheet([]byte(c.begins), &Mapping{File: c.file}); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v", c.file, err)
+			t.Errorf("%s: %v, want an error with %q", c.file, err, c.want)
 		}
 	}
 }

@@ -30,8 +30,9 @@ func TestExtend(t *testing.T) {
 	}, "p", []float64{0.5}); err != nil || string(got) != "age,sex,p\n61,m,\"0,5\"\n" {
 		t.Errorf("without names: %q, %v", got, err)
 	}
-	if _, err := Extend([]byte("age\n61\n"), &Mapping{}, "p", nil); err == nil || !strings.Contains(err.Error(), "0 values for 1 row") {
-		t.Errorf("%v", err)
+	_, err := Extend([]byte("age\n61\n"), &Mapping{}, "p", nil)
+	if want := "0 values for 1 row"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an error with %q", err, want)
 	}
 }
 

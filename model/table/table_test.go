@@ -181,8 +181,8 @@ adults = "age >= 18 and type != 'Typ 1'"
 `
 	table, report := readText(t, dictionary, "column.height = 'metres * 100'",
 		"age,weight,metres,type\n40,80,2,Typ 2\n41,,1.8,Typ 1\n,70,1.7,Typ 2\n50,90,NA,Typ 2")
-	if got := fmt.Sprint(table.Columns["bmi"]); got != "[20 NaN 24.2 NaN]" {
-		t.Error(got, report.Text(true))
+	if got, want := fmt.Sprint(table.Columns["bmi"]), "[20 NaN 24.2 NaN]"; got != want {
+		t.Errorf("%v, %v, want %q", got, report.Text(true), want)
 	}
 	adults, err := table.Restrict("adults")
 	if err != nil || adults.Rows != 2 || fmt.Sprint(adults.Columns["age"]) != "[40 50]" {
@@ -191,8 +191,9 @@ adults = "age >= 18 and type != 'Typ 1'"
 	if last, err := table.Select(func(row int) bool { return row == 3 }).Restrict("adults"); err != nil || last.Rows != 1 {
 		t.Errorf("%+v, %v", last, err)
 	}
-	if _, err := table.Restrict("adulst"); err == nil || !strings.Contains(err.Error(), "did you mean adults?") {
-		t.Error(err)
+	_, err = table.Restrict("adulst")
+	if want := "did you mean adults?"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an error with %q", err, want)
 	}
 }
 

@@ -128,7 +128,7 @@ func TestRestoreRefuses(t *testing.T) {
 		"another format": {[]byte("PK\x03\x04 something else"), key, "it is no backup"},
 	} {
 		if _, _, err := Restore(bytes.NewReader(c.data), back, c.key); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v, want an error with %q", what, err, c.want)
 		}
 		if left := files(t, back); len(left) > 0 {
 			t.Errorf("%s leaves %v", what, left)

@@ -123,7 +123,7 @@ func TestRootFollowsNoLinkToWhatTheServiceMayNotRead(t *testing.T) {
 	require.NoError(t, os.Symlink(filepath.Join(elsewhere, "secret"), filepath.Join(home, "table.toml")))
 
 	_, err := Write(&bytes.Buffer{}, home, About{}, newKey(t).Recipient())
-	if err == nil || !strings.Contains(err.Error(), "may not read") {
-		t.Error(err)
+	if want := "may not read"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an error with %q", err, want)
 	}
 }

@@ -86,7 +86,7 @@ func TestLimit(t *testing.T) {
 		rho, err := Limit(home)
 		if c.why != "" {
 			if err == nil || !strings.Contains(err.Error(), c.why) {
-				t.Errorf("%q: %v", c.policy, err)
+				t.Errorf("%q: %v, want an error with %q", c.policy, err, c.why)
 			}
 			continue
 		}

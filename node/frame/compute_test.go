@@ -34,7 +34,7 @@ func TestItems(t *testing.T) {
 		}
 	}
 	if _, err := ReadItem(r); err != io.EOF {
-		t.Fatal(err)
+		t.Fatalf("got %v, want %v", err, io.EOF)
 	}
 	deep := Item{Kind: Message, ID: 1, Depth: MaxDepth + 1}
 	if got, err := ReadItem(bufio.NewReader(bytes.NewReader(encodeItem(deep)))); err != nil || got.Depth != MaxDepth {
@@ -69,7 +69,7 @@ func TestAnnouncedBodiesTakeNoMemory(t *testing.T) {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	if _, err := ReadItem(bufio.NewReader(bytes.NewReader(head))); err != io.ErrUnexpectedEOF {
-		t.Fatal(err)
+		t.Fatalf("got %v, want %v", err, io.ErrUnexpectedEOF)
 	}
 	runtime.ReadMemStats(&after)
 	if taken := after.TotalAlloc - before.TotalAlloc; taken > 2*firstBodyBuffer {

@@ -21,7 +21,7 @@ func TestFrames(t *testing.T) {
 		}
 	}
 	if _, err := Read(&b, 5); err != io.EOF {
-		t.Fatal(err)
+		t.Fatalf("got %v, want %v", err, io.EOF)
 	}
 	require.NoError(t, Write(&b, []byte("too long")))
 	if _, err := Read(&b, 5); err == nil {

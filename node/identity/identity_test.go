@@ -37,12 +37,14 @@ func TestKeyIsKeptAndNeverReplaced(t *testing.T) {
 
 func TestLoadSaysWhatIsWrong(t *testing.T) {
 	home := t.TempDir()
-	if _, err := Load(home); err == nil || !strings.Contains(err.Error(), "hospital-node init") {
-		t.Fatal(err)
+	_, err := Load(home)
+	if want := "hospital-node init"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Fatalf("got %v, want an error with %q", err, want)
 	}
 	require.NoError(t, os.WriteFile(filepath.Join(home, KeyFile), []byte("nonsense"), 0o600))
-	if _, err := Load(home); err == nil || !strings.Contains(err.Error(), "holds no private key") {
-		t.Fatal(err)
+	_, err = Load(home)
+	if want := "holds no private key"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Fatalf("got %v, want an error with %q", err, want)
 	}
 }
 

@@ -173,8 +173,8 @@ func TestAFederationBeginsWhenAllHaveConfirmed(t *testing.T) {
 			t.Errorf("%s keeps %+v", h.name, s.saved)
 		}
 	}
-	if names := strings.Join(Names(all[2].state().Current), " "); names != "aachen bern chur" {
-		t.Error(names)
+	if names, want := strings.Join(Names(all[2].state().Current), " "), "aachen bern chur"; names != want {
+		t.Errorf("got %q, want %q", names, want)
 	}
 }
 

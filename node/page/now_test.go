@@ -27,8 +27,9 @@ func TestPausedStudyPromisesNothing(t *testing.T) {
 	if v.Left != "" || v.Paused != l.Now {
 		t.Errorf("in a pause: %+v", v)
 	}
-	if title := (nowView{Running: []runningLine{{Title: "Net", Progress: v}}}).sentence(); title != "Net is paused." {
-		t.Error(title)
+	title := (nowView{Running: []runningLine{{Title: "Net", Progress: v}}}).sentence()
+	if want := "Net is paused."; title != want {
+		t.Errorf("got %q, want %q", title, want)
 	}
 
 	text := strings.Join(consequences([]service.Listed{l}, []string{"Chur", "Dresden"}), " ")

@@ -111,7 +111,7 @@ func TestRestartIsNoticed(t *testing.T) {
 			return died
 		})
 		if !errors.Is(err, died) {
-			t.Fatal(err)
+			t.Fatalf("got %v, want %v", err, died)
 		}
 		p.kill(3)
 		if _, err := again(ctx, p.begin(3), "count", counting(100, 4, nil)); err != nil {
@@ -235,7 +235,7 @@ func TestWaitingIsSaidByName(t *testing.T) {
 	}
 	cancel()
 	if err := <-ended; !errors.Is(err, context.Canceled) {
-		t.Error(err)
+		t.Errorf("got %v, want %v", err, context.Canceled)
 	}
 }
 
@@ -289,7 +289,7 @@ func TestComputationsEndWithTheHospital(t *testing.T) {
 		}
 		await.Until(t, "the computation has ended", func() bool { return len(ended) > 0 })
 		if err := <-ended; !errors.Is(err, ErrMeshClosed) {
-			t.Error(err)
+			t.Errorf("got %v, want %v", err, ErrMeshClosed)
 		}
 	}
 	ends(newParties(t, 3).begin(1), 2)

@@ -67,8 +67,8 @@ func TestSentences(t *testing.T) {
 			t.Errorf("%s: %q", kind, s)
 		}
 	}
-	if when := pilot()[0].When(); when != "3 May 2026, 07:00 UTC" {
-		t.Error(when)
+	if when, want := pilot()[0].When(), "3 May 2026, 07:00 UTC"; when != want {
+		t.Errorf("got %q, want %q", when, want)
 	}
 }
 
@@ -222,8 +222,8 @@ func TestExportIsVerifiedByItself(t *testing.T) {
 		t.Errorf("it tells of other things: %s", text)
 	}
 	require.NoError(t, os.WriteFile(file, bytes.Replace(text, []byte("Anna"), []byte("Anne"), 1), 0o600))
-	if got := run(); got != "line 5 was changed\n" {
-		t.Error(got)
+	if got, want := run(), "line 5 was changed\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 	name := filepath.Join(home, File)
 	text, err = os.ReadFile(name)
@@ -236,8 +236,9 @@ func TestExportIsVerifiedByItself(t *testing.T) {
 
 func TestAbandonedRoundsCostsAndSharedRecords(t *testing.T) {
 	abandoned := Event{Kind: Round, Study: "los-pilot", Hash: "5d", Round: some(uint64(2)), Reason: "fewer than 3 hospitals have an update"}
-	if got := abandoned.Sentence(); got != "los-pilot, step 3 was abandoned without a total: fewer than 3 hospitals have an update." {
-		t.Error(got)
+	got := abandoned.Sentence()
+	if want := "los-pilot, step 3 was abandoned without a total: fewer than 3 hospitals have an update."; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 	if got := receiptOf(append(pilot(), abandoned), "los-pilot"); !strings.Contains(got, "No patient's record left") {
 		t.Errorf("an abandoned round counts as shared records: %s", got)
@@ -245,8 +246,8 @@ func TestAbandonedRoundsCostsAndSharedRecords(t *testing.T) {
 
 	cost := Event{Kind: Cost, Study: "los-pilot", Hash: "5d", Rho: 0.0306, Epsilon: 1}
 	for _, got := range []string{cost.Sentence(), receiptOf(append(pilot(), cost), "los-pilot")} {
-		if !strings.Contains(got, "epsilon = 1.00") {
-			t.Error(got)
+		if want := "epsilon = 1.00"; !strings.Contains(got, want) {
+			t.Errorf("got %v, want it to contain %q", got, want)
 		}
 	}
 

@@ -38,8 +38,8 @@ func TestAJointKeyTakesAnEpochBefore(t *testing.T) {
 	require.NoError(t, others.SetPaillierKey(key))
 	others.JointKey = true
 	for name, r := range map[string]*Roster{"in the first epoch": &first, "without a key": &keyless, "of other members": others} {
-		if err := r.Validate(); err == nil || !strings.Contains(err.Error(), "made a key together") {
-			t.Errorf("%s: %v", name, err)
+		if err, want := r.Validate(), "made a key together"; err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want an error with %q", name, err, want)
 		}
 	}
 }

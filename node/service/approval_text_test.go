@@ -95,8 +95,8 @@ func TestApproversAreToldOfImplausibleValues(t *testing.T) {
 		files := map[string][]byte{proposal.StudyFile: []byte(askedStudy), "d.toml": []byte(askedDictionary)}
 		shown, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files})
 		require.NoError(t, err)
-		if !strings.Contains(shown.Text, "Age is 0 in all 40 rows") {
-			t.Error(shown.Text)
+		if want := "Age is 0 in all 40 rows"; !strings.Contains(shown.Text, want) {
+			t.Errorf("got %v, want it to contain %q", shown.Text, want)
 		}
 	})
 }

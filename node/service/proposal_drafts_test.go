@@ -157,8 +157,8 @@ func TestNoDictionaryYet(t *testing.T) {
 		_, err := client.Propose(t.Context(), Wanted{Ask: true, Files: map[string][]byte{
 			proposal.StudyFile: []byte("name = \"pilot\"\ndictionary = \"dictionary.toml\"\n[analysis]\nAges = \"lm(age ~ sex)\"\n"),
 		}})
-		if err == nil || !strings.Contains(err.Error(), "H1 has no dictionary yet") {
-			t.Error(err)
+		if want := "H1 has no dictionary yet"; err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want an error with %q", err, want)
 		}
 	})
 }

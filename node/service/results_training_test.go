@@ -220,7 +220,7 @@ func TestStartNeedsTheHashOfTheModel(t *testing.T) {
 	require.NoError(t, err)
 
 	_, err = job.New(t.Context(), job.Place{Home: t.TempDir()}, spec, "")
-	if err == nil || !strings.Contains(err.Error(), "does not say which model") {
-		t.Error(err)
+	if want := "does not say which model"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an error with %q", err, want)
 	}
 }

@@ -81,7 +81,7 @@ func TestTwoHospitals(t *testing.T) {
 			"[analysis]\na = \"glm(readmitted ~ age, binomial)\"\n":              "write reveal = \"coefficients\" into the study",
 		} {
 			if _, _, err := propose("refused", more); err == nil || !strings.Contains(err.Error(), want) {
-				t.Errorf("%s: %v", more, err)
+				t.Errorf("%s: %v, want an error with %q", more, err, want)
 			}
 		}
 		if all, err := NewClient(f.Homes[1]).List(t.Context()); err != nil || len(all) > 0 {
@@ -136,14 +136,14 @@ func TestTwoHospitalsAndAHelper(t *testing.T) {
 			shares + helpers(names[2]+"x") + fit:                                   "did you mean",
 		} {
 			if _, _, err := f.ask(dictionary, "refused", more); err == nil || !strings.Contains(err.Error(), want) {
-				t.Errorf("%s: %v", more, err)
+				t.Errorf("%s: %v, want an error with %q", more, err, want)
 			}
 		}
 
 		shown, parsed, err := f.ask(dictionary, "bmi", shares+helpers(names[2])+fit)
 		require.NoError(t, err)
-		if !strings.Contains(shown.Text, "helps to compute without patients") {
-			t.Errorf("%s", shown.Text)
+		if want := "helps to compute without patients"; !strings.Contains(shown.Text, want) {
+			t.Errorf("got %s, want it to contain %q", shown.Text, want)
 		}
 		f.wait(2, "bmi", proposal.Asked)
 		there, err := NewClient(f.Homes[2]).Show(t.Context(), "bmi", "")
@@ -163,8 +163,9 @@ func TestTwoHospitalsAndAHelper(t *testing.T) {
 		}
 
 		// Both results tell what the second hospital has.
-		if _, _, err = f.ask(dictionary, "less", shares+helpers(names[1])+fit); err == nil || !strings.Contains(err.Error(), "own totals") {
-			t.Errorf("%v", err)
+		_, _, err = f.ask(dictionary, "less", shares+helpers(names[1])+fit)
+		if want := "own totals"; err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want an error with %q", err, want)
 		}
 	})
 }

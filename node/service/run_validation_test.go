@@ -81,8 +81,8 @@ func TestAProgramIsProposedWithoutItsUntrainedModel(t *testing.T) {
 
 	shown, err := NewClient(f.Homes[1]).Show(t.Context(), hash, "")
 	require.NoError(t, err)
-	if !strings.Contains(shown.Text, "The untrained model does not come with this study.") {
-		t.Error(shown.Text)
+	if want := "The untrained model does not come with this study."; !strings.Contains(shown.Text, want) {
+		t.Errorf("got %v, want it to contain %q", shown.Text, want)
 	}
 }
 

@@ -205,8 +205,8 @@ func TestAStudyIsProposedApprovedAndRun(t *testing.T) {
 			}
 			return nil
 		}))
-		if now := f.wait(0, name, proposal.Finished).Now; now != "Finished." {
-			t.Error(now)
+		if now, want := f.wait(0, name, proposal.Finished).Now, "Finished."; now != want {
+			t.Errorf("got %q, want %q", now, want)
 		}
 		for i, home := range f.Homes {
 			await.State(t, "the others have confirmed the record", func() (any, bool) {

@@ -164,12 +164,14 @@ func TestDamagedLogIsRefused(t *testing.T) {
 
 func TestLogOfAnotherRoundIsRefused(t *testing.T) {
 	dir := filled(t)
-	if _, _, err := OpenLog(dir, 1, protocol.Hash{9}); err == nil || !strings.Contains(err.Error(), "another round") {
-		t.Fatal(err)
+	_, _, err := OpenLog(dir, 1, protocol.Hash{9})
+	if want := "another round"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Fatalf("got %v, want an error with %q", err, want)
 	}
 	require.NoError(t, os.Remove(keyName(dir, 1)))
-	if _, _, err := OpenLog(dir, 1, binding); err == nil || !strings.Contains(err.Error(), "key of the round is missing") {
-		t.Fatal(err)
+	_, _, err = OpenLog(dir, 1, binding)
+	if want := "key of the round is missing"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Fatalf("got %v, want an error with %q", err, want)
 	}
 }
 

@@ -32,7 +32,7 @@ func TestParts(t *testing.T) {
 	}
 	require.NoError(t, s.Clear(map[protocol.Hash]bool{}))
 	if _, err := s.Open(ref.Root); !errors.Is(err, fs.ErrNotExist) {
-		t.Fatal(err)
+		t.Fatalf("got %v, want %v", err, fs.ErrNotExist)
 	}
 }
 
@@ -61,7 +61,7 @@ func TestLargeParts(t *testing.T) {
 	}
 	require.NoError(t, s.Clear(map[protocol.Hash]bool{}))
 	if _, err := s.Open(ref.Root); !errors.Is(err, fs.ErrNotExist) {
-		t.Fatal(err)
+		t.Fatalf("got %v, want %v", err, fs.ErrNotExist)
 	}
 }
 
@@ -173,7 +173,7 @@ func TestSpoolReadsOnce(t *testing.T) {
 	}
 	failing := failingSource{}
 	if _, err := s.Spool([]protocol.Source{sources[4].(once).content, failing}); !errors.Is(err, errFailing) {
-		t.Fatal(err)
+		t.Fatalf("got %v, want %v", err, errFailing)
 	}
 	if files, _ := filepath.Glob(filepath.Join(s.dir, ".part-*")); len(files) > 0 {
 		t.Errorf("left behind: %v", files)

@@ -24,8 +24,8 @@ func TestTheBriefNamesTheClip(t *testing.T) {
 
 	_, network := briefAmongFour(t, asks("[privacy]\nepsilon = 1", "nnet(weight ~ age, clip = 2.5)"))
 	for _, text := range []string{fmt.Sprint(b), network} {
-		if !strings.Contains(text, "the length clip = 2.5.") {
-			t.Error(text)
+		if want := "the length clip = 2.5."; !strings.Contains(text, want) {
+			t.Errorf("got %v, want it to contain %q", text, want)
 		}
 	}
 }

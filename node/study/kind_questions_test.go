@@ -71,8 +71,9 @@ func TestInvalidQuestionsAreRefused(t *testing.T) {
 			t.Errorf("%s\n%v, want %s", text, err, c.want)
 		}
 	}
-	if _, err := Parse([]byte(ask), beside("[variable]\nage = 3\n")); err == nil || !strings.HasPrefix(err.Error(), "d.toml: ") {
-		t.Error(err)
+	_, err := Parse([]byte(ask), beside("[variable]\nage = 3\n"))
+	if want := "d.toml: "; err == nil || !strings.HasPrefix(err.Error(), want) {
+		t.Errorf("got %v, want an error with %q", err, want)
 	}
 }
 

@@ -30,7 +30,7 @@ func TestTitleOfAQuestion(t *testing.T) {
 	}
 	s, err := Parse([]byte(text), Beside(folder))
 	require.NoError(t, err)
-	if title := s.Questions()[0].Title; title != "Age [31m" {
-		t.Errorf("%q", title)
+	if title, want := s.Questions()[0].Title, "Age [31m"; title != want {
+		t.Errorf("got %q, want %q", title, want)
 	}
 }

@@ -80,7 +80,7 @@ func TestPrivateStudies(t *testing.T) {
 			_, err = s.Program(four)
 		}
 		if err == nil || !strings.Contains(err.Error(), why) {
-			t.Errorf("%s%v", text, err)
+			t.Errorf("%s%v, want an error with %q", text, err, why)
 		}
 	}
 }

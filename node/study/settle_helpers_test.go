@@ -33,8 +33,8 @@ func TestHelpersAreAllowedOnlyForQuestions(t *testing.T) {
 func TestNoHelpersWithNoise(t *testing.T) {
 	_, err := Parse([]byte("name = \"s\"\nhelpers = [\"uni\"]\ndictionary = \"d.toml\"\n[analysis]\na = \"lm(age ~ sex)\"\n[privacy]\n"+
 		"epsilon = 1\n"), beside(dictionary))
-	if err == nil || !strings.Contains(err.Error(), "line 2: helpers: [privacy] takes the noise of all members") {
-		t.Errorf("%v", err)
+	if want := "line 2: helpers: [privacy] takes the noise of all members"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an error with %q", err, want)
 	}
 }
 

@@ -60,8 +60,9 @@ func TestReadFindsTheTaskBesideTheStudy(t *testing.T) {
 	if err != nil || s.ModelTask().Name != "pima" {
 		t.Fatal(err)
 	}
-	if _, err := Read(filepath.Join(dir, "none.toml")); err == nil || !strings.Contains(err.Error(), "none.toml is missing") {
-		t.Fatal(err)
+	_, err = Read(filepath.Join(dir, "none.toml"))
+	if want := "none.toml is missing"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Fatalf("got %v, want an error with %q", err, want)
 	}
 }
 

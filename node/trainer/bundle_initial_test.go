@@ -91,8 +91,9 @@ func TestAnotherUntrainedModelIsRefused(t *testing.T) {
 	b, err := ParseBundle(b.Encode())
 	require.NoError(t, err)
 	h := New(t.Context(), &Plan{Bundle: b}, Config{Place: Place{Blobs: folder}})
-	if _, err := h.Start(); err == nil || !strings.Contains(err.Error(), "program.initial.safetensors: it is not the untrained model") {
-		t.Error(err)
+	_, err = h.Start()
+	if want := "program.initial.safetensors: it is not the untrained model"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an error with %q", err, want)
 	}
 
 	b.Initial.Name = "../identity.key"

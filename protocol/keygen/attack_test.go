@@ -368,7 +368,7 @@ func TestConfigurationsThatCannotBe(t *testing.T) {
 		p := newParties(c.n, c.k, c.bits, 1, c.change)
 		report := interactivetest.Run(interactivetest.Options{}, p.programs...)
 		if err := report.Errors[1]; err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: %v, want an error with %q", name, err, c.want)
 		}
 	}
 }

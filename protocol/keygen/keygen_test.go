@@ -131,8 +131,8 @@ func TestDamagedCheckpointsAreRefused(t *testing.T) {
 		damage(&bad)
 		p := newParties(3, 2, 256, 1, func(_ int, c *Config) { c.Resume.Found = &bad })
 		report := interactivetest.Run(interactivetest.Options{}, p.programs...)
-		if err := report.Errors[1]; err == nil || !strings.Contains(err.Error(), "damaged") {
-			t.Errorf("%s: %v", name, err)
+		if err, want := report.Errors[1], "damaged"; err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want an error with %q", name, err, want)
 		}
 	}
 }

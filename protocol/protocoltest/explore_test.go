@@ -46,7 +46,7 @@ func TestFoundSchedulesBreakNothing(t *testing.T) {
 		what, err := s.Broke(nil)
 		require.NoError(t, err)
 		if what != protocoltest.BrokeNothing {
-			t.Errorf("%s: %+v", what, s)
+			t.Errorf("%s: %+v, want %v", what, s, protocoltest.BrokeNothing)
 		}
 	}
 }

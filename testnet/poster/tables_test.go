@@ -24,7 +24,7 @@ func TestTablesThatDiverge(t *testing.T) {
 		Logger:   slog.New(slog.DiscardHandler),
 		Tell:     func(Setting, int, time.Duration) {},
 	})
-	if err == nil || !strings.Contains(err.Error(), "smaller step length") {
-		t.Fatal(err)
+	if want := "smaller step length"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Fatalf("got %v, want an error with %q", err, want)
 	}
 }

@@ -18,7 +18,7 @@ func TestListed(t *testing.T) {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}
-	if got := Listed(all[2:], nil); got != "14 hospitals" {
-		t.Errorf("%q", got)
+	if got, want := Listed(all[2:], nil), "14 hospitals"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

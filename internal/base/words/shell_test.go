@@ -14,7 +14,7 @@ func TestSplitCommand(t *testing.T) {
 		`python3 /home/o'brien/train.py`:  {"python3", "/home/o'brien/train.py"},
 	} {
 		if got := SplitCommand(command); !slices.Equal(got, want) {
-			t.Errorf("%s: %q", command, got)
+			t.Errorf("%s: %q, want %v", command, got, want)
 		}
 	}
 }

@@ -18,7 +18,7 @@ func TestOnlyTheNamedContentIsStored(t *testing.T) {
 
 	for _, wrong := range []string{"", "weight", "Weights"} {
 		if err := r.Store(home, strings.NewReader(wrong)); !errors.Is(err, ErrDiffers) {
-			t.Errorf("%q: %v", wrong, err)
+			t.Errorf("%q: %v, want %v", wrong, err, ErrDiffers)
 		}
 	}
 	if left, _ := os.ReadDir(filepath.Join(home, Folder)); len(left) > 0 || r.IsIn(home) {

@@ -97,7 +97,7 @@ func TestNoDetoursAtTheStart(t *testing.T) {
 		cancel()
 		for range nodes {
 			if err := <-done; !errors.Is(err, context.Canceled) {
-				t.Error(err)
+				t.Errorf("got %v, want %v", err, context.Canceled)
 			}
 		}
 	})

@@ -249,7 +249,7 @@ func TestStudyGoesOnAfterAMove(t *testing.T) {
 	all.Wait()
 	for _, err := range stopped {
 		if !errors.Is(err, errCrash) {
-			t.Fatal(err)
+			t.Fatalf("got %v, want %v", err, errCrash)
 		}
 	}
 	before := f.Roster

@@ -78,7 +78,7 @@ func TestHealthOfTheDriver(t *testing.T) {
 		}
 		cancel()
 		if err := <-done; !errors.Is(err, context.Canceled) {
-			t.Error(err)
+			t.Errorf("got %v, want %v", err, context.Canceled)
 		}
 	})
 }
@@ -153,7 +153,7 @@ func TestWatchdogCuresOneWaySilence(t *testing.T) {
 		cancel()
 		for range nodes {
 			if err := <-done; !errors.Is(err, context.Canceled) {
-				t.Error(err)
+				t.Errorf("got %v, want %v", err, context.Canceled)
 			}
 		}
 	})

@@ -154,7 +154,7 @@ func TestTwoBringRows(t *testing.T) {
 		{liar{rows: 20, says: 20, first: 30}, "hospitals announce 35 rows, and had 45 in the sum of means and spreads"},
 	} {
 		if err := ofTwo(t, "").lied(c.liar); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%+v: %v", c.liar, err)
+			t.Errorf("%+v: %v, want an error with %q", c.liar, err, c.want)
 		}
 	}
 	if model.SmallestGroup != 10 {

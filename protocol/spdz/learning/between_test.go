@@ -68,9 +68,9 @@ func TestWhatTwoCannotDo(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	if _, err := NewPlan(ofTwo(t, "relu").program, 2, Settings{}); err == nil ||
-		!strings.Contains(err.Error(), `"relu" takes comparisons`) {
-		t.Error(err)
+	_, err := NewPlan(ofTwo(t, "relu").program, 2, Settings{})
+	if want := `"relu" takes comparisons`; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an error with %q", err, want)
 	}
 }
 

@@ -19,8 +19,9 @@ func TestSetLevels(t *testing.T) {
 	}}}
 
 	require.NoError(t, c.SetLevels([]string{`pain=["none", "mild", "severe"]`, `race=["1", "2", "3"]`, `other=["a", "b"]`}))
-	if got := fmt.Sprint(rows.Columns, c.Dictionary.Find("race").Levels); got != "map[pain:[1 0 2] race:[2 NaN 0]] [1 2 3]" {
-		t.Error(got)
+	got := fmt.Sprint(rows.Columns, c.Dictionary.Find("race").Levels)
+	if want := "map[pain:[1 0 2] race:[2 NaN 0]] [1 2 3]"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 
 	for _, wrong := range []string{"pain", `pain=["none"]`, `pain=["none", "none"]`, `pain=["none", "mild"]`} {
@@ -57,8 +58,9 @@ func TestDraftedAsInR(t *testing.T) {
 
 	c, err := FromFiles(t.Context(), "", []string{file}, 3, asked)
 	require.NoError(t, err)
-	if got := fmt.Sprint(c.Dictionary.Find("hyp").Levels, c.Dictionary.Find("stage").Levels); got != "[no yes] [I II III]" {
-		t.Error(got)
+	got := fmt.Sprint(c.Dictionary.Find("hyp").Levels, c.Dictionary.Find("stage").Levels)
+	if want := "[no yes] [I II III]"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 
 	if c.SetCoding([]string{"stage"}, nil) == nil || c.SetCoding(nil, []string{"hyp"}) == nil {

@@ -36,8 +36,8 @@ func TestLinksOfPairs(t *testing.T) {
 	for _, bad := range []LinkPair{{Between: []string{"north"}}, {Between: []string{"north", "weast"}},
 		{Between: []string{"north", "east"}, Profile: "isdn"}} {
 		l.Pairs = []LinkPair{bad}
-		if err := l.ParsePairs(names); err == nil || !strings.Contains(err.Error(), "between") {
-			t.Errorf("%+v: %v", bad, err)
+		if err, want := l.ParsePairs(names), "between"; err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%+v: %v, want an error with %q", bad, err, want)
 		}
 	}
 }

@@ -31,7 +31,7 @@ func TestVirtualTime(t *testing.T) {
 		return wrong
 	})
 	if !errors.Is(err, wrong) {
-		t.Error(err)
+		t.Errorf("got %v, want %v", err, wrong)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

@@ -28,8 +28,8 @@ func TestInterruptEndsRuns(t *testing.T) {
 	cancel()
 	f := &Settings{Hospitals: 4, Dropouts: 1, Values: 1, Runs: 1000, Modulus: 64, Scheme: protocol.SchemeShamir, Crypto: "fast"}
 	_, err := f.Run(ctx, func(string, ...any) {}, slog.New(slog.DiscardHandler))
-	if err == nil || !strings.Contains(err.Error(), "interrupted") {
-		t.Fatal(err)
+	if want := "interrupted"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Fatalf("got %v, want an error with %q", err, want)
 	}
 }
 

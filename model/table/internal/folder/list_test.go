@@ -176,7 +176,8 @@ func TestLinksDoNotRepeatImages(t *testing.T) {
 	for _, r := range l.Rows {
 		images = append(images, r.Image)
 	}
-	if got := strings.Join(images, " "); got != "normal/1.png normal/2.png other/5.png sick/3.png stored/4.png" {
-		t.Error(got)
+	got := strings.Join(images, " ")
+	if want := "normal/1.png normal/2.png other/5.png sick/3.png stored/4.png"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
