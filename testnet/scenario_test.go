@@ -31,7 +31,7 @@ func TestManyHospitalsHaveLongerTicks(t *testing.T) {
 	}
 }
 
-// TestManyHospitals: each works for all others, and here they share one machine. One of them drops out.
+// TestManyHospitals: one of many drops out. They share one machine, so in real time a loaded one would miss every deadline.
 func TestManyHospitals(t *testing.T) {
 	long.SkipIfShort(t)
 
@@ -39,9 +39,15 @@ func TestManyHospitals(t *testing.T) {
 	if long.Run() {
 		hospitals = 100
 	}
-	report, err := run(t, DemoOptions{Hospitals: hospitals, Scheme: protocol.SchemeShamir, Rounds: 1, Faults: []string{"kill:3@1:open"}})
+	report, err := run(t, DemoOptions{
+		Hospitals: hospitals,
+		Mode:      Virtual,
+		Scheme:    protocol.SchemeShamir,
+		Rounds:    1,
+		Faults:    []string{"kill:3@1:open"},
+	})
 	exact(t, report, err)
 	if got := len(round(t, report, 1).Included); got != hospitals {
-		t.Errorf("%d hospitals are in the sum of round 1: the one that dropped out had dealt", got)
+		t.Errorf("%d hospitals are in the sum of round 1, want all %d: the one that dropped out had dealt", got, hospitals)
 	}
 }
