@@ -68,8 +68,8 @@ func (s *Study) describeQuorum(m Members) (sentences []string) {
 	sentences = []string{fmt.Sprintf("%s of the %s members confirm each total. So one that cheats cannot get a second total.",
 		words.Capital(words.Number(t.Quorum())), words.Number(t.Parties))}
 	if t.Dropouts < m.Thresholds.Dropouts && !s.waitsForAll() {
-		sentences = append(sentences, fmt.Sprintf("That costs one dropout: this study continues without %s, and pauses without %s.",
-			words.Count(t.Dropouts, "member"), words.Number(t.Dropouts+1)))
+		sentences = append(sentences, fmt.Sprintf("That costs one dropout: this study continues without %s %s, and pauses without %s.",
+			words.Number(t.Dropouts), words.Plural(t.Dropouts, "member"), words.Number(t.Dropouts+1)))
 	}
 	return sentences
 }

@@ -85,7 +85,7 @@ func TestTheQuorumDecidesOnApprovalsNoiseAndWhatApproversRead(t *testing.T) {
 		{"", 3, 2, Exposure{Aggregate: 3, Threshold: 3, Coalition: 2, Equivocating: 1},
 			[]string{"One hospital alone is enough", `quorum = "safe"`}},
 		{"quorum = 'safe'\n", 4, 3, Exposure{Aggregate: 4, Threshold: 4, Coalition: 3},
-			[]string{"4 or more hospitals", "Four of the five members", "continues without 1 member, and pauses without two"}},
+			[]string{"4 or more hospitals", "Four of the five members", "continues without one member, and pauses without two"}},
 	} {
 		s := parseLayered(t, []byte(c.key+"needs = 3\n"+aPrivateTraining))
 		_, err := s.Settle(roster)
