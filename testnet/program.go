@@ -226,6 +226,7 @@ func (x *programTraining) planStudy(ctx context.Context, s *scenario, settings s
 	if s.why, err = s.study.Settle(s.t); err != nil {
 		return err
 	}
+	s.t = s.study.RoundThresholds(s.t)
 	if x.plan, err = s.study.ExternalPlan(s.t); err != nil {
 		return err
 	}
