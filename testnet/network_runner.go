@@ -2,7 +2,6 @@ package testnet
 
 import (
 	"context"
-	"os"
 	"sync/atomic"
 
 	"github.com/libp2p/go-libp2p/core/connmgr"
@@ -154,14 +153,12 @@ func (s *scenario) runVirtually(ctx context.Context, opt Options) (*network, err
 	if err := s.defaultLinks(); err != nil {
 		return nil, err
 	}
-	if opt.Dir == "" { // a run that is abandoned removes nothing
-		dir, err := os.MkdirTemp("", "consilium-testnet-*")
-		if err != nil {
-			return nil, err
-		}
-		defer os.RemoveAll(dir)
-		opt.Dir = dir
+	remove, err := opt.provideDir() // here, since a run that is abandoned removes nothing
+	if err != nil {
+		return nil, err
 	}
+	defer remove()
+
 	s.realTime = rig.NewRealTime()
 	defer s.realTime.Stop()
 

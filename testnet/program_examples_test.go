@@ -73,6 +73,25 @@ func TestExamplePrograms(t *testing.T) {
 func less(before, after float64) bool { return after < before }
 func more(before, after float64) bool { return after > before }
 
+// The sums of consilium.pooled need the hospitals of the first one. The study pauses for one that leaves in between, and its fault,
+// which waits for a later round, is cut short.
+func TestExampleProgramsPauseDuringPooledSums(t *testing.T) {
+	long.SkipUnlessInterpreters(t)
+
+	manifest := fmt.Sprintf("program = \"%s train.py\"\ndata = \"patients.csv\"\nfaults = [\"kill:4@2+3\"]\n[study]\nrounds = 1\n",
+		interpreter(t, "python3 torch")[0])
+	program := `import consilium, torch
+consilium.pooled("age", "disease")
+consilium.fit(torch.nn.Linear(2, 1), inputs=["age", "thalach"], outcome="disease")
+`
+	file := write(t, manifest, map[string]string{"train.py": program, "patients.csv": string(patients())})
+	r, err := Run(t.Context(), file, Virtual, silent())
+	require.NoError(t, err)
+	if len(r.Pauses) != 1 || r.Pauses[0].Round != 2 || r.Pauses[0].Seconds > 5 {
+		t.Errorf("pauses: %+v", r.Pauses)
+	}
+}
+
 // interpreter returns one that has what a program needs. It tries Debian's first.
 func interpreter(t *testing.T, needs string) []string {
 	t.Helper()

@@ -18,10 +18,28 @@ type Options struct {
 	Tell    func(Event) // receives events while it runs
 }
 
+// provideDir sets Dir to a temporary folder if it is empty. The returned function removes only such a folder.
+func (opt *Options) provideDir() (remove func(), err error) {
+	if opt.Dir != "" {
+		return func() {}, nil
+	}
+	dir, err := os.MkdirTemp("", "consilium-testnet-*")
+	opt.Dir = dir
+	return func() { os.RemoveAll(dir) }, err
+}
+
 // runAndVerify runs a scenario to its end and verifies it. Once the hospitals have started it also returns a report with an error, as far
 // as the run went. However it ends, it leaves nothing but the files in opt.Dir.
 func runAndVerify(ctx context.Context, s *scenario, opt Options) (*Report, error) {
 	started := time.Now()
+	if s.mode == Process { // the verifier may read the homes
+		remove, err := opt.provideDir()
+		if err != nil {
+			return nil, err
+		}
+		defer remove()
+	}
+
 	n, err := s.run(ctx, opt)
 	if n == nil {
 		return nil, err
@@ -63,13 +81,16 @@ func (s *scenario) run(ctx context.Context, opt Options) (*network, error) {
 
 // runOn runs real nodes.
 func (s *scenario) runOn(ctx context.Context, opt Options, where runner) (*network, error) {
-	f, err := s.makeFolder(opt.Dir)
+	remove, err := opt.provideDir()
 	if err != nil {
 		return nil, err
 	}
-	if opt.Dir == "" {
-		defer os.RemoveAll(f.dir)
+	defer remove()
+	f, err := s.writeHomes(opt.Dir)
+	if err != nil {
+		return nil, fmt.Errorf("make the hospitals' homes: %w", err)
 	}
+
 	n := newNetwork(s, opt)
 	n.committee.roster, n.committee.file, n.homes, n.runner = f.roster, f.rosterFile(), f.homes, where
 	s.workload.attach(n, f)
@@ -80,23 +101,6 @@ func (s *scenario) runOn(ctx context.Context, opt Options, where runner) (*netwo
 		return n, err
 	}
 	return n, n.collectEvidence(f)
-}
-
-// makeFolder writes the files that the hospitals need.
-func (s *scenario) makeFolder(dir string) (f *folder, err error) {
-	temporary := dir == ""
-	if temporary {
-		if dir, err = os.MkdirTemp("", "consilium-testnet-*"); err != nil {
-			return nil, err
-		}
-	}
-	if f, err = s.writeHomes(dir); err != nil {
-		err = fmt.Errorf("make the hospitals' homes: %w", err)
-		if temporary {
-			os.RemoveAll(dir)
-		}
-	}
-	return f, err
 }
 
 // logFile returns the log of a hospital's process.

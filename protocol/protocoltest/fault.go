@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 	"unicode"
 
 	"consilium/internal/base/strict"
@@ -144,7 +143,10 @@ func (g Grammar) when(f *Fault, text string) (err error) {
 }
 
 // maxDuration limits a timed fault, during which hospitals keep ticking.
-const maxDuration = 24 * time.Hour
+const maxDuration = 24 * 3_600_000
+
+// milliseconds has the length of each unit of time.
+var milliseconds = map[string]float64{"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000}
 
 // span parses how long a fault lasts: a number of rounds, or a time with its unit. A fault at a moment has no rounds, and takes seconds.
 func (g Grammar) span(f *Fault, text string) (err error) {
@@ -156,11 +158,13 @@ func (g Grammar) span(f *Fault, text string) (err error) {
 		return nil
 	}
 
-	if strings.ContainsFunc(text, unicode.IsLetter) {
-		length, err := time.ParseDuration(text)
-		if f.Lasts = length.Milliseconds(); err != nil || f.Lasts < 1 || length > maxDuration {
-			return fmt.Errorf("%q is no time from 1ms to 24h, and not a number of rounds", text)
+	if number := strings.TrimRightFunc(text, unicode.IsLetter); number != text {
+		length, err := strconv.ParseFloat(number, 64)
+		length *= milliseconds[text[len(number):]]
+		if err != nil || !(length >= 1 && length <= maxDuration) {
+			return fmt.Errorf("%q is not a number of rounds, nor a time of at most 24h in one of the units ms, s, m and h", text)
 		}
+		f.Lasts = int64(length)
 		return nil
 	}
 

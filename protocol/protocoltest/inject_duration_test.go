@@ -98,7 +98,7 @@ func TestOverlappingOutagesMerge(t *testing.T) {
 }
 
 func TestFaultDurationsAreParsed(t *testing.T) {
-	for span, want := range map[string]int64{"90s": 90_000, "1.5s": 1500, "2m": 120_000, "1h30m": 5_400_000, "0s": 0, "-1s": 0, "25h": 0, "3x": 0} {
+	for span, want := range map[string]int64{"90s": 90_000, "1.5s": 1500, "2m": 120_000, "1.5h": 5_400_000, "0s": 0, "-1s": 0, "25h": 0, "3x": 0} {
 		f, err := ParseFault("slow:1@2+"+span, []string{"a"})
 		if f.Lasts != want || (err == nil) != (want > 0) {
 			t.Errorf("+%s: %d ms, %v", span, f.Lasts, err)
