@@ -78,7 +78,7 @@ func (h *hospital) note(n Note) {
 	n.At, n.Hospital, n.Round = h.sim.now, h.party, h.disk.round
 	n.Sent = h.sim.res.Sent[h.party-1]
 	if n.What == Stepped {
-		n.Status = h.session.Round().Status()
+		n.Status = h.status()
 	}
 	h.sim.opt.Watch(n)
 }
