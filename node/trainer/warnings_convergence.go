@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
+
+	"consilium/internal/base/curve"
 )
 
 // These warnings follow from the state at the end of a training, which every hospital has. So they reveal nothing, and cost no privacy.
@@ -75,12 +77,12 @@ func (p *Plan) describeConvergence(s state) []string {
 		return nil
 	}
 
-	const advice = "Another training spends the budget again, so try a higher rate in a demo on invented patients first."
+	const advice = "Another training spends the budget again, so tune rate and rounds in a demo on invented patients first."
 	switch change, se := p.lateChangeOfLoss(s); {
 	case change < -2.5*se:
 		return []string{"The training has not converged: the loss still fell in its second half.", advice}
 	case change > 2.5*se:
-		return []string{"The training has not converged: the loss rose in its second half.", "The rate may be too high for the noise."}
+		return []string{"The training has not converged: the loss rose in its second half.", `Try a lower rate, or schedule = "cosine".`}
 	case p.Optimiser == Adam && p.Rate*float64(p.Rounds) < minReach*p.weightRMS(s):
 		return []string{fmt.Sprintf("The training may not have converged: %d rounds at a rate of %v change the weights little.",
 			p.Rounds, p.Rate), advice}
@@ -88,32 +90,36 @@ func (p *Plan) describeConvergence(s state) []string {
 	return nil
 }
 
-// lateChangeOfLoss returns by how much the noisy loss changed from the middle evaluation to the last, and a standard error that
-// includes changes too small to matter. Both are 0 unless the same number of hospitals evaluated both models.
+// lateChangeOfLoss returns how far the last noisy loss lies outside the range of those in the first half, since the noise in the steps
+// makes a settled loss fluctuate. Its standard error includes changes too small to matter. Only evaluations among as many hospitals as
+// the last one count.
 func (p *Plan) lateChangeOfLoss(s state) (change, se float64) {
 	const name = "loss"
-	points := p.points(s)
-	var evaluated []int
-	for i, point := range points {
-		if _, has := point.Metrics[name]; has && point.Tested > 0 {
-			evaluated = append(evaluated, i)
-		}
-	}
+	evaluated := slices.DeleteFunc(p.points(s), func(point curve.Point) bool {
+		_, has := point.Metrics[name]
+		return !has || point.Tested == 0
+	})
 	k := slices.Index(p.dp.measured, name)
 	if k < 0 || len(evaluated) < 2 {
 		return 0, 0
 	}
 
-	middle := points[evaluated[(len(evaluated)-1)/2]]
-	last := points[evaluated[len(evaluated)-1]]
-	if middle.Hospitals != last.Hospitals {
+	last := evaluated[len(evaluated)-1]
+	var early []float64
+	for _, point := range evaluated[:(len(evaluated)+1)/2] {
+		if point.Hospitals == last.Hospitals {
+			early = append(early, point.Metrics[name])
+		}
+	}
+	if early == nil {
 		return 0, 0
 	}
 
 	// The noise is that of a sum over all hospitals without a surplus, which is the largest.
+	loss := last.Metrics[name]
 	bounds := p.dp.metrics.Ranges[k]
 	noise := math.Sqrt2 * (bounds[1] - bounds[0]) * p.dp.metrics.Noise(p.Parties) / float64(last.Tested)
-	return last.Metrics[name] - middle.Metrics[name], math.Hypot(noise, 0.02*last.Metrics[name])
+	return loss - min(max(loss, slices.Min(early)), slices.Max(early)), math.Hypot(noise, 0.02*loss)
 }
 
 func (p *Plan) weightRMS(s state) float64 {
