@@ -22,7 +22,8 @@
 // with `hospital-node found` or `join`. In homes of either origin the members can generate a Paillier key without a dealer (package
 // protocol/keygen), by each running this before it joins:
 //
-//	hospital-node cluster keygen --home HOME --out HOME/roster.toml
+//	hospital-node cluster keygen --home HOME
+//	cp HOME/roster-2.toml HOME/roster.toml # the signed roster of the next epoch, which has the key
 //
 // # Schemes
 //
