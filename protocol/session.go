@@ -306,6 +306,21 @@ func (s *Session) Answer(q Query, recipients Set) ([]Message, error) {
 	return slices.DeleteFunc(messages, func(m Message) bool { return m.For() != 0 && !recipients.Has(m.For()) }), err
 }
 
+// showsPrevious reports whether a hospital that is far behind gets the descriptions of the previous round, with which it can catch up
+// and then finish that round from its posts. That is needed while no quorum vouches for the current round, which may be waiting for
+// this very hospital. It is useless after an upgrade, since the new release would describe the previous round differently.
+func (s *Session) showsPrevious() bool {
+	if s.current == nil {
+		return true
+	}
+	if s.cfg.Restarted != nil {
+		if _, restarted := s.cfg.Restarted(s.current.cfg.Description.Round); restarted {
+			return false
+		}
+	}
+	return s.current.described.Len() < s.cfg.Thresholds.Quorum()
+}
+
 func (s *Session) answer(q Query) ([]Message, error) {
 	if s.current != nil && q.Round == s.current.cfg.Description.Round {
 		return missingFrom(s.current.allPosts(), q.Digest)
@@ -318,9 +333,7 @@ func (s *Session) answer(q Query) ([]Message, error) {
 			return nil, err
 		}
 		answer = missing
-	} else if q.Round < s.previous.round && (s.current == nil || s.current.described.Len() < s.cfg.Thresholds.Quorum()) {
-		// No quorum vouches for the current round, which may be waiting for the sender itself. The sender can catch up with the
-		// previous round, and finish that from its posts.
+	} else if q.Round < s.previous.round && s.showsPrevious() {
 		for _, p := range s.previous.posts {
 			if p.message.Slot == (Slot{Phase: Describe}) {
 				answer = append(answer, p.message)
