@@ -63,6 +63,7 @@ type TrainReport struct {
 
 	Training []curve.Report `json:"training,omitempty"` // one, with the own curve of every hospital
 	Privacy  *TrainPrivacy  `json:"privacy,omitempty"`
+	Pauses   QuorumPauses   `json:"pauses,omitempty"`
 
 	Course *trainer.Course `json:"-"`
 	Bundle *trainer.Bundle `json:"-"`
@@ -131,7 +132,7 @@ func train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, erro
 	if err != nil {
 		err = fmt.Errorf("%w%s", err, x.lastOutput())
 	}
-	return r, cmp.Or(err, x.saveOwn(r.Course))
+	return r, cmp.Or(err, n.durationsError(), x.saveOwn(r.Course))
 }
 
 // saveOwn copies each hospital's own tensors into OwnDir, also after a training that has failed.
@@ -317,7 +318,7 @@ func (x *programTraining) report(n *network) *TrainReport {
 		r.FedAvg = &x.plain.MaxDiff
 	}
 
-	r.Rounds = n.roundResults()
+	r.Rounds, r.Pauses = n.roundResults(), n.pauses
 	for _, h := range n.hospitals[1:] {
 		if result, err := x.plan.Result(h.state); err == nil && (r.Result == nil || result.Step > r.Result.Step) {
 			r.Result = result

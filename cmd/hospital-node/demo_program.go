@@ -235,5 +235,5 @@ func printTraining(a *app, r *testnet.TrainReport) {
 	if r.Model != "" {
 		a.printf("The model is %s. %s beside it shows the learning curves.\n", r.Model, curve.PageFile)
 	}
-	a.printf("%d values, %s in %.1f s.\n\nAgain: %s\n", r.Values, words.Count(r.Result.Round, "round"), r.Seconds, r.Replay)
+	a.printf("%d values, %s in %.1f s.\n%s\nAgain: %s\n", r.Values, words.Count(r.Result.Round, "round"), r.Seconds, r.Pauses.Text(), r.Replay)
 }
