@@ -133,6 +133,7 @@ func (r *manifestReader) planQuestions(s *scenario) error {
 func (r *manifestReader) planProgram(ctx context.Context, s *scenario) error {
 	settings := r.tableStudy(s)
 	o := TrainOptions{Cohort: s.cohort, Command: words.SplitCommand(r.Program), Rounds: settings.Rounds, Seed: s.seed}
+	o.isRepeat = r.isRepeat
 	if settings.External != nil {
 		o.Program = *settings.External
 	}

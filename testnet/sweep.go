@@ -165,12 +165,13 @@ func (e *experiment) workers() int {
 	return max(1, min(cores, int(memory.TotalMemory()/programMemory)/hospitals))
 }
 
-// scenarioOf returns the study and the tables of a seed. All its runs share them, so a table is read and a program is checked once.
+// scenarioOf returns the study and the tables of a seed. All its runs share them, so a table is read and a program is inspected once.
 func (e *experiment) scenarioOf(seed uint64) (*scenario, error) {
 	e.mu.Lock()
 	if e.scenarios[seed] == nil {
 		m := e.Manifest
 		m.Study.Seed = seed
+		m.isRepeat = seed != e.Study.Seed
 		e.scenarios[seed] = sync.OnceValues(func() (*scenario, error) { return newManifestScenario(e.ctx, m, e.file, Sim) })
 	}
 	prepare := e.scenarios[seed]
@@ -203,10 +204,15 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 		return nil, &InputError{Cause: err}
 	}
 
+	if s.cohort != nil {
+		f.Warnings = slices.Clone(s.cohort.Notes)
+	}
+
 	switch w := s.workload.(type) {
 	case *questions:
 		f.Learner = sweep.NewQuestions(w.Questions, w.Tables)
 	case *programTraining:
+		f.Warnings = append(f.Warnings, w.plan.Warnings()...)
 		f.Learner, err = w.learner(ctx)
 	default:
 		f.Learner = sweep.Task{Program: s.program, Splits: s.splits}

@@ -262,3 +262,11 @@ func TestABadSweepNamesItsLine(t *testing.T) {
 		t.Errorf("real nodes with absences in time: got %v, want advice to simulate", err)
 	}
 }
+
+func TestASweepRepeatsTheWarningsOnItsProgram(t *testing.T) {
+	command := strings.Join(convert(trainertest.Command(), words.Shell), " ")
+	manifest := fmt.Sprintf("away = 0\nruns = 1\nprogram = %q\n[study]\nrounds = 1\n[study.program]\nlocal_steps = 2\nsettings = {rows = 2}\n", command)
+	if text := sweepInto(t, "", write(t, manifest, nil)).Text(); !strings.Contains(text, "With local_steps = 2, the model can be much worse") {
+		t.Errorf("the report lacks the warning on local steps:\n%s", text)
+	}
+}

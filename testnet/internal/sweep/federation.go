@@ -24,6 +24,8 @@ type Federation struct {
 
 	// Assumptions states the lengths of outages and steps, and the lines, in a sentence for reports.
 	Assumptions string
+	// Warnings are sentences on the tables and the program, which reports repeat.
+	Warnings []string
 }
 
 // Hospital is one member of a simulated federation.

@@ -167,6 +167,9 @@ func (r *Report) MarshalJSON() ([]byte, error) {
 	}
 
 	document := map[string]any{"planned": r.Planned, "done": r.Done, "reused": r.Reused, "rates": rates.objects()}
+	if len(r.runs) > 0 {
+		document["notes"] = r.notes()
+	}
 	for name, t := range r.tables() {
 		document[name] = t.objects()
 	}

@@ -135,6 +135,8 @@ func (r *Report) notes() (notes []string) {
 		}
 	}
 
+	notes = append(notes, r.runs[0].Setting.Warnings...)
+
 	warned := map[string]bool{}
 	for _, run := range r.runs {
 		for _, h := range run.Hospitals {

@@ -55,9 +55,10 @@ type Attendance struct {
 
 // Setting holds what a report says about the federation of a run.
 type Setting struct {
-	Scheme      string `json:"scheme"`
-	Tolerated   int    `json:"tolerated"` // hospitals that may be offline
-	Assumptions string `json:"assumptions"`
+	Scheme      string   `json:"scheme"`
+	Tolerated   int      `json:"tolerated"` // hospitals that may be offline
+	Assumptions string   `json:"assumptions"`
+	Warnings    []string `json:"warnings,omitempty"`
 	// WithoutQuorum is the calculated share of the time without a quorum, for each possible number of tolerated dropouts.
 	WithoutQuorum []float64 `json:"without_quorum"`
 }
@@ -275,6 +276,7 @@ func (s *simulation) setting() Setting {
 		Scheme:        s.Study.Scheme,
 		Tolerated:     min(t.Missing(), most),
 		Assumptions:   s.Assumptions,
+		Warnings:      s.Warnings,
 		WithoutQuorum: availability.Outages(models)[:most+1],
 	}
 }
