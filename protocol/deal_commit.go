@@ -105,6 +105,13 @@ func (r *Round) awaitsDealers() bool {
 		!r.doneWaiting(training, began, max(deadlines.Commit, deadlines.Training))
 }
 
+// awaitsTraining reports whether this hospital has dealt, and waits within Deadlines.Training for another that is still training. That
+// time does not count towards Deadlines.Stall, which may be shorter: a retry would only begin the same training again.
+func (r *Round) awaitsTraining() bool {
+	training := r.training.Minus(r.committed)
+	return !r.own.listed && r.hasDealt() && !r.doneWaiting(training, r.began[Commit], r.cfg.Description.Deadlines.Training)
+}
+
 // closeDealers fixes the set of dealers that this hospital waits for. With commitments it broadcasts the list of those that it
 // holds. A deal counts only if its commitment is on q lists, and no deal is revealed before q lists exist. By then a quorum has
 // closed its lists, so nobody can commit after seeing another's deal. Without commitments, attestation can begin at once.

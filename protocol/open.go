@@ -277,8 +277,9 @@ func (b *byzantineAgreement) stalled() bool {
 	}
 
 	_, due := b.r.needsSitter()
+	waited := b.r.tick - max(b.r.began[Commit], b.r.trainingAwaitedAt)
 	// An impatient round (Config.Impatient) does not wait for the timeout once no set is possible any more.
-	overdue := b.r.cfg.Description.Deadlines.Stall != 0 && b.r.hasDealt() && (due || b.r.tick-b.r.began[Commit] >= b.r.stallTimeout())
+	overdue := b.r.cfg.Description.Deadlines.Stall != 0 && b.r.hasDealt() && (due || waited >= b.r.stallTimeout())
 	if !overdue && !(b.r.cfg.Impatient && b.stillPossible().Len() < b.r.minSet) {
 		return false
 	}

@@ -33,13 +33,14 @@ type Round struct {
 	sums      *sliceSums          // sliced rounds only
 	agreement *byzantineAgreement // on the set whose sum is opened
 
-	tick         uint64
-	began        [Done + 1]uint64 // by phase: the tick at which its timeout started
-	progressAt   uint64           // tick at which a download last began or advanced
-	offline      Set              // according to the failure detector
-	sittingOut   Set              // hospitals that have said that they sign nothing in this round
-	sittingOutAt uint64           // tick at which that set last changed
-	absent       Set              // offline or sitting out: no phase waits for them
+	tick              uint64
+	began             [Done + 1]uint64 // by phase: the tick at which its timeout started
+	progressAt        uint64           // tick at which a download last began or advanced
+	offline           Set              // according to the failure detector
+	sittingOut        Set              // hospitals that have said that they sign nothing in this round
+	trainingAwaitedAt uint64           // the last tick at which awaitsTraining held
+	sittingOutAt      uint64           // tick at which that set last changed
+	absent            Set              // offline or sitting out: no phase waits for them
 
 	own     ownState
 	fetched map[Ref]Source
@@ -265,6 +266,9 @@ func (r *Round) applyEvent(e Event) error {
 			r.sittingOut, r.sittingOutAt = e.SittingOut, r.tick
 		}
 		r.offline, r.absent, r.changed = e.Absent, e.Absent.Or(e.SittingOut), true
+		if r.awaitsTraining() {
+			r.trainingAwaitedAt = r.tick
+		}
 	default:
 		return fmt.Errorf("unknown event %T", e)
 	}
