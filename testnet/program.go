@@ -40,7 +40,7 @@ type TrainOptions struct {
 	Bits     int  // of the Paillier key; 0: TestKeyBits
 	FreshKey bool // deal a Paillier key instead of using the published one
 
-	isRepeat bool // of a private training, without privacy
+	isRepeat bool // of a training whose program has been audited: without privacy, or with another seed
 
 	Dropouts *int // how many hospitals may be offline at a time; nil: as many as the scheme tolerates
 }

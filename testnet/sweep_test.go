@@ -106,6 +106,13 @@ func TestOnlyRunsWithTheSameInputsAreReused(t *testing.T) {
 	expect("with another trace", 0)
 }
 
+func TestQuestionsArePlannedWithoutDropouts(t *testing.T) {
+	text := sweepInto(t, "", write(t, "away = 0.2\nruns = 1\n[study.analysis]\nages = \"t.test(age ~ sex)\"\n", nil)).Text()
+	if !strings.Contains(text, "all of which every round needs") || !strings.Contains(text, "0 (simulated)       59.0 %") {
+		t.Errorf("want all hospitals needed, and no quorum for 1 − 0.8⁴ of the time, in:\n%s", text)
+	}
+}
+
 func TestHospitalsHaveTheirOwnAbsences(t *testing.T) {
 	dir := t.TempDir()
 	sweepInto(t, dir, write(t, `runs = 1
@@ -228,7 +235,7 @@ consilium.fit(nn.Linear(2, 1), inputs=["age", "bmi"], outcome="readmitted")
 
 	figure, err := os.ReadFile(filepath.Join(dir, "quality.svg"))
 	require.NoError(t, err)
-	for _, baseline := range []string{"pooled training", "best hospital alone"} {
+	for _, baseline := range []string{"pooled training", "best one alone"} {
 		if !bytes.Contains(figure, []byte(baseline)) {
 			t.Errorf("the figure lacks %s", baseline)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"consilium/internal/base/words"
 	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
@@ -148,7 +149,7 @@ func (r *manifestReader) describeTiming(f *sweep.Federation, s *scenario, away f
 		models = append(models, h.Absences)
 	}
 
-	f.Assumptions = describeAssumptions(usual, s, r.Members != nil && r.timedKeyOfHospitals())
+	f.Assumptions = func(trains bool) string { return r.describeAssumptions(usual, s, trains) }
 	f.Start = availability.Start(f.Seed, models)
 	if r.Start != "" {
 		f.Start, err = parseStart(r.Start)
@@ -157,11 +158,6 @@ func (r *manifestReader) describeTiming(f *sweep.Federation, s *scenario, away f
 		return r.atKey(err, "start")
 	}
 	return nil
-}
-
-// timedKeyOfHospitals reports whether some hospital has keys of its own.
-func (r *manifestReader) timedKeyOfHospitals() bool {
-	return (&Manifest{Members: r.Members}).timedKey() != ""
 }
 
 // withNodeTiming returns the study with the ticks and deadlines of real nodes, wherever the manifest sets none. Other testnets shorten
@@ -264,15 +260,33 @@ func parseStart(text string) (time.Time, error) {
 	return time.Time{}, fmt.Errorf(`%q is no date: write it as "2027-01-31 18:00"`, text)
 }
 
-// describeAssumptions states the times that a reader might not know were assumed.
-func describeAssumptions(usual sweep.Hospital, s *scenario, withExceptions bool) string {
+// describeAssumptions states the times that a reader might not know were assumed, and the absences that a rate does not count.
+func (r *manifestReader) describeAssumptions(usual sweep.Hospital, s *scenario, trains bool) string {
 	latency, _ := s.links.Between(0, 0)
-	text := fmt.Sprintf("A random outage lasts %s on average, a training step takes %s, and lines have %s and %g Mbit/s",
-		shortDuration(usual.Absences.Outage), shortDuration(usual.Step), shortDuration(latency), float64(usual.Bandwidth)/1e6)
-	if withExceptions {
-		text += ", unless a hospital has keys of its own"
+	clauses := []string{"a random outage lasts " + shortDuration(usual.Absences.Outage) + " on average"}
+	if trains {
+		clauses = append(clauses, "a training step takes "+shortDuration(usual.Step))
 	}
-	return text + "."
+	clauses = append(clauses, fmt.Sprintf("lines have %s and %g Mbit/s", shortDuration(latency), float64(usual.Bandwidth)/1e6))
+	text := words.Capital(strings.Join(clauses, "; ")) + "."
+
+	var others []string
+	if usual.Absences.Pattern != nil {
+		others = append(others, fmt.Sprintf("the pattern %q", r.Away))
+	}
+	if r.Trace != "" {
+		others = append(others, "the trace")
+	}
+	if (&Manifest{Members: r.Members}).timedKey() != "" {
+		others = append(others, "the hospitals' own keys")
+	}
+	if len(s.faults) > 0 {
+		others = append(others, words.Count(len(s.faults), "scripted fault"))
+	}
+	if others != nil {
+		text += " Beside the rates of random outages, the runs follow " + words.And(others) + "."
+	}
+	return text
 }
 
 // shortDuration writes a duration as a flag takes it, such as 4h for 4h0m0s.

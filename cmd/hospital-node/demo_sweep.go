@@ -101,7 +101,7 @@ func (f *demoFlags) manifest() (m testnet.Manifest, err error) {
 	} else {
 		err = f.describeStudyIn(&m)
 	}
-	if f.mode != studyMode || slices.Contains(f.chosen, "--seed") {
+	if m.Study.Seed == 0 || slices.Contains(f.chosen, "--seed") {
 		m.Study.Seed = f.Seed
 	}
 	m.Study.Scheme = cmp.Or(f.Scheme, m.Study.Scheme)

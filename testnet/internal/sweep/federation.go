@@ -22,8 +22,8 @@ type Federation struct {
 	Start      time.Time // of the study, for patterns and traces
 	Learner    Learner
 
-	// Assumptions states the lengths of outages and steps, and the lines, in a sentence for reports.
-	Assumptions string
+	// Assumptions states the lengths of outages and steps, and the lines, for the reports of a study that trains or does not.
+	Assumptions func(trains bool) string
 	// Warnings are sentences on the tables and the program, which reports repeat.
 	Warnings []string
 }

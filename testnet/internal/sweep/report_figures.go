@@ -38,7 +38,8 @@ func (r *Report) drawings() (all []drawing, err error) {
 		all = append(all, drawing{file, caption, template.HTML(svg)})
 	}
 
-	const scored = "Every model is scored on the test patients of all hospitals. Bands are one standard deviation over the seeds."
+	const scored = "Every model is scored on the test patients of all hospitals. Bands are one standard deviation over the seeds. " +
+		"Pooled training draws other batches than the federation, so the two can differ by chance."
 	metrics := r.metrics()
 	if len(metrics) > 0 {
 		add("quality.svg", scored, r.qualityFigure(metrics[0]))
@@ -46,7 +47,11 @@ func (r *Report) drawings() (all []drawing, err error) {
 	if slices.Index(metrics, accuracyMetric) > 0 {
 		add("accuracy.svg", scored, r.qualityFigure(accuracyMetric))
 	}
-	add("duration.svg", "The duration of the finished runs. The band runs from the shortest to the longest.", r.durationFigure())
+	if groups := r.groups(); len(groups) == 1 {
+		add("duration.svg", "The distribution of the finished runs' durations.", distributionFigure(groups[0].sample(seconds)))
+	} else {
+		add("duration.svg", "The duration of the finished runs. The band runs from the shortest to the longest.", r.durationFigure())
+	}
 
 	caption := "Who was away when, in the first run of each rate. Red marks the pauses."
 	return append(all, drawing{"absences.svg", caption, r.timelines()}), err
@@ -79,7 +84,7 @@ func bandCurve(name string, x []float64, sampleAt func(i int) sample) figure.Cur
 
 func (r *Report) qualityFigure(metric string) figure.Figure {
 	groups, x, ticks := r.rates()
-	f := figure.Figure{Title: "The model against absence", X: rateAxis, Y: metric, XTicks: ticks}
+	f := figure.Figure{Title: words.Capital(metric) + " against absence", X: rateAxis, Y: metric, XTicks: ticks}
 	f.Curves = []figure.Curve{
 		bandCurve("federated", x, func(i int) sample { return groups[i].sample(overall(metric)) }),
 		bandCurve("its worst hospital", x, func(i int) sample { return groups[i].sample(worstHospital(metric)) }),
@@ -112,8 +117,8 @@ func (r *Report) qualityFigure(metric string) figure.Figure {
 		}
 	}
 	level("pooled training", pooled, figure.Dashed)
-	level("best hospital alone", bestAlone, figure.DashDotted)
-	level("median hospital alone", medianAlone, figure.Dotted)
+	level("best one alone", bestAlone, figure.DashDotted)
+	level("median one alone", medianAlone, figure.Dotted)
 	return f
 }
 
@@ -146,6 +151,24 @@ func (r *Report) durationFigure() figure.Figure {
 		LogY:   slices.Max(all) > 20*slices.Min(all),
 		Curves: []figure.Curve{c},
 	}
+}
+
+// distributionFigure draws the empirical distribution function of durations.
+func distributionFigure(durations sample) figure.Figure {
+	f := figure.Figure{Title: "How long the study takes", Y: "runs that have finished (%)", Curves: []figure.Curve{{}}}
+	if len(durations) == 0 {
+		return f
+	}
+
+	scale, unit := unitOf(slices.Max(durations))
+	f.X = "time since the start (" + unit + ")"
+	c := figure.Curve{Name: "finished", X: []float64{0}, Y: []float64{0}}
+	for i, duration := range slices.Sorted(slices.Values(durations)) {
+		c.X = append(c.X, duration/scale, duration/scale)
+		c.Y = append(c.Y, 100*float64(i)/float64(len(durations)), 100*float64(i+1)/float64(len(durations)))
+	}
+	f.Curves[0] = c
+	return f
 }
 
 // Dimensions of the timelines, in pixels.

@@ -89,15 +89,7 @@ func (r *Run) roundRows(metrics []string) (rows [][]any) {
 var hospitalColumns = []string{"away", "seed", "hospital", "offline", "absences", "in_sums", "mb", "tested"}
 
 func (r *Run) hospitalRows(metrics []string) (rows [][]any) {
-	sums := r.countedSums()
 	for i, h := range r.Hospitals {
-		included := 0
-		for _, set := range sums {
-			if slices.Contains(set, protocol.Party(i+1)) {
-				included++
-			}
-		}
-
 		var own Metrics
 		tested := math.NaN()
 		if r.Scores != nil {
@@ -105,7 +97,7 @@ func (r *Run) hospitalRows(metrics []string) (rows [][]any) {
 			tested = float64(r.Scores.Tested[i])
 		}
 
-		row := []any{r.Away, r.Seed, h.Name, r.share(h.Absences), len(h.Absences), float64(included) / float64(len(sums)),
+		row := []any{r.Away, r.Seed, h.Name, r.share(h.Absences), len(h.Absences), r.shareOfSums(protocol.Party(i + 1)),
 			float64(h.Bytes) / 1e6, tested}
 		rows = append(rows, own.appendTo(row, metrics))
 	}

@@ -11,6 +11,7 @@ import (
 
 	"consilium/internal/base/page"
 	"consilium/internal/base/words"
+	"consilium/protocol"
 )
 
 // leftOut says what a simulated run does not count.
@@ -38,9 +39,14 @@ func (r *Report) Text() string {
 }
 
 func (r *Report) introduction() string {
-	first := r.runs[0]
-	return fmt.Sprintf("%d hospitals under scheme %s, of which %d may be offline. %s", len(first.Hospitals), first.Setting.Scheme,
-		first.Setting.Tolerated, first.Setting.Assumptions)
+	setting := r.runs[0].Setting
+	offline := fmt.Sprintf("of which %d may be offline", setting.Tolerated)
+	if setting.Tolerated == 0 {
+		offline = "all of which every round needs"
+	} else if setting.NeedsAll {
+		offline += ", although some rounds need all"
+	}
+	return fmt.Sprintf("%d hospitals under scheme %s, %s. %s", len(r.runs[0].Hospitals), setting.Scheme, offline, setting.Assumptions)
 }
 
 // summary has a row for each rate, with the mean and the standard deviation of its finished runs.
@@ -136,6 +142,7 @@ func (r *Report) notes() (notes []string) {
 	}
 
 	notes = append(notes, r.runs[0].Setting.Warnings...)
+	notes = append(notes, r.stragglerNotes()...)
 
 	warned := map[string]bool{}
 	for _, run := range r.runs {
@@ -152,6 +159,23 @@ func (r *Report) notes() (notes []string) {
 		legend += " Models are scored on the test patients of all hospitals, also of the absent ones."
 	}
 	return append(notes, legend, leftOut)
+}
+
+// stragglerNotes names the hospitals that some run has left out of most sums although they were online most of the time.
+func (r *Report) stragglerNotes() (notes []string) {
+	var names []string
+	for _, run := range r.runs {
+		for i, h := range run.Hospitals {
+			if h.NoUpdate == "" && run.share(h.Absences) < 0.1 && run.shareOfSums(protocol.Party(i+1)) < 0.5 {
+				names = words.Add(names, h.Name)
+			}
+		}
+	}
+	if names == nil {
+		return nil
+	}
+	return []string{fmt.Sprintf("In some runs, most sums lack %s in spite of few absences: the others were faster, or had passed "+
+		"deadlines.training. hospitals.csv has the figures.", words.And(names))}
 }
 
 func aligned(t page.Table) string {

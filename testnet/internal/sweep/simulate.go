@@ -56,7 +56,8 @@ type Attendance struct {
 // Setting holds what a report says about the federation of a run.
 type Setting struct {
 	Scheme      string   `json:"scheme"`
-	Tolerated   int      `json:"tolerated"` // hospitals that may be offline
+	Tolerated   int      `json:"tolerated"` // hospitals that may be offline in the least demanding round
+	NeedsAll    bool     `json:"needs_all"` // in some round
 	Assumptions string   `json:"assumptions"`
 	Warnings    []string `json:"warnings,omitempty"`
 	// WithoutQuorum is the calculated share of the time without a quorum, for each possible number of tolerated dropouts.
@@ -272,13 +273,20 @@ func (s *simulation) setting() Setting {
 
 	t := s.Thresholds
 	most := t.Parties - t.SmallestSet()
-	return Setting{
+	setting := Setting{
 		Scheme:        s.Study.Scheme,
-		Tolerated:     min(t.Missing(), most),
-		Assumptions:   s.Assumptions,
+		Assumptions:   s.Assumptions(s.run.trainingRounds() > 0),
 		Warnings:      s.Warnings,
 		WithoutQuorum: availability.Outages(models)[:most+1],
 	}
+
+	// The last of the demands is that of the round that has not ended, or never begins.
+	demands := s.demands[:max(1, len(s.demands)-1)]
+	for _, d := range demands {
+		setting.Tolerated = max(setting.Tolerated, min(most, t.Parties-d.hospitals))
+		setting.NeedsAll = setting.NeedsAll || d.hospitals == t.Parties
+	}
+	return setting
 }
 
 // trainingRounds returns the number of rounds of training that have a sum.
@@ -309,6 +317,18 @@ func (r *Run) InSum() float64 {
 		sizes = append(sizes, float64(len(set)))
 	}
 	return stat.Mean(sizes, nil)
+}
+
+// shareOfSums returns the share of the sums that include a hospital, or NaN if there was none.
+func (r *Run) shareOfSums(p protocol.Party) float64 {
+	sums := r.countedSums()
+	included := 0
+	for _, set := range sums {
+		if slices.Contains(set, p) {
+			included++
+		}
+	}
+	return float64(included) / float64(len(sums))
 }
 
 // Paused returns the share of the run's duration in which it waited for hospitals to return.

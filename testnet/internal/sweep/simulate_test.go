@@ -36,6 +36,7 @@ func synthetic(t testing.TB, hospitals int, seed uint64, keys string) *Federatio
 	require.NoError(t, err)
 
 	f := &Federation{Study: s, Thresholds: thresholds, Seed: seed, Links: &protocoltest.Links{Latency: 20}}
+	f.Assumptions = func(bool) string { return "" }
 	task := Task{Program: program.Unlimited()}
 	for _, h := range tables {
 		train, test, err := s.Split(h.Data)
@@ -182,6 +183,22 @@ func TestAStragglerAndAThinLineSetThePace(t *testing.T) {
 	// A hospital sends about 13 kB in a round, which takes 1.6 s at 64 kbit/s.
 	if thin := duration(func(h *Hospital) { h.Bandwidth = 64_000 }); thin < usual+5*time.Second {
 		t.Errorf("a thin line gives %v, want at least 5 s more than %v", thin, usual)
+	}
+}
+
+// The default deadlines are 300 s for a training and 70 s for a stall.
+func TestAStragglerIsAwaitedUntilTheDeadlineOfTraining(t *testing.T) {
+	for _, name := range schemes {
+		for step, inSum := range map[time.Duration]float64{4 * time.Minute: 4, time.Hour: 3} {
+			f := synthetic(t, 4, 1, withScheme(name, 2))
+			f.Hospitals[2].Step = step
+
+			run := finished(t, f)
+			near(t, name+": the size of a sum", run.InSum(), inSum, 0)
+			if i := slices.IndexFunc(run.Rounds, func(r Round) bool { return r.Repeated }); i >= 0 {
+				t.Errorf("%s, a step of %v: round %d is repeated, want none", name, step, i)
+			}
+		}
 	}
 }
 
