@@ -28,8 +28,9 @@ type weighted struct {
 	exact bool         // one person has all tables: nothing is hidden, and the largest weight has all its digits
 }
 
-// own returns the state of the weights, plus the counts of patients and hospitals that the propensity model needs.
-func (w weighted) own(state engine.State) engine.State {
+// weightState returns the part of the state that belongs to the weights, under the prefix engine.KeyWeighting, plus the counts of
+// patients and hospitals that the propensity model needs. The wrapped method keeps its keys outside that prefix.
+func (w weighted) weightState(state engine.State) engine.State {
 	return state.Part(engine.KeyWeighting).With(engine.KeyRows, state[engine.KeyRows]...).With(engine.KeyStrata, state[engine.KeyStrata]...)
 }
 
@@ -40,33 +41,35 @@ func (w weighted) groups(state engine.State) []engine.WeightedGroup {
 // Step fits the propensity model, bounds the largest weight of each group, and checks the groups' sizes in units of that weight.
 // Only then does the method itself begin.
 func (w weighted) Step(state engine.State) engine.Step {
-	own := w.own(state)
+	ofWeights := w.weightState(state)
 	if w.propensity != nil {
-		if s := w.propensity.model.Step(own); s.Len > 0 {
+		if s := w.propensity.model.Step(ofWeights); s.Len > 0 {
 			return w.propensityStep(s)
 		}
 	}
 
+	// Under makes a step read and write the part of the state that belongs to the weights.
 	var s engine.Step
 	switch {
 	case w.refused(state) != "":
 		return engine.Step{}
-	case own[engine.KeyLargest] == nil:
+	case ofWeights[engine.KeyLargest] == nil:
 		s = w.boundStep(w.groups(state)).Under(engine.KeyWeighting)
-	case w.exact && own.Scalar(keyRefined) < refinements:
-		s = refineStep(own).Under(engine.KeyWeighting)
-	case !w.exact && own[engine.KeySizes] == nil:
-		s = sizeStep(w.groups(state), own[engine.KeyLargest]).Under(engine.KeyWeighting)
-	case own[keyTotals] == nil:
+	case w.exact && ofWeights.Scalar(keyRefined) < refinements:
+		s = refineStep(ofWeights).Under(engine.KeyWeighting)
+	case !w.exact && ofWeights[engine.KeySizes] == nil:
+		s = sizeStep(w.groups(state), ofWeights[engine.KeyLargest]).Under(engine.KeyWeighting)
+	case ofWeights[keyTotals] == nil:
 		s = engine.Concat(engine.Store(keyTotals, 2*w.arms(), w.totals).Under(engine.KeyWeighting), w.Method.Step(state))
 	default:
 		s = w.Method.Step(state)
 	}
 
+	// Each of these steps sums over a table that has the weights as a further column.
 	return s.Over(func(rows *table.Table) *table.Table {
 		// Selecting all rows copies the table, so that the caller's does not get the column of weights.
 		rows = rows.Select(func(int) bool { return true })
-		rows.Columns[engine.WeightName] = w.of(own, rows)
+		rows.Columns[engine.WeightName] = w.of(ofWeights, rows)
 		return rows
 	})
 }
@@ -74,8 +77,8 @@ func (w weighted) Step(state engine.State) engine.Step {
 // propensityStep stores a step of the propensity model with the weights' state.
 func (w weighted) propensityStep(s engine.Step) engine.Step {
 	return engine.Step{Len: s.Len, Local: s.Local, Apply: func(state engine.State, sum []float64) (engine.State, error) {
-		next, err := s.Apply(w.own(state), sum)
-		// These two counts were only lent by own, and are not stored a second time.
+		next, err := s.Apply(w.weightState(state), sum)
+		// These two counts were only lent by weightState, and are not stored a second time.
 		delete(next, engine.KeyRows)
 		delete(next, engine.KeyStrata)
 		return state.Join(engine.KeyWeighting, next), err
@@ -100,7 +103,7 @@ func (w weighted) boundStep(groups []engine.WeightedGroup) engine.Step {
 			}
 			return part
 		},
-		Apply: func(own engine.State, sum []float64) (engine.State, error) {
+		Apply: func(ofWeights engine.State, sum []float64) (engine.State, error) {
 			var largest []float64
 			for hospitals := range slices.Chunk(sum, weightBounds) {
 				if largest = append(largest, w.bound(firstOccupied(hospitals))); num.Sum(hospitals) == 0 {
@@ -108,24 +111,24 @@ func (w weighted) boundStep(groups []engine.WeightedGroup) engine.Step {
 				}
 			}
 			// The first group is all patients. refineStep narrows down its largest weight, starting from the interval from 0 to this bound.
-			return own.With(engine.KeyLargest, largest...).With(keyWidth, largest[0]), engine.CheckCounts(sum)
+			return ofWeights.With(engine.KeyLargest, largest...).With(keyWidth, largest[0]), engine.CheckCounts(sum)
 		},
 	}
 }
 
 // refineStep finds three more digits of the largest weight of all.
-func refineStep(own engine.State) engine.Step {
+func refineStep(ofWeights engine.State) engine.Step {
 	return engine.Step{
 		Len: refinementBins,
 		Local: func(rows *table.Table) []float64 {
 			return largestWeightBin(rows, refinementBins, func(largest float64) int {
-				return int((own.Scalar(engine.KeyLargest) - largest) / own.Scalar(keyWidth) * refinementBins)
+				return int((ofWeights.Scalar(engine.KeyLargest) - largest) / ofWeights.Scalar(keyWidth) * refinementBins)
 			})
 		},
-		Apply: func(own engine.State, sum []float64) (engine.State, error) {
-			width := own.Scalar(keyWidth) / refinementBins
-			own = own.With(engine.KeyLargest, own.Scalar(engine.KeyLargest)-float64(float64(firstOccupied(sum))*width)).With(keyWidth, width)
-			return own.With(keyRefined, own.Scalar(keyRefined)+1), engine.CheckCounts(sum)
+		Apply: func(ofWeights engine.State, sum []float64) (engine.State, error) {
+			width := ofWeights.Scalar(keyWidth) / refinementBins
+			ofWeights = ofWeights.With(engine.KeyLargest, ofWeights.Scalar(engine.KeyLargest)-float64(float64(firstOccupied(sum))*width)).With(keyWidth, width)
+			return ofWeights.With(keyRefined, ofWeights.Scalar(keyRefined)+1), engine.CheckCounts(sum)
 		},
 	}
 }
@@ -179,7 +182,7 @@ func firstOccupied(hospitals []float64) int {
 // refused returns the reason why there are no weights, or names a group that one patient dominates. It returns "" if neither holds.
 func (w weighted) refused(state engine.State) string {
 	if w.propensity != nil {
-		if why := w.propensity.uncertain(w.own(state)); why != "" {
+		if why := w.propensity.uncertain(w.weightState(state)); why != "" {
 			return why
 		}
 	}
@@ -220,12 +223,12 @@ func (w weighted) Result(state engine.State) result.Answer {
 		return result.Answer{Refused: why}
 	}
 
-	a, own := w.Method.Result(state), w.own(state)
+	a, ofWeights := w.Method.Result(state), w.weightState(state)
 
 	// The effective sample size is Kish's, (Σw)²/Σw².
-	summary := &result.Weights{Largest: result.Number(own.Scalar(engine.KeyLargest))}
+	summary := &result.Weights{Largest: result.Number(ofWeights.Scalar(engine.KeyLargest))}
 	smallestArm := math.Inf(1)
-	for _, arm := range armWeightsOf(own) {
+	for _, arm := range armWeightsOf(ofWeights) {
 		summary.Sum += result.Number(arm.total)
 		summary.Effective = append(summary.Effective, result.Number(arm.total*arm.total/arm.squares))
 		smallestArm = min(smallestArm, arm.total)
@@ -239,7 +242,7 @@ func (w weighted) Result(state engine.State) result.Answer {
 	}
 
 	if w.propensity != nil {
-		summary.Propensity = w.propensity.model.Result(own).Terms
+		summary.Propensity = w.propensity.model.Result(ofWeights).Terms
 		summary.Treatment, summary.Groups = w.propensity.model.Outcome.Name, w.propensity.model.Outcome.Levels
 		if summary.Groups == nil {
 			summary.Groups = []string{"0", "1"}
@@ -248,13 +251,13 @@ func (w weighted) Result(state engine.State) result.Answer {
 
 	// A demonstration is not refused for a dominant weight, so it warns instead.
 	note := ""
-	if w.exact && own.Scalar(engine.KeyLargest) > smallestArm/disclosure.FewestPatients {
+	if w.exact && ofWeights.Scalar(engine.KeyLargest) > smallestArm/disclosure.FewestPatients {
 		note = " The largest weight is more than a tenth of what a group has in all: the answer rests on few patients."
 	}
-	if w.signed {
+	if w.mayBeNegative {
 		note += " Patients with a negative weight, if any, are left out as missing; R stops with an error."
 	}
-	if w.implicit && a.Errors != nil {
+	if w.defaultErrors && a.Errors != nil {
 		note += " Standard errors are robust, as sampling weights require. For frequency weights write robust = FALSE."
 	}
 	if a.Refused == "" {

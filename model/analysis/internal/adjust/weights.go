@@ -11,10 +11,10 @@ import (
 
 // weighting is the source of the patients' weights: a variable, or a propensity model.
 type weighting struct {
-	given      *table.Variable // nil where the weights come from the propensity model
-	propensity *propensity
-	implicit   bool // the call does not say which standard errors it wants
-	signed     bool // the weights are the user's own arithmetic, whose result can be negative
+	given         *table.Variable // nil where the weights come from the propensity model
+	propensity    *propensity
+	defaultErrors bool // the call does not say which standard errors it wants
+	mayBeNegative bool // the weights are the user's own arithmetic, whose result can be negative
 }
 
 // readWeighting reads weights = weight and weights = ps(arm ~ age), or returns nil.
@@ -30,18 +30,18 @@ func readWeighting(o *rcall.Options) *weighting {
 	// Weights must not be negative. A variable of the dictionary whose range allows that is refused. The range of an expression is only
 	// a bound from interval arithmetic, so it is cut at 0 instead.
 	given, err := o.Numeric(v)
-	signed := false
+	mayBeNegative := false
 	switch {
 	case err != nil && o.Err == nil:
 		o.Err = err
 	case err == nil && given.Range[0] < 0 && given.Range[1] > 0 && o.FindDerived(given.Name) != nil:
 		given.Range[0] = 0 // a negative result, as of successes + (size - successes), counts as missing
-		// signed leads to a note about negative weights. With cbind(…) the weights are the trials, which the user did not write.
-		signed = o.Args[0].Find(func(e formula.Expr) bool { return rcall.IsCall(e, "cbind") }) == nil
+		// mayBeNegative leads to a note about negative weights. With cbind(…) the weights are the trials, which the user did not write.
+		mayBeNegative = o.Args[0].Find(func(e formula.Expr) bool { return rcall.IsCall(e, "cbind") }) == nil
 	case err == nil && given.Range[0] < 0:
 		o.Fail(v, "%s can be negative in the dictionary, and a weight cannot", given.Name)
 	}
-	return &weighting{given: given, signed: signed, implicit: !o.Has("robust") && !o.Has("cluster")}
+	return &weighting{given: given, mayBeNegative: mayBeNegative, defaultErrors: !o.Has("robust") && !o.Has("cluster")}
 }
 
 // weigh wraps the method of a spec in [weighted], and adds the variables that the weights need. Patients with the weight 0 are left

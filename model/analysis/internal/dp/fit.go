@@ -41,7 +41,7 @@ const (
 	histogramShare = 0.05
 )
 
-// Reasons for a refusal, as they are stored under keyRefused. Release 0.2.0 stored the first two as well.
+// Reasons for a refusal, as they are stored under keyRefused. Version 0.2.0 stored the first two as well.
 const (
 	tooFewPatients = iota + 1
 	hessianHidden
@@ -77,7 +77,7 @@ type fitStage struct {
 // stage returns the next stage, or nil when the fit has ended.
 func (f Regression) stage(state engine.State) *fitStage {
 	switch {
-	case state[keyRefused] != nil || state[keyVariances] != nil || state[keyReleasedHessian] != nil:
+	case state[keyRefused] != nil || state[keyVariances] != nil || state[keyLegacyHessian] != nil:
 		return nil
 	case state[keyCount] == nil:
 		return &fitStage{f.countSum, f.learnCount}
@@ -108,9 +108,9 @@ func (f Regression) Learn(state engine.State, values []float64, sd float64) engi
 
 // spentShare returns the share of the question's budget that its sums have used so far.
 func spentShare(state engine.State) float64 {
-	// Scales without a record of what was spent are those of a fit that release 0.2.0 began.
+	// Scales without a record of what was spent are those of a fit that version 0.2.0 began.
 	if state[keySpent] == nil && state[keyScales] != nil {
-		return releasedShare
+		return legacyShare
 	}
 	return state.Scalar(keySpent)
 }
@@ -213,8 +213,8 @@ func (f Regression) Result(state engine.State) result.Answer {
 	if state[keyRefused] != nil {
 		return result.Answer{Refused: f.refusal(state)}
 	}
-	if state[keyVariances] == nil {
-		return f.releasedResult(state)
+	if state[keyVariances] == nil { // version 0.2.0 of the software finished this fit
+		return f.legacyResult(state)
 	}
 
 	s, n := f.scaledBy(state), math.Round(state.Scalar(keyCount))
@@ -252,7 +252,7 @@ func (f Regression) refusal(state engine.State) string {
 
 	switch state.Scalar(keyRefused) {
 	case tooFewPatients:
-		// Release 0.2.0 did not store the noise, so the patients that are needed are unknown.
+		// Version 0.2.0 did not store the noise, so the patients that are needed are unknown.
 		if unitNoise == 0 {
 			return tooNoisy
 		}

@@ -4,24 +4,24 @@ package dp
 // Those from keySpent on belong to a [Regression], roughly in the order of its stages. Their texts are stored with every study, so they
 // never change.
 const (
-	keyCounts           = "counts"      // the only sum of a table or curve
-	keyNoise            = "noise"       // the standard deviation of its noise
-	keySpent            = "spent"       // share of the budget so far
-	keyRefused          = "refused"     // the reason for a refusal
-	keyCount            = "count"       // patients
-	keyRate             = "rate"        // share of events
-	keyUnitNoise        = "unit noise"  // noise of a sum with sensitivity 1 and the whole budget
-	keyRowBound         = "row bound"   // squared length beyond which a row is down-weighted
-	keyScales           = "scales"      // mean and standard deviation of each column
-	keyScalings         = "scalings"    // sums of scales so far
-	keyScaled           = "scaled"      // present once the scales are final
-	keyWhitening        = "whitening"   // second moments of the standardised columns
-	keyClip             = "clip"        // bound on the residuals
-	keyDerivatives      = "derivatives" // all sums of derivatives so far
-	keyNear             = "near"        // present if the next Newton step is the last
-	keySampling         = "sampling"    // variances of the coefficients without noise
-	keyVariances        = "variances"   // and with noise
-	keyReleasedHessian  = "last"        // as release 0.2.0 stored it
-	keyReleasedNoise    = "blur"        // the noise in that Hessian
-	keyReleasedVariance = "variance"    // that release's residual variance
+	keyCounts         = "counts"      // the only sum of a table or curve
+	keyNoise          = "noise"       // the standard deviation of its noise
+	keySpent          = "spent"       // share of the budget so far
+	keyRefused        = "refused"     // the reason for a refusal
+	keyCount          = "count"       // patients
+	keyRate           = "rate"        // share of events
+	keyUnitNoise      = "unit noise"  // noise of a sum with sensitivity 1 and the whole budget
+	keyRowBound       = "row bound"   // squared length beyond which a row is down-weighted
+	keyScales         = "scales"      // mean and standard deviation of each column
+	keyScalings       = "scalings"    // sums of scales so far
+	keyScaled         = "scaled"      // present once the scales are final
+	keyWhitening      = "whitening"   // second moments of the standardised columns
+	keyClip           = "clip"        // bound on the residuals
+	keyDerivatives    = "derivatives" // all sums of derivatives so far
+	keyNear           = "near"        // present if the next Newton step is the last
+	keySampling       = "sampling"    // variances of the coefficients without noise
+	keyVariances      = "variances"   // and with noise
+	keyLegacyHessian  = "last"        // as version 0.2.0 stored it
+	keyLegacyNoise    = "blur"        // the noise in that Hessian
+	keyLegacyVariance = "variance"    // that version's residual variance
 )

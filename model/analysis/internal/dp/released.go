@@ -11,17 +11,17 @@ import (
 	"consilium/model/cholesky"
 )
 
-// This file serves noisy regressions that an earlier release of the software, 0.2.0, began or finished. New studies do not use it.
+// This file serves noisy regressions that an earlier version of the software, 0.2.0, began or finished. New studies do not use it.
 
-// releasedShare is the most that release 0.2.0 spent on a noisy regression before its last sum. A fit that it began starts again
+// legacyShare is the most that version 0.2.0 spent on a noisy regression before its last sum. A fit that it began starts again
 // with the rest of the budget.
-const releasedShare = 0.12
+const legacyShare = 0.12
 
-// releasedResult returns the answer from a state that release 0.2.0 stored. That release did not check convergence, so the answer
+// legacyResult returns the answer from a state that version 0.2.0 stored. That version did not check convergence, so the answer
 // carries a warning.
-func (f Regression) releasedResult(state engine.State) result.Answer {
+func (f Regression) legacyResult(state engine.State) result.Answer {
 	s, n := f.scaledBy(state), math.Round(state.Scalar(engine.KeyRows))
-	hessian := state[keyReleasedHessian]
+	hessian := state[keyLegacyHessian]
 	if !f.Linear {
 		// The Hessian was summed before the last step. It is about proportional to p(1−p) of the average patient, whose log-odds are
 		// the intercept, so the ratio of these curvatures carries it to the final weights.
@@ -33,7 +33,7 @@ func (f Regression) releasedResult(state engine.State) result.Answer {
 	trace, _ := inverseNorms(factors)
 
 	// hessianNoise is the standard deviation of the noise in the Hessian's entries, and noise that in the gradient's.
-	hessianNoise, noise := state.Scalar(keyReleasedNoise), state.Scalar(keyNoise)
+	hessianNoise, noise := state.Scalar(keyLegacyNoise), state.Scalar(keyNoise)
 
 	a := result.Answer{
 		Rows:   &result.Rows{Used: int(n), About: true},
@@ -48,7 +48,7 @@ func (f Regression) releasedResult(state engine.State) result.Answer {
 		x := factors.Solve(u)
 		v, square := factors.Forward(x), cholesky.Dot(x, x)
 		inflated := 1 + hessianNoise*hessianNoise*(trace*square+cholesky.Dot(v, v))/cholesky.Dot(u, u)
-		variance := state.Scalar(keyReleasedVariance)*cholesky.Dot(u, u)/inflated + noise*noise*square/(inflated*inflated*inflated)
+		variance := state.Scalar(keyLegacyVariance)*cholesky.Dot(u, u)/inflated + noise*noise*square/(inflated*inflated*inflated)
 
 		estimate := cholesky.Dot(c, state[fit.KeyWeights])
 		if i == 0 {
