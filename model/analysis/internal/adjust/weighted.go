@@ -127,7 +127,8 @@ func refineStep(ofWeights engine.State) engine.Step {
 		},
 		Apply: func(ofWeights engine.State, sum []float64) (engine.State, error) {
 			width := ofWeights.Scalar(keyWidth) / refinementBins
-			ofWeights = ofWeights.With(engine.KeyLargest, ofWeights.Scalar(engine.KeyLargest)-float64(float64(firstOccupied(sum))*width)).With(keyWidth, width)
+			largest := ofWeights.Scalar(engine.KeyLargest) - float64(float64(firstOccupied(sum))*width)
+			ofWeights = ofWeights.With(engine.KeyLargest, largest).With(keyWidth, width)
 			return ofWeights.With(keyRefined, ofWeights.Scalar(keyRefined)+1), engine.CheckCounts(sum)
 		},
 	}
