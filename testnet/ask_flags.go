@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"consilium/internal/base/defaults"
 	"consilium/internal/base/words"
 	"consilium/model/analysis"
 	"consilium/model/report"
@@ -111,6 +112,7 @@ func (a Asking) read(d *table.Dictionary, coefficients, private bool) (all analy
 		q, err := analysis.Ask(text, analysis.Context{
 			Dictionary:   d,
 			Exact:        true,
+			Fullest:      true,
 			Private:      private,
 			Coefficients: coefficients,
 			Closed:       a.Reveal == study.RevealAnswer,
@@ -143,6 +145,9 @@ func (a Asking) complete(all analysis.Together, d *table.Dictionary) (analysis.T
 // tables would refuse.
 func (a Asking) rehearse(ctx context.Context, o AskOptions, from DemoOptions) (AskOptions, report.Page, error) {
 	s, err := study.Read(a.Study)
+	if err == nil && s.DefaultsToFullest() { // as in a proposal
+		s, err = study.Parse(defaults.WithFullest(s.Text()), study.Beside(s.Folder()))
+	}
 	if err == nil && !s.Asks() {
 		err = fmt.Errorf(
 			"%s trains a model, and here are tables for questions: give it [analysis], or train its task with "+

@@ -114,7 +114,10 @@ func convert[From, To any](all []From, f func(From) To) []To {
 func (s *scenario) makeStudy(hospitals int, settings study.Study, read func(name string) ([]byte, error)) error {
 	settings.Tick = cmp.Or(settings.Tick, tickFor(hospitals).String())
 
-	if settings.External != nil && settings.Privacy != nil { // as in a proposal
+	if settings.External != nil { // as in a proposal
+		settings.Selection = cmp.Or(settings.Selection, study.SelectionFullest)
+	}
+	if settings.External != nil && settings.Privacy != nil { // likewise
 		settings.External.Clip = cmp.Or(settings.External.Clip, defaults.Clip)
 	}
 

@@ -20,7 +20,7 @@ import (
 // trainedFolder returns the folder of a model that a program has trained.
 func (c *modelChoice) trainedFolder() (folder string, trained bool) {
 	if c.file != "" {
-		if folder = c.file; filepath.Base(folder) == results.TensorsFile {
+		if folder = c.file; filepath.Base(folder) == results.TensorsFile || filepath.Base(folder) == results.OtherFile {
 			folder = filepath.Dir(folder)
 		}
 		return folder, c.study+c.title == "" && results.HasTrained(folder)
@@ -60,7 +60,18 @@ func (f *predictFlags) programConfig(m *results.Trained, scratch string) (traine
 
 // predictByProgram lets the program that trained a model predict for new patients.
 func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder string) (*predictReport, []byte, error) {
-	m, err := results.ReadTrained(folder)
+	readTrained, keep := results.ReadTrained, folder
+	if filepath.Base(f.file) == results.OtherFile {
+		own, err := os.MkdirTemp("", "consilium-own-*")
+		if err != nil {
+			return nil, nil, err
+		}
+		defer os.RemoveAll(own)
+		keep = own
+		readTrained = func(folder string) (*results.Trained, error) { return results.ReadOther(folder, own) }
+	}
+
+	m, err := readTrained(folder)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -101,7 +112,7 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 	if err != nil {
 		return nil, nil, &usageError{err}
 	}
-	cfg.Log, cfg.Keep = a.stderr, folder
+	cfg.Log, cfg.Keep = a.stderr, keep
 	cfg.SetTable(patients, m.Variables, nil)
 	predictions, err := trainer.PredictClasses(ctx, m.Plan, cfg, m.Values, patients.Rows)
 	if err != nil {

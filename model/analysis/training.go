@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"context"
+	"slices"
 
 	"consilium/internal/base/curve"
 	"consilium/model"
@@ -39,11 +40,14 @@ type Training struct {
 	StoppedEarly bool
 
 	refused, done, lastKept bool
+	fullest                 bool      // see curve.Rule
 	votes, unequal          int       // see curve.Report
 	auc                     curve.AUC // of Model, once the network is done; else zero
+	choice                  curve.Choice
 
 	Model *fitted.Model // nil if a model file cannot hold a term, such as a spline
 	Last  *fitted.Model // nil if that is Model
+	Other *fitted.Model // the second model that is kept after a dropout, or nil: see [Context.Fullest]
 }
 
 // Trainings returns the networks that have weights so far. It may be called after any round, so that a study that is stopped keeps
@@ -68,7 +72,7 @@ func (t Together) Trainings(known Known) (all []Training) {
 			Question: i, Title: q.Title, Metrics: p.Metrics, Rounds: n.Rounds,
 			Best: rule.Metric, Least: rule.Least, Patience: rule.Patience, BestRound: p.BestRound, StoppedEarly: p.StoppedEarly,
 			refused: p.Refused, done: p.Done, lastKept: p.LastKept, votes: p.Votes, unequal: p.Unequal, auc: p.AUC,
-			Model: finish(p.Best), Last: finish(p.Last),
+			Model: finish(p.Best), Last: finish(p.Last), Other: finish(p.Other), choice: p.Choice, fullest: rule.Fullest,
 		}
 		for _, point := range p.Points {
 			training.Curve = append(training.Curve, evaluationOf(point))
@@ -79,6 +83,11 @@ func (t Together) Trainings(known Known) (all []Training) {
 	return all
 }
 
+// SelectsModel reports whether a metric chooses the round of any network.
+func (t Together) SelectsModel() bool {
+	return slices.ContainsFunc(t, func(q *Question) bool { return q.network() != nil && q.network().Rule.Metric != "" })
+}
+
 func evaluationOf(p curve.Point) Evaluation {
 	return Evaluation{Round: p.Round, Metrics: p.Metrics, Tested: p.Tested, Examples: p.Examples, Hospitals: p.Hospitals}
 }
@@ -86,10 +95,10 @@ func evaluationOf(p curve.Point) Evaluation {
 // Report returns the part of a training's report that all hospitals share. It reports false before the first round, and for a
 // network that is refused, whose models must not be used.
 func (t Training) Report() (curve.Report, bool) {
-	r := curve.Report{Title: t.Title, Question: t.Question + 1, Chosen: t.BestRound, LastKept: t.lastKept}
+	r := curve.Report{Title: t.Title, Question: t.Question + 1, Chosen: t.BestRound, LastKept: t.lastKept, Choice: t.choice}
 	r.Votes, r.Unequal = t.votes, t.unequal
 	r.Metrics, r.Rounds = append([]string{}, t.Metrics...), t.Rounds
-	r.Rule = curve.Rule{Metric: t.Best, Least: t.Least, Patience: t.Patience}
+	r.Rule = curve.Rule{Metric: t.Best, Least: t.Least, Patience: t.Patience, Fullest: t.fullest}
 	for _, e := range t.Curve {
 		r.Points = append(r.Points, e.Point())
 	}
@@ -135,6 +144,19 @@ func (t Together) EvaluateHere(known Known, rows *table.Table) map[int]Evaluatio
 		}
 	}
 
+	return all
+}
+
+// EvaluateKept is EvaluateHere for both models of each network that keeps two: see [Training.Other].
+func (t Together) EvaluateKept(known Known, rows *table.Table) map[int][]Evaluation {
+	all := map[int][]Evaluation{}
+	for i, own := range t.parts(known) {
+		if q := t[i]; q.network() != nil {
+			for _, p := range q.network().EvaluateKept(own, q.usable(q.contributed(rows))) {
+				all[i] = append(all[i], evaluationOf(p))
+			}
+		}
+	}
 	return all
 }
 

@@ -2,12 +2,15 @@ package results
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
+	"time"
 
 	"consilium/internal/base/durable"
 	"consilium/model"
 	"consilium/model/analysis"
+	"consilium/model/report"
 	"consilium/model/table"
 	"consilium/node/internal/modelfile"
 	"consilium/node/study"
@@ -18,6 +21,7 @@ import (
 const (
 	ModelFile       = "model.json"       // of a task
 	TensorsFile     = modelfile.Chosen   // of a program or a network
+	OtherFile       = modelfile.Other    // the second model that is kept after a dropout
 	PredictionsFile = "predictions.json" // where no model is shown
 )
 
@@ -112,9 +116,10 @@ func OwnTensors(folder, keep string, c *trainer.Course) error {
 	return modelfile.CopyOwn(folder, keep, c)
 }
 
-// Networks writes the models of a study's nnet questions as safetensors.
+// Networks writes the models of a study's nnet questions as safetensors, and any other model for predict.
 func Networks(folder string, trainings []analysis.Training) error {
-	return modelfile.WriteNetworks(folder, trainings)
+	page := report.Page{Dictionary: &table.Dictionary{}, When: time.Now()}
+	return errors.Join(modelfile.WriteNetworks(folder, trainings), modelfile.WriteOthers(folder, page, trainings))
 }
 
 // HasTrained reports whether a program trained the model in a folder.
@@ -124,7 +129,22 @@ func HasTrained(folder string) bool {
 }
 
 // ReadTrained reads what Program or a demo has written.
-func ReadTrained(folder string) (*Trained, error) {
+func ReadTrained(folder string) (*Trained, error) { return readTrained(folder, TensorsFile) }
+
+// ReadOther is ReadTrained for the model in OtherFile. It copies the hospital's own tensors of that model, if there are any, into the
+// folder keep, where a prediction looks for them.
+func ReadOther(folder, keep string) (*Trained, error) {
+	own, err := durable.ReadFile(filepath.Join(folder, modelfile.OtherOwn))
+	if own != nil {
+		err = os.WriteFile(filepath.Join(keep, trainer.OwnFile), own, 0o600)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return readTrained(folder, OtherFile)
+}
+
+func readTrained(folder, file string) (*Trained, error) {
 	text, err := os.ReadFile(filepath.Join(folder, modelfile.ManifestFile))
 	if err != nil {
 		return nil, err
@@ -159,7 +179,7 @@ func ReadTrained(folder string) (*Trained, error) {
 		return nil, err
 	}
 
-	tensors, err := os.ReadFile(filepath.Join(folder, TensorsFile))
+	tensors, err := os.ReadFile(filepath.Join(folder, file))
 	if err == nil {
 		t.Values, err = t.Plan.ReadTrained(tensors)
 	}

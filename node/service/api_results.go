@@ -164,7 +164,12 @@ func (s *Service) findOrPrepare(ctx context.Context, w *Wanted) (*Shown, error) 
 			return maps.EqualFunc(files, w.Files, bytes.Equal)
 		}
 		proposed, wanted := files[proposal.StudyFile], w.Files[proposal.StudyFile]
-		return bytes.Equal(proposed, wanted) || bytes.Equal(proposed, defaults.WithSafeQuorum(wanted))
+		for _, text := range [][]byte{wanted, defaults.WithSafeQuorum(wanted)} {
+			if bytes.Equal(proposed, text) || bytes.Equal(proposed, defaults.WithFullest(text)) {
+				return true
+			}
+		}
+		return false
 	}
 
 	name := ""

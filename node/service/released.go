@@ -14,7 +14,7 @@ import (
 // lastWithoutForeword is the last release that does not know the keys of study.Foreword.
 const lastWithoutForeword = "0.1.0"
 
-// releasesWithoutQuorum do not know the key quorum.
+// releasesWithoutQuorum do not know the keys quorum and selection.
 var releasesWithoutQuorum = []string{"0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"}
 
 // membersRunning returns the names of the other members that last announced one of these earlier releases.
@@ -31,9 +31,11 @@ func (s *Service) membersRunning(releases ...string) (names []string) {
 
 // checkKeysKnown refuses a study with keys that a member's release does not know, since that member would ignore the study.
 func (s *Service) checkKeysKnown(spec *study.Study) error {
-	if old := s.membersRunning(releasesWithoutQuorum...); old != nil && spec.Quorum != "" {
-		return fmt.Errorf("%s %s a version that does not know quorum. Ask for an update there, or leave this key out",
-			words.And(old), words.Plural(len(old), "runs", "run"))
+	for _, key := range []struct{ name, value string }{{"quorum", spec.Quorum}, {"selection", spec.Selection}} {
+		if old := s.membersRunning(releasesWithoutQuorum...); old != nil && key.value != "" {
+			return fmt.Errorf("%s %s a version that does not know %s. Ask for an update there, or leave this key out",
+				words.And(old), words.Plural(len(old), "runs", "run"), key.name)
+		}
 	}
 
 	old := s.membersRunning(lastWithoutForeword)

@@ -169,8 +169,13 @@ func (s *Service) fetchResults(ctx context.Context) {
 			continue
 		}
 
+		// Only a hospital that has begun a training has a table for it, and its program must not run twice.
+		hasTrained := mine.Stage == proposal.Began && (s.running == nil || s.running.study.ID != study.ID)
 		s.download(ctx, study.ID, func() bool {
 			r, _, ok := s.fetchResult(ctx, study, signed, from)
+			if ok && hasTrained && r.Ended == nil {
+				s.evaluateKept(ctx, study, r.State)
+			}
 			if ok {
 				s.conclude(ctx, study, r)
 			}

@@ -102,6 +102,19 @@ func (s *Service) track(r *runningStudy, cfg *rounds.Config) {
 	}
 }
 
+// maxKeptEvaluation bounds how long a hospital that returns puts off its results for the sake of its own figures.
+const maxKeptEvaluation = 5 * time.Minute
+
+// evaluateKept measures the models of a training whose end this hospital has missed. The results stand without these figures.
+func (s *Service) evaluateKept(ctx context.Context, p *proposal.Study, state []byte) {
+	ctx, cancel := context.WithTimeout(ctx, maxKeptEvaluation)
+	defer cancel()
+
+	if err := panics.Catch(func() error { return s.place().EvaluateKept(ctx, p.Spec, state) }); err != nil {
+		s.hospital.Logger.Warn("evaluate the kept models on this hospital's test examples", "study", p.Name, "error", err)
+	}
+}
+
 // savePartial writes the results of a training that has not finished. It never overwrites complete results.
 func (s *Service) savePartial(p *proposal.Study, of *roster.Roster, at training.Snapshot) error {
 	source := s.source(p, of)

@@ -101,9 +101,11 @@ func (s *Service) findFinishedDuplicate(ctx context.Context, files map[string][]
 // withDefaults returns the text to propose in place of a study's, or nil if it lacks none of the defaults of new studies. The
 // caller asks again about that text.
 func (s *Service) withDefaults(ctx context.Context, spec *study.Study, files map[string][]byte) []byte {
-	// A member of an earlier release could not take part with the safe quorum. Approvers read what the majority risks.
-	lacksQuorum := spec.DefaultsToSafeQuorum(s.hospital.Roster.Thresholds()) && s.membersRunning(releasesWithoutQuorum...) == nil
-	if !lacksQuorum && (spec.Kind() != study.Program || spec.Privacy == nil) {
+	// A member of an earlier release could not take part with either key. Approvers read what the majority risks.
+	allKnowKeys := s.membersRunning(releasesWithoutQuorum...) == nil
+	lacksQuorum := allKnowKeys && spec.DefaultsToSafeQuorum(s.hospital.Roster.Thresholds())
+	lacksSelection := allKnowKeys && spec.DefaultsToFullest()
+	if !lacksQuorum && !lacksSelection && (spec.Kind() != study.Program || spec.Privacy == nil) {
 		return nil
 	}
 
@@ -114,6 +116,9 @@ func (s *Service) withDefaults(ctx context.Context, spec *study.Study, files map
 	}
 	if lacksQuorum {
 		return defaults.WithSafeQuorum(spec.Text())
+	}
+	if lacksSelection {
+		return defaults.WithFullest(spec.Text())
 	}
 
 	plan, err := spec.ExternalPlan(s.hospital.Roster.Thresholds())

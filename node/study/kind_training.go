@@ -104,6 +104,7 @@ func (s *Study) selectionRule() (curve.Rule, error) {
 	if err != nil {
 		return rule, fmt.Errorf("line %d: %w", max(1, cmp.Or(s.lineOf("best"), s.lineOf("patience"))), err)
 	}
+	rule.Fullest = rule.Metric != "" && s.Selection == SelectionFullest
 	return rule, nil
 }
 

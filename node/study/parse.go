@@ -160,7 +160,8 @@ func (s *Study) validate() error {
 	if f := *s.TestFraction; !(f >= 0 && f < 1) {
 		return fmt.Errorf("test_fraction %v: it must be at least 0 and below 1", f)
 	}
-	err := errors.Join(s.checkPrivacy(), s.checkProposal(), s.checkMetadata(), s.checkHelpers(), s.checkTraining(), s.checkQuorum())
+	err := errors.Join(s.checkPrivacy(), s.checkProposal(), s.checkMetadata(), s.checkHelpers(), s.checkTraining(), s.checkQuorum(),
+		s.checkSelection())
 	if err != nil {
 		return err
 	}

@@ -2,7 +2,9 @@ package trainer
 
 import (
 	"context"
+	"maps"
 	"math"
+	"slices"
 
 	"consilium/internal/base/curve"
 )
@@ -15,21 +17,44 @@ func (t *Trainer) EvaluateResult(encoded []byte) (curve.Point, error) {
 		return curve.Point{}, err
 	}
 	s, _ := t.decodeState(encoded) // Course has decoded it
+	return t.evaluateModel(s, course.Chosen, course.Best)
+}
 
+// EvaluateKept is EvaluateResult for both models of a state that keeps two, by ascending round. It returns none where a hospital would
+// abstain from a vote on a model that it has missed: with own tensors, a training loop of the program's own, or differential privacy.
+func (t *Trainer) EvaluateKept(encoded []byte) (points []curve.Point, err error) {
+	course, err := t.Course(encoded)
+	if err != nil || course.Other == nil || !t.Fit() || t.dp != nil || slices.ContainsFunc(t.Local, Tensor.isOwn) {
+		return nil, err
+	}
+	s, _ := t.decodeState(encoded) // Course has decoded it
+
+	models := map[int][]byte{course.Chosen: course.Best, course.OtherRound: course.Other}
+	for _, round := range slices.Sorted(maps.Keys(models)) {
+		point, err := t.evaluateModel(s, round, models[round])
+		if err != nil {
+			return nil, err
+		}
+		points = append(points, point)
+	}
+	return points, nil
+}
+
+func (t *Trainer) evaluateModel(s state, modelRound int, model []byte) (curve.Point, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	ctx, cancel := context.WithTimeoutCause(t.ctx, t.cfg.Limit, errRoundTimeout)
 	defer cancel()
 
 	// A frame is numbered by the round that would train from its model, which is one after the round that led to it.
-	round := roundHeader{Type: "round", Round: course.Chosen + 1, Evaluate: true, Joint: s.metrics(t.Metrics)}
+	round := roundHeader{Type: "round", Round: modelRound + 1, Evaluate: true, Joint: s.metrics(t.Metrics)}
 	round.Seed, round.Entropy = t.secrets.roundSeeds(round.Round)
-	answer, err := t.request(ctx, s, course.Best, round)
+	answer, err := t.request(ctx, s, model, round)
 	if err != nil {
 		return curve.Point{}, err
 	}
 
-	point := curve.Point{Round: course.Chosen, Tested: int(answer.testExamples), Metrics: map[string]float64{}}
+	point := curve.Point{Round: modelRound, Tested: int(answer.testExamples), Metrics: map[string]float64{}}
 	for i, value := range answer.metrics {
 		if point.Tested > 0 && !math.IsNaN(value) && !math.IsInf(value, 0) {
 			point.Metrics[t.Metrics[i]] = value

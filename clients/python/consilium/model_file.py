@@ -17,7 +17,7 @@ def load(model: Optional["torch.nn.Module"], results: Union[str, os.PathLike], n
     hospital says whose own tensors to take from the results of a demo. loss, as for fit, gets its trained
     parameters. With None for the module, it returns {name: array}."""
     file = _model_in(results)
-    own = file.parent / hospital / ("last-own.safetensors" if file.name == "last.safetensors" else "own.safetensors")
+    own = file.parent / hospital / (f"{file.stem}-own.safetensors" if file.stem in ("last", "other") else "own.safetensors")
     arrays = {**read(file), **(read(own) if hospital or own.exists() else {})}
     if model is None:
         return arrays

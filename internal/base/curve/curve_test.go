@@ -60,11 +60,12 @@ func TestText(t *testing.T) {
 	want := `The training was stopped after round 5 of 30. The result is the model of round 2, the best by its loss.
 
 The joint model of round 2, on test examples
-                  all hospitals   at South
-  loss            0.250           0.125
-  tested          –               –
-  test examples   200             200
+                  2 of 4 hospitals   at South
+  loss            0.250              0.125
+  tested          –                  –
+  test examples   200                200
 
+West missed much of this model's training, so it may serve that hospital's patients worse.
 The round was chosen on the same test examples, so its loss is a little too good.
 Rounds without a hospital lack its test examples.
 An update was too long, and was shortened, in round 4.

@@ -21,6 +21,7 @@ type Report struct {
 	// Votes and Unequal count the comparisons of two models with different test sets: see [Search].
 	Votes   int `json:"votes,omitempty"`
 	Unequal int `json:"unequal_comparisons,omitempty"`
+	Choice
 
 	Hospitals []string  `json:"hospitals"`
 	Absences  []Absence `json:"absences"`
@@ -90,14 +91,15 @@ type Own struct {
 	Alone map[string]float64 `json:"alone,omitempty"`
 }
 
-// MarshalJSON adds the report's Text, so that clients show it in the same words.
+// MarshalJSON adds the report's Underserved and its Text, so that clients show it in the same words.
 func (r Report) MarshalJSON() ([]byte, error) {
 	// This type lacks the method, which would otherwise call itself.
 	type fields Report
 	return json.Marshal(struct {
 		fields
-		Text string `json:"text"`
-	}{fields(r), r.Text()})
+		Underserved []string `json:"underserved,omitempty"`
+		Text        string   `json:"text"`
+	}{fields(r), r.Underserved(), r.Text()})
 }
 
 // Joint returns the report without anything that depends on one hospital's patients.

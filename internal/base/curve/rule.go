@@ -13,6 +13,7 @@ type Rule struct {
 	Metric   string `json:"metric,omitempty"`
 	Least    bool   `json:"least,omitempty"`    // smaller values are better
 	Patience int    `json:"patience,omitempty"` // evaluations without an improvement that end the training; 0: no early stopping
+	Fullest  bool   `json:"fullest,omitempty"`  // the model of the fullest set is kept, too: see [Fullest]
 }
 
 // errorName matches the metrics of which less is better, also by their usual abbreviations, as in val_rmse.

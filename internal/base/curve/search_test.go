@@ -14,6 +14,8 @@ var leastLoss = Rule{Metric: "loss", Least: true}
 
 const simulatedRounds = 80
 
+type absence = func(hospital, round int) bool
+
 // simulatedLosses returns each hospital's test loss in each round, and its number of test patients. The model overfits early, late or
 // never, and the hospitals differ in case mix and in size.
 func simulatedLosses(random *rand.Rand, hospitals int) (losses [][]float64, patients []float64) {
@@ -30,7 +32,7 @@ func simulatedLosses(random *rand.Rand, hospitals int) (losses [][]float64, pati
 }
 
 // regret plays a search, and returns how much worse the kept model is than the best one, relative to that, on all test patients.
-func regret(t *testing.T, losses [][]float64, patients []float64, votes bool, away func(hospital, round int) bool) float64 {
+func regret(t *testing.T, rule Rule, losses [][]float64, patients []float64, votes bool, away absence) float64 {
 	joint := func(round int, away func(hospital, round int) bool) Evaluation {
 		e, tested := Evaluation{Round: round}, 0.0
 		for h, n := range patients {
@@ -43,6 +45,7 @@ func regret(t *testing.T, losses [][]float64, patients []float64, votes bool, aw
 	}
 
 	var search Search
+	var fullest Fullest
 	var all []float64
 	for round := range simulatedRounds + 1 {
 		all = append(all, joint(round, func(int, int) bool { return false }).Value)
@@ -58,15 +61,19 @@ func regret(t *testing.T, losses [][]float64, patients []float64, votes bool, aw
 
 		tally, err := TallyOf(sum, len(patients))
 		require.NoError(t, err)
-		leastLoss.Judge(&search, candidate, tally)
+		rule.Judge(&search, candidate, tally)
+		rule.Track(&fullest, search, candidate, tally)
 		search = SearchOf(search.Numbers())
+		fullest = FullestOf(fullest.Numbers())
+	}
+	if fullest.Choose(search).ByFullest {
+		return all[fullest.Best.Round]/slices.Min(all) - 1
 	}
 	return all[search.Best.Round]/slices.Min(all) - 1
 }
 
 func TestVotesKeepAGoodModelUnderDropouts(t *testing.T) {
 	const runs, tolerance = 200, 0.04
-	type absence = func(hospital, round int) bool
 
 	for name, c := range map[string]struct {
 		hospitals int
@@ -90,21 +97,23 @@ func TestVotesKeepAGoodModelUnderDropouts(t *testing.T) {
 			return func(int, int) bool { return r.IntN(10) == 0 }
 		}},
 	} {
-		percentile95 := func(votes bool) float64 {
+		percentile95 := func(rule Rule, votes bool) float64 {
 			var regrets []float64
 			for run := range runs {
 				random := rand.New(rand.NewPCG(uint64(run), 0))
 				losses, patients := simulatedLosses(random, c.hospitals)
-				regrets = append(regrets, regret(t, losses, patients, votes, c.draw(random)))
+				regrets = append(regrets, regret(t, rule, losses, patients, votes, c.draw(random)))
 			}
 			slices.Sort(regrets)
 			return regrets[runs*95/100]
 		}
 
-		voted := percentile95(true)
-		t.Logf("%s: %.1f %% with votes, %.1f %% without", name, 100*voted, 100*percentile95(false))
-		if !(voted <= tolerance) {
-			t.Errorf("%s: the kept model is up to %.1f %% worse than the best", name, 100*voted)
+		voted := percentile95(leastLoss, true)
+		both := percentile95(Rule{Metric: "loss", Least: true, Fullest: true}, true)
+		t.Logf("%s: %.1f %% with votes, %.1f %% with the fullest set too, %.1f %% with neither", name, 100*voted, 100*both,
+			100*percentile95(leastLoss, false))
+		if worst := max(voted, both); !(worst <= tolerance) {
+			t.Errorf("%s: the kept model is up to %.1f %% worse than the best", name, 100*worst)
 		}
 	}
 }

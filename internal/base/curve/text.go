@@ -28,6 +28,9 @@ func (r Report) Text() string {
 			b.WriteString(t.Note + "\n")
 		}
 	}
+	if caption, rows := r.otherFigures(); rows != nil {
+		writeTable(&b, caption, rows)
+	}
 
 	if remarks := slices.Concat(r.cautions(), r.attendance()); remarks != nil {
 		b.WriteString("\n" + strings.Join(remarks, "\n") + "\n")
@@ -82,6 +85,10 @@ func (r Report) summary() []string {
 	if r.End == Running {
 		return append(sentences, fmt.Sprintf("So far round %d is the best, judged by the %s.", r.Chosen, r.Rule.Metric))
 	}
+	if r.ByFullest {
+		return append(sentences, fmt.Sprintf("The result is the model of round %d, the best by its %s of those that the most hospitals tested.",
+			r.Chosen, r.Rule.Metric))
+	}
 	if r.Votes > 0 { // the curve may have a lower point, over other test examples
 		return append(sentences, fmt.Sprintf("The result is the model of round %d, chosen by its %s and by the hospitals' votes.",
 			r.Chosen, r.Rule.Metric))
@@ -106,7 +113,15 @@ func (r Report) figures() (caption string, rows [][]string) {
 		return "", nil
 	}
 
-	head, columns := []string{"", "all hospitals"}, []Point{joint}
+	if caption = fmt.Sprintf("The joint model of round %d, on test examples", joint.Round); r.isValidation() {
+		caption = "The given model"
+	}
+	return caption, r.figureRows(joint)
+}
+
+// figureRows returns the rows of such a table for any evaluated model.
+func (r Report) figureRows(joint Point) (rows [][]string) {
+	head, columns := []string{"", r.testers(joint.Round)}, []Point{joint}
 	for _, own := range r.Own {
 		here := At(own.Points, joint.Round)
 		head, columns = append(head, "at "+words.Name(own.Hospital)), append(columns, here)
@@ -139,15 +154,12 @@ func (r Report) figures() (caption string, rows [][]string) {
 			counts = append(counts, none)
 		}
 	}
-
-	if caption = fmt.Sprintf("The joint model of round %d, on test examples", joint.Round); r.isValidation() {
-		caption = "The given model"
-	}
-	return caption, append(rows, counts)
+	return append(rows, counts)
 }
 
 // cautions lists what a reader has to know to judge the figures.
 func (r Report) cautions() (sentences []string) {
+	sentences = r.coverageCautions()
 	if r.isChosen() && r.End != Running {
 		sentences = append(sentences, fmt.Sprintf("The round was chosen on the same test examples, so its %s is a little too good.",
 			r.Rule.Metric))
@@ -155,11 +167,11 @@ func (r Report) cautions() (sentences []string) {
 	if r.isChosen() && len(r.absences()) > 0 {
 		sentences = append(sentences, "Rounds without a hospital lack its test examples.")
 	}
-	if r.isChosen() && r.Votes > 0 {
+	if r.isChosen() && !r.ByFullest && r.Votes > 0 {
 		sentences = append(sentences, fmt.Sprintf("Where two models had different test examples, the hospitals chose between them, in %s.",
 			words.Count(r.Votes, "vote")))
 	}
-	if r.isChosen() && r.Unequal > 0 {
+	if r.isChosen() && !r.ByFullest && r.Unequal > 0 {
 		sentences = append(sentences, fmt.Sprintf("In %s, the models had different test examples and no vote was possible.",
 			words.Count(r.Unequal, "comparison")), "So another round's model may be better.")
 	}

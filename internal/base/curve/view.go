@@ -28,6 +28,7 @@ var (
 type view struct {
 	Title, Summary  string
 	Figures, Groups *table
+	Other           *table // the figures of the model that is not the result
 	Charts          []chart
 	Own, Alone      string // what the legend calls these lines; "" without them
 	Hospitals       []line // the legend of own curves that have a style each
@@ -105,6 +106,9 @@ func (r Report) view(titled bool) view {
 	}
 	if caption, rows := r.figures(); rows != nil {
 		v.Figures = &table{Caption: caption, Head: rows[0][1:], Rows: rows[1:]}
+	}
+	if caption, rows := r.otherFigures(); rows != nil {
+		v.Other = &table{Caption: caption, Head: rows[0][1:], Rows: rows[1:]}
 	}
 	v.Best = slices.ContainsFunc(v.Charts, func(c chart) bool { return c.Best != nil })
 

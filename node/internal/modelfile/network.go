@@ -16,7 +16,7 @@ import (
 	"consilium/node/trainer"
 )
 
-// WriteNetworks writes the chosen model of each network as safetensors and, if that is not the last one, the last.
+// WriteNetworks writes the chosen model of each network as safetensors and, where they differ from it, the other and the last.
 func WriteNetworks(folder string, trainings []analysis.Training) error {
 	var reports []curve.Report
 	for _, t := range trainings {
@@ -28,7 +28,8 @@ func WriteNetworks(folder string, trainings []analysis.Training) error {
 
 		best := filepath.Join(folder, curve.FileOf(Chosen, reports, len(reports)-1))
 		last := filepath.Join(folder, curve.FileOf(Last, reports, len(reports)-1))
-		if err := errors.Join(writeNetwork(best, t.Model), writeNetwork(last, t.Last)); err != nil {
+		other := filepath.Join(folder, curve.FileOf(Other, reports, len(reports)-1))
+		if err := errors.Join(writeNetwork(best, t.Model), writeNetwork(last, t.Last), writeNetwork(other, t.Other)); err != nil {
 			return err
 		}
 	}
@@ -39,26 +40,37 @@ func WriteNetworks(folder string, trainings []analysis.Training) error {
 // the page are not used.
 func WriteUnfinished(folder string, p report.Page, trainings []analysis.Training) error {
 	for _, t := range trainings {
-		file := filepath.Join(folder, FittedFile(t.Question))
-		if _, trained := t.Report(); !trained || t.Model == nil {
-			if err := os.RemoveAll(file); err != nil {
-				return err
-			}
-			continue
-		}
-
-		m := Fitted(analysis.Answer{Model: t.Model}, p)
-		// The number of patients is given only approximately, since the study has not finished.
-		m.Patients = analysis.Rows{Used: m.Patients, About: true}.Told()
-		text, err := m.Text()
-		if err == nil {
-			err = durable.WriteFile(file, text, 0o600)
-		}
-		if err != nil {
+		if err := writeFitted(filepath.Join(folder, FittedFile(t.Question)), p, t, t.Model); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// WriteOthers writes the other model of each network that has one, as predict reads it.
+func WriteOthers(folder string, p report.Page, trainings []analysis.Training) error {
+	for _, t := range trainings {
+		if err := writeFitted(filepath.Join(folder, fmt.Sprintf("other-%d.json", t.Question+1)), p, t, t.Other); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// writeFitted writes a model of a training, or removes the file if there is none that may be used.
+func writeFitted(file string, p report.Page, t analysis.Training, m *fitted.Model) error {
+	if _, trained := t.Report(); !trained || m == nil {
+		return os.RemoveAll(file)
+	}
+
+	m = Fitted(analysis.Answer{Model: m}, p)
+	// The number of patients is given only approximately, since this is no answer, to which the disclosure rules have been applied.
+	m.Patients = analysis.Rows{Used: m.Patients, About: true}.Told()
+	text, err := m.Text()
+	if err != nil {
+		return err
+	}
+	return durable.WriteFile(file, text, 0o600)
 }
 
 // writeNetwork writes the tensors of a network in the shapes of torch.nn.Linear, after the columns' means and standard deviations.

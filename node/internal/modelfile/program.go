@@ -16,9 +16,11 @@ import (
 
 // Files in the results of a training.
 const (
-	Chosen  = "model.safetensors"
-	Last    = "last.safetensors"     // exists if another round was chosen
-	LastOwn = "last-own.safetensors" // the hospital's own tensors that belong to Last
+	Chosen   = "model.safetensors"
+	Last     = "last.safetensors"     // exists if another round was chosen
+	LastOwn  = "last-own.safetensors" // the hospital's own tensors that belong to Last
+	Other    = "other.safetensors"    // exists if the votes and the fullest set have chosen different models
+	OtherOwn = "other-own.safetensors"
 
 	ProgramFile  = "program.toml"
 	ManifestFile = "trained.json"
@@ -72,10 +74,19 @@ func WriteProgram(folder string, s *study.Study, state []byte, studyDir string, 
 	)
 }
 
-// WriteShared writes the chosen model of a training and, if that is not the last one, the last.
-func WriteShared(folder string, b *trainer.Bundle, c *trainer.Course) error {
+// WriteShared writes the chosen model of a training and, where they differ from it, the other and the last.
+func WriteShared(folder string, b *trainer.Bundle, c *trainer.Course) (err error) {
 	b = b.WithPreprocessing(c)
 	if err := Write(filepath.Join(folder, Chosen), b, c.Best); err != nil {
+		return err
+	}
+
+	if other := filepath.Join(folder, Other); c.Other == nil {
+		err = os.RemoveAll(other)
+	} else {
+		err = Write(other, b, c.Other)
+	}
+	if err != nil {
 		return err
 	}
 
@@ -86,13 +97,22 @@ func WriteShared(folder string, b *trainer.Bundle, c *trainer.Course) error {
 	return os.RemoveAll(last)
 }
 
-// CopyOwn copies the tensors that a hospital trained for itself, if there are any, from the folder keep: those of the chosen model
-// and, if that is not the last one, those of the last.
-func CopyOwn(folder, keep string, c *trainer.Course) error {
+// CopyOwn copies the tensors that a hospital trained for itself, if there are any, from the folder keep: those of each model that
+// WriteShared writes.
+func CopyOwn(folder, keep string, c *trainer.Course) (err error) {
 	if keep == "" {
 		return nil
 	}
 	if err := copyOwnOf(filepath.Join(folder, trainer.OwnFile), keep, c.Chosen); err != nil {
+		return err
+	}
+
+	if other := filepath.Join(folder, OtherOwn); c.Other == nil {
+		err = os.RemoveAll(other)
+	} else {
+		err = copyOwnOf(other, keep, c.OtherRound)
+	}
+	if err != nil {
 		return err
 	}
 

@@ -48,8 +48,11 @@ var files = []File{
 	{Name: "predictions.json", Audience: Hospital, Title: "Predictions", What: "One for each of your test patients"},
 
 	{Name: "model.safetensors", numbered: true, Audience: Readers, Title: "Model", What: "The result, as safetensors"},
+	{Name: "other.safetensors", numbered: true, Audience: Readers, Title: "Other model", What: "A second choice, after a dropout"},
+	{Name: "other.json", numbered: true, Audience: Readers, Title: "Other model", What: "To use with new patients"},
 	{Name: "last.safetensors", numbered: true, Audience: Readers, Title: "Last model", What: "Of the last round, which was not the best"},
 	{Name: "own.safetensors", Audience: Hospital, Title: "Your own layers", What: "They never left your hospital"},
+	{Name: "other-own.safetensors", Audience: Hospital, Title: "Your own layers, other", What: "They belong to the other model"},
 	{Name: "last-own.safetensors", Audience: Hospital, Title: "Your own layers, last", What: "They belong to the last model"},
 	{Name: "curve.csv", numbered: true, Audience: Readers, Title: "Learning curve", What: "CSV, all hospitals"},
 	{Name: "here.csv", numbered: true, Audience: Hospital, Title: "Your learning curve", What: "CSV, your test examples only"},

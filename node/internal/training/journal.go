@@ -50,16 +50,31 @@ func readJournal(dir string) (*journal, error) {
 
 // add reports whether an entry is new. A round that is repeated evaluates the same model again.
 func (j *journal) add(e entry) bool {
-	switch own := j.own[e.Question]; {
+	switch {
 	case e.Reason != "":
 		return e.Round > 0 && j.addCause(e)
 	case e.Alone != nil:
 		j.alone = e.Alone
-	case e.Point != nil && (len(own.Points) == 0 || own.Points[len(own.Points)-1].Round < e.Point.Round):
-		j.own[e.Question] = curve.Own{Hospital: e.Hospital, Points: append(own.Points, *e.Point)}
+	case e.Point != nil:
+		return j.addPoint(e)
 	default:
 		return false
 	}
+	return true
+}
+
+// addPoint reports whether the entry's round is new. It may be an earlier one: see [Source.AddOwnFigures].
+func (j *journal) addPoint(e entry) bool {
+	points := j.own[e.Question].Points
+	at, found := slices.BinarySearchFunc(points, e.Point.Round, func(p curve.Point, round int) int { return p.Round - round })
+	if found {
+		return false
+	}
+
+	if at < len(points) { // clones of the journal share the array
+		points = slices.Clone(points)
+	}
+	j.own[e.Question] = curve.Own{Hospital: e.Hospital, Points: slices.Insert(points, at, *e.Point)}
 	return true
 }
 

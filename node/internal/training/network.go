@@ -42,18 +42,19 @@ func (s Source) writeNetworks(folder string, at Snapshot) error {
 		return err
 	}
 
+	page := report.Page{Name: s.Study.Name, Population: s.Study.Population, Dictionary: s.Study.Variables(), When: time.Now()}
 	if at.Finished {
 		err = removeEarlierRounds(folder)
 	} else {
-		page := report.Page{Name: s.Study.Name, Population: s.Study.Population, Dictionary: s.Study.Variables(), When: time.Now()}
 		err = modelfile.WriteUnfinished(folder, page, networks)
 	}
-	return errors.Join(err, modelfile.WriteNetworks(folder, networks))
+	return errors.Join(err, modelfile.WriteNetworks(folder, networks), modelfile.WriteOthers(folder, page, networks))
 }
 
 // removeEarlierRounds removes what was written while the study ran. A network that has diverged since must leave no model.
 func removeEarlierRounds(folder string) (err error) {
-	for _, name := range []string{modelfile.Chosen, modelfile.Last, curve.JointFile, curve.OwnFile, curve.ReportFile, curve.PageFile} {
+	names := []string{modelfile.Chosen, modelfile.Other, modelfile.Last, curve.JointFile, curve.OwnFile, curve.ReportFile, curve.PageFile}
+	for _, name := range names {
 		// model.safetensors becomes model*.safetensors, which also matches the files of further networks.
 		files, _ := fs.Glob(os.DirFS(folder), strings.Replace(name, ".", "*.", 1)) // only a wrong pattern is an error
 		for _, file := range files {

@@ -64,9 +64,9 @@ func (s Source) trainedIn() (name string) {
 	return name
 }
 
-// holdsModel reports whether a folder of results has a model as its chosen or its last one.
+// holdsModel reports whether a folder of results has a model as its chosen, its other or its last one.
 func holdsModel(folder string, model blob.Ref) bool {
-	return slices.ContainsFunc([]string{modelfile.Chosen, modelfile.Last}, func(name string) bool {
+	return slices.ContainsFunc([]string{modelfile.Chosen, modelfile.Other, modelfile.Last}, func(name string) bool {
 		file := filepath.Join(folder, name)
 		if info, err := os.Stat(file); err != nil || info.Size() != model.Size {
 			return false

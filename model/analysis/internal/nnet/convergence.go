@@ -88,6 +88,9 @@ func withExpectedEvents(state engine.State, rows, excess float64) engine.State {
 	if state[keyBestRound] != nil && state.Scalar(keyBestRound) == e.round {
 		state = e.storeIn(state, keyBestExpected)
 	}
+	if state[keyFullest] != nil && float64(fullestOf(state).Best.Round) == e.round {
+		state = e.storeIn(state, keyFullestExpected)
+	}
 	return e.storeIn(state, keyExpected)
 }
 
@@ -102,7 +105,7 @@ func (n Network) addExpectedEvents(a *result.Answer, state engine.State) {
 		return
 	}
 
-	for _, key := range []string{keyBestExpected, keyExpected} {
+	for _, key := range []string{keyBestExpected, keyFullestExpected, keyExpected} {
 		expected, ok := expectedEventsOf(state, key)
 		if !ok || expected.round != n.chosenRecord(state).round {
 			continue

@@ -21,6 +21,8 @@ type Progress struct {
 	AUC                         curve.AUC // of the best model, once the training is done; else zero
 	Best                        *fitted.Model
 	Last                        *fitted.Model // nil if it is the best
+	Choice                      curve.Choice
+	Other                       *fitted.Model // of Choice.Other, or nil
 }
 
 // Progress returns the learning curve and the models so far. It reports false until the network has weights.
@@ -31,6 +33,7 @@ func (n Network) Progress(state engine.State) (Progress, bool) {
 
 	search := curve.SearchOf(state[keySearch])
 	p := Progress{
+		Choice:       choiceOf(state),
 		Votes:        search.Votes,
 		Unequal:      search.Unequal,
 		BestRound:    int(n.chosenRecord(state).round),
@@ -49,6 +52,13 @@ func (n Network) Progress(state engine.State) (Progress, bool) {
 	}
 	if !slices.Equal(n.chosen(state), state[fit.KeyWeights]) {
 		p.Last = n.fittedModel(n.fitted(state, state[fit.KeyWeights]))
+	}
+	if p.Choice.Other != nil {
+		weights := state[keyFullestWeights]
+		if p.Choice.ByFullest {
+			weights = state[keyBestWeights]
+		}
+		p.Other = n.fittedModel(n.fitted(state, weights))
 	}
 
 	return p, true
@@ -75,6 +85,21 @@ func (n Network) EvaluateHere(state engine.State, usable *table.Table) (curve.Po
 	return n.describeRound(state, roundRecord{
 		round: state.Scalar(keyRound) - 1, examples: float64(train.Rows), hospitals: 1, evaluation: n.evaluate(state, test),
 	}), true
+}
+
+// EvaluateKept is EvaluateHere for both models of a training that keeps two.
+func (n Network) EvaluateKept(state engine.State, usable *table.Table) (points []curve.Point) {
+	if choiceOf(state).Other == nil {
+		return nil
+	}
+
+	for _, kept := range []struct{ round, weights string }{{keyBestRound, keyBestWeights}, {keyFullest, keyFullestWeights}} {
+		earlier := state.With(fit.KeyWeights, state[kept.weights]...).With(keyRound, state[kept.round][0]+1)
+		if p, ok := n.EvaluateHere(earlier, usable); ok {
+			points = append(points, p)
+		}
+	}
+	return points
 }
 
 // roundRecord is a point of the learning curve, as it is stored under "curve".
@@ -112,6 +137,13 @@ func keepsBest(state engine.State) bool {
 	return state[keyBestRound] != nil && !curve.SearchOf(state[keySearch]).IsStale()
 }
 
+func fullestOf(state engine.State) curve.Fullest { return curve.FullestOf(state[keyFullest]) }
+
+// choiceOf says whether the result is the model of the search, or that of the fullest set.
+func choiceOf(state engine.State) curve.Choice {
+	return fullestOf(state).Choose(curve.SearchOf(state[keySearch]))
+}
+
 // points returns the learning curve.
 func (n Network) points(state engine.State) (all []curve.Point) {
 	for _, r := range roundRecords(state) {
@@ -123,8 +155,11 @@ func (n Network) points(state engine.State) (all []curve.Point) {
 // chosenRecord returns the record of the best round, or of the latest if no metric chooses.
 func (n Network) chosenRecord(state engine.State) roundRecord {
 	all := roundRecords(state)
+	// The records are of consecutive rounds, but need not begin at 0: see storedCurve.
+	if choiceOf(state).ByFullest {
+		return all[fullestOf(state).Best.Round-int(all[0].round)]
+	}
 	if keepsBest(state) {
-		// The records are of consecutive rounds, but need not begin at 0: see storedCurve.
 		return all[int(state.Scalar(keyBestRound)-all[0].round)]
 	}
 	return all[len(all)-1]
@@ -187,6 +222,14 @@ func (n Network) candidate(state engine.State, set []int) (curve.Evaluation, boo
 func (n Network) judge(state engine.State, search curve.Search, candidate curve.Evaluation, tally curve.Tally) engine.State {
 	if n.Rule.Judge(&search, candidate, tally) {
 		state = state.With(keyBestRound, float64(candidate.Round)).With(keyBestWeights, state[fit.KeyWeights]...)
+	}
+
+	if n.Rule.Fullest {
+		fullest := fullestOf(state)
+		if n.Rule.Track(&fullest, search, candidate, tally) {
+			state = state.With(keyFullestWeights, state[fit.KeyWeights]...)
+		}
+		state = state.With(keyFullest, fullest.Numbers()...)
 	}
 	return state.With(keySearch, search.Numbers()...)
 }

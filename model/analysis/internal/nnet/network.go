@@ -72,6 +72,9 @@ func (n Network) ModelName(state engine.State) string {
 
 // chosen returns the weights of the best round, or the latest if no metric chooses.
 func (n Network) chosen(state engine.State) []float64 {
+	if choiceOf(state).ByFullest {
+		return state[keyFullestWeights]
+	}
 	if keepsBest(state) {
 		return state[keyBestWeights]
 	}
@@ -118,7 +121,11 @@ func (n Network) Result(state engine.State) result.Answer {
 	if constant != nil {
 		engine.AddNote(&a, fmt.Sprintf("Nothing is learned from %s: the same in all patients.", strings.Join(constant, ", ")))
 	}
-	if keepsBest(state) {
+	if choiceOf(state).ByFullest {
+		engine.AddNote(&a, fmt.Sprintf("This is the network after round %v of %v, which had the best %s of those that the most hospitals "+
+			"tested. The same test patients chose it, so its figures are slightly optimistic.", n.chosenRecord(state).round,
+			state.Scalar(keyRound)-1, n.Rule.Metric))
+	} else if keepsBest(state) {
 		engine.AddNote(&a, fmt.Sprintf("This is the network after round %v of %v, which had the best %s. The same test patients "+
 			"chose it, so its figures are slightly optimistic.", state.Scalar(keyBestRound), state.Scalar(keyRound)-1,
 			cmp.Or(n.Rule.Metric, metricLoss)))

@@ -226,6 +226,6 @@ func (n *Network) readRule(o *rcall.Options) {
 	case n.Test == 0:
 		o.Fail(o.Expr, "best and patience need test patients: leave them out, or hold some back, as in test = 0.2")
 	default:
-		n.Rule = curve.Rule{Metric: best, Least: best == metricLoss || best == metricMSE, Patience: int(patience)}
+		n.Rule = curve.Rule{Metric: best, Least: best == metricLoss || best == metricMSE, Patience: int(patience), Fullest: o.Fullest}
 	}
 }

@@ -63,7 +63,7 @@ func lossChangeOf(state engine.State) lossChange {
 // expectedEvents is the number of events that the weights of a round expect in the training set.
 type expectedEvents struct{ round, events float64 }
 
-// storeIn stores the number under keyExpected or keyBestExpected.
+// storeIn stores the number under keyExpected, keyBestExpected or keyFullestExpected.
 func (e expectedEvents) storeIn(state engine.State, key string) engine.State {
 	return state.With(key, e.round, e.events)
 }

@@ -162,6 +162,7 @@ type Context struct {
 	Best         string
 	Patience     int
 	Private      bool
+	Fullest      bool
 }
 
 // Strata reads strata(hospital), strata(sex) or strata(hospital, sex). found reports whether the hospital is among them.

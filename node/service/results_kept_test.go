@@ -1,0 +1,79 @@
+package service
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"consilium/internal/base/curve"
+	"consilium/internal/test/require"
+	"consilium/node/job"
+	"consilium/node/proposal"
+)
+
+const selectingNetwork = "tick = \"20ms\"\n[analysis]\nSex = \"nnet(sex ~ age, hidden = 2, rounds = 12)\"\n"
+
+func TestAHospitalThatReturnsSeesItsFiguresOfBothModels(t *testing.T) {
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 4)
+		stalled := f.stall(3, 8)
+		for i := range 4 {
+			f.addTable(i, 150)
+		}
+
+		_, _, err := f.ask([]byte(askedDictionary), "net", selectingNetwork)
+		require.NoError(t, err)
+		f.answerAll("net", 1, 2, 3)
+		stalled()
+		f.end(3)
+		for i := range 3 {
+			f.wait(i, "net", proposal.Finished)
+		}
+
+		f.start(3)
+		f.services[3].writeResults = job.Place.Write
+		folder := f.until(3, "net", "has results", func(l Listed) bool { return l.State == proposal.Finished && l.Results != "" }).Results
+		reports, err := curve.Read(folder)
+		require.NoError(t, err)
+
+		r := reports[0]
+		if !r.ByFullest || r.TestedBy != 4 || r.Other == nil {
+			t.Fatal(r.Text())
+		}
+		if own := r.Own[0].Points; curve.At(own, r.Chosen).Tested == 0 || curve.At(own, r.Other.Round).Tested == 0 {
+			t.Error(r.Text())
+		}
+		for _, name := range []string{"other.safetensors", "other-1.json"} {
+			_, err := os.Stat(filepath.Join(folder, name))
+			require.NoError(t, err)
+		}
+	})
+}
+
+func TestAnEarlierReleaseKeepsTheVotesAlone(t *testing.T) {
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 3)
+		f.addTable(0, 150)
+		time.Sleep(time.Second)
+		f.end(2)
+		time.Sleep(time.Second) // its last hello may still be on its way
+		f.services[0].presence.Lock()
+		f.services[0].presence.hellos[3].Version = "0.5.0"
+		f.services[0].presence.Unlock()
+
+		// The key would be refused, so the proposal has none.
+		_, _, err := f.ask([]byte(askedDictionary), "mixed", selectingNetwork)
+		require.NoError(t, err)
+		_, _, err = f.ask([]byte(askedDictionary), "strict", "selection = \"fullest\"\n"+selectingNetwork)
+		if err == nil || !strings.Contains(err.Error(), "does not know selection") {
+			t.Errorf("a key that H3 cannot read: %v", err)
+		}
+	})
+}
