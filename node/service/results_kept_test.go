@@ -14,7 +14,8 @@ import (
 	"consilium/node/proposal"
 )
 
-const selectingNetwork = "tick = \"20ms\"\n[analysis]\nSex = \"nnet(sex ~ age, hidden = 2, rounds = 12)\"\n"
+// The outcome follows from the input, so every round improves the model, whichever test patients the hospitals draw.
+const selectingNetwork = "tick = \"20ms\"\n[analysis]\nOld = \"nnet(old ~ age, hidden = 2, rounds = 12)\"\n"
 
 func TestAHospitalThatReturnsSeesItsFiguresOfBothModels(t *testing.T) {
 	t.Parallel()

@@ -167,8 +167,7 @@ func TestATrainingIsStoppedAndContinued(t *testing.T) {
 }
 
 // continueTraining starts from the model of a stopped study. The program's loss is constant, so the first model stays the best.
-// But if the stopped study has revealed a sum at that model, the fourth hospital is left out of it again. The next model is then the
-// first to be tested by all, and becomes the best.
+// If the stopped study has revealed a sum at that model, the fourth hospital is left out of it again, and a vote confirms the model.
 func (f *federation) continueTraining(t *testing.T, folder string, stopped *Listed) {
 	for i := range f.services {
 		f.alter(i, func(s *Service) { s.writeResults = job.Place.Write })
@@ -191,19 +190,14 @@ func (f *federation) continueTraining(t *testing.T, folder string, stopped *List
 			joint = readResult(t, done.Results, curve.JointFile)
 		}
 
-		allTested, lines := strings.Contains(joint, "\n0,0.5,40,"), 4
-		if !allTested {
-			lines++
-		}
-
 		switch {
 		case done.Results != filepath.Join(home, "results", "images") || !results.HasTrained(done.Results+stoppedSuffix):
 			t.Errorf("the results are in %s", done.Results)
-		case (readResult(t, done.Results, results.TensorsFile) == model) != allTested:
+		case readResult(t, done.Results, results.TensorsFile) != model:
 			t.Errorf("hospital %d has the wrong model as the best; the curve is\n%s", i+1, joint)
 		case readResult(t, done.Results, modelfile.Last) == model:
 			t.Errorf("hospital %d has the first model as the last; the curve is\n%s", i+1, joint)
-		case readResult(t, done.Results, curve.JointFile) != joint || strings.Count(joint, "\n") != lines:
+		case readResult(t, done.Results, curve.JointFile) != joint || strings.Count(joint, "\n") != 4:
 			t.Errorf("hospital %d has the curve\n%s", i+1, joint)
 		}
 	}

@@ -26,7 +26,7 @@ func TestWhichProposalsKeepTheFullestSet(t *testing.T) {
 		t.Errorf("the proposal: %v", err)
 	}
 
-	for _, text := range [][]byte{asks("selection = 'all'\n", network), asks("selection = 'votes'\n", "mean(a)")} {
+	for _, text := range [][]byte{asks("selection = 'all'\n", network), asks("selection = 'votes'\n", "table1(a ~ b)")} {
 		if _, err := parse(text); err == nil || !strings.Contains(err.Error(), "line 1: selection") {
 			t.Errorf("%s: %v", text, err)
 		}
