@@ -71,7 +71,8 @@ func Approximate(s ApproximationSettings) (*Approximation, error) {
 		return nil, fmt.Errorf("degree %d is not in 1…%d", s.Degree, MaxDegree)
 	}
 	bound := max(math.Abs(s.Low), math.Abs(s.High))
-	middle, half := (s.Low+s.High)/2, (s.High-s.Low)/2
+	middle := (s.Low + s.High) / 2
+	half := (s.High - s.Low) / 2
 	on := func(u float64) float64 { return curve.At(middle + half*u) } // the curve in u ∈ [−1, 1], where x = middle + half·u
 	var powers, series []float64                                       // coefficients of powers of t, and of Chebyshev polynomials in u
 	switch s.Method {
@@ -126,7 +127,8 @@ func (a *Approximation) measure() {
 	places := a.Places(4000)
 	for i, e := range a.Errors(places) {
 		if e = math.Abs(e); e > a.MaxError {
-			a.MaxError, a.MaxErrorAt = e, places[i]
+			a.MaxError = e
+			a.MaxErrorAt = places[i]
 		}
 	}
 	half := (a.High - a.Low) / 2
@@ -186,10 +188,11 @@ func (a *Approximation) FixedPointOfX() (FixedPointNeed, error) {
 // fixedPoint sizes the fixed point for a polynomial in scale·x. With f fractional bits the rounding error is at most worst·2⁻ᶠ, and f
 // is the least for which that is a tenth of the approximation's own error.
 func (a *Approximation) fixedPoint(coefficients []float64, scale float64) (FixedPointNeed, error) {
-	worst, largest := 0.0, 0.0
+	var worst, largest float64
 	for _, x := range a.Places(400) {
 		units, value := hornerError(coefficients, x*scale)
-		worst, largest = max(worst, units), max(largest, value, math.Abs(x*scale))
+		worst = max(worst, units)
+		largest = max(largest, value, math.Abs(x*scale))
 	}
 	f := int(math.Ceil(math.Log2(worst / (max(a.MaxError, roundingError) / 10))))
 	if f = max(f, 1); f > 60 {
@@ -203,7 +206,8 @@ func (a *Approximation) fixedPoint(coefficients []float64, scale float64) (Fixed
 // hornerError bounds the rounding error of Horner's rule at t, in units of the last place. It also returns the largest
 // intermediate value.
 func hornerError(coefficients []float64, t float64) (units, largest float64) {
-	value, units := 0.0, 0.0
+	value := 0.0
+	units = 0.0
 	for i := len(coefficients) - 1; i >= 0; i-- {
 		if i < len(coefficients)-1 {
 			// value·t carries the earlier error times |t|, one unit of error in t times |value|, and one unit of truncation.

@@ -76,7 +76,8 @@ func (p Polynomial) Bounds() (value, slope float64) {
 	const places = 1000 // on either side of 0
 	for i := -places; i <= places; i++ {
 		v, s := p.At(p.Interval * float64(i) / places)
-		value, slope = max(value, math.Abs(v)), max(slope, math.Abs(s))
+		value = max(value, math.Abs(v))
+		slope = max(slope, math.Abs(s))
 	}
 	return value, slope
 }

@@ -46,7 +46,8 @@ func leastSquaresFit(f func(float64) float64, degree int) func(float64) float64 
 
 // legendre returns P_k(u) by Bonnet's recursion.
 func legendre(k int, u float64) float64 {
-	before, p := 0.0, 1.0
+	before := 0.0
+	p := 1.0
 	for i := range k {
 		before, p = p, (float64(2*i+1)*u*p-float64(i)*before)/float64(i+1)
 	}
@@ -107,7 +108,8 @@ func remez(f func(float64) float64, degree int) ([]float64, error) {
 // solveEquioscillation solves f(u_i) − p(u_i) = (−1)^i·level for p and level.
 func solveEquioscillation(f func(float64) float64, degree int, places []float64) ([]float64, float64, error) {
 	n := degree + 2
-	a, b := mat.NewDense(n, n, nil), mat.NewVecDense(n, nil)
+	a := mat.NewDense(n, n, nil)
+	b := mat.NewVecDense(n, nil)
 	for i, u := range places {
 		for k := range degree + 1 {
 			a.Set(i, k, math.Cos(float64(k)*math.Acos(u))) // T_k(u)
@@ -127,16 +129,19 @@ func solveEquioscillation(f func(float64) float64, degree int, places []float64)
 // is densest near ±1, as the extremes are.
 func alternatingPeaks(e func(float64) float64, steps int) []float64 {
 	var peaks []float64
-	best, sign := 0.0, 0.0
+	var best, sign float64
 	for i := range steps + 1 {
 		u := -math.Cos(math.Pi * float64(i) / float64(steps))
 		y := e(u)
 		switch {
 		case y == 0:
 		case y*sign <= 0: // a new stretch, or the first
-			peaks, best, sign = append(peaks, u), math.Abs(y), math.Copysign(1, y)
+			peaks = append(peaks, u)
+			best = math.Abs(y)
+			sign = math.Copysign(1, y)
 		case math.Abs(y) > best:
-			peaks[len(peaks)-1], best = u, math.Abs(y)
+			peaks[len(peaks)-1] = u
+			best = math.Abs(y)
 		}
 	}
 	return peaks
@@ -144,7 +149,7 @@ func alternatingPeaks(e func(float64) float64, steps int) []float64 {
 
 // chebyshevSum returns Σ c_k·T_k(u) by Clenshaw's rule.
 func chebyshevSum(c []float64, u float64) float64 {
-	b1, b2 := 0.0, 0.0
+	var b1, b2 float64
 	for k := len(c) - 1; k > 0; k-- {
 		b1, b2 = 2*u*b1-b2+c[k], b1
 	}
@@ -154,7 +159,9 @@ func chebyshevSum(c []float64, u float64) float64 {
 // chebyshevPowers rewrites Σ c_k·T_k(u) in powers of u: T_(k+1) = 2u·T_k − T_(k−1).
 func chebyshevPowers(c []float64) []float64 {
 	out := make([]float64, len(c))
-	before, t, twice := make([]float64, len(c)), make([]float64, len(c)), 1.0
+	before := make([]float64, len(c))
+	t := make([]float64, len(c))
+	twice := 1.0
 	t[0] = 1
 	for k := range c {
 		next := make([]float64, len(c))
@@ -165,7 +172,9 @@ func chebyshevPowers(c []float64) []float64 {
 				next[i] += twice * t[i-1]
 			}
 		}
-		before, t, twice = t, next, 2 // the factor is 1 only in the first step: T_1 = u·T_0
+		before = t
+		t = next
+		twice = 2 // the factor is 1 only in the first step: T_1 = u·T_0
 	}
 	return out
 }

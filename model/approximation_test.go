@@ -55,7 +55,8 @@ func TestEachMethodIsBestAtWhatItSays(t *testing.T) {
 		for _, interval := range [][2]float64{{-8, 8}, {-1, 1}, {-2, 7}, {1, 5}} {
 			for _, degree := range []int{1, 2, 3, 7, 8, 13} {
 				s := ApproximationSettings{Function: name, Low: interval[0], High: interval[1], Degree: degree}
-				square, largest := map[string]float64{}, map[string]float64{}
+				square := map[string]float64{}
+				largest := map[string]float64{}
 				for _, method := range ApproximationMethods() {
 					s.Method = method
 					a, err := Approximate(s)
@@ -120,10 +121,12 @@ func TestFixedPointBitsAreEnough(t *testing.T) {
 
 // worstInIntegers returns the largest rounding error when all truncations round down, or all round up.
 func worstInIntegers(a *Approximation, coefficients []float64, scale float64, fraction int) float64 {
-	unit, worst := math.Ldexp(1, fraction), 0.0
+	unit := math.Ldexp(1, fraction)
+	worst := 0.0
 	for _, x := range a.Places(500) {
 		for _, up := range []int64{0, 1} {
-			t, value := int64(math.Floor(x*scale*unit)), int64(0)
+			t := int64(math.Floor(x * scale * unit))
+			value := int64(0)
 			for i := len(coefficients) - 1; i >= 0; i-- {
 				if value != 0 {
 					value = (value*t)>>fraction + up
@@ -148,7 +151,10 @@ func TestApproximateRefuses(t *testing.T) {
 		"comes first":      func(s *ApproximationSettings) { s.High = math.NaN() },
 		"degree 0":         func(s *ApproximationSettings) { s.Degree = 0 },
 		"degree 22":        func(s *ApproximationSettings) { s.Degree = 22 },
-		"no Taylor":        func(s *ApproximationSettings) { s.Function, s.Method = "relu", "taylor" },
+		"no Taylor": func(s *ApproximationSettings) {
+			s.Function = "relu"
+			s.Method = "taylor"
+		},
 	} {
 		s := good
 		change(&s)

@@ -13,7 +13,8 @@ const benchmarkRows, benchmarkFeatures = 10_000, 100
 func benchmarkStudy(b *testing.B, trainer string) (*Program, State, *Dataset) {
 	b.Helper()
 	task := parseSmall(b)
-	task.MaxRows, task.FixedPoint = benchmarkRows, FixedPoint{FractionBits: 24, Range: 1 << 24}
+	task.MaxRows = benchmarkRows
+	task.FixedPoint = FixedPoint{FractionBits: 24, Range: 1 << 24}
 	task.Features = nil
 	for i := range benchmarkFeatures {
 		task.Features = append(task.Features, Feature{Column: HospitalName(i), Kind: Number, Min: 0, Max: 1})
@@ -58,7 +59,8 @@ func BenchmarkUpdate(b *testing.B) {
 
 func BenchmarkEncode(b *testing.B) {
 	c := Codec{FractionBits: 30, Range: 1 << 22, Parties: 4}
-	src, dst := make([]float64, 100_000), make([]int64, 100_000)
+	src := make([]float64, 100_000)
+	dst := make([]int64, 100_000)
 	random := rand.New(rand.NewPCG(1, 2))
 	for i := range src {
 		src[i] = 1000 * random.NormFloat64()
@@ -71,7 +73,8 @@ func BenchmarkEncode(b *testing.B) {
 
 func BenchmarkDecode(b *testing.B) {
 	c := Codec{FractionBits: 30, Range: 1 << 22, Parties: 4}
-	sum, dst := make([]int64, 100_000), make([]float64, 100_000)
+	sum := make([]int64, 100_000)
+	dst := make([]float64, 100_000)
 	for i := range sum {
 		sum[i] = int64(i) << 30
 	}

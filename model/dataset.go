@@ -103,7 +103,8 @@ func (d *Dataset) Split(fraction float64, seed uint64) (train, test *Dataset, er
 
 // Drawn marks the rows that [Dataset.Split] takes for the test part.
 func (d *Dataset) Drawn(fraction float64, seed uint64) []bool {
-	random, isTest := seeded(seed, streamSplit), make([]bool, d.Rows())
+	random := seeded(seed, streamSplit)
+	isTest := make([]bool, d.Rows())
 	for _, stratum := range d.strata() {
 		random.Shuffle(len(stratum), func(i, j int) { stratum[i], stratum[j] = stratum[j], stratum[i] })
 		for _, row := range stratum[:int(math.Round(fraction*float64(len(stratum))))] {

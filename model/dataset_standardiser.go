@@ -42,7 +42,8 @@ func (s Standardiser) Constant() []int {
 
 // Design standardises the rows of a data set with the same d features: z = (x−Mean)/Scale, after a column of ones.
 func (s Standardiser) Design(d *Dataset) Design {
-	rows, columns := d.Rows(), len(s.Mean)+1
+	rows := d.Rows()
+	columns := len(s.Mean) + 1
 	x := make([]float64, rows*columns)
 	for i := range rows {
 		z := x[i*columns : (i+1)*columns]
@@ -84,7 +85,8 @@ func (t *Task) Ranges() (list [][2]float64) {
 func standardiseUpdate(features []interval, rows *Dataset) []float64 {
 	vector := make([]float64, 1+2*len(features))
 	vector[0] = float64(rows.Rows())
-	sums, squares := vector[1:1+len(features)], vector[1+len(features):]
+	sums := vector[1 : 1+len(features)]
+	squares := vector[1+len(features):]
 	for i := range rows.Rows() {
 		for j, x := range rows.Row(i) {
 			unit := (x - features[j].low) / features[j].span // x', in [0, 1]

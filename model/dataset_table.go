@@ -43,7 +43,8 @@ func (t *Task) Dictionary() *table.Dictionary {
 func (t *Task) Mapping(m *table.Mapping) *table.Mapping {
 	own := *m
 	// Strict, because the headroom of the sums relies on the declared ranges. The task's columns name those of a file without a header.
-	own.Strict, own.Unnamed = true, t.Table.Columns
+	own.Strict = true
+	own.Unnamed = t.Table.Columns
 	return &own
 }
 
@@ -119,9 +120,12 @@ func (t *Task) encode(rows *table.Table, source string) (data *Dataset, r Report
 			r.Dropped++
 			continue
 		}
-		used, data.Y, data.Patients = append(used, row), append(data.Y, label[row]), append(data.Patients, rows.Patients[row])
+		used = append(used, row)
+		data.Y = append(data.Y, label[row])
+		data.Patients = append(data.Patients, rows.Patients[row])
 	}
-	if r.Rows = rows.Rows; len(used) > t.MaxRows {
+	r.Rows = rows.Rows
+	if len(used) > t.MaxRows {
 		return nil, r, nil, fmt.Errorf("%s: %d complete rows are more than %d, the max_rows of the task", source, len(used), t.MaxRows)
 	}
 	return data, r, used, nil
@@ -133,7 +137,8 @@ func (t *Task) addFeatures(data *Dataset, rows *table.Table, row int) (complete 
 	complete = true
 	for _, f := range t.Features {
 		x := rows.Columns[f.Column][row]
-		if complete = complete && !math.IsNaN(x); f.Kind == Number {
+		complete = complete && !math.IsNaN(x)
+		if f.Kind == Number {
 			data.X = append(data.X, x)
 			continue
 		}
@@ -157,7 +162,8 @@ func parseRule(text string) (e formula.Expr, err error) {
 	if found < 0 {
 		return e, fmt.Errorf("label rule %q has an unknown operator; use one of >, >=, <, <=, ==, !=", text)
 	}
-	column, operator := strings.TrimSpace(text[:at]), operators[found]
+	column := strings.TrimSpace(text[:at])
+	operator := operators[found]
 	if column == "" {
 		return e, fmt.Errorf("label rule %q names no column before %q", text, operator)
 	}

@@ -154,7 +154,8 @@ func TestHeartCounts(t *testing.T) {
 		{"cleveland", Report{303, 0}, 303}, {"hungarian", Report{294, 33}, 261},
 		{"switzerland", Report{123, 77}, 46}, {"va", Report{200, 70}, 130},
 	}
-	rows, positive := 0, 0.0
+	rows := 0
+	positive := 0.0
 	for i, h := range hospitals {
 		if h.Name != want[i].name || h.Report != want[i].report || h.Data.Rows() != want[i].rows {
 			t.Errorf("hospital %s: %+v, %d rows; want %+v", h.Name, h.Report, h.Data.Rows(), want[i])

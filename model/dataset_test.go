@@ -29,7 +29,8 @@ func TestSplit(t *testing.T) {
 		train, test, err := d.Split(fraction, seed)
 		require.NoError(t, err)
 		for class := range 2 {
-			all, chosen := count(labels, float64(class)), count(test.Y, float64(class))
+			all := count(labels, float64(class))
+			chosen := count(test.Y, float64(class))
 			if want := math.Round(fraction * float64(all)); float64(chosen) != want {
 				t.Errorf("%d of %d rows of class %d are test rows, want %v", chosen, all, class, want)
 			}

@@ -91,9 +91,11 @@ func (p *Program) gradientErrors(weights []float64, z []zError, q, rows float64)
 		shift += math.Abs(w) * (z[k].relative*q + z[k].absolute*root)
 		length += math.Abs(w)
 	}
-	residual, curvature := 1.0, 0.25
+	residual := 1.0
+	curvature := 0.25
 	if m, ok := p.model.(Linear); ok {
-		residual, curvature = m.LargestLabel+length*root, 1
+		residual = m.LargestLabel + length*root
+		curvature = 1
 	}
 	found := make([]float64, len(weights))
 	for j := range found {

@@ -67,7 +67,8 @@ func pooled(t testing.TB, splits []Split) Split {
 	t.Helper()
 	var train, test []*Dataset
 	for _, s := range splits {
-		train, test = append(train, s.Train), append(test, s.Test)
+		train = append(train, s.Train)
+		test = append(test, s.Test)
 	}
 	return Split{Train: must[*Dataset](t)(Pool(train...)), Test: must[*Dataset](t)(Pool(test...))}
 }

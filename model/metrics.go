@@ -34,8 +34,9 @@ type Metrics struct {
 // binaryMetrics computes exact metrics from the log-odds.
 func binaryMetrics(scores, labels []float64) (Metrics, error) {
 	m, _, err := jointBinaryMetrics(binarySums(scores, labels))
-	if area := areaUnderCurve(scores, labels); area == area { // not NaN
-		m.AUC, m.AUCError = pointer(area), pointer(0)
+	if area := areaUnderCurve(scores, labels); !math.IsNaN(area) { // not NaN
+		m.AUC = pointer(area)
+		m.AUCError = pointer(0)
 	}
 	return m, err
 }
@@ -52,13 +53,16 @@ func areaUnderCurve(scores, labels []float64) float64 {
 	// Take each run of equal scores, from the lowest. Its positives (tied) beat all earlier negatives, and half of its own (others).
 	var positives, negatives, won float64
 	for from := 0; from < len(order); {
-		to, tied := from, 0.
+		to := from
+		tied := 0.
 		for ; to < len(order) && scores[order[to]] == scores[order[from]]; to++ {
 			tied += labels[order[to]]
 		}
 		others := float64(to-from) - tied
 		won += tied * (negatives + others/2)
-		positives, negatives, from = positives+tied, negatives+others, to
+		positives += tied
+		negatives += others
+		from = to
 	}
 	return won / (positives * negatives)
 }
@@ -93,7 +97,9 @@ func numberMetrics(sums []float64, label interval, sumError float64) (Metrics, e
 		return m, nil
 	}
 	n := float64(rows)
-	squared, absolute, mean := sums[1]/n, sums[2]/n, sums[3]/n
+	squared := sums[1] / n
+	absolute := sums[2] / n
+	mean := sums[3] / n
 	m.MSE = pointer(squared * label.span * label.span)
 	m.MAE = pointer(absolute * label.span)
 	variance := sums[4]/n - float64(mean*mean)

@@ -47,7 +47,8 @@ func (l Layer) Of(weights []float64) blas64.General {
 // Layers lists the hidden layers and the output.
 func (m MLP) Layers() []Layer {
 	var list []Layer
-	at, inputs := 0, m.Features
+	at := 0
+	inputs := m.Features
 	for i := range len(m.Hidden) + 1 {
 		units := 1
 		if i < len(m.Hidden) {
@@ -55,7 +56,8 @@ func (m MLP) Layers() []Layer {
 		}
 		l := Layer{At: at, Inputs: inputs, Units: units}
 		list = append(list, l)
-		at, inputs = l.End(), units
+		at = l.End()
+		inputs = units
 	}
 	return list
 }
@@ -153,7 +155,8 @@ func (m MLP) forward(weights []float64, rows Design) pass {
 				*x, slopes.Data[r*slopes.Stride+u] = m.Activation.At(*x)
 			}
 		}
-		p.inputs, p.slopes = append(p.inputs, next), append(p.slopes, slopes)
+		p.inputs = append(p.inputs, next)
+		p.slopes = append(p.slopes, slopes)
 	}
 	last := layers[len(layers)-1]
 	blas64.Gemv(blas.NoTrans, 1, p.inputs[len(p.inputs)-1], vector(last.Of(weights).Data), 0, vector(p.output))
@@ -244,7 +247,8 @@ const growth = 4
 // weights. It computes that from the sums of |weights| along the paths to and from a weight. If weights grow beyond that, or
 // leave the interval of a polynomial, Encode refuses the larger value.
 func (m MLP) GradientReach(rows, hospitals int) float64 {
-	weights, layers := m.Start(), m.Layers()
+	weights := m.Start()
+	layers := m.Layers()
 	bound, slope := m.Activation.Bounds()
 	values := make([]float64, len(layers)) // largest input of each layer, where those of the first are of size 1
 	values[0] = 1
@@ -253,9 +257,13 @@ func (m MLP) GradientReach(rows, hospitals int) float64 {
 	}
 
 	// residual bounds the derivative of the loss by the output, and size turns a bound for one row into one for a hospital's sum.
-	residual, size := 1.0, float64(rows)*math.Sqrt(float64(hospitals)) // as Logistic.GradientReach
-	if last := len(layers) - 1; !m.Binary {
-		residual, size = 1+largestRow(layers[last].Of(weights))*values[last], float64(rows)*float64(hospitals)
+	// as Logistic.GradientReach
+	residual := 1.0
+	size := float64(rows) * math.Sqrt(float64(hospitals))
+	last := len(layers) - 1
+	if !m.Binary {
+		residual = 1 + largestRow(layers[last].Of(weights))*values[last]
+		size = float64(rows) * float64(hospitals)
 	}
 
 	// Go backwards: a weight's derivative is at most its layer's residual times its input.

@@ -84,7 +84,8 @@ func TestNetworkGradients(t *testing.T) {
 				weights[i] = rapid.Float64Range(-0.5, 0.5).Draw(t, "bias")
 			}
 		}
-		scores, gradient := make([]float64, rows.Rows()), make([]float64, m.Size())
+		scores := make([]float64, rows.Rows())
+		gradient := make([]float64, m.Size())
 		for i := range gradient {
 			gradient[i] = math.NaN() // must be overwritten
 		}
@@ -103,9 +104,11 @@ func TestNetworkGradients(t *testing.T) {
 			const h = 1e-6
 			moved := slices.Clone(weights)
 			moved[i] += h
-			up, slopesUp := textbookNetworkLoss(m, moved, rows), m.forward(moved, rows).slopes
+			up := textbookNetworkLoss(m, moved, rows)
+			slopesUp := m.forward(moved, rows).slopes
 			moved[i] -= 2 * h
-			down, slopesDown := textbookNetworkLoss(m, moved, rows), m.forward(moved, rows).slopes
+			down := textbookNetworkLoss(m, moved, rows)
+			slopesDown := m.forward(moved, rows).slopes
 			if _, kinked := m.Activation.(relu); kinked && !reflect.DeepEqual(slopesUp, slopesDown) {
 				continue // the differences straddle a kink
 			}
@@ -199,7 +202,9 @@ func TestNetworkStart(t *testing.T) {
 				continue
 			}
 			count++
-			sum, squares, largest = sum+weights[j], squares+weights[j]*weights[j], max(largest, math.Abs(weights[j]))
+			sum += weights[j]
+			squares += weights[j] * weights[j]
+			largest = max(largest, math.Abs(weights[j]))
 		}
 		// The weights are uniform on [−r, r]: mean 0 and variance r²/3, within four standard errors.
 		if !(math.Abs(sum/count) <= 4*reach/math.Sqrt(3*count)) || !(math.Abs(3*squares/count/reach/reach-1) <= 4/math.Sqrt(count)) ||
@@ -290,7 +295,8 @@ func TestNetworkLearnsExclusiveOr(t *testing.T) {
 
 	splits := patients(t, func(i int, row []float64, y *float64) {
 		row[0] = 50 + float64(i%11)
-		row[1], row[2] = float64(i%2), float64(i/2%2)
+		row[1] = float64(i % 2)
+		row[2] = float64(i / 2 % 2)
 		*y = flagged(row[1] != row[2])
 	})
 	for _, activation := range ActivationNames() {
@@ -396,7 +402,9 @@ func TestNetworkTasksThatAreRefused(t *testing.T) {
 func BenchmarkNetworkGradient(b *testing.B) {
 	_, s, d := benchmarkStudy(b, "fedsgd")
 	m := MLP{Features: benchmarkFeatures, Hidden: []int{32, 16}, Activation: tanh{}, Binary: true}
-	rows, weights, gradient := s.Standardiser.Design(d), m.Start(), make([]float64, m.Size())
+	rows := s.Standardiser.Design(d)
+	weights := m.Start()
+	gradient := make([]float64, m.Size())
 	for b.Loop() {
 		m.Gradient(gradient, weights, rows)
 	}

@@ -112,11 +112,14 @@ func (p *Program) Next(s State) (Step, bool) {
 	last := p.Rounds(s)
 	switch {
 	case s.Round == 0:
-		step.Name, step.Length, step.Codec = StepStandardise, 1+2*len(p.features)+p.sizesLength(), p.unitCodec
+		step.Name = StepStandardise
+		step.Length = 1 + 2*len(p.features) + p.sizesLength()
+		step.Codec = p.unitCodec
 	case s.Round >= 1 && s.Round <= last:
 		return p.training(s.Round), true
 	case s.Round == last+1 && p.plan.Evaluate && (s.Fit == nil || s.Fit.Outcome == Converged):
-		step.Name, step.Length = StepEvaluate, p.evaluationLength(s)
+		step.Name = StepEvaluate
+		step.Length = p.evaluationLength(s)
 	default:
 		return Step{}, false
 	}
@@ -255,7 +258,8 @@ func (p *Program) Apply(s State, sum []float64) (State, error) {
 				return State{}, err
 			}
 		}
-		next.Standardiser, next.OneLabel = &z, p.hasOneLabel(sum)
+		next.Standardiser = &z
+		next.OneLabel = p.hasOneLabel(sum)
 	case step.Name == StepTrain:
 		next, err = p.trainer.Apply(s, sum)
 	default:

@@ -16,8 +16,10 @@ func TestFalseUpdatesReadAPatient(t *testing.T) {
 	p := newProgram(t, Plan{Task: task, Rounds: 30, SmallestGroup: SmallestGroup})
 	hospitals := studySplits(t, task, 0, 1)
 	s := must[State](t)(firstSum(t, p, hospitals...))
-	liar, others := hospitals[0], hospitals[1:]
-	read, before := 0, []float64(nil)
+	liar := hospitals[0]
+	others := hospitals[1:]
+	read := 0
+	var before []float64
 	for round := range 30 {
 		sum := make([]float64, 1+len(s.Weights)) // of the others: the total without the liar's own part
 		for _, h := range others {

@@ -33,14 +33,19 @@ func (p Plan) WithDefaults() Plan {
 	}
 	d := p.Task.Training
 	if p.Private != nil {
-		d.Trainer, d.Rounds, d.Rate = "fedsgd", privateRounds, privateRate
+		d.Trainer = "fedsgd"
+		d.Rounds = privateRounds
+		d.Rate = privateRate
 	}
 	p.Trainer = cmp.Or(p.Trainer, d.Trainer)
 	if p.Trainer == "newton" && d.Trainer != "newton" {
 		d.Rounds = newtonRounds // the task's are those of a slower trainer
 	}
-	p.Rounds, p.Rate, p.LocalEpochs = cmp.Or(p.Rounds, d.Rounds), cmp.Or(p.Rate, d.Rate), cmp.Or(p.LocalEpochs, d.LocalEpochs)
-	p.L2, p.Hospitals = cmp.Or(p.L2, d.L2), cmp.Or(p.Hospitals, p.Task.DefaultHospitals())
+	p.Rounds = cmp.Or(p.Rounds, d.Rounds)
+	p.Rate = cmp.Or(p.Rate, d.Rate)
+	p.LocalEpochs = cmp.Or(p.LocalEpochs, d.LocalEpochs)
+	p.L2 = cmp.Or(p.L2, d.L2)
+	p.Hospitals = cmp.Or(p.Hospitals, p.Task.DefaultHospitals())
 	return p
 }
 

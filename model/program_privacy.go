@@ -79,7 +79,8 @@ type noisy struct {
 
 // newNoisy divides the study's ρ among its sums, and turns each share into the sensitivity that the fixed noise allows.
 func newNoisy(plan Plan) *noisy {
-	cost, noises := plan.Private.Cost(), plan.Private.Noises
+	cost := plan.Private.Cost()
+	noises := plan.Private.Noises
 	n := &noisy{
 		scale:    privacy.Bound(float64(cost*scaleShare), noises),
 		gradient: privacy.Bound(float64(cost*(1-scaleShare))/float64(plan.Rounds), noises),
@@ -105,7 +106,8 @@ func (n *noisy) step(s Step, weights int) Step {
 	if n == nil {
 		return s
 	}
-	s.Noisy, s.Codec = true, n.codec
+	s.Noisy = true
+	s.Codec = n.codec
 	s.Length = map[string]int{StepStandardise: n.scaleLength, StepTrain: weights, StepEvaluate: 2}[s.Name]
 	return s
 }
@@ -120,10 +122,12 @@ func (p *Program) noisyUpdate(step Step, s State, rows *Dataset) []float64 {
 			privacy.Add(sum, p.moments(rows.Row(i)), p.noisy.longest, p.noisy.scale)
 		}
 	case StepTrain:
-		design, gradient := s.Standardiser.Design(rows), make([]float64, step.Length)
+		design := s.Standardiser.Design(rows)
+		gradient := make([]float64, step.Length)
 		for i := range rows.Rows() {
 			x := design.X
-			x.Rows, x.Data = 1, x.Data[i*x.Stride:(i+1)*x.Stride]
+			x.Rows = 1
+			x.Data = x.Data[i*x.Stride : (i+1)*x.Stride]
 			p.model.Gradient(gradient, s.Weights, Design{X: x, Y: design.Y[i : i+1]})
 			// Each patient's gradient is clipped to the norm 1.
 			privacy.Add(sum, gradient, 1, p.noisy.gradient)
@@ -175,7 +179,8 @@ func (p *Program) applyNoisy(step Step, s State, sum []float64) (State, error) {
 	}
 
 	// The evaluation: undo the scaling of testContribution. Noise can make a count negative.
-	first, second := max(0, sum[0]/float64(p.noisy.test)), max(0, sum[1]/float64(p.noisy.test))
+	first := max(0, sum[0]/float64(p.noisy.test))
+	second := max(0, sum[1]/float64(p.noisy.test))
 	if p.plan.Task.Label.Binary() {
 		s.Metrics = &Metrics{Rows: int64(first + second)}
 		if first+second > 0 {
@@ -194,7 +199,8 @@ func (p *Program) applyNoisy(step Step, s State, sum []float64) (State, error) {
 // moments returns a patient's part in round 0: 1, each number scaled from its declared range to −1 to 1, and the squares of
 // these.
 func (p *Program) moments(row []float64) []float64 {
-	m, squares := []float64{1}, []float64(nil)
+	m := []float64{1}
+	var squares []float64
 	column := 0
 	for _, f := range p.plan.Task.Features {
 		if f.Kind == Category {
@@ -202,7 +208,8 @@ func (p *Program) moments(row []float64) []float64 {
 			continue
 		}
 		x := (row[column] - f.Min - (f.Max-f.Min)/2) / ((f.Max - f.Min) / 2)
-		m, squares = append(m, x), append(squares, x*x)
+		m = append(m, x)
+		squares = append(squares, x*x)
 		column++
 	}
 	return append(m, squares...)
@@ -213,11 +220,13 @@ func (p *Program) moments(row []float64) []float64 {
 func (p *Program) noisyScale(sum []float64) *Standardiser {
 	rows := max(sum[0], 3*p.noisy.noise) // a divisor: keep it clear of the noise
 	z := &Standardiser{Rows: int64(rows)}
-	numbers, squares := sum[1:1+len(sum)/2], sum[1+len(sum)/2:]
+	numbers := sum[1 : 1+len(sum)/2]
+	squares := sum[1+len(sum)/2:]
 	for _, f := range p.plan.Task.Features {
 		if f.Kind == Category {
 			for range f.Levels[1:] {
-				z.Mean, z.SD = append(z.Mean, 0.5), append(z.SD, 0.5)
+				z.Mean = append(z.Mean, 0.5)
+				z.SD = append(z.SD, 0.5)
 			}
 			continue
 		}
@@ -229,7 +238,8 @@ func (p *Program) noisyScale(sum []float64) *Standardiser {
 		variance := posteriorMean(squares[0]/rows-float64(mean*mean), p.noisy.noise/rows, 1./36, 1./16)
 		z.Mean = append(z.Mean, f.Min+half+float64(mean*half))
 		z.SD = append(z.SD, half*math.Sqrt(max(1./256, variance)))
-		numbers, squares = numbers[1:], squares[1:]
+		numbers = numbers[1:]
+		squares = squares[1:]
 	}
 	return z
 }

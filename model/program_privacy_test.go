@@ -24,7 +24,8 @@ func heartSplits(t *testing.T, seed uint64) (task *Task, splits []Split, test *D
 	for _, h := range hospitals {
 		train, test, err := h.Data.SplitAlone(0.34, seed)
 		require.NoError(t, err)
-		splits, tests = append(splits, Split{train, test}), append(tests, test)
+		splits = append(splits, Split{train, test})
+		tests = append(tests, test)
 	}
 	test, err = Pool(tests...)
 	require.NoError(t, err)

@@ -116,7 +116,8 @@ func (p *Program) checkGroups(sum []float64) error {
 	}
 
 	// The sizes follow the count and the two moments of each feature. The last size is that of the test patients.
-	rare, sizes := &RareError{Smallest: p.plan.SmallestGroup}, sum[1+2*len(p.features):]
+	rare := &RareError{Smallest: p.plan.SmallestGroup}
+	sizes := sum[1+2*len(p.features):]
 	for i, g := range append(p.groups[:len(p.groups):len(p.groups)], group{name: "models are tested on"}) {
 		size := disclosure.SizeAt(sizes, i)
 		for _, hospitals := range size {

@@ -17,7 +17,8 @@ import (
 func askedOf(task *Task, rows int, change func(i int, row []float64, y *float64)) *Dataset {
 	d := &Dataset{Features: task.FeatureNames(), Binary: task.Label.Binary()}
 	for i := range rows {
-		row, y := []float64{40 + float64(i%30), float64(i % 2), 0}, float64(i/2%2)
+		row := []float64{40 + float64(i%30), float64(i % 2), 0}
+		y := float64(i / 2 % 2)
 		change(i, row, &y)
 		d.X, d.Y = append(d.X, row...), append(d.Y, y)
 	}
@@ -63,7 +64,10 @@ func TestRareGroupsEndTheStudy(t *testing.T) {
 		{"its other side", `"ill > 0" is false of`, yesNo, false,
 			func(_ []float64, y *float64) { *y = 1 }, func(_ []float64, y *float64) { *y = 0 }},
 		{"level", `"pain" is "3" in`, yesNo, true,
-			func([]float64, *float64) {}, func(row []float64, _ *float64) { row[1], row[2] = 0, 1 }},
+			func([]float64, *float64) {}, func(row []float64, _ *float64) {
+				row[1] = 0
+				row[2] = 1
+			}},
 		{"first level", `"pain" is "1" in`, yesNo, true,
 			func(row []float64, _ *float64) { row[1] = 1 }, func(row []float64, _ *float64) { row[1] = 0 }},
 		{"number that is a yes or no", `"age" differs from its commonest value in`, yesNo, true,
@@ -84,7 +88,8 @@ func TestRareGroupsEndTheStudy(t *testing.T) {
 			var hospitals []Split
 			for _, count := range at.hospitals {
 				train := askedOf(c.task, 30, func(i int, row []float64, y *float64) {
-					if c.all(row, y); i < count {
+					c.all(row, y)
+					if i < count {
 						c.rare(row, y)
 					}
 				})
@@ -110,18 +115,22 @@ func TestUncommonValuesAddUp(t *testing.T) {
 	long.SkipIfShort(t)
 
 	random := rand.New(rand.NewPCG(1, 2))
-	task, found := parseSmall(t), 0
+	task := parseSmall(t)
+	found := 0
 	for range 20_000 {
 		sum := 0
 		var all []*Dataset
 		for range 3 {
-			common, few := float64(random.IntN(20)/19), random.IntN(8)
+			common := float64(random.IntN(20) / 19)
+			few := random.IntN(8)
 			d := askedOf(task, 10+random.IntN(5), func(i int, row []float64, _ *float64) {
-				if row[0] = common; i < few {
+				row[0] = common
+				if i < few {
 					row[0] = float64(random.IntN(3))
 				}
 			})
-			all, sum = append(all, d), sum+disclosure.Uncommon(d.column(0))
+			all = append(all, d)
+			sum += disclosure.Uncommon(d.column(0))
 		}
 		joint := disclosure.Uncommon(must[*Dataset](t)(Pool(all...)).column(0))
 		if joint > 0 && joint < SmallestGroup {
@@ -183,7 +192,8 @@ func TestLateHospitalBringsNoRareGroup(t *testing.T) {
 	for _, count := range []int{0, 1} {
 		_, err := p.Update(s, askedOf(task, 30, func(i int, row []float64, _ *float64) {
 			if i < count {
-				row[1], row[2] = 0, 1
+				row[1] = 0
+				row[2] = 1
 			}
 		}), nil)
 		if count == 0 {

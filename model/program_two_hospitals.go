@@ -28,10 +28,12 @@ func (p *Program) UpdateOfTwo(train *Dataset) ([]float64, error) {
 	// Rebuild Σx and Σx² from the rounded mean and variance (spread). Values lie in [0, 1], so mean² + variance must not exceed 1.
 	rows := max(1, update[0])
 	for j := range d {
-		mean, square := update[1+j]/rows, update[1+d+j]/rows
+		mean := update[1+j] / rows
+		square := update[1+d+j] / rows
 		spread := RoundedSpread(max(0, square-mean*mean))
 		mean = min(RoundedMean(mean, square-mean*mean), math.Sqrt(1-spread))
-		update[1+j], update[1+d+j] = mean*rows, (mean*mean+spread)*rows
+		update[1+j] = mean * rows
+		update[1+d+j] = (mean*mean + spread) * rows
 	}
 	return update, nil
 }

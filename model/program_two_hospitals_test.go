@@ -62,8 +62,11 @@ func TestSmallGroupsOfTwo(t *testing.T) {
 	p := newProgram(t, Plan{Task: parseSmall(t), Hospitals: 2, SmallestGroup: SmallestGroup})
 	for count := range 12 {
 		_, err := p.UpdateOfTwo(askedOf(p.Plan().Task, 40, func(i int, row []float64, _ *float64) {
-			if row[1], row[2] = 1, 0; i < count {
-				row[1], row[2] = 0, 1
+			row[1] = 1
+			row[2] = 0
+			if i < count {
+				row[1] = 0
+				row[2] = 1
 			}
 		}))
 		if rare := (*RareError)(nil); (err != nil) != (count > 0 && count < 10) || errors.As(err, &rare) {

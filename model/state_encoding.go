@@ -59,7 +59,8 @@ func UnmarshalState(data []byte) (s State, err error) {
 	if header := c.bytes(len(stateHeader)); c.err == nil && string(header) != stateHeader {
 		c.fail("it does not begin with %q", stateHeader)
 	}
-	if s.code(c); len(c.rest) > 0 {
+	s.code(c)
+	if len(c.rest) > 0 {
 		c.fail("%d bytes left over", len(c.rest))
 	}
 	if c.err != nil {
@@ -94,7 +95,8 @@ func (s *State) code(c *stateCoder) {
 	if follows[1] {
 		pointed(&s.Fit).code(c)
 	}
-	if s.OneLabel = follows[2]; follows[3] {
+	s.OneLabel = follows[2]
+	if follows[3] {
 		c.counted("score", &s.Scores)
 		// Scores exist only between the sums of an evaluation: their mean and standard deviation after the first, and with the sizes of
 		// their bins after the second.
@@ -118,7 +120,8 @@ func (f *Fit) code(c *stateCoder) {
 		if !c.writes {
 			f.Columns = append(f.Columns, 0)
 		}
-		if integer(c, "column", 4, math.MaxUint32, &f.Columns[i]); c.err != nil {
+		integer(c, "column", 4, math.MaxUint32, &f.Columns[i])
+		if c.err != nil {
 			return
 		}
 	}
@@ -210,7 +213,8 @@ func pointed[T any](p **T) *T {
 
 func (c *stateCoder) float(name string, x *float64) {
 	values := []float64{*x}
-	if c.floats(name, 1, &values); len(values) == 1 {
+	c.floats(name, 1, &values)
+	if len(values) == 1 {
 		*x = values[0]
 	}
 }

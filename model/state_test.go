@@ -126,9 +126,15 @@ func TestStateHashSeesEveryField(t *testing.T) {
 		"decrement":    func(s *State) { s.Fit.Decrement++ },
 		"slow":         func(s *State) { s.Fit.Slow++ },
 		"point":        func(s *State) { s.Fit.Point[0]++ },
-		"errors":       func(s *State) { s.Fit.StandardErrors, s.Fit.Point = s.Fit.Point, nil },
-		"columns":      func(s *State) { s.Fit.Columns = []int{0} },
-		"which metric": func(s *State) { s.Metrics.AUC, s.Metrics.Accuracy = s.Metrics.Accuracy, nil },
+		"errors": func(s *State) {
+			s.Fit.StandardErrors = s.Fit.Point
+			s.Fit.Point = nil
+		},
+		"columns": func(s *State) { s.Fit.Columns = []int{0} },
+		"which metric": func(s *State) {
+			s.Metrics.AUC = s.Metrics.Accuracy
+			s.Metrics.Accuracy = nil
+		},
 	}
 	for name, change := range changes {
 		s := base()
@@ -137,7 +143,9 @@ func TestStateHashSeesEveryField(t *testing.T) {
 			t.Errorf("%s: the hash does not change", name)
 		}
 	}
-	if first, second := base(), base(); first.Hash() != second.Hash() {
+	first := base()
+	second := base()
+	if first.Hash() != second.Hash() {
 		t.Error("equal states have two hashes")
 	}
 }

@@ -127,8 +127,10 @@ func (t *Training) settleNames() error {
 		return errors.New("in [training], local_steps is the same key as local_epochs, and decay as l2: write one of each")
 	}
 
-	t.LocalEpochs, t.L2 = cmp.Or(t.LocalSteps, t.LocalEpochs), cmp.Or(t.Decay, t.L2)
-	t.LocalSteps, t.Decay = 0, 0
+	t.LocalEpochs = cmp.Or(t.LocalSteps, t.LocalEpochs)
+	t.L2 = cmp.Or(t.Decay, t.L2)
+	t.LocalSteps = 0
+	t.Decay = 0
 	return nil
 }
 

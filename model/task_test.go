@@ -236,7 +236,8 @@ func TestEmbeddedTasks(t *testing.T) {
 
 // The task synthetic declares the same 13 features as heart.
 func TestSyntheticDeclaresTheFeaturesOfHeart(t *testing.T) {
-	heart, synthetic := embedded(t, "heart"), embedded(t, "synthetic")
+	heart := embedded(t, "heart")
+	synthetic := embedded(t, "synthetic")
 	if !reflect.DeepEqual(heart.Features, synthetic.Features) {
 		t.Errorf("heart\n%+v\nsynthetic\n%+v", heart.Features, synthetic.Features)
 	}

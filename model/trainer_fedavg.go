@@ -34,7 +34,9 @@ func (t FedAvg) Update(weights []float64, rows Design) []float64 {
 	if rows.Rows() == 0 {
 		return vector
 	}
-	n, own, gradient := float64(rows.Rows()), weights, make([]float64, len(weights))
+	n := float64(rows.Rows())
+	own := weights
+	gradient := make([]float64, len(weights))
 	for range t.LocalEpochs {
 		t.Model.Gradient(gradient, own, rows)
 		own = FedSGD{t.Model, t.Rate, t.L2}.step(own, gradient, n)
@@ -56,6 +58,7 @@ func (t FedAvg) Apply(s State, sum []float64) (State, error) {
 	for i, w := range s.Weights {
 		weights[i] = w + sum[1+i]/float64(rows)
 	}
-	s.Weights, s.TrainRows = weights, rows
+	s.Weights = weights
+	s.TrainRows = rows
 	return s, nil
 }

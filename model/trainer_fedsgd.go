@@ -45,7 +45,8 @@ func (t FedSGD) Apply(s State, sum []float64) (State, error) {
 	if err != nil {
 		return State{}, err
 	}
-	s.Weights, s.TrainRows = t.step(s.Weights, sum[1:], float64(rows)), rows
+	s.Weights = t.step(s.Weights, sum[1:], float64(rows))
+	s.TrainRows = rows
 	return s, nil
 }
 

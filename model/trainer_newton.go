@@ -87,8 +87,10 @@ func (t Newton) Reach(int, int) float64 { return wideRange }
 
 // Update returns the number of rows, the summed loss, the gradient, and the upper triangle of the Hessian row by row.
 func (t Newton) Update(weights []float64, rows Design) []float64 {
-	k, unit := t.Model.Size(), t.Model.Unit()
-	scores, sum := make([]float64, rows.Rows()), make([]float64, t.Length()/2)
+	k := t.Model.Size()
+	unit := t.Model.Unit()
+	scores := make([]float64, rows.Rows())
+	sum := make([]float64, t.Length()/2)
 	linearScore(scores, weights, rows)
 	for i, score := range scores {
 		loss, first, second := t.Model.Row(score/unit, rows.Y[i]/unit)
@@ -115,7 +117,8 @@ func (t Newton) Apply(s State, sum []float64) (State, error) {
 
 	// The sum holds the rows, the loss, k gradient entries and the Hessian. The search resumes from the saved Fit only if the number of
 	// rows is unchanged, since losses over different patients cannot be compared.
-	k, at := t.Model.Size(), newton.Search{"weights": s.Weights}
+	k := t.Model.Size()
+	at := newton.Search{"weights": s.Weights}
 	if f := s.Fit; f != nil && rows == s.TrainRows {
 		// No column is dependent: a search with such a column would have ended as Singular.
 		maps.Copy(at, newton.Search{"loss": {f.Loss}, "decrement": {f.Decrement}, "slow": {float64(f.Slow)}, "from": f.Point,
@@ -131,9 +134,11 @@ func (t Newton) Apply(s State, sum []float64) (State, error) {
 
 	switch fit.Outcome {
 	case Searching:
-		fit.Point, s.Weights = next["from"], next["weights"]
+		fit.Point = next["from"]
+		s.Weights = next["weights"]
 	case Converged:
-		unit, variance := t.Model.Unit(), 1.0
+		unit := t.Model.Unit()
+		variance := 1.0
 		if t.Model.Quadratic() {
 			// One step minimises a quadratic loss exactly, and lowers it by λ²/2.
 			if fit.Loss = sum[1] - fit.Decrement/2; fit.Loss < 1e-11 {
@@ -150,7 +155,8 @@ func (t Newton) Apply(s State, sum []float64) (State, error) {
 			s.Weights[i] *= unit
 		}
 	}
-	s.TrainRows, s.Fit = rows, fit
+	s.TrainRows = rows
+	s.Fit = fit
 	return s, nil
 }
 

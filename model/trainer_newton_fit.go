@@ -79,7 +79,8 @@ func (p *Program) Coefficients(s State) []Coefficient {
 			continue
 		}
 		z := c.Estimate / c.StdError
-		c.Z, c.P = pointer(z), pointer(p.twoSided(z, s.TrainRows-int64(len(s.Weights))))
+		c.Z = pointer(z)
+		c.P = pointer(p.twoSided(z, s.TrainRows-int64(len(s.Weights))))
 	}
 	return table
 }
@@ -152,7 +153,8 @@ func (p *Program) FitError(s State) error {
 
 // check refuses a Fit that no search over that many weights can produce.
 func (f *Fit) check(weights int) error {
-	points, standardErrors := 0, 0
+	points := 0
+	standardErrors := 0
 	switch f.Outcome {
 	case Searching:
 		points = weights

@@ -12,7 +12,8 @@ import (
 // The two-sided probabilities are from tables: Abramowitz and Stegun 26.1 for the normal distribution, 26.10 for t. One is in a
 // tail where 1 − CDF has no digit left. It was computed by the hypergeometric series of the incomplete beta function.
 func TestProbabilities(t *testing.T) {
-	logistic, linear := newProgram(t, newtonPlan(parseSmall(t))), newProgram(t, newtonPlan(numberTask(t)))
+	logistic := newProgram(t, newtonPlan(parseSmall(t)))
+	linear := newProgram(t, newtonPlan(numberTask(t)))
 	cases := []struct {
 		p    *Program
 		z    float64
@@ -171,7 +172,8 @@ func TestExactLinearFit(t *testing.T) {
 
 func TestNewtonRunsOutOfRounds(t *testing.T) {
 	plan := newtonPlan(embedded(t, "synthetic"))
-	plan.Rounds, plan.Evaluate = 3, true
+	plan.Rounds = 3
+	plan.Evaluate = true
 	p := newProgram(t, plan)
 	s := replay(t, p, studySplits(t, plan.Task, 0.34, 1))
 	checkError(t, p.FitError(s), "newton has not converged after 3 rounds; allow more rounds")
@@ -202,7 +204,8 @@ func TestVanishingHessian(t *testing.T) {
 	p := newProgram(t, newtonPlan(parseSmall(t)))
 	z := &Standardiser{Rows: 50, Mean: make([]float64, 3), SD: []float64{1, 1, 1}}
 	sum := make([]float64, p.trainer.Length()/2)
-	sum[0], sum[1] = 50, 20
+	sum[0] = 50
+	sum[1] = 20
 	for i := range 3 {
 		sum[6+cholesky.Triangle(4, i, i)] = 5
 	}

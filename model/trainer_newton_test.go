@@ -18,7 +18,8 @@ func newtonPlan(task *Task) Plan { return Plan{Task: task, Trainer: "newton"} }
 // orthogonally, and the standard errors come from differences of the gradient.
 func rawFit(t *testing.T, d *Dataset) (estimates, standardErrors []float64) {
 	t.Helper()
-	n, k := d.Rows(), len(d.Features)+1
+	n := d.Rows()
+	k := len(d.Features) + 1
 	x := mat.NewDense(n, k, nil)
 	for i := range n {
 		x.Set(i, 0, 1)
@@ -30,13 +31,16 @@ func rawFit(t *testing.T, d *Dataset) (estimates, standardErrors []float64) {
 	var rss float64
 	for range 30 {
 		rss = 0
-		weighted, working := mat.NewDense(n, k, nil), mat.NewVecDense(n, nil)
+		weighted := mat.NewDense(n, k, nil)
+		working := mat.NewVecDense(n, nil)
 		for i := range n {
 			eta := mat.Dot(x.RowView(i), beta)
-			root, residual := 1.0, d.Y[i]-eta
+			root := 1.0
+			residual := d.Y[i] - eta
 			if d.Binary {
 				p := 1 / (1 + math.Exp(-eta))
-				root, residual = math.Sqrt(p*(1-p)), (d.Y[i]-p)/(p*(1-p))
+				root = math.Sqrt(p * (1 - p))
+				residual = (d.Y[i] - p) / (p * (1 - p))
 			}
 			rss += root * root * residual * residual
 			for j := range k {
@@ -51,7 +55,8 @@ func rawFit(t *testing.T, d *Dataset) (estimates, standardErrors []float64) {
 	information := mat.NewDense(k, k, nil)
 	for j := range k {
 		h := 1e-4 / mat.Max(x.ColView(j))
-		up, down := rawGradient(d, x, beta, j, h), rawGradient(d, x, beta, j, -h)
+		up := rawGradient(d, x, beta, j, h)
+		down := rawGradient(d, x, beta, j, -h)
 		for i := range k {
 			information.Set(i, j, (up[i]-down[i])/(2*h))
 		}
@@ -276,7 +281,8 @@ func TestNewtonGoesBackFromAnywhere(t *testing.T) {
 	p := newProgram(t, newtonPlan(parseSmall(t)))
 	s := replay(t, p, splits)
 	fit := s.Weights
-	s.Round, s.Fit = 2, &Fit{Outcome: Searching, Loss: 80, Point: fit}
+	s.Round = 2
+	s.Fit = &Fit{Outcome: Searching, Loss: 80, Point: fit}
 	s.Weights = []float64{3e300, -4e300, 2e300, 1}
 	for range 3 {
 		sum := make([]float64, p.trainer.Length())
@@ -297,8 +303,10 @@ func TestNewtonGoesBackFromAnywhere(t *testing.T) {
 
 func TestStatesOfOtherTrainersAreRefused(t *testing.T) {
 	splits := patients(t, func(int, []float64, *float64) {})
-	newton, sgd := newProgram(t, newtonPlan(parseSmall(t))), newProgram(t, Plan{Task: parseSmall(t)})
-	fit, trained := replay(t, newton, splits), replay(t, sgd, splits)
+	newton := newProgram(t, newtonPlan(parseSmall(t)))
+	sgd := newProgram(t, Plan{Task: parseSmall(t)})
+	fit := replay(t, newton, splits)
+	trained := replay(t, sgd, splits)
 	_, err := newton.Evaluate(trained, nil)
 	checkError(t, err, "evaluate: the state is not one of trainer newton")
 	_, err = sgd.Evaluate(fit, nil)

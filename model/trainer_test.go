@@ -111,7 +111,8 @@ func TestReachOfUpdates(t *testing.T) {
 			p := newProgram(t, Plan{Task: task, Trainer: trainer})
 			s, err := Replay(p, splits, nil)
 			require.NoError(t, err)
-			s.Round, s.Fit = 1, nil
+			s.Round = 1
+			s.Fit = nil
 			reach := p.trainer.Reach(most, len(splits))
 			for h, split := range splits {
 				vector := must[[]float64](t)(p.Update(s, split.Train, nil))

@@ -15,7 +15,9 @@ import (
 // Three nodes add their vectors, and none sees another's. In production each runs on its own machine, and node.Open finds the
 // roster and the addresses in the home that `hospital-node found` or `join` has made.
 func Example() {
-	homes, keys, cards := make([]string, 3), make([]*identity.Identity, 3), make([]roster.Card, 3)
+	homes := make([]string, 3)
+	keys := make([]*identity.Identity, 3)
+	cards := make([]roster.Card, 3)
 	for i, name := range []string{"aachen", "bern", "chur"} {
 		homes[i] = must(os.MkdirTemp("", name))
 		defer os.RemoveAll(homes[i])
@@ -23,7 +25,8 @@ func Example() {
 		cards[i] = must(roster.NewCard(keys[i], name, nil))
 	}
 
-	members, nodes := must(roster.New("example", cards, 0, 0)), make([]*node.Hospital, 3)
+	members := must(roster.New("example", cards, 0, 0))
+	nodes := make([]*node.Hospital, 3)
 	for _, key := range keys {
 		must(key, members.Sign(key))
 	}

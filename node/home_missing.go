@@ -24,7 +24,8 @@ func (h *Hospital) AwaitLoss(ctx context.Context) error {
 			return nil
 		case <-time.After(homeCheckInterval):
 		}
-		if missing++; !isHomeMissing(h.Home) {
+		missing++
+		if !isHomeMissing(h.Home) {
 			missing = 0
 		}
 	}

@@ -56,7 +56,8 @@ func (w *warnings) setMetricsError(address string, err error) {
 	w.Lock()
 	defer w.Unlock()
 	// The zero time expires the cache, so that the next call of Warnings shows the change.
-	w.metrics, w.at = "", time.Time{}
+	w.metrics = ""
+	w.at = time.Time{}
 	if err != nil {
 		w.metrics = NoMetrics(address, err)
 	}
@@ -82,7 +83,8 @@ func (h *Hospital) Warnings() []string {
 			h.Logger.Info(diskWarningPrefix + h.Home + " has room again")
 		}
 
-		h.warnings.at, h.warnings.all = now, found
+		h.warnings.at = now
+		h.warnings.all = found
 	}
 	return slices.Clone(h.warnings.all)
 }

@@ -139,7 +139,8 @@ func Open(home string, o Options) (_ *Hospital, err error) {
 		return nil, err
 	}
 	if o.Listen == nil {
-		h.options.Listen, h.options.Relay = settings.Listen, settings.Relay
+		h.options.Listen = settings.Listen
+		h.options.Relay = settings.Relay
 	}
 
 	proxy, err := newWebProxy(settings.Proxy)
@@ -167,7 +168,8 @@ func (h *Hospital) initHost(proxy *webProxy) error {
 			identity.Fingerprint(h.identity.Public()), h.Roster.Federation)}
 	}
 
-	h.Self, h.Signer = self, identity.NewSigner(h.identity, h.Roster.Keys())
+	h.Self = self
+	h.Signer = identity.NewSigner(h.identity, h.Roster.Keys())
 	if h.members, err = newMembers(h.Roster); err != nil {
 		return err
 	}
@@ -175,7 +177,8 @@ func (h *Hospital) initHost(proxy *webProxy) error {
 		return err
 	}
 
-	h.gater, h.refusals.count = &rosterGater{members: h.members, proxy: proxy, dialable: h.hasAddress}, make([]int, h.Parties()+1)
+	h.gater = &rosterGater{members: h.members, proxy: proxy, dialable: h.hasAddress}
+	h.refusals.count = make([]int, h.Parties()+1)
 	h.peers = newPeerManager(h)
 
 	key, err := crypto.UnmarshalEd25519PrivateKey(h.identity.Private())

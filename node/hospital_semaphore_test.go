@@ -10,7 +10,8 @@ import (
 // TestTurns: two tasks run at a time. One that never ends keeps its turn for only a second.
 func TestTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		turns, began := NewTurns(2, time.Second), time.Now()
+		turns := NewTurns(2, time.Second)
+		began := time.Now()
 		take := func(after time.Duration) (over func()) {
 			t.Helper()
 			over, ok := turns.Take(t.Context())

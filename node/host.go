@@ -45,7 +45,8 @@ func newMembers(r *roster.Roster) (*members, error) {
 			return nil, fmt.Errorf("hospital %s: %w", r.Members[i].Name, err)
 		}
 		m.ids = append(m.ids, id)
-		m.parties[id], m.tlsBytes[id] = protocol.Party(i+1), &byteCount{}
+		m.parties[id] = protocol.Party(i + 1)
+		m.tlsBytes[id] = &byteCount{}
 	}
 	return m, nil
 }
@@ -140,7 +141,8 @@ func newHost(key crypto.PrivKey, g *rosterGater, relays bool, sent metrics.Repor
 	}
 
 	// An empty chain of options leaves libp2p's default resolver. See proxiedLookupTimeout for why a proxy needs another.
-	proxy, resolver := g.proxy, libp2p.ChainOptions()
+	proxy := g.proxy
+	resolver := libp2p.ChainOptions()
 	if proxy != nil {
 		resolver = libp2p.MultiaddrResolver(timeoutResolver{swarm.ResolverFromMaDNS{Resolver: madns.DefaultResolver}})
 	}

@@ -22,7 +22,9 @@ const (
 // end's would wait behind its data.
 func bulkMuxer(dials bool) *yamux.Transport {
 	muxer := *yamux.DefaultTransport
-	muxer.EnableKeepAlive, muxer.KeepAliveInterval, muxer.MaxIncomingStreams = dials, bulkKeepAlive, maxBulkStreams
+	muxer.EnableKeepAlive = dials
+	muxer.KeepAliveInterval = bulkKeepAlive
+	muxer.MaxIncomingStreams = maxBulkStreams
 	if dials {
 		muxer.MaxIncomingStreams = 0
 	}

@@ -53,7 +53,8 @@ func TestAllowListFollowsDNS(t *testing.T) {
 	defer h.Close()
 	for i, name := range []string{"/dns4/a.example/tcp/1", "/dns4/a.example/tcp/1", "/dns6/a.example/tcp/1", "/dnsaddr/a.example"} {
 		ip := fmt.Sprintf("/ip4/127.0.1.%d", i+1)
-		if dns.address = ip + "/tcp/1"; g.allowlist.Allowed(multiaddr.StringCast(ip)) {
+		dns.address = ip + "/tcp/1"
+		if g.allowlist.Allowed(multiaddr.StringCast(ip)) {
 			t.Fatalf("%s is known before %s was dialled", ip, name)
 		}
 		_ = h.Connect(t.Context(), peer.AddrInfo{ID: member, Addrs: []multiaddr.Multiaddr{multiaddr.StringCast(name)}}) // no answer
@@ -167,7 +168,8 @@ func TestFailedHandshakesLeaveThePool(t *testing.T) {
 // QUIC open for members.
 func TestQUICDoesNotCloseTCP(t *testing.T) {
 	g, member := guardOf(t)
-	known, other := multiaddr.StringCast("/ip4/10.0.0.1/udp/1/quic-v1"), multiaddr.StringCast("/ip4/10.0.0.2/udp/1/quic-v1")
+	known := multiaddr.StringCast("/ip4/10.0.0.1/udp/1/quic-v1")
+	other := multiaddr.StringCast("/ip4/10.0.0.2/udp/1/quic-v1")
 	g.InterceptAddrDial(member, known)
 	fill := func(from multiaddr.Multiaddr) (n int) {
 		for {

@@ -45,7 +45,8 @@ func (m *monitor) observe(s Status) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if s.Round != m.round || m.since.IsZero() {
-		m.round, m.since = s.Round, now
+		m.round = s.Round
+		m.since = now
 	}
 
 	waiting := map[string]time.Time{}
@@ -170,7 +171,8 @@ func (c collector) Collect(all chan<- prometheus.Metric) {
 	s := h.Status()
 
 	// A node that runs a single study has no counts of studies, so that study is the only one counted.
-	state, counts := s.state(), s.Studies
+	state := s.state()
+	counts := s.Studies
 	if counts == nil {
 		counts = map[string]int{state: 1}
 	}
@@ -202,7 +204,8 @@ func (c collector) Collect(all chan<- prometheus.Metric) {
 
 	refused := h.Refusals()
 	for _, party := range h.Others() {
-		name, waited := h.Name(party), 0.0
+		name := h.Name(party)
+		waited := 0.0
 		if since, waiting := m.waiting[name]; waiting && slices.Contains(s.Waiting, name) {
 			waited = time.Since(since).Seconds()
 		}
@@ -240,7 +243,9 @@ func (h *Hospital) Monitor() http.Handler {
 	all := metricsRoutes(collector{h}, prometheus.CollectorFunc(collectProcess))
 
 	all.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
-		if here, quorum := 1+len(h.Connected()), h.Roster.Thresholds().Quorum(); here < quorum {
+		here := 1 + len(h.Connected())
+		quorum := h.Roster.Thresholds().Quorum()
+		if here < quorum {
 			http.Error(w, fmt.Sprintf("%d of %d hospitals are connected, and a quorum is %d", here, h.Parties(), quorum),
 				http.StatusServiceUnavailable)
 			return

@@ -26,7 +26,8 @@ func MonitorStart(address string) (stop func()) {
 		http.Error(w, "the node starts, or waits for the members to be confirmed", http.StatusServiceUnavailable)
 	})
 
-	server, done := newMonitorServer(routes), make(chan struct{})
+	server := newMonitorServer(routes)
+	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		_ = server.Serve(l) // returns after Close

@@ -26,11 +26,16 @@ func get(h *node.Hospital, method, path string) (int, string) {
 
 func TestMetrics(t *testing.T) {
 	f := nodetest.Honest(t, 3)
-	h1, h2 := listen(t, f, 0, f.Options(0)), listen(t, f, 1, f.Options(1))
+	h1 := listen(t, f, 0, f.Options(0))
+	h2 := listen(t, f, 1, f.Options(1))
 	defer h1.Close()
 	defer h2.Close()
 	require.NoError(t, h1.Connect(t.Context(), 2))
-	require.NoError(t, h1.Study(func(s *node.Status) { s.Study, s.Round, s.Waiting = "heart", 7, []string{"h3"} }))
+	require.NoError(t, h1.Study(func(s *node.Status) {
+		s.Study = "heart"
+		s.Round = 7
+		s.Waiting = []string{"h3"}
+	}))
 	h1.Refused(3, "nothing")
 	code, text := get(h1, http.MethodGet, "/metrics")
 	if code != http.StatusOK {

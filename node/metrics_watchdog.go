@@ -54,7 +54,8 @@ func (h *Hospital) Watch(ctx context.Context, what string, alive func(context.Co
 
 		for alive(ctx) == nil {
 			h.watchdogs.Lock()
-			p.answered, p.cpuTime = time.Now(), processorTime()
+			p.answered = time.Now()
+			p.cpuTime = processorTime()
 			h.watchdogs.Unlock()
 			select {
 			case <-ctx.Done():

@@ -117,7 +117,10 @@ func (p *peerManager) connected(party protocol.Party) {
 	}
 
 	p.mu.Lock()
-	p.lost[party], p.dialFailure[party], p.problem[party], p.clockMeasured[party] = time.Time{}, "", "", time.Time{}
+	p.lost[party] = time.Time{}
+	p.dialFailure[party] = ""
+	p.problem[party] = ""
+	p.clockMeasured[party] = time.Time{}
 	p.mu.Unlock()
 
 	p.hospital.Logger.Debug("connected", "hospital", p.hospital.Name(party))
@@ -180,7 +183,8 @@ func (p *peerManager) wake() {
 // keepDialling redials one hospital whenever it is disconnected, with jittered exponential backoff. Only one side of a pair needs
 // to be reachable, so failures are normal.
 func (p *peerManager) keepDialling(party protocol.Party) {
-	h, retry := p.hospital, minBackoff
+	h := p.hospital
+	retry := minBackoff
 	delay := time.Duration(0)
 	if h.Self < party {
 		delay = h.Every(dialDelay)
@@ -200,8 +204,10 @@ func (p *peerManager) keepDialling(party protocol.Party) {
 		// The loop also runs while the hospital is connected, at the longest interval: dial then refreshes its clock offset and
 		// version, and replaces lost circuits.
 		err := p.dial(party)
-		if redial = p.redial[party]; err == nil {
-			retry, wait = minBackoff, h.Every(maxBackoff)
+		redial = p.redial[party]
+		if err == nil {
+			retry = minBackoff
+			wait = h.Every(maxBackoff)
 			continue
 		}
 
@@ -252,7 +258,8 @@ func (p *peerManager) refreshClockOffset(party protocol.Party) {
 	if ahead, err := p.hospital.measureClockOffset(party); err == nil {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.clockOffset[party], p.clockMeasured[party] = &ahead, time.Now()
+		p.clockOffset[party] = &ahead
+		p.clockMeasured[party] = time.Now()
 	}
 }
 

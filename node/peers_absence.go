@@ -26,7 +26,8 @@ type absence struct {
 // back.
 func (h *Hospital) trackAbsences(now time.Time) {
 	for _, party := range h.Others() {
-		a, line := h.absenceOf(party), ""
+		a := h.absenceOf(party)
+		line := ""
 		switch {
 		case h.IsConnected(party):
 			if a.logged {
@@ -36,11 +37,13 @@ func (h *Hospital) trackAbsences(now time.Time) {
 		case a.since.IsZero():
 			a.since = now
 			if h.peers.detector.fellSilent(party) { // no short interruption: it has been gone for seconds
-				a.logged, line = true, h.Name(party)+" is not connected: "+h.Unreachable(party)
+				a.logged = true
+				line = h.Name(party) + " is not connected: " + h.Unreachable(party)
 			}
 		case !a.logged && now.Sub(a.since) >= logAbsenceAfter:
 			if why := h.Unreachable(party); why != noAnswerYet || now.Sub(a.since) >= logUnexplainedAfter {
-				a.logged, line = true, h.Name(party)+" is not connected: "+why
+				a.logged = true
+				line = h.Name(party) + " is not connected: " + why
 			}
 		}
 

@@ -73,7 +73,8 @@ func AddressesIn(home string, r *roster.Roster, p protocol.Party) ([]string, err
 
 // loadMoves reads the moves in the home.
 func (h *Hospital) loadMoves() error {
-	h.moves.latest, h.moves.modified = make([]*roster.Move, h.Parties()+1), make([]time.Time, h.Parties()+1)
+	h.moves.latest = make([]*roster.Move, h.Parties()+1)
+	h.moves.modified = make([]time.Time, h.Parties()+1)
 	for p := range h.Parties() {
 		m, err := moves.Read(h.Home, h.Roster, protocol.Party(p+1))
 		if err != nil {

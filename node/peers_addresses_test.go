@@ -34,7 +34,8 @@ func TestAddressAnnouncementsAreForwarded(t *testing.T) {
 		t.Cleanup(func() { _ = h.Close() })
 		return h
 	}
-	second, third := open(1), open(2)
+	second := open(1)
+	third := open(2)
 	for i, h := range []*node.Hospital{second, third} {
 		require.NoError(t, node.KeepMove(h.Home, f.Roster, h.Addresses()))
 		name := f.Roster.Members[i+1].Name + ".json"
@@ -66,7 +67,8 @@ func TestAnnouncementOfFormerMemberIsSkipped(t *testing.T) {
 		t.Cleanup(func() { _ = h.Close() })
 		running = append(running, h)
 	}
-	first, second := running[0], running[1]
+	first := running[0]
+	second := running[1]
 	require.NoError(t, node.KeepMove(f.Homes[2], f.Roster, second.Addresses()))
 	text, err := os.ReadFile(filepath.Join(f.Homes[2], "addresses", f.Roster.Members[2].Name+".json"))
 	require.NoError(t, err)
@@ -91,7 +93,8 @@ func TestPastedAnnouncementOutlivesAnOlderOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := nodetest.Honest(t, 3)
 		defer f.Simulate().Close()
-		first, second := listen(t, f, 0, f.Options(0)), listen(t, f, 1, f.Options(1))
+		first := listen(t, f, 0, f.Options(0))
+		second := listen(t, f, 1, f.Options(1))
 		defer first.Close()
 		defer second.Close()
 		await.Until(t, "the two connect", func() bool { return second.IsConnected(1) })

@@ -16,7 +16,8 @@ import (
 // TestPastedAnnouncementIsVerified: a pasted line passes the checks of an announcement from the network, and a refused one changes
 // nothing.
 func TestPastedAnnouncementIsVerified(t *testing.T) {
-	f, foreign := nodetest.Honest(t, 3), nodetest.Honest(t, 3)
+	f := nodetest.Honest(t, 3)
+	foreign := nodetest.Honest(t, 3)
 	addresses := []string{"/dns4/new.example/tcp/443"}
 	signed := func(f *nodetest.Federation, number uint64) *roster.Move {
 		m, err := f.Roster.NewMove(f.Identities[0], number, addresses)
@@ -32,7 +33,8 @@ func TestPastedAnnouncementIsVerified(t *testing.T) {
 		return text
 	}
 
-	home, valid := f.Homes[1], line(signed(f, 5), nil)
+	home := f.Homes[1]
+	valid := line(signed(f, 5), nil)
 	for _, text := range []string{valid, "> “" + valid[:60] + "\u200b\n> " + valid[60:] + "”."} {
 		moved, err := node.AcceptAnnouncement(home, f.Roster, text)
 		require.NoError(t, err)

@@ -52,7 +52,8 @@ type bulkMember struct {
 func newBulkConns(h *Hospital) *bulkConns {
 	b := &bulkConns{hospital: h, members: make([]bulkMember, h.Parties()+1)}
 	if guard, real := h.Host.Network().ResourceManager().(*resourceGuard); real {
-		b.transport, guard.acceptBulk = guard.bulkTransport, b.accept
+		b.transport = guard.bulkTransport
+		guard.acceptBulk = b.accept
 	}
 	return b
 }
@@ -98,7 +99,8 @@ func (b *bulkConns) dialledConn(p protocol.Party) transport.CapableConn {
 
 	if m.dialled != nil && m.dialled.IsClosed() {
 		_ = m.dialled.Close() // releases its resources
-		m.dialled, m.failed = nil, time.Now()
+		m.dialled = nil
+		m.failed = time.Now()
 	}
 	if m.dialled == nil && !m.dialling && b.transport != nil && time.Since(m.failed) >= bulkRetry {
 		m.dialling = true
@@ -109,7 +111,8 @@ func (b *bulkConns) dialledConn(p protocol.Party) transport.CapableConn {
 
 // connect dials a member, and records the connection or the failure.
 func (b *bulkConns) connect(p protocol.Party) {
-	h, m := b.hospital, &b.members[p]
+	h := b.hospital
+	m := &b.members[p]
 	c, err := b.dial(p)
 	if err == nil {
 		b.keep(p, &m.dialled, c)
@@ -117,7 +120,8 @@ func (b *bulkConns) connect(p protocol.Party) {
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.dialling = false; err != nil {
+	m.dialling = false
+	if err != nil {
 		m.failed = time.Now()
 		h.Logger.Debug("large downloads stay on QUIC", "hospital", h.Name(p), "error", err)
 	}
@@ -176,7 +180,9 @@ func (b *bulkConns) drop(p protocol.Party) {
 	m := &b.members[p]
 	m.mu.Lock()
 	conns := []transport.CapableConn{m.dialled, m.accepted}
-	m.dialled, m.accepted, m.failed = nil, nil, time.Time{}
+	m.dialled = nil
+	m.accepted = nil
+	m.failed = time.Time{}
 	m.mu.Unlock()
 
 	for _, c := range conns {

@@ -31,11 +31,13 @@ type bulkPair struct {
 }
 
 func newBulkPair(t *testing.T) *bulkPair {
-	f, p := nodetest.Honest(t, 3), &bulkPair{t: t}
+	f := nodetest.Honest(t, 3)
+	p := &bulkPair{t: t}
 	p.tcp.Store(new([]string))
 	start := func(i int, dial func(protocol.Party) []string) *node.Hospital {
 		o := f.Options(i)
-		o.Listen, o.Dial = []string{"/ip4/127.0.0.1/udp/0/quic-v1", "/ip4/127.0.0.1/tcp/0"}, dial
+		o.Listen = []string{"/ip4/127.0.0.1/udp/0/quic-v1", "/ip4/127.0.0.1/tcp/0"}
+		o.Dial = dial
 		h, err := f.Open(i, o)
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, h.Close()) })
@@ -89,7 +91,8 @@ func (p *bulkPair) awaitBulk() (s network.Stream) {
 }
 
 func echoes(s network.Stream, size int) bool {
-	sent, got := bytes.Repeat([]byte("x"), size), make([]byte, size)
+	sent := bytes.Repeat([]byte("x"), size)
+	got := make([]byte, size)
 	_, err := s.Write(sent)
 	if err == nil {
 		_, err = io.ReadFull(s, got)

@@ -75,11 +75,15 @@ func explain(addresses []multiaddr.Multiaddr, err error, who func(peer.ID) strin
 		return rosterMismatch
 	}
 
-	best, text, proxied := -1, "", false
+	best := -1
+	text := ""
+	proxied := false
 	if failed := (*swarm.DialError)(nil); errors.As(err, &failed) {
 		for _, e := range failed.DialErrors {
 			if rank, why := explainAddress(e.Address, e.Cause, who); rank > best {
-				best, text, proxied = rank, why, errors.As(e.Cause, new(*proxiedDialError))
+				best = rank
+				text = why
+				proxied = errors.As(e.Cause, new(*proxiedDialError))
 			}
 		}
 	}
@@ -154,7 +158,8 @@ func explainAddress(a multiaddr.Multiaddr, err error, who func(peer.ID) string) 
 // explainAt diagnoses the failure of a direct dial to HOST:PORT, and ranks it like explainAddress.
 func explainAt(where string, err error, who func(peer.ID) string) (rank int, why string) {
 	text := err.Error()
-	other, timeout := sec.ErrPeerIDMismatch{}, net.Error(nil)
+	other := sec.ErrPeerIDMismatch{}
+	var timeout net.Error
 	timedOut := errors.As(err, &timeout) && timeout.Timeout() || errors.Is(err, context.DeadlineExceeded)
 
 	switch {

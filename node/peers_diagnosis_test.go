@@ -43,9 +43,12 @@ func closedPort(t *testing.T) string {
 // TestWhyAHospitalCannotBeReached: each address fails for a different reason, which people can read.
 func TestWhyAHospitalCannotBeReached(t *testing.T) {
 	for _, transport := range []string{"/ip4/127.0.0.1/tcp/0", "/ip4/127.0.0.1/udp/0/quic-v1"} {
-		f, another := nodetest.Honest(t, 5), nodetest.Honest(t, 3)
-		f.Listen, another.Listen = transport, transport
-		h2, stranger := listen(t, f, 1, f.Options(1)), listen(t, another, 0, another.Options(0))
+		f := nodetest.Honest(t, 5)
+		another := nodetest.Honest(t, 3)
+		f.Listen = transport
+		another.Listen = transport
+		h2 := listen(t, f, 1, f.Options(1))
+		stranger := listen(t, another, 0, another.Options(0))
 		defer h2.Close()
 		defer stranger.Close()
 		o := f.Options(0)
@@ -116,7 +119,8 @@ func TestDoctorVisitIsNoDropout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := nodetest.Honest(t, 3)
 		defer f.Simulate().Close()
-		h1, h2 := listen(t, f, 0, f.Options(0)), listen(t, f, 1, f.Options(1))
+		h1 := listen(t, f, 0, f.Options(0))
+		h2 := listen(t, f, 1, f.Options(1))
 		defer h1.Close()
 		s, err := node.Look(t.Context(), f.Homes[2], f.Options(2))
 		if err != nil || fmt.Sprint(s.Connected) != "[h1 h2]" || len(s.Clocks) != 2 {

@@ -104,7 +104,8 @@ func (d *failureDetector) observe() (idle, halfIdle, suspects []network.Conn) {
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	before, seen := d.conns, protocol.Set{}
+	before := d.conns
+	seen := protocol.Set{}
 	d.conns = make(map[network.Conn]*activity, len(open))
 	for _, c := range open {
 		a := before[c]
@@ -138,11 +139,15 @@ func (d *failureDetector) observe() (idle, halfIdle, suspects []network.Conn) {
 
 // update advances both counts of ticks by one, and resets the count of each direction in which bytes have moved.
 func (a *activity) update(received, sent uint64) {
-	if a.silentTicks++; received != a.received {
-		a.received, a.silentTicks = received, 0
+	a.silentTicks++
+	if received != a.received {
+		a.received = received
+		a.silentTicks = 0
 	}
-	if a.unsentTicks++; sent != a.sent {
-		a.sent, a.unsentTicks = sent, 0
+	a.unsentTicks++
+	if sent != a.sent {
+		a.sent = sent
+		a.unsentTicks = 0
 	}
 }
 
@@ -184,7 +189,8 @@ func (d *failureDetector) closeIfConfirmed(suspects []network.Conn) {
 
 	for _, c := range suspects {
 		d.mu.Lock()
-		a, audible := d.conns[c], d.heardWithin(suspectTicks)
+		a := d.conns[c]
+		audible := d.heardWithin(suspectTicks)
 		stillSilent := a != nil && a.silentTicks >= suspectTicks
 		d.mu.Unlock()
 

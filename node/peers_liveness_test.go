@@ -54,12 +54,14 @@ func watchFederation(t *testing.T, n int) *watchedFederation {
 	w := &watchedFederation{federation: f, dropped: map[int]protocol.Set{}, logs: map[int]string{}}
 
 	for i := range n {
-		o, before := f.Options(i), protocol.Set{}
+		o := f.Options(i)
+		before := protocol.Set{}
 		o.Logger = slog.New(slog.NewTextHandler(logOf{w, i + 1}, nil))
 		o.Connected = func(now []protocol.Party) {
 			w.mu.Lock()
 			defer w.mu.Unlock()
-			w.dropped[i+1], before = w.dropped[i+1].Or(before.Minus(protocol.NewSet(now...))), protocol.NewSet(now...)
+			w.dropped[i+1] = w.dropped[i+1].Or(before.Minus(protocol.NewSet(now...)))
+			before = protocol.NewSet(now...)
 		}
 		h, err := f.Open(i, o)
 		require.NoError(t, err)
@@ -105,7 +107,8 @@ func TestKilledMemberIsNoticedWithinTenSeconds(t *testing.T) {
 		killed  []protocol.Party
 	}{{4, []protocol.Party{4}}, {4, []protocol.Party{1}}, {4, []protocol.Party{2, 3}}, {3, []protocol.Party{1, 3}}, {5, []protocol.Party{3}}} {
 		synctest.Test(t, func(t *testing.T) {
-			w, killed := watchFederation(t, c.members), protocol.NewSet(c.killed...)
+			w := watchFederation(t, c.members)
+			killed := protocol.NewSet(c.killed...)
 			time.Sleep(time.Duration(i) * 700 * time.Millisecond)
 			w.slowDown(lost, func(from, to int) bool { return killed.Has(protocol.Party(from)) || killed.Has(protocol.Party(to)) })
 			time.Sleep(10 * time.Second)

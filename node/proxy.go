@@ -50,7 +50,8 @@ func newWebProxy(setting string) (*webProxy, error) {
 	config := httpproxy.Config{HTTPSProxy: u.String(), NoProxy: environment.NoProxy}
 	p := &webProxy{url: u, origin: "HTTPS_PROXY", choose: config.ProxyFunc()}
 	if setting != "" {
-		p.origin, p.exclusive = SettingsFile, true
+		p.origin = SettingsFile
+		p.exclusive = true
 	}
 	return p, nil
 }

@@ -62,7 +62,8 @@ func (p *connectProxy) serve(near net.Conn) {
 		return
 	}
 	p.mu.Lock()
-	p.targets, p.conns = append(p.targets, r.Host), append(p.conns, near)
+	p.targets = append(p.targets, r.Host)
+	p.conns = append(p.conns, near)
 	p.mu.Unlock()
 
 	host, port, _ := net.SplitHostPort(r.Host)

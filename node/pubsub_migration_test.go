@@ -39,19 +39,22 @@ func (directConn) RemoteMultiaddr() multiaddr.Multiaddr {
 
 func TestSubscriptionsAreReadAfterPubsubHasLeftTheCircuit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		inner, read := new(directHost), make(chan struct{}, 1)
+		inner := new(directHost)
+		read := make(chan struct{}, 1)
 		m := &migratingHost{Host: inner, hospital: &Hospital{ctx: t.Context()}}
 		m.SetStreamHandler(GossipProtocol, func(network.Stream) { read <- struct{}{} })
 		m.relayed.Store(peer.ID("member"), make(chan struct{}))
 
 		go inner.handle(directStream{})
-		if synctest.Wait(); len(read) > 0 {
+		synctest.Wait()
+		if len(read) > 0 {
 			t.Fatal("the member's subscriptions were read while pubsub was still to forget them")
 		}
 
 		_, err := m.NewStream(t.Context(), "member", GossipProtocol)
 		require.NoError(t, err)
-		if synctest.Wait(); len(read) == 0 {
+		synctest.Wait()
+		if len(read) == 0 {
 			t.Error("they were not read after pubsub had opened its next stream")
 		}
 	})

@@ -16,7 +16,8 @@ func TestGossipAcceptsMessagesWithAnAuthor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := nodetest.Honest(t, 3)
 		defer f.Simulate().Close()
-		sender, receiver := listen(t, f, 0, f.Options(0)), listen(t, f, 1, f.Options(1))
+		sender := listen(t, f, 0, f.Options(0))
+		receiver := listen(t, f, 1, f.Options(1))
 		defer sender.Close()
 		defer receiver.Close()
 

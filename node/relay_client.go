@@ -97,7 +97,8 @@ func (o *relayClient) start() {
 
 // keepReservation requests and renews a reservation with one member, whenever there is a direct connection to it.
 func (o *relayClient) keepReservation(relay protocol.Party) {
-	h, wait := o.hospital, time.Duration(0)
+	h := o.hospital
+	wait := time.Duration(0)
 	for {
 		select {
 		case <-h.ctx.Done():
@@ -200,7 +201,8 @@ func (h *Hospital) explainOutboundOnly(lost bool) string {
 
 // connect dials the missing circuits to another outbound-only hospital in parallel, and returns as soon as there is a connection.
 func (o *relayClient) connect(ctx context.Context, p protocol.Party) error {
-	h, free := o.hospital, o.claimRelays(p)
+	h := o.hospital
+	free := o.claimRelays(p)
 	results := make(chan error, len(free))
 	for _, relay := range free {
 		h.Go(func() {
@@ -238,7 +240,8 @@ func (o *relayClient) connect(ctx context.Context, p protocol.Party) error {
 // claimRelays picks random unused relays to a hospital, up to maxCircuits with those in use, and marks them as being dialled. The
 // caller must dial them and clear the marks.
 func (o *relayClient) claimRelays(to protocol.Party) []protocol.Party {
-	h, used := o.hospital, map[peer.ID]bool{}
+	h := o.hospital
+	used := map[peer.ID]bool{}
 	for _, c := range h.Host.Network().ConnsToPeer(h.members.ids[to]) {
 		relay := relayOf(c)
 		if relay == "" {

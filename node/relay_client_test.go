@@ -84,10 +84,12 @@ func TestOutboundOnlyMembersConnectThroughRelays(t *testing.T) {
 			mu.Lock()
 			defer mu.Unlock()
 			there := i == 2 && protocol.NewSet(list...).Has(4)
-			lost, seen = lost || seen && !there, seen || there
+			lost = lost || seen && !there
+			seen = seen || there
 		}
 	})
-	third, fourth := all[2], all[3]
+	third := all[2]
+	fourth := all[3]
 	fourth.Host.SetStreamHandler("/test/echo", func(s network.Stream) { _, _ = io.Copy(s, s); s.Close() })
 	until(t, "circuits through both relays", func() bool { return len(circuitsTo(third, 4)) == 2 && len(circuitsTo(fourth, 3)) == 2 })
 	if len(third.Addresses()) > 0 {
@@ -120,7 +122,8 @@ func TestSilentRelayIsBypassed(t *testing.T) {
 	defer fall()
 	all := behindFirewalls(t, nodetest.Honest(t, 4), 2, func(i int, o *node.Options) { o.Relay = i == 1 })
 	defer nodetest.Relay(t, all[0].Host, silent)()
-	third, fourth := all[2], all[3]
+	third := all[2]
+	fourth := all[3]
 	fourth.Host.SetStreamHandler("/test/echo", func(s network.Stream) { _, _ = io.Copy(s, s); s.Close() })
 	until(t, "circuits through both relays", func() bool { return len(circuitsTo(third, 4)) == 2 })
 	for _, c := range third.Host.Network().ConnsToPeer(fourth.Host.ID()) {
@@ -199,7 +202,8 @@ func TestDiagnosisOfOutboundOnlyMember(t *testing.T) {
 		require.NoError(t, h.Listen())
 		return h
 	}
-	first, second := inside(0, f.Listen), inside(1)
+	first := inside(0, f.Listen)
+	second := inside(1)
 	check := func(h *node.Hospital, p protocol.Party, want string) {
 		t.Helper()
 		if why := h.Unreachable(p); !strings.Contains(why, want) {

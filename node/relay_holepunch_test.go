@@ -35,7 +35,9 @@ func aroundRelay(t *testing.T, punching ...int) []*node.Hospital {
 	var overQUIC atomic.Bool
 	for i := range all {
 		o := f.Options(i)
-		if o.Relay, o.Listen = i == 0, []string{}; o.Relay {
+		o.Relay = i == 0
+		o.Listen = []string{}
+		if o.Relay {
 			o.Listen = []string{"/ip4/127.0.0.1/tcp/0", "/ip4/127.0.0.1/udp/0/quic-v1"}
 		}
 		o.Dial = func(p protocol.Party) []string {
@@ -48,7 +50,8 @@ func aroundRelay(t *testing.T, punching ...int) []*node.Hospital {
 		h, err := f.Open(i, o)
 		require.NoError(t, err)
 		t.Cleanup(func() { h.Close() })
-		if all[i] = h; slices.Contains(punching, i) {
+		all[i] = h
+		if slices.Contains(punching, i) {
 			h.CountAsPublic("127.0.0.1")
 		}
 		require.NoError(t, h.Listen())
@@ -81,7 +84,8 @@ func TestPunchedConnectionOutlivesItsRelay(t *testing.T) {
 		require.NoError(t, err)
 		sub, err := topic.Subscribe()
 		require.NoError(t, err)
-		topics, subscriptions = append(topics, topic), append(subscriptions, sub)
+		topics = append(topics, topic)
+		subscriptions = append(subscriptions, sub)
 	}
 
 	await.Until(t, "pubsub is direct", func() bool { return gossipsDirectly(pair[0], pair[1]) && gossipsDirectly(pair[1], pair[0]) })
@@ -109,7 +113,8 @@ func TestPunchedConnectionOutlivesItsRelay(t *testing.T) {
 func TestSuppliedAddressesAreNotTrusted(t *testing.T) {
 	t.Parallel()
 	all := aroundRelay(t, 2)
-	member, victim := all[1], all[2]
+	member := all[1]
+	victim := all[2]
 
 	dialled := make(chan int, 10)
 	connect := &pb.HolePunch{Type: pb.HolePunch_CONNECT.Enum()}
@@ -149,7 +154,8 @@ func TestSuppliedAddressesAreNotTrusted(t *testing.T) {
 	for len(dialled) > 0 {
 		sockets = append(sockets, <-dialled)
 	}
-	if slices.Sort(sockets); !slices.Equal(sockets, []int{1, 2, 3}) {
+	slices.Sort(sockets)
+	if !slices.Equal(sockets, []int{1, 2, 3}) {
 		t.Errorf("the sockets %v were dialled", sockets)
 	}
 	if slices.ContainsFunc(stored, func(a multiaddr.Multiaddr) bool { return len(a) == 3 }) {

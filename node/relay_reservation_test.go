@@ -52,7 +52,8 @@ func TestARelayWhoseClockIsBehind(t *testing.T) {
 			require.NoError(t, h.Network().Listen(multiaddr.StringCast(simhost.Address(i))))
 			return h
 		}
-		hospital, relay := open(0), open(1)
+		hospital := open(0)
+		relay := open(1)
 		defer hospital.Close()
 		defer relay.Close()
 		at := peer.AddrInfo{ID: relay.ID(), Addrs: relay.Network().ListenAddresses()}

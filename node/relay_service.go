@@ -70,8 +70,11 @@ func allowCircuits(limits *rcmgr.ScalingLimitConfig, relays bool) {
 		limits.AddProtocolPeerLimit(id, limit(one), none)
 	}
 
-	if system := &limits.SystemBaseLimit; relays {
-		system.Streams, system.StreamsInbound, system.StreamsOutbound = 2*all, all, all
+	system := &limits.SystemBaseLimit
+	if relays {
+		system.Streams = 2 * all
+		system.StreamsInbound = all
+		system.StreamsOutbound = all
 		system.Memory += all * streamWindow
 	}
 }

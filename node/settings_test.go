@@ -14,7 +14,8 @@ import (
 
 // TestEverySettingIsExplained: every setting is explained, and its example can be read.
 func TestEverySettingIsExplained(t *testing.T) {
-	fields, examples := reflect.TypeFor[Settings](), ""
+	fields := reflect.TypeFor[Settings]()
+	examples := ""
 	if fields.NumField() != len(explanations) {
 		t.Errorf("%d settings, %d explanations", fields.NumField(), len(explanations))
 	}

@@ -133,14 +133,17 @@ func setLine(text string, e Explanation) string {
 	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 
 	// lines[first:end] is what the setting replaces. An existing value ends with the first line at which it is valid TOML.
-	first, end := len(lines), len(lines)
+	first := len(lines)
+	end := len(lines)
 	if number := strict.Line(text, e.Key); number > 0 {
-		first, end = number-1, number
+		first = number - 1
+		end = number
 		for end < len(lines) && toml.Unmarshal([]byte(strings.Join(lines[first:end], "\n")+"\n"), new(any)) != nil {
 			end++ // a list may span lines
 		}
 	} else if example := slices.Index(lines, Explanation{Key: e.Key, Example: e.Example}.line()); example >= 0 {
-		first, end = example, example+1
+		first = example
+		end = example + 1
 	}
 
 	return strings.Join(slices.Replace(lines, first, end, e.line()), "\n") + "\n"

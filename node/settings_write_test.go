@@ -13,7 +13,8 @@ import (
 )
 
 func TestSettingsAreWrittenThroughALink(t *testing.T) {
-	home, managed := t.TempDir(), t.TempDir()
+	home := t.TempDir()
+	managed := t.TempDir()
 	require.NoError(t, node.Settings{Name: "before"}.Write(managed))
 	require.NoError(t, os.Symlink(filepath.Join(managed, node.SettingsFile), filepath.Join(home, node.SettingsFile)))
 
@@ -30,7 +31,8 @@ func TestSettingsAreChangedInPlace(t *testing.T) {
 	s, err := node.ReadSettings(home)
 	require.NoError(t, err)
 
-	s.Name, s.Listen = "bern", []string{"b"}
+	s.Name = "bern"
+	s.Listen = []string{"b"}
 	require.NoError(t, s.Write(home))
 	const want = "# Ticket 4711\nlisten = [\"b\"]\ndata = 'export.csv' # nightly\nname = \"bern\"\n"
 	if got, err := os.ReadFile(file); err != nil || string(got) != want {

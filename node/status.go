@@ -75,7 +75,8 @@ func (h *Hospital) Study(describe func(*Status)) error {
 	if h.study.busy {
 		return ErrStudying
 	}
-	h.study.busy, h.study.describe = true, describe
+	h.study.busy = true
+	h.study.describe = describe
 	return nil
 }
 
@@ -212,7 +213,10 @@ func ReadStatus(home string) (Status, error) {
 
 	s.Running, err = IsRunning(home)
 	if !s.Running {
-		s.Connected, s.Unreachable, s.Clocks, s.Versions = []string{}, map[string]string{}, map[string]float64{}, map[string]string{}
+		s.Connected = []string{}
+		s.Unreachable = map[string]string{}
+		s.Clocks = map[string]float64{}
+		s.Versions = map[string]string{}
 		s.Links = map[string]Link{}
 	}
 	return s, err

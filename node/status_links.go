@@ -55,7 +55,8 @@ func (h *Hospital) describeLink(conns []network.Conn) Link {
 	slices.Sort(link.Via)
 
 	newest := conns[len(conns)-1]
-	link.Transport, link.RTT = "tcp", float64(roundTripTime(newest).Microseconds())/1000
+	link.Transport = "tcp"
+	link.RTT = float64(roundTripTime(newest).Microseconds()) / 1000
 	if isQUIC(newest.RemoteMultiaddr()) {
 		link.Transport = "quic"
 	}

@@ -72,7 +72,8 @@ func (s Status) OtherVersions() string {
 // checkVersion logs once that a hospital runs a different version, and reports it to Trouble while it is incompatible with the
 // current study.
 func (h *Hospital) checkVersion(p protocol.Party) {
-	version, why := h.VersionOf(p), h.checkCompatibility(p)
+	version := h.VersionOf(p)
+	why := h.checkCompatibility(p)
 	if why != "" {
 		h.Trouble(p, why)
 	}
@@ -89,7 +90,8 @@ func (h *Hospital) checkVersion(p protocol.Party) {
 	if version == "" || version == h.peers.versions[p] {
 		return
 	}
-	if h.peers.versions[p] = version; version != Version {
+	h.peers.versions[p] = version
+	if version != Version {
 		h.Logger.Warn(fmt.Sprintf("%s runs version %s of the program, this hospital %s", h.Name(p), version, Version))
 	}
 }

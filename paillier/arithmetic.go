@@ -173,7 +173,8 @@ func (m *modulus) decode(data []byte) (batch, error) {
 // appendTo appends the encodings of residues from…to−1 to dst, m.size bytes each.
 func (m *modulus) appendTo(dst []byte, b batch, from, to int) []byte {
 	for from < to {
-		block, at := b.blocks[from/blockSize], from%blockSize
+		block := b.blocks[from/blockSize]
+		at := from % blockSize
 		end := min(at+to-from, block.Len())
 		// A kernel batch can only be sliced at multiples of lanes, so encode a wider range and cut the bytes.
 		first := at / lanes * lanes

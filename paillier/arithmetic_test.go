@@ -29,7 +29,9 @@ func TestBatches(t *testing.T) {
 	for _, count := range []int{1, 7, 8, 9, 63, 64, 65, 130, 200} {
 		values := residues(t, m, count)
 		b := m.fromInts(values...)
-		product, exponents, weights := big.NewInt(1), make([]*big.Int, count), []byte{}
+		product := big.NewInt(1)
+		exponents := make([]*big.Int, count)
+		weights := []byte{}
 		combination := big.NewInt(1)
 		want := map[string][]*big.Int{"squares": nil, "inverses": nil, "powers": nil}
 		for i, v := range values {
@@ -93,7 +95,8 @@ func TestFixedBase(t *testing.T) {
 	base := residues(t, m, 1)[0]
 	f := m.newFixedBase(m.fromInts(base), 680)
 	for _, length := range []int{1, 32, 85} {
-		exponents, want := make([][]byte, 150), make([]*big.Int, 150)
+		exponents := make([][]byte, 150)
+		want := make([]*big.Int, 150)
 		random := seeded("exponents")
 		for i := range exponents {
 			var err error

@@ -89,7 +89,9 @@ func TestOpeningIsDeterministic(t *testing.T) {
 			return append(p.Encode(), key.EncodeDecryptionProof(proof)...)
 		},
 	} {
-		if before, after := produce(), produce(); !bytes.Equal(before, after) {
+		before := produce()
+		after := produce()
+		if !bytes.Equal(before, after) {
 			t.Error("the same arguments give different bytes")
 		}
 	}
@@ -157,7 +159,8 @@ func TestWrongPartialsAreRefused(t *testing.T) {
 	good := partials[0].ints()
 	onePlusN := new(big.Int).Add(key.n, one)
 	inverse := new(big.Int).ModInverse(onePlusN, key.modulus.square)
-	product, of := key.PublicKey.times, key.modulus.fromInts
+	product := key.PublicKey.times
+	of := key.modulus.fromInts
 	cases := map[string]*Partials{
 		"times 1+N":           tamper(partials[0], product(good[0], onePlusN)),
 		"times c":             tamper(partials[0], product(good[0], c.ints()[0])),
@@ -192,7 +195,8 @@ func TestDecryptionProofReplays(t *testing.T) {
 	c, _ := encrypt(t, e, 3, 4)
 	d, _ := encrypt(t, e, 3, 4)
 	partials, proofs := opened(t, key, shares, c)
-	p, proof := partials[0], proofs[0]
+	p := partials[0]
+	proof := proofs[0]
 	cut := &DecryptionProof{proof.challenge[:8], proof.response}
 	padded := &DecryptionProof{append(make([]byte, 8), proof.challenge[:8]...), proof.response}
 	shifted := &DecryptionProof{proof.challenge, new(big.Int).Add(proof.response, one)}

@@ -105,7 +105,8 @@ func random(b *testing.B, bits int) *big.Int {
 // power measures math/big's x^exponent mod N².
 func power(b *testing.B, exponent func(n *big.Int) *big.Int) {
 	onBig(b, func(b *testing.B, n, square, x, _ *big.Int) {
-		e, z := exponent(n), new(big.Int)
+		e := exponent(n)
+		z := new(big.Int)
 		each(b, 1, func() error { z.Exp(x, e, square); return nil })
 	})
 }
@@ -158,7 +159,8 @@ func BenchmarkPartialDecrypt(b *testing.B) {
 // of one proof.
 func BenchmarkDecryptionProof(b *testing.B) {
 	onEveryKernel(b, func(b *testing.B, s *setting) {
-		partials, proofs := make([]*paillier.Partials, 4), make([]*paillier.DecryptionProof, 4)
+		partials := make([]*paillier.Partials, 4)
+		proofs := make([]*paillier.DecryptionProof, 4)
 		for i := range partials {
 			var err error
 			partials[i], proofs[i], err = s.key.PartialDecrypt(rand.Reader, s.shares[i], s.c, nil, nil)

@@ -20,7 +20,8 @@ type Term struct {
 // are not rerandomised; an empty row gives the trivial encryption of 0.
 func (c *Ciphertexts) CombineVarTime(rows [][]Term) (*Ciphertexts, error) {
 	m := c.key.modulus
-	longest, negative := 0, false
+	longest := 0
+	negative := false
 	for i, row := range rows {
 		longest = max(longest, len(row))
 		for _, t := range row {
@@ -41,13 +42,16 @@ func (c *Ciphertexts) CombineVarTime(rows [][]Term) (*Ciphertexts, error) {
 	// A row that has run out of terms is multiplied by 1.
 	sum := m.repeatOne(len(rows))
 	for at := range longest {
-		bases, weights := m.repeatOne(len(rows)), make([]*big.Int, len(rows))
+		bases := m.repeatOne(len(rows))
+		weights := make([]*big.Int, len(rows))
 		for i, row := range rows {
-			if weights[i] = one; at >= len(row) {
+			weights[i] = one
+			if at >= len(row) {
 				continue
 			}
 			t := row[at]
-			if weights[i] = new(big.Int).Abs(t.Weight); t.Weight.Sign() < 0 {
+			weights[i] = new(big.Int).Abs(t.Weight)
+			if t.Weight.Sign() < 0 {
 				bases.put(i, inverses, t.Index)
 			} else {
 				bases.put(i, c.values, t.Index)
@@ -60,7 +64,8 @@ func (c *Ciphertexts) CombineVarTime(rows [][]Term) (*Ciphertexts, error) {
 
 // repeatOne returns a batch of ones.
 func (m *modulus) repeatOne(count int) batch {
-	ones, single := m.newBatch(count), m.fromInts(one)
+	ones := m.newBatch(count)
+	single := m.fromInts(one)
 	for i := range count {
 		ones.put(i, single, 0)
 	}
@@ -90,7 +95,8 @@ func (e *Encryptor) Multiply(random io.Reader, c *Ciphertexts, rows [][]SecretTe
 		return nil, errors.New("multiply ciphertexts: they are under another key")
 	}
 
-	longest, length := 0, 1
+	longest := 0
+	length := 1
 	for i, row := range rows {
 		longest = max(longest, len(row))
 		for _, t := range row {
@@ -111,7 +117,8 @@ func (e *Encryptor) Multiply(random io.Reader, c *Ciphertexts, rows [][]SecretTe
 	// Factors are padded to one length, and a row without a term gets the factor 0.
 	sum := e.table.exp(exponents)
 	for at := range longest {
-		bases, factors := m.repeatOne(len(rows)), make([][]byte, len(rows))
+		bases := m.repeatOne(len(rows))
+		factors := make([][]byte, len(rows))
 		for i, row := range rows {
 			factors[i] = make([]byte, length)
 			if at < len(row) {

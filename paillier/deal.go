@@ -48,7 +48,8 @@ func Deal(random io.Reader, key *PrivateKey, n, k int) (*ThresholdKey, []*KeySha
 func dealPolynomial(key *PublicKey, z *integers, coefficients []*bigmod.Nat, theta *big.Int, n, shareBits int) (*ThresholdKey,
 	[]*KeyShare) {
 	k := len(coefficients)
-	shares, exponents := make([]*KeyShare, n), make([][]byte, n)
+	shares := make([]*KeyShare, n)
+	exponents := make([][]byte, n)
 	for i := range shares {
 		x := z.fromBig(big.NewInt(int64(i + 1)))
 		value := coefficients[k-1]

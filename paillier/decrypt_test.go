@@ -16,7 +16,8 @@ func TestDecrypt(t *testing.T) {
 
 	p, q := key.Factors()
 	messages := []*big.Int{big.NewInt(0), big.NewInt(1), p, q, new(big.Int).Sub(key.Public().N(), big.NewInt(1))}
-	fresh, constant := must(key.Public().Encrypt(random, messages)), must(key.Public().Constants(messages))
+	fresh := must(key.Public().Encrypt(random, messages))
+	constant := must(key.Public().Constants(messages))
 	for _, c := range []*paillier.Ciphertexts{fresh, constant} {
 		if got := must(key.Decrypt(c)); !slices.EqualFunc(got, messages, func(a, b *big.Int) bool { return a.Cmp(b) == 0 }) {
 			t.Errorf("got %v, want %v", got, messages)

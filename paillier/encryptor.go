@@ -123,7 +123,8 @@ func (e *Encryptor) drawExponents(random io.Reader, count int) ([][]byte, error)
 // combine returns the witness of the batched statement: the weighted sum of the messages mod N, and that of the exponents over the
 // integers. The weights are public and have weightSize bytes each.
 func (w *Witness) combine(weights []byte, n *bigmod.Modulus, z *integers) (message, exponent *bigmod.Nat) {
-	message, exponent = natOf(nil, n), z.from(nil)
+	message = natOf(nil, n)
+	exponent = z.from(nil)
 	for i := range w.messages {
 		weight := weights[i*weightSize : (i+1)*weightSize]
 		message.Add(natOf(weight, n).Mul(natOf(w.messages[i], n), n), n)

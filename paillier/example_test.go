@@ -27,7 +27,9 @@ func ExampleDeal() {
 	check(err)
 
 	c := must(private.Public().Encrypt(rand.Reader, []*big.Int{big.NewInt(42)}))
-	round, set := []byte("round 1"), []byte("all three") // bind the proofs to their purpose
+	// bind the proofs to their purpose
+	round := []byte("round 1")
+	set := []byte("all three")
 
 	var partials []*paillier.Partials
 	for _, share := range shares[1:] {

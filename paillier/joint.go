@@ -33,7 +33,8 @@ func NewJointSizes(length, n, k int) (JointSizes, error) {
 		return JointSizes{}, err
 	}
 
-	partyBits, factorialBits := bits.Len(uint(n)), bits.Len64(factorial(n))
+	partyBits := bits.Len(uint(n))
+	factorialBits := bits.Len64(factorial(n))
 	var s JointSizes
 	s.Mask = 8 * bytesFor(length+hidingBits+partyBits)
 	s.Coefficient = 8 * bytesFor(s.Mask+partyBits+factorialBits+hidingBits+2*factorialBits)
@@ -139,7 +140,8 @@ func (k *ThresholdKey) checkPolynomial() error {
 
 // lagrangeAt returns n!·∏_(j≠i) (x−j)/(i−j) over j in 1…k, an integer.
 func lagrangeAt(x, i, k, n int) *big.Int {
-	numerator, denominator := new(big.Int).SetUint64(factorial(n)), big.NewInt(1)
+	numerator := new(big.Int).SetUint64(factorial(n))
+	denominator := big.NewInt(1)
 	for j := 1; j <= k; j++ {
 		if j != i {
 			numerator.Mul(numerator, big.NewInt(int64(x-j)))

@@ -52,7 +52,8 @@ func NewPacking(modulusBits int, maxAbs int64, contributions, length int) (*Pack
 	p.counter = bits.Len64(uint64(contributions)) + 1
 
 	available := modulusBits - headroomBits - p.counter
-	if p.lanes = available / p.width; available < p.width {
+	p.lanes = available / p.width
+	if available < p.width {
 		return nil, fmt.Errorf("lay out plaintexts: N of %d bits leaves %d after a headroom of %d and a counter of %d; a lane has %d",
 			modulusBits, max(available, 0), headroomBits, p.counter, p.width)
 	}

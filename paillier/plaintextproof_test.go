@@ -66,7 +66,8 @@ func TestMauledCiphertextsCannotBeProved(t *testing.T) {
 	require.NoError(t, doubled.AddTo(noise))
 	withOwn, err := victim.Add(own)
 	require.NoError(t, err)
-	stolen, mine := victim.ints(), own.ints()
+	stolen := victim.ints()
+	mine := own.ints()
 	inverted := m.ints(m.inverseVarTime(victim.values))
 	minus := new(big.Int).Sub(m.square, stolen[0])
 	cases := map[string]struct {

@@ -120,7 +120,8 @@ func (k *PrivateKey) Decrypt(c *Ciphertexts) (messages []*big.Int, err error) {
 		return nil, errors.New("decrypt: the ciphertexts are under another key")
 	}
 
-	n, unit := k.public.n, []byte{1}
+	n := k.public.n
+	unit := []byte{1}
 	square := modulusOf(new(big.Int).Mul(n, n))
 
 	// φ = (p−1)(q−1) is below N. By Euler's theorem its inverse is φ^(φ−1), which needs no variable-time gcd.

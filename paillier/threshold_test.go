@@ -11,7 +11,8 @@ import (
 // opened returns all holders' partial decryptions of c, with their proofs.
 func opened(t testing.TB, key *ThresholdKey, shares []*KeyShare, c *Ciphertexts) ([]*Partials, []*DecryptionProof) {
 	t.Helper()
-	partials, proofs := make([]*Partials, len(shares)), make([]*DecryptionProof, len(shares))
+	partials := make([]*Partials, len(shares))
+	proofs := make([]*DecryptionProof, len(shares))
 	for i, s := range shares {
 		var err error
 		partials[i], proofs[i], err = key.PartialDecrypt(rand.Reader, s, c, []byte("round"), []byte("set"))

@@ -110,7 +110,9 @@ func DecodeThresholdKey(data []byte, minBits int) (*ThresholdKey, error) {
 	if len(rest) < 4 {
 		return nil, errors.New("open threshold key: it is cut short")
 	}
-	n, k, shareBits := int(rest[0]), int(rest[1]), int(binary.BigEndian.Uint16(rest[2:]))
+	n := int(rest[0])
+	k := int(rest[1])
+	shareBits := int(binary.BigEndian.Uint16(rest[2:]))
 	rest = rest[4:]
 	if err := checkThreshold(n, k); err != nil {
 		return nil, fmt.Errorf("open threshold key: %w", err)

@@ -109,12 +109,15 @@ func (b *byzantineAgreement) record(m Message, content any) {
 		b.enterView(view)
 	}
 	if vote, ok := content.(votePayload); ok && m.Slot.Step == stepPrecommit && vote.Value != (Hash{}) && int64(view) > b.lockedView {
-		b.lockedView, b.locked = int64(view), vote.Value // L38, L39
+		// L38, L39
+		b.lockedView = int64(view)
+		b.locked = vote.Value
 	}
 }
 
 func (b *byzantineAgreement) enterView(view uint32) {
-	b.view, b.viewStart = view, b.r.tick
+	b.view = view
+	b.viewStart = b.r.tick
 	b.r.changed = true
 }
 
@@ -144,7 +147,8 @@ func (b *byzantineAgreement) advance() error {
 		if !b.mayStart() {
 			return nil
 		}
-		b.started, b.viewStart = true, b.r.tick
+		b.started = true
+		b.viewStart = b.r.tick
 	}
 
 	b.validateProposals()
@@ -194,7 +198,8 @@ func (b *byzantineAgreement) mayStart() bool {
 // the fast path, which needs no proposal.
 func (b *byzantineAgreement) decide() bool {
 	if c, ok := b.fastPathChoice(); ok && !b.actedOnAnother(c.id(b.r.hash)) {
-		b.decided, b.decidedID = &c, c.id(b.r.hash)
+		b.decided = &c
+		b.decidedID = c.id(b.r.hash)
 		b.r.changed = true
 		return true
 	}
@@ -202,7 +207,8 @@ func (b *byzantineAgreement) decide() bool {
 	for _, v := range b.order {
 		for _, p := range v.proposals {
 			if n, _ := v.count(stepPrecommit, p.id); n >= b.r.t.Quorum() && b.isValid(p) {
-				b.decided, b.decidedID = &p.payload.Choice, p.id
+				b.decided = &p.payload.Choice
+				b.decidedID = p.id
 				b.r.changed = true
 				return true
 			}
@@ -232,7 +238,8 @@ func (b *byzantineAgreement) decisionMessage() (Message, bool) {
 // skipAhead implements L55: it moves to a later view once f+1 hospitals have reached it, since one of them is honest.
 func (b *byzantineAgreement) skipAhead() {
 	for {
-		ahead, nearest := 0, int64(-1)
+		ahead := 0
+		nearest := int64(-1)
 		for _, view := range b.highest {
 			if view > int64(b.view) {
 				ahead++
@@ -277,7 +284,8 @@ func (b *byzantineAgreement) propose(v *viewState) error {
 
 	// An empty choice lists the abstainers as its justification.
 	if b.r.tooFewUpdates() {
-		c, ok = choice{Holders: b.r.abstained}, false
+		c = choice{Holders: b.r.abstained}
+		ok = false
 	}
 	if !ok && !b.stalled() || ok && b.censors(c) { // wait for the omitted deal, which many others hold
 		return nil
@@ -334,7 +342,8 @@ func (b *byzantineAgreement) updateValid() {
 		}
 		for _, p := range v.proposals {
 			if n, _ := v.count(stepPrevote, p.id); n >= b.r.t.Quorum() && b.isValid(p) {
-				b.valid, b.validView = p, int64(view)
+				b.valid = p
+				b.validView = int64(view)
 				break
 			}
 		}
@@ -363,7 +372,8 @@ func (b *byzantineAgreement) precommit(v *viewState) error {
 // timeouts implements L34, L47 and L57 to L67: it votes nil when a step times out, and changes the view when the precommits do. The
 // timeout grows linearly over the first 16 views.
 func (b *byzantineAgreement) timeouts(v *viewState) error {
-	r, self := b.r, b.r.cfg.Self
+	r := b.r
+	self := b.r.cfg.Self
 	timeout := uint64(r.cfg.Description.Deadlines.View) * (1 + uint64(min(b.view, 15)))
 	expired := func(at **uint64, total int) bool { // starts the timer at the first quorum of votes
 		if *at == nil && total >= r.t.Quorum() {

@@ -114,8 +114,10 @@ func (a *attestations) attested() (set Set) {
 // at growing intervals, only when the list or the claim has grown: after a restart this hospital may hold less for a while, and
 // attesting that would be a false complaint.
 func (a *attestations) attest(p attestPayload, missing Set, overdue bool) error {
-	r, deadlines := a.r, a.r.cfg.Description.Deadlines
-	slot, last := a.slot, a.own()
+	r := a.r
+	deadlines := a.r.cfg.Description.Deadlines
+	slot := a.slot
+	last := a.own()
 
 	// The first attestation needs enough deals for a set, and few enough missing ones. A later one must not withdraw a claim, and must
 	// add something: a slice at once, or a deal after the deadline or as soon as others wait for it.
@@ -183,7 +185,8 @@ func (a *attestations) othersAwait(held []partyHash) bool {
 // unanswered complaint, since an honest dealer answers, and convicted dealers as long as enough others remain. There is no
 // candidate if a slice has too few replicas, or if this hospital does not admit the set.
 func (a *attestations) candidate() (choice, bool) {
-	r, dealers := a.r, a.r.all
+	r := a.r
+	dealers := a.r.all
 	if a == r.attests {
 		dealers = dealers.Minus(r.disputed(true))
 	}
@@ -270,7 +273,8 @@ func (a *attestations) fitRootTable(holders Set) Set {
 	order := holders.Parties()
 	slices.SortStableFunc(order, func(g, h Party) int { return rareRoots(g) - rareRoots(h) })
 
-	table, kept := map[partyHash]bool{}, Set{}
+	table := map[partyHash]bool{}
+	kept := Set{}
 	for _, h := range order {
 		var added []partyHash
 		for _, e := range a.latest[h].payload.Held {
@@ -310,10 +314,12 @@ func attestsAll(p attestPayload, included []partyHash) bool {
 // withoutLeastHeld drops the deal that the fewest hospitals attest.
 func (a *attestations) withoutLeastHeld(included []partyHash) []partyHash {
 	// fewest starts above the size of any Set, which has 64 bits in each word.
-	rarest, fewest := 0, len(a.r.all)*64+1
+	rarest := 0
+	fewest := len(a.r.all)*64 + 1
 	for i, e := range included {
 		if holders := a.holdersOf([]partyHash{e}).Len(); holders < fewest {
-			rarest, fewest = i, holders
+			rarest = i
+			fewest = holders
 		}
 	}
 	rest := append([]partyHash{}, included[:rarest]...)

@@ -103,7 +103,8 @@ func paillierLiarWorld(t *testing.T, round uint64) *world {
 	t.Helper()
 	d := testDescription(4)
 	d.Thresholds = Thresholds{Parties: 4, Liars: 1}
-	d.Round, d.Scheme = round, SchemePaillier
+	d.Round = round
+	d.Scheme = SchemePaillier
 	d.Deadlines = d.Deadlines.Again(0, d.Thresholds)
 	return newWorldOf(t, d)
 }
@@ -152,7 +153,8 @@ func (b noPart) Deal(update Vector, seed Seed) (Body, error) {
 	body, err := b.Scheme.Deal(update, seed)
 	*b.whole = Body{Parts: map[Party]Source{}}
 	for p, part := range body.Parts {
-		if b.whole.Parts[p] = part; slices.Contains(b.victims, p) {
+		b.whole.Parts[p] = part
+		if slices.Contains(b.victims, p) {
 			delete(body.Parts, p)
 		}
 	}
@@ -193,7 +195,8 @@ func TestSkippingViewsCannotCensor(t *testing.T) {
 				continue
 			}
 			const jump = 40
-			liar, held := d.leader(jump), d.attestSlot(agreement)
+			liar := d.leader(jump)
+			held := d.attestSlot(agreement)
 			w := newWorldOf(t, d)
 			w.train()
 			var attested []Message
@@ -225,7 +228,8 @@ func (w *world) jumps(liar, victim Party, agreement Phase, view uint32) []Messag
 	if !ok {
 		w.t.Fatal("there is nothing to propose")
 	}
-	slot, id := Slot{Phase: agreement, View: view}, c.id(w.d.Hash())
+	slot := Slot{Phase: agreement, View: view}
+	id := c.id(w.d.Hash())
 	list := []Message{w.message(liar, slot, a.justify(c).encode())}
 	for _, slot.Step = range []uint8{stepPrevote, stepPrecommit} {
 		list = append(list, w.message(liar, slot, votePayload{id}.encode()))

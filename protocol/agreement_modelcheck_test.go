@@ -110,7 +110,8 @@ func (m *model) precommits(s modelState, view, lock int, cast [2]int) {
 func modelBallot(t *testing.T, th Thresholds, view, lock int) (*byzantineAgreement, [2]*proposalState) {
 	t.Helper()
 	d := testDescription(th.Parties)
-	d.Thresholds, d.Scheme = th, "model"
+	d.Thresholds = th
+	d.Scheme = "model"
 	r, err := NewRound(Config{
 		Self:        1,
 		Description: d,
@@ -148,7 +149,8 @@ func rulesOfTheCode(t *testing.T, th Thresholds) ruleTable {
 				for lean := range 1 + view {
 					b, values := modelBallot(t, th, view, lock)
 					p := values[value]
-					if p.payload.ValidView = uint32(lean); lean > 0 {
+					p.payload.ValidView = uint32(lean)
+					if lean > 0 {
 						cast(b, lean-1, stepPrevote, p.id, th.Quorum())
 					}
 					b.viewAt(uint32(view)).proposals = []*proposalState{p}
@@ -181,9 +183,11 @@ func rulesOfTheCode(t *testing.T, th Thresholds) ruleTable {
 
 // cached runs the code once for every number of votes.
 func (r ruleTable) cached(n int) ruleTable {
-	precommit, decides := make([]bool, 2*n), make([]bool, 2*n)
+	precommit := make([]bool, 2*n)
+	decides := make([]bool, 2*n)
 	for votes := range precommit {
-		precommit[votes], decides[votes] = r.precommit(votes), r.decides(votes)
+		precommit[votes] = r.precommit(votes)
+		decides[votes] = r.decides(votes)
 	}
 	r.precommit = func(votes int) bool { return precommit[votes] }
 	r.decides = func(votes int) bool { return decides[votes] }

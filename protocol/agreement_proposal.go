@@ -191,7 +191,8 @@ func (p proposalPayload) attestation(slot Slot, row attestRow, description Hash,
 // enough holders, each with a signed attestation of all those deals, and enough replicas of every slice. An empty choice carries no
 // attestations, and may list abstainers only if they leave too few hospitals for a sum.
 func (p proposalPayload) justified(d Description, hash Hash, phase Phase, signed func(Message) bool) bool {
-	c, t := p.Choice, d.Thresholds
+	c := p.Choice
+	t := d.Thresholds
 	all := AllOf(t.Parties)
 	if c.aborts() {
 		idle := c.Holders == Set{} || c.Holders.Within(all) && t.Parties-c.Holders.Len() < d.SmallestSet()
@@ -207,7 +208,8 @@ func (p proposalPayload) justified(d Description, hash Hash, phase Phase, signed
 	}
 
 	// Rebuild each attestation from its row, and verify its signature and that it lists all included deals.
-	slicing, claims := d.slicingAt(d.attestSlot(phase)), make([]claim, t.Parties+1)
+	slicing := d.slicingAt(d.attestSlot(phase))
+	claims := make([]claim, t.Parties+1)
 	var attesting Set
 	for _, row := range p.Attests {
 		if row.From < 1 || !all.Has(row.From) {

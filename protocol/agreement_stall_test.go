@@ -30,7 +30,8 @@ func TestStalledRoundEndsUnopened(t *testing.T) {
 // time changes that.
 func TestNoEmptyChoiceWhileASetIsPossible(t *testing.T) {
 	d := testDescription(4)
-	d.Deadlines.Stall, d.Scheme = 1, SchemePaillier // it always votes
+	d.Deadlines.Stall = 1
+	d.Scheme = SchemePaillier // it always votes
 	w := newWorldOf(t, d)
 	w.run(Agree)
 	r := w.rounds[1]

@@ -37,14 +37,16 @@ func TestOneByzantineVoteDoesNotStartTheAgreement(t *testing.T) {
 	if b.mayStart() {
 		t.Fatal("one hospital in view 7 made it begin")
 	}
-	if b.skipAhead(); b.view != 0 {
+	b.skipAhead()
+	if b.view != 0 {
 		t.Fatalf("one hospital in view 7 moved it to view %d", b.view)
 	}
 	b.highest[3] = 2
 	if !b.mayStart() {
 		t.Fatal("two hospitals, one of them honest, have begun")
 	}
-	if b.skipAhead(); b.view != 2 {
+	b.skipAhead()
+	if b.view != 2 {
 		t.Fatalf("it catches up to view %d, no honest hospital need be beyond 2", b.view)
 	}
 }
@@ -100,7 +102,8 @@ func TestConflictingVoteCountsForAKnownProposal(t *testing.T) {
 func TestConflictingProposalCountsWhenVotedFor(t *testing.T) {
 	b, values := modelBallot(t, Thresholds{Parties: 4, Liars: 1}, 0, 0)
 	p := values[1].payload
-	if cast(b, 0, stepPrecommit, values[1].id, 1); b.needsProposal(0, p) {
+	cast(b, 0, stepPrecommit, values[1].id, 1)
+	if b.needsProposal(0, p) {
 		t.Fatal("one hospital, which may be its leader, votes for it")
 	}
 	cast(b, 0, stepPrecommit, values[1].id, 2)

@@ -127,7 +127,8 @@ func WithoutHospital(m Message, d Description, signer Signer, victim Party) Mess
 
 // Resigned returns m with another payload, signed by its sender.
 func Resigned(m Message, payload []byte, d Description, signer Signer) Message {
-	m.Payload, m.hash = payload, nil
+	m.Payload = payload
+	m.hash = nil
 	m.Signature = signer.Sign(m.signedBytes(d.Federation, d.Epoch))
 	return m
 }

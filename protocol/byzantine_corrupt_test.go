@@ -44,7 +44,8 @@ func TestEveryPayloadIsListed(t *testing.T) {
 		require.NoError(t, err)
 		ast.Inspect(file, func(n ast.Node) bool {
 			if spec, ok := n.(*ast.TypeSpec); ok && strings.HasSuffix(spec.Name.Name, "Payload") {
-				if found++; !listed[spec.Name.Name] {
+				found++
+				if !listed[spec.Name.Name] {
 					t.Errorf("%s is in no message type", spec.Name.Name)
 				}
 			}
@@ -159,10 +160,12 @@ func TestEveryFieldOfEveryMessage(t *testing.T) {
 	masked := func(f int) func() Description { return func() Description { return maskedDescription(4, f, 2, 64) } }
 	paillier := func() Description {
 		d := testDescription(4)
-		d.Scheme, d.Thresholds = SchemePaillier, Thresholds{Parties: 4, Liars: 1}
+		d.Scheme = SchemePaillier
+		d.Thresholds = Thresholds{Parties: 4, Liars: 1}
 		return d
 	}
-	corrupted, takes := map[int]int{}, long.Some(t, 23) // corruptions by type
+	corrupted := map[int]int{} // corruptions by type
+	takes := long.Some(t, 23)
 	for name, c := range map[string]corruptedWorld{
 		"shamir": {shamir, false}, "masked": {masked(1), false}, "sliced": {sliced, false}, "lost boxes": {shamir, true},
 		"shamir, f=0": {func() Description { return testDescription(4) }, false}, "masked, f=0": {masked(0), false},
@@ -171,8 +174,8 @@ func TestEveryFieldOfEveryMessage(t *testing.T) {
 		description := c.description
 		c.description = func() Description {
 			d := description()
-			d.Round, d.Deadlines = 5+uint64(corrupts-d.leader(0)+Party(d.Thresholds.Parties))%uint64(d.Thresholds.Parties),
-				d.Deadlines.Again(0, d.Thresholds)
+			d.Round = 5 + uint64(corrupts-d.leader(0)+Party(d.Thresholds.Parties))%uint64(d.Thresholds.Parties)
+			d.Deadlines = d.Deadlines.Again(0, d.Thresholds)
 			return d
 		}
 		for kind, of := range messageTypes {

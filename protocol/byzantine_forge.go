@@ -19,7 +19,8 @@ func Forge(m Message, d Description, signer Signer, pick uint64, vote Hash) (Mes
 
 	switch p := content.(type) {
 	case describePayload:
-		if p.Key = slices.Clone(p.Key); pick%4 == 0 {
+		p.Key = slices.Clone(p.Key)
+		if pick%4 == 0 {
 			p.Key = p.Key[1:] // no key
 		} else {
 			p.Key[0] ^= 1

@@ -124,7 +124,8 @@ func TestListsOutsideTheRosterAreMalformed(t *testing.T) {
 // TestDigestOfByzantinePostsFitsAQuery: whatever liars post, a digest of all messages fits into a query.
 func TestDigestOfByzantinePostsFitsAQuery(t *testing.T) {
 	d := testDescription(13)
-	d.Scheme, d.Thresholds = "model", Thresholds{Parties: 13, Liars: 4}
+	d.Scheme = "model"
+	d.Thresholds = Thresholds{Parties: 13, Liars: 4}
 	r, err := NewRound(testConfig(1, d), modelScheme{})
 	require.NoError(t, err)
 	r.cfg.Signer = nullSigner{}
@@ -253,7 +254,8 @@ func TestResultWithEnoughSignersIsAdopted(t *testing.T) {
 	sum := Vector{21, -210}
 	for _, content := range []Vector{{21, 210}, {21}, {21, -210, 0}, {}} {
 		r.fetched[out.Want[0].Ref] = vectorSource(content)
-		if wait(); r.result.hash != (Hash{}) {
+		wait()
+		if r.result.hash != (Hash{}) {
 			t.Fatalf("it takes %v for the sum", content)
 		}
 	}

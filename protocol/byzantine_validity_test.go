@@ -49,7 +49,8 @@ func badProposals(w *world, good proposalPayload) map[string]proposalPayload {
 	more.Attests[2].Held = good.Attests[2].Held
 	return map[string]proposalPayload{
 		"an attestation that its sender did not sign": change(func(p *proposalPayload) {
-			p.Attests[2].View, p.Attests[2].Signature = 1, make([]byte, SignatureSize)
+			p.Attests[2].View = 1
+			p.Attests[2].Signature = make([]byte, SignatureSize)
 		}),
 		"an attestation of more than was signed": more,
 		"an attestation of less than was " +
@@ -180,7 +181,8 @@ func TestDealMustMatchItsCommitment(t *testing.T) {
 // TestDescriptionIsBoundEverywhere: the description's hash is in every signature, sealed box, mask label and proof.
 func TestDescriptionIsBoundEverywhere(t *testing.T) {
 	a, b := Hash{1}, Hash{2}
-	sum, c := Vector{1}, choice{Holders: NewSet(1, 2, 3), Included: []partyHash{{1, a}, {2, a}, {3, a}}}
+	sum := Vector{1}
+	c := choice{Holders: NewSet(1, 2, 3), Included: []partyHash{{1, a}, {2, a}, {3, a}}}
 	d := c
 	d.Included = []partyHash{{1, b}, {2, a}, {3, a}}
 	m := Message{Description: a}
@@ -243,7 +245,8 @@ func TestSessionFollowsAQuorumOnly(t *testing.T) {
 		require.NoError(t, err)
 		return effects.Behind
 	}
-	forged, lie := describe(4), describe(4)
+	forged := describe(4)
+	lie := describe(4)
 	forged.Signature = make([]byte, SignatureSize)
 	_, err := s.Step(Received{forged})
 	refused(t, err, 4, false, "signature")
@@ -368,7 +371,8 @@ func TestSlotIsFilledOnce(t *testing.T) {
 func TestLeaderCannotCensor(t *testing.T) {
 	for _, liars := range []int{0, 1} {
 		d := testDescription(6)
-		d.Thresholds.Liars, d.Thresholds.Dropouts = liars, 0
+		d.Thresholds.Liars = liars
+		d.Thresholds.Dropouts = 0
 		w := newWorldOf(t, d)
 		w.run(Agree)
 		b := w.rounds[1].agreement
@@ -378,7 +382,8 @@ func TestLeaderCannotCensor(t *testing.T) {
 		}
 		part := choice{Holders: c.Holders, Included: c.Included[1:]}
 		for view := range uint32(7) {
-			if b.view = view; b.objectsTo(part) != (view < 6) || b.objectsTo(c) {
+			b.view = view
+			if b.objectsTo(part) != (view < 6) || b.objectsTo(c) {
 				t.Errorf("%d liars, view %d: it votes against a sum without hospital 1: %v; against all: %v", liars, view,
 					b.objectsTo(part), b.objectsTo(c))
 			}

@@ -57,7 +57,8 @@ func (r *Round) seal() error {
 		return nil
 	}
 
-	missing, decided := r.unboxed(), r.dealAgreement().decided
+	missing := r.unboxed()
+	decided := r.dealAgreement().decided
 	if missing == (Set{}) || decided != nil && !decided.set().Has(r.cfg.Self) {
 		return nil
 	}
@@ -236,7 +237,8 @@ func (r *Round) bindingStatus(p Party, deal *dealState) dealStatus {
 func (r *Round) verifyDeal(p Party, d *dealState) error {
 	if p == r.cfg.Self {
 		if r.own.deal != nil {
-			d.held, d.status = r.own.deal.body, dealHeld
+			d.held = r.own.deal.body
+			d.status = dealHeld
 		}
 		return nil
 	}

@@ -88,12 +88,15 @@ func (r *Round) reportTraining() error {
 
 // awaitsDealers reports whether to wait for further dealers.
 func (r *Round) awaitsDealers() bool {
-	deadlines, missing, began := r.cfg.Description.Deadlines, r.all.Minus(r.committed), r.began[Commit]
+	deadlines := r.cfg.Description.Deadlines
+	missing := r.all.Minus(r.committed)
+	began := r.began[Commit]
 	if !r.hasDealt() { // this hospital is still training, so count from the descriptions
 		began = max(1, r.began[Describe]) - 1
 	}
 
-	training, silent := missing.And(r.training), missing.Minus(r.training)
+	training := missing.And(r.training)
+	silent := missing.Minus(r.training)
 	if !r.cfg.Description.commitsFirst() { // mayDeal has already waited for hospitals without a description
 		silent = silent.And(r.described)
 	}
@@ -119,7 +122,8 @@ func (r *Round) awaitsTraining() bool {
 // A hospital that is neither listed nor attested cannot enter the sum later, so this is where the round waits for the hospitals
 // that Config.Admits requires, and drops those in Config.Barred.
 func (r *Round) closeDealers() error {
-	slot, commits := Slot{Phase: Commit, Step: stepList}, r.cfg.Description.commitsFirst()
+	slot := Slot{Phase: Commit, Step: stepList}
+	commits := r.cfg.Description.commitsFirst()
 	counted := r.committed.Minus(r.cfg.Barred)
 	dealers := counted.Minus(r.abstained)
 	if r.own.listed || commits && !r.hasPosted(Slot{Phase: Commit}) || dealers.Len() < r.minSet ||
@@ -127,7 +131,8 @@ func (r *Round) closeDealers() error {
 		return nil
 	}
 
-	r.own.listed, r.changed = true, true
+	r.own.listed = true
+	r.changed = true
 	r.began[Deal] = r.tick
 	if !commits {
 		return nil

@@ -278,7 +278,8 @@ func (r *Round) eachComplaint(visit func(by, about Party, early, recent bool)) {
 		for _, p := range r.all.Minus(a.set).Parties() {
 			if r.hasComplaint(j, p) {
 				// A rejection restarts the dealer's time, because it calls for a second answer: the published part.
-				since, timeout := max(a.since[p], r.peers[j].rejectedAt[p]), r.cfg.Description.Deadlines.View
+				since := max(a.since[p], r.peers[j].rejectedAt[p])
+				timeout := r.cfg.Description.Deadlines.View
 				if r.t.Liars == 0 && r.answerInTransit(p, j) { // the content may be as large as a deal
 					timeout += r.cfg.Description.Deadlines.Deal
 				}
@@ -357,7 +358,8 @@ func (r *Round) blameAnswer(p Party, d *dealState, a *answerState) {
 	r.accuse(InvalidAnswer, p, deal, a.message)
 
 	var parts []Part
-	if ref := a.payload.Body.Part; a.payload.Body.Inline == nil && a.content != nil {
+	ref := a.payload.Body.Part
+	if a.payload.Body.Inline == nil && a.content != nil {
 		parts = append(parts, Part{ref, a.content})
 	}
 	if ref := d.payload.Body.Part; d.payload.Body.Inline == nil && r.fetched[ref] != nil {

@@ -65,7 +65,8 @@ func (w *world) answers() (list []Slot, from []Party) {
 	for p := 1; p < len(w.rounds); p++ {
 		for _, posted := range w.rounds[p].postsOf(Party(p)) {
 			if slot := posted.message.Slot; slot.Phase == Check && slot.Step == stepAnswer {
-				list, from = append(list, posted.message.Slot), append(from, Party(p))
+				list = append(list, posted.message.Slot)
+				from = append(from, Party(p))
 			}
 		}
 	}

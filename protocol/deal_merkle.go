@@ -58,7 +58,8 @@ func merklePaths(leaves []Hash) [][]Hash {
 	}
 
 	split := splitPoint(len(leaves))
-	left, right := Hash(subtreeHash(leaves[:split])), Hash(subtreeHash(leaves[split:]))
+	left := Hash(subtreeHash(leaves[:split]))
+	right := Hash(subtreeHash(leaves[split:]))
 	all := append(merklePaths(leaves[:split]), merklePaths(leaves[split:])...)
 	for i := range all {
 		sibling := right

@@ -24,7 +24,10 @@ func TestMerklePathBindsPartToRecipient(t *testing.T) {
 					t.Errorf("of %d hospitals, the part of %d for %d: %v", n, p, to, to != p)
 				}
 			}
-			other, longer, shorter, salted := ref, m, m, m
+			other := ref
+			longer := m
+			shorter := m
+			salted := m
 			other.Root[0]++
 			longer.Path = append(slices.Clone(m.Path), Hash{})
 			shorter.Path = m.Path[1:]

@@ -53,7 +53,8 @@ func (r *Round) prepareDeal() error {
 	for _, record := range d.encode(r.updateWidth()) {
 		r.saveSecret(record)
 	}
-	r.own.deal, r.own.update = d, nil
+	r.own.deal = d
+	r.own.update = nil
 	return nil
 }
 
@@ -116,7 +117,8 @@ func (d *dealing) commitToParts() error {
 	var parts []Source
 	for _, p := range slices.Sorted(maps.Keys(d.body.Parts)) {
 		if p > 0 {
-			recipients, parts = append(recipients, p), append(parts, d.body.Parts[p])
+			recipients = append(recipients, p)
+			parts = append(parts, d.body.Parts[p])
 		}
 	}
 
@@ -125,7 +127,8 @@ func (d *dealing) commitToParts() error {
 		return fmt.Errorf("read a deal: %w", err)
 	}
 
-	d.leaves, d.paths = nil, nil
+	d.leaves = nil
+	d.paths = nil
 	for i, p := range recipients {
 		d.leaves = append(d.leaves, partyHash{p, refs[i].leaf(d.salt(p))})
 	}
@@ -218,7 +221,8 @@ func (d *dealing) encode(width int) (records [][]byte) {
 	for values := range slices.Chunk(d.update, valuesPerRecord) {
 		record := make([]byte, len(head)+width*len(values))
 		putWords(record[copy(record, head):], values, width)
-		records, head = append(records, record), []byte{secretUpdate}
+		records = append(records, record)
+		head = []byte{secretUpdate}
 	}
 	return records
 }
@@ -244,7 +248,8 @@ func putWords(words []byte, values Vector, width int) {
 // restoreUpdate reads the values of one record, and derives the deal again after the last of them. If the log ends earlier, nothing
 // of the deal was sent, and the round continues without one.
 func (r *Round) restoreUpdate(from *reader) error {
-	d, width := r.own.restoring, r.updateWidth()
+	d := r.own.restoring
+	width := r.updateWidth()
 	if d == nil || len(from.data)%width != 0 || len(d.update)+len(from.data)/width > cap(d.update) {
 		return fmt.Errorf("values that belong to no deal")
 	}
@@ -260,7 +265,8 @@ func (r *Round) restoreUpdate(from *reader) error {
 	if len(d.update) < cap(d.update) {
 		return nil
 	}
-	r.own.deal, r.own.restoring = d, nil
+	r.own.deal = d
+	r.own.restoring = nil
 	return r.deriveDeal(d)
 }
 

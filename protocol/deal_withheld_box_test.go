@@ -13,7 +13,8 @@ func (w *world) ends(ticks, takes int, carries func(to Party, m *Message) bool, 
 	coming := map[int][]wanted{}
 	for tick := range ticks {
 		w.until(1, carries)
-		coming[tick+takes], w.wanted = append(coming[tick+takes], w.wanted...), nil
+		coming[tick+takes] = append(coming[tick+takes], w.wanted...)
+		w.wanted = nil
 		for _, x := range coming[tick] {
 			if source, ok := w.served[x.want.Ref.Root]; ok && served(x.want.From) {
 				require.NoError(w.t, w.step(x.by, Fetched{Ref: x.want.Ref, Source: source}))
@@ -30,7 +31,9 @@ func (w *world) ends(ticks, takes int, carries func(to Party, m *Message) bool, 
 func largeWorld(t *testing.T, round uint64) *world {
 	t.Helper()
 	d := testDescription(4)
-	d.Round, d.Length, d.Deadlines = round, 5000, Deadlines{Commit: 50, Deal: 50, Attest: 50, View: 10}
+	d.Round = round
+	d.Length = 5000
+	d.Deadlines = Deadlines{Commit: 50, Deal: 50, Attest: 50, View: 10}
 	w := newWorldOf(t, d)
 	for p := Party(1); p <= 4; p++ {
 		require.NoError(t, w.step(p, Trained{make(Vector, d.Length)}))

@@ -126,7 +126,8 @@ func (b *byzantineAgreement) censors(c choice) bool {
 		return false
 	}
 
-	r, a := b.r, b.attests
+	r := b.r
+	a := b.attests
 	enough := func(included ...partyHash) bool { return a.holdersOf(included).Len() >= r.t.LeastHolders() }
 
 	omitted := r.all.Minus(c.set()).Minus(r.convicted)
@@ -286,7 +287,8 @@ func (r *Round) blameOpener(p Party, c choice) {
 		if !ok || !known {
 			return
 		}
-		messages, c = append(messages, masked, joined), *r.masking.join.decided
+		messages = append(messages, masked, joined)
+		c = *r.masking.join.decided
 	}
 
 	var parts []Part

@@ -102,7 +102,8 @@ func (r *Round) needsConflict(m Message, content any) bool {
 
 // needsAnswer reports whether a conflicting answer must count: it belongs to the deal, and the first answer was invalid.
 func (r *Round) needsAnswer(m Message, p answerPayload) bool {
-	d, known := r.peers[m.From].deal, r.peers[m.From].answers[m.Slot.Subject]
+	d := r.peers[m.From].deal
+	known := r.peers[m.From].answers[m.Slot.Subject]
 	if d == nil || known == nil || known.status == dealHeld || r.bindingStatus(m.From, d) != dealHeld {
 		return false
 	}
@@ -112,7 +113,8 @@ func (r *Round) needsAnswer(m Message, p answerPayload) bool {
 // needsProposal reports whether a leader's conflicting proposal must count. It must be justified and have more than f votes, one of
 // which is then honest, and no valid proposal of the same choice may be stored already.
 func (b *byzantineAgreement) needsProposal(view uint32, p proposalPayload) bool {
-	v, id := b.viewAt(view), p.Choice.id(b.r.hash)
+	v := b.viewAt(view)
+	id := p.Choice.id(b.r.hash)
 	prevotes, _ := v.count(stepPrevote, id)
 	precommits, _ := v.count(stepPrecommit, id)
 	if max(prevotes, precommits) <= b.r.t.Liars {

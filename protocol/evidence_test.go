@@ -15,7 +15,8 @@ func TestWrongSharesConvict(t *testing.T) {
 	e := w.rounds[1].Evidence()[0]
 	for other := Equivocation; other <= WrongResult; other++ {
 		forged := e
-		if forged.Kind = other; other != InvalidAnswer && forged.Verify(testSigner{}.Verify, testSealer{}, scheme) == nil {
+		forged.Kind = other
+		if other != InvalidAnswer && forged.Verify(testSigner{}.Verify, testSealer{}, scheme) == nil {
 			t.Errorf("it convinces as %v", other)
 		}
 	}

@@ -15,7 +15,8 @@ import (
 // needs only public data: verify checks signatures against the roster, sealer validates public keys for boxes, and scheme is that
 // of the described round, instantiated for any hospital with the roster's key.
 func (e Evidence) Verify(verify func(from Party, message, signature []byte) bool, sealer Sealer, scheme Scheme) error {
-	d, hash := e.Description, e.Description.Hash()
+	d := e.Description
+	hash := e.Description.Hash()
 	if err := d.Thresholds.Validate(); err != nil {
 		return err
 	}
@@ -148,7 +149,8 @@ func (e Evidence) verifyResult() error {
 		return err
 	}
 
-	others, signers := e.Messages[1:], NewSet(e.Liar)
+	others := e.Messages[1:]
+	signers := NewSet(e.Liar)
 	var right Hash
 	for _, m := range others {
 		result, err := contentOf[resultPayload](m)

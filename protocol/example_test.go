@@ -29,7 +29,8 @@ func Example() {
 	for range patients {
 		key, secret, err := ed25519.GenerateKey(rand.Reader)
 		check(err)
-		public, private = append(public, key), append(private, secret)
+		public = append(public, key)
+		private = append(private, secret)
 	}
 	var rounds []*protocol.Round
 	var sent []protocol.Message
@@ -47,7 +48,8 @@ func Example() {
 		check(err)
 		effects, err := round.Step(protocol.Trained{Update: protocol.Vector{count}})
 		check(err)
-		rounds, sent = append(rounds, round), append(sent, effects.Send...)
+		rounds = append(rounds, round)
+		sent = append(sent, effects.Send...)
 	}
 	for len(sent) > 0 { // the network
 		m := sent[0]

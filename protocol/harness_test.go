@@ -87,7 +87,9 @@ func testDescription(n int) Description {
 
 func maskedDescription(n, f, length int, modulus uint32) Description {
 	d := testDescription(n)
-	d.Scheme, d.Length, d.Modulus = SchemeMasked, uint64(length), modulus
+	d.Scheme = SchemeMasked
+	d.Length = uint64(length)
+	d.Modulus = modulus
 	d.Limit = map[uint32]uint64{32: (1<<31 - 1) / uint64(n), 64: 1 << 50}[modulus]
 	d.Thresholds = Thresholds{Parties: n, Liars: f, Dropouts: MostDropouts(n, f)}
 	return d

@@ -50,7 +50,8 @@ func newMasking(r *Round) *masking {
 func (m *masking) record(from Party, p maskedPayload) {
 	state := &maskedState{payload: p, id: p.id()}
 	if m.slicing != nil {
-		state.slices, state.requested = make([]Source, m.slicing.count), m.slicing.newClaim()
+		state.slices = make([]Source, m.slicing.count)
+		state.requested = m.slicing.newClaim()
 	}
 	m.posts[from] = append(m.posts[from], state)
 }
@@ -66,7 +67,8 @@ func (m *masking) advance() error {
 	}
 
 	if !m.joined {
-		m.joined, m.began = true, r.tick
+		m.joined = true
+		m.began = r.tick
 	}
 	if err := m.post(*m.join.decided); err != nil {
 		return err
@@ -106,7 +108,8 @@ func (m *masking) attest(p attestPayload, missing Set) error {
 // without it, because its pairwise masks are then being reconstructed. An update that was already in transit stays hidden by its
 // self mask, whose seed is opened only for members of the set.
 func (m *masking) post(c choice) error {
-	r, slot := m.r, Slot{Phase: Mask, Step: stepMasked}
+	r := m.r
+	slot := Slot{Phase: Mask, Step: stepMasked}
 	root, joined := findHash(c.Included, r.cfg.Self)
 	posted := r.hasPosted(slot)
 	// Masking needs the secrets of the very deal that was certified. An update that was posted before a restart is masked again even
@@ -266,7 +269,8 @@ func (r *Round) heldFor(b *byzantineAgreement) Set {
 // dealOf returns the deal with this root. public reports that its public part has arrived, and held that this hospital's private
 // part has also been verified.
 func (r *Round) dealOf(e partyHash) (post Post, public, held bool) {
-	post, d := Post{From: e.Party}, r.peers[e.Party].deal
+	post = Post{From: e.Party}
+	d := r.peers[e.Party].deal
 	switch {
 	case d == nil || d.root() != e.Hash:
 		return post, false, false
@@ -314,7 +318,8 @@ func (p maskedPayload) id() Hash {
 
 // check rejects a masked update that does not have the shape that the description prescribes.
 func (p maskedPayload) check(d Description) error {
-	size, chunk := d.maskedSize(), uint64(d.MaskedChunk())
+	size := d.maskedSize()
+	chunk := uint64(d.MaskedChunk())
 	switch {
 	case chunk == 0:
 		return fmt.Errorf("a masked update of %d bytes cannot be sent in slices", size)

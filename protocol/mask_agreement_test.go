@@ -48,7 +48,8 @@ func TestInvalidAnswerExcludesAMasker(t *testing.T) {
 			published := 0
 			w.until(150, func(to Party, m *Message) bool {
 				if m.From == 3 && m.Slot.Phase == Check {
-					if published++; falsify != nil {
+					published++
+					if falsify != nil {
 						p, err := decodeAnswer(m.Payload)
 						require.NoError(t, err)
 						falsify(&p)

@@ -131,7 +131,8 @@ func (s *presum) begin(joined Set) {
 
 	for _, a := range s.attempts[1:] {
 		if a.answered.Has(r.cfg.Self) {
-			s.current, a.calledAt = a, r.tick
+			s.current = a
+			a.calledAt = r.tick
 		}
 		if mine, posted := a.posted[r.cfg.Self]; posted {
 			a.close(mine.Set)
@@ -165,12 +166,15 @@ func (s *presum) needsCopies(joined Set) bool {
 
 func (s *presum) fallBack() {
 	r := s.m.r
-	s.fellBack, s.fellBackAt, r.changed = true, r.tick, true
+	s.fellBack = true
+	s.fellBackAt = r.tick
+	r.changed = true
 }
 
 // retry answers a roll call, closes it, or calls one if the current attempt has failed.
 func (s *presum) retry() error {
-	r, a := s.m.r, s.current
+	r := s.m.r
+	a := s.current
 
 	// A hospital that was left out for being late sees every later attempt fail, so its calls do not count.
 	dropped := s.attempts[0].set.Minus(s.closed.set)
@@ -195,7 +199,9 @@ func (s *presum) retry() error {
 	if s.proposable() != nil {
 		return nil
 	}
-	switch failed, last := a.failed(), int(a.number) == len(s.attempts)-1; {
+	failed := a.failed()
+	last := int(a.number) == len(s.attempts)-1
+	switch {
 	case failed && !last:
 		return s.callRoll(s.attempts[a.number+1])
 	case failed || a.hopeless():
@@ -207,7 +213,9 @@ func (s *presum) retry() error {
 // callRoll begins a later attempt. The same message calls the roll and answers it.
 func (s *presum) callRoll(a *attempt) error {
 	r := s.m.r
-	s.current, a.calledAt, r.changed = a, r.tick, true
+	s.current = a
+	a.calledAt = r.tick
+	r.changed = true
 	return r.broadcast(a.slot(stepRollCall), rollCallPayload{}.encode())
 }
 
@@ -243,7 +251,8 @@ func (s *presum) content(slice int, root Hash, from Party) Source {
 // certifiedSum returns the masked sum of the certified choice, or nil while some of it is being fetched from its holders.
 func (s *presum) certifiedSum(c choice) Source {
 	self := s.m.r.cfg.Self
-	holders, contents := c.Holders.Minus(NewSet(self)).Parties(), make([]Source, len(c.Sums))
+	holders := c.Holders.Minus(NewSet(self)).Parties()
+	contents := make([]Source, len(c.Sums))
 	for i, root := range c.Sums {
 		// The holder that is asked varies with hospital and slice, which spreads the load.
 		contents[i] = s.content(i, root, holders[(int(self)+i)%len(holders)])
@@ -339,7 +348,9 @@ func (p proposalPayload) justifiesPresum(d Description, hash Hash, phase Phase, 
 		Payload:     holdsSumPayload{p.Choice.id(hash)}.encode(),
 	}
 	for _, row := range p.Attests {
-		m.From, m.Slot.View, m.Signature = row.From, row.View, row.Signature
+		m.From = row.From
+		m.Slot.View = row.View
+		m.Signature = row.Signature
 		if !p.Choice.Holders.Has(row.From) || len(row.Claim) > 0 || !signed(m) {
 			return false
 		}

@@ -40,7 +40,8 @@ func (a *attempt) slot(step uint8) Slot { return Slot{Phase: Mask, View: a.numbe
 // survivors returns the members of the previous set that have answered the roll call and posted their updates, and reports whether
 // the wait for the others is over. An update has been due since the masking began, and an answer since this hospital's own.
 func (a *attempt) survivors() (set Set, complete bool) {
-	m, r := a.s.m, a.s.m.r
+	m := a.s.m
+	r := a.s.m.r
 	deadlines := r.cfg.Description.Deadlines
 
 	var unposted Set
@@ -57,14 +58,21 @@ func (a *attempt) survivors() (set Set, complete bool) {
 
 // close fixes the set of the attempt, and assigns its slices.
 func (a *attempt) close(set Set) {
-	s, r := a.s, a.s.m.r
-	a.set, a.began, a.withoutUpdate, a.withoutSum = set, r.tick, set, set
+	s := a.s
+	r := a.s.m.r
+	a.set = set
+	a.began = r.tick
+	a.withoutUpdate = set
+	a.withoutSum = set
 	if s.closed != nil && s.closed.set == set { // otherwise calling the roll again and again would postpone the deadline
-		a.repeats, a.began = true, s.closed.began
+		a.repeats = true
+		a.began = s.closed.began
 	}
-	s.closed, r.changed = a, true
+	s.closed = a
+	r.changed = true
 
-	a.slices, a.sums = map[Party][]int{}, make([]Source, s.m.slicing.count)
+	a.slices = map[Party][]int{}
+	a.sums = make([]Source, s.m.slicing.count)
 	for i, adder := range s.m.slicing.assignAdders(s.attempts[0].set, set) {
 		a.slices[adder] = append(a.slices[adder], i)
 	}
@@ -74,11 +82,13 @@ func (a *attempt) close(set Set) {
 // order, if that has joined, and the other slices are spread evenly. The slices of a dropout go to survivors by rendezvous hashing
 // (Thaler and Ravishankar, 1998), so a survivor keeps every slice that it has fetched, however many drop out after it.
 func (s *slicing) assignAdders(joined, survivors Set) []Party {
-	members, adders := joined.Parties(), make([]Party, s.count)
+	members := joined.Parties()
+	adders := make([]Party, s.count)
 	next := int(s.round % uint64(len(members)))
 	for i := range adders {
 		if adders[i] = s.partyAt(i, 0); !joined.Has(adders[i]) {
-			adders[i], next = members[next], (next+1)%len(members)
+			adders[i] = members[next]
+			next = (next + 1) % len(members)
 		}
 		if survivors.Has(adders[i]) {
 			continue
@@ -90,7 +100,8 @@ func (s *slicing) assignAdders(joined, survivors Set) []Party {
 			// bytes.
 			weight := Digest("consilium/adder/1", binary.BigEndian.AppendUint64(nil, s.round), Party(i).Append(nil), p.Append(nil))
 			if bytes.Compare(weight[:], highest[:]) >= 0 {
-				adders[i], highest = p, weight
+				adders[i] = p
+				highest = weight
 			}
 		}
 	}
@@ -99,7 +110,8 @@ func (s *slicing) assignAdders(joined, survivors Set) []Party {
 
 // add fetches this hospital's slices of the updates of the set, adds them up, and posts the roots.
 func (a *attempt) add() error {
-	r, m := a.s.m.r, a.s.m
+	r := a.s.m.r
+	m := a.s.m
 	mine := a.slices[r.cfg.Self]
 	if len(mine) == 0 || a.own != nil {
 		return nil
@@ -119,7 +131,8 @@ func (a *attempt) add() error {
 		return nil
 	}
 
-	posted, own := presumPayload{}, map[int]Part{}
+	posted := presumPayload{}
+	own := map[int]Part{}
 	if a.number > 0 {
 		posted.Set = a.set
 	}
@@ -133,10 +146,12 @@ func (a *attempt) add() error {
 		if err != nil {
 			return fmt.Errorf("add up slice %d: %w", i, err)
 		}
-		own[i], posted.Roots = parts[0], append(posted.Roots, parts[0].Ref.Root)
+		own[i] = parts[0]
+		posted.Roots = append(posted.Roots, parts[0].Ref.Root)
 		r.out.Serve = append(r.out.Serve, parts[0])
 	}
-	a.own, r.changed = own, true
+	a.own = own
+	r.changed = true
 	return r.broadcast(a.slot(stepPresum), posted.encode())
 }
 
@@ -146,7 +161,8 @@ func (a *attempt) agrees(p presumPayload) bool { return a.number == 0 || p.Set =
 // attest fetches the slices of the masked sum as their roots are posted. When all have arrived and match the checksums, it attests
 // the choice. Fetched parts are durable before that message is sent.
 func (a *attempt) attest() error {
-	s, r := a.s, a.s.m.r
+	s := a.s
+	r := a.s.m.r
 	if a.checked {
 		return nil
 	}
@@ -169,7 +185,8 @@ func (a *attempt) attest() error {
 				a.choice.Sums[i] = a.posted[p].Roots[at]
 			}
 		}
-		a.id, r.changed = a.choice.id(r.hash), true
+		a.id = a.choice.id(r.hash)
+		r.changed = true
 	}
 	if a.withoutSum != (Set{}) {
 		return nil
@@ -183,7 +200,8 @@ func (a *attempt) attest() error {
 	if err != nil && !isInvalid(err) {
 		return fmt.Errorf("check the masked sum: %w", err)
 	}
-	a.checked, s.faulty = true, err != nil || !bytes.Equal(got, s.adder.AddChecksums(checksums))
+	a.checked = true
+	s.faulty = err != nil || !bytes.Equal(got, s.adder.AddChecksums(checksums))
 	if s.faulty {
 		return nil
 	}
@@ -192,7 +210,8 @@ func (a *attempt) attest() error {
 
 // fetchSums fetches the slices that one member has added up, and reports whether it has announced them and its own update.
 func (a *attempt) fetchSums(p Party) (announced bool) {
-	state, list := a.s.update(p), a.slices[p]
+	state := a.s.update(p)
+	list := a.slices[p]
 	sums, posted := a.posted[p]
 	posted = posted && a.agrees(sums)
 	if state != nil && state.payload.Checksum == nil || posted && len(sums.Roots) != len(list) {
@@ -250,7 +269,8 @@ func (a *attempt) idle() bool {
 // hopeless reports whether an attempt is stuck although all its members have answered the roll. Only a hospital whose own download
 // stands still can tell. The others may be waiting for an adder on a slow line, so they wait as long as the size allows.
 func (a *attempt) hopeless() bool {
-	m, r := a.s.m, a.s.m.r
+	m := a.s.m
+	r := a.s.m.r
 	if !a.repeats || !a.idle() {
 		return false
 	}

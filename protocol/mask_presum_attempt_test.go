@@ -128,7 +128,8 @@ func twoSums(t *testing.T) (w *world, all, four proposalPayload) {
 	var delayed []Message
 	deliver := func(delay func(Message) bool) {
 		for w.carryUpTo(delay); len(w.sent) > 0; w.carryUpTo(delay) {
-			delayed, w.sent = append(delayed, w.sent[0]), w.sent[1:]
+			delayed = append(delayed, w.sent[0])
+			w.sent = w.sent[1:]
 		}
 	}
 
@@ -176,11 +177,14 @@ func TestEarlierAttemptsStayServed(t *testing.T) {
 }
 
 func TestSurvivingAddersKeepTheirSlices(t *testing.T) {
-	s, joined := slicedDescription(50, 0, 24, 100_000, 32).slicing(), AllOf(50).Minus(NewSet(7))
-	survivors, before := joined, s.assignAdders(joined, joined)
+	s := slicedDescription(50, 0, 24, 100_000, 32).slicing()
+	joined := AllOf(50).Minus(NewSet(7))
+	survivors := joined
+	before := s.assignAdders(joined, joined)
 	for p := Party(10); p < 30; p++ {
 		survivors = survivors.Minus(NewSet(p))
-		load, after := map[Party]int{}, s.assignAdders(joined, survivors)
+		load := map[Party]int{}
+		after := s.assignAdders(joined, survivors)
 		for i, adder := range after {
 			if load[adder]++; !survivors.Has(adder) || before[i] != p && before[i] != adder || load[adder] > 5 {
 				t.Fatalf("without %d, slice %d moves from %d to %d, which then has %d", p, i, before[i], adder, load[adder])

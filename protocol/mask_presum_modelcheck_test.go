@@ -36,7 +36,8 @@ func (d *deathRun) play() bool {
 		}
 		d.tick(Ticked{Absent: d.gone})
 		if tick%2 == 1 {
-			d.sent, d.relayed = append(d.sent, d.relayed...), nil
+			d.sent = append(d.sent, d.relayed...)
+			d.relayed = nil
 		}
 	}
 	return d.gone.Len() == len(d.deaths)
@@ -72,7 +73,8 @@ func (d *deathRun) deliverNext() {
 func (d *deathRun) fetchFromLiving() {
 	for again := true; again; {
 		list := d.wanted
-		d.wanted, again = nil, false
+		d.wanted = nil
+		again = false
 		for _, x := range list {
 			key := x.want
 			key.From = 0
@@ -81,7 +83,8 @@ func (d *deathRun) fetchFromLiving() {
 				d.wanted = append(d.wanted, x)
 				continue
 			}
-			d.holders[key], again = d.holders[key].Or(NewSet(x.by)), true
+			d.holders[key] = d.holders[key].Or(NewSet(x.by))
+			again = true
 			require.NoError(d.t, d.step(x.by, Fetched{Ref: key.Ref, First: key.First, Count: key.Count, Source: source}))
 		}
 	}
@@ -140,7 +143,8 @@ func deathsOf(who Party, messages int) (list []death) {
 func TestEveryPairOfDeathsAddsAgain(t *testing.T) {
 	long.SkipIfShort(t)
 
-	takes, played := long.Some(t, 41), 0
+	takes := long.Some(t, 41)
+	played := 0
 	for _, first := range deathsOf(5, 6) {
 		for _, second := range deathsOf(1, 9) {
 			if !takes() {

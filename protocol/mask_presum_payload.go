@@ -55,7 +55,8 @@ func decodeHoldsSum(data []byte) (p holdsSumPayload, err error) {
 
 // checkAttempt rejects a message that belongs to no attempt of the round.
 func (r validator) checkAttempt(m Message, content any) error {
-	d, number := r.description, int(m.Slot.View)
+	d := r.description
+	number := int(m.Slot.View)
 	if !d.mayPresum() {
 		return fmt.Errorf("a masked sum in a round that does not add before it opens")
 	}
@@ -88,7 +89,8 @@ func appendHashes(dst []byte, list []Hash) []byte {
 // roots reads the roots of one slice or more.
 func (r *reader) roots() (list []Hash) {
 	for range r.count(MaxParties) {
-		if list = append(list, r.hash()); r.err != nil {
+		list = append(list, r.hash())
+		if r.err != nil {
 			return nil
 		}
 	}

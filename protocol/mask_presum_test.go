@@ -23,7 +23,8 @@ func addFirstWorld(t *testing.T, old Set) *world {
 func (w *world) restart(p Party, addFirst bool) {
 	w.t.Helper()
 	cfg := testConfig(p, w.d)
-	cfg.AddFirst, cfg.Signer = addFirst, quickSigner{p}
+	cfg.AddFirst = addFirst
+	cfg.Signer = quickSigner{p}
 	scheme, err := Schemes(&w.d)(p)
 	require.NoError(w.t, err)
 	w.rounds[p], err = Restore(cfg, scheme, w.saved[p])
@@ -83,18 +84,26 @@ func TestMaskedSumIsHiddenUntilTheAgreement(t *testing.T) {
 func TestProposalOfAMaskedSumNeedsItsHolders(t *testing.T) {
 	w := addFirstWorld(t, Set{})
 	w.carryUpTo(isProposal)
-	r, honest := w.rounds[1], w.sent[0].Payload
+	r := w.rounds[1]
+	honest := w.sent[0].Payload
 
 	for name, forge := range map[string]func(p *proposalPayload){
-		"as it is":           nil,
-		"another root":       func(p *proposalPayload) { p.Choice.Sums[0][0] ^= 1 },
-		"a smaller set":      func(p *proposalPayload) { p.Choice.Included = p.Choice.Included[1:] },
-		"without the roots":  func(p *proposalPayload) { p.Choice.Sums = nil },
-		"without a set":      func(p *proposalPayload) { p.Choice, p.Attests = choice{Sums: p.Choice.Sums}, nil },
-		"one holder thrice":  func(p *proposalPayload) { p.Attests = slices.Repeat(p.Attests[:1], 3) },
-		"an unsigned holder": func(p *proposalPayload) { p.Choice.Holders, p.Attests = AllOf(5), p.Attests[:3] },
+		"as it is":          nil,
+		"another root":      func(p *proposalPayload) { p.Choice.Sums[0][0] ^= 1 },
+		"a smaller set":     func(p *proposalPayload) { p.Choice.Included = p.Choice.Included[1:] },
+		"without the roots": func(p *proposalPayload) { p.Choice.Sums = nil },
+		"without a set": func(p *proposalPayload) {
+			p.Choice = choice{Sums: p.Choice.Sums}
+			p.Attests = nil
+		},
+		"one holder thrice": func(p *proposalPayload) { p.Attests = slices.Repeat(p.Attests[:1], 3) },
+		"an unsigned holder": func(p *proposalPayload) {
+			p.Choice.Holders = AllOf(5)
+			p.Attests = p.Attests[:3]
+		},
 		"as many holders as may drop out": func(p *proposalPayload) {
-			p.Choice.Holders, p.Attests = NewSet(p.Attests[0].From, p.Attests[1].From), p.Attests[:2]
+			p.Choice.Holders = NewSet(p.Attests[0].From, p.Attests[1].From)
+			p.Attests = p.Attests[:2]
 		},
 	} {
 		p, err := decodeProposal(honest)

@@ -29,7 +29,8 @@ func (d Description) slicing() *slicing {
 	// Aim at one slice for each hospital: take the fewest chunks of at most ChunkSize that hold an nth of the vector, and then the
 	// smallest chunk size, in whole blocks, with which n such slices cover it.
 	const block = 16 // bytes of an AES block; a mask's keystream can start only at a block
-	n, size := d.Thresholds.Parties, int(d.maskedSize())
+	n := d.Thresholds.Parties
+	size := int(d.maskedSize())
 	s := &slicing{
 		t:              d.Thresholds,
 		round:          d.Round,
@@ -431,7 +432,9 @@ func (m *masking) fetchSlices(c choice) {
 // attestSlices attests the masked updates that have arrived, and claims this hospital's slices of them. A slice that was taken over
 // is claimed once it has arrived for all those updates, or after a timeout for enough of them.
 func (m *masking) attestSlices(c choice) error {
-	r, d, last := m.r, m.duty, m.attests.latest[m.r.cfg.Self]
+	r := m.r
+	d := m.duty
+	last := m.attests.latest[m.r.cfg.Self]
 	lacking := m.repairCoverage()
 
 	held, _ := m.held()
@@ -465,7 +468,8 @@ func (m *masking) attestSlices(c choice) error {
 // Only a Byzantine hospital's update can stay unavailable. At least f+c+1 of the first 2(f+c)+1 hospitals in a slice's order are
 // honest and online, and they then attest without that update, so it has too few holders and is dropped as the least attested.
 func (m *masking) repairCoverage() (lacking []int) {
-	a, r := m.attests, m.r
+	a := m.attests
+	r := m.r
 	if m.duty.checked == r.tick || !a.complete(uint64(r.cfg.Description.Deadlines.Attest)) {
 		return nil
 	}

@@ -73,7 +73,8 @@ func (s *sliceSums) recordRoot(i int, from Party, root Hash) {
 		}
 	}
 	if by.Len() > sum.witnesses.Len() {
-		sum.best, sum.witnesses = root, by
+		sum.best = root
+		sum.witnesses = by
 	}
 
 	if sum.witnesses.Len() >= s.slicing.adders() {
@@ -86,7 +87,9 @@ func (s *sliceSums) recordRoot(i int, from Party, root Hash) {
 func (s *sliceSums) needsConflict(m Message, p sumPayload) bool {
 	covered, _ := s.slicing.slicesIn(m.From, m.Slot.Subject)
 	for i, slice := range covered {
-		sum, agree, known := s.slices[slice], 0, false
+		sum := s.slices[slice]
+		agree := 0
+		known := false
 		for from, roots := range sum.posted {
 			for _, h := range roots {
 				if h == p.Roots[i] && from == m.From {
@@ -145,7 +148,8 @@ func (s *sliceSums) combine(c choice) error {
 // absent, convicted and timed-out hospitals, until enough roots can be expected. An equivocating adder can leave a hospital without
 // the root that satisfied the others; that hospital then adopts their result (Round.adoptResult).
 func (s *sliceSums) mustAdd(i int) bool {
-	r, sum := s.r, s.slices[i]
+	r := s.r
+	sum := s.slices[i]
 	timeout := uint64(r.cfg.Description.Deadlines.Attest)
 	if s.slicing.rank(i, r.cfg.Self) < s.slicing.adders() {
 		return !r.own.lostLog
@@ -179,7 +183,8 @@ func (s *sliceSums) mustAdd(i int) bool {
 
 // add adds up and unmasks slice i once it has arrived for all updates of the set, and requests what is missing.
 func (s *sliceSums) add(i int, c choice) error {
-	r, m := s.r, s.r.masking
+	r := s.r
+	m := s.r.masking
 	updates := make([]Source, 0, len(c.Included))
 	for _, e := range c.Included {
 		state := m.stateOf(e)
@@ -244,7 +249,8 @@ func (s *sliceSums) post() error {
 // settle determines the correct sum of a slice and fetches it. If enough witnesses contradict this hospital's own sum, its hardware
 // is faulty and it must stop.
 func (s *sliceSums) settle(i int) error {
-	r, sum := s.r, s.slices[i]
+	r := s.r
+	sum := s.slices[i]
 	agreed := sum.witnesses.Len() >= s.slicing.adders()
 	switch {
 	case agreed && sum.mine != nil && sum.mine.Ref.Root != sum.best:
@@ -253,9 +259,12 @@ func (s *sliceSums) settle(i int) error {
 	case sum.content != nil:
 	case sum.mine != nil:
 		// This hospital uses its own sum without waiting for witnesses. The first case still applies if they contradict it later.
-		sum.root, sum.settled, sum.content = sum.mine.Ref.Root, true, sum.mine.Source
+		sum.root = sum.mine.Ref.Root
+		sum.settled = true
+		sum.content = sum.mine.Source
 	case agreed:
-		sum.root, sum.settled = sum.best, true
+		sum.root = sum.best
+		sum.settled = true
 		// The source varies with hospital and slice, which spreads the load.
 		from := sum.witnesses.Parties()
 		sum.content = r.fetch(from[(int(r.cfg.Self)+i)%len(from)], s.slicing.sumRef(i, sum.root), nil)
@@ -276,7 +285,8 @@ func (s *sliceSums) unmask(c choice) error {
 func (s *sliceSums) finish(c choice, vector Source) error {
 	r := s.r
 	sum := r.own.deal.sumBuffer(r.cfg.Description.Length)
-	rest, buf := sum, make([]byte, 0, s.slicing.chunk)
+	rest := sum
+	buf := make([]byte, 0, s.slicing.chunk)
 	for i := range vector.Chunks() {
 		lanes, err := ReadChunk(vector, i, buf)
 		if err != nil {

@@ -23,7 +23,8 @@ func signedMessage(d Description, from Party, slot Slot, payload []byte) Message
 
 // says lets a hospital post one root for all slices of its message for slice i.
 func (r *Round) says(from Party, i int, root Hash) error {
-	d, s := r.cfg.Description, r.sums.slicing
+	d := r.cfg.Description
+	s := r.sums.slicing
 	subject := Party(0)
 	if s.rank(i, from) >= s.adders() {
 		subject = Party(i + 1)
@@ -47,7 +48,8 @@ func TestSliceSumNeedsAnHonestWitness(t *testing.T) {
 		t.Helper()
 		require.NoError(t, r.says(s.partyAt(0, place), 0, root))
 	}
-	wrong, right := Hash{66}, Hash{1}
+	wrong := Hash{66}
+	right := Hash{1}
 	post(0, wrong)
 	post(1, wrong)
 	post(2, right)
@@ -157,7 +159,8 @@ func TestAddersTakeOverByRank(t *testing.T) {
 			if turn := r.sums.mustAdd(0); turn != (place < c.places) {
 				t.Errorf("%s: at place %d it is its turn: %v", what, place, turn)
 			}
-			if r.own.lostLog = true; r.sums.mustAdd(0) && place < 2 {
+			r.own.lostLog = true
+			if r.sums.mustAdd(0) && place < 2 {
 				t.Errorf("%s: a hospital that has forgotten what it signed adds up", what)
 			}
 		}
@@ -170,7 +173,8 @@ func TestAddersTakeOverByRank(t *testing.T) {
 func TestConflictingRootCountsWithWitnesses(t *testing.T) {
 	d := slicedDescription(8, 1, 0, 16*8, 32)
 	r := slicedRound(t, d, d.slicing().partyAt(0, 7))
-	liar, honest := r.sums.slicing.partyAt(0, 0), r.sums.slicing.partyAt(0, 1)
+	liar := r.sums.slicing.partyAt(0, 0)
+	honest := r.sums.slicing.partyAt(0, 1)
 	_ = r.says(liar, 0, Hash{2})
 	_ = r.says(liar, 0, Hash{9}) // no other hospital posts it
 	if r.sums.slices[0].settled || len(r.sums.slices[0].posted[liar]) != 1 {
@@ -191,7 +195,8 @@ func TestConflictingRootCountsWithWitnesses(t *testing.T) {
 // and posts the same sums.
 func TestSlicesAfterARestart(t *testing.T) {
 	d := slicedDescription(8, 1, 1, 16*8, 32)
-	s, self := d.slicing(), Party(3)
+	s := d.slicing()
+	self := Party(3)
 	r := slicedRound(t, d, self)
 	m := r.masking
 	extra := slices.IndexFunc(s.slicesRanked(self, 8), func(i int) bool { return !m.duty.has(i) })
@@ -219,7 +224,8 @@ func TestSlicesAfterARestart(t *testing.T) {
 	m.posts[1] = []*maskedState{state}
 	for _, same := range []bool{true, false} {
 		r.sums.addUp = func(updates []Source, first, count int) Source { return updates[0].(Chunks)[first : first+count] }
-		r.sums.slices[0].mine, r.sums.slices[0].posted = nil, map[Party][]Hash{}
+		r.sums.slices[0].mine = nil
+		r.sums.slices[0].posted = map[Party][]Hash{}
 		ref, err := RefOf(content[:s.chunksPerSlice])
 		require.NoError(t, err)
 		if !same {

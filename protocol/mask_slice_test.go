@@ -9,7 +9,8 @@ import (
 
 func slicedDescription(n, f, c, length int, modulus uint32) Description {
 	d := maskedDescription(n, f, length, modulus)
-	d.Thresholds.Dropouts, d.Sliced = c, true
+	d.Thresholds.Dropouts = c
+	d.Sliced = true
 	return d
 }
 
@@ -26,7 +27,8 @@ func TestSlicesCoverTheVector(t *testing.T) {
 				if s.chunk%16 != 0 || s.chunk > ChunkSize || s.count > n || s.count < 1 {
 					t.Fatal(name)
 				}
-				next, total := 0, 0
+				next := 0
+				total := 0
 				for i := range s.count {
 					first, count := s.span(i)
 					size := 0
@@ -36,7 +38,8 @@ func TestSlicesCoverTheVector(t *testing.T) {
 					if first != next || count < 1 || size != s.sliceLength(i) || i < s.count-1 && size != s.chunksPerSlice*s.chunk {
 						t.Fatalf("%s: slice %d has %d chunks from %d on, %d bytes", name, i, count, first, size)
 					}
-					next, total = first+count, total+size
+					next = first + count
+					total += size
 				}
 				if next != s.chunks() || total != int(d.maskedSize()) ||
 					s.count*s.chunksPerSlice*s.chunk > total+s.count*s.chunksPerSlice*16+s.chunksPerSlice*s.chunk {
@@ -91,7 +94,8 @@ func TestOrdersOfSlices(t *testing.T) {
 			}
 		}
 	}
-	moved, d := Set{}, slicedDescription(7, 0, 1, 100, 32)
+	moved := Set{}
+	d := slicedDescription(7, 0, 1, 100, 32)
 	for d.Round = range 7 {
 		moved.Add(d.slicing().partyAt(0, 0))
 	}
@@ -123,7 +127,8 @@ func covering(d Description, holders Set, claims map[Party]claim) proposalPayloa
 // TestEverySliceMustBeHeld: a set is acceptable when f+c+1 of its holders claim each slice, and not with one claim less.
 func TestEverySliceMustBeHeld(t *testing.T) {
 	d := slicedDescription(8, 1, 1, 16*8, 32)
-	s, all := d.slicing(), AllOf(8)
+	s := d.slicing()
+	all := AllOf(8)
 	signed := func(Message) bool { return true }
 	claims := func() map[Party]claim {
 		m := map[Party]claim{}
@@ -183,7 +188,8 @@ func TestEverySliceMustBeHeld(t *testing.T) {
 // TestMalformedSlices lists messages that no honest hospital signs in a round.
 func TestMalformedSlices(t *testing.T) {
 	d := slicedDescription(8, 1, 1, 16*8, 32)
-	s, whole := d.slicing(), d
+	s := d.slicing()
+	whole := d
 	whole.Sliced = false
 	attest := func(c claim) []byte { return attestPayload{Claim: c}.encode() }
 	roots := func(n int) []byte { return sumPayload{make([]Hash, n)}.encode() }
@@ -237,7 +243,8 @@ func TestMalformedSlices(t *testing.T) {
 	if (maskedPayload{Body: h}).check(d) == nil {
 		t.Error("everybody would get all of a masked update that is in its announcement")
 	}
-	h.Inline, h.Part.Chunks = nil, 1
+	h.Inline = nil
+	h.Part.Chunks = 1
 	if (maskedPayload{Body: h}).check(d) == nil {
 		t.Error("a masked update in chunks of another number")
 	}

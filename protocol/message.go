@@ -118,7 +118,8 @@ func DecodeMessage(data []byte) (Message, error) {
 	}
 
 	length := r.uint32()
-	if m.Payload = r.take(int(length &^ outlineFlag)); length&outlineFlag != 0 {
+	m.Payload = r.take(int(length &^ outlineFlag))
+	if length&outlineFlag != 0 {
 		m.outline = r.outline(m.Slot, m.Payload)
 		m.Payload = nil
 	}

@@ -164,7 +164,8 @@ func (r *Round) announce(b Body, inline uint64) (header, Body, error) {
 	if err != nil {
 		return header{}, Body{}, err
 	}
-	h.Part, posted.Parts[0] = spooled[0].Ref, spooled[0].Source
+	h.Part = spooled[0].Ref
+	posted.Parts[0] = spooled[0].Source
 	if h.Part.Size <= inline {
 		if h.Inline, err = ReadAll(spooled[0].Source); err != nil {
 			return header{}, Body{}, err

@@ -119,7 +119,8 @@ func TestCopiedRootWithWrongSize(t *testing.T) {
 		5: right} {
 		r.peers[p].opening = &openingState{payload: openPayload{Body: header{Part: ref}}}
 	}
-	if r.usableOpenings(); len(r.out.Want) != 4 ||
+	r.usableOpenings()
+	if len(r.out.Want) != 4 ||
 		!slices.ContainsFunc(r.out.Want, func(w Want) bool { return w.From == 5 && w.Ref == right }) {
 		t.Fatalf("hospital 1 wants %+v", r.out.Want)
 	}

@@ -29,7 +29,8 @@ func (m Message) Outlined(t Thresholds) Message {
 	for _, e := range p.Held {
 		o.held.Add(e.Party)
 	}
-	m.Payload, m.outline = nil, o
+	m.Payload = nil
+	m.outline = o
 	return m
 }
 
@@ -68,7 +69,9 @@ func (r *Round) expandOutline(m Message) (Message, bool) {
 	}
 
 	full := m
-	full.Payload, full.outline, full.hash = p.encode(), nil, nil
+	full.Payload = p.encode()
+	full.outline = nil
+	full.hash = nil
 	return full, full.payloadHash() == m.outline.payload
 }
 

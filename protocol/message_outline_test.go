@@ -83,7 +83,10 @@ func TestOutlinesOfInventedDealsAreBounded(t *testing.T) {
 	for _, o := range []outline{{payload: Hash{1}, held: AllOf(4)}, {held: AllOf(MaxParties)}, {payload: full.payloadHash()},
 		{payload: full.payloadHash(), held: AllOf(4), claim: claim{1}}} {
 		m := full
-		m.Payload, m.hash, m.outline, m.Slot.View = nil, nil, &o, 1
+		m.Payload = nil
+		m.hash = nil
+		m.outline = &o
+		m.Slot.View = 1
 		require.NoError(t, w.step(1, Received{w.sign(m)}))
 		if w.rounds[1].attests.latest[2].message.Slot.View != 0 {
 			t.Errorf("%+v counts", o)
@@ -91,7 +94,10 @@ func TestOutlinesOfInventedDealsAreBounded(t *testing.T) {
 	}
 	for view := range uint32(2 * maxOutlines) {
 		m := full
-		m.Payload, m.hash, m.outline, m.Slot.View = nil, nil, &outline{payload: Hash{1}, held: AllOf(4)}, view+2
+		m.Payload = nil
+		m.hash = nil
+		m.outline = &outline{payload: Hash{1}, held: AllOf(4)}
+		m.Slot.View = view + 2
 		require.NoError(t, w.step(1, Received{w.sign(m)}))
 	}
 	if kept := len(w.rounds[1].peers[2].outlines); kept != maxOutlines {

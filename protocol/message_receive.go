@@ -137,7 +137,8 @@ func (r *Round) store(m Message, content any) {
 
 // dispatch puts the content of a message into the state that the rules read.
 func (r *Round) dispatch(m Message, content any) {
-	from, peer := m.From, &r.peers[m.From]
+	from := m.From
+	peer := &r.peers[m.From]
 	if r.outcome != nil { // after the outcome only a wrong result matters, as evidence
 		if p, ok := content.(resultPayload); ok {
 			peer.results = append(peer.results, p)

@@ -164,7 +164,8 @@ func (r validator) checkRejection(m Message) error {
 
 // checkAttestation bounds the sequence number of an attestation, and checks its claim and its dealers.
 func (r validator) checkAttestation(slot Slot, p attestPayload) error {
-	n, slicing := r.description.Thresholds.Parties, r.description.slicingAt(slot)
+	n := r.description.Thresholds.Parties
+	slicing := r.description.slicingAt(slot)
 	// An honest hospital attests again only for a further deal, of which there are n, or a further slice, of which a claim has eight in
 	// each byte. The 64 are slack.
 	if limit := uint32(n + 64 + 8*slicing.claimSize()); slot.View > limit {
@@ -181,7 +182,9 @@ func (r validator) checkOpening(p openPayload) error {
 	if p.Body.Part == (Ref{}) || p.Body.Private != (Hash{}) {
 		return fmt.Errorf("an opening has one part, for everybody")
 	}
-	if size, limit := p.Body.Part.Size, r.scheme.PartSize(); size > limit {
+	size := p.Body.Part.Size
+	limit := r.scheme.PartSize()
+	if size > limit {
 		return fmt.Errorf("the opening has %d bytes, and at most %d are allowed", size, limit)
 	}
 	return checkInlined(p.Body.Part, p.Body.Inline, InlinePublic)

@@ -89,7 +89,8 @@ func (r *reader) bytes(limit int) []byte {
 
 func (r *reader) fail(format string, args ...any) {
 	if r.err == nil {
-		r.data, r.err = nil, fmt.Errorf(format, args...)
+		r.data = nil
+		r.err = fmt.Errorf(format, args...)
 	}
 }
 

@@ -162,14 +162,17 @@ func (r *Round) withOpenings(c choice, use func(set Certified, openings []Post) 
 
 	r.result.lastInputs = len(openings) + available
 	err := use(set, openings)
-	switch bad, inconsistent := (*BadOpening)(nil), (*Inconsistent)(nil); {
+	var bad *BadOpening
+	var inconsistent *Inconsistent
+	switch {
 	case errors.Is(err, ErrMoreOpenings):
 		r.result.minOpenings = len(openings) + 1
 		return nil
 	case errors.As(err, &bad):
 		r.peers[bad.From].opening.fault = bad.Why
 		r.blameOpener(bad.From, c)
-		r.result.lastInputs, r.changed = 0, true
+		r.result.lastInputs = 0
+		r.changed = true
 		return nil
 	case errors.As(err, &inconsistent):
 		return r.broadcast(Slot{Phase: Combine}, resultPayload{Reason: truncate(inconsistent.Why, maxReason)}.encode())
@@ -261,7 +264,8 @@ func (r *Round) endWithoutSet(c *choice, id Hash) {
 }
 
 func (r *Round) end(o *Outcome) {
-	r.outcome, r.out.Outcome = o, o
+	r.outcome = o
+	r.out.Outcome = o
 	r.forget()
 }
 
@@ -298,7 +302,8 @@ func (b *byzantineAgreement) stalled() bool {
 // stillPossible returns the hospitals that can be in the agreement's set if no absent one returns. An absent hospital whose content
 // enough others hold can be in it too, but then there is a candidate.
 func (b *byzantineAgreement) stillPossible() Set {
-	r, eligible := b.r, b.r.all
+	r := b.r
+	eligible := b.r.all
 	if deals := r.dealAgreement(); b != deals && deals.decided != nil {
 		eligible = deals.decided.set()
 	}
@@ -319,12 +324,18 @@ func (r *Round) forget() {
 			clear(k.key)
 		}
 	}
-	r.own.key, r.own.deal, r.own.update, r.result.sum = nil, nil, nil, nil
+	r.own.key = nil
+	r.own.deal = nil
+	r.own.update = nil
+	r.result.sum = nil
 
 	clear(r.fetched)
 	for i := range r.peers {
 		p := &r.peers[i]
-		p.deal, p.boxes, p.answers, p.opening = nil, nil, nil, nil
+		p.deal = nil
+		p.boxes = nil
+		p.answers = nil
+		p.opening = nil
 	}
 	if r.masking != nil {
 		clear(r.masking.posts)

@@ -16,14 +16,19 @@ func (r *Round) postResult(sum Vector, spoiled *Spoiled) error {
 		if r.agreement.decided.presummed() {
 			hashed = nil
 		}
-		r.result.sum, r.result.hash, r.result.implicit, r.changed = sum, hashed.hash(r.hash, r.agreement.decidedID), true, true
+		r.result.sum = sum
+		r.result.hash = hashed.hash(r.hash, r.agreement.decidedID)
+		r.result.implicit = true
+		r.changed = true
 		return nil
 	}
 
 	p := resultPayload{Sum: sum.hash(r.hash, r.agreement.decidedID)}
 	switch {
 	case spoiled != nil:
-		sum, r.result.spoiled, p.Sum = nil, spoiled.Why, spoiledHash(r.hash, r.agreement.decidedID)
+		sum = nil
+		r.result.spoiled = spoiled.Why
+		p.Sum = spoiledHash(r.hash, r.agreement.decidedID)
 	case r.t.Liars > 0:
 		var err error
 		if p.At, err = RefOf(vectorSource(sum)); err != nil {
@@ -32,7 +37,9 @@ func (r *Round) postResult(sum Vector, spoiled *Spoiled) error {
 		r.out.Serve = append(r.out.Serve, Part{p.At, vectorSource(sum)})
 	}
 
-	r.result.sum, r.result.hash, r.changed = sum, p.Sum, true
+	r.result.sum = sum
+	r.result.hash = p.Sum
+	r.changed = true
 	return r.broadcast(Slot{Phase: Combine}, p.encode())
 }
 
@@ -106,7 +113,8 @@ func (r *Round) finish() error {
 		return err
 	}
 
-	aborts, reason := 0, ""
+	aborts := 0
+	reason := ""
 	for _, peer := range r.peers {
 		for _, v := range peer.results {
 			if v.Reason != "" {
@@ -116,11 +124,14 @@ func (r *Round) finish() error {
 		}
 	}
 
-	c, q := r.agreement.decided, r.t.Quorum()
+	c := r.agreement.decided
+	q := r.t.Quorum()
 	o := &Outcome{Set: r.agreement.decidedID, Included: c.set().Parties(), Holders: c.Holders.Parties()}
 	switch {
 	case r.result.implicit, r.result.hash != (Hash{}) && r.signers(r.result.hash).Len() >= q:
-		o.Sum, o.Hash, o.Spoiled = r.result.sum, r.result.hash, r.result.spoiled
+		o.Sum = r.result.sum
+		o.Hash = r.result.hash
+		o.Spoiled = r.result.spoiled
 		for _, p := range r.resultSenders().Parties() {
 			r.blameResult(p)
 		}

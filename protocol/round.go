@@ -129,7 +129,9 @@ func NewRound(cfg Config, s Scheme) (*Round, error) {
 		wanted:    map[Ref]bool{},
 	}
 	for p := range r.peers {
-		r.peers[p].posts, r.peers[p].answers, r.peers[p].rejectedAt = map[slotKey]post{}, map[Party]*answerState{}, map[Party]uint64{}
+		r.peers[p].posts = map[slotKey]post{}
+		r.peers[p].answers = map[Party]*answerState{}
+		r.peers[p].rejectedAt = map[Party]uint64{}
 	}
 
 	r.attests = newAttestations(r, cfg.Description.attestSlot(Attest))
@@ -256,16 +258,21 @@ func (r *Round) applyEvent(e Event) error {
 		if e.Update != nil && uint64(len(e.Update)) != r.cfg.Description.Length {
 			return fmt.Errorf("the update has %d values, and the round sums %d", len(e.Update), r.cfg.Description.Length)
 		}
-		r.own.trained, r.own.update, r.changed = true, e.Update, true
+		r.own.trained = true
+		r.own.update = e.Update
+		r.changed = true
 	case Ticked:
 		r.tick += 1 + e.Skipped
 		if e.Progress {
 			r.progressAt = r.tick
 		}
 		if e.SittingOut != r.sittingOut {
-			r.sittingOut, r.sittingOutAt = e.SittingOut, r.tick
+			r.sittingOut = e.SittingOut
+			r.sittingOutAt = r.tick
 		}
-		r.offline, r.absent, r.changed = e.Absent, e.Absent.Or(e.SittingOut), true
+		r.offline = e.Absent
+		r.absent = e.Absent.Or(e.SittingOut)
+		r.changed = true
 		if r.awaitsTraining() {
 			r.trainingAwaitedAt = r.tick
 		}

@@ -171,8 +171,10 @@ func (e Effects) Split(phase Phase) (before, after Effects, found bool) {
 	reaches := func(m Message) bool { return m.Slot.Phase >= phase }
 	send := slices.IndexFunc(e.Send, reaches)
 	if send < 0 && e.Outcome != nil && phase <= Combine { // the round ends without such a message
-		before, after = e, Effects{Outcome: e.Outcome, Behind: e.Behind}
-		before.Outcome, before.Behind = nil, nil
+		before = e
+		after = Effects{Outcome: e.Outcome, Behind: e.Behind}
+		before.Outcome = nil
+		before.Behind = nil
 		return before, after, true
 	}
 	if send < 0 {

@@ -36,7 +36,8 @@ func (r *Round) allowance(size uint64) uint64 {
 
 // request asks the caller for content. A request counts as progress, so that every download has a whole deadline to begin.
 func (r *Round) request(w Want) {
-	r.out.Want, r.progressAt = append(r.out.Want, w), r.tick
+	r.out.Want = append(r.out.Want, w)
+	r.progressAt = r.tick
 }
 
 // dealBytes returns how many bytes of deals a hospital sends in a round, which is about as many as it receives.

@@ -18,7 +18,8 @@ func ticksUntilCopies(t *testing.T, progress int) int {
 	for tick := range 1000 {
 		for len(w.sent) > 0 || len(w.wanted) > 0 {
 			w.wanted = slices.DeleteFunc(w.wanted, func(x wanted) bool { return x.by == 1 && x.want.From == 5 && x.want.Count > 0 })
-			if w.fetch(); len(w.sent) > 0 {
+			w.fetch()
+			if len(w.sent) > 0 {
 				w.carryOne()
 			}
 		}
@@ -46,7 +47,8 @@ func TestDeadlineCountsFromTheLastProgress(t *testing.T) {
 func TestStallGrowsWithTheTransfers(t *testing.T) {
 	w := addFirstWorld(t, Set{})
 	r := w.rounds[1]
-	r.cfg.MinRate, r.cfg.Description.Deadlines.Stall = 1, 100
+	r.cfg.MinRate = 1
+	r.cfg.Description.Deadlines.Stall = 100
 
 	dealing := r.stallTimeout()
 	w.carryUpTo(isPresumOf(5, 0))
@@ -90,10 +92,13 @@ func TestRoundStallsOnlyAfterTheAllowance(t *testing.T) {
 	w := addFirstWorld(t, Set{})
 	w.carryUpTo(func(m Message) bool { return m.Slot.Phase == Attest })
 	r := w.rounds[1]
-	r.cfg.MinRate, r.cfg.Description.Deadlines.Stall, r.cfg.Description.Deadlines.Patient = 1, 100, false
+	r.cfg.MinRate = 1
+	r.cfg.Description.Deadlines.Stall = 100
+	r.cfg.Description.Deadlines.Patient = false
 
 	for ticks, want := range map[uint64]bool{100: false, 99 + r.dealBytes: false, 100 + r.dealBytes: true} {
-		if r.tick = r.began[Commit] + ticks; r.dealAgreement().stalled() != want {
+		r.tick = r.began[Commit] + ticks
+		if r.dealAgreement().stalled() != want {
 			t.Errorf("after %d ticks, with %d bytes of deals: stalled is %v", ticks, r.dealBytes, !want)
 		}
 	}

@@ -92,7 +92,8 @@ func (d Deadlines) Again(unopened int, t Thresholds) Deadlines {
 	case t.Liars > 0:
 		d.Stall = saturate32(3*phases + 20*uint64(d.View))
 	default:
-		d.Stall, d.Patient = saturate32(2*phases+5*uint64(d.View)), true
+		d.Stall = saturate32(2*phases + 5*uint64(d.View))
+		d.Patient = true
 	}
 
 	// The doublings are capped so that the shift cannot overflow 64 bits.

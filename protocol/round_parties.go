@@ -159,7 +159,9 @@ func (t Thresholds) LeastHolders() int {
 
 // Validate returns an error, which names the remedy, unless the thresholds allow secure aggregation: n ≥ 3 and n ≥ q+f+c.
 func (t Thresholds) Validate() error {
-	n, f, c := t.Parties, t.Liars, t.Dropouts
+	n := t.Parties
+	f := t.Liars
+	c := t.Dropouts
 	switch {
 	case n < 1 || n > MaxParties:
 		return fmt.Errorf("a federation has 3 to %d hospitals, not %d", MaxParties, n)

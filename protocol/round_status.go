@@ -55,10 +55,12 @@ func (r *Round) Owing() (owing Set) {
 // Status returns the current state of the round.
 func (r *Round) Status() Status {
 	s := Status{Phase: r.Phase(), View: r.agreement.view}
-	n, q := r.t.Parties, r.t.Quorum()
+	n := r.t.Parties
+	q := r.t.Quorum()
 	waiting := func(from, have Set, need int) {
 		missing := from.Minus(have)
-		s.Waiting, s.Needed = missing.Parties(), max(0, need-from.And(have).Len())
+		s.Waiting = missing.Parties()
+		s.Needed = max(0, need-from.And(have).Len())
 	}
 
 	switch s.Phase {
@@ -96,10 +98,12 @@ func (r *Round) Status() Status {
 	case Combine:
 		waiting(r.all, r.resultSenders(), q)
 		if r.sums != nil && r.result.hash == (Hash{}) {
-			s.Waiting, s.Needed = r.sums.waitingFor().Parties(), 1
+			s.Waiting = r.sums.waitingFor().Parties()
+			s.Needed = 1
 		}
 	case Done:
-		s.Training, s.Abstained = r.training.Minus(r.committed), r.abstained
+		s.Training = r.training.Minus(r.committed)
+		s.Abstained = r.abstained
 	}
 	return s
 }

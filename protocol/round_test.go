@@ -121,10 +121,14 @@ func TestSignatureBindsDescriptionEpochAndFederation(t *testing.T) {
 		"step":    func(m *Message) { m.Slot.Step++ },
 		"subject": func(m *Message) { m.Slot.Subject = 1 }, "round": func(m *Message) { m.Round++ },
 		"description": func(m *Message) { m.Description[0] ^= 1 },
-		"payload":     func(m *Message) { m.Payload, m.hash = []byte{1}, nil }, "sender": func(m *Message) { m.From = 3 },
+		"payload": func(m *Message) {
+			m.Payload = []byte{1}
+			m.hash = nil
+		}, "sender": func(m *Message) { m.From = 3 },
 	} {
 		m := signed
-		if change(&m); (testSigner{}).Verify(2, m.signedBytes(d.Federation, d.Epoch), m.Signature) {
+		change(&m)
+		if (testSigner{}).Verify(2, m.signedBytes(d.Federation, d.Epoch), m.Signature) {
 			t.Errorf("the signature does not bind the %s", what)
 		}
 	}
@@ -144,7 +148,8 @@ func TestDifferentDescriptionIsExplained(t *testing.T) {
 	err := w.step(1, Received{w.sign(m)})
 	refused(t, err, 2, false, "the study is 0900")
 	var r *Refusal
-	if errors.As(err, &r); r.Described == nil || r.Described.Study != d.Study {
+	errors.As(err, &r)
+	if r.Described == nil || r.Described.Study != d.Study {
 		t.Fatalf("the refusal does not carry the other description: %+v", r)
 	}
 }
@@ -182,7 +187,8 @@ func TestLateCommitmentDoesNotCount(t *testing.T) {
 	var deals, later []Message
 	for len(w.sent) > 0 {
 		if m := w.sent[0]; m.Slot.Phase > Deal {
-			later, w.sent = append(later, m), w.sent[1:]
+			later = append(later, m)
+			w.sent = w.sent[1:]
 			continue
 		} else if m.Slot == (Slot{Phase: Deal}) {
 			deals = append(deals, m)
@@ -227,7 +233,8 @@ func TestACopiedDealIsHeldByNobody(t *testing.T) {
 		"masked, f=1": maskedLiarWorld(t),
 	} {
 		w.train()
-		seen, copied := map[Slot]Message{}, 0
+		seen := map[Slot]Message{}
+		copied := 0
 		w.until(300, func(to Party, m *Message) bool {
 			switch {
 			case m.From == victim && m.Slot.Phase == Deal:
@@ -256,7 +263,8 @@ func TestACopiedDealIsHeldByNobody(t *testing.T) {
 func TestRoundForgetsItsSecrets(t *testing.T) {
 	w := newWorld(t, 4)
 	w.run(Attest)
-	private, dealing := w.rounds[1].own.key, w.rounds[1].own.deal
+	private := w.rounds[1].own.key
+	dealing := w.rounds[1].own.deal
 	seed := &dealing.seed
 	if private[0] == 0 || *seed == (Seed{}) || dealing.update[0] == 0 {
 		t.Fatal("there is nothing to forget yet: the test shows nothing")
@@ -299,7 +307,8 @@ func TestRestoredHospitalOpensNoOtherSet(t *testing.T) {
 	again, err := Restore(testConfig(1, d), w.rounds[1].scheme, mine)
 	require.NoError(t, err)
 	forged := choice{Holders: NewSet(1, 2, 3), Included: r.agreement.decided.Included[:3]}
-	again.agreement.decided, again.agreement.decidedID = &forged, forged.id(r.hash)
+	again.agreement.decided = &forged
+	again.agreement.decidedID = forged.id(r.hash)
 	effects, err := again.Step(Ticked{})
 	for _, m := range effects.Send {
 		if p, e := decodeOpen(m.Payload); m.Slot.Phase == Open && e == nil && p.Set == again.agreement.decidedID {
@@ -378,7 +387,8 @@ func TestOneHospitalConvictsNobody(t *testing.T) {
 	if e.Verify(verify, testSealer{}, nil) == nil {
 		t.Error("the word of one convicts")
 	}
-	if e.Messages = append(e.Messages, result(3, 2)); e.Verify(verify, testSealer{}, nil) != nil {
+	e.Messages = append(e.Messages, result(3, 2))
+	if e.Verify(verify, testSealer{}, nil) != nil {
 		t.Error("the word of two does not")
 	}
 }

@@ -90,7 +90,10 @@ func (s *Session) Begin(r *Round) (Effects, []error) {
 	if s.current != nil && s.current.outcome != nil {
 		s.previous = archive{s.current.cfg.Description.Round, s.current.allPosts()}
 	}
-	s.current, s.next, s.lagTicks, s.stranded = r, r.cfg.Description.Round+1, 0, 0
+	s.current = r
+	s.next = r.cfg.Description.Round + 1
+	s.lagTicks = 0
+	s.stranded = 0
 
 	early := []Message{}
 	for p := range s.future {
@@ -240,7 +243,8 @@ func (s *Session) describedByQuorum() *Message {
 // never form a quorum again: an upgrade that changes a round's sum keeps them from finishing it with the posts of those ahead. The rule
 // goes no further than that purpose, because two colluding members can describe any state.
 func (s *Session) minorityTarget() *Description {
-	r, t := s.current, s.cfg.Thresholds
+	r := s.current
+	t := s.cfg.Thresholds
 	if s.cfg.Stranded == 0 || r == nil || r.outcome != nil || r.described.Len() >= t.Quorum() {
 		return nil
 	}
@@ -248,7 +252,8 @@ func (s *Session) minorityTarget() *Description {
 		return nil
 	}
 
-	own, votes := r.cfg.Description, map[Hash]int{}
+	own := r.cfg.Description
+	votes := map[Hash]int{}
 	for _, a := range s.future {
 		if a.description == nil || a.description.Round != s.next {
 			continue

@@ -40,7 +40,8 @@ func (s *Session) holdAfterUpgrade(e Event) (out Effects, held bool) {
 // where all members follow the protocol, since this hospital has seen for itself that the round was about to end.
 func (s *Session) targetAfterUpgrade(awaited Set) *Description {
 	var next *Description
-	own, votes := s.current.cfg.Description, map[Hash]int{}
+	own := s.current.cfg.Description
+	votes := map[Hash]int{}
 	for _, party := range awaited.Parties() {
 		peer := s.future[party]
 		if peer.description == nil || peer.description.Round != s.next {

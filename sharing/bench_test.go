@@ -33,7 +33,8 @@ func BenchmarkDeal(b *testing.B) {
 	for _, c := range []struct{ n, k, l int }{{3, 2, 1}, {10, 6, 1}, {10, 6, 4}, {30, 16, 1}, {100, 51, 1}} {
 		b.Run(fmt.Sprintf("n=%d/k=%d/packed=%d", c.n, c.k, c.l), func(b *testing.B) {
 			const width = 8192
-			secrets, shares := make([][]Element, c.l), make([][]Element, c.n)
+			secrets := make([][]Element, c.l)
+			shares := make([][]Element, c.n)
 			for i := range secrets {
 				secrets[i] = make([]Element, width)
 			}
@@ -57,9 +58,12 @@ func BenchmarkDeal(b *testing.B) {
 
 func BenchmarkReconstruct(b *testing.B) {
 	const width, k = 8192, 6
-	rows, weights, sum := make([][]Element, k), make([]Element, k), make([]Element, width)
+	rows := make([][]Element, k)
+	weights := make([]Element, k)
+	sum := make([]Element, width)
 	for j := range rows {
-		rows[j], weights[j] = make([]Element, width), Element(j)<<50+12345
+		rows[j] = make([]Element, width)
+		weights[j] = Element(j)<<50 + 12345
 		NewExpander([SeedSize]byte{1}, uint64(j)).Fill(rows[j])
 	}
 	done := perValue(b, width)

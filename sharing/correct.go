@@ -44,11 +44,14 @@ func decodeGao(xs []int, ys []Element, k int) polynomial {
 	vanishing, interpolant := interpolation(xs, ys)
 
 	// Invariant: r ≡ v·interpolant modulo the vanishing polynomial, for both pairs. At the end, v1 is the error locator.
-	r0, r1 := vanishing, interpolant.trim()
-	v0, v1 := polynomial(nil), polynomial{1}
+	r0 := vanishing
+	r1 := interpolant.trim()
+	var v0 polynomial
+	v1 := polynomial{1}
 	for 2*(len(r1)-1) >= len(xs)+k {
 		quotient, remainder := r0.divide(r1)
-		r0, r1 = r1, remainder
+		r0 = r1
+		r1 = remainder
 		v0, v1 = v1, v0.minusProduct(quotient, v1)
 	}
 
@@ -110,7 +113,8 @@ func (p polynomial) minusProduct(a, b polynomial) polynomial {
 
 // interpolation returns the vanishing polynomial ∏(x−xᵢ) and the interpolant of all points, which it builds in Newton's form.
 func interpolation(xs []int, ys []Element) (vanishing, interpolant polynomial) {
-	vanishing, interpolant = polynomial{1}, make(polynomial, len(xs))
+	vanishing = polynomial{1}
+	interpolant = make(polynomial, len(xs))
 	for i, x := range xs {
 		at := Element(x)
 		// The vanishing polynomial is zero at all earlier points, so adding a multiple of it fits the new point without moving them.

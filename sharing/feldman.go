@@ -75,7 +75,8 @@ func (p SharedSecret) Secret() Scalar { return Scalar{p.coefficients[0]} }
 
 // Share returns the share of party x, in 1…n.
 func (p SharedSecret) Share(x int) Scalar {
-	at, sum := scalar(x), ristretto255.NewScalar()
+	at := scalar(x)
+	sum := ristretto255.NewScalar()
 	for i := len(p.coefficients) - 1; i >= 0; i-- {
 		sum.Multiply(sum, at)
 		sum.Add(sum, p.coefficients[i])
@@ -158,7 +159,8 @@ func LagrangeScalars(xs []int) ([]Scalar, error) {
 
 	lambda := make([]Scalar, len(xs))
 	for i, xi := range xs {
-		num, den := scalar(1), scalar(1)
+		num := scalar(1)
+		den := scalar(1)
 		for j, xj := range xs {
 			if j != i {
 				num.Multiply(num, scalar(-xj))
@@ -172,7 +174,8 @@ func LagrangeScalars(xs []int) ([]Scalar, error) {
 
 // Interpolate returns Σ λᵢ·sharesᵢ.
 func Interpolate(lambda, shares []Scalar) Scalar {
-	sum, product := ristretto255.NewScalar(), ristretto255.NewScalar()
+	sum := ristretto255.NewScalar()
+	product := ristretto255.NewScalar()
 	for i, l := range lambda {
 		sum.Add(sum, product.Multiply(l.s, shares[i].s))
 	}

@@ -124,7 +124,8 @@ func BenchmarkFeldman(b *testing.B) {
 	const k, x = 6, 10
 	p, commitments, err := sharedSecret(k, 1)
 	require.NoError(b, err)
-	encoded, share := p.AppendCommitments(nil), p.Share(x)
+	encoded := p.AppendCommitments(nil)
+	share := p.Share(x)
 	for name, do := range map[string]func(){
 		"commit":       func() { p.AppendCommitments(nil) },
 		"decode":       func() { _, _ = DecodeCommitment(encoded[:GroupSize]) },

@@ -18,7 +18,8 @@ func TestMasksAgainstPlainSum(t *testing.T) {
 		for i := range values {
 			values[i] = int64(i) * 7919 * -1
 		}
-		lanes, want := make([]byte, r.Size()*length), make([]uint64, length)
+		lanes := make([]byte, r.Size()*length)
+		want := make([]uint64, length)
 		r.Put(lanes, values)
 		masks := make([]Mask, rapid.IntRange(0, 11).Draw(t, "masks"))
 		for i, v := range values {
@@ -72,7 +73,8 @@ func laneOf(r Ring, lanes []byte, i int) uint64 {
 func TestPairwiseMasksCancel(t *testing.T) {
 	for _, r := range []Ring{Ring32, Ring64} {
 		limit := int64(1)<<(min(r, 61)-1) - 1
-		a, b := []int64{limit, -limit, 5}, []int64{-limit, limit, -9}
+		a := []int64{limit, -limit, 5}
+		b := []int64{-limit, limit, -9}
 		x, y := make([]byte, 3*r.Size()), make([]byte, 3*r.Size())
 		r.Put(x, a)
 		r.Put(y, b)
@@ -95,7 +97,9 @@ func TestPairwiseMasksCancel(t *testing.T) {
 
 func TestLanesHoldSignedValuesAtEveryLength(t *testing.T) {
 	for n := range 40 {
-		values, lanes, back := make([]int64, n), make([]byte, 4*n), make([]int64, n)
+		values := make([]int64, n)
+		lanes := make([]byte, 4*n)
+		back := make([]int64, n)
 		for i := range values {
 			values[i] = int64(uint64(i+1) * 0x9e3779b97f4a7c15)
 		}
@@ -131,7 +135,8 @@ func BenchmarkMasks(b *testing.B) {
 	const width = 1 << 14
 	for _, r := range []Ring{Ring32, Ring64} {
 		b.Run(map[Ring]string{Ring32: "bits=32", Ring64: "bits=64"}[r], func(b *testing.B) {
-			lanes, masks := make([]byte, width*r.Size()), make([]Mask, 10)
+			lanes := make([]byte, width*r.Size())
+			masks := make([]Mask, 10)
 			for i := range masks {
 				masks[i] = NewMask([16]byte{byte(i)}, i < 4)
 			}

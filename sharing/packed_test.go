@@ -50,12 +50,15 @@ func TestEverySubsetOfKReconstructsPacked(t *testing.T) {
 // attack works.
 func TestTooFewPackedSharesFitEverySecret(t *testing.T) {
 	const n, k, l = 7, 5, 2
-	true1, true2 := Element(424242), Element(31337)
+	true1 := Element(424242)
+	true2 := Element(31337)
 	shares := dealPacked(t, n, k, l, [][]Element{{true1}, {true2}})
 	fits := func(held []int, candidate []Element) bool {
-		given, values := SecretsAt(l), slices.Clone(candidate)
+		given := SecretsAt(l)
+		values := slices.Clone(candidate)
 		for _, x := range held[:k-l] {
-			given, values = append(given, x), append(values, shares[x-1][0])
+			given = append(given, x)
+			values = append(values, shares[x-1][0])
 		}
 		for _, x := range held[k-l:] {
 			value := Element(0)
@@ -96,15 +99,18 @@ func TestWeighAgainstAccumulate(t *testing.T) {
 		rows := make([][]Element, rapid.IntRange(0, 14).Draw(t, "rows"))
 		weights := make([]Element, len(rows))
 		const width = 5
-		want, got := make([]Element, width), make([]Element, width)
+		want := make([]Element, width)
+		got := make([]Element, width)
 		for j := range rows {
-			rows[j], weights[j] = make([]Element, width), element(t, "weight")
+			rows[j] = make([]Element, width)
+			weights[j] = element(t, "weight")
 			for i := range rows[j] {
 				rows[j][i] = element(t, "value")
 			}
 			accumulate(want, weights[j], rows[j])
 		}
-		if Weigh(got, weights, rows); !slices.Equal(got, want) {
+		Weigh(got, weights, rows)
+		if !slices.Equal(got, want) {
 			t.Fatalf("got %v, want %v", got, want)
 		}
 	})
@@ -112,13 +118,17 @@ func TestWeighAgainstAccumulate(t *testing.T) {
 
 func TestWeighAtItsBounds(t *testing.T) {
 	for count := range 14 {
-		rows, weights := make([][]Element, count), make([]Element, count)
-		want, got := make([]Element, 1), []Element{7}
+		rows := make([][]Element, count)
+		weights := make([]Element, count)
+		want := make([]Element, 1)
+		got := []Element{7}
 		for j := range rows {
-			rows[j], weights[j] = []Element{Prime - 1}, Prime-1
+			rows[j] = []Element{Prime - 1}
+			weights[j] = Prime - 1
 			accumulate(want, Prime-1, rows[j])
 		}
-		if Weigh(got, weights, rows); got[0] != want[0] {
+		Weigh(got, weights, rows)
+		if got[0] != want[0] {
 			t.Errorf("%d products: %d, want %d", count, got[0], want[0])
 		}
 	}

@@ -105,7 +105,8 @@ func Lagrange(xs []int, at int) ([]Element, error) {
 func lagrange(xs []int, at int) []Element {
 	lambda := make([]Element, len(xs))
 	for i, xi := range xs {
-		num, den := Element(1), Element(1)
+		num := Element(1)
+		den := Element(1)
 		for j, xj := range xs {
 			if j != i {
 				num = Mul(num, difference(at, xj))

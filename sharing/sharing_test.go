@@ -26,7 +26,8 @@ func TestFieldAgainstBig(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := element(t, "a"), element(t, "b")
 		check := func(op string, got Element, want *big.Int) {
-			if want.Mod(want, prime); toBig(got).Cmp(want) != 0 {
+			want.Mod(want, prime)
+			if toBig(got).Cmp(want) != 0 {
 				t.Fatalf("%d %s %d = %d, want %s", a, op, b, got, want)
 			}
 		}

@@ -40,7 +40,8 @@ func Split(random io.Reader, secrets []int64, n, k int) ([]Share, error) {
 	}
 
 	// Parties 1 to k−1 get uniform shares, which together with the secrets determine all others.
-	blocks, shares := make([][]Element, n), make([]Share, n)
+	blocks := make([][]Element, n)
+	shares := make([]Share, n)
 	for i := range blocks {
 		blocks[i] = make([]Element, len(secrets))
 		if i < k-1 {
@@ -87,7 +88,8 @@ func Combine(shares []Share) ([]int64, error) {
 		return nil, fmt.Errorf("combine: %d of the %d shares that are needed", len(shares), k)
 	}
 
-	parties, rows := make([]int, len(shares)), make([][]Element, len(shares))
+	parties := make([]int, len(shares))
+	rows := make([][]Element, len(shares))
 	for i, s := range shares {
 		if err := shares[0].matches(s); err != nil {
 			return nil, fmt.Errorf("combine: %w", err)
@@ -95,7 +97,8 @@ func Combine(shares []Share) ([]int64, error) {
 		if s.Party < 1 || s.Party > MaxParties || slices.Contains(parties[:i], s.Party) {
 			return nil, fmt.Errorf("combine: party %d is repeated, or not from 1 to %d", s.Party, MaxParties)
 		}
-		parties[i], rows[i] = s.Party, s.Values
+		parties[i] = s.Party
+		rows[i] = s.Values
 	}
 
 	values := make([]Element, len(rows[0]))

@@ -76,7 +76,9 @@ func TestSplitAndCombineRefuse(t *testing.T) {
 		require.NoError(t, err)
 		return shares
 	}
-	a, b, long := split([]int64{7}, 3, 2), split([]int64{7}, 3, 2), split([]int64{7, 8}, 3, 2)
+	a := split([]int64{7}, 3, 2)
+	b := split([]int64{7}, 3, 2)
+	long := split([]int64{7, 8}, 3, 2)
 	failure := func(_ any, err error) error { return err }
 
 	for want, err := range map[string]error{

@@ -146,7 +146,9 @@ func TestRehearsalSaysWhereAStudyDiffers(t *testing.T) {
 	}
 
 	for _, r := range []AskReport{{Answers: answers, exact: true}, {Answers: answers}, {Answers: []analysis.Answer{{}}, exact: true}} {
-		if text, differs := r.Text(nil), r.exact && len(r.Answers) == 2; strings.Contains(text, line) != differs ||
+		text := r.Text(nil)
+		differs := r.exact && len(r.Answers) == 2
+		if strings.Contains(text, line) != differs ||
 			strings.Contains(text, "A study computes") != differs {
 			t.Error(text)
 		}

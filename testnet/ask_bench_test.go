@@ -26,7 +26,8 @@ func BenchmarkAsk(b *testing.B) {
 			b.Run(opens+"/"+latency.String(), func(b *testing.B) {
 				ask := AskOptions{Cohort: committee, Coefficients: opens != "sums"}
 				if strings.HasPrefix(opens, "helper") { // beside two hospitals, with the same patients
-					ask.Cohort, ask.Helpers = twoOf(committee), []string{"university"}
+					ask.Cohort = twoOf(committee)
+					ask.Helpers = []string{"university"}
 				}
 				q, err := analysis.Ask(text, analysis.Context{
 					Dictionary:   committee.Dictionary,
@@ -56,7 +57,8 @@ func askVirtually(b *testing.B, ask AskOptions, links rig.Links) (seconds float6
 	if !ask.Coefficients {
 		s, err := ask.prepare()
 		require.NoError(b, err)
-		s.mode, s.links = Virtual, links
+		s.mode = Virtual
+		s.links = links
 		n, err := s.run(b.Context(), opt)
 		require.NoError(b, err)
 		v, err := s.verify(n)
@@ -74,7 +76,9 @@ func askVirtually(b *testing.B, ask AskOptions, links rig.Links) (seconds float6
 		began := time.Now()
 		r, err := askOnShares(ctx, ask, opt, inProcessRunner{listen: rig.VirtualAddress, newHost: rig.VirtualHost(net, &links)})
 		if err == nil {
-			seconds, rounds, opened = time.Since(began).Seconds(), r.Shares.Rounds, r.Shares.Sums+r.Shares.Coefficients
+			seconds = time.Since(began).Seconds()
+			rounds = r.Shares.Rounds
+			opened = r.Shares.Sums + r.Shares.Coefficients
 		}
 		return err
 	}))

@@ -38,7 +38,7 @@ const AllComplete = "true"
 // Read reads the tables and the questions, and begins the page of their answers. from has the task, the number of hospitals and
 // the scheme.
 func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format string, args ...any)) (AskOptions, report.Page, error) {
-	o, page := AskOptions{
+	o := AskOptions{
 		Scheme:       from.Scheme,
 		Faults:       from.Faults,
 		Coefficients: a.Reveal != "",
@@ -46,7 +46,8 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format
 		Epsilon:      from.Privacy,
 		Seed:         from.Seed,
 		Dropouts:     from.Dropouts,
-	}, report.Page{Name: "Demonstration"}
+	}
+	page := report.Page{Name: "Demonstration"}
 	if len(a.Tables) > 0 {
 		progress("Reading %s.", strings.Join(a.Tables, ", "))
 	}
@@ -161,16 +162,20 @@ func (a Asking) rehearse(ctx context.Context, o AskOptions, from DemoOptions) (A
 
 	page := report.Page{Name: s.Name, Population: s.Population}
 	o.Scheme = cmp.Or(o.Scheme, s.Scheme)
-	o.Questions, o.Coefficients, o.Helpers = s.Questions(), s.Reveal != "", nil
+	o.Questions = s.Questions()
+	o.Coefficients = s.Reveal != ""
+	o.Helpers = nil
 	// Helpers take part only in a computation on shares. They have no patients to add to a total.
 	if o.Coefficients {
 		o.Helpers = s.Helpers
 	}
 	if s.Privacy != nil {
-		o.Epsilon, o.Delta = s.Privacy.Epsilon, s.Privacy.Delta
+		o.Epsilon = s.Privacy.Epsilon
+		o.Delta = s.Privacy.Delta
 	}
 	if s.Samples() {
-		o.smallestSet, o.colluders = s.SmallestSet, s.Colluders
+		o.smallestSet = s.SmallestSet
+		o.colluders = s.Colluders
 	}
 
 	o.Cohort, err = FileTables(ctx, filepath.Join(filepath.Dir(a.Study), s.Dictionary), a.Tables, from.Hospitals,

@@ -59,7 +59,8 @@ func (sharedQuestions) verify(n *network) (*verdict, error) {
 
 func (q sharedQuestions) summary() string {
 	ask := q.AskOptions
-	shared, revealed := "sums", "the coefficients of each step"
+	shared := "sums"
+	revealed := "the coefficients of each step"
 	if ask.Questions.Closed() {
 		revealed = "the last coefficients and their standard errors"
 	}
@@ -118,7 +119,9 @@ func askOnShares(ctx context.Context, ask AskOptions, opt Options, where inProce
 		r.Shares.Bytes += h.outcome.Cost.BytesSent / int64(len(ask.Names))
 	}
 	answered := n.hospitals[1].outcome.Answered
-	r.Shares.Sums, r.Shares.Coefficients, r.Shares.Steps = answered.Sums, answered.Solved, answered.Steps
+	r.Shares.Sums = answered.Sums
+	r.Shares.Coefficients = answered.Solved
+	r.Shares.Steps = answered.Steps
 	r.answer(ask.Questions, answered.Known)
 	r.Seconds = time.Since(started).Seconds()
 	return r, nil

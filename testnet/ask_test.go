@@ -150,7 +150,8 @@ func TestTables(t *testing.T) {
 		return file
 	}
 	dictionary := write("dictionary.toml", "[variable]\nage = { range = [0, 120], step = 1 }\n")
-	one, two := write("Köln 1.csv", "age\n1\n2\n3\n4\n5\n"), write("bern.csv", "age\n50\n")
+	one := write("Köln 1.csv", "age\n1\n2\n3\n4\n5\n")
+	two := write("bern.csv", "age\n50\n")
 	c, err := FileTables(t.Context(), dictionary, []string{one, two}, 0)
 	if err != nil || strings.Join(c.Names, " ") != "koeln-1 bern" || c.Tables[1].Columns["age"][0] != 50 {
 		t.Errorf("%+v, %v", c, err)

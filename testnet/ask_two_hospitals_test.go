@@ -62,7 +62,8 @@ func TestTwoNodesAnswerAsR(t *testing.T) {
 		require.NoError(t, err)
 		for i, w := range exact.Answers[0].Terms { // at most five steps open, so errors are those of the fourth
 			g := r.Answers[0].Terms[i]
-			off, spread := float64((g.Estimate-w.Estimate)/w.StdError), float64(g.StdError/w.StdError-1)
+			off := float64((g.Estimate - w.Estimate) / w.StdError)
+			spread := float64(g.StdError/w.StdError - 1)
 			if math.Abs(off) > 1e-5 || math.Abs(spread) > 1e-4 {
 				t.Errorf("%s is %v (%v), and R says %v (%v)", w.Term, g.Estimate, g.StdError, w.Estimate, w.StdError)
 			}

@@ -12,7 +12,8 @@ import (
 
 // reportWithOneDropout is what `demo --scheme paillier --drop west@3:open+2` reports, in outline.
 func reportWithOneDropout() *DemoReport {
-	all, others := []string{"north", "south", "east", "west"}, []string{"north", "south", "east"}
+	all := []string{"north", "south", "east", "west"}
+	others := []string{"north", "south", "east"}
 	return &DemoReport{
 		Scheme: "paillier", Key: "The Paillier key is the built-in test key of 1024 bits", Hospitals: all,
 		Rounds: []RoundResult{

@@ -74,7 +74,8 @@ func TestDefaultDemo(t *testing.T) {
 		t.Fatalf("%+v", r)
 	}
 	killed := r.Hospitals[2]
-	second, sixth := round(t, r, 2), round(t, r, 6)
+	second := round(t, r, 2)
+	sixth := round(t, r, 6)
 	if !slices.Equal(second.Dropped, []Dropped{{killed, "open"}}) || !slices.Contains(second.Included, killed) {
 		t.Errorf("round 2: %+v", second)
 	}
@@ -87,7 +88,8 @@ func TestDefaultDemo(t *testing.T) {
 	if second.BytesGossip <= 0 || second.Seconds <= 0 {
 		t.Errorf("round 2 cost nothing: %+v", second)
 	}
-	joint, pooled := *r.Accuracy.Joint, *r.Accuracy.Pooled
+	joint := *r.Accuracy.Joint
+	pooled := *r.Accuracy.Pooled
 	if math.Abs(joint-pooled) > 0.01 {
 		t.Errorf("accuracy %v jointly and %v pooled", joint, pooled)
 	}
@@ -157,7 +159,8 @@ func TestDropInEveryPhase(t *testing.T) {
 		t.Run(phase.String(), func(t *testing.T) {
 			r, err := run(t, DemoOptions{Mode: Virtual, Seed: 2, Rounds: 2, Faults: []string{"kill:west@1:" + phase.String()}})
 			exact(t, r, err)
-			first, second := round(t, r, 1), round(t, r, 2)
+			first := round(t, r, 1)
+			second := round(t, r, 2)
 			if !slices.Equal(first.Dropped, []Dropped{{"west", phase.String()}}) {
 				t.Errorf("round 1: dropped %v", first.Dropped)
 			}

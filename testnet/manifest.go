@@ -184,7 +184,10 @@ func (r *manifestReader) settings() study.Study {
 	settings := r.Study
 	settings.Name = cmp.Or(settings.Name, r.Name)
 	d := &settings.Deadlines
-	d.Commit, d.Deal, d.Attest, d.View = cmp.Or(d.Commit, 150), cmp.Or(d.Deal, 150), cmp.Or(d.Attest, 75), cmp.Or(d.View, 25)
+	d.Commit = cmp.Or(d.Commit, 150)
+	d.Deal = cmp.Or(d.Deal, 150)
+	d.Attest = cmp.Or(d.Attest, 75)
+	d.View = cmp.Or(d.View, 25)
 	return settings
 }
 

@@ -103,7 +103,8 @@ func (l *Lives) check() error {
 			}
 			faults = append(faults, m)
 		}
-		l.faults, l.files = append(l.faults, faults), append(l.files, files)
+		l.faults = append(l.faults, faults)
+		l.files = append(l.files, files)
 	}
 	return nil
 }

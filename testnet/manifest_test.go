@@ -216,13 +216,17 @@ func TestPhasesAddUp(t *testing.T) {
 
 	r, err := Run(t.Context(), write(t, "faults = [\"kill:north@1:commit+1\"]\n"+study4, nil), Virtual, silent())
 	require.NoError(t, err)
-	all, seconds, whole, bytes := 0.0, 0.0, int64(0), int64(0)
+	all := 0.0
+	seconds := 0.0
+	whole := int64(0)
+	bytes := int64(0)
 	for _, round := range r.results() {
 		all += round.Seconds
 		whole += (round.BytesGossip + round.BytesStream) / int64(len(r.Hospitals))
 	}
 	for _, p := range r.Phases {
-		seconds, bytes = seconds+p.Seconds, bytes+p.Bytes
+		seconds += p.Seconds
+		bytes += p.Bytes
 	}
 	if len(r.Phases) < 8 || bytes < whole*9/10 || bytes > whole*12/10 || seconds > all || seconds < all/2 {
 		t.Errorf("%d bytes and %.2f s in phases %+v, %d and %.2f in rounds", bytes, seconds, r.Phases, whole, all)
@@ -252,9 +256,11 @@ func TestQuorumLostInTestnets(t *testing.T) {
 // A simulation ends with its context, as the other modes do.
 func TestInterruptEndsSimulation(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	opt, last := silent(), uint64(0)
+	opt := silent()
+	last := uint64(0)
 	opt.Tell = func(e Event) {
-		if last = max(last, e.Round); e.What == RoundDone && e.Round == 1 {
+		last = max(last, e.Round)
+		if e.What == RoundDone && e.Round == 1 {
 			cancel()
 		}
 	}

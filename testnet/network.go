@@ -136,7 +136,8 @@ func (n *network) wait(ctx context.Context, limit time.Duration, ready func() bo
 	defer deadline.Stop()
 	for {
 		n.mu.Lock()
-		ok, changed := ready(), n.changed
+		ok := ready()
+		changed := n.changed
 		n.mu.Unlock()
 		if ok {
 			return nil
@@ -253,7 +254,8 @@ func (n *network) noUpdates() error {
 	why := ""
 	for _, h := range n.hospitals[1:] {
 		if h.noUpdateReason != "" && h.noUpdateRound == n.latestRound {
-			names, why = append(names, h.name), h.noUpdateReason
+			names = append(names, h.name)
+			why = h.noUpdateReason
 		}
 	}
 	if names == nil {

@@ -58,10 +58,15 @@ const (
 
 // emit reports an event, and keeps it for the timeline. The caller holds the network's lock.
 func (n *network) emit(e Event) {
-	s, traits := n.scenario, n.scenario.workload.traits()
-	e.Time, e.Rounds, e.AtMost = n.now(), s.workload.lastRound(), traits.mayEndEarly
-	if e.trainingRounds = traits.trainingRounds; e.What == RoundDone {
-		e.hospitals, e.hasLoss = s.names(), s.curve != nil
+	s := n.scenario
+	traits := n.scenario.workload.traits()
+	e.Time = n.now()
+	e.Rounds = s.workload.lastRound()
+	e.AtMost = traits.mayEndEarly
+	e.trainingRounds = traits.trainingRounds
+	if e.What == RoundDone {
+		e.hospitals = s.names()
+		e.hasLoss = s.curve != nil
 	}
 
 	n.timeline = append(n.timeline, e)

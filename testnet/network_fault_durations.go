@@ -98,7 +98,9 @@ func (n *network) endFault(in *injection, early bool) {
 	if !in.ended.IsZero() {
 		return
 	}
-	in.ended, in.endRound, in.early = n.now(), n.latestRound, early
+	in.ended = n.now()
+	in.endRound = n.latestRound
+	in.early = early
 
 	h := n.hospitals[in.Party]
 	switch {
@@ -125,13 +127,16 @@ func (h *hospital) endAbsence(in *injection) {
 
 	// Restart the clock of its phase, so that the time of its absence is not counted as a cost.
 	h.enterPhase(h.phase)
-	h.killed, h.paused, h.disconnected = false, false, false
+	h.killed = false
+	h.paused = false
+	h.disconnected = false
 	h.absence, h.lastAbsence, h.returnedAt = nil, in.Fault, n.now()
 	n.lastReturn = n.now()
 
 	back := Event{Hospital: h.name, Round: in.End(), What: Back, Detail: in.Kind}
 	if in.For == 0 || in.endRound+1 < in.End() { // the number of rounds does not say when
-		back.Round, back.Seconds = in.endRound, in.ended.Sub(in.begun).Seconds()
+		back.Round = in.endRound
+		back.Seconds = in.ended.Sub(in.begun).Seconds()
 	}
 	n.emit(back)
 }

@@ -52,7 +52,8 @@ func (n *network) openGate(round uint64, r *roundRecord) {
 			h.recordRecovery(round)
 		}
 	}
-	r.opened, r.begun = true, n.now()
+	r.opened = true
+	r.begun = n.now()
 	n.emit(Event{Round: round, What: Begin})
 	n.mergeDueFaults(round)
 }
@@ -127,7 +128,8 @@ func (h *hospital) injectFault(f *protocoltest.Fault, round uint64) {
 	h.enterPhase(h.phase)
 	switch f.Kind {
 	case protocoltest.Kill, protocoltest.DiskFull:
-		h.phase, h.killed = protocol.Done, true
+		h.phase = protocol.Done
+		h.killed = true
 	case protocoltest.Pause:
 		h.paused = true
 	case protocoltest.Disconnect:
@@ -172,7 +174,8 @@ func (h *hospital) executeFault(ctx context.Context, f *protocoltest.Fault) erro
 func (n *network) beginPartition(f *protocoltest.Fault, round uint64) {
 	for _, p := range f.Parties() {
 		other := n.hospitals[p]
-		other.disconnected, other.absence = true, f
+		other.disconnected = true
+		other.absence = f
 		n.round(round).dropped[p] = f.Phase
 	}
 }

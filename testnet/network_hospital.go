@@ -88,7 +88,9 @@ func (h *hospital) runWithRestarts(ctx context.Context) {
 
 		n.mu.Lock()
 		h.pastTraffic = h.traffic()
-		h.node, h.state, h.reaches = nil, state, protocol.Set{}
+		h.node = nil
+		h.state = state
+		h.reaches = protocol.Set{}
 		// A node that returns without a state, or fails after it has finished, needs no action. Any other error is fatal, unless the
 		// run is being cancelled, the crash was injected, or the hospital is Byzantine.
 		switch {
@@ -115,7 +117,10 @@ func (h *hospital) markStarted(l runningNode) {
 	n := h.network
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	h.node, h.status, h.at, h.unreachable = l, protocol.Status{}, nowhere, protocol.Set{}
+	h.node = l
+	h.status = protocol.Status{}
+	h.at = nowhere
+	h.unreachable = protocol.Set{}
 	n.applyPartitions()
 	l.SetMessageFaults(h.messageFaults())
 	h.enterPhase(protocol.Done)
@@ -154,10 +159,13 @@ func (h *hospital) recordProgress(p rounds.Progress) {
 	defer n.mu.Unlock()
 	defer n.signal()
 	if p.NoUpdate != "" {
-		h.noUpdateRound, h.noUpdateReason = p.Round, p.NoUpdate
+		h.noUpdateRound = p.Round
+		h.noUpdateReason = p.NoUpdate
 	}
 	if p.Complete || p.Ended != nil { // hospitals due back after the last round return for the model
-		h.finished, h.ended, h.status = true, p.Ended, p.Status
+		h.finished = true
+		h.ended = p.Ended
+		h.status = p.Status
 		h.enterPhase(protocol.Done)
 		h.recordRecovery(p.Round)
 		if p.Complete && n.scenario.mode == Process { // other nodes report each round to n.trainings
@@ -196,7 +204,8 @@ func (h *hospital) recordProgress(p rounds.Progress) {
 		return
 	}
 	r := n.round(p.Round)
-	r.sums, r.sets = append(r.sums, p.Finished.Sum), append(r.sets, p.Finished.Set)
+	r.sums = append(r.sums, p.Finished.Sum)
+	r.sets = append(r.sets, p.Finished.Set)
 	if r.ended.IsZero() {
 		n.completeRound(p.Round, r, p.Finished)
 		if !r.aborted() {
@@ -257,7 +266,9 @@ func (h *hospital) recordPhase(p rounds.Progress) {
 // completeRound completes the report of a round. It lists hospitals that did not finish the round as dropped.
 func (n *network) completeRound(number uint64, r *roundRecord, report *rounds.RoundReport) {
 	r.ended = n.now()
-	r.included, r.step, r.seconds = report.Included, report.Step, r.ended.Sub(r.begun).Seconds()
+	r.included = report.Included
+	r.step = report.Step
+	r.seconds = r.ended.Sub(r.begun).Seconds()
 	r.unopened = report.Unopened
 	var before node.Traffic
 	if previous := n.rounds[number-1]; number > 0 && previous != nil {

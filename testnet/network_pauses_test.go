@@ -96,7 +96,9 @@ func TestASecondSlowSpellIsSlow(t *testing.T) {
 	inSimulatedModes(t, 5, `"slow:north@1+1", "slow:north@3+2"`, func(t *testing.T, r *Report, err error) {
 		require.NoError(t, err)
 		passed(t, r)
-		if fast, slow := r.Rounds[4].Seconds, r.Rounds[3].Seconds; slow < 1.5*fast {
+		fast := r.Rounds[4].Seconds
+		slow := r.Rounds[3].Seconds
+		if slow < 1.5*fast {
 			t.Errorf("round 4 took %.2f s, and round 5 %.2f s", slow, fast)
 		}
 		if r.Rounds[4].BytesGossip == 0 {
@@ -117,7 +119,8 @@ func TestAFaultThatDiffersFromItsPlanFailsTheCheck(t *testing.T) {
 		s, err := prepare(DemoOptions{Faults: []string{"kill:east@2+2"}})
 		require.NoError(t, err)
 		n := newNetwork(s, Options{Tell: quiet})
-		n.latestRound, n.now = 2, func() time.Time { return time.Unix(1, 0) }
+		n.latestRound = 2
+		n.now = func() time.Time { return time.Unix(1, 0) }
 		n.hospitals[3].injectFault(&s.faults[0], 2)
 		require.NoError(t, n.durationsError())
 

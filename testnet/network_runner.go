@@ -52,7 +52,8 @@ func onLoopback() inProcessRunner {
 }
 
 func (r inProcessRunner) run(ctx context.Context, h *hospital, c *committee) ([]byte, error) {
-	n, s := h.network, h.network.scenario
+	n := h.network
+	s := h.network.scenario
 	home, err := r.open(h, c)
 	if err != nil {
 		return nil, err
@@ -63,7 +64,9 @@ func (r inProcessRunner) run(ctx context.Context, h *hospital, c *committee) ([]
 	options := job.Options{
 		Ready: func() { h.markStarted(running) },
 		Rounds: func(ctx context.Context, cfg *rounds.Config) context.Context {
-			cfg.Paillier, cfg.Linger, cfg.Progress = s.key.Of(h.party), linger, h.recordProgress
+			cfg.Paillier = s.key.Of(h.party)
+			cfg.Linger = linger
+			cfg.Progress = h.recordProgress
 			n.trainings.Watch(h.party, cfg)
 			cfg.Hooks = rounds.Hooks{BeforeRound: h.beforeRound, BeforePhase: h.beforePhase, Outgoing: h.outgoing, Round: h.wrapScheme}
 			return ctx

@@ -45,7 +45,9 @@ func (n *network) simulate(ctx context.Context) error {
 	}
 	opt.Links = s.simulatedLinks()
 
-	start, at := n.timeline[0].Time, int64(0) // setting up took real time: equal seeds have equal timelines
+	// setting up took real time: equal seeds have equal timelines
+	start := n.timeline[0].Time
+	at := int64(0)
 	n.now = func() time.Time { return start.Add(time.Duration(at) * time.Millisecond) }
 	var failed error
 	var nextCheck int64
@@ -105,7 +107,8 @@ func (n *network) handleSimNote(work *sim.Training, note protocoltest.Note) erro
 	case protocoltest.Arrived:
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		h.round, n.latestRound = note.Round, max(n.latestRound, note.Round)
+		h.round = note.Round
+		n.latestRound = max(n.latestRound, note.Round)
 		h.recordRecovery(note.Round)
 	case protocoltest.Began:
 		n.simBegan(h, note.Round)

@@ -37,7 +37,8 @@ loss = 0.01
 func TestVirtualLinks(t *testing.T) {
 	long.SkipIfShort(t)
 
-	took, some := map[string]float64{}, long.Some(t, 2)
+	took := map[string]float64{}
+	some := long.Some(t, 2)
 	for _, links := range []string{"latency = \"50ms\"", "latency = \"200ms\"", "latency = \"50ms\"\nbandwidth = \"256kbit\""} {
 		if len(took) > 0 && !some() { // one of the two that are slower
 			continue
@@ -46,7 +47,9 @@ func TestVirtualLinks(t *testing.T) {
 		require.NoError(t, err)
 		took[links] = r.Rounds[1].Seconds
 	}
-	near, far, narrow := took["latency = \"50ms\""], took["latency = \"200ms\""], took["latency = \"50ms\"\nbandwidth = \"256kbit\""]
+	near := took["latency = \"50ms\""]
+	far := took["latency = \"200ms\""]
+	narrow := took["latency = \"50ms\"\nbandwidth = \"256kbit\""]
 	if far > 0 && far < 2.5*near || narrow > 0 && narrow < 1.5*near {
 		t.Errorf("a round took %.2f s near, %.2f s far, %.2f s over a narrow line", near, far, narrow)
 	}

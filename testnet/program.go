@@ -151,7 +151,8 @@ func (x *programTraining) saveOwn(course *trainer.Course) (err error) {
 func (x *programTraining) prepare(ctx context.Context) (*scenario, error) {
 	s := newScenario(x.Names, x.Scheme)
 	s.name = "demo"
-	s.keyBits, s.freshKey = x.Bits, x.FreshKey
+	s.keyBits = x.Bits
+	s.freshKey = x.FreshKey
 	s.tolerate(x.Dropouts)
 	if err := s.t.Validate(); err != nil {
 		return nil, err
@@ -172,7 +173,8 @@ func (x *programTraining) prepare(ctx context.Context) (*scenario, error) {
 // planStudy starts the program once, to learn what it trains. It then completes the settings of the study, and makes the training
 // the scenario's workload.
 func (x *programTraining) planStudy(ctx context.Context, s *scenario, settings study.Study) error {
-	s.workload, x.scenario = x, s
+	s.workload = x
+	x.scenario = s
 
 	// As `program check` does, Inspect asks the program for its model, and Audit tests it.
 	bundle := &trainer.Bundle{}
@@ -318,7 +320,8 @@ func (x *programTraining) report(n *network) *TrainReport {
 		r.FedAvg = &x.plain.MaxDiff
 	}
 
-	r.Rounds, r.Pauses = n.roundResults(), n.pauses
+	r.Rounds = n.roundResults()
+	r.Pauses = n.pauses
 	for _, h := range n.hospitals[1:] {
 		if result, err := x.plan.Result(h.state); err == nil && (r.Result == nil || result.Step > r.Result.Step) {
 			r.Result = result

@@ -77,10 +77,14 @@ func benchmarkPython() string { return cmp.Or(os.Getenv("CONSILIUM_PYTHON"), "py
 
 // startIn starts a process with one thread for PyTorch, and kills it at the end of the benchmark.
 func startIn(b *testing.B, dir string, cmd *exec.Cmd) int {
-	cmd.Dir, cmd.Stderr = dir, os.Stderr
+	cmd.Dir = dir
+	cmd.Stderr = os.Stderr
 	cmd.Env = append(cmd.Environ(), "OMP_NUM_THREADS=1", "OPENBLAS_NUM_THREADS=1", "PYTHONDONTWRITEBYTECODE=1")
 	require.NoError(b, cmd.Start())
-	b.Cleanup(func() { _, _ = cmd.Process.Kill(), cmd.Wait() })
+	b.Cleanup(func() {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+	})
 	return cmd.Process.Pid
 }
 
@@ -149,7 +153,8 @@ func (s stepper) after(steps int) (_ snapshot, reached bool) {
 // report gives means over the hospitals and the steps, and the largest peaks of memory.
 func (c fitCase) report(b *testing.B, hospitals []stepper) {
 	var all sync.WaitGroup
-	before, after := make([]snapshot, len(hospitals)), make([]snapshot, len(hospitals))
+	before := make([]snapshot, len(hospitals))
+	after := make([]snapshot, len(hospitals))
 	for i, s := range hospitals {
 		all.Go(func() {
 			var reached bool
@@ -163,7 +168,8 @@ func (c fitCase) report(b *testing.B, hospitals []stepper) {
 
 	metrics := map[string]float64{"ns/op": 0}
 	for i, from := range before {
-		to, share := after[i], 1/float64(c.steps*len(hospitals))
+		to := after[i]
+		share := 1 / float64(c.steps*len(hospitals))
 		if c.lines == "" {
 			sent := float64(to.loopback-from.loopback) / float64(len(hospitals)) * share
 			metrics["MB-sent"] += sent / 1e6
@@ -211,7 +217,8 @@ func (c fitCase) writePictures(b *testing.B, dir string) {
 	random := rand.NewChaCha8([32]byte{})
 
 	for i := range 3000 {
-		picture, file := image.NewGray(image.Rect(0, 0, c.side, c.side)), &bytes.Buffer{}
+		picture := image.NewGray(image.Rect(0, 0, c.side, c.side))
+		file := &bytes.Buffer{}
 		_, _ = random.Read(picture.Pix) // it never fails
 		require.NoError(b, png.Encode(file, picture))
 

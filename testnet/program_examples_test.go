@@ -62,7 +62,8 @@ func TestExamplePrograms(t *testing.T) {
 			if _, err := os.Stat(called); err == nil {
 				t.Error("a setting was called")
 			}
-			first, last := r.Metrics[0][c.metric], r.Metrics[len(r.Metrics)-1][c.metric]
+			first := r.Metrics[0][c.metric]
+			last := r.Metrics[len(r.Metrics)-1][c.metric]
 			if !c.better(first, last) || *r.FedAvg > 1e-5 || len(r.Metrics) != 4 {
 				t.Errorf("%s from %v to %v; %v from FedAvg", c.metric, first, last, *r.FedAvg)
 			}
@@ -115,7 +116,9 @@ func patients() []byte {
 	var text strings.Builder
 	text.WriteString("age,thalach,disease\n")
 	for range 800 {
-		age, rate, ill := 30+random.Float64()*50, 90+random.Float64()*100, 0
+		age := 30 + random.Float64()*50
+		rate := 90 + random.Float64()*100
+		ill := 0
 		if age/50-rate/140+random.NormFloat64()/3 > 0 {
 			ill = 1
 		}

@@ -28,7 +28,8 @@ func BenchmarkFitStepByTheClock(b *testing.B) {
 			c := fitCase{program: "testdata/step/" + model.name + ".py", hospitals: 4, side: model.side, batch: 64, warmUp: 3}
 			c.lines = shapeLines(b, c.hospitals)
 			for _, rank := range []int{0, 16} {
-				if c.steps = 16; rank == 0 {
+				c.steps = 16
+				if rank == 0 {
 					c.steps = model.exactSteps
 				}
 				b.Run(fmt.Sprintf("rank=%d/ddp", rank), func(b *testing.B) { c.measureDDP(b, rank) })
@@ -58,7 +59,8 @@ func (l shapedLines) address(hospital int) string {
 func (l shapedLines) command(hospital int, args ...string) *exec.Cmd {
 	device := "lo"
 	if l != "" {
-		args, device = append([]string{"ip", "netns", "exec", l.namespace(hospital)}, args...), "line"
+		args = append([]string{"ip", "netns", "exec", l.namespace(hospital)}, args...)
+		device = "line"
 	}
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Env = append(os.Environ(), "GLOO_SOCKET_IFNAME="+device)
@@ -85,7 +87,8 @@ func shapeLines(b *testing.B, hospitals int) shapedLines {
 	run("ip -n %s link add name switch up type bridge", hub)
 
 	for i := range hospitals {
-		name, port := lines.namespace(i), fmt.Sprint("port", i)
+		name := lines.namespace(i)
+		port := fmt.Sprint("port", i)
 		addNamespace(name)
 		run("ip -n %s link add name %s type veth peer name line netns %s", hub, port, name)
 		run("ip -n %s link set %s master switch up", hub, port)

@@ -33,7 +33,8 @@ func TestLowRankGradientsUnderEveryScheme(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	exact, low := trainWithRestart(t, "shamir", 40, 60, trainer.Settings{}), trainWithRestart(t, "shamir", 40, 60, trainer.Settings{Rank: 4})
+	exact := trainWithRestart(t, "shamir", 40, 60, trainer.Settings{})
+	low := trainWithRestart(t, "shamir", 40, 60, trainer.Settings{Rank: 4})
 	if d := relativeDistance(t, low, exact); d == 0 || d > 0.05 {
 		t.Errorf("the model is %.2g from that of exact sums", d)
 	}
@@ -53,7 +54,8 @@ func TestEightBitProjectionsUnderEveryScheme(t *testing.T) {
 	t.Parallel()
 
 	both := trainer.Settings{Rank: 16, Bits: 8}
-	exact, low := trainWithRestart(t, "masked", 96, 160, trainer.Settings{}), trainWithRestart(t, "masked", 96, 160, both)
+	exact := trainWithRestart(t, "masked", 96, 160, trainer.Settings{})
+	low := trainWithRestart(t, "masked", 96, 160, both)
 	if d := relativeDistance(t, low, exact); d == 0 || d > 0.1 {
 		t.Errorf("the model is %.2g from that of exact sums", d)
 	}
@@ -70,8 +72,13 @@ func TestEightBitProjectionsUnderEveryScheme(t *testing.T) {
 // trainWithRestart returns a matrix after six steps, of which a killed hospital misses the third.
 func trainWithRestart(t *testing.T, scheme string, rows, columns int, compression trainer.Settings) []byte {
 	o := programAt("", map[string]any{"values": rows * columns, "rows": rows, "withoutMetrics": true})
-	o.Scheme, o.Rounds, o.Faults = scheme, 6, []string{"kill:hospital-2@3:describe+1"}
-	o.Program.Rank, o.Program.Bits, o.Program.Optimiser, o.Program.Rate = compression.Rank, compression.Bits, trainer.Average, 1
+	o.Scheme = scheme
+	o.Rounds = 6
+	o.Faults = []string{"kill:hospital-2@3:describe+1"}
+	o.Program.Rank = compression.Rank
+	o.Program.Bits = compression.Bits
+	o.Program.Optimiser = trainer.Average
+	o.Program.Rate = 1
 
 	r, err := Train(t.Context(), o, quietOptions())
 	require.NoError(t, err)
@@ -110,7 +117,8 @@ func TestLowRankSimulationAgreesWithRealNodes(t *testing.T) {
 
 	low := simulate("16")
 	ratio := distanceBetween(t, r.Result.Model, low) / distanceBetween(t, simulate("0"), low)
-	if t.Logf("the nodes differ from the simulation by %.2g of what the compression changes", ratio); !(ratio < 0.05) {
+	t.Logf("the nodes differ from the simulation by %.2g of what the compression changes", ratio)
+	if !(ratio < 0.05) {
 		t.Fail()
 	}
 }

@@ -59,8 +59,14 @@ func (r *TrainReport) compareWithoutPrivacy(ctx context.Context, o TrainOptions)
 	// The batch size is the expected size of the private run's samples: the sampling rate times the number of training rows.
 	o.Program.Batch = max(1, int(math.Round(r.Privacy.Sampling*(1-study.DefaultTestFraction)*float64(rows))))
 	// The settings of privacy are cleared. Only the last model is compared, so no round before it is evaluated.
-	o.Program.Sampling, o.Program.Clip, o.Program.MetricRanges, o.Program.EvaluateEvery = 0, 0, nil, r.Result.Round
-	o.Epsilon, o.Scheme, o.Faults, o.OwnDir = 0, "", nil, ""
+	o.Program.Sampling = 0
+	o.Program.Clip = 0
+	o.Program.MetricRanges = nil
+	o.Program.EvaluateEvery = r.Result.Round
+	o.Epsilon = 0
+	o.Scheme = ""
+	o.Faults = nil
+	o.OwnDir = ""
 	o.Program.Rate = r.Privacy.rate
 	o.isRepeat = true
 
@@ -68,13 +74,15 @@ func (r *TrainReport) compareWithoutPrivacy(ctx context.Context, o TrainOptions)
 	if err != nil {
 		return fmt.Errorf("the same training without privacy: %w", err)
 	}
-	r.Privacy.With, r.Privacy.Without = r.exactMetrics(), plain.exactMetrics()
+	r.Privacy.With = r.exactMetrics()
+	r.Privacy.Without = plain.exactMetrics()
 	return nil
 }
 
 // exactMetrics averages the hospitals' own metrics of the last model, weighted by their test examples.
 func (r *TrainReport) exactMetrics() map[string]float64 {
-	means, tested := map[string]float64{}, map[string]float64{}
+	means := map[string]float64{}
+	tested := map[string]float64{}
 	for _, training := range r.Training {
 		for _, own := range training.Own {
 			if n := len(own.Points); n > 0 && own.Points[n-1].Round == training.Round() {

@@ -21,7 +21,11 @@ func privateProgram(t *testing.T, values int) TrainOptions {
 	o.Cohort, err = TaskTables(t.Context(), "synthetic", "", 4, 1)
 	require.NoError(t, err)
 
-	o.Epsilon, o.Rounds, o.Program.Optimiser, o.Program.Rate, o.Program.Sampling = 3, 4, trainer.Average, 1, 0.5
+	o.Epsilon = 3
+	o.Rounds = 4
+	o.Program.Optimiser = trainer.Average
+	o.Program.Rate = 1
+	o.Program.Sampling = 0.5
 	return o
 }
 
@@ -46,17 +50,22 @@ func TestAPrivateProgramSurvivesADropoutUnderEveryScheme(t *testing.T) {
 		t.Run(scheme, func(t *testing.T) {
 			t.Parallel()
 			o := privateProgram(t, values)
-			o.Scheme, o.Faults = scheme, []string{"kill:3@2:open+3"} // round 3 ends unopened, and round 4 repeats it without that hospital
+			o.Scheme = scheme
+			o.Faults = []string{"kill:3@2:open+3"} // round 3 ends unopened, and round 4 repeats it without that hospital
 			r, err := train(t.Context(), o, quietOptions())
 			require.NoError(t, err)
 
 			// A round after one with a sum sizes its noise for that sum's set, and any other for the floor of three.
-			sums, updates, wantVariance, minimum := 0, 0, 0.0, 3
+			sums := 0
+			updates := 0
+			wantVariance := 0.0
+			minimum := 3
 			for _, round := range r.Rounds {
 				n := len(round.Included)
 				if n > 0 {
 					if sums++; sums > 1 && sums <= 1+o.Rounds { // the first counts, and the last evaluates
-						updates, wantVariance = updates+n, wantVariance+float64(n)*shareOfVariance(r.Privacy, minimum-3, values)
+						updates += n
+						wantVariance += float64(n) * shareOfVariance(r.Privacy, minimum-3, values)
 					}
 				}
 				minimum = max(n, 3)

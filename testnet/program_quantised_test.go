@@ -18,7 +18,9 @@ func TestEightBitsUnderEveryScheme(t *testing.T) {
 		}
 		t.Run(scheme, func(t *testing.T) {
 			o := programAt("", map[string]any{"values": values})
-			o.Scheme, o.Program.Bits, o.Faults = scheme, 8, []string{"kill:hospital-2@3:open+1"}
+			o.Scheme = scheme
+			o.Program.Bits = 8
+			o.Faults = []string{"kill:hospital-2@3:open+1"}
 
 			r, err := Train(t.Context(), o, quietOptions())
 			require.NoError(t, err)

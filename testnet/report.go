@@ -79,7 +79,9 @@ func (r *RoundResult) with(next RoundResult) *RoundResult {
 	if r == nil {
 		return &next
 	}
-	r.Seconds, r.BytesGossip, r.BytesStream = r.Seconds+next.Seconds, r.BytesGossip+next.BytesGossip, r.BytesStream+next.BytesStream
+	r.Seconds += next.Seconds
+	r.BytesGossip += next.BytesGossip
+	r.BytesStream += next.BytesStream
 	r.Dropped = append(r.Dropped, next.Dropped...)
 	return r
 }
@@ -162,18 +164,23 @@ func (n *network) report(v *verdict) *Report {
 		},
 	}
 	if s.key != nil {
-		r.Bits, r.Key = s.key.Public.Bits(), s.key.Describe()
+		r.Bits = s.key.Public.Bits()
+		r.Key = s.key.Describe()
 	}
 
 	if s.program != nil {
 		n.addTask(r)
 	} else {
 		r.Rounds = append(r.Rounds, n.roundResults()...)
-		r.Seed, r.dictionary = s.seed, s.cohort.Dictionary
+		r.Seed = s.seed
+		r.dictionary = s.cohort.Dictionary
 	}
 	if v != nil {
-		r.Checks, r.Ended, r.AggregateError = v.checks, v.ended, v.aggregateError
-		r.Questions, r.Program = v.questions, v.program
+		r.Checks = v.checks
+		r.Ended = v.ended
+		r.AggregateError = v.aggregateError
+		r.Questions = v.questions
+		r.Program = v.program
 		if v.metrics != nil {
 			n.addVerdict(r, v)
 		}
@@ -184,7 +191,8 @@ func (n *network) report(v *verdict) *Report {
 // addTask adds the settings of a task's training, and its rounds by their steps.
 func (n *network) addTask(r *Report) {
 	plan := n.scenario.program.Plan()
-	r.Trainer, r.Model = plan.Trainer, plan.Task.Model.Kind
+	r.Trainer = plan.Trainer
+	r.Model = plan.Task.Model.Kind
 	if p := plan.Private; p != nil {
 		r.Privacy = &Privacy{p.Epsilon, p.Delta, p.Cost(), p.Noises, privacy.Recognised(p.Cost())}
 	}
@@ -209,8 +217,11 @@ func (n *network) addTask(r *Report) {
 // addVerdict adds what the hospitals learned, and the models to compare with.
 func (n *network) addVerdict(r *Report, v *verdict) {
 	s := n.scenario
-	r.Features, r.Weights = s.program.WeightNames(), v.joint.Weights
-	r.WeightsMaxDiff, r.WeightsBound, r.ReplayMaxDiff = v.weightsMaxDiff, v.bound, v.replayMaxDiff
+	r.Features = s.program.WeightNames()
+	r.Weights = v.joint.Weights
+	r.WeightsMaxDiff = v.weightsMaxDiff
+	r.WeightsBound = v.bound
+	r.ReplayMaxDiff = v.replayMaxDiff
 	r.Coefficients = s.program.Coefficients(v.joint)
 	r.training = s.curve.Finish(v.joint, s.study.Scheme)
 	if r.Evaluate != nil && v.joint.Metrics != nil {

@@ -21,7 +21,8 @@ func (r *Report) forPage(failed error) *page.Run {
 		Accuracy: r.Accuracy, AUC: r.AUC, MSE: r.MSE, Recoveries: r.Recoveries, Phases: r.Phases, Checks: r.Checks,
 	}
 	if r.Shares != nil {
-		run.OnShares, run.SharesBytes = true, r.Shares.Bytes
+		run.OnShares = true
+		run.SharesBytes = r.Shares.Bytes
 	}
 	if few := (*QuorumError)(nil); errors.As(failed, &few) {
 		run.NoQuorum = &page.NoQuorum{Round: few.Round, Missing: few.Missing}

@@ -77,13 +77,16 @@ func threeHospitals() *Report {
 	r.Standardise = &RoundResult{Included: r.Hospitals, Seconds: 0.2}
 	r.Rounds = []RoundResult{{Round: 1, Included: r.Hospitals[1:], Seconds: 1.7}, {Round: 2, Included: r.Hospitals[:1], Seconds: 0.1},
 		{Round: 3, Included: r.Hospitals}}
-	joint, whole := 0.8125, 0.85
+	joint := 0.8125
+	whole := 0.85
 	r.Accuracy = &Comparison{Joint: &joint, Pooled: &whole, Whole: &whole, Local: map[string]*float64{"north": &joint}}
 	r.Phases = []PhaseCost{
 		{Phase: "describe", Seconds: 0.1, Bytes: 1200}, {Phase: "commit", Seconds: 1.21, Bytes: 56_000}, {Phase: "done", Seconds: 0, Bytes: 700},
 	}
-	r.Replay, r.Version, r.Started, r.Dropouts = "hospital-node testnet run three.toml", "1.2",
-		time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC), 1
+	r.Replay = "hospital-node testnet run three.toml"
+	r.Version = "1.2"
+	r.Started = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+	r.Dropouts = 1
 	r.Recoveries = []Recovery{{Hospital: "north", Fault: "kill:north@1:describe+1", Round: 1, Phase: "describe", Seconds: 0.8}}
 	add(3.0, "", 2, "", Begin, "")
 	add(3.1, "north", 2, "", Complete, "")
@@ -108,7 +111,11 @@ func TestPage(t *testing.T) {
 func TestPageOfAnEmptyReport(t *testing.T) {
 	for _, length := range []int{0, 1, 3, 5} {
 		r := threeHospitals()
-		r.Timeline, r.Standardise, r.Rounds, r.Recoveries, r.Checks = r.Timeline[:length], nil, nil, nil, nil
+		r.Timeline = r.Timeline[:length]
+		r.Standardise = nil
+		r.Rounds = nil
+		r.Recoveries = nil
+		r.Checks = nil
 		if _, err := r.Page(ErrTimeout); err != nil {
 			t.Fatal(err)
 		}
@@ -117,8 +124,10 @@ func TestPageOfAnEmptyReport(t *testing.T) {
 
 // With noise, or on shares, training does not agree with the clear to the last digit. The page does not claim that.
 func TestOnlyWhatIsExactIsCalledSo(t *testing.T) {
-	noisy, shared := &Report{}, &Report{}
-	noisy.Privacy, shared.Shares = &Privacy{Epsilon: 1}, &SharesResult{}
+	noisy := &Report{}
+	shared := &Report{}
+	noisy.Privacy = &Privacy{Epsilon: 1}
+	shared.Shares = &SharesResult{}
 	for _, r := range []*Report{noisy, shared} {
 		r.Hospitals = []string{"north", "south", "east"}
 		if text, _ := r.forPage(nil).Verdict(nil); strings.Contains(text, "exact") {

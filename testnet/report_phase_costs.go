@@ -18,19 +18,24 @@ type phaseCost struct {
 // between rounds, whose bytes count and whose time does not; nor does the time of an absence. h.attributedBytes is the traffic that has
 // been charged so far, and never decreases. The caller holds the network's lock.
 func (h *hospital) enterPhase(next protocol.Phase) {
-	n, sent := h.network, h.traffic()
-	total, now := sent.GossipBytes+sent.StreamBytes, n.now()
+	n := h.network
+	sent := h.traffic()
+	total := sent.GossipBytes + sent.StreamBytes
+	now := n.now()
 	cost := &n.phases[h.phase]
 	cost.bytes += max(total-h.attributedBytes, 0)
 	if h.phase != protocol.Done && !h.isAbsent() {
 		cost.seconds += now.Sub(h.enteredAt).Seconds()
 	}
-	h.phase, h.enteredAt, h.attributedBytes = next, now, max(total, h.attributedBytes)
+	h.phase = next
+	h.enteredAt = now
+	h.attributedBytes = max(total, h.attributedBytes)
 }
 
 // phaseCosts returns means over the hospitals, for the phases that occurred.
 func (n *network) phaseCosts() []PhaseCost {
-	costs, hospitals := []PhaseCost{}, len(n.hospitals)-1
+	costs := []PhaseCost{}
+	hospitals := len(n.hospitals) - 1
 	for phase, cost := range n.phases {
 		if cost != (phaseCost{}) {
 			costs = append(costs,

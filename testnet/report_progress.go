@@ -113,7 +113,8 @@ func (p *Progress) stepOnShares(e Event) {
 // round prints a finished round, or holds it back if it is like the one before.
 func (p *Progress) round(e Event) {
 	e.Step = cmp.Or(e.shownStep, e.Step)
-	trains, aborted := e.Step == model.StepTrain, e.Detail != ""
+	trains := e.Step == model.StepTrain
+	aborted := e.Detail != ""
 	if trains && !aborted {
 		if p.trained++; p.trained == 1 {
 			p.trainStart = e.Time
@@ -126,7 +127,8 @@ func (p *Progress) round(e Event) {
 
 	line := p.line(e)
 	if p.Status != nil && !aborted {
-		if p.Status(line); trains {
+		p.Status(line)
+		if trains {
 			p.pending = line
 		}
 		return
@@ -145,7 +147,8 @@ func (p *Progress) round(e Event) {
 	case !alike && p.Status == nil:
 		p.flush()
 	}
-	p.shown, p.pending = e, ""
+	p.shown = e
+	p.pending = ""
 	p.Tell("%s", line)
 }
 
@@ -165,7 +168,8 @@ func (p *Progress) line(e Event) string {
 		number++
 	}
 
-	label, total := e.Step, fmt.Sprint(e.trainingRounds)
+	label := e.Step
+	total := fmt.Sprint(e.trainingRounds)
 	switch {
 	case e.Step == model.StepTrain && e.trainingRounds > 0:
 		label = fmt.Sprintf("round %*d/%s", len(total), number, total)

@@ -20,7 +20,10 @@ func playTraining(p *Progress, each time.Duration) {
 	all := []string{"a", "b", "c", "d"}
 	for round := uint64(0); round <= 33; round++ {
 		e := Event{What: RoundDone, Time: time.Unix(1, 0).Add(time.Duration(round) * each), Round: round, Rounds: 33}
-		e.Step, e.Included, e.hospitals, e.trainingRounds = model.StepTrain, all, all, 30
+		e.Step = model.StepTrain
+		e.Included = all
+		e.hospitals = all
+		e.trainingRounds = 30
 		switch {
 		case round == 0:
 			e.Step = model.StepStandardise

@@ -100,7 +100,8 @@ func (b *demoText) metrics() {
 // comparisonTable compares each hospital's own model with the joint and the pooled one. The first row is the head. There are no
 // rows without test patients.
 func (b *demoText) comparisonTable() (caption string, rows [][]string) {
-	all, test := 0, 0
+	all := 0
+	test := 0
 	for _, h := range b.Rows {
 		all += h.Train
 		test += h.Test
@@ -109,10 +110,12 @@ func (b *demoText) comparisonTable() (caption string, rows [][]string) {
 		return "", nil
 	}
 
-	head, columns := []string{"", "patients"}, []*Comparison{}
+	head := []string{"", "patients"}
+	columns := []*Comparison{}
 	for i, c := range []*Comparison{b.Accuracy, b.AUC, b.MSE} {
 		if c != nil {
-			head, columns = append(head, []string{"accuracy", "AUC", "MSE"}[i]), append(columns, c)
+			head = append(head, []string{"accuracy", "AUC", "MSE"}[i])
+			columns = append(columns, c)
 		}
 	}
 
@@ -230,7 +233,8 @@ func (b *demoText) droppedIn(round uint64, hospital string) bool {
 // caveat says in one sentence what a hospital could learn, and who could learn more.
 func (b *demoText) caveat() string {
 	if s := b.Shares; s != nil {
-		moments, deviation := "the pooled", "is detected"
+		moments := "the pooled"
+		deviation := "is detected"
 		if len(b.Hospitals) == 2 {
 			moments = "the other's rounded"
 		}
@@ -265,7 +269,8 @@ func (b *demoText) caveat() string {
 func (b *demoText) traffic() {
 	var gossip, stream int64
 	for _, round := range b.Rounds {
-		gossip, stream = gossip+round.BytesGossip, stream+round.BytesStream
+		gossip += round.BytesGossip
+		stream += round.BytesStream
 	}
 	n := int64(max(1, len(b.Rounds)*len(b.Hospitals)))
 	b.line("%s of training took %.1f s. In each, a hospital sent %s.", words.Count(len(b.Rounds), "round"), b.Seconds,

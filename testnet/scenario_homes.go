@@ -38,12 +38,14 @@ func (s *scenario) writeHomes(dir string) (*folder, error) {
 	}
 	s.identities = nil
 	for _, m := range f.members {
-		s.identities, f.homes = append(s.identities, m.ID), append(f.homes, m.Home)
+		s.identities = append(s.identities, m.ID)
+		f.homes = append(f.homes, m.Home)
 	}
 
 	var key *paillier.ThresholdKey
 	if s.key != nil {
-		key, err = s.key.Public, s.key.WriteShares(f.homes)
+		key = s.key.Public
+		err = s.key.WriteShares(f.homes)
 	}
 	if err == nil {
 		f.roster, err = rig.SignedRoster("testnet", f.members, s.t, key)
@@ -93,7 +95,9 @@ func (s *scenario) homeSettings(dir string) ([]node.Settings, error) {
 	}
 	for i := range settings {
 		address := fmt.Sprintf("/ip4/127.0.0.1/tcp/%d", free[i])
-		settings[i].Listen, settings[i].Addresses, settings[i].Data = []string{address}, []string{address}, tables[i]
+		settings[i].Listen = []string{address}
+		settings[i].Addresses = []string{address}
+		settings[i].Data = tables[i]
 		settings[i].Program = s.programCommand
 	}
 	return settings, nil

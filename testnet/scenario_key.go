@@ -15,7 +15,8 @@ const TestKeyBits = rig.TestKeyBits
 
 // dealKey deals the key that the scheme needs: the published one of that length, or a fresh one.
 func (s *scenario) dealKey() (err error) {
-	bits, fresh := s.keyBits, s.freshKey
+	bits := s.keyBits
+	fresh := s.freshKey
 	if s.study.Scheme != protocol.SchemePaillier {
 		if bits != 0 || fresh {
 			return fmt.Errorf("--bits and --fresh-key are about the key of scheme paillier; the scheme is %s", s.study.Scheme)
@@ -24,11 +25,13 @@ func (s *scenario) dealKey() (err error) {
 	}
 	// The published key is short by default, to keep demonstrations fast. A fresh one has the length of real keys.
 	if bits == 0 {
-		if bits = TestKeyBits; fresh {
+		bits = TestKeyBits
+		if fresh {
 			bits = paillier.DefaultBits
 		}
 	}
-	holders, k := scheme.Holders(s.t), scheme.HolderThreshold(s.t)
+	holders := scheme.Holders(s.t)
+	k := scheme.HolderThreshold(s.t)
 	if err := scheme.CheckHolders(s.t, holders, k); err != nil {
 		return err
 	}

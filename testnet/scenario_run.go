@@ -56,7 +56,8 @@ func runAndVerify(ctx context.Context, s *scenario, opt Options) (*Report, error
 	}
 	report := n.report(v)
 	s.workload.amendReport(n, report)
-	report.Started, report.Seconds = started.UTC().Truncate(time.Second), time.Since(started).Seconds()
+	report.Started = started.UTC().Truncate(time.Second)
+	report.Seconds = time.Since(started).Seconds()
 	if s.mode == Virtual || s.mode == Sim {
 		virtual := n.timeline[len(n.timeline)-1].Time.Sub(n.timeline[0].Time).Seconds()
 		report.VirtualSeconds = &virtual
@@ -92,7 +93,10 @@ func (s *scenario) runOn(ctx context.Context, opt Options, where runner) (*netwo
 	}
 
 	n := newNetwork(s, opt)
-	n.committee.roster, n.committee.file, n.homes, n.runner = f.roster, f.rosterFile(), f.homes, where
+	n.committee.roster = f.roster
+	n.committee.file = f.rosterFile()
+	n.homes = f.homes
+	n.runner = where
 	s.workload.attach(n, f)
 	if s.mode == Process {
 		n.runner = &processRunner{program: opt.Program, folder: f}

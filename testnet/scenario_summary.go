@@ -47,7 +47,8 @@ func (s *scenario) describeRounds(subject, dropouts string) string {
 
 // describeModel names the model of the task.
 func (s *scenario) describeModel() string {
-	m, weights := s.study.ModelTask().Model, words.Count(len(s.program.WeightNames()), "weight")
+	m := s.study.ModelTask().Model
+	weights := words.Count(len(s.program.WeightNames()), "weight")
 	if m.Kind != "mlp" {
 		return fmt.Sprintf("%s regression with %s", words.Capital(m.Kind), weights)
 	}

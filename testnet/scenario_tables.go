@@ -73,7 +73,8 @@ func NoTables(hospitals int) *Cohort {
 // with returns these hospitals with further members, who have no patients.
 func (c *Cohort) with(others []string) *Cohort {
 	all := *c
-	all.Names, all.Tables = slices.Concat(c.Names, others), slices.Clone(c.Tables)
+	all.Names = slices.Concat(c.Names, others)
+	all.Tables = slices.Clone(c.Tables)
 	for range others {
 		all.Tables = append(all.Tables, table.Empty(c.Dictionary))
 	}

@@ -18,7 +18,8 @@ func TestOneInvalidCell(t *testing.T) {
 		return filepath.Join(dir, name)
 	}
 	dictionary := write("dictionary.toml", "[variable]\nage = { range = [0, 120] }\nsex = { levels = ['f', 'm'] }\n")
-	odd, right := write("köln.csv", "age,sex\nabout 50,f\n"+strings.Repeat("60,f\n70,m\n", 9)), write("bern.csv",
+	odd := write("köln.csv", "age,sex\nabout 50,f\n"+strings.Repeat("60,f\n70,m\n", 9))
+	right := write("bern.csv",
 		"age,sex\n"+strings.Repeat("60,f\n70,m\n", 9))
 	c, err := FileTables(t.Context(), dictionary, []string{odd, right}, 0, Asked{Variables: []string{"age"}})
 	if err != nil || !strings.Contains(strings.Join(c.Notes, " "), "köln.csv: age a text in 1 row is no number, and missing (line 2)") {

@@ -117,8 +117,11 @@ func (a aggregation) verify(n *network) (*verdict, error) {
 
 		// Under differential privacy, the sample of patients depends on the round's number and on whether it repeats an aborted one.
 		v.sums = append(v.sums, view.sums[0])
-		plain, recomputed := protocol.Vector(nil), a.plain()
-		recomputed.Number, recomputed.Repeats, afterSum = number, number > afterSum, number+1
+		var plain protocol.Vector
+		recomputed := a.plain()
+		recomputed.Number = number
+		recomputed.Repeats = number > afterSum
+		afterSum = number + 1
 		if plain, v.state, err = recomputed.Round(v.state, view.included); err != nil {
 			return v, err
 		}

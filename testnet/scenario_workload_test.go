@@ -43,7 +43,8 @@ func TestNewKindOfWorkload(t *testing.T) {
 
 	s := newScenario(NoTables(4).Names, protocol.SchemeShamir)
 	c := &counting{aggregation: aggregation{s}}
-	s.mode, s.workload = Virtual, c
+	s.mode = Virtual
+	s.workload = c
 	settings := study.Study{Name: "count", Task: "synthetic", Scheme: protocol.SchemeShamir, Deadlines: demoDeadlines}
 	require.NoError(t, s.makeStudy(4, settings, nil))
 

@@ -78,7 +78,8 @@ func (r *sharesRun) moment(ctx context.Context, h *hospital, m learning.Moment) 
 
 // note records a hospital's progress as if it were in a round of secure aggregation.
 func (r *sharesRun) note(h *hospital, m learning.Moment) {
-	n, round := r.network, uint64(m.Round)
+	n := r.network
+	round := uint64(m.Round)
 	h.round = round
 	n.latestRound = max(n.latestRound, round)
 	// It needs a message from every other member, which lets quorumLacking notice any absence. members has an unused entry 0.
@@ -125,7 +126,8 @@ func (r *sharesRun) end(round uint64) {
 	if view == nil || !view.ended.IsZero() {
 		return
 	}
-	view.ended, view.traffic = n.now(), n.traffic()
+	view.ended = n.now()
+	view.traffic = n.traffic()
 	view.seconds = view.ended.Sub(view.begun).Seconds()
 	for _, h := range n.hospitals[1:] {
 		if n.committee.partyOf(h) > 0 {
@@ -185,9 +187,11 @@ func (t *sharedTraining) checkFault(f protocoltest.Fault) error {
 		return err
 	}
 
-	phases, where := []protocol.Phase{protocol.Open, protocol.Combine}, fmt.Sprintf("rounds 1 to %d have", t.lastRound())
+	phases := []protocol.Phase{protocol.Open, protocol.Combine}
+	where := fmt.Sprintf("rounds 1 to %d have", t.lastRound())
 	if f.Round == 0 {
-		phases, where = []protocol.Phase{protocol.Deal}, "round 0, in which rows are shared, has"
+		phases = []protocol.Phase{protocol.Deal}
+		where = "round 0, in which rows are shared, has"
 	}
 	switch {
 	case !slices.Contains(phases, f.Phase):
@@ -249,7 +253,8 @@ func (t *sharedTraining) resolveAbsences(n *network, quorumLacking bool) error {
 
 // reshare makes a committee of the remaining hospitals.
 func (r *sharesRun) reshare() error {
-	n, s := r.network, r.network.scenario
+	n := r.network
+	s := r.network.scenario
 	left := []*hospital{nil}
 	for _, h := range n.committee.members[1:] {
 		if !h.isPermanentlyAbsent() {
@@ -279,7 +284,8 @@ func (r *sharesRun) reshare() error {
 
 	n.committee.end()
 	c.replaced, c.end = context.WithCancel(context.Background())
-	n.committee, n.noQuorumSince = c, time.Time{}
+	n.committee = c
+	n.noQuorumSince = time.Time{}
 	for _, h := range n.hospitals[1:] {
 		h.status = protocol.Status{} // it is not yet known for which hospitals it waits
 	}

@@ -137,7 +137,8 @@ func TestSharesOfTwo(t *testing.T) {
 		{Scheme: "shamir"}:              "--scheme spdz, which trains two",
 		{Scheme: "spdz", Passive: true}: "passive",
 	} {
-		opt.Hospitals, opt.Rounds = 2, 2
+		opt.Hospitals = 2
+		opt.Rounds = 2
 		if _, err := run(t, *opt); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v, want an error with %q", *opt, err, want)
 		}

@@ -169,7 +169,8 @@ func (t *sharedTraining) replay(n *network, v *verdict) error {
 	if err != nil {
 		return fmt.Errorf("replay: %w", err)
 	}
-	wrong, v.replayMaxDiff = nil, new(float64)
+	wrong = nil
+	v.replayMaxDiff = new(float64)
 	for i, w := range exact {
 		*v.replayMaxDiff = math.Max(*v.replayMaxDiff, math.Abs(w-v.joint.Weights[i]))
 	}
@@ -194,7 +195,8 @@ func (t *sharedTraining) amendReport(n *network, report *Report) {
 		Bytes:        n.traffic().StreamBytes / int64(len(n.hospitals)-1),
 	}
 	s.Rounds, s.RoundsPerEpoch, s.BytesPerEpoch = r.attempts.Cost()
-	report.Shares, report.Phases = s, []PhaseCost{}
+	report.Shares = s
+	report.Phases = []PhaseCost{}
 }
 
 // finite returns nil for values that are not finite, which JSON cannot hold.

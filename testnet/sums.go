@@ -24,7 +24,8 @@ type Sums struct {
 // Run returns the last state, which all hospitals must reach, and the largest difference between an opened sum and the plain one.
 func (s Sums) Run(ctx context.Context, opt Options) (state []byte, largest int64, err error) {
 	sc := newScenario(NoTables(len(s.Works)).Names, s.Study.Scheme)
-	sc.name, sc.workload = s.Study.Name, givenWorks{aggregation{sc}, s.Works}
+	sc.name = s.Study.Name
+	sc.workload = givenWorks{aggregation{sc}, s.Works}
 	if err := sc.makeStudy(len(s.Works), s.Study, func(string) ([]byte, error) { return nil, errors.New("no task file") }); err != nil {
 		return nil, 0, &InputError{Cause: err}
 	}

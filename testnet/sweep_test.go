@@ -24,7 +24,8 @@ func sweepInto(t *testing.T, dir, manifest string, shard ...int) *SweepReport {
 	t.Helper()
 	opt := SweepOptions{Dir: dir}
 	if shard != nil {
-		opt.Shard, opt.Shards = shard[0], shard[1]
+		opt.Shard = shard[0]
+		opt.Shards = shard[1]
 	}
 	report, err := SweepFile(t.Context(), manifest, opt)
 	require.NoError(t, err)

@@ -302,7 +302,8 @@ func (n *network) bound(path []model.State) *float64 {
 
 // compare measures the joint model and its baselines.
 func (n *network) compare(v *verdict) (err error) {
-	s, dropouts := n.scenario, false
+	s := n.scenario
+	dropouts := false
 	for _, r := range n.steps {
 		dropouts = dropouts || len(r.included) < len(s.hospitals)
 	}

@@ -52,7 +52,8 @@ func damages(n *network) []damage {
 		}},
 		{"another model", "south ends with another model", func() func() {
 			h := n.hospitals[2]
-			state, before := h.state, slices.Clone(n.hospitals[1].state)
+			state := h.state
+			before := slices.Clone(n.hospitals[1].state)
 			before[len(before)-1] ^= 1
 			h.state = before
 			return func() { h.state = state }
@@ -101,7 +102,8 @@ func TestVerifierChecksEarlyEnds(t *testing.T) {
 	require.NoError(t, err)
 	n, err := s.run(t.Context(), Options{Logger: slog.New(slog.DiscardHandler), Tell: quiet})
 	require.NoError(t, err)
-	other, end := n.hospitals[3], *n.ended()
+	other := n.hospitals[3]
+	end := *n.ended()
 	damaged := end
 	damaged.Included = end.Included[1:]
 	for _, c := range []struct {
@@ -115,7 +117,8 @@ func TestVerifierChecksEarlyEnds(t *testing.T) {
 		{"another set", "east says: the study has ended in round 1", &damaged, 1},
 		{"somebody goes on", "somebody went on, to round 2", &end, 2},
 	} {
-		other.ended, n.latestRound = c.end, c.furthest
+		other.ended = c.end
+		n.latestRound = c.furthest
 		v, err := n.verify()
 		if err != nil || v.noModel != nil {
 			t.Fatal(err, v.noModel)
@@ -125,7 +128,9 @@ func TestVerifierChecksEarlyEnds(t *testing.T) {
 			t.Errorf("%s: %+v", c.name, v.checks)
 		}
 	}
-	other.ended, n.latestRound, s.faults = &end, 1, nil
+	other.ended = &end
+	n.latestRound = 1
+	s.faults = nil
 	if v, err := n.verify(); err != nil || v.noModel == nil {
 		t.Errorf("a false update that nobody asked for is no failure: %v, %+v", err, v)
 	}

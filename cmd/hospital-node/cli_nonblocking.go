@@ -78,7 +78,8 @@ func (a *app) surviveHangup() {
 
 	// Resetting screenOnce makes the screen anew, on the new writer. Tests have a stderr of their own, which they read at once.
 	if a.stderr == os.Stderr {
-		a.stderr, a.screenOnce = newNonBlockingWriter(a.stderr), sync.Once{}
+		a.stderr = newNonBlockingWriter(a.stderr)
+		a.screenOnce = sync.Once{}
 	}
 
 	// Catching these signals is what keeps them from ending the process.

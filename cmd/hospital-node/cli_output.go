@@ -129,7 +129,8 @@ func (a *app) slowSteps(now func() time.Time) progress.Func {
 			return
 		}
 
-		if last = now(); total > 0 {
+		last = now()
+		if total > 0 {
 			step = "of " + words.Thousands(total) + " " + step
 		}
 		a.statusf("%s %s", words.Thousands(done), step)

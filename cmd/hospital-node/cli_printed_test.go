@@ -59,7 +59,8 @@ func TestPrintedCommandsRun(t *testing.T) {
 	var run func(command string, printed bool)
 	run = func(command string, printed bool) {
 		shell := exec.CommandContext(t.Context(), "sh", "-c", command)
-		shell.Dir, shell.Env = work, append(os.Environ(), "HOME="+work)
+		shell.Dir = work
+		shell.Env = append(os.Environ(), "HOME="+work)
 		out, err := shell.CombinedOutput()
 		if err != nil && printed || strings.Contains(string(out), "--home my home") {
 			t.Errorf("%s: %v\n%s", command, err, out)

@@ -110,7 +110,8 @@ func tableNamedByRoot(path string, service account.Owner) string {
 		if err != nil {
 			return false, err
 		}
-		owner, mode := account.OwnerOf(info), info.Mode()
+		owner := account.OwnerOf(info)
+		mode := info.Mode()
 		onlyRootWrites := owner.UID == 0 && mode&0o002 == 0 && (mode&0o020 == 0 || owner.GID == 0)
 		return mode.IsRegular() && onlyRootWrites && !account.Controls(service.UID, path), nil
 	})

@@ -47,8 +47,10 @@ func newMachine(t *testing.T) *machine {
 func (m *machine) run(uid uint32, succeeds bool, command string) string {
 	m.Helper()
 	cmd := exec.Command(m.program, append(strings.Fields(command), "--home", m.home)...)
-	if cmd.Dir = m.private; uid != 0 {
-		cmd.Dir, cmd.SysProcAttr = filepath.Dir(m.private), &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uid, Gid: uid}}
+	cmd.Dir = m.private
+	if uid != 0 {
+		cmd.Dir = filepath.Dir(m.private)
+		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uid, Gid: uid}}
 	}
 	said, err := cmd.CombinedOutput()
 	if (err == nil) != succeeds {
@@ -83,7 +85,8 @@ func TestRootUsesItsOwnFolder(t *testing.T) {
 func TestHomeCannotEscalatePrivileges(t *testing.T) {
 	m := newMachine(t)
 	m.run(0, true, "init --name bern --outbound")
-	secret, mapping := filepath.Join(m.private, "bern.csv"), filepath.Join(m.home, "table.toml")
+	secret := filepath.Join(m.private, "bern.csv")
+	mapping := filepath.Join(m.home, "table.toml")
 
 	require.NoError(t, os.Symlink(secret, filepath.Join(m.home, "link.csv")))
 	require.NoError(t, os.Symlink(m.home, filepath.Join(m.private, "..", "home")))
@@ -156,7 +159,8 @@ func TestNoFileOfTheAccountDecidesRights(t *testing.T) {
 			t.Parallel()
 			m := newMachine(t)
 			m.run(0, true, "init --name bern --outbound")
-			who, mapping := filepath.Join(m.home, "who"), filepath.Join(m.home, "table.toml")
+			who := filepath.Join(m.home, "who")
+			mapping := filepath.Join(m.home, "table.toml")
 			require.NoError(t, os.WriteFile(mapping, []byte(`command = ["sh", "-c", "id -u > who"]`), 0o644))
 			require.NoError(t, os.Chown(mapping, serviceID, serviceID))
 			c.prepare(m)
@@ -176,7 +180,8 @@ func TestNoFileOfTheAccountDecidesRights(t *testing.T) {
 func TestAccountCannotRedirectAPathOfRoot(t *testing.T) {
 	m := newMachine(t)
 	m.run(0, true, "init --name bern --outbound")
-	exports, secret := filepath.Join(m.private, "..", "exports"), filepath.Join(m.private, "bern.csv")
+	exports := filepath.Join(m.private, "..", "exports")
+	secret := filepath.Join(m.private, "bern.csv")
 	require.NoError(t, os.Mkdir(exports, 0o755))
 	require.NoError(t, os.Chown(exports, serviceID, serviceID))
 	require.NoError(t, os.Symlink(secret, filepath.Join(exports, "export.csv")))

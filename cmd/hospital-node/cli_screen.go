@@ -49,7 +49,8 @@ func (a *app) printVerbatim(text string) {
 
 // progressf writes an event that stays on the screen. A running node logs it instead, so that its log has one format.
 func (a *app) progressf(format string, args ...any) {
-	switch text := fmt.Sprintf(format, args...); {
+	text := fmt.Sprintf(format, args...)
+	switch {
 	case a.quiet:
 	case a.stays:
 		a.logger().Info(text)

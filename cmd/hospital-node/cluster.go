@@ -214,11 +214,13 @@ func printTolerance(a *app, r *roster.Roster) {
 	}
 
 	// Traffic grows with the tolerated dropouts, so it is compared with that of the same federation tolerating one.
-	if few, values := (protocol.Thresholds{
+	few := (protocol.Thresholds{
 		Parties:  t.Parties,
 		Liars:    t.Liars,
 		Dropouts: 1,
-	}), uint64(1_000_000); t.Dropouts > 1 {
+	})
+	values := uint64(1_000_000)
+	if t.Dropouts > 1 {
 		a.printf("That costs traffic: in a round of a million values a hospital sends %.0f MB. With --tolerate-dropouts 1 it sends "+
 			"%.0f MB.\n",
 			scheme.Sent(t, values)/1e6, scheme.Sent(few, values)/1e6)

@@ -109,9 +109,11 @@ func runKeygen(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, erro
 		return report, err
 	}
 
-	signers, holders := "members", "hospitals"
+	signers := "members"
+	holders := "hospitals"
 	if report.members > report.Key.Holders {
-		signers, holders = "holders", "holders"
+		signers = "holders"
+		holders = "holders"
 	}
 	a.printf("%s: epoch %d with a Paillier key of %d bits that nobody holds, signed by all %s.\n", report.File, report.Epoch,
 		report.Key.Bits, signers)
@@ -338,7 +340,8 @@ func (p *keygenProgress) step(s keygen.Progress) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if s.Stage == keygen.StageSearch && p.last.Stage != keygen.StageSearch {
-		p.first, p.since = s, time.Now()
+		p.first = s
+		p.since = time.Now()
 		p.app.progressf("all %d hospitals are here; one candidate in %.0f is the key on average", p.mesh.Parties(), s.ExpectedProducts)
 	}
 	if text := stageTexts[s.Stage]; text != "" {

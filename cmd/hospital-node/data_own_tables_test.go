@@ -53,7 +53,9 @@ func (in *institution) answer(program string, c cases.Case, more string) {
 	var running []*exec.Cmd
 	for i, name := range in.names {
 		cmd := in.command(in.t.Context(), append(in.runArgs(name), "--data", in.path(name+".csv"))...)
-		cmd.Path, cmd.Err, cmd.Dir = program, nil, in.dir
+		cmd.Path = program
+		cmd.Err = nil
+		cmd.Dir = in.dir
 		cmd.Stderr = &strings.Builder{}
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: firstUser + uint32(i), Gid: firstUser + uint32(i)}}
 		require.NoError(in.t, cmd.Start())

@@ -223,16 +223,20 @@ func recordedStudies(events []record.Event, hospital string) (all []*recordedStu
 		s := byHash[e.Hash]
 		if s == nil {
 			s = &recordedStudy{name: e.Study, hash: e.Hash}
-			byHash[e.Hash], all = s, append(all, s)
+			byHash[e.Hash] = s
+			all = append(all, s)
 		}
 
 		switch own := e.Hospital == hospital; {
 		case e.Kind == record.Asked:
-			s.proposed, s.approved = true, s.approved || own // proposing a study approves it
+			s.proposed = true
+			s.approved = s.approved || own // proposing a study approves it
 		case e.Kind == record.Answered && own:
-			s.approved, s.ended = e.Answer == "yes", e.Answer != "yes"
+			s.approved = e.Answer == "yes"
+			s.ended = e.Answer != "yes"
 		case e.Kind == record.Began:
-			s.began, s.table = true, e.Table
+			s.began = true
+			s.table = e.Table
 		case e.Kind == record.Ended:
 			s.ended = true
 		}

@@ -17,7 +17,8 @@ func TestSnapshotStaysWhileAStudyNeedsIt(t *testing.T) {
 	asked := record.Event{Kind: record.Asked, Hospital: "south"}
 	yes := record.Event{Kind: record.Answered, Hospital: "north", Answer: "yes"}
 	no := record.Event{Kind: record.Answered, Hospital: "north", Answer: "no"}
-	began, ended := record.Event{Kind: record.Began}, record.Event{Kind: record.Ended}
+	began := record.Event{Kind: record.Began}
+	ended := record.Event{Kind: record.Ended}
 
 	for _, c := range []struct {
 		name            string
@@ -33,7 +34,8 @@ func TestSnapshotStaysWhileAStudyNeedsIt(t *testing.T) {
 		{"interrupted by hand", []record.Event{yes, began}, false, true},
 		{"abandoned", []record.Event{yes, began}, true, false},
 	} {
-		home, file := t.TempDir(), filepath.Join(t.TempDir(), "export.csv")
+		home := t.TempDir()
+		file := filepath.Join(t.TempDir(), "export.csv")
 		require.NoError(t, os.WriteFile(filepath.Join(home, "config.toml"), []byte("name = \"north\"\n"), 0o600))
 		require.NoError(t, os.WriteFile(file, []byte("age,sex\n50,f\n"), 0o600))
 		added, err := tables.Add(t.Context(), home, file)
@@ -42,7 +44,9 @@ func TestSnapshotStaysWhileAStudyNeedsIt(t *testing.T) {
 		r, err := record.Open(home)
 		require.NoError(t, err)
 		for _, e := range c.events {
-			e.Study, e.Hash, e.Table = "stroke", "1", added.Table.Hash
+			e.Study = "stroke"
+			e.Hash = "1"
+			e.Table = added.Table.Hash
 			require.NoError(t, r.Append(e))
 		}
 		require.NoError(t, r.Close())

@@ -137,7 +137,8 @@ func (f *dataCheckFlags) rehearsalCommand(m *table.Mapping) string {
 		return ""
 	}
 
-	folder, task := filepath.Dir(cmp.Or(f.data, m.Path())), s.Task
+	folder := filepath.Dir(cmp.Or(f.data, m.Path()))
+	task := s.Task
 	// The command is suggested only if the task finds its files there, for its default number of hospitals (0), and invents no rows.
 	if _, err := s.ModelTask().Load(folder, 0, s.Seed); err != nil || s.ModelTask().Generator != nil {
 		return ""

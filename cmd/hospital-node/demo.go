@@ -134,13 +134,17 @@ func (f *demoFlags) read(cmd *cobra.Command, tables []string) (warnings []string
 	}
 
 	check := f.checkTask
-	switch f.mode = taskMode; {
+	f.mode = taskMode
+	switch {
 	case cmd.Flags().Changed("program"):
-		f.mode, check = programMode, f.checkProgram
+		f.mode = programMode
+		check = f.checkProgram
 	case f.ask.Study != "":
-		f.mode, check = studyMode, f.checkStudy
+		f.mode = studyMode
+		check = f.checkStudy
 	case f.ask.given():
-		f.mode, check = askMode, f.ask.check
+		f.mode = askMode
+		check = f.ask.check
 	}
 
 	if warnings, err = f.checkFlags(cmd.Flags()); err != nil {
@@ -236,7 +240,8 @@ func runDemo(ctx context.Context, a *app, f *demoFlags) (any, error) {
 
 	show := a.testnetProgress()
 	opt, err := a.testnetOptions(f.out, func(e testnet.Event) {
-		if show.Event(e); e.What == testnet.Start {
+		show.Event(e)
+		if e.What == testnet.Start {
 			a.printNoRulesNotice()
 		}
 	})

@@ -145,7 +145,9 @@ func titledAnswers(page reports.Page) []results.ForProgram {
 	for i := range all {
 		if exact := all[i].Answer; exact.Step > 0 {
 			all[i].Answer = exact.Protected()
-			all[i].Events, all[i].Glance = exact.Events, exact.Glance // totals, which scripts read and Protected may drop
+			// totals, which scripts read and Protected may drop
+			all[i].Events = exact.Events
+			all[i].Glance = exact.Glance
 		}
 		all[i].Title = cmp.Or(all[i].Title, all[i].Question)
 	}
@@ -191,7 +193,10 @@ func ask(ctx context.Context, a *app, f *demoFlags) (*testnet.AskReport, reports
 	}
 	if err == nil {
 		answers.Notes = o.Notes
-		page.Hospitals, page.Dictionary, page.Answers, page.When = answers.Hospitals, o.Dictionary, answers.Answers, time.Now()
+		page.Hospitals = answers.Hospitals
+		page.Dictionary = o.Dictionary
+		page.Answers = answers.Answers
+		page.When = time.Now()
 	}
 	return answers, page, err
 }

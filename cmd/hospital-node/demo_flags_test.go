@@ -17,7 +17,8 @@ import (
 func demoInput(t *testing.T, args []string) (input string, warnings []string, err error) {
 	t.Helper()
 
-	a, f := &app{stdout: io.Discard, stderr: io.Discard}, &demoFlags{}
+	a := &app{stdout: io.Discard, stderr: io.Discard}
+	f := &demoFlags{}
 	cmd := f.command(a)
 	require.NoError(t, cmd.ParseFlags(args))
 	if warnings, err = f.read(cmd, cmd.Flags().Args()); err != nil {
@@ -28,8 +29,9 @@ func demoInput(t *testing.T, args []string) (input string, warnings []string, er
 	switch f.mode {
 	case programMode:
 		o, readErr := f.training(t.Context(), a)
-		options, err = []any{o.Command, o.Program, o.Rounds, o.Scheme, o.Faults, o.Seed, o.Bits, o.FreshKey, o.Epsilon, o.Names, o.Drafted,
-			o.Notes, o.Dropouts}, readErr
+		options = []any{o.Command, o.Program, o.Rounds, o.Scheme, o.Faults, o.Seed, o.Bits, o.FreshKey, o.Epsilon, o.Names, o.Drafted,
+			o.Notes, o.Dropouts}
+		err = readErr
 	case askMode:
 		options = []any{f.ask, f.Task, f.Data, f.Hospitals, f.Scheme, f.Faults, f.Privacy, f.Seed, f.Split, f.Dropouts} // what Asking.Read takes
 	}

@@ -136,7 +136,8 @@ func (f *demoFlags) training(ctx context.Context, a *app) (o testnet.TrainOption
 		Dropouts: f.Dropouts,
 	}
 	if f.hasEffect("bits") {
-		o.Bits, o.FreshKey = f.Bits, f.FreshKey
+		o.Bits = f.Bits
+		o.FreshKey = f.FreshKey
 	}
 	o.Epsilon = f.Privacy
 	if o.Program, err = f.program.trainerSettings(); err != nil {

@@ -266,7 +266,8 @@ func (r *doctorReport) examineOthers(s node.Status) (unreached []string) {
 
 // describeClockSkew says how far a clock is ahead or behind. It is empty below a minute.
 func describeClockSkew(seconds float64) string {
-	size, side := math.Abs(seconds), "ahead of"
+	size := math.Abs(seconds)
+	side := "ahead of"
 	if seconds < 0 {
 		side = "behind"
 	}
@@ -326,7 +327,8 @@ func settingsOf(f *doctorFlags, home node.Settings) ([]setting, error) {
 		case flag.Changed:
 			s.Origin = "--" + flag.Name
 		case elsewhere[flag.Name] != "":
-			s.Value, s.Origin = elsewhere[flag.Name], file
+			s.Value = elsewhere[flag.Name]
+			s.Origin = file
 		case flag.Name == "roster", flag.Name == "study":
 			s.Value = filepath.Join(f.home, flag.Name+".toml")
 		}

@@ -21,7 +21,8 @@ func TestDoctorWhileJoining(t *testing.T) {
 
 	taken, err := net.Listen("tcp", loopback()+":0")
 	require.NoError(t, err)
-	bern, chur := filepath.Join(t.TempDir(), "bern"), filepath.Join(t.TempDir(), "chur")
+	bern := filepath.Join(t.TempDir(), "bern")
+	chur := filepath.Join(t.TempDir(), "chur")
 	invitations := typeCommand(t, exitOK, "found", "heart", "--home", bern, "--address", taken.Addr().String(), "--invite", "chur,aachen")
 
 	if out := typeCommand(t, exitInput, "doctor", "--home", bern); !strings.Contains(out, "the port is in use") ||

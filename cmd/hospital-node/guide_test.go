@@ -55,7 +55,8 @@ func TestGuide(t *testing.T) {
 		}
 		for line := range strings.Lines(block[2]) {
 			trained := r.printed["study watch"] != ""
-			if home := r.follow(strings.TrimSpace(line)); !trained {
+			home := r.follow(strings.TrimSpace(line))
+			if !trained {
 				typed[home]++
 			}
 		}
@@ -91,7 +92,8 @@ func (r *reader) follow(line string) (home string) {
 	if parts == nil {
 		r.t.Fatalf("the guide has a line that this test cannot type: %s", line)
 	}
-	kind, home := parts[1], parts[2]
+	kind := parts[1]
+	home = parts[2]
 
 	switch kind {
 	case "join":
@@ -124,7 +126,10 @@ func (r *reader) run(kind, home, line string) {
 	ctx, cancel := await.Context(r.t)
 	args := strings.Fields(strings.ReplaceAll(backgrounds.ReplaceAllString(line, ""), "127.0.0.1", r.host))
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
-	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = r.dir, strings.NewReader("y\n"), out, out
+	cmd.Dir = r.dir
+	cmd.Stdin = strings.NewReader("y\n")
+	cmd.Stdout = out
+	cmd.Stderr = out
 	cmd.Env = append(slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "HOSPITAL_NODE_") }),
 		"HOSPITAL_NODE_BITS=512", "HOSPITAL_NODE_INSECURE_TEST_KEY=true")
 	require.NoError(r.t, cmd.Start())

@@ -192,7 +192,8 @@ func (f *initFlags) settings() (node.Settings, error) {
 		return c, &usageError{err}
 	}
 	if f.outbound {
-		c.Listen, c.Addresses = []string{}, []string{}
+		c.Listen = []string{}
+		c.Addresses = []string{}
 	}
 	c.Name = cmp.Or(c.Name, nameOf(f.home))
 	if c.Data != "" { // relative to the folder in which it was typed

@@ -42,7 +42,8 @@ func (f *initFlags) merged() (before, after node.Settings, err error) {
 
 	after = before
 	after.Name = cmp.Or(f.name, before.Name, given.Name)
-	after.Data, after.Proxy = cmp.Or(given.Data, before.Data), cmp.Or(given.Proxy, before.Proxy)
+	after.Data = cmp.Or(given.Data, before.Data)
+	after.Proxy = cmp.Or(given.Proxy, before.Proxy)
 
 	// A config.toml without a key beside it was prepared by an administrator, and not written by an earlier command. Note that
 	// f.outbound means --outbound for `init`, but for `found` and `join` (f.member) only that no --address was typed.
@@ -91,7 +92,8 @@ func (f *initFlags) writeSettings(a *app, before, after node.Settings) error {
 
 	// A read-only config.toml may be enough without data and relay: the table is imported anyway, and other members can relay.
 	if errors.Is(err, fs.ErrPermission) && f.member {
-		after.Data, after.Relay = before.Data, before.Relay
+		after.Data = before.Data
+		after.Relay = before.Relay
 		err = after.Write(f.home)
 	}
 	if errors.Is(err, fs.ErrPermission) {

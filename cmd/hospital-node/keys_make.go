@@ -268,7 +268,8 @@ func (w *keyWatch) show(line string) {
 		return
 	}
 
-	w.shown, w.shownAt = line, time.Now()
+	w.shown = line
+	w.shownAt = time.Now()
 
 	// Lines without a counter, and lines with a command to copy, stay on the screen.
 	if w.app.live() && !strings.ContainsAny(line, "0123456789") || strings.Contains(line, "hospital-node ") {
@@ -417,7 +418,8 @@ func reportKey(f *keygenFlags, next *roster.Roster, cost keyrequest.Cost) (*keyg
 		Cost:    cost,
 	}
 	if self, _ := next.Find(id.Public()); int(self) <= key.Holders() {
-		report.Share, report.Record = filepath.Join(f.home, identity.ShareFile), filepath.Join(f.home, ceremony.RecordFile)
+		report.Share = filepath.Join(f.home, identity.ShareFile)
+		report.Record = filepath.Join(f.home, ceremony.RecordFile)
 	}
 	return report, nil
 }

@@ -9,7 +9,8 @@ import (
 
 // A hospital that has only agreed to a key is not presented as its proposer.
 func TestAllWhoAskForAKeyAreNamed(t *testing.T) {
-	long, short := keyrequest.Terms{Bits: 3072}, keyrequest.Terms{Bits: 2048}
+	long := keyrequest.Terms{Bits: 3072}
+	short := keyrequest.Terms{Bits: 2048}
 	p := keyrequest.Progress{Proposals: map[string]keyrequest.Terms{"bern": long, "aachen": long, "chur": short}}
 
 	for terms, want := range map[keyrequest.Terms]string{long: "aachen and bern propose ", short: "chur proposes "} {

@@ -51,7 +51,8 @@ func TestTestnetKillsThreeOfSeven(t *testing.T) {
 // In a study on shares all members take part, and its sum counts as any other.
 func TestStudyOnSharesRecordsItsSet(t *testing.T) {
 	in := newTables(t)
-	four, three := in.path("roster.toml"), in.federation("north", "south", "east")
+	four := in.path("roster.toml")
+	three := in.federation("north", "south", "east")
 	in.all("on shares", in.study(four, "scheme = \"spdz\"\n"+whole, in.names...), exitOK, "")
 	in.all("another roster", in.study(three, again, in.names[:3]...), exitInput, "west was in an earlier sum over this table")
 	in.all("everybody is back", in.study(four, "scheme = \"spdz\"\n"+again, in.names...), exitOK, "")

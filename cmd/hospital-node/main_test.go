@@ -36,7 +36,9 @@ func TestMain(m *testing.M) {
 	}
 
 	// The commands of these tests run in this binary. The gate's step demo runs the real program, which pays these costs in full.
-	stretch.Code, stretch.Backup, durable.SkipFlush = 4, 4, true
+	stretch.Code = 4
+	stretch.Backup = 4
+	durable.SkipFlush = true
 	long.RelaxGC()
 
 	testscript.Main(m, map[string]func(){"hospital-node": main})

@@ -152,7 +152,8 @@ func (f *addressFlags) change(s node.Settings) (node.Settings, error) {
 		given.listen = listenFor(s, given.addresses)
 	}
 	after, err := given.settings()
-	s.Listen, s.Addresses = after.Listen, after.Addresses
+	s.Listen = after.Listen
+	s.Addresses = after.Addresses
 	return s, err
 }
 
@@ -167,7 +168,8 @@ func listenFor(before node.Settings, addresses []string) []string {
 		}
 
 		// In /ip4/HOST/tcp/PORT, part 1 is the kind of host, part 2 the host, and part 4 the port.
-		old, now := strings.Split(before.Addresses[i], "/"), strings.Split(address, "/")
+		old := strings.Split(before.Addresses[i], "/")
+		now := strings.Split(address, "/")
 		if len(old) < 5 || len(now) < 5 {
 			continue
 		}

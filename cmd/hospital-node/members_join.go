@@ -185,7 +185,9 @@ func prepareHome(ctx context.Context, a *app, f *initFlags) (s node.Settings, en
 	if strings.EqualFold(filepath.Ext(table), ".toml") {
 		f.data = "" // data in config.toml names a file of rows, never a table.toml
 	}
-	f.member, f.outbound, f.relay = true, len(f.addresses) == 0, len(f.addresses) > 0
+	f.member = true
+	f.outbound = len(f.addresses) == 0
+	f.relay = len(f.addresses) > 0
 	if f.defaultListen = len(f.listen) == 0; f.defaultListen {
 		f.listen = portsOf(f.addresses)
 	}

@@ -31,7 +31,8 @@ func asMultiaddr(text string) string {
 
 	kind := "dns4"
 	if ip, err := netip.ParseAddr(cmp.Or(host, "0.0.0.0")); err == nil && ip.Is4() {
-		kind, host = "ip4", ip.String()
+		kind = "ip4"
+		host = ip.String()
 	} else if err == nil {
 		kind = "ip6"
 	}

@@ -13,7 +13,8 @@ import (
 // Every command that takes an address refuses one that cannot work, before it writes anything.
 func TestAddressesThatCannotWork(t *testing.T) {
 	dir := t.TempDir()
-	old, fresh := filepath.Join(dir, "old"), filepath.Join(dir, "fresh")
+	old := filepath.Join(dir, "old")
+	fresh := filepath.Join(dir, "fresh")
 	typeCommand(t, exitOK, "init", "--home", old, "--address", "a.example:443")
 
 	for _, address := range []string{

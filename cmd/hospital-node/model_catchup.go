@@ -28,7 +28,9 @@ func awaitCatchUp(ctx context.Context, a *app, home, study string) {
 		return
 	}
 
-	client, begun, announced := service.NewClient(home), time.Now(), false
+	client := service.NewClient(home)
+	begun := time.Now()
+	announced := false
 	for time.Since(begun) < catchUpTimeout {
 		l, err := client.Look(ctx, study)
 		switch {

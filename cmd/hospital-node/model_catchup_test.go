@@ -22,7 +22,8 @@ func TestOnlyANodeThatHasJustResumedIsAwaited(t *testing.T) {
 		"unable to take part":  {service.Listed{State: proposal.Running, Troubled: true}, false},
 		"with the full result": {service.Listed{State: proposal.Finished, Results: "results/net"}, false},
 	} {
-		if c.Mine = "yes"; isCatchingUp(&c.Listed, now) != c.want {
+		c.Mine = "yes"
+		if isCatchingUp(&c.Listed, now) != c.want {
 			t.Errorf("%s: want %v", name, c.want)
 		}
 	}

@@ -85,7 +85,8 @@ func (c *modelChoice) resolve() {
 // warnIfUnfinished says so if the model is that of a training which still runs, or was stopped. It first gives a node
 // that has just started the time to fetch a newer one.
 func (c *modelChoice) warnIfUnfinished(ctx context.Context, a *app) {
-	if c.resolve(); c.home == "" || c.study == "" {
+	c.resolve()
+	if c.home == "" || c.study == "" {
 		return
 	}
 
@@ -113,7 +114,8 @@ func (c *modelChoice) ofStudy(dir string) (*fitted.Model, error) {
 		if err != nil {
 			return nil, err
 		}
-		titles, models = append(titles, m.Title), append(models, m)
+		titles = append(titles, m.Title)
+		models = append(models, m)
 	}
 
 	at := slices.Index(titles, c.title)

@@ -46,7 +46,8 @@ type predictReport struct {
 }
 
 func newPredict(a *app) *cobra.Command {
-	f, time := &predictFlags{}, 0.
+	f := &predictFlags{}
+	time := 0.
 	cmd := &cobra.Command{
 		Use:   "predict FILE",
 		Short: "Apply a fitted model to new patients",
@@ -66,7 +67,8 @@ func newPredict(a *app) *cobra.Command {
 			return nil
 		},
 		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
-			if f.patients = args[0]; cmd.Flags().Changed("time") {
+			f.patients = args[0]
+			if cmd.Flags().Changed("time") {
 				f.time = &time
 			}
 			if _, trained := f.trainedFolder(); !trained || f.file == "" {
@@ -145,7 +147,8 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 			bounds = []table.NewColumn{{Name: "bound_low", Values: low}, {Name: "bound_high", Values: high}}
 		}
 
-		r.Predicts, r.Warnings = fmt.Sprintf("probability of %s up to %s = %v", m.Outcome, m.Baseline.Variable, *f.time), m.RiskWarnings(*f.time)
+		r.Predicts = fmt.Sprintf("probability of %s up to %s = %v", m.Outcome, m.Baseline.Variable, *f.time)
+		r.Warnings = m.RiskWarnings(*f.time)
 		if m.Baseline.Competing {
 			r.Predicts = fmt.Sprintf("net risk of %s up to %s = %v, as if no other event could come first", m.Outcome, m.Baseline.Variable, *f.time)
 		}
@@ -154,7 +157,8 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 	predictions := trainer.Predictions{Values: values}
 	if m.Scale == fitted.Class {
 		// The model gives the probabilities by patient, and the columns need them by class.
-		predictions.Classes, predictions.Probabilities = m.Network.Levels, make([][]float64, len(m.Network.Levels))
+		predictions.Classes = m.Network.Levels
+		predictions.Probabilities = make([][]float64, len(m.Network.Levels))
 		for _, ofPatient := range m.Probabilities(patients) {
 			for class, p := range ofPatient {
 				predictions.Probabilities[class] = append(predictions.Probabilities[class], p)
@@ -204,7 +208,9 @@ func (r *predictReport) fill(layout *table.Layout, p trainer.Predictions, bounds
 		}
 	}
 
-	r.Predictions, r.Levels, r.Probabilities = listed[0], p.Classes, listed[1:1+len(p.Classes)]
+	r.Predictions = listed[0]
+	r.Levels = p.Classes
+	r.Probabilities = listed[1 : 1+len(p.Classes)]
 	if bounds != nil {
 		r.Low, r.High = listed[len(listed)-2], listed[len(listed)-1]
 	}

@@ -31,7 +31,8 @@ func modelOfAge(t *testing.T) []byte {
 
 func TestPredictWritesTheProbabilityOfEachClass(t *testing.T) {
 	dir := t.TempDir()
-	model, patients := filepath.Join(dir, "model.json"), filepath.Join(dir, "new.csv")
+	model := filepath.Join(dir, "model.json")
+	patients := filepath.Join(dir, "new.csv")
 	require.NoError(t, os.WriteFile(model, modelOfAge(t), 0o600))
 	require.NoError(t, os.WriteFile(patients, []byte("id,age\na,60\nb,90\nc,\n"), 0o600))
 

@@ -39,11 +39,14 @@ func (f *predictFlags) programConfig(m *results.Trained, scratch string) (traine
 	// A model from --model was approved by nobody. So only the typed command runs, in the current folder as in a demo, and no code
 	// that came with the model is unpacked.
 	if f.file != "" {
-		cfg.Hospital, cfg.Place = "demo", trainer.Place{Command: words.SplitCommand(f.program), Folder: ".", Library: scratch}
+		cfg.Hospital = "demo"
+		cfg.Place = trainer.Place{Command: words.SplitCommand(f.program), Folder: ".", Library: scratch}
 		if len(cfg.Command) == 0 {
 			return cfg, errors.New("a program trained this model: name its command as for demo, such as --program 'python3 train.py'")
 		}
-		m.Plan.Run, m.Plan.Files, m.Plan.Blobs = nil, nil, nil
+		m.Plan.Run = nil
+		m.Plan.Files = nil
+		m.Plan.Blobs = nil
 		return cfg, nil
 	}
 
@@ -51,7 +54,8 @@ func (f *predictFlags) programConfig(m *results.Trained, scratch string) (traine
 	if err != nil {
 		return cfg, err
 	}
-	cfg.Hospital, cfg.Place = settings.Name, trainer.Place{Command: words.SplitCommand(settings.Program), Folder: scratch, Blobs: f.home}
+	cfg.Hospital = settings.Name
+	cfg.Place = trainer.Place{Command: words.SplitCommand(settings.Program), Folder: scratch, Blobs: f.home}
 	if trained := job.ProgramFolder(f.home, m.Folder); trained != "" { // the program may have kept layers there
 		cfg.Folder = trained
 	}
@@ -60,7 +64,8 @@ func (f *predictFlags) programConfig(m *results.Trained, scratch string) (traine
 
 // predictByProgram lets the program that trained a model predict for new patients.
 func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder string) (*predictReport, []byte, error) {
-	readTrained, keep := results.ReadTrained, folder
+	readTrained := results.ReadTrained
+	keep := folder
 	if filepath.Base(f.file) == results.OtherFile {
 		own, err := os.MkdirTemp("", "consilium-own-*")
 		if err != nil {
@@ -112,7 +117,8 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 	if err != nil {
 		return nil, nil, &usageError{err}
 	}
-	cfg.Log, cfg.Keep = a.stderr, keep
+	cfg.Log = a.stderr
+	cfg.Keep = keep
 	cfg.SetTable(patients, m.Variables, nil)
 	predictions, err := trainer.PredictClasses(ctx, m.Plan, cfg, m.Values, patients.Rows)
 	if err != nil {

@@ -15,7 +15,8 @@ func TestPredictGivesTheRiskAtATime(t *testing.T) {
 		"baseline": {"variable": "days", "step": 1, "times": [0, 730], "hazards": [0, 0.4]},
 		"dictionary": {"variables": [{"name": "age", "range": [18, 110]}]}}`
 	dir := t.TempDir()
-	model, patients := filepath.Join(dir, "model.json"), filepath.Join(dir, "new.csv")
+	model := filepath.Join(dir, "model.json")
+	patients := filepath.Join(dir, "new.csv")
 	require.NoError(t, os.WriteFile(model, []byte(cox), 0o600))
 	require.NoError(t, os.WriteFile(patients, []byte("id,age\na,60\nb,70\n"), 0o600))
 
@@ -38,7 +39,8 @@ func TestPredictWarnsOfAValueOutOfRange(t *testing.T) {
 		"coefficients": [{"name": "age", "factors": [{"variable": "age"}], "estimate": 0.1}],
 		"dictionary": {"variables": [{"name": "age", "range": [18, 110]}]}}`
 	dir := t.TempDir()
-	model, patients := filepath.Join(dir, "model.json"), filepath.Join(dir, "new.csv")
+	model := filepath.Join(dir, "model.json")
+	patients := filepath.Join(dir, "new.csv")
 	require.NoError(t, os.WriteFile(model, []byte(linear), 0o600))
 	require.NoError(t, os.WriteFile(patients, []byte("id,age\na,60\nb,17\nc,70\n"), 0o600))
 

@@ -163,7 +163,8 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 		return nil, &usageError{err}
 	}
 
-	r.File, r.Warnings = f.out, append(programWarnings(b), leftOutWarnings(cfg.Keep)...)
+	r.File = f.out
+	r.Warnings = append(programWarnings(b), leftOutWarnings(cfg.Keep)...)
 	if info, err := os.Stat(f.out); err == nil && !info.Mode().IsRegular() && len(b.Blobs) > 0 {
 		return nil, &usageError{fmt.Errorf("--out %s: name a regular file, since the program's binary files are put beside it", f.out)}
 	}
@@ -268,7 +269,10 @@ func (r *programCheckReport) train(ctx context.Context, cfg trainer.Config, b *t
 	t := trainer.New(ctx, plan, cfg)
 	defer t.Close()
 	// A hospital posts 4 bytes for each value of its update.
-	r.Values, r.Tensors, r.Metrics, r.Bytes = b.Size(), len(b.Tensors), b.Metrics, 4*plan.Longest()
+	r.Values = b.Size()
+	r.Tensors = len(b.Tensors)
+	r.Metrics = b.Metrics
+	r.Bytes = 4 * plan.Longest()
 	r.Local = int(b.HashedValues)
 	for _, tensor := range b.Local {
 		r.Local += tensor.Size()
@@ -278,7 +282,8 @@ func (r *programCheckReport) train(ctx context.Context, cfg trainer.Config, b *t
 	state, err := t.Start()
 	for err == nil {
 		before, _ := plan.Result(state)
-		if r.measured = before.Metrics; before.Round == plan.Rounds {
+		r.measured = before.Metrics
+		if before.Round == plan.Rounds {
 			break
 		}
 
@@ -295,7 +300,9 @@ func (r *programCheckReport) train(ctx context.Context, cfg trainer.Config, b *t
 
 		if answer != nil {
 			most, length := b.WeightChange(before.Model, answer)
-			r.Change, r.Norm, r.Examples = max(r.Change, most), max(r.Norm, length), before.Examples
+			r.Change = max(r.Change, most)
+			r.Norm = max(r.Norm, length)
+			r.Examples = before.Examples
 		}
 		state, err = t.Apply(state, update)
 	}

@@ -67,7 +67,8 @@ func TestProgramCheckKeepsTheTableOutOfTheUntrainedModel(t *testing.T) {
 		require.NoError(t, os.WriteFile("train.py", []byte(text), 0o600))
 
 		f := &programCheckFlags{table: "table.csv", dictionary: "dictionary.toml", out: "program.toml"}
-		f.command, f.estimate = []string{python, "train.py"}, estimateFlags{hospitals: 4, line: 100}
+		f.command = []string{python, "train.py"}
+		f.estimate = estimateFlags{hospitals: 4, line: 100}
 		_, err := checkProgram(t.Context(), &app{stdout: io.Discard, stderr: io.Discard}, f)
 		return err
 	}

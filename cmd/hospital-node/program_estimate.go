@@ -93,7 +93,8 @@ func (f *estimateFlags) estimate(b *trainer.Bundle, seconds float64, examples in
 	}
 	if b.Fit() { // at twice the rate, four times the batch needs about half the rounds
 		larger := *stated
-		larger.Batch, larger.Rounds = 4*stated.Batch, (stated.Rounds+1)/2
+		larger.Batch = 4 * stated.Batch
+		larger.Rounds = (stated.Rounds + 1) / 2
 		plans = append(plans, &larger)
 	}
 
@@ -114,16 +115,19 @@ func (f *estimateFlags) costOf(plan *trainer.Plan, computing float64) trainingCo
 	// Assume no Byzantine hospital, and as many tolerated dropouts as possible.
 	t := protocol.Thresholds{Parties: f.hospitals}
 	t.Dropouts = t.Parties - t.SmallestSet()
-	length, peers := uint64(plan.Longest()), float64(f.hospitals-1)
+	length := uint64(plan.Longest())
+	peers := float64(f.hospitals - 1)
 
 	// perWord is what a hospital sends for each word of its update, in bytes: 4 to each peer for a masked update, and 8 with scheme
 	// shamir. A masked update is summed in slices instead if that saves slicingSaves.
-	perWord, delay := 4*peers, roundDelay
+	perWord := 4 * peers
+	delay := roundDelay
 	inSlices := 2 * perWord / float64(f.hospitals) // a slice to each adder, and its own slice's sum to each peer
 	if choice, err := scheme.ChooseFirst(t, length, uint64(plan.Limit()), 0); err == nil && choice.Scheme == protocol.SchemeShamir {
 		perWord = 8 * peers
 	} else if (perWord-inSlices)*float64(length) >= slicingSaves {
-		perWord, delay = inSlices, roundDelay+slicingDelay
+		perWord = inSlices
+		delay = roundDelay + slicingDelay
 	}
 
 	// A round takes the program's time, the node's, the latency of its messages, and the time to send its bytes at 8 bits each.
@@ -140,7 +144,8 @@ func (f *estimateFlags) costOf(plan *trainer.Plan, computing float64) trainingCo
 	if plan.Rank > 0 {
 		settings += fmt.Sprint(", rank = ", plan.Rank)
 	}
-	rounds, written := float64(plan.Rounds), writtenPerSent*sent+writtenPerWord*float64(length)+writtenPerRound
+	rounds := float64(plan.Rounds)
+	written := writtenPerSent*sent + writtenPerWord*float64(length) + writtenPerRound
 	return trainingCost{settings, rounds * seconds, int64(rounds * sent), int64(rounds * written)}
 }
 

@@ -23,7 +23,8 @@ func checkInitial(ctx context.Context, a *app, cfg trainer.Config, b *trainer.Bu
 	cfg.Log = nil
 	inspect := func(rows []byte) *trainer.Bundle {
 		again := *b
-		if cfg.Rows = rows; trainer.Inspect(ctx, cfg, &again, start) != nil || again.Size() != b.Size() {
+		cfg.Rows = rows
+		if trainer.Inspect(ctx, cfg, &again, start) != nil || again.Size() != b.Size() {
 			return nil
 		}
 		return &again

@@ -46,7 +46,8 @@ func TestPredictByProgram(t *testing.T) {
 	write("config.toml", "name = \"north\"\nprogram = \""+strings.Join(trainertest.Command(), " ")+"\"\n")
 	trained := filepath.Join(node.StudyDir(home, s.Hash()), "program")
 	require.NoError(t, os.MkdirAll(trained, 0o700))
-	out, errOut := &strings.Builder{}, &strings.Builder{}
+	out := &strings.Builder{}
+	errOut := &strings.Builder{}
 	a := &app{stdout: out, stderr: errOut}
 	f := &predictFlags{modelChoice: modelChoice{home: home, study: "pilot"}, patients: write("new.csv", "age\n40\n70\n")}
 	_, err = runPredict(t.Context(), a, f)
@@ -68,7 +69,8 @@ func TestPredictAfterDemo(t *testing.T) {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 		return file
 	}
-	program, out := strings.Join(trainertest.Command(), " "), filepath.Join(dir, "out")
+	program := strings.Join(trainertest.Command(), " ")
+	out := filepath.Join(dir, "out")
 	dictionary := write("dictionary.toml", "[variable]\nage = { range = [0, 120] }\nill = { levels = [\"no\", \"yes\"] }\n")
 	typeCommand(t, exitOK, "demo", write("all.csv", "age,ill\n"+strings.Repeat("50,no\n60,yes\n70,no\n", 40)),
 		"--dictionary", dictionary, "--program", program, "--rounds", "1", "--out", out)
@@ -100,7 +102,8 @@ func TestPredictAfterDemo(t *testing.T) {
 
 	m, err := results.ReadTrained(out)
 	require.NoError(t, err)
-	m.Plan.Run, m.Plan.Files = []string{"other.py"}, []trainer.File{{Name: "other.py"}}
+	m.Plan.Run = []string{"other.py"}
+	m.Plan.Files = []trainer.File{{Name: "other.py"}}
 	_, err = (&predictFlags{modelChoice: modelChoice{file: out}, program: program}).programConfig(m, t.TempDir())
 	if err != nil || m.Plan.Run != nil || m.Plan.Files != nil {
 		t.Errorf("the model's own files would be unpacked or run: %v", err)

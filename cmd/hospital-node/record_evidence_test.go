@@ -31,7 +31,8 @@ func signedRoster(t *testing.T, dir string) ([]*identity.Identity, *roster.Roste
 		require.NoError(t, err)
 		card, err := roster.NewCard(id, name, []string{fmt.Sprintf("/ip4/127.0.0.1/tcp/%d", 4000+i)})
 		require.NoError(t, err)
-		cards, ids = append(cards, card), append(ids, id)
+		cards = append(cards, card)
+		ids = append(ids, id)
 	}
 	r, err := roster.New("heart", cards, 0, 1)
 	require.NoError(t, err)

@@ -27,7 +27,8 @@ func notify(ctx context.Context, log *slog.Logger, command string, waiting <-cha
 			}
 			limited, done := context.WithTimeout(ctx, notifyTimeout)
 			run := exec.CommandContext(limited, "sh", "-c", command)
-			run.Stdin, run.WaitDelay = strings.NewReader(message+"\n"), time.Second
+			run.Stdin = strings.NewReader(message + "\n")
+			run.WaitDelay = time.Second
 			if out, err := run.CombinedOutput(); err != nil && ctx.Err() == nil {
 				log.Warn("notify: the command of config.toml fails", "error", err, "output", string(out[:min(len(out), 300)]))
 			}

@@ -31,7 +31,8 @@ func openPage(ctx context.Context, a *app, s *service.Service, home *node.Hospit
 }
 
 func newPage(a *app) *cobra.Command {
-	home, link := "", page.Link{}
+	home := ""
+	link := page.Link{}
 	cmd := &cobra.Command{
 		Use:   "page",
 		Short: "Give a person access to the web page for approving studies",

@@ -102,9 +102,11 @@ func freePort(t *testing.T) string {
 func TestKillMinusNine(t *testing.T) {
 	long.SkipUnlessSlow(t)
 
-	rounds, kills := 15, 2
+	rounds := 15
+	kills := 2
 	if long.Run() {
-		rounds, kills = 150, 7
+		rounds = 150
+		kills = 7
 	}
 	in := newInstitution(t, fmt.Sprintf("task = \"synthetic\"\nrounds = %d\ntick = \"20ms\"\n[deadlines]\ncommit = 100\n", rounds))
 	ctx, cancel := await.Context(t)

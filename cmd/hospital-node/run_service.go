@@ -214,7 +214,8 @@ func (d *daemon) serve(ctx context.Context, r *roster.Roster) (_ *serviceReport,
 	err = s.Run(ctx)
 	over := (*rosterEndedError)(nil)
 	if errors.As(context.Cause(ctx), &over) {
-		changed, err = over.why == nil, errors.Join(err, over.why)
+		changed = over.why == nil
+		err = errors.Join(err, over.why)
 	}
 	return &serviceReport{home.Name(home.Self), home.Refusals(), home.Traffic.Read()}, changed, err
 }

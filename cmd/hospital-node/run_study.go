@@ -196,7 +196,8 @@ func (f *runFlags) prepare(ctx context.Context, a *app) (*job.Job, node.Options,
 	if err != nil {
 		return fail(err)
 	}
-	place.Together, place.Logger = f.control > 0, a.logger()
+	place.Together = f.control > 0
+	place.Logger = a.logger()
 	j, err := f.job(ctx, place, s)
 	if err != nil {
 		return fail(withExpectedEpoch(r, err))

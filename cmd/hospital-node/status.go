@@ -150,16 +150,22 @@ func memberTable(r *roster.Roster, s node.Status) string {
 
 	fmt.Fprintln(table, "  MEMBER\tCONNECTION\tSINCE\tVERSION\tSENT")
 	for _, m := range r.Members {
-		connection, since, version, sent := "offline", "-", cmp.Or(s.Versions[m.Name], "-"), "-"
+		connection := "offline"
+		since := "-"
+		version := cmp.Or(s.Versions[m.Name], "-")
+		sent := "-"
 		if link, connected := s.Links[m.Name]; connected {
-			connection, since, sent = "direct", local(link.Since), words.Bytes(link.Sent)
+			connection = "direct"
+			since = local(link.Since)
+			sent = words.Bytes(link.Sent)
 			if len(link.Via) > 0 {
 				connection = "relayed by " + strings.Join(link.Via, ", ")
 			} else if link.Proxy {
 				connection = "through the proxy"
 			}
 		} else if m.Name == s.Name {
-			connection, version = "this hospital", s.Version
+			connection = "this hospital"
+			version = s.Version
 		} else if away, known := s.Away[m.Name]; known {
 			since = local(away)
 		}
@@ -177,7 +183,8 @@ func peerTable(r *roster.Roster, s node.Status) string {
 
 	fmt.Fprintln(table, "  MEMBER\tOVER\tRTT\tPEER ID")
 	for _, m := range r.Members {
-		link, rtt := s.Links[m.Name], "-"
+		link := s.Links[m.Name]
+		rtt := "-"
 		if link.RTT > 0 {
 			rtt = fmt.Sprintf("%.1f ms", link.RTT)
 		}

@@ -94,7 +94,8 @@ func (in *theirTables) study(roster, text string, who ...string) map[string]endi
 			cmd := in.command(ctx, args...)
 			var said bytes.Buffer
 			cmd.Stderr = &said
-			e, exit := ending{}, (*exec.ExitError)(nil)
+			e := ending{}
+			var exit *exec.ExitError
 			if errors.As(cmd.Run(), &exit) {
 				e.code = exit.ExitCode()
 			}
@@ -131,7 +132,8 @@ func TestDifferencingAcrossStudiesIsRefused(t *testing.T) {
 	t.Parallel()
 
 	in := newTables(t)
-	four, three := in.path("roster.toml"), in.federation("north", "south", "east")
+	four := in.path("roster.toml")
+	three := in.federation("north", "south", "east")
 	rows := in.all("the first study", in.study(four, whole, in.names...), exitOK, "")
 	gone := "west was in an earlier sum over this table (study " +
 		"synthetic, " + time.Now().UTC().Format("2 January 2006") + ") and is not in this roster. " +
@@ -162,7 +164,8 @@ func TestRevealingAHospitalNeedsItsConsent(t *testing.T) {
 	t.Parallel()
 
 	in := newTables(t)
-	four, three := in.path("roster.toml"), in.federation("north", "south", "east")
+	four := in.path("roster.toml")
+	three := in.federation("north", "south", "east")
 	rows := in.all("the first study", in.study(three, whole, in.names[:3]...), exitOK, "")
 	in.all("one hospital more", in.study(four, again, in.names[:3]...), exitInput,
 		"west was not in an earlier sum over this table")

@@ -32,7 +32,8 @@ type resultsReport struct {
 }
 
 func newStudyResults(a *app) *cobra.Command {
-	f, exact := &studyFlags{}, false
+	f := &studyFlags{}
+	exact := false
 	cmd := &cobra.Command{
 		Use:   "results NAME",
 		Short: "Print the answers of a finished study",
@@ -87,7 +88,8 @@ func studyResults(ctx context.Context, a *app, f *studyFlags, name string, exact
 	}
 	r.Results = *found
 	a.printf("%s%s", found.Text, curve.Texts(r.Training))
-	if folder := filepath.Base(cmp.Or(study.Results, study.Name)); r.Training != nil {
+	folder := filepath.Base(cmp.Or(study.Results, study.Name))
+	if r.Training != nil {
 		a.printf("\nThe model and the curves are in results/%s of the home.\n", folder)
 	} else if found.Text == "" {
 		a.printf("%s asks no questions: its results are files, in results/%s of the home.\n", study.Name, folder)

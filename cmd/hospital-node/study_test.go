@@ -28,9 +28,12 @@ func TestWatchFollowsOneStudy(t *testing.T) {
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			now := service.Listed{Name: "pilot", Hash: "0123456789abcdef", State: proposal.Running, Now: "Round 1."}
 			if asked++; asked > 1 {
-				now.State, now.Now = proposal.Finished, "Finished."
+				now.State = proposal.Finished
+				now.Now = "Finished."
 				if !strings.Contains(r.URL.Path, now.Hash) {
-					now.Hash, now.State, now.Now = "fedcba9876543210", proposal.Over, "It is over: chur said no."
+					now.Hash = "fedcba9876543210"
+					now.State = proposal.Over
+					now.Now = "It is over: chur said no."
 				}
 			}
 			_ = json.NewEncoder(w).Encode(now)

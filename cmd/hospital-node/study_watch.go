@@ -29,7 +29,8 @@ const (
 // watchStudy prints a line for each round until the study has ended. Others may have finished before this hospital has written its
 // results.
 func watchStudy(ctx context.Context, a *app, f *studyFlags, name string) (*studyReport, error) {
-	client, enough := service.NewClient(f.home), f.deadline()
+	client := service.NewClient(f.home)
+	enough := f.deadline()
 	w := &watcher{tell: a.progressf}
 	if a.live() {
 		w.status = a.statusf
@@ -51,7 +52,8 @@ func watchStudy(ctx context.Context, a *app, f *studyFlags, name string) (*study
 
 		ended := shown.State.Closed() && !shown.Saving
 		if shown.Arriving() && waits > 0 {
-			waits, ended = waits-1, false
+			waits--
+			ended = false
 		}
 		if a.remote {
 			*shown = shown.Outside()
@@ -193,7 +195,8 @@ func (w *watcher) show(l *service.Listed, trainings []curve.Report, now time.Tim
 	}
 
 	if l.Round != w.round || w.since.IsZero() {
-		w.round, w.since = l.Round, now
+		w.round = l.Round
+		w.since = now
 	}
 
 	// The node's sentence has the form "Round …, waiting for NAMES. …". The names are shown only if the round is slow. For a
@@ -249,7 +252,8 @@ func (w *watcher) showRounds(r curve.Report, closed bool, now time.Time) {
 
 	// A training that was under way at the first look is shown from its latest round, and one that began later from its start.
 	if !w.following {
-		w.following, w.next = true, max(last, 0)
+		w.following = true
+		w.next = max(last, 0)
 		if !w.since.IsZero() {
 			w.next = 0
 		}
@@ -272,7 +276,9 @@ func (w *watcher) showRound(r curve.Report, p curve.Point) {
 
 	missing := r.Missing(p.Round)
 	for _, name := range r.Hospitals {
-		switch was, is := slices.Contains(w.missing, name), slices.Contains(missing, name); {
+		was := slices.Contains(w.missing, name)
+		is := slices.Contains(missing, name)
+		switch {
 		case is && !was:
 			w.tell("  ! %s is missing from round %d", words.Name(name), p.Round)
 		case was && !is:
@@ -306,13 +312,16 @@ func watchedMetrics(r curve.Report, p curve.Point) (texts []string) {
 // roundLine writes "round  4 of 24    2.1 s     42 s left   loss 0.412 (here 0.398)   all four". Where lines stay, the
 // hospitals come last, so that the columns are aligned however many are missing.
 func (w *watcher) roundLine(r curve.Report, p curve.Point, metrics []string) string {
-	took, left := "", ""
+	took := ""
+	left := ""
 	if own, known := w.durationOf(p.Round); known {
 		took = fmt.Sprintf("%.1f s", own.Seconds())
 	}
 
 	// The time left is extrapolated from the remembered rounds. With early stopping (Patience) it is only an upper bound.
-	if first, latest := w.pace[0], w.pace[len(w.pace)-1]; latest.rounds > first.rounds && p.Round > 0 && r.End == curve.Running &&
+	first := w.pace[0]
+	latest := w.pace[len(w.pace)-1]
+	if latest.rounds > first.rounds && p.Round > 0 && r.End == curve.Running &&
 		!w.paused {
 		each := latest.at.Sub(first.at) / time.Duration(latest.rounds-first.rounds)
 		if rest := each * time.Duration(r.Rounds-r.Round()); rest >= time.Second {
@@ -343,7 +352,9 @@ func (w *watcher) roundLine(r curve.Report, p curve.Point, metrics []string) str
 // durationOf returns how long a round took. Rounds that ended between the same two looks share that time.
 func (w *watcher) durationOf(round int) (time.Duration, bool) {
 	for i := 1; i < len(w.pace); i++ {
-		if before, after := w.pace[i-1], w.pace[i]; before.rounds < round && round <= after.rounds {
+		before := w.pace[i-1]
+		after := w.pace[i]
+		if before.rounds < round && round <= after.rounds {
 			return after.at.Sub(before.at) / time.Duration(after.rounds-before.rounds), true
 		}
 	}

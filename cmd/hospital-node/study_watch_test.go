@@ -79,7 +79,8 @@ func TestWatchShowsAPauseWithoutTimeLeft(t *testing.T) {
 	}
 	l := &service.Listed{Name: "net", State: proposal.Running, Trains: true, Decisions: []service.Decision{{Hospital: "chur"}}}
 	look := func(second int, now string, ends bool) {
-		if l.Now = now; ends {
+		l.Now = now
+		if ends {
 			l.Round++
 			r.Points = append(r.Points, curve.Point{Round: len(r.Points)})
 		}

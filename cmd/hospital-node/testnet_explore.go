@@ -24,7 +24,8 @@ type exploreReport struct {
 }
 
 func newTestnetExplore(a *app) *cobra.Command {
-	e, minutes := &testnet.Exploration{}, 0.0
+	e := &testnet.Exploration{}
+	minutes := 0.0
 	cmd := &cobra.Command{
 		Use:   "explore",
 		Short: "Search for protocol violations within the tolerated faults",
@@ -98,7 +99,8 @@ func runSchedule(ctx context.Context, a *app, s *protocoltest.Schedule) (any, er
 }
 
 func newTestnetMatrix(a *app) *cobra.Command {
-	schemes, seeds := "", 0
+	schemes := ""
+	seeds := 0
 	cmd := &cobra.Command{
 		Use:   "matrix",
 		Short: "Simulate every fault in every phase and count the outcomes",

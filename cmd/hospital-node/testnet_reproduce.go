@@ -99,7 +99,8 @@ func (f *reproduceFlags) check(a *app, given func(string) bool) error {
 
 func runReproduce(ctx context.Context, a *app, f *reproduceFlags) (any, error) {
 	a.printNoRulesNotice()
-	f.Logger, f.Tell = a.logger(), a.progressf
+	f.Logger = a.logger()
+	f.Tell = a.progressf
 	report, text, err := poster.Run(ctx, f.name, f.Options)
 	a.printf("%s", text)
 	return report, err

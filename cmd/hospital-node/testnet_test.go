@@ -65,7 +65,8 @@ func prepareTestnet(t *testing.T, manifest string, args ...string) *testnetRun {
 	r.cmd = exec.CommandContext(t.Context(), "hospital-node", append([]string{"testnet", "run", r.manifest, "--json"}, args...)...)
 	r.cmd.Env = append(os.Environ(), "TMPDIR="+r.temporary)
 	r.stderr.seen = make(chan struct{})
-	r.cmd.Stdout, r.cmd.Stderr = &r.stdout, &r.stderr
+	r.cmd.Stdout = &r.stdout
+	r.cmd.Stderr = &r.stderr
 	return r
 }
 

@@ -125,7 +125,8 @@ func startTestnet(ctx context.Context, federation *testnet.Federation, study str
 	if err != nil {
 		return nil, err
 	}
-	r.Hospitals, r.TestKey = federation.Standing(), members.HasTestKey()
+	r.Hospitals = federation.Standing()
+	r.TestKey = members.HasTestKey()
 
 	if study != "" {
 		// All hospitals but the last two approve it, which leaves those to the user.
@@ -176,7 +177,9 @@ func printUp(a *app, f *testnet.Playground, r *upReport, links []string) {
 	study := func(verb string, at testnet.Standing) string {
 		return fmt.Sprintf("  hospital-node study %s %s --home %s\n", verb, r.Study, words.Shell(at.Home))
 	}
-	first, last, fault := r.Hospitals[0], r.Hospitals[len(r.Hospitals)-2:], "pause"
+	first := r.Hospitals[0]
+	last := r.Hospitals[len(r.Hospitals)-2:]
+	fault := "pause"
 
 	switch {
 	case f.Model != "":
@@ -238,7 +241,8 @@ func newTestnetActions(a *app) (all []*cobra.Command) {
 				return nil
 			},
 			RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
-				kind, name := "", strings.Join(args, "")
+				kind := ""
+				name := strings.Join(args, "")
 				if verb == "strike" {
 					var found bool
 					if kind, name, found = strings.Cut(name, ":"); !found {
@@ -347,10 +351,13 @@ func newTestnetExec(a *app) *cobra.Command {
 
 			// The name stands for this executable, which need not be on the PATH. Err holds the failure of that lookup.
 			if args[1] == "hospital-node" {
-				run.Path, run.Err = program, nil
+				run.Path = program
+				run.Err = nil
 			}
 			run.Env = append(os.Environ(), "HOSPITAL_NODE_HOME="+r.Home)
-			run.Stdin, run.Stdout, run.Stderr = os.Stdin, a.stdout, a.stderr
+			run.Stdin = os.Stdin
+			run.Stdout = a.stdout
+			run.Stderr = a.stderr
 			return run.Run()
 		},
 	}

@@ -20,7 +20,8 @@ func large(rows int) *table.Table {
 	for j := range 46 {
 		d.Variables = append(d.Variables, numeric(fmt.Sprintf("x%d", j+1), -10, 10, 0))
 	}
-	t, random := &table.Table{Dictionary: d, Rows: rows, Columns: map[string][]float64{}}, rand.New(rand.NewPCG(1, 2))
+	t := &table.Table{Dictionary: d, Rows: rows, Columns: map[string][]float64{}}
+	random := rand.New(rand.NewPCG(1, 2))
 	for _, v := range d.Variables {
 		t.Columns[v.Name] = make([]float64, rows)
 	}
@@ -28,7 +29,8 @@ func large(rows int) *table.Table {
 		for _, v := range d.Variables[4:] {
 			t.Columns[v.Name][i] = random.NormFloat64()
 		}
-		t.Columns["sex"][i], t.Columns["arm"][i] = float64(random.IntN(2)), float64(random.IntN(2))
+		t.Columns["sex"][i] = float64(random.IntN(2))
+		t.Columns["arm"][i] = float64(random.IntN(2))
 		risk := t.Columns["x1"][i]/2 - t.Columns["x2"][i]/4 + t.Columns["sex"][i]/2 - 1
 		t.Columns["event"][i] = num.Indicator(random.Float64() < 1/(1+math.Exp(-risk)))
 		if i%10 == 0 {
@@ -51,7 +53,8 @@ var bigQuestions = []string{
 func BenchmarkRound(b *testing.B) {
 	rows := large(1_000_000)
 	for i, name := range []string{"glm", "glm-strata", "coxph"} {
-		q, known := question(b, bigQuestions[i], Context{Dictionary: rows.Dictionary}), Known{}
+		q := question(b, bigQuestions[i], Context{Dictionary: rows.Dictionary})
+		known := Known{}
 		for known["loss"] == nil && known["model/loss"] == nil { // until the search has begun
 			var err error
 			if known, err = q.Take(known, scaled(q.Add(known, rows))); err != nil {

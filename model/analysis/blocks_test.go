@@ -17,7 +17,8 @@ func TestAnyNumberOfProcessors(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	rows := large(3*num.BlockRows + 100)
 	for _, text := range bigQuestions {
-		q, known := question(t, text, Context{Dictionary: rows.Dictionary}), Known{}
+		q := question(t, text, Context{Dictionary: rows.Dictionary})
+		known := Known{}
 		for q.Next(known) > 0 {
 			runtime.GOMAXPROCS(1)
 			alone := q.Add(known, rows)

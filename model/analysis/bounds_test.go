@@ -51,13 +51,15 @@ func (f hardFederation) simulate(seed uint64) (tables []*table.Table, all *table
 	var hospitals []int
 	for h, size := range f.sizes {
 		for i := range size {
-			arm, marker := float64(random.IntN(2)), math.Round(10*min(12, math.Exp(f.skew*random.NormFloat64())))/10+0.1
+			arm := float64(random.IntN(2))
+			marker := math.Round(10*min(12, math.Exp(f.skew*random.NormFloat64())))/10 + 0.1
 			if f.skew > 0.5 && h+i == 0 {
 				marker = 30
 			}
 
 			score := math.Round(100*(f.risks[h]+0.4*arm+0.4*(marker-1)+0.5*random.NormFloat64())) / 100
-			event, seen := 1826*random.ExpFloat64()/f.rate/math.Exp(score), 300+2300*random.Float64()
+			event := 1826 * random.ExpFloat64() / f.rate / math.Exp(score)
+			seen := 300 + 2300*random.Float64()
 			if random.Float64() < f.cured {
 				event = math.Inf(1)
 			}
@@ -143,7 +145,8 @@ func TestBoundsOfTheAUC(t *testing.T) {
 				s.Skip("the smallest hospital has so few of one outcome that the disclosure rules withhold the AUC")
 			}
 
-			got, want := a.Glance["auc"], Number(exactArea(a.Model, "ill", s.tables))
+			got := a.Glance["auc"]
+			want := Number(exactArea(a.Model, "ill", s.tables))
 			low, bounded := a.Glance["auc.bound.low"]
 			if bounded && (want < low || want > a.Glance["auc.bound.high"] || !(math.Abs(float64(got-want)) <= 0.02)) ||
 				!bounded && !(math.Abs(float64(got-want)) <= 0.01) || !(a.Glance["auc.conf.low"] <= got && got <= a.Glance["auc.conf.high"]) {
@@ -156,7 +159,8 @@ func TestBoundsOfTheAUC(t *testing.T) {
 func TestBoundsOfCurvesAndMedians(t *testing.T) {
 	inHardFederations(t, func(s hardStudy) {
 		for _, surv := range []string{"Surv(time, died) ~ arm", "Surv(time, cause) ~ 1", "Surv(abs(time), died) ~ 1"} {
-			shown, exact := s.shown("survfit("+surv+")"), s.exact("survfit("+surv+")")
+			shown := s.shown("survfit(" + surv + ")")
+			exact := s.exact("survfit(" + surv + ")")
 			if len(shown.Curve) == 0 {
 				s.Fatalf("%s has no curve: %s", surv, shown.Refused)
 			}
@@ -229,7 +233,8 @@ func TestBoundsOfHazardRatios(t *testing.T) {
 		}
 	})
 
-	if t.Log(answered); len(answered) < 4 || slices.Min(slices.Collect(maps.Values(answered))) < 3 {
+	t.Log(answered)
+	if len(answered) < 4 || slices.Min(slices.Collect(maps.Values(answered))) < 3 {
 		t.Error("most models are refused")
 	}
 }
@@ -241,7 +246,9 @@ func breslow(all *table.Table, ratios []float64, until float64) (hazard, events 
 		var atRisk, tied, n float64
 		for i, own := range times {
 			event := num.Indicator(own == time && time <= until) * all.Columns["died"][i]
-			atRisk, tied, n = atRisk+num.Indicator(own >= time)*ratios[i], tied+event*ratios[i], n+event
+			atRisk += num.Indicator(own >= time) * ratios[i]
+			tied += event * ratios[i]
+			n += event
 		}
 		for k := range int(n) { // with Efron's ties, as in R
 			hazard += 1 / (atRisk - float64(k)/n*tied)
@@ -270,8 +277,10 @@ func TestBoundsOfPredictedRisks(t *testing.T) {
 			hazard, events := breslow(s.all, ratios, time)
 			want := -math.Expm1(-hazard * ratios[0])
 			low, high := m.RiskBounds(s.all, time)
-			if half := (1 - want) * hazard * ratios[0] / math.Sqrt(max(1, events)) / 2; low == nil {
-				low, high = []float64{risks[0] - half}, []float64{risks[0] + half}
+			half := (1 - want) * hazard * ratios[0] / math.Sqrt(max(1, events)) / 2
+			if low == nil {
+				low = []float64{risks[0] - half}
+				high = []float64{risks[0] + half}
 			}
 			if !(want >= low[0] && want <= high[0]) {
 				s.Errorf("up to day %v: %.4f, from %.4f to %.4f; by day %.4f", time, risks[0], low[0], high[0], want)
@@ -335,7 +344,8 @@ func TestTimeAmongTheTermsHasTheWarningOfR(t *testing.T) {
 func TestNetworkWithoutHiddenLayersIsCoxRegression(t *testing.T) {
 	tables, all := hardFederations[1].simulate(1)
 	s := hardStudy{t, tables, all}
-	got, optimum := s.shown("nnet(Surv(time, died) ~ arm + marker)"), s.shown(`nnet(Surv(time, died) ~ arm + marker, best = "last", rounds = 600)`)
+	got := s.shown("nnet(Surv(time, died) ~ arm + marker)")
+	optimum := s.shown(`nnet(Surv(time, died) ~ arm + marker, best = "last", rounds = 600)`)
 	if got.Refused != "" {
 		t.Fatal(got.Refused)
 	}

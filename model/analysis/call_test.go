@@ -24,7 +24,7 @@ func TestOutcomeByACondition(t *testing.T) {
 		}
 		own.Columns["died"] = slices.Clone(rows.Columns["smoker"])
 		for row, level := range own.Columns["died"] {
-			if level == level {
+			if !math.IsNaN(level) {
 				own.Columns["died"][row] = num.Indicator(level == 2)
 			}
 		}
@@ -34,12 +34,18 @@ func TestOutcomeByACondition(t *testing.T) {
 	for _, text := range []string{"coxph(Surv(days, EVENT) ~ age + sex + strata(hospital))", "glm(EVENT ~ age + arm, binomial)",
 		"survfit(Surv(days, EVENT) ~ arm)"} {
 		q := question(t, strings.ReplaceAll(text, "EVENT", `smoker == "current"`), c)
-		got, want := ask(t, q, tables)[0], ask(t, question(t, strings.ReplaceAll(text, "EVENT", "died"), c), same)[0]
+		got := ask(t, q, tables)[0]
+		want := ask(t, question(t, strings.ReplaceAll(text, "EVENT", "died"), c), same)[0]
 		if got.Rows.Used != 177 || got.Rows.LeftOut["smoker == 'current'"] != 3 || !slices.Contains(q.Variables(), "smoker") {
 			t.Errorf("%s: %+v", text, got.Rows)
 		}
-		got.Question, got.Rows, want.Question, want.Rows = "", nil, "", nil
-		got.Subject, want.Subject = Subject{}, Subject{} // of other variables
+		got.Question = ""
+		got.Rows = nil
+		want.Question = ""
+		want.Rows = nil
+		// of other variables
+		got.Subject = Subject{}
+		want.Subject = Subject{}
 		cases.Same(t, text, fields(t, got), fields(t, want))
 	}
 	a := ask(t, question(t, "glm(age == 28 ~ sex, binomial)", Context{Dictionary: ward}), tables)[0]

@@ -52,7 +52,8 @@ func (a *Asked) add(v *table.Variable, values []float64) {
 				mapped[i] = of(x)
 			}
 		}
-		a.Names, a.Values = append(a.Names, name), append(a.Values, mapped)
+		a.Names = append(a.Names, name)
+		a.Values = append(a.Values, mapped)
 	}
 
 	if v.Levels == nil {

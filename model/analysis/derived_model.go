@@ -32,7 +32,8 @@ func (q *Question) defineInModel(m *fitted.Model) bool {
 		// A level of a derived category becomes a logical variable of its own.
 		v := table.Variable{Label: made.Name + f.Level, Range: made.Range, Value: &made.Definitions[0]}
 		if made.Levels != nil {
-			v.Levels, v.Value = formula.Truth, &made.Definitions[slices.Index(made.Levels, f.Level)]
+			v.Levels = formula.Truth
+			v.Value = &made.Definitions[slices.Index(made.Levels, f.Level)]
 			f.Level = formula.Truth[1]
 		}
 
@@ -41,7 +42,8 @@ func (q *Question) defineInModel(m *fitted.Model) bool {
 		for d.Find(v.Name) != nil && d.Find(v.Name).Label != v.Label {
 			v.Name += "_"
 		}
-		if f.Variable = v.Name; d.Find(v.Name) == nil {
+		f.Variable = v.Name
+		if d.Find(v.Name) == nil {
 			d.Variables = append(d.Variables, v)
 		}
 	}

@@ -110,10 +110,13 @@ func (q *Question) given(state engine.State) *Question {
 	}
 
 	// Only the method changes. The groups stay those of the first reading, since the state refers to them by index.
-	own, again := *q, cached.(*Question)
+	own := *q
+	again := cached.(*Question)
 	spec := *q.spec
-	spec.Method, spec.Parameters = again.spec.Method, again.spec.Parameters
-	own.spec, own.scope.Empty = &spec, again.scope.Empty
+	spec.Method = again.spec.Method
+	spec.Parameters = again.spec.Parameters
+	own.spec = &spec
+	own.scope.Empty = again.scope.Empty
 
 	return &own
 }

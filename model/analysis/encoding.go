@@ -47,7 +47,8 @@ func (k *Known) UnmarshalBinary(data []byte) error {
 		rest = rest[used:]
 		values := make([]float64, count)
 		for i := range values {
-			values[i], rest = math.Float64frombits(binary.BigEndian.Uint64(rest)), rest[8:]
+			values[i] = math.Float64frombits(binary.BigEndian.Uint64(rest))
+			rest = rest[8:]
 		}
 		(*k)[name] = values
 	}

@@ -53,7 +53,8 @@ func TestOutcomesWithRareLevels(t *testing.T) {
 			tables := invented()
 			for h := range tables {
 				for i, x := range tables[h].Columns["pain"] {
-					if tables[h].Columns["pain"][i] = min(x, 2); i < few {
+					tables[h].Columns["pain"][i] = min(x, 2)
+					if i < few {
 						tables[h].Columns["pain"][i] = 3
 					}
 				}
@@ -73,7 +74,9 @@ func TestFamiliesWithoutAnOptimum(t *testing.T) {
 		rows.Columns["weight"] = slices.Clone(rows.Columns["age"])
 		for i, x := range rows.Columns["smoker"] {
 			if x == 2 {
-				rows.Columns["died"][i], rows.Columns["pain"][i], rows.Columns["visits"][i] = 1, 3, 0
+				rows.Columns["died"][i] = 1
+				rows.Columns["pain"][i] = 3
+				rows.Columns["visits"][i] = 0
 			}
 		}
 	}
@@ -109,13 +112,15 @@ func TestFamiliesWithoutAnOptimum(t *testing.T) {
 
 // Counts that vary no more than Poisson's have the figures of his regression.
 func TestCountsWithoutTheta(t *testing.T) {
-	tables, c := invented(), Context{Dictionary: ward, Exact: true}
+	tables := invented()
+	c := Context{Dictionary: ward, Exact: true}
 	for _, rows := range tables {
 		for i := range rows.Columns["visits"] {
 			rows.Columns["visits"][i] = float64(3 + i%2)
 		}
 	}
-	a, poisson := ask(t, question(t, "glm.nb(visits ~ age)", c), tables)[0], ask(t, question(t, "glm(visits ~ age, poisson)", c), tables)[0]
+	a := ask(t, question(t, "glm.nb(visits ~ age)", c), tables)[0]
+	poisson := ask(t, question(t, "glm(visits ~ age, poisson)", c), tables)[0]
 	if !strings.HasPrefix(a.Note, "The counts vary no more than Poisson's") {
 		t.Fatalf("%+v", a)
 	}
@@ -136,7 +141,8 @@ func TestRandomIntercepts(t *testing.T) {
 		"lmer(karnofsky ~ sex*stage + (1 | hospital))":      "lm(karnofsky ~ sex*stage)",
 		"glmer(rejected ~ sex + (1 | physician), binomial)": "glm(rejected ~ sex, binomial)",
 	} {
-		a, b := ask(t, question(t, mixed, c), tables)[0], ask(t, question(t, plain, c), tables)[0]
+		a := ask(t, question(t, mixed, c), tables)[0]
+		b := ask(t, question(t, plain, c), tables)[0]
 		if !(a.Glance["sd"] <= 1e-6) {
 			t.Errorf("%s: groups differ by %v", mixed, a.Glance["sd"])
 		}

@@ -24,7 +24,8 @@ func (q *Question) flowLength() int {
 // flowPart returns this hospital's incomplete patients, its patients outside the population, and 1 if it withholds that number.
 func (q *Question) flowPart(rows, usable *table.Table) []float64 {
 	chosen := q.chosen(rows)
-	outside, withheld := rows.Excluded+rows.Rows-chosen.Rows, 0.0
+	outside := rows.Excluded + rows.Rows - chosen.Rows
+	withheld := 0.0
 	patients := outside
 	if rows.Repeats {
 		patients = max(rows.ExcludedPatients, patientsWithFewerRows(rows, chosen))
@@ -32,7 +33,8 @@ func (q *Question) flowPart(rows, usable *table.Table) []float64 {
 	// A condition could exclude one described patient, so a hospital reports too few excluded patients as none: see [result.Flow.AtLeast].
 	// A hospital without any rows has nothing to withhold, and neither has a demonstration.
 	if hasTable := chosen.Rows+outside > 0; hasTable && patients < result.MinCount && !q.together {
-		outside, withheld = 0, 1
+		outside = 0
+		withheld = 1
 	}
 	return []float64{float64(chosen.Rows - usable.Rows), float64(outside), withheld}[:q.flowLength()]
 }
@@ -62,7 +64,8 @@ func flowOf(state engine.State) *Flow {
 
 	f := &Flow{Incomplete: Count(sum[0])}
 	if len(sum) == 3 {
-		f.Outside, f.AtLeast = Count(sum[1]), sum[2] > 0
+		f.Outside = Count(sum[1])
+		f.AtLeast = sum[2] > 0
 	}
 	f.Tables = f.Outside + f.Incomplete + Count(state.Scalar(engine.KeyRows))
 	return f

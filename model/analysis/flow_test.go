@@ -17,8 +17,11 @@ func flowAmong(t *testing.T, outside, incomplete [3]int) Answer {
 	for h := range 3 {
 		x, y := make([]float64, 40), make([]float64, 40)
 		for i := range x {
-			if x[i], y[i] = float64(i+h), float64(i*i%37); i < incomplete[h] {
-				x[i], y[i] = math.NaN(), math.NaN()
+			x[i] = float64(i + h)
+			y[i] = float64(i * i % 37)
+			if i < incomplete[h] {
+				x[i] = math.NaN()
+				y[i] = math.NaN()
 			}
 		}
 		tables = append(tables, &table.Table{Dictionary: d, Rows: 40, Excluded: outside[h], Columns: map[string][]float64{"x": x, "y": y}})
@@ -62,7 +65,8 @@ func TestFlowOfPatients(t *testing.T) {
 
 // A population that excludes one described patient must not show whether a hospital has that patient.
 func TestTheFlowHidesOneExcludedPatient(t *testing.T) {
-	with, without := flowAmong(t, [3]int{0, 1, 0}, [3]int{}), flowAmong(t, [3]int{}, [3]int{})
+	with := flowAmong(t, [3]int{0, 1, 0}, [3]int{})
+	without := flowAmong(t, [3]int{}, [3]int{})
 	if *with.Rows.Flow != *without.Rows.Flow {
 		t.Errorf("%+v with the patient, %+v without", with.Rows.Flow, without.Rows.Flow)
 	}
@@ -73,7 +77,8 @@ func TestTheFlowHidesOnePatientWithManyRows(t *testing.T) {
 	rows := &table.Table{Dictionary: d, Rows: 200, Repeats: true, Columns: map[string][]float64{}}
 	for i := range rows.Rows {
 		rows.Subjects = append(rows.Subjects, uint64(i/10))
-		rows.Columns["x"], rows.Columns["y"] = append(rows.Columns["x"], float64(i/10)), append(rows.Columns["y"], float64(i%7))
+		rows.Columns["x"] = append(rows.Columns["x"], float64(i/10))
+		rows.Columns["y"] = append(rows.Columns["y"], float64(i%7))
 	}
 
 	for subset, want := range map[string]float64{"x >= 1": 0, "x >= 5": 50} {

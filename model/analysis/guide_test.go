@@ -18,7 +18,8 @@ import (
 func TestTheGuideEndsWithAWin(t *testing.T) {
 	long.SkipUnlessSlow(t)
 
-	folder, hospitals := filepath.Join("..", "..", "examples", "guide"), []string{"aachen", "bern", "chur", "dresden"}
+	folder := filepath.Join("..", "..", "examples", "guide")
+	hospitals := []string{"aachen", "bern", "chur", "dresden"}
 	d, err := table.ReadDictionary(filepath.Join(folder, "dictionary.toml"))
 	require.NoError(t, err)
 	guide, err := os.ReadFile(filepath.Join("..", "..", "docs", "guide.md"))
@@ -33,7 +34,8 @@ func TestTheGuideEndsWithAWin(t *testing.T) {
 	}
 
 	const splits = 30 // in the mean of a few, the sampling error is as large as the gain
-	joint, alone := make([]float64, len(tables)), make([]float64, len(tables))
+	joint := make([]float64, len(tables))
+	alone := make([]float64, len(tables))
 	for seed := range long.Seeds(t, splits, splits) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		for _, rows := range tables {
@@ -47,7 +49,8 @@ func TestTheGuideEndsWithAWin(t *testing.T) {
 		for i, rows := range tables {
 			together, _ := Together{q}.Right(known, rows)
 			own, _ := Together{q}.RightAlone(t.Context(), rows)
-			joint[i], alone[i] = joint[i]+together, alone[i]+own
+			joint[i] += together
+			alone[i] += own
 		}
 	}
 

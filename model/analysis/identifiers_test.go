@@ -43,7 +43,8 @@ func TestRulesCountPatients(t *testing.T) {
 	onlyFirst := func(name string, rare, usual float64) func(*table.Table) {
 		return func(rows *table.Table) {
 			for row := range rows.Rows {
-				if rows.Columns[name][row] = usual; row < 12 {
+				rows.Columns[name][row] = usual
+				if row < 12 {
 					rows.Columns[name][row] = rare
 				}
 			}

@@ -41,8 +41,9 @@ func guessAges(t *testing.T, lacks string, guess func([]*table.Table) float64) f
 	for i := range 16 {
 		tables := gappy(func(int, int) bool { return false })
 		tables[i%3].Columns[lacks][i] = math.NaN()
-		if age := guess(tables); age == age { // all draws of a level can be the same
-			ages, guesses = append(ages, tables[i%3].Columns["age"][i]), append(guesses, age)
+		if age := guess(tables); !math.IsNaN(age) { // all draws of a level can be the same
+			ages = append(ages, tables[i%3].Columns["age"][i])
+			guesses = append(guesses, age)
 		}
 	}
 	return slope(ages, guesses)
@@ -53,9 +54,12 @@ func ageFromTables(known Known, a impute.ChainedEquations, column int) float64 {
 	var filled, times []float64 // the total of the column, and of it times age
 	for k := range a.M {
 		own := engine.State(known).Part(impute.ImputationKey(k))
-		columns, second, n := a.Inner.(glm.Regression).Scaled(own).Columns, own.Part("model")["second"], own.Scalar("rows")
+		columns := a.Inner.(glm.Regression).Scaled(own).Columns
+		second := own.Part("model")["second"]
+		n := own.Scalar("rows")
 		entry := func(i, j int) float64 { return second[cholesky.Triangle(len(columns)+1, min(i, j), max(i, j))] }
-		age, c := columns[0], columns[column]
+		age := columns[0]
+		c := columns[column]
 		filled = append(filled, n*c.Center+c.Spread*entry(0, 1+column))
 		times = append(times, n*c.Center*age.Center+c.Center*age.Spread*entry(0, 1)+age.Center*c.Spread*entry(0, 1+column)+
 			c.Spread*age.Spread*entry(1, 1+column))
@@ -79,7 +83,9 @@ func TestNobodyIsReadWhileGapsAreFilled(t *testing.T) {
 
 	follows := guessAges(t, "bmi", func(tables []*table.Table) float64 {
 		q := question(t, "pool(with(mice(m = 8), lm(hba1c ~ age + bmi + sex)))", Context{Dictionary: ward})
-		a, filled, times := q.spec.Method.(impute.ChainedEquations), []float64(nil), []float64(nil)
+		a := q.spec.Method.(impute.ChainedEquations)
+		var filled []float64
+		var times []float64
 		known := learnSeen(t, q, tables, func(known Known, sum []float64) {
 			if known["gaps"] == nil || a.NextModel(engine.State(known)) == nil {
 				return

@@ -37,7 +37,8 @@ func simulate(study int) (tables []*table.Table) {
 		t := &table.Table{Dictionary: simulatedStudy, Rows: 100, Columns: map[string][]float64{}}
 		t.Secrets = disclosure.Secrets{Key: fmt.Append(nil, study, h)}
 		for range t.Rows {
-			g, z := float64(random.IntN(3)), random.NormFloat64()
+			g := float64(random.IntN(3))
+			z := random.NormFloat64()
 			x := 0.4*z + 0.3*g + random.NormFloat64()
 			y := 0.5*x + 0.5*z + []float64{0, 0.3, -0.6}[int(g)] + random.NormFloat64()
 			lacking := []float64{0.5, 0.25, 0.1}[h]
@@ -67,7 +68,7 @@ func writeSimulated(t *testing.T, dir string) {
 				for j, v := range simulatedStudy.Variables {
 					x := rows.Columns[v.Name][i]
 					text := fmt.Sprint(x)
-					if x != x {
+					if math.IsNaN(x) {
 						text = ""
 					} else if v.Levels != nil {
 						text = v.Levels[int(x)]
@@ -95,14 +96,17 @@ func TestSimulatedStudiesAsR(t *testing.T) {
 	if long.Run() {
 		some = studies
 	}
-	off, within := map[string]float64{}, map[string]int{}
+	off := map[string]float64{}
+	within := map[string]int{}
 	for study := range some {
-		r, exact := answers[study], study%2 == 0
+		r := answers[study]
+		exact := study%2 == 0
 		q := question(t, "pool(with(mice(m = 50, seed = 1), lm(y ~ x + z + g)))", Context{Dictionary: simulatedStudy, Exact: exact})
 		for _, got := range ask(t, q, simulate(study))[0].Terms {
 			spread := r["std.error"][got.Term]
 			differs := (float64(got.Estimate) - r["estimate"][got.Term]) / spread
-			if off[got.Term] += differs; !(math.Abs(differs) <= 0.45) || !(math.Abs(float64(got.StdError)/spread-1) <= 0.15) {
+			off[got.Term] += differs
+			if !(math.Abs(differs) <= 0.45) || !(math.Abs(float64(got.StdError)/spread-1) <= 0.15) {
 				t.Errorf("study %d, %s: %v (%v), R says %v (%v)", study, got.Term, got.Estimate, got.StdError,
 					r["estimate"][got.Term], spread)
 			}

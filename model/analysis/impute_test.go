@@ -72,7 +72,8 @@ func gappy(lacks func(h, i int) bool) []*table.Table {
 	for h, t := range tables {
 		t.Secrets = disclosure.Secrets{Key: fmt.Append(nil, "hospital", h)}
 		for i := range t.Rows {
-			if t.Patients = append(t.Patients, uint64(100*h+i)); lacks(h, i) {
+			t.Patients = append(t.Patients, uint64(100*h+i))
+			if lacks(h, i) {
 				t.Columns["bmi"][i] = math.NaN()
 			}
 		}
@@ -103,7 +104,9 @@ func TestImputationIsTheSameAgain(t *testing.T) {
 		}
 	}
 
-	tables, kept, states := gappy(some), question(t, imputedBMI, Context{Dictionary: ward}), []Known{{}}
+	tables := gappy(some)
+	kept := question(t, imputedBMI, Context{Dictionary: ward})
+	states := []Known{{}}
 	for known := states[0]; kept.Next(known) > 0; states = append(states, known) {
 		sum := make([]float64, kept.Next(known))
 		for _, rows := range tables {
@@ -167,7 +170,8 @@ func TestImputationHasTheSameBits(t *testing.T) {
 	for i := range 12 {
 		tables[i%3].Columns["smoker"][4*i] = math.NaN()
 	}
-	q, known := question(t, "pool(with(mice(m = 3), lm(hba1c ~ age + bmi + smoker)))", Context{Dictionary: ward}), Known{}
+	q := question(t, "pool(with(mice(m = 3), lm(hba1c ~ age + bmi + smoker)))", Context{Dictionary: ward})
+	known := Known{}
 	for q.Next(known) > 0 {
 		sum := make([]float64, q.Next(known))
 		for _, rows := range tables {

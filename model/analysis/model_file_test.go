@@ -55,7 +55,8 @@ func TestSplinesAndCutsPredict(t *testing.T) {
 		"cut(age/10, c(4, 6, 8), include.lowest = TRUE) + arm":                     older,
 		`cut(age, c(30, 61, 90), labels = c("young", "old"), right = FALSE) + arm`: older,
 	} {
-		m, sums := modelFile(t, "glm(died ~ "+terms+", binomial)", all), [3]float64{}
+		m := modelFile(t, "glm(died ~ "+terms+", binomial)", all)
+		sums := [3]float64{}
 		for i, p := range m.Predict(newPatients(t, m, all.Columns["arm"], all.Columns["age"])) {
 			residual := all.Columns["died"][i] - p
 			sums = [3]float64{sums[0] + residual, sums[1] + residual*all.Columns["arm"][i], sums[2] + residual*spanned(all.Columns["age"][i])}
@@ -129,7 +130,8 @@ func TestRiskOnTheLastDay(t *testing.T) {
 		m := modelFile(t, "coxph(Surv(time, died) ~ arm + ns(age, 2))", all)
 		risks, err := m.Risk(newPatients(t, m, all.Columns["arm"], all.Columns["age"]), 90)
 		require.NoError(t, err)
-		expected, observed := 0., num.Sum(all.Columns["died"])
+		expected := 0.
+		observed := num.Sum(all.Columns["died"])
 		for i, risk := range risks {
 			if all.Columns["arm"][i] != 2 {
 				expected += risk

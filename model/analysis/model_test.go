@@ -23,7 +23,9 @@ func TestModels(t *testing.T) {
 			t.Errorf("%s has no model: %s", text, answer.Refused)
 			continue
 		}
-		predicted, happened, patients := 0.0, 0.0, 0
+		predicted := 0.0
+		happened := 0.0
+		patients := 0
 		for _, rows := range hospitals {
 			rows = q.usable(rows)
 			for i, p := range answer.Model.Predict(rows) {
@@ -55,8 +57,9 @@ func TestModelOfWhatNobodyHad(t *testing.T) {
 	}
 	m := ask(t, question(t, "glm(readmitted ~ age + smoker, binomial)", Context{Dictionary: dictionary}), without)[0].Model
 	for i, p := range m.Predict(hospitals[0]) {
-		smoker, age := hospitals[0].Columns["smoker"][i], hospitals[0].Columns["age"][i]
-		if known := smoker == 0 || smoker == 2; (p == p) != (known && age == age) {
+		smoker := hospitals[0].Columns["smoker"][i]
+		age := hospitals[0].Columns["age"][i]
+		if known := smoker == 0 || smoker == 2; !math.IsNaN(p) != (known && !math.IsNaN(age)) {
 			t.Errorf("patient %d: smoker %v, age %v, prediction %v", i, smoker, age, p)
 		}
 	}

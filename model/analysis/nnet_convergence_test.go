@@ -27,9 +27,13 @@ func riskTables(seed uint64, patients int, effect float64, shares, prevalences [
 	r := rand.New(rand.NewPCG(seed, 63))
 	for h, share := range shares {
 		rows := &table.Table{Dictionary: riskFactors, Rows: int(share * float64(patients)), Columns: map[string][]float64{}}
-		secrets, scores := disclosure.Secrets{Key: fmt.Append(nil, seed, h)}, make([]float64, rows.Rows)
+		secrets := disclosure.Secrets{Key: fmt.Append(nil, seed, h)}
+		scores := make([]float64, rows.Rows)
 		for i := range scores {
-			age, marker, sex, z := float64(40+r.IntN(51)), r.NormFloat64(), float64(r.IntN(2)), r.NormFloat64()
+			age := float64(40 + r.IntN(51))
+			marker := r.NormFloat64()
+			sex := float64(r.IntN(2))
+			z := r.NormFloat64()
 			twin := 0.95*marker + 0.31*r.NormFloat64()
 			own := map[string]float64{"age": age, "square": age * age, "marker": marker, "twin": twin, "lactate": math.Exp(z), "sex": sex}
 			for name, x := range own {
@@ -52,7 +56,8 @@ func riskTables(seed uint64, patients int, effect float64, shares, prevalences [
 func interceptFor(scores []float64, prevalence float64) float64 {
 	low, high := -20.0, 20.0
 	for range 20 {
-		middle, risks := (low+high)/2, 0.0
+		middle := (low + high) / 2
+		risks := 0.0
 		for _, score := range scores {
 			risks += model.Sigmoid(middle + score)
 		}
@@ -81,7 +86,9 @@ func judge(m *fitted.Model, tables []*table.Table) (expected, observed, loss flo
 	for _, rows := range tables {
 		for i, risk := range m.Predict(rows) {
 			died := rows.Columns["died"][i]
-			expected, observed, loss = expected+risk, observed+died, loss-math.Log(math.Abs(1-died-risk))
+			expected += risk
+			observed += died
+			loss -= math.Log(math.Abs(1 - died - risk))
 		}
 	}
 	return expected, observed, loss
@@ -168,7 +175,8 @@ func TestAnUnconvergedNetworkSaysSo(t *testing.T) {
 // TestATrainingOfAnEarlierReleaseConverges continues from what release 0.3.0 stored: weights after plain gradient steps from 0, or after
 // Adam's steps together with a best model, and none of the newer keys.
 func TestATrainingOfAnEarlierReleaseConverges(t *testing.T) {
-	tables, c := similarHospitals(1, 2000, 1, 0.04), Context{Dictionary: riskFactors}
+	tables := similarHospitals(1, 2000, 1, 0.04)
+	c := Context{Dictionary: riskFactors}
 	for then, now := range map[string]string{
 		`, optimizer = "sgd"`:                              "",
 		`, rate = 0.01, optimizer = "adam", best = "loss"`: `, optimizer = "adam"`,
@@ -228,9 +236,11 @@ func TestAStoredSearchThatWentStaleKeepsTheLastNetwork(t *testing.T) {
 	q := question(t, "nnet(died ~ age + marker, hidden = 2, rounds = 30)", Context{Dictionary: riskFactors})
 	known := learnUntil(t, q, tables, func(known Known) bool { return known["round"] != nil && known["round"][0] == 4 })
 	known = continueUntil(t, q, known, tables[:3], func(Known) bool { return false })
-	known["search"], known["best round"] = []float64{2, 0, 340, 0.7, 31, 28}, []float64{2}
+	known["search"] = []float64{2, 0, 340, 0.7, 31, 28}
+	known["best round"] = []float64{2}
 
-	a, training := q.Answer(known)[0], Together{q}.Trainings(Together{}.With(Known{}, 0, known))[0]
+	a := q.Answer(known)[0]
+	training := Together{q}.Trainings(Together{}.With(Known{}, 0, known))[0]
 	if training.BestRound != 30 || training.Last != nil || !strings.Contains(a.Note, "last network and not the best") {
 		t.Errorf("the network of round %d is kept. %s", training.BestRound, a.Note)
 	}

@@ -49,7 +49,9 @@ func TestNetworkLearnsManyClasses(t *testing.T) {
 
 	rows := tables[0]
 	rows.Columns["a"][0] = math.NaN()
-	classes, probabilities, right := m.Predict(rows), m.Probabilities(rows), 0
+	classes := m.Predict(rows)
+	probabilities := m.Probabilities(rows)
+	right := 0
 	for i, class := range classes[1:] {
 		right += int(num.Indicator(class == rows.Columns["kind"][1+i]))
 		if p := probabilities[1+i]; len(p) != 4 || !(math.Abs(num.Sum(p)-1) <= 1e-12) {
@@ -71,7 +73,8 @@ func slopesOf(n *Network, output int) (slopes []float64) {
 
 // TestNetworksWithoutHiddenLayersAreRegressions compares with the kinds that are themselves compared with R.
 func TestNetworksWithoutHiddenLayersAreRegressions(t *testing.T) {
-	tables, c := invented(), Context{Dictionary: ward, Exact: true}
+	tables := invented()
+	c := Context{Dictionary: ward, Exact: true}
 	const converged = ", test = 0, rounds = 250, rate = 0.05)"
 	answer := func(text string) Answer { return ask(t, question(t, text, c), tables)[0] }
 	compare := func(name string, got []float64, want []Term) {
@@ -97,7 +100,8 @@ func TestNetworksWithoutHiddenLayersAreRegressions(t *testing.T) {
 
 // TestDecayIsARidgePenalty: for one standardised column, half the squared error plus decay·w² shrinks the slope by n/(n + 2·decay).
 func TestDecayIsARidgePenalty(t *testing.T) {
-	tables, c := invented(), Context{Dictionary: ward, Exact: true}
+	tables := invented()
+	c := Context{Dictionary: ward, Exact: true}
 	plain := ask(t, question(t, "lm(bmi ~ age)", c), tables)[0]
 	n := float64(plain.Rows.Used)
 
@@ -113,7 +117,8 @@ func TestTheBestRoundIsKept(t *testing.T) {
 	tables := tumourTables(2.5)
 	all := Together{question(t, "nnet(kind ~ a + b, hidden = 16, rate = 0.1, patience = 7)", Context{Dictionary: tumours, Exact: true})}
 	known := learn(t, all, tables)
-	training, a := all.Trainings(known)[0], all.Answer(known)[0]
+	training := all.Trainings(known)[0]
+	a := all.Answer(known)[0]
 
 	last := training.Curve[len(training.Curve)-1]
 	if !training.StoppedEarly || last.Round != training.BestRound+7 || training.Last == nil || last.Hospitals != 4 {

@@ -10,17 +10,19 @@ import (
 // TestRight: what a hospital's people are shown is what the network does on its patients held back. One that
 // learns from a single hospital is the one that it would come to alone.
 func TestRight(t *testing.T) {
-	q, tables := question(t, "nnet(died ~ age + sex, hidden = 3, rounds = 40, test = 0.3)", Context{Dictionary: ward, Exact: true}),
-		invented()
-	known, all := learn(t, q, tables), Together{q}
-	shares, patients := 0.0, 0.0
+	q := question(t, "nnet(died ~ age + sex, hidden = 3, rounds = 40, test = 0.3)", Context{Dictionary: ward, Exact: true})
+	tables := invented()
+	known := learn(t, q, tables)
+	all := Together{q}
+	var shares, patients float64
 	for _, rows := range tables {
 		share, ok := all.Right(Together{}.With(Known{}, 0, known), rows)
 		_, test := q.network().Split(q.usable(rows))
 		if !ok {
 			t.Fatal("nothing to show")
 		}
-		shares, patients = shares+share*float64(test.Rows), patients+float64(test.Rows)
+		shares += share * float64(test.Rows)
+		patients += float64(test.Rows)
 	}
 	if joint := known["tested"][1]; !(math.Abs(shares-joint) <= 1e-9) {
 		t.Errorf("%v of %v are right at home, %v in the sum", shares, patients, joint)

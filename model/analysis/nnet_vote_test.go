@@ -13,7 +13,8 @@ import (
 // sumOver takes the next sum over some hospitals, which are numbered from 1. It returns those that did not abstain.
 func sumOver(t *testing.T, all Together, known Known, tables []*table.Table, hospitals ...int) (Known, []int) {
 	t.Helper()
-	sum, included := make([]float64, all.Next(known)), []int(nil)
+	sum := make([]float64, all.Next(known))
+	var included []int
 	for _, h := range hospitals {
 		part := all.Add(known, tables[h-1])
 		if part != nil {
@@ -88,10 +89,12 @@ func TestAVoteDoesNotChangeTheTraining(t *testing.T) {
 }
 
 func TestNoAdviceToTrainLongerWhileTheTestLossRises(t *testing.T) {
-	tables, random := invented(), rand.New(rand.NewPCG(1, 1))
+	tables := invented()
+	random := rand.New(rand.NewPCG(1, 1))
 	for _, rows := range tables { // so that there is nothing to learn
 		for i := range rows.Rows {
-			rows.Columns["died"][i], rows.Columns["age"][i] = float64(random.IntN(2)), float64(18+random.IntN(80))
+			rows.Columns["died"][i] = float64(random.IntN(2))
+			rows.Columns["age"][i] = float64(18 + random.IntN(80))
 		}
 	}
 

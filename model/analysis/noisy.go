@@ -155,7 +155,8 @@ func (n *Noisy) Add(known Known, rows *table.Table) (part []int64) {
 		if s == nil {
 			continue
 		}
-		own, bound := make([]int64, s.Length), n.bound(s)
+		own := make([]int64, s.Length)
+		bound := n.bound(s)
 		s.Each(q.usable(rows), func(vector []float64) { privacy.Add(own, vector, s.Sensitivity, bound) })
 		part = append(part, own...)
 	}
@@ -176,7 +177,8 @@ func (n *Noisy) Take(known Known, sum []int64) (Known, error) {
 		}
 
 		// unit converts the integers, and their noise, back to the scale of the patients' vectors.
-		unit, values := s.Sensitivity/float64(n.bound(s)), make([]float64, s.Length)
+		unit := s.Sensitivity / float64(n.bound(s))
+		values := make([]float64, s.Length)
 		for j := range values {
 			values[j] = float64(sum[j]) * unit
 		}
@@ -187,7 +189,8 @@ func (n *Noisy) Take(known Known, sum []int64) (Known, error) {
 		}
 		// The guarantee counts only the Certain hospitals, but the sum has the independent noise of all.
 		sd := math.Sqrt(float64(n.Hospitals)) * privacy.Width * unit
-		parts[i], sum = b.Learn(own, values, sd), sum[s.Length:]
+		parts[i] = b.Learn(own, values, sd)
+		sum = sum[s.Length:]
 	}
 
 	if len(sum) > 0 {

@@ -45,7 +45,8 @@ func TestAttacksWithNoise(t *testing.T) {
 	for _, a := range attacks {
 		t.Run(a.name, func(t *testing.T) {
 			for _, epsilon := range epsilons {
-				cost, right := privacy.Rho(epsilon, 1e-5), 0
+				cost := privacy.Rho(epsilon, 1e-5)
+				right := 0
 				for seed := range uint64(seeds) {
 					if a.carryOut(t, seed, Noise{Cost: cost, Certain: 3, Hospitals: 3}, true) {
 						right++
@@ -73,7 +74,8 @@ func (a attack) carryOut(t *testing.T, seed uint64, noise Noise, hides bool) boo
 	t.Helper()
 	r := rand.New(rand.NewPCG(seed, 5))
 	d, truth := victims(r)
-	value, evidence := float64(r.IntN(2)), 0.0
+	value := float64(r.IntN(2))
+	evidence := 0.0
 	candidates := [2]*table.Table{with(truth, value), with(truth, 1-value)}
 	for number, texts := range a.studies {
 		var asked Together
@@ -83,7 +85,8 @@ func (a attack) carryOut(t *testing.T, seed uint64, noise Noise, hides bool) boo
 		n, err := asked.WithNoise(noise)
 		require.NoError(t, err)
 		for known := (Known{}); len(n.Next(known)) > 0; {
-			sum, other := n.Add(known, candidates[0]), n.Add(known, candidates[1])
+			sum := n.Add(known, candidates[0])
+			other := n.Add(known, candidates[1])
 			right := slices.Clone(sum)
 			for i := range noise.Certain {
 				if hides {
@@ -103,7 +106,8 @@ func (a attack) carryOut(t *testing.T, seed uint64, noise Noise, hides bool) boo
 
 // victims are patients of whom the first is the only one of 28.
 func victims(r *rand.Rand) (*table.Dictionary, *table.Table) {
-	d, rows := &table.Dictionary{}, &table.Table{Rows: 400, Columns: map[string][]float64{}}
+	d := &table.Dictionary{}
+	rows := &table.Table{Rows: 400, Columns: map[string][]float64{}}
 	for _, name := range []string{"sex", "smoker", "arm", "secret", "only", "marked", "others"} {
 		d.Variables = append(d.Variables, table.Variable{Name: name, Range: [2]float64{0, 1}, Levels: []string{"no", "yes"}})
 		for i := range rows.Rows {

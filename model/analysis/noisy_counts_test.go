@@ -22,13 +22,18 @@ func TestCountsWithNoise(t *testing.T) {
 	}}
 	const runs = 300
 	noise := Noise{Cost: oneRegression / 4, Certain: 3, Hospitals: 4}
-	odds, survived, tests := 0, 0, 0
+	odds := 0
+	survived := 0
+	tests := 0
 	for seed := range runs {
-		r, tables := rand.New(rand.NewPCG(uint64(seed), 3)), []*table.Table(nil)
+		r := rand.New(rand.NewPCG(uint64(seed), 3))
+		var tables []*table.Table
 		for range 4 {
 			rows := &table.Table{Dictionary: d, Rows: 500, Columns: map[string][]float64{}}
 			for range rows.Rows {
-				arm, time, end := num.Indicator(r.Float64() < 0.5), 600*r.ExpFloat64(), 300+700*r.Float64()
+				arm := num.Indicator(r.Float64() < 0.5)
+				time := 600 * r.ExpFloat64()
+				end := 300 + 700*r.Float64()
 				for name, x := range map[string]float64{"arm": arm, "pain": float64(r.IntN(3)), "days": min(time, end),
 					"died": num.Indicator(time < end), "age": 58 + 12*r.NormFloat64()} {
 					rows.Columns[name] = append(rows.Columns[name], x)

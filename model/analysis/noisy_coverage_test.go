@@ -40,7 +40,9 @@ func newPopulation(name, text string, outcome table.Variable) *finitePopulation 
 func (p *finitePopulation) fill(outcomes func(age, male, shock float64) (values, probabilities []float64)) {
 	for a, ageShare := range []float64{1. / 16, 4. / 16, 6. / 16, 4. / 16, 1. / 16} {
 		for cell := range 4 {
-			age, male, shock := float64(41+12*a), float64(cell%2), float64(cell/2)
+			age := float64(41 + 12*a)
+			male := float64(cell % 2)
+			shock := float64(cell / 2)
 			values, probabilities := outcomes(age, male, shock)
 			for i, y := range values {
 				for name, x := range map[string]float64{"age": age, "male": male, "shock": shock, "y": y} {
@@ -86,7 +88,8 @@ func linearPopulation(sigma float64) *finitePopulation {
 
 	var errors, shares []float64
 	for z := -3.0; z <= 4.5; z += 0.375 {
-		errors, shares = append(errors, math.Exp(sigma*z)), append(shares, math.Exp(-z*z/2))
+		errors = append(errors, math.Exp(sigma*z))
+		shares = append(shares, math.Exp(-z*z/2))
 	}
 	shares = num.Multiple(1/num.Sum(shares), shares)
 	mean := 0.0
@@ -102,12 +105,15 @@ func linearPopulation(sigma float64) *finitePopulation {
 
 // sample draws the multinomial counts of n patients.
 func (p *finitePopulation) sample(r *rand.Rand, n float64) []float64 {
-	counts, rest := make([]float64, len(p.probabilities)), 1.0
+	counts := make([]float64, len(p.probabilities))
+	rest := 1.0
 	for i, share := range p.probabilities {
-		if counts[i] = n; n > 0 && share < rest*(1-1e-9) {
+		counts[i] = n
+		if n > 0 && share < rest*(1-1e-9) {
 			counts[i] = distuv.Binomial{N: n, P: share / rest, Src: r}.Rand()
 		}
-		n, rest = n-counts[i], rest-share
+		n -= counts[i]
+		rest -= share
 	}
 	return counts
 }
@@ -115,10 +121,12 @@ func (p *finitePopulation) sample(r *rand.Rand, n float64) []float64 {
 // study answers the question for a sample, with the noise of four hospitals of which one may collude. It also returns the share
 // of the budget that was spent.
 func (p *finitePopulation) study(b dp.Mechanism, r *rand.Rand, counts []float64, epsilon float64) (a Answer, spent float64) {
-	known, rho := engine.State{}, privacy.Rho(epsilon, 1e-5)
+	known := engine.State{}
+	rho := privacy.Rho(epsilon, 1e-5)
 	for s := b.Sum(known); s != nil; s = b.Sum(known) {
 		sd := s.Sensitivity * math.Sqrt(4.0/3/(2*rho*s.Share))
-		values, kind := make([]float64, s.Length), 0
+		values := make([]float64, s.Length)
+		kind := 0
 		s.Each(p.kinds, func(vector []float64) {
 			for i, x := range vector {
 				values[i] += counts[kind] * x
@@ -128,7 +136,8 @@ func (p *finitePopulation) study(b dp.Mechanism, r *rand.Rand, counts []float64,
 		for i := range values {
 			values[i] += sd * r.NormFloat64()
 		}
-		known, spent = b.Learn(known, values, sd), spent+s.Share
+		known = b.Learn(known, values, sd)
+		spent += s.Share
 	}
 	return b.Result(known), spent
 }
@@ -160,7 +169,9 @@ func TestCoverageWithNoise(t *testing.T) {
 	long.SkipIfShort(t)
 
 	populations := []*finitePopulation{logisticPopulation(0.03, 12), logisticPopulation(0.1, 4.5), linearPopulation(1)}
-	sizes, epsilons, studies := []float64{1000, 20_000}, []float64{2.3}, 100
+	sizes := []float64{1000, 20_000}
+	epsilons := []float64{2.3}
+	studies := 100
 	if long.Run() {
 		populations = []*finitePopulation{linearPopulation(0.1), linearPopulation(0.5), linearPopulation(1)}
 		for _, rate := range []float64{0.03, 0.1, 0.25, 0.5} {
@@ -168,11 +179,14 @@ func TestCoverageWithNoise(t *testing.T) {
 				populations = append(populations, logisticPopulation(rate, oddsRatio))
 			}
 		}
-		sizes, epsilons, studies = []float64{200, 500, 1000, 2000, 5000, 20_000}, []float64{1, 2.3, 8}, 1000
+		sizes = []float64{200, 500, 1000, 2000, 5000, 20_000}
+		epsilons = []float64{1, 2.3, 8}
+		studies = 1000
 	}
 
 	for _, p := range populations {
-		allAnswered, allCovered := 0.0, make([]float64, len(p.truth))
+		allAnswered := 0.0
+		allCovered := make([]float64, len(p.truth))
 		for _, epsilon := range epsilons {
 			line := ""
 			for _, n := range sizes {

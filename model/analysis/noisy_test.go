@@ -63,7 +63,8 @@ func simulated(r *rand.Rand, patients, hospitals int, base float64, linear bool)
 	for range hospitals {
 		rows := &table.Table{Dictionary: d, Rows: patients / hospitals, Columns: map[string][]float64{}}
 		for range rows.Rows {
-			score, common := base, r.NormFloat64()
+			score := base
+			common := r.NormFloat64()
 			for j, v := range d.Variables[1:] {
 				x := num.Indicator(r.Float64() < 0.4)
 				if v.Levels == nil {
@@ -88,9 +89,12 @@ func simulated(r *rand.Rand, patients, hospitals int, base float64, linear bool)
 func TestIntervalsWithNoiseAreHonest(t *testing.T) {
 	long.SkipIfShort(t)
 
-	seeds, least := 20, 0.89 // so few seeds tell the share to 3 %
+	// so few seeds tell the share to 3 %
+	seeds := 20
+	least := 0.89
 	if long.Run() {
-		seeds, least = 1000, 0.93
+		seeds = 1000
+		least = 0.93
 	}
 	takes := long.Some(t, 3)
 	for _, c := range []struct {
@@ -108,7 +112,10 @@ func TestIntervalsWithNoiseAreHonest(t *testing.T) {
 			continue
 		}
 		t.Run(c.name, func(t *testing.T) {
-			inside, all, refused, wider := 0, 0, 0, 0.0
+			inside := 0
+			all := 0
+			refused := 0
+			wider := 0.0
 			for seed := range seeds {
 				d, tables, truth := simulated(rand.New(rand.NewPCG(uint64(seed), 1)), 5000, 4, c.base, c.linear)
 				q := question(t, c.text, Context{Dictionary: d})
@@ -127,7 +134,8 @@ func TestIntervalsWithNoiseAreHonest(t *testing.T) {
 					wider += float64(term.StdError/exact.Terms[i].StdError) - 1
 				}
 			}
-			share, wide := float64(inside)/float64(all), wider/float64(all)
+			share := float64(inside) / float64(all)
+			wide := wider / float64(all)
 			t.Logf("%d refused; %.1f %% of %d are in their interval, which is %.1f %% wider", refused, 100*share, all, 100*wide)
 			if !(share >= least) || !(wide <= c.wider) {
 				t.Errorf("it should be 95 %%, and at most %.0f %% wider", 100*c.wider)
@@ -172,7 +180,8 @@ func TestNobodyAddsMoreThanTheBound(t *testing.T) {
 					for _, x := range vector {
 						square += x * x
 					}
-					if seen = max(seen, math.Sqrt(square)/s.Sensitivity); len(vector) != s.Length ||
+					seen = max(seen, math.Sqrt(square)/s.Sensitivity)
+					if len(vector) != s.Length ||
 						!(math.Sqrt(square) <= s.Sensitivity*(1+1e-12)) {
 						t.Fatalf("%s: a vector of %d numbers is %.3f long, and at most %.3f is right", text, len(vector),
 							math.Sqrt(square), s.Sensitivity)

@@ -26,12 +26,15 @@ func TestNobodyHasMuchOfAnInterval(t *testing.T) {
 			known := engine.State(learn(t, question(t, text, Context{Dictionary: ward}), tables))
 			p := question(t, text, Context{Dictionary: ward}).spec.Method.(cox.Piecewise)
 			ends := p.Ends(known)
-			longest, time, events := make([]float64, len(ends)), make([]float64, len(ends)), make([]float64, len(ends))
+			longest := make([]float64, len(ends))
+			time := make([]float64, len(ends))
+			events := make([]float64, len(ends))
 			for _, rows := range tables {
 				rows := question(t, text, Context{Dictionary: ward}).usable(rows)
 				for _, own := range p.Patients(known, make([]float64, len(ends)+len(p.Design.Columns)), rows) {
 					for _, s := range own.Expected {
-						longest[s.Interval], time[s.Interval] = max(longest[s.Interval], s.Expected), time[s.Interval]+s.Expected
+						longest[s.Interval] = max(longest[s.Interval], s.Expected)
+						time[s.Interval] += s.Expected
 					}
 					if own.Event >= 0 {
 						events[own.Event]++

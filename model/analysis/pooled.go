@@ -76,10 +76,12 @@ func (p *Pooling) Statistics(known Known) (map[string]Statistics, error) {
 
 // NoisyScale returns the scale of the noisy sum before a training. Its first word counts the patients.
 func (p *Pooling) NoisyScale(m *privacy.SGD) (privacy.Scale, error) {
-	length, square := 1, 1.0
+	length := 1
+	square := 1.0
 	for _, s := range p.summaries {
 		ownLength, ownSquare := s.NoisySize()
-		length, square = length+ownLength, square+ownSquare
+		length += ownLength
+		square += ownSquare
 	}
 	return m.SetupScale(length, math.Sqrt(square))
 }
@@ -105,14 +107,16 @@ func (p *Pooling) NoisyPart(scale privacy.Scale, train *table.Table) []float64 {
 
 // NoisyStatistics returns the figures by variable, from the words that so many hospitals have summed.
 func (p *Pooling) NoisyStatistics(scale privacy.Scale, words []int64, hospitals int) map[string]Statistics {
-	all, words := map[string]Statistics{}, words[1:]
+	all := map[string]Statistics{}
+	words = words[1:]
 	for _, s := range p.summaries {
 		length, _ := s.NoisySize()
 		sum := make([]float64, length)
 		for i := range sum {
 			sum[i] = scale.Decode(words[i])
 		}
-		all[s.Name], words = Statistics(s.NoisyFigures(sum, scale.Noise(hospitals))), words[length:]
+		all[s.Name] = Statistics(s.NoisyFigures(sum, scale.Noise(hospitals)))
+		words = words[length:]
 	}
 	return all
 }

@@ -36,7 +36,8 @@ func TestAPrivateNetworkScalesItsWordsToTheSurplus(t *testing.T) {
 	for known := (Known{}); n.Next(known) > 0; {
 		number, lastSet, err := n.PrivateStep(known)
 		require.NoError(t, err)
-		if numbers = append(numbers, number); lastSet != min(number-1, 1)*len(tables) {
+		numbers = append(numbers, number)
+		if lastSet != min(number-1, 1)*len(tables) {
 			t.Errorf("sum %d follows a set of %d", number, lastSet)
 		}
 

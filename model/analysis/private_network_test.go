@@ -54,7 +54,8 @@ func trainWithNoise(t testing.TB, n *PrivateNetwork, tables []*table.Table, seed
 // withPatient returns a table with one more patient, whose rows all have the same values.
 func withPatient(rows *table.Table, subject uint64, count int, values map[string]float64) *table.Table {
 	more := rows.Select(func(int) bool { return true })
-	more.Rows, more.Repeats = rows.Rows+count, count > 1
+	more.Rows = rows.Rows + count
+	more.Repeats = count > 1
 	more.Subjects = append(more.Subjects, slices.Repeat([]uint64{subject}, count)...)
 	for name := range more.Columns {
 		more.Columns[name] = append(more.Columns[name], slices.Repeat([]float64{values[name]}, count)...)
@@ -68,7 +69,8 @@ func TestOnePatientMovesEverySumByAtMostItsCharge(t *testing.T) {
 	const hospitals, rounds = 4, 10
 	tables := similarHospitals(1, 1200, 1, 0.1)
 	for _, rows := range tables {
-		rows.HeldBack, rows.Secrets = nil, disclosure.Secrets{Key: []byte("a hospital's own")}
+		rows.HeldBack = nil
+		rows.Secrets = disclosure.Secrets{Key: []byte("a hospital's own")}
 		for row := range rows.Rows {
 			rows.Subjects = append(rows.Subjects, uint64(row))
 		}
@@ -95,7 +97,8 @@ func TestOnePatientMovesEverySumByAtMostItsCharge(t *testing.T) {
 		"died ~ age*sex + marker + lactate, hidden = 3", "lactate ~ age + marker", "cut(age, c(0, 50, 70, 120)) ~ marker",
 	} {
 		n := privateNetwork(t, riskFactors, fmt.Sprintf("nnet(%s, rounds = %d, sampling = 0.5)", call, rounds), 8, hospitals)
-		charge, weights := n.Charge(), n.questions[0].network().StepLength()-6
+		charge := n.Charge()
+		weights := n.questions[0].network().StepLength() - 6
 		cost := func(a, b []int64) (rho float64) {
 			for i := range a {
 				rho += math.Pow(float64(a[i]-b[i])/privacy.Width, 2) / (2 * (hospitals - 1))
@@ -103,27 +106,36 @@ func TestOnePatientMovesEverySumByAtMostItsCharge(t *testing.T) {
 			return rho
 		}
 
-		steps, largest, onTest := 0, 0.0, make([]float64, len(neighbours))
+		steps := 0
+		largest := 0.0
+		onTest := make([]float64, len(neighbours))
 		trainWithNoise(t, n, tables, 1, func(known Known, seed [32]byte) {
-			words, trains := n.Add(known, tables[0], seed), n.questions.TrainingRound(known) > 0
+			words := n.Add(known, tables[0], seed)
+			trains := n.questions.TrainingRound(known) > 0
 
 			// The first word is public. The last ones are those of training patients, and the others those of test patients.
-			from, allowed := len(words), 0.0
+			from := len(words)
+			allowed := 0.0
 			if len(known) == 0 {
-				from, allowed = 1, charge.Rho
+				from = 1
+				allowed = charge.Rho
 			} else if trains {
-				from, allowed, steps = len(words)-weights, 1/(2*charge.Multiplier*charge.Multiplier), steps+1
+				from = len(words) - weights
+				allowed = 1 / (2 * charge.Multiplier * charge.Multiplier)
+				steps++
 			}
 
 			for i, other := range neighbours {
 				moved := n.Add(known, other.rows, seed)
-				train, test := cost(words[from:], moved[from:]), cost(words[1:from], moved[1:from])
+				train := cost(words[from:], moved[from:])
+				test := cost(words[1:from], moved[1:from])
 				onBothSides := other.tested && train > 0 || !other.tested && test > 0
 				if len(moved) != len(words) || moved[0] != words[0] || !(train <= allowed) || onBothSides {
 					t.Fatalf("%s, neighbour %d, step %d: costs of %v in training and %v in testing, where %v is charged",
 						call, i, steps, train, test, allowed)
 				}
-				if onTest[i] += test; trains {
+				onTest[i] += test
+				if trains {
 					largest = max(largest, train/allowed)
 				}
 			}
@@ -142,7 +154,8 @@ func TestOnePatientMovesEverySumByAtMostItsCharge(t *testing.T) {
 func pooled(tables []*table.Table) *table.Table {
 	all := &table.Table{Dictionary: tables[0].Dictionary, Columns: map[string][]float64{}}
 	for _, rows := range tables {
-		all.Rows, all.HeldBack = all.Rows+rows.Rows, append(all.HeldBack, rows.HeldBack...)
+		all.Rows += rows.Rows
+		all.HeldBack = append(all.HeldBack, rows.HeldBack...)
 		for name, column := range rows.Columns {
 			all.Columns[name] = append(all.Columns[name], column...)
 		}
@@ -153,7 +166,8 @@ func pooled(tables []*table.Table) *table.Table {
 // testFigures returns the AUC of an answer's model on the test patients, and its expected events as a multiple of the observed ones.
 func testFigures(a Answer, all *table.Table) (auc, ratio float64) {
 	test := all.Select(func(row int) bool { return all.HeldBack[row] })
-	risks, died := a.Model.Predict(test), test.Columns["died"]
+	risks := a.Model.Predict(test)
+	died := test.Columns["died"]
 	expected, events, _ := judge(a.Model, []*table.Table{test})
 	for i, risk := range risks {
 		for j := 0; died[i] == 1 && j < len(risks); j++ {
@@ -176,7 +190,9 @@ func TestAPrivateNetworkIsNearlyThatOfATrustedServer(t *testing.T) {
 		known := trainWithNoise(t, n, tables, seed, nil)
 		a := n.questions.Answer(known)[0]
 		auc, events := testFigures(a, all)
-		joint, ratio, runs = joint+auc, ratio+events, runs+1
+		joint += auc
+		ratio += events
+		runs++
 
 		server := privateNetwork(t, riskFactors, text, 3, 1)
 		auc, _ = testFigures(server.questions.Answer(trainWithNoise(t, server, []*table.Table{all}, seed, nil))[0], all)

@@ -19,9 +19,11 @@ func working(curve []Point) (least float64) {
 			least = min(least, patients)
 		}
 	}
-	before, spread := 1.0, 0.0
+	before := 1.0
+	spread := 0.0
 	for i, p := range curve {
-		falls, growth := 1-float64(p.Estimate)/before, math.Pow(float64(p.StdError/p.Estimate), 2)-spread
+		falls := 1 - float64(p.Estimate)/before
+		growth := math.Pow(float64(p.StdError/p.Estimate), 2) - spread
 		if falls > 0 && growth > 0 {
 			risk := falls / growth / (1 - falls) // growth is events/(risk·(risk−events)), falls events/risk
 			found(falls * risk)
@@ -33,7 +35,8 @@ func working(curve []Point) (least float64) {
 		}
 		found(float64(left))
 		found(float64(p.Risk - left - p.Event))
-		before, spread = float64(p.Estimate), math.Pow(float64(p.StdError/p.Estimate), 2)
+		before = float64(p.Estimate)
+		spread = math.Pow(float64(p.StdError/p.Estimate), 2)
 	}
 	return least
 }
@@ -41,7 +44,9 @@ func working(curve []Point) (least float64) {
 // TestCurveTellsNoSmallCount attacks curves of studies: neither they nor the numbers beside them tell a
 // count below 5. Those that the hospitals have do.
 func TestCurveTellsNoSmallCount(t *testing.T) {
-	random, open, worst := rand.New(rand.NewPCG(1, 2)), 0, 0.0
+	random := rand.New(rand.NewPCG(1, 2))
+	open := 0
+	worst := 0.0
 	for range 2000 {
 		moments := make([]survival.TimePoint, 2+random.IntN(12))
 		for i := range moments {
@@ -79,7 +84,8 @@ func TestCurveTellsNoSmallCount(t *testing.T) {
 			t.Fatalf("%v events follow from the total", rest)
 		}
 	}
-	if t.Logf("with 40 at risk a curve for readers is at most %.3f off", worst); open < 1500 || !(worst <= 0.05) {
+	t.Logf("with 40 at risk a curve for readers is at most %.3f off", worst)
+	if open < 1500 || !(worst <= 0.05) {
 		t.Errorf("the attack finds small counts in %d of 2,000 open curves; readers' curves are %v off", open, worst)
 	}
 }
@@ -101,7 +107,8 @@ func TestCalibrationTellsNoSmallCount(t *testing.T) {
 
 // TestIncidenceTellsNoSmallCount: the same of curves by cause. Whatever follows from how far they rise is a count that is told.
 func TestIncidenceTellsNoSmallCount(t *testing.T) {
-	random, open := rand.New(rand.NewPCG(3, 4)), 0
+	random := rand.New(rand.NewPCG(3, 4))
+	open := 0
 	for range 1000 {
 		moments := make([]survival.TimePoint, 2+random.IntN(12))
 		for i := range moments {
@@ -132,7 +139,9 @@ func TestIncidenceTellsNoSmallCount(t *testing.T) {
 // leastRise is the smallest number of patients with an event, other than none, that follows from how far two curves rise.
 func leastRise(curves []Point) (least float64) {
 	least = math.Inf(1)
-	times, left, before := len(curves)/2, 1., [2]float64{}
+	times := len(curves) / 2
+	left := 1.
+	before := [2]float64{}
 	for i := range times {
 		rise := 0.
 		for c := range 2 {

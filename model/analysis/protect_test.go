@@ -26,17 +26,22 @@ func TestProtected(t *testing.T) {
 
 func parseCounts(text string) (rows [][]Count) {
 	var row []Count
-	n, digits := Count(0), false
+	n := Count(0)
+	digits := false
 	for _, r := range text {
 		switch {
 		case r >= '0' && r <= '9':
-			n, digits = 10*n+Count(r-'0'), true
+			n = 10*n + Count(r-'0')
+			digits = true
 			continue
 		case digits:
-			row, n, digits = append(row, n), 0, false
+			row = append(row, n)
+			n = 0
+			digits = false
 		}
 		if r == ']' && row != nil {
-			rows, row = append(rows, row), nil
+			rows = append(rows, row)
+			row = nil
 		}
 	}
 	return rows
@@ -44,7 +49,8 @@ func parseCounts(text string) (rows [][]Count) {
 
 // TestProtectedTable1: what is hidden does not follow from the figures beside it.
 func TestProtectedTable1(t *testing.T) {
-	percent, mean := Number(7), Number(60)
+	percent := Number(7)
+	mean := Number(60)
 	a := Answer{
 		Table: []Cell{
 			{Variable: "age", Group: "a", N: 3, Missing: 0, Mean: &mean}, {Variable: "age", Group: "b", N: 30, Missing: 2, Mean: &mean},

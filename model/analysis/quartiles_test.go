@@ -46,7 +46,8 @@ func TestQuartileTellsNobodysValue(t *testing.T) {
 	d := &table.Dictionary{Variables: []table.Variable{v}}
 	answer := func(values []float64) (median string, in describe.Interval) {
 		q := question(t, "table1(bmi)", Context{Dictionary: d})
-		known, tables := Known{}, []*table.Table{}
+		known := Known{}
+		tables := []*table.Table{}
 		for h := range 3 {
 			tables = append(tables, &table.Table{
 				Dictionary: d,
@@ -76,7 +77,8 @@ func TestQuartileTellsNobodysValue(t *testing.T) {
 	if !(in.Patients >= describe.MinPatients) {
 		t.Fatalf("the median comes from %v patients", in.Patients)
 	}
-	low, high := v.Range[0]+70*in.First/describe.MaxPositions, v.Range[0]+70*(in.First+in.Width)/describe.MaxPositions
+	low := v.Range[0] + 70*in.First/describe.MaxPositions
+	high := v.Range[0] + 70*(in.First+in.Width)/describe.MaxPositions
 	changed := 0
 	for i, x := range values {
 		if x <= low || x >= high {

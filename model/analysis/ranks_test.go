@@ -21,7 +21,8 @@ func TestRanksTellNoAge(t *testing.T) {
 		return known["places"]
 	}
 	for _, exact := range []bool{true, false} {
-		younger, older := opened(exact, 95), opened(exact, 109)
+		younger := opened(exact, 95)
+		older := opened(exact, 109)
 		if reflect.DeepEqual(younger, older) == exact {
 			t.Errorf("exact: %t: places are %v and %v", exact, younger, older)
 		}

@@ -247,7 +247,8 @@ func TestCoxModelThatDiverges(t *testing.T) {
 // Levels that only the alphabet has ordered decide no outcome, and the advice of the refusal can be followed.
 func TestGuessedOrderDecidesNoOutcome(t *testing.T) {
 	d, _ := codedWard(t)
-	d.Find("arm").Guessed, d.Find("pain").Guessed = true, true
+	d.Find("arm").Guessed = true
+	d.Find("pain").Guessed = true
 
 	const ordered = `factor(pain, levels = c("none", "mild", "moderate", "severe"))`
 	for _, c := range [][3]string{

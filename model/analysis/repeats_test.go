@@ -21,12 +21,14 @@ func visitTables() (tables []*table.Table) {
 	for range 3 {
 		rows := &table.Table{Dictionary: visits, Rows: 640, Columns: map[string][]float64{}, Repeats: true}
 		for patient := range 80 {
-			own, subject := map[string]float64{"y": float64(r.IntN(2)), "id": float64(patient)}, r.Uint64()
+			own := map[string]float64{"y": float64(r.IntN(2)), "id": float64(patient)}
+			subject := r.Uint64()
 			for j := range 4 {
 				own[fmt.Sprint("x", j)] = r.NormFloat64()
 			}
 			for range 8 {
-				own["lab"], rows.Subjects = r.NormFloat64(), append(rows.Subjects, subject)
+				own["lab"] = r.NormFloat64()
+				rows.Subjects = append(rows.Subjects, subject)
 				for name, x := range own {
 					rows.Columns[name] = append(rows.Columns[name], x)
 				}
@@ -66,7 +68,9 @@ func TestCalibrationGroupsCountPatients(t *testing.T) {
 		t.Fatalf("no calibration: %q", a.Refused)
 	}
 	for _, bin := range a.Calibration {
-		if events, others := bin.Event/8, (bin.N-bin.Event)/8; !(events >= FewestPatients) || !(others >= FewestPatients) {
+		events := bin.Event / 8
+		others := (bin.N - bin.Event) / 8
+		if !(events >= FewestPatients) || !(others >= FewestPatients) {
 			t.Errorf("a group has %v patients with the event and %v without", events, others)
 		}
 	}

@@ -55,7 +55,8 @@ var roads = map[string]struct {
 }
 
 func derivedBy(name, text string) table.Variable {
-	v, e := levels(name, "no", "yes"), formula.Expr{}
+	v := levels(name, "no", "yes")
+	e := formula.Expr{}
 	e, err := formula.Parse(text)
 	if err != nil {
 		panic(err)
@@ -75,7 +76,8 @@ func TestNoRoadLeadsToAFew(t *testing.T) {
 		} {
 			tables := invented()
 			for h, rows := range tables {
-				rows.Dictionary, rows.Columns = d, maps.Clone(rows.Columns)
+				rows.Dictionary = d
+				rows.Columns = maps.Clone(rows.Columns)
 				for j, v := range r.variables {
 					column := make([]float64, rows.Rows)
 					for i := range column {

@@ -143,7 +143,8 @@ func TestPropensityOfAnyTreatment(t *testing.T) {
 	d := &table.Dictionary{Variables: append(slices.Clone(ward.Variables), numeric("treated", 0, 1, 1))}
 	tables := invented()
 	for _, rows := range tables {
-		rows.Dictionary, rows.Columns["treated"] = d, rows.Columns["arm"]
+		rows.Dictionary = d
+		rows.Columns["treated"] = rows.Columns["arm"]
 	}
 	c := Context{Dictionary: d}
 	want := ask(t, question(t, "lm(bmi ~ arm, weights = ps(arm ~ age + strata(hospital)))", c), tables)[0]

@@ -13,7 +13,8 @@ import (
 // Its random numbers depend on the patients and nothing else, so a restart or a second study reveals nothing new. A hospital without a
 // secret to draw them from answers as if it had no such patients.
 func (q *Question) scatteredPart(s engine.Scattered, usable *table.Table) []float64 {
-	g, counted := q.spec.Groups[s.Group], usable
+	g := q.spec.Groups[s.Group]
+	counted := usable
 	if q.spec.Split != nil {
 		counted, _ = q.spec.Split(usable)
 	}

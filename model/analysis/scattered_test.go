@@ -16,12 +16,15 @@ func many(here ...int) []*table.Table {
 		rows := invented()[h%3].Select(func(row int) bool { return row < 30 })
 		for i := range rows.Rows {
 			rows.Patients = append(rows.Patients, uint64(1000*h+i))
-			if rows.Columns["pain"][i] = 0; i%7 == h%7 { // a few who do not smoke, at each hospital
-				rows.Columns["pain"][i], rows.Columns["smoker"][i] = 3, 0
+			rows.Columns["pain"][i] = 0
+			if i%7 == h%7 { // a few who do not smoke, at each hospital
+				rows.Columns["pain"][i] = 3
+				rows.Columns["smoker"][i] = 0
 			}
 		}
 		for i := range n {
-			rows.Columns["smoker"][i], rows.Columns["pain"][i] = 2, 3
+			rows.Columns["smoker"][i] = 2
+			rows.Columns["pain"][i] = 3
 		}
 		rows.Secrets = disclosure.Secrets{Key: []byte{byte(h)}}
 		tables = append(tables, rows)
@@ -54,7 +57,8 @@ func TestScatteredPatientIsNotRead(t *testing.T) {
 		him := slices.Clone(others)
 		him[len(him)-1]++
 		q := question(t, scatteredQuestion, Context{Dictionary: ward})
-		without, with := learn(t, q, many(others...)), learn(t, q, many(him...))
+		without := learn(t, q, many(others...))
+		with := learn(t, q, many(him...))
 		for name := range with {
 			if !slices.Equal(without[name], with[name]) {
 				t.Errorf("%v: %s is %v without him, and %v with him", others, name, without[name], with[name])

@@ -104,7 +104,9 @@ type Patients struct {
 // rows into such dummies, since they carry no information about the other coefficients.
 func (p Patients) Within(hospital, hospitals int) Patients {
 	own := p
-	own.Columns, own.Values, own.Outcomes = p.Columns+hospitals-1, nil, slices.Clone(p.Outcomes)
+	own.Columns = p.Columns + hospitals - 1
+	own.Values = nil
+	own.Outcomes = slices.Clone(p.Outcomes)
 	dummies := make([]float64, hospitals-1)
 	if hospital > 0 {
 		dummies[hospital-1] = 1
@@ -129,7 +131,8 @@ func (p Patients) Within(hospital, hospitals int) Patients {
 		}
 	}
 
-	own.Values, own.Outcomes = append(make([]float64, p.Columns), dummies...), []float64{0.5}
+	own.Values = append(make([]float64, p.Columns), dummies...)
+	own.Outcomes = []float64{0.5}
 	if p.Offsets != nil {
 		own.Offsets = []float64{0}
 	}
@@ -191,7 +194,8 @@ func (q *Question) Sparse(rows *table.Table) []Sparse {
 		return slices.Repeat([]Sparse{{Needed: 1}}, len(q.spec.Groups))
 	}
 
-	usable, list := q.usable(q.contributed(rows)), []Sparse(nil)
+	usable := q.usable(q.contributed(rows))
+	var list []Sparse
 	for _, g := range q.spec.Groups {
 		n := g.Count(usable)
 		list = append(list, Sparse{int64(num.Indicator(n > 0)), int64(n), int64(num.Indicator(n > 0 || !g.IsDerived()))})

@@ -21,7 +21,8 @@ func (q *Question) chosen(rows *table.Table) *table.Table {
 // column returns the values of a variable, which may be derived, in all rows. NaN stands for a value that is missing, outside the
 // domain of its logarithm, or invalid by [engine.Spec.Invalid].
 func (q *Question) column(rows *table.Table, name string) []float64 {
-	values, useless := rows.Columns[name], q.spec.Invalid[name]
+	values := rows.Columns[name]
+	useless := q.spec.Invalid[name]
 	if made := q.scope.FindDerived(name); made != nil {
 		values = made.Evaluate(rows)
 	}
@@ -38,7 +39,8 @@ func (q *Question) column(rows *table.Table, name string) []float64 {
 		return values
 	}
 
-	values, rows = slices.Clone(values), q.withDerived(rows)
+	values = slices.Clone(values)
+	rows = q.withDerived(rows)
 	for i := range values {
 		if useless(rows, i) {
 			values[i] = math.NaN()

@@ -30,7 +30,8 @@ func TestCoarseCurve(t *testing.T) {
 			worst = max(worst, math.Abs(byDay-float64(p.Estimate)))
 		}
 	}
-	if t.Logf("%d points, at most %.4f apart; medians %v and %v", len(coarse.Curve), worst, coarse.Median, exact.Median); !(worst <= 0.01) {
+	t.Logf("%d points, at most %.4f apart; medians %v and %v", len(coarse.Curve), worst, coarse.Median, exact.Median)
+	if !(worst <= 0.01) {
 		t.Errorf("a point is %v off", worst)
 	}
 }

@@ -19,7 +19,8 @@ func followed() (*table.Dictionary, []*table.Table) {
 		columns := map[string][]float64{}
 		for i := 200 * h; i < 200*(h+1); i++ {
 			columns["days"] = append(columns["days"], float64(1+i*37%1499))
-			columns["died"], columns["arm"] = append(columns["died"], num.Indicator(i%5 < 3)), append(columns["arm"], float64(i%2))
+			columns["died"] = append(columns["died"], num.Indicator(i%5 < 3))
+			columns["arm"] = append(columns["arm"], float64(i%2))
 		}
 		tables[h] = &table.Table{Dictionary: d, Rows: 200, Columns: columns}
 	}
@@ -62,7 +63,8 @@ func TestSurvivalAtAskedTimes(t *testing.T) {
 func TestAskedTimesRevealNothingMore(t *testing.T) {
 	d, tables := followed()
 	c := Context{Dictionary: d}
-	plain, timed := question(t, "survfit(Surv(days, died) ~ arm)", c), question(t, askedAtTimes, c)
+	plain := question(t, "survfit(Surv(days, died) ~ arm)", c)
+	timed := question(t, askedAtTimes, c)
 	known := learn(t, timed, tables)
 	if !reflect.DeepEqual(known, learn(t, plain, tables)) {
 		t.Error("the hospitals learn other sums")

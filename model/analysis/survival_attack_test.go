@@ -21,7 +21,8 @@ func withYoungPatient(seed uint64, days, hiv float64) (*table.Dictionary, []*tab
 		numeric("days", 0, 8000, 1), levels("died", "no", "yes"), numeric("age", 18, 110, 1), numeric("hiv", 0, 1, 1),
 	}}
 
-	random, tables := rand.New(rand.NewPCG(seed, 5)), []*table.Table(nil)
+	random := rand.New(rand.NewPCG(seed, 5))
+	var tables []*table.Table
 	for h := range 4 {
 		rows := &table.Table{Dictionary: d, Rows: 150, Columns: map[string][]float64{}}
 		for i := range rows.Rows {
@@ -72,7 +73,8 @@ func TestDerivedTimeSinglesOutNobody(t *testing.T) {
 	} {
 		for seed := range uint64(3) {
 			d, tables := withYoungPatient(seed, c.days, 1)
-			q, known := question(t, c.text, Context{Dictionary: d}), Known{}
+			q := question(t, c.text, Context{Dictionary: d})
+			known := Known{}
 			for q.Next(known) > 0 {
 				known = afterSum(t, q, known, tables)
 				for p := range slices.Chunk(known["pieces"], 3) {
@@ -107,7 +109,8 @@ func TestSearchCountsNoDescribedPatient(t *testing.T) {
 		"survfit(Surv(days, died) ~ 1, subset = days > 30)":                       true,
 	} {
 		d, tables := withYoungPatient(1, 700, 1)
-		q, known := question(t, text, Context{Dictionary: d}), Known{}
+		q := question(t, text, Context{Dictionary: d})
+		known := Known{}
 		for q.Next(known) > 0 {
 			known = afterSum(t, q, known, tables)
 			for p := range slices.Chunk(known["pieces"], 3) {
@@ -142,7 +145,9 @@ func TestOutlierOfARecordedTimeIsNotLocated(t *testing.T) {
 				d, tables := withYoungPatient(seed, 700, 1)
 				tables[0].Columns[c.column][0] = place
 
-				q, known, rounds := question(t, c.text, Context{Dictionary: d}), Known{}, []Known(nil)
+				q := question(t, c.text, Context{Dictionary: d})
+				known := Known{}
+				var rounds []Known
 				for q.Next(known) > 0 {
 					known = afterSum(t, q, known, tables)
 					if p := known["pieces"]; len(p) > 0 && min(p[2], p[len(p)-1]) < FewestPatients {
@@ -237,7 +242,8 @@ func TestExitBeforeACommonFirstDayIsNotLocated(t *testing.T) {
 		}
 		tables[0].Columns["age"][0] = age
 
-		q, known := question(t, "coxph(Surv(age, died) ~ hiv)", Context{Dictionary: d}), Known{}
+		q := question(t, "coxph(Surv(age, died) ~ hiv)", Context{Dictionary: d})
+		known := Known{}
 		for q.Next(known) > 0 {
 			known = afterSum(t, q, known, tables)
 		}

@@ -62,7 +62,8 @@ func (c trial) simulate(seed uint64) *table.Table {
 	if random.IntN(2) == 0 {
 		time.Unit = c.unit.name
 	}
-	loses, hazard := random.IntN(2) == 0, -math.Log(1-c.events)
+	loses := random.IntN(2) == 0
+	hazard := -math.Log(1 - c.events)
 	if c.open {
 		hazard *= 1 + c.shape
 	}
@@ -70,7 +71,8 @@ func (c trial) simulate(seed uint64) *table.Table {
 	d := &table.Dictionary{Variables: []table.Variable{time, levels("died", "no", "yes"), levels("arm", "a", "b"), numeric("age", 0, 120, 1)}}
 	all := &table.Table{Dictionary: d, Rows: c.patients, Columns: map[string][]float64{}}
 	for range c.patients {
-		arm, age := float64(random.IntN(2)), float64(40+random.IntN(41))
+		arm := float64(random.IntN(2))
+		age := float64(40 + random.IntN(41))
 		event := c.days * math.Pow(random.ExpFloat64()/hazard/math.Exp(0.5*(arm-0.5)+0.04*(age-60)), 1/c.shape)
 		seen := c.days
 		if c.open || loses && random.IntN(10) == 0 {
@@ -98,13 +100,13 @@ func inThirds(all *table.Table) (tables []*table.Table) {
 func agreement(got Number, bounds Bounds, want, stdError, confLow, confHigh Number) (answered bool, err error) {
 	const slack = 1e-8
 	switch {
-	case bounds != Bounds{} && (want < bounds[0]-slack || want > bounds[1]+slack || want != want && bounds[1] == bounds[1]):
+	case bounds != Bounds{} && (want < bounds[0]-slack || want > bounds[1]+slack || math.IsNaN(float64(want)) && !math.IsNaN(float64(bounds[1]))):
 		return false, fmt.Errorf("%v is outside the bounds %v", want, bounds)
 	case bounds != Bounds{}:
 		return !(bounds[1]-bounds[0] > confHigh-confLow), nil
-	case got != got:
-		return want != want, nil
-	case want != want || math.Abs(float64(got-want)) > float64(stdError)/2+slack:
+	case math.IsNaN(float64(got)):
+		return math.IsNaN(float64(want)), nil
+	case math.IsNaN(float64(want)) || math.Abs(float64(got-want)) > float64(stdError)/2+slack:
 		return false, fmt.Errorf("%v is not within half of %v of %v", got, stdError, want)
 	}
 	return true, nil
@@ -114,12 +116,14 @@ func agreement(got Number, bounds Bounds, want, stdError, confLow, confHigh Numb
 // time, and last the medians, are answered.
 func compareCurves(t *testing.T, name, groups string, all *table.Table, times ...float64) (answered []bool) {
 	t.Helper()
-	text, tables := fmt.Sprintf("survfit(Surv(time, died) ~ %s)", groups), inThirds(all)
+	text := fmt.Sprintf("survfit(Surv(time, died) ~ %s)", groups)
+	tables := inThirds(all)
 	exact := ask(t, question(t, text, Context{Dictionary: all.Dictionary, Exact: true}), tables)[0]
 	shown := ask(t, question(t, text, Context{Dictionary: all.Dictionary}), tables)[0].Protected()
 
 	for _, time := range times {
-		ok, values := true, shown.CurveAt([]Number{Number(time)})
+		ok := true
+		values := shown.CurveAt([]Number{Number(time)})
 		for _, want := range exact.CurveAt([]Number{Number(time)}) {
 			at := slices.IndexFunc(values, func(e Estimate) bool { return e.Strata == want.Strata && e.Cause == want.Cause })
 			if at < 0 {
@@ -129,7 +133,8 @@ func compareCurves(t *testing.T, name, groups string, all *table.Table, times ..
 
 			got := values[at]
 			near, err := agreement(got.Estimate, got.Bounds, want.Estimate, want.StdError, want.ConfLow, want.ConfHigh)
-			if ok = ok && near; err != nil {
+			ok = ok && near
+			if err != nil {
 				t.Errorf("%s: %s at %v: %v", name, want.Strata, time, err)
 			}
 			if !(got.StdError >= 0.9*want.StdError) {
@@ -153,7 +158,8 @@ func compareCurves(t *testing.T, name, groups string, all *table.Table, times ..
 		want := exact.Median[slices.IndexFunc(exact.Median, func(m Median) bool { return m.Strata == got.Strata })]
 		near, err := agreement(got.Estimate, got.Bounds, want.Estimate, (want.ConfHigh-want.ConfLow)/Number(2*num.Z95), want.ConfLow,
 			want.ConfHigh)
-		if ok = ok && near; err != nil {
+		ok = ok && near
+		if err != nil {
 			t.Errorf("%s: median of %s: %v", name, got.Strata, err)
 		}
 	}
@@ -166,7 +172,8 @@ func pooledCox(t *testing.T, terms string, all *table.Table) []Term {
 	q := question(t, "coxph(Surv(time, died) ~ "+terms+" + strata(hospital))", Context{Dictionary: all.Dictionary})
 	model := q.spec.Method.(cox.Model)
 	model.LikelihoodOnly = true
-	q.spec.Method, q.exact = model, true
+	q.spec.Method = model
+	q.exact = true
 
 	list := ask(t, q, []*table.Table{all, all, all})[0].Terms
 	for i := range list {
@@ -189,7 +196,8 @@ func compareCox(t *testing.T, name, terms string, all *table.Table) (refused str
 
 	for i, want := range pooledCox(t, terms, all) {
 		off := math.Abs(float64((got.Terms[i].Estimate - want.Estimate) / want.StdError))
-		if worst = max(worst, off); !(off <= coxTolerance()) || !(math.Abs(float64(got.Terms[i].StdError/want.StdError)-1) <= 0.1) {
+		worst = max(worst, off)
+		if !(off <= coxTolerance()) || !(math.Abs(float64(got.Terms[i].StdError/want.StdError)-1) <= 0.1) {
 			t.Errorf("%s: %s is %v ± %v, pooled %v ± %v", name, want.Term, got.Terms[i].Estimate, got.Terms[i].StdError, want.Estimate,
 				want.StdError)
 		}
@@ -200,13 +208,16 @@ func compareCox(t *testing.T, name, terms string, all *table.Table) (refused str
 // TestSurvivalGrid asks as hospitals do, under the disclosure rules, and compares what readers see with Kaplan and Meier's estimate and
 // Cox's model on the pooled table. With -v it prints how often each figure is answered.
 func TestSurvivalGrid(t *testing.T) {
-	asked, answered, worst := map[string]int{}, map[string]int{}, 0.
+	asked := map[string]int{}
+	answered := map[string]int{}
+	worst := 0.
 	for seed, c := range trials() {
 		if !long.Run() && (seed%29 != 0 || c.patients > 3000) {
 			continue
 		}
 
-		all, name := c.simulate(uint64(seed)), fmt.Sprintf("%+v", c)
+		all := c.simulate(uint64(seed))
+		name := fmt.Sprintf("%+v", c)
 		events := num.Sum(all.Columns["died"])
 		count := func(figure string, ok bool) {
 			if events < 30 {
@@ -262,7 +273,8 @@ func TestStandardErrorInATail(t *testing.T) {
 func TestCoxAmongTinyHospitalsIsRightOrRefused(t *testing.T) {
 	answered := 0
 	for _, size := range [][2]int{{20, 4}, {12, 5}, {3, 11}, {4, 11}, {3, 15}, {8, 12}, {20, 11}} {
-		hospitals, each := size[0], size[1]
+		hospitals := size[0]
+		each := size[1]
 		for seed := range long.Seeds(t, 10, 50) {
 			all := trial{1826, true, inDays, hospitals * each, 0.6, 1}.simulate(seed)
 			var tables []*table.Table

@@ -113,7 +113,8 @@ func compareValue(t *testing.T, s packageData, shown Answer, want inR, n map[str
 	values := shown.CurveAt([]Number{Number(want.Time)})
 	at := slices.IndexFunc(values, func(e Estimate) bool { return e.Strata == want.Strata })
 	if at < 0 {
-		if n["values after the end of the curve"]++; !(want.Risk <= 20) {
+		n["values after the end of the curve"]++
+		if !(want.Risk <= 20) {
 			t.Errorf("%s: the curve has ended", name)
 		}
 		return
@@ -148,7 +149,8 @@ func compareRisks(t *testing.T, s packageData, a Answer, n map[string]int) {
 	for _, want := range s.Risks {
 		risk, err := a.Model.Risk(patient, want.Time)
 		if err != nil {
-			if n["risks refused"]++; !(want.Risk <= 20) {
+			n["risks refused"]++
+			if !(want.Risk <= 20) {
 				t.Errorf("%s at %v with %v at risk: %v", s.Name, want.Time, want.Risk, err)
 			}
 			continue
@@ -157,7 +159,8 @@ func compareRisks(t *testing.T, s packageData, a Answer, n map[string]int) {
 		n["risks"]++
 		low, high := a.Model.RiskBounds(patient, want.Time)
 		if low == nil {
-			low, high = []float64{risk[0] - want.SE/2}, []float64{risk[0] + want.SE/2}
+			low = []float64{risk[0] - want.SE/2}
+			high = []float64{risk[0] + want.SE/2}
 		}
 		if !(want.Estimate >= low[0]-1e-9 && want.Estimate <= high[0]+1e-9) {
 			t.Errorf("%s at %v: the risk is %.4f, from %.4f to %.4f; R has %+v", s.Name, want.Time, risk[0], low[0], high[0], want)

@@ -22,7 +22,8 @@ var inDays = timeUnits[1]
 func changed(c trial, seed uint64, change func(row int, time, died float64) (float64, float64)) *table.Table {
 	all := c.simulate(seed)
 	all.Dictionary.Variables[0].Range[1] = 4000
-	times, died := all.Columns["time"], all.Columns["died"]
+	times := all.Columns["time"]
+	died := all.Columns["died"]
 	for i := range times {
 		times[i], died[i] = change(i, times[i], died[i])
 	}
@@ -55,7 +56,8 @@ func TestSurvivalOnTheLastDay(t *testing.T) {
 					}
 				}
 
-				got, want := shownAt(t, all, days), 1-num.Sum(all.Columns["died"])/800
+				got := shownAt(t, all, days)
+				want := 1 - num.Sum(all.Columns["died"])/800
 				if !(math.Abs(float64(got.Estimate)-want) <= 1e-9) || got.Bounds != (Bounds{}) || !(float64(got.RiskLow) >= 800*want-15) {
 					t.Errorf("day %v, %d stragglers: %+v, want %v", days, stragglers, got, want)
 				}
@@ -133,7 +135,8 @@ func TestCoxOfFewPatients(t *testing.T) {
 		}
 	}
 
-	if t.Log(refusals); refusals[45] == 0 || refusals[250] > refusals[45]/3 {
+	t.Log(refusals)
+	if refusals[45] == 0 || refusals[250] > refusals[45]/3 {
 		t.Errorf("refusals by the number of patients: %v", refusals)
 	}
 }
@@ -169,7 +172,8 @@ func TestSearchRevealsFewCounts(t *testing.T) {
 
 		all := c.simulate(uint64(seed))
 		q := question(t, "survfit(Surv(time, died) ~ arm)", Context{Dictionary: all.Dictionary})
-		state, rounds := engine.State{}, 0
+		state := engine.State{}
+		rounds := 0
 		for ; q.Next(Known(state)) > 0; rounds++ {
 			sum := make([]float64, q.Next(Known(state)))
 			for _, rows := range inThirds(all) {
@@ -182,7 +186,8 @@ func TestSearchRevealsFewCounts(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			before, after := slices.Collect(slices.Chunk(state["pieces"], 3)), slices.Collect(slices.Chunk(next["pieces"], 3))
+			before := slices.Collect(slices.Chunk(state["pieces"], 3))
+			after := slices.Collect(slices.Chunk(next["pieces"], 3))
 			for _, p := range before {
 				kept := slices.ContainsFunc(after, func(other []float64) bool { return slices.Equal(p, other) })
 				if isLast := p[0] == before[len(before)-1][0]; !kept && p[2] < 20 && !isLast {
@@ -259,7 +264,8 @@ func TestStudyCurveShowsNoSmallCount(t *testing.T) {
 
 		all := c.simulate(uint64(seed))
 		a := ask(t, question(t, "survfit(Surv(time, died) ~ arm)", Context{Dictionary: all.Dictionary}), inThirds(all))[0].Protected()
-		rest, before := Count(a.Glance["nevent"]), Point{}
+		rest := Count(a.Glance["nevent"])
+		before := Point{}
 		for _, p := range a.Curve {
 			if p.Strata != before.Strata {
 				before = Point{Estimate: 1}
@@ -281,7 +287,8 @@ func TestStudyCurveShowsNoSmallCount(t *testing.T) {
 			if slices.ContainsFunc(counts, func(n Count) bool { return n != 0 && n < 5 }) {
 				t.Errorf("%+v: the counts %v follow from %+v", c, counts, p)
 			}
-			rest, before = rest-p.Event, p
+			rest -= p.Event
+			before = p
 		}
 		if rest > 0 && rest < 5 {
 			t.Errorf("%+v: %v events follow from the total", c, rest)
@@ -298,14 +305,17 @@ func TestCalendarGridOfEarlierReleases(t *testing.T) {
 		}
 		return 90, 0
 	})
-	c, tables := Context{Dictionary: all.Dictionary}, inThirds(all)
-	curves, other := question(t, "survfit(Surv(time, died) ~ 1, times = 90)", c), question(t, "lm(age ~ arm)", c)
+	c := Context{Dictionary: all.Dictionary}
+	tables := inThirds(all)
+	curves := question(t, "survfit(Surv(time, died) ~ 1, times = 90)", c)
+	other := question(t, "lm(age ~ arm)", c)
 
 	stored := learn(t, Together{curves}, tables)
 	delete(stored, "0/pieces")
 	delete(stored, "0/late")
 	delete(stored, "0/positions")
-	stored["0/times"], stored["0/counts"] = append([]float64{0, 800}, make([]float64, 44)...), []float64{648, 152}
+	stored["0/times"] = append([]float64{0, 800}, make([]float64, 44)...)
+	stored["0/counts"] = []float64{648, 152}
 
 	finished := Together{curves}
 	if got := finished.Answer(stored)[0].Summary[0].Estimate; finished.Next(stored) != 0 || !(math.Abs(float64(got)-(1-152./476)) <= 1e-12) {

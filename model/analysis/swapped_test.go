@@ -21,7 +21,8 @@ func TestNobodyIsAloneInHisPartOfTheRange(t *testing.T) {
 						rows.Columns["age"][i] = max(age, 40)
 					}
 				}
-				tables[1].Columns["age"][him], tables[1].Columns["died"][him] = 20, float64(died)
+				tables[1].Columns["age"][him] = 20
+				tables[1].Columns["died"][him] = float64(died)
 				b := question(t, "table1(age ~ died)", Context{Dictionary: ward, Exact: exact}).spec.Method.(describe.Table1)
 				q := b.Quartiles(engine.State{"sums": {90, 90, 90, 0, 0, 90, 0, 0}})
 				for _, rows := range tables {

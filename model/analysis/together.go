@@ -64,7 +64,8 @@ func (t Together) TakeOver(known Known, sum []float64, hospitals []int) (Known, 
 		if err != nil {
 			return nil, fmt.Errorf("question %d: %w", i+1, err)
 		}
-		parts[i], sum = next, sum[n:]
+		parts[i] = next
+		sum = sum[n:]
 	}
 
 	return t.joined(known, parts), nil

@@ -12,7 +12,8 @@ import (
 // TestTimeIsLinearInQuestions compares processor times, with room for their scatter: 16 times the questions would take 256 times as long
 // if each searched the whole state.
 func TestTimeIsLinearInQuestions(t *testing.T) {
-	tables, q := invented(), question(t, "lm(bmi ~ age)", Context{Dictionary: ward})
+	tables := invented()
+	q := question(t, "lm(bmi ~ age)", Context{Dictionary: ward})
 	seconds := func(questions int) float64 {
 		start := processor.Time()
 		ask(t, Together(slices.Repeat([]*Question{q}, questions)), tables)

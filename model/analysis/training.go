@@ -54,7 +54,8 @@ type Training struct {
 // its models.
 func (t Together) Trainings(known Known) (all []Training) {
 	for i, own := range t.parts(known) {
-		q, n := t[i], t[i].network()
+		q := t[i]
+		n := t[i].network()
 		if n == nil {
 			continue
 		}
@@ -96,8 +97,10 @@ func evaluationOf(p curve.Point) Evaluation {
 // network that is refused, whose models must not be used.
 func (t Training) Report() (curve.Report, bool) {
 	r := curve.Report{Title: t.Title, Question: t.Question + 1, Chosen: t.BestRound, LastKept: t.lastKept, Choice: t.choice}
-	r.Votes, r.Unequal = t.votes, t.unequal
-	r.Metrics, r.Rounds = append([]string{}, t.Metrics...), t.Rounds
+	r.Votes = t.votes
+	r.Unequal = t.unequal
+	r.Metrics = append([]string{}, t.Metrics...)
+	r.Rounds = t.Rounds
 	r.Rule = curve.Rule{Metric: t.Best, Least: t.Least, Patience: t.Patience, Fullest: t.fullest}
 	for _, e := range t.Curve {
 		r.Points = append(r.Points, e.Point())
@@ -110,7 +113,8 @@ func (t Training) Report() (curve.Report, bool) {
 		r.End = curve.Finished
 	}
 	if t.auc.Estimate > 0 {
-		r.Final, r.AUC = map[string]float64{"auc": t.auc.Estimate}, []curve.AUC{t.auc}
+		r.Final = map[string]float64{"auc": t.auc.Estimate}
+		r.AUC = []curve.AUC{t.auc}
 	}
 	return r, r.Round() > 0 && !t.refused
 }

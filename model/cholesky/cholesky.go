@@ -25,7 +25,8 @@ func Factor(upper []float64, k int, zero float64, tolerance func(smallest float6
 	smallest := math.Inf(1)
 	for j := range k {
 		if h := upper[Triangle(k, j, j)]; h > zero {
-			c.Scale[j], smallest = math.Sqrt(h), min(smallest, h)
+			c.Scale[j] = math.Sqrt(h)
+			smallest = min(smallest, h)
 		}
 	}
 	limit := tolerance(smallest)

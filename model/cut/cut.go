@@ -34,7 +34,8 @@ func (c Changes) Few() bool { return c.All > 0 && c.All < Few && !c.Columns }
 // Next compares the present table with the last snapshot. It returns the [Cut.Known] of the next snapshot, and what has changed.
 func Next(last Cut, now *table.Lines) (known map[uint64]uint64, c Changes) {
 	c.Columns = !slices.Equal(last.Lines.Names, now.Names)
-	known, stayed := map[uint64]uint64{}, 0
+	known = map[uint64]uint64{}
+	stayed := 0
 	for _, change := range compare(last.Lines, now) {
 		if change.differs {
 			c.All++
@@ -43,7 +44,9 @@ func Next(last Cut, now *table.Lines) (known map[uint64]uint64, c Changes) {
 			continue
 		}
 		stayed++
-		if row, patient := now.Rows[change.now].Patient, last.patient(last.Lines.Rows[change.before]); row != patient {
+		row := now.Rows[change.now].Patient
+		patient := last.patient(last.Lines.Rows[change.before])
+		if row != patient {
 			known[row] = patient
 		}
 	}

@@ -66,7 +66,9 @@ func compare(last, now *table.Lines) (all []change) {
 		k := key(now, row, func(c column) int { return c.now })
 		// Without common columns all rows have the same hash, which proves nothing. Of equal rows, each is paired once.
 		if left := rows[k]; len(left) > 0 && columns != nil {
-			all, rows[k], found[left[0]] = append(all, change{left[0], row, !same}), left[1:], true
+			all = append(all, change{left[0], row, !same})
+			rows[k] = left[1:]
+			found[left[0]] = true
 		} else {
 			added = append(added, row)
 		}
@@ -111,7 +113,8 @@ func pairByIdentifier(last, now *table.Lines, columns []column, gone, added []in
 	most := min(len(last.Rows), len(now.Rows)) / 2
 	var rows map[string]int
 	for _, c := range columns {
-		before, after := distinct(last, c.last), distinct(now, c.now)
+		before := distinct(last, c.last)
+		after := distinct(now, c.now)
 		both := 0
 		for value := range after {
 			if _, ok := before[value]; ok {
@@ -119,14 +122,17 @@ func pairByIdentifier(last, now *table.Lines, columns []column, gone, added []in
 			}
 		}
 		if both > most {
-			best, most, rows = c, both, before
+			best = c
+			most = both
+			rows = before
 		}
 	}
 
 	if rows == nil {
 		return nil
 	}
-	left, partner := map[int]bool{}, map[int]int{}
+	left := map[int]bool{}
+	partner := map[int]int{}
 	for _, row := range gone {
 		left[row] = true
 	}
@@ -183,7 +189,8 @@ func pairBySimilarity(last, now *table.Lines, columns []column, gone, added []in
 	taken := map[int]bool{}
 	for _, p := range pairs {
 		if _, has := partner[p.now]; !has && !taken[p.before] {
-			partner[p.now], taken[p.before] = p.before, true
+			partner[p.now] = p.before
+			taken[p.before] = true
 		}
 	}
 	return partner

@@ -59,20 +59,23 @@ func NumberOf(patient uint64) Number { return Number(patient % maxNumbers) }
 //
 // Deprecated: no disclosure rule uses sketches of columns.
 func (s Secrets) Sums(patients []uint64, columns [][]float64) []Sums {
-	order, shared := []Number{}, map[Number][]uint64{} // by number, then by column
+	order := []Number{}
+	shared := map[Number][]uint64{} // by number, then by column
 	for row, patient := range patients {
 		n := NumberOf(patient)
 		values := shared[n]
 		if values == nil {
 			values = make([]uint64, len(columns))
-			order, shared[n] = append(order, n), values
+			order = append(order, n)
+			shared[n] = values
 		}
 		for j, column := range columns {
 			values[j] = reduced(values[j] + element(column[row]))
 		}
 	}
 
-	sums, source := make([]Sums, len(columns)), s.source()
+	sums := make([]Sums, len(columns))
+	source := s.source()
 	for _, n := range order {
 		own := source.numbers(n)
 		for j, value := range shared[n] {
@@ -115,7 +118,8 @@ func (s *Span) Add(column Sums) bool {
 		s.rows[i].subtract(&column, s.rows[i][pivot])
 	}
 
-	s.rows, s.pivots = append(s.rows, column), append(s.pivots, pivot)
+	s.rows = append(s.rows, column)
+	s.pivots = append(s.pivots, pivot)
 	return true
 }
 

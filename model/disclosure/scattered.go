@@ -25,7 +25,8 @@ func Empty(places, order int, random *rand.Rand) []float64 {
 	for range places {
 		u, v := make([]uint64, order), make([]uint64, order)
 		for i := range order {
-			u[i], v[i] = random.Uint64N(field), random.Uint64N(field)
+			u[i] = random.Uint64N(field)
+			v[i] = random.Uint64N(field)
 		}
 		for i := range part {
 			part[i] += float64(u[i/order] * v[i%order] % field)

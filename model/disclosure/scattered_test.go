@@ -23,7 +23,9 @@ func TestEmptyPlaces(t *testing.T) {
 	}
 	random := rand.New(rand.NewPCG(3, 1))
 	for range 300 {
-		order, empty, hospitals := 1+random.IntN(12), 0, make([]int, 1+random.IntN(15))
+		order := 1 + random.IntN(12)
+		empty := 0
+		hospitals := make([]int, 1+random.IntN(15))
 		for i := range hospitals {
 			hospitals[i] = random.IntN(Places + 1)
 			empty += hospitals[i]

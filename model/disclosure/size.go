@@ -74,7 +74,10 @@ func (s Size) Spare() (hospitals float64) {
 // A lot's size is known only by lower bounds: the sum of its bins' [Size.Left], and the largest of their [Size.Hospitals].
 func Lots(places int, at func(i int) []Size) (lots [][]int) {
 	// open is the lot being filled and last the latest complete one, or −1. left and some are the two bounds of the open lot.
-	open, last, left, some := -1, -1, []float64(nil), []float64(nil)
+	open := -1
+	last := -1
+	var left []float64
+	var some []float64
 	for i := range places {
 		sizes := at(i)
 		if sizes == nil {
@@ -86,7 +89,8 @@ func Lots(places int, at func(i int) []Size) (lots [][]int) {
 		}
 		lots[open] = append(lots[open], i)
 		for j, s := range sizes {
-			left[j], some[j] = left[j]+s.Left(), max(some[j], s.Hospitals())
+			left[j] += s.Left()
+			some[j] = max(some[j], s.Hospitals())
 		}
 		if slices.Min(left) >= FewestPatients && slices.Min(some) >= FewestHospitals {
 			open, last = -1, open
@@ -107,7 +111,8 @@ func Lots(places int, at func(i int) []Size) (lots [][]int) {
 // Uncommon returns how many values differ from the commonest one. If 1 to FewestPatients−1 of the pooled values differ from their
 // commonest, the sum of Uncommon over hospitals with at least FewestPatients rows each is in that range too.
 func Uncommon(values []float64) int {
-	times, most := map[float64]int{}, 0
+	times := map[float64]int{}
+	most := 0
 	for _, x := range values {
 		times[x]++
 		most = max(most, times[x])

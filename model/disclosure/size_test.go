@@ -28,7 +28,8 @@ func TestShows(t *testing.T) {
 		{[]int{30, 5, 5}, false, false}, {[]int{30, 30, 0}, true, true},
 		{[]int{12, 12, 1, 1, 1}, false, true}, {[]int{2, 2, 2, 2, 2, 2}, false, true},
 	} {
-		plain, derived := joint(false, c.hospitals...).Shows(false), joint(true, c.hospitals...).Shows(true)
+		plain := joint(false, c.hospitals...).Shows(false)
+		derived := joint(true, c.hospitals...).Shows(true)
 		if plain != c.plain || derived != c.derived {
 			t.Errorf("%v patients: %v, %v by a condition", c.hospitals, plain, derived)
 		}
@@ -39,12 +40,14 @@ func TestShows(t *testing.T) {
 func TestLeft(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 2000 {
-		hospitals, all := make([]int, 3+random.IntN(4)), 0
+		hospitals := make([]int, 3+random.IntN(4))
+		all := 0
 		for i := range hospitals {
 			hospitals[i] = random.IntN(1 + random.IntN(16))
 			all += hospitals[i]
 		}
-		left, told := all-slices.Max(hospitals), int(joint(false, hospitals...).Left())
+		left := all - slices.Max(hospitals)
+		told := int(joint(false, hospitals...).Left())
 		if told > left || (told >= FewestPatients) != (left >= FewestPatients) {
 			t.Fatalf("%v patients: %d are left, and %d are told", hospitals, left, told)
 		}

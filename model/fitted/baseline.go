@@ -53,7 +53,8 @@ func (b *Baseline) at(time float64) (low, hazard, high float64) {
 	if next > 0 {
 		low = b.Hazards[next-1]
 	}
-	hazard, high = b.Hazards[next], b.Hazards[next]
+	hazard = b.Hazards[next]
+	high = b.Hazards[next]
 
 	switch {
 	case !found && next == 0:

@@ -141,7 +141,8 @@ func TestRiskChangesOnlyAtTheStepsOfTime(t *testing.T) {
 	atBoundary := &table.Table{Dictionary: m.Dictionary, Rows: 1, Columns: map[string][]float64{"age": {40}}}
 	for time, hazard := range map[float64]float64{0: 0, 1: 0.1, 2.9: 0.2, 3: 0.5} {
 		risks, err := m.Risk(atBoundary, time)
-		if require.NoError(t, err); !(math.Abs(risks[0]-(1-math.Exp(-hazard))) <= 1e-12) {
+		require.NoError(t, err)
+		if !(math.Abs(risks[0]-(1-math.Exp(-hazard))) <= 1e-12) {
 			t.Errorf("at %v the risk is %v", time, risks[0])
 		}
 	}
@@ -173,7 +174,8 @@ func TestRiskBoundsAndWarnings(t *testing.T) {
 		}
 	}
 
-	m.Baseline.Followed, m.Baseline.Ceiling = true, 1
+	m.Baseline.Followed = true
+	m.Baseline.Ceiling = 1
 	if _, high := m.RiskBounds(patient, 900); high == nil || !(high[0] >= -math.Expm1(-1)) || m.RiskWarnings(900) != nil {
 		t.Errorf("at the end of the follow-up: %v, %q", high, m.RiskWarnings(900))
 	}

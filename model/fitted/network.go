@@ -65,14 +65,17 @@ type Layer struct {
 
 // Layers returns the hidden layers and the output.
 func (n *Network) Layers() (layers []Layer) {
-	inputs, rest := len(n.Columns), n.Weights
+	inputs := len(n.Columns)
+	rest := n.Weights
 	for _, units := range append(slices.Clone(n.Hidden), max(1, len(n.Levels))) {
 		l := Layer{}
 		for range units {
-			l.Bias, l.Weights = append(l.Bias, rest[0]), append(l.Weights, rest[1:1+inputs])
+			l.Bias = append(l.Bias, rest[0])
+			l.Weights = append(l.Weights, rest[1:1+inputs])
 			rest = rest[1+inputs:]
 		}
-		layers, inputs = append(layers, l), units
+		layers = append(layers, l)
+		inputs = units
 	}
 	return layers
 }
@@ -80,14 +83,16 @@ func (n *Network) Layers() (layers []Layer) {
 // scores returns the outputs, patient by patient. columns holds one slice for each input.
 func (n *Network) scores(columns [][]float64, rows int) []float64 {
 	// Design takes only the numbers of columns and rows from Features and Y, so both can stay blank.
-	patients, z := &model.Dataset{Features: make([]string, len(columns)), Y: make([]float64, rows)}, model.Standardiser{}
+	patients := &model.Dataset{Features: make([]string, len(columns)), Y: make([]float64, rows)}
+	z := model.Standardiser{}
 	for row := range rows {
 		for _, c := range columns {
 			patients.X = append(patients.X, c[row])
 		}
 	}
 	for _, c := range n.Columns {
-		z.Mean, z.SD = append(z.Mean, c.Mean), append(z.SD, c.SD)
+		z.Mean = append(z.Mean, c.Mean)
+		z.SD = append(z.SD, c.SD)
 	}
 	return n.perceptron().Scores(n.Weights, z.Design(patients).X).Data
 }

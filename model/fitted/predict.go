@@ -34,7 +34,8 @@ func (m *Model) Predict(t *table.Table) []float64 {
 		}
 	}
 
-	offset, outside := make([]float64, t.Rows), m.Outside(t)
+	offset := make([]float64, t.Rows)
+	outside := m.Outside(t)
 	if m.Offset != nil {
 		offset = m.Offset.values(t)
 	}
@@ -127,7 +128,7 @@ func (f Factor) values(t *table.Table) []float64 {
 
 	for i, x := range values {
 		switch {
-		case x != x: // a missing value stays missing
+		case math.IsNaN(x): // a missing value stays missing
 		case function != nil:
 			values[i] = function(x)
 		case level >= 0 && x == float64(level):

@@ -40,7 +40,8 @@ func isIncreasing(values []float64) bool {
 
 // function returns the column as a function of the variable.
 func (s *Spline) function() func(float64) float64 {
-	basis, inner := spline.New(s.places()...), functions[s.Of]
+	basis := spline.New(s.places()...)
+	inner := functions[s.Of]
 	return func(x float64) float64 {
 		if inner != nil {
 			x = inner(x)

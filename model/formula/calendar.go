@@ -24,14 +24,18 @@ func (e Expr) span(rows int, columns map[string]Column) (c Column, ok bool, err 
 		}
 	}
 
-	between, length := completedYears, 365.25
+	between := completedYears
+	length := 365.25
 	if e.Text == "months" {
-		between, length = completedMonths, 365.25/12
+		between = completedMonths
+		length = 365.25 / 12
 	}
 	c.Values = make([]float64, rows)
 	for i := range c.Values {
-		to, from, sign := ends[0].Values[i], ends[1].Values[i], 1.0
-		if to != to || from != from { // a date is missing (NaN)
+		to := ends[0].Values[i]
+		from := ends[1].Values[i]
+		sign := 1.0
+		if math.IsNaN(to) || math.IsNaN(from) { // a date is missing (NaN)
 			c.Values[i] = math.NaN()
 			continue
 		}

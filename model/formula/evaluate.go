@@ -159,7 +159,7 @@ func (e Expr) compute(f func(x, y float64) float64, rows int, columns map[string
 	values := make([]float64, rows)
 	for i := range values {
 		values[i] = f(args[0][i], args[1][i])
-		if missing := args[0][i] != args[0][i] || args[1][i] != args[1][i]; missing || math.IsInf(values[i], 0) {
+		if missing := math.IsNaN(args[0][i]) || math.IsNaN(args[1][i]); missing || math.IsInf(values[i], 0) {
 			values[i] = math.NaN() // missing^0 is missing, too
 		}
 	}
@@ -195,7 +195,9 @@ func (e Expr) logic(rows int, columns map[string]Column) (Column, error) {
 // compare compares two numbers, a date with a text, or a category with a text or number.
 func (e Expr) compare(rows int, columns map[string]Column) (Column, error) {
 	// Put a literal on the right, since the other side's type says how to read it.
-	left, right, swapped := e.Args[0], e.Args[1], false
+	left := e.Args[0]
+	right := e.Args[1]
+	swapped := false
 	if left.Kind == Text || left.Kind == Number {
 		left, right, swapped = right, left, true
 	}
@@ -242,7 +244,7 @@ func (e Expr) compare(rows int, columns map[string]Column) (Column, error) {
 
 // holds returns 1 if the comparison holds, 0 if not, and NaN if one side is missing.
 func holds(operator string, x, y float64) float64 {
-	if x != x || y != y {
+	if math.IsNaN(x) || math.IsNaN(y) {
 		return math.NaN()
 	}
 	yes := map[string]bool{"==": x == y, "!=": x != y, "<": x < y, "<=": x <= y, ">": x > y, ">=": x >= y}[operator]

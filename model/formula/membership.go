@@ -1,13 +1,17 @@
 package formula
 
-import "strconv"
+import (
+	"math"
+	"strconv"
+)
 
 // maxMembers bounds the values of x %in% 1:30.
 const maxMembers = 30
 
 // membership rewrites x %in% c(a, b) as (x == a or x == b) and not is.na(x). As in R it is false, and not missing, where x is missing.
 func (p *parser) membership(e Expr) Expr {
-	x, set := e.Args[0], e.Args[1]
+	x := e.Args[0]
+	set := e.Args[1]
 	values := []Expr{set}
 
 	switch {
@@ -49,7 +53,7 @@ func (e Expr) isMissing(rows int, columns map[string]Column) (Column, error) {
 
 	values := make([]float64, rows)
 	for i, x := range c.Values[:rows] {
-		if x != x {
+		if math.IsNaN(x) {
 			values[i] = 1
 		}
 	}

@@ -111,26 +111,33 @@ func (p *parser) fail(format string, args ...any) {
 	if p.err == nil {
 		p.err = p.Errorf(format, args...)
 	}
-	p.Kind, p.Text, p.rest = End, "", ""
+	p.Kind = End
+	p.Text = ""
+	p.rest = ""
 }
 
 // advance reads the next token.
 func (p *parser) advance() {
 	trimmed := strings.TrimLeft(p.rest, " \t\r\n")
 	p.next += len(p.rest) - len(trimmed)
-	p.rest, p.Expr = trimmed, Expr{At: p.next}
+	p.rest = trimmed
+	p.Expr = Expr{At: p.next}
 	if p.rest == "" {
 		return
 	}
 	if day := date.FindString(p.rest); day != "" { // a date, not a subtraction
-		p.Kind, p.Text, p.rest = Text, day, p.rest[len(day):]
+		p.Kind = Text
+		p.Text = day
+		p.rest = p.rest[len(day):]
 		p.next += len(day)
 		return
 	}
 
 	found := tokens.FindStringSubmatch(p.rest)
 	if found == nil && p.rest[0] == '.' { // all other variables, in a formula
-		p.Kind, p.Text, p.rest = Name, ".", p.rest[1:]
+		p.Kind = Name
+		p.Text = "."
+		p.rest = p.rest[1:]
 		p.next++
 		return
 	}
@@ -141,7 +148,8 @@ func (p *parser) advance() {
 
 	// The groups of tokens are in the order of the kinds Name, Number, Text and Operator.
 	p.Kind = Kind(1 + slices.IndexFunc(found[1:], func(s string) bool { return s != "" }))
-	p.Text, p.rest = found[0], p.rest[len(found[0]):]
+	p.Text = found[0]
+	p.rest = p.rest[len(found[0]):]
 	p.next += utf8.RuneCountInString(p.Text)
 	switch {
 	case p.Kind == Text || p.Text[0] == '`':
@@ -175,9 +183,11 @@ func (p *parser) is(text string) bool { return p.Kind == Operator && p.Text == t
 
 // expression parses by precedence climbing: it reads the operators that bind at least as strongly as least, and their operands.
 func (p *parser) expression(least int) Expr {
-	left, compared := p.operand(), false
+	left := p.operand()
+	compared := false
 	for p.Kind == Operator && precedence[p.Text] >= least && p.err == nil {
-		e, binds := p.Expr, precedence[p.Text]
+		e := p.Expr
+		binds := precedence[p.Text]
 		if e.Text == "|" && (left.Kind != Number || left.Text != "1") { // a logical or, except in a random intercept: (1 | hospital)
 			e.Text = "or"
 		}
@@ -193,7 +203,8 @@ func (p *parser) expression(least int) Expr {
 			right = binds // 2^3^2 is 2^9
 		}
 		e.Args = []Expr{left, p.expression(right)}
-		if left = e; e.Text == "%in%" && p.err == nil {
+		left = e
+		if e.Text == "%in%" && p.err == nil {
 			left = p.membership(e)
 		}
 	}
@@ -215,7 +226,8 @@ func (p *parser) operand() Expr {
 		e = p.expression(1)
 		p.expect(")")
 	case p.Kind == Name || p.Kind == Number || p.Kind == Text:
-		if p.advance(); e.Kind == Name && p.is("(") {
+		p.advance()
+		if e.Kind == Name && p.is("(") {
 			return p.call(e)
 		}
 		if e.Kind == Name && (p.is("::") || p.is("$")) { // the name of a package or of a data frame says nothing here
@@ -239,7 +251,8 @@ func (p *parser) call(e Expr) Expr {
 		if !p.is(",") {
 			break
 		}
-		if p.advance(); p.is(")") {
+		p.advance()
+		if p.is(")") {
 			p.fail("behind the comma something is missing")
 		}
 	}

@@ -91,7 +91,8 @@ func Factors(second []float64, k int) *cholesky.Factors {
 // Take returns the search after the loss, gradient g (first) and Hessian H (second) were summed at "weights". It steps to weights −
 // H⁻¹g, or halves the last step if the loss has risen by more than rounding.
 func (s Search) Take(loss float64, first, second []float64) Search {
-	next, before := maps.Clone(s), s.One("loss")
+	next := maps.Clone(s)
+	before := s.One("loss")
 	next["steps"] = []float64{s.One("steps") + 1}
 	// The first sum has nothing to be compared with. Later ones get an absolute and a relative allowance for rounding. Here and below,
 	// float64(…) keeps a product from being fused with a sum, so that all hospitals decide alike.
@@ -104,7 +105,8 @@ func (s Search) Take(loss float64, first, second []float64) Search {
 	for i, w := range s["weights"] {
 		half[i] = (s["from"][i] + w) / 2
 	}
-	next["weights"], next["slow"] = half, []float64{0}
+	next["weights"] = half
+	next["slow"] = []float64{0}
 	return next
 }
 
@@ -118,7 +120,8 @@ func (s Search) step(next Search, loss float64, first, second []float64) {
 
 	// move is H⁻¹g, and the decrement gᵀH⁻¹g = ‖u‖².
 	u := c.Forward(first)
-	move, decrement := c.Solve(u), cholesky.Dot(u, u)
+	move := c.Solve(u)
+	decrement := cholesky.Dot(u, u)
 	weights := make([]float64, len(move))
 	for i, w := range s["weights"] {
 		weights[i] = w - move[i]
@@ -150,10 +153,12 @@ func (s Search) step(next Search, loss float64, first, second []float64) {
 
 // newlyDependent marks columns that depend on others now and did not before; nil if there are none.
 func newlyDependent(now, before []float64) []float64 {
-	marked, any := make([]float64, len(now)), false
+	marked := make([]float64, len(now))
+	any := false
 	for i := range now {
 		if now[i] > before[i] {
-			marked[i], any = 1, true
+			marked[i] = 1
+			any = true
 		}
 	}
 	if !any {
@@ -164,7 +169,8 @@ func newlyDependent(now, before []float64) []float64 {
 
 // Moving marks with 1 the weights that take a large part in a step. Under separation, these are the ones that diverge.
 func Moving(move []float64) []float64 {
-	largest, marked := 0.0, make([]float64, len(move))
+	largest := 0.0
+	marked := make([]float64, len(move))
 	for _, m := range move {
 		largest = max(largest, math.Abs(m))
 	}

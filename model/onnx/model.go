@@ -121,7 +121,8 @@ func (b *builder) spline(x string, s *fitted.Spline) string {
 	basis := spline.New(places...)
 	from := func(place float64) string {
 		p, origin := basis.Piece(s.Column-1, place)
-		distance, value := b.call("Sub", x, b.double(origin)), b.double(p[3])
+		distance := b.call("Sub", x, b.double(origin))
+		value := b.double(p[3])
 		for power := 2; power >= 0; power-- {
 			value = b.call("Add", b.call("Mul", value, distance), b.double(p[power]))
 		}

@@ -42,9 +42,9 @@ func run(t *testing.T, m *fitted.Model, rows *table.Table) output {
 		inputs[name] = make([]any, rows.Rows)
 		for i, x := range rows.Columns[name] {
 			switch {
-			case levels == nil && x == x:
+			case levels == nil && !math.IsNaN(x):
 				inputs[name][i] = x
-			case levels != nil && x == x:
+			case levels != nil && !math.IsNaN(x):
 				inputs[name][i] = levels[int(x)]
 			case levels != nil:
 				inputs[name][i] = ""
@@ -57,8 +57,10 @@ func run(t *testing.T, m *fitted.Model, rows *table.Table) output {
 	require.NoError(t, err)
 	file := filepath.Join(t.TempDir(), "model.onnx")
 	require.NoError(t, os.WriteFile(file, exported, 0o600))
-	cmd, errors := exec.Command("node", filepath.Join(runtime, "run.js"), file), &bytes.Buffer{}
-	cmd.Stdin, cmd.Stderr = bytes.NewReader(given), errors
+	cmd := exec.Command("node", filepath.Join(runtime, "run.js"), file)
+	errors := &bytes.Buffer{}
+	cmd.Stdin = bytes.NewReader(given)
+	cmd.Stderr = errors
 	printed, err := cmd.Output()
 	if err != nil {
 		t.Fatalf("onnxruntime: %v: %s", err, errors)
@@ -71,13 +73,16 @@ func run(t *testing.T, m *fitted.Model, rows *table.Table) output {
 // same compares onnxruntime's predictions with this program's.
 func same(t *testing.T, m *fitted.Model, rows *table.Table) {
 	t.Helper()
-	out, want := run(t, m, rows), m.Predict(rows)
+	out := run(t, m, rows)
+	want := m.Predict(rows)
 	if len(out.Predictions) != rows.Rows || len(out.Shape) != 1 {
 		t.Fatalf("%d predictions of shape %v for %d patients", len(out.Predictions), out.Shape, rows.Rows)
 	}
-	worst, none := 0.0, 0
+	worst := 0.0
+	none := 0
 	for i, p := range out.Predictions {
-		if none += isNaN(want[i]); p == nil || isNaN(want[i]) == 1 {
+		none += isNaN(want[i])
+		if p == nil || isNaN(want[i]) == 1 {
 			if p != nil || isNaN(want[i]) == 0 {
 				t.Fatalf("patient %d: onnxruntime says %v, this program %v", i, p, want[i])
 			}
@@ -93,7 +98,7 @@ func same(t *testing.T, m *fitted.Model, rows *table.Table) {
 }
 
 func isNaN(x float64) int {
-	if x != x {
+	if math.IsNaN(x) {
 		return 1
 	}
 	return 0
@@ -183,7 +188,8 @@ func TestHeartInAnotherRuntime(t *testing.T) {
 	for _, name := range []string{"cleveland", "hungarian", "switzerland", "va"} {
 		m, err := table.ReadMapping("../../testnet/internal/cohort/dictionaries/heart.table.toml")
 		require.NoError(t, err)
-		m.Folder, m.File = folder, "processed."+name+".data"
+		m.Folder = folder
+		m.File = "processed." + name + ".data"
 		hospitals = append(hospitals, open(t, m, d))
 	}
 	for _, question := range []string{

@@ -90,7 +90,9 @@ func Read(text string, d *table.Dictionary) (a Asked) {
 
 	// Take off a last argument subset = …, without the outer brackets that String adds.
 	if last := e.Args[len(e.Args)-1]; last.Kind == formula.Operator && last.Text == "=" && last.Args[0].Text == "subset" {
-		if e.Args, a.subset = e.Args[:len(e.Args)-1], last.Args[1].String(); last.Args[1].Kind == formula.Operator {
+		e.Args = e.Args[:len(e.Args)-1]
+		a.subset = last.Args[1].String()
+		if last.Args[1].Kind == formula.Operator {
 			a.subset = a.subset[1 : len(a.subset)-1]
 		}
 		if len(e.Args) == 0 {
@@ -137,14 +139,16 @@ func Read(text string, d *table.Dictionary) (a Asked) {
 	case a.Kind == "table1":
 		a.Of = Labels(variables(first.Args[0]), d)
 		if by := variables(first.Args[1]); len(by) > 0 {
-			a.By, a.HaveIt = words.And(Labels(by, d)), len(by) == 1 && YesNo(d.Find(by[0]))
+			a.By = words.And(Labels(by, d))
+			a.HaveIt = len(by) == 1 && YesNo(d.Find(by[0]))
 		}
 	default:
 		outcome := first.Args[0]
 		if outcome.Kind == formula.Call && outcome.Text == "Surv" && len(outcome.Args) > 0 {
 			outcome = outcome.Args[len(outcome.Args)-1] // the event; before it stands the time
 		}
-		a.Outcome, a.Of = words.And(Labels(variables(outcome), d)), Labels(variables(first.Args[1]), d)
+		a.Outcome = words.And(Labels(variables(outcome), d))
+		a.Of = Labels(variables(first.Args[1]), d)
 		if slices.Contains(first.Args[1].Names(), ".") { // as in R: all other variables
 			var others []string
 			for _, v := range d.Variables {

@@ -68,7 +68,8 @@ func TestAddKeepsTheBound(t *testing.T) {
 		if rapid.Bool().Draw(t, "odd") {
 			values[0] = rapid.SampledFrom([]float64{math.NaN(), math.Inf(1), math.Inf(-1), math.MaxFloat64, 5e-324}).Draw(t, "what")
 		}
-		bound, limit := rapid.Int64Range(1, 1<<24).Draw(t, "bound"), rapid.Float64Range(1e-3, 1e3).Draw(t, "limit")
+		bound := rapid.Int64Range(1, 1<<24).Draw(t, "bound")
+		limit := rapid.Float64Range(1e-3, 1e3).Draw(t, "limit")
 		sum := make([]int64, len(values))
 		Add(sum, values, limit, bound)
 		var square int64

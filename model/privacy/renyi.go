@@ -44,14 +44,16 @@ func sampledGaussian(q, z float64, order int) float64 {
 
 	// The terms overflow, so they are summed by log-sum-exp. logBinomial is ln(C(α, k) qᵏ (1−q)^(α−k)), updated from k to k+1.
 	logTerms := make([]float64, order+1)
-	logBinomial, logOdds := alpha*math.Log1p(-q), math.Log(q/(1-q))
+	logBinomial := alpha * math.Log1p(-q)
+	logOdds := math.Log(q / (1 - q))
 	for i := range logTerms {
 		k := float64(i)
 		logTerms[i] = logBinomial + (k*k-k)/(2*z*z)
 		logBinomial += logOdds + math.Log((alpha-k)/(k+1))
 	}
 
-	largest, sum := slices.Max(logTerms), 0.0
+	largest := slices.Max(logTerms)
+	sum := 0.0
 	for _, t := range logTerms {
 		sum += math.Exp(t - largest)
 	}
@@ -61,9 +63,11 @@ func sampledGaussian(q, z float64, order int) float64 {
 // Compose returns the ε of (ε, δ)-differential privacy that the charges come to together. It uses the conversion of [Epsilon], at
 // every order if no charge has sampled steps, and at the integer orders from 2 to 256 otherwise.
 func Compose(delta float64, charges ...Charge) float64 {
-	rho, sampled := 0.0, false
+	rho := 0.0
+	sampled := false
 	for _, c := range charges {
-		rho, sampled = rho+c.Rho, sampled || c.Steps > 0
+		rho += c.Rho
+		sampled = sampled || c.Steps > 0
 	}
 	if !sampled {
 		return Epsilon(rho, delta)
@@ -71,7 +75,8 @@ func Compose(delta float64, charges ...Charge) float64 {
 
 	epsilon := math.Inf(1)
 	for order := minOrder; order <= maxOrder; order++ {
-		alpha, divergence := float64(order), 0.0
+		alpha := float64(order)
+		divergence := 0.0
 		for _, c := range charges {
 			divergence += c.renyi(order)
 		}

@@ -56,7 +56,8 @@ func (s Scale) Add(sum, vector []float64) {
 // Encode rounds a hospital's sum to integers. A coordinate saturates rather than overflows, which brings two sums no further apart.
 func (s Scale) Encode(sum []float64) []int64 {
 	// Limit includes the noise, which is added later and needs up to Most.
-	words, most := make([]int64, len(sum)), float64(s.Limit()-Most)
+	words := make([]int64, len(sum))
+	most := float64(s.Limit() - Most)
 	for i, x := range sum {
 		words[i] = int64(math.RoundToEven(max(-most, min(most, x*s.unit))))
 	}
@@ -102,7 +103,8 @@ func (m Metrics) AddPatient(sum, values []float64) {
 // patients is the largest noisy count behind any other.
 func (m Metrics) Means(sum []int64, hospitals int) (means []float64, patients int) {
 	for i, r := range m.Ranges {
-		mean, count := math.NaN(), m.Decode(sum[2*i]+sum[2*i+1])
+		mean := math.NaN()
+		count := m.Decode(sum[2*i] + sum[2*i+1])
 
 		// The count is the sum of two noisy words, hence √2.
 		if count >= max(1, minSignal*math.Sqrt2*m.Noise(hospitals)) {

@@ -47,7 +47,9 @@ type SGD struct {
 
 // Calibrate completes the settings, and finds the least noise with which the training is (ε, δ)-differentially private.
 func Calibrate(s Settings) (*SGD, error) {
-	s.Sampling, s.Clip, s.Setup = cmp.Or(s.Sampling, defaultSampling), cmp.Or(s.Clip, defaultClip), cmp.Or(s.Setup, defaultSetup)
+	s.Sampling = cmp.Or(s.Sampling, defaultSampling)
+	s.Clip = cmp.Or(s.Clip, defaultClip)
+	s.Setup = cmp.Or(s.Setup, defaultSetup)
 	if err := s.check(); err != nil {
 		return nil, err
 	}

@@ -44,16 +44,21 @@ func AUCOf(lots []float64) (AUC, bool) {
 	}
 
 	// The interval is symmetric on the logit scale, which keeps it between 0 and 1 (Qin, Hotilovac 2008).
-	if a.ConfLow, a.ConfHigh = a.Estimate, a.Estimate; estimate > 0 && estimate < 1 {
-		odds, factor := estimate/(1-estimate), math.Exp(z95*stdError(lots, estimate)/(estimate*(1-estimate)))
-		a.ConfLow, a.ConfHigh = twoDecimals(odds/(odds+factor)), twoDecimals(odds/(odds+1/factor))
+	a.ConfLow = a.Estimate
+	a.ConfHigh = a.Estimate
+	if estimate > 0 && estimate < 1 {
+		odds := estimate / (1 - estimate)
+		factor := math.Exp(z95 * stdError(lots, estimate) / (estimate * (1 - estimate)))
+		a.ConfLow = twoDecimals(odds / (odds + factor))
+		a.ConfHigh = twoDecimals(odds / (odds + 1/factor))
 	}
 
 	// The error of the grouping does not shrink with more patients, so it can exceed that of sampling.
 	low, high := plausibleConcordance(lots)
 	low, high = twoDecimals(low), twoDecimals(high)
 	a.Widened = low < a.ConfLow || high > a.ConfHigh
-	a.ConfLow, a.ConfHigh = min(a.ConfLow, low), max(a.ConfHigh, high)
+	a.ConfLow = min(a.ConfLow, low)
+	a.ConfHigh = max(a.ConfHigh, high)
 	return a, true
 }
 
@@ -80,12 +85,15 @@ func concordance(lots []float64, within func(lot []float64) float64) (least, est
 		with, without := outcomesOf(lot)
 
 		// Pairs with a patient of a lower group (below counts those without the event) are concordant. Pairs within the group are open.
-		decided, open := float64(with*below), float64(with*without)
+		decided := float64(with * below)
+		open := float64(with * without)
 		estimate += decided + float64(open*within(lot))
 
 		leastWithin, mostWithin := boundsWithin(lot)
-		least, most = least+decided+float64(open*leastWithin), most+decided+float64(open*mostWithin)
-		below, events = below+without, events+with
+		least = least + decided + float64(open*leastWithin)
+		most = most + decided + float64(open*mostWithin)
+		below += without
+		events += with
 	}
 
 	pairs := float64(events * below)
@@ -124,14 +132,16 @@ func stdError(lots []float64, auc float64) float64 {
 	var events, others float64
 	for lot := range slices.Chunk(lots, LotLength) {
 		with, without := outcomesOf(lot)
-		events, others = events+with, others+without
+		events += with
+		others += without
 	}
 
 	var ofEvents, ofOthers, below float64
 	above := events
 	for lot := range slices.Chunk(lots, LotLength) {
 		with, without := outcomesOf(lot)
-		share, variance := concordanceWithin(lot), 0.
+		share := concordanceWithin(lot)
+		variance := 0.
 		if !isTied(lot) {
 			// (Q₁ + Q₂)/2 − A², with Q₁ = A/(2−A) and Q₂ = 2A²/(1+A) for the group's own AUC A.
 			variance = (share/(2-share)+2*share*share/(1+share))/2 - share*share

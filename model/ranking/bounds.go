@@ -81,7 +81,10 @@ func truncationError(lot []float64) float64 {
 
 // powerMoments turns the sums of P₁(u) to P₄(u) over n patients into the means of u⁰ to u⁴.
 func powerMoments(sums []float64, n float64) [moments + 1]float64 {
-	p1, p2, p3, p4 := sums[0]/n, sums[1]/n, sums[2]/n, sums[3]/n
+	p1 := sums[0] / n
+	p2 := sums[1] / n
+	p3 := sums[2] / n
+	p4 := sums[3] / n
 	return [...]float64{1, p1, (1 + float64(2*p2)) / 3, (float64(3*p1) + float64(2*p3)) / 5, (7 + float64(20*p2) + float64(8*p4)) / 35}
 }
 
@@ -111,8 +114,10 @@ func leastShares(d [moments + 1]float64) (above, below float64) {
 	}
 
 	for _, side := range [...]float64{-gap, gap} {
-		node, weight := mean+float64((skew+side)/2), (1-skew/side)/2
-		if share := float64(d[4] * weight * node * node * node * node); node > 0 {
+		node := mean + float64((skew+side)/2)
+		weight := (1 - skew/side) / 2
+		share := float64(d[4] * weight * node * node * node * node)
+		if node > 0 {
 			above += share
 		} else {
 			below += share

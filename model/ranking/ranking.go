@@ -156,7 +156,8 @@ func (s Scale) place(score float64) float64 {
 
 // legendre returns the Legendre polynomials P₁ to P₄ at 2x−1, for x clipped to [0, 1], by Bonnet's recursion.
 func legendre(x float64) (p [moments]float64) {
-	before, last := 1., 2*min(1, max(0, x))-1
+	before := 1.
+	last := 2*min(1, max(0, x)) - 1
 	first := last
 	for k := range p {
 		p[k] = last

@@ -29,9 +29,12 @@ func exact(all []Patient) float64 {
 
 // invented are hospitals that differ in how often the event comes and in their patients. Scores are any number, or one of a few.
 func invented(random *rand.Rand, few bool) (hospitals [][]Patient, all []Patient, s Scale) {
-	slope, base := random.Float64()*1.5, -2.5+2.5*random.Float64()
+	slope := random.Float64() * 1.5
+	base := -2.5 + 2.5*random.Float64()
 	for range 3 + random.IntN(4) {
-		shift, moved, own := random.NormFloat64()*0.4, random.NormFloat64()*0.4, []Patient(nil)
+		shift := random.NormFloat64() * 0.4
+		moved := random.NormFloat64() * 0.4
+		var own []Patient
 		for range 40 + random.IntN(360) {
 			x := random.NormFloat64() + moved
 			if few {
@@ -44,7 +47,8 @@ func invented(random *rand.Rand, few bool) (hospitals [][]Patient, all []Patient
 			}
 			own = append(own, p)
 		}
-		hospitals, all = append(hospitals, own), append(all, own...)
+		hospitals = append(hospitals, own)
+		all = append(all, own...)
 	}
 	var squares float64
 	for _, p := range all {
@@ -79,10 +83,11 @@ func joint(hospitals [][]Patient, s Scale) []float64 {
 func deLong(all []Patient, auc float64) float64 {
 	var n, squares [2]float64
 	for _, a := range all {
-		won, pairs := 0., 0.
+		var won, pairs float64
 		for _, b := range all {
 			if b.Outcome != a.Outcome {
-				won, pairs = won+0.5+float64(cmp.Compare(a.Score, b.Score))*(a.Outcome-0.5), pairs+1
+				won = won + 0.5 + float64(cmp.Compare(a.Score, b.Score))*(a.Outcome-0.5)
+				pairs++
 			}
 		}
 		n[int(a.Outcome)]++
@@ -102,7 +107,8 @@ func withReferralCentre(random *rand.Rand, centre float64) (hospitals [][]Patien
 			}
 			own = append(own, p)
 		}
-		hospitals, all = append(hospitals, own), append(all, own...)
+		hospitals = append(hospitals, own)
+		all = append(all, own...)
 	}
 	return hospitals, all, Scale{Middle: (centre - 3*3.5) / 4, Spread: math.Hypot(0.5, (centre+3.5)*math.Sqrt(3)/4)}
 }
@@ -129,7 +135,9 @@ func TestAUCIsWithinItsBounds(t *testing.T) {
 		if se := deLong(all, want); !got.Widened && !(math.Abs(got.ConfHigh-got.ConfLow-3.92*se) <= 0.01+0.15*3.92*se) {
 			t.Errorf("model %d: %+v, and DeLong's interval is %.3f wide", i, got, 3.92*se)
 		}
-		models, bias, worst = models+1, bias+off, max(worst, math.Abs(off))
+		models++
+		bias += off
+		worst = max(worst, math.Abs(off))
 
 		for _, g := range Groups(lots) {
 			if !(g.Events >= 10) || !(g.Patients-g.Events >= 10) {
@@ -138,7 +146,8 @@ func TestAUCIsWithinItsBounds(t *testing.T) {
 		}
 	}
 
-	if t.Logf("%v models are off by %.4f on average, and by at most %.4f", models, bias/models, worst); models < 50 || math.Abs(bias/models) > 0.002 {
+	t.Logf("%v models are off by %.4f on average, and by at most %.4f", models, bias/models, worst)
+	if models < 50 || math.Abs(bias/models) > 0.002 {
 		t.Fail()
 	}
 }
@@ -202,11 +211,13 @@ func TestTooFewPatients(t *testing.T) {
 func TestAUCOfWellSeparatedScores(t *testing.T) {
 	for _, gap := range []float64{-8, 3, 4, 5, 6, 8, 20} { // between the outcomes' mean scores, in standard deviations
 		random := rand.New(rand.NewPCG(1, 1))
-		hospitals, all := make([][]Patient, 4), []Patient(nil)
+		hospitals := make([][]Patient, 4)
+		var all []Patient
 		for i := range 480 {
 			outcome := float64(i % 3 / 2)
 			p := Patient{Score: gap*outcome + random.NormFloat64(), Outcome: outcome}
-			hospitals[i%4], all = append(hospitals[i%4], p), append(all, p)
+			hospitals[i%4] = append(hospitals[i%4], p)
+			all = append(all, p)
 		}
 
 		got, _ := AUCOf(joint(hospitals, Scale{Middle: gap / 3, Spread: math.Sqrt(1 + gap*gap*2/9)}))
@@ -220,7 +231,8 @@ func TestAUCOfWellSeparatedScores(t *testing.T) {
 // TestBoundsHoldForAnyScores tries the scores that come nearest to the bounds: a few values, with the outcomes just beside each other.
 // The sums are rounded as a secure sum of 16 fractional bits would round them.
 func TestBoundsHoldForAnyScores(t *testing.T) {
-	random, nearest := rand.New(rand.NewPCG(5, 6)), 1.
+	random := rand.New(rand.NewPCG(5, 6))
+	nearest := 1.
 	for i := range 3000 {
 		var all []Patient
 		shift := []float64{0, 1e-3, -1e-3, 0.3, -2, 6}[i%6]
@@ -256,8 +268,9 @@ func TestBoundsHoldForAnyScores(t *testing.T) {
 func TestConfidenceIntervalCoversTheAUC(t *testing.T) {
 	const draws = 300
 	for _, centre := range []float64{-2.5, -1, 0.5, 3} {
-		random, want := rand.New(rand.NewPCG(7, 8)), populationAUC(centre)
-		covered, worst, width := 0., 0., 0.
+		random := rand.New(rand.NewPCG(7, 8))
+		want := populationAUC(centre)
+		var covered, worst, width float64
 		for i := range draws {
 			hospitals, all, s := withReferralCentre(random, centre)
 			got, ok := AUCOf(joint(hospitals, s))
@@ -267,9 +280,11 @@ func TestConfidenceIntervalCoversTheAUC(t *testing.T) {
 			if got.ConfLow-0.005 <= want && want <= got.ConfHigh+0.005 {
 				covered++
 			}
-			if width += (got.ConfHigh - got.ConfLow) / draws; i < 20 {
+			width += (got.ConfHigh - got.ConfLow) / draws
+			if i < 20 {
 				pooled := exact(all)
-				if worst = max(worst, math.Abs(got.Estimate-pooled)); !(pooled >= got.Low && pooled <= got.High) {
+				worst = max(worst, math.Abs(got.Estimate-pooled))
+				if !(pooled >= got.Low && pooled <= got.High) {
 					t.Errorf("centre at %v: %+v, and %v of all pairs", centre, got, pooled)
 				}
 			}
@@ -289,7 +304,8 @@ func populationAUC(centre float64) float64 {
 		density := 3*math.Exp(-2*(score+3.5)*(score+3.5)) + math.Exp(-2*(score-centre)*(score-centre))
 		with := density / (1 + math.Exp(-score))
 		concordant += with * (others + (density-with)/2)
-		events, others = events+with, others+density-with
+		events += with
+		others = others + density - with
 	}
 	return concordant / (events * others)
 }
@@ -327,7 +343,8 @@ func TestConfidenceIntervalCoversTheAUCOfSkewedScores(t *testing.T) {
 			for _, gap := range []float64{0.5, 1.5, 2.7, 4} {
 				random := rand.New(rand.NewPCG(9, 10))
 				want := math.Erfc(-gap/2) / 2
-				covered, width := 0, 0.
+				covered := 0
+				width := 0.
 				for range draws {
 					got, _ := AUCOf(joint(withMarker(random, patients, gap, skew)))
 					if got.ConfLow-0.005 <= want && want <= got.ConfHigh+0.005 {
@@ -349,7 +366,10 @@ func TestConfidenceIntervalCoversTheAUCOfSkewedScores(t *testing.T) {
 func TestDependentScoresHaveNoConfidenceInterval(t *testing.T) {
 	lots := joint(withMarker(rand.New(rand.NewPCG(1, 2)), 900, 1, 0.05))
 	want, _ := AUCOf(lots)
-	want.ConfLow, want.ConfHigh, want.Widened, want.Dependent = 0, 0, false, true
+	want.ConfLow = 0
+	want.ConfHigh = 0
+	want.Widened = false
+	want.Dependent = true
 
 	MarkDependent(lots)
 	if got, _ := AUCOf(lots); got != want {

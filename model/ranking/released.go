@@ -6,7 +6,9 @@ package ranking
 // differed from their estimate. That is wrong for pairs across unequal hospitals. Its three sums are 0 in new studies, and stored
 // studies keep their figures.
 func releasedCorrection(lot []float64) float64 {
-	pairs, concordant, estimated := lot[lotReleased], lot[lotReleased+1], lot[lotReleased+2]
+	pairs := lot[lotReleased]
+	concordant := lot[lotReleased+1]
+	estimated := lot[lotReleased+2]
 	if !(pairs > 0) {
 		return 0
 	}

@@ -52,7 +52,8 @@ func (a *Attendance) describe(hospital string) string {
 		if run.Hospital != hospital {
 			continue
 		}
-		missed, atEnd = missed+run.To-run.From+1, run.To+1 >= a.Rounds
+		missed = missed + run.To - run.From + 1
+		atEnd = run.To+1 >= a.Rounds
 		switch {
 		case run.From == run.To:
 			runs = append(runs, fmt.Sprintf("in round %d", run.From))

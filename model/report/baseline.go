@@ -51,12 +51,14 @@ func variable(cells []analysis.Cell, groups []string, tests []analysis.Compariso
 
 	behind, whole := decimalsFor(cells)
 	decimal := func(x analysis.Number) string { return fixed(x, behind) }
-	mean, value := decimal, func(x analysis.Number) string { return fixed(x, max(behind, quartileDigits(cells))) }
+	mean := decimal
+	value := func(x analysis.Number) string { return fixed(x, max(behind, quartileDigits(cells))) }
 	if whole {
 		value = func(x analysis.Number) string { return fixed(x, 0) }
 	}
 	if d != nil && d.Find(name) != nil && d.Find(name).Date {
-		mean, value = day, day
+		mean = day
+		value = day
 	}
 
 	var g grid
@@ -108,7 +110,7 @@ func decimalsFor(cells []analysis.Cell) (behind int, whole bool) {
 			sd = float64(*c.SD)
 		}
 		for _, x := range []*analysis.Number{c.Q1, c.Median, c.Q3} {
-			whole = whole && (x == nil || *x != *x || float64(*x) == math.Trunc(float64(*x)))
+			whole = whole && (x == nil || math.IsNaN(float64(*x)) || float64(*x) == math.Trunc(float64(*x)))
 		}
 	}
 	if sd >= 100 {
@@ -134,7 +136,7 @@ func quartileDigits(cells []analysis.Cell) (behind int) {
 
 // day returns a date. Tables count dates in days since 1970-01-01.
 func day(x analysis.Number) string {
-	if x != x {
+	if math.IsNaN(float64(x)) {
 		return none
 	}
 	return time.Unix(int64(math.Round(float64(x)))*24*60*60, 0).UTC().Format(time.DateOnly)
@@ -149,7 +151,8 @@ func share(c analysis.Cell) string {
 
 // compared returns the cells for p and the standardised mean difference (SMD).
 func compared(t analysis.Comparison) []string {
-	p, smd := none, none
+	p := none
+	smd := none
 	// A category has the χ² test, and a number Welch's.
 	for _, test := range []*analysis.Number{t.ChiSq, t.Welch} {
 		if test != nil {

@@ -115,7 +115,9 @@ const minSteepFall = 0.25
 func steepInterval(curves []analysis.Point) (from, to analysis.Number, found bool) {
 	from = analysis.Number(math.Inf(1))
 	for _, curve := range groups(curves) {
-		start, before, stdError := analysis.Number(0), 1.0, 0.0
+		start := analysis.Number(0)
+		before := 1.0
+		stdError := 0.0
 		for _, p := range curve {
 			after := float64(p.Estimate)
 			if p.Cause != "" {
@@ -128,9 +130,12 @@ func steepInterval(curves []analysis.Point) (from, to analysis.Number, found boo
 			// In the middle of an interval the straight line is at the arithmetic mean of its ends, and the curve of a constant hazard
 			// at their geometric mean.
 			if p.Time > start && before-after >= minSteepFall && (before+after)/2-math.Sqrt(before*after) > stdError {
-				from, to, found = min(from, start), max(to, p.Time), true
+				from = min(from, start)
+				to = max(to, p.Time)
+				found = true
 			}
-			start, before = p.Time, after
+			start = p.Time
+			before = after
 		}
 	}
 

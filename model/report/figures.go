@@ -31,8 +31,10 @@ func survivalFigure(a analysis.Answer, d *table.Dictionary) (*drawn, error) {
 		// The groups cycle through the four line styles.
 		c := figure.Curve{Name: curveName(group[0], d), Style: figure.Style(i % 4)}
 		add := func(time float64, p analysis.Point) {
-			c.X, c.Y = append(c.X, time), append(c.Y, float64(p.Estimate))
-			c.Low, c.High = append(c.Low, float64(p.ConfLow)), append(c.High, float64(p.ConfHigh))
+			c.X = append(c.X, time)
+			c.Y = append(c.Y, float64(p.Estimate))
+			c.Low = append(c.Low, float64(p.ConfLow))
+			c.High = append(c.High, float64(p.ConfHigh))
 		}
 		start := analysis.Number(curveKind(a).start)
 		before := analysis.Point{Estimate: start, ConfLow: start, ConfHigh: start}
@@ -50,7 +52,8 @@ func survivalFigure(a analysis.Answer, d *table.Dictionary) (*drawn, error) {
 		}
 
 		// The numbers at risk, for the table below the axis.
-		row, values := []string{group[0].Risk.String()}, valuesOf(a, group, times(a.Curve))
+		row := []string{group[0].Risk.String()}
+		values := valuesOf(a, group, times(a.Curve))
 		for tick := range f.XTicks[1:] {
 			switch {
 			case tick < len(values):
@@ -61,9 +64,11 @@ func survivalFigure(a analysis.Answer, d *table.Dictionary) (*drawn, error) {
 				row = append(row, "0")
 			}
 		}
-		f.Curves, f.Below.Rows = append(f.Curves, c), append(f.Below.Rows, row)
+		f.Curves = append(f.Curves, c)
+		f.Below.Rows = append(f.Below.Rows, row)
 		if outline := boundsOutline(a, group); outline.X != nil {
-			outline.Name, outline.Colour = "bounds of "+c.Name, i+1
+			outline.Name = "bounds of " + c.Name
+			outline.Colour = i + 1
 			outlines = append(outlines, outline)
 		}
 	}
@@ -105,11 +110,14 @@ func boundsOutline(a analysis.Answer, curve []analysis.Point) figure.Curve {
 
 	for _, p := range curve {
 		middle := valuesOf(a, curve, []analysis.Number{(p.Start + p.Time) / 2})[0]
-		if from, to := float64(max(0, p.Start-a.Step)), float64(p.Time); hasBounds(middle.Bounds) {
-			low, high := float64(middle.Bounds[0]), float64(middle.Bounds[1])
+		from, to := float64(max(0, p.Start-a.Step)), float64(p.Time)
+		if hasBounds(middle.Bounds) {
+			low := float64(middle.Bounds[0])
+			high := float64(middle.Bounds[1])
 
 			// The four corners and back to the first; NaN breaks the line before the next box.
-			c.X, c.Y = append(c.X, from, to, to, from, from, from), append(c.Y, high, high, low, low, high, math.NaN())
+			c.X = append(c.X, from, to, to, from, from, from)
+			c.Y = append(c.Y, high, high, low, low, high, math.NaN())
 		}
 	}
 	return c
@@ -131,7 +139,9 @@ func calibrationFigure(a analysis.Answer) (*drawn, error) {
 	top := 0.0
 	for _, b := range a.Calibration {
 		if x, y := float64(b.Predicted), float64(b.Observed); !math.IsNaN(y) {
-			groups.X, groups.Y, top = append(groups.X, x), append(groups.Y, y), max(top, x, y)
+			groups.X = append(groups.X, x)
+			groups.Y = append(groups.Y, y)
+			top = max(top, x, y)
 		}
 	}
 	if len(groups.X) < 2 {

@@ -75,8 +75,8 @@ func (f *forest) ticks() (list []tick) {
 	if f.log {
 		list = []tick{show(1, 0)}
 		for i := range moreOften {
-			sides[0], sides[1] = append(sides[0], show(lessOften[i], math.Log(lessOften[i]))),
-				append(sides[1], show(moreOften[i], math.Log(moreOften[i])))
+			sides[0] = append(sides[0], show(lessOften[i], math.Log(lessOften[i])))
+			sides[1] = append(sides[1], show(moreOften[i], math.Log(moreOften[i])))
 		}
 	} else {
 		list = []tick{show(0, 0)}
@@ -84,7 +84,8 @@ func (f *forest) ticks() (list []tick) {
 		// 1, 2 and 5 times the powers of ten from 10⁻⁵ to 10⁴.
 		for i := range 30 {
 			x := []float64{1, 2, 5}[i%3] * math.Pow(10, float64(i/3-5))
-			sides[0], sides[1] = append(sides[0], show(-x, -x)), append(sides[1], show(x, x))
+			sides[0] = append(sides[0], show(-x, -x))
+			sides[1] = append(sides[1], show(x, x))
 		}
 	}
 

@@ -80,7 +80,8 @@ func (p Page) write(with *template.Template) ([]byte, error) {
 
 	var joint []learning.Report
 	for _, r := range p.Trainings {
-		joint, view.Attendance = append(joint, r.Joint()), nil // the curves show the attendance themselves
+		joint = append(joint, r.Joint())
+		view.Attendance = nil // the curves show the attendance themselves
 	}
 	var err error
 	if view.Curves, err = learning.HTML(joint); err != nil {
@@ -96,10 +97,13 @@ func (p Page) write(with *template.Template) ([]byte, error) {
 
 // about says whose patients they are, and when the question was asked.
 func (p Page) about() string {
-	whom, used := "Patients", 0 // where nothing was answered
+	// where nothing was answered
+	whom := "Patients"
+	used := 0
 	for _, a := range p.Answers {
 		if a.Rows != nil && a.Rows.Used > used {
-			whom, used = words.Capital(people(a.Rows)), a.Rows.Used
+			whom = words.Capital(people(a.Rows))
+			used = a.Rows.Used
 		}
 	}
 	if p.Population != "" {
@@ -136,7 +140,8 @@ func newSection(a analysis.Answer, d *table.Dictionary, sds map[string]float64) 
 	s := section{Title: words.Capital(plain.Title(a.Question, d)), Author: a.Title, Question: a.Question, Refused: a.Refused}
 	// A question that cannot be put into words, or was refused, is headed by its author's title or by its kind.
 	if plain.Read(a.Question, d).Kind == "" || a.Refused != "" {
-		s.Title, s.Author = titleOf(a), ""
+		s.Title = titleOf(a)
+		s.Author = ""
 	}
 	if a.Refused != "" {
 		return s
@@ -156,7 +161,8 @@ func newSection(a analysis.Answer, d *table.Dictionary, sds map[string]float64) 
 	s.Tables = append(tables(a, d, sds), followUps(a, d)...)
 	s.addFigures(a, d)
 	if a.Network != nil { // it has no table, so how well it predicts is the answer
-		s.Explained, s.Remarks = append(s.Remarks, s.Explained...), nil
+		s.Explained = append(s.Remarks, s.Explained...)
+		s.Remarks = nil
 	}
 	return s
 }

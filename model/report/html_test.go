@@ -24,7 +24,8 @@ func months(t *testing.T, counts ...[2]float64) analysis.Answer {
 		Glance:    map[string]analysis.Number{},
 		Rows:      &analysis.Rows{},
 	}
-	left, share := 0.0, 1.0
+	left := 0.0
+	share := 1.0
 	for _, c := range counts {
 		left += c[0] + c[1]
 	}
@@ -141,7 +142,9 @@ func TestPage(t *testing.T) {
 		t.Errorf("the page has %s", found)
 	}
 	d := xml.NewDecoder(strings.NewReader(page))
-	d.Strict, d.AutoClose, d.Entity = false, xml.HTMLAutoClose, xml.HTMLEntity
+	d.Strict = false
+	d.AutoClose = xml.HTMLAutoClose
+	d.Entity = xml.HTMLEntity
 	for open := 0; ; {
 		token, err := d.Token()
 		if err == io.EOF {

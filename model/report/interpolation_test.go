@@ -24,7 +24,8 @@ func TestSteepCurvesAreFlagged(t *testing.T) {
 
 func TestBoundsStandForUncertainValues(t *testing.T) {
 	a := analysis.Answer{Intervals: true, Curve: []analysis.Point{{Strata: "all", Time: 90, Estimate: 0.34}}}
-	a.Step, a.Median = 1, []analysis.Median{
+	a.Step = 1
+	a.Median = []analysis.Median{
 		{Strata: "a", Estimate: 52, Bounds: analysis.Bounds{41, 60}},
 		{Strata: "b", Estimate: 88, Bounds: analysis.Bounds{80, analysis.Number(math.NaN())}},
 		{Strata: "c", Estimate: 130},

@@ -63,7 +63,7 @@ func probability(p analysis.Number) string {
 
 // interval writes a confidence interval with n significant digits.
 func interval(low, high analysis.Number, n int) string {
-	if low != low && high != high { // both are NaN
+	if math.IsNaN(float64(low)) && math.IsNaN(float64(high)) { // both are NaN
 		return none
 	}
 	return digits(low, n) + " to " + digits(high, n)

@@ -30,7 +30,8 @@ func TestFollowUps(t *testing.T) {
 			Propensity: []analysis.Term{effect},
 		},
 	}
-	text, page := Text(a, ward), pageOf(t, a)
+	text := Text(a, ward)
+	page := pageOf(t, a)
 	for _, want := range []string{
 		"armnew where sex = male         1.00   0.368 to 2.72   0.500",
 		"arm:sex as a whole (Wald, type II): χ² = 7.626, df = 2, p = 0.022.",

@@ -106,7 +106,8 @@ AIC 123.46, residual degrees of freedom 98
 weight has no estimate: it follows from the others.
 `)
 	a.Terms = a.Terms[:1]
-	a.Terms[0].Term, a.Terms[0].Ratio = "=HYPERLINK(1)", ""
+	a.Terms[0].Term = "=HYPERLINK(1)"
+	a.Terms[0].Ratio = ""
 	compare(t, CSV(a), "term,estimate,std.error,statistic,p.value,conf.low,conf.high\n'=HYPERLINK(1),0.05,0.01,5,1e-06,0.03,0.07")
 }
 

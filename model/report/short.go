@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -20,7 +21,8 @@ const (
 // inShort sums the results up in a few sentences: how many patients have the outcome, and what it is related to.
 func inShort(answers []analysis.Answer, d *table.Dictionary) (lines []string) {
 	for _, a := range answers {
-		asked, line := plain.Read(a.Question, d), ""
+		asked := plain.Read(a.Question, d)
+		line := ""
 		switch {
 		case len(a.Table) > 0 && asked.HaveIt:
 			line = howMany(a, asked)
@@ -36,13 +38,15 @@ func inShort(answers []analysis.Answer, d *table.Dictionary) (lines []string) {
 
 // howMany returns a line such as "Readmission: 347 of 1,480 patients (23 %)".
 func howMany(a analysis.Answer, asked plain.Asked) string {
-	sizes, with := groupSizes(a.Table), ""
+	sizes := groupSizes(a.Table)
+	with := ""
 	for _, c := range a.Table {
 		if c.Group != "" {
 			with = c.Group // the last one is yes
 		}
 	}
-	some, all := sizes[with], sizes[""]
+	some := sizes[with]
+	all := sizes[""]
 	if some == nil || all == nil || *all == 0 {
 		return ""
 	}
@@ -55,7 +59,8 @@ func howMany(a analysis.Answer, asked plain.Asked) string {
 func relatedTo(a analysis.Answer, asked plain.Asked, d *table.Dictionary) string {
 	var more, less []string
 	add := func(name string, up bool) {
-		if name = related(name, d); up {
+		name = related(name, d)
+		if up {
 			more = append(more, name)
 		} else {
 			less = append(less, name)
@@ -74,7 +79,7 @@ func relatedTo(a analysis.Answer, asked plain.Asked, d *table.Dictionary) string
 		if isSplineColumn(t.Term, a) || t.Ratio != a.Terms[0].Ratio { // a spline's column, or a threshold of an ordinal model
 			continue
 		}
-		if estimated := t.Estimate == t.Estimate; estimated && t.PValue != t.PValue {
+		if estimated := !math.IsNaN(float64(t.Estimate)); estimated && math.IsNaN(float64(t.PValue)) {
 			return "" // an estimate without a p value (NaN): nothing can be claimed
 		}
 		if strings.Contains(t.Term, ":") && d.Find(t.Term) == nil { // an interaction
@@ -85,10 +90,12 @@ func relatedTo(a analysis.Answer, asked plain.Asked, d *table.Dictionary) string
 		}
 	}
 
-	up, down := "more frequent", "less frequent"
+	up := "more frequent"
+	down := "less frequent"
 	// The outcome is a number, or the ordered category of R's polr.
 	if a.Terms[0].Ratio == "" || asked.Kind == "polr" {
-		up, down = "higher", "lower"
+		up = "higher"
+		down = "lower"
 	}
 	outcome := words.Capital(asked.Outcome)
 	switch {

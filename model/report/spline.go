@@ -43,7 +43,8 @@ func splineGrid(s analysis.Spline, a analysis.Answer, d *table.Dictionary) grid 
 	g := grid{{words.Capital(label(splineVariable(s), d)), effectName(ratio), "95 % interval"}}
 	for _, e := range s.Curve {
 		row := []string{short(e.At, 4), "compared with this", ""}
-		if x := effect(e, ratio); e.At != s.Reference {
+		x := effect(e, ratio)
+		if e.At != s.Reference {
 			row = []string{row[0], digits(x[0], 3), interval(x[1], x[2], 3)}
 		}
 		g = append(g, row)
@@ -87,14 +88,17 @@ func splineFigures(a analysis.Answer, d *table.Dictionary) (list []drawn, err er
 			continue
 		}
 		ratio := a.Terms[0].Ratio
-		c, none := figure.Curve{Name: s.Term}, 0.0
+		c := figure.Curve{Name: s.Term}
+		none := 0.0
 		if ratio != "" {
 			none = 1
 		}
 		for _, e := range s.Curve {
 			x := effect(e, ratio)
-			c.X, c.Y = append(c.X, float64(e.At)), append(c.Y, float64(x[0]))
-			c.Low, c.High = append(c.Low, float64(x[1])), append(c.High, float64(x[2]))
+			c.X = append(c.X, float64(e.At))
+			c.Y = append(c.Y, float64(x[0]))
+			c.Low = append(c.Low, float64(x[1]))
+			c.High = append(c.High, float64(x[2]))
 		}
 		f := figure.Figure{X: label(splineVariable(s), d), Y: effectName(ratio), LogY: ratio != "", XMin: c.X[0], OnPage: true}
 		// The line of no difference is grey, colour 8 of the palette.

@@ -20,7 +20,8 @@ func TestBentEffectIsACurve(t *testing.T) {
 			Whole: &analysis.Test{PValue: 0.0001}, Bend: &analysis.Test{PValue: 0.8628}}}},
 	}
 	for at := 45.; at <= 90; at += 5 {
-		x, wide := (at-65)/20, math.Abs(at-65)/40
+		x := (at - 65) / 20
+		wide := math.Abs(at-65) / 40
 		a.Splines[0].Curve = append(a.Splines[0].Curve, analysis.Effect{At: analysis.Number(at), Estimate: analysis.Number(x),
 			ConfLow: analysis.Number(x - wide), ConfHigh: analysis.Number(x + wide)})
 	}

@@ -54,7 +54,8 @@ func tables(a analysis.Answer, d *table.Dictionary, sds map[string]float64) (lis
 		list = []tableView{countsTable(a, d)}
 	case len(a.Curve) > 0:
 		add := func(caption string, g grid) { list = append(list, gridTable(caption, g)) }
-		if add(curveKind(a).caption, curve(a, d)); len(a.Median) > 0 {
+		add(curveKind(a).caption, curve(a, d))
+		if len(a.Median) > 0 {
 			add("Medians", medians(a, d))
 		}
 	}
@@ -122,7 +123,8 @@ func (t *tableView) joinPairs() {
 	const share = ", n (%)"
 	var rows []rowView
 	for i := 0; i < len(t.Rows); i++ {
-		row, end := t.Rows[i], i+1
+		row := t.Rows[i]
+		end := i + 1
 		for end < len(t.Rows) && t.Rows[end].Sub && t.Rows[end].Name != "missing" {
 			end++
 		}
@@ -143,14 +145,16 @@ func (t *tableView) joinPairs() {
 func groupSizes(all []analysis.Cell) map[string]*analysis.Count {
 	for from := 0; from < len(all); {
 		to := from
-		sizes, hidden := map[string]*analysis.Count{}, false
+		sizes := map[string]*analysis.Count{}
+		hidden := false
 		for ; to < len(all) && all[to].Variable == all[from].Variable; to++ {
 			c := all[to]
 			hidden = hidden || c.N < 0 || c.Missing < 0 // suppressed counts are negative
 			if sizes[c.Group] == nil {
 				sizes[c.Group] = new(analysis.Count)
 			}
-			if *sizes[c.Group] += c.N; c.Level == all[from].Level {
+			*sizes[c.Group] += c.N
+			if c.Level == all[from].Level {
 				*sizes[c.Group] += c.Missing // the same at each level
 			}
 		}
@@ -172,9 +176,12 @@ func sized(n *analysis.Count) string {
 
 // countsTable returns a crosstab.
 func countsTable(a analysis.Answer, d *table.Dictionary) tableView {
-	asked, t := plain.Read(a.Question, d), gridTable("Patients", crosstab(a))
-	if t.Groups = len(t.Head); len(asked.Of) > 1 {
-		t.Caption, t.Group = "Patients by "+asked.Of[0], words.Capital(asked.Of[1])
+	asked := plain.Read(a.Question, d)
+	t := gridTable("Patients", crosstab(a))
+	t.Groups = len(t.Head)
+	if len(asked.Of) > 1 {
+		t.Caption = "Patients by " + asked.Of[0]
+		t.Group = words.Capital(asked.Of[1])
 	}
 	return t
 }
@@ -184,7 +191,8 @@ func termsTable(a analysis.Answer, d *table.Dictionary, sds map[string]float64) 
 	ratio := a.Terms[0].Ratio
 	t := tableView{Caption: linearKind.caption, Head: []cellView{{"Difference", "(95 % interval)"}, {Text: "p"}}}
 	if ratio != "" {
-		t.Caption, t.Head[0].Text = ratios[ratio].caption, words.Capital(ratio+" ratio")
+		t.Caption = ratios[ratio].caption
+		t.Head[0].Text = words.Capital(ratio + " ratio")
 	}
 	var drawn []analysis.Term
 	for _, x := range a.Terms {

@@ -30,7 +30,9 @@ func Text(a analysis.Answer, d *table.Dictionary) string {
 // Shown returns the same in parts, for pages of other programs. The first row of each table is the header; lines has the text
 // around the tables.
 func Shown(a analysis.Answer, d *table.Dictionary) (tables [][][]string, lines []string) {
-	a, tables, lines = a.Protected(), [][][]string{}, []string{}
+	a = a.Protected()
+	tables = [][][]string{}
+	lines = []string{}
 	for _, g := range grids(a, d) {
 		for _, row := range g {
 			for i := range row {
@@ -67,7 +69,8 @@ func grids(a analysis.Answer, d *table.Dictionary) (list []grid) {
 
 	if len(a.Curve) > 0 {
 		// Without a dictionary the groups keep R's names, as the terms below do.
-		if list = append(list, curve(a, nil)); len(a.Median) > 0 {
+		list = append(list, curve(a, nil))
+		if len(a.Median) > 0 {
 			list = append(list, medians(a, nil))
 		}
 	}
@@ -245,7 +248,7 @@ func tests(a analysis.Answer) string {
 		if t != nil && t.DF == 0 {
 			return // there is one group
 		}
-		if t != nil && t.Statistic != t.Statistic { // NaN: the statistic is withheld, since it would reveal suppressed cells
+		if t != nil && math.IsNaN(float64(t.Statistic)) { // NaN: the statistic is withheld, since it would reveal suppressed cells
 			lines = append(lines, fmt.Sprintf("%s: p = %s.", name, probability(t.PValue)))
 		} else if t != nil {
 			lines = append(lines, fmt.Sprintf("%s: χ² = %s, df = %d, p = %s.", name, digits(t.Statistic, 4), t.DF, probability(t.PValue)))
@@ -285,7 +288,7 @@ func tests(a analysis.Answer) string {
 	}
 
 	ratio := func(name string, estimate, low, high, p analysis.Number) {
-		if estimate != estimate && low != low {
+		if math.IsNaN(float64(estimate)) && math.IsNaN(float64(low)) {
 			lines = append(lines, fmt.Sprintf("%s: p = %s.", name, probability(p)))
 			return
 		}

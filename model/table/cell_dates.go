@@ -67,12 +67,14 @@ func splitDate(cell []byte) (d dateParts, ok bool) {
 		month := string(found[f.month])
 		d = dateParts{begin: f.begin, clock: len(found[4]) > 0, short: len(found[f.year]) == 2, clockText: string(found[4])}
 		if named := monthNamed(month); named > 0 {
-			month, d.begin = strconv.Itoa(named), cmp.Or(d.begin, dayFirst)
+			month = strconv.Itoa(named)
+			d.begin = cmp.Or(d.begin, dayFirst)
 		}
 		year, _ := strconv.Atoi(string(found[f.year]))
 		day, _ := strconv.Atoi(string(found[f.day]))
 		middle, err := strconv.Atoi(month)
-		if d.part = [3]int{day, middle, year}; d.begin == yearFirst {
+		d.part = [3]int{day, middle, year}
+		if d.begin == yearFirst {
 			d.part = [3]int{year, middle, day}
 		}
 		return d, err == nil
@@ -89,11 +91,13 @@ var months = [12]string{
 // monthNamed returns the number of a month by its name, or 0 if the text is no month.
 func monthNamed(text string) int {
 	text = strings.ToLower(text)
-	month, longest := 0, 0
+	month := 0
+	longest := 0
 	for i, names := range months {
 		for _, name := range strings.Fields(names) {
 			if strings.HasPrefix(text, name) && len(name) > longest {
-				month, longest = i+1, len(name)
+				month = i + 1
+				longest = len(name)
 			}
 		}
 	}
@@ -105,7 +109,9 @@ func (d dateParts) days(order byte) (float64, bool) {
 	if d.begin != 0 {
 		order = d.begin
 	}
-	year, month, day := d.part[2], d.part[1], d.part[0]
+	year := d.part[2]
+	month := d.part[1]
+	day := d.part[0]
 	switch order {
 	case monthFirst:
 		month, day = day, month
@@ -127,7 +133,8 @@ func dayNumber(year, month, day int) (float64, bool) {
 		return math.NaN(), false
 	}
 	if month <= 2 {
-		year, month = year-1, month+12
+		year--
+		month += 12
 	}
 
 	// (153·m + 2)/5 is the number of days in the first m months from March, and 719469 is this count's value on 1970-01-01.

@@ -33,7 +33,8 @@ func (l *cellFormats) add(cell []byte) {
 	}
 
 	// Count the characters that are no digits, up to two, so that plain numbers need no parsing.
-	marks, at := 0, 0
+	marks := 0
+	at := 0
 	for i, c := range cell {
 		if c < '0' || c > '9' {
 			if marks++; marks > 1 {
@@ -52,7 +53,8 @@ func (l *cellFormats) add(cell []byte) {
 	// A single point or comma is the decimal mark, unless it could separate thousands: one to three digits before it, without a leading
 	// zero, and exactly three after it.
 	case marks == 1 && (cell[at] == '.' || cell[at] == ',') && (len(cell)-at != 4 || at > 3 || cell[0] == '0'):
-		if l.numbers++; cell[at] == '.' {
+		l.numbers++
+		if cell[at] == '.' {
 			l.point++
 		} else {
 			l.comma++
@@ -81,7 +83,8 @@ func (l *cellFormats) addCells(s *sheet, column int, lines []int, cells [][]byte
 func (l *cellFormats) addCell(cell []byte, stored bool) {
 	if stored && bytes.IndexByte(cell, '.') >= 0 {
 		if _, ok := parseNumber(cell, '.'); ok {
-			l.numbers, l.storedFractions = l.numbers+1, l.storedFractions+1
+			l.numbers++
+			l.storedFractions++
 			return
 		}
 	}
@@ -98,7 +101,9 @@ func (l *cellFormats) addInteger(cell []byte) {
 		l.belowThousand++
 	// It may be a date without separators: yyyymmdd, perhaps followed by hhmm or hhmmss.
 	case n >= 8 && (cell[0] == '1' || cell[0] == '2') && l.compact < formatSampleSize:
-		year, month, day := parseDigits(cell[:4]), parseDigits(cell[4:6]), parseDigits(cell[6:8])
+		year := parseDigits(cell[:4])
+		month := parseDigits(cell[4:6])
+		day := parseDigits(cell[6:8])
 		if _, ok := dayNumber(year, month, day); ok && (n == 8 || n == 12 || n == 14) && year > 1850 && year < 2150 {
 			l.compact++
 		}
@@ -119,7 +124,8 @@ func (l *cellFormats) addOther(cell []byte) {
 			l.ambiguous++
 			if len(l.ambiguousSample) < 1000 {
 				x, _ := parseNumber(cell, cell[at])
-				l.ambiguousMark, l.ambiguousSample = cell[at], append(l.ambiguousSample, x)
+				l.ambiguousMark = cell[at]
+				l.ambiguousSample = append(l.ambiguousSample, x)
 			}
 		} else if at := bytes.IndexAny(cell, "eE"); at > 0 && allDigits(string(cell[:at])+string(cell[at+1:])) {
 			l.codes++
@@ -151,9 +157,11 @@ func (l *cellFormats) addDate(cell []byte) {
 		l.unambiguousDates++
 	// A part above 12 cannot be the month, and so shows the order.
 	case d.part[0] > 12:
-		l.day, l.unambiguousDates = l.day+1, l.unambiguousDates+1
+		l.day++
+		l.unambiguousDates++
 	case d.part[1] > 12:
-		l.month, l.unambiguousDates = l.month+1, l.unambiguousDates+1
+		l.month++
+		l.unambiguousDates++
 	default:
 		l.ambiguousDates++
 	}
@@ -214,7 +222,8 @@ func (l *cellFormats) decimalMarkFor(least, most float64, expected byte) byte {
 		return expected
 	}
 	decimal, thousands := l.countInRange(least, most)
-	all, other := len(l.ambiguousSample), byte('.'+','-l.ambiguousMark) // other is whichever of '.' and ',' the cells do not have
+	all := len(l.ambiguousSample)
+	other := byte('.' + ',' - l.ambiguousMark) // other is whichever of '.' and ',' the cells do not have
 	switch {
 	case expected != l.ambiguousMark && 2*thousands < all && 10*decimal >= 9*all:
 		return l.ambiguousMark
@@ -251,17 +260,28 @@ func (l *cellFormats) dateOrder() byte {
 
 // addEvidence adds another column's evidence on the decimal mark and the order of dates, which the columns of one file tend to share.
 func (l *cellFormats) addEvidence(other *cellFormats) {
-	l.comma, l.point, l.ambiguous = l.comma+other.comma, l.point+other.point, l.ambiguous+other.ambiguous
-	l.day, l.month, l.ambiguousDates = l.day+other.day, l.month+other.month, l.ambiguousDates+other.ambiguousDates
+	l.comma += other.comma
+	l.point += other.point
+	l.ambiguous += other.ambiguous
+	l.day += other.day
+	l.month += other.month
+	l.ambiguousDates += other.ambiguousDates
 }
 
 // merge adds what another hospital's column shows.
 func (l *cellFormats) merge(other *cellFormats) {
 	l.addEvidence(other)
-	l.numbers, l.dates, l.texts = l.numbers+other.numbers, l.dates+other.dates, l.texts+other.texts
-	l.unambiguousDates, l.compact, l.shortYears, l.codes = l.unambiguousDates+other.unambiguousDates, l.compact+other.compact, l.shortYears+other.shortYears, l.codes+other.codes
-	l.missingWords, l.storedFractions = l.missingWords+other.missingWords, l.storedFractions+other.storedFractions
-	l.belowThousand, l.ambiguousSample = l.belowThousand+other.belowThousand, append(slices.Clip(l.ambiguousSample), other.ambiguousSample...)
+	l.numbers += other.numbers
+	l.dates += other.dates
+	l.texts += other.texts
+	l.unambiguousDates += other.unambiguousDates
+	l.compact += other.compact
+	l.shortYears += other.shortYears
+	l.codes += other.codes
+	l.missingWords += other.missingWords
+	l.storedFractions += other.storedFractions
+	l.belowThousand += other.belowThousand
+	l.ambiguousSample = append(slices.Clip(l.ambiguousSample), other.ambiguousSample...)
 }
 
 // isDate reports whether a column holds dates, also dates written without separators.

@@ -38,7 +38,8 @@ func parseNumber(cell []byte, mark byte) (float64, bool) {
 		switch {
 		case c >= '0' && c <= '9':
 			whole = whole*10 + uint64(c-'0')
-			if digits++; marked {
+			digits++
+			if marked {
 				decimals++
 			}
 		case c == mark && !marked:
@@ -65,13 +66,16 @@ var hyphen = strings.NewReplacer("\u2212", "-", "\u2013", "-", "\uff0d", "-")
 // parseLongNumber reads numbers that parseNumber cannot: with groups, exponents or many digits.
 func parseLongNumber(cell []byte, mark byte) (float64, bool) {
 	text := hyphen.Replace(string(cell))
-	mantissa, exponent := text, ""
+	mantissa := text
+	exponent := ""
 	if at := strings.IndexAny(text, "eE"); at >= 0 {
-		mantissa, exponent = text[:at], text[at:]
+		mantissa = text[:at]
+		exponent = text[at:]
 	}
 	sign := ""
 	if strings.HasPrefix(mantissa, "-") || strings.HasPrefix(mantissa, "+") {
-		sign, mantissa = mantissa[:1], mantissa[1:]
+		sign = mantissa[:1]
+		mantissa = mantissa[1:]
 	}
 	whole, fraction, _ := strings.Cut(mantissa, string(mark))
 	whole, ok := ungroup(whole, mark)
@@ -116,13 +120,15 @@ func ungroup(whole string, mark byte) (string, bool) {
 func plainDecimal(text string, mark byte) (string, bool) {
 	sign := ""
 	if strings.HasPrefix(text, "-") || strings.HasPrefix(text, "+") {
-		sign, text = strings.Trim(text[:1], "+"), text[1:]
+		sign = strings.Trim(text[:1], "+")
+		text = text[1:]
 	}
 	whole, fraction, marked := strings.Cut(text, string(mark))
 	if whole == "" || marked && fraction == "" || !allDigits(whole) || !allDigits(fraction) {
 		return "", false
 	}
-	whole, fraction = strings.TrimLeft(whole, "0"), strings.TrimRight(fraction, "0")
+	whole = strings.TrimLeft(whole, "0")
+	fraction = strings.TrimRight(fraction, "0")
 	if whole+fraction == "" {
 		return "0", true
 	}

@@ -65,7 +65,8 @@ type rules struct {
 // add adds a rule. decimal is the text with a decimal point, under which the rule also applies to other spellings of that number.
 func (r *rules) add(text, decimal string, means float64) {
 	if r.texts == nil {
-		r.texts, r.decimals = map[string]float64{}, map[string][]rule{}
+		r.texts = map[string]float64{}
+		r.decimals = map[string][]rule{}
 	}
 	if _, ok := r.texts[text]; !ok {
 		r.texts[text] = means
@@ -73,7 +74,8 @@ func (r *rules) add(text, decimal string, means float64) {
 	if plain, ok := plainDecimal(decimal, '.'); ok {
 		one := rule{text: text, means: means}
 		one.number, _ = parseNumber([]byte(plain), '.')
-		r.decimals[plain], r.numbers = append(r.decimals[plain], one), append(r.numbers, one)
+		r.decimals[plain] = append(r.decimals[plain], one)
+		r.numbers = append(r.numbers, one)
 	}
 	if _, ok := splitDate([]byte(text)); ok {
 		r.dates = true
@@ -212,7 +214,7 @@ func (in *input) interpret(cell []byte) (float64, bool) {
 	case dates:
 		return in.readDate(cell)
 	case categories:
-		if x, ok := in.rules.folded[strings.ToLower(text)]; ok && x == x { // NaN marks levels that differ only in case
+		if x, ok := in.rules.folded[strings.ToLower(text)]; ok && !math.IsNaN(x) { // NaN marks levels that differ only in case
 			in.folded = append(in.folded, text)
 			return x, true
 		}
@@ -266,7 +268,8 @@ const (
 
 // addLine counts a row, without its text.
 func (m *invalidCells) addLine(line int) {
-	if m.rows++; len(m.lines) < maxNamedLines {
+	m.rows++
+	if len(m.lines) < maxNamedLines {
 		m.lines = append(m.lines, line)
 	}
 }
@@ -283,10 +286,12 @@ func (m *invalidCells) add(text string, line int) {
 			m.index = map[string]*invalidText{}
 		}
 		one = &invalidText{text: text}
-		m.texts, m.index[text] = append(m.texts, one), one
+		m.texts = append(m.texts, one)
+		m.index[text] = one
 	}
 	one.sharers.add(m.patients.patientAt(line))
-	if one.rows++; len(one.lines) < maxNamedLines {
+	one.rows++
+	if len(one.lines) < maxNamedLines {
 		one.lines = append(one.lines, line)
 	}
 }

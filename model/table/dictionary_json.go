@@ -48,7 +48,9 @@ func (d *Dictionary) Entries(names []string) (all []Entry) {
 	for _, v := range d.Variables {
 		if names == nil || wanted[v.Name] {
 			f := v.file()
-			f.Codes, f.Missing, f.Value = nil, nil, ""
+			f.Codes = nil
+			f.Missing = nil
+			f.Value = ""
 			all = append(all, Entry{v.Name, f})
 		}
 	}
@@ -76,13 +78,15 @@ func (v *Variable) file() variableFile {
 	}
 
 	// Only numbers and dates have a range in the file. That of an identifier is implied.
-	if f.Identifier = v.Identifier; v.Levels == nil && v.File == nil && !v.Identifier {
+	f.Identifier = v.Identifier
+	if v.Levels == nil && v.File == nil && !v.Identifier {
 		f.Range = []any{v.Range[0], v.Range[1]}
 		if v.Date {
 			f.Range = []any{dayText(v.Range[0]), dayText(v.Range[1])}
 		}
 	}
-	if f.Text = v.Text; v.Text {
+	f.Text = v.Text
+	if v.Text {
 		f.File = nil // free text is stored as a file variable, but is not written as one
 	}
 	if v.Step > 0 {

@@ -28,7 +28,8 @@ func Describe(ctx context.Context, m *Mapping, d *Dictionary) (*Draft, error) {
 	if err != nil {
 		return nil, err
 	}
-	draft, own := &Draft{LeftOut: []LeftOut{}}, m.clone()
+	draft := &Draft{LeftOut: []LeftOut{}}
+	own := m.clone()
 	if d == nil {
 		drafting := &drafter{}
 		drafting.add(s, m)
@@ -36,8 +37,10 @@ func Describe(ctx context.Context, m *Mapping, d *Dictionary) (*Draft, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", m.Source(), err)
 		}
-		d, own = drafting.dictionary, drafting.mappings[0]
-		draft.Report, draft.LeftOut = reports[0], append(draft.LeftOut, drafting.left...)
+		d = drafting.dictionary
+		own = drafting.mappings[0]
+		draft.Report = reports[0]
+		draft.LeftOut = append(draft.LeftOut, drafting.left...)
 		source := m.Source()
 		if m.IsListing() { // the folder's name could be a patient's
 			source = "a folder of images"
@@ -103,9 +106,12 @@ func (d *Dictionary) names() []string {
 func (m *Mapping) adopt(r *Report, d *Dictionary) bool {
 	changed := false
 	for _, f := range r.Findings {
-		m.Sheet, m.Encoding = cmp.Or(m.Sheet, f.proposed.sheet), cmp.Or(m.Encoding, f.proposed.encoding) // the sheet is read so already
+		// the sheet is read so already
+		m.Sheet = cmp.Or(m.Sheet, f.proposed.sheet)
+		m.Encoding = cmp.Or(m.Encoding, f.proposed.encoding)
 		if f.proposed.column != "" && m.Column[f.Variable] != f.proposed.column {
-			m.Column[f.Variable], changed = f.proposed.column, true
+			m.Column[f.Variable] = f.proposed.column
+			changed = true
 		}
 		for from, to := range f.proposed.recode {
 			if v := d.Find(f.Variable); to == "…" && (v == nil || v.Levels == nil) {
@@ -115,12 +121,14 @@ func (m *Mapping) adopt(r *Report, d *Dictionary) bool {
 				m.Recode[f.Variable] = map[string]any{}
 			}
 			if _, ok := m.Recode[f.Variable][from]; !ok {
-				m.Recode[f.Variable][from], changed = to, true
+				m.Recode[f.Variable][from] = to
+				changed = true
 			}
 		}
 		for _, text := range f.proposed.missing {
 			if !slices.Contains(m.Missing, text) {
-				m.Missing, changed = append(slices.Clone(m.Missing), text), true
+				m.Missing = append(slices.Clone(m.Missing), text)
+				changed = true
 			}
 		}
 	}
@@ -173,7 +181,8 @@ func (d *Dictionary) text(source string, questions map[string]string) string {
 func tomlValues(texts []string) string {
 	values := make([]string, len(texts))
 	for i, text := range texts {
-		if values[i] = tomlText(text); !isCode(text) {
+		values[i] = tomlText(text)
+		if !isCode(text) {
 			if x, ok := parseNumber([]byte(text), '.'); ok && plainNumber(x) == text {
 				values[i] = text
 			}

@@ -74,8 +74,10 @@ func (p *profile) add(cell []byte, stored bool, patient uint64) {
 		if p.truncated = len(p.count) == maxDistinct; p.truncated {
 			return
 		}
-		at, p.texts[string(cell)] = len(p.count), len(p.count)
-		p.count, p.patientsOf = append(p.count, 0), append(p.patientsOf, sharers{})
+		at = len(p.count)
+		p.texts[string(cell)] = len(p.count)
+		p.count = append(p.count, 0)
+		p.patientsOf = append(p.patientsOf, sharers{})
 		p.coded = p.coded || isAlphanumericCode(string(cell))
 	}
 	p.count[at]++
@@ -88,7 +90,9 @@ func (p *profile) trackSequence(x int) {
 		p.first = x
 	}
 	p.uneven = p.uneven || p.rows > 2 && x-p.last != p.step
-	p.falling, p.step, p.last = x <= p.last, x-p.last, x
+	p.falling = x <= p.last
+	p.step = x - p.last
+	p.last = x
 }
 
 // profiles describes all columns of a sheet.
@@ -100,19 +104,28 @@ func (s *sheet) profiles(m *Mapping) ([]*profile, error) {
 		}
 		return set
 	}
-	asked, clusters, categories, uncomputed := called(m.Asked), called(m.Clusters), called(m.Categories), s.uncomputedFormulas()
+	asked := called(m.Asked)
+	clusters := called(m.Clusters)
+	categories := called(m.Categories)
+	uncomputed := s.uncomputedFormulas()
 	offsets := called(m.Offsets)
 
-	all, columns := make([]*profile, len(s.names)), make([]int, len(s.names))
+	all := make([]*profile, len(s.names))
+	columns := make([]int, len(s.names))
 	for i, name := range s.names {
 		p := &profile{name: name, texts: map[string]int{}, last: -1, patients: s.rows, uncomputed: uncomputed[i] != nil}
-		p.wanted, p.cluster = asked[variableName(name)], clusters[variableName(name)]
+		p.wanted = asked[variableName(name)]
+		p.cluster = clusters[variableName(name)]
 		p.declared = p.wanted && categories[variableName(name)]
-		p.offset, p.classes = offsets[variableName(name)], s.classes != nil && name == findingColumn
+		p.offset = offsets[variableName(name)]
+		p.classes = s.classes != nil && name == findingColumn
 		if s.patients != nil {
-			p.patients, p.identifies, p.repeats = s.patients.patients, s.patients.at == i, s.patients.repeats()
+			p.patients = s.patients.patients
+			p.identifies = s.patients.at == i
+			p.repeats = s.patients.repeats()
 		}
-		all[i], columns[i] = p, i
+		all[i] = p
+		columns[i] = i
 	}
 
 	err := s.scanFormats(columns, func(i int, lines []int, cells [][]byte) {
@@ -126,15 +139,20 @@ func (s *sheet) profiles(m *Mapping) ([]*profile, error) {
 	})
 
 	for i, p := range all {
-		s.formats[i], p.isRowNumber = &p.cellFormats, p.numbersRows()
+		s.formats[i] = &p.cellFormats
+		p.isRowNumber = p.numbersRows()
 	}
 	return all, err
 }
 
 // merge adds the cells of another hospital's column. offset distinguishes that hospital's patients.
 func (p *profile) merge(other *profile, offset uint64) {
-	p.rows, p.truncated, p.isRowNumber = p.rows+other.rows, p.truncated || other.truncated, p.isRowNumber && other.isRowNumber
-	p.coded, p.identifies, p.patients = p.coded || other.coded, p.identifies || other.identifies, p.patients+other.patients
+	p.rows += other.rows
+	p.truncated = p.truncated || other.truncated
+	p.isRowNumber = p.isRowNumber && other.isRowNumber
+	p.coded = p.coded || other.coded
+	p.identifies = p.identifies || other.identifies
+	p.patients += other.patients
 	p.classes = p.classes || other.classes
 	p.cellFormats.merge(&other.cellFormats)
 	p.owners.merge(other.owners, offset)
@@ -142,8 +160,10 @@ func (p *profile) merge(other *profile, offset uint64) {
 	for text, theirs := range other.texts {
 		mine, ok := p.texts[text]
 		if !ok {
-			mine, p.texts[text] = len(p.count), len(p.count)
-			p.count, p.patientsOf = append(p.count, 0), append(p.patientsOf, sharers{})
+			mine = len(p.count)
+			p.texts[text] = len(p.count)
+			p.count = append(p.count, 0)
+			p.patientsOf = append(p.patientsOf, sharers{})
 		}
 		p.count[mine] += other.count[theirs]
 		p.patientsOf[mine].merge(other.patientsOf[theirs], offset)
@@ -152,7 +172,9 @@ func (p *profile) merge(other *profile, offset uint64) {
 
 func (p *profile) clone() *profile {
 	own := *p
-	own.texts, own.count, own.patientsOf = maps.Clone(p.texts), slices.Clone(p.count), slices.Clone(p.patientsOf)
+	own.texts = maps.Clone(p.texts)
+	own.count = slices.Clone(p.count)
+	own.patientsOf = slices.Clone(p.patientsOf)
 	return &own
 }
 
@@ -193,7 +215,8 @@ func (p *profile) sharedLevels(keepsRare bool) (levels []string, rows int) {
 
 	for _, l := range byKey {
 		if l.enough() || keepsRare {
-			levels, rows = append(levels, l.text), rows+l.rows
+			levels = append(levels, l.text)
+			rows += l.rows
 		}
 	}
 	return levels, rows
@@ -369,7 +392,8 @@ func (p *profile) kind() string {
 
 // conflictWith says why another hospital's column of the same name is a different variable. It returns "" if it may be the same.
 func (p *profile) conflictWith(other *profile) string {
-	mine, theirs := p.kind(), other.kind()
+	mine := p.kind()
+	theirs := other.kind()
 	// A cluster's values are never compared between hospitals. Codes such as 3 and 3a may be mostly numbers here and mostly texts there.
 	if p.cluster || mine == "" || theirs == "" || p.coded && other.coded {
 		return ""

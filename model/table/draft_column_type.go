@@ -34,7 +34,8 @@ func (c valueCounts) isConstant() bool { return len(c.levels) == 1 && c.inLevel 
 func (p *profile) countValues() valueCounts {
 	sure, perhaps, missing := p.missingTexts()
 	c := valueCounts{rows: p.rows, numbers: p.numbers, texts: p.cellFormats.texts, distinct: len(p.count) - len(sure) - len(perhaps)}
-	c.perhapsMissing, c.unit = perhaps, p.unit(p.rows-missing)
+	c.perhapsMissing = perhaps
+	c.unit = p.unit(p.rows - missing)
 	for _, text := range sure {
 		c.rows -= p.rowsWith(text)
 	}
@@ -43,7 +44,8 @@ func (p *profile) countValues() valueCounts {
 		if isMissingCode(text) {
 			c.distinct--
 		} else if p.numbers > 0 && isCensored(text) {
-			c.numbers, c.texts = c.numbers+p.count[at], max(0, c.texts-p.count[at])
+			c.numbers += p.count[at]
+			c.texts = max(0, c.texts-p.count[at])
 		}
 	}
 
@@ -61,7 +63,8 @@ func (p *profile) countValues() valueCounts {
 func (p *profile) draftVariable() (v Variable, why string) {
 	v.Label = oneLine(p.name)
 	if found := bracketed.FindStringSubmatch(v.Label); found != nil {
-		v.Label, v.Unit = strings.TrimSpace(found[1]), found[2]
+		v.Label = strings.TrimSpace(found[1])
+		v.Unit = found[2]
 	}
 	if p.cluster {
 		v.makeIdentifier()
@@ -111,14 +114,16 @@ func (p *profile) setType(v *Variable, c valueCounts) (why string) {
 	case hasShortYears:
 		return `its years have two digits, and 24 may be 1924: write them with four, or dates = "dd/mm/yy" in table.toml`
 	case p.isDate():
-		v.Date, v.Missing = true, c.perhapsMissing
+		v.Date = true
+		v.Missing = c.perhapsMissing
 	case codes && c.levelsCover() && len(c.levels) <= maxCodes, hasLeadingZeros && isCategory:
 		v.Levels = sortLevels(c.levels)
 	// A single shared code is left to the cases below, which recognise a constant column.
 	case codes && len(c.levels) != 1:
 		return "it holds codes, too many of which fewer than 5 patients share: list those that matter as levels in a dictionary"
 	case c.unit != "":
-		v.Unit, v.Missing = c.unit, c.perhapsMissing
+		v.Unit = c.unit
+		v.Missing = c.perhapsMissing
 	case isMeasurement && p.isRowNumber:
 		return "it numbers the rows, as an identifier does"
 	case isMeasurement:

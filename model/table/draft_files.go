@@ -23,10 +23,12 @@ func (d *drafter) draftFiles(c *candidate) bool {
 		return true // keeps a patient's images together, and is not a variable
 	}
 
-	v, exists := Variable{Name: c.name, Label: c.column()}, false
+	v := Variable{Name: c.name, Label: c.column()}
+	exists := false
 	for i, p := range c.in {
 		extensions, found := d.extensionsIn(p, i)
-		v.File, exists = words.Add(v.File, extensions...), exists || found
+		v.File = words.Add(v.File, extensions...)
+		exists = exists || found
 	}
 	if !exists {
 		return false
@@ -58,7 +60,9 @@ func (d *drafter) extensionsIn(p *profile, table int) (extensions []string, exis
 			continue
 		}
 
-		if extensions, tried = words.Add(extensions, extension), tried+1; !exist && tried <= sampledPaths {
+		extensions = words.Add(extensions, extension)
+		tried++
+		if !exist && tried <= sampledPaths {
 			_, state := l.locate(text)
 			exist = state.isFound()
 		}
@@ -75,7 +79,8 @@ func (d *drafter) extensionsIn(p *profile, table int) (extensions []string, exis
 
 // kindsOfBare returns the kinds of the files that names without a known extension stand for, or nil if most of a sample name no file.
 func (l *locator) kindsOfBare(names []string) (kinds []string) {
-	sample, found := min(len(names), sampledNames), 0
+	sample := min(len(names), sampledNames)
+	found := 0
 	for i := range sample {
 		path, state := l.locate(names[i*len(names)/sample])
 		if !state.isFound() {
@@ -87,7 +92,8 @@ func (l *locator) kindsOfBare(names []string) (kinds []string) {
 				continue
 			}
 		}
-		kinds, found = words.Add(kinds, l.kindOf(path)), found+1
+		kinds = words.Add(kinds, l.kindOf(path))
+		found++
 	}
 
 	if 2*found <= sample {

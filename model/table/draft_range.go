@@ -25,7 +25,7 @@ func (d *drafter) setRange(v *Variable, opened []*loader) bool {
 			values = append(values, in.values...)
 		}
 	}
-	if !slices.ContainsFunc(values, func(x float64) bool { return x == x }) {
+	if !slices.ContainsFunc(values, func(x float64) bool { return !math.IsNaN(x) }) {
 		return false
 	}
 
@@ -70,7 +70,9 @@ const (
 // setDateRange is setRange for dates. A late date is left outside the range if a century separates it from the others. It means missing
 // if it is no patient's own: 5 share it, or it is in the year 9999.
 func (d *drafter) setDateRange(v *Variable, opened []*loader) bool {
-	least, most, late := math.Inf(1), math.Inf(-1), map[float64]*sharers{}
+	least := math.Inf(1)
+	most := math.Inf(-1)
+	late := map[float64]*sharers{}
 
 	// Adding the table's index in the high bits keeps the patients of different tables apart.
 	each := func(visit func(day *float64, patient uint64)) {
@@ -95,13 +97,15 @@ func (d *drafter) setDateRange(v *Variable, opened []*loader) bool {
 
 	// Go through the late dates in rising order. One within a century of the latest date so far extends the range. Any other is a
 	// placeholder for "no end", if it cannot be a single patient's own.
-	endless, texts := map[float64]bool{}, []string(nil)
+	endless := map[float64]bool{}
+	var texts []string
 	for _, day := range sortedKeys(late) {
 		switch {
 		case day < endlessDay && (least > most || day-most < 100*daysOfYear):
 			least, most = min(least, day), day
 		case late[day].enough() || strings.HasPrefix(dayText(day), "9999"):
-			endless[day], texts = true, append(texts, dayText(day))
+			endless[day] = true
+			texts = append(texts, dayText(day))
 		}
 	}
 
@@ -144,11 +148,12 @@ func spreadOf(values []float64) *spread {
 	every := 1 + len(values)/10_000
 	for i, x := range values {
 		switch {
-		case x != x:
+		case math.IsNaN(x):
 		case x == 0 || slices.Contains(missingCodes, x):
 			s.codes[x]++
 		default:
-			if s.add(x); i%every == 0 {
+			s.add(x)
+			if i%every == 0 {
 				s.some = append(s.some, x)
 			}
 		}
@@ -170,7 +175,10 @@ func spreadOf(values []float64) *spread {
 // decides: always 0 and −1, and all of them if keeps is set, as it is for an unattended draft.
 func (v *Variable) setRangeOf(values []float64, keeps bool) (gone []float64, asked []string) {
 	s := spreadOf(values)
-	least, most, decimals, codes := s.least, s.most, s.decimals, s.codes
+	least := s.least
+	most := s.most
+	decimals := s.decimals
+	codes := s.codes
 	median := least
 	if len(s.some) > 0 {
 		median = s.some[len(s.some)/2]
@@ -191,10 +199,12 @@ func (v *Variable) setRangeOf(values []float64, keeps bool) (gone []float64, ask
 		// A rare code below 888, such as 99, may be a patient's true value.
 		apart = apart && (codes[code] >= minSharers || math.Abs(code) >= 888 || code < 0)
 		if apart && !keeps && code != 0 && code != -1 {
-			gone, v.Missing = append(gone, code), append(v.Missing, plainNumber(code))
+			gone = append(gone, code)
+			v.Missing = append(v.Missing, plainNumber(code))
 			continue
 		}
-		if least, most = min(least, code), max(most, code); apart {
+		least, most = min(least, code), max(most, code)
+		if apart {
 			asked = append(asked, plainNumber(code))
 		}
 	}

@@ -113,7 +113,9 @@ func TestMostlyMissingAtOneHospital(t *testing.T) {
 		})
 	}
 	d, _, _, left := together(t, table(0), table(16), table(20))
-	if crp, day := d.Find("crp"), d.Find("day"); crp == nil || crp.Levels != nil || day == nil || !day.Date {
+	crp := d.Find("crp")
+	day := d.Find("day")
+	if crp == nil || crp.Levels != nil || day == nil || !day.Date {
 		t.Error(left)
 	}
 }

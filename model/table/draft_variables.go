@@ -96,19 +96,23 @@ func (d *drafter) assign(c *candidate) {
 
 func (d *drafter) leaveOut(column, why string) {
 	if l := (LeftOut{Column: column, Why: why}); !d.isLeft[l] {
-		d.left, d.isLeft[l] = append(d.left, l), true
+		d.left = append(d.left, l)
+		d.isLeft[l] = true
 	}
 }
 
 // draft drafts the variables and their ranges, and reads the tables with them.
 func (d *drafter) draft() (tables []*Table, reports []*Report, err error) {
-	d.isLeft, d.notes, d.limits = map[LeftOut]bool{}, map[string]string{}, map[string][]float64{}
+	d.isLeft = map[LeftOut]bool{}
+	d.notes = map[string]string{}
+	d.limits = map[string][]float64{}
 	all, err := d.columns()
 	if err != nil {
 		return nil, nil, err
 	}
 
-	d.dictionary, d.questions = &Dictionary{Missing: []string{""}}, map[string]string{}
+	d.dictionary = &Dictionary{Missing: []string{""}}
+	d.questions = map[string]string{}
 	d.kept = map[string][]string{}
 	for _, c := range all {
 		if !d.draftFiles(c) {
@@ -143,7 +147,8 @@ func (d *drafter) draft() (tables []*Table, reports []*Report, err error) {
 		for _, name := range sortedKeys(d.notes) {
 			o.report.note(name, d.notes[name])
 		}
-		tables, reports = append(tables, o.finish()), append(reports, o.report)
+		tables = append(tables, o.finish())
+		reports = append(reports, o.report)
 		if o.interrupted != nil {
 			return nil, nil, o.interrupted
 		}
@@ -220,7 +225,8 @@ func (d *drafter) addVariable(c *candidate) {
 		d.leaveOut(all.name, why)
 		return
 	}
-	if v.Name = c.name; d.unattended && isName(c.column()) {
+	v.Name = c.name
+	if d.unattended && isName(c.column()) {
 		v.Name = c.column() // as it stands in the file
 	}
 
@@ -260,7 +266,9 @@ func (d *drafter) askLevels(v *Variable) {
 		levels = append(levels, level)
 	}
 
-	if v.Levels, v.Guessed = levels, !isKnownOrder(levels); v.Guessed {
+	v.Levels = levels
+	v.Guessed = !isKnownOrder(levels)
+	if v.Guessed {
 		d.questions[v.Name] = "is this the order? The first level is the reference, and of two the second is the event"
 	}
 	if perhaps != nil {

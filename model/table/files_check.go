@@ -42,7 +42,8 @@ func (o *loader) findFiles(t *target, rows int) {
 		return
 	}
 
-	cells, l := o.fileCells(t.plain), newLocator(o.mapping.FileRoot(), t.variable.File)
+	cells := o.fileCells(t.plain)
+	l := newLocator(o.mapping.FileRoot(), t.variable.File)
 	if o.interrupted = examine(o.sheet.context(), cells, l, o.mapping.Inspect); o.interrupted != nil {
 		return
 	}
@@ -54,8 +55,10 @@ func (o *loader) findFiles(t *target, rows int) {
 		if !math.IsNaN(values[c.row]) { // an earlier row of a merged patient has a file
 			continue
 		}
-		if tally.add(c); c.isUsable() {
-			values[c.row], paths = float64(len(paths)), append(paths, c.path)
+		tally.add(c)
+		if c.isUsable() {
+			values[c.row] = float64(len(paths))
+			paths = append(paths, c.path)
 		}
 	}
 
@@ -70,7 +73,8 @@ func (o *loader) findFiles(t *target, rows int) {
 // fileCells returns the cells of a file variable or of free text that are not missing. It reads the column again, because an input
 // normalises Unicode, and a path must keep its bytes.
 func (o *loader) fileCells(in *input) []fileCell {
-	all, visited := make([]fileCell, 0, o.sheet.rows), -1
+	all := make([]fileCell, 0, o.sheet.rows)
+	visited := -1
 	_, _ = o.sheet.eachPatientRow(func(line int, cells [][]byte) { // has been read without an error before
 		visited++
 		text := string(trim(cells[in.at]))
@@ -125,7 +129,8 @@ type fileGroup struct {
 }
 
 func (g *fileGroup) addCell(c *fileCell) {
-	if g.addLine(c.line); len(g.paths) < maxInvalidTexts {
+	g.addLine(c.line)
+	if len(g.paths) < maxInvalidTexts {
 		g.paths = append(g.paths, c.text)
 	}
 }
@@ -134,13 +139,15 @@ func (t *fileTally) add(c *fileCell) {
 	t.byState[c.state].addCell(c)
 	t.byVerdict[c.verdict].addCell(c)
 	if !c.isUsable() {
-		if t.unusable++; c.state == pathForeign && filekind.Printable(c.text) != "" {
+		t.unusable++
+		if c.state == pathForeign && filekind.Printable(c.text) != "" {
 			t.foreign = words.Add(t.foreign, filekind.Printable(c.text))
 		}
 		return
 	}
 
-	t.usable, t.kinds = t.usable+1, words.Add(t.kinds, filekind.Among(c.path, t.variable.File))
+	t.usable++
+	t.kinds = words.Add(t.kinds, filekind.Among(c.path, t.variable.File))
 	if t.listed { // it has each path once
 		return
 	}
@@ -152,7 +159,8 @@ func (t *fileTally) add(c *fileCell) {
 // write adds the findings to the report. If most files are absent or damaged, the folder is probably wrong or not mounted, and a person
 // has to decide. Files of another kind are often meant to be left out, and need a decision only if no other file remains.
 func (t *fileTally) write(inspected bool) {
-	extensions, foreign := words.Or(t.variable.File), &t.byState[pathForeign]
+	extensions := words.Or(t.variable.File)
+	foreign := &t.byState[pathForeign]
 	decide := t.unusable-foreign.rows-t.byVerdict[filekind.NoPixels].rows > t.usable
 	files := func(g *fileGroup) string { return words.Count(g.rows, "file is", "files are") }
 	paths := func(g *fileGroup) string { return words.Count(g.rows, "path") }
@@ -164,7 +172,8 @@ func (t *fileTally) write(inspected bool) {
 	t.note(foreign, t.usable == 0 && !decide, fmt.Sprintf("names a file that does not end in %s in %s: missing there", extensions,
 		words.Count(foreign.rows, "row")), hint)
 
-	if hint = ""; decide {
+	hint = ""
+	if decide {
 		hint = `folder = "…", to which the paths are relative`
 	}
 	g := &t.byState[pathAbsent]
@@ -186,7 +195,8 @@ func (t *fileTally) write(inspected bool) {
 		filekind.OtherKind:  "of another kind than " + extensions + " inside",
 		filekind.Unreadable: "unreadable for this account",
 	} {
-		if g = &t.byVerdict[verdict]; fault != "" {
+		g = &t.byVerdict[verdict]
+		if fault != "" {
 			t.note(g, decide, files(g)+" "+fault, damaged)
 		}
 	}
@@ -234,7 +244,8 @@ func (t *fileTally) note(g *fileGroup, decide bool, message, hint string) {
 
 	f := Finding{Decide: decide, Variable: t.variable.Name, Message: message, Hint: hint, Rows: g.rows, Lines: g.lines}
 	if t.listed {
-		f.Lines, f.cells = nil, tomlTexts(g.paths)
+		f.Lines = nil
+		f.cells = tomlTexts(g.paths)
 		f.Hint = strings.TrimPrefix(hint+"; data check --show prints the paths", "; ")
 	}
 	t.report.add(f)

@@ -67,7 +67,8 @@ func (l *locator) locate(cell string) (string, pathState) {
 		return "", pathForeign
 	}
 
-	path, state := resolve(l.root, cell), pathExact
+	path := resolve(l.root, cell)
+	state := pathExact
 	info, err := os.Stat(path)
 	if err != nil || info.IsDir() {
 		var others []string

@@ -74,7 +74,8 @@ func TestFolderFitsADictionaryWithOtherNames(t *testing.T) {
 
 func TestMissingFilesAreCountedAndNotNamed(t *testing.T) {
 	d, m := parse(t, imageDictionary, "folder = \"scans\"\n")
-	m.Folder, m.File = imageFolder(t, "scans/a.png", "scans/b.png", "scans/c.dcm"), "rows.csv"
+	m.Folder = imageFolder(t, "scans/a.png", "scans/b.png", "scans/c.dcm")
+	m.File = "rows.csv"
 	rows := []byte("scan,label\na.png,normal\nb.png,normal\nmeier.png,normal\nc.dcm,normal\n,normal\n")
 
 	_, report, err := Read(rows, m, d)
@@ -105,7 +106,8 @@ func TestAllImagesOfAPatientHaveOneTestMark(t *testing.T) {
 	require.NoError(t, err)
 
 	table = table.Select(func(row int) bool { return row > 0 })
-	marks, tested := map[string]bool{}, 0
+	marks := map[string]bool{}
+	tested := 0
 	for row, mark := range table.TestRows(0.25, disclosure.Secrets{Key: []byte("key")}) {
 		patient := filepath.Base(filepath.Dir(table.Files["scan"][int(table.Columns["scan"][row])]))
 		if earlier, seen := marks[patient]; seen && earlier != mark {

@@ -50,7 +50,8 @@ func (s *sheet) findClasses(m *Mapping) error {
 	}
 
 	var names []string
-	byName, classAt := map[string]*class{}, make([]*class, s.lines[len(s.lines)-1]+1)
+	byName := map[string]*class{}
+	classAt := make([]*class, s.lines[len(s.lines)-1]+1)
 	_, err := s.eachPatientRow(func(line int, cells [][]byte) {
 		name := string(trim(cells[at]))
 		if name == "" {
@@ -58,7 +59,8 @@ func (s *sheet) findClasses(m *Mapping) error {
 		}
 		key := folder.Fold(name)
 		if byName[key] == nil {
-			byName[key], names = &class{name: name}, append(names, name)
+			byName[key] = &class{name: name}
+			names = append(names, name)
 			s.classes = append(s.classes, byName[key])
 		}
 		classAt[line] = byName[key]
@@ -67,7 +69,8 @@ func (s *sheet) findClasses(m *Mapping) error {
 	s.doubtful = folder.Doubtful(names, m.Layout != "")
 	s.sharers = &patientIndex{keyAt: make([]uint64, len(classAt))}
 	for line, c := range classAt {
-		if s.sharers.keyAt[line] = s.patients.patientAt(line); c == nil {
+		s.sharers.keyAt[line] = s.patients.patientAt(line)
+		if c == nil {
 			continue
 		}
 		if key := folder.Fold(c.name); s.doubtful[key] {
@@ -83,10 +86,14 @@ func (s *sheet) findClasses(m *Mapping) error {
 func (s *sheet) summarise(m *Mapping, levels []string) *FolderSummary {
 	f := &FolderSummary{Images: s.rows, Patients: s.rows, Classes: []ClassCount{}, LeftOut: []OmittedFiles{}}
 	if s.patients != nil {
-		f.Patients, f.ByFolders = s.patients.patients, true
+		f.Patients = s.patients.patients
+		f.ByFolders = true
 	}
 	if l := s.listing; l != nil {
-		f.Layout, f.Guessed, f.Splits, f.LeftOut = l.Layout.String(), m.Layout == "", l.Splits, omissionsOf(l)
+		f.Layout = l.Layout.String()
+		f.Guessed = m.Layout == ""
+		f.Splits = l.Splits
+		f.LeftOut = omissionsOf(l)
 	}
 
 	public := map[string]string{}
@@ -154,10 +161,12 @@ func (f *FolderSummary) classesText() string {
 	}
 
 	var texts []string
-	unnamed, images := 0, 0
+	unnamed := 0
+	images := 0
 	for _, c := range f.Classes {
 		if c.Name == "" {
-			unnamed, images = unnamed+1, images+c.Images
+			unnamed++
+			images += c.Images
 		} else {
 			texts = append(texts, tomlText(c.Name)+" "+words.Thousands(c.Images))
 		}
@@ -171,7 +180,9 @@ func (f *FolderSummary) classesText() string {
 
 // reportFolder adds the summary of a listing to the report, and asks about classes that are absent or in doubt.
 func (o *loader) reportFolder() {
-	s, r, m := o.sheet, o.report, o.mapping
+	s := o.sheet
+	r := o.report
+	m := o.mapping
 
 	var label Variable
 	for _, t := range o.targets {
@@ -192,7 +203,9 @@ func (o *loader) reportFolder() {
 		delete(doubtful, folder.Fold(text))
 	}
 
-	switch layout, unconfirmed := r.Folder.Layout, len(doubtful); {
+	layout := r.Folder.Layout
+	unconfirmed := len(doubtful)
+	switch {
 	case len(s.classes) == 0 && label.Name != "":
 		r.add(Finding{
 			Decide:   true,

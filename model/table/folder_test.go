@@ -186,7 +186,8 @@ func TestPathsWithoutExtensionsAreDrafted(t *testing.T) {
 
 func TestInspectionCountsUnusableAndRepeatedFiles(t *testing.T) {
 	const picture = "P5 2 2 255\n1234"
-	root, text := t.TempDir(), "scan,n\n"
+	root := t.TempDir()
+	text := "scan,n\n"
 	for _, file := range [][2]string{
 		{"empty.pgm", ""}, {"cut.pgm", picture[:13]}, {"page.pgm", "<html>"}, {"a.nrrd", "NRRD0004"},
 		{"meier.pgm", picture}, {"meier.pgm", picture}, {"meier.pgm", picture},

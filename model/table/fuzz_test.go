@@ -114,7 +114,7 @@ func FuzzRead(f *testing.F) {
 				if v.Levels != nil {
 					inside = x >= 0 && int(x) < len(v.Levels) && x == math.Trunc(x)
 				}
-				if x == x && !inside {
+				if !math.IsNaN(x) && !inside {
 					t.Fatalf("%s is %v", v.Name, x)
 				}
 			}

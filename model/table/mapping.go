@@ -81,7 +81,8 @@ func (s Storage) isEarlier() bool { return s == StoredEarlier || s == BegunEarli
 // clone returns a copy with its own Column and Recode.
 func (m *Mapping) clone() *Mapping {
 	own := *m
-	own.Column, own.Recode = maps.Clone(m.Column), map[string]map[string]any{}
+	own.Column = maps.Clone(m.Column)
+	own.Recode = map[string]map[string]any{}
 	if own.Column == nil {
 		own.Column = map[string]string{}
 	}

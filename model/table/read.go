@@ -201,7 +201,8 @@ func (o *loader) add(name string, v *Variable) {
 	default:
 		o.bindColumn(t)
 	}
-	o.targets, o.byName[name] = append(o.targets, t), t
+	o.targets = append(o.targets, t)
+	o.byName[name] = t
 }
 
 // bindText binds a column's name or an expression from table.toml.
@@ -220,7 +221,8 @@ func (o *loader) bindText(t *target, text string) {
 		return
 	}
 
-	t.expr, t.inputs = &e, map[string]*input{}
+	t.expr = &e
+	t.inputs = map[string]*input{}
 	for _, name := range e.Names() {
 		at, count := o.sheet.find(name)
 		if count != 1 {
@@ -284,7 +286,8 @@ func (o *loader) newInput(name string, at int) *input {
 		empty: math.NaN(),
 		known: map[string]float64{},
 	}
-	in.invalid.patients, in.censored.patients = o.sheet.sharers, o.sheet.sharers
+	in.invalid.patients = o.sheet.sharers
+	in.censored.patients = o.sheet.sharers
 
 	o.inputs = append(o.inputs, in)
 	if o.formats[at] == nil {

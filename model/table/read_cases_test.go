@@ -44,7 +44,8 @@ func TestTableCases(t *testing.T) {
 			var tables []*Table
 			var refused []string
 			for _, file := range []string{"a.csv", "b.csv", "c.csv"} {
-				m.File, m.Folder = file, dir
+				m.File = file
+				m.Folder = dir
 				table, report, err := Open(t.Context(), m, d)
 				if err != nil {
 					t.Fatal(err)

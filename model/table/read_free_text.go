@@ -19,7 +19,8 @@ func (v *Variable) setText(f variableFile) error {
 		return errors.New("text: free text has no range, levels, codes, step, file, identifier or value")
 	}
 	// An empty File that is not nil makes it a file variable without extensions.
-	v.Text, v.File = true, []string{}
+	v.Text = true
+	v.File = []string{}
 	return nil
 }
 
@@ -37,7 +38,8 @@ func (o *loader) readTexts(t *target, rows int) {
 	var texts []string
 	for _, c := range o.fileCells(t.plain) {
 		if math.IsNaN(values[c.row]) {
-			values[c.row], texts = float64(len(texts)), append(texts, strings.ToValidUTF8(c.text, "\uFFFD"))
+			values[c.row] = float64(len(texts))
+			texts = append(texts, strings.ToValidUTF8(c.text, "\uFFFD"))
 		}
 	}
 

@@ -20,7 +20,10 @@ func (v *Variable) setIdentifier(f variableFile) error {
 }
 
 // makeIdentifier gives v the range of its serial numbers, of which a table has at most one for each row.
-func (v *Variable) makeIdentifier() { v.Identifier, v.Range = true, [2]float64{0, MostRows} }
+func (v *Variable) makeIdentifier() {
+	v.Identifier = true
+	v.Range = [2]float64{0, MostRows}
+}
 
 // numberIdentifiers fills the column of an identifier with serial numbers, in the order in which its texts first appear. The texts
 // themselves are not part of the table.
@@ -65,7 +68,8 @@ func (p *profile) isNamedIdentifier() bool {
 // holdsIdentifiers reports whether a column's texts identify people, however many rows share each. The rule that 5 patients share a
 // level does not cover this where no column is known to identify patients.
 func (p *profile) holdsIdentifiers() bool {
-	rows, named := 0, identifying.MatchString(p.name)
+	rows := 0
+	named := identifying.MatchString(p.name)
 	for text, at := range p.texts {
 		if personalText.MatchString(text) || named && numberedText.MatchString(text) {
 			rows += p.count[at]

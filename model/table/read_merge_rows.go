@@ -16,7 +16,8 @@ func (o *loader) beginMerge() (finish func()) {
 
 	empty := make([]float64, len(o.inputs))
 	for i, in := range o.inputs {
-		empty[i], in.empty = in.empty, emptyCell
+		empty[i] = in.empty
+		in.empty = emptyCell
 	}
 
 	return func() {
@@ -36,7 +37,8 @@ func (o *loader) mergeLines() {
 		row, known := rowOfPatient[patient]
 		if !known {
 			row = len(rowOfPatient)
-			rowOfPatient[patient], o.lines[row] = row, line
+			rowOfPatient[patient] = row
+			o.lines[row] = line
 			if o.patients != nil {
 				o.patients[row] = o.patients[visited]
 			}
@@ -87,7 +89,8 @@ func (o *loader) identifyPatients(t *Table) {
 
 	t.Subjects = make([]uint64, 0, t.Rows)
 	for index, role := range o.sheet.roles {
-		switch row := len(t.Subjects); {
+		row := len(t.Subjects)
+		switch {
 		case role != roleCounted:
 		case p.keys[index] != 0:
 			t.Subjects = append(t.Subjects, p.keys[index])

@@ -24,7 +24,8 @@ func Together(ctx context.Context, mappings []*Mapping, d *Dictionary) (*Diction
 		if err != nil {
 			return nil, nil, nil, nil, fmt.Errorf("%s: %w", m.Source(), err)
 		}
-		tables, reports = append(tables, t), append(reports, r)
+		tables = append(tables, t)
+		reports = append(reports, r)
 	}
 
 	if d != nil {
@@ -44,7 +45,8 @@ func (m *Mapping) sheet(ctx context.Context, d *Dictionary) (*sheet, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", m.Source(), err)
 	}
-	s.listing, s.ctx = listing, ctx
+	s.listing = listing
+	s.ctx = ctx
 	return s, nil
 }
 
@@ -53,7 +55,8 @@ func (d *drafter) add(s *sheet, m *Mapping) {
 	own := m.clone()
 	// Nobody is there to decide about cells that do not fit an unattended draft, so they are missing.
 	own.Lenient = d.unattended
-	d.sheets, d.mappings = append(d.sheets, s), append(d.mappings, own)
+	d.sheets = append(d.sheets, s)
+	d.mappings = append(d.mappings, own)
 }
 
 // DescribeAll drafts one dictionary for several tables from their common variables, and a mapping for each table.

@@ -107,7 +107,9 @@ func (d *Dictionary) usedAs(name string) kind {
 // other columns. It also uses the range of the variable.
 func (o *loader) chooseFormat(in *input, v *Variable, mark, order byte) {
 	l := o.formats[in.at]
-	in.mark, in.order, in.short = cmp.Or(l.decimalMark(), mark, '.'), cmp.Or(l.dateOrder(), order), orderHasShortYear(o.mapping.Dates)
+	in.mark = cmp.Or(l.decimalMark(), mark, '.')
+	in.order = cmp.Or(l.dateOrder(), order)
+	in.short = orderHasShortYear(o.mapping.Dates)
 	// unsure says that the column has numbers such as 1,234, and no cell that shows its decimal mark.
 	unsure := in.kind == numbers && l.ambiguous > 0 && l.decimalMark() == 0
 	switch {
@@ -222,7 +224,8 @@ func (o *loader) compute(t *target, rows int) {
 		o.report.reportInput(t, t.plain)
 		t.column = formula.Column{Values: t.plain.values, Date: t.plain.kind == dates}
 		if t.plain.kind == texts {
-			t.column.Levels, t.column.Other = t.plain.levels, true
+			t.column.Levels = t.plain.levels
+			t.column.Other = true
 		}
 	case t.expr != nil:
 		columns := map[string]formula.Column{}
@@ -285,7 +288,9 @@ func evaluate(e formula.Expr, rows int, columns map[string]formula.Column) (form
 			return whole, err
 		}
 		copy(whole.Values[start:], c.Values)
-		whole.Levels, whole.Other, whole.Date = c.Levels, c.Other, c.Date
+		whole.Levels = c.Levels
+		whole.Other = c.Other
+		whole.Date = c.Date
 	}
 	return whole, nil
 }
@@ -294,9 +299,9 @@ func evaluate(e formula.Expr, rows int, columns map[string]formula.Column) (form
 func (o *loader) reportUndefined(t *target, columns map[string]formula.Column) {
 	var m invalidCells
 	for i, x := range t.column.Values {
-		complete := x != x // the result is NaN
+		complete := math.IsNaN(x) // the result is NaN
 		for _, c := range columns {
-			complete = complete && c.Values[i] == c.Values[i]
+			complete = complete && !math.IsNaN(c.Values[i])
 		}
 		if complete {
 			m.addLine(o.lines[i])
@@ -310,14 +315,15 @@ func (o *loader) reportUndefined(t *target, columns map[string]formula.Column) {
 
 // convertToLevels turns the result of an expression into the levels of a category.
 func (o *loader) convertToLevels(t *target) {
-	v, c := t.variable, t.column
+	v := t.variable
+	c := t.column
 	in := &input{kind: categories, mark: '.', known: map[string]float64{}}
 	in.invalid.patients = o.sheet.sharers
 	v.levelRules(&in.rules)
 	isTruth := slices.Equal(c.Levels, formula.Truth)
 	for i, x := range c.Values {
 		switch {
-		case x != x:
+		case math.IsNaN(x):
 		case isTruth && len(v.Levels) == 2 && !slices.Contains(v.Levels, "yes"):
 			// False and true are 0 and 1, which already index the first and the second level.
 		case c.Levels != nil:
@@ -331,7 +337,8 @@ func (o *loader) convertToLevels(t *target) {
 
 // roundIntoRange rounds numbers to the variable's step, and makes those out of range missing.
 func (o *loader) roundIntoRange(t *target) {
-	v, values := t.variable, t.column.Values
+	v := t.variable
+	values := t.column.Values
 
 	// If 1/Step is an integer, dividing by it is more exact than multiplying by Step: 82/10 is the float64 nearest to 8.2.
 	perUnit := math.Round(1 / v.Step)
@@ -340,7 +347,7 @@ func (o *loader) roundIntoRange(t *target) {
 	out := outliers{}
 	rounded := 0
 	for i, x := range values {
-		if x != x {
+		if math.IsNaN(x) {
 			continue
 		}
 		out.present++

@@ -33,7 +33,8 @@ func design(tables []*Table, variables ...string) (rows [][]float64) {
 		for i := range t.Rows {
 			row := []float64{1}
 			for _, name := range variables {
-				x, v := t.Columns[name][i], t.Dictionary.Find(name)
+				x := t.Columns[name][i]
+				v := t.Dictionary.Find(name)
 				if math.IsNaN(x) {
 					continue row
 				}
@@ -58,13 +59,15 @@ func logistic(t testing.TB, rows [][]float64) (estimates, errors []float64) {
 	estimates = make([]float64, k)
 	var inverse mat.SymDense
 	for range 25 {
-		gradient, information := mat.NewVecDense(k, nil), mat.NewSymDense(k, nil)
+		gradient := mat.NewVecDense(k, nil)
+		information := mat.NewSymDense(k, nil)
 		for _, row := range rows {
 			score := 0.0
 			for j, b := range estimates {
 				score += b * row[j]
 			}
-			p, x := 1/(1+math.Exp(-score)), mat.NewVecDense(k, row[:k])
+			p := 1 / (1 + math.Exp(-score))
+			x := mat.NewVecDense(k, row[:k])
 			gradient.AddScaledVec(gradient, row[k]-p, x)
 			information.SymRankOne(information, p*(1-p), x)
 		}
@@ -147,7 +150,8 @@ func checkExport(t *testing.T, expected string, tables []*Table) {
 	if err := json.Unmarshal(text, &want); err != nil {
 		t.Fatal(err)
 	}
-	rows, missing := 0, map[string]int{}
+	rows := 0
+	missing := map[string]int{}
 	for _, table := range tables {
 		rows += table.Rows
 		for name, values := range table.Columns {

@@ -135,7 +135,8 @@ func (r *Report) About(d *Dictionary, variables []string, population string) {
 	// Findings about the whole table have the variable "", and always matter. So do those about the inputs of computed variables.
 	names := append(slices.Clone(variables), "", population)
 	for _, v := range d.Only(variables).Variables {
-		if names = append(names, v.Name); v.Value != nil {
+		names = append(names, v.Name)
+		if v.Value != nil {
 			names = append(names, v.Value.Names()...)
 		}
 	}
@@ -253,7 +254,8 @@ func missingText(missing []Missing) string {
 func usesText(questions []Use) string {
 	var all []string
 	for i, q := range questions {
-		text, rows := strconv.Quote(q.Question), "all"
+		text := strconv.Quote(q.Question)
+		rows := "all"
 		if i == 0 {
 			text += " uses"
 		}
@@ -304,7 +306,7 @@ func plainNumber(x float64) string {
 func (r *Report) missing(variable string, values []float64) {
 	rows := 0
 	for _, x := range values {
-		if x != x {
+		if math.IsNaN(x) {
 			rows++
 		}
 	}
@@ -325,7 +327,8 @@ func (r *Report) population(name string, within []float64) {
 
 // reportReading reports how the file was read, as far as the result depends on it.
 func (o *loader) reportReading() {
-	r, s := o.report, o.sheet
+	r := o.report
+	s := o.sheet
 	r.Rows = len(o.lines)
 	r.Reading = []string{s.encoding}
 	if len(s.names) > 1 && s.grid == nil {

@@ -107,7 +107,8 @@ func (r *Report) censored(t *target, in *input) {
 	}
 
 	f, texts := r.listInvalid(t, &in.censored, "number")
-	if f.Message += ", but beyond a limit of measurement"; r.lenient {
+	f.Message += ", but beyond a limit of measurement"
+	if r.lenient {
 		f.Message += ", and missing"
 	}
 
@@ -140,7 +141,8 @@ func (r *Report) listInvalid(t *target, m *invalidCells, what string) (Finding, 
 			if one.rows < minSharers {
 				rows += " (" + linesText(one.lines, one.rows) + ")"
 			}
-			texts, shown = append(texts, one), append(shown, tomlText(one.text)+" "+rows)
+			texts = append(texts, one)
+			shown = append(shown, tomlText(one.text)+" "+rows)
 			hidden.rows -= one.rows
 			continue
 		}
@@ -266,7 +268,8 @@ type outliers struct {
 }
 
 func (o *outliers) add(x float64, above bool, line int) {
-	if o.addLine(line); above {
+	o.addLine(line)
+	if above {
 		o.above++
 	}
 	if len(o.some) < 1000 {

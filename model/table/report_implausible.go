@@ -2,6 +2,7 @@ package table
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 
@@ -66,14 +67,16 @@ func heap(column []float64) (value float64, rows int, all bool) {
 // extremes returns the smallest and the largest value, how many rows have each, and how many have any.
 func extremes(column []float64) (low, high float64, atLow, atHigh, present int) {
 	for _, x := range column {
-		if x != x {
+		if math.IsNaN(x) {
 			continue
 		}
 		if present++; present == 1 || x < low {
-			low, atLow = x, 0
+			low = x
+			atLow = 0
 		}
 		if present == 1 || x > high {
-			high, atHigh = x, 0
+			high = x
+			atHigh = 0
 		}
 		if x == low {
 			atLow++
@@ -88,14 +91,15 @@ func extremes(column []float64) (low, high float64, atLow, atHigh, present int) 
 // standsApart reports whether a value is more than 2.5 interquartile ranges from the median of all other values, with a gap of at
 // least one such range to the nearest of them. The zeros of a dose or of pack-years lie next to the other values, and pass.
 func standsApart(value float64, column []float64) bool {
-	others := slices.DeleteFunc(slices.Clone(column), func(x float64) bool { return x != x || x == value })
+	others := slices.DeleteFunc(slices.Clone(column), func(x float64) bool { return math.IsNaN(x) || x == value })
 	if len(others) < minToJudge/2 {
 		return false
 	}
 	slices.Sort(others)
 
 	n := len(others)
-	median, spread := others[n/2], others[3*n/4]-others[n/4]
+	median := others[n/2]
+	spread := others[3*n/4] - others[n/4]
 	gap := max(others[0]-value, value-others[n-1])
 	return spread > 0 && gap >= spread && max(median-value, value-median) > 2.5*spread
 }

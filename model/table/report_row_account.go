@@ -76,11 +76,13 @@ func (s *sheet) rowsByRole() (all [len(reasons)]invalidCells) {
 
 // reportRows accounts for the rows of the file, and notes those that were left out by a guess.
 func (o *loader) reportRows() {
-	s, r := o.sheet, o.report
+	s := o.sheet
+	r := o.report
 	byRole := s.rowsByRole()
 	a := &Account{Rows: byRole[roleCounted].rows, Used: r.Rows, Patients: r.Rows, Others: []OtherRows{}}
 	if p := s.patients; p != nil {
-		a.Patients, a.Column = p.patients, p.column
+		a.Patients = p.patients
+		a.Column = p.column
 	}
 
 	var above invalidCells
@@ -91,7 +93,8 @@ func (o *loader) reportRows() {
 	add := func(why string, rows *invalidCells) {
 		// roleCounted has no reason, and its rows are in a.Rows already.
 		if why != "" && rows.rows > 0 {
-			a.Rows, a.Others = a.Rows+rows.rows, append(a.Others, OtherRows{Why: why, Rows: rows.rows, Lines: rows.lines})
+			a.Rows += rows.rows
+			a.Others = append(a.Others, OtherRows{Why: why, Rows: rows.rows, Lines: rows.lines})
 		}
 	}
 	add("above the names", &above)
@@ -111,7 +114,9 @@ func (s *sheet) noteOmissions(r *Report, byRole *[len(reasons)]invalidCells) {
 		last--
 	}
 	// Count what stands above the last patient: empty rows there are unusual, and a remark there is a heading and no footnote.
-	between, repeated, headings := 0, s.count(roleNames), 0
+	between := 0
+	repeated := s.count(roleNames)
+	headings := 0
 	for _, role := range s.roles[:last+1] {
 		switch role {
 		case roleBlank, roleEmptyLine:

@@ -65,7 +65,8 @@ func newSheet(data []byte, m *Mapping) (*sheet, error) { return newSheetFor(data
 // newSheetFor is newSheet with a dictionary, which may be nil, to choose among encodings and among a workbook's sheets.
 func newSheetFor(data []byte, m *Mapping, d *Dictionary) (*sheet, error) {
 	// forListing drops the file's name and the layout, which the classes below need.
-	given, m := m, m.forListing()
+	given := m
+	m = m.forListing()
 	data, err := unpack(data, m)
 	if err != nil {
 		return nil, err
@@ -82,7 +83,8 @@ func newSheetFor(data []byte, m *Mapping, d *Dictionary) (*sheet, error) {
 	}
 
 	err = s.classifyRows(m)
-	if s.sharers = s.patients; err == nil && given.IsListing() {
+	s.sharers = s.patients
+	if err == nil && given.IsListing() {
 		err = s.findClasses(given)
 	}
 	return s, err
@@ -163,12 +165,14 @@ const rowsPerBatch = 512
 // byColumn visits the cells of some columns, a batch of rows at a time and column by column, which is quicker than row by row and
 // gives each processor its own columns. lines has the line of each cell; the first cell belongs to row.
 func (s *sheet) byColumn(columns []int, visit func(i, row int, lines []int, cells [][]byte), ragged func(row, line, cells int)) error {
-	lines, held := make([]int, 0, rowsPerBatch), make([][][]byte, len(columns))
+	lines := make([]int, 0, rowsPerBatch)
+	held := make([][][]byte, len(columns))
 	for i := range held {
 		held[i] = make([][]byte, min(rowsPerBatch, s.rows))
 	}
 
-	first, workers := 0, min(runtime.GOMAXPROCS(0), len(columns))
+	first := 0
+	workers := min(runtime.GOMAXPROCS(0), len(columns))
 	flush := func() {
 		var group sync.WaitGroup
 		for w := range workers {
@@ -179,7 +183,8 @@ func (s *sheet) byColumn(columns []int, visit func(i, row int, lines []int, cell
 			})
 		}
 		group.Wait()
-		first, lines = first+len(lines), lines[:0]
+		first += len(lines)
+		lines = lines[:0]
 	}
 
 	_, err := s.eachPatientRow(func(line int, cells [][]byte) {

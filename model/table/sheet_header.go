@@ -44,7 +44,8 @@ func (s *sheet) readNames(m *Mapping) error {
 		return tooManyColumns(line)
 	}
 
-	names, below := textsOf(reader.row()), reader.position()
+	names := textsOf(reader.row())
+	below := reader.position()
 	if s.grid != nil && given != nil { // a workbook does not store the empty cells at the end of a row
 		names = append(names, make([]string, max(0, len(given)-len(names)))...)
 	}
@@ -61,7 +62,10 @@ func (s *sheet) readNames(m *Mapping) error {
 	case nameless:
 		return &namelessError{line, len(names)}
 	case given == nil || slices.Equal(given, names):
-		s.names, s.header, s.body, s.start = inheritNames(names, groups), line, below, below
+		s.names = inheritNames(names, groups)
+		s.header = line
+		s.body = below
+		s.start = below
 		s.skipUnits()
 	case len(given) != len(names):
 		return fmt.Errorf("line %d has %d columns, and columns in table.toml has %d names", line, len(names), len(given))
@@ -118,7 +122,8 @@ func (s *sheet) usualWidth() (width int) {
 // skipTitles moves body past the lines above the names: the title of a report, and titles of groups of columns. It returns the last
 // line of group titles.
 func (s *sheet) skipTitles(m *Mapping) (groups []string) {
-	first, width := s.body.line, s.usualWidth()
+	first := s.body.line
+	width := s.usualWidth()
 	reader := s.readFrom(s.body)
 
 	// The header is the first row that is more than half filled, or has the full width and more than a single title in it.
@@ -139,7 +144,8 @@ func (s *sheet) skipTitles(m *Mapping) (groups []string) {
 		if !ok {
 			break
 		}
-		if groups = nil; names.line == s.body.line+1 {
+		groups = nil
+		if names.line == s.body.line+1 {
 			groups = titles
 		}
 		s.body = names
@@ -209,7 +215,8 @@ func (m *Mapping) usesAny(titles, names []string) bool {
 		only[title] = title != ""
 	}
 	for i, name := range names {
-		if delete(only, name); name == "" && i < len(titles) {
+		delete(only, name)
+		if name == "" && i < len(titles) {
 			delete(only, titles[i])
 		}
 	}
@@ -237,7 +244,8 @@ func inheritNames(names, titles []string) []string {
 
 // compareWithRows reports whether one of the texts recurs in its column below, and whether one stands above numbers or dates.
 func (s *sheet) compareWithRows(texts []string, below position) (recurs, aboveValues bool) {
-	values, filled := make([]int, len(texts)), make([]int, len(texts))
+	values := make([]int, len(texts))
+	filled := make([]int, len(texts))
 	s.sample(below, sampled, func(cells [][]byte) {
 		if isHeader(cells, texts) {
 			return
@@ -248,7 +256,8 @@ func (s *sheet) compareWithRows(texts []string, below position) (recurs, aboveVa
 				continue
 			}
 			recurs = text == texts[i] && !meansMissing(text)
-			if filled[i]++; isValue(text) {
+			filled[i]++
+			if isValue(text) {
 				values[i]++
 			}
 		}
@@ -295,7 +304,8 @@ func isHeader(cells [][]byte, names []string) bool {
 // skipUnits moves start past units or dashes below the names, and finds a column of row names.
 func (s *sheet) skipUnits() {
 	if s.grid == nil && s.hasRowNames() {
-		s.names, s.rowNames = append([]string{""}, s.names...), true
+		s.names = append([]string{""}, s.names...)
+		s.rowNames = true
 		s.note("the first column has no name, and holds the names of the rows")
 	}
 
@@ -311,12 +321,14 @@ func (s *sheet) skipUnits() {
 
 // hasRowNames reports whether a text looks like the output of R's write.table, which has one name fewer than cells.
 func (s *sheet) hasRowNames() bool {
-	rows, named := 0, 0
+	rows := 0
+	named := 0
 	s.sample(s.body, sampled, func(cells [][]byte) {
 		if isBlank(cells) {
 			return
 		}
-		if rows++; len(cells) == len(s.names)+1 && len(trim(cells[0])) > 0 && len(trim(cells[len(s.names)])) > 0 {
+		rows++
+		if len(cells) == len(s.names)+1 && len(trim(cells[0])) > 0 && len(trim(cells[len(s.names)])) > 0 {
 			named++
 		}
 	})

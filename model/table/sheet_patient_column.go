@@ -66,7 +66,8 @@ const maxCandidates = 6
 
 // patientCandidates returns the columns that may identify patients.
 func (s *sheet) patientCandidates(m *Mapping) (all []*patientIndex, err error) {
-	if at, _ := s.find(m.Patient); m.Patient != "" {
+	at, _ := s.find(m.Patient)
+	if m.Patient != "" {
 		switch {
 		case at >= 0:
 			return []*patientIndex{{at: at, column: m.Patient, named: true, released: true}}, nil
@@ -140,7 +141,8 @@ func (c *patientIndex) count(roles []role) {
 		if roles[index] != roleCounted {
 			continue
 		}
-		if c.rows++; key == 0 {
+		c.rows++
+		if key == 0 {
 			c.unnamed++
 		} else {
 			keys = append(keys, key)
@@ -186,7 +188,9 @@ func (s *sheet) choosePatients(m *Mapping, candidates []*patientIndex) {
 	}
 
 	p := slices.MinFunc(candidates, func(a, b *patientIndex) int { return a.patients - b.patients })
-	if s.patients, p.which = p, m.Row; !p.repeats() {
+	s.patients = p
+	p.which = m.Row
+	if !p.repeats() {
 		return
 	}
 
@@ -206,7 +210,8 @@ func (s *sheet) choosePatients(m *Mapping, candidates []*patientIndex) {
 		case again && m.Row == rowMerge:
 			s.roles[index] = roleMerged
 		}
-		latest[key], p.keyAt[s.lines[index]] = index, key
+		latest[key] = index
+		p.keyAt[s.lines[index]] = key
 	}
 }
 
@@ -223,7 +228,9 @@ func (p *patientIndex) patientAt(line int) uint64 {
 
 // reportPatients reports that patients have several rows, and asks which of them count unless that is known.
 func (o *loader) reportPatients() {
-	p, r, m := o.sheet.patients, o.report, o.mapping
+	p := o.sheet.patients
+	r := o.report
+	m := o.mapping
 	if p == nil && (m.Row == rowFirst || m.Row == rowLast || m.Row == rowMerge) {
 		r.add(Finding{
 			Message: fmt.Sprintf("row = %q has no effect, since no column is known to identify patients", m.Row),

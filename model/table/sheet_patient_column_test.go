@@ -78,7 +78,8 @@ func TestStoredTableKeepsItsRows(t *testing.T) {
 		{BegunEarlier, "", 60, 60, false},
 	} {
 		d, m := parse(t, crpOnly, "")
-		m.Stored, m.Row = c.stored, c.row
+		m.Stored = c.stored
+		m.Row = c.row
 		table, report, err := Read([]byte(text), m, d)
 		require.NoError(t, err)
 		if table.Rows != c.rows || table.CountPatients(nil) != c.patients || (report.Err() != nil) != c.asks {

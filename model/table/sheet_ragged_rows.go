@@ -28,7 +28,9 @@ func (l *raggedRows) add(row, line, cells int) {
 	} else {
 		l.short.add("", line)
 	}
-	if l.last, l.cells = row, cells; cells > l.columns {
+	l.last = row
+	l.cells = cells
+	if cells > l.columns {
 		l.cells = 0
 	}
 }

@@ -51,7 +51,8 @@ func (s *sheet) classifyRows(m *Mapping) error {
 	var suspects []surveyedRow
 	var tail [tailRows]position // a ring of the last rows with values
 	var tailIndex [tailRows]int
-	filled, reader := 0, s.readFrom(s.body)
+	filled := 0
+	reader := s.readFrom(s.body)
 	for {
 		at := reader.position()
 		line, err := reader.next()
@@ -62,9 +63,11 @@ func (s *sheet) classifyRows(m *Mapping) error {
 			return err
 		}
 
-		cells, index := reader.row(), len(s.roles)
+		cells := reader.row()
+		index := len(s.roles)
 		role := s.plainRole(m, line, cells)
-		s.roles, s.lines = append(s.roles, role), append(s.lines, int32(line))
+		s.roles = append(s.roles, role)
+		s.lines = append(s.lines, int32(line))
 		for _, c := range candidates {
 			c.add(cells)
 		}
@@ -72,7 +75,8 @@ func (s *sheet) classifyRows(m *Mapping) error {
 			continue
 		}
 
-		tail[filled%tailRows], tailIndex[filled%tailRows] = at, index
+		tail[filled%tailRows] = at
+		tailIndex[filled%tailRows] = index
 		if filled++; filled*len(s.names) > MostBytes {
 			return fmt.Errorf("it has more than %s cells, which is the limit: export only the rows and columns of the study",
 				words.Thousands(MostBytes))
@@ -131,7 +135,8 @@ func (s *sheet) markFootnotes(m *Mapping, last []surveyedRow) []surveyedRow {
 		if len(row.cells) > 1 || isValue(string(row.cells[0])) || !bytes.ContainsAny(bytes.TrimRight(row.cells[0], " "), " :*-=") {
 			break
 		}
-		s.roles[row.index], last = roleRemark, last[:len(last)-1]
+		s.roles[row.index] = roleRemark
+		last = last[:len(last)-1]
 	}
 	return last
 }

@@ -92,7 +92,10 @@ type moments struct {
 }
 
 func (m *moments) add(x float64) {
-	m.n, m.sum, m.squares, m.largest = m.n+1, m.sum+x, m.squares+x*x, max(m.largest, math.Abs(x))
+	m.n++
+	m.sum += x
+	m.squares += x * x
+	m.largest = max(m.largest, math.Abs(x))
 	if x != 0 {
 		m.nonzero++
 	}
@@ -218,7 +221,8 @@ func (c *columnSample) add(cell []byte, mark byte) {
 // resemblesPatient reports whether a row has, from a column on, a category's level, a date or an identifier.
 func (e *summaries) resemblesPatient(cells [][]byte, from int) bool {
 	for i := from; i < min(len(cells), len(e.samples)); i++ {
-		cell, c := trim(cells[i]), &e.samples[i]
+		cell := trim(cells[i])
+		c := &e.samples[i]
 		if len(cell) == 0 || c.isNumeric() {
 			continue
 		}
@@ -319,13 +323,16 @@ func (e *summaries) numbersOf(cells [][]byte, visit func(column int, x float64))
 // mayAggregate reports from the sample alone whether a row could have sums or means. It spares most tables the exact test, which
 // reads all rows.
 func (e *summaries) mayAggregate(cells [][]byte) bool {
-	numbers, central, large := 0, 0, false
+	numbers := 0
+	central := 0
+	large := false
 	e.numbersOf(cells, func(column int, x float64) {
 		m := &e.samples[column].numbers
 
 		// A sum is far above every sampled value. A mean lies within half a standard deviation of the sample's mean.
 		large = large || math.Abs(x) > 2*m.largest && math.Abs(x) >= math.Abs(m.sum)/2
-		if numbers++; math.Abs(x-m.mean()) <= m.sd()/2 {
+		numbers++
+		if math.Abs(x-m.mean()) <= m.sd()/2 {
 			central++
 		}
 	})
@@ -367,7 +374,8 @@ func (e *summaries) markBlock(block []surveyedRow) {
 	for _, row := range undecided {
 		_, _, isLabelled := e.labelled(row.cells)
 		if e.aggregates(row.cells, all, isLabelled) {
-			e.roles[row.index], proven = roleTotal, true
+			e.roles[row.index] = roleTotal
+			proven = true
 		} else if !isLabelled {
 			accumulate(row.cells)
 		}
@@ -397,9 +405,13 @@ const maxCoincidence = 1e-4
 func (e *summaries) aggregates(cells [][]byte, all []moments, isLabelled bool) bool {
 	// coincidence estimates the probability that a patient's values all hit the means: for each column, the width of the rounding
 	// interval over the standard deviation.
-	numbers, sums, means, coincidence := 0, 0, 0, 1.0
+	numbers := 0
+	sums := 0
+	means := 0
+	coincidence := 1.0
 	e.numbersOf(cells, func(column int, x float64) {
-		m, unit := &all[column], lastDigit(trim(cells[column]), e.mark)
+		m := &all[column]
+		unit := lastDigit(trim(cells[column]), e.mark)
 		slack := unit/2 + 1e-9*math.Abs(x)
 		roundings := slack // the summands of an export may be rounded, and their sum not
 		if unit < 1 {
@@ -413,7 +425,8 @@ func (e *summaries) aggregates(cells [][]byte, all []moments, isLabelled bool) b
 		case math.Abs(x-m.sum) <= roundings && (isLabelled && m.nonzero > 1 || m.nonzero >= 5 && math.Abs(x) >= 3*m.largest):
 			sums++
 		case m.n > 2 && m.sd() > 0 && math.Abs(x-m.mean()) <= slack:
-			means, coincidence = means+1, coincidence*min(1, 2*slack/m.sd())
+			means++
+			coincidence *= min(1, 2*slack/m.sd())
 		}
 	})
 

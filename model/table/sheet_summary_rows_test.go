@@ -21,7 +21,8 @@ func TestRowsThatAreNoPatients(t *testing.T) {
 		x, _ := parseNumber([]byte(strings.Split(numbers(i), ",")[1]), '.')
 		sum += x
 	}
-	total, mean := fmt.Sprintf("2380,%.1f", sum), fmt.Sprintf("59.5,%.2f", sum/40)
+	total := fmt.Sprintf("2380,%.1f", sum)
+	mean := fmt.Sprintf("59.5,%.2f", sum/40)
 
 	for _, c := range []struct {
 		table, below string
@@ -52,7 +53,8 @@ func TestRowsThatAreNoPatients(t *testing.T) {
 		{"numbers", "999,25", 41},
 	} {
 		_, report := readText(t, "[variable]\nage = { range = [0, 9999] }", "", tables[c.table]+c.below+"\n")
-		a, others := report.Account, 0
+		a := report.Account
+		others := 0
 		for _, other := range a.Others {
 			others += other.Rows
 		}

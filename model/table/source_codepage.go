@@ -67,7 +67,8 @@ const symbols = "\u00a0°µ²³€±§–—’‘“”„…·•½¼¾£×÷�
 func guessCodePage(text []byte) string {
 	var counts [256]int
 	// letters counts the bytes beyond ASCII, and among those of them that stand beside an ASCII letter.
-	letters, among := 0, 0
+	letters := 0
+	among := 0
 	isLetter := func(at int) bool {
 		return at >= 0 && at < len(text) && (text[at]|0x20) >= 'a' && (text[at]|0x20) <= 'z' // |0x20 makes an ASCII letter small
 	}
@@ -84,7 +85,9 @@ func guessCodePage(text []byte) string {
 	isLatin := 2*among > letters
 
 	// Each code page of the right script gets the mean score of the bytes beyond ASCII.
-	best, most, western := "windows-1252", 0.0, 0.0
+	best := "windows-1252"
+	most := 0.0
+	western := 0.0
 	for _, p := range codePages {
 		if (p.frequent == "") != isLatin && p.name != "windows-1252" {
 			continue
@@ -93,11 +96,13 @@ func guessCodePage(text []byte) string {
 		for c, n := range counts[0x80:] {
 			score += float64(n) * p.score(p.page.DecodeByte(byte(0x80+c)))
 		}
-		if score /= float64(letters); p.name == "windows-1252" {
+		score /= float64(letters)
+		if p.name == "windows-1252" {
 			western = max(western, score)
 		}
 		if score > most {
-			best, most = p.name, score
+			best = p.name
+			most = score
 		}
 	}
 
@@ -144,7 +149,8 @@ func expectedTexts(m *Mapping, d *Dictionary) []string {
 // matchingCodePage returns the code page in which the most texts occur near the beginning of the file. The guess wins a tie.
 func matchingCodePage(data []byte, guess string, texts []string) string {
 	data = data[:min(len(data), 1<<18)]
-	occurs, matches := map[string]bool{}, map[string]int{}
+	occurs := map[string]bool{}
+	matches := map[string]int{}
 	for _, p := range codePages {
 		matches[p.name] = 0
 		for _, text := range texts {

@@ -74,21 +74,24 @@ func (s *sheet) readSeparatorLine() {
 	line, _, _ := bytes.Cut(s.text, []byte("\n"))
 	text := strings.Trim(strings.TrimRight(string(line), "\r"), `"`)
 	if rest, ok := strings.CutPrefix(strings.ToLower(text), "sep="); ok && len(rest) == 1 {
-		s.separator, s.body = rest[0], position{at: min(len(line)+1, len(s.text)), line: 2}
+		s.separator = rest[0]
+		s.body = position{at: min(len(line)+1, len(s.text)), line: 2}
 	}
 }
 
 // guessSeparator returns the separator that splits the most rows into equally many cells. These are at least two, or as many as
 // the known columns. A comma comes last: it may be the decimal mark, or part of names.
 func guessSeparator(data []byte, columns int) byte {
-	best, most := separators[0], 0
+	best := separators[0]
+	most := 0
 	for _, separator := range []byte(separators) {
 		c := trySeparator(data, separator)
 		if columns > 1 && c.cells == columns {
 			return separator
 		}
 		if c.rows > most && (c.named || c.first) {
-			best, most = separator, c.rows
+			best = separator
+			most = c.rows
 		}
 	}
 
@@ -114,14 +117,18 @@ func trySeparator(data []byte, separator byte) separatorFit {
 	scan := &scanner{data: data, separator: separator}
 
 	// By the number of cells: how many rows have it, and whether the first of them has no numbers, and ends with an empty cell.
-	rows, named, open := map[int]int{}, map[int]bool{}, map[int]bool{}
-	c, first := separatorFit{}, 0
+	rows := map[int]int{}
+	named := map[int]bool{}
+	open := map[int]bool{}
+	c := separatorFit{}
+	first := 0
 	for range 200 {
 		if _, err := scan.next(); err != nil {
 			break
 		}
 		cells := len(scan.cells)
-		if c.all++; first == 0 {
+		c.all++
+		if first == 0 {
 			first = cells
 		}
 		if rows[cells]++; rows[cells] == 1 {
@@ -129,10 +136,12 @@ func trySeparator(data []byte, separator byte) separatorFit {
 			named[cells] = !slices.ContainsFunc(scan.cells, func(cell []byte) bool { _, ok := parseNumber(trim(cell), '.'); return ok })
 		}
 		if cells > 1 && rows[cells] > c.rows {
-			c.cells, c.rows = cells, rows[cells]
+			c.cells = cells
+			c.rows = rows[cells]
 		}
 	}
 	// The header may have one cell fewer: if the rows end with a separator, or if they begin with R's row names.
-	c.first, c.named = first == c.cells || first == c.cells-1 && (open[c.cells] || first > 1), named[c.cells]
+	c.first = first == c.cells || first == c.cells-1 && (open[c.cells] || first > 1)
+	c.named = named[c.cells]
 	return c
 }

@@ -32,7 +32,8 @@ func decode(data []byte, encoding string) ([]byte, string, error) {
 	// codePages also has names that HTML lacks, such as cp850.
 	for _, p := range codePages {
 		if p.name == encoding {
-			known, err = p.page, nil
+			known = p.page
+			err = nil
 		}
 	}
 	if err != nil {
@@ -63,7 +64,9 @@ func guessEncoding(data []byte) (string, error) {
 	}
 	// Letters beyond ASCII rarely form valid UTF-8 by chance. Where most do, the text is damaged UTF-8, and windows-1252 would
 	// misread every name.
-	right, wrong, line := 0, 0, 0
+	right := 0
+	wrong := 0
+	line := 0
 	for at := 0; at < len(data); {
 		r, size := utf8.DecodeRune(data[at:])
 		switch {

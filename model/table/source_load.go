@@ -62,7 +62,8 @@ func (m *Mapping) run(ctx context.Context) ([]byte, error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	cmd := exec.CommandContext(ctx, m.Command[0], m.Command[1:]...)
-	cmd.Dir, cmd.Stderr = m.commandFolder(), os.Stderr
+	cmd.Dir = m.commandFolder()
+	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		return nil, err

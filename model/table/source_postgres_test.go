@@ -47,7 +47,8 @@ func postgres(t *testing.T) string {
 	}
 	run := func(name string, args ...string) {
 		cmd := exec.Command(name, args...)
-		cmd.Dir, cmd.SysProcAttr = dir, as
+		cmd.Dir = dir
+		cmd.SysProcAttr = as
 		if err := cmd.Run(); err != nil { // no output is taken: the server would keep it open
 			t.Fatalf("%s: %v", name, err)
 		}

@@ -22,10 +22,17 @@ func (s *scanner) next() (int, error) {
 	if s.at >= len(s.data) {
 		return 0, io.EOF
 	}
-	s.ends[s.separator], s.ends['\n'], s.ends['\r'], s.ends['"'] = true, true, true, true
+	s.ends[s.separator] = true
+	s.ends['\n'] = true
+	s.ends['\r'] = true
+	s.ends['"'] = true
 
 	// Local variables keep the loop in registers.
-	line, data, separator, ends, cells := s.line, s.data, s.separator, &s.ends, s.cells[:0]
+	line := s.line
+	data := s.data
+	separator := s.separator
+	ends := &s.ends
+	cells := s.cells[:0]
 	for start := s.at; ; {
 		i := start
 		for i < len(data) && !ends[data[i]] {
@@ -39,14 +46,17 @@ func (s *scanner) next() (int, error) {
 			}
 		}
 
-		cells, start = append(cells, cell), i+1
+		cells = append(cells, cell)
+		start = i + 1
 		if i < len(data) && data[i] == separator {
 			continue
 		}
 		if i < len(data)-1 && data[i] == '\r' && data[i+1] == '\n' {
 			start++
 		}
-		s.cells, s.at, s.line = cells, start, s.line+1
+		s.cells = cells
+		s.at = start
+		s.line++
 		return line, nil
 	}
 }
@@ -62,7 +72,8 @@ func (s *scanner) quoted(start, quote int) ([]byte, int, error) {
 		return s.data[start:end], end, nil
 	}
 
-	line, from := s.line, quote+1
+	line := s.line
+	from := quote + 1
 	var joined []byte
 	for {
 		length := bytes.IndexByte(s.data[from:], '"')

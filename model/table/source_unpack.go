@@ -87,9 +87,11 @@ func refuseOtherFormat(data []byte, m *Mapping) error {
 // withFileName puts the file's name into advice: {word} for a shell, {text} as a string of R, and {beside} and {query} for a command in
 // table.toml, which runs in that file's folder.
 func withFileName(advice string, m *Mapping) string {
-	file, beside := m.Path(), m.File
+	file := m.Path()
+	beside := m.File
 	if m.File == "" || len(m.Command) > 0 {
-		file, beside = "FILE", "FILE"
+		file = "FILE"
+		beside = "FILE"
 	}
 
 	query := "from '" + strings.ReplaceAll(beside, "'", "''") + "'"
@@ -191,7 +193,8 @@ func (g *gzipMembers) Read(p []byte) (n int, err error) {
 	}
 
 	if n, err = g.member.Read(p); errors.Is(err, io.EOF) {
-		g.member, err = nil, nil
+		g.member = nil
+		err = nil
 	}
 	return n, err
 }
@@ -226,7 +229,8 @@ func unzip(data []byte) ([]byte, error) {
 		case ".pdf", ".md", ".docx", ".html", ".xml", ".json", ".toml": // beside the table
 			continue
 		}
-		tables, names = append(tables, f), append(names, name)
+		tables = append(tables, f)
+		names = append(names, name)
 	}
 
 	switch {

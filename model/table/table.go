@@ -104,7 +104,8 @@ func (t *Table) Restrict(population string) (*Table, error) {
 	}
 
 	some := t.Select(func(row int) bool { return within[row] == 1 })
-	some.Excluded, some.ExcludedPatients = t.Rows-some.Rows, t.CountPatients(func(row int) bool { return within[row] != 1 })
+	some.Excluded = t.Rows - some.Rows
+	some.ExcludedPatients = t.CountPatients(func(row int) bool { return within[row] != 1 })
 	return some, nil
 }
 

@@ -23,7 +23,9 @@ func (t *Table) CSV(variables []string) []byte {
 	cells := make([]string, len(variables))
 	for row := range t.Rows {
 		for i, name := range variables {
-			if v, value := byName[name], t.Columns[name][row]; v.File != nil && !math.IsNaN(value) {
+			v := byName[name]
+			value := t.Columns[name][row]
+			if v.File != nil && !math.IsNaN(value) {
 				cells[i] = t.Files[name][int(value)]
 			} else {
 				cells[i] = v.text(value)

@@ -55,14 +55,16 @@ func ReadWithLayout(data []byte, m *Mapping, d *Dictionary) (*Table, *Report, *L
 // count get the value of others, which is notInTable or notARow.
 func newLayout(data []byte, s *sheet, m *Mapping, others int, tableRow func(visited int) int) *Layout {
 	l := &Layout{sheet: s, mapping: m, rowOf: make([]int, len(s.roles))}
-	l.byteOrderMark, l.crlf = !utf8.Valid(data) || bytes.HasPrefix(data, []byte("\ufeff")), bytes.Contains(data, []byte("\r\n"))
+	l.byteOrderMark = !utf8.Valid(data) || bytes.HasPrefix(data, []byte("\ufeff"))
+	l.crlf = bytes.Contains(data, []byte("\r\n"))
 
 	visited := 0
 	for index, role := range s.roles {
 		switch role {
 		case roleCounted, roleMerged:
 			l.rowOf[index] = tableRow(visited)
-			visited, l.tableRows = visited+1, max(l.tableRows, l.rowOf[index]+1)
+			visited++
+			l.tableRows = max(l.tableRows, l.rowOf[index]+1)
 		case roleEmptyLine:
 			l.rowOf[index] = notARow
 		default:
@@ -142,7 +144,8 @@ func (l *Layout) Extend(columns ...NewColumn) ([]byte, error) {
 		out.WriteString("\ufeff")
 	}
 	w := csv.NewWriter(&out)
-	w.Comma, w.UseCRLF = rune(s.separator), l.crlf
+	w.Comma = rune(s.separator)
+	w.UseCRLF = l.crlf
 	if err := w.Write(names); err != nil {
 		return nil, err
 	}

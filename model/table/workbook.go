@@ -31,7 +31,8 @@ type workbook struct {
 func openWorkbook(data []byte, m *Mapping, d *Dictionary) (s *sheet, err error) {
 	defer func() {
 		if recover() != nil { // in excelize; the value may quote a cell
-			s, err = nil, errUnreadableWorkbook
+			s = nil
+			err = errUnreadableWorkbook
 		}
 	}()
 
@@ -52,7 +53,8 @@ func openWorkbook(data []byte, m *Mapping, d *Dictionary) (s *sheet, err error) 
 	g.exactTexts = m.Stored == BegunEarlier
 
 	s = g.sheet()
-	s.encoding, s.findings = "Excel workbook, sheet "+oneLine(name), findings
+	s.encoding = "Excel workbook, sheet " + oneLine(name)
+	s.findings = findings
 	if err := s.readNames(m); err != nil && len(g.uncomputed) > 0 {
 		return nil, fmt.Errorf("%w; its formulas were never computed: %s", err, computeFormulas)
 	} else if err != nil {
@@ -128,7 +130,8 @@ func (b *workbook) read(sheet string, limit int) (*grid, error) {
 	}
 	defer rows.Close()
 
-	size, end := 0, 0
+	size := 0
+	end := 0
 	for i := range g.rows {
 		var cells []string
 		more := rows.Next()
@@ -147,8 +150,10 @@ func (b *workbook) read(sheet string, limit int) (*grid, error) {
 		if size > MostBytes {
 			return nil, errTooLarge(0)
 		}
-		if g.rows[i].set(cells); len(cells) > 0 {
-			g.width, end = max(g.width, len(cells)), i+1
+		g.rows[i].set(cells)
+		if len(cells) > 0 {
+			g.width = max(g.width, len(cells))
+			end = i + 1
 		}
 	}
 
@@ -176,7 +181,8 @@ func (b *workbook) previews() (all []preview, err error) {
 			continue
 		}
 
-		p, s := preview{name: name}, g.sheet()
+		p := preview{name: name}
+		s := g.sheet()
 		s.sample(s.body, sampled, func(cells [][]byte) {
 			if filled := countFilled(cells); filled > 1 {
 				p.cells += filled

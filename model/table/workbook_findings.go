@@ -36,7 +36,8 @@ func (s *sheet) clip(r cellRange) (cellRange, bool) {
 // fillMerged gives the value of each merged cell to the rows that it covers. The columns to its right stay empty, since they are
 // other variables.
 func (s *sheet) fillMerged() error {
-	filled, covered := map[cellPlace]cellPlace{}, 0
+	filled := map[cellPlace]cellPlace{}
+	covered := 0
 	for _, r := range s.grid.merged {
 		r, ok := s.clip(r)
 		for line := r.first.line + 1; ok && line <= r.last.line; line++ {
@@ -143,7 +144,9 @@ func (o *loader) reportMerged(variables map[int][]string) {
 		return
 	}
 
-	s, ranges, columns := o.sheet, map[string][]string{}, sortedKeys(variables)
+	s := o.sheet
+	ranges := map[string][]string{}
+	columns := sortedKeys(variables)
 	for _, whole := range s.grid.merged {
 		r, ok := s.clip(whole)
 		if !ok || !s.roleAt(r.first.line).isPatient() {

@@ -85,7 +85,8 @@ func shownAs(id int, code string) shown {
 
 	// Only the first section of a code counts. A lone m may be the month or the minute, so it decides nothing.
 	code, _, _ = strings.Cut(strings.ToLower(literal.ReplaceAllString(code, "")), ";")
-	date, clock := strings.ContainsAny(code, "yd") || strings.Contains(code, "mmm"), strings.ContainsAny(code, "hs")
+	date := strings.ContainsAny(code, "yd") || strings.Contains(code, "mmm")
+	clock := strings.ContainsAny(code, "hs")
 	switch {
 	case strings.Contains(code, "general"), strings.ContainsAny(code, "0#?@"), !date && !clock:
 		return asNumber

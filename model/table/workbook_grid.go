@@ -35,7 +35,8 @@ func (r *gridRow) set(cells []string) {
 		size += len(cell)
 	}
 
-	r.text, r.ends = make([]byte, 0, size), make([]uint32, len(cells))
+	r.text = make([]byte, 0, size)
+	r.ends = make([]uint32, len(cells))
 	for i, cell := range cells {
 		r.text = append(r.text, cell...)
 		r.ends[i] = uint32(len(r.text))
@@ -56,7 +57,8 @@ func (r *gridRow) cell(column int) []byte {
 // exactTexts no cell counts as stored, so that all are read by their texts, with one mark for the whole column.
 func (g *grid) isStored(line, column int) bool {
 	if from, ok := g.filled[cellPlace{line, column}]; ok {
-		line, column = from.line, from.column
+		line = from.line
+		column = from.column
 	}
 	stored := g.rows[line-1].stored
 	return !g.exactTexts && column < len(stored) && stored[column]

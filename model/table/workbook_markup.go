@@ -41,7 +41,8 @@ func (p *workbookPackage) inspect(sheet string, sharedStrings, limit int) (*grid
 	defer r.Close()
 
 	m := &markup{grid: &grid{}, strings: sharedStrings, computed: map[int]bool{}}
-	decoder, begun := newDecoder(r), false
+	decoder := newDecoder(r)
+	begun := false
 	for limit == 0 || m.at.line <= limit {
 		token, err := decoder.Token()
 		if errors.Is(err, io.EOF) && begun {
@@ -50,13 +51,15 @@ func (p *workbookPackage) inspect(sheet string, sharedStrings, limit int) (*grid
 
 		switch t := token.(type) {
 		case xml.StartElement:
-			begun, err = true, m.start(t)
+			begun = true
+			err = m.start(t)
 		case xml.CharData:
 			if m.inValue {
 				m.value = append(m.value, t...)
 			}
 		case xml.EndElement:
-			if m.inValue = false; t.Name.Local == "c" {
+			m.inValue = false
+			if t.Name.Local == "c" {
 				err = m.endCell()
 			}
 		}
@@ -100,7 +103,8 @@ func (m *markup) start(e xml.StartElement) error {
 	case "f":
 		m.formula = true
 	case "v":
-		m.value, m.inValue = make([]byte, 0, 24), true
+		m.value = make([]byte, 0, 24)
+		m.inValue = true
 	case "is":
 		m.formula = false // the text stands in the cell
 	case "autoFilter", "tablePart":
@@ -151,7 +155,10 @@ func (m *markup) startCell(e xml.StartElement) error {
 	}
 
 	m.size += place.column - m.at.column
-	m.at.column, m.kind, m.formula, m.value = place.column, attribute(e, "t"), false, nil
+	m.at.column = place.column
+	m.kind = attribute(e, "t")
+	m.formula = false
+	m.value = nil
 	return nil
 }
 

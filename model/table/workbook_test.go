@@ -49,7 +49,8 @@ func (b testBook) sheetXML(rows [][]testCell, shared *[]string) string {
 	for i, row := range rows {
 		fmt.Fprintf(&out, `<row r="%d" hidden="%t">`, i+1, slices.Contains(b.hidden, i+1))
 		for j, cell := range row {
-			switch name := fmt.Sprintf(`<c r="%c%d"`, 'A'+j, i+1); {
+			name := fmt.Sprintf(`<c r="%c%d"`, 'A'+j, i+1)
+			switch {
 			case cell.xml != "":
 				out.WriteString(name + cell.xml + "</c>")
 			case cell.text == "":
@@ -88,7 +89,8 @@ func (b testBook) bytes(t testing.TB) []byte {
 		if i == 0 {
 			xml += b.behind
 		}
-		if xml = "<worksheet" + main + ">" + xml + "</worksheet>"; i == 0 && b.edit != nil {
+		xml = "<worksheet" + main + ">" + xml + "</worksheet>"
+		if i == 0 && b.edit != nil {
 			xml = b.edit(xml)
 		}
 		id := fmt.Sprint("sheet", i+1)
@@ -231,7 +233,8 @@ func TestSamePatientsInEveryForm(t *testing.T) {
 		var applied []string
 		for _, form := range forms {
 			if random.IntN(3) == 0 {
-				rows, applied = form.apply(rows), append(applied, form.name)
+				rows = form.apply(rows)
+				applied = append(applied, form.name)
 			}
 		}
 		book := testBook{sheets: [][][]testCell{rows}, inline: random.IntN(2) == 0, folder: []string{"", "book"}[random.IntN(4)/3]}
@@ -289,7 +292,8 @@ func TestWorkbookDoubts(t *testing.T) {
 		return [][][]testCell{patients(func(row []testCell) { row[1].xml = xml })}
 	}
 	merged := patients(func([]testCell) {})
-	merged[2][1], merged[3][1] = testCell{}, testCell{}
+	merged[2][1] = testCell{}
+	merged[3][1] = testCell{}
 	noted := patients(func([]testCell) {})
 	noted[3] = append(noted[3], textCells("", "call back")...)
 
@@ -332,7 +336,8 @@ func TestWorkbookDoubts(t *testing.T) {
 				}
 
 				require.NoError(t, err)
-				asks, text := report.Err() != nil, report.Text(false)
+				asks := report.Err() != nil
+				text := report.Text(false)
 				if report.Rows != 20 || asks != (c.asks && stored == NotStored) || !strings.Contains(text, c.said) {
 					t.Error(text)
 				}

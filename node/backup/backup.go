@@ -281,7 +281,8 @@ func scan(opened io.Reader, visit func(*tar.Header, io.Reader) error) (about Abo
 		return about, 0, damaged(err)
 	}
 
-	archive, keySize := tar.NewReader(packed), int64(-1)
+	archive := tar.NewReader(packed)
+	keySize := int64(-1)
 	for {
 		head, err := archive.Next()
 		if errors.Is(err, io.EOF) {

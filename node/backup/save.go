@@ -61,7 +61,8 @@ func Save(file, home string, about About, recipients ...age.Recipient) (saved Sa
 	if err != nil {
 		return saved, err
 	}
-	if saved.Bytes = size; hash != hex.EncodeToString(digest.Sum(nil)) {
+	saved.Bytes = size
+	if hash != hex.EncodeToString(digest.Sum(nil)) {
 		return saved, fmt.Errorf("%s returns other bytes than were written: check that disk. Nothing was replaced", filepath.Dir(file))
 	}
 

@@ -43,7 +43,8 @@ func TestSaveFollowsLinks(t *testing.T) {
 
 	key, err := age.GenerateHybridIdentity()
 	require.NoError(t, err)
-	file, back := filepath.Join(t.TempDir(), "night.age"), t.TempDir()
+	file := filepath.Join(t.TempDir(), "night.age")
+	back := t.TempDir()
 	_, err = Save(file, home, About{}, key.Recipient())
 	require.NoError(t, err)
 
@@ -77,7 +78,8 @@ func TestAFailedSaveLeavesTheLastBackup(t *testing.T) {
 		"would be lost with it":   func(home, disk string) error { return os.Symlink(disk, filepath.Join(home, "documents")) },
 	} {
 		home, _ := newHome(t)
-		disk, recipient := t.TempDir(), newKey(t).Recipient()
+		disk := t.TempDir()
+		recipient := newKey(t).Recipient()
 		file := filepath.Join(disk, "night.age")
 		_, err := Save(file, home, About{}, recipient)
 		require.NoError(t, err)
@@ -96,7 +98,8 @@ func TestAFailedSaveLeavesTheLastBackup(t *testing.T) {
 func TestSaveReplacesOnlyItsOwnBackups(t *testing.T) {
 	bern, _ := newHome(t)
 	chur, _ := newHome(t)
-	file, recipient := filepath.Join(t.TempDir(), "night.age"), newKey(t).Recipient()
+	file := filepath.Join(t.TempDir(), "night.age")
+	recipient := newKey(t).Recipient()
 
 	var last []byte
 	for day, c := range []struct{ home, previous string }{{bern, ""}, {bern, ""}, {chur, ".previous"}, {chur, ""}, {bern, ".previous-2"}} {

@@ -135,7 +135,8 @@ func readableByOwner(home fs.FileInfo, name string, file fs.FileInfo) bool {
 
 	// bit is a permission in the position of "others". Shifted by three, it is the same permission for the group.
 	permits := func(info fs.FileInfo, bit fs.FileMode) bool {
-		of, mode := account.OwnerOf(info), info.Mode()
+		of := account.OwnerOf(info)
+		mode := info.Mode()
 		return of.UID == owner.UID || of.GID == owner.GID && mode&(bit<<3) != 0 || mode&bit != 0
 	}
 

@@ -61,7 +61,8 @@ func (b Bill) Sentence(home string) (string, error) {
 	}
 
 	// The last figure is how often ρ fits into what remains, less this study. 1e-9 keeps rounding from losing one.
-	rho, spent := b.Charge.Rho, asRho(l.charges)
+	rho := b.Charge.Rho
+	spent := asRho(l.charges)
 	return fmt.Sprintf("%s\nEarlier studies have used %.0f %% of the budget, this one uses %.0f %%. After it there is enough for %d more "+
 		"like it.", privacy.Sentence(rho, l.limit), 100*spent/l.limit, 100*rho/l.limit, int((l.limit-spent)/rho+1e-9)-1), nil
 }
@@ -136,7 +137,8 @@ const afterRestore = "charged in full after a restore"
 func charged(home, hash string) (rho float64, recalled bool, err error) {
 	lines, err := charges.Lines(home, hash)
 	for _, e := range lines {
-		rho, recalled = rho+e.Rho, recalled || e.Reason == afterRestore
+		rho += e.Rho
+		recalled = recalled || e.Reason == afterRestore
 	}
 	return rho, recalled, err
 }

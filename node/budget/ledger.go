@@ -29,7 +29,8 @@ func readLedger(home string) (l ledger, err error) {
 
 // refuse returns a *SpentError if one more charge would exceed the budget.
 func (l ledger) refuse(study string, c privacy.Charge) error {
-	before, after := asRho(l.charges), asRho(append(slices.Clone(l.charges), c))
+	before := asRho(l.charges)
+	after := asRho(append(slices.Clone(l.charges), c))
 	if after <= l.limit {
 		return nil
 	}

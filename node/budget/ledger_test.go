@@ -48,7 +48,8 @@ func TestBothKindsOfChargesShareTheBudget(t *testing.T) {
 		require.NoError(t, b.Pay(home))
 		charges = append(charges, b.Charge)
 	}
-	fifth, spent := training(t, 4, 3), (*SpentError)(nil)
+	fifth := training(t, 4, 3)
+	var spent *SpentError
 	if err := fifth.Pay(home); !errors.As(err, &spent) || privacy.Compose(Delta, append(charges, fifth.Charge)...) <= Epsilon {
 		t.Errorf("the fifth training: %v", err)
 	}
@@ -60,7 +61,8 @@ func TestBothKindsOfChargesShareTheBudget(t *testing.T) {
 }
 
 func TestARestoredHomePaysOnceForATraining(t *testing.T) {
-	paid, forgotten := t.TempDir(), t.TempDir()
+	paid := t.TempDir()
+	forgotten := t.TempDir()
 	b := training(t, 0, 3)
 	require.NoError(t, b.Pay(paid))
 

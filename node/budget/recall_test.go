@@ -8,7 +8,8 @@ import (
 )
 
 func TestRecallChargesUpToTheFullCostOnce(t *testing.T) {
-	home, c := t.TempDir(), study(1)
+	home := t.TempDir()
+	c := study(1)
 	require.NoError(t, PayFor(home, c, []Sum{{Name: "first", Rho: c.Rho / 10}}))
 	require.NoError(t, Pay(home, study(2)))
 

@@ -10,7 +10,8 @@ import (
 )
 
 func TestATrainingIsChargedOnceForEachRunAndTable(t *testing.T) {
-	home, bill := t.TempDir(), training(t, 0, 1)
+	home := t.TempDir()
+	bill := training(t, 0, 1)
 	dir := filepath.Join(home, "studies", "a")
 	expect := func(after string, want int, paid bool) {
 		t.Helper()
@@ -49,7 +50,8 @@ func TestATrainingIsChargedOnceForEachRunAndTable(t *testing.T) {
 }
 
 func TestATrainingThatAnEarlierReleaseChargedIsNotChargedAgain(t *testing.T) {
-	home, bill := t.TempDir(), training(t, 0, 1)
+	home := t.TempDir()
+	bill := training(t, 0, 1)
 	dir := filepath.Join(home, "studies", "a")
 	require.NoError(t, os.MkdirAll(dir, 0o700))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, PaidFile), []byte(bill.Hash+" "+bill.Table), 0o600))

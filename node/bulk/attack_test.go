@@ -69,7 +69,8 @@ func TestWithheldBodiesBlockNobody(t *testing.T) {
 func TestAnotherSizeKeepsNothingFromComing(t *testing.T) {
 	virtually(t, 4, func(ctx context.Context, t *testing.T, all []*Exchange) {
 		_, ref := has(t, 20, all[1])
-		larger, longer := ref, ref
+		larger := ref
+		longer := ref
 		larger.Size++
 		longer.Chunks++
 		all[3].fetchInVain(ctx, t, 1, larger, longer)
@@ -231,7 +232,8 @@ func TestFetchRefusesOddChunks(t *testing.T) {
 	ended := make(chan error, 1)
 	go func() { _, err := all[1].ReceiveChunks(fetching, some(ref, 1, 0, 1)); ended <- err }()
 	await.Until(t, "the sender is named", func() bool { return all[1].hospital.Refusals()["h1"] > 0 })
-	if cancel(); <-ended == nil {
+	cancel()
+	if <-ended == nil {
 		t.Error("a part in odd chunks was fetched")
 	}
 

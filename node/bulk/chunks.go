@@ -107,7 +107,8 @@ func (d *download) takeIndex(s network.Stream, party protocol.Party) error {
 			return err
 		}
 	}
-	d.w, d.asked = w, make([]time.Time, len(x.Leaves))
+	d.w = w
+	d.asked = make([]time.Time, len(x.Leaves))
 	return nil
 }
 
@@ -128,7 +129,8 @@ func (d *download) beginSparse(x store.Index, party protocol.Party) error {
 		d.failed = err
 		return err
 	}
-	d.w, d.asked = w.Writer, make([]time.Time, len(x.Leaves))
+	d.w = w.Writer
+	d.asked = make([]time.Time, len(x.Leaves))
 	return nil
 }
 
@@ -232,7 +234,8 @@ func (r countingReader) Read(b []byte) (int, error) {
 func (d *download) claim(held []bool) span {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	now, total := time.Now(), d.some.count
+	now := time.Now()
+	total := d.some.count
 	free := func(i int) bool {
 		return !d.w.Has(i) && now.Sub(d.asked[i]) >= askElsewhere && (held == nil || held[i])
 	}

@@ -29,7 +29,9 @@ func TestFullDiskInABody(t *testing.T) {
 	}
 	all[1].mustFetch(ctx, t, 1, ref)
 	inFlight := int64((spansAtOnce*spanLength + 3) * protocol.ChunkSize)
-	if sent, useful := all[0].sent(), int64(ref.Size); sent > useful+useful/20+inFlight {
+	sent := all[0].sent()
+	useful := int64(ref.Size)
+	if sent > useful+useful/20+inFlight {
 		t.Errorf("%d bytes were sent for a part of %d: more was lost than what was in flight", sent, useful)
 	}
 }

@@ -184,7 +184,8 @@ func (d *download) resume() (bool, error) {
 			return false, err
 		}
 		d.mu.Lock()
-		d.w, d.asked = w.Writer, make([]time.Time, w.Chunks())
+		d.w = w.Writer
+		d.asked = make([]time.Time, w.Chunks())
 		d.mu.Unlock()
 	}
 	return d.isOver(), d.failed
@@ -271,7 +272,8 @@ func (d *download) readChunks(ctx context.Context, s network.Stream, party proto
 		if err != nil || d.isOver() {
 			return err
 		}
-		if idle++; came {
+		idle++
+		if came {
 			idle = 0
 		}
 		if d.isOver() || idle >= patience {

@@ -110,7 +110,8 @@ func has(t *testing.T, count int, some ...*Exchange) (protocol.Chunks, protocol.
 
 func indexOf(content protocol.Chunks) (x store.Index) {
 	for _, chunk := range content {
-		x.Lengths, x.Leaves = append(x.Lengths, uint32(len(chunk))), append(x.Leaves, protocol.Leaf(chunk))
+		x.Lengths = append(x.Lengths, uint32(len(chunk)))
+		x.Leaves = append(x.Leaves, protocol.Leaf(chunk))
 	}
 	return x
 }

@@ -117,7 +117,9 @@ func TestFetchGoesOnAfterARestart(t *testing.T) {
 		defer end()
 		require.NoError(t, all[0].parts.Put(ref, content))
 		all[1].mustFetch(ctx, t, 1, ref)
-		if sent, left := all[0].sent(), int64(len(content)-before)*protocol.ChunkSize; sent > left+left/20 {
+		sent := all[0].sent()
+		left := int64(len(content)-before) * protocol.ChunkSize
+		if sent > left+left/20 {
 			t.Errorf("%d bytes were sent for the %d that were missing", sent, left)
 		}
 	})
@@ -184,7 +186,8 @@ func TestSlowLineIsSpared(t *testing.T) {
 			group.Go(func() { x.mustFetch(ctx, t, 1, ref) })
 		}
 		group.Wait()
-		sent, useful := all[0].sent(), int64(ref.Size)
+		sent := all[0].sent()
+		useful := int64(ref.Size)
 		t.Logf("the slow line carried %.2f times the part, in %v", float64(sent)/float64(useful), time.Since(began))
 		if sent > useful*5/2 {
 			t.Errorf("the slow line carried %.2f times the part", float64(sent)/float64(useful))

@@ -16,7 +16,8 @@ import (
 )
 
 func TestOnlyLargePartsComeOverTCP(t *testing.T) {
-	f, ctx := nodetest.Honest(t, 3), t.Context()
+	f := nodetest.Honest(t, 3)
+	ctx := t.Context()
 	var knowsTCP, usedTCP atomic.Bool
 	var all []*Exchange
 	for i := range 2 {

@@ -26,7 +26,9 @@ func hospitals(t *testing.T) (homes []string, ids []*identity.Identity, r *roste
 		require.NoError(t, err)
 		card, err := roster.NewCard(id, name, nil)
 		require.NoError(t, err)
-		homes, ids, cards = append(homes, home), append(ids, id), append(cards, card)
+		homes = append(homes, home)
+		ids = append(ids, id)
+		cards = append(cards, card)
 	}
 	r, err := roster.New("heart", cards, 0, 1)
 	require.NoError(t, err)

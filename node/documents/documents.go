@@ -116,7 +116,8 @@ func Attached(dir string, s *study.Study) (list []proposal.Document, paths []str
 		if err = errors.Join(err, file.Close()); err != nil {
 			return nil, nil, fmt.Errorf("%s: %w", path, err)
 		}
-		list, paths = append(list, d), append(paths, path)
+		list = append(list, d)
+		paths = append(paths, path)
 	}
 	return list, paths, nil
 }

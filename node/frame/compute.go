@@ -66,7 +66,8 @@ func DecodeWelcome(data []byte) (w Welcome, err error) {
 	if len(data) != 16 {
 		return w, fmt.Errorf("decode welcome: it has %d bytes instead of 16", len(data))
 	}
-	w.Incarnation, w.Next = binary.BigEndian.Uint64(data), binary.BigEndian.Uint64(data[8:])
+	w.Incarnation = binary.BigEndian.Uint64(data)
+	w.Next = binary.BigEndian.Uint64(data[8:])
 	if w.Incarnation == 0 {
 		return w, fmt.Errorf("decode welcome: the incarnation must not be 0")
 	}
@@ -125,7 +126,8 @@ func ReadItem(r *bufio.Reader) (i Item, err error) {
 	if err != nil {
 		return i, err
 	}
-	i.Kind, i.ID = Kind(head&3), head>>2
+	i.Kind = Kind(head & 3)
+	i.ID = head >> 2
 	if i.Kind >= kinds || i.ID == 0 {
 		return i, &FormError{fmt.Sprintf("an item has the kind %d and the ID %d, and needs a kind below 3 and an ID from 1", i.Kind, i.ID)}
 	}
@@ -176,7 +178,8 @@ func (i *Item) readMessage(r *bufio.Reader) error {
 		return err
 	}
 
-	i.Depth, i.Body = int(depth), make([]byte, min(length, firstBodyBuffer))
+	i.Depth = int(depth)
+	i.Body = make([]byte, min(length, firstBodyBuffer))
 	for at := 0; ; {
 		n, err := io.ReadFull(r, i.Body[at:])
 		if err != nil {
@@ -220,7 +223,8 @@ func readNumber(r io.ByteReader, limit uint64) (uint64, error) {
 		if shift == 63 && b > 1 || b == 0 && shift > 0 {
 			return 0, &FormError{"a number is padded, or has more than 64 bits"}
 		}
-		if v |= uint64(b&0x7f) << shift; b < 0x80 {
+		v |= uint64(b&0x7f) << shift
+		if b < 0x80 {
 			break
 		}
 	}

@@ -73,7 +73,9 @@ func DecodePartRequest(data []byte) (q PartRequest, err error) {
 		return q, fmt.Errorf("decode request for a part: it has %d bytes instead of %d", len(data), partRequestSize)
 	}
 	at := copy(q.Root[:], data)
-	q.What, q.First, q.Count = data[at], binary.BigEndian.Uint32(data[at+1:]), binary.BigEndian.Uint32(data[at+5:])
+	q.What = data[at]
+	q.First = binary.BigEndian.Uint32(data[at+1:])
+	q.Count = binary.BigEndian.Uint32(data[at+5:])
 
 	// A request for chunks must name at least one, and the other requests must leave First and Count zero.
 	if q.What > PartChunks || (q.What == PartChunks) != (q.Count > 0) || q.Count == 0 && q.First > 0 {

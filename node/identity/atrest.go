@@ -34,7 +34,8 @@ func (id *Identity) Decrypt(purpose string, sealed []byte) ([]byte, error) {
 	if len(sealed) < aead.NonceSize() {
 		return nil, errNotSealed
 	}
-	nonce, body := sealed[:aead.NonceSize()], sealed[aead.NonceSize():]
+	nonce := sealed[:aead.NonceSize()]
+	body := sealed[aead.NonceSize():]
 	data, err := aead.Open(nil, nonce, body, []byte(purpose))
 	if err != nil {
 		return nil, errNotSealed

@@ -81,7 +81,8 @@ func FuzzUnsealShare(f *testing.F) {
 func TestHomeKeepsItsShareEncrypted(t *testing.T) {
 	key, shares, err := testkey.Deal(512, 3, 2)
 	require.NoError(t, err)
-	home, thief := t.TempDir(), t.TempDir()
+	home := t.TempDir()
+	thief := t.TempDir()
 	for _, h := range []string{home, thief} {
 		if _, err := Generate(h); err != nil {
 			t.Fatal(err)

@@ -46,7 +46,8 @@ func (id *Identity) DrawNoise(study protocol.Hash, state []byte, part protocol.V
 	}
 
 	// The part is hashed in pieces, to avoid a second copy of a long vector.
-	at, exact := sha256.Sum256(state), sha256.New()
+	at := sha256.Sum256(state)
+	exact := sha256.New()
 	var encoded []byte
 	for words := range slices.Chunk(part, 1024) {
 		encoded = encoded[:0]

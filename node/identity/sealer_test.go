@@ -16,7 +16,9 @@ func TestCheckKey(t *testing.T) {
 	lowOrder := append([]byte(nil), public...)
 	clear(lowOrder[len(public)-32:])
 	outOfRange := append([]byte(nil), public...)
-	outOfRange[0], outOfRange[1] = 0xff, 0xff // a coefficient above 3329
+	// a coefficient above 3329
+	outOfRange[0] = 0xff
+	outOfRange[1] = 0xff
 	for what, key := range map[string][]byte{
 		"nothing": nil, "short": public[1:], "long": append(public[:len(public):len(public)], 0), "a point of low order": lowOrder,
 		"a coefficient out of range": outOfRange,
@@ -32,7 +34,8 @@ func TestCheckKey(t *testing.T) {
 
 // A sealer that remembers its key opens what others open, also after another key, and after it was told to forget.
 func TestSealerRemembersItsKey(t *testing.T) {
-	s, info := NewSealer(), []byte("box")
+	s := NewSealer()
+	info := []byte("box")
 	var keys [2]struct{ private, encapsulation, key []byte }
 	for i := range keys {
 		private, public, err := s.NewKey()

@@ -252,7 +252,8 @@ func (s *State) hearGuest(i *Invited, m *Message) (*Refused, error) {
 	if holder != "" {
 		return &Refused{Why: addressTaken, Holder: holder}, nil
 	}
-	i.Card, i.Used = m.Card, now
+	i.Card = m.Card
+	i.Used = now
 	return nil, s.propose()
 }
 

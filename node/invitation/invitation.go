@@ -108,7 +108,8 @@ func parse(b []byte) (*Invitation, error) {
 			return nil, errors.New("it ends too early")
 		}
 		end := 1 + int(rest[0])
-		parts[at], rest = rest[1:end], rest[end:]
+		parts[at] = rest[1:end]
+		rest = rest[end:]
 		if at == len(parts)-1 && len(rest) > 0 {
 			return nil, errors.New("it has trailing bytes")
 		}
@@ -118,6 +119,8 @@ func parse(b []byte) (*Invitation, error) {
 	if err != nil {
 		return nil, fmt.Errorf("its address: %w", err)
 	}
-	i.By, i.Name, i.Address = string(parts[0]), string(parts[1]), where.String()
+	i.By = string(parts[0])
+	i.Name = string(parts[1])
+	i.Address = where.String()
 	return i, errors.Join(roster.CheckName(i.By), roster.CheckName(i.Name), roster.CheckAddress(i.Address))
 }

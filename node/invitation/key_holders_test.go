@@ -22,7 +22,8 @@ func largeFederation(t *testing.T) (all []*hospital, r *roster.Roster) {
 		h := newHospital(t, fmt.Sprintf("h%02d", i+1))
 		card, err := roster.NewCard(h.id, h.name, h.addresses())
 		require.NoError(t, err)
-		all, cards = append(all, h), append(cards, card)
+		all = append(all, h)
+		cards = append(cards, card)
 	}
 
 	r, err := roster.New("heart", cards, 0, 7)

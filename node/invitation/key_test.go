@@ -61,7 +61,9 @@ func TestAnEndorsedKeyComesIntoForce(t *testing.T) {
 	long.SkipIfShort(t)
 
 	all := inForce(t, "bern", "aachen", "chur")
-	bern, aachen, chur := all[0], all[1], all[2]
+	bern := all[0]
+	aachen := all[1]
+	chur := all[2]
 	interruptCeremony(t, all)
 
 	if bern.settle() != 1 || aachen.settle() != 1 {

@@ -38,7 +38,8 @@ func (s *State) parse(text string) (*roster.Roster, error) {
 	}
 
 	r := *s.parsed[text]
-	r.Signatures, r.Consents = slices.Clone(r.Signatures), slices.Clone(r.Consents)
+	r.Signatures = slices.Clone(r.Signatures)
+	r.Consents = slices.Clone(r.Consents)
 	return &r, nil
 }
 
@@ -120,7 +121,8 @@ func (s *State) Hear(from ed25519.PublicKey, m *Message) (refused *Refused, err 
 		return nil, err
 	}
 	if s.Current == nil { // from is the hospital that has invited this home
-		s.Refused, s.Waiting = m.Refused, m.Waiting
+		s.Refused = m.Refused
+		s.Waiting = m.Waiting
 	}
 	return nil, s.hearRosters(by, m.Rosters)
 }
@@ -268,7 +270,8 @@ func (s *State) Say(to ed25519.PublicKey) (*Message, error) {
 	if i, err := s.Invitee(); err != nil {
 		return nil, err
 	} else if i != nil && s.Current == nil {
-		m.Card, m.Proof = &s.card, prove(s.id, i.Public())
+		m.Card = &s.card
+		m.Proof = prove(s.id, i.Public())
 	}
 
 	// It gets this hospital's offer, and its own offer back once that has this hospital's signatures.
@@ -416,7 +419,11 @@ func (s *State) dropObsolete() {
 	if s.Current == nil {
 		return
 	}
-	s.Invitation, s.Federation, s.Faults, s.Refused, s.Waiting = "", "", nil, nil, nil
+	s.Invitation = ""
+	s.Federation = ""
+	s.Faults = nil
+	s.Refused = nil
+	s.Waiting = nil
 	maps.DeleteFunc(s.Offers, func(by, _ string) bool {
 		r, err := s.offer(by)
 		return err != nil || !s.mayComeIntoForce(r)

@@ -201,7 +201,8 @@ func TestWhoDoesNotGetIn(t *testing.T) {
 		invitations, err = s.Found("heart", []string{"aachen", "chur"})
 		return err
 	})
-	aachen, chur := newHospital(t, "aachen"), newHospital(t, "chur")
+	aachen := newHospital(t, "aachen")
+	chur := newHospital(t, "chur")
 	require.NoError(t, aachen.join(invitations[0], bern))
 
 	if err := aachen.join(invitations[1], bern); err == nil || !strings.Contains(err.Error(), "this home is another hospital's") {
@@ -238,14 +239,17 @@ func TestWhoDoesNotGetIn(t *testing.T) {
 // TestASwappedInvitationShowsInTheCode: an attacker who reads the mail replaces dresden's invitation by one of his own. He plays
 // bern to dresden, and dresden to bern. The code that bern reads out is not the one that dresden has.
 func TestASwappedInvitationShowsInTheCode(t *testing.T) {
-	bern, aachen, dresden := newHospital(t, "bern"), newHospital(t, "aachen"), newHospital(t, "dresden")
+	bern := newHospital(t, "bern")
+	aachen := newHospital(t, "aachen")
+	dresden := newHospital(t, "dresden")
 	var sent []*Invitation
 	bern.must(func(s *State) (err error) { sent, err = s.Found("heart", []string{"aachen", "dresden"}); return err })
 	require.NoError(t, aachen.join(sent[0], bern))
 	asDresden := newHospital(t, "dresden")
 	require.NoError(t, asDresden.join(sent[1], bern))
 
-	asBern, asAachen := newHospital(t, "bern"), newHospital(t, "aachen")
+	asBern := newHospital(t, "bern")
+	asAachen := newHospital(t, "aachen")
 	var swapped []*Invitation
 	asBern.must(func(s *State) (err error) { swapped, err = s.Found("heart", []string{"aachen", "dresden"}); return err })
 	require.NoError(t, asAachen.join(swapped[0], asBern))
@@ -291,7 +295,9 @@ func (h *hospital) tellAll(all ...*hospital) {
 // roster until its own people have confirmed, too.
 func TestMembersComeWhenMostHaveConfirmed(t *testing.T) {
 	all := inForce(t, "bern", "aachen", "chur", "dresden")
-	bern, dresden, erfurt := all[0], all[3], newHospital(t, "erfurt")
+	bern := all[0]
+	dresden := all[3]
+	erfurt := newHospital(t, "erfurt")
 	var i []*Invitation
 	bern.must(func(s *State) (err error) { i, err = s.Invite([]string{"erfurt"}); return err })
 	require.NoError(t, erfurt.join(i[0], bern))
@@ -330,7 +336,8 @@ func TestMembersComeWhenMostHaveConfirmed(t *testing.T) {
 // Its backup is an epoch older. The confirmation comes back from the other hospitals, and people need not type a code again.
 func TestARestoredHomeFollowsWhatItsPeopleConfirmed(t *testing.T) {
 	all := inForce(t, "bern", "aachen", "chur", "dresden", "erfurt")
-	bern, dresden := all[0], all[3]
+	bern := all[0]
+	dresden := all[3]
 	backup, err := os.ReadFile(filepath.Join(dresden.home, rosterFile))
 	require.NoError(t, err)
 	bern.must(func(s *State) error { _, err := s.Remove("chur"); return err })
@@ -474,7 +481,8 @@ func invite(t *testing.T, names ...string) (bern *hospital, invitations []*Invit
 // TestOneAddressForTwoIsRefused: the inviter refuses an address of its own or of an earlier guest, and the invitation stays valid.
 func TestOneAddressForTwoIsRefused(t *testing.T) {
 	bern, invitations := invite(t, "aachen", "chur")
-	aachen, chur := newHospital(t, "aachen"), newHospital(t, "chur")
+	aachen := newHospital(t, "aachen")
+	chur := newHospital(t, "chur")
 	require.NoError(t, aachen.join(invitations[0], bern))
 
 	for _, holder := range []*hospital{bern, aachen} {

@@ -146,7 +146,8 @@ func With(p Place, s *study.Study, w rounds.Work, onShares bool) *Job {
 	}
 	switch w.(type) {
 	case rounds.Questions:
-		if j.kind = (questions{}); onShares {
+		j.kind = (questions{})
+		if onShares {
 			j.kind = sharedQuestions{}
 		}
 	case rounds.NoisyQuestions, rounds.PrivateNetwork:
@@ -187,9 +188,11 @@ func (j *Job) applyDisclosureRules() (err error) {
 		return nil
 	}
 
-	name, rows := j.Table.Cut.Name, j.Table.Rows()
+	name := j.Table.Cut.Name
+	rows := j.Table.Rows()
 	if j.Table.Hash == "" { // a program may find any data, so all such studies count as being about the same patients
-		name, rows = filepath.Join(j.Home, programFolder), ""
+		name = filepath.Join(j.Home, programFolder)
+		rows = ""
 	}
 	if j.Sums, err = rounds.OpenSums(j.Home, name, rows, j.Roster, j.Study); err != nil {
 		return err

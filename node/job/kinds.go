@@ -57,10 +57,14 @@ func (task) read(ctx context.Context, j *Job, file string) error {
 	// The columns and recodings of table.toml may be written for a dictionary, and not for this task. So try again without them, and
 	// keep the first report if that fails too.
 	if len(m.Column)+len(m.Recode) > 0 && err != nil {
-		plain, fit := *m, j.Fit
-		plain.Column, plain.Recode = nil, nil
+		plain := *m
+		fit := j.Fit
+		plain.Column = nil
+		plain.Recode = nil
 		if rows, report, wrong := j.readExamples(ctx, &plain); wrong == nil {
-			data, r, err = rows, report, nil
+			data = rows
+			r = report
+			err = nil
 		} else {
 			j.Fit = fit
 		}
@@ -71,7 +75,9 @@ func (task) read(ctx context.Context, j *Job, file string) error {
 	}
 	j.Table.Cut.Renumber(data.Patients)
 	// The columns are the features and the label.
-	j.Rows, j.Used, j.Columns = r.Rows, data.Rows(), len(of.Features)+1
+	j.Rows = r.Rows
+	j.Used = data.Rows()
+	j.Columns = len(of.Features) + 1
 	return j.train(data)
 }
 
@@ -79,7 +85,8 @@ func (task) read(ctx context.Context, j *Job, file string) error {
 func (j *Job) readExamples(ctx context.Context, m *table.Mapping) (data *model.Dataset, r model.Report, err error) {
 	var rows *table.Table
 	if rows, j.Fit, err = Read(ctx, m, j.Study); err == nil {
-		err, j.repeats = j.Fit.Err(), rows.CountPatients(nil) < rows.Rows
+		err = j.Fit.Err()
+		j.repeats = rows.CountPatients(nil) < rows.Rows
 	}
 	if err == nil {
 		data, r, err = j.Study.ModelTask().Encode(rows, m.Source())
@@ -102,7 +109,8 @@ func Read(ctx context.Context, m *table.Mapping, s *study.Study) (*table.Table, 
 	}
 
 	r.Findings = append(r.Findings, rows.Implausible(s.VariablesRead())...)
-	if r.About(d, variables, s.Population); s.Asks() { // findings about variables that the study does not use become notes
+	r.About(d, variables, s.Population)
+	if s.Asks() { // findings about variables that the study does not use become notes
 		r.Questions, err = s.Uses(rows)
 	}
 	return rows, r, err
@@ -144,7 +152,8 @@ func (task) write(p Place, folder string, s *study.Study, state []byte) error {
 
 // read finds the patients that the questions are about.
 func (questions) read(ctx context.Context, j *Job, file string) error {
-	asked, t := j.Study.Questions(), j.Roster.Thresholds()
+	asked := j.Study.Questions()
+	t := j.Roster.Thresholds()
 	if err := j.findHelpers(); err != nil {
 		return err
 	}
@@ -185,7 +194,10 @@ func (j *Job) readPatients(ctx context.Context, file string) error {
 	if err != nil {
 		return err
 	}
-	if j.Fit, j.Rows, j.Missing = r, r.Rows, slices.Clone(r.Missing); r.Err() != nil {
+	j.Fit = r
+	j.Rows = r.Rows
+	j.Missing = slices.Clone(r.Missing)
+	if r.Err() != nil {
 		return &MisfitError{r.Err()}
 	}
 
@@ -196,7 +208,9 @@ func (j *Job) readPatients(ctx context.Context, file string) error {
 			return err
 		}
 	}
-	j.Patients, j.Used, j.repeats = all, all.Rows, all.CountPatients(nil) < all.Rows
+	j.Patients = all
+	j.Used = all.Rows
+	j.repeats = all.CountPatients(nil) < all.Rows
 	return nil
 }
 

@@ -61,7 +61,8 @@ func (p *Follower) Step(s Progress) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.begun.IsZero() {
-		p.begun, p.first = time.Now(), s.Round
+		p.begun = time.Now()
+		p.first = s.Round
 	}
 	if s.Round != p.last.Round || s.OnShares && s.Step != p.last.Step || p.since.IsZero() {
 		p.since = time.Now()
@@ -77,7 +78,8 @@ func (p *Follower) Step(s Progress) {
 
 // showShares shows how far a study on shares is.
 func (p *Follower) showShares(s Progress) {
-	at, left := "", ""
+	at := ""
+	left := ""
 	if s.Step == model.StepTrain && !s.Early {
 		at = fmt.Sprintf("%d of %d rounds", s.Round, s.Last)
 		if done := time.Duration(s.Round - p.first); done > 0 && s.Round < s.Last {
@@ -92,7 +94,8 @@ const maxRoundsShown, everyRound = 100, 25
 
 // showRound shows a finished round.
 func (p *Follower) showRound(s Progress) {
-	r, left := s.Finished, ""
+	r := s.Finished
+	left := ""
 	p.ended++
 	if done := r.Round + 1; done <= s.Last { // rounds are numbered from 0; the estimate uses their mean duration in this run
 		each := time.Since(p.begun) / time.Duration(p.ended)
@@ -163,7 +166,8 @@ const staying = "The study is finished. This node stays for slower hospitals; Ct
 func (p *Follower) watch(ctx context.Context, giveUp context.CancelCauseFunc) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
-	told, started := "", time.Now()
+	told := ""
+	started := time.Now()
 	for {
 		select {
 		case <-ctx.Done():
@@ -228,7 +232,8 @@ func (p *Follower) describeWait(last Progress) string {
 func (p *Follower) describeMissing(names []string, s protocol.Status) string {
 	list := slices.Clone(names)
 	for i, m := range p.Hospital.Roster.Members {
-		at, party := slices.Index(names, m.Name), protocol.Party(i+1)
+		at := slices.Index(names, m.Name)
+		party := protocol.Party(i + 1)
 		if at < 0 {
 			continue
 		}

@@ -72,7 +72,10 @@ func (task) report(j *Job, h *node.Hospital, o *Outcome) (Report, error) {
 
 	r := newTaskReport(j, h)
 	p := j.Work.(rounds.Training).Program
-	r.Finished, r.Weights, r.Metrics, r.Coefficients = o.Finished, state.Weights, state.Metrics, p.Coefficients(state)
+	r.Finished = o.Finished
+	r.Weights = state.Weights
+	r.Metrics = state.Metrics
+	r.Coefficients = p.Coefficients(state)
 	if !o.Finished {
 		return r, nil
 	}
@@ -106,7 +109,8 @@ func newTaskReport(j *Job, h *node.Hospital) *taskReport {
 func (r *taskReport) evaluate(j *Job, state model.State) error {
 	work := j.Work.(rounds.Training)
 	local, err := work.Program.Evaluate(state, work.Test)
-	r.Local, r.Model = &local, filepath.Join(j.Folder(), results.ModelFile)
+	r.Local = &local
+	r.Model = filepath.Join(j.Folder(), results.ModelFile)
 	return err
 }
 
@@ -117,8 +121,10 @@ func (sharedTask) report(j *Job, h *node.Hospital, o *Outcome) (Report, error) {
 	}
 
 	r := newTaskReport(j, h)
-	r.Study, r.Finished, r.Refused, r.Traffic = j.Study.Hash().String(), o.Finished, map[string]int{},
-		node.Traffic{StreamBytes: o.Cost.BytesSent}
+	r.Study = j.Study.Hash().String()
+	r.Finished = o.Finished
+	r.Refused = map[string]int{}
+	r.Traffic = node.Traffic{StreamBytes: o.Cost.BytesSent}
 	r.Shares = &sharesReport{
 		Security:  "malicious, with abort",
 		Threshold: plan.Threshold,
@@ -133,12 +139,15 @@ func (sharedTask) report(j *Job, h *node.Hospital, o *Outcome) (Report, error) {
 	if !o.Finished {
 		return r, nil
 	}
-	r.Shares.Rate, r.Shares.Halvings = o.Learned.Rate, o.Learned.Halvings
+	r.Shares.Rate = o.Learned.Rate
+	r.Shares.Halvings = o.Learned.Halvings
 	if plan.Reveal == learning.RevealPredictions {
-		r.Model, r.predictions = filepath.Join(j.Folder(), results.PredictionsFile), len(o.Learned.Predictions)
+		r.Model = filepath.Join(j.Folder(), results.PredictionsFile)
+		r.predictions = len(o.Learned.Predictions)
 		return r, nil
 	}
-	r.Weights, r.Metrics = o.Learned.State.Weights, o.Learned.State.Metrics
+	r.Weights = o.Learned.State.Weights
+	r.Metrics = o.Learned.State.Metrics
 	return r, r.evaluate(j, o.Learned.State)
 }
 

@@ -109,7 +109,10 @@ func (s *onShares) status(status *node.Status) {
 	s.mu.Lock()
 	at := s.at
 	s.mu.Unlock()
-	status.Study, status.Finished, status.Round, status.Step = s.Study.Name, at.Complete, at.Round, at.Step
+	status.Study = s.Study.Name
+	status.Finished = at.Complete
+	status.Round = at.Round
+	status.Step = at.Step
 	for _, w := range s.mesh.Waiting() {
 		status.Waiting = append(status.Waiting, w.Hospital)
 	}
@@ -137,7 +140,11 @@ func (sharedTask) run(ctx context.Context, r *run) (*Outcome, error) {
 	o, err := r.onShares(ctx, func(ctx context.Context, s *onShares) (_ []byte, err error) {
 		mesh = s.mesh
 		part.Tell = func(p learning.Progress) {
-			s.step(func(at *Progress) { at.Step, at.Round, at.Sent = p.Step, uint64(p.Epoch), p.Cost.Bytes })
+			s.step(func(at *Progress) {
+				at.Step = p.Step
+				at.Round = uint64(p.Epoch)
+				at.Sent = p.Cost.Bytes
+			})
 		}
 		if err := r.recording.Shared(r.Used * r.Columns); err != nil {
 			return nil, err
@@ -148,7 +155,8 @@ func (sharedTask) run(ctx context.Context, r *run) (*Outcome, error) {
 		return learned.State.MarshalBinary()
 	})
 	if o != nil {
-		o.Learned, o.Cost = learned, cost
+		o.Learned = learned
+		o.Cost = cost
 	}
 	return o, err
 }
@@ -187,7 +195,11 @@ func (sharedQuestions) run(ctx context.Context, r *run) (*Outcome, error) {
 	var cost programs.Report
 	o, err := r.onShares(ctx, func(ctx context.Context, s *onShares) (_ []byte, err error) {
 		part.Tell = func(p asked.Progress) {
-			s.step(func(at *Progress) { at.Step, at.Round, at.Sent = p.Step, uint64(p.Number), p.Cost.Bytes })
+			s.step(func(at *Progress) {
+				at.Step = p.Step
+				at.Round = uint64(p.Number)
+				at.Sent = p.Cost.Bytes
+			})
 			r.logRecordError(r.recording.Answering(p))
 		}
 		if answered, cost, err = s.mesh.AnswerOnShares(ctx, r.Study.Hash(), part); err != nil {
@@ -196,7 +208,8 @@ func (sharedQuestions) run(ctx context.Context, r *run) (*Outcome, error) {
 		return answered.Known.MarshalBinary()
 	})
 	if o != nil {
-		o.Answered, o.Cost = answered, cost
+		o.Answered = answered
+		o.Cost = cost
 	}
 	return o, err
 }

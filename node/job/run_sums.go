@@ -55,7 +55,8 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 		}
 		r.reportProgress(Progress{Progress: p, Last: last, Early: early, Attendance: missing, trainingRounds: planned})
 		if p.Ended != nil || p.Complete {
-			o.Finished, ended = p.Complete, p.Ended
+			o.Finished = p.Complete
+			ended = p.Ended
 			r.stopTracking(tracker, p.Complete, p.Ended)
 			r.end(p.State, p.Ended)
 		}
@@ -105,7 +106,8 @@ func (r *run) stopTracking(t *training.Tracker, finished bool, aborted *node.Abo
 	if t == nil {
 		return
 	}
-	if t.Close(); finished {
+	t.Close()
+	if finished {
 		return
 	}
 

@@ -113,8 +113,11 @@ func (k *keyMaker) stopAttempt() error {
 	k.awaitsHolders.Store(false)
 	defer k.hospital.EndStudy()
 
-	if r, cost := a.report, &k.progress.Cost; r != nil {
-		cost.Candidates, cost.Tested = a.progress.Products, a.progress.Tested
+	r := a.report
+	cost := &k.progress.Cost
+	if r != nil {
+		cost.Candidates = a.progress.Products
+		cost.Tested = a.progress.Tested
 		cost.Attempts += r.Attempts
 		cost.Rounds += r.Cost.Rounds
 		cost.BytesSent += r.Cost.BytesSent
@@ -133,9 +136,11 @@ func (a *attempt) setProgress(p keygen.Progress) {
 	defer a.mu.Unlock()
 
 	if p.Stage != a.progress.Stage {
-		a.since, a.stageStartCount = time.Now(), p.Products
+		a.since = time.Now()
+		a.stageStartCount = p.Products
 	}
-	a.progress, a.reported = p, time.Now()
+	a.progress = p
+	a.reported = time.Now()
 }
 
 func (a *attempt) ended() bool {

@@ -24,7 +24,8 @@ func TestTellGetsOneLineAtATime(t *testing.T) {
 	for range 100 {
 		all.Go(func() { d.Tell("a line") })
 	}
-	if all.Wait(); overlaps.Load() > 0 {
+	all.Wait()
+	if overlaps.Load() > 0 {
 		t.Errorf("%d calls overlap", overlaps.Load())
 	}
 }

@@ -113,7 +113,8 @@ func (h *hospital) confirm() {
 				if err != nil {
 					return err
 				}
-				s.Confirmed, done = r.Hash().String(), true
+				s.Confirmed = r.Hash().String()
+				done = true
 			}
 			return nil
 		})
@@ -266,7 +267,8 @@ func TestTwoWithOneInvitation(t *testing.T) {
 func (h *hospital) receive() (stop func()) {
 	h.t.Helper()
 	ctx, cancel := context.WithCancel(h.t.Context())
-	ended, listens := make(chan error, 1), h.told.next()
+	ended := make(chan error, 1)
+	listens := h.told.next()
 	go func() { ended <- Wait(ctx, h.home, Options{Tell: h.tell}) }()
 	h.wait(listens)
 	return func() { cancel(); require.NoError(h.t, <-ended) }

@@ -235,7 +235,8 @@ func (m *Members) broadcast(ctx context.Context, messages map[protocol.Party]*in
 			continue
 		}
 
-		last, digest := m.delivered[party], sha256.Sum256(data)
+		last := m.delivered[party]
+		digest := sha256.Sum256(data)
 		if last != nil && last.digest == digest && (last.ok || time.Since(last.at) < retryInterval) {
 			all = all && last.ok
 			continue
@@ -247,7 +248,8 @@ func (m *Members) broadcast(ctx context.Context, messages map[protocol.Party]*in
 			slots <- struct{}{}
 			defer func() { <-slots }()
 			err := m.exchange(ctx, party, message)
-			if d.ok = err == nil; err != nil {
+			d.ok = err == nil
+			if err != nil {
 				m.Logger.Debug("tell of a roster", "hospital", m.hospital.Name(party), "error", err)
 			}
 		})
@@ -255,7 +257,8 @@ func (m *Members) broadcast(ctx context.Context, messages map[protocol.Party]*in
 
 	exchanges.Wait()
 	for party, d := range deliveries {
-		m.delivered[party], all = d, all && d.ok
+		m.delivered[party] = d
+		all = all && d.ok
 	}
 	return all
 }

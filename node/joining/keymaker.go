@@ -74,7 +74,8 @@ type sentNotice struct {
 
 func newKeyMaker(j *joiner, h *node.Hospital) *keyMaker {
 	k := &keyMaker{joiner: j, hospital: h, roster: h.Roster.Hash().String(), notices: map[protocol.Party]keyNotice{}}
-	k.own.Roster, k.told = k.roster, map[protocol.Party]sentNotice{}
+	k.own.Roster = k.roster
+	k.told = map[protocol.Party]sentNotice{}
 
 	var err error
 	if k.progress, err = keyrequest.ReadProgress(h.Home, k.roster); err != nil {
@@ -184,7 +185,8 @@ func (k *keyMaker) blockers(request *keyrequest.Request, notices map[protocol.Pa
 
 	all := map[string]string{}
 	for _, party := range k.hospital.Others() {
-		name, n := k.hospital.Name(party), notices[party]
+		name := k.hospital.Name(party)
+		n := notices[party]
 		switch {
 		case !k.hospital.IsConnected(party):
 			all[name] = "is not connected"
@@ -229,13 +231,15 @@ func (k *keyMaker) report(request *keyrequest.Request, notices map[protocol.Part
 		}
 	}
 
-	p.Paused, p.Search = nil, nil
+	p.Paused = nil
+	p.Search = nil
 	switch {
 	case k.attempt != nil:
 		p.Line, p.Search = k.attempt.describe()
 		p.Waiting = k.attempt.waiting()
 	case request != nil:
-		p.Line, p.Waiting = k.describeWait(request.Terms, blockers), waitingSince(p.Waiting, blockers)
+		p.Line = k.describeWait(request.Terms, blockers)
+		p.Waiting = waitingSince(p.Waiting, blockers)
 		if !k.complete.Load() {
 			p.Paused = condition.PauseOfAll(k.hospital)
 		}
@@ -243,7 +247,8 @@ func (k *keyMaker) report(request *keyrequest.Request, notices map[protocol.Part
 			p.Line = p.Paused.String() + " " + p.Line
 		}
 	default:
-		p.Line, p.Waiting = describeIdle(p), nil
+		p.Line = describeIdle(p)
+		p.Waiting = nil
 	}
 
 	// A home in which no key was ever requested gets no progress file.
@@ -386,7 +391,8 @@ func (k *keyMaker) exchange(stream network.Stream, party protocol.Party) error {
 
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.notices[party], k.told[party] = n, sentNotice{own, time.Now()}
+	k.notices[party] = n
+	k.told[party] = sentNotice{own, time.Now()}
 	return nil
 }
 

@@ -25,7 +25,9 @@ func TestSixteenNodesMakeAKeyForAll(t *testing.T) {
 		require.NoError(t, err)
 		card, err := roster.NewCard(id, h.settings.Name, h.settings.Addresses)
 		require.NoError(t, err)
-		all, ids, cards = append(all, h), append(ids, id), append(cards, card)
+		all = append(all, h)
+		ids = append(ids, id)
+		cards = append(cards, card)
 	}
 	first, err := roster.New("heart", cards, 0, 7)
 	require.NoError(t, err)

@@ -45,7 +45,9 @@ func TestRunningNodesMakeAKey(t *testing.T) {
 	t.Parallel()
 
 	all := begin(t, "bern", "aachen", "chur")
-	bern, aachen, chur := all[0], all[1], all[2]
+	bern := all[0]
+	aachen := all[1]
+	chur := all[2]
 	nodes := []*running{member(t, bern), member(t, aachen), member(t, chur)}
 	unchanged := func(why string) {
 		t.Helper()

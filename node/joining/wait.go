@@ -126,7 +126,8 @@ func (j *joiner) askUntilMember(ctx context.Context, i *invitation.Invitation) e
 			j.Tell(lastErr)
 		}
 
-		member, before := false, j.lastLine
+		member := false
+		before := j.lastLine
 		err := j.update(func(s *invitation.State) error {
 			r, err := j.settle(s)
 			if member = signed && r != nil && askErr == nil; member {

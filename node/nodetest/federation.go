@@ -61,7 +61,9 @@ func New(t testing.TB, thresholds protocol.Thresholds) *Federation {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f.Homes, f.Identities, cards = append(f.Homes, home), append(f.Identities, id), append(cards, card)
+		f.Homes = append(f.Homes, home)
+		f.Identities = append(f.Identities, id)
+		cards = append(cards, card)
 	}
 
 	var err error

@@ -20,7 +20,8 @@ func OnePatient(tables []*model.Dataset) (patient []float64) {
 		clear(table.Y)
 		// Any patient will do: this is the eighth of the second hospital.
 		if i == 1 {
-			table.Y[7], patient = 1, table.Row(7)
+			table.Y[7] = 1
+			patient = table.Row(7)
 		}
 	}
 	return patient
@@ -33,7 +34,8 @@ func OnePatient(tables []*model.Dataset) (patient []float64) {
 // standardisation gives the feature.
 func CheckRead(t testing.TB, p *model.Program, s model.State, patient []float64) {
 	t.Helper()
-	z, rate := s.Standardiser, p.Plan().Rate
+	z := s.Standardiser
+	rate := p.Plan().Rate
 	for j, x := range patient {
 		// Weights[0] is the intercept.
 		read := z.Mean[j] + z.Scale(j)*s.Weights[1+j]*float64(z.Rows)/rate

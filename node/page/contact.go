@@ -51,9 +51,11 @@ func technicalContact(text string) *contact {
 		part = strings.TrimSpace(part)
 		switch found := newContact("", part, part); {
 		case found.Tel != "":
-			c.Phone, c.Tel = part, found.Tel
+			c.Phone = part
+			c.Tel = found.Tel
 		case found.Mail != "":
-			c.Email, c.Mail = part, found.Mail
+			c.Email = part
+			c.Mail = found.Mail
 		default:
 			name = append(name, part)
 		}

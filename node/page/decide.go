@@ -19,7 +19,8 @@ func (p *Server) decide(w http.ResponseWriter, r *http.Request, who visitor) err
 			"You may read here, and not decide. Your IT department can change that."}
 	}
 
-	hash, answer := r.PathValue("hash"), r.PostFormValue("answer")
+	hash := r.PathValue("hash")
+	answer := r.PostFormValue("answer")
 	reason := strings.Join(strings.Fields(r.PostFormValue("reason")), " ")
 	switch {
 	case answer != "yes" && answer != "no":

@@ -46,7 +46,8 @@ func (p *Server) ownName() string { return words.Name(p.hospital.Name(p.hospital
 
 // write writes a view in its frame.
 func (p *Server) write(w http.ResponseWriter, view string, f frame, body any) error {
-	f.Hospital, f.Federation = p.ownName(), p.hospital.Roster.Federation
+	f.Hospital = p.ownName()
+	f.Federation = p.hospital.Roster.Federation
 	if f.Who.Name != "" {
 		all, err := p.service.List(p.hospital.Life())
 		if err != nil {

@@ -44,12 +44,16 @@ func (p *Server) hospitals(w http.ResponseWriter, r *http.Request, who visitor) 
 		}
 
 		if !p.hospital.IsConnected(party) {
-			m.Away, away = true, append(away, m.Name)
+			m.Away = true
+			away = append(away, m.Name)
 			m.Connection = "Not connected."
 		}
 		if link, connected := status.Links[name]; connected {
-			m.Since, m.Route, m.Version = sinceText(link.Since), "Direct", status.Versions[name]
-			m.Transport, m.RoundTrip = strings.ToUpper(link.Transport), roundTripText(link.RTT)
+			m.Since = sinceText(link.Since)
+			m.Route = "Direct"
+			m.Version = status.Versions[name]
+			m.Transport = strings.ToUpper(link.Transport)
+			m.RoundTrip = roundTripText(link.RTT)
 			if m.Relayed = len(link.Via) > 0; m.Relayed {
 				m.Route = "Through " + words.And(words.Names(link.Via))
 			} else if link.Proxy {
@@ -92,7 +96,8 @@ func ownView(own string, others []memberView) page.Graph {
 	for i, m := range others {
 		peer := page.Peer{Name: m.Name, Note: "not connected", Condition: page.Offline}
 		if !m.Away {
-			peer.Note, peer.Condition = cmp.Or(m.RoundTrip, "connected"), page.Online
+			peer.Note = cmp.Or(m.RoundTrip, "connected")
+			peer.Condition = page.Online
 			if m.Relayed {
 				peer.Note += ", relayed"
 			}

@@ -45,7 +45,8 @@ func (p *Server) now(w http.ResponseWriter, r *http.Request, who visitor) error 
 	}
 	v := nowView{Hospital: p.ownName(), ReadOnly: who.ReadOnly, Any: len(all) > 0, Ceremony: p.ceremony()}
 	for _, l := range all {
-		switch line := p.line(l); {
+		line := p.line(l)
+		switch {
 		case awaitsDecision(l):
 			f, err := p.service.Read(r.Context(), l.Hash, "")
 			if err != nil {
@@ -147,7 +148,8 @@ func (p *Server) training(ctx context.Context, l service.Listed) []curve.Report 
 func (p *Server) progress(l service.Listed, trainings []curve.Report) progress {
 	v := progress{Step: l.Round, Steps: l.Rounds, Text: sentence(l.Now)}
 	if l.Trains {
-		v.Step, v.Steps = uint64(l.TrainingRound), 0
+		v.Step = uint64(l.TrainingRound)
+		v.Steps = 0
 		for _, t := range trainings {
 			v.Steps = max(v.Steps, uint64(t.Rounds))
 		}
@@ -159,13 +161,15 @@ func (p *Server) progress(l service.Listed, trainings []curve.Report) progress {
 		v.Steps = max(v.Step, v.Steps)
 		v.Text = fmt.Sprintf("Round %d of %d.", v.Step, v.Steps)
 	} else {
-		v.Step, v.Steps = 0, 0
+		v.Step = 0
+		v.Steps = 0
 	}
 
 	switch {
 	case l.Paused != nil:
 		p.pace.forget() // a pause says nothing about the pace after it
-		if v.Paused = l.Now; !counts {
+		v.Paused = l.Now
+		if !counts {
 			v.Text = "No round can end."
 		}
 	case counts:
@@ -197,7 +201,9 @@ func (p *pace) left(study string, step, steps uint64, now time.Time) string {
 	defer p.mu.Unlock()
 	const enough = 3 // rounds
 	if p.study != study || step < p.step {
-		p.study, p.step, p.at = study, step, now
+		p.study = study
+		p.step = step
+		p.at = now
 	}
 	if done := step - p.step; done >= enough {
 		return timeLeftText(now.Sub(p.at) / time.Duration(done) * time.Duration(steps-step+1))

@@ -121,9 +121,11 @@ func (h *house) invite(person string, readOnly bool) (path string) {
 func (h *house) ask(path string, form url.Values, change func(*http.Request)) *http.Response {
 	h.t.Helper()
 	address := h.pages.listener.Addr().String()
-	method, body := http.MethodGet, io.Reader(nil)
+	method := http.MethodGet
+	var body io.Reader
 	if form != nil {
-		method, body = http.MethodPost, strings.NewReader(form.Encode())
+		method = http.MethodPost
+		body = strings.NewReader(form.Encode())
 	}
 	r, err := http.NewRequestWithContext(h.t.Context(), method, "http://"+address+path, body)
 	require.NoError(h.t, err)
@@ -240,7 +242,8 @@ func TestGuessesAndForeignText(t *testing.T) {
 // A decision is recorded with the text that its person had before her, whoever else has opened the study since.
 func TestTheRecordHasWhatWasRead(t *testing.T) {
 	h := newHouse(t, Settings{})
-	anna, rita := h.signIn(h.invite("Anna Weber", false)), h.signIn(h.invite("Rita Read", true))
+	anna := h.signIn(h.invite("Anna Weber", false))
+	rita := h.signIn(h.invite("Rita Read", true))
 	page, err := io.ReadAll(h.ask("/studies/"+h.study, nil, func(r *http.Request) { r.AddCookie(anna) }).Body)
 	require.NoError(t, err)
 	text := regexp.MustCompile(`name="text" value="([0-9a-f]{64})"`).FindStringSubmatch(string(page))

@@ -36,9 +36,11 @@ func (p *Server) past() ([]*recordedStudy, error) {
 		c := byID[e.Hash]
 		if c == nil {
 			c = &recordedStudy{ID: e.Hash, Name: e.Study, Title: e.Study, First: e.Time}
-			byID[e.Hash], all = c, append(all, c)
+			byID[e.Hash] = c
+			all = append(all, c)
 		}
-		c.Last, c.Events = e.Time, append(c.Events, e)
+		c.Last = e.Time
+		c.Events = append(c.Events, e)
 		if e.Kind == record.Asked {
 			c.By = e.Hospital
 		}
@@ -99,10 +101,12 @@ func (c *recordedStudy) has(kind record.Kind) bool {
 
 // milestones returns a sentence for each decision and milestone of the study. Its rounds are summarised in the sentence about its end.
 func (c *recordedStudy) milestones(own string) (lines []entry) {
-	steps, numbers := 0, 0
+	steps := 0
+	numbers := 0
 	var among []string
 	for _, e := range c.Events {
-		who, reason := actorOf(e), ""
+		who := actorOf(e)
+		reason := ""
 		if e.Reason != "" {
 			reason = fmt.Sprintf(" Reason: “%s”", e.Reason)
 		}
@@ -124,7 +128,8 @@ func (c *recordedStudy) milestones(own string) (lines []entry) {
 			text = fmt.Sprintf("The study started with %s of %s's %s and %s each.", words.Thousands(e.RowsUsed), words.Name(own),
 				words.Count(e.Rows, "patient"), words.Count(e.Columns, "item"))
 		case record.Round:
-			steps, numbers = steps+1, numbers+e.Values
+			steps++
+			numbers += e.Values
 
 			// The smallest set is the one that the sentence can promise for all sums.
 			if among == nil || len(e.Included) < len(among) {

@@ -215,7 +215,8 @@ func (p *people) signIn(name, passphrase string) (cookie string, err error) {
 	defer p.hashing.Unlock()
 	p.mu.Lock()
 	if time.Since(p.failedSince) > failureWindow {
-		p.failed, p.failedSince = map[string]int{}, time.Now()
+		p.failed = map[string]int{}
+		p.failedSince = time.Now()
 	}
 	known, ok := p.People[name]
 	tooMany := p.failed[name] >= maxFailures

@@ -43,7 +43,8 @@ func (p *Server) record(w http.ResponseWriter, _ *http.Request, who visitor) err
 	}
 	v := recordView{Hospital: p.ownName(), Lines: words.Thousands(verdict.Lines), Lead: "No entry was changed."}
 	if verdict.FirstBad > 0 {
-		v.Changed, v.Lead = fmt.Sprintf("Entry %d of the record was changed.", verdict.FirstBad), ""
+		v.Changed = fmt.Sprintf("Entry %d of the record was changed.", verdict.FirstBad)
+		v.Lead = ""
 	}
 	if confirmed := slices.Sorted(maps.Keys(verdict.Confirmed)); confirmed != nil {
 		v.Lead += fmt.Sprintf(" %s confirmed the record.", words.And(words.Names(confirmed)))

@@ -127,7 +127,8 @@ func (p *Server) countries() registerFact {
 		}
 	}
 	f := registerFact{Name: "Countries", Yours: "For you to check: which of them are outside the EU."}
-	if f.Lines = []string{words.And(all)}; all == nil {
+	f.Lines = []string{words.And(all)}
+	if all == nil {
 		f.Lines = nil
 	}
 	return f

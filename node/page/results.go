@@ -73,7 +73,8 @@ func (p *Server) results(w http.ResponseWriter, r *http.Request, who visitor) er
 
 	// The service knows only the studies of the present roster. Of any other, the page shows the curves and the files.
 	if facts, err := p.service.Read(r.Context(), id, ""); err == nil {
-		v.About, v.Contact = "/studies/"+id, contactOf(facts.Spec, facts.Person, words.Name(facts.AskedBy)).Name
+		v.About = "/studies/" + id
+		v.Contact = contactOf(facts.Spec, facts.Person, words.Name(facts.AskedBy)).Name
 		hospitals := hospitalsOf(facts)
 		v.Hospitals = words.And(words.Names(hospitals))
 		if v.Answers, err = p.answers(facts.Spec, f.folder, hospitals, f.Ended, trainings != nil); err != nil {

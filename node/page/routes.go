@@ -223,7 +223,8 @@ type messageView struct {
 
 // fail renders an error as a page, and logs refusals in the audit record.
 func (p *Server) fail(w http.ResponseWriter, who visitor, err error) {
-	unknown, refused := (*service.NotFoundError)(nil), refusedError{}
+	var unknown *service.NotFoundError
+	refused := refusedError{}
 	switch {
 	case errors.Is(err, errNotFound) || errors.As(err, &unknown):
 		p.show(w, "not-found", frame{Status: http.StatusNotFound, Title: "This page does not exist.", Who: who, Alone: true}, nil)

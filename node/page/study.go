@@ -72,7 +72,8 @@ func (p *Server) study(w http.ResponseWriter, r *http.Request, who visitor) erro
 		v.Starts = fmt.Sprintf("If you approve it, %s proposes it to the other hospitals. %s", v.Hospital, v.Starts)
 	case awaitsDecision(f.Listed):
 		fr.Title += fmt.Sprintf(": does %s take part?", v.Hospital)
-		v.MayDecide, v.State = !who.ReadOnly, ""
+		v.MayDecide = !who.ReadOnly
+		v.State = ""
 	// With the parameter "all", a running study shows its full description instead of its progress.
 	case f.State == proposal.Running && r.URL.Query().Get("all") == "":
 		if f.Paused != nil {
@@ -136,7 +137,8 @@ func (p *Server) view(f *service.Shown) studyView {
 			words.Number(len(f.Decisions)))
 	}
 
-	if v.Earlier, v.NoEarlier = p.earlier(f); !f.State.Closed() && f.State != proposal.Running {
+	v.Earlier, v.NoEarlier = p.earlier(f)
+	if !f.State.Closed() && f.State != proposal.Running {
 		v.Compared = true
 	}
 	if f.Results != "" && (f.State == proposal.Finished || f.StoppedAfter > 0) {

@@ -117,7 +117,8 @@ func (p *Server) earlier(f *service.Shown) (all []earlier, none string) {
 			line.Patients = fmt.Sprintf("%s fewer than this study", words.Thousands(e.More))
 		}
 		if c, err := p.recordedStudyOf(e.Study); err == nil {
-			line.Title, line.Href = c.Title, c.Results
+			line.Title = c.Title
+			line.Href = c.Results
 		}
 		all = append(all, line)
 	}

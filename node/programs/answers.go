@@ -95,7 +95,8 @@ func (m *Mesh) AnswerOnShares(ctx context.Context, study protocol.Hash, part que
 			return err
 		})
 
-		restarted, ended := (*RestartedError)(nil), (*questions.EndedError)(nil)
+		var restarted *RestartedError
+		var ended *questions.EndedError
 		switch {
 		case errors.As(err, &ended):
 			// A study on shares has no rounds and no set of contributors to name.

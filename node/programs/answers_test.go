@@ -21,12 +21,14 @@ func asked(t *testing.T) (analysis.Together, []*table.Table) {
 		{Name: "bmi", Range: [2]float64{10, 80}, Step: 0.1}}}
 	q, err := analysis.Ask("lm(bmi ~ age)", analysis.Context{Dictionary: d, Coefficients: true})
 	require.NoError(t, err)
-	tables, random := make([]*table.Table, 4), rand.New(rand.NewPCG(1, 1))
+	tables := make([]*table.Table, 4)
+	random := rand.New(rand.NewPCG(1, 1))
 	for party := 1; party <= 3; party++ {
 		h := &table.Table{Dictionary: d, Rows: 40, Columns: map[string][]float64{}}
 		for range h.Rows {
 			age := float64(20 + random.IntN(70))
-			h.Columns["age"], h.Columns["bmi"] = append(h.Columns["age"], age), append(h.Columns["bmi"], 20+age/10+random.NormFloat64())
+			h.Columns["age"] = append(h.Columns["age"], age)
+			h.Columns["bmi"] = append(h.Columns["bmi"], 20+age/10+random.NormFloat64())
 		}
 		tables[party] = h
 	}
@@ -48,12 +50,16 @@ func TestAnswersSurviveARestart(t *testing.T) {
 		results[party], _, err = m.AnswerOnShares(ctx, shared, questions.Study{Ask: all, Rows: tables[party], Tell: tell})
 		return err
 	}
-	die, dead := make(chan struct{}), sync.Once{}
+	die := make(chan struct{})
+	dead := sync.Once{}
 	var killed, others sync.WaitGroup
 	for party := 1; party <= 3; party++ {
-		m, group, tell := p.begin(party), &others, (func(questions.Progress))(nil)
+		m := p.begin(party)
+		group := &others
+		var tell func(questions.Progress)
 		if party == 2 {
-			group, tell = &killed, func(at questions.Progress) {
+			group = &killed
+			tell = func(at questions.Progress) {
 				if at.Step == questions.StepSolve {
 					dead.Do(func() { close(die) })
 					<-m.ctx.Done()

@@ -113,10 +113,12 @@ func (c *computation) tryReceive(party int) (message interactive.Message, err er
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if queue := c.inbox[party]; c.err == nil && len(queue) > 0 {
-		message, queue[0] = queue[0], interactive.Message{}
+		message = queue[0]
+		queue[0] = interactive.Message{}
 		c.inbox[party] = queue[1:]
 		if c.awaits != 0 {
-			c.awaits, c.waited = 0, c.waited+time.Since(c.since)
+			c.awaits = 0
+			c.waited += time.Since(c.since)
 		}
 		c.report.BytesReceived += int64(len(message.Body))
 		c.mesh.links[party].in.release(itemOverhead + len(message.Body))
@@ -128,7 +130,8 @@ func (c *computation) tryReceive(party int) (message interactive.Message, err er
 	}
 
 	if c.awaits == 0 {
-		c.awaits, c.since = party, time.Now()
+		c.awaits = party
+		c.since = time.Now()
 	}
 	return message, c.err, false
 }

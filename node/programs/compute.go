@@ -81,7 +81,8 @@ func (m *Mesh) Compute(ctx context.Context, name string, program interactive.Pro
 	err = c.run(ctx, machine)
 	m.end(c, err)
 
-	c.report.Rounds, c.report.Elapsed = machine.Depth(), time.Since(began)
+	c.report.Rounds = machine.Depth()
+	c.report.Elapsed = time.Since(began)
 	c.report.Computing = c.report.Elapsed - c.waited
 	if err != nil {
 		err = fmt.Errorf("computation %s: %w", name, err)

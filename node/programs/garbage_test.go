@@ -73,10 +73,12 @@ func TestGarbageIsAttributed(t *testing.T) {
 		}.AppendHead(nil)...), frame.Item{Kind: frame.End, ID: 1}.AppendHead(nil)...), "has ended"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p, log := newParties(t, 3), make(lines, 100)
+			p := newParties(t, 3)
+			log := make(lines, 100)
 			o := p.Options(0)
 			o.Logger = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))
-			m, liar := p.beginWith(1, o).hospital, p.begin(2).hospital
+			m := p.beginWith(1, o).hospital
+			liar := p.begin(2).hospital
 			p.begin(3)
 			require.NoError(t, liar.Connect(t.Context(), m.Self))
 			s, err := liar.NewStream(t.Context(), m.Self, computeProtocol+"1")

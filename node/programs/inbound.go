@@ -91,7 +91,8 @@ func (m *Mesh) serve(s network.Stream, from streams.Caller) {
 // reportMalformed acts on a *frame.FormError: it logs the refusal and fails the runs with that hospital, which would otherwise wait
 // forever. Other errors are broken streams, which the sender reopens.
 func (in *inbound) reportMalformed(err error) {
-	m, form := in.link.mesh, (*frame.FormError)(nil)
+	m := in.link.mesh
+	var form *frame.FormError
 	if !errors.As(err, &form) {
 		return
 	}
@@ -116,7 +117,8 @@ func (in *inbound) attach(s network.Stream) bool {
 	if in.closed {
 		return false
 	}
-	in.stream, in.evicted = s, false
+	in.stream = s
+	in.evicted = false
 	return true
 }
 
@@ -173,7 +175,9 @@ func (in *inbound) release(bytes int) {
 func (in *inbound) serve(s network.Stream, incarnation uint64) error {
 	m := in.link.mesh
 	if incarnation != in.incarnation {
-		in.incarnation, in.lastID, in.runs = incarnation, 0, map[uint64]*computation{}
+		in.incarnation = incarnation
+		in.lastID = 0
+		in.runs = map[uint64]*computation{}
 		in.next.Store(0)
 	}
 
@@ -183,7 +187,8 @@ func (in *inbound) serve(s network.Stream, incarnation uint64) error {
 	}
 	_ = s.SetDeadline(time.Time{})
 
-	done, acker := make(chan struct{}), make(chan struct{})
+	done := make(chan struct{})
+	acker := make(chan struct{})
 	go func() {
 		defer close(acker)
 		in.acknowledge(s, done)

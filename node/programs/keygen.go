@@ -52,7 +52,8 @@ func (m *Mesh) MakeKey(ctx context.Context, c *ceremony.Ceremony, report func(ke
 			return next, r, err
 		}
 
-		restarted, ended := (*RestartedError)(nil), (*EndedError)(nil)
+		var restarted *RestartedError
+		var ended *EndedError
 		if ctx.Err() != nil || !errors.As(err, &restarted) && !errors.As(err, &ended) {
 			return nil, r, m.withNames(err)
 		}
@@ -79,8 +80,10 @@ func (e *ceremonyError) Unwrap() error { return e.cause }
 
 // withNames rewrites the errors that blame a party so that they name the hospital. It returns other errors unchanged.
 func (m *Mesh) withNames(err error) error {
-	cheat, dispute := (*keygen.CheatError)(nil), (*keygen.DisputeError)(nil)
-	mismatch, different := (*keygen.MismatchError)(nil), (*interactive.DifferentError)(nil)
+	var cheat *keygen.CheatError
+	var dispute *keygen.DisputeError
+	var mismatch *keygen.MismatchError
+	var different *interactive.DifferentError
 	name := func(party int) string { return m.name(protocol.Party(party)) }
 
 	text := ""

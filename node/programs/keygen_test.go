@@ -52,7 +52,8 @@ func makeAKeyAndKillOne(t *testing.T, at keygen.Stage, sameModulus bool) {
 		p.begin(party)
 	}
 	var all sync.WaitGroup
-	found, others := 0, sync.WaitGroup{}
+	found := 0
+	others := sync.WaitGroup{}
 	others.Add(2)
 	arrives := func() func(keygen.Progress) {
 		once := sync.OnceFunc(others.Done)
@@ -112,11 +113,13 @@ func checkNext(t *testing.T, p *parties, party int, next []*roster.Roster) {
 func TestVirtualHospitalsMakeAKey(t *testing.T) {
 	long.SkipIfShort(t)
 
-	n, bits := 4, paillier.InsecureTestBits
+	n := 4
+	bits := paillier.InsecureTestBits
 	if s := os.Getenv("CONSILIUM_KEY_BITS"); s != "" {
 		parsed, err := strconv.Atoi(s)
 		require.NoError(t, err)
-		n, bits = 10, parsed
+		n = 10
+		bits = parsed
 	}
 	synctest.Test(t, func(t *testing.T) {
 		p := newParties(t, n)

@@ -102,7 +102,10 @@ func (l *link) flush() { signal(l.wake) }
 func (l *link) reset() network.Stream {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.first, l.queue, l.sent, l.lastID = 0, nil, 0, 0
+	l.first = 0
+	l.queue = nil
+	l.sent = 0
+	l.lastID = 0
 	l.signalIfDrained()
 	s := l.stream
 	l.stream = nil
@@ -155,7 +158,8 @@ func (l *link) drain(ctx context.Context) {
 
 // maintain keeps a stream open until the mesh closes. It retries with jittered exponential backoff, which is reset by progress.
 func (l *link) maintain() {
-	ctx, wait := l.mesh.ctx, time.Duration(0)
+	ctx := l.mesh.ctx
+	wait := time.Duration(0)
 	if l.mesh.hospital.Self < l.party && !l.mesh.hospital.IsConnected(l.party) {
 		wait = dialDelay // the other one dials first
 	}
@@ -201,7 +205,8 @@ func (l *link) runStream(ctx context.Context) error {
 		return err
 	}
 
-	broken, readErr := make(chan struct{}), error(nil)
+	broken := make(chan struct{})
+	var readErr error
 	go func() {
 		defer close(broken)
 		readErr = l.readAcknowledgements(s)
@@ -266,7 +271,8 @@ func (l *link) resume(s network.Stream, w frame.Welcome) error {
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.stream, l.sent = s, len(l.queue) // any queued item may have arrived over an earlier stream
+	l.stream = s
+	l.sent = len(l.queue) // any queued item may have arrived over an earlier stream
 	err := l.dropAcknowledged(w.Next)
 	l.sent = 0
 	return err
@@ -282,7 +288,9 @@ func (l *link) dropAcknowledged(next uint64) error {
 
 	n := int(next - l.first)
 	clear(l.queue[:n])
-	l.queue, l.first, l.sent = l.queue[n:], next, l.sent-n
+	l.queue = l.queue[n:]
+	l.first = next
+	l.sent -= n
 	l.signalIfDrained()
 	return nil
 }

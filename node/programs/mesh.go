@@ -210,7 +210,8 @@ var ErrMeshClosed = errors.New("the mesh is closed")
 // the runs with it fail, and its link starts afresh.
 func (m *Mesh) recordIncarnation(party protocol.Party, incarnation uint64) {
 	m.mu.Lock()
-	before, old := m.peerIncarnations[party], network.Stream(nil)
+	before := m.peerIncarnations[party]
+	var old network.Stream
 	if before != incarnation {
 		m.peerIncarnations[party] = incarnation
 		m.refusals.Delete(party)

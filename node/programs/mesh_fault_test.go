@@ -45,7 +45,8 @@ func TestCutsLoseAndRepeatNothing(t *testing.T) {
 					return
 				}
 				m := p.meshes[party]
-				if cuts++; round%20 == 5 {
+				cuts++
+				if round%20 == 5 {
 					m.cutStreams()
 					return
 				}

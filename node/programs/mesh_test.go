@@ -88,7 +88,8 @@ func (p *parties) kill(party int) {
 func (p *parties) run(name string, program func(party int) interactive.Program) ([]Report, []error) {
 	ctx, cancel := await.Context(p.t)
 	defer cancel()
-	reports, errs := make([]Report, len(p.meshes)), make([]error, len(p.meshes))
+	reports := make([]Report, len(p.meshes))
+	errs := make([]error, len(p.meshes))
 	var all sync.WaitGroup
 	for party := 1; party < len(p.meshes); party++ {
 		all.Go(func() { reports[party], errs[party] = p.meshes[party].Compute(ctx, name, program(party)) })

@@ -54,7 +54,8 @@ func (p *parties) ask(program *model.Program, tables []*model.Dataset) ([]model.
 	defer cancel()
 	plan, err := learning.NewPlan(program, len(tables), learning.Settings{})
 	require.NoError(p.t, err)
-	states, errs := make([]model.State, len(tables)), make([]error, len(tables))
+	states := make([]model.State, len(tables))
+	errs := make([]error, len(tables))
 	learn := func(m *Mesh, i int) {
 		part := learning.Study{
 			Plan:  plan,
@@ -66,7 +67,8 @@ func (p *parties) ask(program *model.Program, tables []*model.Dataset) ([]model.
 			},
 		}
 		result, _, err := m.LearnOnShares(ctx, shared, part)
-		if errs[i] = err; err == nil {
+		errs[i] = err
+		if err == nil {
 			states[i] = result.State
 		}
 	}

@@ -29,7 +29,8 @@ const resultWait = 5 * time.Second
 // even if the others are gone. A study that concerns too few patients ends permanently with a *node.AbortedError. LearnOnShares
 // sets part's Kept, Keep and Finish, and also Seed unless part has a DrawSeed.
 func (m *Mesh) LearnOnShares(ctx context.Context, study protocol.Hash, part learning.Study) (*learning.Result, Report, error) {
-	name, dir := "study "+study.String()[:16], filepath.Join(m.hospital.StudyDir(study), "shares")
+	name := "study " + study.String()[:16]
+	dir := filepath.Join(m.hospital.StudyDir(study), "shares")
 	if end, err := node.ReadEnd(filepath.Dir(dir)); err != nil {
 		return nil, Report{}, err
 	} else if end != nil {
@@ -49,7 +50,8 @@ func (m *Mesh) LearnOnShares(ctx context.Context, study protocol.Hash, part lear
 		}
 
 		result, report, err := m.learnOnce(ctx, name, dir, part, saved != nil)
-		restarted, rare := (*RestartedError)(nil), (*model.RareError)(nil)
+		var restarted *RestartedError
+		var rare *model.RareError
 		switch {
 		case err == nil:
 			err = eraseCheckpoints(dir)

@@ -29,8 +29,11 @@ func TestSharesSurviveARestart(t *testing.T) {
 	ctx, cancel := await.Context(t)
 	defer cancel()
 	var mu sync.Mutex
-	resumed, results, dirs := map[int]bool{}, make([]*learning.Result, 4), make([]string, 4)
-	die, dead := make(chan struct{}), sync.Once{}
+	resumed := map[int]bool{}
+	results := make([]*learning.Result, 4)
+	dirs := make([]string, 4)
+	die := make(chan struct{})
+	dead := sync.Once{}
 	part := func(m *Mesh, party int, fresh bool) learning.Study {
 		h, err := model.GenerateHospital(1, party-1, 3)
 		require.NoError(t, err)
@@ -121,7 +124,8 @@ func TestSharesSurviveARestartInTheEnd(t *testing.T) {
 			p := newParties(t, 3)
 			ctx, cancel := await.Context(t)
 			defer cancel()
-			results, dirs := make([]*learning.Result, 4), make([]string, 4)
+			results := make([]*learning.Result, 4)
+			dirs := make([]string, 4)
 			learn := func(m *Mesh, party int, before func(learning.Moment) error) error {
 				h, err := model.GenerateHospital(1, party-1, 3)
 				if err != nil {
@@ -134,7 +138,8 @@ func TestSharesSurviveARestartInTheEnd(t *testing.T) {
 			var killed, others sync.WaitGroup
 			die := make(chan struct{})
 			for party := 1; party <= 3; party++ {
-				m, before := p.begin(party), func(learning.Moment) error { return nil }
+				m := p.begin(party)
+				before := func(learning.Moment) error { return nil }
 				dirs[party] = m.sharesDir()
 				if party == 2 {
 					before = func(at learning.Moment) error {

@@ -25,7 +25,8 @@ func TestTwoBeginAnew(t *testing.T) {
 		p := newParties(t, 2)
 		ctx, cancel := await.Context(t)
 		defer cancel()
-		results, dirs := make([]*learning.Result, 3), make([]string, 3)
+		results := make([]*learning.Result, 3)
+		dirs := make([]string, 3)
 		learn := func(m *Mesh, party int, crash bool) error {
 			h, err := model.GenerateHospital(1, party-1, 2)
 			require.NoError(t, err)

@@ -122,7 +122,8 @@ func (b *Book) add(n *Notice) (isNew bool, err error) {
 	}
 
 	// The book keeps one statement of each hospital about a study: that of the highest rank.
-	said, named := b.studies[n.Statement.Study].said, n.withHash()
+	said := b.studies[n.Statement.Study].said
+	named := n.withHash()
 	if old := said[n.By-1]; old != nil && !replaces(named, old) {
 		return false, nil
 	}
@@ -135,7 +136,9 @@ func (b *Book) add(n *Notice) (isNew bool, err error) {
 // replaces reports whether a hospital's statement n supersedes its statement old: it does if its rank is higher. A hospital that
 // signs two of one rank has equivocated, and the lower hash wins, so that all hospitals keep the same one.
 func replaces(n, old *Notice) bool {
-	if was, is := old.Statement.rank(), n.Statement.rank(); was != is {
+	was := old.Statement.rank()
+	is := n.Statement.rank()
+	if was != is {
 		return is > was
 	}
 	return bytes.Compare(n.hash[:], old.hash[:]) < 0

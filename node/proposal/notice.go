@@ -163,7 +163,8 @@ func (p *Proposal) check() error {
 	}
 	size := 0
 	for name, data := range p.Files {
-		if size += len(data); !fileName.MatchString(name) || filepath.Base(name) != name {
+		size += len(data)
+		if !fileName.MatchString(name) || filepath.Base(name) != name {
 			return fmt.Errorf("the file name %q is not allowed: a study's files have plain names, such as dictionary.toml", name)
 		}
 	}

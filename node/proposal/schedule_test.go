@@ -51,12 +51,13 @@ func newWorld(t testing.TB, seed uint64, limits protocol.Thresholds) *world {
 		binary.BigEndian.PutUint64(key[:], seed)
 		key[31] = byte(p)
 		id := identity.FromKey(ed25519.NewKeyFromSeed(key[:]))
-		w.hospitals, keys = append(w.hospitals, &member{
+		w.hospitals = append(w.hospitals, &member{
 			self: protocol.Party(p + 1),
 			id:   id,
 			done: map[protocol.Hash]int{},
 			up:   true,
-		}), append(keys, id.Public())
+		})
+		keys = append(keys, id.Public())
 	}
 	for _, h := range w.hospitals {
 		h.book = NewBook(limits, protocol.Hash{1}, keys)
@@ -188,7 +189,8 @@ func (w *world) sum(h *member) {
 		if w.random.IntN(5) == 0 {
 			continue // it gets the sum later, from others
 		}
-		if other.done[s.ID] = at + 1; at+1 >= sumsOfStudy {
+		other.done[s.ID] = at + 1
+		if at+1 >= sumsOfStudy {
 			w.say(other, Notice{Statement: &Statement{Study: s.ID, Stage: Ended, Result: protocol.Hash{byte(len(s.Name))}}})
 		}
 	}
@@ -206,7 +208,8 @@ func (w *world) step() {
 	case 5:
 		w.answer(h, w.random.IntN(4) > 0)
 	case 6:
-		h.up, h.run = !h.up, nil // its statements are on disk
+		h.up = !h.up
+		h.run = nil // its statements are on disk
 	case 7:
 		for i := range w.group {
 			w.group[i] = w.random.IntN(2)
@@ -257,7 +260,8 @@ func (w *world) quiet() bool {
 func TestEveryScheduleComesToOneState(t *testing.T) {
 	long.SkipIfShort(t)
 
-	seeds, first := 2, long.Seed(t)
+	seeds := 2
+	first := long.Seed(t)
 	if long.Run() {
 		seeds = 300
 	}
@@ -289,7 +293,8 @@ func (w *world) check(count map[State]int) {
 	first := w.hospitals[0].book
 	for _, s := range first.Studies() {
 		state := s.State()
-		if count[state]++; !state.Closed() {
+		count[state]++
+		if !state.Closed() {
 			w.t.Errorf("%s is stuck: %s, %d begun", s.Name, state, s.count((*Statement).hasBegun))
 		}
 		if w.opened[s.ID] && !s.Begun() {

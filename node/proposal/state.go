@@ -166,7 +166,8 @@ func (b *Book) Next(self protocol.Party, sight Sight) (m Move) {
 			continue
 		}
 		if n := s.count((*Statement).takesPart); m.Run == nil || n > most {
-			m.Run, most = s, n
+			m.Run = s
+			most = n
 		}
 	}
 

@@ -99,7 +99,8 @@ func verificationInstructions(study string, last int, confirmed bool) string {
 // of the line before first. Then come the study's lines in full, and of each other line only the digest of its body.
 func proof(home, study string, events []Event, first, last int) (string, error) {
 	var b strings.Builder
-	number, previous := 0, ""
+	number := 0
+	previous := ""
 	_, err := readFile(home, func(line []byte) error {
 		number++
 		body, hash := split(line)

@@ -157,7 +157,9 @@ func (c *studyEvents) text(confirmed map[string]int) string {
 
 // describeParticipation says when the hospital took part, and with which others.
 func (c *studyEvents) describeParticipation() string {
-	hospital, begin, end := words.Name(c.hospital), c.began.Time, c.ended.Time
+	hospital := words.Name(c.hospital)
+	begin := c.began.Time
+	end := c.ended.Time
 	if begin.IsZero() {
 		return fmt.Sprintf("%s has not taken part in %s.", hospital, c.name)
 	}

@@ -112,7 +112,9 @@ func (r *Record) write(e Event) error {
 	if err != nil {
 		return errors.Join(err, r.file.Truncate(r.end))
 	}
-	r.end, r.lines, r.hash = r.end+int64(len(line)), r.lines+1, hash
+	r.end += int64(len(line))
+	r.lines++
+	r.hash = hash
 	return nil
 }
 

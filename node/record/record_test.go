@@ -34,7 +34,8 @@ func fill(t require.T, home string, lines int) {
 		}
 		line, hash, err := e.encode(previous)
 		require.NoError(t, err)
-		text, previous = append(text, line...), hash
+		text = append(text, line...)
+		previous = hash
 	}
 	require.NoError(t, os.WriteFile(filepath.Join(home, File), text, 0o600))
 }

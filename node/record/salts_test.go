@@ -24,7 +24,8 @@ func TestExportCommitsToPrivateValues(t *testing.T) {
 	r, err := Open(home)
 	require.NoError(t, err)
 	for _, e := range written {
-		e.Study, e.Hash = "los-pilot", "5d"
+		e.Study = "los-pilot"
+		e.Hash = "5d"
 		require.NoError(t, r.Append(e))
 	}
 	require.NoError(t, r.Close())

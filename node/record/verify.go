@@ -74,6 +74,7 @@ func (c *checker) end(rest []byte) {
 // setFault records the first fault, in the line read last.
 func (c *checker) setFault(format string, args ...any) {
 	if c.FirstBad == 0 {
-		c.FirstBad, c.Why = c.Lines, fmt.Sprintf(format, args...)
+		c.FirstBad = c.Lines
+		c.Why = fmt.Sprintf(format, args...)
 	}
 }

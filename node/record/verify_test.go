@@ -59,7 +59,8 @@ func expect(t *testing.T, c checker, text, changed []byte) {
 	}
 	want := c.Lines + 1 + bytes.Count(text[:first], []byte("\n"))
 	rest, err := eachLine(bytes.NewReader(changed), func(line []byte) error {
-		if c.next(line); c.FirstBad > 0 {
+		c.next(line)
+		if c.FirstBad > 0 {
 			return io.EOF // one fault is enough
 		}
 		return nil
@@ -79,7 +80,8 @@ func hospitals(t *testing.T, names ...string) (homes []string, ids []*identity.I
 		require.NoError(t, os.Mkdir(home, 0o700))
 		id, err := identity.Generate(home)
 		require.NoError(t, err)
-		homes, ids = append(homes, home), append(ids, id)
+		homes = append(homes, home)
+		ids = append(ids, id)
 	}
 	return homes, ids
 }
@@ -88,7 +90,8 @@ func hospitals(t *testing.T, names ...string) (homes []string, ids []*identity.I
 // signed show the line.
 func TestHeadsShowWhatTheChainCannot(t *testing.T) {
 	homes, ids := hospitals(t, "dresden", "aachen")
-	dresden, aachen := homes[0], homes[1]
+	dresden := homes[0]
+	aachen := homes[1]
 	fill(t, dresden, 9)
 	fill(t, aachen, 1)
 	r, err := Open(dresden)
@@ -97,7 +100,8 @@ func TestHeadsShowWhatTheChainCannot(t *testing.T) {
 	require.NoError(t, own.Check(ids[0].Public(), nil))
 	answer := own.Countersign(ids[1])
 	require.NoError(t, answer.Check(ids[0].Public(), ids[1].Public()))
-	answer.Hospital, own.Hospital = "aachen", "dresden"
+	answer.Hospital = "aachen"
+	own.Hospital = "dresden"
 	require.NoError(t, Confirm(dresden, answer))
 	require.NoError(t, Confirm(aachen, own))
 	require.NoError(t, r.Append(Event{Kind: Stopped}))
@@ -141,7 +145,10 @@ func TestHeadsCannotBeForged(t *testing.T) {
 	fill(t, homes[0], 3)
 	own := SignHead(ids[0], 3, strings.Repeat("ab", 32))
 	answer := own.Countersign(ids[1])
-	longer, other, later, stranger := answer, answer, answer, answer
+	longer := answer
+	other := answer
+	later := answer
+	stranger := answer
 	longer.Lines = 1000
 	other.Hash = strings.Repeat("cd", 32)
 	later.Time = later.Time.Add(1e9)

@@ -147,7 +147,9 @@ func TestReceiptClaimsNoMore(t *testing.T) {
 	if got := receiptOf(events, "los-pilot"); strings.Contains(got, "No patient's record left") {
 		t.Errorf("a fit on shares: %s", got)
 	}
-	events[8].Included, events[8].What = nil, "shares of the rows" // training on shares
+	// training on shares
+	events[8].Included = nil
+	events[8].What = "shares of the rows"
 	got := receiptOf(events, "los-pilot")
 	if strings.Contains(got, "No patient's record "+
 		"left") || !strings.Contains(got, "Dresden sent 55 protected numbers in 1 step, and the record names no total of them: shares "+

@@ -24,9 +24,11 @@ func Coefficients(list []model.Coefficient, binary bool) string {
 	w := tabwriter.NewWriter(&b, 0, 0, 3, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(w, "coefficient\testimate\tstd. error\t"+statistic+"\tp\t")
 	for _, c := range list {
-		z, p := "–", "–"
+		z := "–"
+		p := "–"
 		if c.Z != nil {
-			z, p = fmt.Sprintf("%.3f", *c.Z), probability(*c.P)
+			z = fmt.Sprintf("%.3f", *c.Z)
+			p = probability(*c.P)
 		}
 		fmt.Fprintf(w, "%s\t%.5g\t%.4g\t%s\t%s\t\n", c.Name, c.Estimate, c.StdError, z, p)
 	}

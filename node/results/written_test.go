@@ -19,7 +19,8 @@ func TestAnswersAreThoseOfTheStudy(t *testing.T) {
 	require.NoError(t, Answers(folder, report.Page{Name: "old", Dictionary: &table.Dictionary{}, Answers: answer(0.7, 0.8)}))
 	without := answer(0.7+1e-15, 0) // an earlier version told more
 	delete(without[0].Glance, "auc")
-	without[0].Note, without[0].Rows.About = "Worded anew.", true
+	without[0].Note = "Worded anew."
+	without[0].Rows.About = true
 	for _, c := range []struct {
 		answers []analysis.Answer
 		refused bool

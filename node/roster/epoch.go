@@ -77,7 +77,8 @@ func (r *Roster) link() error {
 		if len(old.Past) > 0 {
 			return fmt.Errorf("the roster of epoch %d has a past of its own", i+1)
 		}
-		old.Before, old.Past = before, r.Past[:i]
+		old.Before = before
+		old.Past = r.Past[:i]
 		before = old
 	}
 	r.Before = before

@@ -139,9 +139,14 @@ func TestForgedSuccessors(t *testing.T) {
 		t.Fatal("signatures of members count as consents")
 	}
 	for what, change := range map[string]func(*Roster){
-		"another epoch":         func(r *Roster) { r.Epoch++ },
-		"no roster before":      func(r *Roster) { r.Before = nil },
-		"a changed one before":  func(r *Roster) { before := *r.Before; before.Dropouts, before.Liars = 1, 0; r.Before = &before },
+		"another epoch":    func(r *Roster) { r.Epoch++ },
+		"no roster before": func(r *Roster) { r.Before = nil },
+		"a changed one before": func(r *Roster) {
+			before := *r.Before
+			before.Dropouts = 1
+			before.Liars = 0
+			r.Before = &before
+		},
 		"another federation":    func(r *Roster) { r.Federation = "lung" },
 		"a first epoch after":   func(r *Roster) { r.Epoch = 1 },
 		"another hash before":   func(r *Roster) { r.Previous = r.Hash().String() },

@@ -85,8 +85,10 @@ func (r *Roster) AddEndorsement(p protocol.Party, endorsement []byte) error {
 		return fmt.Errorf("the endorsement of %s has %d bytes instead of %d", r.Name(p), len(endorsement), size)
 	}
 
-	hash, key := r.Hash(), r.Members[p-1].PublicKey()
-	signature, consent := endorsement[:ed25519.SignatureSize], endorsement[ed25519.SignatureSize:]
+	hash := r.Hash()
+	key := r.Members[p-1].PublicKey()
+	signature := endorsement[:ed25519.SignatureSize]
+	consent := endorsement[ed25519.SignatureSize:]
 	if !identity.Verify(key, rosterDomain, hash[:], signature) || len(consent) > 0 && !identity.Verify(key, consentDomain, hash[:], consent) {
 		return fmt.Errorf("the endorsement of %s does not verify", r.Name(p))
 	}

@@ -30,9 +30,13 @@ func TestAJointKeyTakesAnEpochBefore(t *testing.T) {
 		t.Fatal("a key that was made together is refused")
 	}
 	first := *next
-	first.Epoch, first.Previous, first.Past, first.Before = 1, "", nil, nil
+	first.Epoch = 1
+	first.Previous = ""
+	first.Past = nil
+	first.Before = nil
 	keyless := *next
-	keyless.Paillier, keyless.InsecureTestKey = "", false
+	keyless.Paillier = ""
+	keyless.InsecureTestKey = false
 	others, err := roster(cards[:4]).Successor(cards[:3], 0, 1)
 	require.NoError(t, err)
 	require.NoError(t, others.SetPaillierKey(key))

@@ -24,7 +24,9 @@ func (r *Roster) OnlyMoves() bool { return r.Before != nil && r.terms() == r.Bef
 // terms returns a hash of what hospitals agree on when they take part in a study: the roster without its epoch and its addresses.
 func (r *Roster) terms() protocol.Hash {
 	same := *r
-	same.Epoch, same.Previous, same.Members = 0, "", slices.Clone(r.Members)
+	same.Epoch = 0
+	same.Previous = ""
+	same.Members = slices.Clone(r.Members)
 	for i := range same.Members {
 		same.Members[i].Addresses = nil
 	}
@@ -35,7 +37,9 @@ func (r *Roster) terms() protocol.Hash {
 // other change of members or thresholds, the federation needs a new key.
 func (r *Roster) keepKey() {
 	same := *r
-	same.Paillier, same.InsecureTestKey, same.JointKey = r.Before.Paillier, r.Before.InsecureTestKey, r.Before.JointKey
+	same.Paillier = r.Before.Paillier
+	same.InsecureTestKey = r.Before.InsecureTestKey
+	same.JointKey = r.Before.JointKey
 	if same.OnlyMoves() {
 		*r = same
 	}

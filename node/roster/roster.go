@@ -100,7 +100,8 @@ func (r *Roster) Validate() error {
 		return err
 	}
 
-	names, keys := map[string]bool{}, map[string]string{}
+	names := map[string]bool{}
+	keys := map[string]string{}
 	for _, m := range r.Members {
 		if _, err := m.validate(); err != nil {
 			return err
@@ -111,7 +112,8 @@ func (r *Roster) Validate() error {
 		if other, taken := keys[m.Key]; taken {
 			return fmt.Errorf("hospitals %s and %s have the same key: each runs `hospital-node init` on its own machine", other, m.Name)
 		}
-		names[m.Name], keys[m.Key] = true, m.Name
+		names[m.Name] = true
+		keys[m.Key] = m.Name
 	}
 	return nil
 }
@@ -141,7 +143,8 @@ func (r *Roster) SetPaillierKey(key *paillier.ThresholdKey) error {
 	if len(r.Signatures) > 0 {
 		return fmt.Errorf("the roster is signed already: a key is dealt before the members sign")
 	}
-	r.Paillier, r.InsecureTestKey = base64.StdEncoding.EncodeToString(key.Encode()), key.Bits() < paillier.MinBits
+	r.Paillier = base64.StdEncoding.EncodeToString(key.Encode())
+	r.InsecureTestKey = key.Bits() < paillier.MinBits
 	return r.Validate()
 }
 

@@ -16,7 +16,8 @@ func people(t *testing.T, names ...string) (ids []*identity.Identity, cards []Ca
 		require.NoError(t, err)
 		card, err := NewCard(id, name, []string{"/ip4/127.0.0.1/tcp/4001"})
 		require.NoError(t, err)
-		ids, cards = append(ids, id), append(cards, card)
+		ids = append(ids, id)
+		cards = append(cards, card)
 	}
 	return ids, cards
 }

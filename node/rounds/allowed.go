@@ -36,7 +36,8 @@ func (s *Sums) Allowed(w Work) error {
 		smallest = max(smallest, step.Smallest)
 	}
 
-	if s.makeRule(atFirst, smallest); s.rule.impossible != nil {
+	s.makeRule(atFirst, smallest)
+	if s.rule.impossible != nil {
 		return s.rule.impossible
 	}
 	return nil
@@ -88,7 +89,8 @@ func AllowedBy(r *roster.Roster, s *study.Study, sets []EarlierSet) error {
 	if s.Kind().OnShares() {
 		return sums.checkFullSetLoaded()
 	}
-	if sums.makeRule(atFirst, s.SmallestSet); sums.rule.impossible != nil {
+	sums.makeRule(atFirst, s.SmallestSet)
+	if sums.rule.impossible != nil {
 		return sums.rule.impossible
 	}
 	return nil

@@ -37,7 +37,8 @@ func (q NoisyQuestions) Hide(draw drawNoise, state []byte, update protocol.Vecto
 		if err != nil {
 			return nil, err
 		}
-		sums, update = append(sums, budget.Sum{Name: name, Rho: p.Cost}), update[p.Length:]
+		sums = append(sums, budget.Sum{Name: name, Rho: p.Cost})
+		update = update[p.Length:]
 	}
 	return sums, nil
 }

@@ -7,7 +7,8 @@ import (
 )
 
 func TestEvidenceMayHaveAStudysQuorumButNoOtherThresholds(t *testing.T) {
-	five, eight := protocol.Thresholds{Parties: 5, Dropouts: 2}, protocol.Thresholds{Parties: 8, Dropouts: 3}
+	five := protocol.Thresholds{Parties: 5, Dropouts: 2}
+	eight := protocol.Thresholds{Parties: 8, Dropouts: 3}
 	for _, c := range []struct {
 		round, roster protocol.Thresholds
 		fits          bool

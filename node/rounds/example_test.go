@@ -29,8 +29,11 @@ func (patients) Apply(_ []byte, sum protocol.Vector) ([]byte, error) {
 // Three hospitals count their patients, and none learns how many another has. In
 // production each has a machine of its own, and its card says where it listens.
 func Example() {
-	counts, homes, hospitals := []patients{1200, 800, 2500}, make([]string, 3), make([]*node.Hospital, 3)
-	members, cards := make([]*identity.Identity, 3), make([]roster.Card, 3)
+	counts := []patients{1200, 800, 2500}
+	homes := make([]string, 3)
+	hospitals := make([]*node.Hospital, 3)
+	members := make([]*identity.Identity, 3)
+	cards := make([]roster.Card, 3)
 	for i := range counts {
 		homes[i] = must(os.MkdirTemp("", "hospital"))
 		defer os.RemoveAll(homes[i])
@@ -50,7 +53,8 @@ func Example() {
 		defer hospitals[i].Close()
 	}
 	question := must(study.New(study.Study{Task: "synthetic", Tick: "20ms"})) // the task is for training: own work ignores it
-	totals, all := make([][]byte, 3), sync.WaitGroup{}
+	totals := make([][]byte, 3)
+	all := sync.WaitGroup{}
 	for i, hospital := range hospitals {
 		part := must(rounds.New(hospital, rounds.Config{Study: question, Work: counts[i]}))
 		all.Go(func() { totals[i] = must(part.Run(context.Background())) })

@@ -67,7 +67,8 @@ func (f *federation) allEnd(round uint64, life func(ctx context.Context, cfg set
 	ends := make([]*node.AbortedError, len(f.Homes))
 	f.runAll(func(ctx context.Context, i int) ([]byte, error) {
 		cfg := f.config(i)
-		cfg.Linger, cfg.Logger = 10*time.Second, slog.New(slog.DiscardHandler)
+		cfg.Linger = 10 * time.Second
+		cfg.Logger = slog.New(slog.DiscardHandler)
 		cfg.Hooks.BeforeRound = func(_ context.Context, begun uint64) error {
 			if begun > round {
 				f.t.Errorf("hospital %d begins round %d", i+1, begun)
@@ -102,7 +103,8 @@ func testKeys(t *testing.T, name string, bits int, thresholds protocol.Threshold
 
 	share := testkey.Joint
 	if bits == 0 {
-		share, bits = testkey.Deal, 2048
+		share = testkey.Deal
+		bits = 2048
 	}
 	public, shares, err := share(bits, scheme.Holders(thresholds), scheme.HolderThreshold(thresholds))
 	require.NoError(t, err)

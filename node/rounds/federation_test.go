@@ -139,7 +139,8 @@ func (f *federation) runAll(life func(ctx context.Context, i int) ([]byte, error
 		ctx, cancel = context.WithTimeout(ctx, f.wait)
 		defer cancel()
 	}
-	states, errs := make([][]byte, len(f.Homes)), make([]error, len(f.Homes))
+	states := make([][]byte, len(f.Homes))
+	errs := make([]error, len(f.Homes))
 	var all sync.WaitGroup
 	for i := range f.Homes {
 		all.Go(func() { states[i], errs[i] = life(ctx, i) })

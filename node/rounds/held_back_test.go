@@ -33,7 +33,8 @@ func TestAPatientsRowsAreHeldBackTogether(t *testing.T) {
 	held := work.(Questions).Rows.HeldBack
 	sides := map[bool]bool{}
 	for row := range held {
-		if sides[held[row]] = true; held[row] != held[row%patients] {
+		sides[held[row]] = true
+		if held[row] != held[row%patients] {
 			t.Fatalf("patient %d is both trained and tested on", row%patients)
 		}
 	}

@@ -83,12 +83,15 @@ func TestOnlyLowRankStepsWithAMemoryAreSummedOnce(t *testing.T) {
 		require.NoError(t, err)
 		for round := range 4 {
 			step, _, err := work.Next(state)
-			if require.NoError(t, err); step.terms.Once != (rank > 0 && round > 1) {
+			require.NoError(t, err)
+			if step.terms.Once != (rank > 0 && round > 1) {
 				t.Errorf("rank %d, round %d: once is %v", rank, round, step.terms.Once)
 			}
 
 			sum := make(protocol.Vector, step.Length)
-			sum[len(sum)-1], sum[0] = 1, 100 // a hospital's flag, and the examples
+			// a hospital's flag, and the examples
+			sum[len(sum)-1] = 1
+			sum[0] = 100
 			state, err = work.Apply(state, sum)
 			require.NoError(t, err)
 		}

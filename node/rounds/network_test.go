@@ -26,7 +26,8 @@ func wardFiles(t *testing.T, patients ...int) (files []string) {
 		var rows strings.Builder
 		rows.WriteString("age,sex,died\n")
 		for i := range n {
-			age, sex := 30+(17*i+5*h)%50, []string{"f", "m"}[(i/2+h)%2]
+			age := 30 + (17*i+5*h)%50
+			sex := []string{"f", "m"}[(i/2+h)%2]
 			fmt.Fprintf(&rows, "%d,%s,%s\n", age, sex, map[bool]string{true: "yes", false: "no"}[age+(7*i)%30 > 70])
 		}
 		files = append(files, filepath.Join(t.TempDir(), fmt.Sprintf("%d.csv", h+1)))
@@ -66,7 +67,8 @@ func TestOnlyANetworkGoesOnWithoutAHospital(t *testing.T) {
 				who := "name = \"a test\"\nreason = \"one hospital has 3\"\n"
 				require.NoError(t,
 					os.WriteFile(filepath.Join(f.Homes[2], policy.File), []byte("[lift.patients]\n"+who+"[lift.read]\n"+who), 0o600))
-				finished, once := make(chan struct{}), sync.Once{}
+				finished := make(chan struct{})
+				once := sync.Once{}
 				without := map[uint64]bool{} // rounds that hospital 4 was not in
 				states := f.runAll(func(ctx context.Context, i int) ([]byte, error) {
 					cfg := f.remembering(i, files[i])

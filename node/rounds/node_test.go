@@ -51,8 +51,10 @@ func TestNoRowsAndOneClass(t *testing.T) {
 		own.Program = own.Program.Unlimited()
 		f.work[i] = own
 	}
-	empty, single := f.work[0].(Training), f.work[1].(Training)
-	empty.Train, empty.Test = empty.Train.Select(nil), empty.Test.Select(nil)
+	empty := f.work[0].(Training)
+	single := f.work[1].(Training)
+	empty.Train = empty.Train.Select(nil)
+	empty.Test = empty.Test.Select(nil)
 	var positive []int
 	for i, y := range single.Train.Y {
 		if y == 1 {
@@ -60,7 +62,8 @@ func TestNoRowsAndOneClass(t *testing.T) {
 		}
 	}
 	single.Train = single.Train.Select(positive)
-	f.work[0], f.work[1] = empty, single
+	f.work[0] = empty
+	f.work[1] = single
 	f.runAll(f.once)
 }
 

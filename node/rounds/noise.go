@@ -83,7 +83,8 @@ func (p *part) noisyUpdate(round uint64, state []byte, surplus int) (protocol.Ve
 
 	// A restart repeats the sample and the noise of its round. A retry has the same state but a new round number, and draws both
 	// afresh, as does a run on another table.
-	table, err := "", error(nil)
+	table := ""
+	var err error
 	if p.Sums != nil {
 		if table, err = p.Sums.content(); err != nil {
 			return nil, err

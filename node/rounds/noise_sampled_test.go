@@ -71,7 +71,8 @@ func TestEverySampledRoundHasItsOwnSampleAndNoise(t *testing.T) {
 		t.Error("a restart draws another sample or other noise")
 	}
 	work.last = 1
-	names, noises = append(names, "a restart with another update"), append(noises, draw(nodes[0], 1, "a"))
+	names = append(names, "a restart with another update")
+	noises = append(noises, draw(nodes[0], 1, "a"))
 
 	for i, a := range noises {
 		if ratio := meanProduct(a, a) / (privacy.Width * privacy.Width); !(math.Abs(ratio-1) <= 6*math.Sqrt(2./zeroLength)) {

@@ -70,7 +70,8 @@ func TestAHospitalThatIsLostBetweenPooledSumsIsAwaited(t *testing.T) {
 		defer cancel()
 
 		var awaited []string // according to the first hospital's status
-		errs, states := make([]error, len(k.Homes)), make([][]byte, len(k.Homes))
+		errs := make([]error, len(k.Homes))
+		states := make([][]byte, len(k.Homes))
 		var all sync.WaitGroup
 		for i := range k.Homes {
 			all.Go(func() {

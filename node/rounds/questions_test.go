@@ -105,7 +105,10 @@ func TestQuestionsSumTheSameHospitals(t *testing.T) {
 	}
 
 	earlier := sums[0]
-	earlier.Study, earlier.Time, earlier.Members, earlier.Missing = "earlier", time.Now(), sums[0].Members[:3], sums[0].Members[3:]
+	earlier.Study = "earlier"
+	earlier.Time = time.Now()
+	earlier.Members = sums[0].Members[:3]
+	earlier.Missing = sums[0].Members[3:]
 	require.NoError(t, os.Remove(filepath.Join(f.Homes[0], "sums.jsonl")))
 	require.NoError(t, store.AppendSum(f.Homes[0], earlier, true))
 	require.NoError(t, os.RemoveAll(filepath.Join(f.Homes[0], "studies")))

@@ -72,7 +72,8 @@ func (f *federation) limited(t *testing.T) *model.Program {
 func (f *federation) askRounds(t *testing.T, program *model.Program, work []Work) ([]model.State, []error) {
 	ctx, cancel := await.Context(t)
 	defer cancel()
-	states, errs := make([]model.State, len(work)), make([]error, len(work))
+	states := make([]model.State, len(work))
+	errs := make([]error, len(work))
 	keys := testKeys(t, f.study.Scheme, 512, f.Roster.Thresholds())
 	for range 2 {
 		var all sync.WaitGroup
@@ -81,14 +82,17 @@ func (f *federation) askRounds(t *testing.T, program *model.Program, work []Work
 				cfg := f.config(i)
 				own := w.(Training)
 				own.Program = program
-				cfg.Work, cfg.Paillier, cfg.Linger = own, keys[i], 5*time.Second
+				cfg.Work = own
+				cfg.Paillier = keys[i]
+				cfg.Linger = 5 * time.Second
 				cfg.Progress = func(at Progress) {
 					if program.Plan().SmallestGroup > 0 && at.Round > 0 {
 						t.Errorf("hospital %d goes on to round %d", i+1, at.Round)
 					}
 				}
 				encoded, err := f.run(ctx, cfg, i)
-				if errs[i] = err; err == nil {
+				errs[i] = err
+				if err == nil {
 					states[i], errs[i] = model.UnmarshalState(encoded)
 				}
 			})
@@ -119,7 +123,8 @@ func TestHospitalsWithoutRowsHideNobody(t *testing.T) {
 			}
 		}
 		if i == 1 || i == 3 {
-			own.Train, own.Test = own.Train.Select(nil), own.Test.Select(nil)
+			own.Train = own.Train.Select(nil)
+			own.Test = own.Test.Select(nil)
 		}
 		f.work[i] = own
 	}

@@ -48,7 +48,8 @@ func Evaluating(w Work, f func(question int, p curve.Point)) Work {
 		for index, e := range asked.EvaluateHere(known, rows) {
 			p := e.Point()
 			if p.Round == 0 { // no sum has led to it
-				p.Examples, p.Hospitals = 0, 0
+				p.Examples = 0
+				p.Hospitals = 0
 			}
 			f(index+1, p)
 		}

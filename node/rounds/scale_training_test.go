@@ -21,9 +21,11 @@ import (
 func TestTrainingWithRandomDropoutsEqualsTheClearOne(t *testing.T) {
 	long.SkipIfShort(t)
 
-	n, dropouts := 7, 2
+	n := 7
+	dropouts := 2
 	if long.Run() {
-		n, dropouts = 50, 5
+		n = 50
+		dropouts = 5
 	}
 	virtually(t, n, study.Study{}, func(t *testing.T, f *federation) {
 		noise := make([]int, n)
@@ -32,7 +34,8 @@ func TestTrainingWithRandomDropoutsEqualsTheClearOne(t *testing.T) {
 		}
 		overfitting(t, f, protocol.SchemeMasked, "rounds = 2", noise)
 		sliced := true
-		f.study.Sliced, f.wait = &sliced, 2*time.Minute
+		f.study.Sliced = &sliced
+		f.wait = 2 * time.Minute
 
 		// The rounds that standardise the variables need all hospitals. Hospital 1 survives, and reports the sets.
 		first := uint64(0)
@@ -42,7 +45,8 @@ func TestTrainingWithRandomDropoutsEqualsTheClearOne(t *testing.T) {
 			}
 			state = sumInTheClear(t, f, state, protocol.AllOf(n).Parties())
 		}
-		random, deaths := rand.New(rand.NewPCG(1, 1)), map[int]func(context.Context, uint64, protocol.Phase) error{}
+		random := rand.New(rand.NewPCG(1, 1))
+		deaths := map[int]func(context.Context, uint64, protocol.Phase) error{}
 		for k, i := range random.Perm(n - 1)[:dropouts] {
 			phase := []protocol.Phase{protocol.Mask, protocol.Open, protocol.Deal}[k%3]
 			deaths[i+1] = crashAt(first+random.Uint64N(2), phase)
@@ -53,7 +57,9 @@ func TestTrainingWithRandomDropoutsEqualsTheClearOne(t *testing.T) {
 		finished := make(chan struct{})
 		f.runAll(func(ctx context.Context, i int) (state []byte, err error) {
 			cfg := f.config(i)
-			cfg.Linger, cfg.Logger, cfg.Hooks.BeforePhase = 2*time.Second, slog.New(slog.DiscardHandler), deaths[i]
+			cfg.Linger = 2 * time.Second
+			cfg.Logger = slog.New(slog.DiscardHandler)
+			cfg.Hooks.BeforePhase = deaths[i]
 			if i == 0 {
 				defer func() { final = state; close(finished) }()
 				cfg.Progress = func(p Progress) {
@@ -63,7 +69,8 @@ func TestTrainingWithRandomDropoutsEqualsTheClearOne(t *testing.T) {
 				}
 			}
 
-			if state, err = f.run(ctx, cfg, i); deaths[i] == nil {
+			state, err = f.run(ctx, cfg, i)
+			if deaths[i] == nil {
 				return state, err
 			}
 			if !errors.Is(err, errCrash) {

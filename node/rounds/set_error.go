@@ -59,19 +59,25 @@ func (e *SetError) Error() string {
 			"give it another seed", e.Study, e.Time.Format("2 January 2006"))
 	}
 
-	is, with := e.verb("is", "are"), e.verb("Without it", "Without them")
+	is := e.verb("is", "are")
+	with := e.verb("Without it", "Without them")
 	named := strings.Join(e.Hospitals, " ")
-	now, remedy := is+" not here", fmt.Sprintf("Start again when %s %s back", e.names(), is)
+	now := is + " not here"
+	remedy := fmt.Sprintf("Start again when %s %s back", e.names(), is)
 	switch e.reason { // each remedy restores the earlier set, which discloses no hospital's totals
 	case setGone:
-		now, remedy = is+" not in this roster", fmt.Sprintf("Invite %s again: `hospital-node invite %s`", e.names(), named)
+		now = is + " not in this roster"
+		remedy = fmt.Sprintf("Invite %s again: `hospital-node invite %s`", e.names(), named)
 	case setHelps:
-		now, remedy = e.verb("helps", "help")+" without patients in this study", fmt.Sprintf("Take %s off the list of helpers", e.names())
+		now = e.verb("helps", "help") + " without patients in this study"
+		remedy = fmt.Sprintf("Take %s off the list of helpers", e.names())
 	case setBarred:
-		now, with = is+" needed in this study", e.verb("With it", "With them")
+		now = is + " needed in this study"
+		with = e.verb("With it", "With them")
 		remedy = "A study that leaves out other hospitals than an earlier one, as each fold of a validation does, needs their consent"
 	case setAdded:
-		now, with = is+" in this roster", e.verb("With it", "With them")
+		now = is + " in this roster"
+		with = e.verb("With it", "With them")
 		remedy = fmt.Sprintf("The study can run among the members of then: `hospital-node remove %s`, and invite %s again after it", named,
 			e.names())
 	}

@@ -53,7 +53,8 @@ func (g guard) Restrict(a driver.Attempt) (driver.Rule, error) {
 
 // Record stores the set of a sum, and warns of the hospitals that earlier sums have kept out of it.
 func (g guard) Record(a driver.Attempt, set protocol.Set) error {
-	s, h := g.Sums, g.hospital
+	s := g.Sums
+	h := g.hospital
 	for _, party := range s.rule.barred.parties().Minus(set).Minus(s.warned).Parties() {
 		// Only a barred hospital that could have taken part is worth a warning. One that is offline is missing anyway.
 		if !a.Step.IsOptional() && (party == h.Self || h.IsConnected(party)) {

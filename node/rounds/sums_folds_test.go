@@ -22,8 +22,10 @@ func TestEveryFoldRunsWithTheRevealsThatItsRefusalNames(t *testing.T) {
 			s.study = &study.Study{Name: "fold"}
 			sum := store.Sum{Study: "fold", At: atFirst, Members: s.members}
 			if fold < len(s.members) {
-				s.study.Helpers, heldOut = []string{s.members[fold].Name}, append(heldOut, s.members[fold].Name)
-				sum.Members, sum.Missing = slices.Delete(slices.Clone(s.members), fold, fold+1), s.members[fold:fold+1]
+				s.study.Helpers = []string{s.members[fold].Name}
+				heldOut = append(heldOut, s.members[fold].Name)
+				sum.Members = slices.Delete(slices.Clone(s.members), fold, fold+1)
+				sum.Missing = s.members[fold : fold+1]
 			}
 
 			if fold > 0 {

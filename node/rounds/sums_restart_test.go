@@ -77,7 +77,8 @@ func TestARoundThatOneHospitalHasFinishedIsNotSummedAgain(t *testing.T) {
 			k.wait = time.Hour
 			config := func(i int, work Work) setup {
 				cfg := k.keeping(i)
-				cfg.Work, cfg.Sums.computedAt = work, func(state []byte) string { return fmt.Sprint("step-", state[0]) }
+				cfg.Work = work
+				cfg.Sums.computedAt = func(state []byte) string { return fmt.Sprint("step-", state[0]) }
 				return cfg
 			}
 
@@ -150,11 +151,13 @@ func upgradeBehindOne(t *testing.T, k *keepers) {
 	var err error
 	k.study, err = study.New(study.Study{Name: "second", Task: "synthetic", TestFraction: new(float64), Rounds: 2, Tick: "100ms"})
 	require.NoError(t, err)
-	k.work, k.wait = trainings(t, k.study, k.Roster.Thresholds()), time.Hour
+	k.work = trainings(t, k.study, k.Roster.Thresholds())
+	k.wait = time.Hour
 	ended := make(chan struct{})
 	k.runAll(func(ctx context.Context, i int) ([]byte, error) {
 		cfg := k.keeping(i)
-		if cfg.Hooks.BeforePhase = crashAt(1, protocol.Describe); i == 0 {
+		cfg.Hooks.BeforePhase = crashAt(1, protocol.Describe)
+		if i == 0 {
 			cfg.Progress = func(p Progress) {
 				if p.Finished != nil {
 					close(ended)
@@ -197,7 +200,8 @@ func TestASumThatNeedsARestoredHome(t *testing.T) {
 		var err error
 		k.study, err = study.New(study.Study{Name: "second", Task: "synthetic", TestFraction: new(float64), Rounds: 1, Tick: "100ms"})
 		require.NoError(t, err)
-		k.work, k.wait = trainings(t, k.study, k.Roster.Thresholds()), time.Hour
+		k.work = trainings(t, k.study, k.Roster.Thresholds())
+		k.wait = time.Hour
 		k.runAll(func(ctx context.Context, i int) ([]byte, error) {
 			if i == 3 {
 				if err := loseDisk(ctx, k.federation, k.keeping(i), i, 0, protocol.Deal); err != nil {
@@ -219,7 +223,9 @@ func TestASumThatNeedsARestoredHome(t *testing.T) {
 // loseDisk has a hospital lose its disk in a phase of a round, and puts its home back as it was when it first spoke. A backup
 // has nothing of the round that it was made in.
 func loseDisk(ctx context.Context, f *federation, cfg setup, i int, round uint64, phase protocol.Phase) error {
-	studies, backup, crash := filepath.Join(f.Homes[i], "studies"), f.t.TempDir(), crashAt(round, phase)
+	studies := filepath.Join(f.Homes[i], "studies")
+	backup := f.t.TempDir()
+	crash := crashAt(round, phase)
 	made := false
 	cfg.Hooks.BeforePhase = func(ctx context.Context, r uint64, p protocol.Phase) error {
 		if !made {

@@ -62,7 +62,8 @@ func (k *keepers) train(name, trainer string, crash int, back bool) []error {
 		Deadlines:    study.Deadlines{Commit: 50, Deal: 100, Attest: 50, View: 25},
 	})
 	require.NoError(k.t, err)
-	k.work, k.included = trainings(k.t, k.study, k.Roster.Thresholds()), map[uint64][]protocol.Party{}
+	k.work = trainings(k.t, k.study, k.Roster.Thresholds())
+	k.included = map[uint64][]protocol.Party{}
 	ctx, cancel := await.Context(k.t)
 	defer cancel()
 	next := make(chan struct{})
@@ -74,7 +75,8 @@ func (k *keepers) train(name, trainer string, crash int, back bool) []error {
 			if i == 0 {
 				cfg.Progress = func(p Progress) {
 					if r := p.Finished; r != nil {
-						if k.included[r.Round] = r.Included; int(r.Round) == crash {
+						k.included[r.Round] = r.Included
+						if int(r.Round) == crash {
 							close(next)
 						}
 					}
@@ -94,7 +96,8 @@ func (k *keepers) train(name, trainer string, crash int, back bool) []error {
 }
 
 func (k *keepers) keeping(i int) setup {
-	cfg, home := k.config(i), k.Homes[i]
+	cfg := k.config(i)
+	home := k.Homes[i]
 	cfg.Linger = 2 * time.Second
 	cfg.Hooks.Outgoing = func(data []byte) [][]byte {
 		m, err := protocol.DecodeMessage(data)
@@ -180,7 +183,8 @@ func TestFirstSumsOfAStudyHaveOneSet(t *testing.T) {
 	) {
 		t.Run(c.name, func(t *testing.T) {
 			rememberingSums(t, func(t *testing.T, k *keepers) {
-				k.scheme, k.phase = c.scheme, c.phase
+				k.scheme = c.scheme
+				k.phase = c.phase
 				k.waitFor4("only", k.train("only", c.trainer, c.round, false))
 				if err := errors.Join(k.train("only", c.trainer, never, false)...); err != nil { // the end was not for good
 					t.Fatal(err)

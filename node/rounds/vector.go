@@ -96,7 +96,8 @@ func (v vectorSum) bind(dir string) error {
 	if err != nil {
 		return err
 	}
-	digest, file := sha256.Sum256(input), filepath.Join(dir, "input")
+	digest := sha256.Sum256(input)
+	file := filepath.Join(dir, "input")
 
 	switch stored, err := durable.ReadFile(file); {
 	case err != nil || bytes.Equal(stored, digest[:]):

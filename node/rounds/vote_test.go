@@ -41,7 +41,8 @@ func overfitting(t *testing.T, f *federation, scheme, arguments string, noise []
 	require.NoError(t, err)
 
 	for i := range f.work {
-		random, csv := rand.New(rand.NewPCG(uint64(i), 1)), "a,b,c,d,back\n"
+		random := rand.New(rand.NewPCG(uint64(i), 1))
+		csv := "a,b,c,d,back\n"
 		for range 130 {
 			a := random.IntN(101)
 			back := []string{"no", "yes"}[min(1, max(0, a-50+random.IntN(2*noise[i]+1)-noise[i]))]
@@ -61,11 +62,13 @@ func overfitting(t *testing.T, f *federation, scheme, arguments string, noise []
 // each round's model on the patients of the other hospitals, which they have measured at home.
 func trainWithoutTheLast(f *federation, files []string, round uint64) (report curve.Report, losses []float64) {
 	own := make([]map[int]curve.Point, len(files))
-	finished, final := make(chan struct{}), []byte(nil)
+	finished := make(chan struct{})
+	var final []byte
 
 	f.runAll(func(ctx context.Context, i int) ([]byte, error) {
 		cfg := f.config(i)
-		cfg.Linger, own[i] = 0, map[int]curve.Point{}
+		cfg.Linger = 0
+		own[i] = map[int]curve.Point{}
 		var err error
 		if cfg.Sums, err = OpenSums(f.Homes[i], files[i], files[i], f.Roster, f.study); err != nil {
 			return nil, err
@@ -95,7 +98,8 @@ func trainWithoutTheLast(f *federation, files []string, round uint64) (report cu
 	for round := range report.Round() + 1 {
 		var total, tested float64
 		for _, points := range own[:len(own)-1] {
-			total, tested = total+points[round].Metrics["loss"]*float64(points[round].Tested), tested+float64(points[round].Tested)
+			total += points[round].Metrics["loss"] * float64(points[round].Tested)
+			tested += float64(points[round].Tested)
 		}
 		losses = append(losses, total/tested)
 	}

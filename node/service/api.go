@@ -241,7 +241,8 @@ func (s *Service) List(ctx context.Context) (all []Listed, err error) {
 	err = s.call(ctx, func() error {
 		earlier = s.listHistory()
 		for _, study := range s.studies() {
-			all, open = append(all, s.list(study)), append(open, study)
+			all = append(all, s.list(study))
+			open = append(open, study)
 		}
 		return nil
 	})
@@ -262,7 +263,8 @@ func (s *Service) Look(ctx context.Context, name string) (l *Listed, err error) 
 		if err == nil {
 			*l = s.list(study)
 		} else if e, study := s.findEarlier(name); study != nil {
-			*l, err = e.list(s.hospital.Home, study), nil
+			*l = e.list(s.hospital.Home, study)
+			err = nil
 		}
 		return err
 	})
@@ -301,13 +303,18 @@ func (s *Service) Read(ctx context.Context, name, since string) (*Shown, error) 
 // readJob builds the approval text from a job that the caller has made. why is the error of job.New.
 func (s *Service) readJob(ctx context.Context, p *proposal.Study, since string, j *job.Job, why error) (*Shown, error) {
 	shown := &Shown{}
-	if err := s.call(ctx, func() error { shown.Listed, shown.Repeats = s.list(p), s.describeRepeats(p); return nil }); err != nil {
+	if err := s.call(ctx, func() error {
+		shown.Listed = s.list(p)
+		shown.Repeats = s.describeRepeats(p)
+		return nil
+	}); err != nil {
 		return nil, err
 	}
 
 	s.describe(p, j, why, shown)
 	if !shown.State.Closed() { // as in List
-		shown.RowsUsed, shown.Rows = shown.Used, shown.All
+		shown.RowsUsed = shown.Used
+		shown.Rows = shown.All
 	}
 
 	if since != "" {
@@ -488,7 +495,8 @@ func (s *Service) Answer(ctx context.Context, name string, reply Reply) (*Listed
 			if study, err = s.decideDraft(d, reply); err != nil {
 				return err
 			}
-			if listed = s.list(study); !reply.Approve {
+			listed = s.list(study)
+			if !reply.Approve {
 				return nil
 			}
 		}

@@ -17,7 +17,8 @@ func (s *Service) Files(ctx context.Context, name string) (files map[string][]by
 	err = s.call(ctx, func() error {
 		p, err := s.find(name)
 		if _, earlier := s.findEarlier(name); err != nil && earlier != nil {
-			p, err = earlier, nil
+			p = earlier
+			err = nil
 		}
 		if err == nil {
 			files = p.Proposal.Files

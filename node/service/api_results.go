@@ -133,7 +133,8 @@ func (s *Service) Dictionary(ctx context.Context) (text []byte, err error) {
 func (s *Service) latestDictionary() (text []byte) {
 	search := func(book *proposal.Book, self protocol.Party) {
 		for _, p := range book.Studies() {
-			mine, dictionary := p.Said(self), p.Proposal.Files[p.Spec.Dictionary]
+			mine := p.Said(self)
+			dictionary := p.Proposal.Files[p.Spec.Dictionary]
 			// A rejection with Follows came from the node, so the approval of the person still stands.
 			if dictionary != nil && mine != nil && mine.Approved() && (mine.Stage != proposal.No || mine.Follows) {
 				text = dictionary
@@ -156,14 +157,16 @@ func (s *Service) findOrPrepare(ctx context.Context, w *Wanted) (*Shown, error) 
 	// given means that the files are complete. Without their dictionary, only the study file can be compared with earlier ones.
 	given := text.Dictionary == "" || w.Files[text.Dictionary] != nil
 	if own, err := os.ReadFile(filepath.Join(s.hospital.Home, table.DictionaryFile)); err == nil && !given {
-		w.Files[text.Dictionary], given = own, true
+		w.Files[text.Dictionary] = own
+		given = true
 	}
 
 	same := func(files map[string][]byte) bool {
 		if given {
 			return maps.EqualFunc(files, w.Files, bytes.Equal)
 		}
-		proposed, wanted := files[proposal.StudyFile], w.Files[proposal.StudyFile]
+		proposed := files[proposal.StudyFile]
+		wanted := w.Files[proposal.StudyFile]
 		for _, text := range [][]byte{wanted, defaults.WithSafeQuorum(wanted)} {
 			if bytes.Equal(proposed, text) || bytes.Equal(proposed, defaults.WithFullest(text)) {
 				return true
@@ -216,7 +219,11 @@ func (s *Service) showListing(ctx context.Context, p *proposal.Study, err error)
 // Outside redacts a listing for a user who may propose studies but not approve them: nothing that remains depends on this
 // hospital's patients.
 func (l Listed) Outside() Listed {
-	l.Rows, l.RowsUsed, l.AllPatients, l.Curve, l.Results = 0, 0, 0, nil, ""
+	l.Rows = 0
+	l.RowsUsed = 0
+	l.AllPatients = 0
+	l.Curve = nil
+	l.Results = ""
 	if l.Troubled {
 		l.Now, _, _ = strings.Cut(l.Now, ":") // what follows the colon is the local error
 		l.Now += "."

@@ -47,7 +47,8 @@ func (e *ConsentError) Error() string {
 
 // consents lists the consents that an approval of a study requires.
 func (s *Service) consents(spec *study.Study) []Consent {
-	all, members := []Consent{}, s.memberNames()
+	all := []Consent{}
+	members := s.memberNames()
 	for _, name := range spec.Reveals {
 		c := Consent{Code: Reveals(name), Hospital: name, Member: slices.Contains(members, name)}
 		c.Text = fmt.Sprintf("All hospitals can work out %s, from this study and an earlier "+

@@ -68,7 +68,8 @@ func TestApprovalNamesItsConsents(t *testing.T) {
 					t.Errorf("the record does not say what the yes accepts: %+v", e)
 				}
 			}
-			if slices.Sort(approved); len(slices.Compact(approved)) != 4 || len(approved) != 4 {
+			slices.Sort(approved)
+			if len(slices.Compact(approved)) != 4 || len(approved) != 4 {
 				t.Errorf("hospital %d has the yes of %v", i+1, approved)
 			}
 		}
@@ -98,7 +99,8 @@ func TestARejectionHasAName(t *testing.T) {
 				if e.Kind != record.Answered || e.Answer != "no" {
 					continue
 				}
-				if noes++; e.Follows == (e.Hospital == f.Roster.Members[3].Name) || e.Follows && e.Reason != "rejected by "+rejected {
+				noes++
+				if e.Follows == (e.Hospital == f.Roster.Members[3].Name) || e.Follows && e.Reason != "rejected by "+rejected {
 					t.Errorf("hospital %d: %s", i+1, e.Sentence())
 				}
 			}

@@ -61,7 +61,9 @@ func (s *Service) describeEarlierAggregates(hash string) string {
 		return ""
 	}
 
-	numbers, studies, self := 0, map[string]bool{}, s.hospital.Name(s.hospital.Self)
+	numbers := 0
+	studies := map[string]bool{}
+	self := s.hospital.Name(s.hospital.Self)
 	for _, e := range events {
 		if e.Kind == record.Round && e.Hash == hash {
 			break

@@ -90,7 +90,8 @@ func (s *Service) checkOthersSets(ctx context.Context, j *job.Job) error {
 	}
 	all.Wait()
 
-	by, reasons := map[string][]string{}, []string{}
+	by := map[string][]string{}
+	reasons := []string{}
 	for i, party := range connected {
 		err := s.explainTableless(j, j.AllowedBy(answers[i]))
 		if err == nil {

@@ -31,7 +31,8 @@ func TestNewMemberLearnsOfEarlierSets(t *testing.T) {
 		for i, file := range files {
 			added, err := tables.Add(t.Context(), f.Homes[i], file)
 			require.NoError(t, err)
-			if earlier.Table = added.Table.Cut.Name; i < 3 {
+			earlier.Table = added.Table.Cut.Name
+			if i < 3 {
 				require.NoError(t, store.AppendSum(f.Homes[i], earlier, true))
 			}
 		}
@@ -41,7 +42,8 @@ func TestNewMemberLearnsOfEarlierSets(t *testing.T) {
 			_, err := NewClient(f.Homes[3]).Propose(t.Context(), wanted)
 			return err
 		}
-		s, name := f.services[3], f.Roster.Members[3].Name
+		s := f.services[3]
+		name := f.Roster.Members[3].Name
 		await.Until(t, "all four are connected", func() bool { return s.reachable().Len() == 4 })
 		err = propose("")
 		if err == nil {

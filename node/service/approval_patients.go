@@ -143,7 +143,8 @@ func (s *Service) describeMissingTables(p *proposal.Study, state proposal.State)
 		words.Plural(len(names), "has", "have"))
 
 	// with counts the hospitals that would be left with patients. Two can compute only regressions, on shares, and one nothing.
-	reveal, with := "", p.Spec.WithPatients(s.hospital.Parties())-len(names)
+	reveal := ""
+	with := p.Spec.WithPatients(s.hospital.Parties()) - len(names)
 	switch {
 	case with < 2 || with == 2 && !p.Spec.Questions().Regressions():
 		return text

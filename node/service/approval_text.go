@@ -73,7 +73,11 @@ func (s *Service) describe(p *proposal.Study, j *job.Job, why error, shown *Show
 	}
 
 	shown.Documents = s.documentsOf(p)
-	shown.Spec, shown.Used, shown.All, shown.Missing, shown.Reasons = p.Spec, j.Used, j.Rows, j.Missing, []string{}
+	shown.Spec = p.Spec
+	shown.Used = j.Used
+	shown.All = j.Rows
+	shown.Missing = j.Missing
+	shown.Reasons = []string{}
 	shown.UsedPatients, shown.AllPatients = countRepeated(j)
 	if shown.State == proposal.Finished { // its snapshot may have been removed since
 		why = nil
@@ -165,7 +169,8 @@ func (s *Service) Members() study.Members {
 		m.Others = append(m.Others, words.Name(s.hospital.Name(party)))
 	}
 	if key, err := s.hospital.Roster.PaillierKey(); err == nil && key != nil {
-		m.KeyHolders, m.DealtKey = key.Holders(), !s.hospital.Roster.JointKey
+		m.KeyHolders = key.Holders()
+		m.DealtKey = !s.hospital.Roster.JointKey
 	}
 	return m
 }

@@ -67,7 +67,8 @@ func BenchmarkPropose(b *testing.B) {
 		f := newRealFederation(b, 4)
 		_, err := tables.Add(b.Context(), f.Homes[0], file)
 		require.NoError(b, err)
-		start, n := processor.Time(), 0
+		start := processor.Time()
+		n := 0
 		for b.Loop() {
 			n++
 			files := map[string][]byte{proposal.StudyFile: []byte(fmt.Sprintf("name = \"study-%d\"\n%s", n, study)), "d.toml": []byte(text)}

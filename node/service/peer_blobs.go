@@ -51,7 +51,8 @@ func (s *Service) fetchBlobs(ctx context.Context) {
 		if s.fetching[p.ID] || p.State() == proposal.Over || !p.Approved().Has(s.hospital.Self) {
 			continue
 		}
-		missing, from := s.missingBlobs(p.Spec), p.Approved().And(protocol.NewSet(s.hospital.Connected()...)).Parties()
+		missing := s.missingBlobs(p.Spec)
+		from := p.Approved().And(protocol.NewSet(s.hospital.Connected()...)).Parties()
 		if len(missing) == 0 || len(from) == 0 {
 			continue
 		}
@@ -73,7 +74,8 @@ func (s *Service) fetchBlobs(ctx context.Context) {
 // hospital's approval yet.
 func (s *Service) download(ctx context.Context, study protocol.Hash, attempt func() (complete bool)) {
 	pause := min(max(2*s.pauses[study], blobPoll), retryAfter)
-	s.fetching[study], s.pauses[study] = true, pause
+	s.fetching[study] = true
+	s.pauses[study] = pause
 
 	s.tasks.Go(func() {
 		complete := attempt()
@@ -85,7 +87,8 @@ func (s *Service) download(ctx context.Context, study protocol.Hash, attempt fun
 		}
 
 		s.post(ctx, func() {
-			if delete(s.fetching, study); complete {
+			delete(s.fetching, study)
+			if complete {
 				delete(s.pauses, study)
 			}
 		})

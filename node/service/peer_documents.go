@@ -54,7 +54,8 @@ func (s *Service) fetchDocuments(ctx context.Context) {
 		if study.State().Closed() || s.fetching[study.ID] {
 			continue
 		}
-		missing, from := s.documents.Missing(study.Documents), s.hospital.Connected()
+		missing := s.documents.Missing(study.Documents)
+		from := s.hospital.Connected()
 		if len(missing) == 0 || len(from) == 0 {
 			continue
 		}

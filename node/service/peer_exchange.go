@@ -227,7 +227,8 @@ func (s *Service) exchange(ctx context.Context, party protocol.Party) {
 		}
 		p.Lock()
 		run = p.again[party] && ctx.Err() == nil
-		p.again[party], p.busy[party] = false, run
+		p.again[party] = false
+		p.busy[party] = run
 		p.Unlock()
 	}
 }

@@ -110,7 +110,8 @@ func (e *epoch) list(home string, study *proposal.Study) Listed {
 	case l.State == proposal.Over:
 		l.Now = "Stopped without results."
 	default:
-		l.State, l.Now = proposal.Over, "The members or their key changed before it ended. Propose it again."
+		l.State = proposal.Over
+		l.Now = "The members or their key changed before it ended. Propose it again."
 	}
 	if l.State == proposal.Over {
 		l.Ended = &Ended{Reason: cmp.Or(why, l.Now)}

@@ -41,7 +41,8 @@ func (s *Service) describeUpgrades(p *proposal.Study) string {
 	for _, party := range incompatible.Parties() {
 		peer := &s.presence.hellos[party]
 		if peer.computes(p.Spec.Kind()) > s.computes[p.Spec.Kind()] {
-			newer, version = append(newer, words.Name(s.hospital.Name(party))), node.ReadableVersion(peer.Version)
+			newer = append(newer, words.Name(s.hospital.Name(party)))
+			version = node.ReadableVersion(peer.Version)
 		} else if older = append(older, words.Name(s.hospital.Name(party))); len(newer) == 0 {
 			version = node.ReadableVersion(peer.Version)
 		}

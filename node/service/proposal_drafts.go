@@ -44,7 +44,8 @@ func (s *Service) openDrafts() error {
 
 	for _, d := range all {
 		n, err := proposal.Decode(d.Notice)
-		if d.notice = &n; err == nil && s.parseDraft(d) == nil {
+		d.notice = &n
+		if err == nil && s.parseDraft(d) == nil {
 			s.drafts = append(s.drafts, d)
 		}
 	}
@@ -58,7 +59,8 @@ func (s *Service) parseDraft(d *draft) error {
 	if _, errs := scratch.Add(d.notice); len(errs) > 0 {
 		return errors.Join(errs...)
 	}
-	d.study, d.Notice = scratch.Proposed(d.notice), d.notice.Encode()
+	d.study = scratch.Proposed(d.notice)
+	d.Notice = d.notice.Encode()
 	return nil
 }
 
@@ -153,8 +155,12 @@ func (s *Service) decideDraft(d *draft, reply Reply) (*proposal.Study, error) {
 
 // describeDraft overrides the state in the listing of a draft.
 func (s *Service) describeDraft(d *draft, l *Listed) {
-	if l.State, l.Ended = Draft, d.Refused; d.Refused != nil {
-		l.State, l.Mine, l.Now = proposal.Over, "no", d.Refused.String()
+	l.State = Draft
+	l.Ended = d.Refused
+	if d.Refused != nil {
+		l.State = proposal.Over
+		l.Mine = "no"
+		l.Now = d.Refused.String()
 		return
 	}
 	l.Now = fmt.Sprintf("A draft. The other hospitals hear of it when somebody at %s approves it.", s.Members().Self)

@@ -171,7 +171,8 @@ func TestOnlyAnApprovedStudyLendsItsDictionary(t *testing.T) {
 		furnish(t, f.Homes[:2]...)
 		propose := func(i int, name string, draft bool) {
 			t.Helper()
-			text, dictionary := strings.Replace(askedStudy, "ages", name, 1), "# "+name+"\n"+askedDictionary
+			text := strings.Replace(askedStudy, "ages", name, 1)
+			dictionary := "# " + name + "\n" + askedDictionary
 			files := map[string][]byte{proposal.StudyFile: []byte(text), "d.toml": []byte(dictionary)}
 			_, err := NewClient(f.Homes[i]).Propose(t.Context(), Wanted{Files: files, Draft: draft})
 			require.NoError(t, err)

@@ -15,7 +15,9 @@ type recordedFact struct {
 func (s *Service) factOf(e record.Event) recordedFact {
 	fact := recordedFact{kind: e.Kind, hash: e.Hash, hospital: e.Hospital, answer: e.Answer, result: e.Result}
 	if e.Hospital == s.hospital.Name(s.hospital.Self) {
-		fact.person, fact.shown, fact.note = e.Person, e.Shown, e.Note
+		fact.person = e.Person
+		fact.shown = e.Shown
+		fact.note = e.Note
 	}
 	return fact
 }

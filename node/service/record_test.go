@@ -43,7 +43,9 @@ func TestACrashNeitherLosesNorDoublesALineOfTheRecord(t *testing.T) {
 		}
 		check := func(when string, answers int) {
 			t.Helper()
-			if asked, answered := f.lines(1, record.Asked, "h1"), f.lines(1, record.Answered, "h2"); asked != 1 || answered != answers {
+			asked := f.lines(1, record.Asked, "h1")
+			answered := f.lines(1, record.Answered, "h2")
+			if asked != 1 || answered != answers {
 				t.Errorf("%s: the record has %d proposals and %d own answers, want 1 and %d", when, asked, answered, answers)
 			}
 		}

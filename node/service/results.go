@@ -75,7 +75,8 @@ func (s *Service) saveResult(p *proposal.Study, of *roster.Roster, r result, dat
 			return s.writeResults(place, folder, p.Spec, r.State)
 		}
 
-		if about.Why = r.Ended.Error(); p.Spec.HasCurve() {
+		about.Why = r.Ended.Error()
+		if p.Spec.HasCurve() {
 			about.Round, err = s.writeAborted(folder, p, of, about.Why)
 		}
 		return err

@@ -124,7 +124,8 @@ func (s *Service) savePartial(p *proposal.Study, of *roster.Roster, at training.
 	}
 
 	about := aboutOf(p, of)
-	about.Partial, about.Why = true, at.Why
+	about.Partial = true
+	about.Why = at.Why
 	for _, r := range reports {
 		about.Round = max(about.Round, r.Round())
 	}
@@ -212,7 +213,8 @@ func (s *Service) finishStopped(ctx context.Context) {
 		}
 
 		_, about := partialResultsOf(s.hospital.Home, p)
-		if s.trainings.stopped[p.ID] = about.Why != ""; about.Why != "" { // a reason in the results shows that they were written before a restart
+		s.trainings.stopped[p.ID] = about.Why != ""
+		if about.Why != "" { // a reason in the results shows that they were written before a restart
 			continue
 		}
 
@@ -267,7 +269,8 @@ func (s *Service) listTraining(p *proposal.Study, l *Listed) {
 
 	l.Saving = s.isStoppedTraining(p) && !s.trainings.stopped[p.ID]
 	if folder, about := partialResultsOf(s.hospital.Home, p); about.Why != "" && about.Round > 0 {
-		l.Results, l.StoppedAfter = folder, about.Round
+		l.Results = folder
+		l.StoppedAfter = about.Round
 		l.Now = strings.Replace(l.Now, "Stopped without results", fmt.Sprintf("Stopped after round %d", about.Round), 1)
 	}
 }

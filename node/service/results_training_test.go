@@ -126,7 +126,8 @@ func TestATrainingIsStoppedAndContinued(t *testing.T) {
 	t.Parallel()
 
 	f := newRealFederation(t, 4)
-	folder, stalled := f.packProgram(), f.stall(3, 3)
+	folder := f.packProgram()
+	stalled := f.stall(3, 3)
 
 	first, err := f.proposeProgram(folder, "rounds = 100000\n")
 	require.NoError(t, err)

@@ -35,7 +35,8 @@ func TestNobodyLearnsWhoIsHere(t *testing.T) {
 			f := newFederation(t, 4)
 			for i, home := range f.Homes {
 				file := filepath.Join(t.TempDir(), "table.csv")
-				if exportOf(t, file, 80); i == 3 {
+				exportOf(t, file, 80)
+				if i == 3 {
 					require.NoError(t, os.WriteFile(file, []byte(fmt.Sprintf("number,age,sex\n1,%d,f\n2,9,m\n3,8,f\n", age)), 0o600))
 				}
 				_, err := tables.Add(t.Context(), home, file)

@@ -44,7 +44,8 @@ func (w *diskWait) hasRoom(now time.Time) bool {
 	}
 	if !w.over && now.Sub(w.probed) >= diskPoll {
 		free, writable := w.probe()
-		w.probed, w.over = now, writable && (!w.writable || free >= w.free+minFreed)
+		w.probed = now
+		w.over = writable && (!w.writable || free >= w.free+minFreed)
 	}
 	return w.over
 }

@@ -25,7 +25,9 @@ func TestStudyIsRetriedSoonAfterTheDiskHasRoom(t *testing.T) {
 		"room was made":               {true, 500 << 20, true, true},
 	} {
 		w := newDiskWait(t.TempDir(), fmt.Errorf("save the state: %w", syscall.ENOSPC))
-		w.free, w.writable, w.probe = 0, c.writableThen, func() (uint64, bool) { return c.free, c.writable }
+		w.free = 0
+		w.writable = c.writableThen
+		w.probe = func() (uint64, bool) { return c.free, c.writable }
 		failure := localFailure{since: w.probed, disk: w}
 
 		if failure.mayRetry(failure.since) || failure.mayRetry(failure.since.Add(2*time.Second)) != c.want {

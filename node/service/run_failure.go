@@ -114,7 +114,8 @@ func (s *Service) recordWriteOutcome(study *proposal.Study, err error) {
 		return
 	}
 
-	before, disk := s.failures[study.ID], newDiskWait(s.hospital.Home, err)
+	before := s.failures[study.ID]
+	disk := newDiskWait(s.hospital.Home, err)
 	if before.why != err.Error() && (disk == nil || before.disk == nil) { // the error of a full disk names a new temporary file each time
 		s.hospital.Logger.Error("write the results", "study", study.Name, "error", err)
 	}

@@ -205,7 +205,8 @@ func TestAnOpenProposalWithoutDefaultsGetsNone(t *testing.T) {
 	t.Parallel()
 
 	synctest.Test(t, func(t *testing.T) {
-		s, files := newFederation(t, 3).services[0], privateProgramFiles(4)
+		s := newFederation(t, 3).services[0]
+		files := privateProgramFiles(4)
 		p := &proposal.Proposal{Files: files}
 		spec, err := p.Parse(protocol.Hash{})
 		require.NoError(t, err)

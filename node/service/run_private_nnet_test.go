@@ -42,7 +42,8 @@ func TestAPrivateNetworkFromProposalToResults(t *testing.T) {
 		f.hook = nil
 
 		for i, home := range f.Homes {
-			text, folder := []byte("patient_id,age,sex\n"), t.TempDir()
+			text := []byte("patient_id,age,sex\n")
+			folder := t.TempDir()
 			for row := range 800 {
 				text = fmt.Appendf(text, "P%d,%d,%s\n", row/2, 30+(7*row+i)%50, []string{"f", "m"}[row/2%2])
 			}

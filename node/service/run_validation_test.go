@@ -36,7 +36,8 @@ func TestAModelTravelsAndIsValidated(t *testing.T) {
 	t.Parallel()
 
 	f := newRealFederation(t, 3)
-	folder, bundle := f.packProgram(), &trainer.Bundle{}
+	folder := f.packProgram()
+	bundle := &trainer.Bundle{}
 	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}
 	require.NoError(t, trainer.Inspect(t.Context(), cfg, bundle, trainer.Start{Settings: map[string]any{"values": 20_000, "first": 7}}))
 	require.NoError(t, bundle.SaveInitial(filepath.Join(folder, "program.toml")))
@@ -70,7 +71,8 @@ func TestAProgramIsProposedWithoutItsUntrainedModel(t *testing.T) {
 	t.Parallel()
 
 	f := newRealFederation(t, 3)
-	folder, bundle := f.packProgram(), &trainer.Bundle{}
+	folder := f.packProgram()
+	bundle := &trainer.Bundle{}
 	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}
 	require.NoError(t, trainer.Inspect(t.Context(), cfg, bundle, trainer.Start{Settings: map[string]any{"values": 20_000}}))
 	require.NoError(t, bundle.SaveInitial(filepath.Join(t.TempDir(), "program.toml")))

@@ -289,18 +289,24 @@ func (s *Service) declareWith(statement proposal.Statement, event record.Event) 
 	}
 
 	event.Kind = record.Answered
-	event.Study, event.Hash = study.Name, study.ID.String()
+	event.Study = study.Name
+	event.Hash = study.ID.String()
 	event.Hospital = s.hospital.Name(s.hospital.Self)
 	event.Person = statement.Person
 	event.Reason = cmp.Or(event.Reason, statement.Reason)
 	event.Follows = statement.Follows
 	switch statement.Stage {
 	case proposal.Yes:
-		event.Answer, event.Shown, event.Reveals = "yes", s.shown[study.Name].Text, study.Spec.Reveals
+		event.Answer = "yes"
+		event.Shown = s.shown[study.Name].Text
+		event.Reveals = study.Spec.Reveals
 	case proposal.No:
 		event.Answer = "no"
 	case proposal.Ended:
-		event.Kind, event.Result, event.Person, s.headUnconfirmed = record.Ended, statement.Result.String(), "", true
+		event.Kind = record.Ended
+		event.Result = statement.Result.String()
+		event.Person = ""
+		s.headUnconfirmed = true
 		// The end replaces the approval in the book, so it carries the approver's name on.
 		if mine := study.Said(s.hospital.Self); mine != nil {
 			statement.Person = mine.Person
@@ -350,7 +356,8 @@ func (s *Service) receive(from protocol.Party, notices []*proposal.Notice) error
 			end++
 		}
 		group := notices[:end]
-		if notices = notices[end:]; !s.admitProposal(from, group[0]) {
+		notices = notices[end:]
+		if !s.admitProposal(from, group[0]) {
 			continue
 		}
 
@@ -453,8 +460,12 @@ func (s *Service) recordNews(n *proposal.Notice) error {
 		return s.recordProposal(study)
 	}
 
-	said, study := n.Statement, s.book.Study(n.Statement.Study)
-	event.Kind, event.Study, event.Hash, event.Answer = record.Answered, study.Name, study.ID.String(), "yes"
+	said := n.Statement
+	study := s.book.Study(n.Statement.Study)
+	event.Kind = record.Answered
+	event.Study = study.Name
+	event.Hash = study.ID.String()
+	event.Answer = "yes"
 	if said.Stage == proposal.Yes || n.First() && said.Approved() { // the last approver begins at once, and publishes only that
 		// A later stage implies the approval, but its reason is not the approval's, nor is the person who withdrew.
 		approved := event
@@ -472,6 +483,9 @@ func (s *Service) recordNews(n *proposal.Notice) error {
 	if said.Stage != proposal.No {
 		return nil
 	}
-	event.Answer, event.Person, event.Reason, event.Follows = "no", said.Person, said.Reason, said.Follows
+	event.Answer = "no"
+	event.Person = said.Person
+	event.Reason = said.Reason
+	event.Follows = said.Follows
 	return s.recordOnce(event)
 }

@@ -113,7 +113,8 @@ func (f *federation) start(i int) {
 func (f *federation) end(i int) {
 	if f.stop[i] != nil {
 		f.stop[i]()
-		f.stop[i], f.services[i] = nil, nil
+		f.stop[i] = nil
+		f.services[i] = nil
 	}
 }
 
@@ -234,7 +235,8 @@ func TestAStudyOnSharesIsProposed(t *testing.T) {
 			for n == 2 && told != "Step 1 of 3 is done." && told != "Step 2 of 3 is done." { // with more it is over before anybody looks
 				list, err := f.services[0].List(t.Context())
 				require.NoError(t, err)
-				if told = list[0].Now; list[0].State == proposal.Finished {
+				told = list[0].Now
+				if list[0].State == proposal.Finished {
 					t.Errorf("%d hospitals: nobody was told how far it is", n)
 					break
 				}

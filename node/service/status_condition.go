@@ -19,14 +19,16 @@ func (s *Service) conditionOf(study *proposal.Study) condition.Condition {
 		return condition.Condition{}
 	}
 
-	view, tracker := s.membersOf(study), &condition.Tracker{}
+	view := s.membersOf(study)
+	tracker := &condition.Tracker{}
 	if r := s.running; r != nil && r.study.ID == study.ID {
 		tracker = &r.condition
 	}
 	c := tracker.Condition(view, time.Now())
 	if s.continuesWithoutUs(study) {
 		// This hospital alone sees too few compatible ones. The study itself is not paused.
-		c.Paused, c.Waiting = nil, nil
+		c.Paused = nil
+		c.Waiting = nil
 	}
 	return c
 }

@@ -126,7 +126,11 @@ func (s *Service) list(study *proposal.Study) Listed {
 		l.Answers[s.hospital.Name(party)] = answerOf(study.Said(party))
 		d := Decision{Hospital: s.hospital.Name(party), Connected: here.Has(party)}
 		if said := study.Said(party); said != nil {
-			d.Stage, d.Person, d.Reason, d.Begun, d.Follows = said.Stage, said.Person, said.Reason, said.Begun, said.Follows
+			d.Stage = said.Stage
+			d.Person = said.Person
+			d.Reason = said.Reason
+			d.Begun = said.Begun
+			d.Follows = said.Follows
 		}
 		l.Decisions = append(l.Decisions, d)
 	}
@@ -140,7 +144,10 @@ func (s *Service) list(study *proposal.Study) Listed {
 
 	if r := s.running; r != nil && r.study.ID == study.ID && r.progress.Load() != nil {
 		at := r.progress.Load()
-		l.Round, l.Rounds, l.Started, l.Curve = at.Round, at.Last, r.since, r.accuracy.snapshot()
+		l.Round = at.Round
+		l.Rounds = at.Last
+		l.Started = r.since
+		l.Curve = r.accuracy.snapshot()
 		if set := r.lastIncluded.Load(); set != nil {
 			l.Included = s.hospital.Roster.Names(set.Parties())
 		}
@@ -150,7 +157,8 @@ func (s *Service) list(study *proposal.Study) Listed {
 		l.Ended = s.describeEnding(study)
 	}
 	c := s.conditionOf(study)
-	l.Paused, l.TrainingRound = c.Paused, c.TrainingRound
+	l.Paused = c.Paused
+	l.TrainingRound = c.TrainingRound
 	l.Now, l.Troubled = s.describeState(study, l, c), s.hasFailure(study, l)
 	l.Unwritten = l.Troubled && s.failures[study.ID].unwritten
 	s.listTraining(study, &l)
@@ -182,7 +190,8 @@ func (s *Service) hasFailure(study *proposal.Study, l Listed) bool {
 // describeState returns Listed.Now, the state of a study in plain words.
 func (s *Service) describeState(study *proposal.Study, l Listed, c condition.Condition) string {
 	self := words.Name(s.hospital.Name(s.hospital.Self))
-	if t := s.failures[study.ID]; s.hasFailure(study, l) {
+	t := s.failures[study.ID]
+	if s.hasFailure(study, l) {
 		if t.unwritten {
 			return "Finished, but " + self + " could not write the results: " + t.why
 		}

@@ -61,7 +61,9 @@ func (s *Service) logStudies(now time.Time) {
 			s.log(study, line)
 		}
 		if state := study.State(); state != logged.state && !s.awaitsReason(study) {
-			logged.state, logged.since, logged.round = state, now, 0
+			logged.state = state
+			logged.since = now
+			logged.round = 0
 			s.logState(study)
 		}
 		s.logWaiting(study, logged, now)
@@ -155,7 +157,10 @@ func (s *Service) logWaiting(study *proposal.Study, logged *loggedStudy, now tim
 		if logged.waits != "" && study.State() == proposal.Running {
 			s.log(study, "goes on")
 		}
-		logged.waits, logged.paused, logged.round, logged.since = "", false, round, now
+		logged.waits = ""
+		logged.paused = false
+		logged.round = round
+		logged.since = now
 		return
 	}
 
@@ -170,7 +175,9 @@ func (s *Service) logWaiting(study *proposal.Study, logged *loggedStudy, now tim
 		return
 	}
 
-	logged.waits, logged.paused, logged.since = wait, c.Paused != nil, now
+	logged.waits = wait
+	logged.paused = c.Paused != nil
+	logged.since = now
 	for _, party := range c.Waiting { // the reasons change with every dial, and would repeat the line
 		if why := s.hospital.Unreachable(party); why != "" {
 			wait += fmt.Sprintf("; %s: %s", s.hospital.Name(party), why)

@@ -13,7 +13,8 @@ import (
 )
 
 func TestTheLogNamesTheFolderOfASecondStudyOfAName(t *testing.T) {
-	home, second := t.TempDir(), &proposal.Study{Name: "pilot", ID: protocol.Hash{2}}
+	home := t.TempDir()
+	second := &proposal.Study{Name: "pilot", ID: protocol.Hash{2}}
 	for i, id := range []protocol.Hash{{1}, second.ID} { // before and after its own folder is written
 		folder := resultsFolder(home, "pilot", i+1)
 		require.NoError(t, os.MkdirAll(folder, 0o700))

@@ -27,7 +27,8 @@ type overview struct {
 // publishOverview summarises the book, and installs the summary in the hospital's status.
 func (s *Service) publishOverview() {
 	o := &overview{counts: map[string]int{}, undecided: []string{}, finished: map[string]bool{}, ended: map[string]string{}}
-	o.roster, o.ceremony = s.hospital.Roster, s.keyProgress().Paused
+	o.roster = s.hospital.Roster
+	o.ceremony = s.keyProgress().Paused
 	for _, e := range s.history {
 		for _, study := range e.book.Studies() {
 			if study.State() == proposal.Finished {
@@ -39,13 +40,15 @@ func (s *Service) publishOverview() {
 	}
 
 	for _, study := range s.studies() {
-		state, mine := study.State(), study.Said(s.hospital.Self)
+		state := study.State()
+		mine := study.Said(s.hospital.Self)
 		if d := s.draftOf(study.ID); d != nil && d.Refused != nil { // somebody here rejected it before it was sent
 			state = proposal.Over
 		}
 		o.counts[string(state)]++
 
-		o.finished[study.Name], o.ended[study.Name] = state == proposal.Finished, ""
+		o.finished[study.Name] = state == proposal.Finished
+		o.ended[study.Name] = ""
 		switch {
 		case state == proposal.Over:
 			o.ended[study.Name] = s.describeEnding(study).String()
@@ -57,7 +60,9 @@ func (s *Service) publishOverview() {
 		case state == proposal.Running && (s.running == nil || s.running.study.ID == study.ID):
 			// The warning on versions names those left out of this hospital's rounds. If this hospital is the one left out, or no round
 			// runs here, it says instead who has to upgrade.
-			o.running, o.condition, o.versions = study.Name, s.conditionOf(study), s.describeLeftOut(study)
+			o.running = study.Name
+			o.condition = s.conditionOf(study)
+			o.versions = s.describeLeftOut(study)
 			if s.continuesWithoutUs(study) {
 				o.versions = s.describeExclusion(study)
 			} else if o.condition.Paused != nil || s.running == nil {
@@ -72,7 +77,8 @@ func (s *Service) publishOverview() {
 // apply completes a status. A study that no longer runs here has left its last round there, which is corrected by how it ended.
 // studying says that a study is filling in the status itself.
 func (o *overview) apply(status *node.Status, studying bool) {
-	status.Studies, status.Undecided = o.counts, o.undecided
+	status.Studies = o.counts
+	status.Undecided = o.undecided
 	status.Paused = o.ceremony
 	if o.running != "" && o.versions != "" {
 		status.Warnings = append(status.Warnings, "study "+o.running+": "+o.versions)
@@ -80,7 +86,12 @@ func (o *overview) apply(status *node.Status, studying bool) {
 	// The running study's condition applies if the status is about that study, or if the study is paused before it could start here.
 	if o.running != "" && (o.running == status.Study && !status.Finished || o.condition.Paused != nil) {
 		if o.running != status.Study { // it cannot even start here
-			status.Study, status.Finished, status.Ended, status.Round, status.Step, status.Phase = o.running, false, "", 0, "", ""
+			status.Study = o.running
+			status.Finished = false
+			status.Ended = ""
+			status.Round = 0
+			status.Step = ""
+			status.Phase = ""
 		}
 		o.condition.Apply(status, o.roster)
 		return
@@ -92,9 +103,11 @@ func (o *overview) apply(status *node.Status, studying bool) {
 	status.Waiting = []string{}
 	switch why := o.ended[status.Study]; {
 	case o.finished[status.Study]:
-		status.Finished, status.Ended = true, ""
+		status.Finished = true
+		status.Ended = ""
 	case why != "" && status.Ended == "":
-		status.Finished, status.Ended = false, why
+		status.Finished = false
+		status.Ended = why
 	}
 }
 

@@ -60,7 +60,8 @@ func TestHeldOutPatientsAreThoseThatANetworkTested(t *testing.T) {
 			return int(f.answersOf(0, spec)[0].Glance["nobs.test"])
 		}
 
-		tested, marked := run("tested", ""), 0
+		tested := run("tested", "")
+		marked := 0
 		for i := range 3 {
 			f.addTable(i, 200) // the study's own snapshot counts
 			counts, err := f.heldOut(i, "tested")

@@ -39,7 +39,8 @@ func decodeLines[T any](data []byte, decode func(line []byte) (T, error)) (all [
 			return nil, 0, fmt.Errorf("line %d is damaged (%w): put the file back from a copy. Without that line this hospital does not "+
 				"notice what can be read by subtracting sums", line, err)
 		}
-		all, whole = append(all, one), whole+length+1
+		all = append(all, one)
+		whole = whole + length + 1
 	}
 }
 

@@ -268,7 +268,8 @@ func (l *Log) decode(body []byte, kept *Kept) error {
 				return errShort
 			}
 			end := 4 + int(binary.BigEndian.Uint32(data))
-			chunks, data = append(chunks, data[4:end]), data[end:]
+			chunks = append(chunks, data[4:end])
+			data = data[end:]
 		}
 		kept.Parts = append(kept.Parts, chunks)
 		return nil
@@ -323,10 +324,13 @@ func (l *Log) Keep(part protocol.Chunks) error {
 // partRecord returns the record of a small part in pieces, so that its chunks are not copied.
 func partRecord(part protocol.Chunks) [][]byte {
 	head := append(make([]byte, frameSize, frameSize+1), kindPart)
-	pieces, size, sum := [][]byte{head}, 1, crc32.Checksum(head[frameSize:], castagnoli)
+	pieces := [][]byte{head}
+	size := 1
+	sum := crc32.Checksum(head[frameSize:], castagnoli)
 	for _, chunk := range part {
 		length := binary.BigEndian.AppendUint32(nil, uint32(len(chunk)))
-		pieces, size = append(pieces, length, chunk), size+len(length)+len(chunk)
+		pieces = append(pieces, length, chunk)
+		size = size + len(length) + len(chunk)
 		sum = crc32.Update(crc32.Update(sum, castagnoli, length), castagnoli, chunk)
 	}
 

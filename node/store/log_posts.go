@@ -63,7 +63,8 @@ func ReadPosts(dir string, round uint64) (Posts, error) {
 		return Posts{}, &DamagedError{name, 0, "it has no header"}
 	}
 
-	l, kept := Log{}, Kept{}
+	l := Log{}
+	kept := Kept{}
 	for from := bytes.NewReader(rest); ; {
 		at := int64(len(data) - from.Len())
 		body, err := readRecord(from)

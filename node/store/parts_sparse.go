@@ -60,7 +60,8 @@ func (s *Parts) Sparse(ref protocol.Ref, x Index) (Sparse, error) {
 	if _, err := s.pack.file.WriteAt(appendIndex(head, x), s.pack.end); err != nil {
 		return Sparse{}, fmt.Errorf("store a part: %w", err)
 	}
-	s.pack.end, s.sparse[ref.Root] = end, w
+	s.pack.end = end
+	s.sparse[ref.Root] = w
 	return w, nil
 }
 
@@ -256,7 +257,8 @@ func (s *Parts) clearSparse(keep map[protocol.Hash]bool) (files []string, err er
 
 	needed := map[*pack]bool{}
 	for root, w := range s.sparse {
-		if needed[w.pack] = needed[w.pack] || keep[root]; !keep[root] {
+		needed[w.pack] = needed[w.pack] || keep[root]
+		if !keep[root] {
 			delete(s.sparse, root)
 		}
 	}

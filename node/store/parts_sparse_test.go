@@ -19,7 +19,9 @@ func tenChunks(t *testing.T, size int) (content protocol.Chunks, ref protocol.Re
 	t.Helper()
 	for i := range 10 {
 		chunk := bytes.Repeat([]byte{byte(i + 1)}, size)
-		content, x.Lengths, x.Leaves = append(content, chunk), append(x.Lengths, uint32(size)), append(x.Leaves, protocol.Leaf(chunk))
+		content = append(content, chunk)
+		x.Lengths = append(x.Lengths, uint32(size))
+		x.Leaves = append(x.Leaves, protocol.Leaf(chunk))
 	}
 	ref, err := protocol.RefOf(content)
 	require.NoError(t, err)
@@ -153,18 +155,21 @@ func TestTornSparseParts(t *testing.T) {
 // The slices of a round cost one sync of their file and one of its folder, however many hospitals they come from. They survive a
 // restart and the next round, and their file goes with the last of them.
 func TestSlicesOfARoundAreSyncedTogether(t *testing.T) {
-	dir, syncs := t.TempDir(), 0
+	dir := t.TempDir()
+	syncs := 0
 	durable.Synced = func() { syncs++ }
 	defer func() { durable.Synced = nil }()
 
-	s, contents := openParts(t, dir), map[protocol.Hash]protocol.Chunks{}
+	s := openParts(t, dir)
+	contents := map[protocol.Hash]protocol.Chunks{}
 	keep := map[protocol.Hash]bool{}
 	for size := 1; size <= 100; size++ {
 		content, ref, x := tenChunks(t, size)
 		w, err := s.Sparse(ref, x)
 		require.NoError(t, err)
 		require.NoError(t, w.Write(size%10, content[size%10]))
-		contents[ref.Root], keep[ref.Root] = content, true
+		contents[ref.Root] = content
+		keep[ref.Root] = true
 	}
 	require.NoError(t, errors.Join(s.Sync(), s.Sync()))
 	if syncs != 2 {

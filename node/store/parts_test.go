@@ -201,7 +201,9 @@ func TestPartialDownloadIsServed(t *testing.T) {
 	var x Index
 	for i := range 10 {
 		chunk := bytes.Repeat([]byte{byte(i)}, protocol.ChunkSize)
-		content, x.Lengths, x.Leaves = append(content, chunk), append(x.Lengths, protocol.ChunkSize), append(x.Leaves, protocol.Leaf(chunk))
+		content = append(content, chunk)
+		x.Lengths = append(x.Lengths, protocol.ChunkSize)
+		x.Leaves = append(x.Leaves, protocol.Leaf(chunk))
 	}
 	ref, err := protocol.RefOf(content)
 	require.NoError(t, err)

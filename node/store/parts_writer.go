@@ -150,7 +150,8 @@ func (w *Writer) Write(i int, chunk []byte) error {
 		w.part.content[i] = bytes.Clone(chunk)
 	}
 	if !w.has[i] {
-		w.has[i], w.dirty = true, true
+		w.has[i] = true
+		w.dirty = true
 		w.left--
 	}
 	return nil

@@ -51,7 +51,8 @@ func (s *Parts) putLinked(file, suffix string, state State) (protocol.Ref, error
 	chunks := state.chunks()
 	var x Index
 	for _, chunk := range chunks {
-		x.Lengths, x.Leaves = append(x.Lengths, uint32(len(chunk))), append(x.Leaves, protocol.Leaf(chunk))
+		x.Lengths = append(x.Lengths, uint32(len(chunk)))
+		x.Leaves = append(x.Leaves, protocol.Leaf(chunk))
 	}
 	ref := protocol.Ref{Root: protocol.Root(x.Leaves), Chunks: uint32(len(chunks)), Size: uint64(len(state.Head) + len(state.Body))}
 

@@ -92,7 +92,8 @@ func (sharedQuestions) brief(s *Study, m Members) Brief {
 	what := "totals"
 	b := Brief{Leaves: fmt.Sprintf("Only totals over %s's patients, split into secret shares. No patient's record leaves %[1]s.", m.Self)}
 	if s.SharesRecords() {
-		what, b.Leaves = "records", describeSharedRecords(m)
+		what = "records"
+		b.Leaves = describeSharedRecords(m)
 	}
 
 	e := s.exposure(m)
@@ -102,7 +103,8 @@ func (sharedQuestions) brief(s *Study, m Members) Brief {
 	}
 
 	steps := []string{"One computation on secret shares, in which every hospital has to be connected."}
-	if s.briefHelpers(m, what, &b); len(m.Others) == 1 {
+	s.briefHelpers(m, what, &b)
+	if len(m.Others) == 1 {
 		steps = append(steps, s.describeTwoPartyCost()...)
 	}
 	return s.briefQuestions(m, b, steps...)
@@ -111,7 +113,8 @@ func (sharedQuestions) brief(s *Study, m Members) Brief {
 // briefQuestions adds to b what holds for all studies with questions.
 func (s *Study) briefQuestions(m Members, b Brief, steps ...string) Brief {
 	var exact, results []string
-	d, asked := s.Variables(), s.Questions()
+	d := s.Variables()
+	asked := s.Questions()
 	for _, q := range asked {
 		b.Questions = append(b.Questions, plain.Question(q.Text, d))
 		exact = append(exact, q.Text)

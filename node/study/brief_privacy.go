@@ -26,7 +26,8 @@ func (s *Study) briefDPSGD(b *Brief) {
 		"A crash, a missed deadline or the duration of a step can depend on patients. The noise does not hide that.",
 		"If no column of your table identifies patients, the noise protects each row, and not each person.")
 
-	c, delta := s.sampled, cmp.Or(s.Privacy.Delta, DefaultDelta)
+	c := s.sampled
+	delta := cmp.Or(s.Privacy.Delta, DefaultDelta)
 	b.Exact = append(b.Exact, Fact{"Privacy", []string{
 		fmt.Sprintf("Epsilon = %v and delta = %v for each patient, by DP-SGD.", s.Privacy.Epsilon, delta),
 		fmt.Sprintf("At most %d steps, each with a secret random %.3g %% of the training patients.", c.Steps, 100*c.Sampling),

@@ -18,7 +18,8 @@ func (s *Study) Text() []byte { return s.file.text }
 
 // Differences says for people how the text of another hospital's study differs, such as "rounds: 31 here, 30 at the others".
 func (s *Study) Differences(text []byte) string {
-	mine, theirs := flattenTOML(s.file.text), flattenTOML(text)
+	mine := flattenTOML(s.file.text)
+	theirs := flattenTOML(text)
 	var found []string
 	for _, key := range differingKeys(mine, theirs) {
 		found = append(found, fmt.Sprintf("%s: %s here, %s at the others", key, orUnset(mine, key), orUnset(theirs, key)))
@@ -53,7 +54,8 @@ func Since(before, now map[string][]byte) string {
 	maps.Copy(names, before)
 	var found []string
 	for _, name := range slices.Sorted(maps.Keys(names)) {
-		was, is := flattenTOML(before[name]), flattenTOML(now[name])
+		was := flattenTOML(before[name])
+		is := flattenTOML(now[name])
 		for _, key := range differingKeys(was, is) {
 			change := fmt.Sprintf("%s: %s instead of %s", key, orUnset(is, key), orUnset(was, key))
 			if parent := parentOf(key); !hasSettingsUnder(was, parent) {

@@ -39,7 +39,11 @@ func (task) computedAt(s *Study, t protocol.Thresholds) (func(state []byte) stri
 		if err != nil || m.TrainRows == 0 {
 			return AtFirst
 		}
-		m.Round, m.TrainRows, m.Metrics, m.Scores = 0, 0, nil, nil // the name must depend on the model alone, and not on how it was reached
+		// the name must depend on the model alone, and not on how it was reached
+		m.Round = 0
+		m.TrainRows = 0
+		m.Metrics = nil
+		m.Scores = nil
 		return fmt.Sprintf("%x", m.Hash())
 	}, nil
 }

@@ -85,7 +85,8 @@ func TestTheBriefPromisesNoMoreThanTheExposure(t *testing.T) {
 
 func TestTheBriefNamesEveryVariableRead(t *testing.T) {
 	b, all := briefAmongFour(t, asks("population = \"cohort\"\ncomplete = [\"weight\"]", "table1(sex)"))
-	if slices.Sort(b.Items); !slices.Equal(b.Items, []string{"age", "eligible", "sex", "spared", "ward", "weight"}) {
+	slices.Sort(b.Items)
+	if !slices.Equal(b.Items, []string{"age", "eligible", "sex", "spared", "ward", "weight"}) {
 		t.Errorf("it uses %q", b.Items)
 	}
 	for _, want := range []string{"Ward (hiv): no, yes", "age != 41"} {

@@ -37,7 +37,8 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 
 	// Of a task's keys, a program takes rounds, seed and, with a table, test_fraction. Clear those in a copy, and refuse any other.
 	others := *s
-	others.Rounds, others.Seed = 0, 0
+	others.Rounds = 0
+	others.Seed = 0
 	if s.Dictionary != "" {
 		others.TestFraction = nil
 	} else if s.TestFraction != nil {

@@ -176,7 +176,9 @@ func (e *QuestionError) Error() string {
 // analysisContext returns what questions need beside their text.
 func (s *Study) analysisContext(d *table.Dictionary) analysis.Context {
 	c := analysis.Context{Dictionary: d, Coefficients: s.Reveal != "", Closed: s.Reveal == RevealAnswer}
-	c.Best, c.Patience, c.Private = s.Best, s.Patience, s.Privacy != nil
+	c.Best = s.Best
+	c.Patience = s.Patience
+	c.Private = s.Privacy != nil
 	c.Fullest = s.Selection == SelectionFullest
 	if i := slices.IndexFunc(d.Populations, func(p table.Population) bool { return p.Name == s.Population }); i >= 0 {
 		c.Population = &d.Populations[i].Condition

@@ -91,7 +91,8 @@ func NameStart(files map[string][]byte, ref blob.Ref) { files[startOfStudy] = en
 
 // selectionRule returns how the training of the study's program chooses its model.
 func (s *Study) selectionRule() (curve.Rule, error) {
-	best, metrics := s.Best, s.external.bundle.Metrics
+	best := s.Best
+	metrics := s.external.bundle.Metrics
 	switch {
 	case best == "" && s.Privacy != nil && s.Patience == 0: // a noisy loss would choose by chance
 	case best == "" && s.external.bundle.Fit() && !s.External.Validate && slices.Contains(metrics, "loss"):

@@ -64,7 +64,8 @@ func parse(data []byte, readFile func(name string) ([]byte, error), stored bool)
 	if err := strict.TOML(data, s); err != nil {
 		return nil, err
 	}
-	s.file.text, s.file.stored = data, stored
+	s.file.text = data
+	s.file.stored = stored
 
 	// The kind reads the files that the study names, such as its dictionary. Their hash becomes part of the study's.
 	beside, err := kinds[s.Kind()].find(s, data, readFile)
@@ -121,7 +122,8 @@ func (s *Study) setDefaults() {
 		s.Scheme = SchemeShares
 	}
 	if s.Scheme == "" || s.Scheme == "auto" {
-		s.Scheme, s.file.chooses = DefaultScheme, s.Packing == 0 // a file that sets packing has chosen
+		s.Scheme = DefaultScheme
+		s.file.chooses = s.Packing == 0 // a file that sets packing has chosen
 	}
 	if s.TestFraction == nil {
 		fraction := DefaultTestFraction

@@ -56,7 +56,8 @@ func TestTheNoiseOfAProgramSurvivesDropoutsAndColluders(t *testing.T) {
 		plan, err := s.ExternalPlan(seven)
 		require.NoError(t, err)
 
-		m, epsilon := plan.Mechanism(), privacy.Compose(DefaultDelta, s.Charge())
+		m := plan.Mechanism()
+		epsilon := privacy.Compose(DefaultDelta, s.Charge())
 		if m.Noises != want || m.Charge != s.Charge() || !(epsilon <= 3 && epsilon >= 2.99) {
 			t.Errorf("%q: the noise of %d hospitals, want %d; %+v is charged as %+v", top, m.Noises, want, m.Charge, s.Charge())
 		}

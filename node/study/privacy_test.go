@@ -48,7 +48,9 @@ func TestNoiseSufficesWithoutColluders(t *testing.T) {
 			}
 			squares += math.Pow(float64(sum[0])/privacy.Width, 2)
 		}
-		if variance, spread := squares/rounds, float64(c.noises)*math.Sqrt(2./rounds); !(math.Abs(variance-float64(c.noises)) <= 4*spread) {
+		variance := squares / rounds
+		spread := float64(c.noises) * math.Sqrt(2./rounds)
+		if !(math.Abs(variance-float64(c.noises)) <= 4*spread) {
 			t.Errorf("%+v: the variance is that of %.2f noises, not %d", c.thresholds, variance, c.noises)
 		}
 	}

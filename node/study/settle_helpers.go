@@ -37,7 +37,8 @@ func (s *Study) WithPatients(members int) int { return members - len(s.Helpers) 
 
 // settleHelpers refuses a study in which too few hospitals have patients.
 func (s *Study) settleHelpers(t protocol.Thresholds) error {
-	n, needed := s.WithPatients(t.Parties), 2
+	n := s.WithPatients(t.Parties)
+	needed := 2
 	if n > 2 && !s.Kind().OnShares() { // else too few hospitals could work out another one's totals
 		// The safe quorum counts members that confirm a sum, helpers among them, and needs no more hospitals with patients.
 		t.SafeQuorum = false

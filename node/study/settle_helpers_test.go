@@ -67,7 +67,8 @@ func TestBriefOfHelpers(t *testing.T) {
 			"it must not side with any"},
 	} {
 		m := Members{Self: self, Others: []string{"Aachen"}, Thresholds: protocol.Thresholds{Parties: 3}}
-		if m.Others = append(m.Others, "Uni"); self == "Uni" {
+		m.Others = append(m.Others, "Uni")
+		if self == "Uni" {
 			m.Others = []string{"Aachen", "Bern"}
 		}
 		b := s.Brief(m)

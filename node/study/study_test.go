@@ -145,7 +145,8 @@ func TestStudySlices(t *testing.T) {
 // TestColluders: values are packed when the study says how many colluders must learn nothing. Settings that contradict each other
 // are refused.
 func TestColluders(t *testing.T) {
-	ten, four := protocol.Thresholds{Parties: 10, Dropouts: 4}, protocol.Thresholds{Parties: 4, Dropouts: 1}
+	ten := protocol.Thresholds{Parties: 10, Dropouts: 4}
+	four := protocol.Thresholds{Parties: 4, Dropouts: 1}
 	for _, c := range []struct {
 		text    string
 		t       protocol.Thresholds

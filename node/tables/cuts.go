@@ -123,7 +123,8 @@ func importTable(ctx context.Context, home, file string, current bool) (a Added,
 	}
 	a.Folder = export.summary
 
-	if all.Latest[name] = a.Table.Hash; current {
+	all.Latest[name] = a.Table.Hash
+	if current {
 		all.Current = name
 	}
 	if err := all.write(home); err != nil {
@@ -264,7 +265,9 @@ func (e *export) snapshot(home, name, latest string) (a Added, err error) {
 	before, err := last.lines()
 	if err != nil && last.Cut.Reader == 0 && !errors.Is(err, fs.ErrNotExist) {
 		// An earlier release took in a damaged workbook. It cannot be compared, and must not keep its replacement out.
-		a.New, a.Changes, first.Before = true, cut.Changes{All: len(e.lines.Rows)}, last.Hash
+		a.New = true
+		a.Changes = cut.Changes{All: len(e.lines.Rows)}
+		first.Before = last.Hash
 		a.Table, err = e.keep(home, first)
 		return a, err
 	}
@@ -277,7 +280,11 @@ func (e *export) snapshot(home, name, latest string) (a Added, err error) {
 	if changes.Another {
 		return e.snapshot(home, name, "")
 	}
-	a.New, a.Changes, first.Before, first.Known, first.Changed = true, changes, last.Hash, known, 0
+	a.New = true
+	a.Changes = changes
+	first.Before = last.Hash
+	first.Known = known
+	first.Changed = 0
 	if changes.Few() {
 		first.Changed = changes.All
 	}

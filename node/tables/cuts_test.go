@@ -78,7 +78,8 @@ func TestADamagedListIsNamed(t *testing.T) {
 // it is, or the mixed rows if the table is gone.
 func TestAMixedCutIsTakenInAnew(t *testing.T) {
 	for _, there := range []bool{true, false} {
-		home, file := t.TempDir(), filepath.Join(t.TempDir(), "export.csv")
+		home := t.TempDir()
+		file := filepath.Join(t.TempDir(), "export.csv")
 		exportOf(t, file, 300)
 		a, err := Add(t.Context(), home, file)
 		require.NoError(t, err)
@@ -100,7 +101,8 @@ func TestAMixedCutIsTakenInAnew(t *testing.T) {
 // TestSnapshotOfEarlierRelease removes from a home what releases up to 0.2.0 did not write. A study that such a release began keeps its
 // row of totals, and one that begins now does not, even after a restart.
 func TestSnapshotOfEarlierRelease(t *testing.T) {
-	home, file := t.TempDir(), filepath.Join(t.TempDir(), "export.csv")
+	home := t.TempDir()
+	file := filepath.Join(t.TempDir(), "export.csv")
 	require.NoError(t, os.WriteFile(file, []byte("SUBJID,age\n1,50\n1,51\n2,60\n2,61\n3,70\n3,71\nTotal,363\n"), 0o600))
 	d, err := table.ParseDictionary([]byte("variable.age = { range = [0, 999] }"))
 	require.NoError(t, err)
@@ -137,7 +139,8 @@ func TestSnapshotOfEarlierRelease(t *testing.T) {
 }
 
 func TestDamagedSnapshotOfEarlierReleaseIsReplaced(t *testing.T) {
-	home, file := t.TempDir(), filepath.Join(t.TempDir(), "export.csv")
+	home := t.TempDir()
+	file := filepath.Join(t.TempDir(), "export.csv")
 	exportOf(t, file, 30)
 	first, err := Add(t.Context(), home, file)
 	require.NoError(t, err)

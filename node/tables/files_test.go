@@ -11,7 +11,8 @@ import (
 
 // A snapshot keeps the listing of a folder, and finds the images where the folder was last added.
 func TestAFolderOfImagesIsTakenIn(t *testing.T) {
-	home, folder := t.TempDir(), filepath.Join(t.TempDir(), "scans")
+	home := t.TempDir()
+	folder := filepath.Join(t.TempDir(), "scans")
 	for _, finding := range []string{"normal", "effusion"} {
 		require.NoError(t, os.MkdirAll(filepath.Join(folder, finding), 0o700))
 		require.NoError(t, os.WriteFile(filepath.Join(folder, finding, "1.png"), nil, 0o600))

@@ -11,7 +11,8 @@ import (
 )
 
 func TestTablesContinueAfterARemoval(t *testing.T) {
-	home, file := t.TempDir(), filepath.Join(t.TempDir(), "export.csv")
+	home := t.TempDir()
+	file := filepath.Join(t.TempDir(), "export.csv")
 	add := func(patients int) Table {
 		t.Helper()
 		exportOf(t, file, patients)
@@ -19,7 +20,8 @@ func TestTablesContinueAfterARemoval(t *testing.T) {
 		require.NoError(t, err)
 		return a.Table
 	}
-	used, study := add(300), filepath.Join(home, "studies", "x")
+	used := add(300)
+	study := filepath.Join(home, "studies", "x")
 	require.NoError(t, used.Begin(study))
 
 	require.NoError(t, add(350).Remove(home, "Eva"))

@@ -60,9 +60,12 @@ func (t Table) Mapping() (*table.Mapping, error) {
 	if err != nil {
 		return nil, err
 	}
-	m.Files, m.Stored = t.Cut.Files, t.storage()
+	m.Files = t.Cut.Files
+	m.Stored = t.storage()
 	// The copy replaces the source that table.toml names. Release 0.1.0 wrote cutRows itself, and always in UTF-8.
-	if m.File, m.Command = t.File, nil; t.File == cutRows {
+	m.File = t.File
+	m.Command = nil
+	if t.File == cutRows {
 		m.Encoding = "utf-8"
 	}
 	return m, nil
@@ -98,7 +101,8 @@ func writeTable(home, file string, how, rows []byte, c Cut) (t Table, err error)
 	}
 	if t, err := openSnapshot(home, hash); err == nil {
 		if !began(home, hash) {
-			t.Cut, err = c, durable.WriteFile(filepath.Join(t.Folder, cutFile), text, 0o600)
+			t.Cut = c
+			err = durable.WriteFile(filepath.Join(t.Folder, cutFile), text, 0o600)
 		}
 		return t, err
 	}
@@ -131,17 +135,21 @@ func writeTable(home, file string, how, rows []byte, c Cut) (t Table, err error)
 func findTable(home, file string) (m *table.Mapping, how []byte, err error) {
 	mapping := filepath.Join(home, table.MappingFile)
 	if strings.EqualFold(filepath.Ext(file), ".toml") {
-		mapping, file = file, ""
+		mapping = file
+		file = ""
 	}
 	how, err = account.ReadFile(mapping)
 	switch {
 	case err == nil:
 		m, err = table.ReadMapping(mapping)
 	case errors.Is(err, fs.ErrNotExist) && file != "":
-		m, err = &table.Mapping{}, nil
+		m = &table.Mapping{}
+		err = nil
 	case errors.Is(err, fs.ErrNotExist):
 		settings, wrong := node.ReadSettings(home)
-		if m, err = (&table.Mapping{File: settings.Data}), wrong; err == nil && settings.Data == "" {
+		m = (&table.Mapping{File: settings.Data})
+		err = wrong
+		if err == nil && settings.Data == "" {
 			err = fmt.Errorf("this hospital has no table: `hospital-node data describe FILE --out %s` drafts how one is read, and `data "+
 				"add` takes it in", words.Shell(home))
 		}
@@ -298,7 +306,8 @@ func Look(ctx context.Context, home, study string, m *table.Mapping) (t Table, b
 	if latest, wrong := openSnapshot(home, all.Latest[name]); wrong == nil && latest.holds(e.rows) {
 		a.Table.Cut.Reader = latest.Cut.Reader
 	}
-	a.Table.seen, a.Table.File = m, m.Source()
+	a.Table.seen = m
+	a.Table.File = m.Source()
 	return a.Table, Begun(study), err
 }
 

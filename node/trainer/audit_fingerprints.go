@@ -141,7 +141,8 @@ func (f fingerprint) nearest(others []fingerprint, typicalNorm float64) int {
 			continue
 		}
 		if distance := max(math.Abs(f[0]-g[0]), math.Abs(f[1]-g[1]), math.Abs(f[2]-g[2]), math.Abs(f[3]-g[3])); distance <= least {
-			best, least = i, distance
+			best = i
+			least = distance
 		}
 	}
 	return best

@@ -131,7 +131,8 @@ func (t trialTable) split() (probe, rest trialTable) {
 		}
 	}
 
-	probe, rest = t, t
+	probe = t
+	rest = t
 	probe.training, rest.training = choose(t.training, preferred, size)
 	probe.test, rest.test = choose(t.test, nil, (len(t.test)*size+len(t.training)-1)/len(t.training))
 	return probe, rest

@@ -41,7 +41,8 @@ func TestAuditFindsStatisticsOfOwnRows(t *testing.T) {
 				hospitals[i].SetTable(rows, pooledVariables, test)
 			}
 
-			b, s := promiseCase{Habit: habit}.bundle(), Start{Parties: 3}
+			b := promiseCase{Habit: habit}.bundle()
+			s := Start{Parties: 3}
 			require.NoError(t, Inspect(t.Context(), hospitals[0], b, s))
 			err := Audit(t.Context(), b, s, hospitals...)
 			got := strings.Join(b.Faults, "|")

@@ -111,7 +111,8 @@ func (b *Bundle) checkBlobs() error {
 		return fmt.Errorf("the program has %d binary files, and may have %d: name fewer with --file", len(b.Blobs), maxFiles)
 	}
 
-	taken, total := map[string]bool{}, int64(0)
+	taken := map[string]bool{}
+	total := int64(0)
 	for _, f := range b.Files {
 		taken[strings.ToLower(f.Name)] = true
 	}
@@ -126,7 +127,8 @@ func (b *Bundle) checkBlobs() error {
 		if err := ref.Check(); err != nil {
 			return err
 		}
-		taken[strings.ToLower(ref.Name)], total = true, total+ref.Size
+		taken[strings.ToLower(ref.Name)] = true
+		total += ref.Size
 	}
 
 	if total > blob.MaxSize {

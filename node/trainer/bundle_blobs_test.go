@@ -12,7 +12,8 @@ import (
 )
 
 func TestBinaryFilesReachTheProgramUnchanged(t *testing.T) {
-	source, weights := t.TempDir(), "\x00\x00\r\n\x00" // valid UTF-8, and not text
+	source := t.TempDir()
+	weights := "\x00\x00\r\n\x00" // valid UTF-8, and not text
 	require.NoError(t, os.WriteFile(filepath.Join(source, "train.py"), []byte("print()\r\n"), 0o600))
 	require.NoError(t, os.WriteFile(filepath.Join(source, "w.bin"), []byte(weights), 0o600))
 
@@ -24,7 +25,9 @@ func TestBinaryFilesReachTheProgramUnchanged(t *testing.T) {
 		t.Fatalf("texts %v, binary files %v", b.Files, b.Blobs)
 	}
 
-	direct, sandbox, socket := t.TempDir(), t.TempDir(), &bytes.Buffer{}
+	direct := t.TempDir()
+	sandbox := t.TempDir()
+	socket := &bytes.Buffer{}
 	require.NoError(t, b.CopyBlobs(direct, source))
 	require.NoError(t, b.sendBlobs(socket, source))
 	socket.WriteString("first frame")
@@ -60,7 +63,8 @@ func TestLinksInTheProgramFolderAreNotFollowed(t *testing.T) {
 	require.NoError(t, b.AddFiles(source, []string{"."}))
 
 	for link, target := range map[string]string{"train.py": "config.toml", "lib": ".", "weights": ".", libraryFolder: "."} {
-		home, folder := t.TempDir(), t.TempDir()
+		home := t.TempDir()
+		folder := t.TempDir()
 		require.NoError(t, os.Symlink(filepath.Join(home, target), filepath.Join(folder, link)))
 
 		p, err := Place{Command: []string{"true"}, Folder: folder, Blobs: source}.launch(b)
@@ -74,7 +78,8 @@ func TestLinksInTheProgramFolderAreNotFollowed(t *testing.T) {
 }
 
 func TestLargeTextsTravelAsBinaryFiles(t *testing.T) {
-	folder, b := t.TempDir(), &Bundle{}
+	folder := t.TempDir()
+	b := &Bundle{}
 	for name, size := range map[string]int{"vocab.json": 500 << 10, "merges.txt": 450 << 10, "model.py": 550 << 10, "config.json": 100} {
 		require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(strings.Repeat("a", size)), 0o600))
 	}

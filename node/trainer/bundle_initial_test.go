@@ -17,7 +17,8 @@ import (
 // repack packs a study's program again, as `program check` does, and leaves its untrained model in the returned folder.
 func (s *pythonStudy) repack(start Start) (folder string) {
 	s.Helper()
-	b, folder := &Bundle{Run: s.plan.Run, Files: s.plan.Files}, s.TempDir()
+	b := &Bundle{Run: s.plan.Run, Files: s.plan.Files}
+	folder = s.TempDir()
 	require.NoError(s.T, Inspect(s.Context(), s.config(1, ""), b, start))
 	require.NoError(s.T, b.SaveInitial(filepath.Join(folder, "program.toml")))
 
@@ -40,7 +41,8 @@ func TestTheUntrainedModelTravelsWithTheStudy(t *testing.T) {
 	for _, values := range []int{10, 20_000} {
 		s, err := packPython(t, "numpy", fmt.Sprintf(unseeded, values), Config{})
 		require.NoError(t, err)
-		folder, keep := s.repack(Start{}), t.TempDir()
+		folder := s.repack(Start{})
+		keep := t.TempDir()
 		if (s.plan.Initial != nil) != (values > 10) {
 			t.Fatalf("%d values, and the file %v", values, s.plan.Initial)
 		}
@@ -70,7 +72,11 @@ func TestTheUntrainedModelTravelsWithTheStudy(t *testing.T) {
 // A key that is written after a table would belong to that table.
 func TestEveryKeyOfABundleComesBack(t *testing.T) {
 	b := fitBundle(20_000)
-	b.Metrics, b.Classes, b.Outcome, b.OwnLoss, b.PerPatient = []string{"loss"}, 3, "stage", true, "yes"
+	b.Metrics = []string{"loss"}
+	b.Classes = 3
+	b.Outcome = "stage"
+	b.OwnLoss = true
+	b.PerPatient = "yes"
 	b.Local = []Tensor{{Name: "body", DType: "F32", Kind: kindFixed}}
 	b.takeInitial(&initialModel{shared: make([]byte, 4*b.Size()), fixed: floats(1)})
 	require.NoError(t, b.SaveInitial(filepath.Join(t.TempDir(), "program.toml")))
@@ -83,7 +89,8 @@ func TestEveryKeyOfABundleComesBack(t *testing.T) {
 }
 
 func TestAnotherUntrainedModelIsRefused(t *testing.T) {
-	b, folder := &Bundle{Tensors: []Tensor{{Name: "w", DType: "F32", Shape: []int{20_000}}}}, t.TempDir()
+	b := &Bundle{Tensors: []Tensor{{Name: "w", DType: "F32", Shape: []int{20_000}}}}
+	folder := t.TempDir()
 	b.takeInitial(&initialModel{shared: make([]byte, 4*b.Size())})
 	require.NoError(t, b.SaveInitial(filepath.Join(folder, "a b.toml")))
 
@@ -124,7 +131,8 @@ for task in consilium.rounds([("body", body), ("head", np.zeros(1, "f4"))], kind
 	for number, want := range map[int]string{2: "frozen tensors differ", 3: "body was frozen"} {
 		h := New(t.Context(), s.plan, s.config(number, ""))
 		_, err := h.Update(state)
-		if h.Close(); err == nil || !strings.Contains(err.Error()+Last(s.log.Name(), 5), want) {
+		h.Close()
+		if err == nil || !strings.Contains(err.Error()+Last(s.log.Name(), 5), want) {
 			t.Errorf("hospital %d: %v, want %q", number, err, want)
 		}
 	}
@@ -160,7 +168,8 @@ func TestStartAcceptsTiedWeights(t *testing.T) {
 func TestTheModelsFileRecordsItsCoding(t *testing.T) {
 	plan := func(outcome string, settings Settings, stages []string, oldest float64) *Plan {
 		b := fitBundle(1)
-		b.Outcome, b.Metrics = outcome, []string{"loss"}
+		b.Outcome = outcome
+		b.Metrics = []string{"loss"}
 		p, err := NewPlan(Plan{Bundle: b, Settings: settings})
 		require.NoError(t, err)
 		p.NameClasses(&table.Dictionary{Variables: []table.Variable{
@@ -169,7 +178,8 @@ func TestTheModelsFileRecordsItsCoding(t *testing.T) {
 		}})
 		return p
 	}
-	stages, path := []string{"II", "I"}, filepath.Join(t.TempDir(), "model.safetensors")
+	stages := []string{"II", "I"}
+	path := filepath.Join(t.TempDir(), "model.safetensors")
 
 	for outcome, want := range map[string]string{"stage": `["II","I"]`, "age": `{"factor":40,"offset":60}`} {
 		var file bytes.Buffer

@@ -78,7 +78,8 @@ func (t *Trainer) usePreprocessing(encoded []byte) {
 	if bytes.Equal(encoded, t.launchedWith) {
 		return
 	}
-	if t.launchedWith = bytes.Clone(encoded); t.running != nil {
+	t.launchedWith = bytes.Clone(encoded)
+	if t.running != nil {
 		t.running.kill()
 		t.running = nil
 	}

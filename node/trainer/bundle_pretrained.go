@@ -29,7 +29,8 @@ func (b *Bundle) readStart(path string, sameCoding bool) (values []byte, metadat
 	}
 	if err == nil {
 		parsed, _ := parseTensorFile(file) // ReadModel has parsed it
-		if metadata = parsed.metadata; sameCoding {
+		metadata = parsed.metadata
+		if sameCoding {
 			err = b.checkCoding(metadata)
 		}
 	}

@@ -49,7 +49,8 @@ func TestAutoNormStopsAFaultAndNothingElse(t *testing.T) {
 				}
 				return &update{examples: 100, values: floats(float32At(model, 0) + change)}
 			})
-			weight, shortened = float32At(r.Model, 0), shortened+r.Shortened
+			weight = float32At(r.Model, 0)
+			shortened += r.Shortened
 		}
 		return weight, shortened
 	}
@@ -98,10 +99,11 @@ func TestFitIsAdamOnThePooledGradient(t *testing.T) {
 	}
 	f.round(answer)
 
-	w, m, v := 0.0, 0.0, 0.0
+	var w, m, v float64
 	for step := 1.0; step <= 10; step++ {
 		g := w - 3 // the hospitals' optima, weighted by their examples
-		m, v = 0.9*m+0.1*g, 0.999*v+0.001*g*g
+		m = 0.9*m + 0.1*g
+		v = 0.999*v + 0.001*g*g
 		w -= 0.001 * m / (1 - math.Pow(0.9, step)) / (math.Sqrt(v/(1-math.Pow(0.999, step))) + 1e-6)
 
 		if r := f.round(answer); !(math.Abs(float32At(r.Model, 0)-w) <= 1e-7) || r.Evaluated != (int(step)%4 == 1) {
@@ -165,7 +167,8 @@ func TestFilesKeepTypes(t *testing.T) {
 	}
 
 	require.NoError(t, b.checkFixed(file.Bytes()))
-	if b.Fixed = digest(floats(0)); b.checkFixed(file.Bytes()) == nil {
+	b.Fixed = digest(floats(0))
+	if b.checkFixed(file.Bytes()) == nil {
 		t.Error("other frozen values pass")
 	}
 	if read, err := ParseBundle(b.Encode()); err != nil || !bytes.Equal(read.Encode(), b.Encode()) || len(read.Local) != 1 {

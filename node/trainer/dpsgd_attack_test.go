@@ -121,7 +121,8 @@ func TestNeighbouringTablesRevealTheSameUpToTheSensitivity(t *testing.T) {
 	for range p.LastRound() + 1 {
 		v, err := first.UpdateSampled(state, [32]byte{})
 		require.NoError(t, err)
-		states, before = append(states, state), append(before, v)
+		states = append(states, state)
+		before = append(before, v)
 		state, err = p.Apply(state, v)
 		require.NoError(t, err)
 	}
@@ -130,7 +131,8 @@ func TestNeighbouringTablesRevealTheSameUpToTheSensitivity(t *testing.T) {
 
 	// compare returns the largest share of its sensitivity by which each kind of sum has moved.
 	compare := func(name string, rows []patientRow) map[string]float64 {
-		h, moved := s.hospital(p, 1, rows, columns), map[string]float64{}
+		h := s.hospital(p, 1, rows, columns)
+		moved := map[string]float64{}
 		defer h.Close()
 		for round, state := range states {
 			v, err := h.UpdateSampled(state, [32]byte{})
@@ -140,13 +142,15 @@ func TestNeighbouringTablesRevealTheSameUpToTheSensitivity(t *testing.T) {
 
 			at := p.Parties
 			for _, kind := range [][]string{{"count"}, {"gradient"}, {"gradient", "metrics"}, {"metrics"}}[round] {
-				scale, square := scales[kind], 0.0
+				scale := scales[kind]
+				square := 0.0
 				for end := at + scale.Length; at < end; at++ {
 					square += math.Pow(float64(v[at]-before[round][at]), 2)
 				}
 				moved[kind] = max(moved[kind], math.Sqrt(square)/float64(scale.Sensitivity))
 			}
-			if before[round] = v; at != len(v) {
+			before[round] = v
+			if at != len(v) {
 				t.Errorf("round %d has %d words that no sensitivity covers", round, len(v)-at)
 			}
 		}
@@ -179,13 +183,15 @@ func TestTheFirstLayerShowsRowsOnlyWithoutNoise(t *testing.T) {
 	p := privatePlan(t, func(p *Plan) {
 		layer := Tensor{Name: "layer", DType: "F32", Shape: []int{units, width}, Kind: kindWeight}
 		p.Bundle = &Bundle{Method: methodFit, PerPatient: canClip, Tensors: []Tensor{layer}}
-		p.Rounds, p.Sampling = rounds, 256./(4*patients)
+		p.Rounds = rounds
+		p.Sampling = 256. / (4 * patients)
 	})
 	counted, err := p.decodeState(privateRound(t, p, p.initialState(make([]byte, 4*p.Size())), 0, 1, 2, 3, 4))
 	require.NoError(t, err)
 	_, blocks := p.layout(counted)
 
-	all, random := inventRows(1, p.Parties*patients, columns), rand.New(rand.NewPCG(1, 1))
+	all := inventRows(1, p.Parties*patients, columns)
+	random := rand.New(rand.NewPCG(1, 1))
 	read := map[string]map[int]bool{"exact": {}, "noisy": {}}
 	for round := range rounds {
 		layer := make([]float64, units*width)
@@ -218,8 +224,10 @@ func TestTheFirstLayerShowsRowsOnlyWithoutNoise(t *testing.T) {
 		}
 	}
 
-	exact, noisy := len(read["exact"]), len(read["noisy"])
-	if t.Logf("%d rows are read without noise, and %d at epsilon = 8", exact, noisy); exact < 10 || noisy > 0 {
+	exact := len(read["exact"])
+	noisy := len(read["noisy"])
+	t.Logf("%d rows are read without noise, and %d at epsilon = 8", exact, noisy)
+	if exact < 10 || noisy > 0 {
 		t.Fail()
 	}
 }
@@ -227,7 +235,8 @@ func TestTheFirstLayerShowsRowsOnlyWithoutNoise(t *testing.T) {
 // reluGradient returns a row's gradient of a layer of rectified units, for a loss that is the sum of their outputs with the sign of
 // the outcome.
 func reluGradient(layer []float64, row patientRow) []float64 {
-	input, gradient := append(slices.Clone(row.x), 1), make([]float64, len(layer))
+	input := append(slices.Clone(row.x), 1)
+	gradient := make([]float64, len(layer))
 	for at := 0; at < len(layer); at += len(input) {
 		activation := 0.0
 		for k, x := range input {

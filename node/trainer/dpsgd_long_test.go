@@ -31,7 +31,9 @@ func TestTheFirstLayerOfAProgramShowsRowsOnlyWithoutPrivacy(t *testing.T) {
 	require.NoError(t, err)
 
 	rowsRead := func(settings Plan) int {
-		settings.Bundle, settings.Parties, settings.Rounds = s.plan.Bundle, len(tables), rounds
+		settings.Bundle = s.plan.Bundle
+		settings.Parties = len(tables)
+		settings.Rounds = rounds
 		p, err := NewPlan(settings)
 		require.NoError(t, err)
 		var hospitals []*Trainer
@@ -46,7 +48,8 @@ func TestTheFirstLayerOfAProgramShowsRowsOnlyWithoutPrivacy(t *testing.T) {
 			// The first layer's gradient follows a few counts, whose number depends on the layout, so the attack tries many offsets.
 			sum, next := playRound(t, state, hospitals, round)
 			for offset := 0; offset < 16 && round > 0; offset++ {
-				weights, biases := sum[offset:], sum[offset+units*columns:]
+				weights := sum[offset:]
+				biases := sum[offset+units*columns:]
 				for j := range units {
 					matches := func(row patientRow) bool { return isQuotient(row.x, weights[j*columns:], biases[j]) }
 					read[slices.IndexFunc(all, matches)] = true
@@ -62,7 +65,8 @@ func TestTheFirstLayerOfAProgramShowsRowsOnlyWithoutPrivacy(t *testing.T) {
 	plain := rowsRead(Plan{})
 	private := rowsRead(Plan{Settings: Settings{Sampling: 256. / (4 * patients)},
 		Privacy: &privacy.Settings{Epsilon: 8, Delta: 1e-5, Noises: 2}})
-	if t.Logf("%d rows are read without privacy, and %d at epsilon = 8", plain, private); plain < 10 || private > 0 {
+	t.Logf("%d rows are read without privacy, and %d at epsilon = 8", plain, private)
+	if plain < 10 || private > 0 {
 		t.Fail()
 	}
 }

@@ -25,7 +25,11 @@ func encodeWithSurplus(t *testing.T, p *Plan, encoded []byte, hospital, surplus 
 // At every surplus one patient costs what was charged and hardly less, no word overflows, and the sum decodes to the same step.
 func TestTheScaleOfARoundFitsItsSurplus(t *testing.T) {
 	const parties = 100
-	p := privatePlan(t, func(p *Plan) { p.Parties, p.Clip, p.EvaluateEvery = parties, 1, 1 })
+	p := privatePlan(t, func(p *Plan) {
+		p.Parties = parties
+		p.Clip = 1
+		p.EvaluateEvery = 1
+	})
 	state := p.initialState(make([]byte, 4*p.Size()))
 	for range 2 {
 		state = privateRound(t, p, state, 1.5, 1, 2, 3)
@@ -36,7 +40,9 @@ func TestTheScaleOfARoundFitsItsSurplus(t *testing.T) {
 	for _, surplus := range []int{0, 1, 2, 10, parties - 3} {
 		noise := privacy.Width * math.Sqrt(float64(p.dp.Noises+surplus))
 		one := encodeWithSurplus(t, p, state, 1, surplus, clippedSums{[]float64{0.6, 0.8}, []float64{1, 0}})[parties:]
-		if z, charged := noise/math.Hypot(float64(one[0]), float64(one[1])), p.dp.Charge.Multiplier; !(z >= charged && z <= 1.01*charged) {
+		z := noise / math.Hypot(float64(one[0]), float64(one[1]))
+		charged := p.dp.Charge.Multiplier
+		if !(z >= charged && z <= 1.01*charged) {
 			t.Errorf("surplus %d: the noise is %v times a patient's gradient, and %v is charged", surplus, z, charged)
 		}
 		atFloor := float64(p.dp.metrics.Sensitivity+1) / (privacy.Width * math.Sqrt(float64(p.dp.Noises)))
@@ -71,7 +77,8 @@ func TestTheScaleOfARoundFitsItsSurplus(t *testing.T) {
 
 func TestSumsOfRelease040StayAtTheFloor(t *testing.T) {
 	p := privatePlan(t, nil)
-	unit, start := p.presenceUnit(), p.initialState(nil)
+	unit := p.presenceUnit()
+	start := p.initialState(nil)
 	next, err := p.Apply(start, protocol.Vector{unit, firstLevel * unit, unit, 0, 1e6})
 	require.NoError(t, err)
 	if _, lastSet, err := p.PrivateStep(next); lastSet != 0 || err != nil {

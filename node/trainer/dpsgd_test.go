@@ -120,11 +120,15 @@ func TestAPrivateTrainingTakesTheMeanStepAndEvaluatesFiveTimes(t *testing.T) {
 func TestEveryEvaluationIsCharged(t *testing.T) {
 	for rounds := 1; rounds < 24; rounds++ {
 		for _, every := range []int{0, 1, 4, 100} {
-			p := privatePlan(t, func(p *Plan) { p.Rounds, p.EvaluateEvery = rounds, every })
+			p := privatePlan(t, func(p *Plan) {
+				p.Rounds = rounds
+				p.EvaluateEvery = every
+			})
 			s, err := p.decodeState(p.initialState(nil))
 			require.NoError(t, err)
 
-			gradients, evaluations := 0, 0
+			gradients := 0
+			evaluations := 0
 			for n := range rounds + 5 {
 				s.setHead(headStep, uint64(n))
 				step, _ := p.layout(s)

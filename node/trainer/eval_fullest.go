@@ -29,7 +29,8 @@ func (p *Plan) trackFullest(next state, search curve.Search, candidate curve.Eva
 		return
 	}
 
-	fullest, kept := next.fullest(), next.fullestModel()
+	fullest := next.fullest()
+	kept := next.fullestModel()
 	if p.Rule.Track(&fullest, search, candidate, tally) {
 		kept = model
 		next.setSection(sectionFullestGroups, next.section(sectionGroups))

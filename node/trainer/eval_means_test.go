@@ -14,11 +14,16 @@ import (
 // would spoil either.
 func TestUnknownLabelsAreSkippedForTheirOutcome(t *testing.T) {
 	const n = 120
-	scores, labels := make([]float64, 2*n), make([]float64, 2*n)
+	scores := make([]float64, 2*n)
+	labels := make([]float64, 2*n)
 	for i := range n {
-		scores[i], labels[i] = 0.2+0.6*float64(i%2), float64(i%2)
-		if scores[n+i], labels[n+i] = 1-scores[i], labels[i]; i%3 == 0 {
-			scores[n+i], labels[n+i] = scores[i], -1
+		scores[i] = 0.2 + 0.6*float64(i%2)
+		labels[i] = float64(i % 2)
+		scores[n+i] = 1 - scores[i]
+		labels[n+i] = labels[i]
+		if i%3 == 0 {
+			scores[n+i] = scores[i]
+			labels[n+i] = -1
 		}
 	}
 

@@ -13,7 +13,8 @@ import (
 )
 
 func TestEachBinaryOutcomeHasAJointAUC(t *testing.T) {
-	shifts, random := []float64{2, 0.5}, rand.New(rand.NewPCG(3, 4))
+	shifts := []float64{2, 0.5}
+	random := rand.New(rand.NewPCG(3, 4))
 	var scores, labels [5][]float64
 	var pooled [2][2][]float64 // by outcome and label
 	for number := 1; number <= 4; number++ {
@@ -21,7 +22,8 @@ func TestEachBinaryOutcomeHasAJointAUC(t *testing.T) {
 			for range 200 {
 				label := min(random.IntN(number+1), 1)
 				score := random.NormFloat64() + shift*float64(label) + float64(number)/2
-				scores[number], labels[number] = append(scores[number], score), append(labels[number], float64(label))
+				scores[number] = append(scores[number], score)
+				labels[number] = append(labels[number], float64(label))
 				pooled[outcome][label] = append(pooled[outcome][label], score)
 			}
 		}
@@ -58,7 +60,8 @@ func TestEachBinaryOutcomeHasAJointAUC(t *testing.T) {
 func TestAllOutcomesHaveOneSet(t *testing.T) {
 	var scores, labels []float64
 	for i := range 400 {
-		scores, labels = append(scores, float64(i%20)), append(labels, float64(i/20%2))
+		scores = append(scores, float64(i%20))
+		labels = append(labels, float64(i/20%2))
 	}
 
 	for missed, want := range []struct {
@@ -76,7 +79,8 @@ func TestAllOutcomesHaveOneSet(t *testing.T) {
 		f.step(func(_ string, number int, model []byte) *update {
 			s, _ := f.plan.decodeState(f.state)
 			if e := s.pendingEvaluation(); e != nil {
-				if sets[e.Done], _ = f.plan.Contributors(f.state); e.Done == missed && number == 4 {
+				sets[e.Done], _ = f.plan.Contributors(f.state)
+				if e.Done == missed && number == 4 {
 					return nil
 				}
 			}
@@ -130,7 +134,8 @@ func TestAUCHasNoIntervalIfOneHospitalHasMoreExamplesThanPatients(t *testing.T) 
 
 func TestWithheldAUCIsExplained(t *testing.T) {
 	for events, want := range map[int]bool{2: true, 30: false} {
-		scores, labels := make([]float64, 60), make([]float64, 60)
+		scores := make([]float64, 60)
+		labels := make([]float64, 60)
 		for i := range events {
 			scores[i] = 1
 			labels[i] = 1

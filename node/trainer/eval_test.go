@@ -16,7 +16,8 @@ func (f *federation) contributions(answer func(number int, model []byte) *update
 	f.Helper()
 	f.step(func(step string, number int, model []byte) *update {
 		a := answer(number, model)
-		if s, _ := f.plan.decodeState(f.state); SumsMetrics(step) {
+		s, _ := f.plan.decodeState(f.state)
+		if SumsMetrics(step) {
 			if number == 1 {
 				rounds = append(rounds, f.plan.Aggregate(f.state)[64:]+" ")
 			}
@@ -54,7 +55,10 @@ func TestAccuracyHasTheSetOfTheScores(t *testing.T) {
 		metrics string
 	}{
 		"no scores": {
-			func(a *update) { a.scores, a.labels = nil, nil },
+			func(a *update) {
+				a.scores = nil
+				a.labels = nil
+			},
 			[]string{"/evaluation-1 123", "/evaluation-1 123", "/evaluation-2 1234"}, "map[accuracy:2 loss:2.5]",
 		},
 		"no accuracy": {
@@ -66,7 +70,8 @@ func TestAccuracyHasTheSetOfTheScores(t *testing.T) {
 		f := newFederation(t, Settings{}, b)
 		got := f.contributions(func(number int, model []byte) *update {
 			a := classified(model, 0, [9]int{20, 0, 0, 0, 20})
-			if a.metrics = []float64{float64(number), float64(number)}; number == 4 {
+			a.metrics = []float64{float64(number), float64(number)}
+			if number == 4 {
 				c.change(a)
 			}
 			return a
@@ -128,7 +133,8 @@ func TestAFlagThatAnotherHospitalHasSetRevealsNothing(t *testing.T) {
 }
 
 func TestARestartedHospitalContributesWhatItFlagged(t *testing.T) {
-	plan, keep := planOf(t, Plan{}), t.TempDir()
+	plan := planOf(t, Plan{})
+	keep := t.TempDir()
 	restart := func() *Trainer { return start(t, plan, "a1", func(c *Config) { c.Keep = keep }) }
 	h := restart()
 	state, err := h.Start()

@@ -100,7 +100,8 @@ func (b *Bundle) recordedPooled(recorded map[string]analysis.Statistics) (found 
 // on no patient. With shift 0 they are those of a uniform distribution over the dictionary's range (SD = width/√12) or levels. Any
 // other shift changes every figure, which lets the audit see what depends on them.
 func (c *coding) standIns(shift float64) map[string]analysis.Statistics {
-	rows, all := 1000*(1+shift), map[string]analysis.Statistics{}
+	rows := 1000 * (1 + shift)
+	all := map[string]analysis.Statistics{}
 	for name, r := range c.ranges {
 		if width := r[1] - r[0]; !math.IsInf(width, 0) {
 			all[name] = analysis.Statistics{Count: rows, Mean: r[0] + width*(1+shift)/2, SD: width * (1 + shift) / math.Sqrt(12)}
@@ -146,7 +147,9 @@ func (s state) setPooled(all map[string]analysis.Statistics) error {
 
 // poolingBlock is a whole round of exact figures: a flag for each hospital, and the sums that the questions need next.
 func (p *Plan) poolingBlock(s state) block {
-	questions, known, set := p.pooling.Questions(), s.poolingKnown(), s.sectionFloats(sectionPoolingSet)
+	questions := p.pooling.Questions()
+	known := s.poolingKnown()
+	set := s.sectionFloats(sectionPoolingSet)
 	return block{
 		length: p.Parties + 2*questions.Next(known), // analysis.Encode takes two words for a number
 		encode: func(t *update, v protocol.Vector) error {

@@ -31,7 +31,8 @@ func pooledTables(t *testing.T, seed uint64, deaths float64, sizes ...int) (tabl
 	for hospital, size := range sizes {
 		text := "marker,age,died\n"
 		for row := range size {
-			marker, died := fmt.Sprintf("%.3f", 5000+float64(4*hospital)+random.NormFloat64()), "no"
+			marker := fmt.Sprintf("%.3f", 5000+float64(4*hospital)+random.NormFloat64())
+			died := "no"
 			if row%7 == 0 {
 				marker = ""
 			}
@@ -49,7 +50,8 @@ func pooledTables(t *testing.T, seed uint64, deaths float64, sizes ...int) (tabl
 func isTestRow(row int) bool { return row%3 == 1 }
 
 func pooledHospitals(t *testing.T, plan *Plan, tables []*table.Table, startFile string) (hospitals []*Trainer) {
-	plan.Pooled, plan.Smallest = pooledVariables, 10
+	plan.Pooled = pooledVariables
+	plan.Smallest = 10
 	plan.NameClasses(tables[0].Dictionary)
 	for i, rows := range tables {
 		test := make([]bool, rows.Rows)
@@ -57,7 +59,8 @@ func pooledHospitals(t *testing.T, plan *Plan, tables []*table.Table, startFile 
 			test[row] = isTestRow(row)
 		}
 		hospitals = append(hospitals, start(t, plan, fmt.Sprint("a", i), func(cfg *Config) {
-			cfg.Number, cfg.Start = i+1, startFile
+			cfg.Number = i + 1
+			cfg.Start = startFile
 			cfg.SetTable(rows, pooledVariables, test)
 		}))
 	}
@@ -70,7 +73,8 @@ func plainStatistics(tables []*table.Table, name string) (s analysis.Statistics)
 	for _, rows := range tables {
 		for row, x := range rows.Columns[name] {
 			if !isTestRow(row) && !math.IsNaN(x) {
-				values, s.Mean = append(values, x), s.Mean+x
+				values = append(values, x)
+				s.Mean += x
 			}
 		}
 	}
@@ -125,7 +129,8 @@ func pool(t *testing.T, hospitals []*Trainer) (state []byte, err error) {
 
 func TestPooledStatisticsAreThoseOfThePooledTable(t *testing.T) {
 	for seed := range uint64(3) {
-		plan, tables := planOf(t, Plan{Rounds: 1}), pooledTables(t, seed, 0.3, 400, 30, 150, 90)
+		plan := planOf(t, Plan{Rounds: 1})
+		tables := pooledTables(t, seed, 0.3, 400, 30, 150, 90)
 		state, err := pool(t, pooledHospitals(t, plan, tables, ""))
 		require.NoError(t, err)
 
@@ -139,7 +144,8 @@ func TestPooledStatisticsAreThoseOfThePooledTable(t *testing.T) {
 }
 
 func TestPooledStatisticsAreSummedOnce(t *testing.T) {
-	plan, tables := planOf(t, Plan{Rounds: 1}), pooledTables(t, 1, 0.3, 200, 100, 150, 90)
+	plan := planOf(t, Plan{Rounds: 1})
+	tables := pooledTables(t, 1, 0.3, 200, 100, 150, 90)
 	hospitals := pooledHospitals(t, plan, tables, "")
 	state, err := pool(t, hospitals[:3])
 	require.NoError(t, err)
@@ -230,7 +236,8 @@ func noisyPoolingWords(t *testing.T, plan *Plan, hospital int, rows *table.Table
 
 func TestPooledStatisticsShareTheNoisyCount(t *testing.T) {
 	plain := privatePlan(t, nil)
-	plan, tables := privatePlan(t, nil), pooledTables(t, 1, 0.3, 3000, 600, 1500, 900)
+	plan := privatePlan(t, nil)
+	tables := pooledTables(t, 1, 0.3, 3000, 600, 1500, 900)
 	var all protocol.Vector
 	for i, h := range pooledHospitals(t, plan, tables, "") {
 		all = addWithNoise(t, plan, all, noisyPoolingWords(t, plan, i+1, h.cfg.trainingRows()), [32]byte{byte(i)})
@@ -238,7 +245,9 @@ func TestPooledStatisticsShareTheNoisyCount(t *testing.T) {
 	state, err := plan.Apply(plan.initialState(nil), all)
 	require.NoError(t, err)
 
-	got, age, died := pooledIn(t, plan, state), plainStatistics(tables, "age"), plainStatistics(tables, "died")
+	got := pooledIn(t, plan, state)
+	age := plainStatistics(tables, "age")
+	died := plainStatistics(tables, "died")
 	if !(math.Abs(got["age"].Mean-age.Mean) <= 1) || !(math.Abs(got["age"].SD-age.SD) <= 1) || got["age"].Mean == age.Mean ||
 		!(math.Abs(got["died"].Counts[1]/died.Counts[1]-1) <= 0.05) {
 		t.Errorf("%+v, want about %+v and %+v", got, age, died)
@@ -289,8 +298,10 @@ func TestRoughPooledStatisticsDrawAWarning(t *testing.T) {
 
 func TestPooledStandardErrorsAreCalibrated(t *testing.T) {
 	const seeds = 200
-	plan, tables := privatePlan(t, nil), pooledTables(t, 1, 0.3, 300, 300, 300, 300)
-	age, died := plainStatistics(tables, "age"), plainStatistics(tables, "died")
+	plan := privatePlan(t, nil)
+	tables := pooledTables(t, 1, 0.3, 300, 300, 300, 300)
+	age := plainStatistics(tables, "age")
+	died := plainStatistics(tables, "died")
 
 	var ofMean, ofCount float64 // mean squares of the errors, in standard errors
 	for seed := range byte(seeds) {
@@ -311,7 +322,8 @@ func TestOnePatientMovesPooledStatisticsWithinTheSensitivity(t *testing.T) {
 	plan.Pooled = pooledVariables
 	plan.NameClasses(rows.Dictionary)
 
-	with, without := noisyPoolingWords(t, plan, 1, rows), noisyPoolingWords(t, plan, 1, rows.Select(func(row int) bool { return row < 2 }))
+	with := noisyPoolingWords(t, plan, 1, rows)
+	without := noisyPoolingWords(t, plan, 1, rows.Select(func(row int) bool { return row < 2 }))
 	distance := 0.0
 	for i := range with {
 		distance = math.Hypot(distance, float64(with[i]-without[i]))

@@ -38,12 +38,14 @@ func (l *Log) Write(p []byte) (int, error) {
 		if _, err := l.file.Seek(0, io.SeekStart); err != nil {
 			return 0, err
 		}
-		if l.size = 0; l.file.Truncate(0) != nil {
+		l.size = 0
+		if l.file.Truncate(0) != nil {
 			return 0, errors.New("the log of the program cannot be truncated")
 		}
 	}
 	n, err := l.file.Write(p[:min(len(p), maxLog)])
-	if l.size += int64(n); err != nil {
+	l.size += int64(n)
+	if err != nil {
 		return n, err
 	}
 	return len(p), nil

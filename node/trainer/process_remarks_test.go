@@ -43,7 +43,8 @@ for task in consilium.rounds([("w", np.zeros(1, "f4"))], method="fit"):
 	for isOld, file := range [][]byte{present.Bytes(), old.Bytes()} {
 		var log strings.Builder
 		cfg := s.config(1, "")
-		cfg.Start, cfg.Logger = filepath.Join(t.TempDir(), "start.safetensors"), slog.New(slog.NewTextHandler(&log, nil))
+		cfg.Start = filepath.Join(t.TempDir(), "start.safetensors")
+		cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
 		require.NoError(t, os.WriteFile(cfg.Start, file, 0o600))
 		_, err := New(t.Context(), s.plan, cfg).Start()
 		if err != nil || strings.Count(log.String(), "0.3.0") != isOld {

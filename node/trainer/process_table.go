@@ -19,8 +19,10 @@ type tableLayout struct {
 
 // SetTable hands variables of a table to the program. test marks the test rows, and is nil for a prediction.
 func (cfg *Config) SetTable(t *table.Table, variables []string, test []bool) {
-	cfg.table, cfg.variables = t, variables
-	cfg.Rows, cfg.layout = t.CSV(variables), tableLayout{Levels: map[string][]string{}, Ranges: map[string][2]float64{}}
+	cfg.table = t
+	cfg.variables = variables
+	cfg.Rows = t.CSV(variables)
+	cfg.layout = tableLayout{Levels: map[string][]string{}, Ranges: map[string][2]float64{}}
 	for _, name := range variables {
 		switch v := t.Dictionary.Find(name); {
 		case v.Text: // it stays as it is
@@ -35,11 +37,13 @@ func (cfg *Config) SetTable(t *table.Table, variables []string, test []bool) {
 
 	marks := make([]byte, len(test))
 	for row, tested := range test {
-		if marks[row] = '0'; tested {
+		marks[row] = '0'
+		if tested {
 			marks[row] = '1'
 		}
 	}
-	cfg.layout.Test, cfg.layout.Patients = string(marks), serialNumbers(t.Subjects)
+	cfg.layout.Test = string(marks)
+	cfg.layout.Patients = serialNumbers(t.Subjects)
 }
 
 // serialNumbers numbers the distinct values in the order in which they first appear.

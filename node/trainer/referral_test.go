@@ -17,13 +17,16 @@ func TestFitPredictsThePooledEventsWithAReferralCentre(t *testing.T) {
 	const header = "marker,ill\n"
 	random := rand.New(rand.NewPCG(1, 2))
 	var tables []Config
-	pooled, events := []byte(header), 0.0
+	pooled := []byte(header)
+	events := 0.0
 	for number, patients := range []int{1500, 1500, 1500, 500} {
 		rows := []byte(header)
 		for range patients {
-			marker, ill := 2*random.Float64()-1, "no"
+			marker := 2*random.Float64() - 1
+			ill := "no"
 			if random.Float64() < []float64{0.04, 0.04, 0.04, 0.4}[number]*(1+marker/2) {
-				ill, events = "yes", events+1
+				ill = "yes"
+				events++
 			}
 			rows = fmt.Appendf(rows, "%.3f,%s\n", marker, ill)
 		}
@@ -59,7 +62,8 @@ consilium.fit(nn.Sequential(nn.Linear(1, 32), nn.ReLU(), nn.Linear(32, 1)), inpu
 
 	course, err := s.plan.Course(state)
 	require.NoError(t, err)
-	s.cfg.Rows, s.cfg.layout.Test = pooled, ""
+	s.cfg.Rows = pooled
+	s.cfg.layout.Test = ""
 	risks, err := Predict(t.Context(), s.plan, s.config(1, ""), course.Best, 5000)
 	require.NoError(t, err)
 
@@ -67,7 +71,8 @@ consilium.fit(nn.Sequential(nn.Linear(1, 32), nn.ReLU(), nn.Linear(32, 1)), inpu
 	for _, risk := range risks {
 		expected += risk
 	}
-	if t.Logf("%.0f events expected, %.0f observed", expected, events); math.Abs(expected/events-1) > 0.1 {
+	t.Logf("%.0f events expected, %.0f observed", expected, events)
+	if math.Abs(expected/events-1) > 0.1 {
 		t.Fail()
 	}
 }

@@ -24,7 +24,9 @@ func (p *Plan) applyReleased(encoded []byte, sum []int64) (next []byte, err erro
 
 	if p.Privacy != nil {
 		settings := *p.Privacy
-		settings.Rounds, settings.Sampling, settings.Clip = p.Rounds, p.Sampling, p.Clip
+		settings.Rounds = p.Rounds
+		settings.Sampling = p.Sampling
+		settings.Clip = p.Clip
 		old.Privacy = &settings
 		if old.Bounded, old.MetricRanges, err = p.boundedMetrics(); err != nil {
 			return nil, err

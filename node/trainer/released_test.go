@@ -39,10 +39,16 @@ func loggedPlans(t *testing.T) map[string]*Plan {
 		weight("w", 3), {Name: "ranged", DType: "F32", Shape: []int{1}, Kind: kindWeight, Range: 0.01},
 		{Name: "variance", DType: "F32", Shape: []int{2}, Kind: kindStatistic}, {Name: "batches", DType: "I64", Kind: kindStatistic},
 	}
-	loss, leastLoss := []string{"loss"}, curve.Rule{Metric: "loss", Least: true}
+	loss := []string{"loss"}
+	leastLoss := curve.Rule{Metric: "loss", Least: true}
 
 	plans := map[string]*Plan{
-		"private": privatePlan(t, func(p *Plan) { p.Optimiser, p.Rate, p.Rule, p.Clip = Adam, 0.01, leastLoss, 0 }),
+		"private": privatePlan(t, func(p *Plan) {
+			p.Optimiser = Adam
+			p.Rate = 0.01
+			p.Rule = leastLoss
+			p.Clip = 0
+		}),
 	}
 	for name, p := range map[string]Plan{
 		"averaged": {Bundle: &Bundle{Tensors: mixed, Metrics: loss}, Settings: Settings{NormKey: autoNorm}, Rule: leastLoss},
@@ -66,7 +72,12 @@ func loggedPlans(t *testing.T) map[string]*Plan {
 			Rule:   curve.Rule{Metric: "loss", Patience: 2},
 		},
 	} {
-		p.Study, p.Seed, p.Parties, p.Rounds, p.Smallest, p.SmallestSet = "logged", 7, 4, 5, 10, 3
+		p.Study = "logged"
+		p.Seed = 7
+		p.Parties = 4
+		p.Rounds = 5
+		p.Smallest = 10
+		p.SmallestSet = 3
 		plan, err := NewPlan(p)
 		require.NoError(t, err)
 		plans[name] = plan
@@ -79,7 +90,8 @@ func inventedSum(t *testing.T, p *Plan, encoded []byte) (sum protocol.Vector) {
 	s, err := p.decodeState(encoded)
 	require.NoError(t, err)
 
-	hospitals, e := 4, s.pendingEvaluation()
+	hospitals := 4
+	e := s.pendingEvaluation()
 	if e == nil && (s.step() <= 1 || s.step() == 4) || e != nil && e.Round == 2 && e.Phase == 1 {
 		hospitals = 3
 	}
@@ -118,10 +130,13 @@ func inventedUpdate(p *Plan, s state, number int) *update {
 		u.metrics = append(u.metrics, 1/float64(round+1)+random.Float64()/100)
 	}
 	for range 90 * p.outcomes() {
-		if score := random.NormFloat64(); p.Scores {
-			u.scores, u.labels = append(u.scores, score), append(u.labels, float64(int(random.Float64()+1/(1+math.Exp(-score)))))
+		score := random.NormFloat64()
+		if p.Scores {
+			u.scores = append(u.scores, score)
+			u.labels = append(u.labels, float64(int(random.Float64()+1/(1+math.Exp(-score)))))
 		} else if p.Classes > 0 {
-			u.scores, u.labels = append(u.scores, float64(random.IntN(2))), append(u.labels, float64(random.IntN(3)))
+			u.scores = append(u.scores, float64(random.IntN(2)))
+			u.labels = append(u.labels, float64(random.IntN(3)))
 		}
 	}
 	return u
@@ -195,7 +210,8 @@ func TestATrainingContinuesFromEveryStateOfRelease040(t *testing.T) {
 			for i, state := range replayLogged(t, p, logged[name]) {
 				for {
 					step, _, err := p.Next(state)
-					if require.NoError(t, err); step == "" {
+					require.NoError(t, err)
+					if step == "" {
 						break
 					}
 					if p.Privacy != nil {
@@ -218,12 +234,14 @@ func TestATrainingContinuesFromEveryStateOfRelease040(t *testing.T) {
 
 // A step that was opened before an upgrade, and whose sum was lost, is spent. Only a private training may skip one.
 func TestAPrivateTrainingOfRelease040SkipsAStep(t *testing.T) {
-	plans, logged := loggedPlans(t), readLoggedTrainings(t, "0.4.0")
+	plans := loggedPlans(t)
+	logged := readLoggedTrainings(t, "0.4.0")
 	if _, err := plans["FedAdam"].Apply(replayLogged(t, plans["FedAdam"], logged["FedAdam"])[1], nil); err == nil {
 		t.Error("an exact training has skipped a step")
 	}
 
-	p, skips := plans["private"], 0
+	p := plans["private"]
+	skips := 0
 	for _, state := range replayLogged(t, p, logged["private"])[:len(logged["private"].Rounds)] {
 		round := p.TrainingRound(state)
 		next, err := p.Apply(state, nil)

@@ -77,7 +77,8 @@ func diagnose(failure error, stderr string) string {
 	}
 
 	if all := pythonException.FindAllStringSubmatch(stderr, -1); all != nil {
-		exception, message := all[len(all)-1][1], all[len(all)-1][2]
+		exception := all[len(all)-1][1]
+		message := all[len(all)-1][2]
 		text += " with " + exception
 		if module := pythonModule.FindStringSubmatch(message); module != nil &&
 			(exception == "ModuleNotFoundError" || exception == "ImportError") {
@@ -101,7 +102,8 @@ func (w *diagnosisWriter) Write(p []byte) (int, error) {
 	}
 
 	_, _, err := w.conn.WriteMsgUnix(p[:1], unix.UnixRights(int(w.pipe.Fd())), nil)
-	if w.pipe = nil; err != nil {
+	w.pipe = nil
+	if err != nil {
 		return 0, err
 	}
 	n, err := w.conn.Write(p[1:])
@@ -119,7 +121,8 @@ func logDiagnosis(log io.Writer, pipe *os.File) {
 // receivePipe reads the first byte of a socket, and the pipe that the node has attached to it. If there is none, it reads nothing
 // or returns a nil pipe.
 func receivePipe(socket *os.File) (first []byte, pipe *os.File) {
-	first, control := make([]byte, 1), make([]byte, unix.CmsgSpace(4))
+	first = make([]byte, 1)
+	control := make([]byte, unix.CmsgSpace(4))
 	n, controlLen, _, _, err := unix.Recvmsg(int(socket.Fd()), first, control, 0)
 	if err != nil {
 		return nil, nil

@@ -41,8 +41,10 @@ func (t *Trainer) flow() (f flow) {
 
 	f[flowComplete] = int64(t.completeRows(rows))
 	f[flowIncomplete] = int64(rows.Rows) - f[flowComplete]
-	if f[flowOutside] = int64(rows.Excluded); rows.ExcludedPatients < result.MinCount {
-		f[flowOutside], f[flowWithheld] = 0, 1
+	f[flowOutside] = int64(rows.Excluded)
+	if rows.ExcludedPatients < result.MinCount {
+		f[flowOutside] = 0
+		f[flowWithheld] = 1
 	}
 	return f
 }
@@ -80,7 +82,8 @@ func (p *Plan) flowBlock(s state) block {
 		apply: func(next state, sum protocol.Vector) error {
 			counts := make([]float64, len(sum))
 			for i, count := range sum {
-				if counts[i] = float64(count); count < 0 {
+				counts[i] = float64(count)
+				if count < 0 {
 					return model.ErrFalseUpdate
 				}
 			}
@@ -105,7 +108,9 @@ func (s state) describeFlow() (sentences []string) {
 		sentences = append(sentences, count+" rows of the hospitals' tables are outside the study's population.")
 	}
 
-	switch incomplete, all := int(f[flowIncomplete]), int(f[flowIncomplete]+f[flowComplete]); {
+	incomplete := int(f[flowIncomplete])
+	all := int(f[flowIncomplete] + f[flowComplete])
+	switch {
 	case incomplete >= result.MinCount:
 		sentences = append(sentences,
 			fmt.Sprintf("%s of %s rows are left out, because they have missing values.", words.Thousands(incomplete), words.Thousands(all)),

@@ -44,11 +44,13 @@ func TestResultsGiveTheFlowOfPatients(t *testing.T) {
 		{[3]int{60, 0, 7}, [3]int{}, nil, ""}, // as release 0.4.0 packed it
 	} {
 		plan := planOf(t, Plan{Rounds: 1})
-		plan.Inputs, plan.Outcome = c.inputs, "died"
+		plan.Inputs = c.inputs
+		plan.Outcome = "died"
 		var hospitals []*Trainer
 		for i, missing := range c.missing {
 			rows := lactateTable(t, missing)
-			rows.Excluded, rows.ExcludedPatients = c.outside[i], c.outside[i]
+			rows.Excluded = c.outside[i]
+			rows.ExcludedPatients = c.outside[i]
 			hospitals = append(hospitals, start(t, plan, fmt.Sprint("a", i), func(cfg *Config) {
 				cfg.Keep = t.TempDir()
 				cfg.SetTable(rows, []string{"lactate", "other", "died"}, nil)
@@ -72,7 +74,8 @@ func TestResultsGiveTheFlowOfPatients(t *testing.T) {
 }
 
 func TestUnreadableExamplesSurviveARestart(t *testing.T) {
-	plan, keep := planOf(t, Plan{}), t.TempDir()
+	plan := planOf(t, Plan{})
+	keep := t.TempDir()
 	for _, found := range []int{24, 3} {
 		start(t, plan, "a1", func(cfg *Config) { cfg.Keep = keep }).logUnreadable(logFields{Unreadable: found})
 	}

@@ -23,7 +23,8 @@ func withWideMatrices() *Bundle {
 
 // wideGradient returns a matrix of rank 1 that all hospitals and steps share, plus noise that depends on the seeds.
 func wideGradient(step, number int) []float64 {
-	shared, own := rand.New(rand.NewPCG(0, 0)), rand.New(rand.NewPCG(uint64(step), uint64(number)))
+	shared := rand.New(rand.NewPCG(0, 0))
+	own := rand.New(rand.NewPCG(uint64(step), uint64(number)))
 	matrix := make([]float64, wideSize)
 	for row := range slices.Chunk(matrix, wideColumns) {
 		factor := shared.NormFloat64()
@@ -44,7 +45,8 @@ func firstOf(hospitals int) func(number int, _ []byte) []float64 {
 // countWide counts the examples of so many hospitals, whose first gradients give the first scale. The model is the sum of the joint
 // gradients so far.
 func countWide(t *testing.T, settings Settings, hospitals int) *compressing {
-	settings.Optimiser, settings.Rate = Average, 1
+	settings.Optimiser = Average
+	settings.Rate = 1
 	c := &compressing{federation: newFederation(t, settings, withWideMatrices())}
 	c.plan.Rounds = 100
 	c.step(firstOf(hospitals))
@@ -72,15 +74,20 @@ func TestEightBitProjectionsFollowExactSums(t *testing.T) {
 				return wideGradient(step, number)
 			}
 			if step == 7 {
-				words.memories[1], digits.memories[1] = errorMemory{}, errorMemory{}
+				words.memories[1] = errorMemory{}
+				digits.memories[1] = errorMemory{}
 			}
 
-			if want, low, got = exact.step(direction), words.step(direction), digits.step(direction); got.Shortened != want.Shortened {
+			want = exact.step(direction)
+			low = words.step(direction)
+			got = digits.step(direction)
+			if got.Shortened != want.Shortened {
 				t.Errorf("%s, step %d: %d shortened, want %d", name, step+1, got.Shortened, want.Shortened)
 			}
 		}
 
-		lag, lowLag := relativeDistance(got.Model, want.Model, 0, wideSize), relativeDistance(low.Model, want.Model, 0, wideSize)
+		lag := relativeDistance(got.Model, want.Model, 0, wideSize)
+		lowLag := relativeDistance(low.Model, want.Model, 0, wideSize)
 		if lag == lowLag || !(lag <= 1.25*lowLag) {
 			t.Errorf("%s: %.4f from exact sums, and %.4f with 32 bits", name, lag, lowLag)
 		}

@@ -41,7 +41,8 @@ func (net perceptron) descend(direction []float64, x *[inputs]float64, event, we
 	direction[perceptronSize-1] += residual
 
 	for h, a := range activations {
-		if direction[inputs*hidden+h] += residual * a; a > 0 {
+		direction[inputs*hidden+h] += residual * a
+		if a > 0 {
 			for i, row, back := 0, (*[inputs]float64)(direction[h*inputs:]), residual*net[inputs*hidden+h]; i < inputs; i++ {
 				row[i] += back * x[i]
 			}
@@ -58,7 +59,9 @@ func drawPatient(random *rand.Rand, number int) (x *[inputs]float64, event float
 
 	logit := -4.3
 	if number == 1 {
-		x[0], x[1], logit = x[0]+1, x[1]+0.5, -2
+		x[0]++
+		x[1] += 0.5
+		logit = -2
 	}
 	if logit += 0.5*(x[1]+x[2]+x[3]+x[4]) + 0.4*x[5]*x[6]; random.Float64() < 1/(1+math.Exp(-logit)) {
 		event = 1
@@ -87,7 +90,9 @@ func TestLowRankGradientsKeepTheMeanRiskWithAReferralCentre(t *testing.T) {
 
 		for range steps {
 			r = c.step(func(number int, model []byte) []float64 {
-				net, direction, share := perceptronOf(model), make([]float64, perceptronSize), batch*number/10
+				net := perceptronOf(model)
+				direction := make([]float64, perceptronSize)
+				share := batch * number / 10
 				for range share {
 					x, event := drawPatient(random, number)
 					net.descend(direction, x, event, 1/float64(share))
@@ -106,8 +111,10 @@ func TestLowRankGradientsKeepTheMeanRiskWithAReferralCentre(t *testing.T) {
 	}
 
 	for seed := range long.Seeds(t, 1, 5) {
-		low, exact := meanRisk(seed, 16), meanRisk(seed, 0)
-		if t.Logf("seed %d: a mean risk of %.3f %%, and %.3f %% with exact sums", seed, 100*low, 100*exact); math.Abs(low/exact-1) > 0.02 {
+		low := meanRisk(seed, 16)
+		exact := meanRisk(seed, 0)
+		t.Logf("seed %d: a mean risk of %.3f %%, and %.3f %% with exact sums", seed, 100*low, 100*exact)
+		if math.Abs(low/exact-1) > 0.02 {
 			t.Fail()
 		}
 	}

@@ -61,6 +61,7 @@ func roundWordPairs(out protocol.Vector, change delta, scale float64, dither *ra
 		if uniform.Float64() < x-math.Floor(x) {
 			rounded++
 		}
-		out[2*i], out[2*i+1] = rounded%(1<<lowBits), rounded/(1<<lowBits)
+		out[2*i] = rounded % (1 << lowBits)
+		out[2*i+1] = rounded / (1 << lowBits)
 	}
 }

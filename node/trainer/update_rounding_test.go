@@ -38,11 +38,13 @@ func sumOfUpdates(t *testing.T, p *Plan, encoded []byte, updates []*update) prot
 	_, length, _ := p.Next(encoded)
 	sum := make(protocol.Vector, length)
 	for i, u := range updates {
-		u.hospital, u.roundingSeed = i+1, []byte{byte(i)}
+		u.hospital = i + 1
+		u.roundingSeed = []byte{byte(i)}
 		v, err := p.encode(s, u)
 		require.NoError(t, err)
 		for k, word := range v {
-			if sum[k] += word; max(word, -word) > p.Limit() {
+			sum[k] += word
+			if max(word, -word) > p.Limit() {
 				t.Fatalf("word %d is %d, beyond %d", k, word, p.Limit())
 			}
 		}
@@ -66,9 +68,12 @@ func TestSmallChangesSurviveAmongAnyNumberOfHospitals(t *testing.T) {
 			updates = append(updates, &update{examples: 100, values: floats(want...)})
 		}
 
-		model, bias, worst := jointChange(t, b, updates), 0.0, 0.0
+		model := jointChange(t, b, updates)
+		bias := 0.0
+		worst := 0.0
 		for i, x := range want {
-			bias, worst = bias+(float32At(model, i)-x)/(2*size), max(worst, math.Abs(float32At(model, i)-x))
+			bias += (float32At(model, i) - x) / (2 * size)
+			worst = max(worst, math.Abs(float32At(model, i)-x))
 		}
 		if !(worst <= 1e-6) || !(math.Abs(bias) <= 2e-8) {
 			t.Errorf("among %d hospitals a value is off by %.2g, and their mean by %.2g", hospitals, worst, bias)
@@ -83,24 +88,31 @@ func TestTheJointGradientOfAHundredIsThePooledOne(t *testing.T) {
 	b := &Bundle{Method: methodFit, Tensors: []Tensor{{Name: "w", DType: "F32", Shape: []int{size}}}}
 
 	for seed := range uint64(3) {
-		random, pooled, patients := rand.New(rand.NewPCG(seed, 0)), make([]float64, size), 0.0
+		random := rand.New(rand.NewPCG(seed, 0))
+		pooled := make([]float64, size)
+		patients := 0.0
 		var updates []*update
 		for i := range 100 {
 			u := &update{examples: int64(20 * math.Pow(100, random.Float64())), isGradient: true, values: make([]byte, 4*size)}
 			spread := 0.02
 			if i == 0 {
-				u.examples, spread = 14_000, 0.005
+				u.examples = 14_000
+				spread = 0.005
 			}
 			for k := range size {
 				putFloat(u.values, k, spread*random.NormFloat64())
 				pooled[k] += float64(u.examples) * float32At(u.values, k)
 			}
-			updates, patients = append(updates, u), patients+float64(u.examples)
+			updates = append(updates, u)
+			patients += float64(u.examples)
 		}
 
-		model, distance, length := jointChange(t, b, updates), 0.0, 0.0
+		model := jointChange(t, b, updates)
+		distance := 0.0
+		length := 0.0
 		for k, total := range pooled {
-			distance, length = math.Hypot(distance, float32At(model, k)-total/patients), math.Hypot(length, total/patients)
+			distance = math.Hypot(distance, float32At(model, k)-total/patients)
+			length = math.Hypot(length, total/patients)
 		}
 		t.Logf("seed %d: %.2g of the length, with values of %.2g", seed, distance/length, length/math.Sqrt(size))
 		if !(distance <= 1e-4*length) {

@@ -42,7 +42,8 @@ func (p *Plan) describeSmallGradients(s state) []string {
 		if rms := math.Sqrt(sum / float64(count) / bias); rms < floor {
 			small += count
 			if name == "" {
-				name, size = t.Name, rms
+				name = t.Name
+				size = rms
 			}
 		}
 	}

@@ -18,7 +18,10 @@ func TestAPrivateTrainingThatHasNotConvergedSaysSo(t *testing.T) {
 		{0.5, -0.05, "still fell"},
 		{0.5, 0.05, "rose"},
 	} {
-		p := privatePlan(t, func(p *Plan) { p.Optimiser, p.Rate = Adam, c.rate })
+		p := privatePlan(t, func(p *Plan) {
+			p.Optimiser = Adam
+			p.Rate = c.rate
+		})
 		state := p.initialState(floats(4, -4, 0, 4, -4)) // the gradient leads these weights towards 0
 		for round := 0; round <= p.LastRound(); round++ {
 			state = privateRound(t, p, state, 1+c.slope*float64(round), 1, 2, 3, 4)

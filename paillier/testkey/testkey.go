@@ -70,7 +70,8 @@ func Joint(bits, n, k int) (*paillier.ThresholdKey, []*paillier.KeyShare, error)
 	}
 
 	p, q := private.Factors()
-	one, modulus := big.NewInt(1), private.Public().N()
+	one := big.NewInt(1)
+	modulus := private.Public().N()
 	phi := new(big.Int).Mul(p.Sub(p, one), q.Sub(q, one))
 	mask := draw(sizes.Mask)
 	opened := phi.Mul(phi, draw(bits)) // θ' = βφ(N) + N·R
@@ -91,7 +92,8 @@ func Joint(bits, n, k int) (*paillier.ThresholdKey, []*paillier.KeyShare, error)
 		if err != nil {
 			return nil, nil, err
 		}
-		values, verification = append(values, value), append(verification, paillier.JointVerification(private.Public(), n, value))
+		values = append(values, value)
+		verification = append(verification, paillier.JointVerification(private.Public(), n, value))
 	}
 
 	key, err := paillier.JoinKey(private.Public(), k, sizes, opened, verification)

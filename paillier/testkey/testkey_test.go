@@ -51,7 +51,8 @@ func TestDealIsTheSameEveryTime(t *testing.T) {
 // a dealer.
 func TestJointKeyDecrypts(t *testing.T) {
 	for _, threshold := range [][2]int{{3, 2}, {10, 7}} {
-		n, k := threshold[0], threshold[1]
+		n := threshold[0]
+		k := threshold[1]
 		key, shares, err := Joint(512, n, k)
 		require.NoError(t, err)
 		c, err := key.Encrypt(seed("message"), []*big.Int{big.NewInt(42)})

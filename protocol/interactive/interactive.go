@@ -107,7 +107,8 @@ func (m *Machine) run() Effects {
 
 	if !running {
 		m.done = true
-		e.Done, e.Err = true, m.err
+		e.Done = true
+		e.Err = m.err
 	}
 	return e
 }

@@ -33,7 +33,8 @@ func split(factor *big.Int, n int, what string) []*big.Int {
 func passes(p, q *big.Int, n, repetitions int) int {
 	modulus := new(big.Int).Mul(p, q)
 	l := &layout{bits: (modulus.BitLen() + 63) / 64 * 64, parties: n}
-	ps, qs := split(p, n, "p"), split(q, n, "q")
+	ps := split(p, n, "p")
+	qs := split(q, n, "q")
 	bases := make([]*big.Int, repetitions)
 	for r := range bases {
 		bases[r] = testBase([]byte("transcript"), modulus, r)

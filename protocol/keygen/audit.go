@@ -92,7 +92,8 @@ func (b *batch) identifyCheater() error {
 	}
 
 	lead := leader(b.number, b.parties)
-	sieved, dealt := make([][][]byte, b.parties+1), make([][][]byte, b.parties+1)
+	sieved := make([][][]byte, b.parties+1)
+	dealt := make([][][]byte, b.parties+1)
 	for party := 1; party <= b.parties; party++ {
 		sieved[party] = b.dealSieve(all[party])
 		if b.dealt != nil {

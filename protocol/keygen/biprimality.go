@@ -24,7 +24,8 @@ func testBase(transcript []byte, n *big.Int, repetition int) *big.Int {
 	for {
 		// The 128 extra bits make the bias of the reduction modulo N negligible.
 		g := s.integer((n.BitLen() + 128 + 7) / 8 * 8)
-		if g.Mod(g, n); big.Jacobi(g, n) == 1 {
+		g.Mod(g, n)
+		if big.Jacobi(g, n) == 1 {
 			return g
 		}
 	}
@@ -44,7 +45,8 @@ func (l *layout) exponent(n *big.Int, p summands, isLeader bool) []byte {
 
 // powers returns a party's message in a test: every base raised to its secret exponent.
 func (b *batch) powers(s *seeds, t test, isLeader bool) []byte {
-	moduli, exponents := make([]*big.Int, len(t.candidates)), make([][]byte, len(t.candidates))
+	moduli := make([]*big.Int, len(t.candidates))
+	exponents := make([][]byte, len(t.candidates))
 	for i, candidate := range t.candidates {
 		moduli[i] = b.moduli[candidate]
 		own, _ := b.summandsOf(s.at(b.seedIndexes(b.picks, candidate)), isLeader)
@@ -121,10 +123,12 @@ func (b *batch) test(candidates []int, repetitions int) error {
 
 // decodePowers decodes a party's powers. All must be units, or two parties could make any N pass by sending 0.
 func (b *batch) decodePowers(t test, data []byte) ([]*big.Int, error) {
-	size, at := b.bits/8, 0
+	size := b.bits / 8
+	at := 0
 	var out []*big.Int
 	for i, candidate := range t.candidates {
-		n, count := b.moduli[candidate], len(t.bases[i])
+		n := b.moduli[candidate]
+		count := len(t.bases[i])
 		if len(data) < at+count*size {
 			return nil, fmt.Errorf("%d bytes are too few", len(data))
 		}

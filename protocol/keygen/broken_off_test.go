@@ -13,7 +13,8 @@ import (
 // openedWith returns the θ' that three parties open if party 3 deals more than its β. It draws again for each try.
 func openedWith(t *testing.T, l *layout, p, q, more *big.Int, try byte) *big.Int {
 	t.Helper()
-	ps, qs := split(p, l.parties, "p"), split(q, l.parties, "q")
+	ps := split(p, l.parties, "p")
+	qs := split(q, l.parties, "q")
 	s := &sharing{ceremony: &ceremony{layout: l}, n: new(big.Int).Mul(p, q), leader: 1}
 	dealt := make([][][]byte, l.parties+1)
 	for party := 1; party <= l.parties; party++ {
@@ -58,7 +59,9 @@ func TestBrokenOffSharingsGiveTheFactorsAway(t *testing.T) {
 
 	high := uint(l.sizes.Opened) // θ' has no bits above these
 	window := l.thetaRing.bits - high
-	phi, known, tries := new(big.Int), uint(0), 0
+	phi := new(big.Int)
+	known := uint(0)
+	tries := 0
 	for ; known < 130; tries++ { // p+q < 2¹²⁹
 		s := high - known
 		theta := openedWith(t, l, p, q, new(big.Int).Lsh(one, s), byte(tries))

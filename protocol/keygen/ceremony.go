@@ -109,7 +109,8 @@ func (c *ceremony) handshake() (found, made bool, err error) {
 		return false, false, err
 	}
 
-	found, made = c.state.Found != nil, c.state.Made != nil
+	found = c.state.Found != nil
+	made = c.state.Made != nil
 	var others []int
 	for party := 1; party <= c.parties; party++ {
 		hello := all[party]

@@ -212,9 +212,11 @@ func ceremonyOf(t *testing.T, p *parties, k int, o interactivetest.Options) (int
 
 // resumed says from which stage all continue.
 func resumed(p *parties) string {
-	made, found := true, true
+	made := true
+	found := true
 	for _, c := range p.checkpoints[1:] {
-		made, found = made && c.Made != nil, found && c.Found != nil
+		made = made && c.Made != nil
+		found = found && c.Found != nil
 	}
 	switch {
 	case made:

@@ -168,7 +168,8 @@ func TestCeremonyResumes(t *testing.T) {
 		if err := report.Err(); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
-		before, after := whole.results[1].Key, again.results[1].Key
+		before := whole.results[1].Key
+		after := again.results[1].Key
 		if before.PublicKey.Equal(after.PublicKey) != c.sameN || (before.Digest() == after.Digest()) != c.sameKeys {
 			t.Errorf("%s: the same N: %v, the same key: %v", name, before.PublicKey.Equal(after.PublicKey),
 				before.Digest() == after.Digest())

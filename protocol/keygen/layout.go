@@ -92,7 +92,8 @@ func (l *layout) chooseSievePrimes() {
 	// multiples, the restriction to the top quarter of the range, and the rounding of span to whole bytes.
 	maxBits := half - 4 - bits.Len(uint(l.parties)) - spanBits - 8
 	l.step = big.NewInt(baseModulus)
-	word, seeds := uint64(1), l.candidates
+	word := uint64(1)
+	seeds := l.candidates
 	all := oddPrimesBelow(trialBound)
 	l.primes = productOf(all)
 

@@ -129,7 +129,8 @@ func appendNumber(dst []byte, v *big.Int, size int) []byte {
 // multiply opens N for every candidate and trial-divides it.
 func (b *batch) multiply() error {
 	b.net.step = "product"
-	count, isLeader := b.count(), leader(b.number, b.parties) == b.net.self()
+	count := b.count()
+	isLeader := leader(b.number, b.parties) == b.net.self()
 	dealt, err := b.net.exchange(b.dealProduct(b.own, b.picks, count, isLeader))
 	if err != nil {
 		return err
@@ -152,7 +153,8 @@ func (b *batch) multiply() error {
 		}
 	}
 
-	b.moduli, b.status = make([]*big.Int, count), make([]status, count)
+	b.moduli = make([]*big.Int, count)
+	b.status = make([]status, count)
 	column := make([]*big.Int, b.parties+1)
 	for candidate := range count {
 		for party := 1; party <= b.parties; party++ {

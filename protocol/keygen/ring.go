@@ -63,7 +63,8 @@ func (r bigRing) evaluate(p []*big.Int, x int) *big.Int {
 
 // horner returns the value of the polynomial at x over the integers. The lowest coefficient comes first.
 func horner(p []*big.Int, x int) *big.Int {
-	at, value := big.NewInt(int64(x)), new(big.Int)
+	at := big.NewInt(int64(x))
+	value := new(big.Int)
 	for i := len(p) - 1; i >= 0; i-- {
 		value.Add(value.Mul(value, at), p[i])
 	}

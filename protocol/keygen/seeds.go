@@ -141,7 +141,8 @@ func decodeSeeds(data, session []byte, party, batch, count int, kept map[int]boo
 			if kept[i] {
 				s.hashes[i] = [sha256.Size]byte(entry)
 			} else {
-				s.list[i], s.hashes[i] = entry, sha256.Sum256(entry)
+				s.list[i] = entry
+				s.hashes[i] = sha256.Sum256(entry)
 			}
 		}
 	default:

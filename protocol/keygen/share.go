@@ -43,7 +43,8 @@ func (s *sharing) draw(root []byte, party int, own summands) dealing {
 		phi.Sub(s.thetaRing.m, phi)
 	}
 
-	beta, mask := random.below(s.n), random.integer(s.sizes.Mask)
+	beta := random.below(s.n)
+	mask := random.integer(s.sizes.Mask)
 	factorial := new(big.Int).MulRange(1, int64(s.parties))
 
 	var d dealing
@@ -245,7 +246,8 @@ func (c *ceremony) trial(key *paillier.ThresholdKey, own *paillier.KeyShare) (ok
 		if err != nil {
 			return false, &CheatError{party, c.net.step, err.Error()}
 		}
-		all, proofs = append(all, partials), append(proofs, proof)
+		all = append(all, partials)
+		proofs = append(proofs, proof)
 	}
 	for i, err := range key.VerifyAllPartials(ciphertext, all, proofs, label, c.net.session) {
 		if err != nil {

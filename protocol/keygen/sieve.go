@@ -133,7 +133,8 @@ func (l *layout) pickUnits(opened [][]byte) (picks [][]int, consistent bool) {
 
 		// value is the masked residue, interpolated at 0 from the first 2t'+1 shares. extra is what they predict for the last party.
 		for i := range g.tries {
-			value, extra := uint64(0), uint64(0)
+			value := uint64(0)
+			extra := uint64(0)
 			for j, c := range g.lagrange {
 				value = g.ring.add(value, g.ring.mul(c, word(j+1, at)))
 				if beyond != nil {

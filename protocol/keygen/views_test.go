@@ -56,7 +56,8 @@ func (v view) shareOut(l *layout, sender int) (number, count int) {
 		its := len(messages[i]) / (3 * l.product.bytes)
 		if its > 0 && len(messages[i])%(3*l.product.bytes) == 0 && i+2 < len(messages) &&
 			len(messages[i+1]) == 32 && len(messages[i+2]) == its*l.product.bytes {
-			number, count = i, its
+			number = i
+			count = its
 		}
 	}
 	return number, count

@@ -49,7 +49,8 @@ func (r wordRing) add(a, b uint64) uint64 {
 // draw returns an element from 16 bytes of s, within statistical distance 2⁻⁶⁰ of uniform.
 func (r wordRing) draw(s *stream) uint64 {
 	// The mask keeps hi below m, as reduce requires. Its division by 2⁶⁴ only permutes the residues.
-	hi, lo := s.word(), s.word()
+	hi := s.word()
+	lo := s.word()
 	return r.reduce(hi&r.mask, lo)
 }
 
@@ -76,7 +77,8 @@ func (r wordRing) lagrangeAt(x, count int) []uint64 {
 func lagrangeModulo(m *big.Int, x int, points []int) []*big.Int {
 	out := make([]*big.Int, len(points))
 	for k, i := range points {
-		numerator, denominator := big.NewInt(1), big.NewInt(1)
+		numerator := big.NewInt(1)
+		denominator := big.NewInt(1)
 		for _, j := range points {
 			if j != i {
 				numerator.Mul(numerator, big.NewInt(int64(x-j)))

@@ -40,7 +40,8 @@ func Batch(opt Options, runs int, done func(int)) (Summary, error) {
 func BatchOf(first uint64, runs int, options func(seed uint64) Options, done func(int)) (Summary, error) {
 	results := make([]Result, runs)
 	errs := make([]error, runs)
-	next, finished := 0, 0
+	next := 0
+	finished := 0
 	var mu sync.Mutex
 	var workers sync.WaitGroup
 

@@ -44,7 +44,8 @@ func (s *sim) fetchChunks(h *hospital, want protocol.Want) {
 		}
 
 		stored := h.disk.chunksOf(want.Ref.Root)
-		wait, found := int64(0), len(stored)
+		wait := int64(0)
+		found := len(stored)
 		for _, other := range s.sources(want) {
 			if other == h || !s.connected(h, other) || other.paused {
 				continue

@@ -14,7 +14,8 @@ var shamirPhases, _ = scheme.Phases(protocol.SchemeShamir)
 func TestEqualSeedsEqualTraces(t *testing.T) {
 	run := func(seed uint64) Result {
 		opt := options(4, 0, 1, seed)
-		opt.Rounds, opt.RandomFaults = 2, 0.5
+		opt.Rounds = 2
+		opt.RandomFaults = 0.5
 		return mustRun(t, opt)
 	}
 	for seed := range uint64(20) {
@@ -55,7 +56,8 @@ func dropping(n, count int, phase protocol.Phase, seed uint64) []Fault {
 // again, and the round hung.
 func TestValidValueSurvivesRestarts(t *testing.T) {
 	opt := options(4, 0, 1, 15)
-	opt.RandomFaults, opt.RestartAfter = 0.5, 605
+	opt.RandomFaults = 0.5
+	opt.RestartAfter = 605
 	opt.CrashAt = map[protocol.Party]int{1: 37, 2: 38, 3: 39, 4: 40}
 	if res := mustRun(t, opt); res.Hung || res.Wrong || res.Split {
 		t.Fatalf("%+v", res)
@@ -72,7 +74,8 @@ func TestWhatWasPostedOutlivesTheRound(t *testing.T) {
 				continue
 			}
 			opt := options(4, 0, 1, seed)
-			opt.Rounds, opt.RestartAfter = 2, 605
+			opt.Rounds = 2
+			opt.RestartAfter = 605
 			opt.CrashAt = map[protocol.Party]int{1: crash, 2: crash, 3: crash + int(seed%3), 4: crash + int(seed%5)}
 			opt.RandomFaults = 0.3
 			if res := mustRun(t, opt); res.Hung || res.Wrong || res.Split {
@@ -100,8 +103,12 @@ func TestImpatientRoundDoesNotWaitForTheDead(t *testing.T) {
 				"copies":    slicedOptions(n, 0, 2, seed+uint64(at)),
 				"add first": addFirstOptions(n, seed+uint64(at)),
 			} {
-				opt.Values, opt.Coarse, opt.Stall, opt.impatient = 5000, true, stall, true
-				opt.CrashAt, opt.RestartAfter = map[protocol.Party]int{protocol.Party(1 + opt.Seed%n): at}, -1
+				opt.Values = 5000
+				opt.Coarse = true
+				opt.Stall = stall
+				opt.impatient = true
+				opt.CrashAt = map[protocol.Party]int{protocol.Party(1 + opt.Seed%n): at}
+				opt.RestartAfter = -1
 
 				if res := mustComplete(t, opt); res.Unopened > 1 || res.Virtual >= stall*tickEvery {
 					t.Errorf("%s, seed %d, crash %v: %d retries in %d ms", name, opt.Seed, opt.CrashAt, res.Unopened, res.Virtual)

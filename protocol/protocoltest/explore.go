@@ -18,7 +18,9 @@ func Draw(seed uint64) Schedule {
 	// often.
 	s := Schedule{Liars: min(r.IntN(3), 1)}
 	m := &s.Simulation
-	m.Seed, m.Rounds, m.Values = seed, 1+r.IntN(6)/4, 3+r.IntN(6)
+	m.Seed = seed
+	m.Rounds = 1 + r.IntN(6)/4
+	m.Values = 3 + r.IntN(6)
 	m.Scheme = []string{protocol.SchemeShamir, protocol.SchemeMasked, protocol.SchemePaillier, protocol.SchemePaillier}[r.IntN(4)]
 
 	for s.Hospitals = 4; scheme.MostDropouts(m.Scheme, s.Hospitals, s.Liars) < 0; {
@@ -28,7 +30,8 @@ func Draw(seed uint64) Schedule {
 	s.Dropouts = r.IntN(scheme.MostDropouts(m.Scheme, s.Hospitals, s.Liars) + 1)
 
 	if m.Scheme == protocol.SchemeMasked {
-		m.Modulus, m.Sliced = []int{32, 64}[r.IntN(2)], r.chance(0.3)
+		m.Modulus = []int{32, 64}[r.IntN(2)]
+		m.Sliced = r.chance(0.3)
 	}
 	if m.Scheme == protocol.SchemeShamir {
 		m.Packing, _ = scheme.Packing(protocol.Thresholds{
@@ -57,7 +60,8 @@ func (s *Schedule) drawNetwork(r *random) {
 		if s.Dropouts > 0 || s.tooSlow(protocol.Describe) {
 			return
 		}
-		m.Late, m.LateBy = 0.1*float64(1+r.IntN(5)), 500<<r.IntN(4)
+		m.Late = 0.1 * float64(1+r.IntN(5))
+		m.LateBy = 500 << r.IntN(4)
 	case 0: // delays may exceed the deadlines, since a stalled round is retried
 		m.Spite = r.between(20, 8*maxAdversarialDelay)
 	case 1: // with dropouts, a lost message could die with its sender
@@ -97,7 +101,8 @@ func (s *Schedule) drawFaults(r *random) {
 		for range 1 + r.IntN(2) {
 			addFault(byzantine, lieKinds, 0)
 		}
-		m.ServeNobody, m.FalseHolders = r.chance(0.2), m.Sliced && r.chance(0.3)
+		m.ServeNobody = r.chance(0.2)
+		m.FalseHolders = m.Sliced && r.chance(0.3)
 	}
 
 	if r.chance(0.3) { // transient partitions instead of dropouts

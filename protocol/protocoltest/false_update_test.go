@@ -44,7 +44,8 @@ func TestFalseUpdateEndsTheStudy(t *testing.T) {
 					continue
 				}
 				opt := base
-				opt.Seed, opt.Rounds = seed, 3
+				opt.Seed = seed
+				opt.Rounds = 3
 				if name == "paillier" || name == "paillier, f = 1" {
 					opt.Key = func(self protocol.Party) *scheme.PaillierKey { return keys[opt.Thresholds.Liars][self] }
 					if seed > 3 {
@@ -77,7 +78,9 @@ func TestFalseUpdateAndARestart(t *testing.T) {
 					continue
 				}
 				opt := base
-				opt.Seed, opt.Rounds, opt.RestartAfter = uint64(record), 2, delay
+				opt.Seed = uint64(record)
+				opt.Rounds = 2
+				opt.RestartAfter = delay
 				opt.Faults = []Fault{lieOf(FalseUpdate, 2, protocol.Deal)}
 				opt.CrashAt = map[protocol.Party]int{3: record}
 				t.Run(fmt.Sprintf("%s/%d/%d", name, record, delay), func(t *testing.T) { mustEndSpoiled(t, opt) })

@@ -106,7 +106,8 @@ func (g Grammar) parse(text string) (f Fault, err error) {
 	if !found {
 		return f, fmt.Errorf("it does not say when, after an @")
 	}
-	if f.Name = name; kind != Partition {
+	f.Name = name
+	if kind != Partition {
 		f.Party, err = g.party(name)
 	} else if f.Apart, err = g.side(name); err == nil {
 		f.Party = f.Apart.Parties()[0]
@@ -125,7 +126,8 @@ func (g Grammar) parse(text string) (f Fault, err error) {
 // when parses ROUND[:PHASE] or a moment.
 func (g Grammar) when(f *Fault, text string) (err error) {
 	if g.Moments != nil {
-		if f.Moment = text; !slices.Contains(g.Moments, text) {
+		f.Moment = text
+		if !slices.Contains(g.Moments, text) {
 			return unknown("moment", text, g.Moments)
 		}
 		return nil

@@ -93,7 +93,11 @@ func (h *hospital) sealer() protocol.Sealer {
 // start boots a hospital from its disk, after a random delay.
 func (h *hospital) start() error {
 	h.incarnation++
-	h.alive, h.paused, h.atGate, h.frozen, h.pending = true, false, false, nil, nil
+	h.alive = true
+	h.paused = false
+	h.atGate = false
+	h.frozen = nil
+	h.pending = nil
 	h.serving = map[protocol.Hash]protocol.Source{}
 
 	h.session = protocol.NewSession(protocol.SessionConfig{
@@ -162,7 +166,8 @@ func (h *hospital) enter() error {
 	h.note(Note{What: Began})
 	h.sim.reached(h.disk.round)
 
-	incarnation, number := h.incarnation, h.disk.round
+	incarnation := h.incarnation
+	number := h.disk.round
 	if err := h.apply(effects); err != nil || h.disk.round != number {
 		return err // the buffered messages were enough to end the round
 	}
@@ -209,7 +214,8 @@ func (h *hospital) restoreRound() (*protocol.Round, error) {
 	d.Sliced = h.sim.opt.Sliced != nil && h.sim.opt.Sliced(values, limit)
 	impatient := h.sim.opt.impatient && h.sim.tries[h.disk.state] == 0
 	if impatient {
-		d.Smallest, d.Deadlines.Patient = uint32(d.Thresholds.Parties), false
+		d.Smallest = uint32(d.Thresholds.Parties)
+		d.Deadlines.Patient = false
 	}
 
 	var key *scheme.PaillierKey

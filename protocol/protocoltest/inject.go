@@ -17,10 +17,13 @@ func (h *hospital) inject(f Fault, e protocol.Effects) bool {
 		h.crash()
 		return true
 	case Pause:
-		h.paused, h.frozen, h.awaySince = true, &e, h.sim.now
+		h.paused = true
+		h.frozen = &e
+		h.awaySince = h.sim.now
 		return true
 	case Disconnect:
-		h.isolated, h.awaySince = true, h.sim.now
+		h.isolated = true
+		h.awaySince = h.sim.now
 	case Partition:
 		h.sim.partition(f)
 	case ClockSkew:
@@ -72,7 +75,8 @@ func (h *hospital) undo(kind string) error {
 
 // partition splits the network, so that hospitals reach only those on their side.
 func (s *sim) partition(f Fault) {
-	s.apart, s.partitionedAt = f.Apart, s.now
+	s.apart = f.Apart
+	s.partitionedAt = s.now
 	if s.apart == (protocol.Set{}) {
 		s.apart.Add(f.Party)
 	}
@@ -92,8 +96,10 @@ func (h *hospital) resume() error {
 	}
 
 	h.paused = false
-	pending, frozen := h.pending, h.frozen
-	h.pending, h.frozen = nil, nil
+	pending := h.pending
+	frozen := h.frozen
+	h.pending = nil
+	h.frozen = nil
 	if frozen != nil {
 		if err := h.carryOut(*frozen); err != nil {
 			return err
@@ -200,7 +206,8 @@ func (s *sim) injectFor(h *hospital, f Fault, span int64) {
 	case Pause:
 		h.paused = true
 	case Disconnect:
-		h.isolated, h.awaySince = true, s.now
+		h.isolated = true
+		h.awaySince = s.now
 	default:
 		h.activeFaults[f.Kind] = true
 	}

@@ -169,7 +169,8 @@ func TestOneHospitalThatCallsBoxesUseless(t *testing.T) {
 		for _, values := range []int{3, 5000} {
 			n := 4 + int(seed%3)
 			opt := options(n, 0, protocol.MostDropouts(n, 0), seed)
-			opt.Values, opt.Faults = values, []Fault{lieOf(LeaveOut, 1+int(seed/3)%n, protocol.Deal)}
+			opt.Values = values
+			opt.Faults = []Fault{lieOf(LeaveOut, 1+int(seed/3)%n, protocol.Deal)}
 			if values > 3 {
 				opt.Links = &Links{Latency: 20, Bits: 4_000_000}
 			}

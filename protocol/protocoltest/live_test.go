@@ -16,7 +16,8 @@ func TestLiveWhenTheNetworkIs(t *testing.T) {
 		for _, kind := range []string{"", Equivocate, WrongShare, WrongOpen, FalseUpdate} {
 			for _, phase := range v.against(1, 0, seed).phases() {
 				opt := v.against(1, 0, seed)
-				opt.Adaptive, opt.Spite = true, 5000
+				opt.Adaptive = true
+				opt.Spite = 5000
 				if kind != "" {
 					opt.Faults = []Fault{lieOf(kind, 1+int(seed)%opt.Thresholds.Parties, phase)}
 				}

@@ -40,7 +40,8 @@ func mustComplete(t *testing.T, opt Options) Result {
 func TestMaskedLeaderLeavesNobodyOut(t *testing.T) {
 	for _, seed := range []uint64{3, 7, 142, 146, 216, 294, 295, 541} {
 		opt := maskedOptions(4, 1, 0, seed)
-		opt.Modulus, opt.Values = 32, 8
+		opt.Modulus = 32
+		opt.Values = 8
 		opt.Faults = []Fault{lieOf(Equivocate, 2, protocol.Mask)}
 		mustStand(t, opt)
 	}
@@ -95,7 +96,8 @@ func TestMaskedEvidenceSaysWhoJoined(t *testing.T) {
 				continue
 			}
 			twisted := e
-			twisted.Liar, twisted.Messages = m.From, slices.Clone(e.Messages)
+			twisted.Liar = m.From
+			twisted.Messages = slices.Clone(e.Messages)
 			twisted.Messages[0] = m
 			if verify(twisted) == nil {
 				t.Errorf("the opening of hospital %d convicts it", m.From)

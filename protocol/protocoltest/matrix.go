@@ -58,7 +58,8 @@ func (m Matrix) Thresholds(c Cell) protocol.Thresholds {
 	t := protocol.Thresholds{Dropouts: 1}
 
 	if c.Lie() && !(Fault{Kind: c.Kind}).Harmless() {
-		t.Liars, t.Dropouts = max(m.Liars, 1), 0
+		t.Liars = max(m.Liars, 1)
+		t.Dropouts = 0
 		if m.Beside != "" {
 			t.Dropouts = 1
 		}
@@ -85,7 +86,8 @@ func (m Matrix) Options(c Cell, seed uint64) Options {
 		Values:     3,
 		Seed:       seed,
 	}
-	opt.Adaptive, opt.Spite = m.Spite > 0 || c.Lie() && seed%4 == 3, m.Spite
+	opt.Adaptive = m.Spite > 0 || c.Lie() && seed%4 == 3
+	opt.Spite = m.Spite
 
 	if m.Large > 0 && seed%uint64(m.Large) == 0 {
 		opt.Values = 2000
@@ -97,7 +99,8 @@ func (m Matrix) Options(c Cell, seed uint64) Options {
 			opt.wrongAdders.Add(protocol.Party(1 + seed/64%n))
 		}
 		if m.Sliced || opt.AddFirst { // as many slices as hospitals
-			opt.Sliced, opt.Values = func(int, int64) bool { return true }, max(opt.Values, 4*t.Parties)
+			opt.Sliced = func(int, int64) bool { return true }
+			opt.Values = max(opt.Values, 4*t.Parties)
 		}
 	}
 

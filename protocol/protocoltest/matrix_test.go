@@ -58,7 +58,8 @@ func cells(t *testing.T) (list []protocoltest.Cell) {
 func TestMatrix(t *testing.T) {
 	long.SkipIfShort(t)
 
-	total, takes := 0, long.Some(t, 41)
+	total := 0
+	takes := long.Some(t, 41)
 	if matrix.seeds > 0 {
 		takes = func() bool { return true }
 	}
@@ -72,7 +73,9 @@ func TestMatrix(t *testing.T) {
 		require.NoError(t, err)
 		s, err := protocoltest.BatchOf(matrix.first, matrix.seeds, func(seed uint64) protocoltest.Options {
 			one := matrix.Options(c, seed)
-			one.Signer, one.Sealer, one.Key = opt.Signer, opt.Sealer, opt.Key
+			one.Signer = opt.Signer
+			one.Sealer = opt.Sealer
+			one.Key = opt.Key
 			return one
 		}, nil)
 		if err != nil {

@@ -12,7 +12,10 @@ func drawNarrow(seed uint64, r *random) Schedule {
 	// Three runs in four have a Byzantine hospital. Below, an entry that is repeated in a list is drawn more often.
 	s := Schedule{Hospitals: 4, Liars: min(r.IntN(4), 1)}
 	m := &s.Simulation
-	m.Seed, m.Rounds, m.Values, m.RestartAfter = seed, 1, 3, r.between(5, noticeAfter/2)
+	m.Seed = seed
+	m.Rounds = 1
+	m.Values = 3
+	m.RestartAfter = r.between(5, noticeAfter/2)
 	m.Scheme = []string{protocol.SchemePaillier, protocol.SchemePaillier, protocol.SchemeMasked, protocol.SchemeShamir}[r.IntN(4)]
 	for scheme.MostDropouts(m.Scheme, s.Hospitals, s.Liars) < 0 {
 		s.Hospitals++
@@ -26,12 +29,17 @@ func drawNarrow(seed uint64, r *random) Schedule {
 	if r.chance(0.5) {
 		phase = phases[r.IntN(len(phases))]
 	}
-	m.Late, m.LateBy, m.LatePhase = 0.1*float64(r.IntN(4)), 8000, phase.String()
+	m.Late = 0.1 * float64(r.IntN(4))
+	m.LateBy = 8000
+	m.LatePhase = phase.String()
 	if r.chance(0.2) {
 		m.LateView = 1
 	}
 	if s.tooSlow(phase) {
-		m.Late, m.LateBy, m.LatePhase, m.LateView = 0, 0, "", 0
+		m.Late = 0
+		m.LateBy = 0
+		m.LatePhase = ""
+		m.LateView = 0
 	}
 
 	if s.Liars > 0 {

@@ -62,7 +62,8 @@ func (h *hospital) end(o protocol.Outcome) error {
 // tries is the number of consecutive rounds without a result that precede the next one.
 func (h *hospital) nextRound(outcome protocol.Hash, tries int) error {
 	state := protocol.Hash(sha256.Sum256(append(h.disk.state[:], outcome[:]...)))
-	h.sim.tries[state], h.sim.unopened[state] = tries, h.sim.unopened[h.disk.state]
+	h.sim.tries[state] = tries
+	h.sim.unopened[state] = h.sim.unopened[h.disk.state]
 	if tries > 0 {
 		h.sim.unopened[state]++
 	}
@@ -85,8 +86,12 @@ func withEntry[V any](to map[protocol.Hash]V, key protocol.Hash, value V) map[pr
 
 // resetDisk moves the disk to another round, erasing the log and the secrets of the old one.
 func (h *hospital) resetDisk(round uint64, state protocol.Hash) {
-	h.disk.round, h.disk.state, h.disk.records = round, state, nil
-	h.disk.previousParts, h.disk.posts, h.disk.parts = h.disk.parts, nil, map[protocol.Hash]protocol.Source{}
+	h.disk.round = round
+	h.disk.state = state
+	h.disk.records = nil
+	h.disk.previousParts = h.disk.parts
+	h.disk.posts = nil
+	h.disk.parts = map[protocol.Hash]protocol.Source{}
 }
 
 func (h *hospital) evidence() []protocol.Evidence {

@@ -12,7 +12,8 @@ import (
 // addFirstOptions returns sliced rounds that add before they open, with the most dropouts tolerated.
 func addFirstOptions(n int, seed uint64) Options {
 	opt := slicedOptions(n, 0, protocol.MostDropouts(n, 0), seed)
-	opt.AddFirst, opt.Coarse = true, true
+	opt.AddFirst = true
+	opt.Coarse = true
 	return opt
 }
 
@@ -53,7 +54,8 @@ func TestAddFirstAddsAgainAfterDropouts(t *testing.T) {
 		}
 		const n = 12
 		opt := addFirstOptions(n, seed)
-		opt.CrashAt, opt.RestartAfter = map[protocol.Party]int{}, -1
+		opt.CrashAt = map[protocol.Party]int{}
+		opt.RestartAfter = -1
 		for i := range 3 { // a hospital has saved about 5n records when it masks, and n more with each step of an attempt
 			opt.CrashAt[protocol.Party(1+(int(seed)+5*i)%n)] = 5*n + int(seed/3) + i*n*int(seed%3)
 		}
@@ -75,11 +77,13 @@ func TestAddFirstSurvivesRestartsInALaterAttempt(t *testing.T) {
 			}
 			opt := addFirstOptions(5, seed+uint64(4*at))
 			opt.Faults = []Fault{{Kind: Kill, Party: 5, Round: 1, Phase: protocol.Mask}}
-			opt.CrashAt, opt.RestartAfter = map[protocol.Party]int{protocol.Party(1 + seed): at}, []int64{50, 900}[at%2]
+			opt.CrashAt = map[protocol.Party]int{protocol.Party(1 + seed): at}
+			opt.RestartAfter = []int64{50, 900}[at%2]
 			if seed == 3 {
 				opt.Blackout = protocol.AllOf(4)
 			}
-			if res := mustComplete(t, opt); t.Failed() {
+			res := mustComplete(t, opt)
+			if t.Failed() {
 				t.Fatalf("crash %v: %+v", opt.CrashAt, res)
 			}
 		}
@@ -119,11 +123,13 @@ func TestAddFirstSurvivesDropoutsAtEveryStep(t *testing.T) {
 					continue
 				}
 				opt := addFirstOptions(n, seed)
-				opt.CrashAt, opt.RestartAfter = map[protocol.Party]int{}, -1
+				opt.CrashAt = map[protocol.Party]int{}
+				opt.RestartAfter = -1
 				for i := range opt.Thresholds.Dropouts {
 					opt.CrashAt[protocol.Party(1+(int(seed)+i*(1+int(seed%2)))%n)] = at + i*int(seed%3)
 				}
-				if res := mustComplete(t, opt); t.Failed() {
+				res := mustComplete(t, opt)
+				if t.Failed() {
 					t.Fatalf("crashes %v: %+v", opt.CrashAt, res)
 				}
 			}
@@ -142,11 +148,13 @@ func TestAddFirstSurvivesRestartsAtEveryStep(t *testing.T) {
 				continue
 			}
 			opt := addFirstOptions(4, seed+uint64(8*at))
-			opt.CrashAt, opt.RestartAfter = map[protocol.Party]int{protocol.Party(1 + seed%4): at}, []int64{50, 900, 2500}[seed%3]
+			opt.CrashAt = map[protocol.Party]int{protocol.Party(1 + seed%4): at}
+			opt.RestartAfter = []int64{50, 900, 2500}[seed%3]
 			if seed >= 4 {
 				opt.Blackout = protocol.AllOf(4)
 			}
-			if res := mustComplete(t, opt); t.Failed() {
+			res := mustComplete(t, opt)
+			if t.Failed() {
 				t.Fatalf("crash %v: %+v", opt.CrashAt, res)
 			}
 		}
@@ -193,7 +201,9 @@ func TestAddFirstRacesItsFallback(t *testing.T) {
 		if seed/4%2 == 0 {
 			opt.RandomFaults = 0.4
 		} else {
-			opt.Late, opt.LateBy, opt.LatePhase = 0.2, 2500, []protocol.Phase{protocol.Mask, protocol.Agree, protocol.Done}[seed%3]
+			opt.Late = 0.2
+			opt.LateBy = 2500
+			opt.LatePhase = []protocol.Phase{protocol.Mask, protocol.Agree, protocol.Done}[seed%3]
 		}
 		mustComplete(t, opt)
 	}
@@ -227,13 +237,15 @@ func TestWordsWrapInEveryScheme(t *testing.T) {
 
 	for _, name := range []string{protocol.SchemeShamir, protocol.SchemeMasked, protocol.SchemePaillier, "sliced"} {
 		opt := options(4, 0, 1, 1)
-		switch opt.Scheme = name; name {
+		opt.Scheme = name
+		switch name {
 		case "sliced":
 			opt = addFirstOptions(4, 2)
 		case protocol.SchemePaillier:
 			opt.Key = func(self protocol.Party) *scheme.PaillierKey { return keys[self] }
 		}
-		opt.Values, opt.Wraps = 40, true
+		opt.Values = 40
+		opt.Wraps = true
 		mustComplete(t, opt)
 	}
 }

@@ -81,7 +81,9 @@ func (s Schedule) Options() (Options, error) {
 	if err := opt.Thresholds.Validate(); err != nil {
 		return opt, err
 	}
-	if opt.LatePhase, opt.LateView = protocol.Done, m.LateView; m.LatePhase != "" {
+	opt.LatePhase = protocol.Done
+	opt.LateView = m.LateView
+	if m.LatePhase != "" {
 		var err error
 		if opt.LatePhase, err = protocol.ParsePhase(m.LatePhase); err != nil {
 			return opt, err
@@ -122,7 +124,8 @@ func (s Schedule) addPowerCuts(opt *Options) error {
 		if opt.CrashAt == nil {
 			opt.CrashAt = map[protocol.Party]int{}
 		}
-		if opt.CrashAt[cut.Hospital] = cut.Records; cut.Everyone {
+		opt.CrashAt[cut.Hospital] = cut.Records
+		if cut.Everyone {
 			opt.Blackout.Add(cut.Hospital)
 		}
 	}
@@ -188,7 +191,8 @@ func runSafely(opt Options) (r Result, err error) {
 
 // without returns the schedule without fault i, in the order in which Strikes counts them.
 func (s Schedule) without(i int) Schedule {
-	s.Faults, s.Simulation.PowerCuts = slices.Clone(s.Faults), slices.Clone(s.Simulation.PowerCuts)
+	s.Faults = slices.Clone(s.Faults)
+	s.Simulation.PowerCuts = slices.Clone(s.Simulation.PowerCuts)
 
 	cut := i - len(s.Faults)
 	switch m := &s.Simulation; {
@@ -197,7 +201,10 @@ func (s Schedule) without(i int) Schedule {
 	case cut < len(m.PowerCuts):
 		m.PowerCuts = slices.Delete(m.PowerCuts, cut, cut+1)
 	default:
-		m.Late, m.LateBy, m.LatePhase, m.LateView = 0, 0, "", 0
+		m.Late = 0
+		m.LateBy = 0
+		m.LatePhase = ""
+		m.LateView = 0
 	}
 	return s
 }

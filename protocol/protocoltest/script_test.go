@@ -57,7 +57,8 @@ func play(t *testing.T, script string) string {
 func parseScript(script string) (Options, error) {
 	numbers := map[string]int{"hospitals": 4, "dropouts": -1, "rounds": 1, "seed": 1}
 	var faults []string
-	crash, delay := map[protocol.Party]int{}, 0
+	crash := map[protocol.Party]int{}
+	delay := 0
 	for i, line := range strings.Split(script, "\n") {
 		fields := strings.Fields(line)
 		if len(fields) == 0 || strings.HasPrefix(line, "#") {
@@ -81,12 +82,15 @@ func parseScript(script string) (Options, error) {
 			return Options{}, fmt.Errorf("line %d, %q: %w", i+1, line, err)
 		}
 	}
-	n, c := numbers["hospitals"], numbers["dropouts"]
+	n := numbers["hospitals"]
+	c := numbers["dropouts"]
 	if c < 0 {
 		c = protocol.MostDropouts(n, 0)
 	}
 	opt := options(n, 0, c, uint64(numbers["seed"]))
-	opt.Rounds, opt.CrashAt, opt.RestartAfter = numbers["rounds"], crash, int64(delay)
+	opt.Rounds = numbers["rounds"]
+	opt.CrashAt = crash
+	opt.RestartAfter = int64(delay)
 	names := make([]string, n)
 	for i := range names {
 		names[i] = strconv.Itoa(i + 1)

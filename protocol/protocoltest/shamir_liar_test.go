@@ -21,7 +21,8 @@ func TestShamirLiarsThatHung(t *testing.T) {
 		{2, 3, 21, []Fault{lieOf(Equivocate, 11, protocol.Agree), lieOf(Equivocate, 2, protocol.Commit)}},
 	} {
 		opt := shamirLiars(c.f, 0, c.seed)
-		opt.Values, opt.Faults = c.values, c.faults
+		opt.Values = c.values
+		opt.Faults = c.faults
 		mustStand(t, opt)
 	}
 }
@@ -33,7 +34,9 @@ func TestAComplaintThatItsDealerDoesNotHear(t *testing.T) {
 
 	check := func(seed uint64) {
 		opt := options(6, 1, 0, seed)
-		opt.Scheme, opt.Modulus, opt.Values = protocol.SchemeShamir, 64, 8
+		opt.Scheme = protocol.SchemeShamir
+		opt.Modulus = 64
+		opt.Values = 8
 		opt.Faults = []Fault{lieOf(Equivocate, 2, protocol.Describe)}
 		if res := mustRun(t, opt); !res.Completed || res.LeftOut {
 			t.Errorf("seed %d: %+v", seed, res)
@@ -59,7 +62,8 @@ func TestStalledRounds(t *testing.T) {
 			continue
 		}
 		opt := options(3, 0, 1, seed)
-		opt.Stall, opt.Faults = 100, dropping(3, 1, protocol.Commit, seed)
+		opt.Stall = 100
+		opt.Faults = dropping(3, 1, protocol.Commit, seed)
 		res := mustRun(t, opt)
 		if res.Completed || res.Hung || res.Split || len(res.Included) > 0 || res.Unopened == 0 {
 			t.Errorf("seed %d: %+v", seed, res)
@@ -73,7 +77,8 @@ func TestStalledRounds(t *testing.T) {
 		}
 		for _, stall := range []uint32{1, 20, 60} {
 			opt = shamirLiars(1, 0, seed)
-			opt.Stall, opt.RandomFaults = stall, 0.2
+			opt.Stall = stall
+			opt.RandomFaults = 0.2
 			opt.Faults = []Fault{lieOf(Equivocate, 2, shamirPhases[seed%8])}
 			if res := mustRun(t, opt); res.Hung || res.Split || res.Wrong || res.Slandered || res.Unproved {
 				t.Errorf("seed %d, deadline %d: %+v", seed, stall, res)

@@ -15,7 +15,8 @@ func (s Schedule) Shrink(stop func() error) (smallest Schedule, what string, err
 		if broke == BrokeNothing || err != nil {
 			return s, what, err
 		}
-		s, what = smaller, broke
+		s = smaller
+		what = broke
 	}
 }
 
@@ -42,7 +43,8 @@ func (s Schedule) candidates() (all []Schedule) {
 		func(m *Simulation) { m.Rounds = 1 },
 	} {
 		simpler := s
-		if simplify(&simpler.Simulation); simpler.Simulation.differs(s.Simulation) {
+		simplify(&simpler.Simulation)
+		if simpler.Simulation.differs(s.Simulation) {
 			all = append(all, simpler)
 		}
 	}

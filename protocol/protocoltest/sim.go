@@ -144,8 +144,11 @@ func (s *sim) deadlines(state protocol.Hash) protocol.Deadlines {
 	d := deadlines
 	d.Stall = s.opt.Stall
 	if s.opt.Coarse {
-		d.Commit, d.Deal, d.Attest, d.View, d.Stall =
-			d.Commit/coarseFactor, d.Deal/coarseFactor, d.Attest/coarseFactor, d.View/coarseFactor, d.Stall/coarseFactor
+		d.Commit /= coarseFactor
+		d.Deal /= coarseFactor
+		d.Attest /= coarseFactor
+		d.View /= coarseFactor
+		d.Stall /= coarseFactor
 	}
 	d = d.Again(s.tries[state], s.opt.Thresholds)
 	s.stall = max(s.stall, s.tick()*int64(d.Stall))
@@ -219,7 +222,8 @@ func newSim(opt Options) (*sim, error) {
 	opt.Rounds = max(opt.Rounds, 1)
 	first := uint64(1)
 	if opt.Work != nil {
-		first, opt.Rounds = 0, int(opt.Work.Last())
+		first = 0
+		opt.Rounds = int(opt.Work.Last())
 	}
 
 	for _, f := range opt.Faults {
@@ -247,8 +251,10 @@ func newSim(opt Options) (*sim, error) {
 		trace:   sha256.New(),
 		aborted: map[uint64]string{},
 	}
-	s.unopened, s.tries = map[protocol.Hash]uint64{}, map[protocol.Hash]int{}
-	s.opened, s.results = map[uint64]map[protocol.Hash]bool{}, map[uint64]map[protocol.Hash]protocol.Set{}
+	s.unopened = map[protocol.Hash]uint64{}
+	s.tries = map[protocol.Hash]int{}
+	s.opened = map[uint64]map[protocol.Hash]bool{}
+	s.results = map[uint64]map[protocol.Hash]protocol.Set{}
 
 	s.res.Sent = make([]int64, opt.Thresholds.Parties)
 	s.hospitals = make([]*hospital, opt.Thresholds.Parties+1)
@@ -262,7 +268,8 @@ func newSim(opt Options) (*sim, error) {
 
 	s.newAdversary()
 	s.firstPostAt = map[[2]uint64]int64{}
-	if s.late = map[delivery]int64{}; opt.Late > 0 {
+	s.late = map[delivery]int64{}
+	if opt.Late > 0 {
 		s.healsAt = stabilisationTime + opt.LateBy
 	}
 	s.drawFaults()

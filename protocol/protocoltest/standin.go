@@ -32,7 +32,8 @@ const (
 )
 
 func newStandIn(self protocol.Party, d protocol.Description) (*standIn, error) {
-	holders, k := scheme.Holders(d.Thresholds), scheme.HolderThreshold(d.Thresholds)
+	holders := scheme.Holders(d.Thresholds)
+	k := scheme.HolderThreshold(d.Thresholds)
 	if err := scheme.CheckHolders(d.Thresholds, holders, k); err != nil {
 		return nil, err
 	}

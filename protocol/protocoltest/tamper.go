@@ -56,7 +56,8 @@ func (s *sim) malformed(h, to *hospital, m protocol.Message) []protocol.Message 
 	}
 
 	bad := *s.adversary.forged[key]
-	switch deceived := s.adversary.deceived.Has(to.party); pick >> 2 % 4 {
+	deceived := s.adversary.deceived.Has(to.party)
+	switch pick >> 2 % 4 {
 	case 0:
 		return []protocol.Message{bad}
 	case 1:

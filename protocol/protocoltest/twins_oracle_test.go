@@ -103,7 +103,8 @@ func (w *twinNetwork) exposure() (e exposure) {
 	}
 
 	// A retry begins if a quorum describes it. Others follow that quorum, but a hospital that has opened contributes no second time.
-	retrying, willing := w.dishonest, w.dishonest
+	retrying := w.dishonest
+	willing := w.dishonest
 	for _, r := range w.honest() {
 		if o := r.round.Outcome(); o != nil && o.Unopened != "" {
 			retrying++

@@ -44,7 +44,9 @@ func (s twinSetting) describe(round uint64) protocol.Description {
 		Deadlines:  protocol.Deadlines{Commit: 3, Training: 3, Deal: 4, Attest: 3, View: 2, Stall: 12, Patient: s.thresholds.Liars == 0},
 	}
 	if s.scheme == slicedMasked {
-		d.Scheme, d.Sliced, d.Length = protocol.SchemeMasked, true, 40
+		d.Scheme = protocol.SchemeMasked
+		d.Sliced = true
+		d.Length = 40
 	}
 	d.Modulus = scheme.Modulus(d.Scheme, d.Thresholds, d.Limit)
 	return d
@@ -77,7 +79,8 @@ func (s twinSetting) play(t testing.TB, seed uint64) *twinNetwork {
 
 	// The twins stay on their sides, or let everybody see that they have equivocated. Nothing is owed to a round with twins, so only
 	// an honest one gets the time to end in any case.
-	apart, ticks := random.chance(0.7), 40
+	apart := random.chance(0.7)
+	ticks := 40
 	if s.dishonest == 0 {
 		ticks = 1000
 	}

@@ -33,7 +33,8 @@ func (w *twinNetwork) checkHonestSums(label string) {
 
 // searchInVain plays schedules, each under the next of the schemes, and fails if the dishonest members gain more than one sum.
 func (s twinSetting) searchInVain(t *testing.T, schemes []string, few, all int) {
-	runs, opened := 0, 0
+	runs := 0
+	opened := 0
 	for seed := range long.Seeds(t, few, all) {
 		s.scheme = schemes[seed%uint64(len(schemes))]
 		w := s.play(t, seed)

@@ -26,7 +26,8 @@ var variants = []variant{
 // packedOptions returns options with as many secrets in a polynomial as the number of hospitals allows.
 func packedOptions(n, f, c int, seed uint64) Options {
 	opt := options(n, f, c, seed)
-	opt.Packing, opt.Values = map[int]int{7: 2, 10: 4}[n], 11
+	opt.Packing = map[int]int{7: 2, 10: 4}[n]
+	opt.Values = 11
 	return opt
 }
 
@@ -88,7 +89,9 @@ func TestEverybodyThere(t *testing.T) {
 // their updates. With one more it ends, and never with a wrong sum. Of three hospitals, all are needed until they have posted.
 func dropOut(t *testing.T, opt Options, phase protocol.Phase) {
 	t.Helper()
-	n, c, posts := opt.Thresholds.Parties, opt.Thresholds.Dropouts, protocol.Deal
+	n := opt.Thresholds.Parties
+	c := opt.Thresholds.Dropouts
+	posts := protocol.Deal
 	if opt.Scheme == protocol.SchemeMasked {
 		posts = protocol.Mask
 	}
@@ -151,7 +154,8 @@ func TestRandomFaults(t *testing.T) {
 
 	forSome(t, 200, 41, func(t *testing.T, v variant, seed uint64) {
 		opt := v.most(v.sizes[seed%uint64(len(v.sizes))], seed)
-		opt.Rounds, opt.RandomFaults = 2, 0.3
+		opt.Rounds = 2
+		opt.RandomFaults = 0.3
 		mustEnd(t, opt)
 	})
 }
@@ -170,10 +174,12 @@ func TestCrashAtEverySavePoint(t *testing.T) {
 				}
 				opt := v.most(v.sizes[1], uint64(at))
 				opt.Rounds = 2
-				opt.CrashAt, opt.RestartAfter = map[protocol.Party]int{protocol.Party(p): at}, []int64{5, 300, 3000}[at%3]
+				opt.CrashAt = map[protocol.Party]int{protocol.Party(p): at}
+				opt.RestartAfter = []int64{5, 300, 3000}[at%3]
 				crashed = false
 				opt.Log = func(_ int64, _ protocol.Party, what string) { crashed = crashed || what == "restarts" }
-				if mustComplete(t, opt); !crashed && at <= 20 {
+				mustComplete(t, opt)
+				if !crashed && at <= 20 {
 					t.Fatalf("%s: only %d save points: the test does not reach the whole round", v.name, at-1)
 				}
 			}
@@ -196,7 +202,8 @@ func TestARestartBesideADropout(t *testing.T) {
 				}
 				opt := v.most(4, seed<<10|uint64(at))
 				opt.Faults = []Fault{{Kind: Kill, Party: 3, Round: 1, Phase: phase}}
-				opt.CrashAt, opt.RestartAfter = map[protocol.Party]int{1: at}, 300
+				opt.CrashAt = map[protocol.Party]int{1: at}
+				opt.RestartAfter = 300
 				mustComplete(t, opt)
 			}
 		}
@@ -215,7 +222,8 @@ func TestEverybodyRestarts(t *testing.T) {
 				continue
 			}
 			opt := v.most(v.sizes[1], seed)
-			opt.CrashAt, opt.RestartAfter = map[protocol.Party]int{}, int64(200+100*seed)
+			opt.CrashAt = map[protocol.Party]int{}
+			opt.RestartAfter = int64(200 + 100*seed)
 			for p := range []int{opt.Thresholds.Parties, opt.Thresholds.Dropouts + 1}[seed%2] {
 				opt.CrashAt[protocol.Party(p+1)] = crash
 			}
@@ -259,17 +267,26 @@ func (v variant) lying(kind string, phase protocol.Phase, seed uint64) []Options
 	liar := func(opt Options, next uint64) Fault {
 		return lieOf(kind, 1+int((seed+next)%uint64(opt.Thresholds.Parties)), phase)
 	}
-	alone, large, adaptive, pair := v.against(1, 0, seed), v.against(1, 0, seed), v.against(1, 0, seed), v.against(2, 0, seed)
+	alone := v.against(1, 0, seed)
+	large := v.against(1, 0, seed)
+	adaptive := v.against(1, 0, seed)
+	pair := v.against(2, 0, seed)
 	alone.Rounds = 2
-	large.Values, large.ServeNobody = 6000, seed%2 == 0
+	large.Values = 6000
+	large.ServeNobody = seed%2 == 0
 	adaptive.Adaptive = true
-	alone.Faults, large.Faults, adaptive.Faults = []Fault{liar(alone, 0)}, []Fault{liar(large, 0)}, []Fault{liar(adaptive, 0)}
+	alone.Faults = []Fault{liar(alone, 0)}
+	large.Faults = []Fault{liar(large, 0)}
+	adaptive.Faults = []Fault{liar(adaptive, 0)}
 	pair.Faults = []Fault{liar(pair, 0), liar(pair, 3)}
 
-	dropout, crash := v.against(1, 1, seed), v.against(1, 1, seed)
-	n, phases := dropout.Thresholds.Parties, dropout.phases()
+	dropout := v.against(1, 1, seed)
+	crash := v.against(1, 1, seed)
+	n := dropout.Thresholds.Parties
+	phases := dropout.phases()
 	dropout.Faults = append(dropping(n-1, 1, phases[seed%uint64(len(phases))], seed), lieOf(kind, n, phase))
 	crash.Faults = []Fault{lieOf(kind, n, phase)}
-	crash.CrashAt, crash.RestartAfter = map[protocol.Party]int{1 + protocol.Party(seed%3): 5 + 9*int(seed)}, 300
+	crash.CrashAt = map[protocol.Party]int{1 + protocol.Party(seed%3): 5 + 9*int(seed)}
+	crash.RestartAfter = 300
 	return []Options{alone, large, adaptive, pair, dropout, crash}
 }

@@ -75,7 +75,9 @@ func (h *hospital) note(n Note) {
 	if h.sim.opt.Watch == nil {
 		return
 	}
-	n.At, n.Hospital, n.Round = h.sim.now, h.party, h.disk.round
+	n.At = h.sim.now
+	n.Hospital = h.party
+	n.Round = h.disk.round
 	n.Sent = h.sim.res.Sent[h.party-1]
 	if n.What == Stepped {
 		n.Status = h.status()

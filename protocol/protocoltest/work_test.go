@@ -28,7 +28,8 @@ func TestWork(t *testing.T) {
 	takes := long.Some(t, 5)
 	names := []string{"1", "2", "3", "4"}
 	opt := options(4, 0, 1, 1)
-	opt.Work, opt.Gate = growing{}, true
+	opt.Work = growing{}
+	opt.Gate = true
 	for _, text := range []string{"kill:2@0:open+1", "pause:3@2:attest+1", "kill:4@3:combine+1"} {
 		f, err := ParseFault(text, names)
 		require.NoError(t, err)
@@ -69,7 +70,8 @@ func TestWork(t *testing.T) {
 func TestGateKeepsFaultsApart(t *testing.T) {
 	for seed := range long.Seeds(t, 6, 60) {
 		opt := options(4, 0, 1, seed)
-		opt.Gate, opt.Links = true, &Links{Latency: 150, Bits: 1e9}
+		opt.Gate = true
+		opt.Links = &Links{Latency: 150, Bits: 1e9}
 		for i, phase := range []protocol.Phase{protocol.Describe, protocol.Commit, protocol.Deal, protocol.Attest, protocol.Deal} {
 			p := protocol.Party(1 + i%4)
 			opt.Faults = append(opt.Faults, Fault{Kind: Kill, Name: p.String(), Party: p, Round: uint64(i) + 1, Phase: phase, For: 1})
@@ -91,7 +93,8 @@ func TestGateKeepsFaultsApart(t *testing.T) {
 func TestLinks(t *testing.T) {
 	took := func(links *Links) int64 {
 		opt := options(5, 0, 2, 1)
-		opt.Rounds, opt.Links = 2, links
+		opt.Rounds = 2
+		opt.Links = links
 		res := mustRun(t, opt)
 		if !res.Completed || res.Wrong || res.Split {
 			t.Fatalf("%+v: %+v", links, res)

@@ -33,7 +33,8 @@ func choose(t protocol.Thresholds, length, limit uint64, colluders int, costs co
 		return Choice{}, err
 	}
 
-	shamir, masked := Choice{Scheme: protocol.SchemeShamir, Packing: packing}, Choice{Scheme: protocol.SchemeMasked, Packing: 1}
+	shamir := Choice{Scheme: protocol.SchemeShamir, Packing: packing}
+	masked := Choice{Scheme: protocol.SchemeMasked, Packing: 1}
 	if _, err := newMasked(1, protocol.Description{
 		Thresholds: t,
 		Length:     length,
@@ -49,7 +50,8 @@ func choose(t protocol.Thresholds, length, limit uint64, colluders int, costs co
 	}
 
 	// The decision uses costs, which may be those of an earlier release. The times that are displayed are always the current estimates.
-	s, m := shamir.estimate(t, length, limit, currentCosts), masked.estimate(t, length, limit, currentCosts)
+	s := shamir.estimate(t, length, limit, currentCosts)
+	m := masked.estimate(t, length, limit, currentCosts)
 	if shamirDiscount*shamir.estimate(t, length, limit, costs) <= masked.estimate(t, length, limit, costs) {
 		shamir.Why = fmt.Sprintf("about %s a round (masked: %s)", milliseconds(s), milliseconds(m))
 		return shamir, nil
@@ -162,10 +164,13 @@ func (m costModel) transfer(part, sent float64, inline bool) float64 {
 // estimate returns how many seconds a round takes with all hospitals connected. n is the number of hospitals, k the openings that
 // reconstruct a sum, d the values of an update, and l the values packed into one polynomial.
 func (c Choice) estimate(t protocol.Thresholds, length, limit uint64, m costModel) float64 {
-	n, k, d := float64(t.Parties), float64(t.Openings()), float64(length)
+	n := float64(t.Parties)
+	k := float64(t.Openings())
+	d := float64(length)
 	if c.Scheme == protocol.SchemeShamir {
 		// With f = 0, k−l recipients get a seed in place of their shares.
-		l, seeds := float64(c.Packing), 0.0
+		l := float64(c.Packing)
+		seeds := 0.0
 		if t.Liars == 0 {
 			seeds = k - l
 		}
@@ -174,7 +179,8 @@ func (c Choice) estimate(t protocol.Thresholds, length, limit uint64, m costMode
 		// a recipient, and reconstructs l values from k openings. Every byte is handled once by its sender and once by its recipient.
 		polynomials := math.Ceil(d / l)
 		part := 8 * polynomials
-		dealt, opened := (n-1-seeds)*part, (k-1)*part
+		dealt := (n - 1 - seeds) * part
+		opened := (k - 1) * part
 		work := polynomials*((n-k+l)*k*costWeigh+2*(k-l)*costFill+l*k*costWeigh) + 2*(dealt+opened)*costBytes
 		return m.common + work*nanosecond + m.transfer(part, dealt, part+boxOverhead <= m.box) +
 			m.transfer(part, opened, part <= m.public)
@@ -191,12 +197,14 @@ func (c Choice) estimate(t protocol.Thresholds, length, limit uint64, m costMode
 // f+c+1 vectors and adds up max(2, f+1) of the n slices, after which the roots are posted and the sum is gathered.
 func estimateSums(t protocol.Thresholds, length uint64, modulus uint32, sliced bool, m costModel) float64 {
 	// part is the size of a masked update in bytes, so part/4 counts its 32-bit words.
-	n, part := float64(t.Parties), float64(modulus)/8*float64(length)
+	n := float64(t.Parties)
+	part := float64(modulus) / 8 * float64(length)
 	if !sliced {
 		return (2*n*part/4*costMask+2*n*part*costBytes)*nanosecond + m.transfer(part, (n-1)*part, part <= m.public)
 	}
 
-	held, added := float64(t.Missing()+1), float64(max(2, t.Liars+1))
+	held := float64(t.Missing() + 1)
+	added := float64(max(2, t.Liars+1))
 	work := (n+added)*part/4*costMask + 2*(held+1)*part*costBytes
 	return work*nanosecond + m.transfer(held*part/n, held*part, false) + m.slicedDelays*linkDelay + m.transfer(part/n, part, false)
 }
@@ -220,7 +228,8 @@ func Sent(t protocol.Thresholds, length uint64) float64 {
 // Sliced reports whether to slice the rounds of scheme masked, and why. Slicing adds message delays, so it must save a fifth of the
 // time. The estimate uses the costs of release 0.1.0, which may run at other hospitals and must reach the same answer.
 func Sliced(t protocol.Thresholds, length uint64, modulus uint32) (sliced bool, why string) {
-	whole, slices := estimateSums(t, length, modulus, false, firstCosts), estimateSums(t, length, modulus, true, firstCosts)
+	whole := estimateSums(t, length, modulus, false, firstCosts)
+	slices := estimateSums(t, length, modulus, true, firstCosts)
 	traffic := fmt.Sprintf("a hospital sends %.1f vectors of %d values instead of %.0f, which takes %.3g ms a round at 100 Mbit/s "+
 		"instead of %.3g",
 		Vectors(t, true), length, Vectors(t, false), 1e3*slices, 1e3*whole)

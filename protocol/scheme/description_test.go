@@ -21,7 +21,9 @@ func testDescription(n int) protocol.Description {
 // maskedDescription has updates of so many values, up to the edge of the ring.
 func maskedDescription(n, f, length int, modulus uint32) protocol.Description {
 	d := testDescription(n)
-	d.Scheme, d.Length, d.Modulus = protocol.SchemeMasked, uint64(length), modulus
+	d.Scheme = protocol.SchemeMasked
+	d.Length = uint64(length)
+	d.Modulus = modulus
 	d.Limit = map[uint32]uint64{32: (1<<31 - 1) / uint64(n), 64: 1 << 50}[modulus]
 	d.Thresholds = protocol.Thresholds{Parties: n, Liars: f, Dropouts: protocol.MostDropouts(n, f)}
 	return d
@@ -29,7 +31,8 @@ func maskedDescription(n, f, length int, modulus uint32) protocol.Description {
 
 func slicedDescription(n, f, c, length int, modulus uint32) protocol.Description {
 	d := maskedDescription(n, f, length, modulus)
-	d.Thresholds.Dropouts, d.Sliced = c, true
+	d.Thresholds.Dropouts = c
+	d.Sliced = true
 	return d
 }
 

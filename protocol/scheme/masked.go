@@ -38,7 +38,8 @@ var _ protocol.OpeningChecker = (*Masked)(nil)
 
 // newMasked returns the scheme of hospital self for the round that d describes.
 func newMasked(self protocol.Party, d protocol.Description) (*Masked, error) {
-	t, ring := d.Thresholds, sharing.Ring(d.Modulus)
+	t := d.Thresholds
+	ring := sharing.Ring(d.Modulus)
 	switch {
 	case d.Length < 1:
 		return nil, fmt.Errorf("an update has at least one value, not %d", d.Length)
@@ -115,7 +116,8 @@ func (s *Masked) Deal(update protocol.Vector, seed protocol.Seed) (protocol.Body
 // inChunks cuts content into chunks.
 func inChunks(content []byte) (chunks protocol.Chunks) {
 	for len(content) > protocol.ChunkSize {
-		chunks, content = append(chunks, content[:protocol.ChunkSize]), content[protocol.ChunkSize:]
+		chunks = append(chunks, content[:protocol.ChunkSize])
+		content = content[protocol.ChunkSize:]
 	}
 	return append(chunks, content)
 }
@@ -140,7 +142,9 @@ func (s *Masked) commitments(deal protocol.Body, count int) (pair, self []sharin
 		return list
 	}
 
-	if pair, self = decode(0), decode(s.k); err != nil {
+	pair = decode(0)
+	self = decode(s.k)
+	if err != nil {
 		return nil, nil, &protocol.Invalid{Why: err.Error()}
 	}
 	return pair, self, nil

@@ -132,7 +132,8 @@ func (s *Masked) remainingMasks(set protocol.Certified, openings []protocol.Post
 // optimistically: each secret is checked against its commitment, and the single shares only if that fails.
 func (s *Masked) reconstruct(set protocol.Certified, openings []protocol.Post) (secrets []sharing.Scalar, public []sharing.Commitment,
 	err error) {
-	in, xs := included(set), make([]int, len(openings))
+	in := included(set)
+	xs := make([]int, len(openings))
 	shares := make([][]sharing.Scalar, len(openings))
 	for i, opening := range openings {
 		xs[i] = int(opening.From)
@@ -156,7 +157,8 @@ func (s *Masked) reconstruct(set protocol.Certified, openings []protocol.Post) (
 		for i := range column {
 			column[i] = shares[i][v]
 		}
-		secret, committed := sharing.Interpolate(lambda, column), pair[0]
+		secret := sharing.Interpolate(lambda, column)
+		committed := pair[0]
 		if in.Has(deal.From) {
 			committed = self[0]
 		}
@@ -164,7 +166,8 @@ func (s *Masked) reconstruct(set protocol.Certified, openings []protocol.Post) (
 		if !committed.Opens(secret) {
 			return nil, nil, s.findWrong(set, openings)
 		}
-		secrets, public = append(secrets, secret), append(public, pair[0])
+		secrets = append(secrets, secret)
+		public = append(public, pair[0])
 	}
 	return secrets, public, nil
 }
@@ -240,7 +243,8 @@ func (s *partReader) next(n int) ([]byte, error) {
 			break
 		}
 		copied := copy(s.joinBuf[got:], s.rest)
-		got, s.rest = got+copied, s.rest[copied:]
+		got += copied
+		s.rest = s.rest[copied:]
 	}
 	return s.joinBuf, nil
 }

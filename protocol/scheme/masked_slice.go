@@ -61,7 +61,8 @@ const checksumSize = 256
 func (s *Masked) Checksum(vector protocol.Source) ([]byte, error) {
 	var sums [checksumSize / 4]uint64 // by lane; the wide ring uses half of them
 	var unrotated [2 * 64]uint32      // whole blocks of the narrow ring, which run on beyond the last lane instead of wrapping around
-	size, buf := s.ring.Size(), make([]byte, 0, s.chunk)
+	size := s.ring.Size()
+	buf := make([]byte, 0, s.chunk)
 
 	for i := range vector.Chunks() {
 		chunk, err := protocol.ReadChunk(vector, i, buf)
@@ -74,7 +75,8 @@ func (s *Masked) Checksum(vector protocol.Source) ([]byte, error) {
 			position++
 			random := splitMix(position)
 			// The top six bits choose the rotation among 64 lanes.
-			weight, lane := random|1, random>>58
+			weight := random | 1
+			lane := random >> 58
 			if size == 4 && len(block) == checksumSize {
 				addWeighted((*[64]uint32)(unrotated[lane:]), (*[checksumSize]byte)(block), uint32(weight))
 				continue
@@ -91,7 +93,8 @@ func (s *Masked) Checksum(vector protocol.Source) ([]byte, error) {
 	for lane, x := range unrotated {
 		sums[lane%64] += uint64(x)
 	}
-	values, sum := make([]int64, checksumSize/size), make([]byte, checksumSize)
+	values := make([]int64, checksumSize/size)
+	sum := make([]byte, checksumSize)
 	for i := range values {
 		values[i] = int64(sums[i])
 	}
@@ -102,7 +105,8 @@ func (s *Masked) Checksum(vector protocol.Source) ([]byte, error) {
 // addWeighted adds a multiple of a block of 32-bit lanes to sums. It takes four lanes at a time, to spare the loop's overhead.
 func addWeighted(sums *[64]uint32, block *[checksumSize]byte, weight uint32) {
 	for i := 0; i < len(sums); i += 4 {
-		to, from := (*[4]uint32)(sums[i:]), (*[16]byte)(block[4*i:])
+		to := (*[4]uint32)(sums[i:])
+		from := (*[16]byte)(block[4*i:])
 		to[0] += weight * binary.LittleEndian.Uint32(from[0:])
 		to[1] += weight * binary.LittleEndian.Uint32(from[4:])
 		to[2] += weight * binary.LittleEndian.Uint32(from[8:])

@@ -17,7 +17,8 @@ func TestSliceSums(t *testing.T) {
 	for _, modulus := range []uint32{32, 64} {
 		for _, length := range []int{1, 5, 41, 200, 170_000} { // the last has several chunks in a slice
 			d := slicedDescription(5, 0, 2, length, modulus)
-			w, chunk := newMaskedWorld(t, d, 1, 2, 4, 5), d.MaskedChunk()
+			w := newMaskedWorld(t, d, 1, 2, 4, 5)
+			chunk := d.MaskedChunk()
 			chunks := (length*int(modulus)/8 + chunk - 1) / chunk
 			for _, included := range [][]int{{1, 2, 4, 5}, {1, 4, 5}} {
 				set := w.set(included...)
@@ -148,7 +149,8 @@ func TestChecksumIsLinearAndDependsOnPosition(t *testing.T) {
 		}
 
 		random := rand.NewChaCha8([32]byte{})
-		a, b := make([]byte, 40_001*modulus/8), make([]byte, 40_001*modulus/8)
+		a := make([]byte, 40_001*modulus/8)
+		b := make([]byte, 40_001*modulus/8)
 		_, _ = random.Read(a)
 		_, _ = random.Read(b)
 		sum := slices.Clone(a)

@@ -122,7 +122,8 @@ func TestMaskedOpeningNeverHasBothShares(t *testing.T) {
 		for i, deal := range set.Joined {
 			both, err := readPart(deal.Body.Parts[2], 2*sharing.GroupSize)
 			require.NoError(t, err)
-			s, b := both[:sharing.GroupSize], both[sharing.GroupSize:]
+			s := both[:sharing.GroupSize]
+			b := both[sharing.GroupSize:]
 			in := slices.Contains(included, i+1)
 			if bytes.Contains(content, b) != in || bytes.Contains(content, s) == in {
 				t.Errorf("set %v: of hospital %d it opens s %v, b %v", included, deal.From, bytes.Contains(content, s),
@@ -138,7 +139,8 @@ func TestMaskedOpeningNeverHasBothShares(t *testing.T) {
 // the attack is not blind.
 func TestMaskedLateUpdateStaysHidden(t *testing.T) {
 	w := newMaskedWorld(t, maskedDescription(4, 0, 64, 32), 1, 2, 3, 4)
-	set, s := w.set(1, 2, 3), w.schemes[1]
+	set := w.set(1, 2, 3)
+	s := w.schemes[1]
 	openings := w.open(set, 1, 2, 3)
 	secrets, public, err := s.reconstruct(set, openings)
 	require.NoError(t, err)
@@ -316,7 +318,10 @@ func TestMaskedRefusesWhatDoesNotFit(t *testing.T) {
 	}{
 		{func(d *protocol.Description) { d.Modulus = 16 }, "2^32 or 2^64"},
 		{func(d *protocol.Description) { d.Modulus = 0 }, "2^32 or 2^64"},
-		{func(d *protocol.Description) { d.Modulus, d.Limit = 32, (1<<31-1)/4+1 }, "do not fit"},
+		{func(d *protocol.Description) {
+			d.Modulus = 32
+			d.Limit = (1<<31-1)/4 + 1
+		}, "do not fit"},
 		{func(d *protocol.Description) { d.Limit = 1 << 59 }, "do not fit"},
 		{func(d *protocol.Description) { d.Length = 0 }, "at least one value"},
 	} {

@@ -189,7 +189,8 @@ func (s *Paillier) decodeDeal(deal protocol.Body) (*paillier.Ciphertexts, error)
 // eachChunk passes the chunks of a deal or an opening to extend. It returns *Invalid unless each chunk has the canonical length and
 // extend accepts it.
 func (s *Paillier) eachChunk(part protocol.Source, extend func([]byte) error) error {
-	perChunk, total := s.perChunk(), s.packing.Plaintexts()
+	perChunk := s.perChunk()
+	total := s.packing.Plaintexts()
 	if part == nil || part.Chunks() != (total+perChunk-1)/perChunk {
 		return &protocol.Invalid{Why: fmt.Sprintf("another number of ciphertexts than %d", total)}
 	}
@@ -362,7 +363,8 @@ func (s *Paillier) validPartials(set protocol.Certified, sum *paillier.Ciphertex
 		if err != nil {
 			return nil, blame(opening.From, err)
 		}
-		unverified, proofs = append(unverified, partials), append(proofs, proof)
+		unverified = append(unverified, partials)
+		proofs = append(proofs, proof)
 	}
 
 	var bad error

@@ -24,7 +24,10 @@ type paillierWorld struct {
 func newPaillierWorld(t *testing.T, n int, round uint64) *paillierWorld {
 	t.Helper()
 	d := testDescription(n)
-	d.Round, d.Scheme, d.Length, d.Limit = round, protocol.SchemePaillier, 20, 1<<40
+	d.Round = round
+	d.Scheme = protocol.SchemePaillier
+	d.Length = 20
+	d.Limit = 1 << 40
 	public, shares, err := testkey.Deal(512, Holders(d.Thresholds), HolderThreshold(d.Thresholds))
 	require.NoError(t, err)
 	key, err := NewPaillierKey(public, nil)
@@ -112,7 +115,8 @@ func TestPaillierDealsTheSameBytesAgain(t *testing.T) {
 // "Malleability is the leak (posting c_i^a·Enc(0) doubles another's update in
 // the sum)": the proof of plaintext knowledge is of one sender in one round.
 func TestPaillierForeignCiphertextsAreRefused(t *testing.T) {
-	w, later := newPaillierWorld(t, 4, 1), newPaillierWorld(t, 4, 2)
+	w := newPaillierWorld(t, 4, 1)
+	later := newPaillierWorld(t, 4, 2)
 	reader := w.schemes[1]
 	victim := w.deals[2-1].Body
 	mustInvalid(t, "copied by hospital 3", reader.Check(3, victim))
@@ -152,7 +156,8 @@ func (w *paillierWorld) transformed(deal protocol.Body, f func(c, square *big.In
 // A wrong opening names its maker, and the sum comes out without it.
 func TestPaillierWrongOpeningIsNamed(t *testing.T) {
 	w := newPaillierWorld(t, 4, 1)
-	set, other := w.set(1, 1, 2, 3, 4), w.set(2, 1, 2, 3)
+	set := w.set(1, 1, 2, 3, 4)
+	other := w.set(2, 1, 2, 3)
 	good := w.open(set, 1, 2, 3, 4)
 	wrong := map[string]protocol.Body{
 		"of another set":     w.open(other, 2)[0].Body,
@@ -241,7 +246,8 @@ func TestPaillierKeysThatDoNotFit(t *testing.T) {
 		t.Error("the share of another hospital")
 	}
 	wide := w.description
-	wide.Limit, wide.Thresholds.Parties = 1<<60, 250
+	wide.Limit = 1 << 60
+	wide.Thresholds.Parties = 250
 	if _, err := newPaillier(1, wide, &key); err == nil {
 		t.Error("more hospitals than the key fits")
 	}

@@ -37,7 +37,8 @@ func New(self protocol.Party, d protocol.Description, key *PaillierKey) (protoco
 // MostDropouts returns the largest c that a scheme tolerates among n hospitals of which f are Byzantine, or a negative number if n
 // is too small for f.
 func MostDropouts(scheme string, n, f int) int {
-	c, t := protocol.MostDropouts(n, f), protocol.Thresholds{Parties: n, Liars: f}
+	c := protocol.MostDropouts(n, f)
+	t := protocol.Thresholds{Parties: n, Liars: f}
 	// Beside the quorum, paillier needs enough key holders to decrypt (CheckHolders), and shamir enough openings to correct f wrong
 	// ones (CheckCorrection).
 	switch {

@@ -100,7 +100,11 @@ func (s *Shamir) polynomials() int { return (s.dealtLength() + s.packed - 1) / s
 // CheckCorrection returns an error unless scheme shamir can correct f wrong openings. That takes n ≥ k+2f+c, so that k+f consistent
 // openings remain beside f wrong and c missing ones.
 func CheckCorrection(t protocol.Thresholds) error {
-	if n, k, f, c := t.Parties, t.Openings(), t.Liars, t.Dropouts; f > 0 && n < k+2*f+c {
+	n := t.Parties
+	k := t.Openings()
+	f := t.Liars
+	c := t.Dropouts
+	if f > 0 && n < k+2*f+c {
 		return fmt.Errorf("scheme shamir does not find %d wrong openings among %d hospitals with %d dropouts: "+
 			"it takes %d, or scheme masked or paillier, whose openings are verified one by one", f, n, c, minPartiesToCorrect(f, c))
 	}
@@ -130,7 +134,8 @@ func (s *Shamir) shape(dealer protocol.Party) []protocol.PartShape {
 			Size:   sharing.Size * uint64(s.polynomials()),
 		}
 		if s.getsSeed(dealer, shape[i].For) {
-			shape[i].Chunks, shape[i].Size = 1, sharing.SeedSize
+			shape[i].Chunks = 1
+			shape[i].Size = sharing.SeedSize
 		}
 	}
 	return shape
@@ -279,7 +284,8 @@ func (o shamirOpening) Chunk(i int) ([]byte, error) {
 	}
 
 	s := o.scheme
-	sum, block := newBlock(s.openingLength(), i), newBlock(s.polynomials(), i)
+	sum := newBlock(s.openingLength(), i)
+	block := newBlock(s.polynomials(), i)
 	for _, deal := range o.deals {
 		if err := s.readShares(deal, i, block); err != nil {
 			return nil, fmt.Errorf("sum the shares of hospital %d: %w", deal.From, err)
@@ -356,7 +362,9 @@ func abscissae(posts []protocol.Post) []int {
 
 // block reconstructs block i into sum, and checks the surplus openings.
 func (c *shamirCombination) block(i int, sum []int64) error {
-	k, packed, length := c.scheme.k, c.scheme.packed, c.scheme.openingLength()
+	k := c.scheme.k
+	packed := c.scheme.packed
+	length := c.scheme.openingLength()
 	shares := make([][]sharing.Element, len(c.openings))
 	for j, opening := range c.openings {
 		shares[j] = newBlock(length, i)

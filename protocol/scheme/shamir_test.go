@@ -20,7 +20,8 @@ func TestShamirSums(t *testing.T) {
 	} {
 		th := protocol.Thresholds{Parties: n, Dropouts: protocol.MostDropouts(n, 0)}
 		schemes := make([]*Shamir, n+1)
-		set, sum := protocol.Certified{ID: protocol.Hash{1}}, make(protocol.Vector, c.length)
+		set := protocol.Certified{ID: protocol.Hash{1}}
+		sum := make(protocol.Vector, c.length)
 		for p := 1; p <= n; p++ {
 			var err error
 			schemes[p], err = newShamir(protocol.Party(p), th, c.length, c.packed)
@@ -100,7 +101,8 @@ func BenchmarkShamirDeal(b *testing.B) {
 		b.Run(fmt.Sprintf("packed=%d", packed), func(b *testing.B) {
 			s, err := newShamir(1, protocol.Thresholds{Parties: n, Liars: 0, Dropouts: 4}, length, packed)
 			require.NoError(b, err)
-			update, size := make(protocol.Vector, length), uint64(0)
+			update := make(protocol.Vector, length)
+			size := uint64(0)
 			spent := processorTime(b)
 			for b.Loop() {
 				body, err := s.Deal(update, protocol.Seed{1})

@@ -35,10 +35,12 @@ func BenchmarkWork(b *testing.B) {
 					continue
 				}
 				b.Run(fmt.Sprintf("%s/n=%d/d=%d", c.name, n, length), func(b *testing.B) {
-					least, sent := time.Duration(1<<62), 0
+					least := time.Duration(1 << 62)
+					sent := 0
 					for b.Loop() {
 						spent, bytes := c.work(b, n, length)
-						least, sent = min(least, spent), bytes
+						least = min(least, spent)
+						sent = bytes
 					}
 					b.ReportMetric(least.Seconds(), "cpu-s")
 					b.ReportMetric(float64(sent)/1e6, "MB-sent")
@@ -82,7 +84,8 @@ func shamirWork(b *testing.B, n, length, packed int) (time.Duration, int) {
 	th := protocol.Thresholds{Parties: n, Liars: 0, Dropouts: protocol.MostDropouts(n, 0)}
 	s, err := newShamir(1, th, length, packed)
 	require.NoError(b, err)
-	update, k := make(protocol.Vector, length), th.Openings()
+	update := make(protocol.Vector, length)
+	k := th.Openings()
 	began := processor.Time()
 	own, err := s.Deal(update, protocol.Seed{1})
 	require.NoError(b, err)
@@ -166,14 +169,17 @@ func maskedWork(b *testing.B, n, length int, bits uint32) (time.Duration, int) {
 func paillierWork(b *testing.B, n, length int) (time.Duration, int) {
 	b.Helper()
 	d := testDescription(n)
-	d.Scheme, d.Length, d.Limit = protocol.SchemePaillier, uint64(length), 1<<20
+	d.Scheme = protocol.SchemePaillier
+	d.Length = uint64(length)
+	d.Limit = 1 << 20
 	k := HolderThreshold(d.Thresholds)
 	public, shares, err := testkey.Deal(2048, Holders(d.Thresholds), k)
 	require.NoError(b, err)
 	key, err := NewPaillierKey(public, nil)
 	require.NoError(b, err)
 	d.Key = key.Digest()
-	schemes, set := make([]*Paillier, n+1), protocol.Certified{ID: protocol.Hash{1}}
+	schemes := make([]*Paillier, n+1)
+	set := protocol.Certified{ID: protocol.Hash{1}}
 	for p := 1; p <= n; p++ {
 		own := *key
 		own.Share = shares[p-1]
@@ -189,7 +195,8 @@ func paillierWork(b *testing.B, n, length int) (time.Duration, int) {
 		require.NoError(b, err)
 		size := digested(b, body.Parts[0])
 		if p == 1 {
-			spent, sent = processor.Time()-began, (n-1)*(size+len(body.Public))
+			spent = processor.Time() - began
+			sent = (n - 1) * (size + len(body.Public))
 		}
 		set.Included = append(set.Included, protocol.Post{From: protocol.Party(p), Body: body})
 	}
@@ -206,7 +213,8 @@ func paillierWork(b *testing.B, n, length int) (time.Duration, int) {
 		require.NoError(b, err)
 		size := digested(b, body.Parts[0])
 		if p == 1 {
-			spent, sent = spent+processor.Time()-began, sent+(n-1)*(size+len(body.Public))
+			spent = spent + processor.Time() - began
+			sent += (n - 1) * (size + len(body.Public))
 		}
 		openings = append(openings, protocol.Post{From: protocol.Party(p), Body: body})
 	}

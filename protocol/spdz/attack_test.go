@@ -48,7 +48,8 @@ func TestEveryCorruptedMessageIsCaught(t *testing.T) {
 	some := long.Some(t, 19)
 	for _, c := range []struct{ n, t, liar int }{{3, 1, 3}, {4, 1, 2}, {4, 1, 4}, {5, 2, 4}} {
 		cfg := Config{Threshold: c.t}
-		results, want := make([][]float64, c.n+1), []float64(nil)
+		results := make([][]float64, c.n+1)
+		var want []float64
 		code := func(e *Engine) (err error) {
 			results[e.Self()], err = small(e)
 			return err
@@ -123,7 +124,8 @@ func TestWrongProductsPassAsSeldomAsStated(t *testing.T) {
 		cols    int
 		degrees []int
 	}{{16, 1, []int{8}}, {64, 1, []int{8}}, {64, 8, []int{6, 6}}} {
-		passed, runs := 0, 0.0
+		passed := 0
+		runs := 0.0
 		for seed := range long.Seeds(t, 100, 1000) {
 			runs++
 			report := runWith(3, Config{Threshold: 1}, interactivetest.Options{Seed: seed}, func(e *Engine) error {
@@ -143,7 +145,8 @@ func TestWrongProductsPassAsSeldomAsStated(t *testing.T) {
 				passed++
 			}
 		}
-		rate, one := float64(passed)/runs, 1/float64(c.q)
+		rate := float64(passed) / runs
+		one := 1 / float64(c.q)
 		want := (1 - one) * (1 - one)
 		for _, degree := range c.degrees {
 			want *= 1 - float64(degree)*one
@@ -168,7 +171,8 @@ func (f *folding) suit(parts, claimed int, q uint64) {
 	if off.IsZero() {
 		return
 	}
-	values, sum := make([]wide.Element, places), wide.Element{}
+	values := make([]wide.Element, places)
+	sum := wide.Element{}
 	for j := range values {
 		values[j] = wide.FromInt(1)
 		for k := range min(q, uint64(places-1)) {
@@ -276,7 +280,8 @@ func TestNothingOpensOverAWrongFactor(t *testing.T) {
 
 	for _, size := range [][2]int{{3, 1}, {4, 1}, {5, 2}} {
 		for _, guarded := range []bool{false, true} {
-			right, runs := 0, 0
+			right := 0
+			runs := 0
 			for seed := range long.Seeds(t, 30, 120) {
 				runs++
 				secret := []float64{0.25, 1.25}[seed/3%2]
@@ -334,7 +339,8 @@ func openOverAWrongFactor(e *Engine, liar int, secret float64) (wide.Element, er
 }
 
 func openMaskedProduct(e *Engine, y, x *Secret) (wide.Element, error) {
-	masks, result := make([]wide.Element, 1), make([]wide.Element, 1)
+	masks := make([]wide.Element, 1)
+	result := make([]wide.Element, 1)
 	e.drawMasks(masks, result, 16)
 	sum, err := e.openProven([]*Product{e.Hadamard(y, x)}, masks)
 	if err != nil {

@@ -69,7 +69,10 @@ func NewOn(c *interactive.Channel, cfg Config, b Backend) (*Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	e.channel, e.backend, e.unit, e.run = c, b, b.One(), b.Run()
+	e.channel = c
+	e.backend = b
+	e.unit = b.One()
+	e.run = b.Run()
 	return e, nil
 }
 
@@ -119,7 +122,8 @@ func (e *Engine) dealOnBackend(shapes []Shape, secrets []wide.Element, list []*S
 	}
 
 	for party := 1; party <= e.n; party++ {
-		list[party].share, list[party].mac = dealt[party].Value, dealt[party].MAC
+		list[party].share = dealt[party].Value
+		list[party].mac = dealt[party].MAC
 	}
 	return nil
 }
@@ -134,7 +138,8 @@ func bitsForBound(reach float64, fraction int) int {
 
 // reduceOnBackend implements Reduce on a backend, which multiplies the recorded factors of each product itself.
 func (e *Engine) reduceOnBackend(products []*Product) ([]*Secret, error) {
-	results, sums := make([]*Secret, len(products)), make([]Sum, len(products))
+	results := make([]*Secret, len(products))
+	sums := make([]Sum, len(products))
 	for i, p := range products {
 		results[i] = e.newSecret(p.rows, p.cols, min(p.bits, p.keep), p.reach)
 		sums[i] = Sum{
@@ -165,7 +170,8 @@ func (e *Engine) reduceOnBackend(products []*Product) ([]*Secret, error) {
 	}
 
 	for i, r := range reduced {
-		results[i].share, results[i].mac = r.Value, r.MAC
+		results[i].share = r.Value
+		results[i].mac = r.MAC
 	}
 	return results, nil
 }

@@ -32,7 +32,8 @@ func between(parties int, o interactivetest.Options, code func(e *spdz.Engine) e
 
 // triangles returns factors of two parties' matrices, whose sum h has the given trace.
 func triangles(size int, trace, weak float64, seed uint64) (list [2][]float64, h []float64) {
-	random, sum := rand.New(rand.NewPCG(seed, 1)), 0.0
+	random := rand.New(rand.NewPCG(seed, 1))
+	sum := 0.0
 	for p := range list {
 		for i := range size {
 			scale := math.Pow(weak, float64(i)/float64(max(1, size-1)))
@@ -41,7 +42,8 @@ func triangles(size int, trace, weak float64, seed uint64) (list [2][]float64, h
 				if j < i {
 					v *= 0.2 * random.NormFloat64()
 				}
-				list[p], sum = append(list[p], v), sum+v*v
+				list[p] = append(list[p], v)
+				sum += v * v
 			}
 		}
 	}
@@ -120,7 +122,8 @@ func TestInvertBetweenTwo(t *testing.T) {
 		list, h := triangles(c.size, 0.55, c.weak, 1)
 		opened, limit, report := invertBetween(c.size, list, interactivetest.Options{})
 		require.NoError(t, report.Err())
-		rough, fine := off(h, opened[0], c.size), off(h, opened[1], c.size)
+		rough := off(h, opened[0], c.size)
+		fine := off(h, opened[1], c.size)
 		t.Logf("%+v: rough %.1e, fine %.1e, %d rounds", c, rough, fine, report.Rounds)
 		if !(rough <= 2e-3) || !(fine <= 1e-5) {
 			t.Errorf("%+v: 1 − H·X is %.1e, refined %.1e", c, rough, fine)

@@ -40,7 +40,10 @@ func TestTrainingBetweenTwo(t *testing.T) {
 // TestTheGuardActsBetweenTwo checks that a broken promise opens at once. It ends the training, or halves the rate.
 func TestTheGuardActsBetweenTwo(t *testing.T) {
 	wild := spdz.Trainings()["two layers"]
-	wild.Batch, wild.Rate, wild.Epochs, wild.Limit = 0, 16, 4, 2
+	wild.Batch = 0
+	wild.Rate = 16
+	wild.Epochs = 4
+	wild.Limit = 2
 	for party, err := range between(2, interactivetest.Options{}, func(e *spdz.Engine) error {
 		_, err := wild.Shared(e, 40)
 		return err
@@ -67,8 +70,11 @@ func TestTheGuardActsBetweenTwo(t *testing.T) {
 func TestPromisesBetweenTwo(t *testing.T) {
 	for seed := range uint64(60) {
 		random := rand.New(rand.NewPCG(seed, 2))
-		values, at, one := make([]float64, 1+random.IntN(40)), 0, []float64{1.01, -1.01, 1.5, 4000, -90, 0.9, -0.9, 0.53}[seed%8]
-		if at = random.IntN(len(values)); math.Abs(one) == 0.53 {
+		values := make([]float64, 1+random.IntN(40))
+		at := 0
+		one := []float64{1.01, -1.01, 1.5, 4000, -90, 0.9, -0.9, 0.53}[seed%8]
+		at = random.IntN(len(values))
+		if math.Abs(one) == 0.53 {
 			for i := range values {
 				values[i] = one
 			}
@@ -95,7 +101,9 @@ func TestPromisesBetweenTwo(t *testing.T) {
 // the field to almost zero. A promise about such numbers is refused, and counts as broken where they are said to be small.
 func TestPromisesDoNotWrap(t *testing.T) {
 	p := new(big.Int).Sub(new(big.Int).Lsh(big.NewInt(1), 127), big.NewInt(1))
-	left, values := p.Div(p, big.NewInt(9)), make([]float64, 8) // 9·Σs² = p, s = x²/2¹⁶
+	// 9·Σs² = p, s = x²/2¹⁶
+	left := p.Div(p, big.NewInt(9))
+	values := make([]float64, 8)
 	for i := range values {
 		root := new(big.Int).Sqrt(left)
 		x := new(big.Int).Sqrt(new(big.Int).Lsh(root, 16))

@@ -197,7 +197,8 @@ func firstParties(count int) []int {
 func bitSlice(dst []uint64, numbers []wide.Element, width int) {
 	words := (len(numbers) + 63) / 64
 	for i, v := range numbers {
-		at, bit := i/64, uint(i%64)
+		at := i / 64
+		bit := uint(i % 64)
 		for p := range width {
 			dst[p*words+at] |= bitOf(v, p) << bit
 		}

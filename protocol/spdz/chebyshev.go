@@ -89,7 +89,8 @@ func (e *Engine) Sigmoid(t *Secret) (*Secret, error) {
 	// Two more give T₁₆ and T₃₂, together with the high parts that they multiply.
 	whole := newSeries(sigmoidSeries())
 	for terms := 2 * leafTerms; terms < sigmoidTerms; terms *= 2 {
-		nodes, products := whole.highParts(terms), []*Product{c.product(terms/2, terms/2)}
+		nodes := whole.highParts(terms)
+		products := []*Product{c.product(terms/2, terms/2)}
 		for _, s := range nodes {
 			products = append(products, c.sum(s))
 		}

@@ -14,8 +14,10 @@ import (
 // So each prover's points are hidden by a random polynomial.
 func TestDividedProofTellsNothing(t *testing.T) {
 	for _, divided := range []bool{false, true} {
-		settled, told := make([]wide.Element, 4), make([]wide.Element, 4)
-		number, last := -1, false
+		settled := make([]wide.Element, 4)
+		told := make([]wide.Element, 4)
+		number := -1
+		last := false
 		code := func(e *Engine) error {
 			x, err := shared(e, 1, 2, []float64{0.5, 0.25}, 1)
 			if err != nil {
@@ -41,7 +43,8 @@ func TestDividedProofTellsNothing(t *testing.T) {
 					}
 				}
 				if from != 3 && to == 3 && len(body) > 32 {
-					view, at := 32, 3*wide.Size
+					view := 32
+					at := 3 * wide.Size
 					if point := make([]wide.Element, 1); len(body) >= view+at+wide.Size &&
 						wide.Decode(point, body[view+at:view+at+wide.Size]) == nil {
 						told[from] = point[0] // of the last message, which is the check's
@@ -84,7 +87,8 @@ func TestDividedDealingTellsNothing(t *testing.T) {
 					body = append([]byte(nil), body...)
 					body[0] ^= 1
 				}
-				if point := make([]wide.Element, 1); from == 2 && to == 3 && len(body) == size {
+				point := make([]wide.Element, 1)
+				if from == 2 && to == 3 && len(body) == size {
 					require.NoError(t, wide.Decode(point, body[32+5*wide.Size:32+6*wide.Size]))
 					told = point[0]
 				}
@@ -105,9 +109,11 @@ func TestDividedDealingTellsNothing(t *testing.T) {
 // A party says itself which number it had in the earlier computation. Party 3 says 4, and shares its old share again. The numbers
 // that then open in the last messages must not show it party 4's share. Together with its own, that is a combination of secrets.
 func TestAnotherNumberOfBeforeTellsNothing(t *testing.T) {
-	secret, slope := wide.FromInt(1234), wide.FromInt(987654321)
+	secret := wide.FromInt(1234)
+	slope := wide.FromInt(987654321)
 	shareOf := func(party int) wide.Element { return wide.Add(secret, wide.Mul(slope, wide.FromInt(int64(party)))) }
-	coin, last := make([][]wide.Element, 3), make([][]wide.Element, 3)
+	coin := make([][]wide.Element, 3)
+	last := make([][]wide.Element, 3)
 	report := runWith(3, Config{Threshold: 1}, interactivetest.Options{
 		Seed: 7,
 		Tamper: func(from, to, k int, body []byte) ([]byte, bool) {

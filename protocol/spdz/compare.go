@@ -18,19 +18,25 @@ func (e *Engine) sumBits(list []bitShare, width, words int) (bitShare, error) {
 	for len(list) > 2 {
 		var x, y, z, next []bitShare
 		for len(list) > 2 {
-			x, y, z = append(x, list[0]), append(y, list[1]), append(z, list[2])
+			x = append(x, list[0])
+			y = append(y, list[1])
+			z = append(z, list[2])
 			list = list[3:]
 		}
 
 		// A full adder with one AND: the sum is a ⊕ b ⊕ c, and the carry ((a ⊕ c) ∧ (b ⊕ c)) ⊕ c. The carry moves up by one plane.
-		a, b, c := concatBits(x...), concatBits(y...), concatBits(z...)
-		ac, bc := e.xor(a, c), e.xor(b, c)
+		a := concatBits(x...)
+		b := concatBits(y...)
+		c := concatBits(z...)
+		ac := e.xor(a, c)
+		bc := e.xor(b, c)
 		carry, err := e.and(ac, bc)
 		if err != nil {
 			return nil, err
 		}
 
-		carry, sum := e.xor(carry, c), e.xor(ac, b)
+		carry = e.xor(carry, c)
+		sum := e.xor(ac, b)
 		for i := range x {
 			from, to := i*width*words, (i+1)*width*words
 			zero := e.newBitShare(words)
@@ -58,12 +64,14 @@ func (e *Engine) sumBits(list []bitShare, width, words int) (bitShare, error) {
 // carries returns the carry out of every bit plane. It merges blocks of 1, 2, 4, … planes, in which the upper half takes the carry out
 // of the top plane of the lower half: generate g ← g ⊕ p·g', propagate p ← p·p', where the prime marks that plane.
 func (e *Engine) carries(generate, propagate bitShare, width, words int) (bitShare, error) {
-	g, p := concatBits(generate), concatBits(propagate)
+	g := concatBits(generate)
+	p := concatBits(propagate)
 	for block := 1; block < width; block *= 2 {
 		var upper, lower []int
 		for plane := range width {
 			if plane&block != 0 {
-				upper, lower = append(upper, plane), append(lower, plane&^(block-1)-1)
+				upper = append(upper, plane)
+				lower = append(lower, plane&^(block-1)-1)
 			}
 		}
 
@@ -219,12 +227,16 @@ func (e *Engine) borrow(m []uint64, r bitShare, width, words int) (bitShare, err
 		}
 
 		half := len(upper) * words
-		ng, np := e.xor(e.gather(g, upper, words), products.part(0, half)), products.part(half, 2*half)
+		ng := e.xor(e.gather(g, upper, words), products.part(0, half))
+		np := products.part(half, 2*half)
 		if width%2 == 1 {
 			last := []int{width - 1}
-			ng, np = concatBits(ng, e.gather(g, last, words)), concatBits(np, e.gather(p, last, words))
+			ng = concatBits(ng, e.gather(g, last, words))
+			np = concatBits(np, e.gather(p, last, words))
 		}
-		g, p, width = ng, np, (width+1)/2
+		g = ng
+		p = np
+		width = (width + 1) / 2
 	}
 	return g, nil
 }

@@ -62,7 +62,8 @@ func compareAll(e *Engine, values []float64, reach, limit float64) error {
 	if err != nil {
 		return err
 	}
-	beyond, rounded := false, math.Ldexp(toFixed(limit, e.Fraction).Float(), -e.Fraction)
+	beyond := false
+	rounded := math.Ldexp(toFixed(limit, e.Fraction).Float(), -e.Fraction)
 	for i, v := range numbers {
 		if (v < 0) != (opened[i] == 1) || opened[i] != 0 && opened[i] != 1 {
 			return fmt.Errorf("%v negative: %v", v, opened[i])

@@ -72,7 +72,8 @@ func (e *Engine) xorPublicBit(s *Secret, m []wide.Element, p int) *Secret {
 // A bit generates a borrow where r has a one and m a zero, and propagates one where they are equal. Adjacent blocks are merged until
 // one is left.
 func (e *Engine) borrowArithmetic(m []wide.Element, bit []*Secret) (*Secret, error) {
-	generate, propagate := make([]*Secret, len(bit)), make([]*Secret, len(bit))
+	generate := make([]*Secret, len(bit))
+	propagate := make([]*Secret, len(bit))
 	for p, s := range bit {
 		generate[p] = e.newSecret(s.Rows, 1, 0, 1)
 		for i := range m {
@@ -83,7 +84,9 @@ func (e *Engine) borrowArithmetic(m []wide.Element, bit []*Secret) (*Secret, err
 
 	for len(bit) > 1 {
 		half := len(bit) / 2
-		upper, g, p := make([]*Secret, half), make([]*Secret, half), make([]*Secret, half)
+		upper := make([]*Secret, half)
+		g := make([]*Secret, half)
+		p := make([]*Secret, half)
 		for i := range half {
 			upper[i], g[i], p[i] = propagate[2*i+1], generate[2*i], propagate[2*i]
 		}
@@ -101,9 +104,12 @@ func (e *Engine) borrowArithmetic(m []wide.Element, bit []*Secret) (*Secret, err
 			nextP = append(nextP, list[1].Part(i*rows, (i+1)*rows))
 		}
 		if len(bit)%2 == 1 {
-			nextG, nextP = append(nextG, generate[len(bit)-1]), append(nextP, propagate[len(bit)-1])
+			nextG = append(nextG, generate[len(bit)-1])
+			nextP = append(nextP, propagate[len(bit)-1])
 		}
-		generate, propagate, bit = nextG, nextP, bit[:len(nextG)]
+		generate = nextG
+		propagate = nextP
+		bit = bit[:len(nextG)]
 	}
 	return generate[0], nil
 }

@@ -67,7 +67,8 @@ func (e *Engine) Meet() error {
 
 // Apply returns t set to resume at the epoch and the learning rate of c.
 func (c *Continued) Apply(t Training) Training {
-	t.First, t.Rate = c.Epoch, c.Rate
+	t.First = c.Epoch
+	t.Rate = c.Rate
 	return t
 }
 
@@ -162,7 +163,8 @@ func latestCommon(all [][]checkpointID) (chosen, before []int) {
 	for _, m := range all[1] {
 		// Parties count from 1, so entry 0 is a placeholder. A common checkpoint is also one of party 1, whose list gives the
 		// candidates.
-		indexes, parties := []int{0}, []int{0}
+		indexes := []int{0}
+		parties := []int{0}
 		for _, list := range all[1:] {
 			i := slices.IndexFunc(list, func(o checkpointID) bool {
 				return o.epoch == m.epoch && o.run == m.run && o.parties == m.parties && o.threshold == m.threshold
@@ -170,13 +172,16 @@ func latestCommon(all [][]checkpointID) (chosen, before []int) {
 			if i < 0 {
 				break
 			}
-			indexes, parties = append(indexes, i), append(parties, list[i].party)
+			indexes = append(indexes, i)
+			parties = append(parties, list[i].party)
 		}
 
 		// The session identifier breaks ties, so that all parties choose the same.
 		newer := m.epoch > latest.epoch || m.epoch == latest.epoch && string(m.run[:]) > string(latest.run[:])
 		if len(indexes) == len(all) && newer {
-			latest, chosen, before = m, indexes, parties
+			latest = m
+			chosen = indexes
+			before = parties
 		}
 	}
 	return chosen, before

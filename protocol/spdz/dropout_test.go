@@ -79,7 +79,9 @@ func TestDropouts(t *testing.T) {
 
 	const count = 6
 	c := Training{Network: Network{Inputs: 1}, Rate: 0.25, Epochs: 3, Limit: 8}
-	went, early, late := 0, 0, 0
+	went := 0
+	early := 0
+	late := 0
 	for seed := range long.Seeds(t, 100, 3000) {
 		n := 3 + int(seed%2)
 		cfg := Config{Threshold: 1, Passive: seed%50 != 0}
@@ -92,7 +94,8 @@ func TestDropouts(t *testing.T) {
 		gone := 1 + int(seed/2)%n
 		crash := map[int]int{gone: 1 + int(seed*7919%120)}
 		report := interactivetest.Run(interactivetest.Options{Seed: seed, Crash: crash}, programs...)
-		finished, nothing := true, false
+		finished := true
+		nothing := false
 		for i := range hospitals {
 			finished = finished && (i+1 == gone || report.Errors[i+1] == nil)
 			nothing = nothing || i+1 != gone && hospitals[i].kept[0] == nil || n == 3 && hospitals[i].kept[0] == nil
@@ -166,7 +169,8 @@ func TestGoingBackDrawsFreshMasks(t *testing.T) {
 			t.Fatal("nothing was interrupted")
 		}
 		for _, repeat := range []int{0, 1, 3} { // parties whose random source repeats itself
-			told, again := map[string]bool{}, 0
+			told := map[string]bool{}
+			again := 0
 			for attempt := range uint64(3) {
 				var programs []interactive.Program
 				for i := range hospitals {

@@ -90,7 +90,8 @@ func (e *Engine) Cost() Cost {
 	c := e.cost
 	if e.backend != nil {
 		bytes, messages := e.backend.Sent()
-		c.Bytes, c.Messages = c.Bytes+bytes, c.Messages+messages
+		c.Bytes += bytes
+		c.Messages += messages
 	}
 	if e.channel != nil {
 		c.Rounds = e.channel.Depth()
@@ -188,9 +189,12 @@ func (e *Engine) prepareSending() error {
 	}
 
 	count := len(e.senders) + 1
-	e.lagrange, e.lagrangeInv, e.blindingCoeffs = make([]wide.Element, e.n+1), make([]wide.Element, count), make([][]wide.Element, count)
+	e.lagrange = make([]wide.Element, e.n+1)
+	e.lagrangeInv = make([]wide.Element, count)
+	e.blindingCoeffs = make([][]wide.Element, count)
 	for _, i := range e.senders {
-		e.lagrange[i], e.lagrangeInv[i] = lambda[i-1], wide.InvVarTime(lambda[i-1])
+		e.lagrange[i] = lambda[i-1]
+		e.lagrangeInv[i] = wide.InvVarTime(lambda[i-1])
 		e.blindingCoeffs[i] = make([]wide.Element, e.n+1)
 		for _, j := range e.senders {
 			if i != j {
@@ -199,7 +203,8 @@ func (e *Engine) prepareSending() error {
 		}
 	}
 
-	e.checker.proofResults, e.checker.dealerResults = make([]wide.Element, count), make([]wide.Element, e.n+1)
+	e.checker.proofResults = make([]wide.Element, count)
+	e.checker.dealerResults = make([]wide.Element, e.n+1)
 	e.checker.dealt = make([]transcript, e.n+1)
 	e.lagrangeTables, err = newLagrangeTables()
 	return err

@@ -20,8 +20,9 @@ func TestMatrixProductsAgainstTheClear(t *testing.T) {
 	sizes := [][2]int{{3, 1}, {4, 1}, {5, 2}, {7, 3}}
 	rapid.Check(t, func(rt *rapid.T) {
 		size := rapid.SampledFrom(sizes).Draw(rt, "parties, threshold")
-		rows, inner, cols := rapid.IntRange(1, 4).Draw(rt, "rows"), rapid.IntRange(1, 5).Draw(rt, "inner"),
-			rapid.IntRange(1, 3).Draw(rt, "cols")
+		rows := rapid.IntRange(1, 4).Draw(rt, "rows")
+		inner := rapid.IntRange(1, 5).Draw(rt, "inner")
+		cols := rapid.IntRange(1, 3).Draw(rt, "cols")
 		value := rapid.Float64Range(-100, 100)
 		a := rapid.SliceOfN(value, rows*inner, rows*inner).Draw(rt, "a")
 		b := rapid.SliceOfN(value, inner*cols, inner*cols).Draw(rt, "b")

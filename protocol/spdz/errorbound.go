@@ -43,7 +43,8 @@ func (r *trainer) stepWithErrorBound(x, y *Secret) error {
 // plus the truncation error.
 func (r *trainer) stepError(x *Secret) float64 {
 	d := x.Cols
-	squares, predictions := make([]float64, d*d), 0.0
+	squares := make([]float64, d*d)
+	predictions := 0.0
 	for i := range x.Rows {
 		predictions += r.predictionErrors[i] * r.predictionErrors[i]
 		for j := range d {
@@ -60,11 +61,13 @@ func (r *trainer) stepError(x *Secret) float64 {
 // contraction bounds the spectral norm of I − η/m·XᵀDX − ηλI. The matrix decreases with D in the Loewner order, so its eigenvalues
 // lie between those for the smallest and for the largest possible D.
 func (r *trainer) contraction(x, w *Secret) float64 {
-	d, rate := x.Cols, r.Rate/float64(x.Rows)
-	flat, steep := make([]float64, d*d), make([]float64, d*d)
+	d := x.Cols
+	rate := r.Rate / float64(x.Rows)
+	flat := make([]float64, d*d)
+	steep := make([]float64, d*d)
 	maxCurvature := r.Output.maxCurvature()
 	for i := range x.Rows {
-		z, square := 0.0, 0.0
+		var z, square float64
 		for j := range d {
 			z += x.value(i*d+j) * w.value(j)
 			square += x.value(i*d+j) * x.value(i*d+j)
@@ -105,7 +108,8 @@ func (a Activation) slopeAt(z, within, maxCurvature float64) (slope, curvature f
 	_, slope = a.Polynomial.At(z)
 	reach := (math.Abs(z) + within) / a.Polynomial.Interval
 	second, third := higherDerivatives(a.Polynomial, z/a.Polynomial.Interval, reach)
-	if curvature = math.Abs(second) + third*within; reach <= 1 {
+	curvature = math.Abs(second) + third*within
+	if reach <= 1 {
 		curvature = min(curvature, maxCurvature)
 	}
 	return slope, curvature
@@ -119,7 +123,7 @@ func (a Activation) maxCurvature() float64 {
 	}
 
 	const points = 1 << 13
-	largest, third := 0.0, 0.0
+	var largest, third float64
 	for i := range points + 1 {
 		var second float64
 		// The grid covers t = x/Interval from −1 to 1. The bound on the third derivative is the same at every point.
@@ -148,7 +152,8 @@ func largestEigenvalue(m []float64, d int) float64 {
 	const doublings = 10 // p = 2⁹: d^(1/1024) is a factor of 1.003 for d = 14
 	// Square the matrix repeatedly. Each time it is first divided by its largest entry, against overflow, and scale collects the
 	// divisors' roots.
-	scale, power := 1.0, m
+	scale := 1.0
+	power := m
 	for k := range doublings {
 		norm := 0.0
 		for _, v := range power {

@@ -73,7 +73,8 @@ func (e *Engine) newFitting(r Rows, largest float64) (*fitting, error) {
 		return nil, err
 	}
 
-	f.transposed, f.weights = e.Transpose(f.columns), e.newSecret(r.X.Cols, 1, weightBits, 0)
+	f.transposed = e.Transpose(f.columns)
+	f.weights = e.newSecret(r.X.Cols, 1, weightBits, 0)
 	f.rounded = e.newSecret(r.X.Cols, 1, 1, 0)
 	return f, nil
 }
@@ -229,7 +230,10 @@ func (f *fitting) step(gradient *Secret, bits, reach int) error {
 		return err
 	}
 
-	f.lastStep, f.weights, f.rounded, f.boundExp = list[0], f.Add(f.weights, list[0]), f.Add(f.rounded, list[1]), reach
+	f.lastStep = list[0]
+	f.weights = f.Add(f.weights, list[0])
+	f.rounded = f.Add(f.rounded, list[1])
+	f.boundExp = reach
 	return nil
 }
 
@@ -237,7 +241,8 @@ func (f *fitting) step(gradient *Secret, bits, reach int) error {
 func (f *fitting) checkRanges(others ...*Secret) error {
 	if f.weights.Reach > math.Ldexp(1, f.boundExp) {
 		others = append(others, f.rounded.divPow2(f.boundExp))
-		f.weights, f.rounded = f.weights.Within(math.Ldexp(1, f.boundExp)), f.rounded.Within(math.Ldexp(1, f.boundExp))
+		f.weights = f.weights.Within(math.Ldexp(1, f.boundExp))
+		f.rounded = f.rounded.Within(math.Ldexp(1, f.boundExp))
 		// The last step is the difference of two weights within the bound, hence at most twice the bound.
 		f.lastStep = f.lastStep.Within(math.Ldexp(2, f.boundExp))
 	}
@@ -284,7 +289,10 @@ func (f *fitting) revealFit(residuals *Product) (*Fit, error) {
 	}
 
 	f.Name("errors")
-	outputs, transform, half, combine := []*Secret{list[2], nil}, f.transform, list[3], newCombination(f.Combine)
+	outputs := []*Secret{list[2], nil}
+	transform := f.transform
+	half := list[3]
+	combine := newCombination(f.Combine)
 	if f.Combine != nil {
 		if outputs[0], transform, half, err = f.applyCombination(combine, list[2], list[3]); err != nil {
 			return nil, err
@@ -329,6 +337,7 @@ func (f *fitting) revealFit(residuals *Product) (*Fit, error) {
 // column returns a view of all entries as one column.
 func (e *Engine) column(s *Secret) *Secret {
 	c := s.view()
-	c.Rows, c.Cols = s.Len(), 1
+	c.Rows = s.Len()
+	c.Cols = 1
 	return &c
 }

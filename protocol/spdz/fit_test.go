@@ -13,9 +13,11 @@ import (
 
 // fitted computes the same fit in the clear, with its errors.
 func fitted(x, y []float64, k int) (w, errors []float64) {
-	w, errors = make([]float64, k), make([]float64, k)
+	w = make([]float64, k)
+	errors = make([]float64, k)
 	for range 30 {
-		gradient, second := make([]float64, k), make([]float64, cholesky.TriangleLength(k))
+		gradient := make([]float64, k)
+		second := make([]float64, cholesky.TriangleLength(k))
 		for i := range y {
 			row := x[i*k : (i+1)*k]
 			p := 1 / (1 + math.Exp(-cholesky.Dot(w, row)))
@@ -124,7 +126,9 @@ func TestLogistic(t *testing.T) {
 		{"a tenth, seven hospitals", 7, 150, -2.2, []float64{0.3}},
 	} {
 		k := len(c.spreads) + 1
-		x, y, random := patients(c.count, c.spreads, 3), make([]float64, c.count), rand.New(rand.NewPCG(3, 2))
+		x := patients(c.count, c.spreads, 3)
+		y := make([]float64, c.count)
+		random := rand.New(rand.NewPCG(3, 2))
 		for i := range y {
 			score := c.intercept
 			for j, s := range c.spreads {
@@ -137,7 +141,8 @@ func TestLogistic(t *testing.T) {
 		w, spreads := fitted(x, y, k)
 		fit := fitOnShares(t, c.parties, x, y, k, false)
 		for j := range w {
-			off, spread := (fit.Estimates[j]-w[j])/spreads[j], math.Sqrt(fit.Variances[j])/spreads[j]-1
+			off := (fit.Estimates[j] - w[j]) / spreads[j]
+			spread := math.Sqrt(fit.Variances[j])/spreads[j] - 1
 			t.Logf("%s: %.4f ± %.4f, off by %.1e errors, these by %.1e", c.name, w[j], spreads[j], off, spread)
 			if !(math.Abs(off) <= 0.01) || !(math.Abs(spread) <= 0.01) {
 				t.Errorf("%s: %v is %v with an error of %v", c.name, w[j], fit.Estimates[j], math.Sqrt(fit.Variances[j]))
@@ -150,8 +155,11 @@ func TestLinear(t *testing.T) {
 	spreads := []float64{0.3, 0.1, 0.02, 0.2}
 	const count, k = 400, 5
 	for _, parties := range []int{3, 7} {
-		x, y, random := patients(count, spreads, 3), make([]float64, count), rand.New(rand.NewPCG(3, 2))
-		second, first := make([]float64, cholesky.TriangleLength(k)), make([]float64, k)
+		x := patients(count, spreads, 3)
+		y := make([]float64, count)
+		random := rand.New(rand.NewPCG(3, 2))
+		second := make([]float64, cholesky.TriangleLength(k))
+		first := make([]float64, k)
 		for i := range y {
 			row := x[i*k : (i+1)*k]
 			y[i] = 0.3 + 0.05*row[1] - 0.02*row[2] + 0.5*row[3] + 0.02*random.NormFloat64()
@@ -163,7 +171,8 @@ func TestLinear(t *testing.T) {
 			}
 		}
 		f := cholesky.Factor(second, k, 0, func(float64) float64 { return 1e-12 })
-		w, squares := f.Solve(f.Forward(first)), 0.0
+		w := f.Solve(f.Forward(first))
+		squares := 0.0
 		for i := range y {
 			d := y[i] - cholesky.Dot(w, x[i*k:(i+1)*k])
 			squares += d * d
@@ -177,7 +186,8 @@ func TestLinear(t *testing.T) {
 			unit[j] = 1
 			u := f.Forward(unit)
 			variance := cholesky.Dot(u, u)
-			off, spread := (fit.Estimates[j]-w[j])/math.Sqrt(variance*squares/(count-k)), math.Sqrt(fit.Variances[j]/variance)-1
+			off := (fit.Estimates[j] - w[j]) / math.Sqrt(variance*squares/(count-k))
+			spread := math.Sqrt(fit.Variances[j]/variance) - 1
 			t.Logf("%d parties: %.5f, off by %.1e errors, these by %.1e", parties, w[j], off, spread)
 			if !(math.Abs(off) <= 0.01) || !(math.Abs(spread) <= 0.01) {
 				t.Errorf("%d parties: %v is %v, errors are off by %v", parties, w[j], fit.Estimates[j], spread)
@@ -192,7 +202,8 @@ func TestFitsStayInRange(t *testing.T) {
 	long.SkipIfShort(t)
 
 	const count, k = 120, 4
-	worst, broken := 0.0, 0
+	worst := 0.0
+	broken := 0
 	check := func(e *Engine, seed int, fit func() (*Fit, error)) {
 		e.largest = map[string]float64{}
 		if _, err := fit(); errors.Is(err, ErrNoFit) {
@@ -204,14 +215,16 @@ func TestFitsStayInRange(t *testing.T) {
 			if name == "averages" { // sums of what each party knows of its own
 				continue
 			}
-			if worst = max(worst, largest); !(largest <= 2) {
+			worst = max(worst, largest)
+			if !(largest <= 2) {
 				t.Errorf("seed %d, %s: a number is %.1f times as large as it may be", seed, name, largest)
 			}
 		}
 	}
 	for seed := range long.Seeds(t, 40, 400) {
 		random := rand.New(rand.NewPCG(seed, 5))
-		x, y := patients(count, []float64{0.2, 0.01, 0.1}, seed), make([]float64, count)
+		x := patients(count, []float64{0.2, 0.01, 0.1}, seed)
+		y := make([]float64, count)
 		for i := range y {
 			y[i] = float64(random.IntN(2))
 		}
@@ -235,7 +248,8 @@ func TestFitsStayInRange(t *testing.T) {
 				}
 			}
 			if i%2 == 1 && seed%2 == 1 { // the squares of the first column add up to the same
-				x[i*k], x[(i-1)*k] = 0, math.Sqrt2
+				x[i*k] = 0
+				x[(i-1)*k] = math.Sqrt2
 			}
 		}
 		e, err := Clear(3+int(seed%8), Config{Threshold: 1 + int(seed%8)/2})

@@ -44,10 +44,13 @@ func (r *trainer) rollBack(epoch int) (int, error) {
 	}
 
 	if r.lastChecked.failures++; r.lastChecked.failures > maxFailures && r.prevChecked.weights != nil {
-		r.lastChecked, r.prevChecked = r.prevChecked, checkedWeights{}
+		r.lastChecked = r.prevChecked
+		r.prevChecked = checkedWeights{}
 	}
 	// The pending range checks and deferred products belong to the abandoned steps.
-	r.weights, r.guarded, r.engine.deferred = r.lastChecked.weights, nil, nil
+	r.weights = r.lastChecked.weights
+	r.guarded = nil
+	r.engine.deferred = nil
 	r.Rate /= 2
 	r.outcome.Rate = r.Rate
 	r.outcome.Halvings++

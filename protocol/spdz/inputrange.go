@@ -25,7 +25,8 @@ func (e *Engine) proveRanges(own []wide.Element, list []*Secret) error {
 		return err
 	}
 
-	dealt, sums := make([]*Secret, e.n+1), make([][]wide.Element, e.n+1)
+	dealt := make([]*Secret, e.n+1)
+	sums := make([][]wide.Element, e.n+1)
 	var ownBits, ownSums []wide.Element
 	for party := 1; party <= e.n; party++ {
 		width, offset := rangeWidth(list[party])
@@ -66,7 +67,8 @@ func (e *Engine) PromiseRows(list ...*Secret) error {
 		}
 
 		flat := s.view()
-		flat.Rows, flat.Cols = s.Len(), 1
+		flat.Rows = s.Len()
+		flat.Cols = 1
 		p := e.groupDots(&flat, &flat, s.Cols)
 		// p is each row's sum of squares. Dividing by a power of two above four times its bound puts honest rows below ¼, where the
 		// check against 1 always passes.
@@ -95,7 +97,8 @@ func (e *Engine) PromiseRows(list ...*Secret) error {
 // those alike. With different challenges the result of an honest proof would be a function of the inputs, and Check would reveal
 // it, because it is not masked like the senders' results.
 func (e *Engine) proveBits(own, ownSums []wide.Element, dealt []*Secret, sums [][]wide.Element) error {
-	masks, proofs := make([][]wide.Element, e.n+1), make([][]wide.Element, e.n+1)
+	masks := make([][]wide.Element, e.n+1)
+	proofs := make([][]wide.Element, e.n+1)
 	for party := 1; party <= e.n; party++ {
 		if count := dealt[party].Len(); count > 0 {
 			proofs[party] = make([]wide.Element, proofLength(count))
@@ -173,7 +176,8 @@ func (e *Engine) claimBits(bit, sums []wide.Element, t *transcript) claim {
 	x := wide.NewExpander(t.seed(), 0)
 	c := claim{a: make([]wide.Element, len(bit)), b: make([]wide.Element, len(bit))}
 	for i, v := range bit {
-		c.a[i], c.b[i] = wide.Mul(e.coefficient(x.Element()), v), wide.Sub(v, wide.FromInt(1))
+		c.a[i] = wide.Mul(e.coefficient(x.Element()), v)
+		c.b[i] = wide.Sub(v, wide.FromInt(1))
 	}
 
 	width := len(bit) / len(sums)

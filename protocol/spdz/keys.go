@@ -49,7 +49,8 @@ type pairKeys struct {
 func (e *Engine) exchangeKeys() error {
 	contributions := e.drawSeeds(e.private)
 	nonce := contributions[len(e.sets)+e.self][:]
-	to, nonces := make([][]byte, e.n+1), make([][]byte, e.n)
+	to := make([][]byte, e.n+1)
+	nonces := make([][]byte, e.n)
 	for j := 1; j <= e.n; j++ {
 		to[j] = append(append([]byte(nil), nonce...), contributions[len(e.sets)+j][:]...)
 		for i := range e.sets {
@@ -107,7 +108,8 @@ func (e *Engine) deriveKeys(own [][wide.SeedSize]byte, from [][]byte) error {
 			continue
 		}
 
-		lower, higher := own[len(e.sets)+j][:], from[j][:wide.SeedSize]
+		lower := own[len(e.sets)+j][:]
+		higher := from[j][:wide.SeedSize]
 		if j < e.self {
 			lower, higher = higher, lower
 		}
@@ -128,7 +130,8 @@ func (e *Engine) deriveKeys(own [][wide.SeedSize]byte, from [][]byte) error {
 		for _, j := range s.members {
 			part := own[i][:]
 			if j != e.self {
-				part, from[j] = from[j][:wide.SeedSize], from[j][wide.SeedSize:]
+				part = from[j][:wide.SeedSize]
+				from[j] = from[j][wide.SeedSize:]
 			}
 			parts = append(parts, part)
 		}

@@ -62,7 +62,9 @@ func (e *Engine) Linear(m Moments, columns []int) (*Fit, error) {
 	}
 
 	// Solve them, with one step of iterative refinement.
-	f.hessian, f.weights, f.rounded = list[0], e.newSecret(k, 1, bits, 0), e.newSecret(k, 1, 1, 0)
+	f.hessian = list[0]
+	f.weights = e.newSecret(k, 1, bits, 0)
+	f.rounded = e.newSecret(k, 1, 1, 0)
 	if f.inverse, err = e.Invert(&Normal{size: k, steps: f.hessian}, false); err != nil {
 		return nil, err
 	}

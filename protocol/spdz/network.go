@@ -78,7 +78,8 @@ func (n Network) Constant(e *Engine, flat []float64) (Weights, error) {
 
 	var w Weights
 	for _, l := range n.mlp().Layers() {
-		inputs, values := l.Inputs+1, make([]float64, l.End()-l.At)
+		inputs := l.Inputs + 1
+		values := make([]float64, l.End()-l.At)
 		for i := range values {
 			// flat is ordered by unit, and the matrix by input, so this transposes.
 			values[i] = flat[l.At+i%l.Units*inputs+i/l.Units]
@@ -142,7 +143,8 @@ type forwardPass struct {
 // Predict evaluates the network on the rows of x. No guard runs, so the inputs of polynomial activations are clipped.
 func (n Network) Predict(e *Engine, w Weights, x *Secret) (*Secret, error) {
 	p := &forwardPass{unguarded: true, weights: w}
-	n.Activation.Clip, n.Output.Clip = n.Activation.Curved(), n.Output.Curved()
+	n.Activation.Clip = n.Activation.Curved()
+	n.Output.Clip = n.Output.Curved()
 	if err := n.forward(e, p, e.WithOnes(x), false); err != nil {
 		return nil, err
 	}
@@ -237,9 +239,11 @@ func (a Activation) apply(e *Engine, p *forwardPass, z *Product, withSlope bool,
 	}
 
 	e.Name("activation")
-	curves, bounds := [][]float64{a.Polynomial.Coefficients}, []float64{polynomialBound(a.Polynomial.Coefficients, 1)}
+	curves := [][]float64{a.Polynomial.Coefficients}
+	bounds := []float64{polynomialBound(a.Polynomial.Coefficients, 1)}
 	if withSlope && !a.Logistic {
-		curves, bounds = append(curves, a.slope()), append(bounds, polynomialBound(a.slope(), 1))
+		curves = append(curves, a.slope())
+		bounds = append(bounds, polynomialBound(a.slope(), 1))
 	}
 	list, err := e.Polynomials(t, Powers, curves...)
 	if err != nil {
@@ -327,7 +331,8 @@ func (e *Engine) Clip(t *Secret, limit float64) (*Secret, error) {
 	}
 
 	limit = math.Ldexp(toFixed(limit, t.Bits).Float(), -t.Bits) // rounded to the precision of t
-	low, high := e.AddConstant(t, limit), e.AddConstant(e.Negate(t), limit)
+	low := e.AddConstant(t, limit)
+	high := e.AddConstant(e.Negate(t), limit)
 	beyond, err := e.Negative(low, high)
 	if err != nil {
 		return nil, err

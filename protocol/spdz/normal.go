@@ -44,7 +44,8 @@ func (g accuracy) schedule() (factors, reach []float64) {
 		z := math.Floor(math.Ldexp(2/(1+a), factorBits)) / (1 << factorBits)
 		a = z * a * (2 - z*a)
 		x *= 2 * z // the growth of X for an eigenvalue of 0
-		factors, reach = append(factors, z), append(reach, x)
+		factors = append(factors, z)
+		reach = append(reach, x)
 	}
 	return factors, reach
 }
@@ -129,7 +130,8 @@ func (e *Engine) sumOfSquares(size int, factors []*Secret, own []float64) (func(
 				continue
 			}
 			l := e.triangle(f, size)
-			if p := e.MatMul(l, e.Transpose(l)); all == nil {
+			p := e.MatMul(l, e.Transpose(l))
+			if all == nil {
 				all = p
 			} else {
 				all.Plus(p)
@@ -144,7 +146,8 @@ func (e *Engine) sumOfSquares(size int, factors []*Secret, own []float64) (func(
 
 // triangle unpacks a lower triangular matrix.
 func (e *Engine) triangle(packed *Secret, size int) *Secret {
-	l, at := e.newSecret(size, size, packed.Bits, packed.Reach), 0
+	l := e.newSecret(size, size, packed.Bits, packed.Reach)
+	at := 0
 	for i := range size {
 		l.copyFrom(packed, i*size, at, i+1)
 		at += i + 1
@@ -217,7 +220,8 @@ func (e *Engine) newtonSchulz(m *Secret, size int, g accuracy) (*Secret, error) 
 		if err != nil {
 			return nil, fmt.Errorf("invert: %w", err)
 		}
-		if x = results[0]; i+1 < len(factors) {
+		x = results[0]
+		if i+1 < len(factors) {
 			m = results[1]
 		}
 	}

@@ -108,7 +108,8 @@ func (e *Engine) SumOf(shapes []Shape, values []int64) ([]int64, error) {
 // PRSS value from the sets that contain the dealer, who therefore knows it. The dealer sends everyone the difference between the
 // input and that value. A malicious dealer can only send different differences to different parties, which Check detects.
 func (e *Engine) dealShares(secrets []wide.Element, list []*Secret) error {
-	before, correction := e.checker.view, append([]wide.Element(nil), secrets...)
+	before := e.checker.view
+	correction := append([]wide.Element(nil), secrets...)
 	for dealer := 1; dealer <= e.n; dealer++ { // in the same order at every party
 		share := list[dealer].share
 		for _, k := range e.ownSets {

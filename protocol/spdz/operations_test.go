@@ -127,8 +127,11 @@ func TestRandomProgramsAgainstTheClear(t *testing.T) {
 		}
 		clear, err := Replay(seeds, cfg)
 		require.NoError(rt, err)
-		x, y := clear.Constant(2, 2, clear.Fraction, values[:4]), clear.Constant(2, 2, clear.Fraction, values[4:])
-		x.Reach, y.Reach = 1, 1 // on shares their size is unknown; Clip checks it
+		x := clear.Constant(2, 2, clear.Fraction, values[:4])
+		y := clear.Constant(2, 2, clear.Fraction, values[4:])
+		// on shares their size is unknown; Clip checks it
+		x.Reach = 1
+		y.Reach = 1
 		want, err := perform(clear, steps, x, y, done)
 		require.NoError(rt, err)
 		report := runWith(size[0], cfg, interactivetest.Options{Seed: seed}, func(e *Engine) error {

@@ -41,7 +41,8 @@ func (e *Engine) Polynomials(t *Secret, how Evaluation, list ...[]float64) ([]*S
 	// In the clear, keep the smaller of two error bounds: that for an exact t plus the propagated error of t, and the one
 	// accumulated operation by operation.
 	exact := *t
-	exact.err, exact.square = make([]float64, len(t.err)), nil
+	exact.err = make([]float64, len(t.err))
+	exact.square = nil
 	results, err := e.polynomials(&exact, how, list)
 	if err != nil {
 		return nil, err
@@ -62,7 +63,9 @@ func (e *Engine) Polynomials(t *Secret, how Evaluation, list ...[]float64) ([]*S
 func addInputError(value, t *Secret, c []float64) {
 	for i, err := range t.err {
 		// Horner's rule gives p' at t, and a bound on |p″| within err of t.
-		at, slope, curve := t.value(i), 0.0, 0.0
+		at := t.value(i)
+		slope := 0.0
+		curve := 0.0
 		for k := len(c) - 1; k >= 1; k-- {
 			slope = slope*at + float64(k)*c[k]
 			if k >= 2 {
@@ -105,7 +108,8 @@ func (e *Engine) linearTerms(c []float64, powers []*Secret) *Secret {
 		if i == 0 || v == 0 {
 			continue
 		}
-		if term := e.Scale(powers[i], v, fraction); sum == nil {
+		term := e.Scale(powers[i], v, fraction)
+		if sum == nil {
 			sum = term
 		} else {
 			sum = e.Add(sum, term)
@@ -168,7 +172,8 @@ func neededPowers(list [][]float64, h int) []bool {
 			case len(c) <= h+1, i < h:
 				needed[i] = true
 			default:
-				needed[h], needed[i-h] = true, true
+				needed[h] = true
+				needed[i-h] = true
 			}
 		}
 	}
@@ -176,7 +181,8 @@ func neededPowers(list [][]float64, h int) []bool {
 	for i := h; i > 1; i-- {
 		if needed[i] {
 			half := powerOfTwoBelow(i)
-			needed[half], needed[i-half] = true, true
+			needed[half] = true
+			needed[i-half] = true
 		}
 	}
 	return needed
@@ -225,7 +231,9 @@ func (e *Engine) powers(t *Secret, needed []bool) ([]*Secret, error) {
 
 // horner evaluates a polynomial by Horner's rule, in t² if it is odd or even.
 func (e *Engine) horner(t *Secret, c []float64) (*Secret, error) {
-	even, odd := true, true // ignoring the constant term
+	// ignoring the constant term
+	even := true
+	odd := true
 	for i, v := range c[1:] {
 		// v is the coefficient of t^(i+1).
 		even = even && (v == 0 || i%2 == 1)

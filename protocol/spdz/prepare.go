@@ -62,8 +62,10 @@ func (e *Engine) Refill(times int) error {
 		return nil
 	}
 
-	taken, tossed := e.stock.taken, e.stock.daBitsTaken
-	e.stock.taken, e.stock.daBitsTaken = map[int]int{}, 0
+	taken := e.stock.taken
+	tossed := e.stock.daBitsTaken
+	e.stock.taken = map[int]int{}
+	e.stock.daBitsTaken = 0
 	if times < 1 {
 		return nil
 	}
@@ -108,11 +110,13 @@ func (e *Engine) takeMask(count, width int) (*comparisonMask, error) {
 		return e.makeMask(words, width)
 	}
 
-	first, rest := &comparisonMask{words: words}, &comparisonMask{words: h.words - words}
+	first := &comparisonMask{words: words}
+	rest := &comparisonMask{words: h.words - words}
 	for _, r := range h.summands {
 		first.summands, rest.summands = append(first.summands, r[:64*words]), append(rest.summands, r[64*words:])
 	}
-	first.low, rest.low = e.newBitShare(0), e.newBitShare(0)
+	first.low = e.newBitShare(0)
+	rest.low = e.newBitShare(0)
 	for p := range width {
 		first.low = concatBits(first.low, h.low.part(p*h.words, p*h.words+words))
 		rest.low = concatBits(rest.low, h.low.part(p*h.words+words, (p+1)*h.words))
@@ -203,7 +207,8 @@ const anyRepeats = 40
 // set and zero otherwise.
 func (e *Engine) openAny(b bitShare) (bool, error) {
 	words := len(b[0])
-	choices, repeated := e.newBitShare(anyRepeats*words), e.newBitShare(0)
+	choices := e.newBitShare(anyRepeats * words)
+	repeated := e.newBitShare(0)
 	for k, set := range e.ownSets {
 		set.bits.Words(choices[k])
 	}

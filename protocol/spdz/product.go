@@ -127,7 +127,8 @@ func (p *Product) PlusSecret(e *Engine, s *Secret) *Product {
 
 func (p *Product) addLinear(share, mac []wide.Element) {
 	if p.linear == nil {
-		p.linear, p.linearMAC = make([]wide.Element, len(p.share)), make([]wide.Element, len(mac))
+		p.linear = make([]wide.Element, len(p.share))
+		p.linearMAC = make([]wide.Element, len(mac))
 	}
 	wide.AddTo(p.linear, share)
 	wide.AddTo(p.linearMAC, mac)

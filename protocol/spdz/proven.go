@@ -131,13 +131,16 @@ func addDrawn(list []wide.Element, weight wide.Element, x *wide.Expander) {
 // openProven opens the masked products with proofs, in one round. masks holds this party's Shamir shares of the masks.
 func (e *Engine) openProven(products []*Product, masks []wide.Element) ([]wide.Element, error) {
 	o := e.newOpening(products, masks)
-	view, count := e.checker.view, proofLength(o.length)
+	view := e.checker.view
+	count := proofLength(o.length)
 	proofMasks := make([][]wide.Element, len(e.senders)+1)
 	for _, i := range e.senders { // in the same order at every party
 		proofMasks[i] = e.proofMasks(i, i, count)
 	}
 
-	sum, numbers, proof := make([]wide.Element, o.count), reuse(&e.scratch.numbers, o.count), make([]wide.Element, count)
+	sum := make([]wide.Element, o.count)
+	numbers := reuse(&e.scratch.numbers, o.count)
+	proof := make([]wide.Element, count)
 	own := view
 	if e.isSender() {
 		o.ownShares(sum)
@@ -191,7 +194,8 @@ func (e *Engine) accumulateResults(all, last []wide.Element) {
 
 // ownShares writes λⱼ·P(j) to dst, where j is this party.
 func (o *opening) ownShares(dst []wide.Element) {
-	e, whole := o.engine, o.row(0)
+	e := o.engine
+	whole := o.row(0)
 	at := 0
 	for _, p := range o.products {
 		part := whole[at : at+len(p.share)]
@@ -206,7 +210,8 @@ func (o *opening) ownShares(dst []wide.Element) {
 
 	// One factor for each row of blinding, times λⱼ: 1 for the work row, jˡ for σₗ, j/(i−j)·Vᵢ(j) for ρᵢ, and B(j) for ρ.
 	lambda := e.lagrange[e.self]
-	factors, power := []wide.Element{lambda}, lambda
+	factors := []wide.Element{lambda}
+	power := lambda
 	for range e.Threshold {
 		power = wide.Mul(power, wide.FromInt(int64(e.self)))
 		factors = append(factors, power)
@@ -221,7 +226,8 @@ func (o *opening) ownShares(dst []wide.Element) {
 // claimOf returns this party's shares of the claim that sender i computed numbers correctly. The claim is a random linear
 // combination over all values of the opening, and is valid until the next call.
 func (o *opening) claimOf(i int, numbers []wide.Element, t *transcript) claim {
-	e, lambda := o.engine, o.lambda
+	e := o.engine
+	lambda := o.lambda
 	e.scratch.expander.Reset(t.seed(), 0)
 	for k := range lambda {
 		lambda[k] = e.coefficient(e.scratch.expander.Element())
@@ -247,7 +253,8 @@ func (o *opening) claimOf(i int, numbers []wide.Element, t *transcript) claim {
 			c.b = append(c.b, wide.Mul(e.blindingCoeffs[s][i], e.checker.proofResults[s]))
 		}
 	}
-	c.a, c.b = append(c.a, wide.Dot(lambda, o.rangeBlinder())), append(c.b, e.checker.violation)
+	c.a = append(c.a, wide.Dot(lambda, o.rangeBlinder()))
+	c.b = append(c.b, e.checker.violation)
 	return c
 }
 

@@ -32,7 +32,8 @@ func (e *Engine) squaresOf(list []*Secret) (squares []*Product) {
 
 // checkAtMostOne range-checks that none of the given sums of even powers exceeds 1, which bounds their terms too.
 func (e *Engine) checkAtMostOne(powers []*Product) error {
-	u, total := e.rangeUnits(), 0
+	u := e.rangeUnits()
+	total := 0
 	for _, p := range powers {
 		total += len(p.share)
 		// Scale and truncate so that the stored integer of the result is u.one times the value.
@@ -153,12 +154,15 @@ func (e *Engine) rangeUnits() rangeUnits {
 	sets := float64(len(e.sets))
 	// The error is a sum of one uniform term for each set, with standard deviation √(sets/12); the tail bound is seven of those. With
 	// one = times·maxError, entries up to √(1 − 2/times) always pass, which gives the 0.8 and 0.57 of Promise.
-	maxError, times := (sets+1)/2, 6.0
+	maxError := (sets + 1) / 2
+	times := 6.0
 	if many := 7*math.Sqrt(sets/12) + 1; many < maxError {
-		maxError, times = many, 3
+		maxError = many
+		times = 3
 	}
 	u := rangeUnits{one: int(math.Ceil(times * maxError))}
-	u.low, u.high = -int(maxError), int(math.Ceil(float64(u.one)-maxError))-1
+	u.low = -int(maxError)
+	u.high = int(math.Ceil(float64(u.one)-maxError)) - 1
 	for 1<<u.bits < u.one {
 		u.bits++
 	}
@@ -264,7 +268,8 @@ func (e *Engine) groupSums(a *Secret, group int) *Secret {
 // splitIntoGroups flattens s in column-major order and returns up to two parts: the complete groups, and the remainder.
 func (e *Engine) splitIntoGroups(s *Secret, group int) (parts []*Secret) {
 	column := *e.Transpose(s)
-	column.Rows, column.Cols = column.Len(), 1
+	column.Rows = column.Len()
+	column.Cols = 1
 	whole := column.Rows / group * group
 	for _, part := range []*Secret{column.Part(0, whole), column.Part(whole, column.Rows)} {
 		if part.Rows > 0 {

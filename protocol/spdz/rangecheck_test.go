@@ -107,7 +107,8 @@ func TestRowsOutOfRangeAreRefused(t *testing.T) {
 	for _, false_ := range []struct{ x, y float64 }{{1, 1}, {12, 1}, {1, 12}} {
 		report := runWith(3, Config{Threshold: 1}, interactivetest.Options{Seed: 1}, func(e *Engine) error {
 			xs, ys := rows(count, c.Inputs)
-			xs[4], ys[7] = false_.x, false_.y
+			xs[4] = false_.x
+			ys[7] = false_.y
 			x, err := shareBeyond(e, count, c.Inputs, xs)
 			require.NoError(t, err)
 			y, err := shareBeyond(e, count, 1, ys)
@@ -168,7 +169,8 @@ func TestTheErrorBoundKnowsTheRoundingOfTheRate(t *testing.T) {
 		r.Rate = rate
 		used := r.update(0, e.newProduct(1, 1, bits, reach), 1).reach / reach
 		off := math.Abs(used/rate - 1)
-		if worst = max(worst, off); !(off <= r.rateError+1e-6) {
+		worst = max(worst, off)
+		if !(off <= r.rateError+1e-6) {
 			t.Errorf("beside %d bits the rate is off by %v, and the bound allows for %v", bits, off, r.rateError)
 		}
 	}

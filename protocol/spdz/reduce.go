@@ -59,7 +59,8 @@ func (e *Engine) reduce(products []*Product) ([]*Secret, error) {
 		return e.reduceOnBackend(products)
 	}
 
-	results, masks := make([]*Secret, len(products)), make([]wide.Element, total)
+	results := make([]*Secret, len(products))
+	masks := make([]wide.Element, total)
 	at := 0
 	for i, p := range products {
 		results[i] = e.newSecret(p.rows, p.cols, min(p.bits, p.keep), p.reach)
@@ -90,9 +91,11 @@ func (e *Engine) drawMasks(masks, share []wide.Element, shift uint) {
 	width := e.magnitude + e.Hiding
 	for _, k := range e.ownSets {
 		// k.weight turns a value that the set draws into this party's Shamir share of it (see subset).
-		minus, x := wide.Neg(k.weight), k.masks
+		minus := wide.Neg(k.weight)
+		x := k.masks
 		if shift == 0 {
-			width, x = wide.Bits, k.uniform
+			width = wide.Bits
+			x = k.uniform
 		}
 		for i := range masks {
 			r := x.Below(width)

@@ -36,7 +36,8 @@ func (e *Engine) tracksErrors() bool { return e.plain && e.replayMasks == nil }
 
 // truncate drops shift bits in the clear. It rounds to nearest, or in a replay as the masks of the original computation did.
 func (e *Engine) truncate(list []wide.Element, shift int) {
-	masks, shiftedMasks := make([]wide.Element, len(list)), make([]wide.Element, len(list))
+	masks := make([]wide.Element, len(list))
+	shiftedMasks := make([]wide.Element, len(list))
 	for _, x := range e.replayMasks {
 		for i := range list {
 			r := x.Below(e.magnitude + e.Hiding)

@@ -18,7 +18,11 @@ func TestReplaysAreExact(t *testing.T) {
 	const count = 40
 	cases := trainings()
 	wild := cases["logistic"]
-	wild.Batch, wild.Rate, wild.Epochs, wild.Limit, wild.Guard = 0, 16, 4, 2, Halve
+	wild.Batch = 0
+	wild.Rate = 16
+	wild.Epochs = 4
+	wild.Limit = 2
+	wild.Guard = Halve
 	cases["halved"] = wild
 	for name, c := range cases {
 		for _, size := range [][2]int{{3, 1}, {5, 2}} {

@@ -73,7 +73,8 @@ func (p *Product) bounded(reach float64) *Product {
 // asIntegers returns a view of the fixed-point representations as integers, whose products are not truncated.
 func (s *Secret) asIntegers() *Secret {
 	c := s.view()
-	c.Bits, c.Reach = 0, 0
+	c.Bits = 0
+	c.Reach = 0
 	return &c
 }
 
@@ -133,7 +134,8 @@ func (e *Engine) VaryingSums(sums, squares *Secret, patients, fraction int) (col
 	tested := e.entries(sums, 0)
 	e.addPublic(tested, 0, wide.Neg(wide.Mul(wide.FromInt(int64(patients)), wide.PowerOfTwo(2*fraction))))
 	if size := sums.Rows; size > 1 {
-		others, count := sums.Part(1, size), e.entries(sums, make([]int, size-1)...)
+		others := sums.Part(1, size)
+		count := e.entries(sums, make([]int, size-1)...)
 		p := e.Hadamard(squares.Part(1, size), count).Plus(e.Hadamard(others, e.Negate(others)))
 		variances, err := e.reduceOne(p.Keep(0))
 		if err != nil {
@@ -162,7 +164,8 @@ func (e *Engine) VaryingSums(sums, squares *Secret, patients, fraction int) (col
 // most 1.
 func (e *Engine) standardiseRows(r Rows) (*Secret, error) {
 	e.Name("means and spreads")
-	size, scale := r.X.Cols, e.rowScale(r.Patients)
+	size := r.X.Cols
+	scale := e.rowScale(r.Patients)
 	averages := func() *Product { return e.MatMul(e.Transpose(r.X), r.X).divPow2(scale).bounded(maxRowSquares(size)) }
 	squares, err := e.Reduce(averages().Keep(meanBits), averages().Keep(e.squareBits(averages().reach)))
 	if err != nil {
@@ -188,7 +191,8 @@ func (e *Engine) standardisingMatrix(squares *Secret, patients int) (*Secret, er
 
 	// Beside the intercept, the diagonal holds Σx², the first row Σx, and entry 0 the count n, all divided by 2^rowScale. (n·Σx² −
 	// (Σx)²)/n is then each column's centred sum of squares, on the same scale.
-	own, sums := e.entries(squares, diagonalOf(size)[1:]...), e.entries(squares, upTo(size)[1:]...)
+	own := e.entries(squares, diagonalOf(size)[1:]...)
+	sums := e.entries(squares, upTo(size)[1:]...)
 	count := e.entries(squares, make([]int, size-1)...)
 	inverse := math.Ldexp(1, e.rowScale(patients)) / float64(patients) // the reciprocal of count
 	p := e.Hadamard(own, count).Plus(e.Hadamard(sums, e.Negate(sums))).Times(inverse, 6)
@@ -226,12 +230,14 @@ const minRelativeSD = 1.0 / 256
 func (e *Engine) inverseRoots(v *Secret) (*Secret, error) {
 	// fine is the number of fractional bits of a step's coefficients, and of the extra bits that y carries.
 	const fine = 4
-	y, scaled := e.Constant(v.Rows, 1, scaleBits+fine, slices.Repeat([]float64{1}, v.Rows)), v // scaled is vy²
+	y := e.Constant(v.Rows, 1, scaleBits+fine, slices.Repeat([]float64{1}, v.Rows))
+	scaled := v // scaled is vy²
 	for a := minRelativeSD; a < 0.8; {
 		// u = y·√v lies in [a, 1], and a step maps it to u·(up − down·u²), with up = 3z/2 and down = z³/2. This z gives both ends the
 		// same image. The rounding goes towards a smaller u, so that it stays below 1.
 		z := math.Sqrt(3 / (1 + a + a*a))
-		up, down := math.Floor(math.Ldexp(1.5*z, fine))/(1<<fine), math.Ceil(math.Ldexp(z*z*z/2, fine))/(1<<fine)
+		up := math.Floor(math.Ldexp(1.5*z, fine)) / (1 << fine)
+		down := math.Ceil(math.Ldexp(z*z*z/2, fine)) / (1 << fine)
 		a *= up - down*a*a
 
 		s := e.AddConstant(e.Scale(scaled, -down, fine), up).Within(1.05 * up)

@@ -54,10 +54,11 @@ func TestStandard(t *testing.T) {
 				return err
 			}
 			for j := range columns {
-				sum, square := 0.0, 0.0
+				var sum, square float64
 				for i := range count {
 					v := opened[i*len(columns)+j]
-					sum, square = sum+v/count, square+math.Ldexp(v*v, -e.rowScale(count))
+					sum += v / count
+					square += math.Ldexp(v*v, -e.rowScale(count))
 				}
 				t.Logf("%d parties, column %d: mean %.3f, square %.3f", parties, j, sum, square)
 				if j > 0 && !(math.Abs(sum) <= 0.1) || j > 0 && square < 0.5 || !(square <= 1.05) {

@@ -127,7 +127,8 @@ func (e *Engine) Scale(a *Secret, factor float64, fraction int) *Secret {
 
 // AddConstant adds c, rounded to the precision of a, to every entry.
 func (e *Engine) AddConstant(a *Secret, c float64) *Secret {
-	r, k := e.withFraction(a, a.Bits), toFixed(c, a.Bits)
+	r := e.withFraction(a, a.Bits)
+	k := toFixed(c, a.Bits)
 	r.Reach += math.Abs(math.Ldexp(k.Float(), -a.Bits))
 	for i := range r.share {
 		e.addPublic(r, i, k)
@@ -193,7 +194,9 @@ func (s *Secret) Part(from, to int) *Secret {
 
 // Stack concatenates the rows of matrices that have the same number of columns.
 func (e *Engine) Stack(list ...*Secret) *Secret {
-	rows, fraction, reach := 0, 0, 0.0
+	rows := 0
+	fraction := 0
+	reach := 0.0
 	for _, s := range list {
 		rows += s.Rows
 		fraction = max(fraction, s.Bits)
@@ -207,7 +210,9 @@ func (e *Engine) Stack(list ...*Secret) *Secret {
 			panic(fmt.Sprintf("spdz: stack %d columns on %d", s.Cols, r.Cols))
 		}
 		up := e.withFraction(s, fraction)
-		r.share, r.mac, r.err = append(r.share, up.share...), append(r.mac, up.mac...), append(r.err, up.err...)
+		r.share = append(r.share, up.share...)
+		r.mac = append(r.mac, up.mac...)
+		r.err = append(r.err, up.err...)
 	}
 	return r
 }

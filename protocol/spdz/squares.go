@@ -24,15 +24,18 @@ func (e *Engine) verifiedSquares(size int, factors []*Secret, own []float64) (*S
 		return nil, err
 	}
 
-	left, right := make([]wide.Element, size), make([]wide.Element, size)
+	left := make([]wide.Element, size)
+	right := make([]wide.Element, size)
 	var difference *Product
 	sum := e.newSecret(size*(size+1)/2, 1, 2*factors[1].Bits, 0.99) // a malicious party can double it, which costs one bit of κ
 	for party := 1; party <= e.n; party++ {
 		coins.Fill(left)
 		coins.Fill(right)
-		l, square := e.triangle(factors[party], size), e.mirrored(triangles[party], size)
+		l := e.triangle(factors[party], size)
+		square := e.mirrored(triangles[party], size)
 		// left and right are χ and ψ. row and column are χᵀL and ψᵀL, whose dot product must equal all, which is χᵀ·square·ψ.
-		row, column := e.combineRows(left, l), e.combineRows(right, l)
+		row := e.combineRows(left, l)
+		column := e.combineRows(right, l)
 		all := e.combineRows(right, e.Transpose(e.combineRows(left, square)))
 		p := e.groupDots(e.Transpose(row), e.Transpose(column), size).PlusSecret(e, e.Negate(all))
 		p.reach = 0 // it is not truncated
@@ -61,8 +64,11 @@ func (e *Engine) verifiedSquares(size int, factors []*Secret, own []float64) (*S
 // shareSquares shares every party's L·Lᵀ as a packed lower triangle.
 func (e *Engine) shareSquares(size int, factors []*Secret, own []float64) ([]*Secret, error) {
 	bits := factors[e.self].Bits
-	l, transposed, square := make([]wide.Element, size*size), make([]wide.Element, size*size), make([]wide.Element, size*size)
-	shapes, triangle := make([]Shape, e.n+1), []wide.Element(nil)
+	l := make([]wide.Element, size*size)
+	transposed := make([]wide.Element, size*size)
+	square := make([]wide.Element, size*size)
+	shapes := make([]Shape, e.n+1)
+	var triangle []wide.Element
 	for i := range size {
 		for j := range i + 1 {
 			l[i*size+j] = toFixed(own[i*(i+1)/2+j], bits)

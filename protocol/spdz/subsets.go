@@ -41,7 +41,8 @@ func subsets(n, t int) []subset {
 
 // weightOf evaluates the set's polynomial at self: Π (j−self)/j over the parties j outside the set.
 func (s *subset) weightOf(self, n int) wide.Element {
-	num, den := wide.FromInt(1), wide.FromInt(1)
+	num := wide.FromInt(1)
+	den := wide.FromInt(1)
 	for j := 1; j <= n; j++ {
 		if !s.has(j) {
 			num = wide.Mul(num, wide.FromInt(int64(j-self)))

@@ -195,7 +195,8 @@ func (r *trainer) steps(order []int) error {
 		rows := order[from:min(from+r.Batch, len(order))]
 		x, y := r.x, r.y
 		if len(rows) < r.x.Rows {
-			x, y = r.engine.Select(r.x, rows), r.engine.Select(r.y, rows)
+			x = r.engine.Select(r.x, rows)
+			y = r.engine.Select(r.y, rows)
 		}
 		if err := r.step(x, y); err != nil {
 			return err
@@ -214,7 +215,8 @@ func (r *trainer) steps(order []int) error {
 func (r *trainer) rehearse(order []int) error {
 	return r.engine.Rehearse(func(e *Engine) error {
 		dry := *r
-		dry.engine, dry.guarded = e, nil
+		dry.engine = e
+		dry.guarded = nil
 		if err := dry.steps(order); err != nil {
 			return err
 		}

@@ -195,7 +195,10 @@ func TestClearIsGradientDescent(t *testing.T) {
 
 func TestTheGuardActs(t *testing.T) {
 	wild := trainings()["logistic"]
-	wild.Batch, wild.Rate, wild.Epochs, wild.Limit = 0, 16, 6, 2
+	wild.Batch = 0
+	wild.Rate = 16
+	wild.Epochs = 6
+	wild.Limit = 2
 	run(t, 3, Config{Threshold: 1, Passive: true}, 1, func(e *Engine) error {
 		if _, err := trainShared(e, wild, 40); !errors.Is(err, ErrOutOfRange) {
 			return fmt.Errorf("a wild rate ended with %w", err)
@@ -216,7 +219,8 @@ func TestTheGuardActs(t *testing.T) {
 
 func TestLargestEigenvalue(t *testing.T) {
 	// The matrix has the eigenvalues 3, −5 and 1 in a rotated basis.
-	c, s := math.Cos(0.7), math.Sin(0.7)
+	c := math.Cos(0.7)
+	s := math.Sin(0.7)
 	m := []float64{3*c*c - 5*s*s, 8 * c * s, 0, 8 * c * s, 3*s*s - 5*c*c, 0, 0, 0, 1}
 	if got := largestEigenvalue(m, 3); !(got >= 5-1e-9 && got <= 5.02) {
 		t.Errorf("%v, want 5", got)
@@ -227,7 +231,9 @@ func TestLargestEigenvalue(t *testing.T) {
 func TestBoundsOfLongTrainingsMeanSomething(t *testing.T) {
 	for _, name := range []string{"linear", "logistic"} {
 		c := trainings()[name]
-		c.Batch, c.Epochs, c.Every = 0, 60, 60
+		c.Batch = 0
+		c.Epochs = 60
+		c.Every = 60
 		cfg := Config{Threshold: 1, Passive: true}
 		want, bounds := trainClear(t, 3, cfg, c, 40)
 		if !(bounds[0] <= 0.02) {

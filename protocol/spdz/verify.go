@@ -57,7 +57,8 @@ func (e *Engine) Check() error {
 // openProofResults exchanges the hashes of the views and the masked shares of all proof results, and verifies both.
 func (e *Engine) openProofResults() error {
 	// Mask each sender's result with values of the PRSS sets that do not contain that sender, whose polynomials vanish at its point.
-	senders, dealers := append([]wide.Element(nil), e.checker.proofResults...), e.checker.dealerResults
+	senders := append([]wide.Element(nil), e.checker.proofResults...)
+	dealers := e.checker.dealerResults
 	for _, k := range e.ownSets {
 		x := wide.NewExpander(deriveSeed("compared", k.seed[:], e.checker.view[:]), e.checker.openings)
 		for _, i := range e.senders {
@@ -67,7 +68,8 @@ func (e *Engine) openProofResults() error {
 		}
 	}
 
-	view, own := e.checker.view, append(senders, dealers...)
+	view := e.checker.view
+	own := append(senders, dealers...)
 	bodies, err := e.exchangeAll(wide.Append(append([]byte(nil), view[:]...), own))
 	if err != nil {
 		return err
@@ -107,7 +109,8 @@ func (e *Engine) openProofResults() error {
 // checkVanishes checks that the verifiers' shares of a prover's result lie on a polynomial of degree t that is zero at root. index
 // is the position of that result in each party's list.
 func (e *Engine) checkVanishes(prover, root, index int, points [][]wide.Element) error {
-	xs, values := []int{root}, []wide.Element{{}}
+	xs := []int{root}
+	values := []wide.Element{{}}
 	for j := 1; j <= e.n; j++ {
 		if j == prover {
 			if !points[j][index].IsZero() {
@@ -117,7 +120,8 @@ func (e *Engine) checkVanishes(prover, root, index int, points [][]wide.Element)
 		}
 
 		if len(xs) <= e.Threshold {
-			xs, values = append(xs, j), append(values, points[j][index])
+			xs = append(xs, j)
+			values = append(values, points[j][index])
 			continue
 		}
 
@@ -137,7 +141,8 @@ func (e *Engine) randomSecret(count int) (*Secret, error) {
 	s := e.newSecret(count, 1, 0, 0)
 	if e.backend != nil {
 		drawn, err := e.backend.Draw(count)
-		s.share, s.mac = drawn.Value, drawn.MAC
+		s.share = drawn.Value
+		s.mac = drawn.MAC
 		return s, err
 	}
 

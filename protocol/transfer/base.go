@@ -101,7 +101,8 @@ func NewBaseChoice(random *wide.Expander, session []byte) *BaseChoice {
 		// side's key the one whose secret this party knows.
 		own.Subtract(own, hashToGroup(session, i, side, other))
 
-		first, second := own.Bytes(), other
+		first := own.Bytes()
+		second := other
 		conditionalSwap(side, first, second)
 		c.message = append(append(c.message, first...), second...)
 	}

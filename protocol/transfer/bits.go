@@ -41,7 +41,8 @@ func NewBits(pairs [][2]Key, session []byte, bits []Key, count int, hiding Key) 
 
 // Answer computes the Tags from the verifier's corrections.
 func (b *Bits) Answer(message []byte) error {
-	b.corrections, b.Tags = make([]wide.Element, len(b.rows)), make([]wide.Element, len(b.rows))
+	b.corrections = make([]wide.Element, len(b.rows))
+	b.Tags = make([]wide.Element, len(b.rows))
 	if err := wide.Decode(b.corrections, message); err != nil {
 		return err
 	}
@@ -86,7 +87,8 @@ func (b *Bits) Check(shown []byte) error {
 		// The verifier's row is q = t ⊕ bit·s (see extension.go). Differences are collected without a branch, since the bits are secret.
 		q := row.xor(s.and(b.mask(i)))
 		difference := Key(wide.Sub(b.corrections[i], correction(&b.hasher, q, s, delta[0], i)))
-		wrong.Lo, wrong.Hi = wrong.Lo|difference.Lo, wrong.Hi|difference.Hi
+		wrong.Lo |= difference.Lo
+		wrong.Hi |= difference.Hi
 	}
 
 	if wrong != (Key{}) {

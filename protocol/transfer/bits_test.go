@@ -11,7 +11,9 @@ import (
 func proved(t testing.TB, bits []Key, count int, spoil func([]wide.Element)) (*Bits, *BitKeys) {
 	t.Helper()
 	keys := randomKeys(9, 2*baseTransfers+1)
-	pairs, chosen, choices := make([][2]Key, baseTransfers), make([]Key, baseTransfers), keys[2*baseTransfers]
+	pairs := make([][2]Key, baseTransfers)
+	chosen := make([]Key, baseTransfers)
+	choices := keys[2*baseTransfers]
 	for i := range pairs {
 		pairs[i] = [2]Key{keys[2*i], keys[2*i+1]}
 		chosen[i] = pairs[i][choices.bit(i)]

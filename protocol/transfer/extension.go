@@ -96,7 +96,8 @@ func (c *Chooser) choose(choices []Key, count int, hiding Key) (rows []Key, mess
 	columns := make([]byte, baseTransfers*len(x))
 	message = make([]byte, baseTransfers*len(x), ChoiceSize(count))
 	for i := range c.streams {
-		column, u := columns[i*len(x):(i+1)*len(x)], message[i*len(x):(i+1)*len(x)]
+		column := columns[i*len(x) : (i+1)*len(x)]
+		u := message[i*len(x) : (i+1)*len(x)]
 		c.streams[i][0].XORKeyStream(column, column)
 		c.streams[i][1].XORKeyStream(u, x)
 		subtle.XORBytes(u, u, column)
@@ -135,19 +136,22 @@ func (o *Offerer) offer(message []byte, count int) ([]Key, error) {
 	size := KeySize * blocks(count)
 	check := message[baseTransfers*size:]
 	h := newLinearHash(o.session, o.count, message[:baseTransfers*size], size)
-	choices, columns := keyAt(check), make([]byte, baseTransfers*size)
+	choices := keyAt(check)
+	columns := make([]byte, baseTransfers*size)
 
 	var wrong Key
 	masked := make([]byte, size)
 	for i := range o.streams {
-		column, u := columns[i*size:(i+1)*size], message[i*size:(i+1)*size]
+		column := columns[i*size : (i+1)*size]
+		u := message[i*size : (i+1)*size]
 		o.streams[i].XORKeyStream(column, column)
 		clear(masked)
 		subtle.ConstantTimeCopy(o.choices.bit(i), masked, u)
 		subtle.XORBytes(column, column, masked)
 		// The hash is linear, so an honest receiver's column satisfies R(q) = R(t) ⊕ sᵢ·R(x). The variable choices holds R(x).
 		difference := h.sum(column).xor(keyAt(check[KeySize*(i+1):])).xor(choices.and(-uint64(o.choices.bit(i))))
-		wrong.Lo, wrong.Hi = wrong.Lo|difference.Lo, wrong.Hi|difference.Hi
+		wrong.Lo |= difference.Lo
+		wrong.Hi |= difference.Hi
 	}
 
 	if wrong != (Key{}) {

@@ -13,7 +13,8 @@ func random(seed byte) *wide.Expander { return wide.NewExpander([32]byte{seed}, 
 // ends are both ends of an extension.
 func ends(t testing.TB) (*Chooser, *Offerer) {
 	t.Helper()
-	offer, choice := NewBaseOffer(random(1), []byte("test")), NewBaseChoice(random(2), []byte("test"))
+	offer := NewBaseOffer(random(1), []byte("test"))
+	choice := NewBaseChoice(random(2), []byte("test"))
 	chooser, err := offer.Chooser(choice.Message())
 	require.NoError(t, err)
 	offerer, err := choice.Offerer(offer.Message())
@@ -46,7 +47,8 @@ func TestTheChooserHasTheKeysItChose(t *testing.T) {
 			if pair[0] == pair[1] || seen[pair[0]] || seen[pair[1]] {
 				t.Fatalf("transfer %d of %d repeats a key", i, count)
 			}
-			seen[pair[0]], seen[pair[1]] = true, true
+			seen[pair[0]] = true
+			seen[pair[1]] = true
 		}
 	}
 }
@@ -73,7 +75,9 @@ func TestInconsistentChoicesAreCaughtOrMeetABitOfTheSecret(t *testing.T) {
 // endsOf are both ends without base transfers.
 func endsOf(seed byte) (*Chooser, *Offerer) {
 	keys := randomKeys(seed, 2*baseTransfers+1)
-	pairs, chosen, choices := make([][2]Key, baseTransfers), make([]Key, baseTransfers), keys[2*baseTransfers]
+	pairs := make([][2]Key, baseTransfers)
+	chosen := make([]Key, baseTransfers)
+	choices := keys[2*baseTransfers]
 	for i := range pairs {
 		pairs[i] = [2]Key{keys[2*i], keys[2*i+1]}
 		chosen[i] = pairs[i][choices.bit(i)]
@@ -100,7 +104,8 @@ func lied(c *Chooser, message []byte, size, column int) []byte {
 }
 
 func TestBaseTransfersHideTheOtherKey(t *testing.T) {
-	offer, choice := NewBaseOffer(random(1), []byte("test")), NewBaseChoice(random(2), []byte("test"))
+	offer := NewBaseOffer(random(1), []byte("test"))
+	choice := NewBaseChoice(random(2), []byte("test"))
 	chooser, err := offer.Chooser(choice.Message())
 	require.NoError(t, err)
 	other, err := NewBaseChoice(random(2), []byte("another session")).Offerer(offer.Message())
@@ -112,7 +117,8 @@ func TestBaseTransfersHideTheOtherKey(t *testing.T) {
 }
 
 func FuzzBase(f *testing.F) {
-	offer, choice := NewBaseOffer(random(1), nil), NewBaseChoice(random(2), nil)
+	offer := NewBaseOffer(random(1), nil)
+	choice := NewBaseChoice(random(2), nil)
 	f.Add(offer.Message())
 	f.Add(choice.Message())
 	f.Fuzz(func(_ *testing.T, data []byte) {

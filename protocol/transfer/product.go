@@ -62,7 +62,8 @@ type Numbers struct{ forest }
 func NewNumbers(pairs [][2]Key, message []byte) (*Numbers, []byte) {
 	n := &Numbers{}
 	for d := range digits {
-		nodes, pairs := &n.nodes[d], pairs[d*digitBits:]
+		nodes := &n.nodes[d]
+		pairs := pairs[d*digitBits:]
 		nodes[0], nodes[1] = pairs[0][0], pairs[0][1]
 		for level := 1; level < digitBits; level++ {
 			first, second := n.grow(nodes, level)
@@ -76,8 +77,10 @@ func NewNumbers(pairs [][2]Key, message []byte) (*Numbers, []byte) {
 func (f *forest) grow(nodes *[leaves]Key, level int) (first, second Key) {
 	for i := range 1 << level {
 		k := nodes[i]
-		nodes[i], nodes[i+1<<level] = f.hasher.expand(k, 0), f.hasher.expand(k, 1)
-		first, second = first.xor(nodes[i]), second.xor(nodes[i+1<<level])
+		nodes[i] = f.hasher.expand(k, 0)
+		nodes[i+1<<level] = f.hasher.expand(k, 1)
+		first = first.xor(nodes[i])
+		second = second.xor(nodes[i+1<<level])
 	}
 	return first, second
 }
@@ -92,7 +95,8 @@ func NewFactor(value wide.Element, keys []Key, message []byte) (*Factor, error) 
 	f := &Factor{value: value}
 	bits := Key(value)
 	for d := range digits {
-		nodes, keys := &f.nodes[d], keys[d*digitBits:]
+		nodes := &f.nodes[d]
+		keys := keys[d*digitBits:]
 		digit := bits.digit(d)
 		// The first OT gave the node of level 0 that is off the digit's path: node 0 if the digit's lowest bit is set, and otherwise
 		// node 1. one and second are masks of all ones or zeros, which select without a branch on the secret digit.
@@ -102,7 +106,8 @@ func NewFactor(value wide.Element, keys []Key, message []byte) (*Factor, error) 
 		for level := 1; level < digitBits; level++ {
 			// The node on the digit's path is unknown and kept at zero. Its child off the path is the decrypted XOR of that side,
 			// minus all the known nodes of that side.
-			path, second := digit&(1<<level-1), ^-(digit >> level & 1)
+			path := digit & (1<<level - 1)
+			second := ^-(digit >> level & 1)
 			sums := [2]Key{keyAt(message), keyAt(message[KeySize:])}
 			message = message[2*KeySize:]
 			missing := keys[level].xor(sums[0].and(^second)).xor(sums[1].and(second))
@@ -142,10 +147,12 @@ func (f *forest) sums(d int, sum, weighted []wide.Element) {
 	clear(sum)
 	clear(weighted)
 	for from := 0; from < len(sum); from += batchSize {
-		sum, weighted := sum[from:], weighted[from:]
+		sum := sum[from:]
+		weighted := weighted[from:]
 		sum = sum[:min(batchSize, len(sum))]
 		for i := leaves - 1; i >= 0; i-- {
-			k, first := f.nodes[d][i], f.used+uint64(from)
+			k := f.nodes[d][i]
+			first := f.used + uint64(from)
 			batch := f.hasher.encryptBatch(k, first, len(sum))
 			for at := range sum {
 				r := keyAt(batch[at*KeySize:]).xor(k).xor(Key{Lo: first + uint64(at)}).element()
@@ -163,7 +170,9 @@ var radix = wide.Element{Lo: leaves}
 // Multiply returns this party's additive shares of b·x for each x, and appends to message the corrections from which the holder of
 // b computes its own.
 func (n *Numbers) Multiply(x []wide.Element, message []byte) ([]wide.Element, []byte) {
-	parts, sum, weighted := make([]wide.Element, len(x)), make([]wide.Element, len(x)), make([]wide.Element, len(x))
+	parts := make([]wide.Element, len(x))
+	sum := make([]wide.Element, len(x))
+	weighted := make([]wide.Element, len(x))
 	for d := digits - 1; d >= 0; d-- {
 		n.sums(d, sum, weighted)
 		for i := range parts {
@@ -185,7 +194,9 @@ func (f *Factor) Multiply(count int, message []byte) ([]wide.Element, error) {
 		return nil, errLength
 	}
 
-	parts, sum, weighted := make([]wide.Element, count), make([]wide.Element, count), make([]wide.Element, count)
+	parts := make([]wide.Element, count)
+	sum := make([]wide.Element, count)
+	weighted := make([]wide.Element, count)
 	corrections := make([]wide.Element, count)
 	for d := digits - 1; d >= 0; d-- {
 		f.sums(d, sum, weighted)

@@ -17,7 +17,8 @@ func TestTheHolderOfAFactorOpensNothing(t *testing.T) {
 	for i := range x {
 		secrets[x[i]] = true
 		for j := range i {
-			secrets[wide.Sub(x[i], x[j])], secrets[wide.Sub(x[j], x[i])] = true, true
+			secrets[wide.Sub(x[i], x[j])] = true
+			secrets[wide.Sub(x[j], x[i])] = true
 		}
 	}
 	for _, reused := range []bool{false, true} {
@@ -27,7 +28,8 @@ func TestTheHolderOfAFactorOpensNothing(t *testing.T) {
 			_, message := numbers.Multiply(x[at:at+2], nil)
 			told := make([]wide.Element, 2*digits)
 			require.NoError(t, wide.Decode(told, message))
-			sum, weighted := make([]wide.Element, 2), make([]wide.Element, 2)
+			sum := make([]wide.Element, 2)
+			weighted := make([]wide.Element, 2)
 			for d := digits - 1; d >= 0; d-- {
 				factor.sums(d, sum, weighted)
 				wide.AddTo(sum, told[2*(digits-1-d):][:2])
@@ -35,7 +37,8 @@ func TestTheHolderOfAFactorOpensNothing(t *testing.T) {
 			}
 			factor.used += 2
 			if reused {
-				factor.used, numbers.used = 0, 0
+				factor.used = 0
+				numbers.used = 0
 			}
 		}
 		if found := found(opened, secrets); found != reused {

@@ -7,7 +7,8 @@ import "fmt"
 func Lagrange(xs []int, at int) ([]Element, error) {
 	lambda := make([]Element, len(xs))
 	for i, xi := range xs {
-		num, den := Element{Lo: 1}, Element{Lo: 1}
+		num := Element{Lo: 1}
+		den := Element{Lo: 1}
 		for j, xj := range xs {
 			if j == i {
 				continue

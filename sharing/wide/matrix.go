@@ -164,8 +164,13 @@ type cubic struct {
 
 // cubicAt returns the polynomial through element i of each quarter of v, positioned at the point 3.
 func cubicAt(v []Element, i, length int) cubic {
-	v0, v1, v2, v3 := v[i], v[i+length], v[i+2*length], v[i+3*length]
-	d1, d2, d3 := Sub(v1, v0), Sub(v2, v1), Sub(v3, v2)
+	v0 := v[i]
+	v1 := v[i+length]
+	v2 := v[i+2*length]
+	v3 := v[i+3*length]
+	d1 := Sub(v1, v0)
+	d2 := Sub(v2, v1)
+	d3 := Sub(v3, v2)
 	second := Sub(d3, d2)
 	return cubic{v1, v2, v3, d3, second, Sub(second, Sub(d2, d1))}
 }

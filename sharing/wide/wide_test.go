@@ -34,7 +34,8 @@ func TestFieldAgainstBig(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := element(t, "a"), element(t, "b")
 		check := func(op string, got Element, want *big.Int) {
-			if want.Mod(want, prime); toBig(got).Cmp(want) != 0 {
+			want.Mod(want, prime)
+			if toBig(got).Cmp(want) != 0 {
 				t.Fatalf("%v %s %v = %v, want %s", a, op, b, got, want)
 			}
 		}
@@ -52,9 +53,11 @@ func TestFieldAgainstBig(t *testing.T) {
 
 func TestDotAndMatMulAgainstBig(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		rows, inner, cols := rapid.IntRange(1, 3).Draw(t, "rows"), rapid.IntRange(1, 20).Draw(t, "inner"),
-			rapid.IntRange(1, 3).Draw(t, "cols")
-		a, b := make([]Element, rows*inner), make([]Element, inner*cols)
+		rows := rapid.IntRange(1, 3).Draw(t, "rows")
+		inner := rapid.IntRange(1, 20).Draw(t, "inner")
+		cols := rapid.IntRange(1, 3).Draw(t, "cols")
+		a := make([]Element, rows*inner)
+		b := make([]Element, inner*cols)
 		for i := range a {
 			a[i] = element(t, "a")
 		}
@@ -99,7 +102,8 @@ func TestCombine(t *testing.T) {
 	v := make([]Element, 12)
 	NewExpander([SeedSize]byte{1}, 0).Fill(v)
 	factors := []Element{FromInt(-3), FromInt(5), FromInt(1 << 40)}
-	got, want := make([]Element, 4), make([]Element, 4)
+	got := make([]Element, 4)
+	want := make([]Element, 4)
 	Combine(got, factors, v)
 	for j, f := range factors {
 		Accumulate(want, f, v[4*j:4*j+4])
@@ -162,7 +166,8 @@ func TestLagrange(t *testing.T) {
 }
 
 func TestExpandersDifferAndKeepTheirBounds(t *testing.T) {
-	x, y := NewExpander([SeedSize]byte{1}, 0), NewExpander([SeedSize]byte{1}, 1)
+	x := NewExpander([SeedSize]byte{1}, 0)
+	y := NewExpander([SeedSize]byte{1}, 1)
 	seen := map[Element]bool{}
 	for range 1000 {
 		for _, e := range []Element{x.Element(), y.Element()} {
@@ -181,7 +186,9 @@ func TestExpandersDifferAndKeepTheirBounds(t *testing.T) {
 	}
 	words := make([]uint64, 3)
 	x.Words(words)
-	if first, second := x.Element(), x.Element(); words[0] == words[1] || first == second {
+	first := x.Element()
+	second := x.Element()
+	if words[0] == words[1] || first == second {
 		t.Error("words repeat")
 	}
 }

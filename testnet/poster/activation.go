@@ -197,14 +197,19 @@ func activationFigures(m *model.Approximation) map[string]figure.Figure {
 	for i := range 601 {
 		x := m.Low - half + 4*half*float64(i)/600
 		y, _ := m.Polynomial.At(x)
-		around, exact, fit = append(around, x), append(exact, m.Curve.At(x)), append(fit, y)
+		around = append(around, x)
+		exact = append(exact, m.Curve.At(x))
+		fit = append(fit, y)
 		if x >= m.Low && x <= m.High {
-			on, off = append(on, x), append(off, y-m.Curve.At(x))
+			on = append(on, x)
+			off = append(off, y-m.Curve.At(x))
 		}
 	}
-	lowest, highest := math.Inf(1), math.Inf(-1)
+	lowest := math.Inf(1)
+	highest := math.Inf(-1)
 	for _, y := range exact {
-		lowest, highest = min(lowest, y), max(highest, y)
+		lowest = min(lowest, y)
+		highest = max(highest, y)
 	}
 	room := (highest - lowest) / 2
 	title := fmt.Sprintf("%s, degree %d, %s on [%g, %g]", m.Function, m.Degree, m.Method, m.Low, m.High)

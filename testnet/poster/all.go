@@ -96,7 +96,8 @@ func (r *allReport) add(name string, e Exhibit, opt Options) error {
 	s := shown{Section: e.Section(), Name: name, Command: again(name, opt)}
 	if drawing := e.Figure(); drawing != nil {
 		r.Files = append(r.Files, filepath.Join(r.dir, name+".svg"), filepath.Join(r.dir, name+".png"))
-		drawing.Title, drawing.OnPage = "", true
+		drawing.Title = ""
+		drawing.OnPage = true
 		svg, err := drawing.SVG()
 		if err != nil {
 			return err
@@ -106,7 +107,8 @@ func (r *allReport) add(name string, e Exhibit, opt Options) error {
 			s.Legend = legend
 		}
 	}
-	r.Experiments, r.shown = append(r.Experiments, e), append(r.shown, s)
+	r.Experiments = append(r.Experiments, e)
+	r.shown = append(r.shown, s)
 	return r.write()
 }
 

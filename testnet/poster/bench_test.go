@@ -38,7 +38,9 @@ func BenchmarkSharesEpoch(b *testing.B) {
 			require.NoError(b, err)
 			defer p.close()
 			training := spdz.Training{Network: c.network, Rate: 0.25, Batch: 32, Epochs: 1, Limit: 8}
-			cpu, sent, rounds := processor.Time(), int64(0), 0
+			cpu := processor.Time()
+			sent := int64(0)
+			rounds := 0
 			for b.Loop() {
 				reports, err := p.compute(b.Context(), "bench", func(party int) interactive.Program {
 					return func(ch *interactive.Channel) error {
@@ -46,7 +48,8 @@ func BenchmarkSharesEpoch(b *testing.B) {
 					}
 				})
 				require.NoError(b, err)
-				sent, rounds = reports[1].BytesSent, reports[1].Rounds
+				sent = reports[1].BytesSent
+				rounds = reports[1].Rounds
 			}
 			b.ReportMetric((processor.Time()-cpu).Seconds()/float64(b.N), "cpu-s/op")
 			b.ReportMetric(float64(sent)/1e6, "MB-sent")

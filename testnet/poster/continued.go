@@ -49,7 +49,8 @@ func (c continued) over(s model.State) bool { return s.Round >= c.steps }
 
 // learnAlone returns what a hospital learns on its own rows.
 func (c continued) learnAlone(rows model.Design) []float64 {
-	weights, gradient := c.model().Start(), c.model().Start()
+	weights := c.model().Start()
+	gradient := c.model().Start()
 	for range c.steps {
 		c.model().Gradient(gradient, weights, rows)
 		for i, g := range gradient {
@@ -85,7 +86,8 @@ func (c continued) inTheClear(hospitals []model.Design, twice bool) (alone [][]f
 		sum := c.model().Start()
 		for i, rows := range hospitals {
 			for j, g := range c.gradient(alone[i], s, rows) {
-				if sum[j] += g; i == 0 && twice {
+				sum[j] += g
+				if i == 0 && twice {
 					sum[j] += g
 				}
 			}
@@ -122,14 +124,15 @@ func (c continued) errorOf(weights []float64, rows model.Design) float64 {
 // data. They depend on all rows, because the poster's data do.
 func unitScales(d *model.Dataset) (z model.Standardiser) {
 	for j := range d.Features {
-		mean, square := 0.0, 0.0
+		var mean, square float64
 		for i := range d.Rows() {
 			mean += d.Row(i)[j] / float64(d.Rows())
 		}
 		for i := range d.Rows() {
 			square += float64((d.Row(i)[j] - mean) * (d.Row(i)[j] - mean))
 		}
-		z.Mean, z.SD = append(z.Mean, mean), append(z.SD, math.Sqrt(square))
+		z.Mean = append(z.Mean, mean)
+		z.SD = append(z.SD, math.Sqrt(square))
 	}
 	return z
 }

@@ -37,7 +37,8 @@ func CountEvaluation(p model.Polynomial, how spdz.Evaluation, parties, threshold
 			if _, err := e.Polynomials(t, how, p.Coefficients); err != nil {
 				return err
 			}
-			if after := e.Cost(); i == 0 {
+			after := e.Cost()
+			if i == 0 {
 				cost = &EvaluationCost{
 					Rounds:        after.Rounds - before.Rounds,
 					Reductions:    int(after.Reductions - before.Reductions),

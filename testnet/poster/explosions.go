@@ -119,7 +119,8 @@ func Explosions(ctx context.Context, opt ExplosionsOptions, shared []ExplosionRu
 	if err := context.Cause(ctx); err != nil {
 		return report, err
 	}
-	report.Runs, report.Shared = append(report.Runs, shared...), shared
+	report.Runs = append(report.Runs, shared...)
+	report.Shared = shared
 	// The last training on shares is the cure, and the first of the plan has the exact sigmoid.
 	report.Difference = shared[len(shared)-1].Accuracy - report.Runs[0].Accuracy
 	return report, nil
@@ -267,21 +268,28 @@ func (x *explosions) run(method string, degree int, interval float64, hidden []i
 	if err != nil {
 		panic("poster: " + err.Error()) // the settings are those of plan
 	}
-	if r.Name = fmt.Sprintf("%s %d on ±%g", method, degree, interval); method == "taylor" {
+	r.Name = fmt.Sprintf("%s %d on ±%g", method, degree, interval)
+	if method == "taylor" {
 		r.Name = fmt.Sprintf("Taylor %d", degree)
 	}
 	if len(hidden) > 1 {
 		r.Name += fmt.Sprintf(", %d layers", r.Layers)
 	}
-	r.Activation, r.Degree, r.Interval = method, &degree, &interval
-	r.network.activation, r.network.interval, r.network.fractionBits = fit.Polynomial, interval, explosionFraction
+	r.Activation = method
+	r.Degree = &degree
+	r.Interval = &interval
+	r.network.activation = fit.Polynomial
+	r.network.interval = interval
+	r.network.fractionBits = explosionFraction
 	return r
 }
 
 func (r *ExplosionRun) guard(guard string) {
 	r.Guard = guard
-	if r.Name += ", checked"; guard == clipGuard {
-		r.Name, r.network.clip = strings.TrimSuffix(r.Name, "checked")+"clipped", true
+	r.Name += ", checked"
+	if guard == clipGuard {
+		r.Name = strings.TrimSuffix(r.Name, "checked") + "clipped"
+		r.network.clip = true
 	}
 }
 
@@ -307,8 +315,11 @@ func (x *explosions) inTheClear(ctx context.Context, r *ExplosionRun) error {
 }
 
 func (r *ExplosionRun) take(out *course) {
-	r.LeftAt, r.ExplodedAt, r.MaxAbsZ, r.Accuracy, r.Trajectory = orNull(out.leftAt), orNull(out.explodedAt), out.maxZ, out.accuracy,
-		out.trajectory
+	r.LeftAt = orNull(out.leftAt)
+	r.ExplodedAt = orNull(out.explodedAt)
+	r.MaxAbsZ = out.maxZ
+	r.Accuracy = out.accuracy
+	r.Trajectory = out.trajectory
 	r.MaxAbsSum = r.MaxAbsZ
 	r.Cause = r.cause()
 }

@@ -86,7 +86,8 @@ func (r *figureExhibit) Figure() *figure.Figure {
 			Style: map[int]figure.Style{3: figure.Dotted, 4: figure.DashDotted}[run.Layers],
 		}
 		if run.On == "shares" {
-			c.Name, c.Style = run.Name+", on shares", map[string]figure.Style{checkGuard: figure.Dotted}[run.Guard]
+			c.Name = run.Name + ", on shares"
+			c.Style = map[string]figure.Style{checkGuard: figure.Dotted}[run.Guard]
 			if c.Style == figure.Solid {
 				c.Style = figure.Dashed
 			}
@@ -97,7 +98,8 @@ func (r *figureExhibit) Figure() *figure.Figure {
 		}
 		c.Colour = colours[polynomial]
 		for _, p := range run.Trajectory {
-			c.X, c.Y = append(c.X, float64(p.Iteration)), append(c.Y, min(p.MaxZ, 1e5))
+			c.X = append(c.X, float64(p.Iteration))
+			c.Y = append(c.Y, min(p.MaxZ, 1e5))
 		}
 		f.Curves = append(f.Curves, c)
 	}
@@ -107,12 +109,14 @@ func (r *figureExhibit) Figure() *figure.Figure {
 // answer sums the figure up in a sentence.
 func (r *figureExhibit) answer() string {
 	var exploded []string
-	first, trained := 0, 0
+	first := 0
+	trained := 0
 	for _, run := range r.Runs {
 		if run.On == "shares" || run.Degree == nil {
 			continue
 		}
-		if trained++; run.ExplodedAt != nil {
+		trained++
+		if run.ExplodedAt != nil {
 			exploded = append(exploded, run.Name)
 			if first == 0 || *run.ExplodedAt < first {
 				first = *run.ExplodedAt
@@ -134,7 +138,8 @@ func (r *figureExhibit) answer() string {
 	if !r.cured() {
 		return text
 	}
-	cure, exact := r.Runs[len(r.Runs)-1], r.Runs[0]
+	cure := r.Runs[len(r.Runs)-1]
+	exact := r.Runs[0]
 	return text + fmt.Sprintf(
 		" Clipped, on secret shares, the training cannot explode. %.1f %% of its predictions are right, %.1f %% with the exact function.",
 		100*cure.Accuracy,
@@ -149,7 +154,8 @@ func (r *figureExhibit) cured() bool {
 }
 
 func (r *figureExhibit) Section() Section {
-	cure, exact := r.Runs[len(r.Runs)-1], r.Runs[0]
+	cure := r.Runs[len(r.Runs)-1]
+	exact := r.Runs[0]
 	s := Section{
 		Title: r.Title, Answer: r.answer(), Fails: !r.cured(),
 		Poster: "“After 10000 Iteration, the resulted weights and predictions explodes. This phenomenon is due to our approximation " +

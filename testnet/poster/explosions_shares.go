@@ -22,7 +22,8 @@ const weightLimit = 16
 // protocol.
 func (x *explosions) onShares(ctx context.Context, p *computers, r *ExplosionRun) error {
 	r.On = "shares"
-	began, n := time.Now(), parties
+	began := time.Now()
+	n := parties
 	run := &sharedTraining{explosions: x, run: r, began: began}
 	reports, err := p.compute(ctx, "training "+r.Name, run.program)
 	if err != nil && !errors.Is(err, errExploded) {
@@ -113,7 +114,8 @@ func (s *sharedTraining) training(e *spdz.Engine) spdz.Training {
 		Every:  checkEvery,
 	}
 	if r.Guard == noGuard {
-		t.Guard, t.Every = spdz.Unsafe, 1
+		t.Guard = spdz.Unsafe
+		t.Every = 1
 	}
 	t.Each = func(iteration int, w spdz.Weights) error {
 		weights, err := w.Open(e)
@@ -143,11 +145,13 @@ func (s *sharedTraining) see(party, iteration int, weights []float64) error {
 		return fmt.Errorf("hospitals hold different weights after iteration %d", iteration)
 	}
 	if s.looks[party] > s.looked {
-		s.looked, s.weights = s.looks[party], weights
+		s.looked = s.looks[party]
+		s.weights = weights
 		r.Trajectory = slices.DeleteFunc(r.Trajectory, func(p Point) bool { return p.Iteration >= iteration })
 		z, loss := r.network.look(weights, s.train)
 		r.MaxAbsSum = max(r.MaxAbsSum, min(z, math.MaxFloat64))
-		if r.MaxAbsZ = r.MaxAbsSum; r.Guard == clipGuard {
+		r.MaxAbsZ = r.MaxAbsSum
+		if r.Guard == clipGuard {
 			r.MaxAbsZ = min(r.MaxAbsSum, *r.Interval)
 		} else if z > *r.Interval && r.LeftAt == nil {
 			r.LeftAt = &iteration
@@ -171,12 +175,16 @@ func (s *sharedTraining) see(party, iteration int, weights []float64) error {
 
 // input shares each party's rows: features, and labels.
 func (s *sharedTraining) input(e *spdz.Engine) (features, labels *spdz.Secret, err error) {
-	n, rows, d := e.Parties(), s.train.Rows(), s.train.X.Cols-1
+	n := e.Parties()
+	rows := s.train.Rows()
+	d := s.train.X.Cols - 1
 	first := func(party int) int { return (party - 1) * rows / n }
-	xs, ys := make([]spdz.Shape, n+1), make([]spdz.Shape, n+1)
+	xs := make([]spdz.Shape, n+1)
+	ys := make([]spdz.Shape, n+1)
 	for party := 1; party <= n; party++ {
 		own := first(party+1) - first(party)
-		xs[party], ys[party] = spdz.Shape{Rows: own, Cols: d}, spdz.Shape{Rows: own, Cols: 1}
+		xs[party] = spdz.Shape{Rows: own, Cols: d}
+		ys[party] = spdz.Shape{Rows: own, Cols: 1}
 	}
 	var own []float64
 	// Each row is copied without its leading 1, which is the design's column for the bias.

@@ -77,7 +77,8 @@ func openComputers(logger *slog.Logger) (_ *computers, err error) {
 		if err != nil {
 			return nil, err
 		}
-		c.open, c.meshes[i+1] = append(c.open, hospital), programs.New(hospital)
+		c.open = append(c.open, hospital)
+		c.meshes[i+1] = programs.New(hospital)
 	}
 	for _, hospital := range c.open {
 		if err := hospital.Listen(); err != nil {

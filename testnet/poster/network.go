@@ -81,7 +81,8 @@ func (e network) train(ctx context.Context, train, test model.Design) (*course, 
 		}
 		t.backward(train)
 	}
-	run.weights, run.clipped = t.weights, t.clipped
+	run.weights = t.weights
+	run.clipped = t.clipped
 	run.accuracy = t.accuracy(test)
 	return run, nil
 }
@@ -126,13 +127,16 @@ func (t *pass) loss(labels []float64) float64 {
 // training first leaves the interval or explodes. The negated comparison counts NaN as an explosion.
 func (r *course) note(e network, t *pass, i int, largest float64, keep bool, labels []float64) {
 	if !(largest <= explodedBeyond) {
-		r.explodedAt, keep = i, true
+		r.explodedAt = i
+		keep = true
 	}
 	if math.IsNaN(largest) || math.IsInf(largest, 0) {
 		largest = math.MaxFloat64
 	}
-	if r.maxZ = max(r.maxZ, largest); e.interval > 0 && largest > e.interval && r.leftAt == 0 {
-		r.leftAt, keep = i, true
+	r.maxZ = max(r.maxZ, largest)
+	if e.interval > 0 && largest > e.interval && r.leftAt == 0 {
+		r.leftAt = i
+		keep = true
 	}
 	if !keep {
 		return
@@ -196,11 +200,13 @@ func (t *pass) rounded(x float64) float64 {
 
 // forward runs the network, and returns the largest |weighted sum| after the guard.
 func (t *pass) forward(rows model.Design) float64 {
-	n, largest := rows.Rows(), 0.0
+	n := rows.Rows()
+	largest := 0.0
 	t.widest = 0
 	x := copyOf(rows.X)
 	t.round(x.Data)
-	t.inputs, t.slopes = t.inputs[:0], t.slopes[:0]
+	t.inputs = t.inputs[:0]
+	t.slopes = t.slopes[:0]
 	for _, l := range t.layers {
 		t.inputs = append(t.inputs, x)
 		next := model.NewMatrix(n, l.Units+1)
@@ -225,7 +231,8 @@ func (t *pass) forward(rows model.Design) float64 {
 				row[u], slopes.Data[r*l.Units+u] = t.activate(z)
 			}
 		}
-		x, t.slopes = next, append(t.slopes, slopes)
+		x = next
+		t.slopes = append(t.slopes, slopes)
 	}
 	t.values = model.WithoutOnes(x)
 	return largest
@@ -260,7 +267,8 @@ func (t *pass) backward(rows model.Design) {
 	// (rate/n)·δᵀx for its inputs x, and the layer before has δ·W, without the biases, times its slopes.
 	step := make([]float64, len(t.weights))
 	for i := len(t.layers) - 1; i >= 0; i-- {
-		l, x := t.layers[i], t.inputs[i]
+		l := t.layers[i]
+		x := t.inputs[i]
 		blas64.Gemm(blas.Trans, blas.NoTrans, t.rate/float64(n), errors, x, 0, l.Of(step))
 		if i == 0 {
 			break
@@ -302,9 +310,11 @@ func copyOf(m blas64.General) blas64.General {
 // to the ends. It adds a column of ones in front.
 func scaleToUnitRange(train, test *model.Dataset) (model.Design, model.Design) {
 	features := len(train.Features)
-	low, high := make([]float64, features), make([]float64, features)
+	low := make([]float64, features)
+	high := make([]float64, features)
 	for j := range features {
-		low[j], high[j] = math.Inf(1), math.Inf(-1)
+		low[j] = math.Inf(1)
+		high[j] = math.Inf(-1)
 		for i := range train.Rows() {
 			low[j], high[j] = min(low[j], train.Row(i)[j]), max(high[j], train.Row(i)[j])
 		}

@@ -13,8 +13,11 @@ import (
 // newDesign returns a design with a column of ones, and zeros elsewhere.
 func newDesign(rows, features int) model.Design {
 	var d model.Design
-	d.X.Rows, d.X.Cols, d.X.Stride = rows, features+1, features+1
-	d.X.Data, d.Y = make([]float64, rows*(features+1)), make([]float64, rows)
+	d.X.Rows = rows
+	d.X.Cols = features + 1
+	d.X.Stride = features + 1
+	d.X.Data = make([]float64, rows*(features+1))
+	d.Y = make([]float64, rows)
 	for i := range rows {
 		d.X.Data[i*d.X.Stride] = 1
 	}
@@ -26,7 +29,8 @@ func someRows(count int) model.Design {
 	d := newDesign(count, 2)
 	for i := range count {
 		x := d.X.Data[i*3+1 : i*3+3]
-		x[0], x[1] = math.Sin(float64(7*i+1)), math.Cos(float64(5*i))
+		x[0] = math.Sin(float64(7*i + 1))
+		x[1] = math.Cos(float64(5 * i))
 		if x[0]+x[1]/2+0.3*math.Sin(float64(i*i)) > 0 {
 			d.Y[i] = 1
 		}
@@ -74,8 +78,10 @@ func TestExplosionTakesTheGradient(t *testing.T) {
 	}
 	for i := range start {
 		const h = 1e-5
-		up, down := append([]float64(nil), start...), append([]float64(nil), start...)
-		up[i], down[i] = up[i]+h, down[i]-h
+		up := append([]float64(nil), start...)
+		down := append([]float64(nil), start...)
+		up[i] += h
+		down[i] -= h
 		want := start[i] - e.rate*(squared(up)-squared(down))/(2*h)
 		if !(math.Abs(run.weights[i]-want) <= 1e-8) {
 			t.Errorf("weight %d is %v, not %v", i, run.weights[i], want)
@@ -101,7 +107,8 @@ func TestPolynomialsExplode(t *testing.T) {
 		t.Errorf("clipped: exploded at %d, largest %v, %d clipped", run.explodedAt, run.maxZ, run.clipped)
 	}
 	exact := free
-	exact.activation, exact.interval = model.ExactSigmoid(), 0
+	exact.activation = model.ExactSigmoid()
+	exact.interval = 0
 	if run := explode(t, exact); run.explodedAt != 0 || run.accuracy < 0.8 {
 		t.Errorf("the sigmoid exploded at %d, accuracy %v", run.explodedAt, run.accuracy)
 	}

@@ -81,7 +81,8 @@ func Predictions(ctx context.Context, data string, patients int, logger *slog.Lo
 				return nil
 			}
 		})
-		p.Hospitals, p.Seconds = hospitals, (processor.Time()-before).Seconds()/float64(r.Patients)
+		p.Hospitals = hospitals
+		p.Seconds = (processor.Time() - before).Seconds() / float64(r.Patients)
 		for _, report := range reports {
 			p.BytesSent += report.BytesSent / int64(r.Patients)
 		}

@@ -12,7 +12,8 @@ func posterSplit() (test []int, hospitals [3][]int) {
 	const rows, tests, each = 442, 50, 130
 	random := prng.NewMT19937() // as numpy.random.RandomState
 	random.Seed(splitSeed)
-	order, chosen := permutation(random, rows), permutation(random, rows)[:tests]
+	order := permutation(random, rows)
+	chosen := permutation(random, rows)[:tests]
 	isTest := make([]bool, rows)
 	for _, place := range chosen {
 		isTest[place] = true

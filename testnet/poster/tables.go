@@ -176,7 +176,8 @@ func (t *tables) setting(ctx context.Context, opt TablesOptions, setting Setting
 	report.AggregateError = max(report.AggregateError, largest)
 	for i, w := range works {
 		c := Cell{Eta: setting.Eta, Iterations: setting.Iterations, Hospital: i + 1}
-		c.LocalError, c.JointError = training.errorOf(w.alone, t.test), training.errorOf(training.weights(w.alone, final), t.test)
+		c.LocalError = training.errorOf(w.alone, t.test)
+		c.JointError = training.errorOf(training.weights(w.alone, final), t.test)
 		c.Difference = c.LocalError - c.JointError
 		report.Cells = append(report.Cells, c)
 	}

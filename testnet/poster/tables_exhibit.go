@@ -77,8 +77,10 @@ func tableRunner(name string) func(context.Context, Options) (Exhibit, error) {
 
 // tellRounds reports once a second, and after each setting, how many rounds of all are done.
 func tellRounds(settings []Setting, tell func(string, ...any)) func(Setting, int, time.Duration) {
-	started, shown := time.Now(), time.Now()
-	total, before := 0, 0
+	started := time.Now()
+	shown := time.Now()
+	total := 0
+	before := 0
 	for _, s := range settings {
 		total += s.Iterations
 	}
@@ -132,7 +134,8 @@ func (c Cell) comesOut() bool { return math.Abs(math.Abs(c.Difference)-*c.Publis
 
 // answer says how many of the printed figures were reproduced. One is a misprint.
 func (t *tableExhibit) answer() (text string, fails bool) {
-	same, printed := 0, 0
+	same := 0
+	printed := 0
 	for _, c := range t.Cells {
 		if c.Published != nil {
 			printed++

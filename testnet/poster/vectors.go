@@ -62,7 +62,8 @@ func decryptVector(key [][]int64, c []*big.Int) (x []int64) {
 // findVectorKey computes the key for that many numbers from ciphertexts alone. It needs as many as the key has columns, or a few
 // more. Modulo a prime that divides w, a ciphertext is −T·a and a. These are linear equations for T, which is below the prime.
 func findVectorKey(numbers int, ciphertexts [][]*big.Int) ([][]int64, error) {
-	rows, columns := make([][]int64, len(ciphertexts)), len(ciphertexts[0])-numbers
+	rows := make([][]int64, len(ciphertexts))
+	columns := len(ciphertexts[0]) - numbers
 	for r, c := range ciphertexts { // a, and then −T·a
 		for _, v := range slices.Concat(c[numbers:], c[:numbers]) {
 			rows[r] = append(rows[r], new(big.Int).Mod(v, big.NewInt(vectorPrime)).Int64())
@@ -79,7 +80,8 @@ func findVectorKey(numbers int, ciphertexts [][]*big.Int) ([][]int64, error) {
 			rows[j][i] = rows[j][i] * inverse % vectorPrime
 		}
 		for r, row := range rows {
-			if factor := vectorPrime - row[j]; r != j {
+			factor := vectorPrime - row[j]
+			if r != j {
 				for i := j; i < len(row); i++ {
 					row[i] = (row[i] + factor*rows[j][i]) % vectorPrime
 				}
@@ -139,11 +141,14 @@ func Vectors(seed uint64) (*VectorsReport, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.Seconds, r.Bytes = took.Seconds(), len(ciphertext)*len(vectorModulus.Bytes())
+	r.Seconds = took.Seconds()
+	r.Bytes = len(ciphertext) * len(vectorModulus.Bytes())
 	for i, x := range decryptVector(found, ciphertext) {
 		// T·a is less than w, so rounding (w·x − T·a)/w up gives x without any key.
 		up := new(big.Int).Add(ciphertext[i], big.NewInt(vectorScale-1))
-		r.Patient[i].Sent, r.Patient[i].Found, r.Patient[i].Divided = ciphertext[i].String(), x, up.Div(
+		r.Patient[i].Sent = ciphertext[i].String()
+		r.Patient[i].Found = x
+		r.Patient[i].Divided = up.Div(
 			up,
 			big.NewInt(vectorScale),
 		).Int64()
@@ -198,11 +203,13 @@ func countSharing(x []int64) (sent int64, err error) {
 		if err != nil {
 			return err
 		}
-		before, own := e.Cost().Bytes, []int64(nil)
+		before := e.Cost().Bytes
+		var own []int64
 		if e.Self() == 1 {
 			own = x
 		}
-		if _, err = e.Integers([]spdz.Shape{1: {Rows: len(x), Cols: 1}, parties: {}}, own); e.Self() == 1 {
+		_, err = e.Integers([]spdz.Shape{1: {Rows: len(x), Cols: 1}, parties: {}}, own)
+		if e.Self() == 1 {
 			sent = e.Cost().Bytes - before
 		}
 		return err

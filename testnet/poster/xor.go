@@ -127,7 +127,8 @@ func zerosAndOnes(inputs [][]int64) [][]int64 {
 
 // deal makes the threshold key.
 func (x *xor) deal() (err error) {
-	bits, need := x.opt.Bits, x.network.KeyBits(parties)
+	bits := x.opt.Bits
+	need := x.network.KeyBits(parties)
 	if bits == 0 {
 		lengths := testkey.Lengths()
 		at, _ := slices.BinarySearch(lengths, need)
@@ -140,7 +141,8 @@ func (x *xor) deal() (err error) {
 	if x.key, err = dealKey(bits, x.opt.Bits >= paillier.MinBits); err != nil {
 		return err
 	}
-	x.report.Bits, x.report.Key = bits, x.key.worth
+	x.report.Bits = bits
+	x.report.Key = x.key.worth
 	x.encryptor, err = paillier.NewEncryptor(x.key.PublicKey, []byte("xor"), paillier.DefaultExponentBits(x.key.PublicKey))
 	return err
 }
@@ -195,7 +197,8 @@ func (x *xor) encrypted(ctx context.Context) error {
 	r := x.report
 	r.Seconds = time.Since(began).Seconds()
 	r.SecondsPerIteration = r.Seconds / float64(x.network.Iterations)
-	r.Predictions, r.Weights = x.predictions, cdn.Floats(x.weights, x.network.Fraction)
+	r.Predictions = x.predictions
+	r.Weights = cdn.Floats(x.weights, x.network.Fraction)
 	for _, c := range reports[1:] {
 		r.Rounds = max(r.Rounds, c.Rounds)
 		r.BytesSent += c.BytesSent / parties
@@ -246,7 +249,9 @@ func (x *xor) keep(decryptions int, predictions []float64, weights []*big.Int) e
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.weights == nil {
-		x.report.Decryptions, x.predictions, x.weights = decryptions, predictions, weights
+		x.report.Decryptions = decryptions
+		x.predictions = predictions
+		x.weights = weights
 		return nil
 	}
 	same := slices.Equal(predictions, x.predictions)

@@ -71,7 +71,8 @@ func TestWhatCannotBeGotIsNotThere(t *testing.T) {
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			ctx, dir := t.Context(), t.TempDir()
+			ctx := t.Context()
+			dir := t.TempDir()
 			if name == "silent" {
 				var cancel context.CancelFunc
 				ctx, cancel = context.WithTimeout(ctx, 50*time.Millisecond)

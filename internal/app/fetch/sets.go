@@ -28,7 +28,8 @@ func (f File) Mirrored(base, set string) (File, error) {
 	if err != nil {
 		return File{}, fmt.Errorf("mirror %q: %w", base, err)
 	}
-	f.URL, f.Canonical = u.JoinPath(set, f.Name).String(), nil
+	f.URL = u.JoinPath(set, f.Name).String()
+	f.Canonical = nil
 	return f, nil
 }
 

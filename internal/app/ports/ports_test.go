@@ -12,7 +12,8 @@ func TestNoPortIsHandedOutTwice(t *testing.T) {
 	for range 500 {
 		two, err := Free(2)
 		require.NoError(t, err)
-		seen[two[0]], seen[two[1]] = true, true
+		seen[two[0]] = true
+		seen[two[1]] = true
 	}
 
 	if len(seen) != 1000 {

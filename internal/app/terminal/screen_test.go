@@ -46,7 +46,8 @@ func TestOnlyProseIsWrapped(t *testing.T) {
 		}
 
 		s, written := fake(30, false)
-		if s.Print(text + "\n"); written.String() != want+"\n" {
+		s.Print(text + "\n")
+		if written.String() != want+"\n" {
 			t.Errorf("got\n%swant\n%s", written, want)
 		}
 	}
@@ -55,7 +56,8 @@ func TestOnlyProseIsWrapped(t *testing.T) {
 func TestVerbatimTextIsNeitherWrappedNorHighlighted(t *testing.T) {
 	const rows = "! remark,prediction\nseen on the ward round and sent home,0.25\n"
 	s, written := fake(20, true)
-	if s.PrintVerbatim(rows); written.String() != rows {
+	s.PrintVerbatim(rows)
+	if written.String() != rows {
 		t.Errorf("got %q", written)
 	}
 }

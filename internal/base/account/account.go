@@ -48,7 +48,10 @@ func Switch(uid, gid int, groups []int, home string, keepRoot bool) error {
 
 	switched.Lock()
 	defer switched.Unlock()
-	switched.uid, switched.gid, switched.home, switched.allowed = uid, gid, home, map[string]bool{}
+	switched.uid = uid
+	switched.gid = gid
+	switched.home = home
+	switched.allowed = map[string]bool{}
 	return nil
 }
 

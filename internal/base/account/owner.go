@@ -41,7 +41,8 @@ func resolve(path string) (steps []step, err error) {
 		path = dir + "/" + path
 	}
 
-	at, rest := "/", strings.Split(path, "/")
+	at := "/"
+	rest := strings.Split(path, "/")
 	for links := 0; len(rest) > 0; {
 		name := filepath.Join(at, rest[0])
 		rest = rest[1:]
@@ -61,7 +62,8 @@ func resolve(path string) (steps []step, err error) {
 		if err != nil {
 			return steps, err
 		}
-		if rest = append(strings.Split(target, "/"), rest...); filepath.IsAbs(target) {
+		rest = append(strings.Split(target, "/"), rest...)
+		if filepath.IsAbs(target) {
 			at = "/"
 		}
 	}

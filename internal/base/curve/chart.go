@@ -82,7 +82,8 @@ func valueAxis(values []float64) (y scale, ticks []tick) {
 
 	step := tickStep(high - low)
 	// The 1e-9 keeps a rounding error from adding a tick beyond a value that lies on one.
-	first, last := math.Floor(low/step+1e-9), math.Ceil(high/step-1e-9)
+	first := math.Floor(low/step + 1e-9)
+	last := math.Ceil(high/step - 1e-9)
 	y = scale{first * step, last * step, chartBottom, chartTop}
 	decimals := max(0, int(-math.Floor(math.Log10(step)+1e-9)))
 	for i := first; i <= last; i++ {
@@ -115,7 +116,8 @@ func measured(points []Point, metric string) []Point {
 }
 
 func (r Report) chart(metric string, joint []Point) chart {
-	lines, pooled := [][]Point{joint}, measured(r.Pooled, metric)
+	lines := [][]Point{joint}
+	pooled := measured(r.Pooled, metric)
 	var values []float64
 	for _, own := range r.Own {
 		lines = append(lines, measured(own.Points, metric))
@@ -137,7 +139,8 @@ func (r Report) chart(metric string, joint []Point) chart {
 	for _, a := range r.absences() {
 		c.Bands = append(c.Bands, newSpan(x, a.From, a.To, 0, ""))
 	}
-	c.Joint, c.Pooled = polyline(joint, metric, x, y), polyline(pooled, metric, x, y)
+	c.Joint = polyline(joint, metric, x, y)
+	c.Pooled = polyline(pooled, metric, x, y)
 	for i, own := range r.Own {
 		for _, part := range unbroken(lines[1+i], joint) {
 			c.Own = append(c.Own, line{r.ownClass(i), words.Name(own.Hospital), polyline(part, metric, x, y)})
@@ -178,7 +181,8 @@ func unbroken(own, joint []Point) (parts [][]Point) {
 				continue
 			}
 		}
-		parts, begin = append(parts, own[begin:i+1]), i+1
+		parts = append(parts, own[begin:i+1])
+		begin = i + 1
 	}
 	return parts
 }
@@ -189,7 +193,8 @@ func polyline(points []Point, metric string, x, y scale) string {
 	var vertices []string
 	// Each stretch gives two vertices, so this length keeps them within about maxVertices.
 	for stretch := range slices.Chunk(points, 1+2*len(points)/maxVertices) {
-		a, b := slices.MinFunc(stretch, compare), slices.MaxFunc(stretch, compare)
+		a := slices.MinFunc(stretch, compare)
+		b := slices.MaxFunc(stretch, compare)
 		if b.Round < a.Round {
 			a, b = b, a
 		}
@@ -227,7 +232,8 @@ func (r Report) grid(width int) *grid {
 
 	// A round is at most 40 units wide, and its label stands in its middle, half a round before its end.
 	x := scale{0, float64(r.Round()), gridLeft, min(float64(width)-gridMargin, gridLeft+40*float64(r.Round()))}
-	g, always := &grid{X: roundTicks(x, 1, -0.5), Width: width}, 0
+	g := &grid{X: roundTicks(x, 1, -0.5), Width: width}
+	always := 0
 	add := func(name string, absences []Absence) {
 		if letters := []rune(name); len(letters) > 14 {
 			name = string(letters[:13]) + "…"
@@ -248,16 +254,19 @@ func (r Report) grid(width int) *grid {
 	}
 
 	bottom := gridRow * float64(len(g.Rows))
-	g.Foot, g.Height = coordinate(bottom+12), coordinate(bottom+18)
+	g.Foot = coordinate(bottom + 12)
+	g.Height = coordinate(bottom + 18)
 	return g
 }
 
 // spans divides one hospital's rounds into those in which it took part and those in which it did not.
 func (r Report) spans(x scale, absences []Absence) (all []span) {
 	add := func(first, last int, class, says string) {
-		step, gap := last-first+1, 0.0
+		step := last - first + 1
+		gap := 0.0
 		if r.Round() <= maxCells {
-			step, gap = 1, 2
+			step = 1
+			gap = 2
 		}
 		for round := first; round <= last; round += step {
 			s := newSpan(x, round, round+step-1, gap, class)

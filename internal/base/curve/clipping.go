@@ -45,16 +45,20 @@ func NoteClipping(dir string, round int, bound string) error {
 func (r *Report) AddClipping(dir, hospital string) error {
 	text, err := durable.ReadFile(filepath.Join(dir, clippingFile))
 
-	c, latest := Clipping{Hospital: hospital}, 0
+	c := Clipping{Hospital: hospital}
+	latest := 0
 	for line := range bytes.Lines(text) {
-		round, bound := 0, ""
+		round := 0
+		bound := ""
 
 		// Skip torn lines, rounds that were noted twice, and rounds that have not ended.
 		if _, torn := fmt.Sscan(string(line), &round, &bound); torn != nil || round <= latest || round > r.Round() {
 			continue
 		}
-		if latest = round; !slices.Contains(r.Missing(round), hospital) {
-			c.Rounds, c.By = c.Rounds+1, words.Add(c.By, bound)
+		latest = round
+		if !slices.Contains(r.Missing(round), hospital) {
+			c.Rounds++
+			c.By = words.Add(c.By, bound)
 		}
 	}
 
@@ -68,7 +72,8 @@ func (r *Report) AddClipping(dir, hospital string) error {
 // the hospitals' gradients cancel, so the longest belongs to the hospital with the most unusual patients, whom clipping then neglects.
 func (r Report) clippingCautions() (sentences []string) {
 	var runs [][2]int
-	clipped, trained := 0, 0
+	clipped := 0
+	trained := 0
 	for _, p := range r.Points {
 		if p.Round > 0 {
 			trained++

@@ -30,7 +30,8 @@ func (r Report) testers(round int) string {
 // Underserved returns the hospitals that missed much of the training of the result: a quarter of its rounds, or the last tenth of them,
 // in which a model forgets. One or two rounds do not count as that tenth, nor one as that quarter.
 func (r Report) Underserved() (hospitals []string) {
-	missed, atEnd := map[string]int{}, map[string]int{}
+	missed := map[string]int{}
+	atEnd := map[string]int{}
 	for _, a := range r.absences() {
 		rounds := max(0, min(a.To, r.Chosen)-a.From+1)
 		missed[a.Hospital] += rounds

@@ -14,7 +14,8 @@ func losses(values ...float64) (points []Point) {
 	for round, value := range values {
 		p := Point{Round: round, Examples: 400, Hospitals: min(round, 1) * 4}
 		if value >= 0 {
-			p.Metrics, p.Tested = map[string]float64{"loss": value}, 200
+			p.Metrics = map[string]float64{"loss": value}
+			p.Tested = 200
 		}
 		points = append(points, p)
 	}
@@ -52,7 +53,8 @@ func stoppedReport() Report {
 		Own:       []Own{{Hospital: "south", Points: losses(0.8, 0.4, 0.125)}},
 		Reasons:   map[string]string{"west": "its program takes longer than 5 minutes"},
 	}
-	r.Rule, r.Points[4].Shortened = Rule{Metric: "loss", Least: true}, 1
+	r.Rule = Rule{Metric: "loss", Least: true}
+	r.Points[4].Shortened = 1
 	return r
 }
 
@@ -82,7 +84,8 @@ West was in 0 of 5 rounds: its program takes longer than 5 minutes.
 }
 
 func TestFiles(t *testing.T) {
-	folder, reports := t.TempDir(), []Report{stoppedReport(), stoppedReport()}
+	folder := t.TempDir()
+	reports := []Report{stoppedReport(), stoppedReport()}
 	reports[1].Question = 3
 	require.NoError(t, Write(folder, "<pilot>", reports))
 
@@ -138,7 +141,8 @@ func TestAbbreviatedErrorsAreMinimised(t *testing.T) {
 
 func TestCalibrationAndConfusionAreShown(t *testing.T) {
 	many := 1234
-	calibrated, confused := stoppedReport(), stoppedReport()
+	calibrated := stoppedReport()
+	confused := stoppedReport()
 	calibrated.Calibration = []Group{{Examples: 200, Events: 50, Predicted: 0.225}}
 	confused.Confusion = &Confusion{Classes: []string{"mild", "grave"}, Counts: [][]*int{{&many, nil}, {nil, nil}}}
 

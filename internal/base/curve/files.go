@@ -90,7 +90,8 @@ func (r Report) csv(curves []Own) []byte {
 		}
 		head = append(head, words.Cell(words.Printable(name)))
 	}
-	if head = append(head, countColumns...); len(curves) > 1 {
+	head = append(head, countColumns...)
+	if len(curves) > 1 {
 		head = append(head, "hospital")
 	}
 

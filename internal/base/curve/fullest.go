@@ -44,9 +44,12 @@ func (r Rule) Track(f *Fullest, s Search, candidate Evaluation, tally Tally) (wi
 
 	isUnanimous := tally.Voters > 0 && tally.Voters == len(candidate.Set) && tally.Margin == -tally.Voters
 	if isUnanimous && f.favourite != s.Best.Round {
-		f.favourite, f.streak, f.beatsBest = s.Best.Round, 0, false
+		f.favourite = s.Best.Round
+		f.streak = 0
+		f.beatsBest = false
 	}
-	if f.streak++; !isUnanimous {
+	f.streak++
+	if !isUnanimous {
 		f.streak = 0
 	}
 	if wins {

@@ -15,7 +15,8 @@ import (
 func forget(losses [][]float64, away absence) {
 	drift := 0.0
 	for round := 1; round <= simulatedRounds; round++ {
-		if drift *= 0.9; away(0, round-1) {
+		drift *= 0.9
+		if away(0, round-1) {
 			drift += 0.1
 		}
 		losses[0][round] *= 1 + drift
@@ -68,13 +69,15 @@ func TestTheFullestSetIsNotForgotten(t *testing.T) {
 
 func TestOnlyAUnanimousVoteOverrulesTheFullestSet(t *testing.T) {
 	rule := Rule{Metric: "loss", Least: true, Fullest: true}
-	three, four := []int{1, 2, 3}, []int{1, 2, 3, 4}
+	three := []int{1, 2, 3}
+	four := []int{1, 2, 3, 4}
 
 	for tally, want := range map[Tally]bool{{4, -4}: false, {4, -2}: true, {3, -3}: true} {
 		var search Search
 		var fullest Fullest
 		for round, set := range [][]int{three, three, four} {
-			candidate, votes := Evaluation{round, math.Abs(float64(round - 1)), set}, Tally{}
+			candidate := Evaluation{round, math.Abs(float64(round - 1)), set}
+			votes := Tally{}
 			if search.NeedsVote(candidate) {
 				votes = tally
 			}
@@ -95,7 +98,8 @@ func TestOnlyAUnanimousVoteOverrulesTheFullestSet(t *testing.T) {
 
 func TestAReportSaysWhomItsModelsDescribe(t *testing.T) {
 	r := stoppedReport()
-	r.Absences, r.Own[0].Points = []Absence{{"west", 3, 5}}, losses(0.8, 0.4, 0.125, 0.3, 0.0625)
+	r.Absences = []Absence{{"west", 3, 5}}
+	r.Own[0].Points = losses(0.8, 0.4, 0.125, 0.3, 0.0625)
 	r.Choice = Choice{ByFullest: true, TestedBy: 4, Other: &Other{Round: 4, TestedBy: 3}}
 	html, err := HTML([]Report{r})
 	require.NoError(t, err)
@@ -109,7 +113,9 @@ func TestAReportSaysWhomItsModelsDescribe(t *testing.T) {
 	for absence, want := range map[Absence][]string{
 		{"west", 101, 200}: nil, {"west", 1, 24}: nil, {"west", 1, 25}: {"west"}, {"west", 92, 200}: nil, {"west", 91, 200}: {"west"},
 	} {
-		r.Points, r.Chosen, r.Absences = losses(make([]float64, 201)...), 100, []Absence{absence}
+		r.Points = losses(make([]float64, 201)...)
+		r.Chosen = 100
+		r.Absences = []Absence{absence}
 		if got := r.Underserved(); !slices.Equal(got, want) {
 			t.Errorf("%v: %v", absence, got)
 		}

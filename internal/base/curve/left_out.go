@@ -35,7 +35,8 @@ func readLeftOut(dir string) (l LeftOut, err error) {
 // larger count stays.
 func NoteLeftOut(dir string, l LeftOut) error {
 	earlier, _ := readLeftOut(dir) // a damaged file is replaced
-	if l.Unreadable = max(l.Unreadable, earlier.Unreadable); l == earlier {
+	l.Unreadable = max(l.Unreadable, earlier.Unreadable)
+	if l == earlier {
 		return nil
 	}
 

@@ -16,7 +16,11 @@ func searchOf040(n []float64) Search {
 	if len(n) != searchLength040 {
 		return Search{}
 	}
-	round, since, value, evaluations, skipped := n[0], n[1], n[3], n[4], n[5]
+	round := n[0]
+	since := n[1]
+	value := n[3]
+	evaluations := n[4]
+	skipped := n[5]
 	return Search{Best: Evaluation{Round: int(round), Value: value}, Since: int(since), evaluations: int(evaluations), skipped: int(skipped)}
 }
 

@@ -104,14 +104,19 @@ func (r Report) MarshalJSON() ([]byte, error) {
 
 // Joint returns the report without anything that depends on one hospital's patients.
 func (r Report) Joint() Report {
-	r.Own, r.Causes, r.Reasons, r.Clipped, r.LeftOut = []Own{}, nil, nil, nil, nil
+	r.Own = []Own{}
+	r.Causes = nil
+	r.Reasons = nil
+	r.Clipped = nil
+	r.LeftOut = nil
 	r.Remarks = nil
 	return r
 }
 
 // Since returns the report without the points before a round.
 func (r Report) Since(round int) Report {
-	r.Points, r.Own = from(r.Points, round), slices.Clone(r.Own)
+	r.Points = from(r.Points, round)
+	r.Own = slices.Clone(r.Own)
 	for i := range r.Own {
 		r.Own[i].Points = from(r.Own[i].Points, round)
 	}
@@ -131,12 +136,14 @@ func (r *Report) AddAbsence(hospital string, first, last int, toEnd bool) {
 
 // Explain sets Causes and Reasons from what a hospital has observed, as far as that falls within the report's absences.
 func (r *Report) Explain(observed []Cause) {
-	unexplained, reasons := map[string]int{}, map[string][]string{} // by hospital
+	unexplained := map[string]int{} // by hospital
+	reasons := map[string][]string{}
 	for _, a := range r.absences() {
 		unexplained[a.Hospital] += a.To - a.From + 1
 		for _, c := range observed {
 			if c.From, c.To = max(c.From, a.From), min(c.To, a.To); c.Hospital == a.Hospital && c.From <= c.To {
-				r.Causes, reasons[c.Hospital] = append(r.Causes, c), words.Add(reasons[c.Hospital], c.Reason)
+				r.Causes = append(r.Causes, c)
+				reasons[c.Hospital] = words.Add(reasons[c.Hospital], c.Reason)
 				unexplained[c.Hospital] -= c.To - c.From + 1
 			}
 		}

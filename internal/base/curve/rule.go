@@ -34,7 +34,8 @@ func ParseRule(best string, patience int, metrics []string) (Rule, error) {
 	r := Rule{Metric: best, Least: errorName.MatchString(best), Patience: patience}
 	// A metric may itself be called "least squares", so an exact name comes first.
 	if word, name, _ := strings.Cut(best, " "); (word == "least" || word == "largest") && !slices.Contains(metrics, best) {
-		r.Metric, r.Least = strings.TrimSpace(name), word == "least"
+		r.Metric = strings.TrimSpace(name)
+		r.Least = word == "least"
 	}
 
 	switch {

@@ -45,9 +45,12 @@ func (r Rule) Judge(s *Search, candidate Evaluation, tally Tally) (wins bool) {
 		wins = r.Better(candidate.Value, s.Best.Value)
 	}
 
-	s.evaluations, s.skipped, s.Since = s.evaluations+1, 0, s.Since+1
+	s.evaluations++
+	s.skipped = 0
+	s.Since++
 	if wins {
-		s.Best, s.Since = candidate, 0
+		s.Best = candidate
+		s.Since = 0
 	}
 	return wins
 }
@@ -56,7 +59,8 @@ func (r Rule) Judge(s *Search, candidate Evaluation, tally Tally) (wins bool) {
 func (s *Search) Skip() {
 	// Before the first figure nothing is counted, because evaluations == 0 tells Judge that there is no best model yet.
 	if s.evaluations > 0 {
-		s.evaluations, s.skipped = s.evaluations+1, s.skipped+1
+		s.evaluations++
+		s.skipped++
 	}
 }
 

@@ -19,14 +19,17 @@ type absence = func(hospital, round int) bool
 // simulatedLosses returns each hospital's test loss in each round, and its number of test patients. The model overfits early, late or
 // never, and the hospitals differ in case mix and in size.
 func simulatedLosses(random *rand.Rand, hospitals int) (losses [][]float64, patients []float64) {
-	turn, pace := []float64{10, 35, 200}[random.IntN(3)], 4+16*random.Float64()
+	turn := []float64{10, 35, 200}[random.IntN(3)]
+	pace := 4 + 16*random.Float64()
 	for range hospitals {
-		own, scale := []float64{}, math.Exp(0.4*random.NormFloat64())
+		own := []float64{}
+		scale := math.Exp(0.4 * random.NormFloat64())
 		for round := range simulatedRounds + 1 {
 			loss := 0.5 + 0.3*math.Exp(-float64(round)/pace) + 0.3*math.Pow(max(float64(round)-turn, 0)/50, 1.5)
 			own = append(own, scale*(loss+0.01*random.NormFloat64()))
 		}
-		losses, patients = append(losses, own), append(patients, math.Round(math.Exp(5+0.7*random.NormFloat64())))
+		losses = append(losses, own)
+		patients = append(patients, math.Round(math.Exp(5+0.7*random.NormFloat64())))
 	}
 	return losses, patients
 }
@@ -34,10 +37,13 @@ func simulatedLosses(random *rand.Rand, hospitals int) (losses [][]float64, pati
 // regret plays a search, and returns how much worse the kept model is than the best one, relative to that, on all test patients.
 func regret(t *testing.T, rule Rule, losses [][]float64, patients []float64, votes bool, away absence) float64 {
 	joint := func(round int, away func(hospital, round int) bool) Evaluation {
-		e, tested := Evaluation{Round: round}, 0.0
+		e := Evaluation{Round: round}
+		tested := 0.0
 		for h, n := range patients {
 			if !away(h, round) {
-				e.Value, tested, e.Set = e.Value+n*losses[h][round], tested+n, append(e.Set, h)
+				e.Value += n * losses[h][round]
+				tested += n
+				e.Set = append(e.Set, h)
 			}
 		}
 		e.Value /= tested
@@ -49,7 +55,8 @@ func regret(t *testing.T, rule Rule, losses [][]float64, patients []float64, vot
 	var all []float64
 	for round := range simulatedRounds + 1 {
 		all = append(all, joint(round, func(int, int) bool { return false }).Value)
-		candidate, sum := joint(round, away), []float64(nil)
+		candidate := joint(round, away)
+		var sum []float64
 		if votes && search.NeedsVote(candidate) {
 			sum = make([]float64, BallotLength)
 			for _, h := range candidate.Set {
@@ -119,8 +126,10 @@ func TestVotesKeepAGoodModelUnderDropouts(t *testing.T) {
 }
 
 func TestJudge(t *testing.T) {
-	rule, search := Rule{Metric: "loss", Least: true, Patience: 3}, Search{}
-	four, three := []int{1, 2, 3, 4}, []int{1, 2, 3}
+	rule := Rule{Metric: "loss", Least: true, Patience: 3}
+	search := Search{}
+	four := []int{1, 2, 3, 4}
+	three := []int{1, 2, 3}
 
 	for round, c := range []struct {
 		value      float64

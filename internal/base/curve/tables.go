@@ -58,7 +58,8 @@ func (c *Confusion) table() *table {
 			if count != nil {
 				row = append(row, words.Thousands(*count))
 			} else {
-				row, t.Note = append(row, none), "A dash hides a count that rests on too few examples or hospitals. It need not be 0."
+				row = append(row, none)
+				t.Note = "A dash hides a count that rests on too few examples or hospitals. It need not be 0."
 			}
 		}
 		t.Rows = append(t.Rows, row)

@@ -113,7 +113,8 @@ func (r Report) figures() (caption string, rows [][]string) {
 		return "", nil
 	}
 
-	if caption = fmt.Sprintf("The joint model of round %d, on test examples", joint.Round); r.isValidation() {
+	caption = fmt.Sprintf("The joint model of round %d, on test examples", joint.Round)
+	if r.isValidation() {
 		caption = "The given model"
 	}
 	return caption, r.figureRows(joint)
@@ -121,12 +122,15 @@ func (r Report) figures() (caption string, rows [][]string) {
 
 // figureRows returns the rows of such a table for any evaluated model.
 func (r Report) figureRows(joint Point) (rows [][]string) {
-	head, columns := []string{"", r.testers(joint.Round)}, []Point{joint}
+	head := []string{"", r.testers(joint.Round)}
+	columns := []Point{joint}
 	for _, own := range r.Own {
 		here := At(own.Points, joint.Round)
-		head, columns = append(head, "at "+words.Name(own.Hospital)), append(columns, here)
+		head = append(head, "at "+words.Name(own.Hospital))
+		columns = append(columns, here)
 		if own.Alone != nil {
-			head, columns = append(head, words.Name(own.Hospital)+" alone"), append(columns, Point{Metrics: own.Alone, Tested: here.Tested})
+			head = append(head, words.Name(own.Hospital)+" alone")
+			columns = append(columns, Point{Metrics: own.Alone, Tested: here.Tested})
 		}
 	}
 
@@ -186,11 +190,13 @@ func (r Report) attendance() (sentences []string) {
 		missed := 0
 		for _, a := range r.absences() {
 			if a.Hospital == hospital {
-				runs, missed = append(runs, [2]int{a.From, a.To}), missed+a.To-a.From+1
+				runs = append(runs, [2]int{a.From, a.To})
+				missed = missed + a.To - a.From + 1
 			}
 		}
 
-		name, untested := words.Name(hospital), slices.Contains(r.Untested, hospital)
+		name := words.Name(hospital)
+		untested := slices.Contains(r.Untested, hospital)
 		if missed > 0 {
 			text := fmt.Sprintf("%s was in %d of %s", name, r.Round()-missed, words.Count(r.Round(), "round"))
 			if missed < r.Round() {
@@ -214,7 +220,8 @@ func (r Report) partialCauses(hospital string) (sentences []string) {
 	runs := map[string][][2]int{}
 	for _, c := range r.Causes {
 		if c.Hospital == hospital && r.Reasons[hospital] == "" {
-			reasons, runs[c.Reason] = words.Add(reasons, c.Reason), append(runs[c.Reason], [2]int{c.From, c.To})
+			reasons = words.Add(reasons, c.Reason)
+			runs[c.Reason] = append(runs[c.Reason], [2]int{c.From, c.To})
 		}
 	}
 

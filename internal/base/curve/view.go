@@ -121,7 +121,8 @@ func (r Report) view(titled bool) view {
 		v.Own = "Each hospital's own test examples"
 	case len(r.Own) == 1:
 		name := words.Name(r.Own[0].Hospital)
-		v.Own, v.Private = name+"'s own test examples", fmt.Sprintf("Only %[1]s sees the figures at %[1]s.", name)
+		v.Own = name + "'s own test examples"
+		v.Private = fmt.Sprintf("Only %[1]s sees the figures at %[1]s.", name)
 		if r.Own[0].Alone != nil {
 			v.Alone = name + " alone"
 			v.Private += fmt.Sprintf(" “%s” is a model that has learned from %s's patients only.", v.Alone, name)

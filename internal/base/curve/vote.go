@@ -36,7 +36,8 @@ func TallyOf(sum []float64, hospitals int) (Tally, error) {
 		return Tally{}, nil
 	}
 
-	voters, margin := sum[0], sum[1]
+	voters := sum[0]
+	margin := sum[1]
 	inRange := voters >= 1 && voters <= float64(hospitals) && math.Abs(margin) <= voters
 	// voters − margin is twice the number of votes against the candidate, so it is even.
 	if !inRange || voters != math.Trunc(voters) || math.Mod(voters-margin, 2) != 0 {

@@ -24,7 +24,8 @@ type File struct {
 // WriteFiles replaces files of one folder, in this order. It waits for the disk twice,
 // however many there are: for all contents together, and for the names.
 func WriteFiles(mode fs.FileMode, files ...File) error {
-	temporary, errs := make([]string, len(files)), make([]error, len(files))
+	temporary := make([]string, len(files))
+	errs := make([]error, len(files))
 	var all sync.WaitGroup
 	for i, f := range files {
 		all.Go(func() { temporary[i], errs[i] = writeTemporary(f, mode) })

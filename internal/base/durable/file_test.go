@@ -27,7 +27,8 @@ func TestWriteFileLeavesNoTraceOfAFailure(t *testing.T) {
 
 // What was in an erased file is gone also for whoever holds it by another name.
 func TestErase(t *testing.T) {
-	name, link := filepath.Join(t.TempDir(), "key"), filepath.Join(t.TempDir(), "link")
+	name := filepath.Join(t.TempDir(), "key")
+	link := filepath.Join(t.TempDir(), "link")
 	require.NoError(t, os.WriteFile(name, []byte("secret"), 0o600))
 	require.NoError(t, os.Link(name, link))
 	for range 2 { // the second time there is none

@@ -130,14 +130,18 @@ func (f Figure) PNG() ([]byte, error) {
 // draw puts the legend beside the axes, where it hides nothing.
 func (f Figure) draw(c draw.Canvas) error {
 	legend := plot.NewLegend()
-	legend.Top, legend.Left, legend.Padding = true, true, 3
+	legend.Top = true
+	legend.Left = true
+	legend.Padding = 3
 	legend.TextStyle.Font = face(9)
 	p, err := f.plot(&legend)
 	if err != nil {
 		return err
 	}
 
-	room, below, top := vg.Length(0), vg.Length(0), vg.Length(4)
+	room := vg.Length(0)
+	below := vg.Length(0)
+	top := vg.Length(4)
 	if f.OnPage {
 		top = 8 // there is no title above the uppermost label
 	}
@@ -153,7 +157,9 @@ func (f Figure) draw(c draw.Canvas) error {
 	p.Draw(axes)
 	// The vertical axis's label is drawn here, because gonum reserves its room in the wrong place on a logarithmic axis.
 	style := p.Y.Label.TextStyle
-	style.Rotation, style.XAlign, style.YAlign = math.Pi/2, draw.XCenter, draw.YTop
+	style.Rotation = math.Pi / 2
+	style.XAlign = draw.XCenter
+	style.YAlign = draw.YTop
 	style.Handler = p.TextHandler
 	c.FillText(style, vg.Point{X: 4, Y: axes.Center().Y}, f.Y)
 	if f.Below != nil {
@@ -171,23 +177,27 @@ func face(size vg.Length) font.Font {
 
 func (f Figure) plot(legend *plot.Legend) (*plot.Plot, error) {
 	p := plot.New()
-	p.Title.Text, p.X.Label.Text = f.Title, f.X
+	p.Title.Text = f.Title
+	p.X.Label.Text = f.X
 	for _, style := range []*draw.TextStyle{&p.Title.TextStyle, &p.X.Label.TextStyle, &p.Y.Label.TextStyle, &p.X.Tick.Label,
 		&p.Y.Tick.Label} {
 		style.Font = face(style.Font.Size)
 	}
 
-	p.Title.TextStyle.Font.Size, p.Title.Padding = 12, 6
+	p.Title.TextStyle.Font.Size = 12
+	p.Title.Padding = 6
 	if f.OnPage {
 		p.BackgroundColor = color.Transparent
-		p.X.Tick.Label.Font.Size, p.Y.Tick.Label.Font.Size = 11, 11
+		p.X.Tick.Label.Font.Size = 11
+		p.Y.Tick.Label.Font.Size = 11
 	}
 	p.Add(grid())
 	scale(&p.X, f.LogX)
 	scale(&p.Y, f.LogY)
 	if f.XTicks != nil {
 		p.X.Tick.Marker = plot.TickerFunc(func(float64, float64) []plot.Tick { return labelled(f.XTicks) })
-		p.X.Min, p.X.Max = slices.Min(f.XTicks), slices.Max(f.XTicks)
+		p.X.Min = slices.Min(f.XTicks)
+		p.X.Max = slices.Max(f.XTicks)
 	}
 
 	for i, c := range f.Curves {
@@ -207,7 +217,8 @@ func (f Figure) plot(legend *plot.Legend) (*plot.Plot, error) {
 		if err != nil {
 			return nil, fmt.Errorf("draw %q, level %q: %w", f.Title, l.Name, err)
 		}
-		line.Color, line.Dashes = color.Gray{90}, levelDashes
+		line.Color = color.Gray{90}
+		line.Dashes = levelDashes
 		p.Add(line)
 		legend.Add(l.Name, line)
 	}
@@ -216,13 +227,15 @@ func (f Figure) plot(legend *plot.Legend) (*plot.Plot, error) {
 
 func grid() *plotter.Grid {
 	g := plotter.NewGrid()
-	g.Horizontal.Color, g.Vertical.Color = color.Gray{225}, color.Gray{225}
+	g.Horizontal.Color = color.Gray{225}
+	g.Vertical.Color = color.Gray{225}
 	return g
 }
 
 func scale(a *plot.Axis, log bool) {
 	if log {
-		a.Scale, a.Tick.Marker = plot.LogScale{}, plot.TickerFunc(decades)
+		a.Scale = plot.LogScale{}
+		a.Tick.Marker = plot.TickerFunc(decades)
 		return
 	}
 	a.Tick.Marker = plot.TickerFunc(roundTicks)
@@ -231,7 +244,8 @@ func scale(a *plot.Axis, log bool) {
 // decades returns the ticks of a logarithmic axis: 1 to 9 times each power of ten. The powers have labels. On an axis that spans less
 // than a factor of 500, so do twice and five times a power, and below a factor of 5 all ticks do.
 func decades(low, high float64) []plot.Tick {
-	few, one := high/low < 500, high/low < 5
+	few := high/low < 500
+	one := high/low < 5
 	var ticks []plot.Tick
 	for exponent := math.Floor(math.Log10(low)); exponent <= math.Log10(high); exponent++ {
 		for factor := 1.0; factor < 10; factor++ {
@@ -300,7 +314,8 @@ func (f Figure) add(p *plot.Plot, legend *plot.Legend, c Curve, colour color.RGB
 				return err
 			}
 			dots.GlyphStyle = draw.GlyphStyle{Color: colour, Radius: 3.5, Shape: draw.CircleGlyph{}}
-			if p.Add(dots); i == 0 {
+			p.Add(dots)
+			if i == 0 {
 				legend.Add(c.Name, dots)
 			}
 			continue
@@ -309,9 +324,11 @@ func (f Figure) add(p *plot.Plot, legend *plot.Legend, c Curve, colour color.RGB
 		if err != nil {
 			return err
 		}
-		line.Color, line.Width = colour, vg.Points(1.4)
+		line.Color = colour
+		line.Width = vg.Points(1.4)
 		line.Dashes = dashes[c.Style]
-		if p.Add(line); last == nil {
+		p.Add(line)
+		if last == nil {
 			legend.Add(c.Name, line)
 		}
 		last = points
@@ -341,7 +358,8 @@ func (f Figure) visible(c Curve) []plotter.XYs {
 			continue
 		}
 		if broken {
-			stretches, broken = append(stretches, nil), false
+			stretches = append(stretches, nil)
+			broken = false
 		}
 		at := &stretches[len(stretches)-1]
 		*at = append(*at, plotter.XY{X: x, Y: y})

@@ -96,7 +96,8 @@ func (b *Below) height() vg.Length { return vg.Length(lineHeight * (2*len(b.Rows
 // drawBelow writes the name of a row above its cells, where a phone has room for it.
 func (f Figure) drawBelow(c draw.Canvas, p *plot.Plot, axes draw.Canvas) {
 	style := p.X.Tick.Label
-	style.XAlign, style.YAlign = draw.XLeft, draw.YCenter
+	style.XAlign = draw.XLeft
+	style.YAlign = draw.YCenter
 	y := c.Min.Y + f.Below.height() - lineHeight/2
 	c.FillText(style, vg.Point{X: axes.Min.X, Y: y}, f.Below.Title)
 	for i, row := range f.Below.Rows {
@@ -134,7 +135,8 @@ func (c Curve) band(colour color.RGBA, logY bool) (*plotter.Polygon, error) {
 	var rings []plotter.XYer
 	var low, high plotter.XYs
 	closeRing := func() {
-		if slices.Reverse(high); len(low) > 0 {
+		slices.Reverse(high)
+		if len(low) > 0 {
 			rings = append(rings, append(low, high...))
 		}
 		low, high = nil, nil
@@ -145,7 +147,8 @@ func (c Curve) band(colour color.RGBA, logY bool) (*plotter.Polygon, error) {
 			closeRing()
 			continue
 		}
-		low, high = append(low, plotter.XY{X: x, Y: c.Low[i]}), append(high, plotter.XY{X: x, Y: c.High[i]})
+		low = append(low, plotter.XY{X: x, Y: c.Low[i]})
+		high = append(high, plotter.XY{X: x, Y: c.High[i]})
 	}
 	closeRing()
 

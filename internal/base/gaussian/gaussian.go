@@ -83,15 +83,18 @@ var tables = sync.OnceValue(func() *gaussianTables {
 	}
 
 	twiceVariance := number(0).Mul(number(2*Width), number(Width))
-	power, term := number(1), number(1) // exp(−1/2σ²), by its Taylor series
+	power := number(1)
+	term := number(1) // exp(−1/2σ²), by its Taylor series
 	for n := 1.0; n < 16; n++ {
 		power.Add(power, term.Quo(term.Quo(term, twiceVariance), number(-n)))
 	}
 
-	t, ratio := new(gaussianTables), number(0) // exp(−k²/2σ²)
+	t := new(gaussianTables)
+	ratio := number(0) // exp(−k²/2σ²)
 	for i := range t.powers {
 		// Squaring doubles the exponent, and k² is a power of two, so ratio is among these powers.
-		if t.powers[i] = roundDown(power); 1<<i == int64(stride*stride) {
+		t.powers[i] = roundDown(power)
+		if 1<<i == int64(stride*stride) {
 			ratio.Set(power)
 		}
 		power.Mul(power, power)
@@ -99,8 +102,11 @@ var tables = sync.OnceValue(func() *gaussianTables {
 
 	// The cumulative weights of x. The total runs over twice the table, beyond which the weights are negligible at 128 bits.
 	var sums [2 * tableSize]*big.Float
-	total, square := number(0), number(0).Mul(ratio, ratio)
-	weight, factor := number(1), number(0).Set(ratio) // ratio^x², ratio^(2x+1)
+	total := number(0)
+	square := number(0).Mul(ratio, ratio)
+	// ratio^x², ratio^(2x+1)
+	weight := number(1)
+	factor := number(0).Set(ratio)
 	for x := range sums {
 		sums[x] = number(0).Set(total.Add(total, weight))
 		weight.Mul(weight, factor)
@@ -124,7 +130,8 @@ func AddNoise(values []int64, seed [32]byte) {
 	trials := cipher.NewCTR(block, make([]byte, aes.BlockSize))
 	furtherBits := cipher.NewCTR(block, append([]byte{1}, make([]byte, aes.BlockSize-1)...))
 
-	t, buffer := tables(), make([]byte, trialBytes*min(256, 2*len(values)))
+	t := tables()
+	buffer := make([]byte, trialBytes*min(256, 2*len(values)))
 	for i := 0; i < len(values); {
 		clear(buffer)
 		trials.XORKeyStream(buffer, buffer)
@@ -140,20 +147,25 @@ func AddNoise(values []int64, seed [32]byte) {
 // uniform number, the sign and y.
 func (t *gaussianTables) trial(random *[trialBytes]byte, furtherBits cipher.Stream) (z int64, accepted uint64) {
 	// Invert the distribution function of x, reading the whole table for constant time.
-	x, draw := uint64(tableSize), fraction{binary.LittleEndian.Uint64(random[:]), binary.LittleEndian.Uint64(random[8:])}
+	x := uint64(tableSize)
+	draw := fraction{binary.LittleEndian.Uint64(random[:]), binary.LittleEndian.Uint64(random[8:])}
 	for i := range t.cumulative {
 		x -= draw.below(t.cumulative[i])
 	}
 	word := binary.LittleEndian.Uint64(random[16:])
-	uniform, negative, y := word>>(64-uniformBits), word/stride&1, word%stride
+	uniform := word >> (64 - uniformBits)
+	negative := word / stride & 1
+	y := word % stride
 
 	// distance wraps around, so its top bit says that uniform is below the estimate. Within ±guardBand, fixed point decides instead.
 	exponent := y * (y + 2*stride*x)
 	distance := uniform - uint64(int64(acceptanceEstimate(exponent)*(1<<uniformBits)))
-	if accepted = distance >> 63; distance+guardBand < 2*guardBand {
+	accepted = distance >> 63
+	if distance+guardBand < 2*guardBand {
 		var further [16]byte
 		furtherBits.XORKeyStream(further[:], further[:])
-		high, low := binary.LittleEndian.Uint64(further[:]), binary.LittleEndian.Uint64(further[8:])
+		high := binary.LittleEndian.Uint64(further[:])
+		low := binary.LittleEndian.Uint64(further[8:])
 		accepted = fraction{uniform<<(64-uniformBits) | high>>uniformBits, low}.below(t.acceptance(exponent))
 	}
 
@@ -185,7 +197,8 @@ func acceptanceEstimate(exponent uint64) float64 {
 func (t *gaussianTables) acceptance(exponent uint64) fraction {
 	product := fraction{math.MaxUint64, math.MaxUint64}
 	for i, power := range t.powers {
-		with, isSet := product.times(power), -(exponent >> i & 1)
+		with := product.times(power)
+		isSet := -(exponent >> i & 1)
 		product = fraction{with.high&isSet | product.high&^isSet, with.low&isSet | product.low&^isSet}
 	}
 	return product

@@ -24,7 +24,8 @@ func exactly(x float64) *big.Float { return new(big.Float).SetPrec(600).SetFloat
 func exactDensity(square uint64) *big.Float {
 	argument := exactly(float64(square))
 	argument.Quo(argument.Quo(argument, exactly(2*Width)), exactly(Width))
-	sum, term := exactly(1), exactly(1)
+	sum := exactly(1)
+	term := exactly(1)
 	for n := 1.0; term.Sign() > 0 && term.MantExp(nil) > sum.MantExp(nil)-300; n++ {
 		sum.Add(sum, term.Quo(term.Mul(term, argument), exactly(n)))
 	}
@@ -78,7 +79,8 @@ func TestTheEstimateStaysWithinTheGuardBand(t *testing.T) {
 	}
 	for z := uint64(0); z < stride*(tableSize+1); z += step {
 		exponent := z % stride * (z%stride + 2*(z-z%stride))
-		estimate, exact := int64(acceptanceEstimate(exponent)*(1<<uniformBits)), int64(tables().acceptance(exponent).high>>(64-uniformBits))
+		estimate := int64(acceptanceEstimate(exponent) * (1 << uniformBits))
+		exact := int64(tables().acceptance(exponent).high >> (64 - uniformBits))
 		if max(estimate-exact, exact-estimate) >= guardBand/2 {
 			t.Fatalf("%d is accepted with the probability %d, and estimated with %d", z, exact, estimate)
 		}
@@ -175,7 +177,9 @@ func TestNoiseIsTheWideGaussian(t *testing.T) {
 
 // The known answers are those of a separate program that follows the sampler's description with 70 decimal digits.
 func TestNoiseHasKnownAnswers(t *testing.T) {
-	want, many, sum := []int64{-110404, 29477, -133607, 109634}, noise(1000, "test"), int64(0)
+	want := []int64{-110404, 29477, -133607, 109634}
+	many := noise(1000, "test")
+	sum := int64(0)
 	for _, z := range many {
 		sum += z
 	}

@@ -74,7 +74,8 @@ func (c Config) Step(n int) Step {
 
 	if c.Name == Adam && c.Unbiased { // folded into the rate and ε, as at the end of section 2 of Kingma and Ba
 		root := math.Sqrt(1 - Power(c.Beta2, n))
-		s.rate, s.epsilon = float64(s.rate*root)/(1-Power(c.Beta1, n)), float64(s.epsilon*root)
+		s.rate = float64(s.rate*root) / (1 - Power(c.Beta1, n))
+		s.epsilon = float64(s.epsilon * root)
 	}
 	return s
 }
@@ -144,8 +145,12 @@ func (s Step) MoveAll(to, from Stored, directions []float64, retain float64) {
 // divisions of many weights.
 func (s Step) moveAllAdam(to, from Stored, directions []float64, retain float64) {
 	n := 4 * len(directions)
-	w, m, v := from.Weights[:n:n], from.Moments[0][:n:n], from.Moments[1][:n:n]
-	nextW, nextM, nextV := to.Weights[:n:n], to.Moments[0][:n:n], to.Moments[1][:n:n]
+	w := from.Weights[:n:n]
+	m := from.Moments[0][:n:n]
+	v := from.Moments[1][:n:n]
+	nextW := to.Weights[:n:n]
+	nextM := to.Moments[0][:n:n]
+	nextV := to.Moments[1][:n:n]
 
 	for i := s.moveAdamVector(to, from, directions, retain); i < len(directions); i++ {
 		delta, first, second := s.adam(directions[i], load(m, i), load(v, i))

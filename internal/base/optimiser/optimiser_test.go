@@ -22,7 +22,8 @@ func TestStepsFollowThePublishedRules(t *testing.T) {
 				first = beta1*first + g
 				want = -rate * first
 			case Adam:
-				first, second = beta1*first+(1-beta1)*g, beta2*second+(1-beta2)*g*g
+				first = beta1*first + (1-beta1)*g
+				second = beta2*second + (1-beta2)*g*g
 				n := float64(i + 1)
 				want = -rate * first / (1 - math.Pow(beta1, n)) / (math.Sqrt(second/(1-math.Pow(beta2, n))) + epsilon)
 			}
@@ -44,7 +45,9 @@ func TestMovingAllWeightsHasTheBitsOfMovingEach(t *testing.T) {
 
 	for n := range 40 {
 		room := func() Stored { return Stored{make([]byte, 4*n+4), [2][]byte{make([]byte, 4*n+4), make([]byte, 4*n+4)}} }
-		got, want, directions := room(), room(), make([]float64, n)
+		got := room()
+		want := room()
+		directions := make([]float64, n)
 		for i := range n {
 			directions[i] = math.Ldexp(random.NormFloat64(), -random.IntN(80))
 			store(got.Weights, i, random.NormFloat64())
@@ -56,7 +59,8 @@ func TestMovingAllWeightsHasTheBitsOfMovingEach(t *testing.T) {
 			store(want.Moments[0], i, m)
 			store(want.Moments[1], i, v)
 		}
-		if step.MoveAll(got, got, directions, retain); !reflect.DeepEqual(got, want) {
+		step.MoveAll(got, got, directions, retain)
+		if !reflect.DeepEqual(got, want) {
 			t.Fatalf("%d weights differ", n)
 		}
 	}

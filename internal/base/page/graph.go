@@ -116,7 +116,9 @@ func (g Graph) HTML() (template.HTML, error) {
 
 // placeLabel puts the name outside the circle, where no link crosses it. outward is the unit vector from the circle's centre.
 func (p *placedPeer) placeLabel(outward point, radius float64, withNote bool) {
-	if p.Label, p.Anchor = p.Name, "middle"; len([]rune(p.Name)) > maxNameLength {
+	p.Label = p.Name
+	p.Anchor = "middle"
+	if len([]rune(p.Name)) > maxNameLength {
 		p.Label = string([]rune(p.Name)[:maxNameLength-1]) + "…"
 	}
 

@@ -15,11 +15,14 @@ func checkSize(text []byte) error {
 	}
 
 	// open counts the unclosed brackets, and parts the dots of the current dotted key. Comments and strings are skipped.
-	line, open, parts := 1, 0, 0
+	line := 1
+	open := 0
+	parts := 0
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; c {
 		case '\n':
-			line, parts = line+1, 0
+			line++
+			parts = 0
 		case '#':
 			for i+1 < len(text) && text[i+1] != '\n' {
 				i++
@@ -33,9 +36,11 @@ func checkSize(text []byte) error {
 			}
 			i = end - 1
 		case '[', '{':
-			open, parts = open+1, 0
+			open++
+			parts = 0
 		case ']', '}':
-			open, parts = max(open-1, 0), 0
+			open = max(open-1, 0)
+			parts = 0
 		case '=', ',':
 			parts = 0
 		case '.':
@@ -50,7 +55,8 @@ func checkSize(text []byte) error {
 
 // endOfString returns the index after the TOML string whose opening quote, single or triple, is at start.
 func endOfString(text []byte, start int) int {
-	quote, long := text[start], 1
+	quote := text[start]
+	long := 1
 	if start+2 < len(text) && text[start+1] == quote && text[start+2] == quote {
 		long = 3
 	}

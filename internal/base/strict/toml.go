@@ -24,7 +24,8 @@ func TOML(data []byte, v any) error {
 	// without regard to case, so that of "rate" and "Rate" either could win.
 	known := keys(reflect.TypeOf(v), nil)
 	for _, key := range meta.Keys() {
-		if path := strings.Join(key, "."); !slices.ContainsFunc(known, func(k []string) bool { return matches(key, k) }) {
+		path := strings.Join(key, ".")
+		if !slices.ContainsFunc(known, func(k []string) bool { return matches(key, k) }) {
 			return unknown(path, key, known, string(data))
 		}
 	}
@@ -133,10 +134,12 @@ func unquote(name string) string { return strings.Trim(strings.TrimSpace(name), 
 // Nearest returns the candidate with the smallest edit distance, the first of
 // equals, or "" when none is nearer than half the text's length.
 func Nearest(text string, candidates []string) string {
-	best, bestDistance := "", len(text)/2+1
+	best := ""
+	bestDistance := len(text)/2 + 1
 	for _, c := range candidates {
 		if d := editDistance(text, c); d < bestDistance {
-			best, bestDistance = c, d
+			best = c
+			bestDistance = d
 		}
 	}
 	return best
@@ -154,7 +157,9 @@ func DidYouMean(name string, candidates []string) string {
 // neighbouring bytes that turn a into b (optimal string alignment).
 func editDistance(a, b string) int {
 	// Rows i−2, i−1 and i of the table of distances.
-	before, last, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
+	before := make([]int, len(b)+1)
+	last := make([]int, len(b)+1)
+	row := make([]int, len(b)+1)
 	for j := range row {
 		row[j] = j
 	}

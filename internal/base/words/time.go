@@ -16,14 +16,18 @@ const (
 
 // Duration writes a measured time with at least two digits: "0.24 s", "36 s", "4.2 min", "7.5 h", "12 days".
 func Duration(seconds float64) string {
-	size, unit := seconds, "s"
+	size := seconds
+	unit := "s"
 	switch {
 	case seconds >= 2*day:
-		size, unit = seconds/day, "days"
+		size = seconds / day
+		unit = "days"
 	case seconds >= 100*minute:
-		size, unit = seconds/hour, "h"
+		size = seconds / hour
+		unit = "h"
 	case seconds >= 100:
-		size, unit = seconds/minute, "min"
+		size = seconds / minute
+		unit = "min"
 	}
 
 	// The limits are those from which rounding would give "1.00" and "10.0".

@@ -90,9 +90,11 @@ func Number(n int) string {
 
 // Thousands writes 1,552.
 func Thousands(n int) string {
-	text, sign := strconv.Itoa(n), ""
+	text := strconv.Itoa(n)
+	sign := ""
 	if n < 0 {
-		text, sign = text[1:], "-"
+		text = text[1:]
+		sign = "-"
 	}
 	for at := len(text) - 3; at > 0; at -= 3 {
 		text = text[:at] + "," + text[at:]
@@ -112,7 +114,8 @@ func RowsOf(rows, patients int) string {
 
 // SomeRowsOf counts a part of such rows, and the whole. It leaves out the patients of the part if their number is 0.
 func SomeRowsOf(rows, patients, allRows, allPatients int) string {
-	switch whole := RowsOf(allRows, allPatients); {
+	whole := RowsOf(allRows, allPatients)
+	switch {
 	case rows == allRows:
 		return whole
 	case patients == 0:

@@ -128,7 +128,8 @@ func TestTopLevel(t *testing.T) {
 // Cases that rapid draws are the same in each run: a test package that uses it imports internal/test/seeds.
 func TestSeedsAreFixed(t *testing.T) {
 	root := module.Root(t)
-	draws, fixed := map[string]bool{}, map[string]bool{}
+	draws := map[string]bool{}
+	fixed := map[string]bool{}
 	require.NoError(t, filepath.WalkDir(root, func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || !strings.HasSuffix(name, "_test.go") {
 			return err

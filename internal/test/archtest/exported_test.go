@@ -49,7 +49,8 @@ func TestExportedNamesAreListed(t *testing.T) {
 
 // A type that moves into an internal package and stays behind as an alias keeps its fields and methods in the list.
 func TestAliasesKeepTheirMembers(t *testing.T) {
-	hidden, public := types.NewPackage("consilium/a/internal/b", "b"), types.NewPackage("consilium/a", "a")
+	hidden := types.NewPackage("consilium/a/internal/b", "b")
+	public := types.NewPackage("consilium/a", "a")
 	fields := []*types.Var{
 		types.NewField(token.NoPos, hidden, "Size", types.Typ[types.Int], false),
 		types.NewField(token.NoPos, hidden, "secret", types.Typ[types.Int], false),
@@ -76,7 +77,8 @@ func publicPackages(t *testing.T, root string) (packages []*types.Package) {
 
 	const format = `{{if ne .Name "main"}}{{.ImportPath}} {{.Export}}{{end}}`
 	list := exec.CommandContext(t.Context(), "go", append([]string{"list", "-export", "-f", format}, slices.Sorted(maps.Keys(paths))...)...)
-	list.Dir, list.Stderr = root, os.Stderr
+	list.Dir = root
+	list.Stderr = os.Stderr
 	out, err := list.Output()
 	require.NoError(t, err)
 

@@ -43,7 +43,8 @@ func deadline(t testing.TB) (end time.Time, ok bool) {
 
 	defer func() {
 		if recover() != nil { // Deadline panics in virtual time
-			end, ok = time.Time{}, false
+			end = time.Time{}
+			ok = false
 		}
 	}()
 	return limited.Deadline()

@@ -154,7 +154,8 @@ func figures(t testing.TB, got []map[string]any, r map[string]any, _ bool) {
 func hazardRatios(t testing.TB, got []map[string]any, r map[string]any, _ bool) {
 	t.Helper()
 	for i, ties := range []string{"efron", "breslow"} {
-		want, g := r["strata.hospital."+ties].(map[string]any), glance(got[i])
+		want := r["strata.hospital."+ties].(map[string]any)
+		g := glance(got[i])
 		logLik := want["logLik"].([]any)
 		Same(t, ties+"/terms", got[i]["terms"], want["terms"])
 		Same(t, ties+"/nobs", g["nobs"], want["nobs"])

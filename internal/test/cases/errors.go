@@ -72,7 +72,8 @@ func clustered(t testing.TB, got []map[string]any, r map[string]any, _ bool) {
 func propensity(t testing.TB, got []map[string]any, r map[string]any, coarse bool) {
 	t.Helper()
 	for i, estimand := range []string{"ATE", "ATT"} {
-		told, want := object(got[i]["weights"]), object(r[estimand])
+		told := object(got[i]["weights"])
+		want := object(r[estimand])
 		Same(t, estimand+"/terms", got[i]["terms"], want["glm"])
 		Same(t, estimand+"/propensity", told["propensity"], r["propensity"])
 		Same(t, estimand+"/sum.weights", told["sum.weights"], want["sum.weights"])

@@ -14,7 +14,8 @@ import (
 func splines(t testing.TB, got []map[string]any, r map[string]any, coarse bool) {
 	t.Helper()
 	for i, name := range []string{"knots.given", "df.given"} {
-		want, s := r[name].(map[string]any), got[i]["splines"].([]any)[0].(map[string]any)
+		want := r[name].(map[string]any)
+		s := got[i]["splines"].([]any)[0].(map[string]any)
 		moved := coarse && name == "df.given"
 		for _, w := range want["curve"].([]any) {
 			w := w.(map[string]any)

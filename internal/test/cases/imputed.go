@@ -6,7 +6,9 @@ import (
 )
 
 func init() {
-	checks["ward-imputed"], checks["transplant-imputed"], checks["diabetes442-imputed-complete"] = imputed, imputed, nothingImputed
+	checks["ward-imputed"] = imputed
+	checks["transplant-imputed"] = imputed
+	checks["diabetes442-imputed-complete"] = nothingImputed
 }
 
 // imputed compares answers with multiple imputation. R's figures are means over 200 imputations, and "sd.NAME" is the Monte Carlo standard
@@ -23,7 +25,8 @@ func imputed(t testing.TB, got []map[string]any, r map[string]any, _ bool) {
 		t.Fatalf("%d terms, R has %d", len(terms), len(r["terms"].([]any)))
 	}
 	for i, want := range r["terms"].([]any) {
-		got, want := terms[i].(map[string]any), want.(map[string]any)
+		got := terms[i].(map[string]any)
+		want := want.(map[string]any)
 		Same(t, "term", got["term"], want["term"])
 		spread := want["std.error"].(float64)
 		for name, off := range map[string]float64{"estimate": 0.1 * spread, "std.error": 0.03 * spread, "fmi": 0.05} {

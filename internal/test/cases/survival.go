@@ -53,7 +53,8 @@ func proportional(t testing.TB, transform string, got any, want []any, coarse bo
 			t.Errorf("there is no test of %v by %s", w["term"], transform)
 			continue
 		}
-		found, statistic := list[at].(map[string]any), w["statistic"].(float64)
+		found := list[at].(map[string]any)
+		statistic := w["statistic"].(float64)
 		if coarse && transform == "km" {
 			near(t, "zph/"+w["term"].(string), found["statistic"], statistic, max(0.15, 0.05*statistic))
 			continue
@@ -97,7 +98,8 @@ func incidence(t testing.TB, got []map[string]any, r map[string]any, coarse bool
 	Same(t, "gray.strata.hospital", got[0]["gray.strata.hospital"], r["gray.strata.hospital"])
 	for i, w := range r["gray"].([]any) {
 		test := got[0]["gray"].([]any)[i]
-		if want := w.(map[string]any)["statistic"].(float64); coarse {
+		want := w.(map[string]any)["statistic"].(float64)
+		if coarse {
 			near(t, "gray", test.(map[string]any)["statistic"], want, 0.08*want)
 		} else {
 			Same(t, "gray", test, w)
@@ -137,7 +139,8 @@ func pooled(t testing.TB, got []map[string]any, r map[string]any, _ bool) {
 func nearTerms(t testing.TB, got map[string]any, r []any, share float64) {
 	t.Helper()
 	for i, w := range r {
-		want, found := w.(map[string]any), got["terms"].([]any)[i].(map[string]any)
+		want := w.(map[string]any)
+		found := got["terms"].([]any)[i].(map[string]any)
 		se := want["std.error"].(float64)
 		near(t, want["term"].(string), found["estimate"], want["estimate"], 0.15*se)
 		near(t, want["term"].(string)+"'s error", found["std.error"], se, share*se)
@@ -154,7 +157,8 @@ func ranks(t testing.TB, got []map[string]any, r map[string]any, coarse bool) {
 		for _, test := range got[i]["tests"].([]any) {
 			test := test.(map[string]any)
 			want := r[table].(map[string]any)[test["variable"].(string)].(map[string]any)
-			if statistic := want["statistic"].(float64); coarse {
+			statistic := want["statistic"].(float64)
+			if coarse {
 				near(t, test["variable"].(string), test["statistic.kruskal"], statistic, 0.15+0.01*statistic)
 				continue
 			}

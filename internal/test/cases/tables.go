@@ -89,16 +89,19 @@ func nearOrBounded(t testing.TB, what string, got map[string]any, want, stdError
 // kaplanMeier compares the curves at R's times, the log-rank tests and the medians.
 func kaplanMeier(t testing.TB, got []map[string]any, r map[string]any, coarse bool) {
 	t.Helper()
-	since, strata := 0.0, ""
+	since := 0.0
+	strata := ""
 	for _, want := range r["curve"].([]any) {
 		want := want.(map[string]any)
 		time := want["time"].(float64)
 		if want["strata"] != strata {
 			// A new curve begins, and −1 makes events at time 0 count.
-			since, strata = -1, want["strata"].(string)
+			since = -1
+			strata = want["strata"].(string)
 		}
 		point := at(got[0]["curve"].([]any), strata, since, time)
-		if since = time; !coarse {
+		since = time
+		if !coarse {
 			Same(t, "curve", point, want)
 			continue
 		}
@@ -128,7 +131,8 @@ func near(t testing.TB, what string, got, want any, off float64) {
 // at evaluates the curve of a stratum as R's summary of a survfit does: the latest estimate up to time, the number at risk at time, and
 // the events after since.
 func at(curve []any, strata string, since, time float64) map[string]any {
-	found, events := map[string]any{}, 0.0
+	found := map[string]any{}
+	events := 0.0
 	for _, p := range curve {
 		p := p.(map[string]any)
 		if p["strata"] != strata {
@@ -149,6 +153,8 @@ func at(curve []any, strata string, since, time float64) map[string]any {
 			found["n.risk"] = p["n.risk"]
 		}
 	}
-	found["cum.event"], found["strata"], found["time"] = events, strata, time
+	found["cum.event"] = events
+	found["strata"] = strata
+	found["time"] = time
 	return found
 }

@@ -48,7 +48,9 @@ func TestClaimsMarkTestsThatDoNotRunByDefault(t *testing.T) {
 	}
 
 	for _, m := range claimedTest.FindAllStringSubmatch(read(t, filepath.Join(root, "docs", "claims.md")), -1) {
-		switch name, marked := m[1], m[2] != ""; {
+		name := m[1]
+		marked := m[2] != ""
+		switch {
 		case marked && runs[name]:
 			t.Errorf("docs/claims.md: `go test ./...` runs %s: remove its †", name)
 		case !marked && !runs[name]:

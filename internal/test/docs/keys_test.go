@@ -125,7 +125,8 @@ func TestKeysAreExplained(t *testing.T) {
 	} {
 		files, err := filepath.Glob(filepath.Join(root, of.code))
 		require.NoError(t, err)
-		text, keys := "", 0
+		text := ""
+		keys := 0
 		for _, page := range of.pages {
 			text += read(t, filepath.Join(root, page))
 		}

@@ -21,7 +21,8 @@ var (
 
 // TestTheMapLeadsToCode: docs/architecture.md names what is declared. Where a row begins with a file, it goes on with functions there.
 func TestTheMapLeadsToCode(t *testing.T) {
-	text, names := read(t, filepath.Join(root, "docs", "architecture.md")), map[string]bool{}
+	text := read(t, filepath.Join(root, "docs", "architecture.md"))
+	names := map[string]bool{}
 	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:

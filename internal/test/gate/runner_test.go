@@ -67,7 +67,9 @@ func (p *project) check(args, wantTable string, wantCode int) string {
 	for _, m := range row.FindAllStringSubmatch(string(output), -1) {
 		rows = append(rows, m[1]+" "+m[2])
 	}
-	if table, code := strings.Join(rows, ", "), gate.ProcessState.ExitCode(); table != wantTable || code != wantCode {
+	table := strings.Join(rows, ", ")
+	code := gate.ProcessState.ExitCode()
+	if table != wantTable || code != wantCode {
 		p.t.Errorf("gate %s: got %q and exit code %d, want %q and %d:\n%s", args, table, code, wantTable, wantCode, output)
 	}
 	return string(output)

@@ -53,7 +53,8 @@ func Tolerance(usual, extreme float64) float64 {
 // Seeds yields consecutive seeds from [Seed] on: few of them, or all in a long run.
 func Seeds(t testing.TB, few, all int) iter.Seq[uint64] {
 	t.Helper()
-	first, count := Seed(t), few
+	first := Seed(t)
+	count := few
 	if Run() {
 		count = all
 	}

@@ -101,7 +101,8 @@ func (f Folder) TestsUsing(names []string) (tests []string) {
 			if reached[name] || !slices.ContainsFunc(used, func(other string) bool { return reached[other] }) {
 				continue
 			}
-			reached[name], grown = true, true
+			reached[name] = true
+			grown = true
 			if strings.HasPrefix(name, "Test") && name != "TestMain" {
 				tests = append(tests, name)
 			}

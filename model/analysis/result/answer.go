@@ -235,7 +235,9 @@ func (t Term) fields() map[string]any {
 
 	if t.Ratio != "" {
 		ratio := t.Ratios()
-		fields[t.Ratio+".ratio"], fields["ratio.low"], fields["ratio.high"] = ratio[0], ratio[1], ratio[2]
+		fields[t.Ratio+".ratio"] = ratio[0]
+		fields["ratio.low"] = ratio[1]
+		fields["ratio.high"] = ratio[2]
 	}
 	if t.ModelError != 0 {
 		fields["std.error.model"] = t.ModelError

@@ -42,7 +42,8 @@ func Curves(strata string, causes []string, table []Period, confType string) (po
 	} else {
 		for c, curve := range incidence(table, len(causes)) {
 			for _, p := range curve {
-				p.Strata, p.Cause = strata, causes[c]
+				p.Strata = strata
+				p.Cause = causes[c]
 				points = append(points, p)
 			}
 		}
@@ -74,9 +75,11 @@ func (p Point) withLimits(confType string) Point {
 		limit = func(p, d float64) float64 { return min(1, p*math.Exp(d/p)) }
 	}
 
-	p.ConfLow, p.ConfHigh = p.Estimate, p.Estimate
+	p.ConfLow = p.Estimate
+	p.ConfHigh = p.Estimate
 	if half := num.Z95 * float64(p.StdError); half != 0 {
-		p.ConfLow, p.ConfHigh = Number(limit(float64(p.Estimate), -half)), Number(limit(float64(p.Estimate), half))
+		p.ConfLow = Number(limit(float64(p.Estimate), -half))
+		p.ConfHigh = Number(limit(float64(p.Estimate), half))
 	}
 	return p
 }
@@ -95,7 +98,8 @@ var confidenceLimits = map[string]func(p, d float64) float64{
 // kaplanMeier returns the product-limit estimate with Greenwood's variance. As in R, the confidence interval is symmetric on the log
 // scale.
 func kaplanMeier(strata string, table []Period) (curve []Point) {
-	share, variance := 1., 0. // the variance of its logarithm
+	share := 1.
+	variance := 0. // the variance of its logarithm
 	for _, t := range table {
 		events := t.Events()
 		share *= 1 - events/t.Exposed
@@ -127,20 +131,26 @@ func kaplanMeier(strata string, table []Period) (curve []Point) {
 // left.
 func incidence(table []Period, causes int) (curves [][]Point) {
 	curves = make([][]Point, causes)
-	surviving, moved := 1., 0.                                       // event-free survival, and the influence on it of a patient at risk
-	share, there := make([]float64, causes), make([]float64, causes) // each incidence, and the influence on it of a patient at risk
-	gone := make([][3]float64, causes)                               // sums of a², 2ab and b² over the patients who have left
+	// event-free survival, and the influence on it of a patient at risk
+	surviving := 1.
+	moved := 0.
+	// each incidence, and the influence on it of a patient at risk
+	share := make([]float64, causes)
+	there := make([]float64, causes)
+	gone := make([][3]float64, causes) // sums of a², 2ab and b² over the patients who have left
 
 	for _, t := range table {
 		// one is the probability mass that a single event moves from survival to its cause.
-		hazard, one := num.Sum(t.Ended[1:])/t.Exposed, surviving/t.Exposed
+		hazard := num.Sum(t.Ended[1:]) / t.Exposed
+		one := surviving / t.Exposed
 		for c := range causes {
 			own := t.Ended[1+c] / t.Exposed
 			share[c] += surviving * own
 			there[c] += (moved - one) * own
 		}
 
-		surviving, moved = surviving*(1-hazard), moved*(1-hazard)+one*hazard
+		surviving *= 1 - hazard
+		moved = moved*(1-hazard) + one*hazard
 		left := t.AtRisk
 		for ending, patients := range t.Ended {
 			left -= patients
@@ -148,7 +158,8 @@ func incidence(table []Period, causes int) (curves [][]Point) {
 			if ending > 0 {
 				b -= one
 			}
-			if b /= surviving; surviving <= 0 {
+			b /= surviving
+			if surviving <= 0 {
 				b = 0
 			}
 
@@ -191,14 +202,16 @@ const rounding = 1e-8
 // timeAtHalf returns the time at which a curve falls to ½. If it stays at exactly ½ for a while, that is the middle of that stretch, as in
 // R. With intervals the curve is linear between its points.
 func timeAtHalf(curve []Point, intervals bool, height func(Point) Number) Number {
-	before, at := Number(1), Number(0)
+	before := Number(1)
+	at := Number(0)
 	for i, p := range curve {
 		h := height(p)
 		switch {
-		case h != h: // without patients at risk there is no interval
+		case math.IsNaN(float64(h)): // without patients at risk there is no interval
 			continue
 		case h > 0.5+rounding:
-			before, at = h, p.Time
+			before = h
+			at = p.Time
 			continue
 		case intervals && h < before:
 			return at + (p.Time-at)*(before-0.5)/(before-h)

@@ -51,7 +51,8 @@ func (a Answer) CurveAt(times []Number) (values []Estimate) {
 // evaluate returns one curve's value at a time that is not after its last point.
 func (a Answer) evaluate(curve []Point, time Number) Estimate {
 	i := slices.IndexFunc(curve, func(p Point) bool { return p.Time >= time })
-	next, before := curve[i], origin(curve[i].Cause)
+	next := curve[i]
+	before := origin(curve[i].Cause)
 	if i > 0 {
 		before = curve[i-1]
 	}
@@ -67,7 +68,9 @@ func (a Answer) evaluate(curve []Point, time Number) Estimate {
 	}
 
 	if a.Rows != nil && a.Rows.Hides {
-		e.Risk, e.RiskLow, e.RiskHigh = e.Risk.protected(), e.RiskLow.protected(), e.RiskHigh.protected()
+		e.Risk = e.Risk.protected()
+		e.RiskLow = e.RiskLow.protected()
+		e.RiskHigh = e.RiskHigh.protected()
 	}
 	return e
 }
@@ -101,10 +104,13 @@ func (a Answer) stepOrLine(before, next Point, time Number) Estimate {
 		return from + passed*(to-from)
 	}
 
-	risk, low, high := next.Risk, next.Risk, next.Risk
+	risk := next.Risk
+	low := next.Risk
+	high := next.Risk
 	if a.Intervals && time > 0 {
 		leaving := a.leaving(next)
-		risk, low = max(0, high-Count(math.Round(float64(passed)*float64(leaving)))), max(0, high-leaving)
+		risk = max(0, high-Count(math.Round(float64(passed)*float64(leaving))))
+		low = max(0, high-leaving)
 		if passed == 1 {
 			high = low
 		}
@@ -158,7 +164,8 @@ func protectedGroups(all []GroupSize, shown map[string]float64) []GroupSize {
 		g := &all[i]
 		g.N = g.N.protected()
 		if visible := Count(shown[g.Strata]); revealing && visible > 0 {
-			g.Events, g.AtLeast = visible, true
+			g.Events = visible
+			g.AtLeast = true
 		} else if revealing {
 			g.Events = Withheld
 		}

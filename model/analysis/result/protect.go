@@ -10,7 +10,9 @@ import (
 func (a Answer) Protected() Answer {
 	if a.Rows != nil {
 		rows := *a.Rows
-		rows.Hides, rows.Flow, a.Rows = true, rows.Flow.protected(), &rows
+		rows.Hides = true
+		rows.Flow = rows.Flow.protected()
+		a.Rows = &rows
 	}
 	if hasSmallCell(a.Counts) {
 		a = a.withoutCells()
@@ -29,7 +31,8 @@ func (a Answer) Protected() Answer {
 	a.Balance = slices.DeleteFunc(slices.Clone(a.Balance), func(b Balance) bool { // shares would give hidden counts away
 		return slices.ContainsFunc(a.Table, func(c Cell) bool { return c.Variable == b.Variable && c.N < 0 })
 	})
-	a.Calibration, a.Events = protectedBins(a.Calibration), nil // they follow from the curves that are shown
+	a.Calibration = protectedBins(a.Calibration)
+	a.Events = nil // they follow from the curves that are shown
 	if i := a.Imputation; i != nil {
 		a.Imputation = &Imputation{i.M, i.Complete, map[string]Count{}}
 		for name, n := range i.Filled {
@@ -46,7 +49,9 @@ func (a Answer) Protected() Answer {
 	a.Curve = slices.Clone(a.Curve)
 	for i := range a.Curve {
 		p := &a.Curve[i]
-		p.Risk, p.Event, p.Censor = p.Risk.protected(), p.Event.protected(), p.Censor.protected()
+		p.Risk = p.Risk.protected()
+		p.Event = p.Event.protected()
+		p.Censor = p.Censor.protected()
 	}
 	a.Groups = protectedGroups(a.Groups, nil)
 	return a.summarised()
@@ -55,7 +60,9 @@ func (a Answer) Protected() Answer {
 // withoutCells suppresses the small cells of a contingency table. They could be computed from a statistic or an odds ratio, so these
 // go, too. A p value stays, rounded to two digits.
 func (a Answer) withoutCells() Answer {
-	a.Counts, a.Expected, a.OddsRatio = suppressed(a.Counts), nil, nil
+	a.Counts = suppressed(a.Counts)
+	a.Expected = nil
+	a.OddsRatio = nil
 	glance := map[string]Number{}
 	for _, name := range []string{"nobs", "parameter"} {
 		if x, ok := a.Glance[name]; ok {
@@ -66,7 +73,8 @@ func (a Answer) withoutCells() Answer {
 	if p, ok := a.Glance["p.value"]; ok {
 		glance["p.value"] = twoDigits(p)
 	}
-	if a.Glance = glance; a.Fisher != nil {
+	a.Glance = glance
+	if a.Fisher != nil {
 		a.Fisher = &OddsRatio{Estimate: undefined, Conf: []Number{undefined, undefined}, PValue: twoDigits(a.Fisher.PValue)}
 	}
 	return a
@@ -133,8 +141,10 @@ func protectVariable(cells []Cell) {
 
 	for i, row := range suppressed(counts) {
 		for j, n := range row {
-			if c := &cells[i*columns+j]; n < 0 {
-				c.N, c.Percent = n, nil
+			c := &cells[i*columns+j]
+			if n < 0 {
+				c.N = n
+				c.Percent = nil
 			}
 		}
 	}
@@ -196,7 +206,8 @@ func suppressed(counts [][]Count) [][]Count {
 
 // suppressComplement suppresses the smallest remaining count where exactly one is suppressed, and reports whether it did.
 func suppressComplement(n int, at func(int) *Count) bool {
-	gone, least := 0, Count(math.Inf(1))
+	gone := 0
+	least := Count(math.Inf(1))
 	for i := range n {
 		if c := *at(i); c < 0 {
 			gone++

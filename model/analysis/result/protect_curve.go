@@ -3,6 +3,7 @@ package result
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -19,8 +20,12 @@ func (a Answer) withoutSmallSteps() Answer {
 		return a
 	}
 
-	all, events, few, hidesTail := a.Curve, 0., []string(nil), false
-	a.Curve, a.Median = nil, nil
+	all := a.Curve
+	events := 0.
+	var few []string
+	hidesTail := false
+	a.Curve = nil
+	a.Median = nil
 	shown := map[string]float64{} // events by group
 	for from, to := 0, 0; from < len(all); from = to {
 		for to < len(all) && all[to].Strata == all[from].Strata {
@@ -35,11 +40,13 @@ func (a Answer) withoutSmallSteps() Answer {
 			continue
 		}
 
-		a.Curve, events, shown[strata] = append(a.Curve, curve...), events+stated, stated
+		a.Curve = append(a.Curve, curve...)
+		events += stated
+		shown[strata] = stated
 		hidesTail = hidesTail || slices.ContainsFunc(curve, func(p Point) bool { return p.Event == Small })
 		if causes == nil {
 			m := MedianOf(strata, curve, true)
-			if end := curve[len(curve)-1]; end.accuracy.isProtected && stated < eventsIn(table) && m.Estimate != m.Estimate && m.Bounds == (Bounds{}) {
+			if end := curve[len(curve)-1]; end.accuracy.isProtected && stated < eventsIn(table) && math.IsNaN(float64(m.Estimate)) && m.Bounds == (Bounds{}) {
 				m.Bounds = Bounds{end.Time, undefined} // later events may have taken the curve to one half
 			}
 			a.Median = append(a.Median, m)
@@ -85,7 +92,8 @@ func protectedCurves(strata string, causes []string, table []Period, confType st
 // tableOf returns the life table of a group's curves: one curve, or one for each cause.
 func tableOf(curves []Point) (causes []string, table []Period) {
 	for _, p := range curves {
-		if at := len(table); p.Cause == curves[0].Cause {
+		at := len(table)
+		if p.Cause == curves[0].Cause {
 			table = append(table, Period{Time: float64(p.Time), AtRisk: float64(p.Risk), Exposed: p.accuracy.exposed,
 				Ended: []float64{float64(p.Censor), float64(p.Event)}, Timing: p.accuracy.Timing})
 			if at == 0 && p.Cause != "" {
@@ -105,7 +113,8 @@ func tableOf(curves []Point) (causes []string, table []Period) {
 // joinedOnGrid joins a group's intervals on a fixed grid until each cause has no event in an interval, or at least MinCount. Fewer than
 // MinCount censorings are carried into the next interval. The table ends before fewer than MinCount patients remain.
 func joinedOnGrid(all []Period) (table []Period) {
-	left, since := all[0].AtRisk, make([]float64, len(all[0].Ended))
+	left := all[0].AtRisk
+	since := make([]float64, len(all[0].Ended))
 	for _, t := range all {
 		for i, n := range t.Ended {
 			since[i] += n
@@ -131,7 +140,8 @@ func joinedOnGrid(all []Period) (table []Period) {
 		table = append(table, Period{Time: t.Time, AtRisk: left, Exposed: exposed, Ended: counted})
 		carried := since[0] - gone
 		clear(since)
-		left, since[0] = rest, carried
+		left = rest
+		since[0] = carried
 	}
 
 	return table
@@ -144,14 +154,17 @@ func protectedBins(all []Bin) []Bin {
 		return all
 	}
 
-	shown, counts := slices.Clone(all), make([][]Count, 2)
+	shown := slices.Clone(all)
+	counts := make([][]Count, 2)
 	for _, b := range all {
-		counts[0], counts[1] = append(counts[0], b.Event), append(counts[1], b.N-b.Event)
+		counts[0] = append(counts[0], b.Event)
+		counts[1] = append(counts[1], b.N-b.Event)
 	}
 
 	for i, n := range suppressed(counts)[0] {
 		if n < 0 {
-			shown[i].Event, shown[i].Observed = n, undefined
+			shown[i].Event = n
+			shown[i].Observed = undefined
 		}
 	}
 	return shown

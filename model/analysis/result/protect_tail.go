@@ -93,10 +93,12 @@ func lastWithEvents(table []Period) int {
 
 // tailOf joins the fine intervals after the head of a curve until each has MinCount exits. It is empty if all have fewer.
 func tailOf(head, rest []Period) (t tail) {
-	ends, since := []int{}, 0.
+	ends := []int{}
+	since := 0.
 	for i, p := range rest {
 		if since += num.Sum(p.Ended); since >= MinCount {
-			ends, since = append(ends, i+1), 0
+			ends = append(ends, i+1)
+			since = 0
 		}
 	}
 	if len(ends) == 0 {
@@ -106,7 +108,8 @@ func tailOf(head, rest []Period) (t tail) {
 
 	// A small count of events is replaced by its limit in the bounds, and by half of that in the curve, so neither depends on it.
 	atRisk := head[len(head)-1].remaining()
-	exits, imputed := atRisk-rest[len(rest)-1].remaining(), []float64{}
+	exits := atRisk - rest[len(rest)-1].remaining()
+	imputed := []float64{}
 	for c := range rest[0].Ended[1:] {
 		events := 0.
 		for _, p := range rest {
@@ -115,11 +118,17 @@ func tailOf(head, rest []Period) (t tail) {
 
 		switch {
 		case events == 0:
-			t.most, t.hidden, imputed = append(t.most, 0), append(t.hidden, 0), append(imputed, 0)
+			t.most = append(t.most, 0)
+			t.hidden = append(t.hidden, 0)
+			imputed = append(imputed, 0)
 		case isSmall(events):
-			t.most, t.hidden, imputed = append(t.most, MinCount-1), append(t.hidden, Small), append(imputed, (MinCount-1)/2)
+			t.most = append(t.most, MinCount-1)
+			t.hidden = append(t.hidden, Small)
+			imputed = append(imputed, (MinCount-1)/2)
 		default:
-			t.most, t.hidden, imputed = append(t.most, events), append(t.hidden, Withheld), append(imputed, events)
+			t.most = append(t.most, events)
+			t.hidden = append(t.hidden, Withheld)
+			imputed = append(imputed, events)
 		}
 	}
 
@@ -136,7 +145,9 @@ func tailOf(head, rest []Period) (t tail) {
 		p.Ended[0] = max(0, leaving-p.Events())
 		p.Timing.Last = MinCount * math.Floor(p.Timing.Last/MinCount) // an exact one would show the censorings that the head has deferred
 		p.Exposed = atRisk - max(0, p.Ended[0]-p.Timing.Last)/2
-		t.periods, atRisk, from = append(t.periods, p), last.remaining(), end
+		t.periods = append(t.periods, p)
+		atRisk = last.remaining()
+		from = end
 	}
 	return t
 }
@@ -152,8 +163,10 @@ func (t tail) addBounds(curves [][]Point) {
 	for c, curve := range curves {
 		start := curve[first-1].accuracy
 		for i, row := range t.periods {
-			p, exits := &curve[first+i], math.Round(num.Sum(row.Ended))
-			left, atEnd := row.AtRisk-exits, row.AtRisk-exits+row.Timing.Last
+			p := &curve[first+i]
+			exits := math.Round(num.Sum(row.Ended))
+			left := row.AtRisk - exits
+			atEnd := row.AtRisk - exits + row.Timing.Last
 
 			// kept is the least share of the curve that survives the tail's events so far: left/(left+most), or better where many are
 			// known to be at risk at the end.
@@ -172,10 +185,15 @@ func (t tail) addBounds(curves [][]Point) {
 				p.StdError = max(p.StdError, Number(math.Hypot(float64(curve[first-1].StdError), high*(1-kept)/math.Sqrt(most))))
 			}
 
-			p.Event, p.Censor, p.Estimate = t.hidden[c], Withheld, max(Number(low), min(Number(high), p.Estimate))
-			p.accuracy.low, p.accuracy.high, p.accuracy.tailExits = low, high, exits
+			p.Event = t.hidden[c]
+			p.Censor = Withheld
+			p.Estimate = max(Number(low), min(Number(high), p.Estimate))
+			p.accuracy.low = low
+			p.accuracy.high = high
+			p.accuracy.tailExits = exits
 			if p.Bounds = between(curve[first+i-1], *p, 1).bounds(); p.Bounds != (Bounds{}) {
-				p.ConfLow, p.ConfHigh = min(p.ConfLow, p.Bounds[0]), max(p.ConfHigh, p.Bounds[1])
+				p.ConfLow = min(p.ConfLow, p.Bounds[0])
+				p.ConfHigh = max(p.ConfHigh, p.Bounds[1])
 			}
 		}
 	}

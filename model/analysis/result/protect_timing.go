@@ -38,7 +38,8 @@ func joinedForwards(all []Period) (table []Period, starts []int) {
 	starts = []int{0}
 	for end := range all {
 		if t, ok := joined(all, table, starts[len(table)], end); ok {
-			table, starts = append(table, t), append(starts, end+1)
+			table = append(table, t)
+			starts = append(starts, end+1)
 		}
 	}
 	return table, starts
@@ -118,9 +119,10 @@ func joinedTiming(parts []Period, events float64) period.Timing {
 		return t
 	}
 
-	offsets, covered := 0., 0. // the sum of the events' offsets from the middle, and the share of time that has exits
+	var offsets, covered float64 // the sum of the events' offsets from the middle, and the share of time that has exits
 	for _, p := range parts {
-		start, width := (p.Timing.From-t.From)/(last.Time-t.From), (p.Time-p.Timing.From)/(last.Time-t.From)
+		start := (p.Timing.From - t.From) / (last.Time - t.From)
+		width := (p.Time - p.Timing.From) / (last.Time - t.From)
 		offsets += p.Events() * (start + width*p.Timing.Mean - 0.5)
 		covered += width
 		t.Uneven = t.Uneven || p.Timing.Uneven && p.Events() > 0
@@ -137,7 +139,8 @@ func joinedTiming(parts []Period, events float64) period.Timing {
 	t.Mean += max(-0.5, min(0.5, unit*math.Round(offsets/unit)/events))
 
 	// A uniform position has the variance 1/12. For a single interval its own error plus that of the rounding may be smaller.
-	if t.MeanError = math.Sqrt(1 / (12 * events)); len(parts) == 1 {
+	t.MeanError = math.Sqrt(1 / (12 * events))
+	if len(parts) == 1 {
 		t.MeanError = min(t.MeanError, math.Hypot(first.Timing.MeanError, unit/math.Sqrt(12)/events))
 	}
 

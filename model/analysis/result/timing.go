@@ -66,25 +66,36 @@ func origin(cause string) Point {
 // addAccuracy completes the points of one curve of a table. A curve is highest if events come before censorings, and lowest if they
 // come after. The number censored before the average event has the variance of Wilcoxon's statistic.
 func addAccuracy(curve []Point, table []Period) {
-	before, leastFree, mostFree := origin(curve[0].Cause), 1., 1. // of any event
+	before := origin(curve[0].Cause)
+	leastFree := 1. // of any event
+	mostFree := 1.
 	for i, t := range table {
 		// fewest is the least number at risk of an event, if all early censorings come first. late events may lie after the interval.
-		p, early := &curve[i], t.Timing.Early
-		events, change := float64(p.Event), math.Abs(float64(p.Estimate-before.Estimate))
-		fewest, late := max(t.AtRisk-early, t.Events(), 1), min(events, t.Timing.Late)
+		p := &curve[i]
+		early := t.Timing.Early
+		events := float64(p.Event)
+		change := math.Abs(float64(p.Estimate - before.Estimate))
+		fewest := max(t.AtRisk-early, t.Events(), 1)
+		late := min(events, t.Timing.Late)
 
 		// The bounds of an incidence curve grow by the event-free share times the hazard. Those of a survival curve are the event-free
 		// shares themselves, and its earlier errors shrink with the curve.
 		c := before.accuracy
-		c.Timing, c.exposed, c.times = t.Timing, t.Exposed, math.Round((t.Time-t.Timing.From)/t.Timing.Step)
-		c.low, c.high = c.low+leastFree*(events-late)/t.AtRisk, min(1, c.high+mostFree*events/fewest)
-		leastFree, mostFree = leastFree*(1-t.Events()/fewest), mostFree*(1-max(0, t.Events()-t.Timing.Late)/t.AtRisk)
+		c.Timing = t.Timing
+		c.exposed = t.Exposed
+		c.times = math.Round((t.Time - t.Timing.From) / t.Timing.Step)
+		c.low += leastFree * (events - late) / t.AtRisk
+		c.high = min(1, c.high+mostFree*events/fewest)
+		leastFree *= 1 - t.Events()/fewest
+		mostFree *= 1 - max(0, t.Events()-t.Timing.Late)/t.AtRisk
 		if p.Cause == "" {
 			c.low, c.high = leastFree, mostFree
-			c.variance, c.bias = c.variance*math.Pow(1-events/t.Exposed, 2), c.bias*(1-events/t.Exposed)
+			c.variance *= math.Pow(1-events/t.Exposed, 2)
+			c.bias *= 1 - events/t.Exposed
 		}
 
-		if c.causeVariance = 0; events > 0 {
+		c.causeVariance = 0
+		if events > 0 {
 			// censored is the variance of the number censored before the average event. Each such patient moves the estimate by
 			// change/Exposed.
 			c.causeVariance = (1 - events/t.Events()) / (12 * events)
@@ -93,14 +104,16 @@ func addAccuracy(curve []Point, table []Period) {
 				// Heaped exits have no random order. With a standard deviation of early/4, the likely error covers all early censorings.
 				censored = max(censored, early*early/16)
 			}
-			c.variance, c.bias = c.variance+censored*math.Pow(change/t.Exposed, 2), c.bias+change*late/events
+			c.variance += censored * math.Pow(change/t.Exposed, 2)
+			c.bias += change * late / events
 			if t.Ended[0] == 0 {
 				// The row shows no censorings although early are possible: they were deferred to a later row for readers.
 				c.bias += change * early / fewest
 			}
 		}
 
-		p.accuracy, p.Start = c, c.timeAt(0)
+		p.accuracy = c
+		p.Start = c.timeAt(0)
 		p.Bounds, before = between(before, *p, 1).bounds(), *p
 	}
 }
@@ -116,16 +129,19 @@ type value struct {
 // is known up to the error of the mean position.
 func between(before, next Point, position float64) value {
 	from, to := before.accuracy, next.accuracy
-	share, change := to.Share(position), float64(next.Estimate-before.Estimate)
+	share := to.Share(position)
+	change := float64(next.Estimate - before.Estimate)
 	mix := func(a, b float64) float64 { return a + share*(b-a) }
 
 	v := value{estimate: float64(before.Estimate) + share*change, low: min(from.low, to.low), high: max(from.high, to.high)}
-	if v.stdError = float64(before.StdError); !math.IsNaN(float64(next.StdError)) { // a curve that has reached 0 has none
+	v.stdError = float64(before.StdError)
+	if !math.IsNaN(float64(next.StdError)) { // a curve that has reached 0 has none
 		v.stdError = math.Sqrt(mix(math.Pow(v.stdError, 2), math.Pow(float64(next.StdError), 2)))
 	}
 
 	variance := mix(from.variance, to.variance)
-	switch q := position * (1 - position); {
+	q := position * (1 - position)
+	switch {
 	case position == 0:
 		v.low, v.high = from.low, from.high
 	case position == 1:
@@ -166,7 +182,8 @@ func interpolate(before, next Point, exits Count, time Number, confType string) 
 		position = 1
 	}
 
-	v, p := between(before, next, position), next
+	v := between(before, next, position)
+	p := next
 	switch {
 	case position == 0, position < 1 && time == 0: // events at time 0 are possible, as the bounds say, but rare
 		p = before
@@ -177,7 +194,8 @@ func interpolate(before, next Point, exits Count, time Number, confType string) 
 	e := Estimate{Strata: next.Strata, Cause: next.Cause, Time: time, Risk: next.Risk, RiskLow: next.Risk, RiskHigh: next.Risk,
 		Estimate: p.Estimate, StdError: p.StdError, ConfLow: p.ConfLow, ConfHigh: p.ConfHigh, Bounds: v.bounds()}
 	if e.Bounds != (Bounds{}) {
-		e.ConfLow, e.ConfHigh = min(e.ConfLow, e.Bounds[0]), max(e.ConfHigh, e.Bounds[1])
+		e.ConfLow = min(e.ConfLow, e.Bounds[0])
+		e.ConfHigh = max(e.ConfHigh, e.Bounds[1])
 
 		// The unknown order of the exits is an error of its own, beside that of sampling. Late events also weigh more than early ones
 		// in the exact variance, so the intervals' standard error alone can be a sixth too small.
@@ -205,7 +223,8 @@ func largestError(before, next Point) Number {
 	}
 
 	// As the curve falls to s, the variance is s·from/exposed − s²·curvature.
-	from, exposed := float64(before.Estimate), next.accuracy.exposed
+	from := float64(before.Estimate)
+	exposed := next.accuracy.exposed
 	curvature := 1/exposed - math.Pow(float64(before.StdError)/from, 2)
 	if vertex := from / (2 * exposed * curvature); next.Cause == "" && vertex < from && vertex > float64(next.Estimate) {
 		largest = max(largest, Number(vertex*math.Sqrt(curvature)))
@@ -221,7 +240,7 @@ func crossing(curve []Point, level float64, height func(Point) Number) (Number, 
 	for i, p := range curve {
 		h := float64(height(p))
 		if !(h <= level+rounding) {
-			if h == h {
+			if !math.IsNaN(h) {
 				before = h
 			}
 			continue
@@ -245,7 +264,8 @@ func crossing(curve []Point, level float64, height func(Point) Number) (Number, 
 // interpolatedMedian returns the median of a study's curve. Its standard error is taken from its confidence interval.
 func interpolatedMedian(strata string, curve []Point) Median {
 	estimate := func(p Point) Number { return p.Estimate }
-	m, at := Median{Strata: strata}, 0
+	m := Median{Strata: strata}
+	at := 0
 	m.Estimate, at = crossing(curve, 0.5, estimate)
 	m.ConfLow, _ = crossing(curve, 0.5, func(p Point) Number { return p.ConfLow })
 	m.ConfHigh, _ = crossing(curve, 0.5, func(p Point) Number { return p.ConfHigh })
@@ -262,7 +282,7 @@ func interpolatedMedian(strata string, curve []Point) Median {
 
 	// allowed is the half-width of the confidence interval, or its lower half if the upper limit is undefined (NaN).
 	allowed := (m.ConfHigh - m.ConfLow) / 2
-	if allowed != allowed {
+	if math.IsNaN(float64(allowed)) {
 		allowed = m.Estimate - m.ConfLow
 	}
 	isNear := func(time Number) bool {
@@ -272,7 +292,8 @@ func interpolatedMedian(strata string, curve []Point) Median {
 	// No bounds are needed if moving the curve by its likely error keeps the median within the tolerance, or if the curve stays above
 	// ½ despite that error.
 	if at >= 0 {
-		before, c := origin(""), curve[at].accuracy
+		before := origin("")
+		c := curve[at].accuracy
 		if at > 0 {
 			before = curve[at-1]
 		}
@@ -295,6 +316,8 @@ func interpolatedMedian(strata string, curve []Point) Median {
 		return m
 	}
 
-	m.Bounds, m.ConfLow, m.ConfHigh = bounds, min(m.ConfLow, bounds[0]), max(m.ConfHigh, bounds[1])
+	m.Bounds = bounds
+	m.ConfLow = min(m.ConfLow, bounds[0])
+	m.ConfHigh = max(m.ConfHigh, bounds[1])
 	return m
 }

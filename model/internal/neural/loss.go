@@ -29,7 +29,8 @@ func Logistic(outcomes []float64) Loss {
 	return func(scores blas64.General) (loss float64) {
 		for i, y := range outcomes {
 			own, first, _ := model.Logistic{}.Row(scores.Data[i], y)
-			loss, scores.Data[i] = loss+own, first
+			loss += own
+			scores.Data[i] = first
 		}
 		return loss
 	}
@@ -50,7 +51,8 @@ func CrossEntropy(classes []float64) Loss {
 
 // Softmax replaces scores by probabilities, and returns the logarithm of the sum of their exponentials.
 func Softmax(scores []float64) float64 {
-	top, sum := slices.Max(scores), 0.0
+	top := slices.Max(scores)
+	sum := 0.0
 	for i, s := range scores {
 		scores[i] = math.Exp(s - top)
 		sum += scores[i]
@@ -70,16 +72,20 @@ func Cox(times, events []float64) Loss {
 		}
 
 		// Subtracting the largest score changes no ratio of risks, and avoids overflow.
-		top, groups := slices.Max(scores.Data), ByTime(times)
+		top := slices.Max(scores.Data)
+		groups := ByTime(times)
 		risk := func(i int) float64 { return math.Exp(max(scores.Data[i]-top, -500)) } // no risk set underflows to 0
 
 		// The increments of the cumulative hazard, for those who survive each time and those who have the event then.
-		surviving, dying, atRisk := make([]float64, len(groups)), make([]float64, len(groups)), 0.0
+		surviving := make([]float64, len(groups))
+		dying := make([]float64, len(groups))
+		atRisk := 0.0
 		for g, group := range groups {
 			var tied, tiedRisk float64
 			for _, i := range group {
 				atRisk += risk(i)
-				tied, tiedRisk = tied+events[i], tiedRisk+events[i]*risk(i)
+				tied += events[i]
+				tiedRisk += events[i] * risk(i)
 				loss -= events[i] * (scores.Data[i] - top)
 			}
 			for l := 0.0; l < tied; l++ {
@@ -115,7 +121,8 @@ func ByTime(times []float64) (groups [][]int) {
 		for to < len(order) && times[order[to]] == times[order[from]] {
 			to++
 		}
-		groups, from = append(groups, order[from:to]), to
+		groups = append(groups, order[from:to])
+		from = to
 	}
 	return groups
 }

@@ -67,14 +67,16 @@ func (n Network) Scores(weights []float64, x blas64.General) blas64.General {
 
 // forward also returns what back-propagation needs: the input of each layer, and the slopes of each hidden layer.
 func (n Network) forward(weights []float64, x blas64.General) (inputs, slopes []blas64.General, scores blas64.General) {
-	inputs, scores = []blas64.General{x}, model.NewMatrix(x.Rows, n.Outputs)
+	inputs = []blas64.General{x}
+	scores = model.NewMatrix(x.Rows, n.Outputs)
 	if x.Rows == 0 {
 		return inputs, nil, scores
 	}
 
 	layers := n.Layers()
 	for i, l := range layers[:len(n.Hidden)] {
-		next, slope := model.NewMatrix(x.Rows, l.Units+1), model.NewMatrix(x.Rows, l.Units)
+		next := model.NewMatrix(x.Rows, l.Units+1)
+		slope := model.NewMatrix(x.Rows, l.Units)
 		blas64.Gemm(blas.NoTrans, blas.Trans, 1, inputs[i], l.Of(weights), 0, model.WithoutOnes(next))
 		for r := range x.Rows {
 			values := Row(next, r)
@@ -83,7 +85,8 @@ func (n Network) forward(weights []float64, x blas64.General) (inputs, slopes []
 				values[1+u], slope.Data[r*l.Units+u] = n.Activation.At(values[1+u])
 			}
 		}
-		inputs, slopes = append(inputs, next), append(slopes, slope)
+		inputs = append(inputs, next)
+		slopes = append(slopes, slope)
 	}
 
 	last := len(n.Hidden)

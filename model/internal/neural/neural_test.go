@@ -16,7 +16,9 @@ func TestGradientsMatchFiniteDifferences(t *testing.T) {
 	var times, events, classes []float64
 	for i := range rows {
 		copy(Row(x, i), []float64{1, r.NormFloat64(), r.NormFloat64(), r.NormFloat64()})
-		times, events, classes = append(times, float64(r.IntN(6))), append(events, float64(r.IntN(2))), append(classes, float64(r.IntN(3)))
+		times = append(times, float64(r.IntN(6)))
+		events = append(events, float64(r.IntN(2)))
+		classes = append(classes, float64(r.IntN(3)))
 	}
 
 	for name, c := range map[string]struct {

@@ -24,7 +24,8 @@ func (p Polynomial) curvature(x float64) float64 { return 2*p[2] + 6*x*p[3] }
 
 // New takes the knots in ascending order, the boundary knots included.
 func New(places ...float64) Basis {
-	s, last := Basis{places: places}, len(places)-2 // the last interval
+	s := Basis{places: places}
+	last := len(places) - 2 // the last interval
 	low, high := places[0], places[len(places)-1]
 	// Cubic B-splines have the order 4, and each boundary knot is repeated that often.
 	knots := slices.Concat([]float64{low, low, low}, places, []float64{high, high, high})
@@ -132,7 +133,8 @@ func applyHouseholder(column []float64, from int, values []float64) {
 
 // Piece returns the polynomial of one basis function at x, and the value from which it counts. Beyond the ends it is linear.
 func (s Basis) Piece(column int, x float64) (p Polynomial, origin float64) {
-	pieces, last := s.Columns[column], len(s.places)-2
+	pieces := s.Columns[column]
+	last := len(s.places) - 2
 	switch end := s.places[last+1]; {
 	case x < s.places[0]:
 		return Polynomial{pieces[0][0], pieces[0][1]}, s.places[0]

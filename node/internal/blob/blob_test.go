@@ -11,7 +11,8 @@ import (
 )
 
 func TestOnlyTheNamedContentIsStored(t *testing.T) {
-	source, home := filepath.Join(t.TempDir(), "w.pt"), t.TempDir()
+	source := filepath.Join(t.TempDir(), "w.pt")
+	home := t.TempDir()
 	require.NoError(t, os.WriteFile(source, []byte("weights"), 0o600))
 	r, err := Describe("w.pt", source)
 	require.NoError(t, err)

@@ -86,9 +86,11 @@ func (t *Tracker) Observe(p rounds.Progress, now time.Time) {
 		t.trainingRound = p.TrainingRound
 	}
 	if r := p.Finished; r != nil && r.Unopened == "" {
-		t.lastSum, t.lastEnd = protocol.NewSet(r.Included...), now
+		t.lastSum = protocol.NewSet(r.Included...)
+		t.lastEnd = now
 	}
-	p.State, p.Finished = nil, nil
+	p.State = nil
+	p.Finished = nil
 	t.latest = &p
 }
 
@@ -108,7 +110,8 @@ func (t *Tracker) Condition(v View, now time.Time) Condition {
 
 	required := requiredByEarlierSums(v.Roster, p.Missed)
 	if paused, missing := v.pause(p.Smallest, required); paused != nil && now.Sub(t.lastEnd) >= minStandstill {
-		c.Paused, c.Waiting = paused, missing.Parties()
+		c.Paused = paused
+		c.Waiting = missing.Parties()
 		return c
 	}
 
@@ -125,7 +128,9 @@ func (v View) Available() protocol.Set { return v.Participants.And(v.Online).Min
 
 // pause returns why the study cannot continue and which hospitals it lacks, or nil if the available ones can complete a sum.
 func (v View) pause(smallest int, required protocol.Set) (_ *pause.Pause, missing protocol.Set) {
-	available, needed, candidates := v.Available(), Needed(v.Roster.Thresholds(), smallest), v.Participants
+	available := v.Available()
+	needed := Needed(v.Roster.Thresholds(), smallest)
+	candidates := v.Participants
 	if candidates.Len() < needed { // only a further approval can help
 		candidates = protocol.AllOf(len(v.Roster.Members))
 	}
@@ -199,5 +204,7 @@ func requiredByEarlierSums(r *roster.Roster, missed *rounds.SetError) (required 
 
 // Apply writes the condition into the status of the node.
 func (c Condition) Apply(s *node.Status, r *roster.Roster) {
-	s.TrainingRound, s.Paused, s.Waiting = c.TrainingRound, c.Paused, append([]string{}, r.Names(c.Waiting)...)
+	s.TrainingRound = c.TrainingRound
+	s.Paused = c.Paused
+	s.Waiting = append([]string{}, r.Names(c.Waiting)...)
 }

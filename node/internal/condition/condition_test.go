@@ -12,7 +12,8 @@ import (
 )
 
 func TestPauseAndBlame(t *testing.T) {
-	set, members := protocol.NewSet, nodetest.Honest(t, 4).Roster
+	set := protocol.NewSet
+	members := nodetest.Honest(t, 4).Roster
 	all := protocol.AllOf(4)
 	for name, c := range map[string]struct {
 		participants, online, incompatible, lastSum, awaited, training protocol.Set
@@ -42,7 +43,8 @@ func TestPauseAndBlame(t *testing.T) {
 		tracker.Observe(rounds.Progress{Smallest: c.smallest, Status: protocol.Status{Waiting: c.awaited.Parties(), Training: c.training}}, ended)
 		view := View{Roster: members, Self: 1, Participants: c.participants, Online: c.online, Incompatible: c.incompatible}
 
-		got, paused := tracker.Condition(view, ended.Add(time.Minute)), ""
+		got := tracker.Condition(view, ended.Add(time.Minute))
+		paused := ""
 		if got.Paused != nil {
 			paused = got.Paused.String()
 		}

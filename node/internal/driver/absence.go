@@ -29,11 +29,14 @@ func (p position) absencesAfter(missing protocol.Set, trained int) []Absence {
 	for _, party := range missing.Parties() {
 		continued := slices.IndexFunc(all, func(a Absence) bool { return a.Party == party && p.continues(a) })
 		if continued < 0 {
-			continued, all = len(all), append(all, Absence{Party: party, From: p.round})
+			continued = len(all)
+			all = append(all, Absence{Party: party, From: p.round})
 		}
 
 		run := &all[continued]
-		run.To, run.FirstTrained, run.LastTrained = p.round, cmp.Or(run.FirstTrained, trained), max(run.LastTrained, trained)
+		run.To = p.round
+		run.FirstTrained = cmp.Or(run.FirstTrained, trained)
+		run.LastTrained = max(run.LastTrained, trained)
 	}
 	return all
 }
@@ -94,7 +97,8 @@ func cutAbsences(data []byte) (all []Absence, rest []byte, err error) {
 	if len(data) < 4 {
 		return nil, nil, invalid
 	}
-	count, rest := uint64(binary.BigEndian.Uint32(data)), data[4:]
+	count := uint64(binary.BigEndian.Uint32(data))
+	rest = data[4:]
 	if count == 0 || count*absenceSize > uint64(len(rest)) {
 		return nil, nil, invalid
 	}

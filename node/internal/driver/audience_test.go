@@ -58,7 +58,8 @@ func TestMemberWithoutApprovalGetsNothing(t *testing.T) {
 			nodes := make([]*Node, 5)
 			for i := range nodes {
 				cfg := f.config(i)
-				cfg.Work, cfg.Serve = numbers{party: i + 1, rounds: 3, length: c.length, sums: &revealed, limit: 1 << 28, vary: true}, true
+				cfg.Work = numbers{party: i + 1, rounds: 3, length: c.length, sums: &revealed, limit: 1 << 28, vary: true}
+				cfg.Serve = true
 				if i < 4 {
 					cfg.TakesPart = func(p protocol.Party) bool { return p != 5 }
 				}
@@ -87,7 +88,8 @@ func TestMemberWithoutApprovalGetsNothing(t *testing.T) {
 			for _, n := range []*Node{outsider, nodes[1]} {
 				brief, stop := context.WithTimeout(ctx, 5*time.Second)
 				part, err := n.bulk.Fetch(brief, 1, ref)
-				if stop(); (err == nil) != (n != outsider) {
+				stop()
+				if (err == nil) != (n != outsider) {
 					t.Errorf("%v: hospital %d asks for a part: %v", c, n.hospital.Self, err)
 				}
 				if err == nil {
@@ -123,7 +125,8 @@ func TestAudienceFollowsApprovals(t *testing.T) {
 		var included []uint64 // the rounds with hospital 5, as hospital 1 reports them
 		var approvers, fifth sync.WaitGroup
 		for i := range 5 {
-			cfg, round := f.config(i), &atomic.Uint64{}
+			cfg := f.config(i)
+			round := &atomic.Uint64{}
 			cfg.Work = numbers{party: i + 1, rounds: rounds, length: 10, sums: &revealed, vary: true}
 			group := &fifth
 			if i < 4 {

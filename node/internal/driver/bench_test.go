@@ -97,7 +97,8 @@ func (s *stopwatch) note(p Progress) {
 	if !s.since.IsZero() {
 		s.spent[s.phase] += now.Sub(s.since)
 	}
-	s.phase, s.since = p.Phase, now
+	s.phase = p.Phase
+	s.since = now
 }
 
 // testKeys are published keys, for the scheme that needs them; of 0 bits, a dealt
@@ -110,7 +111,8 @@ func testKeys(b testing.TB, name string, bits int, t protocol.Thresholds) []*sch
 	}
 	share := testkey.Joint
 	if bits == 0 {
-		share, bits = testkey.Deal, 2048
+		share = testkey.Deal
+		bits = 2048
 	}
 	public, shares, err := share(bits, scheme.Holders(t), scheme.HolderThreshold(t))
 	require.NoError(b, err)
@@ -216,15 +218,20 @@ func (m *measuring) run(ctx context.Context) error {
 	ready.Wait()
 	runtime.GC()
 	gossip, parts, before := sent(m.nodes)
-	cpu, peak := processor.Time(), watchHeap(ctx)
+	cpu := processor.Time()
+	peak := watchHeap(ctx)
 	began := time.Now()
 	m.begin()
 	close(started)
 	complete.Wait()
 	m.end()
-	m.elapsed, m.cpu, m.peak = time.Since(began), processor.Time()-cpu, peak.Load()
+	m.elapsed = time.Since(began)
+	m.cpu = processor.Time() - cpu
+	m.peak = peak.Load()
 	m.gossip, m.parts, m.sent = sent(m.nodes)
-	m.gossip, m.parts, m.sent = m.gossip-gossip, m.parts-parts, m.sent-before
+	m.gossip -= gossip
+	m.parts -= parts
+	m.sent -= before
 	cancel()
 	all.Wait()
 	return nil
@@ -238,7 +245,8 @@ func (m *measuring) setup(i int, ready, done func()) setup {
 	}
 	m.f.work[i] = w
 	cfg := m.f.config(i)
-	cfg.Linger, cfg.Logger = time.Minute, slog.New(slog.DiscardHandler)
+	cfg.Linger = time.Minute
+	cfg.Logger = slog.New(slog.DiscardHandler)
 	cfg.Hooks.Round = func(c *protocol.Config, s protocol.Scheme) protocol.Scheme {
 		c.AddFirst = m.addFirst
 		return s
@@ -261,7 +269,8 @@ func (m *measuring) setup(i int, ready, done func()) setup {
 }
 
 func (m *measuring) report(b *testing.B) {
-	n, rounds := float64(len(m.nodes)), float64(m.rounds)
+	n := float64(len(m.nodes))
+	rounds := float64(m.rounds)
 	for phase, spent := range m.watch.spent {
 		b.ReportMetric(spent.Seconds()*1000/rounds, "ms-"+phase.String())
 	}
@@ -280,7 +289,9 @@ func (m *measuring) report(b *testing.B) {
 // and the openings that k−1 others make do with; or a masked update to everybody, or
 // in a sliced round to those who hold each slice, and then the sum once.
 func (m *measuring) useful() float64 {
-	n, k, packing := len(m.nodes), m.f.Roster.Thresholds().Openings(), int(m.f.study.Packing)
+	n := len(m.nodes)
+	k := m.f.Roster.Thresholds().Openings()
+	packing := int(m.f.study.Packing)
 	if m.way.scheme == protocol.SchemeShamir {
 		packing = max(1, packing)
 		return float64(8 * (m.length + packing - 1) / packing * (n - 1 - (k - packing) + k - 1))

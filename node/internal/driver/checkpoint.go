@@ -111,13 +111,15 @@ func (n *Node) nameState() (protocol.Ref, error) {
 	}
 
 	ref, err := n.parts.PutState(n.dir, n.position.encode())
-	n.partRounds[ref.Root], n.pieces = n.round, []protocol.Ref{ref}
+	n.partRounds[ref.Root] = n.round
+	n.pieces = []protocol.Ref{ref}
 	return ref, err
 }
 
 // replayLog advances from the checkpoint that the node has read to the end of its log.
 func (n *Node) replayLog() error {
-	log, from := store.SumLog(n.dir), n.round
+	log := store.SumLog(n.dir)
+	from := n.round
 	err := log.Read(from, func(entry []byte) (err error) {
 		u := unsaved{entries: [][]byte{entry}}
 		// The checkpoint is served together with the first entry. nameState would serve it only without entries.
@@ -168,7 +170,8 @@ func wordSize(sum protocol.Vector) int {
 }
 
 func encodeEntry(computation int, next position, sum protocol.Vector) []byte {
-	size, head := wordSize(sum), next.encode().Head
+	size := wordSize(sum)
+	head := next.encode().Head
 	b := hugepage.Make[byte](len(entryMagic) + 1 + entryHead + size*len(sum) + len(head))[:0]
 	b = append(append(b, entryMagic...), byte(computation))
 	b = append(binary.BigEndian.AppendUint32(b, crc32.Checksum(next.state, castagnoli)), byte(size))
@@ -216,7 +219,9 @@ func (p position) replay(entry []byte, r Replayer) (position, error) {
 	if len(entry) < entryHead {
 		return position{}, errEntry
 	}
-	size, length, words := uint64(entry[4]), binary.BigEndian.Uint64(entry[5:]), entry[entryHead:]
+	size := uint64(entry[4])
+	length := binary.BigEndian.Uint64(entry[5:])
+	words := entry[entryHead:]
 	if size != 4 && size != 8 || length > uint64(len(words))/size {
 		return position{}, errEntry
 	}
@@ -237,7 +242,8 @@ func (p position) replay(entry []byte, r Replayer) (position, error) {
 		}
 	}
 
-	if next.state = p.state; next.tries == 0 {
+	next.state = p.state
+	if next.tries == 0 {
 		next.state, err = apply(p.state, sum) // tries > 0 means that the round had no sum, and left the state as it was
 	}
 	if err == nil && crc32.Checksum(next.state, castagnoli) != binary.BigEndian.Uint32(entry) {

@@ -118,7 +118,8 @@ func TestAReturningHospitalFetchesTheLog(t *testing.T) {
 	}
 	for _, back := range returns {
 		heavily(t, 8, func(t *testing.T, f *federation) {
-			due, applied := make(chan struct{}), &atomic.Int32{}
+			due := make(chan struct{})
+			applied := &atomic.Int32{}
 			f.work[3] = heavy{self: 3, steps: 8, applied: applied}
 
 			f.runAll(func(ctx context.Context, i int) ([]byte, error) {
@@ -182,7 +183,8 @@ func TestACrashAtAnyWriteLeavesAPosition(t *testing.T) {
 	heavily(t, 7, func(t *testing.T, f *federation) {
 		var reached, copies atomic.Uint64
 		durable.Synced = func() {
-			before, dir := reached.Load(), filepath.Join(f.Homes[0], fmt.Sprint("copy", copies.Add(1)))
+			before := reached.Load()
+			dir := filepath.Join(f.Homes[0], fmt.Sprint("copy", copies.Add(1)))
 			defer os.RemoveAll(dir)
 			if !linkPosition(f.dir(0), dir) {
 				return
@@ -230,7 +232,8 @@ func loggedFolder(t *testing.T) (string, position) {
 	u := asCheckpoint(p)
 	for _, value := range []int64{-7, 0, -1<<40 - 3} {
 		var sum protocol.Vector
-		if next := p.again(); value == 0 {
+		next := p.again()
+		if value == 0 {
 			p = next
 		} else {
 			sum = slices.Repeat(protocol.Vector{value}, heavySum)

@@ -40,7 +40,8 @@ func (n *Node) announceSitOut(ctx context.Context) {
 	if n.sittingOut || n.end == nil { // between rounds there is none to sit out
 		return
 	}
-	n.sittingOut, n.uninformed = true, protocol.NewSet(n.hospital.Others()...)
+	n.sittingOut = true
+	n.uninformed = protocol.NewSet(n.hospital.Others()...)
 	n.repeatSitOut(ctx)
 }
 

@@ -20,13 +20,15 @@ func TestFewPassOn(t *testing.T) {
 	for _, broken := range []int{1, 50, 2000, 4000} {
 		apart := make([]protocol.Set, n+1)
 		for range broken {
-			a, b := protocol.Party(random.IntN(n)+1), protocol.Party(random.IntN(n)+1)
+			a := protocol.Party(random.IntN(n) + 1)
+			b := protocol.Party(random.IntN(n) + 1)
 			if a != b {
 				apart[a].Add(b)
 				apart[b].Add(a)
 			}
 		}
-		passing, pairs := 0, 0
+		passing := 0
+		pairs := 0
 		for author := protocol.Party(1); author <= n; author++ {
 			var passOn protocol.Set
 			for self := protocol.Party(1); self <= n; self++ {

@@ -39,7 +39,8 @@ func (n *Node) handleDifference(ctx context.Context, r *protocol.Refusal) error 
 	if differs := (*DiffersError)(nil); errors.As(err, &differs) && n.replaced != theirs.Round+1 {
 		mine, describeErr := n.describe()
 		if describeErr == nil && mine.State != theirs.State && theirs.Study == mine.Study {
-			n.replaced, n.replacing = theirs.Round+1, true
+			n.replaced = theirs.Round + 1
+			n.replacing = true
 			return n.follow(ctx, theirs)
 		}
 	}

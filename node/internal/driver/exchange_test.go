@@ -93,7 +93,9 @@ func TestWhoPassesOnForgeriesIsToBlame(t *testing.T) {
 		}
 		count := 0
 		for ; count < 1_000_000; count++ {
-			forged.Payload[0], forged.Payload[1], forged.Payload[2] = byte(count), byte(count>>8), byte(count>>16)
+			forged.Payload[0] = byte(count)
+			forged.Payload[1] = byte(count >> 8)
+			forged.Payload[2] = byte(count >> 16)
 			if frame.Write(s, forged.Encode()) != nil {
 				break
 			}

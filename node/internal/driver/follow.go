@@ -29,7 +29,10 @@ func (n *Node) follow(ctx context.Context, d protocol.Description) error {
 	if d.Federation != r.Federation || d.Epoch != r.Epoch || d.Roster != r.Hash() || d.Study != n.study.Hash {
 		// The copy differs only in these fields, so the error names no others.
 		mine := d
-		mine.Federation, mine.Epoch, mine.Roster, mine.Study = r.Federation, r.Epoch, r.Hash(), n.study.Hash
+		mine.Federation = r.Federation
+		mine.Epoch = r.Epoch
+		mine.Roster = r.Hash()
+		mine.Study = n.study.Hash
 		return &DiffersError{n.thresholds().Quorum(), mine.Differences(d)}
 	}
 
@@ -141,7 +144,8 @@ func sharedPieces(held, pieces []protocol.Ref) int {
 // rebuild replays a position from its pieces, starting from base if that is a prefix of them and otherwise from the checkpoint.
 func rebuild(base position, pieces []protocol.Ref, parts fetchedParts, r Replayer) (f fetched, err error) {
 	shared := sharedPieces(base.pieces, pieces)
-	if f.position = base; shared == 0 {
+	f.position = base
+	if shared == 0 {
 		encoded, err := parts.read(pieces[0])
 		if err == nil {
 			f.position, err = decodePosition(encoded)
@@ -178,7 +182,8 @@ func (f fetchedParts) read(ref protocol.Ref) ([]byte, error) {
 		return nil, errMoved
 	}
 
-	content, buffer := make([]byte, 0, ref.Size), make([]byte, protocol.ChunkSize)
+	content := make([]byte, 0, ref.Size)
+	buffer := make([]byte, protocol.ChunkSize)
 	for i := range part.Chunks() {
 		chunk, err := part.ChunkInto(i, buffer)
 		if err != nil {

@@ -51,7 +51,9 @@ func (n *Node) loadRestart() error {
 // markRestarted saves what must be remembered of the log that an earlier release has written for the current round, and sets
 // openedBeforeUpgrade.
 func (n *Node) markRestarted(records []protocol.Record) error {
-	heard, attested, opened := protocol.Set{}, false, false
+	heard := protocol.Set{}
+	attested := false
+	opened := false
 	for _, record := range records {
 		if m := record.Message; m != nil {
 			heard.Add(m.From)
@@ -65,7 +67,8 @@ func (n *Node) markRestarted(records []protocol.Record) error {
 	n.hospital.Logger.Info("this version sums other numbers: the round restarts", "round", n.round)
 	// An optional sum awaits nobody, because the study continues without it.
 	if charged := n.step.Charged > 0; !n.step.IsOptional() && (opened || attested && charged) {
-		n.restart.Awaited, n.openedBeforeUpgrade = heard.Parties(), opened && charged
+		n.restart.Awaited = heard.Parties()
+		n.openedBeforeUpgrade = opened && charged
 		n.hospital.Logger.Info("the round was about to end, and waits until its hospitals run this version", "round", n.round,
 			"hospitals", n.hospital.Roster.Names(heard.Minus(protocol.NewSet(n.hospital.Self)).Parties()))
 	}

@@ -31,7 +31,8 @@ func (upgradedSteps) Start() ([]byte, error) { return []byte{0, 0, 0}, nil }
 
 func (w upgradedSteps) Next(state []byte) (Step, bool, error) {
 	step, more, err := w.chargedSteps.Next(state)
-	step.Name, step.Skippable = w.release, w.skippable
+	step.Name = w.release
+	step.Skippable = w.skippable
 	return step, more, err
 }
 
@@ -70,7 +71,8 @@ func TestAnUpgradeNeverRepeatsAChargedStepThatWasOpened(t *testing.T) {
 			virtually(t, 4, plan{Tick: 100 * time.Millisecond}, func(t *testing.T, f *federation) {
 				config := func(i int, release string) setup {
 					cfg := f.config(i)
-					cfg.Work, cfg.Linger = upgradedSteps{chargedSteps{party: i + 1, parties: 4, steps: 3}, release, !c.refused}, 5*time.Second
+					cfg.Work = upgradedSteps{chargedSteps{party: i + 1, parties: 4, steps: 3}, release, !c.refused}
+					cfg.Linger = 5 * time.Second
 					return cfg
 				}
 
@@ -98,7 +100,8 @@ func TestAnUpgradeNeverRepeatsAChargedStepThatWasOpened(t *testing.T) {
 
 				var all sync.WaitGroup
 				var openings atomic.Int32
-				states, errs := make([][]byte, 4), make([]error, 4)
+				states := make([][]byte, 4)
+				errs := make([]error, 4)
 				for i := range 4 {
 					all.Go(func() {
 						ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second)
@@ -107,7 +110,8 @@ func TestAnUpgradeNeverRepeatsAChargedStepThatWasOpened(t *testing.T) {
 							time.Sleep(40 * time.Second)
 						}
 
-						cfg, step := config(i, "new"), byte(0)
+						cfg := config(i, "new")
+						step := byte(0)
 						cfg.Reached = func(r Reached) { step = r.State[0] }
 						cfg.Hooks.BeforePhase = func(_ context.Context, _ uint64, p protocol.Phase) error {
 							if p == protocol.Open && step == 1 {

@@ -51,7 +51,8 @@ type detour struct {
 // topicName returns the broadcast topic, which is specific to the roster, the study and the version of its computation. The private
 // topics and the detours append /for/N and /of/N to it.
 func topicName(n *Node) string {
-	r, what := n.hospital.Roster.Settled(), n.study.Hash.Short()
+	r := n.hospital.Roster.Settled()
+	what := n.study.Hash.Short()
 	if number := n.study.Computation; number != firstComputation {
 		what += fmt.Sprintf(".%d", number)
 	}
@@ -61,7 +62,8 @@ func topicName(n *Node) string {
 // joinGossip joins all topics of the study, and subscribes to the broadcasts and to this hospital's private topic. The caller must
 // call leave even after an error.
 func joinGossip(n *Node) (g *gossip, err error) {
-	parties, name := n.hospital.Parties(), topicName(n)
+	parties := n.hospital.Parties()
+	name := topicName(n)
 	g = &gossip{node: n, private: make([]*pubsub.Topic, parties+1), detours: make([]detour, parties+1)}
 	g.topology.Store(&topology{cutOffFrom: make([]protocol.Set, parties+1)})
 	n.hospital.RestrictTopic(name, n.admits)
@@ -170,7 +172,8 @@ func (g *gossip) receive(ctx context.Context, sub *pubsub.Subscription) {
 func (h *topology) forwards(self, author protocol.Party) bool {
 	parties := protocol.Party(len(h.cutOffFrom) - 1)
 	for _, to := range h.cutOffFrom[author].Parties() {
-		candidates, before := h.subscribers.Minus(h.cutOffFrom[author]).Minus(h.cutOffFrom[to]).Minus(protocol.NewSet(author, to)), 0
+		candidates := h.subscribers.Minus(h.cutOffFrom[author]).Minus(h.cutOffFrom[to]).Minus(protocol.NewSet(author, to))
+		before := 0
 		for p := author%parties + 1; p != self; p = p%parties + 1 {
 			if candidates.Has(p) {
 				before++
@@ -189,7 +192,8 @@ func (g *gossip) trackTopology(ctx context.Context) {
 	tick := time.NewTicker(g.node.hospital.Every(topologyInterval))
 	defer tick.Stop()
 	for ctx.Err() == nil {
-		now, apart := &topology{subscribers: g.subscribed(), cutOffFrom: make([]protocol.Set, len(g.detours))}, g.node.hospital.Apart()
+		now := &topology{subscribers: g.subscribed(), cutOffFrom: make([]protocol.Set, len(g.detours))}
+		apart := g.node.hospital.Apart()
 		now.subscribers.Add(g.node.hospital.Self)
 
 		for _, party := range g.node.hospital.Others() {

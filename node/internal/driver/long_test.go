@@ -30,7 +30,8 @@ func heldVectors(t *testing.T) float64 {
 	t.Helper()
 	const n, length = 6, 150_000
 	var before, peak uint64
-	stop, stopped := make(chan struct{}), make(chan struct{})
+	stop := make(chan struct{})
+	stopped := make(chan struct{})
 	m := measuring{
 		tb:     t,
 		f:      newFederation(t, n, plan{Scheme: protocol.SchemeMasked, Deadlines: patient}),

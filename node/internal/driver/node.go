@@ -103,10 +103,16 @@ func (n *Node) open() (err error) {
 	n.bulk = bulk.NewFor(h, n.parts, n.admits)
 
 	size := h.Parties() + 1
-	n.present, n.reached, n.differing = make([]presence, size), make([]uint64, size), make([]protocol.Hash, size)
-	n.exchanging, n.unsigned = make([]atomic.Bool, size), make([]atomic.Int32, size)
-	n.exchanges, n.answered = node.NewTurns(maxExchanges, exchangeTurn), make([]atomic.Int32, size)
-	n.otherStudies.differences, n.partRounds, n.savedEvidence = map[protocol.Hash]string{}, map[protocol.Hash]uint64{}, map[string]bool{}
+	n.present = make([]presence, size)
+	n.reached = make([]uint64, size)
+	n.differing = make([]protocol.Hash, size)
+	n.exchanging = make([]atomic.Bool, size)
+	n.unsigned = make([]atomic.Int32, size)
+	n.exchanges = node.NewTurns(maxExchanges, exchangeTurn)
+	n.answered = make([]atomic.Int32, size)
+	n.otherStudies.differences = map[protocol.Hash]string{}
+	n.partRounds = map[protocol.Hash]uint64{}
+	n.savedEvidence = map[string]bool{}
 
 	// An aborted study stays at the position of its last round, although that round is over.
 	next := n.round
@@ -227,7 +233,11 @@ func (n *Node) report(p Progress) {
 // addToStatus adds the study to the status of the hospital.
 func (n *Node) addToStatus(s *node.Status) {
 	p := n.Progress()
-	s.Study, s.Finished, s.Round, s.Step, s.Phase = n.study.Name, p.Complete, p.Round, p.Step, p.Phase.String()
+	s.Study = n.study.Name
+	s.Finished = p.Complete
+	s.Round = p.Round
+	s.Step = p.Step
+	s.Phase = p.Phase.String()
 	if p.Ended != nil {
 		s.Ended = p.Ended.Error()
 	}
@@ -279,7 +289,8 @@ const rosterFile = "roster"
 // checkRoster refuses to resume a study under a roster with other members, keys or thresholds: messages that were signed under the
 // old one do not count there. A study that is over can be shown under any.
 func (n *Node) checkRoster() error {
-	file, hash := filepath.Join(n.dir, rosterFile), n.hospital.Roster.Settled().Hash().String()
+	file := filepath.Join(n.dir, rosterFile)
+	hash := n.hospital.Roster.Settled().Hash().String()
 	stored, err := durable.ReadFile(file)
 	switch {
 	case err != nil:

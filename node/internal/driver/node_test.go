@@ -21,7 +21,8 @@ func TestLateHospitalFollows(t *testing.T) {
 	t.Parallel()
 
 	f := newFederation(t, 4, plan{Rounds: 6})
-	reached, there := make(chan struct{}), make(chan struct{})
+	reached := make(chan struct{})
+	there := make(chan struct{})
 	var once sync.Once
 	followed := false
 	f.runAll(func(ctx context.Context, i int) ([]byte, error) {

@@ -61,7 +61,8 @@ func (n *Node) saveStepMark(m stepMark) error {
 // checkStepUnspent returns an error if this hospital must not contribute to the round's step. After a restart it may contribute to the
 // same round again, in which the protocol lets it deal only once.
 func (n *Node) checkStepUnspent(description protocol.Hash) error {
-	m, step := n.stepMark, n.step.Charged
+	m := n.stepMark
+	step := n.step.Charged
 	resumed := m.Round == n.round && m.Description == description.String()
 	if step == 0 || step > m.Step || step == m.Step && (!m.Spent || resumed) {
 		return nil

@@ -86,11 +86,13 @@ func TestMembersCannotRewindAPrivateTraining(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), 18*time.Second)
 				defer cancel()
 
-				sums, followed := 0, false
+				sums := 0
+				followed := false
 				var all sync.WaitGroup
 				for i := range 7 {
 					cfg := f.config(i)
-					cfg.Work, cfg.Linger = chargedSteps{party: i + 1, parties: 7, steps: 4}, time.Second
+					cfg.Work = chargedSteps{party: i + 1, parties: 7, steps: 4}
+					cfg.Linger = time.Second
 					stop := func(now bool) error {
 						if now && i >= 3 {
 							time.Sleep(2 * time.Second)
@@ -143,7 +145,8 @@ func TestMembersCannotRewindAPrivateTraining(t *testing.T) {
 }
 
 func TestOnlyARoundWithoutASumFreesItsStep(t *testing.T) {
-	dealt, other := protocol.Hash{1}, protocol.Hash{2}
+	dealt := protocol.Hash{1}
+	other := protocol.Hash{2}
 	for _, c := range []struct {
 		name        string
 		at          uint64   // the round in which the hospital learns of the position
@@ -163,13 +166,18 @@ func TestOnlyARoundWithoutASumFreesItsStep(t *testing.T) {
 		{"a retry of an earlier step", 7, position{round: 8, tries: 1}, 4, other, false},
 	} {
 		n := &Node{dir: t.TempDir()}
-		n.round, n.step.Charged, n.describedAs, n.more = 7, 5, dealt, true
+		n.round = 7
+		n.step.Charged = 5
+		n.describedAs = dealt
+		n.more = true
 		require.NoError(t, n.spendStep())
 		n.round = c.at
 		require.NoError(t, n.freeStep(c.next))
 
 		restarted := &Node{dir: n.dir}
-		restarted.position, restarted.step.Charged, restarted.more = c.next, c.step, true
+		restarted.position = c.next
+		restarted.step.Charged = c.step
+		restarted.more = true
 		require.NoError(t, restarted.loadStepMark())
 		if err := restarted.checkStepUnspent(c.description); (err == nil) != c.contributes {
 			t.Errorf("%s: %v", c.name, err)
@@ -185,11 +193,13 @@ func TestAStudyWithoutAMarkStartsFromItsStoredStep(t *testing.T) {
 				require.NoError(t, n.saveStepMark(stepMark{Step: 9, Spent: true, Round: 9}))
 				n.recovery = &recovery{}
 			}
-			n.step.Charged, n.more = 5, true
+			n.step.Charged = 5
+			n.more = true
 			require.NoError(t, n.loadStepMark())
 
 			require.NoError(t, n.checkStepUnspent(protocol.Hash{}))
-			if n.step.Charged = 4; n.checkStepUnspent(protocol.Hash{}) == nil {
+			n.step.Charged = 4
+			if n.checkStepUnspent(protocol.Hash{}) == nil {
 				t.Error("it would contribute to an earlier step")
 			}
 		})

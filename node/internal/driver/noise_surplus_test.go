@@ -34,7 +34,8 @@ func (r *revealed) observe(p Progress) {
 func (r *revealed) check(t *testing.T, floor int) (minimums []int) {
 	t.Helper()
 	for _, number := range slices.Sorted(maps.Keys(r.rounds)) {
-		minimum, surpluses := 0, surplusesIn(r.rounds[number].Sum)
+		minimum := 0
+		surpluses := surplusesIn(r.rounds[number].Sum)
 		if surpluses != nil {
 			minimum = floor + slices.Max(surpluses)
 		}
@@ -62,7 +63,9 @@ func TestADropoutCostsAPrivateTrainingOneQuickRetry(t *testing.T) {
 			var all sync.WaitGroup
 			for i := range 5 {
 				cfg := f.config(i)
-				cfg.Work, cfg.Linger, cfg.Progress = chargedSteps{party: i + 1, parties: 5, steps: 5}, time.Second, seen.observe
+				cfg.Work = chargedSteps{party: i + 1, parties: 5, steps: 5}
+				cfg.Linger = time.Second
+				cfg.Progress = seen.observe
 				if i == 4 {
 					cfg.Hooks.BeforePhase = crashAt(2, phase)
 				}
@@ -100,7 +103,8 @@ func TestARoundAboveTheFloorDoesNotCountAsIdle(t *testing.T) {
 		var all sync.WaitGroup
 		for i := range 4 {
 			cfg := f.config(i)
-			cfg.Work, cfg.Linger = failingAfter{chargedSteps{party: i + 1, parties: 4, steps: 2}}, time.Second
+			cfg.Work = failingAfter{chargedSteps{party: i + 1, parties: 4, steps: 2}}
+			cfg.Linger = time.Second
 			cfg.Progress = func(p Progress) {
 				if p.Ended != nil {
 					ended[i] = p.Ended.Round
@@ -128,15 +132,21 @@ func TestEveryRevealedSumHasTheNoiseThatWasCharged(t *testing.T) {
 			virtually(t, parties, plan{Tick: 100 * time.Millisecond, Scheme: schemes[seed%2]}, func(t *testing.T, f *federation) {
 				ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 				defer cancel()
-				random, seen := rand.New(rand.NewPCG(uint64(seed), 1)), &revealed{rounds: map[uint64]RoundReport{}}
+				random := rand.New(rand.NewPCG(uint64(seed), 1))
+				seen := &revealed{rounds: map[uint64]RoundReport{}}
 
 				var honest, deviating sync.WaitGroup
 				for i := range parties {
-					cfg, work, group := f.config(i), chargedSteps{party: i + 1, parties: parties, steps: steps}, &honest
+					cfg := f.config(i)
+					work := chargedSteps{party: i + 1, parties: parties, steps: steps}
+					group := &honest
 					if i == 0 && seed%4 >= 2 {
-						work.claims, group = 1+random.IntN(parties), &deviating
+						work.claims = 1 + random.IntN(parties)
+						group = &deviating
 					}
-					cfg.Work, cfg.Linger, cfg.Progress = work, 20*time.Second, seen.observe
+					cfg.Work = work
+					cfg.Linger = 20 * time.Second
+					cfg.Progress = seen.observe
 					if random.IntN(3) > 0 {
 						cfg.Hooks.BeforePhase = crashAt(1+random.Uint64N(steps-2), phases[random.IntN(len(phases))])
 					}

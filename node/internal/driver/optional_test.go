@@ -26,7 +26,9 @@ func (w scripted) Next(state []byte) (Step, bool, error) {
 		return Step{}, false, nil
 	}
 	step := w.steps[len(state)]
-	step.Name, step.Length, step.Limit = "step", 1, 100
+	step.Name = "step"
+	step.Length = 1
+	step.Limit = 100
 	return step, true, nil
 }
 
@@ -37,7 +39,8 @@ func (w scripted) Apply(state []byte, sum protocol.Vector, _ []protocol.Party) (
 }
 
 func TestAnOptionalSumHasItsContributorsOrIsGivenUp(t *testing.T) {
-	three, all := Step{Terms: Terms{Contributors: protocol.NewSet(1, 2, 4)}}, Step{Terms: Terms{Contributors: protocol.AllOf(4)}}
+	three := Step{Terms: Terms{Contributors: protocol.NewSet(1, 2, 4)}}
+	all := Step{Terms: Terms{Contributors: protocol.AllOf(4)}}
 	exact := Step{Terms: Terms{Contributors: protocol.AllOf(4), Exact: true}, Smallest: 4}
 
 	for _, scheme := range []string{protocol.SchemeShamir, protocol.SchemeMasked} {

@@ -172,7 +172,11 @@ func (n *Node) turnTo(next position, changes unsaved, files ...durable.File) err
 	}
 	errs = append(errs, n.parts.Clear(keep))
 
-	n.position, n.step, n.more, n.due, n.replacing = next, step, more, true, false
+	n.position = next
+	n.step = step
+	n.more = more
+	n.due = true
+	n.replacing = false
 	n.reportReached()
 	return errors.Join(errs...)
 }
@@ -215,7 +219,8 @@ func (n *Node) abort(why *node.AbortedError) error {
 		return err
 	}
 
-	n.aborted, n.due = why, true
+	n.aborted = why
+	n.due = true
 	return errors.Join(n.closeRound(), n.eraseRounds(n.round+1), n.endAbortedLog())
 }
 
@@ -230,7 +235,8 @@ func (n *Node) endAbortedLog() error {
 
 // endStudy reports the end of the study. The node stays for hospitals that are slower: see linger.
 func (n *Node) endStudy() {
-	n.finished, n.done = true, time.Now()
+	n.finished = true
+	n.done = time.Now()
 	if n.aborted != nil {
 		n.hospital.Logger.Warn(n.aborted.Error())
 		n.report(Progress{Round: n.aborted.Round, Phase: protocol.Done, Ended: n.aborted})
@@ -251,9 +257,13 @@ func (n *Node) endStudy() {
 func (n *Node) linger(ctx context.Context) error {
 	// A hospital has finished when it reports the round target. An aborted study's position stays at its last round, so target is one
 	// further there, and Config.Serve does not apply.
-	end, serve, target := errFinished, n.cfg.Serve, n.round
+	end := errFinished
+	serve := n.cfg.Serve
+	target := n.round
 	if n.aborted != nil {
-		end, serve, target = n.aborted, false, n.round+1
+		end = n.aborted
+		serve = false
+		target = n.round + 1
 	}
 	if !serve && time.Since(n.done) >= n.cfg.Linger {
 		return end

@@ -25,7 +25,8 @@ func (p *presence) observe(m protocol.Message) {
 	}
 	switch {
 	case m.Slot == protocol.Slot{Phase: protocol.Commit}, m.Slot == protocol.Slot{Phase: protocol.Deal}:
-		p.idle, p.last = 0, max(p.last, m.Round)
+		p.idle = 0
+		p.last = max(p.last, m.Round)
 	case m.Round >= p.next:
 		// It has entered a new round without committing or dealing. Only the first such round counts as presence.
 		p.next = m.Round + 1

@@ -43,7 +43,8 @@ func included(t *testing.T, f *federation, takes time.Duration) (sets []protocol
 		if i == 0 {
 			cfg.Progress = func(p Progress) {
 				if p.Finished != nil {
-					sets, ends = append(sets, protocol.NewSet(p.Finished.Included...)), append(ends, time.Since(began))
+					sets = append(sets, protocol.NewSet(p.Finished.Included...))
+					ends = append(ends, time.Since(began))
 				}
 			}
 		}
@@ -92,8 +93,9 @@ func TestPresence(t *testing.T) {
 			p.observe(protocol.Message{Round: round, Slot: slot})
 		}
 	}
-	greeting, commitment, vote := protocol.Slot{Phase: protocol.Describe}, protocol.Slot{Phase: protocol.Commit},
-		protocol.Slot{Phase: protocol.Agree}
+	greeting := protocol.Slot{Phase: protocol.Describe}
+	commitment := protocol.Slot{Phase: protocol.Commit}
+	vote := protocol.Slot{Phase: protocol.Agree}
 	hear(0, greeting, commitment, vote)
 	hear(1, greeting, commitment, vote)
 	if p.last != 1 {
@@ -117,7 +119,8 @@ func TestStudyWithoutUpdatesEnds(t *testing.T) {
 	long.SkipIfShort(t)
 
 	f := newFederation(t, 4, plan{Rounds: 5})
-	f.work[2], f.work[3] = refusing{f.work[2]}, refusing{f.work[3]}
+	f.work[2] = refusing{f.work[2]}
+	f.work[3] = refusing{f.work[3]}
 	f.runAll(func(ctx context.Context, i int) ([]byte, error) {
 		state, err := f.run(ctx, f.config(i), i)
 		ended := (*node.AbortedError)(nil)

@@ -59,7 +59,9 @@ func restoreWithin(t *testing.T, round uint64, phase protocol.Phase) {
 // loseDisk has a hospital lose its disk in a phase of a round, and puts its home back as it was when it first spoke. A backup
 // has nothing of the round that it was made in.
 func loseDisk(ctx context.Context, f *federation, cfg setup, i int, round uint64, phase protocol.Phase) error {
-	studies, backup, crash := filepath.Join(f.Homes[i], "studies"), f.t.TempDir(), crashAt(round, phase)
+	studies := filepath.Join(f.Homes[i], "studies")
+	backup := f.t.TempDir()
+	crash := crashAt(round, phase)
 	made := false
 	cfg.Hooks.BeforePhase = func(ctx context.Context, r uint64, p protocol.Phase) error {
 		if !made {
@@ -94,7 +96,8 @@ func TestNobodyWaitsForARestoredHome(t *testing.T) {
 				cfg := f.config(i)
 				if i == 1 {
 					err := loseDisk(ctx, f, cfg, i, 1, protocol.Deal)
-					if close(restored); err != nil {
+					close(restored)
+					if err != nil {
 						return nil, err
 					}
 					return f.once(ctx, i)

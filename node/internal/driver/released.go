@@ -34,7 +34,8 @@ func witnessedAbsences(history []byte, self protocol.Party, parties int) []Absen
 			p.absences = append(p.absences, Absence{Party: self, From: p.round + 1, To: r.Round - 1})
 		}
 		if r.Round > p.round {
-			p.round, p.tries = r.Round, 0
+			p.round = r.Round
+			p.tries = 0
 		}
 		if r.Unopened != "" {
 			p = p.again()

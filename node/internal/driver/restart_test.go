@@ -80,7 +80,8 @@ func TestWhatWasPostedOutlivesItsRound(t *testing.T) {
 		close(allStopped)
 	}()
 	f.runAll(func(ctx context.Context, i int) ([]byte, error) {
-		cfg, first := f.config(i), ctx
+		cfg := f.config(i)
+		first := ctx
 		if i == 2 {
 			cfg.Hooks.BeforePhase = crashAt(1, protocol.Open)
 		} else {

@@ -91,13 +91,15 @@ type others struct {
 // beginRound begins the position's round, or ends the study if there is none. Hooks.BeforeRound runs in the background, so that the
 // driver keeps answering the others while a testnet delays it.
 func (n *Node) beginRound(ctx context.Context) error {
-	n.due, n.held = false, nil
+	n.due = false
+	n.held = nil
 	if n.aborted != nil || !n.more {
 		n.endStudy()
 		return nil
 	}
 
-	hook, number := n.cfg.Hooks.BeforeRound, n.round
+	hook := n.cfg.Hooks.BeforeRound
+	number := n.round
 	if hook == nil {
 		return n.approachRound(ctx)
 	}
@@ -112,7 +114,8 @@ func (n *Node) beginRound(ctx context.Context) error {
 func (n *Node) enterRound(ctx context.Context) error {
 	n.current = current{contents: make(chan content), started: time.Now()}
 	n.current.ctx, n.current.end = context.WithCancel(ctx)
-	n.quietTicks, n.hooked = 0, [protocol.Done + 1]bool{}
+	n.quietTicks = 0
+	n.hooked = [protocol.Done + 1]bool{}
 	n.roundsEntered++
 	clear(n.differing)
 
@@ -230,7 +233,8 @@ type content struct {
 
 // fetch downloads content in the background, and hands it to the driver. Node.persist makes it durable before anything depends on it.
 func (n *Node) fetch(want protocol.Want) {
-	ctx, contents := n.current.ctx, n.contents
+	ctx := n.current.ctx
+	contents := n.contents
 	if ctx == nil { // the round is closed
 		return
 	}

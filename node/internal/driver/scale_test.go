@@ -110,12 +110,15 @@ func (s scenario) run(tb testing.TB) cost {
 	defer running.Wait()
 	defer stop()
 
-	begin, nodes, reports := make(chan struct{}), make([]*Node, s.hospitals), make([]*RoundReport, s.hospitals)
+	begin := make(chan struct{})
+	nodes := make([]*Node, s.hospitals)
+	reports := make([]*RoundReport, s.hospitals)
 	for i := range nodes {
 		life, kill := context.WithCancel(ctx)
 		f.work[i] = s.work(i + 1)
 		cfg := f.config(i)
-		cfg.Linger, cfg.Logger = time.Hour, slog.New(slog.DiscardHandler)
+		cfg.Linger = time.Hour
+		cfg.Logger = slog.New(slog.DiscardHandler)
 		cfg.Hooks.BeforeRound = func(context.Context, uint64) error { <-begin; return nil }
 		if i == 0 && s.slowLine > 0 {
 			cfg.NewHost = simhost.Maker(lines, s.slowLine*simhost.Mbps, node.UserAgent())
@@ -151,7 +154,9 @@ func (s scenario) run(tb testing.TB) cost {
 	}
 
 	_, partsBefore, sentBefore := sent(nodes)
-	syncsBefore, processorBefore, began := syncs.Load(), processor.Time(), time.Now()
+	syncsBefore := syncs.Load()
+	processorBefore := processor.Time()
+	began := time.Now()
 	close(begin)
 	finished.Wait()
 

@@ -17,7 +17,9 @@ func TestServingStays(t *testing.T) {
 			cfg:      Config{Serve: serve, Linger: time.Hour},
 			hospital: &node.Hospital{Self: 1, Roster: &roster.Roster{Members: make([]roster.Member, 1)}},
 		}
-		n.finished, n.done, n.reached = true, time.Now(), make([]uint64, 2)
+		n.finished = true
+		n.done = time.Now()
+		n.reached = make([]uint64, 2)
 		var err error
 		for range farewellTicks + 1 {
 			if err = n.linger(t.Context()); err != nil {

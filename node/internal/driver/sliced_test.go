@@ -203,7 +203,9 @@ func TestSlicedTraffic(t *testing.T) {
 	began := time.Now()
 	f.runAll(f.once)
 	check(everybody(n)...)
-	total, gossip, exchange := int64(0), int64(0), int64(0)
+	total := int64(0)
+	gossip := int64(0)
+	exchange := int64(0)
 	for i := range n {
 		traffic := f.Hospital(i).Traffic.Read()
 		total += traffic.PartBytes

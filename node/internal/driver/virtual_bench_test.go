@@ -126,7 +126,10 @@ func virtualRounds(b *testing.B, n, length int, w way) *measuring {
 
 func (m *measuring) runVirtual(b *testing.B, n int) {
 	w := m.way
-	m.tb, m.rounds, m.begin, m.end = b, b.N, b.ResetTimer, b.StopTimer
+	m.tb = b
+	m.rounds = b.N
+	m.begin = b.ResetTimer
+	m.end = b.StopTimer
 	var err error
 	// synctest.Test needs nothing of its *testing.T but that it is there; see
 	// testnet/internal/rig/virtual.go.

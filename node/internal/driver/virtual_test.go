@@ -202,9 +202,11 @@ func TestDeathBeforeTheBodiesCame(t *testing.T) {
 		Tick:      100 * time.Millisecond,
 		Deadlines: protocol.Deadlines{Commit: 100, Deal: 100, Attest: 30, View: 20},
 	}
-	n, dead := 7, 3
+	n := 7
+	dead := 3
 	if long.Run() {
-		n, dead = 10, 4 // as many as large parts are fetched at once
+		n = 10
+		dead = 4 // as many as large parts are fetched at once
 	}
 	virtually(t, n, s, func(t *testing.T, f *federation) {
 		const length = 50_000

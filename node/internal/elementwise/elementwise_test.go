@@ -16,10 +16,13 @@ func TestRoundingHasNoBiasAndKeepsItsLimit(t *testing.T) {
 	}
 
 	for _, x := range []float32{0, 1e-12, -3e-9, 0.3, 0.7, -0.7} {
-		words, scale, total := make([]int64, n), limit/float64(float32(0.7)), int64(0)
+		words := make([]int64, n)
+		scale := limit / float64(float32(0.7))
+		total := int64(0)
 		Round(words, bytes.Repeat(binary.LittleEndian.AppendUint32(nil, math.Float32bits(x)), n), scale, dice)
 		for _, word := range words {
-			if total += word; max(word, -word) > limit {
+			total += word
+			if max(word, -word) > limit {
 				t.Fatalf("%v becomes %d, beyond the limit", x, word)
 			}
 		}

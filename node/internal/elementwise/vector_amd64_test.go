@@ -13,7 +13,8 @@ import (
 // results runs every function on n values of many magnitudes, and prints the results exactly. Each output has a guard behind its end.
 func results(n int) string {
 	source := rand.NewChaCha8([32]byte{byte(n)})
-	random, dice := rand.New(source), make([]byte, DiceSize*n)
+	random := rand.New(source)
+	dice := make([]byte, DiceSize*n)
 	_, _ = source.Read(dice)
 
 	var values []byte
@@ -21,10 +22,13 @@ func results(n int) string {
 	for i := range n {
 		x := math.Ldexp(2*random.Float64()-1, -random.IntN(150)*random.IntN(2))
 		x = []float64{0, 1, -1, x, x, x, x, x}[random.IntN(8)]
-		values, floats[i] = binary.LittleEndian.AppendUint32(values, math.Float32bits(float32(x))), float32(random.NormFloat64())
+		values = binary.LittleEndian.AppendUint32(values, math.Float32bits(float32(x)))
+		floats[i] = float32(random.NormFloat64())
 	}
 
-	words, scaled, wide := make([]int64, n+1), make([]float64, n+1), make([]float64, n+1)
+	words := make([]int64, n+1)
+	scaled := make([]float64, n+1)
+	wide := make([]float64, n+1)
 	Negate(values)
 	Round(words[:n], values, math.MaxInt32, dice)
 	Scale(scaled[:n], words, 1/3.0)

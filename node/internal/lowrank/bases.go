@@ -25,13 +25,15 @@ func (s Shape) Bases(sums Pair, seed string) Pair {
 // orthonormalise applies the Gram–Schmidt process to columns of a length. It draws the last one, and any that depends on those
 // before it.
 func orthonormalise(dst, columns []float32, length int, seed string) {
-	basis, norm := make([]float64, len(columns)), math.Sqrt(dot(columns, columns))
+	basis := make([]float64, len(columns))
+	norm := math.Sqrt(dot(columns, columns))
 	for i, x := range columns {
 		basis[i] = float64(x)
 	}
 
 	for at := 0; at < len(basis); at += length {
-		earlier, column := basis[:at], basis[at:at+length]
+		earlier := basis[:at]
+		column := basis[at : at+length]
 		// The last column never counts as independent, so it is always drawn: see Bases.
 		independent := at+length < len(basis) && normaliseAgainst(column, earlier, norm)
 		for attempt := 0; !independent; attempt++ {

@@ -28,7 +28,8 @@ func addProductVector(dst []float32, left factor, right []float32, columns int) 
 
 	const panel = 128 // columns of right, which stay in the first-level cache while all rows use them
 	// addBlockAVX takes rows in fours and columns in sixteens.
-	doneRows, doneColumns = left.rows&^3, columns&^15
+	doneRows = left.rows &^ 3
+	doneColumns = columns &^ 15
 	for first := 0; first < doneColumns; first += panel {
 		for i := 0; i < doneRows; i += 4 {
 			addBlockAVX(&dst[i*columns+first], &left.values[i*left.stride], &right[first], min(panel, doneColumns-first), left.columns,

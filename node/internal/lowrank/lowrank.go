@@ -41,9 +41,11 @@ func (s Shape) project(matrix []float32, bases Pair) Pair {
 	p, q := s.split(bases)
 	a, b := s.split(projections)
 
-	rowsOfQ, rowsOfA := transpose(q, s.Rank), make([]float32, len(a))
+	rowsOfQ := transpose(q, s.Rank)
+	rowsOfA := make([]float32, len(a))
 	for first := 0; first < s.Rows; first += band {
-		height, rows := min(band, s.Rows-first), matrix[first*s.Columns:]
+		height := min(band, s.Rows-first)
+		rows := matrix[first*s.Columns:]
 		addProduct(rowsOfA[first*s.Rank:], factor{rows, height, s.Columns, s.Columns}, rowsOfQ, s.Rank)
 		addProduct(b, factor{p[first:], s.Rank, height, s.Rows}, rows, s.Columns)
 	}
@@ -81,7 +83,8 @@ func (s Shape) Expand(projections, bases Pair) Expansion {
 // AddTo adds consecutive entries of the expansion to dst, beginning with the one at that row-major index.
 func (e Expansion) AddTo(dst []float32, index int) {
 	for len(dst) > 0 {
-		row, column := index/e.columns, index%e.columns
+		row := index / e.columns
+		column := index % e.columns
 		n := min(len(dst), e.columns-column)
 		// Whole rows are expanded together, as a matrix product. A part of a row is a single linear combination.
 		if rows := min(len(dst)/e.columns, band); column == 0 && rows > 0 {
@@ -90,7 +93,8 @@ func (e Expansion) AddTo(dst []float32, index int) {
 		} else {
 			addCombination(dst[:n], e.left[row*e.inner:][:e.inner], e.right[column:], e.columns)
 		}
-		dst, index = dst[n:], index+n
+		dst = dst[n:]
+		index += n
 	}
 }
 
@@ -99,7 +103,8 @@ func (e Expansion) Band() int { return band * e.columns }
 
 // transpose returns the transpose of a row-major matrix with so many rows.
 func transpose(matrix []float32, rows int) []float32 {
-	columns, transposed := len(matrix)/rows, make([]float32, len(matrix))
+	columns := len(matrix) / rows
+	transposed := make([]float32, len(matrix))
 	for i := range rows {
 		for j, x := range matrix[i*columns:][:columns] {
 			transposed[j*rows+i] = x

@@ -39,10 +39,13 @@ func norm(values []float32) float64 { return math.Sqrt(dot(values, values)) }
 func TestKernelsGiveTheSameBits(t *testing.T) {
 	random := rand.New(rand.NewPCG(long.Seed(t), 0))
 	for length := range 200 {
-		terms, stride := 1+random.IntN(40), length+random.IntN(9)
-		coefficients, rows := normal(random, terms), normal(random, (terms-1)*stride+length)
+		terms := 1 + random.IntN(40)
+		stride := length + random.IntN(9)
+		coefficients := normal(random, terms)
+		rows := normal(random, (terms-1)*stride+length)
 		padded := normal(random, length+64)
-		portable, want := slices.Clone(padded), slices.Clone(padded)
+		portable := slices.Clone(padded)
+		want := slices.Clone(padded)
 
 		for j := range length {
 			for k, c := range coefficients {
@@ -63,13 +66,15 @@ func TestProductsHaveTheBitsOfThePlainLoop(t *testing.T) {
 		left := factor{rows: 1 + random.IntN(10), columns: 1 + random.IntN(33)}
 		left.stride = left.columns + random.IntN(3)
 		left.values = normal(random, left.rows*left.stride)
-		right, padded := normal(random, left.columns*columns), normal(random, left.rows*columns+64)
+		right := normal(random, left.columns*columns)
+		padded := normal(random, left.rows*columns+64)
 
 		want := slices.Clone(padded)
 		for i := range left.rows {
 			addCombinationPortable(want[i*columns:][:columns], left.values[i*left.stride:][:left.columns], right, columns)
 		}
-		if addProduct(padded, left, right, columns); !slices.Equal(padded, want) {
+		addProduct(padded, left, right, columns)
+		if !slices.Equal(padded, want) {
 			t.Fatalf("%d × %d times %d columns", left.rows, left.columns, columns)
 		}
 	}
@@ -78,7 +83,8 @@ func TestProductsHaveTheBitsOfThePlainLoop(t *testing.T) {
 func TestCompressionLeavesWhatIsOrthogonalToBothBases(t *testing.T) {
 	random := rand.New(rand.NewPCG(long.Seed(t), 0))
 	for _, s := range []Shape{{64, 147, 16}, {130, 37, 5}, {20, 1000, 16}} {
-		matrix, bases := normal(random, s.Rows*s.Columns), s.Bases(normal(random, s.Length()), "test")
+		matrix := normal(random, s.Rows*s.Columns)
+		bases := s.Bases(normal(random, s.Length()), "test")
 		m := dense(matrix, s.Rows)
 
 		complement := func(basis []float32) *mat.Dense { // I − BBᵀ
@@ -107,7 +113,8 @@ func TestCompressionLeavesWhatIsOrthogonalToBothBases(t *testing.T) {
 }
 
 func TestBasesAreOrthonormalWhateverTheSums(t *testing.T) {
-	s, random := Shape{17, 400, 16}, rand.New(rand.NewPCG(long.Seed(t), 0))
+	s := Shape{17, 400, 16}
+	random := rand.New(rand.NewPCG(long.Seed(t), 0))
 	tiny := normal(random, s.Length())
 	for i := range tiny {
 		tiny[i] *= 1e-42
@@ -120,7 +127,8 @@ func TestBasesAreOrthonormalWhateverTheSums(t *testing.T) {
 		p, q := s.split(s.Bases(sums, "test"))
 		for _, basis := range [][]float32{p, q} {
 			var gram mat.Dense
-			if gram.Mul(dense(basis, s.Rank), dense(basis, s.Rank).T()); !(distance(&gram, identity) < 1e-6) {
+			gram.Mul(dense(basis, s.Rank), dense(basis, s.Rank).T())
+			if !(distance(&gram, identity) < 1e-6) {
 				t.Errorf("%s sums: the Gram matrix is %g from the identity", name, distance(&gram, identity))
 			}
 		}
@@ -130,7 +138,8 @@ func TestBasesAreOrthonormalWhateverTheSums(t *testing.T) {
 // Without the random column, a block whose gradient begins late would be orthogonal to both bases for ever.
 func TestEveryGradientArrivesInTheEnd(t *testing.T) {
 	const steps = 300
-	s, random := Shape{64, 96, 8}, rand.New(rand.NewPCG(long.Seed(t), 0))
+	s := Shape{64, 96, 8}
+	random := rand.New(rand.NewPCG(long.Seed(t), 0))
 	block := func(half int) []float32 {
 		matrix := make([]float32, s.Rows*s.Columns)
 		for i := range s.Rows / 2 {
@@ -140,10 +149,12 @@ func TestEveryGradientArrivesInTheEnd(t *testing.T) {
 	}
 
 	late := block(1)
-	memory, bases := make([]float32, len(late)), s.Bases(make(Pair, s.Length()), "0")
+	memory := make([]float32, len(late))
+	bases := s.Bases(make(Pair, s.Length()), "0")
 	for step := 1; step <= steps; step++ {
 		for i, x := range block(0) {
-			if memory[i] += x; step > steps/2 {
+			memory[i] += x
+			if step > steps/2 {
 				memory[i] += late[i]
 			}
 		}
@@ -156,8 +167,10 @@ func TestEveryGradientArrivesInTheEnd(t *testing.T) {
 
 // BenchmarkStep measures a party's step for the largest matrix of ResNet-18. The tag purego selects the portable kernel.
 func BenchmarkStep(b *testing.B) {
-	s, random := Shape{512, 4608, 16}, rand.New(rand.NewPCG(1, 0))
-	matrix, bases := normal(random, s.Rows*s.Columns), s.Bases(normal(random, s.Length()), "")
+	s := Shape{512, 4608, 16}
+	random := rand.New(rand.NewPCG(1, 0))
+	matrix := normal(random, s.Rows*s.Columns)
+	bases := s.Bases(normal(random, s.Length()), "")
 	for b.Loop() {
 		projections := s.Compress(matrix, bases)
 		s.Expand(projections, bases).AddTo(matrix, 0)

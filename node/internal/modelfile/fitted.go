@@ -25,7 +25,9 @@ func Fitted(a analysis.Answer, p report.Page) *fitted.Model {
 		// rounded where the exact one may not be shown.
 		m.Patients = cmp.Or(a.Rows.Patients, a.Rows.Told())
 	}
-	m.Study, m.Population, m.Date = p.Name, condition(p.Dictionary, p.Population), p.When.Format(time.DateOnly)
+	m.Study = p.Name
+	m.Population = condition(p.Dictionary, p.Population)
+	m.Date = p.When.Format(time.DateOnly)
 	return &m
 }
 

@@ -80,7 +80,8 @@ func writeNetwork(file string, m *fitted.Model) error {
 		return os.RemoveAll(file)
 	}
 
-	n, bundle := m.Network, &trainer.Bundle{}
+	n := m.Network
+	bundle := &trainer.Bundle{}
 	var values []byte
 	add := func(name string, shape []int, at func(i int) float64) {
 		t := trainer.Tensor{Name: name, DType: "F32", Shape: shape}
@@ -90,7 +91,8 @@ func writeNetwork(file string, m *fitted.Model) error {
 		}
 	}
 
-	inputs, weights := len(n.Columns), n.Weights
+	inputs := len(n.Columns)
+	weights := n.Weights
 	add("mean", []int{inputs}, func(i int) float64 { return n.Columns[i].Mean })
 	add("sd", []int{inputs}, func(i int) float64 { return n.Columns[i].SD })
 	for layer := range len(n.Hidden) + 1 {

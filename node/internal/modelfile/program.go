@@ -81,7 +81,8 @@ func WriteShared(folder string, b *trainer.Bundle, c *trainer.Course) (err error
 		return err
 	}
 
-	if other := filepath.Join(folder, Other); c.Other == nil {
+	other := filepath.Join(folder, Other)
+	if c.Other == nil {
 		err = os.RemoveAll(other)
 	} else {
 		err = Write(other, b, c.Other)
@@ -107,7 +108,8 @@ func CopyOwn(folder, keep string, c *trainer.Course) (err error) {
 		return err
 	}
 
-	if other := filepath.Join(folder, OtherOwn); c.Other == nil {
+	other := filepath.Join(folder, OtherOwn)
+	if c.Other == nil {
 		err = os.RemoveAll(other)
 	} else {
 		err = copyOwnOf(other, keep, c.OtherRound)

@@ -27,7 +27,8 @@ func TestOnlyAModelThatHasChangedIsWritten(t *testing.T) {
 	if replaced() {
 		t.Error("the same model is written again")
 	}
-	if values[len(values)-4] = 1; !replaced() {
+	values[len(values)-4] = 1
+	if !replaced() {
 		t.Error("a change in the last weight is not written")
 	}
 	for _, size := range []int64{1000, 1 << 20} {

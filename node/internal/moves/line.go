@@ -52,7 +52,8 @@ func ParseLine(text string) (*roster.Move, error) {
 		return nil, errAltered
 	}
 
-	m, s := &roster.Move{}, cryptobyte.String(data)
+	m := &roster.Move{}
+	s := cryptobyte.String(data)
 	var federation, key, signature cryptobyte.String
 	ok := s.ReadUint64(&m.Number) && s.ReadUint8LengthPrefixed(&federation) && s.ReadUint8LengthPrefixed(&key) &&
 		s.ReadUint8LengthPrefixed(&signature) && readAddresses(&s, &m.Instead) && readAddresses(&s, &m.Addresses)
@@ -61,7 +62,8 @@ func ParseLine(text string) (*roster.Move, error) {
 	}
 
 	m.Federation = string(federation)
-	m.Key, m.Signature = base64.StdEncoding.EncodeToString(key), base64.StdEncoding.EncodeToString(signature)
+	m.Key = base64.StdEncoding.EncodeToString(key)
+	m.Signature = base64.StdEncoding.EncodeToString(signature)
 	return m, nil
 }
 

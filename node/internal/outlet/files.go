@@ -68,9 +68,11 @@ var numberedName = regexp.MustCompile(`^([a-z]+)-([0-9]{1,6})(\.[a-z]+)$`)
 
 // Find returns the listed file of a name.
 func Find(name string) (f File, listed bool) {
-	plain, number := name, ""
+	plain := name
+	number := ""
 	if parts := numberedName.FindStringSubmatch(name); parts != nil {
-		plain, number = parts[1]+parts[3], parts[2]
+		plain = parts[1] + parts[3]
+		number = parts[2]
 	}
 	at := slices.IndexFunc(files, func(f File) bool { return f.Name == plain && (f.numbered || number == "") })
 	if at < 0 {

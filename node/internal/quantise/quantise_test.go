@@ -19,7 +19,8 @@ func encodeFloats(x []float64) []byte {
 }
 
 func normal(length int, sd float64, seed uint64) []float64 {
-	random, x := rand.New(rand.NewPCG(seed, 1)), make([]float64, length)
+	random := rand.New(rand.NewPCG(seed, 1))
+	x := make([]float64, length)
 	for i := range x {
 		x[i] = sd * random.NormFloat64()
 	}
@@ -33,7 +34,9 @@ func changeOf(x []float64, examples int64, secret byte) Change {
 // aggregate returns the decoded mean of the changes, and whether one was clipped.
 func aggregate(t *testing.T, c *Codec, changes ...Change) (mean []float64, clipped bool) {
 	t.Helper()
-	sum, words, total := make([]int64, Words(c.Length)), make([]int64, Words(c.Length)), int64(0)
+	sum := make([]int64, Words(c.Length))
+	words := make([]int64, Words(c.Length))
+	total := int64(0)
 	for _, change := range changes {
 		_, cut := c.Encode(words, change)
 		for i, w := range words {
@@ -42,7 +45,8 @@ func aggregate(t *testing.T, c *Codec, changes ...Change) (mean []float64, clipp
 			}
 			sum[i] += w
 		}
-		clipped, total = clipped || cut, total+change.Examples
+		clipped = clipped || cut
+		total += change.Examples
 	}
 
 	values := make([]byte, 4*c.Length)
@@ -56,7 +60,8 @@ func aggregate(t *testing.T, c *Codec, changes ...Change) (mean []float64, clipp
 func relativeError(got, want []float64) float64 {
 	var wrong, all float64
 	for i := range want {
-		wrong, all = wrong+(got[i]-want[i])*(got[i]-want[i]), all+want[i]*want[i]
+		wrong += (got[i] - want[i]) * (got[i] - want[i])
+		all += want[i] * want[i]
 	}
 	return math.Sqrt(wrong / all)
 }
@@ -66,7 +71,8 @@ func TestWeightedMean(t *testing.T) {
 	for parties, tolerance := range map[int]float64{3: 0.06, 4: 0.07, 10: 0.18, MaxParties: 0.3} {
 		for _, length := range []int{BlockSize, BlockSize + 1, 17*BlockSize - 3} {
 			total := int64(parties * (parties + 1) / 2)
-			want, changes := make([]float64, length), []Change{}
+			want := make([]float64, length)
+			changes := []Change{}
 			for p := 1; p <= parties; p++ {
 				x := normal(length, 0.01, uint64(p))
 				for i := range x {
@@ -86,7 +92,8 @@ func TestWeightedMean(t *testing.T) {
 // A party whose weighted change is far below one step would vanish under rounding to the nearest digit.
 func TestRoundingIsUnbiased(t *testing.T) {
 	const repeats = 250
-	x, average := normal(BlockSize, 1, 1), make([]float64, BlockSize)
+	x := normal(BlockSize, 1, 1)
+	average := make([]float64, BlockSize)
 	c := New(Params{Length: BlockSize, Parties: 4, Examples: 200, RMS: 1})
 
 	var single float64
@@ -110,7 +117,8 @@ func TestRotationSpreadsRowsAndColumns(t *testing.T) {
 		"rows":   func(i int) bool { return i/columns%200 == 0 },
 		"column": func(i int) bool { return i%columns == 3 },
 	} {
-		x, squares := normal(rows*columns, 1, 2), 0.0
+		x := normal(rows*columns, 1, 2)
+		squares := 0.0
 		for i := range x {
 			if !changes(i) {
 				x[i] = 0
@@ -135,8 +143,10 @@ func TestSumsThatFitNeverOverflow(t *testing.T) {
 			total++
 		}
 
-		c, sum := New(Params{Length: BlockSize, Parties: parties, Examples: expected, RMS: 1e-6}), make([]int64, BlockSize/4)
-		words, digits := make([]int64, len(sum)), int64(0)
+		c := New(Params{Length: BlockSize, Parties: parties, Examples: expected, RMS: 1e-6})
+		sum := make([]int64, BlockSize/4)
+		words := make([]int64, len(sum))
+		digits := int64(0)
 		for p := range parties {
 			examples := int64(1)
 			if p == 0 {
@@ -191,7 +201,8 @@ func TestRMSFollowsTheFactor(t *testing.T) {
 // Every party has to decode the same bits, on any machine and in any release.
 func TestDecodingIsFixed(t *testing.T) {
 	const length = 20*BlockSize + 7
-	words, values := make([]int64, Words(length)), make([]byte, 4*length)
+	words := make([]int64, Words(length))
+	values := make([]byte, 4*length)
 	for i := range words {
 		words[i] = int64(i) * 2654435761
 	}
@@ -205,8 +216,10 @@ func TestDecodingIsFixed(t *testing.T) {
 
 func BenchmarkCodec(b *testing.B) {
 	const length = 1_000_000
-	c, change := New(Params{Length: length, Parties: 4, Examples: 4, RMS: 1}), changeOf(normal(length, 1, 1), 1, 0)
-	words, values := make([]int64, Words(length)), make([]byte, 4*length)
+	c := New(Params{Length: length, Parties: 4, Examples: 4, RMS: 1})
+	change := changeOf(normal(length, 1, 1), 1, 0)
+	words := make([]int64, Words(length))
+	values := make([]byte, 4*length)
 
 	b.Run("encode", func(b *testing.B) {
 		for b.Loop() {

@@ -64,8 +64,11 @@ func (r *Recorder) Begin(in Input, person string) error {
 	}
 	if person != "" && !slices.ContainsFunc(all, approved) {
 		e := r.event
-		e.Kind, e.Answer, e.Hospital = record.Answered, "yes", r.hospital.Name(r.hospital.Self)
-		e.Person, e.Reveals = person, r.study.Reveals
+		e.Kind = record.Answered
+		e.Answer = "yes"
+		e.Hospital = r.hospital.Name(r.hospital.Self)
+		e.Person = person
+		e.Reveals = r.study.Reveals
 		if err := r.record.Append(e); err != nil {
 			return err
 		}
@@ -75,7 +78,11 @@ func (r *Recorder) Begin(in Input, person string) error {
 	}
 
 	e := r.event
-	e.Kind, e.Table, e.Rows, e.RowsUsed, e.Columns = record.Began, in.Table, in.Rows, in.Used, in.Columns
+	e.Kind = record.Began
+	e.Table = in.Table
+	e.Rows = in.Rows
+	e.RowsUsed = in.Used
+	e.Columns = in.Columns
 	return r.record.Append(e)
 }
 
@@ -87,7 +94,10 @@ func (r *Recorder) lifted(p *policy.Policy) error {
 
 	for _, limit := range slices.Sorted(maps.Keys(p.Lift)) {
 		e := r.event
-		e.Kind, e.What, e.Person, e.Reason = record.Lifted, limit, p.Lift[limit].Name, p.Lift[limit].Reason
+		e.Kind = record.Lifted
+		e.What = limit
+		e.Person = p.Lift[limit].Name
+		e.Reason = p.Lift[limit].Reason
 		if err := r.record.Append(e); err != nil {
 			return err
 		}
@@ -103,7 +113,10 @@ func (r *Recorder) Shared(values int) error {
 
 	e := r.event
 	// The records are shared once, before the training, which the record counts as round 0.
-	e.Kind, e.Round, e.What, e.Values = record.Round, new(uint64), "its patients' records, in secret shares", values
+	e.Kind = record.Round
+	e.Round = new(uint64)
+	e.What = "its patients' records, in secret shares"
+	e.Values = values
 	e.Records = true
 	e.Sent = r.newlySent()
 	return r.record.Append(e)
@@ -123,8 +136,13 @@ func (r *Recorder) Answering(p questions.Progress) error {
 		return nil
 	}
 
-	e, number := r.event, uint64(p.Number)
-	e.Kind, e.Round, e.What, e.Values, e.Sent = record.Round, &number, whatIsShared[p.Step], p.Values, r.newlySent()
+	e := r.event
+	number := uint64(p.Number)
+	e.Kind = record.Round
+	e.Round = &number
+	e.What = whatIsShared[p.Step]
+	e.Values = p.Values
+	e.Sent = r.newlySent()
 	e.Records = p.Step == questions.StepFit
 	r.include(&e, protocol.AllOf(r.hospital.Parties()).Parties())
 	return r.record.Append(e)
@@ -165,9 +183,12 @@ func (r *Recorder) Round(done *rounds.RoundReport) error {
 	}
 
 	e := r.event
-	e.Kind, e.Round, e.Reason = record.Round, &done.Round, done.Unopened
+	e.Kind = record.Round
+	e.Round = &done.Round
+	e.Reason = done.Unopened
 	r.include(&e, done.Included)
-	e.What, e.Values = describeSum(done, r.study.Asks()), countValues(done, r.study)
+	e.What = describeSum(done, r.study.Asks())
+	e.Values = countValues(done, r.study)
 	e.Sent = r.newlySent()
 	return r.record.Append(e)
 }
@@ -210,7 +231,8 @@ func (r *Recorder) counters() map[string]int64 {
 
 // newlySent returns the bytes sent to each hospital since the last call.
 func (r *Recorder) newlySent() map[string]int64 {
-	now, fresh := r.counters(), map[string]int64{}
+	now := r.counters()
+	fresh := map[string]int64{}
 	for name, sent := range now {
 		if sent > r.sent[name] {
 			fresh[name] = sent - r.sent[name]

@@ -111,7 +111,8 @@ func (j *journal) complete(r *curve.Report) {
 		// The baseline goes to the first training that has its metric, and is then used up.
 		for name := range j.alone {
 			if slices.Contains(r.Metrics, name) {
-				own.Alone, j.alone = j.alone, nil
+				own.Alone = j.alone
+				j.alone = nil
 				break
 			}
 		}

@@ -81,7 +81,8 @@ func (s Source) Reports(at Snapshot) (reports []curve.Report, err error) {
 		}
 
 		if r.End == curve.Running && at.Why != "" {
-			r.End, r.Why = curve.Stopped, at.Why
+			r.End = curve.Stopped
+			r.Why = at.Why
 		}
 	}
 	return reports, nil

@@ -109,7 +109,8 @@ func (t *Tracker) now() Snapshot {
 
 func (t *Tracker) reach(r rounds.Reached) {
 	t.mu.Lock()
-	t.latest, t.noUpdate = t.snapshot(r), ""
+	t.latest = t.snapshot(r)
+	t.noUpdate = ""
 	t.mu.Unlock()
 
 	select {
@@ -119,7 +120,8 @@ func (t *Tracker) reach(r rounds.Reached) {
 }
 
 func (t *Tracker) keepWriting(ctx context.Context, write func(Snapshot) error) {
-	logged, started := "", time.Now()
+	logged := ""
+	started := time.Now()
 	for {
 		select {
 		case <-ctx.Done():
@@ -127,7 +129,8 @@ func (t *Tracker) keepWriting(ctx context.Context, write func(Snapshot) error) {
 		case <-t.changed:
 		}
 
-		began, at := time.Now(), t.now()
+		began := time.Now()
+		at := t.now()
 		if err := panics.Catch(func() error { return write(at) }); err != nil && err.Error() != logged {
 			logged = err.Error()
 			t.hospital.Logger.Error("write the results of a round; the training continues", "study", t.Study.Name, "error", err)
@@ -162,7 +165,8 @@ func (t *Tracker) observe(p rounds.Progress) {
 	if p.NoUpdate != "" {
 		t.noUpdate = p.NoUpdate
 	}
-	noUpdate, state := t.noUpdate, t.latest.State // from which the round began
+	noUpdate := t.noUpdate
+	state := t.latest.State // from which the round began
 	t.mu.Unlock()
 
 	if p.Finished == nil || p.Finished.Unopened != "" || len(p.Finished.Included) == t.hospital.Parties() {

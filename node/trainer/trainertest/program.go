@@ -61,7 +61,8 @@ func Serve() {
 	_, _ = io.ReadFull(in, table)
 
 	n := max(s.Settings.Values, 4)
-	shape, metrics := n, `["loss"]`
+	shape := n
+	metrics := `["loss"]`
 	if s.Settings.How == "model" && s.Hospital == s.Settings.At {
 		shape = n - 1
 	}
@@ -76,7 +77,8 @@ func Serve() {
 	}
 	sides := fmt.Sprint(shape)
 	if rows := s.Settings.Rows; rows > 0 {
-		metrics, sides = metrics+`,"method":"fit","matrices":["w"]`, fmt.Sprint(rows, ",", shape/rows)
+		metrics += `,"method":"fit","matrices":["w"]`
+		sides = fmt.Sprint(rows, ",", shape/rows)
 	}
 	fmt.Printf(`{"type":"model","metrics":%s,"tensors":[{"name":"w","dtype":"F32","shape":[%s]}],"bytes":%d}`+"\n", metrics, sides, 4*shape)
 	untrained := make([]byte, 4*shape)

@@ -32,7 +32,8 @@ func (m *Modulus) SetOne(dst *Batch) {
 // OnePlusN sets dst[i] = (1 + N)^mᵢ = 1 + mᵢ·N, which in dual form is the pair (1, mᵢ). The messages mᵢ must be below N, and are
 // big-endian with HalfBytes bytes each. The time does not depend on them unless one is too large.
 func (m *Modulus) OnePlusN(dst *Batch, messages []byte) error {
-	lanes, size := m.core.lanes(), m.HalfBytes()
+	lanes := m.core.lanes()
+	size := m.HalfBytes()
 	if len(messages) != dst.count*size {
 		return fmt.Errorf("encode messages: %d bytes for %d messages of %d", len(messages), dst.count, size)
 	}

@@ -32,7 +32,8 @@ func (b *Batch) Slice(i, j int) *Batch {
 	if i < 0 || i > j || j > b.count || i%groupAlignment != 0 || j%groupAlignment != 0 && j != b.count {
 		panic(fmt.Sprintf("kernel: slice of a batch of %d from %d to %d", b.count, i, j))
 	}
-	lanes, size := b.m.core.lanes(), b.m.groupWords()
+	lanes := b.m.core.lanes()
+	size := b.m.groupWords()
 	from, to := i/lanes, (j+lanes-1)/lanes
 	return &Batch{m: b.m, count: j - i, words: b.words[from*size : to*size : to*size]}
 }
@@ -49,7 +50,8 @@ func (b *Batch) Put(i int, a *Batch, j int) {
 		panic(fmt.Sprintf("kernel: put number %d of %d at %d of %d", j, a.count, i, b.count))
 	}
 	lanes := b.m.core.lanes()
-	from, to := a.group(j / lanes)[j%lanes:], b.group(i / lanes)[i%lanes:]
+	from := a.group(j / lanes)[j%lanes:]
+	to := b.group(i / lanes)[i%lanes:]
 	for k := 0; k < len(to); k += lanes {
 		to[k] = from[k]
 	}
@@ -58,7 +60,9 @@ func (b *Batch) Put(i int, a *Batch, j int) {
 // SetBytes sets b to the big-endian numbers in data, which have NumberBytes bytes each and must be below N². The time does not
 // depend on them unless one is too large.
 func (b *Batch) SetBytes(data []byte) error {
-	m, lanes, size := b.m, b.m.core.lanes(), b.m.NumberBytes()
+	m := b.m
+	lanes := b.m.core.lanes()
+	size := b.m.NumberBytes()
 	if len(data) != b.count*size {
 		return fmt.Errorf("read numbers: %d bytes for %d numbers of %d", len(data), b.count, size)
 	}
@@ -87,7 +91,9 @@ func (b *Batch) SetBytes(data []byte) error {
 
 // Bytes returns the numbers, big-endian with NumberBytes bytes each, in constant time.
 func (b *Batch) Bytes() []byte {
-	m, lanes, size := b.m, b.m.core.lanes(), b.m.NumberBytes()
+	m := b.m
+	lanes := b.m.core.lanes()
+	size := b.m.NumberBytes()
 	data := make([]byte, b.count*size)
 	scratch := m.borrow()
 	defer m.release(scratch)

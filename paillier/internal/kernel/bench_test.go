@@ -24,7 +24,9 @@ func BenchmarkFixedBase(b *testing.B) {
 					f, err := NewFixedBase(m, big.NewInt(3), 1024, window)
 					require.NoError(b, err)
 					const count = 128
-					dst, messages, exponents := m.NewBatch(count), m.NewBatch(count), make([][]byte, count)
+					dst := m.NewBatch(count)
+					messages := m.NewBatch(count)
+					exponents := make([][]byte, count)
 					for i := range exponents {
 						exponents[i] = s.bytes(128)
 					}
@@ -65,9 +67,11 @@ func BenchmarkProductOfPowers(b *testing.B) {
 	for _, kernel := range Kernels() {
 		m := mustModulus(b, kernel, n)
 		for _, count := range []int{8, 64, 512, 4096} {
-			numbers, exponents := make([]*big.Int, count), make([]*big.Int, count)
+			numbers := make([]*big.Int, count)
+			exponents := make([]*big.Int, count)
 			for i := range numbers {
-				numbers[i], exponents[i] = big.NewInt(int64(i+3)), s.below(new(big.Int).Lsh(big.NewInt(1), 128))
+				numbers[i] = big.NewInt(int64(i + 3))
+				exponents[i] = s.below(new(big.Int).Lsh(big.NewInt(1), 128))
 			}
 			x := mustBatch(b, m, numbers)
 			b.Run(fmt.Sprintf("kernel=%s/count=%d", kernel, count), func(b *testing.B) {

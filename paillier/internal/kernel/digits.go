@@ -37,7 +37,8 @@ func bytesOf(b []byte, src []uint64, stride, radix int) {
 	}
 
 	for bit := 0; bit < 8*len(b); bit += 64 {
-		j, shift := bit/radix, bit%radix
+		j := bit / radix
+		shift := bit % radix
 		// A 64-bit word overlaps at most three digits. A shift by 64 or more gives 0, which drops those that it does not reach.
 		word := digit(j)>>shift | digit(j+1)<<(radix-shift) | digit(j+2)<<(2*radix-shift)
 		end := len(b) - bit/8

@@ -95,7 +95,8 @@ func (m *Modulus) usesScalarForLast(b *Batch, exponentBits int) bool {
 func (m *Modulus) expLast(dst, bases *Batch, exponent []byte, length int) {
 	padded := make([]byte, length)
 	copy(padded[length-len(exponent):], exponent)
-	single, scalar := m.NewBatch(1), m.scalar.NewBatch(1)
+	single := m.NewBatch(1)
+	scalar := m.scalar.NewBatch(1)
 	single.Put(0, bases, bases.count-1)
 	convert(scalar, single)
 	m.scalar.Exp(scalar, scalar, [][]byte{padded})
@@ -185,11 +186,13 @@ func gather(dst, table, index []uint64) {
 // costs one product and one scan of the table. Scanning an entry costs 1/65 of a product with ifma and 1/100 with adx; the estimate
 // uses 1/80.
 func fixedWindow(bits int) int {
-	best, bestCost := 1, 1<<62
+	best := 1
+	bestCost := 1 << 62
 	for w := 1; w <= 8; w++ {
 		cost := 80<<w + (bits+w-1)/w*(80+1<<w)
 		if cost < bestCost {
-			best, bestCost = w, cost
+			best = w
+			bestCost = cost
 		}
 	}
 	return best

@@ -142,7 +142,8 @@ func TestMultiExp(t *testing.T) {
 						numbers[i] = s.below(m.square)
 						want[i] = productOf(m, want[i], new(big.Int).Exp(numbers[i], e, m.square))
 					}
-					bases, exponents = append(bases, mustBatch(t, m, numbers)), append(exponents, e)
+					bases = append(bases, mustBatch(t, m, numbers))
+					exponents = append(exponents, e)
 				}
 				m.MultiExpVarTime(dst, bases, exponents)
 				wantNumbers(t, dst, func(i int) *big.Int { return want[i] })

@@ -9,7 +9,8 @@ import "math/bits"
 // because an N-th power modulo N² depends only on its base modulo N: every term of (a + k·N)^N except a^N is divisible by N². A
 // squaring modulo N costs less than half of one modulo N², and the other two powers share their squarings.
 func (m *Modulus) expLong(c halfCore, dst, bases *Batch, groups int, exponents [][]byte, length int) {
-	quotients, remainders := make([][]byte, len(exponents)), make([][]byte, len(exponents))
+	quotients := make([][]byte, len(exponents))
+	remainders := make([][]byte, len(exponents))
 	for i, x := range exponents {
 		quotients[i], remainders[i] = m.divide(x, length)
 	}
@@ -54,7 +55,8 @@ type halfPower struct {
 }
 
 func (m *Modulus) newHalfPower(c halfCore, exponents [][]byte) *halfPower {
-	size, window := m.groupWords()/2, fixedWindow(8*len(exponents[0]))
+	size := m.groupWords() / 2
+	window := fixedWindow(8 * len(exponents[0]))
 	return &halfPower{
 		core:      c,
 		exponents: exponents,
@@ -94,8 +96,11 @@ func (h *halfPower) compute(base []uint64, g int, scratch []uint64) {
 // divide returns the quotient and the remainder of a big-endian number divided by N, by bitwise long division. Its time depends
 // only on length, which must be at least the byte length of x and of N.
 func (m *Modulus) divide(x []byte, length int) (quotient, remainder []byte) {
-	words, head := (m.HalfBytes()+7)/8+1, m.HalfBytes()-1
-	n, rem, reduced := make([]uint64, words), make([]uint64, words), make([]uint64, words)
+	words := (m.HalfBytes()+7)/8 + 1
+	head := m.HalfBytes() - 1
+	n := make([]uint64, words)
+	rem := make([]uint64, words)
+	reduced := make([]uint64, words)
 	publicDigits(n, m.n, 64)
 	padded := make([]byte, length)
 	copy(padded[length-len(x):], x)
@@ -104,7 +109,8 @@ func (m *Modulus) divide(x []byte, length int) (quotient, remainder []byte) {
 	quotient = make([]byte, length-head)
 	for i, b := range padded[head:] {
 		for bit := 7; bit >= 0; bit-- {
-			carry, borrow := uint64(b>>bit&1), uint64(0)
+			carry := uint64(b >> bit & 1)
+			borrow := uint64(0)
 			for j, v := range rem {
 				rem[j] = v<<1 | carry
 				carry = v >> 63

@@ -60,7 +60,8 @@ func NewFixedBase(m *Modulus, base *big.Int, exponentBits, window int) (*FixedBa
 
 // table collects number i of every batch into a table for pickShared.
 func (f *FixedBase) table(powers []*Batch, i int) []uint64 {
-	lanes, size := f.m.core.lanes(), 2*f.m.core.digits()
+	lanes := f.m.core.lanes()
+	size := 2 * f.m.core.digits()
 	numbers := make([]uint64, 0, size*len(powers))
 	for _, p := range powers {
 		group := p.group(i / lanes)

@@ -52,31 +52,42 @@ func (c *fma) scratch() int { return fmaHeader*fmaLanes + fmaEnd*c.part() }
 
 // columns returns the two sums of products in scratch that reduceFMA reads.
 func (c *fma) columns(scratch []uint64) (low, high []uint64) {
-	arrays, p := scratch[fmaHeader*fmaLanes:], c.part()
+	arrays := scratch[fmaHeader*fmaLanes:]
+	p := c.part()
 	return arrays[fmaLow*p : fmaHigh*p], arrays[fmaHigh*p : (fmaHigh+4)*p]
 }
 
 func (c *fma) mul(dst, a, b, scratch []uint64) {
 	size := 2 * c.half()
-	dst, a, b, scratch = dst[:size], a[:size], b[:size], scratch[:c.scratch()]
+	dst = dst[:size]
+	a = a[:size]
+	b = b[:size]
+	scratch = scratch[:c.scratch()]
 	mulFMA(&dst[0], &a[0], &b[0], &scratch[0], &c.rows[0], 8*c.part())
 }
 
 func (c *fma) square(dst, a, scratch []uint64) {
 	size := 2 * c.half()
-	dst, a, scratch = dst[:size], a[:size], scratch[:c.scratch()]
+	dst = dst[:size]
+	a = a[:size]
+	scratch = scratch[:c.scratch()]
 	squareFMA(&dst[0], &a[0], &scratch[0], &c.rows[0], 8*c.part())
 }
 
 func (c *fma) mulHalf(dst, a, b, scratch []uint64) {
 	h := c.half()
-	dst, a, b, scratch = dst[:h], a[:h], b[:h], scratch[:c.scratch()]
+	dst = dst[:h]
+	a = a[:h]
+	b = b[:h]
+	scratch = scratch[:c.scratch()]
 	mulHalfFMA(&dst[0], &a[0], &b[0], &scratch[0], &c.rows[0], 8*c.part())
 }
 
 func (c *fma) squareHalf(dst, a, scratch []uint64) {
 	h := c.half()
-	dst, a, scratch = dst[:h], a[:h], scratch[:c.scratch()]
+	dst = dst[:h]
+	a = a[:h]
+	scratch = scratch[:c.scratch()]
 	squareHalfFMA(&dst[0], &a[0], &scratch[0], &c.rows[0], 8*c.part())
 }
 
@@ -111,7 +122,8 @@ func (c *fma) pick(dst, table, index []uint64) {
 func (c *fma) share(numbers []uint64) []uint64 { return c.shareTable(numbers, 10, 4) }
 
 func (c *fma) pickShared(dst, table, index []uint64) {
-	dst, index = dst[:2*c.half()], index[:fmaLanes]
+	dst = dst[:2*c.half()]
+	index = index[:fmaLanes]
 	pickSharedFMA(&dst[0], &table[0], &index[0], len(table)/(2*c.n*4), 2*c.n)
 }
 

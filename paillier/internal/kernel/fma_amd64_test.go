@@ -41,7 +41,10 @@ func compareWithTwin(t *testing.T, random *rand.Rand, n *big.Int, groups int) {
 	c := newFMA(n).(*fma)
 	w := newTwin(c.modulus)
 	size := 2 * c.half()
-	a, b, got, want := alignedWords(size), alignedWords(size), alignedWords(size), make([]uint64, size)
+	a := alignedWords(size)
+	b := alignedWords(size)
+	got := alignedWords(size)
+	want := make([]uint64, size)
 	scratch := alignedWords(c.scratch())
 	for range groups {
 		for _, group := range [][]uint64{a, b} {
@@ -100,7 +103,8 @@ func newTwin(modulus []uint64) *twin {
 // extreme ones, one of each kind, or 2N−1, N or N−1.
 func (w *twin) draw(random *rand.Rand, x []uint64, stride int) {
 	extremes := [...]uint64{0, 1, digitMask, 1 << (digitBits - 1), digitMask - 1}
-	kind, same := random.IntN(16), extremes[random.IntN(len(extremes))]
+	kind := random.IntN(16)
+	same := extremes[random.IntN(len(extremes))]
 	for i := range w.modulus {
 		d := random.Uint64() & digitMask
 		switch {
@@ -135,7 +139,10 @@ func (w *twin) mul(dst, a, b []uint64, stride int) {
 			w.factors[2*f][i], w.factors[2*f+1][i] = x[i*stride], x[(n+i)*stride]
 		}
 	}
-	a0, a1, b0, b1 := w.factors[0], w.factors[1], w.factors[2], w.factors[3]
+	a0 := w.factors[0]
+	a1 := w.factors[1]
+	b0 := w.factors[2]
+	b1 := w.factors[3]
 	w.reduce(dst, stride, w.quotient, w.zero, a0, b0)
 	w.reduce(dst[n*stride:], stride, w.rest, w.quotient, a0, b1, a1, b0)
 }
@@ -188,13 +195,16 @@ func (s *wide) shift() {
 func (s *wide) addColumn(x, y []uint64, k int) {
 	first := max(0, k-len(y)+1)
 	x, y = x[first:min(k+1, len(x))], y[:k-first+1]
-	high, low, carry := s.high, s.low, uint64(0)
+	high := s.high
+	low := s.low
+	carry := uint64(0)
 	for i, v := range x {
 		h, l := bits.Mul64(v, y[len(y)-1-i])
 		low, carry = bits.Add64(low, l, 0)
 		high += h + carry
 	}
-	s.high, s.low = high, low
+	s.high = high
+	s.low = low
 }
 
 // A caller's rounding mode does not change results, and is restored afterwards.
@@ -210,7 +220,8 @@ func TestRoundingMode(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	w := newTwin(c.modulus)
 	size := 2 * c.half()
-	scratch, a := alignedWords(c.scratch()), alignedWords(size)
+	scratch := alignedWords(c.scratch())
+	a := alignedWords(size)
 	for lane := range 2 * fmaLanes {
 		w.draw(random, a[lane%fmaLanes+lane/fmaLanes*c.half():], fmaLanes)
 	}
@@ -220,7 +231,8 @@ func TestRoundingMode(t *testing.T) {
 		func(dst []uint64) { c.split(dst, a, scratch) },
 		func(dst []uint64) { c.join(dst, a, scratch) },
 	}
-	want, got := alignedWords(size), alignedWords(size)
+	want := alignedWords(size)
+	got := alignedWords(size)
 	for i, operation := range operations {
 		operation(want)
 		// The modes round to nearest, down, up, and toward zero. The last one rounds to nearest with denormals as zeros.

@@ -60,9 +60,12 @@ func (c *ifma) scratch() int { return (6*c.n+3*digitBlock)*ifmaLanes + c.partsSc
 
 // buffers splits scratch into the columns of the low and of the high product, the quotient of the low reduction, and the rest.
 func (c *ifma) buffers(scratch []uint64) (low, high, quotient, rest []uint64) {
-	sum, q := (2*c.n+digitBlock)*ifmaLanes, (c.n+digitBlock)*ifmaLanes
-	low, scratch = scratch[:sum], scratch[sum:]
-	high, scratch = scratch[:sum], scratch[sum:]
+	sum := (2*c.n + digitBlock) * ifmaLanes
+	q := (c.n + digitBlock) * ifmaLanes
+	low = scratch[:sum]
+	scratch = scratch[sum:]
+	high = scratch[:sum]
+	scratch = scratch[sum:]
 	return low, high, scratch[:q], scratch[q:]
 }
 
@@ -125,7 +128,8 @@ func (c *ifma) join(wide, a, scratch []uint64) {
 
 func (c *ifma) pick(dst, table, index []uint64) {
 	size := 2 * c.half()
-	dst, index = dst[:size], index[:ifmaLanes]
+	dst = dst[:size]
+	index = index[:ifmaLanes]
 	pickIFMA(&dst[0], &table[0], &index[0], len(table)/size, 2*c.n)
 }
 
@@ -135,7 +139,8 @@ func (c *ifma) share(numbers []uint64) []uint64 { return c.shareTable(numbers, 2
 
 func (c *ifma) pickShared(dst, table, index []uint64) {
 	const perRow = 16
-	dst, index = dst[:2*c.half()], index[:ifmaLanes]
+	dst = dst[:2*c.half()]
+	index = index[:ifmaLanes]
 	pickSharedIFMA(&dst[0], &table[0], &index[0], len(table)/(2*c.n*perRow), 2*c.n)
 }
 

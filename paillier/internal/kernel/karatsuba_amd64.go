@@ -24,7 +24,8 @@ func (c *ifma) partsScratch() int {
 // parts returns the scratch buffers for the middle product and for four differences of n/2 digits and a sign each.
 func (c *ifma) parts(scratch []uint64) (middle []uint64, differences [4]*uint64) {
 	scratch = scratch[c.scratch()-c.partsScratch():]
-	middle, scratch = scratch[:c.n*ifmaLanes], scratch[c.n*ifmaLanes:]
+	middle = scratch[:c.n*ifmaLanes]
+	scratch = scratch[c.n*ifmaLanes:]
 	for i := range differences {
 		differences[i] = &scratch[i*(c.n/2+1)*ifmaLanes]
 	}
@@ -35,7 +36,10 @@ func (c *ifma) parts(scratch []uint64) (middle []uint64, differences [4]*uint64)
 // two parts of p words. Every product then takes three calls: for the lower parts, the upper parts and the differences.
 func (c *ifma) multiplyParts(low, high, a, b, scratch []uint64) {
 	middle, d := c.parts(scratch)
-	h, p, digits, m := c.half(), c.half()/2, c.n/2, c.steps()/2
+	h := c.half()
+	p := c.half() / 2
+	digits := c.n / 2
+	m := c.steps() / 2
 	for i, x := range []*uint64{&a[0], &a[h], &b[0], &b[h]} {
 		differenceIFMA(d[i], x, digits)
 	}
@@ -54,7 +58,10 @@ func (c *ifma) multiplyParts(low, high, a, b, scratch []uint64) {
 // squareParts sets high = 2·a₀a₁ and low = a₀².
 func (c *ifma) squareParts(low, high, a, scratch []uint64) {
 	middle, d := c.parts(scratch)
-	h, p, digits, m := c.half(), c.half()/2, c.n/2, c.steps()/2
+	h := c.half()
+	p := c.half() / 2
+	digits := c.n / 2
+	m := c.steps() / 2
 	differenceIFMA(d[0], &a[0], digits)
 	differenceIFMA(d[1], &a[h], digits)
 

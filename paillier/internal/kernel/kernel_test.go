@@ -50,7 +50,8 @@ func TestLongChains(t *testing.T) {
 			for _, n := range moduli(bits) {
 				m := mustModulus(t, kernel, n)
 				want := edges(n)
-				a, first := mustBatch(t, m, want), mustBatch(t, m, want)
+				a := mustBatch(t, m, want)
+				first := mustBatch(t, m, want)
 				for range 40 {
 					m.Square(a, a)
 					m.Mul(a, first, a)
@@ -71,7 +72,8 @@ func TestBatchesOfEveryCount(t *testing.T) {
 			exponents := make([]*big.Int, count)
 			keys := make([][]byte, count)
 			for i := range numbers {
-				numbers[i], exponents[i] = s.below(m.square), s.below(big.NewInt(1<<60))
+				numbers[i] = s.below(m.square)
+				exponents[i] = s.below(big.NewInt(1 << 60))
 				keys[i] = exponents[i].Bytes() // of various lengths
 			}
 			a, b := mustBatch(t, m, numbers), m.NewBatch(count)
@@ -212,8 +214,11 @@ func TestConcurrentUse(t *testing.T) {
 
 func TestMisuse(t *testing.T) {
 	s := &stream{seed: "misuse"}
-	m, other := mustModulus(t, Portable, s.odd(128)), mustModulus(t, Portable, s.odd(128))
-	one, two, foreign := m.NewBatch(1), m.NewBatch(2), other.NewBatch(1)
+	m := mustModulus(t, Portable, s.odd(128))
+	other := mustModulus(t, Portable, s.odd(128))
+	one := m.NewBatch(1)
+	two := m.NewBatch(2)
+	foreign := other.NewBatch(1)
 	for _, f := range []func(){
 		func() { m.Mul(one, one, two) },
 		func() { m.Mul(one, foreign, one) },

@@ -41,7 +41,8 @@ func (c *lanes52) shareTable(numbers []uint64, block, perRow int) []uint64 {
 	rows := (count + perRow - 1) / perRow
 	table := alignedWords(digits * rows * perRow)
 	for i, x := range numbers {
-		entry, d := i/digits, i%digits
+		entry := i / digits
+		d := i % digits
 		at := (d/block*rows+entry/perRow)*block + d%block
 		table[at*perRow+entry%perRow] = x
 	}

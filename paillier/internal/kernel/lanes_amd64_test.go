@@ -33,7 +33,9 @@ func multiplyLazyHalves(t *testing.T, c core, n *big.Int) {
 	inverse := new(big.Int).ModInverse(r, new(big.Int).Mul(n, n))
 	size := 2 * c.digits() * c.lanes()
 	scratch := alignedWords(c.scratch())
-	a, b, dst := alignedWords(size), alignedWords(size), alignedWords(size)
+	a := alignedWords(size)
+	b := alignedWords(size)
+	dst := alignedWords(size)
 	for shift := range len(halves) {
 		for lane := range c.lanes() {
 			at := func(i int) *big.Int { return halves[(i+shift)%len(halves)] }

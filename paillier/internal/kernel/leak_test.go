@@ -42,7 +42,9 @@ func leakOperations(b *testing.B, kernel string) []leakOperation {
 	m := mustModulus(b, kernel, s.odd(bits))
 	f, err := NewFixedBase(m, big.NewInt(3), 8*length, 5)
 	require.NoError(b, err)
-	dst, x, public := m.NewBatch(count), m.NewBatch(count), m.NewBatch(count)
+	dst := m.NewBatch(count)
+	x := m.NewBatch(count)
+	public := m.NewBatch(count)
 	numbers := func(fixed bool) []byte {
 		var data []byte
 		for range count {
@@ -63,8 +65,10 @@ func leakOperations(b *testing.B, kernel string) []leakOperation {
 			return s.bytes(count * length)
 		}
 	}
-	exponents, long := exponentsOf(length), exponentsOf(longLength)
-	data, flat := make([]byte, len(numbers(true))), make([]byte, count*longLength)
+	exponents := exponentsOf(length)
+	long := exponentsOf(longLength)
+	data := make([]byte, len(numbers(true)))
+	flat := make([]byte, count*longLength)
 	var views, longViews, publicViews [][]byte
 	for i := range count {
 		views = append(views, flat[i*length:(i+1)*length])
@@ -94,12 +98,14 @@ func measureLeak(b *testing.B, o leakOperation) {
 	const variants = 64
 	var secrets [2][variants][]byte
 	for i := range variants {
-		secrets[0][i], secrets[1][i] = o.secret(true), o.secret(false)
+		secrets[0][i] = o.secret(true)
+		secrets[1][i] = o.secret(false)
 	}
 	var times [2][]float64
 	for b.Loop() {
 		choice := rand.IntN(2 * variants)
-		class, i := choice%2, choice/2
+		class := choice % 2
+		i := choice / 2
 		o.load(secrets[class][i])
 		start := time.Now()
 		o.run()

@@ -139,7 +139,8 @@ func (m *Modulus) HalfBytes() int { return (m.n.BitLen() + 7) / 8 }
 
 // constant returns a group with the public x in every lane, in dual form but without conversion to Montgomery form.
 func (m *Modulus) constant(x *big.Int) []uint64 {
-	lanes, digits := m.core.lanes(), m.core.digits()
+	lanes := m.core.lanes()
+	digits := m.core.digits()
 	high, low := new(big.Int).QuoRem(x, m.n, new(big.Int))
 	number := make([]uint64, 2*digits)
 	publicDigits(number[:digits], low, m.core.radix())

@@ -156,7 +156,8 @@ func (m *Modulus) interleaved(bases *Batch, exponents []*big.Int) *Batch {
 	}
 
 	product := m.NewBatch(1)
-	power, lanes := product.group(0), len(e.index)
+	power := product.group(0)
+	lanes := len(e.index)
 	copy(power, m.one)
 	first := (maxBitLen(exponents) - 1) / window * window
 	for bit := first; bit >= 0; bit -= window {
@@ -180,11 +181,13 @@ func (m *Modulus) interleaved(bases *Batch, exponents []*big.Int) *Batch {
 // bucketWindow returns the window width with which the bucket method needs the fewest products, or 0 if interleaving needs fewer.
 // Interleaving costs sixteen products per group for the table, and one and a half per digit, including the scan.
 func bucketWindow(bits, groups int) int {
-	best, bestCost := 0, groups*(bits/4+bits/8+16)
+	best := 0
+	bestCost := groups * (bits/4 + bits/8 + 16)
 	// Each window takes one product for each group, and two for each of its 2^w buckets. The squarings add one for each bit.
 	for w := 2; w <= 10; w++ {
 		if cost := (bits + w - 1) / w * (groups + 2<<w); cost+bits < bestCost {
-			best, bestCost = w, cost+bits
+			best = w
+			bestCost = cost + bits
 		}
 	}
 	return best
@@ -214,7 +217,8 @@ func (m *Modulus) newBuckets(window int) *buckets {
 
 // fill multiplies every number into the bucket for its exponent's digit at bit. Padding lanes go to bucket 0, which is ignored.
 func (b *buckets) fill(bases *Batch, exponents []*big.Int, bit int, scratch []uint64) {
-	size, lanes := len(b.picked), len(b.index)
+	size := len(b.picked)
+	lanes := len(b.index)
 	for at := 0; at < len(b.words); at += size {
 		copy(b.words[at:], b.m.one)
 	}

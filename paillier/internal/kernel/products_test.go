@@ -44,7 +44,8 @@ func TestProductOfPowers(t *testing.T) {
 		m := mustModulus(t, kernel, s.odd(256))
 		for _, c := range []struct{ count, bits int }{{0, 0}, {1, 128}, {5, 1}, {8, 0}, {9, 128}, {200, 128}, {700, 128}, {300, 33}} {
 			t.Run(fmt.Sprint(c), func(t *testing.T) {
-				numbers, exponents := make([]*big.Int, c.count), make([]*big.Int, c.count)
+				numbers := make([]*big.Int, c.count)
+				exponents := make([]*big.Int, c.count)
 				want := big.NewInt(1)
 				for i := range numbers {
 					numbers[i] = s.below(m.square)

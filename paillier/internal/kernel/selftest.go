@@ -29,7 +29,9 @@ func multipliesCorrectly(m *Modulus) bool {
 		a := new(big.Int).Exp(big.NewInt(5), big.NewInt(2000+lane), m.square)
 		b := new(big.Int).Exp(big.NewInt(7), big.NewInt(2000+lane), m.square)
 		product := new(big.Int).Mul(a, b)
-		as, bs, want = append(as, a), append(bs, b), append(want, product.Exp(product, big.NewInt(2), m.square))
+		as = append(as, a)
+		bs = append(bs, b)
+		want = append(want, product.Exp(product, big.NewInt(2), m.square))
 	}
 
 	a, b := m.NewBatch(lanes), m.NewBatch(lanes)

@@ -22,7 +22,8 @@ func TestAWrongKernelIsLeftOut(t *testing.T) {
 		if !multipliesCorrectly(m) {
 			t.Errorf("%s fails its self-test", kernel)
 		}
-		if m.core = (offByOne{m.core}); multipliesCorrectly(m) {
+		m.core = (offByOne{m.core})
+		if multipliesCorrectly(m) {
 			t.Errorf("%s passes with a wrong bit", kernel)
 		}
 	}

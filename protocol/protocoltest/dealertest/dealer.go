@@ -65,7 +65,8 @@ func (p *party) additiveShare(v wide.Element) (own wide.Element) {
 		if j < p.n {
 			share = p.dealer.Element()
 		}
-		if v = wide.Sub(v, share); j == p.self {
+		v = wide.Sub(v, share)
+		if j == p.self {
 			own = share
 		}
 	}
@@ -88,12 +89,14 @@ func (p *party) exchange(own []wide.Element, counts []int) ([][]wide.Element, er
 	for j := 1; j <= p.n; j++ {
 		if j != p.self {
 			p.channel.Send(j, body)
-			p.bytes, p.messages = p.bytes+int64(len(body)), p.messages+1
+			p.bytes += int64(len(body))
+			p.messages++
 		}
 	}
 
 	for j := 1; j <= p.n; j++ {
-		if lists[j] = own; j == p.self {
+		lists[j] = own
+		if j == p.self {
 			continue
 		}
 		body, err := p.channel.Receive(j)

@@ -28,7 +28,8 @@ func (p *party) Reduce(sums []spdz.Sum) ([]spdz.Shares, error) {
 			continue
 		}
 
-		mask, maskHigh := make([]wide.Element, results[i].Len()), make([]wide.Element, results[i].Len())
+		mask := make([]wide.Element, results[i].Len())
+		maskHigh := make([]wide.Element, results[i].Len())
 		for k := range mask {
 			mask[k] = p.ideal.Below(s.Bits + spdz.DefaultHiding)
 			maskHigh[k] = mask[k].Shift(uint(s.Shift))
@@ -38,7 +39,8 @@ func (p *party) Reduce(sums []spdz.Sum) ([]spdz.Shares, error) {
 		hidden := p.deal(mask)
 		wide.AddTo(hidden.Value, results[i].Value)
 		wide.AddTo(hidden.MAC, results[i].MAC)
-		masked, high = concat(masked, hidden), concat(high, p.deal(maskHigh))
+		masked = concat(masked, hidden)
+		high = concat(high, p.deal(maskHigh))
 	}
 	if masked.Len() == 0 {
 		return results, nil
@@ -107,7 +109,8 @@ func (p *party) multiply(sums []spdz.Sum) ([]spdz.Shares, error) {
 		}
 	}
 
-	results, at := make([]spdz.Shares, len(sums)), 0
+	results := make([]spdz.Shares, len(sums))
+	at := 0
 	for i, s := range sums {
 		count := s.Rows * s.Cols
 		results[i] = spdz.Shares{Value: make([]wide.Element, count), MAC: make([]wide.Element, count)}
@@ -117,8 +120,10 @@ func (p *party) multiply(sums []spdz.Sum) ([]spdz.Shares, error) {
 		}
 
 		for _, t := range s.Terms {
-			middle, end := at+t.A.Len(), at+t.A.Len()+t.B.Len()
-			e, d := opened[at:middle], opened[middle:end]
+			middle := at + t.A.Len()
+			end := at + t.A.Len() + t.B.Len()
+			e := opened[at:middle]
+			d := opened[middle:end]
 			public := product(s, t, e, d)
 			for _, of := range []struct{ result, masks, c []wide.Element }{{results[i].Value, masks.Value, products[0].Value},
 				{results[i].MAC, masks.MAC, products[0].MAC}} {
@@ -129,7 +134,8 @@ func (p *party) multiply(sums []spdz.Sum) ([]spdz.Shares, error) {
 			for k, v := range public {
 				p.addPublic(results[i], k, wide.Mul(t.PublicTimes, v))
 			}
-			at, products = end, products[1:]
+			at = end
+			products = products[1:]
 		}
 	}
 	return results, nil

@@ -115,7 +115,8 @@ func (r *runState) apply(party int, e interactive.Effects) {
 	}
 
 	if e.Done {
-		r.done[party], r.report.Errors[party] = true, e.Err
+		r.done[party] = true
+		r.report.Errors[party] = e.Err
 	}
 }
 
@@ -134,7 +135,8 @@ func (r *runState) deliver(i int) {
 		return
 	}
 
-	body, delivered := m.Body, true
+	body := m.Body
+	delivered := true
 	if r.o.Tamper != nil {
 		body, delivered = r.o.Tamper(l.from, l.to, l.number, m.Body)
 	}

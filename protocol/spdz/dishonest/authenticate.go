@@ -31,7 +31,8 @@ func (p *party) authenticate(own []wide.Element, counts []int) ([]*authenticated
 
 // authenticateOwn is the sending half of authenticate. It returns the message for each other party.
 func (p *party) authenticateOwn(own []wide.Element, counts []int) ([]*authenticated, [][]byte) {
-	list, to := make([]*authenticated, p.n+1), make([][]byte, p.n+1)
+	list := make([]*authenticated, p.n+1)
+	to := make([][]byte, p.n+1)
 	for j := 1; j <= p.n; j++ {
 		if counts[j] > 0 {
 			list[j] = &authenticated{owner: j, value: make([]wide.Element, counts[j]+1), tags: make([][]wide.Element, p.n+1)}
@@ -69,7 +70,8 @@ func (p *party) authenticateOthers(list []*authenticated, from [][]byte) error {
 // linear combination with its tag (MASCOT, Π_⟦·⟧, Input). The caller must toss a coin first. A malicious owner passes only by
 // guessing the digits of Δ in which it cheated, and must still guess the other digits to forge a MAC.
 func (p *party) proveTags(list []*authenticated) error {
-	sums, to := make([][]wide.Element, p.n+1), make([][]byte, p.n+1)
+	sums := make([][]wide.Element, p.n+1)
+	to := make([][]byte, p.n+1)
 	for j, o := range list {
 		if o == nil {
 			continue

@@ -22,7 +22,8 @@ func measured(b *testing.B, code func(e *spdz.Engine) error) {
 		for i := range programs {
 			programs[i] = program(Config{}, 1, nil, func(_ *party, e *spdz.Engine) error {
 				if i == 0 {
-					before, began = e.Cost(), processor.Time().Seconds()
+					before = e.Cost()
+					began = processor.Time().Seconds()
 				}
 				err := code(e)
 				if i == 0 {

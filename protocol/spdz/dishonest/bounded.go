@@ -155,7 +155,8 @@ func (b *boundedInput) packBits(numbers []wide.Element, hiding wide.Element) []t
 			if at%128 == 0 {
 				bits = append(bits, transfer.Key{})
 			}
-			bit, last := bitOf(v, k), &bits[len(bits)-1]
+			bit := bitOf(v, k)
+			last := &bits[len(bits)-1]
 			if at%128 < 64 {
 				last.Lo |= bit << (at % 64)
 			} else {
@@ -180,7 +181,8 @@ func (p *party) combineBits(b *boundedInput, of int, bits []wide.Element) wide.E
 	coins := p.coins("tags", []byte{byte(of)})
 	var sum wide.Element
 	for i := range b.counts[of] + 1 {
-		width, factor := hidingBits, p.coefficient(coins)
+		width := hidingBits
+		factor := p.coefficient(coins)
 		if i == b.counts[of] {
 			factor = wide.FromInt(1)
 		} else {
@@ -192,7 +194,8 @@ func (p *party) combineBits(b *boundedInput, of int, bits []wide.Element) wide.E
 		for k := width - 1; k >= 0; k-- {
 			number = wide.Add(wide.Add(number, number), bits[k])
 		}
-		sum, bits = wide.Add(sum, wide.Mul(factor, number)), bits[width:]
+		sum = wide.Add(sum, wide.Mul(factor, number))
+		bits = bits[width:]
 	}
 	return sum
 }

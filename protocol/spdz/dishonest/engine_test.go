@@ -34,7 +34,8 @@ func newOperands(e *spdz.Engine, rows, inner, cols int, seed uint64) (*operands,
 		o.b = append(o.b, exact(4*random.Float64()-2))
 	}
 	shapes := make([]spdz.Shape, e.Parties()+1)
-	shapes[1], shapes[2] = spdz.Shape{Rows: rows, Cols: inner}, spdz.Shape{Rows: inner, Cols: cols}
+	shapes[1] = spdz.Shape{Rows: rows, Cols: inner}
+	shapes[2] = spdz.Shape{Rows: inner, Cols: cols}
 	var own []float64
 	switch e.Self() {
 	case 1:
@@ -98,7 +99,8 @@ func checkOperations(e *spdz.Engine, rows, inner, cols int, seed uint64) error {
 		return err
 	}
 	within := math.Ldexp(float64(e.Parties())/2+0.5, -spdz.DefaultFraction)
-	product, square := make([]float64, rows*cols), make([]float64, rows*inner)
+	product := make([]float64, rows*cols)
+	square := make([]float64, rows*inner)
 	for i := range rows {
 		for j := range cols {
 			for k := range inner {
@@ -227,7 +229,8 @@ func TestLargeProductsAreCut(t *testing.T) {
 			if err := opensTo(e, "a long list", s, long, 0); err != nil {
 				return err
 			}
-			a, b := make([]float64, rows*inner), make([]float64, inner*cols)
+			a := make([]float64, rows*inner)
+			b := make([]float64, inner*cols)
 			for i := range a {
 				a[i] = float64(i % 3)
 			}

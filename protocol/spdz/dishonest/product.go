@@ -65,7 +65,8 @@ func groupProducts(sums []spdz.Sum) []*product {
 
 // add appends a row to the left operand.
 func (q *product) add(row spdz.Shares, to destination) {
-	q.a, q.rows = join(q.a, row), append(q.rows, to)
+	q.a = join(q.a, row)
+	q.rows = append(q.rows, to)
 	q.shape.rows++
 }
 
@@ -86,7 +87,8 @@ func packScalars(single []*product) (list []*product) {
 		p := unfilled[rows]
 		if p == nil {
 			p = &product{shape: shape{0, 1, 0}}
-			unfilled[rows], list = p, append(list, p)
+			unfilled[rows] = p
+			list = append(list, p)
 		}
 
 		for i, to := range q.rows {
@@ -94,7 +96,8 @@ func packScalars(single []*product) (list []*product) {
 			p.add(part(q.a, i, i+1), to)
 		}
 		p.b = join(p.b, q.b)
-		if p.shape.cols++; p.cols == best {
+		p.shape.cols++
+		if p.cols == best {
 			delete(unfilled, rows)
 		}
 	}
@@ -177,12 +180,14 @@ func (p *party) multiply(sums []spdz.Sum, pieces []*piece) ([]spdz.Shares, error
 	}
 
 	for _, q := range pieces {
-		sizeA, sizeB := q.rows*q.inner, q.inner*q.cols
+		sizeA := q.rows * q.inner
+		sizeB := q.inner * q.cols
 		product := q.triple.product(p, opened[:sizeA], opened[sizeA:sizeA+sizeB])
 		for i := range q.rows {
 			to := q.of.rows[q.row+i]
 			// A row of merged scalar products (packScalars) has one wanted column, which may lie in another piece.
-			if k := to.column - q.col; to.column >= 0 {
+			k := to.column - q.col
+			if to.column >= 0 {
 				if k >= 0 && k < q.cols {
 					accumulate(part(results[to.result], to.at, to.at+1), to.coefficient, part(product, i*q.cols+k, i*q.cols+k+1))
 				}
@@ -202,7 +207,8 @@ func (t *triple) product(p *party, epsilon, delta []wide.Element) spdz.Shares {
 	addTo(r, publicTimes(epsilon, t.b, t.rows, t.inner, t.cols))
 	addTo(r, timesPublic(t.a, delta, t.rows, t.inner, t.cols))
 
-	public, one := make([]wide.Element, t.rows*t.cols), p.One()
+	public := make([]wide.Element, t.rows*t.cols)
+	one := p.One()
 	wide.MatMul(public, epsilon, delta, t.rows, t.inner, t.cols)
 	wide.Accumulate(r.Value, one.Value[0], public)
 	wide.Accumulate(r.MAC, one.MAC[0], public)

@@ -16,7 +16,8 @@ func (p *party) Input(counts []int, own []wide.Element, width int) ([]spdz.Share
 	perBatch := 1 + p.maxBatch/(transfer.ProductSize+(width+1)*transfer.KeySize)
 	out := make([]spdz.Shares, p.n+1)
 	for {
-		batch, more := make([]int, p.n+1), false
+		batch := make([]int, p.n+1)
+		more := false
 		for j := 1; j <= p.n; j++ {
 			batch[j] = min(perBatch, counts[j]-out[j].Len())
 			more = more || batch[j] > 0
@@ -103,7 +104,8 @@ func (p *party) Reduce(sums []spdz.Sum) ([]spdz.Shares, error) {
 		return nil, err
 	}
 
-	masked, masks := spdz.Shares{}, make([][]*mask, len(sums))
+	masked := spdz.Shares{}
+	masks := make([][]*mask, len(sums))
 	for i, s := range sums {
 		if s.Shift == 0 {
 			continue
@@ -139,7 +141,8 @@ func (p *party) Reduce(sums []spdz.Sum) ([]spdz.Shares, error) {
 
 // demandOf splits the products of the sums into pieces, and counts the triples and masks that they need.
 func (p *party) demandOf(sums []spdz.Sum) ([]*piece, demand, error) {
-	n, pieces := newDemand(), splitProducts(groupProducts(sums), p.maxBatch)
+	n := newDemand()
+	pieces := splitProducts(groupProducts(sums), p.maxBatch)
 	for _, q := range pieces {
 		n.triples[q.canonical()]++
 	}

@@ -72,7 +72,8 @@ type rehearsal struct {
 func (r *rehearsal) Rehearse(int, func(*spdz.Engine) error) error { return nil }
 
 func (r *rehearsal) countOpening(numbers int) {
-	r.sent, r.rounds = r.sent+int64(wide.Size*numbers), r.rounds+1
+	r.sent += int64(wide.Size * numbers)
+	r.rounds++
 }
 
 func (r *rehearsal) One() spdz.Shares { return newShares(1) }
@@ -117,7 +118,8 @@ func (r *rehearsal) Reduce(sums []spdz.Sum) ([]spdz.Shares, error) {
 
 func (r *rehearsal) Draw(count int) (spdz.Shares, error) {
 	// The three rounds of party.deal: authenticate, toss a coin, prove the tags.
-	r.sent, r.rounds = r.sent+int64(count*bytesOfNumber(0)), r.rounds+3
+	r.sent += int64(count * bytesOfNumber(0))
+	r.rounds += 3
 	return newShares(count), nil
 }
 

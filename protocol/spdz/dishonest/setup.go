@@ -64,7 +64,9 @@ func (p *party) runBaseOTs() error {
 		return nil
 	}
 
-	offers, choices, to := make([]*transfer.BaseOffer, p.n+1), make([]*transfer.BaseChoice, p.n+1), make([][]byte, p.n+1)
+	offers := make([]*transfer.BaseOffer, p.n+1)
+	choices := make([]*transfer.BaseChoice, p.n+1)
+	to := make([][]byte, p.n+1)
 	for j := 1; j <= p.n; j++ {
 		if j != p.self {
 			offers[j] = transfer.NewBaseOffer(p.expander, p.session("base", p.self, j))
@@ -142,7 +144,8 @@ func (p *party) choose(factors [][]wide.Element, count int) (keys [][]transfer.K
 
 // chooseBits runs count random OTs in each direction with every other party. choices holds this party's choice bits, 128 to a key.
 func (p *party) chooseBits(choices [][]transfer.Key, count int) (keys [][]transfer.Key, pairs [][][2]transfer.Key, err error) {
-	keys, pairs = make([][]transfer.Key, p.n+1), make([][][2]transfer.Key, p.n+1)
+	keys = make([][]transfer.Key, p.n+1)
+	pairs = make([][][2]transfer.Key, p.n+1)
 	to := make([][]byte, p.n+1)
 	_ = p.forEachPeer(func(j int, q *peer) error {
 		to[j], keys[j] = q.chooser.Choose(choices[j], count, p.randomKey())

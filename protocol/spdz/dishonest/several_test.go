@@ -67,7 +67,8 @@ func TestNobodyChoosesTheCoin(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		own, before := p.coin.own, p.coin.seed
+		own := p.coin.own
+		before := p.coin.seed
 		for range 1 << 18 { // other commitments to its next coin
 			next := p.commitCoin()
 			said := append(own[:len(own):len(own)], next[:]...)

@@ -161,7 +161,8 @@ func (p *party) stockTriples(missing map[shape]int) error {
 	})
 
 	for len(list) > 0 {
-		count, size := 1, list[0].bytes()
+		count := 1
+		size := list[0].bytes()
 		for count < len(list) && size+list[count].bytes() <= p.maxBatch {
 			size += list[count].bytes()
 			count++
@@ -234,7 +235,8 @@ func (p *party) makeMasks(shifts []int) error {
 	var widths []int
 	for _, shift := range shifts {
 		for _, width := range []int{shift, p.maskBits() - shift} {
-			widths, numbers = append(widths, width), append(numbers, p.expander.Below(width))
+			widths = append(widths, width)
+			numbers = append(numbers, p.expander.Below(width))
 		}
 	}
 
@@ -248,7 +250,8 @@ func (p *party) makeMasks(shifts []int) error {
 		addTo(sum, s)
 	}
 	for i, shift := range shifts {
-		whole, high := newShares(1), part(sum, 2*i+1, 2*i+2)
+		whole := newShares(1)
+		high := part(sum, 2*i+1, 2*i+2)
 		addTo(whole, part(sum, 2*i, 2*i+1))
 		accumulate(whole, wide.PowerOfTwo(shift), high)
 		p.stock.masks[shift] = append(p.stock.masks[shift], &mask{whole: whole, high: high})

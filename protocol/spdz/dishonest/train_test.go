@@ -20,9 +20,11 @@ var cubic = spdz.Activation{Polynomial: model.Polynomial{Interval: 4, Coefficien
 
 // network trains on rows of both parties, half of them each, and opens the weights.
 func network(e *spdz.Engine, t spdz.Training, rows int) ([]float64, error) {
-	x, y, half := table(rows, t.Inputs), table(rows, 1), rows/2
-	shapes, labels := []spdz.Shape{{}, {Rows: half, Cols: t.Inputs}, {Rows: half, Cols: t.Inputs}},
-		[]spdz.Shape{{}, {Rows: half, Cols: 1}, {Rows: half, Cols: 1}}
+	x := table(rows, t.Inputs)
+	y := table(rows, 1)
+	half := rows / 2
+	shapes := []spdz.Shape{{}, {Rows: half, Cols: t.Inputs}, {Rows: half, Cols: t.Inputs}}
+	labels := []spdz.Shape{{}, {Rows: half, Cols: 1}, {Rows: half, Cols: 1}}
 	at := (e.Self() - 1) * half
 	xs, err := e.Input(shapes, x[at*t.Inputs:(at+half)*t.Inputs], 1)
 	if err != nil {
@@ -70,7 +72,8 @@ func inTheClear(t testing.TB, c spdz.Training, rows int) (weights, bounds []floa
 
 // table returns numbers in ±½.
 func table(rows, cols int) []float64 {
-	random, list := rand.New(rand.NewPCG(uint64(cols), 1)), make([]float64, rows*cols)
+	random := rand.New(rand.NewPCG(uint64(cols), 1))
+	list := make([]float64, rows*cols)
 	for i := range list {
 		list[i] = random.Float64() - 0.5
 	}
@@ -115,7 +118,8 @@ func TestNetworks(t *testing.T) {
 			},
 		}, code)
 		t.Logf("%s: %d messages, %d rounds, %d bytes", name, len(lengths), report.Rounds, report.Sent[1])
-		some, names := long.Some(t, 41), slices.Sorted(maps.Keys(ways))
+		some := long.Some(t, 41)
+		names := slices.Sorted(maps.Keys(ways))
 		for number, length := range lengths {
 			if length == 0 || !some() {
 				continue

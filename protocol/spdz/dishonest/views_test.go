@@ -37,7 +37,8 @@ func (v *view) reads(secrets []wide.Element) bool {
 	wanted := map[wide.Element]bool{}
 	for _, s := range secrets {
 		for _, c := range append(v.challenges, wide.FromInt(1)) {
-			wanted[wide.Mul(c, s)], wanted[wide.Neg(wide.Mul(c, s))] = true, true
+			wanted[wide.Mul(c, s)] = true
+			wanted[wide.Neg(wide.Mul(c, s))] = true
 		}
 	}
 	for _, z := range v.responses {
@@ -66,11 +67,13 @@ func TestViewsOfAllButOneHoldNothing(t *testing.T) {
 				v.opened = append(v.opened, numbers...)
 				return
 			}
-			secrets, hiding = append(secrets, numbers[:len(numbers)-1]...), append(hiding, numbers[len(numbers)-1])
+			secrets = append(secrets, numbers[:len(numbers)-1]...)
+			hiding = append(hiding, numbers[len(numbers)-1])
 		}
 		var large, small []wide.Element
 		if p.self == 1 {
-			large, small = []wide.Element{p.expander.Element()}, []wide.Element{{Lo: 123456789}}
+			large = []wide.Element{p.expander.Element()}
+			small = []wide.Element{{Lo: 123456789}}
 		}
 		list, err := p.Input([]int{0, 1, 0, 0}, large, 0)
 		if err != nil {
@@ -123,7 +126,8 @@ func TestABitOfAFactorIsNoneOfTheTriple(t *testing.T) {
 	long.SkipIfShort(t)
 
 	const runs = 120
-	passed, same := 0, 0
+	passed := 0
+	same := 0
 	for seed := range uint64(runs) {
 		var b wide.Element
 		const factor = transfer.TreeSize + transfer.ProductSize

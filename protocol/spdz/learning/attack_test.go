@@ -23,9 +23,12 @@ func TestFalseScales(t *testing.T) {
 		c := newCohort(t, hospitals, 1)
 		p := c.plan(hospitals, Settings{})
 		step, _ := p.Program.Next(p.Program.Start())
-		random, limit, trained := rand.New(rand.NewPCG(1, 1)), int64(hospitals)*step.Codec.Limit(), 0
+		random := rand.New(rand.NewPCG(1, 1))
+		limit := int64(hospitals) * step.Codec.Limit()
+		trained := 0
 		for range 3000 {
-			sums, values := make([]int64, step.Length), make([]float64, step.Length)
+			sums := make([]int64, step.Length)
+			values := make([]float64, step.Length)
 			sums[0] = int64(1+random.IntN(1<<random.IntN(14))) << step.Codec.FractionBits
 			for i := range sums[1:] {
 				sums[1+i] = int64(random.Float64() * float64(sums[0])) // some are possible
@@ -76,13 +79,16 @@ func (l liar) program(p *Plan) interactive.Program {
 		if err := r.checkAttempts(); err != nil {
 			return err
 		}
-		update, d, rows := make([]float64, len(l.known)), p.Training.Inputs, l.known[0]+float64(l.first)
+		update := make([]float64, len(l.known))
+		d := p.Training.Inputs
+		rows := l.known[0] + float64(l.first)
 		for j := range d {
 			variance := 0.25
 			if l.far {
 				variance = 0x1p-30
 			}
-			update[1+j], update[1+d+j] = 0.5*rows-l.known[1+j], (0.25+variance)*rows-l.known[1+d+j]
+			update[1+j] = 0.5*rows - l.known[1+j]
+			update[1+d+j] = (0.25+variance)*rows - l.known[1+d+j]
 		}
 		update[0] = float64(l.first)
 		if err := r.aggregate(p.Program.Unlimited(), update); err != nil {

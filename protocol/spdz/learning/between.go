@@ -84,7 +84,8 @@ func (p *Plan) Forecast(rows int) (spdz.Cost, error) {
 	// deviation.
 	z := model.Standardiser{}
 	for _, r := range p.Program.Plan().Task.Ranges() {
-		z.Mean, z.SD = append(z.Mean, r[0]), append(z.SD, r[1]-r[0])
+		z.Mean = append(z.Mean, r[0])
+		z.SD = append(z.SD, r[1]-r[0])
 	}
 	fraction, err := p.fraction(z, rows)
 	if err != nil {

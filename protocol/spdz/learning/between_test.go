@@ -35,7 +35,8 @@ func ofTwo(t *testing.T, activation string) *cohort {
 	if activation != "" {
 		task.Model = model.ModelSettings{Kind: "mlp", Hidden: []int{3}, Activation: activation}
 	}
-	plan.Task, plan.Rate = &task, 0.5
+	plan.Task = &task
+	plan.Rate = 0.5
 	var err error
 	c.program, err = model.NewProgram(plan)
 	require.NoError(c.t, err)
@@ -106,9 +107,11 @@ func TestNothingElseOpensBetweenTwo(t *testing.T) {
 			},
 		})
 		require.NoError(t, report.Err())
-		opened, zeros := 0, 0
+		opened := 0
+		zeros := 0
 		for i, body := range told[1] {
-			sum, other := make([]wide.Element, len(body)/wide.Size), make([]wide.Element, len(body)/wide.Size)
+			sum := make([]wide.Element, len(body)/wide.Size)
+			other := make([]wide.Element, len(body)/wide.Size)
 			if wide.Decode(sum, body) != nil || wide.Decode(other, told[2][i]) != nil {
 				continue // no shares
 			}
@@ -121,7 +124,8 @@ func TestNothingElseOpensBetweenTwo(t *testing.T) {
 				}
 			}
 		}
-		scales, kept := 1+2*p.Training.Inputs, p.Training.Epochs*(2*(1+len(p.Training.Hidden))+1)
+		scales := 1 + 2*p.Training.Inputs
+		kept := p.Training.Epochs * (2*(1+len(p.Training.Hidden)) + 1)
 		step, _ := p.Program.Next(p.Program.Start())
 		if opened != scales+p.Training.Size() || zeros != step.Length-scales+kept {
 			t.Errorf("%q: %d numbers and %d zeros opened; %d means and spreads, %d weights and %d promises should have", activation,
@@ -146,7 +150,8 @@ func TestForecast(t *testing.T) {
 		if units != nil {
 			task.Model = model.ModelSettings{Kind: "mlp", Hidden: units, Activation: "sigmoid"}
 		}
-		plan.Task, plan.Rounds = &task, 1
+		plan.Task = &task
+		plan.Rounds = 1
 		program, err := model.NewProgram(plan)
 		require.NoError(t, err)
 		p, err := NewPlan(program, 2, Settings{})

@@ -90,7 +90,9 @@ func (p *Plan) fraction(z model.Standardiser, rows int) (int, error) {
 		rows = min(rows, b)
 	}
 	training := p.Training
-	training.Epochs, training.Every, training.Batch = 2, 2, 0
+	training.Epochs = 2
+	training.Every = 2
+	training.Batch = 0
 
 	var tooLarge *spdz.RangeError
 	for fraction := maxFraction; fraction >= minFraction; fraction-- {

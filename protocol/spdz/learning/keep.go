@@ -38,7 +38,8 @@ func decodeSavedState(data []byte) (k savedState, err error) {
 		return k, errors.New("decode what was kept: too short")
 	}
 
-	length, data := binary.LittleEndian.Uint32(data), data[4:]
+	length := binary.LittleEndian.Uint32(data)
+	data = data[4:]
 	if k.state, err = model.UnmarshalState(data[:length]); err != nil {
 		return k, fmt.Errorf("decode what was kept: %w", err)
 	}
@@ -113,7 +114,9 @@ func (r *run) resume() error {
 	}
 
 	r.result.State = r.saved[0].state
-	r.x, r.y, r.weights = r.resumed.X, r.resumed.Y, r.resumed.Weights
+	r.x = r.resumed.X
+	r.y = r.resumed.Y
+	r.weights = r.resumed.Weights
 	return r.chooseFraction(*r.result.State.Standardiser, r.x.Rows)
 }
 

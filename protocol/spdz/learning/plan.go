@@ -117,7 +117,8 @@ func NewPlan(p *model.Program, parties int, s Settings) (*Plan, error) {
 
 // setGuard translates Settings.Guard into the training's guard and clipping.
 func (p *Plan) setGuard() error {
-	switch t := &p.Training; p.Guard {
+	t := &p.Training
+	switch p.Guard {
 	case "", GuardHalve:
 	case GuardStop:
 		t.Guard = spdz.Stop
@@ -125,7 +126,8 @@ func (p *Plan) setGuard() error {
 		if !t.Activation.Curved() && !t.Output.Curved() {
 			return fmt.Errorf("train on shares: guard %q is about sigmoids and polynomials, and this model has none", p.Guard)
 		}
-		t.Activation.Clip, t.Output.Clip = t.Activation.Curved(), t.Output.Curved()
+		t.Activation.Clip = t.Activation.Curved()
+		t.Output.Clip = t.Output.Curved()
 	default:
 		return fmt.Errorf("train on shares: guard %q is none of %q, %q, %q", p.Guard, GuardHalve, GuardStop, GuardClip)
 	}
@@ -182,9 +184,11 @@ func (p *Plan) network(t *model.Task) (n spdz.Network, err error) {
 
 // approximate returns the polynomial approximation of the sigmoid or of tanh.
 func (p *Plan) approximate(name string) (spdz.Activation, error) {
-	interval, degree := float64(sigmoidInterval), sigmoidDegree
+	interval := float64(sigmoidInterval)
+	degree := sigmoidDegree
 	if p.BetweenTwo() {
-		interval, degree = twoPartyInterval, twoPartyDegree
+		interval = twoPartyInterval
+		degree = twoPartyDegree
 	}
 	if name == "tanh" { // tanh x = 2σ(2x) − 1
 		interval /= 2
@@ -229,7 +233,8 @@ func (p *Plan) isLinear() bool {
 // unscaled converts trained weights to the scales of the stored model: the unclamped standard deviations and, for a linear
 // regression, the original label.
 func (p *Plan) unscaled(z model.Standardiser, w []float64) []float64 {
-	r, clamped := slices.Clone(w), p.clampSDs(z)
+	r := slices.Clone(w)
+	clamped := p.clampSDs(z)
 	// Only the first layer sees the features. Without hidden layers it is the one output unit.
 	// Each unit has a bias followed by one weight for each feature.
 	for unit := range append(p.Training.Hidden, 1)[0] {

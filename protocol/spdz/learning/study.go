@@ -132,7 +132,8 @@ func (r *run) steps() ([]step, error) {
 
 // finish stores the result and waits until all hospitals have stored theirs.
 func (r *run) finish() error {
-	r.result.Ranges, r.result.Cost = r.engine.Ranges(), r.engine.Cost()
+	r.result.Ranges = r.engine.Ranges()
+	r.result.Cost = r.engine.Cost()
 	if r.Finish != nil {
 		if err := r.Finish(r.result); err != nil {
 			return fmt.Errorf("keep the result: %w", err)
@@ -229,9 +230,11 @@ func (r *run) share() error {
 		return err
 	}
 
-	features, labels := make([]spdz.Shape, r.Parties+1), make([]spdz.Shape, r.Parties+1)
+	features := make([]spdz.Shape, r.Parties+1)
+	labels := make([]spdz.Shape, r.Parties+1)
 	for party, rows := range r.result.Rows {
-		features[party], labels[party] = spdz.Shape{Rows: rows, Cols: r.Training.Inputs}, spdz.Shape{Rows: rows, Cols: 1}
+		features[party] = spdz.Shape{Rows: rows, Cols: r.Training.Inputs}
+		labels[party] = spdz.Shape{Rows: rows, Cols: 1}
 	}
 
 	total := 0
@@ -250,7 +253,8 @@ func (r *run) share() error {
 	if err != nil {
 		return err
 	}
-	r.x, r.y = r.engine.Stack(xs[1:]...), r.engine.Stack(ys[1:]...)
+	r.x = r.engine.Stack(xs[1:]...)
+	r.y = r.engine.Stack(ys[1:]...)
 	return nil
 }
 
@@ -273,13 +277,15 @@ func (r *run) announceRows(own *model.Dataset) ([]int, error) {
 // checkRows rejects row counts that disagree with the total behind the standardisation. It also rejects a hospital with very few
 // rows, which would obtain a model of the other hospitals' patients alone.
 func (r *run) checkRows(z model.Standardiser) error {
-	minRows, total := r.Program.Plan().SmallestGroup, 0
+	minRows := r.Program.Plan().SmallestGroup
+	total := 0
 	if r.BetweenTwo() {
 		minRows = model.SmallestGroup
 	}
 
 	for party, rows := range r.result.Rows[1:] {
-		if total += rows; rows < minRows {
+		total += rows
+		if rows < minRows {
 			return fmt.Errorf("party %d announces %d rows, it takes at least %d", party+1, rows, minRows)
 		}
 	}
@@ -332,7 +338,9 @@ func (r *run) train() error {
 	if err != nil {
 		return err
 	}
-	r.weights, r.result.Rate, r.result.Halvings = out.Weights, out.Rate, out.Halvings
+	r.weights = out.Weights
+	r.result.Rate = out.Rate
+	r.result.Halvings = out.Halvings
 	return nil
 }
 

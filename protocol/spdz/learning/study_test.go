@@ -74,7 +74,8 @@ func (c *cohort) run(p *Plan, who []int, disks []disk, o interactivetest.Options
 			Seed:  [32]byte{byte(o.Seed), byte(h), byte(len(who))},
 		}
 		if disks != nil {
-			study.Kept, study.Keep = disks[h], disks[h].keep
+			study.Kept = disks[h]
+			study.Keep = disks[h].keep
 		}
 		programs = append(programs, func(ch *interactive.Channel) (err error) {
 			results[i], err = study.Run(ch)
@@ -196,7 +197,8 @@ func TestManyCrashes(t *testing.T) {
 		c := newCohort(t, n, 15)
 		p := c.plan(n, Settings{Passive: seed%10 > 0})
 		random := rand.New(rand.NewPCG(seed, 1))
-		disks, who := make([]disk, n), make([]int, n)
+		disks := make([]disk, n)
+		who := make([]int, n)
 		for i := range who {
 			who[i] = i
 		}

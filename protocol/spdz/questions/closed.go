@@ -18,7 +18,8 @@ const StepFit = "fit"
 
 // fit fits the regression of question i entirely on shares.
 func (r *run) fit(i int, q *analysis.Question) error {
-	known, fits := r.known(i), r.logistic
+	known := r.known(i)
+	fits := r.logistic
 	if q.Linear() {
 		fits = r.linear
 	}
@@ -60,7 +61,8 @@ func (r *run) linear(q *analysis.Question, patients int) (varying []int, fit *sp
 		return nil, nil, err
 	}
 
-	all, k := e.Total(list), len(own.Sums)
+	all := e.Total(list)
+	k := len(own.Sums)
 	if varying, err = e.VaryingSums(all.Part(0, k), all.Part(k, 2*k), patients, analysis.MomentBits); err != nil {
 		return nil, nil, err
 	}
@@ -79,10 +81,12 @@ func (r *run) linear(q *analysis.Question, patients int) (varying []int, fit *sp
 		}
 	}
 
-	moments, revealed := spdz.Moments{Size: own.Size, Factors: list, Own: own.Factor, Patients: patients}, varying
+	moments := spdz.Moments{Size: own.Size, Factors: list, Own: own.Factor, Patients: patients}
+	revealed := varying
 	moments.Combine = submatrix(own.Combine, varying)
 	if own.Strata {
-		moments.Told, revealed = slopes(len(varying)), varying[1:]
+		moments.Told = slopes(len(varying))
+		revealed = varying[1:]
 	}
 	fit, err = e.Linear(moments, varying)
 	return revealed, fit, err
@@ -111,7 +115,8 @@ func (r *run) logistic(q *analysis.Question, patients int) (varying []int, fit *
 		return nil, nil, err
 	}
 
-	rows.X, rows.Combine = r.engine.Columns(rows.X, varying), submatrix(own.Combine, varying)
+	rows.X = r.engine.Columns(rows.X, varying)
+	rows.Combine = submatrix(own.Combine, varying)
 	if own.Strata {
 		varying = slices.DeleteFunc(varying[1:], func(j int) bool { return j >= columns })
 		rows.Told = slopes(1 + len(varying))
@@ -167,7 +172,8 @@ func (r *run) hospitalIndex() (at, of int) {
 
 // shareRows secret-shares the patients of all hospitals. Every hospital pads its rows with zeros to the same number.
 func (r *run) shareRows(own analysis.Patients, patients int) (spdz.Rows, error) {
-	e, count := r.engine, len(own.Outcomes)
+	e := r.engine
+	count := len(own.Outcomes)
 	padded, err := r.paddedRows(count)
 	if err != nil {
 		return spdz.Rows{}, err

@@ -22,7 +22,8 @@ import (
 // answered asks one question of which only the answer opens.
 func answered(t *testing.T, c analysis.Context, hospitals []*table.Table, text string) (analysis.Answer, *questions.Result) {
 	t.Helper()
-	c.Coefficients, c.Closed = true, true
+	c.Coefficients = true
+	c.Closed = true
 	all := ask(t, c, text)
 	results, report := run(all, hospitals, interactivetest.Options{Seed: 1})
 	require.NoError(t, report.Err())
@@ -36,14 +37,14 @@ func near(t *testing.T, name string, got, want []analysis.Term) {
 	if len(got) != len(want) {
 		t.Fatalf("%s: %d terms, and there are %d", name, len(got), len(want))
 	}
-	worst, spread := 0.0, 0.0
+	var worst, spread float64
 	for i, w := range want {
 		g := got[i]
 		if g.Term != w.Term || math.IsNaN(float64(g.Estimate)) != math.IsNaN(float64(w.Estimate)) {
 			t.Errorf("%s: %+v, and it is %+v", name, g, w)
 			continue
 		}
-		if w.Estimate != w.Estimate {
+		if math.IsNaN(float64(w.Estimate)) {
 			continue
 		}
 		worst = max(worst, math.Abs(float64((g.Estimate-w.Estimate)/w.StdError)))
@@ -162,10 +163,14 @@ func TestOtherPatientsThanCounted(t *testing.T) {
 	dictionary, hospitals := tables(t, "ward")
 	all := ask(t, analysis.Context{Dictionary: dictionary, Coefficients: true, Closed: true}, "glm(readmitted ~ age, binomial)")
 	for name, invent := range map[string]func(*analysis.Patients){
-		"one more": func(p *analysis.Patients) { p.Values, p.Outcomes = append(p.Values, 1, 1), append(p.Outcomes, 1) },
-		"a half":   func(p *analysis.Patients) { p.Values[0] = 0.5 },
+		"one more": func(p *analysis.Patients) {
+			p.Values = append(p.Values, 1, 1)
+			p.Outcomes = append(p.Outcomes, 1)
+		},
+		"a half": func(p *analysis.Patients) { p.Values[0] = 0.5 },
 	} {
-		results, programs := make([]*questions.Result, len(hospitals)), make([]interactive.Program, len(hospitals))
+		results := make([]*questions.Result, len(hospitals))
+		programs := make([]interactive.Program, len(hospitals))
 		for i, rows := range hospitals {
 			study := &questions.Study{Ask: all, Rows: rows, Seed: [32]byte{byte(i)}}
 			if i == 2 {
@@ -217,7 +222,8 @@ func TestStrataBesideAHelper(t *testing.T) {
 	d := two[0].Dictionary
 	all := ask(t, analysis.Context{Dictionary: d, Coefficients: true, Closed: true}, text)
 	members := append(two[:2:2], table.Empty(d))
-	results, programs := make([]*questions.Result, 3), make([]interactive.Program, 3)
+	results := make([]*questions.Result, 3)
+	programs := make([]interactive.Program, 3)
 	for i, rows := range members {
 		study := &questions.Study{Ask: all, Rows: rows, Helpers: []int{3}, Seed: [32]byte{byte(i)}}
 		programs[i] = func(c *interactive.Channel) (err error) {
@@ -249,7 +255,8 @@ func TestStrataWithoutAHospital(t *testing.T) {
 				clear(hospitals[out].Columns["readmitted"])
 			}
 			all := ask(t, analysis.Context{Dictionary: dictionary, Exact: true, Coefficients: true, Closed: true}, text)
-			results, programs := make([]*questions.Result, len(hospitals)), make([]interactive.Program, len(hospitals))
+			results := make([]*questions.Result, len(hospitals))
+			programs := make([]interactive.Program, len(hospitals))
 			for i, rows := range hospitals {
 				study := &questions.Study{Ask: all.Without([]bool{absent && i == out}), Rows: rows, Seed: [32]byte{byte(i)}}
 				programs[i] = func(c *interactive.Channel) (err error) {

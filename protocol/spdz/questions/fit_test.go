@@ -20,7 +20,8 @@ import (
 // bySums answers a question from sums, in the clear.
 func bySums(t *testing.T, c analysis.Context, hospitals []*table.Table, text string) analysis.Answer {
 	t.Helper()
-	q, known := ask(t, c, text)[0], analysis.Known{}
+	q := ask(t, c, text)[0]
+	known := analysis.Known{}
 	for q.Next(known) > 0 {
 		total := make([]float64, q.Next(known))
 		for _, h := range hospitals {
@@ -59,11 +60,12 @@ func TestAsBySums(t *testing.T) {
 		cohort, err := testnet.TaskTables(t.Context(), "pima", realdata.Of(t, "pima"), hospitals, 1)
 		require.NoError(t, err)
 		c := analysis.Context{Dictionary: cohort.Dictionary, Exact: true}
-		want, got := bySums(t, c, cohort.Tables, text), alone(t, c, cohort.Tables, text)
+		want := bySums(t, c, cohort.Tables, text)
+		got := alone(t, c, cohort.Tables, text)
 		if got.Refused != "" || len(got.Terms) != 7 {
 			t.Fatalf("%d hospitals: %+v", hospitals, got)
 		}
-		worst, spread := 0.0, 0.0
+		var worst, spread float64
 		for i, w := range want.Terms {
 			g := got.Terms[i]
 			worst = max(worst, math.Abs(float64((g.Estimate-w.Estimate)/w.StdError)))
@@ -146,7 +148,8 @@ func TestWhoIsOutSharesNothing(t *testing.T) {
 	require.NoError(t, err)
 	c := analysis.Context{Dictionary: cohort.Dictionary, Exact: true, Coefficients: true}
 	all := ask(t, c, text)
-	known, out := all.Of(nil, 0), all.Without([]bool{true})[0]
+	known := all.Of(nil, 0)
+	out := all.Without([]bool{true})[0]
 	for all[0].Next(known) > 0 {
 		sum := out.Add(known, cohort.Tables[3])
 		for _, rows := range cohort.Tables[:3] {

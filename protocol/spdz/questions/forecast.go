@@ -14,7 +14,8 @@ import (
 // helpers. It assumes the maximum number of steps, and sends nothing.
 func Forecast(ask analysis.Together, d *table.Dictionary) (all spdz.Cost, err error) {
 	for i, need := range ask.Needs(table.Empty(d)) {
-		k, steps := need.Parameters, ask[i].StepsOfTwo()
+		k := need.Parameters
+		steps := ask[i].StepsOfTwo()
 		for step := range steps {
 			// Only the shapes matter for the cost. A packed Cholesky factor of k parameters has k(k+1)/2 entries.
 			own := analysis.Equations{
@@ -24,7 +25,8 @@ func Forecast(ask analysis.Together, d *table.Dictionary) (all spdz.Cost, err er
 				Last:     step == steps-1,
 			}
 			if own.Last {
-				own.Figures, own.Combinations = make([]float64, 1), make([][]float64, k)
+				own.Figures = make([]float64, 1)
+				own.Combinations = make([][]float64, k)
 				for i := range own.Combinations {
 					own.Combinations[i] = make([]float64, k)
 					own.Combinations[i][i] = 1
@@ -39,7 +41,8 @@ func Forecast(ask analysis.Together, d *table.Dictionary) (all spdz.Cost, err er
 			if err != nil {
 				return all, err
 			}
-			all.Bytes, all.Rounds = all.Bytes+cost.Bytes, all.Rounds+cost.Rounds
+			all.Bytes += cost.Bytes
+			all.Rounds += cost.Rounds
 		}
 	}
 	return all, nil

@@ -19,7 +19,8 @@ import (
 func helped(all analysis.Together, hospitals []*table.Table, helper *table.Table,
 	lie ...func(*analysis.Equations)) ([]*questions.Result, interactivetest.Report) {
 	members := append([]*table.Table{helper}, hospitals...)
-	results, programs := make([]*questions.Result, len(members)), make([]interactive.Program, len(members))
+	results := make([]*questions.Result, len(members))
+	programs := make([]interactive.Program, len(members))
 	for i, rows := range members {
 		study := &questions.Study{Ask: all, Rows: rows, Helpers: []int{1}, Seed: [32]byte{byte(i)}}
 		if i == len(hospitals) && lie != nil {

@@ -46,7 +46,8 @@ func TestNetworksOnShares(t *testing.T) {
 		var squares, patients float64
 		for i, got := range answers[0].Model.Predict(hospitals[0]) {
 			if !math.IsNaN(got) {
-				squares, patients = squares+(got-want[i])*(got-want[i]), patients+1
+				squares += (got - want[i]) * (got - want[i])
+				patients++
 			}
 		}
 		t.Logf("%s: predictions differ by %.4f; %v bytes", c.text, math.Sqrt(squares/patients), report.Sent[2])

@@ -54,7 +54,8 @@ func (l *listener) opened(t *testing.T) (all []wide.Element) {
 			if wide.Sub(points[2][i], points[1][i]) != slope {
 				continue
 			}
-			at, zero := wide.Sub(points[0][i], slope), false
+			at := wide.Sub(points[0][i], slope)
+			zero := false
 			for v, place := at, 0; place <= 4; place, v = place+1, wide.Add(v, slope) {
 				zero = zero || v.IsZero()
 			}
@@ -100,13 +101,15 @@ func TestOpenedOfAnAnswer(t *testing.T) {
 	l := &listener{heard: map[int][][]byte{}}
 	results, report := run(all, hospitals, interactivetest.Options{Seed: 1, Tamper: l.hear})
 	require.NoError(t, report.Err())
-	kinds, numbers := "", []float64(nil)
+	kinds := ""
+	var numbers []float64
 	for _, v := range l.opened(t) {
 		switch x := v.Float(); {
 		case v.IsZero():
 			kinds += "0"
 		case math.Abs(x) < 1<<60:
-			kinds, numbers = kinds+"n", append(numbers, x)
+			kinds += "n"
+			numbers = append(numbers, x)
 		default:
 			kinds += "r"
 		}
@@ -123,7 +126,8 @@ func TestOpenedOfAnAnswer(t *testing.T) {
 		t.Errorf("opened: %s\nwant:   %s", kinds, want)
 	}
 	known := results[0].Known
-	estimates, variances := known["0/model/estimates"], known["0/model/variances"]
+	estimates := known["0/model/estimates"]
+	variances := known["0/model/variances"]
 	if len(numbers) != 4+len(estimates)+len(variances) || !slices.Equal(numbers[:4], []float64{4, 740, 4, 740}) {
 		t.Fatalf("%v", numbers)
 	}

@@ -59,7 +59,8 @@ func (r *run) maxTrace() float64 {
 
 // solve takes one Newton step of question i.
 func (r *run) solve(i int, q *analysis.Question) error {
-	known, e := r.known(i), r.engine
+	known := r.known(i)
+	e := r.engine
 	own := q.Equations(known, r.Rows, r.maxTrace())
 	// own.Told is the information that this hospital's patients contribute to the step.
 	if r.isSteered(i, own.Told) {
@@ -119,7 +120,9 @@ func (r *run) solution(own analysis.Equations, opened []float64) analysis.Soluti
 	}
 
 	_, scales := normalise(own.Combinations)
-	s.Variances, s.Figures, s.Without = opened[k:2*k], opened[2*k:2*k+len(own.Figures)], opened[2*k+len(own.Figures):]
+	s.Variances = opened[k : 2*k]
+	s.Figures = opened[2*k : 2*k+len(own.Figures)]
+	s.Without = opened[2*k+len(own.Figures):]
 	for i, scale := range scales {
 		s.Variances[i] *= scale * scale
 	}
@@ -146,7 +149,8 @@ func normalise(lists [][]float64) (divided [][]float64, scales []float64) {
 		for i, v := range list {
 			own[i] = v / largest
 		}
-		divided, scales = append(divided, own), append(scales, largest)
+		divided = append(divided, own)
+		scales = append(scales, largest)
 	}
 	return divided, scales
 }

@@ -91,10 +91,12 @@ func (s *step) share() (factors []*spdz.Secret, sums *spdz.Secret, err error) {
 	}
 
 	factors = make([]*spdz.Secret, len(list))
-	rest, at := make([]*spdz.Secret, len(list)), len(s.own.Factor)
+	rest := make([]*spdz.Secret, len(list))
+	at := len(s.own.Factor)
 	for party, all := range list {
 		if party > 0 && all.Len() > 0 {
-			factors[party], all = all.Part(0, at), all.Part(at, len(s.values))
+			factors[party] = all.Part(0, at)
+			all = all.Part(at, len(s.values))
 		}
 		rest[party] = all
 	}

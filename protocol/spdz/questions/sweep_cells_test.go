@@ -69,7 +69,8 @@ func (e edit) apply(example string) string {
 		return example
 	}
 
-	end, depth := max(tilde, strings.Index(example, "(")+1), 0
+	end := max(tilde, strings.Index(example, "(")+1)
+	depth := 0
 	for ; example[end] != ')' || depth > 0; end++ {
 		depth += strings.Count(example[end:end+1], "(") - strings.Count(example[end:end+1], ")")
 	}
@@ -162,7 +163,8 @@ func (c cohort) rescale(name string, times, plus float64) {
 	c.set(name, func(_ *table.Table, _ int, x float64) float64 { return x*times + plus })
 
 	v := c.dictionary.Find(name)
-	v.Range, v.Step = [2]float64{v.Range[0]*times + plus, v.Range[1]*times + plus}, 0
+	v.Range = [2]float64{v.Range[0]*times + plus, v.Range[1]*times + plus}
+	v.Step = 0
 }
 
 // keep leaves a hospital with some rows, in that order.
@@ -198,7 +200,10 @@ var awkwardTables = []awkwardTable{
 	{"distant outcome", true, func(c cohort) { c.rescale("bmi", 1, 1e5) }},
 	{"wide range", true, func(c cohort) { c.dictionary.Find("age").Range[1] = 9999 }},
 	{"wide outcome", true, func(c cohort) { c.dictionary.Find("bmi").Range[1] = 3000 }},
-	{"very wide ranges", true, func(c cohort) { c.dictionary.Find("age").Range[1], c.dictionary.Find("bmi").Range[1] = 99999, 99999 }},
+	{"very wide ranges", true, func(c cohort) {
+		c.dictionary.Find("age").Range[1] = 99999
+		c.dictionary.Find("bmi").Range[1] = 99999
+	}},
 	{"empty reference", true, func(c cohort) {
 		c.dictionary.Find("sex").Levels = []string{"unknown", "female", "male"}
 		c.set("sex", func(_ *table.Table, _ int, x float64) float64 { return x + 1 })

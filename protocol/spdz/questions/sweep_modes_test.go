@@ -77,7 +77,9 @@ func (m mode) answer(asked analysis.Together, c cohort, seed uint64) (a analysis
 	case m.context.Coefficients && asked.Weights() > 0:
 		// A network on shares starts from other weights, so only its converged predictions compare: see TestNetworksOnShares.
 		a, err = m.answerOnShares(asked, c, seed)
-		a.Network, a.Calibration, a.Glance = nil, nil, map[string]analysis.Number{"nobs": a.Glance["nobs"]}
+		a.Network = nil
+		a.Calibration = nil
+		a.Glance = map[string]analysis.Number{"nobs": a.Glance["nobs"]}
 		return a, err
 	case m.context.Coefficients:
 		return m.answerOnShares(asked, c, seed)
@@ -166,12 +168,14 @@ func answerWithNoise(asked analysis.Together, c cohort, seed uint64) (a analysis
 }
 
 func (m mode) answerOnShares(asked analysis.Together, c cohort, seed uint64) (analysis.Answer, error) {
-	members, helpers := c.hospitals, []int(nil)
+	members := c.hospitals
+	var helpers []int
 	if m.members > 0 {
 		members = []*table.Table{together(members[0], members[3]), together(members[1], members[2])}
 	}
 	if m.helper > 0 {
-		members, helpers = slices.Insert(members, m.helper-1, table.Empty(c.dictionary)), []int{m.helper}
+		members = slices.Insert(members, m.helper-1, table.Empty(c.dictionary))
+		helpers = []int{m.helper}
 	}
 
 	results := make([]*questions.Result, len(members))

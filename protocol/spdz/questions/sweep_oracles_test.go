@@ -191,7 +191,8 @@ func sameStatistics(got, want analysis.Answer, tolerance float64) error {
 		if at < 0 {
 			return fmt.Errorf("%s is missing", w.Term)
 		}
-		z, right := float64(got.Terms[at].Estimate/got.Terms[at].StdError), float64(w.Estimate/w.StdError)
+		z := float64(got.Terms[at].Estimate / got.Terms[at].StdError)
+		right := float64(w.Estimate / w.StdError)
 		if !(math.Abs(z-right) <= tolerance*max(1, math.Abs(right))) {
 			return fmt.Errorf("%s is %.4g standard errors, and should be %.4g", w.Term, z, right)
 		}

@@ -80,7 +80,8 @@ func TestTwoAsBySums(t *testing.T) {
 	} {
 		dictionary, four := tables(t, data)
 		c := analysis.Context{Dictionary: dictionary, Exact: true}
-		want, got := bySums(t, c, four, text), alone(t, c, []*table.Table{together(four[:2]...), together(four[2:]...)}, text)
+		want := bySums(t, c, four, text)
+		got := alone(t, c, []*table.Table{together(four[:2]...), together(four[2:]...)}, text)
 		asBySums(t, data, got, want)
 	}
 }
@@ -93,7 +94,8 @@ func asBySums(t *testing.T, name string, got, want analysis.Answer) {
 	}
 	for i, w := range want.Terms {
 		g := got.Terms[i]
-		off, spread := math.Abs(float64((g.Estimate-w.Estimate)/w.StdError)), math.Abs(float64(g.StdError/w.StdError-1))
+		off := math.Abs(float64((g.Estimate - w.Estimate) / w.StdError))
+		spread := math.Abs(float64(g.StdError/w.StdError - 1))
 		if !(off <= 1e-5) || !(spread <= 1e-4) {
 			t.Errorf("%s, %s: off by %.1e standard errors, and these by %.1e of themselves", name, g.Term, off, spread)
 		}
@@ -116,7 +118,8 @@ func (w *watcher) opened(t *testing.T) (count int) {
 		t.Fatalf("%d messages, and %d", len(w.told[1]), len(w.told[2]))
 	}
 	for i, body := range w.told[1] {
-		sum, other := make([]wide.Element, len(body)/wide.Size), make([]wide.Element, len(w.told[2][i])/wide.Size)
+		sum := make([]wide.Element, len(body)/wide.Size)
+		other := make([]wide.Element, len(w.told[2][i])/wide.Size)
 		if len(body) != len(w.told[2][i]) || wide.Decode(sum, body) != nil || wide.Decode(other, w.told[2][i]) != nil {
 			continue // no shares
 		}

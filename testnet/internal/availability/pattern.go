@@ -46,7 +46,8 @@ func (p *Pattern) add(item string) (err error) {
 		return errors.New("an item is empty")
 	}
 
-	firstDay, lastDay := 0, 6
+	firstDay := 0
+	lastDay := 6
 	if !strings.Contains(fields[0], ":") {
 		if firstDay, lastDay, err = parseDays(fields[0]); err != nil {
 			return err

@@ -29,7 +29,8 @@ func (c *Cohort) SetCoding(ordered, numeric []string) error {
 			continue
 		}
 
-		v.Ordered, v.AsNumber = slices.Contains(ordered, v.Name), slices.Contains(numeric, v.Name) && v.Levels != nil
+		v.Ordered = slices.Contains(ordered, v.Name)
+		v.AsNumber = slices.Contains(numeric, v.Name) && v.Levels != nil
 		switch {
 		case v.Ordered && (v.Levels == nil || v.Guessed):
 			return fmt.Errorf("--ordered %s: list its levels in their order with --levels", v.Name)

@@ -41,7 +41,8 @@ func (c *Cohort) addTable(ctx context.Context, name string, m *table.Mapping) er
 		return &input.Error{Cause: err}
 	}
 
-	c.Names, c.Tables = append(c.Names, name), append(c.Tables, t)
+	c.Names = append(c.Names, name)
+	c.Tables = append(c.Tables, t)
 	return nil
 }
 
@@ -93,11 +94,13 @@ func (c *Cohort) dealBy(s *split, left []table.LeftOut, hospitals int, clusters 
 // partition replaces the only table by one for each hospital.
 func (c *Cohort) partition(hospitals int, ownerOf func(row int) int) {
 	all := c.Tables[0]
-	c.Names, c.Tables = nil, nil
+	c.Names = nil
+	c.Tables = nil
 	for h := range hospitals {
 		t := all.Select(func(row int) bool { return ownerOf(row) == h })
 		t.Patients = nil // so the seed alone chooses the patients for tests
-		c.Names, c.Tables = append(c.Names, fmt.Sprintf("hospital-%d", h+1)), append(c.Tables, t)
+		c.Names = append(c.Names, fmt.Sprintf("hospital-%d", h+1))
+		c.Tables = append(c.Tables, t)
 	}
 }
 
@@ -173,7 +176,8 @@ func (c *Cohort) generate(hospitals int, seed uint64, m *table.Mapping) error {
 		if err != nil {
 			return err
 		}
-		c.Names, c.Tables = append(c.Names, model.HospitalName(i)), append(c.Tables, t)
+		c.Names = append(c.Names, model.HospitalName(i))
+		c.Tables = append(c.Tables, t)
 	}
 	return nil
 }

@@ -60,7 +60,8 @@ func clustersOf(questions []string) (all, only []string) {
 			all = words.Add(all, e.Args[last].Text)
 		case groups && e.Args[last].Text == ":" && e.Args[last].Names() != nil: // the groups of a:b lie within those of b
 			names := e.Args[last].Names()
-			all, elsewhere = words.Add(all, names[len(names)-1]), append(elsewhere, names...)
+			all = words.Add(all, names[len(names)-1])
+			elsewhere = append(elsewhere, names...)
 		case e.Kind == formula.Name:
 			elsewhere = append(elsewhere, e.Text)
 		default:
@@ -164,13 +165,16 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 		if err != nil {
 			return nil, nil, err
 		}
-		m.Asked, m.Clusters, m.Offsets = asked.Variables, clusters, offsetsOf(asked.Questions)
+		m.Asked = asked.Variables
+		m.Clusters = clusters
+		m.Offsets = offsetsOf(asked.Questions)
 		m.Inspect = asked.Variables == nil // no question reads a file
 		for _, entry := range asked.Levels {
 			name, _, _ := strings.Cut(entry, "=")
 			m.Categories = append(m.Categories, name)
 		}
-		mappings, c.Names = append(mappings, m), append(c.Names, HospitalName(file))
+		mappings = append(mappings, m)
+		c.Names = append(c.Names, HospitalName(file))
 	}
 
 	var reports []*table.Report

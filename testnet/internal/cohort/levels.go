@@ -3,6 +3,7 @@ package cohort
 import (
 	"encoding/json"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -37,7 +38,7 @@ func (c *Cohort) relevel(v *table.Variable, levels []string) error {
 	for _, rows := range c.Tables {
 		column := slices.Clone(rows.Columns[v.Name])
 		for i, x := range column {
-			if x != x {
+			if math.IsNaN(x) {
 				continue
 			}
 

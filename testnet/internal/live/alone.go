@@ -41,7 +41,8 @@ type losses []analysis.Evaluation
 func (l losses) over(admits func(hospital int) bool) (loss float64, tested int) {
 	for i, e := range l {
 		if admits(i) && e.Tested > 0 {
-			loss, tested = loss+e.Metrics[lossMetric]*float64(e.Tested), tested+e.Tested
+			loss += e.Metrics[lossMetric] * float64(e.Tested)
+			tested += e.Tested
 		}
 	}
 	if tested == 0 {
@@ -68,7 +69,8 @@ func newComparison(ctx context.Context, members *roster.Roster, homes []string, 
 			return nil, errNoComparison
 		}
 		c.question = work.Ask[question-1 : question]
-		c.names, c.tables = append(c.names, members.Name(party)), append(c.tables, work.Rows)
+		c.names = append(c.names, members.Name(party))
+		c.tables = append(c.tables, work.Rows)
 		c.states = append(c.states, reference.Standardise(c.question, work.Rows))
 	}
 	return c, nil

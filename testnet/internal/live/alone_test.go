@@ -47,7 +47,8 @@ func trainTogether(t *testing.T, c *comparison, rounds int, isAway func(hospital
 	known := analysis.Known{}
 	var absences []curve.Absence
 	for c.question.Next(known) > 0 && c.question.TrainingRound(known) <= rounds {
-		sum, round := make([]float64, c.question.Next(known)), c.question.TrainingRound(known)
+		sum := make([]float64, c.question.Next(known))
+		round := c.question.TrainingRound(known)
 		for i, rows := range c.tables {
 			if isAway(i, round) {
 				absences = append(absences, curve.Absence{Hospital: c.names[i], From: round, To: round})
@@ -98,7 +99,8 @@ func TestCopiesInTheStandardisationLeaveTheModelAlone(t *testing.T) {
 
 	known := analysis.Known{}
 	for c.question.TrainingRound(known) <= 10 {
-		copies, sum := 1.0, make([]float64, c.question.Next(known))
+		copies := 1.0
+		sum := make([]float64, c.question.Next(known))
 		if c.question.TrainingRound(known) == 0 {
 			copies = reference.Copies
 		}

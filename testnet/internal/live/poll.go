@@ -97,7 +97,8 @@ func (p *poller) alone(ctx context.Context, node *service.Client, hash string, j
 			return nil
 		}
 		// Without a comparison the page shows the joint curve only. The nodes' logs have the reason if a table is at fault.
-		if p.comparison, _ = p.compare(ctx, files, joint.Question); ctx.Err() == nil {
+		p.comparison, _ = p.compare(ctx, files, joint.Question)
+		if ctx.Err() == nil {
 			p.compared = hash
 		}
 	}
@@ -164,8 +165,10 @@ func (s *state) setOverview(o overview) {
 	}
 
 	s.update(func() {
-		before, now := s.overview.study, o.study
-		if s.overview = o; before == nil || now == nil || before.Hash != now.Hash {
+		before := s.overview.study
+		now := o.study
+		s.overview = o
+		if before == nil || now == nil || before.Hash != now.Hash {
 			return
 		}
 

@@ -87,7 +87,8 @@ func (r *round) name() string { return lowerFirst(r.title) }
 // setTitle names the round. People count rounds of training, of which trained have begun. The other sums prepare or evaluate one,
 // or answer questions.
 func (r *round) setTitle(trains, trained int) {
-	switch r.trains = trains; {
+	r.trains = trains
+	switch {
 	case trains > 0:
 		r.title = fmt.Sprintf("Round %d", trains)
 	case trained > 0:

@@ -150,7 +150,8 @@ func (s *server) strike(r *http.Request) error {
 		return err
 	}
 
-	names, all := []string{target.Name}, s.federation.Members()
+	names := []string{target.Name}
+	all := s.federation.Members()
 	for i := 1; r.PathValue("kind") == protocoltest.Partition && i < len(all)/2; i++ {
 		names = append(names, all[(slices.Index(all, target)+i)%len(all)].Name)
 	}
@@ -209,7 +210,8 @@ func (s *server) controls() controls {
 // awaitChange returns when the state is no longer of that version, or after maxWait.
 func (s *state) awaitChange(ctx context.Context, version int) {
 	s.mu.Lock()
-	isCurrent, changed := s.version == version, s.changed
+	isCurrent := s.version == version
+	changed := s.changed
 	s.mu.Unlock()
 	if !isCurrent {
 		return

@@ -21,7 +21,8 @@ func TestOnlyItsOwnPageWithTheSecretIsServed(t *testing.T) {
 	if parts == nil {
 		t.Fatalf("the address is %s", address)
 	}
-	origin, secret := parts[1], parts[2]
+	origin := parts[1]
+	secret := parts[2]
 
 	for _, c := range []struct {
 		method, url, header, value string

@@ -146,7 +146,8 @@ func (s *state) observe(e standing.Event) {
 func (s *state) setState(h *hospital, state string) {
 	before := h.state
 	if state == standing.Stopped || state == protocoltest.Kill {
-		h.peers, h.inRound = protocol.Set{}, false
+		h.peers = protocol.Set{}
+		h.inRound = false
 	}
 	if state == before || state == standing.Stopped && before == protocoltest.Kill { // the exit of a process that was killed
 		return
@@ -174,7 +175,8 @@ func (s *state) noteFault(h *hospital) {
 	}
 
 	s.note(fault, "%s %s %s.", h.name, faults[h.state].began, r.moment(h.party))
-	if r.struck.Add(h.party); r.report != nil { // the others have not needed it to finish
+	r.struck.Add(h.party)
+	if r.report != nil { // the others have not needed it to finish
 		s.noteSurvivingUpdates(r, protocol.NewSet(h.party))
 	}
 }
@@ -216,7 +218,9 @@ func (s *state) roundAt(number uint64) *round {
 func (s *state) record(h *hospital, study rig.Study, o rig.Observation) {
 	if o.Began != nil {
 		s.begin(study, o.Round, *o.Began)
-		h.round, h.phase, h.inRound = o.Round, protocol.Describe, true
+		h.round = o.Round
+		h.phase = protocol.Describe
+		h.inRound = true
 	}
 	r := s.roundAt(o.Round)
 	if r == nil || study != s.study { // a node that returns may be far behind
@@ -225,7 +229,8 @@ func (s *state) record(h *hospital, study rig.Study, o rig.Observation) {
 
 	switch {
 	case o.Entered != nil:
-		if h.phase = o.Entered.Phase; r.title == "" {
+		h.phase = o.Entered.Phase
+		if r.title == "" {
 			r.setTitle(o.Entered.Trains, s.trained)
 			s.trained = max(s.trained, r.trains)
 		}
@@ -238,8 +243,10 @@ func (s *state) record(h *hospital, study rig.Study, o rig.Observation) {
 		}
 	case o.Finished != nil:
 		h.phase = protocol.Done
-		if r.holders.Add(h.party); r.report == nil {
-			r.report, r.agreed = o.Finished, protocol.NewSet(o.Finished.Included...)
+		r.holders.Add(h.party)
+		if r.report == nil {
+			r.report = o.Finished
+			r.agreed = protocol.NewSet(o.Finished.Included...)
 			s.noteOutcome(r)
 		}
 	}

@@ -42,7 +42,8 @@ func (s selection) href() string {
 }
 
 func (s selection) withHospital(h *hospital) string {
-	s.hospital, s.post = h.key, ""
+	s.hospital = h.key
+	s.post = ""
 	return s.href()
 }
 
@@ -114,7 +115,8 @@ func (s *state) view(chosen selection, c controls) (view, error) {
 
 	if r := s.shownRound(chosen); r != nil {
 		p := s.shownPost(chosen, r, selected)
-		v.Round, v.Post = s.roundView(r, chosen, selected, p, c), s.postView(p, chosen)
+		v.Round = s.roundView(r, chosen, selected, p, c)
+		v.Post = s.postView(p, chosen)
 	}
 
 	graph := s.graph(chosen, selected)
@@ -127,7 +129,8 @@ func (s *state) view(chosen selection, c controls) (view, error) {
 
 // headline says in one sentence how the federation is.
 func (s *state) headline() (text, tone string) {
-	away, study := s.away(), s.overview.study
+	away := s.away()
+	study := s.overview.study
 	all := fmt.Sprintf("%d hospitals", len(s.hospitals))
 
 	switch {
@@ -241,7 +244,8 @@ func (s *state) hospitalView(h *hospital, c controls) hospitalView {
 
 	aim, isAimed := c.aims[h.key]
 	if isAimed {
-		v.Heal, v.Aimed = "Withdraw the fault", fmt.Sprintf("%s: before phase %s.", words.Capital(aim.Kind), aim.Phase)
+		v.Heal = "Withdraw the fault"
+		v.Aimed = fmt.Sprintf("%s: before phase %s.", words.Capital(aim.Kind), aim.Phase)
 	}
 	if r := s.latest(); r != nil {
 		for _, column := range columns[r.Scheme] {

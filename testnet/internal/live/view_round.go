@@ -111,7 +111,8 @@ func (s *state) roundView(r *round, chosen selection, selected *hospital, shown 
 		}
 		return selection{hospital: chosen.hospital, round: strconv.FormatUint(number, 10)}.href()
 	}
-	v.Earlier, v.Later = link(r.number-1), link(r.number+1)
+	v.Earlier = link(r.number - 1)
+	v.Later = link(r.number + 1)
 	if chosen.round != "" {
 		v.Live = selection{hospital: chosen.hospital}.href()
 	}
@@ -138,7 +139,8 @@ func (s *state) roundView(r *round, chosen selection, selected *hospital, shown 
 
 	switch missing := s.everybody().Minus(r.agreed); {
 	case r.report != nil && r.report.Unopened != "":
-		v.Agreed, v.Outcome = "none", "The round has no sum: "+r.report.Unopened+"."+r.repetition()
+		v.Agreed = "none"
+		v.Outcome = "The round has no sum: " + r.report.Unopened + "." + r.repetition()
 	case r.agreed.Len() == 0:
 	case missing.Len() == 0:
 		v.Agreed = fmt.Sprintf("all %d hospitals", len(s.hospitals))
@@ -165,7 +167,8 @@ func (s *state) rowView(r *round, h *hospital, chosen selection, shown *post) ro
 			for _, p := range posts {
 				size += p.Size
 			}
-			c.Size, c.Selected = formatSize(size), slices.Contains(posts, shown)
+			c.Size = formatSize(size)
+			c.Selected = slices.Contains(posts, shown)
 			c.Says = words.Count(len(posts), "post") + ", " + c.Size
 			c.Href = selection{h.key, chosen.round, strconv.Itoa(largest(posts).id)}.href()
 		}
@@ -201,7 +204,8 @@ func (s *state) postView(p *post, chosen selection) *postView {
 	}
 	for _, column := range columns[p.round.Scheme] {
 		if column.phase == p.column() {
-			v.Title, v.Means = fmt.Sprintf("%s, %s", column.head, p.round.name()), column.means
+			v.Title = fmt.Sprintf("%s, %s", column.head, p.round.name())
+			v.Means = column.means
 		}
 	}
 

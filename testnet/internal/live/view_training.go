@@ -33,7 +33,8 @@ func newTrainingView(report *curve.Report, dense bool) (*trainingView, error) {
 
 	// The chart is of the first metric, and marks no round as the best.
 	r := *report
-	r.Rule, r.Metrics = curve.Rule{}, r.Metrics[:min(1, len(r.Metrics))]
+	r.Rule = curve.Rule{}
+	r.Metrics = r.Metrics[:min(1, len(r.Metrics))]
 	v := &trainingView{HasGaps: len(r.Absences) > 0}
 	var chartErr, gridErr error
 	v.Chart, chartErr = curve.Chart(r)
@@ -77,7 +78,8 @@ func (v *trainingView) describe(r curve.Report) {
 		}
 		since = p.Round
 	}
-	if v.Verdict = leader + " alone is ahead of the joint model."; since >= 0 {
+	v.Verdict = leader + " alone is ahead of the joint model."
+	if since >= 0 {
 		v.Verdict = fmt.Sprintf("The joint model has led since round %d.", max(since, 1))
 	}
 }

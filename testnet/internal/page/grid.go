@@ -52,7 +52,8 @@ func (r *Run) grid() *grid {
 			after = i + 1
 		}
 
-		head, seconds := fmt.Sprint(rounds[i].Round), 0.0
+		head := fmt.Sprint(rounds[i].Round)
+		seconds := 0.0
 		if after-i > 1 {
 			head += fmt.Sprintf("–%d", rounds[after-1].Round)
 		}
@@ -61,7 +62,8 @@ func (r *Run) grid() *grid {
 			seconds += round.Seconds
 		}
 
-		g.Head, g.Foot = append(g.Head, head), append(g.Foot, fmt.Sprintf("%.1f", seconds))
+		g.Head = append(g.Head, head)
+		g.Foot = append(g.Foot, fmt.Sprintf("%.1f", seconds))
 		for j, name := range r.Hospitals {
 			c := r.cell(rounds[i], name)
 			g.Rows[j].Cells = append(g.Rows[j].Cells, c)
@@ -83,11 +85,13 @@ func (r *Run) quiet(round Round) bool {
 // cell describes a hospital in a round. It depends on whether the round has a total, whether the hospital counts in it, and whether
 // the hospital dropped out or had another fault (odd).
 func (r *Run) cell(round Round, name string) cell {
-	counts, none := slices.Contains(round.Included, name), len(round.Included) == 0 || round.Unopened != ""
+	counts := slices.Contains(round.Included, name)
+	none := len(round.Included) == 0 || round.Unopened != ""
 	var dropped, odd bool
 	for _, i := range r.incidents() {
 		if i.Round == round.Round && slices.Contains(i.Names, name) {
-			dropped, odd = dropped || i.away(), odd || !i.away()
+			dropped = dropped || i.away()
+			odd = odd || !i.away()
 		}
 	}
 

@@ -101,7 +101,8 @@ func (r *Run) facts() []fact {
 
 	list := []fact{{"May be away at once", may}}
 	if all, forGood := outages(r.incidents()); all > 0 {
-		text, longest := fmt.Sprintf("%d in this test", all), 0.0
+		text := fmt.Sprintf("%d in this test", all)
+		longest := 0.0
 		if forGood > 0 {
 			text += fmt.Sprintf(", %d of them for good", forGood)
 		}
@@ -141,7 +142,8 @@ func (r *Run) quality() []figures {
 		{"Mean squared error", column{r.MSE, formatNumber}},
 	} {
 		if c.of != nil && c.of.Joint != nil {
-			t.Head, columns = append(t.Head, c.name), append(columns, c.column)
+			t.Head = append(t.Head, c.name)
+			columns = append(columns, c.column)
 		}
 	}
 	if columns == nil {
@@ -207,12 +209,15 @@ func (r *Run) costs() []figures {
 		return words.Bytes(n)
 	}
 	for _, p := range r.Phases {
-		name, took := p.Phase, words.Duration(p.Seconds)
+		name := p.Phase
+		took := words.Duration(p.Seconds)
 		if name == "done" {
-			name, took = "between rounds", "–"
+			name = "between rounds"
+			took = "–"
 		}
 		t.Rows = append(t.Rows, []string{name + ": " + phaseWords[p.Phase], took, sent(p.Bytes)})
-		total.Seconds, total.Bytes = total.Seconds+p.Seconds, total.Bytes+p.Bytes
+		total.Seconds += p.Seconds
+		total.Bytes += p.Bytes
 	}
 
 	t.Rows = append(t.Rows, []string{"all steps", words.Duration(total.Seconds), sent(total.Bytes)})

@@ -37,7 +37,8 @@ func TestPageExplainsAll(t *testing.T) {
 		text, err := os.ReadFile(file)
 		require.NoError(t, err)
 		for _, name := range regexp.MustCompile(`(?:v\.check\(|(?:sums|durations)Name = )"([^"]+)"`).FindAllStringSubmatch(string(text), -1) {
-			if checks++; checkWords[name[1]][1] == "" {
+			checks++
+			if checkWords[name[1]][1] == "" {
 				t.Errorf("no words for the check %q", name[1])
 			}
 		}

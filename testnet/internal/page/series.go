@@ -41,7 +41,8 @@ func (r *Series) Page(failed error) ([]byte, error) {
 			words.And(r.Hospitals),
 		)}
 
-	kinds, outages := map[string]bool{}, 0
+	kinds := map[string]bool{}
+	outages := 0
 	times := figures{
 		Title: "How long it took",
 		Text:  "From the proposal until all hospitals had the result.",
@@ -50,7 +51,8 @@ func (r *Series) Page(failed error) ([]byte, error) {
 	for _, study := range r.Studies {
 		var sentences []string
 		for _, m := range study.Faults {
-			if kinds[m.Kind] = true; protocoltest.KindOf(m.Kind).Away {
+			kinds[m.Kind] = true
+			if protocoltest.KindOf(m.Kind).Away {
 				outages++
 			}
 			sentences = append(sentences, r.describeFault(m))

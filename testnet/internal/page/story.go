@@ -93,7 +93,9 @@ func (r *Run) outcome() string {
 
 // countFaults says how many hospitals dropped out, lied or had a bad link.
 func (r *Run) countFaults(all []incident) string {
-	dropped, lied, badLinks := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	dropped := map[string]bool{}
+	lied := map[string]bool{}
+	badLinks := map[string]bool{}
 	for _, i := range all {
 		for _, name := range i.Names {
 			switch {
@@ -203,7 +205,8 @@ func (r *Run) story() (entries []fact) {
 // describeRound says what happened in a round, and what the others did.
 func (r *Run) describeRound(all []incident) string {
 	var sentences, missing, counted []string
-	away, back := false, false
+	away := false
+	back := false
 	for _, i := range all {
 		text := i.subject()
 		if i.Phase != "" && !r.OnShares {

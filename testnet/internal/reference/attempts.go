@@ -45,7 +45,8 @@ func (all *Attempts) Note(m learning.Moment, plan *learning.Plan, members []int,
 
 	// Round 0 shares the rows, rounds 1 to Epochs train, and the round after them opens the model.
 	if a.first < 0 && m.Round > 0 {
-		a.first, a.before = m.Round-1, m.Cost
+		a.first = m.Round - 1
+		a.before = m.Cost
 	}
 	if m.Round == a.plan.Training.Epochs+1 && m.Phase == learning.PhaseOpen {
 		a.after = m.Cost
@@ -69,7 +70,8 @@ func (all Attempts) Cost() (rounds int, roundsPerEpoch, bytesPerEpoch float64) {
 	for _, a := range all {
 		rounds += a.end.Rounds
 		if epochs := float64(a.plan.Training.Epochs - a.first); a.after.Rounds > 0 && epochs > 0 {
-			roundsPerEpoch, bytesPerEpoch = float64(a.after.Rounds-a.before.Rounds)/epochs, float64(a.after.Bytes-a.before.Bytes)/epochs
+			roundsPerEpoch = float64(a.after.Rounds-a.before.Rounds) / epochs
+			bytesPerEpoch = float64(a.after.Bytes-a.before.Bytes) / epochs
 		}
 	}
 	return rounds, roundsPerEpoch, bytesPerEpoch

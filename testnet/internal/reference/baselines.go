@@ -75,7 +75,8 @@ func alonePlan(plan model.Plan) model.Plan {
 	if plan.Private != nil { // a hospital alone needs no noise
 		plan = model.Plan{Task: plan.Task}
 	}
-	plan.Hospitals, plan.Evaluate = 1, false
+	plan.Hospitals = 1
+	plan.Evaluate = false
 	return plan
 }
 

@@ -22,7 +22,8 @@ type LearningCurve struct {
 // NewLearningCurve begins at the untrained model. splits has the rows of each hospital.
 func NewLearningCurve(program *model.Program, hospitals []string, splits []model.Split) (*LearningCurve, error) {
 	c := &LearningCurve{program: program, splits: splits, state: program.Start()}
-	c.report.Hospitals, c.report.Rounds = hospitals, program.Plan().Rounds
+	c.report.Hospitals = hospitals
+	c.report.Rounds = program.Plan().Rounds
 	c.report.Metrics = []string{"loss"}
 	if program.Plan().Task.Label.Binary() {
 		c.report.Metrics = append(c.report.Metrics, "accuracy")
@@ -61,7 +62,8 @@ func (c *LearningCurve) Apply(step string, sum protocol.Vector, included []strin
 		return nil
 	}
 
-	joint.Examples, joint.Hospitals = int(c.state.TrainRows), len(included)
+	joint.Examples = int(c.state.TrainRows)
+	joint.Hospitals = len(included)
 	for _, name := range c.report.Hospitals {
 		if !slices.Contains(included, name) {
 			c.absent(name, round)
@@ -80,7 +82,8 @@ func (c *LearningCurve) record(round int) *curve.Point {
 		c.report.Own[i].Points = append(c.report.Own[i].Points, c.evaluate(round, split.Test))
 	}
 
-	c.report.Points, c.report.Chosen = append(c.report.Points, c.evaluate(round, c.pooled)), round
+	c.report.Points = append(c.report.Points, c.evaluate(round, c.pooled))
+	c.report.Chosen = round
 	return &c.report.Points[len(c.report.Points)-1]
 }
 
@@ -93,7 +96,8 @@ func (c *LearningCurve) evaluate(round int, test *model.Dataset) curve.Point {
 
 	switch {
 	case m.LogLoss != nil:
-		p.Metrics["loss"], p.Metrics["accuracy"] = *m.LogLoss, *m.Accuracy
+		p.Metrics["loss"] = *m.LogLoss
+		p.Metrics["accuracy"] = *m.Accuracy
 	case m.MSE != nil:
 		p.Metrics["loss"] = *m.MSE
 	}
@@ -123,7 +127,8 @@ func (c *LearningCurve) Finish(joint model.State, scheme string) []curve.Report 
 	} else {
 		c.report.Pooled = c.pooledCurve()
 	}
-	c.report.End, c.report.Scheme = curve.Finished, scheme
+	c.report.End = curve.Finished
+	c.report.Scheme = scheme
 	return []curve.Report{c.report}
 }
 
@@ -138,9 +143,11 @@ func (c *LearningCurve) pooledCurve() (points []curve.Point) {
 		return nil
 	}
 
-	plan, task := alonePlan(c.program.Plan()), *c.program.Plan().Task
+	plan := alonePlan(c.program.Plan())
+	task := *c.program.Plan().Task
 	// The task's limit on rows is for one hospital, and the pooled table may exceed it.
-	task.MaxRows, plan.Task = max(task.MaxRows, train.Rows()), &task
+	task.MaxRows = max(task.MaxRows, train.Rows())
+	plan.Task = &task
 	program, err := model.NewProgram(plan)
 	if err != nil {
 		return nil

@@ -29,7 +29,9 @@ type FedAvg struct {
 
 // Follow sets the plan of the training, before any hospital starts.
 func (x *FedAvg) Follow(plan *trainer.Plan) {
-	x.plan, x.answers, x.last = plan, map[int]map[protocol.Party]answer{}, map[protocol.Party]transition{}
+	x.plan = plan
+	x.answers = map[int]map[protocol.Party]answer{}
+	x.last = map[protocol.Party]transition{}
 }
 
 // Work starts a hospital's trainer, and returns its work with every answer and state recorded. Everything that may start or end the
@@ -130,7 +132,8 @@ func (x *FedAvg) Compare(p protocol.Party, included []protocol.Party) {
 		x.Counted = after.Examples
 	}
 	if after.Evaluated {
-		x.Metrics, x.Tested = append(x.Metrics, after.Metrics), after.Tested
+		x.Metrics = append(x.Metrics, after.Metrics)
+		x.Tested = after.Tested
 	}
 
 	// Only a round of training with plain averaging and without noise has an exact counterpart in the clear.
@@ -151,7 +154,8 @@ func (x *FedAvg) distanceFromPlain(before, after *trainer.Result, included []pro
 	at := func(b []byte, i int) float64 {
 		return float64(math.Float32frombits(binary.LittleEndian.Uint32(b[4*i:])))
 	}
-	all, list := 0.0, make([]answer, len(included))
+	all := 0.0
+	list := make([]answer, len(included))
 	for i, p := range included {
 		list[i] = answers[p]
 		all += float64(answers[p].examples)
@@ -167,7 +171,8 @@ func (x *FedAvg) distanceFromPlain(before, after *trainer.Result, included []pro
 		}
 
 		for end := i + tensor.Size(); i < end; i++ {
-			was, change := at(before.Model, i), 0.0
+			was := at(before.Model, i)
+			change := 0.0
 			for _, a := range list {
 				change += float64(a.examples) / all * (at(a.values, i) - was)
 			}

@@ -76,11 +76,14 @@ func (t *Trainings) FindAbsences(w rounds.Work, parties int, last uint64, opened
 				if step.Name == curve.StepVote { // it may have abstained
 					continue
 				}
-				running[p], all = len(all), append(all, rounds.Absence{Party: p, From: round})
+				running[p] = len(all)
+				all = append(all, rounds.Absence{Party: p, From: round})
 			}
 
 			run := &all[running[p]]
-			run.To, run.FirstTrained, run.LastTrained = round, cmp.Or(run.FirstTrained, step.Trains), max(run.LastTrained, step.Trains)
+			run.To = round
+			run.FirstTrained = cmp.Or(run.FirstTrained, step.Trains)
+			run.LastTrained = max(run.LastTrained, step.Trains)
 		}
 		state, err = ApplyOver(w, state, sums[0], included)
 	}
@@ -91,7 +94,9 @@ func (t *Trainings) FindAbsences(w rounds.Work, parties int, last uint64, opened
 
 // Complete adds to a report who took part, and each hospital's own curve. All hospitals have ended.
 func (t *Trainings) Complete(r *curve.Report, hospitals []string) {
-	r.Hospitals, r.Absences, r.Own = hospitals, []curve.Absence{}, []curve.Own{}
+	r.Hospitals = hospitals
+	r.Absences = []curve.Absence{}
+	r.Own = []curve.Own{}
 	if r.End == curve.Running {
 		r.End = curve.Stopped
 	}

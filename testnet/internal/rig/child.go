@@ -89,7 +89,8 @@ func (c *Child) handle(ctx context.Context, m Message) {
 	case m.Progress != nil:
 		p := m.Progress.Progress
 		if p.Finished != nil {
-			p.Finished.Sum, p.Finished.Set = m.Progress.Sum, m.Progress.Set
+			p.Finished.Sum = m.Progress.Sum
+			p.Finished.Set = m.Progress.Set
 		}
 		c.hooks.Progress(p)
 	case m.Connected != nil:

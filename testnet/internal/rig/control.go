@@ -86,7 +86,8 @@ func (c *Control) Direct(ctx context.Context, o *node.Options, cfg *rounds.Confi
 		report(p)
 		m := &roundProgress{Progress: p}
 		if p.Finished != nil {
-			m.Sum, m.Set = p.Finished.Sum, p.Finished.Set
+			m.Sum = p.Finished.Sum
+			m.Set = p.Finished.Set
 		}
 		c.send(Message{Progress: m, Traffic: c.traffic()})
 	}
@@ -219,7 +220,8 @@ func (c *Control) executeOrders() {
 		}
 
 		c.mu.Lock()
-		answer, n := c.answers[o.Answer], c.node
+		answer := c.answers[o.Answer]
+		n := c.node
 		delete(c.answers, o.Answer)
 		c.mu.Unlock()
 		if o.CutOff != nil && n != nil {

@@ -22,7 +22,8 @@ func TestControl(t *testing.T) {
 	theirs.Close()
 	control, err := JoinControl(fd)
 	require.NoError(t, err)
-	hospital, cfg := node.Options{}, rounds.Config{Progress: func(rounds.Progress) {}}
+	hospital := node.Options{}
+	cfg := rounds.Config{Progress: func(rounds.Progress) {}}
 	ctx := control.Direct(t.Context(), &hospital, &cfg)
 	asked := make(chan error, 1)
 	go func() { asked <- cfg.Hooks.BeforePhase(ctx, 3, protocol.Deal) }()
@@ -50,7 +51,8 @@ func TestControl(t *testing.T) {
 	if err != nil || none != nil {
 		t.Fatalf("%v, %v", none, err)
 	}
-	hospital, cfg = node.Options{}, rounds.Config{}
+	hospital = node.Options{}
+	cfg = rounds.Config{}
 	if got := none.Direct(t.Context(), &hospital, &cfg); got != t.Context() || cfg.Hooks.BeforePhase != nil || hospital.Connected != nil {
 		t.Error("a node in no testnet is under control")
 	}

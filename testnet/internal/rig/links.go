@@ -58,7 +58,9 @@ func (l Links) Parse() (Links, error) {
 		return l, input.Choice("profile", l.Profile, slices.Sorted(maps.Keys(profiles)))
 	}
 
-	l.latency, l.Bits, l.loss = p.latency, p.Bits, p.loss
+	l.latency = p.latency
+	l.Bits = p.Bits
+	l.loss = p.loss
 	if l.Latency != "" {
 		var err error
 		if l.latency, err = time.ParseDuration(l.Latency); err != nil || l.latency < 0 || l.latency > maxLatency {
@@ -116,7 +118,8 @@ func (l *Links) ParsePairs(names []string) error {
 			return fmt.Errorf("between %s and %s: %w", pair.Between[0], pair.Between[1], err)
 		}
 
-		l.between[ends], l.between[[2]protocol.Party{ends[1], ends[0]}] = one, one
+		l.between[ends] = one
+		l.between[[2]protocol.Party{ends[1], ends[0]}] = one
 	}
 	return nil
 }

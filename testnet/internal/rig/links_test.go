@@ -10,7 +10,8 @@ import (
 )
 
 func TestLinksOfPairs(t *testing.T) {
-	loss, names := 0.1, []string{"north", "south", "east"}
+	loss := 0.1
+	names := []string{"north", "south", "east"}
 	l, err := Links{
 		Profile: "lan",
 		Loss:    &loss,

@@ -45,7 +45,8 @@ func (p *Process) Start(program, log string, handle func(Message), args ...strin
 			defer file.Close()
 			err = p.launch(program, file, args)
 		}
-		if started <- err; err != nil {
+		started <- err
+		if err != nil {
 			return
 		}
 		messages := json.NewDecoder(p.conn)
@@ -69,8 +70,11 @@ func (p *Process) launch(program string, log *os.File, args []string) error {
 	}
 	defer theirs.Close()
 
-	p.conn, p.Cmd = ours, exec.Command(program, append([]string{"run", "--control", fmt.Sprint(controlFD)}, args...)...)
-	p.Cmd.Env, p.Cmd.Stdout, p.Cmd.Stderr = Environment(), log, log
+	p.conn = ours
+	p.Cmd = exec.Command(program, append([]string{"run", "--control", fmt.Sprint(controlFD)}, args...)...)
+	p.Cmd.Env = Environment()
+	p.Cmd.Stdout = log
+	p.Cmd.Stderr = log
 	p.Cmd.ExtraFiles = []*os.File{theirs} // becomes controlFD
 	p.Cmd.SysProcAttr = processAttributes()
 	if err := p.Cmd.Start(); err != nil {

@@ -127,7 +127,8 @@ func (settings *Settings) Run(ctx context.Context, progress func(format string, 
 	}
 
 	opt.Stop = ctx.Err
-	started, shown := time.Now(), time.Now()
+	started := time.Now()
+	shown := time.Now()
 	summary, err := protocoltest.Batch(opt, f.Runs, func(done int) {
 		if time.Since(shown) >= time.Second {
 			shown = time.Now()
@@ -197,7 +198,8 @@ func (f *batch) options() (protocoltest.Options, error) {
 		f.chosen = fmt.Sprintf("Scheme %s, chosen automatically: %s.", f.Scheme, choice.Why)
 	}
 
-	opt.Scheme, opt.Modulus = f.Scheme, f.Modulus
+	opt.Scheme = f.Scheme
+	opt.Modulus = f.Modulus
 	if err := f.chooseSlicing(&opt); err != nil {
 		return opt, err
 	}
@@ -266,7 +268,8 @@ func (f *batch) testKeys(opt *protocoltest.Options) error {
 		Limit:      uint64(opt.Limit()),
 	}
 	if f.Scheme == protocol.SchemeMasked {
-		d.Modulus, d.Sliced = uint32(f.Modulus), opt.Sliced != nil
+		d.Modulus = uint32(f.Modulus)
+		d.Sliced = opt.Sliced != nil
 	}
 
 	if f.Scheme != protocol.SchemePaillier {
@@ -274,7 +277,8 @@ func (f *batch) testKeys(opt *protocoltest.Options) error {
 		_, err := scheme.New(1, d, nil)
 		return err
 	}
-	if t := opt.Thresholds; f.Crypto == "fast" { // the keys are stand-ins
+	t := opt.Thresholds
+	if f.Crypto == "fast" { // the keys are stand-ins
 		return scheme.CheckHolders(t, scheme.Holders(t), scheme.HolderThreshold(t))
 	}
 

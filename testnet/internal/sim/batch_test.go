@@ -69,7 +69,10 @@ func TestSimulationCountsItsFaults(t *testing.T) {
 		t.Errorf("%q is not in:\n%s", want, r.Text())
 	}
 
-	f.Drops, f.Faults, f.RandomFaults, f.Runs = nil, nil, 0.5, 20
+	f.Drops = nil
+	f.Faults = nil
+	f.RandomFaults = 0.5
+	f.Runs = 20
 	r, err = f.Run(t.Context(), func(string, ...any) {}, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	if r.Faults["kill"] == 0 || len(r.Faults) < 4 {

@@ -18,7 +18,8 @@ func RealCrypto(hospitals int) (signer func(protocol.Party) protocol.Signer, sea
 		if err != nil {
 			return nil, nil, err
 		}
-		ids[i], keys[i] = identity.FromKey(private), public
+		ids[i] = identity.FromKey(private)
+		keys[i] = public
 	}
 
 	signer = func(p protocol.Party) protocol.Signer { return identity.NewSigner(ids[p-1], keys) }

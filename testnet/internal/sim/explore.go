@@ -46,7 +46,9 @@ const maxFindings = 10 // of different classes
 func (e *Search) Run(ctx context.Context) (found []Finding, runs int, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, e.Time, errTimeUp)
 	defer cancel()
-	e.next, e.minFaults, e.reportedAt = e.Seed, map[string]int{}, time.Now()
+	e.next = e.Seed
+	e.minFaults = map[string]int{}
+	e.reportedAt = time.Now()
 	errs := make([]error, runtime.GOMAXPROCS(0))
 	var all sync.WaitGroup
 	for i := range errs {
@@ -94,7 +96,8 @@ func (e *Search) nextSeed() (seed uint64, more bool) {
 		e.reportedAt = time.Now()
 		e.Progress(e.runs, nil)
 	}
-	e.next, e.runs = e.next+1, e.runs+1
+	e.next++
+	e.runs++
 	return e.next - 1, len(e.found) < maxFindings
 }
 
@@ -138,7 +141,8 @@ func (e *Search) save(s protocoltest.Schedule, violation string) error {
 		return err
 	}
 
-	e.found, e.minFaults[findingClass(violation, s)] = append(e.found, f), f.Strikes
+	e.found = append(e.found, f)
+	e.minFaults[findingClass(violation, s)] = f.Strikes
 	if e.Progress != nil {
 		e.Progress(e.runs, &f)
 	}

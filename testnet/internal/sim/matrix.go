@@ -26,7 +26,10 @@ type MatrixRow struct {
 // the finished rows.
 func RunMatrix(ctx context.Context, cells []protocoltest.Cell, seeds int, progress func(string, ...any)) ([]MatrixRow, error) {
 	// For coverage, one run in 16 has bodies too large for a message, and some runs of scheme masked are sliced (AddFirst).
-	m, rows, bad, shown := protocoltest.Matrix{Large: 16, AddFirst: true}, []MatrixRow{}, 0, time.Now()
+	m := protocoltest.Matrix{Large: 16, AddFirst: true}
+	rows := []MatrixRow{}
+	bad := 0
+	shown := time.Now()
 	for i, c := range cells {
 		s, err := protocoltest.BatchOf(1, seeds, func(seed uint64) protocoltest.Options {
 			opt := m.Options(c, seed)

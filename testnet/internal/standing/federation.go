@@ -139,7 +139,8 @@ func foundFor(ctx context.Context, dir, program string, tables []Table, liars, d
 	}
 
 	t := rig.MaxDropouts(len(members), schemeName)
-	if t.Liars = liars; dropouts >= 0 {
+	t.Liars = liars
+	if dropouts >= 0 {
 		t.Dropouts = dropouts
 	}
 	var key *paillier.ThresholdKey

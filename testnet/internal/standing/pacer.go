@@ -128,7 +128,8 @@ func (p *pacer) isOpen(g Gate) bool { return p.opened != nil && g.compare(*p.ope
 func (p *pacer) nextGate() (next Gate, found bool) {
 	for _, r := range p.held {
 		if !p.isOpen(r.gate) && (!found || r.gate.compare(next) < 0) {
-			next, found = r.gate, true
+			next = r.gate
+			found = true
 		}
 	}
 	return next, found
@@ -185,7 +186,8 @@ func (p *pacer) pace() Pace {
 func (p *pacer) request(study rig.Study, r request) {
 	p.update(func() {
 		if study != p.study { // its rounds count from 0 again
-			p.study, p.opened = study, nil
+			p.study = study
+			p.opened = nil
 		}
 		p.held = append(p.held, r)
 	})

@@ -39,7 +39,8 @@ func (p *pacedNodes) expect(t *testing.T, want ...string) {
 		got = append(got, name.(string))
 	}
 	p.released.Clear()
-	if slices.Sort(got); !slices.Equal(got, want) {
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
 		t.Errorf("released %v, want %v", got, want)
 	}
 }

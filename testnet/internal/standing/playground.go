@@ -176,9 +176,13 @@ const (
 
 // defaultStudy returns the name and the text of the study for so many synthetic hospitals.
 func (f Playground) defaultStudy(hospitals int) (name, text string) {
-	name, purpose, questions := "pilot", "Who has heart disease?", pilotQuestions
+	name = "pilot"
+	purpose := "Who has heart disease?"
+	questions := pilotQuestions
 	if f.Model != "" {
-		name, purpose, questions = slowMotion, "Watch a neural network learn while hospitals come and go.", networkQuestion
+		name = slowMotion
+		purpose = "Watch a neural network learn while hospitals come and go."
+		questions = networkQuestion
 	}
 
 	// All nodes share this machine's processors, so more of them need longer deadlines.

@@ -53,10 +53,12 @@ func TestAPlaygroundRunsTheProgramOfItsStudy(t *testing.T) {
 		return settings.Program
 	}
 
-	if bundle.CheckedWith = "/bin/sh"; interpreter() != "/bin/sh" {
+	bundle.CheckedWith = "/bin/sh"
+	if interpreter() != "/bin/sh" {
 		t.Error("the hospitals do not use the interpreter with which the program was checked")
 	}
-	if f.Interpreter = "python3 -u"; interpreter() != "python3 -u" {
+	f.Interpreter = "python3 -u"
+	if interpreter() != "python3 -u" {
 		t.Error("a testnet that is reopened does not take the interpreter that is named")
 	}
 	if got := findInterpreter("/on/another/machine/python", bundle.Run); got != "python3" {

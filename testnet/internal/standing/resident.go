@@ -74,7 +74,8 @@ func (r *Resident) Start(ctx context.Context) error {
 		return nil
 	}
 
-	p, listening := &rig.Process{}, make(chan struct{})
+	p := &rig.Process{}
+	listening := make(chan struct{})
 	console := r.federation.console
 	markListening := sync.OnceFunc(func() {
 		console.setState(r.Name, Running)
@@ -96,7 +97,8 @@ func (r *Resident) Start(ctx context.Context) error {
 		console.setState(r.Name, Stopped)
 	}()
 
-	r.process, r.fault = p, ""
+	r.process = p
+	r.fault = ""
 	select {
 	case <-listening:
 		return nil

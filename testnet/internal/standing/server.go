@@ -153,7 +153,8 @@ type reply struct {
 func (f *Federation) reply(w http.ResponseWriter, err error) {
 	a := reply{Hospitals: f.Standing()}
 	if err != nil {
-		a.Error, a.Wrong = err.Error(), errors.As(err, new(*input.Error))
+		a.Error = err.Error()
+		a.Wrong = errors.As(err, new(*input.Error))
 	}
 	_ = json.NewEncoder(w).Encode(a)
 }
@@ -165,10 +166,12 @@ var ErrNotUp = errors.New("no testnet runs")
 // action is "" for none, "down", or one of "start", "stop", "heal" and "strike" with a hospital's name. "strike" also takes a kind
 // of fault, and several names separated by commas for a partition.
 func Send(ctx context.Context, dir, action, name, kind string) ([]Status, error) {
-	method, path := http.MethodPost, "/hospitals/"+url.PathEscape(name)+"/"+action+"?kind="+url.QueryEscape(kind)
+	method := http.MethodPost
+	path := "/hospitals/" + url.PathEscape(name) + "/" + action + "?kind=" + url.QueryEscape(kind)
 	switch action {
 	case "":
-		method, path = http.MethodGet, "/hospitals"
+		method = http.MethodGet
+		path = "/hospitals"
 	case "down":
 		path = "/down"
 	}

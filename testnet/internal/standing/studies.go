@@ -85,7 +85,8 @@ func (f *Federation) propose(
 		return nil, err
 	}
 
-	l.report.Name, l.hash = shown.Name, shown.Hash
+	l.report.Name = shown.Name
+	l.hash = shown.Hash
 	progress(shown.Name + " is proposed by " + by)
 	return l, nil
 }
@@ -155,7 +156,8 @@ func (l *studyRun) injectFaults(ctx context.Context, when string) error {
 			text = fmt.Sprintf("%s: %s after %s ended", words.And(names), fault.Kind, l.report.Name)
 		}
 
-		l.report.Struck, l.report.faults = append(l.report.Struck, text), append(l.report.faults, fault)
+		l.report.Struck = append(l.report.Struck, text)
+		l.report.faults = append(l.report.faults, fault)
 		l.progress("  ! " + text)
 		if fault.ForGood() {
 			continue
@@ -235,7 +237,9 @@ func (l *studyRun) waitUntil(ctx context.Context, holds func([]service.Listed) b
 			within, cancel := context.WithTimeout(ctx, 5*time.Second)
 			if s, err := r.Client().Look(within, l.hash[:16]); err == nil {
 				all = append(all, *s)
-				l.report.States[r.Name], l.report.State, l.report.Why = string(s.State), s.State, s.Now
+				l.report.States[r.Name] = string(s.State)
+				l.report.State = s.State
+				l.report.Why = s.Now
 			}
 			cancel()
 		}

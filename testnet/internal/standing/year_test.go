@@ -129,7 +129,8 @@ func (y *year) month(ctx context.Context, number int, events []string, kills int
 
 // draw draws the events before each study, and how many hospitals are killed in it.
 func (y *year) draw() (events map[int][]string, kills map[int]int) {
-	events, kills = map[int][]string{}, map[int]int{}
+	events = map[int][]string{}
+	kills = map[int]int{}
 	for _, e := range []struct {
 		kind  string
 		times int
@@ -228,7 +229,8 @@ func (y *year) happen(ctx context.Context, event string, number int) error {
 // losesDisk deletes a home, and restores it from a back-up.
 func (y *year) losesDisk(ctx context.Context, who *Resident) error {
 	y.log("%s loses its disk", who.Name)
-	file, phrase := filepath.Join(y.dir, who.Name+".age"), filepath.Join(y.dir, "phrase.txt")
+	file := filepath.Join(y.dir, who.Name+".age")
+	phrase := filepath.Join(y.dir, "phrase.txt")
 	if err := durable.WriteFile(phrase, []byte("four invented words here\n"), 0o600); err != nil {
 		return err
 	}
@@ -247,7 +249,8 @@ func (y *year) losesDisk(ctx context.Context, who *Resident) error {
 
 // joins lets a new hospital join. The first member invites it, and all confirm it in a call.
 func (y *year) joins(ctx context.Context) error {
-	f, t := y.federation, y.tables[0]
+	f := y.federation
+	t := y.tables[0]
 	y.tables = y.tables[1:]
 	y.log("%s joins", t.Name)
 	host := f.members[0]
@@ -271,7 +274,8 @@ func (y *year) joins(ctx context.Context) error {
 	}
 	started := make(chan error, 1)
 	go func() { started <- r.Start(ctx) }() // it can be reached when all have confirmed it
-	f.members, y.homes[r.Name] = append(f.members, r), r.Home
+	f.members = append(f.members, r)
+	y.homes[r.Name] = r.Home
 	return errors.Join(f.confirm(ctx, host), <-started)
 }
 
@@ -338,7 +342,9 @@ func until(ctx context.Context, try func() error) error {
 func (r *Resident) command(ctx context.Context, answer string, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, cmp.Or(r.program, r.federation.program), append(args, "--home", r.Home)...)
 	var said bytes.Buffer
-	cmd.Env, cmd.Stdin, cmd.Stderr = rig.Environment(), strings.NewReader(answer), &said
+	cmd.Env = rig.Environment()
+	cmd.Stdin = strings.NewReader(answer)
+	cmd.Stderr = &said
 	out, err := cmd.Output()
 	if err != nil {
 		err = fmt.Errorf("hospital-node %s: %w: %s", args[0], err, strings.TrimSpace(said.String()))
@@ -392,7 +398,8 @@ func (y *year) check(ctx context.Context) error {
 			if err == nil && first != nil && !bytes.Equal(text, first) {
 				err = fmt.Errorf("%s: %s has another result than %s", name, member, members[0])
 			}
-			if wrong = append(wrong, err); first == nil {
+			wrong = append(wrong, err)
+			if first == nil {
 				first = text
 			}
 		}
@@ -440,7 +447,8 @@ func released(t *testing.T) string {
 	if exec.Command("git", "cat-file", "-e", release+"^{commit}").Run() != nil {
 		t.Skipf("this clone lacks the history with release %s: git fetch --unshallow", release)
 	}
-	source, program := t.TempDir(), filepath.Join(t.TempDir(), "hospital-node")
+	source := t.TempDir()
+	program := filepath.Join(t.TempDir(), "hospital-node")
 	archive := filepath.Join(source, "source.tar")
 	execute(t, "git", "-C", "../../..", "archive", "--output", archive, release)
 	execute(t, "tar", "-x", "-f", archive, "-C", source)

@@ -150,9 +150,11 @@ func (r *Report) MarshalJSON() ([]byte, error) {
 	rates := records{columns: []string{"away", "runs", "finished", "median_seconds", "p95_seconds", "tolerated", "without_quorum"}}
 	for _, g := range r.groups() {
 		durations := g.sample(seconds)
-		median, p95 := math.NaN(), math.NaN()
+		median := math.NaN()
+		p95 := math.NaN()
 		if len(durations) > 0 {
-			median, p95 = durations.quantile(0.5), durations.quantile(0.95)
+			median = durations.quantile(0.5)
+			p95 = durations.quantile(0.95)
 		}
 		setting := g.runs[0].Setting
 		rates.rows = append(rates.rows, []any{g.away, len(g.runs), len(durations), median, p95, setting.Tolerated, setting.WithoutQuorum})

@@ -18,7 +18,8 @@ func TestProductsAndTruncations(t *testing.T) {
 	b := []int64{5, -7, -7, 1023, 1023, 0, 299, -1024}
 	for n := 2; n <= 4; n++ {
 		for _, drop := range []int{0, 1, 6} {
-			o, keep := Opening{Drop: drop, Reach: 21}, Opening{Reach: 12}
+			o := Opening{Drop: drop, Reach: 21}
+			keep := Opening{Reach: 12}
 			run(t, n, interactivetest.Options{Seed: uint64(n)}, func(e *Engine) error {
 				x, err := of(e, 4, a...)
 				require.NoError(t, err)
@@ -129,7 +130,8 @@ func TestTrainingAgainstTheClear(t *testing.T) {
 		opened, err := e.Open(weights)
 		require.NoError(t, err)
 		for i, w := range Floats(opened, network.Fraction) {
-			off, bound := math.Abs(w-Float(want.clear[i], network.Fraction)), want.Bounds()[i]
+			off := math.Abs(w - Float(want.clear[i], network.Fraction))
+			bound := want.Bounds()[i]
 			if off > bound || bound > 1e-8 {
 				return fmt.Errorf("weight %d is off by %v, the bound is %v", i, off, bound)
 			}
@@ -152,7 +154,8 @@ func part(e *Engine, sum []*big.Int) []*big.Int {
 	own := make([]*big.Int, len(sum))
 	for i, v := range sum {
 		third := new(big.Int).Quo(v, big.NewInt(3))
-		if own[i] = third; e.channel.Self() == 1 {
+		own[i] = third
+		if e.channel.Self() == 1 {
 			own[i] = new(big.Int).Sub(v, new(big.Int).Lsh(third, 1))
 		}
 	}
@@ -163,7 +166,8 @@ func part(e *Engine, sum []*big.Int) []*big.Int {
 func (n Network) floats(w []float64) (weights, losses []float64) {
 	s := step{Network: n}
 	for range n.Iterations {
-		gradient, loss := make([]float64, len(w)), 0.0
+		gradient := make([]float64, len(w))
+		loss := 0.0
 		for r, inputs := range n.Inputs {
 			x := []float64{1}
 			for _, v := range inputs {

@@ -139,7 +139,8 @@ func (e *Engine) Sum(bits int, own []*big.Int) (*Vector, error) {
 
 // modN converts integers of any sign to [0, N).
 func (e *Engine) modN(values []*big.Int) []*big.Int {
-	n, out := e.Key.N(), make([]*big.Int, len(values))
+	n := e.Key.N()
+	out := make([]*big.Int, len(values))
 	for i, v := range values {
 		out[i] = new(big.Int).Mod(v, n)
 	}
@@ -187,12 +188,14 @@ func (e *Engine) Linear(v *Vector, rows [][]paillier.Term, constants []*big.Int)
 	out := &Vector{Bits: v.Bits}
 	if e.plain {
 		for i, row := range rows {
-			sum, off := new(big.Int).Set(constants[i]), 0.0
+			sum := new(big.Int).Set(constants[i])
+			off := 0.0
 			for _, t := range row {
 				sum.Add(sum, new(big.Int).Mul(t.Weight, v.clear[t.Index]))
 				off += absolute(t.Weight) * v.off[t.Index]
 			}
-			out.clear, out.off = append(out.clear, sum), append(out.off, off)
+			out.clear = append(out.clear, sum)
+			out.off = append(out.off, off)
 		}
 		return out, nil
 	}
@@ -231,8 +234,8 @@ func (e *Engine) Join(list ...*Vector) (*Vector, error) {
 		}
 		if e.plain {
 			// The capacity is cut, so that append copies and the first vector stays as it is.
-			out.clear, out.off = append(out.clear[:len(out.clear):len(out.clear)], v.clear...),
-				append(out.off[:len(out.off):len(out.off)], v.off...)
+			out.clear = append(out.clear[:len(out.clear):len(out.clear)], v.clear...)
+			out.off = append(out.off[:len(out.off):len(out.off)], v.off...)
 			continue
 		}
 		var err error

@@ -76,7 +76,8 @@ func (n Network) opening(bits, drop int) Opening {
 // openings returns those of an iteration, in order: z; z²; the activations and the pulls; the errors; the step. A prediction
 // needs the first three, without the pulls.
 func (n Network) openings(train bool) []Need {
-	f, each := n.Fraction, len(n.Inputs)*n.Hidden
+	f := n.Fraction
+	each := len(n.Inputs) * n.Hidden
 	needs := []Need{
 		{n.opening(f, 0), each},
 		{n.opening(2*f, f), each},
@@ -139,7 +140,8 @@ func (s *step) iterate() (float64, error) {
 
 // activate computes the hidden layer and, for training, the pulls: the weights to the output, times the slopes.
 func (s *step) activate(train bool) error {
-	f, e := s.Fraction, s.e
+	f := s.Fraction
+	e := s.e
 	z, err := e.Linear(s.weights, s.weightedSums(), zeros(len(s.Inputs)*s.Hidden))
 	if err != nil {
 		return err
@@ -179,7 +181,8 @@ func (s *step) activate(train bool) error {
 	if err != nil {
 		return err
 	}
-	if s.a = opened[0]; train {
+	s.a = opened[0]
+	if train {
 		s.pull = opened[1]
 	}
 	return nil
@@ -196,7 +199,8 @@ func (s *step) open(t Truncated) (*Vector, error) {
 // slope returns the derivative of the activation, ¼ − z²/16. It computes 4 − z², and divides by 16 by counting four more fractional
 // bits.
 func (s *step) slope() (*Vector, error) {
-	rows, constants := make([][]paillier.Term, s.s.Len()), make([]*big.Int, s.s.Len())
+	rows := make([][]paillier.Term, s.s.Len())
+	constants := make([]*big.Int, s.s.Len())
 	for i := range rows {
 		rows[i] = []paillier.Term{{Index: i, Weight: big.NewInt(-1)}}
 		constants[i] = power(s.Fraction + 2)
@@ -211,7 +215,8 @@ func (s *step) slope() (*Vector, error) {
 
 // taylor returns ½ + z/4 − z³/48 as (24 + 12z − z³)·(1/48), with 2f + taylorBits fractional bits. The cubes have 2f.
 func (s *step) taylor(cubes *Vector) (*Vector, error) {
-	f, count := s.Fraction, s.z.Len()
+	f := s.Fraction
+	count := s.z.Len()
 	// Join demands equal fractional bits, so z is only labelled with 2f here. Its weight below supplies the missing factor 2^f.
 	lifted, err := s.e.Linear(s.z, unitRows(count), zeros(count))
 	if err != nil {
@@ -223,7 +228,8 @@ func (s *step) taylor(cubes *Vector) (*Vector, error) {
 		return nil, err
 	}
 	part := big.NewInt(int64(math.Round(math.Ldexp(1./48, taylorBits))))
-	rows, constants := make([][]paillier.Term, count), make([]*big.Int, count)
+	rows := make([][]paillier.Term, count)
+	constants := make([]*big.Int, count)
 	for i := range rows {
 		linear := new(big.Int).Lsh(new(big.Int).Mul(part, big.NewInt(12)), uint(f))
 		rows[i] = []paillier.Term{{Index: i, Weight: linear}, {Index: count + i, Weight: new(big.Int).Neg(part)}}
@@ -267,11 +273,14 @@ func (s *step) predict() (*Vector, error) {
 
 // update takes the step, and returns the loss before it.
 func (s *step) update() (float64, error) {
-	f, rows, e := s.Fraction, len(s.Inputs), s.e
+	f := s.Fraction
+	rows := len(s.Inputs)
+	e := s.e
 
 	// With e the error of a row, the products are Σ e·a over the rows for each weight of the output (outer), e·pull for each row and
 	// hidden unit (deltas), and Σ e² for the loss (square).
-	outer, deltas := make([][]Pair, s.Hidden), make([][]Pair, rows*s.Hidden)
+	outer := make([][]Pair, s.Hidden)
+	deltas := make([][]Pair, rows*s.Hidden)
 	var square []Pair
 	for r := range rows {
 		square = append(square, Pair{r, r})
@@ -329,7 +338,8 @@ func (s *step) gradientRows() [][]paillier.Term {
 		for r, inputs := range s.Inputs {
 			delta := s.Hidden + r*s.Hidden + u
 			for j, x := range append([]int64{1}, inputs...) {
-				if at := u*(s.features()+1) + j; x != 0 {
+				at := u*(s.features()+1) + j
+				if x != 0 {
 					rows[at] = append(rows[at], paillier.Term{Index: delta, Weight: big.NewInt(x)})
 				}
 			}

@@ -94,7 +94,8 @@ func (e *Engine) Prepare(needs ...Need) error {
 		if m.high, err = sum.Slice(from, from+m.Count); err != nil {
 			return err
 		}
-		shift, rows := new(big.Int).Lsh(big.NewInt(1), uint(m.Drop)), make([][]paillier.Term, m.Count)
+		shift := new(big.Int).Lsh(big.NewInt(1), uint(m.Drop))
+		rows := make([][]paillier.Term, m.Count)
 		for k := range rows {
 			rows[k] = []paillier.Term{{Index: from + k, Weight: shift}, {Index: from + m.Count + k, Weight: big.NewInt(1)}}
 		}
@@ -201,7 +202,9 @@ func (e *Engine) masked(t Truncated, m *mask) (*paillier.Ciphertexts, error) {
 // h. That is computed twice, on the ciphertexts and as additive shares, in which party 1 takes the public part.
 func (e *Engine) unmasked(t Truncated, m *mask, opened []*big.Int) (*Vector, error) {
 	out := &Vector{Bits: t.Bits - t.Drop, shareBits: t.Reach + e.Hiding - t.Drop + e.n}
-	lift, constants, rows := t.lift(), make([]*big.Int, len(opened)), make([][]paillier.Term, len(opened))
+	lift := t.lift()
+	constants := make([]*big.Int, len(opened))
+	rows := make([][]paillier.Term, len(opened))
 	lift.Rsh(lift, uint(t.Drop))
 	for i, v := range opened {
 		if v.BitLen() > t.Reach+e.Hiding+e.n {
@@ -233,14 +236,16 @@ func (e *Engine) truncateClear(list []Truncated, reveal *Vector) ([]*Vector, []*
 			if reach := math.Log2(absolute(v) + t.off[k] + 1); reach >= float64(t.Reach) {
 				return nil, nil, &RangeError{"a number to be opened", int(reach) + 1, t.Reach}
 			}
-			rounded, off := new(big.Int).Set(v), t.off[k]
+			rounded := new(big.Int).Set(v)
+			off := t.off[k]
 			if t.Drop > 0 {
 				rounded.Add(rounded, new(big.Int).Lsh(big.NewInt(1), uint(t.Drop-1)))
 				rounded.Rsh(rounded, uint(t.Drop))
 				// The masks' low parts move the result by up to (n+1)/2 units, and rounding to the nearest here by another half.
 				off = math.Ldexp(off, -t.Drop) + float64(e.n+1)/2 + 0.5
 			}
-			out.clear, out.off = append(out.clear, rounded), append(out.off, off)
+			out.clear = append(out.clear, rounded)
+			out.off = append(out.off, off)
 		}
 		results[i] = out
 	}

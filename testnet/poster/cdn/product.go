@@ -110,14 +110,16 @@ func multiplyClear(list []Bilinear) []*Vector {
 	for _, b := range list {
 		v := &Vector{Bits: b.A.Bits + b.B.Bits}
 		for _, row := range b.Rows {
-			sum, off := new(big.Int), 0.0
+			sum := new(big.Int)
+			off := 0.0
 			for _, p := range row {
 				x, y := b.A.clear[p.A], b.B.clear[p.B]
 				sum.Add(sum, new(big.Int).Mul(x, y))
 				// With errors of at most a in x and b in y, the product is off by at most |x|·b + |y|·a + a·b.
 				off += absolute(x)*b.B.off[p.B] + absolute(y)*b.A.off[p.A] + b.A.off[p.A]*b.B.off[p.B]
 			}
-			v.clear, v.off = append(v.clear, sum), append(v.off, off)
+			v.clear = append(v.clear, sum)
+			v.off = append(v.off, off)
 		}
 		results = append(results, v)
 	}

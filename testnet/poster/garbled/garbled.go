@@ -63,7 +63,8 @@ func (c *circuit) write(l label) { c.message = append(c.message, l[:]...) }
 
 func (c *circuit) read() (l label) {
 	if c.short = c.short || len(c.message) < len(l); !c.short {
-		l, c.message = label(c.message[:len(l)]), c.message[len(l):]
+		l = label(c.message[:len(l)])
+		c.message = c.message[len(l):]
 	}
 	return l
 }
@@ -72,10 +73,12 @@ func (c *circuit) read() (l label) {
 func (c *circuit) and(a, b label) label {
 	i, j := c.hashed, c.hashed+1
 	c.hashed += 2
-	hashA, hashB := a.hash(i), b.hash(j)
+	hashA := a.hash(i)
+	hashB := b.hash(j)
 	var first, second label
 	if c.reads {
-		first, second = c.read(), c.read()
+		first = c.read()
+		second = c.read()
 	} else {
 		first = hashA.xor(a.xor(c.difference).hash(i)).xor(c.difference.when(b[0]))
 		second = hashB.xor(b.xor(c.difference).hash(j)).xor(a)
@@ -91,7 +94,8 @@ func (c *circuit) negative(numbers [][numberBits]label) label {
 	c.hashed = numberBits // hashes up to here were for the transfer
 	var all [sumBits]label
 	for n, number := range numbers {
-		sum, carry := all[n%numberBits:], label{} // zeros: a 0 that both know
+		sum := all[n%numberBits:]
+		carry := label{} // zeros: a 0 that both know
 		for i := range sum {
 			bit := number[min(i, numberBits-1)] // the sign is extended
 			if n == 0 {
@@ -100,7 +104,8 @@ func (c *circuit) negative(numbers [][numberBits]label) label {
 			}
 			// A full adder with one AND gate: the next carry is c ⊕ ((x ⊕ c) ∧ (y ⊕ c)). XOR gates are free.
 			a, b := sum[i].xor(carry), bit.xor(carry)
-			if sum[i] = a.xor(bit); i+1 < len(sum) {
+			sum[i] = a.xor(bit)
+			if i+1 < len(sum) {
 				carry = carry.xor(c.and(a, b))
 			}
 		}
@@ -166,7 +171,8 @@ func Evaluate(c *interactive.Channel, garbles int, patient []int) (bool, error) 
 	if err != nil {
 		return false, fmt.Errorf("%w: the garbler's public key is not a point of ristretto255", ErrMalformed)
 	}
-	numbers, keys := make([][numberBits]label, len(patient)*numberBits), []label{}
+	numbers := make([][numberBits]label, len(patient)*numberBits)
+	keys := []label{}
 	bit := func(n int) byte { return byte(patient[n/numberBits] >> (n % numberBits) & 1) }
 
 	var choices []byte

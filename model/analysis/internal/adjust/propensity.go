@@ -37,7 +37,8 @@ const propensityExample = "ps(arm ~ age + sex)"
 func readPropensity(o *rcall.Options, e formula.Expr) *propensity {
 	c := o.Inside(e) // ps(…) is a call within the question, with options of its own
 	left, right, err := c.Formula(propensityExample, "estimand", "stabilized", "trim")
-	own, p := rcall.Options{Call: c, Example: propensityExample, Err: err}, &propensity{}
+	own := rcall.Options{Call: c, Example: propensityExample, Err: err}
+	p := &propensity{}
 	if err == nil {
 		p.estimand = own.Choice("estimand", "ATE", "ATE", "ATT", "ATC", "ATO")
 		p.stabilized = own.Flag("stabilized")
@@ -69,7 +70,8 @@ func (p *propensity) variables() []string {
 // weights returns the weight of each row, once the model is fitted.
 func (p *propensity) weights(state engine.State, rows *table.Table) []float64 {
 	scores, treatments := p.model.Scaled(state).Scores(state.Part(fit.KeyModel)[fit.KeyWeights], rows)
-	weights, share := make([]float64, rows.Rows), state.Scalar(fit.KeyEvents)/state.Scalar(engine.KeyRows)
+	weights := make([]float64, rows.Rows)
+	share := state.Scalar(fit.KeyEvents) / state.Scalar(engine.KeyRows)
 	for i, score := range scores {
 		treated := int(treatments[i])
 		weights[i] = estimands[p.estimand][treated](1 / (1 + math.Exp(-score)))

@@ -89,7 +89,9 @@ func percentiles(n design.SplineTerm) (shares []float64) {
 
 // withFoundKnots returns the splines with all their knots. A variable with few distinct values can get fewer than were asked for.
 func (c splineModel) withFoundKnots(state engine.State) []design.SplineTerm {
-	q, all, at := c.search(state.Scalar(engine.KeyRows)), slices.Clone(c.splines), 0
+	q := c.search(state.Scalar(engine.KeyRows))
+	all := slices.Clone(c.splines)
+	at := 0
 	for i := range all {
 		s := &all[i]
 		var found []float64
@@ -105,10 +107,12 @@ func (c splineModel) withFoundKnots(state engine.State) []design.SplineTerm {
 
 		if slices.ContainsFunc(found, math.IsNaN) {
 			found = nil // nothing is known but the range
-			s.Knots, s.Ends = s.AllKnots()[1:s.DF], []float64{s.Inner.Low, s.Inner.High}
+			s.Knots = s.AllKnots()[1:s.DF]
+			s.Ends = []float64{s.Inner.Low, s.Inner.High}
 		}
 		if s.Ends == nil {
-			s.Ends, found = found[:2], found[2:]
+			s.Ends = found[:2]
+			found = found[2:]
 		}
 		// The two percentiles coincide if nearly all patients have one value. The declared range then gives the boundary knots.
 		if s.Ends[0] >= s.Ends[1] {
@@ -207,7 +211,8 @@ func (c splineModel) Step(state engine.State) engine.Step {
 // sums returns the total of each spline's variable, with its range as −1…1.
 func (c splineModel) sums(rows *table.Table) (part []float64) {
 	for _, s := range c.splines {
-		within, sum := design.SpanOf(s.Inner.Variable.Range[0], s.Inner.Variable.Range[1]), 0.0
+		within := design.SpanOf(s.Inner.Variable.Range[0], s.Inner.Variable.Range[1])
+		sum := 0.0
 		for _, x := range rows.Columns[s.Inner.Variable.Name] {
 			sum += (x - within.Middle) / within.Half
 		}
@@ -265,13 +270,14 @@ func numbers(values []float64) []result.Number {
 // addEffectCurve adds the spline's effect, with confidence limits, at round values between the boundary knots. The reference is the
 // round value nearest to the mean.
 func addEffectCurve(n design.SplineTerm, effect *result.Spline, a *result.Answer, mean float64) {
-	s, inverse := spline.New(n.AllKnots()...), inverses[n.Inner.Applied]
+	s := spline.New(n.AllKnots()...)
+	inverse := inverses[n.Inner.Applied]
 	low, high := inverse(n.Ends[0]), inverse(n.Ends[1])
 	unit := max(n.Inner.Variable.Step, roundUnit(high-low))
 	effect.Reference = result.Number(num.Tidy(unit * math.Round(mean/unit)))
 	var terms []int
 	for i, t := range a.Terms {
-		if strings.HasPrefix(t.Term, n.Name()) && !strings.Contains(t.Term, ":") && t.Estimate == t.Estimate {
+		if strings.HasPrefix(t.Term, n.Name()) && !strings.Contains(t.Term, ":") && !math.IsNaN(float64(t.Estimate)) {
 			terms = append(terms, i)
 		}
 	}
@@ -287,7 +293,8 @@ func addEffectCurve(n design.SplineTerm, effect *result.Spline, a *result.Answer
 
 	// With the difference d between the basis at a value and at the reference, the effect is dᵀβ and its variance dᵀVd.
 	for at := math.Ceil(low / unit); at <= math.Floor(high/unit); at++ {
-		e, variance := result.Effect{At: result.Number(num.Tidy(at * unit))}, result.Number(0)
+		e := result.Effect{At: result.Number(num.Tidy(at * unit))}
+		variance := result.Number(0)
 		difference := func(j int) result.Number {
 			return result.Number(s.Value(j, n.Inner.At(float64(e.At))) - s.Value(j, n.Inner.At(float64(effect.Reference))))
 		}
@@ -298,7 +305,8 @@ func addEffectCurve(n design.SplineTerm, effect *result.Spline, a *result.Answer
 			}
 		}
 		e.StdError = result.Number(math.Sqrt(max(0, float64(variance))))
-		e.ConfLow, e.ConfHigh = e.Estimate-quantile*e.StdError, e.Estimate+quantile*e.StdError
+		e.ConfLow = e.Estimate - quantile*e.StdError
+		e.ConfHigh = e.Estimate + quantile*e.StdError
 		effect.Curve = append(effect.Curve, e)
 	}
 }
@@ -331,7 +339,7 @@ func likelihoodRatio(all, part result.Answer) *result.Test {
 // countEstimated counts the terms that have an estimate.
 func countEstimated(a result.Answer) (n int) {
 	for _, t := range a.Terms {
-		if t.Estimate == t.Estimate {
+		if !math.IsNaN(float64(t.Estimate)) {
 			n++
 		}
 	}

@@ -106,7 +106,8 @@ func (w weighted) boundStep(groups []engine.WeightedGroup) engine.Step {
 		Apply: func(ofWeights engine.State, sum []float64) (engine.State, error) {
 			var largest []float64
 			for hospitals := range slices.Chunk(sum, weightBounds) {
-				if largest = append(largest, w.bound(firstOccupied(hospitals))); num.Sum(hospitals) == 0 {
+				largest = append(largest, w.bound(firstOccupied(hospitals)))
+				if num.Sum(hospitals) == 0 {
 					largest[len(largest)-1] = 0 // the group is empty
 				}
 			}
@@ -192,7 +193,8 @@ func (w weighted) refused(state engine.State) string {
 		if !g.IsEverybody() && g.Interval == nil && slices.Contains(w.spec.Optional, g.Variable().Name) {
 			continue // it is left out of a table
 		}
-		where, why := "", "make the largest weights smaller in the dictionary"
+		where := ""
+		why := "make the largest weights smaller in the dictionary"
 		if !g.IsEverybody() {
 			where = " where " + g.String()
 		}
@@ -224,7 +226,8 @@ func (w weighted) Result(state engine.State) result.Answer {
 		return result.Answer{Refused: why}
 	}
 
-	a, ofWeights := w.Method.Result(state), w.weightState(state)
+	a := w.Method.Result(state)
+	ofWeights := w.weightState(state)
 
 	// The effective sample size is Kish's, (Σw)²/Σw².
 	summary := &result.Weights{Largest: result.Number(ofWeights.Scalar(engine.KeyLargest))}
@@ -244,7 +247,8 @@ func (w weighted) Result(state engine.State) result.Answer {
 
 	if w.propensity != nil {
 		summary.Propensity = w.propensity.model.Result(ofWeights).Terms
-		summary.Treatment, summary.Groups = w.propensity.model.Outcome.Name, w.propensity.model.Outcome.Levels
+		summary.Treatment = w.propensity.model.Outcome.Name
+		summary.Groups = w.propensity.model.Outcome.Levels
 		if summary.Groups == nil {
 			summary.Groups = []string{"0", "1"}
 		}
@@ -262,7 +266,8 @@ func (w weighted) Result(state engine.State) result.Answer {
 		note += " Standard errors are robust, as sampling weights require. For frequency weights write robust = FALSE."
 	}
 	if a.Refused == "" {
-		a.Weights, a.Note = summary, strings.TrimSpace(a.Note+note)
+		a.Weights = summary
+		a.Note = strings.TrimSpace(a.Note + note)
 	}
 
 	return a

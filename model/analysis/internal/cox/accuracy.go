@@ -36,9 +36,10 @@ func (p Piecewise) averageError(state engine.State, terms []result.Term) float64
 	loss := 0.
 	for s := range p.pooledTable().Groups() {
 		for _, periods := range p.in(s).intervals(state) {
-			hazard, events := 0., 0.
+			var hazard, events float64
 			for _, t := range periods {
-				hazard, events = hazard+p.hazard(state, t), events+p.events(t)
+				hazard += p.hazard(state, t)
+				events += p.events(t)
 			}
 			loss += events / state.Scalar(fit.KeyEvents) * lostShare(hazard)
 		}
@@ -91,14 +92,17 @@ func (p Piecewise) lossStep(state engine.State) engine.Step {
 
 	columns := len(p.Design.Columns)
 	return engine.Store(keyLosses, 2*columns, func(rows *table.Table) (part []float64) {
-		weights, hazards, influences := state[fit.KeyWeights], p.intervalHazards(state), influenceRows(state, columns)
+		weights := state[fit.KeyWeights]
+		hazards := p.intervalHazards(state)
+		influences := influenceRows(state, columns)
 		losses := make([]informationLoss, columns)
 		for _, own := range p.Patients(state, weights, rows) {
 			if own.Event < 0 || hazards[own.Event] == 0 || own.weight == 0 {
 				continue
 			}
 
-			hazard, expected := hazards[own.Event]*math.Exp(weights[own.Event]+own.score), 0.
+			hazard := hazards[own.Event] * math.Exp(weights[own.Event]+own.score)
+			expected := 0.
 			for _, s := range own.Expected {
 				if s.Interval == own.Event {
 					expected = s.Expected / own.weight
@@ -125,7 +129,8 @@ func (p Piecewise) lossStep(state engine.State) engine.Step {
 // exact table that has one time of events, where nothing is lost.
 func (p Piecewise) intervalHazards(state engine.State) (hazards []float64) {
 	for s := range p.pooledTable().Groups() {
-		shape, before := p.in(s).baseline(state), 0.
+		shape := p.in(s).baseline(state)
+		before := 0.
 		for _, periods := range p.in(s).intervals(state) {
 			times := 0
 			for _, t := range periods {
@@ -138,7 +143,8 @@ func (p Piecewise) intervalHazards(state engine.State) (hazards []float64) {
 			if p.exact && times == 1 {
 				before = total
 			}
-			hazards, before = append(hazards, total-before), total
+			hazards = append(hazards, total-before)
+			before = total
 		}
 	}
 	return hazards

@@ -29,8 +29,11 @@ type baselineHazard struct {
 // add extends the curves to a later time.
 func (b *baselineHazard) add(time, hazard, weightedHazard, uncensored, tied float64) {
 	last := len(b.time) - 1
-	b.time, b.hazard, b.weightedHazard = append(b.time, time), append(b.hazard, b.hazard[last]+hazard), append(b.weightedHazard, b.weightedHazard[last]+weightedHazard)
-	b.uncensored, b.tied = append(b.uncensored, uncensored), append(b.tied, tied)
+	b.time = append(b.time, time)
+	b.hazard = append(b.hazard, b.hazard[last]+hazard)
+	b.weightedHazard = append(b.weightedHazard, b.weightedHazard[last]+weightedHazard)
+	b.uncensored = append(b.uncensored, uncensored)
+	b.tied = append(b.tied, tied)
 }
 
 // interpolate returns one of b's cumulative curves, hazard or weightedHazard, at a time.
@@ -73,10 +76,14 @@ func (p Piecewise) baseline(state engine.State) baselineHazard {
 	b := baselineHazard{[]float64{before}, []float64{0}, []float64{0}, []float64{1}, []float64{0}}
 
 	// Before each period: survival free of any event, the cumulative incidence of the modelled cause, and the censoring curve.
-	surviving, incidence, uncensored := 1., 0., 1.
+	surviving := 1.
+	incidence := 0.
+	uncensored := 1.
 
 	for _, t := range p.periods(state) {
-		events, hazard, instant := p.events(t), p.hazard(state, t), p.isInstant(state, t)
+		events := p.events(t)
+		hazard := p.hazard(state, t)
+		instant := p.isInstant(state, t)
 		if p.outcome != nil {
 			hazard *= surviving / (1 - incidence) // the subdistribution hazard: patients with a competing event stay at risk
 		}
@@ -84,7 +91,8 @@ func (p Piecewise) baseline(state engine.State) baselineHazard {
 		surviving *= 1 - t.Events()/t.Exposed
 
 		// observed is the number at risk of censoring. Half of a period's events precede the average censoring, and at one instant all do.
-		observed, lost := t.AtRisk-t.Events()/2, 0. // the fall of the censoring curve
+		observed := t.AtRisk - t.Events()/2
+		lost := 0. // the fall of the censoring curve
 		if instant {
 			observed = t.AtRisk - t.Events()
 		}
@@ -100,7 +108,8 @@ func (p Piecewise) baseline(state engine.State) baselineHazard {
 
 			// meanUncensored is the mean of the censoring curve over the part. By Efron's method a patient with an event escapes the
 			// hazard of half of the events that are tied with it.
-			tied, meanUncensored := 0., uncensored-lost*part.Share*(1-1/part.Times)/2
+			tied := 0.
+			meanUncensored := uncensored - lost*part.Share*(1-1/part.Times)/2
 			if events > 0 && !p.breslow {
 				tied = hazard / events * tiedWith(events, part) / 2
 			}
@@ -119,7 +128,9 @@ func (p Piecewise) fittedBaseline(state engine.State, terms []result.Term) *fitt
 		return nil
 	}
 
-	weights, shape, intervals := state[fit.KeyWeights], p.baseline(state), p.intervals(state)
+	weights := state[fit.KeyWeights]
+	shape := p.baseline(state)
+	intervals := p.intervals(state)
 	shift := 0. // the model's score leaves out the columns without an estimate, which are 0 in the patients that it predicts for
 	for j, s := range p.scales(state) {
 		if math.IsNaN(float64(terms[j].Estimate)) {
@@ -127,18 +138,20 @@ func (p Piecewise) fittedBaseline(state engine.State, terms []result.Term) *fitt
 		}
 	}
 
-	b, step := &fitted.Baseline{Variable: p.Exit.Name, Unit: p.Exit.Unit, Step: p.Exit.Step}, p.pooledTable().Width(state)
+	b := &fitted.Baseline{Variable: p.Exit.Name, Unit: p.Exit.Unit, Step: p.Exit.Step}
+	step := p.pooledTable().Width(state)
 	total := 0.
 	add := func(time float64) {
 		if time = num.Tidy(time); len(b.Times) == 0 || time > b.Times[len(b.Times)-1] {
-			b.Times, b.Hazards = append(b.Times, time), append(b.Hazards, total)
+			b.Times = append(b.Times, time)
+			b.Hazards = append(b.Hazards, total)
 		}
 	}
 
 	for i, periods := range intervals {
 		// left counts the interval's events that are still to come, and held those since the last point. A point needs minEvents on
 		// both sides.
-		left, held := 0., 0.
+		var left, held float64
 		for _, t := range periods {
 			left += p.events(t)
 		}
@@ -153,7 +166,9 @@ func (p Piecewise) fittedBaseline(state engine.State, terms []result.Term) *fitt
 				}
 			}
 
-			if left, held = left-events, held+events; events > 0 && (p.exact || left == 0 || min(left, held) >= minEvents) {
+			left -= events
+			held += events
+			if events > 0 && (p.exact || left == 0 || min(left, held) >= minEvents) {
 				add(min(max(0, from), t.Time-step)) // time 0 has a hazard only if it is an interval of its own
 				total += math.Exp(weights[i]+shift) * (shape.interpolate(shape.hazard, t.Time) - shape.interpolate(shape.hazard, from))
 				add(t.Time)
@@ -184,8 +199,10 @@ func (p Piecewise) fittedBaseline(state engine.State, terms []result.Term) *fitt
 // of the rise follows the life table's hazard, rounded to quarters so that it shows no small count of events.
 func endWithFollowUp(b *fitted.Baseline, end float64, lifeTable func(time float64) float64) {
 	next, found := slices.BinarySearch(b.Times, end)
-	times, hazards := b.Times, b.Hazards
-	b.Times, b.Hazards = times[:next+1], hazards[:next+1]
+	times := b.Times
+	hazards := b.Hazards
+	b.Times = times[:next+1]
+	b.Hazards = hazards[:next+1]
 
 	switch {
 	case found:
@@ -195,7 +212,8 @@ func endWithFollowUp(b *fitted.Baseline, end float64, lifeTable func(time float6
 	case hazards[next] > hazards[next-1]:
 		from := lifeTable(times[next-1])
 		share := math.Round(4*(lifeTable(end)-from)/(lifeTable(times[next])-from)) / 4
-		b.Ceiling, hazards[next] = hazards[next], min(hazards[next], hazards[next-1]+share*(hazards[next]-hazards[next-1]))
+		b.Ceiling = hazards[next]
+		hazards[next] = min(hazards[next], hazards[next-1]+share*(hazards[next]-hazards[next-1]))
 	}
 	times[next] = end
 }

@@ -63,7 +63,8 @@ func (c cohort) concordance(scores []float64) (pairs pairCounts, influences [][]
 
 	c.withEarlier(ranks, num.NewFenwickTree(len(distinct)), own)
 	for i, o := range own {
-		a, n := o.concordant-o.discordant, o.concordant+o.discordant+o.tied
+		a := o.concordant - o.discordant
+		n := o.concordant + o.discordant + o.tied
 		influences = append(influences, []float64{c.weight[i] * a, c.weight[i] * n})
 	}
 	return pairs, influences
@@ -93,12 +94,14 @@ func (c cohort) withLater(ranks []int, riskSet num.FenwickTree, own []ownPairs) 
 		}
 
 		slices.SortFunc(dying, func(i, j int) int { return cmp.Compare(ranks[i], ranks[j]) })
-		below, tied := 0., 0. // those with a lower rank, and with this one
+		var below, tied float64 // those with a lower rank, and with this one
 		for at, i := range dying {
 			if at > 0 && ranks[i] != ranks[dying[at-1]] {
-				below, tied = below+tied, 0
+				below += tied
+				tied = 0
 			}
-			different, same = different+c.weight[i]*below, same+c.weight[i]*tied
+			different += c.weight[i] * below
+			same += c.weight[i] * tied
 			tied += c.weight[i]
 			riskSet.Add(ranks[i], c.weight[i])
 		}
@@ -154,7 +157,8 @@ func (c cohort) days() (list []day) {
 		for to < len(c.time) && c.time[to] == c.time[from] {
 			to++
 		}
-		list, from = append(list, day{from, to}), to
+		list = append(list, day{from, to})
+		from = to
 	}
 	return list
 }

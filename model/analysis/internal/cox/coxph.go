@@ -94,7 +94,10 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 
 	sandwich := fit.ReadSandwich(&o)
 	p.breslow = o.Choice("ties", "efron", "efron", "breslow") == "breslow"
-	if p.exact, p.LikelihoodOnly, p.weighted = o.Exact, o.LikelihoodOnly, o.Has("weights"); sandwich != nil {
+	p.exact = o.Exact
+	p.LikelihoodOnly = o.LikelihoodOnly
+	p.weighted = o.Has("weights")
+	if sandwich != nil {
 		p.sandwich = sandwich
 	}
 
@@ -180,8 +183,10 @@ func (p Model) Step(state engine.State) engine.Step {
 		return p.firstStep(true) // for the tests of proportional hazards
 	}
 
-	search, times := p.search(state).Step(state), engine.Step{}
-	if update := search.Apply; state[keyNullLoss] == nil { // the first loss is that of the null model
+	search := p.search(state).Step(state)
+	times := engine.Step{}
+	update := search.Apply
+	if state[keyNullLoss] == nil { // the first loss is that of the null model
 		search.Apply = func(state engine.State, sum []float64) (engine.State, error) {
 			return update(state.With(keyNullLoss, sum[0]), sum)
 		}
@@ -222,7 +227,9 @@ func (p Model) firstStep(withTimes bool) engine.Step {
 				design.Moments(p.Design.Spans(), p.Design.Matrix(rows, k)))
 		},
 		Apply: func(state engine.State, sum []float64) (engine.State, error) {
-			events, times, columns := sum[0], sum[1:3], sum[3:]
+			events := sum[0]
+			times := sum[1:3]
+			columns := sum[3:]
 			state = state.With(fit.KeyEvents, events).With(keyObserved, times...).With(fit.KeyMoments, columns...)
 			return state.With(fit.KeyWeights, make([]float64, k)...), engine.CheckCounts(sum[:1])
 		},
@@ -301,7 +308,9 @@ func (p Model) diagnostics(state engine.State, rows *table.Table) []float64 {
 // partialLikelihood returns the negative log partial likelihood with its derivatives. Each event adds log Σ exp(score) over its risk
 // set minus its own score. The gradient is the risk set's mean of the columns minus the patient's, and the Hessian their covariance.
 func (c cohort) partialLikelihood(weights []float64) fit.Derivatives {
-	total, mean, scores := fit.NewDerivatives(len(weights)), make([]float64, len(weights)), c.scores(weights)
+	total := fit.NewDerivatives(len(weights))
+	mean := make([]float64, len(weights))
+	scores := c.scores(weights)
 	for i, died := range c.died {
 		if !died {
 			continue
@@ -334,7 +343,8 @@ func (p Model) Result(state engine.State) result.Answer {
 	parameters := len(e.Names) - len(e.Cholesky.Dependent)
 	g := fit.GlanceOf(-state.Scalar(fit.KeyLoss), state.Scalar(fit.KeyEvents), float64(parameters)) // R counts events for the BIC
 	statistic := 2 * (state.Scalar(keyNullLoss) - state.Scalar(fit.KeyLoss))
-	g["nobs"], g["nevent"] = result.Number(state.Scalar(engine.KeyRows)), result.Number(state.Scalar(fit.KeyEvents))
+	g["nobs"] = result.Number(state.Scalar(engine.KeyRows))
+	g["nevent"] = result.Number(state.Scalar(fit.KeyEvents))
 	g["statistic"] = result.Number(statistic)
 	g["parameter"] = result.Number(parameters)
 	g["p.value"] = fit.ChiSquaredTail(statistic, parameters)
@@ -342,7 +352,8 @@ func (p Model) Result(state engine.State) result.Answer {
 	p.warnOfOutcomeAmongTerms(&a)
 	e.AddTerms(&a, 0, fit.Slopes(len(e.Weights), 0, p.scales(state), 1))
 	fit.AddTermTests(&a, p.Design, 0)
-	a.Model, a.Means = p.model(state, a.Terms), p.means(state)
+	a.Model = p.model(state, a.Terms)
+	a.Means = p.means(state)
 	if state[fit.KeyMeat] != nil {
 		p.sandwich.Describe(&a, state)
 	}
@@ -385,7 +396,7 @@ func (p Model) means(state engine.State) (means []result.Number) {
 func (p Model) model(state engine.State, terms []result.Term) *fitted.Model {
 	average := result.Term{}
 	for i, s := range p.scales(state) {
-		if estimate := terms[i].Estimate; estimate == estimate {
+		if estimate := terms[i].Estimate; !math.IsNaN(float64(estimate)) {
 			average.Estimate -= estimate * result.Number(s.Center)
 		}
 	}

@@ -45,7 +45,8 @@ func crr(c rcall.Call) (*engine.Spec, error) {
 	}
 	o := rcall.Options{Call: c, Example: example}
 	cause := o.Choice("failcode", p.CauseNames()[0], p.CauseNames()...)
-	p.outcome, p.cause = p.Event, slices.Index(p.Event.Levels, cause)
+	p.outcome = p.Event
+	p.cause = slices.Index(p.Event.Levels, cause)
 	if c.EventLabel == "" {
 		c.EventLabel = p.Event.Name + " = " + cause
 	}
@@ -70,8 +71,10 @@ func (c *cohort) subdistribution(other []bool) {
 		for i := day.from; i < day.to; i++ {
 			censored += num.Indicator(!c.died[i] && !other[i])
 		}
-		if left += censored; censored > 0 {
-			times, factors = append(times, c.time[day.from]), append(factors, 1-censored/left)
+		left += censored
+		if censored > 0 {
+			times = append(times, c.time[day.from])
+			factors = append(factors, 1-censored/left)
 		}
 		left += float64(day.to-day.from) - censored
 	}
@@ -83,7 +86,8 @@ func (c *cohort) subdistribution(other []bool) {
 		curve = append(curve, curve[len(curve)-1]*f)
 	}
 
-	c.other, c.censoring = other, func(time float64) float64 {
+	c.other = other
+	c.censoring = func(time float64) float64 {
 		before, _ := slices.BinarySearch(times, time)
 		return curve[before]
 	}

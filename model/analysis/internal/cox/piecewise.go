@@ -86,7 +86,9 @@ func (p Piecewise) periods(state engine.State) []result.Period {
 // eventsPerInterval returns how many events an interval holds at least. A small stratum gets shorter intervals than the others, as
 // far as the disclosure rules allow.
 func (p Piecewise) eventsPerInterval(state engine.State) float64 {
-	events, own, fewest := state.Scalar(fit.KeyEvents), 0., float64(minEvents)
+	events := state.Scalar(fit.KeyEvents)
+	own := 0.
+	fewest := float64(minEvents)
 	for _, t := range p.periods(state) {
 		own += p.events(t)
 	}
@@ -109,12 +111,16 @@ func (p Piecewise) eventsPerInterval(state engine.State) float64 {
 // intervals joins the periods until each interval has enough events. In a study the last intervals are joined until no patient
 // dominates them; the result is empty if even one interval for everything is not enough.
 func (p Piecewise) intervals(state engine.State) (list [][]result.Period) {
-	periods, least := p.periods(state), p.eventsPerInterval(state)
+	periods := p.periods(state)
+	least := p.eventsPerInterval(state)
 	var starts []int
-	next, held := 0, 0.
+	next := 0
+	held := 0.
 	for i, t := range periods {
 		if held += p.events(t); held >= least {
-			starts, next, held = append(starts, next), i+1, 0
+			starts = append(starts, next)
+			next = i + 1
+			held = 0
 		}
 	}
 
@@ -135,14 +141,14 @@ func (p Piecewise) intervals(state engine.State) (list [][]result.Period) {
 // isDominated reports whether a patient who is at risk throughout some periods would have more than a tenth of their exposure. Where
 // the patients of a stratum exit within a period is not known, so they count as leaving at its start.
 func (p Piecewise) isDominated(state engine.State, periods []result.Period) bool {
-	one, all := 0., 0.
+	var one, all float64
 	for _, t := range periods {
 		// Only the periods of a study's intervals have a Timing. Exact tables need no check, and calendarPeriods makes its own.
 		if t.Timing.Step == 0 {
 			return false
 		}
 
-		stay, passed := 0., 0. // the mean share of the period's hazard that a patient who exits in it is exposed to
+		var stay, passed float64 // the mean share of the period's hazard that a patient who exits in it is exposed to
 		for _, part := range p.parts(state, t) {
 			if p.by == nil || t.Timing.Last == num.Sum(t.Ended) {
 				// passed is the share before this part. Within it, ½ + Offset is the mean position of an exit, which is exposed to the end
@@ -154,7 +160,8 @@ func (p Piecewise) isDominated(state engine.State, periods []result.Period) bool
 
 		// Exposure is measured in cumulative hazard: one is that of a patient at risk throughout, and all that of everybody.
 		hazard := p.hazard(state, t)
-		one, all = one+hazard, all+float64(hazard*(t.AtRisk-float64(num.Sum(t.Ended)*(1-stay))))
+		one += hazard
+		all += float64(hazard * (t.AtRisk - float64(num.Sum(t.Ended)*(1-stay))))
 	}
 
 	return all < float64(disclosure.FewestPatients*one)
@@ -294,7 +301,9 @@ type patient struct {
 
 // Patients yields the contribution of each of this hospital's patients.
 func (p Piecewise) Patients(state engine.State, weights []float64, rows *table.Table) iter.Seq2[int, patient] {
-	x, count, columns := p.Design.Matrix(rows, len(p.Design.Columns)), engine.WeightsOf(rows), p.scales(state)
+	x := p.Design.Matrix(rows, len(p.Design.Columns))
+	count := engine.WeightsOf(rows)
+	columns := p.scales(state)
 	pooled := p.pooledTable()
 	times := pooled.ExitTimes(state, rows)
 
@@ -302,7 +311,8 @@ func (p Piecewise) Patients(state engine.State, weights []float64, rows *table.T
 	var hazards []baselineHazard
 	firsts := []int{0} // the weight of each stratum's first interval, and of the first column
 	for s := range pooled.Groups() {
-		ends, hazards = append(ends, p.in(s).Ends(state)), append(hazards, p.in(s).baseline(state))
+		ends = append(ends, p.in(s).Ends(state))
+		hazards = append(hazards, p.in(s).baseline(state))
 		firsts = append(firsts, firsts[s]+len(ends[s]))
 	}
 
@@ -312,7 +322,8 @@ func (p Piecewise) Patients(state engine.State, weights []float64, rows *table.T
 				x[i][j] = s.Standardise(x[i][j])
 			}
 
-			stratum, time := pooled.GroupOf(rows, i), times[i]
+			stratum := pooled.GroupOf(rows, i)
+			time := times[i]
 			own := patient{x: x[i], weight: count[i], score: cholesky.Dot(weights[firsts[len(ends)]:], x[i]), Event: -1}
 			if rows.Columns[p.Event.Name][i] == 1 { // at the latest in the last interval
 				own.Event, _ = slices.BinarySearch(ends[stratum], time)
@@ -343,7 +354,8 @@ func (p Piecewise) search(state engine.State) fit.Objective {
 	return fit.Objective{Columns: names, Evaluate: func(weights []float64, rows *table.Table) fit.Derivatives {
 		// The Poisson loss is the expected events minus, for an event, its log hazard. Among the intervals the Hessian is diagonal.
 		// The block of the columns is the end of the upper triangle, so it is summed apart in slopes and copied there.
-		d, slopes := fit.NewDerivatives(len(weights)), fit.NewDerivatives(len(weights)-intervals)
+		d := fit.NewDerivatives(len(weights))
+		slopes := fit.NewDerivatives(len(weights) - intervals)
 		at := func(i, j int) *float64 { return &d.Hessian[cholesky.Triangle(len(weights), i, j)] }
 		for _, own := range p.Patients(state, weights, rows) {
 			all := 0.
@@ -375,12 +387,15 @@ func (p Piecewise) search(state engine.State) fit.Objective {
 
 // influences yields each patient's score vector, the gradient of its log-likelihood, for the meat of the sandwich.
 func (p Piecewise) influences(state engine.State, rows *table.Table) iter.Seq2[int, []float64] {
-	weights, intervals := state[fit.KeyWeights], len(p.allEnds(state))
+	weights := state[fit.KeyWeights]
+	intervals := len(p.allEnds(state))
 	return func(yield func(int, []float64) bool) {
 		for i, own := range p.Patients(state, weights, rows) {
-			score, all := make([]float64, len(weights)), 0.
+			score := make([]float64, len(weights))
+			all := 0.
 			if own.Event >= 0 {
-				score[own.Event], all = own.weight, own.weight
+				score[own.Event] = own.weight
+				all = own.weight
 			}
 			for _, e := range own.Expected {
 				score[e.Interval] -= e.Expected
@@ -439,7 +454,8 @@ const tooCoarse = ", which is too coarse for one baseline hazard of all hospital
 // Result returns hazard ratios, and the intervals.
 func (p Piecewise) Result(state engine.State) result.Answer {
 	p.pooled = p.timePoints(state)
-	names, ends := p.search(state).Columns, p.allEnds(state)
+	names := p.search(state).Columns
+	ends := p.allEnds(state)
 	if state[keyCoarse] != nil {
 		return result.Answer{Refused: "the events fill fewer than 3 intervals of time" + tooCoarse}
 	}
@@ -488,7 +504,8 @@ func (p Piecewise) Result(state engine.State) result.Answer {
 	if state[fit.KeyMeat] != nil {
 		p.sandwich.Describe(&a, state)
 	}
-	a.Model, a.Means = p.model(state, a.Terms), p.means(state)
+	a.Model = p.model(state, a.Terms)
+	a.Means = p.means(state)
 	a.Model.Baseline = p.fittedBaseline(state, a.Terms)
 	return a
 }

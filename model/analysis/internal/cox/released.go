@@ -14,7 +14,8 @@ import (
 // more than a tenth of their person-time.
 func (p Piecewise) calendarPeriods(state engine.State, list []result.Period) []result.Period {
 	for len(list) > 0 {
-		last, from := list[len(list)-1], 0.
+		last := list[len(list)-1]
+		from := 0.
 		if len(list) > 1 {
 			from = list[len(list)-2].Time
 		}
@@ -45,7 +46,8 @@ func (p Piecewise) observed(state engine.State, from, to float64) (time float64)
 	if p.by != nil {
 		begins := 0.
 		for _, m := range p.timePoints(state) {
-			time, begins = time+float64(num.Sum(m.Ended[p.stratum])*max(0, min(begins, to)-from)), m.Time
+			time += float64(num.Sum(m.Ended[p.stratum]) * max(0, min(begins, to)-from))
+			begins = m.Time
 		}
 		return time
 	}

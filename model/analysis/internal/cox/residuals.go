@@ -26,7 +26,9 @@ func (c *cumulativeHazard) add(time, hazard float64, drift []float64) {
 	for j, x := range drift {
 		next[j] += x
 	}
-	c.time, c.hazard, c.drift = append(c.time, time), append(c.hazard, c.hazard[last]+hazard), append(c.drift, next)
+	c.time = append(c.time, time)
+	c.hazard = append(c.hazard, c.hazard[last]+hazard)
+	c.drift = append(c.drift, next)
 }
 
 // subtractCompensator subtracts from a score the compensator over (from, to] of a patient with the columns x and the given relative risk.
@@ -50,9 +52,11 @@ func (c *cumulativeHazard) upTo(time float64) int {
 // scoreResiduals returns each patient's contribution to the score of the partial likelihood, through the event and through the time
 // at risk (Lin, Wei 1989, Journal of the American Statistical Association 84, 1074).
 func (c cohort) scoreResiduals(weights []float64) [][]float64 {
-	k, relative := len(weights), c.scores(weights)
+	k := len(weights)
+	relative := c.scores(weights)
 	days := c.hazards(relative)
-	all, weighted := newCumulativeHazard(k), newCumulativeHazard(k) // weighted by the censoring curve
+	all := newCumulativeHazard(k)
+	weighted := newCumulativeHazard(k) // weighted by the censoring curve
 	for _, d := range slices.Backward(days) {
 		all.add(d.time, d.hazard, d.drift)
 		if c.other != nil {
@@ -60,11 +64,14 @@ func (c cohort) scoreResiduals(weights []float64) [][]float64 {
 		}
 	}
 
-	scores, next := make([][]float64, len(c.x)), 0
+	scores := make([][]float64, len(c.x))
+	next := 0
 	for i, x := range c.x {
 		// The residual is δ·(x − x̄) − risk·∫(x − x̄(t)) dΛ(t) over the time at risk, with the event indicator δ, the risk set's mean
 		// x̄ and the cumulative hazard Λ. Without delayed entry that time begins at −1, before any event at time 0.
-		score, risk, from := make([]float64, k), math.Exp(relative[i]), -1.
+		score := make([]float64, k)
+		risk := math.Exp(relative[i])
+		from := -1.
 		if c.from != nil {
 			from = c.from[i]
 		}
@@ -103,15 +110,19 @@ type eventTime struct {
 // hazards returns the event times, the latest first.
 func (c cohort) hazards(scores []float64) (days []eventTime) {
 	k := len(c.x[0])
-	mean, deaths := make([]float64, k), 0.
+	mean := make([]float64, k)
+	deaths := 0.
 	for d := range c.deaths(scores) {
 		if len(days) == 0 || days[len(days)-1].time != d.time {
 			next := eventTime{time: d.time, drift: make([]float64, k), mean: make([]float64, k), escapedDrift: make([]float64, k)}
-			days, deaths = append(days, next), 0
+			days = append(days, next)
+			deaths = 0
 		}
-		day, hazard := &days[len(days)-1], d.weight/d.risk()
+		day := &days[len(days)-1]
+		hazard := d.weight / d.risk()
 		deaths++
-		day.hazard, day.escapedHazard = day.hazard+hazard, day.escapedHazard+d.share*hazard
+		day.hazard += hazard
+		day.escapedHazard += d.share * hazard
 		for j, m := range d.mean(mean) {
 			day.drift[j] += hazard * m
 			day.escapedDrift[j] += d.share * hazard * m

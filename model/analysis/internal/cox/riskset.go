@@ -46,10 +46,13 @@ func (c cohort) deaths(scores []float64) iter.Seq[death] {
 
 		// riskSet sums the patients at risk, and stay those whose competing event is earlier than the current time. A Derivatives serves
 		// as the container: Loss is Σ risk, Gradient Σ risk·x, and Hessian Σ risk·x·xᵀ.
-		riskSet, stay, entries := fit.NewDerivatives(k), c.staying(scores), c.latestFirst()
+		riskSet := fit.NewDerivatives(k)
+		stay := c.staying(scores)
+		entries := c.latestFirst()
 		d := death{atRisk: riskSet, dying: fit.NewDerivatives(k)}
 		for _, day := range c.days() {
-			deaths, weight := 0, 0.
+			deaths := 0
+			weight := 0.
 			d.time = c.time[day.from]
 			d.dying.Reset()
 			for i := day.from; i < day.to; i++ {
@@ -57,7 +60,8 @@ func (c cohort) deaths(scores []float64) iter.Seq[death] {
 				riskSet.AddRisk(risk, c.x[i])
 				switch {
 				case c.died[i]:
-					deaths, weight = deaths+1, weight+c.weight[i]
+					deaths++
+					weight += c.weight[i]
 					d.dying.AddRisk(risk, c.x[i])
 				case stay != nil && c.other[i]:
 					stay.AddRisk(-risk/c.censoring(d.time), c.x[i])
@@ -72,13 +76,15 @@ func (c cohort) deaths(scores []float64) iter.Seq[death] {
 			if deaths == 0 {
 				continue
 			}
-			if d.atRisk = riskSet; stay != nil {
+			d.atRisk = riskSet
+			if stay != nil {
 				d.atRisk = riskSet.Plus(c.censoring(d.time), *stay)
 			}
 
 			d.weight = weight / float64(deaths)
 			for l := range deaths {
-				if d.share = 0; !c.breslow {
+				d.share = 0
+				if !c.breslow {
 					d.share = float64(l) / float64(deaths)
 				}
 				if !yield(d) {
@@ -139,7 +145,9 @@ func (d death) variance(factor float64, mean []float64, to fit.Derivatives) {
 // less their means in the cohort, which changes no result.
 func (p Model) cohorts(state engine.State, rows *table.Table) (sorted *table.Table, list []cohort) {
 	sorted, sizes := p.inOrder(rows)
-	x, weights, from := p.Design.Matrix(sorted, len(p.Design.Columns)), engine.WeightsOf(sorted), 0
+	x := p.Design.Matrix(sorted, len(p.Design.Columns))
+	weights := engine.WeightsOf(sorted)
+	from := 0
 	for _, n := range sizes {
 		c := cohort{
 			time:    sorted.Columns[p.Exit.Name][from : from+n],
@@ -164,7 +172,8 @@ func (p Model) cohorts(state engine.State, rows *table.Table) (sorted *table.Tab
 			c.subdistribution(other)
 		}
 		c.center(p.scales(state))
-		list, from = append(list, c), from+n
+		list = append(list, c)
+		from += n
 	}
 
 	return sorted, list

@@ -53,7 +53,9 @@ func (c cohort) zph(scores []float64, functions []func(time float64) float64) (s
 	k := len(c.x[0])
 	mean := make([]float64, k)
 	for _, g := range functions {
-		score, cross, own := make([]float64, k), fit.NewDerivatives(k), fit.NewDerivatives(k)
+		score := make([]float64, k)
+		cross := fit.NewDerivatives(k)
+		own := fit.NewDerivatives(k)
 		for i, died := range c.died {
 			for j, x := range c.x[i] {
 				if died {
@@ -82,7 +84,9 @@ func (p Model) zphTests(information, sums []float64) (tests []result.ZPH) {
 	k := len(d.Columns)
 	terms := d.TermsOf(k)
 	for _, transform := range p.transforms() {
-		score, cross, own := sums[:k], sums[k:k+len(information)], sums[k+len(information):zphLength(k)]
+		score := sums[:k]
+		cross := sums[k : k+len(information)]
+		own := sums[k+len(information) : zphLength(k)]
 		sums = sums[zphLength(k):]
 		test := func(name string, of func(column int) bool) {
 			var columns []int
@@ -111,7 +115,8 @@ func scoreTest(k int, columns []int, information, score, cross, own []float64) *
 	at := func(triangle []float64, i, j int) float64 {
 		return triangle[cholesky.Triangle(k, min(i, j), max(i, j))]
 	}
-	joint, scores := make([]float64, 0, cholesky.TriangleLength(order)), make([]float64, order)
+	joint := make([]float64, 0, cholesky.TriangleLength(order))
+	scores := make([]float64, order)
 
 	// The joint information is the block matrix [information cross; besideᵀ own], and the statistic is scoresᵀ·joint⁻¹·scores.
 	for i := range order {

@@ -38,7 +38,8 @@ func pooledMoments(samples []SampleMoments) (all SampleMoments) {
 // 330; R's oneway.test). Both are undefined if a group has fewer than two patients.
 func anova(samples []SampleMoments) (equal, welch result.Number) {
 	var between, within, weights, mean float64
-	all, k := pooledMoments(samples), float64(len(samples))
+	all := pooledMoments(samples)
+	k := float64(len(samples))
 	for _, s := range samples {
 		if s.N < 2 {
 			return engine.Undefined, engine.Undefined

@@ -72,7 +72,8 @@ func crosstab(c rcall.Call) (*engine.Spec, error) {
 	if len(rows.Levels) != 2 || len(columns.Levels) != 2 {
 		return nil, c.Errorf("with strata(hospital) both categories have two levels each")
 	}
-	spec.MustVary, spec.Method = columns.Name, mantelHaenszel{rows, columns}
+	spec.MustVary = columns.Name
+	spec.Method = mantelHaenszel{rows, columns}
 	return spec, nil
 }
 
@@ -98,7 +99,8 @@ func crossed(rows *table.Table, a, b *table.Variable) []float64 {
 
 // Result returns the table, Pearson's test, and the odds ratio of four cells.
 func (t Contingency) Result(state engine.State) result.Answer {
-	cells, levels := state[keyCounts], [][]string{t.Rows.Levels, t.Columns.Levels}
+	cells := state[keyCounts]
+	levels := [][]string{t.Rows.Levels, t.Columns.Levels}
 	if t.sparse {
 		cells, levels = withoutEmptyMargins(cells, levels)
 	}
@@ -155,9 +157,11 @@ func AddCounts(a *result.Answer, cells, expected []float64, width int) {
 		var countRow []result.Count
 		var expectedRow []result.Number
 		for j := range width {
-			countRow, expectedRow = append(countRow, Rounded(cells[from+j])), append(expectedRow, result.Number(expected[from+j]))
+			countRow = append(countRow, Rounded(cells[from+j]))
+			expectedRow = append(expectedRow, result.Number(expected[from+j]))
 		}
-		a.Counts, a.Expected = append(a.Counts, countRow), append(a.Expected, expectedRow)
+		a.Counts = append(a.Counts, countRow)
+		a.Expected = append(a.Expected, expectedRow)
 	}
 }
 
@@ -168,7 +172,9 @@ func (t Contingency) Reveals() string {
 // PearsonTest is Pearson's test. It compares counts with those expected if rows and columns were independent, and leaves out
 // empty levels. For four cells, corrected is the statistic with Yates's correction, and otherwise the same (R's chisq.test).
 func PearsonTest(cells []float64, width int) (expected []float64, statistic, corrected float64, df int) {
-	rows, columns, total := make([]float64, len(cells)/width), make([]float64, width), 0.0
+	rows := make([]float64, len(cells)/width)
+	columns := make([]float64, width)
+	total := 0.0
 	for i, n := range cells {
 		rows[i/width] += n
 		columns[i%width] += n

@@ -15,7 +15,9 @@ type hypergeometric struct {
 }
 
 func newHypergeometric(n []float64) hypergeometric {
-	row, column, all := n[0]+n[1], n[0]+n[2], n[0]+n[1]+n[2]+n[3]
+	row := n[0] + n[1]
+	column := n[0] + n[2]
+	all := n[0] + n[1] + n[2] + n[3]
 	c := hypergeometric{least: max(0, row+column-all)}
 	for x := c.least; x <= min(row, column); x++ {
 		c.logs = append(c.logs, -logFactorial(x)-logFactorial(row-x)-logFactorial(column-x)-logFactorial(all-row-column+x))
@@ -27,7 +29,9 @@ func logFactorial(x float64) float64 { l, _ := math.Lgamma(x + 1); return l }
 
 // probabilities returns the distribution for a given log odds ratio.
 func (c hypergeometric) probabilities(logRatio float64) []float64 {
-	p, largest, sum := make([]float64, len(c.logs)), math.Inf(-1), 0.0
+	p := make([]float64, len(c.logs))
+	largest := math.Inf(-1)
+	sum := 0.0
 	if math.IsInf(logRatio, -1) {
 		p[0] = 1
 		return p
@@ -70,7 +74,8 @@ func fisher(n []float64) *result.OddsRatio {
 	at := int(n[0] - c.least)
 
 	// The two-sided p value sums the tables that are no more probable than the observed one, with R's tolerance for rounding.
-	p, sum := c.probabilities(0), 0.0
+	p := c.probabilities(0)
+	sum := 0.0
 	for _, q := range p {
 		if q <= p[at]*(1+1e-7) {
 			sum += q
@@ -78,7 +83,9 @@ func fisher(n []float64) *result.OddsRatio {
 	}
 
 	last := len(p) - 1
-	estimate, low, high := 0.0, 0.0, math.Inf(1)
+	estimate := 0.0
+	low := 0.0
+	high := math.Inf(1)
 	// At either end of the first cell's range the estimate, and the limit on that side, is 0 or infinite.
 	switch at {
 	case 0:

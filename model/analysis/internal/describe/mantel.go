@@ -44,15 +44,20 @@ func (m mantelHaenszel) Step(state engine.State) engine.Step {
 // terms returns the terms of this hospital's stratum.
 func (m mantelHaenszel) terms(rows *table.Table) mantelSums {
 	cells := crossed(rows, m.exposure, m.outcome)
-	a, b, c, d := cells[0], cells[1], cells[2], cells[3]
+	a := cells[0]
+	b := cells[1]
+	c := cells[2]
+	d := cells[3]
 	n := a + b + c + d
 	if n < 2 { // one patient says nothing about an association, and the variance would divide by 0
 		return mantelSums{}
 	}
 
 	p, q := (a+d)/n, (b+c)/n
-	r, s := a*d/n, b*c/n
-	row, column := a+b, a+c
+	r := a * d / n
+	s := b * c / n
+	row := a + b
+	column := a + c
 	return mantelSums{
 		r:        r,
 		s:        s,

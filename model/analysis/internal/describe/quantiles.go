@@ -218,7 +218,9 @@ func binsAround(counts []float64, at int) (from, to int) {
 		fullest := 0.0
 		for first := max(0, at-length+1); first <= min(at, len(counts)-length); first++ {
 			if n := num.Sum(counts[first : first+length]); n >= MinPatients && n > fullest {
-				from, to, fullest = first, first+length, n
+				from = first
+				to = first + length
+				fullest = n
 			}
 		}
 		if fullest > 0 {

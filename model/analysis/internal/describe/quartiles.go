@@ -81,9 +81,10 @@ func (t Table1) rankedValues(rows *table.Table) func(OrderStatistic) []float64 {
 // 1982, Journal of Statistical Planning and Inference 6, 73). Otherwise the histograms would reveal the group of a patient who is
 // alone in a bin. The overall quartiles do not change, and the quartiles of groups hardly do.
 func swapped(rows *table.Table, name string) *table.Table {
-	values, order := slices.Clone(rows.Columns[name]), []int(nil)
+	values := slices.Clone(rows.Columns[name])
+	var order []int
 	for i, x := range values {
-		if x == x {
+		if !math.IsNaN(x) {
 			order = append(order, i)
 		}
 	}

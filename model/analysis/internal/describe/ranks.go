@@ -100,8 +100,10 @@ func (s rankBins) cdf(x float64) float64 {
 	const third = 0.6744897501960817 // of the normal distribution, the third quartile
 
 	// z maps the three quartiles to −1, 0 and 1: linearly if they are symmetric, and otherwise by a shifted logarithm.
-	lower, upper := s.quartile[1]-s.quartile[0], s.quartile[2]-s.quartile[1]
-	z, skew := (x-s.quartile[1])/upper, upper/lower
+	lower := s.quartile[1] - s.quartile[0]
+	upper := s.quartile[2] - s.quartile[1]
+	z := (x - s.quartile[1]) / upper
+	skew := upper / lower
 	if math.Abs(skew-1) > 1e-6 {
 		z = math.Log(max(0, 1+z*(skew-1))) / math.Log(skew)
 	}

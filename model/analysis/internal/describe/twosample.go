@@ -58,7 +58,8 @@ func readTwoSample(c rcall.Call, option string) (*engine.Spec, error) {
 	t := twoSample{byRanks: option == "correct"}
 	_, given := o.Value(option)
 	// option is var.equal, which is FALSE by default, or correct, which is TRUE. Each test reads only its own field.
-	t.pooled, t.corrects = o.Flag(option), o.Flag(option) || !given
+	t.pooled = o.Flag(option)
+	t.corrects = o.Flag(option) || !given
 	if o.Err != nil {
 		return nil, o.Err
 	}
@@ -115,14 +116,19 @@ func (t twoSample) Result(state engine.State) result.Answer {
 
 // tTest is the t test (Student 1908, Biometrika 6, 1; Welch 1947, Biometrika 34, 28).
 func (t twoSample) tTest(x, y SampleMoments) *result.TwoSample {
-	vx, vy := x.Variance/x.N, y.Variance/y.N
-	method, variance, df := "Welch's t test", vx+vy, (vx+vy)*(vx+vy)/(vx*vx/(x.N-1)+vy*vy/(y.N-1))
+	vx := x.Variance / x.N
+	vy := y.Variance / y.N
+	method := "Welch's t test"
+	variance := vx + vy
+	df := (vx + vy) * (vx + vy) / (vx*vx/(x.N-1) + vy*vy/(y.N-1))
 	if t.pooled {
-		method, df = "Student's t test", x.N+y.N-2
+		method = "Student's t test"
+		df = x.N + y.N - 2
 		variance = ((x.N-1)*x.Variance + (y.N-1)*y.Variance) / df * (1/x.N + 1/y.N)
 	}
 
-	d, parameter := fit.NewTerm("", "", x.Mean-y.Mean, math.Sqrt(variance), df), result.Number(df)
+	d := fit.NewTerm("", "", x.Mean-y.Mean, math.Sqrt(variance), df)
+	parameter := result.Number(df)
 	return &result.TwoSample{
 		Method:    method,
 		Statistic: d.Statistic,
@@ -145,9 +151,11 @@ func (t twoSample) wilcoxon(ranks rankSums, first int, n1, n2 float64) *result.T
 
 	// The first group's rank sum minus its expectation. Adding n1·n2/2 gives R's W, which is a multiple of ½.
 	difference := n*ranks.byGroup[first] - n1*total/n
-	distance, method := math.Abs(difference), "Wilcoxon's rank sum test"
+	distance := math.Abs(difference)
+	method := "Wilcoxon's rank sum test"
 	if t.corrects {
-		distance, method = max(0, distance-0.5), method+" with continuity correction"
+		distance = max(0, distance-0.5)
+		method += " with continuity correction"
 	}
 
 	return &result.TwoSample{

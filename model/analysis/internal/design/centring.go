@@ -25,14 +25,18 @@ func (d *Design) Centred(inProducts bool) *Design {
 		}
 
 		// closed says that each product with this factor also appears without it. Only then does a shift span the same model.
-		interacts, closed := false, true
+		interacts := false
+		closed := true
 		for _, c := range d.Columns {
 			if slices.Contains(c.Factors, i) && len(c.Factors) > 1 {
-				interacts, closed = true, closed && d.coefficientIndex(c.without(i)) >= 0
+				interacts = true
+				closed = closed && d.coefficientIndex(c.without(i)) >= 0
 			}
 		}
 		if closed && (interacts || !inProducts) { // else the origin is part of the model
-			own.Factors[i].Origin, own.Factors[i].Low, own.Factors[i].High = s.Middle, -s.Half, s.Half
+			own.Factors[i].Origin = s.Middle
+			own.Factors[i].Low = -s.Half
+			own.Factors[i].High = s.Half
 		}
 	}
 

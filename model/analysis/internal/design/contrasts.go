@@ -41,7 +41,8 @@ func polynomials(used []int, levels int) (all []contrast) {
 	n := float64(len(used))
 	link := func(k float64) float64 { return k * math.Sqrt((n*n-k*k)/(16*k*k-4)) }
 
-	before, last := make([]float64, levels), slices.Repeat([]float64{1 / math.Sqrt(n)}, levels)
+	before := make([]float64, levels)
+	last := slices.Repeat([]float64{1 / math.Sqrt(n)}, levels)
 	for degree := 1; degree < len(used); degree++ {
 		next := make([]float64, levels)
 		for i, level := range used {
@@ -56,7 +57,9 @@ func polynomials(used []int, levels int) (all []contrast) {
 		if degree <= 3 {
 			suffix = []string{".L", ".Q", ".C"}[degree-1]
 		}
-		all, before, last = append(all, contrast{suffix, next}), last, next
+		all = append(all, contrast{suffix, next})
+		before = last
+		last = next
 	}
 
 	return all
@@ -84,7 +87,7 @@ func (f Factor) coded(code int, x float64) float64 {
 	switch {
 	case code >= 0:
 		return num.Indicator(x == float64(code))
-	case code == asNumber || x != x:
+	case code == asNumber || math.IsNaN(x):
 		return x
 	}
 
@@ -136,7 +139,9 @@ func (d *Design) asIndicators(c Column) []weightedColumn {
 func (d *Design) IsSign(c Column) bool {
 	isOther := func(x float64) bool { return x != 0 && math.Abs(x) != 1 }
 	for i, at := range c.Factors {
-		switch f, code := d.Factors[at], c.levels[i]; {
+		f := d.Factors[at]
+		code := c.levels[i]
+		switch {
 		case code == asNumber && (f.function != nil || f.Variable.Step != 1 || f.Low < -1 || f.High > 1):
 			return false
 		case code < asNumber && slices.ContainsFunc(f.contrasts[firstContrast-code].values, isOther):

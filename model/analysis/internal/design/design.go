@@ -72,7 +72,8 @@ func Read(c rcall.Call, right formula.Expr) (*Design, error) {
 
 	// As in R, main effects come first, then interactions by their order.
 	slices.SortStableFunc(terms, func(a, b []int) int { return len(a) - len(b) })
-	if d.Terms = terms; d.noIntercept {
+	d.Terms = terms
+	if d.noIntercept {
 		if err := d.replaceIntercept(right); err != nil {
 			return nil, err
 		}
@@ -96,7 +97,8 @@ func expandDot(c rcall.Call, right formula.Expr) formula.Expr {
 			return e
 		}
 
-		all, outcome := formula.Expr{Kind: formula.Number, Text: "1", At: e.At}, sources(c, c.Args[0].Args[0].Names()...)
+		all := formula.Expr{Kind: formula.Number, Text: "1", At: e.At}
+		outcome := sources(c, c.Args[0].Args[0].Names()...)
 		for _, v := range c.Dictionary.Variables {
 			name := formula.Expr{Kind: formula.Name, Text: v.Name, At: e.At}
 			switch {
@@ -165,7 +167,8 @@ func (d *Design) expand(c rcall.Call, e formula.Expr) ([][]int, error) {
 		return nil, nil
 	}
 	if strata, within, err := c.Strata(e); strata || within != nil || err != nil {
-		d.ByHospital, d.Strata = d.ByHospital || strata, append(d.Strata, within...)
+		d.ByHospital = d.ByHospital || strata
+		d.Strata = append(d.Strata, within...)
 		return nil, err
 	}
 
@@ -224,7 +227,8 @@ func (d *Design) expand(c rcall.Call, e formula.Expr) ([][]int, error) {
 	// a + b has the terms of both, a:b their products, and a*b all of these.
 	var found [][]int
 	if e.Text == "/" { // a/b is a + a:b
-		found, left = left, [][]int{product(slices.Concat(left...), nil)}
+		found = left
+		left = [][]int{product(slices.Concat(left...), nil)}
 	}
 	if e.Text == "+" || e.Text == "*" {
 		found = append(append(found, left...), right...)
@@ -316,7 +320,8 @@ func readFactor(c rcall.Call, e formula.Expr) (Factor, error) {
 
 		// c.Positive lists the variables whose values outside the domain of log count as missing.
 		// The sqrt of a variable that can be negative skips this branch, and becomes a derived variable below.
-		if low := rcall.DefinedFrom(v, e.Text); v.Range[0] >= 0 || e.Text == "log" {
+		low := rcall.DefinedFrom(v, e.Text)
+		if v.Range[0] >= 0 || e.Text == "log" {
 			if low > v.Range[0] && !slices.Contains(c.Positive, v.Name) {
 				c.Positive = append(c.Positive, v.Name)
 			}
@@ -343,18 +348,22 @@ func readFactor(c rcall.Call, e formula.Expr) (Factor, error) {
 // code appends the columns of a term. A category leaves out its first level if the term without it is in the formula, too. For
 // a category alone that is the intercept.
 func (d *Design) code(term []int, terms [][]int) {
-	columns, all := []Column{{}}, len(term) > 1 // all levels have columns
+	columns := []Column{{}}
+	all := len(term) > 1 // all levels have columns
 	for i, f := range term {
-		own, others := d.Factors[f], slices.Delete(slices.Clone(term), i, i+1)
+		own := d.Factors[f]
+		others := slices.Delete(slices.Clone(term), i, i+1)
 		codes := own.UsedLevels()
 		switch {
 		case own.Variable.Levels == nil:
-			codes, all = []int{asNumber}, false
+			codes = []int{asNumber}
+			all = false
 		case len(others) == 0 && d.CellMeans != nil && *d.CellMeans == f:
 			// The category that replaces the intercept is fitted with treatment contrasts, even if it is ordered: see fit.ToCellMeans.
 			codes = codes[1:]
 		case len(others) == 0 || contains(terms, others) || own.isNumberWithLevels():
-			codes, all = own.contrastCodes(), false
+			codes = own.contrastCodes()
+			all = false
 		}
 
 		var more []Column
@@ -368,7 +377,8 @@ func (d *Design) code(term []int, terms [][]int) {
 
 	if all && !d.ThroughOrigin { // they add up to the intercept: the last one is what the others are compared with
 		last := len(columns) - 1
-		d.References, columns = append(d.References, columns[last].Name), columns[:last]
+		d.References = append(d.References, columns[last].Name)
+		columns = columns[:last]
 	}
 	d.Columns = append(d.Columns, columns...)
 }
@@ -456,7 +466,8 @@ func (d *Design) Matrix(t *table.Table, count int) [][]float64 {
 		values[i] = f.values(t)
 	}
 
-	x, all := make([][]float64, t.Rows), make([]float64, t.Rows*count)
+	x := make([][]float64, t.Rows)
+	all := make([]float64, t.Rows*count)
 	for row := range x {
 		x[row] = all[row*count : (row+1)*count : (row+1)*count] // so that a column can follow
 	}
@@ -464,7 +475,8 @@ func (d *Design) Matrix(t *table.Table, count int) [][]float64 {
 	product := make([]float64, t.Rows)
 	for j, c := range d.Columns[:count] {
 		for i, f := range c.Factors {
-			factor, code := &d.Factors[f], c.levels[i]
+			factor := &d.Factors[f]
+			code := c.levels[i]
 			for row, v := range values[f] {
 				if code >= 0 {
 					v = num.Indicator(v == float64(code))
@@ -528,7 +540,8 @@ func (d *Design) replaceIntercept(right formula.Expr) error {
 	}
 
 	at := slices.IndexFunc(d.Terms, func(t []int) bool { return len(t) == 1 && d.Factors[t[0]].isCategory() })
-	if d.ThroughOrigin = at < 0; at >= 0 {
+	d.ThroughOrigin = at < 0
+	if at >= 0 {
 		d.CellMeans = &d.Terms[at][0]
 	}
 

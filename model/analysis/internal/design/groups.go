@@ -76,7 +76,8 @@ func (d *Design) Contrast(f, at int, among engine.Group) []float64 {
 
 		times[i] = 1
 		for j, other := range c.Factors {
-			factor, code := d.Factors[other], c.levels[j]
+			factor := d.Factors[other]
+			code := c.levels[j]
 			switch {
 			case other != f:
 				own := slices.IndexFunc(among.Levels, func(l engine.Level) bool { return l.Variable == factor.Variable })

@@ -60,7 +60,8 @@ func ReadSpline(c rcall.Call, e formula.Expr) (n SplineTerm, err error) {
 	}
 
 	n.DF = int(o.Number("df", 1, 1, maxSplineDF, 1))
-	n.Knots, n.Ends = o.Numbers("knots", n.Inner.Low, n.Inner.High, 0), o.Numbers("Boundary.knots", n.Inner.Low, n.Inner.High, 0)
+	n.Knots = o.Numbers("knots", n.Inner.Low, n.Inner.High, 0)
+	n.Ends = o.Numbers("Boundary.knots", n.Inner.Low, n.Inner.High, 0)
 	slices.Sort(n.Knots)
 	slices.Sort(n.Ends)
 	if n.Knots != nil {
@@ -86,7 +87,8 @@ func (n SplineTerm) Name() string { return "ns(" + n.Inner.Name + ")" }
 
 // AllKnots returns the boundary knots with the inner ones between them. Until they are found they are evenly spaced in the range.
 func (n SplineTerm) AllKnots() []float64 {
-	ends, knots := n.Ends, n.Knots
+	ends := n.Ends
+	knots := n.Knots
 	if len(ends) != 2 {
 		ends = []float64{n.Inner.Low, n.Inner.High}
 	}

@@ -49,7 +49,9 @@ func (t noisyTable) Sum(engine.State) *BoundedSum {
 
 // Result returns the counts, and Pearson's test against the differences that chance and noise make.
 func (t noisyTable) Result(state engine.State) result.Answer {
-	cells, sd, width := state[keyCounts], state.Scalar(keyNoise), len(t.Columns.Levels)
+	cells := state[keyCounts]
+	sd := state.Scalar(keyNoise)
+	width := len(t.Columns.Levels)
 	n := num.Sum(cells)
 
 	// The total has noise of sd·√cells, which may be a tenth of it at most.
@@ -105,7 +107,8 @@ func oddsWithNoise(cells []float64, sd float64) []result.Number {
 		// Woolf's variance of the log odds ratio, plus that of the noise by the delta method.
 		variance += 1/x + sd*sd/x/x
 	}
-	ratio, factor := cells[0]*cells[3]/cells[1]/cells[2], math.Exp(num.Z95*math.Sqrt(variance))
+	ratio := cells[0] * cells[3] / cells[1] / cells[2]
+	factor := math.Exp(num.Z95 * math.Sqrt(variance))
 	return []result.Number{result.Number(ratio), result.Number(ratio / factor), result.Number(ratio * factor)}
 }
 
@@ -144,7 +147,9 @@ func (s noisySurvival) Sum(engine.State) *BoundedSum {
 
 // Result returns a curve for each group. It ends where noise would hide how many patients are still at risk.
 func (s noisySurvival) Result(state engine.State) result.Answer {
-	sd, n, events := state.Scalar(keyNoise), num.Sum(state[keyCounts]), 0.0
+	sd := state.Scalar(keyNoise)
+	n := num.Sum(state[keyCounts])
+	events := 0.0
 	a := result.Answer{
 		Rows:      &result.Rows{Used: int(math.Round(n)), About: true},
 		Glance:    map[string]result.Number{"nobs": result.Number(math.Round(n))},
@@ -162,7 +167,8 @@ func (s noisySurvival) Result(state engine.State) result.Answer {
 			strata = s.By.Name + "=" + s.By.Levels[g]
 		}
 		if curve := s.noisyCurve(strata, cells, sd); len(curve) > 0 {
-			a.Curve, a.Median = append(a.Curve, curve...), append(a.Median, result.MedianOf(strata, curve, true))
+			a.Curve = append(a.Curve, curve...)
+			a.Median = append(a.Median, result.MedianOf(strata, curve, true))
 		}
 	}
 
@@ -170,7 +176,8 @@ func (s noisySurvival) Result(state engine.State) result.Answer {
 		return result.Answer{Refused: tooNoisy}
 	}
 
-	a.Glance["nevent"], a.Times = result.Number(math.Round(events)), s.Times
+	a.Glance["nevent"] = result.Number(math.Round(events))
+	a.Times = s.Times
 	a.Summary = a.CurveAt(a.Times)
 	return a
 }
@@ -180,27 +187,34 @@ func (s noisySurvival) noisyCurve(strata string, cells []float64, sd float64) (c
 	// logs returns the actuarial log survival after each interval, in which a censored patient is at risk for half of the time. Noise
 	// can put a hazard outside [0, 1), so it is clamped.
 	logs := func(cells []float64) []float64 { // of the share that has survived each interval
-		all, log, risk := make([]float64, noisySteps), 0.0, num.Sum(cells)
+		all := make([]float64, noisySteps)
+		log := 0.0
+		risk := num.Sum(cells)
 		for j := range all {
 			log += math.Log1p(-min(0.999, max(0, cells[2*j+1]/(risk-cells[2*j]/2))))
-			all[j], risk = log, risk-cells[2*j]-cells[2*j+1]
+			all[j] = log
+			risk = risk - cells[2*j] - cells[2*j+1]
 		}
 		return all
 	}
 
 	// The variance of log survival is Greenwood's plus that of the noise. The curve ends when the number at risk, a sum of the
 	// 2·(noisySteps − j) remaining cells, is within four standard deviations of its noise.
-	shares, noise := logs(cells), propagated(cells, sd, logs)
-	risk, variance := num.Sum(cells), 0.0
+	shares := logs(cells)
+	noise := propagated(cells, sd, logs)
+	risk := num.Sum(cells)
+	variance := 0.0
 	for j := range shares {
-		censored, events := cells[2*j], cells[2*j+1]
+		censored := cells[2*j]
+		events := cells[2*j+1]
 		if left := risk - censored/2; left < 4*sd*math.Sqrt(float64(2*(noisySteps-j))) || events >= left {
 			break
 		} else if events > 0 {
 			variance += events / (left * (left - events))
 		}
 
-		se, share := math.Sqrt(variance+noise[j]*noise[j]), math.Exp(shares[j])
+		se := math.Sqrt(variance + noise[j]*noise[j])
+		share := math.Exp(shares[j])
 		curve = append(curve, result.Point{
 			Strata:   strata,
 			Time:     result.Number(num.Tidy(s.Exit.Range[1] * float64(j+1) / noisySteps)),
@@ -240,7 +254,8 @@ func (b noisyTable1) Sum(engine.State) *BoundedSum {
 	// A patient adds 1 to the size of a group, 1 to a level of each category, and (1, u, u²) with |u| ≤ 1 for each number.
 	squaredNorm := 1.0
 	for _, v := range b.Variables {
-		if squaredNorm++; v.Levels == nil {
+		squaredNorm++
+		if v.Levels == nil {
 			squaredNorm += 2
 		}
 	}
@@ -256,14 +271,17 @@ func (b noisyTable1) Sum(engine.State) *BoundedSum {
 
 			vector[g] = 1
 			for j, v := range b.Variables {
-				x, at := rows.Columns[v.Name][i], offsets[j]+g*describe.SumsPerCell(v)
+				x := rows.Columns[v.Name][i]
+				at := offsets[j] + g*describe.SumsPerCell(v)
 				switch {
-				case x != x: // missing
+				case math.IsNaN(x): // missing
 				case v.Levels != nil:
 					vector[at+int(x)] = 1
 				default:
 					u := design.SpanOf(v.Range[0], v.Range[1]).Position(x)
-					vector[at], vector[at+1], vector[at+2] = 1, u, u*u
+					vector[at] = 1
+					vector[at+1] = u
+					vector[at+2] = u * u
 				}
 			}
 			add(vector)
@@ -272,7 +290,8 @@ func (b noisyTable1) Sum(engine.State) *BoundedSum {
 }
 
 func (b noisyTable1) Result(state engine.State) result.Answer {
-	values, sd := state[keyCounts], state.Scalar(keyNoise)
+	values := state[keyCounts]
+	sd := state.Scalar(keyNoise)
 	sizes := values[:b.Groups()]
 	n := num.Sum(sizes)
 	// As in a cross table, the noise of the total may be a tenth of it at most.
@@ -305,9 +324,13 @@ func (b noisyTable1) Result(state engine.State) result.Answer {
 		var lines []describe.SampleMoments
 		for g, own := range append(groups, together) {
 			// The last line is of all patients. It adds up the groups, and with them the variances of their noise.
-			name, size, noise := "", n, sd*math.Sqrt(float64(b.Groups()))
+			name := ""
+			size := n
+			noise := sd * math.Sqrt(float64(b.Groups()))
 			if g < len(groups) {
-				name, size, noise = b.By.Levels[g], sizes[g], sd
+				name = b.By.Levels[g]
+				size = sizes[g]
+				noise = sd
 			}
 			lines = append(lines, b.line(&a, v, name, own, size, noise))
 		}
@@ -343,7 +366,8 @@ func (b noisyTable1) line(a *result.Answer, v *table.Variable, group string, sum
 		return s
 	}
 
-	mean, deviation := engine.Undefined, engine.Undefined
+	mean := engine.Undefined
+	deviation := engine.Undefined
 	// A mean divides by the count, so it is given only if the noise is less than a tenth of that.
 	if s.N = sums[0]; s.N > 10*sd {
 		within := design.SpanOf(v.Range[0], v.Range[1])
@@ -354,7 +378,8 @@ func (b noisyTable1) line(a *result.Answer, v *table.Variable, group string, sum
 			variance = math.NaN()
 		}
 		s.Variance = within.Half * within.Half * variance
-		mean, deviation = result.Number(s.Mean), result.Number(math.Sqrt(s.Variance))
+		mean = result.Number(s.Mean)
+		deviation = result.Number(math.Sqrt(s.Variance))
 	}
 
 	a.Table = append(a.Table, result.Cell{

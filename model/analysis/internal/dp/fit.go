@@ -143,7 +143,9 @@ const (
 // fit close to the unweighted one, while the noise adds at most a twentieth to the variance.
 func (f Regression) learnCount(state engine.State, counts []float64, sd float64) engine.State {
 	unitNoise := sd * math.Sqrt(CountShare) // of a sum with sensitivity 1 that takes the whole budget
-	n, rate, information := counts[0], 0.0, counts[0]
+	n := counts[0]
+	rate := 0.0
+	information := counts[0]
 	if !f.Linear {
 		n = max(1, counts[0]+counts[1])
 		rate = min(1, max(0, counts[1]/n))
@@ -189,7 +191,8 @@ func (f Regression) MinPatients(unitNoise float64) float64 {
 // standardised. Before the second moments are known, rows are only standardised.
 func (f Regression) eachRow(state engine.State, rows *table.Table, do func(x []float64, weight, outcome float64)) {
 	columns, outcomes, _ := f.scaledBy(state).Matrix(rows, len(f.Design.Columns))
-	bound, row := state.Scalar(keyRowBound), make([]float64, f.size())
+	bound := state.Scalar(keyRowBound)
+	row := make([]float64, f.size())
 	var whitening *cholesky.Factors
 	if state[keyWhitening] != nil {
 		whitening = f.factor(state[keyWhitening])
@@ -217,15 +220,18 @@ func (f Regression) Result(state engine.State) result.Answer {
 		return f.legacyResult(state)
 	}
 
-	s, n := f.scaledBy(state), math.Round(state.Scalar(keyCount))
+	s := f.scaledBy(state)
+	n := math.Round(state.Scalar(keyCount))
 	a := result.Answer{Rows: &result.Rows{Used: int(n), About: true}, Glance: map[string]result.Number{"nobs": result.Number(n)}}
-	names, wider := f.Names(), 0.0
+	names := f.Names()
+	wider := 0.0
 	for i, c := range f.contrasts(state) {
 		estimate := cholesky.Dot(c, state[fit.KeyWeights])
 		if i == 0 {
 			estimate += s.Unit.Center
 		}
-		sampling, variance := state[keySampling][i], state[keyVariances][i]
+		sampling := state[keySampling][i]
+		variance := state[keyVariances][i]
 		wider += math.Sqrt(variance/sampling) - 1
 		a.Terms = append(a.Terms, fit.NewTerm(names[i], f.Ratio, estimate, math.Sqrt(variance), 0))
 		a.Terms[i].Factors = f.Design.FactorsOf(len(names))[i]
@@ -239,7 +245,8 @@ func (f Regression) Result(state engine.State) result.Answer {
 
 // contrasts returns for each coefficient the linear combination of the whitened weights that gives it.
 func (f Regression) contrasts(state engine.State) [][]float64 {
-	all, whitening := f.scaledBy(state).Combinations(f.size()), f.factor(state[keyWhitening])
+	all := f.scaledBy(state).Combinations(f.size())
+	whitening := f.factor(state[keyWhitening])
 	for i, c := range all {
 		all[i] = whitening.Forward(c)
 	}

@@ -35,9 +35,11 @@ func binEdge(bin int) float64 { return math.Ldexp([]float64{1, math.Sqrt2}[bin%2
 // histogramSum counts the patients by their absolute residual at the starting weights.
 func (f Regression) histogramSum(state engine.State) *BoundedSum {
 	return &BoundedSum{Length: histogramBins, Share: histogramShare, Sensitivity: 1, Each: func(rows *table.Table, add func([]float64)) {
-		vector, weights := make([]float64, histogramBins), state[fit.KeyWeights]
+		vector := make([]float64, histogramBins)
+		weights := state[fit.KeyWeights]
 		f.eachRow(state, rows, func(x []float64, _, y float64) {
-			residual, bin := math.Abs(cholesky.Dot(weights, x)-y), histogramBins-1
+			residual := math.Abs(cholesky.Dot(weights, x) - y)
+			bin := histogramBins - 1
 			for bin > 0 && residual < binEdge(bin) {
 				bin--
 			}
@@ -80,7 +82,8 @@ func (f Regression) learnClip(state engine.State, counts []float64, sd float64) 
 // in units of their bound.
 func (f Regression) linearSum(state engine.State) *BoundedSum {
 	// With weight·‖x‖² ≤ length², each of the four parts is at most length times its constant, which gives the sensitivity.
-	k, length := f.size(), math.Sqrt(state.Scalar(keyRowBound))
+	k := f.size()
+	length := math.Sqrt(state.Scalar(keyRowBound))
 	s := &BoundedSum{
 		Length:      k + 2*cholesky.TriangleLength(k) + 1,
 		Share:       1 - spentShare(state),
@@ -88,7 +91,9 @@ func (f Regression) linearSum(state engine.State) *BoundedSum {
 	}
 
 	s.Each = func(rows *table.Table, add func([]float64)) {
-		vector, weights, clip := make([]float64, 0, s.Length), state[fit.KeyWeights], state.Scalar(keyClip)
+		vector := make([]float64, 0, s.Length)
+		weights := state[fit.KeyWeights]
+		clip := state.Scalar(keyClip)
 		f.eachRow(state, rows, func(x []float64, weight, y float64) {
 			residual := (cholesky.Dot(weights, x) - y) / clip
 			first := weight * min(1, max(-1, residual))
@@ -104,8 +109,11 @@ func (f Regression) linearSum(state engine.State) *BoundedSum {
 // learnLinear takes the one Newton step that a linear model needs, and stores the variance of each coefficient, or refuses.
 func (f Regression) learnLinear(state engine.State, values []float64, sd float64) engine.State {
 	// Undo the factors of linearSum, in the sums and in their noise.
-	k, length, clip := f.size(), math.Sqrt(state.Scalar(keyRowBound)), state.Scalar(keyClip)
-	hessian, hessianNoise := symmetric(values[k:], k, linearHessianPart/length), sd*length/linearHessianPart
+	k := f.size()
+	length := math.Sqrt(state.Scalar(keyRowBound))
+	clip := state.Scalar(keyClip)
+	hessian := symmetric(values[k:], k, linearHessianPart/length)
+	hessianNoise := sd * length / linearHessianPart
 	meat := symmetric(values[k+len(hessian):], k, linearVariancePart/length/(clip*clip))
 	meatNoise := sd * length * clip * clip / linearVariancePart
 

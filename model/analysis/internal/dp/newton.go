@@ -49,15 +49,18 @@ type noisyDerivatives struct {
 
 // logisticSum adds up the derivatives at the current weights.
 func (f Regression) logisticSum(state engine.State) *BoundedSum {
-	k, bound := f.size(), state.Scalar(keyRowBound)
+	k := f.size()
+	bound := state.Scalar(keyRowBound)
 	s := &BoundedSum{Length: k + 2*cholesky.TriangleLength(k), Share: 1 - spentShare(state), Sensitivity: math.Sqrt(bound)}
 	if state[keyNear] == nil {
 		s.Share = approachShares[len(f.history(state))]
 	}
 
 	s.Each = func(rows *table.Table, add func([]float64)) {
-		vector, weights := make([]float64, 0, s.Length), state[fit.KeyWeights]
-		hessian, deficit := math.Sqrt(hessianFactor/bound), math.Sqrt(deficitFactor/bound)
+		vector := make([]float64, 0, s.Length)
+		weights := state[fit.KeyWeights]
+		hessian := math.Sqrt(hessianFactor / bound)
+		deficit := math.Sqrt(deficitFactor / bound)
 		f.eachRow(state, rows, func(x []float64, weight, y float64) {
 			_, first, second := f.Row(cholesky.Dot(weights, x), y, 0)
 			vector = num.AppendMultiple(vector[:0], weight*first, x)
@@ -70,7 +73,8 @@ func (f Regression) logisticSum(state engine.State) *BoundedSum {
 
 // history returns the sums of derivatives so far. Each is stored as its noise, the weights, and the revealed values.
 func (f Regression) history(state engine.State) (sums []noisyDerivatives) {
-	k, bound := f.size(), state.Scalar(keyRowBound)
+	k := f.size()
+	bound := state.Scalar(keyRowBound)
 	triangle := cholesky.TriangleLength(k)
 	for stored := range slices.Chunk(state[keyDerivatives], 1+2*k+2*triangle) {
 		matrices := stored[1+2*k:]
@@ -133,7 +137,8 @@ func (f Regression) stepFrom(state engine.State, sums []noisyDerivatives, cautio
 	hessian := mean.hessian
 	s.factors = f.factor(hessian)
 	for ridge := s.hessianNoise; cautious || s.factors.Dependent != nil; ridge *= 2 {
-		s.ridge, hessian = ridge, f.withRidge(mean.hessian, ridge)
+		s.ridge = ridge
+		hessian = f.withRidge(mean.hessian, ridge)
 		s.factors = f.factor(hessian)
 		cautious = cautious && f.factor(f.withRidge(mean.hessian, ridge/2)).Dependent != nil
 	}
@@ -234,7 +239,8 @@ func (f Regression) withVariances(state engine.State, hessian *cholesky.Factors,
 		if !(variance <= maxWidening*maxWidening*own) {
 			return state.With(keyRefused, intervalsUseless)
 		}
-		without, with = append(without, own), append(with, variance)
+		without = append(without, own)
+		with = append(with, variance)
 	}
 
 	return state.With(keySampling, without...).With(keyVariances, with...)

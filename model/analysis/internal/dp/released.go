@@ -20,7 +20,8 @@ const legacyShare = 0.12
 // legacyResult returns the answer from a state that version 0.2.0 stored. That version did not check convergence, so the answer
 // carries a warning.
 func (f Regression) legacyResult(state engine.State) result.Answer {
-	s, n := f.scaledBy(state), math.Round(state.Scalar(engine.KeyRows))
+	s := f.scaledBy(state)
+	n := math.Round(state.Scalar(engine.KeyRows))
 	hessian := state[keyLegacyHessian]
 	if !f.Linear {
 		// The Hessian was summed before the last step. It is about proportional to p(1−p) of the average patient, whose log-odds are
@@ -33,7 +34,8 @@ func (f Regression) legacyResult(state engine.State) result.Answer {
 	trace, _ := inverseNorms(factors)
 
 	// hessianNoise is the standard deviation of the noise in the Hessian's entries, and noise that in the gradient's.
-	hessianNoise, noise := state.Scalar(keyLegacyNoise), state.Scalar(keyNoise)
+	hessianNoise := state.Scalar(keyLegacyNoise)
+	noise := state.Scalar(keyNoise)
 
 	a := result.Answer{
 		Rows:   &result.Rows{Used: int(n), About: true},
@@ -46,7 +48,8 @@ func (f Regression) legacyResult(state engine.State) result.Answer {
 		// about three times that share to ‖x‖².
 		u := factors.Forward(c)
 		x := factors.Solve(u)
-		v, square := factors.Forward(x), cholesky.Dot(x, x)
+		v := factors.Forward(x)
+		square := cholesky.Dot(x, x)
 		inflated := 1 + hessianNoise*hessianNoise*(trace*square+cholesky.Dot(v, v))/cholesky.Dot(u, u)
 		variance := state.Scalar(keyLegacyVariance)*cholesky.Dot(u, u)/inflated + noise*noise*square/(inflated*inflated*inflated)
 

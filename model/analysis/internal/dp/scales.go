@@ -47,9 +47,11 @@ func (f Regression) isLevel(column int) bool {
 // scalesSum adds up 1, each column's position u in its window, and 2u² − 1 for the columns that are no indicators. All entries lie
 // within ±1, so the sensitivity is the root of their number.
 func (f Regression) scalesSum(state engine.State) *BoundedSum {
-	windows, length := f.windows(state), 1
+	windows := f.windows(state)
+	length := 1
 	for j := range windows {
-		if length++; !f.isLevel(j) {
+		length++
+		if !f.isLevel(j) {
 			length++
 		}
 	}
@@ -64,7 +66,8 @@ func (f Regression) scalesSum(state engine.State) *BoundedSum {
 					value = x[j]
 				}
 				u := w.Position(value)
-				if vector = append(vector, u); !f.isLevel(j) {
+				vector = append(vector, u)
+				if !f.isLevel(j) {
 					vector = append(vector, 2*u*u-1)
 				}
 			}
@@ -79,7 +82,9 @@ func (f Regression) scalesSum(state engine.State) *BoundedSum {
 func (f Regression) learnScales(state engine.State, values []float64, sd float64) engine.State {
 	// Noise could make this sum's own count tiny or negative, so the earlier count bounds it from below.
 	n := max(values[0], state.Scalar(keyCount)/2)
-	meanNoise, rest, resolved := sd/n, values[1:], true
+	meanNoise := sd / n
+	rest := values[1:]
+	resolved := true
 
 	var scales []design.Scale
 	for j, w := range f.windows(state) {
@@ -87,7 +92,8 @@ func (f Regression) learnScales(state engine.State, values []float64, sd float64
 
 		// An indicator's position is ±1, so its variance follows from its mean.
 		variance := max(1-float64(mean*mean), 2*meanNoise, 0.01)
-		if rest = rest[1:]; !f.isLevel(j) {
+		rest = rest[1:]
+		if !f.isLevel(j) {
 			variance = float64((rest[0]/n+1)/2) - float64(mean*mean)
 			rest = rest[1:]
 
@@ -102,7 +108,8 @@ func (f Regression) learnScales(state engine.State, values []float64, sd float64
 	}
 
 	scalings := state.Scalar(keyScalings) + 1
-	if state = withScales(state, scales).With(keyScalings, scalings); resolved || scalings == maxScalings {
+	state = withScales(state, scales).With(keyScalings, scalings)
+	if resolved || scalings == maxScalings {
 		state = state.With(keyScaled, 1)
 	}
 	return state
@@ -140,7 +147,8 @@ func (f Regression) centred(state engine.State, outcome float64) (value, unit fl
 
 // momentsSum adds up the weighted products of the standardised columns with each other and with the outcome.
 func (f Regression) momentsSum(state engine.State) *BoundedSum {
-	k, bound := f.size(), state.Scalar(keyRowBound)
+	k := f.size()
+	bound := state.Scalar(keyRowBound)
 	length := k + cholesky.TriangleLength(k)
 
 	// weight·‖x‖² ≤ bound and |y| ≤ 1, so each of the two parts has a norm of at most bound.
@@ -181,7 +189,8 @@ func (f Regression) learnMoments(state engine.State, values []float64, sd float6
 	// In whitened columns the least squares solution is the mean of y·x. The factors of momentsSum are undone.
 	_, unit := f.centred(state, 0)
 	weights := num.Multiple(unit/math.Sqrt(state.Scalar(keyRowBound))/n, f.factor(whitening).Forward(values[:k]))
-	if rate := state.Scalar(keyRate); !f.Linear {
+	rate := state.Scalar(keyRate)
+	if !f.Linear {
 		weights = damped(num.Multiple(1/(rate*(1-rate)), weights))
 		weights[0] += num.RoughLog(rate) - num.RoughLog(1-rate)
 	}

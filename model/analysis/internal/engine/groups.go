@@ -114,13 +114,16 @@ func usualValue(v *table.Variable, known []float64) (usual, tolerance float64) {
 		return known[len(known)/2], farFromUsual * (v.Range[1] - v.Range[0])
 	}
 
-	longest, run := 0, 0
+	longest := 0
+	run := 0
 	for i, x := range known {
-		if run++; i > 0 && x != known[i-1] {
+		run++
+		if i > 0 && x != known[i-1] {
 			run = 1
 		}
 		if run > longest {
-			usual, longest = x, run
+			usual = x
+			longest = run
 		}
 	}
 	return usual, 0
@@ -130,11 +133,12 @@ func usualValue(v *table.Variable, known []float64) (usual, tolerance float64) {
 func (g Group) countRows(usable *table.Table) int {
 	var known []float64
 	for row := range usable.Rows {
-		in, x := g.has(usable, row), 0.
+		in := g.has(usable, row)
+		x := 0.
 		if g.Number != nil {
 			x = usable.Columns[g.Number.Name][row]
 		}
-		if in && x == x {
+		if in && !math.IsNaN(x) {
 			known = append(known, x)
 		}
 	}
@@ -220,7 +224,8 @@ func (spec *Spec) Doubtful(state State) (groups []int) {
 
 // TooSmall returns the reason why sums would disclose group i, with advice, or "".
 func (spec *Spec) TooSmall(state State, i int) string {
-	g, s := spec.Groups[i], spec.Size(state, i)
+	g := spec.Groups[i]
+	s := spec.Size(state, i)
 	shows := s.Shows(g.IsDerived())
 	if spec.Tabulates && !g.IsDerived() { // counts are no secret; but they are not to be one hospital's
 		shows = s.Hospitals() < disclosure.FewestHospitals && num.Sum(s) >= disclosure.FewestPatients
@@ -239,11 +244,11 @@ func (spec *Spec) TooSmall(state State, i int) string {
 			g.Number.Name, disclosure.FewestPatients)
 	}
 
-	text, why := g.String()+" concerns too few patients",
-		fmt.Sprintf(": fewer than %d are left when one hospital's are taken away", disclosure.FewestPatients)
+	text := g.String() + " concerns too few patients"
+	why := fmt.Sprintf(": fewer than %d are left when one hospital's are taken away", disclosure.FewestPatients)
 	if s.Left() >= disclosure.FewestPatients {
-		text, why = g.String()+" concerns patients of too few hospitals",
-			fmt.Sprintf(": %d must have any, so that no total shows those of one", disclosure.FewestHospitals)
+		text = g.String() + " concerns patients of too few hospitals"
+		why = fmt.Sprintf(": %d must have any, so that no total shows those of one", disclosure.FewestHospitals)
 	}
 	return text + why + spec.advice(state, i)
 }

@@ -28,7 +28,8 @@ func (all SideBySide) Step(state State) Step {
 	steps := make([]Step, len(all))
 	for i, b := range all {
 		s := b.Step(b.OwnState(state))
-		if steps[i] = s; b.Name != "" {
+		steps[i] = s
+		if b.Name != "" {
 			steps[i].Apply = func(state State, sum []float64) (State, error) {
 				own, err := s.Apply(b.OwnState(state), sum)
 				return state.Join(b.Name, own), err

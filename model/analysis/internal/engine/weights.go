@@ -84,20 +84,23 @@ func (g WeightedGroup) Patients(rows *table.Table) *table.Table {
 	}
 
 	values = some.Columns[g.Number.Name]
-	weights, tolerance := slices.Repeat([]float64{1}, some.Rows), 0.0
+	weights := slices.Repeat([]float64{1}, some.Rows)
+	tolerance := 0.0
 	if g.byWeight {
 		weights = WeightsOf(some)
 	}
 	usual := weightedMode(values, weights)
 	if g.Number.Value != nil {
-		usual, tolerance = weightedMedian(values, weights), farFromUsual*(g.Number.Range[1]-g.Number.Range[0])
+		usual = weightedMedian(values, weights)
+		tolerance = farFromUsual * (g.Number.Range[1] - g.Number.Range[0])
 	}
 	return some.Select(func(row int) bool { return math.Abs(values[row]-usual) > tolerance })
 }
 
 // weightedMode returns the value with the largest total weight.
 func weightedMode(values, weights []float64) float64 {
-	totals, mode := map[float64]float64{}, values[0]
+	totals := map[float64]float64{}
+	mode := values[0]
 	for i, x := range values {
 		if totals[x] += weights[i]; totals[x] > totals[mode] {
 			mode = x

@@ -12,7 +12,8 @@ import (
 
 // Answer returns the coefficients on their own scales, and how well the model fits.
 func (s ScaledModel) Answer(state engine.State, e Estimates) result.Answer {
-	own, n := state.Part(KeyModel), state.Scalar(engine.KeyRows)
+	own := state.Part(KeyModel)
+	n := state.Scalar(engine.KeyRows)
 	parameters := float64(len(e.Names) - len(e.Cholesky.Dependent))
 
 	// Each hospital's intercept is a parameter, although it is not among the weights.
@@ -51,7 +52,8 @@ func (s ScaledModel) Answer(state engine.State, e Estimates) result.Answer {
 	AddTermTests(&a, s.Design, e.DF)
 	a.Model = s.Design.FittedModel(design.ScaleOf[s.Ratio], s.Outcome, a.Terms)
 	if s.Design.ThroughOrigin {
-		a.Terms, a.Covariance = a.Terms[1:], a.Covariance[1:]
+		a.Terms = a.Terms[1:]
+		a.Covariance = a.Covariance[1:]
 		for i, row := range a.Covariance {
 			a.Covariance[i] = row[1:]
 		}
@@ -100,12 +102,16 @@ func (s ScaledModel) glanceLinear(state engine.State, n, parameters float64) map
 	squares := 2 * state.Part(KeyModel).Scalar(KeyLoss) * s.Unit.Spread * s.Unit.Spread
 	df := n - parameters
 	g := GlanceOf(-n/2*(math.Log(2*math.Pi*squares/n)+1), n, parameters+1) // the variance is a parameter, too
-	g["sigma"], g["deviance"], g["df.residual"] = result.Number(math.Sqrt(squares/df)), result.Number(squares), result.Number(df)
+	g["sigma"] = result.Number(math.Sqrt(squares / df))
+	g["deviance"] = result.Number(squares)
+	g["df.residual"] = result.Number(df)
 	if intercept := num.Indicator(!s.Design.ThroughOrigin); !s.Design.ByHospital && parameters > intercept {
 		total := 2 * state.Part(KeyNull).Scalar(KeyLoss) * s.Unit.Spread * s.Unit.Spread
 		f := (total - squares) / (parameters - intercept) / (squares / df)
-		g["r.squared"], g["adj.r.squared"] = result.Number(1-squares/total), result.Number(1-squares/df/(total/(n-intercept)))
-		g["statistic"], g["p.value"] = result.Number(f), FTail(f, parameters-intercept, df)
+		g["r.squared"] = result.Number(1 - squares/total)
+		g["adj.r.squared"] = result.Number(1 - squares/df/(total/(n-intercept)))
+		g["statistic"] = result.Number(f)
+		g["p.value"] = FTail(f, parameters-intercept, df)
 	}
 
 	return g

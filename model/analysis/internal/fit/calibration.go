@@ -56,7 +56,8 @@ func oncePerPatient(rows *table.Table, scores, outcomes []float64) (keptScores, 
 		for _, row := range own {
 			if event := int(num.Indicator(outcomes[row] == 1)); !seen[event] {
 				seen[event] = true
-				keptScores, keptOutcomes = append(keptScores, scores[row]), append(keptOutcomes, outcomes[row])
+				keptScores = append(keptScores, scores[row])
+				keptOutcomes = append(keptOutcomes, outcomes[row])
 			}
 		}
 	}
@@ -77,7 +78,9 @@ func AddAUCAndCalibration(a *result.Answer, state engine.State) {
 	}
 
 	auc, ok := ranking.AUCOf(state[KeyScoreGroups])
-	if a.Glance["auc"], a.Calibration = result.Number(math.NaN()), bins(state); !ok {
+	a.Glance["auc"] = result.Number(math.NaN())
+	a.Calibration = bins(state)
+	if !ok {
 		return
 	}
 
@@ -86,14 +89,16 @@ func AddAUCAndCalibration(a *result.Answer, state engine.State) {
 		return
 	}
 	if !auc.IsAccurate() {
-		a.Glance["auc.bound.low"], a.Glance["auc.bound.high"] = result.Number(auc.Low), result.Number(auc.High)
+		a.Glance["auc.bound.low"] = result.Number(auc.Low)
+		a.Glance["auc.bound.high"] = result.Number(auc.High)
 	}
 
 	if auc.Dependent || a.Errors != nil && a.Errors.Clusters > 0 {
 		engine.AddNote(a, "The AUC has no confidence interval, because the rows of one patient or cluster are not independent.")
 		return
 	}
-	a.Glance["auc.conf.low"], a.Glance["auc.conf.high"] = result.Number(auc.ConfLow), result.Number(auc.ConfHigh)
+	a.Glance["auc.conf.low"] = result.Number(auc.ConfLow)
+	a.Glance["auc.conf.high"] = result.Number(auc.ConfHigh)
 	if auc.Widened {
 		engine.AddNote(a, "The AUC's confidence interval is widened to allow for the grouping of the scores.")
 	}

@@ -11,7 +11,8 @@ import (
 // ToCellMeans reparametrises an answer so that the design's first category has a coefficient for every level, and no intercept
 // remains. df is the degrees of freedom of the t distribution, or 0 for the normal one.
 func ToCellMeans(a *result.Answer, d *design.Design, df float64) {
-	f, b := *d.CellMeans, coefficientSet{a.Terms, a.Covariance, df}
+	f := *d.CellMeans
+	b := coefficientSet{a.Terms, a.Covariance, df}
 	first := d.Factors[f].UsedLevels()[0]
 	isOfCategory := func(c design.Column) bool { return slices.Equal(c.Factors, []int{f}) }
 
@@ -29,13 +30,15 @@ func ToCellMeans(a *result.Answer, d *design.Design, df float64) {
 			t = b.combined(t.Term, row)
 			t.Factors = factors
 		}
-		terms, rows = append(terms, t), append(rows, row)
+		terms = append(terms, t)
+		rows = append(rows, row)
 	}
 
 	for j, c := range d.Columns {
 		if j == slices.IndexFunc(d.Columns, isOfCategory) {
 			t := a.Terms[0]
-			t.Term, t.Factors = design.Column{}.Times(d, f, first).Name, design.FactorsText(d.Factors[f].FittedFactor(first))
+			t.Term = design.Column{}.Times(d, f, first).Name
+			t.Factors = design.FactorsText(d.Factors[f].FittedFactor(first))
 			add(t, 0)
 		}
 		if isOfCategory(c) {
@@ -46,9 +49,11 @@ func ToCellMeans(a *result.Answer, d *design.Design, df float64) {
 	}
 
 	if a.Model != nil { // its intercept becomes 0
-		all, zero := a.Model.Coefficients, 0.0
+		all := a.Model.Coefficients
+		zero := 0.0
 		reference := fitted.Coefficient{Estimate: all[0].Estimate}
-		reference.Name, reference.Factors = design.Column{}.Times(d, f, first).Name, []fitted.Factor{d.Factors[f].FittedFactor(first)}
+		reference.Name = design.Column{}.Times(d, f, first).Name
+		reference.Factors = []fitted.Factor{d.Factors[f].FittedFactor(first)}
 		for j, c := range all {
 			isLevel := len(c.Factors) == 1 && c.Factors[0].Variable == reference.Factors[0].Variable
 			if isLevel && c.Estimate != nil && reference.Estimate != nil {
@@ -61,7 +66,8 @@ func ToCellMeans(a *result.Answer, d *design.Design, df float64) {
 	}
 
 	// With R the matrix of rows and V the old covariance, the new one is R·V·Rᵀ.
-	a.Terms, a.Covariance = terms, nil
+	a.Terms = terms
+	a.Covariance = nil
 	for _, left := range rows {
 		var row []result.Number
 		for _, right := range rows {

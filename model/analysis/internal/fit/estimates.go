@@ -128,7 +128,8 @@ func (e Estimates) Term(i int, combination []float64) result.Term {
 		return t
 	}
 
-	estimate, variance := cholesky.Dot(combination, e.Weights), 0.0
+	estimate := cholesky.Dot(combination, e.Weights)
+	variance := 0.0
 	if e.Variances != nil {
 		variance = combination[i] * combination[i] * e.Variances[i] * e.Variance
 	} else {
@@ -148,9 +149,11 @@ func (e Estimates) Term(i int, combination []float64) result.Term {
 // NewTerm computes Wald's interval and p, by the normal distribution, or by the t distribution when there are degrees of
 // freedom.
 func NewTerm(name, ratio string, estimate, stdError, df float64) result.Term {
-	z, p := num.Z95, NormalTwoSided(estimate/stdError)
+	z := num.Z95
+	p := NormalTwoSided(estimate / stdError)
 	if df > 0 {
-		z, p = T95(df), TTwoSided(estimate/stdError, df)
+		z = T95(df)
+		p = TTwoSided(estimate/stdError, df)
 	}
 
 	return result.Term{
@@ -232,7 +235,8 @@ func (e Estimates) AddTerms(a *result.Answer, from int, combinations [][]float64
 		return
 	}
 
-	lefts, rights := make([][]float64, len(combinations)), make([][]float64, len(combinations))
+	lefts := make([][]float64, len(combinations))
+	rights := make([][]float64, len(combinations))
 	for i, c := range combinations {
 		lefts[i], rights[i] = e.covarianceFactors(c)
 	}
@@ -251,7 +255,7 @@ func (e Estimates) AddTerms(a *result.Answer, from int, combinations [][]float64
 
 // Shifted moves an estimate by a constant.
 func (e Estimates) Shifted(t result.Term, by float64) result.Term {
-	if by == 0 || t.Estimate != t.Estimate {
+	if by == 0 || math.IsNaN(float64(t.Estimate)) {
 		return t
 	}
 	moved := NewTerm(t.Term, t.Ratio, float64(t.Estimate)+by, float64(t.StdError), e.DF)

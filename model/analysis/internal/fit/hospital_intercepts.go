@@ -60,7 +60,8 @@ func (f Model) profiledIntercept(weights []float64, x [][]float64, outcomes, off
 
 	// XᵀWX − ccᵀ/ΣW is the weighted sum of squares of the columns around their weighted means c/ΣW, which a second pass adds up.
 	d.Hessian = num.InBlocks(len(x), func(from, to int) []float64 {
-		part, centred := NewDerivatives(len(weights)), make([]float64, len(weights))
+		part := NewDerivatives(len(weights))
+		centred := make([]float64, len(weights))
 		for i := from; i < to; i++ {
 			for j, v := range x[i] {
 				centred[j] = v - c[j]/total
@@ -88,7 +89,8 @@ func (f Model) bestIntercept(scores, outcomes, offsets, counts []float64) float6
 			return []float64{slope, curvature}
 		})
 
-		slope, curvature := sums[0], sums[1]
+		slope := sums[0]
+		curvature := sums[1]
 		if curvature == 0 {
 			break
 		}

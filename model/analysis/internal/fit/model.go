@@ -71,7 +71,9 @@ type ScaledModel struct {
 
 // Matrix returns the first columns, scaled, with the outcomes and offsets.
 func (s ScaledModel) Matrix(rows *table.Table, count int) (x [][]float64, outcomes, offsets []float64) {
-	x, outcomes, offsets = s.Design.Matrix(rows, count), make([]float64, rows.Rows), s.Design.Offsets(rows)
+	x = s.Design.Matrix(rows, count)
+	outcomes = make([]float64, rows.Rows)
+	offsets = s.Design.Offsets(rows)
 	for i, y := range rows.Columns[s.Outcome.Name] {
 		outcomes[i] = s.Unit.Standardise(y)
 		offsets[i] /= s.Unit.Spread
@@ -85,7 +87,8 @@ func (s ScaledModel) Matrix(rows *table.Table, count int) (x [][]float64, outcom
 // Scores returns the linear predictors and the outcomes of this hospital's patients.
 func (s ScaledModel) Scores(weights []float64, rows *table.Table) (scores, outcomes []float64) {
 	x, outcomes, offsets := s.Matrix(rows, len(s.Columns))
-	scores, slopes := make([]float64, len(x)), weights[len(weights)-len(s.Columns):]
+	scores = make([]float64, len(x))
+	slopes := weights[len(weights)-len(s.Columns):]
 	for i := range x {
 		scores[i] = cholesky.Dot(slopes, x[i])
 	}
@@ -107,7 +110,9 @@ func (s ScaledModel) Influences(weights []float64, rows *table.Table) iter.Seq2[
 	return func(yield func(int, []float64) bool) {
 		scores, outcomes := s.Scores(weights, rows)
 		x, _, _ := s.Matrix(rows, len(s.Columns))
-		counts, center, curvature := engine.WeightsOf(rows), make([]float64, len(s.Columns)), 0.
+		counts := engine.WeightsOf(rows)
+		center := make([]float64, len(s.Columns))
+		curvature := 0.
 		if s.Design.ByHospital {
 			for i, score := range scores {
 				_, _, second := s.WeightedRow(score, outcomes[i], 0, counts[i])
@@ -152,7 +157,8 @@ func (s ScaledModel) Pooled(weights []float64, rows *table.Table) Derivatives {
 		d := NewDerivatives(len(weights))
 		some := engine.RowRange(rows, from, to)
 		columns, outcomes, offsets := s.Matrix(some, len(weights)-1)
-		counts, x := engine.WeightsOf(some), make([]float64, len(weights))
+		counts := engine.WeightsOf(some)
+		x := make([]float64, len(weights))
 		x[0] = num.Indicator(!s.Design.ThroughOrigin) // the weight of a column of zeros stays 0
 
 		for i := range columns {

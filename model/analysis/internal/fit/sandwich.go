@@ -39,7 +39,8 @@ const fewClusters = 20
 
 // Describe records the kind of standard errors in an answer. r is nil for a stored study of a release that ignored robust = FALSE.
 func (r *Sandwich) Describe(a *result.Answer, state engine.State) {
-	if a.Errors = (&result.Errors{Type: "robust"}); r == nil || r.Cluster == nil {
+	a.Errors = (&result.Errors{Type: "robust"})
+	if r == nil || r.Cluster == nil {
 		return
 	}
 	*a.Errors = result.Errors{Type: "clustered", Clusters: int(MeatOf(state).Clusters)}
@@ -94,11 +95,13 @@ func (r *Sandwich) Meat(coefficients int, rows *table.Table, scores iter.Seq2[in
 		return Meat{Clusters: float64(rows.Rows), Triangle: sum.Hessian}
 	}
 
-	clusters, order := map[float64][]float64{}, []float64(nil)
+	clusters := map[float64][]float64{}
+	var order []float64
 	for row, score := range scores {
 		name := rows.Columns[r.Cluster.Name][row]
 		if clusters[name] == nil {
-			clusters[name], order = make([]float64, coefficients), append(order, name)
+			clusters[name] = make([]float64, coefficients)
+			order = append(order, name)
 		}
 		for j, x := range score {
 			clusters[name][j] += x

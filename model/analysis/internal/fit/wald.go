@@ -54,7 +54,7 @@ func (b coefficientSet) tests(d *design.Design) (list []result.TermTest) {
 		var containing, all []int
 		for j, other := range parts {
 			switch {
-			case b.terms[j].Estimate != b.terms[j].Estimate: // NaN: no estimate
+			case math.IsNaN(float64(b.terms[j].Estimate)): // NaN: no estimate
 			case slices.Equal(own, other):
 				all = append(all, j)
 			case !slices.ContainsFunc(own, func(part string) bool { return !slices.Contains(other, part) }):
@@ -69,9 +69,11 @@ func (b coefficientSet) tests(d *design.Design) (list []result.TermTest) {
 
 		t := result.TermTest{Term: strings.Join(own, ":"), DF: df, Test: "Wald, type II"}
 		statistic := b.wald(append(all, containing...)) - b.wald(containing)
-		t.Statistic, t.PValue = result.Number(statistic), ChiSquaredTail(statistic, df)
+		t.Statistic = result.Number(statistic)
+		t.PValue = ChiSquaredTail(statistic, df)
 		if b.df > 0 {
-			t.Test, t.Statistic = "F, type II", result.Number(statistic/float64(df))
+			t.Test = "F, type II"
+			t.Statistic = result.Number(statistic / float64(df))
 			t.PValue = FTail(statistic/float64(df), float64(df), b.df)
 		}
 		list = append(list, t)
@@ -125,7 +127,7 @@ func (b coefficientSet) effects(d *design.Design) (list []result.SubgroupEffect)
 
 		for _, at := range levels {
 			for _, g := range among {
-				if t := b.combined(design.Column{}.Times(d, f, at).Name, d.Contrast(f, at, g)); t.Estimate == t.Estimate {
+				if t := b.combined(design.Column{}.Times(d, f, at).Name, d.Contrast(f, at, g)); !math.IsNaN(float64(t.Estimate)) {
 					t.Factors = design.FactorsText(own.FittedFactor(at))
 					list = append(list, result.SubgroupEffect{Term: t, Where: g.String()})
 				}

@@ -1,6 +1,7 @@
 package glm
 
 import (
+	"math"
 	"slices"
 
 	"consilium/model/analysis/internal/design"
@@ -65,7 +66,8 @@ func hasSandwich(o rcall.Options) bool {
 
 // limits returns two searches for each coefficient that has an estimate. They start at the optimum.
 func (p profiled) limits(state engine.State) profile {
-	s, own := p.Scaled(state), state.Part(fit.KeyModel)
+	s := p.Scaled(state)
+	own := state.Part(fit.KeyModel)
 	a := p.Regression.Result(state)
 	limits := profile{derivatives: s.Derivatives, start: own[fit.KeyWeights], minLoss: own.Scalar(fit.KeyLoss)}
 	if a.Refused != "" {
@@ -73,7 +75,7 @@ func (p profiled) limits(state engine.State) profile {
 	}
 
 	for i, c := range s.Combinations(len(own[fit.KeyWeights])) {
-		if a.Terms[i].Estimate == a.Terms[i].Estimate {
+		if !math.IsNaN(float64(a.Terms[i].Estimate)) {
 			limits.targets = append(limits.targets, profileTarget{c, lowerLimit}, profileTarget{c, upperLimit})
 		}
 	}
@@ -94,10 +96,11 @@ func (p profiled) Result(state engine.State) result.Answer {
 		return a
 	}
 
-	limits, at := p.limits(state), 0
+	limits := p.limits(state)
+	at := 0
 	for i := range a.Terms {
 		t := &a.Terms[i]
-		if t.Estimate != t.Estimate {
+		if math.IsNaN(float64(t.Estimate)) {
 			continue
 		}
 
@@ -106,7 +109,8 @@ func (p profiled) Result(state engine.State) result.Answer {
 		if t.Term == design.Intercept {
 			shift = result.Number(-p.Design.MiddleOffset())
 		}
-		t.ConfLow, t.ConfHigh = limits.reached(state, at)+shift, limits.reached(state, at+1)+shift
+		t.ConfLow = limits.reached(state, at) + shift
+		t.ConfHigh = limits.reached(state, at+1) + shift
 		at += 2
 	}
 	engine.AddNote(&a, "The intervals are by profile likelihood.")

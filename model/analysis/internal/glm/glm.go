@@ -60,7 +60,9 @@ func glm(c rcall.Call) (*engine.Spec, error) {
 		return nil, err
 	}
 
-	o, r, trials := rcall.Options{Call: c, Example: glmExample}, fit.Model{}, false
+	o := rcall.Options{Call: c, Example: glmExample}
+	r := fit.Model{}
+	trials := false
 	switch family := readFamily(&o); family {
 	case "binomial":
 		r.Likelihood = fit.Binomial

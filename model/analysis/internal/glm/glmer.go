@@ -59,13 +59,17 @@ func glmer(c rcall.Call) (*engine.Spec, error) {
 // regression and the groups to of, which returns the method.
 func readMixed(c rcall.Call, instead string, read rcall.Reader, example string,
 	of func(Regression, clusters) engine.Method) (*engine.Spec, error) {
-	asked, by, found, err := c.Expr, clusters{}, 0, error(nil)
+	asked := c.Expr
+	by := clusters{}
+	found := 0
+	var err error
 	asked.Text = instead
 	asked = asked.Replace(func(e formula.Expr) formula.Expr {
 		if e.Kind != formula.Operator || e.Text != "|" {
 			return e
 		}
-		switch found++; {
+		found++
+		switch {
 		case err != nil, e.Args[1].Text == "hospital":
 			// For (1 | hospital) by.by stays nil.
 		case e.Args[1].Kind == formula.Name:
@@ -96,7 +100,8 @@ func readMixed(c rcall.Call, instead string, read rcall.Reader, example string,
 		return nil, err
 	}
 
-	if spec.Method = of(spec.Method.(Regression), by); by.by != nil {
+	spec.Method = of(spec.Method.(Regression), by)
+	if by.by != nil {
 		spec.Needs = engine.Union(spec.Needs, []string{by.by.Name})
 		// The groups have to pass the same disclosure rule as the clusters of a sandwich.
 		spec.Groups = append(spec.Groups, (&fit.Sandwich{Cluster: by.by}).Groups()...)
@@ -116,7 +121,8 @@ func (c clusters) rows(rows *table.Table) (groups [][]int) {
 		}
 		g, ok := at[value]
 		if !ok {
-			g, at[value] = len(groups), len(groups)
+			g = len(groups)
+			at[value] = len(groups)
 			groups = append(groups, nil)
 		}
 		groups[g] = append(groups[g], i)
@@ -139,7 +145,9 @@ const fewGroups = 10
 
 // describe adds the number of groups and the standard deviation of their intercepts to an answer.
 func (c clusters) describe(a *result.Answer, groups, sd float64) {
-	if a.Glance["groups"], a.Glance["sd"] = result.Number(groups), result.Number(sd); groups < fewGroups {
+	a.Glance["groups"] = result.Number(groups)
+	a.Glance["sd"] = result.Number(sd)
+	if groups < fewGroups {
 		engine.AddNote(a, fmt.Sprintf("%v groups are few: how much they differ is known roughly.", groups))
 	}
 }
@@ -201,7 +209,8 @@ const (
 // gradient is the posterior mean of the conditional gradient, and its Hessian the posterior mean of the conditional Hessian minus
 // the posterior covariance of the gradient.
 func (m randomIntercept) integrated(s fit.ScaledModel, weights []float64, rows *table.Table) fit.Derivatives {
-	d, sd := fit.NewDerivatives(len(weights)), weights[0]
+	d := fit.NewDerivatives(len(weights))
+	sd := weights[0]
 	columns, outcomes, offsets := s.Matrix(rows, len(s.Columns))
 	counts := engine.WeightsOf(rows)
 	for i := range columns {
@@ -216,10 +225,14 @@ func (m randomIntercept) integrated(s fit.ScaledModel, weights []float64, rows *
 	for _, group := range m.rows(rows) {
 		// The negative logarithm of the integrand, up to a constant, with its derivatives by z.
 		at := func(z float64) (loss, first, second float64) {
-			loss, first, second = z*z/2, z, 1
+			loss = z * z / 2
+			first = z
+			second = 1
 			for _, i := range group {
 				l, f, w := row(i, sd*z)
-				loss, first, second = loss+l, first+sd*f, second+sd*sd*w
+				loss += l
+				first += sd * f
+				second += sd * sd * w
 			}
 			return loss, first, second
 		}
@@ -236,7 +249,9 @@ func findMode(at func(float64) (loss, first, second float64)) (mode, width float
 	for range 100 {
 		_, first, second := at(mode)
 		move := max(-1, min(1, first/second))
-		if mode, width = mode-move, 1/math.Sqrt(second); math.Abs(move) < 1e-10 {
+		mode -= move
+		width = 1 / math.Sqrt(second)
+		if math.Abs(move) < 1e-10 {
 			break
 		}
 	}
@@ -249,12 +264,17 @@ type rowLoss func(row int, intercept float64) (loss, first, second float64)
 // addIntegral adds one group's marginal loss and derivatives to d, by adaptive quadrature on a grid that is centred at mode and scaled
 // by width. The weights are (sd, intercept, slopes), so a patient's linear predictor has the gradient (z, 1, x).
 func addIntegral(d *fit.Derivatives, weights []float64, columns [][]float64, row rowLoss, group []int, mode, width float64) {
-	k, sd, points := len(weights), weights[0], int(2*quadratureReach/quadratureStep)+1
-	losses, scores := make([]float64, points), make([][]float64, points)
+	k := len(weights)
+	sd := weights[0]
+	points := int(2*quadratureReach/quadratureStep) + 1
+	losses := make([]float64, points)
+	scores := make([][]float64, points)
 	curvature := make([][]float64, points) // of each patient
 	for q := range points {
 		z := mode + width*(float64(q)*quadratureStep-quadratureReach)
-		losses[q], scores[q], curvature[q] = z*z/2, make([]float64, k), make([]float64, len(group))
+		losses[q] = z * z / 2
+		scores[q] = make([]float64, k)
+		curvature[q] = make([]float64, len(group))
 		for g, i := range group {
 			loss, first, second := row(i, sd*z)
 			losses[q] += loss
@@ -268,7 +288,8 @@ func addIntegral(d *fit.Derivatives, weights []float64, columns [][]float64, row
 	}
 
 	// Subtracting the least loss keeps the exponentials from underflowing.
-	least, sum := slices.Min(losses), 0.0
+	least := slices.Min(losses)
+	sum := 0.0
 	for _, loss := range losses {
 		sum += math.Exp(least - loss)
 	}
@@ -276,9 +297,11 @@ func addIntegral(d *fit.Derivatives, weights []float64, columns [][]float64, row
 	d.Loss += least - math.Log(sum*quadratureStep*width/math.Sqrt(2*math.Pi))
 
 	// p is the posterior weight of a point. The covariance of the gradient g enters the Hessian as −Σ p·ggᵀ + mean·meanᵀ.
-	mean, moments := make([]float64, k), make([][3]float64, len(group)) // of each patient's curvature times 1, z and z²
+	mean := make([]float64, k)
+	moments := make([][3]float64, len(group)) // of each patient's curvature times 1, z and z²
 	for q := range points {
-		p, z := math.Exp(least-losses[q])/sum, mode+width*(float64(q)*quadratureStep-quadratureReach)
+		p := math.Exp(least-losses[q]) / sum
+		z := mode + width*(float64(q)*quadratureStep-quadratureReach)
 		for j, x := range scores[q] {
 			mean[j] += p * x
 		}
@@ -321,14 +344,16 @@ func (m randomIntercept) Result(state engine.State) result.Answer {
 		return a
 	}
 
-	own, s := state.Part(keyMixed), m.Scaled(state)
+	own := state.Part(keyMixed)
+	s := m.Scaled(state)
 	e := fit.NewEstimates(own, m.names(), m.Design)
 	if e.Refusal != "" {
 		return result.Answer{Refused: e.Refusal}
 	}
 
 	e.Ratio = m.Ratio
-	logLik, parameters := -own.Scalar(fit.KeyLoss)-fit.ConstantsOf(state).Omitted, float64(len(e.Names)-len(e.Cholesky.Dependent))
+	logLik := -own.Scalar(fit.KeyLoss) - fit.ConstantsOf(state).Omitted
+	parameters := float64(len(e.Names) - len(e.Cholesky.Dependent))
 	a := result.Answer{Note: e.Note(m.Design), Glance: fit.GlanceOf(logLik, state.Scalar(engine.KeyRows), parameters)}
 	e.AddTerms(&a, 1, fit.Combinations(len(e.Names), 1, s.Columns, 1))
 

@@ -42,12 +42,14 @@ var GlmnetKind = rcall.Kind{
 // glmnet reads glmnet(y ~ …, binomial, alpha = 0, lambda = 0.1).
 func glmnet(c rcall.Call) (*engine.Spec, error) {
 	o := rcall.Options{Call: c, Example: glmnetExample}
-	asked, read := c.Expr, glm
+	asked := c.Expr
+	read := glm
 	asked.Args = slices.DeleteFunc(slices.Clone(c.Args), func(a formula.Expr) bool {
 		return a.Text == "=" && (a.Args[0].Text == "alpha" || a.Args[0].Text == "lambda")
 	})
 	if family := readFamily(&o); family == "" || family == "gaussian" { // as in R
-		asked.Args, read = asked.Args[:min(1, len(asked.Args))], lm
+		asked.Args = asked.Args[:min(1, len(asked.Args))]
+		read = lm
 	}
 
 	inner := c.Inside(asked)
@@ -77,11 +79,13 @@ func glmnet(c rcall.Call) (*engine.Spec, error) {
 // variance, which gives glmnet's scale. The intercept is not penalised. For a numeric outcome glmnet divides λ by the outcome's
 // standard deviation.
 func (g ridge) penalties(state engine.State) []float64 {
-	lambda, squares := g.lambda, state[keySquares]
+	lambda := g.lambda
+	squares := state[keySquares]
 	if g.Linear {
 		last := len(squares) - 1
 		deviation := math.Sqrt(squares[last] / state.Scalar(engine.KeyRows))
-		lambda, squares = lambda/(deviation*g.Scaled(state).Unit.Spread), squares[:last]
+		lambda /= deviation * g.Scaled(state).Unit.Spread
+		squares = squares[:last]
 	}
 
 	list := []float64{0}
@@ -142,7 +146,9 @@ func (g ridge) squares(state engine.State, rows *table.Table) []float64 {
 
 // Result returns the coefficients with their sampling standard errors, which leave out the bias.
 func (g ridge) Result(state engine.State) result.Answer {
-	own, s, k := state.Part(keyRidge), g.Scaled(state), len(g.Names())
+	own := state.Part(keyRidge)
+	s := g.Scaled(state)
+	k := len(g.Names())
 	e := fit.NewEstimates(own, g.Names(), g.Design)
 	if e.Refusal != "" {
 		return result.Answer{Refused: e.Refusal}
@@ -152,7 +158,9 @@ func (g ridge) Result(state engine.State) result.Answer {
 	engine.AddNote(&a, "Estimates are drawn towards 0. Nobody knows by how much, so there is no p and no interval.")
 
 	// With the penalised Hessian A = H + P, the effective degrees of freedom are tr(A⁻¹H) = k − tr(A⁻¹P).
-	unpenalised, penalties, df := g.Regression.Result(state), g.penalties(state), float64(k)
+	unpenalised := g.Regression.Result(state)
+	penalties := g.penalties(state)
+	df := float64(k)
 	for j, p := range penalties {
 		unit := make([]float64, k)
 		unit[j] = 1
@@ -170,13 +178,16 @@ func (g ridge) Result(state engine.State) result.Answer {
 
 	// The sampling variance of a combination c is cᵀA⁻¹HA⁻¹c = cᵀA⁻¹c − zᵀPz with z = A⁻¹c. Term gives the first part.
 	for i, c := range s.Combinations(k) {
-		t, z, square := e.Term(i, c), e.Cholesky.Solve(e.Cholesky.Forward(c)), 0.0
+		t := e.Term(i, c)
+		z := e.Cholesky.Solve(e.Cholesky.Forward(c))
+		square := 0.0
 		for j, p := range penalties {
 			square += e.Variance * p * z[j] * z[j]
 		}
 
 		more := result.Figures{"std.error.simple": t.StdError, "ml.estimate": engine.Undefined}
-		if t.More = &more; unpenalised.Refused == "" {
+		t.More = &more
+		if unpenalised.Refused == "" {
 			more["ml.estimate"] = unpenalised.Terms[i].Estimate
 		}
 

@@ -45,7 +45,8 @@ func lmer(c rcall.Call) (*engine.Spec, error) {
 	restricted := true
 	if len(c.Args) > 0 {
 		o := rcall.Options{Call: c, Example: lmerExample}
-		if restricted = !o.Has("REML") || o.Flag("REML"); o.Err != nil {
+		restricted = !o.Has("REML") || o.Flag("REML")
+		if o.Err != nil {
 			return nil, o.Err
 		}
 	}
@@ -155,11 +156,14 @@ func (m linearMixed) solve(sums ratioSums, n float64) leastSquares {
 
 	s := leastSquares{factors: fit.Factorise(hessian, last), hessian: hessian}
 	u := s.factors.Forward(right)
-	s.weights, s.squares = s.factors.Solve(u), entry(sums.products, last, last)-cholesky.Dot(u, u)
+	s.weights = s.factors.Solve(u)
+	s.squares = entry(sums.products, last, last) - cholesky.Dot(u, u)
 
 	// The derivative of the residual sum of squares is rᵀM′r with r = (−β, 1). The derivative of log|A| for A = XᵀV⁻¹X is the trace
 	// of A⁻¹A′.
-	r, slope, trace := make([]float64, size), 0.0, 0.0
+	r := make([]float64, size)
+	slope := 0.0
+	trace := 0.0
 	r[last] = 1
 
 	for i, w := range s.weights {
@@ -181,7 +185,8 @@ func (m linearMixed) solve(sums ratioSums, n float64) leastSquares {
 	// likelihood lacks log|A|, and loses no degrees of freedom.
 	df := n - float64(last-len(s.factors.Dependent))
 	if !m.restricted {
-		df, trace = n, 0
+		df = n
+		trace = 0
 	}
 	s.slope = sums.logDetSlope + trace + float64(df*slope)/s.squares
 	return s
@@ -196,7 +201,8 @@ func (m linearMixed) advance(state engine.State, sum []float64) (engine.State, e
 		maxSteps   = 50
 	)
 
-	ratio, slope := state.Scalar(keyRatio), m.solve(m.ratioSumsOf(sum), state.Scalar(engine.KeyRows)).slope
+	ratio := state.Scalar(keyRatio)
+	slope := m.solve(m.ratioSumsOf(sum), state.Scalar(engine.KeyRows)).slope
 	next := state.With(keyProducts, slices.Clone(sum)...).With(keyBefore, ratio, slope).With(fit.KeySteps, state.Scalar(fit.KeySteps)+1)
 	if state[keyBefore] == nil {
 		if slope >= 0 {
@@ -211,7 +217,8 @@ func (m linearMixed) advance(state engine.State, sum []float64) (engine.State, e
 		next = next.With(keyHigh, ratio)
 	}
 
-	lastRatio, lastSlope := state[keyBefore][0], state[keyBefore][1]
+	lastRatio := state[keyBefore][0]
+	lastSlope := state[keyBefore][1]
 	to := ratio - float64(slope*(ratio-lastRatio))/(slope-lastSlope)
 	low, high := next.Scalar(keyLow), next.Scalar(keyHigh)
 	switch isBounded := next[keyHigh] != nil; {
@@ -285,7 +292,8 @@ func (m linearMixed) Result(state engine.State) result.Answer {
 		// The two variances are parameters, too.
 		a.Glance = fit.GlanceOf(-deviance/2, n, coefficients+2)
 	}
-	a.Glance["nobs"], a.Glance["sigma"] = result.Number(n), result.Number(sigma)
+	a.Glance["nobs"] = result.Number(n)
+	a.Glance["sigma"] = result.Number(sigma)
 	m.describe(&a, sums.groups, sigma*math.Sqrt(state.Scalar(keyRatio)))
 	return a
 }

@@ -1,6 +1,7 @@
 package glm
 
 import (
+	"math"
 	"slices"
 
 	"consilium/model/analysis/internal/design"
@@ -70,8 +71,11 @@ func (f firth) optimum(state engine.State) profile {
 
 // tests returns three searches for each coefficient: with the coefficient fixed at 0, and for both confidence limits.
 func (f firth) tests(state engine.State) profile {
-	p, own := f.optimum(state), state.Part(keyOptimum).Part(searchAt(0))
-	p.start, p.minLoss, p.targets = own[fit.KeyWeights], own.Scalar(fit.KeyLoss), nil
+	p := f.optimum(state)
+	own := state.Part(keyOptimum).Part(searchAt(0))
+	p.start = own[fit.KeyWeights]
+	p.minLoss = own.Scalar(fit.KeyLoss)
+	p.targets = nil
 	for _, c := range f.scaled(state).Combinations(len(p.start)) {
 		p.targets = append(p.targets, profileTarget{c, atZero}, profileTarget{c, lowerLimit}, profileTarget{c, upperLimit})
 	}
@@ -135,13 +139,15 @@ func (f firth) Reveals() string {
 
 // Result returns the odds ratios, with standard errors from the information at the estimates.
 func (f firth) Result(state engine.State) result.Answer {
-	own, e := state.Part(keyOptimum).Part(searchAt(0)), f.estimates(state)
+	own := state.Part(keyOptimum).Part(searchAt(0))
+	e := f.estimates(state)
 	if e.Refusal != "" {
 		return result.Answer{Refused: e.Refusal}
 	}
 
 	e.Ratio = f.Ratio
-	s, p := f.scaled(state), f.tests(state)
+	s := f.scaled(state)
+	p := f.tests(state)
 	a := result.Answer{
 		Note: e.Note(f.Design),
 		Glance: map[string]result.Number{
@@ -152,8 +158,9 @@ func (f firth) Result(state engine.State) result.Answer {
 	engine.AddNote(&a, "Estimates have Firth's penalty; intervals are by profile likelihood.")
 	e.AddTerms(&a, 0, s.Combinations(len(e.Names)))
 	for i := range a.Terms {
-		t, shift := &a.Terms[i], result.Number(0)
-		if t.Estimate != t.Estimate {
+		t := &a.Terms[i]
+		shift := result.Number(0)
+		if math.IsNaN(float64(t.Estimate)) {
 			continue
 		}
 		if i == 0 {
@@ -164,7 +171,8 @@ func (f firth) Result(state engine.State) result.Answer {
 		// The penalised likelihood ratio test uses the search in which this coefficient is fixed at 0.
 		zero := state.Part(keyTests).Part(searchAt(3 * i))
 		more := result.Figures{"wald.low": t.ConfLow, "wald.high": t.ConfHigh, "p.profile": engine.Undefined}
-		if t.More = &more; zero.Scalar(fit.KeyStatus) == fit.Found {
+		t.More = &more
+		if zero.Scalar(fit.KeyStatus) == fit.Found {
 			more["p.profile"] = fit.ChiSquaredTail(2*(zero.Scalar(fit.KeyLoss)-own.Scalar(fit.KeyLoss)), 1)
 		}
 		t.ConfLow = p.reached(state.Part(keyTests), 3*i+1) + shift

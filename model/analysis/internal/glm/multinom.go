@@ -57,7 +57,8 @@ func (n nominal) names(state engine.State) (names []string) {
 
 // start chooses intercepts that give each level as many patients as it has.
 func (n nominal) start(state engine.State) []float64 {
-	weights, observed := make([]float64, len(n.names(state))), num.NonEmpty(state[keySums])
+	weights := make([]float64, len(n.names(state)))
+	observed := num.NonEmpty(state[keySums])
 	for i, level := range observed[1:] {
 		weights[i*(1+len(n.design.Columns))] = num.RoughLog(state[keySums][level]) - num.RoughLog(state[keySums][observed[0]])
 	}
@@ -67,14 +68,21 @@ func (n nominal) start(state engine.State) []float64 {
 // loss sums −log P of each patient's level. Level k has the gradient (pₖ − [y = k])·x, and the Hessian is (diag(p) − ppᵀ) ⊗ xxᵀ. The
 // first observed level is the reference, whose score is 0.
 func (n nominal) loss(state engine.State, weights []float64, rows *table.Table) fit.Derivatives {
-	d, observed, size := fit.NewDerivatives(len(weights)), num.NonEmpty(state[keySums]), 1+len(n.design.Columns)
-	scores, own, mean := make([]float64, len(observed)), make([]float64, len(weights)), make([]float64, len(weights))
-	x, frequencies := make([]float64, size), engine.WeightsOf(rows)
+	d := fit.NewDerivatives(len(weights))
+	observed := num.NonEmpty(state[keySums])
+	size := 1 + len(n.design.Columns)
+	scores := make([]float64, len(observed))
+	own := make([]float64, len(weights))
+	mean := make([]float64, len(weights))
+	x := make([]float64, size)
+	frequencies := engine.WeightsOf(rows)
 	x[0] = 1
 
 	for i, columns := range standardised(n.design, state, rows) {
 		copy(x[1:], columns)
-		largest, sum, w := 0.0, 0.0, frequencies[i]
+		largest := 0.0
+		sum := 0.0
+		w := frequencies[i]
 		for k := range observed[1:] {
 			scores[1+k] = cholesky.Dot(weights[k*size:(k+1)*size], x)
 			largest = max(largest, scores[1+k])
@@ -87,14 +95,17 @@ func (n nominal) loss(state engine.State, weights []float64, rows *table.Table) 
 
 		d.Loss += w * (largest + math.Log(sum))
 		for k, level := range observed {
-			p, indicator := math.Exp(scores[k]-largest)/sum, num.Indicator(level == int(rows.Columns[n.outcome.Name][i]))
-			if d.Loss -= w * indicator * scores[k]; k == 0 {
+			p := math.Exp(scores[k]-largest) / sum
+			indicator := num.Indicator(level == int(rows.Columns[n.outcome.Name][i]))
+			d.Loss -= w * indicator * scores[k]
+			if k == 0 {
 				continue
 			}
 			clear(own)
 			for j, v := range x {
 				at := (k-1)*size + j
-				own[at], mean[at] = v, p*v
+				own[at] = v
+				mean[at] = p * v
 				d.Gradient[at] += w * (p - indicator) * v
 			}
 			d.AddOuter(w*p, own)
@@ -106,7 +117,9 @@ func (n nominal) loss(state engine.State, weights []float64, rows *table.Table) 
 }
 
 func (n nominal) answer(state engine.State) result.Answer {
-	own, columns, size := state.Part(fit.KeyModel), columnScales(n.design, state), 1+len(n.design.Columns)
+	own := state.Part(fit.KeyModel)
+	columns := columnScales(n.design, state)
+	size := 1 + len(n.design.Columns)
 	names := n.names(state)
 	levels := len(names) / size
 	e := fit.EstimatesOf(own, names, slices.Repeat(n.design.TermsOf(size), levels), slices.Repeat(n.design.FactorsOf(size), levels))

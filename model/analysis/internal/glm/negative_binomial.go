@@ -99,9 +99,11 @@ func (n negativeBinomial) names(engine.State) []string {
 
 // start takes θ from the variance of all counts. Columns explain a part of that, so the search raises θ.
 func (n negativeBinomial) start(state engine.State) []float64 {
-	weights, patients := make([]float64, len(n.names(state))), max(state.Scalar(engine.KeyRows), 1)
+	weights := make([]float64, len(n.names(state)))
+	patients := max(state.Scalar(engine.KeyRows), 1)
 	totals := countTotalsOf(state)
-	mean, square := totals.counts/patients, totals.squares/patients
+	mean := totals.counts / patients
+	square := totals.squares / patients
 	// By the method of moments θ is μ²/(variance − μ). The start is at most e³, and is 1 if the counts show no overdispersion.
 	if excess := square - float64(mean*mean) - mean; excess > 0 {
 		weights[0] = min(3, num.RoughLog(mean*mean/excess))
@@ -116,9 +118,11 @@ func (n negativeBinomial) start(state engine.State) []float64 {
 //
 // Extra.LackOfFit is the deviance.
 func (n negativeBinomial) loss(state engine.State, weights []float64, rows *table.Table) fit.Derivatives {
-	d, theta := fit.NewDerivatives(len(weights)), math.Exp(weights[0])
+	d := fit.NewDerivatives(len(weights))
+	theta := math.Exp(weights[0])
 	// x is laid out as the weights: 0 in the place of log θ, 1 for the intercept, and the columns.
-	offsets, x := n.design.Offsets(rows), make([]float64, len(weights))
+	offsets := n.design.Offsets(rows)
+	x := make([]float64, len(weights))
 	x[1] = 1
 	for i, columns := range standardised(n.design, state, rows) {
 		copy(x[2:], columns)
@@ -128,7 +132,7 @@ func (n negativeBinomial) loss(state engine.State, weights []float64, rows *tabl
 		all := mean + theta
 
 		// log Γ(y+θ)/Γ(θ) and its derivatives are sums over the whole numbers below y.
-		gamma, first, second := 0.0, 0.0, 0.0
+		var gamma, first, second float64
 		for k := range int(y) {
 			gamma += math.Log(theta + float64(k))
 			first += 1 / (theta + float64(k))
@@ -155,7 +159,9 @@ func (n negativeBinomial) loss(state engine.State, weights []float64, rows *tabl
 }
 
 func (n negativeBinomial) answer(state engine.State) result.Answer {
-	own, columns, names := state.Part(fit.KeyModel), columnScales(n.design, state), n.names(state)
+	own := state.Part(fit.KeyModel)
+	columns := columnScales(n.design, state)
+	names := n.names(state)
 	e := fit.NewEstimates(own, names, n.design)
 	if e.Missing[0] != "" || own[fit.KeyDependent][0] == 1 {
 		return result.Answer{Refused: noTheta}
@@ -172,7 +178,8 @@ func (n negativeBinomial) answer(state engine.State) result.Answer {
 
 	// The standard error of θ follows from that of log θ by the delta method.
 	theta := math.Exp(own[fit.KeyWeights][0])
-	a.Glance["theta"], a.Glance["SE.theta"] = result.Number(theta), result.Number(theta/math.Sqrt(own[fit.KeyHessian][0]))
+	a.Glance["theta"] = result.Number(theta)
+	a.Glance["SE.theta"] = result.Number(theta / math.Sqrt(own[fit.KeyHessian][0]))
 	a.Glance["deviance"] = result.Number(fit.ExtraOf(own).LackOfFit)
 	e.Ratio = "rate"
 	e.AddTerms(&a, 1, fit.Combinations(len(names), 1, columns, 1))
@@ -189,7 +196,8 @@ type overdispersed struct{ engine.SideBySide }
 
 // Result compares both models. Without overdispersion θ diverges, and the Poisson regression is the answer.
 func (o overdispersed) Result(state engine.State) result.Answer {
-	a, other := o.SideBySide[0].Result(state), o.SideBySide[1].Result(o.SideBySide[1].OwnState(state))
+	a := o.SideBySide[0].Result(state)
+	other := o.SideBySide[1].Result(o.SideBySide[1].OwnState(state))
 	if a.Refused == noTheta {
 		a = other
 		a.Note = "The counts vary no more than Poisson's, so theta has no end, and these are the figures of glm(…, poisson). " + a.Note

@@ -52,7 +52,9 @@ func (o ordinal) names(state engine.State) (names []string) {
 
 // start chooses thresholds that give each level as many patients as it has.
 func (o ordinal) start(state engine.State) []float64 {
-	weights, below, n := make([]float64, len(o.names(state))), 0.0, num.Sum(state[keySums])
+	weights := make([]float64, len(o.names(state)))
+	below := 0.0
+	n := num.Sum(state[keySums])
 	for i, level := range num.NonEmpty(state[keySums]) {
 		if i > 0 {
 			weights[i-1] = num.RoughLog(below) - num.RoughLog(n-below)
@@ -68,30 +70,40 @@ func (o ordinal) start(state engine.State) []float64 {
 
 // loss sums −log(F(a) − F(b)), where a and b are θₖ − βᵀx at the thresholds above and below a patient's level.
 func (o ordinal) loss(state engine.State, weights []float64, rows *table.Table) fit.Derivatives {
-	d, observed := fit.NewDerivatives(len(weights)), num.NonEmpty(state[keySums])
-	thresholds, frequencies := len(observed)-1, engine.WeightsOf(rows)
+	d := fit.NewDerivatives(len(weights))
+	observed := num.NonEmpty(state[keySums])
+	thresholds := len(observed) - 1
+	frequencies := engine.WeightsOf(rows)
 
 	// above and below are the gradients of a and b with respect to the weights.
-	above, below, both := make([]float64, len(weights)), make([]float64, len(weights)), make([]float64, len(weights))
+	above := make([]float64, len(weights))
+	below := make([]float64, len(weights))
+	both := make([]float64, len(weights))
 	for i, x := range standardised(o.design, state, rows) {
-		k, score := slices.Index(observed, int(rows.Columns[o.outcome.Name][i])), 0.0
+		k := slices.Index(observed, int(rows.Columns[o.outcome.Name][i]))
+		score := 0.0
 		clear(above)
 		clear(below)
 		for j, v := range x {
 			score += weights[thresholds+j] * v
-			above[thresholds+j], below[thresholds+j] = -v, -v
+			above[thresholds+j] = -v
+			below[thresholds+j] = -v
 		}
 
 		a, b := math.Inf(1), math.Inf(-1)
 		if k < thresholds {
-			a, above[k] = weights[k]-score, 1
+			a = weights[k] - score
+			above[k] = 1
 		}
 		if k > 0 {
-			b, below[k-1] = weights[k-1]-score, 1
+			b = weights[k-1] - score
+			below[k-1] = 1
 		}
 
-		p, w := logisticBetween(b, a), frequencies[i]
-		fa, fb := logisticDensity(a), logisticDensity(b)
+		p := logisticBetween(b, a)
+		w := frequencies[i]
+		fa := logisticDensity(a)
+		fb := logisticDensity(b)
 		d.Loss -= w * math.Log(max(p, 0))
 		cross := -fa * fb / (p * p)
 
@@ -126,7 +138,8 @@ func logisticDensity(x float64) float64 {
 
 // answer puts the odds ratios first, as R prints them, then the thresholds.
 func (o ordinal) answer(state engine.State) result.Answer {
-	own, columns := state.Part(fit.KeyModel), columnScales(o.design, state)
+	own := state.Part(fit.KeyModel)
+	columns := columnScales(o.design, state)
 	names := o.names(state)
 	e := fit.NewEstimates(own, names, o.design)
 	thresholds := len(names) - len(columns)

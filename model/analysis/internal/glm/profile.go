@@ -140,7 +140,9 @@ func (p profile) step(target profileTarget, own engine.State, d fit.Derivatives)
 	// the step λ·c − u with a Lagrange multiplier λ. It changes the combination by λ·‖c‖² − u·c, and the loss by (λ²·‖c‖² − ‖u‖²)/2.
 	// The first is solved for a combination of 0, the second for a loss of minLoss + halfCritical.
 	f := fit.Factorise(d.Hessian, len(d.Gradient))
-	u, lambda, c := f.Forward(d.Gradient), 0.0, make([]float64, len(d.Gradient))
+	u := f.Forward(d.Gradient)
+	lambda := 0.0
+	c := make([]float64, len(d.Gradient))
 	if target.combination != nil {
 		c = f.Forward(target.combination)
 		square := cholesky.Dot(c, c)
@@ -169,8 +171,11 @@ func (p profile) step(target profileTarget, own engine.State, d fit.Derivatives)
 		dependent[j] = 1
 	}
 
-	next[fit.KeyPrevious], next[fit.KeyWeights], next[fit.KeyLoss] = own[fit.KeyWeights], weights, []float64{d.Loss}
-	next[fit.KeyHessian], next[fit.KeyDependent] = d.Hessian, dependent
+	next[fit.KeyPrevious] = own[fit.KeyWeights]
+	next[fit.KeyWeights] = weights
+	next[fit.KeyLoss] = []float64{d.Loss}
+	next[fit.KeyHessian] = d.Hessian
+	next[fit.KeyDependent] = dependent
 	if cholesky.Dot(u, u) <= smallStep {
 		next[fit.KeyStatus] = []float64{fit.Found}
 	}

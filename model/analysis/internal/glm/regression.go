@@ -46,7 +46,8 @@ func (r Regression) Step(state engine.State) engine.Step {
 		return all
 	}
 
-	own, s := state.Part(fit.KeyModel), r.Scaled(state)
+	own := state.Part(fit.KeyModel)
+	s := r.Scaled(state)
 	switch {
 	case r.Sandwich != nil && state[fit.KeyMeat] == nil && fit.HasEstimates(own):
 		return r.Sandwich.Step(len(r.Names()), func(rows *table.Table) (*table.Table, iter.Seq2[int, []float64]) {
@@ -152,7 +153,8 @@ func (r Regression) Reveals() string {
 
 // Result returns the coefficients, how well the model fits, and how well it predicts events.
 func (r Regression) Result(state engine.State) result.Answer {
-	own, s := state.Part(fit.KeyModel), r.Scaled(state)
+	own := state.Part(fit.KeyModel)
+	s := r.Scaled(state)
 	e := fit.NewEstimates(own, r.Names(), r.Design)
 	e.Ratio = r.Ratio
 	e.Meat = fit.MeatOf(state).Triangle
@@ -201,11 +203,14 @@ func (r Regression) Result(state engine.State) result.Answer {
 // rankingStep returns the next sum for the AUC. Centred columns put the mean score at the intercept, and the search has summed the
 // squares around it. With an offset or without an intercept the moments of the scores take a sum of their own.
 func (r Regression) rankingStep(state engine.State, predict func(rows *table.Table) (scores, outcomes []float64)) engine.Step {
-	own, n := state.Part(fit.KeyModel), state.Scalar(engine.KeyRows)
-	mean, variance := own[fit.KeyWeights][0], fit.ExtraOf(own).ScoreSquares/n
+	own := state.Part(fit.KeyModel)
+	n := state.Scalar(engine.KeyRows)
+	mean := own[fit.KeyWeights][0]
+	variance := fit.ExtraOf(own).ScoreSquares / n
 
 	if sums := state[keyScoreMoments]; sums != nil {
-		total, squares := sums[0], sums[1]
+		total := sums[0]
+		squares := sums[1]
 		mean = total / n
 		variance = max(0, squares/n-float64(mean*mean))
 	} else if (r.Design.Offset != nil || r.Design.ThroughOrigin) && !fit.HasBegunRanking(state) {

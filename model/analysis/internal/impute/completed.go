@@ -79,11 +79,12 @@ func (a ChainedEquations) impute(state engine.State, rows *table.Table) *complet
 // start draws each missing value from the variable's marginal distribution.
 func (a ChainedEquations) start(state engine.State, rows *table.Table, secrets disclosure.Secrets) *completedData {
 	p := &completedData{rows: rows.Rows, secrets: secrets, missingRows: make([][]int, len(a.covariates)), values: make([][][]float64, a.M)}
-	locations, columns := a.Locations(state), make([][]float64, len(a.covariates))
+	locations := a.Locations(state)
+	columns := make([][]float64, len(a.covariates))
 	for j, i := range a.covariates {
 		columns[j] = i.values(rows)
 		for row, x := range columns[j] {
-			if x != x {
+			if math.IsNaN(x) {
 				p.missingRows[j] = append(p.missingRows[j], row)
 			} else if i.levels == 0 {
 				columns[j][row] = locations[j].Scale.Standardise(x)
@@ -97,7 +98,8 @@ func (a ChainedEquations) start(state engine.State, rows *table.Table, secrets d
 			if missingRows == nil {
 				continue
 			}
-			random, column := p.random("start", j, k), slices.Clone(columns[j])
+			random := p.random("start", j, k)
+			column := slices.Clone(columns[j])
 			for _, row := range missingRows {
 				if a.covariates[j].levels == 0 {
 					column[row] = meanDeviation * random.NormFloat64()
@@ -143,7 +145,8 @@ func (a ChainedEquations) completedTable(state engine.State, p *completedData, r
 		i := a.covariates[j]
 		column := slices.Clone(rows.Columns[i.name])
 		for _, row := range missingRows {
-			if column[row] = p.values[k][j][row]; i.levels == 0 {
+			column[row] = p.values[k][j][row]
+			if i.levels == 0 {
 				column[row] = i.from(locations[j].Center + column[row]*locations[j].Spread)
 			}
 		}
@@ -179,7 +182,9 @@ func (a ChainedEquations) mix(state engine.State, p *completedData, t *table.Tab
 		return order[:min(replaced(state.Scalar(engine.KeyStrata)), len(order))]
 	}
 
-	out, in, random := some(k), some((k+1)%a.M), p.random("blur", 0, k)
+	out := some(k)
+	in := some((k + 1) % a.M)
+	random := p.random("blur", 0, k)
 	for name, values := range t.Columns {
 		column := slices.Clone(values)
 		for i, row := range out {

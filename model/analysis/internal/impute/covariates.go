@@ -66,7 +66,8 @@ func readCovariates(c rcall.Call, spec *engine.Spec, asked formula.Expr) (items 
 	look(asked)
 	for _, name := range needs {
 		if !slices.ContainsFunc(items, func(i covariate) bool { return i.name == name }) {
-			v, scale := c.LookUp(name), applied[name]
+			v := c.LookUp(name)
+			scale := applied[name]
 			// The scale is usable only if it is defined for every value: the range is in its domain, or values outside count as missing.
 			if v.Range[0] <= 0 && !slices.Contains(c.Positive, name) && (scale == "log" || v.Range[0] < 0) {
 				scale = "" // the function is part of a derived variable
@@ -85,7 +86,9 @@ func itemOf(v *table.Variable, scale string) covariate {
 		i.levels = 2
 	}
 	if i.levels == 0 {
-		i.to, i.from, i.whole = scalesOf[scale][0], scalesOf[scale][1], scale == "count"
+		i.to = scalesOf[scale][0]
+		i.from = scalesOf[scale][1]
+		i.whole = scale == "count"
 		i.span = design.SpanOf(i.to(rcall.DefinedFrom(v, scale)), i.to(v.Range[1]))
 	}
 	return i

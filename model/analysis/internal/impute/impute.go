@@ -105,7 +105,8 @@ func pool(c rcall.Call) (*engine.Spec, error) {
 		spec.Method = p
 	}
 
-	a.Inner, a.text = spec.Method, c.String()
+	a.Inner = spec.Method
+	a.text = c.String()
 	a.covariates, a.strata = readCovariates(c, spec, asked)
 	for _, i := range a.covariates {
 		if i.variable != nil {
@@ -166,7 +167,8 @@ func (a ChainedEquations) modelStep(state engine.State, e *ImputationModel) engi
 	return engine.Step{
 		Len: a.M * e.Length(),
 		Local: func(rows *table.Table) []float64 {
-			p, parts := a.impute(state, rows), make([][]float64, a.M)
+			p := a.impute(state, rows)
+			parts := make([][]float64, a.M)
 			num.Parallel(a.M, func(k int) { parts[k] = e.add(p, k) })
 			return slices.Concat(parts...)
 		},
@@ -189,7 +191,8 @@ func (a ChainedEquations) analysisStep(state engine.State) engine.Step {
 
 	all := engine.Concat(steps...)
 	all.Local = func(rows *table.Table) []float64 {
-		p, parts := a.impute(state, rows), make([][]float64, len(steps))
+		p := a.impute(state, rows)
+		parts := make([][]float64, len(steps))
 		num.Parallel(len(parts), func(k int) {
 			if steps[k].Len > 0 {
 				parts[k] = steps[k].Local(a.completedTable(state, p, rows, k))
@@ -222,7 +225,8 @@ func (a ChainedEquations) refused(state engine.State) string {
 	}
 
 	for i := range a.covariates {
-		e, missing := a.modelOf(state, i), state[keyMissing][i]
+		e := a.modelOf(state, i)
+		missing := state[keyMissing][i]
 		switch needed := float64(e.Width()-1) + e.fittedIntercepts + minResidualDF; {
 		case missing == 0:
 		case e.n-missing < needed:

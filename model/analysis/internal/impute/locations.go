@@ -19,7 +19,8 @@ type Location struct {
 // locationsLength counts a total for each level, and three for a number.
 func (a ChainedEquations) locationsLength() (n int) {
 	for _, i := range a.covariates {
-		if n += i.levels; i.levels == 0 {
+		n += i.levels
+		if i.levels == 0 {
 			n += 3
 		}
 	}
@@ -31,16 +32,20 @@ func (a ChainedEquations) locationsLength() (n int) {
 // incomplete cases.
 func (a ChainedEquations) countMissing(rows *table.Table) []float64 {
 	p := &completedData{rows: rows.Rows, secrets: a.secrets(rows)}
-	part, lacks := make([]float64, len(a.covariates)+1), make([]bool, rows.Rows)
+	part := make([]float64, len(a.covariates)+1)
+	lacks := make([]bool, rows.Rows)
 	for j, i := range a.covariates {
 		// Exponential weights are those of the Bayesian bootstrap. A missing value (NaN) gets the weight 0.
-		values, random := i.values(rows), p.random("place", j, 0)
+		values := i.values(rows)
+		random := p.random("place", j, 0)
 		weights := make([]float64, len(values))
 		for row, x := range values {
-			if weights[row] = random.ExpFloat64(); x != x {
+			weights[row] = random.ExpFloat64()
+			if math.IsNaN(x) {
 				part[j]++
 				lacks[row] = true
-				weights[row], values[row] = 0, 0
+				weights[row] = 0
+				values[row] = 0
 			}
 		}
 
@@ -74,7 +79,8 @@ func (a ChainedEquations) countMissing(rows *table.Table) []float64 {
 
 // Locations computes the locations from the sums, with the same bits everywhere.
 func (a ChainedEquations) Locations(state engine.State) []Location {
-	sums, found := state[keyLocations], make([]Location, len(a.covariates))
+	sums := state[keyLocations]
+	found := make([]Location, len(a.covariates))
 	for j, i := range a.covariates {
 		if i.levels > 0 {
 			all := num.Sum(sums[:i.levels])
@@ -84,7 +90,8 @@ func (a ChainedEquations) Locations(state engine.State) []Location {
 			sums = sums[i.levels:]
 			continue
 		}
-		weight, moments := sums[0], sums[1:3]
+		weight := sums[0]
+		moments := sums[1:3]
 		found[j].Scale = design.Scales([]design.Span{i.span}, moments, weight)[0]
 		sums = sums[3:]
 	}
@@ -132,7 +139,8 @@ func (a ChainedEquations) modelAt(state engine.State, step int) *ImputationModel
 	targets := a.targets(state)
 	e := a.modelOf(state, targets[step%len(targets)])
 	// From the second sweep on, the same covariate's previous model is len(targets) steps back.
-	if e.step = step; step >= len(targets) {
+	e.step = step
+	if step >= len(targets) {
 		e.before = slices.Collect(slices.Chunk(state[ModelKey(step-len(targets))], e.coefficients()))
 	}
 	return e
@@ -140,7 +148,8 @@ func (a ChainedEquations) modelAt(state engine.State, step int) *ImputationModel
 
 // modelOf returns the model of a covariate, given all others.
 func (a ChainedEquations) modelOf(state engine.State, target int) *ImputationModel {
-	e, locations := &ImputationModel{target: target, strata: a.strata, n: state.Scalar(engine.KeyRows), fittedIntercepts: 1}, a.Locations(state)
+	e := &ImputationModel{target: target, strata: a.strata, n: state.Scalar(engine.KeyRows), fittedIntercepts: 1}
+	locations := a.Locations(state)
 	if a.strata {
 		e.fittedIntercepts = state.Scalar(engine.KeyStrata)
 	}
@@ -150,7 +159,8 @@ func (a ChainedEquations) modelOf(state engine.State, target int) *ImputationMod
 		switch {
 		case i == target:
 			for _, level := range levels {
-				e.levels, e.shares = append(e.levels, level), append(e.shares, p.shares[level])
+				e.levels = append(e.levels, level)
+				e.shares = append(e.shares, p.shares[level])
 			}
 		case a.covariates[i].levels == 0:
 			// A number has no level, which −1 marks. completedData holds it standardised by p.Scale already, so it enters as it is.

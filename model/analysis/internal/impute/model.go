@@ -80,7 +80,8 @@ func (e *ImputationModel) row(values [][]float64, i int, x []float64) {
 // columns and the target. For a category it is the gradient and Hessian of the multinomial loss at the previous sweep's coefficients.
 // With strata the hospital profiles out its own intercepts.
 func (e *ImputationModel) add(p *completedData, k int) []float64 {
-	random, values := p.random("weigh", e.step, k), p.values[k]
+	random := p.random("weigh", e.step, k)
+	values := p.values[k]
 	x := make([]float64, e.Width()+1)
 	if e.levels == nil {
 		sum := fit.NewDerivatives(len(x))
@@ -107,15 +108,19 @@ func (e *ImputationModel) add(p *completedData, k int) []float64 {
 	}
 
 	// The Hessian is (diag(p) − ppᵀ) ⊗ xxᵀ for the levels' probabilities p: one builds its first term, and both its second.
-	sum, x := fit.NewDerivatives(len(at)), x[:e.Width()]
-	probabilities, both, one := make([]float64, e.scores()), make([]float64, len(at)), make([]float64, len(at))
+	sum := fit.NewDerivatives(len(at))
+	x = x[:e.Width()]
+	probabilities := make([]float64, e.scores())
+	both := make([]float64, len(at))
+	one := make([]float64, len(at))
 	for i, w := range weights {
 		e.row(values, i, x)
 		e.predict(at, intercepts, x, probabilities)
 		for l, probability := range probabilities {
 			clear(one)
 			for j, v := range x {
-				both[l*len(x)+j], one[l*len(x)+j] = probability*v, v
+				both[l*len(x)+j] = probability * v
+				one[l*len(x)+j] = v
 				sum.Gradient[l*len(x)+j] += w * (probability - num.Indicator(values[e.target][i] == float64(e.levels[1+l]))) * v
 			}
 			sum.AddOuter(w*probability, one)
@@ -168,8 +173,10 @@ func (e *ImputationModel) solve(sum []float64) []float64 {
 		return e.newton(sum)
 	}
 
-	k, last := e.Width(), e.Width()
-	products, withTarget := make([]float64, 0, len(sum)), make([]float64, k)
+	k := e.Width()
+	last := e.Width()
+	products := make([]float64, 0, len(sum))
+	withTarget := make([]float64, k)
 	for i := range k {
 		for j := i; j < k; j++ {
 			x := sum[cholesky.Triangle(k+1, i, j)]
@@ -196,7 +203,8 @@ func (e *ImputationModel) solve(sum []float64) []float64 {
 // newton takes one step from the coefficients of the sweep before. They hardly move between sweeps, so one is enough.
 func (e *ImputationModel) newton(sum []float64) []float64 {
 	coefficients := e.center()
-	gradient, hessian := append([]float64(nil), sum[:len(coefficients)]...), append([]float64(nil), sum[len(coefficients):]...)
+	gradient := append([]float64(nil), sum[:len(coefficients)]...)
+	hessian := append([]float64(nil), sum[len(coefficients):]...)
 	for i, w := range coefficients {
 		precision := priorPrecision
 		if i%e.Width() == 0 { // an intercept
@@ -207,7 +215,8 @@ func (e *ImputationModel) newton(sum []float64) []float64 {
 	}
 
 	c := fit.Factorise(hessian, len(coefficients))
-	move, longest := c.Solve(c.Forward(gradient)), float64(longestStep)
+	move := c.Solve(c.Forward(gradient))
+	longest := float64(longestStep)
 	for _, m := range move {
 		longest = max(longest, math.Abs(m))
 	}
@@ -239,7 +248,9 @@ func (e *ImputationModel) center() []float64 {
 
 // draw imputes the target's missing values in imputation k from a fitted model.
 func (e *ImputationModel) draw(p *completedData, k int, fitted []float64) {
-	random, values, x := p.random("fill", e.step, k), p.values[k], make([]float64, e.Width())
+	random := p.random("fill", e.step, k)
+	values := p.values[k]
+	x := make([]float64, e.Width())
 	intercepts := make([]float64, e.scores())
 	if e.strata {
 		weights := make([]float64, p.rows)
@@ -276,7 +287,8 @@ func pick(random *rand.Rand, probabilities []float64) int {
 // observed values. A hospital with fewer than MinRows observed values matches the average of all hospitals instead, which is 0 for a
 // standardised number.
 func (e *ImputationModel) intercepts(fitted []float64, values [][]float64, weights []float64, missingRows []int) []float64 {
-	x, found := make([]float64, e.Width()), make([]float64, e.scores())
+	x := make([]float64, e.Width())
+	found := make([]float64, e.scores())
 	weights = append([]float64(nil), weights...)
 	average := len(weights)-len(missingRows) < engine.MinRows
 	if !average {
@@ -290,7 +302,8 @@ func (e *ImputationModel) intercepts(fitted []float64, values [][]float64, weigh
 	for i, w := range weights {
 		all += w
 		for l := range goal {
-			switch y := values[e.target][i]; {
+			y := values[e.target][i]
+			switch {
 			case average && e.levels != nil:
 				goal[l] += w * e.shares[1+l]
 			case average:
@@ -313,7 +326,9 @@ func (e *ImputationModel) intercepts(fitted []float64, values [][]float64, weigh
 	// For a category the intercepts are found by bounded Newton steps, with the diagonal of the Hessian.
 	probabilities := make([]float64, len(found))
 	for range 50 {
-		slope, curvature, longest := make([]float64, len(found)), make([]float64, len(found)), 0.
+		slope := make([]float64, len(found))
+		curvature := make([]float64, len(found))
+		longest := 0.
 		for i, w := range weights {
 			e.row(values, i, x)
 			e.predict(fitted, found, x, probabilities)

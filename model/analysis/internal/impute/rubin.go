@@ -18,7 +18,8 @@ import (
 func rubin(estimates, variances []float64, complete, surplus float64) (estimate, stdError float64, more result.Figures) {
 	m := float64(len(estimates))
 	estimate = num.Sum(estimates) / m
-	within, between := num.Sum(variances)/m, 0.
+	within := num.Sum(variances) / m
+	between := 0.
 	for _, x := range estimates {
 		between += (x - estimate) * (x - estimate) / (m - 1)
 	}
@@ -31,7 +32,9 @@ func rubin(estimates, variances []float64, complete, surplus float64) (estimate,
 	// the observed data with Rubin's original (m − 1)/lambda², by adding their inverses.
 	between = (1 + 1/m) * max(0, between-surplus*within)
 	total := within + between
-	lambda, riv, df := between/total, between/within, math.Inf(1)
+	lambda := between / total
+	riv := between / within
+	df := math.Inf(1)
 	if !math.IsInf(complete, 1) {
 		df = (complete + 1) / (complete + 3) * complete * (1 - lambda)
 	}
@@ -124,7 +127,8 @@ func (a ChainedEquations) pooled(state engine.State, all []result.Answer, i int)
 		variances = append(variances, float64(one.Terms[i].StdError*one.Terms[i].StdError))
 	}
 
-	g, surplus := all[0].Glance, 0.
+	g := all[0].Glance
+	surplus := 0.
 	complete, ok := g["df.residual"]
 	if !ok { // as R has it for coxph
 		complete = max(1, g["nevent"]-result.Number(len(all[0].Terms)))
@@ -133,15 +137,21 @@ func (a ChainedEquations) pooled(state engine.State, all []result.Answer, i int)
 	// Resampling changes the weights of 2·replaced patients at each hospital by ±1, which adds their share of all patients to the
 	// variance of an estimate. The changes cancel over the m tables, so their sample variance is m/(m−1) times that.
 	if a.perturbs && len(all) > 1 {
-		hospitals, m := state.Scalar(engine.KeyStrata), float64(a.M)
+		hospitals := state.Scalar(engine.KeyStrata)
+		m := float64(a.M)
 		surplus = 2 * float64(replaced(hospitals)) * hospitals / state.Scalar(engine.KeyRows) * m / (m - 1)
 	}
 
 	estimate, stdError, more := rubin(estimates, variances, float64(complete), surplus)
-	t, half := all[0].Terms[i], fit.T95(float64(more["df"]))*stdError
-	t.Estimate, t.StdError, t.Statistic = result.Number(estimate), result.Number(stdError), result.Number(estimate/stdError)
-	t.ConfLow, t.ConfHigh = result.Number(estimate-half), result.Number(estimate+half)
-	t.PValue, t.More = result.Number(fit.TTwoSided(estimate/stdError, float64(more["df"]))), &more
+	t := all[0].Terms[i]
+	half := fit.T95(float64(more["df"])) * stdError
+	t.Estimate = result.Number(estimate)
+	t.StdError = result.Number(stdError)
+	t.Statistic = result.Number(estimate / stdError)
+	t.ConfLow = result.Number(estimate - half)
+	t.ConfHigh = result.Number(estimate + half)
+	t.PValue = result.Number(fit.TTwoSided(estimate/stdError, float64(more["df"])))
+	t.More = &more
 	return t
 }
 
@@ -153,7 +163,8 @@ func meanModel(all []result.Answer) *fitted.Model {
 	}
 
 	pooled := *m
-	pooled.Coefficients, pooled.Baseline = slices.Clone(m.Coefficients), nil // each table has a baseline hazard of its own
+	pooled.Coefficients = slices.Clone(m.Coefficients)
+	pooled.Baseline = nil // each table has a baseline hazard of its own
 	for i := range pooled.Coefficients {
 		mean := 0.
 		for _, one := range all {

@@ -82,7 +82,8 @@ func (r StepwiseFit) StepsOfTwo() int {
 
 // means returns the number of events, and the rounded mean of each column.
 func (r StepwiseFit) means(rows *table.Table) []float64 {
-	x, part := r.values(rows), make([]float64, 1+len(r.spans()))
+	x := r.values(rows)
+	part := make([]float64, 1+len(r.spans()))
 	// The events give the common intercept of a logistic model its start. No other model needs them, so they are not revealed.
 	if !r.Linear && !r.Design.ByHospital {
 		part[0] = num.Sum(rows.Columns[r.Outcome.Name])
@@ -95,7 +96,8 @@ func (r StepwiseFit) means(rows *table.Table) []float64 {
 
 // variances returns this hospital's share of each column's variance around the joint mean, rounded up to three bits.
 func (r StepwiseFit) variances(state engine.State, rows *table.Table) []float64 {
-	x, part := r.values(rows), make([]float64, len(r.spans()))
+	x := r.values(rows)
+	part := make([]float64, len(r.spans()))
 	for j := range part {
 		for i := range x {
 			d := x[i][j] - state[keyMeans][j]
@@ -119,7 +121,9 @@ func (r StepwiseFit) spans() []design.Span {
 
 // values returns the rows, with each range mapped to −1…1.
 func (r StepwiseFit) values(rows *table.Table) [][]float64 {
-	x, offsets, spans := r.Design.Matrix(rows, len(r.Design.Columns)), r.Design.Offsets(rows), r.spans()
+	x := r.Design.Matrix(rows, len(r.Design.Columns))
+	offsets := r.Design.Offsets(rows)
+	spans := r.spans()
 	for i, y := range rows.Columns[r.Outcome.Name] {
 		if r.Linear {
 			x[i] = append(x[i], y-offsets[i])
@@ -137,7 +141,7 @@ func roundedMean(x [][]float64, column int) float64 {
 		return 0
 	}
 
-	mean, square := 0.0, 0.0
+	var mean, square float64
 	for i := range x {
 		mean += x[i][column] / float64(len(x))
 	}
@@ -160,7 +164,8 @@ func (r StepwiseFit) storeMeans(state engine.State, sum []float64) (engine.State
 	for j := range centers {
 		centers[j] /= max(state.Scalar(engine.KeyStrata), 1)
 	}
-	if state = state.With(fit.KeyEvents, sum[0]).With(keyMeans, centers...); len(centers) > 0 {
+	state = state.With(fit.KeyEvents, sum[0]).With(keyMeans, centers...)
+	if len(centers) > 0 {
 		return state, nil
 	}
 	return r.begin(state, centers) // an intercept alone has no scales
@@ -349,7 +354,8 @@ func (r StepwiseFit) WithSolution(state engine.State, s Solution, maxTrace float
 func (r StepwiseFit) Result(state engine.State) result.Answer {
 	// Without keyCentred either an earlier release stored the state, or the design needed no centring and equals the formula's.
 	if state[keyCentred] == nil {
-		r.Design, r.released = r.formula, true
+		r.Design = r.formula
+		r.released = true
 	}
 
 	state = r.withLosses(state)
@@ -400,7 +406,8 @@ func (r StepwiseFit) estimates(state engine.State) fit.Estimates {
 		}
 	}
 
-	switch terms := slices.Compact(singular); {
+	terms := slices.Compact(singular)
+	switch {
 	case r.isOutcomeConstant(state):
 		e.Refusal = "the outcome is the same in all patients"
 	case search.status == fit.Diverged:
@@ -431,7 +438,8 @@ func (r StepwiseFit) withLosses(state engine.State) engine.State {
 
 	// The null loss is half the outcome's sum of squares around its mean, or the binomial loss at the overall rate. With strata, or
 	// with an offset in a logistic model, it does not follow from what was revealed.
-	switch events := state.Scalar(fit.KeyEvents); {
+	events := state.Scalar(fit.KeyEvents)
+	switch {
 	case r.Design.ByHospital:
 	case r.Linear:
 		state = state.With(keyNullLoss, n*(g.halfSquare-g.outcomeMean*g.outcomeMean/2))

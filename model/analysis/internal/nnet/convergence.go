@@ -65,7 +65,8 @@ func (n Network) testLossRises(state engine.State) bool {
 	var change float64
 	records := roundRecords(state)
 	for i := 1; i < len(records); i++ {
-		before, after := records[i-1].evaluation, records[i].evaluation
+		before := records[i-1].evaluation
+		after := records[i].evaluation
 		if n.isLate(records[i].round) && after[evalPatients] > 0 && after[evalPatients] == before[evalPatients] {
 			change += (after[evalLoss] - before[evalLoss]) / after[evalPatients]
 		}
@@ -111,9 +112,11 @@ func (n Network) addExpectedEvents(a *result.Answer, state engine.State) {
 			continue
 		}
 
-		others, observed := state[keyClasses][0], state[keyClasses][1]
+		others := state[keyClasses][0]
+		observed := state[keyClasses][1]
 		if min(others, observed) >= result.MinCount {
-			a.Glance["nevent.expected"], a.Glance["nevent.observed"] = result.Number(expected.events), result.Number(observed)
+			a.Glance["nevent.expected"] = result.Number(expected.events)
+			a.Glance["nevent.observed"] = result.Number(observed)
 			engine.AddNote(a, compareEvents("training", expected.events, observed, maxMiscalibration*min(others, observed)))
 		}
 		return
@@ -124,7 +127,9 @@ func (n Network) addExpectedEvents(a *result.Answer, state engine.State) {
 func addExpectedTestEvents(a *result.Answer) {
 	var expected, observed, rows float64
 	for _, bin := range a.Calibration {
-		expected, observed, rows = expected+float64(bin.N)*float64(bin.Predicted), observed+float64(bin.Event), rows+float64(bin.N)
+		expected += float64(bin.N) * float64(bin.Predicted)
+		observed += float64(bin.Event)
+		rows += float64(bin.N)
 	}
 
 	// The count of the rarer class has a standard deviation of about its square root.

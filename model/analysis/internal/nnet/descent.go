@@ -36,7 +36,9 @@ func (n Network) loss(rows *table.Table, outcomes []float64) neural.Loss {
 // hospital's own path of gradient descent, so that one plain step with the total is federated averaging (McMahan et al. 2017).
 func (n Network) localGradient(state engine.State, train *table.Table) []float64 {
 	x, outcomes := n.inputs(state, train)
-	loss, weights, rows := n.loss(train, outcomes), state[fit.KeyWeights], float64(train.Rows)
+	loss := n.loss(train, outcomes)
+	weights := state[fit.KeyWeights]
+	rows := float64(train.Rows)
 	if n.localSteps == 1 || rows == 0 {
 		return n.shape.Gradient(weights, x, loss)
 	}
@@ -67,14 +69,16 @@ func (n Network) meanGradient(weights, sum []float64, rows float64) []float64 {
 // descend returns the state with the weights and the optimiser's moments after one step.
 func (n Network) descend(state engine.State, gradient []float64) engine.State {
 	// The optimiser counts its steps from where it last started afresh: see resumed.
-	number, config := int(state.Scalar(keyRound)-state.Scalar(keyResumed)), n.optimiser
+	number := int(state.Scalar(keyRound) - state.Scalar(keyResumed))
+	config := n.optimiser
 	if n.IsPrivate { // a rate that falls to 0 averages the noise of the last rounds
 		config.Rate *= optimiser.Schedule{Steps: n.Rounds, Cosine: true}.Factor(number)
 	}
 	step := config.Step(number)
 
 	weights := slices.Clone(state[fit.KeyWeights])
-	first, second := make([]float64, len(weights)), make([]float64, len(weights))
+	first := make([]float64, len(weights))
+	second := make([]float64, len(weights))
 	copy(first, state[keyFirstMoment])
 	copy(second, state[keySecondMoment])
 	for i, g := range gradient {

@@ -67,7 +67,8 @@ func (n Network) evaluateRows(weights []float64, x blas64.General, outcomes []fl
 
 	sums := []float64{evalPatients: float64(x.Rows), evalDenominator: float64(x.Rows)}
 	for i, y := range outcomes {
-		switch s := neural.Row(scores, i); {
+		s := neural.Row(scores, i)
+		switch {
 		case n.Linear:
 			sums[evalNumerator] += (s[0] - y) * (s[0] - y)
 		case n.classes() != nil:
@@ -105,7 +106,8 @@ func concordantPairs(scores, times, events []float64) (concordant, comparable fl
 		each(group, 0, enter)
 		each(group, 1, func(rank int) {
 			lower, higher, same := atRisk.Against(rank)
-			concordant, comparable = concordant+lower+same/2, comparable+lower+higher+same
+			concordant = concordant + lower + same/2
+			comparable = comparable + lower + higher + same
 		})
 		each(group, 1, enter)
 	}
@@ -125,7 +127,8 @@ func (n Network) metrics(state engine.State, sums []float64) map[string]float64 
 		unit := scales[len(scales)-1].Spread
 		second = second * unit * unit
 	}
-	metrics[metricLoss], metrics[n.metricNames()[1]] = sums[evalLoss]/sums[evalPatients], second
+	metrics[metricLoss] = sums[evalLoss] / sums[evalPatients]
+	metrics[n.metricNames()[1]] = second
 	return metrics
 }
 
@@ -215,7 +218,8 @@ func aucOf(glance map[string]result.Number, state engine.State) curve.AUC {
 func (n Network) AccuracyAlone(ctx context.Context, usable *table.Table) (share float64, ok bool) {
 	// The test patients are fixed first, since exact, which is set below, would change how they are drawn.
 	fixed := *usable
-	fixed.HeldBack, usable = n.heldBack(usable), &fixed
+	fixed.HeldBack = n.heldBack(usable)
+	usable = &fixed
 	n.exact = true // nothing is revealed, so few patients may train many weights
 
 	state := engine.State{}

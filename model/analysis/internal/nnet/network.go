@@ -59,13 +59,15 @@ func (n Network) isBinary() bool { return n.hasPlainOutcome() && !n.Linear }
 // ModelName identifies the weights at which the coming sum is computed. Sums at the same weights must cover the same hospitals. The
 // final test of an earlier round's model repeats no figure of that round, so it has a name of its own.
 func (n Network) ModelName(state engine.State) string {
-	current, suffix := model.State{Weights: state[fit.KeyWeights], Standardiser: standardiser(state)}, ""
+	current := model.State{Weights: state[fit.KeyWeights], Standardiser: standardiser(state)}
+	suffix := ""
 	if n.phase(state) == phaseVote {
 		best := model.State{Weights: state[keyBestWeights], Standardiser: current.Standardiser}
 		return curve.VoteName(fmt.Sprintf("%x", current.Hash()), fmt.Sprintf("%x", best.Hash()))
 	}
 	if n.phase(state) >= phaseMoments && !slices.Equal(n.chosen(state), current.Weights) {
-		current.Weights, suffix = n.chosen(state), "-test"
+		current.Weights = n.chosen(state)
+		suffix = "-test"
 	}
 	return fmt.Sprintf("%x%s", current.Hash(), suffix)
 }
@@ -183,10 +185,12 @@ func (n Network) refusal(state engine.State) string {
 
 // fitted returns the network with these weights, on the columns' own scales.
 func (n Network) fitted(state engine.State, weights []float64) *result.Network {
-	z, scales := standardiser(state), n.scales(state)
+	z := standardiser(state)
+	scales := n.scales(state)
 	f := &result.Network{Outcome: n.Outcome.Name, Levels: n.classes(), Hidden: []int{}, Weights: slices.Clone(weights)}
 	if n.shape.Hidden != nil {
-		f.Hidden, f.Activation = n.shape.Hidden, "tanh"
+		f.Hidden = n.shape.Hidden
+		f.Activation = "tanh"
 	}
 	for j, c := range n.Design.Columns {
 		s := scales[j]

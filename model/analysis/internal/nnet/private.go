@@ -35,7 +35,10 @@ const (
 // Calibrate finds the noise of a network that was read with differential privacy. The settings give ε, δ and the number of noises.
 func (n Network) Calibrate(s privacy.Settings, hospitals int) (_ *Private, err error) {
 	p := &Private{Network: n, Hospitals: hospitals}
-	s.Rounds, s.Sampling, s.Clip, s.Setup = n.Rounds, n.sampling, n.clip, setupShare
+	s.Rounds = n.Rounds
+	s.Sampling = n.sampling
+	s.Clip = n.clip
+	s.Setup = setupShare
 	if p.Mechanism, err = privacy.Calibrate(s); err != nil {
 		return nil, err
 	}
@@ -124,7 +127,8 @@ func (p *Private) presenceUnit() int64 { return 2*privacy.Most*int64(p.Hospitals
 // attendance decodes the first word of a sum. The surplus is −1 if the sum has an update of release 0.4.0.
 func (p *Private) attendance(word int64) (hospitals, surplus int, err error) {
 	units := (word + p.presenceUnit()/2) / p.presenceUnit()
-	count, levels := units%int64(p.Hospitals+1), units/int64(p.Hospitals+1)
+	count := units % int64(p.Hospitals+1)
+	levels := units / int64(p.Hospitals+1)
 	// levels is count·(1+surplus), so it is a multiple of count, and the surplus is below count. Updates of release 0.4.0 add nothing to
 	// it.
 	if count < 1 || levels > count*count || levels > count && levels%count != 0 {
@@ -136,7 +140,8 @@ func (p *Private) attendance(word int64) (hospitals, surplus int, err error) {
 // withSurplus returns the training as in a round that has the noise of surplus more hospitals than the study is sure of. Its words are
 // finer, so that the same noise weighs less.
 func (p *Private) withSurplus(surplus int) *Private {
-	raised, mechanism := *p, *p.Mechanism
+	raised := *p
+	mechanism := *p.Mechanism
 	mechanism.Noises += surplus
 	raised.Mechanism = &mechanism
 	if raised.setScales() != nil { // a scale fails only if it is too coarse, and these are finer than those of p
@@ -187,7 +192,8 @@ func (p *Private) Limit() int64 {
 // Add returns a hospital's words without their noise, for a round with a surplus. The seed draws the batch.
 func (p *Private) Add(state engine.State, usable *table.Table, seed [32]byte, surplus int) []int64 {
 	train, test := p.Split(usable)
-	words, most := []int64{p.presenceWord(surplus)}, p.Limit()-privacy.Most
+	words := []int64{p.presenceWord(surplus)}
+	most := p.Limit() - privacy.Most
 	for _, b := range p.withSurplus(surplus).blocks(state) {
 		sum := make([]float64, b.scale.Length)
 		b.add(sum, train, test, seed)
@@ -210,7 +216,8 @@ func (p *Private) Take(state engine.State, sum []int64) (engine.State, error) {
 
 	sum = sum[1:]
 	for _, b := range p.withSurplus(max(0, surplus)).blocks(state) {
-		state, sum = b.apply(state, sum[:b.scale.Length], hospitals), sum[b.scale.Length:]
+		state = b.apply(state, sum[:b.scale.Length], hospitals)
+		sum = sum[b.scale.Length:]
 	}
 	if surplus >= 0 { // otherwise the state has to equal that of a hospital which has finished the round under release 0.4.0
 		state = state.With(keyLastSet, float64(hospitals))
@@ -235,7 +242,8 @@ func (n Network) eachPatient(state engine.State, rows *table.Table, patients [][
 // over the patient's rows.
 func (p *Private) gradientBlock(state engine.State) block {
 	add := func(sum []float64, train, _ *table.Table, seed [32]byte) {
-		all, sampled := engine.RowsByPatient(train), make([]bool, train.Rows)
+		all := engine.RowsByPatient(train)
+		sampled := make([]bool, train.Rows)
 		for _, patient := range p.Mechanism.Sample(seed, len(all)) {
 			for _, row := range all[patient] {
 				sampled[row] = true
@@ -286,8 +294,10 @@ func (p *Private) metricsBlock(state engine.State) block {
 		sums := make([]float64, evalLength)
 		if means, count := p.metrics.Means(words, hospitals); !slices.ContainsFunc(means, math.IsNaN) {
 			patients := float64(count)
-			sums[evalPatients], sums[evalDenominator] = patients, patients
-			sums[evalLoss], sums[evalNumerator] = means[0]*patients, means[1]*patients
+			sums[evalPatients] = patients
+			sums[evalDenominator] = patients
+			sums[evalLoss] = means[0] * patients
+			sums[evalNumerator] = means[1] * patients
 		}
 		return p.recordEvaluation(state, sums, make([]int, hospitals)) // only the size of the set is known
 	}
@@ -301,7 +311,8 @@ func (p *Private) risksBlock(state engine.State) block {
 		p.eachPatient(state, test, engine.RowsByPatient(test), func(own model.Design) {
 			var risk, event float64
 			for i, score := range p.shape.Scores(p.chosen(state), own.X).Data {
-				risk, event = risk+model.Sigmoid(score), event+own.Y[i]
+				risk += model.Sigmoid(score)
+				event += own.Y[i]
 			}
 			p.risks.AddPatient(sum, []float64{risk / float64(own.Rows()), event / float64(own.Rows())})
 		})

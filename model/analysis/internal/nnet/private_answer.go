@@ -17,7 +17,8 @@ func (n Network) addPrivateResults(a *result.Answer, state engine.State) {
 	e := n.chosenRecord(state).evaluation
 	a.Rows = &result.Rows{Used: int(trainingRows(state) + e[evalPatients]), About: true}
 	for name, value := range n.metrics(state, e) {
-		a.Glance[name], a.Glance["nobs.test"] = result.Number(value), result.Number(e[evalPatients])
+		a.Glance[name] = result.Number(value)
+		a.Glance["nobs.test"] = result.Number(e[evalPatients])
 	}
 
 	engine.AddNote(a, "Noise protects each patient: the network and all figures contain it, and convergence is not checked.")
@@ -44,7 +45,8 @@ func (n Network) addPrivateResults(a *result.Answer, state engine.State) {
 	}
 
 	if risks := testRisksOf(state); !risks.hidden {
-		a.Glance["risk.expected"], a.Glance["risk.observed"] = result.Number(risks.expected), result.Number(risks.observed)
+		a.Glance["risk.expected"] = result.Number(risks.expected)
+		a.Glance["risk.observed"] = result.Number(risks.observed)
 		engine.AddNote(a, fmt.Sprintf("In the test set its mean risk is %.1f %%, and %.1f %% had the event; the noise moves "+
 			"each figure by up to about %.1f points.", 100*risks.expected, 100*risks.observed, 100*num.Z95*risks.noise))
 	}
@@ -66,8 +68,10 @@ func (n Network) Cost(state engine.State, usable []*table.Table) string {
 		divided = append(divided, &own)
 	}
 
-	plain, trained := n, engine.State{}
-	plain.IsPrivate, plain.exact = false, true
+	plain := n
+	trained := engine.State{}
+	plain.IsPrivate = false
+	plain.exact = true
 	for plain.phase(trained) <= phaseEvaluate {
 		step := plain.Step(trained)
 		sum := make([]float64, step.Len)
@@ -91,14 +95,17 @@ func (n Network) Cost(state engine.State, usable []*table.Table) string {
 func (n Network) exactFigures(state engine.State, tables []*table.Table) string {
 	state = state.With(fit.KeyWeights, n.chosen(state)...)
 
-	sums, scores, events := make([]float64, evalLength), []float64(nil), []float64(nil)
+	sums := make([]float64, evalLength)
+	var scores []float64
+	var events []float64
 	for _, rows := range tables {
 		test := n.testSet(rows)
 		for i, x := range n.evaluate(state, test) {
 			sums[i] += x
 		}
 		own, outcomes := n.predict(state, test)
-		scores, events = append(scores, own...), append(events, outcomes...)
+		scores = append(scores, own...)
+		events = append(events, outcomes...)
 	}
 
 	name := n.metricNames()[1]
@@ -107,9 +114,11 @@ func (n Network) exactFigures(state engine.State, tables []*table.Table) string 
 		return text
 	}
 
-	times, expected := make([]float64, len(events)), 0.0 // the AUC is the concordance if all events come first
+	times := make([]float64, len(events)) // the AUC is the concordance if all events come first
+	expected := 0.0
 	for i, score := range scores {
-		times[i], expected = 1-events[i], expected+model.Sigmoid(score)
+		times[i] = 1 - events[i]
+		expected += model.Sigmoid(score)
 	}
 	concordant, pairs := concordantPairs(scores, times, events)
 	auc := concordant / max(1, pairs)

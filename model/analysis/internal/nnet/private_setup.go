@@ -27,7 +27,8 @@ func (n Network) isIndicator(span int) bool {
 func (n Network) setupSize() (length int, norm float64) {
 	length = 1
 	for j := range n.Spans() {
-		if length++; !n.isIndicator(j) {
+		length++
+		if !n.isIndicator(j) {
 			length++
 		}
 	}
@@ -41,15 +42,19 @@ func (n Network) setupSize() (length int, norm float64) {
 // setupBlock sums the mean part of each training patient's rows.
 func (p *Private) setupBlock() block {
 	add := func(sum []float64, train, _ *table.Table, _ [32]byte) {
-		x, outcomes, spans := p.Design.Matrix(train, len(p.Design.Columns)), train.Columns[p.Outcome.Name], p.Spans()
+		x := p.Design.Matrix(train, len(p.Design.Columns))
+		outcomes := train.Columns[p.Outcome.Name]
+		spans := p.Spans()
 
 		for _, own := range engine.RowsByPatient(train) {
 			mean := make([]float64, len(sum))
 			for _, row := range own {
-				part, values := []float64{1}, append(x[row], outcomes[row])
+				part := []float64{1}
+				values := append(x[row], outcomes[row])
 				for j, span := range spans {
 					u := span.Position(values[j])
-					if part = append(part, u); !p.isIndicator(j) {
+					part = append(part, u)
+					if !p.isIndicator(j) {
 						part = append(part, 2*u*u-1)
 					}
 				}
@@ -80,7 +85,8 @@ const minSignal = 3
 
 // takeSetup stores the noisy number of patients, the scales of the columns, and the initial weights.
 func (p *Private) takeSetup(state engine.State, words []int64, hospitals int) engine.State {
-	patients, noise := p.setup.Count(words[0], hospitals), p.setup.Noise(hospitals)
+	patients := p.setup.Count(words[0], hospitals)
+	noise := p.setup.Noise(hospitals)
 	state = state.With(engine.KeyRows, patients).With(engine.KeyStrata, float64(hospitals))
 	if patients < minSignal*noise {
 		return state.With(fit.KeyMoments, patients).With(keyHidden, 1)
@@ -91,9 +97,12 @@ func (p *Private) takeSetup(state engine.State, words []int64, hospitals int) en
 		return p.setup.Decode(words[0]) / patients
 	}
 
-	moments, meanNoise, unresolved := []float64{patients}, noise/patients, []float64(nil)
+	moments := []float64{patients}
+	meanNoise := noise / patients
+	var unresolved []float64
 	for j := range p.Spans() {
-		mean, variance := min(1, max(-1, next())), 1.0 // of an indicator with two equal halves
+		mean := min(1, max(-1, next()))
+		variance := 1.0 // of an indicator with two equal halves
 		if !p.isIndicator(j) {
 			var isResolved bool
 			if mean, variance, isResolved = shrinkMoments(mean, next(), meanNoise); !isResolved {

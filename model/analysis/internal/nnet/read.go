@@ -91,7 +91,8 @@ func (n *Network) readOutcome(c rcall.Call, left formula.Expr) (names []string, 
 		if l.Entry != nil {
 			return nil, left.Errorf("nnet takes no delayed entry: ask coxph")
 		}
-		n.Outcome, n.time = l.Event, l.Exit
+		n.Outcome = l.Event
+		n.time = l.Exit
 		return l.Variables(), nil
 	}
 
@@ -119,8 +120,10 @@ func (n *Network) readOptions(c rcall.Call) error {
 	if n.IsPrivate {
 		rounds = privateRounds
 	}
-	n.Rounds, n.decay = int(o.Number("rounds", float64(rounds), 1, 10_000, 1)), o.Number("decay", 0, 0, 1e6, 0)
-	n.seed, n.Test = uint64(o.Number("seed", 1, 0, 1<<53, 1)), o.Number("test", 0.2, 0, 0.9, 0)
+	n.Rounds = int(o.Number("rounds", float64(rounds), 1, 10_000, 1))
+	n.decay = o.Number("decay", 0, 0, 1e6, 0)
+	n.seed = uint64(o.Number("seed", 1, 0, 1<<53, 1))
+	n.Test = o.Number("test", 0.2, 0, 0.9, 0)
 	n.readOptimiser(&o)
 	n.readRule(&o)
 	n.readSampling(&o)
@@ -170,7 +173,8 @@ func (n *Network) readSampling(o *rcall.Options) {
 	// The gradient of a regression is the residual times the standardised row, whose norm is about √(1 + columns). A smaller bound would
 	// shorten the gradient of every patient with a rare outcome and of no other, and so divide the predicted risks by the same factor.
 	clip := math.Sqrt(float64(1 + n.shape.Inputs))
-	n.sampling, n.clip = o.Number("sampling", 0, 1e-6, 1, 0), o.Number("clip", clip, 1e-6, 1e6, 0)
+	n.sampling = o.Number("sampling", 0, 1e-6, 1, 0)
+	n.clip = o.Number("clip", clip, 1e-6, 1e6, 0)
 
 	switch {
 	case !n.IsPrivate && (o.Has("sampling") || o.Has("clip")):
@@ -205,7 +209,8 @@ func (n Network) stopsEarlyByDefault() bool {
 // readRule reads which round's model is kept, and when the training stops early.
 func (n *Network) readRule(o *rcall.Options) {
 	const last = "last"
-	best, patience := last, 0.0
+	best := last
+	patience := 0.0
 	if _, stops := o.Value("patience"); stops || o.Patience != 0 || n.stopsEarlyByDefault() {
 		best = metricLoss
 	}

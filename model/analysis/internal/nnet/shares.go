@@ -68,12 +68,14 @@ func (n Network) sharedTask(state engine.State) *model.Task {
 
 	scales := n.scales(state)
 	for j, w := range n.Design.Spans() {
-		low, high := scales[j].Standardise(w.Middle-w.Half), scales[j].Standardise(w.Middle+w.Half)
+		low := scales[j].Standardise(w.Middle - w.Half)
+		high := scales[j].Standardise(w.Middle + w.Half)
 		task.Features = append(task.Features, model.Feature{Column: n.Design.Columns[j].Name, Kind: model.Number, Min: low, Max: high})
 	}
 
 	if !n.Linear {
-		task.Label, task.Model.Kind = model.Label{Rule: "(outcome) == 1"}, "logistic"
+		task.Label = model.Label{Rule: "(outcome) == 1"}
+		task.Model.Kind = "logistic"
 	}
 	if n.shape.Hidden != nil {
 		task.Model = model.ModelSettings{Kind: "mlp", Hidden: n.shape.Hidden, Activation: "tanh", Seed: n.seed}
@@ -89,7 +91,8 @@ func (n Network) WithTrained(state engine.State, weights []float64) engine.State
 	}
 
 	// The outcome was divided by outcomeReach, which the output layer undoes.
-	if output := n.shape.Layers()[len(n.shape.Hidden)].At; n.Linear {
+	output := n.shape.Layers()[len(n.shape.Hidden)].At
+	if n.Linear {
 		weights = append(weights[:output:output], num.Multiple(outcomeReach, weights[output:])...)
 	}
 	return withNextRound(state.With(fit.KeyWeights, weights...), float64(n.Rounds), trainingRows(state),

@@ -26,7 +26,8 @@ func (n Network) scalesStep() engine.Step {
 			return slices.Concat([]float64{float64(train.Rows)}, n.Moments(train), []float64{float64(engine.CountPatients(train))})
 		},
 		Apply: func(state engine.State, sum []float64) (engine.State, error) {
-			moments, patients := sum[:len(sum)-1], sum[len(sum)-1]
+			moments := sum[:len(sum)-1]
+			patients := sum[len(sum)-1]
 			if engine.CheckCounts([]float64{moments[0], patients}) != nil || moments[0] == 0 {
 				return nil, engine.ErrBadSum
 			}
@@ -67,7 +68,8 @@ func (n Network) standardiseStep(state engine.State) engine.Step {
 	length := 1 + 2*columns + n.countedClasses()
 
 	return engine.Step{Len: length, Apply: n.takeStandardiser, Local: func(train *table.Table) []float64 {
-		d, sum := n.Dataset(state, train), make([]float64, length)
+		d := n.Dataset(state, train)
+		sum := make([]float64, length)
 		for i, outcome := range d.Y {
 			sum[0]++
 			for j, x := range d.Row(i) {
@@ -97,12 +99,14 @@ func meanAndSD(sum, squares, rows float64) (mean, sd float64) {
 // takeStandardiser stores the means and standard deviations, and the initial weights.
 func (n Network) takeStandardiser(state engine.State, sum []float64) (engine.State, error) {
 	columns := n.shape.Inputs
-	rows, classes := sum[0], sum[1+2*columns:]
+	rows := sum[0]
+	classes := sum[1+2*columns:]
 	if engine.CheckCounts(append([]float64{rows}, classes...)) != nil || rows == 0 {
 		return nil, engine.ErrBadSum
 	}
 
-	mean, sd := make([]float64, columns), make([]float64, columns)
+	mean := make([]float64, columns)
+	sd := make([]float64, columns)
 	for j := range columns {
 		mean[j], sd[j] = meanAndSD(sum[1+j], sum[1+columns+j], rows)
 	}
@@ -118,7 +122,8 @@ func (n Network) takeStandardiser(state engine.State, sum []float64) (engine.Sta
 // thousands of rounds to reach for a rare one. The weights of a constant column are 0: nothing is learned from it, and new patients
 // in whom it varies must not be judged by chance.
 func (n Network) initialWeights(z *model.Standardiser, classes []float64) []float64 {
-	weights, first := n.shape.Start(n.seed), n.shape.Layers()[0]
+	weights := n.shape.Start(n.seed)
+	first := n.shape.Layers()[0]
 	for _, j := range z.Constant() {
 		for unit := range first.Units {
 			weights[unit*(first.Inputs+1)+1+j] = 0
@@ -148,7 +153,8 @@ func logarithm(x float64) float64 {
 	fraction, exponent := math.Frexp(x)
 
 	// log f = 2·artanh z for z = (f − 1)/(f + 1), and |z| ≤ 1/3 makes the first omitted term smaller than 10⁻¹⁸.
-	z, series := (fraction-1)/(fraction+1), 0.0
+	z := (fraction - 1) / (fraction + 1)
+	series := 0.0
 	for k := 35.0; k > 0; k -= 2 {
 		series = 1/k + float64(z*z*series)
 	}

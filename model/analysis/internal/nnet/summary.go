@@ -54,10 +54,12 @@ func (s Summary) Step(state engine.State) engine.Step {
 
 	case s.Levels == nil && state[keySummarySecond] == nil:
 		return engine.Store(keySummarySecond, 2, func(rows *table.Table) []float64 {
-			sums, scale := make([]float64, 2), s.roughScale(state)
+			sums := make([]float64, 2)
+			scale := s.roughScale(state)
 			for _, x := range rows.Columns[s.Name] {
 				z := scale.Standardise(x)
-				sums[0], sums[1] = sums[0]+z, sums[1]+z*z
+				sums[0] += z
+				sums[1] += z * z
 			}
 			return sums
 		})
@@ -87,7 +89,9 @@ func (s Summary) Figures(state engine.State) Figures {
 		return Figures{Count: num.Sum(state[keySummaryFirst]), Counts: state[keySummaryFirst]}
 	}
 
-	rows, scale, sums := state.Scalar(keySummaryFirst), s.roughScale(state), state[keySummarySecond]
+	rows := state.Scalar(keySummaryFirst)
+	scale := s.roughScale(state)
+	sums := state[keySummarySecond]
 	mean, sd := meanAndSD(sums[0], sums[1], rows)
 	return Figures{Count: rows, Mean: scale.Center + float64(scale.Spread*mean), SD: scale.Spread * sd * math.Sqrt(rows/(rows-1))}
 }
@@ -111,7 +115,9 @@ func (s Summary) NoisyPart(value float64) []float64 {
 		part[int(value)] = 1
 	default:
 		u := s.spans()[0].Position(value)
-		part[0], part[1], part[2] = 1, u, 2*u*u-1
+		part[0] = 1
+		part[1] = u
+		part[2] = 2*u*u - 1
 	}
 	return part
 }
@@ -124,7 +130,9 @@ func (s Summary) NoisyFigures(sum []float64, noise float64) (f Figures) {
 		for _, count := range sum {
 			f.Counts = append(f.Counts, max(count, noise, 1))
 		}
-		f.Count, f.SE, f.IsRough = num.Sum(f.Counts), noise, slices.Min(f.Counts) < minSignal*noise
+		f.Count = num.Sum(f.Counts)
+		f.SE = noise
+		f.IsRough = slices.Min(f.Counts) < minSignal*noise
 		return f
 	}
 
@@ -132,7 +140,8 @@ func (s Summary) NoisyFigures(sum []float64, noise float64) (f Figures) {
 	meanNoise := noise / f.Count
 	mean, variance, isResolved := shrinkMoments(sum[1]/f.Count, sum[2]/f.Count, meanNoise)
 	span := s.spans()[0]
-	f.Mean, f.SD = span.Middle+float64(span.Half*mean), span.Half*math.Sqrt(variance)
+	f.Mean = span.Middle + float64(span.Half*mean)
+	f.SD = span.Half * math.Sqrt(variance)
 
 	// The mean is a ratio of two noisy sums, and the delta method gives its standard error.
 	f.SE = span.Half * meanNoise * math.Sqrt(1+float64(mean*mean))

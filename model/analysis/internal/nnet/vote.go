@@ -56,7 +56,8 @@ func (n Network) voteStep(state engine.State) engine.Step {
 
 // takeVote decides between the two models, and then takes the step that has waited for that.
 func (n Network) takeVote(state engine.State, sum []float64) (engine.State, error) {
-	voters, step := n.Voters(state), state[keyHeldStep]
+	voters := n.Voters(state)
+	step := state[keyHeldStep]
 	tally, err := curve.TallyOf(sum, len(voters))
 	if err != nil {
 		return nil, engine.ErrBadSum

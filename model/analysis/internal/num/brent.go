@@ -9,8 +9,10 @@ func Brent(f func(float64) float64, from, to float64) float64 {
 	const epsilon = 0x1p-52
 	tolerance := math.Pow(epsilon, 0.25)
 	a, b := from, to // b is the best point, a the one before it, and c has the other sign
-	fa, fb := f(a), f(b)
-	c, fc := a, fa
+	fa := f(a)
+	fb := f(b)
+	c := a
+	fc := fa
 	if fa == 0 {
 		return a
 	}
@@ -35,10 +37,12 @@ func Brent(f func(float64) float64, from, to float64) float64 {
 			step = math.Copysign(least, step)
 		}
 
-		a, fa = b, fb
+		a = b
+		fa = fb
 		b += step
 		if fb = f(b); fb > 0 == (fc > 0) && fb != 0 {
-			c, fc = a, fa
+			c = a
+			fc = fa
 		}
 	}
 
@@ -53,7 +57,9 @@ func interpolate(a, b, c, fa, fb, fc, before, least float64) float64 {
 	if a == c {
 		p, q = way*fb/fa, 1-fb/fa
 	} else {
-		u, v, w := fa/fc, fb/fc, fb/fa
+		u := fa / fc
+		v := fb / fc
+		w := fb / fa
 		p, q = w*(way*u*(u-v)-(b-a)*(v-1)), (u-1)*(v-1)*(w-1)
 	}
 

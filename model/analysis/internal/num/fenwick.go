@@ -20,7 +20,8 @@ func (r FenwickTree) below(rank int) (patients float64) {
 
 // Against counts patients with a lower rank, a higher one and the same.
 func (r FenwickTree) Against(rank int) (lower, higher, same float64) {
-	lower, upTo := r.below(rank), r.below(rank+1)
+	lower = r.below(rank)
+	upTo := r.below(rank + 1)
 	return lower, r.below(len(r)-1) - upTo, upTo - lower
 }
 

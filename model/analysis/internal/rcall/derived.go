@@ -56,7 +56,8 @@ func (c Call) computed(e formula.Expr) (*table.Variable, error) {
 	d := &Derivation{Variable: v, Reads: value.Names(), Evaluate: func(rows *table.Table) []float64 {
 		column, _ := value.Evaluate(rows.Rows, c.columns(value, rows)) // its errors do not depend on the rows
 		// slack keeps a value at an end of the range from becoming missing by rounding.
-		values, slack := slices.Clone(column.Values), 1e-9*(v.Range[1]-v.Range[0])
+		values := slices.Clone(column.Values)
+		slack := 1e-9 * (v.Range[1] - v.Range[0])
 		for i, x := range values {
 			if v.Levels == nil && (x < v.Range[0]-slack || x > v.Range[1]+slack) {
 				values[i] = math.NaN()
@@ -162,7 +163,8 @@ func (c Call) arithmetic(e formula.Expr) (value formula.Expr, err error) {
 			// Multiplying by 1 makes a number of a condition, and of a category with numeric codes: see usedAsNumber.
 			return Operator("*", part.Args[0], one)
 		case IsCall(part, "log1p"):
-			part.Text, part.Args = "log", []formula.Expr{Operator("+", part.Args[0], one)}
+			part.Text = "log"
+			part.Args = []formula.Expr{Operator("+", part.Args[0], one)}
 		}
 		return part
 	})
@@ -211,7 +213,7 @@ func (c Call) columns(e formula.Expr, rows *table.Table) map[string]formula.Colu
 func recode(levels, by []float64) []float64 {
 	values := slices.Clone(levels)
 	for i, level := range values {
-		if level == level {
+		if !math.IsNaN(level) {
 			values[i] = by[int(level)]
 		}
 	}
@@ -287,7 +289,8 @@ func Deparse(e formula.Expr) string {
 		return Deparse(a)
 	}
 
-	switch binds := precedence(e); {
+	binds := precedence(e)
+	switch {
 	case e.Kind == formula.Text:
 		return strconv.Quote(e.Text)
 	case e.Kind == formula.Call:

@@ -206,7 +206,7 @@ func (c Call) relabelled(e formula.Expr, source *table.Variable, all, levels []s
 	d := &Derivation{Variable: v, Reads: reads, sparse: true, Evaluate: func(rows *table.Table) []float64 {
 		indices := slices.Clone(values(rows))
 		for i, x := range indices {
-			if source.Levels == nil && x == x {
+			if source.Levels == nil && !math.IsNaN(x) {
 				indices[i] = max(0, min(float64(len(all)-1), math.Round(x/source.Step)-math.Ceil(source.Range[0]/source.Step-1e-9)))
 			}
 		}
@@ -258,7 +258,8 @@ func (c Call) cut(e formula.Expr) (*table.Variable, error) {
 		}
 		breaks = append(breaks, x)
 	}
-	if slices.Sort(breaks); len(breaks) < 3 || len(breaks) > maxFactorLevels || !num.IsIncreasing(breaks) {
+	slices.Sort(breaks)
+	if len(breaks) < 3 || len(breaks) > maxFactorLevels || !num.IsIncreasing(breaks) {
 		return nil, e.Errorf("cut needs at least three different breaks as numbers, as in cut(age, c(0, 50, 70, Inf))")
 	}
 
@@ -382,7 +383,9 @@ func (c Call) Crossing(variables []*table.Variable, maxCells int) (*table.Variab
 		}
 
 		values, reads := c.valuesOf(v)
-		d.Name, d.Levels, d.Reads = strings.TrimPrefix(d.Name+" × "+v.Name, " × "), levels, engine.Union(d.Reads, reads)
+		d.Name = strings.TrimPrefix(d.Name+" × "+v.Name, " × ")
+		d.Levels = levels
+		d.Reads = engine.Union(d.Reads, reads)
 		columns = append(columns, values)
 	}
 
@@ -433,7 +436,8 @@ func (c Call) Combinations(e formula.Expr) (*table.Variable, error) {
 	}
 
 	d.Evaluate = func(rows *table.Table) []float64 {
-		serials, second := map[[2]float64]float64{}, columns[1](rows)
+		serials := map[[2]float64]float64{}
+		second := columns[1](rows)
 		values := slices.Clone(columns[0](rows))
 		for i, x := range values {
 			pair := [2]float64{x, second[i]}

@@ -39,7 +39,8 @@ func (c Call) setRange(v *table.Variable, e formula.Expr) error {
 	if !(x.low < x.high) || !(x.high-x.low < 1e100) {
 		return e.Errorf("%s has no finite range: narrow the ranges of its variables in the dictionary, so that no divisor can be 0", v.Name)
 	}
-	v.Range, v.Step = [2]float64{x.low, x.high}, x.step
+	v.Range = [2]float64{x.low, x.high}
+	v.Step = x.step
 
 	// Infer the days in one unit of the result from the ratio of the steps, or else of the ranges, and name the unit if that is within
 	// 5 % of a known one.
@@ -139,7 +140,8 @@ func (x extent) combine(operator string, y extent) extent {
 
 // commonStep returns the smaller step if the larger one is a multiple of it, and else 0.
 func commonStep(x, y extent) float64 {
-	small, large := min(x.step, y.step), max(x.step, y.step)
+	small := min(x.step, y.step)
+	large := max(x.step, y.step)
 	if small == 0 || math.Abs(large/small-math.Round(large/small)) > 1e-9 {
 		return 0
 	}

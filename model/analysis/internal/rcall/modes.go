@@ -243,7 +243,8 @@ func argumentOption(name string, value formula.Expr) []string {
 
 // hasAllKnots reports whether ns(…) leaves no knot to be estimated from the patients.
 func hasAllKnots(e formula.Expr) bool {
-	given, df := map[string]bool{}, "1"
+	given := map[string]bool{}
+	df := "1"
 	for _, a := range e.Args[min(1, len(e.Args)):] {
 		switch {
 		case a.Kind != formula.Operator || a.Text != "=":

@@ -36,7 +36,8 @@ func (o *Options) Value(name string) (value formula.Expr, ok bool) {
 		case ok:
 			o.Fail(a.Args[0], "%s is said twice", name)
 		default:
-			value, ok = a.Args[1], true
+			value = a.Args[1]
+			ok = true
 		}
 	}
 	return value, ok

@@ -21,7 +21,8 @@ func (all Kinds) Parse(text string, d *table.Dictionary) (formula.Expr, error) {
 	}
 
 	r := rewriter{kinds: all, dictionary: d}
-	if e = r.call(e); r.subset != nil {
+	e = r.call(e)
+	if r.subset != nil {
 		e.Args = append(e.Args, Argument("subset", *r.subset))
 	}
 
@@ -154,7 +155,8 @@ func (r *rewriter) arguments(e formula.Expr) formula.Expr {
 		case isArgument(a):
 			kept = r.named(e.Text, a, kept)
 		case slices.Contains(RFamilies, a.Text):
-			kept, dataNext = append(kept, a), hasFormula
+			kept = append(kept, a)
+			dataNext = hasFormula
 		case dataNext && !hasArgument(e, "data") && r.isData(a):
 			r.data(a)
 			dataNext = false
@@ -163,7 +165,8 @@ func (r *rewriter) arguments(e formula.Expr) formula.Expr {
 		}
 	}
 
-	if e.Args = kept; hasFormula {
+	e.Args = kept
+	if hasFormula {
 		e = r.withTrials(withoutClusterTerm(gaussianAsLinear(e)))
 	}
 
@@ -201,7 +204,8 @@ func hasArgument(e formula.Expr, name string) bool {
 
 // named handles one named argument of a function, and returns the arguments that are kept.
 func (r *rewriter) named(function string, a formula.Expr, kept []formula.Expr) []formula.Expr {
-	name, value := a.Args[0].Text, a.Args[1]
+	name := a.Args[0].Text
+	value := a.Args[1]
 	values, neutral := neutralArguments[name]
 	if !neutral {
 		values, neutral = neutralArguments[function+"/"+name]
@@ -306,7 +310,8 @@ func BindArguments(e formula.Expr, parameters ...string) (map[string]formula.Exp
 
 	for _, name := range parameters {
 		if _, named := bound[name]; !named && len(positional) > 0 {
-			bound[name], positional = positional[0], positional[1:]
+			bound[name] = positional[0]
+			positional = positional[1:]
 		}
 	}
 

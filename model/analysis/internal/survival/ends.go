@@ -41,9 +41,11 @@ func (e end) isCommonDay() bool {
 // narrowed returns the half in which the bisection continues, given the reported exits up to the middle.
 func (e end) narrowed(exits float64) end {
 	if exits >= minExits {
-		e.last, e.through = e.middle(), exits
+		e.last = e.middle()
+		e.through = exits
 	} else {
-		e.first, e.before = e.middle()+1, exits
+		e.first = e.middle() + 1
+		e.before = exits
 	}
 	return e
 }
@@ -75,7 +77,8 @@ func reportedExits(exits, patients int) float64 {
 
 // endsStep bisects both ends. It is the zero Step once they are found.
 func (l LifeTable) endsStep(state engine.State) engine.Step {
-	ends, lastCell := endsOf(state), l.cells()-1
+	ends := endsOf(state)
+	lastCell := l.cells() - 1
 	if ends == nil {
 		return engine.Step{
 			Len:   1,
@@ -119,7 +122,8 @@ func (l LifeTable) endsStep(state engine.State) engine.Step {
 // firstPieces returns the pieces that the ends divide the axis into, which are the first to be counted exactly.
 func (l LifeTable) firstPieces(state engine.State) (pieces []piece) {
 	early, late := endsOf(state)[0], endsOf(state)[1]
-	afterEarly, lateStart := early.last+1, l.cells()-1-late.last
+	afterEarly := early.last + 1
+	lateStart := l.cells() - 1 - late.last
 
 	starts := []int{0, l.cells()}
 	if afterEarly <= lateStart { // else the ends overlap, and either cut could leave a few patients on its other side
@@ -157,7 +161,8 @@ const unknownLate = math.MaxInt32
 // withLateEnd stores the final pieces. Exits after the late end are counted at that end. How many they are is known after a common
 // last day only.
 func (l LifeTable) withLateEnd(state engine.State, pieces []piece) engine.State {
-	late, last := endsOf(state)[1], &pieces[len(pieces)-1]
+	late := endsOf(state)[1]
+	last := &pieces[len(pieces)-1]
 	lateEnd := l.cells() - 1 - late.first
 	switch {
 	case last.first > lateEnd && last.exits < minExits && len(pieces) > 1:

@@ -20,10 +20,12 @@ func (l LifeTable) isSparse() bool {
 
 // blockStep divides the blocks that have patients. It is the zero Step once they are single times.
 func (l LifeTable) blockStep(state engine.State) engine.Step {
-	blocks, size := state[keyBlocks], int(state.Scalar(keyBlockSize))
+	blocks := state[keyBlocks]
+	size := int(state.Scalar(keyBlockSize))
 	if size == 0 {
 		// The search begins with one block, of a power of two, that covers the whole grid.
-		blocks, size = []float64{0}, 1<<bits.Len(uint(l.cells()))
+		blocks = []float64{0}
+		size = 1 << bits.Len(uint(l.cells()))
 	}
 	if size == 1 || len(blocks) == 0 {
 		return engine.Step{}
@@ -89,7 +91,8 @@ func (s Curves) withoutEmptyCells(state engine.State) Curves {
 	var strata, groups []int
 	for cell, n := range state[keyCells] {
 		if n > 0 {
-			strata, groups = append(strata, cell/s.compared()), append(groups, cell%s.compared())
+			strata = append(strata, cell/s.compared())
+			groups = append(groups, cell%s.compared())
 		}
 	}
 	if strata == nil {
@@ -97,14 +100,17 @@ func (s Curves) withoutEmptyCells(state engine.State) Curves {
 	}
 
 	slices.Sort(groups)
-	strata, groups = slices.Compact(strata), slices.Compact(groups)
+	strata = slices.Compact(strata)
+	groups = slices.Compact(groups)
 
 	own := s
-	own.labels, own.layers = nil, min(s.layers, len(strata))
+	own.labels = nil
+	own.layers = min(s.layers, len(strata))
 	for _, stratum := range strata {
 		for _, group := range groups {
 			cell := stratum*s.compared() + group
-			own.kept, own.labels = append(own.kept, cell), append(own.labels, s.labels[cell])
+			own.kept = append(own.kept, cell)
+			own.labels = append(own.labels, s.labels[cell])
 		}
 	}
 

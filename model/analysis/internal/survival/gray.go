@@ -9,8 +9,11 @@ import "consilium/model/analysis/internal/num"
 // gray returns the score of Gray's test for one cause and its covariance, from a life table by group.
 func gray(points []TimePoint, groups, cause int) logRankSums {
 	v := newGrayVariance(groups)
-	sums, incidence := newLogRank(groups), 0.                          // of the cause in all groups, if they do not differ
-	surviving, own := make([]float64, groups), make([]float64, groups) // before each time: without any event, and with this one
+	sums := newLogRank(groups)
+	incidence := 0. // of the cause in all groups, if they do not differ
+	// before each time: without any event, and with this one
+	surviving := make([]float64, groups)
+	own := make([]float64, groups)
 	for g := range surviving {
 		surviving[g] = 1
 	}
@@ -95,7 +98,8 @@ func (v *grayVariance) addTime(m TimePoint, cause int, surviving []float64, even
 
 		// Events of the cause, with the hypergeometric correction for ties.
 		if events > 0 {
-			carry, variance := 1., surviving[k]*events/(weight*m.atRisk[k])
+			carry := 1.
+			variance := surviving[k] * events / (weight * m.atRisk[k])
 			if left > 0 {
 				carry = 1 - (1-after)/left
 			}

@@ -57,7 +57,8 @@ func piecesOf(state engine.State) (pieces []piece) {
 		pieces = append(pieces, piece{first: int(p[0]), last: int(p[1]), exits: p[2]})
 	}
 	if pieces != nil && state[keyEnds] != nil {
-		pieces[0].isEnd, pieces[len(pieces)-1].isEnd = true, true
+		pieces[0].isEnd = true
+		pieces[len(pieces)-1].isEnd = true
 	}
 	return pieces
 }
@@ -95,7 +96,9 @@ func (l LifeTable) searchStep(state engine.State) engine.Step {
 
 	var halves, whole []piece
 	for i, halve := range l.toHalve(pieces) {
-		if p, middle := pieces[i], (pieces[i].first+pieces[i].last)/2; halve {
+		p := pieces[i]
+		middle := (pieces[i].first + pieces[i].last) / 2
+		if halve {
 			halves = append(halves, piece{first: p.first, last: middle}, piece{first: middle + 1, last: p.last})
 		} else {
 			whole = append(whole, p)
@@ -107,9 +110,13 @@ func (l LifeTable) searchStep(state engine.State) engine.Step {
 // countingStep counts the exits in the halves. With the pieces that stay whole, they replace the pieces of the round before.
 func (l LifeTable) countingStep(before, whole, halves []piece) engine.Step {
 	// Exits are reported exactly, or coarsely if the question computes the time: see derived.go.
-	width, encode, decode := 1, func(n float64) []float64 { return []float64{n} }, func(sum []float64) float64 { return sum[0] }
+	width := 1
+	encode := func(n float64) []float64 { return []float64{n} }
+	decode := func(sum []float64) float64 { return sum[0] }
 	if l.derived {
-		width, encode, decode = coarseLength, coarseExits, leastExits
+		width = coarseLength
+		encode = coarseExits
+		decode = leastExits
 	}
 
 	return engine.Step{
@@ -166,7 +173,9 @@ func (l LifeTable) toHalve(pieces []piece) []bool {
 		return nil
 	}
 
-	chosen, first, last := make([]bool, len(pieces)), 1, len(pieces)-1
+	chosen := make([]bool, len(pieces))
+	first := 1
+	last := len(pieces) - 1
 	cuts := maxCuts + 1 - len(pieces)
 
 	// On a derived axis the end of follow-up is still to be found. The piece in which the last minExits exits begin is halved for as
@@ -174,15 +183,18 @@ func (l LifeTable) toHalve(pieces []piece) []bool {
 	if l.derived {
 		first, last = 0, tailStart(pieces)
 		if p := pieces[last]; p.exits >= minExits && p.times() > 1 {
-			chosen[last], cuts = true, cuts-bits.Len(uint(p.times()-1))
+			chosen[last] = true
+			cuts -= bits.Len(uint(p.times() - 1))
 		}
 	}
 
 	var candidates []int
-	need, total := needs(pieces), 0.
+	need := needs(pieces)
+	total := 0.
 	for i, p := range pieces[:last] {
 		if i >= first && p.exits >= minToHalve && p.times() > 1 {
-			candidates, total = append(candidates, i), total+need[i]
+			candidates = append(candidates, i)
+			total += need[i]
 		}
 	}
 	if candidates == nil || cuts <= 0 {
@@ -203,10 +215,13 @@ func (l LifeTable) toHalve(pieces []piece) []bool {
 // needs returns the exits of each piece in units of the binomial standard error at its middle, up to a common factor. Pieces of equal
 // need are short at both ends of a curve, where it is known best.
 func needs(pieces []piece) []float64 {
-	need, before, all := make([]float64, len(pieces)), 0., exitsIn(pieces)
+	need := make([]float64, len(pieces))
+	before := 0.
+	all := exitsIn(pieces)
 	for i, p := range pieces {
 		middle := before + float64(p.exits/2)
-		need[i], before = p.exits/math.Sqrt(middle*(all-middle)), before+p.exits
+		need[i] = p.exits / math.Sqrt(middle*(all-middle))
+		before += p.exits
 	}
 	return need
 }
@@ -259,7 +274,8 @@ func joinPieces(pieces []piece, tail int) (intervals []interval) {
 	var held []piece
 	flush := func() {
 		previous := &intervals[len(intervals)-1]
-		previous.pieces, held = append(previous.pieces, held...), nil
+		previous.pieces = append(previous.pieces, held...)
+		held = nil
 	}
 	afterCrowded := func() bool { return intervals[len(intervals)-1].lastPiece().isCrowded() }
 
@@ -269,7 +285,8 @@ func joinPieces(pieces []piece, tail int) (intervals []interval) {
 			flush()
 		}
 		if held = append(held, p); exitsIn(held) >= minExits {
-			intervals, held = append(intervals, interval{pieces: held}), nil
+			intervals = append(intervals, interval{pieces: held})
+			held = nil
 		}
 	}
 

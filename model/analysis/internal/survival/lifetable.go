@@ -66,7 +66,9 @@ func (l LifeTable) cells() int { return 1 + int(math.Ceil(l.Exit.Range[1]/l.step
 
 // exitCells returns the index of each patient's last time on the grid.
 func (l LifeTable) exitCells(rows *table.Table) []int {
-	cells, step, last := make([]int, rows.Rows), l.step(), l.cells()-1
+	cells := make([]int, rows.Rows)
+	step := l.step()
+	last := l.cells() - 1
 	for i, time := range rows.Columns[l.Exit.Name] {
 		cells[i] = max(0, min(last, int(math.Round(time/step))))
 	}
@@ -87,7 +89,9 @@ func (l LifeTable) entryCell(time float64) int {
 // ExitTimes returns the patients' last times with the same bits as in the table, whatever the rounding of decimals. None is after
 // the table's end or before its early end, so that a sum of exposures does not show how far out an outlier is.
 func (l LifeTable) ExitTimes(state engine.State, rows *table.Table) []float64 {
-	times, step, ends := make([]float64, rows.Rows), l.step(), l.ends(state)
+	times := make([]float64, rows.Rows)
+	step := l.step()
+	ends := l.ends(state)
 	earliest := earliestCell(state)
 	for i, cell := range l.exitCells(rows) {
 		times[i] = min(float64(max(earliest, cell))*step, float64(ends[len(ends)-1])*l.Width(state))
@@ -139,7 +143,8 @@ func (l LifeTable) Step(state engine.State) engine.Step {
 	case l.isSparse():
 		search = l.blockStep(state)
 	case !l.Exact:
-		search, positions = l.searchStep(state), l.positionStep(state)
+		search = l.searchStep(state)
+		positions = l.positionStep(state)
 	}
 	if search.Len > 0 {
 		return search
@@ -263,8 +268,10 @@ func (l LifeTable) timePoints(times, sum []float64) []TimePoint {
 	for i, time := range times {
 		points[i].Time = time
 		for range l.Groups() {
-			ended, entered := sum[:l.endings()], sum[l.endings():l.cellWidth()]
-			points[i].Entered, points[i].Ended = append(points[i].Entered, num.Sum(entered)), append(points[i].Ended, ended)
+			ended := sum[:l.endings()]
+			entered := sum[l.endings():l.cellWidth()]
+			points[i].Entered = append(points[i].Entered, num.Sum(entered))
+			points[i].Ended = append(points[i].Ended, ended)
 			sum = sum[l.cellWidth():]
 		}
 	}
@@ -306,15 +313,18 @@ func (l LifeTable) Periods(points []TimePoint, group int) (list []result.Period)
 // actuarialCorrection returns what entries and censorings in a study's interval add to the number at risk of its average event. A
 // censoring precedes that event half of the time unless the two are tied, and at most early patients are censored before any event.
 func (m TimePoint) actuarialCorrection(group int, early float64) float64 {
-	entered, censored := m.Entered[group], m.Ended[group][0]
+	entered := m.Entered[group]
+	censored := m.Ended[group][0]
 	censoredBefore := min(early, censored*m.untied()/2)
 	return float64(entered/2) - censoredBefore
 }
 
 // FailureCurve returns the share of all patients who had an event before a time, the strata taken together.
 func (l LifeTable) FailureCurve(state engine.State) func(time float64) float64 {
-	times, shares := []float64{-l.step()}, []float64{0} // after each time
-	points, failed := l.Pooled(state), 0.
+	times := []float64{-l.step()}
+	shares := []float64{0} // after each time
+	points := l.Pooled(state)
+	failed := 0.
 	for _, t := range l.Periods(points, 0) {
 		rise := (1 - failed) * t.Events() / t.Exposed
 		for _, p := range PartsAt(points, t.Time) {
@@ -324,7 +334,8 @@ func (l LifeTable) FailureCurve(state engine.State) func(time float64) float64 {
 				shares = append(shares, failed, failed+rise*p.Share*max(0, min(1, 0.5-2*p.Offset)))
 			}
 			failed += rise * p.Share
-			times, shares = append(times, p.To), append(shares, failed)
+			times = append(times, p.To)
+			shares = append(shares, failed)
 		}
 	}
 

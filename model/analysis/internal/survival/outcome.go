@@ -52,11 +52,13 @@ func ReadCauses(c rcall.Call, e formula.Expr) (l Outcome, err error) {
 		}
 	}
 	l.derived = !c.IsPlainTime(ends[len(ends)-1])
-	if l.Exit = times[len(times)-1]; len(times) == 2 {
+	l.Exit = times[len(times)-1]
+	if len(times) == 2 {
 		l.Entry = times[0]
 	}
 	if len(e.Args) == 1 {
-		l.Event, l.Uncensored = c.Uncensored(l.Exit), true
+		l.Event = c.Uncensored(l.Exit)
+		l.Uncensored = true
 		return l, nil
 	}
 
@@ -153,7 +155,8 @@ func (l Outcome) begins(rows *table.Table, row int) float64 {
 
 // NelsonAalen returns each patient's cumulative hazard from entry to exit, by the Nelson–Aalen estimate within this hospital.
 func (l Outcome) NelsonAalen(rows *table.Table) []float64 {
-	ends, begins := rows.Columns[l.Exit.Name], make([]float64, rows.Rows)
+	ends := rows.Columns[l.Exit.Name]
+	begins := make([]float64, rows.Rows)
 	for i := range begins {
 		begins[i] = math.Inf(-1)
 	}
@@ -161,7 +164,8 @@ func (l Outcome) NelsonAalen(rows *table.Table) []float64 {
 		begins = rows.Columns[l.Entry.Name]
 	}
 
-	to, from := slices.Sorted(slices.Values(ends)), slices.Sorted(slices.Values(begins))
+	to := slices.Sorted(slices.Values(ends))
+	from := slices.Sorted(slices.Values(begins))
 	var events, sums []float64 // times, and the hazard until then
 	for i, happened := range rows.Columns[l.Event.Name] {
 		if happened == 1 {

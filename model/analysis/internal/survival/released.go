@@ -48,13 +48,16 @@ func (l LifeTable) calendarStep(state engine.State) float64 {
 
 // calendarEnds merges steps of the grid until each interval holds FewestPatients exits, and returns the last step of each.
 func calendarEnds(patients []float64) (ends []int) {
-	held, seen := 0., 0
+	held := 0.
+	seen := 0
 	for step, n := range patients {
-		if held += n; n > 0 {
+		held += n
+		if n > 0 {
 			seen = step
 		}
 		if held >= disclosure.FewestPatients {
-			ends, held = append(ends, step), 0
+			ends = append(ends, step)
+			held = 0
 		}
 	}
 

@@ -64,7 +64,8 @@ func survfit(c rcall.Call) (*engine.Spec, error) {
 	}
 
 	o := rcall.Options{Call: c, Example: `survfit(Surv(days, died) ~ arm, conf.type = "log-log")`}
-	if s.confType = o.Choice(rcall.OptionConfType, "", "log", "log-log", "plain", "logit", "arcsin"); o.Err != nil {
+	s.confType = o.Choice(rcall.OptionConfType, "", "log", "log-log", "plain", "logit", "arcsin")
+	if o.Err != nil {
 		return nil, o.Err
 	}
 	if s.Times, err = readTimes(c, s.Exit); err != nil {
@@ -79,19 +80,22 @@ func survfit(c rcall.Call) (*engine.Spec, error) {
 		case err != nil:
 			return nil, err
 		case strata || within != nil:
-			s.Strata, layers = s.Strata || strata, append(layers, within...)
+			s.Strata = s.Strata || strata
+			layers = append(layers, within...)
 		case e.Kind == formula.Number && e.Text == "1":
 		default:
 			v, err := c.Category(e)
 			if err != nil {
 				return nil, err
 			}
-			needs, groups = engine.Union(needs, []string{v.Name}), append(groups, v)
+			needs = engine.Union(needs, []string{v.Name})
+			groups = append(groups, v)
 		}
 	}
 
 	for _, v := range layers {
-		s.layers, needs = max(1, s.layers)*len(v.Levels), engine.Union(needs, []string{v.Name})
+		s.layers = max(1, s.layers) * len(v.Levels)
+		needs = engine.Union(needs, []string{v.Name})
 	}
 
 	// The strata come first in the crossing, so that the compared groups of one stratum are neighbours in the table.
@@ -106,10 +110,12 @@ func survfit(c rcall.Call) (*engine.Spec, error) {
 		if s.By, err = c.Crossing(groups, limit); err != nil {
 			return nil, err
 		}
-		needs, s.labels = engine.Union(needs, []string{s.By.Name}), c.GroupLabels(s.By)
+		needs = engine.Union(needs, []string{s.By.Name})
+		s.labels = c.GroupLabels(s.By)
 	}
 	if len(groups) > 1 {
-		s.labels, cells = s.By.Levels, engine.CrossedGroups(groups...)
+		s.labels = s.By.Levels
+		cells = engine.CrossedGroups(groups...)
 	}
 
 	return &engine.Spec{Needs: needs, Groups: cells, Invalid: s.Outcome.Invalid(), Advice: s.Advice(), Method: s}, nil
@@ -209,11 +215,13 @@ func (s Curves) Result(state engine.State) result.Answer {
 	}
 
 	a := result.Answer{Glance: map[string]result.Number{"nobs": result.Number(state.Scalar(engine.KeyRows))}, Intervals: !s.Exact}
-	if a.ConfType = s.confType; state[keyPieces] != nil {
+	a.ConfType = s.confType
+	if state[keyPieces] != nil {
 		a.Step = result.Number(s.step())
 	}
 
-	points, events := s.Pooled(state), 0.
+	points := s.Pooled(state)
+	events := 0.
 	if s.CauseNames() != nil {
 		a.Events = map[string]result.Count{}
 	}
@@ -229,14 +237,16 @@ func (s Curves) Result(state engine.State) result.Answer {
 		}
 
 		curve := result.Curves(strata, s.CauseNames(), table, s.confType)
-		if a.Curve = append(a.Curve, curve...); s.CauseNames() == nil {
+		a.Curve = append(a.Curve, curve...)
+		if s.CauseNames() == nil {
 			a.Median = append(a.Median, result.MedianOf(strata, curve, a.Intervals))
 		}
 
 		group := result.GroupSize{Strata: strata}
 		for _, t := range table {
 			group.N += result.Count(num.Sum(t.Ended))
-			events, group.Events = events+t.Events(), group.Events+result.Count(t.Events())
+			events += t.Events()
+			group.Events += result.Count(t.Events())
 			for c, cause := range s.CauseNames() {
 				a.Events[cause] += result.Count(t.Ended[1+c])
 			}
@@ -254,13 +264,15 @@ func (s Curves) Result(state engine.State) result.Answer {
 
 // compare adds the tests: within hospitals, and of all patients together where their curves are known.
 func (s Curves) compare(a *result.Answer, state engine.State, points []TimePoint) {
-	within, together := s.within(state[keyLogRank]), s.tests(points)
+	within := s.within(state[keyLogRank])
+	together := s.tests(points)
 	if s.Strata {
 		a.Note = "The test compares patients within hospitals. The curves are of all hospitals together."
 	}
 	if s.CauseNames() == nil {
 		// The unstratified log-rank test needs the exact times of all hospitals, which a study does not have.
-		if a.LogRankStrata = within[0].test(); s.Exact && !s.Strata {
+		a.LogRankStrata = within[0].test()
+		if s.Exact && !s.Strata {
 			a.LogRank = together[0].test()
 		}
 		return

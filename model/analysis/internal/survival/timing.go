@@ -35,31 +35,44 @@ func uniformSquare(times float64) float64 { return (1 - 1/(times*times)) / 12 }
 
 // describeIntervals adds to each time point of a study what the search has found out about its interval.
 func (l LifeTable) describeIntervals(state engine.State, points []TimePoint) {
-	step, positions, eventPositions := l.step(), state[keyPositions], state[keyEventPositions]
+	step := l.step()
+	positions := state[keyPositions]
+	eventPositions := state[keyEventPositions]
 	intervals := intervalsOf(state)
 	for i, v := range intervals {
 		m := &points[i]
-		m.exits, m.late, m.times, m.derived = exitsIn(v.pieces), v.late, float64(v.times()), state[keyDerived] != nil
+		m.exits = exitsIn(v.pieces)
+		m.late = v.late
+		m.times = float64(v.times())
+		m.derived = state[keyDerived] != nil
 		for _, p := range v.pieces {
 			part := Part{From: float64(p.first-1) * step, To: float64(p.last) * step, Times: float64(p.times()), Share: p.exits / m.exits}
-			if part.square = uniformSquare(part.Times); p.hasPositions() && !m.derived {
-				part.Offset, part.square, positions = positions[0]/p.exits, positions[1]/p.exits, positions[2:]
+			part.square = uniformSquare(part.Times)
+			if p.hasPositions() && !m.derived {
+				part.Offset = positions[0] / p.exits
+				part.square = positions[1] / p.exits
+				positions = positions[2:]
 				m.located += part.Share
 			}
-			m.parts, m.isEnd = append(m.parts, part), m.isEnd || p.isEnd
+			m.parts = append(m.parts, part)
+			m.isEnd = m.isEnd || p.isEnd
 		}
 		if m.derived {
 			m.exits = m.allExits()
 		}
 
-		if m.eventOffset = math.NaN(); eventPositions != nil && m.hasEventPositions() {
-			m.eventOffset, eventPositions = eventPositions[0]/m.allEvents(), eventPositions[1:]
+		m.eventOffset = math.NaN()
+		if eventPositions != nil && m.hasEventPositions() {
+			m.eventOffset = eventPositions[0] / m.allEvents()
+			eventPositions = eventPositions[1:]
 		}
 
 		// The last interval ends where the search stopped or where the last patient exits, unless many exit on its last day.
 		if state[keyLate] != nil {
-			if m.reach = period.Followed; i == len(intervals)-1 {
-				if m.late = min(state.Scalar(keyLate), m.allExits()); !v.lastPiece().isLastDay() {
+			m.reach = period.Followed
+			if i == len(intervals)-1 {
+				m.late = min(state.Scalar(keyLate), m.allExits())
+				if !v.lastPiece().isLastDay() {
 					m.reach = period.BeyondFollowUp
 				}
 			}
@@ -127,7 +140,8 @@ func (m TimePoint) positions() (offset, square float64) {
 
 	// Each part's moments are shifted to its middle and scaled to its width within the interval.
 	for _, p := range m.parts {
-		middle, width := ((p.From+p.To)/2-from)/(m.Time-from)-0.5, p.Times/m.times
+		middle := ((p.From+p.To)/2-from)/(m.Time-from) - 0.5
+		width := p.Times / m.times
 		offset += p.Share * (middle + width*p.Offset)
 		square += p.Share * (middle*middle + 2*middle*width*p.Offset + width*width*p.square)
 	}
@@ -155,7 +169,8 @@ func (m TimePoint) timing(group int, step float64) period.Timing {
 	// how many must exit at that time.
 	if last := m.parts[len(m.parts)-1]; last.Times == 1 {
 		earlier := math.Round((1 - last.Share) * m.exits)
-		t.Early, t.Last = min(t.Early, earlier), max(0, num.Sum(m.Ended[group])-earlier)
+		t.Early = min(t.Early, earlier)
+		t.Last = max(0, num.Sum(m.Ended[group])-earlier)
 	}
 
 	events := m.events(group)
@@ -164,7 +179,8 @@ func (m TimePoint) timing(group int, step float64) period.Timing {
 		return t
 	case !math.IsNaN(m.eventOffset):
 		// The group's events are a sample without replacement from all events, whose positions have the uniform variance 1/12.
-		t.Mean, t.MeanError = 0.5+m.eventOffset, math.Sqrt((1-events/m.allEvents())/(12*events))
+		t.Mean = 0.5 + m.eventOffset
+		t.MeanError = math.Sqrt((1 - events/m.allEvents()) / (12 * events))
 		return t
 	}
 

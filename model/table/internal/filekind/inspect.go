@@ -88,7 +88,8 @@ func (f *file) inspect(extension string) Verdict {
 		return Sound
 	}
 
-	verdict, head := Sound, f.head()
+	verdict := Sound
+	head := f.head()
 	if !formats[at].matches(head) {
 		// The content is not what the extension says. Only a picture in another picture format can still be read.
 		at = slices.IndexFunc(formats, func(one format) bool { return slices.Contains(pictures, one.extensions[0]) && one.matches(head) })
@@ -149,7 +150,9 @@ func (f *file) at(offset int64, n int) []byte {
 	end := min(offset+int64(n), f.size)
 	if offset < f.start || end > f.start+int64(len(f.window)) {
 		read, err := f.handle.ReadAt(f.buffer[:min(windowSize, f.size-offset)], offset)
-		f.start, f.window, f.failed = offset, f.buffer[:read], f.failed || err != nil
+		f.start = offset
+		f.window = f.buffer[:read]
+		f.failed = f.failed || err != nil
 	}
 	return f.window[offset-f.start : min(end-f.start, int64(len(f.window)))]
 }

@@ -33,7 +33,8 @@ func pack(parts ...any) (data []byte) {
 func samples(t testing.TB) map[string][]byte {
 	grey := image.NewGray(image.Rect(0, 0, 100, 100))
 	_, _ = rand.NewChaCha8([32]byte{}).Read(grey.Pix)
-	pixels, size := grey.Pix, uint32(len(grey.Pix))
+	pixels := grey.Pix
+	size := uint32(len(grey.Pix))
 
 	var asPNG, asJPEG, asGIF, compressed bytes.Buffer
 	require.NoError(t, png.Encode(&asPNG, grey))
@@ -100,7 +101,8 @@ func TestEveryFormat(t *testing.T) {
 }
 
 func TestContentOfAnotherFormat(t *testing.T) {
-	path, all := filepath.Join(t.TempDir(), "file"), samples(t)
+	path := filepath.Join(t.TempDir(), "file")
+	all := samples(t)
 	for _, c := range []struct {
 		content, extension string
 		want               Verdict
@@ -112,7 +114,8 @@ func TestContentOfAnotherFormat(t *testing.T) {
 }
 
 func TestDICOMThatNeedsADecoderOrHasNoPixels(t *testing.T) {
-	path, all := filepath.Join(t.TempDir(), "file"), samples(t)
+	path := filepath.Join(t.TempDir(), "file")
+	all := samples(t)
 	jpeg := bytes.Replace(all["fragments.dcm"], pack(uint16(20), "1.2.840.10008.1.2.5\x00"), pack(uint16(22), "1.2.840.10008.1.2.4.70"), 1)
 	report := bytes.Replace(all["explicit.dcm"], pack([]uint16{0x7fe0, 0x10}), pack([]uint16{0x42, 0x11}), 1)
 

@@ -113,7 +113,9 @@ func cutTIFF(f *file) bool {
 			continue
 		}
 
-		size, count, values := int64(4), integer(entry+4, 4), entry+8
+		size := int64(4)
+		count := integer(entry+4, 4)
+		values := entry + 8
 		if integer(entry+2, 2) == typeShort {
 			size = 2
 		}

@@ -43,7 +43,10 @@ func inspectDICOM(f *file) Verdict {
 		return Sound
 	}
 
-	offset, nesting, syntax, hasPixels := int64(preambleSize), 0, "", false
+	offset := int64(preambleSize)
+	nesting := 0
+	syntax := ""
+	hasPixels := false
 	for offset < f.size {
 		header := f.at(offset, 12)
 		if len(header) < 8 {
@@ -52,7 +55,9 @@ func inspectDICOM(f *file) Verdict {
 			}
 			return CutOff
 		}
-		group, element, vr := binary.LittleEndian.Uint16(header), binary.LittleEndian.Uint16(header[2:]), string(header[4:6])
+		group := binary.LittleEndian.Uint16(header)
+		element := binary.LittleEndian.Uint16(header[2:])
+		vr := string(header[4:6])
 
 		// These two transfer syntaxes are explicit big-endian and deflated.
 		if group != metaGroup && (syntax == "" || syntax == "1.2.840.10008.1.2.2" || syntax == "1.2.840.10008.1.2.1.99") {
@@ -63,15 +68,19 @@ func inspectDICOM(f *file) Verdict {
 		var length uint32
 		switch implicit := group == itemGroup || group != metaGroup && syntax == "1.2.840.10008.1.2"; {
 		case implicit:
-			length, offset, vr = binary.LittleEndian.Uint32(header[4:]), offset+8, ""
+			length = binary.LittleEndian.Uint32(header[4:])
+			offset += 8
+			vr = ""
 		case min(vr[0], vr[1]) < 'A' || max(vr[0], vr[1]) > 'Z':
 			return Sound
 		case !slices.Contains(longVRs, vr):
-			length, offset = uint32(binary.LittleEndian.Uint16(header[6:])), offset+8
+			length = uint32(binary.LittleEndian.Uint16(header[6:]))
+			offset += 8
 		case len(header) < 12:
 			return CutOff
 		default:
-			length, offset = binary.LittleEndian.Uint32(header[8:]), offset+12
+			length = binary.LittleEndian.Uint32(header[8:])
+			offset += 12
 		}
 
 		// nesting counts the open sequences and items of undefined length, each of which a delimiter closes. Pixels within one, such as
@@ -89,7 +98,8 @@ func inspectDICOM(f *file) Verdict {
 		case group == metaGroup && element == transferSyntax:
 			syntax = string(bytes.TrimRight(f.at(offset, int(min(length, 64))), "\x00 "))
 		}
-		if offset += int64(length); hasPixels && nesting == 0 { // what follows the pixels does not matter
+		offset += int64(length)
+		if hasPixels && nesting == 0 { // what follows the pixels does not matter
 			break
 		}
 	}

@@ -68,15 +68,19 @@ type level struct {
 // levelsOf collects the names of the folders at each depth, from the top.
 func levelsOf(directories []*directory) (levels []level) {
 	for depth := 0; ; depth++ {
-		names, parents, repeated := map[string]string{}, map[string]string{}, map[string]bool{}
+		names := map[string]string{}
+		parents := map[string]string{}
+		repeated := map[string]bool{}
 		for _, d := range directories {
 			if depth >= len(d.names) {
 				continue
 			}
 
-			key, parent := Fold(d.names[depth]), Fold(strings.Join(d.names[:depth], "/"))
+			key := Fold(d.names[depth])
+			parent := Fold(strings.Join(d.names[:depth], "/"))
 			if _, seen := names[key]; !seen {
-				names[key], parents[key] = d.names[depth], parent
+				names[key] = d.names[depth]
+				parents[key] = parent
 			} else if parents[key] != parent {
 				repeated[key] = true
 			}
@@ -108,7 +112,8 @@ func guessLayout(directories []*directory) []Layout {
 	levels := levelsOf(directories)
 	// A level with a single name, such as export/, separates no images, and so can hold neither several classes nor several patients.
 	varying := filter(levels, func(l level) bool { return len(l.names) > 1 })
-	classes, patients := filter(varying, level.mayBeClasses), filter(varying, level.isPatients)
+	classes := filter(varying, level.mayBeClasses)
+	patients := filter(varying, level.isPatients)
 
 	// Narrow the candidates for the classes: prefer levels with words of diagnoses, and otherwise those above the patients.
 	if named := filter(classes, level.hasClassWords); len(named) > 0 {

@@ -91,7 +91,9 @@ const withoutClass = "without a class in a test or validation folder"
 // which it is left out.
 func unlabelled(directories []*directory) map[*directory]string {
 	// usual becomes the depth at which most training images lie. A held-out folder that is shallower, or named "unknown", has no class.
-	depths, names := map[int]int{}, map[string]bool{} // of the training split
+	// of the training split
+	depths := map[int]int{}
+	names := map[string]bool{}
 	usual := 0
 	for _, d := range directories {
 		if d.split != trainingSplit {

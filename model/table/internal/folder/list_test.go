@@ -56,9 +56,11 @@ func outcome(l *Listing, err error) string {
 		return strings.ReplaceAll(readings, "layout = ", "")
 	}
 
-	classes, patients := map[string]bool{"": true}, map[string]bool{"": true}
+	classes := map[string]bool{"": true}
+	patients := map[string]bool{"": true}
 	for _, r := range l.Rows {
-		classes[Fold(r.Class)], patients[r.Patient] = true, true
+		classes[Fold(r.Class)] = true
+		patients[r.Patient] = true
 	}
 	text := fmt.Sprintf("%s: %d images, %d classes, %d patients", l.Layout, len(l.Rows), len(classes)-1, len(patients)-1)
 	for _, o := range l.LeftOut {
@@ -165,7 +167,8 @@ func TestUnreadableFolderIsNotNamed(t *testing.T) {
 }
 
 func TestLinksDoNotRepeatImages(t *testing.T) {
-	root, outside := tree(t, "normal/1.png|normal/2.png|sick/3.png|.store/4.png"), tree(t, "5.png")
+	root := tree(t, "normal/1.png|normal/2.png|sick/3.png|.store/4.png")
+	outside := tree(t, "5.png")
 	for link, target := range map[string]string{"healthy": "normal", "stored": ".store", "other": outside, "other again": outside} {
 		require.NoError(t, os.Symlink(target, filepath.Join(root, link)))
 	}

@@ -74,7 +74,8 @@ func siblingsOf(names []string) siblings {
 		if match == nil {
 			continue
 		}
-		if parts[match[1]]++; isTraining(match[2]) {
+		parts[match[1]]++
+		if isTraining(match[2]) {
 			training = append(training, match[1])
 		}
 	}
@@ -120,10 +121,12 @@ func haveClassWords(names []string) bool {
 		return false
 	}
 
-	matches, distinct := 0, map[string]bool{}
+	matches := 0
+	distinct := map[string]bool{}
 	for _, name := range names {
 		if match := classWord.FindStringSubmatch(separateWords(name)); match != nil {
-			matches, distinct[Fold(match[2])] = matches+1, true
+			matches++
+			distinct[Fold(match[2])] = true
 		}
 	}
 	// A fifth of the names suffices, since classWord knows only some diagnoses.

@@ -87,7 +87,9 @@ func (w *walker) walk(ctx context.Context, dir string, here *directory) error {
 			return ctx.Err()
 		}
 
-		switch name, why := entry.Name(), whyLitter(entry.Name()); {
+		name := entry.Name()
+		why := whyLitter(entry.Name())
+		switch {
 		case why != "":
 			w.leftOut[why]++
 		case !modes[i].IsDir():
