@@ -96,7 +96,11 @@ func (s *sim) endFault(in *injection, early bool) error {
 	if in.Lie() && in.Lasts > 0 {
 		s.endLie(in.Fault)
 	}
-	if s.ongoing(in.overlaps) != nil {
+	if others := s.ongoing(in.overlaps); others != nil {
+		// The network has one partition at a time, so the latest of those that last takes the place of the one that has ended.
+		if in.Kind == Partition {
+			s.partition(others[len(others)-1].Fault)
+		}
 		return nil
 	}
 

@@ -46,6 +46,12 @@ func TestEveryKindOfFaultTakesADuration(t *testing.T) {
 	}
 }
 
+func TestAPartitionEndsDuringAnotherThatLasts(t *testing.T) {
+	if r, ends := runFaults(t, 0, "partition:a@1", "partition:b@2+1"); !r.Completed || len(ends) != 1 {
+		t.Errorf("completed %v with %d recoveries, want true and 1", r.Completed, len(ends))
+	}
+}
+
 func TestATimedLieEnds(t *testing.T) {
 	if r, _ := runFaults(t, 1, "false-update:a@1:deal+1ms"); r.Aborted != SpoiledSum {
 		t.Errorf("the lie does not cover its first round: %+v", r)
