@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../lib.sh"
 ROUNDS=20
 federation a b c d
-change next "$ROOT/node/rounds/exchange.go" 's/(exchangeProtocol, )n\.cfg\.Study\.Computation\(\)/\19/'
+change next "$ROOT/node/internal/driver/exchange.go" 's/(exchangeProtocol, )n\.study\.Computation/\19/'
 start_all a b c
 HN=$W/next start d
 expect "a names it, and says what to do" yes "$(yes_no within 30 says a "d .*version")"
