@@ -93,6 +93,7 @@ deb() {
   install -D -m 644 LICENSE "$share/doc/hospital-node/copyright"
   cp -r "$work"/manual/* "$share/doc/hospital-node"
   install -D $package/postinst $package/prerm $package/postrm -t "$to/DEBIAN"
+  dated "$to" # first, so that the size leaves out what Python has cached
   cat >"$to/DEBIAN/control" <<END
 Package: hospital-node
 Version: $version
