@@ -210,7 +210,7 @@ func (s *scenario) makeDemoStudy(opt DemoOptions) error {
 		LocalEpochs:  opt.LocalSteps,
 		TestFraction: opt.TestFraction,
 		Seed:         opt.Seed,
-		Deadlines:    demoDeadlines,
+		Deadlines:    deadlinesFor(opt.Faults, demoDeadlines),
 	}, func(string) ([]byte, error) { return taskText, nil })
 }
 

@@ -180,14 +180,19 @@ func (r *manifestReader) pairs(s *scenario) error {
 }
 
 // settings returns the keys of [study]. Deadlines that the manifest leaves out are set, in ticks, to suit hospitals on one machine.
-func (r *manifestReader) settings() study.Study {
+func (r *manifestReader) settings(mode string) study.Study {
 	settings := r.Study
 	settings.Name = cmp.Or(settings.Name, r.Name)
+
+	usual := manifestDeadlines
+	if mode == Process { // the others run in virtual time, where the machine cannot stall
+		usual = deadlinesFor(r.Faults, usual)
+	}
 	d := &settings.Deadlines
-	d.Commit = cmp.Or(d.Commit, 150)
-	d.Deal = cmp.Or(d.Deal, 150)
-	d.Attest = cmp.Or(d.Attest, 75)
-	d.View = cmp.Or(d.View, 25)
+	d.Commit = cmp.Or(d.Commit, usual.Commit)
+	d.Deal = cmp.Or(d.Deal, usual.Deal)
+	d.Attest = cmp.Or(d.Attest, usual.Attest)
+	d.View = cmp.Or(d.View, usual.View)
 	return settings
 }
 
@@ -197,7 +202,7 @@ func (r *manifestReader) makeStudy(s *scenario) error {
 		return r.file.At(errSplitNeedsTable, "split")
 	}
 
-	settings := r.settings()
+	settings := r.settings(s.mode)
 	readTask := func(name string) ([]byte, error) { return os.ReadFile(r.file.Path(name)) }
 	if r.Model != "" {
 		task := DemoOptions{Task: cmp.Or(settings.Task, "synthetic"), Model: r.Model, Scheme: settings.Scheme}

@@ -107,7 +107,7 @@ func (r *manifestReader) asked() Asked {
 // tableStudy returns the study as the nodes get it. Their tables have the population's patients alone, under the dictionary of
 // [cohort.Cohort.DictionaryText].
 func (r *manifestReader) tableStudy(s *scenario) study.Study {
-	settings := r.settings()
+	settings := r.settings(s.mode)
 	settings.Name = cmp.Or(settings.Name, "testnet")
 	settings.Task = ""
 	if s.cohort.Dictionary != nil {

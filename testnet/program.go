@@ -158,7 +158,14 @@ func (x *programTraining) prepare(ctx context.Context) (*scenario, error) {
 		return nil, err
 	}
 
-	settings := study.Study{Name: "demo", Scheme: x.Scheme, Rounds: x.Rounds, Seed: x.Seed, Privacy: x.privacy(), Deadlines: demoDeadlines}
+	settings := study.Study{
+		Name:      "demo",
+		Scheme:    x.Scheme,
+		Rounds:    x.Rounds,
+		Seed:      x.Seed,
+		Privacy:   x.privacy(),
+		Deadlines: deadlinesFor(x.Faults, demoDeadlines),
+	}
 	if err := x.planStudy(ctx, s, settings); err != nil {
 		return nil, err
 	}

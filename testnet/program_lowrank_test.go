@@ -35,8 +35,8 @@ func TestLowRankGradientsUnderEveryScheme(t *testing.T) {
 
 	exact := trainWithRestart(t, "shamir", 40, 60, trainer.Settings{})
 	low := trainWithRestart(t, "shamir", 40, 60, trainer.Settings{Rank: 4})
-	if d := relativeDistance(t, low, exact); d == 0 || d > 0.05 {
-		t.Errorf("the model is %.2g from that of exact sums", d)
+	if d := relativeDistance(t, low, exact); !(d > 0 && d <= 0.05) {
+		t.Errorf("the model is %.2g from that of exact sums, want more than 0 and at most 0.05", d)
 	}
 	others := []string{"masked"}
 	if long.Run() {
@@ -56,8 +56,8 @@ func TestEightBitProjectionsUnderEveryScheme(t *testing.T) {
 	both := trainer.Settings{Rank: 16, Bits: 8}
 	exact := trainWithRestart(t, "masked", 96, 160, trainer.Settings{})
 	low := trainWithRestart(t, "masked", 96, 160, both)
-	if d := relativeDistance(t, low, exact); d == 0 || d > 0.1 {
-		t.Errorf("the model is %.2g from that of exact sums", d)
+	if d := relativeDistance(t, low, exact); !(d > 0 && d <= 0.1) {
+		t.Errorf("the model is %.2g from that of exact sums, want more than 0 and at most 0.1", d)
 	}
 	if !long.Run() {
 		return
@@ -82,8 +82,14 @@ func trainWithRestart(t *testing.T, scheme string, rows, columns int, compressio
 
 	r, err := Train(t.Context(), o, quietOptions())
 	require.NoError(t, err)
-	if slices.Contains(r.Rounds[3].Included, "hospital-2") || len(r.Rounds[6].Included) != 4 {
-		t.Errorf("%s: round 3 sums %v, and round 6 %v", scheme, r.Rounds[3].Included, r.Rounds[6].Included)
+	for _, round := range r.Rounds {
+		want := slices.Clone(o.Names)
+		if round.Round == 3 {
+			want = slices.Delete(want, 1, 2)
+		}
+		if !slices.Equal(round.Included, want) {
+			t.Fatalf("%s: round %d sums %v, want %v", scheme, round.Round, round.Included, want)
+		}
 	}
 	return r.Result.Model
 }

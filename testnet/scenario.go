@@ -62,9 +62,6 @@ type scenario struct {
 	cleanUp        func()        // may be nil
 }
 
-// demoDeadlines are in ticks, for hospitals on one machine.
-var demoDeadlines = study.Deadlines{Commit: 75, Deal: 75, Attest: 50, View: 25}
-
 // newScenario returns a scenario of hospitals in this process, without the rows of a task.
 func newScenario(names []string, scheme string) *scenario {
 	s := &scenario{mode: InProcess, quorumTimeout: quorumWait, t: rig.MaxDropouts(len(names), scheme)}
