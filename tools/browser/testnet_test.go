@@ -18,6 +18,9 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
+// picture redraws the manual's screenshot:
+//
+//	go -C tools test ./browser -run TestPicture/4 -picture ../../docs/figures/testnet.png
 var picture = flag.String("picture", "", "the file to which TestPicture writes the README's picture of the testnet's page")
 
 // livePage is the testnet's page in a browser.
