@@ -13,7 +13,7 @@ import (
 	"consilium/protocol"
 )
 
-// stalling is the workload counting, in which hospital 1 stands still for five seconds before it commits in round 2.
+// stalling is the workload counting, in which hospital 1 stands still for five seconds before it deals in round 2.
 type stalling struct{ counting }
 
 func (*stalling) hookNode(h *hospital, _ *inProcessNode, o *job.Options) {
@@ -21,7 +21,7 @@ func (*stalling) hookNode(h *hospital, _ *inProcessNode, o *job.Options) {
 	o.Rounds = func(ctx context.Context, cfg *rounds.Config) context.Context {
 		ctx = configure(ctx, cfg)
 		cfg.Hooks.BeforePhase = func(ctx context.Context, round uint64, phase protocol.Phase) error {
-			if h.party == 1 && round == 2 && phase == protocol.Commit {
+			if h.party == 1 && round == 2 && phase == protocol.Deal {
 				time.Sleep(5 * time.Second)
 			}
 			return h.beforePhase(ctx, round, phase)
