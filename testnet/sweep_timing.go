@@ -263,11 +263,11 @@ func parseStart(text string) (time.Time, error) {
 // describeAssumptions states the times that a reader might not know were assumed, and the absences that a rate does not count.
 func (r *manifestReader) describeAssumptions(usual sweep.Hospital, s *scenario, trains bool) string {
 	latency, _ := s.links.Between(0, 0)
-	clauses := []string{"a random outage lasts " + shortDuration(usual.Absences.Outage) + " on average"}
+	clauses := []string{"a random outage lasts " + words.ExactDuration(usual.Absences.Outage) + " on average"}
 	if trains {
-		clauses = append(clauses, "a training step takes "+shortDuration(usual.Step))
+		clauses = append(clauses, "a training step takes "+words.ExactDuration(usual.Step))
 	}
-	clauses = append(clauses, fmt.Sprintf("lines have %s and %g Mbit/s", shortDuration(latency), float64(usual.Bandwidth)/1e6))
+	clauses = append(clauses, fmt.Sprintf("lines have %s and %g Mbit/s", words.ExactDuration(latency), float64(usual.Bandwidth)/1e6))
 	text := words.Capital(strings.Join(clauses, "; ")) + "."
 
 	var others []string
@@ -287,9 +287,4 @@ func (r *manifestReader) describeAssumptions(usual sweep.Hospital, s *scenario, 
 		text += " Beside the rates of random outages, the runs follow " + words.And(others) + "."
 	}
 	return text
-}
-
-// shortDuration writes a duration as a flag takes it, such as 4h for 4h0m0s.
-func shortDuration(d time.Duration) string {
-	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(d.String())
 }

@@ -1,9 +1,7 @@
 package proposal
 
 import (
-	"strings"
-	"time"
-
+	"consilium/internal/base/words"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )
@@ -186,7 +184,7 @@ func (s *Study) reasonToEnd(mine *Statement, sight Sight) string {
 		// Without a refusal, only a study that needs all hospitals can end: when all have approved, and the wait for one that is
 		// offline has run out.
 		if s.Whole && mine != nil && mine.Stage == Yes && s.hasApprovals() && !s.allHere(sight) && sight.Waited(s) && !s.awaitsVersions(sight) {
-			return "not all hospitals were connected within " + shortDuration(s.Wait)
+			return "not all hospitals were connected within " + words.ExactDuration(s.Wait)
 		}
 		return ""
 	}
@@ -262,9 +260,4 @@ func (s *Study) awaitsVersions(sight Sight) bool {
 	// It waits if it needs everybody, if the compatible hospitals are too few, or, before it has begun, until its wait has run out.
 	compatible := s.Approved().And(sight.Here).Minus(apart)
 	return s.Whole || compatible.Len() < s.t.Quorum() || !s.canDecrypt(compatible) || !s.Begun() && !sight.Waited(s)
-}
-
-// shortDuration formats d without its trailing zero units: 1h for 1h0m0s.
-func shortDuration(d time.Duration) string {
-	return strings.Replace(strings.Replace(d.String(), "m0s", "m", 1), "h0m", "h", 1)
 }

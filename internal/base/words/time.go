@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -38,6 +39,11 @@ func Duration(seconds float64) string {
 		decimals = 1
 	}
 	return strconv.FormatFloat(size, 'f', decimals, 64) + " " + unit
+}
+
+// ExactDuration writes a setting as a flag takes it, without trailing zero units: "4h" for 4h0m0s.
+func ExactDuration(d time.Duration) string {
+	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(d.String())
 }
 
 // RoughDuration writes an estimated time: "4 s", "12 min", "2.5 h".

@@ -1,6 +1,18 @@
 package words
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
+
+func TestExactDurationKeepsItsValue(t *testing.T) {
+	for _, want := range []string{"30s", "10m", "1h", "1h30m", "10h", "1m30s"} {
+		d, _ := time.ParseDuration(want)
+		if got := ExactDuration(d); got != want {
+			t.Errorf("%v is written as %s, want %s", d, got, want)
+		}
+	}
+}
 
 func TestDurations(t *testing.T) {
 	for _, c := range []struct {
