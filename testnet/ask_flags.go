@@ -236,7 +236,7 @@ func (r *AskReport) Text(d *table.Dictionary) string {
 		fmt.Fprintf(
 			&b,
 			"\nThe hospitals computed on secret shares: any %s nothing. They saw %s over all hospitals, and %s %s.\n",
-			LearnTogether(
+			coalitionLearns(
 				r.Threshold-1,
 			),
 			words.Count(s.Sums, "total"),

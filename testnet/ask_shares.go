@@ -73,7 +73,7 @@ func (q sharedQuestions) summary() string {
 	return fmt.Sprintf("%d hospitals: %s.\n"+
 		"They compute on shares of their %s: any %s nothing. Regressions reveal only %s.\n"+
 		"Nobody may be away.",
-		len(ask.Names), strings.Join(ask.Names, ", "), shared, LearnTogether(ask.privacyThreshold()), revealed)
+		len(ask.Names), strings.Join(ask.Names, ", "), shared, coalitionLearns(ask.privacyThreshold()), revealed)
 }
 
 // privacyThreshold returns how many colluding hospitals learn nothing from their shares: the largest minority, since multiplication on

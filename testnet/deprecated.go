@@ -2,6 +2,7 @@ package testnet
 
 import (
 	"consilium/model"
+	"consilium/protocol/spdz"
 	"consilium/testnet/internal/noisecost"
 )
 
@@ -24,3 +25,18 @@ func NoiseAccuracy(task, folder string, epsilon, share float64, seeds int) (Nois
 //
 // Deprecated: [Progress] chooses the rounds that it prints.
 func Skips(round, rounds uint64) bool { return rounds > 100 && (round+1)%25 != 0 }
+
+// Summed describes the result of a round, in a line.
+//
+// Deprecated: [Progress] prints the rounds.
+func Summed(included []string, unopened string) string { return sumText(included, unopened) }
+
+// LearnTogether returns the subject of a sentence about what that many hospitals learn.
+//
+// Deprecated: it serves only this package's reports.
+func LearnTogether(hospitals int) string { return coalitionLearns(hospitals) }
+
+// SecurityOf names the adversary against which a computation is secure.
+//
+// Deprecated: read c.Passive.
+func SecurityOf(c spdz.Config) string { return securityModel(c) }

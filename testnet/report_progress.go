@@ -194,7 +194,7 @@ func summed(e Event) string {
 	case e.Detail != "" && trainer.SumsMetrics(e.Step):
 		return "no sum, so its metrics are empty"
 	case e.Detail != "" || e.hospitals == nil:
-		return Summed(e.Included, e.Detail)
+		return sumText(e.Included, e.Detail)
 	case len(missing) == 0:
 		return fmt.Sprintf("sum of all %d", len(e.hospitals))
 	case len(missing) <= 3:
@@ -203,8 +203,8 @@ func summed(e Event) string {
 	return fmt.Sprintf("sum of %d of %d", len(e.Included), len(e.hospitals))
 }
 
-// Summed describes the result of a round, in a line.
-func Summed(included []string, unopened string) string {
+// sumText describes the result of a round, in a line.
+func sumText(included []string, unopened string) string {
 	if unopened != "" {
 		return "CAME TO NOTHING, taken again"
 	}

@@ -243,7 +243,7 @@ func (b *demoText) caveat() string {
 		}
 		return fmt.Sprintf("Each hospital saw the numbers of patients, %s means and standard deviations, the range checks and the "+
 			"model; from the shares any %s nothing, and a deviation from the protocol %s (docs/spdz.md).",
-			moments, LearnTogether(s.Threshold), deviation)
+			moments, coalitionLearns(s.Threshold), deviation)
 	}
 
 	e := b.exposure

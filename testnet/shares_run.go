@@ -292,7 +292,7 @@ func (r *sharesRun) reshare() error {
 	n.emit(Event{
 		Round:  n.latestRound,
 		What:   Regrouped,
-		Detail: fmt.Sprintf("%s: any %s nothing", strings.Join(c.names(), ", "), LearnTogether(threshold)),
+		Detail: fmt.Sprintf("%s: any %s nothing", strings.Join(c.names(), ", "), coalitionLearns(threshold)),
 	})
 	n.signal()
 	return nil

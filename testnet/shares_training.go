@@ -59,19 +59,19 @@ func (t *sharedTraining) threshold() int { return t.plan.Threshold + 1 }
 
 func (t *sharedTraining) summary() string {
 	return strings.TrimSpace(fmt.Sprintf("%s\nScheme %s, %s: rows are secret-shared, any %s nothing, %s open in the end.\n%s",
-		t.headline(t.describeModel()), t.study.Scheme, SecurityOf(t.plan.Config()), LearnTogether(t.plan.Threshold), t.plan.Reveal, t.cost))
+		t.headline(t.describeModel()), t.study.Scheme, securityModel(t.plan.Config()), coalitionLearns(t.plan.Threshold), t.plan.Reveal, t.cost))
 }
 
-// LearnTogether returns the subject of a sentence about what that many hospitals learn.
-func LearnTogether(hospitals int) string {
+// coalitionLearns returns the subject of a sentence about what that many hospitals learn.
+func coalitionLearns(hospitals int) string {
 	if hospitals == 1 {
 		return "one hospital learns"
 	}
 	return fmt.Sprintf("%d hospitals together learn", hospitals)
 }
 
-// SecurityOf says against which hospitals a computation is secure.
-func SecurityOf(c spdz.Config) string {
+// securityModel says against which hospitals a computation is secure.
+func securityModel(c spdz.Config) string {
 	if c.Passive {
 		return "passive"
 	}
@@ -185,7 +185,7 @@ func (t *sharedTraining) replay(n *network, v *verdict) error {
 func (t *sharedTraining) amendReport(n *network, report *Report) {
 	r := t.seen
 	s := &SharesResult{
-		Security:     SecurityOf(r.plan.Config()),
+		Security:     securityModel(r.plan.Config()),
 		Reveal:       r.plan.Reveal,
 		Threshold:    r.plan.Threshold,
 		Hospitals:    n.committee.names(),

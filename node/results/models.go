@@ -13,7 +13,6 @@ import (
 	"consilium/model/report"
 	"consilium/model/table"
 	"consilium/node/internal/modelfile"
-	"consilium/node/study"
 	"consilium/node/trainer"
 )
 
@@ -74,17 +73,6 @@ type Trained struct {
 
 	Folder string // name of the study's folder in the home; empty in results of release 0.2.0
 	Number int    // of the hospital, or 0
-}
-
-// Program writes the shared tensors that a program trained, and the program. Fixed tensors and a hospital's own are left out.
-func Program(folder string, s *study.Study, state []byte) error {
-	// Without a study's folder and a hospital's number, WriteProgram copies no tensors of a hospital's own.
-	return modelfile.WriteProgram(folder, s, state, "", 0)
-}
-
-// Tensors writes the model that a program has trained, as safetensors.
-func Tensors(folder string, b *trainer.Bundle, r *trainer.Result) error {
-	return modelfile.Write(filepath.Join(folder, TensorsFile), b, r.Model)
 }
 
 // Course writes the chosen model of a program's training and, if that is not the last one, the last.

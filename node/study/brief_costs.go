@@ -12,14 +12,6 @@ import (
 
 // This file has the sentences on collusion, dropouts and running time that a study's brief shares with the commands and the testnet.
 
-// Number writes a count up to twelve as a word.
-func Number(n int) string {
-	if n < 0 || n > 12 {
-		return fmt.Sprint(n)
-	}
-	return words.Number(n)
-}
-
 // Thousands writes a count with commas: 1,552.
 func Thousands(n int) string { return words.Thousands(n) }
 
