@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"time"
 
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
 	coreconnmgr "github.com/libp2p/go-libp2p/core/connmgr"
@@ -177,7 +178,7 @@ func (h *Hospital) initHost(proxy *webProxy) error {
 		return err
 	}
 
-	h.gater = &rosterGater{members: h.members, proxy: proxy, dialable: h.hasAddress}
+	h.gater = &rosterGater{members: h.members, proxy: proxy, addresses: h.addressesOf, quicHeadStart: h.quicHeadStart}
 	h.refusals.count = make([]int, h.Parties()+1)
 	h.peers = newPeerManager(h)
 
@@ -263,6 +264,15 @@ func StudyDir(home string, study protocol.Hash) string {
 
 // Life returns a context that ends when the hospital is closed.
 func (h *Hospital) Life() context.Context { return h.ctx }
+
+// sleep waits for a time, and returns false if the hospital is closed first.
+func (h *Hospital) sleep(d time.Duration) bool {
+	select {
+	case <-h.ctx.Done():
+	case <-time.After(d):
+	}
+	return h.ctx.Err() == nil
+}
 
 // Parties returns how many hospitals the federation has.
 func (h *Hospital) Parties() int { return len(h.Roster.Members) }

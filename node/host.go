@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"github.com/libp2p/go-libp2p"
 	coreconnmgr "github.com/libp2p/go-libp2p/core/connmgr"
@@ -17,6 +18,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/transport"
+	"github.com/libp2p/go-libp2p/p2p/host/peerstore/pstoremem"
 	"github.com/libp2p/go-libp2p/p2p/muxer/yamux"
 	"github.com/libp2p/go-libp2p/p2p/net/connmgr"
 	"github.com/libp2p/go-libp2p/p2p/net/swarm"
@@ -62,11 +64,14 @@ func peerID(key ed25519.PublicKey) (peer.ID, error) {
 // rosterGater is the connection gater. It admits the members of the roster and the current guests, and nobody else. libp2p
 // consults it before each dial and after each handshake.
 type rosterGater struct {
-	members  *members
-	proxy    *webProxy                 // nil: none
-	dialable func(protocol.Party) bool // whether a member has an address; nil: all have
-	guests   atomic.Pointer[map[peer.ID]bool]
-	blocked  atomic.Pointer[protocol.Set] // hospitals cut off by a simulated partition
+	members *members
+	proxy   *webProxy // nil: none
+	guests  atomic.Pointer[map[peer.ID]bool]
+	blocked atomic.Pointer[protocol.Set] // hospitals cut off by a simulated partition
+
+	// These are nil in a Lobby.
+	addresses     func(protocol.Party) []multiaddr.Multiaddr // at which a member may be dialled
+	quicHeadStart func() time.Duration
 }
 
 var _ coreconnmgr.ConnectionGater = (*rosterGater)(nil)
@@ -96,10 +101,10 @@ func (g *rosterGater) admitsPeer(p peer.ID) bool {
 // InterceptPeerDial allows dials to members and guests.
 func (g *rosterGater) InterceptPeerDial(p peer.ID) bool { return g.admitsPeer(p) }
 
-// InterceptAddrDial also refuses addresses that would bypass a mandatory proxy, and all addresses of a member that has signed none:
-// libp2p would dial those that the member has claimed in the identify protocol. Circuits and punched holes do not pass here.
+// InterceptAddrDial also refuses addresses that would bypass a mandatory proxy, and all addresses of a member that has signed none,
+// for the hosts of Options.NewHost, which lack a signedPeerstore. Circuits and punched holes do not pass here.
 func (g *rosterGater) InterceptAddrDial(p peer.ID, a multiaddr.Multiaddr) bool {
-	if party := g.members.parties[p]; party != 0 && g.dialable != nil && !g.dialable(party) {
+	if party := g.members.parties[p]; party != 0 && g.addresses != nil && len(g.addresses(party)) == 0 {
 		return false
 	}
 	return g.admitsPeer(p) && !g.proxy.bypassedBy(a)
@@ -147,8 +152,13 @@ func newHost(key crypto.PrivKey, g *rosterGater, relays bool, sent metrics.Repor
 		resolver = libp2p.MultiaddrResolver(timeoutResolver{swarm.ResolverFromMaDNS{Resolver: madns.DefaultResolver}})
 	}
 
+	peers, err := pstoremem.NewPeerstore()
+	if err != nil {
+		return nil, err
+	}
+
 	return libp2p.New(
-		libp2p.Identity(key), libp2p.NoListenAddrs, resolver,
+		libp2p.Identity(key), libp2p.NoListenAddrs, resolver, libp2p.Peerstore(signedPeerstore{peers, g}),
 		libp2p.Security(libp2ptls.ID, func() *tlsTransport { return security }),
 		libp2p.Muxer(yamux.ID, yamux.DefaultTransport), libp2p.Muxer(bulkMuxerID, bulkMuxer(false)),
 		libp2p.Transport(func(u transport.Upgrader, r network.ResourceManager) (transport.Transport, error) {
@@ -159,7 +169,7 @@ func newHost(key crypto.PrivKey, g *rosterGater, relays bool, sent metrics.Repor
 			}
 			return &proxyTransport{direct, proxy, guard.upgrader, r}, nil
 		}), libp2p.Transport(quic.NewTransport, quic.WithTLSIdentityOption(timelessCertificate())),
-		libp2p.WithDialTimeout(dialTimeout), libp2p.SwarmOpts(swarm.WithDialTimeoutLocal(dialTimeout)),
+		libp2p.WithDialTimeout(dialTimeout), libp2p.SwarmOpts(swarm.WithDialTimeoutLocal(dialTimeout), swarm.WithDialRanker(g.rankDials)),
 		// libp2p's black hole detection would block UDP or IPv6 for all hospitals after failures with some.
 		libp2p.UDPBlackHoleSuccessCounter(nil), libp2p.IPv6BlackHoleSuccessCounter(nil),
 		libp2p.ConnectionGater(guard), libp2p.ConnectionManager(connections), libp2p.ResourceManager(guard),

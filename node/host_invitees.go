@@ -85,6 +85,8 @@ func (l *Lobby) Call(ctx context.Context, key ed25519.PublicKey, address string)
 	if s, ok := l.Host.Network().(*swarm.Swarm); ok {
 		s.Backoff().Clear(id) // the caller has a backoff of its own
 	}
+	l.Host.Peerstore().ClearAddrs(id) // those that the peer has listed in the identify protocol
+
 	var stream network.Stream
 	if err = l.Host.Connect(ctx, at); err == nil {
 		if stream, err = l.Host.NewStream(ctx, id, JoinProtocol); err == nil {

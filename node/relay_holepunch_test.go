@@ -178,8 +178,29 @@ func TestClaimedAddressesAreNotDialled(t *testing.T) {
 	}
 
 	claimed := peer.AddrInfo{ID: pair[1].Host.ID(), Addrs: pair[1].Host.Addrs()}
-	if err := pair[0].Host.Connect(t.Context(), claimed); !errors.Is(err, swarm.ErrNoGoodAddresses) {
+	if err := pair[0].Host.Connect(t.Context(), claimed); !errors.Is(err, swarm.ErrNoAddresses) {
 		t.Errorf("a dial to %v ends with %v", claimed.Addrs, err)
+	}
+}
+
+// TestOnlySignedAddressesAreDialled: a member lists all its listeners in the identify protocol, and has signed only the first.
+func TestOnlySignedAddressesAreDialled(t *testing.T) {
+	f := nodetest.Honest(t, 3)
+	o := f.Options(0)
+	o.Listen = []string{"/ip4/127.0.0.1/tcp/0", "/ip4/127.0.0.1/udp/0/quic-v1"}
+	o.Dial = func(protocol.Party) []string { return nil }
+	member := listen(t, f, 0, o)
+	defer member.Close()
+
+	signed := member.Addresses()[:1]
+	o = f.Options(1)
+	o.Dial = func(p protocol.Party) []string { return map[protocol.Party][]string{1: signed}[p] }
+	h := listen(t, f, 1, o)
+	defer h.Close()
+
+	await.Until(t, "the member is identified", func() bool { return h.VersionOf(1) != "" })
+	if known := h.Host.Peerstore().Addrs(member.Host.ID()); len(known) != 1 || known[0].String() != signed[0] {
+		t.Errorf("libp2p would dial %v, want %v", known, signed)
 	}
 }
 
