@@ -1,10 +1,13 @@
-package node
+package node_test
 
 import (
 	"context"
 	"testing"
 	"testing/synctest"
+	"time"
 
+	pubsub "github.com/libp2p/go-libp2p-pubsub"
+	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -12,50 +15,95 @@ import (
 	"github.com/multiformats/go-multiaddr"
 
 	"consilium/internal/test/require"
+	"consilium/node"
+	"consilium/node/nodetest"
 )
 
-// directHost has one direct connection, and keeps the stream handler that it is given.
-type directHost struct {
-	host.Host
-	handle network.StreamHandler
+// subscriber is one end of a topic.
+type subscriber struct {
+	topic *pubsub.Topic
+	sub   *pubsub.Subscription
 }
 
-type directStream struct{ network.Stream }
-
-type directConn struct{ network.Conn }
-
-func (h *directHost) SetStreamHandler(_ libp2p.ID, handle network.StreamHandler) { h.handle = handle }
-
-func (*directHost) NewStream(context.Context, peer.ID, ...libp2p.ID) (network.Stream, error) {
-	return directStream{}, nil
+func subscribe(t *testing.T, router *pubsub.PubSub, name string) subscriber {
+	topic, err := router.Join(name)
+	require.NoError(t, err)
+	sub, err := topic.Subscribe()
+	require.NoError(t, err)
+	return subscriber{topic, sub}
 }
 
-func (directStream) Conn() network.Conn { return directConn{} }
-func (directConn) RemotePeer() peer.ID  { return "member" }
-
-func (directConn) RemoteMultiaddr() multiaddr.Multiaddr {
-	return multiaddr.StringCast("/ip4/127.0.0.1/udp/1/quic-v1")
-}
-
-func TestSubscriptionsAreReadAfterPubsubHasLeftTheCircuit(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		inner := new(directHost)
-		read := make(chan struct{}, 1)
-		m := &migratingHost{Host: inner, hospital: &Hospital{ctx: t.Context()}}
-		m.SetStreamHandler(GossipProtocol, func(network.Stream) { read <- struct{}{} })
-		m.relayed.Store(peer.ID("member"), make(chan struct{}))
-
-		go inner.handle(directStream{})
-		synctest.Wait()
-		if len(read) > 0 {
-			t.Fatal("the member's subscriptions were read while pubsub was still to forget them")
+// reaches publishes a text that has not been published before, and reports whether it arrives. It needs virtual time.
+func (s subscriber) reaches(t *testing.T, other subscriber, text string) bool {
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+	defer cancel()
+	require.NoError(t, s.topic.Publish(ctx, []byte(text)))
+	for {
+		if m, err := other.sub.Next(ctx); err != nil || string(m.Data) == text {
+			return err == nil
 		}
+	}
+}
 
-		_, err := m.NewStream(t.Context(), "member", GossipProtocol)
+// endGossipStreams resets a host's outbound streams of pubsub, as the loss of one of several connections does.
+func endGossipStreams(h host.Host) {
+	for _, c := range h.Network().Conns() {
+		for _, s := range c.GetStreams() {
+			if s.Protocol() == node.GossipProtocol && s.Stat().Direction == network.DirOutbound {
+				_ = s.Reset()
+			}
+		}
+	}
+}
+
+func TestSubscriptionsOutliveTheirStreams(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := watchFederation(t, 3)
+		first := subscribe(t, w.all[0].Gossip, "kept")
+		second := subscribe(t, w.all[1].Gossip, "kept")
+		left := subscribe(t, w.all[0].Gossip, "left")
+		time.Sleep(time.Second)
+		left.sub.Cancel()
+
+		for range pubsub.MaxBackoffAttempts + 1 { // after which pubsub itself would open no more
+			endGossipStreams(w.all[0].Host)
+			time.Sleep(3 * time.Second)
+		}
+		if there, back := first.reaches(t, second, "there"), second.reaches(t, first, "back"); !there || !back {
+			t.Errorf("h1 reaches h2: %v, and h2 reaches h1: %v", there, back)
+		}
+		if peers := w.all[1].Gossip.ListPeers("left"); len(peers) > 0 {
+			t.Errorf("%v still subscribe to a topic that they have left", peers)
+		}
+	})
+}
+
+// The library's own router, like releases up to 0.5.0, forgets a peer's subscriptions when its stream to that peer ends.
+func TestSubscriptionsAreRepeatedToAPeerThatForgets(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := nodetest.Honest(t, 3)
+		f.Simulate()
+		h := listen(t, f, 0, f.Options(0))
+		defer h.Close()
+
+		key, err := crypto.UnmarshalEd25519PrivateKey(f.Identities[1].Private())
 		require.NoError(t, err)
-		synctest.Wait()
-		if len(read) == 0 {
-			t.Error("they were not read after pubsub had opened its next stream")
+		released, err := f.Host(key, nil)
+		require.NoError(t, err)
+		defer released.Close()
+		require.NoError(t, released.Network().Listen(multiaddr.StringCast(nodetest.VirtualAddress(1))))
+		router, err := pubsub.NewFloodsubWithProtocols(t.Context(), released, []libp2p.ID{node.GossipProtocol},
+			pubsub.WithMessageSignaturePolicy(pubsub.StrictNoSign))
+		require.NoError(t, err)
+
+		receiver := subscribe(t, h.Gossip, "topic")
+		sender := subscribe(t, router, "topic")
+		require.NoError(t, released.Connect(t.Context(), peer.AddrInfo{ID: h.Host.ID(), Addrs: h.Host.Network().ListenAddresses()}))
+		time.Sleep(time.Second)
+		endGossipStreams(released)
+		time.Sleep(time.Second)
+		if !sender.reaches(t, receiver, "post") {
+			t.Error("the peer no longer sends to this hospital")
 		}
 	})
 }

@@ -232,7 +232,7 @@ func (b *punchBackoff) postpone() {
 }
 
 // leaveCircuits moves pubsub to a new direct connection. Other streams are short, and libp2p opens the next ones there by itself,
-// but pubsub would keep its one stream for as long as the circuit lasts. It reopens a stream that is reset.
+// but pubsub would keep its one stream for as long as the circuit lasts. A migratingStream replaces one that is reset.
 func (h *Hospital) leaveCircuits(direct network.Conn) {
 	if isRelayed(direct) || h.PartyOf(direct.RemotePeer()) == 0 {
 		return

@@ -17,9 +17,12 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node"
 
+	pb "github.com/libp2p/go-libp2p-pubsub/pb"
 	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/libp2p/go-libp2p/core/network"
 	libp2p "github.com/libp2p/go-libp2p/core/protocol"
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
 
 	"consilium/internal/test/long"
 	"consilium/protocol"
@@ -103,8 +106,8 @@ func TestPartitionHeals(t *testing.T) {
 	})
 }
 
-// "Permanent one-way silence": the stream that carries gossip is reset while its
-// connection lives. The sender forgets the receiver for ever, and publishing
+// "Permanent one-way silence": the sender has forgotten the receiver's
+// subscription while their connection lives, and publishing
 // goes on without an error. The watchdog must notice and connect anew.
 func TestWatchdogCuresOneWaySilence(t *testing.T) {
 	virtually(t, 3, plan{Rounds: 1, Tick: 100 * time.Millisecond}, func(t *testing.T, f *federation) {
@@ -129,10 +132,15 @@ func TestWatchdogCuresOneWaySilence(t *testing.T) {
 		if !reaches() {
 			t.Fatal("gossip does not reach hospital 2 in the first place")
 		}
+
+		// Behind the back of its pubsub, hospital 2 tells hospital 1 that it has left the topic.
+		leave, err := proto.Marshal(&pb.RPC{Subscriptions: []*pb.RPC_SubOpts{{Topicid: new(topicName(nodes[1])), Subscribe: new(false)}}})
+		require.NoError(t, err)
 		for _, c := range f.Hospital(1).Host.Network().ConnsToPeer(f.Hospital(1).PeerID(1)) {
 			for _, s := range c.GetStreams() {
-				if s.Protocol() == node.GossipProtocol && s.Stat().Direction == network.DirInbound {
-					_ = s.Reset()
+				if s.Protocol() == node.GossipProtocol && s.Stat().Direction == network.DirOutbound {
+					_, err := s.Write(protowire.AppendBytes(nil, leave))
+					require.NoError(t, err)
 				}
 			}
 		}
