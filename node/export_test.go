@@ -38,3 +38,5 @@ func (h *Hospital) CountAsPublic(address string) bool {
 	}
 	return h.holePuncher != nil
 }
+
+var WatchedBy = watchedBy

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
@@ -45,8 +46,10 @@ type peerManager struct {
 	incompatible  []string                // by party: the last result of checkCompatibility
 	watchers      []*func(protocol.Party) // called at each new connection
 	redial        []chan struct{}         // by party: signalled when a connection is lost, to dial again
+	pruning       []atomic.Bool           // by party: pruneDuplicates is under way
 	dials         *Turns
 	detector      *failureDetector
+	statusDue     chan struct{} // see refreshStatus
 
 	notifyMu sync.Mutex // keeps the calls of Options.Connected in order
 }
@@ -67,8 +70,10 @@ func newPeerManager(h *Hospital) *peerManager {
 		clockOffset:   make([]*time.Duration, size),
 		clockMeasured: make([]time.Time, size),
 		redial:        make([]chan struct{}, size),
+		pruning:       make([]atomic.Bool, size),
 		dials:         cmp.Or(h.options.Dials, NewDials()),
 		detector:      &failureDetector{hospital: h},
+		statusDue:     make(chan struct{}, 1),
 	}
 
 	for i := range p.redial {
@@ -85,19 +90,30 @@ func (p *peerManager) start() {
 
 	h.Host.Network().Notify(&network.NotifyBundle{
 		ConnectedF: func(_ network.Network, c network.Conn) {
+			party := h.PartyOf(c.RemotePeer())
+			if party == 0 {
+				return // a guest
+			}
 			h.leaveCircuits(c)
-			p.connected(h.PartyOf(c.RemotePeer()))
+			p.detector.check(protocol.NewSet(party)) // its earlier connections may be from before a restart
+			p.pruneDuplicates(party)
+			p.connected(party)
 		},
 		DisconnectedF: func(_ network.Network, c network.Conn) {
 			party := h.PartyOf(c.RemotePeer())
-			if isDirectQUIC(c) {
+			if party == 0 {
+				return
+			}
+			if h.bulk.endsWith(party, c) {
 				h.Go(func() { h.bulk.drop(party) }) // closing may block on a full line
 			}
 			p.disconnected(party)
+			p.redialAfterLoss(party, c)
 		},
 	})
 
 	for _, party := range h.Connected() { // these connected before the notifications began
+		p.pruneDuplicates(party)
 		p.notifyWatchers(party)
 	}
 	p.notifyConnected()
@@ -110,12 +126,8 @@ func (p *peerManager) start() {
 	}
 }
 
-// connected clears what was recorded about a member's absence, and notifies the watchers. It ignores guests, who are party 0.
+// connected clears what was recorded about a member's absence, and notifies the watchers.
 func (p *peerManager) connected(party protocol.Party) {
-	if party == 0 {
-		return
-	}
-
 	p.mu.Lock()
 	p.lost[party] = time.Time{}
 	p.dialFailure[party] = ""
@@ -138,10 +150,6 @@ func (p *peerManager) notifyWatchers(party protocol.Party) {
 }
 
 func (p *peerManager) disconnected(party protocol.Party) {
-	if party == 0 {
-		return
-	}
-	defer p.signal(party) // also when one of several connections is lost
 	if p.hospital.IsConnected(party) {
 		return
 	}
@@ -154,6 +162,25 @@ func (p *peerManager) disconnected(party protocol.Party) {
 
 	p.hospital.Logger.Debug("disconnected", "hospital", p.hospital.Name(party))
 	p.notifyConnected()
+	if p.detector.fellSilent(party) {
+		p.hospital.refreshStatus()
+	}
+}
+
+// redialAfterLoss wakes the dialling loop of a member that has lost a connection, also one of several. The side that had dialled it goes
+// first, since it is known to get through.
+func (p *peerManager) redialAfterLoss(party protocol.Party, lost network.Conn) {
+	h := p.hospital
+	if lost.Stat().Direction == network.DirOutbound || h.relayClient != nil {
+		p.signal(party)
+		return
+	}
+
+	h.Go(func() {
+		if h.sleep(h.Every(dialDelay)) {
+			p.signal(party)
+		}
+	})
 }
 
 // notifyConnected passes the connected hospitals to Options.Connected, if that is set.

@@ -89,6 +89,12 @@ func (b *bulkConns) quicConn(p protocol.Party) network.Conn {
 	return nil
 }
 
+// endsWith reports whether the bulk connections with a member end with a connection that has closed. They outlive a later duplicate.
+func (b *bulkConns) endsWith(p protocol.Party, closed network.Conn) bool {
+	main := b.quicConn(p)
+	return isDirectQUIC(closed) && (main == nil || !main.Stat().Opened.Before(closed.Stat().Opened))
+}
+
 func isDirectQUIC(c network.Conn) bool { return !isRelayed(c) && isQUIC(c.RemoteMultiaddr()) }
 
 // dialledConn returns the connection for downloads from a member. If there is none, it returns nil and dials in the background.

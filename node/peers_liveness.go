@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"errors"
-	"io"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -44,6 +43,10 @@ const (
 // connection for the sake of another, so a suspicion is put to other members first, much like the indirect probes of SWIM (Das,
 // Gupta and Motivala 2002). A witness that lies can only keep a dead connection open until its transport gives up, or withhold its
 // own objection.
+//
+// As in SWIM, the upkeep does not grow with the pairs. A large federation's hospital watches only a few members all the time, and
+// reports those that are late (peers_suspicion.go). It watches any other while that owes an answer, is reported, or is awaited by
+// a round.
 type failureDetector struct {
 	hospital *Hospital
 	polling  atomic.Bool // witnesses are being asked
@@ -57,13 +60,17 @@ type failureDetector struct {
 type activity struct {
 	party                    protocol.Party
 	received, sent           uint64 // bytes, at the last tick
-	silentTicks, unsentTicks int    // since each has changed
+	silentTicks, unsentTicks int    // since each has changed, without the ticks at which the connection was idle and unwatched
+	quietTicks               int    // since received has changed, with those ticks
+	awaited                  bool   // it is watched until something arrives
+	reported                 bool   // the others know of the present silence
 }
 
 // start registers the handler for probes, and watches the connections until the hospital is closed.
 func (d *failureDetector) start() {
 	h := d.hospital
 	streams.Handle(h.Host, livenessProtocol, streams.Members(h), d.serve)
+	streams.Handle(h.Host, suspicionProtocol, streams.Members(h), d.receiveReport)
 	h.Go(func() {
 		tick := time.NewTicker(livenessTick)
 		defer tick.Stop()
@@ -80,75 +87,118 @@ func (d *failureDetector) start() {
 
 // tick asks quiet connections for a sign of life, and starts a poll about those that have been silent for too long.
 func (d *failureDetector) tick() {
-	idle, halfIdle, suspects := d.observe()
-	for _, c := range idle {
+	due := d.observe()
+	for _, c := range due.idle {
 		d.hospital.Go(func() { ping(c) })
 	}
-	for _, c := range halfIdle {
+	for _, c := range due.halfIdle {
 		d.hospital.Go(func() { _, _ = d.probe(c, probeTimeout) }) // only the traffic matters
 	}
+	if due.late.Len() > 0 {
+		d.report(due.late)
+	}
 
-	if len(suspects) > 0 && d.polling.CompareAndSwap(false, true) {
+	if len(due.suspects) > 0 && d.polling.CompareAndSwap(false, true) {
 		d.hospital.Go(func() {
 			defer d.polling.Store(false)
-			d.closeIfConfirmed(suspects)
+			d.closeIfConfirmed(due.suspects)
 		})
 	}
 }
 
-// observe updates the activity of all connections to members. Of those that are due for a sign of life, idle ones have been quiet in
-// both directions, and halfIdle ones in only one.
-func (d *failureDetector) observe() (idle, halfIdle, suspects []network.Conn) {
-	h := d.hospital
-	open := h.Host.Network().Conns()
+// findings is what one tick has to act on.
+type findings struct {
+	idle     []network.Conn // due for a sign of life, and quiet in both directions
+	halfIdle []network.Conn // due, and quiet in only one
+	suspects []network.Conn
+	late     protocol.Set // to be reported
+}
 
+// observe updates the activity of all connections to members.
+func (d *failureDetector) observe() (due findings) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	before := d.conns
-	seen := protocol.Set{}
-	d.conns = make(map[network.Conn]*activity, len(open))
-	for _, c := range open {
-		a := before[c]
-		if a == nil {
-			a = &activity{party: h.PartyOf(c.RemotePeer())}
+	h := d.hospital
+	connected := d.track(h.Host.Network().Conns())
+	watched := watchedBy(h.Self, connected)
+
+	for c, a := range d.conns {
+		received, sent := h.transportBytes(c)
+		if !a.update(received, sent, watched.Has(a.party)) {
+			continue
 		}
-		if a.party == 0 {
-			continue // a guest
-		}
-		a.update(h.transportBytes(c))
-		d.conns[c] = a
-		seen.Add(a.party)
 
 		// The receiver of a long transfer over TCP probes too: the sender sees no acknowledgements, and its own probes are queued
 		// behind its data. So a probe is due every probeTicks while either direction is idle.
 		switch ticks := max(a.silentTicks, a.unsentTicks); {
 		case ticks == probeTicks && min(a.silentTicks, a.unsentTicks) >= probeTicks-1: // the last answer may have come a tick later
-			idle = append(idle, c)
+			due.idle = append(due.idle, c)
 		case ticks > 0 && ticks%probeTicks == 0:
-			halfIdle = append(halfIdle, c)
+			due.halfIdle = append(due.halfIdle, c)
 		}
 		if a.silentTicks >= suspectTicks {
-			suspects = append(suspects, c)
+			due.suspects = append(due.suspects, c)
+		}
+
+		// In a small federation everybody notices by itself.
+		if watched != connected && watched.Has(a.party) && !a.reported && a.isLate(c) {
+			a.reported = true
+			due.late.Add(a.party)
 		}
 	}
 
 	// Members without a connection keep their last verdict, which fellSilent reports. The others are judged afresh.
-	d.silent = d.silent.Or(seen).Minus(d.heardWithin(overdueTicks))
-	return idle, halfIdle, suspects
+	d.silent = d.silent.Or(connected).Minus(d.silentLessThan(overdueTicks))
+	return due
 }
 
-// update advances both counts of ticks by one, and resets the count of each direction in which bytes have moved.
-func (a *activity) update(received, sent uint64) {
+// track makes d.conns the open connections to members, and returns those members. The caller holds d.mu.
+func (d *failureDetector) track(open []network.Conn) (connected protocol.Set) {
+	before := d.conns
+	d.conns = make(map[network.Conn]*activity, len(open))
+	for _, c := range open {
+		a := before[c]
+		if a == nil {
+			a = &activity{party: d.hospital.PartyOf(c.RemotePeer())}
+		}
+		if a.party != 0 { // no guest
+			d.conns[c] = a
+			connected.Add(a.party)
+		}
+	}
+	return connected
+}
+
+// update advances the counts of ticks by one, and resets the count of each direction in which bytes have moved. It returns false for
+// an idle connection that nobody waits for.
+func (a *activity) update(received, sent uint64, watched bool) bool {
+	heard := received != a.received
+	spoke := sent != a.sent
+	a.received = received
+	a.sent = sent
+	a.quietTicks++
+	a.awaited = !heard && (a.awaited || spoke)
+	if !watched && !heard && !a.awaited {
+		return false
+	}
+
 	a.silentTicks++
-	if received != a.received {
-		a.received = received
+	if heard {
 		a.silentTicks = 0
+		a.quietTicks = 0
+		a.reported = false
 	}
 	a.unsentTicks++
-	if sent != a.sent {
-		a.sent = sent
+	if spoke {
 		a.unsentTicks = 0
 	}
+	return true
+}
+
+// isLate reports whether the answer to a ping should have come. Allowing for the round-trip time keeps a distant or overloaded member
+// from being reported again and again.
+func (a *activity) isLate(c network.Conn) bool {
+	return a.silentTicks >= lateTicks && a.silentTicks >= lateTicks+int(lateRTTs*roundTripTime(c)/livenessTick)
 }
 
 // transportBytes returns how many bytes a connection to a member has received and sent below its streams. A member's TCP
@@ -162,8 +212,8 @@ func (h *Hospital) transportBytes(c network.Conn) (received, sent uint64) {
 	return count.received.Load(), count.sent.Load()
 }
 
-// heardWithin returns the members from which something has arrived in the last ticks. The caller holds d.mu.
-func (d *failureDetector) heardWithin(ticks int) (set protocol.Set) {
+// silentLessThan returns the members with a connection that has not been silent for so many ticks. The caller holds d.mu.
+func (d *failureDetector) silentLessThan(ticks int) (set protocol.Set) {
 	for _, a := range d.conns {
 		if a.silentTicks < ticks {
 			set.Add(a.party)
@@ -190,7 +240,7 @@ func (d *failureDetector) closeIfConfirmed(suspects []network.Conn) {
 	for _, c := range suspects {
 		d.mu.Lock()
 		a := d.conns[c]
-		audible := d.heardWithin(suspectTicks)
+		audible := d.silentLessThan(suspectTicks)
 		stillSilent := a != nil && a.silentTicks >= suspectTicks
 		d.mu.Unlock()
 
@@ -219,6 +269,12 @@ func (d *failureDetector) chooseWitnesses(suspects []network.Conn) []network.Con
 	}
 
 	rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
+
+	// One that is overdue may have died with the suspects, and would make the poll wait for its timeout.
+	isOverdue := func(c network.Conn) bool { return d.conns[c].silentTicks >= overdueTicks }
+	if prompt := slices.DeleteFunc(slices.Clone(others), isOverdue); len(prompt) >= maxWitnesses {
+		others = prompt
+	}
 	return append(own, others[:min(len(others), maxWitnesses)]...)
 }
 
@@ -241,8 +297,8 @@ func (d *failureDetector) poll(witnesses []network.Conn) (answered, heard protoc
 	return answered, heard
 }
 
-// ping sends one packet, which the transport at the other end answers. That costs a fraction of a probe's stream, and a federation
-// has n² idle connections. It would not do for a busy one, because yamux sends no ping while an earlier one is unanswered. A ping
+// ping sends one packet, which the transport at the other end answers. That costs a fraction of a probe's stream.
+// It would not do for a busy one, because yamux sends no ping while an earlier one is unanswered. A ping
 // that fails is followed by a probe.
 func ping(c network.Conn) {
 	if conn := (*quic.Conn)(nil); c.As(&conn) {
@@ -266,33 +322,19 @@ func (d *failureDetector) probe(c network.Conn, timeout time.Duration) (audible 
 	}
 	defer s.Close()
 	defer context.AfterFunc(ctx, func() { _ = s.Reset() })()
-
-	var bitmap [protocol.MaxParties / 8]byte
-	if _, err := io.ReadFull(s, bitmap[:]); err != nil {
-		return audible, err
-	}
-	for i := range d.hospital.Parties() {
-		if bitmap[i/8]>>(i%8)&1 == 1 {
-			audible.Add(protocol.Party(i + 1))
-		}
-	}
-	return audible, nil
+	return readMembers(s, d.hospital.Parties())
 }
 
 // serve handles a stream of livenessProtocol.
 func (d *failureDetector) serve(s network.Stream, _ streams.Caller) {
+	var heard protocol.Set
 	d.mu.Lock()
-	audible := d.heardWithin(suspectTicks)
+	for _, a := range d.conns {
+		if a.quietTicks < suspectTicks {
+			heard.Add(a.party)
+		}
+	}
 	d.mu.Unlock()
 
-	var bitmap [protocol.MaxParties / 8]byte
-	for _, p := range audible.Parties() {
-		bitmap[(p-1)/8] |= 1 << ((p - 1) % 8)
-	}
-	_ = s.SetDeadline(time.Now().Add(probeTimeout))
-	if _, err := s.Write(bitmap[:]); err != nil {
-		_ = s.Reset()
-		return
-	}
-	_ = s.Close()
+	sendMembers(s, heard)
 }

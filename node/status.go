@@ -8,12 +8,14 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/pause"
 	"consilium/node/store"
+	"consilium/protocol"
 )
 
 // Status is a snapshot of a node's activity, as printed by `status --json`. It contains no secrets.
@@ -151,6 +153,7 @@ func (h *Hospital) statusLoop() {
 		h.reloadMoves()
 		s := h.Status()
 		h.monitor.observe(s)
+		h.peers.detector.check(h.partiesNamed(s.Waiting))
 
 		h.writeStatus(s, replaceUnsynced)
 		select {
@@ -158,8 +161,27 @@ func (h *Hospital) statusLoop() {
 			h.writeStatus(h.Status(), durable.WriteFile)
 			return
 		case <-tick.C:
+		case <-h.peers.statusDue:
 		}
 	}
+}
+
+// refreshStatus makes statusLoop run before its next tick, which in a large federation is seconds away.
+func (h *Hospital) refreshStatus() {
+	select {
+	case h.peers.statusDue <- struct{}{}:
+	default:
+	}
+}
+
+// partiesNamed returns the members with these names.
+func (h *Hospital) partiesNamed(names []string) (set protocol.Set) {
+	for i, member := range h.Roster.Members {
+		if slices.Contains(names, member.Name) {
+			set.Add(protocol.Party(i + 1))
+		}
+	}
+	return set
 }
 
 // replaceUnsynced replaces a file atomically for its readers, without waiting for the disk. A power cut can leave it empty.
