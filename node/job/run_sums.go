@@ -45,9 +45,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 
 	cfg.Progress = func(p rounds.Progress) {
 		o.Rounds = int(p.Round)
-		if p.Finished != nil {
-			r.logRecordError(r.recording.Round(p.Finished))
-		}
+		r.logRecordError(r.recording.Observe(p))
 		// Only the report that completes the study has absences. For all others this is nil, and Save stores nothing.
 		missing := attendance.Of(r.Roster, p.Round, p.Absences)
 		if err := attendance.Save(r.Home, r.Study, missing); err != nil {
@@ -79,6 +77,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 	r.ready()
 
 	o.State, err = n.Run(ctx)
+	r.logRecordError(r.recording.Leave())
 	if ended != nil { // also when the node was stopped while it stayed for other hospitals
 		return o, ended
 	}

@@ -104,6 +104,7 @@ func (c *recordedStudy) milestones(own string) (lines []entry) {
 	steps := 0
 	numbers := 0
 	var among []string
+	var last record.Event // of a round
 	for _, e := range c.Events {
 		who := actorOf(e)
 		reason := ""
@@ -128,11 +129,16 @@ func (c *recordedStudy) milestones(own string) (lines []entry) {
 			text = fmt.Sprintf("The study started with %s of %s's %s and %s each.", words.Thousands(e.RowsUsed), words.Name(own),
 				words.Count(e.Rows, "patient"), words.Count(e.Columns, "item"))
 		case record.Round:
+			if last.Round != nil && e.Round != nil && *last.Round == *e.Round { // it was resumed after a restart
+				steps--
+				numbers -= last.Values
+			}
+			last = e
 			steps++
 			numbers += e.Values
 
 			// The smallest set is the one that the sentence can promise for all sums.
-			if among == nil || len(e.Included) < len(among) {
+			if len(e.Included) > 0 && (among == nil || len(e.Included) < len(among)) {
 				among = e.Included
 			}
 		case record.Ended:

@@ -165,6 +165,10 @@ func (c *recordedStudy) others(own string) (all []string) {
 // size of the totals has to hold for all of them.
 func (c *recordedStudy) recipients(own string) registerFact {
 	f := registerFact{Name: "Recipients", Lines: []string{fmt.Sprintf("Nobody. No number left %s.", own)}}
+	if c.has(record.Began) { // a crash loses the line of the running round
+		f.Lines = []string{"The record lists no step. The other hospitals may have received protected numbers in an interrupted one."}
+	}
+
 	var among, helpers []string
 	for _, e := range c.Events {
 		if e.Helpers != nil {

@@ -37,6 +37,14 @@ type traffic struct {
 // groupByStudy collects the events of each study of that name. Studies of one name differ by their hash, and an event without a hash is
 // taken to belong to the latest.
 func groupByStudy(events []Event, hospital, name string) (all []*studyEvents) {
+	// A round that this hospital has left and resumed has several lines, of which the last knows most.
+	latest := map[string]int{}
+	for i, e := range events {
+		if e.Kind == Round && e.Round != nil {
+			latest[fmt.Sprint(e.Hash, *e.Round, e.What)] = i
+		}
+	}
+
 	seen := map[string]bool{}
 	for i, e := range events {
 		if e.Study != name || e.Kind == Exported {
@@ -59,7 +67,7 @@ func groupByStudy(events []Event, hospital, name string) (all []*studyEvents) {
 		all[at].last = i + 1
 		if e.Kind == Round && e.Round != nil { // a round that is repeated after a restart sends the same again
 			again := fmt.Sprint(at, *e.Round, e.Values, e.Included, e.What)
-			if seen[again] {
+			if seen[again] || len(e.Included) == 0 && i < latest[fmt.Sprint(e.Hash, *e.Round, e.What)] {
 				continue
 			}
 			seen[again] = true
@@ -195,8 +203,13 @@ func (c *studyEvents) describeSent() string {
 		texts = append(texts, fmt.Sprintf("%s, and the record names no total of "+
 			"them%s.", sent(r), prefixed(": ", strings.Join(r.what, "; "))))
 	}
-	if len(texts) == 0 {
+
+	switch {
+	case len(texts) > 0:
+		return strings.Join(texts, " ")
+	case c.began.Time.IsZero():
 		return fmt.Sprintf("%s sent no number for it.", hospital)
 	}
-	return strings.Join(texts, " ")
+	// A crash loses the line of the running round, and releases up to 0.5.0 wrote none for a round that did not finish.
+	return fmt.Sprintf("The record lists no step of it. %s may have sent protected numbers in a step that was interrupted.", hospital)
 }

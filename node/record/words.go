@@ -95,6 +95,9 @@ func (e Event) round() string {
 	}
 	if e.Reason != "" {
 		text += fmt.Sprintf(" was abandoned without a total%s.", prefixed(": ", e.Reason))
+		if e.Values > 0 {
+			text += fmt.Sprintf(" This hospital had sent %s.", words.Count(e.Values, "protected number"))
+		}
 	} else {
 		text += fmt.Sprintf(": this hospital sent %s%s.", words.Count(e.Values, "protected number"), prefixed(": ", e.What))
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -257,5 +258,17 @@ func TestAbandonedRoundsCostsAndSharedRecords(t *testing.T) {
 	events[6].Records = true
 	if got := receiptOf(events, "los-pilot"); strings.Contains(got, "No patient's record left") {
 		t.Errorf("a fit on shares with another description: %s", got)
+	}
+}
+
+func TestAReceiptWithoutStepsDoesNotDenyThatNumbersLeft(t *testing.T) {
+	events := slices.DeleteFunc(pilot(), func(e Event) bool { return e.Kind == Round })
+	if got := receiptOf(events, "los-pilot"); !strings.Contains(got, "may have sent protected numbers") {
+		t.Errorf("a study that has begun: %s", got)
+	}
+
+	events = slices.DeleteFunc(events, func(e Event) bool { return e.Kind == Began })
+	if got := receiptOf(events, "los-pilot"); !strings.Contains(got, "sent no number") {
+		t.Errorf("a study that has not begun: %s", got)
 	}
 }

@@ -61,6 +61,7 @@ type Progress struct {
 	Absences []Absence          // of the whole study, with Complete
 	Ended    *node.AbortedError // set when the study was aborted
 	NoUpdate string             // why this hospital has no update in this round
+	Dealt    int                // values of this hospital's update, once it may have left in this round
 
 	Certified protocol.Set // the hospitals whose updates are in the round's sum, from phase Open on
 
@@ -150,6 +151,7 @@ func progressOf(p driver.Progress) Progress {
 		Absences:      p.Absences,
 		Ended:         p.Ended,
 		NoUpdate:      p.NoUpdate,
+		Dealt:         p.Dealt,
 		Certified:     p.Certified,
 		TrainingRound: p.TrainingRound,
 		Smallest:      p.Smallest,

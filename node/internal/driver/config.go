@@ -71,6 +71,7 @@ type Progress struct {
 	Absences []Absence          // of the whole study, with Complete
 	Ended    *node.AbortedError // set when the study was aborted
 	NoUpdate string             // why this hospital has no update in this round
+	Dealt    int                // values of this hospital's update, once it may have left in this round
 
 	Certified protocol.Set // the hospitals whose updates are in the round's sum, from phase Open on
 

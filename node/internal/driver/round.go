@@ -59,6 +59,7 @@ type current struct {
 	opened      []*store.Part // parts to close with the round
 	started     time.Time
 	trained     bool     // the round has its update, or none will come
+	dealt       int      // see Progress.Dealt
 	applied     *applied // set once the sum is known
 
 	sittingOut bool         // this hospital signs nothing in the round, having lost its log
@@ -130,6 +131,10 @@ func (n *Node) enterRound(ctx context.Context) error {
 	}
 	if err := n.replayOwn(ctx, round); err != nil {
 		return err
+	}
+
+	if round.Answered() { // before a restart
+		n.dealt = n.step.Length
 	}
 
 	effects, refusals := n.session.Begin(round)
@@ -218,6 +223,8 @@ func (n *Node) deal(ctx context.Context, u update) error {
 		if err := n.spendStep(); err != nil {
 			return err
 		}
+		n.dealt = len(u.values)
+		n.lastReported = protocol.Status{} // makes reportPhase report that
 	}
 	n.trained = true
 	return n.handle(ctx, 0, protocol.Trained{Update: u.values})

@@ -2,6 +2,7 @@ package recorder
 
 import (
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -25,6 +26,7 @@ type Recorder struct {
 	study    *study.Study
 	event    record.Event     // the fields that all events of the study share
 	sent     map[string]int64 // bytes to each hospital up to the last event
+	open     *openRound       // nil unless this hospital has dealt in a round that is not recorded yet
 }
 
 // New returns a Recorder that counts bytes from now on. hash names the study as people approved it.
@@ -168,12 +170,64 @@ func describeSum(done *rounds.RoundReport, asks bool) string {
 	return whatIsSummed[done.Step]
 }
 
-// countValues returns how many values a round has summed. An exact value of a question takes two words, and a noisy one takes one.
-func countValues(done *rounds.RoundReport, s *study.Study) int {
+// countValues returns how many values a vector of that length has. An exact value of a question takes two words, and a noisy one
+// takes one.
+func countValues(length int, s *study.Study) int {
 	if s.Asks() && s.Privacy == nil {
-		return len(done.Sum) / 2
+		return length / 2
 	}
-	return len(done.Sum)
+	return length
+}
+
+// openRound is what is known of a round that has not finished.
+type openRound struct {
+	rounds.RoundReport
+	dealt int
+}
+
+// Observe records every round that finishes, and every other in which this hospital has dealt an update: one that aborts the study,
+// and one that the hospital leaves to catch up. The caller has to call Leave after the last report.
+func (r *Recorder) Observe(p rounds.Progress) (err error) {
+	if r == nil {
+		return nil
+	}
+
+	if r.open != nil && p.Ended != nil && p.Ended.Round == r.open.Round && p.Ended.Included != nil {
+		r.open.Included = r.partiesNamed(p.Ended.Included)
+	}
+	if r.open != nil && (p.Round != r.open.Round || p.Ended != nil || p.Complete) {
+		err = r.Leave()
+	}
+
+	switch {
+	case p.Finished != nil:
+		r.open = nil
+		if slices.Contains(p.Finished.Included, r.hospital.Self) { // also if it has lost the log of its deal
+			p.Dealt = len(p.Finished.Sum)
+		}
+		return errors.Join(err, r.round(p.Finished, p.Dealt))
+	case p.Dealt > 0 && p.Ended == nil && !p.Complete:
+		known := rounds.RoundReport{Round: p.Round, Step: p.Step, Included: p.Certified.Parties(), Trains: p.TrainingRound}
+		r.open = &openRound{known, p.Dealt}
+	}
+	return err
+}
+
+// Leave records the round in which this hospital has dealt, if it has not finished. The others may still reveal its sum.
+func (r *Recorder) Leave() error {
+	if r == nil || r.open == nil {
+		return nil
+	}
+
+	left := r.open
+	r.open = nil
+	return r.round(&left.RoundReport, left.dealt)
+}
+
+func (r *Recorder) partiesNamed(names []string) []protocol.Party {
+	return slices.DeleteFunc(protocol.AllOf(r.hospital.Parties()).Parties(), func(p protocol.Party) bool {
+		return !slices.Contains(names, r.hospital.Name(p))
+	})
 }
 
 // Round records an aggregate: its hospitals, its subject, and the bytes that went to each hospital.
@@ -181,14 +235,17 @@ func (r *Recorder) Round(done *rounds.RoundReport) error {
 	if r == nil {
 		return nil
 	}
+	return r.round(done, len(done.Sum))
+}
 
+func (r *Recorder) round(done *rounds.RoundReport, dealt int) error {
 	e := r.event
 	e.Kind = record.Round
 	e.Round = &done.Round
 	e.Reason = done.Unopened
 	r.include(&e, done.Included)
 	e.What = describeSum(done, r.study.Asks())
-	e.Values = countValues(done, r.study)
+	e.Values = countValues(dealt, r.study)
 	e.Sent = r.newlySent()
 	return r.record.Append(e)
 }

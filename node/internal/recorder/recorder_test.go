@@ -7,7 +7,6 @@ import (
 	"consilium/model"
 	"consilium/node/rounds"
 	"consilium/node/study"
-	"consilium/protocol"
 )
 
 func TestTheEvaluationOfANetworkIsNoStepOfTheModel(t *testing.T) {
@@ -34,7 +33,7 @@ func TestOnlyExactQuestionsHaveTwoWordsPerValue(t *testing.T) {
 	for privacy, want := range map[string]int{"": 3, "[privacy]\nepsilon = 1\n": 6} {
 		s, err := study.Parse([]byte(text+privacy), func(string) ([]byte, error) { return []byte(dictionary), nil })
 		require.NoError(t, err)
-		if got := countValues(&rounds.RoundReport{Sum: make(protocol.Vector, 6)}, s); got != want {
+		if got := countValues(6, s); got != want {
 			t.Errorf("with %q, six words count as %d values, want %d", privacy, got, want)
 		}
 	}
