@@ -242,6 +242,23 @@ func printTolerance(a *app, r *roster.Roster) {
 	}
 }
 
+// describeQuorum says how many members a training of a new proposal needs. It returns "" for two, which reveal no sums.
+func describeQuorum(t protocol.Thresholds) string {
+	if t.Parties < 3 {
+		return ""
+	}
+
+	name := "The quorum is"
+	if safe := t.WithSafeQuorum(); safe.SafeQuorum && safe.Dropouts == t.Dropouts {
+		name = "The safe quorum is"
+		t = safe
+	}
+	needed := max(t.SmallestSet(), t.LeastHolders())
+	return fmt.Sprintf("%s %d of %d members. A training goes on while %d are online; questions wait for all. A member without patients "+
+		"counts only in studies that list it in helpers, and every sum needs at least 3 hospitals with patients.",
+		name, t.Quorum(), t.Parties, needed)
+}
+
 // describeMajority warns of a federation that tolerates too many dropouts for the safe quorum. It returns "" for any other.
 func describeMajority(t protocol.Thresholds) string {
 	safe := t.WithSafeQuorum()

@@ -45,7 +45,8 @@ type doctorReport struct {
 	Problems   []string         `json:"problems"`
 	Notes      []string         `json:"notes"` // nothing is wrong, but people may want to know
 
-	testKey bool // the roster's Paillier key protects nothing
+	testKey bool   // the roster's Paillier key protects nothing
+	quorum  string // in words
 }
 
 type doctorHospital struct {
@@ -133,6 +134,7 @@ func examine(ctx context.Context, f *doctorFlags) (*doctorReport, error) {
 		r.Notes = append(r.Notes, "The federation's Paillier key is a test key and protects nothing. Before any study with scheme paillier "+
 			"on real patients, replace it: hospital-node keys make")
 	}
+	r.quorum = describeQuorum(members.Thresholds())
 	if risk := describeMajority(members.Thresholds()); risk != "" {
 		r.Notes = append(r.Notes, risk)
 	}

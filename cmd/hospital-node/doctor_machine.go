@@ -76,6 +76,9 @@ func (r *doctorReport) print(a *app) {
 		a.printf("%-12s %s\n", h.Name, state)
 	}
 
+	if r.quorum != "" {
+		a.printf("\n%s\n\n", r.quorum)
+	}
 	a.printf("%-12s %.1f GB free\n%-12s %d\n\nSettings, and where they come from:\n", "disk", float64(r.DiskFree)/1e9, "open files",
 		r.OpenFiles)
 	for _, s := range r.Settings {

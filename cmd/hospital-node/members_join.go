@@ -162,6 +162,9 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 	if f.dropouts < 0 {
 		tolerated.Dropouts = invitation.DefaultDropouts(tolerated.Parties, f.liars)
 	}
+	if quorum := describeQuorum(tolerated); quorum != "" {
+		a.printf("\n%s\n", quorum)
+	}
 	if risk := describeMajority(tolerated); risk != "" {
 		a.printf("\n%s\n", risk)
 	}
