@@ -68,7 +68,7 @@ func (j *Job) About() (all []string) {
 func (questions) about(j *Job) []string { return []string{j.aboutPatients()} }
 
 func (program) about(j *Job) []string {
-	if j.Patients == nil { // the program finds its data by itself, and this node does not know them
+	if j.Patients == nil && !j.Helps() { // the program finds its data by itself, and this node does not know them
 		return nil
 	}
 	return []string{j.aboutPatients()}

@@ -13,6 +13,10 @@ func (j *Job) Helps() bool { return slices.Contains(j.helpers, int(j.Self)) }
 
 // findHelpers finds the members that have no patients in the study.
 func (j *Job) findHelpers() error {
+	if len(j.Study.Helpers) == 0 {
+		return nil
+	}
+
 	members := j.Roster.Names(protocol.AllOf(len(j.Roster.Members)).Parties())
 	for _, name := range j.Study.Helpers {
 		at := slices.Index(members, name)

@@ -12,7 +12,7 @@ import (
 // EvaluateKept is for a hospital that has missed the end of a training which keeps two models. It adds both models' figures on the
 // hospital's own test examples to its own curve, so that it can tell which serves its patients. Nothing is sent.
 func (p Place) EvaluateKept(ctx context.Context, s *study.Study, state []byte) error {
-	if s.Selection != study.SelectionFullest {
+	if s.Selection != study.SelectionFullest || s.Helps(p.Roster.Name(p.Self)) {
 		return nil
 	}
 
@@ -39,7 +39,7 @@ func (p Place) EvaluateKept(ctx context.Context, s *study.Study, state []byte) e
 // evaluateKeptNetworks returns the points by the number of their question, from 1.
 func (j *Job) evaluateKeptNetworks(state []byte) (map[int][]curve.Point, error) {
 	var known analysis.Known
-	if err := known.UnmarshalBinary(state); err != nil || j.Patients == nil { // a helper has none
+	if err := known.UnmarshalBinary(state); err != nil {
 		return nil, err
 	}
 

@@ -263,7 +263,9 @@ func (questions) write(p Place, folder string, s *study.Study, state []byte) err
 		Answers:    answers,
 	}
 	for _, m := range p.Roster.Members {
-		page.Hospitals = append(page.Hospitals, m.Name)
+		if !s.Helps(m.Name) {
+			page.Hospitals = append(page.Hospitals, m.Name)
+		}
 	}
 	if page.Attendance, err = attendance.Read(p.Home, s); err != nil {
 		return err
@@ -302,9 +304,13 @@ var errNoPatients = errors.New("[privacy] protects the patients of a table, and 
 
 // read finds the rows that the program gets, if any. It checks that this hospital runs programs.
 func (program) read(ctx context.Context, j *Job, file string) error {
+	if err := j.findHelpers(); err != nil {
+		return err
+	}
+
 	// All obstacles are collected, so that the operator can remove them in one go.
 	settings, runs := node.ReadSettings(j.Home)
-	if runs == nil && settings.Program == "" {
+	if runs == nil && settings.Program == "" && !j.Helps() {
 		runs = ErrNoPrograms
 	}
 	if _, err := j.startModel(); err != nil {
@@ -321,6 +327,10 @@ func (program) read(ctx context.Context, j *Job, file string) error {
 		}
 		return runs
 	}
+	if j.Helps() {
+		return runs
+	}
+
 	j.Columns = len(j.Study.ExternalVariables())
 	if err := j.readPatients(ctx, file); err != nil || !j.Study.ValidatesTestPatients() {
 		return errors.Join(err, runs)

@@ -72,6 +72,13 @@ func (r *run) startProgram(ctx context.Context) (rounds.Work, error) {
 		Limit:    r.Study.TickLength() * time.Duration(r.Study.Deadlines.Training),
 	}
 
+	for _, number := range r.helpers {
+		cfg.Helpers.Add(protocol.Party(number))
+	}
+	if r.Helps() { // its approver has not agreed to run the program
+		cfg.Command = nil
+	}
+
 	if cfg.Start, err = r.startModel(); err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"consilium/internal/base/curve"
@@ -75,7 +76,7 @@ func (p *Server) results(w http.ResponseWriter, r *http.Request, who visitor) er
 	if facts, err := p.service.Read(r.Context(), id, ""); err == nil {
 		v.About = "/studies/" + id
 		v.Contact = contactOf(facts.Spec, facts.Person, words.Name(facts.AskedBy)).Name
-		hospitals := hospitalsOf(facts)
+		hospitals := slices.DeleteFunc(hospitalsOf(facts), facts.Spec.Helps)
 		v.Hospitals = words.And(words.Names(hospitals))
 		if v.Answers, err = p.answers(facts.Spec, f.folder, hospitals, f.Ended, trainings != nil); err != nil {
 			return err

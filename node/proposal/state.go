@@ -196,7 +196,7 @@ func (s *Study) reasonToEnd(mine *Statement, sight Sight) string {
 	// Refusals end the study if it needs everybody, if too few remain to reveal a sum, or, before it has begun, if too few remain to
 	// give the approvals that it needs.
 	begun := mine != nil && mine.hasBegun()
-	tooFew := s.t.Parties-len(refused) < max(s.t.SmallestSet(), s.Spec.SmallestSet) || // no further aggregate can be opened
+	tooFew := s.t.Parties-len(refused) < max(s.t.SmallestSet(), s.Spec.MinMembers(s.t)) || // no further aggregate can be opened
 		!s.canDecrypt(protocol.AllOf(s.t.Parties).Minus(protocol.NewSet(refused...)))
 	if s.State() == Over || s.Whole || tooFew || !begun && !s.Begun() && s.t.Parties-len(refused) < s.Needs {
 		return s.refusal(sight)

@@ -23,7 +23,7 @@ func (s *Sums) Allowed(w Work) error {
 		return err
 	}
 
-	smallest := s.study.SmallestSet
+	smallest := s.minMembers
 	if w != nil {
 		state, err := w.Start()
 		if err != nil {
@@ -89,7 +89,7 @@ func AllowedBy(r *roster.Roster, s *study.Study, sets []EarlierSet) error {
 	if s.Kind().OnShares() {
 		return sums.checkFullSetLoaded()
 	}
-	sums.makeRule(atFirst, s.SmallestSet)
+	sums.makeRule(atFirst, s.MinMembers(r.Thresholds()))
 	if sums.rule.impossible != nil {
 		return sums.rule.impossible
 	}

@@ -79,8 +79,8 @@ type Absence = driver.Absence
 // DiffersError reports that a quorum agrees on a description of the round that differs from this hospital's.
 type DiffersError = driver.DiffersError
 
-// description returns what the driver has to know about the study.
-func (p *part) description() driver.Description {
+// description returns what the driver has to know about the study, in a federation with these thresholds.
+func (p *part) description(t protocol.Thresholds) driver.Description {
 	s := p.Study
 	_, logs := p.Work.(sumLogger)
 	d := driver.Description{
@@ -92,7 +92,7 @@ func (p *part) description() driver.Description {
 		Scheme:      s.Scheme,
 		Packing:     s.Packing,
 		Sliced:      s.Sliced,
-		SmallestSet: s.SmallestSet,
+		SmallestSet: s.MinMembers(t),
 		SafeQuorum:  s.Quorum == study.QuorumSafe,
 		Tick:        s.TickLength(),
 		Deadlines:   s.RoundDeadlines(),

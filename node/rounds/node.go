@@ -15,7 +15,7 @@ type Node struct{ driver *driver.Node }
 // or when Run returns. An error is a *node.NotAdmittedError or a *SetError, or describes a fault in the study's files.
 func New(h *node.Hospital, cfg Config) (*Node, error) {
 	p := &part{Config: cfg, hospital: h}
-	n, err := driver.New(h, p.description(), p.driverConfig())
+	n, err := driver.New(h, p.description(h.Roster.Thresholds()), p.driverConfig())
 	if err != nil {
 		return nil, err
 	}

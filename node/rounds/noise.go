@@ -121,6 +121,11 @@ func SampledUpdate(w Work, key noiseKey, purpose protocol.Hash, state []byte, su
 	if err != nil {
 		return nil, err
 	}
+
+	// The noise is calibrated to the hospitals with patients alone, so a helper's would only cost accuracy.
+	if program, trains := w.(External); trains && program.Helps() {
+		return update, nil
+	}
 	return update, key.AddNoise(purpose, state, update)
 }
 

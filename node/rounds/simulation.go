@@ -9,7 +9,7 @@ import (
 // exactly their rounds. The caller adds the federation, the round's number and state, and what belongs to one hospital.
 func (s Step) RoundConfig(of *study.Study, t protocol.Thresholds, tries int) protocol.Config {
 	p := &part{Config: Config{Study: of}}
-	return p.description().Round(t, s.forDriver(), uint32(tries))
+	return p.description(t).Round(t, s.forDriver(), uint32(tries))
 }
 
 // Contributors returns the only hospitals that may be in the sum of an optional step, such as a vote, and is empty for any other. An

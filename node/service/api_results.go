@@ -84,7 +84,9 @@ func (s *Service) Results(ctx context.Context, name string, exact bool) (*Result
 func (s *Service) resultsPage(p *proposal.Study, members *roster.Roster, folder string) (page report.Page, err error) {
 	page = report.Page{Name: p.Name, Population: p.Spec.Population, Dictionary: p.Spec.Variables()}
 	for _, m := range members.Members {
-		page.Hospitals = append(page.Hospitals, m.Name)
+		if !p.Spec.Helps(m.Name) {
+			page.Hospitals = append(page.Hospitals, m.Name)
+		}
 	}
 
 	text, err := os.ReadFile(filepath.Join(folder, AboutFile))

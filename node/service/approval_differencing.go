@@ -139,7 +139,7 @@ func (s *Service) explainTableless(j *job.Job, err error) error {
 
 	count := len(set.Hospitals)
 	fact := fmt.Sprintf("%s, and %s no table", set.Earlier(), words.Plural(count, "has", "have"))
-	if j.Study.Asks() && j.Study.Privacy == nil {
+	if j.Study.Asks() && j.Study.Privacy == nil || j.Study.Kind() == study.Program {
 		return fmt.Errorf("%s. To let %s take part without patients, write helpers = [\"%s\"]", fact, words.Plural(count, "it", "them"),
 			strings.Join(slices.Concat(j.Study.Helpers, set.Hospitals), `", "`))
 	}

@@ -116,7 +116,7 @@ func (c *countCache) put(study *proposal.Study, j *job.Job) {
 
 // describeNoise reports what a study with differential privacy takes from this hospital's budget.
 func describeNoise(j *job.Job) string {
-	if j.Study.Privacy == nil {
+	if j.Study.Privacy == nil || j.Helps() {
 		return ""
 	}
 	text, err := budget.Bill{Charge: j.Study.Charge()}.Sentence(j.Home)
@@ -127,26 +127,30 @@ func describeNoise(j *job.Job) string {
 }
 
 // describeMissingTables warns of other members that have no table and are not listed as helpers, since the study would wait for
-// them. Where the remaining hospitals suffice, it suggests the keys that make them helpers.
+// them, or spend its dropouts on them. Where the remaining hospitals suffice, it suggests the keys that make them helpers.
 func (s *Service) describeMissingTables(p *proposal.Study, state proposal.State) string {
+	trains := p.Spec.Kind() == study.Program && p.Spec.Variables() != nil
 	var names []string
 	for _, party := range s.hospital.Others() {
-		if name := s.hospital.Name(party); s.Hospital(party).NoTable && p.Spec.Asks() && !p.Spec.Helps(name) {
+		if name := s.hospital.Name(party); s.Hospital(party).NoTable && (p.Spec.Asks() || trains) && !p.Spec.Helps(name) {
 			names = append(names, name)
 		}
 	}
 
-	if names == nil || state != proposal.Asked {
+	if names == nil || state != proposal.Asked && state != Draft {
 		return ""
 	}
-	text := fmt.Sprintf("%s %s no table, and the study waits for one.", words.And(words.Names(names)),
-		words.Plural(len(names), "has", "have"))
+	effect := "the study waits for one"
+	if p.Needs <= s.hospital.Parties()-len(names) {
+		effect = "will be missing throughout. So fewer hospitals may drop out, or none"
+	}
+	text := fmt.Sprintf("%s %s no table, and %s.", words.And(words.Names(names)), words.Plural(len(names), "has", "have"), effect)
 
 	// with counts the hospitals that would be left with patients. Two can compute only regressions, on shares, and one nothing.
 	reveal := ""
 	with := p.Spec.WithPatients(s.hospital.Parties()) - len(names)
 	switch {
-	case with < 2 || with == 2 && !p.Spec.Questions().Regressions():
+	case with < 2, with == 2 && (trains || !p.Spec.Questions().Regressions()), !trains && p.Spec.Privacy != nil:
 		return text
 	case with == 2:
 		reveal = fmt.Sprintf("reveal = %q and ", study.RevealCoefficients)

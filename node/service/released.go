@@ -14,7 +14,7 @@ import (
 // lastWithoutForeword is the last release that does not know the keys of study.Foreword.
 const lastWithoutForeword = "0.1.0"
 
-// releasesWithoutQuorum do not know the keys quorum and selection.
+// releasesWithoutQuorum do not know the keys quorum and selection, nor helpers in the training of a program.
 var releasesWithoutQuorum = []string{"0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"}
 
 // membersRunning returns the names of the other members that last announced one of these earlier releases.
@@ -36,6 +36,11 @@ func (s *Service) checkKeysKnown(spec *study.Study) error {
 			return fmt.Errorf("%s %s a version that does not know %s. Ask for an update there, or leave this key out",
 				words.And(old), words.Plural(len(old), "runs", "run"), key.name)
 		}
+	}
+
+	if old := s.membersRunning(releasesWithoutQuorum...); old != nil && spec.Kind() == study.Program && len(spec.Helpers) > 0 {
+		return fmt.Errorf("%s %s a version in which a program has no helpers. Ask for an update there, or leave this key out",
+			words.And(old), words.Plural(len(old), "runs", "run"))
 	}
 
 	old := s.membersRunning(lastWithoutForeword)

@@ -58,7 +58,7 @@ func (s *Service) chargeFromNotices(book *proposal.Book, self protocol.Party, ne
 // chargeInFull charges the whole privacy cost of a study. It also marks the study as paid, so that it may continue when the budget
 // is exhausted.
 func (s *Service) chargeInFull(study *proposal.Study) error {
-	if study.Spec.Privacy == nil || s.options.Together {
+	if study.Spec.Privacy == nil || s.options.Together || study.Spec.Helps(s.hospital.Name(s.hospital.Self)) {
 		return nil
 	}
 	bill := budget.Bill{Study: study.Name, Hash: study.ID.String(), Charge: study.Spec.Charge()}

@@ -41,7 +41,7 @@ func (s *Service) membersOf(study *proposal.Study) condition.View {
 		Participants: study.Approved(),
 		Online:       s.reachable(),
 		Incompatible: s.incompatible(study),
-		Smallest:     study.Spec.SmallestSet,
+		Smallest:     study.Spec.MinMembers(s.hospital.Roster.Thresholds()),
 		Scheme:       study.Spec.Scheme,
 	}
 	if t := study.Spec.RoundThresholds(s.hospital.Roster.Thresholds()); t.SafeQuorum {

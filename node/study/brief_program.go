@@ -24,6 +24,7 @@ func (program) brief(s *Study, m Members) Brief {
 	b.Possible = append(b.Possible, "A malicious program could hide patients' data in the model. Have somebody read the program, or know "+
 		"its author.")
 	b.Possible = append(b.Possible, s.describeCoalition(m)...)
+	s.briefHelpers(m, "totals", &b)
 
 	if d := s.Variables(); d != nil {
 		b.Items = plain.Labels(s.VariablesRead(), d)

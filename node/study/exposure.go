@@ -41,7 +41,7 @@ func (s *Study) Exposure(t protocol.Thresholds, keyHolders int) Exposure {
 	if s.Packing > 1 && !t.SafeQuorum { // the fast path can yield more shares of a second set than packing hides
 		fewest = 1
 	}
-	setsVary := !s.waitsForAll() && max(t.SmallestSet(), s.SmallestSet) < t.Parties
+	setsVary := !s.waitsForAll() && max(t.SmallestSet(), s.MinMembers(t)) < t.Parties
 	if setsVary && fewest < e.Coalition {
 		e.Equivocating = fewest
 	}
@@ -60,7 +60,7 @@ func (s *Study) smallestAggregate(t protocol.Thresholds) int {
 	}
 
 	// The hospitals that remain online may include all helpers.
-	return max(max(t.SmallestSet(), s.SmallestSet)-len(s.Helpers), analysis.FewestHospitals)
+	return max(max(t.SmallestSet(), s.MinMembers(t))-len(s.Helpers), analysis.FewestHospitals)
 }
 
 // reconstructionThreshold returns Exposure.Threshold.

@@ -163,10 +163,11 @@ func (s *Study) ExternalPlan(t protocol.Thresholds) (*trainer.Plan, error) {
 		Bundle:      s.external.bundle,
 		Study:       s.Name,
 		Parties:     t.Parties,
+		Helpers:     min(len(s.Helpers), t.Parties-1), // one party stands for a federation that is not known
 		Rounds:      s.Rounds,
 		Seed:        s.Seed,
 		Smallest:    model.SmallestGroup,
-		SmallestSet: max(s.RoundThresholds(t).SmallestSet(), s.SmallestSet),
+		SmallestSet: s.smallestSet(t),
 	})
 	if err != nil {
 		return nil, err

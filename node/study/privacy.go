@@ -85,9 +85,10 @@ func WithNoise(asked analysis.Together, p *Privacy, colluders int, t protocol.Th
 }
 
 // minHonestNoises returns how many hospitals' noise every sum has at least. That is the smallest set without the malicious hospitals, who
-// may add none, and the colluders, who can subtract their own. The study assumes one colluder unless it sets a number.
+// may add none, and the colluders, who can subtract their own. The study assumes one colluder unless it sets a number. Helpers are not
+// part of the smallest set, so no noise is expected of them.
 func (s *Study) minHonestNoises(t protocol.Thresholds) int {
-	return max(s.RoundThresholds(t).SmallestSet(), s.SmallestSet) - t.Liars - max(1, s.Colluders)
+	return s.smallestSet(t) - t.Liars - max(1, s.Colluders)
 }
 
 // Split divides a hospital's rows into training rows and test rows.

@@ -2,6 +2,7 @@ package study
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -104,6 +105,46 @@ func TestPrivateUpdateThatCannotBeSentIsRefused(t *testing.T) {
 		_, err = s.Settle(protocol.Thresholds{Parties: c.parties, Dropouts: 1})
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%q with %d weights: %v, want %q", c.top, c.weights, err, c.want)
+		}
+	}
+}
+
+func TestHelpersCountInTheQuorumAndNeitherAsPatientsNorAsNoise(t *testing.T) {
+	const (
+		hub  = "helpers = [\"hub\"]\n"
+		safe = "quorum = \"safe\"\n"
+	)
+	for _, c := range []struct {
+		top                        string
+		parties, liars             int
+		members, hospitals, noises int
+		refusal                    string
+	}{
+		{top: hub + safe, parties: 5, members: 4, hospitals: 3, noises: 2},
+		{top: hub, parties: 5, members: 4, hospitals: 3, noises: 2}, // the majority of three could be two hospitals and the helper
+		{top: hub, parties: 4, members: 4, hospitals: 3, noises: 2},
+		{top: hub + safe, parties: 7, members: 5, hospitals: 4, noises: 3},
+		{top: hub + safe + "smallest_set = 4\n", parties: 5, members: 5, hospitals: 4, noises: 3},
+		{top: "helpers = [\"a\", \"b\", \"c\"]\n", parties: 9, liars: 2, members: 7, hospitals: 4, noises: 1},
+		{top: hub + safe + "smallest_set = 5\n", parties: 5, refusal: "from 3 to 4"},
+		{top: hub, parties: 3, refusal: "third hospital"},
+	} {
+		s, err := parsePrivateProgram(c.top, withEpsilon, clippingProgram)
+		require.NoError(t, err)
+		s.external.bundle.Values = "the untrained model"
+		thresholds := protocol.Thresholds{Parties: c.parties, Liars: c.liars, Dropouts: 1}
+		if _, err := s.Settle(thresholds); err != nil || c.refusal != "" {
+			if err == nil || c.refusal == "" || !strings.Contains(err.Error(), c.refusal) {
+				t.Errorf("%+v: %v", c, err)
+			}
+			continue
+		}
+
+		plan, err := s.ExternalPlan(thresholds)
+		require.NoError(t, err)
+		got := []int{s.MinMembers(thresholds), plan.SmallestSet, s.Exposure(thresholds, 0).Aggregate, plan.Mechanism().Noises}
+		if want := []int{c.members, c.hospitals, c.hospitals, c.noises}; !slices.Equal(got, want) {
+			t.Errorf("%+v: got %v", c, got)
 		}
 	}
 }

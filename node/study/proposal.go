@@ -94,7 +94,11 @@ func (s *Study) checkProposal() error {
 func (s *Study) Approvals(t protocol.Thresholds) int {
 	// Questions sum over all hospitals, so they need all approvals, whatever the key says.
 	if needs, ok := s.Needs.(int64); ok && !s.Asks() {
-		return min(max(int(needs), s.RoundThresholds(t).Quorum()), t.Parties)
+		fewest := s.RoundThresholds(t).Quorum()
+		if s.hasProgramHelpers() {
+			fewest = s.MinMembers(t)
+		}
+		return min(max(int(needs), fewest), t.Parties)
 	}
 	return t.Parties
 }

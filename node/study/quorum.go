@@ -58,16 +58,19 @@ func (s *Study) DefaultsToSafeQuorum(t protocol.Thresholds) bool {
 	return err == nil && trial.RoundThresholds(t) != t
 }
 
-// describeQuorum says what the safe quorum does and costs, if the study has it.
+// describeQuorum says what the safe quorum does and costs, if the study has it, and how many members a training with helpers needs.
 func (s *Study) describeQuorum(m Members) (sentences []string) {
 	t := s.RoundThresholds(m.Thresholds)
-	if !t.SafeQuorum {
-		return nil
+	if t.SafeQuorum {
+		sentences = []string{fmt.Sprintf("%s of the %s members confirm each total. So one that cheats cannot get a second total.",
+			words.Capital(words.Number(t.Quorum())), words.Number(t.Parties))}
 	}
 
-	sentences = []string{fmt.Sprintf("%s of the %s members confirm each total. So one that cheats cannot get a second total.",
-		words.Capital(words.Number(t.Quorum())), words.Number(t.Parties))}
-	if t.Dropouts < m.Thresholds.Dropouts && !s.waitsForAll() {
+	if s.hasProgramHelpers() {
+		needed := max(s.MinMembers(t), t.LeastHolders())
+		sentences = append(sentences, fmt.Sprintf("The training goes on while %s of the %s members are online, helpers included.",
+			words.Number(needed), words.Number(t.Parties)))
+	} else if t.SafeQuorum && t.Dropouts < m.Thresholds.Dropouts && !s.waitsForAll() {
 		sentences = append(sentences, fmt.Sprintf("That costs one dropout: this study continues without %s %s, and pauses without %s.",
 			words.Number(t.Dropouts), words.Plural(t.Dropouts, "member"), words.Number(t.Dropouts+1)))
 	}

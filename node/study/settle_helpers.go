@@ -7,12 +7,14 @@ import (
 
 	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
+	"consilium/model/analysis"
 	"consilium/protocol"
 )
 
 // A member without patients, such as a university, can help others to compute. Two hospitals that compute alone have no honest
 // majority, and protection against a malicious partner costs them a hundred times as many bytes. The same values are revealed either
-// way, and the rules on small groups are the same. Among more hospitals a helper adds nothing to the totals.
+// way, and the rules on small groups are the same. Among more hospitals a helper adds nothing to the totals, but counts
+// towards the quorum.
 
 // checkHelpers refuses helpers in studies where they cannot help. Errors begin with the line.
 func (s *Study) checkHelpers() error {
@@ -20,10 +22,10 @@ func (s *Study) checkHelpers() error {
 	switch {
 	case len(s.Helpers) == 0:
 		return nil
-	case !s.Asks():
-		err = errors.New("members without patients can help with questions, and this study trains a model: leave helpers out")
-	case s.Privacy != nil:
-		err = errors.New("[privacy] takes the noise of all members: leave helpers out")
+	case !s.Asks() && s.Kind() != Program:
+		err = errors.New("members without patients can help with questions and programs, and this study has a task: leave helpers out")
+	case s.Asks() && s.Privacy != nil:
+		err = errors.New("[privacy] takes the noise of all members, except in the training of a program: leave helpers out")
 	case len(slices.Compact(slices.Sorted(slices.Values(s.Helpers)))) < len(s.Helpers):
 		err = errors.New("a member is named twice: name each once")
 	default:
@@ -48,7 +50,40 @@ func (s *Study) settleHelpers(t protocol.Thresholds) error {
 		return fmt.Errorf("helpers = %q leaves %s with patients, and this study needs %d: take somebody off that list", s.Helpers,
 			words.Count(max(n, 0), "hospital"), needed)
 	}
+
+	if s.hasProgramHelpers() && s.Start == "" && s.external.bundle.Values == "" && s.external.bundle.Initial == nil {
+		return errors.New("a helper runs no program, and the untrained model does not come with this one: pack it again with " +
+			"`hospital-node program check`")
+	}
 	return nil
+}
+
+// hasProgramHelpers reports whether members without patients take part in the training of a program.
+func (s *Study) hasProgramHelpers() bool { return s.Kind() == Program && len(s.Helpers) > 0 }
+
+// smallestSetRange returns the values that the key smallest_set may have, of which the lowest is its default. In the training of a
+// program the key counts hospitals with patients. These are never fewer than three, and two of them are honest.
+func (s *Study) smallestSetRange(t protocol.Thresholds) (lowest, highest int) {
+	t = s.RoundThresholds(t)
+	if !s.hasProgramHelpers() {
+		return t.SmallestSet(), t.Parties
+	}
+	return max(t.SmallestSet()-len(s.Helpers), analysis.FewestHospitals, t.Liars+2), s.WithPatients(t.Parties)
+}
+
+// smallestSet returns the key smallest_set or its default.
+func (s *Study) smallestSet(t protocol.Thresholds) int {
+	lowest, _ := s.smallestSetRange(t)
+	return max(lowest, s.SmallestSet)
+}
+
+// MinMembers returns the minimum number of members in a sum that the study demands, or 0. The thresholds may demand more. Where a
+// program trains, it has room for all helpers beside the smallest set of hospitals with patients.
+func (s *Study) MinMembers(t protocol.Thresholds) int {
+	if !s.hasProgramHelpers() {
+		return s.SmallestSet
+	}
+	return s.smallestSet(t) + len(s.Helpers)
 }
 
 // Helps reports whether a member takes part without patients.
@@ -71,6 +106,9 @@ func (s *Study) briefHelpers(m Members, what string, b *Brief) {
 	helpers, others := s.splitHelpers(m.Others)
 	if len(helpers) < len(s.Helpers) { // m.Self is a helper
 		b.Leaves = fmt.Sprintf("Nothing about patients. %s only helps to compute, and cannot read alone what the others send.", m.Self)
+		if s.Kind() == Program {
+			b.Leaves += " It does not run the program."
+		}
 		b.Possible = []string{fmt.Sprintf("If %s combines what it receives with other members, they can work out a hospital's %s. "+
 			"So it must not side with any.", m.Self, what)}
 		return

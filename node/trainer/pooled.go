@@ -200,13 +200,16 @@ func (p *Plan) takePooling(next state, known analysis.Known, sum protocol.Vector
 	return err
 }
 
-// PoolingHospitals returns how many hospitals the coming sum needs because an earlier sum for consilium.pooled had them, or 0.
+// PoolingHospitals returns how many members the coming sum needs to cover the hospitals of an earlier sum for consilium.pooled, or 0.
 func (p *Plan) PoolingHospitals(encoded []byte) int {
 	s, err := p.decodeState(encoded)
 	if err != nil {
 		return 0
 	}
-	return len(s.sectionFloats(sectionPoolingSet))
+	if first := len(s.sectionFloats(sectionPoolingSet)); first > 0 {
+		return first + p.helpersFor(first)
+	}
+	return 0
 }
 
 // trainingRows returns this hospital's training patients.

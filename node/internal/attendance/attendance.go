@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"consilium/internal/base/durable"
 	"consilium/model/report"
@@ -35,8 +36,8 @@ func Of(r *roster.Roster, rounds uint64, absences []rounds.Absence) *report.Atte
 	return a
 }
 
-// Read returns which hospitals were missing from which rounds of a finished study. It returns nil if none was. Of a
-// task it has only the absences that this hospital witnessed.
+// Read returns which hospitals were missing from which rounds of a finished study. It returns nil if none was. Helpers do
+// not count, since they have no patients. Of a task it has only the absences that this hospital witnessed.
 func Read(home string, s *study.Study) (*report.Attendance, error) {
 	file := filepath.Join(node.StudyDir(home, s.Hash()), fileName)
 	data, err := durable.ReadFile(file)
@@ -47,6 +48,11 @@ func Read(home string, s *study.Study) (*report.Attendance, error) {
 	a := &report.Attendance{}
 	if err := json.Unmarshal(data, a); err != nil {
 		return nil, fmt.Errorf("read %s: %w", file, err)
+	}
+
+	a.Missing = slices.DeleteFunc(a.Missing, func(run report.Absence) bool { return s.Helps(run.Hospital) })
+	if len(a.Missing) == 0 {
+		return nil, nil
 	}
 	return a, nil
 }

@@ -63,7 +63,9 @@ func (s Source) Reports(at Snapshot) (reports []curve.Report, err error) {
 	var hospitals []string
 	if s.Roster != nil { // the model of a program can be written without one
 		for _, m := range s.Roster.Members {
-			hospitals = append(hospitals, m.Name)
+			if !s.Study.Helps(m.Name) {
+				hospitals = append(hospitals, m.Name)
+			}
 		}
 	}
 
@@ -71,7 +73,7 @@ func (s Source) Reports(at Snapshot) (reports []curve.Report, err error) {
 	for i := range reports {
 		r := &reports[i]
 		r.Hospitals = hospitals
-		at.setAttendance(r)
+		at.setAttendance(r, s.Study)
 		journal.complete(r)
 		if s.Roster != nil && s.Self != 0 {
 			name := s.Roster.Name(s.Self)
@@ -89,13 +91,16 @@ func (s Source) Reports(at Snapshot) (reports []curve.Report, err error) {
 }
 
 // setAttendance translates the absences from rounds of the protocol, some of which count or test, to rounds of the training.
-func (at Snapshot) setAttendance(r *curve.Report) {
+func (at Snapshot) setAttendance(r *curve.Report, s *study.Study) {
 	r.Absences = []curve.Absence{}
 	if at.Attendance == nil {
 		return
 	}
 
 	for _, run := range at.Attendance.Missing {
+		if s.Helps(run.Hospital) { // no patients were missing
+			continue
+		}
 		// Rounds are numbered from 0, so the last argument says whether the absence includes the latest one.
 		r.AddAbsence(run.Hospital, run.FirstTrained, run.LastTrained, run.To+1 >= at.Attendance.Rounds)
 	}
@@ -109,7 +114,7 @@ func (s Source) Write(folder string, at Snapshot) error {
 	}
 
 	if s.Study.Kind() == study.Program {
-		err = modelfile.WriteProgram(folder, s.Study, at.State, s.dir(), int(s.Self))
+		err = modelfile.WriteProgram(folder, s.Study, at.State, s.dir(), s.programNumber())
 	} else {
 		err = s.writeNetworks(folder, at)
 	}
@@ -117,4 +122,15 @@ func (s Source) Write(folder string, at Snapshot) error {
 		return err
 	}
 	return curve.Write(folder, s.Study.Called(), reports)
+}
+
+// programNumber returns the number by which this hospital's program knows it. Helpers are not counted.
+func (s Source) programNumber() int {
+	number := int(s.Self)
+	for party := protocol.Party(1); party < s.Self && s.Roster != nil; party++ {
+		if s.Study.Helps(s.Roster.Name(party)) {
+			number--
+		}
+	}
+	return number
 }
