@@ -217,7 +217,7 @@ func (c hiddenStudy) run(t *testing.T, f *federation, world int) Listed {
 		require.NoError(t, os.WriteFile(file, []byte(c.table(world, i)), 0o600))
 		_, err := tables.Add(t.Context(), home, file)
 		require.NoError(t, err)
-		f.services[i].writeResults = job.Place.Write
+		f.alter(i, func(s *Service) { s.writeResults = job.Place.Write })
 	}
 
 	files := map[string][]byte{"d.toml": []byte(hiddenDictionary), "task.toml": []byte(hiddenTask)}

@@ -10,7 +10,6 @@ import (
 
 	"consilium/internal/base/curve"
 	"consilium/internal/test/require"
-	"consilium/node/job"
 	"consilium/node/proposal"
 )
 
@@ -36,8 +35,8 @@ func TestAHospitalThatReturnsSeesItsFiguresOfBothModels(t *testing.T) {
 			f.wait(i, "net", proposal.Finished)
 		}
 
+		f.realResults = true // it fetches the result as soon as it runs
 		f.start(3)
-		f.services[3].writeResults = job.Place.Write
 		folder := f.until(3, "net", "has results", func(l Listed) bool { return l.State == proposal.Finished && l.Results != "" }).Results
 		reports, err := curve.Read(folder)
 		require.NoError(t, err)

@@ -192,8 +192,8 @@ func furnish(t *testing.T, homes ...string) {
 func (k *kindOfStudy) proposed(t *testing.T, files map[string][]byte) string {
 	f := newRealFederation(t, 4)
 	furnish(t, f.Homes[:3]...)
-	for _, s := range f.services {
-		s.writeResults = job.Place.Write
+	for i := range f.services {
+		f.alter(i, func(s *Service) { s.writeResults = job.Place.Write })
 	}
 	_, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files})
 	require.NoError(t, err)

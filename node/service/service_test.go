@@ -38,6 +38,8 @@ type federation struct {
 	written  func(i int, crash func())                           // by it, when it writes a result
 	older    bool                                                // the next that is started is version 0.1.0, as far as others see
 	newer    bool                                                // it computes tasks as a later release would
+
+	realResults bool // the next that is started writes the files of results, and not only the state
 }
 
 // newFederation starts n services on a simulated network. It must be called in virtual time.
@@ -88,6 +90,9 @@ func (f *federation) start(i int) {
 	})
 	require.NoError(f.t, err)
 	s.writeResults = write
+	if f.realResults {
+		s.writeResults = job.Place.Write
+	}
 	if f.older {
 		s.computes = nil
 	}
