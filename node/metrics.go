@@ -103,6 +103,8 @@ var (
 	secondsMetric = prometheus.NewDesc("consilium_round_seconds", "How long this round has taken so far; 0 when no study runs.", nil, nil)
 	waitingMetric = prometheus.NewDesc("consilium_waiting_seconds", "How long the hospital has been waited for; 0 when it is not.",
 		[]string{"hospital"}, nil)
+	waitedMetric = prometheus.NewDesc("consilium_study_waited_seconds",
+		"How long the finished rounds of the running study have waited for the hospital, in all.", []string{"hospital"}, nil)
 	sentMetric = prometheus.NewDesc("consilium_sent_bytes_total", "Bytes sent to the hospital, encryption not counted.",
 		[]string{"to"}, nil)
 	refusedMetric = prometheus.NewDesc("consilium_refused_total", "Messages of the hospital that were of no use and refused.",
@@ -156,7 +158,7 @@ type collector struct{ hospital *Hospital }
 // Describe implements prometheus.Collector.
 func (collector) Describe(all chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{upMetric, studiesMetric, roundMetric, secondsMetric, waitingMetric, sentMetric, refusedMetric,
-		pausedMetric, trainingRoundMetric, undecidedMetric, failingMetric, versionMetric, backupMetric} {
+		pausedMetric, trainingRoundMetric, undecidedMetric, failingMetric, versionMetric, backupMetric, waitedMetric} {
 		all <- d
 	}
 }
@@ -211,6 +213,9 @@ func (c collector) Collect(all chan<- prometheus.Metric) {
 		}
 		gauge(upMetric, indicator(h.IsConnected(party)), name)
 		gauge(waitingMetric, waited, name)
+		if s.Waited != nil {
+			gauge(waitedMetric, s.Waited.For[name], name)
+		}
 		all <- prometheus.MustNewConstMetric(sentMetric, prometheus.CounterValue, float64(h.SentTo(party)), name)
 		all <- prometheus.MustNewConstMetric(refusedMetric, prometheus.CounterValue, float64(refused[name]), name)
 	}

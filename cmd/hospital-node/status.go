@@ -112,6 +112,9 @@ func showStatus(ctx context.Context, a *app, home string) (*statusReport, error)
 		if len(s.Waiting) > 0 {
 			a.printf("waiting for %s\n", strings.Join(s.Waiting, ", "))
 		}
+		for _, sentence := range s.Waited.Sentences() {
+			a.printf("%s\n", sentence)
+		}
 		if len(s.Undecided) > 0 {
 			a.printf("to decide here: %s\n", strings.Join(s.Undecided, ", "))
 		}

@@ -75,6 +75,7 @@ func studyResults(ctx context.Context, a *app, f *studyFlags, name string, exact
 			return nil, err
 		}
 	}
+	defer printWaits(a, study)
 	if err := unfinishedError(study); err != nil && len(r.Training) == 0 {
 		return nil, err
 	} else if err != nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"consilium/internal/base/curve"
+	"consilium/internal/base/lag"
 	"consilium/internal/base/words"
 	"consilium/node/service"
 )
@@ -148,11 +149,20 @@ func printEnd(ctx context.Context, a *app, client *service.Client, l *service.Li
 		}
 	}
 
+	printWaits(a, l)
+
 	err := unfinishedError(l)
 	if l.Results != "" && (err == nil || l.StoppedAfter > 0) {
 		a.printf("The results are in %s.\n", l.Results)
 	}
 	return err
+}
+
+// printWaits names the stragglers of a study on standard error. Standard output has what hospitals may compare with each other.
+func printWaits(a *app, l *service.Listed) {
+	for _, sentence := range l.Waited.Sentences() {
+		a.progressf("%s", sentence)
+	}
 }
 
 // watcher decides which lines a person sees while a study runs.
@@ -167,6 +177,9 @@ type watcher struct {
 	said   string    // the last sentence
 	round  uint64    // of the protocol
 	since  time.Time // when that round was first seen
+
+	waited  map[string]float64 // seconds, by straggler, when it was last named
+	leftOut []lag.LeftOut      // at the last look
 
 	following bool // a training, from its round next on
 	next      int
@@ -193,6 +206,7 @@ func (w *watcher) show(l *service.Listed, trainings []curve.Report, now time.Tim
 	if l.State.Closed() {
 		return
 	}
+	w.showLag(l)
 
 	if l.Round != w.round || w.since.IsZero() {
 		w.round = l.Round
@@ -229,6 +243,26 @@ func (w *watcher) show(l *service.Listed, trainings []curve.Report, now time.Tim
 		}
 	}
 	w.said = sentence
+}
+
+// showLag names a straggler each time the wait for it has doubled, and a hospital that is left out when that begins.
+func (w *watcher) showLag(l *service.Listed) {
+	if w.waited == nil {
+		w.waited = map[string]float64{}
+	}
+	for _, name := range l.Waited.Stragglers() {
+		if seconds := l.Waited.For[name]; seconds >= 2*w.waited[name] {
+			w.waited[name] = seconds
+			w.tell("  ! %s", l.Waited.Sentence(name))
+		}
+	}
+
+	for _, out := range l.LeftOut {
+		if !slices.ContainsFunc(w.leftOut, func(known lag.LeftOut) bool { return known.Hospital == out.Hospital }) {
+			w.tell("  ! %s", out)
+		}
+	}
+	w.leftOut = l.LeftOut
 }
 
 // awaitsOffline reports whether a list of names in a sentence has a hospital that is not connected.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"consilium/internal/base/curve"
+	"consilium/internal/base/lag"
 	"consilium/internal/base/pause"
 	"consilium/node/proposal"
 	"consilium/node/service"
@@ -111,5 +112,25 @@ func TestWatchShowsAPauseWithoutTimeLeft(t *testing.T) {
 		"net: Paused: 2 of 4 hospitals are online, and 3 are needed. Round 3 is waiting for Chur and Dresden.", "net: It goes on."}
 	if !slices.Equal(lines, want) {
 		t.Errorf("got %q", lines)
+	}
+}
+
+func TestWatchNamesStragglers(t *testing.T) {
+	var lines []string
+	w := &watcher{tell: func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }}
+	for i, seconds := range []float64{9, 12, 20, 30} {
+		w.showLag(&service.Listed{
+			Waited:  &lag.Waits{Total: 2 * seconds, For: map[string]float64{"bern": 1, "chur": seconds}},
+			LeftOut: []lag.LeftOut{{Hospital: "dresden", Sums: 40 + i}},
+		})
+	}
+
+	want := []string{
+		"  ! Dresden is connected, and has been in none of the last 40 sums.",
+		"  ! The rounds have waited 12 s for Chur, 50 % of their time.",
+		"  ! The rounds have waited 30 s for Chur, 50 % of their time.",
+	}
+	if !slices.Equal(lines, want) {
+		t.Errorf("got %q, want %q", lines, want)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"consilium/internal/base/lag"
 	"consilium/model/report"
 	"consilium/node"
 	"consilium/node/internal/condition"
@@ -48,6 +49,7 @@ type Progress struct {
 	Sent            int64 // bytes, on shares
 
 	Attendance *report.Attendance // once the study is complete, if a hospital was missing from a round
+	Lag        lag.Report         // what this hospital has observed of stragglers
 
 	trainingRounds int // that are planned, without those that count or evaluate; 0: unknown
 	scheme         string
@@ -130,6 +132,7 @@ func (r *run) completeStatus(s *node.Status, studying bool) {
 func (r *run) reportProgress(p Progress) {
 	p.scheme = r.Study.Scheme
 	r.condition.Observe(p.Progress, time.Now())
+	r.condition.ObserveLag(p.Lag)
 	if r.Progress != nil {
 		r.Progress(p)
 	}

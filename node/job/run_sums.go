@@ -12,6 +12,7 @@ import (
 	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/node/tables"
+	"consilium/protocol"
 )
 
 // sums is a study in rounds, each of which is one secure aggregation.
@@ -43,6 +44,10 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 	var ended *node.AbortedError
 	var tracker *training.Tracker // of a training that a person runs by hand
 
+	// Options.Rounds may set cfg.Approved, below.
+	ledger := attendance.NewLedger(r.hospital, r.Study, func(p protocol.Party) bool { return cfg.Approved == nil || cfg.Approved(p) })
+	defer ledger.Save()
+
 	cfg.Progress = func(p rounds.Progress) {
 		o.Rounds = int(p.Round)
 		r.logRecordError(r.recording.Observe(p))
@@ -51,7 +56,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 		if err := attendance.Save(r.Home, r.Study, missing); err != nil {
 			r.hospital.Logger.Error("save who was missing from which rounds", "error", err)
 		}
-		r.reportProgress(Progress{Progress: p, Last: last, Early: early, Attendance: missing, trainingRounds: planned})
+		r.reportProgress(Progress{Progress: p, Last: last, Early: early, Attendance: missing, Lag: ledger.Observe(p), trainingRounds: planned})
 		if p.Ended != nil || p.Complete {
 			o.Finished = p.Complete
 			ended = p.Ended

@@ -25,6 +25,7 @@ type resultsView struct {
 	Stopped                      bool
 	Finished, Hospitals, Contact string
 	About                        string // where the study can be read
+	Waited                       []string
 	Files                        []fileView
 }
 
@@ -74,6 +75,7 @@ func (p *Server) results(w http.ResponseWriter, r *http.Request, who visitor) er
 
 	// The service knows only the studies of the present roster. Of any other, the page shows the curves and the files.
 	if facts, err := p.service.Read(r.Context(), id, ""); err == nil {
+		v.Waited = facts.Waited.Sentences()
 		v.About = "/studies/" + id
 		v.Contact = contactOf(facts.Spec, facts.Person, words.Name(facts.AskedBy)).Name
 		hospitals := slices.DeleteFunc(hospitalsOf(facts), facts.Spec.Helps)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"consilium/internal/base/curve"
+	"consilium/internal/base/lag"
 	"consilium/internal/base/words"
 	"consilium/model/plain"
 	"consilium/node/proposal"
@@ -198,17 +199,19 @@ type runningView struct {
 	Started  string
 	Training template.HTML
 	Parties  []saidView
+	Waited   []string
 }
 
 func (p *Server) running(ctx context.Context, f *service.Shown) (v *runningView, err error) {
 	trainings := p.training(ctx, f.Listed)
-	v = &runningView{Hospital: p.ownName(), Progress: p.progress(f.Listed, trainings)}
+	v = &runningView{Hospital: p.ownName(), Progress: p.progress(f.Listed, trainings), Waited: f.Waited.Sentences()}
 	if c, err := p.recordedStudyOf(f.Hash); err == nil && c.has(record.Began) {
 		v.Started = fmt.Sprintf("Started at %s UTC.", c.event(record.Began).Time.Format("15:04"))
 	}
 	for _, d := range f.Decisions {
 		name := words.Name(d.Hospital)
 		line := saidView{Text: name}
+		leftOut := slices.IndexFunc(f.LeftOut, func(out lag.LeftOut) bool { return out.Hospital == d.Hospital })
 		switch {
 		case d.Stage == "" || d.Stage == proposal.No:
 			line = saidView{Text: name + " does not take part", Class: "no"}
@@ -216,6 +219,8 @@ func (p *Server) running(ctx context.Context, f *service.Shown) (v *runningView,
 			line = saidView{Text: name + " runs another version of the program.", Class: "away"}
 		case f.Paused != nil && !d.Connected:
 			line = saidView{Text: name + " is not connected.", Class: "away"}
+		case leftOut >= 0:
+			line = saidView{Text: f.LeftOut[leftOut].String(), Class: "away"}
 		case f.Paused == nil && d.Connected && f.Included != nil && !slices.Contains(f.Included, d.Hospital):
 			line = saidView{Text: name + " is connected, but was not in the last round. The others go on.", Class: "away"}
 		case !d.Connected:

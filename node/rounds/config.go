@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"consilium/model"
 	"consilium/node"
 	"consilium/node/internal/driver"
 	"consilium/node/study"
@@ -65,6 +66,8 @@ type Progress struct {
 
 	Certified protocol.Set // the hospitals whose updates are in the round's sum, from phase Open on
 
+	Waited map[protocol.Party]time.Duration // with Finished: how long the round has waited here for each hospital
+
 	TrainingRound int // as Step.Trains
 	Smallest      int // minimum number of hospitals that the study and this step demand of a sum; the roster may demand more
 }
@@ -97,6 +100,8 @@ func (p *part) description(t protocol.Thresholds) driver.Description {
 		Tick:        s.TickLength(),
 		Deadlines:   s.RoundDeadlines(),
 		LogsSums:    logs,
+
+		TrainingStep: model.StepTrain, // no sum that answers a question has this name
 	}
 
 	switch s.Kind() {
@@ -153,6 +158,7 @@ func progressOf(p driver.Progress) Progress {
 		NoUpdate:      p.NoUpdate,
 		Dealt:         p.Dealt,
 		Certified:     p.Certified,
+		Waited:        p.Waited,
 		TrainingRound: p.TrainingRound,
 		Smallest:      p.Smallest,
 	}

@@ -225,6 +225,7 @@ func (l Listed) Outside() Listed {
 	l.RowsUsed = 0
 	l.AllPatients = 0
 	l.Curve = nil
+	l.Waited = nil // the time that a hospital takes grows with its table
 	l.Results = ""
 	if l.Troubled {
 		l.Now, _, _ = strings.Cut(l.Now, ":") // what follows the colon is the local error

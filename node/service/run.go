@@ -181,6 +181,7 @@ func (r *runningStudy) setProgress(p job.Progress) {
 		r.lastIncluded.Store(new(protocol.NewSet(p.Finished.Included...)))
 	}
 	r.condition.Observe(p.Progress, time.Now())
+	r.condition.ObserveLag(p.Lag)
 	r.progress.Store(&p)
 }
 

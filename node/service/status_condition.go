@@ -91,13 +91,39 @@ func (s *Service) describeProgress(study *proposal.Study, c condition.Condition)
 		if len(c.Paused.Incompatible) > 0 {
 			return c.Paused.String() + " " + s.describeUpgrades(study)
 		}
+		if study.Whole {
+			return c.Paused.Sentences(round) + " " + s.describeStop(study)
+		}
 		return c.Paused.Sentences(round)
 	}
 
 	if known && len(c.Waiting) > 0 { // clients match "Round 12" and ", waiting for "
 		round += ", waiting for " + words.And(words.Names(s.hospital.Roster.Names(c.Waiting)))
 	}
-	return strings.TrimSpace(round + ". " + s.describeLeftOut(study))
+	text := strings.TrimSpace(round + ". " + s.describeLeftOut(study))
+	for _, out := range c.LeftOut {
+		text += " " + out.String()
+	}
+	return text
+}
+
+// describeBlockage names the paused study for which all approved ones wait, or returns "".
+func (s *Service) describeBlockage() string {
+	for _, other := range s.book.Studies() {
+		if s.conditionOf(other).Paused != nil {
+			return fmt.Sprintf("The study starts when %s has finished, which is paused. %s", other.Name, s.describeStop(other))
+		}
+	}
+	return ""
+}
+
+// describeStop says how to end a paused study. Any hospital can end one that needs all of them, and the proposer any other.
+func (s *Service) describeStop(study *proposal.Study) string {
+	command := "`hospital-node study stop " + study.Name + "`"
+	if study.Whole || study.By == s.hospital.Self {
+		return "If it cannot go on, end it with " + command + "."
+	}
+	return fmt.Sprintf("If it cannot go on, %s can end it with %s.", words.Name(s.hospital.Name(study.By)), command)
 }
 
 // describeRound names the round of a study as people count it. If there is none, known is false and the text says what happens.

@@ -7,9 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"consilium/internal/base/lag"
 	"consilium/internal/base/pause"
 	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
+	"consilium/node/internal/attendance"
 	"consilium/node/internal/condition"
 	"consilium/node/proposal"
 	"consilium/protocol"
@@ -48,6 +50,9 @@ type Listed struct {
 
 	Paused        *pause.Pause `json:"paused,omitempty"`         // set while too few hospitals are online; State stays "running"
 	TrainingRound int          `json:"training_round,omitempty"` // as people count the rounds of a training, from 1
+
+	Waited  *lag.Waits    `json:"waited,omitempty"`   // how long the rounds have waited here for each hospital; it stays after the end
+	LeftOut []lag.LeftOut `json:"left_out,omitempty"` // connected hospitals that are in none of the latest sums
 
 	Trains       bool `json:"trains,omitempty"`        // it has a learning curve: see [Service.Training]
 	StoppedAfter int  `json:"stopped_after,omitempty"` // the last round of a stopped training, whose model is in Results
@@ -159,6 +164,10 @@ func (s *Service) list(study *proposal.Study) Listed {
 	c := s.conditionOf(study)
 	l.Paused = c.Paused
 	l.TrainingRound = c.TrainingRound
+	l.LeftOut = c.LeftOut
+	if l.Waited = c.Waited; l.Waited == nil && l.Mine != "" {
+		l.Waited = attendance.ReadWaits(s.hospital.Home, study.Spec)
+	}
 	l.Now, l.Troubled = s.describeState(study, l, c), s.hasFailure(study, l)
 	l.Unwritten = l.Troubled && s.failures[study.ID].unwritten
 	s.listTraining(study, &l)
@@ -221,6 +230,9 @@ func (s *Service) describeState(study *proposal.Study, l Listed, c condition.Con
 	case l.State == proposal.Waiting && s.running == nil && s.describeUpgrades(study) != "":
 		return s.describeUpgrades(study)
 	case l.State == proposal.Waiting:
+		if blocked := s.describeBlockage(); blocked != "" {
+			return "Approved. " + blocked
+		}
 		if away := words.Names(s.hospital.Roster.Names(s.absentApprovers(study))); len(away) > 0 {
 			return fmt.Sprintf("Approved. The study starts when %s connected.", words.And(away)+words.Plural(len(away), " is", " are"))
 		}

@@ -3,9 +3,11 @@
 package condition
 
 import (
+	"slices"
 	"sync"
 	"time"
 
+	"consilium/internal/base/lag"
 	"consilium/internal/base/pause"
 	"consilium/node"
 	"consilium/node/roster"
@@ -25,6 +27,8 @@ type Condition struct {
 	TrainingRound int
 	Paused        *pause.Pause     // nil while enough hospitals are online
 	Waiting       []protocol.Party // the other hospitals that hold up the round
+
+	lag.Report
 }
 
 // View is what a hospital knows about the members, apart from the messages of the round.
@@ -67,6 +71,7 @@ type Tracker struct {
 	trainingRound int
 	lastSum       protocol.Set // the hospitals in it; empty before the first
 	lastEnd       time.Time    // of a round
+	lag           lag.Report
 }
 
 // Resume sets the round of training at which this run begins, which is 1 for a new training. The sums that prepare or evaluate do
@@ -94,18 +99,32 @@ func (t *Tracker) Observe(p rounds.Progress, now time.Time) {
 	t.latest = &p
 }
 
+// ObserveLag records what this hospital has observed of stragglers.
+func (t *Tracker) ObserveLag(r lag.Report) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.lag = r
+}
+
 // Condition combines the latest report with a view of the members.
 func (t *Tracker) Condition(v View, now time.Time) Condition {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
 	c := Condition{TrainingRound: t.trainingRound}
+	c.Waited = t.lag.Waited
 	p := rounds.Progress{Smallest: v.Smallest}
 	if t.latest != nil {
 		p = *t.latest
 	}
 	if p.Complete || p.Ended != nil {
 		return c
+	}
+
+	for _, out := range t.lag.LeftOut { // it may have disconnected since the last sum
+		if slices.Contains(v.Roster.Names(v.Available().Parties()), out.Hospital) {
+			c.LeftOut = append(c.LeftOut, out)
+		}
 	}
 
 	required := requiredByEarlierSums(v.Roster, p.Missed)
@@ -207,4 +226,8 @@ func (c Condition) Apply(s *node.Status, r *roster.Roster) {
 	s.TrainingRound = c.TrainingRound
 	s.Paused = c.Paused
 	s.Waiting = append([]string{}, r.Names(c.Waiting)...)
+	s.Waited = c.Waited
+	for _, out := range c.LeftOut {
+		s.Warnings = append(s.Warnings, "study "+s.Study+": "+out.Warning())
+	}
 }

@@ -75,6 +75,8 @@ type Progress struct {
 
 	Certified protocol.Set // the hospitals whose updates are in the round's sum, from phase Open on
 
+	Waited map[protocol.Party]time.Duration // with Finished: how long the round has waited here for each hospital
+
 	TrainingRound int // as Step.Trains
 	Smallest      int // minimum number of hospitals that the study and this step demand of a sum; the roster may demand more
 }

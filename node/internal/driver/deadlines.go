@@ -19,7 +19,7 @@ func minRate(tick time.Duration) uint64 { return uint64(minLineRate * tick.Secon
 // ticked returns the event that advances the round's clock, with what this node knows about who is worth waiting for.
 func (n *Node) ticked() protocol.Ticked {
 	received := n.bulk.Received()
-	e := protocol.Ticked{Absent: n.absent(), Progress: received != n.bytesReceived}
+	e := protocol.Ticked{Absent: n.withBackOff(n.absent()), Progress: received != n.bytesReceived}
 	n.bytesReceived = received
 
 	for _, party := range n.hospital.Others() {
@@ -27,6 +27,7 @@ func (n *Node) ticked() protocol.Ticked {
 			e.SittingOut.Add(party)
 		}
 	}
+	n.notAwaited = e.Absent.Or(e.SittingOut)
 	return e
 }
 

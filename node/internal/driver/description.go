@@ -26,6 +26,8 @@ type Description struct {
 
 	Tick      time.Duration
 	Deadlines protocol.Deadlines // in ticks
+	// TrainingStep names the steps that need not wait for a hospital which keeps missing Deadlines.Training. It may be empty.
+	TrainingStep string
 
 	// LogsSums saves a large state only at checkpoints, and the sums in between: see checkpoint.go.
 	LogsSums bool

@@ -287,7 +287,7 @@ func (n *Node) tick(ctx context.Context) error {
 	return n.handle(ctx, 0, n.ticked())
 }
 
-// reportPhase reports progress if the phase, or the number of awaited hospitals, has changed.
+// reportPhase times the round's wait, and reports progress if the phase, or the number of awaited hospitals, has changed.
 func (n *Node) reportPhase() {
 	r := n.session.Round()
 	if r == nil || n.finished {
@@ -295,6 +295,7 @@ func (n *Node) reportPhase() {
 	}
 
 	status := r.Status()
+	n.waits.await(n.holdingUp(status), time.Now())
 	if status.Phase == n.lastReported.Phase && len(status.Waiting) == len(n.lastReported.Waiting) {
 		return
 	}

@@ -40,6 +40,7 @@ type Node struct {
 	driving    sync.Mutex    // held while the driver runs
 	rebuilding chan struct{} // held while a fetched position is rebuilt; waiting for a mutex would stop a virtual clock
 	erasing    chan struct{} // a lock, held while the secrets of earlier rounds are erased
+	training   chan struct{} // a lock, held while an update of a training step is computed
 	studying   bool          // the node has claimed the hospital
 	unwatch    func()        // removes the callback for new connections
 }
@@ -55,6 +56,7 @@ func New(h *node.Hospital, study Description, cfg Config) (_ *Node, err error) {
 		inbox: inbox{make(chan delivery), make(chan exchangeReport), make(chan chan<- protocol.Query), make(chan request),
 			make(chan chan<- position), make(chan fetched), make(chan error)},
 		erasing:    make(chan struct{}, 1),
+		training:   make(chan struct{}, 1),
 		rebuilding: make(chan struct{}, 1),
 	}
 
@@ -104,6 +106,7 @@ func (n *Node) open() (err error) {
 
 	size := h.Parties() + 1
 	n.present = make([]presence, size)
+	n.backOffs = make([]backOff, size)
 	n.reached = make([]uint64, size)
 	n.differing = make([]protocol.Hash, size)
 	n.exchanging = make([]atomic.Bool, size)

@@ -47,12 +47,15 @@ func (n *Node) conclude(o protocol.Outcome) error {
 		return err
 	}
 
+	status := n.session.Round().Status()
+	n.countMisses(o, status)
 	n.report(Progress{
 		Round:    report.Round,
 		Step:     report.Step,
 		Phase:    protocol.Done,
-		Status:   n.session.Round().Status(),
+		Status:   status,
 		Finished: &report,
+		Waited:   n.waits.waited,
 	})
 	n.warnLeftOut(o)
 

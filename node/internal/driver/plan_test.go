@@ -39,6 +39,8 @@ func (p plan) description() Description {
 		Tick:        cmp.Or(p.Tick, 20*time.Millisecond),
 		Deadlines:   deadlines,
 		Released:    Released{FirstSlicing: true, ReplicatesSlices: true, LocalAbsences: true},
+
+		TrainingStep: "train",
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 )
 
 // presence tracks a hospital's participation, to decide whether to wait for it. One that joins every round but never deals, because
-// its network drops large messages or its training hangs, costs the others two rounds of waiting, once.
+// its network drops large messages or its training hangs, costs the others two rounds of waiting. In a training, backOff then takes over.
 type presence struct {
 	last uint64 // the latest round in which it counts as present
 	idle int    // rounds in which it has sent something since it last committed or dealt

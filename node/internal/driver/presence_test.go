@@ -69,23 +69,6 @@ func TestSlowTrainingIsWaitedFor(t *testing.T) {
 	})
 }
 
-// Training that hangs costs the others two rounds' wait, once.
-func TestTrainingThatHangsIsWaitedForTwice(t *testing.T) {
-	long.SkipIfShort(t)
-
-	deadlines := protocol.Deadlines{Commit: 50, Training: 300, Deal: 100, Attest: 50, View: 25}
-	virtually(t, 4, plan{Rounds: 8, Tick: 100 * time.Millisecond, Deadlines: deadlines}, func(t *testing.T, f *federation) {
-		sets, ends, log := included(t, f, 3*time.Minute)
-		longest := f.study.Tick * time.Duration(f.study.Deadlines.Training)
-		if all := ends[len(ends)-1]; len(sets) < 8 || all < 2*longest || all > 2*longest+30*time.Second {
-			t.Errorf("%d rounds took %v; one wait is %v", len(sets), all, longest)
-		}
-		if strings.Count(log, "update came too late") != 1 {
-			t.Errorf("it is told that it is left out:\n%s", log)
-		}
-	})
-}
-
 func TestPresence(t *testing.T) {
 	var p presence
 	hear := func(round uint64, slots ...protocol.Slot) {

@@ -62,6 +62,9 @@ type current struct {
 	dealt       int      // see Progress.Dealt
 	applied     *applied // set once the sum is known
 
+	notAwaited protocol.Set // absent or sitting out, at the last tick
+	waits      waitTimer
+
 	sittingOut bool         // this hospital signs nothing in the round, having lost its log
 	uninformed protocol.Set // hospitals that have yet to be told so
 
@@ -80,6 +83,8 @@ type ending struct {
 // others is what the driver knows about the other hospitals. The slices are indexed by party.
 type others struct {
 	present      []presence
+	backOffs     []backOff
+	lastIncluded protocol.Set    // in the latest sum that was not optional
 	reached      []uint64        // the round that each has reported
 	differing    []protocol.Hash // each one's description of this round, if it differs
 	lastExchange time.Time       // when tick last started one
@@ -189,7 +194,17 @@ func (n *Node) train() {
 	}
 
 	attempt := n.attempt()
+	round := n.current.ctx
+	queues := n.isTrainingStep()
 	n.tasks.Go(func() {
+		// Rounds go on without a straggler. If it trained for each of them in turn, it would never reach the present one.
+		if queues {
+			if !sendOrDone(round, n.training, struct{}{}) {
+				return
+			}
+			defer func() { <-n.training }()
+		}
+
 		var values protocol.Vector
 		err := panics.Catch(func() (err error) {
 			values, err = n.cfg.Work.Update(attempt)

@@ -1,0 +1,75 @@
+// Package lag describes the stragglers of a study: how long its rounds have waited for each hospital, and which connected hospitals
+// are in no sums. These are observations of one hospital. They differ between hospitals and grow with the size of a table, so they
+// belong in no replicated state, signed result or export.
+package lag
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"consilium/internal/base/words"
+)
+
+// Report is what one hospital has observed of the others so far. It is never modified once it has been handed out.
+type Report struct {
+	Waited  *Waits // nil before the first round has ended
+	LeftOut []LeftOut
+}
+
+// Waits is the field "waited" of `status --json` and `study list --json`.
+type Waits struct {
+	Total float64            `json:"round_seconds"` // duration of all rounds that this hospital has finished
+	For   map[string]float64 `json:"seconds"`       // by hospital; a wait for several counts for each
+}
+
+// Every round waits a moment for whoever is last. A straggler has been awaited for this long, and for this share of the time.
+const (
+	minSeconds = 10
+	minShare   = 0.1
+)
+
+// Stragglers returns the hospitals that have delayed the study notably, the worst first. w may be nil.
+func (w *Waits) Stragglers() []string {
+	if w == nil {
+		return nil
+	}
+
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(w.For)), func(name string) bool {
+		return w.For[name] < max(minSeconds, minShare*w.Total)
+	})
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(w.For[b], w.For[a]) })
+	return names
+}
+
+// Sentence returns "The rounds have waited 96 s for Dresden, 80 % of their time."
+func (w *Waits) Sentence(hospital string) string {
+	seconds := w.For[hospital]
+	return fmt.Sprintf("The rounds have waited %s for %s, %.0f %% of their time.", words.Duration(seconds), words.Name(hospital),
+		100*seconds/max(w.Total, seconds))
+}
+
+// Sentences returns the Sentence of each straggler. w may be nil.
+func (w *Waits) Sentences() (all []string) {
+	for _, name := range w.Stragglers() {
+		all = append(all, w.Sentence(name))
+	}
+	return all
+}
+
+// LeftOut is a hospital that is connected, and whose updates the latest sums lack.
+type LeftOut struct {
+	Hospital string `json:"hospital"`
+	Sums     int    `json:"sums"`
+}
+
+// String returns "Dresden is connected, and has been in none of the last 40 sums."
+func (l LeftOut) String() string {
+	return fmt.Sprintf("%s is connected, and has been in none of the last %s sums.", words.Name(l.Hospital), words.Thousands(l.Sums))
+}
+
+// Warning adds the next step to String. The cause is known only at that hospital.
+func (l LeftOut) Warning() string {
+	return l.String() + " Its own log and `hospital-node doctor` there may say why"
+}
