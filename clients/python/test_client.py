@@ -54,6 +54,14 @@ class Client(unittest.TestCase):
         self.assertIn("Stopped after round 2.", repr(study))
         self.assertRaises(consilium.NoAnswer, lambda: consilium.Federation(program=says(studies=[FINISHED])).study("pilot").training)
 
+    def test_an_underserved_hospital_is_named(self) -> None:
+        results = says(hash=FINISHED["hash"], answers=[], training=[{**TRAINING, "underserved": ["chur"]}])
+        study = consilium.Study(consilium.client._Program(results), FINISHED)
+        with self.assertWarnsRegex(UserWarning, "chur missed much of the training"):
+            self.assertEqual(study.training.underserved, ["chur"])
+        with self.assertWarnsRegex(UserWarning, "chur missed much of the training"):
+            list(study)
+
     def test_answers(self) -> None:
         study = consilium.Federation(program=says(studies=[FINISHED], answers=ANSWERS)).study("pilot").wait()
         self.assertEqual(list(study), ["Odds", "Few", "Counts"])

@@ -15,6 +15,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/identity"
+	"consilium/node/internal/modelfile"
 	"consilium/node/results"
 	"consilium/node/rounds"
 	"consilium/node/trainer"
@@ -130,7 +131,9 @@ func (j *Job) startModel() (string, error) {
 	case j.Study.Folder() == "":
 		return "", fmt.Errorf("start %q: the proposal does not say which model that is; propose the study again", j.Study.Start)
 	}
-	return filepath.Join(results.Folder(j.Home, j.Study.Start), results.TensorsFile), nil
+
+	name, other := j.Study.StartStudy()
+	return modelfile.Kept(results.Folder(j.Home, name), other)
 }
 
 // importBlobs copies the binary files of a study that a person runs by hand into the home, from beside the study's file. The

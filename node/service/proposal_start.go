@@ -3,9 +3,9 @@ package service
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 
 	"consilium/node/internal/blob"
+	"consilium/node/internal/modelfile"
 	"consilium/node/proposal"
 	"consilium/node/results"
 	"consilium/node/study"
@@ -22,7 +22,7 @@ func (s *Service) resolveStartModel(ctx context.Context, files map[string][]byte
 
 	ref := spec.StartModel()
 	if ref == nil {
-		if ref, err = s.modelOf(ctx, spec.Start); err != nil {
+		if ref, err = s.modelOf(ctx, spec); err != nil {
 			return fmt.Errorf("start %q: %w", spec.Start, err)
 		}
 		if err := s.checkHeldOut(ctx, spec); err != nil {
@@ -49,9 +49,10 @@ func (s *Service) checkHeldOut(ctx context.Context, spec *study.Study) error {
 	}
 
 	return s.call(ctx, func() error {
-		earlier, err := s.find(spec.Start)
+		name, _ := spec.StartStudy()
+		earlier, err := s.find(name)
 		if err != nil {
-			_, earlier = s.findEarlier(spec.Start)
+			_, earlier = s.findEarlier(name)
 		}
 		if earlier == nil || *spec.TestFraction <= *earlier.Spec.TestFraction {
 			return nil
@@ -61,8 +62,9 @@ func (s *Service) checkHeldOut(ctx context.Context, spec *study.Study) error {
 	})
 }
 
-// modelOf stores the model of an earlier study as a binary file.
-func (s *Service) modelOf(ctx context.Context, name string) (*blob.Ref, error) {
+// modelOf stores the model of the earlier study that start names as a binary file.
+func (s *Service) modelOf(ctx context.Context, spec *study.Study) (*blob.Ref, error) {
+	name, other := spec.StartStudy()
 	earlier, err := s.Look(ctx, name)
 	if err != nil {
 		return nil, err
@@ -71,7 +73,10 @@ func (s *Service) modelOf(ctx context.Context, name string) (*blob.Ref, error) {
 		return nil, fmt.Errorf("that study has left no model of a program at this hospital. %s", earlier.Now)
 	}
 
-	path := filepath.Join(earlier.Results, results.TensorsFile)
+	path, err := modelfile.Kept(earlier.Results, other)
+	if err != nil {
+		return nil, err
+	}
 	ref, err := blob.Describe(name, path)
 	if err != nil {
 		return nil, err

@@ -12,6 +12,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node/job"
 	"consilium/node/proposal"
+	"consilium/node/results"
 )
 
 func TestValidationKnowsTheTrainingPatients(t *testing.T) {
@@ -47,6 +48,14 @@ func TestValidationKnowsTheTrainingPatients(t *testing.T) {
 		!strings.Contains(err.Error(), "held out only 0.34") {
 		t.Errorf("a validation on more patients than were held out: %v", err)
 	}
+
+	// Without a dropout there is no other model, so the result stands in for it.
+	start = fmt.Sprintf("start = \"%s/other\"\n", training[:16])
+	if _, err := f.proposeProgramWith(folder, keys+start, ""); err == nil || !strings.Contains(err.Error(), "has kept no other model") {
+		t.Errorf("a start from a model that was not kept: %v", err)
+	}
+	kept := f.look(0, training, func(*Listed) bool { return true }).Results
+	require.NoError(t, os.Rename(filepath.Join(kept, results.TensorsFile), filepath.Join(kept, results.OtherFile)))
 
 	validation, r := run(start+"test_fraction = 0.34\n", "validate = true\n")
 	if text := r.Text(); strings.Contains(text, "was trained on") || !strings.Contains(text, "Only the test patients") {

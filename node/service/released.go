@@ -43,6 +43,13 @@ func (s *Service) checkKeysKnown(spec *study.Study) error {
 			words.And(old), words.Plural(len(old), "runs", "run"))
 	}
 
+	if _, other := spec.StartStudy(); other {
+		if old := s.membersRunning(releasesWithoutQuorum...); old != nil {
+			return fmt.Errorf("%s %s a version that cannot read start = %q. Ask for an update there, or copy other.safetensors beside "+
+				"the study and name that file", words.And(old), words.Plural(len(old), "runs", "run"), spec.Start)
+		}
+	}
+
 	old := s.membersRunning(lastWithoutForeword)
 	if old == nil || spec.Foreword.Keys() == nil {
 		return nil

@@ -45,7 +45,7 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 		warnings = append(warnings, "The untrained model does not come with this study. "+
 			"A hospital whose program makes another one cannot take part.")
 	}
-	if plan.Validate && s.Variables() != nil && ProposedName.MatchString(s.Start) && !s.ValidatesTestPatients() {
+	if earlier, _ := s.StartStudy(); plan.Validate && s.Variables() != nil && earlier != "" && !s.ValidatesTestPatients() {
 		warnings = append(warnings, "If the model has learned from some of these patients, the figures will be too good.",
 			"With test_fraction, only the test patients are evaluated.")
 	}

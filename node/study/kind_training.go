@@ -23,6 +23,7 @@ const (
 	tensorsExtension = ".safetensors"
 	refExtension     = ".toml"
 	startOfStudy     = "start-model" + refExtension // names the model of a finished study
+	otherSuffix      = "/other"                     // after a study's name: the kept model that is not its result
 )
 
 // Beside returns the function with which Parse reads the files in a study's folder. For NAME.safetensors.toml it reads no such file,
@@ -52,10 +53,10 @@ func encodeRef(ref blob.Ref) []byte {
 func (s *Study) findStart(read func(name string) ([]byte, error)) (*blob.Ref, error) {
 	var text []byte
 	var err error
-	switch {
+	switch earlier, _ := s.StartStudy(); {
 	case s.Start == "":
 		return nil, nil
-	case ProposedName.MatchString(s.Start):
+	case earlier != "":
 		// The proposer's node adds this file by NameStart, so it is no error that it is missing before that.
 		if text, err = read(startOfStudy); err != nil {
 			return nil, nil
@@ -63,7 +64,8 @@ func (s *Study) findStart(read func(name string) ([]byte, error)) (*blob.Ref, er
 	case filepath.Ext(s.Start) == tensorsExtension && filepath.Base(s.Start) == s.Start:
 		text, err = read(s.Start + refExtension)
 	default:
-		err = errors.New("name a finished study, or a file beside this study that ends in " + tensorsExtension)
+		err = errors.New("name a finished study, its other model as NAME" + otherSuffix +
+			", or a file beside this study that ends in " + tensorsExtension)
 	}
 
 	ref := &blob.Ref{}
@@ -75,6 +77,15 @@ func (s *Study) findStart(read func(name string) ([]byte, error)) (*blob.Ref, er
 		return nil, fmt.Errorf("start %q: %w", s.Start, err)
 	}
 	return ref, nil
+}
+
+// StartStudy returns the earlier study that start names, or "". other is true for "NAME/other", the second model that a training
+// keeps after a dropout.
+func (s *Study) StartStudy() (name string, other bool) {
+	if name, other = strings.CutSuffix(s.Start, otherSuffix); !ProposedName.MatchString(name) {
+		return "", false
+	}
+	return name, other
 }
 
 // StartModel returns the file from which the study's training starts. It returns nil without start, and if start names a study

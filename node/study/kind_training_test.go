@@ -43,6 +43,8 @@ func TestKeysOfATraining(t *testing.T) {
 		"patience = -1\n" + withNetwork:                       "patience -1",
 		"start = \"pilot\"\n" + withNetwork:                   "start is for a [program]",
 		"start = \"../first.safetensors\"\n" + withProgram:    "a file beside this study",
+		"start = \"pilot/other\"\n" + withProgram:             "",
+		"start = \"../other\"\n" + withProgram:                "a file beside this study",
 		"start = \"second.safetensors\"\n" + withProgram:      "no such file",
 		"best = \"loss\"\ntask = \"synthetic\"\n":             "need a learning curve",
 		"decay = 0.1\n" + withProgram:                         "stands below [program]",

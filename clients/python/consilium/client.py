@@ -140,7 +140,13 @@ class Study(Mapping[str, "Answer"]):
 
     @property
     def trainings(self) -> list[Training]:
-        """The learning curves: one for a program, and one for each nnet. A study that runs or was stopped has them, too."""
+        """The learning curves: one for a program, and one for each nnet. A study that runs or was stopped has them, too. A warning
+        names the hospitals that missed much of a model's training."""
+        trainings = self._read_trainings()
+        _warn_of_underserved(training.raw for training in trainings)
+        return trainings
+
+    def _read_trainings(self) -> list[Training]:
         if "hash" not in self._status:  # a rehearsal
             return [Training(raw) for raw in self._status.get("training") or ()]
         try:
@@ -161,6 +167,7 @@ class Study(Mapping[str, "Answer"]):
     def _answers(self) -> dict[str, Answer]:
         if self._cached_answers is None:
             found = self._program.here("study", "results", self._status["hash"])
+            _warn_of_underserved(found.get("training") or ())
             # With a title, these arguments tell `hospital-node predict` where an answer's model is.
             where = ["--study", found["hash"], *self._program.home]
             self._cached_answers = {a["title"]: Answer(a, self._program, [*where, "--title", a["title"]]) for a in found["answers"]}
@@ -189,7 +196,7 @@ class Study(Mapping[str, "Answer"]):
             f"<pre>{html.escape(repr(training))}</pre>" for training in self._shown_trainings())
 
     def _shown_trainings(self) -> list[Training]:
-        return self.trainings if self._status.get("trains") or self._status.get("training") else []
+        return self._read_trainings() if self._status.get("trains") or self._status.get("training") else []
 
 
 class Answer:
@@ -279,6 +286,7 @@ class Training:
     def __init__(self, raw: dict[str, Any]) -> None:
         self.raw = raw
         self.best_round: int = raw["chosen"]  # whose model is the result; without `best` the last
+        self.underserved: list[str] = raw.get("underserved", [])  # hospitals that missed much of that model's training
 
     def _rows(self, points: list[dict[str, Any]], **more: str) -> list[dict[str, Any]]:
         counts = ("tested", "examples", "hospitals", "shortened")
@@ -308,6 +316,13 @@ class Training:
 
     def __repr__(self) -> str:
         return self.raw["text"].rstrip()
+
+
+def _warn_of_underserved(trainings: Iterable[dict[str, Any]]) -> None:
+    for raw in trainings:
+        model = f"the model {raw['title']!r}" if raw.get("title") else "this model"
+        for hospital in raw.get("underserved", ()):
+            warnings.warn(f"{hospital} missed much of the training of {model}, so it may serve that hospital's patients worse", stacklevel=3)
 
 
 def rehearse(tables: Mapping[str, Any], questions: Questions, *, dictionary: Optional[str] = None, population: Optional[str] = None,

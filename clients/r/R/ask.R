@@ -51,6 +51,7 @@ study <- function(federation, name, wait = FALSE) {
   }
   tell("")
   found <- if (now$state == "finished") at(federation, "study", "results", now$hash)
+  for (raw in found$training) warn_of_underserved(raw)
   models <- lapply(found$answers, function(a) c("--study", now$hash, "--title", a$title, home(federation)))
   answers(found, now, federation$program, models)
 }

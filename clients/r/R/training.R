@@ -8,6 +8,7 @@ training <- function(federation, name, which = 1) {
     fail("no_answer", paste(name, "has no such learning curve: it trains no model, or has not finished a round of training"))
   }
   raw <- found[[which]]
+  warn_of_underserved(raw)
 
   metrics <- as.character(unlist(raw$metrics))
   points <- function(list) {
@@ -19,11 +20,19 @@ training <- function(federation, name, which = 1) {
     curve = curve,
     here = points(if (length(raw$here)) raw$here[[1]]$points),
     missing = rows(raw$absences, c("hospital", "from", "to")),
+    underserved = as.character(unlist(raw$underserved)),
     best_round = raw$chosen,
     figures = unlist(c(curve[curve$round == raw$chosen, metrics, drop = FALSE], raw$final)),
     metrics = metrics,
     text = raw$text
   ))
+}
+
+warn_of_underserved <- function(raw) {
+  model <- if (is.null(raw$title)) "this model" else paste("the model", sQuote(raw$title, FALSE))
+  for (hospital in raw$underserved) {
+    warning(hospital, " missed much of the training of ", model, ", so it may serve that hospital's patients worse", call. = FALSE)
+  }
 }
 
 print.consilium_training <- function(x, ...) {

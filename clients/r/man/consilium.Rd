@@ -53,6 +53,7 @@ rehearse(tables, ..., program = "hospital-node", dictionary = NULL, population =
 
   \code{training} returns the learning curve of a program or a network, also while it runs and after it was stopped: the data
   frames \code{curve}, \code{here} and \code{missing}, the \code{best_round} and its \code{figures}. It has \code{plot}.
+  A warning names the hospitals in \code{underserved}, which missed much of the model's training.
 
   Errors are conditions of class \code{consilium_error}. A study that a hospital has rejected also has \code{consilium_refused},
   one that takes too long \code{consilium_timeout}, a wrong question \code{consilium_input}, and the use of an answer that does

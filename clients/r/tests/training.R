@@ -13,3 +13,8 @@ stopifnot(identical(found$curve$loss, c(0.75, 0.25, NA)), found$best_round == 1,
           inherits(try(training(fed, "pilot", 2), silent = TRUE), "try-error"))
 pdf(NULL)
 plot(found)
+
+writeLines(sub('"chosen"', '"underserved":["chur"],"chosen"', readLines(file)), file)
+said <- tryCatch(training(fed, "pilot"), warning = conditionMessage)
+stopifnot(length(found$underserved) == 0, startsWith(said, "chur missed much of the training of the model 'Net'"),
+          identical(suppressWarnings(training(fed, "pilot"))$underserved, "chur"))

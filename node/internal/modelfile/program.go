@@ -26,6 +26,19 @@ const (
 	ManifestFile = "trained.json"
 )
 
+// Kept returns the path of the result in a folder of results, or of the other model, which few trainings have.
+func Kept(folder string, other bool) (string, error) {
+	if !other {
+		return filepath.Join(folder, Chosen), nil
+	}
+
+	path := filepath.Join(folder, Other)
+	if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {
+		return "", errors.New("that study has kept no other model: write its name alone to start from its result")
+	}
+	return path, nil
+}
+
 // Manifest holds what a program needs, beside its model, to predict for new patients.
 type Manifest struct {
 	Study      string            `json:"study"`

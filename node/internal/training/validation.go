@@ -39,9 +39,7 @@ func (s Source) trainedIn() (name string) {
 	if start == nil {
 		return ""
 	}
-	if study.ProposedName.MatchString(s.Study.Start) {
-		name = s.Study.Start
-	}
+	name, _ = s.Study.StartStudy()
 
 	manifests, _ := durable.Glob(s.Home, "results/*/"+modelfile.ManifestFile) // only a wrong pattern causes an error
 	for _, file := range manifests {
