@@ -267,7 +267,7 @@ func TestStudyOnSharesWaitsForOfflineHospital(t *testing.T) {
 			return f.wait(0, name, proposal.Running).Paused != nil
 		})
 		if now := f.wait(0, name, proposal.Running).Now; !strings.HasPrefix(now, "Paused: 1 of 2 hospitals is online, and 2 are needed.") ||
-			!strings.HasSuffix(now, "waiting for H2.") {
+			!strings.HasSuffix(now, "waiting for H2. If it cannot go on, end it with `hospital-node study stop shares`.") {
 			t.Error(now)
 		}
 	})
