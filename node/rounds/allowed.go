@@ -65,11 +65,11 @@ func EarlierSets(home, name, file string) (all []EarlierSet, err error) {
 		return nil, err
 	}
 
-	for _, p := range slices.Backward(s.past) {
+	for _, p := range slices.Backward(s.past.at(atFirst)) {
 		known := func(e EarlierSet) bool {
 			return slices.Equal(e.Members, p.Members) && slices.Equal(e.Missing, p.Missing)
 		}
-		if sameModel(p.At, atFirst) && len(all) < maxSets && !slices.ContainsFunc(all, known) {
+		if len(all) < maxSets && !slices.ContainsFunc(all, known) {
 			all = append(all, EarlierSet{p.Time, p.Members, p.Missing})
 		}
 	}
@@ -83,7 +83,7 @@ func AllowedBy(r *roster.Roster, s *study.Study, sets []EarlierSet) error {
 		if slices.ContainsFunc(set.Members, func(m store.Member) bool { return roster.CheckName(m.Name) != nil }) {
 			continue // the names come from a peer, and end up in an error's text
 		}
-		sums.past = append(sums.past, store.Sum{Time: set.Time, At: atFirst, Members: set.Members, Missing: set.Missing})
+		sums.past.add(store.Sum{Time: set.Time, At: atFirst, Members: set.Members, Missing: set.Missing})
 	}
 
 	if s.Kind().OnShares() {

@@ -37,9 +37,9 @@ func (g guard) Restrict(a driver.Attempt) (driver.Rule, error) {
 	s.makeRule(s.computedAt(a.State), a.Smallest)
 
 	if a.Step.Once {
-		for i, p := range s.past {
-			if resumed := p.Study == s.study.Name && p.Round == a.Round; !resumed && sameModel(p.At, s.rule.at) {
-				return driver.Rule{}, setError(&s.past[i], setRepeated)
+		for _, p := range s.past.at(s.rule.at) {
+			if resumed := p.Study == s.study.Name && p.Round == a.Round; !resumed {
+				return driver.Rule{}, setError(p, setRepeated)
 			}
 		}
 	}

@@ -49,7 +49,7 @@ func TestEveryFoldRunsWithTheRevealsThatItsRefusalNames(t *testing.T) {
 			}
 
 			require.NoError(t, s.checkFullSetLoaded())
-			s.past = append(s.past, sum)
+			s.past.add(sum)
 		}
 	})
 }

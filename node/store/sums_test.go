@@ -1,6 +1,8 @@
 package store
 
 import (
+	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -56,6 +58,57 @@ func TestSumsGoOnBehindACut(t *testing.T) {
 	}
 }
 
+// A file that release 0.5.0 began goes on with sets that alternate. Each is listed once more, and all sums are read back.
+func TestASetIsListedOnce(t *testing.T) {
+	home := t.TempDir()
+	file := filepath.Join(home, sumsFile)
+	members := []Member{{"k1", "aachen"}, {"k2", "bern"}, {"k3", "chur"}}
+	want := []Sum{{At: "first", Members: members}}
+	released, err := json.Marshal(want[0])
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(file, append(released, '\n'), 0o600))
+
+	for step := range 10 {
+		sum := Sum{At: fmt.Sprint(step), Members: members}
+		if step%2 == 1 {
+			sum.Members = members[:2]
+			sum.Missing = members[2:]
+		}
+		require.NoError(t, AppendSum(home, sum, false))
+		want = append(want, sum)
+	}
+	if got, err := ReadSums(home); err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, %v; want %+v", got, err, want)
+	}
+	data, err := os.ReadFile(file)
+	require.NoError(t, err)
+	if listed := strings.Count(string(data), "aachen"); listed != 3 {
+		t.Errorf("%d lines list their set, want 3", listed)
+	}
+
+	// Without the lines that list the sets, the others must not pass for sums over nobody.
+	require.NoError(t, os.WriteFile(file, []byte(strings.SplitN(string(data), "\n", 4)[3]), 0o600))
+	if _, err := ReadSums(home); err == nil || !strings.Contains(err.Error(), "line 1 is damaged") {
+		t.Errorf("an unknown set: %v", err)
+	}
+}
+
+// The line that listed a set is torn just before its end, so the next one has to list the set again.
+func TestATornLineListsNoSet(t *testing.T) {
+	home := t.TempDir()
+	file := filepath.Join(home, sumsFile)
+	sum := Sum{At: "first", Members: []Member{{"k1", "aachen"}}}
+	require.NoError(t, AppendSum(home, sum, false))
+	info, err := os.Stat(file)
+	require.NoError(t, err)
+	require.NoError(t, os.Truncate(file, info.Size()-1))
+
+	require.NoError(t, AppendSum(home, sum, false))
+	if got, err := ReadSums(home); err != nil || !reflect.DeepEqual(got, []Sum{sum}) {
+		t.Errorf("got %+v, %v; want %+v", got, err, sum)
+	}
+}
+
 // FuzzSums: from any file only whole lines are read, and they read the same again.
 func FuzzSums(f *testing.F) {
 	line := `{"time":"2026-05-03T10:00:00Z","study":"heart","round":1,"table":"/t","content":"00","at":"first","members":[{"key":"k","name":"va"}]}` + "\n"
@@ -63,11 +116,11 @@ func FuzzSums(f *testing.F) {
 	f.Add([]byte(line + line[:40]))
 	f.Add([]byte(line[:40] + line))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		all, whole, err := decodeLines(data, decodeSum)
+		all, whole, err := decodeLines(data, newSumDecoder())
 		if err != nil {
 			return
 		}
-		again, same, err := decodeLines(data[:whole], decodeSum)
+		again, same, err := decodeLines(data[:whole], newSumDecoder())
 		if err != nil || same != whole || !reflect.DeepEqual(again, all) || whole > 0 && data[whole-1] != '\n' {
 			t.Fatalf("%d lines in %d bytes, then %d in %d: %v", len(all), whole, len(again), same, err)
 		}
