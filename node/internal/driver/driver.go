@@ -253,7 +253,7 @@ func (n *Node) finish(ctx context.Context, e protocol.Effects) error {
 // and with those that owe messages.
 func (n *Node) tick(ctx context.Context) error {
 	n.quietTicks++
-	if n.quietTicks%idleTicks == 0 || time.Since(n.lastExchange) >= exchangeInterval {
+	if n.isExchangeDue() {
 		n.lastExchange = time.Now()
 		if connected := n.connected(); len(connected) > 0 {
 			n.startExchange(ctx, connected[rand.IntN(len(connected))])
@@ -285,6 +285,13 @@ func (n *Node) tick(ctx context.Context) error {
 		return err
 	}
 	return n.handle(ctx, 0, n.ticked())
+}
+
+// isExchangeDue reports whether this tick starts exchanges. Both intervals grow with the federation: its rounds take longer, and
+// more hospitals owe messages meanwhile, so that exchanges would slow a round further.
+func (n *Node) isExchangeDue() bool {
+	quietPeriod := int(n.hospital.Every(idleTicks*n.study.Tick) / n.study.Tick)
+	return n.quietTicks%quietPeriod == 0 || time.Since(n.lastExchange) >= n.hospital.Every(exchangeInterval)
 }
 
 // reportPhase times the round's wait, and reports progress if the phase, or the number of awaited hospitals, has changed.
