@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	watchdogInterval = time.Second
+	watchdogInterval = 5 * time.Second
 	// minBusyCPUShare is the share of one processor above which a silent node counts as computing rather than stuck.
 	minBusyCPUShare = 0.05
 	// maxBusySilence is how long a busy node may stay silent before it counts as stuck.
@@ -31,7 +31,7 @@ type watchdogs struct {
 	all []*watchdog
 }
 
-// Watch probes a loop by calling alive once a second, until that fails or ctx ends. alive should block until the loop responds. A
+// Watch probes a loop by calling alive every few seconds, until that fails or ctx ends. alive should block until the loop responds. A
 // loop that stops responding is reported under the name what by /healthz, `status` and `doctor`.
 func (h *Hospital) Watch(ctx context.Context, what string, alive func(context.Context) error) {
 	p := &watchdog{what, time.Now(), processorTime()}

@@ -23,6 +23,13 @@ func hospitalOf(home string) Hospital {
 	return Hospital{s.Title, s.Country, s.TechnicalContact, tables.None(home)}.sanitised()
 }
 
+// refreshAbout reads this hospital's description for its hellos, and reports whether it has changed.
+func (s *Service) refreshAbout() (changed bool) {
+	about := hospitalOf(s.hospital.Home)
+	before := s.about.Swap(&about)
+	return before != nil && *before != about
+}
+
 // sanitised reduces each text to one printable line.
 func (h Hospital) sanitised() Hospital {
 	return Hospital{record.Line(h.Title), record.Line(h.Country), record.Line(h.Contact), h.NoTable}

@@ -98,7 +98,7 @@ func (s *Service) bindSnapshot(ctx context.Context, r *runningStudy, j *job.Job)
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(idleInterval):
+		case <-time.After(busyInterval):
 		}
 	}
 }

@@ -3,9 +3,9 @@ package service
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
-	"sync"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
@@ -19,16 +19,15 @@ import (
 	"consilium/protocol"
 )
 
-// Notices spread by anti-entropy: two hospitals compare digests of their books and, if these differ, send each other what is
-// missing. They do so when they connect, when one has a new notice, and periodically.
+// A hospital pushes its new notices to its peers (peer_push.go). Anti-entropy repairs what that misses: two hospitals compare digests
+// of their books and, if these differ, send each other what is missing. They do so when they connect, when a push has failed, and
+// periodically with a few peers.
 const (
-	noticesProtocol     = "/consilium/notices/1"
-	exchangeTimeout     = 30 * time.Second
-	minExchangeInterval = 10 * time.Second
-	lossNoticedWithin   = 10 * time.Second // by every member, after a node has died
-	maxHello            = 4 << 10
-	maxIDs              = 32 << 20
-	maxSent             = 256 << 20 // bytes of notices in one direction
+	noticesProtocol = "/consilium/notices/1"
+	exchangeTimeout = 30 * time.Second
+	maxHello        = 4 << 10
+	maxIDs          = 32 << 20
+	maxSent         = 256 << 20 // bytes of notices in one direction
 )
 
 // hello opens an exchange in both directions.
@@ -43,69 +42,12 @@ type hello struct {
 	at time.Time // when it was received
 }
 
-// presence holds what the exchanges have shown about each other hospital, by party.
-type presence struct {
-	sync.Mutex
-	hellos           []hello                            // the latest
-	busy             [protocol.MaxParties + 1]bool      // an exchange is running
-	again            [protocol.MaxParties + 1]bool      // another must follow it
-	otherRosterSince [protocol.MaxParties + 1]time.Time // zero while the rosters agree
-	connected        protocol.Set                       // at the last call of reachable
-	lostAt           [protocol.MaxParties + 1]time.Time // when this hospital last lost its connection
-}
-
-// reachable returns this hospital, its connected peers that have said hello, and the peers that those have recently reported.
-func (s *Service) reachable() protocol.Set {
-	s.presence.Lock()
-	defer s.presence.Unlock()
-	// Hellos are renewed at every interval, so one that is three intervals old has missed its renewal twice.
-	return s.presence.reachable(s.hospital.Self, protocol.NewSet(s.hospital.Connected()...), 3*s.exchangeInterval(), time.Now()).
-		And(protocol.AllOf(s.hospital.Parties()))
-}
-
-// reachable implements Service.reachable. Hellos older than maxAge report nobody. The caller holds the lock.
-func (p *presence) reachable(self protocol.Party, connected protocol.Set, maxAge time.Duration, now time.Time) protocol.Set {
-	for _, party := range p.connected.Minus(connected).Parties() {
-		p.lostAt[party] = now
-	}
-	p.connected = connected
-
-	set := protocol.NewSet(self)
-	for _, party := range connected.Parties() {
-		if !p.hellos[party].at.IsZero() { // otherwise its version is not known yet
-			set.Add(party)
-		}
-	}
-
-	for _, party := range connected.Parties() {
-		h := &p.hellos[party]
-		if now.Sub(h.at) >= maxAge {
-			continue
-		}
-
-		// A hospital that has just died is still in the others' hellos. Only a report from after they must have noticed shows that
-		// merely the link to it is down.
-		for _, reported := range h.Connected {
-			if !set.Has(reported) && h.at.After(p.lostAt[reported].Add(lossNoticedWithin)) {
-				set.Add(reported)
-			}
-		}
-	}
-	return set
-}
-
-// exchangeInterval returns the period of the anti-entropy. It grows with the federation, which keeps the load on each hospital
-// constant.
-func (s *Service) exchangeInterval() time.Duration {
-	// Up to 20 hospitals it is the minimum. Beyond that a hospital starts about two exchanges a second.
-	return max(minExchangeInterval, time.Duration(s.hospital.Parties())*minExchangeInterval/20)
-}
-
 // open registers the stream handlers, lets the hospital listen, and starts the exchanges, which run until ctx ends. The returned
 // function removes the handlers.
 func (s *Service) open(ctx context.Context) (close func(), err error) {
 	h := s.hospital
-	s.startExchange = func(party protocol.Party) { s.tasks.Go(func() { s.exchange(ctx, party) }) }
+	s.startDelivery = func(party protocol.Party) { s.tasks.Go(func() { s.deliver(ctx, party) }) }
+	s.refreshAbout()
 
 	var served []libp2p.ID
 	handle := func(id libp2p.ID, to streams.Audience, serve handler, aliases ...libp2p.ID) {
@@ -115,6 +57,7 @@ func (s *Service) open(ctx context.Context) (close func(), err error) {
 
 	members := streams.Members(h)
 	handle(noticesProtocol, members, s.serveExchange)
+	handle(pushProtocol, members, s.servePush)
 	handle(historyProtocol, members, s.serveHistory)
 	handle(documentProtocol, members, s.serveDocument)
 	handle(setsProtocol, members, s.serveSets)
@@ -164,7 +107,7 @@ func (s *Service) asTask(ctx context.Context, serve handler) func(network.Stream
 func (s *Service) participants(ctx context.Context, takesPart func(protocol.Hash, protocol.Party) bool) streams.Audience {
 	return streams.ParticipantsOfRequest(s.hospital, func(id protocol.Hash, party protocol.Party) bool {
 		var admitted bool
-		err := s.call(ctx, func() error { admitted = takesPart(id, party); return nil })
+		err := s.inspect(ctx, func() error { admitted = takesPart(id, party); return nil })
 		return err == nil && admitted
 	})
 }
@@ -180,13 +123,24 @@ func (s *Service) hasApproved(id protocol.Hash, party protocol.Party) bool {
 	return study != nil && study.Approved().Has(party)
 }
 
+// exchangeLoop starts the periodic exchanges. A change of this hospital's description goes to all peers.
 func (s *Service) exchangeLoop(ctx context.Context) {
-	tick := time.NewTicker(s.exchangeInterval())
+	others := protocol.NewSet(s.hospital.Others()...)
+	tick := time.NewTicker(exchangeInterval)
 	defer tick.Stop()
+
 	for {
-		for _, party := range s.hospital.Connected() {
+		connected := protocol.NewSet(s.hospital.Connected()...)
+		s.presence.Lock()
+		due := s.presence.duePeers(others, connected, time.Now())
+		s.presence.Unlock()
+		if s.refreshAbout() {
+			due = connected
+		}
+		for _, party := range due.Parties() {
 			s.startExchange(party)
 		}
+
 		select {
 		case <-ctx.Done():
 			return
@@ -195,41 +149,25 @@ func (s *Service) exchangeLoop(ctx context.Context) {
 	}
 }
 
-// notify starts an exchange with every connected hospital that may lack a new notice. It skips the hospital that brought the
-// notice, if any, and that hospital's peers, which get it from there.
-func (s *Service) notify(from protocol.Party) {
-	var reached protocol.Set
-	if from != 0 {
-		s.presence.Lock()
-		reached = protocol.NewSet(append([]protocol.Party{from}, s.presence.hellos[from].Connected...)...)
-		s.presence.Unlock()
-	}
+// forward starts an exchange with every connected hospital that the sender of new notices does not reach.
+func (s *Service) forward(from protocol.Party) {
+	s.presence.Lock()
+	reached := protocol.NewSet(s.presence.hellos[from].Connected...)
+	s.presence.Unlock()
+
 	for _, party := range s.hospital.Connected() {
-		if !reached.Has(party) {
+		if party != from && !reached.Has(party) {
 			s.startExchange(party)
 		}
 	}
 }
 
-// exchange runs an exchange with a hospital. If one is already running, it only makes that one repeat, so concurrent calls
-// coalesce. Failures are normal, and the next exchange repairs them.
+// exchange runs an exchange with a hospital. Failures are normal, and the next interval repeats it.
 func (s *Service) exchange(ctx context.Context, party protocol.Party) {
-	p := &s.presence
-	p.Lock()
-	p.again[party] = p.busy[party] // a caller that finds an exchange running asks it to repeat
-	run := !p.busy[party]
-	p.busy[party] = true
-	p.Unlock()
-
-	for run {
-		if err := s.exchangeOnce(ctx, party); err != nil && ctx.Err() == nil {
-			s.hospital.Logger.Debug("compare notices", "hospital", s.hospital.Name(party), "error", err)
-		}
-		p.Lock()
-		run = p.again[party] && ctx.Err() == nil
-		p.again[party] = false
-		p.busy[party] = run
-		p.Unlock()
+	err := s.exchangeOnce(ctx, party)
+	s.presence.setSynced(party, err == nil)
+	if err != nil && ctx.Err() == nil {
+		s.hospital.Logger.Debug("compare notices", "hospital", s.hospital.Name(party), "error", err)
 	}
 }
 
@@ -255,6 +193,9 @@ func (s *Service) exchangeOnce(ctx context.Context, party protocol.Party) error 
 func (s *Service) serveExchange(ctx context.Context, stream network.Stream, from streams.Caller) error {
 	party := from.Party
 	same, err := s.exchangeHellos(ctx, stream, party)
+	if errors.Is(err, errOtherRoster) { // a reset could keep this hospital's hello from the peer, which warns its operator too
+		return nil
+	}
 	if err != nil || same {
 		return err
 	}
@@ -311,18 +252,32 @@ func (s *Service) writeFrame(w io.Writer, data []byte) error {
 	return frame.Write(w, data)
 }
 
-// exchangeHellos sends this hospital's hello and stores the peer's. same reports that there is nothing to exchange, because the
-// digests are equal or the rosters differ.
+// exchangeHellos sends this hospital's hello and stores the peer's. same reports that their digests are equal.
 func (s *Service) exchangeHellos(ctx context.Context, stream io.ReadWriter, party protocol.Party) (same bool, err error) {
+	var digest protocol.Hash
+	if err := s.inspect(ctx, func() error { digest = s.book.Digest(); return nil }); err != nil {
+		return false, err
+	}
+	if err := s.sendHello(stream, digest); err != nil {
+		return false, err
+	}
+
+	theirs, err := s.receiveHello(stream, party)
+	if err != nil {
+		return false, err
+	}
+	s.wake()
+	return theirs.Digest == digest, nil
+}
+
+func (s *Service) sendHello(stream io.Writer, digest protocol.Hash) error {
 	mine := hello{
 		Version:   node.Version,
 		Computes:  s.computes,
 		Connected: s.hospital.Connected(),
-		Roster:    s.hospital.Roster.Settled().Hash(),
-		About:     hospitalOf(s.hospital.Home),
-	}
-	if err := s.call(ctx, func() error { mine.Digest = s.book.Digest(); return nil }); err != nil {
-		return false, err
+		Digest:    digest,
+		Roster:    s.settledRoster,
+		About:     *s.about.Load(),
 	}
 
 	data, err := json.Marshal(mine)
@@ -331,40 +286,39 @@ func (s *Service) exchangeHellos(ctx context.Context, stream io.ReadWriter, part
 		data, err = json.Marshal(mine)
 	}
 	if err != nil {
-		return false, err
+		return err
 	}
-	if err := s.writeFrame(stream, data); err != nil {
-		return false, err
-	}
+	return s.writeFrame(stream, data)
+}
 
-	var theirs hello
-	if data, err = frame.Read(stream, maxHello); err == nil {
+var errOtherRoster = errors.New("the peer has another roster")
+
+// receiveHello reads a peer's hello and stores it, unless it returns errOtherRoster or another error.
+func (s *Service) receiveHello(stream io.Reader, party protocol.Party) (theirs hello, err error) {
+	data, err := frame.Read(stream, maxHello)
+	if err == nil {
 		err = json.Unmarshal(data, &theirs)
 	}
 	if err != nil {
-		return false, err
+		return hello{}, err
 	}
 
-	if theirs.Roster != mine.Roster {
+	if theirs.Roster != s.settledRoster {
 		s.warnOtherRoster(party)
-		return true, nil
+		return hello{}, errOtherRoster
 	}
-	s.presence.Lock()
-	s.presence.otherRosterSince[party] = time.Time{}
-	s.presence.Unlock()
-
 	for _, p := range theirs.Connected {
 		if p < 1 || p > protocol.MaxParties {
-			return false, fmt.Errorf("the peer reports a connection to hospital %d, and numbers are from 1 to %d", p, protocol.MaxParties)
+			return hello{}, fmt.Errorf("the peer reports a connection to hospital %d, and numbers are from 1 to %d", p, protocol.MaxParties)
 		}
 	}
 
 	theirs.at = time.Now()
 	s.presence.Lock()
+	defer s.presence.Unlock()
+	s.presence.otherRosterSince[party] = time.Time{}
 	s.presence.hellos[party] = theirs
-	s.presence.Unlock()
-	s.wake()
-	return theirs.Digest == mine.Digest, nil
+	return theirs, nil
 }
 
 // warnOtherRoster warns the operator once a hospital's roster has differed for longer than a change of members normally takes.
@@ -375,14 +329,14 @@ func (s *Service) warnOtherRoster(party protocol.Party) {
 		s.presence.otherRosterSince[party] = time.Now()
 	}
 	s.presence.Unlock()
-	if !since.IsZero() && time.Since(since) > 2*s.exchangeInterval() {
+	if !since.IsZero() && time.Since(since) > 2*exchangeInterval {
 		s.hospital.Trouble(party, "has another roster: there, or here, people have still to confirm a change of the members")
 	}
 }
 
 func (s *Service) sendIDs(ctx context.Context, stream io.Writer) error {
 	var ids []byte
-	if err := s.call(ctx, func() error { ids = s.book.IDs(); return nil }); err != nil {
+	if err := s.inspect(ctx, func() error { ids = s.book.IDs(); return nil }); err != nil {
 		return err
 	}
 	return s.writeFrame(stream, ids)
@@ -396,7 +350,7 @@ func (s *Service) sendMissing(ctx context.Context, stream io.ReadWriter, party p
 	}
 
 	var missing []*proposal.Notice
-	if err := s.call(ctx, func() (err error) {
+	if err := s.inspect(ctx, func() (err error) {
 		missing, err = s.book.Lacked(ids)
 		missing = s.readable(party, missing)
 		return err

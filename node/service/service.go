@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"consilium/internal/base/panics"
@@ -25,7 +26,8 @@ import (
 )
 
 const (
-	idleInterval = time.Second      // between two iterations of the main loop without events
+	busyInterval = time.Second      // between two iterations of the main loop without events, while something waits for the clock
+	idleInterval = 10 * time.Second // the same otherwise
 	retryAfter   = 30 * time.Second // after a local failure
 )
 
@@ -37,18 +39,22 @@ type Service struct {
 	record   *record.Record
 	notices  *noticeFile
 	calls    chan func()
+	reads    chan func() // calls that change nothing
 	wakeups  chan struct{}
 	tasks    node.Tasks
 	presence presence
+	outbox   outbox
 	counts   countCache
 
-	rosterHash string
+	rosterHash    string
+	settledRoster protocol.Hash            // which hellos compare
+	about         atomic.Pointer[Hospital] // for hellos
 
 	trainings trainings
 	// writeResults writes the results of a finished study into a folder.
 	writeResults func(place job.Place, folder string, s *study.Study, state []byte) error
-	// startExchange starts an exchange of notices with a hospital, in the background.
-	startExchange func(protocol.Party)
+	// startDelivery serves a hospital's queue in the outbox, in the background.
+	startDelivery func(protocol.Party)
 	documents     *documents.Store
 	computes      map[study.Kind]int // study.Computations; tests set nil to act as release 0.1.0, which ignores them
 	historyMu     sync.Mutex         // held while results of earlier epochs are fetched
@@ -68,6 +74,7 @@ type Service struct {
 	recorded        map[recordedFact]bool           // by earlier runs
 	history         []*epoch                        // earlier epochs, the earliest first
 	journal         studyLog
+	followUp        followUp
 	headUnconfirmed bool // a study has ended since confirmRecord was last called
 }
 
@@ -97,6 +104,7 @@ func New(h *node.Hospital, o Options) (*Service, error) {
 		options:      o,
 		rosterHash:   h.Roster.Hash().String(),
 		calls:        make(chan func(), 64),
+		reads:        make(chan func(), 64),
 		wakeups:      make(chan struct{}, 1),
 		computes:     study.Computations,
 		presence:     presence{hellos: make([]hello, h.Parties()+1)},
@@ -113,7 +121,8 @@ func New(h *node.Hospital, o Options) (*Service, error) {
 	s.trainings.stopped = map[protocol.Hash]bool{}
 	s.documents = documents.Open(h.Home)
 	r := h.Roster.Settled()
-	s.book = proposal.NewBook(r.Thresholds(), r.Hash(), r.Keys())
+	s.settledRoster = r.Hash()
+	s.book = proposal.NewBook(r.Thresholds(), s.settledRoster, r.Keys())
 
 	var err error
 	if s.shown, err = readShown(h.Home); err != nil {
@@ -136,11 +145,10 @@ func New(h *node.Hospital, o Options) (*Service, error) {
 func (s *Service) Run(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, s.record.Close(), s.notices.Close(), s.closeHistory()) }()
 
-	roster := s.hospital.Roster.Settled().Hash()
 	if err := s.record.Append(record.Event{
 		Kind:    record.Started,
 		Program: node.Version,
-		Roster:  roster.String(),
+		Roster:  s.settledRoster.String(),
 	}); err != nil {
 		return err
 	}
@@ -162,37 +170,69 @@ func (s *Service) Run(ctx context.Context) (err error) {
 		return err
 	}
 
-	s.hospital.Watch(ctx, "studies", func(ctx context.Context) error { return s.call(ctx, func() error { return nil }) })
+	s.hospital.Watch(ctx, "studies", func(ctx context.Context) error { return s.inspect(ctx, func() error { return nil }) })
 	if s.options.Ready != nil {
 		s.options.Ready()
 	}
 	return errors.Join(s.loop(ctx), s.stopStudy(), s.record.Append(record.Event{Kind: record.Stopped}))
 }
 
-// loop is the main loop. It calls reconcile after every call and wake-up, and at least once a second.
+// loop is the main loop. It calls reconcile after every call and wake-up, and when neither has come for a while.
 func (s *Service) loop(ctx context.Context) error {
-	tick := time.NewTicker(idleInterval)
-	defer tick.Stop()
 	for {
 		if err := s.reconcile(ctx); err != nil {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+
+		interval := idleInterval
+		if s.awaitsClock() {
+			interval = busyInterval
+		}
+		if !s.awaitEvent(ctx, time.After(interval)) {
 			return nil
-		case call := <-s.calls:
-			call()
-		case <-s.wakeups:
-		case <-tick.C:
 		}
 	}
 }
 
+// awaitEvent serves reads until there is a reason to reconcile. It returns false when ctx ends.
+func (s *Service) awaitEvent(ctx context.Context, timeout <-chan time.Time) bool {
+	for {
+		select {
+		case <-ctx.Done():
+			return false
+		case read := <-s.reads:
+			read()
+			continue
+		case call := <-s.calls:
+			call()
+		case <-s.wakeups:
+		case <-timeout:
+		}
+		return true
+	}
+}
+
+// awaitsClock reports whether reconcile may have work without an event: an open study has deadlines and a condition to report, a
+// failure is retried, and a key ceremony reports its pauses through a file.
+func (s *Service) awaitsClock() bool {
+	for _, study := range s.book.Studies() {
+		if !study.State().Closed() || s.failures[study.ID].unwritten {
+			return true
+		}
+	}
+	return s.running != nil || s.keyProgress().UnderWay()
+}
+
 // call runs f in the main loop and returns its error. It must not be used from the main loop itself.
-func (s *Service) call(ctx context.Context, f func() error) error {
+func (s *Service) call(ctx context.Context, f func() error) error { return runOn(ctx, s.calls, f) }
+
+// inspect is call for an f that changes nothing, and so spares the main loop a reconcile.
+func (s *Service) inspect(ctx context.Context, f func() error) error { return runOn(ctx, s.reads, f) }
+
+func runOn(ctx context.Context, queue chan<- func(), f func() error) error {
 	done := make(chan error, 1)
 	select {
-	case s.calls <- func() { done <- panics.Catch(f) }:
+	case queue <- func() { done <- panics.Catch(f) }:
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -327,7 +367,7 @@ func (s *Service) publish(n proposal.Notice) error {
 	return s.send(s.book.Sign(n, s.hospital.Sign))
 }
 
-// send adds a signed notice to the book, makes it durable, and only then starts the exchanges that spread it. It records a
+// send adds a signed notice to the book, makes it durable, and only then pushes it. It records a
 // proposal; a statement is in the record already.
 func (s *Service) send(signed *proposal.Notice) error {
 	news, errs := s.book.Add(signed)
@@ -342,11 +382,12 @@ func (s *Service) send(signed *proposal.Notice) error {
 	if err := errors.Join(err, s.notices.append(news)); err != nil { // the book has the notice, so the file must get it in any case
 		return err
 	}
-	s.notify(0)
+	s.push(signed)
+	s.wake() // reconcile itself publishes statements, and has to act on them
 	return nil
 }
 
-// receive verifies and stores the notices from an exchange, and spreads the new ones. It adds each proposal together with the
+// receive verifies and stores the notices from a peer, and spreads the new ones. It adds each proposal together with the
 // statements that follow it, so that a study which has ended is known to be closed before the next proposal takes its slot.
 func (s *Service) receive(from protocol.Party, notices []*proposal.Notice) error {
 	var news []*proposal.Notice
@@ -384,8 +425,7 @@ func (s *Service) receive(from protocol.Party, notices []*proposal.Notice) error
 		return err
 	}
 
-	s.notify(from)
-	s.wake()
+	s.forward(from)
 	return nil
 }
 
