@@ -257,7 +257,7 @@ func signConfirmed(ctx context.Context, home string, settings node.Settings, has
 		err = nil
 	}
 
-	// A running node signs at its next poll. Wait for the signature to appear in the state.
+	// A running node signs when it is woken. Wait for the signature to appear in the state.
 	for end := time.Now().Add(signTimeout); err == nil && have == 0 && time.Now().Before(end); {
 		var s *invitation.State
 		if s, err = invitation.Read(home, settings.Name, settings.Addresses); err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/base/wake"
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/identity"
@@ -369,8 +370,9 @@ func join(ctx context.Context, a *app, f *initFlags, text string) (_ *joinReport
 	return r, err
 }
 
-// changeMembership runs f on the home's invitation state and saves the result. Any error becomes a usageError.
+// changeMembership runs f on the home's invitation state, saves the result, and wakes the node. Any error becomes a usageError.
 func changeMembership(home string, s node.Settings, f func(*invitation.State) error) error {
+	defer wake.Node(home)
 	err := invitation.Update(home, s.Name, s.Addresses, f)
 	if err != nil {
 		err = &usageError{err}

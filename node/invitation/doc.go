@@ -11,5 +11,6 @@
 //   - offers.go: receiving ([State.Hear]), sending ([State.Say]), signing and adopting offers.
 //   - key.go: offers that bring a jointly generated Paillier key, which nodes sign without a call.
 //   - invitation.go, code.go, message.go: what people paste, what they read out, and what nodes send.
+//   - texts.go: rosters that were parsed or encoded lately.
 //   - stand.go: the line of progress that operators see.
 package invitation

@@ -19,28 +19,11 @@ func (s *State) offer(by string) (*roster.Roster, error) {
 	if !ok {
 		return nil, nil
 	}
-	r, err := s.parse(text)
+	r, err := parseRoster(text)
 	if err != nil {
 		return nil, fmt.Errorf("%s: what %s proposes: %w", filepath.Join(s.home, File), by, err)
 	}
 	return r, nil
-}
-
-// parse returns a roster whose signatures the caller may change. It decodes each text once: a poll looks at the offers for every
-// member, and checking the modulus of a Paillier key takes milliseconds.
-func (s *State) parse(text string) (*roster.Roster, error) {
-	if s.parsed[text] == nil {
-		r, err := roster.Parse([]byte(text))
-		if err != nil {
-			return nil, err
-		}
-		s.parsed[text] = r
-	}
-
-	r := *s.parsed[text]
-	r.Signatures = slices.Clone(r.Signatures)
-	r.Consents = slices.Clone(r.Consents)
-	return &r, nil
 }
 
 // hasAllSignatures reports whether this home's copies of a roster already have all signatures of r, so that there is nothing to verify or to
@@ -69,9 +52,9 @@ func (s *State) hasAllSignatures(r *roster.Roster) bool {
 
 // setOffer stores a roster as the offer of a hospital.
 func (s *State) setOffer(by string, r *roster.Roster) error {
-	text, err := r.Encode()
+	text, err := encodeRoster(r)
 	if err == nil {
-		s.Offers[by] = string(text)
+		s.Offers[by] = text
 	}
 	return err
 }
@@ -145,7 +128,7 @@ func (s *State) nameOf(key ed25519.PublicKey) (string, error) {
 // may add signatures, but cannot propose a roster.
 func (s *State) hearRosters(by string, texts []string) error {
 	for _, text := range texts {
-		r, err := s.parse(text)
+		r, err := parseRoster(text)
 		if err == nil && s.hasAllSignatures(r) {
 			continue
 		}
@@ -296,8 +279,8 @@ func (s *State) Say(to ed25519.PublicKey) (*Message, error) {
 }
 
 func (m *Message) add(r *roster.Roster) error {
-	text, err := r.Encode()
-	m.Rosters = append(m.Rosters, string(text))
+	text, err := encodeRoster(r)
+	m.Rosters = append(m.Rosters, text)
 	return err
 }
 

@@ -31,10 +31,9 @@ type State struct {
 	Name    string         // of this hospital
 	Current *roster.Roster // in force, or nil
 
-	home   string
-	id     *identity.Identity
-	card   roster.Card
-	parsed map[string]*roster.Roster // by text
+	home string
+	id   *identity.Identity
+	card roster.Card
 }
 
 // saved is the part of State that File holds.
@@ -97,7 +96,7 @@ type voided struct {
 
 // Read reads the state of a home. name and addresses come from its settings.
 func Read(home, name string, addresses []string) (*State, error) {
-	s := &State{home: home, Name: name, parsed: map[string]*roster.Roster{}}
+	s := &State{home: home, Name: name}
 	data, err := os.ReadFile(filepath.Join(home, File))
 	if err == nil {
 		err = json.Unmarshal(data, &s.saved)
@@ -119,11 +118,15 @@ func Read(home, name string, addresses []string) (*State, error) {
 	}
 
 	current := filepath.Join(home, rosterFile)
-	if _, err := os.Stat(current); errors.Is(err, fs.ErrNotExist) {
+	text, err := os.ReadFile(current)
+	if errors.Is(err, fs.ErrNotExist) {
 		return s, nil
 	}
-	if s.Current, err = roster.Read(current); err != nil {
+	if err != nil {
 		return nil, err
+	}
+	if s.Current, err = parseRoster(string(text)); err != nil {
+		return nil, fmt.Errorf("%s: %w", current, err)
 	}
 	s.dropObsolete()
 	return s, nil
@@ -160,11 +163,11 @@ func Update(home, name string, addresses []string, f func(*State) error) error {
 	}
 
 	// An unchanged state is not written: the node calls Update at every poll, and watches the file's modification time.
-	after, err := json.MarshalIndent(s.saved, "", "  ")
-	if err != nil {
+	if compact, err := json.Marshal(s.saved); err != nil || string(compact) == string(before) {
 		return err
 	}
-	if compact, err := json.Marshal(s.saved); err != nil || string(compact) == string(before) {
+	after, err := json.MarshalIndent(s.saved, "", "  ")
+	if err != nil {
 		return err
 	}
 	return durable.WriteFile(filepath.Join(home, File), append(after, '\n'), 0o600)

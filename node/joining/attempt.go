@@ -94,6 +94,7 @@ func (k *keyMaker) runCeremony(ctx context.Context, a *attempt) error {
 	k.complete.Store(true)
 
 	// The roster is passed to Hear as if this hospital had sent it to itself, which makes it an offer that Members.poll adopts.
+	defer k.changed.Raise()
 	return k.update(func(s *invitation.State) error {
 		_, err := s.Hear(id.Public(), &invitation.Message{Rosters: []string{string(text)}})
 		return err

@@ -3,6 +3,7 @@ package joining
 import (
 	"context"
 	"crypto/ed25519"
+	"crypto/sha256"
 	"errors"
 	"log/slog"
 	"sync"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
+	"consilium/internal/base/wake"
 	"consilium/node"
 	"consilium/node/frame"
 	"consilium/node/internal/streams"
@@ -19,6 +21,9 @@ import (
 const (
 	exchangeTimeout = 20 * time.Second
 	tick            = 500 * time.Millisecond
+	// idleInterval is how long a loop with nothing to do waits for a wake-up before it looks at the home all the same. Files may be
+	// changed by hand, or by the commands of releases up to 0.5.0, whose `confirm` waits ten seconds for the node.
+	idleInterval = 8 * time.Second
 )
 
 // Options supplements the settings of a home.
@@ -36,6 +41,8 @@ type joiner struct {
 	settings node.Settings
 	Options
 	lastLine string
+	replies  replies
+	changed  wake.Signal // a command or a peer may have changed the state
 }
 
 func newJoiner(home string, o Options) (*joiner, error) {
@@ -49,7 +56,7 @@ func newJoiner(home string, o Options) (*joiner, error) {
 		o.Listen = settings.Listen
 	}
 
-	return &joiner{home: home, settings: settings, Options: o}, err
+	return &joiner{home: home, settings: settings, Options: o, changed: wake.NewSignal()}, err
 }
 
 // serialised wraps a callback, which may be nil, in a mutex. The key ceremony and other changes of the roster run in separate
@@ -72,6 +79,20 @@ func (j *joiner) update(f func(*invitation.State) error) error {
 	return invitation.Update(j.home, j.settings.Name, j.settings.Addresses, f)
 }
 
+// listenForCommands raises the signals whenever a command has changed the home, until stop is called.
+func (j *joiner) listenForCommands(signals ...wake.Signal) (stop func()) {
+	stop, err := wake.Listen(j.home, func() {
+		for _, s := range signals {
+			s.Raise()
+		}
+	})
+	if err != nil {
+		j.Logger.Warn("commands cannot wake this node, so it follows them some seconds later", "error", err)
+		return func() {}
+	}
+	return stop
+}
+
 // printOnce reports a line of progress, unless it is empty or repeats the previous one.
 func (j *joiner) printOnce(line string) {
 	if line != "" && line != j.lastLine {
@@ -90,21 +111,61 @@ func (j *joiner) serve(s network.Stream, _ streams.Caller) {
 	_ = s.Close()
 }
 
-// answer merges the peer's message into the invitation state, and replies with this home's message for that peer, or with a
-// refusal.
+// answer reads a peer's message, and replies.
 func (j *joiner) answer(s network.Stream) error {
 	_ = s.SetDeadline(time.Now().Add(exchangeTimeout))
 	from, err := remoteKey(s)
 	if err != nil {
 		return err
 	}
-
-	m, err := readMessage(s)
+	request, err := frame.Read(s, invitation.MaxMessage)
 	if err != nil {
 		return err
 	}
 
-	var answer *invitation.Message
+	data, err := j.replyTo(from, request)
+	if err != nil {
+		return err
+	}
+	return frame.Write(s, data)
+}
+
+// replyTo returns the encoded reply to a message, from memory if neither the message nor the state has changed since the last one.
+func (j *joiner) replyTo(from ed25519.PublicKey, request []byte) ([]byte, error) {
+	before, err := stateDigests(j.home)
+	if err != nil {
+		return nil, err
+	}
+	requestDigest := sha256.Sum256(request)
+	if data, found := j.replies.get(before, string(from), requestDigest); found {
+		return data, nil
+	}
+
+	answer, err := j.hear(from, request)
+	if err != nil {
+		return nil, err
+	}
+	data, err := answer.Encode()
+	if err != nil {
+		return nil, err
+	}
+
+	switch after, err := stateDigests(j.home); {
+	case err != nil || after != before:
+		j.changed.Raise()
+	case answer.Refused == nil: // a refusal also depends on the time, and is logged
+		j.replies.put(before, string(from), requestDigest, data)
+	}
+	return data, nil
+}
+
+// hear merges a peer's message into the invitation state, and returns this home's message for that peer, or a refusal.
+func (j *joiner) hear(from ed25519.PublicKey, request []byte) (answer *invitation.Message, err error) {
+	m, err := invitation.DecodeMessage(request)
+	if err != nil {
+		return nil, err
+	}
+
 	err = j.update(func(state *invitation.State) error {
 		refused, err := state.Hear(from, m)
 		if refused != nil {
@@ -119,10 +180,8 @@ func (j *joiner) answer(s network.Stream) error {
 	})
 	if err != nil {
 		j.Logger.Warn("refused what a hospital says about members", "why", err)
-		return err
 	}
-
-	return writeMessage(s, answer)
+	return answer, err
 }
 
 // request sends a message and merges the reply into the invitation state.

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"consilium/internal/app/ports"
+	"consilium/internal/base/wake"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -95,6 +96,7 @@ func newHospital(t *testing.T, name string, reachable bool) *hospital {
 func (h *hospital) update(f func(*invitation.State) error) {
 	h.t.Helper()
 	require.NoError(h.t, invitation.Update(h.home, h.settings.Name, h.settings.Addresses, f))
+	wake.Node(h.home)
 }
 
 func (h *hospital) join(i *invitation.Invitation) error {

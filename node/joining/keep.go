@@ -25,7 +25,7 @@ import (
 const (
 	retryInterval = 30 * time.Second // before a message is resent to a hospital that did not answer
 	finishGrace   = 10 * time.Second // for other hospitals to learn that a roster is complete
-	pollInterval  = time.Second
+	pollInterval  = time.Second      // at least, between two polls
 	maxExchanges  = 8
 )
 
@@ -79,7 +79,11 @@ func Open(h *node.Hospital, o Options) (*Members, error) {
 
 	m := &Members{joiner: j, hospital: h, keys: newKeyMaker(j, h), delivered: map[protocol.Party]*delivery{}}
 	streams.Handle(h.Host, node.JoinProtocol, streams.Guests(), j.serve)
-	h.OnConnect(m.arrived.add)
+	streams.Handle(h.Host, rosterProtocol, streams.Members(h), m.serveRosterDigest)
+	h.OnConnect(func(p protocol.Party) {
+		m.arrived.add(p)
+		m.changed.Raise()
+	})
 	return m, m.update(func(s *invitation.State) error {
 		// Settle is called as if a study ran, so that it gives no new consent to a successor yet.
 		if _, err := s.Settle(true); err != nil { // offers a key that this hospital endorsed before it stopped
@@ -107,9 +111,14 @@ func (m *Members) Run(ctx context.Context) (changed bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer making.Wait()
 	defer cancel()
+	defer m.listenForCommands(m.changed, m.keys.news)()
 	making.Go(func() { m.keys.run(ctx) })
 
 	for sleep(ctx, pollInterval) {
+		if isIdle := m.idleFingerprint != ""; isIdle && !m.changed.Wait(ctx, idleInterval) {
+			break
+		}
+
 		changed, err = m.poll(ctx)
 		if err != nil && m.homeIsMissing() { // Hospital.AwaitLoss ends the node with that reason, unless the home returns
 			m.idleFingerprint = ""
@@ -266,9 +275,14 @@ func (m *Members) broadcast(ctx context.Context, messages map[protocol.Party]*in
 func (m *Members) exchange(ctx context.Context, party protocol.Party, message *invitation.Message) error {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
+	if len(message.Rosters) == 1 && m.hasInForce(ctx, party, message.Rosters[0]) {
+		return nil
+	}
+
 	stream, err := m.hospital.NewStream(ctx, party, node.JoinProtocol)
 	if err != nil {
 		return err
 	}
+	defer m.changed.Raise() // the reply may bring an offer
 	return m.request(stream, message)
 }

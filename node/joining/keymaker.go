@@ -16,6 +16,7 @@ import (
 	libp2p "github.com/libp2p/go-libp2p/core/protocol"
 
 	"consilium/internal/base/keyrequest"
+	"consilium/internal/base/wake"
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/frame"
@@ -49,6 +50,7 @@ type keyMaker struct {
 	*joiner
 	hospital      *node.Hospital
 	roster        string      // hash
+	news          wake.Signal // a command or a member may have made a request
 	complete      atomic.Bool // a successor of the roster has enough signatures
 	made          atomic.Bool // the ceremony has succeeded here
 	awaitsHolders atomic.Bool // the hospital is claimed only while others make the key
@@ -74,6 +76,7 @@ type sentNotice struct {
 
 func newKeyMaker(j *joiner, h *node.Hospital) *keyMaker {
 	k := &keyMaker{joiner: j, hospital: h, roster: h.Roster.Hash().String(), notices: map[protocol.Party]keyNotice{}}
+	k.news = wake.NewSignal()
 	k.own.Roster = k.roster
 	k.told = map[protocol.Party]sentNotice{}
 
@@ -104,7 +107,23 @@ func (k *keyMaker) run(ctx context.Context) {
 		for _, party := range k.partiesToCall() {
 			calls.Go(func() { k.call(ctx, party) })
 		}
+		if err == nil && k.isIdle() && !k.news.Wait(ctx, idleInterval) {
+			return
+		}
 	}
+}
+
+// isIdle reports whether no request is open, here or at a member, and every member knows that.
+func (k *keyMaker) isIdle() bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+
+	for party, n := range k.notices {
+		if n.Request != nil || k.told[party].notice.Request != nil {
+			return false
+		}
+	}
+	return k.own.Request == nil && k.attempt == nil && len(k.progress.Proposals) == 0
 }
 
 // step starts, stops or concludes an attempt, and publishes the new state.
@@ -393,6 +412,7 @@ func (k *keyMaker) exchange(stream network.Stream, party protocol.Party) error {
 	defer k.mu.Unlock()
 	k.notices[party] = n
 	k.told[party] = sentNotice{own, time.Now()}
+	k.news.Raise()
 	return nil
 }
 

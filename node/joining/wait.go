@@ -34,6 +34,7 @@ func Wait(ctx context.Context, home string, o Options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, lock.Unlock()) }()
+	defer j.listenForCommands(j.changed)()
 
 	state, err := invitation.Read(home, j.settings.Name, j.settings.Addresses)
 	if err != nil {
@@ -80,7 +81,7 @@ func (j *joiner) runLobby(ctx context.Context) error {
 			}
 			return s.Adopt(r)
 		})
-		if err != nil || r != nil || !sleep(ctx, tick) {
+		if err != nil || r != nil || !sleep(ctx, tick) || !j.changed.Wait(ctx, idleInterval) {
 			return err
 		}
 	}
@@ -114,6 +115,7 @@ func (j *joiner) askUntilMember(ctx context.Context, i *invitation.Invitation) e
 
 	signed := false // the roster was complete at the previous iteration
 	lastErr := ""   // the last reported reason why the inviter cannot be reached
+	hospitals := 0  // the most that the inviter has named
 	for pause := tick; ; pause = min(2*pause, maxAskInterval) {
 		askErr := inviter.ask(ctx)
 		if refused := (*invitation.RefusedError)(nil); errors.As(askErr, &refused) {
@@ -129,6 +131,8 @@ func (j *joiner) askUntilMember(ctx context.Context, i *invitation.Invitation) e
 		member := false
 		before := j.lastLine
 		err := j.update(func(s *invitation.State) error {
+			_, confirming, _ := s.Signed(s.Confirmed) // settle reports a damaged offer
+			hospitals = max(hospitals, len(s.Waiting), confirming)
 			r, err := j.settle(s)
 			if member = signed && r != nil && askErr == nil; member {
 				return s.Adopt(r)
@@ -141,13 +145,21 @@ func (j *joiner) askUntilMember(ctx context.Context, i *invitation.Invitation) e
 		}
 
 		// Progress, which shows as a new line for the operator, resets the backoff.
-		if signed || j.lastLine != before {
+		switch {
+		case signed:
 			pause = tick
+		case j.lastLine != before:
+			pause = minAskInterval(hospitals)
 		}
-		if !sleep(ctx, pause) {
+		if !j.changed.Wait(ctx, pause) {
 			return nil
 		}
 	}
+}
+
+// minAskInterval keeps the inviter's load at about twenty requests a second while hospitals join or confirm one after the other.
+func minAskInterval(hospitals int) time.Duration {
+	return min(tick*time.Duration(1+hospitals/10), maxAskInterval)
 }
 
 // Join presents the home's invitation to the inviter, without waiting for a roster. An error is an *invitation.RefusedError, or
@@ -208,7 +220,13 @@ func (v *inviter) ask(ctx context.Context) error {
 	defer cancel()
 
 	var m *invitation.Message
-	if err := v.joiner.update(func(s *invitation.State) (err error) { m, err = s.Say(v.invitation.ByKey); return err }); err != nil {
+	if err := v.joiner.update(func(s *invitation.State) (err error) {
+		if _, err := s.Settle(false); err != nil { // signs what an operator has just confirmed
+			return err
+		}
+		m, err = s.Say(v.invitation.ByKey)
+		return err
+	}); err != nil {
 		return err
 	}
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/base/memo"
 	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
 	"consilium/node/identity"
@@ -149,6 +150,27 @@ func Consented(home string, before *Roster) (string, error) {
 	return string(data), err
 }
 
+// verified remembers valid signatures. While hospitals confirm a roster, each new signature arrives with all earlier ones.
+var verified = memo.Table[signedHash, struct{}]{Size: 4 * protocol.MaxParties}
+
+// signedHash is everything on which the validity of a signature depends.
+type signedHash struct {
+	key, domain, signature string
+	hash                   protocol.Hash
+}
+
+func verifyOnce(by Member, domain string, hash protocol.Hash, signature string) error {
+	_, err := verified.Get(signedHash{by.Key, domain, signature, hash}, func() (valid struct{}, _ error) {
+		decoded, err := base64.StdEncoding.DecodeString(signature)
+		if err != nil || !identity.Verify(by.PublicKey(), domain, hash[:], decoded) {
+			return valid, fmt.Errorf("the signature of %s does not verify: the roster was changed after it signed, or by somebody else",
+				by.Name)
+		}
+		return valid, nil
+	})
+	return err
+}
+
 // validSigners returns the members that have validly signed a hash.
 func validSigners(list []Signature, members *Roster, domain string, hash protocol.Hash) (map[string]bool, error) {
 	signed := map[string]bool{}
@@ -160,10 +182,8 @@ func validSigners(list []Signature, members *Roster, domain string, hash protoco
 		if signed[s.Member] {
 			return nil, fmt.Errorf("the roster has two signatures of %s", s.Member)
 		}
-		signature, err := base64.StdEncoding.DecodeString(s.Signature)
-		if err != nil || !identity.Verify(members.Members[p-1].PublicKey(), domain, hash[:], signature) {
-			return nil, fmt.Errorf("the signature of %s does not verify: the roster was changed after it signed, or by somebody else",
-				s.Member)
+		if err := verifyOnce(members.Members[p-1], domain, hash, s.Signature); err != nil {
+			return nil, err
 		}
 		signed[s.Member] = true
 	}

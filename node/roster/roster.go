@@ -187,10 +187,14 @@ func (r *Roster) Merge(other *Roster) error {
 			r.Hash().Short())
 	}
 	for _, s := range other.Signatures {
-		r.add(s)
+		if !slices.Contains(r.Signatures, s) {
+			r.add(s)
+		}
 	}
 	for _, s := range other.Consents {
-		r.consent(s)
+		if !slices.Contains(r.Consents, s) {
+			r.consent(s)
+		}
 	}
 	return nil
 }
@@ -204,8 +208,9 @@ func (r *Roster) add(s Signature) {
 
 // Find returns the number of the member with a key.
 func (r *Roster) Find(key ed25519.PublicKey) (protocol.Party, bool) {
+	encoded := base64.StdEncoding.EncodeToString(key) // Validate admits only this encoding
 	for i, m := range r.Members {
-		if m.PublicKey().Equal(key) {
+		if m.Key == encoded {
 			return protocol.Party(i + 1), true
 		}
 	}

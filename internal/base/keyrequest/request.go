@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/base/wake"
 )
 
 const requestFile = "keygen-request.json"
@@ -62,8 +63,9 @@ func Read(home, roster string) (*Request, error) {
 	return r, nil
 }
 
-// Write replaces the home's request.
+// Write replaces the home's request, and wakes its node.
 func (r *Request) Write(home string) error {
+	defer wake.Node(home)
 	return durable.WriteJSON(filepath.Join(home, requestFile), r)
 }
 
