@@ -177,10 +177,10 @@ func (l *studyRun) injectFaults(ctx context.Context, when string) error {
 	return nil
 }
 
-// Approve approves a study at this hospital, unless it has answered already. It retries for a few seconds, while the proposal may
-// be on its way.
+// Approve approves a study at this hospital, unless it has answered already. It retries while the proposal may be on its way,
+// which takes longer the more nodes share the machine and are still connecting.
 func (r *Resident) Approve(ctx context.Context, hash string) error {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, max(5*time.Second, time.Duration(len(r.federation.members))*time.Second))
 	defer cancel()
 	for {
 		shown, err := r.Client().Show(ctx, hash[:min(16, len(hash))], "")
