@@ -20,6 +20,7 @@ var testnetParts = map[string][]string{
 	"cohort":    {"input", "rig"},
 	"standing":  {"input", "rig", "cohort"},
 	"live":      {"rig", "reference", "standing"},
+	"scale":     {"rig"},
 
 	"availability": nil,
 	"sweep":        {"availability", "reference"},
