@@ -36,10 +36,11 @@ type byzantineAgreement struct {
 // An equivocating hospital may have several of each. Its first message counts, and a conflicting one counts too if others act on it
 // (Round.needsConflict). That is safe, because any two quorums share an honest hospital, which votes once.
 type viewState struct {
-	proposals    []*proposalState            // in order of arrival
-	votes        [stepPrecommit + 1][][]Hash // by step, by party
-	prevotesAt   *uint64                     // tick at which a quorum of prevotes, for any values, was first seen
-	precommitsAt *uint64                     // the same for precommits
+	proposals    []*proposalState                // in order of arrival
+	voters       [stepPrecommit + 1]Set          // by step
+	backers      [stepPrecommit + 1]map[Hash]Set // by step, by value
+	prevotesAt   *uint64                         // tick at which a quorum of prevotes, for any values, was first seen
+	precommitsAt *uint64                         // the same for precommits
 }
 
 // proposalState is a proposal with the cached result of isValid.
@@ -79,8 +80,8 @@ func (b *byzantineAgreement) viewAt(view uint32) *viewState {
 	v := b.views[view]
 	if v == nil {
 		v = &viewState{}
-		for step := range v.votes {
-			v.votes[step] = make([][]Hash, b.r.t.Parties+1)
+		for step := range v.backers {
+			v.backers[step] = map[Hash]Set{}
 		}
 		b.views[view] = v
 		b.order = append(b.order, v)
@@ -98,7 +99,7 @@ func (b *byzantineAgreement) record(m Message, content any) {
 	case proposalPayload:
 		v.proposals = append(v.proposals, &proposalState{message: m, payload: p, id: p.Choice.id(b.r.hash)})
 	case votePayload:
-		v.votes[m.Slot.Step][m.From] = append(v.votes[m.Slot.Step][m.From], p.Value)
+		v.add(m.Slot.Step, m.From, p.Value)
 	}
 
 	if m.From != b.r.cfg.Self {
@@ -121,17 +122,18 @@ func (b *byzantineAgreement) enterView(view uint32) {
 	b.r.changed = true
 }
 
+// add records a vote.
+func (v *viewState) add(step uint8, from Party, id Hash) {
+	v.voters[step].Add(from)
+	v.backers[step][id] = v.backers[step][id].Or(NewSet(from))
+}
+
+// hasVoted reports whether a hospital has cast this vote, for any value.
+func (v *viewState) hasVoted(step uint8, p Party) bool { return v.voters[step].Has(p) }
+
 // count returns how many hospitals cast this vote for id, and how many cast it for any value.
 func (v *viewState) count(step uint8, id Hash) (same, total int) {
-	for _, votes := range v.votes[step] {
-		if len(votes) > 0 {
-			total++
-		}
-		if slices.Contains(votes, id) {
-			same++
-		}
-	}
-	return same, total
+	return v.backers[step][id].Len(), v.voters[step].Len()
 }
 
 // advance applies every rule of the algorithm whose condition holds.
@@ -296,7 +298,7 @@ func (b *byzantineAgreement) propose(v *viewState) error {
 // prevote implements L22 and L28: it considers the proposals of the view until this hospital has voted.
 func (b *byzantineAgreement) prevote(v *viewState) error {
 	for _, p := range v.proposals {
-		if v.votes[stepPrevote][b.r.cfg.Self] != nil || v.votes[stepPrecommit][b.r.cfg.Self] != nil {
+		if v.hasVoted(stepPrevote, b.r.cfg.Self) || v.hasVoted(stepPrecommit, b.r.cfg.Self) {
 			return nil
 		}
 		if err := b.prevoteFor(p); err != nil {
@@ -337,7 +339,7 @@ func (b *byzantineAgreement) prevoteFor(p *proposalState) error {
 func (b *byzantineAgreement) updateValid() {
 	for view, v := range b.views {
 		// Only a later view can replace the valid value. The current view counts once this hospital has prevoted in it (L36).
-		if int64(view) <= b.validView || view > b.view || view == b.view && v.votes[stepPrevote][b.r.cfg.Self] == nil {
+		if int64(view) <= b.validView || view > b.view || view == b.view && !v.hasVoted(stepPrevote, b.r.cfg.Self) {
 			continue
 		}
 		for _, p := range v.proposals {
@@ -353,17 +355,17 @@ func (b *byzantineAgreement) updateValid() {
 // precommit implements L36 and L44: it precommits the choice, or nil, that a quorum has prevoted. Recording the vote sets the lock.
 func (b *byzantineAgreement) precommit(v *viewState) error {
 	self := b.r.cfg.Self
-	if v.votes[stepPrevote][self] == nil {
+	if !v.hasVoted(stepPrevote, self) {
 		return nil
 	}
 	for _, p := range v.proposals {
-		if n, _ := v.count(stepPrevote, p.id); n >= b.r.t.Quorum() && v.votes[stepPrecommit][self] == nil &&
+		if n, _ := v.count(stepPrevote, p.id); n >= b.r.t.Quorum() && !v.hasVoted(stepPrecommit, self) &&
 			b.r.cfg.admits(p.payload.Choice.set()) && b.isValid(p) {
 			return b.vote(stepPrecommit, p.id)
 		}
 	}
 
-	if n, _ := v.count(stepPrevote, Hash{}); n >= b.r.t.Quorum() && v.votes[stepPrecommit][self] == nil {
+	if n, _ := v.count(stepPrevote, Hash{}); n >= b.r.t.Quorum() && !v.hasVoted(stepPrecommit, self) {
 		return b.vote(stepPrecommit, Hash{})
 	}
 	return nil
@@ -393,11 +395,11 @@ func (b *byzantineAgreement) timeouts(v *viewState) error {
 	switch {
 	case over && r.tick-b.viewStart >= b.minViewTicks() && b.view < maxView:
 		b.enterView(b.view + 1)
-	case v.votes[stepPrevote][self] == nil:
+	case !v.hasVoted(stepPrevote, self):
 		if r.absent.Has(b.leader(b.view)) || r.tick-b.viewStart >= timeout {
 			return b.vote(stepPrevote, Hash{})
 		}
-	case v.votes[stepPrecommit][self] == nil:
+	case !v.hasVoted(stepPrecommit, self):
 		if prevoteTimeout {
 			return b.vote(stepPrecommit, Hash{})
 		}

@@ -14,9 +14,9 @@ import (
 type attestState struct {
 	message Message
 	payload attestPayload
-	set     Set              // dealers whose deals it attests
-	early   Set              // dealers that it has complained about since before this hospital began to vote
-	since   map[Party]uint64 // by dealer: the tick at which its complaint was first seen
+	set     Set      // dealers whose deals it attests
+	early   Set      // dealers that it has complained about since before this hospital began to vote
+	since   []uint64 // by dealer: the tick at which its complaint was first seen
 }
 
 // attestations collects the attestations that one agreement is about. A round has one such collection for deals, and in scheme
@@ -27,9 +27,16 @@ type attestations struct {
 	latest  []*attestState       // by party
 	senders Set                  // hospitals that have attested something
 	first   [][]firstAttestation // by party: attestations with sequence number 0, for the fast path
+	roots   [][]heldRoot         // by dealer: the inverse of latest
 	began   uint64               // tick of this hospital's latest attestation
 
 	slicing *slicing // of the attested content, or nil
+}
+
+// heldRoot is a root with the hospitals whose latest attestation lists it. An honest dealer has one.
+type heldRoot struct {
+	root    Hash
+	holders Set
 }
 
 func newAttestations(r *Round, slot Slot) *attestations {
@@ -38,6 +45,7 @@ func newAttestations(r *Round, slot Slot) *attestations {
 		slot:    slot,
 		latest:  make([]*attestState, r.t.Parties+1),
 		first:   make([][]firstAttestation, r.t.Parties+1),
+		roots:   make([][]heldRoot, r.t.Parties+1),
 		slicing: r.cfg.Description.slicingAt(slot),
 	}
 }
@@ -53,11 +61,11 @@ func (a *attestations) record(m Message, p attestPayload) {
 		return
 	}
 
-	state := &attestState{message: m, payload: p, since: map[Party]uint64{}}
+	state := &attestState{message: m, payload: p, since: make([]uint64, a.r.t.Parties+1)}
 	for _, e := range p.Held {
 		state.set.Add(e.Party)
 	}
-	for _, p := range a.r.all.Minus(state.set).Parties() {
+	for p := range a.r.all.Minus(state.set).members {
 		state.since[p] = a.r.tick
 		if known != nil && !known.set.Has(p) {
 			state.since[p] = known.since[p]
@@ -67,8 +75,49 @@ func (a *attestations) record(m Message, p attestPayload) {
 		}
 	}
 
-	a.latest[m.From] = state
-	a.senders.Add(m.From)
+	a.setLatest(m.From, state)
+}
+
+// setLatest replaces the latest attestation of a hospital.
+func (a *attestations) setLatest(holder Party, state *attestState) {
+	a.latest[holder] = state
+	a.senders.Add(holder)
+
+	for dealer, roots := range a.roots {
+		for i := range roots {
+			roots[i].holders = roots[i].holders.Minus(NewSet(holder))
+		}
+		a.roots[dealer] = slices.DeleteFunc(roots, func(h heldRoot) bool { return h.holders == Set{} })
+	}
+
+	for _, e := range state.payload.Held {
+		at := slices.IndexFunc(a.roots[e.Party], func(h heldRoot) bool { return h.root == e.Hash })
+		if at < 0 {
+			a.roots[e.Party] = append(a.roots[e.Party], heldRoot{e.Hash, NewSet(holder)})
+		} else {
+			a.roots[e.Party][at].holders.Add(holder)
+		}
+	}
+}
+
+// holding returns the hospitals that attest one deal.
+func (a *attestations) holding(e partyHash) Set {
+	if int(e.Party) < len(a.roots) { // a proposal may name any hospital
+		for _, h := range a.roots[e.Party] {
+			if h.root == e.Hash {
+				return h.holders
+			}
+		}
+	}
+	return Set{}
+}
+
+// listing returns the hospitals that attest any deal of a dealer.
+func (a *attestations) listing(dealer Party) (set Set) {
+	for _, h := range a.roots[dealer] {
+		set = set.Or(h.holders)
+	}
+	return set
 }
 
 // attest attests the deals that this hospital has verified, until the agreement on deals has decided.
@@ -81,10 +130,14 @@ func (r *Round) attest() error {
 	if !r.cfg.Description.commitsFirst() { // with commitments, the lists already exclude barred hospitals
 		held = held.Minus(r.cfg.Barred)
 	}
+	// Only an equivocation replaces a deal, so there is nothing new to attest.
+	if last := r.attests.own(); last != nil && held.Within(last.set) && r.conflicted == (Set{}) {
+		return nil
+	}
 	missing := r.expectedDeals().Minus(held).Minus(r.dealersWith(dealInvalid))
 
-	var list []partyHash
-	for _, d := range held.Parties() {
+	list := make([]partyHash, 0, held.Len())
+	for d := range held.members {
 		list = append(list, partyHash{d, r.peers[d].deal.root()})
 	}
 	overdue := r.doneFetching(missing, r.began[Deal], r.dealTimeout(missing), r.dealBytes)
@@ -96,18 +149,20 @@ func (r *Round) attest() error {
 // for the answer.
 func (r *Round) dealTimeout(missing Set) uint32 {
 	deadline := r.cfg.Description.Deadlines.Deal
-	if r.t.Liars == 0 && missing.Within(r.attests.attested()) {
+	if r.t.Liars == 0 && r.attests.attestsEach(missing) {
 		return deadline / 2
 	}
 	return deadline
 }
 
-// attested returns the dealers whose deals at least one hospital holds.
-func (a *attestations) attested() (set Set) {
-	for _, h := range a.senders.Parties() {
-		set = set.Or(a.latest[h].set)
+// attestsEach reports whether the deal of each dealer is held by at least one hospital.
+func (a *attestations) attestsEach(dealers Set) bool {
+	for p := range dealers.members {
+		if len(a.roots[p]) == 0 {
+			return false
+		}
 	}
-	return set
+	return true
 }
 
 // attest broadcasts an attestation. The first is sent when enough is held and the wait for the rest is over. Further ones follow,
@@ -174,10 +229,10 @@ func (a *attestations) complete(deadline uint64) bool {
 // othersAwait reports whether others are waiting for this hospital to attest one of these deals for the first time: more than f
 // hospitals hold the deal, or its dealer would publish a part because of the open complaint.
 func (a *attestations) othersAwait(held []partyHash) bool {
-	last := a.own().payload
 	publishes := a == a.r.attests && a.r.publishesOnTimeout()
 	return slices.ContainsFunc(held, func(e partyHash) bool {
-		return !attestsAll(last, []partyHash{e}) && (publishes || a.holdersOf([]partyHash{e}).Len() > a.r.t.Liars)
+		holders := a.holding(e)
+		return !holders.Has(a.r.cfg.Self) && (publishes || holders.Len() > a.r.t.Liars)
 	})
 }
 
@@ -216,37 +271,27 @@ func (a *attestations) candidateAmong(dealers Set) (choice, bool) {
 }
 
 // commonRoots returns, for each of the dealers, the root that most hospitals attest. Only an equivocating dealer has several.
-func (a *attestations) commonRoots(dealers Set) []partyHash {
-	votes := map[partyHash]int{}
-	for _, h := range a.senders.Parties() {
-		for _, e := range a.latest[h].payload.Held {
-			votes[e]++
+func (a *attestations) commonRoots(dealers Set) (best []partyHash) {
+	for p := range dealers.members {
+		if len(a.roots[p]) == 0 {
+			continue
 		}
-	}
-
-	var best []partyHash
-	for _, p := range dealers.Parties() {
-		var top partyHash
-		for _, h := range a.senders.Parties() {
-			root, ok := findHash(a.latest[h].payload.Held, p)
-			if e := (partyHash{p, root}); ok && votes[e] > votes[top] {
-				top = e
+		top := slices.MaxFunc(a.roots[p], func(g, h heldRoot) int {
+			if more := g.holders.Len() - h.holders.Len(); more != 0 {
+				return more
 			}
-		}
-		if top.Party != 0 {
-			best = append(best, top)
-		}
+			return cmp.Compare(h.holders.Parties()[0], g.holders.Parties()[0]) // the first holder in the roster breaks a tie
+		})
+		best = append(best, partyHash{p, top.root})
 	}
 	return best
 }
 
 // holdersOf returns the hospitals that attest all of these deals.
 func (a *attestations) holdersOf(included []partyHash) Set {
-	var holders Set
-	for _, h := range a.senders.Parties() {
-		if attestsAll(a.latest[h].payload, included) {
-			holders.Add(h)
-		}
+	holders := a.senders
+	for _, e := range included {
+		holders = holders.And(a.holding(e))
 	}
 	return holders
 }
@@ -255,16 +300,9 @@ func (a *attestations) holdersOf(included []partyHash) Set {
 // deals, each with its own root, whereas the roots of honest hospitals are eventually attested by more than f. Holders with few
 // rare roots are therefore taken first.
 func (a *attestations) fitRootTable(holders Set) Set {
-	votes := map[partyHash]int{}
-	for _, h := range a.senders.Parties() {
-		for _, e := range a.latest[h].payload.Held {
-			votes[e]++
-		}
-	}
-
 	rareRoots := func(h Party) (count int) {
 		for _, e := range a.latest[h].payload.Held {
-			if votes[e] <= a.r.t.Liars {
+			if a.holding(e).Len() <= a.r.t.Liars {
 				count++
 			}
 		}
@@ -303,10 +341,15 @@ func (a *attestations) maxTableSize() int {
 
 // attestsAll reports whether an attestation lists all of these deals with the same roots.
 func attestsAll(p attestPayload, included []partyHash) bool {
+	next := 0 // the lists are mostly alike, so the entry after the last match is tried first
 	for _, e := range included {
-		if root, ok := findHash(p.Held, e.Party); !ok || root != e.Hash {
+		if next >= len(p.Held) || p.Held[next].Party != e.Party {
+			next = searchParty(p.Held, e.Party)
+		}
+		if next == len(p.Held) || p.Held[next] != e {
 			return false
 		}
+		next++
 	}
 	return true
 }
@@ -317,7 +360,7 @@ func (a *attestations) withoutLeastHeld(included []partyHash) []partyHash {
 	rarest := 0
 	fewest := len(a.r.all)*64 + 1
 	for i, e := range included {
-		if holders := a.holdersOf([]partyHash{e}).Len(); holders < fewest {
+		if holders := a.holding(e).Len(); holders < fewest {
 			rarest = i
 			fewest = holders
 		}
@@ -333,7 +376,7 @@ func (a *attestations) justify(c choice) proposalPayload {
 		return p
 	}
 
-	for _, h := range c.Holders.Parties() {
+	for h := range c.Holders.members {
 		p.Roots = append(p.Roots, a.latest[h].payload.Held...)
 	}
 	slices.SortFunc(p.Roots, func(a, b partyHash) int {
@@ -341,7 +384,7 @@ func (a *attestations) justify(c choice) proposalPayload {
 	})
 	p.Roots = slices.Compact(p.Roots)
 
-	for _, h := range c.Holders.Parties() {
+	for h := range c.Holders.members {
 		attestation := a.latest[h]
 		row := attestRow{
 			From:      h,

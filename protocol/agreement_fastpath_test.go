@@ -14,7 +14,7 @@ func (w *world) compare() {
 	w.t.Helper()
 	for p := 1; p < len(w.rounds); p++ {
 		for q := 1; q < len(w.rounds); q++ {
-			lacked, err := missingFrom(w.rounds[p].allPosts(), w.rounds[q].digest())
+			lacked, err := w.rounds[p].index.missingFrom(w.rounds[q].index.digest(), AllOf(MaxParties))
 			require.NoError(w.t, err)
 			for _, m := range lacked {
 				if m.For() == 0 || m.For() == Party(q) {

@@ -137,7 +137,7 @@ func modelBallot(t *testing.T, th Thresholds, view, lock int) (*byzantineAgreeme
 
 func cast(b *byzantineAgreement, view int, step uint8, id Hash, votes int) {
 	for p := range votes {
-		b.viewAt(uint32(view)).votes[step][b.r.t.Parties-p] = []Hash{id}
+		b.viewAt(uint32(view)).add(step, Party(b.r.t.Parties-p), id)
 	}
 }
 
@@ -155,7 +155,7 @@ func rulesOfTheCode(t *testing.T, th Thresholds) ruleTable {
 					}
 					b.viewAt(uint32(view)).proposals = []*proposalState{p}
 					require.NoError(t, b.prevote(b.viewAt(uint32(view))))
-					mine := b.viewAt(uint32(view)).votes[stepPrevote][1]
+					mine := b.viewAt(uint32(view)).votesOf(stepPrevote, 1)
 					rules.prevotes[view][lock][value][lean] = len(mine) > 0 && mine[0] == p.id
 				}
 			}
@@ -165,11 +165,11 @@ func rulesOfTheCode(t *testing.T, th Thresholds) ruleTable {
 		b, values := modelBallot(t, th, 0, 0)
 		b.viewAt(0).proposals = values[:1]
 		cast(b, 0, stepPrevote, values[0].id, min(prevotes, th.Parties))
-		if len(b.viewAt(0).votes[stepPrevote][1]) == 0 {
-			b.viewAt(0).votes[stepPrevote][1] = []Hash{{}}
+		if len(b.viewAt(0).votesOf(stepPrevote, 1)) == 0 {
+			b.viewAt(0).add(stepPrevote, 1, Hash{})
 		}
 		require.NoError(t, b.precommit(b.viewAt(0)))
-		mine := b.viewAt(0).votes[stepPrecommit][1]
+		mine := b.viewAt(0).votesOf(stepPrecommit, 1)
 		return len(mine) > 0 && mine[0] == values[0].id
 	}
 	rules.decides = func(precommits int) bool {

@@ -128,10 +128,11 @@ func TestFreshProposalWithConvictedDealerGetsNoVote(t *testing.T) {
 		b.viewAt(1).proposals = []*proposalState{p}
 		b.r.convicted = NewSet(2)
 		for q := 1; q <= held; q++ {
-			b.r.peers[q].deal = &dealState{status: dealHeld}
+			b.r.peers[q].deal = &dealState{}
+			b.r.setDealStatus(Party(q), dealHeld)
 		}
 		require.NoError(t, b.prevote(b.viewAt(1)))
-		return b.viewAt(1).votes[stepPrevote][1][0]
+		return b.viewAt(1).votesOf(stepPrevote, 1)[0]
 	}
 	if vote(0, 5) != (Hash{}) {
 		t.Error("a fresh set with a liar in it gets a vote")
@@ -241,7 +242,7 @@ func TestEquivocationIsRelayed(t *testing.T) {
 	if known := w.rounds[1].peers[3].commit.Commitment; known == (Hash{1}) {
 		t.Fatal("the second message replaced the first")
 	}
-	missing, err := missingFrom(w.rounds[1].allPosts(), w.rounds[2].digest())
+	missing, err := w.rounds[1].index.missingFrom(w.rounds[2].index.digest(), AllOf(MaxParties))
 	require.NoError(t, err)
 	for _, m := range missing {
 		_ = w.step(2, Received{m}) // one of them is refused
@@ -249,7 +250,7 @@ func TestEquivocationIsRelayed(t *testing.T) {
 	if evidence := w.rounds[2].Evidence(); len(evidence) != 1 || evidence[0].Liar != 3 || len(evidence[0].Messages) != 2 {
 		t.Fatalf("hospital 2 holds %+v", evidence)
 	}
-	if missing, err = missingFrom(w.rounds[1].allPosts(), w.rounds[2].digest()); err != nil || len(missing) > 0 {
+	if missing, err = w.rounds[1].index.missingFrom(w.rounds[2].index.digest(), AllOf(MaxParties)); err != nil || len(missing) > 0 {
 		t.Fatalf("it is told again and again: %d messages, %v", len(missing), err)
 	}
 	again, err := Restore(testConfig(2, w.d), w.rounds[2].scheme, w.saved[2])
@@ -265,7 +266,7 @@ func TestMalformedMessageIsRelayed(t *testing.T) {
 	w.run(Agree)
 	m := w.message(3, Slot{Phase: Open}, []byte("garbage"))
 	refused(t, w.step(1, Received{m}), 3, true, "slot open")
-	missing, err := missingFrom(w.rounds[1].allPosts(), w.rounds[2].digest())
+	missing, err := w.rounds[1].index.missingFrom(w.rounds[2].index.digest(), AllOf(MaxParties))
 	if err != nil || len(missing) != 1 {
 		t.Fatalf("%d messages are passed on, %v", len(missing), err)
 	}

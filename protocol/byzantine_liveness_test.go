@@ -151,7 +151,7 @@ func TestDigestOfByzantinePostsFitsAQuery(t *testing.T) {
 			}
 		}
 	}
-	query := Query{d.Round, r.digest()}.Encode()
+	query := Query{d.Round, r.index.digest()}.Encode()
 	if _, err := DecodeQuery(query); err != nil || len(query) > MaxQuery(13) || len(query) > 64<<10 {
 		t.Fatalf("%d bytes, %v", len(query), err)
 	}
@@ -316,7 +316,7 @@ func TestConflictingMessagesSurviveARestart(t *testing.T) {
 		_, err = again.Step(Ticked{})
 	}
 	require.NoError(t, err)
-	if !slices.Equal(again.digest(), r.digest()) || again.peers[6].opening.payload.Set != again.agreement.decidedID {
+	if !slices.Equal(again.index.digest(), r.index.digest()) || again.peers[6].opening.payload.Set != again.agreement.decidedID {
 		t.Fatal("after a restart it has forgotten the second opening")
 	}
 }

@@ -92,7 +92,7 @@ func (w *world) deliver(to Party, messages ...Message) {
 
 // voted returns the vote of hospital 1 in a view, or nil.
 func voted(r *Round, view uint32, step uint8) *Hash {
-	if votes := r.agreement.viewAt(view).votes[step][1]; len(votes) > 0 {
+	if votes := r.agreement.viewAt(view).votesOf(step, 1); len(votes) > 0 {
 		return &votes[0]
 	}
 	return nil
@@ -387,7 +387,7 @@ func TestLeaderCannotCensor(t *testing.T) {
 				t.Errorf("%d liars, view %d: it votes against a sum without hospital 1: %v; against all: %v", liars, view,
 					b.objectsTo(part), b.objectsTo(c))
 			}
-			b.viewAt(view).votes[stepPrecommit][1] = []Hash{{}}
+			b.viewAt(view).add(stepPrecommit, 1, Hash{})
 		}
 	}
 }

@@ -68,7 +68,7 @@ func (r *Round) seal() error {
 // unboxed returns the hospitals whose box can be sealed now, and has not been.
 func (r *Round) unboxed() Set {
 	var s Set
-	for _, p := range r.described.Minus(r.own.boxed).Minus(NewSet(r.cfg.Self)).Parties() {
+	for p := range r.described.Minus(r.own.boxed).Minus(NewSet(r.cfg.Self)).members {
 		if _, ok := r.own.deal.body.Parts[p]; ok {
 			s.Add(p)
 		}
@@ -79,7 +79,7 @@ func (r *Round) unboxed() Set {
 // sealFor sends a box to each recipient in a message of its own. view is 0 for the first transmission and 1 for the second.
 func (r *Round) sealFor(recipients Set, view uint32) error {
 	var boxes []Source
-	for _, to := range recipients.Parties() {
+	for to := range recipients.members {
 		box, err := r.box(to)
 		if err != nil {
 			return err
@@ -157,9 +157,9 @@ func (r *Round) serveAgain() error {
 // this hospital's part.
 func (r *Round) verifyDeals() error {
 	r.adoptDecidedDeals()
-	for _, p := range r.all.Parties() {
+	for p := range r.dealers[dealPending].Or(r.dealers[dealInvalid]).members {
 		d := r.peers[p].deal
-		if d == nil || d.status == dealHeld || d.status == dealInvalid && (r.publishedPart(p) == nil || r.bindingStatus(p, d) != dealHeld) {
+		if d.status == dealInvalid && (r.publishedPart(p) == nil || r.bindingStatus(p, d) != dealHeld) {
 			continue
 		}
 
@@ -169,7 +169,7 @@ func (r *Round) verifyDeals() error {
 				return err
 			}
 		case dealInvalid:
-			d.status = dealInvalid
+			r.setDealStatus(p, dealInvalid)
 			r.blameDealer(p, d.payload)
 		}
 		r.changed = r.changed || d.status != dealPending
@@ -180,7 +180,7 @@ func (r *Round) verifyDeals() error {
 // adoptDecidedDeals switches to the certified deal of any dealer that equivocated and sent this hospital another one first.
 func (r *Round) adoptDecidedDeals() {
 	c := r.dealAgreement().decided
-	if c == nil {
+	if c == nil || r.conflicted == (Set{}) {
 		return
 	}
 
@@ -220,13 +220,7 @@ func (r *Round) bindingStatus(p Party, deal *dealState) dealStatus {
 		return dealInvalid
 	}
 
-	attesting := 0
-	for _, h := range r.attests.senders.Parties() {
-		if attestsAll(r.attests.latest[h].payload, []partyHash{{p, root}}) {
-			attesting++
-		}
-	}
-	if attesting > r.t.Liars {
+	if r.attests.holding(partyHash{p, root}).Len() > r.t.Liars {
 		return dealHeld
 	}
 	return dealPending
@@ -238,32 +232,35 @@ func (r *Round) verifyDeal(p Party, d *dealState) error {
 	if p == r.cfg.Self {
 		if r.own.deal != nil {
 			d.held = r.own.deal.body
-			d.status = dealHeld
+			r.setDealStatus(p, dealHeld)
 		}
+		return nil
+	}
+
+	var public, private Source
+	hasPublic := d.payload.Body.Part != Ref{}
+	if hasPublic {
+		public = r.fetch(p, d.payload.Body.Part, d.payload.Body.Inline)
+	}
+
+	_, hasPrivate := partFor(r.cfg.Self, r.scheme.Shape(p))
+	if hasPrivate {
+		var err error
+		if private, err = r.ownPart(p, d); err != nil {
+			return r.recordVerdict(p, d, err)
+		}
+	}
+	if hasPublic && public == nil || hasPrivate && private == nil {
 		return nil
 	}
 
 	held := Body{Public: d.payload.Body.Public, Parts: map[Party]Source{}}
-	complete := true
-	if ref := d.payload.Body.Part; ref != (Ref{}) {
-		held.Parts[0] = r.fetch(p, ref, d.payload.Body.Inline)
-		complete = held.Parts[0] != nil
+	if hasPublic {
+		held.Parts[0] = public
 	}
-
-	if _, ok := partFor(r.cfg.Self, r.scheme.Shape(p)); ok {
-		content, err := r.ownPart(p, d)
-		if err != nil {
-			return r.recordVerdict(p, d, err)
-		}
-		if content == nil || !complete {
-			return nil
-		}
-		held.Parts[r.cfg.Self] = content
+	if hasPrivate {
+		held.Parts[r.cfg.Self] = private
 	}
-	if !complete {
-		return nil
-	}
-
 	held.Name = d.payload.Body.dealName(r.hash, p)
 	d.held = held
 	return r.recordVerdict(p, d, r.scheme.Check(p, held))
@@ -302,7 +299,7 @@ func (r *Round) ownPart(p Party, d *dealState) (content Source, err error) {
 // fault. An error other than *Invalid is a local read failure and is returned.
 func (r *Round) recordVerdict(from Party, d *dealState, err error) error {
 	if isInvalid(err) {
-		d.status = dealInvalid
+		r.setDealStatus(from, dealInvalid)
 		if m, provable := r.publiclyInvalid(from, d); provable {
 			r.accuse(InvalidDeal, from, m)
 			if ref := d.payload.Body.Part; ref != (Ref{}) && d.payload.Body.Inline == nil {
@@ -315,7 +312,7 @@ func (r *Round) recordVerdict(from Party, d *dealState, err error) error {
 		return fmt.Errorf("check the deal of hospital %d: %w", from, err)
 	}
 
-	d.status = dealHeld
+	r.setDealStatus(from, dealHeld)
 	return nil
 }
 
@@ -346,14 +343,20 @@ func (r *Round) localContent(ref Ref, inline Chunks) Source {
 }
 
 // dealersWith returns the dealers whose deals have the given status.
-func (r *Round) dealersWith(status dealStatus) Set {
-	var s Set
-	for _, p := range r.all.Parties() {
-		if r.peers[p].deal != nil && r.peers[p].deal.status == status {
-			s.Add(p)
-		}
+func (r *Round) dealersWith(status dealStatus) Set { return r.dealers[status] }
+
+// announced returns the dealers whose deal has been announced to this hospital.
+func (r *Round) announced() Set {
+	return r.dealers[dealPending].Or(r.dealers[dealHeld]).Or(r.dealers[dealInvalid])
+}
+
+// setDealStatus is the only way in which the status of a stored deal changes.
+func (r *Round) setDealStatus(dealer Party, status dealStatus) {
+	r.peers[dealer].deal.status = status
+	for other := range r.dealers {
+		r.dealers[other] = r.dealers[other].Minus(NewSet(dealer))
 	}
-	return s
+	r.dealers[status].Add(dealer)
 }
 
 // expectedDeals returns the parties that have dealt. With commitments, these are the parties whose commitment is on q lists, or
@@ -365,7 +368,7 @@ func (r *Round) expectedDeals() Set {
 
 	var s Set
 	outstanding := r.t.Parties - r.listed.Len()
-	for _, p := range r.all.Parties() {
+	for p := range r.all.members {
 		if on := r.peers[p].onLists.total; on > 0 && on+outstanding >= r.t.Quorum() {
 			s.Add(p)
 		}

@@ -69,7 +69,7 @@ func (r *Round) rejectBoxes() error {
 		return nil
 	}
 
-	for _, p := range r.dealersWith(dealInvalid).Parties() {
+	for p := range r.dealersWith(dealInvalid).members {
 		if !r.retransmitted(p, r.cfg.Self) {
 			continue
 		}
@@ -89,7 +89,7 @@ func (r *Round) answerComplaints() error {
 		return nil
 	}
 
-	for _, j := range r.attests.senders.Parties() {
+	for j := range r.attests.senders.Minus(r.attests.listing(r.cfg.Self)).members {
 		if !r.hasComplaint(j, r.cfg.Self) {
 			continue
 		}
@@ -142,7 +142,7 @@ func (b *byzantineAgreement) retransmitToSilent() error {
 	if b != r.dealAgreement() || r.own.deal == nil || !r.usesBoxes {
 		return nil
 	}
-	for _, j := range r.all.Minus(r.attests.senders).Minus(NewSet(r.cfg.Self)).Parties() {
+	for j := range r.all.Minus(r.attests.senders).Minus(NewSet(r.cfg.Self)).members {
 		if err := r.retransmitBox(j); err != nil {
 			return err
 		}
@@ -153,7 +153,7 @@ func (b *byzantineAgreement) retransmitToSilent() error {
 // mayNeedBox returns the hospitals that have neither attested this hospital's deal nor had their box retransmitted. They may be
 // late or have lost their data, and their openings may still be needed.
 func (r *Round) mayNeedBox() (set Set) {
-	for _, j := range r.all.Minus(NewSet(r.cfg.Self)).Parties() {
+	for j := range r.all.Minus(NewSet(r.cfg.Self)).members {
 		a := r.attests.latest[j]
 		if r.usesBoxes && (a == nil || !a.set.Has(r.cfg.Self)) && !r.retransmitted(r.cfg.Self, j) {
 			set.Add(j)
@@ -212,49 +212,43 @@ func (r *Round) answerInTransit(from, to Party) bool {
 	if a := r.peers[from].answers[to]; a != nil {
 		return a.status == dealPending
 	}
-	box, sent := r.retransmittedBox(from, to)
-	return sent && from != r.cfg.Self && r.localContent(box.Ref, box.Inline) == nil
+	ref, apart := r.peers[from].resentApart[to]
+	return apart && from != r.cfg.Self && r.localContent(ref, nil) == nil
 }
 
-// retransmittedBox returns the announcement of the box that a dealer has retransmitted for a hospital.
-func (r *Round) retransmittedBox(from, to Party) (box boxPayload, sent bool) {
-	again, sent := r.peers[from].posts[Slot{
-		Phase:   Deal,
-		View:    1,
-		Step:    stepBox,
-		Subject: to,
-	}.key()]
-	if sent {
-		box, _ = decodeBox(again.message.Payload) // it was checked when it was accepted
+// recordRetransmission notes a box that its dealer has broadcast.
+func (r *Round) recordRetransmission(m Message, box boxPayload) {
+	r.peers[m.From].resent.Add(m.Slot.Subject)
+	if box.Inline == nil {
+		r.peers[m.From].resentApart[m.Slot.Subject] = box.Ref
+		r.relays = true
 	}
-	return box, sent
+}
+
+// onlyRelays reports whether a message is a box between two other hospitals that answers no complaint. No rule depends on it yet, and
+// there are n of them for each hospital that has dropped out, so the rules need not run.
+func (r *Round) onlyRelays(m Message, content any) bool {
+	_, isBox := content.(boxPayload)
+	return isBox && m.From != r.cfg.Self && m.Slot.Subject != r.cfg.Self && !r.hasComplaint(m.Slot.Subject, m.From)
 }
 
 // fetchForRelay fetches the retransmitted boxes that are too large to be inline, so that every hospital can relay them if the
 // dealer drops out. With f > 0 the part is published instead.
 func (r *Round) fetchForRelay() error {
-	if r.t.Liars > 0 || r.dealAgreement().decided != nil {
+	if !r.relays || r.t.Liars > 0 || r.dealAgreement().decided != nil {
 		return nil
 	}
 
 	r.eachComplaint(func(by, about Party, _, _ bool) {
-		if box, sent := r.retransmittedBox(about, by); sent && about != r.cfg.Self {
-			r.fetch(about, box.Ref, box.Inline)
+		if ref, apart := r.peers[about].resentApart[by]; apart && about != r.cfg.Self {
+			r.fetch(about, ref, nil)
 		}
 	})
 	return nil
 }
 
 // retransmitted reports whether a dealer has broadcast its box for a hospital.
-func (r *Round) retransmitted(from, to Party) bool {
-	_, sent := r.peers[from].posts[Slot{
-		Phase:   Deal,
-		View:    1,
-		Step:    stepBox,
-		Subject: to,
-	}.key()]
-	return sent
-}
+func (r *Round) retransmitted(from, to Party) bool { return r.peers[from].resent.Has(to) }
 
 // awaitsAnswer reports whether a recent complaint may still be answered by a reachable dealer.
 func (b *byzantineAgreement) awaitsAnswer() (awaits bool) {
@@ -273,9 +267,10 @@ func (r *Round) eachComplaint(visit func(by, about Party, early, recent bool)) {
 		return
 	}
 
-	for _, j := range r.attests.senders.Minus(r.convicted).Parties() {
+	announced := r.announced()
+	for j := range r.attests.senders.Minus(r.convicted).members {
 		a := r.attests.latest[j]
-		for _, p := range r.all.Minus(a.set).Parties() {
+		for p := range announced.Minus(a.set).members {
 			if r.hasComplaint(j, p) {
 				// A rejection restarts the dealer's time, because it calls for a second answer: the published part.
 				since := max(a.since[p], r.peers[j].rejectedAt[p])
@@ -291,13 +286,13 @@ func (r *Round) eachComplaint(visit func(by, about Party, early, recent bool)) {
 
 // checkAnswers verifies the published parts. Every hospital checks all of them until the decision, and then only its own.
 func (r *Round) checkAnswers() error {
-	for _, p := range r.all.Parties() {
+	for p := range r.answered.members {
 		d := r.peers[p].deal
-		if d == nil || len(r.peers[p].answers) == 0 || r.bindingStatus(p, d) != dealHeld {
+		if d == nil || r.bindingStatus(p, d) != dealHeld {
 			continue
 		}
 
-		for _, j := range r.all.Parties() {
+		for j := range r.all.members {
 			a := r.peers[p].answers[j]
 			if a == nil || a.status != dealPending || r.dealAgreement().decided != nil && j != r.cfg.Self {
 				continue

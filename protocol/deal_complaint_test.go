@@ -310,7 +310,7 @@ func TestOpenComplaintsGetNoVote(t *testing.T) {
 		v := r.agreement.viewAt(r.agreement.view)
 		v.proposals = []*proposalState{p}
 		require.NoError(t, r.agreement.prevote(v))
-		if votes := v.votes[stepPrevote][1]; len(votes) != 1 || (votes[0] == p.id) != c.votes {
+		if votes := v.votesOf(stepPrevote, 1); len(votes) != 1 || (votes[0] == p.id) != c.votes {
 			t.Errorf("%+v: votes %v", c, votes)
 		}
 	}

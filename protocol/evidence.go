@@ -144,7 +144,7 @@ func (b *byzantineAgreement) censors(c choice) bool {
 func (b *byzantineAgreement) allHaveLed() bool {
 	var led Set
 	for view, v := range b.views {
-		if v.votes[stepPrecommit][b.r.cfg.Self] != nil {
+		if v.hasVoted(stepPrecommit, b.r.cfg.Self) {
 			led.Add(b.leader(view))
 		}
 	}
@@ -171,13 +171,14 @@ func (b *byzantineAgreement) premature(c choice) bool {
 
 	// With f = 0, wait while an included dealer may still answer a recent complaint. With f > 0, wait while an omitted one may.
 	if b == r.dealAgreement() && !c.aborts() {
+		included := c.set()
 		awaited := false
 		r.eachComplaint(func(by, about Party, _, young bool) {
 			if r.t.Liars == 0 {
-				awaited = awaited || young && c.set().Has(about) && !r.boxRelayable(by, about)
+				awaited = awaited || young && included.Has(about) && !r.boxRelayable(by, about)
 				return
 			}
-			awaited = awaited || young && !r.absent.Has(about) && !c.set().Has(about)
+			awaited = awaited || young && !r.absent.Has(about) && !included.Has(about)
 		})
 		if awaited {
 			return true

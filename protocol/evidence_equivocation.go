@@ -31,18 +31,20 @@ func (r *Round) storeConflict(m Message) {
 	if err != nil || r.validator().check(m, content) != nil {
 		content = nil
 	}
-	r.peers[m.From].conflicts = append(r.peers[m.From].conflicts, conflictingMessage{post: post{m, m.id()}, content: content})
+	stored := post{m, m.id()}
+	r.peers[m.From].conflicts = append(r.peers[m.From].conflicts, conflictingMessage{post: stored, content: content})
+	r.conflicted.Add(m.From)
+	r.index.add(stored, len(r.peers[m.From].conflicts))
 }
 
 // hasMessage reports whether exactly this message is stored.
 func (r *Round) hasMessage(m *Message) bool {
-	id := m.id()
-	if known, ok := r.peers[m.From].posts[m.Slot.key()]; ok && known.id == id {
+	if known, ok := r.peers[m.From].posts[m.Slot.key()]; ok && known.message.isSame(m) {
 		return true
 	}
 
 	for _, s := range r.peers[m.From].conflicts {
-		if s.id == id {
+		if s.message.isSame(m) {
 			return true
 		}
 	}
@@ -51,10 +53,10 @@ func (r *Round) hasMessage(m *Message) bool {
 
 // admitConflicts dispatches the stored conflicting messages that have become necessary.
 func (r *Round) admitConflicts() error {
-	for p := range r.peers {
+	for p := range r.conflicted.members {
 		for i := range r.peers[p].conflicts {
 			s := &r.peers[p].conflicts[i]
-			if !s.used && s.content != nil && Party(p) != r.cfg.Self && r.needsConflict(s.message, s.content) {
+			if !s.used && s.content != nil && p != r.cfg.Self && r.needsConflict(s.message, s.content) {
 				s.used = true
 				r.dispatch(s.message, s.content)
 			}
@@ -132,7 +134,7 @@ func (b *byzantineAgreement) needsProposal(view uint32, p proposalPayload) bool 
 // needsVote reports whether a conflicting vote must count: it is new, and is for nil or for a choice that was proposed in some
 // view.
 func (b *byzantineAgreement) needsVote(m Message, value Hash) bool {
-	if slices.Contains(b.viewAt(m.Slot.View).votes[m.Slot.Step][m.From], value) {
+	if b.viewAt(m.Slot.View).backers[m.Slot.Step][value].Has(m.From) {
 		return false
 	}
 	if value == (Hash{}) {

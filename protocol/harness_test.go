@@ -241,3 +241,13 @@ func refused(t *testing.T, err error, from Party, lie bool, why string) {
 		t.Fatalf("got refusal %+v, want hospital %d, lie %v, %q", r, from, lie, why)
 	}
 }
+
+// votesOf returns the values for which a hospital has cast a vote, in no particular order.
+func (v *viewState) votesOf(step uint8, p Party) (values []Hash) {
+	for id, backers := range v.backers[step] {
+		if backers.Has(p) {
+			values = append(values, id)
+		}
+	}
+	return values
+}

@@ -9,16 +9,17 @@ import (
 // posts its update under pairwise masks for exactly that set. The hospitals attest the masked updates that they hold, and the
 // second agreement picks the survivors, whose sum is opened.
 type masking struct {
-	r       *Round
-	join    *byzantineAgreement // on the hospitals that join
-	posts   [][]*maskedState    // by party; several if it equivocated
-	attests *attestations       // of masked updates
-	joined  bool                // the first agreement has decided
-	began   uint64              // tick at which joined was set
-	masked  bool                // this hospital's own update is masked, and served if necessary
-	slicing *slicing            // nil: all hospitals hold all of every update
-	duty    *duty               // the slices that this hospital replicates
-	presum  *presum             // nil unless the round may add before it opens
+	r         *Round
+	join      *byzantineAgreement // on the hospitals that join
+	posts     [][]*maskedState    // by party; several if it equivocated
+	announced Set                 // hospitals that have a post
+	attests   *attestations       // of masked updates
+	joined    bool                // the first agreement has decided
+	began     uint64              // tick at which joined was set
+	masked    bool                // this hospital's own update is masked, and served if necessary
+	slicing   *slicing            // nil: all hospitals hold all of every update
+	duty      *duty               // the slices that this hospital replicates
+	presum    *presum             // nil unless the round may add before it opens
 }
 
 // maskedState holds the announcement of a masked update, and as much of its content as has arrived.
@@ -54,6 +55,7 @@ func (m *masking) record(from Party, p maskedPayload) {
 		state.requested = m.slicing.newClaim()
 	}
 	m.posts[from] = append(m.posts[from], state)
+	m.announced.Add(from)
 }
 
 // advance applies the rules of the masking phase. It does nothing on a nil receiver, that is, in other schemes.
@@ -223,7 +225,7 @@ func (m *masking) needsConflict(from Party, p maskedPayload) bool {
 		id, ok := findHash(c.Included, from)
 		return ok && id == e.Hash
 	}
-	return m.attests.holdersOf([]partyHash{e}).Len() > m.r.t.Liars
+	return m.attests.holding(e).Len() > m.r.t.Liars
 }
 
 // agreementOf returns the agreement to which messages of a phase belong.

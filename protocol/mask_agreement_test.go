@@ -102,7 +102,7 @@ func whoMasks(t *testing.T, d Description) (*Round, func(included []partyHash, v
 		b.view = view
 		clear(b.views)
 		for led := range view {
-			b.viewAt(led).votes[stepPrecommit][1] = []Hash{{}}
+			b.viewAt(led).add(stepPrecommit, 1, Hash{})
 		}
 		return b.objectsTo(choice{Holders: r.attests.holdersOf(included), Included: included})
 	}

@@ -155,7 +155,7 @@ func TestLeaderCannotChooseTheSmallerMaskedSum(t *testing.T) {
 	}
 
 	require.NoError(t, w.step(2, Received{w.message(w.d.leader(0), Slot{Phase: Agree, Step: stepPropose}, four.encode())}))
-	if vote := b.viewAt(0).votes[stepPrevote][2]; !slices.Equal(vote, []Hash{{}}) || b.censors(all.Choice) {
+	if vote := b.viewAt(0).votesOf(stepPrevote, 2); !slices.Equal(vote, []Hash{{}}) || b.censors(all.Choice) {
 		t.Errorf("it prevotes %v for the smaller set, and objects to the larger: %v", vote, b.censors(all.Choice))
 	}
 }

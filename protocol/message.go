@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 )
@@ -129,6 +130,12 @@ func DecodeMessage(data []byte) (Message, error) {
 		return Message{}, fmt.Errorf("decode message: %w", err)
 	}
 	return m, nil
+}
+
+// isSame reports whether two messages have the same ID, without computing it.
+func (m *Message) isSame(other *Message) bool {
+	return m.From == other.From && m.Slot == other.Slot && bytes.Equal(m.Signature, other.Signature) &&
+		m.payloadHash() == other.payloadHash()
 }
 
 // id returns the identifier by which anti-entropy refers to a message. It is the same for a message and its outline.

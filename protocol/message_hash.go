@@ -32,6 +32,21 @@ func (h Hash) Short() string { return hex.EncodeToString(h[:6]) }
 // Digest is a domain-separated hash of a list of fields. The domain and each field are prefixed with their length, which makes the
 // encoding injective.
 func Digest(domain string, fields ...[]byte) Hash {
+	size := 4 + len(domain)
+	for _, f := range fields {
+		size += 4 + len(f)
+	}
+
+	// Every received message takes several short digests, which need no allocation.
+	var short [256]byte
+	if size <= len(short) {
+		b := append(binary.BigEndian.AppendUint32(short[:0], uint32(len(domain))), domain...)
+		for _, f := range fields {
+			b = appendBytes(b, f)
+		}
+		return sha256.Sum256(b)
+	}
+
 	d := newDigest(domain)
 	for _, f := range fields {
 		d.field(f)

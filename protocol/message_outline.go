@@ -59,13 +59,13 @@ func (r *reader) outline(s Slot, data []byte) *outline {
 // expandOutline rebuilds the attestation that an outline stands for. It returns false until this hospital has the same deals as the
 // sender.
 func (r *Round) expandOutline(m Message) (Message, bool) {
-	p := attestPayload{Claim: m.outline.claim}
-	for _, dealer := range m.outline.held.Parties() {
-		root, ok := r.attestedRoot(m.Slot, dealer)
-		if !ok {
-			return m, false
-		}
-		p.Held = append(p.Held, partyHash{dealer, root})
+	if !m.outline.held.Within(r.announcers(m.Slot)) {
+		return m, false
+	}
+
+	p := attestPayload{Held: make([]partyHash, 0, m.outline.held.Len()), Claim: m.outline.claim}
+	for dealer := range m.outline.held.members {
+		p.Held = append(p.Held, partyHash{dealer, r.attestedRoot(m.Slot, dealer)})
 	}
 
 	full := m
@@ -75,19 +75,23 @@ func (r *Round) expandOutline(m Message) (Message, bool) {
 	return full, full.payloadHash() == m.outline.payload
 }
 
-// attestedRoot returns the root of p's deal or masked update as announced to this hospital, verified or not.
-func (r *Round) attestedRoot(s Slot, p Party) (root Hash, ok bool) {
-	if int(p) >= len(r.peers) {
-		return Hash{}, false
+// announcers returns the hospitals that have announced to this one what the attestations of a slot list: a deal or a masked update.
+func (r *Round) announcers(s Slot) Set {
+	switch {
+	case s.Phase == Attest:
+		return r.announced()
+	case r.masking != nil:
+		return r.masking.announced
 	}
+	return Set{}
+}
+
+// attestedRoot returns the root that one of the announcers has announced, verified or not.
+func (r *Round) attestedRoot(s Slot, p Party) Hash {
 	if s.Phase == Attest {
-		if d := r.peers[p].deal; d != nil {
-			return d.root(), true
-		}
-	} else if r.masking != nil && len(r.masking.posts[p]) > 0 {
-		return r.masking.posts[p][0].id, true
+		return r.peers[p].deal.root()
 	}
-	return Hash{}, false
+	return r.masking.posts[p][0].id
 }
 
 // maxOutlines limits the outlines of one sender that wait to be expanded. An honest hospital attests again when it holds more.
@@ -100,20 +104,26 @@ func (r *Round) receiveOutline(m Message) error {
 	}
 
 	kept := &r.peers[m.From].outlines
-	same := func(k Message) bool { return k.id() == m.id() }
+	same := func(k Message) bool { return k.isSame(&m) }
 	if at := slices.IndexFunc(*kept, same); at >= 0 { // retransmitted, or altered by a relay
 		(*kept)[at] = m
 	} else if len(*kept) < maxOutlines {
 		*kept = append(*kept, m)
+		r.outlined.Add(m.From)
 	}
 	return nil
 }
 
 // expandOutlines retries the outlines that are waiting.
 func (r *Round) expandOutlines() error {
-	for p := range r.peers {
+	for p := range r.outlined.members {
 		kept := r.peers[p].outlines
+		if !slices.ContainsFunc(kept, func(m Message) bool { return m.outline.held.Within(r.announcers(m.Slot)) }) {
+			continue
+		}
+
 		r.peers[p].outlines = nil
+		r.outlined = r.outlined.Minus(NewSet(p))
 		for _, m := range kept {
 			if !r.hasMessage(&m) {
 				_ = r.receiveOutline(m) // it records any evidence itself

@@ -1,10 +1,10 @@
 package protocol
 
 import (
-	"cmp"
 	"encoding/binary"
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -162,6 +162,7 @@ type partyHash struct {
 }
 
 func appendPartyHashes(dst []byte, list []partyHash) []byte {
+	dst = slices.Grow(dst, 2+len(list)*(2+len(Hash{})))
 	dst = binary.BigEndian.AppendUint16(dst, uint16(len(list)))
 	for _, e := range list {
 		dst = append(e.Party.Append(dst), e.Hash[:]...)
@@ -171,8 +172,9 @@ func appendPartyHashes(dst []byte, list []partyHash) []byte {
 
 // partyHashes reads a list in strictly ascending order of hospitals.
 func (r *reader) partyHashes() []partyHash {
-	list := make([]partyHash, 0, 8)
-	for range r.count(MaxParties) {
+	count := r.count(MaxParties)
+	list := make([]partyHash, 0, count)
+	for range count {
 		e := partyHash{r.party(), r.hash()}
 		if r.err != nil {
 			return nil
@@ -187,11 +189,15 @@ func (r *reader) partyHashes() []partyHash {
 
 // findHash returns the hash of p in an ascending list.
 func findHash(list []partyHash, p Party) (Hash, bool) {
-	i, found := slices.BinarySearchFunc(list, p, func(e partyHash, p Party) int { return cmp.Compare(e.Party, p) })
-	if !found {
-		return Hash{}, false
+	if i := searchParty(list, p); i < len(list) && list[i].Party == p {
+		return list[i].Hash, true
 	}
-	return list[i].Hash, true
+	return Hash{}, false
+}
+
+// searchParty returns the position that p has, or would have, in an ascending list.
+func searchParty(list []partyHash, p Party) int {
+	return sort.Search(len(list), func(i int) bool { return list[i].Party >= p })
 }
 
 // listPayload is the signed list of commitments that the sender holds.

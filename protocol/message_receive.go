@@ -131,7 +131,9 @@ func (r *Round) agreementOfSlot(s Slot) *byzantineAgreement {
 
 // store records a message under its sender and slot, and dispatches its content.
 func (r *Round) store(m Message, content any) {
-	r.peers[m.From].posts[m.Slot.key()] = post{m, m.id()}
+	stored := post{m, m.id()}
+	r.peers[m.From].posts[m.Slot.key()] = stored
+	r.index.add(stored, 0)
 	r.dispatch(m, content)
 }
 
@@ -147,7 +149,7 @@ func (r *Round) dispatch(m Message, content any) {
 		return
 	}
 
-	r.changed = true
+	r.changed = r.changed || !r.onlyRelays(m, content)
 	switch p := content.(type) {
 	case describePayload:
 		r.described.Add(from)
@@ -165,6 +167,7 @@ func (r *Round) dispatch(m Message, content any) {
 		r.own.listed = r.own.listed || from == r.cfg.Self
 	case dealPayload:
 		peer.deal = &dealState{payload: p}
+		r.setDealStatus(from, dealPending)
 		if !r.cfg.Description.commitsFirst() {
 			r.committed.Add(from)
 			r.abstained = r.abstained.Minus(NewSet(from)) // a deal overrides an abstention, whatever their order
@@ -173,16 +176,20 @@ func (r *Round) dispatch(m Message, content any) {
 		if from == r.cfg.Self {
 			r.own.boxed.Add(m.Slot.Subject)
 		}
+		if m.Slot.View == 1 {
+			r.recordRetransmission(m, p)
+		}
 		if m.Slot.Subject == r.cfg.Self {
 			peer.boxes = append(peer.boxes, p)
 			if d := peer.deal; d != nil && d.status == dealInvalid {
-				d.status = dealPending // try again with this box
+				r.setDealStatus(from, dealPending) // try again with this box
 			}
 		}
 	case rejectPayload:
 		peer.rejectedAt[m.Slot.Subject] = r.tick
 	case answerPayload:
 		peer.answers[m.Slot.Subject] = &answerState{message: m, payload: p}
+		r.answered.Add(from)
 	case attestPayload:
 		r.attestsOf(m.Slot.Phase).record(m, p)
 	case proposalPayload, votePayload:

@@ -330,6 +330,7 @@ func (r *Round) forget() {
 	r.result.sum = nil
 
 	clear(r.fetched)
+	clear(r.dealers[:])
 	for i := range r.peers {
 		p := &r.peers[i]
 		p.deal = nil
@@ -339,6 +340,7 @@ func (r *Round) forget() {
 	}
 	if r.masking != nil {
 		clear(r.masking.posts)
+		r.masking.announced = Set{}
 		r.masking.presum = nil
 	}
 	r.sums = nil

@@ -27,6 +27,14 @@ type Round struct {
 	listed    Set    // hospitals whose list of commitments has arrived
 	convicted Set    // hospitals proved Byzantine in this round
 	evidence  []Evidence
+	index     *postIndex // of all stored messages
+
+	// These summarise the peers, so that the rules, which run at every step, need not visit all of them.
+	dealers    [dealInvalid + 1]Set // by the status of their deal
+	conflicted Set                  // hospitals with conflicting messages
+	outlined   Set                  // hospitals with outlines that wait
+	answered   Set                  // dealers that have published a part
+	relays     bool                 // some retransmitted box is too large to be inline
 
 	attests   *attestations       // of deals
 	masking   *masking            // scheme masked only
@@ -61,6 +69,8 @@ type peer struct {
 	onLists     tally // how many lists have its commitments
 	deal        *dealState
 	boxes       []boxPayload           // for this hospital; two if the box was retransmitted, or the dealer equivocated
+	resent      Set                    // hospitals whose box it has retransmitted
+	resentApart map[Party]Ref          // those of these boxes that are not inline
 	answers     map[Party]*answerState // by complainant
 	rejectedAt  map[Party]uint64       // by dealer: the tick at which its rejection of that dealer's boxes arrived
 	opening     *openingState
@@ -125,11 +135,13 @@ func NewRound(cfg Config, s Scheme) (*Round, error) {
 		minSet:    cfg.Description.SmallestSet(),
 		dealBytes: dealBytes(s.Shape(cfg.Self), n),
 		peers:     make([]peer, n+1),
+		index:     &postIndex{},
 		fetched:   map[Ref]Source{},
 		wanted:    map[Ref]bool{},
 	}
 	for p := range r.peers {
 		r.peers[p].posts = map[slotKey]post{}
+		r.peers[p].resentApart = map[Party]Ref{}
 		r.peers[p].answers = map[Party]*answerState{}
 		r.peers[p].rejectedAt = map[Party]uint64{}
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/bits"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -83,15 +84,18 @@ func (s Set) Or(t Set) Set {
 func (s Set) Within(t Set) bool { return s.Minus(t) == Set{} }
 
 // Parties lists s in ascending order.
-func (s Set) Parties() []Party {
-	list := make([]Party, 0, s.Len())
+func (s Set) Parties() []Party { return slices.AppendSeq(make([]Party, 0, s.Len()), s.members) }
+
+// members iterates over s in ascending order. Unlike Parties it does not allocate, which matters in rules that run at every step.
+func (s Set) members(yield func(Party) bool) {
 	for i, word := range s {
 		// Each pass clears the lowest set bit.
 		for ; word != 0; word &= word - 1 {
-			list = append(list, Party(64*i+bits.TrailingZeros64(word)))
+			if !yield(Party(64*i + bits.TrailingZeros64(word))) {
+				return
+			}
 		}
 	}
-	return list
 }
 
 func (s Set) String() string {

@@ -119,19 +119,11 @@ func (m *masking) delivered() Set {
 
 // voters returns the hospitals that have voted in this hospital's current step of the view.
 func (b *byzantineAgreement) voters() Set {
-	var s Set
 	v := b.viewAt(b.view)
-	step := stepPrevote
-	if v.votes[stepPrecommit][b.r.cfg.Self] != nil {
-		step = stepPrecommit
+	if v.hasVoted(stepPrecommit, b.r.cfg.Self) {
+		return v.voters[stepPrecommit]
 	}
-
-	for p, votes := range v.votes[step] {
-		if len(votes) > 0 {
-			s.Add(Party(p))
-		}
-	}
-	return s
+	return v.voters[stepPrevote]
 }
 
 // openers returns the hospitals whose usable opening of the certified set has arrived.

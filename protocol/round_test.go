@@ -283,7 +283,7 @@ func TestRoundForgetsItsSecrets(t *testing.T) {
 			t.Fatal("a share is left")
 		}
 	}
-	if missing, err := missingFrom(r.allPosts(), nil); err != nil || len(missing) < 4*8 {
+	if missing, err := r.index.missingFrom(nil, AllOf(MaxParties)); err != nil || len(missing) < 4*8 {
 		t.Fatalf("it cannot answer slower hospitals any more: %d messages, %v", len(missing), err)
 	}
 }

@@ -45,7 +45,7 @@ type SessionConfig struct {
 // archive holds the posts of a finished round.
 type archive struct {
 	round uint64
-	posts []post
+	posts *postIndex
 }
 
 // futureMessages holds one peer's messages for rounds that this hospital has not begun.
@@ -82,13 +82,18 @@ const maxBuffered = 32
 
 // NewSession makes a session whose first round will be next.
 func NewSession(cfg SessionConfig, next uint64) *Session {
-	return &Session{cfg: cfg, next: next, future: make([]futureMessages, cfg.Thresholds.Parties+1)}
+	return &Session{
+		cfg:      cfg,
+		next:     next,
+		previous: archive{posts: &postIndex{}},
+		future:   make([]futureMessages, cfg.Thresholds.Parties+1),
+	}
 }
 
 // Begin makes r the current round and replays the messages that were buffered for it. It returns the errors of those steps.
 func (s *Session) Begin(r *Round) (Effects, []error) {
 	if s.current != nil && s.current.outcome != nil {
-		s.previous = archive{s.current.cfg.Description.Round, s.current.allPosts()}
+		s.previous = archive{s.current.cfg.Description.Round, s.current.index}
 	}
 	s.current = r
 	s.next = r.cfg.Description.Round + 1
@@ -120,9 +125,9 @@ func (s *Session) Begin(r *Round) (Effects, []error) {
 // may be the only one that can, so the caller must store them, with the parts that they refer to, until the next round has ended
 // too.
 func (s *Session) Recall(round uint64, posts []Message) {
-	s.previous = archive{round: round}
-	for _, m := range posts {
-		s.previous.posts = append(s.previous.posts, post{m, m.id()})
+	s.previous = archive{round, &postIndex{}}
+	for rank, m := range posts {
+		s.previous.posts.add(post{m, m.id()}, rank)
 	}
 }
 
@@ -183,7 +188,7 @@ func (s *Session) receiveOtherRound(m Message) error {
 	}
 
 	if m.Round == s.next && len(a.buffered) < maxBuffered &&
-		!slices.ContainsFunc(a.buffered, func(e Message) bool { return e.id() == m.id() }) {
+		!slices.ContainsFunc(a.buffered, func(e Message) bool { return e.isSame(&m) }) {
 		a.buffered = append(a.buffered, m)
 	}
 	return nil
@@ -270,7 +275,7 @@ func (s *Session) minorityTarget() *Description {
 	return nil
 }
 
-// Query is an anti-entropy request. Digest lists the IDs of the messages that the sender holds of that round.
+// Query is an anti-entropy request. Digest lists the IDs of the messages that the sender holds of that round, in ascending order.
 type Query struct {
 	Round  uint64
 	Digest []byte
@@ -300,15 +305,37 @@ func (s *Session) Query() Query {
 	if s.current == nil || s.current.outcome != nil {
 		return Query{Round: s.next}
 	}
-	return Query{s.current.cfg.Description.Round, s.current.digest()}
+	return Query{s.current.cfg.Description.Round, s.current.index.digest()}
 }
 
 // Answer returns the messages of the query's round that its sender lacks. If this hospital is in a later round, it adds the
 // descriptions of that round, from which the sender learns that it must catch up. Private messages are included only if they are
 // addressed to one of the recipients, which should be the sender and the hospitals that this one cannot reach itself.
 func (s *Session) Answer(q Query, recipients Set) ([]Message, error) {
-	messages, err := s.answer(q)
-	return slices.DeleteFunc(messages, func(m Message) bool { return m.For() != 0 && !recipients.Has(m.For()) }), err
+	if s.current != nil && q.Round == s.current.cfg.Description.Round {
+		return s.current.index.missingFrom(q.Digest, recipients)
+	}
+
+	var answer []Message
+	if q.Round == s.previous.round {
+		missing, err := s.previous.posts.missingFrom(q.Digest, recipients)
+		if err != nil {
+			return nil, err
+		}
+		answer = missing
+	} else if q.Round < s.previous.round && s.showsPrevious() {
+		answer = s.previous.posts.descriptions()
+	}
+
+	if s.current == nil || q.Round > s.current.cfg.Description.Round {
+		return answer, nil
+	}
+	for _, peer := range s.current.peers {
+		if m, ok := peer.posts[Slot{Phase: Describe}.key()]; ok {
+			answer = append(answer, m.message)
+		}
+	}
+	return answer, nil
 }
 
 // showsPrevious reports whether a hospital that is far behind gets the descriptions of the previous round, with which it can catch up
@@ -324,35 +351,4 @@ func (s *Session) showsPrevious() bool {
 		}
 	}
 	return s.current.described.Len() < s.cfg.Thresholds.Quorum()
-}
-
-func (s *Session) answer(q Query) ([]Message, error) {
-	if s.current != nil && q.Round == s.current.cfg.Description.Round {
-		return missingFrom(s.current.allPosts(), q.Digest)
-	}
-
-	var answer []Message
-	if q.Round == s.previous.round {
-		missing, err := missingFrom(s.previous.posts, q.Digest)
-		if err != nil {
-			return nil, err
-		}
-		answer = missing
-	} else if q.Round < s.previous.round && s.showsPrevious() {
-		for _, p := range s.previous.posts {
-			if p.message.Slot == (Slot{Phase: Describe}) {
-				answer = append(answer, p.message)
-			}
-		}
-	}
-
-	if s.current == nil || q.Round > s.current.cfg.Description.Round {
-		return answer, nil
-	}
-	for _, peer := range s.current.peers {
-		if m, ok := peer.posts[Slot{Phase: Describe}.key()]; ok {
-			answer = append(answer, m.message)
-		}
-	}
-	return answer, nil
 }

@@ -10,64 +10,108 @@ import (
 // messageID identifies a message in anti-entropy. It is a hash truncated to 128 bits.
 type messageID [16]byte
 
-// digest returns the sorted IDs of all stored messages of the round. Gossip does not retransmit what was lost or sent during a
-// partition, so hospitals reconcile their messages by exchanging digests (anti-entropy).
-func (r *Round) digest() []byte {
-	var ids []messageID
-	for _, peer := range r.peers {
-		for _, p := range peer.posts {
-			ids = append(ids, p.id)
-		}
-		for _, s := range peer.conflicts {
-			ids = append(ids, s.id)
-		}
+func compareIDs(a, b messageID) int { return bytes.Compare(a[:], b[:]) }
+
+// postIndex orders the stored messages of a round by their IDs. Gossip does not retransmit what was lost or sent during a partition, so
+// hospitals reconcile their messages by exchanging digests (anti-entropy). A hospital that returns does so with all others, which
+// therefore must not sort the whole round for every query.
+type postIndex struct {
+	sorted []indexedPost
+	fresh  []indexedPost // added since the last query
+}
+
+// indexedPost is an entry of a postIndex. It repeats the fields by which answers are filtered and sorted.
+type indexedPost struct {
+	id       messageID
+	message  *Message
+	from, to Party // to is 0 for a broadcast
+	slot     slotKey
+	rank     int // orders the messages of one sender for one slot
+}
+
+func (x *postIndex) add(p post, rank int) {
+	m := p.message
+	x.fresh = append(x.fresh, indexedPost{id: p.id, message: &m, from: m.From, to: m.For(), slot: m.Slot.key(), rank: rank})
+}
+
+// byID returns all entries in ascending order. It merges the fresh ones in from the back.
+func (x *postIndex) byID() []indexedPost {
+	slices.SortFunc(x.fresh, func(a, b indexedPost) int { return compareIDs(a.id, b.id) })
+
+	end := len(x.sorted)
+	x.sorted = append(x.sorted, x.fresh...)
+	for before, p := range slices.Backward(x.fresh) {
+		at, _ := slices.BinarySearchFunc(x.sorted[:end], p.id, func(e indexedPost, id messageID) int { return compareIDs(e.id, id) })
+		copy(x.sorted[at+before+1:], x.sorted[at:end])
+		x.sorted[at+before] = p
+		end = at
 	}
 
-	slices.SortFunc(ids, func(a, b messageID) int { return bytes.Compare(a[:], b[:]) })
-	out := make([]byte, 0, len(ids)*len(messageID{}))
-	for _, id := range ids {
-		out = append(out, id[:]...)
+	x.fresh = x.fresh[:0]
+	return x.sorted
+}
+
+// digest returns the sorted IDs of all messages.
+func (x *postIndex) digest() []byte {
+	posts := x.byID()
+	out := make([]byte, 0, len(posts)*len(messageID{}))
+	for i := range posts {
+		out = append(out, posts[i].id[:]...)
 	}
 	return out
 }
 
-// Posts lists the messages that this hospital holds, in the order of parties and slots.
-func (r *Round) Posts() []Message {
-	var all []Message
-	for _, held := range r.allPosts() {
-		all = append(all, held.message)
-	}
-	return all
-}
-
-func (r *Round) allPosts() []post {
-	var all []post
-	for p := range r.peers {
-		all = append(all, r.postsOf(Party(p))...)
-	}
-	return all
-}
-
-// missingFrom returns the posts whose IDs are not in a peer's digest.
-func missingFrom(posts []post, digest []byte) ([]Message, error) {
-	size := len(messageID{})
+// missingFrom returns the messages whose IDs are not in a peer's digest, in the order of parties and slots. It omits private ones
+// for others than the recipients. If the digest is not sorted, it returns more than the peer lacks.
+func (x *postIndex) missingFrom(digest []byte, recipients Set) ([]Message, error) {
+	const size = len(messageID{})
 	if len(digest)%size != 0 {
 		return nil, fmt.Errorf("the digest has %d bytes, which is no multiple of %d", len(digest), size)
 	}
 
-	theirs := make(map[messageID]bool, len(digest)/size)
-	for ; len(digest) > 0; digest = digest[size:] {
-		theirs[messageID(digest)] = true
-	}
-
-	var lacked []Message
-	for _, held := range posts {
-		if !theirs[held.id] {
-			lacked = append(lacked, held.message)
+	var lacked []indexedPost
+	for _, p := range x.byID() {
+		for len(digest) > 0 && messageID(digest) != p.id && compareIDs(messageID(digest), p.id) < 0 {
+			digest = digest[size:]
+		}
+		if len(digest) > 0 && messageID(digest) == p.id {
+			digest = digest[size:]
+		} else if p.to == 0 || recipients.Has(p.to) {
+			lacked = append(lacked, p)
 		}
 	}
-	return lacked, nil
+	return inSlotOrder(lacked), nil
 }
+
+// descriptions returns the messages of phase describe, in the order of parties.
+func (x *postIndex) descriptions() []Message {
+	var found []indexedPost
+	for _, p := range x.byID() {
+		if p.message.Slot == (Slot{Phase: Describe}) {
+			found = append(found, p)
+		}
+	}
+	return inSlotOrder(found)
+}
+
+// inSlotOrder sorts posts by party and slot, and returns their messages.
+func inSlotOrder(posts []indexedPost) []Message {
+	slices.SortFunc(posts, func(a, b indexedPost) int {
+		if a.from != b.from {
+			return cmp.Compare(a.from, b.from)
+		}
+		return cmp.Or(cmp.Compare(a.slot, b.slot), cmp.Compare(a.rank, b.rank))
+	})
+
+	messages := slices.Grow([]Message(nil), len(posts))
+	for _, p := range posts {
+		messages = append(messages, *p.message)
+	}
+	return messages
+}
+
+// Posts lists the messages that this hospital holds, in the order of parties and slots.
+func (r *Round) Posts() []Message { return inSlotOrder(slices.Concat(r.index.sorted, r.index.fresh)) }
 
 // postsOf returns the stored messages of a hospital in the order of their slots. Conflicting messages follow the first of their
 // slot, so that relaying them spreads the evidence.
