@@ -203,7 +203,7 @@ func (s *sim) query(h, other *hospital) {
 			return nil
 		}
 
-		answer, err := other.session.Answer(query, s.unreachableFrom(other).Or(protocol.NewSet(h.party)))
+		answer, err := other.session.Answer(query, s.forwardsFor(other).Or(protocol.NewSet(h.party)))
 		if err != nil {
 			return err
 		}

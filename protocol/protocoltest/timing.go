@@ -31,8 +31,9 @@ type Timing struct {
 
 // These follow a node's driver.
 const (
-	quietTicks   = 10 // without a new message before a hospital starts anti-entropy
-	maxExchanges = 4  // that a returning hospital starts at a time
+	quietTicks    = 10   // without a new message before a hospital starts anti-entropy
+	maxExchanges  = 4    // that a returning hospital starts at a time
+	dialTimePer20 = 3000 // that every twenty hospitals add to the time before a peer counts as unreachable
 )
 
 // maxIdleTime ends a timed run in which nothing has happened for a year.
@@ -160,13 +161,24 @@ func (h *hospital) reconnect() {
 		}
 
 		// An exchange takes a round trip for the queries and one way for the answer.
-		turn := started / maxExchanges * 3 * s.delay(h, other)
+		length := 3 * s.delay(h, other)
+		turn := started / maxExchanges * length
 		started++
-		s.after(turn, "connect", h.party, [32]byte{}, func() error {
-			s.exchange(h, other)
-			return nil
-		})
+		s.after(turn, "connect", h.party, [32]byte{}, func() error { return h.exchangeInTurn(other, turn, length) })
 	}
+}
+
+// exchangeInTurn starts one exchange of a reconnection, or queues it again if the downlink is busy for longer than an exchange lasts. A
+// node waits for its answers before it asks further peers, which would otherwise all send it the same messages.
+func (h *hospital) exchangeInTurn(other *hospital, turn, length int64) error {
+	s := h.sim
+	if backlog := h.receivingUntil - s.now; turn > 0 && backlog > length {
+		s.after(backlog+turn, "connect", h.party, [32]byte{}, func() error { return h.exchangeInTurn(other, turn, length) })
+		return nil
+	}
+
+	s.exchange(h, other)
+	return nil
 }
 
 // scheduleTimedTick schedules the next tick, which stands for all that an idle period has skipped.
@@ -241,6 +253,19 @@ func (s *sim) notAwaitedBy(h *hospital) protocol.Set {
 	for _, other := range s.hospitals[1:] {
 		if other != h && (h.isMissed() || other.isMissed()) || other.disk.round+1 < h.disk.round {
 			set.Add(other.party)
+		}
+	}
+	return set
+}
+
+// forwardsFor returns the hospitals whose boxes h hands to other peers, which may be able to reach them. The larger a federation, the
+// longer its nodes try to dial first, or every short absence would have n boxes copied to n hospitals.
+func (s *sim) forwardsFor(h *hospital) protocol.Set {
+	set := s.unreachableFrom(h)
+	patience := int64(s.opt.Thresholds.Parties/20) * dialTimePer20
+	for _, other := range s.hospitals[1:] {
+		if other.offline && s.now-other.offlineSince < patience {
+			set = set.Minus(protocol.NewSet(other.party))
 		}
 	}
 	return set
