@@ -34,13 +34,15 @@
 //  4. Pubsub (pubsub.go) and the streams of [Hospital.NewStream] share the connection, and [Hospital.Status] lists it
 //     (status_links.go). If a dial fails, the status has a diagnosis instead (peers_diagnosis.go).
 //  5. Beside a QUIC connection, a hospital dials a TCP connection for large downloads (peers_bulk.go).
+//  6. A connection that falls silent is closed (peers_liveness.go), and so is a duplicate (peers_duplicates.go). One that carries
+//     little gives way to the other transport (peers_linecheck.go).
 //
 // # Files
 //
 //   - hospital*: the Hospital, its goroutines, and the error of an aborted study.
 //   - home*, settings*: checks of the home directory, and config.toml.
 //   - host*: the libp2p host: transports, TLS, the connection gater, resource limits, and the peers that hold an invitation.
-//   - peers*: dialling and redialling the members, their addresses and clocks, the failure detector, and why one is unreachable.
+//   - peers*: dialling the members, their addresses and clocks, the failure detector, impaired transports, and why one is unreachable.
 //   - relay*: circuit relay v2, as a service and as a client, and hole punching (DCUtR).
 //   - proxy*: dialling through an HTTP proxy.
 //   - pubsub*: the flooding router that all studies share, and the audience of each topic.

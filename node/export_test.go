@@ -40,3 +40,16 @@ func (h *Hospital) CountAsPublic(address string) bool {
 }
 
 var WatchedBy = watchedBy
+
+// AvoidQUIC acts as if QUIC had been found impaired on the way to a member.
+func (h *Hospital) AvoidQUIC(p protocol.Party) { h.avoid(p, transportQUIC) }
+
+// PublicAddresses returns the addresses that the hospital offers for hole punching.
+func (h *Hospital) PublicAddresses() []multiaddr.Multiaddr { return h.holePuncher.ownAddresses() }
+
+// OutdatePublicAddress replaces those by another, as if the NAT had had that one before.
+func (h *Hospital) OutdatePublicAddress(old multiaddr.Multiaddr) {
+	h.holePuncher.mu.Lock()
+	defer h.holePuncher.mu.Unlock()
+	h.holePuncher.observed = []multiaddr.Multiaddr{old}
+}

@@ -149,11 +149,11 @@ func Open(home string, o Options) (_ *Hospital, err error) {
 		return nil, err
 	}
 	h.holePuncher = newHolePuncher(h, settings, proxy)
-	return h, h.initHost(proxy)
+	return h, h.initHost(proxy, settings.isTCPOnly())
 }
 
 // initHost verifies the roster's signatures, finds this hospital in it, and creates the libp2p host and pubsub.
-func (h *Hospital) initHost(proxy *webProxy) error {
+func (h *Hospital) initHost(proxy *webProxy, tcpOnly bool) error {
 	missing, err := h.Roster.Unsigned()
 	if err != nil {
 		return &NotAdmittedError{err.Error()}
@@ -178,7 +178,13 @@ func (h *Hospital) initHost(proxy *webProxy) error {
 		return err
 	}
 
-	h.gater = &rosterGater{members: h.members, proxy: proxy, addresses: h.addressesOf, quicHeadStart: h.quicHeadStart}
+	h.gater = &rosterGater{
+		members:       h.members,
+		proxy:         proxy,
+		tcpOnly:       tcpOnly,
+		addresses:     h.preferredAddresses,
+		quicHeadStart: h.quicHeadStart,
+	}
 	h.refusals.count = make([]int, h.Parties()+1)
 	h.peers = newPeerManager(h)
 
@@ -245,7 +251,7 @@ func (h *Hospital) startListening() (err error) {
 		}
 	}
 
-	if err := listen(h.Host, h.options.Listen); err != nil {
+	if err := h.gater.listen(h.Host, h.options.Listen); err != nil {
 		return err
 	}
 	if h.options.Metrics != "" {

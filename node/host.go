@@ -66,6 +66,7 @@ func peerID(key ed25519.PublicKey) (peer.ID, error) {
 type rosterGater struct {
 	members *members
 	proxy   *webProxy // nil: none
+	tcpOnly bool      // the settings turn QUIC off
 	guests  atomic.Pointer[map[peer.ID]bool]
 	blocked atomic.Pointer[protocol.Set] // hospitals cut off by a simulated partition
 
@@ -152,6 +153,11 @@ func newHost(key crypto.PrivKey, g *rosterGater, relays bool, sent metrics.Repor
 		resolver = libp2p.MultiaddrResolver(timeoutResolver{swarm.ResolverFromMaDNS{Resolver: madns.DefaultResolver}})
 	}
 
+	overQUIC := libp2p.Transport(quic.NewTransport, quic.WithTLSIdentityOption(timelessCertificate()))
+	if g.tcpOnly {
+		overQUIC = libp2p.ChainOptions()
+	}
+
 	peers, err := pstoremem.NewPeerstore()
 	if err != nil {
 		return nil, err
@@ -168,7 +174,7 @@ func newHost(key crypto.PrivKey, g *rosterGater, relays bool, sent metrics.Repor
 				return direct, err
 			}
 			return &proxyTransport{direct, proxy, guard.upgrader, r}, nil
-		}), libp2p.Transport(quic.NewTransport, quic.WithTLSIdentityOption(timelessCertificate())),
+		}), overQUIC,
 		libp2p.WithDialTimeout(dialTimeout), libp2p.SwarmOpts(swarm.WithDialTimeoutLocal(dialTimeout), swarm.WithDialRanker(g.rankDials)),
 		// libp2p's black hole detection would block UDP or IPv6 for all hospitals after failures with some.
 		libp2p.UDPBlackHoleSuccessCounter(nil), libp2p.IPv6BlackHoleSuccessCounter(nil),
@@ -180,12 +186,15 @@ func newHost(key crypto.PrivKey, g *rosterGater, relays bool, sent metrics.Repor
 	)
 }
 
-// listen listens on every address, and names the first that fails.
-func listen(h host.Host, addresses []string) error {
+// listen listens on every address, and names the first that fails. It skips those for QUIC if the settings turn that off.
+func (g *rosterGater) listen(h host.Host, addresses []string) error {
 	for _, text := range addresses {
 		a, err := multiaddr.NewMultiaddr(text)
 		if err != nil {
 			return fmt.Errorf("listen on %q: %w; a form is /ip4/0.0.0.0/tcp/4001", text, err)
+		}
+		if g.tcpOnly && isQUIC(a) {
+			continue
 		}
 		if err := h.Network().Listen(a); err != nil {
 			return &ListenError{text, err}

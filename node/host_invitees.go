@@ -39,14 +39,14 @@ type Lobby struct {
 // NewLobby returns a lobby whose identity is key. It does not listen yet.
 func NewLobby(key ed25519.PrivateKey) (*Lobby, error) { return Settings{}.NewLobby(key) }
 
-// NewLobby is like the function NewLobby, but dials through the proxy of these settings.
+// NewLobby is like the function NewLobby, but dials through the proxy and over the transport of these settings.
 func (s Settings) NewLobby(key ed25519.PrivateKey) (*Lobby, error) {
 	proxy, err := newWebProxy(s.Proxy)
 	if err != nil {
 		return nil, err
 	}
 
-	l := &Lobby{gater: &rosterGater{members: &members{}, proxy: proxy}}
+	l := &Lobby{gater: &rosterGater{members: &members{}, proxy: proxy, tcpOnly: s.isTCPOnly()}}
 	private, err := crypto.UnmarshalEd25519PrivateKey(key)
 	if err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func (s Settings) NewLobby(key ed25519.PrivateKey) (*Lobby, error) {
 func (l *Lobby) Admit(guests []ed25519.PublicKey) error { return l.gater.setGuests(l.Host, guests) }
 
 // Listen listens on multiaddresses. Failure to bind one is a *ListenError.
-func (l *Lobby) Listen(addresses []string) error { return listen(l.Host, addresses) }
+func (l *Lobby) Listen(addresses []string) error { return l.gater.listen(l.Host, addresses) }
 
 // Close closes the host and its connections.
 func (l *Lobby) Close() error { return l.Host.Close() }
@@ -79,7 +79,9 @@ func (l *Lobby) Call(ctx context.Context, key ed25519.PublicKey, address string)
 		if err != nil {
 			return nil, err
 		}
-		at.Addrs = append(at.Addrs, a)
+		if !l.gater.tcpOnly || !isQUIC(a) {
+			at.Addrs = append(at.Addrs, a)
+		}
 	}
 
 	if s, ok := l.Host.Network().(*swarm.Swarm); ok {

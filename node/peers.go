@@ -44,11 +44,13 @@ type peerManager struct {
 	away          []absence               // by party, as the log has reported it
 	versions      []string                // by party: its last known version of the program
 	incompatible  []string                // by party: the last result of checkCompatibility
+	avoided       []avoidance             // by party
 	watchers      []*func(protocol.Party) // called at each new connection
 	redial        []chan struct{}         // by party: signalled when a connection is lost, to dial again
 	pruning       []atomic.Bool           // by party: pruneDuplicates is under way
 	dials         *Turns
 	detector      *failureDetector
+	lines         *lineChecker
 	statusDue     chan struct{} // see refreshStatus
 
 	notifyMu sync.Mutex // keeps the calls of Options.Connected in order
@@ -73,6 +75,8 @@ func newPeerManager(h *Hospital) *peerManager {
 		pruning:       make([]atomic.Bool, size),
 		dials:         cmp.Or(h.options.Dials, NewDials()),
 		detector:      &failureDetector{hospital: h},
+		lines:         &lineChecker{hospital: h, checks: map[lineID]*lineCheck{}},
+		avoided:       make([]avoidance, size),
 		statusDue:     make(chan struct{}, 1),
 	}
 
@@ -87,6 +91,7 @@ func (p *peerManager) start() {
 	h := p.hospital
 	streams.Handle(h.Host, clockProtocol, streams.Members(h), serveClock)
 	p.detector.start()
+	p.lines.start()
 
 	h.Host.Network().Notify(&network.NotifyBundle{
 		ConnectedF: func(_ network.Network, c network.Conn) {
@@ -257,6 +262,10 @@ func (p *peerManager) dial(party protocol.Party) error {
 		return h.ctx.Err()
 	}
 
+	p.mu.Lock()
+	avoided := p.avoided[party]
+	p.mu.Unlock()
+
 	err := h.dial(h.ctx, party)
 	release()
 	if err != nil {
@@ -265,6 +274,9 @@ func (p *peerManager) dial(party protocol.Party) error {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.dialFailure[party] = why
+		if p.avoided[party] == avoided && !errors.Is(err, errRejected) { // else the dial is older than the avoidance, or got through
+			p.avoided[party].noChoice = true
+		}
 		return err
 	}
 
@@ -360,6 +372,9 @@ func (h *Hospital) dial(ctx context.Context, p protocol.Party) error {
 	}
 	if h.IsConnected(p) {
 		return nil
+	}
+	if h.hasAddress(p) && len(h.usableAddresses(p)) == 0 {
+		return errOnlyQUIC
 	}
 
 	if s, ok := h.Host.Network().(*swarm.Swarm); ok {

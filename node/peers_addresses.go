@@ -274,7 +274,7 @@ func (h *Hospital) listenOnNewAddresses() {
 		if slices.Contains(h.options.Listen, address) {
 			continue
 		}
-		if err := listen(h.Host, []string{address}); err != nil {
+		if err := h.gater.listen(h.Host, []string{address}); err != nil {
 			h.Logger.Warn("the others cannot reach this hospital at its new address yet", "error", err)
 			continue
 		}

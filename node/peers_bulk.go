@@ -62,7 +62,7 @@ func newBulkConns(h *Hospital) *bulkConns {
 // address. It never waits for that connection: until there is one, and where TCP is blocked, it returns nil.
 func (b *bulkConns) open(ctx context.Context, p protocol.Party, id libp2p.ID) network.Stream {
 	main := b.quicConn(p)
-	if main == nil {
+	if main == nil || b.hospital.avoids(p, transportTCP) {
 		return nil
 	}
 	c := b.dialledConn(p)
@@ -77,6 +77,9 @@ func (b *bulkConns) open(ctx context.Context, p protocol.Party, id libp2p.ID) ne
 	stream := b.newStream(s, main, network.DirOutbound)
 	stream.protocol = id
 	stream.rw = multistream.NewMSSelect(s, id) // negotiates along with the first request
+
+	lines := b.hospital.peers.lines
+	stream.stall = time.AfterFunc(lines.stallTime(), func() { lines.want(lineID{party: p, bulk: true}) })
 	return stream
 }
 
@@ -96,6 +99,17 @@ func (b *bulkConns) endsWith(p protocol.Party, closed network.Conn) bool {
 }
 
 func isDirectQUIC(c network.Conn) bool { return !isRelayed(c) && isQUIC(c.RemoteMultiaddr()) }
+
+// current returns the open connection for downloads from a member, or nil.
+func (b *bulkConns) current(p protocol.Party) transport.CapableConn {
+	m := &b.members[p]
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.dialled == nil || m.dialled.IsClosed() {
+		return nil
+	}
+	return m.dialled
+}
 
 // dialledConn returns the connection for downloads from a member. If there is none, it returns nil and dials in the background.
 func (b *bulkConns) dialledConn(p protocol.Party) transport.CapableConn {
@@ -228,7 +242,7 @@ func (b *bulkConns) serve(p protocol.Party, s network.MuxedStream) {
 	_ = s.SetDeadline(time.Now().Add(dialTimeout))
 	id, handle, err := b.hospital.Host.Mux().Negotiate(s)
 	main := b.quicConn(p)
-	if err != nil || main == nil || !strings.HasPrefix(string(id), bulkProtocols) {
+	if err != nil || main == nil || !strings.HasPrefix(string(id), bulkProtocols) && id != probeProtocol {
 		_ = s.Reset()
 		return
 	}
@@ -248,6 +262,7 @@ type bulkStream struct {
 	remote   peer.ID
 	protocol libp2p.ID
 	stat     network.Stats
+	stall    *time.Timer // has the connection checked if a download lasts; nil at the end that serves
 }
 
 var _ network.Stream = (*bulkStream)(nil)
@@ -273,6 +288,22 @@ func (s *bulkStream) Write(p []byte) (int, error) {
 	n, err := s.rw.Write(p)
 	s.conns.hospital.monitor.sent.LogSentMessageStream(int64(n), s.protocol, s.remote)
 	return n, err
+}
+
+func (s *bulkStream) Close() error {
+	s.stopTimer()
+	return s.MuxedStream.Close()
+}
+
+func (s *bulkStream) Reset() error {
+	s.stopTimer()
+	return s.MuxedStream.Reset()
+}
+
+func (s *bulkStream) stopTimer() {
+	if s.stall != nil {
+		s.stall.Stop()
+	}
 }
 
 func (s *bulkStream) ID() string                 { return s.main.ID() + "-bulk" }

@@ -107,6 +107,9 @@ func TestBulkStreamsUseTCPAndAllOthersStayOnQUIC(t *testing.T) {
 		t.Fatal("the server's handler does not answer")
 	}
 	await.Until(t, "the answer is counted", func() bool { return p.server.SentTo(2) >= size })
+	if link := p.client.Status().Links["h1"]; link.Transport != "quic" || link.BulkTransport != "tcp" {
+		t.Errorf("the status has %+v, want QUIC, and TCP for parts", link)
+	}
 
 	for _, h := range []*node.Hospital{p.client, p.server} {
 		for _, c := range h.Host.Network().Conns() {

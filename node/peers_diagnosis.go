@@ -74,6 +74,9 @@ func explain(addresses []multiaddr.Multiaddr, err error, who func(peer.ID) strin
 	if errors.Is(err, errRejected) {
 		return rosterMismatch
 	}
+	if errors.Is(err, errOnlyQUIC) {
+		return err.Error()
+	}
 
 	best := -1
 	text := ""

@@ -39,7 +39,7 @@ func (p *peerManager) pruneDuplicates(party protocol.Party) {
 
 // closeSurplus closes all of a member's connections but the best one, as far as that interrupts nothing.
 func (p *peerManager) closeSurplus(conns []network.Conn) {
-	best := bestConn(conns)
+	best := p.bestConn(conns)
 	surplus := slices.DeleteFunc(conns, func(c network.Conn) bool { return c == best || isInUse(c) })
 	if len(surplus) == 0 {
 		return
@@ -56,9 +56,14 @@ func (p *peerManager) closeSurplus(conns []network.Conn) {
 	}
 }
 
-// bestConn returns the oldest QUIC connection, or else the oldest.
-func bestConn(conns []network.Conn) network.Conn {
-	return conns[max(0, slices.IndexFunc(conns, isDirectQUIC))]
+// bestConn returns the oldest connection over the preferred transport, or else the oldest.
+func (p *peerManager) bestConn(conns []network.Conn) network.Conn {
+	h := p.hospital
+	preferred := transportQUIC
+	if h.avoids(h.PartyOf(conns[0].RemotePeer()), transportQUIC) {
+		preferred = transportTCP
+	}
+	return conns[max(0, slices.IndexFunc(conns, func(c network.Conn) bool { return transportOf(c.RemoteMultiaddr()) == preferred }))]
 }
 
 // isInUse reports whether a connection has a stream other than pubsub's, which move to another connection by themselves.

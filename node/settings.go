@@ -34,6 +34,7 @@ type Settings struct {
 	Addresses    []string `toml:"addresses"`
 	Relay        bool     `toml:"relay,omitempty"`
 	HolePunching *bool    `toml:"hole_punching,omitempty"`
+	Transport    string   `toml:"transport,omitempty"`
 	Proxy        string   `toml:"proxy,omitempty"`
 	Data         string   `toml:"data,omitempty"`
 	Metrics      string   `toml:"metrics,omitempty"`
@@ -70,6 +71,8 @@ var explanations = []Explanation{
 	{Key: "relay", Meaning: "relay connections between members that accept no inbound connections", Default: "no", Example: "true"},
 	{Key: "hole_punching", Meaning: "without an address, try to replace relayed connections by direct ones",
 		Default: "yes, unless proxy is set", Example: "false"},
+	{Key: "transport", Meaning: "\"tcp\" turns QUIC off, and with it hole punching, where a firewall throttles UDP",
+		Default: "QUIC and TCP", Example: `"tcp"`},
 	{Key: "proxy", Meaning: "web proxy through which this hospital dials the others, with USER:PASSWORD@ if it needs that; \"off\": none",
 		Default: "HTTPS_PROXY, beside direct connections", Example: `"http://proxy.dresden.example:3128"`},
 	{Key: "data", Meaning: "this hospital's table, for `data add` and for studies that are started by hand; a relative path begins " +
@@ -167,6 +170,9 @@ func ReadSettings(home string) (s Settings, err error) {
 	if err := s.CheckProxy(); err != nil {
 		return s, fmt.Errorf("%s: line %d: %w", file, strict.Line(string(data), "proxy"), err)
 	}
+	if err := s.checkTransport(); err != nil {
+		return s, fmt.Errorf("%s: line %d: %w", file, strict.Line(string(data), "transport"), err)
+	}
 
 	if s.Data != "" && !filepath.IsAbs(s.Data) {
 		s.Data = filepath.Join(home, s.Data)
@@ -178,6 +184,20 @@ func ReadSettings(home string) (s Settings, err error) {
 func (s Settings) CheckProxy() error {
 	_, err := newWebProxy(s.Proxy)
 	return err
+}
+
+func (s Settings) isTCPOnly() bool { return s.Transport == transportTCP.String() }
+
+// checkTransport validates the transport setting, which must leave a hospital that listens an address to listen on.
+func (s Settings) checkTransport() error {
+	listensOnTCP := slices.ContainsFunc(s.Listen, func(address string) bool { return strings.Contains(address, "/tcp/") })
+	switch {
+	case s.Transport != "" && !s.isTCPOnly():
+		return fmt.Errorf(`transport = %q is unknown: write "tcp", or delete the line for QUIC and TCP`, s.Transport)
+	case s.isTCPOnly() && len(s.Listen) > 0 && !listensOnTCP:
+		return errors.New(`transport = "tcp", and listen has no address for TCP: add one such as /ip4/0.0.0.0/tcp/443`)
+	}
+	return nil
 }
 
 func isPort(text string) bool {

@@ -130,6 +130,7 @@ func (h *Hospital) Status() Status {
 		Undecided:   []string{},
 		Versions:    h.versionsOf(),
 	}
+	s.Warnings = append(s.Warnings, h.transportWarnings()...)
 	if differ := s.OtherVersions(); differ != "" {
 		s.Warnings = append(s.Warnings, differ)
 	}

@@ -20,6 +20,10 @@ type Link struct {
 	Sent      int64     `json:"sent"`            // bytes since this node started, without encryption
 	Transport string    `json:"transport"`       // "quic" or "tcp"; of a relayed link, as far as the relay
 	RTT       float64   `json:"rtt_ms"`          // smoothed round-trip time from end to end, in milliseconds; 0 until it is measured
+
+	// BulkTransport is the transport over which large parts come from that hospital now. It differs from Transport while a TCP
+	// connection for them is open beside QUIC.
+	BulkTransport string `json:"bulk_transport"`
 }
 
 // links returns the link to each connected hospital, by name.
@@ -30,6 +34,10 @@ func (h *Hospital) links() map[string]Link {
 		if len(conns) > 0 { // the last one may have closed meanwhile
 			link := h.describeLink(conns)
 			link.Sent = h.SentTo(party)
+			link.BulkTransport = link.Transport
+			if h.bulk.current(party) != nil {
+				link.BulkTransport = transportTCP.String()
+			}
 			all[h.Name(party)] = link
 		}
 	}
@@ -55,11 +63,8 @@ func (h *Hospital) describeLink(conns []network.Conn) Link {
 	slices.Sort(link.Via)
 
 	newest := conns[len(conns)-1]
-	link.Transport = "tcp"
+	link.Transport = transportOf(newest.RemoteMultiaddr()).String()
 	link.RTT = float64(roundTripTime(newest).Microseconds()) / 1000
-	if isQUIC(newest.RemoteMultiaddr()) {
-		link.Transport = "quic"
-	}
 	return link
 }
 

@@ -191,7 +191,11 @@ func peerTable(r *roster.Roster, s node.Status) string {
 		if link.RTT > 0 {
 			rtt = fmt.Sprintf("%.1f ms", link.RTT)
 		}
-		fmt.Fprintf(table, "  %s\t%s\t%s\t%s\n", m.Name, cmp.Or(strings.ToUpper(link.Transport), "-"), rtt, cmp.Or(s.PeerIDs[m.Name], "-"))
+		over := cmp.Or(strings.ToUpper(link.Transport), "-")
+		if link.BulkTransport != "" && link.BulkTransport != link.Transport {
+			over += ", parts " + strings.ToUpper(link.BulkTransport)
+		}
+		fmt.Fprintf(table, "  %s\t%s\t%s\t%s\n", m.Name, over, rtt, cmp.Or(s.PeerIDs[m.Name], "-"))
 	}
 
 	_ = table.Flush() // into memory

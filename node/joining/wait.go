@@ -60,7 +60,7 @@ func (j *joiner) runLobby(ctx context.Context) error {
 		return err
 	}
 
-	lobby, err := node.NewLobby(id.Private())
+	lobby, err := j.settings.NewLobby(id.Private())
 	if err != nil {
 		return err
 	}
