@@ -36,7 +36,7 @@ type holePuncher struct {
 
 // newHolePuncher returns nil if the settings forbid hole punching.
 func newHolePuncher(h *Hospital, s Settings, proxy *webProxy) *holePuncher {
-	if s.HolePunching != nil && !*s.HolePunching || proxy != nil && proxy.exclusive {
+	if s.HolePunching != nil && !*s.HolePunching || s.isTCPOnly() || proxy != nil && proxy.exclusive {
 		return nil
 	}
 	return &holePuncher{hospital: h, policy: newPunchPolicy(h.Parties())}
@@ -66,6 +66,7 @@ func (p *holePuncher) start() error {
 		}
 	})
 	h.Go(p.keepObserver)
+	h.Go(p.keepAddressCurrent)
 	return nil
 }
 
@@ -107,7 +108,7 @@ func (p *holePuncher) missingObserver() (observer peer.ID, address multiaddr.Mul
 	}
 
 	for _, i := range rand.Perm(len(conns)) {
-		if c := conns[i]; p.canObserve(c) {
+		if c := conns[i]; p.canObserve(c) && !h.avoids(h.PartyOf(c.RemotePeer()), transportQUIC) {
 			for _, signed := range h.addressesOf(h.PartyOf(c.RemotePeer())) {
 				// The signed address may be a DNS name, so the IP address is taken from the connection, and the rest from the signed
 				// one.
@@ -197,7 +198,7 @@ func (p *holePuncher) keepPunching(service *holepunch.Service, turns *Turns, par
 			retry = punchBackoff{} // it may return behind another NAT
 			continue
 		}
-		if h.isDirect(party) || h.hasAddress(party) || !retry.isDue() {
+		if h.isDirect(party) || h.hasAddress(party) || h.avoids(party, transportQUIC) || !retry.isDue() {
 			continue
 		}
 

@@ -109,6 +109,17 @@ func TestPunchedConnectionOutlivesItsRelay(t *testing.T) {
 	}
 }
 
+// TestPublicAddressIsAskedForAgain: hospital 3 stays relayed to hospital 2, and its connection to the relay lasts.
+func TestPublicAddressIsAskedForAgain(t *testing.T) {
+	t.Parallel()
+	h := aroundRelay(t, 2)[2]
+	await.Until(t, "it knows its address", func() bool { return len(h.PublicAddresses()) > 0 })
+	current := h.PublicAddresses()[0]
+
+	h.OutdatePublicAddress(multiaddr.StringCast("/ip4/127.0.0.1/udp/1/quic-v1"))
+	await.Until(t, "it offers the current address first", func() bool { return h.PublicAddresses()[0].Equal(current) })
+}
+
 // TestSuppliedAddressesAreNotTrusted: hospital 2 names sockets of the test in DCUtR, first a private one and then many public ones.
 func TestSuppliedAddressesAreNotTrusted(t *testing.T) {
 	t.Parallel()
@@ -207,6 +218,7 @@ func TestOnlySignedAddressesAreDialled(t *testing.T) {
 func TestSettingsTurnHolePunchingOff(t *testing.T) {
 	for settings, want := range map[string]bool{
 		``: true, `hole_punching = true`: true, `proxy = "off"`: true, `hole_punching = false`: false, `proxy = "127.0.0.1:1"`: false,
+		`transport = "tcp"`: false,
 	} {
 		f := nodetest.Honest(t, 3)
 		require.NoError(t, os.WriteFile(filepath.Join(f.Homes[0], node.SettingsFile), []byte(settings), 0o600))
