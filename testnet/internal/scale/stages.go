@@ -13,6 +13,9 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"consilium/node/proposal"
+	"consilium/node/service"
 )
 
 const (
@@ -261,12 +264,19 @@ func (b *benchmark) killAndRestart(ctx context.Context) error {
 func (b *benchmark) compareModels(ctx context.Context, name string) error {
 	var first []byte
 	for _, m := range b.members {
-		var model []byte
-		if err := b.await(ctx, pollInterval, func() (err error) {
-			// Unlike model.safetensors, this file is written only at the end.
-			model, err = os.ReadFile(filepath.Join(b.dir, m.name, "results", name, "model-1.json"))
+		home := filepath.Join(b.dir, m.name)
+		if err := b.await(ctx, pollInterval, func() error {
+			// The files alone would not tell, since a running training writes them too.
+			study, err := service.NewClient(home).Look(ctx, name)
+			if err == nil && (study.State != proposal.Finished || study.Results == "") {
+				err = fmt.Errorf("%s has no results: %s", m.name, study.Now)
+			}
 			return err
 		}); err != nil {
+			return err
+		}
+		model, err := os.ReadFile(filepath.Join(home, "results", name, "model.safetensors"))
+		if err != nil {
 			return err
 		}
 
