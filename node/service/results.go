@@ -216,6 +216,9 @@ func (s *Service) fetchResult(ctx context.Context, p *proposal.Study, signed sig
 	votes := map[protocol.Hash]int{}    // by the unsalted one
 	for _, party := range from {
 		r, data, err := s.getResult(ctx, party, p, signed)
+		if err != nil && party == s.hospital.Self && !signed.by.Has(party) {
+			continue // it was stored but never announced, and may have another salt than the signed ones
+		}
 		if err != nil {
 			s.hospital.Logger.Warn("get a result", "study", p.Name, "from", s.hospital.Name(party), "error", err)
 			continue
