@@ -148,7 +148,8 @@ func (l *Ledger) Save() {
 	l.saved = l.report.Waited
 	l.savedAt = time.Now()
 
-	if err := durable.WriteJSON(waitsPath(l.hospital.Home, l.study), l.saved); err != nil {
+	data, _ := json.Marshal(l.saved) // names and finite numbers
+	if err := durable.WriteFile(waitsPath(l.hospital.Home, l.study), data, 0o600); err != nil {
 		l.hospital.Logger.Debug("save how long each hospital was waited for", "error", err)
 	}
 }
