@@ -39,7 +39,8 @@ func (r *Report) drawings() (all []drawing, err error) {
 	}
 
 	const scored = "Every model is scored on the test patients of all hospitals. Bands are one standard deviation over the seeds. " +
-		"Pooled training draws other batches than the federation, so the two can differ by chance."
+		"Where a program draws batches, pooled training draws them from all rows, and the federation takes a fixed share from each " +
+		"hospital. The two then differ by chance, and the federation's steadier batches can do better where hospitals are unlike."
 	metrics := r.metrics()
 	if len(metrics) > 0 {
 		add("quality.svg", scored, r.qualityFigure(metrics[0]))
