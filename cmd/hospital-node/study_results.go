@@ -49,7 +49,7 @@ func newStudyResults(a *app) *cobra.Command {
 	}
 	homeFlag(cmd, &f.home)
 	cmd.Flags().BoolVar(&exact, "exact", false,
-		"include counts below 5, as in results.json; only for the hospitals that took part")
+		"with --json, include counts below 5, as in results.json; only for the hospitals that took part")
 	return cmd
 }
 
@@ -89,6 +89,9 @@ func studyResults(ctx context.Context, a *app, f *studyFlags, name string, exact
 	}
 	r.Results = *found
 	a.printf("%s%s", found.Text, curve.Texts(r.Training))
+	if exact && found.Text != "" { // approvers were promised that printed results suppress them
+		a.printf("Printed tables never show counts below 5. With --json, --exact includes them in the answers.\n")
+	}
 	folder := filepath.Base(cmp.Or(study.Results, study.Name))
 	if r.Training != nil {
 		a.printf("\nThe model and the curves are in results/%s of the home.\n", folder)

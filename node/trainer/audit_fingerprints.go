@@ -15,6 +15,7 @@ type fingerprint [4]float64
 type examples struct {
 	count        int
 	fingerprints []fingerprint // the finite ones; nil if there were too many examples
+	ofTests      []fingerprint // likewise, of the test examples
 }
 
 // maxFingerprints returns for how many examples a trial computes gradients: few where files are read or the model is large.
@@ -60,38 +61,54 @@ func fingerprints(ctx context.Context, p *Plan, cfg Config, most int) (found exa
 }
 
 func (t *Trainer) askFingerprints(weights []byte, most int) (examples, error) {
-	err := t.send(t.running, roundHeader{Type: "round", Fingerprints: most}, weights)
+	err := t.send(t.running, roundHeader{Type: "round", Fingerprints: most, TestFingerprints: true}, weights)
 	reply, readErr := readHeader(t.running.out)
 	if err = cmp.Or(err, readErr); err != nil {
 		return examples{}, err
 	}
 
 	const size = 4 * len(fingerprint{})
-	if reply.Type != "prediction" || reply.Bytes%size != 0 || reply.Bytes > most*size || reply.Examples < 0 {
+	all := reply.Bytes / size
+	if reply.Type != "prediction" || reply.Bytes%size != 0 || all > 2*most || reply.Examples < 0 || reply.Tested < 0 || reply.Tested > int64(all) {
 		return examples{}, errors.New("it gives no fingerprints")
 	}
 	values, err := readBody(t.running.out, reply, reply.Bytes)
+	if err != nil {
+		return examples{}, err
+	}
 
-	// A library before 0.6.0 does not count its examples.
-	found := examples{count: max(int(min(reply.Examples, math.MaxInt32)), reply.Bytes/size)}
-	for encoded := range slices.Chunk(values, size) {
+	// A library before 0.6.0 does not count its examples, and has no fingerprints of test examples, which come last.
+	training := all - int(reply.Tested)
+	return examples{
+		count:        max(int(min(reply.Examples, math.MaxInt32)), training),
+		fingerprints: decodeFingerprints(values[:training*size]),
+		ofTests:      decodeFingerprints(values[training*size:]),
+	}, nil
+}
+
+// decodeFingerprints returns the finite ones.
+func decodeFingerprints(values []byte) (finite []fingerprint) {
+	for encoded := range slices.Chunk(values, 4*len(fingerprint{})) {
 		var f fingerprint
 		for i := range f {
 			f[i] = float32At(encoded, i)
 		}
 		if f[0] <= math.MaxFloat32 { // the norm is neither infinite nor NaN
-			found.fingerprints = append(found.fingerprints, f)
+			finite = append(finite, f)
 		}
 	}
-	return found, err
+	return finite
 }
+
+// tests returns the test examples in place of the training examples.
+func (e examples) tests() examples { return examples{count: len(e.ofTests), fingerprints: e.ofTests} }
 
 func (e examples) hasGradients() bool {
 	return slices.ContainsFunc(e.fingerprints, func(f fingerprint) bool { return f[0] > 0 })
 }
 
 func (e examples) join(other examples) examples {
-	return examples{e.count + other.count, slices.Concat(e.fingerprints, other.fingerprints)}
+	return examples{count: e.count + other.count, fingerprints: slices.Concat(e.fingerprints, other.fingerprints)}
 }
 
 // equal reports whether both have the same fingerprints, each equally often.

@@ -12,9 +12,13 @@ import (
 // patients are divided into a small probe and the rest. The program runs on both and on the whole, and gives a fingerprint of each
 // example's gradient at the untrained model. The fingerprints are compared as multisets, since the program may sort, group or repeat
 // its rows. All runs are at one hospital, and nothing of them enters a sum or the packed program.
+//
+// Both parts have every common level, so a program that numbers levels by its own rows, or undersamples down to a ratio, can agree in
+// all three runs. It therefore also runs on two uniform groups of patients, which stand for hospitals that have one level only.
 
 const (
 	ownStatisticsPrefix = "One patient's gradient depends on the other rows of the hospital's table, "
+	ownTestPrefix       = "One test patient's example depends on the other rows of the hospital's table, "
 	uncheckedPrefix     = "It could not be checked that the program treats each patient independently of the hospital's other rows, because "
 
 	remedies = "Take means and counts from consilium.pooled, the numbers of labels from the dictionary's levels, and those of words " +
@@ -27,18 +31,26 @@ const (
 		"from the counts of consilium.pooled."
 	faultOfOwnModel = ownStatisticsPrefix + differsFromPooled +
 		". With a part of the table the program builds a model of another shape, as from a vocabulary or classes of its own. " + remedies
+	faultOfOwnLevels = ownStatisticsPrefix + "so the training differs from the pooled one unless all hospitals have the same levels, in " +
+		"a similar order and proportion. The program numbers labels by its own rows, or balances classes. " + remedies
+	faultOfOwnTestRows = ownTestPrefix + "so the joint metrics will differ from the pooled ones. That is so if the program standardises, " +
+		"imputes or numbers the test rows by themselves. Prepare them as the training rows, with the figures of consilium.pooled."
 
 	uncheckedNoTable     = uncheckedPrefix + "its examples do not come from the table. " + remedies
 	uncheckedFewPatients = uncheckedPrefix + "the table has too few patients."
 	uncheckedFails       = uncheckedPrefix + "it fails on a part of the table, or on a single example. " + remedies
+	uncheckedOneLevel    = uncheckedPrefix + "it fails on patients who all have the same levels. " + remedies
 	uncheckedSlow        = uncheckedPrefix + "its trial runs took too long."
 	uncheckedTooMany     = uncheckedPrefix + "a few patients already have too many examples."
 	uncheckedNoGradients = uncheckedPrefix + "single examples have no gradient, or the library is older than 0.6.0."
 	uncheckedRandom      = uncheckedPrefix + "its examples change with the order of the rows, or are drawn at random. " + remedies
 )
 
-// mixesPatients reports whether a fault, also one that an earlier release worded, says that patients influence each other's gradients.
-func mixesPatients(fault string) bool { return strings.HasPrefix(fault, ownStatisticsPrefix) }
+// mixesPatients reports whether a fault, also one that an earlier release worded, says that patients influence each other's gradients
+// or metrics.
+func mixesPatients(fault string) bool {
+	return strings.HasPrefix(fault, ownStatisticsPrefix) || strings.HasPrefix(fault, ownTestPrefix)
+}
 
 // auditRows returns the fault that the program has with a hospital's rows, or the reason why that is not known, or "".
 func auditRows(ctx context.Context, p *Plan, cfg Config) string {
@@ -71,18 +83,21 @@ func judgeRows(whole trialTable, most int, run trial) string {
 	}
 
 	fault := compareWithParts(whole, most, true, run)
-	// A program may rightly fail on a level that its study's population excludes.
-	if fault == uncheckedFails && len(whole.absentLevels()) > 0 {
+	// A program may rightly fail on a level that its study's population excludes, or on values that cannot occur together.
+	if fault == uncheckedFails && len(whole.absentLevels())+len(whole.fewValued()) > 0 {
 		return compareWithParts(whole, most, false, run)
 	}
 	return fault
 }
 
-// compareWithParts runs the program on a table and on its two parts. With invents, the probe gets the levels that the table lacks.
+// compareWithParts runs the program on a table and on its two parts. With invents, the probe gets the levels that the table lacks, and
+// the rest gets the uniform groups.
 func compareWithParts(table trialTable, most int, invents bool, run trial) string {
 	probe, rest := table.split()
+	var groups []trialTable
 	if invents {
 		probe = probe.withLevels(table.absentLevels())
+		rest, groups = rest.withUniformGroups(table.fewValued(), probe.test)
 	}
 	whole := probe.join(rest)
 
@@ -114,7 +129,10 @@ func compareWithParts(table trialTable, most int, invents bool, run trial) strin
 	case !all.hasGradients():
 		return uncheckedNoGradients
 	case all.equal(ofProbe.join(ofRest)):
-		return ""
+		if fault := compareGroups(groups, whole, all, run); fault != "" {
+			return fault
+		}
+		return compareTestRows(whole, all, ofProbe.tests().join(ofRest.tests()), run)
 	}
 
 	// Reversing the rows changes no statistic. Fingerprints that change even then are due to chance, or to the order.
@@ -122,7 +140,65 @@ func compareWithParts(table trialTable, most int, invents bool, run trial) strin
 	if err != nil {
 		return faultOfFailedTrial(err)
 	}
-	return explainDifference(all, reversed, ofProbe, ofRest, whole, probe)
+	if fault := explainDifference(all, reversed, ofProbe, ofRest, whole, probe); fault != "" {
+		return fault
+	}
+
+	// It looks like a random split, which treats a uniform group like any other. Undersampling leaves nothing of it, or fails.
+	for _, group := range groups {
+		if found, err := run(group); err != nil || !keepsShare(found, group, all, whole) || found.shareAmong(all) == 0 {
+			return uncheckedRandom
+		}
+	}
+	return ""
+}
+
+// compareGroups checks that a program makes the same examples of the uniform groups as it has made of them within the whole table.
+func compareGroups(groups []trialTable, whole trialTable, all examples, run trial) string {
+	keepsAllRows := all.count == whole.trainingRows()
+	failures := 0
+	for _, group := range groups {
+		found, err := run(group)
+		switch {
+		case errors.Is(err, errOtherModel), errors.Is(err, errTrialTimeout):
+			return faultOfFailedTrial(err)
+		case err != nil: // it may filter by a level, and so have no rows left of one group
+			failures++
+		case found.shareAmong(all) < 1, keepsAllRows && found.count != group.trainingRows():
+			return faultOfOwnLevels
+		}
+	}
+
+	if failures > 1 {
+		return uncheckedOneLevel
+	}
+	return ""
+}
+
+// compareTestRows checks that a table's test examples are those of its parts. A program that tests on a subset of its rows has other
+// examples in the parts, too, but then not as many.
+func compareTestRows(whole trialTable, all, ofParts examples, run trial) string {
+	tests := all.tests()
+	if tests.count != ofParts.count || tests.equal(ofParts) {
+		return ""
+	}
+
+	again, err := run(whole)
+	switch {
+	case err != nil:
+		return faultOfFailedTrial(err)
+	case !again.tests().equal(tests):
+		return uncheckedRandom
+	}
+	return faultOfOwnTestRows
+}
+
+// keepsShare reports whether a program has made as many examples for each row of a part as of the whole table, but for rounding.
+func keepsShare(ofPart examples, part trialTable, all examples, whole trialTable) bool {
+	return slices.ContainsFunc([]func(trialTable) int{trialTable.trainingRows, trialTable.rows}, func(rows func(trialTable) int) bool {
+		expected := float64(all.count) * float64(rows(part)) / float64(rows(whole))
+		return math.Abs(float64(ofPart.count)-expected) <= 1.5
+	})
 }
 
 func faultOfFailedTrial(err error) string {
@@ -149,11 +225,7 @@ func explainDifference(all, reversed, ofProbe, ofRest examples, whole, probe tri
 	}
 
 	// A random split keeps the same share of every table. Undersampling keeps more of the probe, which is rich in rare levels.
-	keepsShare := func(rows func(trialTable) int) bool {
-		expected := float64(all.count) * float64(rows(probe)) / float64(rows(whole))
-		return math.Abs(float64(ofProbe.count)-expected) <= 1.5
-	}
-	if repeatable >= 0.5 && slices.ContainsFunc([]func(trialTable) int{trialTable.trainingRows, trialTable.rows}, keepsShare) {
+	if repeatable >= 0.5 && keepsShare(ofProbe, probe, all, whole) {
 		return ""
 	}
 	return uncheckedRandom

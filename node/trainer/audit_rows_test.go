@@ -52,12 +52,44 @@ func ownLabels(t trialTable) (labels []string) {
 	return slices.Compact(slices.Sorted(slices.Values(labels)))
 }
 
+// undersampled keeps at most five times as many other patients as those with asthma.
+func undersampled(run trial) trial {
+	return func(t trialTable) (examples, error) {
+		hasAsthma := func(p trialPatient) bool { return p[0][1] == "asthma" }
+		others := slices.DeleteFunc(slices.Clone(t.training), hasAsthma)
+		t.training = slices.DeleteFunc(slices.Clone(t.training), func(p trialPatient) bool { return !hasAsthma(p) })
+		t.training = append(t.training, others[:min(len(others), 5*len(t.training))]...)
+		return run(t)
+	}
+}
+
+// centringTests subtracts a constant, or their own mean, from the markers of the test rows.
+func centringTests(run trial, byOwnMean bool) trial {
+	return func(t trialTable) (examples, error) {
+		found, err := run(t)
+		mean := 0.0
+		for _, row := range slices.Concat(t.test...) {
+			marker, _ := strconv.ParseFloat(row[0], 64)
+			found.ofTests = append(found.ofTests, fingerprint{1, marker})
+			mean += marker / float64(len(t.test))
+		}
+		for i := 0; byOwnMean && i < len(found.ofTests); i++ {
+			found.ofTests[i][1] -= mean
+		}
+		return found, err
+	}
+}
+
 func TestJudgeRows(t *testing.T) {
 	const most = 256
 	fixed := func(labels ...string) func(trialTable) []string { return func(trialTable) []string { return labels } }
 	dictionary := labelledBy(fixed(diagnoses...), 1, most)
 	all := diagnosisTable(200, diagnoses...)
 	withoutAsthma := diagnosisTable(200, "copd", "fibrosis")
+	asText := all
+	asText.levels = nil
+	tested := all
+	tested.test = diagnosisTable(60, diagnoses...).training
 
 	for name, c := range map[string]struct {
 		table trialTable
@@ -66,7 +98,11 @@ func TestJudgeRows(t *testing.T) {
 	}{
 		"the dictionary's labels":          {withoutAsthma, dictionary, ""},
 		"own labels, of which one lacks":   {withoutAsthma, labelledBy(ownLabels, 1, most), faultOfOwnStatistics},
-		"own labels that are complete":     {all, labelledBy(ownLabels, 1, most), ""},
+		"own labels that are complete":     {all, labelledBy(ownLabels, 1, most), faultOfOwnLevels},
+		"own labels of a text":             {asText, labelledBy(ownLabels, 1, most), faultOfOwnLevels},
+		"undersampling to a ratio not met": {all, undersampled(dictionary), faultOfOwnLevels},
+		"test rows by a constant":          {tested, centringTests(dictionary, false), ""},
+		"test rows by their own mean":      {tested, centringTests(dictionary, true), faultOfOwnTestRows},
 		"own labels in a large table":      {diagnosisTable(5000, "asthma", "fibrosis"), labelledBy(ownLabels, 1, most), faultOfOwnStatistics},
 		"own labels of many windows":       {withoutAsthma, labelledBy(ownLabels, 10, most), faultOfOwnStatistics},
 		"a level outside the population":   {withoutAsthma, labelledBy(fixed("copd", "fibrosis"), 1, most), ""},

@@ -10,6 +10,8 @@ import (
 const (
 	minTrialPatients = 6  // training patients, of whom a third form the probe
 	maxProbePatients = 31 // a prime, so that hardly any class has the same proportion in the probe as in the table
+	maxGroupPatients = 8  // of a uniform group
+	maxCodes         = 10 // distinct values of a number or a text that may stand for a category
 )
 
 // trialPatient has the cells of one patient's rows.
@@ -212,14 +214,66 @@ func (t trialTable) withLevels(levels map[int][]string) trialTable {
 	for _, column := range slices.Sorted(maps.Keys(levels)) {
 		for i, level := range levels[column][:min(len(levels[column]), len(t.training)/2)] {
 			at := len(t.training) - 1 - i
-			var invented trialPatient
-			for _, row := range t.training[at] {
-				row = slices.Clone(row)
-				row[column] = level
-				invented = append(invented, row)
-			}
-			t.training[at] = invented
+			t.training[at] = t.training[at].with(column, level)
 		}
 	}
 	return t
+}
+
+// fewValued returns two values of each column that a program may treat as a category: a patient has one value in it, and it has levels
+// or few distinct values.
+func (t trialTable) fewValued() map[int][2]string {
+	pairs := map[int][2]string{}
+	for column, name := range t.header {
+		var values []string
+		isCategory := true
+		for _, rows := range t.training {
+			value := rows[0][column]
+			if value != "" && !slices.Contains(values, value) {
+				values = append(values, value)
+			}
+
+			varies := slices.ContainsFunc(rows, func(row []string) bool { return row[column] != value })
+			if t.levels[name] == nil && (varies || len(values) > min(maxCodes, len(t.training)/3)) {
+				isCategory = false
+				break
+			}
+		}
+		if isCategory && len(values) >= 2 {
+			pairs[column] = [2]string(values)
+		}
+	}
+	return pairs
+}
+
+// withUniformGroups turns up to half of the training patients into two groups, of which each has one of the two values in every column.
+// However a program numbers these values in the whole table, one of them gets another number in its group alone. The groups are
+// returned as tables with the given test patients.
+func (t trialTable) withUniformGroups(pairs map[int][2]string, test []trialPatient) (_ trialTable, groups []trialTable) {
+	size := min(maxGroupPatients, len(t.training)/4)
+	if len(pairs) == 0 || size == 0 {
+		return t, nil
+	}
+
+	t.training = slices.Clone(t.training)
+	for side := range 2 {
+		members := t.training[side*size:][:size]
+		for i := range members {
+			for column, values := range pairs {
+				members[i] = members[i].with(column, values[side])
+			}
+		}
+		groups = append(groups, trialTable{header: t.header, levels: t.levels, training: members, test: test})
+	}
+	return t, groups
+}
+
+// with returns a copy of the patient who has that value in all rows.
+func (p trialPatient) with(column int, value string) (invented trialPatient) {
+	for _, row := range p {
+		row = slices.Clone(row)
+		row[column] = value
+		invented = append(invented, row)
+	}
+	return invented
 }

@@ -22,10 +22,11 @@ func TestAuditFindsStatisticsOfOwnRows(t *testing.T) {
 	const resampled, unchecked = "^[^|]*repeats or drops examples[^|]*$", "^It could not be checked[^|]*$"
 	for habit, want := range map[string]string{
 		"constants": silent, "augmented": silent, "filtered and shuffled": silent, "random split": silent,
-		"constantly oversampled": silent, "test rows too": silent,
+		"constantly oversampled": silent, "test rows too": silent, "some test rows": silent,
 		"GRU": silent, "transformer": silent, "multiple instances": silent, "sparse embedding": silent,
 		"randomly oversampled": resampled, "evenly oversampled": resampled, "own width": "model of another shape",
-		"noise for the table": unchecked, "undersampled": unchecked,
+		"noise for the table": unchecked, "undersampled": unchecked, "mildly undersampled": "pos_weight",
+		"own numbering": "^[^|]*numbers labels by its own rows[^|]*$", "test rows by their mean": "^One test patient[^|]*$",
 		"pooled": silent, "pooled in a buffer": "contains figures from consilium.pooled",
 		"own mean": own, "own mean, augmented": own, "own mean, random split": own, "own imputation": own, "own class weight": own,
 		"mean at one hospital": "^The loss of a batch is not the weighted mean[^|]*$",

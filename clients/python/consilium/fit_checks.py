@@ -105,22 +105,32 @@ def find_faults(learner: Learner) -> list[str]:
     return [*faults, fault] if fault else faults
 
 
-def fingerprints(learner: Learner, most: int) -> list[list[float]]:
-    """Four numbers of each training example's gradient, by which the node sees whether it depends on the table's other rows: the norm,
-    and three sums. All examples get the same random numbers, since their indices differ from table to table."""
+def answer_fingerprints(learner: Learner, task: training.Task) -> None:
+    """Answers with the fingerprints of the training examples and, if the task asks for them, of the test examples."""
+    of_training = _fingerprints(learner, learner.learn, task.fingerprints)
+    try:
+        of_tests = _fingerprints(learner, learner.test, task.fingerprints) if task.test_fingerprints else []
+    except Exception:  # only measure has to accept the test examples, and the loss need not
+        of_tests = []
+    task.answer_fingerprints(of_training, len(learner.learn), of_tests)
+
+
+def _fingerprints(learner: Learner, examples: Examples, most: int) -> list[list[float]]:
+    """Four numbers of each example's gradient, by which the node sees whether it depends on the table's other rows: the norm, and three
+    sums. All examples get the same random numbers, since their indices differ from table to table."""
     learner.model.eval()
-    learner.learn.seed_all_alike()
+    examples.seed_all_alike()
     learner.autocast = None
     learner.progress.step = learner.progress.steps_per_epoch  # a term that is phased in has no weight in the first epoch
 
     found = []
-    for index in range(len(learner.learn) if len(learner.learn) <= most else 0):
-        if (batch := learner.learn.load([index], 0)) is None:
+    for index in range(len(examples) if len(examples) <= most else 0):
+        if (batch := examples.load([index], 0)) is None:
             continue
         try:
             loss = learner.loss(batch)
         except (RuntimeError, ValueError, IndexError):  # as where squeeze() takes the axis of a batch of one
-            loss = learner.loss(learner.learn.load([index, index], 0))
+            loss = learner.loss(examples.load([index, index], 0))
 
         if loss.denominator and loss.mean.requires_grad:  # times the denominator, or a class weight would cancel out
             learner.zero_grad()

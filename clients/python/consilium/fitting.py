@@ -121,7 +121,7 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
                 progress.steps_per_epoch = task.fit.get("steps_per_epoch", 1)
 
             if task.fingerprints:
-                task.answer_fingerprints(fit_checks.fingerprints(learner, task.fingerprints), len(learn))
+                fit_checks.answer_fingerprints(learner, task)
             elif task.private:
                 clipper.answer(task)
             elif not task.predict:

@@ -199,6 +199,7 @@ class Task:
         self.number, self.train, self.evaluate = head["round"], head["train"], head["evaluate"]
         self.predict = head.get("predict", False)  # for each row of the table: answer with predictions
         self.fingerprints = head.get("fingerprints", 0)  # of at most so many examples, for the checks of consilium.fit
+        self.test_fingerprints = head.get("test_fingerprints", False)  # of the test examples, too
         self.joint = head["joint"]  # the latest joint metrics
         self.seed = head["seed"]  # this hospital's own for the round, below 2**31
         self.entropy = int(head["entropy"], 16) if "entropy" in head else self.seed  # the same with 256 bits
@@ -274,9 +275,10 @@ class Task:
                                  "beginning, or name it in run(averaged=[…])")
         return [_floats(arrays[i]) for i in _frame_order(self._tensors)]
 
-    def answer_fingerprints(self, values: Any, examples: int) -> None:
-        """The fingerprints of the training examples, of which there are none if the examples are too many, and their number."""
-        _write_frame({"type": "prediction", "examples": examples}, [_floats(values)])
+    def answer_fingerprints(self, values: Any, examples: int, of_tests: Sequence[Any] = ()) -> None:
+        """The fingerprints of the training examples, of which there are none if the examples are too many, their number, and the
+        fingerprints of the test examples."""
+        _write_frame({"type": "prediction", "examples": examples, "tested": len(of_tests)}, [_floats([*values, *of_tests])])
 
     def predictions(self, values: Any, classes: Sequence[str] = ()) -> None:
         """A number for each row of the table; with classes, a row of their probabilities."""

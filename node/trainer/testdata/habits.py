@@ -40,11 +40,20 @@ def train(habit: str) -> None:
         learn = {"randomly oversampled": learn + random.choices(rare, k=len(common) - len(rare)),
                  "evenly oversampled": common + rare * (len(common) // len(rare)),
                  "undersampled": rare + random.sample(common, len(rare)),
+                 "mildly undersampled": rare + random.sample(common, min(len(common), 8 * len(rare))),
                  "constantly oversampled": learn + 2 * [row for row in learn if row["died"]]}[habit]
     if habit == "own width":
         model[0] = nn.Sequential(nn.Linear(2, len(learn)), nn.Linear(len(learn), 4))
     if habit == "test rows too":
         learn = learn + test
+    if habit == "own numbering":
+        labels = sorted({row["died"] for row in learn})
+        learn = [{**row, "died": labels.index(row["died"])} for row in learn]
+    if habit == "test rows by their mean":
+        centre = statistics.mean(row["age"] for row in test)
+        test = [{**row, "age": row["age"] - centre + mean} for row in test]
+    if habit == "some test rows":
+        test = test[:20]
 
     def dataset(rows: list[dict[str, Any]]) -> Any:
         noise = np.random.rand(len(rows)) * (habit == "noise for the table")
