@@ -73,16 +73,13 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 		ctx = r.Rounds(ctx, cfg)
 	}
 
-	// The limit must be in force before rounds.New loads a saved state.
-	setMemoryLimit(cfg.Work)
-	n, err := rounds.New(r.hospital, *cfg)
-	if err != nil {
-		return nil, err
+	run := r.runRounds
+	if r.Person != "" && r.Record != nil { // a testnet has no record
+		run = r.runBound
 	}
-	r.ready()
 
-	o.State, err = n.Run(ctx)
-	r.logRecordError(r.recording.Leave())
+	var err error
+	o.State, err = run(ctx, *cfg)
 	if ended != nil { // also when the node was stopped while it stayed for other hospitals
 		return o, ended
 	}
@@ -91,6 +88,21 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 	}
 	o.Finished = o.Finished || err == nil
 	return o, nil
+}
+
+// runRounds runs the study's rounds, and returns the last state.
+func (r *run) runRounds(ctx context.Context, cfg rounds.Config) ([]byte, error) {
+	// The limit must be in force before rounds.New loads a saved state.
+	setMemoryLimit(cfg.Work)
+	n, err := rounds.New(r.hospital, cfg)
+	if err != nil {
+		return nil, err
+	}
+	r.ready()
+
+	state, err := n.Run(ctx)
+	r.logRecordError(r.recording.Leave())
+	return state, err
 }
 
 // writePartial writes the results of a training that has not finished into the job's folder.

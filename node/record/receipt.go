@@ -78,7 +78,9 @@ func groupByStudy(events []Event, hospital, name string) (all []*studyEvents) {
 }
 
 func (c *studyEvents) add(e Event) {
-	if (e.Kind == Began || e.Kind == Round) && c.began.Time.IsZero() {
+	// A start that was refused for its table is replaced by the next.
+	isRestart := e.Kind == Began && c.sums.rounds+c.rest.rounds == 0
+	if isRestart || e.Kind == Round && c.began.Time.IsZero() {
 		c.began = e
 	}
 	c.rho += e.Rho

@@ -12,10 +12,9 @@ import (
 
 	"consilium/internal/test/require"
 	"consilium/node/backup"
-	"consilium/node/identity"
+	"consilium/node/internal/binding"
 	"consilium/node/proposal"
 	"consilium/node/tables"
-	"consilium/protocol"
 )
 
 // addTable gives a hospital a new snapshot with so many patients.
@@ -87,7 +86,7 @@ func TestRestoredHospitalGoesOnOnlyWithTheSameTable(t *testing.T) {
 					t.Fatalf("the first hospital keeps %v: %v", kept, err)
 				}
 				if c.forge {
-					require.NoError(t, os.WriteFile(kept[0], bytes.Repeat([]byte{1}, len(binding{})), 0o600))
+					require.NoError(t, os.WriteFile(kept[0], bytes.Repeat([]byte{1}, len(binding.Binding{})), 0o600))
 				}
 
 				restore()
@@ -99,19 +98,5 @@ func TestRestoredHospitalGoesOnOnlyWithTheSameTable(t *testing.T) {
 				}
 			})
 		})
-	}
-}
-
-func TestBindingsOfOneSnapshotDifferBetweenStudiesAndHospitals(t *testing.T) {
-	seen := map[binding]bool{}
-	for range 2 {
-		id, err := identity.Generate(t.TempDir())
-		require.NoError(t, err)
-		for _, study := range []protocol.Hash{{1}, {2}} {
-			seen[newBindingKey(id, study).bind([]byte("snapshot"))] = true
-		}
-	}
-	if len(seen) != 4 {
-		t.Errorf("%d of 4 bindings differ", len(seen))
 	}
 }

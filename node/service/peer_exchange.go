@@ -13,6 +13,7 @@ import (
 
 	"consilium/node"
 	"consilium/node/frame"
+	"consilium/node/internal/binding"
 	"consilium/node/internal/streams"
 	"consilium/node/proposal"
 	"consilium/node/study"
@@ -65,7 +66,7 @@ func (s *Service) open(ctx context.Context) (close func(), err error) {
 	handle(resultProtocol, s.participants(ctx, s.getsResult), s.serveResult)
 	handle(saltProtocol, s.participants(ctx, s.getsResult), s.serveSalt)
 	handle(blobProtocol, s.participants(ctx, s.hasApproved), s.serveBlob)
-	handle(bindingProtocol, s.participants(ctx, s.knowsStudy), s.serveBinding)
+	handle(binding.Protocol, s.participants(ctx, s.knowsStudy), s.serveBinding)
 
 	unwatch := h.OnConnect(func(party protocol.Party) {
 		s.startExchange(party)

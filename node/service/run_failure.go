@@ -8,6 +8,7 @@ import (
 	"consilium/internal/base/panics"
 	"consilium/internal/base/words"
 	"consilium/node/budget"
+	"consilium/node/internal/binding"
 	"consilium/node/policy"
 	"consilium/node/proposal"
 	"consilium/node/rounds"
@@ -53,7 +54,7 @@ func (s *Service) fail(r *runningStudy, err error) {
 	case errors.As(err, &bug):
 		s.hospital.Logger.Error("a study has panicked: please report this", "study", r.study.Name, "panic", bug.Kind, "stack", bug.Stack)
 		s.withdraw(r.study, err, bug.Error())
-	case errors.Is(err, errOtherTable):
+	case errors.Is(err, binding.ErrOtherTable):
 		s.withdraw(r.study, err, err.Error())
 	case errors.As(err, &spent):
 		s.withdraw(r.study, err, "the privacy budget does not cover it")

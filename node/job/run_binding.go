@@ -1,0 +1,78 @@
+package job
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"consilium/node/internal/binding"
+	"consilium/node/rounds"
+	"consilium/node/store"
+	"consilium/protocol"
+)
+
+// runBound runs the rounds of a study that was started by hand, and binds it to its snapshot, as the service does for a proposed one.
+// Hospitals start such a study at any time, so the binding is deposited beside the rounds, as soon as they connect. Only a restored
+// home, which may have bound another snapshot, enters no round until then.
+func (r *run) runBound(ctx context.Context, cfg rounds.Config) (state []byte, err error) {
+	h := r.hospital
+	defer binding.Handle(h, r.Hash, r.dir())()
+	if r.Table.Hash == "" {
+		return r.runRounds(ctx, cfg)
+	}
+
+	snapshot, err := binding.Describe(r.Home, r.Study, r.Table.Hash, r.Patients)
+	if err != nil {
+		return nil, err
+	}
+	restored, err := store.IsRestored(r.Home)
+	if err != nil {
+		return nil, err
+	}
+
+	bound := make(chan struct{})
+	if restored {
+		cfg.Hooks.BeforeRound = func(ctx context.Context, round uint64) error { return r.awaitBinding(ctx, round, bound) }
+	}
+
+	ctx, stop := context.WithCancel(ctx)
+	deposited := make(chan error, 1)
+	go func() {
+		err := binding.Deposit(ctx, h, r.Hash, snapshot, func() protocol.Set { return protocol.NewSet(h.Others()...) })
+		if err == nil {
+			close(bound)
+		}
+		deposited <- err
+		if err != nil {
+			stop()
+		}
+	}()
+
+	state, err = r.runRounds(ctx, cfg)
+	stop()
+	switch failure := <-deposited; {
+	case errors.Is(failure, binding.ErrOtherTable):
+		return nil, fmt.Errorf("this hospital cannot resume %s: %w. Delete %s, and start again with --data and the table that it began "+
+			"with", r.Study.Name, failure, r.dir())
+	case failure != nil && !errors.Is(failure, ctx.Err()):
+		return nil, failure
+	}
+	return state, err
+}
+
+// awaitBinding blocks until bound is closed, and meanwhile reports that the round waits for the other hospitals.
+func (r *run) awaitBinding(ctx context.Context, round uint64, bound <-chan struct{}) error {
+	select {
+	case <-bound:
+		return nil
+	default:
+	}
+
+	r.reportProgress(Progress{Progress: rounds.Progress{Round: round, Status: protocol.Status{Waiting: r.hospital.Others()}}})
+	select {
+	case <-bound:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
