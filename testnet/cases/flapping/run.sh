@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A hospital greets the others in each round, and its training hangs. They wait for it twice,
-# and then no more, until it has an update.
+# and then ever more rarely, until it has an update.
 . "$(dirname "$0")/../lib.sh"
 ROUNDS=100000 STUDY=$'[deadlines]\ncommit = 40\ntraining = 40' # ticks: 2 s
 federation a b c d
