@@ -42,7 +42,14 @@ func (h *Hospital) CountAsPublic(address string) bool {
 var WatchedBy = watchedBy
 
 // AvoidQUIC acts as if QUIC had been found impaired on the way to a member.
-func (h *Hospital) AvoidQUIC(p protocol.Party) { h.avoid(p, transportQUIC) }
+func (h *Hospital) AvoidQUIC(p protocol.Party) {
+	if other := h.alternativeTo(p, transportQUIC); other != nil {
+		h.leaveTransport(p, transportQUIC, other)
+		return
+	}
+	h.avoid(p, transportQUIC)
+	h.closeTransport(p, transportQUIC)
+}
 
 // PublicAddresses returns the addresses that the hospital offers for hole punching.
 func (h *Hospital) PublicAddresses() []multiaddr.Multiaddr { return h.holePuncher.ownAddresses() }

@@ -58,12 +58,41 @@ func (h *Hospital) alternativeTo(p protocol.Party, suspect transportKind) *alter
 		return &alternative{open: openerOn(conns[i]), rtt: roundTripTime(conns[i]), close: func() {}}
 	}
 
+	if h.relayClient != nil && !h.hasAddress(p) { // a punched connection has outlived its circuits
+		return trialAlternative(h.relayClient.dialTrial(p))
+	}
 	for _, signed := range h.usableAddresses(p) {
 		if !isOther(signed) {
 			continue
 		}
 		if c := h.dialTrial(p, signed); c != nil {
-			return &alternative{open: openerOutsideSwarm(c), close: func() { _ = c.Close() }}
+			return trialAlternative(c)
+		}
+	}
+	return nil
+}
+
+// trialAlternative returns nil if there is no connection.
+func trialAlternative(c transport.CapableConn) *alternative {
+	if c == nil {
+		return nil
+	}
+	return &alternative{open: openerOutsideSwarm(c), close: func() { _ = c.Close() }}
+}
+
+// dialTrial is like Hospital.dialTrial, through the first relay that answers.
+func (o *relayClient) dialTrial(p protocol.Party) transport.CapableConn {
+	h := o.hospital
+	o.mu.Lock()
+	relays := o.relays.Parties()
+	o.mu.Unlock()
+
+	for _, relay := range relays {
+		attempt, cancel := context.WithTimeout(h.ctx, trialTimeout)
+		c, err := o.circuits.dialOutsideSwarm(attempt, h.PeerID(relay), h.PeerID(p))
+		cancel()
+		if err == nil {
+			return c
 		}
 	}
 	return nil

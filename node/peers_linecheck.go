@@ -190,13 +190,9 @@ func (l *lineChecker) check(id lineID) linecheck.Verdict {
 	h.Logger.Debug("check a connection", "hospital", h.Name(id.party), "transport", kind, "verdict", verdict, "bytes/s", int(rate))
 
 	if verdict == linecheck.Impaired {
-		h.requestAvoidance(other.open, kind)
-	}
-	if other != nil {
+		h.leaveTransport(id.party, kind, other)
+	} else if other != nil {
 		other.close()
-	}
-	if verdict == linecheck.Impaired {
-		h.avoid(id.party, kind)
 	}
 	return verdict
 }

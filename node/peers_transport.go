@@ -65,7 +65,15 @@ func (h *Hospital) avoids(p protocol.Party, kind transportKind) bool {
 	return a.kind == kind && time.Now().Before(a.until)
 }
 
-// avoid closes the direct connections to a member over one transport, and redials it over the other.
+// leaveTransport moves both ends off an impaired transport. It tells the member over the alternative, and closes that.
+func (h *Hospital) leaveTransport(p protocol.Party, kind transportKind, other *alternative) {
+	h.avoid(p, kind) // first, because the member's closing of the connection starts a redial here
+	h.requestAvoidance(other.open, kind)
+	other.close()
+	h.closeTransport(p, kind)
+}
+
+// avoid keeps dials to a member off a transport for avoidFor.
 func (h *Hospital) avoid(p protocol.Party, kind transportKind) {
 	h.peers.mu.Lock()
 	isNews := !time.Now().Before(h.peers.avoided[p].until)
@@ -74,7 +82,10 @@ func (h *Hospital) avoid(p protocol.Party, kind transportKind) {
 	if isNews {
 		h.Logger.Warn(impairedWarning(kind, []string{h.Name(p)}))
 	}
+}
 
+// closeTransport closes the direct connections to a member over one transport, and has it redialled.
+func (h *Hospital) closeTransport(p protocol.Party, kind transportKind) {
 	for _, c := range h.directConns(p) {
 		if transportOf(c.RemoteMultiaddr()) == kind {
 			_ = c.Close()
@@ -84,6 +95,7 @@ func (h *Hospital) avoid(p protocol.Party, kind transportKind) {
 		h.bulk.drop(p)
 	}
 	h.peers.signal(p)
+	h.refreshStatus()
 }
 
 // requestAvoidance asks a member to avoid a transport as well, or it would redial over it. If the request is lost, the member's own
@@ -114,6 +126,7 @@ func (h *Hospital) serveAvoidance(s network.Stream, from streams.Caller) {
 
 	if kind := transportKind(request[0]); kind == transportQUIC || kind == transportTCP {
 		h.avoid(from.Party, kind)
+		h.closeTransport(from.Party, kind)
 	}
 }
 

@@ -64,6 +64,17 @@ func TestAnImpairedTransportIsAvoidedByBothEnds(t *testing.T) {
 	}
 }
 
+// The other end closes the connection before this one does, which starts the redial.
+func TestWhoFindsTheFaultRedialsOverTheOtherTransport(t *testing.T) {
+	t.Parallel()
+	dialler, listener := pairOverQUIC(t, slices.Clone)
+
+	dialler.AvoidQUIC(2)
+	await.Until(t, "TCP is used, and the other end has been told", func() bool {
+		return dialler.Status().Links["h2"].Transport == "tcp" && warnsOf(listener, "QUIC with h1 carries far less")
+	})
+}
+
 func TestAnAvoidedTransportRemainsTheFallback(t *testing.T) {
 	t.Parallel()
 	dialler, _ := pairOverQUIC(t, func([]string) []string { return []string{closedPort(t)} })

@@ -48,23 +48,27 @@ func newCircuitTransport(h host.Host, u transport.Upgrader) (*circuitTransport, 
 
 // dial connects to a hospital through a connected relay with which that hospital has a reservation.
 func (t *circuitTransport) dial(ctx context.Context, relay, to peer.ID) error {
-	// A relay client dials a peer through one relay at a time, so a silent relay would block the others. Each dial therefore has a
-	// client of its own.
-	dialer, err := client.New(t.host, t.upgrader)
-	if err != nil {
-		return err
-	}
-
-	through, err := multiaddr.NewMultiaddr(fmt.Sprintf("/p2p/%s/p2p-circuit", relay))
-	if err != nil {
-		return err
-	}
-
-	conn, err := dialer.Dial(network.WithNoDial(ctx, "through a relay that is connected"), through, to)
+	conn, err := t.dialOutsideSwarm(ctx, relay, to)
 	if err != nil {
 		return err
 	}
 	return t.adopt(ctx, conn)
+}
+
+// dialOutsideSwarm is like dial, but leaves the connection to the caller.
+func (t *circuitTransport) dialOutsideSwarm(ctx context.Context, relay, to peer.ID) (transport.CapableConn, error) {
+	// A relay client dials a peer through one relay at a time, so a silent relay would block the others. Each dial therefore has a
+	// client of its own.
+	dialer, err := client.New(t.host, t.upgrader)
+	if err != nil {
+		return nil, err
+	}
+
+	through, err := multiaddr.NewMultiaddr(fmt.Sprintf("/p2p/%s/p2p-circuit", relay))
+	if err != nil {
+		return nil, err
+	}
+	return dialer.Dial(network.WithNoDial(ctx, "through a relay that is connected"), through, to)
 }
 
 // adopt hands libp2p an authenticated connection that it has not dialled itself: a circuit, or one through a punched hole.
