@@ -51,17 +51,18 @@ func TestAnImpairedTransportIsAvoidedByBothEnds(t *testing.T) {
 	t.Parallel()
 	dialler, listener := pairOverQUIC(t, slices.Clone)
 
-	s, err := listener.NewStream(t.Context(), 1, "/consilium/avoid/1")
-	require.NoError(t, err)
-	_, err = s.Write([]byte{1})
-	require.NoError(t, err)
-
+	// A request has a time limit, so here and below it is repeated until it has arrived.
+	await.Until(t, "the dialler warns", func() bool {
+		if s, err := listener.NewStream(t.Context(), 1, "/consilium/avoid/1"); err == nil {
+			_, _ = s.Write([]byte{1})
+			_, _ = s.Read(make([]byte, 1))
+			_ = s.Reset()
+		}
+		return warnsOf(dialler, "QUIC with h2 carries far less")
+	})
 	await.Until(t, "both use TCP", func() bool {
 		return dialler.Status().Links["h2"].Transport == "tcp" && listener.Status().Links["h1"].Transport == "tcp"
 	})
-	if !warnsOf(dialler, "QUIC with h2 carries far less") {
-		t.Errorf("the warnings are %q", dialler.Status().Warnings)
-	}
 }
 
 // The other end closes the connection before this one does, which starts the redial.
@@ -69,10 +70,11 @@ func TestWhoFindsTheFaultRedialsOverTheOtherTransport(t *testing.T) {
 	t.Parallel()
 	dialler, listener := pairOverQUIC(t, slices.Clone)
 
-	dialler.AvoidQUIC(2)
-	await.Until(t, "TCP is used, and the other end has been told", func() bool {
-		return dialler.Status().Links["h2"].Transport == "tcp" && warnsOf(listener, "QUIC with h1 carries far less")
+	await.Until(t, "the other end has been told", func() bool {
+		dialler.AvoidQUIC(2)
+		return warnsOf(listener, "QUIC with h1 carries far less")
 	})
+	await.Until(t, "TCP is used", func() bool { return dialler.Status().Links["h2"].Transport == "tcp" })
 }
 
 func TestAnAvoidedTransportRemainsTheFallback(t *testing.T) {
