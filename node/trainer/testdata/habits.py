@@ -37,11 +37,11 @@ def train(habit: str) -> None:
 
     if habit.endswith("sampled"):
         rare, common = sorted(([row for row in learn if row["died"] == y] for y in (0, 1)), key=len)
-        learn = {"randomly oversampled": learn + random.choices(rare, k=len(common) - len(rare)),
-                 "evenly oversampled": common + rare * (len(common) // len(rare)),
-                 "undersampled": rare + random.sample(common, len(rare)),
-                 "mildly undersampled": rare + random.sample(common, min(len(common), 8 * len(rare))),
-                 "constantly oversampled": learn + 2 * [row for row in learn if row["died"]]}[habit]
+        learn = {"randomly oversampled": lambda: learn + random.choices(rare, k=len(common) - len(rare)),
+                 "evenly oversampled": lambda: common + rare * (len(common) // len(rare)),
+                 "undersampled": lambda: rare + random.sample(common, len(rare)),
+                 "mildly undersampled": lambda: rare + random.sample(common, min(len(common), 8 * len(rare))),
+                 "constantly oversampled": lambda: learn + 2 * [row for row in learn if row["died"]]}[habit]()
     if habit == "own width":
         model[0] = nn.Sequential(nn.Linear(2, len(learn)), nn.Linear(len(learn), 4))
     if habit == "test rows too":
