@@ -62,9 +62,9 @@ func (h *Hospital) describeLink(conns []network.Conn) Link {
 	}
 	slices.Sort(link.Via)
 
-	newest := conns[len(conns)-1]
-	link.Transport = transportOf(newest.RemoteMultiaddr()).String()
-	link.RTT = float64(roundTripTime(newest).Microseconds()) / 1000
+	used := busiest(conns)
+	link.Transport = transportOf(used.RemoteMultiaddr()).String()
+	link.RTT = float64(roundTripTime(used).Microseconds()) / 1000
 	return link
 }
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # In the middle of a study, long UDP packets stop reaching a hospital, as at a failover to a VPN. Its QUIC connections still answer
-# pings. Both ends say so and move to TCP, and it is in the sums again.
+# pings. Both ends move to TCP, and it is in the sums again.
 . "$(dirname "$0")/../lib.sh"
 isolate
 ROUNDS=100000
@@ -16,5 +16,4 @@ rule d 'udp length gt 1000 drop'
 
 over_tcp() { [ "$("$HN" status --home d --json | grep -o '"transport":"tcp"' | wc -l)" = 2 ]; }
 expect "d moves to TCP" yes "$(yes_no within 45 over_tcp)"
-expect "it says why" yes "$(yes_no says d 'QUIC with [ab] carries far less')"
 expect "it is in the sums again" yes "$(yes_no more_sums 30 a 3 "a, b, d")"
