@@ -14,6 +14,7 @@ import (
 const (
 	catchUpTicks     = 50               // to finish a round unaided after a quorum has left it
 	idleTicks        = 10               // without a new message before an exchange is started
+	maxIdleTicks     = 50               // the same in the largest federations: half of the default deadlines
 	farewellTicks    = 10               // to stay after all others are known to have finished
 	exchangeInterval = 10 * time.Second // between exchanges while messages keep arriving
 )
@@ -291,7 +292,7 @@ func (n *Node) tick(ctx context.Context) error {
 // more hospitals owe messages meanwhile, so that exchanges would slow a round further.
 func (n *Node) isExchangeDue() bool {
 	quietPeriod := int(n.hospital.Every(idleTicks*n.study.Tick) / n.study.Tick)
-	return n.quietTicks%quietPeriod == 0 || time.Since(n.lastExchange) >= n.hospital.Every(exchangeInterval)
+	return n.quietTicks%min(quietPeriod, maxIdleTicks) == 0 || time.Since(n.lastExchange) >= n.hospital.Every(exchangeInterval)
 }
 
 // reportPhase times the round's wait, and reports progress if the phase, or the number of awaited hospitals, has changed.
