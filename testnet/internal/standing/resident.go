@@ -165,7 +165,10 @@ func (r *Resident) Strike(kind string) error {
 
 // notRunning refuses a fault at a hospital in another state than Running.
 func (r *Resident) notRunning(state string) error {
-	return fmt.Errorf("%s is not running: %s; a hospital has one fault at a time, so heal it first", r.Name, state)
+	if state == Stopped {
+		return fmt.Errorf("%s is not running: start it first", r.Name)
+	}
+	return fmt.Errorf("%s already has the fault %s; a hospital has one fault at a time, so heal it first", r.Name, state)
 }
 
 // setFault records the present fault; "" stands for none.
