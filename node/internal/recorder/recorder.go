@@ -56,7 +56,9 @@ func (r *Recorder) Begin(in Input, person string) error {
 	if err != nil {
 		return err
 	}
-	began := func(e record.Event) bool { return e.Kind == record.Began && e.Hash == r.event.Hash && e.Table == in.Table }
+	began := func(e record.Event) bool {
+		return e.Kind == record.Began && e.Hash == r.event.Hash && e.Table == in.Table
+	}
 	if slices.ContainsFunc(all, began) {
 		return nil
 	}
