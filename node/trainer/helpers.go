@@ -28,8 +28,8 @@ func (cfg Config) programNumber() int {
 	return cfg.Number - cfg.Helpers.And(protocol.AllOf(cfg.Number)).Len()
 }
 
-// Contributors is [Plan.Contributors] with the helpers that may complete the sum.
-func (t *Trainer) Contributors(encoded []byte) (members []protocol.Party, exact bool) {
+// ContributorsAndHelpers is [Plan.Contributors] with the helpers that may complete the sum.
+func (t *Trainer) ContributorsAndHelpers(encoded []byte) (members []protocol.Party, exact bool) {
 	members, exact = t.Plan.Contributors(encoded)
 	if members == nil || exact && t.helpersFor(len(members)) == 0 {
 		return members, exact

@@ -27,7 +27,7 @@ func TestAHelperCompletesSumsAndIsNoHospital(t *testing.T) {
 		if err != nil || !slices.Equal(v, make(protocol.Vector, length)) {
 			t.Fatalf("the helper's update in step %s is %v (%v), want %d zeros", step, v, err, length)
 		}
-		if members, _ := helper.Contributors(f.state); step == StepMeasure && slices.Equal(members, []protocol.Party{1, 2, 3, 5}) {
+		if members, _ := helper.ContributorsAndHelpers(f.state); step == StepMeasure && slices.Equal(members, []protocol.Party{1, 2, 3, 5}) {
 			evaluations++
 		}
 
