@@ -80,8 +80,8 @@ func Describe(home string, s *study.Study, snapshot string, patients *table.Tabl
 }
 
 // Deposit offers the binding of a description to the connected participants of a study, until a majority of the other members keeps it.
-// Any two such majorities share a member, whereas two quorums may share only this hospital, which has forgotten. Deposit returns
-// ErrOtherTable if a participant keeps another binding.
+// Any two such majorities share a member, whereas two quorums may share only this hospital, which has forgotten. After majorityWait
+// one member suffices, and that guarantee is lost. Deposit returns ErrOtherTable if a participant keeps another binding.
 func Deposit(ctx context.Context, h *node.Hospital, study protocol.Hash, description []byte, participants func() protocol.Set) error {
 	id, err := identity.Load(h.Home)
 	if err != nil {
