@@ -30,7 +30,7 @@ func ReadableVersion(text string) string {
 // VersionOf returns the version in a connected hospital's user agent, or "" until identify has delivered that.
 func (h *Hospital) VersionOf(p protocol.Party) string {
 	agent, err := h.Host.Peerstore().Get(h.PeerID(p), "AgentVersion")
-	if err != nil || !h.IsConnected(p) {
+	if err != nil || agent == "" || !h.IsConnected(p) {
 		return ""
 	}
 	return ReadableVersion(strings.TrimPrefix(fmt.Sprint(agent), agentPrefix))

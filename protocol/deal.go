@@ -284,7 +284,7 @@ func (r *Round) ownPart(p Party, d *dealState) (content Source, err error) {
 			fetching = true
 			continue
 		}
-		if content, err = openBox(r.cfg.Sealer, r.own.key, sealed, sealInfo(r.hash, p, r.cfg.Self), committed); !isInvalid(err) {
+		if content, err = openBox(r.sealerFor(p), r.own.key, sealed, sealInfo(r.hash, p, r.cfg.Self), committed); !isInvalid(err) {
 			return content, err
 		}
 	}

@@ -26,7 +26,8 @@ const SignatureSize = 64
 // Sealer is the key encapsulation mechanism (KEM) for boxes. Every hospital generates an ephemeral key pair for each round and
 // erases it when the round ends, which gives recorded boxes forward secrecy.
 //
-// The derived key is bound to info, which covers the description, the sender and the recipient.
+// The derived key is bound to info, which covers the description, the sender and the recipient. A Sealer that keeps state for each
+// pair of hospitals also has a method Between(peer Party) Sealer, through which the round seals and opens that peer's boxes.
 type Sealer interface {
 	NewKey() (private, public []byte, err error)
 	// CheckKey returns an error for an unusable public key. The verdict must depend on the key alone, because posting a rejected
@@ -36,6 +37,14 @@ type Sealer interface {
 	Seal(public, info []byte) (encapsulation, key []byte, err error)
 	// Open decapsulates the key. It fails for another private key or another info.
 	Open(private, encapsulation, info []byte) (key []byte, err error)
+}
+
+// sealerFor returns the sealer of the boxes to and from a peer.
+func (r *Round) sealerFor(peer Party) Sealer {
+	if s, pairwise := r.cfg.Sealer.(interface{ Between(Party) Sealer }); pairwise {
+		return s.Between(peer)
+	}
+	return r.cfg.Sealer
 }
 
 // sealedBox is a part under hybrid encryption to one hospital. Chunk 0 is the encapsulated key, chunk 1 the part's Merkle proof,

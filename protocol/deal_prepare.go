@@ -184,7 +184,7 @@ func (r *Round) encapsulateKey(p Party) error {
 		return nil
 	}
 
-	encapsulation, key, err := r.cfg.Sealer.Seal(r.peers[p].key, sealInfo(r.hash, r.cfg.Self, p))
+	encapsulation, key, err := r.sealerFor(p).Seal(r.peers[p].key, sealInfo(r.hash, r.cfg.Self, p))
 	if err != nil {
 		return fmt.Errorf("seal a box for hospital %d: %w", p, err)
 	}

@@ -70,7 +70,6 @@ func runService(ctx context.Context, a *app, f *runFlags) (*serviceReport, error
 	}
 	ctx = control.Follow(ctx)
 	defer control.Close(nil)
-	tuneGC()
 	d.control = control
 
 	// Each pass runs under one roster. When the home adopts the next, the node is closed and opened again.
@@ -162,6 +161,7 @@ func (d *daemon) serve(ctx context.Context, r *roster.Roster) (_ *serviceReport,
 		Logger:  d.app.logger(),
 	}
 	d.control.Watch(&options)
+	tuneGC(len(r.Members))
 	var home *node.Hospital
 	if err := retryWhileInUse(ctx, func() (err error) { home, err = node.Open(d.flags.home, options); return err }); err != nil {
 		return nil, false, err

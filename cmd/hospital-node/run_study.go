@@ -115,12 +115,12 @@ func runStudy(ctx context.Context, a *app, f *runFlags) (any, error) {
 	}
 	control.Watch(&options)
 
-	tuneGC()
 	home, err := node.Open(f.home, options)
 	if err != nil {
 		return nil, err
 	}
 	defer home.Close()
+	tuneGC(home.Parties())
 
 	show := &job.Follower{Hospital: home, Timeout: f.timeout, Say: a.progressf, Brief: j.Study.Kind() == study.Program}
 	o := job.Options{
@@ -278,11 +278,12 @@ func readFiles(f *runFlags) (home node.Settings, r *roster.Roster, s *study.Stud
 	return home, r, s, err
 }
 
-// tuneGC makes the garbage collector run earlier than by default. A round of large vectors has a few large objects in
-// memory, which are cheap to scan and expensive to keep twice. GOGC overrides it.
-func tuneGC() {
+// tuneGC sets how far the heap may grow between collections, unless GOGC does. A small federation collects earlier than by default:
+// the vectors of a round are cheap to scan and expensive to keep twice. Each member adds goroutines and small objects, which are the
+// opposite.
+func tuneGC(members int) {
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(50)
+		debug.SetGCPercent(50 + min(members, 100))
 	}
 }
 

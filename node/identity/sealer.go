@@ -2,10 +2,10 @@ package identity
 
 import (
 	"bytes"
-	"crypto/ecdh"
 	"crypto/hpke"
 	"fmt"
 
+	"consilium/node/internal/ratchet"
 	"consilium/protocol"
 )
 
@@ -46,27 +46,9 @@ func (Sealer) NewKey() (private, public []byte, err error) {
 	return private, key.PublicKey().Bytes(), err
 }
 
-// CheckKey returns an error for a public key that Seal would reject. An X25519 point of low order is detected only by its all-zero
-// shared secret (RFC 9180, section 7.1.4), so CheckKey runs a trial exchange, for which any scalar will do.
-func (Sealer) CheckKey(public []byte) error {
-	if _, err := hpke.MLKEM768X25519().NewPublicKey(public); err != nil {
-		return err
-	}
-	point, err := ecdh.X25519().NewPublicKey(public[len(public)-pointSize:])
-	if err == nil {
-		_, err = anyScalar.ECDH(point)
-	}
-	return err
-}
-
-// pointSize is the length of the X25519 key, which is the last part of a hybrid public key.
-const pointSize = 32
-
-var anyScalar, _ = ecdh.X25519().NewPrivateKey(make([]byte, pointSize)) // it has the right length
-
 // Seal returns a fresh symmetric key, and its encapsulation for the owner of public.
 func (Sealer) Seal(public, info []byte) (encapsulation, key []byte, err error) {
-	recipient, err := hpke.MLKEM768X25519().NewPublicKey(public)
+	recipient, err := hpke.MLKEM768X25519().NewPublicKey(ratchet.KEMKey(public))
 	if err != nil {
 		return nil, nil, fmt.Errorf("read a public key: %w", err)
 	}

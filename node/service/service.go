@@ -186,7 +186,7 @@ func (s *Service) loop(ctx context.Context) error {
 
 		interval := idleInterval
 		if s.awaitsClock() {
-			interval = busyInterval
+			interval = min(s.hospital.Every(busyInterval), idleInterval)
 		}
 		if !s.awaitEvent(ctx, time.After(interval)) {
 			return nil

@@ -41,6 +41,8 @@ type Config struct {
 	Status func(*node.Status)
 	// Hooks let a testnet inject faults. They are zero in production.
 	Hooks Hooks
+
+	ratchets bool // lets tests try the ratchet below minRatchetParties
 }
 
 // Hooks are the points at which a testnet injects faults into a study.

@@ -13,6 +13,7 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/node"
 	"consilium/node/bulk"
+	"consilium/node/internal/ratchet"
 	"consilium/node/internal/streams"
 	"consilium/node/store"
 	"consilium/protocol"
@@ -60,6 +61,7 @@ func New(h *node.Hospital, study Description, cfg Config) (_ *Node, err error) {
 		rebuilding: make(chan struct{}, 1),
 	}
 
+	n.chains = ratchet.New(h.Self, h.Parties())
 	n.progress.Store(&Progress{})
 	n.cfg.Linger = cmp.Or(cfg.Linger, 10*time.Second)
 	if n.cfg.Progress == nil {
@@ -194,6 +196,7 @@ func (n *Node) Close() error {
 	n.driving.Lock()
 	defer n.driving.Unlock()
 
+	n.chains.Erase()
 	if !n.studying {
 		return nil
 	}

@@ -10,7 +10,7 @@ import (
 
 	"consilium/internal/base/panics"
 	"consilium/node"
-	"consilium/node/identity"
+	"consilium/node/internal/ratchet"
 	"consilium/node/store"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
@@ -39,6 +39,7 @@ type driverState struct {
 
 	stepMark stepMark // of a private training
 	restart  restart
+	chains   *ratchet.Chains
 
 	memoryLoss
 	ending
@@ -85,6 +86,7 @@ type others struct {
 	present      []presence
 	backOffs     []backOff
 	lastIncluded protocol.Set    // in the latest sum that was not optional
+	knowRatchet  protocol.Set    // see allKnowRatchet
 	reached      []uint64        // the round that each has reported
 	differing    []protocol.Hash // each one's description of this round, if it differs
 	lastExchange time.Time       // when tick last started one
@@ -388,7 +390,7 @@ func (n *Node) roundConfig(d protocol.Description, scheme protocol.Scheme) (prot
 	cfg.Description = d
 	cfg.Self = n.hospital.Self
 	cfg.Signer = n.hospital.Signer
-	cfg.Sealer = identity.NewSealer()
+	cfg.Sealer = n.newSealer()
 	cfg.Random = rand.Reader
 	cfg.Spool = n.spool
 
