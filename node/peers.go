@@ -167,9 +167,7 @@ func (p *peerManager) disconnected(party protocol.Party) {
 
 	p.hospital.Logger.Debug("disconnected", "hospital", p.hospital.Name(party))
 	p.notifyConnected()
-	if p.detector.fellSilent(party) {
-		p.hospital.refreshStatus()
-	}
+	p.hospital.refreshStatus()
 }
 
 // redialAfterLoss wakes the dialling loop of a member that has lost a connection, also one of several. The side that had dialled it goes

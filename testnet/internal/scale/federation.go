@@ -177,21 +177,25 @@ func (f *federation) await(ctx context.Context, interval time.Duration, check fu
 	}
 }
 
-// checkConnected returns an error unless a member's node is connected to all others.
-func (f *federation) checkConnected(m *member) error {
+// connected returns the names that a member's status lists as connected.
+func (f *federation) connected(m *member) ([]string, error) {
 	data, err := os.ReadFile(filepath.Join(f.dir, m.name, "status.json"))
 	if err != nil {
-		return err
+		return nil, err
 	}
 
 	var status struct{ Connected []string }
-	if err := json.Unmarshal(data, &status); err != nil {
-		return err
+	err = json.Unmarshal(data, &status)
+	return status.Connected, err
+}
+
+// checkConnected returns an error unless a member's node is connected to all others.
+func (f *federation) checkConnected(m *member) error {
+	names, err := f.connected(m)
+	if err == nil && len(names) < len(f.members)-1 {
+		err = fmt.Errorf("%s has only %d connections", m.name, len(names))
 	}
-	if len(status.Connected) < len(f.members)-1 {
-		return fmt.Errorf("%s has only %d connections", m.name, len(status.Connected))
-	}
-	return nil
+	return err
 }
 
 // trainingRounds returns the number of hospitals in each round of training that the founder has finished, by the study's folder.

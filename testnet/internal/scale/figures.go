@@ -27,8 +27,12 @@ var (
 	founderTime   = figure{"the same at the founder", 0}
 	memory        = figure{"private memory, MB", 70}
 
+	medianDetection = figure{"all killed nodes are missed after, median s", 10}
+	lastDetection   = figure{"the same at the slowest survivor", 10}
+
 	rows = []figure{
 		idleLoad, idlePackets, roundTime, roundPackets, roundDuration, smallestSum, approvingTime, foundingTime, founderTime, memory,
+		medianDetection, lastDetection,
 	}
 )
 

@@ -236,8 +236,8 @@ func (b *benchmark) killAndRestart(ctx context.Context) error {
 	}
 
 	victims := b.members[b.nodes-b.kill:]
-	for _, m := range victims {
-		m.kill()
+	if err := b.killAndTime(ctx, victims); err != nil {
+		return err
 	}
 	if sizes, err = awaitRounds(min(len(sizes)+3, b.rounds)); err != nil {
 		return err
@@ -258,6 +258,44 @@ func (b *benchmark) killAndRestart(ctx context.Context) error {
 	sizes, err = awaitRounds(0)
 	fmt.Printf("  all %d have the same model; hospitals in each round: %v\n", b.nodes, sizes)
 	return err
+}
+
+// killAndTime kills some members, and measures when each survivor's status has ceased to list all of them as connected.
+func (b *benchmark) killAndTime(ctx context.Context, victims []*member) error {
+	var names []string
+	for _, m := range victims {
+		_ = m.process.Kill() // all at once: m.kill waits
+		names = append(names, m.name)
+	}
+	killed := time.Now()
+	isVictim := func(name string) bool { return slices.Contains(names, name) }
+	for _, m := range victims {
+		m.kill()
+	}
+
+	var seconds []float64
+	unaware := slices.DeleteFunc(slices.Clone(b.members), func(m *member) bool { return isVictim(m.name) })
+	err := b.await(ctx, pollInterval/2, func() error {
+		unaware = slices.DeleteFunc(unaware, func(m *member) bool {
+			connected, err := b.connected(m)
+			if err != nil || slices.ContainsFunc(connected, isVictim) {
+				return false
+			}
+			seconds = append(seconds, time.Since(killed).Seconds())
+			return true
+		})
+		if len(unaware) > 0 {
+			return fmt.Errorf("%s has not noticed the killed nodes", unaware[0].name)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	b.measured[medianDetection] = seconds[len(seconds)/2]
+	b.measured[lastDetection] = slices.Max(seconds)
+	return nil
 }
 
 // compareModels waits until all members have the results of a study, and returns an error unless their models are equal.
