@@ -21,6 +21,7 @@ import (
 const (
 	defaultTestnet  = "testnet"
 	maxQueuedEvents = 256
+	slowToStart     = 20 // hospitals
 )
 
 func dirFlag(cmd *cobra.Command, dir *string) {
@@ -88,6 +89,10 @@ func runTestnetUp(ctx context.Context, a *app, f *testnet.Playground) error {
 		return err
 	}
 	defer stopPage()
+
+	if count := len(federation.Members()); count >= slowToStart {
+		a.progressf("Starting %d nodes, one after the other. That takes a second or two for each.", count)
+	}
 
 	r := &upReport{Folder: f.Dir, Page: page}
 	// With --model all hospitals approve the study, so that the training starts at once.

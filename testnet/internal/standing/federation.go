@@ -198,17 +198,6 @@ func (f *Federation) Find(name string) (*Resident, error) {
 	return nil, input.Unknown("hospital", name, names)
 }
 
-// Start starts all nodes, and waits until each is listening.
-func (f *Federation) Start(ctx context.Context) error {
-	errs := make([]error, len(f.members))
-	var all sync.WaitGroup
-	for i, m := range f.members {
-		all.Go(func() { errs[i] = m.Start(ctx) })
-	}
-	all.Wait()
-	return errors.Join(errs...)
-}
-
 // Close stops all nodes, and waits until they have exited.
 func (f *Federation) Close() {
 	if f.console != nil {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 
 	"consilium/node"
@@ -29,7 +30,11 @@ type Resident struct {
 	mu      sync.Mutex
 	process *rig.Process // nil while it is stopped
 	fault   string       // the injected fault, until it is healed
+
+	peers atomic.Int32 // as the node has last reported
 }
+
+func (r *Resident) connections() int { return int(r.peers.Load()) }
 
 // States of a hospital without a fault.
 const (
@@ -84,6 +89,9 @@ func (r *Resident) Start(ctx context.Context) error {
 	err := p.Start(cmp.Or(r.program, r.federation.program), r.Log(), func(w rig.Message) {
 		if w.Listening != nil {
 			markListening()
+		}
+		if w.Connected != nil {
+			r.peers.Store(int32(w.Connected.Len()))
 		}
 		console.handle(r, p, w)
 	}, "--home", r.Home)

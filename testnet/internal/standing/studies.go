@@ -187,8 +187,11 @@ func (r *Resident) Approve(ctx context.Context, hash string) error {
 		if err == nil && shown.Mine == "" {
 			_, err = r.Client().Answer(ctx, shown.Hash, service.Reply{Approve: true, Person: "testnet", Hash: shown.Hash})
 		}
-		if err == nil || pollDelay(ctx) != nil { // it may not have heard of the study yet
-			return err
+		if err == nil {
+			return nil
+		}
+		if pollDelay(ctx) != nil { // it may not have heard of the study yet
+			return fmt.Errorf("approve the study at %s: %w; see %s, and take fewer hospitals if the machine is overloaded", r.Name, err, r.Log())
 		}
 	}
 }
