@@ -200,7 +200,7 @@ func (b *byzantineAgreement) mayStart() bool {
 // the fast path, which needs no proposal.
 func (b *byzantineAgreement) decide() bool {
 	if c, ok := b.fastPathChoice(); ok && !b.actedOnAnother(c.id(b.r.hash)) {
-		b.decided = &c
+		b.decided = new(c)
 		b.decidedID = c.id(b.r.hash)
 		b.r.changed = true
 		return true

@@ -15,6 +15,7 @@ import (
 func (k Known) MarshalBinary() ([]byte, error) {
 	var b []byte
 	for _, name := range slices.Sorted(maps.Keys(k)) {
+		b = slices.Grow(b, 2*binary.MaxVarintLen64+len(name)+8*len(k[name]))
 		b = append(binary.AppendUvarint(b, uint64(len(name))), name...)
 		b = binary.AppendUvarint(b, uint64(len(k[name])))
 		for _, x := range k[name] {

@@ -247,7 +247,21 @@ func holds(operator string, x, y float64) float64 {
 	if math.IsNaN(x) || math.IsNaN(y) {
 		return math.NaN()
 	}
-	yes := map[string]bool{"==": x == y, "!=": x != y, "<": x < y, "<=": x <= y, ">": x > y, ">=": x >= y}[operator]
+	var yes bool
+	switch operator {
+	case "==":
+		yes = x == y
+	case "!=":
+		yes = x != y
+	case "<":
+		yes = x < y
+	case "<=":
+		yes = x <= y
+	case ">":
+		yes = x > y
+	case ">=":
+		yes = x >= y
+	}
 	if yes {
 		return 1
 	}

@@ -327,8 +327,7 @@ func (h *hospital) deliver(e protocol.Event) error {
 // fatal returns the first error that is not a refusal of a peer's message. A Byzantine hospital crashes instead.
 func (h *hospital) fatal(errs ...error) error {
 	for _, err := range errs {
-		refusal := (*protocol.Refusal)(nil)
-		if err != nil && !errors.As(err, &refusal) {
+		if _, refused := errors.AsType[*protocol.Refusal](err); err != nil && !refused {
 			if h.sim.byzantine().Has(h.party) {
 				h.crash() // its own faults may have broken its state
 				return nil

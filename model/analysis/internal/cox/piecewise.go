@@ -268,6 +268,7 @@ func (p Piecewise) spells(ends []float64, b baselineHazard, rows *table.Table, r
 	day, _ := slices.BinarySearch(b.time, to)
 	entry := p.entry(b, rows, row)
 
+	list = make([]spell, 0, len(ends))
 	for i, end := range ends {
 		expected := b.interpolate(b.hazard, min(to, end)) - b.interpolate(b.hazard, min(to, max(begin, entry)))
 
@@ -283,6 +284,9 @@ func (p Piecewise) spells(ends []float64, b baselineHazard, rows *table.Table, r
 		}
 		if expected > 0 {
 			list = append(list, spell{i, expected})
+		}
+		if end >= to && !other {
+			break
 		}
 		begin = end
 	}

@@ -214,8 +214,10 @@ func (spec *Spec) Size(state State, i int) disclosure.Size {
 // hospital with one or two patients of a derived group from a hospital with none.
 func (spec *Spec) Doubtful(state State) (groups []int) {
 	for i, g := range spec.Groups {
-		s := reportedSize(state, i)
-		if g.IsDerived() && s.Left() >= disclosure.FewestPatients && s.Hospitals() < disclosure.FewestHospitals {
+		if !g.IsDerived() {
+			continue
+		}
+		if s := reportedSize(state, i); s.Left() >= disclosure.FewestPatients && s.Hospitals() < disclosure.FewestHospitals {
 			groups = append(groups, i)
 		}
 	}
@@ -373,10 +375,14 @@ func (spec *Spec) Ungrouped(state State) string {
 
 // GroupsCounted reports whether the state holds the sizes of the groups. Exact questions and studies that release 0.1.0 began lack them.
 func (spec *Spec) GroupsCounted(state State) bool {
+	if len(state[KeyGroups]) == disclosure.Steps*len(spec.Groups) {
+		return true
+	}
+
 	// Release 0.4.0 counted no inner conditions, and release 0.2.0 no intervals of splines either.
 	upTo040 := slices.DeleteFunc(slices.Clone(spec.Groups), func(g Group) bool { return g.Inner })
 	upTo020, _ := SplitIntervals(upTo040)
-	return slices.ContainsFunc([][]Group{spec.Groups, upTo040, upTo020}, func(counted []Group) bool {
+	return slices.ContainsFunc([][]Group{upTo040, upTo020}, func(counted []Group) bool {
 		return len(state[KeyGroups]) == disclosure.Steps*len(counted)
 	})
 }

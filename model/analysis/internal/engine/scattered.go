@@ -17,8 +17,11 @@ const maxOrder = 64
 // Scattered returns the groups that need this check.
 func (spec *Spec) Scattered(state State) (list []Scattered) {
 	for i, g := range spec.Groups {
+		if !g.IsDerived() {
+			continue
+		}
 		s := reportedSize(state, i)
-		if !g.IsDerived() || s.Left() >= disclosure.FewestPatients {
+		if s.Left() >= disclosure.FewestPatients {
 			continue
 		}
 

@@ -25,8 +25,9 @@ func (k State) With(name string, values ...float64) State {
 // questions.
 func (k State) Part(name string) State {
 	own := State{}
+	prefix := name + "/"
 	for key, values := range k {
-		if rest, ok := strings.CutPrefix(key, name+"/"); ok {
+		if rest, ok := strings.CutPrefix(key, prefix); ok {
 			own[rest] = values
 		}
 	}

@@ -265,17 +265,20 @@ func (l LifeTable) Pooled(state engine.State) []TimePoint {
 // timePoints unpacks counts that are laid out by time, then by group, then as cellWidth describes.
 func (l LifeTable) timePoints(times, sum []float64) []TimePoint {
 	points := make([]TimePoint, len(times))
+	groups := l.Groups()
+	endings := l.endings()
+	width := l.cellWidth()
 	for i, time := range times {
 		points[i].Time = time
-		for range l.Groups() {
-			ended := sum[:l.endings()]
-			entered := sum[l.endings():l.cellWidth()]
-			points[i].Entered = append(points[i].Entered, num.Sum(entered))
-			points[i].Ended = append(points[i].Ended, ended)
-			sum = sum[l.cellWidth():]
+		points[i].Entered = make([]float64, groups)
+		points[i].Ended = make([][]float64, groups)
+		for g := range groups {
+			points[i].Ended[g] = sum[:endings]
+			points[i].Entered[g] = num.Sum(sum[endings:width])
+			sum = sum[width:]
 		}
 	}
-	return AtRisk(points, l.Groups())
+	return AtRisk(points, groups)
 }
 
 // AtRisk counts, from the end, the patients who are at risk just before each time.
@@ -293,9 +296,13 @@ func AtRisk(points []TimePoint, groups int) []TimePoint {
 // Periods returns the life table of one group, at the times at which it has exits. Patients who enter or are censored within an
 // interval count as exposed for half of it (Berkson, Gage 1950), except that those censored at the time of an event are at risk of it.
 func (l LifeTable) Periods(points []TimePoint, group int) (list []result.Period) {
-	for _, m := range points {
+	for i := range points {
+		m := &points[i]
 		if num.Sum(m.Ended[group]) == 0 {
 			continue
+		}
+		if list == nil {
+			list = make([]result.Period, 0, len(points)-i)
 		}
 		t := result.Period{Time: m.Time, AtRisk: m.atRisk[group], Exposed: m.atRisk[group], Ended: m.Ended[group]}
 		switch {
