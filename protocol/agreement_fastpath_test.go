@@ -148,7 +148,7 @@ func TestWrongOpeningIsProvedOnTheFastPath(t *testing.T) {
 	}
 	scheme, err := Schemes(&w.d)(1)
 	require.NoError(t, err)
-	require.NoError(t, r.Evidence()[0].Verify(testSigner{1, 4}.Verify, testSealer{}, scheme))
+	require.NoError(t, r.Evidence()[0].Verify(testSigner{1}.Verify, testSealer{}, scheme))
 }
 
 // TestNoEmptyChoiceAfterAFastPathOpening: only one hospital has received that all have attested the same, and opens it. The

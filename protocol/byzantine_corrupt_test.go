@@ -1,7 +1,6 @@
 package protocol
 
 import (
-	"crypto/sha512"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -14,20 +13,6 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 )
-
-// quickSigner replaces Ed25519 in tests with many runs. A signature is a digest, which the tests never forge.
-type quickSigner struct{ self Party }
-
-func (s quickSigner) Sign(m []byte) []byte { return quickSignature(s.self, m) }
-
-func (s quickSigner) Verify(from Party, m, signature []byte) bool {
-	return string(quickSignature(from, m)) == string(signature)
-}
-
-func quickSignature(p Party, m []byte) []byte {
-	digest := sha512.Sum512(append([]byte{byte(p)}, m...))
-	return digest[:]
-}
 
 // TestEveryPayloadIsListed: every payload type must be a type of message, because the tests below corrupt only these.
 func TestEveryPayloadIsListed(t *testing.T) {
@@ -67,13 +52,11 @@ type corruptedWorld struct {
 
 func (c corruptedWorld) start(t *testing.T) *world {
 	w := newWorldOf(t, c.description())
-	for p, r := range w.rounds[1:] {
-		r.cfg.Signer = quickSigner{Party(p + 1)}
+	for _, r := range w.rounds[1:] {
 		if r.masking != nil && r.masking.presum != nil {
 			r.masking.presum.adder = r.scheme.(Adder)
 		}
 	}
-	w.quick = true
 	for p := 1; p < len(w.rounds); p++ {
 		update := make(Vector, w.d.Length)
 		update[0] = int64(p)
@@ -215,7 +198,7 @@ func (c corruptedWorld) corrupt(t *testing.T, name string, of messageType, i int
 			list := Corruptions(m)
 			first = &m.Slot
 			if more = i < len(list); more {
-				bad = Resigned(m, list[i], w.d, quickSigner{corrupts})
+				bad = Resigned(m, list[i], w.d, testSigner{corrupts})
 			}
 		}
 		switch {

@@ -232,7 +232,7 @@ func TestSessionFollowsAQuorumOnly(t *testing.T) {
 		Federation: d.Federation,
 		Epoch:      d.Epoch,
 		Thresholds: d.Thresholds,
-		Signer:     testSigner{1, 4},
+		Signer:     testSigner{1},
 	}, 6)
 	behind := func(messages ...Message) *Description {
 		t.Helper()

@@ -1,8 +1,8 @@
 package protocol
 
 import (
-	"crypto/ed25519"
 	"crypto/sha256"
+	"crypto/sha512"
 	"errors"
 	"strings"
 	"testing"
@@ -19,7 +19,6 @@ type world struct {
 	saved  [][]Record
 	served map[Hash]Source // parts of posts
 	wanted []wanted        // parts that no hospital serves yet
-	quick  bool            // quickSigner signs
 }
 
 type wanted struct {
@@ -27,20 +26,16 @@ type wanted struct {
 	want Want
 }
 
-type testSigner struct {
-	self Party
-	n    int
+// testSigner is insecure: a signature is a digest of the signer and the message. Ed25519 would take most of the tests' time.
+type testSigner struct{ self Party }
+
+func (s testSigner) Sign(m []byte) []byte {
+	digest := sha512.Sum512(append([]byte{byte(s.self)}, m...))
+	return digest[:]
 }
 
-func testKey(p Party) ed25519.PrivateKey {
-	seed := sha256.Sum256([]byte{byte(p)})
-	return ed25519.NewKeyFromSeed(seed[:])
-}
-
-func (s testSigner) Sign(m []byte) []byte { return ed25519.Sign(testKey(s.self), m) }
-
-func (s testSigner) Verify(from Party, m, sig []byte) bool {
-	return ed25519.Verify(testKey(from).Public().(ed25519.PublicKey), m, sig)
+func (testSigner) Verify(from Party, m, signature []byte) bool {
+	return string(testSigner{from}.Sign(m)) == string(signature)
 }
 
 // testSealer is insecure: the key is a hash of public data.
@@ -99,7 +94,7 @@ func testConfig(self Party, d Description) Config {
 	return Config{
 		Self:        self,
 		Description: d,
-		Signer:      testSigner{self, d.Thresholds.Parties},
+		Signer:      testSigner{self},
 		Sealer:      testSealer{},
 		Random:      &counter{byte(self)},
 		Longest:     1, // some thousand values are fetched
@@ -219,10 +214,6 @@ func (w *world) carryUntil(until Phase, to func(m Message, p Party) bool) {
 }
 
 func (w *world) sign(m Message) Message {
-	if w.quick {
-		m.Signature = quickSigner{m.From}.Sign(m.signedBytes(w.d.Federation, w.d.Epoch))
-		return m
-	}
 	m.Signature = testSigner{self: m.From}.Sign(m.signedBytes(w.d.Federation, w.d.Epoch))
 	return m
 }

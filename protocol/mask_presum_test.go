@@ -12,7 +12,6 @@ import (
 func addFirstWorld(t *testing.T, old Set) *world {
 	t.Helper()
 	w := newWorldOf(t, slicedDescription(5, 0, 2, 40, 32))
-	w.quick = true
 	for _, p := range AllOf(5).Parties() {
 		w.restart(p, !old.Has(p))
 		require.NoError(t, w.step(p, Trained{slices.Repeat(Vector{1 << p}, 40)}))
@@ -24,7 +23,6 @@ func (w *world) restart(p Party, addFirst bool) {
 	w.t.Helper()
 	cfg := testConfig(p, w.d)
 	cfg.AddFirst = addFirst
-	cfg.Signer = quickSigner{p}
 	scheme, err := Schemes(&w.d)(p)
 	require.NoError(w.t, err)
 	w.rounds[p], err = Restore(cfg, scheme, w.saved[p])
@@ -131,7 +129,7 @@ func TestTwoRootsFromOneAdder(t *testing.T) {
 		w := addFirstWorld(t, Set{})
 		w.carryUpTo(func(m Message) bool { return m.From == 3 && m.Slot == Slot{Phase: Mask, Step: stepPresum} })
 
-		second, _ := Forge(w.sent[0], w.d, quickSigner{3}, 0, Hash{})
+		second, _ := Forge(w.sent[0], w.d, testSigner{3}, 0, Hash{})
 		for _, p := range AllOf(5).Minus(NewSet(3)).Parties() {
 			m := w.sent[0]
 			if deceived.Has(p) {

@@ -17,7 +17,7 @@ func slicedRound(t *testing.T, d Description, self Party) *Round {
 
 func signedMessage(d Description, from Party, slot Slot, payload []byte) Message {
 	m := Message{Round: d.Round, Description: d.Hash(), Slot: slot, From: from, Payload: payload}
-	m.Signature = testSigner{from, d.Thresholds.Parties}.Sign(m.signedBytes(d.Federation, d.Epoch))
+	m.Signature = testSigner{from}.Sign(m.signedBytes(d.Federation, d.Epoch))
 	return m
 }
 
@@ -90,7 +90,7 @@ func verifySums(t *testing.T, d Description, e Evidence) {
 		if err != nil {
 			return err
 		}
-		return e.Verify(testSigner{1, d.Thresholds.Parties}.Verify, testSealer{}, scheme)
+		return e.Verify(testSigner{1}.Verify, testSealer{}, scheme)
 	}
 	if err := verify(e); err != nil || e.Kind != WrongSum {
 		t.Errorf("%v against hospital %d: %v", e.Kind, e.Liar, err)

@@ -383,7 +383,7 @@ func TestOneHospitalConvictsNobody(t *testing.T) {
 		return signedMessage(d, from, Slot{Phase: Combine}, resultPayload{Sum: Hash{sum}}.encode())
 	}
 	e := Evidence{Kind: WrongResult, Liar: 1, Description: d, Messages: []Message{result(1, 1), result(2, 2)}}
-	verify := testSigner{1, 4}.Verify
+	verify := testSigner{1}.Verify
 	if e.Verify(verify, testSealer{}, nil) == nil {
 		t.Error("the word of one convicts")
 	}

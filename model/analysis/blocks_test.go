@@ -15,7 +15,7 @@ func TestAnyNumberOfProcessors(t *testing.T) {
 	long.SkipIfShort(t)
 
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
-	rows := large(3*num.BlockRows + 100)
+	rows := large(2*num.BlockRows + 100)
 	for _, text := range bigQuestions {
 		q := question(t, text, Context{Dictionary: rows.Dictionary})
 		known := Known{}

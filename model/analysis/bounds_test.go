@@ -242,10 +242,14 @@ func TestBoundsOfHazardRatios(t *testing.T) {
 // breslow returns the cumulative hazard up to a time of a patient whose hazard ratio is 1, and the number of events so far.
 func breslow(all *table.Table, ratios []float64, until float64) (hazard, events float64) {
 	times := all.Columns["time"]
+	died := all.Columns["died"]
 	for _, time := range slices.Compact(slices.Sorted(slices.Values(times))) {
+		if time > until {
+			break
+		}
 		var atRisk, tied, n float64
 		for i, own := range times {
-			event := num.Indicator(own == time && time <= until) * all.Columns["died"][i]
+			event := num.Indicator(own == time) * died[i]
 			atRisk += num.Indicator(own >= time) * ratios[i]
 			tied += event * ratios[i]
 			n += event

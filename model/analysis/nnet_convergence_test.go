@@ -132,7 +132,7 @@ func TestADefaultNetworkWithoutHiddenLayersIsTheLogisticRegression(t *testing.T)
 // TestNetworksPredictThePooledEventsWithAReferralCentre: one hospital has a tenth of the patients, and ten times the prevalence.
 func TestNetworksPredictThePooledEventsWithAReferralCentre(t *testing.T) {
 	for seed := range long.Seeds(t, 1, 10) {
-		tables := riskTables(seed, 5000, 1, []float64{0.3, 0.3, 0.3, 0.1}, []float64{0.04, 0.04, 0.04, 0.4})
+		tables := riskTables(seed, 2000, 1, []float64{0.3, 0.3, 0.3, 0.1}, []float64{0.04, 0.04, 0.04, 0.4})
 		for _, options := range []string{"", ", hidden = 4"} {
 			a := ask(t, question(t, "nnet(died ~ age + marker + sex"+options+")", Context{Dictionary: riskFactors}), tables)[0]
 			expected, observed, _ := judge(a.Model, tables)

@@ -30,14 +30,17 @@ func TestCountsWithNoise(t *testing.T) {
 		var tables []*table.Table
 		for range 4 {
 			rows := &table.Table{Dictionary: d, Rows: 500, Columns: map[string][]float64{}}
+			columns := make([][]float64, len(d.Variables))
 			for range rows.Rows {
 				arm := num.Indicator(r.Float64() < 0.5)
 				time := 600 * r.ExpFloat64()
 				end := 300 + 700*r.Float64()
-				for name, x := range map[string]float64{"arm": arm, "pain": float64(r.IntN(3)), "days": min(time, end),
-					"died": num.Indicator(time < end), "age": 58 + 12*r.NormFloat64()} {
-					rows.Columns[name] = append(rows.Columns[name], x)
+				for j, x := range []float64{arm, float64(r.IntN(3)), num.Indicator(time < end), min(time, end), 58 + 12*r.NormFloat64()} {
+					columns[j] = append(columns[j], x)
 				}
+			}
+			for j, v := range d.Variables {
+				rows.Columns[v.Name] = columns[j]
 			}
 			tables = append(tables, rows)
 		}

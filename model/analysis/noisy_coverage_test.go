@@ -120,9 +120,8 @@ func (p *finitePopulation) sample(r *rand.Rand, n float64) []float64 {
 
 // study answers the question for a sample, with the noise of four hospitals of which one may collude. It also returns the share
 // of the budget that was spent.
-func (p *finitePopulation) study(b dp.Mechanism, r *rand.Rand, counts []float64, epsilon float64) (a Answer, spent float64) {
+func (p *finitePopulation) study(b dp.Mechanism, r *rand.Rand, counts []float64, rho float64) (a Answer, spent float64) {
 	known := engine.State{}
-	rho := privacy.Rho(epsilon, 1e-5)
 	for s := b.Sum(known); s != nil; s = b.Sum(known) {
 		sd := s.Sensitivity * math.Sqrt(4.0/3/(2*rho*s.Share))
 		values := make([]float64, s.Length)
@@ -150,8 +149,9 @@ func (p *finitePopulation) coverage(t *testing.T, n, epsilon float64, studies in
 
 	r := rand.New(rand.NewPCG(uint64(n*epsilon), math.Float64bits(p.probabilities[0]*1e3)>>32))
 	covered = make([]float64, len(p.truth))
+	rho := privacy.Rho(epsilon, 1e-5)
 	for range studies {
-		a, spent := p.study(b, r, p.sample(r, n), epsilon)
+		a, spent := p.study(b, r, p.sample(r, n), rho)
 		if !(spent <= 1+1e-12) {
 			t.Fatalf("%s: the sums cost %v of the budget", p.name, spent)
 		}

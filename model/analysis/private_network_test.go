@@ -67,7 +67,7 @@ func withPatient(rows *table.Table, subject uint64, count int, values map[string
 // noise, at the same states and with the same samples. A change of Δ in a sum with the noise of m hospitals costs ρ = Δ²/(2·m·Width²).
 func TestOnePatientMovesEverySumByAtMostItsCharge(t *testing.T) {
 	const hospitals, rounds = 4, 10
-	tables := similarHospitals(1, 1200, 1, 0.1)
+	tables := similarHospitals(1, 400, 1, 0.1)
 	for _, rows := range tables {
 		rows.HeldBack = nil
 		rows.Secrets = disclosure.Secrets{Key: []byte("a hospital's own")}

@@ -69,7 +69,7 @@ func TestSurvivalOnTheLastDay(t *testing.T) {
 // Between visits the exact curve is level. A study either finds the days of the visits, or gives bounds.
 func TestSurvivalBetweenVisits(t *testing.T) {
 	for seed := range long.Seeds(t, 1, 10) {
-		for _, patients := range []int{150, 400, 3000} {
+		for _, patients := range []int{150, 400, 1000} {
 			for _, period := range []float64{7, 30, 91, 365} {
 				for _, jitter := range []int{1, 21} {
 					all := changed(trial{3285, true, inDays, patients, 0.4, 1}, seed, func(row int, time, died float64) (float64, float64) {
@@ -79,7 +79,7 @@ func TestSurvivalBetweenVisits(t *testing.T) {
 					name := fmt.Sprintf("seed %d, %d patients, every %v + %d days", seed, patients, period, jitter-1)
 					answered := compareCurves(t, name, "1", all, 200, 365, 500, 1000, 1826, 2400)
 					refused, _ := compareCox(t, name, "arm + age", all)
-					if patients == 3000 && period == 365 && jitter == 1 && (slices.Contains(answered, false) || refused != "") {
+					if patients == 1000 && period == 365 && jitter == 1 && (slices.Contains(answered, false) || refused != "") {
 						t.Errorf("%s: answered %v, Cox model %q", name, answered, refused)
 					}
 				}

@@ -16,6 +16,7 @@ func paillierOptions(t *testing.T, n int, seed uint64) Options {
 	keys, err := TestKeys(512, opt.Thresholds)
 	require.NoError(t, err)
 	opt.Scheme = protocol.SchemePaillier
+	opt.Coarse = true
 	opt.Key = func(self protocol.Party) *scheme.PaillierKey { return keys[self] }
 	return opt
 }

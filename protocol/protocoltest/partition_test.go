@@ -31,6 +31,7 @@ func TestAPartitionInHalvesHeals(t *testing.T) {
 				Scheme:     name,
 				Values:     5,
 				Rounds:     3,
+				Hardship:   protocoltest.Hardship{Coarse: true},
 				Seed:       uint64(i),
 				Faults:     []protocoltest.Fault{f},
 			})

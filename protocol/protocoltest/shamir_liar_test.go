@@ -62,6 +62,7 @@ func TestStalledRounds(t *testing.T) {
 			continue
 		}
 		opt := options(3, 0, 1, seed)
+		opt.Coarse = true
 		opt.Stall = 100
 		opt.Faults = dropping(3, 1, protocol.Commit, seed)
 		res := mustRun(t, opt)

@@ -33,7 +33,9 @@ func packedOptions(n, f, c int, seed uint64) Options {
 
 // most returns options that tolerate as many dropouts as n hospitals can.
 func (v variant) most(n int, seed uint64) Options {
-	return v.options(n, 0, protocol.MostDropouts(n, 0), seed)
+	opt := v.options(n, 0, protocol.MostDropouts(n, 0), seed)
+	opt.Coarse = true
+	return opt
 }
 
 // against returns options with the fewest hospitals that tolerate f liars and c dropouts.

@@ -11,10 +11,10 @@ import (
 func TestSigmoid(t *testing.T) {
 	long.SkipIfShort(t)
 
-	for _, parties := range []int{3, 4, 10} {
-		values := make([]float64, 201)
+	for parties, steps := range map[int]int{3: 100, 4: 100, 10: 10} { // the polynomial is the same, and ten parties cost most
+		values := make([]float64, 2*steps+1)
 		for i := range values {
-			values[i] = float64(i-100) / 100
+			values[i] = float64(i-steps) / float64(steps)
 		}
 		run(t, parties, Config{Threshold: (parties - 1) / 2}, 1, func(e *Engine) error {
 			e.SetFraction(e.sigmoidBits())

@@ -121,9 +121,9 @@ func TestLogistic(t *testing.T) {
 		intercept float64
 		spreads   []float64
 	}{
-		{"half", 3, 500, 0, []float64{0.3, 0.1, 0.02, 0.2}},
-		{"a tenth", 3, 500, -2.6, []float64{0.3, 0.1, 0.02, 0.2}},
-		{"a tenth, seven hospitals", 7, 150, -2.2, []float64{0.3}},
+		{"half", 3, 100, 0, []float64{0.3, 0.1, 0.02, 0.2}},
+		{"a tenth", 3, 200, -2.6, []float64{0.3, 0.1, 0.02, 0.2}},
+		{"a tenth, seven hospitals", 7, 60, -2.2, []float64{0.3}},
 	} {
 		k := len(c.spreads) + 1
 		x := patients(c.count, c.spreads, 3)

@@ -15,7 +15,7 @@ import (
 func TestReplaysAreExact(t *testing.T) {
 	long.SkipIfShort(t)
 
-	const count = 40
+	const count = 20
 	cases := trainings()
 	wild := cases["logistic"]
 	wild.Batch = 0

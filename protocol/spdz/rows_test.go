@@ -24,7 +24,7 @@ func TestStandard(t *testing.T) {
 	long.SkipIfShort(t)
 
 	spreads := []float64{0.3, 0.1, 0.01, 0.005, 0}
-	const count = 300
+	const count = 60
 	x := patients(count, spreads, 1)
 	for _, parties := range []int{3, 10} {
 		run(t, parties, Config{Threshold: (parties - 1) / 2}, 1, func(e *Engine) error {

@@ -5,9 +5,19 @@ import (
 	"math/big"
 	"testing"
 
+	"consilium/internal/base/memo"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 )
+
+var powers = memo.Table[[3]string, *big.Int]{Size: 1 << 12}
+
+// powerOf returns baseᵉ mod N² by math/big. It remembers results, because every kernel is compared with the same ones.
+func powerOf(m *Modulus, base, e *big.Int) *big.Int {
+	key := [3]string{string(m.square.Bytes()), string(base.Bytes()), string(e.Bytes())}
+	power, _ := powers.Get(key, func() (*big.Int, error) { return new(big.Int).Exp(base, e, m.square), nil })
+	return power
+}
 
 func TestExponents(t *testing.T) {
 	long.SkipIfShort(t)
@@ -20,7 +30,7 @@ func TestExponents(t *testing.T) {
 		exponents := []*big.Int{new(big.Int), big.NewInt(1), big.NewInt(2), big.NewInt(255), big.NewInt(256), m.n,
 			new(big.Int).Sub(new(big.Int).Lsh(big.NewInt(1), 1042), big.NewInt(1)), new(big.Int).Lsh(big.NewInt(1), 1041)}
 		for _, e := range exponents {
-			power := func(i int) *big.Int { return new(big.Int).Exp(bases[i], e, m.square) }
+			power := func(i int) *big.Int { return powerOf(m, bases[i], e) }
 			m.ExpVarTime(b, a, []*big.Int{e})
 			wantNumbers(t, b, power)
 			for _, length := range []int{131, 140} {
@@ -32,7 +42,7 @@ func TestExponents(t *testing.T) {
 		wantNumbers(t, b, func(int) *big.Int { return big.NewInt(1) })
 		// The result may replace the bases.
 		m.ExpVarTime(a, a, []*big.Int{m.n})
-		wantNumbers(t, a, func(i int) *big.Int { return new(big.Int).Exp(bases[i], m.n, m.square) })
+		wantNumbers(t, a, func(i int) *big.Int { return powerOf(m, bases[i], m.n) })
 	})
 }
 
@@ -93,9 +103,7 @@ func TestFixedBase(t *testing.T) {
 			}
 			b := m.NewBatch(len(exponents))
 			require.NoError(t, f.Exp(b, exponents))
-			wantNumbers(t, b, func(i int) *big.Int {
-				return new(big.Int).Exp(base, new(big.Int).SetBytes(exponents[i]), m.square)
-			})
+			wantNumbers(t, b, func(i int) *big.Int { return powerOf(m, base, new(big.Int).SetBytes(exponents[i])) })
 			if want := (8*f.length + window - 1) / window * m.NumberBytes() << window; f.TableBytes() < want {
 				t.Errorf("window %d: a table of %d bytes, which holds %d", window, f.TableBytes(), want)
 			}

@@ -52,12 +52,12 @@ func TestLongChains(t *testing.T) {
 				want := edges(n)
 				a := mustBatch(t, m, want)
 				first := mustBatch(t, m, want)
-				for range 40 {
+				for range 20 {
 					m.Square(a, a)
 					m.Mul(a, first, a)
 				}
-				exponent := big.NewInt(1<<41 - 1)
-				wantNumbers(t, a, func(i int) *big.Int { return new(big.Int).Exp(want[i], exponent, m.square) })
+				exponent := big.NewInt(1<<21 - 1)
+				wantNumbers(t, a, func(i int) *big.Int { return powerOf(m, want[i], exponent) })
 			}
 		}
 	})

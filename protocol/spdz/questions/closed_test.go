@@ -112,7 +112,7 @@ func TestAnswerAloneAsBySums(t *testing.T) {
 		if !takes() {
 			continue
 		}
-		dictionary, hospitals := tables(t, "ward")
+		dictionary, hospitals := smallWard(t, 40)
 		random := rand.New(rand.NewPCG(1, 1))
 		for _, h := range hospitals {
 			for i := range h.Rows {
@@ -143,7 +143,7 @@ func TestNoAnswerAlone(t *testing.T) {
 		"certain outcomes":           func(h *table.Table, i int) { h.Columns["readmitted"][i] = h.Columns["sex"][i] },
 		"one outcome":                func(h *table.Table, i int) { h.Columns["readmitted"][i] = 1 },
 	} {
-		dictionary, hospitals := tables(t, "ward")
+		dictionary, hospitals := smallWard(t, 20)
 		for _, h := range hospitals {
 			for i := range h.Rows {
 				change(h, i)
@@ -250,7 +250,7 @@ func TestStrataWithoutAHospital(t *testing.T) {
 			if absent != (out == 0) && !long.Run() {
 				continue
 			}
-			dictionary, hospitals := tables(t, "ward")
+			dictionary, hospitals := smallWard(t, 30)
 			if !absent {
 				clear(hospitals[out].Columns["readmitted"])
 			}

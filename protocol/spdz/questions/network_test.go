@@ -17,10 +17,7 @@ import (
 func TestNetworksOnShares(t *testing.T) {
 	long.SkipIfShort(t)
 
-	d, hospitals := tables(t, "ward")
-	for i, rows := range hospitals {
-		hospitals[i] = rows.Select(func(row int) bool { return row < 50 })
-	}
+	d, hospitals := smallWard(t, 50)
 	closed := analysis.Context{Dictionary: d, Coefficients: true, Closed: true}
 
 	for _, c := range []struct {

@@ -29,6 +29,16 @@ func tables(t testing.TB, data string) (*table.Dictionary, []*table.Table) {
 	return c.Dictionary, c.Tables
 }
 
+// smallWard returns the first patients of each hospital of the ward. A fit on shares costs in proportion to their number.
+func smallWard(t testing.TB, patients int) (*table.Dictionary, []*table.Table) {
+	t.Helper()
+	dictionary, hospitals := tables(t, "ward")
+	for i, rows := range hospitals {
+		hospitals[i] = rows.Select(func(row int) bool { return row < patients })
+	}
+	return dictionary, hospitals
+}
+
 // ask reads questions.
 func ask(t testing.TB, c analysis.Context, texts ...string) (all analysis.Together) {
 	t.Helper()
