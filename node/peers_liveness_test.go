@@ -132,8 +132,11 @@ func TestKilledMemberIsNoticedWithinTenSeconds(t *testing.T) {
 			}
 
 			w.slowDown(0, func(int, int) bool { return false })
-			time.Sleep(40 * time.Second)
+			deadline := time.Now().Add(40 * time.Second)
 			for _, h := range w.all {
+				for len(h.Connected()) != c.members-1 && time.Now().Before(deadline) {
+					time.Sleep(time.Second)
+				}
 				if len(h.Connected()) != c.members-1 {
 					t.Errorf("after the return, %s is connected to %v", h.Name(h.Self), h.Connected())
 				}

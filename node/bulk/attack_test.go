@@ -183,8 +183,8 @@ func TestLiarIsNotAskedAgain(t *testing.T) {
 	long.SkipIfShort(t)
 
 	virtually(t, 3, func(ctx context.Context, t *testing.T, all []*Exchange) {
-		content, ref := chunks(t, 100)
-		all[1].holding(t, content, ref, func(i int) bool { return i != 70 }) // the last chunk does not come
+		content, ref := chunks(t, 5*spanLength)
+		all[1].holding(t, content, ref, func(i int) bool { return i != 3*spanLength }) // the last chunk does not come
 		var asked atomic.Int32
 		all[0].answers(lying(t, all[1], ref, &asked))
 		all[2].fetchInVain(ctx, t, 1, ref)

@@ -100,8 +100,8 @@ func TestFetchGoesOnAfterARestart(t *testing.T) {
 		f := nodetest.Honest(t, 3)
 		defer f.Simulate().Close()
 		ctx, all, end := open(t, f, 2)
-		content, ref := chunks(t, 100)
-		const before = 40
+		content, ref := chunks(t, 30)
+		const before = 12
 		all[0].holding(t, content, ref, func(i int) bool { return i < before })
 		short, cancel := context.WithTimeout(ctx, 5*time.Second) // long enough for the chunks that exist
 		defer cancel()

@@ -4,6 +4,7 @@ import (
 	"os"
 	"testing"
 
+	"consilium/internal/base/durable"
 	"consilium/internal/test/long"
 
 	"go.uber.org/goleak"
@@ -23,6 +24,9 @@ func Sample[T any](t testing.TB, cases ...T) []T {
 func Main(m *testing.M) {
 	// The tests mostly wait, so several run at a time, and only long runs sync their files.
 	long.PrepareNodes()
+	if dir := memoryDir(); dir != "" && durable.SkipFlush && os.Getenv("TMPDIR") == "" {
+		_ = os.Setenv("TMPDIR", dir) // a journalling file system takes a tenth of the tests' processor time
+	}
 	_ = os.Unsetenv("HTTPS_PROXY")
 	_ = os.Unsetenv("https_proxy")
 

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/base/stretch"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -24,7 +25,15 @@ import (
 	"consilium/node/service"
 )
 
-func TestMain(m *testing.M) { nodetest.Main(m) }
+var fullWork = stretch.SignIn
+
+func TestMain(m *testing.M) {
+	stretch.SignIn = 4
+	nodetest.Main(m)
+}
+
+// Homes store keys of passphrases without their cost, so another cost would lock everybody out.
+func TestTheCostOfAPassphraseStays(t *testing.T) { same(t, fullWork, 15) }
 
 const passphrase = "four plain words here"
 

@@ -36,11 +36,12 @@ func (m *Mesh) cutStreams() {
 func TestCutsLoseAndRepeatNothing(t *testing.T) {
 	long.SkipIfShort(t)
 
+	// In 60 rounds each party cuts once in each way.
 	for _, size := range []int{4, 100 << 10} {
 		p := all(t, 3)
 		cuts := 0
 		reports, errs := p.run("count", func(party int) interactive.Program {
-			return counting(200, size, func(round int) {
+			return counting(60, size, func(round int) {
 				if round%10 != 5 || party != round/10%3+1 {
 					return
 				}
@@ -56,11 +57,11 @@ func TestCutsLoseAndRepeatNothing(t *testing.T) {
 			})
 		})
 		for party := 1; party <= 3; party++ {
-			if errs[party] != nil || reports[party].Rounds != 200 {
+			if errs[party] != nil || reports[party].Rounds != 60 {
 				t.Errorf("%d bytes, party %d: %+v, %v", size, party, reports[party], errs[party])
 			}
 		}
-		if cuts != 20 {
+		if cuts != 6 {
 			t.Errorf("%d cuts", cuts)
 		}
 	}
@@ -131,7 +132,7 @@ func TestMessagesAreHeldUntilItBegins(t *testing.T) {
 	t.Parallel()
 
 	p := all(t, 3)
-	const messages, size = 100, 1 << 20
+	const messages, size = maxBuffered>>20 + 8, 1 << 20
 	sent := make(chan error, 1)
 	go func() {
 		_, err := p.meshes[1].Compute(t.Context(), "flood", func(c *interactive.Channel) error {

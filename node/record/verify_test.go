@@ -9,18 +9,16 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/identity"
 )
 
-// TestEveryChangedByteIsFound changes and removes every byte of a record of 200 lines, and inserts another one before it. Verify
+// TestEveryChangedByteIsFound changes and removes every byte of a record, and inserts another one before it. Verify
 // names the line with the first different byte.
 func TestEveryChangedByteIsFound(t *testing.T) {
-	long.SkipIfShort(t)
-
+	const lines = 12 // a first, a last, and numbers of one and two digits
 	home := t.TempDir()
-	fill(t, home, 200)
+	fill(t, home, lines)
 	text, err := os.ReadFile(filepath.Join(home, File))
 	require.NoError(t, err)
 	var before checker // has read the lines before text
@@ -42,7 +40,7 @@ func TestEveryChangedByteIsFound(t *testing.T) {
 	for _, more := range []string{"\n", " ", "{}\n"} {
 		expect(t, before, nil, []byte(more))
 	}
-	if before.Lines != 200 || before.FirstBad != 0 {
+	if before.Lines != lines || before.FirstBad != 0 {
 		t.Errorf("the record as it was: %+v", before.Verdict)
 	}
 }

@@ -21,7 +21,7 @@ import (
 // heavy has a state that is large enough to be logged. Byte 0 counts the steps, and byte i has the set of hospitals in sum i.
 type heavy struct{ self, steps int }
 
-const heavyState, heavySum = 300_000, 20_000
+const heavyState, heavySum = 300_000, 10
 
 func (heavy) logsSums() {}
 

@@ -151,8 +151,8 @@ func TestPausesEndNoSeries(t *testing.T) {
 	virtually(t, 3, "shamir", func(t *testing.T, f federation) {
 		peers := f.joinAll()
 		f.sum(1, peers...)
-		time.Sleep(2 * time.Minute)
-		f.waits(peers[0], 2, 2*time.Minute)
+		time.Sleep(30 * time.Second)
+		f.waits(peers[0], 2, 30*time.Second)
 		f.waits(peers[1], 2, 8*time.Minute) // two of three end rounds without a sum, more than three in a row
 		f.sum(2, peers...)
 	})

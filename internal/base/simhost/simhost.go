@@ -7,17 +7,14 @@ import (
 	"net"
 	"time"
 
-	"github.com/libp2p/go-libp2p"
 	"github.com/libp2p/go-libp2p/core/connmgr"
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/host"
-	"github.com/libp2p/go-libp2p/core/network"
-	"github.com/libp2p/go-libp2p/x/simlibp2p"
 	"github.com/marcopolo/simnet"
 )
 
 // Mbps is a megabit per second.
-const Mbps = simlibp2p.OneMbps
+const Mbps = 1_000_000
 
 // Lost is the delay of a packet that never arrives.
 const Lost time.Duration = -1
@@ -60,17 +57,6 @@ func number(a net.Addr) int {
 func Maker(on *simnet.Simnet, bitsPerSecond int, agent string) func(crypto.PrivKey, connmgr.ConnectionGater) (host.Host, error) {
 	line := simnet.LinkSettings{BitsPerSecond: bitsPerSecond}
 	return func(key crypto.PrivKey, gater connmgr.ConnectionGater) (host.Host, error) {
-		return libp2p.New(
-			libp2p.Identity(key),
-			libp2p.UserAgent(agent),
-			libp2p.ConnectionGater(gater),
-			simlibp2p.QUICSimnet(on, simnet.NodeBiDiLinkSettings{Downlink: line, Uplink: line}),
-			libp2p.ResourceManager(&network.NullResourceManager{}),
-			libp2p.NoListenAddrs,
-			libp2p.DisableIdentifyAddressDiscovery(),
-			libp2p.DisableMetrics(),
-			libp2p.DisableRelay(),
-			libp2p.Ping(false),
-		)
+		return newHost(key, gater, agent, &endpoint{on: on, line: line})
 	}
 }

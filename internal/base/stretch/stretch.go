@@ -8,4 +8,6 @@ var (
 	Code = 17
 	// Backup is the cost of a backup's passphrase, which is age's default.
 	Backup = 18
+	// SignIn is the cost of a passphrase for the page, which package scrypt recommends for interactive logins. Stored keys depend on it.
+	SignIn = 15
 )

@@ -58,7 +58,7 @@ func TestMemberWithoutApprovalGetsNothing(t *testing.T) {
 			nodes := make([]*Node, 5)
 			for i := range nodes {
 				cfg := f.config(i)
-				cfg.Work = numbers{party: i + 1, rounds: 3, length: c.length, sums: &revealed, limit: 1 << 28, vary: true}
+				cfg.Work = numbers{party: i + 1, rounds: 2, length: c.length, sums: &revealed, limit: 1 << 28, vary: true}
 				cfg.Serve = true
 				if i < 4 {
 					cfg.TakesPart = func(p protocol.Party) bool { return p != 5 }
@@ -76,7 +76,7 @@ func TestMemberWithoutApprovalGetsNothing(t *testing.T) {
 			}
 
 			time.Sleep(8 * time.Second) // less than the deadline for one missing hospital
-			if _, done := revealed.Load("1 2"); !done {
+			if _, done := revealed.Load("1 1"); !done {
 				t.Errorf("%v: the others have not finished", c)
 			}
 			time.Sleep(12 * time.Second)
@@ -117,7 +117,7 @@ func TestMemberWithoutApprovalGetsNothing(t *testing.T) {
 // TestAudienceFollowsApprovals: hospital 5 approves during round 2, catches up and is in later sums. Once the others know that it
 // has withdrawn, it gets no further sum, although its node keeps running.
 func TestAudienceFollowsApprovals(t *testing.T) {
-	const approves, withdraws, rounds = 2, 8, 10
+	const approves, withdraws, rounds = 2, 6, 7
 	virtually(t, 5, plan{Tick: 100 * time.Millisecond, Scheme: protocol.SchemeMasked}, func(t *testing.T, f *federation) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()

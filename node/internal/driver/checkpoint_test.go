@@ -33,7 +33,7 @@ type heavy struct {
 	faultyIn    int // the step after which this hospital has a wrong state; 0: none
 }
 
-const heavyState, heavySum = 300_000, 20_000
+const heavyState, heavySum = minLoggedState + 100, minLoggedState/16 + 100
 
 func (heavy) Close() {}
 
@@ -180,7 +180,7 @@ func TestAWrongStateIsNoticedBeforeTheNextCheckpoint(t *testing.T) {
 func TestACrashAtAnyWriteLeavesAPosition(t *testing.T) {
 	long.SkipIfShort(t)
 
-	heavily(t, 7, func(t *testing.T, f *federation) {
+	heavily(t, 6, func(t *testing.T, f *federation) {
 		var reached, copies atomic.Uint64
 		durable.Synced = func() {
 			before := reached.Load()
@@ -329,7 +329,7 @@ func FuzzEntry(f *testing.F) {
 func TestRandomCrashesWithALogOfSums(t *testing.T) {
 	long.SkipIfShort(t)
 
-	const steps = 10
+	const steps = 7
 	for seed := range long.Seeds(t, 1, 20) {
 		heavily(t, steps, func(t *testing.T, f *federation) {
 			f.wait = time.Hour

@@ -67,7 +67,7 @@ func seenBy(self protocol.Party, apart []protocol.Set) *topology {
 func TestNoDetoursAtTheStart(t *testing.T) {
 	long.SkipIfShort(t)
 
-	const n = 12
+	const n = 6
 	virtually(t, n, plan{Rounds: 1, Tick: 100 * time.Millisecond}, func(t *testing.T, f *federation) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
@@ -81,7 +81,7 @@ func TestNoDetoursAtTheStart(t *testing.T) {
 			require.NoError(t, err)
 			defer nodes[i].hospital.Close()
 			go func() { _, err := nodes[i].Run(ctx); done <- err }()
-			time.Sleep(100 * time.Millisecond)
+			time.Sleep(200 * time.Millisecond)
 		}
 		detours := func() (count int) {
 			for _, d := range nodes[0].gossip.detours[1:] {

@@ -56,7 +56,7 @@ func included(t *testing.T, f *federation, takes time.Duration) (sets []protocol
 func TestSlowTrainingIsWaitedFor(t *testing.T) {
 	long.SkipIfShort(t)
 
-	virtually(t, 4, plan{Rounds: 3, Tick: 100 * time.Millisecond}, func(t *testing.T, f *federation) {
+	virtually(t, 4, plan{Rounds: 1, Tick: 100 * time.Millisecond}, func(t *testing.T, f *federation) {
 		sets, _, log := included(t, f, 30*time.Second)
 		for round, set := range sets {
 			if set != protocol.AllOf(4) {

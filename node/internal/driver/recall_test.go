@@ -31,7 +31,7 @@ func TestARestoredHomeContradictsNobody(t *testing.T) {
 
 // restoreWithin loses a disk in a phase of a round, and brings the home back as it was at the study's beginning.
 func restoreWithin(t *testing.T, round uint64, phase protocol.Phase) {
-	virtually(t, 4, plan{Rounds: 5, Tick: 100 * time.Millisecond}, func(t *testing.T, f *federation) {
+	virtually(t, 4, plan{Rounds: int(round) + 1, Tick: 100 * time.Millisecond}, func(t *testing.T, f *federation) {
 		f.wait = 10 * time.Minute
 		f.runAll(func(ctx context.Context, i int) ([]byte, error) {
 			if i != 1 {

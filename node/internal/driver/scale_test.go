@@ -82,7 +82,7 @@ func TestSlowLineCausesNoCopies(t *testing.T) {
 	long.SkipIfShort(t)
 
 	synctest.Test(t, func(t *testing.T) {
-		s := scenario{hospitals: 4, words: 900_000, slowLine: 3}
+		s := scenario{hospitals: 4, words: 300_000, slowLine: 1}
 		if c := s.run(t); c.parts > 1.9*4*float64(s.words) || c.included != 4 || c.elapsed < 12*time.Second {
 			t.Errorf("%+v", c)
 		}

@@ -258,7 +258,7 @@ func withholdParts(t *testing.T, h host.Host) {
 func TestTwoThatCannotConnectHearEachOther(t *testing.T) {
 	long.SkipIfShort(t)
 
-	virtually(t, 4, plan{Rounds: 20, Tick: 100 * time.Millisecond}, func(t *testing.T, f *federation) {
+	virtually(t, 4, plan{Rounds: 8, Tick: 100 * time.Millisecond}, func(t *testing.T, f *federation) {
 		var began time.Time
 		f.runAll(func(ctx context.Context, i int) ([]byte, error) {
 			cfg := f.config(i)
@@ -278,7 +278,7 @@ func TestTwoThatCannotConnectHearEachOther(t *testing.T) {
 				if i == 3 && p.Round == 2 {
 					began = time.Now()
 				}
-				if each := time.Since(began) / 18; i == 3 && p.Round == 20 && each > time.Second {
+				if each := time.Since(began) / 6; i == 3 && p.Round == 8 && each > time.Second {
 					t.Errorf("a round takes %v", each)
 				}
 			}

@@ -1,0 +1,5 @@
+//go:build !linux
+
+package nodetest
+
+func memoryDir() string { return "" }
