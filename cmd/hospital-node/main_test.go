@@ -28,7 +28,8 @@ import (
 	"consilium/internal/test/realdata"
 )
 
-// The scripts in testdata/script read like a manual: what people type, and what they see.
+// The scripts in testdata/script read like a manual: what people type, and what they see. A line `hospital-node …` runs in the script's
+// shell. `exec hospital-node …` starts a process, which a command needs for standard input or to run in the background.
 func TestMain(m *testing.M) {
 	// Most tests here wait for nodes, so more of them run at a time than there are processors. A flag still overrides this.
 	if err := flag.Set("test.parallel", strconv.Itoa(max(4, runtime.GOMAXPROCS(0)))); err != nil {
@@ -41,7 +42,38 @@ func TestMain(m *testing.M) {
 	durable.SkipFlush = true
 	long.RelaxGC()
 
-	testscript.Main(m, map[string]func(){"hospital-node": main})
+	switch {
+	case filepath.Base(os.Args[0]) != "hospital-node":
+		remove, err := install()
+		if err != nil {
+			panic(err)
+		}
+		defer remove()
+		m.Run()
+	case len(os.Args) == 2 && os.Args[1] == shellArgument:
+		serveShell()
+	default:
+		main()
+	}
+}
+
+// install puts this binary on the PATH as hospital-node. A symbolic link would not do: the program starts itself by its real name.
+func install() (remove func(), err error) {
+	self, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	dir, err := os.MkdirTemp("", "bin")
+	if err != nil {
+		return nil, err
+	}
+
+	program := filepath.Join(dir, "hospital-node")
+	if os.Link(self, program) != nil {
+		err = exec.Command("cp", self, program).Run()
+	}
+	path := dir + string(filepath.ListSeparator) + os.Getenv("PATH")
+	return func() { os.RemoveAll(dir) }, errors.Join(err, os.Setenv("PATH", path))
 }
 
 func TestScripts(t *testing.T) { runScripts(t, "script") }
@@ -69,10 +101,15 @@ func runScripts(t *testing.T, folder string) {
 			env.Setenv("GOGC", os.Getenv("GOGC"))
 			env.Setenv("LOOPBACK", loopback())
 			mirrors(env)
-			return nil
+			return startShell(env)
 		},
-		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "awaits": awaits, "until": until,
-			"captures": captures},
+		Cmds: map[string]func(*testscript.TestScript, bool, []string){
+			"hospital-node": hospitalNode,
+			"exits":         exits,
+			"awaits":        awaits,
+			"until":         until,
+			"captures":      captures,
+		},
 	})
 }
 
@@ -82,6 +119,36 @@ func loopback() string {
 	return fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(254), 1+rand.IntN(254), 1+rand.IntN(254))
 }
 
+// runCommand runs hospital-node in the script's shell, and any other program as a process.
+func runCommand(ts *testscript.TestScript, command []string) (code int, stdout, stderr string) {
+	if command[0] == "hospital-node" {
+		return inShell(ts, command[1:])
+	}
+
+	err := ts.Exec(command[0], command[1:]...)
+	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
+		code = exit.ExitCode()
+	} else {
+		ts.Check(err)
+	}
+	return code, ts.ReadFile("stdout"), ts.ReadFile("stderr")
+}
+
+// setOutput provides what the script's next lines examine.
+func setOutput(ts *testscript.TestScript, stdout, stderr string) {
+	fmt.Fprint(ts.Stdout(), stdout)
+	fmt.Fprint(ts.Stderr(), stderr)
+}
+
+// hospitalNode is the command hospital-node, which must succeed, or fail after "!".
+func hospitalNode(ts *testscript.TestScript, neg bool, args []string) {
+	code, stdout, stderr := inShell(ts, args)
+	setOutput(ts, stdout, stderr)
+	if failed := code != exitOK; failed != neg {
+		ts.Fatalf("unexpected exit code %d", code)
+	}
+}
+
 // exits CODE COMMAND... runs a command and checks its exit code.
 func exits(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
@@ -89,13 +156,9 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	want, err := strconv.Atoi(args[0])
 	ts.Check(err)
-	err = ts.Exec(args[1], args[2:]...)
-	got := 0
-	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
-		got = exit.ExitCode()
-	} else if err != nil {
-		ts.Fatalf("%v", err)
-	}
+
+	got, stdout, stderr := runCommand(ts, args[1:])
+	setOutput(ts, stdout, stderr)
 	if got != want {
 		ts.Fatalf("exit code %d, want %d", got, want)
 	}
@@ -125,15 +188,18 @@ func until(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	pattern, err := regexp.Compile(args[0])
 	ts.Check(err)
-	var out string
-	for try := range patient {
-		err = ts.Exec(args[1], args[2:]...)
-		if out = ts.ReadFile("stdout"); err == nil && pattern.MatchString(out) {
+
+	for try := 1; ; try++ {
+		code, stdout, stderr := runCommand(ts, args[1:])
+		if code == exitOK && pattern.MatchString(stdout) {
+			setOutput(ts, stdout, stderr)
 			return
 		}
-		time.Sleep(time.Duration(min(try+1, 4)) * 50 * time.Millisecond) // each look costs a process
+		if try == patient {
+			ts.Fatalf("%s does not come; the last output, with exit code %d, is\n%s%s", args[0], code, stdout, stderr)
+		}
+		time.Sleep(time.Duration(min(try, 4)) * 50 * time.Millisecond)
 	}
-	ts.Fatalf("%s does not come; the last output, with %v, is\n%s%s", args[0], err, out, ts.ReadFile("stderr"))
 }
 
 // captures NAME PATTERN keeps what the pattern's group matches in the last output, as $NAME.

@@ -60,16 +60,14 @@ func (in *institution) command(ctx context.Context, args ...string) *exec.Cmd {
 	return cmd
 }
 
+// must runs a command in this process, and returns its standard output.
 func (in *institution) must(args ...string) []byte {
 	in.t.Helper()
-	cmd := in.command(in.t.Context(), args...)
-	var errs bytes.Buffer
-	cmd.Stderr = &errs
-	out, err := cmd.Output()
-	if err != nil {
-		in.t.Fatalf("hospital-node %s: %v\n%s", strings.Join(args, " "), err, errs.String())
+	var out, errs bytes.Buffer
+	if code := execute(in.t.Context(), args, &out, &errs); code != exitOK {
+		in.t.Fatalf("hospital-node %s: exit code %d\n%s", strings.Join(args, " "), code, errs.String())
 	}
-	return out
+	return out.Bytes()
 }
 
 func (in *institution) runArgs(name string) []string {
