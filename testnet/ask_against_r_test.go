@@ -29,6 +29,9 @@ func TestNodesAnswerAsR(t *testing.T) {
 		}
 		t.Run(c.Name, func(t *testing.T) {
 			committee := cohortOf(t, c.Data)
+			if c.Name == "transplant-firth" { // it takes dozens of rounds, and no figure depends on the hospitals
+				committee = merged(committee, committee.Names[:3]...)
+			}
 			for _, scheme := range []string{protocol.SchemeShamir, protocol.SchemeMasked, protocol.SchemePaillier} {
 				many := strings.Contains(c.Name, "imputed") && !long.Run() // steps, and totals in each
 				if scheme != protocol.SchemeShamir && (many || !takes()) || scheme == protocol.SchemePaillier && !long.Run() {

@@ -26,7 +26,7 @@ func BenchmarkAsk(b *testing.B) {
 			b.Run(opens+"/"+latency.String(), func(b *testing.B) {
 				ask := AskOptions{Cohort: committee, Coefficients: opens != "sums"}
 				if strings.HasPrefix(opens, "helper") { // beside two hospitals, with the same patients
-					ask.Cohort = twoOf(committee)
+					ask.Cohort = merged(committee, "alps", "plains")
 					ask.Helpers = []string{"university"}
 				}
 				q, err := analysis.Ask(text, analysis.Context{

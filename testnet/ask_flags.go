@@ -185,7 +185,7 @@ func (a Asking) rehearse(ctx context.Context, o AskOptions, from DemoOptions) (A
 		return o, page, err
 	}
 	if len(a.Tables) == len(o.Names) { // else one table is dealt out, and no hospital has a file
-		if err := cohort.Refusals(ctx, s, o.with(s.Helpers).Names, a.Tables); err != nil {
+		if err := checkAsHospitals(ctx, s, o.with(s.Helpers).Names, a.Tables); err != nil {
 			return o, page, err
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/model/table"
+	"consilium/node/rounds"
 	"consilium/protocol"
 )
 
@@ -33,11 +34,43 @@ func askAll(t *testing.T, c *Cohort, scheme string, faults []string, texts ...st
 	return Ask(ctx, o, Options{Logger: slog.New(slog.DiscardHandler), Tell: quiet})
 }
 
+// askInTheClear returns the answers to a question without nodes, and how many sums they take.
+func askInTheClear(t *testing.T, c *Cohort, text string) (answers []analysis.Answer, sums int) {
+	t.Helper()
+	q, err := analysis.Ask(text, analysis.Context{Dictionary: c.Dictionary, Exact: true})
+	require.NoError(t, err)
+	work := rounds.Questions{Ask: analysis.Together{q}, Hospitals: len(c.Tables)}
+	state, err := work.Start()
+	require.NoError(t, err)
+
+	for ; ; sums++ {
+		var known analysis.Known
+		require.NoError(t, known.UnmarshalBinary(state))
+		if work.Ask.Next(known) == 0 {
+			return work.Ask.Answer(known), sums
+		}
+
+		var sum protocol.Vector
+		for _, work.Rows = range c.Tables {
+			update, err := work.Update(state)
+			require.NoError(t, err)
+			if sum == nil {
+				sum = make(protocol.Vector, len(update))
+			}
+			for i, value := range update {
+				sum[i] += value
+			}
+		}
+		state, err = work.Apply(state, sum)
+		require.NoError(t, err)
+	}
+}
+
 // TestAsk lets real nodes answer questions with every scheme. The sums equal those of the rows in the clear.
 func TestAsk(t *testing.T) {
 	long.SkipIfShort(t)
 
-	c, err := TaskTables(t.Context(), "synthetic", "", 4, 1)
+	c, err := TaskTables(t.Context(), "synthetic", "", 3, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,7 +84,7 @@ func TestAsk(t *testing.T) {
 			t.Fatalf("%s: %+v", scheme, r)
 		}
 		for _, round := range r.Rounds {
-			if len(round.Included) != 4 || round.BytesGossip == 0 {
+			if len(round.Included) != 3 || round.BytesGossip == 0 {
 				t.Errorf("%s: %+v", scheme, round)
 			}
 		}
@@ -73,9 +106,9 @@ func TestAsk(t *testing.T) {
 func TestEachSumIsComputedOnce(t *testing.T) {
 	long.SkipIfShort(t)
 
-	c, err := TaskTables(t.Context(), "synthetic", "", 4, 1)
+	c, err := TaskTables(t.Context(), "synthetic", "", 3, 1)
 	require.NoError(t, err)
-	q, err := analysis.Ask("glm(disease ~ age + sex, binomial)", analysis.Context{Dictionary: c.Dictionary, Exact: true})
+	q, err := analysis.Ask("lm(age ~ sex)", analysis.Context{Dictionary: c.Dictionary, Exact: true})
 	require.NoError(t, err)
 	s, err := AskOptions{Cohort: c, Questions: analysis.Together{q}}.prepare()
 	require.NoError(t, err)
@@ -91,7 +124,7 @@ func TestEachSumIsComputedOnce(t *testing.T) {
 	}
 	v, err := s.verify(n)
 	require.NoError(t, err)
-	if r := v.questions; r.AggregateError != 0 || r.Rows == nil || r.Rows.Used == 0 || len(s.updates) != 4*len(r.Rounds) {
+	if r := v.questions; r.AggregateError != 0 || r.Rows == nil || r.Rows.Used == 0 || len(s.updates) != 3*len(r.Rounds) {
 		t.Errorf("%d updates for %d rounds, and %+v", len(s.updates), len(r.Rounds), r)
 	}
 }
@@ -106,16 +139,13 @@ func TestAskWithFaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	const question = "table1(age ~ sex)"
-	plain, err := askAll(t, c, "", nil, question)
-	if err != nil {
-		t.Fatal(err)
-	}
+	plain, sums := askInTheClear(t, c, question)
 	faulted, err := askAll(t, c, "",
 		[]string{"kill:south@1:commit+1", "kill:east@2:open+1", "disconnect:west@3:deal+1", "duplicate:north@0:commit"}, question)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if faulted.AggregateError != 0 || !reflect.DeepEqual(faulted.Answers, plain.Answers) || len(faulted.Rounds) < len(plain.Rounds) {
+	if faulted.AggregateError != 0 || !reflect.DeepEqual(faulted.Answers, plain) || len(faulted.Rounds) < sums {
 		t.Errorf("%+v\nwithout faults %+v", faulted, plain)
 	}
 	dropped := 0

@@ -13,20 +13,20 @@ import (
 	"consilium/model/table"
 )
 
-// twoOf returns two hospitals, each with the patients of two of four.
-func twoOf(four *Cohort) *Cohort {
-	two := &Cohort{Dictionary: four.Dictionary, Names: []string{"alps", "plains"}}
-	for i := range two.Names {
-		both := &table.Table{Dictionary: four.Dictionary, Columns: map[string][]float64{}}
-		for _, rows := range []*table.Table{four.Tables[i], four.Tables[i+2]} {
-			both.Rows += rows.Rows
-			for name, values := range rows.Columns {
-				both.Columns[name] = slices.Concat(both.Columns[name], values)
-			}
-		}
-		two.Tables = append(two.Tables, both)
+// merged returns fewer hospitals, to which the tables of a cohort are dealt in turn.
+func merged(c *Cohort, names ...string) *Cohort {
+	fewer := &Cohort{Dictionary: c.Dictionary, Names: names}
+	for range names {
+		fewer.Tables = append(fewer.Tables, &table.Table{Dictionary: c.Dictionary, Columns: map[string][]float64{}})
 	}
-	return two
+	for i, rows := range c.Tables {
+		joint := fewer.Tables[i%len(names)]
+		joint.Rows += rows.Rows
+		for name, values := range rows.Columns {
+			joint.Columns[name] = slices.Concat(joint.Columns[name], values)
+		}
+	}
+	return fewer
 }
 
 // TestTwoNodesAnswerAsR runs two real nodes, each with the patients of two of heart's hospitals. They arrive at R's figures on
@@ -37,7 +37,7 @@ func TestTwoNodesAnswerAsR(t *testing.T) {
 
 	c := cases.Read(t, "heart-odds-ratios")
 	four := cohortOf(t, c.Data)
-	two := twoOf(four)
+	two := merged(four, "alps", "plains")
 	q, err := analysis.Ask(c.Ask[0], analysis.Context{Dictionary: two.Dictionary, Exact: true, Coefficients: true})
 	require.NoError(t, err)
 	sums, err := analysis.Ask(c.Ask[0], analysis.Context{Dictionary: four.Dictionary, Exact: true})

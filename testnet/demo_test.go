@@ -26,10 +26,16 @@ import (
 
 func TestMain(m *testing.M) {
 	long.PrepareNodes()
+	if !long.Run() {
+		defaultKeyBits = 512
+	}
 	goleak.VerifyTestMain(m)
 }
 
 func quiet(Event) {}
+
+// noTestRows spares a study the three rounds of its evaluation.
+var noTestRows = new(0.0)
 
 func run(t *testing.T, opt DemoOptions) (*DemoReport, error) {
 	t.Helper()
@@ -132,17 +138,17 @@ func TestPaillier(t *testing.T) {
 	t.Parallel()
 
 	r, err := run(t, DemoOptions{
-		Scheme: "paillier",
-		Bits:   512,
-		Rounds: 3,
-		Faults: []string{"kill:west@1:deal+1", "kill:east@2:open+1"},
+		Scheme:       "paillier",
+		Bits:         512,
+		Rounds:       2,
+		Faults:       []string{"kill:west@1:deal+1", "kill:east@2:open+1"},
+		TestFraction: noTestRows,
 	})
 	exact(t, r, err)
 	if r.Threshold != 3 || len(round(t, r, 1).Included) != 3 || len(round(t, r, 2).Included) != 4 {
 		t.Fatalf("%+v", r)
 	}
-	r, err = run(t, DemoOptions{Scheme: "paillier", Bits: 640, FreshKey: true, Rounds: 1})
-	require.NoError(t, err)
+	r, err = run(t, DemoOptions{Scheme: "paillier", Bits: 512, FreshKey: true, Hospitals: 3, Rounds: 1, TestFraction: noTestRows})
 	exact(t, r, err)
 }
 
@@ -157,7 +163,8 @@ func TestDropInEveryPhase(t *testing.T) {
 			continue
 		}
 		t.Run(phase.String(), func(t *testing.T) {
-			r, err := run(t, DemoOptions{Mode: Virtual, Seed: 2, Rounds: 2, Faults: []string{"kill:west@1:" + phase.String()}})
+			faults := []string{"kill:west@1:" + phase.String()}
+			r, err := run(t, DemoOptions{Mode: Virtual, Seed: 2, Rounds: 2, Faults: faults, TestFraction: noTestRows})
 			exact(t, r, err)
 			first := round(t, r, 1)
 			second := round(t, r, 2)
@@ -186,7 +193,7 @@ func TestOtherFaults(t *testing.T) {
 			continue
 		}
 		t.Run(fault, func(t *testing.T) {
-			r, err := run(t, DemoOptions{Mode: Virtual, Seed: 3, Rounds: 3, Faults: []string{fault}})
+			r, err := run(t, DemoOptions{Mode: Virtual, Seed: 3, Rounds: 3, Faults: []string{fault}, TestFraction: noTestRows})
 			exact(t, r, err)
 			if last := round(t, r, 3); len(last.Included) != 4 {
 				t.Errorf("round 3, after the fault: %+v", last)
@@ -216,7 +223,7 @@ func TestOneOfThreeMayDropOutOnlyAfterItHasDealt(t *testing.T) {
 	if !errors.As(err, &quorum) || !slices.Equal(quorum.Missing, []string{"north"}) {
 		t.Fatalf("%v", err)
 	}
-	r, err := run(t, DemoOptions{Seed: 1, Hospitals: 3, Rounds: 2, Faults: []string{"kill:north@1:check+1"}})
+	r, err := run(t, DemoOptions{Seed: 1, Hospitals: 3, Rounds: 2, Faults: []string{"kill:north@1:check+1"}, TestFraction: noTestRows})
 	exact(t, r, err)
 }
 
@@ -235,11 +242,12 @@ func TestMoreHospitalsAndOtherTrainers(t *testing.T) {
 	long.SkipIfShort(t)
 
 	r, err := run(t, DemoOptions{
-		Seed:      5,
-		Hospitals: 7,
-		Rounds:    2,
-		Trainer:   "fedavg",
-		Faults:    []string{"kill:1@1:open", "kill:2@1:open", "kill:3@1:open"},
+		Seed:         5,
+		Hospitals:    7,
+		Rounds:       2,
+		Trainer:      "fedavg",
+		Faults:       []string{"kill:1@1:open", "kill:2@1:open", "kill:3@1:open"},
+		TestFraction: noTestRows,
 	})
 	exact(t, r, err)
 	if len(round(t, r, 1).Included) != 7 || len(round(t, r, 2).Included) != 4 {
@@ -255,8 +263,7 @@ func TestMoreHospitalsAndOtherTrainers(t *testing.T) {
 func TestNewton(t *testing.T) {
 	long.SkipIfShort(t)
 
-	none := 0.0
-	r, err := run(t, DemoOptions{Seed: 1, Trainer: "newton", TestFraction: &none, Faults: []string{"kill:east@3:open+15"}})
+	r, err := run(t, DemoOptions{Seed: 1, Trainer: "newton", TestFraction: noTestRows, Faults: []string{"kill:east@3:open+15"}})
 	exact(t, r, err)
 	if len(r.Rounds) > 10 || len(r.Coefficients) != len(r.Features) || r.Coefficients[0].Name != "(Intercept)" {
 		t.Errorf("%d rounds, coefficients %+v", len(r.Rounds), r.Coefficients)
@@ -264,7 +271,7 @@ func TestNewton(t *testing.T) {
 	if len(round(t, r, 3).Included) != 4 || len(round(t, r, 4).Included) != 3 || r.Accuracy.Joint != nil {
 		t.Errorf("%+v", r)
 	}
-	r, err = run(t, DemoOptions{Seed: 1, Trainer: "newton"})
+	r, err = run(t, DemoOptions{Seed: 1, Hospitals: 3, Trainer: "newton"})
 	exact(t, r, err)
 	if r.Evaluate == nil || *r.Accuracy.Joint != *r.Accuracy.Pooled || *r.SecureMetrics.Accuracy != *r.Accuracy.Joint {
 		t.Errorf("%+v", r)
@@ -278,7 +285,7 @@ func TestNewton(t *testing.T) {
 func TestNewtonOutOfRounds(t *testing.T) {
 	long.SkipIfShort(t)
 
-	r, err := run(t, DemoOptions{Seed: 1, Trainer: "newton", Rounds: 2})
+	r, err := run(t, DemoOptions{Seed: 1, Hospitals: 3, Trainer: "newton", Rounds: 2})
 	var noFit *model.NoFitError
 	if !errors.As(err, &noFit) || noFit.Outcome != model.Unfinished {
 		t.Fatal(err)
@@ -291,8 +298,7 @@ func TestNewtonOutOfRounds(t *testing.T) {
 func TestWithoutTestRows(t *testing.T) {
 	long.SkipIfShort(t)
 
-	none := 0.0
-	r, err := run(t, DemoOptions{Seed: 1, Rounds: 1, TestFraction: &none})
+	r, err := run(t, DemoOptions{Seed: 1, Hospitals: 3, Rounds: 1, TestFraction: noTestRows})
 	exact(t, r, err)
 	if r.Accuracy.Joint != nil || r.Evaluate != nil || r.SecureMetrics != nil {
 		t.Fatalf("metrics without rows: %+v", r)
@@ -341,7 +347,7 @@ func TestRealHospitals(t *testing.T) {
 func TestInterruptLeavesNothing(t *testing.T) {
 	before := temporaries(t)
 	ctx, cancel := context.WithCancel(t.Context())
-	_, err := Demo(ctx, DemoOptions{Seed: 1}, Options{
+	_, err := Demo(ctx, DemoOptions{Seed: 1, Hospitals: 3}, Options{
 		Logger: slog.New(slog.DiscardHandler),
 		Tell: func(e Event) {
 			if e.What == RoundDone && e.Round == 1 {

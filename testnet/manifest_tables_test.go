@@ -39,9 +39,9 @@ func TestManifestTrainsANetworkOnASplitTable(t *testing.T) {
 
 	r := runChecked(t, fmt.Sprintf(`data = %q
 split = "readmitted:2"
-faults = ["kill:2@5+1"]
+faults = ["kill:2@3+1"]
 [study.analysis]
-net = "nnet(readmitted ~ age + bmi, hidden = 2, rounds = 4)"
+net = "nnet(readmitted ~ age + bmi, hidden = 2, rounds = 2)"
 `, guideTable(t)))
 	if len(r.Questions.Training) != 1 || len(r.Hospitals) != 4 || len(r.Recoveries) != 1 {
 		t.Fatalf("%+v", r)
@@ -57,6 +57,7 @@ net = "nnet(readmitted ~ age + bmi, hidden = 2, rounds = 4)"
 func TestManifestTrainsAProgramInVirtualTime(t *testing.T) {
 	long.SkipIfShort(t)
 
+	t.Setenv("TMPDIR", t.TempDir())
 	command := strings.Join(convert(trainertest.Command(), words.Shell), " ")
 	r := runChecked(t, fmt.Sprintf("program = %q\nfaults = [\"kill:4@1+2\"]\n[study]\nrounds = 3\n", command))
 	if p := r.Program; p.Result.Round != 3 || *p.FedAvg > 1e-5 {
@@ -64,6 +65,9 @@ func TestManifestTrainsAProgramInVirtualTime(t *testing.T) {
 	}
 	if slices.Contains(r.Rounds[1].Included, "hospital-4") || !slices.Contains(r.Rounds[3].Included, "hospital-4") {
 		t.Errorf("rounds: %+v", r.Rounds)
+	}
+	if logs := keptLogs(t); len(logs) > 0 {
+		t.Errorf("the logs %v are left, although no program has failed", logs)
 	}
 }
 

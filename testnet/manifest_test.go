@@ -34,6 +34,9 @@ func write(t *testing.T, manifest string, others map[string]string) string {
 
 const study4 = "hospitals = 4\n[study]\ntask = \"synthetic\"\nrounds = 2\n"
 
+// untested is the key of a study that spares it the three rounds of its evaluation.
+const untested = "test_fraction = 0\n"
+
 // Every mistake leads to an error that names the file and the line, and says what to write.
 func TestManifestMistakes(t *testing.T) {
 	for _, c := range []struct {
@@ -121,7 +124,7 @@ func TestManifestWithItsOwnFiles(t *testing.T) {
 
 	task, _ := model.EmbeddedFile("synthetic")
 	files := map[string]string{"mine.toml": strings.Replace(string(task), `name = "synthetic"`, `name = "mine"`, 1)}
-	manifest := "name = \"own\"\nfaults = [\"kill:beta@1:open+1\"]\n[study]\ntask = \"mine.toml\"\nrounds = 2\n"
+	manifest := "name = \"own\"\nfaults = [\"kill:beta@1:open+1\"]\n[study]\ntask = \"mine.toml\"\nrounds = 2\n" + untested
 	for i, name := range []string{"alpha", "beta", "gamma"} {
 		table, err := model.SyntheticTable(9, i, 3)
 		require.NoError(t, err)
@@ -156,12 +159,20 @@ func TestExampleManifests(t *testing.T) {
 			}
 			r, err := Run(t.Context(), file, Sim, silent())
 			require.NoError(t, err)
-			again, err := Run(t.Context(), file, Sim, silent())
-			if err != nil || !slices.Equal(again.Timeline, r.Timeline) {
-				t.Errorf("equal seeds give different runs: %v", err)
-			}
 			passed(t, r)
 		})
+	}
+}
+
+func TestEqualSeedsGiveEqualSimulations(t *testing.T) {
+	faults := `faults = ["kill:north@1:open+1", "lossy:south@1:commit+1", "pause:east@2:deal+1"]` + "\n"
+	file := write(t, faults+study4+"[links]\nlatency = \"30ms\"\nloss = 0.01\n", nil)
+	first, err := Run(t.Context(), file, Sim, silent())
+	require.NoError(t, err)
+	again, err := Run(t.Context(), file, Sim, silent())
+	require.NoError(t, err)
+	if !slices.Equal(again.Timeline, first.Timeline) {
+		t.Errorf("the timeline is %v, want %v", again.Timeline, first.Timeline)
 	}
 }
 
@@ -193,7 +204,7 @@ func passed(t *testing.T, r *Report) {
 func TestModesAgree(t *testing.T) {
 	long.SkipIfShort(t)
 
-	file := write(t, study4, nil)
+	file := write(t, study4+untested, nil)
 	var weights [][]float64
 	for _, mode := range []string{Virtual, Sim} {
 		r, err := Run(t.Context(), file, mode, silent())
@@ -201,7 +212,7 @@ func TestModesAgree(t *testing.T) {
 		passed(t, r)
 		weights = append(weights, r.Weights)
 	}
-	r, err := run(t, DemoOptions{Seed: 0, Rounds: 2, Faults: []string{"duplicate:1@1:deal+1"}})
+	r, err := run(t, DemoOptions{Seed: 0, Rounds: 2, Faults: []string{"duplicate:1@1:deal+1"}, TestFraction: noTestRows})
 	exact(t, r, err)
 	for _, other := range weights {
 		if !slices.Equal(other, r.Weights) {

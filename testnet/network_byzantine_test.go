@@ -45,7 +45,7 @@ func TestByzantineHospitals(t *testing.T) {
 				manifest := fmt.Sprintf("hospitals = %d\ntolerate_liars = 1\ntolerate_dropouts = %d\nfaults = [\"%s\"]\n[study]\n"+
 					"task = \"synthetic\"\nrounds = 3\nscheme = %q\n",
 					c.n, dropouts, strings.Join(c.faults, `", "`), c.scheme)
-				r, err := Run(t.Context(), write(t, manifest, nil), mode, silent())
+				r, err := Run(t.Context(), write(t, manifest+untested, nil), mode, silent())
 				require.NoError(t, err)
 				if r.AggregateError != 0 || len(r.Rounds) != 3 || r.Liars != 1 {
 					t.Errorf("%+v", r.DemoReport)
@@ -97,7 +97,7 @@ func TestFalseUpdateEndsTheStudy(t *testing.T) {
 func TestDemoWithByzantineHospitals(t *testing.T) {
 	long.SkipIfShort(t)
 
-	r, err := Demo(t.Context(), DemoOptions{Hospitals: 4, Rounds: 2, Faults: []string{"equivocate:2@1:commit"}}, silent())
+	r, err := Demo(t.Context(), DemoOptions{Hospitals: 4, Rounds: 2, Faults: []string{"equivocate:2@1:commit"}, TestFraction: noTestRows}, silent())
 	require.NoError(t, err)
 	if r.Scheme != protocol.SchemeMasked || r.Liars != 1 || r.Named["south"] == 0 {
 		t.Errorf("%+v", r)

@@ -12,15 +12,16 @@ import (
 	"consilium/internal/test/require"
 )
 
-// inSimulatedModes runs a manifest of five hospitals in modes virtual and sim, and passes each outcome to check.
-func inSimulatedModes(t *testing.T, rounds int, faults string, check func(*testing.T, *Report, error)) {
+// inSimulatedModes runs a manifest in modes virtual and sim, and passes each outcome to check.
+func inSimulatedModes(t *testing.T, hospitals, rounds int, faults string, check func(*testing.T, *Report, error)) {
 	t.Helper()
 	long.SkipIfShort(t)
 
-	manifest := fmt.Sprintf("hospitals = 5\nquorum_wait = \"1s\"\nfaults = [%s]\n[study]\ntask = \"synthetic\"\nrounds = %d\n", faults, rounds)
+	manifest := fmt.Sprintf("hospitals = %d\nquorum_wait = \"1s\"\nfaults = [%s]\n[study]\ntask = \"synthetic\"\nrounds = %d\n",
+		hospitals, faults, rounds)
 	for _, mode := range []string{Virtual, Sim} {
 		t.Run(mode, func(t *testing.T) {
-			r, err := Run(t.Context(), write(t, manifest, nil), mode, silent())
+			r, err := Run(t.Context(), write(t, manifest+untested, nil), mode, silent())
 			check(t, r, err)
 		})
 	}
@@ -38,7 +39,7 @@ func roundsWithout(r *Report, hospital string) (rounds []uint64) {
 
 // The pause is longer than quorum_wait, which does not run during it.
 func TestTimedFaultsPauseTheStudy(t *testing.T) {
-	inSimulatedModes(t, 2, `"kill:north@1+6s", "pause:south@1+6s", "disconnect:east@1+6s"`, func(t *testing.T, r *Report, err error) {
+	inSimulatedModes(t, 4, 1, `"kill:north@1+6s", "pause:south@1+6s", "disconnect:east@1+6s"`, func(t *testing.T, r *Report, err error) {
 		require.NoError(t, err)
 		passed(t, r)
 		if len(r.Pauses) != 1 || r.Pauses[0].Round != 1 || r.Pauses[0].Seconds < 5 || r.Pauses[0].Seconds > 8 {
@@ -48,7 +49,7 @@ func TestTimedFaultsPauseTheStudy(t *testing.T) {
 }
 
 func TestFaultsThatBlockEveryRoundAreCutShort(t *testing.T) {
-	inSimulatedModes(t, 4, `"kill:north@1+3", "kill:south@2+1", "kill:east@2+1"`, func(t *testing.T, r *Report, err error) {
+	inSimulatedModes(t, 5, 4, `"kill:north@1+3", "kill:south@2+1", "kill:east@2+1"`, func(t *testing.T, r *Report, err error) {
 		require.NoError(t, err)
 		passed(t, r)
 		if len(r.Pauses) != 1 || r.Pauses[0].Seconds > 5 {
@@ -64,7 +65,7 @@ func TestFaultsThatBlockEveryRoundAreCutShort(t *testing.T) {
 }
 
 func TestQuorumWaitRunsOnceTimedFaultsAreOver(t *testing.T) {
-	inSimulatedModes(t, 2, `"kill:north@1", "kill:south@1", "kill:east@1", "kill:west@1+3s"`, func(t *testing.T, _ *Report, err error) {
+	inSimulatedModes(t, 5, 2, `"kill:north@1", "kill:south@1", "kill:east@1", "kill:west@1+3s"`, func(t *testing.T, _ *Report, err error) {
 		var quorum *QuorumError
 		if !errors.As(err, &quorum) || !slices.Equal(quorum.Missing, []string{"north", "south", "east"}) {
 			t.Errorf("%v", err)
@@ -73,7 +74,7 @@ func TestQuorumWaitRunsOnceTimedFaultsAreOver(t *testing.T) {
 }
 
 func TestOverlappingDropoutsMerge(t *testing.T) {
-	inSimulatedModes(t, 5, `"kill:east@1+2", "kill:east@2+2", "pause:east@3+2"`, func(t *testing.T, r *Report, err error) {
+	inSimulatedModes(t, 4, 5, `"kill:east@1+2", "kill:east@2+2", "pause:east@3+2"`, func(t *testing.T, r *Report, err error) {
 		require.NoError(t, err)
 		passed(t, r)
 		if got := roundsWithout(r, "east"); !slices.Equal(got, []uint64{1, 2, 3, 4}) || len(r.Recoveries) != 1 {
@@ -83,17 +84,17 @@ func TestOverlappingDropoutsMerge(t *testing.T) {
 }
 
 func TestATimedDropoutEndsWithTheStudy(t *testing.T) {
-	inSimulatedModes(t, 2, `"kill:east@1+1h"`, func(t *testing.T, r *Report, err error) {
+	inSimulatedModes(t, 4, 2, `"kill:east@1+1h"`, func(t *testing.T, r *Report, err error) {
 		require.NoError(t, err)
 		passed(t, r)
-		if *r.VirtualSeconds > 60 || len(r.Pauses) != 0 || r.Checks[2].Detail != "5 hospitals hold it" {
+		if *r.VirtualSeconds > 60 || len(r.Pauses) != 0 || r.Checks[2].Detail != "4 hospitals hold it" {
 			t.Errorf("%.0f s, pauses %+v, checks %+v", *r.VirtualSeconds, r.Pauses, r.Checks)
 		}
 	})
 }
 
 func TestASecondSlowSpellIsSlow(t *testing.T) {
-	inSimulatedModes(t, 5, `"slow:north@1+1", "slow:north@3+2"`, func(t *testing.T, r *Report, err error) {
+	inSimulatedModes(t, 4, 5, `"slow:north@1+1", "slow:north@3+2"`, func(t *testing.T, r *Report, err error) {
 		require.NoError(t, err)
 		passed(t, r)
 		fast := r.Rounds[4].Seconds

@@ -20,6 +20,7 @@ faults = [
 [study]
 task = "synthetic"
 rounds = 6
+test_fraction = 0
 [links]
 latency = "30ms"
 bandwidth = "20mbit"
@@ -43,7 +44,7 @@ func TestVirtualLinks(t *testing.T) {
 		if len(took) > 0 && !some() { // one of the two that are slower
 			continue
 		}
-		r, err := Run(t.Context(), write(t, study4+"[links]\n"+links+"\n", nil), Virtual, silent())
+		r, err := Run(t.Context(), write(t, study4+untested+"[links]\n"+links+"\n", nil), Virtual, silent())
 		require.NoError(t, err)
 		took[links] = r.Rounds[1].Seconds
 	}

@@ -33,44 +33,39 @@ func TestLowRankGradientsUnderEveryScheme(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	exact := trainWithRestart(t, "shamir", 40, 60, trainer.Settings{})
-	low := trainWithRestart(t, "shamir", 40, 60, trainer.Settings{Rank: 4})
-	if d := relativeDistance(t, low, exact); !(d > 0 && d <= 0.05) {
-		t.Errorf("the model is %.2g from that of exact sums, want more than 0 and at most 0.05", d)
-	}
-	others := []string{"masked"}
-	if long.Run() {
-		others = append(others, "paillier")
-	}
-	for _, scheme := range others {
-		if !bytes.Equal(trainWithRestart(t, scheme, 40, 60, trainer.Settings{Rank: 4}), low) {
-			t.Errorf("%s gives another model than shamir", scheme)
+	exact := trainWithRestart(t, "shamir", trainer.Settings{})
+	t.Run("32 bits", func(t *testing.T) {
+		schemes := []string{"shamir", "masked"}
+		if long.Run() {
+			schemes = append(schemes, "paillier")
 		}
-	}
+		compressesAlike(t, schemes, trainer.Settings{Rank: 4}, exact, 0.05)
+	})
+	t.Run("8 bits", func(t *testing.T) {
+		schemes := []string{"masked"}
+		if long.Run() {
+			schemes = append(schemes, "shamir", "paillier")
+		}
+		compressesAlike(t, schemes, trainer.Settings{Rank: 16, Bits: 8}, exact, 0.1)
+	})
 }
 
-func TestEightBitProjectionsUnderEveryScheme(t *testing.T) {
-	long.SkipIfShort(t)
-	t.Parallel()
-
-	both := trainer.Settings{Rank: 16, Bits: 8}
-	exact := trainWithRestart(t, "masked", 96, 160, trainer.Settings{})
-	low := trainWithRestart(t, "masked", 96, 160, both)
-	if d := relativeDistance(t, low, exact); !(d > 0 && d <= 0.1) {
-		t.Errorf("the model is %.2g from that of exact sums, want more than 0 and at most 0.1", d)
+// compressesAlike checks that all schemes give one model, within a relative distance of the exact one.
+func compressesAlike(t *testing.T, schemes []string, compression trainer.Settings, exact []byte, limit float64) {
+	low := trainWithRestart(t, schemes[0], compression)
+	if d := relativeDistance(t, low, exact); !(d > 0 && d <= limit) {
+		t.Errorf("the model is %.2g from that of exact sums, want more than 0 and at most %v", d, limit)
 	}
-	if !long.Run() {
-		return
-	}
-	for _, scheme := range []string{"shamir", "paillier"} {
-		if !bytes.Equal(trainWithRestart(t, scheme, 96, 160, both), low) {
-			t.Errorf("%s gives another model than masked", scheme)
+	for _, scheme := range schemes[1:] {
+		if !bytes.Equal(trainWithRestart(t, scheme, compression), low) {
+			t.Errorf("%s gives another model than %s", scheme, schemes[0])
 		}
 	}
 }
 
 // trainWithRestart returns a matrix after six steps, of which a killed hospital misses the third.
-func trainWithRestart(t *testing.T, scheme string, rows, columns int, compression trainer.Settings) []byte {
+func trainWithRestart(t *testing.T, scheme string, compression trainer.Settings) []byte {
+	const rows, columns = 96, 160
 	o := programAt("", map[string]any{"values": rows * columns, "rows": rows, "withoutMetrics": true})
 	o.Scheme = scheme
 	o.Rounds = 6

@@ -74,6 +74,12 @@ func TestAPrivateProgramSurvivesADropoutUnderEveryScheme(t *testing.T) {
 				t.Errorf("no hospital has left and come back: %+v", r.Rounds)
 			}
 
+			// Without slices, or under shamir, each of four hospitals would send three vectors of 64-bit words.
+			vectors := float64(r.Rounds[1].BytesStream) / float64(4*8*values)
+			if scheme == "auto" && (r.Scheme != "masked" || vectors < 1.4 || vectors > 2) {
+				t.Errorf("under %s a hospital sends %.2f vectors, want 1.5 under masked", r.Scheme, vectors)
+			}
+
 			weights := make([]float32, values)
 			_, err = binary.Decode(r.Result.Model, binary.LittleEndian, weights)
 			require.NoError(t, err)
@@ -113,21 +119,5 @@ func TestAPrivateDemonstrationSaysWhatItCost(t *testing.T) {
 func TestADemoClaimsNoPrivacyThatDoesNotHold(t *testing.T) {
 	if text, want := (&TrainPrivacy{Epsilon: 3, isVoid: true}).Text(), "No differential privacy"; !strings.HasPrefix(text, want) {
 		t.Errorf("got %v, want it to begin with %q", text, want)
-	}
-}
-
-// Without slices, or under shamir, each of four hospitals would send three vectors of 64-bit words.
-func TestLargePrivateModelIsSummedInMaskedSlices(t *testing.T) {
-	long.SkipIfShort(t)
-	t.Parallel()
-
-	o := privateProgram(t, defaults.LargeModel)
-	o.Rounds = 1
-	r, err := train(t.Context(), o, quietOptions())
-	require.NoError(t, err)
-
-	step := r.Rounds[1]
-	if vectors := float64(step.BytesStream) / (4 * 8 * defaults.LargeModel); r.Scheme != "masked" || vectors < 1.4 || vectors > 2 {
-		t.Errorf("under %s a hospital sends %.2f vectors, want 1.5 under masked", r.Scheme, vectors)
 	}
 }

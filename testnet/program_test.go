@@ -41,13 +41,13 @@ func programAt(how string, more map[string]any) TrainOptions {
 func TestOneProgramFails(t *testing.T) {
 	long.SkipIfShort(t)
 
-	t.Setenv("TMPDIR", t.TempDir()) // what failed programs wrote stays
 	kinds := []string{"sleeps", "dies", "prints", "garbage", "shape", "much", "nan", "fails"}
 	if !long.Run() {
 		kinds = kinds[1:2] // package trainer has them all
 	}
 	for _, how := range kinds {
 		t.Run(how, func(t *testing.T) {
+			t.Setenv("TMPDIR", t.TempDir())
 			o := programAt(how, map[string]any{"from": 2})
 			o.Wait = 3 * time.Second
 			r, err := Train(t.Context(), o, quietOptions())
@@ -61,24 +61,22 @@ func TestOneProgramFails(t *testing.T) {
 			if r.Result.Round != 3 || *r.FedAvg > 1e-5 {
 				t.Errorf("%d rounds, %v from FedAvg", r.Result.Round, *r.FedAvg)
 			}
+			if logs := keptLogs(t); len(logs) != 1 {
+				t.Errorf("the logs %v are left, want one", logs)
+			}
 		})
 	}
 }
 
-// The program's output is where people are told to look, also when the others have ended the study. If a study fails, people read
-// the output of the hospital that failed.
-func TestErrorNamesTheFailedHospitals(t *testing.T) {
-	long.SkipIfShort(t)
+// keptLogs returns the files in TMPDIR with the output of hospital 4's program. People are told to look there if it has failed.
+func keptLogs(t *testing.T) []string {
+	logs, err := filepath.Glob(filepath.Join(os.TempDir(), "consilium-programs-*", "hospital-4.log"))
+	require.NoError(t, err)
+	return logs
+}
 
-	for how, left := range map[string]int{"": 0, "nan": 1} {
-		dir := t.TempDir()
-		t.Setenv("TMPDIR", dir)
-		_, err := Train(t.Context(), programAt(how, nil), quietOptions())
-		require.NoError(t, err)
-		if logs, _ := filepath.Glob(filepath.Join(dir, "consilium-programs-*", "hospital-4.log")); len(logs) != left {
-			t.Errorf("%q: %d logs are left, want %d", how, len(logs), left)
-		}
-	}
+// If a study fails, people read the output of the hospital that failed.
+func TestErrorNamesTheFailedHospitals(t *testing.T) {
 	x := &programTraining{TrainOptions: programAt("", nil), dir: t.TempDir(), plain: reference.FedAvg{Failed: []protocol.Party{4}}}
 	for p := range x.Names {
 		require.NoError(t, os.WriteFile(x.log(protocol.Party(p+1)), []byte(x.Names[p]+" wrote"), 0o600))
@@ -106,7 +104,8 @@ func TestAllProgramsFail(t *testing.T) {
 
 	t.Setenv("TMPDIR", t.TempDir())
 	o := programAt("dies", nil)
-	o.Names = []string{"a4", "b4", "c4", "d4"}
+	o.Cohort = NoTables(3)
+	o.Names = []string{"a4", "b4", "c4"}
 	o.Program.Settings["everywhere"] = true
 	_, err := Train(t.Context(), o, quietOptions())
 	if want := "three rounds in a row have no sum"; err == nil || !strings.Contains(err.Error(), want) {

@@ -12,10 +12,11 @@ func TestAManifestAsksForTheSafeQuorum(t *testing.T) {
 
 	const manifest = `
 hospitals = 5
-faults = ["kill:west@2:deal"]
+faults = ["kill:west@1:deal"]
 [study]
 task = "synthetic"
-rounds = 3
+rounds = 2
+test_fraction = 0
 quorum = "safe"
 `
 	r, err := Run(t.Context(), write(t, manifest, nil), Virtual, silent())

@@ -83,7 +83,7 @@ func TestProgressOnATerminalKeepsOneLine(t *testing.T) {
 func TestProgressCountsTheRoundsOfANetwork(t *testing.T) {
 	long.SkipIfShort(t)
 
-	ward := cohortOf(t, "ward")
+	ward := merged(cohortOf(t, "ward"), "aachen", "bern", "chur")
 	q, err := analysis.Ask("nnet(died ~ age + sex, rounds = 3)", analysis.Context{Dictionary: ward.Dictionary, Exact: true})
 	require.NoError(t, err)
 

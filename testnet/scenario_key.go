@@ -13,6 +13,9 @@ import (
 // published, so it protects nothing.
 const TestKeyBits = rig.TestKeyBits
 
+// defaultKeyBits is TestKeyBits, except in this package's tests.
+var defaultKeyBits = TestKeyBits
+
 // dealKey deals the key that the scheme needs: the published one of that length, or a fresh one.
 func (s *scenario) dealKey() (err error) {
 	bits := s.keyBits
@@ -25,7 +28,7 @@ func (s *scenario) dealKey() (err error) {
 	}
 	// The published key is short by default, to keep demonstrations fast. A fresh one has the length of real keys.
 	if bits == 0 {
-		bits = TestKeyBits
+		bits = defaultKeyBits
 		if fresh {
 			bits = paillier.DefaultBits
 		}

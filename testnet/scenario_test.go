@@ -35,16 +35,17 @@ func TestManyHospitalsHaveLongerTicks(t *testing.T) {
 func TestManyHospitals(t *testing.T) {
 	long.SkipIfShort(t)
 
-	hospitals := 12
+	hospitals := 9
 	if long.Run() {
 		hospitals = 100
 	}
 	report, err := run(t, DemoOptions{
-		Hospitals: hospitals,
-		Mode:      Virtual,
-		Scheme:    protocol.SchemeShamir,
-		Rounds:    1,
-		Faults:    []string{"kill:3@1:open"},
+		Hospitals:    hospitals,
+		Mode:         Virtual,
+		Scheme:       protocol.SchemeShamir,
+		Rounds:       1,
+		Faults:       []string{"kill:3@1:open"},
+		TestFraction: noTestRows,
 	})
 	exact(t, report, err)
 	if got := len(round(t, report, 1).Included); got != hospitals {

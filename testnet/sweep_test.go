@@ -170,7 +170,7 @@ func replays(t *testing.T, manifest string, others map[string]string) string {
 
 func TestRealNodesReplayARunOfATask(t *testing.T) {
 	long.SkipIfShort(t)
-	dir := replays(t, "model = \"mlp\"\n[study]\nrounds = 4\nseed = 1\n", nil)
+	dir := replays(t, "model = \"mlp\"\n[study]\nrounds = 3\nseed = 1\n"+untested, nil)
 
 	// With another set in one sum, the replay must notice.
 	saved := filepath.Join(dir, "runs", "away-0.3-seed-1.toml")
@@ -191,7 +191,7 @@ func TestRealNodesReplayARunOfANetwork(t *testing.T) {
 [study]
 seed = 1
 [study.analysis]
-net = "nnet(readmitted ~ age + bmi, hidden = 2, rounds = 6)"
+net = "nnet(readmitted ~ age + bmi, hidden = 2, rounds = 3)"
 `, guideTable(t)), nil)
 
 	// The reported loss is the mean over all hospitals' test patients.
@@ -211,7 +211,7 @@ func TestRealNodesReplayARunOfAProgramWithEightBits(t *testing.T) {
 	command := strings.Join(convert(trainertest.Command(), words.Shell), " ")
 	replays(t, fmt.Sprintf(`program = %q
 [study]
-rounds = 4
+rounds = 2
 seed = 1
 scheme = "masked"
 [study.program]

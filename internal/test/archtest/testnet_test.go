@@ -17,7 +17,7 @@ var testnetParts = map[string][]string{
 	"reference": nil,
 	"rig":       {"input"},
 	"sim":       {"input"},
-	"cohort":    {"input", "rig"},
+	"cohort":    {"input"},
 	"standing":  {"input", "rig", "cohort"},
 	"live":      {"rig", "reference", "standing"},
 	"scale":     {"rig"},

@@ -1,4 +1,4 @@
-package cohort
+package testnet
 
 import (
 	"context"
@@ -15,14 +15,13 @@ import (
 	"consilium/paillier"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
-	"consilium/testnet/internal/input"
 	"consilium/testnet/internal/rig"
 )
 
-// Refusals checks a study as real hospitals with these tables would, and returns all their reasons to refuse it, such as their disclosure
-// rules. `demo --study` calls it before it rehearses the study. The check needs homes and a signed roster, which are made in a temporary
-// folder; no node starts. Members beyond the tables are helpers.
-func Refusals(ctx context.Context, s *study.Study, names, tables []string) error {
+// checkAsHospitals checks a study as real hospitals with these tables would, and returns all their reasons to refuse it, such as their
+// disclosure rules. `demo --study` calls it before it rehearses the study. The check needs homes and a signed roster, which are made in a
+// temporary folder; no node starts. Members beyond the tables are helpers.
+func checkAsHospitals(ctx context.Context, s *study.Study, names, tables []string) error {
 	dir, err := os.MkdirTemp("", "consilium-rehearsal-*")
 	if err != nil {
 		return err
@@ -41,10 +40,10 @@ func Refusals(ctx context.Context, s *study.Study, names, tables []string) error
 
 	r, err := rehearsalRoster(members, s.Scheme)
 	if err != nil {
-		return &input.Error{Cause: err}
+		return &InputError{Cause: err}
 	}
 	if _, err := s.Settle(r.Thresholds()); err != nil {
-		return &input.Error{Cause: err}
+		return &InputError{Cause: err}
 	}
 
 	var all []error
@@ -61,7 +60,7 @@ func Refusals(ctx context.Context, s *study.Study, names, tables []string) error
 	}
 
 	if all != nil {
-		return &input.Error{Cause: fmt.Errorf("hospitals with these tables would refuse %s:\n%w", s.Name, errors.Join(all...))}
+		return &InputError{Cause: fmt.Errorf("hospitals with these tables would refuse %s:\n%w", s.Name, errors.Join(all...))}
 	}
 	return nil
 }
