@@ -233,3 +233,15 @@ func TestEveryAcceptedExtensionIsSealedTo(t *testing.T) {
 		}
 	}
 }
+
+// Any 32 bytes are an X25519 point, so a Byzantine hospital can end the KEM's own key like an extension.
+func TestAKeyThatEndsLikeAnExtensionIsSealedTo(t *testing.T) {
+	const empty = "\x00\x00ratchet1"
+	p := newPair(t)
+	key := ratchet.KEMKey(p.describe().public)
+	public := slices.Concat(key[:len(key)-len(empty)], []byte(empty), []byte(empty))
+
+	require.NoError(t, identity.Sealer{}.CheckKey(public))
+	_, _, err := sealer(p.from, recipient).Seal(public, info)
+	require.NoError(t, err)
+}

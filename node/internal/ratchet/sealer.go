@@ -61,7 +61,7 @@ func (s Sealer) NewKey() (private, public []byte, err error) {
 
 // Seal returns a fresh key for a box to the peer, from their chain if the peer's tag names one of its next steps.
 func (s Sealer) Seal(public, info []byte) (encapsulation, key []byte, err error) {
-	public, tags := split(public)
+	_, tags := split(public) // the KEM removes the extension itself, once, as its CheckKey does
 	tag := entry(tags, s.chains.self, tagSize)
 	outbound := &s.chains.outbound[s.peer]
 	if tag == nil {
