@@ -26,16 +26,24 @@ func (f *Federation) Start(ctx context.Context) error { return startInTurn(ctx, 
 
 // startInTurn starts the first nodes together, and each further one when its predecessor has connected to those before.
 func startInTurn[N starter](ctx context.Context, nodes []N) error {
+	turns, stop := context.WithCancel(ctx) // a failed start ends the turns, but not the starts that are under way
+	defer stop()
+
 	errs := make([]error, len(nodes))
 	var all sync.WaitGroup
 	for i, n := range nodes {
 		if i >= startAtOnce {
-			awaitConnections(ctx, nodes[i-1], i-1)
+			awaitConnections(turns, nodes[i-1], i-1)
 		}
-		if errs[i] = ctx.Err(); errs[i] != nil {
+		if turns.Err() != nil {
+			errs[i] = ctx.Err()
 			break
 		}
-		all.Go(func() { errs[i] = n.Start(ctx) })
+		all.Go(func() {
+			if errs[i] = n.Start(ctx); errs[i] != nil {
+				stop()
+			}
+		})
 	}
 
 	all.Wait()

@@ -2,6 +2,7 @@ package standing
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -14,12 +15,13 @@ import (
 // fakeNode connects to everybody a second after its start, unless it is deaf.
 type fakeNode struct {
 	deaf    bool
+	failure error
 	started atomic.Pointer[time.Time]
 }
 
 func (n *fakeNode) Start(context.Context) error {
 	n.started.Store(new(time.Now()))
-	return nil
+	return n.failure
 }
 
 func (n *fakeNode) connections() int {
@@ -45,6 +47,23 @@ func TestManyNodesStartInTurn(t *testing.T) {
 		}
 		if want := []int{0, 0, 0, 0, 0, 0, 0, 0, 1, 2, 7, 8}; !slices.Equal(seconds, want) {
 			t.Errorf("the nodes start after %v seconds, want %v", seconds, want)
+		}
+	})
+}
+
+func TestAFailedStartEndsTheTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		want := errors.New("the port is taken")
+		nodes := []*fakeNode{{failure: want}}
+		for range 11 {
+			nodes = append(nodes, &fakeNode{})
+		}
+
+		if err := startInTurn(t.Context(), nodes); !errors.Is(err, want) {
+			t.Errorf("got %v, want %v", err, want)
+		}
+		if nodes[startAtOnce].started.Load() != nil {
+			t.Error("a later node has started, want none")
 		}
 	})
 }
