@@ -36,6 +36,20 @@ func (h *Hospital) VersionOf(p protocol.Party) string {
 	return ReadableVersion(strings.TrimPrefix(fmt.Sprint(agent), agentPrefix))
 }
 
+// LastVersionOf returns the version that a hospital ran when this node last saw it, or "" if it has not seen it since its own start.
+func (h *Hospital) LastVersionOf(p protocol.Party) string {
+	h.peers.mu.Lock()
+	last := h.peers.versions[p]
+	h.peers.mu.Unlock()
+
+	version := h.VersionOf(p)
+	if version == "" || version == last {
+		return last
+	}
+	h.checkVersion(p) // which remembers it, also if the hospital leaves before the next dial
+	return version
+}
+
 // versionsOf returns the versions of all connected hospitals, by name.
 func (h *Hospital) versionsOf() map[string]string {
 	all := map[string]string{}

@@ -206,6 +206,16 @@ func (s badSealer) Seal(public, info []byte) (encapsulation, key []byte, err err
 	return encapsulation, key, err
 }
 
+// Between forwards the optional method of a pairwise sealer.
+func (s badSealer) Between(peer protocol.Party) protocol.Sealer {
+	if pairwise, ok := s.Sealer.(interface {
+		Between(protocol.Party) protocol.Sealer
+	}); ok {
+		s.Sealer = pairwise.Between(peer)
+	}
+	return s
+}
+
 // corruptedSource flips a bit in the last byte of every chunk.
 type corruptedSource struct{ protocol.Source }
 

@@ -86,7 +86,6 @@ type others struct {
 	present      []presence
 	backOffs     []backOff
 	lastIncluded protocol.Set    // in the latest sum that was not optional
-	knowRatchet  protocol.Set    // see allKnowRatchet
 	reached      []uint64        // the round that each has reported
 	differing    []protocol.Hash // each one's description of this round, if it differs
 	lastExchange time.Time       // when tick last started one
@@ -390,7 +389,7 @@ func (n *Node) roundConfig(d protocol.Description, scheme protocol.Scheme) (prot
 	cfg.Description = d
 	cfg.Self = n.hospital.Self
 	cfg.Signer = n.hospital.Signer
-	cfg.Sealer = n.newSealer()
+	cfg.Sealer = n.newSealer(d)
 	cfg.Random = rand.Reader
 	cfg.Spool = n.spool
 

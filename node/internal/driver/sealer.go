@@ -13,22 +13,21 @@ import (
 const minRatchetParties = 20
 
 // newSealer returns the sealer of the next round.
-func (n *Node) newSealer() ratchet.Sealer {
+func (n *Node) newSealer(d protocol.Description) ratchet.Sealer {
+	hasBoxes := d.Scheme != protocol.SchemePaillier
 	isLarge := n.hospital.Parties() >= minRatchetParties || n.cfg.ratchets
-	return n.chains.Sealer(identity.NewSealer(), isLarge && n.allKnowRatchet())
+	return n.chains.Sealer(identity.NewSealer(), hasBoxes && isLarge && n.allKnowRatchet())
 }
 
 // allKnowRatchet reports whether every other member ran 0.6.0 or later when it was last seen. An earlier release would take a key
 // with tags for evidence against its owner, even if it joined the study only in this round.
 func (n *Node) allKnowRatchet() bool {
 	for _, party := range n.hospital.Others() {
-		if version := n.hospital.VersionOf(party); knowsRatchet(version) {
-			n.knowRatchet.Add(party)
-		} else if version != "" {
-			n.knowRatchet = n.knowRatchet.Minus(protocol.NewSet(party))
+		if !knowsRatchet(n.hospital.LastVersionOf(party)) {
+			return false
 		}
 	}
-	return n.knowRatchet.Len() == n.hospital.Parties()-1
+	return true
 }
 
 func knowsRatchet(version string) bool {
