@@ -52,6 +52,12 @@ func (d *failureDetector) check(members protocol.Set) {
 	}
 }
 
+// checkAwaited checks the members whom a round awaits, or a sample if they are many. Such a round is slow rather than short of one
+// member, and pinging all would slow it further. Their own watchers still report those that have died.
+func (d *failureDetector) checkAwaited(members protocol.Set) {
+	d.check(watchedBy(d.hospital.Self, members))
+}
+
 // report tells all other connected members which ones are late. One of an earlier release refuses the stream, and watches everybody.
 func (d *failureDetector) report(late protocol.Set) {
 	h := d.hospital

@@ -45,10 +45,22 @@ func TestLargeFederationWatchesFewAndNamesTheDead(t *testing.T) {
 			}
 			return healthy
 		})
-		time.Sleep(30 * time.Second)
-		if got := packets.Load(); got > 14 {
-			t.Errorf("%d packets in 30 s on an idle connection that is not watched", got)
+		for _, c := range []struct {
+			awaited []string // by a round at hospital 1
+			pinged  bool
+		}{
+			{w.all[0].Roster.Names(w.all[0].Others()), false},
+			{[]string{"h3"}, true},
+		} {
+			require.NoError(t, w.all[0].Study(func(s *node.Status) { s.Waiting = c.awaited }))
+			packets.Store(0)
+			time.Sleep(30 * time.Second)
+			if got := packets.Load(); (got > 14) != c.pinged {
+				t.Errorf("while %v are awaited, an unwatched connection has %d packets in 30 s, want pings = %v", c.awaited, got, c.pinged)
+			}
+			w.all[0].EndStudy()
 		}
+		require.NoError(t, w.all[0].Study(func(*node.Status) {}))
 
 		// Hospital 2 reports everybody, and members that do not exist.
 		s, err := w.all[1].NewStream(t.Context(), 1, "/consilium/suspect/1")

@@ -156,7 +156,7 @@ func (h *Hospital) statusLoop() {
 		h.reloadMoves()
 		s := h.Status()
 		h.monitor.observe(s)
-		h.peers.detector.check(h.partiesNamed(s.Waiting))
+		h.peers.detector.checkAwaited(h.partiesNamed(s.Waiting))
 
 		h.writeStatus(s, replaceUnsynced)
 		select {
