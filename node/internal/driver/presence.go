@@ -11,8 +11,8 @@ import (
 // its network drops large messages or its training hangs, costs the others two rounds of waiting. In a training, backOff then takes over.
 type presence struct {
 	last uint64 // the latest round in which it counts as present
-	idle int    // rounds in which it has sent something since it last committed or dealt
-	next uint64 // the round after the latest of these
+	idle int    // rounds that awaited it and that it entered, since it last committed, dealt or was offline
+	next uint64 // the round after the latest that it has entered
 	done uint64 // the round after the latest for which it has sent a result
 
 	sitsOut uint64 // the round after the one that it has said it sits out
@@ -28,9 +28,12 @@ func (p *presence) observe(m protocol.Message) {
 		p.idle = 0
 		p.last = max(p.last, m.Round)
 	case m.Round >= p.next:
-		// It has entered a new round without committing or dealing. Only the first such round counts as presence.
+		// It has entered a new round. One that did not await it is not held against it, since it may have come too late to deal.
 		p.next = m.Round + 1
-		if p.idle++; p.idle == 1 {
+		if p.last+1 >= m.Round {
+			p.idle++
+		}
+		if p.idle < 2 {
 			p.last = max(p.last, m.Round)
 		}
 	}

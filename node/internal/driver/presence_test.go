@@ -95,6 +95,13 @@ func TestPresence(t *testing.T) {
 	if p.last != 100 {
 		t.Errorf("one that commits again was last there in round %d", p.last)
 	}
+
+	// It has crashed before its deal, and returns too late for the deals of two rounds.
+	hear(110, greeting, vote)
+	hear(112, greeting, vote)
+	if p.last != 112 {
+		t.Errorf("one that returns late was last there in round %d, want 112", p.last)
+	}
 }
 
 // When too few have an update the study ends after three rounds, everywhere alike.
