@@ -231,8 +231,12 @@ func (b *byzantineAgreement) decisionMessage() (Message, bool) {
 		}
 	}
 
-	// On the fast path all hospitals have attested the same list, so the attestation of hospital 1 serves as well as any.
-	return b.r.findMessage(1, b.attests.slot, func(content any) bool {
+	// On the fast path all members of the set have attested the same list, so the first one's attestation serves as well as any.
+	slot := b.attests.slot
+	if len(b.decided.Included) < b.r.t.Parties {
+		slot.View = pledgeView
+	}
+	return b.r.findMessage(b.decided.Included[0].Party, slot, func(content any) bool {
 		return slices.Equal(content.(attestPayload).Held, b.decided.Included)
 	})
 }

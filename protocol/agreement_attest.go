@@ -30,6 +30,9 @@ type attestations struct {
 	roots   [][]heldRoot         // by dealer: the inverse of latest
 	began   uint64               // tick of this hospital's latest attestation
 
+	pledges  []pledge // the distinct ones; honest hospitals have one
+	declined Set      // hospitals that have attested without a pledge
+
 	slicing *slicing // of the attested content, or nil
 }
 
@@ -55,6 +58,7 @@ func (a *attestations) record(m Message, p attestPayload) {
 	if m.Slot.View == 0 {
 		a.first[m.From] = append(a.first[m.From], firstAttestation{p.Held, m.payloadHash()})
 	}
+	a.recordPledge(m, p)
 
 	known := a.latest[m.From]
 	if known != nil && known.message.Slot.View >= m.Slot.View {
@@ -177,10 +181,12 @@ func (a *attestations) attest(p attestPayload, missing Set, overdue bool) error 
 	// The first attestation needs enough deals for a set, and few enough missing ones. A later one must not withdraw a claim, and must
 	// add something: a slice at once, or a deal after the deadline or as soon as others wait for it.
 	if last == nil {
-		if len(p.Held) < r.fewestToAttest() || missing.Len() > r.t.Parties-r.t.LeastHolders() || !overdue {
+		if len(p.Held) < a.fewestToAttest() || missing.Len() > r.t.Parties-r.t.LeastHolders() || !overdue {
 			return nil
 		}
-		if a.voted() || !r.cfg.admits(r.all) { // sequence number 0 would let others take the fast path
+		if a.mayPledge(p) {
+			slot.View = pledgeView
+		} else if a.voted() || !r.cfg.admits(r.all) { // sequence number 0 would let others take the fast path
 			slot.View = 1
 		}
 	} else {
@@ -189,7 +195,7 @@ func (a *attestations) attest(p attestPayload, missing Set, overdue bool) error 
 			r.tick-a.began < uint64(deadlines.Attest) && !a.othersAwait(p.Held)) {
 			return nil
 		}
-		if r.tick-a.began < uint64(last.message.Slot.View) {
+		if r.tick-a.began < uint64(last.message.Slot.View%pledgeView) {
 			return nil // rate limit: deals may arrive one by one, and everybody verifies each attestation
 		}
 		slot.View = last.message.Slot.View + 1
@@ -199,14 +205,14 @@ func (a *attestations) attest(p attestPayload, missing Set, overdue bool) error 
 	return r.broadcast(slot, p.encode())
 }
 
-// fewestToAttest returns how many deals a hospital must hold for its first attestation. An impatient round has to end when too few
-// remain for its own minimum. Hospitals that hold the deal of a dropout can agree to that only once the others have said that they
-// lack it: until then the set may look possible, or decided on the fast path.
-func (r *Round) fewestToAttest() int {
-	if r.cfg.Impatient {
-		return r.t.SmallestSet()
+// fewestToAttest returns how many deals a hospital must hold for its first attestation. A round has to end when too few remain for its
+// own minimum: an impatient one at once, and another by the vote that follows its stall. Hospitals that hold the deal of a dropout can
+// agree to that only once the others have said that they lack it: until then the set may look possible, or decided on the fast path.
+func (a *attestations) fewestToAttest() int {
+	if a.r.cfg.Impatient || a.voted() {
+		return a.r.t.SmallestSet()
 	}
-	return r.minSet
+	return a.r.minSet
 }
 
 // own returns this hospital's latest attestation, or nil.
@@ -241,6 +247,11 @@ func (a *attestations) othersAwait(held []partyHash) bool {
 // candidate if a slice has too few replicas, or if this hospital does not admit the set.
 func (a *attestations) candidate() (choice, bool) {
 	r := a.r
+	if p := a.lockingPledge(); p != nil {
+		holders := a.holdersOf(p.held)
+		return choice{Holders: holders, Included: p.held}, holders.Len() >= r.t.LeastHolders()
+	}
+
 	dealers := a.r.all
 	if a == r.attests {
 		dealers = dealers.Minus(r.disputed(true))

@@ -45,9 +45,12 @@ func (a *attestations) allowsFastPath() bool {
 	return d.Thresholds.Liars == 0 && !d.commitsFirst() && a.slicing == nil && (d.Packing <= 1 || !d.Thresholds.SafeQuorum)
 }
 
-// fastPathChoice returns the full set if the first attestations of all hospitals agree on it.
+// fastPathChoice returns the full set if the first attestations of all hospitals agree on it, or the set of a unanimous pledge.
 func (b *byzantineAgreement) fastPathChoice() (choice, bool) {
 	a := b.attests
+	if c, ok := a.unanimousPledge(); ok {
+		return c, true
+	}
 	if !a.allowsFastPath() || a.senders != b.r.all {
 		return choice{}, false
 	}
@@ -76,6 +79,10 @@ func (b *byzantineAgreement) actedOnAnother(id Hash) bool {
 // hospital must vote for nothing else: every other hospital has attested the same or is convicted, or none of the rest has attested
 // yet.
 func (a *attestations) possiblyDecided() (list []partyHash, locked bool) {
+	if p := a.lockingPledge(); p != nil {
+		return p.held, true
+	}
+
 	r := a.r
 	own := a.first[r.cfg.Self]
 	if !a.allowsFastPath() || len(own) == 0 || len(own[0].held) < r.t.Parties {
@@ -92,7 +99,7 @@ func (a *attestations) possiblyDecided() (list []partyHash, locked bool) {
 	return own[0].held, locked
 }
 
-// toExclude returns the convicted hospitals, whose deals are kept out of a set. It returns none while the full set may have been
+// toExclude returns the convicted hospitals, whose deals are kept out of a set. It returns none while a set may have been
 // decided on the fast path.
 func (a *attestations) toExclude() Set {
 	if _, locked := a.possiblyDecided(); locked {

@@ -36,7 +36,7 @@
 //   - message*: slots, payloads and their encoding, large bodies, and the validation of what arrives.
 //   - deal*: commitments, deals, their boxes, and complaints.
 //   - mask*: the phase that scheme masked adds, with its sliced sums and the adding before the opening.
-//   - agreement*: attestations, proposals, Tendermint, and the fast path.
+//   - agreement*: attestations, proposals, Tendermint, and the fast path with its pledges.
 //   - open*: the opening, the reconstruction of the sum, and its certificate.
 //   - evidence*: equivocation, the rule against censorship, and collecting and verifying [Evidence].
 //   - byzantine*: the messages of Byzantine parties, for simulators.

@@ -92,6 +92,9 @@ func (b *byzantineAgreement) objectsTo(c choice) bool {
 	if c.aborts() {
 		return !b.stalled() || !c.Holders.Within(r.abstained)
 	}
+	if b.attests.isLockedOn(c) {
+		return b.lacksBoxes(c)
+	}
 
 	if b.lacksBoxes(c) || b.censors(c) || !r.cfg.admits(c.set()) || b.attests == r.attests && c.set().And(r.disputed(false)) != (Set{}) {
 		return true
@@ -122,7 +125,7 @@ func (b *byzantineAgreement) censors(c choice) bool {
 	if b.passesOver(c) && !b.allHaveLed() {
 		return true
 	}
-	if c.presummed() {
+	if c.presummed() || b.attests.isLockedOn(c) {
 		return false
 	}
 
@@ -156,7 +159,7 @@ func (b *byzantineAgreement) allHaveLed() bool {
 // be answered, and while the choice omits an expected hospital and attestations are still outstanding.
 func (b *byzantineAgreement) premature(c choice) bool {
 	r := b.r
-	// own is the full set, which others may have decided on the fast path. A vote on another choice must wait. So must a vote on that
+	// own is the set that others may have decided on the fast path. A vote on another choice must wait. So must a vote on that
 	// set itself, if it includes a convicted hospital and too few of the others attest it.
 	if own, _ := b.attests.possiblyDecided(); own != nil && (!slices.Equal(own, c.Included) ||
 		c.set().And(r.convicted) != (Set{}) && b.attests.holdersOf(own).Minus(r.convicted).Len() < r.t.LeastHolders()) {

@@ -41,6 +41,10 @@ type Config struct {
 	// Impatient ends the round without a set as soon as the absent, barred and abstaining hospitals leave fewer than
 	// Description.Smallest. It is for a round whose retry needs fewer hospitals, and takes effect if a quorum sets it.
 	Impatient bool
+	// Expected is the set of the previous round's sum, or empty. If it lacks hospitals, and none of these takes part in this round,
+	// its members can decide on it without a vote. Releases up to 0.5.0 reject those messages as malformed, so it must be empty
+	// where they can take part.
+	Expected Set
 	// MinRate is the slowest line that the round waits for, in bytes a tick. While downloads advance (Ticked.Progress), a deadline
 	// for content is extended by up to the time that the content takes at this rate. With 0 all deadlines are fixed.
 	MinRate uint64

@@ -105,6 +105,10 @@ func (r *Round) Status() Status {
 		s.Training = r.training.Minus(r.committed)
 		s.Abstained = r.abstained
 	}
+
+	if members, present, awaited := r.awaitedPledgers(); awaited {
+		waiting(members, present, q)
+	}
 	return s
 }
 

@@ -134,6 +134,21 @@ func (s *Session) Recall(round uint64, posts []Message) {
 // Round returns the current round, or nil before the first.
 func (s *Session) Round() *Round { return s.current }
 
+// Expected returns Config.Expected for a round that is about to begin: the set of the sum just before it, if all other hospitals are
+// offline. While one of them is online the rounds vote, and so do not outrun a hospital that is catching up.
+func (s *Session) Expected(round uint64, offline Set) Set {
+	r := s.current
+	if r == nil || r.outcome == nil || r.cfg.Description.Round+1 != round {
+		return Set{}
+	}
+
+	last := NewSet(r.outcome.Included...)
+	if last.Or(offline) != r.all {
+		return Set{}
+	}
+	return last
+}
+
 // Step passes an event to its round. Errors are those of Round.Step.
 func (s *Session) Step(e Event) (Effects, error) {
 	if m, ok := e.(Received); ok && (s.current == nil || m.Message.Round != s.current.cfg.Description.Round) {

@@ -233,6 +233,7 @@ func (h *hospital) restoreRound() (*protocol.Round, error) {
 		Longest:     1, // so that a few thousand values are already fetched separately
 		AddFirst:    h.sim.opt.AddFirst,
 		Impatient:   impatient,
+		Expected:    h.session.Expected(d.Round, h.sim.disconnectedFrom(h)),
 		GoesOn:      func(protocol.Vector) bool { return !h.sim.over(d.Round+1, h.disk.state) },
 	}
 

@@ -246,12 +246,23 @@ func (s *sim) exchange(a, b *hospital) {
 	s.query(b, a)
 }
 
-// notAwaitedBy returns the hospitals that h need not wait for: those to which it has lost its connection, and those that have
-// returned and are still more than a round behind.
-func (s *sim) notAwaitedBy(h *hospital) protocol.Set {
+// disconnectedFrom returns the hospitals to which h knows that it has lost its connection.
+func (s *sim) disconnectedFrom(h *hospital) protocol.Set {
 	set := s.suspectedBy(h)
 	for _, other := range s.hospitals[1:] {
-		if other != h && (h.isMissed() || other.isMissed()) || other.disk.round+1 < h.disk.round {
+		if other != h && (h.isMissed() || other.isMissed()) {
+			set.Add(other.party)
+		}
+	}
+	return set
+}
+
+// notAwaitedBy returns the hospitals that h need not wait for: those that are disconnected, and those that have returned and are
+// still more than a round behind.
+func (s *sim) notAwaitedBy(h *hospital) protocol.Set {
+	set := s.disconnectedFrom(h)
+	for _, other := range s.hospitals[1:] {
+		if other.disk.round+1 < h.disk.round {
 			set.Add(other.party)
 		}
 	}

@@ -31,8 +31,7 @@ func (s twinSetting) playReplacement(t testing.TB, round uint64) (w *twinNetwork
 	return w, silent
 }
 
-// This is why only the full set has a fast path. With one for the bare quorum, the silent member could open that set here. Its peers
-// cannot tell this from its crash, and those who return lack its shares, so they would have to wait for ever or open a second set.
+// The quorum is not the expected set. If it were, the silent member could have opened it, and the others would await its return.
 func TestReturningHospitalsReplaceADealerThatFellSilentBeforeAttesting(t *testing.T) {
 	for _, name := range []string{protocol.SchemeShamir, protocol.SchemeMasked} {
 		for n := 4; n <= 7; n++ {

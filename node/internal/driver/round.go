@@ -392,6 +392,9 @@ func (n *Node) roundConfig(d protocol.Description, scheme protocol.Scheme) (prot
 	cfg.Sealer = n.newSealer(d)
 	cfg.Random = rand.Reader
 	cfg.Spool = n.spool
+	if !n.mayHaveEarlierRelease() {
+		cfg.Expected = n.session.Expected(d.Round, n.hospital.Offline())
+	}
 
 	// The round asks whether another follows as soon as it has the sum. The result is kept for Node.apply.
 	cfg.GoesOn = func(sum protocol.Vector) bool {

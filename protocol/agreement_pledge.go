@@ -1,0 +1,120 @@
+package protocol
+
+import (
+	"errors"
+	"slices"
+)
+
+// This file extends the fast path to a round that lacks the same hospitals as the round before (Config.Expected). A member of the
+// expected set that holds exactly its deals sends its first attestation as a pledge. The pledges of all members are a certificate.
+//
+// A pledge locks its sender on the set until it sees that another member has declined, by attesting anything else first. The set has
+// at least a quorum of members, so no other set is certified once all have pledged. Outsiders release nobody, and neither does time.
+// A member that both pledges and declines can have two sets certified. Opening both takes 2k openings where there are n+1, which is
+// why pledges need 2k > n+1.
+
+// pledgeView is the sequence number of a pledge. Its sender's later attestations count on from there, so a lower number shows that a
+// hospital has declined, whichever of its attestations arrives first.
+const pledgeView = 1 << 16
+
+// pledge is a list of deals, or masked updates, that some hospitals have pledged.
+type pledge struct {
+	held    []partyHash
+	digest  Hash // of the payload
+	members Set  // the hospitals in held
+	by      Set
+}
+
+// allowsPledges reports whether a round may have pledges. It excludes what allowsFastPath does, and all packed and sliced rounds.
+func (d Description) allowsPledges() bool {
+	t := d.Thresholds
+	return t.Liars == 0 && 2*t.Openings() > t.Parties+1 && !d.commitsFirst() && !d.Sliced && d.Packing <= 1
+}
+
+// checkPledge rejects a pledge that could not be part of a certificate.
+func (d Description) checkPledge(from Party, p attestPayload) error {
+	_, isMember := findHash(p.Held, from)
+	if !isMember || len(p.Held) < max(d.SmallestSet(), d.Thresholds.LeastHolders()) {
+		return errors.New("the pledged set is too small, or lacks the sender")
+	}
+	return nil
+}
+
+// mayPledge reports whether this hospital's first attestation is to be a pledge. An outsider that has described the round forces a vote.
+func (a *attestations) mayPledge(p attestPayload) bool {
+	r := a.r
+	d := &r.cfg.Description
+	expected := r.cfg.Expected
+	if expected == r.all || r.described != expected || !d.allowsPledges() || a.voted() {
+		return false
+	}
+	return choice{Included: p.Held}.set() == expected && r.cfg.admits(expected) && d.checkPledge(r.cfg.Self, p) == nil
+}
+
+// recordPledge notes whether an attestation pledges or declines.
+func (a *attestations) recordPledge(m Message, p attestPayload) {
+	if m.Slot.View < pledgeView {
+		a.declined.Add(m.From)
+	}
+	if m.Slot.View != pledgeView {
+		return
+	}
+
+	at := slices.IndexFunc(a.pledges, func(known pledge) bool { return known.digest == m.payloadHash() })
+	if at < 0 {
+		at = len(a.pledges)
+		a.pledges = append(a.pledges, pledge{held: p.Held, digest: m.payloadHash(), members: choice{Included: p.Held}.set()})
+	}
+	a.pledges[at].by.Add(m.From)
+}
+
+// unanimousPledge returns the set that all its members have pledged.
+func (a *attestations) unanimousPledge() (choice, bool) {
+	for _, p := range a.pledges {
+		if p.by == p.members {
+			return choice{Holders: p.members, Included: p.held}, true
+		}
+	}
+	return choice{}, false
+}
+
+// lockingPledge returns this hospital's pledge while it may be unanimous, or nil.
+func (a *attestations) lockingPledge() *pledge {
+	var own *pledge
+	declined := a.declined
+	for i, p := range a.pledges {
+		if p.by.Has(a.r.cfg.Self) {
+			own = &a.pledges[i]
+		} else {
+			declined = declined.Or(p.by)
+		}
+	}
+
+	if own == nil || own.members.Minus(own.by).And(declined) != (Set{}) {
+		return nil
+	}
+	return own
+}
+
+// isLockedOn reports whether a pledge leaves this hospital no other choice than c. Its objections to c then lapse, or an outsider's
+// late deal or complaint would block the round.
+func (a *attestations) isLockedOn(c choice) bool {
+	p := a.lockingPledge()
+	return p != nil && slices.Equal(p.held, c.Included)
+}
+
+// awaitedPledgers returns the members of the set on which this hospital is locked, and those of them that have pledged and are
+// online. It returns false if these can certify the set by a vote, or nothing is locked.
+func (r *Round) awaitedPledgers() (members, present Set, awaited bool) {
+	b := r.dealAgreement()
+	if b.decided != nil {
+		b = r.agreement
+	}
+	p := b.attests.lockingPledge()
+	if p == nil || b.decided != nil {
+		return members, present, false
+	}
+
+	present = p.by.Minus(r.absent)
+	return p.members, present, present.Len() < r.t.Quorum()
+}
