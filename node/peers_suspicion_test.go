@@ -73,7 +73,15 @@ func TestLargeFederationWatchesFewAndNamesTheDead(t *testing.T) {
 			t.Errorf("after a false report, h1 has dropped %v:\n%s", dropped, log)
 		}
 
-		killed := protocol.NewSet(4, 5)
+		// A round that awaits everybody pings only a sample, which at hospital 1 has neither of those that are killed.
+		w.all[0].EndStudy()
+		for _, h := range w.all {
+			require.NoError(t, h.Study(func(s *node.Status) { s.Waiting = h.Roster.Names(h.Others()) }))
+		}
+		killed := protocol.NewSet(4, 6)
+		if node.WatchedBy(1, protocol.NewSet(w.all[0].Others()...)).And(killed) != (protocol.Set{}) {
+			t.Fatalf("hospital 1 watches one of %v: the test shows nothing", killed)
+		}
 		w.slowDown(lost, func(from, to int) bool { return killed.Has(protocol.Party(from)) || killed.Has(protocol.Party(to)) })
 		time.Sleep(10 * time.Second)
 		for _, p := range protocol.AllOf(members).Minus(killed).Parties() {

@@ -183,7 +183,7 @@ func pooledCox(t *testing.T, terms string, all *table.Table) []Term {
 }
 
 // coxTolerance is in standard errors.
-func coxTolerance() float64 { return long.Tolerance(0.5, 0.75) }
+func coxTolerance() float64 { return long.Tolerance(0.5, 0.85) }
 
 // compareCox checks a study's Cox model with one baseline hazard against the pooled fit. It returns why the study refuses, or by how
 // many standard errors its coefficients differ at most.

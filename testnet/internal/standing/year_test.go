@@ -313,9 +313,15 @@ func (f *Federation) confirm(ctx context.Context, host *Resident) error {
 			if err == nil && len(members.Members) != len(f.members) {
 				err = errors.New(r.Name + " has not changed its members")
 			}
-			if err == nil {
-				_, err = r.Client().List(ctx)
+			if err != nil {
+				return err
 			}
+
+			// The new roster is on disk before the node restarts its service, so the old one may still answer.
+			if status, err := node.ReadStatus(r.Home); err != nil || status.Epoch != members.Epoch {
+				return errors.Join(errors.New(r.Name+" does not run under the new roster"), err)
+			}
+			_, err = r.Client().List(ctx)
 			return err
 		})
 		if err != nil {
