@@ -153,6 +153,10 @@ func (b *byzantineAgreement) advance() error {
 		b.viewStart = b.r.tick
 	}
 
+	if err := b.attests.decline(); err != nil {
+		return err
+	}
+
 	b.validateProposals()
 	b.skipAhead()
 	b.updateValid()

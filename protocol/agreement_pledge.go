@@ -51,6 +51,20 @@ func (a *attestations) mayPledge(p attestPayload) bool {
 	return choice{Included: p.Held}.set() == expected && r.cfg.admits(expected) && d.checkPledge(r.cfg.Self, p) == nil
 }
 
+// decline sends an empty attestation if this hospital has voted without attesting. It will not pledge then, and those who have are
+// locked until they learn that.
+func (a *attestations) decline() error {
+	namesSelf := func(p pledge) bool { return p.members.Has(a.r.cfg.Self) }
+	if a.own() != nil || !a.voted() || !slices.ContainsFunc(a.pledges, namesSelf) {
+		return nil
+	}
+
+	slot := a.slot
+	slot.View = 1
+	a.began = a.r.tick
+	return a.r.broadcast(slot, attestPayload{}.encode())
+}
+
 // recordPledge notes whether an attestation pledges or declines.
 func (a *attestations) recordPledge(m Message, p attestPayload) {
 	if m.Slot.View < pledgeView {

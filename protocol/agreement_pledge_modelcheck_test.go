@@ -37,14 +37,8 @@ func stanceOfTheCode(t *testing.T, th Thresholds, expected int, seen sight) stan
 	r, err := NewRound(Config{Self: 1, Description: d, Signer: nullSigner{}, Sealer: testSealer{}, Random: &counter{}}, modelScheme{})
 	require.NoError(t, err)
 
-	list := func(set Set) (p attestPayload) {
-		for member := range set.members {
-			p.Held = append(p.Held, partyHash{member, Hash{1}})
-		}
-		return p
-	}
-	pledged := list(AllOf(expected))
-	other := list(r.all.Minus(NewSet(Party(expected))))
+	pledged := attestationOf(AllOf(expected))
+	other := attestationOf(r.all.Minus(NewSet(Party(expected))))
 	attest := func(first, count int, view uint32, p attestPayload) {
 		for from := first; from < first+count; from++ {
 			r.attests.record(Message{From: Party(from), Slot: Slot{Phase: Attest, View: view}, Payload: p.encode()}, p)

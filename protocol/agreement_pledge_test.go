@@ -48,9 +48,17 @@ func (w *world) anyVote() bool {
 	return slices.ContainsFunc(w.rounds[1:], func(r *Round) bool { return r.agreement.started || r.dealAgreement().started })
 }
 
-// attestationsOf loses all that a hospital sends from its attestation on.
-func attestationsOf(silent Party) func(Party, Message) bool {
+// silenceOf loses all that a hospital sends from its attestation on.
+func silenceOf(silent Party) func(Party, Message) bool {
 	return func(_ Party, m Message) bool { return m.From == silent && m.Slot.Phase >= Attest }
+}
+
+// attestationOf lists made-up deals of a set.
+func attestationOf(set Set) (p attestPayload) {
+	for member := range set.members {
+		p.Held = append(p.Held, partyHash{member, Hash{1}})
+	}
+	return p
 }
 
 func pledgingDescriptions(n int) []Description {
@@ -77,6 +85,12 @@ func TestRoundsThatAllowNoPledgesVote(t *testing.T) {
 	packed := testDescription(8)
 	packed.Packing = 2
 
+	sliced := maskedDescription(4, 0, 2, 64)
+	sliced.Sliced = true
+	if sliced.allowsPledges() {
+		t.Error("a sliced round allows pledges")
+	}
+
 	for _, d := range []Description{paillier, packed, testDescription(5), maskedDescription(4, 1, 2, 64)} {
 		members := d.Thresholds.Parties - 1
 		w := expectingWorld(t, d, members)
@@ -99,7 +113,7 @@ func TestReturningOutsiderReleasesThePledgers(t *testing.T) {
 		}
 
 		w.among(AllOf(4), 100, nil)
-		w.openedOnce(d.Scheme, 0)
+		w.haveSum(AllOf(4), AllOf(4))
 	}
 }
 
@@ -110,7 +124,7 @@ func TestLockedMembersVoteForTheSetThatADropoutHasOpened(t *testing.T) {
 		d := testDescription(6)
 		d.Round = round
 		w := expectingWorld(t, d, 5)
-		w.among(AllOf(5), 5, attestationsOf(5))
+		w.among(AllOf(5), 5, silenceOf(5))
 		if !w.rounds[5].hasPosted(Slot{Phase: Open}) {
 			t.Fatal("hospital 5 has not opened: the test shows nothing")
 		}
@@ -128,7 +142,7 @@ func TestLockedMembersVoteForTheSetThatADropoutHasOpened(t *testing.T) {
 func TestLockedMembersNameWhomTheyAwait(t *testing.T) {
 	for _, d := range pledgingDescriptions(4) {
 		w := expectingWorld(t, d, 3)
-		w.among(AllOf(3), 5, attestationsOf(3))
+		w.among(AllOf(3), 5, silenceOf(3))
 		w.among(NewSet(1, 2, 4), 80, nil)
 		if s := w.rounds[1].Status(); !slices.Equal(s.Waiting, []Party{3}) || s.Needed != 1 {
 			t.Errorf("%s: the status is %+v, want a wait for hospital 3", d.Scheme, s)
@@ -136,6 +150,81 @@ func TestLockedMembersNameWhomTheyAwait(t *testing.T) {
 
 		w.among(AllOf(4), 20, nil)
 		w.haveSum(AllOf(4), AllOf(3))
+	}
+}
+
+// A vote has the same wait, for a member that falls silent after its prevote.
+func TestVotersAwaitAHolderToo(t *testing.T) {
+	w := expectingWorld(t, testDescription(4), 0)
+	afterPrevote := func(_ Party, m Message) bool {
+		return m.From == 3 && m.Slot.key() > Slot{Phase: Agree, Step: stepPrevote}.key()
+	}
+	w.among(AllOf(3), 20, afterPrevote)
+	w.among(AllOf(4), 100, func(to Party, m Message) bool { return to == 3 || afterPrevote(to, m) }) // its earlier messages are relayed
+	if r := w.rounds[1]; r.Outcome() != nil || r.Certified() != AllOf(3) {
+		t.Errorf("hospital 1 has the outcome %+v and the set %v, want it to wait with {1 2 3}", r.Outcome(), r.Certified())
+	}
+}
+
+// Hospital 3 does not consent to a sum without hospital 4, and so has nothing to attest.
+func TestMemberThatRefusesTheSetReleasesThePledgers(t *testing.T) {
+	for _, d := range pledgingDescriptions(4) {
+		d.Deadlines.Stall = 30
+		w := newWorldOf(t, d)
+		for _, r := range w.rounds[1:] {
+			r.cfg.Expected = AllOf(3)
+		}
+		w.rounds[3].cfg.Admits = func(s Set) bool { return s.Has(4) }
+		w.train()
+		w.among(AllOf(3), 200, nil)
+
+		for _, r := range w.rounds[1:4] {
+			if o := r.Outcome(); o == nil || o.Unopened == "" {
+				t.Errorf("%s: hospital %d has the outcome %+v, want an end without a set", d.Scheme, r.cfg.Self, o)
+			}
+		}
+	}
+}
+
+func TestWhoMayPledge(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*Round)
+		may    bool
+	}{
+		"a member":                    {func(*Round) {}, true},
+		"one that has voted":          {func(r *Round) { require.NoError(t, r.agreement.vote(stepPrevote, Hash{})) }, false},
+		"one that refuses the set":    {func(r *Round) { r.cfg.Admits = func(Set) bool { return false } }, false},
+		"one that hears an outsider":  {func(r *Round) { r.described.Add(4) }, false},
+		"one that expects no set now": {func(r *Round) { r.cfg.Expected = Set{} }, false},
+	} {
+		r := expectingWorld(t, testDescription(4), 3).rounds[1]
+		r.described = AllOf(3)
+		c.change(r)
+		if may := r.attests.mayPledge(attestationOf(AllOf(3))); may != c.may {
+			t.Errorf("%s may pledge: %v, want %v", name, may, c.may)
+		}
+	}
+}
+
+// A later attestation leaves the lock as it is, whatever it lists, since a pledge has come before it.
+func TestWhatReleasesAPledge(t *testing.T) {
+	for name, c := range map[string]struct {
+		view     uint32
+		set      Set
+		releases bool
+	}{
+		"the same pledge":          {pledgeView, AllOf(4), false},
+		"a later attestation":      {pledgeView + 1, NewSet(2, 5), false},
+		"another pledge":           {pledgeView, NewSet(2, 3, 4, 5), true},
+		"the set without a pledge": {0, AllOf(4), true},
+	} {
+		w := newWorld(t, 6)
+		r := w.rounds[1]
+		require.NoError(t, r.broadcast(Slot{Phase: Attest, View: pledgeView}, attestationOf(AllOf(4)).encode()))
+		require.NoError(t, w.step(1, Received{w.message(2, Slot{Phase: Attest, View: c.view}, attestationOf(c.set).encode())}))
+		if released := r.attests.lockingPledge() == nil; released != c.releases {
+			t.Errorf("%s releases the lock: %v, want %v", name, released, c.releases)
+		}
 	}
 }
 
@@ -172,12 +261,9 @@ func TestMalformedPledgesAreRefused(t *testing.T) {
 		{4, NewSet(1, 3, 4), "lacks the sender"},
 		{5, NewSet(1, 2, 3, 4), "at most 69"},
 	} {
-		var p attestPayload
-		for member := range c.set.members {
-			p.Held = append(p.Held, partyHash{member, Hash{1}})
-		}
 		w := newWorld(t, c.parties)
-		refused(t, w.step(1, Received{w.message(2, Slot{Phase: Attest, View: pledgeView}, p.encode())}), 2, true, c.why)
+		pledge := w.message(2, Slot{Phase: Attest, View: pledgeView}, attestationOf(c.set).encode())
+		refused(t, w.step(1, Received{pledge}), 2, true, c.why)
 	}
 }
 

@@ -167,7 +167,8 @@ func (r validator) checkAttestation(from Party, slot Slot, p attestPayload) erro
 	n := r.description.Thresholds.Parties
 	slicing := r.description.slicingAt(slot)
 	if slot.View >= pledgeView && r.description.allowsPledges() {
-		if err := r.description.checkPledge(from, p); err != nil {
+		// Only the pledge itself must be large enough. After a restart, its sender may attest less for a while.
+		if err := r.description.checkPledge(from, p); err != nil && slot.View == pledgeView {
 			return err
 		}
 		slot.View -= pledgeView

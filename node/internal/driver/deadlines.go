@@ -18,6 +18,10 @@ func minRate(tick time.Duration) uint64 { return uint64(minLineRate * tick.Secon
 
 // ticked returns the event that advances the round's clock, with what this node knows about who is worth waiting for.
 func (n *Node) ticked() protocol.Ticked {
+	for _, party := range n.hospital.Offline().Parties() { // a crash before its deal is no reason not to await it after its return
+		n.present[party].forgive()
+	}
+
 	received := n.bulk.Received()
 	e := protocol.Ticked{Absent: n.withBackOff(n.absent()), Progress: received != n.bytesReceived}
 	n.bytesReceived = received

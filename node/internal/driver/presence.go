@@ -11,11 +11,23 @@ import (
 // its network drops large messages or its training hangs, costs the others two rounds of waiting. In a training, backOff then takes over.
 type presence struct {
 	last uint64 // the latest round in which it counts as present
-	idle int    // rounds that awaited it and that it entered, since it last committed, dealt or was offline
 	next uint64 // the round after the latest that it has entered
 	done uint64 // the round after the latest for which it has sent a result
 
+	// Of the rounds that it has entered since it last committed, dealt or was offline:
+	idle int // those that awaited it
+	late int // the others
+
 	sitsOut uint64 // the round after the one that it has said it sits out
+}
+
+// maxLateRounds is how often a hospital that is catching up gets the next round to wait for it. One that never makes it must not cost
+// a deadline in every other round.
+const maxLateRounds = 3
+
+func (p *presence) forgive() {
+	p.idle = 0
+	p.late = 0
 }
 
 // observe updates the record with a valid message from the hospital.
@@ -25,15 +37,17 @@ func (p *presence) observe(m protocol.Message) {
 	}
 	switch {
 	case m.Slot == protocol.Slot{Phase: protocol.Commit}, m.Slot == protocol.Slot{Phase: protocol.Deal}:
-		p.idle = 0
+		p.forgive()
 		p.last = max(p.last, m.Round)
 	case m.Round >= p.next:
-		// It has entered a new round. One that did not await it is not held against it, since it may have come too late to deal.
+		// It has entered a new round. If that did not await it, it may have come too late to deal.
 		p.next = m.Round + 1
 		if p.last+1 >= m.Round {
 			p.idle++
+		} else {
+			p.late++
 		}
-		if p.idle < 2 {
+		if p.idle < 2 && p.late <= maxLateRounds {
 			p.last = max(p.last, m.Round)
 		}
 	}

@@ -96,11 +96,13 @@ func TestPresence(t *testing.T) {
 		t.Errorf("one that commits again was last there in round %d", p.last)
 	}
 
-	// It has crashed before its deal, and returns too late for the deals of two rounds.
-	hear(110, greeting, vote)
-	hear(112, greeting, vote)
-	if p.last != 112 {
-		t.Errorf("one that returns late was last there in round %d, want 112", p.last)
+	// It returns, and reaches every other round too late for the deals.
+	p.forgive()
+	for round := uint64(110); round < 200; round += 2 {
+		hear(round, greeting, vote)
+	}
+	if p.last != 114 {
+		t.Errorf("one that is always late was last there in round %d, want 114", p.last)
 	}
 }
 

@@ -88,10 +88,6 @@ func (n *Node) countMisses(o protocol.Outcome, status protocol.Status) {
 
 	offline := n.hospital.Offline()
 	for _, p := range n.hospital.Others() {
-		if offline.Has(p) { // a crash before its deal is no reason not to await it after its return
-			n.present[p].idle = 0
-		}
-
 		b := &n.backOffs[p]
 		waitedOut := overdue && n.waits.waited[p] >= margin
 		switch {
