@@ -161,7 +161,7 @@ func (d *daemon) serve(ctx context.Context, r *roster.Roster) (_ *serviceReport,
 		Logger:  d.app.logger(),
 	}
 	d.control.Watch(&options)
-	tuneGC(len(r.Members))
+	tuneRuntime(len(r.Members))
 	var home *node.Hospital
 	if err := retryWhileInUse(ctx, func() (err error) { home, err = node.Open(d.flags.home, options); return err }); err != nil {
 		return nil, false, err

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/internal/app/processor"
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/budget"
@@ -120,7 +121,7 @@ func runStudy(ctx context.Context, a *app, f *runFlags) (any, error) {
 		return nil, err
 	}
 	defer home.Close()
-	tuneGC(home.Parties())
+	tuneRuntime(home.Parties())
 
 	show := &job.Follower{Hospital: home, Timeout: f.timeout, Say: a.progressf, Brief: j.Study.Kind() == study.Program}
 	o := job.Options{
@@ -278,12 +279,19 @@ func readFiles(f *runFlags) (home node.Settings, r *roster.Roster, s *study.Stud
 	return home, r, s, err
 }
 
-// tuneGC sets how far the heap may grow between collections, unless GOGC does. A small federation collects earlier than by default:
-// the vectors of a round are cheap to scan and expensive to keep twice. Each member adds goroutines and small objects, which are the
-// opposite.
-func tuneGC(members int) {
+// minMembersForSlack is the size from which a node spends more on waking up than a millisecond of delay would cost it.
+const minMembersForSlack = 20
+
+// tuneRuntime fits the process to the size of the federation.
+//
+// It sets how far the heap may grow between collections, unless GOGC does. A small federation collects earlier than by default: the
+// vectors of a round are cheap to scan and expensive to keep twice. Each member adds goroutines and small objects, which are the opposite.
+func tuneRuntime(members int) {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(50 + min(members, 100))
+	}
+	if members >= minMembersForSlack {
+		processor.SetTimerSlack(time.Millisecond)
 	}
 }
 
