@@ -43,7 +43,7 @@ func TestFiveWithTheSafeQuorumGoOnWithoutOneAndPauseWithoutTwo(t *testing.T) {
 			t.Errorf("it was paused in round %d, and now: %s", paused.Round, l.Now)
 		}
 
-		f.start(4)
+		f.start(3) // the other one would not do if this one has left just before its opening
 		f.until(0, name, "resumes", func(l Listed) bool { return l.Round > paused.Round+1 && l.Paused == nil })
 	})
 }
