@@ -92,22 +92,23 @@ func (a *attestations) unanimousPledge() (choice, bool) {
 	return choice{}, false
 }
 
-// lockingPledge returns this hospital's pledge while it may be unanimous, or nil.
-func (a *attestations) lockingPledge() *pledge {
-	var own *pledge
+// stands reports whether a pledge may be unanimous: no member is known to have declined, or pledged something else.
+func (a *attestations) stands(p pledge) bool {
 	declined := a.declined
+	for _, other := range a.pledges {
+		declined = declined.Or(other.by)
+	}
+	return p.members.Minus(p.by).And(declined) == Set{}
+}
+
+// lockingPledge returns this hospital's pledge while it stands, or nil.
+func (a *attestations) lockingPledge() *pledge {
 	for i, p := range a.pledges {
-		if p.by.Has(a.r.cfg.Self) {
-			own = &a.pledges[i]
-		} else {
-			declined = declined.Or(p.by)
+		if p.by.Has(a.r.cfg.Self) && a.stands(p) {
+			return &a.pledges[i]
 		}
 	}
-
-	if own == nil || own.members.Minus(own.by).And(declined) != (Set{}) {
-		return nil
-	}
-	return own
+	return nil
 }
 
 // isLockedOn reports whether a pledge leaves this hospital no other choice than c. Its objections to c then lapse, or an outsider's
@@ -117,18 +118,20 @@ func (a *attestations) isLockedOn(c choice) bool {
 	return p != nil && slices.Equal(p.held, c.Included)
 }
 
-// awaitedPledgers returns the members of the set on which this hospital is locked, and those of them that have pledged and are
-// online. It returns false if these can certify the set by a vote, or nothing is locked.
+// awaitedPledgers returns the members of a pledge that holds up the round, and those of them that have pledged and are online. These
+// are too few to certify the set by a vote. A member that has yet to attest waits for something else.
 func (r *Round) awaitedPledgers() (members, present Set, awaited bool) {
 	b := r.dealAgreement()
 	if b.decided != nil {
 		b = r.agreement
 	}
-	p := b.attests.lockingPledge()
-	if p == nil || b.decided != nil {
-		return members, present, false
-	}
 
-	present = p.by.Minus(r.absent)
-	return p.members, present, present.Len() < r.t.Quorum()
+	for _, p := range b.attests.pledges {
+		present = p.by.Minus(r.absent)
+		undecided := b.decided == nil && !p.members.Minus(p.by).Has(r.cfg.Self)
+		if undecided && b.attests.stands(p) && present.Len() < r.t.Quorum() {
+			return p.members, present, true
+		}
+	}
+	return Set{}, Set{}, false
 }

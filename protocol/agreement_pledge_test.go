@@ -144,8 +144,10 @@ func TestLockedMembersNameWhomTheyAwait(t *testing.T) {
 		w := expectingWorld(t, d, 3)
 		w.among(AllOf(3), 5, silenceOf(3))
 		w.among(NewSet(1, 2, 4), 80, nil)
-		if s := w.rounds[1].Status(); !slices.Equal(s.Waiting, []Party{3}) || s.Needed != 1 {
-			t.Errorf("%s: the status is %+v, want a wait for hospital 3", d.Scheme, s)
+		for _, p := range []Party{1, 4} {
+			if s := w.rounds[p].Status(); !slices.Equal(s.Waiting, []Party{3}) || s.Needed != 1 {
+				t.Errorf("%s: hospital %d has the status %+v, want a wait for hospital 3", d.Scheme, p, s)
+			}
 		}
 
 		w.among(AllOf(4), 20, nil)

@@ -18,9 +18,10 @@ type demand struct {
 	hospitals int
 }
 
-// wait is what a hospital of the running round was waiting for after a silence.
+// wait is what a hospital of the running round, or of the one before, was waiting for after a silence.
 type wait struct {
 	at      time.Duration
+	by      protocol.Party
 	awaited protocol.Set
 	needed  int
 }
@@ -63,7 +64,11 @@ func (s *simulation) pauses() []availability.Interval {
 		}})
 	}
 	for _, w := range s.waits {
-		changes = append(changes, change{w.at, func() { blocked = w.awaited.And(online).Len() < w.needed }})
+		changes = append(changes, change{w.at, func() {
+			if online.Has(w.by) {
+				blocked = w.awaited.And(online).Len() < w.needed
+			}
+		}})
 	}
 	changes = append(changes, change{s.now, func() {}})
 	slices.SortStableFunc(changes, func(a, b change) int { return cmp.Compare(a.at, b.at) })

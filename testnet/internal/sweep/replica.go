@@ -117,6 +117,7 @@ func (r *replica) configure(cfg *protocol.Config) {
 	cfg.Sealer = simulated.Sealer
 	cfg.Random = simulated.Random
 	cfg.GoesOn = simulated.GoesOn
+	cfg.Expected = simulated.Expected
 	cfg.Description.Federation = simulated.Description.Federation
 	cfg.Description.Epoch = simulated.Description.Epoch
 	cfg.Description.Round = simulated.Description.Round

@@ -168,8 +168,8 @@ func (s *simulation) watch(note protocoltest.Note) {
 	case protocoltest.Ended:
 		s.err = studyError{errors.New(note.Outcome.Aborted + note.Outcome.Spoiled)}
 	case protocoltest.Stepped:
-		if note.Round == s.running() {
-			s.waits = append(s.waits, wait{s.now, protocol.NewSet(note.Status.Waiting...), note.Status.Needed})
+		if note.Round+1 >= s.running() { // the only one to have finished a round may be absent
+			s.waits = append(s.waits, wait{s.now, note.Hospital, protocol.NewSet(note.Status.Waiting...), note.Status.Needed})
 		}
 	case protocoltest.Struck, protocoltest.Recovered:
 		s.recordFault(*note.Fault, note.What == protocoltest.Struck)
