@@ -12,6 +12,7 @@ import (
 // internalGroups lists the folders of the root's internal/, each with the folders whose shipped code may import it.
 var internalGroups = map[string][]string{
 	"internal/base": nil, // everybody
+	"internal/core": {"cmd", "testnet", "node", "protocol/protocoltest", "internal/core", "internal/app", "internal/test"},
 	"internal/app":  {"cmd", "testnet", "internal/app"},
 	"internal/test": {"internal/test", "node/nodetest", "node/trainer/trainertest"},
 }
@@ -29,7 +30,7 @@ func TestInternalGroups(t *testing.T) {
 		dir := path.Dir(file)
 		group := internalGroup(dir)
 		if _, known := internalGroups[group]; within(dir, "internal") && !known {
-			t.Errorf("%s: move its package to internal/base, internal/app or internal/test", file)
+			t.Errorf("%s: move its package to internal/base, internal/core, internal/app or internal/test", file)
 		}
 
 		for _, imported := range imports {
