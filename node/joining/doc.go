@@ -6,4 +6,7 @@
 //   - keep.go: the membership of a running node. Start with [Members.Run].
 //   - desk.go: what both use, the exchange of one message in each direction.
 //   - keymaker.go, attempt.go: when the members generate a key, and one attempt to do so.
+//
+// This API is kept for compatibility and is not extended. New programs should use [consilium/node/secagg] for secure sums, and
+// the hospital-node command with --json to operate a node.
 package joining

@@ -1,3 +1,5 @@
 // Package nodetest creates federations for tests: homes with keys and a fully signed roster, on loopback or on a simulated network
 // in virtual time.
+//
+// This API is kept for compatibility and is not extended. New tests should create their peers with [consilium/node/secagg.Found].
 package nodetest

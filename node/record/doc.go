@@ -1,3 +1,6 @@
 // Package record keeps a hospital's audit log of the studies that it took part in. Each event is a line in a hash chain, which
 // makes later changes evident. docs/record.md says what that proves.
+//
+// This API is kept for compatibility and is not extended. New programs should use [consilium/node/secagg] for secure sums, and
+// the hospital-node command with --json to operate a node.
 package record

@@ -2,6 +2,9 @@
 // questions, task or program, the aggregation scheme and the deadlines. Its hash is in every round description. The package uses no
 // network and reads no patient's data.
 //
+// This API is kept for compatibility and is not extended. New programs should use [consilium/node/secagg] for secure sums, and
+// the hospital-node command with --json to operate a node.
+//
 // Start with [Study], whose fields are the keys of the file (study.go), and with [Parse].
 //
 // # The path of a key

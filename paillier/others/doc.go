@@ -1,3 +1,5 @@
 // Package others compares Paillier's exponentiations with OpenSSL and GMP. It is the only package of the project that needs cgo.
 // run.sh runs it. Without the build tag others it is empty.
+//
+// This API is kept for compatibility and is not extended. New programs should use [consilium/paillier].
 package others

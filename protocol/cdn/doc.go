@@ -1,5 +1,7 @@
 // Package cdn forwards to consilium/testnet/poster/cdn, to which it has moved, for programs that import this path.
 //
+// This API is kept for compatibility and is not extended. To repeat the poster's experiments, use `hospital-node reproduce`.
+//
 // Deprecated: import consilium/testnet/poster/cdn.
 package cdn
 

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -18,7 +19,13 @@ import (
 	"consilium/internal/test/require"
 )
 
-const exportedFile = "testdata/exported.txt"
+const (
+	exportedFile   = "testdata/exported.txt"
+	exceptionsFile = "testdata/exceptions.txt"
+)
+
+// recommended lists the packages that docs/library.md recommends. The API of every other public package is frozen.
+var recommended = []string{"node/secagg", "node/rounds", "protocol", "protocol/keygen", "paillier", "sharing"}
 
 // Every exported name outside internal/ is a promise to all later releases, so adding one is a decision that shows in the diff
 // of testdata/exported.txt. Whether the released names keep their types is checked by testnet/released/names.sh.
@@ -30,20 +37,80 @@ func TestExportedNamesAreListed(t *testing.T) {
 		}
 	}
 
-	if golden.Update() {
-		golden.Compare(t, exportedFile, strings.Join(slices.Sorted(maps.Keys(found)), "\n")+"\n")
+	for _, name := range exceptions(t) {
+		if !found[name] {
+			t.Errorf("%s lists %s, which does not exist", exceptionsFile, name)
+		}
+		delete(found, name)
 	}
 
 	text, err := os.ReadFile(exportedFile)
 	require.NoError(t, err)
-	for _, name := range strings.Fields(string(text)) {
+	listed := strings.Fields(string(text))
+	for _, name := range listed {
 		if !found[name] {
-			t.Errorf("%s is gone: if it was released, keep it in the package's deprecated.go", name)
+			t.Errorf("%s is gone: if it was released, keep it in the package's deprecated.go, and otherwise delete its line", name)
 		}
 		delete(found, name)
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(found)) {
-		t.Errorf("%s is new: unexport it, move it under internal/, or promise it with `go test ./internal/test/archtest -update`", name)
+		switch dir, _, _ := strings.Cut(name, "."); {
+		case !slices.Contains(recommended, dir):
+			t.Errorf("%s is new, but the API of %s is frozen: unexport it, or move it to internal/core", name, dir)
+		case golden.Update():
+			listed = append(listed, name)
+		default:
+			t.Errorf("%s is new: unexport it, move it under internal/, or promise it with `go test ./internal/test/archtest -update`", name)
+		}
+	}
+
+	if golden.Update() {
+		slices.Sort(listed)
+		golden.Compare(t, exportedFile, strings.Join(listed, "\n")+"\n")
+	}
+}
+
+// exceptions returns the fields that were added to the structs of frozen packages.
+func exceptions(t *testing.T) (names []string) {
+	t.Helper()
+
+	text, err := os.ReadFile(exceptionsFile)
+	require.NoError(t, err)
+	for line := range strings.Lines(string(text)) {
+		name, reason, _ := strings.Cut(strings.TrimSpace(line), " ")
+		if name == "" || name == "#" {
+			continue
+		}
+		if strings.Count(name, ".") != 2 || reason == "" {
+			t.Errorf("%s: expected package.Type.Field and a reason, got %q", exceptionsFile, line)
+		}
+		names = append(names, name)
+	}
+	return names
+}
+
+// A reader of a public package learns either from the manual that it is recommended, or from its comment that it is not.
+func TestPublicPackagesStateTheirStatus(t *testing.T) {
+	root := module.Root(t)
+	manual, err := os.ReadFile(filepath.Join(root, "docs", "library.md"))
+	require.NoError(t, err)
+
+	for _, p := range publicPackages(t, root) {
+		dir := strings.TrimPrefix(p.Path(), "consilium/")
+		if within(dir, "examples") {
+			continue
+		}
+		comment, err := os.ReadFile(filepath.Join(root, dir, "doc.go"))
+		require.NoError(t, err)
+
+		isRecommended := slices.Contains(recommended, dir)
+		if isRecommended && !strings.Contains(string(manual), "`"+dir+"`") {
+			t.Errorf("docs/library.md does not recommend %s", dir)
+		}
+		if isFrozen := strings.Contains(string(comment), "This API is kept for compatibility"); isFrozen == isRecommended {
+			t.Errorf("%s/doc.go must say that the API is kept for compatibility if, and only if, the package is not recommended", dir)
+		}
 	}
 }
 

@@ -1,4 +1,6 @@
 // Package trainertest is a fake training program for tests, which needs no Python: the test binary starts itself as a child process
 // and speaks the frames of docs/programs.md. It adds a known change to the model in each round, or injects the fault that the
 // study's settings name.
+//
+// This API is kept for compatibility and is not extended. To test a training program, use `hospital-node program check`.
 package trainertest

@@ -1,3 +1,5 @@
 // Package interactivetest runs the interactive machines of all parties in one goroutine, in a delivery order drawn from a seed.
 // Tests can tamper with messages, drop them and crash parties.
+//
+// This API is kept for compatibility and is not extended. To simulate faults, use `hospital-node sim`.
 package interactivetest
