@@ -70,7 +70,9 @@ func Run(ctx context.Context, manifest, mode string, opt Options) (*Report, erro
 		return nil, &InputError{Cause: err}
 	}
 	defer s.close()
-	return runAndVerify(ctx, s, opt)
+
+	report, err := runAndVerify(ctx, s, opt)
+	return report, cmp.Or(err, s.workload.saveFiles(opt.Dir))
 }
 
 // manifestReader is the state while a manifest is read.

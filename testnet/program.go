@@ -8,12 +8,11 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"consilium/internal/base/curve"
 	"consilium/internal/base/defaults"
-	"consilium/internal/base/words"
+	"consilium/internal/base/workdir"
 	"consilium/node/results"
 	"consilium/node/rounds"
 	"consilium/node/study"
@@ -25,14 +24,14 @@ import (
 // TrainOptions describe a program that trains at some hospitals.
 type TrainOptions struct {
 	*Cohort                  // whose rows it gets; without Tables it finds its data by itself
-	Command []string         // that starts it, in the current folder
+	Command []string         // that starts it, in each hospital's own copy of the current folder
 	Program trainer.Settings // what a study would say
 	Rounds  int              // of training; 0: 10
 	Scheme  string           // empty or "auto": chosen by the size of the model
 	Faults  []string         // in the grammar of the command line
 	Seed    uint64
 	Wait    time.Duration // for a program, in a round; 0: 10 minutes
-	OwnDir  string        // gets a folder for each hospital with the tensors that it trained for itself; empty: they are discarded
+	OwnDir  string        // gets a folder for each hospital with its own tensors and the files that its program wrote; empty: they are discarded
 
 	// Epsilon, if not 0, adds differential privacy. Train then repeats the training without it, to report what it has cost.
 	Epsilon float64
@@ -80,13 +79,17 @@ type programTraining struct {
 	dir   string // of the logs
 	plain reference.FedAvg
 
-	workDir      string // in which the program starts; empty: the current folder
+	workDir      string // that has the program's files; empty: the current folder
 	testFraction float64
+
+	source          *workdir.Source   // the contents of workDir
+	folders         []*workdir.Folder // each hospital's clone of it
+	sharingWarnings func() []string
 }
 
 // newProgramTraining returns a workload that has no scenario yet, and has to be closed.
 func newProgramTraining(o TrainOptions) (*programTraining, error) {
-	dir, err := os.MkdirTemp("", "consilium-programs-*")
+	dir, err := os.MkdirTemp("", workdir.TempPrefix)
 	o.Wait = cmp.Or(o.Wait, programWait)
 	return &programTraining{TrainOptions: o, dir: dir, testFraction: study.DefaultTestFraction}, err
 }
@@ -132,7 +135,7 @@ func train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, erro
 	if err != nil {
 		err = fmt.Errorf("%w%s", err, x.lastOutput())
 	}
-	return r, cmp.Or(err, n.durationsError(), x.saveOwn(r.Course))
+	return r, cmp.Or(err, n.durationsError(), x.saveOwn(r.Course), x.saveFiles(x.OwnDir))
 }
 
 // saveOwn copies each hospital's own tensors into OwnDir, also after a training that has failed.
@@ -182,6 +185,9 @@ func (x *programTraining) prepare(ctx context.Context) (*scenario, error) {
 func (x *programTraining) planStudy(ctx context.Context, s *scenario, settings study.Study) error {
 	s.workload = x
 	x.scenario = s
+	if err := x.makeFolders(); err != nil {
+		return err
+	}
 
 	// As `program check` does, Inspect asks the program for its model, and Audit tests it.
 	bundle := &trainer.Bundle{}
@@ -196,7 +202,11 @@ func (x *programTraining) planStudy(ctx context.Context, s *scenario, settings s
 	}
 	var hospitals []trainer.Config
 	for i := range x.Names {
-		hospitals = append(hospitals, x.config(protocol.Party(i+1), nil))
+		cfg, err := x.scratchConfig(protocol.Party(i + 1))
+		if err != nil {
+			return err
+		}
+		hospitals = append(hospitals, cfg)
 	}
 	if err := trainer.Inspect(ctx, hospitals[0], bundle, start); err != nil {
 		return fmt.Errorf("%w%s", err, x.lastOutput())
@@ -246,18 +256,21 @@ func (x *programTraining) planStudy(ctx context.Context, s *scenario, settings s
 	}
 	x.plain.Follow(x.plan)
 
-	// A node starts its program in a folder of its home, and this one has its files elsewhere.
-	s.programCommand = strings.Join(convert(append([]string{"sh", "-c", `cd "$0" && exec "$@"`, x.workDir}, x.Command...), words.Shell), " ")
+	s.programCommands = x.nodeCommands()
 	return errors.Join(s.dealKey(), s.checkScheme())
 }
 
 func (x *programTraining) config(p protocol.Party, logger *slog.Logger) trainer.Config {
+	return x.configIn(x.folders[p-1], p, logger)
+}
+
+func (x *programTraining) configIn(folder *workdir.Folder, p protocol.Party, logger *slog.Logger) trainer.Config {
 	cfg := trainer.Config{
 		Hospital: x.Names[p-1],
 		Number:   int(p),
 		Logger:   logger,
 		Limit:    x.Wait,
-		Place:    trainer.Place{Command: x.Command, Folder: cmp.Or(x.workDir, "."), Library: x.privateDir(p)},
+		Place:    trainer.Place{Command: folder.Command(x.Command), Folder: folder.Path, Library: x.privateDir(p)},
 		Keep:     x.privateDir(p),
 	}
 	if len(x.Tables) > 0 {
@@ -338,6 +351,7 @@ func (x *programTraining) report(n *network) *TrainReport {
 	if report, err := x.plan.Report(n.trainings.Reached.State); err == nil && report.Round() > 0 {
 		n.trainings.Complete(&report, x.Names)
 		report.Scheme = r.Scheme
+		report.Warnings = append(report.Warnings, x.sharingWarnings()...)
 		for i, name := range x.Names {
 			_ = report.AddClipping(x.privateDir(protocol.Party(i+1)), name) // the joint remark on clipping stands without it
 			_ = report.AddLeftOut(x.privateDir(protocol.Party(i+1)), name)

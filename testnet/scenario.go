@@ -57,9 +57,9 @@ type scenario struct {
 
 	caveatAtEnd bool // the report says what the scheme reveals, so the first lines do not
 
-	programCommand string        // that nodes in separate processes run for the study's program
-	realTime       *rig.RealTime // for programs, while the nodes run in virtual time
-	cleanUp        func()        // may be nil
+	programCommands []string      // that nodes in separate processes run for the study's program
+	realTime        *rig.RealTime // for programs, while the nodes run in virtual time
+	cleanUp         func()        // may be nil
 }
 
 // newScenario returns a scenario of hospitals in this process, without the rows of a task.

@@ -98,7 +98,9 @@ func (s *scenario) homeSettings(dir string) ([]node.Settings, error) {
 		settings[i].Listen = []string{address}
 		settings[i].Addresses = []string{address}
 		settings[i].Data = tables[i]
-		settings[i].Program = s.programCommand
+	}
+	for i, command := range s.programCommands {
+		settings[i].Program = command
 	}
 	return settings, nil
 }

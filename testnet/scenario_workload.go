@@ -46,6 +46,8 @@ type workload interface {
 	verify(n *network) (*verdict, error)
 	// amendReport adds what only this kind of study reports.
 	amendReport(n *network, r *Report)
+	// saveFiles keeps the files that the hospitals have written outside their homes, in a folder for each below dir.
+	saveFiles(dir string) error
 }
 
 // traits are the ways in which a workload departs from plain rounds of secure aggregation.
@@ -95,6 +97,7 @@ func (aggregation) hookChild(*hospital, *rig.Hooks)                  {}
 func (aggregation) observe(protocol.Party, *rounds.RoundReport)      {}
 func (aggregation) resolveAbsences(*network, bool) error             { return nil }
 func (aggregation) nodeFinished(*hospital)                           {}
+func (aggregation) saveFiles(string) error                           { return nil }
 func (aggregation) amendReport(*network, *Report)                    {}
 
 // verify recomputes every sum in the clear, and checks that all hospitals end in the state that follows from them.

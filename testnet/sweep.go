@@ -12,6 +12,7 @@ import (
 
 	"github.com/pbnjay/memory"
 
+	"consilium/internal/base/workdir"
 	"consilium/node/study"
 	"consilium/node/trainer"
 	"consilium/protocol"
@@ -229,14 +230,27 @@ func (x *programTraining) learner(ctx context.Context) (sweep.Learner, error) {
 	run.workDir = x.workDir
 	run.testFraction = x.testFraction
 
+	// Party 0 trains on the pooled rows, so it must not find what the first hospital has prepared.
+	var pooled *workdir.Folder
+	if err = run.makeFolders(); err == nil {
+		pooled, err = run.source.Clone(run.dir)
+	}
+	if err != nil {
+		run.close()
+		return nil, err
+	}
+	folders := append([]*workdir.Folder{pooled}, run.folders...)
+
 	p := &sweep.Program{
 		Plan:      x.plan,
 		Tables:    x.Tables,
 		Variables: x.Program.Variables,
+		SaveFiles: run.saveFiles,
+		Warnings:  run.sharingWarnings,
 		Cleanup:   func() { os.RemoveAll(run.dir) },
 		Config: func(party protocol.Party) trainer.Config {
 			hospital := max(party, 1)
-			cfg := run.config(hospital, nil)
+			cfg := run.configIn(folders[party], hospital, nil)
 			cfg.Secrets = run.secrets(hospital)
 			cfg.Keep = run.privateDir(party)
 			cfg.Library = cfg.Keep

@@ -2,7 +2,6 @@ package testnet
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"io"
@@ -16,6 +15,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"consilium/internal/base/words"
+	"consilium/internal/base/workdir"
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/testnet/internal/sweep"
@@ -64,8 +64,8 @@ func (e *experiment) ReplayFile(run *sweep.Run, folder string) ([]byte, error) {
 		}
 	}
 
-	const head = "# One run of a sweep. `hospital-node testnet run FILE` simulates it again. With --mode virtual, real nodes sum the sets below\n" +
-		"# [replay], and must end in the same state.\n"
+	head := "# One run of a sweep by release " + run.Release + ". `hospital-node testnet run FILE` simulates it again.\n" +
+		"# With --mode virtual, real nodes sum the sets below [replay], and must end in the same state.\n"
 	text, err := encodeManifest(m)
 	return append([]byte(head), text...), err
 }
@@ -120,8 +120,8 @@ func keysOf(v reflect.Value) map[string]any {
 	return keys
 }
 
-// digestFiles returns a digest of what the manifest reads: tables, traces, the dictionary, the task, and the program with the files of
-// its language beside it. A file that cannot be read is passed over here, and reported by whoever needs it.
+// digestFiles returns a digest of what the manifest reads: tables, traces, the dictionary, the task, and the program's
+// code and configuration. A file that cannot be read is passed over here, and reported by whoever needs it.
 func (e *experiment) digestFiles() ([]byte, error) {
 	digest := sha256.New()
 	names := []string{e.Trace, e.Study.Dictionary}
@@ -159,18 +159,15 @@ func (e *experiment) digestFiles() ([]byte, error) {
 		}
 	}
 
-	for _, word := range words.SplitCommand(e.Program) {
-		script := e.file.Path(word)
-		if info, err := os.Stat(script); err != nil || info.IsDir() {
-			continue
+	// A packed program has all its files in the one that was hashed above.
+	if e.Program != "" && (e.Study.External == nil || e.Study.External.File == "") {
+		command := words.SplitCommand(e.Program)
+		if e.Study.External != nil { // a setting may name a file
+			command = append(command, fmt.Sprint(e.Study.External.Settings))
 		}
-		siblings, _ := os.ReadDir(filepath.Dir(script))
-		for _, sibling := range siblings {
-			extension := cmp.Or(filepath.Ext(script), "/")
-			if !sibling.IsDir() && (sibling.Name() == filepath.Base(script) || filepath.Ext(sibling.Name()) == extension) {
-				e.digestPath(digest, filepath.Join(filepath.Dir(script), sibling.Name()))
-			}
-		}
+
+		// The manifest counts by its keys, so that more rates or seeds leave the saved runs valid.
+		digest.Write(workdir.Digest(e.file.Path("."), command, func(path string) bool { return sweep.IsOutput(path) || e.file.Is(path) }))
 	}
 	return digest.Sum(nil), nil
 }

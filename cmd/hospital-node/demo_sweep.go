@@ -244,7 +244,7 @@ func (a *app) printSweep(ctx context.Context, report *testnet.SweepReport, out s
 
 	a.printf("%s", report.Text())
 	if report.Reused > 0 {
-		a.printf("%s had been saved, and did not run again.\n", words.Count(report.Reused, "run"))
+		a.printf("%s had been saved, and did not run again: the release, the settings and the input files are the same.\n", words.Count(report.Reused, "run"))
 	}
 	if out != "" {
 		a.printf("Everything is in %s; open %s in a browser.\n", out, filepath.Join(out, curve.PageFile))

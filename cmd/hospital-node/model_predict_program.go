@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"maps"
 	"os"
@@ -10,6 +11,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/internal/base/workdir"
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/job"
@@ -62,6 +64,32 @@ func (f *predictFlags) programConfig(m *results.Trained, scratch string) (traine
 	return cfg, nil
 }
 
+// restoreDemoFiles moves the program to a clone of its folder, with the files that it wrote at the first hospital of the demo whose
+// results are in folder. The returned function keeps what it writes there. Without such files the program stays where it is.
+func restoreDemoFiles(a *app, cfg *trainer.Config, folder, scratch string) (saveFiles func() error, err error) {
+	var demo struct{ Hospitals []string }
+	text, _ := os.ReadFile(filepath.Join(folder, "report.json")) // only a demo has one
+	if json.Unmarshal(text, &demo) != nil || len(demo.Hospitals) == 0 || !filepath.IsLocal(demo.Hospitals[0]) ||
+		!workdir.HasSaved(filepath.Join(folder, demo.Hospitals[0])) {
+		return func() error { return nil }, nil
+	}
+	first := filepath.Join(folder, demo.Hospitals[0])
+
+	source, err := workdir.Scan(cfg.Folder)
+	if err != nil {
+		return nil, err
+	}
+	clone, err := source.Clone(scratch)
+	if err != nil {
+		return nil, err
+	}
+	cfg.Folder = clone.Path
+	cfg.Command = clone.Command(cfg.Command)
+
+	a.progressf("The program gets the files that it wrote during the training, from %s.", words.Printable(filepath.Join(first, workdir.SavedFolder)))
+	return func() error { return clone.Save(filepath.Join(first, "predict")) }, clone.Restore(first)
+}
+
 // predictByProgram lets the program that trained a model predict for new patients.
 func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder string) (*predictReport, []byte, error) {
 	readTrained := results.ReadTrained
@@ -108,7 +136,7 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 		return nil, nil, &usageError{err}
 	}
 
-	scratch, err := os.MkdirTemp("", "consilium-program-*")
+	scratch, err := os.MkdirTemp("", workdir.TempPrefix)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -117,11 +145,15 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 	if err != nil {
 		return nil, nil, &usageError{err}
 	}
+	saveFiles, err := restoreDemoFiles(a, &cfg, folder, scratch)
+	if err != nil {
+		return nil, nil, err
+	}
 	cfg.Log = a.stderr
 	cfg.Keep = keep
 	cfg.SetTable(patients, m.Variables, nil)
 	predictions, err := trainer.PredictClasses(ctx, m.Plan, cfg, m.Values, patients.Rows)
-	if err != nil {
+	if err := errors.Join(err, saveFiles()); err != nil {
 		return nil, nil, err
 	}
 

@@ -27,6 +27,13 @@ func Read(name string) (File, error) {
 // InMemory reports whether f is the zero File.
 func (f File) InMemory() bool { return f.name == "" }
 
+// Is reports whether a path leads to the manifest's own file.
+func (f File) Is(path string) bool {
+	own, ownErr := os.Stat(f.name)
+	other, otherErr := os.Stat(path)
+	return ownErr == nil && otherErr == nil && os.SameFile(own, other)
+}
+
 // Within returns the file with its paths relative to a folder that it names. An empty name changes nothing.
 func (f File) Within(folder string) File {
 	if folder == "" {

@@ -23,8 +23,11 @@ type Program struct {
 	Tests     [][]bool
 	Variables []string // that the program gets
 	// Output returns the end of what a hospital's program has written, for errors.
-	Output  func(protocol.Party) string
-	Cleanup func()
+	Output func(protocol.Party) string
+	// SaveFiles keeps what the programs have written in a folder, and Warnings reports writes to files that they share.
+	SaveFiles func(dir string) error
+	Warnings  func() []string
+	Cleanup   func()
 
 	ctx      context.Context
 	trainers map[protocol.Party]*trainer.Trainer
@@ -190,10 +193,18 @@ func (p *Program) closeTrainers() {
 	for _, t := range p.trainers {
 		t.Close()
 	}
+	clear(p.trainers)
 }
 
 // Close ends the programs, and removes their files.
 func (p *Program) Close() {
 	p.closeTrainers()
 	p.Cleanup()
+}
+
+// finish ends the programs, which may write files as they exit, and keeps their files in dir unless it is empty.
+func (p *Program) finish(run *Run, dir string) error {
+	p.closeTrainers()
+	run.Setting.Warnings = append(run.Setting.Warnings, p.Warnings()...)
+	return p.SaveFiles(dir)
 }

@@ -27,6 +27,7 @@ type Report struct {
 
 	runs      []*Run // by rate, then by seed
 	baselines []*Baselines
+	setAside  string // a sentence on the saved runs that did not match
 }
 
 // NoneFinished returns why a run has not finished if none has, and whether that is for lack of a quorum. Otherwise it returns "".

@@ -131,6 +131,9 @@ func (r *Report) durationTable() page.Table {
 
 // notes explain the table, and name what has gone wrong.
 func (r *Report) notes() (notes []string) {
+	if r.setAside != "" {
+		notes = append(notes, r.setAside)
+	}
 	if r.Done < r.Planned {
 		notes = append(notes, fmt.Sprintf("These are %d of %d runs: other shards have the rest.", r.Done, r.Planned))
 	}

@@ -12,6 +12,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model"
+	"consilium/node"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/testnet/internal/availability"
@@ -19,6 +20,7 @@ import (
 
 // Run is the result of one simulated study. It depends only on the Federation, and has no figure of real time.
 type Run struct {
+	Release  string  `json:"release"` // that simulated it
 	Away     float64 `json:"away"`
 	Seed     uint64  `json:"seed"`
 	Finished bool    `json:"finished"`
@@ -95,7 +97,7 @@ func Simulate(ctx context.Context, f *Federation) (*Run, error) {
 		return nil, err
 	}
 
-	s := &simulation{replica: r, run: &Run{Seed: f.Seed}, scripted: make([][]availability.Interval, len(f.Hospitals))}
+	s := &simulation{replica: r, run: &Run{Release: node.Version, Seed: f.Seed}, scripted: make([][]availability.Interval, len(f.Hospitals))}
 	for _, h := range f.Hospitals {
 		s.schedules = append(s.schedules, h.Absences.Draw(f.Seed, h.Name, f.Start))
 	}

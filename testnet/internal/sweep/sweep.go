@@ -94,6 +94,10 @@ func (s *Sweep) Execute(ctx context.Context) (*Report, error) {
 		return nil, err
 	}
 	reused := s.report(results).Done
+	setAside, err := s.setAside(jobs, results)
+	if err != nil {
+		return nil, err
+	}
 	if err := s.compute(ctx, jobs, results); err != nil {
 		return nil, err
 	}
@@ -103,6 +107,7 @@ func (s *Sweep) Execute(ctx context.Context) (*Report, error) {
 	for {
 		report := s.report(results)
 		report.Reused = reused
+		report.setAside = setAside
 		if s.Dir == "" {
 			return report, nil
 		}
@@ -115,14 +120,19 @@ func (s *Sweep) Execute(ctx context.Context) (*Report, error) {
 	}
 }
 
-// compute does the jobs of this shard that have no result yet.
-func (s *Sweep) compute(ctx context.Context, jobs []job, results []*result) error {
-	var due []int
-	for i := range jobs {
-		if i%s.Shards == s.Shard && results[i] == nil {
-			due = append(due, i)
+// due returns the indices of this shard's jobs that have no result yet.
+func (s *Sweep) due(results []*result) (indices []int) {
+	for i, r := range results {
+		if i%s.Shards == s.Shard && r == nil {
+			indices = append(indices, i)
 		}
 	}
+	return indices
+}
+
+// compute does the jobs that are due.
+func (s *Sweep) compute(ctx context.Context, jobs []job, results []*result) error {
+	due := s.due(results)
 
 	var mu sync.Mutex
 	done := 0
@@ -166,6 +176,9 @@ func (s *Sweep) do(ctx context.Context, j job) (*result, error) {
 		r.Baselines, err = f.Learner.Baselines(ctx)
 	} else if r.Run, err = Simulate(ctx, f); err == nil {
 		r.Run.Away = j.away
+		if program, ok := f.Learner.(*Program); ok {
+			err = program.finish(r.Run, s.file(j, ""))
+		}
 	}
 	if err != nil {
 		return nil, err
@@ -178,7 +191,11 @@ func (s *Sweep) digest(j job) (string, error) {
 	return fmt.Sprintf("%x", sha256.Sum256(inputs)), err
 }
 
+// file returns the path of one of a job's files, or "" if the sweep keeps none.
 func (s *Sweep) file(j job, extension string) string {
+	if s.Dir == "" {
+		return ""
+	}
 	return filepath.Join(s.Dir, runsFolder, j.name()+extension)
 }
 
@@ -206,7 +223,7 @@ func (s *Sweep) save(j job, r *result) error {
 }
 
 // load fills in the missing results that the folder has, and returns their number. One that is damaged, or of other inputs, is passed
-// over and will be replaced.
+// over.
 func (s *Sweep) load(jobs []job, results []*result) (found int, err error) {
 	for i, j := range jobs {
 		if s.Dir == "" || results[i] != nil {

@@ -1,0 +1,136 @@
+package workdir
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"consilium/internal/base/words"
+)
+
+// These limits keep a clone cheap. Whatever exceeds them is reached through a symbolic link.
+const (
+	maxEntries     = 10_000
+	maxCopiedFile  = 4 << 20
+	maxCopiedBytes = 16 << 20 // of all files other than code
+)
+
+// Source is a list of a folder's contents, from which clones are made.
+type Source struct {
+	root    string  // absolute, and without symbolic links
+	entries []entry // a folder comes before its contents
+}
+
+type entry struct {
+	name   string // relative to the root
+	info   fs.FileInfo
+	linked bool // a clone has a link to it, instead of a copy
+}
+
+// Scan lists a folder. It goes breadth first, so that the limits are spent on what is nearest to the program.
+func Scan(folder string) (*Source, error) {
+	root, err := resolve(folder)
+	if err != nil {
+		return nil, err
+	}
+	top, err := os.ReadDir(root)
+	if err != nil {
+		return nil, err
+	}
+
+	s := &Source{root: root}
+	s.add(".", top)
+	var copied int64
+	for i := 0; i < len(s.entries); i++ {
+		switch e := s.entries[i]; {
+		case e.info.IsDir():
+			s.descend(i)
+		case !e.info.Mode().IsRegular() || e.info.Size() > maxCopiedFile:
+		case hasExtension(e.name, codeExtensions): // through a link, a script would find its way back to the shared folder
+			s.entries[i].linked = false
+		case copied+e.info.Size() <= maxCopiedBytes:
+			s.entries[i].linked = false
+			copied += e.info.Size()
+		}
+	}
+	return s, nil
+}
+
+func resolve(path string) (string, error) {
+	absolute, err := filepath.Abs(path)
+	if err != nil {
+		return "", err
+	}
+	return filepath.EvalSymlinks(absolute)
+}
+
+func (s *Source) add(folder string, children []fs.DirEntry) {
+	for _, child := range children {
+		if info, err := child.Info(); err == nil && !isDerived(child.Name()) {
+			s.entries = append(s.entries, entry{name: filepath.Join(folder, child.Name()), info: info, linked: true})
+		}
+	}
+}
+
+// descend adds the contents of the i-th entry, unless that folder is to stay a link. An empty folder costs nothing, and is likely
+// to be meant for a cache.
+func (s *Source) descend(i int) {
+	path := filepath.Join(s.root, s.entries[i].name)
+	if isEnvironment(path) {
+		return
+	}
+
+	children, err := os.ReadDir(path)
+	if err == nil && (len(children) == 0 || len(s.entries)+len(children) <= maxEntries) {
+		s.entries[i].linked = false
+		s.add(s.entries[i].name, children)
+	}
+}
+
+// Watch returns a function that warns of changes, since the call of Watch, to the files and folders that all clones share. Of a shared
+// folder it notices only that an entry was added or removed at the top.
+func (s *Source) Watch() (warnings func() []string) {
+	before := map[string]fs.FileInfo{}
+	for _, e := range s.entries {
+		path := filepath.Join(s.root, e.name)
+		if !e.linked || isEnvironment(path) {
+			continue
+		}
+		if info, err := os.Stat(path); err == nil && !isOwnOutput(info) {
+			before[e.name] = info
+		}
+	}
+
+	return func() []string {
+		var changed []string
+		for name, info := range before {
+			if now, err := os.Stat(filepath.Join(s.root, name)); err == nil && !isUnchanged(info, now) {
+				changed = append(changed, name)
+			}
+		}
+		if changed == nil {
+			return nil
+		}
+		return []string{fmt.Sprintf("All hospitals share %s, which changed during the training. If the program writes there, one "+
+			"hospital may have trained on another's patients: let it write to a new file or folder instead.", words.Printable(slices.Min(changed)))}
+	}
+}
+
+// isOwnOutput reports whether this process's output is redirected to a file.
+func isOwnOutput(info fs.FileInfo) bool {
+	return slices.ContainsFunc([]*os.File{os.Stdout, os.Stderr}, func(f *os.File) bool {
+		output, err := f.Stat()
+		return err == nil && os.SameFile(info, output)
+	})
+}
+
+// relative returns a script's absolute path as seen from the root, if it lies below it. It returns any other word unchanged.
+func (s *Source) relative(word string) string {
+	if name, below := strings.CutPrefix(word, s.root+string(filepath.Separator)); below && hasExtension(name, codeExtensions) {
+		return "./" + name
+	}
+	return word
+}
