@@ -58,7 +58,7 @@ func (s *sim) fetchChunks(h *hospital, want protocol.Want) {
 				}
 			}
 			if size > 0 {
-				wait = max(wait, s.transmit(other, h, size))
+				wait = max(wait, s.download(other, h, size))
 			}
 		}
 

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"consilium/internal/core/pacing"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )
@@ -15,6 +16,8 @@ type hospital struct {
 	sim         *sim
 	party       protocol.Party
 	session     *protocol.Session
+	pacer       *pacing.Pacer
+	bootedAt    int64
 	random      *random // for keys and seeds
 	disk        disk
 	serving     map[protocol.Hash]protocol.Source
@@ -99,6 +102,8 @@ func (h *hospital) start() error {
 	h.frozen = nil
 	h.pending = nil
 	h.serving = map[protocol.Hash]protocol.Source{}
+	h.pacer = pacing.New(h.party, h.sim.opt.Thresholds.Parties, pacing.Milliseconds(h.sim.tick()))
+	h.bootedAt = h.sim.now
 
 	h.session = protocol.NewSession(protocol.SessionConfig{
 		Self:       h.party,
@@ -157,6 +162,11 @@ func (h *hospital) enter() error {
 		return err
 	}
 
+	h.pacer.Enter(pacing.Round{
+		Description: round.Described(),
+		Step:        h.sim.pacedStep(h.disk.round),
+		Tries:       h.sim.tries[h.disk.state],
+	}, h.uptime())
 	effects, refused := h.session.Begin(round)
 	if err := h.fatal(refused...); err != nil {
 		return err
@@ -182,7 +192,22 @@ func (h *hospital) enter() error {
 		}
 		return h.deliver(protocol.Trained{Update: update})
 	})
-	return h.deliver(protocol.Ticked{})
+	if h.sim.opt.Timing == nil {
+		return h.deliver(protocol.Ticked{})
+	}
+	return h.deliver(h.ticked())
+}
+
+// uptime returns the time on the pacer's clock.
+func (h *hospital) uptime() pacing.Time { return pacing.Milliseconds(h.sim.now - h.bootedAt) }
+
+// ticked returns the event of a tick. Behind a gate no hospital lags, so only the failure detector counts.
+func (h *hospital) ticked() protocol.Ticked {
+	offline := h.sim.disconnectedFrom(h)
+	if h.sim.opt.Gate {
+		return protocol.Ticked{Absent: offline}
+	}
+	return h.pacer.Ticked(offline)
 }
 
 // computeTime returns how long the hospital takes for its update.
@@ -322,6 +347,9 @@ func (h *hospital) deliver(e protocol.Event) error {
 	if err := h.fatal(err); err != nil || !h.alive {
 		return err
 	}
+	if received, ok := e.(protocol.Received); ok && err == nil {
+		h.pacer.Observe(received.Message)
+	}
 	return h.apply(effects)
 }
 
@@ -374,7 +402,7 @@ func (h *hospital) carryOut(e protocol.Effects) error {
 	}
 
 	if len(e.Save) > 0 {
-		h.quiet = 0
+		h.pacer.Stored()
 		h.sim.wake()
 	}
 	for _, rec := range e.Save {
@@ -451,7 +479,7 @@ func (h *hospital) scheduleTick(incarnation int) {
 			return nil
 		}
 		h.scheduleTick(incarnation)
-		return h.deliver(protocol.Ticked{Absent: h.sim.suspectedBy(h)})
+		return h.deliver(h.ticked())
 	})
 }
 

@@ -82,6 +82,13 @@ func (s *sim) transmit(from, to *hospital, size int) int64 {
 	return from.uplink/1000 - s.now
 }
 
+// download is transmit for a part, or for chunks of one. Only these extend the deadlines for content.
+func (s *sim) download(from, to *hospital, size int) int64 {
+	wait := s.transmit(from, to, size)
+	to.downloadingUntil = max(to.downloadingUntil, s.now+wait)
+	return wait
+}
+
 // adversarialDelay returns the extra delay that an adaptive adversary gives a message. It targets the message that would complete a
 // quorum at its recipient, and proposals on their way to the deceived half.
 func (s *sim) adversarialDelay(to *hospital, m protocol.Message) int64 {
@@ -244,7 +251,7 @@ func (s *sim) fetch(h *hospital, want protocol.Want) {
 				return err
 			}
 
-			wait := s.transmit(other, h, int(want.Ref.Size))
+			wait := s.download(other, h, int(want.Ref.Size))
 			if wait == 0 {
 				h.disk.parts[want.Ref.Root] = copied
 				return h.deliver(protocol.Fetched{Ref: want.Ref, Source: copied})

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"consilium/internal/core/pacing"
 	"consilium/protocol"
 )
 
@@ -13,15 +14,28 @@ import (
 // conclude ends the round at this hospital and begins the next.
 func (h *hospital) conclude(o protocol.Outcome) error {
 	h.pastEvidence = append(h.pastEvidence, h.session.Round().Evidence()...)
-	if o.Aborted != "" || o.Spoiled != "" {
+	h.timeWait()
+	h.pacer.End(o, h.session.Round().Status(), h.sim.disconnectedFrom(h), h.uptime())
+
+	tries := h.sim.tries[h.disk.state]
+	action := h.sim.pacedStep(h.disk.round).After(o, tries)
+	if action == pacing.Abort {
 		return h.end(o)
 	}
 
-	if o.Unopened != "" {
+	if action != pacing.Apply {
 		h.sim.log(h.party, "round %d was aborted: %s", h.disk.round, o.Unopened)
 		h.note(Note{What: Summed, Outcome: &o})
 		h.sim.results[h.disk.round] = withEntry(h.sim.results[h.disk.round], o.Set, protocol.Set{})
-		return h.nextRound(o.Set, h.sim.tries[h.disk.state]+1)
+	}
+	switch action {
+	case pacing.AbortIdle:
+		o.Aborted = o.Unopened
+		return h.end(o)
+	case pacing.Skip:
+		return h.nextRound(o.Set, 0)
+	case pacing.Retry:
+		return h.nextRound(o.Set, tries+1)
 	}
 
 	// The invariants concern honest hospitals only, so a Byzantine one's sum is not checked.

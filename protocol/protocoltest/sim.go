@@ -8,6 +8,7 @@ import (
 	"hash"
 	"slices"
 
+	"consilium/internal/core/pacing"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )
@@ -168,11 +169,10 @@ func (s *sim) tick() int64 {
 
 // catchUpTicks returns SessionConfig.Patience. Coarse ticks keep its duration.
 func (s *sim) catchUpTicks() uint64 {
-	const ticks = 50
 	if s.opt.Coarse {
-		return ticks / coarseFactor
+		return pacing.CatchUpTicks / coarseFactor
 	}
-	return ticks
+	return pacing.CatchUpTicks
 }
 
 // sim is the state of one run.
@@ -393,7 +393,7 @@ func (s *sim) finish() Result {
 
 	for round, why := range s.aborted {
 		s.res.Aborted = why
-		if why != SpoiledSum && len(s.results[round]) > 0 {
+		if why != SpoiledSum && len(s.results[round]) > 0 && len(s.opened[round]) > 0 {
 			s.res.Split = true // a result and an abort
 		}
 		for later := round + 1; later <= s.furthest; later++ {

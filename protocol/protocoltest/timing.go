@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"consilium/internal/core/pacing"
 	"consilium/protocol"
 )
 
@@ -29,12 +30,8 @@ type Timing struct {
 	GivesUp func() bool
 }
 
-// These follow a node's driver.
-const (
-	quietTicks    = 10   // without a new message before a hospital starts anti-entropy
-	maxExchanges  = 4    // that a returning hospital starts at a time
-	dialTimePer20 = 3000 // that every twenty hospitals add to the time before a peer counts as unreachable
-)
+// dialTimePer20 is what every twenty hospitals add to the time before a peer counts as unreachable.
+const dialTimePer20 = 3000
 
 // maxIdleTime ends a timed run in which nothing has happened for a year.
 const maxIdleTime = 366 * 24 * 3_600_000
@@ -64,12 +61,12 @@ func (t *timer) fire() error {
 
 // presence is the state of a hospital that only a timed run has.
 type presence struct {
-	offline        bool
-	offlineSince   int64
-	tickedAt       int64 // of its last tick
-	quiet          int64 // ticks since it last stored a message or ran anti-entropy
-	downlink       int64 // microseconds: when it will have received everything
-	receivingUntil int64 // when its last download ends
+	offline          bool
+	offlineSince     int64
+	tickedAt         int64 // of its last tick
+	downlink         int64 // microseconds: when it will have received everything
+	receivingUntil   int64 // the same in milliseconds
+	downloadingUntil int64 // when its last download of a part ends; messages do not count
 }
 
 // poll schedules the next turn of a periodic action. In a timed run the interval grows with the silence, so an idle period costs
@@ -145,7 +142,6 @@ func (h *hospital) goOffline() {
 // startClock starts the ticks of a hospital that has just booted. One that has restarted also has to catch up.
 func (h *hospital) startClock(incarnation int) {
 	h.tickedAt = h.sim.now
-	h.quiet = 0
 	h.scheduleTimedTick(incarnation)
 	h.reconnect()
 }
@@ -162,7 +158,7 @@ func (h *hospital) reconnect() {
 
 		// An exchange takes a round trip for the queries and one way for the answer.
 		length := 3 * s.delay(h, other)
-		turn := started / maxExchanges * length
+		turn := started / pacing.MaxExchanges * length
 		started++
 		s.after(turn, "connect", h.party, [32]byte{}, func() error { return h.exchangeInTurn(other, turn, length) })
 	}
@@ -194,31 +190,35 @@ func (h *hospital) scheduleTimedTick(incarnation int) {
 		if ticks == 0 {
 			return nil
 		}
-		receiving := h.receivingUntil > h.tickedAt
+		downloading := h.downloadingUntil > h.tickedAt
 		h.tickedAt += ticks * s.tick()
 
-		h.quiet += ticks
-		if h.quiet >= quietTicks && !h.paused && !h.offline {
-			h.quiet = 0
+		if h.pacer.ExchangeDue(int(ticks), h.uptime()) && !h.paused && !h.offline {
 			h.exchangeWhenQuiet()
 			h.note(Note{What: Stepped})
 		}
-		return h.deliver(protocol.Ticked{Absent: s.notAwaitedBy(h), Progress: receiving, Skipped: uint64(ticks - 1)})
+
+		h.timeWait()
+		e := h.ticked()
+		e.Progress = downloading
+		e.Skipped = uint64(ticks - 1)
+		return h.deliver(e)
 	})
+}
+
+// timeWait shows the pacer whom the round awaits. Once a tick is precise enough for deadlines, and far cheaper than after every message.
+func (h *hospital) timeWait() {
+	if r := h.session.Round(); r != nil {
+		h.pacer.Await(r.Status(), r.Answered(), h.uptime())
+	}
 }
 
 // exchangeWhenQuiet runs anti-entropy with a random hospital that is online, and with those that Round.Owing names.
 func (h *hospital) exchangeWhenQuiet() {
 	s := h.sim
 	online := protocol.AllOf(s.opt.Thresholds.Parties).Minus(s.unreachableFrom(h)).Minus(protocol.NewSet(h.party)).Parties()
-	if len(online) > 0 {
-		s.exchange(h, s.hospitals[online[s.random.IntN(len(online))]])
-	}
-
-	if r := h.session.Round(); r != nil {
-		for _, p := range r.Owing().Parties() {
-			s.exchange(h, s.hospitals[p])
-		}
+	for _, p := range pacing.Partners(h.session.Round(), online, s.random.IntN) {
+		s.exchange(h, s.hospitals[p])
 	}
 }
 
@@ -251,18 +251,6 @@ func (s *sim) disconnectedFrom(h *hospital) protocol.Set {
 	set := s.suspectedBy(h)
 	for _, other := range s.hospitals[1:] {
 		if other != h && (h.isMissed() || other.isMissed()) {
-			set.Add(other.party)
-		}
-	}
-	return set
-}
-
-// notAwaitedBy returns the hospitals that h need not wait for: those that are disconnected, and those that have returned and are
-// still more than a round behind.
-func (s *sim) notAwaitedBy(h *hospital) protocol.Set {
-	set := s.disconnectedFrom(h)
-	for _, other := range s.hospitals[1:] {
-		if other.disk.round+1 < h.disk.round {
 			set.Add(other.party)
 		}
 	}

@@ -1,6 +1,9 @@
 package protocoltest
 
-import "consilium/protocol"
+import (
+	"consilium/internal/core/pacing"
+	"consilium/protocol"
+)
 
 // This file has three things through which a caller configures and observes a run: its updates, its links, and its notes.
 
@@ -20,6 +23,14 @@ type Work interface {
 // run lasts one round longer for it.
 func (s *sim) over(round uint64, state protocol.Hash) bool {
 	return round > uint64(s.opt.Rounds)+s.unopened[state] || s.opt.Work != nil && s.opt.Work.Over(round)
+}
+
+// pacedStep returns the kind of sum that a round attempts.
+func (s *sim) pacedStep(round uint64) pacing.Step {
+	if steps, ok := s.opt.Work.(pacing.Steps); ok {
+		return steps.PacedStep(round)
+	}
+	return pacing.Step{RaisesMinimum: s.opt.impatient}
 }
 
 func (s *sim) shape(round uint64) (values int, limit int64) {

@@ -103,7 +103,7 @@ func TestMemberWithoutApprovalGetsNothing(t *testing.T) {
 				t.Errorf("%v: pubsub has sent it %d messages", c, heard.Load())
 			}
 			for p := 1; p <= 4; p++ {
-				if outsider.present[p] != (presence{}) || outsider.reached[p] != 0 || outsider.answered[p].Load() != 0 {
+				if outsider.pacer.HasHeard(protocol.Party(p)) || outsider.reached[p] != 0 || outsider.answered[p].Load() != 0 {
 					t.Errorf("%v: it has had an exchange with hospital %d, or a message from it", c, p)
 				}
 			}

@@ -18,20 +18,10 @@ func minRate(tick time.Duration) uint64 { return uint64(minLineRate * tick.Secon
 
 // ticked returns the event that advances the round's clock, with what this node knows about who is worth waiting for.
 func (n *Node) ticked() protocol.Ticked {
-	for _, party := range n.hospital.Offline().Parties() { // a crash before its deal is no reason not to await it after its return
-		n.present[party].forgive()
-	}
-
+	e := n.pacer.Ticked(n.offline())
 	received := n.bulk.Received()
-	e := protocol.Ticked{Absent: n.withBackOff(n.absent()), Progress: received != n.bytesReceived}
+	e.Progress = received != n.bytesReceived
 	n.bytesReceived = received
-
-	for _, party := range n.hospital.Others() {
-		if n.present[party].sitsOut == n.round+1 { // sitsOut is one more than the round, so that 0 means none
-			e.SittingOut.Add(party)
-		}
-	}
-	n.notAwaited = e.Absent.Or(e.SittingOut)
 	return e
 }
 
@@ -75,6 +65,6 @@ func (n *Node) markSitOut(q protocol.Query) protocol.Query {
 // noteSitOut records that a hospital sits a round out, if its query says so.
 func (n *Node) noteSitOut(r request) {
 	if bytes.HasSuffix(r.query.Digest, sitOutMark) {
-		n.present[r.party].sitsOut = r.query.Round + 1
+		n.pacer.ObserveSitOut(r.party, r.query.Round)
 	}
 }

@@ -19,8 +19,8 @@
 //   - node, driver, round, outcome: the node, its event loop, and the beginning and end of a round.
 //   - gossip, exchange, audience, posts: how messages travel, to whom, and how they are kept for slower hospitals.
 //   - position, checkpoint, reached, follow*, recall: the replicated state, its storage, state transfer, and restored homes.
-//   - presence, straggler, deadlines: whom a round waits for.
-//   - waits, absence: how long it waited, and who was missing.
+//   - presence, deadlines: the inputs of package pacing, which decides whom a round waits for.
+//   - absence: who was missing from the sums.
 //   - noise*: the steps of a training with differential privacy, each summed once and over enough hospitals.
 //   - difference, evidence: hospitals that compute something else, and proofs of misbehaviour.
 //   - released: choices of earlier releases that stored studies keep.

@@ -8,16 +8,12 @@ import (
 	"slices"
 	"time"
 
+	"consilium/internal/core/pacing"
 	"consilium/protocol"
 )
 
-const (
-	catchUpTicks     = 50               // to finish a round unaided after a quorum has left it
-	idleTicks        = 10               // without a new message before an exchange is started
-	maxIdleTicks     = 50               // the same in the largest federations: half of the default deadlines
-	farewellTicks    = 10               // to stay after all others are known to have finished
-	exchangeInterval = 10 * time.Second // between exchanges while messages keep arriving
-)
+// farewellTicks is how long a node stays after all others are known to have finished.
+const farewellTicks = 10
 
 // errFinished stops the driver when the study is over and no hospital needs this one any more.
 var errFinished = errors.New("finished")
@@ -119,10 +115,10 @@ func (n *Node) handle(ctx context.Context, by protocol.Party, e protocol.Event) 
 	}
 
 	if received, ok := e.(protocol.Received); ok && refused == nil {
-		n.present[received.Message.From].observe(received.Message)
+		n.pacer.Observe(received.Message)
 	}
 	if len(effects.Save) > 0 {
-		n.quietTicks = 0
+		n.pacer.Stored()
 	}
 	return n.carryOut(ctx, effects)
 }
@@ -253,16 +249,9 @@ func (n *Node) finish(ctx context.Context, e protocol.Effects) error {
 // tick advances the protocol's clock. When no new message has arrived for a while, it first starts exchanges with a random hospital
 // and with those that owe messages.
 func (n *Node) tick(ctx context.Context) error {
-	n.quietTicks++
-	if n.isExchangeDue() {
-		n.lastExchange = time.Now()
-		if connected := n.connected(); len(connected) > 0 {
-			n.startExchange(ctx, connected[rand.IntN(len(connected))])
-		}
-		if r := n.session.Round(); r != nil {
-			for _, party := range r.Owing().And(protocol.NewSet(n.connected()...)).Parties() {
-				n.startExchange(ctx, party)
-			}
+	if n.pacer.ExchangeDue(1, n.uptime()) {
+		for _, party := range pacing.Partners(n.session.Round(), n.connected(), rand.IntN) {
+			n.startExchange(ctx, party)
 		}
 	}
 
@@ -288,14 +277,7 @@ func (n *Node) tick(ctx context.Context) error {
 	return n.handle(ctx, 0, n.ticked())
 }
 
-// isExchangeDue reports whether this tick starts exchanges. Both intervals grow with the federation: its rounds take longer, and
-// more hospitals owe messages meanwhile, so that exchanges would slow a round further.
-func (n *Node) isExchangeDue() bool {
-	quietPeriod := int(n.hospital.Every(idleTicks*n.study.Tick) / n.study.Tick)
-	return n.quietTicks%min(quietPeriod, maxIdleTicks) == 0 || time.Since(n.lastExchange) >= n.hospital.Every(exchangeInterval)
-}
-
-// reportPhase times the round's wait, and reports progress if the phase, or the number of awaited hospitals, has changed.
+// reportPhase times the round's wait, and reports progress if the phase or the wait has changed.
 func (n *Node) reportPhase() {
 	r := n.session.Round()
 	if r == nil || n.finished {
@@ -303,8 +285,9 @@ func (n *Node) reportPhase() {
 	}
 
 	status := r.Status()
-	n.waits.await(n.holdingUp(status), time.Now())
-	if status.Phase == n.lastReported.Phase && len(status.Waiting) == len(n.lastReported.Waiting) {
+	n.pacer.Await(status, n.trained, n.uptime())
+	last := n.lastReported
+	if status.Phase == last.Phase && len(status.Waiting) == len(last.Waiting) && status.Training == last.Training {
 		return
 	}
 

@@ -22,7 +22,6 @@ const (
 	exchangeTimeout  = 20 * time.Second
 	maxExchange      = 64 << 20 // bytes of messages in one direction
 	maxUnsigned      = 16       // messages with invalid signatures, after which an answer is abandoned
-	maxExchanges     = 4        // initiated at a time; few, so that they do not all fetch the same messages
 	exchangeTurn     = time.Second
 )
 

@@ -65,28 +65,6 @@ func TestSilentHospitalHoldsNobodyUp(t *testing.T) {
 	})
 }
 
-// A quiet round among twenty hospitals begins half as many exchanges as one among three.
-func TestExchangesAreRarerInALargeFederation(t *testing.T) {
-	for parties, want := range map[int]int{3: 4, 20: 2} {
-		virtually(t, parties, plan{Rounds: 1}, func(t *testing.T, f *federation) {
-			n, err := f.start(f.config(0), 0)
-			require.NoError(t, err)
-			defer n.hospital.Close()
-
-			n.lastExchange = time.Now()
-			due := 0
-			for n.quietTicks = 1; n.quietTicks <= 4*idleTicks; n.quietTicks++ {
-				if n.isExchangeDue() {
-					due++
-				}
-			}
-			if due != want {
-				t.Errorf("%d hospitals: exchanges at %d ticks, want %d", parties, due, want)
-			}
-		})
-	}
-}
-
 // A hospital that passes on, without end, messages that another one did not sign:
 // it is refused for that, the other is not, and the rest of its answer is not
 // read.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/core/pacing"
 	"consilium/node"
 	"consilium/node/bulk"
 	"consilium/node/internal/ratchet"
@@ -106,14 +107,15 @@ func (n *Node) open() (err error) {
 
 	n.bulk = bulk.NewFor(h, n.parts, n.admits)
 
+	n.pacer = pacing.New(h.Self, h.Parties(), n.study.Tick)
+	n.booted = time.Now()
+
 	size := h.Parties() + 1
-	n.present = make([]presence, size)
-	n.backOffs = make([]backOff, size)
 	n.reached = make([]uint64, size)
 	n.differing = make([]protocol.Hash, size)
 	n.exchanging = make([]atomic.Bool, size)
 	n.unsigned = make([]atomic.Int32, size)
-	n.exchanges = node.NewTurns(maxExchanges, exchangeTurn)
+	n.exchanges = node.NewTurns(pacing.MaxExchanges, exchangeTurn)
 	n.answered = make([]atomic.Int32, size)
 	n.otherStudies.differences = map[protocol.Hash]string{}
 	n.partRounds = map[protocol.Hash]uint64{}
@@ -130,8 +132,8 @@ func (n *Node) open() (err error) {
 		Epoch:      h.Roster.Settled().Epoch,
 		Thresholds: n.thresholds(),
 		Signer:     h.Signer,
-		Patience:   catchUpTicks,
-		Stranded:   2 * catchUpTicks,
+		Patience:   pacing.CatchUpTicks,
+		Stranded:   2 * pacing.CatchUpTicks,
 		Restarted:  n.restart.of,
 		Past:       n.isStale,
 	}, next)

@@ -28,11 +28,3 @@ func (s Description) Surplus(t protocol.Thresholds, step Step, tries uint32) int
 	}
 	return step.Surplus(s.floor(t, step))
 }
-
-// triesAtFloor returns how many rounds in a row, with the current one, have attempted the step at the floor.
-func (n *Node) triesAtFloor() uint32 {
-	if n.study.Surplus(n.thresholds(), n.step, 0) > 0 {
-		return n.tries
-	}
-	return n.tries + 1
-}

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/core/pacing"
 	"consilium/internal/test/long"
 	"consilium/protocol"
 )
@@ -114,7 +115,7 @@ func TestARoundAboveTheFloorDoesNotCountAsIdle(t *testing.T) {
 		}
 		all.Wait()
 
-		if want := uint64(1 + maxIdleRounds); slices.Min(ended) != want || slices.Max(ended) != want {
+		if want := uint64(1 + pacing.MaxIdleRounds); slices.Min(ended) != want || slices.Max(ended) != want {
 			t.Errorf("the study ends in the rounds %v, want %d", ended, want)
 		}
 	})

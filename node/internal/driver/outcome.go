@@ -12,15 +12,14 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/core/pacing"
 	"consilium/node"
 	"consilium/node/store"
 	"consilium/protocol"
 )
 
-const (
-	maxIdleRounds = 3               // consecutive rounds without enough updates, after which the study is aborted
-	historyFile   = "history.jsonl" // in the study's folder, a line for each round that this hospital finished
-)
+// historyFile, in the study's folder, has a line for each round that this hospital finished.
+const historyFile = "history.jsonl"
 
 // conclude turns the outcome of a round into the next position, reports the round, and advances to that position.
 func (n *Node) conclude(o protocol.Outcome) error {
@@ -48,14 +47,14 @@ func (n *Node) conclude(o protocol.Outcome) error {
 	}
 
 	status := n.session.Round().Status()
-	n.countMisses(o, status)
+	n.pacer.End(o, status, n.offline(), n.uptime())
 	n.report(Progress{
 		Round:    report.Round,
 		Step:     report.Step,
 		Phase:    protocol.Done,
 		Status:   status,
 		Finished: &report,
-		Waited:   n.waits.waited,
+		Waited:   n.pacer.Waited(),
 	})
 	n.warnLeftOut(o)
 
@@ -70,28 +69,27 @@ func (n *Node) conclude(o protocol.Outcome) error {
 	return n.turnTo(next, changes, posts)
 }
 
-// apply returns the position after a round, or a *node.AbortedError, identically at every hospital. An unusable sum aborts the
-// study instead of being retried from the same model: if one hospital were in only one of the two sums, their difference would be
-// its update.
+// apply returns the position after a round, or a *node.AbortedError, identically at every hospital.
 func (n *Node) apply(o protocol.Outcome) (position, error) {
 	included := n.hospital.Roster.Names(o.Included)
-	switch {
-	case o.Aborted != "":
-		return position{}, &node.AbortedError{Round: n.round, Why: o.Aborted}
-	case o.Spoiled != "":
+	switch n.pacedStep().After(o, int(n.tries)) {
+	case pacing.Abort:
+		if o.Aborted != "" {
+			return position{}, &node.AbortedError{Round: n.round, Why: o.Aborted}
+		}
 		return position{}, &node.AbortedError{
 			Round:       n.round,
 			Why:         o.Spoiled,
 			Included:    included,
 			FalseUpdate: true,
 		}
-	case o.Unopened != "" && n.step.IsOptional():
+	case pacing.Skip:
 		n.hospital.Logger.Info("the round has no sum, and its metrics stay empty", "round", n.round, "why", o.Unopened)
 		n.applied = n.applySum(nil, nil)
-	case len(o.Idle) > 0 && n.triesAtFloor() >= maxIdleRounds: // a failure at a raised minimum does not count: see noise_surplus.go
+	case pacing.AbortIdle:
 		why := "three rounds in a row have no sum: too many hospitals have no update (%s). Each has the reason in its own log"
 		return position{}, &node.AbortedError{Round: n.round, Why: fmt.Sprintf(why, strings.Join(n.hospital.Roster.Names(o.Idle), ", "))}
-	case o.Unopened != "":
+	case pacing.Retry:
 		n.hospital.Logger.Info("the round has no sum, and the next one repeats its step", "round", n.round, "why", o.Unopened)
 		return n.position.again(), nil
 	}
@@ -276,7 +274,7 @@ func (n *Node) linger(ctx context.Context) error {
 	for _, p := range n.hospital.Others() {
 		// A hospital that this one has never been connected to cannot report its round, so its message of phase Combine counts
 		// instead.
-		if n.takesPart(p) && n.reached[p] < target && !(n.present[p].done >= target && n.neverConnected(p)) {
+		if n.takesPart(p) && n.reached[p] < target && !(n.pacer.HasFinishedBefore(p, target) && n.neverConnected(p)) {
 			slower++
 			if n.hospital.IsConnected(p) {
 				n.startExchange(ctx, p)

@@ -4,71 +4,31 @@ import (
 	"slices"
 	"time"
 
+	"consilium/internal/core/pacing"
 	"consilium/protocol"
 )
-
-// presence tracks a hospital's participation, to decide whether to wait for it. One that joins every round but never deals, because
-// its network drops large messages or its training hangs, costs the others two rounds of waiting. In a training, backOff then takes over.
-type presence struct {
-	last uint64 // the latest round in which it counts as present
-	next uint64 // the round after the latest that it has entered
-	done uint64 // the round after the latest for which it has sent a result
-
-	// Of the rounds that it has entered since it last committed, dealt or was offline:
-	idle int // those that awaited it
-	late int // the others
-
-	sitsOut uint64 // the round after the one that it has said it sits out
-}
-
-// maxLateRounds is how often a hospital that is catching up gets the next round to wait for it. One that never makes it must not cost
-// a deadline in every other round.
-const maxLateRounds = 3
-
-func (p *presence) forgive() {
-	p.idle = 0
-	p.late = 0
-}
-
-// observe updates the record with a valid message from the hospital.
-func (p *presence) observe(m protocol.Message) {
-	if m.Slot.Phase == protocol.Combine {
-		p.done = max(p.done, m.Round+1)
-	}
-	switch {
-	case m.Slot == protocol.Slot{Phase: protocol.Commit}, m.Slot == protocol.Slot{Phase: protocol.Deal}:
-		p.forgive()
-		p.last = max(p.last, m.Round)
-	case m.Round >= p.next:
-		// It has entered a new round. If that did not await it, it may have come too late to deal.
-		p.next = m.Round + 1
-		if p.last+1 >= m.Round {
-			p.idle++
-		} else {
-			p.late++
-		}
-		if p.idle < 2 && p.late <= maxLateRounds {
-			p.last = max(p.last, m.Round)
-		}
-	}
-}
 
 // neverConnected reports whether a hospital is neither connected nor known to have dropped out. Only others can serve it.
 func (n *Node) neverConnected(p protocol.Party) bool {
 	return !n.hospital.IsConnected(p) && !n.hospital.Offline().Has(p)
 }
 
-// absent returns the hospitals that a round need not wait for: those whose connection was lost, those outside the audience, and
-// those not present for two rounds.
-func (n *Node) absent() protocol.Set {
-	set := n.hospital.Offline()
-	for _, p := range n.hospital.Others() {
-		// A node that has only just started has had no chance to see who is present.
-		if !n.admits(p) || n.roundsEntered >= 2 && n.present[p].last+1 < n.round {
-			set.Add(p)
-		}
+// offline returns the hospitals that cannot take part at present: those whose connection was lost, and those outside the audience.
+func (n *Node) offline() protocol.Set {
+	outsiders := protocol.AllOf(n.hospital.Parties()).Minus(n.audience())
+	return n.hospital.Offline().Or(outsiders)
+}
+
+// uptime returns the time on the pacer's clock.
+func (n *Node) uptime() time.Duration { return time.Since(n.booted) }
+
+// pacedStep returns what the rules of progress need to know about the position's step.
+func (n *Node) pacedStep() pacing.Step {
+	return pacing.Step{
+		Training:      n.study.TrainingStep != "" && n.step.Name == n.study.TrainingStep,
+		Optional:      n.step.IsOptional(),
+		RaisesMinimum: n.study.Surplus(n.thresholds(), n.step, 0) > 0,
 	}
-	return set
 }
 
 // warnLeftOut logs when this hospital begins to be left out of the sums because its training takes too long.

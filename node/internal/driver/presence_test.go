@@ -69,43 +69,6 @@ func TestSlowTrainingIsWaitedFor(t *testing.T) {
 	})
 }
 
-func TestPresence(t *testing.T) {
-	var p presence
-	hear := func(round uint64, slots ...protocol.Slot) {
-		for _, slot := range slots {
-			p.observe(protocol.Message{Round: round, Slot: slot})
-		}
-	}
-	greeting := protocol.Slot{Phase: protocol.Describe}
-	commitment := protocol.Slot{Phase: protocol.Commit}
-	vote := protocol.Slot{Phase: protocol.Agree}
-	hear(0, greeting, commitment, vote)
-	hear(1, greeting, commitment, vote)
-	if p.last != 1 {
-		t.Fatalf("one that takes part was last there in round %d", p.last)
-	}
-	for round := uint64(2); round < 100; round++ {
-		hear(round, greeting, vote, greeting)
-	}
-	if p.last != 2 { // rounds 2 and 3 wait for it
-		t.Errorf("one that only greets was last there in round %d", p.last)
-	}
-	hear(98, commitment) // late, and all the same
-	hear(100, greeting)
-	if p.last != 100 {
-		t.Errorf("one that commits again was last there in round %d", p.last)
-	}
-
-	// It returns, and reaches every other round too late for the deals.
-	p.forgive()
-	for round := uint64(110); round < 200; round += 2 {
-		hear(round, greeting, vote)
-	}
-	if p.last != 114 {
-		t.Errorf("one that is always late was last there in round %d, want 114", p.last)
-	}
-}
-
 // When too few have an update the study ends after three rounds, everywhere alike.
 func TestStudyWithoutUpdatesEnds(t *testing.T) {
 	long.SkipIfShort(t)

@@ -29,6 +29,9 @@ type recovery struct {
 	own      []protocol.Message // this hospital's messages of the round, as others hold them
 }
 
+// askTicks is the interval at which a restored home repeats its requests.
+const askTicks = 10
+
 // maxRecovered limits the collected messages. One valid message is enough to sit a round out.
 const maxRecovered = 16
 
@@ -67,7 +70,7 @@ func (n *Node) detectClonedHome() error {
 		last++
 	}
 	// The first round after a start is exempt, since the peers may not have reported their rounds yet.
-	if n.roundsEntered > 1 && n.round > last {
+	if n.pacer.RoundsEntered() > 1 && n.round > last {
 		return errCopied
 	}
 
@@ -140,7 +143,7 @@ func (n *Node) countAnswer(ctx context.Context, c exchangeReport) error {
 func (n *Node) enterIfRecovered(ctx context.Context) error {
 	r := n.recovery
 	enough := r.answered.Len()+1 >= n.hospital.Roster.Thresholds().Quorum()
-	if !enough || !n.unanswered().Within(n.absent()) && r.waited < int(n.study.Deadlines.Commit) {
+	if !enough || !n.unanswered().Within(n.pacer.Absent(n.round, n.offline())) && r.waited < int(n.study.Deadlines.Commit) {
 		return nil
 	}
 
@@ -156,9 +159,9 @@ func (n *Node) enterIfRecovered(ctx context.Context) error {
 	return n.enterRound(ctx)
 }
 
-// tickRecovery advances the recovery by one tick, and repeats its requests every idleTicks.
+// tickRecovery advances the recovery by one tick, and repeats its requests every askTicks.
 func (n *Node) tickRecovery(ctx context.Context) error {
-	if n.recovery.waited++; n.recovery.waited%idleTicks == 0 {
+	if n.recovery.waited++; n.recovery.waited%askTicks == 0 {
 		n.askUnanswered(ctx)
 	}
 	return n.enterIfRecovered(ctx)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"consilium/internal/base/panics"
+	"consilium/internal/core/pacing"
 	"consilium/node"
 	"consilium/node/internal/ratchet"
 	"consilium/node/store"
@@ -19,18 +20,18 @@ import (
 // driverState is the state of the study at this node. Only the driver's goroutine touches it.
 type driverState struct {
 	session *protocol.Session
+	pacer   *pacing.Pacer
+	booted  time.Time // when the pacer was made
 	position
-	step          Step // what the position's round sums
-	more          bool // there is such a round
-	due           bool // the driver has yet to begin it
-	current            // the running round
-	roundsEntered int  // since this node started
+	step    Step // what the position's round sums
+	more    bool // there is such a round
+	due     bool // the driver has yet to begin it
+	current      // the running round
 
 	partRounds    map[protocol.Hash]uint64 // the round to which each stored part belongs, by root
 	savedEvidence map[string]bool          // by file name
 	hooked        [protocol.Done + 1]bool  // phases of this round whose Hooks.BeforePhase has run
 	bytesReceived uint64                   // at the last tick
-	quietTicks    int                      // since the last new message
 	late          bool                     // this hospital's last update came too late for its sum
 	lastReported  protocol.Status          // by reportPhase
 	fetchingRound uint64                   // the latest round whose position was requested
@@ -63,9 +64,6 @@ type current struct {
 	dealt       int      // see Progress.Dealt
 	applied     *applied // set once the sum is known
 
-	notAwaited protocol.Set // absent or sitting out, at the last tick
-	waits      waitTimer
-
 	sittingOut bool         // this hospital signs nothing in the round, having lost its log
 	uninformed protocol.Set // hospitals that have yet to be told so
 
@@ -83,16 +81,12 @@ type ending struct {
 
 // others is what the driver knows about the other hospitals. The slices are indexed by party.
 type others struct {
-	present      []presence
-	backOffs     []backOff
-	lastIncluded protocol.Set    // in the latest sum that was not optional
-	reached      []uint64        // the round that each has reported
-	differing    []protocol.Hash // each one's description of this round, if it differs
-	lastExchange time.Time       // when tick last started one
-	exchanging   []atomic.Bool   // an exchange is running or queued
-	exchanges    *node.Turns
-	answered     []atomic.Int32 // completed exchanges that this hospital initiated
-	unsigned     []atomic.Int32 // forwarded messages with invalid signatures
+	reached    []uint64        // the round that each has reported
+	differing  []protocol.Hash // each one's description of this round, if it differs
+	exchanging []atomic.Bool   // an exchange is running or queued
+	exchanges  *node.Turns
+	answered   []atomic.Int32 // completed exchanges that this hospital initiated
+	unsigned   []atomic.Int32 // forwarded messages with invalid signatures
 }
 
 // beginRound begins the position's round, or ends the study if there is none. Hooks.BeforeRound runs in the background, so that the
@@ -121,9 +115,7 @@ func (n *Node) beginRound(ctx context.Context) error {
 func (n *Node) enterRound(ctx context.Context) error {
 	n.current = current{contents: make(chan content), started: time.Now()}
 	n.current.ctx, n.current.end = context.WithCancel(ctx)
-	n.quietTicks = 0
 	n.hooked = [protocol.Done + 1]bool{}
-	n.roundsEntered++
 	clear(n.differing)
 
 	description, err := n.describe()
@@ -135,6 +127,13 @@ func (n *Node) enterRound(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	n.pacer.Enter(pacing.Round{
+		Description: description,
+		Step:        n.pacedStep(),
+		Tries:       int(n.tries),
+		Required:    n.rule.Required,
+		Barred:      n.rule.Barred,
+	}, n.uptime())
 	if err := n.replayOwn(ctx, round); err != nil {
 		return err
 	}
@@ -196,7 +195,7 @@ func (n *Node) train() {
 
 	attempt := n.attempt()
 	round := n.current.ctx
-	queues := n.isTrainingStep()
+	queues := n.pacedStep().Training
 	n.tasks.Go(func() {
 		// Rounds go on without a straggler. If it trained for each of them in turn, it would never reach the present one.
 		if queues {

@@ -5,7 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/core/pacing"
 	"consilium/model"
 	"consilium/node/identity"
 	"consilium/node/rounds"
@@ -34,12 +34,18 @@ func (c Plain) Round(state []byte, included []protocol.Party) (sum protocol.Vect
 	return sum, next, err
 }
 
-// Unopened returns the state after a round without a sum. Its step is repeated, unless it is a vote.
+// Unopened returns the state after a round without a sum. Its step is repeated, unless it is optional, as a vote is.
 func (c Plain) Unopened(state []byte) ([]byte, error) { return afterUnopened(c.Work(1), state) }
 
 func afterUnopened(w rounds.Work, state []byte) ([]byte, error) {
-	if step, _, err := w.Next(state); err != nil || step.Name != curve.StepVote {
+	step, _, err := w.Next(state)
+	if err != nil {
 		return state, err
+	}
+
+	paced := pacing.Step{Optional: step.Contributors() != protocol.Set{}}
+	if paced.After(protocol.Outcome{Unopened: "no set"}, 0) == pacing.Retry {
+		return state, nil
 	}
 	return w.Apply(state, nil)
 }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"consilium/internal/core/pacing"
 	"consilium/model"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
@@ -42,6 +43,11 @@ func (w *Training) step(round uint64) model.Step {
 // StepName returns the name of the program's step in a round.
 func (w *Training) StepName(round uint64) string { return w.step(round).Name }
 
+// PacedStep implements pacing.Steps. A task has no optional sums.
+func (w *Training) PacedStep(round uint64) pacing.Step {
+	return pacing.Step{Training: w.StepName(round) == model.StepTrain}
+}
+
 // Shape returns the shape of the study's updates.
 func (w *Training) Shape(round uint64) (values int, limit int64) {
 	step := w.step(round)
@@ -56,7 +62,7 @@ func (w *Training) Update(p protocol.Party, round uint64) (protocol.Vector, erro
 // Apply returns the state that follows from a hospital's outcome of a round. A round without a sum leaves the state as it was.
 func (w *Training) Apply(round uint64, o protocol.Outcome) (next model.State, err error) {
 	next = w.states[round]
-	if o.Unopened == "" {
+	if w.PacedStep(round).After(o, 0) == pacing.Apply {
 		if next, err = w.program.Open(next, o.Sum); err != nil {
 			return next, err
 		}

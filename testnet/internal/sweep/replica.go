@@ -6,15 +6,13 @@ import (
 	"slices"
 	"time"
 
+	"consilium/internal/core/pacing"
 	"consilium/model"
 	"consilium/node/rounds"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/testnet/internal/reference"
 )
-
-// maxIdleRounds is the number of consecutive rounds without enough updates after which a node aborts a study.
-const maxIdleRounds = 3
 
 // replica is the state that all hospitals of a run share. Every node holds the same bytes, so the simulation keeps them once, and
 // the first hospital to finish a round advances them.
@@ -107,6 +105,16 @@ func (r *replica) roundConfig(round uint64) protocol.Config {
 	return at.step.RoundConfig(r.Study, r.Thresholds, at.tries)
 }
 
+// PacedStep implements pacing.Steps.
+func (r *replica) PacedStep(round uint64) pacing.Step {
+	step := r.positions[round].step
+	return pacing.Step{
+		Training:      step.Name == model.StepTrain,
+		Optional:      step.Contributors() != protocol.Set{},
+		RaisesMinimum: step.RoundConfig(r.Study, r.Thresholds, 0).Impatient,
+	}
+}
+
 // configure replaces the simulator's description of a round by the driver's.
 func (r *replica) configure(cfg *protocol.Config) {
 	simulated := *cfg
@@ -117,7 +125,6 @@ func (r *replica) configure(cfg *protocol.Config) {
 	cfg.Sealer = simulated.Sealer
 	cfg.Random = simulated.Random
 	cfg.GoesOn = simulated.GoesOn
-	cfg.Expected = simulated.Expected
 	cfg.Description.Federation = simulated.Description.Federation
 	cfg.Description.Epoch = simulated.Description.Epoch
 	cfg.Description.Round = simulated.Description.Round
@@ -153,12 +160,12 @@ func (r *replica) after(state []byte, err error) *outcome {
 // repeats the step. An error ends the study.
 func (r *replica) conclude(o protocol.Outcome) (repeated bool, err error) {
 	at := r.positions[r.running()]
-	switch {
-	case o.Unopened == "":
+	switch r.PacedStep(r.running()).After(o, at.tries) {
+	case pacing.Apply:
 		return false, r.advance(r.apply(o.Sum, o.Included))
-	case at.step.Contributors() != protocol.Set{}:
+	case pacing.Skip:
 		return false, r.advance(r.apply(nil, nil))
-	case len(o.Idle) > 0 && at.tries+1 >= maxIdleRounds:
+	case pacing.AbortIdle:
 		return false, r.idleError(o.Idle)
 	}
 

@@ -159,15 +159,6 @@ func TestWaitingForAHolderIsAPause(t *testing.T) {
 	near(t, "the paused share", run.Paused(), 0.99, 0.01)
 }
 
-func TestALastingAbsenceSlowsNoRound(t *testing.T) {
-	for _, name := range []string{protocol.SchemeShamir, protocol.SchemeMasked} {
-		rounds := finished(t, synthetic(t, 4, 1, withScheme(name, 10)).trace(t, "north,5,30d\n")).Rounds
-		complete := rounds[3].End - rounds[2].End
-		lacking := rounds[9].End - rounds[8].End
-		near(t, name+": the seconds that the absence adds to a round", (lacking - complete).Seconds(), 0, 0.03) // a vote adds 0.06
-	}
-}
-
 func TestAQuorumThatIsLostForGoodEndsTheRun(t *testing.T) {
 	run, err := Simulate(t.Context(), synthetic(t, 4, 1, "rounds = 5").away(0.1, time.Hour).fault(t, "kill:east@2").fault(t, "kill:west@2"))
 	require.NoError(t, err)

@@ -1,4 +1,4 @@
-package driver
+package pacing
 
 import (
 	"time"
@@ -39,65 +39,59 @@ func (b *backOff) miss(round uint64) {
 
 // withBackOff corrects the set of absent hospitals for those that have missed a deadline: it adds those whose wait is skipped, and
 // removes those that are granted it.
-func (n *Node) withBackOff(absent protocol.Set) protocol.Set {
-	if !n.isTrainingStep() {
+func (p *Pacer) withBackOff(absent, offline protocol.Set) protocol.Set {
+	if !p.round.Step.Training {
 		return absent
 	}
 
 	var stragglers, skipped protocol.Set
-	offline := n.hospital.Offline()
-	for _, p := range n.hospital.Others() {
-		if b := n.backOffs[p]; b.misses > 0 && !offline.Has(p) && n.admits(p) {
-			stragglers.Add(p)
-			if n.round < b.resume {
-				skipped.Add(p)
+	for _, party := range p.others {
+		if b := p.backOffs[party]; b.misses > 0 && !offline.Has(party) {
+			stragglers.Add(party)
+			if p.round.Description.Round < b.resume {
+				skipped.Add(party)
 			}
 		}
 	}
 
 	absent = absent.Minus(stragglers)
-	if skipped.Len() > 0 && n.suffice(n.lastIncluded.Minus(absent).Minus(skipped)) {
+	if skipped.Len() > 0 && p.round.suffice(p.lastIncluded.Minus(absent).Minus(skipped)) {
 		return absent.Or(skipped)
 	}
 	return absent
 }
 
-func (n *Node) isTrainingStep() bool {
-	return n.study.TrainingStep != "" && n.step.Name == n.study.TrainingStep
+// suffice reports whether the updates of these hospitals make an admissible sum. A retry shows that they did not. Config.Admits is not
+// asked, because a node's guard takes a refusal for a reason to give up the study.
+func (r *Round) suffice(set protocol.Set) bool {
+	set = set.Minus(r.Barred)
+	return r.Tries == 0 && set.Len() >= r.Description.SmallestSet() && r.Required.Within(set)
 }
 
-// suffice reports whether the updates of these hospitals make an admissible sum. A retry shows that they did not. The guard's Admits
-// is not asked, because it takes a refusal for a reason to give up the study.
-func (n *Node) suffice(set protocol.Set) bool {
-	r := n.session.Round()
-	set = set.Minus(n.rule.Barred)
-	return r != nil && n.tries == 0 && set.Len() >= r.Described().SmallestSet() && n.rule.Required.Within(set)
-}
-
-// countMisses updates the records with a round that has ended.
-func (n *Node) countMisses(o protocol.Outcome, status protocol.Status) {
-	if o.Unopened != "" || n.step.IsOptional() {
+// End counts the deadlines that hospitals have missed in a round that has ended with this outcome and status.
+func (p *Pacer) End(o protocol.Outcome, status protocol.Status, offline protocol.Set, now time.Duration) {
+	if o.Unopened != "" || p.round.Step.Optional {
 		return
 	}
-	n.lastIncluded = protocol.NewSet(o.Included...)
+	p.lastIncluded = protocol.NewSet(o.Included...)
 
 	// The margin allows for a program that the straggler's own node has stopped at the deadline.
-	deadline := n.study.Tick * time.Duration(max(n.study.Deadlines.Commit, n.study.Deadlines.Training))
+	d := &p.round.Description
+	deadline := p.tick * time.Duration(max(d.Deadlines.Commit, d.Deadlines.Training))
 	margin := deadline / 10
-	overdue := time.Since(n.started) >= deadline-margin
+	overdue := now-p.began >= deadline-margin
 
-	offline := n.hospital.Offline()
-	for _, p := range n.hospital.Others() {
-		b := &n.backOffs[p]
-		waitedOut := overdue && n.waits.waited[p] >= margin
+	for _, party := range p.others {
+		b := &p.backOffs[party]
+		waitedOut := overdue && p.waits.waited[party] >= margin
 		switch {
-		case n.lastIncluded.Has(p) || offline.Has(p): // one that restarts may have been repaired
+		case p.lastIncluded.Has(party) || offline.Has(party): // one that restarts may have been repaired
 			*b = backOff{}
-		case n.round < b.resume:
-		case status.Abstained.Has(p) && !waitedOut: // it has answered in time
+		case d.Round < b.resume:
+		case status.Abstained.Has(party) && !waitedOut: // it has answered in time
 			*b = backOff{}
 		case waitedOut || b.misses > 0:
-			b.miss(n.round)
+			b.miss(d.Round)
 		}
 	}
 }

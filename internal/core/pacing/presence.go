@@ -1,0 +1,80 @@
+package pacing
+
+import "consilium/protocol"
+
+// presence tracks a hospital's participation, to decide whether to wait for it. One that joins every round but never deals, because
+// its network drops large messages or its training hangs, costs the others two rounds of waiting. In a training, backOff then takes over.
+type presence struct {
+	last uint64 // the latest round in which it counts as present
+	next uint64 // the round after the latest that it has entered
+	done uint64 // the round after the latest for which it has sent a result
+
+	// Of the rounds that it has entered since it last committed, dealt or was offline:
+	idle int // those that awaited it
+	late int // the others
+
+	sitsOut uint64 // the round after the one that it has said it sits out
+}
+
+// maxLateRounds is how often a hospital that is catching up gets the next round to wait for it. One that never makes it must not cost
+// a deadline in every other round.
+const maxLateRounds = 3
+
+func (p *presence) forgive() {
+	p.idle = 0
+	p.late = 0
+}
+
+// observe updates the record with a valid message from the hospital.
+func (p *presence) observe(m protocol.Message) {
+	if m.Slot.Phase == protocol.Combine {
+		p.done = max(p.done, m.Round+1)
+	}
+	switch {
+	case m.Slot == protocol.Slot{Phase: protocol.Commit}, m.Slot == protocol.Slot{Phase: protocol.Deal}:
+		p.forgive()
+		p.last = max(p.last, m.Round)
+	case m.Round >= p.next:
+		// It has entered a new round. If that did not await it, it may have come too late to deal.
+		p.next = m.Round + 1
+		if p.last+1 >= m.Round {
+			p.idle++
+		} else {
+			p.late++
+		}
+		if p.idle < 2 && p.late <= maxLateRounds {
+			p.last = max(p.last, m.Round)
+		}
+	}
+}
+
+// Observe records a message of any round that the session has not refused.
+func (p *Pacer) Observe(m protocol.Message) { p.presence[m.From].observe(m) }
+
+// ObserveSitOut records a hospital's statement that it has lost its log of a round.
+func (p *Pacer) ObserveSitOut(party protocol.Party, round uint64) {
+	p.presence[party].sitsOut = round + 1
+}
+
+// HasHeard reports whether anything has been observed of a hospital.
+func (p *Pacer) HasHeard(party protocol.Party) bool { return p.presence[party] != presence{} }
+
+// HasFinishedBefore reports whether a hospital has signed the result of the round before the given one, or of a later round.
+func (p *Pacer) HasFinishedBefore(party protocol.Party, round uint64) bool {
+	return p.presence[party].done >= round
+}
+
+// Absent returns the hospitals that a round need not wait for: those that are offline, and those not present for two rounds.
+func (p *Pacer) Absent(round uint64, offline protocol.Set) protocol.Set {
+	if p.roundsEntered < 2 { // a hospital that has only just started has had no chance to see who is present
+		return offline
+	}
+
+	absent := offline
+	for _, party := range p.others {
+		if p.presence[party].last+1 < round {
+			absent.Add(party)
+		}
+	}
+	return absent
+}
