@@ -149,6 +149,7 @@ func (s *Service) compute(ctx context.Context, r *runningStudy) error {
 		Record:    s.record,
 		Hash:      r.study.ID,
 		Serve:     true,
+		SitOut:    true, // signing nothing in a round is always safe, and nobody is at a terminal to ask for it
 		TakesPart: func(p protocol.Party) bool { return r.participants.Load().Has(p) },
 		Progress:  r.setProgress,
 		Over: func(state []byte, end *node.AbortedError) {

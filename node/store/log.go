@@ -12,6 +12,7 @@ import (
 	"hash/crc32"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -47,9 +48,11 @@ type DamagedError struct {
 }
 
 func (e *DamagedError) Error() string {
-	return fmt.Sprintf("%s is damaged at byte %d: %s; restore the home from a copy that is not older, or start with --sit-out to "+
-		"miss this round",
-		e.File, e.Offset, e.Why)
+	text := fmt.Sprintf("%s is damaged at byte %d: %s. Restore the home from a backup", e.File, e.Offset, e.Why)
+	if kind := filepath.Ext(e.File); kind == ".log" || kind == ".key" { // skipping a round does not help with a damaged model
+		text += ", or add --sit-out to your command to skip this round"
+	}
+	return text
 }
 
 // ErrOtherRound says that a log is intact, but belongs to a round with another description. An earlier version has begun that
