@@ -12,8 +12,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/internal/base/words"
+	"consilium/internal/core/books"
 	"consilium/node"
 	"consilium/node/invitation"
+	"consilium/node/job"
 	"consilium/node/roster"
 	"consilium/node/store"
 	"consilium/node/study"
@@ -212,10 +214,17 @@ func confirm(ctx context.Context, a *app, home, typed string) (*confirmReport, e
 	}
 
 	report := &confirmReport{Federation: r.Federation, Members: invitation.Names(r)}
-	if report.Confirmed, report.Of, err = signConfirmed(ctx, home, settings, hash); err != nil {
+	awaited, err := awaitedStudy(home)
+	if err != nil {
+		return nil, err
+	}
+	if report.Confirmed, report.Of, err = signConfirmed(ctx, home, settings, hash, awaited != ""); err != nil {
 		return nil, err
 	}
 	switch {
+	case report.Confirmed == 0 && awaited != "":
+		a.printf("Confirmed. This hospital signs when the study that runs has ended. That study is %s. If it cannot finish, end it "+
+			"with `hospital-node study stop %[1]s`.\n", awaited)
 	case report.Confirmed == 0:
 		a.printf("Confirmed. This hospital signs when the study that runs has ended.\n")
 	case report.Confirmed == report.Of:
@@ -244,14 +253,27 @@ func chosenTolerance(r *roster.Roster) string {
 
 const signTimeout = 10 * time.Second
 
+// awaitedStudy returns the name of the unfinished study that keeps a home from signing the next roster, or "".
+func awaitedStudy(home string) (string, error) {
+	_, s, err := readMembershipState(home)
+	if err != nil || s.Current == nil || books.IsSuperseded(s) {
+		return "", err
+	}
+
+	place, err := job.PlaceOf(home, s.Current)
+	if err != nil {
+		return "", err
+	}
+	return new(books.Watcher).Unfinished(home, s.Current, place.Self)
+}
+
 // signConfirmed lets the running node sign, or signs itself if none runs. It returns how many hospitals have signed, or 0 if this
 // one has to wait.
-func signConfirmed(ctx context.Context, home string, settings node.Settings, hash string) (have, of int, err error) {
-	// If the lock can be had, no node runs, and so no study.
+func signConfirmed(ctx context.Context, home string, settings node.Settings, hash string, studying bool) (have, of int, err error) {
+	// If the lock can be had, no node runs.
 	lock, err := store.LockHome(home)
 	if err == nil {
-		// Settle signs the confirmed roster; false says that no study runs.
-		err = changeMembership(home, settings, func(s *invitation.State) error { _, err := s.Settle(false); return err })
+		err = changeMembership(home, settings, func(s *invitation.State) error { _, err := s.Settle(studying); return err })
 		err = errors.Join(err, lock.Unlock())
 	} else if errors.Is(err, store.ErrInUse) {
 		err = nil
@@ -263,7 +285,7 @@ func signConfirmed(ctx context.Context, home string, settings node.Settings, has
 		if s, err = invitation.Read(home, settings.Name, settings.Addresses); err != nil {
 			break
 		}
-		if have, of, err = s.Signed(hash); have > 0 || err != nil {
+		if have, of, err = s.Signed(hash); have > 0 || err != nil || studying {
 			break
 		}
 		select {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
+	"consilium/internal/core/books"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/internal/streams"
@@ -153,10 +154,13 @@ func (m *Members) poll(ctx context.Context) (changed bool, err error) {
 
 	messages := map[protocol.Party]*invitation.Message{}
 	var next *roster.Roster
-	pending := false
+	var pending, stranded bool
 	err = m.update(func(s *invitation.State) (err error) {
-		// A hospital that only waits for the holders of a new key is claimed, too, but must be free to sign their roster.
-		if next, err = s.Settle(m.hospital.Studying() && !m.keys.awaitsHolders.Load()); err != nil {
+		var busy bool
+		if busy, stranded, err = m.isBusy(s); err != nil {
+			return err
+		}
+		if next, err = s.Settle(busy); err != nil {
 			return err
 		}
 		for _, p := range connected {
@@ -188,11 +192,33 @@ func (m *Members) poll(ctx context.Context) (changed bool, err error) {
 		m.completeAt = time.Now()
 		m.keys.complete.Store(true)
 	}
-	if m.hospital.Studying() || !delivered && time.Since(m.completeAt) < finishGrace {
+	if m.hospital.Studying() && !stranded {
+		return false, nil
+	}
+	if (!delivered || stranded) && time.Since(m.completeAt) < finishGrace { // the study's end may just be arriving
 		return false, nil
 	}
 
 	return m.adopt(next)
+}
+
+// isBusy reports whether a study or a key ceremony keeps this hospital from signing the next roster. A stranded study does not: it is
+// unfinished here, but the others have already moved on to that roster.
+func (m *Members) isBusy(s *invitation.State) (busy, stranded bool, err error) {
+	// A hospital that only waits for the holders of a new key is claimed, too, but must be free to sign their roster.
+	if m.keys.awaitsHolders.Load() {
+		return false, false, nil
+	}
+	if s.Confirmed == "" || len(s.Offers) == 0 { // there is nothing to sign, so the notices need not be read
+		return m.hospital.Studying(), false, nil
+	}
+
+	study, err := m.keys.unfinishedStudy()
+	if study == "" || err != nil {
+		return m.hospital.Studying(), false, err
+	}
+	stranded = books.IsSuperseded(s)
+	return !stranded, stranded, nil
 }
 
 // fingerprint summarises the inputs of poll, so that an idle poll can be skipped: the time and size of invitation.File, this

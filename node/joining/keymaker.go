@@ -18,6 +18,7 @@ import (
 	"consilium/internal/base/keyrequest"
 	"consilium/internal/base/wake"
 	"consilium/internal/base/words"
+	"consilium/internal/core/books"
 	"consilium/node"
 	"consilium/node/frame"
 	"consilium/node/internal/condition"
@@ -49,6 +50,7 @@ type keyNotice struct {
 type keyMaker struct {
 	*joiner
 	hospital      *node.Hospital
+	studies       books.Watcher
 	roster        string      // hash
 	news          wake.Signal // a command or a member may have made a request
 	complete      atomic.Bool // a successor of the roster has enough signatures
@@ -150,7 +152,7 @@ func (k *keyMaker) step(ctx context.Context) error {
 
 	// An attempt claims the hospital itself, so Studying is an obstacle only between attempts.
 	blockers := k.blockers(request, notices)
-	ready := request != nil && !k.complete.Load() && (k.attempt != nil || !k.hospital.Studying())
+	ready := request != nil && !k.complete.Load() && (k.attempt != nil || k.isFree())
 	proceed := ready && len(blockers) == 0
 	switch {
 	case k.attempt == nil && proceed:
@@ -430,4 +432,18 @@ func decodeKeyNotice(data []byte) (n keyNotice, err error) {
 		n.Failure.Why = record.Line(n.Failure.Why)
 	}
 	return n, nil
+}
+
+// unfinishedStudy returns the name of the study for which a new roster has to wait, or "".
+func (k *keyMaker) unfinishedStudy() (string, error) {
+	return k.studies.Unfinished(k.hospital.Home, k.hospital.Roster, k.hospital.Self)
+}
+
+// isFree reports whether a ceremony may claim the hospital. A study that is about to resume has not claimed it yet.
+func (k *keyMaker) isFree() bool {
+	if k.hospital.Studying() {
+		return false
+	}
+	study, err := k.unfinishedStudy()
+	return study == "" && err == nil
 }

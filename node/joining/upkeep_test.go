@@ -3,6 +3,7 @@ package joining
 import (
 	"bytes"
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"sync"
@@ -20,9 +21,9 @@ import (
 	"consilium/node/nodetest"
 )
 
-// runIdleMembers runs three members in virtual time, and returns when their loops have just begun to wait for a wake-up.
-func runIdleMembers(t *testing.T) (all []*Members) {
-	f := nodetest.Honest(t, 3)
+// runIdleMembers runs n members in virtual time, and returns when their loops have just begun to wait for a wake-up.
+func runIdleMembers(t *testing.T, n int) (all []*Members) {
+	f := nodetest.Honest(t, n)
 	f.Simulate()
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
@@ -41,13 +42,13 @@ func runIdleMembers(t *testing.T) (all []*Members) {
 		all = append(all, m)
 	}
 	for _, m := range all {
-		await.Until(t, "all are connected", func() bool { return len(m.hospital.Connected()) == 2 })
+		await.Until(t, "all are connected", func() bool { return len(m.hospital.Connected()) == n-1 })
 	}
 
 	for _, m := range all {
 		running.Go(func() {
 			defer m.hospital.Close()
-			if _, err := m.Run(ctx); err != nil {
+			if _, err := m.Run(ctx); err != nil && !errors.As(err, new(*node.RemovedError)) {
 				t.Error(err)
 			}
 		})
@@ -61,7 +62,7 @@ func TestAChangeOfMembersIsNoticed(t *testing.T) {
 	for name, woken := range map[string]bool{"at once": true, "although the wake-up is lost": false} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				all := runIdleMembers(t)
+				all := runIdleMembers(t, 3)
 				require.NoError(t, all[0].update(func(s *invitation.State) error { _, err := s.Remove(all[0].hospital.Name(3)); return err }))
 				if woken {
 					wake.Node(all[0].home)
@@ -82,7 +83,7 @@ func TestAChangeOfMembersIsNoticed(t *testing.T) {
 
 func TestARequestForAKeyWakesAllMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		all := runIdleMembers(t)
+		all := runIdleMembers(t, 3)
 		hash := all[0].keys.roster
 		require.NoError(t, keyrequest.New(hash, testTerms).Write(all[0].home))
 
@@ -95,7 +96,7 @@ func TestARequestForAKeyWakesAllMembers(t *testing.T) {
 
 func TestARosterInForceIsNotSent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		all := runIdleMembers(t)
+		all := runIdleMembers(t, 3)
 		text, err := os.ReadFile(filepath.Join(all[1].home, node.RosterFile))
 		require.NoError(t, err)
 		all[1].hospital.Host.RemoveStreamHandler(node.JoinProtocol) // so that sending fails

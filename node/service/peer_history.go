@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/internal/base/words"
+	"consilium/internal/core/books"
 	"consilium/node/frame"
 	"consilium/node/internal/streams"
 	"consilium/node/proposal"
@@ -34,10 +34,6 @@ type epoch struct {
 	notices *noticeFile
 }
 
-func noticesOf(home string, r *roster.Roster) string {
-	return filepath.Join(home, "notices-"+r.Hash().Short()+".jsonl")
-}
-
 // openHistory opens the epochs in which this hospital was a member, the earliest first.
 func (s *Service) openHistory() error {
 	for r := s.hospital.Roster.Settled().Before; r != nil; r = r.Before {
@@ -49,7 +45,7 @@ func (s *Service) openHistory() error {
 
 		e := &epoch{roster: r, self: self, book: proposal.NewBook(r.Thresholds(), r.Hash(), r.Keys())}
 		var err error
-		if e.notices, err = openNotices(noticesOf(s.hospital.Home, r), e.book); err != nil {
+		if e.notices, err = openNotices(books.File(s.hospital.Home, r), e.book); err != nil {
 			return err
 		}
 		s.history = slices.Insert(s.history, 0, e)

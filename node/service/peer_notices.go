@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/core/books"
 	"consilium/node/proposal"
 )
 
@@ -16,7 +17,7 @@ type noticeFile struct{ *os.File }
 // openNotices loads the file into the book, compacts it, and opens it for appending. A last line torn by a power cut is dropped.
 // That is safe, since other hospitals resend their notices, and this hospital's own are durable before they are sent.
 func openNotices(name string, book *proposal.Book) (*noticeFile, error) {
-	stored, err := readNotices(name)
+	stored, err := books.ReadNotices(name)
 	if err != nil {
 		return nil, err
 	}
@@ -35,27 +36,6 @@ func openNotices(name string, book *proposal.Book) (*noticeFile, error) {
 		return nil, err
 	}
 	return &noticeFile{f}, nil
-}
-
-func readNotices(name string) (stored []*proposal.Notice, err error) {
-	text, err := durable.ReadFile(name)
-	if err != nil {
-		return nil, err
-	}
-
-	for line := range bytes.Lines(text) {
-		whole, complete := bytes.CutSuffix(line, []byte("\n"))
-		if !complete { // torn by a power cut
-			break
-		}
-		n, err := proposal.Decode(whole)
-		if err != nil {
-			return nil, fmt.Errorf("%s: line %d is damaged: %w; put the file back from a copy: it holds what this hospital has answered",
-				name, len(stored)+1, err)
-		}
-		stored = append(stored, &n)
-	}
-	return stored, nil
 }
 
 // append writes notices and syncs the file.

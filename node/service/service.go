@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -14,6 +13,7 @@ import (
 
 	"consilium/internal/base/panics"
 	"consilium/internal/base/words"
+	"consilium/internal/core/books"
 	"consilium/node"
 	"consilium/node/documents"
 	"consilium/node/internal/blob"
@@ -128,7 +128,7 @@ func New(h *node.Hospital, o Options) (*Service, error) {
 	if s.shown, err = readShown(h.Home); err != nil {
 		return nil, err
 	}
-	if s.notices, err = openNotices(filepath.Join(h.Home, "notices-"+r.Hash().Short()+".jsonl"), s.book); err != nil {
+	if s.notices, err = openNotices(books.File(h.Home, r), s.book); err != nil {
 		return nil, err
 	}
 	if err = errors.Join(s.openDrafts(), s.openHistory()); err != nil {

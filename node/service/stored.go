@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"consilium/internal/base/strict"
+	"consilium/internal/core/books"
 	"consilium/node"
-	"consilium/node/proposal"
 	"consilium/node/roster"
 	"consilium/node/study"
 )
@@ -24,12 +24,10 @@ func StoredStudy(home, name string) (*study.Study, *roster.Roster, error) {
 	var names []string
 	for ; members != nil; members = members.Before {
 		members = members.Settled()
-		notices, err := readNotices(noticesOf(home, members))
+		book, err := books.Read(home, members)
 		if err != nil {
 			return nil, nil, err
 		}
-		book := proposal.NewBook(members.Thresholds(), members.Hash(), members.Keys())
-		book.Restore(notices...)
 
 		for _, p := range slices.Backward(book.Studies()) {
 			if p.Name == name || len(name) >= 12 && strings.HasPrefix(p.ID.String(), name) { // as in find
