@@ -39,6 +39,10 @@ type batch struct {
 // secretBatch is a batch of which only the number of residues is public.
 type secretBatch batch
 
+// Kernel names the implementation of the arithmetic that this process uses: "ifma", "fma", "adx" or "portable". It is the fastest
+// one that the processor supports, unless the environment variable CONSILIUM_KERNEL names another. All give the same results.
+func Kernel() string { return kernel.Kernels()[0] }
+
 // newModulus prepares arithmetic modulo n²; n is odd and above 1.
 func newModulus(n *big.Int) *modulus {
 	k, err := kernel.NewModulus(n)

@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"math/big"
 	"math/bits"
+	"slices"
+
+	"consilium/paillier/internal/kernel"
 )
 
 // This file holds the arithmetic of a key generated without a dealer, by the ceremony of protocol/keygen. The n holders need a
@@ -158,16 +161,19 @@ func (k *ThresholdKey) NewKeyShare(holder int, value []byte) (*KeyShare, error) 
 }
 
 // PowersModulo returns bases[i][j]^exponents[i] mod moduli[i], for odd moduli and secret exponents. Its time depends only on their
-// lengths. With a SIMD kernel, up to eight bases of one modulus cost little more than one.
+// lengths. The bases and the powers are treated as public.
 func PowersModulo(moduli []*big.Int, bases [][]*big.Int, exponents [][]byte) [][]*big.Int {
 	out := make([][]*big.Int, len(moduli))
 	parallel(len(moduli), func(i int) {
-		m := newModulus(moduli[i])
-		// The kernel computes only modulo N², so the result is reduced afterwards.
-		out[i] = m.ints(m.declassify(m.exp(m.asSecret(m.fromInts(bases[i]...)), [][]byte{exponents[i]})))
-		for _, v := range out[i] {
-			v.Mod(v, moduli[i])
-		}
+		out[i] = make([]*big.Int, len(bases[i]))
+		groups := slices.Collect(slices.Chunk(bases[i], lanes))
+		parallel(len(groups), func(g int) {
+			powers, err := kernel.PowersModN(moduli[i], groups[g], exponents[i])
+			if err != nil {
+				panic("paillier: " + err.Error())
+			}
+			copy(out[i][g*lanes:], powers)
+		})
 	})
 	return out
 }

@@ -33,7 +33,7 @@ func TestOnEveryKernel(t *testing.T) {
 
 // A key uses the first kernel that the environment allows.
 func TestKernelIsChosen(t *testing.T) {
-	if got, want := testPrivateKey(t).Public().Kernel(), kernel.Kernels()[0]; got != want {
+	if got, want := testPrivateKey(t).Public().Kernel(), Kernel(); got != want {
 		t.Errorf("kernel %s computes, not %s", got, want)
 	}
 	t.Setenv("CONSILIUM_NOASM", "1")

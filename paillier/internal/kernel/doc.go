@@ -14,9 +14,8 @@
 // processes one number at a time in Go. "adx" is portable with its inner loops in assembly, for processors with two carry chains.
 //
 // A new Modulus uses the first kernel of [Kernels]. Values leave a Batch only in canonical form, so all kernels give the same
-// bytes. Their order depends only on the processor model and the environment, because a benchmark at start-up could choose
-// differently on a busy machine. fma precedes adx only where it was measured to be faster, on AMD's Zen 3. An assembly kernel is
-// skipped if it fails a known-answer test, as fma does under valgrind.
+// bytes. ifma comes first and portable last. Which of fma and adx is faster depends on the processor's vector units, so a process
+// times both once, for a few milliseconds. An assembly kernel is skipped if it fails a known-answer test, as fma does under valgrind.
 //
 // # Timing
 //

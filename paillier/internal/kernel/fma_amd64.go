@@ -5,15 +5,10 @@ package kernel
 import (
 	"math/big"
 
-	"github.com/klauspost/cpuid/v2"
 	"golang.org/x/sys/cpu"
 )
 
 func hasFMA() bool { return cpu.X86.HasAVX2 && cpu.X86.HasFMA }
-
-// prefersFMA reports whether fma is expected to be faster than adx, as it was measured to be on AMD's Zen 3 (family 19h). fma
-// always precedes the portable kernel.
-func prefersFMA() bool { return cpuid.CPU.IsVendor(cpuid.AMD) && cpuid.CPU.Family >= 0x19 }
 
 // fma processes four numbers at once in 52-bit digits, with AVX2 and FMA. Digit j of the four is a row of four words. gen/fma.go
 // describes the algorithm.

@@ -7,9 +7,8 @@ import "math/big"
 // The SIMD kernels exist only in amd64 assembly. In other builds these stubs report them absent, so Kernels never offers them and their
 // constructors are never called.
 
-func hasIFMA() bool    { return false }
-func hasFMA() bool     { return false }
-func prefersFMA() bool { return false }
+func hasIFMA() bool { return false }
+func hasFMA() bool  { return false }
 
 func newIFMA(*big.Int) core { panic("kernel: no ifma on this architecture") }
 func newFMA(*big.Int) core  { panic("kernel: no fma on this architecture") }

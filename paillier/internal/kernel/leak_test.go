@@ -77,7 +77,7 @@ func leakOperations(b *testing.B, kernel string) []leakOperation {
 	}
 	loadExponents := func(secret []byte) { copy(flat, secret) }
 	variable := new(big.Int)
-	return []leakOperation{
+	operations := []leakOperation{
 		{"ExpSecretExponent", exponents, loadExponents, func() { m.Exp(dst, public, views) }},
 		{"ExpLongExponent", long, loadExponents, func() { m.Exp(dst, public, longViews) }},
 		{"ExpSecretBase", numbers, func(secret []byte) { require.NoError(b, x.SetBytes(secret)) }, func() { m.Exp(dst, x, publicViews) }},
@@ -90,6 +90,10 @@ func leakOperations(b *testing.B, kernel string) []leakOperation {
 			variable.SetBytes(secret[:length]).SetBit(variable, 8*length-1, 1)
 		}, func() { m.ExpVarTime(dst, public, []*big.Int{variable}) }},
 	}
+	if _, ok := m.core.(halfCore); ok {
+		operations = append(operations, leakOperation{"ExpModN", exponents, loadExponents, func() { m.expHalf(public, views[0]) }})
+	}
+	return operations
 }
 
 // measureLeak reports the largest |t|. It copies all secrets to the same place before the clock starts, since the place itself

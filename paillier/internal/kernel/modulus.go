@@ -49,19 +49,21 @@ type Modulus struct {
 func Kernels() []string {
 	var names []string
 	add := func(name string, runs bool) {
-		if runs && !slices.Contains(names, name) && (name == Portable || passesSelfTest(name)) {
+		if runs && (name == Portable || passesSelfTest(name)) {
 			names = append(names, name)
 		}
 	}
 
 	assembly := os.Getenv("CONSILIUM_NOASM") != "1"
 	simd := assembly && os.Getenv("CONSILIUM_NOSIMD") != "1"
-	// fma is offered twice: before adx on processors where it is faster, and after it on the others.
 	add(IFMA, simd && hasIFMA())
-	add(FMA, simd && hasFMA() && prefersFMA())
-	add(ADX, assembly && hasADX())
 	add(FMA, simd && hasFMA())
+	add(ADX, assembly && hasADX())
 	add(Portable, true)
+
+	if i := slices.Index(names, FMA); i >= 0 && names[i+1] == ADX && !fmaOutrunsADX() {
+		names[i], names[i+1] = ADX, FMA
+	}
 
 	first := os.Getenv("CONSILIUM_KERNEL")
 	if i := slices.Index(names, first); i > 0 {
