@@ -149,6 +149,10 @@ func (l *lineChecker) record(id lineID, verdict linecheck.Verdict) {
 	c.pause = min(max(2*c.pause, minCheckPause), maxCheckPause)
 	c.due = time.Now().Add(h.Every(c.pause))
 
+	if verdict == linecheck.Overloaded { // nothing was learnt
+		c.wanted = true
+		return
+	}
 	if !stalled {
 		c.stalls = 0
 		return
@@ -215,10 +219,14 @@ func (l *lineChecker) suspect(id lineID) (s linecheck.Suspect, kind transportKin
 	}
 
 	if conn := (*quic.Conn)(nil); c.As(&conn) {
-		s.Carried = func() int64 {
+		s.Carried = linecheck.Delivered(func() linecheck.Counters {
 			stats := conn.ConnectionStats()
-			return int64(stats.BytesReceived+stats.BytesSent) - int64(stats.BytesLost)
-		}
+			return linecheck.Counters{
+				BytesReceived:   int64(stats.BytesReceived),
+				PacketsReceived: int64(stats.PacketsReceived),
+				BytesSent:       int64(stats.BytesSent) - int64(stats.BytesLost),
+			}
+		})
 	}
 	s.Line = probeLine(openerOn(c), roundTripTime(c))
 	return s, transportOf(c.RemoteMultiaddr()), true

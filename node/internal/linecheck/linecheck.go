@@ -46,10 +46,11 @@ type Suspect struct {
 type Verdict int
 
 const (
-	Healthy  Verdict = iota // or it cannot be probed: it has closed, or the peer is of an earlier release
-	Slow                    // no alternative is much faster
-	Stalled                 // it carries next to nothing, and no alternative works
-	Impaired                // the alternative is much faster
+	Healthy    Verdict = iota // or it cannot be probed: it has closed, or the peer is of an earlier release
+	Slow                      // no alternative is much faster
+	Stalled                   // it carries next to nothing, and no alternative works
+	Impaired                  // the alternative is much faster
+	Overloaded                // this process was too busy to measure it
 )
 
 // Judge probes a connection, and compares it with an alternative if the probe crawls. It calls connect at most once, which returns
@@ -59,8 +60,13 @@ func Judge(ctx context.Context, suspect Suspect, connect func() (Line, bool)) (v
 	for i := range comparisons {
 		before := suspect.Carried()
 		began := time.Now()
-		if _, crawled := probe(ctx, suspect.Line); !crawled {
+		var crawled bool
+		starved := starvesDuring(func() { _, crawled = probe(ctx, suspect.Line) })
+		switch {
+		case !crawled:
 			return Healthy, 0
+		case starved:
+			return Overloaded, 0
 		}
 		rate = float64(max(0, suspect.Carried()-before)) / time.Since(began).Seconds()
 

@@ -1,0 +1,65 @@
+package linecheck
+
+import (
+	"math"
+	"runtime"
+	"time"
+)
+
+// Counters are the statistics of a QUIC connection.
+type Counters struct {
+	BytesReceived   int64
+	PacketsReceived int64
+	BytesSent       int64 // without those that were declared lost
+}
+
+const (
+	idlePackets     = 1       // a second, which pings and their acknowledgements explain
+	maxAcknowledged = 8 << 10 // bytes that one packet is taken to acknowledge; QUIC usually acknowledges every second packet
+)
+
+// Delivered returns a Suspect.Carried that counts the bytes which have arrived at either end of a QUIC connection.
+//
+// The bytes sent prove nothing alone: on a dead path no acknowledgement returns, and so no packet is declared lost. Nor can they be
+// left out, or a busy upload would look like a stall. They count only as far as packets have come back that could acknowledge them.
+func Delivered(read func() Counters) func() int64 {
+	var total int64
+	last, lastTime := read(), time.Now()
+
+	return func() int64 {
+		now := read()
+		idle := int64(math.Ceil(idlePackets * time.Since(lastTime).Seconds()))
+		acknowledgements := now.PacketsReceived - last.PacketsReceived - idle
+
+		total += now.BytesReceived - last.BytesReceived
+		total += max(0, min(now.BytesSent-last.BytesSent, acknowledgements*maxAcknowledged))
+		last, lastTime = now, time.Now()
+		return total
+	}
+}
+
+// loadTick is the period at which a process that is not overloaded can run a goroutine.
+const loadTick = 25 * time.Millisecond
+
+// starvesDuring runs f, and reports whether this process has meanwhile missed more than half the ticks of a timer. Its packets then
+// wait for the processor, and a probe says nothing about the line.
+func starvesDuring(f func()) bool {
+	began := time.Now()
+	ticker := time.NewTicker(loadTick)
+	defer ticker.Stop()
+
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		f()
+	}()
+
+	for served := loadTick; ; served += loadTick {
+		select {
+		case <-ticker.C:
+			runtime.Gosched() // a timer's goroutine skips the queue in which those of the network wait
+		case <-done:
+			return time.Since(began) > 2*served
+		}
+	}
+}
