@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -33,6 +34,10 @@ type gossip struct {
 	own      *pubsub.Subscription // to this hospital's private topic
 	detours  []detour             // by party
 	topology atomic.Pointer[topology]
+
+	// detourReaders are not among the node's tasks, which drop what is added after Close. A reader must always run, because it cancels
+	// its subscription, and a topic with a subscription can be neither closed nor joined again.
+	detourReaders sync.WaitGroup
 }
 
 // topology is a snapshot of who is connected to whom, derived from the subscriptions.
@@ -96,8 +101,10 @@ func joinGossip(n *Node) (g *gossip, err error) {
 	return g, nil
 }
 
-// leave cancels the subscriptions and closes the topics. The subscriptions to detours must have ended already.
+// leave cancels the subscriptions and closes the topics. trackTopology must have returned, which ends those to detours.
 func (g *gossip) leave() error {
+	g.detourReaders.Wait()
+
 	// Posts may still wait in pubsub's queues, so the restriction stays. As a plain set it does not keep the node in memory.
 	g.node.hospital.RestrictTopic(topicName(g.node), g.node.audience().Has)
 
@@ -228,7 +235,7 @@ func (g *gossip) subscribeDetour(ctx context.Context, d *detour) {
 	}
 
 	ctx, d.leave = context.WithCancel(ctx)
-	g.node.tasks.Go(func() {
+	g.detourReaders.Go(func() {
 		defer sub.Cancel()
 		for {
 			m, err := sub.Next(ctx)
