@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"path/filepath"
 
+	"consilium/internal/base/serving"
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/identity"
@@ -73,6 +74,7 @@ func runService(ctx context.Context, a *app, f *runFlags) (*serviceReport, error
 	d.control = control
 
 	// Each pass runs under one roster. When the home adopts the next, the node is closed and opened again.
+	defer serving.Mark(f.home)()
 	for {
 		r, err := d.roster(ctx)
 		if r == nil || err != nil {

@@ -12,8 +12,10 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"syscall"
 	"time"
 
+	"consilium/internal/base/serving"
 	"consilium/internal/base/socket"
 	"consilium/internal/base/words"
 	"consilium/node"
@@ -117,15 +119,16 @@ func (c *Client) do(ctx context.Context, method, path string, body, result any) 
 			return err
 		}
 	}
-	if !streamed {
-		content = bytes.NewReader(data)
-	}
 
-	r, err := http.NewRequestWithContext(limited, method, "http://node"+path, content)
+	r, err := http.NewRequestWithContext(limited, method, "http://node"+path, bytes.NewReader(data))
 	if err != nil {
 		return err
 	}
-	response, err := c.http.Do(r)
+	if streamed {
+		r.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(content), nil }
+	}
+
+	response, err := c.send(r)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -145,6 +148,10 @@ func (c *Client) do(ctx context.Context, method, path string, body, result any) 
 		}
 		return &node.NotAdmittedError{Why: fmt.Sprintf("no roster is in force on %s yet: "+next, c.home, words.Shell(c.home))}
 	}
+	if isHangUp(err) && c.willAnswer() {
+		return fmt.Errorf("the node on %s closed the connection before it answered, as it does at a change of members: "+
+			"repeat the command", c.home)
+	}
 	if err != nil {
 		return fmt.Errorf("%w on %s: start it with `hospital-node run --home %s`", ErrNotRunning, c.home, words.Shell(c.home))
 	}
@@ -158,4 +165,41 @@ func (c *Client) do(ctx context.Context, method, path string, body, result any) 
 		return f.asError()
 	}
 	return json.NewDecoder(response.Body).Decode(result)
+}
+
+// redialInterval is the pause between two attempts to reach a node that is opening its home.
+const redialInterval = 50 * time.Millisecond
+
+// send sends a request with the body from r.GetBody. It waits for a node that is starting, or reopening its home after a change of
+// members. A request that may have changed something is never repeated.
+func (c *Client) send(r *http.Request) (_ *http.Response, err error) {
+	for {
+		attempt := r.Clone(r.Context())
+		if attempt.Body, err = r.GetBody(); err != nil {
+			return nil, err
+		}
+
+		response, err := c.http.Do(attempt)
+		mayRepeat := isDialError(err) || r.Method == http.MethodGet && isHangUp(err)
+		if !mayRepeat || r.Context().Err() != nil || !c.willAnswer() {
+			return response, err
+		}
+		time.Sleep(redialInterval)
+	}
+}
+
+// willAnswer reports whether a node serves the home and has a roster. Without one, it may wait for the other members for days.
+func (c *Client) willAnswer() bool {
+	_, err := os.Stat(filepath.Join(c.home, node.RosterFile))
+	return err == nil && serving.IsMarked(c.home)
+}
+
+// isDialError reports whether a request has failed because nothing listens on the socket.
+func isDialError(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED)
+}
+
+// isHangUp reports whether a request has failed because the node closed the connection.
+func isHangUp(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }
