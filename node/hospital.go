@@ -187,6 +187,7 @@ func (h *Hospital) initHost(proxy *webProxy, tcpOnly bool) error {
 	}
 	h.refusals.count = make([]int, h.Parties()+1)
 	h.peers = newPeerManager(h)
+	h.loadVersions()
 
 	key, err := crypto.UnmarshalEd25519PrivateKey(h.identity.Private())
 	if err != nil {

@@ -42,7 +42,9 @@ type peerManager struct {
 	clockOffset   []*time.Duration        // by party: how far its clock is ahead of this one; nil: not known yet
 	clockMeasured []time.Time             // by party; zero after each new connection
 	away          []absence               // by party, as the log has reported it
-	versions      []string                // by party: its last known version of the program
+	versions      []string                // by party: its version of the program, as the log has reported it
+	lastVersions  []string                // by party: see LastVersionOf
+	savedVersions map[string]string       // the content of versionsFile; only statusLoop changes it
 	incompatible  []string                // by party: the last result of checkCompatibility
 	avoided       []avoidance             // by party
 	watchers      []*func(protocol.Party) // called at each new connection
@@ -66,6 +68,7 @@ func newPeerManager(h *Hospital) *peerManager {
 		lost:          make([]time.Time, size),
 		away:          make([]absence, size),
 		versions:      make([]string, size),
+		lastVersions:  make([]string, size),
 		incompatible:  make([]string, size),
 		dialFailure:   make([]string, size),
 		problem:       make([]string, size),

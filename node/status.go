@@ -15,6 +15,7 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/base/lag"
 	"consilium/internal/base/pause"
+	"consilium/internal/base/serving"
 	"consilium/node/store"
 	"consilium/protocol"
 )
@@ -154,6 +155,7 @@ func (h *Hospital) statusLoop() {
 	for {
 		h.trackAbsences(time.Now())
 		h.reloadMoves()
+		h.saveVersions()
 		s := h.Status()
 		h.monitor.observe(s)
 		h.peers.detector.checkAwaited(h.partiesNamed(s.Waiting))
@@ -161,6 +163,7 @@ func (h *Hospital) statusLoop() {
 		h.writeStatus(s, replaceUnsynced)
 		select {
 		case <-h.ctx.Done():
+			h.saveVersions()
 			h.writeStatus(h.Status(), durable.WriteFile)
 			return
 		case <-tick.C:
@@ -247,8 +250,12 @@ func ReadStatus(home string) (Status, error) {
 	return s, err
 }
 
-// IsRunning reports whether a process holds the lock of a home.
+// IsRunning reports whether a process holds the lock of a home, or is about to take it again after a change of members.
 func IsRunning(home string) (bool, error) {
+	if serving.IsMarked(home) {
+		return true, nil
+	}
+
 	lock, err := store.LockHome(home)
 	if errors.Is(err, store.ErrInUse) {
 		return true, nil

@@ -29,25 +29,29 @@ func ReadableVersion(text string) string {
 
 // VersionOf returns the version in a connected hospital's user agent, or "" until identify has delivered that.
 func (h *Hospital) VersionOf(p protocol.Party) string {
+	if !h.IsConnected(p) {
+		return ""
+	}
+	return h.announcedVersion(p)
+}
+
+// announcedVersion returns the version in a hospital's user agent, which libp2p keeps for a short while after a disconnection.
+func (h *Hospital) announcedVersion(p protocol.Party) string {
 	agent, err := h.Host.Peerstore().Get(h.PeerID(p), "AgentVersion")
-	if err != nil || agent == "" || !h.IsConnected(p) {
+	if err != nil || agent == "" {
 		return ""
 	}
 	return ReadableVersion(strings.TrimPrefix(fmt.Sprint(agent), agentPrefix))
 }
 
-// LastVersionOf returns the version that a hospital ran when this node last saw it, or "" if it has not seen it since its own start.
+// LastVersionOf returns the version that a hospital ran when this home last saw it, also before a restart, or "" if it never has.
 func (h *Hospital) LastVersionOf(p protocol.Party) string {
 	h.peers.mu.Lock()
-	last := h.peers.versions[p]
-	h.peers.mu.Unlock()
-
-	version := h.VersionOf(p)
-	if version == "" || version == last {
-		return last
+	defer h.peers.mu.Unlock()
+	if version := h.announcedVersion(p); version != "" {
+		h.peers.lastVersions[p] = version
 	}
-	h.checkVersion(p) // which remembers it, also if the hospital leaves before the next dial
-	return version
+	return h.peers.lastVersions[p]
 }
 
 // versionsOf returns the versions of all connected hospitals, by name.

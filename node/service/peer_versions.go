@@ -32,6 +32,10 @@ func (s *Service) isIncompatible(party protocol.Party, kind study.Kind) bool {
 
 // describeUpgrades says which hospitals must upgrade before a study can begin, or returns "".
 func (s *Service) describeUpgrades(p *proposal.Study) string {
+	if unreadable := describeUnreadable(s.hospital, p); unreadable != "" {
+		return unreadable
+	}
+
 	var older, newer []string
 	version := "" // of a newer hospital if there is one, and else of an older one
 

@@ -72,10 +72,7 @@ func TestAProposalGetsTheSafeQuorumUnlessAMemberDoesNotKnowIt(t *testing.T) {
 		f.sameResults("new", 0, 1, 2, 3, 4)
 
 		f.end(4)
-		time.Sleep(time.Second) // its last hello may still be on its way
-		f.services[0].presence.Lock()
-		f.services[0].presence.hellos[5].Version = "0.5.0"
-		f.services[0].presence.Unlock()
+		f.announce(0, 4, "0.5.0")
 
 		mixed, err := propose("name = \"mixed\"\n")
 		require.NoError(t, err)

@@ -3,59 +3,73 @@ package service
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"consilium/internal/base/words"
 	"consilium/node"
+	"consilium/node/internal/feature"
+	"consilium/node/proposal"
 	"consilium/node/study"
 )
 
 // This file serves nodes that run earlier releases of the software.
 
-// lastWithoutForeword is the last release that does not know the keys of study.Foreword.
-const lastWithoutForeword = "0.1.0"
-
-// releasesWithoutQuorum do not know the keys quorum and selection, nor helpers in the training of a program.
-var releasesWithoutQuorum = []string{"0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"}
-
-// membersRunning returns the names of the other members that last announced one of these earlier releases.
-func (s *Service) membersRunning(releases ...string) (names []string) {
-	s.presence.Lock()
-	defer s.presence.Unlock()
-	for _, party := range s.hospital.Others() {
-		if version := s.presence.hellos[party].Version; version != node.Version && slices.Contains(releases, version) {
-			names = append(names, words.Name(s.hospital.Name(party)))
-		}
-	}
-	return names
+// usage is a feature that a study uses, with the words for a proposer whose peers lack it.
+type usage struct {
+	feature feature.Feature
+	what    string
+	remedy  string // other than an upgrade
 }
 
-// checkKeysKnown refuses a study with keys that a member's release does not know, since that member would ignore the study.
-func (s *Service) checkKeysKnown(spec *study.Study) error {
-	for _, key := range []struct{ name, value string }{{"quorum", spec.Quorum}, {"selection", spec.Selection}} {
-		if old := s.membersRunning(releasesWithoutQuorum...); old != nil && key.value != "" {
-			return fmt.Errorf("%s %s a version that does not know %s. Ask for an update there, or leave this key out",
-				words.And(old), words.Plural(len(old), "runs", "run"), key.name)
-		}
+// featuresOf returns what a release must understand to read a study. A member that cannot read a study ignores it.
+func featuresOf(spec *study.Study) (used []usage) {
+	const omit = "leave this key out"
+	if spec.Quorum != "" {
+		used = append(used, usage{feature.Quorum, "quorum", omit})
 	}
-
-	if old := s.membersRunning(releasesWithoutQuorum...); old != nil && spec.Kind() == study.Program && len(spec.Helpers) > 0 {
-		return fmt.Errorf("%s %s a version in which a program has no helpers. Ask for an update there, or leave this key out",
-			words.And(old), words.Plural(len(old), "runs", "run"))
+	if spec.Selection != "" {
+		used = append(used, usage{feature.Selection, "selection", omit})
 	}
-
+	if spec.Kind() == study.Program && len(spec.Helpers) > 0 {
+		used = append(used, usage{feature.ProgramHelpers, "helpers in the training of a program", omit})
+	}
 	if _, other := spec.StartStudy(); other {
-		if old := s.membersRunning(releasesWithoutQuorum...); old != nil {
-			return fmt.Errorf("%s %s a version that cannot read start = %q. Ask for an update there, or copy other.safetensors beside "+
-				"the study and name that file", words.And(old), words.Plural(len(old), "runs", "run"), spec.Start)
+		const remedy = "copy other.safetensors beside the study and name that file"
+		used = append(used, usage{feature.OtherStart, fmt.Sprintf("start = %q", spec.Start), remedy})
+	}
+	if keys := spec.Foreword.Keys(); keys != nil {
+		used = append(used, usage{feature.Foreword, words.And(keys), "leave these keys out"})
+	}
+	return used
+}
+
+// checkKeysKnown refuses a study that a member's release cannot read.
+func (s *Service) checkKeysKnown(spec *study.Study) error {
+	for _, u := range featuresOf(spec) {
+		if old := words.Names(s.hospital.Roster.Names(u.feature.Lacking(s.hospital).Parties())); len(old) > 0 {
+			return fmt.Errorf("%s %s a version that does not know %s. Ask for an update there, or %s",
+				words.And(old), words.Plural(len(old), "runs", "run"), u.what, u.remedy)
 		}
 	}
+	return nil
+}
 
-	old := s.membersRunning(lastWithoutForeword)
-	if old == nil || spec.Foreword.Keys() == nil {
-		return nil
+// describeUnreadable names the members that cannot decide on a study because their release cannot read it, or returns "".
+func describeUnreadable(h *node.Hospital, p *proposal.Study) string {
+	if p.State() != proposal.Asked {
+		return ""
 	}
-	return fmt.Errorf("%s %s version %s, which does not know %s. Ask for an update there, or leave these keys out",
-		words.And(old), words.Plural(len(old), "runs", "run"), lastWithoutForeword, words.And(spec.Foreword.Keys()))
+
+	var sentences []string
+	used := featuresOf(p.Spec)
+	for _, party := range h.Others() {
+		version := h.LastVersionOf(party)
+		if p.Said(party) == nil && slices.ContainsFunc(used, func(u usage) bool { return !u.feature.In(version) }) {
+			sentences = append(sentences, fmt.Sprintf("%s cannot read this study with version %s of the program, and must install version %s.",
+				words.Name(h.Name(party)), version, node.Version))
+		}
+	}
+	return strings.Join(sentences, " ")
 }
 
 // computes returns the version number of the sender's computation for a kind of study. Release 0.1.0 sends none.

@@ -63,10 +63,7 @@ func TestAnEarlierReleaseKeepsTheVotesAlone(t *testing.T) {
 		f.addTable(0, 150)
 		time.Sleep(time.Second)
 		f.end(2)
-		time.Sleep(time.Second) // its last hello may still be on its way
-		f.services[0].presence.Lock()
-		f.services[0].presence.hellos[3].Version = "0.5.0"
-		f.services[0].presence.Unlock()
+		f.announce(0, 2, "0.5.0")
 
 		// The key would be refused, so the proposal has none.
 		_, _, err := f.ask([]byte(askedDictionary), "mixed", selectingNetwork)

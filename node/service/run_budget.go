@@ -12,6 +12,7 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/node/budget"
+	"consilium/node/internal/feature"
 	"consilium/node/proposal"
 	"consilium/node/store"
 	"consilium/node/study"
@@ -102,9 +103,8 @@ func (s *Service) findFinishedDuplicate(ctx context.Context, files map[string][]
 // caller asks again about that text.
 func (s *Service) withDefaults(ctx context.Context, spec *study.Study, files map[string][]byte) []byte {
 	// A member of an earlier release could not take part with either key. Approvers read what the majority risks.
-	allKnowKeys := s.membersRunning(releasesWithoutQuorum...) == nil
-	lacksQuorum := allKnowKeys && spec.DefaultsToSafeQuorum(s.hospital.Roster.Thresholds())
-	lacksSelection := allKnowKeys && spec.DefaultsToFullest()
+	lacksQuorum := feature.Quorum.Everywhere(s.hospital) && spec.DefaultsToSafeQuorum(s.hospital.Roster.Thresholds())
+	lacksSelection := feature.Selection.Everywhere(s.hospital) && spec.DefaultsToFullest()
 	if !lacksQuorum && !lacksSelection && (spec.Kind() != study.Program || spec.Privacy == nil) {
 		return nil
 	}

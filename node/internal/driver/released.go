@@ -3,8 +3,8 @@ package driver
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 
+	"consilium/node/internal/feature"
 	"consilium/protocol"
 )
 
@@ -20,18 +20,8 @@ type Released struct {
 // firstComputation is the Description.Computation of release 0.1.0, whose topics name none.
 const firstComputation = 1
 
-// mayHaveEarlierRelease reports whether another member has not been seen, or ran a release before 0.6.0 when it last was. Such a
-// release takes a pledge, or a key with the ratchet's tags, for evidence against its sender, even if it joins only in this round.
-func (n *Node) mayHaveEarlierRelease() bool {
-	for _, party := range n.hospital.Others() {
-		var major, minor int
-		_, err := fmt.Sscanf(n.hospital.LastVersionOf(party), "%d.%d", &major, &minor)
-		if err != nil || major == 0 && minor < 6 {
-			return true
-		}
-	}
-	return false
-}
+// mayHaveEarlierRelease reports whether a member may take a key with the ratchet's tags for evidence against its sender.
+func (n *Node) mayHaveEarlierRelease() bool { return !feature.Ratchet.Everywhere(n.hospital) }
 
 // witnessedAbsences reconstructs the absences from the history of the rounds that this hospital finished, for
 // Released.LocalAbsences. This hospital was itself missing from the rounds that it skipped,

@@ -1,0 +1,73 @@
+// Package feature has the table of what each release of the software can read. Code that must not confuse an older member asks
+// [Feature.Lacking], and compares no versions itself.
+//
+// The table can only describe releases up to this one. Whether two releases compute a study alike must also be decided for later
+// ones, so peers announce that themselves: see study.Computations.
+package feature
+
+import (
+	"fmt"
+	"slices"
+
+	"consilium/protocol"
+)
+
+// Feature is something in a study file or in a message that earlier releases do not understand.
+type Feature int
+
+const (
+	Foreword       Feature = iota // the keys of study.Foreword
+	Quorum                        // the key quorum
+	Selection                     // the key selection
+	ProgramHelpers                // helpers in the training of a program
+	OtherStart                    // a training that starts from the second model that another one has kept
+	Ratchet                       // round keys with the tags of package ratchet
+)
+
+// table gives the first release with each feature, and whether a member whose release this home has never seen is presumed to have it.
+//
+// The presumption follows from the cost of a mistake. A study that a member cannot read only waits, and names that member once it has
+// connected, whereas a study without its keys would be less safe for good. A message that a member cannot read is taken for evidence
+// against its sender.
+var table = [...]struct {
+	since    release
+	presumed bool
+}{
+	Foreword:       {release{0, 2, 0}, true},
+	Quorum:         {release{0, 6, 0}, true},
+	Selection:      {release{0, 6, 0}, true},
+	ProgramHelpers: {release{0, 6, 0}, true},
+	OtherStart:     {release{0, 6, 0}, true},
+	Ratchet:        {release{0, 6, 0}, false},
+}
+
+// release is a major, a minor and a patch number.
+type release [3]int
+
+// In reports whether a version, such as "0.6.0", has the feature. Any other text stands for an unknown release.
+func (f Feature) In(version string) bool {
+	var r release
+	if _, err := fmt.Sscanf(version, "%d.%d.%d", &r[0], &r[1], &r[2]); err != nil {
+		return table[f].presumed
+	}
+	return slices.Compare(r[:], table[f].since[:]) >= 0
+}
+
+// Members is the part of a node.Hospital that knows the releases of the other members.
+type Members interface {
+	Others() []protocol.Party
+	LastVersionOf(protocol.Party) string
+}
+
+// Lacking returns the other members whose last known release does not have the feature, whether or not they are online.
+func (f Feature) Lacking(m Members) (set protocol.Set) {
+	for _, party := range m.Others() {
+		if !f.In(m.LastVersionOf(party)) {
+			set.Add(party)
+		}
+	}
+	return set
+}
+
+// Everywhere reports whether all members have the feature.
+func (f Feature) Everywhere(m Members) bool { return f.Lacking(m).Len() == 0 }
