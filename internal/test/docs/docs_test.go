@@ -114,7 +114,7 @@ func TestDocsBeginWithTwoCommands(t *testing.T) {
 		t.Fatal("the README does not begin with the demo and the tests")
 	}
 	ci := read(t, filepath.Join(root, ".ci", "run"))
-	if command := text[test[0]:test[1]]; !strings.Contains(ci, "step_test() { "+command+" -json |") {
+	if command := text[test[0]:test[1]]; !strings.Contains(ci, "step_short() { "+command+" -json |") {
 		t.Fatalf("the gate does not run the README's test command, %s", command)
 	}
 }
