@@ -1,6 +1,9 @@
 package sharing
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // MaxParties is the largest abscissa of a share. Parties are numbered from 1.
 const MaxParties = 1 << 10
@@ -32,8 +35,9 @@ func NewDealer(n, k, l, behind int) (*Dealer, error) {
 		given = append(given, d.party(i)+1)
 	}
 
+	basis := newBasis(given)
 	for i := d.seeded; i < n; i++ {
-		d.weights = append(d.weights, lagrange(given, d.party(i)+1))
+		d.weights = append(d.weights, basis.at(d.party(i)+1))
 	}
 	return d, nil
 }
@@ -102,18 +106,41 @@ func Lagrange(xs []int, at int) ([]Element, error) {
 }
 
 // lagrange is Lagrange without the checks. The abscissae must be distinct, but may be negative.
-func lagrange(xs []int, at int) []Element {
-	lambda := make([]Element, len(xs))
+func lagrange(xs []int, at int) []Element { return newBasis(xs).at(at) }
+
+// basis holds the Lagrange polynomials of k abscissae. Their denominators take O(k²) operations, and each evaluation then takes O(k).
+type basis struct {
+	xs      []int
+	weights []Element // 1/∏(xᵢ−xⱼ) over j ≠ i
+}
+
+func newBasis(xs []int) basis {
+	b := basis{xs, make([]Element, len(xs))}
 	for i, xi := range xs {
-		num := Element(1)
-		den := Element(1)
+		denominator := Element(1)
 		for j, xj := range xs {
 			if j != i {
-				num = Mul(num, difference(at, xj))
-				den = Mul(den, difference(xi, xj))
+				denominator = Mul(denominator, difference(xi, xj))
 			}
 		}
-		lambda[i] = Mul(num, InvVarTime(den))
+		b.weights[i] = InvVarTime(denominator) // the abscissae are public
+	}
+	return b
+}
+
+// at evaluates the polynomials at x. The numerator of the i-th is the product of the factors x−xⱼ before i and of those after it.
+func (b basis) at(x int) []Element {
+	lambda := make([]Element, len(b.xs))
+	before := Element(1)
+	for i, xi := range b.xs {
+		lambda[i] = Mul(b.weights[i], before)
+		before = Mul(before, difference(x, xi))
+	}
+
+	after := Element(1)
+	for i, xi := range slices.Backward(b.xs) {
+		lambda[i] = Mul(lambda[i], after)
+		after = Mul(after, difference(x, xi))
 	}
 	return lambda
 }

@@ -119,6 +119,11 @@ func decodeManifest(name string) (m Manifest, file input.File, err error) {
 // newManifestScenario returns the scenario of a manifest, which the caller has to close. Its workload is a [taskTraining] or a
 // [sharedTraining], [questions], or a [programTraining].
 func newManifestScenario(ctx context.Context, m Manifest, file input.File, mode string) (*scenario, error) {
+	// The readers of tables have looser limits of their own, which would mislead.
+	if m.Hospitals < 0 || m.Hospitals > protocol.MaxParties {
+		return nil, file.At(protocol.Thresholds{Parties: m.Hospitals}.Validate(), "hospitals")
+	}
+
 	r := &manifestReader{Manifest: m, file: file}
 	s := &scenario{
 		name:          m.Name,

@@ -55,7 +55,8 @@ type scenario struct {
 	curve         *reference.LearningCurve // of a demonstration; nil elsewhere
 	why           string                   // how the scheme was chosen, empty when it was given
 
-	caveatAtEnd bool // the report says what the scheme reveals, so the first lines do not
+	hasChosenDropouts bool // and not the default
+	caveatAtEnd       bool // the report says what the scheme reveals, so the first lines do not
 
 	programCommands []string      // that nodes in separate processes run for the study's program
 	realTime        *rig.RealTime // for programs, while the nodes run in virtual time
@@ -87,7 +88,16 @@ func (s *scenario) close() {
 func (s *scenario) tolerate(dropouts *int) {
 	if dropouts != nil {
 		s.t.Dropouts = *dropouts
+		s.hasChosenDropouts = true
 	}
+}
+
+// toleranceWarning returns a warning if the study goes on without more hospitals than it would in a real federation, or "".
+func (s *scenario) toleranceWarning() string {
+	if q, asks := s.workload.(*questions); s.hasChosenDropouts || asks && !q.trainsNetworks() {
+		return ""
+	}
+	return rig.CompareWithFounded(s.t)
 }
 
 // InputError says what is wrong with arguments or files.

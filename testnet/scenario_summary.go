@@ -32,6 +32,9 @@ func (s *scenario) describeRounds(subject, dropouts string) string {
 		s.headline(subject),
 		fmt.Sprintf("Scheme %s: %s. %s", s.study.Scheme, schemeSummaries[s.study.Scheme], dropouts),
 	}
+	if warning := s.toleranceWarning(); warning != "" {
+		lines = append(lines, warning)
+	}
 	if s.caveatAtEnd {
 		return strings.Join(lines, "\n")
 	}

@@ -18,6 +18,7 @@ import (
 	"consilium/protocol"
 	"consilium/testnet/internal/cohort"
 	"consilium/testnet/internal/input"
+	"consilium/testnet/internal/rig"
 	"consilium/testnet/internal/sweep"
 )
 
@@ -30,6 +31,11 @@ type SweepOptions struct {
 	Shard, Shards int
 	// Progress, if set, is called at the start and after each run.
 	Progress func(done, total int)
+	// Mode is Sim, the default, or Virtual for real nodes in virtual time.
+	Mode string
+	// AsFounded gives a manifest that does not set them the tolerated dropouts and the quorum of a real federation's new study. Otherwise
+	// it tolerates as many dropouts as a majority allows.
+	AsFounded bool
 }
 
 // SweepReport holds the results of a sweep. Its JSON form is a contract of the command line.
@@ -48,20 +54,22 @@ func Sweep(ctx context.Context, m Manifest, opt SweepOptions) (*SweepReport, err
 	return runSweep(ctx, m, input.File{}, opt)
 }
 
-// SweepFile is Sweep for a manifest in a file. It returns nil and no error if the manifest has no key of absences in time.
+// SweepFile is Sweep for a manifest in a file. It returns nil and no error if the manifest has no key of absences in time, or if it is a
+// saved run that nodes are to replay. Both are for [Run].
 func SweepFile(ctx context.Context, manifest string, opt SweepOptions) (*SweepReport, error) {
 	m, file, err := decodeManifest(manifest)
 	if err != nil {
 		return nil, &InputError{Cause: err}
 	}
-	if m.timedKey() == "" {
+	if m.timedKey() == "" || opt.Mode == Virtual && m.Replay != nil {
 		return nil, nil
 	}
 	return runSweep(ctx, m, file, opt)
 }
 
 func runSweep(ctx context.Context, m Manifest, file input.File, opt SweepOptions) (*SweepReport, error) {
-	e := &experiment{manifestReader: manifestReader{Manifest: m, file: file}, ctx: ctx, out: opt.Dir}
+	opt.Mode = cmp.Or(opt.Mode, Sim)
+	e := &experiment{manifestReader: manifestReader{Manifest: m, file: file}, ctx: ctx, opt: opt, timing: newTiming(m, file)}
 	defer e.close()
 
 	s, err := e.plan()
@@ -93,8 +101,9 @@ func runSweep(ctx context.Context, m Manifest, file input.File, opt SweepOptions
 // experiment is the study of a manifest, for package sweep.
 type experiment struct {
 	manifestReader
-	ctx context.Context // of the whole sweep, which the runs of one seed share
-	out string
+	ctx    context.Context // of the whole sweep, which the runs of one seed share
+	opt    SweepOptions
+	timing *sweep.Timing
 
 	files []byte // digests of the files that it reads
 
@@ -102,11 +111,11 @@ type experiment struct {
 	scenarios map[uint64]func() (*scenario, error) // by seed
 }
 
-// Default numbers of seeds. A 95th percentile needs 20, and programs are slow.
+// Default numbers of seeds. Programs and real nodes are slow.
 const (
-	defaultRuns        = 20
-	defaultProgramRuns = 3
-	maxRuns            = 100_000
+	defaultRuns     = 20
+	defaultSlowRuns = 3
+	maxRuns         = 100_000
 )
 
 // plan checks what can be checked before any run, and returns the sweep.
@@ -114,41 +123,70 @@ func (e *experiment) plan() (*sweep.Sweep, error) {
 	if err := e.checkSimulable(); err != nil {
 		return nil, err
 	}
-	rates, _, err := e.sweptRates()
+	rates, _, err := e.timing.Rates()
 	if err != nil {
 		return nil, err
 	}
 
 	runs := cmp.Or(e.Runs, defaultRuns)
-	if e.hasProgram() {
-		runs = cmp.Or(e.Runs, defaultProgramRuns)
+	if e.hasProgram() || e.opt.Mode == Virtual {
+		runs = cmp.Or(e.Runs, defaultSlowRuns)
 	}
 	if runs < 1 || runs > maxRuns {
-		return nil, e.atKey(fmt.Errorf("%d is out of range: write a number of seeds from 1 to %d", runs, maxRuns), "runs")
+		return nil, e.file.AtKeyOrFlag(fmt.Errorf("%d is out of range: write a number of seeds from 1 to %d", runs, maxRuns), "runs")
 	}
 
-	s := &sweep.Sweep{Experiment: e, Rates: rates, Workers: e.workers()}
+	s := &sweep.Sweep{Experiment: e, Rates: rates, Workers: e.workers(), Run: sweep.Simulate}
+	if e.opt.Mode == Virtual {
+		s.Run = sweep.RunNodes
+	}
 	e.scenarios = map[uint64]func() (*scenario, error){}
 	for i := range runs {
 		s.Seeds = append(s.Seeds, e.Study.Seed+uint64(i))
+	}
+
+	if e.opt.AsFounded {
+		if err := e.adoptFoundedDefaults(); err != nil {
+			return nil, err
+		}
 	}
 	e.files, err = e.digestFiles()
 	return s, err
 }
 
-// checkSimulable refuses the studies whose rounds the simulator would not run as nodes do.
+// adoptFoundedDefaults writes a real study's dropouts and quorum into the manifest, so that its saved runs keep them.
+func (e *experiment) adoptFoundedDefaults() error {
+	s, err := e.scenarioOf(e.Study.Seed)
+	if err != nil {
+		return err
+	}
+	unsettled, err := study.Parse(s.studyText, func(name string) ([]byte, error) { return s.studyFiles[name], nil })
+	if err != nil {
+		return err
+	}
+
+	dropouts, quorum := rig.AsFounded(unsettled, s.t, e.Dropouts != nil)
+	if dropouts != s.t.Dropouts || quorum != e.Study.Quorum {
+		e.Release(e.Study.Seed)
+		e.Dropouts = &dropouts
+		e.Study.Quorum = quorum
+	}
+	return nil
+}
+
+// checkSimulable refuses the studies that a sweep cannot run.
 func (e *experiment) checkSimulable() error {
-	const useNodes = "is not simulated under absences in time: drop hospitals from real nodes instead, by --drop in `demo`, or by faults " +
-		"in mode " + Virtual
-	switch {
+	switch modes := []string{Sim, Virtual}; {
+	case !slices.Contains(modes, e.opt.Mode):
+		return input.Choice("mode", e.opt.Mode, modes)
 	case e.Studies != nil:
-		return e.file.At(errors.New("absences in time are for one [study], not for [[studies]]"), e.timedKey())
-	case e.Study.Privacy != nil:
-		return e.file.At(errors.New("differential privacy "+useNodes), "study", "privacy")
-	case e.Study.External != nil && e.Study.External.Rank != 0:
-		return e.file.At(errors.New("a training with a rank "+useNodes), "study", "program", "rank")
+		return e.file.At(errors.New("a sweep runs one [study], and this manifest has [[studies]]"), e.timedKey())
 	case e.Study.Scheme == study.SchemeShares:
-		return e.file.At(errors.New("scheme "+study.SchemeShares+" "+useNodes), "study", "scheme")
+		return e.file.At(fmt.Errorf("scheme %s cannot be swept: drop hospitals from real nodes with `demo --drop` instead", study.SchemeShares),
+			"study", "scheme")
+	case e.opt.Mode == Virtual && len(e.Faults) > 0:
+		return e.file.At(errors.New("real nodes run either drawn absences or scripted faults, not both: leave out the faults, or use --mode "+Sim),
+			"faults")
 	}
 	return nil
 }
@@ -170,8 +208,7 @@ func (e *experiment) workers() int {
 func (e *experiment) scenarioOf(seed uint64) (*scenario, error) {
 	e.mu.Lock()
 	if e.scenarios[seed] == nil {
-		m := e.Manifest
-		m.Study.Seed = seed
+		m := e.withSeed(seed)
 		m.isRepeat = seed != e.Study.Seed
 		e.scenarios[seed] = sync.OnceValues(func() (*scenario, error) { return newManifestScenario(e.ctx, m, e.file, Sim) })
 	}
@@ -185,11 +222,24 @@ func (e *experiment) scenarioOf(seed uint64) (*scenario, error) {
 	return s, nil
 }
 
+// Release frees the tables and the temporary files of a seed.
+func (e *experiment) Release(seed uint64) {
+	e.mu.Lock()
+	prepare := e.scenarios[seed]
+	delete(e.scenarios, seed)
+	e.mu.Unlock()
+
+	if prepare == nil {
+		return
+	}
+	if s, err := prepare(); err == nil {
+		s.close()
+	}
+}
+
 func (e *experiment) close() {
-	for _, prepare := range e.scenarios {
-		if s, err := prepare(); err == nil {
-			s.close()
-		}
+	for seed := range e.scenarios {
+		e.Release(seed)
 	}
 }
 
@@ -200,18 +250,24 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 		return nil, err
 	}
 
-	f := &sweep.Federation{Thresholds: s.study.RoundThresholds(s.t), Faults: s.faults, Seed: seed}
-	if err := e.describeTiming(f, s, away); err != nil {
+	f := &sweep.Federation{Study: s.study, Links: &s.links, Key: s.key, Thresholds: s.study.RoundThresholds(s.t), Faults: s.faults, Seed: seed}
+	if err := e.timing.Complete(f, s.names(), away); err != nil {
 		return nil, &InputError{Cause: err}
 	}
 
 	if s.cohort != nil {
 		f.Warnings = slices.Clone(s.cohort.Notes)
 	}
+	if warning := s.toleranceWarning(); warning != "" {
+		f.Warnings = append(f.Warnings, warning)
+	}
 
 	switch w := s.workload.(type) {
 	case *questions:
-		f.Learner = sweep.NewQuestions(w.Questions, w.Tables)
+		learner := sweep.NewQuestions(w.Questions, w.Tables)
+		learner.Noisy = w.noisy
+		learner.Private = w.private
+		f.Learner = learner
 	case *programTraining:
 		f.Warnings = append(f.Warnings, w.plan.Warnings()...)
 		f.Learner, err = w.learner(ctx)
@@ -242,7 +298,7 @@ func (x *programTraining) learner(ctx context.Context) (sweep.Learner, error) {
 	folders := append([]*workdir.Folder{pooled}, run.folders...)
 
 	p := &sweep.Program{
-		Plan:      x.plan,
+		Plan:      new(*x.plan),
 		Tables:    x.Tables,
 		Variables: x.Program.Variables,
 		SaveFiles: run.saveFiles,

@@ -18,19 +18,66 @@ import (
 	"consilium/internal/base/workdir"
 	"consilium/model/table"
 	"consilium/node"
+	"consilium/testnet/internal/input"
 	"consilium/testnet/internal/sweep"
 )
 
 // This file writes the manifest of one run of a sweep, and finds out whether a saved run still has the same inputs.
 
+// timedKey returns a key of the manifest that only a sweep honours, or "" if it has none.
+func (m *Manifest) timedKey() string {
+	for _, key := range []struct {
+		name string
+		set  bool
+	}{
+		{"away", m.Away != nil},
+		{"trace", m.Trace != ""},
+		{"outage", m.Outage != ""},
+		{"step", m.Step != ""},
+		{"start", m.Start != ""},
+		{"runs", m.Runs != 0},
+		{"hospital", slices.ContainsFunc(m.Members, func(h ManifestHospital) bool {
+			return h.Away != nil || h.Trace+h.Outage+h.Step+h.Bandwidth != ""
+		})},
+	} {
+		if key.set {
+			return key.name
+		}
+	}
+	return ""
+}
+
+// newTiming returns the reader of those keys.
+func newTiming(m Manifest, file input.File) *sweep.Timing {
+	return &sweep.Timing{
+		File:      file,
+		Keys:      sweep.Keys{Away: m.Away, Trace: m.Trace, Outage: m.Outage, Step: m.Step},
+		Start:     m.Start,
+		Tick:      m.Study.Tick,
+		Deadlines: m.Study.Deadlines,
+		Members: convert(m.Members, func(h ManifestHospital) sweep.Keys {
+			return sweep.Keys{Away: h.Away, Trace: h.Trace, Outage: h.Outage, Step: h.Step, Bandwidth: h.Bandwidth}
+		}),
+	}
+}
+
+// withSeed returns the manifest of one seed. The networks of a saved run already have the seed with which they were trained.
+func (e *experiment) withSeed(seed uint64) Manifest {
+	m := e.Manifest
+	m.Study.Seed = seed
+	if m.Replay == nil {
+		m.Study.Analysis = sweep.SeedNetworks(m.Study.Analysis, seed)
+	}
+	return m
+}
+
 // single returns the manifest of one run.
 func (e *experiment) single(away float64, seed uint64) Manifest {
-	m := e.Manifest
+	m := e.withSeed(seed)
 	m.Runs = 1
-	m.Study.Seed = seed
 	m.Folder = ""
 	m.Replay = nil
-	if _, pattern, _ := e.sweptRates(); pattern == nil { // plan has checked the key
+	if _, pattern, _ := e.timing.Rates(); pattern == nil { // plan has checked the key
 		m.Away = away
 	}
 	return m
@@ -39,7 +86,7 @@ func (e *experiment) single(away float64, seed uint64) Manifest {
 // Inputs returns the run's manifest, with the version of this program and the digests of the files that it reads.
 func (e *experiment) Inputs(away float64, seed uint64) ([]byte, error) {
 	text, err := encodeManifest(e.single(away, seed))
-	return slices.Concat([]byte(node.Version), text, e.files), err
+	return slices.Concat([]byte(node.Version+e.opt.Mode), text, e.files), err
 }
 
 // ReplayFile returns the manifest of a run with the sets of its sums.
@@ -50,7 +97,11 @@ func (e *experiment) ReplayFile(run *sweep.Run, folder string) ([]byte, error) {
 		return nil, err
 	}
 
-	if run.Finished {
+	// The sets do not determine a private training, whose nodes draw secret noise, or one with a rank, whose error feedback depends on
+	// the steps that a hospital computed while it was left out.
+	onNodes := "real nodes run the same absences."
+	if run.Finished && m.Study.Privacy == nil && (m.Study.External == nil || m.Study.External.Rank == 0) {
+		onNodes = "real nodes sum the sets below [replay], and must end in the same state."
 		m.Replay = &ManifestReplay{State: run.State}
 		for _, round := range run.Rounds {
 			if round.Repeated {
@@ -64,8 +115,8 @@ func (e *experiment) ReplayFile(run *sweep.Run, folder string) ([]byte, error) {
 		}
 	}
 
-	head := "# One run of a sweep by release " + run.Release + ". `hospital-node testnet run FILE` simulates it again.\n" +
-		"# With --mode virtual, real nodes sum the sets below [replay], and must end in the same state.\n"
+	head := "# One run of a sweep by release " + run.Release + ". `hospital-node sim FILE` simulates it again.\n" +
+		"# With --mode virtual, " + onNodes + "\n"
 	text, err := encodeManifest(m)
 	return append([]byte(head), text...), err
 }
@@ -187,7 +238,7 @@ func (e *experiment) digestPath(digest io.Writer, path string) {
 		return
 	}
 
-	results, _ := os.Stat(e.out)
+	results, _ := os.Stat(e.opt.Dir)
 	_ = fs.WalkDir(os.DirFS(path), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return nil

@@ -2,7 +2,6 @@ package testnet
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -37,8 +36,7 @@ func (m *Manifest) checkTimedKeys(file input.File, mode string) error {
 	case m.Replay != nil:
 		m.Faults = nil
 	case key != "":
-		return file.At(errors.New("absences in time are simulated: use --mode "+Sim+" with --out, and replay a run that it saves in mode "+
-			Virtual), key)
+		return file.At(fmt.Errorf("the key %s makes this manifest a sweep, which runs with --mode %s or --mode %s", key, Sim, Virtual), key)
 	}
 	return nil
 }

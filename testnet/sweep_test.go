@@ -247,16 +247,15 @@ func TestABadSweepNamesItsLine(t *testing.T) {
 	const study = "\n[study]\ntask = \"synthetic\"\n"
 	const members = study + "[[hospital]]\nname = \"a\"\n[[hospital]]\nname = \"b\"\n[[hospital]]\nname = \"c\"\n"
 	for manifest, want := range map[string]string{
-		"runs = 1\naway = [0, 1]" + study:                          `line 2: away: "1" is no share`,
-		"away = nan" + study:                                       `line 1: away: "NaN" is no share`,
-		"away = \"0,1,0,3\"" + study:                               `line 1: away: "1" is no share`,
+		"runs = 1\naway = [0, 1]" + study:                          `line 2: away: "1" is not a fraction`,
+		"away = nan" + study:                                       `line 1: away: "NaN" is not a fraction`,
+		"away = \"0,1,0,3\"" + study:                               `line 1: away: "1" is not a fraction`,
 		"away = \"sat,son\"" + study:                               `line 1: away: pattern "sat,son"`,
-		"away = 0.1\noutage = \"2\"" + study:                       `line 2: outage: "2" is no duration`,
+		"away = 0.1\noutage = \"2\"" + study:                       `line 2: outage: "2" is not a duration`,
 		"away = 0.1\nruns = -1" + study:                            "line 2: runs: -1 is out of range",
 		"trace = \"bad.csv\"" + study:                              "bad.csv: line 3, column to",
 		members + "away = \"18:00-25:00\"":                         "line 8: hospital c: away: pattern",
 		members + "bandwidth = \"fast\"":                           `line 8: hospital c: bandwidth "fast"`,
-		"away = 0.1" + study + "[study.privacy]\nepsilon = 1":      "line 4: differential privacy is not simulated",
 		"away = 0.1\nfaults = [\"false-update:1@1:deal\"]" + study: "line 2: fault false-update",
 	} {
 		file := write(t, manifest, map[string]string{"bad.csv": "hospital,from,to\neast,1,2\neast,3,soon\n"})
@@ -276,5 +275,63 @@ func TestASweepRepeatsTheWarningsOnItsProgram(t *testing.T) {
 	manifest := fmt.Sprintf("away = 0\nruns = 1\nprogram = %q\n[study]\nrounds = 1\n[study.program]\nlocal_steps = 2\nsettings = {rows = 2}\n", command)
 	if text := sweepInto(t, "", write(t, manifest, nil)).Text(); !strings.Contains(text, "With local_steps = 2, the model can be much worse") {
 		t.Errorf("the report lacks the warning on local steps:\n%s", text)
+	}
+}
+
+func TestAProgramHasItsDeadlineAndItsCurveInBothModes(t *testing.T) {
+	long.SkipIfShort(t)
+	command := strings.Join(convert(trainertest.Command(), words.Shell), " ")
+	for _, mode := range []string{Sim, Virtual} {
+		dir := t.TempDir()
+		run := func(step string) (*SweepReport, error) {
+			manifest := fmt.Sprintf("step = %q\nruns = 1\nprogram = %q\n[study]\nrounds = 2\ndeadlines = {training = 200}\n", step, command)
+			return SweepFile(t.Context(), write(t, manifest, nil), SweepOptions{Dir: dir, Mode: mode})
+		}
+
+		_, err := run("15s")
+		require.NoError(t, err)
+		_, err = os.Stat(filepath.Join(dir, "quality-by-round.svg"))
+		require.NoError(t, err)
+
+		if report, err := run("25s"); err == nil || report == nil || !strings.Contains(report.Text(), "raise deadlines.training") {
+			t.Errorf("mode %s: a step beyond the deadline ends with %v, want an error and a report that names the deadline", mode, err)
+		}
+	}
+}
+
+func TestSeedsReachANetwork(t *testing.T) {
+	dir := t.TempDir()
+	sweepInto(t, dir, write(t, fmt.Sprintf("runs = 2\ndata = %q\n[study.analysis]\nnet = \"nnet(readmitted ~ age, rounds = 2)\"\n", guideTable(t)), nil))
+	if losses := column(t, dir, "runs.csv", "loss"); losses[0] == losses[1] {
+		t.Errorf("two seeds give the losses %v, want different ones", losses)
+	}
+}
+
+func TestFitIsSweptWithPrivacyAndWithARank(t *testing.T) {
+	python := os.Getenv("CONSILIUM_PYTHON")
+	if python == "" {
+		t.Skip("CONSILIUM_PYTHON names no interpreter with PyTorch")
+	}
+
+	const program = `import consilium
+from torch import nn
+
+model = nn.Sequential(nn.Linear(2, 64), nn.Tanh(), nn.Linear(64, 64), nn.Tanh(), nn.Linear(64, 1))
+consilium.fit(model, inputs=["age", "bmi"], outcome="readmitted")
+`
+	dictionary := filepath.Join(filepath.Dir(guideTable(t)), "dictionary.toml")
+	for _, key := range []string{"privacy = {epsilon = 8}", "program = {rank = 2}"} {
+		dir := t.TempDir()
+		manifest := fmt.Sprintf("trace = \"away.csv\"\nstep = \"1m\"\nruns = 1\nprogram = %q\ndata = %q\n[study]\nrounds = 8\ndictionary = %q\n%s\n",
+			words.Shell(python)+" train.py", guideTable(t), dictionary, key)
+		for _, name := range []string{"a", "b", "c", "d"} {
+			manifest += fmt.Sprintf("[[hospital]]\nname = %q\n", name)
+		}
+		sweepInto(t, dir, write(t, manifest, map[string]string{"train.py": program, "away.csv": "hospital,from,to\nb,150s,330s\n"}))
+
+		inSum := column(t, dir, "runs.csv", "in_sum")[0]
+		if loss := column(t, dir, "runs.csv", "loss")[0]; !(inSum > 3 && inSum < 4 && loss > 0 && loss < 1) {
+			t.Errorf("%s: %v hospitals in a sum and a loss of %v, want a dropout and a loss below 1", key, inSum, loss)
+		}
 	}
 }

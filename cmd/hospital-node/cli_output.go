@@ -309,6 +309,9 @@ func flagHint(cmd *cobra.Command, args []string, err error) error {
 	if !found {
 		return err
 	}
+	if cmd.Flags().Lookup("away") != nil && (strings.HasPrefix(wrong, "dropout") || strings.HasPrefix(wrong, "drop-")) {
+		return fmt.Errorf("unknown flag --%s of %s; for a dropout rate, use --away, such as --away 0.3", wrong, cmd.CommandPath())
+	}
 	var known []string
 	cmd.Flags().VisitAll(func(f *pflag.Flag) { known = append(known, f.Name) })
 	if nearest := strict.Nearest(wrong, known); nearest != "" {

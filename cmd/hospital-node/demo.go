@@ -15,6 +15,7 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/node/study"
+	"consilium/protocol"
 	"consilium/testnet"
 )
 
@@ -48,28 +49,18 @@ func (f *demoFlags) command(a *app) *cobra.Command {
 			"(docs/programs.md). --ask answers statistical questions, written as in R, and --study rehearses a\n" +
 			"study file under the disclosure rules. Two hospitals can only fit regressions, or train with\n" +
 			"--scheme spdz (docs/two-hospitals.md).\n\n" +
-			"--away simulates hospitals that are offline for a share of the time, for several rates and seeds, and\n" +
-			"reports what that costs the model and the study's duration (docs/dropouts.md).\n\n" +
-			"A network of --ask trains on without a hospital. Other questions and --scheme spdz need all\n" +
-			"hospitals, so a fault with +N ends as soon as the others have noticed it.\n" +
-			"With spdz a round is one training step with the phases open and combine, and round 0\n" +
-			"shares the rows in phase deal. If a hospital is lost for good, the others reshare if enough remain\n" +
-			"(docs/spdz.md).",
+			"--away runs a sweep of dropout rates, as `hospital-node sim` does (docs/dropouts.md).\n\n" +
+			"A neural network of --ask keeps training while a hospital is away. Other questions and --scheme spdz\n" +
+			"need all hospitals, so a fault with +N ends as soon as the others have noticed it. With spdz, round 0\n" +
+			"shares the rows in phase deal, and each later round is one training step with the phases open and\n" +
+			"combine. If a hospital is lost for good, the others reshare if enough remain (docs/spdz.md).",
 		Example: "  hospital-node demo\n  hospital-node demo --model mlp --scheme paillier\n" +
 			"  hospital-node demo patients.csv --program 'python3 train.py'\n" +
-			"  hospital-node demo --model mlp --hospitals 10 --away 0,0.1,0.3,0.5 --runs 5 --out sweep\n" +
 			"  hospital-node demo --task heart --data data/heart --drop cleveland@3:open\n" +
 			"  hospital-node demo aachen.csv bern.csv chur.csv --dictionary dictionary.toml --ask 'table1(age + sex ~ arm)'",
 		Args: cobra.ArbitraryArgs,
 		RunE: a.reports(func(cmd *cobra.Command, tables []string) (any, error) {
-			warnings, err := f.read(cmd, tables)
-			if err != nil {
-				return nil, err
-			}
-			for _, warning := range warnings {
-				a.warnf("%s", warning)
-			}
-			return runDemo(cmd.Context(), a, f)
+			return f.run(a, cmd, tables)
 		}),
 	}
 	cmd.SetUsageFunc(func(cmd *cobra.Command) error { printDemoUsage(cmd.OutOrStderr(), cmd); return nil })
@@ -80,7 +71,7 @@ func (f *demoFlags) command(a *app) *cobra.Command {
 	flags.StringVar(&f.Data, "data", "", "folder with the task's files (default for a task's file: its folder)")
 	flags.IntVar(&f.Hospitals, "hospitals", 0, "number of hospitals (default: the task's)")
 	flags.StringVar(&f.Split, "split", "",
-		"COLUMN:ALPHA: deal a single TABLE by a Dirichlet distribution over that column, such as died:0.3 (default: evenly)")
+		"COLUMN:ALPHA: partition one TABLE across the hospitals with Dirichlet label skew, such as died:0.3 (default: evenly)")
 	f.ask.define(flags)
 	f.program.define(flags)
 	f.sweep.define(flags)
@@ -106,6 +97,18 @@ func (f *demoFlags) command(a *app) *cobra.Command {
 	return cmd
 }
 
+// run does what the flags of cmd, which are bound to f, ask for.
+func (f *demoFlags) run(a *app, cmd *cobra.Command, tables []string) (any, error) {
+	warnings, err := f.read(cmd, tables)
+	if err != nil {
+		return nil, err
+	}
+	for _, warning := range warnings {
+		a.warnf("%s", warning)
+	}
+	return runDemo(cmd.Context(), a, f)
+}
+
 // read checks the arguments and completes them. It returns a warning for each flag that has no effect.
 func (f *demoFlags) read(cmd *cobra.Command, tables []string) (warnings []string, err error) {
 	f.chosen = typedFlags(cmd, "json", "quiet", "verbose", "out") // before they are turned into faults
@@ -117,10 +120,13 @@ func (f *demoFlags) read(cmd *cobra.Command, tables []string) (warnings []string
 		f.Dropouts = &f.dropouts
 	}
 	if cmd.Flags().Changed("split") && (f.Split == "" || len(tables) == 0) {
-		return nil, &usageError{errors.New("--split deals one table or folder of images by one of its columns, as in " +
+		return nil, &usageError{errors.New("--split partitions one table or folder of images by one of its columns, as in " +
 			"`hospital-node demo patients.csv --split readmitted:0.3 --program 'python3 train.py'`")}
 	}
 
+	if f.Hospitals > protocol.MaxParties {
+		return nil, &usageError{protocol.Thresholds{Parties: f.Hospitals}.Validate()}
+	}
 	if err := f.checkSweep(cmd); err != nil {
 		return nil, err
 	}

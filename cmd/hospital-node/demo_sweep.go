@@ -18,6 +18,7 @@ import (
 	"consilium/internal/base/curve"
 	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
+	"consilium/node/study"
 	"consilium/testnet"
 )
 
@@ -28,6 +29,25 @@ type sweepFlags struct {
 	step   string
 	runs   int
 	shard  string
+
+	asFounded bool // see testnet.SweepOptions
+}
+
+// The defaults of --step and --outage are those of a hospital. Short outages would hide what absence does to a model.
+const (
+	defaultStep   = "1m"
+	stepsInOutage = 30
+)
+
+// timing returns --step and --outage with their defaults.
+func (f *sweepFlags) timing() (step, outage string) {
+	step = cmp.Or(f.step, defaultStep)
+	if days, err := strconv.ParseFloat(strings.TrimSuffix(step, "d"), 64); err == nil && days > 0 {
+		return step, cmp.Or(f.outage, fmt.Sprint(stepsInOutage*days, "d"))
+	}
+
+	length, _ := time.ParseDuration(step) // the sweep reports an error
+	return step, cmp.Or(f.outage, (stepsInOutage * cmp.Or(length, time.Minute)).String())
 }
 
 const shardUsage = "I/N: do the I-th of N parts of a sweep, into the same --out; 0/N is N/N"
@@ -35,9 +55,9 @@ const shardUsage = "I/N: do the I-th of N parts of a sweep, into the same --out;
 func (f *sweepFlags) define(flags *pflag.FlagSet) {
 	flags.StringVar(&f.away, "away", "",
 		"simulate hospitals that are offline for this share of the time; a list such as 0,0.1,0.3 is swept (docs/dropouts.md)")
-	flags.StringVar(&f.outage, "outage", "", "mean length of an absence, such as 2h (default: about a round)")
-	flags.StringVar(&f.step, "step", "", "time that a hospital takes for a training step (default 1s)")
-	flags.IntVar(&f.runs, "runs", 0, "runs for each rate, with seeds from --seed on (default 20; with a program 3)")
+	flags.StringVar(&f.outage, "outage", "", "mean length of an absence, such as 2h (default: 30 steps)")
+	flags.StringVar(&f.step, "step", "", "time that a hospital takes for a training step (default "+defaultStep+")")
+	flags.IntVar(&f.runs, "runs", 0, "runs for each rate, with seeds from --seed on (default 20; 3 with a program or real nodes)")
 	flags.StringVar(&f.shard, "shard", "", shardUsage)
 }
 
@@ -45,15 +65,18 @@ func (f *sweepFlags) define(flags *pflag.FlagSet) {
 func (f *demoFlags) checkSweep(cmd *cobra.Command) error {
 	given := cmd.Flags().Changed
 	refuse := func(format string, args ...any) error { return &usageError{fmt.Errorf(format, args...)} }
+	if err := refuseRateAsDrop(f.drops); err != nil {
+		return err
+	}
 	if !given("away") {
 		names := []string{"outage", "step", "runs", "shard"}
 		if i := slices.IndexFunc(names, given); i >= 0 {
-			return refuse("--%s is for absences in time: add --away, such as --away 0.1", names[i])
+			return refuse("--%s only applies to a sweep: add --away, such as --away 0.1", names[i])
 		}
 		return nil
 	}
 
-	unsupported := []string{"privacy", "rank", "reveal", "helper", "complete", "levels", "ordered", "numeric", "passive", "bits", "fresh-key"}
+	unsupported := []string{"reveal", "helper", "complete", "levels", "ordered", "numeric", "passive", "bits", "fresh-key"}
 	switch i := slices.IndexFunc(unsupported, given); {
 	case i >= 0:
 		return refuse("--%s does not go with --away: leave it out, or use --drop, which runs real nodes", unsupported[i])
@@ -61,10 +84,20 @@ func (f *demoFlags) checkSweep(cmd *cobra.Command) error {
 		return refuse("--away is empty: give a share of the time, such as 0.1")
 	case given("runs") && f.sweep.runs < 1:
 		return refuse("--runs %d: there must be at least 1 run", f.sweep.runs)
-	case given("mode") && f.Mode != testnet.Sim:
-		return refuse("--away simulates, and --mode %s does not: leave --mode out. Real nodes replay a run that --out has saved", f.Mode)
+	case given("mode") && f.Mode != testnet.Sim && f.Mode != testnet.Virtual:
+		return refuse("--away needs simulated time, which --mode %s does not have: leave --mode out, or use --mode virtual for real nodes", f.Mode)
 	case f.ask.Study == stdinName:
 		return refuse("--away needs the study in a file, to which its saved runs refer")
+	}
+	return nil
+}
+
+// refuseRateAsDrop points somebody who has given --drop a rate to --away.
+func refuseRateAsDrop(drops []string) error {
+	for _, drop := range drops {
+		if strings.Trim(drop, "0123456789.,% ") == "" && strings.ContainsAny(drop, ".%") {
+			return &usageError{fmt.Errorf("--drop takes a hospital and a round, such as 2@3; for a dropout rate, use --away %s", words.Shell(drop))}
+		}
 	}
 	return nil
 }
@@ -79,10 +112,9 @@ func (f *demoFlags) manifest() (m testnet.Manifest, err error) {
 		Dropouts:  f.Dropouts,
 		Faults:    f.Faults,
 		Away:      f.sweep.away,
-		Outage:    f.sweep.outage,
-		Step:      f.sweep.step,
 		Runs:      f.sweep.runs,
 	}
+	m.Step, m.Outage = f.sweep.timing()
 
 	switch tables := f.ask.Tables; {
 	case len(tables) == 1:
@@ -103,6 +135,10 @@ func (f *demoFlags) manifest() (m testnet.Manifest, err error) {
 	}
 	if m.Study.Seed == 0 || slices.Contains(f.chosen, "--seed") {
 		m.Study.Seed = f.Seed
+	}
+	if f.Privacy != 0 {
+		m.Study.Privacy = cmp.Or(m.Study.Privacy, &study.Privacy{})
+		m.Study.Privacy.Epsilon = f.Privacy
 	}
 	m.Study.Scheme = cmp.Or(f.Scheme, m.Study.Scheme)
 	return m, err
@@ -182,6 +218,8 @@ func runDemoSweep(ctx context.Context, a *app, f *demoFlags) (*testnet.SweepRepo
 		return nil, err
 	}
 
+	opt.Mode = f.Mode
+	opt.AsFounded = f.sweep.asFounded
 	report, err := testnet.Sweep(ctx, m, opt)
 	return report, a.printSweep(ctx, report, f.out, err)
 }
@@ -201,7 +239,7 @@ func (a *app) sweepOptions(out, shard string) (testnet.SweepOptions, error) {
 		return opt, &usageError{fmt.Errorf("--shard %s: write the part and the number of parts, such as 3/10", shard)}
 	}
 	if out == "" {
-		return opt, &usageError{errors.New("--shard needs --out, the folder in which the parts meet")}
+		return opt, &usageError{errors.New("--shard needs --out, the folder that all shards write to")}
 	}
 	return opt, nil
 }
@@ -235,7 +273,7 @@ func (a *app) printSweep(ctx context.Context, report *testnet.SweepReport, out s
 	a.screen().Clear()
 	switch {
 	case ctx.Err() != nil && out != "":
-		return fmt.Errorf("interrupted; the finished runs are saved in %s, and the same command goes on from them", out)
+		return fmt.Errorf("interrupted; the finished runs are saved in %s, and the same command resumes from them", out)
 	case ctx.Err() != nil:
 		return errors.New("interrupted")
 	case report == nil:

@@ -29,11 +29,11 @@ func TestNoFlagOfASweepIsIgnored(t *testing.T) {
 	for base, flags := range map[string][]string{
 		"--away 0.1": {
 			"--task pima", "--data d", "--model mlp", "--hospitals 5", "--seed 2", "--scheme masked", "--trainer newton", "--rounds 3", "--rate 2",
-			"--test-fraction 0", "--drop 1@1", "--fault slow:1@1", "--tolerate-dropouts 0", "--outage 1h", "--step 1m", "--runs 2",
+			"--test-fraction 0", "--drop 1@1", "--fault slow:1@1", "--tolerate-dropouts 0", "--outage 1h", "--step 2m", "--runs 2", "--privacy 1",
 		},
 		"--away 0.1 --program train " + table: {
 			"--split sex:1", "--dictionary d.toml", "--setting a=1", "--optimiser adam", "--warmup 1", "--schedule cosine", "--decay 0.1",
-			"--batch 8", "--norm auto", "--update-bits 8", "--local-steps 2", "--rounds 3", "--rate 2",
+			"--batch 8", "--rank 2", "--sampling 0.2", "--clip 1", "--norm auto", "--update-bits 8", "--local-steps 2", "--rounds 3", "--rate 2",
 		},
 	} {
 		without, err := sweepManifest(t, strings.Fields(base)...)
@@ -50,8 +50,8 @@ func TestNoFlagOfASweepIsIgnored(t *testing.T) {
 
 func TestFlagsThatDoNotGoWithASweep(t *testing.T) {
 	for args, want := range map[string]string{
-		"--runs 3":                  "--runs is for absences in time",
-		"--away 0.1 --privacy 1":    "--privacy does not go with --away",
+		"--runs 3":                  "--runs only applies to a sweep",
+		"--away 0.1 --passive":      "--passive does not go with --away",
 		"--away 0.1 --mode process": "--mode process",
 		"--away 0.1 --runs 0":       "--runs 0",
 	} {

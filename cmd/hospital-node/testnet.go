@@ -20,6 +20,8 @@ func newTestnet(a *app) *cobra.Command {
 			newTestnetRun(a), newTestnetMatrix(a), newTestnetExplore(a))...)
 }
 
+const testnetTimeout = 10 * time.Minute
+
 type testnetFlags struct {
 	manifest string
 	mode     string
@@ -48,10 +50,10 @@ func newTestnetRun(a *app) *cobra.Command {
 		}),
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.mode, "mode", testnet.Process, "process, virtual or sim; a manifest with absences in time is simulated unless a mode is named")
+	flags.StringVar(&f.mode, "mode", testnet.Process, "process, virtual or sim; a manifest with a sweep runs in sim, unless virtual is given")
 	flags.StringVar(&f.shard, "shard", "", shardUsage)
 	flags.StringVar(&f.out, "out", "", "folder for report.html, report.json, timeline.json, and the hospitals' homes and logs")
-	flags.DurationVar(&f.timeout, "timeout", 10*time.Minute, "time limit for the whole run")
+	flags.DurationVar(&f.timeout, "timeout", testnetTimeout, "time limit for the whole run")
 	return cmd
 }
 
@@ -68,13 +70,13 @@ func runTestnet(ctx context.Context, a *app, f *testnetFlags, given func(flag st
 	if lives != nil || err != nil {
 		return runStudySeries(ctx, a, f, lives, err)
 	}
-	if f.mode == testnet.Sim || !given("mode") {
+	if f.mode == testnet.Sim || f.mode == testnet.Virtual || !given("mode") {
 		if report, err := runManifestSweep(ctx, a, f, given("timeout")); report != nil || err != nil {
 			return report, err
 		}
 	}
 	if f.shard != "" {
-		return nil, &usageError{errors.New("--shard divides a sweep in mode sim: give the manifest a key such as away = [0, 0.1]")}
+		return nil, &usageError{errors.New("--shard divides a sweep: give the manifest a key such as away = [0, 0.1]")}
 	}
 
 	show := a.testnetProgress()
@@ -114,6 +116,10 @@ func runManifestSweep(ctx context.Context, a *app, f *testnetFlags, limited bool
 		return nil, err
 	}
 
+	if f.mode != testnet.Process { // the default of other manifests
+		opt.Mode = f.mode
+	}
+
 	within := ctx
 	if limited {
 		var cancel context.CancelFunc
@@ -146,7 +152,7 @@ func printTestnet(a *app, r *testnet.Report) {
 	a.printf("\n")
 	a.printf("%s", r.Pauses.Text())
 	for _, back := range r.Recoveries {
-		a.printf("%s is where the others are %.2f s after %s was over\n", back.Hospital, back.Seconds, back.Fault)
+		a.printf("%s caught up with the others %.2f s after %s ended\n", back.Hospital, back.Seconds, back.Fault)
 	}
 	for _, check := range r.Checks {
 		mark := "ok    "

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -12,16 +13,34 @@ import (
 
 func newSim(a *app) *cobra.Command {
 	f := &testnet.Simulation{}
+	sweep := newSimSweep(a)
 	cmd := &cobra.Command{
-		Use:   "sim",
-		Short: "Simulate the protocol with random faults",
-		Long: "Runs the protocol's state machine in simulated time with seeded delays, losses, crashes and\n" +
-			"restarts. It checks that all hospitals that finish hold the exact sum over the same set, and that no\n" +
-			"run hangs. With the default --crypto, a seed always gives the same run.",
-		Example: "  hospital-node sim --hospitals 4 --tolerate-dropouts 1 --random-faults 0.3 --runs 1000\n" +
+		Use:   "sim [MANIFEST | TABLE...]",
+		Short: "Simulate what dropouts cost a training, or test the protocol with random faults",
+		Long: "With --away, or with a MANIFEST, runs a sweep: it simulates a training in which each hospital is\n" +
+			"offline for a share of the time, for several rates and seeds, and reports the model's quality and the\n" +
+			"study's duration. --out gets CSV files and figures. The study is described by the flags of `demo`, and\n" +
+			"has the thresholds of a real federation. --mode virtual runs it on real nodes (docs/dropouts.md).\n\n" +
+			"Otherwise, tests the protocol's state machine in simulated time with seeded delays, losses, crashes\n" +
+			"and restarts. It checks that all hospitals that finish hold the exact sum over the same set, and that\n" +
+			"no run hangs. With the default --crypto, a seed always gives the same run.",
+		Example: "  hospital-node sim --away 0,0.1,0.3 --hospitals 8 --runs 5 --out sweep\n" +
+			"  hospital-node sim patients.csv --program 'python3 train.py' --split died:0.3 --away 0,0.3 --out paper\n" +
+			"  hospital-node sim examples/one-away.toml\n" +
+			"  hospital-node sim --hospitals 4 --tolerate-dropouts 1 --random-faults 0.3 --runs 1000\n" +
 			"  hospital-node sim --hospitals 7 --fault kill:3@1:open --fault pause:5@1:deal+1",
-		Args: noArgs,
-		RunE: a.reports(func(cmd *cobra.Command, _ []string) (any, error) {
+		Args: cobra.ArbitraryArgs,
+		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
+			switch {
+			case cmd.Flags().Changed("away"):
+				return sweep.runFlags(cmd, args)
+			case len(args) > 0:
+				return sweep.runManifest(cmd, args)
+			}
+
+			if err := cmp.Or(refuseRateAsDrop(f.Drops), refuseFlags(cmd, sweep.owns, "only applies to a sweep: add --away, such as --away 0.1")); err != nil {
+				return nil, err
+			}
 			if !cmd.Flags().Changed("tolerate-dropouts") {
 				f.Dropouts = max(0, scheme.MostDropouts(f.Scheme, f.Hospitals, f.Liars))
 			}
@@ -40,7 +59,7 @@ func newSim(a *app) *cobra.Command {
 	flags.StringVar(&f.Sliced, "sliced", "auto", "slice the rounds of scheme masked: true, false, or auto (where it is cheaper)")
 	flags.Lookup("sliced").NoOptDefVal = "true"
 	flags.IntVar(&f.Liars, "tolerate-liars", 0, "how many hospitals may be Byzantine")
-	flags.IntVar(&f.Dropouts, "tolerate-dropouts", 0, "how many further hospitals may be offline (default: as many as possible)")
+	flags.IntVar(&f.Dropouts, "tolerate-dropouts", 0, "how many further hospitals may be offline (default: as many as possible; in a sweep, as for found)")
 	flags.IntVar(&f.Colluders, "colluders", 0,
 		"privacy threshold; 0 is the largest, and a lower one lets scheme shamir pack")
 	flags.StringArrayVar(&f.Faults, "fault", nil, "KIND:NUMBER@ROUND[:PHASE][+N], for N rounds or a time such as 90s; rounds count from 1; repeatable")
@@ -48,9 +67,10 @@ func newSim(a *app) *cobra.Command {
 	flags.Float64Var(&f.RandomFaults, "random-faults", 0,
 		"probability that a hospital suffers a random fault; every message is also lost with a fifth of it (6 % at 0.3)")
 	flags.Uint64Var(&f.Seed, "seed", 1, "seed of the first run")
-	flags.IntVar(&f.Runs, "runs", 100, "number of runs, with consecutive seeds")
+	flags.IntVar(&f.Runs, "runs", 100, "number of runs, with consecutive seeds; a sweep defaults to 20 for each rate, or 3 with a program or real nodes")
 	flags.BoolVar(&f.Adaptive, "adaptive", false, "let an adaptive adversary delay messages during the first virtual minute")
 	flags.StringVar(&f.Crypto, "crypto", "fast", "fast (deterministic stand-ins of the same size) or real")
+	sweep.addTo(cmd)
 	return cmd
 }
 

@@ -160,8 +160,13 @@ func printUp(a *app, f *testnet.Playground, r *upReport, links []string) {
 	for _, h := range r.Hospitals {
 		names = append(names, h.Name)
 	}
+	dir := ""
+	if f.Dir != defaultTestnet {
+		dir = " --dir " + words.Shell(f.Dir)
+	}
+
 	a.printf("Watch the network, and inject faults, in a browser:\n\n  %s\n\n", r.Page)
-	a.printf("%s run on this machine, until Ctrl-C here or `hospital-node testnet down`.\n", words.And(names))
+	a.printf("%s run on this machine, until Ctrl-C here or `hospital-node testnet down%s`.\n", words.And(names), dir)
 	a.printNoRulesNotice()
 	if r.TestKey {
 		a.printf("The Paillier key is the built-in test key, whose factors everybody knows: it protects nothing.\n")
@@ -175,10 +180,6 @@ func printUp(a *app, f *testnet.Playground, r *upReport, links []string) {
 	}
 	a.printf("\nEach hospital's own page. A link works once, and you choose a passphrase there:\n\n%s", aligned(pages))
 
-	dir := ""
-	if f.Dir != defaultTestnet {
-		dir = " --dir " + words.Shell(f.Dir)
-	}
 	study := func(verb string, at testnet.Standing) string {
 		return fmt.Sprintf("  hospital-node study %s %s --home %s\n", verb, r.Study, words.Shell(at.Home))
 	}

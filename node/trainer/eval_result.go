@@ -17,6 +17,9 @@ func (t *Trainer) EvaluateResult(encoded []byte) (curve.Point, error) {
 		return curve.Point{}, err
 	}
 	s, _ := t.decodeState(encoded) // Course has decoded it
+	if t.Rule == (curve.Rule{}) {  // a plan that chooses no model keeps the latest
+		return t.evaluateModel(s, course.Round(), course.Last)
+	}
 	return t.evaluateModel(s, course.Chosen, course.Best)
 }
 

@@ -30,8 +30,12 @@ type Timing struct {
 	GivesUp func() bool
 }
 
-// dialTimePer20 is what every twenty hospitals add to the time before a peer counts as unreachable.
-const dialTimePer20 = 3000
+// These are the times of a node's connections, which the differential test in testnet/internal/sweep checks.
+const (
+	offlineAfter    = 500  // from the closing of a connection until its peer counts as offline
+	dialTime        = 3000 // times pacing.Scale: until it counts as unreachable, and its boxes are forwarded
+	handshakeDelays = 4    // message delays until a returning hospital is connected: a round trip for QUIC, and one for identify
+)
 
 // maxIdleTime ends a timed run in which nothing has happened for a year.
 const maxIdleTime = 366 * 24 * 3_600_000
@@ -125,7 +129,7 @@ func (h *hospital) scheduleAbsence() {
 		})
 	}
 
-	s.afterIdle(to-s.now, "return", h.party, func() error {
+	s.afterIdle(to-s.now+handshakeDelays*s.delay(h, h), "return", h.party, func() error {
 		h.offline = false
 		h.scheduleAbsence()
 		h.reconnect()
@@ -261,7 +265,7 @@ func (s *sim) disconnectedFrom(h *hospital) protocol.Set {
 // longer its nodes try to dial first, or every short absence would have n boxes copied to n hospitals.
 func (s *sim) forwardsFor(h *hospital) protocol.Set {
 	set := s.unreachableFrom(h)
-	patience := int64(s.opt.Thresholds.Parties/20) * dialTimePer20
+	patience := int64(pacing.Scale(s.opt.Thresholds.Parties)) * dialTime
 	for _, other := range s.hospitals[1:] {
 		if other.offline && s.now-other.offlineSince < patience {
 			set = set.Minus(protocol.NewSet(other.party))
@@ -271,7 +275,7 @@ func (s *sim) forwardsFor(h *hospital) protocol.Set {
 }
 
 // isMissed reports whether the hospital has been offline for long enough to be noticed.
-func (h *hospital) isMissed() bool { return h.offline && h.sim.now-h.offlineSince >= noticeAfter }
+func (h *hospital) isMissed() bool { return h.offline && h.sim.now-h.offlineSince >= offlineAfter }
 
 // transmitTimed queues size bytes on the sender's uplink and the recipient's downlink, and returns the milliseconds until both have
 // carried them.

@@ -88,11 +88,19 @@ var palette = []color.RGBA{
 }
 
 // SVG is the figure as a document that stands inside HTML.
-func (f Figure) SVG() ([]byte, error) {
-	c := vgsvg.New(f.size())
-	if err := f.draw(draw.New(c)); err != nil {
-		return nil, err
+func (f Figure) SVG() ([]byte, error) { return Row(f) }
+
+// Row is SVG for one or more figures side by side. Each further one adds half the width of the first.
+func Row(panels ...Figure) ([]byte, error) {
+	f := panels[0]
+	width, height := f.size()
+	c := vgsvg.New(width*vg.Length(1+len(panels))/2, height)
+	for i, panel := range panels {
+		if err := panel.draw(draw.Tiles{Rows: 1, Cols: len(panels)}.At(draw.New(c), i, 0)); err != nil {
+			return nil, err
+		}
 	}
+
 	var b bytes.Buffer
 	if _, err := c.WriteTo(&b); err != nil {
 		return nil, fmt.Errorf("draw %q: %w", f.Title, err)
@@ -149,9 +157,8 @@ func (f Figure) draw(c draw.Canvas) error {
 	case f.Below != nil:
 		below = f.Below.height()
 	case len(f.Curves)+len(f.Levels) > 1 && !f.OnPage:
-		width, _ := f.size()
 		room = legend.Rectangle(c).Size().X + 12
-		legend.Draw(draw.Crop(c, width-room, 0, 0, -28))
+		legend.Draw(draw.Crop(c, c.Size().X-room, 0, 0, -28))
 	}
 	axes := draw.Crop(c, 4+axisLabel, -room-10, 4+below, -top)
 	p.Draw(axes)
@@ -161,7 +168,7 @@ func (f Figure) draw(c draw.Canvas) error {
 	style.XAlign = draw.XCenter
 	style.YAlign = draw.YTop
 	style.Handler = p.TextHandler
-	c.FillText(style, vg.Point{X: 4, Y: axes.Center().Y}, f.Y)
+	c.FillText(style, vg.Point{X: c.Min.X + 4, Y: axes.Center().Y}, f.Y)
 	if f.Below != nil {
 		f.drawBelow(c, p, p.DataCanvas(axes))
 	}

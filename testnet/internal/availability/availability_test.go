@@ -56,7 +56,6 @@ func TestDrawsFollowFromSeedAndName(t *testing.T) {
 }
 
 func TestPatterns(t *testing.T) {
-	const day = 24 * time.Hour
 	friday := aMonday.Add(4*day + 12*time.Hour)
 	for text, want := range map[string]struct {
 		first  Interval // from Friday noon
@@ -135,5 +134,42 @@ func TestOutagesCombinePatternsWithRates(t *testing.T) {
 	shares := Outages([]Model{{Pattern: weekend}, {Pattern: weekend}, {Rate: 0.5}})
 	for c, want := range []float64{2.0/7 + 5.0/7*0.5, 2.0 / 7, 1.0 / 7, 0} {
 		near(t, "the share without a quorum", shares[c], want, 1e-12)
+	}
+}
+
+func TestRowsOfWholeDaysIncludeTheLast(t *testing.T) {
+	for row, want := range map[string]time.Duration{
+		"2024-01-02,2024-01-02":             day,
+		"2024-01-02 00:00,2024-01-02 00:00": day,
+		"2024-01-02,2024-01-04":             3 * day,
+		"2024-01-02 00:00,2024-01-04 00:00": 2 * day,
+	} {
+		traces, err := parseTraces([]byte("from,to\n"+row+"\n"), []string{"north"}, "north")
+		require.NoError(t, err)
+		if got := total(Model{Trace: traces[0]}.Draw(1, "north", aMonday).Until(week)); got != want {
+			t.Errorf("%s: absent for %v, want %v", row, got, want)
+		}
+	}
+}
+
+// The study takes 1 and 2 January 2024.
+func TestATraceThatMayMisleadIsNamed(t *testing.T) {
+	for rows, want := range map[string]string{
+		"2024-01-01 18:00,2024-01-02 06:00\n2024-01-05 18:00,2024-01-06 06:00": "",
+		"2024-01-01 01:00,2024-01-02 06:00":                                    "outlasts",
+		"1h,2h":                                                                "outlasts",
+		"2023-01-01 18:00,2023-01-02 06:00":                                    "outside",
+		"2025-01-01 18:00,2025-01-02 06:00":                                    "outside",
+		"2024-01-02 18:00,2024-01-04 06:00":                                    "starts before",
+		"2024-01-01 01:00+01:00,2024-01-04 06:00+01:00":                        "time zones",
+		"2024-01-01,2024-01-04":                                                "the last day counts",
+		"1h,1h\n2h,3d":                                                         "line 2",
+	} {
+		traces, err := parseTraces([]byte("from,to\n"+rows+"\n"), []string{"north"}, "north")
+		require.NoError(t, err)
+		got := Model{Trace: traces[0]}.Cautions(aMonday, 2*day)
+		if len(got) != min(len(want), 1) || want != "" && !strings.Contains(got[0], want) {
+			t.Errorf("%q: got the cautions %q, want %q", rows, got, want)
+		}
 	}
 }

@@ -23,7 +23,7 @@ func ParseDuration(text string) (time.Duration, error) {
 	}
 
 	if err != nil || d < 0 || d > maxDuration {
-		return 0, fmt.Errorf("%q is no duration from 0s to ten years: write it as 90s, 20m, 4h or 2d", text)
+		return 0, fmt.Errorf("%q is not a duration between 0s and ten years: write it as 90s, 20m, 4h or 2d", text)
 	}
 	return d, nil
 }
@@ -37,7 +37,7 @@ func ParseRate(text string) (float64, error) {
 
 	rate, err := strconv.ParseFloat(number, 64)
 	if err != nil || !(rate >= 0 && rate < 1) {
-		return 0, fmt.Errorf("%q is no share of the time: write a number from 0 to below 1, such as 0.2 for a fifth", text)
+		return 0, fmt.Errorf("%q is not a fraction of at least 0 and less than 1: write 0.2 for a fifth of the time", text)
 	}
 	return rate + 0, nil // adding 0 turns −0 into 0
 }

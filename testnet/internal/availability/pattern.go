@@ -76,7 +76,7 @@ func parseDays(text string) (first, last int, err error) {
 	for name := range strings.SplitSeq(text, "-") {
 		day := slices.IndexFunc(weekdays, func(full string) bool { return len(name) >= 3 && strings.HasPrefix(full, name) })
 		if day < 0 || len(days) == 2 {
-			return 0, 0, fmt.Errorf("%q is no day of the week", text)
+			return 0, 0, fmt.Errorf("%q is not a day of the week", text)
 		}
 		days = append(days, day)
 	}
@@ -94,7 +94,7 @@ func parseHours(text string) (from, to int, err error) {
 	from, fromOK := parseMinute(fromText)
 	to, toOK := parseMinute(toText)
 	if !fromOK || !toOK || from == to {
-		return 0, 0, fmt.Errorf("%q is no range of hours", text)
+		return 0, 0, fmt.Errorf("%q is not a range of hours", text)
 	}
 
 	if to < from {

@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,7 +22,18 @@ type Trace struct {
 	dated    bool
 
 	first, last time.Time // the period that the whole file covers, if it is dated
+
+	// These describe the whole file, for [Model.Cautions].
+	file       string
+	length     time.Duration // up to the end of its last absence
+	longestGap time.Duration // between two absences
+	remarks    []string      // on rows that could be read in another way
 }
+
+const (
+	day          = 24 * time.Hour
+	minuteLayout = "2006-01-02 15:04"
+)
 
 // ReadTraces reads a table of absences, and returns the trace of each of the hospitals. The columns from and to hold dates with
 // times, or else seconds or durations since the start of the study. The column hospital says whose absence a row is. A file that has
@@ -39,6 +52,9 @@ func ReadTraces(file string, hospitals []string, owner string) ([]*Trace, error)
 	traces, err := parseTraces(data, hospitals, owner)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	for _, t := range traces {
+		t.file = filepath.Base(file)
 	}
 	return traces, nil
 }
@@ -60,9 +76,12 @@ func parseTraces(data []byte, hospitals []string, owner string) ([]*Trace, error
 		return nil, err
 	}
 
+	all.survey(lines)
+
 	traces := make([]*Trace, len(hospitals))
 	for i := range traces {
-		traces[i] = &Trace{dated: all.dated, first: all.first, last: all.last}
+		traces[i] = new(*all)
+		traces[i].absences = nil
 	}
 	for i, row := range lines.Rows {
 		absence := all.absences[i]
@@ -76,7 +95,7 @@ func parseTraces(data []byte, hospitals []string, owner string) ([]*Trace, error
 		}
 		at := slices.IndexFunc(hospitals, func(known string) bool { return strings.EqualFold(known, name) })
 		if at < 0 {
-			return nil, fmt.Errorf("line %d: hospital %q is none of %s%s", row.Number, name, strings.Join(hospitals, ", "),
+			return nil, fmt.Errorf("line %d: hospital %q is not one of %s%s", row.Number, name, strings.Join(hospitals, ", "),
 				strict.DidYouMean(name, hospitals))
 		}
 		traces[at].absences = append(traces[at].absences, absence)
@@ -86,6 +105,18 @@ func parseTraces(data []byte, hospitals []string, owner string) ([]*Trace, error
 		t.absences = Union(t.absences)
 	}
 	return traces, nil
+}
+
+// survey measures a trace that has an interval for each row of its file.
+func (t *Trace) survey(lines *table.Lines) {
+	for _, absence := range Union(t.absences) {
+		t.longestGap = max(t.longestGap, absence.From-t.length)
+		t.length = absence.To
+	}
+
+	if i := slices.IndexFunc(t.absences, func(a Interval) bool { return a.From == a.To }); i >= 0 {
+		t.remarks = append(t.remarks, fmt.Sprintf("Rows of the trace that end when they begin, such as line %d, were ignored", lines.Rows[i].Number))
+	}
 }
 
 // findColumn returns the index of the first column with one of the names, in any case, or −1.
@@ -152,11 +183,13 @@ func readDatedIntervals(lines *table.Lines, from, to int) (*Trace, error) {
 		return nil, err
 	}
 
+	remarks := append(includeLastDays(lines, from, to, times), remarkOnZones(lines, from, to)...)
 	all := slices.Concat(times...)
 	t := &Trace{
-		dated: true,
-		first: slices.MinFunc(all, time.Time.Compare),
-		last:  slices.MaxFunc(all, time.Time.Compare).Add(time.Second),
+		dated:   true,
+		remarks: remarks,
+		first:   slices.MinFunc(all, time.Time.Compare),
+		last:    slices.MaxFunc(all, time.Time.Compare).Add(time.Second),
 	}
 	for i, ends := range times {
 		if ends[1].Sub(t.first) > maxDuration {
@@ -165,6 +198,43 @@ func readDatedIntervals(lines *table.Lines, from, to int) (*Trace, error) {
 		t.absences = append(t.absences, Interval{ends[0].Sub(t.first), ends[1].Sub(t.first)})
 	}
 	return t, nil
+}
+
+// includeLastDays extends each row of whole days to the end of its last day, as a calendar means it. It returns a remark if a row
+// could also mean the midnight at which that day begins.
+func includeLastDays(lines *table.Lines, from, to int, times [][]time.Time) (remarks []string) {
+	for i, ends := range times {
+		row := lines.Rows[i]
+		isMidnight := ends[0].Equal(ends[0].Truncate(day)) && ends[1].Equal(ends[1].Truncate(day))
+		hasClock := bytes.ContainsRune(row.Cells[from], ':') || bytes.ContainsRune(row.Cells[to], ':')
+
+		switch {
+		case !isMidnight || ends[1].Before(ends[0]):
+		case ends[0].Equal(ends[1]): // a spreadsheet may have added 00:00
+			ends[1] = ends[1].Add(day)
+		case !hasClock:
+			ends[1] = ends[1].Add(day)
+			remarks = []string{"In rows of the trace that have dates without times, the last day counts as absent, too. Add 00:00 to end " +
+				"an absence when that day begins"}
+		}
+	}
+	return remarks
+}
+
+var zonedTime = regexp.MustCompile(`(?i)(:\d\d|T\d{4,6})([.,]\d+)? ?([AP]M)? ?(Z|UTC|[-+]\d\d)`)
+
+// remarkOnZones returns a remark if some time has a zone, since the user may then write other times in local time.
+func remarkOnZones(lines *table.Lines, from, to int) []string {
+	if !slices.ContainsFunc(lines.Rows, func(row table.Line) bool { return zonedTime.Match(row.Cells[from]) || zonedTime.Match(row.Cells[to]) }) {
+		return nil
+	}
+	return []string{`The trace has time zones, so weekly patterns and all times without a zone were taken as UTC. The key start may have ` +
+		`a zone, as in "2027-01-31 18:00+01:00"`}
+}
+
+// shift returns the time from the start of a study to the beginning of a dated trace.
+func (t *Trace) shift(start time.Time) time.Duration {
+	return min(max(t.first.Sub(start), -horizon), horizon).Round(time.Millisecond)
 }
 
 // intervals returns the absences in a study that begins at start.
@@ -176,7 +246,7 @@ func (t *Trace) intervals(start time.Time) []Interval {
 		return t.absences
 	}
 
-	shift := min(max(t.first.Sub(start), -horizon), horizon).Round(time.Millisecond)
+	shift := t.shift(start)
 	shifted := make([]Interval, len(t.absences))
 	for i, absence := range t.absences {
 		shifted[i] = Interval{absence.From + shift, absence.To + shift}

@@ -70,6 +70,14 @@ func (f File) Has(key string) bool { return strict.Line(f.text, key) > 0 }
 // At places an error at a key.
 func (f File) At(err error, key ...string) error { return f.atLine(err, strict.Line(f.text, key...)) }
 
+// AtKeyOrFlag places an error at a key of the manifest's top or, for a manifest in memory, at the flag of the same name.
+func (f File) AtKeyOrFlag(err error, key string) error {
+	if f.InMemory() {
+		return fmt.Errorf("--%s: %w", key, err)
+	}
+	return f.At(fmt.Errorf("%s: %w", key, err), key)
+}
+
 // AtHospital places an error at the i-th [[hospital]], counted from 0.
 func (f File) AtHospital(i int, err error) error {
 	for number, line := range strings.Split(f.text, "\n") {

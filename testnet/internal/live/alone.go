@@ -32,6 +32,10 @@ type comparison struct {
 	tables   []*table.Table
 	states   []analysis.Known // nil once a hospital's training has ended
 	best     [][]losses       // by hospital and round
+
+	// The nodes cannot test a model on the patients of a hospital that is away. So their training is repeated here, with the same sets.
+	jointState analysis.Known // nil if it has diverged
+	joint      []losses       // by round
 }
 
 // losses are the evaluations of one model, by the hospital whose test patients they cover.
@@ -56,9 +60,15 @@ func (l losses) overall() float64 {
 	return loss
 }
 
+// point returns the loss on all test patients as a point of a curve.
+func (l losses) point(round int) curve.Point {
+	loss, tested := l.over(func(int) bool { return true })
+	return curve.Point{Round: round, Tested: tested, Metrics: map[string]float64{lossMetric: loss}}
+}
+
 // newComparison reads each home's table as its node does. question is the network's number in the study, from 1.
 func newComparison(ctx context.Context, members *roster.Roster, homes []string, s *study.Study, question int) (*comparison, error) {
-	c := &comparison{best: make([][]losses, len(homes))}
+	c := &comparison{best: make([][]losses, len(homes)), jointState: analysis.Known{}}
 	for i, home := range homes {
 		party := protocol.Party(i + 1)
 		work, err := readWork(ctx, job.Place{Home: home, Roster: members, Self: party, Together: true}, s)
@@ -131,8 +141,64 @@ func (c *comparison) train(known analysis.Known, rows *table.Table) analysis.Kno
 	return reference.TakeSum(c.question, known, rows)
 }
 
-// curves returns each hospital's own curve, on the same patients as each point of the joint one. The nodes test a round's model in
-// the next round's sum, so the test patients of a hospital that is missing there are left out here, too.
+// advanceJoint repeats the next round of the nodes' training in the clear, and evaluates its model.
+func (c *comparison) advanceJoint(joint curve.Report) {
+	round := len(c.joint)
+	for c.jointState != nil && c.question.Next(c.jointState) > 0 && c.question.TrainingRound(c.jointState) <= round {
+		trains := c.question.TrainingRound(c.jointState)
+		var present []*table.Table
+		for i, rows := range c.tables {
+			if trains == 0 || !slices.Contains(joint.Missing(trains), c.names[i]) {
+				present = append(present, rows)
+			}
+		}
+
+		c.jointState = reference.TakeSum(c.question, c.jointState, present...)
+		if trains > 0 {
+			break
+		}
+	}
+
+	var evaluated losses
+	if c.jointState != nil {
+		evaluated = c.evaluate(c.jointState)
+	}
+	c.joint = append(c.joint, evaluated)
+}
+
+// replayTolerance allows for the rounding of the nodes' sums.
+const replayTolerance = 1e-3
+
+// jointCurve returns the joint model's loss on the test patients of all hospitals. Where the nodes' figure lacks a hospital, it is taken
+// from the repeated training, provided that this agrees with the nodes on the patients that they did test. Otherwise the point has no loss.
+func (c *comparison) jointCurve(joint curve.Report) []curve.Point {
+	points := slices.Clone(joint.Points)
+	for i, p := range points {
+		// The nodes test a round's model in the next round's sum.
+		missing := joint.Missing(p.Round + 1)
+		if p.Round == joint.Round() {
+			missing = joint.Untested
+		}
+		reported, isTested := p.Metrics[lossMetric]
+		if !isTested || len(missing) == 0 {
+			continue
+		}
+
+		points[i].Metrics = nil
+		if p.Round >= len(c.joint) {
+			continue
+		}
+		replayed, _ := c.joint[p.Round].over(func(h int) bool { return !slices.Contains(missing, c.names[h]) })
+		if math.Abs(replayed-reported) <= replayTolerance*max(1, reported) {
+			whole := c.joint[p.Round].point(p.Round)
+			points[i].Metrics = whole.Metrics
+			points[i].Tested = whole.Tested
+		}
+	}
+	return points
+}
+
+// curves returns each hospital's own curve, on the test patients of all hospitals, at the points of the joint one.
 func (c *comparison) curves(joint curve.Report) (all []curve.Own) {
 	for i, name := range c.names {
 		own := curve.Own{Hospital: name}
@@ -140,10 +206,9 @@ func (c *comparison) curves(joint curve.Report) (all []curve.Own) {
 			if p.Round >= c.rounds() {
 				break
 			}
-			missing := joint.Missing(p.Round + 1)
-			loss, tested := c.best[i][p.Round].over(func(h int) bool { return !slices.Contains(missing, c.names[h]) })
-			if tested > 0 && tested == p.Tested { // else the nodes have tested on other patients, or not yet
-				own.Points = append(own.Points, curve.Point{Round: p.Round, Tested: tested, Metrics: map[string]float64{lossMetric: loss}})
+			// With another number, the nodes have tested on other patients, or not yet.
+			if alone := c.best[i][p.Round].point(p.Round); alone.Tested > 0 && alone.Tested == p.Tested {
+				own.Points = append(own.Points, alone)
 			}
 		}
 		if own.Points != nil {

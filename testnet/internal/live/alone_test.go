@@ -118,20 +118,29 @@ func TestCopiesInTheStandardisationLeaveTheModelAlone(t *testing.T) {
 	}
 }
 
-func TestOwnCurvesUseTheTestPatientsOfTheJointOne(t *testing.T) {
+func TestAllCurvesKeepTheTestPatientsOfAnAbsentHospital(t *testing.T) {
 	c := watchedStudy(t, 4, 1)
 	joint := trainTogether(t, c, 8, func(hospital, round int) bool { return hospital == 3 && round >= 4 && round <= 5 })
 	for c.rounds() <= joint.Round() {
 		c.advance()
+		c.advanceJoint(joint)
+	}
+	all := joint.Points[2].Tested
+	if joint.Points[3].Tested >= all {
+		t.Fatalf("the nodes have tested all patients in spite of the absence: %+v", joint.Points)
 	}
 
+	joint.Points = c.jointCurve(joint)
 	own := c.curves(joint)
-	if len(own) != 4 || joint.Points[3].Tested >= joint.Points[2].Tested {
-		t.Fatalf("%d own curves beside %+v", len(own), joint.Points)
-	}
 	for _, p := range joint.Points[:8] {
-		if at := curve.At(own[0].Points, p.Round); at.Tested != p.Tested {
-			t.Errorf("round %d: north alone is tested on %d patients, and the joint model on %d", p.Round, at.Tested, p.Tested)
+		if at := curve.At(own[0].Points, p.Round); at.Tested != all || p.Tested != all {
+			t.Errorf("round %d: north alone is tested on %d patients and the joint model on %d, want %d", p.Round, at.Tested, p.Tested, all)
 		}
+	}
+
+	// The absence begins after the model of round 3 was trained, so it must not change that model's loss.
+	want := trainTogether(t, c, 8, nobody).Points[3].Metrics[lossMetric]
+	if got := joint.Points[3].Metrics[lossMetric]; !(math.Abs(got-want) < 1e-6) {
+		t.Errorf("the joint loss of round 3 is %v, want %v", got, want)
 	}
 }

@@ -6,5 +6,6 @@
 // request for the next version is answered (server.go) with the whole page (view*.go, page.html.tmpl). page.js patches the document
 // with it. What a node knows of its study, such as the learning curve and a pause, is polled from its local interface (poll.go).
 //
-// One figure is not the nodes': alone.go trains each hospital's own model, since only a testnet can test it on everybody's patients.
+// Not all figures are the nodes': alone.go trains each hospital's own model and repeats the joint training, since only a testnet can
+// always test them on everybody's patients.
 package live

@@ -79,7 +79,7 @@ func (p *poller) poll(ctx context.Context) (o overview, err error) {
 		return o, err
 	}
 	o.training = new(reports[0].Joint())
-	o.training.Own = p.alone(ctx, node, o.study.Hash, *o.training)
+	p.addComparison(ctx, node, o.study.Hash, o.training)
 	return o, nil
 }
 
@@ -89,12 +89,13 @@ func byRelevance(a, b service.Listed) int {
 	return cmp.Or(cmp.Compare(rank[a.State], rank[b.State]), a.Proposed.Compare(b.Proposed))
 }
 
-// alone returns each hospital's own curve as far as it has been computed, or nil if the study has no such comparison.
-func (p *poller) alone(ctx context.Context, node *service.Client, hash string, joint curve.Report) []curve.Own {
+// addComparison adds each hospital's own curve as far as it has been computed, and scores the joint one on the same patients. It does
+// nothing if the study has no such comparison.
+func (p *poller) addComparison(ctx context.Context, node *service.Client, hash string, joint *curve.Report) {
 	if p.compared != hash {
 		files, err := node.Files(ctx, hash)
 		if err != nil {
-			return nil
+			return
 		}
 		// Without a comparison the page shows the joint curve only. The nodes' logs have the reason if a table is at fault.
 		p.comparison, _ = p.compare(ctx, files, joint.Question)
@@ -103,13 +104,15 @@ func (p *poller) alone(ctx context.Context, node *service.Client, hash string, j
 		}
 	}
 	if p.comparison == nil {
-		return nil
+		return
 	}
 
 	for began := time.Now(); p.comparison.rounds() <= joint.Round() && time.Since(began) < trainingTime; {
 		p.comparison.advance()
+		p.comparison.advanceJoint(*joint)
 	}
-	return p.comparison.curves(joint)
+	joint.Points = p.comparison.jointCurve(*joint)
+	joint.Own = p.comparison.curves(*joint)
 }
 
 func (p *poller) compare(ctx context.Context, files map[string][]byte, question int) (*comparison, error) {

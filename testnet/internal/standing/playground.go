@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
 	"consilium/node/invitation"
 	"consilium/node/service"
 	"consilium/node/study"
@@ -33,8 +34,8 @@ type Playground struct {
 // Found makes the federation, or reopens the one in the folder. study is a file to propose, if any.
 func (f Playground) Found(ctx context.Context, program string) (federation *Federation, study string, err error) {
 	if _, err := Send(ctx, f.Dir, "", "", ""); err == nil {
-		return nil, "", &input.Error{Cause: fmt.Errorf("a testnet runs in %s: `hospital-node testnet down` ends it, and --dir "+
-			"names another folder", f.Dir)}
+		return nil, "", &input.Error{Cause: fmt.Errorf("a testnet runs in %s: end it with `hospital-node testnet down --dir %s`, "+
+			"or name another folder with --dir", f.Dir, words.Shell(f.Dir))}
 	}
 	if federation, err = Reopen(f.Dir, program); federation != nil || err != nil {
 		if err == nil && (len(f.Tables) > 0 || f.Hospitals > 0 || f.Model != "" || f.Scheme != "") {

@@ -4,11 +4,13 @@ import (
 	"context"
 	"time"
 
+	"consilium/node/identity"
 	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/testnet/internal/availability"
+	"consilium/testnet/internal/rig"
 )
 
 // Federation is what one run simulates.
@@ -16,7 +18,8 @@ type Federation struct {
 	Study      *study.Study
 	Thresholds protocol.Thresholds // of its rounds
 	Hospitals  []Hospital
-	Links      *protocoltest.Links
+	Links      *rig.Links
+	Key        *rig.Key             // of scheme paillier, for real nodes
 	Faults     []protocoltest.Fault // scripted ones, in addition to the absences
 	Seed       uint64
 	Start      time.Time // of the study, for patterns and traces
@@ -26,6 +29,10 @@ type Federation struct {
 	Assumptions func(trains bool) string
 	// Warnings are sentences on the tables and the program, which reports repeat.
 	Warnings []string
+	// WithoutQuorum is [availability.Outages] of the hospitals.
+	WithoutQuorum []float64
+
+	identities []*identity.Identity // of the real nodes that have run it, with which a simulation draws the same noise
 }
 
 // Hospital is one member of a simulated federation.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"consilium/internal/base/curve"
 	"consilium/model/table"
 	"consilium/node/rounds"
 	"consilium/node/trainer"
@@ -15,7 +16,7 @@ import (
 
 // Program is the Learner of a user's training program. Each hospital runs it in a process of its own, which survives absences.
 type Program struct {
-	Plan *trainer.Plan
+	Plan *trainer.Plan // this run's own copy
 	// Config returns a hospital's configuration for this run. Party 0 gets a private folder and a log of its own, and no rows.
 	Config func(protocol.Party) trainer.Config
 	// Tables and Tests hold each hospital's rows and its test patients. They are nil if the program finds its data itself.
@@ -29,13 +30,15 @@ type Program struct {
 	Warnings  func() []string
 	Cleanup   func()
 
-	ctx      context.Context
-	trainers map[protocol.Party]*trainer.Trainer
+	ctx       context.Context
+	trainers  map[protocol.Party]*trainer.Trainer
+	snapshots map[int][]byte // states, by the round of training that led to them
 }
 
 // Open prepares the hospitals' programs. Each starts when it is first needed, and ends with ctx or Close.
 func (p *Program) Open(ctx context.Context) *Program {
 	p.ctx = ctx
+	p.snapshots = map[int][]byte{}
 	p.trainers = map[protocol.Party]*trainer.Trainer{}
 	return p
 }
@@ -47,27 +50,59 @@ func (p *Program) trainer(party protocol.Party) *trainer.Trainer {
 	return p.trainers[party]
 }
 
-// Work returns a hospital's trainer.
+// Work returns a hospital's trainer, whose errors have the program's last output. One person holds all tables here, and may read it.
 func (p *Program) Work(party protocol.Party) rounds.Work {
-	return explainedWork{rounds.External{Trainer: p.trainer(party)}, func() string { return p.Output(party) }}
-}
-
-// explainedWork adds the program's last output to a failure. One person holds all tables here, and may read it.
-type explainedWork struct {
-	rounds.External
-	output func() string
-}
-
-func (w explainedWork) Update(state []byte) (protocol.Vector, error) {
-	update, err := w.External.Update(state)
-	if err != nil {
-		return nil, fmt.Errorf("%w%s", err, w.output())
+	explain := func(_ []byte, compute func() (protocol.Vector, error)) (protocol.Vector, error) {
+		update, err := compute()
+		if err != nil {
+			return nil, fmt.Errorf("%w%s", err, p.Output(party))
+		}
+		return update, nil
 	}
-	return update, nil
+	return programWork{rounds.External{Trainer: p.trainer(party)}, explain}
 }
 
-// Observe returns nil, since scoring every model would double what the programs compute.
-func (*Program) Observe([]byte) *Scores { return nil }
+// These limit the points of a program's learning curve, each of which costs an evaluation at every hospital.
+const (
+	maxSnapshots     = 50
+	maxSnapshotBytes = 512 << 20
+)
+
+// Observe keeps the states of evenly spaced rounds for scoreRounds, and returns nil. An evaluation during the training could change it,
+// for instance by drawing from the program's random numbers.
+func (p *Program) Observe(state []byte) *Scores {
+	result, err := p.Plan.Result(state)
+	if err != nil || len(p.Plan.Metrics) == 0 {
+		return nil // Result reports the error
+	}
+
+	const modelsInState = 5 // the latest, two kept ones, and the moments of Adam
+	count := max(1, min(maxSnapshots, maxSnapshotBytes/(modelsInState*len(result.Model))))
+	every := (p.Plan.Rounds + count - 1) / count
+	if round := result.Round; round > 0 && p.snapshots[round] == nil && (round == 1 || round%every == 0 || round == p.Plan.Rounds) {
+		p.snapshots[round] = state
+	}
+	return nil
+}
+
+// scoreRounds fills in the metrics of the rounds that have a snapshot.
+func (p *Program) scoreRounds(all []Round) error {
+	// Without a rule for choosing a model, the result of a state is its latest model.
+	rule := p.Plan.Rule
+	p.Plan.Rule = curve.Rule{}
+	defer func() { p.Plan.Rule = rule }()
+
+	for i, round := range all {
+		if state := p.snapshots[round.Trains]; state != nil && !round.Repeated {
+			scores, err := p.score(state, p.trainer)
+			if err != nil {
+				return err
+			}
+			all[i].Metrics = scores.All
+		}
+	}
+	return nil
+}
 
 // Result lets every hospital's program evaluate the kept model.
 func (p *Program) Result(state []byte) (*Scores, error) { return p.score(state, p.trainer) }
@@ -98,8 +133,9 @@ func (p *Program) score(state []byte, trainerOf func(protocol.Party) *trainer.Tr
 
 // Baselines lets the program train on each hospital's rows alone, and on all of them together. Each training chooses its model on its
 // own test patients. A program that finds its data by its hospital's number has no baselines, since each of them runs as number 1.
+// Nor has a private training, whose noise is sized for the federation.
 func (p *Program) Baselines(ctx context.Context) (*Baselines, error) {
-	if len(p.Plan.Metrics) == 0 || p.Tables == nil {
+	if len(p.Plan.Metrics) == 0 || p.Tables == nil || p.Plan.Privacy != nil {
 		return nil, nil
 	}
 
@@ -202,7 +238,7 @@ func (p *Program) Close() {
 	p.Cleanup()
 }
 
-// finish ends the programs, which may write files as they exit, and keeps their files in dir unless it is empty.
+// finish ends the programs, and keeps their files in dir unless it is empty.
 func (p *Program) finish(run *Run, dir string) error {
 	p.closeTrainers()
 	run.Setting.Warnings = append(run.Setting.Warnings, p.Warnings()...)

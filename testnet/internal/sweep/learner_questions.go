@@ -2,8 +2,13 @@ package sweep
 
 import (
 	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
 
 	"consilium/model/analysis"
+	"consilium/model/formula"
 	"consilium/model/table"
 	"consilium/node/rounds"
 	"consilium/protocol"
@@ -12,6 +17,10 @@ import (
 
 // Questions is the Learner of statistical questions. If some are networks, it scores the first.
 type Questions struct {
+	// With differential privacy, one of these is set.
+	Noisy   *analysis.Noisy
+	Private *analysis.PrivateNetwork
+
 	ask     analysis.Together
 	tables  []*table.Table
 	network int             // its index among the questions, or −1
@@ -29,9 +38,34 @@ func NewQuestions(ask analysis.Together, tables []*table.Table) *Questions {
 	return q
 }
 
+// maxNetworkSeed is the largest seed that nnet takes.
+const maxNetworkSeed = 1 << 53
+
+// SeedNetworks returns the questions with the option seed added to each nnet that lacks it.
+func SeedNetworks(questions map[string]string, seed uint64) map[string]string {
+	isSeed := func(e formula.Expr) bool { return e.Text == "=" && len(e.Args) == 2 && e.Args[0].Text == "seed" }
+
+	seeded := maps.Clone(questions)
+	for title, text := range questions {
+		call, err := formula.Parse(text) // the study reports an error
+		if err == nil && call.Kind == formula.Call && call.Text == "nnet" && !slices.ContainsFunc(call.Args, isSeed) {
+			end := strings.LastIndex(text, ")")
+			seeded[title] = fmt.Sprintf("%s, seed = %d%s", text[:end], seed%maxNetworkSeed, text[end:])
+		}
+	}
+	return seeded
+}
+
 // Work returns a hospital's part in the questions.
 func (q *Questions) Work(p protocol.Party) rounds.Work {
-	return rounds.Questions{Ask: q.ask, Rows: q.tables[max(p, 1)-1], Hospitals: len(q.tables)}
+	rows := q.tables[max(p, 1)-1]
+	switch {
+	case q.Private != nil:
+		return rounds.PrivateNetwork{Network: q.Private, Rows: rows}
+	case q.Noisy != nil:
+		return rounds.NoisyQuestions{Ask: q.Noisy, Rows: rows, Hospitals: len(q.tables)}
+	}
+	return rounds.Questions{Ask: q.ask, Rows: rows, Hospitals: len(q.tables)}
 }
 
 // Observe scores the latest network, and remembers the scores in case the study keeps it.
@@ -88,8 +122,9 @@ func (q *Questions) chosen(known analysis.Known) *Scores {
 }
 
 // Baselines trains the network on all tables, and on each alone. Each training chooses its model on its own test patients.
+// A private network has none, since its noise is sized for the federation.
 func (q *Questions) Baselines(ctx context.Context) (*Baselines, error) {
-	if q.network < 0 {
+	if q.network < 0 || q.Private != nil {
 		return nil, nil
 	}
 

@@ -12,6 +12,14 @@ import (
 // A study is paused while fewer hospitals are online than its round needs, or while the round waits for particular hospitals that
 // are offline, such as those that hold the shares of the agreed set.
 
+// The causes of a pause.
+const (
+	lacksQuorum = iota // more hospitals are away than the federation tolerates
+	needsMore          // the round needs more than a quorum, as some of nnet need all
+	lacksHolder        // the round needs particular hospitals
+	causes
+)
+
 // demand is how many hospitals a round needs online, from the time at which it begins.
 type demand struct {
 	from      time.Duration
@@ -34,8 +42,8 @@ func (s *simulation) demandOfRunning() demand {
 	return demand{s.now, needed}
 }
 
-// pauses returns the pauses up to now. The run must have its hospitals' absences.
-func (s *simulation) pauses() []availability.Interval {
+// pauses returns the pauses up to now, and their total length by cause. The run must have its hospitals' absences.
+func (s *simulation) pauses() (pauses []availability.Interval, waited [causes]time.Duration) {
 	// A change takes effect at its time. A wait holds until the next change of any other kind, which may end it.
 	type change struct {
 		at    time.Duration
@@ -73,12 +81,20 @@ func (s *simulation) pauses() []availability.Interval {
 	changes = append(changes, change{s.now, func() {}})
 	slices.SortStableFunc(changes, func(a, b change) int { return cmp.Compare(a.at, b.at) })
 
-	var pauses []availability.Interval
 	for i, c := range changes[:len(changes)-1] {
 		c.apply()
-		if blocked || online.Len() < needed {
-			pauses = append(pauses, availability.Interval{From: c.at, To: changes[i+1].at})
+		until := changes[i+1].at
+		switch {
+		case online.Len() < s.Thresholds.Parties-s.Thresholds.Missing():
+			waited[lacksQuorum] += until - c.at
+		case online.Len() < needed:
+			waited[needsMore] += until - c.at
+		case blocked:
+			waited[lacksHolder] += until - c.at
+		default:
+			continue
 		}
+		pauses = append(pauses, availability.Interval{From: c.at, To: until})
 	}
-	return availability.Union(pauses)
+	return availability.Union(pauses), waited
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"time"
 
 	"consilium/internal/core/pacing"
 	"consilium/model"
@@ -81,7 +80,7 @@ func (r *replica) Update(p protocol.Party, round uint64) (protocol.Vector, error
 }
 
 func (r *replica) compute(p protocol.Party) protocol.Vector {
-	update, err := r.Learner.Work(p).Update(r.state)
+	update, err := r.attempt(p)
 	if err == nil {
 		return update
 	}
@@ -91,12 +90,20 @@ func (r *replica) compute(p protocol.Party) protocol.Vector {
 	return nil
 }
 
-// computeTime returns how long a hospital takes for its update. Only training counts.
-func (r *replica) computeTime(p protocol.Party, round uint64) time.Duration {
-	if r.positions[round].step.Name != model.StepTrain {
-		return 0
+// attempt returns a hospital's update in the running round.
+func (r *replica) attempt(p protocol.Party) (protocol.Vector, error) {
+	at := r.positions[r.running()]
+	if _, err := r.stepTime(p, at.step); err != nil {
+		return nil, err
 	}
-	return r.Hospitals[p-1].Step
+	if !at.step.Noisy {
+		return r.Learner.Work(p).Update(r.state)
+	}
+
+	smallest := func(tries int) int {
+		return at.step.RoundConfig(r.Study, r.Thresholds, tries).Description.SmallestSet()
+	}
+	return r.noisyUpdate(p, r.running(), r.state, smallest(at.tries)-smallest(1)) // a retry has no surplus
 }
 
 // roundConfig returns the configuration that a node's driver gives a round.
@@ -169,6 +176,9 @@ func (r *replica) conclude(o protocol.Outcome) (repeated bool, err error) {
 		return false, r.idleError(o.Idle)
 	}
 
+	if at.step.Noisy { // a retry draws a new sample and new noise
+		clear(r.updates)
+	}
 	at.tries++
 	r.positions = append(r.positions, at)
 	return true, nil

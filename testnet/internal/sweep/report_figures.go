@@ -29,24 +29,37 @@ func (r *Report) drawings() (all []drawing, err error) {
 		return nil, nil
 	}
 
-	add := func(file, caption string, f figure.Figure) {
-		if err != nil || !slices.ContainsFunc(f.Curves[0].Y, func(y float64) bool { return !math.IsNaN(y) }) {
+	add := func(file, caption string, panels ...figure.Figure) {
+		if err != nil || slices.ContainsFunc(panels, isBlank) {
 			return
 		}
 		var svg []byte
-		svg, err = f.SVG()
+		svg, err = figure.Row(panels...)
 		all = append(all, drawing{file, caption, template.HTML(svg)})
 	}
 
 	const scored = "Every model is scored on the test patients of all hospitals. Bands are one standard deviation over the seeds. " +
 		"Where a program draws batches, pooled training draws them from all rows, and the federation takes a fixed share from each " +
 		"hospital. The two then differ by chance, and the federation's steadier batches can do better where hospitals are unlike."
+	const learning = "The latest model of each run, scored on the test patients of all hospitals: the mean over the seeds, with a band of " +
+		"one standard deviation. A run that has ended keeps its last model."
+	addMetric := func(name, metric string) {
+		add(name+".svg", scored, r.qualityFigure(metric))
+		add(name+"-by-round.svg", learning, r.roundsFigure(metric))
+		add(name+"-by-time.svg", learning, r.timeFigure(metric))
+	}
+
 	metrics := r.metrics()
+	if len(metrics) > 0 && len(r.groups()) > 1 {
+		quality := r.qualityFigure(metrics[0])
+		quality.Curves = quality.Curves[:2] // without the baselines
+		add("overview.svg", "What absence does to the model and to the duration.", quality, r.durationFigure())
+	}
 	if len(metrics) > 0 {
-		add("quality.svg", scored, r.qualityFigure(metrics[0]))
+		addMetric("quality", metrics[0])
 	}
 	if slices.Index(metrics, accuracyMetric) > 0 {
-		add("accuracy.svg", scored, r.qualityFigure(accuracyMetric))
+		addMetric(accuracyMetric, accuracyMetric)
 	}
 	if groups := r.groups(); len(groups) == 1 {
 		add("duration.svg", "The distribution of the finished runs' durations.", distributionFigure(groups[0].sample(seconds)))
@@ -56,6 +69,10 @@ func (r *Report) drawings() (all []drawing, err error) {
 
 	caption := "Who was away when, in the first run of each rate. Red marks the pauses."
 	return append(all, drawing{"absences.svg", caption, r.timelines()}), err
+}
+
+func isBlank(f figure.Figure) bool {
+	return len(f.Curves) == 0 || !slices.ContainsFunc(f.Curves[0].Y, func(y float64) bool { return !math.IsNaN(y) })
 }
 
 // rates returns the horizontal axis: the groups in ascending order, and their rates in percent. A single rate is drawn as a short
@@ -178,6 +195,7 @@ const (
 	labelWidth    = 110
 	trackWidth    = timelineWidth - labelWidth - 10
 	titleHeight   = 30
+	axisHeight    = 20
 	rowHeight     = 14
 	maxRowsHeight = 280 // of one run; rows become thinner and lose their names beyond it
 )
@@ -207,11 +225,34 @@ func (r *Report) timelines() template.HTML {
 		}
 		drawTrack(&b, "paused", y, rowHeight, run.Pauses, run.Duration, "#c0392b")
 		y += rowHeight
+		drawTimeAxis(&b, y, run.Duration)
+		y += axisHeight
 	}
 
 	return template.HTML(fmt.Sprintf(`<svg xmlns="http://www.w3.org/2000/svg" width="%[1]d" height="%[2]d" viewBox="0 0 %[1]d %[2]d" `+
 		`font-family="Liberation Sans,Arial,sans-serif" font-size="12"><rect width="100%%" height="100%%" fill="white"/>%[3]s</svg>`,
 		timelineWidth, int(y)+10, b.String()))
+}
+
+// drawTimeAxis draws the axis below the rows of a run, with at most ten labels at round numbers.
+func drawTimeAxis(b *strings.Builder, y float64, end time.Duration) {
+	scale, unit := unitOf(end.Seconds())
+	length := max(end, time.Millisecond).Seconds() / scale
+	step := math.Pow(10, math.Floor(math.Log10(length)))
+	if length < 2*step {
+		step /= 5
+	} else if length < 5*step {
+		step /= 2
+	}
+
+	fmt.Fprintf(b, `<text x="%d" y="%.1f" text-anchor="end">time (%s)</text>`, labelWidth-12, y+axisHeight-4, unit)
+	fmt.Fprintf(b, `<path d="M%d %.1fh%d" stroke="black"/>`, labelWidth, y, trackWidth)
+	for i := range int(length/step) + 1 {
+		at := float64(i) * step
+		x := labelWidth + trackWidth*at/length
+		fmt.Fprintf(b, `<path d="M%.1f %.1fv4" stroke="black"/>`, x, y)
+		fmt.Fprintf(b, `<text x="%.1f" y="%.1f" text-anchor="middle">%.6g</text>`, x, y+axisHeight-4, at)
+	}
 }
 
 func (r *Run) hasNoAbsence() bool {

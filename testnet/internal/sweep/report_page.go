@@ -19,6 +19,7 @@ type pageView struct {
 	Introduction string
 	Summary      page.Table
 	Durations    page.Table
+	Time         page.Table
 	Quorum       page.Table
 	Notes        []string
 	Drawings     []drawing
@@ -31,6 +32,7 @@ func (r *Report) page(drawings []drawing) ([]byte, error) {
 		view.Summary = r.summary()
 		view.Quorum = r.quorumTable()
 		view.Durations = r.durationTable()
+		view.Time = r.timeTable()
 		view.Notes = r.notes()
 	}
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"consilium/internal/base/words"
 	"consilium/protocol"
 )
 
@@ -22,17 +23,17 @@ type records struct {
 
 // tables returns the three tables of a sweep by their names. Their columns are a contract of the command line.
 func (r *Report) tables() map[string]records {
-	// The column loss is always there, and a metric does not replace another column.
-	reserved := slices.Concat(runColumns, roundColumns, hospitalColumns, []string{lossMetric})
-	metrics := slices.DeleteFunc(r.metrics(), func(name string) bool { return slices.Contains(reserved, name) })
+	// The column loss is always there.
+	metrics := slices.DeleteFunc(r.metrics(), func(name string) bool { return name == lossMetric })
 	metrics = slices.Insert(metrics, 0, lossMetric)
+	headings := metricHeadings(metrics)
 
-	runs := records{columns: slices.Concat(runColumns, metrics)}
-	for _, name := range metrics {
-		runs.columns = append(runs.columns, "worst_"+name)
+	runs := records{columns: slices.Concat(runColumns, headings)}
+	for _, name := range headings {
+		runs.columns = append(runs.columns, worstPrefix+name)
 	}
-	rounds := records{columns: slices.Concat(roundColumns, metrics)}
-	hospitals := records{columns: slices.Concat(hospitalColumns, metrics)}
+	rounds := records{columns: slices.Concat(roundColumns, headings)}
+	hospitals := records{columns: slices.Concat(hospitalColumns, headings)}
 
 	for _, run := range r.runs {
 		runs.rows = append(runs.rows, run.row(metrics))
@@ -40,6 +41,21 @@ func (r *Report) tables() map[string]records {
 		hospitals.rows = append(hospitals.rows, run.hospitalRows(metrics)...)
 	}
 	return map[string]records{"runs": runs, "rounds": rounds, "hospitals": hospitals}
+}
+
+const worstPrefix = "worst_"
+
+// metricHeadings returns a distinct column name for each metric. One that would repeat another column gets the prefix metric_.
+func metricHeadings(metrics []string) (headings []string) {
+	taken := slices.Concat(runColumns, roundColumns, hospitalColumns)
+	for _, name := range metrics {
+		for slices.Contains(taken, words.Cell(name)) || slices.Contains(taken, worstPrefix+name) {
+			name = "metric_" + name
+		}
+		taken = append(taken, words.Cell(name), worstPrefix+name)
+		headings = append(headings, name)
+	}
+	return headings
 }
 
 var runColumns = []string{"away", "seed", "finished", "seconds", "paused", "in_sum", "mb_each", "rounds", "repeated", "kept_round"}
@@ -114,12 +130,17 @@ func (m Metrics) appendTo(row []any, names []string) []any {
 func (t records) csv() []byte {
 	var out bytes.Buffer
 	w := csv.NewWriter(&out)
-	_ = w.Write(t.columns) // a buffer takes everything
+	var head []string
+	for _, name := range t.columns {
+		head = append(head, words.Cell(name))
+	}
+	_ = w.Write(head) // a buffer takes everything
+
 	for _, row := range t.rows {
 		cells := make([]string, len(row))
 		for i, value := range row {
 			if x, isFloat := value.(float64); !isFloat {
-				cells[i] = fmt.Sprint(value)
+				cells[i] = words.Cell(fmt.Sprint(value))
 			} else if !math.IsNaN(x) {
 				cells[i] = strconv.FormatFloat(x, 'f', -1, 64)
 			}

@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -18,8 +19,11 @@ import (
 const leftOut = "Sums are computed by the real protocol; only Paillier is replaced, by a stand-in with its sizes and rules. " +
 	"Times leave out cryptography and the disk. Bytes leave out libp2p's framing and upkeep, and the model that a returning hospital fetches."
 
-// minRunsForPercentile is the number of runs below which a 95th percentile is little more than the largest value.
-const minRunsForPercentile = 20
+// leftOutOnNodes is leftOut for real nodes.
+const leftOutOnNodes = "Real nodes ran on a simulated network, in virtual time. Times leave out cryptography and the disk."
+
+// minRunsForPercentile is the smallest sample that reaches the 95th percentile with 95 % confidence: 1 − 0.95⁵⁹ > 0.95.
+const minRunsForPercentile = 59
 
 // Text returns the report for a terminal. A sweep of a single rate plans a study, and also gets the time without a quorum.
 func (r *Report) Text() string {
@@ -31,6 +35,9 @@ func (r *Report) Text() string {
 	fmt.Fprintf(&b, "%s\n\n%s\n", r.introduction(), aligned(r.summary()))
 	if len(r.groups()) == 1 {
 		fmt.Fprintf(&b, "%s\n%s\n", aligned(r.durationTable()), aligned(r.quorumTable()))
+	}
+	if t := r.timeTable(); t.Rows != nil {
+		fmt.Fprintf(&b, "%s:\n%s\n", t.Name, aligned(t))
 	}
 	for _, note := range r.notes() {
 		fmt.Fprintf(&b, "%s\n", note)
@@ -49,7 +56,7 @@ func (r *Report) introduction() string {
 	return fmt.Sprintf("%d hospitals under scheme %s, %s. %s", len(r.runs[0].Hospitals), setting.Scheme, offline, setting.Assumptions)
 }
 
-// summary has a row for each rate, with the mean and the standard deviation of its finished runs.
+// summary has a row for each rate, which describes its finished runs.
 func (r *Report) summary() page.Table {
 	type column struct {
 		head   string
@@ -121,12 +128,50 @@ func (r *Report) durationTable() page.Table {
 		}
 
 		percentile := words.Duration(durations.quantile(0.95))
-		if len(durations) < minRunsForPercentile {
-			percentile += " (of only " + words.Count(len(durations), "run") + ")"
+		if len(durations) < len(g.runs) {
+			percentile = "unknown: some runs were given up"
+		} else if len(durations) < minRunsForPercentile {
+			percentile = fmt.Sprintf("needs %d runs", minRunsForPercentile)
 		}
 		t.Rows = append(t.Rows, []string{percent(g.away), words.Duration(durations.quantile(0.5)), percentile, words.Duration(slices.Max(durations))})
 	}
 	return t
+}
+
+// timeTable divides the time of the finished runs into progress and the causes of pauses. It has a row for each rate with a pause.
+func (r *Report) timeTable() page.Table {
+	t := page.Table{
+		Name: "Where the time went",
+		Head: []string{"away", "running", "waiting for a quorum", "in rounds that need more, or all", "for a hospital that holds shares"},
+	}
+	for _, g := range r.groups() {
+		total := g.sample(seconds).mean()
+		running := 1.0
+		var cells []string
+		for cause := range causes {
+			share := g.sample(func(run *Run) float64 { return run.Waited[cause].Seconds() }).mean() / total
+			running -= share
+			cells = append(cells, fmt.Sprintf("%.1f %%", 100*share))
+		}
+		if running < 1 {
+			t.Rows = append(t.Rows, append([]string{percent(g.away), fmt.Sprintf("%.1f %%", 100*running)}, cells...))
+		}
+	}
+	return t
+}
+
+// cautionNotes returns the cautions of all runs, each with the number of runs that it concerns.
+func (r *Report) cautionNotes() (notes []string) {
+	counts := map[string]int{}
+	for _, run := range r.runs {
+		for _, caution := range run.Cautions {
+			counts[caution]++
+		}
+	}
+	for _, caution := range slices.Sorted(maps.Keys(counts)) {
+		notes = append(notes, fmt.Sprintf("Warning, for %d of %s: %s.", counts[caution], words.Count(len(r.runs), "run"), caution))
+	}
+	return notes
 }
 
 // notes explain the table, and name what has gone wrong.
@@ -145,6 +190,7 @@ func (r *Report) notes() (notes []string) {
 	}
 
 	notes = append(notes, r.runs[0].Setting.Warnings...)
+	notes = append(notes, r.cautionNotes()...)
 	notes = append(notes, r.stragglerNotes()...)
 
 	warned := map[string]bool{}
@@ -157,9 +203,12 @@ func (r *Report) notes() (notes []string) {
 		}
 	}
 
-	legend := "Figures are means ± standard deviations over the seeds."
+	legend := "Figures are means ± standard deviations over the seeds, and durations are medians with their range."
 	if len(r.metrics()) > 0 {
-		legend += " Models are scored on the test patients of all hospitals, also of the absent ones."
+		legend += " Models are scored on the test patients of all hospitals, including the absent ones."
+	}
+	if r.runs[0].OnNodes {
+		return append(notes, legend, leftOutOnNodes)
 	}
 	return append(notes, legend, leftOut)
 }
@@ -212,13 +261,24 @@ func decimalsOf(x float64, digits int) int {
 
 func formatMetric(s sample) string { return s.format(1, decimalsOf(s.mean(), 3), "") }
 
+// formatShares writes the mean alone, since most runs have no pause and a few have long ones.
 func formatShares(s sample) string {
-	return s.format(0.01, min(decimalsOf(100*max(s.mean(), s.sd()), 2), 2), " %")
+	return sample{}.with(s.mean()).format(0.01, min(decimalsOf(100*s.mean(), 2), 2), " %")
 }
 
+// formatDurations writes the median and the range. Durations are so skewed that their standard deviation can exceed their mean.
 func formatDurations(s sample) string {
-	scale, unit := unitOf(s.mean())
-	return s.format(scale, decimalsOf(s.mean()/scale, 2), " "+unit)
+	if len(s) == 0 {
+		return "–"
+	}
+
+	median := words.Duration(s.quantile(0.5))
+	shortest := words.Duration(slices.Min(s))
+	longest := words.Duration(slices.Max(s))
+	if shortest == longest {
+		return median
+	}
+	return fmt.Sprintf("%s (%s to %s)", median, shortest, longest)
 }
 
 // unitOf returns the unit in which words.Duration writes a number of seconds.

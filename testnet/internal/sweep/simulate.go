@@ -11,16 +11,16 @@ import (
 	"gonum.org/v1/gonum/stat"
 
 	"consilium/internal/base/words"
-	"consilium/model"
 	"consilium/node"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/testnet/internal/availability"
 )
 
-// Run is the result of one simulated study. It depends only on the Federation, and has no figure of real time.
+// Run is the result of one study. Unless nodes ran it, it depends only on the Federation, and has no figure of real time.
 type Run struct {
 	Release  string  `json:"release"` // that simulated it
+	OnNodes  bool    `json:"on_nodes,omitempty"`
 	Away     float64 `json:"away"`
 	Seed     uint64  `json:"seed"`
 	Finished bool    `json:"finished"`
@@ -29,12 +29,14 @@ type Run struct {
 
 	Duration  time.Duration           `json:"duration"`
 	Pauses    []availability.Interval `json:"pauses"`
+	Waited    [causes]time.Duration   `json:"waited"` // in the pauses, by cause
 	Rounds    []Round                 `json:"rounds"`
 	Hospitals []Attendance            `json:"hospitals"`
 	Scores    *Scores                 `json:"scores"` // of the kept model; nil if there is none
 	State     string                  `json:"state"`  // SHA-256 of the final state, which holds the weights
 
-	Setting Setting `json:"setting"`
+	Setting  Setting  `json:"setting"`
+	Cautions []string `json:"cautions,omitempty"` // see [availability.Model.Cautions]
 }
 
 // Round is a finished round of a run.
@@ -83,6 +85,7 @@ type simulation struct {
 	lost      protocol.Set              // by scripted faults that never end
 	demands   []demand                  // by round
 	waits     []wait
+	training  []availability.Interval // by hospital: its latest step, which may not have begun yet
 
 	now      time.Duration
 	absences int   // since the last round ended
@@ -92,16 +95,10 @@ type simulation struct {
 // Simulate runs the study of a federation once. A study that cannot finish is a result. An error means that ctx has ended, that a
 // model could not be scored, or that the protocol has broken an invariant.
 func Simulate(ctx context.Context, f *Federation) (*Run, error) {
-	r, err := newReplica(f)
+	s, err := newSimulation(f)
 	if err != nil {
 		return nil, err
 	}
-
-	s := &simulation{replica: r, run: &Run{Release: node.Version, Seed: f.Seed}, scripted: make([][]availability.Interval, len(f.Hospitals))}
-	for _, h := range f.Hospitals {
-		s.schedules = append(s.schedules, h.Absences.Draw(f.Seed, h.Name, f.Start))
-	}
-	s.demands = append(s.demands, s.demandOfRunning())
 
 	result, err := protocoltest.Run(s.options(ctx))
 	if err != nil {
@@ -114,7 +111,22 @@ func Simulate(ctx context.Context, f *Federation) (*Run, error) {
 		return nil, fmt.Errorf("seed %d: the simulator found a broken invariant: wrong %v, split %v, named %v", f.Seed, result.Wrong,
 			result.Split, result.Named)
 	}
-	return s.run, s.finish(result)
+	return s.run, s.finish(result.Completed, result.Sent)
+}
+
+func newSimulation(f *Federation) (*simulation, error) {
+	r, err := newReplica(f)
+	if err != nil {
+		return nil, err
+	}
+
+	s := &simulation{replica: r, run: &Run{Release: node.Version, Seed: f.Seed}, scripted: make([][]availability.Interval, len(f.Hospitals))}
+	s.training = make([]availability.Interval, len(f.Hospitals))
+	for _, h := range f.Hospitals {
+		s.schedules = append(s.schedules, h.Absences.Draw(f.Seed, h.Name, f.Start))
+	}
+	s.demands = append(s.demands, s.demandOfRunning())
+	return s, nil
 }
 
 func (s *simulation) options(ctx context.Context) protocoltest.Options {
@@ -124,8 +136,11 @@ func (s *simulation) options(ctx context.Context) protocoltest.Options {
 		Faults:     slices.Clone(s.Faults),
 		Seed:       s.Seed,
 		Work:       s.replica,
-		Links:      s.Links,
-		Watch:      s.watch,
+		Links: &protocoltest.Links{Between: func(a, b protocol.Party) (int64, float64) {
+			latency, loss := s.Links.Between(a, b)
+			return latency.Milliseconds(), loss
+		}},
+		Watch: s.watch,
 		Timing: &protocoltest.Timing{
 			Tick:      max(1, s.Study.TickLength().Milliseconds()),
 			Absence:   s.nextAbsence,
@@ -137,6 +152,22 @@ func (s *simulation) options(ctx context.Context) protocoltest.Options {
 		},
 		Stop: ctx.Err,
 	}
+}
+
+// computeTime returns how long a hospital that enters a round now takes for its update. As a node does, it first finishes a step that
+// it has begun for an earlier round, and drops one that it has not.
+func (s *simulation) computeTime(p protocol.Party, round uint64) time.Duration {
+	takes, _ := s.stepTime(p, s.positions[round].step) // Update reports the error
+	if takes == 0 {
+		return 0
+	}
+
+	latest := &s.training[p-1]
+	if latest.From <= s.now {
+		latest.From = max(s.now, latest.To)
+	}
+	latest.To = latest.From + takes
+	return latest.To - s.now
 }
 
 // nextAbsence is Timing.Absence.
@@ -188,6 +219,9 @@ func (s *simulation) recordFault(f protocoltest.Fault, begins bool) {
 		if f.ForGood() {
 			s.lost.Add(p)
 		}
+		if begins && f.Kind == protocoltest.Kill {
+			s.training[p-1] = availability.Interval{}
+		}
 
 		absences := s.scripted[p-1]
 		open := slices.IndexFunc(absences, func(a availability.Interval) bool { return a.To == 0 })
@@ -201,8 +235,9 @@ func (s *simulation) recordFault(f protocoltest.Fault, begins bool) {
 
 // endRound records the running round, and advances the shared state.
 func (s *simulation) endRound(o protocol.Outcome) {
-	round := Round{Step: s.positions[s.running()].step.Name, End: s.now, Included: o.Included}
-	if round.Step == model.StepTrain {
+	step := s.positions[s.running()].step
+	round := Round{Step: step.Name, End: s.now, Included: o.Included}
+	if s.trains(step) {
 		round.Trains = s.run.trainingRounds() + 1
 	}
 
@@ -222,21 +257,25 @@ func (s *simulation) endRound(o protocol.Outcome) {
 	s.absences = 0
 }
 
-// finish completes the run's result.
-func (s *simulation) finish(result protocoltest.Result) (err error) {
+// finish completes the run's result. sent has the bytes of each hospital.
+func (s *simulation) finish(completed bool, sent []int64) (err error) {
 	run := s.run
 	run.Duration = s.now
 	run.Setting = s.setting()
 	for i, h := range s.Hospitals {
-		a := Attendance{Name: h.Name, Absences: s.absencesOf(i), Bytes: result.Sent[i]}
+		a := Attendance{Name: h.Name, Absences: s.absencesOf(i), Bytes: sent[i]}
 		if err := s.noUpdate[protocol.Party(i+1)]; err != nil {
 			a.NoUpdate = words.Printable(err.Error())
 		}
 		run.Hospitals = append(run.Hospitals, a)
-	}
-	run.Pauses = s.pauses()
 
-	run.Finished = s.err == nil && result.Completed
+		for _, caution := range h.Absences.Cautions(s.Start, s.now) {
+			run.Cautions = words.Add(run.Cautions, caution)
+		}
+	}
+	run.Pauses, run.Waited = s.pauses()
+
+	run.Finished = s.err == nil && completed
 	if !run.Finished {
 		cause := s.err
 		if cause == nil {
@@ -247,6 +286,11 @@ func (s *simulation) finish(result protocoltest.Result) (err error) {
 		return nil
 	}
 
+	if program, ok := s.Learner.(*Program); ok {
+		if err := program.scoreRounds(run.Rounds); err != nil {
+			return err
+		}
+	}
 	run.State = StateDigest(s.state)
 	run.Scores, err = s.Learner.Result(s.state)
 	return err
@@ -268,18 +312,13 @@ func (s *simulation) absencesOf(hospital int) []availability.Interval {
 }
 
 func (s *simulation) setting() Setting {
-	var models []availability.Model
-	for _, h := range s.Hospitals {
-		models = append(models, h.Absences)
-	}
-
 	t := s.Thresholds
 	most := t.Parties - t.SmallestSet()
 	setting := Setting{
 		Scheme:        s.Study.Scheme,
 		Assumptions:   s.Assumptions(s.run.trainingRounds() > 0),
 		Warnings:      s.Warnings,
-		WithoutQuorum: availability.Outages(models)[:most+1],
+		WithoutQuorum: s.WithoutQuorum[:most+1],
 	}
 
 	// The last of the demands is that of the round that has not ended, or never begins.

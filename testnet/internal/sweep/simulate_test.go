@@ -19,6 +19,7 @@ import (
 	"consilium/protocol/protocoltest"
 	"consilium/protocol/scheme"
 	"consilium/testnet/internal/availability"
+	"consilium/testnet/internal/rig"
 )
 
 // synthetic returns hospitals that train the synthetic task, on lines of 20 ms, with steps of a second and nobody away. keys are further
@@ -35,7 +36,9 @@ func synthetic(t testing.TB, hospitals int, seed uint64, keys string) *Federatio
 	tables, err := s.ModelTask().Load("", hospitals, seed)
 	require.NoError(t, err)
 
-	f := &Federation{Study: s, Thresholds: thresholds, Seed: seed, Links: &protocoltest.Links{Latency: 20}}
+	links, err := rig.Links{}.Parse()
+	require.NoError(t, err)
+	f := &Federation{Study: s, Thresholds: thresholds, Seed: seed, Links: &links, WithoutQuorum: make([]float64, hospitals)}
 	f.Assumptions = func(bool) string { return "" }
 	task := Task{Program: program.Unlimited()}
 	for _, h := range tables {

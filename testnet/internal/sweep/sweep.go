@@ -1,12 +1,14 @@
 package sweep
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"sync"
 
@@ -19,6 +21,8 @@ import (
 type Experiment interface {
 	// Open prepares one run. The caller closes the federation's Learner.
 	Open(ctx context.Context, away float64, seed uint64) (*Federation, error)
+	// Release frees what the runs of a seed share, after the last of them.
+	Release(seed uint64)
 	// Inputs returns everything on which that run depends, or digests of it.
 	Inputs(away float64, seed uint64) ([]byte, error)
 	// ReplayFile returns the file that replays a run, for a place in the given folder.
@@ -28,6 +32,7 @@ type Experiment interface {
 // Sweep runs an experiment for every pair of an absence rate and a seed.
 type Sweep struct {
 	Experiment
+	Run     func(context.Context, *Federation) (*Run, error) // [Simulate] or [RunNodes]
 	Rates   []float64
 	Seeds   []uint64
 	Workers int // runs at a time
@@ -132,7 +137,13 @@ func (s *Sweep) due(results []*result) (indices []int) {
 
 // compute does the jobs that are due.
 func (s *Sweep) compute(ctx context.Context, jobs []job, results []*result) error {
+	// The jobs go seed by seed, so that only a few seeds' tables are in memory at a time.
 	due := s.due(results)
+	slices.SortStableFunc(due, func(a, b int) int { return cmp.Compare(jobs[a].seed, jobs[b].seed) })
+	left := map[uint64]int{}
+	for _, i := range due {
+		left[jobs[i].seed]++
+	}
 
 	var mu sync.Mutex
 	done := 0
@@ -148,6 +159,9 @@ func (s *Sweep) compute(ctx context.Context, jobs []job, results []*result) erro
 
 			mu.Lock()
 			defer mu.Unlock()
+			if left[jobs[i].seed]--; left[jobs[i].seed] == 0 {
+				s.Release(jobs[i].seed)
+			}
 			done++
 			s.Progress(done, len(due))
 			return nil
@@ -174,7 +188,7 @@ func (s *Sweep) do(ctx context.Context, j job) (*result, error) {
 	r := &result{Inputs: inputs}
 	if j.baselines {
 		r.Baselines, err = f.Learner.Baselines(ctx)
-	} else if r.Run, err = Simulate(ctx, f); err == nil {
+	} else if r.Run, err = s.Run(ctx, f); err == nil {
 		r.Run.Away = j.away
 		if program, ok := f.Learner.(*Program); ok {
 			err = program.finish(r.Run, s.file(j, ""))

@@ -25,6 +25,7 @@ const setAsidePrefix = "set-aside-"
 // reportFiles lists what [Report.Write] may write.
 var reportFiles = []string{
 	curve.PageFile, "runs.csv", "rounds.csv", "hospitals.csv", "quality.svg", "accuracy.svg", "duration.svg", "absences.svg",
+	"overview.svg", "quality-by-round.svg", "quality-by-time.svg", "accuracy-by-round.svg", "accuracy-by-time.svg",
 }
 
 // setAside moves the saved results that this shard would overwrite into a new folder, together with their report. It returns a

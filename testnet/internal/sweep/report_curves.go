@@ -1,0 +1,88 @@
+package sweep
+
+import (
+	"math"
+	"slices"
+	"sort"
+
+	"consilium/internal/base/figure"
+	"consilium/internal/base/words"
+)
+
+// maxCurvePoints limits the points of a drawn curve.
+const maxCurvePoints = 200
+
+// learningCurve holds a metric of a run's models, by ascending round or time.
+type learningCurve struct{ x, y []float64 }
+
+// at returns the metric of the latest model at x, or NaN before the first.
+func (c learningCurve) at(x float64) float64 {
+	if after := sort.Search(len(c.x), func(i int) bool { return c.x[i] > x }); after > 0 {
+		return c.y[after-1]
+	}
+	return math.NaN()
+}
+
+// learningCurves returns the curves of the finished runs, with each round placed at position(round).
+func (g group) learningCurves(metric string, position func(Round) float64) (curves []learningCurve) {
+	for _, run := range g.runs {
+		var c learningCurve
+		for _, round := range run.Rounds {
+			if value, scored := round.Metrics[metric]; scored {
+				c.x = append(c.x, position(round))
+				c.y = append(c.y, value)
+			}
+		}
+		if run.Finished && c.x != nil {
+			curves = append(curves, c)
+		}
+	}
+	return curves
+}
+
+// meanCurve returns the mean of the curves with a band of one standard deviation. Every point covers all runs, or the mean would jump
+// as they begin and end: it starts when the last run has its first model, and a run that has ended keeps its last one.
+func meanCurve(name string, curves []learningCurve) figure.Curve {
+	var x []float64
+	first := 0.0
+	for _, c := range curves {
+		x = append(x, c.x...)
+		first = max(first, c.x[0])
+	}
+	slices.Sort(x)
+	x = slices.DeleteFunc(slices.Compact(x), func(at float64) bool { return at < first })
+
+	if len(x) > maxCurvePoints {
+		last := x[len(x)-1]
+		x = x[:maxCurvePoints]
+		for i := range x {
+			x[i] = first + (last-first)*float64(i)/(maxCurvePoints-1)
+		}
+	}
+
+	return bandCurve(name, x, func(i int) (s sample) {
+		for _, c := range curves {
+			s = s.with(c.at(x[i]))
+		}
+		return s
+	})
+}
+
+func (r *Report) learningFigure(metric, against, axis string, position func(Round) float64) figure.Figure {
+	f := figure.Figure{Title: words.Capital(metric) + " against " + against, X: axis, Y: metric}
+	for _, g := range r.groups() {
+		if curves := g.learningCurves(metric, position); curves != nil {
+			f.Curves = append(f.Curves, meanCurve(percent(g.away)+" away", curves))
+		}
+	}
+	return f
+}
+
+func (r *Report) roundsFigure(metric string) figure.Figure {
+	return r.learningFigure(metric, "round", "round of training", func(round Round) float64 { return float64(round.Trains) })
+}
+
+func (r *Report) timeFigure(metric string) figure.Figure {
+	scale, unit := unitOf(slices.Max(group{runs: r.runs}.sample(seconds).with(0)))
+	return r.learningFigure(metric, "time", "time since the start ("+unit+")", func(round Round) float64 { return round.End.Seconds() / scale })
+}
