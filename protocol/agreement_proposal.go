@@ -211,13 +211,27 @@ func (p proposalPayload) justified(d Description, hash Hash, phase Phase, signed
 	slicing := d.slicingAt(d.attestSlot(phase))
 	claims := make([]claim, t.Parties+1)
 	var attesting Set
-	for _, row := range p.Attests {
+	var m Message
+	var content attestPayload
+	for i, row := range p.Attests {
 		if row.From < 1 || !all.Has(row.From) {
 			return false
 		}
-		m := p.attestation(d.attestSlot(phase), row, hash, d.Round)
-		content, err := decodeAttest(m.Payload)
-		if err != nil || !slicing.fits(content.Claim) || !attestsAll(content, c.Included) || !signed(m) {
+
+		// Most rows attest the same as the one before, and share its payload and that payload's hash.
+		if i == 0 || !bytes.Equal(row.Held, p.Attests[i-1].Held) || !bytes.Equal(row.Claim, p.Attests[i-1].Claim) {
+			m = p.attestation(d.attestSlot(phase), row, hash, d.Round)
+			m.payloadHash()
+			var err error
+			if content, err = decodeAttest(m.Payload); err != nil || !slicing.fits(content.Claim) || !attestsAll(content, c.Included) {
+				return false
+			}
+		}
+
+		m.From = row.From
+		m.Slot.View = row.View
+		m.Signature = row.Signature
+		if !signed(m) {
 			return false
 		}
 		attesting.Add(row.From)

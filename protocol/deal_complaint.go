@@ -166,17 +166,23 @@ func (r *Round) mayNeedBox() (set Set) {
 // has not published a valid part for it.
 func (r *Round) hasComplaint(j, p Party) bool {
 	a := r.attests.latest[j]
-	if a == nil || j == p || a.set.Has(p) {
-		return false
-	}
+	return a != nil && j != p && !a.set.Has(p) && r.dealCounts(p) && !r.hasPublishedFor(p, j)
+}
 
-	// With commitments, a deal counts once its commitment is on a quorum of lists. Without them, it counts once it is announced, unless
-	// its dealer is barred.
-	if _, counts := r.quorumCommitment(p); !counts && (r.cfg.Description.commitsFirst() || r.peers[p].deal == nil || r.cfg.Barred.Has(p)) {
-		return false
+// dealCounts reports whether attesting without the deal of p is a complaint. With commitments, a deal counts once its commitment is on a
+// quorum of lists. Without them, it counts once it is announced, unless its dealer is barred.
+func (r *Round) dealCounts(p Party) bool {
+	if !r.cfg.Description.commitsFirst() && r.peers[p].deal != nil && !r.cfg.Barred.Has(p) {
+		return true
 	}
+	_, counts := r.quorumCommitment(p)
+	return counts
+}
+
+// hasPublishedFor reports whether dealer p has published a valid part for hospital j.
+func (r *Round) hasPublishedFor(p, j Party) bool {
 	known := r.peers[p].answers[j]
-	return known == nil || known.status != dealHeld
+	return known != nil && known.status == dealHeld
 }
 
 // disputed returns the dealers that open complaints keep out of a set; leading selects the leader's stricter rule.
@@ -267,19 +273,27 @@ func (r *Round) eachComplaint(visit func(by, about Party, early, recent bool)) {
 		return
 	}
 
-	announced := r.announced()
-	for j := range r.attests.senders.Minus(r.convicted).members {
-		a := r.attests.latest[j]
-		for p := range announced.Minus(a.set).members {
-			if r.hasComplaint(j, p) {
-				// A rejection restarts the dealer's time, because it calls for a second answer: the published part.
-				since := max(a.since[p], r.peers[j].rejectedAt[p])
-				timeout := r.cfg.Description.Deadlines.View
-				if r.t.Liars == 0 && r.answerInTransit(p, j) { // the content may be as large as a deal
-					timeout += r.cfg.Description.Deadlines.Deal
-				}
-				visit(j, p, a.early.Has(p), r.tick-since < uint64(timeout))
+	// The rules ask after every message, so whatever depends on the dealer alone is decided once for all its complainants.
+	attesting := r.attests.senders.Minus(r.convicted)
+	for p := range r.announced().members {
+		complainants := attesting.Minus(r.attests.listing(p))
+		if complainants == (Set{}) || !r.dealCounts(p) {
+			continue
+		}
+
+		for j := range complainants.members {
+			if j == p || r.hasPublishedFor(p, j) {
+				continue
 			}
+
+			// A rejection restarts the dealer's time, because it calls for a second answer: the published part.
+			a := r.attests.latest[j]
+			since := max(a.since[p], r.peers[j].rejectedAt[p])
+			timeout := r.cfg.Description.Deadlines.View
+			if r.t.Liars == 0 && r.answerInTransit(p, j) { // the content may be as large as a deal
+				timeout += r.cfg.Description.Deadlines.Deal
+			}
+			visit(j, p, a.early.Has(p), r.tick-since < uint64(timeout))
 		}
 	}
 }

@@ -118,6 +118,11 @@ func checkInlined(ref Ref, inline Chunks, limit uint64) error {
 
 // partFor returns the shape of the private part for a hospital, or false if it gets none.
 func partFor(to Party, shape []PartShape) (PartShape, bool) {
+	// Most schemes have a part for every hospital.
+	if to > 0 && int(to) <= len(shape) && shape[to-1].For == to {
+		return shape[to-1], true
+	}
+
 	i, found := slices.BinarySearchFunc(shape, to, func(s PartShape, p Party) int { return cmp.Compare(s.For, p) })
 	if !found || to == 0 {
 		return PartShape{}, false
