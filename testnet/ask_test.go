@@ -159,7 +159,7 @@ func TestAskWithFaults(t *testing.T) {
 		t.Errorf("%d hospitals dropped out, want 3: %+v", dropped, faulted.Rounds)
 	}
 	for fault, want := range map[string]string{
-		"kill:south@1:open":           "a question waits for whoever is missing, and south would not come back",
+		"kill:south@1:open":           "a question waits for every hospital, but south would not come back",
 		"false-update:south@1:commit": "without south there is no answer",
 		"kill:south@99:open+1":        "rounds 0 to ", "kill:nobody@1:open+1": "nobody",
 	} {

@@ -111,7 +111,7 @@ func (opt DemoOptions) check() error {
 		return fmt.Errorf("--rounds %d: there must be at least 1 round", opt.Rounds)
 	}
 	if f := opt.TestFraction; f != nil && !(*f >= 0 && *f < 1) {
-		return fmt.Errorf("--test-fraction %v: it is in [0, 1)", *f)
+		return fmt.Errorf("--test-fraction must be at least 0 and less than 1, got %v", *f)
 	}
 	if opt.Seed > math.MaxInt64 { // TOML has no larger number, and the seed is in the study
 		return fmt.Errorf("--seed %d: it must be at most %d", opt.Seed, int64(math.MaxInt64))

@@ -262,7 +262,7 @@ func (r *manifestReader) load(s *scenario) (err error) {
 	return nil
 }
 
-var errCountAndList = errors.New("hospitals is a number, and the hospitals are listed too: leave one of them out")
+var errCountAndList = errors.New("the manifest has both the key hospitals and a list of [[hospital]]: leave one of them out")
 
 func (r *manifestReader) checkMembers() error {
 	seen := map[string]bool{}
@@ -354,5 +354,5 @@ func (l Links) settings() rig.Links {
 	return rig.Links{Profile: l.Profile, Latency: l.Latency, Bandwidth: l.Bandwidth, Loss: l.Loss, Pairs: l.Pairs}
 }
 
-var errNoLinks = errors.New("this machine's own network is used as it is; " +
-	"modes " + Virtual + " and " + Sim + " can do latency, bandwidth and loss")
+var errNoLinks = errors.New("this mode uses the machine's real network; " +
+	"modes " + Virtual + " and " + Sim + " can simulate latency, bandwidth and loss")

@@ -80,7 +80,7 @@ func (l *Lives) check() error {
 	}
 	for _, m := range l.Members {
 		if m.Data == "" {
-			return l.file.At(fmt.Errorf("hospital %s has no data: [[studies]] are about tables that each names, or about invented ones "+
+			return l.file.At(fmt.Errorf("hospital %s has no data: [[studies]] need a table for each hospital, or synthetic tables "+
 				"with hospitals = 4", m.Name), "hospital")
 		}
 		l.tables = append(l.tables, Table{Name: m.Name, File: l.file.Path(m.Data)})

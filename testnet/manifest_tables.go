@@ -15,6 +15,7 @@ import (
 	"consilium/node/study"
 	"consilium/node/trainer"
 	"consilium/testnet/internal/cohort"
+	"consilium/testnet/internal/sweep"
 )
 
 // This file reads the manifests whose study has questions, such as nnet, or a training program. Their hospitals have tables with a
@@ -121,6 +122,9 @@ func (r *manifestReader) tableStudy(s *scenario) study.Study {
 func (r *manifestReader) planQuestions(s *scenario) error {
 	settings := r.tableStudy(s)
 	settings.Seed = 0 // a study with questions has none, and the hospitals' secrets follow from the scenario's
+	if r.seedsNetworks() {
+		sweep.DrawTestPatients(settings.Analysis, s.cohort.Tables)
+	}
 
 	err := s.makeStudy(len(s.hospitals), settings, s.readDictionary)
 	if err == nil {

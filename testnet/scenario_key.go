@@ -22,7 +22,7 @@ func (s *scenario) dealKey() (err error) {
 	fresh := s.freshKey
 	if s.study.Scheme != protocol.SchemePaillier {
 		if bits != 0 || fresh {
-			return fmt.Errorf("--bits and --fresh-key are about the key of scheme paillier; the scheme is %s", s.study.Scheme)
+			return fmt.Errorf("--bits and --fresh-key only apply to scheme paillier; the scheme is %s", s.study.Scheme)
 		}
 		return nil
 	}

@@ -270,7 +270,7 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 		f.Learner = learner
 	case *programTraining:
 		f.Warnings = append(f.Warnings, w.plan.Warnings()...)
-		f.Learner, err = w.learner(ctx)
+		f.Learner, err = w.learner(ctx, !e.isSavedByFirstRelease())
 	default:
 		f.Learner = sweep.Task{Program: s.program, Splits: s.splits}
 	}
@@ -278,7 +278,7 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 }
 
 // learner returns the programs of one run, which have folders of their own.
-func (x *programTraining) learner(ctx context.Context) (sweep.Learner, error) {
+func (x *programTraining) learner(ctx context.Context, withCurve bool) (sweep.Learner, error) {
 	run, err := newProgramTraining(x.TrainOptions)
 	if err != nil {
 		return nil, err
@@ -301,6 +301,7 @@ func (x *programTraining) learner(ctx context.Context) (sweep.Learner, error) {
 		Plan:      new(*x.plan),
 		Tables:    x.Tables,
 		Variables: x.Program.Variables,
+		WithCurve: withCurve,
 		SaveFiles: run.saveFiles,
 		Warnings:  run.sharingWarnings,
 		Cleanup:   func() { os.RemoveAll(run.dir) },

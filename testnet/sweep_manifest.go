@@ -61,11 +61,18 @@ func newTiming(m Manifest, file input.File) *sweep.Timing {
 	}
 }
 
-// withSeed returns the manifest of one seed. The networks of a saved run already have the seed with which they were trained.
+// isSavedByFirstRelease reports whether the manifest is a run that 0.6.0, the first release with sweeps, has saved. Such a run repeats
+// as it was: its seed does not reach an nnet, and its program scores only the kept model.
+func (m *Manifest) isSavedByFirstRelease() bool { return m.Replay != nil && m.Replay.Release == "" }
+
+// seedsNetworks reports whether the manifest's seed draws the initial weights and the test patients of an nnet.
+func (m *Manifest) seedsNetworks() bool { return m.timedKey() != "" && !m.isSavedByFirstRelease() }
+
+// withSeed returns the manifest of one seed.
 func (e *experiment) withSeed(seed uint64) Manifest {
 	m := e.Manifest
 	m.Study.Seed = seed
-	if m.Replay == nil {
+	if m.seedsNetworks() {
 		m.Study.Analysis = sweep.SeedNetworks(m.Study.Analysis, seed)
 	}
 	return m
@@ -102,7 +109,10 @@ func (e *experiment) ReplayFile(run *sweep.Run, folder string) ([]byte, error) {
 	onNodes := "real nodes run the same absences."
 	if run.Finished && m.Study.Privacy == nil && (m.Study.External == nil || m.Study.External.Rank == 0) {
 		onNodes = "real nodes sum the sets below [replay], and must end in the same state."
-		m.Replay = &ManifestReplay{State: run.State}
+		m.Replay = &ManifestReplay{State: run.State, Release: run.Release}
+		if e.isSavedByFirstRelease() {
+			m.Replay.Release = ""
+		}
 		for _, round := range run.Rounds {
 			if round.Repeated {
 				continue

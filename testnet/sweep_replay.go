@@ -17,6 +17,8 @@ import (
 type ManifestReplay struct {
 	Sets  []string `toml:"sets"`  // for each step, the names of the hospitals in its sum, separated by spaces; empty if it had none
 	State string   `toml:"state"` // SHA-256 of the final state, which holds the weights
+
+	Release string `toml:"release"` // that saved the run; empty for 0.6.0
 }
 
 // replay is a workload that holds real nodes to the sets of a simulated run. All of them stay online, and each round bars the hospitals outside its set.

@@ -43,7 +43,7 @@ func (f *askFlags) define(flags *pflag.FlagSet) {
 	flags.StringArrayVar(&f.Levels, "levels", nil,
 		`without --dictionary: a variable is a category with these levels, the reference first: 'stage=["I", "II"]'; repeatable`)
 	flags.StringArrayVar(&f.Ordered, "ordered", nil, "without --dictionary: a category that has polynomial contrasts; repeatable")
-	flags.StringArrayVar(&f.Numeric, "numeric", nil, "without --dictionary: a column of two numbers that is no category; repeatable")
+	flags.StringArrayVar(&f.Numeric, "numeric", nil, "without --dictionary: treat this two-valued column as numeric; repeatable")
 }
 
 func (f *askFlags) given() bool {
@@ -79,14 +79,14 @@ func (f *askFlags) check(cmd *cobra.Command) error {
 	case f.Reveal != "" && f.Reveal != study.RevealCoefficients && f.Reveal != study.RevealAnswer:
 		err = fmt.Errorf("--reveal %s: it is %s, %s, or left out", f.Reveal, study.RevealAnswer, study.RevealCoefficients)
 	case f.Study != "" && len(f.Tables) == 0:
-		err = errors.New("--study is about one's own tables: name them, too, as in `hospital-node demo aachen.csv bern.csv chur.csv " +
+		err = errors.New("--study needs your own tables: give them as arguments, as in `hospital-node demo aachen.csv bern.csv chur.csv " +
 			"--study study.toml`")
 	case f.Study == "" && len(f.Questions) == 0:
 		err = errors.New("what is to be asked? For example --ask 'table1(age + sex ~ arm)' or --ask 'glm(died ~ age + sex, binomial)'")
 	case len(f.Tables) > 0 && (cmd.Flags().Changed("task") || cmd.Flags().Changed("data")):
-		err = errors.New("--task and --data are about data sets that come with the program, and there are tables: leave them out")
+		err = errors.New("--task and --data select a built-in data set, but you have also given tables: leave out one or the other")
 	case len(f.Tables) == 0 && f.Dictionary != "":
-		err = errors.New("--dictionary is about one's own tables: name them, too")
+		err = errors.New("--dictionary describes your own tables, but there are none: give them as arguments")
 	}
 	if err != nil {
 		return &usageError{err}

@@ -65,7 +65,7 @@ func newSim(a *app) *cobra.Command {
 	flags.StringArrayVar(&f.Faults, "fault", nil, "KIND:NUMBER@ROUND[:PHASE][+N], for N rounds or a time such as 90s; rounds count from 1; repeatable")
 	flags.StringArrayVar(&f.Drops, "drop", nil, "NUMBER@ROUND[:PHASE][+N]: short for --fault kill:…; repeatable")
 	flags.Float64Var(&f.RandomFaults, "random-faults", 0,
-		"probability that a hospital suffers a random fault; every message is also lost with a fifth of it (6 % at 0.3)")
+		"probability that a hospital suffers a random fault; every message is also lost with a fifth of that probability (6 % at 0.3)")
 	flags.Uint64Var(&f.Seed, "seed", 1, "seed of the first run")
 	flags.IntVar(&f.Runs, "runs", 100, "number of runs, with consecutive seeds; a sweep defaults to 20 for each rate, or 3 with a program or real nodes")
 	flags.BoolVar(&f.Adaptive, "adaptive", false, "let an adaptive adversary delay messages during the first virtual minute")

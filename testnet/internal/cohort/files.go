@@ -239,7 +239,7 @@ func (c *Cohort) renameAsAsked(asked []string, left []table.LeftOut, reports []*
 		if v == nil {
 			for _, l := range left {
 				if strings.EqualFold(l.Column, name) || table.PlainName(l.Column, "_") == table.PlainName(name, "_") {
-					return fmt.Errorf("column %q is no variable: %s", l.Column, l.Why)
+					return fmt.Errorf("column %q cannot be used as a variable: %s", l.Column, l.Why)
 				}
 			}
 			continue // the question names what was probably meant

@@ -44,7 +44,7 @@ func (c *Cohort) relevel(v *table.Variable, levels []string) error {
 
 			at := slices.IndexFunc(levels, func(level string) bool { return isValue(v, x, level) })
 			if at < 0 {
-				return fmt.Errorf("the tables have a value that is none of %s: list all levels", strings.Join(levels, ", "))
+				return fmt.Errorf("the tables have a value other than %s: list all levels", strings.Join(levels, ", "))
 			}
 			column[i] = float64(at)
 		}

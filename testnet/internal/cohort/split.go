@@ -64,7 +64,7 @@ func (s *split) variable(d *table.Dictionary, left []table.LeftOut) (*table.Vari
 
 	for _, l := range left {
 		if strings.EqualFold(l.Column, s.column) {
-			return nil, fmt.Errorf("split: column %q is no variable: %s", l.Column, l.Why)
+			return nil, fmt.Errorf("split: column %q cannot be used as a variable: %s", l.Column, l.Why)
 		}
 	}
 

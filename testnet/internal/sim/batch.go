@@ -248,7 +248,7 @@ func (f *batch) chooseSlicing(opt *protocoltest.Options) error {
 	}
 
 	if sliced && f.Scheme != protocol.SchemeMasked {
-		return fmt.Errorf("--sliced is about scheme %s; the scheme is %s", protocol.SchemeMasked, f.Scheme)
+		return fmt.Errorf("--sliced only applies to scheme %s; the scheme is %s", protocol.SchemeMasked, f.Scheme)
 	}
 	if sliced {
 		opt.Sliced = func(int, int64) bool { return true }

@@ -149,7 +149,7 @@ func (r *Resident) Strike(kind string) error {
 		return input.Unknown("fault", kind, kinds)
 	}
 	if kind == protocoltest.Partition {
-		return fmt.Errorf("a partition divides the federation, and is no fault of %s alone: use Federation.Part", r.Name)
+		return fmt.Errorf("a partition affects the whole federation, not just %s: use Federation.Part", r.Name)
 	}
 	if state := r.State(); state != Running {
 		return r.notRunning(state)

@@ -23,6 +23,7 @@ type Program struct {
 	Tables    []*table.Table
 	Tests     [][]bool
 	Variables []string // that the program gets
+	WithCurve bool     // score the models of some rounds, and not only the kept one
 	// Output returns the end of what a hospital's program has written, for errors.
 	Output func(protocol.Party) string
 	// SaveFiles keeps what the programs have written in a folder, and Warnings reports writes to files that they share.
@@ -72,7 +73,7 @@ const (
 // for instance by drawing from the program's random numbers.
 func (p *Program) Observe(state []byte) *Scores {
 	result, err := p.Plan.Result(state)
-	if err != nil || len(p.Plan.Metrics) == 0 {
+	if err != nil || len(p.Plan.Metrics) == 0 || !p.WithCurve {
 		return nil // Result reports the error
 	}
 

@@ -2,13 +2,8 @@ package sweep
 
 import (
 	"context"
-	"fmt"
-	"maps"
-	"slices"
-	"strings"
 
 	"consilium/model/analysis"
-	"consilium/model/formula"
 	"consilium/model/table"
 	"consilium/node/rounds"
 	"consilium/protocol"
@@ -36,24 +31,6 @@ func NewQuestions(ask analysis.Together, tables []*table.Table) *Questions {
 		}
 	}
 	return q
-}
-
-// maxNetworkSeed is the largest seed that nnet takes.
-const maxNetworkSeed = 1 << 53
-
-// SeedNetworks returns the questions with the option seed added to each nnet that lacks it.
-func SeedNetworks(questions map[string]string, seed uint64) map[string]string {
-	isSeed := func(e formula.Expr) bool { return e.Text == "=" && len(e.Args) == 2 && e.Args[0].Text == "seed" }
-
-	seeded := maps.Clone(questions)
-	for title, text := range questions {
-		call, err := formula.Parse(text) // the study reports an error
-		if err == nil && call.Kind == formula.Call && call.Text == "nnet" && !slices.ContainsFunc(call.Args, isSeed) {
-			end := strings.LastIndex(text, ")")
-			seeded[title] = fmt.Sprintf("%s, seed = %d%s", text[:end], seed%maxNetworkSeed, text[end:])
-		}
-	}
-	return seeded
 }
 
 // Work returns a hospital's part in the questions.

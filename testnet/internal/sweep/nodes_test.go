@@ -1,7 +1,6 @@
 package sweep
 
 import (
-	"fmt"
 	"math"
 	"slices"
 	"testing"
@@ -171,12 +170,8 @@ func TestSimulatedNoiseIsThatOfNodes(t *testing.T) {
 }
 
 func BenchmarkHundredHospitals(b *testing.B) {
-	for _, step := range []time.Duration{time.Second, time.Minute} {
-		b.Run(fmt.Sprint("step=", step), func(b *testing.B) {
-			for b.Loop() {
-				_, err := Simulate(b.Context(), synthetic(b, 100, 1, "rounds = 2").steps(step).away(0.1, 30*time.Minute))
-				require.NoError(b, err)
-			}
-		})
+	for b.Loop() {
+		_, err := Simulate(b.Context(), synthetic(b, 100, 1, "rounds = 30").away(0.1, 5*time.Minute))
+		require.NoError(b, err)
 	}
 }

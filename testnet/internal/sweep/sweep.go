@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"sync"
@@ -48,6 +49,9 @@ type Sweep struct {
 
 // runsFolder, in Sweep.Dir, has a manifest and a result for each run, and the baselines of each seed.
 const runsFolder = "runs"
+
+// gcPercent trades memory for time, since a run allocates many small, short-lived messages.
+const gcPercent = 200
 
 // job is one run, or the baselines of one seed.
 type job struct {
@@ -91,6 +95,10 @@ func (s *Sweep) Execute(ctx context.Context) (*Report, error) {
 		if err := os.MkdirAll(filepath.Join(s.Dir, runsFolder), 0o755); err != nil {
 			return nil, err
 		}
+	}
+
+	if os.Getenv("GOGC") == "" {
+		defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 	}
 
 	jobs := s.jobs()
