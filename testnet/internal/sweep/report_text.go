@@ -153,7 +153,7 @@ func (r *Report) timeTable() page.Table {
 			running -= share
 			cells = append(cells, fmt.Sprintf("%.1f %%", 100*share))
 		}
-		if running < 1 {
+		if running < 0.9995 { // else it rounds to 100 %
 			t.Rows = append(t.Rows, append([]string{percent(g.away), fmt.Sprintf("%.1f %%", 100*running)}, cells...))
 		}
 	}
