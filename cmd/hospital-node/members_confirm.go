@@ -267,6 +267,15 @@ func awaitedStudy(home string) (string, error) {
 	return new(books.Watcher).Unfinished(home, s.Current, place.Self)
 }
 
+// describeAwaitedStudy names the study that delays a change of members, or returns "" if none is known.
+func describeAwaitedStudy(home string) string {
+	name, _ := awaitedStudy(home) // confirm and the node report the error
+	if name == "" {
+		return ""
+	}
+	return fmt.Sprintf("The change waits for the study %s. If that cannot finish, end it with `hospital-node study stop %[1]s`.", name)
+}
+
 // signConfirmed lets the running node sign, or signs itself if none runs. It returns how many hospitals have signed, or 0 if this
 // one has to wait.
 func signConfirmed(ctx context.Context, home string, settings node.Settings, hash string, studying bool) (have, of int, err error) {
@@ -367,6 +376,9 @@ func remove(a *app, home, name string) (*removeReport, error) {
 	if r.Member {
 		a.printf("%s leaves when the others have confirmed it. Call them, and read them the code: hospital-node code --home %s\n", name,
 			words.Shell(home))
+		if wait := describeAwaitedStudy(home); wait != "" {
+			a.printf("%s\n", wait)
+		}
 	} else {
 		a.printf("The invitation of %s is withdrawn.\n", name)
 	}

@@ -45,7 +45,7 @@ func (s *State) Stand() (string, error) {
 				return fmt.Sprintf("Confirmed by as many as it takes: %s is %s as soon as no study runs here.", r.Federation,
 					words.And(Names(r))), nil
 			}
-			return fmt.Sprintf("Confirmed here. Waiting for %s to do so, too.", words.And(missing)), err
+			return s.describeUnsigned(r, missing), err
 		}
 	}
 
@@ -55,6 +55,20 @@ func (s *State) Stand() (string, error) {
 		return "", err
 	}
 	return fmt.Sprintf("This hospital has joined. %s waits for %s.", i.By, words.And(s.Waiting)), nil
+}
+
+// describeUnsigned says whose signatures a roster that was confirmed here still needs.
+func (s *State) describeUnsigned(r *roster.Roster, missing []string) string {
+	if s.Current != nil && slices.Contains(missing, s.Name) {
+		return "Confirmed here. This hospital signs as soon as no study is unfinished."
+	}
+
+	// A member that leaves is needed only if those that stay are too few for the old quorum, which shows once they have all signed.
+	leaves := func(name string) bool { return !slices.Contains(Names(r), name) }
+	if staying := slices.DeleteFunc(slices.Clone(missing), leaves); len(staying) > 0 {
+		missing = staying
+	}
+	return fmt.Sprintf("Confirmed here. Waiting for %s to do so, too.", words.And(missing))
 }
 
 // Names returns the names of the members.

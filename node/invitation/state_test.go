@@ -517,3 +517,21 @@ func TestVoidInvitationsAreAnswered(t *testing.T) {
 		}
 	}
 }
+
+func TestARemovalDoesNotWaitForTheRemovedMember(t *testing.T) {
+	all := inForce(t, "bern", "aachen", "chur", "dresden")
+	bern := all[0]
+	bern.must(func(s *State) error { _, err := s.Remove("chur"); return err })
+	r, _, err := bern.state().Find(bern.code())
+	require.NoError(t, err)
+	bern.must(func(s *State) error { return s.Confirm(r) })
+
+	expect := func(studying bool, want string) {
+		bern.must(func(s *State) error { _, err := s.Settle(studying); return err })
+		if got, err := bern.state().Stand(); err != nil || got != want {
+			t.Errorf("got %q and %v, want %q", got, err, want)
+		}
+	}
+	expect(true, "Confirmed here. This hospital signs as soon as no study is unfinished.")
+	expect(false, "Confirmed here. Waiting for aachen and dresden to do so, too.")
+}

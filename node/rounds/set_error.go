@@ -14,6 +14,7 @@ import (
 const (
 	setMissing  = iota // it was in the earlier sum, and is late or offline
 	setGone            // it was in the earlier sum, and is not in the roster
+	setReplaced        // it was in the earlier sum, and the member of that name now has another key
 	setAdded           // it was not in the earlier sum, and is in the roster
 	setBarred          // it was in the roster of the earlier sum but not in the sum, and this study cannot do without it
 	setHelps           // it was in the earlier sum, and has no patients in this study
@@ -67,7 +68,13 @@ func (e *SetError) Error() string {
 	switch e.reason { // each remedy restores the earlier set, which discloses no hospital's totals
 	case setGone:
 		now = is + " not in this roster"
-		remedy = fmt.Sprintf("Invite %s again: `hospital-node invite %s`", e.names(), named)
+		remedy = fmt.Sprintf("Invite %s again: `hospital-node invite %s`. That helps only with the earlier home, or a backup of it",
+			e.names(), named)
+	case setReplaced:
+		now = e.verb("has", "have") + " since joined with a new key, so the patients may be different ones"
+		with = "If they are"
+		remedy = fmt.Sprintf("If the earlier home has a backup, remove %s from the federation, restore the backup, and let that home join",
+			e.names())
 	case setHelps:
 		now = e.verb("helps", "help") + " without patients in this study"
 		remedy = fmt.Sprintf("Take %s off the list of helpers", e.names())
