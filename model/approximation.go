@@ -68,7 +68,7 @@ func Approximate(s ApproximationSettings) (*Approximation, error) {
 	case s.High-s.Low < minWidth || max(-s.Low, s.High) > maxBound:
 		return nil, fmt.Errorf("the interval [%v, %v] must be at least %v wide and lie within ±%v", s.Low, s.High, minWidth, maxBound)
 	case s.Degree < 1 || s.Degree > MaxDegree:
-		return nil, fmt.Errorf("degree %d is not in 1…%d", s.Degree, MaxDegree)
+		return nil, fmt.Errorf("degree %d is out of range: it must be from 1 to %d", s.Degree, MaxDegree)
 	}
 	bound := max(math.Abs(s.Low), math.Abs(s.High))
 	middle := (s.Low + s.High) / 2
@@ -97,7 +97,7 @@ func Approximate(s ApproximationSettings) (*Approximation, error) {
 			return nil, err
 		}
 	default:
-		return nil, fmt.Errorf("unknown method %q; there are %s", s.Method, strings.Join(ApproximationMethods(), ", "))
+		return nil, fmt.Errorf("unknown method %q; expected one of %s", s.Method, strings.Join(ApproximationMethods(), ", "))
 	}
 	if series != nil {
 		powers = substitute(chebyshevPowers(series), bound/half, -middle/half) // u = (bound·t − middle)/half

@@ -46,7 +46,7 @@ func NewCurve(name string) (Curve, error) {
 			return append([]float64{0}, sigmoidTaylor(degree)[:degree]...)
 		}}, nil
 	}
-	return Curve{}, fmt.Errorf("unknown function %q; there are %s", name, strings.Join(CurveNames(), ", "))
+	return Curve{}, fmt.Errorf("unknown function %q; expected one of %s", name, strings.Join(CurveNames(), ", "))
 }
 
 // sigmoidTaylor follows from s′ = s·(1−s): (k+1)·c_(k+1) = c_k − Σ c_i·c_(k−i).

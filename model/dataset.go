@@ -66,7 +66,7 @@ func Pool(datasets ...*Dataset) (*Dataset, error) {
 	pooled := &Dataset{Features: first.Features, Binary: first.Binary}
 	for i, d := range datasets {
 		if !slices.Equal(d.Features, first.Features) || d.Binary != first.Binary {
-			return nil, fmt.Errorf("pool data sets: number %d has other columns than the first", i+1)
+			return nil, fmt.Errorf("pool data sets: the columns of data set %d differ from those of the first", i+1)
 		}
 		pooled.X = append(pooled.X, d.X...)
 		pooled.Y = append(pooled.Y, d.Y...)

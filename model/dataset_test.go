@@ -106,7 +106,7 @@ func TestPool(t *testing.T) {
 		t.Error("pooling shares memory with a hospital")
 	}
 	_, err = Pool(a, &Dataset{Features: []string{"other"}})
-	checkError(t, err, "pool data sets: number 2 has other columns than the first")
+	checkError(t, err, "pool data sets: the columns of data set 2 differ from those of the first")
 	_, err = Pool()
 	checkError(t, err, "pool data sets: none given")
 }

@@ -164,14 +164,14 @@ func (p *Program) step(s State) (Step, error) {
 // checkState refuses the state of another program.
 func (p *Program) checkState(s State) error {
 	if want := p.model.Size(); len(s.Weights) != want {
-		return fmt.Errorf("the state has %d weights, the model %d", len(s.Weights), want)
+		return fmt.Errorf("the state has %d weights, but the model has %d", len(s.Weights), want)
 	}
 	if z := s.Standardiser; s.Round > 0 && (z == nil || len(z.Mean) != len(p.features) || len(z.SD) != len(p.features)) {
 		return fmt.Errorf("the state is not standardised over the %d features of task %s", len(p.features), p.plan.Task.Name)
 	}
 	// Only newton has a Fit, and only after round 1, its first training round.
 	if needed := p.plan.Trainer == "newton" && s.Round > 1; needed != (s.Fit != nil) {
-		return fmt.Errorf("the state is not one of trainer %s", p.plan.Trainer)
+		return fmt.Errorf("the state was not produced by trainer %s", p.plan.Trainer)
 	}
 	if s.Fit != nil {
 		return s.Fit.check(len(s.Weights))
@@ -227,7 +227,7 @@ func (p *Program) checkColumns(d *Dataset) error {
 		return nil
 	}
 	if !slices.Equal(d.Features, p.features) || d.Binary != p.plan.Task.Label.Binary() {
-		return fmt.Errorf("the data set has other columns than task %s", p.plan.Task.Name)
+		return fmt.Errorf("the columns of the data set differ from those of task %s", p.plan.Task.Name)
 	}
 	if len(d.X) != d.Rows()*len(d.Features) {
 		return fmt.Errorf("the data set has %d values for %d rows of %d features", len(d.X), d.Rows(), len(d.Features))

@@ -78,7 +78,7 @@ func (p Plan) validate() error {
 		return fmt.Errorf("%d hospitals; it must be between 1 and %d", p.Hospitals, maxParties)
 	}
 	if p.SmallestGroup < 0 {
-		return fmt.Errorf("the smallest group is of %d patients; it must be at least 0", p.SmallestGroup)
+		return fmt.Errorf("the smallest group must not be negative, got %d", p.SmallestGroup)
 	}
 	return nil
 }

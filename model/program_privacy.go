@@ -38,10 +38,11 @@ func (p Private) Cost() float64 { return privacy.Rho(p.Epsilon, p.Delta) }
 func (p Private) Check() error {
 	switch {
 	case !(p.Epsilon >= 0.01 && p.Epsilon <= 100):
-		return fmt.Errorf("privacy: epsilon = %v; it is from 0.01, which hides much, to 100, which hides nothing", p.Epsilon)
+		return fmt.Errorf("privacy: epsilon = %v is out of range: it must be from 0.01 (strong protection) to 100 "+
+			"(practically none)", p.Epsilon)
 	case !(p.Delta > 0 && p.Delta <= 0.001):
-		return fmt.Errorf("privacy: delta = %v; it is above 0 and at most 0.001, such as 1e-5: a chance that somebody is not hidden "+
-			"at all", p.Delta)
+		return fmt.Errorf("privacy: delta = %v is out of range: the probability that the guarantee fails must be above 0 and at most "+
+			"0.001, such as 1e-5", p.Delta)
 	case p.Noises < 1:
 		return errors.New("privacy: no hospital's noise is sure to be in every sum: raise smallest_set, or tolerate fewer dishonest " +
 			"hospitals")
@@ -58,7 +59,7 @@ func (p Private) validate(settings Training, kind string) error {
 	case settings.Trainer == "newton":
 		return errors.New("privacy: trainer newton sums products of all columns, for which the noise would be too much: use fedsgd")
 	case settings.Trainer != "fedsgd":
-		return fmt.Errorf("privacy: nobody can bound what one patient does to an update of trainer %s: use fedsgd", settings.Trainer)
+		return fmt.Errorf("privacy: one patient's effect on an update of trainer %s is unbounded: use fedsgd", settings.Trainer)
 	case kind == "linear":
 		return errors.New("privacy: model linear is not trained with noise yet; logistic and mlp are")
 	}

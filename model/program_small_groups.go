@@ -153,7 +153,7 @@ func (p *Program) checkEnough(train, test *Dataset) error {
 	case least == 0:
 		return nil
 	case train.Rows() < least:
-		return fmt.Errorf("this hospital has %d rows to train on that lack no value of the task; to be in a sum it takes at least %d",
+		return fmt.Errorf("this hospital has %d rows to train on without missing values, and needs at least %d to be in a sum",
 			train.Rows(), least)
 	case p.plan.Evaluate && test.Rows() == 0:
 		return fmt.Errorf("this hospital has no row to test on, and would not hide the others' in the evaluation: raise test_fraction, " +

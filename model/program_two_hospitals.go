@@ -19,7 +19,7 @@ func (p *Program) UpdateOfTwo(train *Dataset) ([]float64, error) {
 	}
 	for _, g := range p.groups {
 		if n := g.count(train.column); n > 0 && n < p.plan.SmallestGroup {
-			return nil, fmt.Errorf("%s %v of this hospital's own patients: it takes at least %d", g.name, n, p.plan.SmallestGroup)
+			return nil, fmt.Errorf("%s %v of this hospital's own patients: at least %d are needed", g.name, n, p.plan.SmallestGroup)
 		}
 	}
 	d := len(p.features)

@@ -169,7 +169,7 @@ func (f *Fit) check(weights int) error {
 			len(f.Point), len(f.StandardErrors), points, standardErrors)
 	}
 	if slices.ContainsFunc(f.Columns, func(j int) bool { return j < 0 || j >= weights }) {
-		return fmt.Errorf("the fit names a weight that is not among the %d", weights)
+		return fmt.Errorf("the fit names a weight that is not among the model's %d weights", weights)
 	}
 	return nil
 }

@@ -308,9 +308,9 @@ func TestStatesOfOtherTrainersAreRefused(t *testing.T) {
 	fit := replay(t, newton, splits)
 	trained := replay(t, sgd, splits)
 	_, err := newton.Evaluate(trained, nil)
-	checkError(t, err, "evaluate: the state is not one of trainer newton")
+	checkError(t, err, "evaluate: the state was not produced by trainer newton")
 	_, err = sgd.Evaluate(fit, nil)
-	checkError(t, err, "evaluate: the state is not one of trainer fedsgd")
+	checkError(t, err, "evaluate: the state was not produced by trainer fedsgd")
 	broken := fit
 	broken.Fit = &Fit{Outcome: Converged, StandardErrors: []float64{1}}
 	if _, err := newton.Evaluate(broken, nil); err == nil || newton.Coefficients(broken) != nil {
@@ -319,5 +319,5 @@ func TestStatesOfOtherTrainersAreRefused(t *testing.T) {
 	broken.Fit = &Fit{}
 	checkError(t, newton.FitError(broken), "the fit has outcome 0")
 	broken.Fit = &Fit{Outcome: Separated, Columns: []int{4}}
-	checkError(t, newton.FitError(broken), "the fit names a weight that is not among the 4")
+	checkError(t, newton.FitError(broken), "the fit names a weight that is not among the model's 4 weights")
 }

@@ -191,7 +191,7 @@ func (g *rosterGater) listen(h host.Host, addresses []string) error {
 	for _, text := range addresses {
 		a, err := multiaddr.NewMultiaddr(text)
 		if err != nil {
-			return fmt.Errorf("listen on %q: %w; a form is /ip4/0.0.0.0/tcp/4001", text, err)
+			return fmt.Errorf("listen on %q: %w; expected an address such as /ip4/0.0.0.0/tcp/4001", text, err)
 		}
 		if g.tcpOnly && isQUIC(a) {
 			continue

@@ -65,8 +65,8 @@ func parseProxy(text string) (*url.URL, error) {
 	u, err := url.Parse(escapeLogin(text))
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.Port() != "" && !isPort(u.Port()) ||
 		strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "" {
-		return nil, errors.New(`proxy: a form is "http://proxy.example:3128", "http://USER:PASSWORD@proxy.example:3128" with ` +
-			`special characters percent-encoded, or "off"`)
+		return nil, errors.New(`proxy: expected "http://proxy.example:3128", "http://USER:PASSWORD@proxy.example:3128" with special ` +
+			`characters percent-encoded, or "off"`)
 	}
 	return u, nil
 }

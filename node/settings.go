@@ -143,7 +143,7 @@ func diagnoseMissingHome(home string) string {
 	case len(entries) == 0:
 		return fmt.Sprintf("%s is empty. If a disk belongs there, mount it (`findmnt %[1]s` shows what is). %s", home, help)
 	}
-	return fmt.Sprintf("%s is no hospital's folder. Look at --home. %s", home, help)
+	return fmt.Sprintf("%s is not a hospital's folder. Check --home. %s", home, help)
 }
 
 // ReadSettings reads and validates the settings of a home. It resolves a relative Data path against the home.
@@ -154,7 +154,7 @@ func ReadSettings(home string) (s Settings, err error) {
 		return s, fmt.Errorf("%s %w: %s", file, ErrNoHome, diagnoseMissingHome(home))
 	}
 	if errors.Is(err, syscall.ENOTDIR) {
-		return s, fmt.Errorf("%s is a file, and no hospital's folder. Look at --home", home)
+		return s, fmt.Errorf("%s is a file, not a hospital's folder. Check --home", home)
 	}
 	if err != nil {
 		return s, err

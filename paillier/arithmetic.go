@@ -159,7 +159,7 @@ func (m *modulus) join(a, b batch) batch {
 // decode is fromBytes for untrusted input: it also rejects values that are not units, such as 0.
 func (m *modulus) decode(data []byte) (batch, error) {
 	if len(data)%m.size != 0 {
-		return batch{}, fmt.Errorf("%d bytes are not a number of residues of %d", len(data), m.size)
+		return batch{}, fmt.Errorf("length %d is not a multiple of the residue size %d", len(data), m.size)
 	}
 	b, err := m.fromBytes(data)
 	if err != nil {

@@ -131,12 +131,12 @@ func (k *ThresholdKey) sortBySign(partials []*Partials) (positive, negative powe
 		case p.key.digest != k.digest:
 			return positive, negative, fmt.Errorf("holder %d decrypted under another key", p.holder)
 		case p.Len() != partials[0].Len():
-			return positive, negative, fmt.Errorf("holder %d decrypted %d ciphertexts, holder %d %d",
+			return positive, negative, fmt.Errorf("holder %d decrypted %d ciphertexts, but holder %d decrypted %d",
 				p.holder, p.Len(), partials[0].holder, partials[0].Len())
 		}
 		for _, other := range holders[:i] {
 			if other == p.holder {
-				return positive, negative, fmt.Errorf("holder %d is there twice", p.holder)
+				return positive, negative, fmt.Errorf("holder %d appears twice", p.holder)
 			}
 		}
 		holders[i] = p.holder

@@ -150,7 +150,7 @@ func (k *ThresholdKey) EncodeDecryptionProof(p *DecryptionProof) []byte {
 // DecodeDecryptionProof decodes the output of EncodeDecryptionProof. It rejects a wrong length and a response that is out of range.
 func (k *ThresholdKey) DecodeDecryptionProof(data []byte) (*DecryptionProof, error) {
 	if len(data) != k.DecryptionProofSize() {
-		return nil, fmt.Errorf("open decryption proof: %d bytes, not %d", len(data), k.DecryptionProofSize())
+		return nil, fmt.Errorf("open decryption proof: got %d bytes, expected %d", len(data), k.DecryptionProofSize())
 	}
 	p := &DecryptionProof{append([]byte(nil), data[:challengeSize]...), new(big.Int).SetBytes(data[challengeSize:])}
 	if p.response.BitLen() > k.proofNonceBits()+1 {

@@ -54,7 +54,7 @@ func JointShare(n *big.Int, sizes JointSizes, holders, i int, masked, opened *bi
 	share := new(big.Int).Mul(offset.Add(offset, masked), n)
 	share.Sub(share, new(big.Int).Mul(opened, new(big.Int).SetUint64(factorial(holders))))
 	if share.Sign() < 0 || share.BitLen() > sizes.Share {
-		return nil, errors.New("join key: the share is out of range; some holder dealt another length")
+		return nil, errors.New("join key: the share is out of range; some holder dealt a value of the wrong length")
 	}
 	return share.FillBytes(make([]byte, sizes.Share/8)), nil
 }
@@ -135,7 +135,7 @@ func (k *ThresholdKey) checkPolynomial() error {
 			difference.Mod(difference, k.n)
 		}
 		if difference.Sign() != 0 {
-			return fmt.Errorf("the verification values are of no polynomial of degree %d (at %d)", k.threshold-1, x)
+			return fmt.Errorf("the verification values do not lie on a polynomial of degree %d (at %d)", k.threshold-1, x)
 		}
 	}
 	return nil

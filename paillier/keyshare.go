@@ -28,7 +28,7 @@ func (s *KeyShare) Encode() []byte {
 // DecodeKeyShare decodes the output of Encode for a share of this key. It checks only the form; CheckShare checks the value.
 func (k *ThresholdKey) DecodeKeyShare(data []byte) (*KeyShare, error) {
 	if len(data) <= 1+digestSize {
-		return nil, fmt.Errorf("open key share: %d bytes are too few", len(data))
+		return nil, fmt.Errorf("open key share: the encoding is truncated after %d bytes", len(data))
 	}
 	s := &KeyShare{holder: int(data[0])}
 	copy(s.key[:], data[1:])

@@ -54,7 +54,8 @@ func NewPacking(modulusBits int, maxAbs int64, contributions, length int) (*Pack
 	available := modulusBits - headroomBits - p.counter
 	p.lanes = available / p.width
 	if available < p.width {
-		return nil, fmt.Errorf("lay out plaintexts: N of %d bits leaves %d after a headroom of %d and a counter of %d; a lane has %d",
+		return nil, fmt.Errorf("lay out plaintexts: an N of %d bits leaves %d bits after %d of headroom and %d for the counter, but "+
+			"one value needs %d",
 			modulusBits, max(available, 0), headroomBits, p.counter, p.width)
 	}
 	return p, nil
@@ -72,7 +73,7 @@ func (p *Packing) Plaintexts() int { return (p.length + p.lanes - 1) / p.lanes }
 // Pack packs one contribution of exactly length values into Plaintexts() plaintexts.
 func (p *Packing) Pack(values []int64) ([]*big.Int, error) {
 	if len(values) != p.length {
-		return nil, fmt.Errorf("pack: %d values, not %d", len(values), p.length)
+		return nil, fmt.Errorf("pack: got %d values, expected %d", len(values), p.length)
 	}
 	for i, v := range values {
 		if v < -p.maxAbs || v > p.maxAbs {
@@ -112,7 +113,7 @@ func (e *LaneError) Error() string {
 // lanes.
 func (p *Packing) Unpack(plaintexts []*big.Int, contributions int) ([]int64, error) {
 	if len(plaintexts) != p.Plaintexts() || contributions < 1 || contributions > p.contributions {
-		return nil, fmt.Errorf("unpack: %d plaintexts of %d contributions, laid out for %d of up to %d",
+		return nil, fmt.Errorf("unpack: got %d plaintexts with %d contributions, expected %d with at most %d",
 			len(plaintexts), contributions, p.Plaintexts(), p.contributions)
 	}
 

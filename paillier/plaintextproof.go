@@ -54,7 +54,7 @@ func (e *Encryptor) nonceBits() int {
 // It reads 32 bytes from random, and derives the nonces s and t from them, the witness and the statement.
 func (e *Encryptor) ProvePlaintexts(random io.Reader, c *Ciphertexts, w *Witness, context []byte) (*PlaintextProof, error) {
 	if !e.key.Equal(c.key) || c.Len() != w.Len() || c.Len() == 0 {
-		return nil, errors.New("prove plaintexts: the witness is not of these ciphertexts, or there are none")
+		return nil, errors.New("prove plaintexts: the witness does not belong to these ciphertexts, or there are none")
 	}
 	seed, err := read(random, 32)
 	if err != nil {
@@ -100,7 +100,7 @@ func (e *Encryptor) VerifyPlaintexts(c *Ciphertexts, p *PlaintextProof, context 
 	a := e.commitment(p.message.Bytes(), p.exponent.Bytes())
 	a = m.mulVarTime(a, m.expVarTime(m.inverseVarTime(combination), challenge))
 	if string(e.challenge(statement, a)) != string(p.challenge) {
-		return errors.New("verify plaintexts: the proof is not of these ciphertexts by this sender")
+		return errors.New("verify plaintexts: the proof is not valid for these ciphertexts and this sender")
 	}
 	return nil
 }
@@ -149,7 +149,7 @@ func (e *Encryptor) EncodePlaintextProof(p *PlaintextProof) []byte {
 // DecodePlaintextProof decodes the output of EncodePlaintextProof. It rejects a wrong length and numbers that are out of range.
 func (e *Encryptor) DecodePlaintextProof(data []byte) (*PlaintextProof, error) {
 	if len(data) != e.PlaintextProofSize() {
-		return nil, fmt.Errorf("open plaintext proof: %d bytes, not %d", len(data), e.PlaintextProofSize())
+		return nil, fmt.Errorf("open plaintext proof: got %d bytes, expected %d", len(data), e.PlaintextProofSize())
 	}
 
 	p := &PlaintextProof{challenge: append([]byte(nil), data[:challengeSize]...)}

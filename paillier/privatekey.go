@@ -87,7 +87,7 @@ func checkFactors(p, q *big.Int) error {
 	case p.BitLen() != q.BitLen():
 		return errors.New("the factors are of different lengths")
 	case new(big.Int).Sub(p, q).BitLen() <= p.BitLen()-100:
-		return errors.New("the factors are too near to each other")
+		return errors.New("the factors are too close to each other")
 	}
 	return nil
 }

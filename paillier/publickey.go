@@ -68,9 +68,9 @@ func newPublicKey(n *big.Int) *PublicKey {
 func checkBits(bits, minBits int) error {
 	switch {
 	case minBits < InsecureCeremonyBits:
-		return fmt.Errorf("the least length of N is given as %d bits; MinBits is %d", minBits, MinBits)
+		return fmt.Errorf("the minimum length of N is given as %d bits, but MinBits is %d", minBits, MinBits)
 	case bits < minBits || bits > MaxBits:
-		return fmt.Errorf("N of %d bits is not in %d…%d", bits, minBits, MaxBits)
+		return fmt.Errorf("N of %d bits is out of range: it must have from %d to %d bits", bits, minBits, MaxBits)
 	case bits%64 != 0:
 		return fmt.Errorf("N of %d bits is not a multiple of 64 bits", bits)
 	}

@@ -60,7 +60,7 @@ func (k *ThresholdKey) Digest() [digestSize]byte { return k.digest }
 
 func checkThreshold(n, k int) error {
 	if n > MaxHolders || k < 2 || k > n {
-		return fmt.Errorf("a threshold of %d among %d holders is not 2 ≤ k ≤ n ≤ %d", k, n, MaxHolders)
+		return fmt.Errorf("a threshold of %d among %d holders does not satisfy 2 ≤ k ≤ n ≤ %d", k, n, MaxHolders)
 	}
 	return nil
 }
@@ -100,7 +100,7 @@ func DecodeThresholdKey(data []byte, minBits int) (*ThresholdKey, error) {
 	// The longest encoding: the length of N, then N and θ, a verification value of twice that size for each holder, and the four bytes
 	// of n, k and the length of a share.
 	if len(data) > 2+MaxBits/8*(2+2*MaxHolders)+4 {
-		return nil, fmt.Errorf("open threshold key: %d bytes are too many", len(data))
+		return nil, fmt.Errorf("open threshold key: the encoding is too long, at %d bytes", len(data))
 	}
 	key, rest, err := decodePublicKey(data, minBits)
 	if err != nil {
@@ -121,7 +121,7 @@ func DecodeThresholdKey(data []byte, minBits int) (*ThresholdKey, error) {
 	case shareBits%8 != 0 || shareBits < key.Bits() || shareBits > maxShareBits(key, n, k):
 		return nil, fmt.Errorf("open threshold key: shares of %d bits do not fit the modulus", shareBits)
 	case len(rest) != key.size*(1+2*n):
-		return nil, fmt.Errorf("open threshold key: %d bytes are the wrong length for %d holders", len(rest), n)
+		return nil, fmt.Errorf("open threshold key: %d bytes is the wrong length for %d holders", len(rest), n)
 	}
 
 	theta := new(big.Int).SetBytes(rest[:key.size])

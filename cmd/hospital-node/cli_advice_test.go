@@ -17,8 +17,8 @@ import (
 	"consilium/internal/test/require"
 )
 
-// placeholder stands for a part of a message that is only known at run time.
-const placeholder = "X"
+// unknownPart stands for a part of a message that is only known at run time.
+const unknownPart = "X"
 
 var (
 	formatVerb = regexp.MustCompile(`%[][#.0-9]*[a-z]`)
@@ -35,7 +35,7 @@ func TestRecommendedCommandsParse(t *testing.T) {
 	names := commandNames(newRoot(&app{}))
 	checked := 0
 	for position, text := range shippedTexts(t) {
-		text = strings.ReplaceAll(formatVerb.ReplaceAllString(text, placeholder), "\\\n", "")
+		text = strings.ReplaceAll(formatVerb.ReplaceAllString(text, unknownPart), "\\\n", "")
 
 		var lines []string
 		for _, m := range quotedCommand.FindAllStringSubmatch(text, -1) {
@@ -44,7 +44,9 @@ func TestRecommendedCommandsParse(t *testing.T) {
 			}
 		}
 		for _, m := range bareCommand.FindAllStringSubmatch(text, -1) {
-			lines = append(lines, m[1])
+			if !strings.HasPrefix(m[1], "is ") { // a sentence about the program
+				lines = append(lines, m[1])
+			}
 		}
 
 		for _, line := range lines {
@@ -69,9 +71,11 @@ func TestWrongAdviceIsFound(t *testing.T) {
 
 // parseAdvice checks a command line without running it. A message may leave out all arguments, and the value of the last flag.
 func parseAdvice(line string) error {
-	line = commandEnd.Split(quotedWord.ReplaceAllString(line, placeholder), 2)[0]
-	cmd, rest, err := newRoot(&app{}).Find(strings.Fields(line))
-	if err != nil {
+	line = commandEnd.Split(quotedWord.ReplaceAllString(line, unknownPart), 2)[0]
+	root := newRoot(&app{})
+	root.InitDefaultHelpCmd()
+	cmd, rest, err := root.Find(strings.Fields(line))
+	if err != nil || cmd.HasSubCommands() && slices.Index(rest, unknownPart) == 0 {
 		return err
 	}
 	cmd.InitDefaultHelpFlag()
@@ -80,7 +84,7 @@ func parseAdvice(line string) error {
 	for i := 0; i < len(rest); i++ {
 		name, isFlag := strings.CutPrefix(rest[i], "--")
 		name, _, hasValue := strings.Cut(name, "=")
-		switch flag := cmd.Flag(strings.TrimRight(name, placeholder)); {
+		switch flag := cmd.Flag(strings.TrimRight(name, unknownPart)); {
 		case !isFlag:
 			args = append(args, rest[i])
 		case flag == nil:
@@ -98,7 +102,7 @@ func parseAdvice(line string) error {
 	}
 
 	switch {
-	case len(args) == 0 || args[0] == placeholder: // which may stand for any number of words
+	case len(args) == 0 || args[0] == unknownPart: // which may stand for any number of words
 		return nil
 	case cmd.HasSubCommands():
 		return unknownCommand(cmd, args[0])
@@ -144,5 +148,5 @@ func joinLiterals(e ast.Expr, joined map[ast.Expr]bool) string {
 			return joinLiterals(e.X, joined) + joinLiterals(e.Y, joined)
 		}
 	}
-	return placeholder
+	return unknownPart
 }

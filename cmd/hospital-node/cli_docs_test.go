@@ -64,7 +64,7 @@ func describeSettings(t *testing.T, b *strings.Builder) {
 	all, err := node.Settings{}.Explain()
 	require.NoError(t, err)
 	b.WriteString("\n## `config.toml`\n\n" +
-		"A home's settings; the node reads them when it starts. `--data` and `--listen` beat the environment, which beats this file.\n" +
+		"A home's settings; the node reads them when it starts. `--data` and `--listen` override the environment, which overrides this file.\n" +
 		"`hospital-node doctor` lists all, each with its origin.\n\n| setting | meaning | default | example |\n|---|---|---|---|\n")
 	for _, e := range all {
 		fmt.Fprintf(b, "| `%s` | %s | %s | `%s` |\n", e.Key, e.Meaning, e.Default, e.Example)

@@ -45,7 +45,8 @@ func newClient(a *app) *cobra.Command {
 		Annotations: map[string]string{dropsRoot: "yes"},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if person == "" {
-				return &usageError{errors.New("--as NAME is needed: whose key this is, for those who approve her studies")}
+				return &usageError{errors.New("--as NAME is required: it names the owner of this key to those who approve that " +
+					"person's studies")}
 			}
 			return a.runRemoteCommand(cmd.Context(), home, person, os.Getenv(sshCommand))
 		},
@@ -89,14 +90,14 @@ func (a *app) parseRemoteCommand(typed string) (command string, rest []string, e
 
 	// The parser stops at a shell operator such as ; or |, and Position is then its index.
 	if err == nil && parser.Position >= 0 {
-		err = errors.New("it has several commands")
+		err = errors.New("it contains more than one command")
 	}
 	if err != nil {
 		return "", nil, err
 	}
 
 	if len(words) == 0 {
-		return "", nil, errors.New("write a command behind ssh and the machine, such as study list")
+		return "", nil, errors.New("give a command after the host name, such as study list")
 	}
 	if filepath.Base(words[0]) == "hospital-node" {
 		words = words[1:]

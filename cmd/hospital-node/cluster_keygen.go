@@ -136,7 +136,7 @@ func runKeygen(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, erro
 // makeKey runs a key ceremony in this process, or through the home's node if one is running.
 func makeKey(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, error) {
 	if f.timeout < 0 {
-		return nil, &usageError{fmt.Errorf("--timeout %v: it must not be negative", f.timeout)}
+		return nil, &usageError{fmt.Errorf("--timeout must not be negative, got %v", f.timeout)}
 	}
 	settings, id, err := readHome(f.home)
 	if err != nil {
@@ -247,10 +247,11 @@ func checkOutputFile(file string, r *roster.Roster) error {
 	if info, err := os.Stat(target); err != nil {
 		return nil
 	} else if !info.Mode().IsRegular() {
-		return fmt.Errorf("--out %s: it is no regular file, and the roster has to be kept", file)
+		return fmt.Errorf("--out %s is not a regular file, so the roster could not be saved there", file)
 	}
 	if next, err := roster.Read(file); err != nil || !next.JointKey || next.Previous != r.Hash().String() {
-		return fmt.Errorf("%s exists and is no roster with a key made after %s: name another file with --out", file, r.Hash().Short())
+		return fmt.Errorf("%s exists and is not a successor of roster %s with a Paillier key: name another "+
+			"file with --out", file, r.Hash().Short())
 	}
 	return nil
 }

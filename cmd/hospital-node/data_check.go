@@ -46,7 +46,7 @@ func newDataCheck(a *app) *cobra.Command {
 	flags.StringVar(&f.study, "study", "",
 		"a proposed study or a study file: check that it can run here, and which rows it uses")
 	flags.StringVar(&f.data, "data", "", "a CSV file or a folder of images, instead of what table.toml names")
-	flags.BoolVar(&f.show, "show", false, "print texts that fewer than 5 patients share")
+	flags.BoolVar(&f.show, "show", false, "also print values that fewer than 5 patients have")
 	return cmd
 }
 
@@ -97,7 +97,7 @@ func checkData(ctx context.Context, f *dataCheckFlags) (r *table.Report, err err
 // checkForStudy answers as `study approve` does, for the table as it is now. Outside a federation it checks only the table.
 func checkForStudy(ctx context.Context, f *dataCheckFlags) (*table.Report, error) {
 	if f.dictionary != "" {
-		return nil, errors.New("--study names its dictionary: leave --dictionary out")
+		return nil, errors.New("--study already specifies the dictionary: leave --dictionary out")
 	}
 	m, missing := findMapping(f)
 	if missing != nil && !as[*noTableError](missing) {

@@ -46,9 +46,9 @@ func newDataDescribe(a *app) *cobra.Command {
 			case len(args) > 1 || len(args) == 0 && f.study == "":
 				return &usageError{errors.New("name one table: a file, or a table.toml that says how to read one")}
 			case f.study != "" && f.dictionary != "":
-				return &usageError{errors.New("--study names its dictionary: leave --dictionary out")}
+				return &usageError{errors.New("--study already specifies the dictionary: leave --dictionary out")}
 			case f.study != "" && f.home == "" && len(args) == 0:
-				return &usageError{errors.New("name the hospital's folder, --home DIR, or a table")}
+				return &usageError{errors.New("name a table, or the hospital's home with --home DIR")}
 			}
 			return nil
 		},
@@ -110,8 +110,8 @@ func describeData(ctx context.Context, _ *app, f *dataDescribeFlags) (*dataDescr
 
 	for _, file := range files {
 		if _, err := account.Access(f.out, func(string) (fs.FileInfo, error) { return os.Lstat(file) }); err == nil {
-			return nil, &usageError{fmt.Errorf("%s is there already: name another folder with --out, or --dictionary when that is "+
-				"the study's", file)}
+			return nil, &usageError{fmt.Errorf("%s already exists: name another folder with --out or, if it is the study's "+
+				"dictionary, pass it with --dictionary", file)}
 		}
 	}
 

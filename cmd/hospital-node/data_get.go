@@ -123,7 +123,7 @@ func filesToGet(f *dataGetFlags) ([]fetch.File, error) {
 		}
 		return nil, errors.New(message)
 	case f.timeout <= 0:
-		return nil, fmt.Errorf("--timeout %v: it must be positive, such as 30s", f.timeout)
+		return nil, fmt.Errorf("--timeout must be a positive duration such as 30s, got %v", f.timeout)
 	case f.mirror == "":
 		return files, nil
 	}

@@ -116,7 +116,7 @@ func (f *backupFlags) checkDestination() error {
 	if info, err := os.Stat(f.file); errors.Is(err, fs.ErrNotExist) || err == nil && info.Mode().IsRegular() && backup.IsBackup(f.file) {
 		return nil
 	}
-	return fmt.Errorf("%s exists and is no backup: name another file", f.file)
+	return fmt.Errorf("%s exists and is not a backup: name another file", f.file)
 }
 
 // resolvePath returns an absolute path without symbolic links.

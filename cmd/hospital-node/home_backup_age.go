@@ -43,7 +43,8 @@ func (f *ageFlags) passphrase() (age.Recipient, age.Identity, error) {
 func (f *ageFlags) parseRecipients() (recipients []age.Recipient, err error) {
 	switch {
 	case f.passphraseFile != "" && len(f.recipients) > 0:
-		return nil, errors.New("--recipient and --passphrase-file: a backup is opened with a key or with a passphrase; make two for both")
+		return nil, errors.New("--recipient and --passphrase-file cannot be combined: a backup is encrypted with a key or with a " +
+			"passphrase, so make one of each")
 	case f.passphraseFile != "":
 		own, _, err := f.passphrase()
 		return []age.Recipient{own}, err
@@ -53,12 +54,12 @@ func (f *ageFlags) parseRecipients() (recipients []age.Recipient, err error) {
 	}
 	for _, text := range f.recipients {
 		if strings.HasPrefix(strings.ToUpper(text), "AGE-SECRET-KEY-") {
-			return nil, errors.New("--recipient: this is a private key of age, and your shell remembers it now: " +
-				"make another, and give its public key, age1…")
+			return nil, errors.New("--recipient: this is an age private key, which is now in your shell's history: generate a new " +
+				"one, and give its public key, age1…")
 		}
 		own, err := age.ParseRecipients(strings.NewReader(text))
 		if err != nil {
-			return nil, errors.New("--recipient: this is no public key of age: they begin with age1, or with age1pq1 if post-quantum")
+			return nil, errors.New("--recipient: expected an age public key, which begins with age1, or with age1pq1 if it is post-quantum")
 		}
 		recipients = append(recipients, own...)
 	}
@@ -85,7 +86,7 @@ func (f *ageFlags) parseIdentities() ([]age.Identity, error) {
 		}
 		own, err := age.ParseIdentities(bytes.NewReader(data))
 		if err != nil { // the error may quote the file, and is left out
-			return nil, fmt.Errorf("%s is no file of private keys of age", f.identities)
+			return nil, fmt.Errorf("%s is not an age identity file", f.identities)
 		}
 		return own, nil
 	}

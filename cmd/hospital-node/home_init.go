@@ -54,8 +54,8 @@ func newInit(a *app) *cobra.Command {
 		RunE: a.reports(func(cmd *cobra.Command, _ []string) (any, error) {
 			for _, other := range []string{"listen", "address", "relay"} {
 				if f.outbound && cmd.Flags().Changed(other) {
-					return nil, &usageError{fmt.Errorf("--outbound and --%s: a hospital that lets nobody in has no use for --%[1]s; leave "+
-						"one of them out", other)}
+					return nil, &usageError{fmt.Errorf("--outbound and --%s: a hospital that accepts no inbound connections has no "+
+						"use for --%[1]s; leave one of them out", other)}
 				}
 			}
 			f.defaultListen = !cmd.Flags().Changed("listen")
@@ -71,7 +71,7 @@ func newInit(a *app) *cobra.Command {
 		"HOST:PORT or multiaddress at which others reach this hospital; repeatable (default: the specific ones of --listen)")
 	flags.BoolVar(&f.outbound, "outbound", false, "accept no inbound connections: this hospital dials the others and needs no address")
 	flags.BoolVar(&f.relay, "relay", false, "relay connections between members that accept no inbound connections")
-	flags.StringVar(&f.data, "data", "", "this hospital's table, for run")
+	flags.StringVar(&f.data, "data", "", "this hospital's table, which the node reads when it runs")
 	proxyFlag(cmd, &f.proxy)
 	return cmd
 }

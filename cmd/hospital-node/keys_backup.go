@@ -193,7 +193,7 @@ func restoreShare(f *keysFlags) (*keysReport, error) {
 
 	file := filepath.Join(f.home, identity.ShareFile)
 	if exists(file) && !f.replace {
-		return nil, fmt.Errorf("%s exists: --replace replaces it", file)
+		return nil, fmt.Errorf("%s exists: add --replace to overwrite it", file)
 	}
 	return f.report(file, key, share), identity.KeepShare(f.home, share)
 }

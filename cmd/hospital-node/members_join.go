@@ -64,7 +64,7 @@ func newFound(a *app) *cobra.Command {
 		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
 			f.federation = args[0]
 			if f.dropouts < 0 {
-				return nil, &usageError{fmt.Errorf("--tolerate-dropouts %d: it must not be negative", f.dropouts)}
+				return nil, &usageError{fmt.Errorf("--tolerate-dropouts must not be negative, got %d", f.dropouts)}
 			}
 			if !cmd.Flags().Changed("tolerate-dropouts") {
 				f.dropouts = -1 // the default for the final number of members
@@ -114,8 +114,8 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 		return nil, err
 	}
 	if f.name = cmp.Or(f.name, prepared.Name, nameOf(f.home)); f.name == packageHome {
-		return nil, &usageError{fmt.Errorf("--name is needed: the other hospitals would read %q, as the package calls this "+
-			"folder", packageHome)}
+		return nil, &usageError{fmt.Errorf("--name is needed: otherwise the other hospitals would know this one as %q, the name of "+
+			"the package's default folder", packageHome)}
 	}
 
 	// The arguments are checked before the home is created.

@@ -46,8 +46,8 @@ func parseAddresses(typed []string) (addresses []string, err error) {
 		address := asMultiaddr(text)
 		parts := dialable.FindStringSubmatch(address)
 		if parts == nil || roster.CheckAddress(address) != nil || strings.HasPrefix(parts[1], "dns") && !hostName.MatchString(parts[2]) {
-			return nil, &usageError{fmt.Errorf("address %q: a node speaks only TCP and QUIC, at a host and a port; a form is "+
-				"node.example.org:443, /dns4/node.example.org/tcp/443 or /ip4/192.0.2.1/udp/443/quic-v1", text)}
+			return nil, &usageError{fmt.Errorf("address %q: a node speaks only TCP and QUIC, at a host and a port; expected an "+
+				"address such as node.example.org:443, /dns4/node.example.org/tcp/443 or /ip4/192.0.2.1/udp/443/quic-v1", text)}
 		}
 
 		if ip, err := netip.ParseAddr(parts[2]); err == nil && (ip.IsUnspecified() || ip.IsMulticast()) {

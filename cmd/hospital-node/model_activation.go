@@ -65,7 +65,7 @@ func (f *activationFlags) readInterval() error {
 	f.Low, errLow = strconv.ParseFloat(strings.TrimSpace(low), 64)
 	f.High, errHigh = strconv.ParseFloat(strings.TrimSpace(high), 64)
 	if !found || errLow != nil || errHigh != nil {
-		return fmt.Errorf("--interval %q: give two numbers parted by a comma, such as -8,8", f.interval)
+		return fmt.Errorf("--interval %q: give two numbers separated by a comma, such as -8,8", f.interval)
 	}
 	return nil
 }

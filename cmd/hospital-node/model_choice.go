@@ -43,7 +43,7 @@ func (c *modelChoice) define(cmd *cobra.Command) {
 func (c *modelChoice) read() (*fitted.Model, error) {
 	switch {
 	case c.file != "" && c.study+c.title != "":
-		return nil, errors.New("--model names a file, and --study and --title a model of the home: leave out one of them")
+		return nil, errors.New("--model cannot be combined with --study or --title: choose either a file or a model in the home")
 	case c.file != "":
 		return readModel(c.file)
 	case c.home == "" || c.study == "":
@@ -121,7 +121,7 @@ func (c *modelChoice) ofStudy(dir string) (*fitted.Model, error) {
 	at := slices.Index(titles, c.title)
 	switch {
 	case len(models) == 0:
-		return nil, fmt.Errorf("study %s has no model: those are the answers to glm and lm without strata(hospital), and to coxph", c.study)
+		return nil, fmt.Errorf("study %s has no model: a model comes from coxph, or from glm or lm without strata(hospital)", c.study)
 	case c.title == "" && len(models) == 1:
 		return models[0], nil
 	case c.title == "":

@@ -45,7 +45,7 @@ func newModelExport(a *app) *cobra.Command {
 
 func exportModel(ctx context.Context, a *app, f *modelExportFlags) (*modelExportReport, error) {
 	if f.format != "json" && f.format != "onnx" {
-		return nil, &usageError{fmt.Errorf("--format %s: there are json and onnx", words.Shell(f.format))}
+		return nil, &usageError{fmt.Errorf("--format must be json or onnx, got %s", words.Shell(f.format))}
 	}
 	if f.format == "onnx" && f.out == "" {
 		return nil, &usageError{fmt.Errorf("name the file to write with --out, such as model.onnx")}

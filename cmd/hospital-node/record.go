@@ -139,7 +139,7 @@ func newRecordExport(a *app) *cobra.Command {
 		Example: "  hospital-node record export readmission-2 --home dresden",
 		RunE: a.reports(func(_ *cobra.Command, args []string) (any, error) {
 			if len(args) != 1 {
-				return nil, &usageError{errors.New("which study? `hospital-node record show` names those of the record")}
+				return nil, &usageError{errors.New("name the study to export; `hospital-node record show` lists the studies in the record")}
 			}
 			f.study = args[0]
 			return exportRecord(a, f)

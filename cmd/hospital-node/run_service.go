@@ -34,7 +34,7 @@ func (f *runFlags) withoutStudy() error {
 	for name, set := range map[string]bool{"timeout": f.timeout != 0, "serve": f.serve, "approve": len(f.approve) > 0,
 		"sit-out": f.sitOut} {
 		if set {
-			return &usageError{fmt.Errorf("--%s is about one study: name that with --study FILE", name)}
+			return &usageError{fmt.Errorf("--%s applies only to a single study: name it with --study FILE", name)}
 		}
 	}
 	return nil

@@ -77,7 +77,7 @@ func newRun(a *app) *cobra.Command {
 
 func runNode(ctx context.Context, a *app, f *runFlags) (any, error) {
 	if f.timeout < 0 {
-		return nil, &usageError{fmt.Errorf("--timeout %v: it must not be negative", f.timeout)}
+		return nil, &usageError{fmt.Errorf("--timeout must not be negative, got %v", f.timeout)}
 	}
 	var err error
 	if f.listen, err = parseListen(f.listen); err != nil {

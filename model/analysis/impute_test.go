@@ -19,16 +19,16 @@ import (
 
 func TestImputationIsRefusedInWords(t *testing.T) {
 	for text, want := range map[string]string{
-		"pool(glm(died ~ age, binomial))":                                    "column 1: multiple imputation is asked for as in pool(",
+		"pool(glm(died ~ age, binomial))":                                    "column 1: write multiple imputation as in pool(",
 		"pool(with(mice(m = 20), nnet(died ~ age)))":                         "column 25: nnet is not answered with multiple imputation",
 		"pool(with(mice(m = 20), table1(age ~ arm)))":                        "column 25: table1 is not answered",
 		"pool(with(mice(m = 20), survfit(Surv(days, died) ~ arm)))":          "column 25: survfit is not answered",
-		"pool(with(mice(m = 1), lm(bmi ~ age)))":                             "column 20: m is a whole number from 2 to 100, and not 1",
-		"pool(with(mice(m = 2.5), lm(bmi ~ age)))":                           "column 20: m is a whole number",
+		"pool(with(mice(m = 1), lm(bmi ~ age)))":                             "column 20: m must be a whole number from 2 to 100, got 1",
+		"pool(with(mice(m = 2.5), lm(bmi ~ age)))":                           "column 20: m must be a whole number",
 		"pool(with(mice(ridge = 5), lm(bmi ~ age)))":                         "column 16: ridge does not belong here",
 		"pool(with(mice(method = 'pmm'), lm(bmi ~ age)))":                    "column 16: method = \"pmm\" is not offered",
 		"pool(with(mice(m = 5), lm(bmi ~ aeg)))":                             `column 33: unknown variable "aeg"; did you mean "age"?`,
-		"pool(with(mice(m = 99), lm(bmi ~ age*pain*smoker*arm*sex*weight)))": "column 25: 99 tables with 192 coefficients take",
+		"pool(with(mice(m = 99), lm(bmi ~ age*pain*smoker*arm*sex*weight)))": "column 25: 99 imputations with 192 coefficients need",
 	} {
 		if _, err := Ask(text, Context{Dictionary: ward}); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", text, err, want)

@@ -8,7 +8,7 @@ import (
 
 func TestMistypedCauseIsRefused(t *testing.T) {
 	_, err := Ask(`crr(Surv(days, pain) ~ age, failcode = "sever")`, Context{Dictionary: ward})
-	if err == nil || !strings.Contains(err.Error(), "failcode is mild, moderate or severe, and not") {
+	if err == nil || !strings.Contains(err.Error(), "failcode must be mild, moderate or severe, got") {
 		t.Errorf("got %v, want an error that lists the causes", err)
 	}
 }

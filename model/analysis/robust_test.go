@@ -116,12 +116,12 @@ func TestErrorsOfRegressions(t *testing.T) {
 	for text, want := range map[string]string{
 		"glm(died ~ age, binomial, cluster = hospital)":           "column 37: so few clusters say nothing about errors",
 		"glm(died ~ age, poisson)":                                "column 5: died is binary: take binomial",
-		"glm(died ~ age, binomial, weights = sex)":                "column 37: sex is a category, and here a number is needed",
+		"glm(died ~ age, binomial, weights = sex)":                "column 37: sex is a category, but a number is needed here",
 		"glm(died ~ age, binomial, weights = psm(arm ~ age))":     "column 37: psm(…) is not offered",
 		"glm(died ~ arm, binomial, weights = ps(arm ~ agee))":     `column 46: unknown variable "agee"; did you mean "age"?`,
 		"glm(died ~ arm, binomial, weights = ps(smoker ~ age))":   "column 40: smoker has 3 levels",
-		"lm(bmi ~ arm, weights = ps(arm ~ age, estimand = ATX))":  "column 50: estimand is ATE, ATT, ATC or ATO, and not ATX",
-		"lm(bmi ~ arm, weights = ps(arm ~ age, trim = '99 %'))":   "column 46: trim is a number from 1",
+		"lm(bmi ~ arm, weights = ps(arm ~ age, estimand = ATX))":  "column 50: estimand must be ATE, ATT, ATC or ATO, got ATX",
+		"lm(bmi ~ arm, weights = ps(arm ~ age, trim = '99 %'))":   "column 46: trim must be a number from 1",
 		"lm(bmi ~ age, robust = TRUE, robust = FALSE)":            "column 30: robust is said twice",
 		"lm(bmi ~ arm, weights = ps(arm ~ age, stabilised = no))": "column 39: stabilised does not belong here",
 	} {

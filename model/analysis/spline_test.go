@@ -33,10 +33,10 @@ func TestSplinesOfFewValues(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"lm(bmi ~ ns(sex, 3))":                                             "column 10: sex is a category",
-		"lm(bmi ~ ns(age, 3) + ns(age, 2))":                                "column 23: ns(age) is there twice",
+		"lm(bmi ~ ns(age, 3) + ns(age, 2))":                                "column 23: ns(age) appears twice",
 		"lm(bmi ~ ns(age, knots = c(20, 50), Boundary.knots = c(30, 80)))": "column 10: the knots must be different",
 		"lm(bmi ~ ns(age, dg = 3))":                                        "column 21: (dg = 3) does not belong here",
-		"lm(bmi ~ ns(age, Boundary.knots = 30))":                           "column 10: Boundary.knots are two numbers",
+		"lm(bmi ~ ns(age, Boundary.knots = 30))":                           "column 10: Boundary.knots must be two numbers",
 		"nnet(died ~ ns(age, 3))":                                          "column 13: nnet does not take ns(x, df): say where",
 	} {
 		if _, err := Ask(text, Context{Dictionary: dictionary}); err == nil || !strings.HasPrefix(err.Error(), want) {
@@ -50,7 +50,7 @@ func TestHugeOptionsAreRefusedAtOnce(t *testing.T) {
 	for _, text := range []string{"lm(bmi ~ ns(age, df = 3000000000000))", "lm(bmi ~ ns(age, 3000000000000))",
 		"nnet(died ~ age, hidden = 3000000000000)", "pool(with(mice(m = 3000000000000), lm(bmi ~ age)))"} {
 		_, err := Ask(text, Context{Dictionary: ward})
-		if want := "and not 3"; err == nil || !strings.Contains(err.Error(), want) {
+		if want := "got 3"; err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want an error with %q", text, err, want)
 		}
 	}

@@ -36,7 +36,7 @@ func (b *Baseline) check(scale Scale) error {
 	case len(b.Hazards) != len(b.Times) || !slices.IsSorted(b.Hazards) || b.Hazards[0] < 0:
 		return errors.New("it needs a cumulative hazard for each time, which never falls and is not negative")
 	case b.Ceiling != 0 && b.Ceiling < b.Hazards[len(b.Hazards)-1]:
-		return errors.New("its ceiling is below its last cumulative hazard")
+		return errors.New("its upper bound is below its last cumulative hazard")
 	}
 	return nil
 }

@@ -97,7 +97,7 @@ func Read(data []byte) (*Model, error) {
 		err = m.check()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("no model that this program can use: %w", err)
+		return nil, fmt.Errorf("not a model that this program can use: %w", err)
 	}
 	m.Describe()
 	return m, nil
@@ -160,7 +160,7 @@ func (m *Model) checkFactor(f Factor) error {
 	case v.Levels != nil && !slices.Contains(v.Levels, f.Level):
 		return unknown("level of "+v.Name, f.Level, v.Levels)
 	case v.Levels == nil && f.Level != "" || v.Levels != nil && f.Function != "":
-		return fmt.Errorf("%s is no category and has a level, or is one and has a function", v.Name)
+		return fmt.Errorf("%s: only a category can have a level, and only a number can have a function", v.Name)
 	case (f.Function == "ns") != (f.Spline != nil):
 		return fmt.Errorf("%s: the function ns needs a spline, and no other function may have one", v.Name)
 	case f.Spline != nil:

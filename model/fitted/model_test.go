@@ -83,7 +83,7 @@ func TestBadModels(t *testing.T) {
 		{`"level": "male"`, `"level": "mail"`, `unknown level of sex "mail"; did you mean "male"?`},
 		{`"function": "log"`, `"function": "lg"`, `unknown function "lg"`},
 		{`"range": [18, 110]`, `"range": [18]`, `variable "age": range: write two values`},
-		{`"name": "crp", "range"`, `"name": "age", "range"`, `variable "age": it is there twice`},
+		{`"name": "crp", "range"`, `"name": "age", "range"`, `variable "age": it appears twice`},
 		{`(age >= 20)`, `(age >= 20`, `population: column`},
 		{`"coefficients"`, `"network": {"activation": "tanh"}, "coefficients"`, "coefficients or a network"},
 		{`[0.1, 500]}]}}`, `[0.1, 500]}]}} {}`, "more text after the end"},

@@ -75,7 +75,7 @@ func (x *expansion) terms(e Expr) (all []Term, err error) {
 	}
 
 	if err == nil && len(all)+len(x.inner) > maxTerms {
-		err = e.Errorf("this adds up more than %d things when its brackets are written out: make it simpler", maxTerms)
+		err = e.Errorf("the expression expands to more than %d terms: make it simpler", maxTerms)
 	}
 	return all, err
 }
@@ -189,7 +189,7 @@ func (e Expr) Clauses(yes bool) (all []Expr, err error) {
 	}
 
 	if len(all) == 0 || len(all) > maxTerms {
-		return nil, e.Errorf("this joins more than %d conditions when its brackets are written out: make it simpler", maxTerms)
+		return nil, e.Errorf("the expression expands to more than %d conditions: make it simpler", maxTerms)
 	}
 	return all, nil
 }

@@ -67,7 +67,7 @@ func (e Expr) Evaluate(rows int, columns map[string]Column) (Column, error) {
 func (e Expr) Condition(rows int, columns map[string]Column) ([]float64, error) {
 	c, err := e.Evaluate(rows, columns)
 	if err == nil && !slices.Equal(c.Levels, Truth) {
-		err = e.Errorf("%s is no condition, such as age >= 18", e)
+		err = e.Errorf("%s is not a condition such as age >= 18", e)
 	}
 	return c.Values, err
 }
@@ -85,7 +85,7 @@ func (e Expr) number(rows int, columns map[string]Column) ([]float64, error) {
 	}
 	c, err := e.Evaluate(rows, columns)
 	if err == nil && c.Levels != nil && !slices.Equal(c.Levels, Truth) {
-		err = e.Errorf("%s is a category, and no number", e)
+		err = e.Errorf("%s is a category, not a number", e)
 	}
 	return c.Values, err
 }
@@ -217,7 +217,7 @@ func (e Expr) compare(rows int, columns map[string]Column) (Column, error) {
 		other = slices.Repeat([]float64{float64(level)}, rows)
 	// The message shows the first level as an example. The appended "" serves a column without any.
 	case c.Levels != nil:
-		err = right.Errorf("a category is compared with a text, as in %s == '%s'", left, append(c.Levels, "")[0])
+		err = right.Errorf("a category must be compared with a quoted level, as in %s == '%s'", left, append(c.Levels, "")[0])
 	case right.Kind == Text:
 		day, ok := right.day()
 		if !ok {

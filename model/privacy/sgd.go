@@ -81,16 +81,16 @@ func Calibrate(s Settings) (*SGD, error) {
 func (s Settings) check() error {
 	switch {
 	case !(s.Epsilon > 0 && s.Epsilon <= 100 && s.Delta > 0 && s.Delta < 1):
-		return fmt.Errorf("privacy: epsilon = %v and delta = %v: the first is above 0 and at most 100, the second between 0 and 1",
+		return fmt.Errorf("privacy: epsilon must be in (0, 100] and delta in (0, 1), got epsilon = %v and delta = %v",
 			s.Epsilon, s.Delta)
 	case !(s.Sampling >= 1e-6 && s.Sampling <= 1):
-		return fmt.Errorf("sampling %v: the probability that a patient is in a batch, from 1e-6 to 1", s.Sampling)
+		return fmt.Errorf("sampling %v: the probability that a patient is in a batch must be from 1e-6 to 1", s.Sampling)
 	case !(s.Clip >= 1e-6 && s.Clip <= 1e6):
 		return fmt.Errorf("clip %v: the bound on the norm of a patient's gradient must be from 1e-6 to 1e6", s.Clip)
 	case s.Rounds < 1:
-		return fmt.Errorf("privacy: %d rounds: a training has at least one", s.Rounds)
+		return fmt.Errorf("privacy: a training needs at least one round, got %d", s.Rounds)
 	case !(s.Setup > 0 && s.Setup < 1):
-		return fmt.Errorf("privacy: a share of %v for the setup: it is between 0 and 1", s.Setup)
+		return fmt.Errorf("privacy: the setup's share of the budget must be between 0 and 1, got %v", s.Setup)
 	case s.Noises < 1:
 		return errors.New("privacy: no hospital's noise is sure to be in every sum: raise smallest_set, or lower colluders")
 	}

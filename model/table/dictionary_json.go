@@ -118,7 +118,7 @@ func (d *Dictionary) UnmarshalJSON(data []byte) error {
 
 	seen := map[string]bool{}
 	for i, v := range in.Variables {
-		err := errors.New("it is there twice")
+		err := errors.New("it appears twice")
 		if !seen[v.Name] {
 			seen[v.Name] = true
 			err = d.addVariable(v.Name, v.variableFile)

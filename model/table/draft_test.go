@@ -79,7 +79,7 @@ func TestGuessKeepsValues(t *testing.T) {
 			"range = [2100-01-01, 2219-01-01] }", "is missing"},
 		"no end": {cycle("2024-01-05", "2999-12-31"), `missing = ["2999-12-31"]`, "decide"},
 		"beyond a limit": {func(i int) string { return []string{fmt.Sprint(30 + i), ">90"}[i%2] },
-			`">90" in 30 rows is no number, but beyond a limit of measurement: choose a number in table.toml, such as the limit: ` +
+			`">90" in 30 rows is not a number, but beyond a limit of measurement: choose a number in table.toml, such as the limit: ` +
 				`recode.x = { ">90" = 90 }`, "…"},
 		"sorted by it":       {func(i int) string { return fmt.Sprint(5 + i*i) }, "range = [0, 4000]", "identifier"},
 		"alive and dead":     {cycle("Deceased", "Living"), `levels = ["Living", "Deceased"] }`, "decide"},

@@ -273,7 +273,7 @@ func (d *drafter) askLevels(v *Variable) {
 	}
 	if perhaps != nil {
 		d.kept[v.Name] = perhaps
-		d.questions[v.Name] = fmt.Sprintf("does %s mean missing? Then it is no level, but missing = %s", words.And(tomlTexts(perhaps)),
+		d.questions[v.Name] = fmt.Sprintf("does %s mean missing? If so, remove it from the levels and write missing = %s", words.And(tomlTexts(perhaps)),
 			tomlList(perhaps))
 	}
 	if v.Missing != nil {

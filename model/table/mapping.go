@@ -171,7 +171,8 @@ func ParseMapping(text []byte) (*Mapping, error) {
 	for _, key := range keysInOrder(text) {
 		if len(key) > 2 && (key[0] == "column" || key[0] == "recode") && (key[1] == "column" || key[1] == "recode") {
 			return nil, atLine(text,
-				fmt.Errorf("it stands below [%s]: write it above all [ ] lines, or below [%s] without %s", key[0], key[1], key[1]+"."),
+				fmt.Errorf("it is inside the section [%s]: move it above the first section, or into "+
+					"[%s] without %s", key[0], key[1], key[1]+"."),
 				key...)
 		}
 	}

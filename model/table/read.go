@@ -166,7 +166,7 @@ func (o *loader) bind() {
 		if o.report.suggested += len(known); o.report.suggested > maxComparisons {
 			known = nil
 		}
-		o.report.note(name, "in table.toml is no variable of this dictionary"+didYouMean(name, known))
+		o.report.note(name, "in table.toml is not a variable of this dictionary"+didYouMean(name, known))
 	}
 }
 
@@ -331,7 +331,7 @@ func (o *loader) selectPopulations(t *Table) {
 		}
 		c, err := evaluate(p.Condition, t.Rows, columns)
 		if err == nil && !slices.Equal(c.Levels, formula.Truth) {
-			err = fmt.Errorf("%s is no condition, such as age >= 18", p.Condition)
+			err = fmt.Errorf("%s is not a condition such as age >= 18", p.Condition)
 		}
 		if err != nil {
 			o.report.decide(p.Name, fmt.Sprintf("population %s of the dictionary: %v", p.Name, err))

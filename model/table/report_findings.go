@@ -50,12 +50,12 @@ func (r *Report) ambiguousOrder(in *input, rows int) {
 }
 
 func (r *Report) wrongRecode(t *target, in *input, from, to string) {
-	wanted := "no number"
+	wanted := "not a number"
 	switch {
 	case in.kind == dates:
-		wanted = "no date such as 2026-05-31"
+		wanted = "not a date such as 2026-05-31"
 	case t.variable != nil && t.variable.Levels != nil:
-		wanted = "no level; write one of " + strings.Join(t.variable.Levels, ", ") + ", or \"\" for missing"
+		wanted = "not a level; write one of " + strings.Join(t.variable.Levels, ", ") + ", or \"\" for missing"
 	}
 	r.decide(t.name, fmt.Sprintf("recode.%s in table.toml: %q becomes %q, which is %s", t.name, from, to, wanted))
 }
@@ -163,9 +163,9 @@ func (r *Report) listInvalid(t *target, m *invalidCells, what string) (Finding, 
 		shown = append(shown, text)
 	}
 
-	f.Message = words.And(shown) + " are no " + what + "s"
+	f.Message = words.And(shown) + " are not " + what + "s"
 	if len(m.texts) == 1 {
-		f.Message = words.And(shown) + " is no " + what
+		f.Message = words.And(shown) + " is not a " + what
 	}
 	f.unnamed = hidden.rows
 	return f, texts

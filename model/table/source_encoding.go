@@ -37,8 +37,8 @@ func decode(data []byte, encoding string) ([]byte, string, error) {
 		}
 	}
 	if err != nil {
-		return nil, "", fmt.Errorf("encoding = %q is not known; there are utf-8, utf-16le, utf-16be, windows-1252, iso-8859-2, "+
-			"macintosh and others", encoding)
+		return nil, "", fmt.Errorf("encoding = %q is not known; expected a name such as utf-8, utf-16le, utf-16be, windows-1252, "+
+			"iso-8859-2 or macintosh", encoding)
 	}
 
 	text, err := known.NewDecoder().Bytes(data)
@@ -108,5 +108,5 @@ func withNulls(data []byte) (string, error) {
 	case 100*(nulls[0]+nulls[1]) < len(start) && utf8.Valid(data):
 		return "utf-8", nil
 	}
-	return "", errors.New("it is no text: export the table as CSV, or as an Excel workbook (.xlsx)")
+	return "", errors.New("it is not a text file: export the table as CSV, or as an Excel workbook (.xlsx)")
 }

@@ -50,7 +50,7 @@ func TestTableWithoutDictionary(t *testing.T) {
 		"pH":                      {rows("x;y", "7.380;1", "7.412;2", "7.295;3"), "7.38 7.412 7.295", `decimal = "."`},
 		"thousands":               {rows("x;y", "7.800;1", "12.300;2", "950;3"), "7800 12300 950", `decimal = ","`},
 		"a cell of Excel":         {rows("x,y", "1.5,1", "2.5,2", "3.5,3", "4.5,4") + "#DIV/0!,1\n", "1.5 2.5 3.5", ""},
-		"older than 89":           {rows("x,y", "61,1", "72,1", "83,1", "54,1") + "> 89,1\n", "61 72 83", "is no number"},
+		"older than 89":           {rows("x,y", "61,1", "72,1", "83,1", "54,1") + "> 89,1\n", "61 72 83", "is not a number"},
 		"a row of units":          {"x,y\nyears,\n" + rows("", "61,a", "72,b", "83,a")[1:], "61 72 83", "line 2 is left out"},
 		"a row of dashes": {"x|y\n---|---\n" + rows("", "61|a", "72|b", "83|a")[1:] + "(18 rows)\n", "61 72 83",
 			"line 2 is left out"},
@@ -232,7 +232,7 @@ func TestLimits(t *testing.T) {
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
 	require.NoError(t, os.Truncate(file, MostBytes+1)) // sparse
 	_, err := (&Mapping{File: file}).Load(t.Context())
-	if want := "1 GB are the limit"; err == nil || !strings.Contains(err.Error(), want) {
+	if want := "over the limit of 1 GB"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want an error with %q", err, want)
 	}
 }

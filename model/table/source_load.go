@@ -78,7 +78,7 @@ func (m *Mapping) run(ctx context.Context) ([]byte, error) {
 		return nil, fmt.Errorf("%s was stopped: %w", m.Source(), err)
 	}
 	if err := cmd.Wait(); err != nil {
-		return nil, fmt.Errorf("%s failed, and nothing of what it wrote is used: %w", m.Source(), err)
+		return nil, fmt.Errorf("%s failed, and its output was discarded: %w", m.Source(), err)
 	}
 	return data, nil
 }
@@ -86,7 +86,7 @@ func (m *Mapping) run(ctx context.Context) ([]byte, error) {
 // errTooLarge is the error for a table beyond MostBytes. bytes is its size, or 0 if that is unknown.
 func errTooLarge(bytes int64) error {
 	if bytes > 0 {
-		return fmt.Errorf("it has %.1f GB, and %d GB are the limit: export only the rows and columns of the study", float64(bytes)/1e9,
+		return fmt.Errorf("it has %.1f GB, over the limit of %d GB: export only the rows and columns of the study", float64(bytes)/1e9,
 			MostBytes>>30)
 	}
 	return fmt.Errorf("it has more than %d GB, which is the limit: export only the rows and columns of the study", MostBytes>>30)

@@ -114,7 +114,7 @@ func refuseMarkup(text []byte, m *Mapping) error {
 	start := bytes.ToLower(bytes.TrimLeft(text[:min(len(text), 1000)], " \t\r\n"))
 	for _, tag := range []string{"<!doctype", "<html", "<head", "<table", "<meta", "<style", "<body", "<div"} {
 		if bytes.HasPrefix(start, []byte(tag)) {
-			return errors.New("it is a web page (HTML), as which some systems export tables for Excel: open it in Excel or " +
+			return errors.New("it is a web page (HTML), which some systems produce as an export for Excel: open it in Excel or " +
 				"LibreOffice, and save it as an Excel workbook (.xlsx) or as CSV")
 		}
 	}
@@ -168,7 +168,7 @@ func ungzip(data []byte) ([]byte, error) {
 		return nil, errors.New("it is compressed by gzip, and damaged or incomplete: copy it again")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("unpacked by gzip, %w", err)
+		return nil, fmt.Errorf("after decompression with gzip, %w", err)
 	}
 	return data, nil
 }

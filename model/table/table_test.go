@@ -34,11 +34,11 @@ func TestFindings(t *testing.T) {
 		want       string
 	}{
 		"levels": {category, "", many("x", "w", 902) + many("", "m", 874),
-			`decide   x  "w" in 902 rows and "m" in 874 are no levels: recode.x = { w = "female", m = "male" }`},
+			`decide   x  "w" in 902 rows and "m" in 874 are not levels: recode.x = { w = "female", m = "male" }`},
 		"a rare text": {category, "", many("x", "male", 9) + "\nMeier",
-			"decide   x  a text in 1 row is no level (line 11): data check --show prints the texts that fewer than 5 patients share"},
+			"decide   x  a text in 1 row is not a level (line 11): data check --show prints the texts that fewer than 5 patients share"},
 		"words for missing": {number, "", "x\n1\nN/A\nn.d.\nnan\n-\n2",
-			`"N/A" in 1 row (line 3), "n.d." in 1 (line 4), "nan" in 1 (line 5) and "-" in 1 (line 6) are no numbers: missing = ["N/A", ` +
+			`"N/A" in 1 row (line 3), "n.d." in 1 (line 4), "nan" in 1 (line 5) and "-" in 1 (line 6) are not numbers: missing = ["N/A", ` +
 				`"n.d.", ` +
 				`"nan", "-"]`},
 		"another unit": {"x = { label = 'HbA1c', unit = '%', range = [3, 20] }", "", "x\n52\n61\n7\n70",
@@ -65,18 +65,18 @@ func TestFindings(t *testing.T) {
 			"does the day or the month come first?: dates = \"dd/mm/yyyy\""},
 		"a mapped typo": {number, "column.x = 'Atler'", "Alter\n1",
 			`decide   x  column.x = "Atler": the table has no such column; did you mean Alter?`},
-		"a strange name": {number, "column.y = 'x'", "x\n1", "noted    y  in table.toml is no variable of this dictionary"},
+		"a strange name": {number, "column.y = 'x'", "x\n1", "noted    y  in table.toml is not a variable of this dictionary"},
 		"a bad recoding": {category, "recode.x = { w = 'femal' }", "x\nw",
-			`"w" becomes "femal", which is no level; write one of female, male, or "" for missing`},
+			`"w" becomes "femal", which is not a level; write one of female, male, or "" for missing`},
 		"a bad recoding of a date": {"x = { range = [2020-01-01, 2030-01-01] }", "recode.x = { open = '31.12.2026' }", "x\nopen\n2026-01-02",
-			`"open" becomes "31.12.2026", which is no date such as 2026-05-31`},
+			`"open" becomes "31.12.2026", which is not a date such as 2026-05-31`},
 		"an unclear mark": {"x = { range = [0, 2000] }", "", "x;y\n1,234;1",
 			`noted    x  has a comma or point before three digits in 1 row, and is read as with decimal = ","`},
 		"a doubtful code": {"x = { range = [0, 200], missing = [99] }", "column.x = 'y*1'", "y\n99\n5",
 			`noted    x  1 row of column "y" hold a number that means missing in the dictionary`},
 		"nothing comes": {number, "column.x = '1/y'", "y\n0\n5",
 			"noted    x  cannot be computed, such as a division by 0, in 1 row: missing there (line 2)"},
-		"two marks": {number, "", "x;y\n1,5;1\n2,5;2\n3.5;3", "decide   x  a text in 1 row is no number (line 4)"},
+		"two marks": {number, "", "x;y\n1,5;1\n2,5;2\n3.5;3", "decide   x  a text in 1 row is not a number (line 4)"},
 		"damage":    {category, "encoding = 'utf-8'", "x,y\nmale,M\xfcller", "1 characters could not be read and are �"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -92,24 +92,24 @@ func TestFindings(t *testing.T) {
 // TestDictionary checks that mistakes are found before there is any table, and name their line.
 func TestDictionary(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                                            "no variable: write [variable]",
+		"":                                            "the dictionary has no variable: add a section [variable]",
 		"x = { range = [0, 1], steps = 1 }":           `line 2: unknown key "variable.x.steps"; did you mean "variable.x.step"?`,
-		"x = {}":                                      "line 2: x: write range = [least, most]",
+		"x = {}":                                      "line 2: x: write range = [min, max]",
 		"\nx = { range = [1, 0] }":                    "line 3: x: range: the first value must be smaller",
 		"x = { range = [0, 2024-01-01] }":             "line 2: x: range: one end is a date and the other a number",
-		"x = { range = [0, 1], levels = ['a'] }":      "line 2: x: it has a range, as a number, and levels",
+		"x = { range = [0, 1], levels = ['a'] }":      "line 2: x: it has both a range, which is for numbers, and levels",
 		"x = { range = [0, 1], codes = [1] }":         "line 2: x: codes belong to levels",
 		"x = { range = [0, 1], step = 2 }":            "line 2: x: step: it must be positive",
 		"x = { levels = ['a'] }":                      "line 2: x: levels: a category needs at least two levels",
 		"x = { levels = ['1', '1.0'] }":               "line 2: x: levels: a level is empty or listed twice",
 		"x = { levels = ['a', 'b'], codes = [1] }":    "line 2: x: codes: there are 1 for 2 levels",
 		"x = { levels = ['0', '1'], codes = [1, 0] }": `line 2: x: codes: "0" is a level, and the code of another one`,
-		"'x y' = { range = [0, 1] }":                  "line 2: x y: the name of a variable is letters",
+		"'x y' = { range = [0, 1] }":                  "line 2: x y: the name of a variable must begin with a letter",
 		"x = { range = [0, 1], value = 'x/2' }":       "line 2: x: value: it is computed from itself",
-		"x = { range = [0, 1], value = 'y/2' }\ny = { range = [0, 1] }": "line 2: x: value: y stands further below: move it up",
+		"x = { range = [0, 1], value = 'y/2' }\ny = { range = [0, 1] }": "line 2: x: value: y is defined further below: move it up",
 		"x = { range = [0, 1], value = 'sqr(y)' " +
 			"}": `line 2: x: value: column 1: unknown function "sqr"; did you mean "sqrt"?`,
-		"x = { range = [0, 1] }\n[population]\nold = 'x + 1'":              "line 4: old: column 3: (x + 1) is no condition",
+		"x = { range = [0, 1] }\n[population]\nold = 'x + 1'":              "line 4: old: column 3: (x + 1) is not a condition",
 		"x = { levels = ['a', 'b'] }\n[population]\nold = \"x == 'c'\"":    `line 4: old: column 6: unknown level "c"`,
 		"x = { levels = ['a', 'b'] }\n[population]\nold = \"y == 'c'\"":    "",
 		"x = { range = [0, 1] }\n[population]\nold = \"y > '2024-01-01'\"": "",
@@ -147,7 +147,7 @@ func TestUnreadable(t *testing.T) {
 		"no names":         {"", "63,1,145\n67,0,160", "line 1 holds values where the columns' names are expected: write columns = "},
 		"no names, texts":  {"", "Meier,w,ja\nHuber,w,nein\nKunz,m,ja", "line 1 holds values"},
 		"names for others": {"columns = ['x']", "1,2", "line 1 has 2 columns, and columns in table.toml has 1 names"},
-		"no text":          {"", "\x01\x00\x00\x00\x07\x00\x00\x03", "it is no text"},
+		"not a text file":  {"", "\x01\x00\x00\x00\x07\x00\x00\x03", "it is not a text file"},
 		"damaged UTF-8":    {"", "x,name\n1,Jörg Müller\n2,M\xfcller", "line 3: most of the file is UTF-8, but this line is not"},
 		"an encoding":      {"encoding = 'latin'", "x", "encoding = \"latin\" is not known"},
 	} {
@@ -226,7 +226,7 @@ func TestDescribeAll(t *testing.T) {
 		if err != nil || report.Err() != nil {
 			t.Error(err, report.Err())
 		}
-		if m.File == "0.csv" && !strings.Contains(report.Text(false), "noted    arm  a text in 1 row is no level") {
+		if m.File == "0.csv" && !strings.Contains(report.Text(false), "noted    arm  a text in 1 row is not a level") {
 			t.Error(report.Text(false))
 		}
 	}

@@ -41,7 +41,7 @@ func TestTheFortyFirstStudyIsRefused(t *testing.T) {
 		bytes.Replace(data, []byte("0.03"), []byte("0.00"), 1)} {
 		require.NoError(t, os.WriteFile(file, cut, 0o600))
 		if err := Pay(home, study(41)); err == nil || errors.As(err, &spent) ||
-			!strings.Contains(err.Error(), "put record.jsonl back from a copy") {
+			!strings.Contains(err.Error(), "restore record.jsonl from a backup") {
 			t.Errorf("with a changed record: %v", err)
 		}
 	}

@@ -83,8 +83,8 @@ func readCharges(home string) (charges []privacy.Charge, err error) {
 		}
 	}
 	if verdict.Why != "" {
-		return nil, fmt.Errorf("the record of this home does not say any more what studies have cost its patients: %s. Stop the node, and "+
-			"put %s back from a copy", verdict.Why, record.File)
+		return nil, fmt.Errorf("the record of this home no longer shows how much privacy budget studies have spent: %s. Stop the "+
+			"node, and restore %s from a backup", verdict.Why, record.File)
 	}
 
 	for _, e := range all {

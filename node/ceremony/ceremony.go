@@ -61,7 +61,7 @@ func Open(home string, id *identity.Identity, r *roster.Roster, bits int, insecu
 
 	t := r.Thresholds()
 	if t.Parties == 2 {
-		return nil, errors.New("two hospitals open no sums, and have no use for a key that decrypts them")
+		return nil, errors.New("a federation of two hospitals reveals no sums, so it has no use for a Paillier key")
 	}
 	if err := scheme.CheckHolders(t, scheme.Holders(t), scheme.HolderThreshold(t)); err != nil {
 		return nil, err
@@ -209,7 +209,7 @@ func (c *Ceremony) verify(party int, key *paillier.ThresholdKey, transcript, end
 		return err
 	}
 	if !identity.Verify(next.Members[party-1].PublicKey(), transcriptDomain, transcriptMessage(next, transcript), record) {
-		return errors.New("its signature of what was said does not verify")
+		return errors.New("its signature of the transcript does not verify")
 	}
 	return nil
 }

@@ -197,7 +197,7 @@ func (i *Item) readMessage(r *bufio.Reader) error {
 // CheckName validates the name of a computation.
 func CheckName(name string) error {
 	if name == "" || len(name) > MaxName || !utf8.ValidString(name) {
-		return fmt.Errorf("computation %q: a name is 1 to %d bytes of UTF-8", name, MaxName)
+		return fmt.Errorf("computation %q: a name must be 1 to %d bytes of UTF-8", name, MaxName)
 	}
 	return nil
 }

@@ -43,7 +43,7 @@ func (id *Identity) Decrypt(purpose string, sealed []byte) ([]byte, error) {
 	return data, nil
 }
 
-var errNotSealed = errors.New("it is damaged, or of a home with another identity.key")
+var errNotSealed = errors.New("it is damaged, or belongs to a home with another identity.key")
 
 func (id *Identity) atRest() (cipher.AEAD, error) {
 	key, err := hkdf.Key(sha256.New, id.private.Seed(), nil, atRestDomain, 32)

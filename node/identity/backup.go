@@ -41,7 +41,7 @@ func UnsealShare(data []byte, key *paillier.ThresholdKey, identities ...age.Iden
 			"wrote", len(data), maxBackup)
 	}
 	if !bytes.HasPrefix(bytes.TrimSpace(data), []byte(armor.Header)) {
-		return nil, errors.New("it is no backup of a share: those begin with " + armor.Header)
+		return nil, errors.New("it is not the backup of a share, which begins with " + armor.Header)
 	}
 
 	r, err := age.Decrypt(armor.NewReader(bytes.NewReader(data)), identities...)

@@ -84,7 +84,7 @@ func Load(home string) (*Identity, error) {
 	}
 	private, ok := key.(ed25519.PrivateKey)
 	if !ok {
-		return nil, fmt.Errorf("%s holds a key of another kind than Ed25519", file)
+		return nil, fmt.Errorf("%s holds a key that is not an Ed25519 key", file)
 	}
 	return &Identity{private}, nil
 }

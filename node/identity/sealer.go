@@ -64,7 +64,7 @@ func (Sealer) Seal(public, info []byte) (encapsulation, key []byte, err error) {
 func (s Sealer) Open(private, encapsulation, info []byte) ([]byte, error) {
 	own, err := s.read(private)
 	if err != nil {
-		return nil, fmt.Errorf("read one's own key: %w", err)
+		return nil, fmt.Errorf("read this hospital's own key: %w", err)
 	}
 	recipient, err := hpke.NewRecipient(encapsulation, own, hpke.HKDFSHA256(), hpke.ExportOnly(), info)
 	if err != nil {

@@ -78,8 +78,8 @@ func (s *State) Invite(names []string) ([]*Invitation, error) {
 		return nil, err
 	}
 	if len(s.card.Addresses) == 0 {
-		return nil, errors.New("the others have to reach the hospital that invites them, and this one has no address: let one invite " +
-			"that has, or write `addresses` into config.toml")
+		return nil, errors.New("a hospital that invites others must be reachable, and this one has no address: ask a member with an " +
+			"address to invite them, or write `addresses` into config.toml")
 	}
 
 	var list []*Invitation
@@ -89,7 +89,7 @@ func (s *State) Invite(names []string) ([]*Invitation, error) {
 		}
 		if name == s.Name || s.isMember(name) ||
 			slices.ContainsFunc(list, func(i *Invitation) bool { return i.Name == name }) {
-			return nil, fmt.Errorf("%s is there already: each hospital has a name of its own", name)
+			return nil, fmt.Errorf("%s is already a member, or is named twice: each hospital needs a name of its own", name)
 		}
 		i, err := New(s.Name, s.id.Public(), s.card.Addresses[0], name, time.Now().Add(Valid))
 		if err != nil {
@@ -111,14 +111,14 @@ func (s *State) Remove(name string) (member bool, err error) {
 	member = s.isMember(name)
 	switch {
 	case name == s.Name:
-		return false, errors.New("a hospital does not remove itself: ask another member to do so, or stop its node")
+		return false, errors.New("a hospital cannot remove itself: ask another member to do so, or stop its node")
 	case member:
 		s.withdraw(name) // drops the invitation by which the member came
 		if !slices.Contains(s.Removed, name) {
 			s.Removed = append(s.Removed, name)
 		}
 	case !s.withdraw(name):
-		return false, fmt.Errorf("nobody is called %s: it is neither a member nor invited by this hospital", name)
+		return false, fmt.Errorf("%s is neither a member nor invited by this hospital", name)
 	// An invitation was withdrawn during the founding, and those that remain must still be enough for the chosen thresholds.
 	case s.Current == nil:
 		if err := s.Faults.thresholds(1 + len(s.Invited)).ValidateFederation(); err != nil {
@@ -156,8 +156,7 @@ func (s *State) isMember(name string) bool {
 func (s *State) mayChange() error {
 	if s.Current == nil {
 		if s.Federation == "" {
-			return errors.New("this home belongs to no federation yet: `hospital-node found` begins one, and `join` takes part in " +
-				"another's")
+			return errors.New("this home belongs to no federation yet: `hospital-node found` creates one, and `join` accepts an invitation")
 		}
 		return nil
 	}

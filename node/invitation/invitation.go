@@ -74,8 +74,8 @@ func Decode(text string) (*Invitation, error) {
 	b, err := pasted.Decode(prefix, text)
 	switch {
 	case errors.Is(err, pasted.ErrNoPrefix) && anyVersion.MatchString(pasted.Normalise(text)):
-		return nil, errors.New("this invitation is of another version of the program: install the one that the hospital has that " +
-			"invites you")
+		return nil, errors.New("this invitation comes from another version of the program: install the version that the inviting " +
+			"hospital runs")
 	case errors.Is(err, pasted.ErrNoPrefix):
 		return nil, errors.New("this is not an invitation: it is one line that begins with hn1-")
 	case err != nil:
@@ -84,7 +84,7 @@ func Decode(text string) (*Invitation, error) {
 
 	i, err := parse(b)
 	if err == nil && i.String() != pasted.Encode(prefix, b) {
-		err = errors.New("it is not written as this program does")
+		err = errors.New("its encoding is not canonical")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("this is not an invitation: %w; ask for another one", err)

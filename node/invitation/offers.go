@@ -149,8 +149,8 @@ func (s *State) hearRosters(by string, texts []string) error {
 		case s.mayComeIntoForce(r):
 			s.Offers[by] = text
 		case s.Current == nil:
-			return fmt.Errorf("%s proposes a roster in which this hospital is another one, or at other addresses than in config.toml: "+
-				"ask for a new invitation", by)
+			return fmt.Errorf("%s proposes a roster in which this hospital has a different identity, or different addresses from "+
+				"those in config.toml: ask for a new invitation", by)
 		}
 	}
 	return nil

@@ -109,7 +109,7 @@ func Read(home, name string, addresses []string) (*State, error) {
 		return nil, err
 	}
 	if s.card, err = roster.NewCard(s.id, name, addresses); err != nil {
-		return nil, fmt.Errorf("%s: %w; a file that was cut off comes from your backup", filepath.Join(home, "config.toml"), err)
+		return nil, fmt.Errorf("%s: %w; if the file is truncated, restore it from your backup", filepath.Join(home, "config.toml"), err)
 	}
 
 	s.Voided = slices.DeleteFunc(s.Voided, func(v voided) bool { return time.Now().After(v.Until) })

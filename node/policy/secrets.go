@@ -28,7 +28,7 @@ func Secrets(home string) (disclosure.Secrets, error) {
 		err = durable.WriteFile(file, key, 0o600)
 	}
 	if err == nil && len(key) != 32 {
-		err = fmt.Errorf("%s is damaged: put it back from a copy", file)
+		err = fmt.Errorf("%s is damaged: restore it from a backup", file)
 	}
 	return disclosure.Secrets{Key: key}, err
 }

@@ -56,7 +56,7 @@ func (p *Proposal) Documents() ([]Document, error) {
 			return nil, fmt.Errorf("%q: its SHA-256 is malformed", d.Title)
 		}
 		if d.Size < 1 || d.Size > MaxDocument {
-			return nil, fmt.Errorf("%q has %s: a document has at most %s", d.Title, words.Bytes(d.Size), words.Bytes(MaxDocument))
+			return nil, fmt.Errorf("%q is %s, over the %s limit for documents", d.Title, words.Bytes(d.Size), words.Bytes(MaxDocument))
 		}
 	}
 	return list.Document, nil

@@ -18,7 +18,7 @@ func TestDocumentsOfAProposal(t *testing.T) {
 		{nil, "not that of the study"},
 		{[]Document{{"Other", 10, hash}}, "not that of the study"},
 		{[]Document{{"Vote", 10, "../x"}}, "SHA-256"},
-		{[]Document{{"Vote", MaxDocument + 1, hash}}, "at most 10.0 MB"},
+		{[]Document{{"Vote", MaxDocument + 1, hash}}, "over the 10.0 MB limit"},
 	} {
 		p := Proposal{Place: 1, Number: 1, Time: time.Unix(1e9, 0).UTC(), Files: map[string][]byte{StudyFile: []byte(text),
 			DocumentsFile: ListDocuments(c.documents)}}

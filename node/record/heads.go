@@ -75,9 +75,9 @@ func (h Head) Countersign(id Signer) Head {
 func (h Head) Check(record, witness ed25519.PublicKey) error {
 	switch {
 	case !h.Record.Equal(record):
-		return errors.New("the head of a record is not of the hospital that it should be of")
+		return errors.New("the head of a record belongs to a different hospital than expected")
 	case !bytes.Equal(h.Witness, witness):
-		return errors.New("the head of a record is not confirmed by the hospital that it should be confirmed by")
+		return errors.New("the head of a record is confirmed by a different hospital than expected")
 	}
 	return h.valid()
 }
@@ -92,7 +92,7 @@ func (h Head) valid() error {
 	case h.Witness == nil && h.Confirmation == nil:
 		return nil
 	case bytes.Equal(h.Witness, h.Record) || !identity.Verify(h.Witness, headDomain, h.signed(), h.Confirmation):
-		return errors.New("the head of a record is not signed by who confirms it")
+		return errors.New("the head of a record is not signed by the hospital that confirms it")
 	}
 	return nil
 }

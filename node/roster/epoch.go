@@ -76,7 +76,7 @@ func (r *Roster) link() error {
 			return fmt.Errorf("the roster of epoch %d: %w", i+1, err)
 		}
 		if len(old.Past) > 0 {
-			return fmt.Errorf("the roster of epoch %d has a past of its own", i+1)
+			return fmt.Errorf("the embedded roster of epoch %d must not embed its own predecessor", i+1)
 		}
 		old.Before = before
 		old.Past = r.Past[:i]
@@ -92,9 +92,9 @@ func (r *Roster) validateEpoch() error {
 	case r.Epoch == 1 && r.Previous == "" && before == nil && len(r.Consents) == 0:
 		return nil
 	case r.Epoch < 2 || before == nil:
-		return fmt.Errorf("epoch %d: the first epoch has number 1 and nothing before it, every later one the roster before", r.Epoch)
+		return fmt.Errorf("epoch %d: a roster must have a predecessor unless it is the first, which has epoch 1", r.Epoch)
 	case before.Epoch != r.Epoch-1 || before.Federation != r.Federation || before.Hash().String() != r.Previous:
-		return fmt.Errorf("epoch %d: the roster before is another one than it names", r.Epoch)
+		return fmt.Errorf("epoch %d: the embedded previous roster is not the one that this roster names", r.Epoch)
 	default:
 		return before.Validate()
 	}
@@ -123,7 +123,8 @@ func (r *Roster) Consent(home string, id *identity.Identity) error {
 			return err
 		}
 	case known != hash.String():
-		return fmt.Errorf("this hospital has consented to another successor of epoch %d, %s: an epoch has one", r.Before.Epoch, known)
+		return fmt.Errorf("this hospital has consented to another successor of epoch %d, %s, and an epoch can "+
+			"have only one", r.Before.Epoch, known)
 	}
 	r.consent(Signature{r.Before.Name(p), base64.StdEncoding.EncodeToString(id.Sign(consentDomain, hash[:]))})
 	return nil
@@ -145,7 +146,8 @@ func consentFile(home string, before *Roster) string {
 func Consented(home string, before *Roster) (string, error) {
 	data, err := durable.ReadFile(consentFile(home, before))
 	if data != nil && err == nil && len(data) != 2*len(protocol.Hash{}) {
-		err = fmt.Errorf("%s is damaged: restore it from your backup, or consent to no successor any more", consentFile(home, before))
+		err = fmt.Errorf("%s is damaged: restore it from your backup; until then this hospital cannot consent to "+
+			"a new roster", consentFile(home, before))
 	}
 	return string(data), err
 }

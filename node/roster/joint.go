@@ -31,7 +31,7 @@ func (r *Roster) validateJoint() error {
 	}
 	same := func(a, b Member) bool { return a.Name == b.Name && a.Key == b.Key && a.Role == b.Role }
 	if r.Paillier == "" || r.Before == nil || !slices.EqualFunc(r.Members, r.Before.Members, same) {
-		return errors.New("it says that its members made a key together. That takes a key, and an earlier epoch of the same members")
+		return errors.New("it claims that its members made a key together, but lacks the key or an earlier epoch with the same members")
 	}
 	return nil
 }
@@ -114,7 +114,7 @@ func (r *Roster) TookPart(home string) error {
 	consented, err := Consented(home, r.Before)
 	if err == nil && consented != r.Hash().String() {
 		err = errors.New("the roster says that its members made its Paillier key together, and this hospital took no part in that: " +
-			"run `hospital-node cluster keygen` with the others, which signs")
+			"run `hospital-node cluster keygen` with the others, which also signs the roster")
 	}
 	return err
 }

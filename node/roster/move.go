@@ -70,7 +70,7 @@ func (r *Roster) CheckMove(m *Move) (protocol.Party, error) {
 
 	signature, err := base64.StdEncoding.DecodeString(m.Signature)
 	if err != nil || !identity.Verify(member.PublicKey(), moveDomain, m.signed(), signature) {
-		return 0, fmt.Errorf("the address is said to be that of %s, which has not signed it", member.Name)
+		return 0, fmt.Errorf("the address is attributed to %s, which has not signed it", member.Name)
 	}
 
 	// The new addresses must pass the same checks as those on a card.

@@ -89,7 +89,8 @@ func (r *Roster) Validate() error {
 		return err
 	}
 	if k := r.Thresholds().Openings(); r.Threshold != k {
-		return fmt.Errorf("threshold %d: %d hospitals with %d liars and %d dropouts have threshold %d", r.Threshold, len(r.Members),
+		return fmt.Errorf("threshold %d is wrong: %d hospitals with %d liars and %d dropouts need "+
+			"threshold %d", r.Threshold, len(r.Members),
 			r.Liars, r.Dropouts, k)
 	}
 
@@ -141,7 +142,7 @@ func (r *Roster) PaillierKey() (*paillier.ThresholdKey, error) {
 // SetPaillierKey puts a key into a roster without signatures.
 func (r *Roster) SetPaillierKey(key *paillier.ThresholdKey) error {
 	if len(r.Signatures) > 0 {
-		return fmt.Errorf("the roster is signed already: a key is dealt before the members sign")
+		return fmt.Errorf("the roster is signed already: a key must be dealt before the members sign")
 	}
 	r.Paillier = base64.StdEncoding.EncodeToString(key.Encode())
 	r.InsecureTestKey = key.Bits() < paillier.MinBits
@@ -183,7 +184,7 @@ func (r *Roster) Sign(id *identity.Identity) error {
 // Merge adds the signatures of another copy of the same roster.
 func (r *Roster) Merge(other *Roster) error {
 	if r.Hash() != other.Hash() {
-		return fmt.Errorf("that is another roster (%s) than this one (%s): merge only copies of the same roster", other.Hash().Short(),
+		return fmt.Errorf("that roster (%s) differs from this one (%s): merge only copies of the same roster", other.Hash().Short(),
 			r.Hash().Short())
 	}
 	for _, s := range other.Signatures {

@@ -100,7 +100,7 @@ func TestBadRosters(t *testing.T) {
 	for text, want := range map[string]string{
 		"federation = \"x\"\nepocj = 1\n": `line 2: unknown key "epocj"; did you mean "epoch"?`,
 		"federation = 3\n":                "federation",
-		"federation = \"x\"\nepoch = 2\n": "first epoch",
+		"federation = \"x\"\nepoch = 2\n": "must have a predecessor",
 	} {
 		if _, err := Parse([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", text, err, want)

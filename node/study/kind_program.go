@@ -32,7 +32,7 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 		return fmt.Errorf("line %d: %w", max(1, strict.Line(string(text), key...)), err)
 	}
 	if s.Analysis != nil {
-		return at(errors.New("a study asks questions, or has a program that trains: make two studies"), "analysis")
+		return at(errors.New("a study can ask questions or train a program, but not both: make two studies"), "analysis")
 	}
 
 	// Of a task's keys, a program takes rounds, seed and, with a table, test_fraction. Clear those in a copy, and refuse any other.
@@ -45,9 +45,9 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 		return at(errors.New("test_fraction divides a table: name its dictionary, too"), "test_fraction")
 	}
 	if key := others.trainingOnlyKey(); key == "rate" || key == "local_steps" || key == "decay" {
-		return at(fmt.Errorf("%s of a program stands below [program]", key), key)
+		return at(fmt.Errorf("%s of a program belongs in the section [program]", key), key)
 	} else if key != "" {
-		return at(fmt.Errorf("%s is about training the model of a task, and here a program trains: its own settings stand below "+
+		return at(fmt.Errorf("%s applies to the model of a task, but this study trains a program, whose settings belong in "+
 			"[program.settings]", key), key)
 	}
 
@@ -62,13 +62,13 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 			SchemeShares), "scheme")
 	}
 	if !folderName.MatchString(s.Name) || len(s.Name) > 100 {
-		return at(fmt.Errorf("name %q: the model is kept under it, so it takes letters, digits, blanks, - and _", s.Name), "name")
+		return at(fmt.Errorf("name %q: it becomes a folder name, so it may contain only letters, digits, spaces, - and _", s.Name), "name")
 	}
 
 	file := s.External.File
 	if filepath.Ext(file) != ".toml" || file != filepath.Base(file) {
-		return at(fmt.Errorf("file %q: the program is a file beside the study, and ends in .toml; `hospital-node program check` "+
-			"writes it", file), "program", "file")
+		return at(fmt.Errorf("file %q: expected a .toml file beside the study; `hospital-node program "+
+			"check` writes it", file), "program", "file")
 	}
 	data, err := read(file)
 	if err != nil {
@@ -90,7 +90,7 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 			return err
 		}
 	case s.Population != "" || len(s.External.Variables) > 0:
-		return at(errors.New("population and variables are about a table: name its dictionary, too"), "program")
+		return at(errors.New("population and variables refer to a table: name its dictionary, too"), "program")
 	}
 	for _, name := range s.External.Variables {
 		if found.dictionary.Find(name) == nil {

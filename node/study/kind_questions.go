@@ -80,7 +80,7 @@ func (s *Study) findQuestions(text []byte, read func(name string) ([]byte, error
 	}
 	switch {
 	case s.Reveal != "" && s.Reveal != RevealCoefficients && s.Reveal != RevealAnswer:
-		return at(fmt.Errorf("reveal = %q: it is %q, %q, or left out", s.Reveal, RevealAnswer, RevealCoefficients), "reveal")
+		return at(fmt.Errorf("reveal = %q: it must be %q, %q, or left out", s.Reveal, RevealAnswer, RevealCoefficients), "reveal")
 	case s.Reveal != "" && s.Scheme != "" && s.Scheme != "auto" && s.Scheme != SchemeShares:
 		return at(fmt.Errorf("reveal = %q computes on shares, and scheme = %q on sums: leave one of them out", s.Reveal, s.Scheme),
 			"scheme")
@@ -90,20 +90,20 @@ func (s *Study) findQuestions(text []byte, read func(name string) ([]byte, error
 	}
 
 	if key := s.trainingOnlyKey(); key != "" {
-		return at(fmt.Errorf("%s is about training the model of a task, and this study asks questions: leave it out, or make two "+
-			"studies; a network has its settings in the question, as in nnet(…, rounds = 300)", key), key)
+		return at(fmt.Errorf("%s applies to the model of a task, but this study asks questions: leave it out, or make two studies; a "+
+			"network has its settings in the question, as in nnet(…, rounds = 300)", key), key)
 	}
 	switch {
 	case !folderName.MatchString(s.Name) || len(s.Name) > 100:
-		return at(fmt.Errorf("name %q: answers are kept under it, so it takes letters, digits, blanks, - and _, such as "+
-			"\"readmission-30d\"", s.Name), "name")
+		return at(fmt.Errorf("name %q: it becomes a folder name, so it may contain only letters, digits, spaces, - and _, such as "+
+			`"readmission-30d"`, s.Name), "name")
 	case len(s.Analysis) == 0:
 		return at(errors.New(`the study has no questions: write them below [analysis], such as "Table 1" = "table1(age + sex ~ arm)"`),
 			"analysis")
 	case s.Dictionary == "":
 		return at(errors.New(`questions need dictionary = "dictionary.toml", which says what the variables are`), "analysis")
 	case filepath.Ext(s.Dictionary) != ".toml" || s.Dictionary != filepath.Base(s.Dictionary):
-		return at(fmt.Errorf("dictionary %q: it is a file beside the study, and ends in .toml", s.Dictionary), "dictionary")
+		return at(fmt.Errorf("dictionary %q: expected a .toml file beside the study", s.Dictionary), "dictionary")
 	}
 
 	found := &asked{}
@@ -230,7 +230,7 @@ func (s *Study) restrictToCompleteCases(all analysis.Together, d *table.Dictiona
 		}
 	}
 	if names == nil {
-		return nil, errors.New(`complete: write true, or the variables that nobody may lack, such as ["nyha", "smoker"]`)
+		return nil, errors.New(`complete: write true, or the variables that must not be missing, such as ["nyha", "smoker"]`)
 	}
 	return all.Complete(names...), nil
 }
@@ -303,8 +303,8 @@ func (s *Study) checkThresholds(t protocol.Thresholds) error {
 		assumed = s.RoundThresholds(assumed)
 	}
 	if actual := s.RoundThresholds(t); assumed.Liars != actual.Liars || assumed.Dropouts != actual.Dropouts {
-		return fmt.Errorf("study %s counts on %d liars and %d dropouts, the roster on %d and %d: correct its [thresholds], or leave them "+
-			"out", s.Name, want.Liars, want.Dropouts, t.Liars, t.Dropouts)
+		return fmt.Errorf("study %s assumes %d liars and %d dropouts, but the roster tolerates %d and %d: correct its [thresholds], "+
+			"or leave them out", s.Name, want.Liars, want.Dropouts, t.Liars, t.Dropouts)
 	}
 	return nil
 }

@@ -53,14 +53,14 @@ func TestQuestions(t *testing.T) {
 
 func TestInvalidQuestionsAreRefused(t *testing.T) {
 	for _, c := range []struct{ old, new, want string }{
-		{"name = \"s 1\"\n", "", `line 1: name "": answers are kept under it`},
+		{"name = \"s 1\"\n", "", `line 1: name "": it becomes a folder name`},
 		{"s 1", "../s", `line 1: name "../s"`},
 		{"s 1", "..", `line 1: name ".."`},
 		{"dictionary = \"d.toml\"\n", "", "line 2: questions need dictionary ="},
-		{"d.toml", "../d.toml", `line 2: dictionary "../d.toml": it is a file beside the study`},
+		{"d.toml", "../d.toml", `line 2: dictionary "../d.toml": expected a .toml file beside the study`},
 		{"d.toml", "e.toml", "line 2: dictionary: no such file"},
-		{"[analysis]", "task = \"heart\"\n[analysis]", "line 3: task is about training the model of a task"},
-		{"[analysis]", "\nrounds = 3\n[analysis]", "line 4: rounds is about training the model of a task"},
+		{"[analysis]", "task = \"heart\"\n[analysis]", "line 3: task applies to the model of a task"},
+		{"[analysis]", "\nrounds = 3\n[analysis]", "line 4: rounds applies to the model of a task"},
 		{"[analysis]", "scheme = \"spdz\"\n[analysis]", "line 3: scheme spdz trains the model of a task on shared rows"},
 		{"[analysis]", "population = \"adlts\"\n[analysis]", `line 3: d.toml has no population "adlts"; did you mean "adults"?`},
 		{"table1(age", "table1(aeg", `line 4: "Table 1": column 8: unknown variable "aeg"; did you mean "age"?`},
@@ -85,10 +85,10 @@ func TestReveal(t *testing.T) {
 		t.Errorf("scheme %s, and %v", s.Scheme, s.Questions())
 	}
 	for _, c := range []struct{ text, want string }{
-		{"reveal = \"weights\"\n" + ask, "line 1: reveal = \"weights\": it is \"answer\", \"coefficients\", or left out"},
+		{"reveal = \"weights\"\n" + ask, "line 1: reveal = \"weights\": it must be \"answer\", \"coefficients\", or left out"},
 		{"reveal = \"coefficients\"\nscheme = \"masked\"\n" + ask, "line 2: reveal = \"coefficients\" computes on shares"},
 		{"reveal = \"coefficients\"\n" + ask + "N = \"nnet(sex ~ age)\"\n", "nnet has no answer with reveal = \"coefficients\""},
-		{"reveal = \"coefficients\"\ntask = \"heart\"\n", "is about the regressions of [analysis]"},
+		{"reveal = \"coefficients\"\ntask = \"heart\"\n", "applies to the regressions in [analysis]"},
 		{"scheme = \"spdz\"\n" + ask, "reveal = \"coefficients\" is for regressions"},
 	} {
 		if _, err := Parse([]byte(c.text), beside(dictionary)); err == nil || !strings.Contains(err.Error(), c.want) {

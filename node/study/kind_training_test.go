@@ -47,7 +47,7 @@ func TestKeysOfATraining(t *testing.T) {
 		"start = \"../other\"\n" + withProgram:                "a file beside this study",
 		"start = \"second.safetensors\"\n" + withProgram:      "no such file",
 		"best = \"loss\"\ntask = \"synthetic\"\n":             "need a learning curve",
-		"decay = 0.1\n" + withProgram:                         "stands below [program]",
+		"decay = 0.1\n" + withProgram:                         "belongs in the section [program]",
 		"task = \"synthetic\"\ndecay = 0.1\nl2 = 0.1\n":       "the same key",
 		"test_fraction = 0.2\n" + withProgram:                 "name its dictionary",
 	} {

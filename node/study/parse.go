@@ -147,17 +147,17 @@ func (s *Study) validate() error {
 	}
 
 	if s.Reveal != "" && !s.Asks() {
-		return fmt.Errorf("reveal = %q is about the regressions of [analysis]; what a model trained on shares reveals stands below "+
-			"[spdz]", s.Reveal)
+		return fmt.Errorf("reveal = %q applies to the regressions in [analysis]; for a model that is trained on shares, set "+
+			"reveal in [spdz]", s.Reveal)
 	}
 	if s.Packing > 0 && s.Scheme != protocol.SchemeShamir {
 		return fmt.Errorf("packing is for scheme shamir; the scheme is %s", s.Scheme)
 	}
 	if s.Shares != nil && s.Scheme != SchemeShares {
-		return fmt.Errorf("[spdz] is about scheme %s; the scheme is %s", SchemeShares, s.Scheme)
+		return fmt.Errorf("[spdz] applies only to scheme %s, but the scheme is %s", SchemeShares, s.Scheme)
 	}
 	if s.Sliced != nil && *s.Sliced && s.Scheme != protocol.SchemeMasked && !s.file.chooses {
-		return fmt.Errorf("sliced is about scheme %s; the scheme is %s", protocol.SchemeMasked, s.Scheme)
+		return fmt.Errorf("sliced applies only to scheme %s, but the scheme is %s", protocol.SchemeMasked, s.Scheme)
 	}
 	if f := *s.TestFraction; !(f >= 0 && f < 1) {
 		return fmt.Errorf("test_fraction %v: it must be at least 0 and below 1", f)

@@ -89,11 +89,11 @@ func (s *Study) checkMetadata() error {
 	}
 	for title, file := range s.Documents {
 		if strings.TrimSpace(title) == "" {
-			err = errors.Join(err, at(errors.New(`a document has a title, as in "Ethics vote" = "ethics-vote.pdf"`), "documents"))
+			err = errors.Join(err, at(errors.New(`a document needs a title, as in "Ethics vote" = "ethics-vote.pdf"`), "documents"))
 		}
 		err = errors.Join(err, at(CheckLine("a document's title", title), "documents"))
 		if !strings.EqualFold(filepath.Ext(file), ".pdf") || filepath.Base(file) != file || CheckLine("", file) != nil {
-			err = errors.Join(err, at(fmt.Errorf("%q: a document is a PDF file beside the study, such as ethics-vote.pdf", file),
+			err = errors.Join(err, at(fmt.Errorf("%q: a document must be a PDF file beside the study, such as ethics-vote.pdf", file),
 				"documents", title))
 		}
 	}

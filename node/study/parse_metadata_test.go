@@ -37,8 +37,8 @@ func TestMetadataIsValidated(t *testing.T) {
 		`title = "Readmission`: {"title = \"Read\\u202Emission", "line 2: title must be one printable line"},
 		`name = "Dr. Erika`:    {"name = \"Dr.\\u001b[31m Erika", "line 7: name must be one printable line"},
 		`"ethics-vote.pdf"`: {`"../ethics-vote.pdf"`,
-			`line 11: "../ethics-vote.pdf": a document is a PDF file beside the study`},
-		`"Ethics vote" = "ethics-vote.pdf`: {`"Ethics vote" = "page.html`, `"page.html": a document is a PDF file`},
+			`line 11: "../ethics-vote.pdf": a document must be a PDF file beside the study`},
+		`"Ethics vote" = "ethics-vote.pdf`: {`"Ethics vote" = "page.html`, `"page.html": a document must be a PDF file`},
 	} {
 		if _, err := Parse([]byte(strings.Replace(about, old, wrong[0], 1)),
 			beside(dictionary)); err == nil || !strings.Contains(err.Error(), wrong[1]) {

@@ -59,8 +59,8 @@ func (s *Study) checkTitles() error {
 // count for the other.
 func (s *Study) Propose(id protocol.Hash) error {
 	if !ProposedName.MatchString(s.Name) {
-		return fmt.Errorf("name %q: a study that is proposed has a name of up to 40 lower-case letters, digits and '-', such as "+
-			"readmission-30d", s.Name)
+		return fmt.Errorf("name %q: the name of a proposed study must consist of up to 40 lower-case letters, digits and '-', such "+
+			"as readmission-30d", s.Name)
 	}
 	s.hash = protocol.Digest("consilium/proposed study/1", id[:], s.hash[:])
 	return nil

@@ -112,8 +112,8 @@ func TestAQuorumThatDoesNotFitIsRefused(t *testing.T) {
 
 	for keys, want := range map[string]string{
 		"smallest_set = 3\n":            "from 4 to 5 in this federation with the safe quorum",
-		"thresholds = {dropouts = 0}\n": "counts on 0 liars and 0 dropouts",
-		"thresholds = {dropouts = 3}\n": "counts on 0 liars and 3 dropouts",
+		"thresholds = {dropouts = 0}\n": "assumes 0 liars and 0 dropouts",
+		"thresholds = {dropouts = 3}\n": "assumes 0 liars and 3 dropouts",
 		"thresholds = {dropouts = 1}\n": "<nil>",
 		"thresholds = {dropouts = 2}\n": "<nil>",
 	} {

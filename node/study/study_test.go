@@ -102,7 +102,7 @@ func TestBadStudies(t *testing.T) {
 	if _, err := s.Program(protocol.Thresholds{
 		Parties:  4,
 		Dropouts: 1,
-	}); err == nil || !strings.Contains(err.Error(), "the roster on 0 and 1") {
+	}); err == nil || !strings.Contains(err.Error(), "but the roster tolerates 0 and 1") {
 		t.Fatal(err)
 	}
 }

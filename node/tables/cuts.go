@@ -61,8 +61,8 @@ func readCuts(home string) (*cuts, error) {
 	data, err := durable.ReadFile(filepath.Join(home, Folder, cutsFile))
 	if data != nil && err == nil {
 		if err = json.Unmarshal(data, c); err != nil {
-			err = fmt.Errorf("%s: %w; put it back from a copy: it says which rows studies have "+
-				"read", filepath.Join(home, Folder, cutsFile), err)
+			err = fmt.Errorf("%s: %w; restore it from a backup, since it records which rows "+
+				"studies have read", filepath.Join(home, Folder, cutsFile), err)
 		}
 	}
 	return c, err

@@ -150,8 +150,8 @@ func findTable(home, file string) (m *table.Mapping, how []byte, err error) {
 		m = (&table.Mapping{File: settings.Data})
 		err = wrong
 		if err == nil && settings.Data == "" {
-			err = fmt.Errorf("this hospital has no table: `hospital-node data describe FILE --out %s` drafts how one is read, and `data "+
-				"add` takes it in", words.Shell(home))
+			err = fmt.Errorf("this hospital has no table: `hospital-node data describe FILE --out %s` drafts a table.toml for one, "+
+				"and `data add` imports it", words.Shell(home))
 		}
 	}
 	if err != nil || file == "" {

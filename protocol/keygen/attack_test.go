@@ -362,7 +362,7 @@ func TestConfigurationsThatCannotBe(t *testing.T) {
 		"a length":             {3, 2, 300, nil, "300 bits"},
 		"a short key":          {3, 2, 256, func(_ int, c *Config) { c.MinBits = paillier.MinBits }, "shorter"},
 		"a threshold":          {3, 4, 256, nil, "threshold of 4"},
-		"few candidates":       {3, 2, 256, func(_ int, c *Config) { c.Candidates = 4 }, "too few"},
+		"few candidates":       {3, 2, 256, func(_ int, c *Config) { c.Candidates = 4 }, "too small"},
 		"different thresholds": {4, 3, 256, func(party int, c *Config) { c.Threshold = 3 + party/4 }, "another key"},
 		"different contexts":   {3, 2, 256, func(party int, c *Config) { c.Context = []byte{byte(party)} }, "another key"},
 	} {

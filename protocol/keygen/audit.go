@@ -10,7 +10,7 @@ import (
 // discarded candidates lets all parties recompute its messages, without zero-knowledge proofs.
 
 // ErrUnexplained reports a failed ceremony in which all messages match the parties' seeds. It should never occur.
-var ErrUnexplained = errors.New("the ceremony went wrong and nobody deviated")
+var ErrUnexplained = errors.New("the ceremony failed, but the audit found no party that deviated")
 
 // audit opens the seeds of all candidates but the chosen one, or of all if chosen is −1, and checks the candidates against them.
 func (b *batch) audit(chosen int) ([]*seeds, error) {

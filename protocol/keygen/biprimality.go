@@ -130,7 +130,7 @@ func (b *batch) decodePowers(t test, data []byte) ([]*big.Int, error) {
 		n := b.moduli[candidate]
 		count := len(t.bases[i])
 		if len(data) < at+count*size {
-			return nil, fmt.Errorf("%d bytes are too few", len(data))
+			return nil, fmt.Errorf("the message is truncated after %d bytes", len(data))
 		}
 		numbers, err := readNumbers(data[at:at+count*size], count, size, n)
 		if err != nil {
@@ -142,7 +142,7 @@ func (b *batch) decodePowers(t test, data []byte) ([]*big.Int, error) {
 			product.Mod(product.Mul(product, v), n)
 		}
 		if new(big.Int).GCD(nil, nil, product, n).Cmp(one) != 0 {
-			return nil, fmt.Errorf("a power for candidate %d is no unit", candidate)
+			return nil, fmt.Errorf("a power for candidate %d is not a unit", candidate)
 		}
 
 		at += count * size

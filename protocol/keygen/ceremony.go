@@ -42,7 +42,7 @@ func newCeremony(config Config, channel *interactive.Channel, result *Result) (*
 		return nil, err
 	}
 	if err := config.Resume.Found.check(l); err != nil {
-		return nil, fmt.Errorf("resume the making of a key: %w", err)
+		return nil, fmt.Errorf("resume key generation: %w", err)
 	}
 
 	return &ceremony{

@@ -100,16 +100,17 @@ func (c *Config) validate() error {
 	case c.Random == nil:
 		return errors.New("make a key: no source of randomness")
 	case c.Bits < c.MinBits:
-		return errors.New("make a key: N would be shorter than the least that is taken")
+		return errors.New("make a key: N would be shorter than the accepted minimum")
 	case (c.Endorse == nil) != (c.Verify == nil):
-		return errors.New("make a key: endorsements are made and verified, or neither")
+		return errors.New("make a key: set both the function that signs endorsements and the one that verifies them, or neither")
 	}
 
 	if c.Candidates == 0 {
 		c.Candidates = DefaultCandidates
 	}
 	if c.Candidates < minCandidates {
-		return fmt.Errorf("make a key: %d candidates at once are too few to tell a liar from chance; %d are the least", c.Candidates,
+		return fmt.Errorf("make a key: a batch of %d candidates is too small to distinguish cheating from chance; at least "+
+			"%d are needed", c.Candidates,
 			minCandidates)
 	}
 	return nil

@@ -60,10 +60,10 @@ type group struct {
 
 func newLayout(parties, threshold, length, candidates int) (*layout, error) {
 	if parties < 3 || parties > paillier.MaxHolders {
-		return nil, fmt.Errorf("make a key: %d parties are not in 3…%d", parties, paillier.MaxHolders)
+		return nil, fmt.Errorf("make a key: got %d parties, expected from 3 to %d", parties, paillier.MaxHolders)
 	}
 	if length < paillier.InsecureCeremonyBits || length > paillier.MaxBits || length%128 != 0 {
-		return nil, fmt.Errorf("make a key: %d bits are not a multiple of 128 in %d…%d", length, paillier.InsecureCeremonyBits,
+		return nil, fmt.Errorf("make a key: got %d bits, expected a multiple of 128 from %d to %d", length, paillier.InsecureCeremonyBits,
 			paillier.MaxBits)
 	}
 	sizes, err := paillier.NewJointSizes(length, parties, threshold)

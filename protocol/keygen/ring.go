@@ -84,7 +84,7 @@ func (r bigRing) reconstruct(shares []*big.Int, degree int) (*big.Int, error) {
 
 	for x := degree + 2; x < len(shares); x++ {
 		if at(x).Cmp(shares[x]) != 0 {
-			return nil, fmt.Errorf("the shares are of no polynomial of degree %d", degree)
+			return nil, fmt.Errorf("the shares do not lie on a polynomial of degree %d", degree)
 		}
 	}
 	return at(0), nil

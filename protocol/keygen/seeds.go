@@ -126,7 +126,7 @@ func (s *seeds) open(kept map[int]bool) []byte {
 }
 
 // errNotCommitted reports that a party's opened seeds do not match its commitment.
-var errNotCommitted = errors.New("it opens other seeds than it has committed to")
+var errNotCommitted = errors.New("the seeds that it opens do not match its commitments")
 
 // decodeSeeds decodes the output of another party's open, and checks it against that party's commitment.
 func decodeSeeds(data, session []byte, party, batch, count int, kept map[int]bool, commitment []byte) (*seeds, error) {
@@ -146,7 +146,7 @@ func decodeSeeds(data, session []byte, party, batch, count int, kept map[int]boo
 			}
 		}
 	default:
-		return nil, fmt.Errorf("%d bytes are the wrong length for opening %d seeds", len(data), count)
+		return nil, fmt.Errorf("%d bytes is the wrong length for opening %d seeds", len(data), count)
 	}
 
 	if c := s.commitment(); string(c[:]) != string(commitment) {

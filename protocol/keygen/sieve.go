@@ -103,7 +103,7 @@ func (l *layout) checkWords(data []byte, perTry int) error {
 	for _, g := range l.groups {
 		for range g.tries * perTry {
 			if len(data) < at+8 {
-				return fmt.Errorf("%d bytes are too few", len(data))
+				return fmt.Errorf("the message is truncated after %d bytes", len(data))
 			}
 			if binary.BigEndian.Uint64(data[at:]) >= g.ring.m {
 				return fmt.Errorf("a number is not below its modulus at byte %d", at)

@@ -35,7 +35,7 @@ func Get(ctx context.Context, f File, dir string) (Result, error) {
 	switch {
 	case err == nil:
 		if got := hash(content); got != f.SHA256 {
-			return Result{}, fmt.Errorf("%s: %w, and is another one: SHA-256 %s, expected %s; move it away, or name another folder",
+			return Result{}, fmt.Errorf("%s: %w, but has different content: SHA-256 %s, expected %s; move it away, or name another folder",
 				result.File, fs.ErrExist, got, f.SHA256)
 		}
 		result.Cached = true

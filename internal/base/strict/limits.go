@@ -11,7 +11,7 @@ const (
 // checkSize refuses a text that is too long or too deep for any file of this program, before it is decoded.
 func checkSize(text []byte) error {
 	if len(text) > maxBytes {
-		return fmt.Errorf("the file has %d bytes, and %d are the limit", len(text), maxBytes)
+		return fmt.Errorf("the file has %d bytes, over the limit of %d", len(text), maxBytes)
 	}
 
 	// open counts the unclosed brackets, and parts the dots of the current dotted key. Comments and strings are skipped.
@@ -47,7 +47,7 @@ func checkSize(text []byte) error {
 			parts++
 		}
 		if open > maxDepth || parts > maxDepth {
-			return fmt.Errorf("line %d: it is nested more than %d deep, which no file of this program is", line, maxDepth)
+			return fmt.Errorf("line %d: values are nested more than %d deep, which is the limit", line, maxDepth)
 		}
 	}
 	return nil

@@ -11,9 +11,9 @@ func TestLimits(t *testing.T) {
 		Name  string   `toml:"name"`
 		Names []string `toml:"names"`
 	}
-	const deep = "line 1: it is nested more than"
+	const deep = "line 1: values are nested more than"
 	for text, want := range map[string]string{
-		"name = 'a'\na" + strings.Repeat(".a", 20000) + " = 1":                         "line 2: it is nested more than",
+		"name = 'a'\na" + strings.Repeat(".a", 20000) + " = 1":                         "line 2: values are nested more than",
 		"name = " + strings.Repeat("{ a = ", 5000) + "1" + strings.Repeat(" }", 5000):  deep,
 		"name = " + strings.Repeat("[", 100000):                                        deep,
 		"[" + strings.Repeat("a.", 1000) + "a]":                                        deep,

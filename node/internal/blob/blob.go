@@ -41,7 +41,7 @@ func (r Ref) Check() error {
 		return fmt.Errorf("%q: sha256 has to be 64 lower-case hexadecimal digits", r.Name)
 	}
 	if r.Size < 0 || r.Size > MaxSize {
-		return fmt.Errorf("%q has %s, and %s can travel with a study: install it at the hospitals", r.Name, words.Bytes(r.Size),
+		return fmt.Errorf("%q is %s, over the %s limit for study files: install it at the hospitals", r.Name, words.Bytes(r.Size),
 			words.Bytes(MaxSize))
 	}
 	return nil

@@ -35,7 +35,7 @@ func (m *Modulus) OnePlusN(dst *Batch, messages []byte) error {
 	lanes := m.core.lanes()
 	size := m.HalfBytes()
 	if len(messages) != dst.count*size {
-		return fmt.Errorf("encode messages: %d bytes for %d messages of %d", len(messages), dst.count, size)
+		return fmt.Errorf("encode messages: got %d bytes, expected %d messages of %d bytes each", len(messages), dst.count, size)
 	}
 	for i := range dst.count {
 		if !less(messages[i*size:(i+1)*size], m.limitHalf) {

@@ -64,7 +64,7 @@ func (b *Batch) SetBytes(data []byte) error {
 	lanes := b.m.core.lanes()
 	size := b.m.NumberBytes()
 	if len(data) != b.count*size {
-		return fmt.Errorf("read numbers: %d bytes for %d numbers of %d", len(data), b.count, size)
+		return fmt.Errorf("read numbers: got %d bytes, expected %d numbers of %d bytes each", len(data), b.count, size)
 	}
 	for i := range b.count {
 		if !less(data[i*size:(i+1)*size], m.limit) {
@@ -111,7 +111,7 @@ func (b *Batch) Bytes() []byte {
 // SetInts sets b to numbers in [0, N²), of which there must be b.Len().
 func (b *Batch) SetInts(numbers []*big.Int) error {
 	if len(numbers) != b.count {
-		return fmt.Errorf("read numbers: %d for a batch of %d", len(numbers), b.count)
+		return fmt.Errorf("read numbers: got %d, but the batch holds %d", len(numbers), b.count)
 	}
 
 	size := b.m.NumberBytes()

@@ -47,7 +47,7 @@ func WithSplines(c rcall.Call, read rcall.Reader, spec *engine.Spec) (engine.Met
 		}
 		n, _ := design.ReadSpline(c, e)
 		if slices.ContainsFunc(a.splines, func(other design.SplineTerm) bool { return other.Name() == n.Name() }) {
-			err = e.Errorf("%s is there twice", n.Name())
+			err = e.Errorf("%s appears twice", n.Name())
 		}
 		a.splines = append(a.splines, n)
 		return e

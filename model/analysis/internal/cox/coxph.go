@@ -108,7 +108,8 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 		// A stratified model without columns is allowed as the null model of a likelihood ratio test.
 		return nil, right.Errorf("besides strata(hospital) there is nothing to estimate")
 	case !p.Design.ByHospital && p.Entry != nil && (!p.exact || p.outcome != nil):
-		return nil, right.Errorf("add + strata(hospital): who is observed from a later day on can be alone in an interval of time")
+		return nil, right.Errorf("add + strata(hospital): with delayed entry, a patient could otherwise be the only one at risk " +
+			"in an interval")
 	}
 
 	spec := &engine.Spec{
@@ -372,7 +373,7 @@ func (p Model) Result(state engine.State) result.Answer {
 func (p Model) warnOfOutcomeAmongTerms(a *result.Answer) {
 	if len(p.onBothSides) > 0 {
 		engine.AddNote(a, "Warning: a variable appears on both the left and right sides of the formula: "+words.And(p.onBothSides)+
-			". Such a term uses the patient's own outcome, so the estimates are biased; it is no time-dependent covariate. With "+
+			". Such a term uses the patient's own outcome, so the estimates are biased; it is not a time-dependent covariate. With "+
 			"strata(hospital) the answer tests whether hazard ratios change with time.")
 	}
 }

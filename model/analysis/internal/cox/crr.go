@@ -41,7 +41,7 @@ func crr(c rcall.Call) (*engine.Spec, error) {
 	case p.Entry != nil:
 		return nil, left.Errorf("Surv(from, to, event) is for coxph, and crr takes Surv(%s, %s)", p.Exit.Name, p.Event.Name)
 	case p.CauseNames() == nil:
-		return nil, left.Errorf("%s has no causes that could come first: ask coxph", p.Event.Name)
+		return nil, left.Errorf("%s has no competing causes: use coxph", p.Event.Name)
 	}
 	o := rcall.Options{Call: c, Example: example}
 	cause := o.Choice("failcode", p.CauseNames()[0], p.CauseNames()...)

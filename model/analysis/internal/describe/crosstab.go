@@ -40,8 +40,8 @@ var CrosstabKind = rcall.Kind{
 func crosstab(c rcall.Call) (*engine.Spec, error) {
 	const example = "table(smoker, readmitted)"
 	if len(c.Args) != 2 && len(c.Args) != 3 {
-		return nil, c.Errorf("table takes two categories, as in %s; with strata(hospital) behind them hospitals are compared within "+
-			"themselves", example)
+		return nil, c.Errorf("table takes two categories, as in %s; add strata(hospital) as a third argument to "+
+			"stratify by hospital", example)
 	}
 
 	rows, err := c.Category(c.Args[0])
@@ -70,7 +70,7 @@ func crosstab(c rcall.Call) (*engine.Spec, error) {
 	}
 
 	if len(rows.Levels) != 2 || len(columns.Levels) != 2 {
-		return nil, c.Errorf("with strata(hospital) both categories have two levels each")
+		return nil, c.Errorf("with strata(hospital) both categories must have two levels each")
 	}
 	spec.MustVary = columns.Name
 	spec.Method = mantelHaenszel{rows, columns}

@@ -49,12 +49,12 @@ var Table1Kind = rcall.Kind{
 func table1(c rcall.Call) (*engine.Spec, error) {
 	const example = "table1(age + sex + hba1c ~ arm)"
 	if len(c.Args) == 0 {
-		return nil, c.Errorf("table1 is asked as in %s", example)
+		return nil, c.Errorf("table1 expects a formula, as in %s", example)
 	}
 
 	for _, a := range c.Args[1:] {
 		if a.Text != "=" || a.Args[0].Text != "weights" {
-			return nil, c.Errorf("table1 is asked as in %s", example)
+			return nil, c.Errorf("table1 expects a formula, as in %s", example)
 		}
 	}
 

@@ -83,7 +83,7 @@ func Read(c rcall.Call, right formula.Expr) (*Design, error) {
 	for _, t := range d.Terms {
 		d.code(t, terms)
 		if len(d.Columns) > engine.MaxColumns {
-			return nil, right.Errorf("these are more than %d columns: leave out interactions, or join levels", engine.MaxColumns)
+			return nil, right.Errorf("the model has more than %d columns: leave out interactions, or merge levels", engine.MaxColumns)
 		}
 	}
 
@@ -201,7 +201,7 @@ func (d *Design) expand(c rcall.Call, e formula.Expr) ([][]int, error) {
 	if e.Text != "+" {
 		for _, a := range e.Args {
 			if alone := noFactor(a); alone != nil && !isOneStratum(a) {
-				return nil, alone.Errorf("%s is joined by + with what stands beside it, and not by %s", alone, e.Text)
+				return nil, alone.Errorf("%s must be joined to the other terms by +, not by %s", alone, e.Text)
 			}
 		}
 	}
@@ -221,7 +221,7 @@ func (d *Design) expand(c rcall.Call, e formula.Expr) ([][]int, error) {
 		return nil, err
 	}
 	if e.Text != "+" && (len(left)+1)*(len(right)+1) > engine.MaxColumns {
-		return nil, e.Errorf("these are more than %d terms, which is the limit: leave out interactions", engine.MaxColumns)
+		return nil, e.Errorf("the formula has more than %d terms, which is the limit: leave out interactions", engine.MaxColumns)
 	}
 
 	// a + b has the terms of both, a:b their products, and a*b all of these.

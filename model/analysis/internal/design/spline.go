@@ -33,7 +33,7 @@ const (
 // ReadSpline reads one spline.
 func ReadSpline(c rcall.Call, e formula.Expr) (n SplineTerm, err error) {
 	if len(e.Args) == 0 {
-		return n, e.Errorf("a spline is asked for as in %s", nsExample)
+		return n, e.Errorf("write a spline as in %s", nsExample)
 	}
 
 	n = SplineTerm{Expr: e, DF: 1}
@@ -41,7 +41,7 @@ func ReadSpline(c rcall.Call, e formula.Expr) (n SplineTerm, err error) {
 		return n, err
 	}
 	if c.FindDerived(n.Inner.Variable.Name) != nil {
-		return n, e.Errorf("a spline is of a variable, or of its log or sqrt: make %s a variable of the dictionary", n.Inner.Name)
+		return n, e.Errorf("a spline takes a variable, or its log or sqrt: make %s a variable of the dictionary", n.Inner.Name)
 	}
 	if n.Inner.Variable.Levels != nil {
 		return n, e.Errorf("%s is a category, and only a number can have a spline", n.Inner.Name)
@@ -72,7 +72,7 @@ func ReadSpline(c rcall.Call, e formula.Expr) (n SplineTerm, err error) {
 	case o.Err != nil:
 		return n, o.Err
 	case n.Ends != nil && len(n.Ends) != 2:
-		return n, e.Errorf("Boundary.knots are two numbers, as in Boundary.knots = c(40, 85)")
+		return n, e.Errorf("Boundary.knots must be two numbers, as in Boundary.knots = c(40, 85)")
 	case n.DF > maxSplineDF:
 		return n, e.Errorf("the spline has %d degrees of freedom, and the limit is %d: take a smaller df or fewer knots", n.DF, maxSplineDF)
 	case !num.IsIncreasing(n.AllKnots()):

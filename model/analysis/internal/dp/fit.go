@@ -54,7 +54,7 @@ const (
 func newNoisyFit(r glm.Regression) (Mechanism, error) {
 	switch {
 	case r.Ratio == fit.Poisson.Ratio:
-		return nil, errors.New("glm(…, poisson) has no answer with noise: nobody can bound what one patient adds to it")
+		return nil, errors.New("glm(…, poisson) has no answer with noise: one patient's contribution to it is unbounded")
 	case r.Sandwich != nil || r.Weighted:
 		return nil, errors.New("weights, robust = TRUE and cluster have no answer with noise: ask without [privacy]")
 	case r.Design.ByHospital:

@@ -32,7 +32,7 @@ var ConfintKind = rcall.Kind{
 // confint reads confint(glm(…)). R's confint gives other questions the intervals that they have here anyway.
 func confint(c rcall.Call) (*engine.Spec, error) {
 	if len(c.Args) != 1 || c.Args[0].Kind != formula.Call {
-		return nil, c.Errorf("confint is asked about a regression, as in %s", confintExample)
+		return nil, c.Errorf("confint expects a regression, as in %s", confintExample)
 	}
 
 	kind, err := c.Kinds.ForCall(c.Args[0])

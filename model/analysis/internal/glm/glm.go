@@ -149,7 +149,7 @@ func lm(c rcall.Call) (*engine.Spec, error) {
 	r := fit.Model{Likelihood: fit.Gaussian, Linear: true}
 	if r.Outcome, err = c.Numeric(left); err != nil {
 		if _, notBinary := c.Binary(left); notBinary == nil {
-			err = left.Errorf("%s is a category, and here a number is needed: for a binary outcome ask glm(…, binomial)",
+			err = left.Errorf("%s is a category, but a number is needed here: for a binary outcome ask glm(…, binomial)",
 				rcall.Deparse(left))
 		}
 		return nil, err
@@ -175,7 +175,7 @@ func newSpec(f fit.Model, o rcall.Options, right formula.Expr) (*engine.Spec, er
 
 	// A range above 40 would be a factor of e⁴⁰ between patients' rates, so the logarithm was probably forgotten.
 	if x := d.Offset; x != nil && !f.Linear && x.High-x.Low > 40 {
-		return nil, right.Errorf("an offset is on the scale of logarithms, and %s goes from %v to %v: is offset(log(%[1]s)) meant?",
+		return nil, right.Errorf("an offset is on the log scale, but %s ranges from %v to %v: did you mean offset(log(%[1]s))?",
 			x.Name, x.Low, x.High)
 	}
 

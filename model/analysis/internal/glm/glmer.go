@@ -84,7 +84,8 @@ func readMixed(c rcall.Call, instead string, read rcall.Reader, example string,
 
 	// A bar that was not parsed as (1 | group), as in (age | group), has become a logical or.
 	if slope := c.Find(func(e formula.Expr) bool { return e.Kind == formula.Operator && e.Text == "or" }); found == 0 && slope != nil {
-		err = slope.Errorf("random slopes are not offered: (1 | %s) comes nearest", rcall.Deparse(slope.Args[1]))
+		err = slope.Errorf("random slopes are not offered: the closest model has a random "+
+			"intercept, (1 | %s)", rcall.Deparse(slope.Args[1]))
 	}
 	if err == nil && found != 1 {
 		err = c.Errorf("the formula needs exactly one random intercept, as in %s", example)

@@ -65,7 +65,7 @@ func glmnet(c rcall.Call) (*engine.Spec, error) {
 	case o.Err != nil:
 		return nil, o.Err
 	case alpha != 0:
-		return nil, c.Errorf("only ridge regression is answered: add alpha = 0, as in %s", glmnetExample)
+		return nil, c.Errorf("only ridge regression is supported: add alpha = 0, as in %s", glmnetExample)
 	case math.IsNaN(g.lambda):
 		return nil, c.Errorf("say how strong the penalty is: lambda = 0.1, as in %s", glmnetExample)
 	case len(g.Design.Columns) == 0:

@@ -62,7 +62,7 @@ func readCategorical(c rcall.Call, example string, of func(*design.Design, *tabl
 
 	f, weights := of(d, outcome)
 	if weights*(1+len(d.Columns)) > engine.MaxColumns {
-		return nil, right.Errorf("these are more than %d coefficients: leave out variables, or join levels", engine.MaxColumns)
+		return nil, right.Errorf("the model has more than %d coefficients: leave out variables, or merge levels", engine.MaxColumns)
 	}
 
 	return &engine.Spec{

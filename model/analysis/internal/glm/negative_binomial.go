@@ -47,7 +47,7 @@ func readNegativeBinomial(c rcall.Call) (*engine.Spec, error) {
 	case err != nil:
 		return nil, err
 	case outcome.Range[0] < 0 || outcome.Step < 1 || outcome.Step != math.Trunc(outcome.Step):
-		return nil, left.Errorf("%s is no count in the dictionary: write range = [0, …], step = 1", left)
+		return nil, left.Errorf("%s is not a count in the dictionary: write range = [0, …], step = 1", left)
 	}
 
 	poissons := fit.Model{Likelihood: fit.Poisson, Outcome: outcome}

@@ -73,7 +73,7 @@ var Kind = rcall.Kind{
 func pool(c rcall.Call) (*engine.Spec, error) {
 	if len(c.Args) != 1 || c.Args[0].Kind != formula.Call || c.Args[0].Text != "with" || len(c.Args[0].Args) != 2 ||
 		c.Args[0].Args[0].Text != "mice" {
-		return nil, c.Errorf("multiple imputation is asked for as in %s", imputedExample)
+		return nil, c.Errorf("write multiple imputation as in %s", imputedExample)
 	}
 
 	asked := c.Args[0].Args[1]
@@ -96,8 +96,8 @@ func pool(c rcall.Call) (*engine.Spec, error) {
 
 	// A Newton step sums a triangular Hessian for each of the m tables.
 	if n := a.M * spec.Parameters * spec.Parameters / 2; n > maxImputedSums {
-		return nil, asked.Errorf("%d tables with %d coefficients take %d totals in a step, and %d are allowed: take a smaller m, or leave "+
-			"variables out", a.M, spec.Parameters, n, maxImputedSums)
+		return nil, asked.Errorf("%d imputations with %d coefficients need %d totals in one step, over the limit of %d: take a "+
+			"smaller m, or leave variables out", a.M, spec.Parameters, n, maxImputedSums)
 	}
 
 	if p, ok := spec.Method.(cox.Model); ok {

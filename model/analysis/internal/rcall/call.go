@@ -41,7 +41,7 @@ func (c Call) Inside(e formula.Expr) Call {
 // Formula returns the two sides of the first argument. Only the named options may follow it.
 func (c Call) Formula(example string, options ...string) (left, right formula.Expr, err error) {
 	if len(c.Args) == 0 || c.Args[0].Text != "~" || c.Args[0].Kind != formula.Operator {
-		return left, right, c.Errorf("%s is asked with a formula, as in %s", c.Text, example)
+		return left, right, c.Errorf("%s expects a formula, as in %s", c.Text, example)
 	}
 
 	for _, a := range c.Args[1:] {
@@ -68,8 +68,8 @@ func (c Call) Variable(e formula.Expr) (*table.Variable, error) {
 	}
 
 	if e.Text == "hospital" {
-		return nil, e.Errorf("hospital is no variable, because its figures would be those of single hospitals; strata(hospital) " +
-			"takes account of it")
+		return nil, e.Errorf("hospital cannot be used as a variable, because that would reveal the figures of single hospitals; " +
+			"strata(hospital) adjusts for it")
 	}
 
 	names := make([]string, len(c.Dictionary.Variables))
@@ -102,11 +102,11 @@ func (c Call) Binary(e formula.Expr) (*table.Variable, error) {
 	case len(v.Levels) == 2 || v.Levels == nil && v.Range == [2]float64{0, 1} && v.Step == 1:
 		return v, nil
 	case v.Levels != nil:
-		return nil, e.Errorf("%s has %d levels, and here a binary variable is needed, such as %[1]s == %[3]q",
+		return nil, e.Errorf("%s has %d levels, but a binary variable is needed here, such as %[1]s == %[3]q",
 			v.Name, len(v.Levels), v.Levels[1])
 	}
 
-	return nil, e.Errorf("%s is a number, and here a binary variable is needed, such as %[1]s == 1", v.Name)
+	return nil, e.Errorf("%s is a number, but a binary variable is needed here, such as %[1]s == 1", v.Name)
 }
 
 // Event reads a binary outcome, whose second level is the event, and notes its name for the answer.
@@ -147,7 +147,7 @@ func (c Call) Numeric(e formula.Expr) (*table.Variable, error) {
 		return c.computed(formula.Expr{Kind: formula.Call, Text: "as.numeric", At: e.At, Args: []formula.Expr{e}})
 	}
 	if err == nil && v.Levels != nil {
-		return nil, e.Errorf("%s is a category, and here a number is needed", v.Name)
+		return nil, e.Errorf("%s is a category, but a number is needed here", v.Name)
 	}
 	return v, err
 }

@@ -142,7 +142,7 @@ func (c Call) arithmetic(e formula.Expr) (value formula.Expr, err error) {
 		return e, unknown.Errorf("%s(…) is not offered: %s", unknown.Text, advice)
 	}
 	if e.Names() == nil {
-		return e, e.Errorf("%s is a constant, and here a variable is needed", Deparse(e))
+		return e, e.Errorf("%s is a constant, but a variable is needed here", Deparse(e))
 	}
 
 	value = e.Replace(func(part formula.Expr) formula.Expr {

@@ -60,8 +60,8 @@ func levelsOf(v *table.Variable, at formula.Expr) ([]string, error) {
 		return v.Levels, nil
 	}
 	if v.Step == 0 || (v.Range[1]-v.Range[0])/v.Step >= maxFactorLevels {
-		return nil, at.Errorf("%s is a number, and here a category is needed: write cut(%[1]s, c(…)), or give it a step and a range of at "+
-			"most %d values in the dictionary", v.Name, maxFactorLevels)
+		return nil, at.Errorf("%s is a number, but a category is needed here: write cut(%[1]s, c(…)), or give it a step and a range "+
+			"of at most %d values in the dictionary", v.Name, maxFactorLevels)
 	}
 
 	var levels []string
@@ -94,7 +94,7 @@ func (c Call) asFactor(e formula.Expr) (*table.Variable, error) {
 		for _, l := range listOf(given) {
 			at := levelIndex(source, all, l)
 			if at < 0 || slices.Contains(levels, all[at]) {
-				return nil, l.Errorf("%s is no level of %s, or is there twice", Deparse(l), source.Name)
+				return nil, l.Errorf("%s is not a level of %s, or is listed twice", Deparse(l), source.Name)
 			}
 			levels = append(levels, all[at])
 		}
@@ -110,7 +110,7 @@ func (c Call) asFactor(e formula.Expr) (*table.Variable, error) {
 	v.Ordered = source.Ordered || IsCall(e, "ordered", "as.ordered")
 	if a, ok := args["ordered"]; ok {
 		if !slices.Contains(logicals, a.Text) {
-			return nil, a.Errorf("ordered is TRUE or FALSE, and not %s", Deparse(a))
+			return nil, a.Errorf("ordered must be TRUE or FALSE, got %s", Deparse(a))
 		}
 		v.Ordered = strings.HasPrefix(a.Text, "T")
 	}
@@ -141,7 +141,7 @@ func setLabels(v *table.Variable, args map[string]formula.Expr) error {
 	var labels []string
 	for _, l := range listOf(given) {
 		if l.Kind != formula.Text && l.Kind != formula.Number || l.Text == "" || slices.Contains(labels, l.Text) {
-			return l.Errorf("labels must be different texts that are not empty, as in labels = c(\"low\", \"high\")")
+			return l.Errorf(`labels must be distinct, non-empty strings, as in labels = c("low", "high")`)
 		}
 		labels = append(labels, l.Text)
 	}
@@ -265,7 +265,7 @@ func (c Call) cut(e formula.Expr) (*table.Variable, error) {
 
 	for _, name := range []string{"right", "include.lowest"} {
 		if a, ok := args[name]; ok && !slices.Contains(logicals, a.Text) {
-			return nil, a.Errorf("%s is TRUE or FALSE, and not %s", name, Deparse(a))
+			return nil, a.Errorf("%s must be TRUE or FALSE, got %s", name, Deparse(a))
 		}
 	}
 	bins := intervals{breaks, !strings.HasPrefix(args["right"].Text, "F"), strings.HasPrefix(args["include.lowest"].Text, "T")}

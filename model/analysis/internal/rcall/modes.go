@@ -69,8 +69,8 @@ var optionAdvice = map[string]string{
 
 // omissibleIf has the options without which an answer is biased or its standard errors are wrong, unless a condition holds.
 var omissibleIf = map[string]string{
-	OptionHospitalStrata: "the hospital is no confounder",
-	OptionStrata:         "that variable is no confounder",
+	OptionHospitalStrata: "the hospital is not a confounder",
+	OptionStrata:         "that variable is not a confounder",
 	OptionOffset:         "it is the same for all patients",
 	OptionRobust:         "the model's variance is right",
 	OptionCluster:        "the rows are independent",

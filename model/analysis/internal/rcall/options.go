@@ -50,7 +50,7 @@ func (o *Options) Choice(name, otherwise string, allowed ...string) string {
 		return otherwise
 	}
 	if v.Kind != formula.Name && v.Kind != formula.Text || !slices.Contains(allowed, v.Text) {
-		o.Fail(v, "%s is %s, and not %s", name, words.Or(allowed), v)
+		o.Fail(v, "%s must be %s, got %s", name, words.Or(allowed), v)
 		return otherwise // callers may go on before they look at the error
 	}
 	return v.Text
@@ -61,7 +61,7 @@ func (o *Options) Flag(name string) bool {
 	v, ok := o.Value(name)
 	said := strings.ToUpper(v.Text)
 	if ok && (v.Kind != formula.Name || !slices.Contains([]string{"TRUE", "FALSE", "T", "F"}, said)) {
-		o.Fail(v, "%s is TRUE or FALSE, and not %s", name, v)
+		o.Fail(v, "%s must be TRUE or FALSE, got %s", name, v)
 	}
 	return ok && strings.HasPrefix(said, "T")
 }
@@ -110,7 +110,7 @@ func (o *Options) Numbers(name string, low, high, step float64) (list []float64)
 			if step > 0 {
 				kind = "a whole number"
 			}
-			o.Fail(v, "%s is %s from %v to %v, and not %s", name, kind, low, high, v)
+			o.Fail(v, "%s must be %s from %v to %v, got %s", name, kind, low, high, v)
 			return nil // callers may go on with the default before they look at the error
 		}
 		list = append(list, x)

@@ -24,11 +24,11 @@ func TestOptions(t *testing.T) {
 		t.Errorf("%+v", o.Err)
 	}
 	for text, want := range map[string]string{
-		"f(y ~ x, a = 3)":         "column 14: a is A or B, and not 3",
+		"f(y ~ x, a = 3)":         "column 14: a must be A or B, got 3",
 		"f(y ~ x, a)":             "column 10: a says nothing: write a = and what it is, as in f(y ~ x, a = 1)",
 		"f(y ~ x, a = A, a = B)":  "column 17: a is said twice",
-		"f(y ~ x, yes = 'TRUE')":  "column 16: yes is TRUE or FALSE, and not 'TRUE'",
-		"f(y ~ x, yes = perhaps)": "column 16: yes is TRUE or FALSE, and not perhaps",
+		"f(y ~ x, yes = 'TRUE')":  "column 16: yes must be TRUE or FALSE, got 'TRUE'",
+		"f(y ~ x, yes = perhaps)": "column 16: yes must be TRUE or FALSE, got perhaps",
 		"f(y ~ x, by = arn)":      `column 15: unknown variable "arn"; did you mean "arm"?`,
 	} {
 		o := read(text)

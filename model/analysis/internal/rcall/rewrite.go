@@ -17,7 +17,7 @@ func (all Kinds) Parse(text string, d *table.Dictionary) (formula.Expr, error) {
 		return e, err
 	}
 	if e.Kind != formula.Call {
-		return e, e.Errorf("a question begins with what is asked, as in glm(readmitted ~ age + sex, binomial)")
+		return e, e.Errorf("a question must be a function call, as in glm(readmitted ~ age + sex, binomial)")
 	}
 
 	r := rewriter{kinds: all, dictionary: d}

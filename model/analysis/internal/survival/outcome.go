@@ -24,7 +24,7 @@ func ReadSurv(c rcall.Call, e formula.Expr) (Outcome, error) {
 	l, err := ReadCauses(c, e)
 	if err == nil && l.CauseNames() != nil {
 		last := e.Args[len(e.Args)-1]
-		err = last.Errorf("%s has several causes, and here is one needed, as in %[1]s == %q", last, l.Event.Levels[1])
+		err = last.Errorf("%s has several causes, but a single event is needed here, as in %[1]s == %q", last, l.Event.Levels[1])
 	}
 	return l, err
 }
@@ -48,7 +48,7 @@ func ReadCauses(c rcall.Call, e formula.Expr) (l Outcome, err error) {
 			d.Range[0] = 0 // a negative difference of two times is missing
 		}
 		if times[i].Range[0] < 0 {
-			return l, a.Errorf("%s can be negative in the dictionary; a time begins at 0", times[i].Name)
+			return l, a.Errorf("%s can be negative in the dictionary, but a survival time cannot", times[i].Name)
 		}
 	}
 	l.derived = !c.IsPlainTime(ends[len(ends)-1])

@@ -29,8 +29,8 @@ func ParseLayout(text string) (Layout, error) {
 	l := Layout(strings.Split(strings.Trim(text, "/"), "/"))
 	for i, role := range l {
 		if role != Ignored && (role != Class && role != Patient || slices.Contains(l[:i], role)) {
-			return nil, errors.New(`name the levels of subfolders from the top with class and patient, each at most once, and * for ` +
-				`any other, as in "class/patient" or "*/class"`)
+			return nil, errors.New("describe the levels of subfolders, from the top down, with the words class and patient, each at " +
+				`most once, and * for any other, as in "class/patient" or "*/class"`)
 		}
 	}
 	return l, nil
