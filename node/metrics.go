@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"net/http"
@@ -15,6 +16,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"consilium/internal/base/health"
+	"consilium/internal/base/pause"
 	"consilium/node/backup"
 	"consilium/protocol"
 )
@@ -29,7 +32,8 @@ const (
 // monitor holds what the metrics need beyond the status. It contains no secrets and no counts of rows.
 type monitor struct {
 	sent      sentBytes
-	heartbeat atomic.Pointer[time.Time] // time of the last status; nil before the first
+	heartbeat atomic.Pointer[time.Time]   // time of the last status; nil before the first
+	paused    atomic.Pointer[pause.Pause] // of the running study, in that status
 
 	mu      sync.Mutex
 	round   uint64
@@ -41,6 +45,10 @@ type monitor struct {
 func (m *monitor) observe(s Status) {
 	now := time.Now()
 	m.heartbeat.Store(&now)
+	if s.Health == nil { // then a pause is that of a key ceremony
+		s.Paused = nil
+	}
+	m.paused.Store(s.Paused)
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -109,8 +117,15 @@ var (
 		[]string{"to"}, nil)
 	refusedMetric = prometheus.NewDesc("consilium_refused_total", "Messages of the hospital that were of no use and refused.",
 		[]string{"from"}, nil)
-	pausedMetric = prometheus.NewDesc("consilium_paused", "1 while too few hospitals are online for the running study or key ceremony.",
+	pausedMetric = prometheus.NewDesc("consilium_paused", "1 while too few hospitals can compute the running study or key ceremony.",
 		nil, nil)
+	stalledMetric = prometheus.NewDesc("consilium_stalled_seconds",
+		"How long a stalled study has made no progress at this hospital; 0 while it advances, however slowly.", nil, nil)
+	lastSumMetric = prometheus.NewDesc("consilium_last_sum_timestamp_seconds", "Unix time of the running study's last sum; 0 without one.",
+		nil, nil)
+	awaitedMetric = prometheus.NewDesc("consilium_awaited", "1 for each hospital that the study waits for, with the reason.",
+		[]string{"hospital", "reason"}, nil)
+	failureMetric       = prometheus.NewDesc("consilium_local_failure", "1 while an error at this hospital keeps it out of the study.", nil, nil)
 	trainingRoundMetric = prometheus.NewDesc("consilium_training_round", "Round of the training, as the page counts it; 0 without one.",
 		nil, nil)
 	undecidedMetric = prometheus.NewDesc("consilium_studies_undecided", "Studies that wait for this hospital's decision.", nil, nil)
@@ -158,7 +173,8 @@ type collector struct{ hospital *Hospital }
 // Describe implements prometheus.Collector.
 func (collector) Describe(all chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{upMetric, studiesMetric, roundMetric, secondsMetric, waitingMetric, sentMetric, refusedMetric,
-		pausedMetric, trainingRoundMetric, undecidedMetric, failingMetric, versionMetric, backupMetric, waitedMetric} {
+		pausedMetric, trainingRoundMetric, undecidedMetric, failingMetric, versionMetric, backupMetric, waitedMetric,
+		stalledMetric, lastSumMetric, awaitedMetric, failureMetric} {
 		all <- d
 	}
 }
@@ -186,6 +202,18 @@ func (c collector) Collect(all chan<- prometheus.Metric) {
 	gauge(trainingRoundMetric, float64(s.TrainingRound))
 	gauge(undecidedMetric, float64(len(s.Undecided)))
 	gauge(failingMetric, float64(s.Failing))
+
+	report := cmp.Or(s.Health, &health.Report{})
+	stalled := 0.0
+	if report.IsStalled() {
+		stalled = time.Since(report.StalledSince).Seconds()
+	}
+	gauge(stalledMetric, stalled)
+	gauge(lastSumMetric, float64(max(0, report.LastSum.Unix())))
+	gauge(failureMetric, indicator(slices.Contains(report.Failing, s.Name)))
+	for name, reason := range report.Awaited {
+		gauge(awaitedMetric, 1, name, string(reason))
+	}
 
 	// Without a backup the time is zero, whose Unix time is negative.
 	gauge(backupMetric, float64(max(0, backup.Latest(h.Home).Unix())))
@@ -243,7 +271,7 @@ func (s *Status) state() string {
 
 // Monitor serves GET /metrics for Prometheus, GET /healthz and GET /readyz. The liveness probe /healthz fails only if the node
 // itself is stuck, since a restart would not bring missing hospitals back. The readiness probe /readyz fails while no quorum is
-// connected.
+// connected, and while the running study, which may need more hospitals, is paused.
 func (h *Hospital) Monitor() http.Handler {
 	all := metricsRoutes(collector{h}, prometheus.CollectorFunc(collectProcess))
 
@@ -253,6 +281,10 @@ func (h *Hospital) Monitor() http.Handler {
 		if here < quorum {
 			http.Error(w, fmt.Sprintf("%d of %d hospitals are connected, and a quorum is %d", here, h.Parties(), quorum),
 				http.StatusServiceUnavailable)
+			return
+		}
+		if paused := h.monitor.paused.Load(); paused != nil {
+			http.Error(w, paused.String(), http.StatusServiceUnavailable)
 			return
 		}
 		fmt.Fprintln(w, "ok")

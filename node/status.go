@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/base/health"
 	"consilium/internal/base/lag"
 	"consilium/internal/base/pause"
 	"consilium/internal/base/serving"
@@ -54,6 +55,8 @@ type Status struct {
 	TrainingRound int          `json:"training_round,omitempty"` // as people count the rounds of a training; Round is the protocol's
 	Paused        *pause.Pause `json:"paused,omitempty"`         // set while too few hospitals are online for the study or key ceremony
 	Waited        *lag.Waits   `json:"waited,omitempty"`         // by the finished rounds of the running study
+
+	Health *health.Report `json:"health,omitempty"` // of the study that runs, or should start
 }
 
 const (

@@ -28,7 +28,8 @@ type dataRemoveFlags struct {
 }
 
 type dataRemoveReport struct {
-	Snapshots []*listedSnapshot `json:"snapshots"` // all that the home had, the oldest first
+	Snapshots []*listedSnapshot `json:"snapshots"`        // all that the home had, the oldest first
+	Erased    []string          `json:"erased,omitempty"` // working folders and logs of programs
 }
 
 type listedSnapshot struct {
@@ -53,13 +54,15 @@ func newDataRemove(a *app) *cobra.Command {
 		Short: "List or delete the snapshots of this hospital's table",
 		Long: "Deletes the snapshots that are named by the start of their checksums, and notes that in the record.\n" +
 			"Without any, it only lists them. It refuses while a study that this hospital has approved or begun\n" +
-			"needs one of them. Results, backups and the files that a table names are not touched.",
+			"needs one of them. Results, backups and the files that a table names are not touched.\n\n" +
+			"With --all it also erases the working folders and logs of the programs of past studies, since a\n" +
+			"program may have copied rows there. Save any file that `predict` needs from such a folder first.",
 		Example: "  hospital-node data remove --home north\n  hospital-node data remove --home north 3fa9c1d27b40",
 		RunE:    a.reports(func(cmd *cobra.Command, args []string) (any, error) { return removeData(cmd.Context(), a, f, args) }),
 	}
 	flags := cmd.Flags()
 	homeFlag(cmd, &f.home)
-	flags.BoolVar(&f.all, "all", false, "delete every snapshot")
+	flags.BoolVar(&f.all, "all", false, "delete every snapshot, and the working folders of programs")
 	flags.StringArrayVar(&f.abandon, "abandon", nil, "an interrupted study that was started by hand, and will never be resumed; repeatable")
 	flags.StringVar(&f.as, "as", "", "who deletes them, for the record (default: your account's name)")
 	return cmd
@@ -77,7 +80,11 @@ func removeData(ctx context.Context, a *app, f *dataRemoveFlags, names []string)
 		defer lock.Unlock()
 	}
 
-	all, err := listSnapshots(ctx, f)
+	studies, err := readStudies(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	all, err := listSnapshots(f.home, studies)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +95,7 @@ func removeData(ctx context.Context, a *app, f *dataRemoveFlags, names []string)
 			return r, &usageError{err}
 		}
 	}
-	if len(chosen) == 0 {
+	if len(chosen) == 0 && !f.all {
 		printSnapshots(a, all)
 		return r, nil
 	}
@@ -101,6 +108,14 @@ func removeData(ctx context.Context, a *app, f *dataRemoveFlags, names []string)
 					"and will not be resumed, add --abandon STUDY",
 			}
 		}
+	}
+
+	// The copies go first, so that the same command can be repeated after a crash.
+	if r.Erased, err = eraseCopies(a, f, studies, chosen); err != nil {
+		return r, err
+	}
+	if len(all) == 0 {
+		printSnapshots(a, all)
 	}
 
 	for _, s := range chosen {
@@ -154,12 +169,8 @@ func chooseSnapshots(all []*listedSnapshot, names []string) (chosen []*listedSna
 	return chosen, nil
 }
 
-func listSnapshots(ctx context.Context, f *dataRemoveFlags) ([]*listedSnapshot, error) {
-	stored, current, err := tables.Snapshots(f.home)
-	if err != nil {
-		return nil, err
-	}
-	open, err := openStudies(ctx, f)
+func listSnapshots(home string, studies []*recordedStudy) ([]*listedSnapshot, error) {
+	stored, current, err := tables.Snapshots(home)
 	if err != nil {
 		return nil, err
 	}
@@ -167,9 +178,9 @@ func listSnapshots(ctx context.Context, f *dataRemoveFlags) ([]*listedSnapshot, 
 	all := []*listedSnapshot{}
 	for _, t := range stored {
 		s := &listedSnapshot{Table: t.Hash, Taken: t.Cut.Date, Current: t.Hash == current, NeededBy: []string{}, stored: t}
-		for _, study := range open {
+		for _, study := range studies {
 			// A study that has not begun will read the current snapshot.
-			if study.table == t.Hash || !study.began && s.Current {
+			if study.open && (study.table == t.Hash || !study.began && s.Current) {
 				s.NeededBy = append(s.NeededBy, study.name)
 			}
 		}
@@ -182,11 +193,13 @@ func listSnapshots(ctx context.Context, f *dataRemoveFlags) ([]*listedSnapshot, 
 type recordedStudy struct {
 	name, hash, table                string
 	proposed, approved, began, ended bool
+
+	open bool // this hospital has approved or begun it, and it has not ended
 }
 
-// openStudies returns the studies that this hospital has approved or begun, and that have not ended. The record does not show that the
+// readStudies returns the studies in the record, and finds out which of them are open. The record does not show that the
 // other hospitals' decisions have ended a study, so a running node is asked as well.
-func openStudies(ctx context.Context, f *dataRemoveFlags) ([]*recordedStudy, error) {
+func readStudies(ctx context.Context, f *dataRemoveFlags) ([]*recordedStudy, error) {
 	settings, err := node.ReadSettings(f.home)
 	if err != nil {
 		return nil, &usageError{err}
@@ -203,7 +216,7 @@ func openStudies(ctx context.Context, f *dataRemoveFlags) ([]*recordedStudy, err
 
 	// A study that was never proposed was started by hand, and only --abandon closes it. A proposed one is closed if the running node
 	// does not list it as open.
-	return slices.DeleteFunc(recordedStudies(events, settings.Name), func(s *recordedStudy) bool {
+	isClosed := func(s *recordedStudy) bool {
 		switch {
 		case s.ended || !s.approved && !s.began:
 			return true
@@ -211,7 +224,13 @@ func openStudies(ctx context.Context, f *dataRemoveFlags) ([]*recordedStudy, err
 			return slices.Contains(f.abandon, s.name)
 		}
 		return running && !slices.ContainsFunc(listed, func(l service.Listed) bool { return l.Hash == s.hash && !l.State.Closed() })
-	}), nil
+	}
+
+	studies := recordedStudies(events, settings.Name)
+	for _, s := range studies {
+		s.open = !isClosed(s)
+	}
+	return studies, nil
 }
 
 func recordedStudies(events []record.Event, hospital string) (all []*recordedStudy) {

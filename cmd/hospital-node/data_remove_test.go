@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -9,8 +10,10 @@ import (
 	"time"
 
 	"consilium/internal/test/require"
+	"consilium/node"
 	"consilium/node/record"
 	"consilium/node/tables"
+	"consilium/protocol"
 )
 
 func TestSnapshotStaysWhileAStudyNeedsIt(t *testing.T) {
@@ -41,11 +44,15 @@ func TestSnapshotStaysWhileAStudyNeedsIt(t *testing.T) {
 		added, err := tables.Add(t.Context(), home, file)
 		require.NoError(t, err)
 
+		hash := protocol.Hash{1}
+		shares := filepath.Join(node.StudyDir(home, hash), "shares", "last")
+		require.NoError(t, errors.Join(os.MkdirAll(filepath.Dir(shares), 0o700), os.WriteFile(shares, nil, 0o600)))
+
 		r, err := record.Open(home)
 		require.NoError(t, err)
 		for _, e := range c.events {
 			e.Study = "stroke"
-			e.Hash = "1"
+			e.Hash = hash.String()
 			e.Table = added.Table.Hash
 			require.NoError(t, r.Append(e))
 		}
@@ -59,6 +66,33 @@ func TestSnapshotStaysWhileAStudyNeedsIt(t *testing.T) {
 		_, gone := os.Stat(added.Table.Folder)
 		if (gone == nil) != c.needed || (err != nil) != c.needed || c.needed && !strings.Contains(err.Error(), "needed by stroke") {
 			t.Errorf("%s: %v, %v", c.name, err, gone)
+		}
+		if want := c.name != "abandoned"; exists(shares) != want {
+			t.Errorf("%s: the shares exist: want %v", c.name, want)
+		}
+	}
+}
+
+func TestRemovingAllDataErasesTheWorkingFoldersOfPastStudies(t *testing.T) {
+	home := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(home, "config.toml"), []byte("name = \"north\"\n"), 0o600))
+	r, err := record.Open(home)
+	require.NoError(t, err)
+
+	past, open := protocol.Hash{1}, protocol.Hash{2}
+	cache := func(study protocol.Hash) string { return filepath.Join(node.StudyDir(home, study), "program", "cache") }
+	for _, study := range []protocol.Hash{past, open} {
+		require.NoError(t, os.MkdirAll(cache(study), 0o700))
+		require.NoError(t, r.Append(record.Event{Kind: record.Began, Study: "scans", Hash: study.String()}))
+	}
+	require.NoError(t, errors.Join(r.Append(record.Event{Kind: record.Ended, Study: "scans", Hash: past.String()}), r.Close()))
+
+	for _, all := range []bool{false, true} {
+		var out strings.Builder
+		_, err = removeData(t.Context(), &app{stdout: &out}, &dataRemoveFlags{home: home, all: all}, nil)
+		require.NoError(t, err)
+		if exists(cache(past)) == all || !exists(cache(open)) || strings.Contains(out.String(), "Erasing the working folder") != all {
+			t.Errorf("--all=%v: the caches exist: %v and %v. It says: %s", all, exists(cache(past)), exists(cache(open)), &out)
 		}
 	}
 }

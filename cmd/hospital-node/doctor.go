@@ -201,6 +201,9 @@ func (r *doctorReport) examineAddresses(home string, members *roster.Roster) err
 // problemsOf returns the problems that a running node reports, in the words of `status` and `doctor`.
 func problemsOf(s node.Status) []string {
 	problems := slices.Clone(s.Warnings)
+	if stalled := s.Health.Problem(time.Now()); stalled != "" {
+		problems = append(problems, stalled)
+	}
 	if s.Stuck != "" {
 		problems = append(problems, "the node is stuck: "+s.Stuck+". Stop it and start it again: it resumes")
 	}

@@ -112,6 +112,9 @@ func showStatus(ctx context.Context, a *app, home string) (*statusReport, error)
 		if len(s.Waiting) > 0 {
 			a.printf("waiting for %s\n", strings.Join(s.Waiting, ", "))
 		}
+		if h := s.Health; h != nil && (!h.IsStalled() || h.Failure != "") { // otherwise it is among the problems, below
+			a.printf("%s\n", h.Summary(time.Now()))
+		}
 		for _, sentence := range s.Waited.Sentences() {
 			a.printf("%s\n", sentence)
 		}

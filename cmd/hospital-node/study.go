@@ -90,7 +90,7 @@ func newStudy(a *app) *cobra.Command {
 	}
 
 	cmd := a.group("study", "Propose, approve and follow studies",
-		newStudyPropose(a), newStudyList(a), newStudyResults(a), newStudyVariables(a),
+		newStudyPropose(a), newStudyList(a), newStudyResults(a), newStudyVariables(a), newStudyDelete(a),
 		one("show", "Show what a study asks, what leaves the hospital, and who sees it", "", showStudy),
 		one("approve", "Approve a study for this hospital",
 			"Shows the study unless you have seen it, and approves it. It starts when enough hospitals have\n"+

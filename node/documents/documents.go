@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"sync"
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
@@ -22,8 +21,7 @@ const Folder = "documents"
 
 // Store holds the documents of one home.
 type Store struct {
-	dir  string
-	here sync.Map // the SHA-256 of documents that Has has found, to save it a system call
+	dir string
 }
 
 // Open returns the store of a hospital's folder.
@@ -33,15 +31,8 @@ func (s *Store) path(hash string) string { return filepath.Join(s.dir, hash+".pd
 
 // Has reports whether a document is here, whole.
 func (s *Store) Has(d proposal.Document) bool {
-	if _, known := s.here.Load(d.SHA256); known {
-		return true
-	}
 	info, err := os.Stat(s.path(d.SHA256))
-	if err != nil || info.Size() != d.Size {
-		return false
-	}
-	s.here.Store(d.SHA256, true)
-	return true
+	return err == nil && info.Size() == d.Size
 }
 
 // Missing returns the documents of a list that are not here yet.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"consilium/internal/base/lag"
+	"consilium/internal/core/studyfiles"
 	"consilium/model/report"
 	"consilium/node"
 	"consilium/node/internal/condition"
@@ -85,6 +86,10 @@ func (j *Job) Run(ctx context.Context, h *node.Hospital, o Options) (*Outcome, e
 		r.Hash = j.Study.Hash()
 	}
 
+	if err := studyfiles.CheckResumable(h.StudyDir(j.Study.Hash())); err != nil {
+		return nil, err
+	}
+
 	// The snapshot is pinned and the start is recorded before anything can leave the hospital.
 	if err := j.Begin(); err != nil {
 		return nil, err
@@ -125,13 +130,20 @@ func (r *run) ready() {
 // completeStatus adds the condition of a study that runs by hand to the status of the node.
 func (r *run) completeStatus(s *node.Status, studying bool) {
 	if studying && s.Study == r.Study.Name {
-		r.condition.Condition(condition.Direct(r.hospital, r.Study.Scheme), time.Now()).Apply(s, r.Roster)
+		view := condition.Direct(r.hospital, r.Study.Scheme)
+		view.Study = r.Study.Name
+		view.MaxStep = condition.MaxStep(r.Study)
+		r.condition.Condition(view, time.Now()).Apply(s, r.Roster)
 	}
 }
 
 func (r *run) reportProgress(p Progress) {
 	p.scheme = r.Study.Scheme
-	r.condition.Observe(p.Progress, time.Now())
+	if p.OnShares {
+		r.condition.ObserveStep(p.Progress, time.Now())
+	} else {
+		r.condition.Observe(p.Progress, time.Now())
+	}
 	r.condition.ObserveLag(p.Lag)
 	if r.Progress != nil {
 		r.Progress(p)

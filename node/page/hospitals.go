@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"html/template"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
+	"consilium/internal/base/health"
 	"consilium/internal/base/page"
 	"consilium/internal/base/words"
 	"consilium/node/proposal"
@@ -18,13 +20,15 @@ type hospitalsView struct {
 	Graph   template.HTML
 	PeerID  string // of this hospital
 	All     []memberView
-	Studies []string // what it means for them that somebody is away
+	Studies []string // what it means for them that somebody is away, or why one is stalled
 }
 
 type memberView struct {
 	Name, Full, Connection, Clock string
 	Since, Route, Version         string
 	PeerID, Transport, RoundTrip  string
+	LastSum, LastSumAt            string
+	Failing                       bool // it is connected, and cannot compute the running study
 	Away, Relayed                 bool
 	Contact                       *contact
 }
@@ -69,6 +73,7 @@ func (p *Server) hospitals(w http.ResponseWriter, r *http.Request, who visitor) 
 		if ahead := time.Duration(status.Clocks[name]) * time.Second; ahead.Abs() > time.Minute {
 			m.Clock = fmt.Sprintf("Its clock is %s off.", words.Count(int(ahead.Abs()/time.Minute), "minute"))
 		}
+		m.addHealth(name, status.Health)
 		v.All = append(v.All, m)
 	}
 
@@ -77,12 +82,17 @@ func (p *Server) hospitals(w http.ResponseWriter, r *http.Request, who visitor) 
 		return err
 	}
 
+	all, err := p.service.List(r.Context())
+	if err != nil {
+		return err
+	}
+	v.Studies = consequences(all, away, time.Now())
+
 	title := "All other hospitals are connected."
 	if away != nil {
 		title = words.And(away) + " cannot be reached."
-		if v.Studies, err = p.describeAbsences(r, away); err != nil {
-			return err
-		}
+	} else if status.Health.IsStalled() {
+		title = "All are connected, but a study is held up."
 	}
 	return p.write(w, "hospitals", frame{Title: title, Tab: "hospitals", Who: who}, v)
 }
@@ -121,30 +131,71 @@ func roundTripText(ms float64) string {
 
 func sinceText(t time.Time) string { return t.Local().Format("2 January, 15:04") }
 
-// describeAbsences says which studies continue without some hospitals, and which wait.
-func (p *Server) describeAbsences(r *http.Request, away []string) (lines []string, err error) {
-	all, err := p.service.List(r.Context())
-	if err != nil {
-		return nil, err
+// addHealth adds what the running study has seen of the member. h is nil if no study runs.
+func (m *memberView) addHealth(name string, h *health.Report) {
+	if h == nil {
+		m.LastSumAt = "no study runs"
+		return
 	}
-	return consequences(all, away), nil
+
+	m.Failing = slices.Contains(h.Failing, name)
+	sum, known := h.LastSums[name]
+	if !known {
+		m.LastSumAt = "none yet"
+		return
+	}
+	m.LastSumAt = sinceText(sum.At)
+	if at := sum.At.Local(); at.Format(time.DateOnly) == time.Now().Format(time.DateOnly) {
+		m.LastSumAt = at.Format("at 15:04")
+	}
+	if sum.TrainingRound > 0 {
+		m.LastSum = fmt.Sprintf("Round %d", sum.TrainingRound)
+	}
 }
 
-func consequences(all []service.Listed, away []string) (lines []string) {
+// consequences says which studies are held up, which continue without the hospitals that are away, and what the reader should do.
+func consequences(all []service.Listed, away []string, now time.Time) (lines []string) {
 	advice := "You do not have to do anything."
 	for _, l := range all {
 		switch {
-		case l.Paused != nil:
-			lines = append(lines, fmt.Sprintf("“%s”. %s", l.Called(), l.Now))
-			advice = "It goes on by itself when they are back. If they stay away, write to their technical contacts."
-		case l.State == proposal.Waiting:
+		case isHeldUp(l):
+			lines = append(lines, fmt.Sprintf("“%s”. %s", l.Called(), sentence(l.Now)))
+			if l.Health != nil {
+				lines = append(lines, l.Health.Summary(now))
+			}
+			advice = adviceOn(l.Health)
+		case l.State == proposal.Waiting && away != nil:
 			lines = append(lines, fmt.Sprintf("“%s” waits until its hospitals are connected.", l.Called()))
-		case l.State == proposal.Running:
+		case l.State == proposal.Running && away != nil:
 			lines = append(lines, fmt.Sprintf("“%s” goes on without %s.", l.Called(), words.And(away)))
+			if l.Health != nil {
+				lines = append(lines, l.Health.Summary(now))
+			}
 		}
+	}
+
+	if lines == nil && away == nil {
+		return nil
 	}
 	if lines == nil {
 		lines = []string{"No study needs them now."}
 	}
 	return append(lines, advice)
+}
+
+func isHeldUp(l service.Listed) bool { return l.Paused != nil || l.Health.IsStalled() }
+
+// adviceOn says whom to ask about a study that is held up. h may be nil.
+func adviceOn(h *health.Report) string {
+	if h != nil {
+		if h.Failure != "" || len(h.Awaited) == 0 {
+			return "Please tell your own technical contact."
+		}
+		for _, reason := range h.Awaited {
+			if reason != health.Offline {
+				return "Please write to the technical contacts of these hospitals."
+			}
+		}
+	}
+	return "It goes on by itself when they are back. If they stay away, write to their technical contacts."
 }

@@ -5,11 +5,15 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
+	"consilium/internal/base/health"
 	"consilium/internal/base/words"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/nodetest"
+	"consilium/node/proposal"
+	"consilium/node/service"
 )
 
 func TestHospitalsShowSinceWhenRouteAndVersion(t *testing.T) {
@@ -56,5 +60,23 @@ func TestAPageUnderAPathIsRefused(t *testing.T) {
 	_, err = New(nil, h, Settings{Listen: "127.0.0.1:0", URL: "https://apps.example/consilium"})
 	if err == nil || !strings.Contains(err.Error(), "page_url") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestAStandstillIsNeverReassuring(t *testing.T) {
+	now := time.Now()
+	report := &health.Report{LastSum: now.Add(-4 * time.Minute), Awaited: map[string]health.Reason{"chur": health.Silent}}
+	studies := []service.Listed{{Name: "pilot", State: proposal.Running, Now: "Round 3.", Health: report}}
+	if text := strings.Join(consequences(studies, []string{"Bern"}, now), " "); !strings.Contains(text, "goes on without Bern") {
+		t.Errorf("while it advances: %s", text)
+	}
+
+	report.StalledSince = report.LastSum
+	for _, away := range [][]string{nil, {"Bern"}} {
+		want := "“pilot”. Round 3. The last sum was 4 minutes ago. Chur is connected, but its part has not arrived. " +
+			"Please write to the technical contacts of these hospitals."
+		if got := strings.Join(consequences(studies, away, now), " "); got != want {
+			t.Errorf("without %v: got %q, want %q", away, got, want)
+		}
 	}
 }

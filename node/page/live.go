@@ -12,7 +12,14 @@ import (
 
 // version returns a digest of everything that a live page shows, by which a browser learns that it has to reload.
 func (p *Server) version(all []service.Listed) string {
-	text, _ := json.Marshal([]any{all, p.hospital.Connected(), p.ceremony()}) // plain data, which always encodes
+	var ages []string // these change while nothing else does
+	for _, l := range all {
+		if l.Health != nil {
+			ages = append(ages, l.Health.Age(time.Now()))
+		}
+	}
+
+	text, _ := json.Marshal([]any{all, ages, p.hospital.Connected(), p.ceremony()}) // plain data, which always encodes
 	return fmt.Sprintf("%x", sha256.Sum256(text))[:16]
 }
 

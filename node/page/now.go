@@ -129,6 +129,7 @@ type progress struct {
 	Text        string // "Round 216 of 304."
 	Left        string // "About 1 minute left."
 	Paused      string // why no round can end, or empty
+	Health      string // when the last sum was, and why hospitals are awaited
 }
 
 // training returns the learning curves of a study, or none. A page without them still says where the study stands.
@@ -165,8 +166,12 @@ func (p *Server) progress(l service.Listed, trainings []curve.Report) progress {
 		v.Steps = 0
 	}
 
+	if l.Health != nil {
+		v.Health = l.Health.Summary(time.Now())
+	}
+
 	switch {
-	case l.Paused != nil:
+	case isHeldUp(l):
 		p.pace.forget() // a pause says nothing about the pace after it
 		v.Paused = l.Now
 		if !counts {

@@ -3,6 +3,7 @@ package page
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"consilium/internal/base/curve"
 	"consilium/internal/base/keyrequest"
@@ -32,7 +33,7 @@ func TestPausedStudyPromisesNothing(t *testing.T) {
 		t.Errorf("got %q, want %q", title, want)
 	}
 
-	text := strings.Join(consequences([]service.Listed{l}, []string{"Chur", "Dresden"}), " ")
+	text := strings.Join(consequences([]service.Listed{l}, []string{"Chur", "Dresden"}, time.Now()), " ")
 	if !strings.Contains(text, l.Now) || strings.Contains(text, "goes on without") || strings.Contains(text, "not have to do") {
 		t.Error(text)
 	}

@@ -31,7 +31,7 @@ const (
 	Refused  Kind = "refused"  // Count messages of Hospital, within an hour
 	Evidence Kind = "evidence" // Hospital signed a message that no honest hospital signs
 	Exported Kind = "exported" // a person exported a receipt
-	Removed  Kind = "removed"  // Person deleted the snapshot Table
+	Removed  Kind = "removed"  // Person deleted the snapshot Table, or the files and results of Study
 	Page     Kind = "page"     // Person opened the page, or was refused for Reason
 	Torn     Kind = "torn"     // a power cut left half a line, which was cut off
 )

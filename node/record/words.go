@@ -45,6 +45,9 @@ func (e Event) Sentence() string {
 	case Exported:
 		return fmt.Sprintf("%s took a receipt of %s.", orSomebody(e.Person), e.Study)
 	case Removed:
+		if e.Study != "" {
+			return fmt.Sprintf("%s deleted the files and results of %s.", orSomebody(e.Person), e.Study)
+		}
 		return fmt.Sprintf("%s deleted a snapshot of the table%s.", orSomebody(e.Person), prefixed(", with checksum ", e.Table))
 	case Page:
 		return fmt.Sprintf("%s at the page: %s.", orSomebody(e.Person), e.Reason)

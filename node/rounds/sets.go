@@ -1,10 +1,14 @@
 package rounds
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
+	"consilium/internal/base/curve"
+	"consilium/internal/base/words"
 	"consilium/node/internal/driver"
+	"consilium/node/store"
 	"consilium/node/study"
 	"consilium/protocol"
 )
@@ -61,9 +65,24 @@ func (g guard) Record(a driver.Attempt, set protocol.Set) error {
 			s.warned.Add(party)
 			name := h.Roster.Name(party)
 			h.Logger.Warn("left out of the sum", "hospital", name, "why", setError(s.rule.barred[party], setAdded, name).Earlier())
+			g.noteBarred(name, s.rule.barred[party])
 		}
 	}
 	return s.record(a.Round, set)
+}
+
+// noteBarred adds to the results of a training why a hospital that was online is missing from its sums.
+func (g guard) noteBarred(hospital string, earlier *store.Sum) {
+	if !g.Study.HasCurve() || g.Sums.rule.at == atFirst { // all studies share their first sum, so no other seed would help
+		return
+	}
+
+	text := fmt.Sprintf("%s was online but left out of some rounds, because the study %s had reached the same models without it, and "+
+		"comparing the two would reveal its own totals. To include it, train again with another seed or learning rate.",
+		words.Name(hospital), earlier.Study)
+	if err := curve.NoteRemark(g.dir(), "barred "+hospital, text); err != nil {
+		g.hospital.Logger.Error("note why a hospital is left out", "error", err)
+	}
 }
 
 // Tick returns a *SetError if a hospital that earlier sums require does not come. It waits as long as a round waits for any hospital,

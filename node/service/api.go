@@ -47,7 +47,7 @@ type Shown struct {
 	Earlier []memory.Earlier `json:"-"` // studies of the same patients, the latest first
 	Unknown string           `json:"-"` // why Earlier may be incomplete, or empty
 
-	Repeats []string `json:"repeats,omitempty"` // earlier studies that asked the same as this one with differential privacy
+	Repeats []string `json:"repeats,omitempty"` // earlier studies that this one repeats at a cost: privacy budget, or a member left out
 	// Implausible has sentences about values in this hospital's table that may be codes for "not measured".
 	Implausible []string `json:"implausible,omitempty"`
 
@@ -134,8 +134,9 @@ func (s *Service) api() http.Handler {
 		}
 		return s.Propose(r.Context(), w)
 	}))
-	mux.HandleFunc("POST /binaries", jsonHandler(s.addBlob))
-	mux.HandleFunc("POST /documents", jsonHandler(s.addDocument))
+	mux.HandleFunc("POST /studies/{name}/delete", jsonHandler(s.serveDelete))
+	mux.HandleFunc("POST /binaries", jsonHandler(s.attachments.AddBlob))
+	mux.HandleFunc("POST /documents", jsonHandler(s.attachments.AddDocument))
 	mux.HandleFunc("POST /studies/{name}/answer", jsonHandler(func(r *http.Request) (any, error) {
 		var reply Reply
 		if err := json.NewDecoder(http.MaxBytesReader(nil, r.Body, 16<<10)).Decode(&reply); err != nil {
@@ -306,6 +307,9 @@ func (s *Service) readJob(ctx context.Context, p *proposal.Study, since string, 
 	if err := s.call(ctx, func() error {
 		shown.Listed = s.list(p)
 		shown.Repeats = s.describeRepeats(p)
+		if warning := s.describeRetracing(p); warning != "" {
+			shown.Repeats = append(shown.Repeats, warning)
+		}
 		return nil
 	}); err != nil {
 		return nil, err
@@ -370,7 +374,7 @@ func (s *Service) Propose(ctx context.Context, w Wanted) (*Shown, error) {
 		return nil, fmt.Errorf("no hospital of this federation could run %s: %w", spec.Name, err)
 	}
 	documents, err := p.Documents()
-	if err := errors.Join(err, s.checkDocuments(documents), s.checkBlobs(spec), s.checkRevealedNames(spec)); err != nil {
+	if err := errors.Join(err, s.attachments.CheckDocuments(documents), s.attachments.CheckBlobs(spec), s.checkRevealedNames(spec)); err != nil {
 		return nil, err
 	}
 
@@ -475,7 +479,7 @@ func (s *Service) Answer(ctx context.Context, name string, reply Reply) (*Listed
 	}
 
 	if reply.Approve && !decided {
-		if err := errors.Join(s.checkConsents(study.Spec, reply.Accept), s.checkDocuments(study.Documents)); err != nil {
+		if err := errors.Join(s.checkConsents(study.Spec, reply.Accept), s.attachments.CheckDocuments(study.Documents)); err != nil {
 			return nil, err
 		}
 		if _, err := s.newJob(ctx, study.Spec); err != nil {
@@ -551,9 +555,7 @@ func (s *Service) recordDecision(study *proposal.Study, reply Reply) error {
 		statement.Stage, statement.Begun = proposal.No, mine != nil && mine.Stage != proposal.Yes
 		statement.Reason = cmp.Or(reply.Reason, "no reason given")
 		if s.running != nil && s.running.study == study { // stop first, so that nothing leaves the hospital after its rejection
-			if err := s.stopStudy(); err != nil {
-				return err
-			}
+			s.suspendStudy()
 		}
 	}
 

@@ -184,7 +184,7 @@ func (s *Service) findOrPrepare(ctx context.Context, w *Wanted) (*Shown, error) 
 			// A study is reused unless it has ended without results or was rejected here. A finished one is reused only if this
 			// hospital took part and no new one is asked for.
 			reusable := l.State != proposal.Over && l.Mine != "no" && (l.State != proposal.Finished || l.Mine != "" && !w.Again)
-			if reusable && same(p.Proposal.Files) {
+			if reusable && !l.Deleted && same(p.Proposal.Files) {
 				name = l.Hash
 			}
 		}
@@ -225,6 +225,7 @@ func (l Listed) Outside() Listed {
 	l.RowsUsed = 0
 	l.AllPatients = 0
 	l.Curve = nil
+	l.Health = nil
 	l.Waited = nil // the time that a hospital takes grows with its table
 	l.Results = ""
 	if l.Troubled {

@@ -12,10 +12,13 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
+	"consilium/internal/base/curve"
 	"consilium/internal/base/words"
 	"consilium/node/frame"
+	"consilium/node/internal/repeat"
 	"consilium/node/internal/streams"
 	"consilium/node/job"
+	"consilium/node/proposal"
 	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/protocol"
@@ -58,7 +61,7 @@ func (s *Service) serveSets(ctx context.Context, stream network.Stream, _ stream
 
 // fetchSets requests these sets from one hospital.
 func (s *Service) fetchSets(ctx context.Context, party protocol.Party, asked setsRequest) (sets []rounds.EarlierSet, err error) {
-	err = s.withStream(ctx, party, setsProtocol, setsTimeout, func(stream network.Stream) error {
+	err = streams.Call(ctx, s.hospital, party, setsProtocol, setsTimeout, func(stream network.Stream) error {
 		data, err := json.Marshal(asked)
 		if err == nil {
 			err = s.writeFrame(stream, data)
@@ -145,4 +148,37 @@ func (s *Service) explainTableless(j *job.Job, err error) error {
 	}
 	return fmt.Errorf("%s. The other hospitals cannot verify that, and this kind of study has no helpers, so write reveals = [\"%s\"]. "+
 		"Without a table that reveals nothing", fact, strings.Join(slices.Concat(j.Study.Reveals, set.Hospitals), `", "`))
+}
+
+// describeRetracing warns if an open study repeats a training from which a member was missing. It runs in the main loop.
+func (s *Service) describeRetracing(p *proposal.Study) string {
+	if p.State().Closed() || s.options.Together {
+		return ""
+	}
+
+	var earlier []*study.Study
+	for _, e := range s.epochs() {
+		for _, other := range e.book.Studies() {
+			if other != p && other.Begun() {
+				earlier = append(earlier, other.Spec)
+			}
+		}
+	}
+	return repeat.Warning(s.hospital.Home, s.hospital.Roster, p.Spec, earlier)
+}
+
+// noteRetracing adds that warning to the results of a training that has indeed left this hospital out. The other hospitals find the
+// reason in their ledgers of sums, but this one was offline when those sums were made.
+func (s *Service) noteRetracing(p *proposal.Study, r result) error {
+	warning, retraces := s.retracing.Load(p.ID)
+	if !retraces || r.Attendance == nil {
+		return nil
+	}
+
+	for _, run := range r.Attendance.Missing {
+		if run.Hospital == s.hospital.Name(s.hospital.Self) {
+			return curve.NoteRemark(s.hospital.StudyDir(p.Hash), "barred "+run.Hospital, warning.(string))
+		}
+	}
+	return nil
 }

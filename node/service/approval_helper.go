@@ -11,7 +11,7 @@ func (s *Service) approveAsHelper() error {
 	self := s.hospital.Self
 	for _, study := range s.book.Studies() {
 		if study.State() != proposal.Asked || study.Said(self) != nil || !study.Spec.Helps(s.hospital.Name(self)) ||
-			len(study.Spec.Reveals) > 0 || s.checkDocuments(study.Documents) != nil {
+			len(study.Spec.Reveals) > 0 || s.attachments.CheckDocuments(study.Documents) != nil {
 			continue
 		}
 

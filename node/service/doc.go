@@ -14,8 +14,9 @@
 //   - proposal_*: drafts, and the initial model of a study that is about to be proposed.
 //   - approval_*: the text that an approver reads, and the consents and checks that an approval needs.
 //   - peer_*: the streams between nodes, for notices, documents, binary files, earlier epochs and heads of the audit record.
-//   - run*: starting and stopping a study here, local failures, and privacy charges after a restore.
-//   - results*: writing results, and fetching them from others.
+//   - run*: what a study computes here, when it is over or must be left, and privacy charges after a restore. Package lifecycle
+//     holds the state of each study.
+//   - results*: writing results, fetching them from others, and deleting them.
 //   - status_*: the state of a study in `study list`, `status`, the metrics and the log.
 //
 // # The path of an approval

@@ -13,6 +13,7 @@ import (
 
 	"consilium/node"
 	"consilium/node/frame"
+	"consilium/node/internal/attachments"
 	"consilium/node/internal/binding"
 	"consilium/node/internal/streams"
 	"consilium/node/proposal"
@@ -39,6 +40,7 @@ type hello struct {
 	Digest    protocol.Hash      `json:"digest"`             // of the sender's notices
 	Roster    protocol.Hash      `json:"roster"`             // the sender's roster; members adopt a new one at different times
 	About     Hospital           `json:"about,omitzero"`     // the sender's description of itself
+	Failing   protocol.Hash      `json:"failing,omitzero"`   // the ID of a study that the sender cannot compute at present
 
 	at time.Time // when it was received
 }
@@ -60,12 +62,12 @@ func (s *Service) open(ctx context.Context) (close func(), err error) {
 	handle(noticesProtocol, members, s.serveExchange)
 	handle(pushProtocol, members, s.servePush)
 	handle(historyProtocol, members, s.serveHistory)
-	handle(documentProtocol, members, s.serveDocument)
+	handle(attachments.DocumentProtocol, members, s.attachments.ServeDocument)
 	handle(setsProtocol, members, s.serveSets)
 	handle(headOffer, members, s.serveHead, headProtocol)
 	handle(resultProtocol, s.participants(ctx, s.getsResult), s.serveResult)
 	handle(saltProtocol, s.participants(ctx, s.getsResult), s.serveSalt)
-	handle(blobProtocol, s.participants(ctx, s.hasApproved), s.serveBlob)
+	handle(attachments.BlobProtocol, s.participants(ctx, s.hasApproved), s.attachments.ServeBlob)
 	handle(binding.Protocol, s.participants(ctx, s.knowsStudy), s.serveBinding)
 
 	unwatch := h.OnConnect(func(party protocol.Party) {
@@ -97,7 +99,7 @@ type handler func(context.Context, network.Stream, streams.Caller) error
 func (s *Service) asTask(ctx context.Context, serve handler) func(network.Stream, streams.Caller) {
 	return func(stream network.Stream, from streams.Caller) {
 		s.tasks.Go(func() {
-			if err := withDeadline(ctx, stream, resultTimeout, func() error { return serve(ctx, stream, from) }); err != nil {
+			if err := streams.WithDeadline(ctx, stream, resultTimeout, func() error { return serve(ctx, stream, from) }); err != nil {
 				s.hospital.Logger.Debug("serve", "protocol", stream.Protocol(), "error", err)
 			}
 		})
@@ -174,7 +176,7 @@ func (s *Service) exchange(ctx context.Context, party protocol.Party) {
 
 // exchangeOnce is the initiator's side of an exchange: it pulls first, and then pushes.
 func (s *Service) exchangeOnce(ctx context.Context, party protocol.Party) error {
-	return s.withStream(ctx, party, noticesProtocol, exchangeTimeout, func(stream network.Stream) error {
+	return streams.Call(ctx, s.hospital, party, noticesProtocol, exchangeTimeout, func(stream network.Stream) error {
 		same, err := s.exchangeHellos(ctx, stream, party)
 		if err != nil || same {
 			return err
@@ -210,44 +212,6 @@ func (s *Service) serveExchange(ctx context.Context, stream network.Stream, from
 	return s.receiveNotices(ctx, stream, party)
 }
 
-// withStream opens a stream to a hospital and runs f on it. The time limit applies to the opening and to f separately.
-func (s *Service) withStream(ctx context.Context, party protocol.Party, id libp2p.ID, limit time.Duration,
-	f func(network.Stream) error) error {
-	opening, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	stream, err := s.hospital.NewStream(opening, party, id)
-	if err != nil {
-		return err
-	}
-	return withDeadline(ctx, stream, limit, func() error { return f(stream) })
-}
-
-// fetch sends a request to a hospital, and lets consume read the response.
-func (s *Service) fetch(ctx context.Context, party protocol.Party, id libp2p.ID, limit time.Duration, request []byte,
-	consume func(io.Reader) error) error {
-	return s.withStream(ctx, party, id, limit, func(stream network.Stream) error {
-		if _, err := stream.Write(request); err != nil {
-			return err
-		}
-		if err := stream.CloseWrite(); err != nil {
-			return err
-		}
-		return consume(stream)
-	})
-}
-
-// withDeadline runs f under a deadline for the stream, which it resets on failure or cancellation and closes otherwise.
-func withDeadline(ctx context.Context, stream network.Stream, limit time.Duration, f func() error) error {
-	_ = stream.SetDeadline(time.Now().Add(limit))
-	defer context.AfterFunc(ctx, func() { _ = stream.Reset() })()
-	if err := f(); err != nil {
-		_ = stream.Reset()
-		return err
-	}
-	_ = stream.Close() // may fail if the peer has closed first, which is harmless
-	return nil
-}
-
 func (s *Service) writeFrame(w io.Writer, data []byte) error {
 	s.hospital.Traffic.StreamOut.Add(int64(4 + len(data)))
 	return frame.Write(w, data)
@@ -279,6 +243,7 @@ func (s *Service) sendHello(stream io.Writer, digest protocol.Hash) error {
 		Digest:    digest,
 		Roster:    s.settledRoster,
 		About:     *s.about.Load(),
+		Failing:   *s.failing.Load(),
 	}
 
 	data, err := json.Marshal(mine)

@@ -26,7 +26,7 @@ import (
 // that epoch.
 const historyProtocol = "/consilium/history/1"
 
-// epoch holds the notices made under an earlier roster.
+// epoch holds the notices made under one roster.
 type epoch struct {
 	roster  *roster.Roster
 	self    protocol.Party // this hospital's number in that roster
@@ -112,6 +112,7 @@ func (e *epoch) list(home string, study *proposal.Study) Listed {
 	if l.State == proposal.Over {
 		l.Ended = &Ended{Reason: cmp.Or(why, l.Now)}
 	}
+	listDeleted(home, study, &l)
 	return l
 }
 
@@ -166,7 +167,7 @@ func (s *Service) fetchHistory(ctx context.Context, party protocol.Party, e *epo
 		return err
 	}
 
-	return s.withStream(ctx, party, historyProtocol, exchangeTimeout, func(stream network.Stream) error {
+	return streams.Call(ctx, s.hospital, party, historyProtocol, exchangeTimeout, func(stream network.Stream) error {
 		hash := e.roster.Hash()
 		if err := s.writeFrame(stream, append(hash[:], ids...)); err != nil {
 			return err
@@ -228,7 +229,7 @@ func (s *Service) fetchEarlier(ctx context.Context) {
 		for _, e := range s.history {
 			for _, study := range e.book.Studies() {
 				_, ended := study.End()
-				if !ended || !study.MayRead(e.self) || s.isStored(study) {
+				if !ended || !study.MayRead(e.self) || s.isStored(study) || s.lifeOf(study).IsDeleted() {
 					continue
 				}
 				missing := lost{e, study, signedResultsOf(study, e.roster), nil}
@@ -254,6 +255,7 @@ func (s *Service) fetchEarlier(ctx context.Context) {
 		if err := s.saveResult(each.study, each.epoch.roster, r, data); err != nil {
 			s.hospital.Logger.Warn("write the results", "study", each.study.Name, "error", err)
 		}
+		s.post(ctx, func() { s.lifeOf(each.study).CleanAgain() })
 	}
 }
 

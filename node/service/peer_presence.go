@@ -108,3 +108,15 @@ func (p *presence) knows(party protocol.Party) bool {
 	defer p.Unlock()
 	return !p.hellos[party].at.IsZero()
 }
+
+// failing returns those of the connected hospitals whose last hello says that they cannot compute a study.
+func (p *presence) failing(study protocol.Hash, connected []protocol.Party) (set protocol.Set) {
+	p.Lock()
+	defer p.Unlock()
+	for _, party := range connected {
+		if p.hellos[party].Failing == study {
+			set.Add(party)
+		}
+	}
+	return set
+}

@@ -101,7 +101,7 @@ func (s *Service) pushOnce(ctx context.Context, party protocol.Party, p pending)
 	if err := errors.Join(s.sendHello(&frames, p.digest), s.sendNotices(&frames, p.notices)); err != nil {
 		return err
 	}
-	return s.withStream(ctx, party, pushProtocol, exchangeTimeout, func(stream network.Stream) error {
+	return streams.Call(ctx, s.hospital, party, pushProtocol, exchangeTimeout, func(stream network.Stream) error {
 		if _, err := frames.WriteTo(stream); err != nil {
 			return err
 		}

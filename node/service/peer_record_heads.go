@@ -43,7 +43,7 @@ func (s *Service) confirmRecord(ctx context.Context) {
 
 // askToConfirm sends the signed head to one hospital, verifies its countersignature, and stores it.
 func (s *Service) askToConfirm(ctx context.Context, party protocol.Party, head record.Head) error {
-	return s.withStream(ctx, party, headProtocol, headTimeout, func(stream network.Stream) error {
+	return streams.Call(ctx, s.hospital, party, headProtocol, headTimeout, func(stream network.Stream) error {
 		data, err := json.Marshal(head)
 		if err != nil {
 			return err

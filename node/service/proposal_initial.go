@@ -43,7 +43,7 @@ func (s *Service) dropUnservableInitial(files map[string][]byte) {
 	if err != nil {
 		return // the caller parses it again, and says what is wrong
 	}
-	if initial := initialOf(spec); initial == nil || !slices.Contains(s.missingBlobs(spec), *initial) {
+	if initial := initialOf(spec); initial == nil || !slices.Contains(s.attachments.MissingBlobs(spec), *initial) {
 		return
 	}
 

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
@@ -63,7 +64,7 @@ func (s *Service) saveResult(p *proposal.Study, of *roster.Roster, r result, dat
 	if err := durable.WriteFile(filepath.Join(dir, ResultFile), data, 0o600); err != nil {
 		return err
 	}
-	if err := attendance.Save(s.hospital.Home, p.Spec, r.Attendance); err != nil {
+	if err := errors.Join(attendance.Save(s.hospital.Home, p.Spec, r.Attendance), s.noteRetracing(p, r)); err != nil {
 		return err
 	}
 
@@ -132,18 +133,30 @@ func resultsFolder(home, name string, number int) string {
 	return filepath.Join(home, "results", name)
 }
 
-// findResults searches results/NAME, results/NAME-2 and so on for the folder of the study with the given ID. If there is none, it
-// returns the first free name instead.
+// findResults searches results/NAME, results/NAME-2 and so on for the folder of the study with the given ID. If there is none, free
+// is the first unused name.
 func findResults(home, name, study string) (found, free string) {
 	for i := 1; ; i++ {
 		folder := resultsFolder(home, name, i)
 		if _, err := os.Stat(folder); err != nil { // any error but absence recurs when the folder is written
-			return "", folder
+			return findAfterGap(home, name, study), folder
 		}
 		if study != "" && readAbout(folder).Study == study {
 			return folder, ""
 		}
 	}
+}
+
+// findAfterGap finds the folder of a study after the results of an earlier one with the same name were deleted, or returns "".
+func findAfterGap(home, name, study string) string {
+	folders, _ := durable.Glob(home, "results/"+name+"-[0-9]*") // the name of a proposed study has no special characters
+	for _, folder := range folders {
+		_, err := strconv.Atoi(strings.TrimPrefix(filepath.Base(folder), name+"-")) // NAME-2.copy would be somebody's own
+		if err == nil && study != "" && readAbout(folder).Study == study {
+			return folder
+		}
+	}
+	return ""
 }
 
 // fetchResults starts to fetch the results that this hospital lacks of studies that have ended. It tries the local disk first: a
@@ -157,7 +170,7 @@ func (s *Service) fetchResults(ctx context.Context) {
 		if !ended || !study.MayRead(s.hospital.Self) || mine.Stage == proposal.Ended && s.isStored(study) || s.fetching[study.ID] {
 			continue
 		}
-		if t := s.failures[study.ID]; t.unwritten && !t.mayRetry(time.Now()) {
+		if life := s.lifeOf(study); life.IsDeleted() || life.Failure().Unwritten && !life.Failure().MayRetry(time.Now()) {
 			continue
 		}
 
@@ -172,7 +185,7 @@ func (s *Service) fetchResults(ctx context.Context) {
 
 		// Only a hospital that has begun a training has a table for it, and its program must not run twice.
 		hasTrained := mine.Stage == proposal.Began && (s.running == nil || s.running.study.ID != study.ID)
-		s.download(ctx, study.ID, func() bool {
+		s.download(ctx, study, func() bool {
 			r, _, ok := s.fetchResult(ctx, study, signed, from)
 			if ok && hasTrained && r.Ended == nil {
 				s.evaluateKept(ctx, study, r.State)
@@ -252,7 +265,7 @@ func (s *Service) getResult(ctx context.Context, party protocol.Party, p *propos
 	if party == s.hospital.Self {
 		data, err = os.ReadFile(s.resultPath(p))
 	} else {
-		err = s.fetch(ctx, party, resultProtocol, resultTimeout, p.ID[:], func(content io.Reader) (err error) {
+		err = streams.Fetch(ctx, s.hospital, party, resultProtocol, resultTimeout, p.ID[:], func(content io.Reader) (err error) {
 			data, err = io.ReadAll(io.LimitReader(content, maxResult))
 			return err
 		})

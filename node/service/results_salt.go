@@ -75,7 +75,7 @@ func (s *Service) askForSalt(ctx context.Context, party protocol.Party, id proto
 	salt = make([]byte, sha256.Size)
 	for wait := saltRetry; s.hospital.IsConnected(party); wait *= 2 {
 		opened := false // the stream does not open to a release without the protocol
-		err := s.withStream(ctx, party, saltProtocol, saltTimeout, func(stream network.Stream) error {
+		err := streams.Call(ctx, s.hospital, party, saltProtocol, saltTimeout, func(stream network.Stream) error {
 			opened = true
 			if _, err := stream.Write(id[:]); err != nil {
 				return err

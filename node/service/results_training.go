@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"consilium/internal/base/curve"
@@ -29,12 +28,6 @@ import (
 
 // stoppedSuffix is added to the folder of a stopped training when a later study takes its name.
 const stoppedSuffix = "-stopped"
-
-// trainings is the state of writing the results of trainings. Only the main loop touches stopped.
-type trainings struct {
-	writing sync.Mutex             // held while a folder of results is written
-	stopped map[protocol.Hash]bool // by study: false while its results are written, and then true
-}
 
 // Training returns the learning curves of a study from a round on, whether it runs, has finished or was stopped. It returns none
 // for a study that does not train, and before its first round of training.
@@ -88,14 +81,15 @@ func partialResultsOf(home string, p *proposal.Study) (folder string, about Abou
 }
 
 func (s *Service) source(p *proposal.Study, of *roster.Roster) training.Source {
-	return training.Source{Home: s.hospital.Home, Roster: of, Self: s.hospital.Self, Study: p.Spec}
+	self, _ := of.Find(s.hospital.Public())
+	return training.Source{Home: s.hospital.Home, Roster: of, Self: self, Study: p.Spec}
 }
 
 // track attaches a tracker to a running training, which writes its partial results after each round.
 func (s *Service) track(r *runningStudy, cfg *rounds.Config) {
 	if r.study.Spec.HasCurve() {
 		_, earlier := partialResultsOf(s.hospital.Home, r.study)
-		r.condition.Resume(max(earlier.Round, 1))
+		r.life.Resume(max(earlier.Round, 1))
 
 		write := func(at training.Snapshot) error { return s.savePartial(r.study, s.hospital.Roster, at) }
 		r.tracker.Store(training.Track(s.hospital, cfg, write))
@@ -138,8 +132,8 @@ func (s *Service) savePartial(p *proposal.Study, of *roster.Roster, at training.
 // writeFolder lets write fill the folder of a study's results, unless they are complete already. A new folder appears at once with
 // all its files, also after a crash. In an existing one, study.json is replaced last.
 func (s *Service) writeFolder(p *proposal.Study, about *About, write func(folder string) error) error {
-	s.trainings.writing.Lock()
-	defer s.trainings.writing.Unlock()
+	s.writing.Lock()
+	defer s.writing.Unlock()
 
 	fill := func(folder string) error {
 		if err := panics.Catch(func() error { return write(folder) }); err != nil {
@@ -153,7 +147,7 @@ func (s *Service) writeFolder(p *proposal.Study, about *About, write func(folder
 		return nil
 	}
 
-	staging := filepath.Join(s.hospital.Home, "results", "."+about.Study)
+	staging := stagingFolder(s.hospital.Home, p)
 	if err := errors.Join(os.RemoveAll(staging), os.MkdirAll(staging, 0o700)); err != nil {
 		return err
 	}
@@ -165,6 +159,11 @@ func (s *Service) writeFolder(p *proposal.Study, about *About, write func(folder
 		err = os.Rename(staging, folder)
 	}
 	return cmp.Or(err, durable.SyncDir(filepath.Dir(staging)))
+}
+
+// stagingFolder returns the hidden folder in which a study's first results are written.
+func stagingFolder(home string, p *proposal.Study) string {
+	return filepath.Join(home, "results", "."+p.ID.String())
 }
 
 // freeFolder returns the folder for the results of a new study. If the latest study of that name was stopped, its folder is moved
@@ -188,8 +187,8 @@ func freeFolder(home, name string) (string, error) {
 
 // isStoppedTraining reports whether a training that this hospital has begun has ended here without a result: somebody stopped it,
 // too few hospitals were left, or this one withdrew.
-func (s *Service) isStoppedTraining(p *proposal.Study) bool {
-	mine := p.Said(s.hospital.Self)
+func isStoppedTraining(p *proposal.Study, self protocol.Party) bool {
+	mine := p.Said(self)
 	if _, ended := p.End(); ended || mine == nil || !p.Spec.HasCurve() {
 		return false
 	}
@@ -197,53 +196,30 @@ func (s *Service) isStoppedTraining(p *proposal.Study) bool {
 	return mine.Begun || mine.Stage == proposal.Began && p.State() == proposal.Over
 }
 
-// finishStopped writes the results of each stopped training, once. It also deletes the log of sums of a training that has ended
-// while this hospital was behind.
-func (s *Service) finishStopped(ctx context.Context) {
-	for _, p := range s.book.Studies() {
-		if _, handled := s.trainings.stopped[p.ID]; handled || s.running != nil && s.running.study.ID == p.ID {
-			continue
-		}
-		if _, ended := p.End(); ended && p.Spec.HasCurve() {
-			s.trainings.stopped[p.ID] = true
-			s.tasks.Go(func() { s.deleteSumLog(p) })
-		}
-		if !s.isStoppedTraining(p) {
-			continue
-		}
-
-		_, about := partialResultsOf(s.hospital.Home, p)
-		s.trainings.stopped[p.ID] = about.Why != ""
-		if about.Why != "" { // a reason in the results shows that they were written before a restart
-			continue
-		}
-
-		why := s.list(p).Now
-		s.tasks.Go(func() {
-			s.deleteSumLog(p)
-			err := panics.Catch(func() error {
-				at, found, err := s.source(p, s.hospital.Roster).Stopped(why)
-				if !found {
-					return err
-				}
-				return s.savePartial(p, s.hospital.Roster, at)
-			})
-			if err != nil {
-				s.hospital.Logger.Error("write the results of a stopped training; a restart tries again", "study", p.Name, "error", err)
-			}
-			s.post(ctx, func() { s.trainings.stopped[p.ID] = true })
-		})
+// saveTraining folds the log of sums of a training that is over into its last state, and so makes the log dispensable. If whyStopped is
+// not empty, it also writes that state as the results of a stopped training.
+func (s *Service) saveTraining(p *proposal.Study, of *roster.Roster, whyStopped string) error {
+	if !p.Spec.HasCurve() {
+		return nil
 	}
-}
 
-// deleteSumLog deletes the logged sums of a study, from which patients can be reconstructed.
-func (s *Service) deleteSumLog(p *proposal.Study) {
-	s.trainings.writing.Lock() // the results of an aborted study are written from the log
-	defer s.trainings.writing.Unlock()
+	source := s.source(p, of)
+	s.writing.Lock() // the results of an aborted study are written from the log
+	err := panics.Catch(source.EndLog)
+	s.writing.Unlock()
 
-	if err := panics.Catch(s.source(p, s.hospital.Roster).EndLog); err != nil {
-		s.hospital.Logger.Error("delete the log of sums of a training that has ended", "study", p.Name, "error", err)
+	switch {
+	case resultsOf(s.hospital.Home, p) != "": // even a damaged log is no loss then
+		return nil
+	case err != nil || whyStopped == "":
+		return err
 	}
+
+	at, found, err := source.Stopped(whyStopped)
+	if !found {
+		return err
+	}
+	return s.savePartial(p, of, at)
 }
 
 // writeAborted writes what a training had reached when a round failed at all hospitals, and returns its last round.
@@ -267,7 +243,8 @@ func (s *Service) listTraining(p *proposal.Study, l *Listed) {
 		return
 	}
 
-	l.Saving = s.isStoppedTraining(p) && !s.trainings.stopped[p.ID]
+	cleaned, _ := s.lifeOf(p).Cleaned()
+	l.Saving = isStoppedTraining(p, s.hospital.Self) && !cleaned
 	if folder, about := partialResultsOf(s.hospital.Home, p); about.Why != "" && about.Round > 0 {
 		l.Results = folder
 		l.StoppedAfter = about.Round

@@ -105,7 +105,7 @@ func TestADamagedBinaryFileIsFetchedLessAndLessOften(t *testing.T) {
 		s := f.services[1]
 		await.Until(t, "the pause has doubled twice", func() (longer bool) {
 			require.NoError(t, s.call(t.Context(), func() error {
-				longer = s.pauses[s.book.Studies()[0].ID] >= 4*blobPoll
+				longer = s.pauses[s.book.Studies()[0].ID] >= 4*minDownloadPause
 				return nil
 			}))
 			return longer

@@ -5,84 +5,53 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
-	"sync"
 	"sync/atomic"
-	"time"
 
-	"consilium/internal/base/panics"
 	"consilium/model/report"
 	"consilium/node"
-	"consilium/node/internal/condition"
+	"consilium/node/internal/lifecycle"
 	"consilium/node/internal/training"
 	"consilium/node/job"
 	"consilium/node/proposal"
 	"consilium/node/record"
 	"consilium/node/rounds"
 	"consilium/node/study"
-	"consilium/node/trainer"
 	"consilium/protocol"
 )
 
-// runningStudy is the state of the study that this hospital is computing. The atomic fields are shared with the study's goroutine.
+// runningStudy holds what the main loop shares with the goroutine that computes a study.
 type runningStudy struct {
 	study        *proposal.Study
-	since        time.Time
-	stop         context.CancelFunc
-	done         chan struct{}
+	life         *lifecycle.Life
 	participants atomic.Pointer[protocol.Set] // according to the notices
 	approvers    atomic.Pointer[protocol.Set] // likewise
-	progress     atomic.Pointer[job.Progress] // nil before the first step
-	lastIncluded atomic.Pointer[protocol.Set] // the hospitals in the last aggregate
 	accuracy     accuracyLog
-	condition    condition.Tracker
 	salt         func() []byte // of the result; blocks until it is chosen
 
 	tracker atomic.Pointer[training.Tracker] // nil unless the study trains
-
-	failures      int  // failed attempts before this one
-	afterFullDisk bool // the last of them had no room
 }
 
 // startStudy starts or resumes this hospital's part in a study, in a goroutine of its own.
 func (s *Service) startStudy(ctx context.Context, study *proposal.Study) {
 	// The salt is fetched while the study runs. Stopping the study does not cancel that, or a result would get another salt just because
 	// some hospital has finished first.
-	life := ctx
 	sources := saltSources(study)
-	salt := sync.OnceValue(func() []byte { return s.chooseSalt(life, study, sources) })
-	s.tasks.Go(func() { salt() })
+	var chosen []byte
+	ready := make(chan struct{}) // waiting for a sync.Once instead would stop a virtual clock
+	s.tasks.Go(func() { chosen = s.chooseSalt(ctx, study, sources); close(ready) })
+	salt := func() []byte { <-ready; return chosen }
 
-	ctx, cancel := context.WithCancel(ctx)
-	r := &runningStudy{
-		salt:  salt,
-		study: study,
-		since: time.Now(),
-		stop:  cancel,
-		done:  make(chan struct{}),
-
-		failures:      s.failures[study.ID].attempts,
-		afterFullDisk: s.failures[study.ID].disk != nil,
-	}
-
+	r := &runningStudy{study: study, life: s.lifeOf(study), salt: salt}
 	r.setMembers(study)
+	if warning := s.describeRetracing(study); warning != "" {
+		s.retracing.Store(study.ID, warning)
+	}
 	s.running = r
-	delete(s.failures, study.ID)
 
-	go func() {
-		defer close(r.done)
-		defer cancel() // releases what depends on ctx, also after an error
-		err := panics.Catch(func() error { return s.compute(ctx, r) })
-		// The study was stopped on purpose. Any other return of compute is a failure.
-		if ctx.Err() != nil {
-			return
-		}
-		s.post(ctx, func() {
-			if s.running == r {
-				s.running = nil
-			}
-			s.fail(r, err)
-		})
-	}()
+	r.life.Start(ctx, func(ctx context.Context) error { return s.compute(ctx, r) }, func(f lifecycle.Failure) {
+		s.running = nil
+		s.fail(study, f)
+	})
 }
 
 // setMembers passes on to the study's goroutine who has approved it, and who has begun it.
@@ -91,22 +60,11 @@ func (r *runningStudy) setMembers(study *proposal.Study) {
 	r.participants.Store(new(study.TakePart()))
 }
 
-// stopStudy cancels the running study and waits for its goroutine. When it returns, nothing more of that study is sent.
-func (s *Service) stopStudy() error {
-	r := s.running
-	if r == nil {
-		return nil
-	}
-	r.stop()
-	s.running = nil
-
-	for { // keep serving calls, or the study could block on the main loop
-		select {
-		case <-r.done:
-			return nil
-		case call := <-s.calls:
-			call()
-		}
+// suspendStudy stops computing the running study, if there is one. When it returns, nothing more of that study is sent.
+func (s *Service) suspendStudy() {
+	if r := s.running; r != nil {
+		s.running = nil
+		r.life.Suspend()
 	}
 }
 
@@ -129,7 +87,7 @@ func (s *Service) compute(ctx context.Context, r *runningStudy) error {
 		}
 	}()
 
-	if err := s.awaitBlobs(ctx, r.study.Spec); err != nil {
+	if err := s.attachments.AwaitBlobs(ctx, r.study.Spec); err != nil {
 		return err
 	}
 
@@ -151,10 +109,10 @@ func (s *Service) compute(ctx context.Context, r *runningStudy) error {
 		Serve:     true,
 		SitOut:    true, // signing nothing in a round is always safe, and nobody is at a terminal to ask for it
 		TakesPart: func(p protocol.Party) bool { return r.participants.Load().Has(p) },
-		Progress:  r.setProgress,
+		Progress:  r.life.Observe,
 		Over: func(state []byte, end *node.AbortedError) {
 			outcome := result{State: state, Ended: end, Salt: r.salt()}
-			if at := r.progress.Load(); at != nil && r.study.Spec.Kind() != study.Task { // a task's attendance differs between hospitals
+			if at := r.life.Progress(); at != nil && r.study.Spec.Kind() != study.Task { // a task's attendance differs between hospitals
 				outcome.Attendance = at.Attendance
 			}
 			s.conclude(ctx, r.study, outcome)
@@ -174,16 +132,6 @@ func (s *Service) compute(ctx context.Context, r *runningStudy) error {
 		<-ctx.Done() // the main loop ends the study once the notices say so
 	}
 	return err
-}
-
-// setProgress stores the latest step. It is called from the study's goroutine.
-func (r *runningStudy) setProgress(p job.Progress) {
-	if p.Finished != nil && !trainer.SumsMetrics(p.Finished.Step) { // hospitals may abstain from a sum of metrics without being absent
-		r.lastIncluded.Store(new(protocol.NewSet(p.Finished.Included...)))
-	}
-	r.condition.Observe(p.Progress, time.Now())
-	r.condition.ObserveLag(p.Lag)
-	r.progress.Store(&p)
 }
 
 // result is the outcome of a study. Its JSON is identical at every hospital that has the same salt, and its hash is signed.

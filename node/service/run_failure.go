@@ -3,15 +3,16 @@ package service
 import (
 	"errors"
 	"slices"
-	"time"
 
 	"consilium/internal/base/panics"
 	"consilium/internal/base/words"
 	"consilium/node/budget"
 	"consilium/node/internal/binding"
+	"consilium/node/internal/lifecycle"
 	"consilium/node/policy"
 	"consilium/node/proposal"
 	"consilium/node/rounds"
+	"consilium/protocol"
 )
 
 // maxAttempts is how often in a row a study may fail here before it gives way to another approved study.
@@ -20,51 +21,31 @@ const maxAttempts = 3
 // couldNotCompute separates a hospital's name from the reason in the text of its withdrawal.
 const couldNotCompute = " could not compute it: "
 
-// localFailure records why this hospital cannot take part in a study that it approved, or cannot write its results.
-type localFailure struct {
-	why       string
-	since     time.Time
-	attempts  int       // consecutive failures without a finished round between them
-	unwritten bool      // the study has ended, and only the files with its results are missing
-	disk      *diskWait // nil unless the disk was full or read-only
-}
-
-// mayRetry reports whether it is time for the next attempt. It is true for the zero value.
-func (f localFailure) mayRetry(now time.Time) bool {
-	return now.Sub(f.since) >= retryAfter || f.disk.hasRoom(now)
-}
-
 // fail handles the error with which this hospital's part in a study has ended. A permanent error makes the hospital withdraw at
 // once. One that the operator can repair, such as a full disk or a missing file, is retried for as long as the study blocks no
 // other. The other hospitals learn only the kind of error, because its text may depend on this hospital's patients.
-func (s *Service) fail(r *runningStudy, err error) {
-	t := localFailure{why: err.Error(), since: time.Now(), attempts: r.failures + 1, disk: newDiskWait(s.hospital.Home, err)}
-	if r.lastIncluded.Load() != nil { // this attempt has finished a round, so the count begins again
-		t.attempts = 1
-	}
-	s.failures[r.study.ID] = t
-
+func (s *Service) fail(study *proposal.Study, f lifecycle.Failure) {
+	err := f.Err
 	var limit *policy.LimitError
 	var bug *panics.Error
 	var spent *budget.SpentError
 	var set *rounds.SetError
 	switch {
 	case errors.As(err, &limit):
-		s.refuse(r.study, limit)
+		s.refuse(study, limit)
 	case errors.As(err, &bug):
-		s.hospital.Logger.Error("a study has panicked: please report this", "study", r.study.Name, "panic", bug.Kind, "stack", bug.Stack)
-		s.withdraw(r.study, err, bug.Error())
+		s.hospital.Logger.Error("a study has panicked: please report this", "study", study.Name, "panic", bug.Kind, "stack", bug.Stack)
+		s.withdraw(study, err, bug.Error())
 	case errors.Is(err, binding.ErrOtherTable):
-		s.withdraw(r.study, err, err.Error())
+		s.withdraw(study, err, err.Error())
 	case errors.As(err, &spent):
-		s.withdraw(r.study, err, "the privacy budget does not cover it")
+		s.withdraw(study, err, "the privacy budget does not cover it")
 	case errors.As(err, &set) && !set.Waits():
-		s.withdraw(r.study, err, "together with an earlier study it would reveal a hospital's own totals")
-	case t.attempts >= maxAttempts && s.blocksAnother(r.study):
-		s.withdraw(r.study, err, "it failed repeatedly while another study waited; the node's log there has the error")
-	case t.disk != nil && t.attempts > 1 && r.afterFullDisk: // logged at the first attempt
-	default:
-		s.hospital.Logger.Error("this hospital cannot take part yet", "study", r.study.Name, "error", err)
+		s.withdraw(study, err, "together with an earlier study it would reveal a hospital's own totals")
+	case f.Attempts >= maxAttempts && s.blocksAnother(study):
+		s.withdraw(study, err, "it failed repeatedly while another study waited; the node's log there has the error")
+	case !f.Repeated:
+		s.hospital.Logger.Error("this hospital cannot take part yet", "study", study.Name, "error", err)
 	}
 }
 
@@ -110,15 +91,24 @@ func (s *Service) withdraw(study *proposal.Study, cause error, reason string) {
 
 // recordWriteOutcome records whether the results of an ended study could be written. After a failure fetchResults tries again.
 func (s *Service) recordWriteOutcome(study *proposal.Study, err error) {
-	if err == nil {
-		delete(s.failures, study.ID)
-		return
-	}
-
-	before := s.failures[study.ID]
-	disk := newDiskWait(s.hospital.Home, err)
-	if before.why != err.Error() && (disk == nil || before.disk == nil) { // the error of a full disk names a new temporary file each time
+	life := s.lifeOf(study)
+	life.Wrote(err)
+	if err != nil && !life.Failure().Repeated {
 		s.hospital.Logger.Error("write the results", "study", study.Name, "error", err)
 	}
-	s.failures[study.ID] = localFailure{why: err.Error(), since: time.Now(), unwritten: true, disk: disk}
+}
+
+// announceFailure tells the connected hospitals when this one becomes unable, or able again, to compute the study that it should be
+// running, which may be nil. They would otherwise see a member that is connected and silent.
+func (s *Service) announceFailure(study *proposal.Study) {
+	var failing protocol.Hash
+	if study != nil && s.lifeOf(study).Failure().IsOwn() {
+		failing = study.ID
+	}
+
+	if *s.failing.Swap(&failing) != failing {
+		for _, party := range s.hospital.Connected() {
+			s.startExchange(party)
+		}
+	}
 }

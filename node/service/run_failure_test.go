@@ -14,6 +14,7 @@ import (
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/node/internal/lifecycle"
 	"consilium/node/job"
 	"consilium/node/proposal"
 	"consilium/node/rounds"
@@ -124,17 +125,9 @@ func TestResultsThatCannotBeWrittenHoldUpNoStudy(t *testing.T) {
 		}
 
 		repaired.Store(true)
-		f.alter(0, forgetWhenItFailed)
+		time.Sleep(lifecycle.RetryAfter)
 		f.sameResults("first", 0)
 	})
-}
-
-// forgetWhenItFailed makes the next attempt due.
-func forgetWhenItFailed(s *Service) {
-	for id, t := range s.failures {
-		t.since = time.Time{}
-		s.failures[id] = t
-	}
 }
 
 func TestAStudyThatKeepsFailingGivesWay(t *testing.T) {
@@ -154,7 +147,7 @@ func TestAStudyThatKeepsFailingGivesWay(t *testing.T) {
 				return ctx
 			}
 		})
-		retry := func() { f.alter(2, forgetWhenItFailed) }
+		retry := func() { time.Sleep(lifecycle.RetryAfter) }
 
 		f.approved("stuck", "smallest_set = 3\n")
 		await.Until(t, "it is retried while it holds up nothing", func() bool { retry(); return failures.Load() > maxAttempts })

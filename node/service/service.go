@@ -15,8 +15,9 @@ import (
 	"consilium/internal/base/words"
 	"consilium/internal/core/books"
 	"consilium/node"
-	"consilium/node/documents"
+	"consilium/node/internal/attachments"
 	"consilium/node/internal/blob"
+	"consilium/node/internal/lifecycle"
 	"consilium/node/job"
 	"consilium/node/proposal"
 	"consilium/node/record"
@@ -28,7 +29,6 @@ import (
 const (
 	busyInterval = time.Second      // between two iterations of the main loop without events, while something waits for the clock
 	idleInterval = 10 * time.Second // the same otherwise
-	retryAfter   = 30 * time.Second // after a local failure
 )
 
 // Service runs a hospital's studies. The goroutine of Run is its main loop and owns the book of notices; other goroutines reach
@@ -47,15 +47,17 @@ type Service struct {
 	counts   countCache
 
 	rosterHash    string
-	settledRoster protocol.Hash            // which hellos compare
-	about         atomic.Pointer[Hospital] // for hellos
+	settledRoster protocol.Hash                 // which hellos compare
+	about         atomic.Pointer[Hospital]      // for hellos
+	failing       atomic.Pointer[protocol.Hash] // likewise; see hello.Failing
 
-	trainings trainings
+	retracing sync.Map   // by ID, the warning of describeRetracing with which a study has started
+	writing   sync.Mutex // held while a folder of results is written
 	// writeResults writes the results of a finished study into a folder.
 	writeResults func(place job.Place, folder string, s *study.Study, state []byte) error
 	// startDelivery serves a hospital's queue in the outbox, in the background.
 	startDelivery func(protocol.Party)
-	documents     *documents.Store
+	attachments   *attachments.Exchange
 	computes      map[study.Kind]int // study.Computations; tests set nil to act as release 0.1.0, which ignores them
 	historyMu     sync.Mutex         // held while results of earlier epochs are fetched
 
@@ -64,7 +66,7 @@ type Service struct {
 	drafts          []*draft
 	running         *runningStudy
 	approvedAt      map[protocol.Hash]time.Time // since when a study has had enough approvals
-	failures        map[protocol.Hash]localFailure
+	lives           map[protocol.Hash]*lifecycle.Life
 	shown           map[string]shownText            // by name: what was last shown here
 	replacements    map[protocol.Party][]time.Time  // when each hospital recently replaced an open study
 	fetching        map[protocol.Hash]bool          // studies with a download in progress
@@ -109,7 +111,7 @@ func New(h *node.Hospital, o Options) (*Service, error) {
 		computes:     study.Computations,
 		presence:     presence{hellos: make([]hello, h.Parties()+1)},
 		approvedAt:   map[protocol.Hash]time.Time{},
-		failures:     map[protocol.Hash]localFailure{},
+		lives:        map[protocol.Hash]*lifecycle.Life{},
 		replacements: map[protocol.Party][]time.Time{},
 		fetching:     map[protocol.Hash]bool{},
 		pauses:       map[protocol.Hash]time.Duration{},
@@ -118,8 +120,8 @@ func New(h *node.Hospital, o Options) (*Service, error) {
 	}
 
 	s.writeResults = o.resultWriter()
-	s.trainings.stopped = map[protocol.Hash]bool{}
-	s.documents = documents.Open(h.Home)
+	s.attachments = attachments.New(h, s.findByID)
+	s.failing.Store(&protocol.Hash{})
 	r := h.Roster.Settled()
 	s.settledRoster = r.Hash()
 	s.book = proposal.NewBook(r.Thresholds(), s.settledRoster, r.Keys())
@@ -174,7 +176,9 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	if s.options.Ready != nil {
 		s.options.Ready()
 	}
-	return errors.Join(s.loop(ctx), s.stopStudy(), s.record.Append(record.Event{Kind: record.Stopped}))
+	err = s.loop(ctx)
+	s.suspendStudy()
+	return errors.Join(err, s.record.Append(record.Event{Kind: record.Stopped}))
 }
 
 // loop is the main loop. It calls reconcile after every call and wake-up, and when neither has come for a while.
@@ -216,7 +220,7 @@ func (s *Service) awaitEvent(ctx context.Context, timeout <-chan time.Time) bool
 // failure is retried, and a key ceremony reports its pauses through a file.
 func (s *Service) awaitsClock() bool {
 	for _, study := range s.book.Studies() {
-		if !study.State().Closed() || s.failures[study.ID].unwritten {
+		if !study.State().Closed() || s.lifeOf(study).Failure().Unwritten {
 			return true
 		}
 	}
@@ -261,9 +265,7 @@ func (s *Service) reconcile(ctx context.Context) error {
 
 	move := s.book.Next(s.hospital.Self, s.view())
 	if s.running != nil && (move.Run == nil || move.Run.ID != s.running.study.ID) {
-		if err := s.stopStudy(); err != nil {
-			return err
-		}
+		s.suspendStudy()
 	}
 
 	for _, statement := range move.Say {
@@ -275,16 +277,16 @@ func (s *Service) reconcile(ctx context.Context) error {
 	if s.running != nil {
 		s.running.setMembers(move.Run)
 	}
-	if move.Run != nil && s.running == nil && s.failures[move.Run.ID].mayRetry(time.Now()) {
+	if move.Run != nil && s.running == nil && s.lifeOf(move.Run).MayStart(time.Now()) {
 		s.startStudy(ctx, move.Run)
 	}
 
+	s.endStudies(ctx)
+	s.announceFailure(move.Run)
 	s.logStudies(time.Now())
 	s.publishOverview()
 	s.fetchResults(ctx)
-	s.fetchDocuments(ctx)
-	s.fetchBlobs(ctx)
-	s.finishStopped(ctx)
+	s.fetchAttachments(ctx)
 	if s.headUnconfirmed {
 		s.headUnconfirmed = false
 		s.confirmRecord(ctx)

@@ -207,7 +207,7 @@ func TestAStudyIsProposedApprovedAndRun(t *testing.T) {
 		s := f.services[0] // trouble on the way is no news when the result is there
 		require.NoError(t, s.call(t.Context(), func() error {
 			for _, study := range s.book.Studies() {
-				s.failures[study.ID] = localFailure{why: "the disk was full"}
+				s.lifeOf(study).Wrote(errors.New("the disk was full"))
 			}
 			return nil
 		}))

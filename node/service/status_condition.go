@@ -3,6 +3,7 @@ package service
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,25 +13,36 @@ import (
 	"consilium/protocol"
 )
 
-// conditionOf returns the condition of a study that is running in the federation, and the zero value for any other. It runs in the
-// main loop.
+// conditionOf returns the condition of a study that this hospital has approved, if it is running or should start. For any other it
+// returns the zero value. It runs in the main loop.
 func (s *Service) conditionOf(study *proposal.Study) condition.Condition {
-	if study.State() != proposal.Running || !study.Approved().Has(s.hospital.Self) {
+	state := study.State()
+	if state != proposal.Running && state != proposal.Waiting || !study.Approved().Has(s.hospital.Self) {
 		return condition.Condition{}
 	}
 
-	view := s.membersOf(study)
-	tracker := &condition.Tracker{}
-	if r := s.running; r != nil && r.study.ID == study.ID {
-		tracker = &r.condition
+	life := s.lifeOf(study)
+	c := life.Condition(s.membersOf(study), time.Now())
+	if state == proposal.Waiting { // only a running study counts as paused
+		c = condition.Condition{Health: c.Health}
 	}
-	c := tracker.Condition(view, time.Now())
+	if s.isQueued(study) {
+		life.Queue()
+		c.Health = nil
+	}
 	if s.continuesWithoutUs(study) {
 		// This hospital alone sees too few compatible ones. The study itself is not paused.
 		c.Paused = nil
 		c.Waiting = nil
+		c.Health = nil
 	}
 	return c
+}
+
+// isQueued reports whether a study has to wait for another, since only one runs at a time.
+func (s *Service) isQueued(study *proposal.Study) bool {
+	isRunning := func(other *proposal.Study) bool { return other.State() == proposal.Running }
+	return s.running != nil && s.running.study != study || !isRunning(study) && slices.ContainsFunc(s.book.Studies(), isRunning)
 }
 
 // membersOf returns which hospitals could compute a study now.
@@ -43,6 +55,9 @@ func (s *Service) membersOf(study *proposal.Study) condition.View {
 		Incompatible: s.incompatible(study),
 		Smallest:     study.Spec.MinMembers(s.hospital.Roster.Thresholds()),
 		Scheme:       study.Spec.Scheme,
+		Failing:      s.presence.failing(study.ID, s.hospital.Connected()),
+		Study:        study.Name,
+		MaxStep:      condition.MaxStep(study.Spec),
 	}
 	if t := study.Spec.RoundThresholds(s.hospital.Roster.Thresholds()); t.SafeQuorum {
 		view.Smallest = max(view.Smallest, t.SmallestSet())
@@ -101,6 +116,9 @@ func (s *Service) describeProgress(study *proposal.Study, c condition.Condition)
 		round += ", waiting for " + words.And(words.Names(s.hospital.Roster.Names(c.Waiting)))
 	}
 	text := strings.TrimSpace(round + ". " + s.describeLeftOut(study))
+	if c.Health.IsStalled() {
+		text += " The study is stalled."
+	}
 	for _, out := range c.LeftOut {
 		text += " " + out.String()
 	}
@@ -133,8 +151,8 @@ func (s *Service) describeRound(study *proposal.Study, c condition.Condition) (t
 		return "Running", false
 	}
 
-	switch at := r.progress.Load(); {
-	case at == nil && len(s.missingBlobs(study.Spec)) > 0:
+	switch at := r.life.Progress(); {
+	case at == nil && len(s.attachments.MissingBlobs(study.Spec)) > 0:
 		return "Fetching the program's files from the other hospitals", false
 	case at == nil:
 		return "Running", false

@@ -7,12 +7,14 @@ import (
 	"strings"
 	"time"
 
+	"consilium/internal/base/health"
 	"consilium/internal/base/lag"
 	"consilium/internal/base/pause"
 	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
 	"consilium/node/internal/attendance"
 	"consilium/node/internal/condition"
+	"consilium/node/internal/lifecycle"
 	"consilium/node/proposal"
 	"consilium/protocol"
 )
@@ -60,6 +62,9 @@ type Listed struct {
 
 	Troubled  bool `json:"troubled,omitempty"`  // this hospital cannot take part yet, and Now says why
 	Unwritten bool `json:"unwritten,omitempty"` // it has finished, but its results could not be written here; Now says why
+	Deleted   bool `json:"deleted,omitempty"`   // a person has deleted its files and results here
+
+	Health *health.Report `json:"health,omitempty"` // while it runs, or should start, with this hospital's approval
 }
 
 // Ended explains why a study has ended without results.
@@ -104,7 +109,7 @@ func (l Listed) Called() string { return cmp.Or(l.Title, l.Name) }
 // be fetched.
 func (l Listed) Arriving() bool {
 	aborted := l.Ended != nil && l.Ended.Reason == abortedReason
-	return (l.State == proposal.Finished || aborted) && l.Mine == "yes" && l.Results == "" && !l.Unwritten
+	return (l.State == proposal.Finished || aborted) && l.Mine == "yes" && l.Results == "" && !l.Unwritten && !l.Deleted
 }
 
 // list returns the current listing of a study of this epoch. It runs in the main loop.
@@ -147,13 +152,13 @@ func (s *Service) list(study *proposal.Study) Listed {
 		l.Results = resultsOf(s.hospital.Home, study)
 	}
 
-	if r := s.running; r != nil && r.study.ID == study.ID && r.progress.Load() != nil {
-		at := r.progress.Load()
+	if r := s.running; r != nil && r.study.ID == study.ID && r.life.Progress() != nil {
+		at := r.life.Progress()
 		l.Round = at.Round
 		l.Rounds = at.Last
-		l.Started = r.since
+		l.Started = r.life.Started()
 		l.Curve = r.accuracy.snapshot()
-		if set := r.lastIncluded.Load(); set != nil {
+		if set := r.life.Included(); set != nil {
 			l.Included = s.hospital.Roster.Names(set.Parties())
 		}
 	}
@@ -163,14 +168,22 @@ func (s *Service) list(study *proposal.Study) Listed {
 	}
 	c := s.conditionOf(study)
 	l.Paused = c.Paused
+	l.Health = c.Health
 	l.TrainingRound = c.TrainingRound
 	l.LeftOut = c.LeftOut
 	if l.Waited = c.Waited; l.Waited == nil && l.Mine != "" {
 		l.Waited = attendance.ReadWaits(s.hospital.Home, study.Spec)
 	}
-	l.Now, l.Troubled = s.describeState(study, l, c), s.hasFailure(study, l)
-	l.Unwritten = l.Troubled && s.failures[study.ID].unwritten
+
+	failure := s.failureOf(study, l)
+	l.Troubled = failure.Err != nil
+	l.Unwritten = failure.Unwritten
+	l.Now = s.describeState(study, l, c, failure)
+	if warning, retraces := s.retracing.Load(study.ID); retraces && (c.Paused != nil || len(c.LeftOut) > 0) {
+		l.Now = strings.TrimSuffix(l.Now, ".") + ". " + warning.(string)
+	}
 	s.listTraining(study, &l)
+	listDeleted(s.hospital.Home, study, &l)
 	if d := s.draftOf(study.ID); d != nil {
 		s.describeDraft(d, &l)
 	}
@@ -190,21 +203,23 @@ func answerOf(said *proposal.Statement) *string {
 	return &answer
 }
 
-// hasFailure reports whether a local failure keeps this hospital from a study that it approved, or from its results.
-func (s *Service) hasFailure(study *proposal.Study, l Listed) bool {
-	_, ok := s.failures[study.ID]
-	return ok && l.State != proposal.Over && l.Mine != "no" && l.Results == ""
+// failureOf returns the local failure that keeps this hospital from a study that it approved, or from its results, if there is one.
+func (s *Service) failureOf(study *proposal.Study, l Listed) lifecycle.Failure {
+	life := s.lifeOf(study)
+	if l.State == proposal.Over || l.Mine == "no" || l.Results != "" || life.IsDeleted() {
+		return lifecycle.Failure{}
+	}
+	return life.Failure()
 }
 
 // describeState returns Listed.Now, the state of a study in plain words.
-func (s *Service) describeState(study *proposal.Study, l Listed, c condition.Condition) string {
+func (s *Service) describeState(study *proposal.Study, l Listed, c condition.Condition, failure lifecycle.Failure) string {
 	self := words.Name(s.hospital.Name(s.hospital.Self))
-	t := s.failures[study.ID]
-	if s.hasFailure(study, l) {
-		if t.unwritten {
-			return "Finished, but " + self + " could not write the results: " + t.why
+	if failure.Err != nil {
+		if failure.Unwritten {
+			return "Finished, but " + self + " could not write the results: " + failure.Err.Error()
 		}
-		return self + " cannot take part yet: " + t.why
+		return self + " cannot take part yet: " + failure.Err.Error()
 	}
 
 	end, _ := study.End()
@@ -240,6 +255,9 @@ func (s *Service) describeState(study *proposal.Study, l Listed, c condition.Con
 			if other.State() == proposal.Running {
 				return fmt.Sprintf("Approved. The study starts when %s has finished.", other.Name)
 			}
+		}
+		if c.Health.IsStalled() {
+			return strings.TrimSpace("Approved, but the study has not started. " + strings.Join(c.Health.Reasons(), " "))
 		}
 		return "Approved. The study starts now."
 	}

@@ -143,8 +143,8 @@ func describeFinished(home string, study *proposal.Study) string {
 // logWaiting logs why a study stands still, and logs again when it resumes.
 func (s *Service) logWaiting(study *proposal.Study, logged *loggedStudy, now time.Time) {
 	round := uint64(0)
-	if r := s.running; r != nil && r.study.ID == study.ID && r.progress.Load() != nil {
-		round = r.progress.Load().Round
+	if at := s.lifeOf(study).Progress(); at != nil {
+		round = at.Round
 	}
 	c := s.conditionOf(study)
 	if study.State() == proposal.Waiting {

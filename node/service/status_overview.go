@@ -1,10 +1,15 @@
 package service
 
 import (
+	"cmp"
+	"fmt"
+
+	"consilium/internal/base/health"
 	"consilium/internal/base/keyrequest"
 	"consilium/internal/base/pause"
 	"consilium/node"
 	"consilium/node/internal/condition"
+	"consilium/node/internal/lifecycle"
 	"consilium/node/proposal"
 	"consilium/node/roster"
 )
@@ -22,6 +27,9 @@ type overview struct {
 	condition condition.Condition
 	versions  string       // how differing releases affect that study, or empty
 	ceremony  *pause.Pause // of the making of a key
+
+	health   *health.Report // of that study, or else of the oldest that should start
+	warnings []string       // about the files of studies that are over
 }
 
 // publishOverview summarises the book, and installs the summary in the hospital's status.
@@ -57,11 +65,14 @@ func (s *Service) publishOverview() {
 			o.undecided = append(o.undecided, study.Name)
 		case mine.Stage == proposal.No:
 			o.ended[study.Name] = "this hospital has withdrawn from the study"
+		case state == proposal.Waiting:
+			o.health = cmp.Or(o.health, s.conditionOf(study).Health)
 		case state == proposal.Running && (s.running == nil || s.running.study.ID == study.ID):
 			// The warning on versions names those left out of this hospital's rounds. If this hospital is the one left out, or no round
 			// runs here, it says instead who has to upgrade.
 			o.running = study.Name
 			o.condition = s.conditionOf(study)
+			o.health = o.condition.Health
 			o.versions = s.describeLeftOut(study)
 			if s.continuesWithoutUs(study) {
 				o.versions = s.describeExclusion(study)
@@ -71,7 +82,22 @@ func (s *Service) publishOverview() {
 		}
 	}
 
+	for _, e := range s.epochs() {
+		for _, study := range e.book.Studies() {
+			o.warnOfFiles(study.Name, s.lifeOf(study))
+		}
+	}
 	s.hospital.Overview(o.apply)
+}
+
+// warnOfFiles adds a warning if a study's results could not be written, or its clean-up has failed.
+func (o *overview) warnOfFiles(study string, life *lifecycle.Life) {
+	if f := life.Failure(); f.Unwritten && !life.IsDeleted() {
+		o.warnings = append(o.warnings, fmt.Sprintf("the results of study %s could not be written, and the node keeps trying: %v", study, f.Err))
+	}
+	if _, err := life.Cleaned(); err != nil {
+		o.warnings = append(o.warnings, fmt.Sprintf("the clean-up after study %s has failed, and the node keeps trying: %v", study, err))
+	}
 }
 
 // apply completes a status. A study that no longer runs here has left its last round there, which is corrected by how it ended.
@@ -80,11 +106,13 @@ func (o *overview) apply(status *node.Status, studying bool) {
 	status.Studies = o.counts
 	status.Undecided = o.undecided
 	status.Paused = o.ceremony
+	status.Health = o.health
+	status.Warnings = append(status.Warnings, o.warnings...)
 	if o.running != "" && o.versions != "" {
 		status.Warnings = append(status.Warnings, "study "+o.running+": "+o.versions)
 	}
-	// The running study's condition applies if the status is about that study, or if the study is paused before it could start here.
-	if o.running != "" && (o.running == status.Study && !status.Finished || o.condition.Paused != nil) {
+	// The running study's condition applies if the status is about that study, or if the study is held up before it could start here.
+	if o.running != "" && (o.running == status.Study && !status.Finished || o.condition.Paused != nil || o.health.IsStalled()) {
 		if o.running != status.Study { // it cannot even start here
 			status.Study = o.running
 			status.Finished = false

@@ -209,7 +209,8 @@ func TestTestnetsPageByKeyboard(t *testing.T) {
 	p.do("disconnects West", tabTo("Disconnect"), chromedp.KeyEvent(kb.Enter), says("West was disconnected."), says("3 libp2p connections"))
 	p.do("heals it", tabTo("Heal West"), chromedp.KeyEvent(" "), says("6 libp2p connections"))
 	p.do("visits its own page", chromedp.Evaluate("location = document.querySelector('.hospital a').href", nil), signIn(),
-		click("nav a[href='/hospitals']"), says("All other hospitals are connected."), says("peer ID 12D3Koo"), says("TCP"))
+		click("nav a[href='/hospitals']"), says("All other hospitals are connected."), says("Last sum"), says("TCP"),
+		click("details.card > summary"), says("peer ID 12D3Koo"))
 	lookAt(t, p.browser, "hospitals", 1366, 768)
 	lookAt(t, p.browser, "hospitals", 390, 844)
 }

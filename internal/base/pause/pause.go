@@ -16,6 +16,10 @@ type Pause struct {
 	Missing   []string `json:"missing"` // names of the hospitals whose return would help
 	// Incompatible lists those in Missing that are connected, but whose release computes the study differently.
 	Incompatible []string `json:"incompatible,omitempty"`
+	// Failing lists those in Missing that are connected, and report that they cannot compute the study.
+	Failing []string `json:"failing,omitempty"`
+	// EarlierStudy names a study whose sum over the same data included some in Missing, so that this sum must include them too.
+	EarlierStudy string `json:"earlier_study,omitempty"`
 }
 
 // String returns "Paused: 2 of 4 hospitals are online, and 3 are needed."
@@ -23,6 +27,9 @@ func (p *Pause) String() string {
 	online := "online"
 	if len(p.Incompatible) > 0 {
 		online = "online with this version"
+	}
+	if len(p.Failing) > 0 {
+		online = "able to compute"
 	}
 	return fmt.Sprintf("Paused: %d of %d hospitals %s %s, and %d are needed.", p.Online, p.Hospitals, words.Plural(p.Online, "is", "are"),
 		online, p.Needed)
@@ -33,5 +40,10 @@ func (p *Pause) Sentences(subject string) string {
 	if len(p.Missing) == 0 {
 		return p.String()
 	}
-	return fmt.Sprintf("%s %s is waiting for %s.", p, subject, words.And(words.Names(p.Missing)))
+
+	text := fmt.Sprintf("%s %s is waiting for %s.", p, subject, words.And(words.Names(p.Missing)))
+	if p.EarlierStudy != "" {
+		text += fmt.Sprintf(" This sum needs the same hospitals as an earlier one in the study %s.", p.EarlierStudy)
+	}
+	return text
 }

@@ -7,11 +7,13 @@ import (
 	"sync"
 	"time"
 
+	"consilium/internal/base/health"
 	"consilium/internal/base/lag"
 	"consilium/internal/base/pause"
 	"consilium/node"
 	"consilium/node/roster"
 	"consilium/node/rounds"
+	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )
@@ -27,6 +29,7 @@ type Condition struct {
 	TrainingRound int
 	Paused        *pause.Pause     // nil while enough hospitals are online
 	Waiting       []protocol.Party // the other hospitals that hold up the round
+	Health        *health.Report   // nil once the study has ended
 
 	lag.Report
 }
@@ -40,6 +43,20 @@ type View struct {
 	Incompatible protocol.Set // their release computes the study differently
 	Smallest     int          // hospitals in a sum, by the study's files; it applies until a round has reported its own
 	Scheme       string
+
+	Study   string        // its name
+	MaxStep time.Duration // see [MaxStep]
+
+	// Only a service knows these.
+	Stage   health.Stage
+	Failing protocol.Set     // are online, and report that they cannot compute the study
+	Failure string           // why this hospital's computation has stopped
+	Missed  *rounds.SetError // that failure, if it is for lack of a hospital that earlier sums require
+}
+
+// MaxStep returns how long a study lets a hospital train for one round.
+func MaxStep(s *study.Study) time.Duration {
+	return s.TickLength() * time.Duration(s.Deadlines.Training)
 }
 
 // Direct returns the view of a study that people run by hand. All members take part, and only own connections are known.
@@ -72,6 +89,7 @@ type Tracker struct {
 	lastSum       protocol.Set // the hospitals in it; empty before the first
 	lastEnd       time.Time    // of a round
 	lag           lag.Report
+	pace          pace
 }
 
 // Resume sets the round of training at which this run begins, which is 1 for a new training. The sums that prepare or evaluate do
@@ -93,7 +111,12 @@ func (t *Tracker) Observe(p rounds.Progress, now time.Time) {
 	if r := p.Finished; r != nil && r.Unopened == "" {
 		t.lastSum = protocol.NewSet(r.Included...)
 		t.lastEnd = now
+		t.pace.advance(now)
+		t.pace.addSum(r.Included, health.Sum{At: now, TrainingRound: t.trainingRound})
 	}
+	t.pace.start(now)
+	t.pace.setTraining(isTraining(p.Status), now)
+
 	p.State = nil
 	p.Finished = nil
 	t.latest = &p
@@ -113,7 +136,7 @@ func (t *Tracker) Condition(v View, now time.Time) Condition {
 
 	c := Condition{TrainingRound: t.trainingRound}
 	c.Waited = t.lag.Waited
-	p := rounds.Progress{Smallest: v.Smallest}
+	p := rounds.Progress{Smallest: v.Smallest, Missed: v.Missed}
 	if t.latest != nil {
 		p = *t.latest
 	}
@@ -122,28 +145,42 @@ func (t *Tracker) Condition(v View, now time.Time) Condition {
 	}
 
 	for _, out := range t.lag.LeftOut { // it may have disconnected since the last sum
-		if slices.Contains(v.Roster.Names(v.Available().Parties()), out.Hospital) {
+		if slices.Contains(v.Roster.Names(v.Available().Or(v.Failing).Parties()), out.Hospital) {
 			c.LeftOut = append(c.LeftOut, out)
 		}
 	}
 
-	required := requiredByEarlierSums(v.Roster, p.Missed)
-	if paused, missing := v.pause(p.Smallest, required); paused != nil && now.Sub(t.lastEnd) >= minStandstill {
-		c.Paused = paused
-		c.Waiting = missing.Parties()
-		return c
-	}
-
-	blamed := t.blame(v, p.Status, required)
-	if now.Sub(t.lastEnd) < minStandstill { // every round waits for somebody for a moment, and that is no fault
-		blamed = blamed.Minus(v.Available())
-	}
-	c.Waiting = blamed.Minus(protocol.NewSet(v.Self)).Parties()
+	paused, awaited := t.obstacles(p, v, now)
+	c.Paused = paused
+	c.Waiting = awaited.Minus(protocol.NewSet(v.Self)).Parties()
+	c.Health = t.judge(c, v, now)
 	return c
 }
 
+// obstacles returns why no round can end, if that is so, and the hospitals that hold up the study.
+func (t *Tracker) obstacles(p rounds.Progress, v View, now time.Time) (*pause.Pause, protocol.Set) {
+	required := requiredByEarlierSums(v.Roster, p.Missed)
+	if now.Sub(t.lastEnd) < minStandstill {
+		// Every round waits for somebody for a moment. Only a hospital that was lost since the last sum is worth naming.
+		return nil, t.blame(v, p.Status, required).Minus(v.Available()).And(t.lastSum.Or(required))
+	}
+
+	if paused, missing := v.pause(p.Smallest, required); paused != nil {
+		if missing.And(required).Len() > 0 {
+			paused.EarlierStudy = p.Missed.Study
+		}
+		return paused, missing
+	}
+	if v.Stage == health.Approved { // the start waits for everybody who has approved
+		return nil, v.Participants.Minus(v.Available())
+	}
+	return nil, t.blame(v, p.Status, required)
+}
+
 // Available returns the participants with which this hospital can compute now, itself included.
-func (v View) Available() protocol.Set { return v.Participants.And(v.Online).Minus(v.Incompatible) }
+func (v View) Available() protocol.Set {
+	return v.Participants.And(v.Online).Minus(v.Incompatible).Minus(v.Failing)
+}
 
 // pause returns why the study cannot continue and which hospitals it lacks, or nil if the available ones can complete a sum.
 func (v View) pause(smallest int, required protocol.Set) (_ *pause.Pause, missing protocol.Set) {
@@ -168,6 +205,9 @@ func (v View) pause(smallest int, required protocol.Set) (_ *pause.Pause, missin
 	p := &pause.Pause{Online: available.Len(), Hospitals: candidates.Len(), Needed: needed, Missing: v.Roster.Names(missing.Parties())}
 	if incompatible := missing.And(v.Online).And(v.Incompatible); incompatible.Len() > 0 {
 		p.Incompatible = v.Roster.Names(incompatible.Parties())
+	}
+	if failing := missing.And(v.Failing); failing.Len() > 0 {
+		p.Failing = v.Roster.Names(failing.Parties())
 	}
 	return p, missing
 }
@@ -203,6 +243,9 @@ func (t *Tracker) blame(v View, status protocol.Status, required protocol.Set) p
 	if slow := awaited.And(v.Available()).Minus(protocol.NewSet(v.Self)); slow.Len() > 0 {
 		return slow
 	}
+	if status.Needed <= awaited.And(v.Available()).Len() { // the round goes on without those that left earlier
+		return protocol.Set{}
+	}
 	return awaited
 }
 
@@ -225,6 +268,7 @@ func requiredByEarlierSums(r *roster.Roster, missed *rounds.SetError) (required 
 func (c Condition) Apply(s *node.Status, r *roster.Roster) {
 	s.TrainingRound = c.TrainingRound
 	s.Paused = c.Paused
+	s.Health = c.Health
 	s.Waiting = append([]string{}, r.Names(c.Waiting)...)
 	s.Waited = c.Waited
 	for _, out := range c.LeftOut {

@@ -105,3 +105,30 @@ func TestEvaluationsKeepTheTrainingRound(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestStalledDependsOnThePace(t *testing.T) {
+	all := protocol.AllOf(4)
+	view := View{Roster: nodetest.Honest(t, 4).Roster, Self: 1, Participants: all, Online: all, MaxStep: time.Hour}
+	dealing := protocol.Status{Phase: protocol.Deal}
+	training := protocol.Status{Phase: protocol.Commit, Training: protocol.NewSet(2)}
+
+	for name, c := range map[string]struct {
+		earlierRound, stalledAfter time.Duration
+		status                     protocol.Status
+	}{
+		"quick rounds":           {time.Second, 2 * time.Minute, dealing},
+		"slow rounds":            {10 * time.Minute, 30 * time.Minute, dealing},
+		"a step that never ends": {time.Second, 62 * time.Minute, training},
+	} {
+		var tracker Tracker
+		sum := time.Unix(1e9, 0)
+		tracker.Observe(rounds.Progress{Status: dealing}, sum.Add(-c.earlierRound))
+		tracker.Observe(rounds.Progress{Finished: &rounds.RoundReport{Included: all.Parties()}, Status: protocol.Status{Phase: protocol.Done}}, sum)
+		tracker.Observe(rounds.Progress{Finished: &rounds.RoundReport{Unopened: "too few"}, Status: c.status}, sum.Add(30*time.Second))
+
+		limit := sum.Add(c.stalledAfter)
+		if tracker.Condition(view, limit).Health.IsStalled() || !tracker.Condition(view, limit.Add(time.Second)).Health.IsStalled() {
+			t.Errorf("%s: want it to be stalled from %v after the last sum", name, c.stalledAfter)
+		}
+	}
+}

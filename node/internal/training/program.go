@@ -1,9 +1,6 @@
 package training
 
 import (
-	"os"
-	"path/filepath"
-
 	"consilium/internal/base/curve"
 	"consilium/node/rounds"
 	"consilium/protocol"
@@ -27,12 +24,8 @@ func (s Source) programReports(state []byte) ([]curve.Report, error) {
 	return []curve.Report{r}, nil
 }
 
-// EndLog deletes the log of sums of a study that will not be resumed, and keeps the state that it leads to. It also deletes the test
-// patients' labels and scores that an unfinished evaluation has left.
-func (s Source) EndLog() error {
-	_ = os.Remove(filepath.Join(s.dir(), "round-measurement")) // of package trainer; there may be none
-	return rounds.EndLog(s.dir(), s.applySum)
-}
+// EndLog deletes the log of sums of a study that will not be resumed, and keeps the state that it leads to.
+func (s Source) EndLog() error { return rounds.EndLog(s.dir(), s.applySum) }
 
 // applySum repeats a round of a program, the only kind of study that logs its sums.
 func (s Source) applySum(state []byte, sum protocol.Vector) ([]byte, error) {

@@ -1,4 +1,4 @@
-package service
+package lifecycle
 
 import (
 	"time"
@@ -12,7 +12,7 @@ const (
 	minFreed = 1 << 20
 )
 
-// diskWait notices when a disk that was full or read-only has room again, so that a study resumes without waiting for retryAfter.
+// diskWait notices when a disk that was full or read-only has room again, so that a study resumes without waiting for RetryAfter.
 // Its methods accept nil, which stands for a failure with another cause.
 type diskWait struct {
 	probe    func() (free uint64, writable bool)

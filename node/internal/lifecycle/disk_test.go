@@ -1,4 +1,4 @@
-package service
+package lifecycle
 
 import (
 	"errors"
@@ -28,12 +28,12 @@ func TestStudyIsRetriedSoonAfterTheDiskHasRoom(t *testing.T) {
 		w.free = 0
 		w.writable = c.writableThen
 		w.probe = func() (uint64, bool) { return c.free, c.writable }
-		failure := localFailure{since: w.probed, disk: w}
+		failure := Failure{at: w.probed, disk: w}
 
-		if failure.mayRetry(failure.since) || failure.mayRetry(failure.since.Add(2*time.Second)) != c.want {
+		if failure.MayRetry(failure.at) || failure.MayRetry(failure.at.Add(2*time.Second)) != c.want {
 			t.Errorf("%s: a retry after 2 s should be %v", name, c.want)
 		}
-		if !failure.mayRetry(failure.since.Add(retryAfter)) {
+		if !failure.MayRetry(failure.at.Add(RetryAfter)) {
 			t.Errorf("%s: no retry at all", name)
 		}
 	}

@@ -1,0 +1,103 @@
+package studyfiles
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"consilium/internal/base/durable"
+)
+
+// These empty files are marks in a study's folder.
+const (
+	overFile    = "over"    // the secrets of an unfinished round have been erased
+	deletedFile = "deleted" // a person has deleted the study
+)
+
+// ErrErased reports an attempt to resume a study whose secrets are gone.
+var ErrErased = errors.New("the study has ended at this hospital and its secrets were erased, so it cannot be resumed: start a new study")
+
+// CheckResumable returns ErrErased if files that the study needs in order to resume have been erased. A hospital that resumed without
+// a round's log would contradict what it has signed, and could contribute two updates to one round.
+func CheckResumable(dir string) error {
+	if hasMark(dir, overFile) || IsDeleted(dir) {
+		return ErrErased
+	}
+	return nil
+}
+
+// MarkDeleted records that a person has deleted the study. The mark comes before the removal, which a restart then completes.
+func MarkDeleted(dir string) error { return setMark(dir, deletedFile) }
+
+// IsDeleted reports whether MarkDeleted has been called for a study's folder.
+func IsDeleted(dir string) bool { return hasMark(dir, deletedFile) }
+
+func hasMark(dir, name string) bool {
+	_, err := os.Lstat(filepath.Join(dir, name))
+	return err == nil
+}
+
+func setMark(dir, name string) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	return durable.WriteFile(filepath.Join(dir, name), nil, 0o600)
+}
+
+// Erase removes the files of the given classes from the folder of a study that is over. It continues after an error.
+func Erase(dir string, classes ...Class) (err error) {
+	for _, class := range classes {
+		err = errors.Join(err, eraseClass(dir, class))
+	}
+	return err
+}
+
+func eraseClass(dir string, class Class) error {
+	paths, err := List(dir, class)
+	if len(paths) == 0 || err != nil {
+		return err
+	}
+
+	remove := removeAll
+	if class == Secret {
+		if err := setMark(dir, overFile); err != nil {
+			return err
+		}
+		remove = removeSecret
+	}
+
+	for _, path := range paths {
+		err = errors.Join(err, remove(path))
+	}
+	_ = syscall.Rmdir(filepath.Join(dir, sharesFolder)) // succeeds only if it is an empty folder
+	return errors.Join(err, durable.SyncDir(dir))
+}
+
+// removeSecret overwrites a file before it removes it. It never writes through a symbolic link, and it spares itself a round's log,
+// which may be large and is unreadable without its key.
+func removeSecret(path string) error {
+	if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() || filepath.Ext(path) == ".log" {
+		return removeAll(path)
+	}
+	if err := durable.Erase(path); !errors.Is(err, fs.ErrNotExist) { // the node and a command may erase at the same time
+		return err
+	}
+	return nil
+}
+
+// removeAll is os.RemoveAll for trees in which a program may have left read-only folders. It follows no symbolic link.
+func removeAll(path string) error {
+	if err := os.RemoveAll(path); !errors.Is(err, fs.ErrPermission) {
+		return err
+	}
+
+	_ = filepath.WalkDir(path, func(name string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.IsDir() {
+			_ = os.Chmod(name, 0o700) // the second removal reports a failure
+		}
+		return nil
+	})
+	return os.RemoveAll(path)
+}

@@ -1,0 +1,183 @@
+package condition
+
+import (
+	"cmp"
+	"time"
+
+	"consilium/internal/base/health"
+	"consilium/node/rounds"
+	"consilium/protocol"
+)
+
+// A study whose cause of delay is unknown counts as stalled when it has had no sum for stallFactor times as long as the slowest of its
+// recent rounds, and for at least minStall. Time in which a hospital trains is not counted.
+const (
+	minStall     = 2 * time.Minute
+	stallFactor  = 3
+	recentRounds = 16 // short rounds of evaluation alternate with long ones of training
+
+	// connectGrace is how long a known obstacle is tolerated, since a node that has just started needs a moment to connect.
+	connectGrace = 5 * time.Second
+)
+
+// pace records when a study has advanced.
+type pace struct {
+	since   time.Time // of the last advance, or of the first observation
+	lastSum time.Time
+	sums    map[protocol.Party]health.Sum
+
+	recent      []time.Duration // between advances
+	interrupted bool            // by a pause or a failure since the last advance, so that this interval says nothing of the pace
+
+	trained       time.Duration // since the last advance, up to trainingSince
+	trainingSince time.Time     // zero unless some hospital is training
+}
+
+// start starts the clock, unless it is running.
+func (p *pace) start(now time.Time) {
+	if p.since.IsZero() {
+		p.since = now
+	}
+}
+
+// advance records that a sum, or a step on shares, has been finished.
+func (p *pace) advance(now time.Time) {
+	p.start(now)
+	if !p.interrupted {
+		p.recent = append(p.recent, now.Sub(p.since)-p.trainingTime(now))
+		p.recent = p.recent[max(0, len(p.recent)-recentRounds):]
+	}
+	*p = pace{since: now, lastSum: now, sums: p.sums, recent: p.recent}
+}
+
+func (p *pace) addSum(included []protocol.Party, sum health.Sum) {
+	if p.sums == nil {
+		p.sums = map[protocol.Party]health.Sum{}
+	}
+	for _, party := range included {
+		p.sums[party] = sum
+	}
+	p.lastSum = sum.At
+}
+
+func (p *pace) setTraining(training bool, now time.Time) {
+	p.trained = p.trainingTime(now)
+	p.trainingSince = time.Time{}
+	if training {
+		p.trainingSince = now
+	}
+}
+
+func (p *pace) trainingTime(now time.Time) time.Duration {
+	if p.trainingSince.IsZero() {
+		return p.trained
+	}
+	return p.trained + now.Sub(p.trainingSince)
+}
+
+// isOverdue reports whether the next advance should have come by now. Training excuses at most maxStep, or steps that hang and are
+// repeated would hide a standstill for ever.
+func (p *pace) isOverdue(maxStep time.Duration, now time.Time) bool {
+	limit := minStall
+	for _, interval := range p.recent {
+		limit = max(limit, stallFactor*interval)
+	}
+	return now.Sub(p.since)-min(p.trainingTime(now), maxStep) > limit
+}
+
+// isTraining reports whether a round is waiting for some hospital's training. This hospital's own keeps it in phase Describe although
+// no further description is needed.
+func isTraining(s protocol.Status) bool {
+	return s.Phase == protocol.Describe && s.Needed == 0 || s.Phase == protocol.Commit && s.Training.Len() > 0
+}
+
+// Recall adds a round from before the node's restart, so that its sum is still shown.
+func (t *Tracker) Recall(r rounds.RoundReport) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if r.Unopened == "" {
+		t.pace.addSum(r.Included, health.Sum{At: r.Started.Add(time.Duration(r.Seconds * float64(time.Second)))})
+	}
+}
+
+// ObserveStep is Observe for a computation on secret shares, which has no sums. Each further step is an advance of all hospitals.
+func (t *Tracker) ObserveStep(p rounds.Progress, now time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	t.pace.start(now)
+	if t.latest != nil && (p.Round != t.latest.Round || p.Step != t.latest.Step) {
+		t.pace.advance(now)
+		t.pace.addSum(protocol.AllOf(p.Smallest).Parties(), health.Sum{At: now})
+	}
+	t.latest = &p
+}
+
+// Interrupt forgets the round of a computation that has stopped at this hospital. The time since the last sum keeps running.
+func (t *Tracker) Interrupt(now time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	t.latest = nil
+	t.lag.LeftOut = nil
+	t.pace.interrupted = true
+	t.pace.setTraining(false, now)
+}
+
+// Queue stops the clock of a study that waits for its turn, which is not a standstill.
+func (t *Tracker) Queue() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.pace.since = time.Time{}
+}
+
+// judge returns the health of a study in a condition. The caller holds the lock.
+func (t *Tracker) judge(c Condition, v View, now time.Time) *health.Report {
+	r := &health.Report{
+		Study:    v.Study,
+		Stage:    cmp.Or(v.Stage, health.Running),
+		LastSum:  t.pace.lastSum,
+		Failure:  v.Failure,
+		Failing:  v.Roster.Names(v.Failing.And(v.Participants).Parties()),
+		Awaited:  map[string]health.Reason{},
+		LastSums: map[string]health.Sum{},
+	}
+	for party, sum := range t.pace.sums {
+		if protocol.AllOf(len(v.Roster.Members)).Has(party) { // the history may be damaged
+			r.LastSums[v.Roster.Name(party)] = sum
+		}
+	}
+	for _, party := range c.Waiting {
+		r.Awaited[v.Roster.Name(party)] = t.reason(party, v)
+	}
+
+	t.pace.start(now)
+	hasObstacle := c.Paused != nil || v.Stage == health.Approved && len(c.Waiting) > 0
+	blocked := v.Failure != "" || hasObstacle && now.Sub(t.pace.since) >= connectGrace
+	t.pace.interrupted = t.pace.interrupted || blocked
+
+	if blocked || t.pace.isOverdue(v.MaxStep, now) {
+		r.StalledSince = t.pace.since
+		if r.Stage == health.Running {
+			r.Stage = health.Waiting
+		}
+	}
+	return r
+}
+
+// reason returns why an awaited hospital has not delivered.
+func (t *Tracker) reason(party protocol.Party, v View) health.Reason {
+	switch {
+	case !v.Online.Has(party):
+		return health.Offline
+	case v.Incompatible.Has(party):
+		return health.Incompatible
+	case !v.Participants.Has(party):
+		return health.Unapproved
+	case v.Failing.Has(party):
+		return health.Failing
+	case t.latest != nil && t.latest.Status.Training.Has(party):
+		return health.Training
+	}
+	return health.Silent
+}

@@ -1,0 +1,121 @@
+// Package repeat predicts when a training will retrace an earlier one that some hospital has missed.
+//
+// Training is deterministic, so a repeat on the same tables reaches the same models. The guard against differencing then demands the
+// earlier set of hospitals at each of them, and a hospital that has returned is left out again. The guard compares the models
+// themselves. This package can only compare what people have proposed, so its answer is a warning and never a refusal.
+package repeat
+
+import (
+	"fmt"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+
+	"consilium/internal/base/words"
+	"consilium/node/internal/attendance"
+	"consilium/node/roster"
+	"consilium/node/store"
+	"consilium/node/study"
+	"consilium/protocol"
+)
+
+// remedy says how to avoid the models of the earlier study.
+func remedy(s *study.Study) string {
+	change := "another seed or learning rate"
+	if s.Kind() == study.Task { // its models start from zero
+		change = "another learning rate"
+	}
+	return "To avoid that, propose the study with " + change + "."
+}
+
+// Warning returns sentences for the approvers of a study, or "" if it retraces no earlier one from which a member was missing.
+func Warning(home string, members *roster.Roster, s *study.Study, earlier []*study.Study) string {
+	for _, e := range earlier {
+		if !Retraces(s, e) {
+			continue
+		}
+
+		missed := absentees(home, e)
+		var barred []string
+		for _, m := range members.Members {
+			if missed[m.Name] && !s.Helps(m.Name) && !slices.Contains(s.Reveals, m.Name) {
+				barred = append(barred, words.Name(m.Name))
+			}
+		}
+		if barred != nil {
+			return fmt.Sprintf("This repeats the training of the study %s, in which %s missed rounds. "+
+				"With unchanged tables, the same rounds have to leave out %[2]s again. "+
+				"Otherwise comparing the two studies would reveal a hospital's own totals. %s", e.Name, words.And(barred), remedy(s))
+		}
+	}
+	return ""
+}
+
+// absentees returns the hospitals that missed rounds of a study. A hospital that was offline has only the attendance that came with
+// the result, whereas a study that was stopped or deleted has left only the ledger of sums.
+func absentees(home string, s *study.Study) map[string]bool {
+	missed := map[string]bool{}
+	if a, _ := attendance.Read(home, s); a != nil {
+		for _, run := range a.Missing {
+			missed[run.Hospital] = true
+		}
+		return missed
+	}
+
+	sums, _ := store.ReadSums(home) // the guard itself refuses a damaged ledger
+	for _, sum := range sums {
+		// Sums of metrics have a slash in their names, and hospitals abstain from them without being absent.
+		if sum.Study == s.Name && !strings.Contains(sum.At, "/") {
+			for _, m := range sum.Missing {
+				missed[m.Name] = true
+			}
+		}
+	}
+	return missed
+}
+
+// Retraces reports whether two studies train through the same models, for as long as both run.
+func Retraces(a, b *study.Study) bool {
+	if a.Kind() != b.Kind() || a.Privacy != nil || b.Privacy != nil || a.Population != b.Population { // noise leads to other models
+		return false
+	}
+
+	switch a.Kind() {
+	case study.Questions:
+		others := networks(b)
+		return slices.ContainsFunc(networks(a), func(call string) bool { return slices.Contains(others, call) })
+	case study.Task, study.Program:
+		return reflect.DeepEqual(recipe(a), recipe(b))
+	}
+	return false
+}
+
+// duration matches the arguments of nnet that only decide when it stops.
+var duration = regexp.MustCompile(`^(rounds|patience)=`)
+
+// networks returns a study's calls of nnet, regardless of spacing, the order of their arguments, and their duration.
+func networks(s *study.Study) (calls []string) {
+	for _, text := range s.Analysis {
+		if inner, is := strings.CutPrefix(strings.Join(strings.Fields(text), ""), "nnet("); is {
+			arguments := slices.DeleteFunc(strings.Split(strings.TrimSuffix(inner, ")"), ","), duration.MatchString)
+			slices.Sort(arguments)
+			calls = append(calls, strings.Join(arguments, ","))
+		}
+	}
+	return calls
+}
+
+// recipe returns the settings that determine the models of a task or a program.
+func recipe(s *study.Study) []any {
+	settings := []any{s.ModelTask(), s.Trainer, s.Rate, s.LocalEpochs, s.L2, s.TestFraction, s.Seed, s.Start}
+	if s.Kind() != study.Program {
+		return settings
+	}
+
+	plan, err := s.ExternalPlan(protocol.Thresholds{Parties: 1}) // the program is the same in any federation
+	if err != nil {
+		return []any{s.Hash()}
+	}
+	return append(settings, s.External, plan.Encode())
+}

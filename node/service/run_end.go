@@ -1,0 +1,69 @@
+package service
+
+import (
+	"context"
+	"slices"
+
+	"consilium/internal/core/books"
+	"consilium/node/internal/attachments"
+	"consilium/node/internal/lifecycle"
+	"consilium/node/proposal"
+)
+
+// lifeOf returns the life of a study of any epoch. It runs in the main loop.
+func (s *Service) lifeOf(p *proposal.Study) *lifecycle.Life {
+	if s.lives[p.ID] == nil {
+		s.lives[p.ID] = lifecycle.New(s.hospital.Home, p.Hash, s.calls)
+	}
+	return s.lives[p.ID]
+}
+
+// epochs returns the earlier epochs and then the current one.
+func (s *Service) epochs() []*epoch {
+	return append(slices.Clip(s.history), &epoch{roster: s.hospital.Roster, self: s.hospital.Self, book: s.book})
+}
+
+// endStudies ends the life of every study that is over. A study that a change of members has interrupted is not over unless a person
+// has deleted it, because it resumes if the old roster is put back.
+func (s *Service) endStudies(ctx context.Context) {
+	for _, e := range s.epochs() {
+		for _, p := range e.book.Studies() {
+			if s.running != nil && s.running.study == p { // the next reconcile suspends it first
+				continue
+			}
+			if life := s.lifeOf(p); books.IsOver(p, e.self) || life.IsDeleted() {
+				life.End(ctx, &s.tasks, func() lifecycle.Results { return s.resultsAtEnd(e, p) })
+			}
+		}
+	}
+}
+
+// resultsAtEnd reads from the books what the clean-up of a study needs to know, since that runs outside the main loop.
+func (s *Service) resultsAtEnd(e *epoch, p *proposal.Study) lifecycle.Results {
+	home := s.hospital.Home
+	whyStopped := ""
+	switch folder, about := partialResultsOf(home, p); {
+	case !isStoppedTraining(p, e.self), about.Why != "": // a reason in the results shows that they have been written
+	case e.book == s.book:
+		whyStopped = s.list(p).Now
+	case folder != "":
+		whyStopped = "Stopped before the members changed."
+	}
+
+	var attached []string
+	if s.lifeOf(p).IsDeleted() {
+		attached = attachments.Unshared(home, p, s.keptStudies())
+	}
+
+	return lifecycle.Results{
+		Save: func() error { return s.saveTraining(p, e.roster, whyStopped) },
+		Delete: func() error {
+			s.writing.Lock()
+			defer s.writing.Unlock()
+			return deleteResults(home, p, attached)
+		},
+		Failed: func(err error) {
+			s.hospital.Logger.Error("clean up after a study; the node keeps trying", "study", p.Name, "error", err)
+		},
+	}
+}

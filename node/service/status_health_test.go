@@ -1,0 +1,196 @@
+package service
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"consilium/internal/base/curve"
+	"consilium/internal/base/health"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/node/proposal"
+	"consilium/node/rounds"
+	"consilium/protocol"
+)
+
+// probe returns the answer of a hospital's monitoring endpoint.
+func (f *federation) probe(i int, path string) *httptest.ResponseRecorder {
+	answer := httptest.NewRecorder()
+	f.Hospital(i).Monitor().ServeHTTP(answer, httptest.NewRequest(http.MethodGet, path, nil))
+	return answer
+}
+
+// alertFires evaluates the manual's alert rule on a hospital's metrics.
+func (f *federation) alertFires(i int) bool {
+	manual, err := os.ReadFile("../../docs/operations.md")
+	require.NoError(f.t, err)
+	rules := regexp.MustCompile(`(?m)^ +expr: (\w+) > (\d+)$`).FindAllStringSubmatch(string(manual), -1)
+	if len(rules) != 1 {
+		f.t.Fatalf("the manual has the rules %q, want one", rules)
+	}
+
+	var value, limit float64
+	_, sample, _ := strings.Cut(f.probe(i, "/metrics").Body.String(), "\n"+rules[0][1]+" ")
+	_, err = fmt.Sscan(rules[0][2]+" "+sample, &limit, &value)
+	require.NoError(f.t, err)
+	return value > limit
+}
+
+// slowWork takes a while for each update.
+type slowWork struct {
+	rounds.Work
+	done <-chan struct{}
+	step time.Duration
+}
+
+func (w slowWork) Update(state []byte) (protocol.Vector, error) {
+	select {
+	case <-time.After(w.step):
+	case <-w.done:
+	}
+	return w.Work.Update(state)
+}
+
+func (f *federation) slowDown(i int, step time.Duration) {
+	f.configure(i, func(ctx context.Context, cfg *rounds.Config) { cfg.Work = slowWork{cfg.Work, ctx.Done(), step} })
+}
+
+func TestTheAlertRuleFollowsProgress(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	approve := func(f *federation) { f.answerAll("pilot", 1, 2, 3, 4) }
+	trainWithoutOne := func(f *federation) {
+		approve(f)
+		f.until(0, "pilot", "trains", func(l Listed) bool { return l.Round > 0 })
+		f.end(4)
+	}
+	// breakDown runs fault at the fourth hospital before its third round.
+	breakDown := func(f *federation, fault func(context.Context) error) {
+		f.configure(3, func(_ context.Context, cfg *rounds.Config) {
+			cfg.Hooks.BeforeRound = func(ctx context.Context, round uint64) error {
+				if round < 2 {
+					return nil
+				}
+				return fault(ctx)
+			}
+		})
+		trainWithoutOne(f)
+	}
+
+	type awaited = map[string]health.Reason
+	for name, c := range map[string]struct {
+		cause         func(*federation)
+		fires, paused bool
+		awaited       awaited
+		failure       string // at the fourth hospital
+	}{
+		"too few online": {
+			cause: func(f *federation) { trainWithoutOne(f); f.end(3) },
+			fires: true, paused: true, awaited: awaited{"h4": health.Offline, "h5": health.Offline},
+		},
+		"a member cannot compute": {
+			cause: func(f *federation) { breakDown(f, func(context.Context) error { return errors.New("row 17 is odd") }) },
+			fires: true, paused: true, awaited: awaited{"h4": health.Failing, "h5": health.Offline}, failure: "row 17 is odd",
+		},
+		"a member hangs without a word": {
+			cause: func(f *federation) { breakDown(f, func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }) },
+			fires: true, awaited: awaited{"h4": health.Silent},
+		},
+		"an approved study cannot start": {
+			cause: func(f *federation) {
+				f.answerAll("pilot", 4)
+				time.Sleep(time.Second)
+				f.end(4)
+				time.Sleep(time.Minute)
+				f.answerAll("pilot", 1, 2, 3)
+			},
+			fires: true, awaited: awaited{"h5": health.Offline},
+		},
+		"a long step": {
+			cause:   func(f *federation) { f.slowDown(1, 20*time.Minute); approve(f) },
+			awaited: awaited{"h2": health.Training},
+		},
+		"a healthy training without one": {cause: trainWithoutOne},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f := newFederation(t, 5)
+				for i := range 5 {
+					f.slowDown(i, 19*time.Second)
+				}
+				f.propose(0, "name = \"pilot\"\ntask = \"synthetic\"\nrounds = 1000\ntick = \"1s\"\nquorum = \"safe\"\nwait = \"1h\"\n")
+				c.cause(f)
+				time.Sleep(7 * time.Minute)
+
+				status := f.Hospital(0).Status()
+				if f.alertFires(0) != c.fires || f.alertFires(1) != c.fires || (status.Health.Problem(time.Now()) != "") != c.fires {
+					t.Errorf("the alert should fire: %v; the health is %+v", c.fires, status.Health)
+				}
+				if !maps.Equal(status.Health.Awaited, c.awaited) {
+					t.Errorf("it awaits %v, want %v", status.Health.Awaited, c.awaited)
+				}
+				if ready := f.probe(0, "/readyz").Code == http.StatusOK; ready == c.paused || (status.Paused != nil) != c.paused {
+					t.Errorf("ready: %v, paused: %v, want paused: %v", ready, status.Paused, c.paused)
+				}
+
+				if c.failure != "" {
+					own := f.Hospital(3).Status().Health.Problem(time.Now())
+					outside, _ := json.Marshal([]any{status, f.wait(3, "pilot", proposal.Running).Outside(), f.probe(3, "/metrics").Body.String()})
+					if !f.alertFires(3) || !strings.Contains(own, c.failure) || strings.Contains(string(outside), c.failure) {
+						t.Errorf("the failing hospital says %q, and others can read %s", own, outside)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestARepeatedTrainingNamesTheEarlierOne(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		e := newEnding(t, newFederation(t, 4), networkOf("rounds = 8, seed = 1"))
+		endings["missed"](e)
+		e.until(3, endingName, "has results", func(l Listed) bool { return l.Results != "" })
+		namesIt := func(text string) bool {
+			return strings.Contains(text, "study pilot") && strings.Contains(text, "another seed")
+		}
+
+		if shown := e.proposeWithFiles(0, "other", networkOf("rounds = 8, seed = 2")); shown.Repeats != nil {
+			t.Errorf("with another seed: %q", shown.Repeats)
+		}
+		if shown := e.proposeWithFiles(3, "again", networkOf("seed=1, rounds=9")); !namesIt(shown.Text) {
+			t.Errorf("the proposal at the hospital that was away: %s", shown.Text)
+		}
+
+		stalled := e.stall(2, 8)
+		e.answerAll("again", 0, 1, 2)
+		stalled()
+		e.end(2)
+		if l := e.until(0, "again", "is paused", func(l Listed) bool { return l.Paused != nil }); !namesIt(l.Now) {
+			t.Errorf("the pause: %s", l.Now)
+		}
+
+		e.start(2)
+		for _, i := range []int{0, 3} {
+			e.until(i, "again", "has results", func(l Listed) bool { return l.Results != "" })
+			reports, err := e.services[i].Training(t.Context(), "again", 0)
+			if text := strings.Join(strings.Fields(curve.Texts(reports)), " "); err != nil || !namesIt(text) {
+				t.Errorf("the results at hospital %d: %s, %v", i+1, text, err)
+			}
+		}
+	})
+}
