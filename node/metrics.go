@@ -120,7 +120,7 @@ var (
 	pausedMetric = prometheus.NewDesc("consilium_paused", "1 while too few hospitals can compute the running study or key ceremony.",
 		nil, nil)
 	stalledMetric = prometheus.NewDesc("consilium_stalled_seconds",
-		"How long a stalled study has made no progress at this hospital; 0 while it advances, however slowly.", nil, nil)
+		"How long a stalled study has made no progress here, or this hospital's updates have been failing; otherwise 0.", nil, nil)
 	lastSumMetric = prometheus.NewDesc("consilium_last_sum_timestamp_seconds", "Unix time of the running study's last sum; 0 without one.",
 		nil, nil)
 	awaitedMetric = prometheus.NewDesc("consilium_awaited", "1 for each hospital that the study waits for, with the reason.",
@@ -205,12 +205,12 @@ func (c collector) Collect(all chan<- prometheus.Metric) {
 
 	report := cmp.Or(s.Health, &health.Report{})
 	stalled := 0.0
-	if report.IsStalled() {
-		stalled = time.Since(report.StalledSince).Seconds()
+	if since := cmp.Or(report.NoUpdateSince, report.StalledSince); !since.IsZero() {
+		stalled = time.Since(since).Seconds()
 	}
 	gauge(stalledMetric, stalled)
 	gauge(lastSumMetric, float64(max(0, report.LastSum.Unix())))
-	gauge(failureMetric, indicator(slices.Contains(report.Failing, s.Name)))
+	gauge(failureMetric, indicator(slices.Contains(report.Failing, s.Name) || !report.NoUpdateSince.IsZero()))
 	for name, reason := range report.Awaited {
 		gauge(awaitedMetric, 1, name, string(reason))
 	}

@@ -158,7 +158,7 @@ func consequences(all []service.Listed, away []string, now time.Time) (lines []s
 	advice := "You do not have to do anything."
 	for _, l := range all {
 		switch {
-		case isHeldUp(l):
+		case isHeldUp(l), l.Health != nil && !l.Health.NoUpdateSince.IsZero():
 			lines = append(lines, fmt.Sprintf("“%s”. %s", l.Called(), sentence(l.Now)))
 			if l.Health != nil {
 				lines = append(lines, l.Health.Summary(now))
@@ -188,7 +188,7 @@ func isHeldUp(l service.Listed) bool { return l.Paused != nil || l.Health.IsStal
 // adviceOn says whom to ask about a study that is held up. h may be nil.
 func adviceOn(h *health.Report) string {
 	if h != nil {
-		if h.Failure != "" || len(h.Awaited) == 0 {
+		if h.Failure != "" || !h.NoUpdateSince.IsZero() || len(h.Awaited) == 0 {
 			return "Please tell your own technical contact."
 		}
 		for _, reason := range h.Awaited {

@@ -123,6 +123,8 @@ func (c *recordedStudy) milestones(own string) (lines []entry) {
 			if e.Note != "" {
 				text += fmt.Sprintf(" Your file number: %s.", e.Note)
 			}
+		case record.Removed:
+			text = who + " deleted its files and results here."
 		case record.Lifted:
 			text = fmt.Sprintf("%s switched off the rule “%s” for this study.%s", who, e.What, reason)
 		case record.Began:

@@ -11,6 +11,7 @@ import (
 	"os"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -155,6 +156,40 @@ func TestTheAlertRuleFollowsProgress(t *testing.T) {
 			})
 		})
 	}
+}
+
+// crashingWork has no update while it is broken.
+type crashingWork struct {
+	rounds.Work
+	broken *atomic.Bool
+}
+
+func (w crashingWork) Update(state []byte) (protocol.Vector, error) {
+	if w.broken.Load() {
+		return nil, errors.New("out of memory")
+	}
+	return w.Work.Update(state)
+}
+
+func TestTheAlertFiresOnlyWhereUpdatesFail(t *testing.T) {
+	long.SkipIfShort(t)
+
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 4)
+		var broken atomic.Bool
+		f.slowDown(0, time.Minute)
+		f.configure(3, func(_ context.Context, cfg *rounds.Config) { cfg.Work = crashingWork{cfg.Work, &broken} })
+		f.answerAll(f.propose(0, strings.Replace(endless, "20ms", "1s", 1)), 1, 2, 3)
+		time.Sleep(time.Second)
+
+		for _, isBroken := range []bool{true, false} {
+			broken.Store(isBroken)
+			time.Sleep(7 * time.Minute)
+			if f.alertFires(3) != isBroken || f.alertFires(0) {
+				t.Errorf("broken: %v. The alert fires there: %v, and elsewhere: %v", isBroken, f.alertFires(3), f.alertFires(0))
+			}
+		}
+	})
 }
 
 func TestARepeatedTrainingNamesTheEarlierOne(t *testing.T) {

@@ -56,6 +56,9 @@ type Report struct {
 	Failing      []string          `json:"failing,omitempty"`      // hospitals that report that they cannot compute, awaited or not
 	Failure      string            `json:"failure,omitempty"`      // this node's own error, which must not leave the hospital
 	LastSums     map[string]Sum    `json:"last_sums,omitempty"`    // by hospital, the last that included its update
+
+	// NoUpdateSince is set while this hospital follows the rounds but fails to compute its updates, as when its program crashes.
+	NoUpdateSince time.Time `json:"no_update_since,omitzero"`
 }
 
 // Sum identifies a sum that this hospital has seen.
@@ -89,9 +92,13 @@ func (r *Report) Reasons() (sentences []string) {
 	return sentences
 }
 
-// Summary joins Age and Reasons.
+// Summary joins Age and Reasons, and says so if this hospital's own updates are failing.
 func (r *Report) Summary(now time.Time) string {
-	return strings.Join(append([]string{r.Age(now)}, r.Reasons()...), " ")
+	text := strings.Join(append([]string{r.Age(now)}, r.Reasons()...), " ")
+	if !r.NoUpdateSince.IsZero() {
+		text += " This hospital cannot compute its own part at present."
+	}
+	return text
 }
 
 // Problem describes a stalled study for an operator, with the next step. It returns "" for any other, and r may be nil.

@@ -90,6 +90,7 @@ type Tracker struct {
 	lastEnd       time.Time    // of a round
 	lag           lag.Report
 	pace          pace
+	noUpdateSince time.Time // see health.Report
 }
 
 // Resume sets the round of training at which this run begins, which is 1 for a new training. The sums that prepare or evaluate do
@@ -114,6 +115,7 @@ func (t *Tracker) Observe(p rounds.Progress, now time.Time) {
 		t.pace.advance(now)
 		t.pace.addSum(r.Included, health.Sum{At: now, TrainingRound: t.trainingRound})
 	}
+	t.observeUpdate(p, now)
 	t.pace.start(now)
 	t.pace.setTraining(isTraining(p.Status), now)
 

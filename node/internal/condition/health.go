@@ -91,6 +91,16 @@ func isTraining(s protocol.Status) bool {
 	return s.Phase == protocol.Describe && s.Needed == 0 || s.Phase == protocol.Commit && s.Training.Len() > 0
 }
 
+// observeUpdate notes when this hospital's updates begin to fail, and when one has been dealt again. The caller holds the lock.
+func (t *Tracker) observeUpdate(p rounds.Progress, now time.Time) {
+	switch {
+	case p.NoUpdate != "":
+		t.noUpdateSince = cmp.Or(t.noUpdateSince, now)
+	case p.Dealt > 0:
+		t.noUpdateSince = time.Time{}
+	}
+}
+
 // Recall adds a round from before the node's restart, so that its sum is still shown.
 func (t *Tracker) Recall(r rounds.RoundReport) {
 	t.mu.Lock()
@@ -141,6 +151,8 @@ func (t *Tracker) judge(c Condition, v View, now time.Time) *health.Report {
 		Failing:  v.Roster.Names(v.Failing.And(v.Participants).Parties()),
 		Awaited:  map[string]health.Reason{},
 		LastSums: map[string]health.Sum{},
+
+		NoUpdateSince: t.noUpdateSince,
 	}
 	for party, sum := range t.pace.sums {
 		if protocol.AllOf(len(v.Roster.Members)).Has(party) { // the history may be damaged
