@@ -320,7 +320,7 @@ model = nn.Sequential(nn.Linear(2, 64), nn.Tanh(), nn.Linear(64, 64), nn.Tanh(),
 consilium.fit(model, inputs=["age", "bmi"], outcome="readmitted")
 `
 	dictionary := filepath.Join(filepath.Dir(guideTable(t)), "dictionary.toml")
-	for _, key := range []string{"privacy = {epsilon = 8}", "program = {rank = 2}"} {
+	for _, key := range []string{"privacy = {epsilon = 8}", "program = {rank = 4}"} {
 		dir := t.TempDir()
 		manifest := fmt.Sprintf("trace = \"away.csv\"\nstep = \"1m\"\nruns = 1\nprogram = %q\ndata = %q\n[study]\nrounds = 8\ndictionary = %q\n%s\n",
 			words.Shell(python)+" train.py", guideTable(t), dictionary, key)

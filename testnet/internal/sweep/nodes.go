@@ -113,6 +113,9 @@ func (n *nodeRun) runStudy(ctx context.Context) error {
 			return err
 		}
 		defer h.Close()
+		if err := h.Listen(); err != nil {
+			return err
+		}
 		hospitals = append(hospitals, h)
 	}
 	sleep(ctx, connectTime)

@@ -85,10 +85,10 @@ func (s *simulation) pauses() (pauses []availability.Interval, waited [causes]ti
 		c.apply()
 		until := changes[i+1].at
 		switch {
-		case online.Len() < s.Thresholds.Parties-s.Thresholds.Missing():
-			waited[lacksQuorum] += until - c.at
-		case online.Len() < needed:
+		case online.Len() < needed && needed > s.Thresholds.Parties-s.Thresholds.Missing():
 			waited[needsMore] += until - c.at
+		case online.Len() < needed:
+			waited[lacksQuorum] += until - c.at
 		case blocked:
 			waited[lacksHolder] += until - c.at
 		default:

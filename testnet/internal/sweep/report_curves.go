@@ -1,7 +1,6 @@
 package sweep
 
 import (
-	"math"
 	"slices"
 	"sort"
 
@@ -15,12 +14,10 @@ const maxCurvePoints = 200
 // learningCurve holds a metric of a run's models, by ascending round or time.
 type learningCurve struct{ x, y []float64 }
 
-// at returns the metric of the latest model at x, or NaN before the first.
+// at returns the metric of the latest model at x, or of the first model if there is none yet.
 func (c learningCurve) at(x float64) float64 {
-	if after := sort.Search(len(c.x), func(i int) bool { return c.x[i] > x }); after > 0 {
-		return c.y[after-1]
-	}
-	return math.NaN()
+	after := sort.Search(len(c.x), func(i int) bool { return c.x[i] > x })
+	return c.y[max(after-1, 0)]
 }
 
 // learningCurves returns the curves of the finished runs, with each round placed at position(round).
@@ -41,19 +38,17 @@ func (g group) learningCurves(metric string, position func(Round) float64) (curv
 }
 
 // meanCurve returns the mean of the curves with a band of one standard deviation. Every point covers all runs, or the mean would jump
-// as they begin and end: it starts when the last run has its first model, and a run that has ended keeps its last one.
+// as they begin and end.
 func meanCurve(name string, curves []learningCurve) figure.Curve {
 	var x []float64
-	first := 0.0
 	for _, c := range curves {
 		x = append(x, c.x...)
-		first = max(first, c.x[0])
 	}
 	slices.Sort(x)
-	x = slices.DeleteFunc(slices.Compact(x), func(at float64) bool { return at < first })
+	x = slices.Compact(x)
 
 	if len(x) > maxCurvePoints {
-		last := x[len(x)-1]
+		first, last := x[0], x[len(x)-1]
 		x = x[:maxCurvePoints]
 		for i := range x {
 			x[i] = first + (last-first)*float64(i)/(maxCurvePoints-1)

@@ -42,7 +42,7 @@ func (r *Report) drawings() (all []drawing, err error) {
 		"Where a program draws batches, pooled training draws them from all rows, and the federation takes a fixed share from each " +
 		"hospital. The two then differ by chance, and the federation's steadier batches can do better where hospitals are unlike."
 	const learning = "The latest model of each run, scored on the test patients of all hospitals: the mean over the seeds, with a band of " +
-		"one standard deviation. A run that has ended keeps its last model."
+		"one standard deviation. A run counts with its first model until that is trained, and keeps its last one when it has ended."
 	addMetric := func(name, metric string) {
 		add(name+".svg", scored, r.qualityFigure(metric))
 		add(name+"-by-round.svg", learning, r.roundsFigure(metric))

@@ -1,11 +1,11 @@
 package sweep
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 )
 
 func TestHeadingsAreDistinctAndNoFormulas(t *testing.T) {
@@ -21,7 +21,7 @@ func TestHeadingsAreDistinctAndNoFormulas(t *testing.T) {
 
 func TestAMeanCurveCoversAllRunsAtEveryPoint(t *testing.T) {
 	c := meanCurve("", []learningCurve{{[]float64{1, 3}, []float64{8, 4}}, {[]float64{2, 9}, []float64{6, 2}}})
-	if x, y := []float64{2, 3, 9}, []float64{7, 5, 3}; !slices.Equal(c.X, x) || !slices.Equal(c.Y, y) {
+	if x, y := []float64{1, 2, 3, 9}, []float64{7, 7, 5, 3}; !slices.Equal(c.X, x) || !slices.Equal(c.Y, y) {
 		t.Errorf("the curve is %v at %v, want %v at %v", c.Y, c.X, y, x)
 	}
 }
@@ -33,11 +33,11 @@ func TestSkewedDurationsHaveAMedianAndARange(t *testing.T) {
 }
 
 func TestPausesAreDividedByCause(t *testing.T) {
-	run := finished(t, synthetic(t, 4, 1, "rounds = 3\nsmallest_set = 4").trace(t, "north,0.5,3h\nsouth,1h,2h\n"))
-	near(t, "the hours without a quorum", run.Waited[lacksQuorum].Hours(), 1, 0.01)
-	near(t, "the hours of waiting for all", run.Waited[needsMore].Hours(), 2, 0.01)
-	if run.Waited[lacksHolder] > time.Minute {
-		t.Errorf("the run has waited %v for a holder, want no such wait", run.Waited[lacksHolder])
+	for keys, hours := range map[string][causes]float64{"": {lacksQuorum: 1}, "smallest_set = 4": {needsMore: 3}} {
+		run := finished(t, synthetic(t, 4, 1, "rounds = 3\n"+keys).trace(t, "north,0.5,3h\nsouth,1.5,1h\n"))
+		for cause, want := range hours {
+			near(t, fmt.Sprintf("with %q, the hours of cause %d", keys, cause), run.Waited[cause].Hours(), want, 0.01)
+		}
 	}
 }
 
