@@ -113,24 +113,30 @@ func (n *nodeRun) runStudy(ctx context.Context) error {
 			return err
 		}
 		defer h.Close()
-		if err := h.Listen(); err != nil {
-			return err
-		}
 		hospitals = append(hospitals, h)
 	}
-	sleep(ctx, connectTime)
 
 	running, stop := context.WithCancel(ctx)
 	defer stop()
-	n.began = time.Now()
+	n.began = time.Now().Add(connectTime)
 	n.stop = stop
 	n.overdue = time.AfterFunc(maxRoundTime, stop)
 	defer n.overdue.Stop()
 
 	var all sync.WaitGroup
 	for _, h := range hospitals {
+		part, err := n.join(running, h)
+		if err != nil {
+			n.fail(running, h, err)
+			break
+		}
+
 		all.Go(func() { n.injectAbsences(running, h) })
-		all.Go(func() { n.takePart(running, h) })
+		all.Go(func() {
+			if _, err := part.Run(running); err != nil {
+				n.fail(running, h, err)
+			}
+		})
 	}
 	all.Wait()
 
@@ -155,21 +161,33 @@ func (n *nodeRun) injectAbsences(ctx context.Context, h *node.Hospital) {
 	}
 }
 
-// takePart runs the study at one hospital.
-func (n *nodeRun) takePart(ctx context.Context, h *node.Hospital) {
+// join connects a hospital, whose first round waits for the beginning of the study. The simulated network lets only one hospital join
+// at a time.
+func (n *nodeRun) join(ctx context.Context, h *node.Hospital) (*rounds.Node, error) {
 	part, err := rounds.New(h, rounds.Config{
 		Study:    n.Study,
 		Paillier: n.Key.Of(h.Self),
 		Work:     n.pacedWork(ctx, h.Self),
 		Progress: func(p rounds.Progress) { n.record(ctx, h.Self, p) },
+		Hooks: rounds.Hooks{BeforeRound: func(ctx context.Context, _ uint64) error {
+			sleep(ctx, time.Until(n.began))
+			return ctx.Err()
+		}},
 	})
-	if err == nil {
-		_, err = part.Run(ctx)
+	if err != nil {
+		return nil, err
 	}
+	if err := h.Listen(); err != nil {
+		return nil, errors.Join(err, part.Close())
+	}
+	return part, nil
+}
 
+// fail ends the run with a node's error, unless the run has already ended.
+func (n *nodeRun) fail(ctx context.Context, h *node.Hospital, err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if err != nil && ctx.Err() == nil {
+	if ctx.Err() == nil {
 		n.failure = fmt.Errorf("seed %d, hospital %s: %w", n.Seed, h.Name(h.Self), err)
 		n.stop()
 	}
@@ -201,7 +219,7 @@ func (n *nodeRun) record(ctx context.Context, by protocol.Party, p rounds.Progre
 		return
 	}
 
-	n.now = time.Since(n.began).Round(time.Millisecond)
+	n.now = max(0, time.Since(n.began).Round(time.Millisecond))
 	switch {
 	case p.NoUpdate != "" && n.noUpdate[by] == nil:
 		n.noUpdate[by] = errors.New(p.NoUpdate)
