@@ -27,6 +27,8 @@ type byzantineAgreement struct {
 	validView  int64          // validRound_p; −1 for none
 	valid      *proposalState // validValue_p
 
+	secondsFrom uint32 // the first view in which this hospital has voted after losing its log, or 0
+
 	decidedID Hash
 	decided   *choice
 }
@@ -143,6 +145,9 @@ func (b *byzantineAgreement) advance() error {
 	}
 	if b.decide() {
 		return b.retransmitToSilent()
+	}
+	if b.r.own.lostLog {
+		return b.second()
 	}
 
 	if !b.started {
@@ -279,7 +284,8 @@ func (b *byzantineAgreement) propose(v *viewState) error {
 		p.ValidView = uint32(b.validView) + 1
 		return b.r.broadcast(slot, p.encode())
 	}
-	if a := b.proposableSum(); a != nil && !b.censors(a.choice) {
+	stalled := b.stalled()
+	if a := b.proposableSum(); a != nil && !stalled && !b.censors(a.choice) {
 		return b.r.broadcast(slot, a.proposal().encode())
 	}
 
@@ -288,8 +294,9 @@ func (b *byzantineAgreement) propose(v *viewState) error {
 		return nil
 	}
 	c, ok := b.attests.candidate()
-	if !ok { // an unusable candidate would be evidence against its proposer
+	if !ok || stalled { // an unusable candidate would be evidence against its proposer
 		c = choice{}
+		ok = false
 	}
 
 	// An empty choice lists the abstainers as its justification.
@@ -297,7 +304,7 @@ func (b *byzantineAgreement) propose(v *viewState) error {
 		c = choice{Holders: b.r.abstained}
 		ok = false
 	}
-	if !ok && !b.stalled() || ok && b.censors(c) { // wait for the omitted deal, which many others hold
+	if !ok && !stalled || ok && b.censors(c) { // wait for the omitted deal, which many others hold
 		return nil
 	}
 	return b.r.broadcast(slot, b.attests.justify(c).encode())
@@ -329,7 +336,7 @@ func (b *byzantineAgreement) prevoteFor(p *proposalState) error {
 		}
 		support = support || b.lockedView <= validView
 	} else if c := p.payload.Choice; c.presummed() { // its holders have waited for the omitted, so it is never premature
-		support = support && (b.locked == p.id || c.set().And(b.r.convicted) == (Set{}) && !b.censors(c))
+		support = support && (b.locked == p.id || c.set().And(b.r.convicted) == (Set{}) && !b.censors(c) && !b.lacksBoxes(c))
 	} else if b.premature(p.payload.Choice) {
 		return nil // objections may still arrive
 	} else if b.locked != p.id && b.objectsTo(p.payload.Choice) {

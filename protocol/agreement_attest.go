@@ -184,9 +184,10 @@ func (a *attestations) attest(p attestPayload, missing Set, overdue bool) error 
 		if len(p.Held) < a.fewestToAttest() || missing.Len() > r.t.Parties-r.t.LeastHolders() || !overdue {
 			return nil
 		}
-		if a.mayPledge(p) {
-			slot.View = pledgeView
-		} else if a.voted() || !r.cfg.admits(r.all) { // sequence number 0 would let others take the fast path
+		// Sequence number 0 lets others take the fast path, and binds this hospital until all have attested. An absent dealer may
+		// never do so.
+		awaitsAbsent := len(p.Held) == r.t.Parties && a.allowsFastPath() && !r.absent.Within(a.senders)
+		if a.voted() || !r.cfg.admits(r.all) || awaitsAbsent {
 			slot.View = 1
 		}
 	} else {

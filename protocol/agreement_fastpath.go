@@ -63,10 +63,13 @@ func (b *byzantineAgreement) fastPathChoice() (choice, bool) {
 	return choice{}, false
 }
 
-// actedOnAnother reports whether this hospital has already opened, or masked its update for, another choice. That can have happened
-// before a restart, when it had not yet received all attestations.
+// actedOnAnother reports whether this hospital has already precommitted, opened, or masked its update for another choice. That can
+// have happened if a member attests twice, or before a restart, when this hospital had not yet received all attestations.
 func (b *byzantineAgreement) actedOnAnother(id Hash) bool {
 	r := b.r
+	if b.lockedView >= 0 && b.locked != id {
+		return true
+	}
 	if m := r.masking; m != nil && b == m.join {
 		mine := m.posts[r.cfg.Self]
 		return len(mine) > 0 && mine[0].payload.Joined != id

@@ -5,8 +5,10 @@ import (
 	"slices"
 )
 
-// This file extends the fast path to a round that lacks the same hospitals as the round before (Config.Expected). A member of the
-// expected set that holds exactly its deals sends its first attestation as a pledge. The pledges of all members are a certificate.
+// This file reads the pledges of release 0.6.0, which arrive from members that run it, or stand in this hospital's own log after an
+// upgrade. No pledge is sent, because it can bind a round to a dealer that is known to be dead.
+//
+// A pledge is a first attestation of exactly the deals of the previous round's set. The pledges of all its members are a certificate.
 //
 // A pledge locks its sender on the set until it sees that another member has declined, by attesting anything else first. The set has
 // at least a quorum of members, so no other set is certified once all have pledged. Outsiders release nobody, and neither does time.
@@ -38,17 +40,6 @@ func (d Description) checkPledge(from Party, p attestPayload) error {
 		return errors.New("the pledged set is too small, or lacks the sender")
 	}
 	return nil
-}
-
-// mayPledge reports whether this hospital's first attestation is to be a pledge. An outsider that has described the round forces a vote.
-func (a *attestations) mayPledge(p attestPayload) bool {
-	r := a.r
-	d := &r.cfg.Description
-	expected := r.cfg.Expected
-	if expected == r.all || r.described != expected || !d.allowsPledges() || a.voted() {
-		return false
-	}
-	return choice{Included: p.Held}.set() == expected && r.cfg.admits(expected) && d.checkPledge(r.cfg.Self, p) == nil
 }
 
 // decline sends an empty attestation if this hospital has voted without attesting. It will not pledge then, and those who have are
@@ -118,20 +109,20 @@ func (a *attestations) isLockedOn(c choice) bool {
 	return p != nil && slices.Equal(p.held, c.Included)
 }
 
-// awaitedPledgers returns the members of a pledge that holds up the round, and those of them that have pledged and are online. These
-// are too few to certify the set by a vote. A member that has yet to attest waits for something else.
-func (r *Round) awaitedPledgers() (members, present Set, awaited bool) {
+// awaitedPledgers returns the absent members of a pledge that holds up the round, because the pledgers that are online are too few to
+// certify its set by a vote. A member that has yet to attest waits for something else.
+func (r *Round) awaitedPledgers() Set {
 	b := r.dealAgreement()
 	if b.decided != nil {
 		b = r.agreement
 	}
 
 	for _, p := range b.attests.pledges {
-		present = p.by.Minus(r.absent)
+		present := p.by.Minus(r.absent)
 		undecided := b.decided == nil && !p.members.Minus(p.by).Has(r.cfg.Self)
 		if undecided && b.attests.stands(p) && present.Len() < r.t.Quorum() {
-			return p.members, present, true
+			return p.members.And(r.absent)
 		}
 	}
-	return Set{}, Set{}, false
+	return Set{}
 }

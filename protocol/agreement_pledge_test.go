@@ -10,11 +10,50 @@ import (
 // expectingWorld returns a world in which all hospitals expect the first so many of them.
 func expectingWorld(t *testing.T, d Description, members int) *world {
 	w := newWorldOf(t, d)
-	for _, r := range w.rounds[1:] {
-		r.cfg.Expected = AllOf(members)
-	}
+	w.expected = AllOf(members)
 	w.train()
 	return w
+}
+
+// pledgeAsReleased turns a hospital's first attestation into the pledge that release 0.6.0 would have sent, if it would, and restarts the
+// hospital on that log. It returns the effects up to the pledge.
+func (w *world) pledgeAsReleased(p Party, e Effects) Effects {
+	r := w.rounds[p]
+	isFirst := func(m Message) bool {
+		return m.From == p && (m.Slot == w.d.attestSlot(Attest) || m.Slot == w.d.attestSlot(Agree))
+	}
+	at := slices.IndexFunc(e.Save, func(rec Record) bool { return rec.Message != nil && isFirst(*rec.Message) })
+	if at < 0 || r.described != w.expected || w.expected == r.all || !w.d.allowsPledges() {
+		return e
+	}
+	first := *e.Save[at].Message
+	if r.attestsOf(first.Slot.Phase).own().set != w.expected {
+		return e
+	}
+
+	first.Slot.View = pledgeView
+	pledge := w.message(p, first.Slot, first.Payload)
+	e.Save = append(e.Save[:at], Record{Message: &pledge})
+	e.Send = append(e.Send[:slices.IndexFunc(e.Send, isFirst)], pledge)
+
+	var err error
+	w.rounds[p], err = Restore(r.cfg, r.scheme, slices.Concat(w.saved[p], e.Save))
+	require.NoError(w.t, err)
+	return e
+}
+
+func TestNoRoundPledges(t *testing.T) {
+	w := newWorld(t, 4)
+	for _, r := range w.rounds[1:] {
+		r.cfg.Expected = AllOf(3)
+	}
+	w.train()
+	w.among(AllOf(3), 25, nil)
+
+	w.haveSum(AllOf(3), AllOf(3))
+	if pledges := w.rounds[1].attests.pledges; len(pledges) > 0 {
+		t.Errorf("got the pledges %v, want none", pledges)
+	}
 }
 
 // among plays some ticks in which only these hospitals are online. In each tick they get all that they lack from each other, unless lost
@@ -173,9 +212,7 @@ func TestMemberThatRefusesTheSetReleasesThePledgers(t *testing.T) {
 	for _, d := range pledgingDescriptions(4) {
 		d.Deadlines.Stall = 30
 		w := newWorldOf(t, d)
-		for _, r := range w.rounds[1:] {
-			r.cfg.Expected = AllOf(3)
-		}
+		w.expected = AllOf(3)
 		w.rounds[3].cfg.Admits = func(s Set) bool { return s.Has(4) }
 		w.train()
 		w.among(AllOf(3), 200, nil)
@@ -184,26 +221,6 @@ func TestMemberThatRefusesTheSetReleasesThePledgers(t *testing.T) {
 			if o := r.Outcome(); o == nil || o.Unopened == "" {
 				t.Errorf("%s: hospital %d has the outcome %+v, want an end without a set", d.Scheme, r.cfg.Self, o)
 			}
-		}
-	}
-}
-
-func TestWhoMayPledge(t *testing.T) {
-	for name, c := range map[string]struct {
-		change func(*Round)
-		may    bool
-	}{
-		"a member":                    {func(*Round) {}, true},
-		"one that has voted":          {func(r *Round) { require.NoError(t, r.agreement.vote(stepPrevote, Hash{})) }, false},
-		"one that refuses the set":    {func(r *Round) { r.cfg.Admits = func(Set) bool { return false } }, false},
-		"one that hears an outsider":  {func(r *Round) { r.described.Add(4) }, false},
-		"one that expects no set now": {func(r *Round) { r.cfg.Expected = Set{} }, false},
-	} {
-		r := expectingWorld(t, testDescription(4), 3).rounds[1]
-		r.described = AllOf(3)
-		c.change(r)
-		if may := r.attests.mayPledge(attestationOf(AllOf(3))); may != c.may {
-			t.Errorf("%s may pledge: %v, want %v", name, may, c.may)
 		}
 	}
 }

@@ -201,6 +201,7 @@ const (
 	secretDealing byte = 2 // seed and nonce of a deal, and the first values of its update
 	secretBox     byte = 3 // the key of one box
 	secretUpdate  byte = 4 // further values, in order
+	secretLostLog byte = 5 // earlier records were lost, and this hospital sits the round out
 )
 
 // valuesPerRecord limits the values of an update in one log record, so that the store never needs memory for a second copy of the
@@ -285,6 +286,8 @@ func (r *Round) restoreSecret(data []byte) error {
 		return r.restoreUpdate(&from)
 	case secretUpdate:
 		return r.restoreUpdate(&from)
+	case secretLostLog:
+		r.own.lostLog = true
 	case secretBox:
 		p := from.party()
 		key := boxKey{from.bytes(maxKey), from.bytes(KeySize)}

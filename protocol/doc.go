@@ -36,7 +36,7 @@
 //   - message*: slots, payloads and their encoding, large bodies, and the validation of what arrives.
 //   - deal*: commitments, deals, their boxes, and complaints.
 //   - mask*: the phase that scheme masked adds, with its sliced sums and the adding before the opening.
-//   - agreement*: attestations, proposals, Tendermint, and the fast path with its pledges.
+//   - agreement*: attestations, proposals, Tendermint, the fast path, giving a round up, and voting after a lost log.
 //   - open*: the opening, the reconstruction of the sum, and its certificate.
 //   - evidence*: equivocation, the rule against censorship, and collecting and verifying [Evidence].
 //   - byzantine*: the messages of Byzantine parties, for simulators.
@@ -57,7 +57,7 @@
 //     Send leaves, and before the Outcome is acted upon.
 //  2. Store secret records encrypted, under a key that is erased when the round ends.
 //  3. After a crash, call Restore with every saved record, in order. A hospital whose log has lost acknowledged records could
-//     equivocate, and must not take part in the round.
+//     equivocate, and must sit the round out: see [Follow] and [Recalled].
 //  4. Deliver Fetched only when the part matches its Merkle root, and make the part durable before any message of a later step
 //     leaves. After Restore the round requests its parts again; answer from the stored copies.
 //  5. Call Step with Ticked regularly. Ticks measure local timeouts, and need not be synchronised between hospitals.

@@ -104,9 +104,19 @@ func (b *byzantineAgreement) objectsTo(c choice) bool {
 
 // lacksBoxes reports whether, with f = 0, this hospital lacks its part of a deal in the choice. Since nobody prevotes such a
 // choice, a quorum holds all deals of a set before anyone locks on it, and the set can be opened even if dealers drop out. With f >
-// 0 the complaints ensure this.
+// 0 the complaints ensure this. A choice of masked updates is opened with the parts of the first agreement's deals.
 func (b *byzantineAgreement) lacksBoxes(c choice) bool {
-	return b.r.usesBoxes && b.r.t.Liars == 0 && b == b.r.dealAgreement() && slices.ContainsFunc(c.Included, func(e partyHash) bool {
+	if !b.r.usesBoxes || b.r.t.Liars > 0 {
+		return false
+	}
+	if deals := b.r.dealAgreement(); b != deals {
+		if deals.decided == nil {
+			return true
+		}
+		c = *deals.decided
+	}
+
+	return slices.ContainsFunc(c.Included, func(e partyHash) bool {
 		if int(e.Party) >= len(b.r.peers) { // the choice has not been validated yet
 			return true
 		}
@@ -166,8 +176,8 @@ func (b *byzantineAgreement) premature(c choice) bool {
 		return true
 	}
 
-	if c.aborts() && !b.stalled() { // the leader may have heard of a hospital that sits out a little earlier
-		if needs, due := r.needsSitter(); needs && !due {
+	if c.aborts() && !b.stalled() { // the leader may have heard a little earlier of a hospital that sits out or abstains
+		if needs, due := r.needsSitter(); needs && !due || r.cfg.IdleTimeout > 0 && r.tooFewUpdatesPresent() {
 			return true
 		}
 	}

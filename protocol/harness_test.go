@@ -19,6 +19,8 @@ type world struct {
 	saved  [][]Record
 	served map[Hash]Source // parts of posts
 	wanted []wanted        // parts that no hospital serves yet
+
+	expected Set // that hospitals pledge, as in release 0.6.0
 }
 
 type wanted struct {
@@ -144,6 +146,7 @@ func newTestRound(t *testing.T, cfg Config, schemes func(Party) (Scheme, error))
 
 func (w *world) step(p Party, e Event) error {
 	effects, err := w.rounds[p].Step(e)
+	effects = w.pledgeAsReleased(p, effects)
 	w.sent = append(w.sent, effects.Send...)
 	w.saved[p] = append(w.saved[p], effects.Save...)
 	for _, part := range effects.Serve {

@@ -64,7 +64,7 @@ func (r *Round) acceptSigned(m Message) error {
 	if m.From == r.cfg.Self && !filled {
 		// This hospital signed the message but has no record of it, so its log was lost or restored from a backup. Signing anything
 		// else in this round could be an equivocation.
-		r.own.lostLog = true
+		r.sitOut()
 		return &Refusal{
 			From: m.From,
 			Own:  true,
@@ -85,7 +85,7 @@ func (r *Round) acceptSigned(m Message) error {
 		r.peers[m.From].storedBytes+len(m.Payload) > maxStoredBytes {
 		return &Refusal{From: m.From, Why: "more messages in one round than an honest hospital sends"}
 	}
-	if b := r.agreementOfSlot(m.Slot); b != nil && m.Slot.View > b.view+maxViewsAhead {
+	if b := r.agreementOfSlot(m.Slot); b != nil && m.Slot.View > b.view+maxViewsAhead && !r.own.lostLog {
 		b.highest[m.From] = max(b.highest[m.From], int64(m.Slot.View)) // enough for the view change of L55
 		r.changed = true
 		return nil
@@ -118,7 +118,8 @@ func (r *Round) accept(m Message, content any) {
 const maxView = 1 << 20
 
 // maxViewsAhead limits how far beyond its own view a hospital stores votes and proposals. A hospital that lags further first skips
-// ahead (L55), and then obtains the messages of that view by anti-entropy.
+// ahead (L55), and then obtains the messages of that view by anti-entropy. One that has lost its log stores them all, because it
+// relies on knowing every vote of its witnesses.
 const maxViewsAhead = 64
 
 // agreementOfSlot returns the agreement to which a message of this slot belongs, or nil.

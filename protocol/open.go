@@ -12,22 +12,41 @@ type openingState struct {
 	fault   string // why the opening is wrong, or empty
 }
 
+// permitOpening reports whether this hospital may open the decided set. Every opening passes it, so its conditions are this hospital's
+// whole share in the rule that a step has one sum. An error means that more members have equivocated than the quorum tolerates.
+func (r *Round) permitOpening() (bool, error) {
+	c := r.agreement.decided
+	mine := r.peers[r.cfg.Self].opening
+	openers, _ := r.scheme.Openers()
+
+	switch {
+	case c == nil: // only a certificate excludes other sets, and a retry
+		return false, nil
+	case len(c.Included) < r.minSet: // the empty choice, or a sum that would hide too little
+		return false, nil
+	case !openers.Has(r.cfg.Self):
+		return false, nil
+	case r.own.lostLog: // it may have opened another set
+		return false, nil
+	case mine == nil && r.cfg.StepOpened: // in an earlier round, which others claim to have ended without a sum
+		return false, nil
+	case mine != nil && mine.payload.Set != r.agreement.decidedID:
+		return false, fmt.Errorf("this hospital is locked on another set than the certified one")
+	}
+	return true, nil
+}
+
 // open computes and broadcasts this hospital's opening of the certified set, and is the only code that does. The message acts as a
 // durable lock: it fixes the set and the exact bytes, fills the only slot for openings, and is logged before it is sent. A hospital
 // therefore never opens two sets, whose difference could reveal an update. After a restart the opening is computed again, checked
 // against the logged message and served under the same address.
 func (r *Round) open() error {
-	c := r.agreement.decided
-	openers, _ := r.scheme.Openers()
-	if c == nil || c.aborts() || !openers.Has(r.cfg.Self) || r.own.lostLog || r.own.opened {
-		return nil
-	}
-	mine := r.peers[r.cfg.Self].opening
-	if mine != nil && mine.payload.Set != r.agreement.decidedID {
-		return fmt.Errorf("this hospital is locked on another set than the certified one")
+	if permitted, err := r.permitOpening(); !permitted || r.own.opened {
+		return err
 	}
 
-	body, err := r.computeOpening(*c)
+	mine := r.peers[r.cfg.Self].opening
+	body, err := r.computeOpening(*r.agreement.decided)
 	if err != nil || body == nil {
 		return err
 	}
@@ -267,47 +286,6 @@ func (r *Round) end(o *Outcome) {
 	r.outcome = o
 	r.out.Outcome = o
 	r.forget()
-}
-
-// tooFewUpdates reports whether so many hospitals have abstained that no set is possible.
-func (r *Round) tooFewUpdates() bool { return r.t.Parties-r.abstained.Len() < r.minSet }
-
-// stalled reports whether this hospital supports the empty choice. It does if too few hospitals have an update, or if it has
-// nothing to propose when the stall timeout has passed since its own deal, or when the round needs a hospital that sits it out. In
-// scheme masked the second agreement cannot stall before the first has decided.
-func (b *byzantineAgreement) stalled() bool {
-	if b.r.tooFewUpdates() {
-		return b == b.r.dealAgreement()
-	}
-
-	_, due := b.r.needsSitter()
-	waited := b.r.tick - max(b.r.began[Commit], b.r.trainingAwaitedAt)
-	// An impatient round (Config.Impatient) does not wait for the timeout once no set is possible any more.
-	overdue := b.r.cfg.Description.Deadlines.Stall != 0 && b.r.hasDealt() && (due || waited >= b.r.stallTimeout())
-	if !overdue && !(b.r.cfg.Impatient && b.stillPossible().Len() < b.r.minSet) {
-		return false
-	}
-	if deals := b.r.dealAgreement(); b != deals && deals.decided == nil {
-		return false
-	}
-	// Too few hospitals are online for any set. A retry would lack them too, so a patient round waits for their return.
-	if b.r.cfg.Description.Deadlines.Patient && b.r.all.Minus(b.r.offline).Len() < b.r.minSet {
-		return false
-	}
-
-	_, ok := b.attests.candidate()
-	return !ok && b.proposableSum() == nil
-}
-
-// stillPossible returns the hospitals that can be in the agreement's set if no absent one returns. An absent hospital whose content
-// enough others hold can be in it too, but then there is a candidate.
-func (b *byzantineAgreement) stillPossible() Set {
-	r := b.r
-	eligible := b.r.all
-	if deals := r.dealAgreement(); b != deals && deals.decided != nil {
-		eligible = deals.decided.set()
-	}
-	return eligible.Minus(r.absent).Minus(r.cfg.Barred).Minus(r.abstained)
 }
 
 // forget erases the round's secrets and drops its large content. Only the messages remain, for hospitals that lag. Erasure is best

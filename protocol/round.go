@@ -45,7 +45,7 @@ type Round struct {
 	began             [Done + 1]uint64 // by phase: the tick at which its timeout started
 	progressAt        uint64           // tick at which a download last began or advanced
 	offline           Set              // according to the failure detector
-	sittingOut        Set              // hospitals that have said that they sign nothing in this round
+	sittingOut        Set              // hospitals that have said that they have lost their log of this round
 	trainingAwaitedAt uint64           // the last tick at which awaitsTraining held
 	sittingOutAt      uint64           // tick at which that set last changed
 	absent            Set              // offline or sitting out: no phase waits for them
@@ -88,7 +88,8 @@ type ownState struct {
 	boxed     Set      // hospitals for which a box is posted
 	listed    bool     // closeDealers has acted
 	opened    bool     // the opening is made, and served if necessary
-	lostLog   bool     // the log lacks messages that this hospital signed, so it must sign no more
+	lostLog   bool     // the log lacks messages that this hospital signed, so it sits the round out
+	witnesses Set      // hospitals that have delivered all their messages since then
 	restored  bool     // its messages must be retransmitted after a restart
 }
 
@@ -273,6 +274,11 @@ func (r *Round) applyEvent(e Event) error {
 		r.own.trained = true
 		r.own.update = e.Update
 		r.changed = true
+	case Recalled:
+		if r.own.lostLog && r.all.Has(e.From) && e.From != r.cfg.Self {
+			r.own.witnesses.Add(e.From)
+			r.changed = true
+		}
 	case Ticked:
 		r.tick += 1 + e.Skipped
 		if e.Progress {
@@ -320,10 +326,18 @@ func (r *Round) advance() error {
 	return nil
 }
 
-// broadcast signs a payload for a slot, logs and sends the message, and stores it like a peer's. It is the only place where a round
-// signs, and it does nothing if the slot is already filled, so an honest hospital cannot equivocate.
+// broadcast signs and sends a message, unless this hospital has lost its log.
 func (r *Round) broadcast(slot Slot, payload []byte) error {
-	if _, said := r.peers[r.cfg.Self].posts[slot.key()]; said || r.own.lostLog {
+	if r.own.lostLog {
+		return nil
+	}
+	return r.sign(slot, payload)
+}
+
+// sign signs a payload for a slot, logs and sends the message, and stores it like a peer's. It is the only place where a round
+// signs, and it does nothing if the slot is already filled, so an honest hospital cannot equivocate.
+func (r *Round) sign(slot Slot, payload []byte) error {
+	if _, said := r.peers[r.cfg.Self].posts[slot.key()]; said {
 		return nil
 	}
 
@@ -367,8 +381,8 @@ func (r *Round) hasPosted(slot Slot) bool {
 	return ok
 }
 
-// Follow returns a round in which this hospital is a passive learner: it signs nothing, but still obtains the sum. It is for a
-// hospital that has lost its log, and could otherwise equivocate.
+// Follow returns a round in which this hospital is a passive learner: it obtains the sum, and signs nothing unless it gets
+// [Recalled]. It is for a hospital that has lost its log, and could otherwise equivocate.
 func Follow(cfg Config, s Scheme) (*Round, error) {
 	r, err := NewRound(cfg, s)
 	if err != nil {

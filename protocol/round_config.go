@@ -41,9 +41,15 @@ type Config struct {
 	// Impatient ends the round without a set as soon as the absent, barred and abstaining hospitals leave fewer than
 	// Description.Smallest. It is for a round whose retry needs fewer hospitals, and takes effect if a quorum sets it.
 	Impatient bool
-	// Expected is the set of the previous round's sum, or empty. If it lacks hospitals, and none of these takes part in this round,
-	// its members can decide on it without a vote. Releases up to 0.5.0 reject those messages as malformed, so it must be empty
-	// where they can take part.
+	// IdleTimeout, unless it is 0, replaces Deadlines.Stall once all hospitals that are present have answered, and abstentions leave
+	// them too few updates for a set.
+	IdleTimeout uint64
+	// StepOpened says that this hospital has already sent an opening of the step that the round attempts. It then sends none, except
+	// the one that this round's log holds.
+	StepOpened bool
+	// Expected has no effect.
+	//
+	// Deprecated: rounds send no pledges.
 	Expected Set
 	// MinRate is the slowest line that the round waits for, in bytes a tick. While downloads advance (Ticked.Progress), a deadline
 	// for content is extended by up to the time that the content takes at this rate. With 0 all deadlines are fixed.
@@ -82,7 +88,7 @@ func (c Config) Validate() error {
 // admits applies Admits. The empty set, which ends a round without a sum, is always admitted.
 func (c Config) admits(s Set) bool { return c.Admits == nil || s == Set{} || c.Admits(s) }
 
-// Event is an input to a round: Received, Fetched, Trained or Ticked.
+// Event is an input to a round: Received, Fetched, Trained, Ticked or Recalled.
 type Event interface{ event() }
 
 // Received delivers a message from the network. Any hospital may have relayed it.
@@ -117,7 +123,13 @@ type Ticked struct {
 	Skipped uint64
 }
 
+// Recalled tells a hospital that has lost its log that a peer in the same round has delivered all the messages it holds, in a pass of
+// anti-entropy that began after the loss was known. With enough such witnesses the hospital helps a bare quorum to give the round up. A
+// caller that never delivers Recalled keeps it silent.
+type Recalled struct{ From Party }
+
 func (Received) event() {}
+func (Recalled) event() {}
 func (Fetched) event()  {}
 func (Trained) event()  {}
 func (Ticked) event()   {}

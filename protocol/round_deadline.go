@@ -89,14 +89,3 @@ func (r *Round) stallTimeout() uint64 {
 	}
 	return uint64(r.cfg.Description.Deadlines.Stall) + r.allowance(size)
 }
-
-// needsSitter reports whether no set is possible without the hospitals that sit the round out. They take part in a retry, so the
-// round is due to be given up after one view, which leaves time for what they sent before they lost their logs.
-func (r *Round) needsSitter() (needs, due bool) {
-	if r.sittingOut == (Set{}) {
-		return false, false
-	}
-	rest := r.all.Minus(r.sittingOut).Minus(r.abstained).Minus(r.cfg.Barred).Minus(r.offline)
-	needs = rest.Len() < r.minSet || !r.cfg.admits(rest)
-	return needs, needs && r.tick-r.sittingOutAt >= uint64(r.cfg.Description.Deadlines.View)
-}

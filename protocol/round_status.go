@@ -9,6 +9,12 @@ type Status struct {
 
 	Training  Set // those in Waiting that are still training; in phase Done, those that never finished
 	Abstained Set // in phase Done: those that had no update
+
+	// Indispensable has the absent hospitals without which the round can neither finish nor be given up, although enough others are
+	// online. They hold shares of the agreed set, or have to vote in place of a hospital that has lost its log.
+	Indispensable Set
+	// Lost has those of them that have returned without their shares. If it is not empty, the round will never end.
+	Lost Set
 }
 
 // Phase returns the phase that this hospital is in.
@@ -106,10 +112,57 @@ func (r *Round) Status() Status {
 		s.Abstained = r.abstained
 	}
 
-	if members, present, awaited := r.awaitedPledgers(); awaited {
-		waiting(members, present, q)
+	if s.Indispensable, s.Lost = r.indispensable(); s.Indispensable != (Set{}) {
+		waiting(s.Indispensable, Set{}, 1)
 	}
 	return s
+}
+
+// indispensable returns Status.Indispensable and Status.Lost.
+func (r *Round) indispensable() (awaited, lost Set) {
+	if r.outcome != nil || r.t.Liars > 0 || r.absent == (Set{}) || r.tooFewOnline() {
+		return Set{}, Set{}
+	}
+	if awaited, lost = r.awaitedHolders(); awaited != (Set{}) {
+		return awaited, lost
+	}
+
+	// A hospital that sits out has had ample time to second the others.
+	d := r.cfg.Description.Deadlines
+	if r.all.Minus(r.absent).Len() < r.t.Quorum() && r.tick-r.sittingOutAt >= uint64(d.Commit)+uint64(d.Deal)+uint64(d.Attest) {
+		return r.offline, Set{}
+	}
+	return r.awaitedPledgers(), Set{}
+}
+
+// awaitedHolders returns the absent hospitals whose openings the round needs, once a quorum has prevoted a set.
+func (r *Round) awaitedHolders() (awaited, lost Set) {
+	b := r.agreement
+	c := b.decided
+	if c == nil && b.valid != nil {
+		c = &b.valid.payload.Choice
+	}
+	if c == nil || c.aborts() || !r.usesBoxes || r.Phase() > Open || r.masking != nil && r.masking.join.decided == nil {
+		return Set{}, Set{}
+	}
+
+	opened := r.openers()
+	pending := b.shareholders(*c).Minus(opened)
+	sufficeWithout := func(set Set) bool { return opened.Len()+pending.Minus(set).Len() >= r.t.Openings() }
+	switch {
+	case sufficeWithout(r.absent):
+		return Set{}, Set{}
+	case sufficeWithout(r.sittingOut):
+		return pending.And(r.offline), Set{}
+	}
+
+	// Shares were lost. A hospital that has been in the round may still have the opening, or shares that it has not attested. One that
+	// has not can get no box from a dealer that has lost its log.
+	if visitors := r.offline.And(r.described); visitors != (Set{}) {
+		return visitors, Set{}
+	}
+	lost = pending.And(r.sittingOut).And(c.set())
+	return lost, lost
 }
 
 // delivered returns the hospitals from which nothing more is awaited in phase Mask.

@@ -134,21 +134,6 @@ func (s *Session) Recall(round uint64, posts []Message) {
 // Round returns the current round, or nil before the first.
 func (s *Session) Round() *Round { return s.current }
 
-// Expected returns Config.Expected for a round that is about to begin: the set of the sum just before it, if all other hospitals are
-// offline. While one of them is online the rounds vote, and so do not outrun a hospital that is catching up.
-func (s *Session) Expected(round uint64, offline Set) Set {
-	r := s.current
-	if r == nil || r.outcome == nil || r.cfg.Description.Round+1 != round {
-		return Set{}
-	}
-
-	last := NewSet(r.outcome.Included...)
-	if last.Or(offline) != r.all {
-		return Set{}
-	}
-	return last
-}
-
 // Step passes an event to its round. Errors are those of Round.Step.
 func (s *Session) Step(e Event) (Effects, error) {
 	if m, ok := e.(Received); ok && (s.current == nil || m.Message.Round != s.current.cfg.Description.Round) {
@@ -180,8 +165,9 @@ func (s *Session) receiveOtherRound(m Message) error {
 	if m.From < 1 || int(m.From) >= len(s.future) {
 		return &Refusal{Why: fmt.Sprintf("sender %d is not in a roster of %d", m.From, s.cfg.Thresholds.Parties)}
 	}
-	if m.Round < s.next || m.From == s.cfg.Self {
-		return nil // of a finished round, or this hospital's own
+	// Of this hospital's own messages only a description counts. It has forgotten that one, and a bare quorum is incomplete without it.
+	if m.Round < s.next || m.From == s.cfg.Self && m.Slot != (Slot{Phase: Describe}) {
+		return nil
 	}
 
 	if !s.cfg.Signer.Verify(m.From, m.signedBytes(s.cfg.Federation, s.cfg.Epoch), m.Signature) {
@@ -236,13 +222,20 @@ func (s *Session) catchUpTarget() *Description {
 
 // describedByQuorum returns a description of a later round that a quorum has signed, or nil. It prefers the peers' latest rounds.
 func (s *Session) describedByQuorum() *Message {
+	// A hospital that has lost its log cannot complete a certificate that includes its own votes, and the next round may be waiting for
+	// its description. One of q−1 others is honest, and has seen the round end.
+	needed := s.cfg.Thresholds.Quorum()
+	if r := s.current; r != nil && r.outcome == nil && r.own.lostLog && r.t.toleratesLostLog() {
+		needed--
+	}
+
 	votes := map[Hash]int{}
 	completes := func(m *Message) bool {
 		if m == nil || m.Round < s.next {
 			return false
 		}
 		votes[m.Description]++
-		return votes[m.Description] >= s.cfg.Thresholds.Quorum()
+		return votes[m.Description] >= needed
 	}
 
 	for _, peer := range s.future {

@@ -17,6 +17,7 @@ type hospital struct {
 	party       protocol.Party
 	session     *protocol.Session
 	pacer       *pacing.Pacer
+	recall      *pacing.Recall // nil unless it is asking for the messages that it has forgotten
 	bootedAt    int64
 	random      *random // for keys and seeds
 	disk        disk
@@ -51,6 +52,7 @@ type disk struct {
 	parts         map[protocol.Hash]protocol.Source
 	previousParts map[protocol.Hash]protocol.Source // of the previous round, for hospitals that lag
 	posts         []protocol.Message                // of the previous round
+	restored      bool                              // from a backup, so it may have signed more than its records show
 }
 
 func newHospital(s *sim, p protocol.Party) (*hospital, error) {
@@ -100,6 +102,7 @@ func (h *hospital) start() error {
 	h.paused = false
 	h.atGate = false
 	h.frozen = nil
+	h.recall = nil
 	h.pending = nil
 	h.serving = map[protocol.Hash]protocol.Source{}
 	h.pacer = pacing.New(h.party, h.sim.opt.Thresholds.Parties, pacing.Milliseconds(h.sim.tick()))
@@ -149,6 +152,9 @@ func (h *hospital) begin() error {
 		return nil
 	}
 
+	if h.disk.restored {
+		return h.startRecall()
+	}
 	if h.sim.opt.Gate {
 		return h.sim.arrive(h)
 	}
@@ -156,7 +162,7 @@ func (h *hospital) begin() error {
 }
 
 // enter begins the round that the disk names, or resumes it.
-func (h *hospital) enter() error {
+func (h *hospital) enter(forgotten ...protocol.Message) error {
 	round, err := h.restoreRound()
 	if err != nil {
 		return err
@@ -167,6 +173,10 @@ func (h *hospital) enter() error {
 		Step:        h.sim.pacedStep(h.disk.round),
 		Tries:       h.sim.tries[h.disk.state],
 	}, h.uptime())
+	for _, m := range forgotten {
+		effects, _ := round.Step(protocol.Received{Message: m}) // refused, whereupon the hospital sits the round out
+		h.disk.records = append(h.disk.records, effects.Save...)
+	}
 	effects, refused := h.session.Begin(round)
 	if err := h.fatal(refused...); err != nil {
 		return err
@@ -180,6 +190,11 @@ func (h *hospital) enter() error {
 	number := h.disk.round
 	if err := h.apply(effects); err != nil || h.disk.round != number {
 		return err // the buffered messages were enough to end the round
+	}
+	if round.SitsOut() {
+		for _, other := range h.sim.hospitals[1:] {
+			h.sim.query(h, other)
+		}
 	}
 
 	h.sim.afterIdle(h.computeTime(), "train", h.party, func() error {
@@ -258,7 +273,6 @@ func (h *hospital) restoreRound() (*protocol.Round, error) {
 		Longest:     1, // so that a few thousand values are already fetched separately
 		AddFirst:    h.sim.opt.AddFirst,
 		Impatient:   impatient,
-		Expected:    h.session.Expected(d.Round, h.sim.disconnectedFrom(h)),
 		GoesOn:      func(protocol.Vector) bool { return !h.sim.over(d.Round+1, h.disk.state) },
 	}
 
@@ -349,6 +363,9 @@ func (h *hospital) deliver(e protocol.Event) error {
 	}
 	if received, ok := e.(protocol.Received); ok && err == nil {
 		h.pacer.Observe(received.Message)
+	}
+	if h.recall != nil {
+		return h.stepRecall(e, effects)
 	}
 	return h.apply(effects)
 }

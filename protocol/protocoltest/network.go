@@ -203,7 +203,7 @@ func (s *sim) query(h, other *hospital) {
 		return
 	}
 
-	query := h.session.Query()
+	query, sitsOut := h.ownQuery()
 	s.res.Sent[h.party-1] += int64(len(query.Digest))
 	s.after(s.delay(h, other), "query", other.party, [32]byte{}, func() error {
 		if !s.connected(h, other) || other.paused {
@@ -214,6 +214,14 @@ func (s *sim) query(h, other *hospital) {
 		if err != nil {
 			return err
 		}
+		if sitsOut {
+			other.pacer.ObserveSitOut(h.party, query.Round)
+		}
+		if sitsOut || h.recall != nil {
+			h.receiveWhole(other, answer, query.Round, sitsOut)
+			return nil
+		}
+
 		for _, m := range answer {
 			for _, sent := range s.tamper(other, h, m) {
 				s.send(other, h, sent)

@@ -121,6 +121,7 @@ func (s *sim) recordPost(m protocol.Message) {
 	s.res.Messages++
 	s.res.Bytes += int64(m.Outlined(s.opt.Thresholds).Size())
 	s.observeProposal(m)
+	s.oracle.Record(m)
 
 	if m.Slot == (protocol.Slot{Phase: protocol.Commit}) {
 		s.recordFirstPost(m.Round, m.From)

@@ -8,6 +8,7 @@ import (
 	"hash"
 	"slices"
 
+	"consilium/internal/core/liveness"
 	"consilium/internal/core/pacing"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
@@ -199,6 +200,7 @@ type sim struct {
 	tries         map[protocol.Hash]int                     // by state: how many of these just before it
 	opened        map[uint64]map[protocol.Hash]bool         // by round
 	results       map[uint64]map[protocol.Hash]protocol.Set // by round: result hash to included
+	oracle        *liveness.Oracle
 	res           Result
 	trace         hash.Hash
 	clock
@@ -249,6 +251,7 @@ func newSim(opt Options) (*sim, error) {
 		first:   first,
 		random:  newRandom(opt.Seed, 0),
 		trace:   sha256.New(),
+		oracle:  liveness.NewOracle(opt.Thresholds, opt.Scheme),
 		aborted: map[uint64]string{},
 	}
 	s.unopened = map[protocol.Hash]uint64{}
@@ -421,8 +424,8 @@ func (s *sim) leftOut() bool {
 	return false
 }
 
-// noQuorum returns why the run stopped if too many hospitals are away for some phase. It returns "" if the run should have
-// continued.
+// noQuorum returns why the run stopped if an exception to the promise of progress covers that. It returns "" if the run
+// should have continued.
 func (s *sim) noQuorum() string {
 	var away protocol.Set
 	for p, h := range s.hospitals {
@@ -430,10 +433,13 @@ func (s *sim) noQuorum() string {
 			away.Add(protocol.Party(p))
 		}
 	}
+	if s.oracle.Excuse(protocol.AllOf(s.opt.Thresholds.Parties).Minus(away)) == liveness.None {
+		return ""
+	}
 	return s.quorumMissing(away)
 }
 
-// quorumMissing is noQuorum if exactly these hospitals were away.
+// quorumMissing names the phase that waits for some of these hospitals, or returns "".
 func (s *sim) quorumMissing(away protocol.Set) string {
 	for _, h := range s.hospitals[1:] {
 		if h.away() || h.finished || h.session.Round() == nil || s.byzantine().Has(h.party) {

@@ -19,7 +19,6 @@ type twinSetting struct {
 	scheme     string
 	packing    uint32
 	dishonest  int
-	outsiders  int // the first so many hospitals are not expected, and begin offline
 }
 
 func (s twinSetting) String() string {
@@ -66,9 +65,6 @@ func (s twinSetting) play(t testing.TB, seed uint64) *twinNetwork {
 	w := newTwinNetwork(t, d, s.dishonest, seed)
 
 	sides := w.drawSides(random)
-	if s.outsiders > 0 {
-		w.pledgeWithout(s.outsiders, random, sides)
-	}
 	for range 1 + random.IntN(3) {
 		links := w.drawLinks(random, sides)
 		w.run(1+random.IntN(60), func(from, to int) cut { return links[from][to] })
@@ -95,49 +91,6 @@ func (s twinSetting) play(t testing.TB, seed uint64) *twinNetwork {
 		return intact
 	})
 	return w
-}
-
-// pledgeWithout begins the round without its first hospitals, whom nobody expects. Second twins decline where the first ones pledge,
-// and each twin attests only to its side. A third of the draws also keeps one honest member's attestation from everybody. Half of them
-// then leave a single honest member on the first side, so that the second has a quorum with the outsiders.
-func (w *twinNetwork) pledgeWithout(outsiders int, random *random, sides []int) {
-	n := w.d.Thresholds.Parties
-	for _, r := range w.replicas[:n] {
-		r.cfg.Expected = protocol.AllOf(n).Minus(protocol.AllOf(outsiders))
-		w.restart(r)
-	}
-
-	isolates := random.chance(0.5)
-	if isolates {
-		for i := range w.honest() {
-			sides[i] = 1
-		}
-		sides[outsiders+random.IntN(len(w.honest())-outsiders)] = 0
-	}
-
-	last := cut{phase: protocol.Attest}
-	if w.d.Scheme == protocol.SchemeMasked && random.chance(0.5) {
-		last = cut{phase: protocol.Mask, step: afterJoining.step + 1} // the attestations of the masked updates
-	}
-	silent := random.IntN(3 * len(w.honest()))
-	w.run(1+random.IntN(4), func(from, to int) cut {
-		switch {
-		case from < outsiders || to < outsiders:
-			return severed
-		case from == silent || w.replicas[from].dishonest && sides[from] != sides[to]:
-			return last
-		}
-		return intact
-	})
-
-	if isolates {
-		w.run(1+random.IntN(40), func(from, to int) cut {
-			if sides[from] != sides[to] {
-				return severed
-			}
-			return intact
-		})
-	}
 }
 
 // drawSides splits the replicas in two, with one twin of each pair on either side. The honest hospitals are often split evenly, since

@@ -83,7 +83,7 @@ const (
 
 // note passes a note to Watch.
 func (h *hospital) note(n Note) {
-	if h.sim.opt.Watch == nil {
+	if h.sim.opt.Watch == nil || n.What == Stepped && h.session.Round() == nil {
 		return
 	}
 	n.At = h.sim.now

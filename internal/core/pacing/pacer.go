@@ -79,11 +79,11 @@ func (p *Pacer) Ticked(offline protocol.Set) protocol.Ticked {
 	for _, party := range p.others {
 		if offline.Has(party) { // a crash before its deal is no reason not to await it after its return
 			p.presence[party].forgive()
-		}
-		if p.presence[party].sitsOut == round+1 {
+		} else if p.presence[party].sitsOut == round+1 {
 			e.SittingOut.Add(party)
 		}
 	}
+	e.Absent = e.Absent.Minus(e.SittingOut) // they cannot show their presence by a deal, and will be there for a retry
 
 	p.notAwaited = e.Absent.Or(e.SittingOut)
 	return e

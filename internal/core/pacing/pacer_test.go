@@ -12,7 +12,7 @@ func TestPresence(t *testing.T) {
 	var p presence
 	hear := func(round uint64, slots ...protocol.Slot) {
 		for _, slot := range slots {
-			p.observe(protocol.Message{Round: round, Slot: slot})
+			p.observe(protocol.Message{Round: round, Slot: slot}, round)
 		}
 	}
 	greeting := protocol.Slot{Phase: protocol.Describe}
@@ -131,5 +131,53 @@ func TestWhatFollowsAnOutcome(t *testing.T) {
 		if got := c.step.After(c.outcome, c.tries); got != c.want {
 			t.Errorf("%+v: got action %d", c, got)
 		}
+	}
+}
+
+func TestAHospitalThatCatchesUpIsAwaitedInTheNextRound(t *testing.T) {
+	p := New(1, 4, time.Second)
+	for round := range uint64(10) {
+		p.Enter(Round{Description: protocol.Description{Round: round}}, 0)
+	}
+	p.Observe(protocol.Message{From: 4, Round: 8})
+
+	if absent := p.Absent(10, protocol.Set{}); absent != protocol.NewSet(2, 3) {
+		t.Errorf("round 10 does not await %v, want {2 3}", absent)
+	}
+}
+
+func TestAQuickRetryDoesNotHastenTheThirdAttempt(t *testing.T) {
+	const stall = 700
+	first := Step{}.IdleTimeout(0, stall)
+	second := Step{}.IdleTimeout(1, 2*stall)
+	if first != 1 || second != stall+2*stall {
+		t.Errorf("the first two rounds wait %d and %d ticks, want 1 and %d", first, second, 3*stall)
+	}
+}
+
+func TestRecallNeedsTheQuorumOfTheStudy(t *testing.T) {
+	r := NewRecall(1, 7, protocol.Thresholds{Parties: 5}.WithSafeQuorum(), protocol.Deadlines{})
+	r.Answer(2, 7, 7)
+	r.Answer(3, 7, 8)
+	r.Answer(4, 7, 6)
+	if r.IsComplete(protocol.Set{}) {
+		t.Error("the recall is complete with a majority, and a peer in an earlier round")
+	}
+
+	r.Answer(4, 7, 7)
+	if !r.IsComplete(protocol.Set{}) || r.IsLast() {
+		t.Error("want a complete recall, and another in the round that a peer has reached")
+	}
+}
+
+func TestForgeriesDoNotDisplaceAForgottenMessage(t *testing.T) {
+	r := NewRecall(1, 7, protocol.Thresholds{Parties: 4}, protocol.Deadlines{})
+	for range 100 {
+		r.Collect(2, protocol.Message{From: 1, Round: 7})
+	}
+	r.Collect(3, protocol.Message{From: 1, Round: 7, Payload: []byte("genuine")})
+
+	if own := r.Own(); len(own) != 2 || own[1].Payload == nil {
+		t.Errorf("got %d messages, want one forgery and the genuine one", len(own))
 	}
 }

@@ -25,8 +25,8 @@ func (p *presence) forgive() {
 	p.late = 0
 }
 
-// observe updates the record with a valid message from the hospital.
-func (p *presence) observe(m protocol.Message) {
+// observe updates the record with a valid message from the hospital, which arrives in the observer's current round.
+func (p *presence) observe(m protocol.Message, current uint64) {
 	if m.Slot.Phase == protocol.Combine {
 		p.done = max(p.done, m.Round+1)
 	}
@@ -42,14 +42,15 @@ func (p *presence) observe(m protocol.Message) {
 		} else {
 			p.late++
 		}
+		// Short rounds end while it fetches the model, so it would never be awaited if its presence counted from the round it reached.
 		if p.idle < 2 && p.late <= maxLateRounds {
-			p.last = max(p.last, m.Round)
+			p.last = max(p.last, m.Round, current)
 		}
 	}
 }
 
 // Observe records a message of any round that the session has not refused.
-func (p *Pacer) Observe(m protocol.Message) { p.presence[m.From].observe(m) }
+func (p *Pacer) Observe(m protocol.Message) { p.presence[m.From].observe(m, p.round.Description.Round) }
 
 // ObserveSitOut records a hospital's statement that it has lost its log of a round.
 func (p *Pacer) ObserveSitOut(party protocol.Party, round uint64) {

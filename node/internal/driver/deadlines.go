@@ -25,7 +25,7 @@ func (n *Node) ticked() protocol.Ticked {
 	return e
 }
 
-// sitOutMark ends the digest in the query of a hospital that sits out the query's round. Such a hospital must sign nothing, so it
+// sitOutMark ends the digest in the query of a hospital that sits out the query's round. Such a hospital has no slot that is certainly empty, so it
 // says so in an exchange, where the connection authenticates it. To earlier releases the mark is the ID of an unknown message.
 var sitOutMark = []byte("sits round out\x00\x00")
 
@@ -62,9 +62,11 @@ func (n *Node) markSitOut(q protocol.Query) protocol.Query {
 	return q
 }
 
+func hasSitOutMark(q protocol.Query) bool { return bytes.HasSuffix(q.Digest, sitOutMark) }
+
 // noteSitOut records that a hospital sits a round out, if its query says so.
 func (n *Node) noteSitOut(r request) {
-	if bytes.HasSuffix(r.query.Digest, sitOutMark) {
+	if hasSitOutMark(r.query) {
 		n.pacer.ObserveSitOut(r.party, r.query.Round)
 	}
 }

@@ -3,6 +3,7 @@ package driver
 import (
 	"time"
 
+	"consilium/internal/core/pacing"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )
@@ -78,6 +79,7 @@ func (s Description) Round(t protocol.Thresholds, step Step, tries uint32) proto
 	cfg := protocol.Config{
 		Description: d,
 		Impatient:   surplus > 0,
+		IdleTimeout: s.pacedStep(t, step).IdleTimeout(int(tries), d.Deadlines.Stall),
 		MinRate:     minRate(s.Tick),
 		AddFirst:    d.Wraps || !s.Released.ReplicatesSlices,
 	}
@@ -86,6 +88,15 @@ func (s Description) Round(t protocol.Thresholds, step Step, tries uint32) proto
 		cfg.Admits = func(set protocol.Set) bool { return set.Within(step.Contributors) }
 	}
 	return cfg
+}
+
+// pacedStep returns what the rules of progress need to know about a step.
+func (s Description) pacedStep(t protocol.Thresholds, step Step) pacing.Step {
+	return pacing.Step{
+		Training:      s.TrainingStep != "" && step.Name == s.TrainingStep,
+		Optional:      step.IsOptional(),
+		RaisesMinimum: s.Surplus(t, step, 0) > 0,
+	}
 }
 
 // deadlines returns the deadlines of a round. An optional sum is given up sooner than another round is repeated, and does not wait

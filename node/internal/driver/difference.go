@@ -41,7 +41,7 @@ func (n *Node) handleDifference(ctx context.Context, r *protocol.Refusal) error 
 		if describeErr == nil && mine.State != theirs.State && theirs.Study == mine.Study {
 			n.replaced = theirs.Round + 1
 			n.replacing = true
-			return n.follow(ctx, theirs)
+			return n.follow(ctx, theirs, true)
 		}
 	}
 	return err
@@ -60,7 +60,7 @@ func (n *Node) countDifference(from protocol.Party, theirs protocol.Hash, why st
 			same++
 		}
 	}
-	if same < n.hospital.Roster.Thresholds().Quorum() {
+	if same < n.thresholds().Quorum() {
 		return nil
 	}
 	return &DiffersError{Hospitals: same, What: why}

@@ -60,7 +60,7 @@ func (n *Node) drive(ctx context.Context) error {
 		}
 		select {
 		case d := <-n.messages: // from pubsub or an exchange
-			n.collectOwn(d.message)
+			n.collectOwn(d)
 			err = n.handle(ctx, d.by, protocol.Received{Message: d.message})
 		case c := <-n.exchangeReports: // the progress of an exchange
 			err = n.handleExchangeReport(ctx, c)
@@ -241,7 +241,7 @@ func (n *Node) finish(ctx context.Context, e protocol.Effects) error {
 	case e.Outcome != nil:
 		return n.conclude(*e.Outcome)
 	case e.Behind != nil:
-		return n.follow(ctx, *e.Behind)
+		return n.follow(ctx, *e.Behind, false)
 	}
 	return nil
 }
@@ -262,8 +262,8 @@ func (n *Node) tick(ctx context.Context) error {
 		return errFinished
 	}
 	n.repeatSitOut(ctx)
-	if n.isRecovering() {
-		if err := n.tickRecovery(ctx); err != nil {
+	if n.recall != nil {
+		if err := n.tickRecall(ctx); err != nil {
 			return err
 		}
 	}
@@ -286,8 +286,7 @@ func (n *Node) reportPhase() {
 
 	status := r.Status()
 	n.pacer.Await(status, n.trained, n.uptime())
-	last := n.lastReported
-	if status.Phase == last.Phase && len(status.Waiting) == len(last.Waiting) && status.Training == last.Training {
+	if isSameWait(status, n.lastReported) {
 		return
 	}
 
@@ -301,6 +300,11 @@ func (n *Node) reportPhase() {
 
 		Certified: r.Certified(),
 	})
+}
+
+func isSameWait(a, b protocol.Status) bool {
+	return a.Phase == b.Phase && len(a.Waiting) == len(b.Waiting) && a.Training == b.Training &&
+		a.Indispensable == b.Indispensable && a.Lost == b.Lost
 }
 
 // connected lists the connected hospitals that take part in the study.

@@ -79,7 +79,7 @@ func (n *Node) exchange(ctx context.Context, s network.Stream, party protocol.Pa
 		return err
 	}
 
-	c := exchangeReport{party: party, mine: mine.Round, theirs: theirs.Round}
+	c := exchangeReport{party: party, mine: mine.Round, theirs: theirs.Round, sittingOut: hasSitOutMark(mine)}
 	sendOrDone(ctx, n.exchangeReports, c)
 
 	if !caller {
@@ -174,12 +174,13 @@ func (n *Node) writeFrame(w io.Writer, data []byte) error {
 // exchangeReport informs the driver of an exchange: once when the queries have crossed, and again, with complete set, when the
 // peer's messages have been delivered.
 type exchangeReport struct {
-	party    protocol.Party
-	mine     uint64 // this hospital's round
-	theirs   uint64 // the peer's round
-	complete bool
-	study    protocol.Hash // the peer's study, if it is a different one
-	differs  string        // how that study differs
+	party      protocol.Party
+	mine       uint64 // this hospital's round
+	theirs     uint64 // the peer's round
+	sittingOut bool   // this hospital's query said so
+	complete   bool
+	study      protocol.Hash // the peer's study, if it is a different one
+	differs    string        // how that study differs
 }
 
 // handleExchangeReport updates what the driver knows about the peer.

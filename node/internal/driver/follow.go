@@ -17,10 +17,11 @@ type fetched struct {
 	replaces bool // this hospital is in the same round already, but with a different state
 }
 
-// follow starts a state transfer: it fetches, in the background, the position of a round that a quorum has begun.
-func (n *Node) follow(ctx context.Context, d protocol.Description) error {
-	replaces := n.round == d.Round
-	if n.fetchingRound >= d.Round && !replaces {
+// follow starts a state transfer: it fetches, in the background, the position of a round that a quorum has begun. replaces
+// means that this hospital is in that round already, with a different state.
+func (n *Node) follow(ctx context.Context, d protocol.Description, replaces bool) error {
+	// The session repeats its advice at every tick until the round is entered, which a restored home does not do at once.
+	if max(n.round, n.fetchingRound) >= d.Round && !replaces {
 		return nil
 	}
 

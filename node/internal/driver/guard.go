@@ -34,7 +34,7 @@ func (n *Node) beginGuard() error {
 	if n.cfg.Guard == nil || !n.more || n.aborted != nil {
 		return nil
 	}
-	return n.cfg.Guard.Begin(n.attempt(), n.recovery != nil)
+	return n.cfg.Guard.Begin(n.attempt(), n.restored)
 }
 
 // loadRule asks the guard for the rule of the running round.

@@ -40,7 +40,7 @@ func (n *Node) loadStepMark() error {
 	if err != nil {
 		return err
 	}
-	if data == nil || n.recovery != nil {
+	if data == nil || n.restored {
 		return n.saveStepMark(stepMark{Step: n.step.Charged})
 	}
 	if err := json.Unmarshal(data, &n.stepMark); err != nil {

@@ -191,7 +191,7 @@ func TestAStudyWithoutAMarkStartsFromItsStoredStep(t *testing.T) {
 			n := &Node{dir: t.TempDir()}
 			if restored {
 				require.NoError(t, n.saveStepMark(stepMark{Step: 9, Spent: true, Round: 9}))
-				n.recovery = &recovery{}
+				n.restored = true
 			}
 			n.step.Charged = 5
 			n.more = true

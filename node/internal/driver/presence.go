@@ -13,23 +13,35 @@ func (n *Node) neverConnected(p protocol.Party) bool {
 	return !n.hospital.IsConnected(p) && !n.hospital.Offline().Has(p)
 }
 
-// offline returns the hospitals that cannot take part at present: those whose connection was lost, and those outside the audience.
+// offline returns the hospitals that cannot take part at present: those that nobody reaches or whose connection was lost, and
+// those outside the audience.
 func (n *Node) offline() protocol.Set {
 	outsiders := protocol.AllOf(n.hospital.Parties()).Minus(n.audience())
-	return n.hospital.Offline().Or(outsiders)
+	return n.hospital.Offline().Or(n.unreachable()).Or(outsiders)
+}
+
+// unreachable returns the hospitals that neither this one nor any of its peers can dial. A restarted node has lost no connection to a
+// member that died before, and would otherwise wait out every deadline for it. Members get time to start in the first round of a study,
+// and for one deadline after this node's own start.
+func (n *Node) unreachable() (set protocol.Set) {
+	if n.round == 0 || n.uptime() < time.Duration(n.study.Deadlines.Commit)*n.study.Tick {
+		return set
+	}
+
+	topology := n.gossip.topology.Load()
+	peers := topology.subscribers.Minus(protocol.NewSet(n.hospital.Self))
+	for _, party := range n.hospital.Apart().Parties() {
+		if peers.Within(topology.cutOffFrom[party]) {
+			set.Add(party)
+		}
+	}
+	return set
 }
 
 // uptime returns the time on the pacer's clock.
 func (n *Node) uptime() time.Duration { return time.Since(n.booted) }
 
-// pacedStep returns what the rules of progress need to know about the position's step.
-func (n *Node) pacedStep() pacing.Step {
-	return pacing.Step{
-		Training:      n.study.TrainingStep != "" && n.step.Name == n.study.TrainingStep,
-		Optional:      n.step.IsOptional(),
-		RaisesMinimum: n.study.Surplus(n.thresholds(), n.step, 0) > 0,
-	}
-}
+func (n *Node) pacedStep() pacing.Step { return n.study.pacedStep(n.thresholds(), n.step) }
 
 // warnLeftOut logs when this hospital begins to be left out of the sums because its training takes too long.
 func (n *Node) warnLeftOut(o protocol.Outcome) {

@@ -4,47 +4,29 @@ import (
 	"context"
 	"errors"
 
+	"consilium/internal/core/pacing"
 	"consilium/node/store"
 	"consilium/protocol"
 )
 
-// A home that was restored from a backup may have signed messages in this study that it no longer has, and signing a different one
-// for the same slot would be equivocation. So before it enters a round it asks the others for its own messages, and stays silent in
-// any round for which they have some.
+// A home that was restored from a backup runs a pacing.Recall before each round, until it has reached one of which it has forgotten nothing.
 
 // memoryLoss is the driver's state for detecting messages that this home has signed and forgotten.
 type memoryLoss struct {
-	recovery     *recovery    // nil unless the home was restored from a backup
-	peersSeen    protocol.Set // hospitals that have reported their round since this node started
-	roundAtStart uint64       // the highest of their first reports
-	sitOutUntil  uint64       // one more than the last round that this hospital sits out
+	restored     bool           // the home may have forgotten messages of the next round that it enters
+	recall       *pacing.Recall // nil unless it is asking for them
+	peersSeen    protocol.Set   // hospitals that have reported their round since this node started
+	roundAtStart uint64         // the highest of their first reports
+	sitOutUntil  uint64         // one more than the last round that this hospital sits out
 }
-
-// recovery is the search for this home's own messages in one round.
-type recovery struct {
-	asking   bool // the round has not been entered yet
-	answered protocol.Set
-	ahead    bool               // a peer has finished the round, so this home may have signed in the next, too
-	waited   int                // ticks
-	own      []protocol.Message // this hospital's messages of the round, as others hold them
-}
-
-// askTicks is the interval at which a restored home repeats its requests.
-const askTicks = 10
-
-// maxRecovered limits the collected messages. One valid message is enough to sit a round out.
-const maxRecovered = 16
 
 // errCopied reports that two running nodes share one identity.
 var errCopied = errors.New("another node runs with this home's key: stop one of the two, and never run a copy of a home. " +
 	"If you know of no copy, somebody has the key: warn the other hospitals, and give this one a new key")
 
 // checkRestored starts the recovery if the home is marked as restored from a backup.
-func (n *Node) checkRestored() error {
-	restored, err := store.IsRestored(n.hospital.Home)
-	if restored {
-		n.recovery = &recovery{}
-	}
+func (n *Node) checkRestored() (err error) {
+	n.restored, err = store.IsRestored(n.hospital.Home)
 	return err
 }
 
@@ -66,7 +48,7 @@ func (n *Node) detectClonedHome() error {
 	}
 
 	last := n.roundAtStart
-	if n.recovery != nil { // the home that was lost may have been a round ahead of all others
+	if n.restored { // the home that was lost may have been a round ahead of all others
 		last++
 	}
 	// The first round after a start is exempt, since the peers may not have reported their rounds yet.
@@ -82,98 +64,86 @@ func (n *Node) detectClonedHome() error {
 
 // approachRound enters the round. A restored home first asks the others for its own messages.
 func (n *Node) approachRound(ctx context.Context) error {
-	if n.recovery == nil {
+	if !n.restored {
 		return n.enterRound(ctx)
 	}
 
-	*n.recovery = recovery{asking: true}
-	n.report(Progress{Round: n.round, Step: n.step.Name, Status: protocol.Status{Waiting: n.unanswered().Parties()}})
+	n.recall = pacing.NewRecall(n.hospital.Self, n.round, n.thresholds(), n.study.Deadlines)
+	n.report(Progress{Round: n.round, Step: n.step.Name, Status: protocol.Status{Waiting: n.otherParticipants().Parties()}})
 	n.askUnanswered(ctx)
 	return nil
 }
 
-// unanswered returns the participants that have not yet delivered their messages of this round.
-func (n *Node) unanswered() (set protocol.Set) {
+func (n *Node) otherParticipants() (set protocol.Set) {
 	for _, party := range n.hospital.Others() {
 		if n.takesPart(party) {
 			set.Add(party)
 		}
 	}
-	return set.Minus(n.recovery.answered)
+	return set
 }
 
 func (n *Node) askUnanswered(ctx context.Context) {
-	for _, party := range n.unanswered().And(protocol.NewSet(n.connected()...)).Parties() {
+	for _, party := range n.recall.Unanswered(protocol.NewSet(n.connected()...)).Parties() {
 		n.startExchange(ctx, party)
 	}
 }
 
-// isRecovering reports whether this hospital is still asking for its own messages.
-func (n *Node) isRecovering() bool { return n.recovery != nil && n.recovery.asking }
-
-// query returns this hospital's query for an exchange. During the recovery it asks for every message of the round.
+// query returns this hospital's query for an exchange.
 func (n *Node) query() protocol.Query {
-	if n.isRecovering() {
-		return protocol.Query{Round: n.round}
+	if n.recall != nil {
+		return n.recall.Query()
 	}
 	return n.markSitOut(n.session.Query())
 }
 
-// collectOwn keeps a message of this round that claims to be this hospital's. The round verifies the signature later.
-func (n *Node) collectOwn(m protocol.Message) {
-	if n.isRecovering() && m.From == n.hospital.Self && m.Round == n.round && len(n.recovery.own) < maxRecovered {
-		n.recovery.own = append(n.recovery.own, m)
+// collectOwn shows a message to the recall, if one is running.
+func (n *Node) collectOwn(d delivery) {
+	if n.recall != nil {
+		n.recall.Collect(d.by, d.message)
 	}
 }
 
-// countAnswer counts a completed exchange towards the recovery, if the peer is in this round or the next. A peer in an earlier
-// round cannot know yet what it will hold. One further ahead has discarded the messages, and this hospital will catch up with a
-// quorum instead.
+// countAnswer hands a completed exchange to the recall, or to the round that this hospital sits out.
 func (n *Node) countAnswer(ctx context.Context, c exchangeReport) error {
-	if !n.isRecovering() || c.mine != n.round || c.theirs < c.mine || c.theirs > c.mine+1 {
-		return nil
+	switch {
+	case n.recall != nil:
+		n.recall.Answer(c.party, c.mine, c.theirs)
+		return n.enterIfRecalled(ctx)
+	case c.sittingOut && c.mine == n.round && c.theirs == n.round && !n.openedBeforeUpgrade:
+		return n.handle(ctx, 0, protocol.Recalled{From: c.party})
 	}
-	n.recovery.answered.Add(c.party)
-	n.recovery.ahead = n.recovery.ahead || c.theirs > c.mine
-	return n.enterIfRecovered(ctx)
+	return nil
 }
 
-// enterIfRecovered enters the round once a quorum has answered, and so has every hospital that is not absent; for those it waits up
-// to the commit deadline. The first round without forgotten messages ends the recovery, and clears the home's mark.
-func (n *Node) enterIfRecovered(ctx context.Context) error {
-	r := n.recovery
-	enough := r.answered.Len()+1 >= n.hospital.Roster.Thresholds().Quorum()
-	if !enough || !n.unanswered().Within(n.pacer.Absent(n.round, n.offline())) && r.waited < int(n.study.Deadlines.Commit) {
+// enterIfRecalled enters the round once the recall is complete. The last recall clears the home's mark.
+func (n *Node) enterIfRecalled(ctx context.Context) error {
+	recall := n.recall
+	if !recall.IsComplete(n.otherParticipants().Minus(n.pacer.Absent(n.round, n.offline()))) {
 		return nil
 	}
 
-	r.asking = false
-	if len(r.own) > 0 || r.ahead {
-		return n.enterRound(ctx)
+	n.recall = nil
+	if recall.IsLast() {
+		if err := store.ForgetRestored(n.hospital.Home); err != nil {
+			return err
+		}
+		n.restored = false
 	}
-
-	if err := store.ForgetRestored(n.hospital.Home); err != nil {
-		return err
-	}
-	n.recovery = nil
-	return n.enterRound(ctx)
+	return n.enterRound(ctx, recall.Own()...)
 }
 
-// tickRecovery advances the recovery by one tick, and repeats its requests every askTicks.
-func (n *Node) tickRecovery(ctx context.Context) error {
-	if n.recovery.waited++; n.recovery.waited%askTicks == 0 {
+// tickRecall advances the recall by one tick.
+func (n *Node) tickRecall(ctx context.Context) error {
+	if n.recall.Tick(1) {
 		n.askUnanswered(ctx)
 	}
-	return n.enterIfRecovered(ctx)
+	return n.enterIfRecalled(ctx)
 }
 
-// replayOwn feeds the recovered messages to a round, which then sends nothing more.
-func (n *Node) replayOwn(ctx context.Context, r *protocol.Round) error {
-	if n.recovery == nil {
-		return nil
-	}
-
-	for _, m := range n.recovery.own {
+// replayOwn feeds the forgotten messages to a round, which this hospital then sits out.
+func (n *Node) replayOwn(ctx context.Context, r *protocol.Round, forgotten []protocol.Message) error {
+	for _, m := range forgotten {
 		effects, refused := r.Step(protocol.Received{Message: m})
 		if err := n.handleRefusal(ctx, 0, refused); err != nil {
 			return err

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 
-	"consilium/node/internal/feature"
 	"consilium/protocol"
 )
 
@@ -19,9 +18,6 @@ type Released struct {
 
 // firstComputation is the Description.Computation of release 0.1.0, whose topics name none.
 const firstComputation = 1
-
-// mayHaveEarlierRelease reports whether a member may take a key with the ratchet's tags for evidence against its sender.
-func (n *Node) mayHaveEarlierRelease() bool { return !feature.Ratchet.Everywhere(n.hospital) }
 
 // witnessedAbsences reconstructs the absences from the history of the rounds that this hospital finished, for
 // Released.LocalAbsences. This hospital was itself missing from the rounds that it skipped,

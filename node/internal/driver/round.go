@@ -64,7 +64,7 @@ type current struct {
 	dealt       int      // see Progress.Dealt
 	applied     *applied // set once the sum is known
 
-	sittingOut bool         // this hospital signs nothing in the round, having lost its log
+	sittingOut bool         // this hospital has lost its log of the round
 	uninformed protocol.Set // hospitals that have yet to be told so
 
 	openedBeforeUpgrade bool // this hospital signs nothing in the round, whose charged step it helped to open under an earlier release
@@ -94,6 +94,7 @@ type others struct {
 func (n *Node) beginRound(ctx context.Context) error {
 	n.due = false
 	n.held = nil
+	n.recall = nil
 	if n.aborted != nil || !n.more {
 		n.endStudy()
 		return nil
@@ -112,7 +113,7 @@ func (n *Node) beginRound(ctx context.Context) error {
 }
 
 // enterRound starts a round, or resumes it from its log. Messages that were buffered for it may end it at once.
-func (n *Node) enterRound(ctx context.Context) error {
+func (n *Node) enterRound(ctx context.Context, forgotten ...protocol.Message) error {
 	n.current = current{contents: make(chan content), started: time.Now()}
 	n.current.ctx, n.current.end = context.WithCancel(ctx)
 	n.hooked = [protocol.Done + 1]bool{}
@@ -134,8 +135,11 @@ func (n *Node) enterRound(ctx context.Context) error {
 		Required:    n.rule.Required,
 		Barred:      n.rule.Barred,
 	}, n.uptime())
-	if err := n.replayOwn(ctx, round); err != nil {
+	if err := n.replayOwn(ctx, round, forgotten); err != nil {
 		return err
+	}
+	if round.SitsOut() && !n.openedBeforeUpgrade {
+		n.announceSitOut(ctx)
 	}
 
 	if round.Answered() { // before a restart
@@ -152,7 +156,7 @@ func (n *Node) enterRound(ctx context.Context) error {
 		return err
 	}
 
-	if n.trained = round.Answered() || n.openedBeforeUpgrade; !n.trained { // the log may have its answer from before a restart
+	if n.trained = round.Answered() || round.SitsOut(); !n.trained { // the log may have its answer from before a restart
 		n.train()
 	}
 	return n.handle(ctx, 0, n.ticked())
@@ -363,7 +367,6 @@ func (n *Node) restore(d protocol.Description) (*protocol.Round, error) {
 	damaged := (*store.DamagedError)(nil)
 	if errors.As(err, &damaged) && n.cfg.SitOut {
 		n.hospital.Logger.Warn("sitting out a round", "round", d.Round, "why", damaged.Why)
-		n.announceSitOut(n.current.ctx)
 		return protocol.Follow(cfg, scheme)
 	}
 	if err != nil {
@@ -391,9 +394,7 @@ func (n *Node) roundConfig(d protocol.Description, scheme protocol.Scheme) (prot
 	cfg.Sealer = n.newSealer(d)
 	cfg.Random = rand.Reader
 	cfg.Spool = n.spool
-	if !n.mayHaveEarlierRelease() {
-		cfg.Expected = n.session.Expected(d.Round, n.hospital.Offline())
-	}
+	cfg.StepOpened = n.step.Charged > 0 && n.stepMark.Opened >= n.step.Charged
 
 	// The round asks whether another follows as soon as it has the sum. The result is kept for Node.apply.
 	cfg.GoesOn = func(sum protocol.Vector) bool {

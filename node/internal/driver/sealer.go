@@ -2,6 +2,7 @@ package driver
 
 import (
 	"consilium/node/identity"
+	"consilium/node/internal/feature"
 	"consilium/node/internal/ratchet"
 	"consilium/protocol"
 )
@@ -14,5 +15,5 @@ const minRatchetParties = 20
 func (n *Node) newSealer(d protocol.Description) ratchet.Sealer {
 	hasBoxes := d.Scheme != protocol.SchemePaillier
 	isLarge := n.hospital.Parties() >= minRatchetParties || n.cfg.ratchets
-	return n.chains.Sealer(identity.NewSealer(), hasBoxes && isLarge && !n.mayHaveEarlierRelease())
+	return n.chains.Sealer(identity.NewSealer(), hasBoxes && isLarge && feature.Ratchet.Everywhere(n.hospital))
 }

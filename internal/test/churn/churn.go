@@ -1,0 +1,100 @@
+// Package churn draws the schedules on which the simulator and real nodes are searched for stalls. Hospitals leave and return so that
+// about a bare quorum is online. In the end one quorum stays, and the rest are dead.
+package churn
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"consilium/protocol"
+)
+
+// Kind is what happens to a hospital.
+type Kind string
+
+const (
+	Disconnect Kind = "is cut off"   // it keeps running
+	Kill       Kind = "is killed"    // unless it is dead already
+	Return     Kind = "returns"      // from either, unless it is online already
+	BackUp     Kind = "is backed up" // whether it runs or not
+	Restore    Kind = "is restored"  // from that backup, while it is dead
+)
+
+// Event is one change, at a time since the start of the study.
+type Event struct {
+	At       time.Duration
+	Hospital protocol.Party
+	Kind     Kind
+}
+
+// Schedule is a federation and its faults.
+type Schedule struct {
+	Thresholds protocol.Thresholds
+	Steps      []time.Duration // how long a training step takes, by party
+	Events     []Event         // in their order
+	Staying    protocol.Set    // online after the last event
+	Restored   protocol.Party  // 0 if no log is lost
+}
+
+// Draw returns the schedule of a seed. Sixteen consecutive seeds cover four to seven hospitals, steps of up to half a second and of up to
+// slowStep, and runs with and without a lost log.
+func Draw(seed uint64, slowStep time.Duration) Schedule {
+	random := rand.New(rand.NewPCG(seed, 0))
+	upTo := func(d time.Duration) time.Duration {
+		return time.Duration(1+random.Int64N(d.Milliseconds())) * time.Millisecond
+	}
+	pick := func(from protocol.Set) protocol.Party { return from.Parties()[random.IntN(from.Len())] }
+
+	n := 4 + int(seed%4)
+	longest := []time.Duration{500 * time.Millisecond, slowStep}[seed/4%2]
+	s := Schedule{Thresholds: protocol.Thresholds{Parties: n, Dropouts: protocol.MostDropouts(n, 0)}.WithSafeQuorum()}
+	for range n + 1 {
+		s.Steps = append(s.Steps, longest/4+upTo(3*longest/4))
+	}
+
+	// Something changes every round or two, and between q−1 and q+1 hospitals are online once the spare ones have left.
+	all := protocol.AllOf(n)
+	q := s.Thresholds.Quorum()
+	threeRounds := 3 * (longest + 300*time.Millisecond)
+	online := all
+	now := upTo(threeRounds)
+	var departures []Event
+	for range n - q + 3 + random.IntN(5) {
+		e := Event{At: now, Kind: Return}
+		if online.Len() > q || online.Len() == q && random.IntN(5) < 3 {
+			e.Hospital = pick(online)
+			e.Kind = []Kind{Disconnect, Kill}[random.IntN(2)]
+			online = online.Minus(protocol.NewSet(e.Hospital))
+			departures = append(departures, e)
+		} else {
+			e.Hospital = pick(all.Minus(online))
+			online.Add(e.Hospital)
+		}
+		s.Events = append(s.Events, e)
+		now += upTo(threeRounds)
+	}
+
+	if seed/8%2 == 1 {
+		loss := departures[random.IntN(len(departures))]
+		s.Restored = loss.Hospital
+		s.Events = append(s.Events,
+			Event{max(0, loss.At-upTo(threeRounds)), s.Restored, BackUp},
+			Event{loss.At, s.Restored, Kill},
+			Event{loss.At, s.Restored, Restore})
+	}
+
+	for s.Staying.Len() < q {
+		s.Staying.Add(pick(all.Minus(s.Staying)))
+	}
+	for _, p := range all.Minus(s.Staying).Parties() {
+		s.Events = append(s.Events, Event{now, p, Kill})
+	}
+	for _, p := range s.Staying.Parties() {
+		s.Events = append(s.Events, Event{now, p, Return})
+	}
+
+	slices.SortStableFunc(s.Events, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
+	return s
+}

@@ -1,0 +1,134 @@
+package protocol
+
+import "slices"
+
+// A hospital that has lost its log sits the round out: it deals, attests, proposes and opens nothing. If it is one of a bare quorum, the
+// others could then neither finish the round nor give it up. It therefore seconds their votes for nil and for the empty choice, but never
+// a vote for a set.
+//
+// It may have forgotten a lock, so it counts as one equivocator. "A lost log" in docs/protocol.md has the argument.
+
+// maxSecondedViews limits the views in which a hospital seconds. If the others have not given the round up by then, they are locked on a
+// set, and further views would only use up maxPosts while they wait for a member to return.
+const maxSecondedViews = 64
+
+// overlap returns how many hospitals any two quorums share at least.
+func (t Thresholds) overlap() int { return 2*t.Quorum() - t.Parties }
+
+// toleratesLostLog reports whether the agreement stays safe if an honest hospital forgets its votes.
+func (t Thresholds) toleratesLostLog() bool { return t.Liars == 0 && t.overlap() >= 2 }
+
+// SitsOut reports whether this hospital has lost its log of the round. The caller must tell the others: see [Ticked].
+func (r *Round) SitsOut() bool { return r.own.lostLog }
+
+// sitOut stops this hospital from signing, also after a restart.
+func (r *Round) sitOut() {
+	if !r.own.lostLog {
+		r.own.lostLog = true
+		r.saveSecret([]byte{secretLostLog})
+	}
+}
+
+// maySecond reports whether this hospital, which has lost its log, is needed for a quorum and may safely vote.
+func (r *Round) maySecond() bool {
+	others := r.all.Minus(NewSet(r.cfg.Self))
+	q := r.t.Quorum()
+	if !r.t.toleratesLostLog() || others.Minus(r.absent).Len() >= q || r.own.witnesses.Len() < q-1 {
+		return false
+	}
+	return r.t.overlap() > 2 || !r.mayHaveOpenedWitnesses()
+}
+
+// mayHaveOpenedWitnesses reports whether a sum that includes honest witnesses may have been opened without their knowledge. If two quorums
+// share only two hospitals, this one and a dishonest one may have formed a quorum with all that are absent now, and a retry would reveal
+// the difference.
+//
+// Whoever prevotes a set holds its boxes. If no witness has prevoted one, every absent hospital must have. A hospital from which no
+// witness has heard holds none of their boxes, so the set cannot include them.
+func (r *Round) mayHaveOpenedWitnesses() bool {
+	if r.agreement.hasPrevoteForSet() {
+		return true
+	}
+
+	for p := range r.all.Minus(r.own.witnesses).Minus(NewSet(r.cfg.Self)).members {
+		if len(r.peers[p].posts) == 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// hasPrevoteForSet reports whether any hospital has prevoted for something other than nil or an empty choice.
+func (b *byzantineAgreement) hasPrevoteForSet() bool {
+	for _, v := range b.order {
+		for id := range v.backers[stepPrevote] {
+			if id != (Hash{}) && !b.isEmptyChoice(v, id) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// isEmptyChoice reports whether a vote of a view is for an empty choice. One that lists abstainers is known only by its proposal.
+func (b *byzantineAgreement) isEmptyChoice(v *viewState, id Hash) bool {
+	proposesIt := func(p *proposalState) bool { return p.id == id && p.payload.Choice.aborts() }
+	return id == choice{}.id(b.r.hash) || slices.ContainsFunc(v.proposals, proposesIt)
+}
+
+// second casts the votes of a hospital that has lost its log. It votes in a step once q−1 witnesses have.
+func (b *byzantineAgreement) second() error {
+	r := b.r
+	b.skipAhead()
+	if !r.maySecond() {
+		return nil
+	}
+	if b.secondsFrom == 0 {
+		return b.leaveForgottenViews()
+	}
+	if b.view >= b.secondsFrom+maxSecondedViews {
+		return nil
+	}
+
+	v := b.viewAt(b.view)
+	lacksOnlySelf := func(voters Set) bool { return voters.And(r.own.witnesses).Len() >= r.t.Quorum()-1 }
+	for _, step := range []uint8{stepPrevote, stepPrecommit} {
+		if !lacksOnlySelf(v.voters[step]) {
+			continue
+		}
+
+		var vote votePayload
+		for id, backers := range v.backers[step] {
+			if lacksOnlySelf(backers) && b.isEmptyChoice(v, id) {
+				vote.Value = id
+			}
+		}
+		if err := r.sign(Slot{Phase: b.phase, View: b.view, Step: step}, vote.encode()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// leaveForgottenViews leads the others to a view in which this hospital cannot have signed, once q−1 witnesses have been voting for the
+// timeout of a view. Entering a view takes a quorum of precommits in the one before, and a witness is in every quorum, so this hospital
+// has been at most one view ahead of them.
+func (b *byzantineAgreement) leaveForgottenViews() error {
+	r := b.r
+	voting := 0
+	for p := range r.own.witnesses.members {
+		if b.highest[p] >= 0 {
+			voting++
+		}
+	}
+	if voting < r.t.Quorum()-1 {
+		b.viewStart = r.tick
+	}
+
+	view := slices.Max(b.highest) + 2
+	if r.tick-b.viewStart < uint64(r.cfg.Description.Deadlines.View) || view > maxView {
+		return nil
+	}
+	b.secondsFrom = uint32(view)
+	return r.sign(Slot{Phase: b.phase, View: b.secondsFrom, Step: stepPrevote}, votePayload{}.encode())
+}

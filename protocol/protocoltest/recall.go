@@ -1,0 +1,93 @@
+package protocoltest
+
+import (
+	"consilium/internal/core/pacing"
+	"consilium/protocol"
+)
+
+// This file lets a hospital of a timed run rejoin after its disk was restored from a backup, by the rules that a node follows.
+
+// startRecall asks the others for this hospital's own messages of the round that the disk names.
+func (h *hospital) startRecall() error {
+	round, err := h.restoreRound()
+	if err != nil {
+		return err
+	}
+
+	d := round.Described()
+	h.recall = pacing.NewRecall(h.party, d.Round, d.Thresholds, d.Deadlines)
+	h.askUnanswered()
+	return nil
+}
+
+func (h *hospital) others() protocol.Set {
+	return protocol.AllOf(h.sim.opt.Thresholds.Parties).Minus(protocol.NewSet(h.party))
+}
+
+func (h *hospital) askUnanswered() {
+	for _, p := range h.recall.Unanswered(h.others()).Parties() {
+		h.sim.exchange(h, h.sim.hospitals[p])
+	}
+}
+
+// stepRecall handles the effects of an event during a recall. The session may still run a round that was abandoned, of which only the
+// advice to catch up counts.
+func (h *hospital) stepRecall(e protocol.Event, effects protocol.Effects) error {
+	if d := effects.Behind; d != nil && d.Round > h.disk.round {
+		return h.carryOut(protocol.Effects{Behind: d})
+	}
+	if tick, ok := e.(protocol.Ticked); ok && h.recall.Tick(1+int(tick.Skipped)) {
+		h.askUnanswered()
+	}
+	return h.enterIfRecalled()
+}
+
+func (h *hospital) enterIfRecalled() error {
+	recall := h.recall
+	if !recall.IsComplete(h.others().Minus(h.pacer.Absent(h.disk.round, h.sim.disconnectedFrom(h)))) {
+		return nil
+	}
+
+	h.recall = nil
+	h.disk.restored = !recall.IsLast()
+	return h.enter(recall.Own()...)
+}
+
+// ownQuery returns this hospital's query for an exchange, and whether it sits the query's round out.
+func (h *hospital) ownQuery() (q protocol.Query, sitsOut bool) {
+	if h.recall != nil {
+		return h.recall.Query(), false
+	}
+	r := h.session.Round()
+	return h.session.Query(), r != nil && r.Outcome() == nil && r.SitsOut()
+}
+
+// receiveWhole delivers an answer in one piece, because a hospital that has lost its log must know when it is complete.
+func (h *hospital) receiveWhole(from *hospital, answer []protocol.Message, mine uint64, sitsOut bool) {
+	s := h.sim
+	theirs := from.disk.round
+	incarnation := h.incarnation
+	s.after(s.delay(from, h), "answer", h.party, [32]byte{}, func() error {
+		if h.incarnation != incarnation || !s.connected(from, h) {
+			return nil
+		}
+
+		for _, m := range answer {
+			if h.recall != nil {
+				h.recall.Collect(from.party, m)
+			}
+			if err := h.deliver(protocol.Received{Message: m}); err != nil {
+				return err
+			}
+		}
+
+		switch {
+		case h.recall != nil:
+			h.recall.Answer(from.party, mine, theirs)
+			return h.enterIfRecalled()
+		case sitsOut && mine == h.disk.round && theirs == mine:
+			return h.deliver(protocol.Recalled{From: from.party})
+		}
+		return nil
+	})
+}
