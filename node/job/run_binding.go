@@ -25,6 +25,10 @@ func (r *run) runBound(ctx context.Context, cfg rounds.Config) (state []byte, er
 	if err != nil {
 		return nil, err
 	}
+	depositor, err := binding.NewDepositor(h, r.Hash, snapshot, func() protocol.Set { return protocol.NewSet(h.Others()...) })
+	if err != nil {
+		return nil, err
+	}
 	restored, err := store.IsRestored(r.Home)
 	if err != nil {
 		return nil, err
@@ -38,14 +42,13 @@ func (r *run) runBound(ctx context.Context, cfg rounds.Config) (state []byte, er
 	ctx, stop := context.WithCancel(ctx)
 	deposited := make(chan error, 1)
 	go func() {
-		err := binding.Deposit(ctx, h, r.Hash, snapshot, func() protocol.Set { return protocol.NewSet(h.Others()...) })
+		err := depositor.Deposit(ctx)
 		if err == nil {
 			close(bound)
+			err = depositor.Spread(ctx)
 		}
 		deposited <- err
-		if err != nil {
-			stop()
-		}
+		stop()
 	}()
 
 	state, err = r.runRounds(ctx, cfg)

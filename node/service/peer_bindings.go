@@ -15,8 +15,10 @@ import (
 
 // bindSnapshot commits this hospital to the snapshot of a job that is about to begin. It returns binding.ErrOtherTable if the hospital
 // has committed to another. A study whose folder names its snapshot has passed here before, or is one of an earlier release.
-func (s *Service) bindSnapshot(ctx context.Context, r *runningStudy, j *job.Job) error {
-	if j.Table.Hash == "" || tables.Begun(s.hospital.StudyDir(r.study.Hash)) {
+//
+// The binding goes on spreading until ctx ends, and conflict is called if a member that connects later keeps another.
+func (s *Service) bindSnapshot(ctx context.Context, r *runningStudy, j *job.Job, conflict func(error)) error {
+	if j.Table.Hash == "" {
 		return nil
 	}
 
@@ -24,10 +26,26 @@ func (s *Service) bindSnapshot(ctx context.Context, r *runningStudy, j *job.Job)
 	if err != nil {
 		return err
 	}
-	if err := binding.Deposit(ctx, s.hospital, r.study.ID, snapshot, func() protocol.Set { return *r.approvers.Load() }); err != nil {
+	depositor, err := binding.NewDepositor(s.hospital, r.study.ID, snapshot, func() protocol.Set { return *r.approvers.Load() })
+	if err != nil {
 		return err
 	}
-	return j.Begin()
+
+	if !tables.Begun(s.hospital.StudyDir(r.study.Hash)) {
+		if err := depositor.Deposit(ctx); err != nil {
+			return err
+		}
+		if err := j.Begin(); err != nil {
+			return err
+		}
+	}
+
+	s.hospital.Go(func() {
+		if err := depositor.Spread(ctx); errors.Is(err, binding.ErrOtherTable) {
+			conflict(err)
+		}
+	})
+	return nil
 }
 
 // knowsStudy admits a member to binding.Protocol. It does not ask for the member's approval, which may still be on its way.

@@ -9,6 +9,7 @@ import (
 
 	"consilium/model/report"
 	"consilium/node"
+	"consilium/node/internal/binding"
 	"consilium/node/internal/lifecycle"
 	"consilium/node/internal/training"
 	"consilium/node/job"
@@ -80,7 +81,7 @@ func (s *Service) place() job.Place {
 }
 
 // compute runs the study until ctx is done. An earlier return is always a local error.
-func (s *Service) compute(ctx context.Context, r *runningStudy) error {
+func (s *Service) compute(ctx context.Context, r *runningStudy) (err error) {
 	defer func() {
 		if tracker := r.tracker.Load(); tracker != nil {
 			tracker.Close()
@@ -95,7 +96,15 @@ func (s *Service) compute(ctx context.Context, r *runningStudy) error {
 	if err != nil {
 		return err
 	}
-	if err := s.bindSnapshot(ctx, r, j); err != nil {
+
+	ctx, interrupt := context.WithCancelCause(ctx)
+	defer func() {
+		if cause := context.Cause(ctx); errors.Is(cause, binding.ErrOtherTable) {
+			err = cause
+		}
+		interrupt(nil)
+	}()
+	if err := s.bindSnapshot(ctx, r, j, interrupt); err != nil {
 		return err
 	}
 	if j.Sums != nil && j.Sums.Beyond() != nil { // the error itself stays out of the log, since it contains counts of patients

@@ -1,7 +1,6 @@
 package binding
 
 import (
-	"context"
 	"crypto/hmac"
 	"crypto/sha256"
 	"errors"
@@ -14,8 +13,6 @@ import (
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
-	libp2p "github.com/libp2p/go-libp2p/core/protocol"
-	"github.com/multiformats/go-multistream"
 
 	"consilium/internal/base/durable"
 	"consilium/model/table"
@@ -28,14 +25,10 @@ import (
 )
 
 const (
-	// Protocol takes the ID of a study and a binding, and replies with the binding that is kept.
+	// Protocol takes the ID of a study and a binding, and replies with the binding that is kept. The zero binding only asks.
 	Protocol = "/consilium/binding/1"
 
-	timeout       = 5 * time.Second // of one request
-	retryInterval = time.Second
-	// majorityWait is how long a hospital tries to reach a majority. Then one peer suffices, since the rounds need no direct connection to
-	// the others.
-	majorityWait = 4 * time.Second
+	timeout = 5 * time.Second // of one request
 )
 
 // ErrOtherTable reports that a hospital has committed to another snapshot.
@@ -79,99 +72,26 @@ func Describe(home string, s *study.Study, snapshot string, patients *table.Tabl
 	return fmt.Append(description, secrets.Key, patients.Patients), err
 }
 
-// Deposit offers the binding of a description to the connected participants of a study, until a majority of the other members keeps it.
-// Any two such majorities share a member, whereas two quorums may share only this hospital, which has forgotten. After majorityWait
-// one member suffices, and that guarantee is lost. Deposit returns ErrOtherTable if a participant keeps another binding.
-func Deposit(ctx context.Context, h *node.Hospital, study protocol.Hash, description []byte, participants func() protocol.Set) error {
-	id, err := identity.Load(h.Home)
-	if err != nil {
-		return err
-	}
-	key := newKey(id, study)
-	own := key.bind(description)
-
-	connected := make(chan struct{}, 1)
-	defer h.OnConnect(func(protocol.Party) {
-		select {
-		case connected <- struct{}{}:
-		default:
-		}
-	})()
-
-	for began := time.Now(); ; {
-		peers := participants().And(protocol.NewSet(h.Connected()...))
-		kept := offerToAll(ctx, h, study, peers.Parties(), own)
-		if slices.ContainsFunc(kept, func(b Binding) bool { return b != own && key.isAuthentic(b) }) {
-			return ErrOtherTable
-		}
-		if 2*len(kept) > len(h.Others()) || len(kept) > 0 && time.Since(began) >= majorityWait {
-			return nil
-		}
-
-		if len(kept) == 0 { // the wait for a majority begins with the first answer
-			began = time.Now()
-		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-connected:
-		case <-time.After(retryInterval):
-		}
-	}
-}
-
-// offerToAll returns the binding that each of the peers who answer keeps.
-func offerToAll(ctx context.Context, h *node.Hospital, study protocol.Hash, peers []protocol.Party, own Binding) (kept []Binding) {
-	var mu sync.Mutex
-	var asking sync.WaitGroup
-	for _, party := range peers {
-		asking.Go(func() {
-			theirs, err := offer(ctx, h, party, slices.Concat(study[:], own[:]))
-			// Releases up to 0.5.0 keep no bindings, and must not delay a study.
-			if err != nil && !errors.Is(err, multistream.ErrNotSupported[libp2p.ID]{}) {
-				h.Logger.Debug("deposit the binding to the snapshot", "hospital", h.Name(party), "error", err)
-				return
-			}
-
-			mu.Lock()
-			defer mu.Unlock()
-			kept = append(kept, theirs)
-		})
-	}
-
-	asking.Wait()
-	return kept
-}
-
-func offer(ctx context.Context, h *node.Hospital, to protocol.Party, request []byte) (kept Binding, err error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	stream, err := h.NewStream(ctx, to, Protocol)
-	if err != nil {
-		return kept, err
-	}
-	defer stream.Close()
-	defer context.AfterFunc(ctx, func() { _ = stream.Reset() })()
-
-	if _, err := stream.Write(request); err != nil {
-		return kept, err
-	}
-	_, err = io.ReadFull(stream, kept[:])
-	return kept, err
-}
-
 // Handle serves the bindings of a study that all members start by hand, and whose folder is dir, until remove is called.
 func Handle(h *node.Hospital, study protocol.Hash, dir string) (remove func()) {
+	var serving node.Tasks // nothing may be written to the folder after remove
 	isThis := func(asked protocol.Hash, _ protocol.Party) bool { return asked == study }
 	streams.Handle(h.Host, Protocol, streams.ParticipantsOfRequest(h, isThis), func(stream network.Stream, from streams.Caller) {
 		_ = stream.SetDeadline(time.Now().Add(timeout))
-		if err := Serve(stream, dir, from.Party); err != nil {
-			_ = stream.Reset()
-			return
-		}
-		_ = stream.Close()
+		serving.Go(func() {
+			if err := Serve(stream, dir, from.Party); err != nil {
+				_ = stream.Reset()
+				return
+			}
+			_ = stream.Close()
+		})
 	})
-	return func() { h.Host.RemoveStreamHandler(Protocol) }
+
+	return func() {
+		h.Host.RemoveStreamHandler(Protocol)
+		serving.Close()
+		serving.Wait()
+	}
 }
 
 // keeping makes sure that of two concurrent offers only one is stored.
@@ -198,6 +118,9 @@ func keep(dir string, from protocol.Party, offered Binding) ([]byte, error) {
 	file := filepath.Join(dir, fmt.Sprintf("binding-%d", from))
 	if kept, err := durable.ReadFile(file); kept != nil || err != nil {
 		return kept, err
+	}
+	if offered == (Binding{}) {
+		return offered[:], nil
 	}
 
 	if err := os.MkdirAll(dir, 0o700); err != nil {
