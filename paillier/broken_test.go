@@ -2,6 +2,7 @@ package paillier
 
 import (
 	"bytes"
+	"context"
 	"math/big"
 	"testing"
 
@@ -33,7 +34,7 @@ func TestReplaysAgainstShorterStatements(t *testing.T) {
 	nextEpoch := *key // the same shares under another digest, as if the key were named by less
 	nextEpoch.digest = again.digest
 	c, _ := encrypt(t, testEncryptor(t, key.PublicKey), 3, 4)
-	p := key.partials(shares[0], c)
+	p := key.partials(context.Background(), shares[0], c)
 	hashed := func(k *ThresholdKey, fields ...[]byte) []byte {
 		s := newTranscript("broken", append(fields, k.nBytes())...)
 		s.batch(k.modulus, c.values)
@@ -85,7 +86,7 @@ func TestShortChallengesAreGuessed(t *testing.T) {
 
 	key, shares := testDeal(t, 2, 2)
 	c, _ := encrypt(t, testEncryptor(t, key.PublicKey), 3)
-	wrong := key.partials(shares[0], c)
+	wrong := key.partials(context.Background(), shares[0], c)
 	wrong = tamper(wrong, key.times(wrong.ints()[0], new(big.Int).Add(key.n, one)))
 	statement := key.statement(c, wrong, []byte("round"), []byte("set"))
 	response := new(big.Int).Lsh(one, uint(key.proofNonceBits()-1))
@@ -112,7 +113,7 @@ func TestZeroAndTwoEncodingsWouldHurt(t *testing.T) {
 	zero := &Ciphertexts{key.PublicKey, key.modulus.fromInts(new(big.Int))}
 	sum, err := c.Add(zero)
 	require.NoError(t, err)
-	partials := []*Partials{key.partials(shares[0], sum), key.partials(shares[1], sum)}
+	partials := []*Partials{key.partials(context.Background(), shares[0], sum), key.partials(context.Background(), shares[1], sum)}
 	if opened := combineOrPanic(key, partials); sameInts(opened, bigs(77)) {
 		t.Error("a ciphertext of 0 does no harm: the attack is wrong")
 	}

@@ -1,6 +1,7 @@
 package paillier
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -140,7 +141,7 @@ func (k *ThresholdKey) PartialDecryptUnproved(s *KeyShare, c *Ciphertexts) (*Par
 	if !k.PublicKey.Equal(c.key) || c.Len() == 0 {
 		return nil, errors.New("decrypt partially: the ciphertexts are under another key, or there are none")
 	}
-	return k.partials(s, c), nil
+	return k.partials(context.Background(), s, c), nil
 }
 
 // Join returns the concatenation of c and other.

@@ -1,6 +1,7 @@
 package paillier
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -20,6 +21,12 @@ type Partials struct {
 // It reads 32 bytes from random for the proof.
 func (k *ThresholdKey) PartialDecrypt(random io.Reader, s *KeyShare, c *Ciphertexts, round, set []byte) (*Partials, *DecryptionProof,
 	error) {
+	return k.PartialDecryptContext(context.Background(), random, s, c, round, set)
+}
+
+// PartialDecryptContext is like [ThresholdKey.PartialDecrypt], but gives up within a few exponentiations when ctx ends.
+func (k *ThresholdKey) PartialDecryptContext(ctx context.Context, random io.Reader, s *KeyShare, c *Ciphertexts,
+	round, set []byte) (*Partials, *DecryptionProof, error) {
 	if err := k.checkOwner(s); err != nil {
 		return nil, nil, fmt.Errorf("decrypt partially: %w", err)
 	}
@@ -31,15 +38,27 @@ func (k *ThresholdKey) PartialDecrypt(random io.Reader, s *KeyShare, c *Cipherte
 	if err != nil {
 		return nil, nil, fmt.Errorf("decrypt partially: %w", err)
 	}
-	p := k.partials(s, c)
+	p := k.partials(ctx, s, c)
+	if err := ctx.Err(); err != nil {
+		return nil, nil, fmt.Errorf("decrypt partially: %w", err)
+	}
 	return p, k.prove(seed, s, c, p, round, set), nil
 }
 
-// partials returns c^(2·n!·f(i)) for each ciphertext.
-func (k *ThresholdKey) partials(s *KeyShare, c *Ciphertexts) *Partials {
+// partials returns c^(2·n!·f(i)) for each ciphertext, in constant time. The result is incomplete if ctx has ended.
+func (k *ThresholdKey) partials(ctx context.Context, s *KeyShare, c *Ciphertexts) *Partials {
 	m := k.modulus
 	exponent := mulSmall(s.value, 2*factorial(k.holders))
-	return &Partials{k, s.holder, m.declassify(m.exp(m.asSecret(c.values), [][]byte{exponent}))}
+
+	out := m.newBatch(c.Len())
+	from := c.values.split(lanes)
+	to := out.split(lanes)
+	parallel(len(to), func(i int) {
+		if ctx.Err() == nil {
+			m.kernel.Exp(to[i], from[i], [][]byte{exponent})
+		}
+	})
+	return &Partials{k, s.holder, m.declassify(secretBatch(out))}
 }
 
 // DecodePartials decodes a holder's partial decryptions, with the checks of DecodeCiphertexts.

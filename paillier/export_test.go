@@ -1,5 +1,7 @@
 package paillier
 
+import "context"
+
 // The benchmarks use the test keys, and so are outside the package. They need these functions.
 
 // Kernel returns the name of the kernel that computes.
@@ -9,7 +11,9 @@ func (k *PublicKey) Kernel() string { return k.modulus.kernel.Kernel() }
 func (k *ThresholdKey) PartialExponentBits() int { return k.exponentBits() + 1 }
 
 // Partials returns partial decryptions without their proof.
-func (k *ThresholdKey) Partials(s *KeyShare, c *Ciphertexts) *Partials { return k.partials(s, c) }
+func (k *ThresholdKey) Partials(s *KeyShare, c *Ciphertexts) *Partials {
+	return k.partials(context.Background(), s, c)
+}
 
 // Prove returns only the proof.
 func (k *ThresholdKey) Prove(s *KeyShare, c *Ciphertexts, p *Partials) *DecryptionProof {

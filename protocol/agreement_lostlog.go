@@ -44,7 +44,7 @@ func (r *Round) maySecond() bool {
 // the difference.
 //
 // Whoever prevotes a set holds its boxes. If no witness has prevoted one, every absent hospital must have. A hospital from which no
-// witness has heard holds none of their boxes, so the set cannot include them.
+// witness has heard holds none of their boxes, so the set cannot include them. Scheme paillier has no boxes, and gains less from this rule.
 func (r *Round) mayHaveOpenedWitnesses() bool {
 	if r.agreement.hasPrevoteForSet() {
 		return true

@@ -59,7 +59,7 @@ func (r *Round) commit() error {
 	}
 
 	if r.own.deal == nil {
-		if err := r.prepareDeal(); err != nil {
+		if err := r.prepareDeal(); err != nil || r.own.deal == nil {
 			return err
 		}
 	}
@@ -80,7 +80,8 @@ func (r *Round) reportTraining() error {
 		r.began[Describe] = r.tick + 1 // offset by one, since 0 means not started
 	}
 
-	if r.own.trained || r.own.deal != nil || r.own.lostLog || r.tick+1-r.began[Describe] < uint64(r.cfg.Description.Deadlines.Commit)/4 {
+	ready := r.own.deal != nil || r.own.trained && r.own.preparing == nil // encrypting counts as training
+	if ready || r.own.lostLog || r.tick+1-r.began[Describe] < uint64(r.cfg.Description.Deadlines.Commit)/4 {
 		return nil
 	}
 	return r.broadcast(Slot{Phase: Commit, Step: stepTraining}, trainingPayload{}.encode())

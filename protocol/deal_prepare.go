@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"context"
 	"encoding/binary"
 	"fmt"
 	"io"
@@ -29,8 +30,8 @@ type boxKey struct {
 	key           []byte
 }
 
-// prepareDeal checks the range of the update, draws the deal's randomness, derives the deal and logs its secrets.
-func (r *Round) prepareDeal() error {
+// drawDeal checks the range of the update, and draws the deal's randomness.
+func (r *Round) drawDeal() error {
 	limit := int64(r.cfg.Description.Limit)
 	for i, v := range r.own.update {
 		if v > limit || v < -limit {
@@ -46,7 +47,27 @@ func (r *Round) prepareDeal() error {
 		return fmt.Errorf("draw a nonce: %w", err)
 	}
 
-	if err := r.deriveDeal(d); err != nil {
+	r.own.preparing = d
+	return nil
+}
+
+// prepareDeal derives the deal and logs its secrets. It leaves r.own.deal nil while the scheme is computing in the background.
+func (r *Round) prepareDeal() error {
+	if r.own.preparing == nil {
+		if err := r.drawDeal(); err != nil {
+			return err
+		}
+	}
+
+	d := r.own.preparing
+	body, err := r.compute(&r.own.dealTask, func(context.Context) (Body, error) { return r.scheme.Deal(d.update, d.seed) })
+	if err != nil {
+		return fmt.Errorf("deal: %w", err)
+	}
+	if body == nil {
+		return nil
+	}
+	if err := r.completeDeal(d, *body); err != nil {
 		return err
 	}
 
@@ -54,6 +75,7 @@ func (r *Round) prepareDeal() error {
 		r.saveSecret(record)
 	}
 	r.own.deal = d
+	r.own.preparing = nil
 	r.own.update = nil
 	return nil
 }
@@ -89,12 +111,18 @@ func (d *dealing) forgetParts() {
 }
 
 // deriveDeal computes the body of a deal, its proof and its commitment deterministically from the deal's secrets.
-func (r *Round) deriveDeal(d *dealing) (err error) {
-	d.keys = make([]boxKey, r.t.Parties+1)
-	if d.body, err = r.scheme.Deal(d.update, d.seed); err != nil {
+func (r *Round) deriveDeal(d *dealing) error {
+	body, err := r.scheme.Deal(d.update, d.seed)
+	if err != nil {
 		return fmt.Errorf("deal: %w", err)
 	}
-	if d.header, d.body, err = r.announce(d.body, r.inlineLimit(InlinePublic)); err != nil {
+	return r.completeDeal(d, body)
+}
+
+// completeDeal adds the proof and the commitment to the body that the scheme has dealt.
+func (r *Round) completeDeal(d *dealing, body Body) (err error) {
+	d.keys = make([]boxKey, r.t.Parties+1)
+	if d.header, d.body, err = r.announce(body, r.inlineLimit(InlinePublic)); err != nil {
 		return err
 	}
 

@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"context"
 	"errors"
 	"fmt"
 )
@@ -76,7 +77,7 @@ func (r *Round) open() error {
 }
 
 // computeOpening returns this hospital's opening, or nil until it holds its parts of all the deals, which after a restart must be
-// read again.
+// read again, and the scheme has finished.
 func (r *Round) computeOpening(c choice) (*Body, error) {
 	set, complete, _ := r.certified(c)
 	if !complete {
@@ -87,11 +88,14 @@ func (r *Round) computeOpening(c choice) (*Body, error) {
 	if r.own.deal != nil {
 		seed = r.own.deal.seed
 	}
-	body, err := r.scheme.Open(set, seed)
+	body, err := r.compute(&r.own.openTask, func(ctx context.Context) (Body, error) {
+		set.Context = ctx
+		return r.scheme.Open(set, seed)
+	})
 	if err != nil {
 		return nil, fmt.Errorf("open: %w", err)
 	}
-	return &body, nil
+	return body, nil
 }
 
 // certified returns the decided choice in the form that a Scheme takes. complete reports whether this hospital holds everything
@@ -304,7 +308,10 @@ func (r *Round) forget() {
 	}
 	r.own.key = nil
 	r.own.deal = nil
+	r.own.preparing = nil
 	r.own.update = nil
+	r.own.dealTask.result = nil
+	r.own.openTask.result = nil
 	r.result.sum = nil
 
 	clear(r.fetched)

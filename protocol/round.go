@@ -85,12 +85,16 @@ type ownState struct {
 	trained   bool   // Trained has arrived, with or without an update
 	deal      *dealing
 	restoring *dealing // a deal whose update is only partly read from the log
+	preparing *dealing // a deal that the scheme is still computing
 	boxed     Set      // hospitals for which a box is posted
 	listed    bool     // closeDealers has acted
 	opened    bool     // the opening is made, and served if necessary
 	lostLog   bool     // the log lacks messages that this hospital signed, so it sits the round out
 	witnesses Set      // hospitals that have delivered all their messages since then
 	restored  bool     // its messages must be retransmitted after a restart
+
+	dealTask computation
+	openTask computation
 }
 
 // result is the state of the reconstruction.
@@ -274,6 +278,11 @@ func (r *Round) applyEvent(e Event) error {
 		r.own.trained = true
 		r.own.update = e.Update
 		r.changed = true
+	case Computed:
+		if e.of == &r.own.dealTask || e.of == &r.own.openTask { // and not of an earlier round
+			e.of.result = &e
+			r.changed = true
+		}
 	case Recalled:
 		if r.own.lostLog && r.all.Has(e.From) && e.From != r.cfg.Self {
 			r.own.witnesses.Add(e.From)

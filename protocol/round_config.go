@@ -41,6 +41,9 @@ type Config struct {
 	// Impatient ends the round without a set as soon as the absent, barred and abstaining hospitals leave fewer than
 	// Description.Smallest. It is for a round whose retry needs fewer hospitals, and takes effect if a quorum sets it.
 	Impatient bool
+	// Background leaves Scheme.Deal and Scheme.Open to the caller, as Effects.Compute, so that the round goes on answering meanwhile.
+	// The scheme must allow these two beside its other methods, which of package scheme only Paillier does.
+	Background bool
 	// IdleTimeout, unless it is 0, replaces Deadlines.Stall once all hospitals that are present have answered, and abstentions leave
 	// them too few updates for a set.
 	IdleTimeout uint64
@@ -88,7 +91,7 @@ func (c Config) Validate() error {
 // admits applies Admits. The empty set, which ends a round without a sum, is always admitted.
 func (c Config) admits(s Set) bool { return c.Admits == nil || s == Set{} || c.Admits(s) }
 
-// Event is an input to a round: Received, Fetched, Trained, Ticked or Recalled.
+// Event is an input to a round: Received, Fetched, Trained, Computed, Ticked or Recalled.
 type Event interface{ event() }
 
 // Received delivers a message from the network. Any hospital may have relayed it.
@@ -144,6 +147,8 @@ type Effects struct {
 	Send []Message
 	// Want lists parts to fetch. Each is answered with Fetched, at any time.
 	Want []Want
+	// Compute lists tasks to run. It is empty without Config.Background.
+	Compute []Task
 	// Outcome ends the round. It is returned once.
 	Outcome *Outcome
 	// Behind is the description of a later round that a quorum has begun. Fetch its State, then begin that round. Only a Session
@@ -157,6 +162,7 @@ func (e *Effects) add(more Effects) {
 	e.Serve = append(e.Serve, more.Serve...)
 	e.Send = append(e.Send, more.Send...)
 	e.Want = append(e.Want, more.Want...)
+	e.Compute = append(e.Compute, more.Compute...)
 	if more.Outcome != nil {
 		e.Outcome = more.Outcome
 	}
@@ -213,6 +219,7 @@ func (e Effects) Split(phase Phase) (before, after Effects, found bool) {
 	after = Effects{
 		Save:    e.Save[save:],
 		Send:    e.Send[send:],
+		Compute: e.Compute,
 		Outcome: e.Outcome,
 		Behind:  e.Behind,
 	}

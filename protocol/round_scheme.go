@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -27,6 +28,9 @@ type Certified struct {
 	JoinedID Hash   // identifies the hospitals that masked, and their deals; zero in other schemes
 	Joined   []Post // deals of the hospitals that masked; in other schemes those of the included
 	Included []Post // masked updates in the sum; in other schemes deals
+
+	// Context, if it is set, ends when Scheme.Open may give up because nobody needs the opening any more.
+	Context context.Context
 }
 
 // Scheme is the cryptography of a round: it hides updates and reconstructs sums. A scheme has no clock or network, and takes its

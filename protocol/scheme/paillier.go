@@ -1,6 +1,7 @@
 package scheme
 
 import (
+	"context"
 	"fmt"
 	"math/big"
 
@@ -45,6 +46,7 @@ type Paillier struct {
 	packing     *paillier.Packing
 	description protocol.Hash
 	verified    map[protocol.Party]*paillier.Partials // openings whose proofs have been verified
+	own         *paillier.Partials                    // kept apart from verified, because Open may run beside Combine
 }
 
 var _ protocol.OpeningChecker = (*Paillier)(nil)
@@ -261,12 +263,16 @@ func (s *Paillier) Open(set protocol.Certified, seed protocol.Seed) (protocol.Bo
 		return protocol.Body{}, err
 	}
 
-	partials, proof, err := s.key.Public.PartialDecrypt(sharing.NewExpander(seed, streamDecryptionProof), s.key.Share, sum,
+	ctx := set.Context
+	if ctx == nil {
+		ctx = context.Background()
+	}
+	partials, proof, err := s.key.Public.PartialDecryptContext(ctx, sharing.NewExpander(seed, streamDecryptionProof), s.key.Share, sum,
 		s.description[:], set.ID[:])
 	if err != nil {
 		return protocol.Body{}, fmt.Errorf("decrypt partially: %w", err)
 	}
-	s.verified[s.self] = partials // this hospital's own proof needs no check
+	s.own = partials
 
 	return protocol.Body{
 		Public: s.key.Public.EncodeDecryptionProof(proof),
@@ -349,6 +355,9 @@ func (s *Paillier) validPartials(set protocol.Certified, sum *paillier.Ciphertex
 	var valid, unverified []*paillier.Partials
 	var proofs []*paillier.DecryptionProof
 	for _, opening := range openings {
+		if opening.From == s.self && s.own != nil { // this hospital's own proof needs no check
+			s.verified[s.self] = s.own
+		}
 		if known := s.verified[opening.From]; known != nil {
 			valid = append(valid, known)
 		}

@@ -198,7 +198,7 @@ func TestPaillierWrongOpeningsTogether(t *testing.T) {
 	// Its own opening comes last and needs no proof.
 	own := w.open(set, 4)
 	own[0].Body.Public = nil
-	reader.verified[4] = w.schemes[4].verified[4]
+	reader.own = w.schemes[4].own
 	if sum, err := reader.Combine(set, []protocol.Post{good[0], good[1], {From: 3, Body: protocol.Body{}}, own[0]}); err != nil ||
 		!slices.Equal(sum, w.sum) {
 		t.Errorf("with two verified openings and one more: %v, %v", sum, err)

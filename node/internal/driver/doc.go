@@ -17,6 +17,7 @@
 //
 //   - description, config, work, guard: what the caller supplies.
 //   - node, driver, round, outcome: the node, its event loop, and the beginning and end of a round.
+//   - compute: the long work of scheme paillier, which runs beside the loop.
 //   - gossip, exchange, audience, posts: how messages travel, to whom, and how they are kept for slower hospitals.
 //   - position, checkpoint, reached, follow*, recall: the replicated state, its storage, state transfer, and restored homes.
 //   - presence, deadlines: the inputs of package pacing, which decides whom a round waits for.

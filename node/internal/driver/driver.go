@@ -58,6 +58,11 @@ func (n *Node) drive(ctx context.Context) error {
 			err = n.beginRound(ctx)
 			continue
 		}
+		if n.taskStarted {
+			err = n.awaitShortTask(ctx)
+			continue
+		}
+
 		select {
 		case d := <-n.messages: // from pubsub or an exchange
 			n.collectOwn(d)
@@ -71,6 +76,8 @@ func (n *Node) drive(ctx context.Context) error {
 			r.reply <- n.missingAt(r)
 		case u := <-n.updates: // this hospital's update for the current round
 			err = n.deal(ctx, u)
+		case c := <-n.computed: // its encryption or partial decryption
+			err = n.handle(ctx, 0, c)
 		case c := <-n.contents: // a part that the current round has requested
 			err = n.handleContent(ctx, c)
 		case reply := <-n.bases: // catchUp needs the position to replay from
@@ -224,13 +231,16 @@ func (n *Node) persist(e protocol.Effects) error {
 	return n.recordSum(e)
 }
 
-// send publishes messages and starts the downloads of parts. It waits for neither.
+// send publishes messages, and starts downloads and tasks. It waits for none of them.
 func (n *Node) send(ctx context.Context, e protocol.Effects) {
 	for _, m := range e.Send {
 		n.gossip.publish(ctx, m)
 	}
 	for _, want := range e.Want {
 		n.fetch(want)
+	}
+	for _, task := range e.Compute {
+		n.startTask(task)
 	}
 	n.reportPhase()
 }

@@ -43,6 +43,7 @@ type Node struct {
 	rebuilding chan struct{} // held while a fetched position is rebuilt; waiting for a mutex would stop a virtual clock
 	erasing    chan struct{} // a lock, held while the secrets of earlier rounds are erased
 	training   chan struct{} // a lock, held while an update of a training step is computed
+	computing  chan struct{} // a lock, held while a scheme's task runs
 	studying   bool          // the node has claimed the hospital
 	unwatch    func()        // removes the callback for new connections
 }
@@ -59,6 +60,7 @@ func New(h *node.Hospital, study Description, cfg Config) (_ *Node, err error) {
 			make(chan chan<- position), make(chan fetched), make(chan error)},
 		erasing:    make(chan struct{}, 1),
 		training:   make(chan struct{}, 1),
+		computing:  make(chan struct{}, 1),
 		rebuilding: make(chan struct{}, 1),
 	}
 

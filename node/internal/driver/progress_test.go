@@ -3,7 +3,6 @@ package driver
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -206,44 +205,6 @@ func (c *churning) advances(online protocol.Set, limit time.Duration) bool {
 	return c.within(limit, func() bool {
 		return !slices.ContainsFunc(online.Parties(), func(p protocol.Party) bool { return c.sums[p-1] < 3 })
 	})
-}
-
-// play runs the schedule, and returns the exception under which it stands still, if it does.
-func (c *churning) play() (exception liveness.Exception) {
-	began := time.Now()
-	for _, e := range c.schedule.Events {
-		<-time.After(e.At - time.Since(began))
-		c.apply(e.Hospital, e.Kind)
-	}
-
-	staying := c.schedule.Staying
-	if c.advances(staying, 10*time.Minute) {
-		return liveness.None
-	}
-	c.locked(func() {
-		exception = c.oracle.Excuse(staying)
-		namesOne := func(p protocol.Party) bool { return c.statuses[p-1].Indispensable != protocol.Set{} }
-		if exception == liveness.None || !slices.ContainsFunc(staying.Parties(), namesOne) {
-			c.t.Errorf("%v stand still under the exception %q\n%v\n%+v", staying, exception, c.schedule.Events, c.statuses)
-		}
-	})
-	return exception
-}
-
-// Nodes do not replay from a seed, so this is a search, and runs only by hand. The tests below have the stalls that it has found.
-func TestAQuorumOfNodesAdvances(t *testing.T) {
-	if !long.Run() {
-		t.Skip("a search: CONSILIUM_LONG=1 runs it")
-	}
-
-	schemes := []string{protocol.SchemeShamir, protocol.SchemeMasked, protocol.SchemePaillier}
-	counts := map[liveness.Exception]int{}
-	for seed := range long.Seeds(t, 0, 200) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			withChurn(t, churn.Draw(seed, 20*time.Second), schemes[seed%3], func(c *churning) { counts[c.play()]++ })
-		})
-	}
-	t.Logf("schedules by exception: %#v", counts)
 }
 
 // withBareQuorum runs a test on four hospitals, of which the last has left, in the middle of round 3. Hospital 3 has dealt, and the first

@@ -55,6 +55,8 @@ type current struct {
 	held        chan error   // the result of Hooks.BeforeRound
 	updates     chan update  // this hospital's update, once computed
 	contents    chan content // finished downloads
+	computed    chan protocol.Computed
+	taskStarted bool // by the last event
 	log         *store.Log
 	describedAs protocol.Hash // the hash of the round's description
 	rule        Rule          // the guard's, for this round
@@ -114,7 +116,7 @@ func (n *Node) beginRound(ctx context.Context) error {
 
 // enterRound starts a round, or resumes it from its log. Messages that were buffered for it may end it at once.
 func (n *Node) enterRound(ctx context.Context, forgotten ...protocol.Message) error {
-	n.current = current{contents: make(chan content), started: time.Now()}
+	n.current = current{contents: make(chan content), computed: make(chan protocol.Computed), started: time.Now()}
 	n.current.ctx, n.current.end = context.WithCancel(ctx)
 	n.hooked = [protocol.Done + 1]bool{}
 	clear(n.differing)
@@ -394,6 +396,7 @@ func (n *Node) roundConfig(d protocol.Description, scheme protocol.Scheme) (prot
 	cfg.Sealer = n.newSealer(d)
 	cfg.Random = rand.Reader
 	cfg.Spool = n.spool
+	cfg.Background = d.Scheme == protocol.SchemePaillier
 	cfg.StepOpened = n.step.Charged > 0 && n.stepMark.Opened >= n.step.Charged
 
 	// The round asks whether another follows as soon as it has the sum. The result is kept for Node.apply.

@@ -1,0 +1,48 @@
+package driver
+
+import (
+	"context"
+	"time"
+
+	"consilium/internal/base/panics"
+	"consilium/protocol"
+)
+
+// shortTask is how long the driver waits for a scheme's task before it turns to other events. A hospital whose own opening is about to be
+// ready would otherwise fetch and verify one more of the others'.
+const shortTask = time.Second
+
+// startTask runs a scheme's long computation in the background, until the round ends. Tasks take turns, because each uses all cores.
+func (n *Node) startTask(task protocol.Task) {
+	ctx := n.current.ctx
+	computed := n.computed
+	n.taskStarted = true
+
+	n.tasks.Go(func() {
+		if !sendOrDone(ctx, n.computing, struct{}{}) {
+			return
+		}
+		defer func() { <-n.computing }()
+
+		err := panics.Catch(func() error {
+			sendOrDone(ctx, computed, task(ctx))
+			return nil
+		})
+		if err != nil {
+			sendOrDone(ctx, n.failures, err)
+		}
+	})
+}
+
+// awaitShortTask hands the round the result of the task that has just started, if that comes within shortTask.
+func (n *Node) awaitShortTask(ctx context.Context) error {
+	n.taskStarted = false
+	select {
+	case c := <-n.computed:
+		return n.handle(ctx, 0, c)
+	case <-time.After(shortTask):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
