@@ -106,6 +106,9 @@ func (s *Service) describeProgress(study *proposal.Study, c condition.Condition)
 		if len(c.Paused.Incompatible) > 0 {
 			return c.Paused.String() + " " + s.describeUpgrades(study)
 		}
+		if c.Paused.Indispensable {
+			return c.Paused.Sentences(round) + " " + s.describeWayOut(study)
+		}
 		if study.Whole {
 			return c.Paused.Sentences(round) + " " + s.describeStop(study)
 		}
@@ -167,4 +170,16 @@ func (s *Service) describeRound(study *proposal.Study, c condition.Condition) (t
 // absentApprovers returns the hospitals that have approved a study and are not reachable.
 func (s *Service) absentApprovers(study *proposal.Study) []protocol.Party {
 	return study.Approved().Minus(s.reachable()).Parties()
+}
+
+// describeWayOut says how to go on from a round that may never end.
+func (s *Service) describeWayOut(stuck *proposal.Study) string {
+	text := s.describeStop(stuck)
+	if stuck.Spec.Program != nil {
+		text += fmt.Sprintf(" A new study with `start = %q` continues from its model.", stuck.Name)
+	}
+	if stuck.Spec.Privacy != nil {
+		text += " A new study is charged to the privacy budget again."
+	}
+	return text
 }

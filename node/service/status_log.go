@@ -183,7 +183,9 @@ func (s *Service) logWaiting(study *proposal.Study, logged *loggedStudy, now tim
 			wait += fmt.Sprintf("; %s: %s", s.hospital.Name(party), why)
 		}
 	}
-	if c.Paused != nil && study.Whole {
+	if c.Paused != nil && c.Paused.Indispensable {
+		wait += ". " + s.describeWayOut(study)
+	} else if c.Paused != nil && study.Whole {
 		wait += ". " + s.describeStop(study)
 	}
 	s.log(study, wait)

@@ -20,10 +20,22 @@ type Pause struct {
 	Failing []string `json:"failing,omitempty"`
 	// EarlierStudy names a study whose sum over the same data included some in Missing, so that this sum must include them too.
 	EarlierStudy string `json:"earlier_study,omitempty"`
+	// Indispensable is set if enough hospitals are online for a new round, but the one under way cannot end without some in Missing.
+	Indispensable bool `json:"indispensable,omitempty"`
+	// Lost lists those in Missing that have returned without their shares of that round, which will therefore never end.
+	Lost []string `json:"lost,omitempty"`
 }
 
 // String returns "Paused: 2 of 4 hospitals are online, and 3 are needed."
 func (p *Pause) String() string {
+	switch {
+	case len(p.Lost) > 0:
+		return fmt.Sprintf("Paused: %s came back without the secret shares that this round needs. Waiting will not help.",
+			words.And(words.Names(p.Lost)))
+	case p.Indispensable:
+		return "Paused: the hospitals that are online cannot finish this round, and repeating it could reveal an update."
+	}
+
 	online := "online"
 	if len(p.Incompatible) > 0 {
 		online = "online with this version"
@@ -37,7 +49,7 @@ func (p *Pause) String() string {
 
 // Sentences adds to String who is missing. subject is what waits for them, such as "Round 12".
 func (p *Pause) Sentences(subject string) string {
-	if len(p.Missing) == 0 {
+	if len(p.Missing) == 0 || len(p.Lost) > 0 {
 		return p.String()
 	}
 

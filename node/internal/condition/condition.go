@@ -78,7 +78,7 @@ func PauseOfAll(h *node.Hospital) *pause.Pause {
 
 // Needed returns how many hospitals must be online to complete a sum over at least smallest of them.
 func Needed(t protocol.Thresholds, smallest int) int {
-	return min(max(t.SmallestSet(), t.LeastHolders(), smallest), t.Parties)
+	return min(max(t.SmallestSet(), t.Parties-t.Missing(), smallest), t.Parties)
 }
 
 // Tracker follows the reports of a running study. Its zero value is ready, and it is safe for concurrent use.
@@ -173,6 +173,9 @@ func (t *Tracker) obstacles(p rounds.Progress, v View, now time.Time) (*pause.Pa
 		}
 		return paused, missing
 	}
+	if awaited := p.Status.Indispensable; awaited.Len() > 0 {
+		return v.pauseFor(awaited, p.Status.Lost), awaited
+	}
 	if v.Stage == health.Approved { // the start waits for everybody who has approved
 		return nil, v.Participants.Minus(v.Available())
 	}
@@ -212,6 +215,19 @@ func (v View) pause(smallest int, required protocol.Set) (_ *pause.Pause, missin
 		p.Failing = v.Roster.Names(failing.Parties())
 	}
 	return p, missing
+}
+
+// pauseFor returns the pause of a round that has enough hospitals online, but needs particular ones.
+func (v View) pauseFor(indispensable, lost protocol.Set) *pause.Pause {
+	online := v.Available().Minus(indispensable).Len()
+	return &pause.Pause{
+		Online:        online,
+		Hospitals:     v.Participants.Len(),
+		Needed:        online + 1,
+		Missing:       v.Roster.Names(indispensable.Parties()),
+		Indispensable: true,
+		Lost:          v.Roster.Names(lost.Parties()),
+	}
 }
 
 // lackingHolders returns the holders of the study's Paillier key, and how many more of them must join a set for it to decrypt. It

@@ -83,7 +83,7 @@ func TestAPauseCountsTheHoldersOfAPaillierKey(t *testing.T) {
 // A roster that tolerates fewer dropouts than it could needs more hospitals than a quorum.
 func TestNeeded(t *testing.T) {
 	for thresholds, want := range map[protocol.Thresholds]int{
-		{Parties: 2}: 2, {Parties: 3, Dropouts: 1}: 3, {Parties: 10, Dropouts: 4}: 6, {Parties: 10, Dropouts: 1}: 8, {Parties: 7, Liars: 2}: 5,
+		{Parties: 2}: 2, {Parties: 3, Dropouts: 1}: 3, {Parties: 10, Dropouts: 4}: 6, {Parties: 10, Dropouts: 1}: 9, {Parties: 7, Liars: 2}: 5,
 	} {
 		if got := Needed(thresholds, 0); got != want {
 			t.Errorf("%+v: %d, want %d", thresholds, got, want)
