@@ -40,6 +40,8 @@ type replica struct {
 	heard     [][]bool // by sending replica and index in its sent
 	wants     []protocol.Want
 	revealed  revealed
+
+	sitsOut bool // says that it has lost its log
 }
 
 // twinNetwork holds the replicas of all members in the order of the roster, followed by the second twins. The dishonest members are
@@ -147,7 +149,19 @@ func (w *twinNetwork) run(ticks int, link func(from, to int) cut) {
 		}
 
 		for j, to := range w.replicas {
-			w.step(to, protocol.Ticked{Absent: absent[j]})
+			tick := protocol.Ticked{Absent: absent[j]}
+			for i, from := range w.replicas {
+				if link(i, j) != intact || from.cfg.Self == to.cfg.Self {
+					continue
+				}
+				if from.sitsOut {
+					tick.SittingOut.Add(from.cfg.Self)
+				}
+				if to.round.SitsOut() {
+					w.recall(to, from)
+				}
+			}
+			w.step(to, tick)
 		}
 	}
 }

@@ -15,12 +15,12 @@ import (
 
 var testName = regexp.MustCompile(`\bTest[A-Z]\w+`)
 
-// Claims and their tests stand on one page, docs/claims.md, and each test exists.
+// Claims and their tests stand in docs/claims.md, or among the invariants of docs/protocol.md, and each test exists.
 func TestClaimsHaveTests(t *testing.T) {
 	code := testsOfProject(t)
 	for file, text := range written(t) {
 		names := testName.FindAllString(text, -1)
-		if filepath.Base(file) != "claims.md" && len(names) > 0 {
+		if page := filepath.Base(file); page != "claims.md" && page != "protocol.md" && len(names) > 0 {
 			t.Errorf("%s names %s: tests stand in docs/claims.md", file, names[0])
 		}
 		for _, name := range names {

@@ -1,0 +1,141 @@
+package protocol
+
+import (
+	"testing"
+
+	"consilium/internal/test/require"
+)
+
+// This file models a hospital that has forgotten its votes. As in agreement_modelcheck_test.go, the code says what it does, and the model
+// chooses what it has received. Hospitals that act alike are only counted.
+
+// hindsight is what a hospital learns after it has lost its log.
+type hindsight struct {
+	voters    int  // for one value, in every step
+	witnesses int  // of these, whose exchanges are complete
+	forSet    bool // the value is a set, and not the empty choice
+	prevoted  bool // a witness has prevoted a set earlier
+	allHeard  bool // the witnesses have heard from every absent hospital
+}
+
+// secondsInTheCode reports whether hospital 1 precommits the voters' value.
+func secondsInTheCode(t *testing.T, th Thresholds, seen hindsight) bool {
+	b, sets := modelBallot(t, th, 0, 0)
+	r := b.r
+	r.own.lostLog = true
+	r.absent = AllOf(th.Parties - seen.voters).Minus(NewSet(1))
+	r.own.witnesses = r.all.Minus(AllOf(th.Parties - seen.witnesses))
+	r.tick = 1000
+
+	vote := func(voters Set, view uint32, step uint8, id Hash) {
+		for p := range voters.members {
+			r.store(Message{From: p, Slot: Slot{Phase: Agree, View: view, Step: step}}, votePayload{id})
+		}
+		require.NoError(t, b.second())
+	}
+	voters := r.all.Minus(r.absent).Minus(NewSet(1))
+	if seen.allHeard {
+		vote(r.absent, 0, stepPrevote, Hash{})
+	}
+	earlier := Hash{}
+	if seen.prevoted {
+		earlier = sets[0].id
+	}
+	vote(voters, 0, stepPrevote, earlier)
+	r.tick += 1000
+	require.NoError(t, b.second())
+
+	value := choice{}.id(r.hash)
+	if seen.forSet {
+		value = sets[1].id
+	}
+	vote(voters, 3, stepPrevote, value)
+	vote(voters, 3, stepPrecommit, value)
+
+	for _, p := range r.postsOf(1) {
+		if p.message.Slot.View < 2 {
+			t.Errorf("%+v: it has signed %v, which it may have signed before", seen, p.message.Slot)
+		}
+	}
+	return b.viewAt(3).backers[stepPrecommit][value].Has(1)
+}
+
+// retriesAnOpenedStep searches for a round in which a set is certified with the forgotten precommit, and the empty choice with a seconded
+// one, so that the next round sums the step again. Dishonest hospitals vote for both, and reveal nothing to the one that has forgotten.
+// exposing is set if the first sum can include honest members of the second: their updates would then cancel in the difference.
+func retriesAnOpenedStep(th Thresholds, dishonest int, seconds func(hindsight) bool) (retries, exposing bool) {
+	q := th.Quorum()
+	honest := th.Parties - 1 - dishonest
+	free := honest - (q - 1 - dishonest) // the others have precommitted the set, and stay locked
+
+	for voters := q - 1; voters <= free+dishonest; voters++ {
+		for witnesses := range voters + 1 {
+			for _, prevoted := range []bool{false, true} {
+				for _, allHeard := range []bool{false, true} {
+					// What the free hospitals have seen is known only if all have been asked.
+					asked := witnesses == voters
+					if seconds(hindsight{voters: voters, witnesses: witnesses, prevoted: prevoted && asked, allHeard: allHeard && asked}) {
+						retries = true
+						exposing = exposing || prevoted || allHeard
+					}
+				}
+			}
+		}
+	}
+	return retries, exposing
+}
+
+func TestNoScheduleWithALostLogExposesAWitness(t *testing.T) {
+	always := func(hindsight) bool { return true }
+	for n := 3; n <= 10; n++ {
+		majority := Thresholds{Parties: n, Dropouts: MostDropouts(n, 0)}
+		for _, th := range []Thresholds{majority, majority.WithSafeQuorum()} {
+			code := func(seen hindsight) bool { return secondsInTheCode(t, th, seen) }
+			bare := hindsight{voters: th.Quorum() - 1, witnesses: th.Quorum() - 1}
+			if got := code(bare); got != (th.overlap() >= 2) {
+				t.Errorf("%+v: it seconds the empty choice: %v", th, got)
+			}
+			if bare.forSet = true; code(bare) {
+				t.Errorf("%+v: it seconds a set", th)
+			}
+
+			if retries, _ := retriesAnOpenedStep(th, 0, code); retries {
+				t.Errorf("%+v: honest hospitals retry an opened step", th)
+			}
+			if retries, exposing := retriesAnOpenedStep(th, 1, code); exposing || retries && n%2 == 1 {
+				t.Errorf("%+v: one dishonest hospital has an opened step retried; it includes a witness: %v", th, exposing)
+			}
+
+			// Without the conditions of maySecond, the model finds what they prevent.
+			if _, exposing := retriesAnOpenedStep(th, th.overlap()-1, always); !exposing {
+				t.Errorf("%+v: the model finds no attack on unconditional seconding", th)
+			}
+		}
+	}
+}
+
+func TestSittingOutSurvivesARestart(t *testing.T) {
+	w := newWorld(t, 4)
+	refused(t, w.step(1, Received{w.message(1, Slot{Phase: Commit}, commitPayload{}.encode())}), 1, false, "sits out")
+
+	var err error
+	w.rounds[1], err = Restore(testConfig(1, w.d), w.rounds[1].scheme, w.saved[1])
+	require.NoError(t, err)
+	require.NoError(t, w.step(1, Ticked{}))
+	if len(w.sent) > 0 {
+		t.Errorf("after the restart it has signed %v, want nothing", w.sent[0].Slot)
+	}
+}
+
+// Four of six are a quorum, but a federation that tolerates one dropout needs five for any round.
+func TestAPausedRoundIsNotGivenUp(t *testing.T) {
+	d := testDescription(6)
+	d.Thresholds.Dropouts = 1
+	d.Deadlines = d.Deadlines.Again(0, d.Thresholds)
+	w := newWorldOf(t, d)
+	w.train()
+
+	w.among(AllOf(4), 2*int(d.Deadlines.Stall), nil)
+	w.among(AllOf(5), 50, nil)
+	w.haveSum(AllOf(5), AllOf(5))
+}
