@@ -159,7 +159,7 @@ func proposeStudy(ctx context.Context, a *app, f *studyFlags, file string) (*stu
 		return nil, err
 	}
 	if len(lacks) > 0 {
-		a.progressf("The people who decide will miss something in %s. You can stop this study, add it, and propose again:\n  %s", file,
+		a.progressf("%s lacks information that approvers will expect. You can stop the study, add it, and propose again:\n  %s", file,
 			strings.Join(lacks, "\n  "))
 	}
 
@@ -175,7 +175,7 @@ func proposeStudy(ctx context.Context, a *app, f *studyFlags, file string) (*stu
 	}
 	a.printf("%s%s", shown.Text, howToApprove(&shown.Listed))
 	if shown.Known && shown.State.Closed() {
-		a.progressf("These files have been answered already. With --again a new study draws new noise and spends the budget again.")
+		a.progressf("A study with these files has already finished. With --again, a new study draws new noise and spends the budget again.")
 	}
 	return &studyReport{Listed: shown.Listed, Text: shown.Text, Proposed: new(!shown.Known)}, nil
 }

@@ -96,7 +96,7 @@ func studyResults(ctx context.Context, a *app, f *studyFlags, name string, exact
 	if r.Training != nil {
 		a.printf("\nThe model and the curves are in results/%s of the home.\n", folder)
 	} else if found.Text == "" {
-		a.printf("%s asks no questions: its results are files, in results/%s of the home.\n", study.Name, folder)
+		a.printf("%s asks no questions: its results are the files in results/%s of the home.\n", study.Name, folder)
 	}
 	return r, nil
 }

@@ -292,7 +292,7 @@ func scan(opened io.Reader, visit func(*tar.Header, io.Reader) error) (about Abo
 			return about, files, damaged(err)
 		}
 		if head.Typeflag != tar.TypeReg || !filepath.IsLocal(filepath.FromSlash(head.Name)) {
-			return about, files, fmt.Errorf("the backup has %q, which no home has", head.Name)
+			return about, files, fmt.Errorf("the backup contains %q, which is not a valid file of a home", head.Name)
 		}
 		if head.Name == aboutFile {
 			if err := json.NewDecoder(archive).Decode(&about); err != nil {

@@ -35,7 +35,7 @@ func Save(file, home string, about About, recipients ...age.Recipient) (saved Sa
 		return saved, err
 	}
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
-		return saved, fmt.Errorf("%s is no regular file, so a backup could not be read back from it", file)
+		return saved, fmt.Errorf("%s is not a regular file, so a backup could not be read back from it", file)
 	}
 	folder, err := os.Stat(filepath.Dir(file))
 	if err != nil {
@@ -63,7 +63,7 @@ func Save(file, home string, about About, recipients ...age.Recipient) (saved Sa
 	}
 	saved.Bytes = size
 	if hash != hex.EncodeToString(digest.Sum(nil)) {
-		return saved, fmt.Errorf("%s returns other bytes than were written: check that disk. Nothing was replaced", filepath.Dir(file))
+		return saved, fmt.Errorf("the backup read back from %s differs from what was written: check that disk. Nothing was replaced", filepath.Dir(file))
 	}
 
 	// The existing file counts as this home's own if its hash is on the home's list. Any other may be somebody's only backup.

@@ -87,7 +87,7 @@ func (j *joiner) listenForCommands(signals ...wake.Signal) (stop func()) {
 		}
 	})
 	if err != nil {
-		j.Logger.Warn("commands cannot wake this node, so it follows them some seconds later", "error", err)
+		j.Logger.Warn("commands cannot wake this node, so they take effect a few seconds late", "error", err)
 		return func() {}
 	}
 	return stop
@@ -179,7 +179,7 @@ func (j *joiner) hear(from ed25519.PublicKey, request []byte) (answer *invitatio
 		return err
 	})
 	if err != nil {
-		j.Logger.Warn("refused what a hospital says about members", "why", err)
+		j.Logger.Warn("refused a hospital's message about the roster", "why", err)
 	}
 	return answer, err
 }

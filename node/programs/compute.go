@@ -39,9 +39,9 @@ type EndedError struct {
 
 func (e *EndedError) Error() string {
 	if e.Finished {
-		return fmt.Sprintf("%s has finished without what is waited for: does it run the same program?", e.Hospital)
+		return fmt.Sprintf("%s finished without sending the expected message: does it run the same program?", e.Hospital)
 	}
-	return fmt.Sprintf("%s has given up: see what its log says", e.Hospital)
+	return fmt.Sprintf("%s has given up: its log has the reason", e.Hospital)
 }
 
 // GarbledError reports that a hospital sent a malformed message, which no correct implementation does.

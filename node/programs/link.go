@@ -266,7 +266,7 @@ func (l *link) resume(s network.Stream, w frame.Welcome) error {
 	l.mesh.mu.Lock()
 	defer l.mesh.mu.Unlock()
 	if l.mesh.peerIncarnations[l.party] != w.Incarnation {
-		return errors.New("another process was met meanwhile")
+		return errors.New("the peer has restarted in the meantime")
 	}
 
 	l.mu.Lock()
@@ -282,7 +282,7 @@ func (l *link) resume(s network.Stream, w frame.Welcome) error {
 // items. The caller holds l.mu.
 func (l *link) dropAcknowledged(next uint64) error {
 	if next < l.first || next > l.first+uint64(l.sent) {
-		l.mesh.refuse(l.party, "an acknowledgement of what was not sent")
+		l.mesh.refuse(l.party, "the peer acknowledged a message that was never sent")
 		return fmt.Errorf("the peer has acknowledged message %d, and only %d to %d are outstanding", next, l.first, l.first+uint64(l.sent))
 	}
 

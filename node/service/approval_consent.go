@@ -54,7 +54,7 @@ func (s *Service) consents(spec *study.Study) []Consent {
 		c.Text = fmt.Sprintf("All hospitals can work out %s, from this study and an earlier "+
 			"one.", rounds.OwnTotals([]string{words.Name(name)}))
 		if !c.Member {
-			c.Text += fmt.Sprintf(" %s has left and decides nothing here: ask for its consent in writing.", words.Name(name))
+			c.Text += fmt.Sprintf(" %s is no longer a member and cannot approve it: ask for its consent in writing.", words.Name(name))
 		}
 		all = append(all, c)
 	}

@@ -60,7 +60,7 @@ func (s *Service) askToConfirm(ctx context.Context, party protocol.Party, head r
 			return err
 		}
 		if answer.Lines != head.Lines || answer.Hash != head.Hash {
-			return errors.New("it confirms another head than it was shown")
+			return errors.New("it confirmed a different head of the record than the one it was sent")
 		}
 
 		answer.Hospital = s.hospital.Name(party)

@@ -75,7 +75,7 @@ func (s *Service) saveDrafts() error {
 // addDraft signs a proposal and stores it, unpublished, until somebody here decides. It may evict the oldest rejected draft.
 func (s *Service) addDraft(p *proposal.Proposal) (*proposal.Study, error) {
 	if len(s.reservedSlots()) == maxOpenDrafts {
-		return nil, fmt.Errorf("%d drafts wait at %s already. Somebody there has to approve or reject one first", maxOpenDrafts,
+		return nil, fmt.Errorf("%d drafts are already waiting at %s. Somebody there has to approve or reject one first", maxOpenDrafts,
 			s.Members().Self)
 	}
 

@@ -57,7 +57,7 @@ func (s *Service) checkHeldOut(ctx context.Context, spec *study.Study) error {
 		if earlier == nil || *spec.TestFraction <= *earlier.Spec.TestFraction {
 			return nil
 		}
-		return fmt.Errorf("test_fraction = %v includes training patients, since %s has held out only %v: write at most that",
+		return fmt.Errorf("test_fraction = %v includes training patients, since %s has held out only %v: use that fraction or a smaller one",
 			*spec.TestFraction, earlier.Name, *earlier.Spec.TestFraction)
 	})
 }

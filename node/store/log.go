@@ -167,7 +167,7 @@ func (l *Log) read(binding protocol.Hash, acknowledged int64, kept *Kept) error 
 	}
 	of, same := strings.CutPrefix(string(header), logMagic)
 	if !same {
-		return &DamagedError{l.name, 0, "it does not begin as a log does"}
+		return &DamagedError{l.name, 0, "its header is not that of a round's log"}
 	}
 	if err := l.readRecords(from, acknowledged, kept); err != nil || of == string(binding[:]) {
 		return err

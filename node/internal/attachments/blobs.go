@@ -72,7 +72,7 @@ func (x *Exchange) MissingBlobs(spec *study.Study) []blob.Ref {
 // CheckBlobs refuses to propose a study whose binary files this hospital could not serve.
 func (x *Exchange) CheckBlobs(spec *study.Study) error {
 	if missing := x.MissingBlobs(spec); len(missing) > 0 {
-		return fmt.Errorf("the node does not have %s of this study: put it beside the study file, and run `hospital-node study propose "+
+		return fmt.Errorf("the node does not have the study's file %s: put it beside the study file, and run `hospital-node study propose "+
 			"FILE` on the node's machine", missing[0].Name)
 	}
 	return nil

@@ -87,7 +87,7 @@ func (x *Exchange) CheckDocuments(all []proposal.Document) error {
 		titles = append(titles, d.Title)
 	}
 	if titles != nil {
-		return fmt.Errorf("%s of this study %s not here yet. Approve it when another hospital is connected that has %s",
+		return fmt.Errorf("%s of this study %s not here yet. Try again once a hospital that has %s is connected",
 			words.And(titles), words.Plural(len(titles), "is", "are"), words.Plural(len(titles), "it", "them"))
 	}
 	return nil
