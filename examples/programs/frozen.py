@@ -1,4 +1,4 @@
-"""Shows that frozen tensors cost no traffic: a head of 10,000 weights changes at random, on a frozen body of any size.
+"""Shows that frozen tensors cost no traffic in a round: a head of 10,000 weights changes at random, on a frozen body of any size.
 
     hospital-node demo --program 'python3 frozen.py' --setting body=10000000 --rounds 2 --json
 """

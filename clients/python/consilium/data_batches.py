@@ -7,7 +7,7 @@ import numpy as np
 import torch
 from torch.utils.data import DataLoader, default_collate
 
-from . import torchrun
+from . import data_generators, torchrun
 from .data_table import Rows
 
 
@@ -43,6 +43,10 @@ class Examples:
         batch = self._source[list(indices), seed]
         self._log_unreadable(batch.failures)
         return self._to_device(batch.data)
+
+    def seed_own_generators(self) -> None:
+        """From now on, the Dataset's own generators are seeded for each example too. Only the checks need that."""
+        self._source.generators = data_generators.find(self._source.data)
 
     def seed_all_alike(self) -> None:
         """From now on, load gives each example the same random numbers, whatever its index."""
@@ -92,6 +96,7 @@ class _Source(torch.utils.data.Dataset):
 
     def __init__(self, data: Any, collate: Any) -> None:
         self.data, self._collate, self.seeds_by_index = data, collate, True
+        self.generators: list[Any] = []
 
     def __getitem__(self, request: tuple[list[int], int]) -> Batch:
         indices, seed = request
@@ -116,6 +121,8 @@ class _Source(torch.utils.data.Dataset):
         random.seed(int.from_bytes(digest[:32], "little"))
         np.random.seed(np.frombuffer(digest[32:64], "<u4"))
         torch.default_generator.manual_seed(int.from_bytes(digest[64:72], "little"))
+        for number, generator in enumerate(self.generators):
+            data_generators.seed(generator, int.from_bytes(digest[72:], "little") ^ number)
 
         data = self.data.dataset if isinstance(self.data, torch.utils.data.Subset) else self.data
         if hasattr(getattr(data, "transform", None), "set_random_state"):  # MONAI's transforms have generators of their own

@@ -5,12 +5,14 @@ from typing import Any, Optional
 
 import torch
 
+from . import data_pooled
 from .data_images import Reader
 
 
 class Table:
     """The inputs and the outcome of each row. Every input that is a file becomes an argument of the model, and all other inputs
-    form one last argument: numbers scaled from their range in the dictionary to [-1, 1], and categories one-hot."""
+    form one last argument: numbers scaled from their range in the dictionary to [-1, 1], and categories one-hot. After standardise,
+    numeric inputs are scaled by their pooled mean and standard deviation instead."""
 
     def __init__(self, study: dict[str, Any], cells: dict[str, list[str]], inputs: Sequence[str], outcome: str) -> None:
         for name in (*inputs, outcome):
@@ -28,9 +30,19 @@ class Table:
             raise SystemExit(f"variable {name!r} is neither a number nor a category, and cannot be learnt from or predicted: "
                              "prepare it yourself, from consilium.patients()")
 
+        self.standardised: dict[str, tuple[float, float]] = {}  # the mean and the standard deviation, by input
         self.rows = len(cells[outcome])
         self.classes: list[str] = self._levels.get(outcome, [])  # none for a number
         self._labels = {level: torch.tensor(i) for i, level in enumerate(["", *self.classes], -1)}  # a new patient has no outcome yet
+
+    def standardise(self) -> None:
+        """Asks for the pooled statistics of the numeric inputs. A constant input is only centred."""
+        numbers = [name for name in self.inputs if name in self._ranges and name != self._outcome]
+        if not numbers:
+            raise SystemExit("standardise=True applies to numeric inputs, and there are none: leave it out")
+        for name, found in data_pooled.pooled(*numbers).items():
+            half = self.scale(name)[1]
+            self.standardised[name] = found.mean, found.sd if found.sd > 1e-9 * half else half
 
     def has_inputs(self, row: int) -> bool:
         return all(self._cells[name][row] for name in self.inputs)
@@ -55,8 +67,8 @@ class Table:
         cell = self._cells[name][row]
         if name in self._levels:
             return [float(cell == level) for level in self._levels[name]]
-        middle, half = self.scale(name)
-        return [(float(cell) - middle) / half]
+        centre, unit = self.standardised.get(name) or self.scale(name)
+        return [(float(cell) - centre) / unit]
 
     def arguments(self, row: int, reader: Reader) -> list[torch.Tensor]:
         numbers = [x for name in self.inputs if name not in self._files for x in self._encode(name, row)]

@@ -72,7 +72,7 @@ def trial_batch(learner: Learner) -> list[int]:
     return sample_readable(learner.learn, min(max(learner.micro_batch or MAX_EXAMPLES, 2), MAX_EXAMPLES))
 
 
-def find_faults(learner: Learner) -> list[str]:
+def find_faults(learner: Learner, freezes_statistics: bool = False) -> list[str]:
     """Sentences for the program's author. It runs the model in training mode, which may change the model's buffers."""
     if not len(learner.learn):
         return []
@@ -82,11 +82,11 @@ def find_faults(learner: Learner) -> list[str]:
     # Without running statistics, a BatchNorm takes those of the batch even in evaluation mode.
     batch_norms = [layer for layer in model.modules()
                    if isinstance(layer, fit_groupnorm.BatchNorm) and (layer.training or layer.running_mean is None)]
-    has_batch_norm = bool(batch_norms)
-    if has_batch_norm:
+    if any(layer.running_mean is None or not freezes_statistics for layer in batch_norms):
         is_pretrained = any(map(fit_groupnorm.has_trained_statistics, batch_norms))
         faults.append(f"The model has BatchNorm, which sees only one hospital's part of a batch, {DIFFERS}. " +
-                      (KEEP_STATISTICS if is_pretrained else 'consilium.fit(…, norm="group") replaces it.'))
+                      (KEEP_STATISTICS if is_pretrained else 'consilium.fit(…, norm="group") replaces it by GroupNorm.') +
+                      ' With norm="freeze", all hospitals use the same running statistics after the first quarter of the rounds.')
     first = learner.loss(learner.learn.load(indices[:learner.micro_batch], 0))
     if not first.denominator:  # as in a batch without events, whose gradient is rightly zero
         return [*faults, UNVERIFIED % "its count is zero in the batch that was tried"]
@@ -96,13 +96,39 @@ def find_faults(learner: Learner) -> list[str]:
         return [*faults, "The gradient is zero, so the model will learn nothing. Look for a detach, an argmax or a rounding in the loss, "
                 "and for frozen layers."]
 
+    if learner.micro_batch == 1:  # the loss then sees one example at a time, however the patients are divided
+        return faults
+
     autocast, learner.autocast = learner.autocast, None  # its rounding would hide the comparison
     try:
-        # The modes are values of model.training. BatchNorm has been reported above, and in training mode would fail the comparison too.
-        fault = _compare_with_parts(learner, indices, [False] if has_batch_norm else [True, False])
+        fault = _compare_with_parts(learner, indices)
     finally:
         learner.autocast = autocast
     return [*faults, fault] if fault else faults
+
+
+def _steady_mode(learner: Learner) -> None:
+    """Training mode without dropout and without the statistics of a batch. Unlike evaluation mode, it keeps the outputs that a step may
+    need, such as those of deep supervision."""
+    for module in learner.train_mode().modules():
+        if isinstance(module, (fit_groupnorm.BatchNorm, torch.nn.modules.dropout._DropoutNd, torch.nn.MultiheadAttention)):
+            module.training = False
+
+
+def _repeatable_mode(learner: Learner) -> None:
+    """Evaluation mode, unless the step works only in _steady_mode."""
+    def works() -> bool:
+        try:
+            learner.loss(learner.learn.load(sample_readable(learner.learn, min(learner.micro_batch or 2, 2)), 0))
+        except (Exception, SystemExit):
+            return False
+        return True
+
+    learner.model.eval()
+    if not works():
+        _steady_mode(learner)
+        if not works():
+            learner.model.eval()
 
 
 def answer_fingerprints(learner: Learner, task: training.Task) -> None:
@@ -118,7 +144,8 @@ def answer_fingerprints(learner: Learner, task: training.Task) -> None:
 def _fingerprints(learner: Learner, examples: Examples, most: int) -> list[list[float]]:
     """Four numbers of each example's gradient, by which the node sees whether it depends on the table's other rows: the norm, and three
     sums. All examples get the same random numbers, since their indices differ from table to table."""
-    learner.model.eval()
+    _repeatable_mode(learner)
+    examples.seed_own_generators()
     examples.seed_all_alike()
     learner.autocast = None
     learner.progress.step = learner.progress.steps_per_epoch  # a term that is phased in has no weight in the first epoch
@@ -166,25 +193,26 @@ def _normalises_inputs(learner: Learner, layers: Collection[torch.nn.Module]) ->
     indices = sample_readable(learner.learn, min(learner.micro_batch or 2, 2))
     with contextlib.ExitStack() as stack:
         stack.enter_context(model_tensors.unchanged(learner.model))
-        for module in learner.model.eval().modules():
+        _repeatable_mode(learner)
+        for module in learner.model.modules():
             if not isinstance(module, torch.jit.ScriptModule):  # which takes no hooks
                 stack.callback(module.register_forward_pre_hook(observe).remove)
         learner.loss(learner.learn.load(indices, 0), len(indices))
     return found
 
 
-def _compare_with_parts(learner: Learner, indices: list[int], modes: list[bool]) -> Optional[str]:
+def _compare_with_parts(learner: Learner, indices: list[int]) -> Optional[str]:
     """Compares the gradient of a batch with the weighted mean of the gradients of two unequal parts, in the first of the model's modes
     that draws no random numbers."""
     if len(indices) < 2:
-        return UNVERIFIED % "there is only one"
+        return UNVERIFIED % "there is only one example"
 
     # The first part is a third of the batch, but has at least two examples if there are four or more.
     cut = max(len(indices) // 3, min(len(indices) // 2, 2))
     # Weights of 16 bits round so coarsely that the comparison needs a wider tolerance.
     is_coarse = any(parameter.element_size() < 4 for parameter in learner.model.parameters())
-    for mode in modes:
-        learner.train_mode() if mode else learner.model.eval()
+    for is_training in True, False:
+        _steady_mode(learner) if is_training else learner.model.eval()
         try:
             whole, again = _gradient(learner, [indices], 0), _gradient(learner, [indices], 1)
             tolerance = (0.05 if is_coarse else 0.002) * whole.norm()
@@ -192,7 +220,9 @@ def _compare_with_parts(learner: Learner, indices: list[int], modes: list[bool])
             if (whole - again).norm() > tolerance:
                 continue
             parts = _gradient(learner, [indices[:cut], indices[cut:]], 0)
-        except Exception as error:  # such as a batch of two where micro_batch=1 avoids unequal shapes
+        except Exception as error:
+            if not is_training:  # the step needs training mode, which has proved random
+                break
             return UNVERIFIED % f"a batch of up to {len(indices)} raised {type(error).__name__}"
 
         if not whole.isfinite().all():
@@ -200,7 +230,7 @@ def _compare_with_parts(learner: Learner, indices: list[int], modes: list[bool])
         if (whole - parts).norm() <= tolerance:
             return None
         return (f"The loss of a batch is not the weighted mean of the losses of its parts, {DIFFERS}, and will depend on micro_batch. "
-                "That is so for a Dice over the whole batch, a contrastive or Cox loss, a sum, and weights normalised in the batch. "
+                "This happens with a Dice over the whole batch, a contrastive or Cox loss, a sum, and weights normalised in the batch. "
                 "For a mean over a mask, as with padding, let step return (mean, count).")
     return UNVERIFIED % "it draws random numbers"
 

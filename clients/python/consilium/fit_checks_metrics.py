@@ -41,7 +41,8 @@ def find_faults(learner: Learner) -> list[str]:
                     errors.append(type(error).__name__)
     learner.autocast = autocast
 
-    if batches and len(errors) == MODELS * len(batches):
+    # With micro_batch=1, measure need not accept two examples, such as bags of unequal size.
+    if batches and len(errors) == MODELS * len(batches) and learner.micro_batch != 1:
         return [UNVERIFIED % errors[0]]
     return [NO_MEAN % name for name in list(dict.fromkeys(names))[:MAX_NAMED]]
 
@@ -73,6 +74,8 @@ def _no_means(learner: Learner, examples: Examples, batch: list[int]) -> list[st
     # A metric that differs between two seeds draws random numbers, and cannot be compared.
     comparable = [name for name, value in whole.items()
                   if isinstance(value, Mean) and value.denominator and math.isfinite(value.mean) and again[name].mean == value.mean]
+    if learner.micro_batch == 1:  # measure may read only the first example, since it never gets another
+        comparable = [name for name in comparable if name not in parts[0] or not is_close(parts[0][name].mean, whole[name])]
     return [name for name in comparable if not is_close(_combine([part[name] for part in parts if name in part]), whole[name])]
 
 

@@ -24,12 +24,12 @@ def _apply_children(layer: nn.Module, x: torch.Tensor) -> torch.Tensor:
 def replace(model: nn.Module, norm: Optional[str], keep_layers: bool = True) -> dict[nn.Module, nn.Module]:
     """With norm="group", replaces each BatchNorm in a module by a GroupNorm with the same scale and shift, and returns {new layer: old
     layer}. Without keep_layers, the layers inside a subclass of BatchNorm are dropped, as in the models that release 0.3.0 trained."""
-    if norm not in (None, "group"):
-        raise ValueError(f'norm={norm!r} is not supported: "group" replaces BatchNorm, and None keeps it')
+    if norm not in (None, "group", "freeze"):
+        raise ValueError(f'norm={norm!r} is not supported: expected "group", "freeze" or None')
 
     replaced = {}
     # Unlike named_children, _modules lists a layer under each of its names if it is used twice.
-    for name, layer in list(model._modules.items()) if norm else ():
+    for name, layer in list(model._modules.items()) if norm == "group" else ():
         if isinstance(layer, BatchNorm):
             setattr(model, name, _group_norm(layer, keep_layers))
             replaced[getattr(model, name)] = layer

@@ -1,12 +1,12 @@
 """A hospital's part of consilium.fit: the gradient and the metrics of a model, accumulated over micro-batches and ranks."""
 import contextlib, math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any, NamedTuple, Optional
 
 import numpy as np
 import torch
 
-from . import fit_device, model_tensors, torchrun
+from . import fit_device, fit_groupnorm, model_tensors, torchrun
 from .data_batches import Examples
 from .fit_lightning import Progress
 
@@ -52,6 +52,23 @@ def last_operation(value: Any, skipping: Sequence[str] = ()) -> Any:
     return node
 
 
+@contextlib.contextmanager
+def _releasing_activations() -> Iterator[None]:
+    """Frees the tensors that autograd saves within the block, as a backward pass would. A program that keeps its losses, as for the
+    mean of an epoch, would otherwise keep the activations of every batch that is evaluated."""
+    saved: list[torch.Tensor] = []
+
+    def save(tensor: torch.Tensor) -> int:
+        saved.append(tensor.detach())
+        return len(saved) - 1
+
+    try:
+        with torch.autograd.graph.saved_tensors_hooks(save, saved.__getitem__):
+            yield
+    finally:
+        saved.clear()
+
+
 class BatchTotals(NamedTuple):
     """What is behind the gradient of a hospital's batch."""
     examples: int
@@ -76,6 +93,8 @@ class Learner:
         self.step, self._measure = step, measure
         self.progress = progress or Progress()
         self._device_type = next(model.parameters()).device.type
+        self.rates: dict[str, float] = {}  # factors of the learning rate, by tensor
+        self.has_frozen_statistics = False  # every BatchNorm stays in evaluation mode
         self._own_optimiser: Any = None
         self._weights, self._own = self._parameters("weight", "own"), self._parameters("own")
 
@@ -99,6 +118,9 @@ class Learner:
         self.model.train()
         for module in self._always_evaluating:
             module.training = False
+        for module in self.model.modules() if self.has_frozen_statistics else ():
+            if isinstance(module, fit_groupnorm.BatchNorm):
+                module.training = False
         return self.model
 
     def precision(self) -> contextlib.AbstractContextManager[Any]:
@@ -113,15 +135,25 @@ class Learner:
             raise SystemExit(f"the loss {found}: it has to be a tensor with one value, the mean over the batch, or a pair (mean, count)")
         return loss
 
+    def _test_loss(self, batch: Any, examples: int) -> Mean:
+        """The loss needs a graph even here: Mean.of reads its denominator from it, and a step may differentiate."""
+        try:
+            with _releasing_activations():
+                return self.loss(batch, examples)
+        except RuntimeError as error:
+            if "saved tensor hooks" not in str(error):  # which the transforms of torch.func refuse
+                raise
+        return self.loss(batch, examples)
+
     def measure(self, batch: Any, examples: int = 1) -> dict[str, Any]:
         """The metrics of a batch, each a Mean with a float, and perhaps the arrays scores and labels."""
         if self._measure is None:
-            found = {"loss": self.loss(batch, examples)}
+            found = {"loss": self._test_loss(batch, examples)}
         else:
             with torch.no_grad(), self.precision():
                 found = self._measure(self.model, batch)
         if not hasattr(found, "items") or ("scores" in found) != ("labels" in found):
-            raise SystemExit('measure returns {name: mean over the batch}, in which "scores" and "labels" come together or not at all')
+            raise SystemExit('measure must return {name: mean over the batch}, with both "scores" and "labels" or with neither')
 
         values: dict[str, Any] = {}
         for name, value in found.items():
@@ -193,18 +225,26 @@ class Learner:
     def step_own(self, rate: float) -> None:
         """The hospital's own parameters take no joint step, so Adam's moments for them are kept here from round to round."""
         if self._own:
-            self._own_optimiser = self._own_optimiser or torch.optim.Adam(self._own, rate)
-            self._own_optimiser.param_groups[0]["lr"] = rate
+            self._own_optimiser = self._own_optimiser or self._adam(self._own, rate)
+            for group in self._own_optimiser.param_groups:
+                group["lr"] = rate * group["factor"]
             self._own_optimiser.step()
 
     def take_local_steps(self, steps: int, share: int, rate: float, seed: int) -> bool:
         """Returns whether a loss was NaN."""
-        optimiser, has_nan_loss = torch.optim.Adam(self._weights, rate), False
+        optimiser, has_nan_loss = self._adam(self._weights, rate), False
         for step in range(steps):
             has_nan_loss |= self.backward(share, seed + step).has_nan_loss
             optimiser.step()
             self.progress.step += 1
         return has_nan_loss
+
+    def _adam(self, parameters: list[Any], rate: float) -> torch.optim.Optimizer:
+        factors = {id(value): self.rates.get(name, 1.0) for name, value in model_tensors.tensors(self.model).items()}
+        groups: dict[float, list[Any]] = {}
+        for value in parameters:
+            groups.setdefault(factors[id(value)], []).append(value)
+        return torch.optim.Adam([{"params": group, "lr": rate * factor, "factor": factor} for factor, group in groups.items()], rate)
 
     def _tensors(self, *kinds: str) -> list[Any]:
         """The tensors of some kinds. Tied ones occur once."""

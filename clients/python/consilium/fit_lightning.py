@@ -1,8 +1,12 @@
 """What a LightningModule expects of Lightning's Trainer, which consilium.fit replaces."""
-import inspect
+import inspect, textwrap
 from typing import Any
 
 import torch
+
+from . import model_tensors
+
+NOTE = "For the author: "  # the node shows a finding that begins so, and does not pack it
 
 # Hooks in which programs change weights, gradients or the loss. Those that mostly log, such as on_train_epoch_end, are not listed.
 HOOKS = ("on_train_epoch_start", "on_train_batch_start", "on_after_backward", "on_before_optimizer_step", "optimizer_step",
@@ -41,7 +45,76 @@ class Progress:
 
 def unused_hooks(model: torch.nn.Module) -> list[str]:
     """The hooks that the program defines itself, and that are never called."""
-    def is_own(hook: Any) -> bool:
-        return inspect.isfunction(hook) and hook.__module__.partition(".")[0] not in ("lightning", "pytorch_lightning")
+    return [name for name in HOOKS if _defines(model, name)]
 
-    return [name for name in HOOKS if is_own(getattr(type(model), name, None))]
+
+def _defines(model: torch.nn.Module, name: str) -> bool:
+    method = getattr(type(model), name, None)
+    return inspect.isfunction(method) and method.__module__.partition(".")[0] not in ("lightning", "pytorch_lightning")
+
+
+def describe_ignored(model: torch.nn.Module, has_measure: bool) -> list[str]:
+    """Notes on the module's optimiser and evaluation, with what takes their place."""
+    notes = []
+    if _defines(model, "configure_optimizers"):
+        try:
+            with model_tensors.unchanged(model):
+                advice = _equivalent_flags(model)
+        except Exception:  # it may need a Trainer, or return an optimiser of an unknown form
+            advice = "Set it with --optimiser, --rate, --decay, --warmup and --schedule, and with rates= of consilium.fit."
+        notes.append(f"{NOTE}configure_optimizers is ignored, because the nodes take the step. {advice} In a study, these flags are keys "
+                     "below [program].")
+
+    if not has_measure:
+        notes += [f"{NOTE}{name} is ignored, and so is self.log. To report metrics, pass consilium.fit a function measure(model, batch) "
+                  "that returns {name: mean over the batch}." for name in ("validation_step", "test_step") if _defines(model, name)][:1]
+    return notes
+
+
+def _equivalent_flags(model: Any) -> str:
+    """Translates the module's optimiser into the flags of demo, and its parameter groups into the argument rates."""
+    needs_gradient = [(value, value.requires_grad) for value in model.parameters()]
+    try:
+        optimiser = model.configure_optimizers()
+    finally:  # it may freeze layers, which it will not do in the training
+        for value, needed in needs_gradient:
+            value.requires_grad_(needed)
+    while not isinstance(optimiser, torch.optim.Optimizer):
+        optimiser = optimiser["optimizer"] if isinstance(optimiser, dict) else optimiser[0]
+
+    groups = optimiser.param_groups
+    rate_of = {id(value): float(group.get("initial_lr", group["lr"])) for group in groups for value in group["params"]}
+    rate = max(rate_of.values())
+    flags = f"--rate {rate:g}"
+    if isinstance(optimiser, torch.optim.SGD):
+        flags += " --optimiser " + ("momentum" if groups[0]["momentum"] else "sgd")
+    if isinstance(optimiser, torch.optim.AdamW) and (decay := max(group["weight_decay"] for group in groups)):
+        flags += f" --decay {decay:g}"
+
+    advice = f"The closest flags are {flags}" + (", with --warmup and --schedule for its scheduler." if "initial_lr" in groups[0] else ".")
+    patterns = _patterns({name: rate_of.get(id(value), 0) / rate for name, value in model.named_parameters() if value.requires_grad})
+    if slower := [f'"{pattern}": {factor:g}' for pattern, factor in patterns.items() if 0 < factor < 1]:
+        advice += f" For its parameter groups, pass consilium.fit rates={{{_abridged(slower)}}}."
+    if omitted := [pattern for pattern, factor in patterns.items() if factor == 0]:
+        advice += f" It omits {_abridged(omitted)}, which will train unless frozen."
+    return advice
+
+
+def _patterns(factors: dict[str, float], depth: int = 1) -> dict[str, float]:
+    """The shortest prefixes under which all names have one factor."""
+    groups: dict[str, dict[str, float]] = {}
+    for name, factor in factors.items():
+        groups.setdefault(".".join(name.split(".")[:depth]), {})[name] = factor
+
+    patterns: dict[str, float] = {}
+    for prefix, members in groups.items():
+        if len(set(members.values())) > 1:
+            patterns.update(_patterns(members, depth + 1))
+        else:
+            patterns[prefix if prefix in members else prefix + ".*"] = next(iter(members.values()))
+    return patterns
+
+
+def _abridged(items: list[str]) -> str:
+    """Keeps a note within the node's limit on its length."""
+    return textwrap.shorten(", ".join(items), 100, placeholder=" …")

@@ -3,7 +3,7 @@
 In each round every hospital computes the gradient on its share of one batch. The secure sum of these, weighted by the hospitals'
 examples, is an unbiased gradient of the pooled loss, however differently the patients are distributed. The nodes take a step of Adam.
 """
-import functools, os
+import functools, math, os
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, Literal, Optional, Union
 
@@ -11,7 +11,7 @@ import numpy as np
 import torch
 
 from . import data_images, data_patients, deprecated, fit_checks, fit_checks_metrics, fit_checks_weights, fit_device, fit_dpsgd
-from . import fit_dpsgd_trial, fit_groupnorm, model_loss, model_tensors, training
+from . import fit_dpsgd_trial, fit_groupnorm, fit_lightning, model_loss, model_tensors, training
 from .data_batches import Examples
 from .data_table import Rows, Table
 from .fit_learner import NAN_LOSS, Evaluation, Learner
@@ -29,10 +29,11 @@ Transform = Callable[[Any], Any]  # of a PIL image, or of a tensor with channels
 
 def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Callable[[Any, Any], torch.Tensor]] = None, *,
         inputs: Union[str, Sequence[str], None] = None, outcome: Optional[str] = None, transform: Optional[Transform] = None,
-        test_transform: Optional[Transform] = None, test: Optional[Data] = None, norm: Optional[Literal["group"]] = None,
+        test_transform: Optional[Transform] = None, test: Optional[Data] = None, norm: Optional[Literal["group", "freeze"]] = None,
         own: Sequence[str] = (), step: Optional[Callable[[Any, Any], Any]] = None,
         measure: Optional[Callable[[Any, Any], Mapping[str, Any]]] = None, collate: Optional[Callable[[list[Any]], Any]] = None,
-        micro_batch: Optional[int] = None, workers: int = 0, autocast: Optional[torch.dtype] = None) -> None:
+        micro_batch: Optional[int] = None, workers: int = 0, autocast: Optional[torch.dtype] = None,
+        standardise: bool = False, rates: Optional[Mapping[str, float]] = None) -> None:
     """Trains a model on a Dataset, or on variables of the table.
 
     In the general form, data and test are Datasets, usually of the rows from consilium.patients(), and collate makes a batch of their
@@ -44,9 +45,15 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
     test_transform too. Or else the items of data and test are the model's arguments followed by the target. loss(output, target)
     returns the mean over a batch; the default is cross-entropy for classes, and squared error for a number.
 
+    Numeric inputs are scaled from their range in the dictionary to [-1, 1]. With standardise=True they are scaled by their mean and
+    standard deviation over all hospitals instead, which learns much faster, and the default rate is raised to suit the default 200 rounds.
+
     At most micro_batch examples are in memory at once, and a hospital may lower that by the variable CONSILIUM_MICRO_BATCH. workers
-    processes load them. autocast=torch.bfloat16 trains in mixed precision. norm="group" replaces BatchNorm. own has patterns, such as
-    "head.*", of tensors that each hospital trains for itself.
+    processes load them. autocast=torch.bfloat16 trains in mixed precision. norm="group" replaces BatchNorm by GroupNorm, and
+    norm="freeze" fixes its running statistics after a quarter of the rounds.
+
+    own has patterns, such as "head.*", of tensors that each hospital trains for itself. rates maps such patterns to factors of the
+    learning rate, as in {"body.*": 0.01}; where several match, the last one counts.
 
     If the model is in training mode, modules in evaluation mode stay so.
     Parameters of loss or step train too, unless frozen or in evaluation mode."""
@@ -54,11 +61,15 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
         raise TypeError("consilium.fit takes inputs and outcome, which name variables of the table, or a Dataset")
     if step and loss:
         raise TypeError("consilium.fit takes step(model, batch) or loss(output, target), and not both")
+    if standardise and inputs is None:
+        raise TypeError("standardise=True needs inputs and outcome: in a Dataset, standardise by the figures of consilium.pooled")
     study = training.start()
     # study is the node's first frame. Its "kinds" says that the node tells weights from other tensors, and "inspect" that the program is
     # only being packed: it is checked and described, and does not train.
     if not study.get("kinds"):
         raise SystemExit(OLD_NODE)
+    if (standardise or rates) and not study.get("takes_options"):
+        raise SystemExit("standardise and rates need hospital-node 0.7.0 or later: upgrade the node")
 
     is_old_model = study.get("trained_by") == "0.3.0"  # it predicts with the layers and the inputs that it was trained with
     replaced = fit_groupnorm.replace(model, norm, keep_layers=not is_old_model)
@@ -70,6 +81,7 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
 
     # A program that an earlier release packed keeps its loss and its epoch as they are, which is what the hospitals approved.
     model_tensors.adopt(model, _loss_parameters(model, of_loss, study))
+    model_tensors.leave_out(model, study.get("pooled_buffers", ()))
     progress = Progress()
     if study.get("inspect") or study.get("epochs"):
         progress.drive(model)
@@ -81,6 +93,8 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
     table, faults = None, []
     if inputs is not None and outcome is not None:
         table = Table(study, training.cells(), [inputs] if isinstance(inputs, str) else list(inputs), outcome)
+        if standardise:
+            table.standardise()
         # The cache is divided between the two readers, for training and test, and among the worker processes.
         reader = functools.partial(deprecated.Reader if is_old_model else data_images.Reader, model,
                                    cache_bytes=data_images.CACHE_BYTES // 2 // max(workers, 1))
@@ -103,22 +117,27 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
     if not step and not own_loss:
         step, measure = supervised.step, measure or supervised.measure
 
-    learner = Learner(model, model_tensors.kinds(model, own), learn, tested, step or functools.partial(_own_loss, progress), measure,
+    learner = Learner(model, _kinds(model, own, study), learn, tested, step or functools.partial(_own_loss, progress), measure,
                       _choose_micro_batch(micro_batch), fit_device.choose_autocast(autocast, device), progress)
+    learner.rates = model_tensors.rate_factors(model, rates or {})
     clipper = fit_dpsgd.Clipper(learner)
     if study.get("inspect"):
+        learn.seed_own_generators()
+        tested.seed_own_generators()
         with model_tensors.unchanged(model), fit_checks.noting_reduced_depth(faults):  # before any other forward pass
             fit_dpsgd_trial.try_patients(learner, clipper, modules)
         faults += fit_checks.find_norm_faults(learner, replaced)
+        faults += fit_lightning.describe_ignored(model, has_own_metrics)
     with fit_device.autocast(device.type, None):  # the learner enters it for forward passes only
-        for task in _rounds(learner, clipper, outcome or "", faults, has_own_metrics, device=fit_device.describe(device),
+        for task in _rounds(learner, clipper, outcome or "", faults, has_own_metrics, norm == "freeze", device=fit_device.describe(device),
                             own_loss=own_loss, inputs=table.inputs if table else [], custom=is_custom, prepares_rows=prepares_rows,
-                            epochs=progress.is_followed):
+                            epochs=progress.is_followed, standardised=list(table.standardised) if table else []):
             joint = task.received(copy=False)
             model_tensors.assign(model, joint)
             if task.fit:
                 progress.step = (task.number - 1) * task.fit["local_steps"]
                 progress.steps_per_epoch = task.fit.get("steps_per_epoch", 1)
+                learner.has_frozen_statistics = norm == "freeze" and task.number > math.ceil(study["rounds"] / 4)
 
             if task.fingerprints:
                 fit_checks.answer_fingerprints(learner, task)
@@ -133,8 +152,16 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
                 task.fail("a model that learnt from a Dataset does not predict for a table: use consilium.load")
 
 
+def _kinds(model: torch.nn.Module, own: Sequence[str], study: dict[str, Any]) -> dict[str, str]:
+    """With --frozen local, the constant buffers of a pretrained body stay at the hospitals together with its weights."""
+    kinds = model_tensors.kinds(model, own)
+    if study.get("local_frozen"):
+        kinds.update((name, "fixed") for name in model_tensors.constant_buffers(model) if kinds[name] == "statistic")
+    return kinds
+
+
 def _rounds(learner: Learner, clipper: fit_dpsgd.Clipper, outcome: str, faults: list[str], has_own_metrics: bool,
-            **fields: Any) -> Iterator[training.Task]:
+            freezes_statistics: bool, **fields: Any) -> Iterator[training.Task]:
     """Describes the model to the node, and returns the iterator of tasks."""
     study = training.start()
     if study.get("inspect"):
@@ -142,14 +169,14 @@ def _rounds(learner: Learner, clipper: fit_dpsgd.Clipper, outcome: str, faults: 
             metrics, scores, classes = fit_checks.choose_metrics(learner)
             if has_own_metrics:
                 faults.extend(fit_checks_metrics.find_faults(learner))
-            faults.extend(fit_checks.find_faults(learner))
+            faults.extend(fit_checks.find_faults(learner, freezes_statistics))
             if len(learner.learn):
                 faults.extend(fit_checks_weights.find_faults(learner, fit_checks.trial_batch(learner)[:learner.micro_batch]))
         fields.update(faults=faults, matrices=model_tensors.matrices(learner.model, learner.kinds))
     else:
         metrics, scores, classes = study.get("metrics", []), study.get("scores", False), study.get("confusion", 0)
 
-    fields.update(clipper.description)
+    fields.update(clipper.description, rates=learner.rates, loss_buffers=model_tensors.loss_buffers(learner.model))
     return training.rounds(model_tensors.tensors(learner.model).items(), metrics, learner.kinds, scores, "fit", classes, outcome, **fields)
 
 
@@ -251,5 +278,5 @@ def _choose_micro_batch(of_program: Optional[int]) -> Optional[int]:
     bounds = [str(bound) for bound in (of_program, os.environ.get("CONSILIUM_MICRO_BATCH")) if bound is not None]
     for bound in bounds:
         if not bound.isdecimal() or int(bound) < 1:
-            raise SystemExit(f"micro_batch and CONSILIUM_MICRO_BATCH are numbers of examples, from 1, and one is {bound!r}")
+            raise SystemExit(f"micro_batch and CONSILIUM_MICRO_BATCH are numbers of examples and must be at least 1, got {bound!r}")
     return min(map(int, bounds), default=None)

@@ -4,7 +4,7 @@ from typing import TYPE_CHECKING, Any, Optional, Union
 
 import numpy as np
 
-from . import model_tensors
+from . import model_frozen, model_tensors
 
 if TYPE_CHECKING:
     import torch
@@ -15,7 +15,9 @@ def load(model: Optional["torch.nn.Module"], results: Union[str, os.PathLike], n
     """Puts a study's result into a PyTorch module, and returns that in evaluation mode. results is the study's folder of
     results, or a safetensors file in it; the hospital's own tensors are taken from the same folder. norm is as it was for fit.
     hospital says whose own tensors to take from the results of a demo. loss, as for fit, gets its trained
-    parameters. With None for the module, it returns {name: array}."""
+    parameters. With None for the module, it returns {name: array}.
+
+    After --frozen local the file lacks the frozen tensors. The module has to have them already, which is checked by their hashes."""
     file = _model_in(results)
     own = file.parent / hospital / (f"{file.stem}-own.safetensors" if file.stem in ("last", "other") else "own.safetensors")
     arrays = {**read(file), **(read(own) if hospital or own.exists() else {})}
@@ -31,17 +33,29 @@ def load(model: Optional["torch.nn.Module"], results: Union[str, os.PathLike], n
     of_loss = model_loss.parameters(model, model_loss.modules_of(loss))
     model_tensors.adopt(model, {name: value for name, value in of_loss.items() if name in arrays})
 
+    metadata = _metadata(file) or {}
+    frozen, buffers = (json.loads(metadata.get(key, "{}")) for key in ("lacks_frozen", "lacks_buffers"))
+    _check_frozen(model, frozen, file)
+
     kinds = model_tensors.kinds(model)
-    missing = [name for name, kind in kinds.items() if name not in arrays and kind != "fixed"]
+    missing = [name for name, kind in kinds.items() if name not in arrays and kind != "fixed" and name not in frozen and name not in buffers]
     unknown = [name for name in arrays if name not in kinds]
     if missing:
         hint = 'pass norm="group" as to fit' if "running_" in missing[0] else f"{own.name} is missing; after a demo, pass hospital="
-        raise ValueError(f"{file} has no tensor {missing[0]}: it is of another model, or {hint}")
+        raise ValueError(f"{file} has no tensor {missing[0]}: either it belongs to another model, or {hint}")
     if unknown:
         raise ValueError(f"{file} has a tensor {unknown[0]}, which the model lacks: build the model as the training program did")
 
     model_tensors.assign(model, arrays)
     return model.eval()
+
+
+def _check_frozen(model: "torch.nn.Module", hashes: dict[str, str], file: pathlib.Path) -> None:
+    found = model_frozen.hashes((name, value) for name, value in model_tensors.tensors(model).items() if name in hashes)
+    for name, expected in hashes.items():
+        if found.get(name) != expected:
+            raise ValueError(f"{file} lacks the frozen tensors, and the module's {name} is not the one that it was trained with: load "
+                             "the same pretrained weights first, in the same precision")
 
 
 def _model_in(results: Union[str, os.PathLike]) -> pathlib.Path:

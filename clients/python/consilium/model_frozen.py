@@ -1,5 +1,5 @@
-"""The tensors of a model that never change. The node gets their values or, if they are too many for it, only their hash."""
-import hashlib, json
+"""The tensors of a model that never change. The node gets their values or, if they stay at the hospitals, only their hashes."""
+import hashlib, json, math
 from collections.abc import Iterable
 from typing import Any
 
@@ -7,33 +7,57 @@ import numpy as np
 
 from .model_tensors import array, stored_type
 
-SAMPLE = 1024  # values of a hashed tensor that are compared in each round
+SAMPLE = 1024  # values of a tensor that are compared in each round
 
 
 class Frozen:
-    """Remembers a tensor, to notice if the program changes it. Of a hashed one it copies only a sample."""
+    """Remembers a tensor, to notice if the program changes it.
+
+    A body can be far larger than what trains, so most rounds compare only a sample. A tensor that is not hashed is also compared
+    in full, at the 1st, 4th, 16th, … comparison, which finds a change to a few values."""
 
     def __init__(self, value: Any, hashed: bool) -> None:
         self.hashed = hashed
-        # A hashed tensor is too large to copy, so value is the program's own, and only _compared remembers how it was.
+        # A hashed tensor is too large to copy, so value is the program's own, and only _sampled remembers how it was.
         self.value = value if hashed else array(value).copy()
-        self._compared = self._sample(value).copy() if hashed else self.value
+        self._sampled = self._sample(value).copy()
+        self._comparisons, self._next_full = 0, 1
 
     def equals(self, value: Any) -> bool:
-        values = self._sample(value) if self.hashed else array(value)
-        return np.array_equal(values, self._compared, equal_nan=values.dtype.kind == "f")
+        self._comparisons += 1
+        if not self.hashed and self._comparisons == self._next_full:
+            self._next_full *= 4
+            return _equal(array(value), self.value)
+        return _equal(self._sample(value), self._sampled)
 
     def replace(self, values: np.ndarray) -> bool:
         """Takes the study's values, and reports whether they differ at the precision of a frame."""
         differs = not np.array_equal(values.astype("f4"), self.value.astype("f4"), equal_nan=True)
         if differs:
-            self.value = self._compared = values.astype(self.value.dtype)
+            self.value = values.astype(self.value.dtype)
+            self._sampled = self._sample(self.value).copy()
         return differs
 
     @staticmethod
     def _sample(value: Any) -> np.ndarray:
-        flat = (value if hasattr(value, "reshape") else np.asarray(value)).reshape(-1)
-        return array(flat[::max(len(flat) // SAMPLE, 1) | 1])  # an odd stride does not stay in one column of a usual layer
+        values = value if hasattr(value, "reshape") else np.asarray(value)
+        size = math.prod(values.shape)
+        stride = max(size // SAMPLE, 1) | 1  # an odd stride does not stay in one column of a usual layer
+
+        is_contiguous = values.is_contiguous() if hasattr(values, "is_contiguous") else getattr(values, "flags", {"C": True})["C"]
+        if is_contiguous:
+            return array(values.reshape(-1)[::stride])
+        return array(values[np.unravel_index(np.arange(0, size, stride), values.shape)])  # reshape would copy all of it
+
+
+def _equal(a: np.ndarray, b: np.ndarray) -> bool:
+    """Treats NaN as equal to itself. That is several times slower, and so comes second."""
+    return np.array_equal(a, b) or a.dtype.kind == "f" and np.array_equal(a, b, equal_nan=True)
+
+
+def hashes(named: Iterable[tuple[str, Any]]) -> dict[str, str]:
+    """A hash of 128 bits for each tensor."""
+    return {name: digest([(name, value)])[:32] for name, value in named}
 
 
 def digest(named: Iterable[tuple[str, Any]]) -> str:

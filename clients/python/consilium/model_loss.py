@@ -18,10 +18,11 @@ def modules_of(function: Any, depth: int = 4) -> list[torch.nn.Module]:
         holder = torch.nn.Module()
         holder.register_parameter("value", function)
         return [holder]
-    return [module for value in _referents(function) if depth for module in modules_of(value, depth - 1)]
+    return [module for value in referents(function) if depth for module in modules_of(value, depth - 1)]
 
 
-def _referents(value: Any) -> list[Any]:
+def referents(value: Any) -> list[Any]:
+    """The objects that a callable or a short container refers to."""
     if isinstance(value, functools.partial):
         return [value.func, *value.args, *value.keywords.values()]
     if inspect.ismethod(value):

@@ -2,8 +2,8 @@
 
 torch is imported only by the functions that need it.
 """
-import contextlib, fnmatch, warnings
-from collections.abc import Iterator, Sequence
+import contextlib, fnmatch, numbers, re, warnings
+from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -64,6 +64,42 @@ def kinds(model: "torch.nn.Module", own: Sequence[str] = (), averaged: Sequence[
     return found
 
 
+def constant_buffers(model: "torch.nn.Module") -> list[str]:
+    """The buffers of the modules that the program keeps in evaluation mode, such as the statistics of a frozen BatchNorm."""
+    constant = {id(value) for module in model.modules() if model.training and not module.training for value in module.buffers(False)}
+    return [name for name, value in tensors(model).items() if id(value) in constant]
+
+
+def loss_buffers(model: "torch.nn.Module") -> list[str]:
+    """The buffers of the losses within a module. A loss is recognised by the name of its class, of a base class or of its attribute."""
+    found: set[int] = set()
+    for path, module in model.named_modules():
+        if path and re.search("loss|criterion", " ".join([path, *(kind.__name__ for kind in type(module).__mro__)]), re.IGNORECASE):
+            found.update(map(id, module.buffers()))
+    return [name for name, value in tensors(model).items() if id(value) in found]
+
+
+def leave_out(model: "torch.nn.Module", buffers: Sequence[str]) -> None:
+    """Takes some buffers out of a module's state_dict, so that they keep the values that the program has given them."""
+    state = tensors(model)
+    for name in buffers:
+        if name in state:
+            path, _, last = name.rpartition(".")
+            model.get_submodule(path).register_buffer(last, state[name], persistent=False)
+
+
+def rate_factors(model: "torch.nn.Module", rates: Mapping[str, float]) -> dict[str, float]:
+    """The factor of each trainable tensor whose learning rate is not the study's. Of the patterns that match, the last one counts."""
+    trainable = {name: value for name, value in tensors(model).items() if value.requires_grad}
+    factors: dict[str, float] = {}
+    for pattern, factor in rates.items():
+        if not isinstance(factor, numbers.Real) or not 0 < factor <= 1000:
+            raise ValueError(f"rates: the factor of {pattern!r} must be above 0 and at most 1000, got {factor!r}. To freeze a "
+                             "parameter, call requires_grad_(False)")
+        factors.update((name, float(factor)) for name in _matching(tensors(model), [pattern]) if name in trainable)
+    return {name: factor for name, factor in factors.items() if factor != 1}
+
+
 def matrices(model: "torch.nn.Module", kinds: dict[str, str]) -> list[str]:
     """The weights whose gradients may be compressed to a low rank. Embeddings are left out under all their names, since the
     compression would move rows that have no gradient."""
@@ -87,7 +123,12 @@ def _matching(state: dict[str, Any], patterns: Sequence[str]) -> list[str]:
 def assign(model: "torch.nn.Module", arrays: dict[str, np.ndarray]) -> None:
     """Copies arrays into the module's tensors of the same names, which keep their types and devices."""
     import torch
+    # A frozen parameter would be copied onto itself, which takes time in proportion to the body.
     state = model.state_dict()
+    frozen = [name for name, value in model.named_parameters() if not value.requires_grad and name in state]
+    for name in frozen:
+        del state[name]
+
     with warnings.catch_warnings():
         warnings.filterwarnings("ignore", "The given NumPy array is not writ")  # it is only read
         state.update((name, torch.from_numpy(np.asarray(values))) for name, values in arrays.items())
@@ -95,7 +136,7 @@ def assign(model: "torch.nn.Module", arrays: dict[str, np.ndarray]) -> None:
     for name, value in adopted(model).items():
         if name in state:
             value.data.copy_(state.pop(name))
-    model.load_state_dict(state)
+    model.load_state_dict(state, strict=not frozen)
 
 
 def trained(model: "torch.nn.Module", joint: dict[str, np.ndarray]) -> dict[str, np.ndarray]:

@@ -225,6 +225,18 @@ class Task:
         Without copy, the arrays are read-only views of the frame."""
         return {**_unpack([self._tensors[i] for i in _frame_order(self._tensors)], self._body, copy), **self._replaced}
 
+    def _completed(self, named: Mapping[str, Any]) -> list[Any]:
+        """The arrays for answer, from a client that returns only some tensors by name. The others stay as they were received."""
+        names = [t.name for t in self._tensors]
+        if unknown := [name for name in named if name not in names]:
+            raise SystemExit(f"the client returns a tensor {unknown[0]!r}, which the model of --model lacks: expected names such as "
+                             f"{names[-1]!r}")
+        if not named:
+            raise SystemExit("the client returns no tensors: expected at least those that it has trained")
+
+        received = self.received(copy=False)
+        return [named[t.name] if t.name in named else t.fixed.value if t.fixed else received[t.name] for t in self._tensors]
+
     def answer(self, arrays: Optional[Sequence[Any]] = None, examples: float = 0, tested: float = 0,
                metrics: Optional[Mapping[str, Any]] = None, steps: bool = False, **fields: Any) -> None:
         """arrays: the new model, if it trained; examples: how many it learnt from. metrics: {name: value} of the joint model as it
@@ -250,6 +262,9 @@ class Task:
                 metrics["auc"] = _auc(scores, labels)  # of this hospital; the node computes the joint one from the scores
 
         numbers = {name: float(value) for name, value in metrics.items() if value is not None}
+        for name, number in numbers.items():
+            if not math.isfinite(number) and tested and not name.startswith("auc"):  # the joint AUC comes from the scores
+                _log_undefined(name)
         _write_frame({"type": "update", "round": self.number, "examples": int(examples) if self.train else 0, "tested": int(tested),
               "steps": steps, "scores": len(scores), "metrics": {name: x for name, x in numbers.items() if math.isfinite(x)},
               **fields}, values)
@@ -269,7 +284,7 @@ class Task:
 
         for values, t in zip(arrays, self._tensors):
             if _shape(values) != t.shape:
-                raise ValueError(f"the answer's {t.name} has the shape {_shape(values)}, and the model's has {t.shape}: keep the shapes")
+                raise ValueError(f"the answer's {t.name} has the shape {_shape(values)}, but {t.shape} was expected")
             if t.fixed and not t.fixed.equals(values):
                 raise ValueError(f"{t.name} was frozen when the program began, and has changed: let it require a gradient from the "
                                  "beginning, or name it in run(averaged=[…])")
@@ -287,6 +302,12 @@ class Task:
     def fail(self, why: object) -> None:
         """This hospital has no update in this round; why goes to the program's log."""
         _write_frame({"type": "error", "why": str(why)})
+
+
+@functools.cache
+def _log_undefined(metric: str) -> None:
+    print(f"consilium: the metric {metric} is not finite here, so its joint value leaves this hospital out. If it is undefined for some "
+          "examples, average over the others; the measure of consilium.fit then returns (mean, count).", file=sys.stderr)
 
 
 def _one_score_per_example(scores: Any, classes: int) -> np.ndarray:
@@ -315,7 +336,7 @@ def _describe_model(named: list[tuple[str, Any]], kinds: dict[str, str], head: d
     kinds = kinds if study.get("kinds") else {}  # a study that was packed without kinds shares all tensors
     sizes = {name: math.prod(_shape(value)) for name, value in named}
     # Frozen tensors travel only as a hash if the study was packed so, or if the model has too many values for the node with them.
-    hashes = study.get("hash_fixed") or sum(sizes.values()) > study.get("max_values", math.inf)
+    hashes = study.get("hash_fixed") or study.get("local_frozen") or sum(sizes.values()) > study.get("max_values", math.inf)
 
     tensors, described, untrained = [], [], []
     for name, value in named:
@@ -332,8 +353,13 @@ def _describe_model(named: list[tuple[str, Any]], kinds: dict[str, str], head: d
         untrained.append(_floats(values))
 
     hashed = [(t.name, t.fixed.value) for t in tensors if t.fixed and t.fixed.hashed]
-    if hashed:
-        head.update(fixed_hash=model_frozen.digest(hashed), hashed_values=sum(sizes[name] for name, _ in hashed))
+    if hashed and study.get("local_frozen"):
+        head["frozen_hashes"] = model_frozen.hashes(hashed)
+        head["fixed_hash"] = hashlib.sha256(json.dumps(head["frozen_hashes"]).encode()).hexdigest()
+    elif hashed:
+        head["fixed_hash"] = model_frozen.digest(hashed)
+    head["hashed_values"] = sum(sizes[name] for name, _ in hashed)
+
     _write_frame({**head, "tensors": described, "loads_fixed": True, "pooled": pooled_variables, "library": version.RELEASE}, untrained)
     return tensors
 
@@ -364,9 +390,12 @@ def run(model: "torch.nn.Module", train: Callable[[Any, Task], float],
     returns (examples, {metric: value}); with "scores" and "labels" among these, the study has the AUC of all hospitals' patients
     or, for more than two classes, their confusion matrix. predict(model) returns a number for each row of the table.
 
-    Frozen parameters are never sent. own has patterns, such as "head.*", of tensors that each hospital trains for itself; averaged
+    Frozen parameters are not summed. They travel once with the study, unless the program is packed with --frozen local.
+    own has patterns, such as "head.*", of tensors that each hospital trains for itself; averaged
     has those of tensors that change without a gradient, such as a moving average of the weights."""
-    study, kinds = start(), model_tensors.kinds(model, own, averaged)
+    study = start()
+    model_tensors.leave_out(model, study.get("pooled_buffers", ()))
+    kinds = model_tensors.kinds(model, own, averaged)
     scores, classes = study.get("scores", False), study.get("confusion", 0)
     if evaluate and study.get("inspect"):  # only an evaluation shows whether there are scores
         with model_tensors.unchanged(model):
@@ -374,11 +403,12 @@ def run(model: "torch.nn.Module", train: Callable[[Any, Task], float],
         width = math.prod(array(found.get("scores", ())).shape[1:])
         scores, classes = "scores" in found and width <= 2, width if 2 < width <= MAX_CLASSES else 0
 
-    for task in rounds(model_tensors.tensors(model).items(), metrics if evaluate else (), kinds, scores, classes=classes):
+    for task in rounds(model_tensors.tensors(model).items(), metrics if evaluate else (), kinds, scores, classes=classes,
+                       loss_buffers=model_tensors.loss_buffers(model)):
         joint = task.received(copy=False)
         model_tensors.assign(model, joint)
         if task.predict:
-            task.predictions(predict(model)) if predict else task.fail("consilium.run was given no function predict")
+            task.predictions(predict(model)) if predict else task.fail("consilium.run needs the argument predict to make predictions")
             continue
 
         tested, values = evaluate(model) if evaluate and task.evaluate else (0, {})

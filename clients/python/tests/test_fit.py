@@ -23,14 +23,14 @@ TABLE = dict(rows="marker,ill,size\n" + "".join(f"{x},{['no', 'yes'][int(y)]},{x
 X, Y = torch.tensor(MARKER, dtype=torch.float32)[:, None], torch.tensor(ILL).long()
 
 
-def run(program, rounds=({},), rows="", **start):
+def run(program, rounds=({},), rows="", planned=200, **start):
     """Runs a program as it is packed, and then for some rounds. The model's values are the first ones, plus a round's "shift". It
     returns the program's frames, each with its values, and its log."""
     frames, rounds = [], list(rounds)
 
     def read():
         if training._study is None:
-            return dict(seed=0, parties=1, kinds=True, inspect=True, settings={}) | start, rows.encode()
+            return dict(seed=0, parties=1, rounds=planned, kinds=True, inspect=True, takes_options=True, settings={}) | start, rows.encode()
         if not rounds:
             raise SystemExit(0)
         head = dict(round=1, train=True, evaluate=True, joint={}, seed=1)
@@ -55,7 +55,7 @@ def run(program, rounds=({},), rows="", **start):
 def line(*after):
     """A model that separates the table's classes."""
     model = nn.Sequential(nn.Linear(1, 1), *after)
-    model.load_state_dict({"0.weight": torch.tensor([[5.0]]), "0.bias": torch.tensor([-1.5])})
+    model.load_state_dict({"0.weight": torch.tensor([[5.0]]), "0.bias": torch.tensor([-1.5])}, strict=False)
     return model
 
 

@@ -34,7 +34,7 @@ def main(name: str, results: str, rounds: str, rate: str, size: str) -> None:
     def score() -> float:
         with torch.no_grad():
             found = example.measure(example.model.eval(), new)
-        return float(found.get("dice", found.get("accuracy")))
+        return float(found["dice"][0] if "dice" in found else found["accuracy"])
 
     untrained, rows = score(), read("north", "south", "east", "west")
     data = example.dataset(random.sample(rows, round(0.66 * len(rows))), True)  # hospitals hold back the others to test on

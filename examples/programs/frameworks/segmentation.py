@@ -28,7 +28,8 @@ def step(model: Any, batch: Any) -> Any:
 
 def measure(model: Any, batch: Any) -> dict[str, Any]:
     predicted = monai.inferers.sliding_window_inference(batch["scan"], CROP, 16, model).argmax(1, keepdim=True)
-    return {"dice": monai.metrics.compute_dice(predicted, batch["mask"]).mean()}
+    dice = monai.metrics.compute_dice(predicted, batch["mask"])  # NaN for a patient without a lesion
+    return {"dice": (dice.nanmean(), dice.isfinite().sum())}
 
 
 if __name__ == "__main__":
