@@ -186,6 +186,7 @@ func (x *programTraining) unpack(file string) error {
 		x.Command = words.SplitCommand(cmp.Or(packed.CheckedWith, "python3"))
 	}
 	x.Command = slices.Concat(x.Command, packed.Run)
+	x.LocalFrozen = packed.HashedValues > 0
 	x.workDir = filepath.Join(x.dir, "program")
 	if err := packed.Unpack(x.workDir); err != nil {
 		return err

@@ -8,11 +8,14 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"consilium/internal/base/curve"
 	"consilium/internal/base/defaults"
 	"consilium/internal/base/workdir"
+	"consilium/internal/core/finding"
+	"consilium/internal/core/footprint"
 	"consilium/node/results"
 	"consilium/node/rounds"
 	"consilium/node/study"
@@ -38,6 +41,9 @@ type TrainOptions struct {
 
 	Bits     int  // of the Paillier key; 0: TestKeyBits
 	FreshKey bool // deal a Paillier key instead of using the published one
+
+	// LocalFrozen leaves the frozen tensors with the program, so that the nodes and the results have only their hashes.
+	LocalFrozen bool
 
 	isRepeat bool // of a training whose program has been audited: without privacy, or with another seed
 
@@ -76,7 +82,8 @@ type programTraining struct {
 	aggregation
 	TrainOptions
 	plan  *trainer.Plan
-	dir   string // of the logs
+	start trainer.Start // with which the program was inspected
+	dir   string        // of the logs
 	plain reference.FedAvg
 
 	workDir      string // that has the program's files; empty: the current folder
@@ -103,14 +110,11 @@ func (x *programTraining) close() {
 
 // Train lets a program train at real nodes in this process.
 func Train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, error) {
-	r, err := train(ctx, o, opt)
-	if err == nil && r.Privacy != nil {
-		err = r.compareWithoutPrivacy(ctx, o)
-	}
-	return r, err
+	return train(ctx, o, opt, true)
 }
 
-func train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, error) {
+// train is Train, which repeats a private training without privacy only if compares is set.
+func train(ctx context.Context, o TrainOptions, opt Options, compares bool) (*TrainReport, error) {
 	started := time.Now()
 	x, err := newProgramTraining(o)
 	if err != nil {
@@ -135,7 +139,49 @@ func train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, erro
 	if err != nil {
 		err = fmt.Errorf("%w%s", err, x.lastOutput())
 	}
-	return r, cmp.Or(err, n.durationsError(), x.saveOwn(r.Course), x.saveFiles(x.OwnDir))
+	if err = cmp.Or(err, n.durationsError(), x.saveOwn(r.Course), x.saveFiles(x.OwnDir)); err == nil && compares && r.Privacy != nil {
+		err = r.compareWithoutPrivacy(ctx, o)
+	}
+
+	// The trials come last, so that nothing which they write can reach a training. They may also explain why it has failed.
+	found := x.audit(ctx)
+	if len(found) == 0 {
+		return r, err
+	}
+	r.Training = x.report(n).Training
+	r.Bundle = x.plan.Bundle
+	if r.Privacy != nil {
+		r.Privacy.isVoid = x.plan.ExceedsSensitivity()
+	}
+	if i := slices.IndexFunc(found, finding.MixesPatients); err != nil && i >= 0 {
+		err = fmt.Errorf("%w\n%s", err, found[i])
+	}
+	return r, err
+}
+
+// audit tries the program on altered tables, as `program check` does. It adds its findings to the plan, and returns them.
+func (x *programTraining) audit(ctx context.Context) []string {
+	if x.isRepeat || ctx.Err() != nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, x.Wait)
+	defer cancel()
+
+	var hospitals []trainer.Config
+	for i := range x.Names {
+		cfg := x.config(protocol.Party(i+1), nil)
+		cfg.Command = x.Command
+		cfg.Folder = cmp.Or(x.workDir, ".") // of which each trial gets a copy
+		hospitals = append(hospitals, cfg)
+	}
+
+	// The hospitals' trainers may still read the plan, so the findings go into a copy.
+	plan, bundle := *x.plan, *x.plan.Bundle
+	known := len(bundle.Faults)
+	_ = trainer.Audit(ctx, &bundle, x.start, hospitals...) // it cannot fail for a bundle that was inspected
+	plan.Bundle = &bundle
+	x.plan = &plan
+	return bundle.Faults[known:]
 }
 
 // saveOwn copies each hospital's own tensors into OwnDir, also after a training that has failed.
@@ -189,35 +235,27 @@ func (x *programTraining) planStudy(ctx context.Context, s *scenario, settings s
 		return err
 	}
 
-	// As `program check` does, Inspect asks the program for its model, and Audit tests it.
+	// As `program check` does, Inspect asks the program for its model.
 	bundle := &trainer.Bundle{}
 	ctx, cancel := context.WithTimeout(ctx, x.Wait)
 	defer cancel()
-	start := trainer.Start{
+	x.start = trainer.Start{
 		Study:    settings.Name,
 		Parties:  s.t.Parties,
 		Rounds:   x.Rounds,
 		Seed:     x.Seed,
 		Settings: x.Program.Settings,
 	}
-	var hospitals []trainer.Config
-	for i := range x.Names {
-		cfg, err := x.scratchConfig(protocol.Party(i + 1))
-		if err != nil {
-			return err
-		}
-		hospitals = append(hospitals, cfg)
+	x.start.HashFixed = x.LocalFrozen
+	first, err := x.scratchConfig(1)
+	if err != nil {
+		return err
 	}
-	if err := trainer.Inspect(ctx, hospitals[0], bundle, start); err != nil {
+	if err := trainer.Inspect(ctx, first, bundle, x.start); err != nil {
 		return fmt.Errorf("%w%s", err, x.lastOutput())
 	}
 	if refusal := bundle.LossRefusal(); refusal != nil && settings.Privacy != nil {
 		return refusal
-	}
-	if x.isRepeat { // the first training has audited the program
-		bundle.AuditsRows = false
-	} else if err := trainer.Audit(ctx, bundle, start, hospitals...); err != nil {
-		return err
 	}
 
 	x.Program.File = "program.toml"
@@ -225,7 +263,7 @@ func (x *programTraining) planStudy(ctx context.Context, s *scenario, settings s
 		settings.Scheme = protocol.SchemeMasked
 	}
 	if settings.Privacy != nil && cmp.Or(x.Program.Optimiser, x.Program.Optimizer, trainer.Adam) == trainer.Adam { // likewise
-		x.Program.Rate = cmp.Or(x.Program.Rate, defaults.Rate(bundle.Size(), x.Rounds))
+		x.Program.Rate = cmp.Or(x.Program.Rate, defaults.Rate(footprint.Model(bundle), x.Rounds))
 	}
 	// makeStudy passes the settings through TOML, which has the norm only as NormKey.
 	if x.Program.Norm != 0 {
@@ -242,7 +280,6 @@ func (x *programTraining) planStudy(ctx context.Context, s *scenario, settings s
 	if err := s.makeStudy(len(x.Names), settings, read); err != nil {
 		return err
 	}
-	var err error
 	if s.why, err = s.study.Settle(s.t); err != nil {
 		return err
 	}

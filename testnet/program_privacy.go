@@ -70,7 +70,7 @@ func (r *TrainReport) compareWithoutPrivacy(ctx context.Context, o TrainOptions)
 	o.Program.Rate = r.Privacy.rate
 	o.isRepeat = true
 
-	plain, err := train(ctx, o, Options{Logger: slog.New(slog.DiscardHandler), Tell: func(Event) {}})
+	plain, err := train(ctx, o, Options{Logger: slog.New(slog.DiscardHandler), Tell: func(Event) {}}, false)
 	if err != nil {
 		return fmt.Errorf("the same training without privacy: %w", err)
 	}

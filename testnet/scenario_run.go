@@ -44,6 +44,9 @@ func runAndVerify(ctx context.Context, s *scenario, opt Options) (*Report, error
 	if n == nil {
 		return nil, err
 	}
+	if x, isProgram := s.workload.(*programTraining); isProgram && err == nil {
+		x.audit(ctx)
+	}
 	var v *verdict
 	if err == nil {
 		v, err = s.workload.verify(n)

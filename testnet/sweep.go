@@ -210,7 +210,16 @@ func (e *experiment) scenarioOf(seed uint64) (*scenario, error) {
 	if e.scenarios[seed] == nil {
 		m := e.withSeed(seed)
 		m.isRepeat = seed != e.Study.Seed
-		e.scenarios[seed] = sync.OnceValues(func() (*scenario, error) { return newManifestScenario(e.ctx, m, e.file, Sim) })
+		e.scenarios[seed] = sync.OnceValues(func() (*scenario, error) {
+			s, err := newManifestScenario(e.ctx, m, e.file, Sim)
+			if err != nil {
+				return nil, err
+			}
+			if x, isProgram := s.workload.(*programTraining); isProgram { // each run is saved with the warnings, so the trials come first
+				x.audit(e.ctx)
+			}
+			return s, nil
+		})
 	}
 	prepare := e.scenarios[seed]
 	e.mu.Unlock()

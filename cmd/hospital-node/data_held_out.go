@@ -57,7 +57,7 @@ func writeHeldOut(ctx context.Context, a *app, f *heldOutFlags) (*heldOutReport,
 		return nil, err
 	}
 
-	s, members, err := f.findStudy()
+	s, members, err := findStudyIn(f.home, f.study)
 	if err != nil {
 		return nil, &usageError{err}
 	}
@@ -77,16 +77,17 @@ func writeHeldOut(ctx context.Context, a *app, f *heldOutFlags) (*heldOutReport,
 	return &heldOutReport{File: f.out, Rows: rows}, nil
 }
 
-func (f *heldOutFlags) findStudy() (*study.Study, *roster.Roster, error) {
-	if !strings.EqualFold(filepath.Ext(f.study), ".toml") {
-		return service.StoredStudy(f.home, f.study)
+// findStudyIn returns a study that was proposed to a home, or reads one that is run by hand from its file.
+func findStudyIn(home, name string) (*study.Study, *roster.Roster, error) {
+	if !strings.EqualFold(filepath.Ext(name), ".toml") {
+		return service.StoredStudy(home, name)
 	}
 
-	members, err := roster.Read(filepath.Join(f.home, node.RosterFile))
+	members, err := roster.Read(filepath.Join(home, node.RosterFile))
 	if err != nil {
 		return nil, nil, err
 	}
-	s, err := study.Read(f.study)
+	s, err := study.Read(name)
 	if err == nil {
 		_, err = s.Settle(members.Thresholds())
 	}

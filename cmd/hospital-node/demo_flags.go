@@ -82,7 +82,7 @@ var demoFlagGroups = []flagGroup{
 	{"Training a program", []flagRule{
 		{names: "program", acts: everyMode},
 		{names: "setting optimiser optimizer warmup schedule decay batch norm", acts: programMode, advice: forProgram},
-		{names: "sampling clip rank", acts: programMode, advice: forProgram},
+		{names: "sampling clip rank frozen", acts: programMode, advice: forProgram},
 		{names: "update-bits", acts: programMode, advice: forProgram}, // runDemo refuses any value but the default
 	}},
 	{"Questions", []flagRule{

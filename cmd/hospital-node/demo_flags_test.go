@@ -30,7 +30,7 @@ func demoInput(t *testing.T, args []string) (input string, warnings []string, er
 	case programMode:
 		o, readErr := f.training(t.Context(), a)
 		options = []any{o.Command, o.Program, o.Rounds, o.Scheme, o.Faults, o.Seed, o.Bits, o.FreshKey, o.Epsilon, o.Names, o.Drafted,
-			o.Notes, o.Dropouts}
+			o.Notes, o.Dropouts, o.LocalFrozen}
 		err = readErr
 	case askMode:
 		options = []any{f.ask, f.Task, f.Data, f.Hospitals, f.Scheme, f.Faults, f.Privacy, f.Seed, f.Split, f.Dropouts} // what Asking.Read takes
@@ -51,7 +51,7 @@ func TestNoFlagOfDemoIsIgnored(t *testing.T) {
 	values := map[string]string{
 		"task": "pima", "dictionary": filepath.Join(filepath.Dir(table), "dictionary.toml"), "levels": `sex=["male", "female"]`,
 		"reveal": "answer", "setting": "a=1", "test-fraction": "0.5", "hospitals": "5", "ask": "table(arm)",
-		"split": "sex:0.5",
+		"split": "sex:0.5", "frozen": "local",
 	}
 
 	newDemo(&app{stdout: io.Discard, stderr: io.Discard}).Flags().VisitAll(func(flag *pflag.Flag) {

@@ -38,6 +38,7 @@ type programFlags struct {
 	localSteps int
 	sampling   float64
 	clip       float64
+	frozen     frozenFlag
 }
 
 func (f *programFlags) define(flags *pflag.FlagSet) {
@@ -50,7 +51,7 @@ func (f *programFlags) define(flags *pflag.FlagSet) {
 		"8 quantises the updates of large tensors, to a quarter of the bytes (default 32)")
 	flags.IntVar(&f.rank, "rank", 0, "with consilium.fit: sum low-rank gradients of this rank, such as 16 (default: exact ones)")
 	flags.Float64Var(&f.rate, "rate", 0,
-		"learning rate of the joint step (default: the task's; of a program 1, for adam 0.01, of fit 0.001, with --privacy up to 0.1)")
+		"learning rate of the joint step (default: the task's; of a program 1, for adam 0.01, of fit 0.001, with standardise or --privacy more)")
 	flags.IntVar(&f.warmup, "warmup", 0, "rounds over which the learning rate rises to --rate")
 	flags.StringVar(&f.schedule, "schedule", "", "the learning rate after them, constant or cosine (default constant)")
 	flags.Float64Var(&f.decay, "decay", 0, "decoupled weight decay, as in AdamW")
@@ -58,6 +59,7 @@ func (f *programFlags) define(flags *pflag.FlagSet) {
 	flags.IntVar(&f.batch, "batch", 0, "with consilium.fit: batch size, over all hospitals (default 256)")
 	flags.Float64Var(&f.sampling, "sampling", 0, "with consilium.fit and --privacy: a patient's chance to be in a batch (default 0.1)")
 	flags.Float64Var(&f.clip, "clip", 0, "with consilium.fit and --privacy: bound on the L2 norm of a patient's gradient (default 3)")
+	f.frozen.define(flags)
 	flags.IntVar(&f.localSteps, "local-steps", 0,
 		"local steps in each round, of fedavg or consilium.fit; more can ruin the model (default 1)")
 }
@@ -140,6 +142,7 @@ func (f *demoFlags) training(ctx context.Context, a *app) (o testnet.TrainOption
 		o.FreshKey = f.FreshKey
 	}
 	o.Epsilon = f.Privacy
+	o.LocalFrozen = f.program.frozen.isLocal
 	if o.Program, err = f.program.trainerSettings(); err != nil {
 		return o, &usageError{err}
 	}

@@ -76,7 +76,7 @@ func (f *demoFlags) checkSweep(cmd *cobra.Command) error {
 		return nil
 	}
 
-	unsupported := []string{"reveal", "helper", "complete", "levels", "ordered", "numeric", "passive", "bits", "fresh-key"}
+	unsupported := []string{"frozen", "reveal", "helper", "complete", "levels", "ordered", "numeric", "passive", "bits", "fresh-key"}
 	switch i := slices.IndexFunc(unsupported, given); {
 	case i >= 0:
 		return refuse("--%s does not go with --away: leave it out, or use --drop, which runs real nodes", unsupported[i])

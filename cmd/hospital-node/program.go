@@ -16,6 +16,8 @@ import (
 	"consilium/internal/base/curve"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
+	"consilium/internal/core/finding"
+	"consilium/internal/core/footprint"
 	"consilium/node/study"
 	"consilium/node/trainer"
 	"consilium/testnet"
@@ -32,7 +34,10 @@ type programCheckFlags struct {
 	files      []string
 	settings   []string
 	command    []string
+	frozen     frozenFlag
 	estimate   estimateFlags
+
+	home, study string
 }
 
 // programCheckReport is the result of program check.
@@ -46,11 +51,14 @@ type programCheckReport struct {
 	Bytes   int      `json:"bytes"`          // that a hospital posts in a round, about
 	File    string   `json:"file"`
 
-	Local    int `json:"local_values"` // that are frozen or a hospital's own, and are never sent
+	Local    int `json:"local_values"` // that are frozen or a hospital's own, and are never summed
 	Examples int `json:"examples"`     // that the program learnt from
 
 	Warnings []string       `json:"warnings,omitempty"` // why the training will differ from the pooled one, or mislead
 	Costs    []trainingCost `json:"estimates"`          // of a whole training: with the stated settings, and with cheaper ones
+
+	Memory          int64   `json:"node_memory_bytes"` // an estimate, without the program's own
+	PaillierSeconds float64 `json:"paillier_seconds"`  // an estimate of the processor time that this scheme adds to a round
 
 	measured map[string]float64 // the metrics that had a value
 }
@@ -63,16 +71,30 @@ func newProgramCheck(a *app) *cobra.Command {
 		Long: "Copies the program's files to an empty folder and runs two rounds there, as a hospital would. It\n" +
 			"then packs the program and its model into one file, which accompanies the study for all hospitals to\n" +
 			"approve. The command's first word, the interpreter, is not packed: each hospital sets its own as\n" +
-			"`program` in config.toml.",
-		Example: "  hospital-node program check --table patients.csv -- python3 train.py",
-		Args: func(_ *cobra.Command, args []string) error {
+			"`program` in config.toml.\n\n" +
+			"With --study, it instead tries the program of a proposed study on this hospital's table, through\n" +
+			"that setting and its sandbox. This runs the proposer's code, so read it first. Nothing is sent, and\n" +
+			"the check is refused while the study runs here.",
+		Example: "  hospital-node program check --table patients.csv -- python3 train.py\n" +
+			"  hospital-node program check --study readmission --home bern",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if f.study != "" {
+				return checkOnlyStudy(cmd, args)
+			}
 			if len(args) == 0 {
 				return &usageError{errors.New("name the command that starts the program, as in `hospital-node program check -- " +
 					"python3 train.py`")}
 			}
-			return nil
+			// Packing uses no home. Flags that are set keep the environment from supplying one, whose owner root would then become.
+			return errors.Join(cmd.Flags().Set("home", ""), cmd.Flags().Set("study", ""))
 		},
 		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
+			if f.study != "" && f.home == "" {
+				return nil, &usageError{errors.New("--study needs --home DIR, the hospital's folder (or HOSPITAL_NODE_HOME)")}
+			}
+			if f.study != "" {
+				return checkStudyProgram(cmd.Context(), a, f.home, f.study)
+			}
 			f.command = args
 			return checkProgram(cmd.Context(), a, f)
 		}),
@@ -84,8 +106,24 @@ func newProgramCheck(a *app) *cobra.Command {
 		"a file or folder of the program, text or binary; repeatable (default: the files that the command names)")
 	flags.StringArrayVar(&f.settings, "setting", nil, "a setting for the program, such as lr=0.01; repeatable")
 	flags.StringVar(&f.out, "out", "program.toml", "file for the packed program")
+	f.frozen.define(flags)
 	f.estimate.define(flags)
+	flags.StringVar(&f.study, "study", "", "try the program of this study on the hospital's own table, instead of packing one")
+	optionalHomeFlag(cmd, &f.home)
 	return cmd
+}
+
+// checkOnlyStudy refuses the arguments that would have no effect beside --study.
+func checkOnlyStudy(cmd *cobra.Command, args []string) error {
+	if len(args) > 0 {
+		return &usageError{errors.New("--study runs the study's own program: leave out the command")}
+	}
+	for _, name := range strings.Fields("table dictionary file setting out frozen rounds batch hospitals line") {
+		if cmd.Flags().Changed(name) {
+			return &usageError{fmt.Errorf("--%s is for packing a program, and cannot be combined with --study", name)}
+		}
+	}
+	return nil
 }
 
 // checkProgram bundles a program's files, runs it in a temporary folder as a federation of one hospital, and writes the bundle.
@@ -143,13 +181,11 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 		Rounds:   2,
 		Settings: settings,
 	}
+	start.HashFixed = f.frozen.isLocal
 	if err := trainer.Inspect(ctx, cfg, b, start); err != nil {
 		return nil, err
 	}
 	if err := checkInitial(ctx, a, cfg, b, start); err != nil {
-		return nil, err
-	}
-	if err := trainer.Audit(ctx, b, start, cfg); err != nil {
 		return nil, err
 	}
 	cfg.Keep = filepath.Join(folder, ".kept") // no file of a program has such a name
@@ -159,12 +195,16 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 	if err := r.train(ctx, cfg, b, settings); err != nil {
 		return nil, err
 	}
+	if err := trainer.Audit(ctx, b, start, cfg); err != nil {
+		return nil, err
+	}
 	if r.Costs, err = f.estimate.estimate(b, r.Seconds, r.Examples); err != nil {
 		return nil, &usageError{err}
 	}
 
 	r.File = f.out
-	r.Warnings = append(programWarnings(b), leftOutWarnings(cfg.Keep)...)
+	r.Warnings = append(programWarnings(b), tableWarnings(cfg.Keep)...)
+	b.Faults = finding.ToPack(b.Faults)
 	if info, err := os.Stat(f.out); err == nil && !info.Mode().IsRegular() && len(b.Blobs) > 0 {
 		return nil, &usageError{fmt.Errorf("--out %s: name a regular file, since the program's binary files are put beside it", f.out)}
 	}
@@ -184,6 +224,8 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 		r.Change, r.Norm)
 	r.advise(a, b)
 	a.printf("%s", f.estimate.describe(b, r.Costs))
+	a.printf("A node needs about %s of memory, in addition to the program's. The scheme paillier would add about %s of\n"+
+		"processor time to each round, with a key of %d bits.\n\n", words.Bytes(r.Memory), words.RoughDuration(max(r.PaillierSeconds, 1)), footprint.UsualKeyBits)
 	if b.Initial != nil {
 		a.printf("%s (%s) has the untrained model. Keep it beside %s: hospitals fetch it when they have approved the study.\n",
 			b.Initial.Name, words.Bytes(b.Initial.Size), filepath.Base(f.out))
@@ -194,7 +236,10 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 	}
 	a.printf("%s has the program and its model. A study beside it names it:\n\n  [program]\n  file = %q\n", f.out, filepath.Base(f.out))
 	for _, warning := range r.Warnings {
-		a.printf("\nWarning: %s\n", warning)
+		if !strings.HasPrefix(warning, finding.Note) {
+			warning = "Warning: " + warning
+		}
+		a.printf("\n%s\n", warning)
 	}
 	return r, nil
 }
@@ -204,15 +249,13 @@ const fitBatch = 256
 
 // advise prints what stays at the hospitals, and what would make the training better.
 func (r *programCheckReport) advise(a *app, b *trainer.Bundle) {
-	if r.Local > 0 {
-		a.printf("Another %s are frozen or each hospital's own, and are never sent.\n", study.Thousands(r.Local))
-	}
+	a.printf("%s", describeLocal(b))
 
 	if refusal := b.LossRefusal(); refusal != nil {
 		a.printf("For a study with differential privacy only: %v.\n", refusal)
 	}
 	if len(b.Pooled) > 0 {
-		a.printf("The hospitals will sum the statistics of %s for consilium.pooled. This trial had stand-ins.\n", words.And(b.Pooled))
+		a.printf("The hospitals will sum the statistics of %s for consilium.pooled. This trial used placeholders.\n", words.And(b.Pooled))
 	}
 
 	for _, name := range b.Metrics {
@@ -240,11 +283,16 @@ func programWarnings(b *trainer.Bundle) []string {
 	return warnings
 }
 
-// leftOutWarnings says which examples of the table the trial has not used, as a hospital's own results would.
-func leftOutWarnings(keep string) []string {
+// tableWarnings returns what a hospital's own results would say about this table, such as the examples that were not used.
+func tableWarnings(keep string) []string {
 	var report curve.Report
-	_ = report.AddLeftOut(keep, "the trial") // the program is sound without this remark
-	return report.LeftOutCautions()
+	_ = errors.Join(report.AddLeftOut(keep, "the trial"), report.AddRemarks(keep, "")) // the program is sound without these remarks
+
+	warnings := report.LeftOutCautions()
+	for _, remark := range report.Remarks {
+		warnings = append(warnings, remark.Text)
+	}
+	return warnings
 }
 
 // train lets the program train for two rounds, and measures it.
@@ -273,6 +321,8 @@ func (r *programCheckReport) train(ctx context.Context, cfg trainer.Config, b *t
 	r.Tensors = len(b.Tensors)
 	r.Metrics = b.Metrics
 	r.Bytes = 4 * plan.Longest()
+	r.Memory = footprint.Memory(b)
+	r.PaillierSeconds = footprint.PaillierSeconds(plan.Longest(), footprint.UsualKeyBits)
 	r.Local = int(b.HashedValues)
 	for _, tensor := range b.Local {
 		r.Local += tensor.Size()

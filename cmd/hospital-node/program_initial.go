@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/csv"
 	"errors"
+	"fmt"
 	"os"
 
 	"consilium/node/trainer"
@@ -21,10 +22,23 @@ const initialFromTable = "the untrained model depends on the patients in --table
 // nothing. A small model only gets a warning, because earlier releases have packed it.
 func checkInitial(ctx context.Context, a *app, cfg trainer.Config, b *trainer.Bundle, start trainer.Start) error {
 	cfg.Log = nil
+	trials := 0
 	inspect := func(rows []byte) *trainer.Bundle {
+		// As in any trial, the program must neither find nor overwrite the files of another run.
+		folder, err := os.MkdirTemp(cfg.Folder, ".trial-")
+		if err != nil {
+			return nil
+		}
+		trials++
+		trial, renamed := cfg, start
+		trial.Folder = folder
+		trial.Command = append([]string{"/usr/bin/env", "TMPDIR=" + folder}, cfg.Command...)
+		trial.Hospital = fmt.Sprint(cfg.Hospital, "-initial-", trials)
+		renamed.Study = trial.Hospital
+		trial.Rows = rows
+
 		again := *b
-		cfg.Rows = rows
-		if trainer.Inspect(ctx, cfg, &again, start) != nil || again.Size() != b.Size() {
+		if trainer.Inspect(ctx, trial, &again, renamed) != nil || again.Size() != b.Size() {
 			return nil
 		}
 		return &again

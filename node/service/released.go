@@ -5,11 +5,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/BurntSushi/toml"
+
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/internal/feature"
 	"consilium/node/proposal"
 	"consilium/node/study"
+	"consilium/protocol"
 )
 
 // This file serves nodes that run earlier releases of the software.
@@ -40,7 +43,36 @@ func featuresOf(spec *study.Study) (used []usage) {
 	if keys := spec.Foreword.Keys(); keys != nil {
 		used = append(used, usage{feature.Foreword, words.And(keys), "leave these keys out"})
 	}
+	if options := programOptions(spec); options != nil {
+		used = append(used, usage{feature.ProgramOptions, words.And(options), "pack the program without that"})
+	}
 	return used
+}
+
+// programOptions names what a study's program uses of feature.ProgramOptions, by the keys that an older parser would refuse.
+func programOptions(spec *study.Study) (names []string) {
+	if spec.Kind() != study.Program {
+		return nil
+	}
+	plan, err := spec.ExternalPlan(protocol.Thresholds{Parties: 1})
+	if err != nil {
+		return nil
+	}
+
+	packed := *plan.Bundle
+	packed.Files = nil
+	keys, _ := toml.Decode(string(packed.Encode()), &struct{}{}) // Encode writes valid TOML
+	for _, option := range [][2]string{
+		{"frozen_hashes", "--frozen local"},
+		{"rates", "rates= of consilium.fit"},
+		{"standardised", "standardise=True"},
+		{"pooled_buffers", "pooled class weights inside a module"},
+	} {
+		if keys.IsDefined(option[0]) {
+			names = append(names, option[1])
+		}
+	}
+	return names
 }
 
 // checkKeysKnown refuses a study that a member's release cannot read.

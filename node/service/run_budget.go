@@ -11,6 +11,7 @@ import (
 	"consilium/internal/base/defaults"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
+	"consilium/internal/core/footprint"
 	"consilium/node/budget"
 	"consilium/node/internal/feature"
 	"consilium/node/proposal"
@@ -125,7 +126,7 @@ func (s *Service) withDefaults(ctx context.Context, spec *study.Study, files map
 	if err != nil { // the proposal is refused with this error later
 		return nil
 	}
-	return defaults.Record(spec.Text(), plan.Bundle.Size())
+	return defaults.Record(spec.Text(), footprint.Model(plan.Bundle))
 }
 
 // describeRepeats points to the results of earlier studies that asked the same as an open study with differential privacy, since

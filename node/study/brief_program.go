@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"consilium/internal/base/words"
+	"consilium/internal/core/footprint"
 	"consilium/model/plain"
 	"consilium/node/trainer"
 	"consilium/protocol"
@@ -53,6 +54,8 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 		b.Exact = append(b.Exact, Fact{"Warning", warnings})
 	}
 
+	s.briefPreparation(plan, b)
+
 	if d := s.Variables(); d != nil && len(plan.Pooled) > 0 && !plan.Validate {
 		b.Seen = append(b.Seen, "For some items: the average and spread, or how many patients have each answer.")
 		b.Exact = append(b.Exact, Fact{"Averages of", plain.Labels(plan.Pooled, d)})
@@ -99,6 +102,24 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 		b.Possible = append(b.Possible, "Each hospital carries part of its changes over to later steps.",
 			"After a hospital drops out or restarts, a total therefore also depends on the others' earlier changes.",
 			"That can hint at which hospital a change came from.")
+	}
+}
+
+// briefPreparation adds what a hospital should provide and check before it approves a program.
+func (s *Study) briefPreparation(plan *trainer.Plan, b *Brief) {
+	needs := []string{fmt.Sprintf("About %s of memory for the node, and more for the program.", words.Bytes(footprint.Memory(plan.Bundle)))}
+	if s.Scheme == protocol.SchemePaillier {
+		seconds := float64(plan.Rounds) * footprint.PaillierSeconds(plan.Longest(), footprint.UsualKeyBits)
+		needs = append(needs, fmt.Sprintf("About %s of processor time for encryption, with a key of the usual size.", words.RoughDuration(max(seconds, 1))))
+	}
+	if plan.HashedValues > 0 {
+		needs = append(needs, "The model's frozen weights, which do not come with the study. Ask the proposer where the program expects them.")
+	}
+	b.Exact = append(b.Exact, Fact{"Needs", needs})
+
+	if s.Privacy != nil {
+		b.Exact = append(b.Exact, Fact{"Check first", []string{"The noise protects patients only if the program treats each of them separately.",
+			fmt.Sprintf("To test that on this hospital's table: `hospital-node program check --study %s`", s.Name)}})
 	}
 }
 

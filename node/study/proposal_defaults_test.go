@@ -30,8 +30,8 @@ func TestAProposalRecordsTheDefaultClipAndAStoredStudyKeepsItsOwn(t *testing.T) 
 			t.Errorf("%q is stored, and clips at %v", program, clip)
 		}
 
-		proposed, clip := clipOf(defaults.Record(stored.Text(), 1))
-		if clip != defaults.Clip || defaults.Record(proposed.Text(), 1) != nil || proposed.Charge() != stored.Charge() {
+		proposed, clip := clipOf(defaults.Record(stored.Text(), tableModel(1)))
+		if clip != defaults.Clip || defaults.Record(proposed.Text(), tableModel(1)) != nil || proposed.Charge() != stored.Charge() {
 			t.Errorf("%q is proposed as %q, and clips at %v", program, proposed.Text(), clip)
 		}
 	}
@@ -39,7 +39,7 @@ func TestAProposalRecordsTheDefaultClipAndAStoredStudyKeepsItsOwn(t *testing.T) 
 	for _, settings := range []string{"", "clip = 1\nrate = 0.001\n" + withEpsilon} {
 		s, err := parsePrivateProgram("", settings, clippingProgram)
 		require.NoError(t, err)
-		if text := defaults.Record(s.Text(), 1); text != nil {
+		if text := defaults.Record(s.Text(), tableModel(1)); text != nil {
 			t.Errorf("%q is changed to %q", settings, text)
 		}
 	}
@@ -61,7 +61,7 @@ func TestAProposalRecordsTheRateOfASmallPrivateModel(t *testing.T) {
 	} {
 		stored, err := parsePrivateProgram(c.top, c.settings+withEpsilon, clippingProgram)
 		require.NoError(t, err)
-		proposed, err := Parse(defaults.Record(stored.Text(), c.weights), func(string) ([]byte, error) { return []byte(clippingProgram), nil })
+		proposed, err := Parse(defaults.Record(stored.Text(), tableModel(c.weights)), func(string) ([]byte, error) { return []byte(clippingProgram), nil })
 		require.NoError(t, err)
 		if got := proposed.External.Rate; got != c.want {
 			t.Errorf("%+v is proposed with the rate %v", c, got)
@@ -90,7 +90,7 @@ func TestAProposalRecordsTheSchemeOfALargePrivateModel(t *testing.T) {
 	} {
 		s, err := parsePrivateProgram(c.top, c.settings, clippingProgram)
 		require.NoError(t, err)
-		if text := defaults.Record(s.Text(), c.weights); text != nil {
+		if text := defaults.Record(s.Text(), tableModel(c.weights)); text != nil {
 			s, err = Parse(text, func(string) ([]byte, error) { return []byte(clippingProgram), nil })
 			require.NoError(t, err)
 		}
@@ -98,8 +98,12 @@ func TestAProposalRecordsTheSchemeOfALargePrivateModel(t *testing.T) {
 		// The program itself is small, so a scheme that is left open becomes shamir.
 		_, err = s.Settle(protocol.Thresholds{Parties: 5, Dropouts: 2})
 		require.NoError(t, err)
-		if s.Scheme != c.want || defaults.Record(s.Text(), c.weights) != nil {
+		if s.Scheme != c.want || defaults.Record(s.Text(), tableModel(c.weights)) != nil {
 			t.Errorf("%+v is proposed as %q, and runs under %s", c, s.Text(), s.Scheme)
 		}
 	}
+}
+
+func tableModel(weights int) defaults.Model {
+	return defaults.Model{Weights: weights, Inputs: defaults.ScaledColumns}
 }

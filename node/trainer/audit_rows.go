@@ -5,7 +5,8 @@ import (
 	"errors"
 	"math"
 	"slices"
-	"strings"
+
+	"consilium/internal/core/finding"
 )
 
 // A training equals the pooled one only if the examples of a table are those of its parts taken together. To test that, a hospital's
@@ -17,40 +18,35 @@ import (
 // all three runs. It therefore also runs on two uniform groups of patients, which stand for hospitals that have one level only.
 
 const (
-	ownStatisticsPrefix = "One patient's gradient depends on the other rows of the hospital's table, "
-	ownTestPrefix       = "One test patient's example depends on the other rows of the hospital's table, "
-	uncheckedPrefix     = "It could not be checked that the program treats each patient independently of the hospital's other rows, because "
+	uncheckedPrefix = finding.Unchecked + "the program treats each patient independently of the hospital's other rows, because "
 
-	remedies = "Take means and counts from consilium.pooled, the numbers of labels from the dictionary's levels, and those of words " +
-		"from a tokeniser that is packed with the program, or from a fixed hash. To balance classes, use pos_weight."
+	useFixedNumbers = "Number labels by the dictionary's levels, and words by a tokeniser that is packed with the program, or by a fixed hash."
+	useClassWeights = "To balance classes, use pos_weight or class weights from the counts of consilium.pooled."
 
-	faultOfOwnStatistics = ownStatisticsPrefix + differsFromPooled +
-		". That is so if the program standardises, imputes, weights, or numbers labels or words by its own rows. " + remedies
-	faultOfResampling = ownStatisticsPrefix + differsFromPooled +
-		". The program repeats or drops examples according to its own rows, as in balancing classes. Use pos_weight or class weights, " +
-		"from the counts of consilium.pooled."
-	faultOfOwnModel = ownStatisticsPrefix + differsFromPooled +
-		". With a part of the table the program builds a model of another shape, as from a vocabulary or classes of its own. " + remedies
-	faultOfOwnLevels = ownStatisticsPrefix + "so the training differs from the pooled one unless all hospitals have the same levels, in " +
-		"a similar order and proportion. The program numbers labels by its own rows, or balances classes. " + remedies
-	faultOfOwnTestRows = ownTestPrefix + "so the joint metrics will differ from the pooled ones. That is so if the program standardises, " +
-		"imputes or numbers the test rows by themselves. Prepare them as the training rows, with the figures of consilium.pooled."
+	faultOfOwnStatistics = finding.MixedGradients + differsFromPooled +
+		". This happens when a program standardises, imputes, weights, or numbers labels or words by its own rows. " +
+		"Take means and counts from consilium.pooled. " + useFixedNumbers
+	faultOfResampling = finding.MixedGradients + differsFromPooled +
+		". The program repeats or drops examples according to its own rows. " + useClassWeights
+	faultOfOwnModel = finding.MixedGradients + differsFromPooled +
+		". Given only a part of the table, the program builds a model of another shape, so it probably counts its own words or classes. " +
+		useFixedNumbers
+	faultOfOwnLevels = finding.MixedGradients + "so the training differs from the pooled one unless all hospitals have the same levels, in " +
+		"a similar order and proportion. The program numbers labels by its own rows, or balances classes. " + useFixedNumbers + " " +
+		useClassWeights
+	faultOfOwnTestRows = finding.MixedTests + "so the joint metrics will differ from the pooled ones. This happens when a program " +
+		"standardises, imputes or numbers the test rows by themselves. Prepare them like the training rows, with the figures of consilium.pooled."
 
-	uncheckedNoTable     = uncheckedPrefix + "its examples do not come from the table. " + remedies
+	uncheckedNoTable     = uncheckedPrefix + "its examples do not come from the table."
 	uncheckedFewPatients = uncheckedPrefix + "the table has too few patients."
-	uncheckedFails       = uncheckedPrefix + "it fails on a part of the table, or on a single example. " + remedies
-	uncheckedOneLevel    = uncheckedPrefix + "it fails on patients who all have the same levels. " + remedies
+	uncheckedFails       = uncheckedPrefix + "it fails in a trial, which has a part of the table, single examples, and another hospital name."
+	uncheckedOneLevel    = uncheckedPrefix + "it fails on patients who all have the same levels."
 	uncheckedSlow        = uncheckedPrefix + "its trial runs took too long."
 	uncheckedTooMany     = uncheckedPrefix + "a few patients already have too many examples."
 	uncheckedNoGradients = uncheckedPrefix + "single examples have no gradient, or the library is older than 0.6.0."
-	uncheckedRandom      = uncheckedPrefix + "its examples change with the order of the rows, or are drawn at random. " + remedies
+	uncheckedRandom      = uncheckedPrefix + "its examples change with the order of the rows, or are drawn at random."
+	uncheckedSubset      = uncheckedPrefix + "it keeps a random share of the rows that varies from table to table. " + useClassWeights
 )
-
-// mixesPatients reports whether a fault, also one that an earlier release worded, says that patients influence each other's gradients
-// or metrics.
-func mixesPatients(fault string) bool {
-	return strings.HasPrefix(fault, ownStatisticsPrefix) || strings.HasPrefix(fault, ownTestPrefix)
-}
 
 // auditRows returns the fault that the program has with a hospital's rows, or the reason why that is not known, or "".
 func auditRows(ctx context.Context, p *Plan, cfg Config) string {
@@ -60,8 +56,10 @@ func auditRows(ctx context.Context, p *Plan, cfg Config) string {
 	}
 
 	most := p.maxFingerprints(cfg)
+	trials := 0
 	return judgeRows(whole, most, func(t trialTable) (examples, error) {
-		found, err := fingerprints(ctx, p, t.handTo(cfg), most)
+		trials++
+		found, err := fingerprints(ctx, p, t.handTo(cfg.renamedForTrial(trials)), most)
 		if err != nil && ctx.Err() != nil {
 			err = errTrialTimeout
 		}
@@ -147,7 +145,7 @@ func compareWithParts(table trialTable, most int, invents bool, run trial) strin
 	// It looks like a random split, which treats a uniform group like any other. Undersampling leaves nothing of it, or fails.
 	for _, group := range groups {
 		if found, err := run(group); err != nil || !keepsShare(found, group, all, whole) || found.shareAmong(all) == 0 {
-			return uncheckedRandom
+			return uncheckedSubset
 		}
 	}
 	return ""
@@ -227,6 +225,9 @@ func explainDifference(all, reversed, ofProbe, ofRest examples, whole, probe tri
 	// A random split keeps the same share of every table. Undersampling keeps more of the probe, which is rich in rare levels.
 	if repeatable >= 0.5 && keepsShare(ofProbe, probe, all, whole) {
 		return ""
+	}
+	if repeatable > 0 && !keepsShare(ofProbe, probe, all, whole) {
+		return uncheckedSubset
 	}
 	return uncheckedRandom
 }

@@ -1,14 +1,16 @@
 package trainer
 
 import (
+	"context"
 	"errors"
-	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/core/triallock"
 	"consilium/internal/test/require"
 )
 
@@ -121,45 +123,81 @@ func TestJudgeRows(t *testing.T) {
 	}
 }
 
-// centresItsRows subtracts its own mean age. Its model is one more than the number of its patients who died.
+// centresItsRows subtracts its own mean age. Each start appends its names and folders to the file STARTS.
 const centresItsRows = `
-import consilium, numpy as np
-learn = consilium.patients()[0]
+import consilium, os, tempfile, numpy as np
+study, learn = consilium.start(), consilium.patients()[0]
+with open(os.environ["STARTS"], "a") as starts:
+    print("study" + study["study"], "hospital" + study["hospital"], os.getcwd(), tempfile.gettempdir(), file=starts)
 ages = np.array([row["age"] for row in learn])
 for task in consilium.rounds([("w", np.zeros(1, "f4"))], custom=True, prepares_rows=True):
     if task.fingerprints:
         task.answer_fingerprints([[1, age, 0, 0] for age in ages - ages.mean()], len(ages))
     else:
-        task.answer([np.float32([sum(row["died"] for row in learn) + 1])], len(learn))
+        task.answer([np.ones(1)], len(learn))
 `
 
-func TestAHospitalAuditsItsOwnRows(t *testing.T) {
-	rows := pooledTables(t, 1, 0, 60)[0] // nobody died, so the trials invent such a patient
+func TestOnlyAnAuditRunsTrialsAndEachIsApart(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "starts")
+	t.Setenv("STARTS", file)
+	starts := func() []string {
+		text, err := os.ReadFile(file)
+		require.NoError(t, err)
+		return strings.Fields(string(text))
+	}
+
+	rows := pooledTables(t, 1, 0, 60)[0]
 	var cfg Config
 	cfg.SetTable(rows, pooledVariables, make([]bool, rows.Rows))
 	s, err := packPython(t, "numpy", centresItsRows, cfg)
 	require.NoError(t, err)
+	if s.plan.AuditsRows {
+		t.Error("the bundle asks nodes of 0.6.0 for trials")
+	}
 
-	for _, isNew := range []bool{true, false} {
-		s.plan.AuditsRows = s.plan.AuditsRows && isNew
-		keep := t.TempDir()
-		state, result := s.train(s.config(1, keep), nil, 1)
-		if got := float32At(result.Model, 0); got < 0.99 || got > 1.01 || result.Examples != rows.Rows {
-			t.Errorf("the model is %v from %d examples, want 1 from %d: a trial has reached the sum", got, result.Examples, rows.Rows)
-		}
+	require.NoError(t, os.Remove(file))
+	s.plan.AuditsRows = true
+	cfg = s.config(1, t.TempDir())
+	s.train(cfg, nil, 1)
+	if got := starts(); len(got) != 4 {
+		t.Fatalf("a study has started its program more than once: %q", got)
+	}
 
-		report, err := s.plan.Report(state)
-		require.NoError(t, err)
-		require.NoError(t, report.AddRemarks(keep, "aachen"))
-		var want []curve.Remark
-		if isNew {
-			want = []curve.Remark{{Hospital: "aachen", Text: faultOfOwnStatistics}}
-		}
-		if !slices.Equal(report.Remarks, want) || strings.Contains(report.Text(), "other rows") != isNew {
-			t.Errorf("the hospital's remarks are %v, want %v", report.Remarks, want)
-		}
-		if joint := fmt.Sprint(report.Joint(), report.Joint().Text()); strings.Contains(joint, "other rows") {
-			t.Errorf("the verdict may leave the hospital: %s", joint)
+	require.NoError(t, Audit(t.Context(), s.plan.Bundle, Start{Parties: 1}, cfg))
+	if !slices.Equal(s.plan.Faults, []string{faultOfOwnStatistics}) {
+		t.Errorf("the audit finds %q", s.plan.Faults)
+	}
+	all := starts()
+	for i := 4; i < len(all); i++ {
+		if _, err := os.Stat(all[i]); err == nil || slices.Index(all, all[i]) != i {
+			t.Errorf("%s is shared between runs, or was left behind", all[i])
 		}
 	}
+}
+
+func TestTrialsAndTrainingExcludeEachOther(t *testing.T) {
+	keep := t.TempDir()
+	h := start(t, planOf(t, Plan{}), "a", func(cfg *Config) { cfg.Keep = keep })
+	state, err := h.Start()
+	require.NoError(t, err)
+
+	release, err := triallock.ForTrial(keep)
+	require.NoError(t, err)
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := h.launch(ended); err == nil || !strings.Contains(err.Error(), "program check --study") {
+		t.Errorf("a launch during a trial: %v", err)
+	}
+	release()
+
+	_, err = h.Update(state)
+	require.NoError(t, err)
+	if _, err := triallock.ForTrial(keep); !errors.Is(err, triallock.ErrBusy) {
+		t.Errorf("a trial during the training: %v", err)
+	}
+
+	h.Close()
+	release, err = triallock.ForTrial(keep)
+	require.NoError(t, err)
+	release()
 }

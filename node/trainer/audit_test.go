@@ -44,8 +44,10 @@ func TestAuditFindsStatisticsOfOwnRows(t *testing.T) {
 
 			b := promiseCase{Habit: habit}.bundle()
 			s := Start{Parties: 3}
-			require.NoError(t, Inspect(t.Context(), hospitals[0], b, s))
-			err := Audit(t.Context(), b, s, hospitals...)
+			err := Inspect(t.Context(), hospitals[0], b, s)
+			if err == nil {
+				require.NoError(t, Audit(t.Context(), b, s, hospitals...))
+			}
 			got := strings.Join(b.Faults, "|")
 			if err != nil {
 				got = err.Error()

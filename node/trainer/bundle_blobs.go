@@ -108,7 +108,7 @@ func (b *Bundle) addBlob(name, path string) error {
 // checkBlobs refuses binary files that are too many or too large, or that would replace a file which people have read.
 func (b *Bundle) checkBlobs() error {
 	if len(b.Blobs) > maxFiles {
-		return fmt.Errorf("the program has %d binary files, and may have %d: name fewer with --file", len(b.Blobs), maxFiles)
+		return fmt.Errorf("the program has %d binary files, over the limit of %d: name fewer with --file", len(b.Blobs), maxFiles)
 	}
 
 	taken := map[string]bool{}
@@ -132,7 +132,7 @@ func (b *Bundle) checkBlobs() error {
 	}
 
 	if total > blob.MaxSize {
-		return fmt.Errorf("the binary files have %s together, and %s can travel with a study: install the others at the hospitals",
+		return fmt.Errorf("the binary files total %s, over the %s limit for a study: install the others at the hospitals",
 			words.Bytes(total), words.Bytes(blob.MaxSize))
 	}
 	return nil

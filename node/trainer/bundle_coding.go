@@ -18,6 +18,10 @@ const (
 	keyOutcome = "outcome"       // the variable that the model predicts, if the program names it
 	keyClasses = "classes"       // the outcome's levels, in the order of the model's outputs
 	keyScale   = "outcome_scale" // of a number that consilium.fit predicts: outcome = offset + factor × output
+
+	keyStandardised = "standardised"  // the inputs that are scaled by their pooled mean and standard deviation, and not by their range
+	keyLacksFrozen  = "lacks_frozen"  // the hashes of the frozen tensors that the program has to supply, by name
+	keyLacksBuffers = "lacks_buffers" // the names of the loss's buffers that the program computes from pooled statistics
 )
 
 // coding holds how a study's dictionary codes the variables of its program.
@@ -53,15 +57,25 @@ func (b *Bundle) metadata() map[string]string {
 	if b.preprocessing != nil {
 		all[keyPreprocessing] = string(b.preprocessing)
 	}
-	if b.coding == nil {
-		return all
-	}
 
 	set := func(key string, value any) {
 		if text, err := json.Marshal(value); err == nil { // JSON has no infinite range
 			all[key] = string(text)
 		}
 	}
+	if len(b.options.Standardised) > 0 {
+		set(keyStandardised, b.options.Standardised)
+	}
+	if len(b.options.FrozenHashes) > 0 {
+		set(keyLacksFrozen, b.options.FrozenHashes)
+	}
+	if len(b.options.PooledBuffers) > 0 {
+		set(keyLacksBuffers, b.options.PooledBuffers)
+	}
+	if b.coding == nil {
+		return all
+	}
+
 	set(keyLevels, b.coding.levels)
 	set(keyRanges, b.coding.ranges)
 
@@ -74,6 +88,12 @@ func (b *Bundle) metadata() map[string]string {
 		set(keyScale, map[string]float64{"offset": (r[0] + r[1]) / 2, "factor": (r[1] - r[0]) / 2})
 	}
 	return all
+}
+
+// decodeMetadata returns the zero value for an entry that is absent, as in a file from elsewhere.
+func decodeMetadata[V any](text string) (value V) {
+	_ = json.Unmarshal([]byte(text), &value)
+	return value
 }
 
 // checkCoding refuses a model whose file says that it was trained with another coding of a variable. It would get wrong inputs, or be
@@ -89,13 +109,13 @@ func (b *Bundle) checkCoding(metadata map[string]string) error {
 	const advice = "define it as the model's study did"
 	for _, name := range slices.Sorted(maps.Keys(b.coding.levels)) {
 		if levels, known := trained.levels[name]; known && !slices.Equal(levels, b.coding.levels[name]) {
-			return fmt.Errorf("the model knows %s with the levels %q, and the dictionary has %q: %s",
+			return fmt.Errorf("the model was trained on %s with the levels %q, but the dictionary has %q: %s",
 				name, levels, b.coding.levels[name], advice)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.coding.ranges)) {
 		if r, known := trained.ranges[name]; known && b.Fit() && r != b.coding.ranges[name] {
-			return fmt.Errorf("the model knows %s with the range %v, and the dictionary has %v: %s", name, r, b.coding.ranges[name], advice)
+			return fmt.Errorf("the model was trained on %s with the range %v, but the dictionary has %v: %s", name, r, b.coding.ranges[name], advice)
 		}
 	}
 	return nil

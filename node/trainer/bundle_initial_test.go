@@ -196,8 +196,8 @@ func TestTheModelsFileRecordsItsCoding(t *testing.T) {
 	for p, want := range map[*Plan]string{
 		plan("age", Settings{Validate: true}, stages, 100):              "",
 		plan("age", Settings{}, []string{"I", "II"}, 110):               "",
-		plan("age", Settings{Validate: true}, []string{"I", "II"}, 100): "knows stage with the levels",
-		plan("age", Settings{Validate: true}, stages, 110):              "knows age with the range",
+		plan("age", Settings{Validate: true}, []string{"I", "II"}, 100): "trained on stage with the levels",
+		plan("age", Settings{Validate: true}, stages, 110):              "trained on age with the range",
 	} {
 		if _, err := p.ReadStart(path); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)

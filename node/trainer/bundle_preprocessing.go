@@ -96,7 +96,7 @@ func (b *Bundle) WithPreprocessing(c *Course) *Bundle {
 func (b *Bundle) checkPreprocesses(model *initialModel, p preprocessing) error {
 	// A library of 0.5.0 or later announces its inputs, as the one that packed the bundle did. An older one announces none.
 	if len(p.UnitScale) > 0 && len(b.Inputs) > 0 && len(model.Inputs) == 0 {
-		return errors.New("its library is older than 0.5.0, and would scale DICOM files otherwise than the other hospitals' do: " +
+		return errors.New("its library is older than 0.5.0, and would scale DICOM files differently from the other hospitals: " +
 			"install the library of this node where the program runs")
 	}
 	return nil

@@ -30,7 +30,7 @@ func (b *Bundle) readStart(path string, sameCoding bool) (values []byte, metadat
 	if err == nil {
 		parsed, _ := parseTensorFile(file) // ReadModel has parsed it
 		metadata = parsed.metadata
-		if sameCoding {
+		if err = b.checkOptionsOf(metadata); err == nil && sameCoding {
 			err = b.checkCoding(metadata)
 		}
 	}

@@ -11,7 +11,7 @@ func ReadFiles(folder string, names []string) (files []File, err error) {
 		return nil, err
 	}
 	if len(b.Blobs) > 0 {
-		return nil, fmt.Errorf("%s is no text: install it at the hospitals beside the interpreter", b.Blobs[0].Name)
+		return nil, fmt.Errorf("%s is not a text file: install it at the hospitals beside the interpreter", b.Blobs[0].Name)
 	}
 	return b.Files, nil
 }

@@ -67,6 +67,64 @@ func sumNonzero(values []byte) (sum float64, count int) {
 	return sum, count
 }
 
+// describeProgress warns of a finished training whose result was still improving, or is no better than the model that it began with.
+func (p *Plan) describeProgress(s state, r curve.Report) []string {
+	if r.End == curve.Running || p.Validate || s.sectionInt(sectionIdle) >= r.Round() { // zero updates have a warning of their own
+		return nil
+	}
+	if p.dp != nil {
+		return p.describeHighLoss(r)
+	}
+	if sentences := r.CutShort(); sentences != nil {
+		return sentences
+	}
+
+	const lowerRate = "Try a lower rate, and check the inputs and the labels."
+	progress := r.Progress()
+	switch {
+	case progress.IsWorse:
+		return []string{fmt.Sprintf("The result is worse than the untrained model, judged by its %s.", progress.Metric), lowerRate}
+	case r.Chosen == 0 && progress.Metric != "":
+		return []string{fmt.Sprintf("The result is the untrained model, because training did not improve its %s.", progress.Metric), lowerRate}
+	case progress.IsImproving:
+		return append([]string{fmt.Sprintf("The training has not converged: the %s was still improving at the end.", progress.Metric),
+			"Train for more rounds, or at a higher rate."}, p.adviseStandardising()...)
+	case p.Fit() && p.EvaluateEvery == 0 && 4*p.evaluationInterval(s.sectionInt(sectionPass)) > 3*p.Rounds:
+		return []string{"The model may be undertrained: the training made about one pass over the examples, or less.",
+			"Train for more rounds, or set evaluate_every to see whether it still improves."}
+	}
+	return nil
+}
+
+// adviseStandardising names that argument to a program that scales numeric inputs by their ranges.
+func (p *Plan) adviseStandardising() []string {
+	isNumber := func(input string) bool { return p.coding != nil && p.coding.ranges[input] != [2]float64{} }
+	if len(p.options.Standardised) > 0 || !slices.ContainsFunc(p.Inputs, isNumber) {
+		return nil
+	}
+	return []string{"With standardise=True, consilium.fit usually learns much faster from numeric inputs."}
+}
+
+// describeHighLoss warns of a private classifier that does worse than guessing. The untrained model itself is not evaluated, since that
+// would cost budget, but its cross-entropy is near the logarithm of the number of classes.
+func (p *Plan) describeHighLoss(r curve.Report) []string {
+	kept := curve.At(r.Points, r.Chosen)
+	loss := kept.Metrics["loss"]
+	guessing := math.Log(float64(max(p.Classes, 2)))
+	if !slices.Contains(p.dp.measured, "loss") || !p.isScored() || kept.Tested == 0 || loss <= guessing+2*p.noiseOfLoss(kept) {
+		return nil
+	}
+	return []string{fmt.Sprintf("The loss is %.2f, and guessing has an unweighted cross-entropy of %.2f.", loss, guessing),
+		"So the result may be worse than the untrained model. Try a lower rate."}
+}
+
+// noiseOfLoss returns the standard deviation of the noise in a private loss. It takes that of a sum over all hospitals without a
+// surplus, which is the largest.
+func (p *Plan) noiseOfLoss(point curve.Point) float64 {
+	bounds := p.dp.metrics.Ranges[slices.Index(p.dp.measured, "loss")]
+	return (bounds[1] - bounds[0]) * p.dp.metrics.Noise(p.Parties) / float64(point.Tested)
+}
+
 // minReach is how many times their own size the weights must be able to travel. In simulations of DP-SGD, a perceptron at 0.9 and 2.6
 // had hardly begun to learn.
 const minReach = 4
@@ -100,8 +158,7 @@ func (p *Plan) lateChangeOfLoss(s state) (change, se float64) {
 		_, has := point.Metrics[name]
 		return !has || point.Tested == 0
 	})
-	k := slices.Index(p.dp.measured, name)
-	if k < 0 || len(evaluated) < 2 {
+	if !slices.Contains(p.dp.measured, name) || len(evaluated) < 2 {
 		return 0, 0
 	}
 
@@ -116,10 +173,8 @@ func (p *Plan) lateChangeOfLoss(s state) (change, se float64) {
 		return 0, 0
 	}
 
-	// The noise is that of a sum over all hospitals without a surplus, which is the largest.
 	loss := last.Metrics[name]
-	bounds := p.dp.metrics.Ranges[k]
-	noise := math.Sqrt2 * (bounds[1] - bounds[0]) * p.dp.metrics.Noise(p.Parties) / float64(last.Tested)
+	noise := math.Sqrt2 * p.noiseOfLoss(last)
 	return loss - min(max(loss, slices.Min(early)), slices.Max(early)), math.Hypot(noise, 0.02*loss)
 }
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/base/curve"
 	"consilium/internal/test/require"
 )
 
@@ -63,6 +64,18 @@ func TestGradientsBelowAdamsEpsilonAreNamed(t *testing.T) {
 		}
 		if got := strings.Join(p.warningsAt(s), " "); strings.Contains(got, "those of encoder") != c.warns {
 			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}
+
+func TestAPrivateClassifierThatIsWorseThanGuessingSaysSo(t *testing.T) {
+	p := privatePlan(t, func(*Plan) {})
+	p.Scores = true
+	for loss, warns := range map[float64]bool{1.77: true, 0.7: false} {
+		var r curve.Report
+		r.Points = []curve.Point{{Tested: 1000, Metrics: map[string]float64{"loss": loss}}}
+		if got := p.describeHighLoss(r); (got != nil) != warns {
+			t.Errorf("a loss of %v: %q", loss, got)
 		}
 	}
 }

@@ -10,6 +10,10 @@ import (
 
 // testers heads the joint figures of a round's model.
 func (r Report) testers(round int) string {
+	if shown, _ := r.shown(); len(r.Uncovered) > 0 && round == shown.Round {
+		return "joint (see below)"
+	}
+
 	all := len(r.Hospitals)
 	tested := all - len(r.Missing(round+1)) // a model is tested in the round that trains from it
 	switch {
@@ -56,6 +60,9 @@ func (r Report) coverageCautions() (sentences []string) {
 	}
 	if len(r.Final) > 0 && len(r.Untested) > 0 {
 		sentences = append(sentences, fmt.Sprintf("The auc lacks the test examples of %s.", words.And(words.Names(r.Untested))))
+	}
+	if r.Question > 0 { // a program has this among its Warnings
+		sentences = append(sentences, r.CutShort()...)
 	}
 	if r.Other == nil {
 		return sentences

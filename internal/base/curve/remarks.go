@@ -2,6 +2,7 @@ package curve
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -30,12 +31,8 @@ func readRemarks(dir string) (map[string]string, error) {
 	return all, err
 }
 
-// HasRemark reports whether NoteRemark has recorded a topic in a hospital's private folder, with or without a warning.
-func HasRemark(dir, topic string) bool {
-	all, _ := readRemarks(dir) // a damaged file has none
-	_, has := all[topic]
-	return has
-}
+// TopicRows is the topic of what a check of the program on this hospital's table has found.
+const TopicRows = "rows"
 
 // NoteRemark records the warning about a topic in a hospital's private folder, or with "" that there is none.
 func NoteRemark(dir, topic, text string) error {
@@ -51,7 +48,8 @@ func NoteRemark(dir, topic, text string) error {
 	return durable.WriteFile(filepath.Join(dir, remarksFile), encoded, 0o600)
 }
 
-// AddRemarks adds the warnings that NoteRemark has recorded at a hospital.
+// AddRemarks adds the warnings that NoteRemark has recorded at a hospital, and the gaps that NoteGap has. It follows the report's
+// hospitals and absences.
 func (r *Report) AddRemarks(dir, hospital string) error {
 	all, err := readRemarks(dir)
 	for _, topic := range slices.Sorted(maps.Keys(all)) {
@@ -59,7 +57,7 @@ func (r *Report) AddRemarks(dir, hospital string) error {
 			r.Remarks = append(r.Remarks, Remark{Hospital: hospital, Text: all[topic]})
 		}
 	}
-	return err
+	return errors.Join(err, r.addGaps(dir))
 }
 
 func (r Report) remarkCautions() (sentences []string) {

@@ -27,6 +27,9 @@ type Report struct {
 	Absences  []Absence `json:"absences"`
 	Untested  []string  `json:"untested,omitempty"` // hospitals that were missing from the final evaluation
 
+	// Uncovered has, for each joint metric of the result, the hospitals that took part but had no value for it.
+	Uncovered map[string][]string `json:"uncovered,omitempty"`
+
 	// Final holds joint metrics that were measured for the chosen model only, such as the AUC of a network.
 	Final map[string]float64 `json:"final,omitempty"`
 	// Calibration and Confusion describe the chosen model of a program that reports scores, of two classes or of more.

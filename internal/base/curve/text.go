@@ -163,7 +163,7 @@ func (r Report) figureRows(joint Point) (rows [][]string) {
 
 // cautions lists what a reader has to know to judge the figures.
 func (r Report) cautions() (sentences []string) {
-	sentences = r.coverageCautions()
+	sentences = append(r.gapCautions(), r.coverageCautions()...)
 	if r.isChosen() && r.End != Running {
 		sentences = append(sentences, fmt.Sprintf("The round was chosen on the same test examples, so its %s is a little too good.",
 			r.Rule.Metric))

@@ -15,16 +15,30 @@ import (
 // stored studies were approved and begun with that.
 const Clip = 3
 
-// Rate returns the learning rate of a new private training with Adam that sets none, for a model of so many weights, or 0 if the
-// rate of 0.001 that stored studies have is to stay. At that rate a small model spends its budget before it has learnt anything. The
-// noise carries the model a distance of rate·√(weights·rounds), so the rate falls as the root of both. docs/differential-privacy.md has
-// the measurements.
-func Rate(weights, rounds int) float64 {
+// Model is what the defaults depend on, of a program's model.
+type Model struct {
+	Weights int
+	Inputs  Inputs
+}
+
+// Inputs says how large a model's inputs tend to be together. The smaller they are, the larger its weights have to grow.
+type Inputs int
+
+const (
+	Features      Inputs = iota // images, the output of a frozen body, or many columns
+	Columns                     // a few columns, which are standardised or prepared by the program
+	ScaledColumns               // a few columns that are scaled by their ranges, of which they usually fill a small part
+)
+
+// Rate returns the learning rate of a new private training with Adam that sets none, or 0 if the rate of 0.001 that stored studies have
+// is to stay. At that rate a small model spends its budget before it has learnt anything. The noise carries the model a distance of
+// rate·√(weights·rounds), so the rate falls as the root of both. docs/differential-privacy.md has the measurements.
+func Rate(m Model, rounds int) float64 {
 	const defaultRounds = 200
-	switch size := float64(weights) * float64(max(rounds, defaultRounds)) / defaultRounds; {
-	case size <= 500:
+	switch size := float64(m.Weights) * float64(max(rounds, defaultRounds)) / defaultRounds; {
+	case size <= 500 && m.Inputs == ScaledColumns:
 		return 0.1
-	case size <= 5_000:
+	case size <= 5_000 && m.Inputs == ScaledColumns, size <= 500 && m.Inputs == Columns:
 		return 0.03
 	case size <= 50_000:
 		return 0.01
@@ -65,15 +79,15 @@ var (
 )
 
 // Record returns the text to propose in place of a valid study's, or nil if the study needs no change. It records [Clip], [Rate],
-// and the scheme of a [LargeModel]. weights is the size of the program's model.
-func Record(text []byte, weights int) []byte {
+// and the scheme of a [LargeModel].
+func Record(text []byte, m Model) []byte {
 	var k keys
 	if _, err := toml.Decode(string(text), &k); err != nil || k.Privacy == nil || k.Program == nil {
 		return nil
 	}
 
 	recorded := text
-	if rate := Rate(weights, k.Rounds); rate != 0 && k.takesDefaultRate() {
+	if rate := Rate(m, k.Rounds); rate != 0 && k.takesDefaultRate() {
 		recorded = setProgramKey(recorded, "rate", rate)
 	}
 	if k.Program["clip"] == nil {
@@ -81,7 +95,7 @@ func Record(text []byte, weights int) []byte {
 	}
 	// packing and colluders can make shamir the cheaper scheme, and so does sliced = false.
 	isOpen := (k.Scheme == "" || k.Scheme == "auto") && k.Packing == 0 && k.Colluders == 0 && (k.Sliced == nil || *k.Sliced)
-	if isOpen && weights >= LargeModel {
+	if isOpen && m.Weights >= LargeModel {
 		recorded = apply(recorded, schemeEdits, func(k keys) bool { return k.Scheme == "masked" })
 	}
 

@@ -22,6 +22,7 @@ const (
 	ProgramHelpers                // helpers in the training of a program
 	OtherStart                    // a training that starts from the second model that another one has kept
 	Ratchet                       // round keys with the tags of package ratchet
+	ProgramOptions                // a packed program with local frozen tensors, rates, standardised inputs or pooled buffers
 )
 
 // table gives the first release with each feature, and whether a member whose release this home has never seen is presumed to have it.
@@ -38,6 +39,7 @@ var table = [...]struct {
 	Selection:      {release{0, 6, 0}, true},
 	ProgramHelpers: {release{0, 6, 0}, true},
 	OtherStart:     {release{0, 6, 0}, true},
+	ProgramOptions: {release{0, 7, 0}, true},
 	Ratchet:        {release{0, 6, 0}, false},
 }
 

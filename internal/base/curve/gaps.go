@@ -1,0 +1,95 @@
+package curve
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
+)
+
+// gapsFile, in a hospital's private folder, has a Gap on each line.
+const gapsFile = "metric-gaps.jsonl"
+
+// Gap names the hospitals that some joint metrics of a round's model lack.
+type Gap struct {
+	Round     int      `json:"round"`
+	Metrics   []string `json:"metrics"`
+	Hospitals []int    `json:"hospitals"` // positions in [Report.Hospitals], from 1
+}
+
+// NoteGap records a gap in a hospital's private folder. Recording it twice does no harm.
+func NoteGap(dir string, gap Gap) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	file, err := os.OpenFile(filepath.Join(dir, gapsFile), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+
+	// The newline comes first, so that it also ends a line that a crash has cut short.
+	line, _ := json.Marshal(gap) // it has only integers and text
+	_, err = fmt.Fprintf(file, "\n%s", line)
+	return errors.Join(err, file.Close())
+}
+
+// addGaps completes Uncovered. It leaves out the hospitals that were offline, which the report names already.
+func (r *Report) addGaps(dir string) error {
+	shown, _ := r.shown()
+	offline := r.Missing(shown.Round + 1) // a model is tested in the round that trains from it
+	if shown.Round == r.Round() {
+		offline = r.Untested
+	}
+
+	text, err := durable.ReadFile(filepath.Join(dir, gapsFile))
+	for line := range bytes.Lines(text) {
+		var gap Gap
+		if json.Unmarshal(line, &gap) != nil || gap.Round != shown.Round {
+			continue
+		}
+
+		var names []string
+		for i, name := range r.Hospitals {
+			if slices.Contains(gap.Hospitals, i+1) && !slices.Contains(offline, name) {
+				names = append(names, name)
+			}
+		}
+		for _, metric := range gap.Metrics {
+			if _, isShown := shown.Metrics[metric]; isShown && names != nil {
+				if r.Uncovered == nil {
+					r.Uncovered = map[string][]string{}
+				}
+				r.Uncovered[metric] = names
+			}
+		}
+	}
+	return err
+}
+
+// gapCautions says whom the joint metrics leave out. Metrics that lack the same hospitals share a sentence.
+func (r Report) gapCautions() (sentences []string) {
+	var groups []string
+	metrics := map[string][]string{}
+	for _, metric := range r.Metrics {
+		if hospitals := r.Uncovered[metric]; hospitals != nil {
+			group := words.And(words.Names(hospitals))
+			groups = words.Add(groups, group)
+			metrics[group] = append(metrics[group], metric)
+		}
+	}
+	if groups == nil {
+		return nil
+	}
+
+	for _, group := range groups {
+		verb := words.Plural(len(metrics[group]), "leaves", "leave")
+		sentences = append(sentences, fmt.Sprintf("The joint %s %s out %s.", words.And(metrics[group]), verb, group))
+	}
+	return append(sentences, "A hospital is left out if its value is undefined, it has too few test examples, or it drops out.")
+}

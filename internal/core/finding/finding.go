@@ -1,0 +1,59 @@
+// Package finding classifies the sentences in which the checks of a training program report what they have found.
+//
+// Packed programs and homes store these sentences as plain text, so they are recognised by their wording. A wording that a release has
+// used must stay recognised, because one kind of finding voids a study's differential privacy.
+package finding
+
+import (
+	"slices"
+	"strings"
+)
+
+// Beginnings of findings. The Python library writes Unverified and Note itself.
+const (
+	MixedGradients = "One patient's gradient depends on the other rows of the hospital's table, "
+	MixedTests     = "One test patient's example depends on the other rows of the hospital's table, "
+
+	// Unchecked and Unverified are followed by a claim, ", because ", and the reason why a check gave no answer.
+	Unchecked  = "It could not be checked that "
+	Unverified = "It could not be verified that "
+
+	// Note is advice that concerns only the program's author.
+	Note = "For the author: "
+
+	leftOpen = "The author's trials left open whether "
+)
+
+// VoidsEpsilon follows a finding of [MixesPatients] in a study with differential privacy.
+const VoidsEpsilon = "The study's epsilon does not hold for this program, because one patient can change the gradients of all."
+
+// MixesPatients reports whether a finding says that patients influence each other's gradients or metrics.
+func MixesPatients(text string) bool {
+	return strings.HasPrefix(text, MixedGradients) || strings.HasPrefix(text, MixedTests)
+}
+
+// IsInconclusive reports whether a finding says that a check gave no answer.
+func IsInconclusive(text string) bool {
+	return strings.HasPrefix(text, Unchecked) || strings.HasPrefix(text, Unverified)
+}
+
+// ToPack returns the findings that travel with a packed program. Notes are left out, and an inconclusive check loses its reason and
+// its remedy, which only the author can act on.
+func ToPack(all []string) (packed []string) {
+	for _, text := range all {
+		if IsInconclusive(text) {
+			claim, _, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(text, Unchecked), Unverified), ", because ")
+			text = leftOpen + claim + "."
+		}
+		if !strings.HasPrefix(text, Note) && !slices.Contains(packed, text) {
+			packed = append(packed, text)
+		}
+	}
+	return packed
+}
+
+// ToShow returns the findings that a study shows. An open question that was packed matters only to differential privacy, whose
+// guarantee depends on the answer.
+func ToShow(all []string, isPrivate bool) []string {
+	return slices.DeleteFunc(slices.Clone(all), func(text string) bool { return !isPrivate && strings.HasPrefix(text, leftOpen) })
+}

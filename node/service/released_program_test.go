@@ -1,0 +1,33 @@
+package service
+
+import (
+	"slices"
+	"testing"
+
+	"consilium/internal/test/require"
+	"consilium/node/internal/feature"
+	"consilium/node/study"
+)
+
+func TestOnlyAProgramWithOptionsNeedsTheirRelease(t *testing.T) {
+	for keys, needs := range map[string]bool{
+		"pooled = ['age']":                                      false,
+		"pooled = ['age']\nstandardised = ['age']":              true,
+		"rates = { w = 0.1 }":                                   true,
+		"pooled_buffers = ['loss.weight']":                      true,
+		"fixed = 'a'\nhashed_values = 1\nfrozen_hashes.b = 'c'": true,
+	} {
+		files := map[string]string{
+			"p.toml": "method = 'fit'\nper_patient = 'yes'\n" + keys + "\n[[tensor]]\nname = 'w'\ndtype = 'F32'\n",
+			"d.toml": "[variable]\nage = { range = [0, 120] }\n",
+		}
+		for _, privacy := range []string{"", "[privacy]\nepsilon = 3\n"} {
+			text := "name = 'pilot'\ndictionary = 'd.toml'\n[program]\nfile = 'p.toml'\n" + privacy
+			spec, err := study.Parse([]byte(text), func(name string) ([]byte, error) { return []byte(files[name]), nil })
+			require.NoError(t, err)
+			if got := slices.ContainsFunc(featuresOf(spec), func(u usage) bool { return u.feature == feature.ProgramOptions }); got != needs {
+				t.Errorf("%s: needs the feature %v, want %v", keys, got, needs)
+			}
+		}
+	}
+}

@@ -1,0 +1,131 @@
+package trainer
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"consilium/internal/base/words"
+)
+
+// options are the keys of a bundle that a program has only if it uses their features. Nodes before 0.7.0 refuse such a bundle, rather
+// than train in another way.
+type options struct {
+	// FrozenHashes has a hash of each frozen tensor, by name, if these stay at the hospitals (--frozen local).
+	FrozenHashes map[string]string `toml:"frozen_hashes"`
+	// PooledBuffers names the buffers of a loss that the program computes from consilium.pooled. They are not part of the model.
+	PooledBuffers []string `toml:"pooled_buffers"`
+	// Rates has the factor of the learning rate for each weight whose factor is not 1.
+	Rates map[string]float64 `toml:"rates"`
+	// Standardised names the inputs that the short form of consilium.fit standardises by their pooled statistics.
+	Standardised []string `toml:"standardised"`
+}
+
+const maxRateFactor = 1000
+
+func (b *Bundle) checkOptions() error {
+	if len(b.options.FrozenHashes) > 0 && b.HashedValues == 0 {
+		return errors.New("frozen_hashes is set without hashed_values: run `hospital-node program check` again")
+	}
+	for _, name := range slices.Sorted(maps.Keys(b.options.Rates)) {
+		if factor := b.options.Rates[name]; !(factor > 0 && factor <= maxRateFactor) {
+			return fmt.Errorf("rates: the factor of %q must be above 0 and at most %d, got %v", name, maxRateFactor, factor)
+		}
+	}
+	for _, name := range b.options.Standardised {
+		if !slices.Contains(b.Pooled, name) {
+			return fmt.Errorf("the input %q is standardised, but is not listed in pooled: run `hospital-node program check` again", name)
+		}
+	}
+	return nil
+}
+
+// encodeTables writes the options that are tables of TOML.
+func (o options) encodeTables(out *bytes.Buffer) {
+	encodeTable(out, "rates", o.Rates, func(factor float64) string { return fmt.Sprint(factor) })
+	encodeTable(out, "frozen_hashes", o.FrozenHashes, quote)
+}
+
+func encodeTable[V any](out *bytes.Buffer, name string, table map[string]V, format func(V) string) {
+	if len(table) > 0 {
+		fmt.Fprintf(out, "\n[%s]\n", name)
+	}
+	for _, key := range slices.Sorted(maps.Keys(table)) {
+		fmt.Fprintf(out, "%s = %s\n", quote(key), format(table[key]))
+	}
+}
+
+// startFrame is the first frame, with what the options add to it.
+type startFrame struct {
+	Start
+	TakesOptions  bool     `json:"takes_options"` // a library refuses rates and standardise without it
+	LocalFrozen   bool     `json:"local_frozen,omitempty"`
+	PooledBuffers []string `json:"pooled_buffers,omitempty"`
+}
+
+func (b *Bundle) startFrame(s Start) startFrame {
+	isLocal := len(b.options.FrozenHashes) > 0 || s.Inspect && s.HashFixed
+	return startFrame{Start: s, TakesOptions: true, LocalFrozen: isLocal, PooledBuffers: b.options.PooledBuffers}
+}
+
+// compareFrozen refuses a program whose local frozen tensors are not those with which it was packed.
+func (b *Bundle) compareFrozen(model *initialModel) error {
+	if len(b.options.FrozenHashes) == 0 {
+		return nil
+	}
+	if model.FrozenHashes == nil && model.fixedDigest() != "" {
+		return errors.New("its library is older than 0.7.0, and cannot compare local frozen tensors: install the library of this node " +
+			"where the program runs")
+	}
+
+	// Only the study's own names are quoted, since a program's text must not leave its log.
+	names := differingHashes(b.options.FrozenHashes, model.FrozenHashes)
+	if names != nil {
+		return fmt.Errorf("%s from the study's: install the same pretrained weights as the program's author, in the same precision",
+			describeDiffering(names))
+	}
+	return nil
+}
+
+// differingHashes returns the sorted names in want for which got has another hash, or none.
+func differingHashes(want, got map[string]string) (names []string) {
+	for _, name := range slices.Sorted(maps.Keys(want)) {
+		if got[name] != want[name] {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// describeDiffering returns the subject and the verb of a sentence about frozen tensors that differ.
+func describeDiffering(names []string) string {
+	if len(names) == 1 {
+		return fmt.Sprintf("the frozen tensor %q differs", names[0])
+	}
+	return fmt.Sprintf("the frozen tensors %q and %d more differ", names[0], len(names)-1)
+}
+
+// checkOptionsOf refuses a trained model that was made for other frozen tensors or other inputs than the program has. metadata is that
+// of the model's file.
+func (b *Bundle) checkOptionsOf(metadata map[string]string) error {
+	if recorded := decodeMetadata[map[string]string](metadata[keyLacksFrozen]); len(recorded) > 0 {
+		if len(b.options.FrozenHashes) == 0 {
+			return errors.New("the model's file lacks its frozen tensors: pack the program with --frozen local, so that they can be compared")
+		}
+		if names := differingHashes(recorded, b.options.FrozenHashes); names != nil {
+			return fmt.Errorf("%s between the model and the program: load the pretrained weights with which the model was trained",
+				describeDiffering(names))
+		}
+	}
+
+	// A file from elsewhere does not say how its inputs were scaled, and a program with a Dataset scales them itself.
+	standardised := decodeMetadata[[]string](metadata[keyStandardised])
+	if _, isOfShortForm := metadata[keyOutcome]; isOfShortForm && len(b.Inputs) > 0 && !slices.Equal(standardised, b.options.Standardised) {
+		return fmt.Errorf("the model was trained with the standardised inputs [%s], and the program standardises [%s]: pass the same "+
+			"standardise to consilium.fit", words.Printable(strings.Join(standardised, ", ")), strings.Join(b.options.Standardised, ", "))
+	}
+	return nil
+}

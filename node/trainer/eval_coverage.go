@@ -1,0 +1,41 @@
+package trainer
+
+import (
+	"slices"
+
+	"consilium/internal/base/curve"
+	"consilium/protocol"
+)
+
+// noteCoverage records which hospitals a sum of metrics lacks, so that the results can say whom each metric covers. The record is kept
+// beside the state, which has to stay as hospitals with earlier releases compute it.
+func (t *Trainer) noteCoverage(before []byte, sum protocol.Vector) {
+	s, err := t.decodeState(before)
+	if err != nil || t.cfg.Keep == "" || len(sum) < t.Parties {
+		return
+	}
+	e := s.pendingEvaluation()
+	if e == nil || e.Phase > 0 || e.set().isVote() {
+		return
+	}
+
+	gap := curve.Gap{Round: e.Round}
+	for i, flag := range sum[:t.Parties] { // see contributorsBlock
+		if member := (Config{Number: i + 1, Helpers: t.cfg.Helpers}); flag == 0 && !member.Helpers.Has(protocol.Party(i+1)) {
+			gap.Hospitals = append(gap.Hospitals, member.programNumber())
+		}
+	}
+	if gap.Hospitals == nil {
+		return
+	}
+
+	set := e.set()
+	for i, name := range t.Metrics {
+		if slices.Contains(set.Metrics, i) || set.Scores && slices.Index(t.aucMetrics(), i) == set.Outcome {
+			gap.Metrics = append(gap.Metrics, name)
+		}
+	}
+	if err := curve.NoteGap(t.cfg.Keep, gap); err != nil {
+		t.cfg.Logger.Error("save which hospitals a metric covers", "error", err)
+	}
+}

@@ -1,0 +1,50 @@
+package trainer
+
+import (
+	"math"
+	"testing"
+
+	"consilium/internal/test/require"
+)
+
+// adapterClients has a client for each first argument. All add 1 to the adapter, and leave the base at 5.
+const adapterClients = `
+import logging, sys, numpy as np
+def model():
+    return {"base": np.full(1, 5, "f4"), "adapter": np.ones(1, "f4")}
+
+kind = sys.argv[1] if __name__ == "__main__" else ""
+if kind == "start_client":
+    import flwr
+    from flwr.common.logger import log
+    class Client(flwr.client.NumPyClient):
+        def fit(self, arrays, config):
+            log(logging.INFO, "round %d", config["server_round"])
+            return [arrays[0], arrays[1] + 1], 100, {}
+    flwr.client.start_client(server_address="unused", client=Client().to_client())
+elif kind == "patch":
+    import nvflare.client.lightning as flare
+    flare.patch(None)
+elif kind:
+    import nvflare.client as flare
+    flare.init()
+    while flare.is_running():
+        adapter = flare.receive().params["adapter"]
+        flare.send(flare.FLModel(kind, {"adapter": adapter * (kind == "FULL") + 1}))
+`
+
+func TestClientsOfOtherFrameworksTrainAnAdapter(t *testing.T) {
+	for kind, framework := range map[string]string{"start_client": "flower", "FULL": "nvflare", "DIFF": "nvflare", "patch": "nvflare"} {
+		s, err := packPython(t, "numpy", adapterClients, Config{}, "-m", "consilium."+framework, "--model", "train:model", "train.py", kind)
+		if kind == "patch" {
+			wantError(t, err, "Replace flare.patch and its loop by consilium.fit")
+			continue
+		}
+		require.NoError(t, err)
+
+		_, r := s.train(s.config(1, ""), nil, 2)
+		if base, adapter := float32At(r.Model, 0), float32At(r.Model, 1); base != 5 || !(math.Abs(adapter-3) <= 1e-6) {
+			t.Errorf("%s: the base is %v and the adapter %v, want 5 and 3", kind, base, adapter)
+		}
+	}
+}
