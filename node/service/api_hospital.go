@@ -24,9 +24,9 @@ func hospitalOf(home string) Hospital {
 }
 
 // refreshAbout reads this hospital's description for its hellos, and reports whether it has changed.
-func (s *Service) refreshAbout() (changed bool) {
-	about := hospitalOf(s.hospital.Home)
-	before := s.about.Swap(&about)
+func (x *peers) refreshAbout() (changed bool) {
+	about := hospitalOf(x.hospital.Home)
+	before := x.about.Swap(&about)
 	return before != nil && *before != about
 }
 
@@ -40,7 +40,7 @@ func (s *Service) Hospital(party protocol.Party) Hospital {
 	if party == s.hospital.Self {
 		return hospitalOf(s.hospital.Home)
 	}
-	s.presence.Lock()
-	defer s.presence.Unlock()
-	return s.presence.hellos[party].About.sanitised()
+	s.peers.presence.Lock()
+	defer s.peers.presence.Unlock()
+	return s.peers.presence.hellos[party].About.sanitised()
 }

@@ -44,7 +44,7 @@ func TestNewMemberLearnsOfEarlierSets(t *testing.T) {
 		}
 		s := f.services[3]
 		name := f.Roster.Members[3].Name
-		await.Until(t, "all four are connected", func() bool { return s.reachable().Len() == 4 })
+		await.Until(t, "all four are connected", func() bool { return s.peers.reachable().Len() == 4 })
 		err = propose("")
 		if err == nil {
 			t.Fatal("it is proposed")
@@ -80,7 +80,9 @@ func TestNewMemberWithoutATableIsAdvisedAsHelper(t *testing.T) {
 			earlier.Table = added.Table.Cut.Name
 			require.NoError(t, store.AppendSum(f.Homes[i], earlier, true))
 		}
-		await.Until(t, "all four are connected", func() bool { return f.services[0].reachable().Len() == 4 && f.services[0].Hospital(4).NoTable })
+		await.Until(t, "all four are connected", func() bool {
+			return f.services[0].peers.reachable().Len() == 4 && f.services[0].Hospital(4).NoTable
+		})
 
 		propose := func(more string) error {
 			own := []byte("name = \"ages\"\ndictionary = \"dictionary.toml\"\n" + more + "[analysis]\nBMI = \"lm(bmi ~ age + sex)\"\n")

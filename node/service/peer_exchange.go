@@ -6,15 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync/atomic"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
-	libp2p "github.com/libp2p/go-libp2p/core/protocol"
 
 	"consilium/node"
 	"consilium/node/frame"
-	"consilium/node/internal/attachments"
-	"consilium/node/internal/binding"
 	"consilium/node/internal/streams"
 	"consilium/node/proposal"
 	"consilium/node/study"
@@ -45,103 +43,67 @@ type hello struct {
 	at time.Time // when it was received
 }
 
-// open registers the stream handlers, lets the hospital listen, and starts the exchanges, which run until ctx ends. The returned
-// function removes the handlers.
-func (s *Service) open(ctx context.Context) (close func(), err error) {
-	h := s.hospital
-	s.startDelivery = func(party protocol.Party) { s.tasks.Go(func() { s.deliver(ctx, party) }) }
-	s.refreshAbout()
+// peers keeps this hospital's book of notices in step with those of the other members, and knows from their hellos who is reachable and
+// which release each runs. It makes no decisions about studies.
+type peers struct {
+	hospital *node.Hospital
+	owner    bookOwner
+	tasks    *node.Tasks
+	presence presence
+	outbox   outbox
+	// startDelivery serves a hospital's queue in the outbox, in the background.
+	startDelivery func(protocol.Party)
 
-	var served []libp2p.ID
-	handle := func(id libp2p.ID, to streams.Audience, serve handler, aliases ...libp2p.ID) {
-		streams.Handle(h.Host, id, to, s.asTask(ctx, serve), aliases...)
-		served = append(served, id)
-	}
+	// These make up this hospital's hello.
+	settledRoster protocol.Hash
+	about         atomic.Pointer[Hospital]
+	failing       atomic.Pointer[protocol.Hash]
+	computes      map[study.Kind]int // study.Computations; tests set nil to act as release 0.1.0, which ignores them
 
-	members := streams.Members(h)
-	handle(noticesProtocol, members, s.serveExchange)
-	handle(pushProtocol, members, s.servePush)
-	handle(historyProtocol, members, s.serveHistory)
-	handle(attachments.DocumentProtocol, members, s.attachments.ServeDocument)
-	handle(setsProtocol, members, s.serveSets)
-	handle(headOffer, members, s.serveHead, headProtocol)
-	handle(resultProtocol, s.participants(ctx, s.getsResult), s.serveResult)
-	handle(saltProtocol, s.participants(ctx, s.getsResult), s.serveSalt)
-	handle(attachments.BlobProtocol, s.participants(ctx, s.hasApproved), s.attachments.ServeBlob)
-	handle(binding.Protocol, s.participants(ctx, s.knowsStudy), s.serveBinding)
-
-	unwatch := h.OnConnect(func(party protocol.Party) {
-		s.startExchange(party)
-		if len(s.history) > 0 {
-			s.tasks.Go(func() { s.syncHistory(ctx, party) })
-		}
-	})
-
-	close = func() {
-		for _, each := range served {
-			h.Host.RemoveStreamHandler(each)
-		}
-		unwatch()
-	}
-
-	if err := h.Listen(); err != nil {
-		close()
-		return nil, err
-	}
-	s.tasks.Go(func() { s.exchangeLoop(ctx) })
-	return close, nil
+	// Only the owner's goroutine touches these.
+	book     *proposal.Book
+	followUp followUp
 }
 
-// handler serves one stream of a peer that its audience has admitted.
-type handler func(context.Context, network.Stream, streams.Caller) error
+// bookOwner is the goroutine that owns the book: the main loop of a [Service].
+type bookOwner interface {
+	call(context.Context, func() error) error
+	inspect(context.Context, func() error) error
+	post(context.Context, func())
+	wake()
+	receive(from protocol.Party, notices []*proposal.Notice) error
+}
 
-// asTask runs a handler under a deadline, as a task that Run waits for.
-func (s *Service) asTask(ctx context.Context, serve handler) func(network.Stream, streams.Caller) {
-	return func(stream network.Stream, from streams.Caller) {
-		s.tasks.Go(func() {
-			if err := streams.WithDeadline(ctx, stream, resultTimeout, func() error { return serve(ctx, stream, from) }); err != nil {
-				s.hospital.Logger.Debug("serve", "protocol", stream.Protocol(), "error", err)
-			}
-		})
+func newPeers(h *node.Hospital, book *proposal.Book, owner bookOwner, tasks *node.Tasks) *peers {
+	x := &peers{
+		hospital:      h,
+		owner:         owner,
+		tasks:         tasks,
+		presence:      presence{hellos: make([]hello, h.Parties()+1)},
+		settledRoster: h.Roster.Settled().Hash(),
+		computes:      study.Computations,
+		book:          book,
 	}
-}
-
-// participants returns the audience of a request that names a study. takesPart runs in the main loop.
-func (s *Service) participants(ctx context.Context, takesPart func(protocol.Hash, protocol.Party) bool) streams.Audience {
-	return streams.ParticipantsOfRequest(s.hospital, func(id protocol.Hash, party protocol.Party) bool {
-		var admitted bool
-		err := s.inspect(ctx, func() error { admitted = takesPart(id, party); return nil })
-		return err == nil && admitted
-	})
-}
-
-// getsResult reports whether a member may read the result of a study, of any epoch.
-func (s *Service) getsResult(id protocol.Hash, party protocol.Party) bool {
-	return s.findReadable(id, party) != nil
-}
-
-// hasApproved reports whether a member has approved a study of this epoch, and has not withdrawn.
-func (s *Service) hasApproved(id protocol.Hash, party protocol.Party) bool {
-	study := s.book.Study(id)
-	return study != nil && study.Approved().Has(party)
+	x.failing.Store(&protocol.Hash{})
+	return x
 }
 
 // exchangeLoop starts the periodic exchanges. A change of this hospital's description goes to all peers.
-func (s *Service) exchangeLoop(ctx context.Context) {
-	others := protocol.NewSet(s.hospital.Others()...)
+func (x *peers) exchangeLoop(ctx context.Context) {
+	others := protocol.NewSet(x.hospital.Others()...)
 	tick := time.NewTicker(exchangeInterval)
 	defer tick.Stop()
 
 	for {
-		connected := protocol.NewSet(s.hospital.Connected()...)
-		s.presence.Lock()
-		due := s.presence.duePeers(others, connected, time.Now())
-		s.presence.Unlock()
-		if s.refreshAbout() {
+		connected := protocol.NewSet(x.hospital.Connected()...)
+		x.presence.Lock()
+		due := x.presence.duePeers(others, connected, time.Now())
+		x.presence.Unlock()
+		if x.refreshAbout() {
 			due = connected
 		}
 		for _, party := range due.Parties() {
-			s.startExchange(party)
+			x.startExchange(party)
 		}
 
 		select {
@@ -153,49 +115,49 @@ func (s *Service) exchangeLoop(ctx context.Context) {
 }
 
 // forward starts an exchange with every connected hospital that the sender of new notices does not reach.
-func (s *Service) forward(from protocol.Party) {
-	s.presence.Lock()
-	reached := protocol.NewSet(s.presence.hellos[from].Connected...)
-	s.presence.Unlock()
+func (x *peers) forward(from protocol.Party) {
+	x.presence.Lock()
+	reached := protocol.NewSet(x.presence.hellos[from].Connected...)
+	x.presence.Unlock()
 
-	for _, party := range s.hospital.Connected() {
+	for _, party := range x.hospital.Connected() {
 		if party != from && !reached.Has(party) {
-			s.startExchange(party)
+			x.startExchange(party)
 		}
 	}
 }
 
 // exchange runs an exchange with a hospital. Failures are normal, and the next interval repeats it.
-func (s *Service) exchange(ctx context.Context, party protocol.Party) {
-	err := s.exchangeOnce(ctx, party)
-	s.presence.setSynced(party, err == nil)
+func (x *peers) exchange(ctx context.Context, party protocol.Party) {
+	err := x.exchangeOnce(ctx, party)
+	x.presence.setSynced(party, err == nil)
 	if err != nil && ctx.Err() == nil {
-		s.hospital.Logger.Debug("compare notices", "hospital", s.hospital.Name(party), "error", err)
+		x.hospital.Logger.Debug("compare notices", "hospital", x.hospital.Name(party), "error", err)
 	}
 }
 
 // exchangeOnce is the initiator's side of an exchange: it pulls first, and then pushes.
-func (s *Service) exchangeOnce(ctx context.Context, party protocol.Party) error {
-	return streams.Call(ctx, s.hospital, party, noticesProtocol, exchangeTimeout, func(stream network.Stream) error {
-		same, err := s.exchangeHellos(ctx, stream, party)
+func (x *peers) exchangeOnce(ctx context.Context, party protocol.Party) error {
+	return streams.Call(ctx, x.hospital, party, noticesProtocol, exchangeTimeout, func(stream network.Stream) error {
+		same, err := x.exchangeHellos(ctx, stream, party)
 		if err != nil || same {
 			return err
 		}
 
-		if err := s.sendIDs(ctx, stream); err != nil {
+		if err := x.sendIDs(ctx, stream); err != nil {
 			return err
 		}
-		if err := s.receiveNotices(ctx, stream, party); err != nil {
+		if err := x.receiveNotices(ctx, stream, party); err != nil {
 			return err
 		}
-		return s.sendMissing(ctx, stream, party)
+		return x.sendMissing(ctx, stream, party)
 	})
 }
 
 // serveExchange is the responder's side: it pushes first, and then pulls.
-func (s *Service) serveExchange(ctx context.Context, stream network.Stream, from streams.Caller) error {
+func (x *peers) serveExchange(ctx context.Context, stream network.Stream, from streams.Caller) error {
 	party := from.Party
-	same, err := s.exchangeHellos(ctx, stream, party)
+	same, err := x.exchangeHellos(ctx, stream, party)
 	if errors.Is(err, errOtherRoster) { // a reset could keep this hospital's hello from the peer, which warns its operator too
 		return nil
 	}
@@ -203,47 +165,47 @@ func (s *Service) serveExchange(ctx context.Context, stream network.Stream, from
 		return err
 	}
 
-	if err := s.sendMissing(ctx, stream, party); err != nil {
+	if err := x.sendMissing(ctx, stream, party); err != nil {
 		return err
 	}
-	if err := s.sendIDs(ctx, stream); err != nil {
+	if err := x.sendIDs(ctx, stream); err != nil {
 		return err
 	}
-	return s.receiveNotices(ctx, stream, party)
+	return x.receiveNotices(ctx, stream, party)
 }
 
-func (s *Service) writeFrame(w io.Writer, data []byte) error {
-	s.hospital.Traffic.StreamOut.Add(int64(4 + len(data)))
+func (x *peers) writeFrame(w io.Writer, data []byte) error {
+	x.hospital.Traffic.StreamOut.Add(int64(4 + len(data)))
 	return frame.Write(w, data)
 }
 
 // exchangeHellos sends this hospital's hello and stores the peer's. same reports that their digests are equal.
-func (s *Service) exchangeHellos(ctx context.Context, stream io.ReadWriter, party protocol.Party) (same bool, err error) {
+func (x *peers) exchangeHellos(ctx context.Context, stream io.ReadWriter, party protocol.Party) (same bool, err error) {
 	var digest protocol.Hash
-	if err := s.inspect(ctx, func() error { digest = s.book.Digest(); return nil }); err != nil {
+	if err := x.owner.inspect(ctx, func() error { digest = x.book.Digest(); return nil }); err != nil {
 		return false, err
 	}
-	if err := s.sendHello(stream, digest); err != nil {
+	if err := x.sendHello(stream, digest); err != nil {
 		return false, err
 	}
 
-	theirs, err := s.receiveHello(stream, party)
+	theirs, err := x.receiveHello(stream, party)
 	if err != nil {
 		return false, err
 	}
-	s.wake()
+	x.owner.wake()
 	return theirs.Digest == digest, nil
 }
 
-func (s *Service) sendHello(stream io.Writer, digest protocol.Hash) error {
+func (x *peers) sendHello(stream io.Writer, digest protocol.Hash) error {
 	mine := hello{
 		Version:   node.Version,
-		Computes:  s.computes,
-		Connected: s.hospital.Connected(),
+		Computes:  x.computes,
+		Connected: x.hospital.Connected(),
 		Digest:    digest,
-		Roster:    s.settledRoster,
-		About:     *s.about.Load(),
-		Failing:   *s.failing.Load(),
+		Roster:    x.settledRoster,
+		About:     *x.about.Load(),
+		Failing:   *x.failing.Load(),
 	}
 
 	data, err := json.Marshal(mine)
@@ -254,13 +216,13 @@ func (s *Service) sendHello(stream io.Writer, digest protocol.Hash) error {
 	if err != nil {
 		return err
 	}
-	return s.writeFrame(stream, data)
+	return x.writeFrame(stream, data)
 }
 
 var errOtherRoster = errors.New("the peer has another roster")
 
 // receiveHello reads a peer's hello and stores it, unless it returns errOtherRoster or another error.
-func (s *Service) receiveHello(stream io.Reader, party protocol.Party) (theirs hello, err error) {
+func (x *peers) receiveHello(stream io.Reader, party protocol.Party) (theirs hello, err error) {
 	data, err := frame.Read(stream, maxHello)
 	if err == nil {
 		err = json.Unmarshal(data, &theirs)
@@ -269,8 +231,8 @@ func (s *Service) receiveHello(stream io.Reader, party protocol.Party) (theirs h
 		return hello{}, err
 	}
 
-	if theirs.Roster != s.settledRoster {
-		s.warnOtherRoster(party)
+	if theirs.Roster != x.settledRoster {
+		x.warnOtherRoster(party)
 		return hello{}, errOtherRoster
 	}
 	for _, p := range theirs.Connected {
@@ -280,72 +242,72 @@ func (s *Service) receiveHello(stream io.Reader, party protocol.Party) (theirs h
 	}
 
 	theirs.at = time.Now()
-	s.presence.Lock()
-	defer s.presence.Unlock()
-	s.presence.otherRosterSince[party] = time.Time{}
-	s.presence.hellos[party] = theirs
+	x.presence.Lock()
+	defer x.presence.Unlock()
+	x.presence.otherRosterSince[party] = time.Time{}
+	x.presence.hellos[party] = theirs
 	return theirs, nil
 }
 
 // warnOtherRoster warns the operator once a hospital's roster has differed for longer than a change of members normally takes.
-func (s *Service) warnOtherRoster(party protocol.Party) {
-	s.presence.Lock()
-	since := s.presence.otherRosterSince[party]
+func (x *peers) warnOtherRoster(party protocol.Party) {
+	x.presence.Lock()
+	since := x.presence.otherRosterSince[party]
 	if since.IsZero() {
-		s.presence.otherRosterSince[party] = time.Now()
+		x.presence.otherRosterSince[party] = time.Now()
 	}
-	s.presence.Unlock()
+	x.presence.Unlock()
 	if !since.IsZero() && time.Since(since) > 2*exchangeInterval {
-		s.hospital.Trouble(party, "has another roster: there, or here, people have still to confirm a change of the members")
+		x.hospital.Trouble(party, "has another roster: there, or here, people have still to confirm a change of the members")
 	}
 }
 
-func (s *Service) sendIDs(ctx context.Context, stream io.Writer) error {
+func (x *peers) sendIDs(ctx context.Context, stream io.Writer) error {
 	var ids []byte
-	if err := s.inspect(ctx, func() error { ids = s.book.IDs(); return nil }); err != nil {
+	if err := x.owner.inspect(ctx, func() error { ids = x.book.IDs(); return nil }); err != nil {
 		return err
 	}
-	return s.writeFrame(stream, ids)
+	return x.writeFrame(stream, ids)
 }
 
 // sendMissing reads the IDs of the peer's notices, and sends those that it lacks and may read.
-func (s *Service) sendMissing(ctx context.Context, stream io.ReadWriter, party protocol.Party) error {
+func (x *peers) sendMissing(ctx context.Context, stream io.ReadWriter, party protocol.Party) error {
 	ids, err := frame.Read(stream, maxIDs)
 	if err != nil {
 		return err
 	}
 
 	var missing []*proposal.Notice
-	if err := s.inspect(ctx, func() (err error) {
-		missing, err = s.book.Lacked(ids)
-		missing = s.readable(party, missing)
+	if err := x.owner.inspect(ctx, func() (err error) {
+		missing, err = x.book.Lacked(ids)
+		missing = x.readable(party, missing)
 		return err
 	}); err != nil {
 		return err
 	}
-	return s.sendNotices(stream, missing)
+	return x.sendNotices(stream, missing)
 }
 
 // sendNotices sends each notice in a frame, and an empty frame to end the list.
-func (s *Service) sendNotices(stream io.Writer, notices []*proposal.Notice) error {
+func (x *peers) sendNotices(stream io.Writer, notices []*proposal.Notice) error {
 	for _, n := range notices {
-		if err := s.writeFrame(stream, n.Encode()); err != nil {
+		if err := x.writeFrame(stream, n.Encode()); err != nil {
 			return err
 		}
 	}
-	return s.writeFrame(stream, nil)
+	return x.writeFrame(stream, nil)
 }
 
-func (s *Service) receiveNotices(ctx context.Context, stream io.Reader, party protocol.Party) error {
-	notices, err := s.readNotices(stream, party)
+func (x *peers) receiveNotices(ctx context.Context, stream io.Reader, party protocol.Party) error {
+	notices, err := x.readNotices(stream, party)
 	if err != nil || len(notices) == 0 {
 		return err
 	}
-	return s.call(ctx, func() error { return s.receive(party, notices) })
+	return x.owner.call(ctx, func() error { return x.owner.receive(party, notices) })
 }
 
 // readNotices reads notices up to an empty frame.
-func (s *Service) readNotices(stream io.Reader, party protocol.Party) (notices []*proposal.Notice, err error) {
+func (x *peers) readNotices(stream io.Reader, party protocol.Party) (notices []*proposal.Notice, err error) {
 	for total := 0; ; {
 		data, err := frame.Read(stream, proposal.MaxNotice)
 		if err != nil {
@@ -360,7 +322,7 @@ func (s *Service) readNotices(stream io.Reader, party protocol.Party) (notices [
 
 		n, err := proposal.Decode(data)
 		if err != nil {
-			s.hospital.Refused(party, err.Error())
+			x.hospital.Refused(party, err.Error())
 			return nil, err
 		}
 		notices = append(notices, &n)

@@ -169,11 +169,11 @@ func (s *Service) fetchHistory(ctx context.Context, party protocol.Party, e *epo
 
 	return streams.Call(ctx, s.hospital, party, historyProtocol, exchangeTimeout, func(stream network.Stream) error {
 		hash := e.roster.Hash()
-		if err := s.writeFrame(stream, append(hash[:], ids...)); err != nil {
+		if err := s.peers.writeFrame(stream, append(hash[:], ids...)); err != nil {
 			return err
 		}
 
-		notices, err := s.readNotices(stream, party)
+		notices, err := s.peers.readNotices(stream, party)
 		if err != nil || len(notices) == 0 {
 			return err
 		}
@@ -212,7 +212,7 @@ func (s *Service) serveHistory(ctx context.Context, stream network.Stream, from 
 		return err
 	}
 
-	return s.sendNotices(stream, missing)
+	return s.peers.sendNotices(stream, missing)
 }
 
 // fetchEarlier fetches results of earlier epochs that this hospital may read and does not have.

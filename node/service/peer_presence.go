@@ -29,14 +29,14 @@ type presence struct {
 }
 
 // reachable returns this hospital, its connected peers that have said hello, and the peers that those have recently reported.
-func (s *Service) reachable() protocol.Set {
-	s.presence.Lock()
-	defer s.presence.Unlock()
-	return s.presence.reachable(s.hospital.Self, protocol.NewSet(s.hospital.Connected()...), maxHelloAge, time.Now()).
-		And(protocol.AllOf(s.hospital.Parties()))
+func (x *peers) reachable() protocol.Set {
+	x.presence.Lock()
+	defer x.presence.Unlock()
+	return x.presence.reachable(x.hospital.Self, protocol.NewSet(x.hospital.Connected()...), maxHelloAge, time.Now()).
+		And(protocol.AllOf(x.hospital.Parties()))
 }
 
-// reachable implements Service.reachable. Hellos older than maxAge report nobody. The caller holds the lock.
+// reachable implements peers.reachable. Hellos older than maxAge report nobody. The caller holds the lock.
 func (p *presence) reachable(self protocol.Party, connected protocol.Set, maxAge time.Duration, now time.Time) protocol.Set {
 	for _, party := range p.connected.Minus(connected).Parties() {
 		p.lostAt[party] = now

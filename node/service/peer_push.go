@@ -39,34 +39,34 @@ type pending struct {
 }
 
 // push sends a new notice of this hospital to all connected peers that may read it. It runs in the main loop.
-func (s *Service) push(n *proposal.Notice) {
-	for _, party := range s.hospital.Connected() {
+func (x *peers) push(n *proposal.Notice) {
+	for _, party := range x.hospital.Connected() {
 		switch {
-		case !s.presence.knows(party): // what it may read depends on its release
-			s.startExchange(party)
-		case s.mayRead(party, n):
-			s.enqueue(party, func(p *pending) {
+		case !x.presence.knows(party): // what it may read depends on its release
+			x.startExchange(party)
+		case x.mayRead(party, n):
+			x.enqueue(party, func(p *pending) {
 				p.notices = append(p.notices, n)
-				p.digest = s.book.Digest()
+				p.digest = x.book.Digest()
 			})
 		}
 	}
 }
 
 // startExchange has an exchange with a hospital begin in the background, after any that is running.
-func (s *Service) startExchange(party protocol.Party) {
-	s.enqueue(party, func(p *pending) { p.exchange = true })
+func (x *peers) startExchange(party protocol.Party) {
+	x.enqueue(party, func(p *pending) { p.exchange = true })
 }
 
 // enqueue adds to what is waiting for a hospital, and starts its delivery unless that runs.
-func (s *Service) enqueue(party protocol.Party, add func(*pending)) {
-	s.outbox.Lock()
-	defer s.outbox.Unlock()
+func (x *peers) enqueue(party protocol.Party, add func(*pending)) {
+	x.outbox.Lock()
+	defer x.outbox.Unlock()
 
-	add(&s.outbox.queues[party])
-	if !s.outbox.busy[party] {
-		s.outbox.busy[party] = true
-		s.startDelivery(party)
+	add(&x.outbox.queues[party])
+	if !x.outbox.busy[party] {
+		x.outbox.busy[party] = true
+		x.startDelivery(party)
 	}
 }
 
@@ -82,26 +82,26 @@ func (o *outbox) take(party protocol.Party) (p pending, ok bool) {
 }
 
 // deliver serves a hospital's queue until it is empty.
-func (s *Service) deliver(ctx context.Context, party protocol.Party) {
+func (x *peers) deliver(ctx context.Context, party protocol.Party) {
 	for ctx.Err() == nil {
-		p, ok := s.outbox.take(party)
+		p, ok := x.outbox.take(party)
 		if !ok {
 			return
 		}
 
 		// An exchange carries the queued notices too.
-		if p.exchange || s.pushOnce(ctx, party, p) != nil {
-			s.exchange(ctx, party)
+		if p.exchange || x.pushOnce(ctx, party, p) != nil {
+			x.exchange(ctx, party)
 		}
 	}
 }
 
-func (s *Service) pushOnce(ctx context.Context, party protocol.Party, p pending) error {
+func (x *peers) pushOnce(ctx context.Context, party protocol.Party, p pending) error {
 	var frames bytes.Buffer // written at once, a statement fits one packet
-	if err := errors.Join(s.sendHello(&frames, p.digest), s.sendNotices(&frames, p.notices)); err != nil {
+	if err := errors.Join(x.sendHello(&frames, p.digest), x.sendNotices(&frames, p.notices)); err != nil {
 		return err
 	}
-	return streams.Call(ctx, s.hospital, party, pushProtocol, exchangeTimeout, func(stream network.Stream) error {
+	return streams.Call(ctx, x.hospital, party, pushProtocol, exchangeTimeout, func(stream network.Stream) error {
 		if _, err := frames.WriteTo(stream); err != nil {
 			return err
 		}
@@ -111,51 +111,51 @@ func (s *Service) pushOnce(ctx context.Context, party protocol.Party, p pending)
 }
 
 // servePush stores pushed notices. It fails for those that need an exchange, which their sender then begins.
-func (s *Service) servePush(ctx context.Context, stream network.Stream, from streams.Caller) error {
+func (x *peers) servePush(ctx context.Context, stream network.Stream, from streams.Caller) error {
 	party := from.Party
-	if !s.presence.knows(party) {
+	if !x.presence.knows(party) {
 		return errors.New("the peer pushes notices before it knows this node's release")
 	}
-	theirs, err := s.receiveHello(stream, party)
+	theirs, err := x.receiveHello(stream, party)
 	if err != nil {
 		return err
 	}
-	notices, err := s.readNotices(stream, party)
+	notices, err := x.readNotices(stream, party)
 	if err != nil {
 		return err
 	}
 
-	if err := s.call(ctx, func() error { return s.receivePushed(ctx, party, theirs.Digest, notices) }); err != nil {
+	if err := x.owner.call(ctx, func() error { return x.receivePushed(ctx, party, theirs.Digest, notices) }); err != nil {
 		return err
 	}
-	return s.writeFrame(stream, nil)
+	return x.writeFrame(stream, nil)
 }
 
 // receivePushed is receive for a push, whose sender's book has the given digest. If this book differs from it, one of them has missed
 // a push, or will get it in a moment. So a single exchange follows a burst of pushes, with the last sender whose book differed.
-func (s *Service) receivePushed(ctx context.Context, from protocol.Party, digest protocol.Hash, notices []*proposal.Notice) error {
-	if err := s.receive(from, notices); err != nil {
+func (x *peers) receivePushed(ctx context.Context, from protocol.Party, digest protocol.Hash, notices []*proposal.Notice) error {
+	if err := x.owner.receive(from, notices); err != nil {
 		return err
 	}
 	for _, n := range notices {
-		if !s.book.Holds(n) {
+		if !x.book.Holds(n) {
 			return errors.New("the peer pushes a notice about a study that is unknown here")
 		}
 	}
-	if s.book.Digest() == digest {
+	if x.book.Digest() == digest {
 		return nil
 	}
 
-	if s.followUp.party == 0 {
-		s.tasks.Go(func() {
+	if x.followUp.party == 0 {
+		x.tasks.Go(func() {
 			select {
 			case <-ctx.Done():
 			case <-time.After(followUpDelay):
-				s.post(ctx, s.compareAfterPush)
+				x.owner.post(ctx, x.compareAfterPush)
 			}
 		})
 	}
-	s.followUp = followUp{from, digest}
+	x.followUp = followUp{from, digest}
 	return nil
 }
 
@@ -165,9 +165,9 @@ type followUp struct {
 	digest protocol.Hash
 }
 
-func (s *Service) compareAfterPush() {
-	if s.book.Digest() != s.followUp.digest {
-		s.startExchange(s.followUp.party)
+func (x *peers) compareAfterPush() {
+	if x.book.Digest() != x.followUp.digest {
+		x.startExchange(x.followUp.party)
 	}
-	s.followUp = followUp{}
+	x.followUp = followUp{}
 }

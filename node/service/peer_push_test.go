@@ -21,7 +21,7 @@ import (
 func newQuietFederation(t *testing.T, n int) *federation {
 	f := newFederation(t, n)
 	for _, s := range f.services {
-		await.Until(t, "all are connected", func() bool { return s.reachable().Len() == n })
+		await.Until(t, "all are connected", func() bool { return s.peers.reachable().Len() == n })
 	}
 	time.Sleep(time.Second)
 	return f
@@ -31,7 +31,7 @@ func newQuietFederation(t *testing.T, n int) *federation {
 func (f *federation) countExchanges() *atomic.Int32 {
 	var count atomic.Int32
 	for _, s := range f.services {
-		serve := s.asTask(f.t.Context(), s.serveExchange)
+		serve := s.asTask(f.t.Context(), s.peers.serveExchange)
 		streams.Handle(s.hospital.Host, noticesProtocol, streams.Members(s.hospital), func(stream network.Stream, from streams.Caller) {
 			count.Add(1)
 			serve(stream, from)
@@ -43,7 +43,7 @@ func (f *federation) countExchanges() *atomic.Int32 {
 // losePushes makes hospital i acknowledge the pushes of one sender without storing them.
 func (f *federation) losePushes(i int, of protocol.Party) {
 	s := f.services[i]
-	serve := s.asTask(f.t.Context(), s.servePush)
+	serve := s.asTask(f.t.Context(), s.peers.servePush)
 	streams.Handle(s.hospital.Host, pushProtocol, streams.Members(s.hospital), func(stream network.Stream, from streams.Caller) {
 		if from.Party != of {
 			serve(stream, from)

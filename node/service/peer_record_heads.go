@@ -48,7 +48,7 @@ func (s *Service) askToConfirm(ctx context.Context, party protocol.Party, head r
 		if err != nil {
 			return err
 		}
-		if err := s.writeFrame(stream, data); err != nil {
+		if err := s.peers.writeFrame(stream, data); err != nil {
 			return err
 		}
 
@@ -94,7 +94,7 @@ func (s *Service) serveHead(ctx context.Context, stream network.Stream, from str
 	if err != nil {
 		return err
 	}
-	return s.writeFrame(stream, data)
+	return s.peers.writeFrame(stream, data)
 }
 
 // maxExtraHeads is how many heads a hospital may submit beyond one for each study that it has ended. Each takes disk space here.

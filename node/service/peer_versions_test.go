@@ -26,9 +26,9 @@ func TestAStudyWaitsForVersions(t *testing.T) {
 		f.start(0)
 		await.Until(t, "the others have heard of the older version", func() bool {
 			for _, s := range f.services[1:] {
-				s.presence.Lock()
-				older := s.isIncompatible(1, study.Task)
-				s.presence.Unlock()
+				s.peers.presence.Lock()
+				older := s.peers.isIncompatible(1, study.Task)
+				s.peers.presence.Unlock()
 				if !older {
 					return false
 				}

@@ -106,9 +106,9 @@ func (s *Service) announceFailure(study *proposal.Study) {
 		failing = study.ID
 	}
 
-	if *s.failing.Swap(&failing) != failing {
+	if *s.peers.failing.Swap(&failing) != failing {
 		for _, party := range s.hospital.Connected() {
-			s.startExchange(party)
+			s.peers.startExchange(party)
 		}
 	}
 }

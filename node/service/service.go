@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"consilium/internal/base/panics"
@@ -42,24 +41,17 @@ type Service struct {
 	reads    chan func() // calls that change nothing
 	wakeups  chan struct{}
 	tasks    node.Tasks
-	presence presence
-	outbox   outbox
+	peers    *peers
 	counts   countCache
 
-	rosterHash    string
-	settledRoster protocol.Hash                 // which hellos compare
-	about         atomic.Pointer[Hospital]      // for hellos
-	failing       atomic.Pointer[protocol.Hash] // likewise; see hello.Failing
+	rosterHash string
 
 	retracing sync.Map   // by ID, the warning of describeRetracing with which a study has started
 	writing   sync.Mutex // held while a folder of results is written
 	// writeResults writes the results of a finished study into a folder.
 	writeResults func(place job.Place, folder string, s *study.Study, state []byte) error
-	// startDelivery serves a hospital's queue in the outbox, in the background.
-	startDelivery func(protocol.Party)
-	attachments   *attachments.Exchange
-	computes      map[study.Kind]int // study.Computations; tests set nil to act as release 0.1.0, which ignores them
-	historyMu     sync.Mutex         // held while results of earlier epochs are fetched
+	attachments  *attachments.Exchange
+	historyMu    sync.Mutex // held while results of earlier epochs are fetched
 
 	// Only the goroutine of Run touches these.
 	book            *proposal.Book
@@ -76,7 +68,6 @@ type Service struct {
 	recorded        map[recordedFact]bool           // by earlier runs
 	history         []*epoch                        // earlier epochs, the earliest first
 	journal         studyLog
-	followUp        followUp
 	headUnconfirmed bool // a study has ended since confirmRecord was last called
 }
 
@@ -108,8 +99,6 @@ func New(h *node.Hospital, o Options) (*Service, error) {
 		calls:        make(chan func(), 64),
 		reads:        make(chan func(), 64),
 		wakeups:      make(chan struct{}, 1),
-		computes:     study.Computations,
-		presence:     presence{hellos: make([]hello, h.Parties()+1)},
 		approvedAt:   map[protocol.Hash]time.Time{},
 		lives:        map[protocol.Hash]*lifecycle.Life{},
 		replacements: map[protocol.Party][]time.Time{},
@@ -121,10 +110,9 @@ func New(h *node.Hospital, o Options) (*Service, error) {
 
 	s.writeResults = o.resultWriter()
 	s.attachments = attachments.New(h, s.findByID)
-	s.failing.Store(&protocol.Hash{})
 	r := h.Roster.Settled()
-	s.settledRoster = r.Hash()
-	s.book = proposal.NewBook(r.Thresholds(), s.settledRoster, r.Keys())
+	s.book = proposal.NewBook(r.Thresholds(), r.Hash(), r.Keys())
+	s.peers = newPeers(h, s.book, s, &s.tasks)
 
 	var err error
 	if s.shown, err = readShown(h.Home); err != nil {
@@ -150,7 +138,7 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	if err := s.record.Append(record.Event{
 		Kind:    record.Started,
 		Program: node.Version,
-		Roster:  s.settledRoster.String(),
+		Roster:  s.peers.settledRoster.String(),
 	}); err != nil {
 		return err
 	}
@@ -298,12 +286,12 @@ func (s *Service) reconcile(ctx context.Context) error {
 // study has waited long enough for missing ones.
 func (s *Service) view() proposal.Sight {
 	return proposal.Sight{
-		Here:  s.reachable(),
-		Apart: s.incompatible,
+		Here:  s.peers.reachable(),
+		Apart: s.peers.incompatible,
 		Name:  func(p protocol.Party) string { return words.Name(s.hospital.Name(p)) },
 		Waited: func(study *proposal.Study) bool {
 			since, known := s.approvedAt[study.ID]
-			if !known || study.Whole && s.incompatible(study).Len() > 0 { // the wait does not run while a required hospital has to upgrade
+			if !known || study.Whole && s.peers.incompatible(study).Len() > 0 { // the wait does not run while a required hospital has to upgrade
 				since = time.Now()
 				s.approvedAt[study.ID] = since
 			}
@@ -384,7 +372,7 @@ func (s *Service) send(signed *proposal.Notice) error {
 	if err := errors.Join(err, s.notices.append(news)); err != nil { // the book has the notice, so the file must get it in any case
 		return err
 	}
-	s.push(signed)
+	s.peers.push(signed)
 	s.wake() // reconcile itself publishes statements, and has to act on them
 	return nil
 }
@@ -427,7 +415,7 @@ func (s *Service) receive(from protocol.Party, notices []*proposal.Notice) error
 		return err
 	}
 
-	s.forward(from)
+	s.peers.forward(from)
 	return nil
 }
 

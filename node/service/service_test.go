@@ -94,11 +94,11 @@ func (f *federation) start(i int) {
 		s.writeResults = job.Place.Write
 	}
 	if f.older {
-		s.computes = nil
+		s.peers.computes = nil
 	}
 	if f.newer {
-		s.computes = maps.Clone(s.computes)
-		s.computes[study.Task]++
+		s.peers.computes = maps.Clone(s.peers.computes)
+		s.peers.computes[study.Task]++
 	}
 	done := make(chan error, 1)
 	go func() { done <- errors.Join(s.Run(ctx), h.Close()) }()

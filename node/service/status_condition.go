@@ -51,11 +51,11 @@ func (s *Service) membersOf(study *proposal.Study) condition.View {
 		Roster:       s.hospital.Roster,
 		Self:         s.hospital.Self,
 		Participants: study.Approved(),
-		Online:       s.reachable(),
-		Incompatible: s.incompatible(study),
+		Online:       s.peers.reachable(),
+		Incompatible: s.peers.incompatible(study),
 		Smallest:     study.Spec.MinMembers(s.hospital.Roster.Thresholds()),
 		Scheme:       study.Spec.Scheme,
-		Failing:      s.presence.failing(study.ID, s.hospital.Connected()),
+		Failing:      s.peers.presence.failing(study.ID, s.hospital.Connected()),
 		Study:        study.Name,
 		MaxStep:      condition.MaxStep(study.Spec),
 	}
@@ -75,11 +75,11 @@ func (s *Service) continuesWithoutUs(study *proposal.Study) bool {
 	view := s.membersOf(study)
 	needed := condition.Needed(s.hospital.Roster.Thresholds(), view.Smallest)
 
-	s.presence.Lock()
-	defer s.presence.Unlock()
+	s.peers.presence.Lock()
+	defer s.peers.presence.Unlock()
 	byComputation := map[int]int{}
 	for _, party := range view.Participants.And(view.Online).And(view.Incompatible).Parties() {
-		number := s.presence.hellos[party].computes(study.Spec.Kind())
+		number := s.peers.presence.hellos[party].computes(study.Spec.Kind())
 		if byComputation[number]++; byComputation[number] >= needed {
 			return study.State() == proposal.Running
 		}
@@ -90,11 +90,11 @@ func (s *Service) continuesWithoutUs(study *proposal.Study) bool {
 // describeProgress reports how far a running study has come here.
 func (s *Service) describeProgress(study *proposal.Study, c condition.Condition) string {
 	if s.continuesWithoutUs(study) {
-		return s.describeExclusion(study)
+		return s.peers.describeExclusion(study)
 	}
 
 	// The others have begun and nothing runs here, so the versions keep this hospital out. A pause names them itself, below.
-	if upgrades := s.describeUpgrades(study); upgrades != "" && s.running == nil && c.Paused == nil {
+	if upgrades := s.peers.describeUpgrades(study); upgrades != "" && s.running == nil && c.Paused == nil {
 		return upgrades
 	}
 
@@ -104,7 +104,7 @@ func (s *Service) describeProgress(study *proposal.Study, c condition.Condition)
 			round = "It"
 		}
 		if len(c.Paused.Incompatible) > 0 {
-			return c.Paused.String() + " " + s.describeUpgrades(study)
+			return c.Paused.String() + " " + s.peers.describeUpgrades(study)
 		}
 		if c.Paused.Indispensable {
 			return c.Paused.Sentences(round) + " " + s.describeWayOut(study)
@@ -118,7 +118,7 @@ func (s *Service) describeProgress(study *proposal.Study, c condition.Condition)
 	if known && len(c.Waiting) > 0 { // clients match "Round 12" and ", waiting for "
 		round += ", waiting for " + words.And(words.Names(s.hospital.Roster.Names(c.Waiting)))
 	}
-	text := strings.TrimSpace(round + ". " + s.describeLeftOut(study))
+	text := strings.TrimSpace(round + ". " + s.peers.describeLeftOut(study))
 	if c.Health.IsStalled() {
 		text += " The study is stalled."
 	}
@@ -169,7 +169,7 @@ func (s *Service) describeRound(study *proposal.Study, c condition.Condition) (t
 
 // absentApprovers returns the hospitals that have approved a study and are not reachable.
 func (s *Service) absentApprovers(study *proposal.Study) []protocol.Party {
-	return study.Approved().Minus(s.reachable()).Parties()
+	return study.Approved().Minus(s.peers.reachable()).Parties()
 }
 
 // describeWayOut says how to go on from a round that may never end.

@@ -130,7 +130,7 @@ func (s *Service) list(study *proposal.Study) Listed {
 		Needs:    study.Needs,
 	}
 
-	here := s.reachable()
+	here := s.peers.reachable()
 	for p := range s.hospital.Parties() {
 		party := protocol.Party(p + 1)
 		l.Answers[s.hospital.Name(party)] = answerOf(study.Said(party))
@@ -239,11 +239,11 @@ func (s *Service) describeState(study *proposal.Study, l Listed, c condition.Con
 	case l.State == proposal.Asked:
 		undecided := s.displayNames(protocol.AllOf(s.hospital.Parties()), func(p protocol.Party) bool { return study.Said(p) == nil })
 		return strings.TrimSpace(words.And(undecided) + words.Plural(len(undecided), " has", " have") + " not decided yet. " +
-			s.describeUpgrades(study))
+			s.peers.describeUpgrades(study))
 		// An upgrade is named as the obstacle only while no study runs here. If this study runs, the book has decided that it can begin
 		// without the incompatible hospitals. If another one runs, this one has to wait for it whatever the versions are.
-	case l.State == proposal.Waiting && s.running == nil && s.describeUpgrades(study) != "":
-		return s.describeUpgrades(study)
+	case l.State == proposal.Waiting && s.running == nil && s.peers.describeUpgrades(study) != "":
+		return s.peers.describeUpgrades(study)
 	case l.State == proposal.Waiting:
 		if blocked := s.describeBlockage(); blocked != "" {
 			return "Approved. " + blocked

@@ -200,7 +200,7 @@ func (s *Service) describeWait(study *proposal.Study, c condition.Condition) str
 	case len(c.Waiting) > 0:
 		return "waits for " + names
 	case study.Approved().Has(s.hospital.Self) && s.continuesWithoutUs(study):
-		return s.describeExclusion(study)
+		return s.peers.describeExclusion(study)
 	}
 	return ""
 }

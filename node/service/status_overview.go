@@ -73,11 +73,11 @@ func (s *Service) publishOverview() {
 			o.running = study.Name
 			o.condition = s.conditionOf(study)
 			o.health = o.condition.Health
-			o.versions = s.describeLeftOut(study)
+			o.versions = s.peers.describeLeftOut(study)
 			if s.continuesWithoutUs(study) {
-				o.versions = s.describeExclusion(study)
+				o.versions = s.peers.describeExclusion(study)
 			} else if o.condition.Paused != nil || s.running == nil {
-				o.versions = s.describeUpgrades(study)
+				o.versions = s.peers.describeUpgrades(study)
 			}
 		}
 	}
