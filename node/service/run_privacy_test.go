@@ -181,7 +181,7 @@ func TestAProposalOfAPrivateProgramRecordsItsDefaults(t *testing.T) {
 
 	synctest.Test(t, func(t *testing.T) {
 		withClip := strings.Replace(privateStudy, "[program]\n", "[program]\nclip = 3\n", 1)
-		withRate := strings.Replace(withClip, "clip = 3\n", "clip = 3\nrate = 0.1\n", 1)
+		withRate := strings.Replace(withClip, "clip = 3\n", "clip = 3\nrate = 0.03\n", 1)
 		for weights, want := range map[int]string{4: withRate, defaults.LargeModel: "scheme = \"masked\"\n" + withClip} {
 			client := NewClient(newFederation(t, 3).Homes[0])
 			for _, again := range []bool{false, true} {
