@@ -22,8 +22,9 @@ type Config struct {
 	Length int
 	// Limit is the largest magnitude of a value in one member's vector. Times the number of members, it must be below 2⁵⁹.
 	Limit int64
-	// Timeout is how long a round waits for a further member once it has enough for a sum. A member whose connection has been lost
-	// is not waited for. The default is a minute, and the range is from a second to a day.
+	// Timeout is how long a member waits for the others' vectors, counted from the moment at which it has dealt its own. The round then
+	// goes on without them if enough members remain, and otherwise keeps waiting: only its context limits Sum. A member whose
+	// connection has been lost is not waited for. The default is a minute, and the range is from a second to a day.
 	Timeout time.Duration
 	// Node optionally gives this member a logger, or overrides the settings of its home.
 	Node node.Options

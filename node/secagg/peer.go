@@ -10,6 +10,7 @@ import (
 
 	"consilium/node"
 	"consilium/node/internal/driver"
+	"consilium/protocol"
 )
 
 // Peer is one member's part in a series of sums. Its methods may be called from any goroutine.
@@ -17,6 +18,9 @@ type Peer struct {
 	name     string
 	hospital *node.Hospital
 	series   *series
+	driver   *driver.Node
+
+	differences sync.Map // by protocol.Party: how its series differs from this one, or ""
 
 	leave   chan struct{} // closed by Close
 	stopped chan struct{} // closed when the driver has returned
@@ -33,13 +37,11 @@ type Result struct {
 // maxLinger is how long Close serves members that have not finished the last round.
 const maxLinger = 10 * time.Second
 
-var errClosed = errors.New("the peer is closed")
-
 // Join opens a home and starts to connect to the other members of its roster, without waiting for them. The home stays locked until
 // [Peer.Close].
 //
 // name identifies a series of sums, which the home remembers: joining again with the same name and Config resumes it. So take a new
-// name for new data.
+// name for new data. Once this home has contributed to a series, its name is refused with any other Config ([ErrConfigMismatch]).
 func Join(home, name string, cfg Config) (*Peer, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
@@ -74,12 +76,20 @@ func (p *Peer) start(cfg Config) error {
 		return err
 	}
 
+	description := cfg.description(p.name)
+	binding, err := openBinding(p.hospital.Home, description)
+	if err != nil {
+		return err
+	}
+
 	reported := make(chan struct{})
 	markReported := sync.OnceFunc(func() { close(reported) })
-	n, err := driver.New(p.hospital, cfg.description(p.name), driver.Config{
-		Paillier: key,
-		Work:     p.series,
-		Leave:    p.leave,
+	p.driver, err = driver.New(p.hospital, description, driver.Config{
+		Paillier:   key,
+		Work:       p.series,
+		Leave:      p.leave,
+		BeforeDeal: binding.save,
+		Compared:   func(party protocol.Party, difference string) { p.differences.Store(party, difference) },
 		Reached: func(r driver.Reached) {
 			p.series.advance(r.State)
 			markReported()
@@ -96,23 +106,11 @@ func (p *Peer) start(cfg Config) error {
 
 	go func() {
 		defer close(p.stopped)
-		_, err := n.Run(context.Background())
+		_, err := p.driver.Run(context.Background())
 		p.series.fail(explain(err))
 	}()
 	<-reported // Run begins with the state that the home has saved, which the first Sum must know
 	return nil
-}
-
-// explain rewords what the driver says in terms of study files.
-func explain(err error) error {
-	if differs, ok := errors.AsType[*driver.DiffersError](err); ok {
-		return fmt.Errorf("%d members agree with each other and not with this one: %s; join with their name and Config",
-			differs.Hospitals, differs.What)
-	}
-	if err == nil {
-		return errClosed
-	}
-	return err
 }
 
 // Sum contributes a vector to a round, and waits for the result. Rounds are numbered from 1, and each follows the last Result.Round.
@@ -123,6 +121,9 @@ func explain(err error) error {
 //
 // If ctx ends, or the process crashes, the vector may still enter the sum. Call Sum for that round again to get the result, which
 // has at most one of the vectors that this member has offered. An error that wraps a *node.AbortedError ends the series for all members.
+//
+// When ctx ends, the error wraps ctx.Err() and names the members that the round was waiting for. If one of them has joined with another
+// name or Config, it also wraps [ErrConfigMismatch].
 func (p *Peer) Sum(ctx context.Context, round int, vector []int64) (Result, error) {
 	result, err := p.sum(ctx, round, vector)
 	if err != nil {
@@ -137,7 +138,7 @@ func (p *Peer) sum(ctx context.Context, round int, vector []int64) (Result, erro
 		return Result{}, fmt.Errorf("the vector has %d values, and the Length is %d", len(vector), step.Length)
 	}
 	if i := slices.IndexFunc(vector, func(x int64) bool { return x > step.Limit || x < -step.Limit }); i >= 0 {
-		return Result{}, fmt.Errorf("the value at index %d is beyond the Limit of ±%d: clip or rescale the vector", i, step.Limit)
+		return Result{}, fmt.Errorf("the value at index %d is %w of ±%d: clip or rescale the vector", i, ErrOverLimit, step.Limit)
 	}
 	if err := ctx.Err(); err != nil {
 		return Result{}, err
@@ -147,6 +148,9 @@ func (p *Peer) sum(ctx context.Context, round int, vector []int64) (Result, erro
 		return Result{}, err
 	}
 	encoded, err := p.series.await(ctx, round)
+	if err != nil && errors.Is(err, ctx.Err()) {
+		err = p.explainWait(err)
+	}
 	if err != nil {
 		return Result{}, err
 	}
@@ -160,7 +164,7 @@ func (p *Peer) sum(ctx context.Context, round int, vector []int64) (Result, erro
 func (p *Peer) Close() error { return p.close() }
 
 func (p *Peer) shutDown() error {
-	p.series.fail(errClosed)
+	p.series.fail(ErrClosed)
 	close(p.leave)
 	select {
 	case <-p.stopped:

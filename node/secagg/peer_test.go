@@ -208,7 +208,7 @@ func TestCloseStrandsNobody(t *testing.T) {
 		}
 		all.Wait()
 
-		if _, err := peers[0].Sum(t.Context(), 3, []int64{0, 0}); !errors.Is(err, errClosed) {
+		if _, err := peers[0].Sum(t.Context(), 3, []int64{0, 0}); !errors.Is(err, ErrClosed) {
 			t.Errorf("after Close: %v", err)
 		}
 	})
@@ -230,9 +230,109 @@ func TestAnotherConfigIsNamed(t *testing.T) {
 	ctx, cancel := await.Context(t)
 	defer cancel()
 	_, err := join("c", 999).Sum(ctx, 1, []int64{0})
-	if err == nil || !strings.Contains(err.Error(), "limit=999 timeout=1m0s` here") || !strings.Contains(err.Error(), "limit=1000") {
+	if !errors.Is(err, ErrConfigMismatch) || !strings.Contains(err.Error(), "limit=999 timeout=1m0s` here") ||
+		!strings.Contains(err.Error(), "limit=1000") {
 		t.Error(err)
 	}
+}
+
+// Nobody has a quorum here, so neither side knows that it is the one in the wrong. In real time, like the previous test.
+func TestAWaitNamesTheMemberWithAnotherConfig(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, Found(dir, threeLocal, 0))
+	a, err := Join(filepath.Join(dir, "a"), "test", Config{Length: 1, Limit: 1000})
+	require.NoError(t, err)
+	defer crash(a)
+	b, err := Join(filepath.Join(dir, "b"), "test", Config{Length: 1, Limit: 999})
+	require.NoError(t, err)
+	defer crash(b)
+
+	await.State(t, "a names b", func() (string, bool) {
+		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+		defer cancel()
+		_, err = a.Sum(ctx, 1, []int64{0})
+		return fmt.Sprint(err), errors.Is(err, ErrConfigMismatch) && strings.Contains(err.Error(), "limit=999")
+	})
+	const want = "waiting for b (another name or Config) and c (not connected)"
+	if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an exceeded deadline while %s", err, want)
+	}
+}
+
+func TestAWaitNamesTheMemberWithoutAVector(t *testing.T) {
+	virtually(t, 3, "shamir", func(t *testing.T, f federation) {
+		peers := f.joinAll()
+		f.sum(1, peers...)
+		require.NoError(t, peers[1].series.offer(2, vectorOf(peers[1], 2)))
+
+		for _, wait := range []time.Duration{time.Second, 10 * time.Second, time.Minute} {
+			ctx, cancel := context.WithTimeout(t.Context(), wait)
+			_, err := peers[0].Sum(ctx, 2, vectorOf(peers[0], 2))
+			cancel()
+			if !strings.HasSuffix(fmt.Sprint(err), "while waiting for h3") {
+				t.Errorf("after %v: got %v, want a wait for h3", wait, err)
+			}
+		}
+	})
+}
+
+// refusesAnotherTimeout expects that member i cannot start the series again with a longer Timeout.
+func (f federation) refusesAnotherTimeout(i int) {
+	f.t.Helper()
+	f.cfg.Node = f.Options(i)
+	f.cfg.Timeout += time.Minute
+	p, err := Join(f.Homes[i], "test", f.cfg)
+	if err == nil {
+		crash(p)
+	}
+	if !errors.Is(err, ErrConfigMismatch) {
+		f.t.Errorf("h%d joins with another Timeout: got %v, want %v", i+1, err, ErrConfigMismatch)
+	}
+}
+
+// Otherwise three of four members could sum their first vectors again, and the difference would be the vector of the fourth.
+func TestANameIsBoundByTheFirstDeal(t *testing.T) {
+	for _, scheme := range []string{"shamir", "masked"} {
+		virtually(t, 3, scheme, func(t *testing.T, f federation) {
+			mistaken := f
+			mistaken.cfg.Timeout += time.Minute
+			alone := mistaken.join(0)
+			f.waits(alone, 1, 2*time.Minute)
+			crash(alone)
+
+			peers := f.joinAll()
+			f.waits(peers[0], 1, 3*time.Second) // it deals, but there is no sum
+			crash(peers[0])
+			f.refusesAnotherTimeout(0)
+
+			f.sum(1, f.join(0), peers[1], peers[2])
+		})
+	}
+}
+
+func TestSeriesOfAnEarlierReleaseResumeAndAreBound(t *testing.T) {
+	virtually(t, 3, "shamir", func(t *testing.T, f federation) {
+		second := f
+		second.cfg.Limit++
+
+		var want Result
+		for _, each := range []federation{f, second} {
+			peers := each.joinAll()
+			want = each.sum(1, peers...)
+			for _, p := range peers {
+				crash(p)
+				bindings, err := filepath.Glob(filepath.Join(p.hospital.Home, "series-*"))
+				require.NoError(t, errors.Join(err, os.Remove(bindings[0])))
+			}
+		}
+
+		for _, each := range []federation{f, second} {
+			p := each.join(0)
+			each.expect(p, 1, want)
+			crash(p)
+			each.refusesAnotherTimeout(0)
+		}
+	})
 }
 
 func TestSumsAtTheLimitDoNotOverflow(t *testing.T) {
@@ -271,6 +371,9 @@ func TestBadSumsAreRefused(t *testing.T) {
 			_, err := p.Sum(t.Context(), c.round, c.vector)
 			if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "7777") {
 				t.Errorf("round %d, %v: %v", c.round, c.vector, err)
+			}
+			if errors.Is(err, ErrOverLimit) != strings.Contains(c.want, "Limit") {
+				t.Errorf("%v: only a value beyond the Limit should be ErrOverLimit", err)
 			}
 		}
 	})

@@ -37,6 +37,11 @@ type Config struct {
 	Progress func(Progress)
 	// Reached is called when the node starts and whenever it comes to another round, in the driver's goroutine. It may be nil.
 	Reached func(Reached)
+	// BeforeDeal is called in the driver's goroutine before a deal of this hospital is logged or sent, possibly several times in a round.
+	// An error stops the node. It may be nil.
+	BeforeDeal func() error
+	// Compared is called in the driver's goroutine after an exchange, with how the peer's study differs, or "". It may be nil.
+	Compared func(party protocol.Party, difference string)
 	// Status adds to the hospital's status while the study runs. It may be nil, and may be called from any goroutine.
 	Status func(*node.Status)
 	// Hooks let a testnet inject faults. They are zero in production.

@@ -207,6 +207,9 @@ func (n *Node) nextHook(e protocol.Effects) protocol.Phase {
 // persist is the write-ahead step. It saves the fetched slices, the log records, the parts that the messages announce, and the set
 // of the sum. The disk is synced only if something is about to be sent or the round ends.
 func (n *Node) persist(e protocol.Effects) error {
+	if err := n.announceDeal(e); err != nil {
+		return err
+	}
 	if len(e.Send) > 0 { // before the log, from which a restart would send an attestation of these slices
 		if err := n.parts.Sync(); err != nil {
 			return err

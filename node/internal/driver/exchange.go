@@ -185,6 +185,10 @@ type exchangeReport struct {
 
 // handleExchangeReport updates what the driver knows about the peer.
 func (n *Node) handleExchangeReport(ctx context.Context, c exchangeReport) error {
+	if n.cfg.Compared != nil {
+		n.cfg.Compared(c.party, c.differs)
+	}
+
 	switch {
 	case c.differs == "" && c.complete: // the same study, and the peer's messages have arrived
 		return n.countAnswer(ctx, c)

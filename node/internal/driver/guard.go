@@ -69,6 +69,15 @@ func (n *Node) abstains() bool {
 	return n.rule.Impossible || !n.rule.Required.Within(possible) || !possible.Has(n.hospital.Self)
 }
 
+// announceDeal calls Config.BeforeDeal if the effects contain a deal.
+func (n *Node) announceDeal(e protocol.Effects) error {
+	deals := func(m protocol.Message) bool { return m.Slot.Phase == protocol.Deal }
+	if n.cfg.BeforeDeal == nil || !slices.ContainsFunc(e.Send, deals) {
+		return nil
+	}
+	return n.cfg.BeforeDeal()
+}
+
 // recordSum hands the round's certified set to the guard before this hospital sends its opening, or at the end of a round that others
 // have opened.
 func (n *Node) recordSum(e protocol.Effects) error {

@@ -163,7 +163,12 @@ func (n *Node) Run(ctx context.Context) (state []byte, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(n.life, cancel)()
-	defer n.Close()
+	defer func() {
+		// The run's outcome stands. Once the hospital has been closed, so has pubsub, and leaving its topics always fails.
+		if err := n.Close(); err != nil && n.hospital.Life().Err() == nil {
+			n.hospital.Logger.Warn("the study's files or topics could not be closed", "study", n.study.Name, "error", err)
+		}
+	}()
 	n.driving.Lock()
 	defer n.driving.Unlock()
 
