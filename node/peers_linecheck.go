@@ -219,6 +219,7 @@ func (l *lineChecker) suspect(id lineID) (s linecheck.Suspect, kind transportKin
 	}
 
 	if conn := (*quic.Conn)(nil); c.As(&conn) {
+		s.Packets = func() uint64 { return conn.ConnectionStats().PacketsReceived }
 		s.Carried = linecheck.Delivered(func() linecheck.Counters {
 			stats := conn.ConnectionStats()
 			return linecheck.Counters{

@@ -40,6 +40,8 @@ type Suspect struct {
 	Line
 	// Carried counts the bytes of all its streams, in both directions. A probe may crawl only because it queues behind them.
 	Carried func() int64
+	// Packets counts the packets that it has received, including acknowledgements. It is nil if the transport hides them.
+	Packets func() uint64
 }
 
 // Verdict is the result of [Judge].
@@ -61,11 +63,11 @@ func Judge(ctx context.Context, suspect Suspect, connect func() (Line, bool)) (v
 		before := suspect.Carried()
 		began := time.Now()
 		var crawled bool
-		starved := starvesDuring(func() { _, crawled = probe(ctx, suspect.Line) })
+		seen := observe(suspect.Packets, func() { _, crawled = probe(ctx, suspect.Line) })
 		switch {
 		case !crawled:
 			return Healthy, 0
-		case starved:
+		case seen.starved:
 			return Overloaded, 0
 		}
 		rate = float64(max(0, suspect.Carried()-before)) / time.Since(began).Seconds()
@@ -75,7 +77,7 @@ func Judge(ctx context.Context, suspect Suspect, connect func() (Line, bool)) (v
 			alternative, found = connect()
 		}
 		if !found || !outruns(ctx, alternative, rate) {
-			if rate < minRate {
+			if rate < minRate || seen.silent {
 				return Stalled, rate
 			}
 			return Slow, rate

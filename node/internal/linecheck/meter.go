@@ -3,6 +3,7 @@ package linecheck
 import (
 	"math"
 	"runtime"
+	"slices"
 	"time"
 )
 
@@ -38,12 +39,23 @@ func Delivered(read func() Counters) func() int64 {
 	}
 }
 
-// loadTick is the period at which a process that is not overloaded can run a goroutine.
-const loadTick = 25 * time.Millisecond
+const (
+	loadTick       = 25 * time.Millisecond // the period at which a process that is not overloaded can run a goroutine
+	ticksPerSample = 16                    // even a line of 4 kB/s delivers a packet in that time
+)
 
-// starvesDuring runs f, and reports whether this process has meanwhile missed more than half the ticks of a timer. Its packets then
-// wait for the processor, and a probe says nothing about the line.
-func starvesDuring(f func()) bool {
+// observation is what has happened beside a probe.
+type observation struct {
+	// starved: this process has missed more than half the ticks of a timer. Its packets then wait for the processor, and the probe says
+	// nothing about the line.
+	starved bool
+	// silent: for most of the time, no packet has arrived. A path that drops large packets can still show a rate, since a small one that
+	// gets through sets off a short burst of retransmissions and acknowledgements.
+	silent bool
+}
+
+// observe runs f, and meanwhile watches this process and the packets that a connection receives. packets may be nil.
+func observe(packets func() uint64, f func()) observation {
 	began := time.Now()
 	ticker := time.NewTicker(loadTick)
 	defer ticker.Stop()
@@ -54,12 +66,22 @@ func starvesDuring(f func()) bool {
 		f()
 	}()
 
-	for served := loadTick; ; served += loadTick {
+	var samples []uint64
+	for ticks := 0; ; ticks++ {
+		if packets != nil && ticks%ticksPerSample == 0 {
+			samples = append(samples, packets())
+		}
+
 		select {
 		case <-ticker.C:
 			runtime.Gosched() // a timer's goroutine skips the queue in which those of the network wait
 		case <-done:
-			return time.Since(began) > 2*served
+			intervals := len(samples) - 1
+			active := len(slices.Compact(samples)) - 1
+			return observation{
+				starved: time.Since(began) > 2*time.Duration(ticks)*loadTick,
+				silent:  intervals > 0 && 2*active <= intervals,
+			}
 		}
 	}
 }

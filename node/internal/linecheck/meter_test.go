@@ -31,9 +31,24 @@ func TestOnlyWhatHasArrivedCounts(t *testing.T) {
 				return Counters{s * c.perSecond.BytesReceived, s * c.perSecond.PacketsReceived, s * c.perSecond.BytesSent}
 			})
 
-			got, rate := Judge(t.Context(), Suspect{lineOf(1), carried}, func() (Line, bool) { return c.alternative, c.alternative.Open != nil })
+			suspect := Suspect{Line: lineOf(1), Carried: carried}
+			got, rate := Judge(t.Context(), suspect, func() (Line, bool) { return c.alternative, c.alternative.Open != nil })
 			if got != c.want {
 				t.Errorf("%s: verdict %d at %.0f bytes a second, want %d", name, got, rate, c.want)
+			}
+		})
+	}
+}
+
+func TestOneBurstDoesNotHideAStall(t *testing.T) {
+	for gap, want := range map[time.Duration]Verdict{time.Millisecond: Stalled, 330 * time.Millisecond: Slow} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			packets := func() uint64 { return uint64(min(time.Since(began)/gap, 6)) }
+			suspect := Suspect{Line: lineOf(1), Carried: func() int64 { return 1300 * int64(packets()) }, Packets: packets}
+
+			if got, _ := Judge(t.Context(), suspect, func() (Line, bool) { return Line{}, false }); got != want {
+				t.Errorf("six packets, %v apart: verdict %d, want %d", gap, got, want)
 			}
 		})
 	}
@@ -55,7 +70,7 @@ func TestAnOverloadedNodeDoesNotBlameItsLine(t *testing.T) {
 		})
 	}
 
-	suspect := Suspect{lineOf(1), func() int64 { return 0 }}
+	suspect := Suspect{Line: lineOf(1), Carried: func() int64 { return 0 }}
 	if got, _ := Judge(t.Context(), suspect, func() (Line, bool) { return Line{}, false }); got != Overloaded {
 		t.Errorf("verdict %d, want %d", got, Overloaded)
 	}
