@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -23,17 +24,18 @@ type reader struct {
 	host    string               // replaces 127.0.0.1, so that the ports are free
 	printed map[string]string    // file with the output of the last command of each kind, such as "found"
 	jobs    map[string]*exec.Cmd // in the background, by kind and home
+	block   []string             // files with the output of the commands of the current block
 	code    string               // file with the last code that was read out
 }
 
 var (
-	codeBlock   = regexp.MustCompile("(?s)```(sh|toml)\n(.*?)```")
+	codeBlock   = regexp.MustCompile("(?s)```(sh|toml|)\n(.*?)```")
 	commandKind = regexp.MustCompile(`^hospital-node ((?:study|keys) \w+|\w+) .*--home (\w+)`)
 	backgrounds = regexp.MustCompile(`( 2>>?\S+)? &( \w+=\$!)?$`)
 )
 
-// TestGuide types the commands of docs/guide.md against four processes. The environment asks for a short key. Beyond what the guide
-// says, Dresden's node is killed in the middle of the key ceremony.
+// TestGuide types the commands of docs/guide.md against four processes, and compares their output. The environment asks for a short
+// key. Beyond what the guide says, Dresden's node is killed in the middle of the key ceremony.
 func TestGuide(t *testing.T) {
 	long.SkipUnlessSlow(t)
 
@@ -53,6 +55,12 @@ func TestGuide(t *testing.T) {
 			require.NoError(t, os.WriteFile(r.path("readmission.toml"), []byte(block[2]), 0o600))
 			continue
 		}
+		if block[1] == "" {
+			r.expectShown(block[2])
+			continue
+		}
+
+		r.block = nil
 		for line := range strings.Lines(block[2]) {
 			trained := r.printed["study watch"] != ""
 			home := r.follow(strings.TrimSpace(line))
@@ -122,6 +130,7 @@ func (r *reader) run(kind, home, line string) {
 	require.NoError(r.t, err)
 	defer out.Close()
 	r.printed[kind] = out.Name()
+	r.block = append(r.block, out.Name())
 
 	ctx, cancel := await.Context(r.t)
 	args := strings.Fields(strings.ReplaceAll(backgrounds.ReplaceAllString(line, ""), "127.0.0.1", r.host))
@@ -201,6 +210,50 @@ func (r *reader) find(file, pattern string) string {
 		return found != nil
 	})
 	return found[1]
+}
+
+var (
+	// unstableLine matches what only some runs print, and the codes.
+	unstableLine = regexp.MustCompile(`^round |^Chur |Waiting (for|until)|^(\w{4} ){3}\w{4}\n`)
+	// unstablePart matches an elision, and what differs from run to run within a line: an invitation, a date, a figure, and
+	// whatever depends on the round that was chosen.
+	unstablePart = regexp.MustCompile(` ?(…|(all|3 of 4) hospitals|The result is .*|hn1-\w+|\d+ January|\d+(\.\d+)?) ?`)
+)
+
+// expectShown checks that the commands of the last block have printed the stable lines that the guide shows below them.
+func (r *reader) expectShown(shown string) {
+	var printed string
+	for _, file := range r.block {
+		printed += r.read(file)
+	}
+
+	r.expectTrueHeading(shown)
+	r.expectTrueHeading(printed)
+
+	for line := range strings.Lines(shown) {
+		parts := unstablePart.Split(strings.Join(strings.Fields(line), " "), -1)
+		for i, part := range parts {
+			parts[i] = strings.ReplaceAll(regexp.QuoteMeta(part), " ", " +")
+		}
+		pattern := regexp.MustCompile("(?m)^ *" + strings.Join(parts, ".*") + " *$")
+		if !unstableLine.MatchString(line) && !pattern.MatchString(printed) {
+			r.t.Errorf("the guide shows a line that its commands have not printed: %s", line)
+		}
+	}
+}
+
+// expectTrueHeading checks that the figures of a model from after Chur's loss are not attributed to all hospitals.
+func (r *reader) expectTrueHeading(text string) {
+	heading := regexp.MustCompile(`(?s)joint model of round (\d+), on test examples\s+all hospitals.*missing in rounds (\d+)`)
+	m := heading.FindStringSubmatch(text)
+	if m == nil {
+		return
+	}
+
+	round, _ := strconv.Atoi(m[1])
+	if lost, _ := strconv.Atoi(m[2]); round >= lost {
+		r.t.Errorf("the figures of round %d are headed \"all hospitals\", but Chur was lost in round %d", round, lost)
+	}
 }
 
 func (r *reader) expect(file, pattern string) {
