@@ -73,7 +73,7 @@ type studySlot struct {
 }
 
 // ErrStudying reports that the hospital is claimed by another study or by a key ceremony.
-var ErrStudying = errors.New("this hospital takes part in another study, or makes a key")
+var ErrStudying = errors.New("this hospital is busy with another study, or is generating a key")
 
 // Study claims the hospital for one study until EndStudy, or returns ErrStudying if it is claimed already. The callback adds the
 // study's state to each Status.

@@ -72,6 +72,7 @@ func TestWrongAdviceIsFound(t *testing.T) {
 // parseAdvice checks a command line without running it. A message may leave out all arguments, and the value of the last flag.
 func parseAdvice(line string) error {
 	line = commandEnd.Split(quotedWord.ReplaceAllString(line, unknownPart), 2)[0]
+	line = strings.TrimSuffix(line, unknownPart) // which may be further flags, with their leading space
 	root := newRoot(&app{})
 	root.InitDefaultHelpCmd()
 	cmd, rest, err := root.Find(strings.Fields(line))

@@ -41,6 +41,7 @@ type doctorReport struct {
 	DiskFree   uint64           `json:"disk_free_bytes"` // where the home is
 	FreeFiles  uint64           `json:"disk_free_files"` // files that can still be made there
 	OpenFiles  uint64           `json:"open_files"`      // files that a process may have open
+	Kernel     string           `json:"paillier_kernel"` // see paillier.Kernel
 	Settings   []setting        `json:"settings"`
 	Problems   []string         `json:"problems"`
 	Notes      []string         `json:"notes"` // nothing is wrong, but people may want to know
@@ -144,6 +145,7 @@ func examine(ctx context.Context, f *doctorFlags) (*doctorReport, error) {
 
 	self, _ := members.Find(id.Public())
 	r.examineMachine(f.home, node.CheckHome(f.home, members, self))
+	r.examineShare(f.home, members, self)
 
 	s, err := node.Look(ctx, f.home, node.Options{Roster: members})
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"consilium/node"
+	"consilium/paillier"
 )
 
 // minOpenFiles is the limit on open files below which doctor reports a problem. Connections and the store's files count towards it.
@@ -19,6 +20,7 @@ const minOpenFiles = 256
 // command: a service manager may give the node another one.
 func (r *doctorReport) examineMachine(home string, wrong []string) {
 	r.Problems = append(r.Problems, wrong...)
+	r.Kernel = paillier.Kernel()
 	r.DiskFree, r.FreeFiles, _, _ = node.Disk(home)
 	if err := node.CanWrite(home); err != nil && !slices.Contains(r.Problems, err.Error()) {
 		r.Problems = append(r.Problems, err.Error())
@@ -79,8 +81,8 @@ func (r *doctorReport) print(a *app) {
 	if r.quorum != "" {
 		a.printf("\n%s\n\n", r.quorum)
 	}
-	a.printf("%-12s %.1f GB free\n%-12s %d\n\nSettings, and where they come from:\n", "disk", float64(r.DiskFree)/1e9, "open files",
-		r.OpenFiles)
+	a.printf("%-12s %.1f GB free\n%-12s %d\n", "disk", float64(r.DiskFree)/1e9, "open files", r.OpenFiles)
+	a.printf("%-12s kernel %s\n\nSettings, and where they come from:\n", "Paillier", r.Kernel)
 	for _, s := range r.Settings {
 		a.printf("  %-10s %s  (%s)\n", s.Name, cmp.Or(s.Value, "none"), s.Origin)
 	}

@@ -35,7 +35,12 @@ func describeMembership(home string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return s.Stand()
+
+	stand, err := s.Stand()
+	if stand != "" && s.Confirmed != "" {
+		stand = strings.TrimSpace(stand + " " + describeAwaitedStudy(home))
+	}
+	return stand, err
 }
 
 // nodeStartTimeout is how long status waits for a node that holds the home and has not written its first status, as after the founding.

@@ -87,7 +87,7 @@ func read(title string, from io.Reader) (d proposal.Document, data []byte, err e
 	case err != nil:
 		return d, nil, err
 	case !bytes.HasPrefix(data, []byte("%PDF-")):
-		return d, nil, fmt.Errorf("%q is no PDF file. Save or print it as a PDF first", title)
+		return d, nil, fmt.Errorf("%q is not a PDF file. Save or print it as a PDF first", title)
 	case len(data) > proposal.MaxDocument:
 		return d, nil, fmt.Errorf("%q is too large. A document has at most %s", title, words.Bytes(proposal.MaxDocument))
 	}

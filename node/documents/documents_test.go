@@ -21,7 +21,7 @@ func TestOnlyWhatWasProposed(t *testing.T) {
 	large := append([]byte("%PDF-"), make([]byte, proposal.MaxDocument)...)
 	for why, data := range map[string][]byte{
 		"not the document that was proposed": []byte("%PDF-1.7 the void"),
-		"no PDF file":                        []byte("<!doctype html><script>"),
+		"not a PDF file":                     []byte("<!doctype html><script>"),
 		"too large":                          large,
 	} {
 		if err := s.Take(d, bytes.NewReader(data)); err == nil || !strings.Contains(err.Error(), why) {

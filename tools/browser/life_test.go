@@ -102,7 +102,7 @@ func TestLife(t *testing.T) {
 		return f.run("study", "propose", filepath.Join(folder, file), "--home", f.home("aachen"), "--as", "Dr. Erika Muster")
 	}
 	f.until("No studies yet", "study", "list", "--home", f.home("dresden"))
-	if out, err := propose("false.toml"); err == nil || !strings.Contains(out, "is no PDF file") {
+	if out, err := propose("false.toml"); err == nil || !strings.Contains(out, "is not a PDF file") {
 		t.Errorf("a web page is a document: %v, %s", err, out)
 	}
 	if out, err := propose("first.toml"); err != nil {
