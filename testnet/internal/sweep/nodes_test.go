@@ -113,7 +113,7 @@ func (r *sumRecorder) Work(p protocol.Party) rounds.Work {
 func (w recordedWork) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
 	if step, _, _ := w.Next(state); step.Trains > 0 {
 		w.recorder.sum = nil
-		for _, x := range sum {
+		for _, x := range sum[10 : len(sum)-10] { // without the counts, which are far larger
 			w.recorder.sum = append(w.recorder.sum, float64(x))
 		}
 	}

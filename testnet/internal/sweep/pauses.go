@@ -89,7 +89,7 @@ func (s *simulation) pauses() (pauses []availability.Interval, waited [causes]ti
 			waited[needsMore] += until - c.at
 		case online.Len() < needed:
 			waited[lacksQuorum] += until - c.at
-		case blocked:
+		case blocked && online.Len() < len(s.Hospitals):
 			waited[lacksHolder] += until - c.at
 		default:
 			continue
