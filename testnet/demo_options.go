@@ -117,7 +117,7 @@ func (opt DemoOptions) check() error {
 		return fmt.Errorf("--seed %d: it must be at most %d", opt.Seed, int64(math.MaxInt64))
 	}
 	if opt.Passive && opt.Scheme != study.SchemeShares {
-		return fmt.Errorf("--passive is about scheme %s", study.SchemeShares)
+		return fmt.Errorf("--passive only applies to scheme %s", study.SchemeShares)
 	}
 	if n := opt.Hospitals; n != 0 {
 		return checkThresholds(rig.MaxDropouts(n, opt.Scheme), opt.Scheme)

@@ -45,8 +45,6 @@ type Manifest struct {
 	Start  string          `toml:"start"`  // of the study, for patterns and traces; drawn by default
 	Runs   int             `toml:"runs"`   // seeds for each rate
 	Replay *ManifestReplay `toml:"replay"`
-
-	isRepeat bool // see TrainOptions
 }
 
 // ManifestHospital is one hospital of a manifest that lists them.

@@ -46,7 +46,7 @@ func (r *manifestReader) checkTableKeys(*scenario) error {
 	case r.Split != "" && (ownTables || r.Data == "" || r.Study.Task != ""):
 		return at(errSplitNeedsTable.Error(), "split")
 	case r.Study.Dictionary != "" && (r.Study.Task != "" || !ownTables && r.Data == ""):
-		return at("dictionary is about one's own tables: name one with data, or one in each [[hospital]]", "study", "dictionary")
+		return at("dictionary describes your own tables, but there are none: name one with data, or one in each [[hospital]]", "study", "dictionary")
 	}
 	return r.checkMembers()
 }
@@ -137,7 +137,6 @@ func (r *manifestReader) planQuestions(s *scenario) error {
 func (r *manifestReader) planProgram(ctx context.Context, s *scenario) error {
 	settings := r.tableStudy(s)
 	o := TrainOptions{Cohort: s.cohort, Command: words.SplitCommand(r.Program), Rounds: settings.Rounds, Seed: s.seed}
-	o.isRepeat = r.isRepeat
 	if settings.External != nil {
 		o.Program = *settings.External
 	}

@@ -45,7 +45,7 @@ type TrainOptions struct {
 	// LocalFrozen leaves the frozen tensors with the program, so that the nodes and the results have only their hashes.
 	LocalFrozen bool
 
-	isRepeat bool // of a training whose program has been audited: without privacy, or with another seed
+	isRepeat bool // of a training whose program has been audited, but without privacy
 
 	Dropouts *int // how many hospitals may be offline at a time; nil: as many as the scheme tolerates
 }

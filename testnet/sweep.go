@@ -209,17 +209,7 @@ func (e *experiment) scenarioOf(seed uint64) (*scenario, error) {
 	e.mu.Lock()
 	if e.scenarios[seed] == nil {
 		m := e.withSeed(seed)
-		m.isRepeat = seed != e.Study.Seed
-		e.scenarios[seed] = sync.OnceValues(func() (*scenario, error) {
-			s, err := newManifestScenario(e.ctx, m, e.file, Sim)
-			if err != nil {
-				return nil, err
-			}
-			if x, isProgram := s.workload.(*programTraining); isProgram { // each run is saved with the warnings, so the trials come first
-				x.audit(e.ctx)
-			}
-			return s, nil
-		})
+		e.scenarios[seed] = sync.OnceValues(func() (*scenario, error) { return newManifestScenario(e.ctx, m, e.file, Sim) })
 	}
 	prepare := e.scenarios[seed]
 	e.mu.Unlock()
@@ -229,6 +219,21 @@ func (e *experiment) scenarioOf(seed uint64) (*scenario, error) {
 		return nil, &InputError{Cause: err}
 	}
 	return s, nil
+}
+
+// Audit tries a program on altered tables, and returns all warnings about it.
+func (e *experiment) Audit(ctx context.Context) ([]string, error) {
+	if !e.hasProgram() {
+		return nil, nil
+	}
+	s, err := e.scenarioOf(e.Study.Seed)
+	if err != nil {
+		return nil, err
+	}
+
+	x := s.workload.(*programTraining)
+	x.audit(ctx)
+	return x.plan.Warnings(), ctx.Err()
 }
 
 // Release frees the tables and the temporary files of a seed.

@@ -68,7 +68,7 @@ var demoFlagGroups = []flagGroup{
 		{names: "drop fault tolerate-dropouts", acts: everyMode},
 		{names: "mode", acts: taskMode, refused: questionModes | programMode},
 	}},
-	{"Absences in time", []flagRule{
+	{"Sweeps of dropout rates", []flagRule{
 		{names: "away outage step runs shard", acts: everyMode},
 	}},
 	{"Training a task", []flagRule{

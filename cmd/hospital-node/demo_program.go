@@ -71,9 +71,9 @@ func (f *demoFlags) checkProgram(*cobra.Command) error {
 	case len(words.SplitCommand(f.program.command)) == 0:
 		err = errors.New("--program is empty: give the command that trains, such as 'python3 train.py'")
 	case len(f.ask.Tables) == 0 && f.ask.Dictionary != "":
-		err = errors.New("--dictionary is about one's own tables: name them, too")
+		err = errors.New("--dictionary describes your own tables, but there are none: give them as arguments")
 	case len(f.ask.Tables) > 0 && (f.Task != "" || f.Data != ""):
-		err = errors.New("--task and --data are about data sets that come with the program, and there are tables: leave them out")
+		err = errors.New("--task and --data select a built-in data set, but you have also given tables: leave out one or the other")
 	}
 	if err != nil {
 		return &usageError{err}

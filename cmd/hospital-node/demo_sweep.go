@@ -125,7 +125,7 @@ func (f *demoFlags) manifest() (m testnet.Manifest, err error) {
 			m.Members = append(m.Members, testnet.ManifestHospital{Data: table})
 		}
 	case len(tables) > 1:
-		return m, fmt.Errorf("--hospitals %d, and there are %d tables: leave --hospitals out", f.Hospitals, len(tables))
+		return m, fmt.Errorf("--hospitals is %d, but there are %d tables: leave --hospitals out", f.Hospitals, len(tables))
 	}
 
 	if f.mode == studyMode {
@@ -170,7 +170,7 @@ func (f *demoFlags) readStudyInto(m *testnet.Manifest) error {
 	}
 
 	if m.Study.Dictionary != "" && len(f.ask.Tables) == 0 {
-		return fmt.Errorf("%s is about one's own tables: name one for each hospital, or a single one to deal out", f.ask.Study)
+		return fmt.Errorf("%s needs your own tables: give one for each hospital, or a single one to partition", f.ask.Study)
 	}
 	return nil
 }

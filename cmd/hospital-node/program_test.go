@@ -59,6 +59,24 @@ func TestPredictByProgram(t *testing.T) {
 	}
 }
 
+func TestPredictFindsWhatTheProgramWroteInADemo(t *testing.T) {
+	start := "exec " + strings.Join(trainertest.Command(), " ")
+	t.Chdir(t.TempDir())
+	for name, text := range map[string]string{
+		"train.sh":   "touch scaler && " + start,
+		"predict.sh": "test -e scaler && " + start,
+		"all.csv":    "age,ill\n" + strings.Repeat("50,no\n60,yes\n70,no\n", 40),
+	} {
+		require.NoError(t, os.WriteFile(name, []byte(text), 0o600))
+	}
+
+	typeCommand(t, exitOK, "demo", "all.csv", "--program", "sh train.sh", "--rounds", "1", "--out", "out")
+	if _, err := os.Stat("scaler"); err == nil {
+		t.Error("the program has written to the current folder")
+	}
+	typeCommand(t, exitOK, "predict", "all.csv", "--model", "out", "--program", "sh predict.sh")
+}
+
 // The folder of a demo predicts by the command that the user names, and by no code that the folder brings.
 func TestPredictAfterDemo(t *testing.T) {
 	t.Parallel()

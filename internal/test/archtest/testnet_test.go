@@ -23,7 +23,7 @@ var testnetParts = map[string][]string{
 	"scale":     {"rig"},
 
 	"availability": nil,
-	"sweep":        {"availability", "reference"},
+	"sweep":        {"availability", "input", "reference", "rig"},
 }
 
 func TestTestnetImportsPointInwards(t *testing.T) {

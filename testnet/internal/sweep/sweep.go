@@ -16,12 +16,15 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
 )
 
 // Experiment is a study whose absence rate and seed vary. Its methods are called concurrently.
 type Experiment interface {
 	// Open prepares one run. The caller closes the federation's Learner.
 	Open(ctx context.Context, away float64, seed uint64) (*Federation, error)
+	// Audit tests the study's program, if it has one, and returns warnings.
+	Audit(ctx context.Context) ([]string, error)
 	// Release frees what the runs of a seed share, after the last of them.
 	Release(seed uint64)
 	// Inputs returns everything on which that run depends, or digests of it.
@@ -69,7 +72,8 @@ func (j job) name() string {
 
 // result is what a job saves.
 type result struct {
-	Inputs    string     `json:"inputs"` // SHA-256 of Experiment.Inputs
+	Inputs    string     `json:"inputs"`            // SHA-256 of Experiment.Inputs
+	Audited   bool       `json:"audited,omitempty"` // Run has the warnings of Experiment.Audit
 	Run       *Run       `json:"run,omitempty"`
 	Baselines *Baselines `json:"baselines,omitempty"`
 }
@@ -114,6 +118,11 @@ func (s *Sweep) Execute(ctx context.Context) (*Report, error) {
 	if err := s.compute(ctx, jobs, results); err != nil {
 		return nil, err
 	}
+	if s.Shard == 0 {
+		if err := s.audit(ctx, jobs[0], results[0]); err != nil {
+			return nil, err
+		}
+	}
 
 	// Another shard may finish while the report is being written, and write its own first. So the report is written again until it
 	// has everything, and the last one to be written is complete.
@@ -131,6 +140,24 @@ func (s *Sweep) Execute(ctx context.Context) (*Report, error) {
 			return report, err
 		}
 	}
+}
+
+// audit adds the findings about the program to the first run, whose warnings the report shows. It follows the runs, so that nothing
+// which the program writes during its trials can reach them.
+func (s *Sweep) audit(ctx context.Context, first job, r *result) error {
+	if r.Audited {
+		return nil
+	}
+	warnings, err := s.Audit(ctx)
+	if err != nil {
+		return err
+	}
+
+	for _, warning := range warnings {
+		r.Run.Setting.Warnings = words.Add(r.Run.Setting.Warnings, warning)
+	}
+	r.Audited = true
+	return s.save(first, r)
 }
 
 // due returns the indices of this shard's jobs that have no result yet.
