@@ -47,7 +47,7 @@ var table = map[Class]*regexp.Regexp{
 		`result`, // which members that were offline fetch
 		`state`, `known`, `result\.json`, `ended\.json`,
 		`(own|own-\d+|fixed)\.safetensors`,
-		`(history|here)\.jsonl`, `(attendance|waits|left-out|remarks)\.json`, `clipped\.txt`,
+		`(history|here|metric-gaps)\.jsonl`, `(attendance|waits|left-out|remarks)\.json`, `clipped\.txt`,
 	),
 	Guard: anyOf(
 		`paid`, `run`, `step\.json`, // the privacy budget
