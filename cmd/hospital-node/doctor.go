@@ -76,7 +76,8 @@ func newDoctor(a *app) *cobra.Command {
 		Short: "Diagnose connections, clock, disk and settings",
 		Args:  noArgs,
 		Long: "Reports whether each member is reachable and, if not, why. It also checks the clock, the disk and\n" +
-			"the limit on open files, and lists every setting with its origin. The node may be running. The exit\n" +
+			"the limit on open files, and lists every setting with its origin. If the node is running, it also\n" +
+			"reports a stalled study and any error that keeps this hospital from computing its part. The exit\n" +
 			"code is 0 if all is well, 2 if a hospital is unreachable, 4 for an invalid file, and 1 for any other\n" +
 			"problem.",
 		Example: "  hospital-node doctor --home north",
@@ -149,7 +150,7 @@ func examine(ctx context.Context, f *doctorFlags) (*doctorReport, error) {
 
 	s, err := node.Look(ctx, f.home, node.Options{Roster: members})
 	if err != nil {
-		r.Problems = append(r.Problems, "the program could not ask the other hospitals: "+err.Error())
+		r.Problems = append(r.Problems, "could not contact the other hospitals: "+err.Error())
 		return r, err
 	}
 	r.Running = s.Running
@@ -207,12 +208,12 @@ func problemsOf(s node.Status) []string {
 		problems = append(problems, stalled)
 	}
 	if s.Stuck != "" {
-		problems = append(problems, "the node is stuck: "+s.Stuck+". Stop it and start it again: it resumes")
+		problems = append(problems, "the node is stuck: "+s.Stuck+". Restart it; running studies will resume")
 	}
 	// A node writes its status every second, or every few seconds in a large federation.
 	if time.Since(s.Updated) > 15*time.Second {
 		problems = append(problems,
-			"the program has written no status since "+s.Updated.Format(time.RFC3339)+". It hangs, or the disk is full")
+			"the program has written no status since "+s.Updated.Format(time.RFC3339)+". Either the node hangs or the disk is full")
 	}
 	return problems
 }
@@ -220,6 +221,9 @@ func problemsOf(s node.Status) []string {
 // examineNode repeats what the running node reports. If none runs, it checks whether one could serve Prometheus.
 func (r *doctorReport) examineNode(s node.Status, home node.Settings) {
 	if s.Running {
+		if h := s.Health; h != nil && !h.IsStalled() {
+			r.Notes = append(r.Notes, fmt.Sprintf("Study %s is %s. %s", h.Study, h.Stage, h.Summary(time.Now())))
+		}
 		for _, problem := range problemsOf(s) {
 			if !slices.Contains(r.Problems, problem) {
 				r.Problems = append(r.Problems, problem)
@@ -265,7 +269,7 @@ func (r *doctorReport) examineOthers(s node.Status) (unreached []string) {
 			whom = "that of " + sortedKeys(s.Clocks)[0]
 		}
 		r.Problems = append(r.Problems,
-			fmt.Sprintf("this machine's clock is %s %s. Set it by a time server. Studies still work, but times in the log are wrong",
+			fmt.Sprintf("this machine's clock is %s %s. Synchronise it with a time server. Studies still work, but times in the log are wrong",
 				wrong, whom))
 	}
 	return unreached

@@ -1,9 +1,12 @@
 package main
 
 import (
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"consilium/internal/base/health"
 	"consilium/node"
 )
 
@@ -24,5 +27,23 @@ func TestDoctorComparesClocks(t *testing.T) {
 		if got := strings.Join(r.Problems, "\n"); c.want == "" && got != "" || !strings.Contains(got, c.want) {
 			t.Errorf("%v: %q, want %q", c.clocks, got, c.want)
 		}
+	}
+}
+
+func TestDoctorFollowsTheStudy(t *testing.T) {
+	study := &health.Report{Study: "pilot", Stage: health.Running, LastSum: time.Now().Add(-3 * time.Hour)}
+	status := node.Status{Running: true, Updated: time.Now().Add(time.Hour), Health: study}
+
+	r := &doctorReport{}
+	r.examineNode(status, node.Settings{})
+	if want := "Study pilot is running. The last sum was 3 hours ago."; r.Problems != nil || !slices.Contains(r.Notes, want) {
+		t.Errorf("problems %q and notes %q, want only the note %q", r.Problems, r.Notes, want)
+	}
+
+	study.StalledSince = study.LastSum
+	study.Failure = "the table is missing"
+	r.examineNode(status, node.Settings{})
+	if len(r.Problems) != 1 || !strings.Contains(r.Problems[0], study.Failure) {
+		t.Errorf("problems %q, want this node's failure", r.Problems)
 	}
 }

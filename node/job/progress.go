@@ -108,7 +108,7 @@ func (p *Follower) showRound(s Progress) {
 	case r.Unopened != "" && trainer.SumsMetrics(r.Step):
 		text = "no sum, so its metrics are empty"
 	case r.Unopened != "":
-		text = "CAME TO NOTHING, taken again"
+		text = "NO SUM, the step is repeated"
 	case brief && trainer.SumsMetrics(r.Step):
 		return
 	}

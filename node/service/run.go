@@ -176,7 +176,7 @@ func (s *Service) conclude(ctx context.Context, study *proposal.Study, r result)
 	s.post(ctx, func() {
 		s.recordWriteOutcome(study, writeErr)
 		if err := s.declareWith(statement, local); err != nil {
-			s.hospital.Logger.Error("say that a study has ended", "study", study.Name, "error", err)
+			s.hospital.Logger.Error("announce the end of a study", "study", study.Name, "error", err)
 		}
 		s.wake()
 	})
