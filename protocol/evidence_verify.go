@@ -384,7 +384,7 @@ const maxEvidence = MaxParties + 4
 func DecodeEvidence(data []byte) (Evidence, error) {
 	r := reader{data: data}
 	if magic := r.bytes(len(evidenceMagic)); r.err != nil || string(magic) != evidenceMagic {
-		return Evidence{}, errors.New("decode evidence: this is no evidence file")
+		return Evidence{}, errors.New("decode evidence: this is not an evidence file")
 	}
 
 	encoded := r.bytes(maxDescription)

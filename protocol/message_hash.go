@@ -20,7 +20,7 @@ func (h Hash) MarshalText() ([]byte, error) { return []byte(h.String()), nil }
 func (h *Hash) UnmarshalText(text []byte) error {
 	data, err := hex.DecodeString(string(text))
 	if err != nil || len(data) != len(h) || string(text) != hex.EncodeToString(data) {
-		return fmt.Errorf("%q is no SHA-256", text)
+		return fmt.Errorf("%q is not a SHA-256 hash", text)
 	}
 	copy(h[:], data)
 	return nil

@@ -303,7 +303,7 @@ func (q Query) Encode() []byte {
 // DecodeQuery is the inverse of Encode, and accepts nothing else.
 func DecodeQuery(data []byte) (Query, error) {
 	if len(data) > MaxQuery(MaxParties) || len(data) < 8 || (len(data)-8)%len(messageID{}) != 0 {
-		return Query{}, fmt.Errorf("decode query: %d bytes are no valid length", len(data))
+		return Query{}, fmt.Errorf("decode query: %d bytes is not a valid length", len(data))
 	}
 	return Query{binary.BigEndian.Uint64(data), data[8:]}, nil
 }

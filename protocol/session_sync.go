@@ -66,7 +66,7 @@ func (x *postIndex) digest() []byte {
 func (x *postIndex) missingFrom(digest []byte, recipients Set) ([]Message, error) {
 	const size = len(messageID{})
 	if len(digest)%size != 0 {
-		return nil, fmt.Errorf("the digest has %d bytes, which is no multiple of %d", len(digest), size)
+		return nil, fmt.Errorf("the digest has %d bytes, which is not a multiple of %d", len(digest), size)
 	}
 
 	var lacked []indexedPost

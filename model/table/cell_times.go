@@ -40,14 +40,14 @@ func (l *Lines) Times(columns ...int) ([][]time.Time, error) {
 func parseTime(cell []byte, order byte) (t time.Time, fault string) {
 	date, ok := splitDate(cell)
 	if !ok {
-		return t, "is no date"
+		return t, "is not a date"
 	}
 	if date.begin == 0 && order == 0 && date.part[0] != date.part[1] {
 		return t, "may begin with the day or with the month"
 	}
 	days, ok := date.days(order)
 	if !ok {
-		return t, "is no day of the calendar"
+		return t, "is not a day of the calendar"
 	}
 
 	sinceMidnight, ok := parseClock(date.clockText)

@@ -227,7 +227,7 @@ func Restore(from io.Reader, home string, identities ...age.Identity) (about Abo
 		return about, 0, errors.New("it is encrypted for another key or passphrase")
 	}
 	if err != nil {
-		return about, 0, errors.New("it is no backup: `hospital-node backup` writes one")
+		return about, 0, errors.New("it is not a backup: `hospital-node backup` writes one")
 	}
 
 	// The whole archive is unpacked and checked before any file reaches its place.

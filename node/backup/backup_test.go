@@ -125,7 +125,7 @@ func TestRestoreRefuses(t *testing.T) {
 		"cut short":      {file.Bytes()[:file.Len()-20], key, "damaged, or cut short"},
 		"changed":        {changed, key, "damaged, or cut short"},
 		"another key":    {file.Bytes(), newKey(t), "another key or passphrase"},
-		"another format": {[]byte("PK\x03\x04 something else"), key, "it is no backup"},
+		"another format": {[]byte("PK\x03\x04 something else"), key, "it is not a backup"},
 	} {
 		if _, _, err := Restore(bytes.NewReader(c.data), back, c.key); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want an error with %q", what, err, c.want)

@@ -155,7 +155,7 @@ func (g Grammar) span(f *Fault, text string) (err error) {
 	if g.Moments != nil {
 		length, err := strconv.ParseFloat(strings.TrimSuffix(text, "s"), 64)
 		if f.Lasts = int64(length * 1000); err != nil || f.Lasts < 1 || length > 3600 {
-			return fmt.Errorf("%q is no time: a form is 90s, and an hour the most", text)
+			return fmt.Errorf("%q is not a duration of up to an hour, such as 90s", text)
 		}
 		return nil
 	}

@@ -16,7 +16,7 @@ func Phases(name string) ([]protocol.Phase, error) {
 		return []protocol.Phase{protocol.Describe, protocol.Commit, protocol.Deal, protocol.Check, protocol.Attest, protocol.Mask,
 			protocol.Agree, protocol.Open, protocol.Combine}, nil
 	}
-	return nil, fmt.Errorf("scheme %q is none of %s, %s, %s", name, protocol.SchemeShamir, protocol.SchemeMasked, protocol.SchemePaillier)
+	return nil, fmt.Errorf("scheme %q is unknown: expected one of %s, %s, %s", name, protocol.SchemeShamir, protocol.SchemeMasked, protocol.SchemePaillier)
 }
 
 // New returns the scheme of a round's description for hospital self. Only scheme paillier needs key. It returns an error if the

@@ -263,7 +263,7 @@ func (e *Engine) Announce(count int) ([]int, error) {
 	counts := make([]int, e.n+1)
 	for party := 1; party <= e.n; party++ {
 		if len(bodies[party]) != 4 {
-			return nil, &CheatError{Party: party, What: "announced what is no count"}
+			return nil, &CheatError{Party: party, What: "announced a malformed count"}
 		}
 		counts[party] = int(binary.LittleEndian.Uint32(bodies[party]))
 	}

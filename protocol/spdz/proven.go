@@ -176,7 +176,7 @@ func (e *Engine) receiveProven(i int, t *transcript, numbers, proof []wide.Eleme
 
 	split := min(len(body), wide.Size*len(numbers))
 	if wide.Decode(numbers, body[:split]) != nil || wide.Decode(proof, body[split:]) != nil {
-		return &CheatError{Party: i, What: "sent what is no list of elements"}
+		return &CheatError{Party: i, What: "sent a malformed list of elements"}
 	}
 	t.absorb(i, body[:split])
 	return nil

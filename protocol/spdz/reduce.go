@@ -168,7 +168,7 @@ func (e *Engine) receiveElements(from int, dst []wide.Element) error {
 		return err
 	}
 	if err := wide.Decode(dst, body); err != nil {
-		return &CheatError{Party: from, What: "sent what is no list of elements"}
+		return &CheatError{Party: from, What: "sent a malformed list of elements"}
 	}
 	return nil
 }

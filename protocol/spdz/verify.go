@@ -84,7 +84,7 @@ func (e *Engine) openProofResults() error {
 
 		points[j] = make([]wide.Element, len(own))
 		if err := wide.Decode(points[j], body[len(view):]); err != nil {
-			return &CheatError{Party: j, What: "sent what is no list of elements"}
+			return &CheatError{Party: j, What: "sent a malformed list of elements"}
 		}
 		if !points[j][0].IsZero() || !points[j][len(senders)].IsZero() { // parties count from 1
 			return &CheatError{Party: j, What: "told a point of nobody's proof"}

@@ -41,7 +41,7 @@ func TallyOf(sum []float64, hospitals int) (Tally, error) {
 	inRange := voters >= 1 && voters <= float64(hospitals) && math.Abs(margin) <= voters
 	// voters − margin is twice the number of votes against the candidate, so it is even.
 	if !inRange || voters != math.Trunc(voters) || math.Mod(voters-margin, 2) != 0 {
-		return Tally{}, errors.New("the sum of a vote is no sum of ballots")
+		return Tally{}, errors.New("the sum of a vote is not a sum of ballots")
 	}
 	return Tally{int(voters), int(margin)}, nil
 }

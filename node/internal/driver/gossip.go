@@ -144,7 +144,7 @@ func (g *gossip) validator(detour protocol.Party) pubsub.ValidatorEx {
 
 		decoded, err := protocol.DecodeMessage(m.GetData())
 		if err != nil || by == 0 || decoded.From != author {
-			g.node.hospital.Refused(by, "gossip that is no message of its author")
+			g.node.hospital.Refused(by, "gossip that is not a message from its author")
 			return pubsub.ValidationReject
 		}
 		m.ValidatorData = decoded

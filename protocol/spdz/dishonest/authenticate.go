@@ -60,7 +60,7 @@ func (p *party) authenticateOthers(list []*authenticated, from [][]byte) error {
 			return nil
 		}
 		if list[j].key, err = q.key.Multiply(len(list[j].value), from[j]); err != nil {
-			return cheat(j, "sent what is no list of numbers", err)
+			return cheat(j, "sent a malformed list of numbers", err)
 		}
 		return nil
 	})
@@ -110,7 +110,7 @@ func (p *party) proveTags(list []*authenticated) error {
 		if j != p.self {
 			var received [2]wide.Element
 			if err := wide.Decode(received[:], from[j]); err != nil {
-				return cheat(j, "sent what is no sum", err)
+				return cheat(j, "sent a malformed sum", err)
 			}
 			// received holds the combinations of the owner's values and of its tags, and sum that of this party's keys: tag + key =
 			// Δ_j·x.

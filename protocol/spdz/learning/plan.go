@@ -79,7 +79,7 @@ func NewPlan(p *model.Program, parties int, s Settings) (*Plan, error) {
 		return nil, fmt.Errorf("train on shares: %w", err)
 	}
 	if s.Reveal != RevealWeights && s.Reveal != RevealPredictions {
-		return nil, fmt.Errorf("train on shares: reveal %q is none of %q, %q", s.Reveal, RevealWeights, RevealPredictions)
+		return nil, fmt.Errorf("train on shares: reveal %q is unknown: expected one of %q, %q", s.Reveal, RevealWeights, RevealPredictions)
 	}
 	if s.Batch < 0 {
 		return nil, fmt.Errorf("train on shares: batches of %d rows; 0 takes all", s.Batch)
@@ -129,7 +129,7 @@ func (p *Plan) setGuard() error {
 		t.Activation.Clip = t.Activation.Curved()
 		t.Output.Clip = t.Output.Curved()
 	default:
-		return fmt.Errorf("train on shares: guard %q is none of %q, %q, %q", p.Guard, GuardHalve, GuardStop, GuardClip)
+		return fmt.Errorf("train on shares: guard %q is unknown: expected one of %q, %q, %q", p.Guard, GuardHalve, GuardStop, GuardClip)
 	}
 	return nil
 }

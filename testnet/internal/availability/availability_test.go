@@ -106,8 +106,8 @@ func TestABadTraceNamesItsLine(t *testing.T) {
 	for text, want := range map[string]string{
 		head + "nroth,2027-01-05,2027-01-06\n":       `line 3: hospital "nroth"`,
 		head + "north,2027-01-06,2027-01-05\n":       "line 3: the absence ends before it begins",
-		head + "north,2027-02-30,2027-03-05\n":       `line 3, column from: "2027-02-30" is no day`,
-		head + "north,2027-01-05,soon\n":             `line 3, column to: "soon" is no date`,
+		head + "north,2027-02-30,2027-03-05\n":       `line 3, column from: "2027-02-30" is not a day`,
+		head + "north,2027-01-05,soon\n":             `line 3, column to: "soon" is not a date`,
 		head + "north,2027-01-05 25:00,2027-01-06\n": "line 3, column from",
 		head + "north,01/02/2027,03/02/2027\n":       "may begin with the day or with the month",
 		"from,to\n10,20\n30,-4\n":                    "line 3, column to",
