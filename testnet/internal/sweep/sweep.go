@@ -194,7 +194,7 @@ func (s *Sweep) compute(ctx context.Context, jobs []job, results []*result) erro
 
 			mu.Lock()
 			defer mu.Unlock()
-			if left[jobs[i].seed]--; left[jobs[i].seed] == 0 {
+			if left[jobs[i].seed]--; left[jobs[i].seed] == 0 && jobs[i].seed != s.Seeds[0] { // the audit needs the first
 				s.Release(jobs[i].seed)
 			}
 			done++
