@@ -264,7 +264,8 @@ func snapshotFiles(home string, names ...string) (restore func() error, err erro
 // changeHome writes the settings of the flags to a home that belongs to no federation yet.
 func (f *initFlags) changeHome(a *app) error {
 	if exists(filepath.Join(f.home, node.RosterFile)) {
-		return &usageError{fmt.Errorf("%s belongs to a federation already: name another home", f.home)}
+		return &usageError{fmt.Errorf("%s belongs to a federation already: name another home. If this hospital was removed and has been "+
+			"invited again, rename %s to roster.old and repeat the command", f.home, filepath.Join(f.home, node.RosterFile))}
 	}
 	if _, err := node.ReadSettings(f.home); err != nil {
 		return &usageError{err}
