@@ -1,9 +1,11 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
@@ -39,7 +41,8 @@ type federation struct {
 	older    bool                                                // the next that is started is version 0.1.0, as far as others see
 	newer    bool                                                // it computes tasks as a later release would
 
-	realResults bool // the next that is started writes the files of results, and not only the state
+	realResults bool         // the next that is started writes the files of results, and not only the state
+	logger      *slog.Logger // of the next that is started; nil: the default
 }
 
 // newFederation starts n services on a simulated network. It must be called in virtual time.
@@ -71,7 +74,9 @@ func startFederation(t testing.TB, homes *nodetest.Federation) *federation {
 
 func (f *federation) start(i int) {
 	f.t.Helper()
-	h, err := f.Open(i, f.Options(i))
+	options := f.Options(i)
+	options.Logger = cmp.Or(f.logger, options.Logger)
+	h, err := f.Open(i, options)
 	require.NoError(f.t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	written := f.written

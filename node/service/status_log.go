@@ -154,7 +154,7 @@ func (s *Service) logWaiting(study *proposal.Study, logged *loggedStudy, now tim
 	// Rounds without a sum advance the number, too, so a new one does not end a pause.
 	wait := s.describeWait(study, c)
 	if wait == "" || round != logged.round && c.Paused == nil {
-		if logged.waits != "" && study.State() == proposal.Running {
+		if logged.waits != "" && study.State() == proposal.Running && study.Approved().Has(s.hospital.Self) {
 			s.log(study, "goes on")
 		}
 		logged.waits = ""

@@ -1,10 +1,13 @@
 package service
 
 import (
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"consilium/internal/base/durable"
 	"consilium/internal/test/require"
@@ -23,4 +26,27 @@ func TestTheLogNamesTheFolderOfASecondStudyOfAName(t *testing.T) {
 			t.Errorf("with %d folders: %s", i+1, line)
 		}
 	}
+}
+
+func TestAPausedStudyThatIsStoppedDoesNotGoOn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, name := runEndless(t)
+		for i := range 4 {
+			f.end(i)
+		}
+
+		log, err := os.Create(filepath.Join(t.TempDir(), "log"))
+		require.NoError(t, err)
+		defer log.Close()
+		f.logger = slog.New(slog.NewTextHandler(log, nil))
+		f.start(0)
+		time.Sleep(idleInterval)
+		f.answer(0, name, false)
+		time.Sleep(idleInterval)
+		f.end(0)
+
+		if text, _ := os.ReadFile(log.Name()); !strings.Contains(string(text), "Paused") || strings.Contains(string(text), "pilot: goes on") {
+			t.Errorf("the log has:\n%s", text)
+		}
+	})
 }

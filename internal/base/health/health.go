@@ -35,6 +35,7 @@ const (
 	Unapproved   Reason = "unapproved"
 	Training     Reason = "training"
 	Silent       Reason = "silent"
+	Lost         Reason = "lost"
 )
 
 var explanations = map[Reason]string{
@@ -44,6 +45,7 @@ var explanations = map[Reason]string{
 	Unapproved:   "has not approved the study",
 	Training:     "is still training",
 	Silent:       "is connected, but its part has not arrived",
+	Lost:         "has lost its secret shares of this round",
 }
 
 // Report is the field "health" of `status --json` and `study list --json`. It is never modified once it has been handed out.
@@ -117,6 +119,9 @@ func (r *Report) Problem(now time.Time) string {
 	next := "Ask for the output of `hospital-node doctor` there"
 	if len(r.Awaited) == 0 {
 		next = "This node's log may say why"
+	}
+	if slices.Contains(slices.Collect(maps.Values(r.Awaited)), Lost) {
+		next = "`hospital-node study list` shows the way out"
 	}
 	return fmt.Sprintf("study %s %s. %s %s", r.Study, state, r.Summary(now), next)
 }

@@ -3,6 +3,7 @@ package condition
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -130,5 +131,18 @@ func TestStalledDependsOnThePace(t *testing.T) {
 		if tracker.Condition(view, limit).Health.IsStalled() || !tracker.Condition(view, limit.Add(time.Second)).Health.IsStalled() {
 			t.Errorf("%s: want it to be stalled from %v after the last sum", name, c.stalledAfter)
 		}
+	}
+}
+
+func TestLostSharesAreNamedAsTheReason(t *testing.T) {
+	all, holder := protocol.AllOf(4), protocol.NewSet(3)
+	view := View{Roster: nodetest.Honest(t, 4).Roster, Self: 1, Participants: all, Online: all}
+	now := time.Unix(1e9, 0)
+
+	var tracker Tracker
+	tracker.Observe(rounds.Progress{Status: protocol.Status{Phase: protocol.Open, Indispensable: holder, Lost: holder}}, now.Add(-time.Minute))
+	want := "H3 has lost its secret shares of this round. `hospital-node study list` shows the way out"
+	if got := tracker.Condition(view, now).Health.Problem(now); !strings.HasSuffix(got, want) {
+		t.Errorf("got %q, want it to end in %q", got, want)
 	}
 }

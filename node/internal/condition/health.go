@@ -162,6 +162,11 @@ func (t *Tracker) judge(c Condition, v View, now time.Time) *health.Report {
 	for _, party := range c.Waiting {
 		r.Awaited[v.Roster.Name(party)] = t.reason(party, v)
 	}
+	if c.Paused != nil {
+		for _, name := range c.Paused.Lost {
+			r.Awaited[name] = health.Lost
+		}
+	}
 
 	t.pace.start(now)
 	hasObstacle := c.Paused != nil || v.Stage == health.Approved && len(c.Waiting) > 0
