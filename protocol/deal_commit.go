@@ -59,6 +59,10 @@ func (r *Round) commit() error {
 	}
 
 	if r.own.deal == nil {
+		// The proof of an opening is derived from the deal's seed. One that was made without a deal must stay so after a restart.
+		if r.cfg.Description.commitsFirst() && (r.own.openTask.started || r.hasPosted(Slot{Phase: Open})) {
+			return nil
+		}
 		if err := r.prepareDeal(); err != nil || r.own.deal == nil {
 			return err
 		}

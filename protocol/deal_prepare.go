@@ -60,7 +60,8 @@ func (r *Round) prepareDeal() error {
 	}
 
 	d := r.own.preparing
-	body, err := r.compute(&r.own.dealTask, func(context.Context) (Body, error) { return r.scheme.Deal(d.update, d.seed) })
+	seed := d.seed // the end of the round may erase the original meanwhile
+	body, err := r.compute(&r.own.dealTask, func(context.Context) (Body, error) { return r.scheme.Deal(d.update, seed) })
 	if err != nil {
 		return fmt.Errorf("deal: %w", err)
 	}

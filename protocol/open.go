@@ -306,6 +306,9 @@ func (r *Round) forget() {
 			clear(k.key)
 		}
 	}
+	if d := r.own.preparing; d != nil { // a task may still be reading the update
+		clear(d.seed[:])
+	}
 	r.own.key = nil
 	r.own.deal = nil
 	r.own.preparing = nil

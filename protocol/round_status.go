@@ -120,19 +120,48 @@ func (r *Round) Status() Status {
 
 // indispensable returns Status.Indispensable and Status.Lost.
 func (r *Round) indispensable() (awaited, lost Set) {
-	if r.outcome != nil || r.t.Liars > 0 || r.absent == (Set{}) || r.tooFewOnline() {
+	if r.outcome != nil || r.t.Liars > 0 || r.absent == (Set{}) && !r.own.lostLog || r.tooFewOnline() {
 		return Set{}, Set{}
+	}
+	if r.own.lostLog {
+		return r.awaitedWhileSittingOut()
 	}
 	if awaited, lost = r.awaitedHolders(); awaited != (Set{}) {
 		return awaited, lost
 	}
 
-	// A hospital that sits out has had ample time to second the others.
-	d := r.cfg.Description.Deadlines
-	if r.all.Minus(r.absent).Len() < r.t.Quorum() && r.tick-r.sittingOutAt >= uint64(d.Commit)+uint64(d.Deal)+uint64(d.Attest) {
+	if r.all.Minus(r.absent).Len() < r.t.Quorum() && r.secondingIsOverdue() {
 		return r.offline, Set{}
 	}
 	return r.awaitedPledgers(), Set{}
+}
+
+// secondingIsOverdue reports whether a hospital that sits out has had ample time to help end the round.
+func (r *Round) secondingIsOverdue() bool {
+	d := r.cfg.Description.Deadlines
+	return r.tick-r.sittingOutAt >= uint64(d.Commit)+uint64(d.Deal)+uint64(d.Attest)
+}
+
+// awaitedWhileSittingOut is indispensable at the hospital that has lost its log. That lacks its own votes, and with them the certificate,
+// so it judges by the openings of the others.
+func (r *Round) awaitedWhileSittingOut() (awaited, lost Set) {
+	openings := 0
+	for p := range r.all.members {
+		if r.peers[p].opening != nil {
+			openings++
+		}
+	}
+	lacksShares := r.usesBoxes && 0 < openings && openings < r.t.Openings() && r.resultSenders() == Set{}
+
+	switch self := NewSet(r.cfg.Self); {
+	case !r.secondingIsOverdue():
+		return Set{}, Set{}
+	case lacksShares && r.offline.And(r.described) == Set{}:
+		return self, self
+	case lacksShares || r.all.Minus(r.absent).Len() <= r.t.Quorum():
+		return r.offline, Set{}
+	}
+	return Set{}, Set{}
 }
 
 // awaitedHolders returns the absent hospitals whose openings the round needs, once a quorum has prevoted a set.

@@ -10,6 +10,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/node/internal/condition"
 	"consilium/node/proposal"
+	"consilium/node/study"
 	"consilium/protocol"
 )
 
@@ -175,7 +176,7 @@ func (s *Service) absentApprovers(study *proposal.Study) []protocol.Party {
 // describeWayOut says how to go on from a round that may never end.
 func (s *Service) describeWayOut(stuck *proposal.Study) string {
 	text := s.describeStop(stuck)
-	if stuck.Spec.Program != nil {
+	if stuck.Spec.Kind() == study.Program {
 		text += fmt.Sprintf(" A new study with `start = %q` continues from its model.", stuck.Name)
 	}
 	if stuck.Spec.Privacy != nil {

@@ -59,7 +59,6 @@ func TestTheWayOutOfARoundWhoseHolderHasLostItsLog(t *testing.T) {
 
 	restore()
 	hopeless := f.look(0, stuck, func(l *Listed) bool { return l.Paused != nil && len(l.Paused.Lost) > 0 })
-	t.Log(waiting.Now, "\n", hopeless.Now)
 	for _, advice := range []string{"Waiting will not help", "`hospital-node study stop images`", "`start = \"images\"`"} {
 		if !strings.Contains(hopeless.Now, advice) {
 			t.Errorf("%q lacks %q", hopeless.Now, advice)

@@ -131,6 +131,11 @@ func (c *churnRun) namedByStatus() (indispensable, lost protocol.Set) {
 	return indispensable, lost
 }
 
+func (c *churnRun) sitsOutSilently(h *hospital) bool {
+	_, sitsOut := h.ownQuery()
+	return sitsOut && h.session.Round().Status().Indispensable == protocol.Set{}
+}
+
 // fail reports a fault with the schedule, and with the round of every hospital.
 func (c *churnRun) fail(format string, args ...any) {
 	report := fmt.Sprintf("seed %d: %s\n%v", c.opt.Seed, fmt.Sprintf(format, args...), c.Events)
@@ -157,6 +162,8 @@ func (c *churnRun) play() liveness.Exception {
 	switch {
 	case exception == liveness.None:
 		c.fail("%v stand still, and no exception applies", c.Staying)
+	case c.Staying.Has(c.Restored) && c.sitsOutSilently(c.hospitals[c.Restored]) && exception != liveness.HolderLeft:
+		c.fail("the restored hospital shows no pause: %s", exception)
 	case indispensable == protocol.Set{}:
 		c.fail("nobody names the awaited hospital: %s", exception)
 	}

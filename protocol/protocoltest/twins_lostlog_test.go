@@ -87,7 +87,7 @@ func (s twinSetting) playLostLog(t testing.TB, seed uint64) (w *twinNetwork, beh
 }
 
 // retry plays the next round among the dishonest members and the hospitals that have ended this one without a sum, and returns the sums
-// that can be opened. A hospital that sits out follows them.
+// that can be opened. A hospital that sits out follows them, and one that has opened does not.
 func (w *twinNetwork) retry(seed uint64) []protocol.Set {
 	d := w.d
 	d.Round++

@@ -53,6 +53,12 @@ func (n *Node) adoptPosition(f fetched) error {
 	if n.finished || n.round > f.round || n.round == f.round && !f.replaces {
 		return nil
 	}
+	if n.step.Charged == 0 && n.repeatsOpenedStep(f.position) { // the mark of a private step makes the hospital abstain instead
+		n.hospital.Logger.Error("a quorum repeats a step whose sum was already opened, so a member has equivocated: this hospital stays "+
+			"out until they are past that step", "round", f.round)
+		return nil
+	}
+
 	// A quorum's position can prove that a private step had no sum, and may be repeated. After an upgrade has restarted the round,
 	// the position may come from fewer hospitals, and proves nothing.
 	if _, restarted := n.restart.of(n.round); !restarted {
@@ -61,6 +67,13 @@ func (n *Node) adoptPosition(f fetched) error {
 		}
 	}
 	return n.turnTo(f.position, f.unsaved)
+}
+
+// repeatsOpenedStep reports whether a position claims that there was no sum in a round of which this hospital has sent an opening or
+// applied the sum. If its update entered both sums, it would cancel in their difference.
+func (n *Node) repeatsOpenedStep(p position) bool {
+	firstAttempt := p.round - uint64(p.tries)
+	return firstAttempt < n.round-uint64(n.tries) || firstAttempt <= n.round && n.round < p.round && n.sentOpening
 }
 
 // catchUp downloads the position that a description names from any hospitals, and hands it to the driver. held lists the pieces of

@@ -89,7 +89,8 @@ func (n *Node) spendStep() error {
 // restarted hospital may follow a quorum before it has read the log.
 func (n *Node) markOpened(e protocol.Effects) error {
 	isOpening := func(m protocol.Message) bool { return m.From == n.hospital.Self && m.Slot.Phase == protocol.Open }
-	if n.step.Charged <= n.stepMark.Opened || !slices.ContainsFunc(e.Send, isOpening) {
+	n.sentOpening = n.sentOpening || slices.ContainsFunc(e.Send, isOpening)
+	if n.step.Charged <= n.stepMark.Opened || !n.sentOpening {
 		return nil
 	}
 

@@ -20,11 +20,14 @@ func (n *Node) offline() protocol.Set {
 	return n.hospital.Offline().Or(n.unreachable()).Or(outsiders)
 }
 
+// startGrace is how long a node that has just started allows for members that are restarting with it.
+const startGrace = 10 * time.Second
+
 // unreachable returns the hospitals that neither this one nor any of its peers can dial. A restarted node has lost no connection to a
 // member that died before, and would otherwise wait out every deadline for it. Members get time to start in the first round of a study,
-// and for one deadline after this node's own start.
+// and for startGrace after this node's own start.
 func (n *Node) unreachable() (set protocol.Set) {
-	if n.round == 0 || n.uptime() < time.Duration(n.study.Deadlines.Commit)*n.study.Tick {
+	if n.round == 0 || n.uptime() < startGrace {
 		return set
 	}
 

@@ -122,3 +122,30 @@ func TestNobodyWaitsForARestoredHome(t *testing.T) {
 		})
 	}
 }
+
+// The hospital is in round 5, and round 4 had a sum.
+func TestNoHospitalFollowsIntoARetryOfAnOpenedStep(t *testing.T) {
+	for _, c := range []struct {
+		opened  bool
+		tries   uint32 // before round 7
+		follows bool
+	}{{false, 2, true}, {true, 2, false}, {true, 1, true}, {false, 3, false}} {
+		virtually(t, 4, plan{Rounds: 9}, func(t *testing.T, f *federation) {
+			n, err := f.start(f.config(0), 0)
+			require.NoError(t, err)
+			defer n.hospital.Close()
+			defer n.Close()
+
+			n.round = 5
+			if c.opened {
+				opening := protocol.Message{From: 1, Slot: protocol.Slot{Phase: protocol.Open}}
+				require.NoError(t, n.markOpened(protocol.Effects{Send: []protocol.Message{opening}}))
+			}
+			later := position{round: 7, tries: c.tries, state: n.state}
+			require.NoError(t, n.adoptPosition(fetched{position: later, unsaved: asCheckpoint(later)}))
+			if follows := n.round == 7; follows != c.follows {
+				t.Errorf("%+v: it has followed: %v", c, follows)
+			}
+		})
+	}
+}

@@ -62,7 +62,8 @@ type current struct {
 	rule        Rule          // the guard's, for this round
 	opened      []*store.Part // parts to close with the round
 	started     time.Time
-	trained     bool     // the round has its update, or none will come
+	trained     bool // the round has its update, or none will come
+	sentOpening bool
 	dealt       int      // see Progress.Dealt
 	applied     *applied // set once the sum is known
 
