@@ -177,7 +177,7 @@ func TestCombineRefusals(t *testing.T) {
 	for says, partials := range map[string][]*Partials{
 		"0 partial":          {},
 		"2 partial":          p[:2],
-		"holder 1 appears":  {p[0], p[1], p[0]},
+		"holder 1 appears":   {p[0], p[1], p[0]},
 		"under another key":  {p[0], p[1], q[2]},
 		"holder 3 decrypted": {p[0], p[1], {key, 3, key.modulus.at(p[2].values, 0)}},
 		"do not fit":         {p[0], p[1], wrong},
