@@ -60,7 +60,8 @@ func (r Report) Progress() Progress {
 			streak = 0
 		}
 	}
-	if earlyPoints < 2 || 4*last.Round < 3*r.Chosen {
+	// A gain over the untrained model alone shows no trend. After an early dropout it is all that there is to go by.
+	if earlyPoints < 2 && !r.ByFullest || 4*last.Round < 3*r.Chosen {
 		return found
 	}
 
@@ -88,7 +89,7 @@ func (r Report) progressRule() Rule {
 }
 
 // comparablePoints returns the evaluations of a metric on as many examples as the result's. If these are too few to show a trend, it
-// returns the largest such series.
+// returns the largest such series, unless that would describe the training after the loss of a hospital.
 func (r Report) comparablePoints(metric string) []Point {
 	series := map[int][]Point{}
 	var longest []Point
@@ -100,7 +101,7 @@ func (r Report) comparablePoints(metric string) []Point {
 		}
 	}
 
-	if own := series[At(r.Points, r.Chosen).Tested]; len(own) >= 3 {
+	if own := series[At(r.Points, r.Chosen).Tested]; len(own) >= 3 || r.ByFullest {
 		return own
 	}
 	return longest

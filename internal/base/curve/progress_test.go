@@ -40,3 +40,15 @@ func TestAModelThatALostHospitalCutShortIsCalledUndertrained(t *testing.T) {
 		}
 	}
 }
+
+func TestAHospitalThatIsLostAfterTwoEvaluationsCutsTheModelShort(t *testing.T) {
+	r := Report{End: Finished, Chosen: 1, Choice: Choice{ByFullest: true, Other: &Other{Round: 4}}}
+	r.Curve = Curve{Metrics: []string{"loss"}, Points: losses(0.7, 0.65, 0.6, 0.5, 0.5)}
+	for i := 2; i < len(r.Points); i++ {
+		r.Points[i].Tested = 150
+	}
+
+	if got := strings.Join(r.CutShort(), " "); !strings.Contains(got, "other.safetensors") {
+		t.Errorf("got %q, want a warning that names the other model", got)
+	}
+}
