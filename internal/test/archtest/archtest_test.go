@@ -56,6 +56,8 @@ var rules = []struct {
 		why: "the round is a pure machine: no network, disk, clock, log or random source of its own"},
 	{under: "protocol", except: "protocol/protocoltest", ban: []string{"sync", "sync/atomic", "math/rand", "math/rand/v2"},
 		why: "the round is a pure machine: one caller, randomness handed in"},
+	{under: "internal/core/pacing", ban: []string{"consilium/node", "consilium/testnet", "net", "os", "sync", "math/rand", "crypto/rand"},
+		why: "nodes and simulators share these rules, so they are as pure as a round"},
 	{under: "node/bulk", ban: rounds, why: "parts know no study"},
 	{under: "node/record", ban: []string{"consilium/node/study", "consilium/node/service", "consilium/protocol", "consilium/model",
 		"net"}, why: "the record knows events, and neither studies nor a network"},
