@@ -1,6 +1,7 @@
 package trainer
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -59,10 +60,27 @@ func reinspect(ctx context.Context, cfg Config, b *Bundle, s Start) error {
 	if err != nil {
 		return err
 	}
-	if err := b.compareFrozen(model); err != nil {
+	if err := cmp.Or(b.compareFrozen(model), b.compareShapes(model)); err != nil {
 		return fmt.Errorf("the program: %w", err)
 	}
 	return b.takeModel(model, s.Seed)
+}
+
+// compareShapes refuses a model that lacks a packed tensor, or has it in another shape. It is less strict than matches, because
+// inspecting a program that an earlier release has packed can find further tensors, kinds and metrics.
+func (b *Bundle) compareShapes(model *initialModel) error {
+	shapes := map[string][]int{}
+	for _, t := range model.Tensors {
+		shapes[t.Name] = t.Shape
+	}
+
+	for _, t := range slices.Concat(b.Tensors, b.Local) {
+		if shape, has := shapes[t.Name]; !has || !slices.Equal(shape, t.Shape) {
+			return fmt.Errorf("the study's model has a tensor %q of shape %v, but the model built here does not: compare the "+
+				"libraries' versions, and check that no shape depends on the table", t.Name, t.Shape)
+		}
+	}
+	return nil
 }
 
 // auditHospital returns the faults that show at one hospital, beyond those that Inspect has found at the first.

@@ -58,3 +58,21 @@ func TestAuditFindsStatisticsOfOwnRows(t *testing.T) {
 		})
 	}
 }
+
+func TestAuditRefusesAHospitalThatBuildsAnotherModel(t *testing.T) {
+	s, err := packPython(t, "numpy", `
+import consilium, numpy as np
+name, size = {2: ("w", 2), 3: ("renamed", 1)}.get(consilium.start()["number"], ("w", 1))
+list(consilium.rounds([(name, np.zeros(size, "f4"))]))
+`, Config{})
+	require.NoError(t, err)
+	auditAt := func(number int) error {
+		b, err := ParseBundle(s.plan.Encode())
+		require.NoError(t, err)
+		return Audit(t.Context(), b, Start{}, s.config(number, ""))
+	}
+
+	require.NoError(t, auditAt(1))
+	wantError(t, auditAt(2), `tensor "w" of shape [1]`)
+	wantError(t, auditAt(3), `tensor "w" of shape [1]`)
+}
