@@ -66,6 +66,7 @@ func programOptions(spec *study.Study) (names []string) {
 		{"frozen_hashes", "--frozen local"},
 		{"rates", "rates= of consilium.fit"},
 		{"standardised", "standardise=True"},
+		{"freezes_norm", `norm="freeze"`},
 		{"pooled_buffers", "pooled class weights inside a module"},
 	} {
 		if keys.IsDefined(option[0]) {

@@ -13,6 +13,7 @@ func TestOnlyAProgramWithOptionsNeedsTheirRelease(t *testing.T) {
 	for keys, needs := range map[string]bool{
 		"pooled = ['age']":                                      false,
 		"pooled = ['age']\nstandardised = ['age']":              true,
+		"freezes_norm = true":                                   true,
 		"rates = { w = 0.1 }":                                   true,
 		"pooled_buffers = ['loss.weight']":                      true,
 		"fixed = 'a'\nhashed_values = 1\nfrozen_hashes.b = 'c'": true,

@@ -22,6 +22,8 @@ type options struct {
 	Rates map[string]float64 `toml:"rates"`
 	// Standardised names the inputs that the short form of consilium.fit standardises by their pooled statistics.
 	Standardised []string `toml:"standardised"`
+	// FreezesNorm records norm="freeze", on which the library of an earlier node would fail only after the study had begun.
+	FreezesNorm bool `toml:"freezes_norm"`
 }
 
 const maxRateFactor = 1000

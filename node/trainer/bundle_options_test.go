@@ -57,6 +57,18 @@ for task in consilium.rounds([*frozen.items(), ("head", np.zeros(1, "f4"))], kin
 	wantError(t, Inspect(t.Context(), s.config(3, ""), &Bundle{Run: s.plan.Run, Files: s.plan.Files}, local), `"body" differs from one start`)
 }
 
+func TestFrozenNormIsRecordedInThePackedProgram(t *testing.T) {
+	s, err := packPython(t, "numpy", `
+import consilium, numpy as np
+list(consilium.rounds([("w", np.zeros(1, "f4"))], freezes_norm=True))
+`, Config{})
+	require.NoError(t, err)
+
+	if packed := s.plan.Encode(); !bytes.Contains(packed, []byte("\nfreezes_norm = true\n")) {
+		t.Errorf("an earlier release would accept this program:\n%s", packed)
+	}
+}
+
 func TestOnlyThePooledBuffersOfALossAreLeftOut(t *testing.T) {
 	rows := pooledTables(t, 1, 0.2, 60)[0]
 	var cfg Config

@@ -176,7 +176,8 @@ def _rounds(learner: Learner, clipper: fit_dpsgd.Clipper, outcome: str, faults: 
     else:
         metrics, scores, classes = study.get("metrics", []), study.get("scores", False), study.get("confusion", 0)
 
-    fields.update(clipper.description, rates=learner.rates, loss_buffers=model_tensors.loss_buffers(learner.model))
+    fields.update(clipper.description, rates=learner.rates, freezes_norm=freezes_statistics,
+                  loss_buffers=model_tensors.loss_buffers(learner.model))
     return training.rounds(model_tensors.tensors(learner.model).items(), metrics, learner.kinds, scores, "fit", classes, outcome, **fields)
 
 

@@ -22,7 +22,7 @@ const (
 	ProgramHelpers                // helpers in the training of a program
 	OtherStart                    // a training that starts from the second model that another one has kept
 	Ratchet                       // round keys with the tags of package ratchet
-	ProgramOptions                // a packed program with local frozen tensors, rates, standardised inputs or pooled buffers
+	ProgramOptions                // a packed program with local frozen tensors, rates, standardised inputs, pooled buffers or norm="freeze"
 )
 
 // table gives the first release with each feature, and whether a member whose release this home has never seen is presumed to have it.
