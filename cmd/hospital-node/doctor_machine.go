@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"slices"
 	"strings"
 	"syscall"
@@ -20,7 +21,7 @@ const minOpenFiles = 256
 // command: a service manager may give the node another one.
 func (r *doctorReport) examineMachine(home string, wrong []string) {
 	r.Problems = append(r.Problems, wrong...)
-	r.Kernel = paillier.Kernel()
+	r.examineKernel()
 	r.DiskFree, r.FreeFiles, _, _ = node.Disk(home)
 	if err := node.CanWrite(home); err != nil && !slices.Contains(r.Problems, err.Error()) {
 		r.Problems = append(r.Problems, err.Error())
@@ -32,6 +33,15 @@ func (r *doctorReport) examineMachine(home string, wrong []string) {
 		if r.OpenFiles < minOpenFiles {
 			r.Problems = append(r.Problems, fmt.Sprintf("a process may open only %d files: raise that to 1024 (ulimit -n)", r.OpenFiles))
 		}
+	}
+}
+
+// examineKernel names the kernel of Paillier's arithmetic, and notes a choice that has no effect.
+func (r *doctorReport) examineKernel() {
+	r.Kernel = paillier.Kernel()
+	if wanted := os.Getenv("CONSILIUM_KERNEL"); wanted != "" && wanted != r.Kernel {
+		r.Notes = append(r.Notes, fmt.Sprintf("CONSILIUM_KERNEL=%s is ignored, because no such kernel is available here. Paillier uses %s.",
+			wanted, r.Kernel))
 	}
 }
 

@@ -30,6 +30,17 @@ func TestDoctorComparesClocks(t *testing.T) {
 	}
 }
 
+func TestDoctorNotesAnIgnoredKernel(t *testing.T) {
+	for name, notes := range map[string]int{"": 0, "portable": 0, "portabel": 1} {
+		t.Setenv("CONSILIUM_KERNEL", name)
+		r := &doctorReport{}
+		r.examineKernel()
+		if len(r.Notes) != notes {
+			t.Errorf("CONSILIUM_KERNEL=%s: notes %q, want %d", name, r.Notes, notes)
+		}
+	}
+}
+
 func TestDoctorFollowsTheStudy(t *testing.T) {
 	study := &health.Report{Study: "pilot", Stage: health.Running, LastSum: time.Now().Add(-3 * time.Hour)}
 	status := node.Status{Running: true, Updated: time.Now().Add(time.Hour), Health: study}
