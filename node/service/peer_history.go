@@ -110,6 +110,7 @@ func (e *epoch) list(home string, study *proposal.Study) Listed {
 		l.Now = "The members or their key changed before it ended. Propose it again."
 	}
 	if l.State == proposal.Over {
+		listStopped(home, study, &l)
 		l.Ended = &Ended{Reason: cmp.Or(why, l.Now)}
 	}
 	listDeleted(home, study, &l)

@@ -245,7 +245,12 @@ func (s *Service) listTraining(p *proposal.Study, l *Listed) {
 
 	cleaned, _ := s.lifeOf(p).Cleaned()
 	l.Saving = isStoppedTraining(p, s.hospital.Self) && !cleaned
-	if folder, about := partialResultsOf(s.hospital.Home, p); about.Why != "" && about.Round > 0 {
+	listStopped(s.hospital.Home, p, l)
+}
+
+// listStopped adds the model that a stopped or aborted training has left, if any, to its listing.
+func listStopped(home string, p *proposal.Study, l *Listed) {
+	if folder, about := partialResultsOf(home, p); about.Why != "" && about.Round > 0 {
 		l.Results = folder
 		l.StoppedAfter = about.Round
 		l.Now = strings.Replace(l.Now, "Stopped without results", fmt.Sprintf("Stopped after round %d", about.Round), 1)

@@ -248,6 +248,27 @@ func (e *ending) check(state proposal.State, trained bool) {
 	}
 }
 
+func TestAnEarlierEpochListsTheModelOfAStoppedTraining(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		e := newEnding(t, newFederation(t, 4), endingKinds["network"])
+		e.wait(0, endingName, endings["stopped"](e))
+		want := e.until(0, endingName, "has its model", func(l Listed) bool { return l.StoppedAfter > 0 })
+
+		s := e.services[0]
+		var got Listed
+		require.NoError(t, s.inspect(t.Context(), func() error {
+			got = s.epochs()[0].list(e.Homes[0], s.book.Studies()[0])
+			return nil
+		}))
+		if got.Results != want.Results || got.Now != fmt.Sprintf("Stopped after round %d.", want.StoppedAfter) {
+			t.Errorf("got %q with results in %q, want round %d in %q", got.Now, got.Results, want.StoppedAfter, want.Results)
+		}
+	})
+}
+
 func TestNoEndingLeavesSecrets(t *testing.T) {
 	t.Parallel()
 
