@@ -275,6 +275,10 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 	if warning := s.toleranceWarning(); warning != "" {
 		f.Warnings = append(f.Warnings, warning)
 	}
+	if p := s.study.Privacy; p != nil {
+		f.Warnings = append(f.Warnings, fmt.Sprintf("The runs add noise for ε = %g. A sweep only measures its effect, and its "+
+			"results are not private.", p.Epsilon))
+	}
 
 	switch w := s.workload.(type) {
 	case *questions:

@@ -278,6 +278,13 @@ func TestASweepRepeatsTheWarningsOnItsProgram(t *testing.T) {
 	}
 }
 
+func TestASweepStatesItsEpsilon(t *testing.T) {
+	const manifest = "away = 0\nruns = 1\n[study]\ntask = \"synthetic\"\nrounds = 1\nprivacy = {epsilon = 3}\n"
+	if text := sweepInto(t, "", write(t, manifest, nil)).Text(); !strings.Contains(text, "ε = 3.") {
+		t.Errorf("the report lacks ε:\n%s", text)
+	}
+}
+
 func TestAProgramHasItsDeadlineAndItsCurveInBothModes(t *testing.T) {
 	long.SkipIfShort(t)
 	command := strings.Join(convert(trainertest.Command(), words.Shell), " ")

@@ -173,3 +173,29 @@ func TestATraceThatMayMisleadIsNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestAStartWithATimeZoneWarnsOfLocalTimes(t *testing.T) {
+	nights, err := ParsePattern("18:00-07:00")
+	require.NoError(t, err)
+	trace := func(row string) *Trace {
+		traces, err := parseTraces([]byte("from,to\n"+row+"\n"), []string{"north"}, "north")
+		require.NoError(t, err)
+		return traces[0]
+	}
+
+	start := aMonday.In(time.FixedZone("", 3600))
+	for name, c := range map[string]struct {
+		model Model
+		warns bool
+	}{
+		"pattern":     {Model{Pattern: nights}, true},
+		"local times": {Model{Trace: trace("2024-01-01 01:00,2024-01-04 06:00")}, true},
+		"zoned times": {Model{Trace: trace("2024-01-01 01:00+01:00,2024-01-04 06:00+01:00")}, false},
+		"durations":   {Model{Trace: trace("1h,3d")}, false},
+	} {
+		got := strings.Join(c.model.Cautions(start, day), "\n")
+		if strings.Contains(got, "start has a time zone") != c.warns {
+			t.Errorf("%s: got the cautions %q; want one on the zone of start: %v", name, got, c.warns)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package availability
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -17,6 +18,12 @@ func (m Model) Cautions(start time.Time, length time.Duration) (cautions []strin
 	}
 
 	t := m.Trace
+	followsClock := m.Pattern != nil || t != nil && t.dated && !slices.Contains(t.remarks, zonesRemark)
+	if _, offset := start.Zone(); offset != 0 && followsClock {
+		cautions = append(cautions, "The key start has a time zone, but weekly patterns and times without a zone were taken as UTC. "+
+			"If all of them are local times, leave the zone out of start")
+	}
+
 	if t == nil {
 		return cautions
 	}

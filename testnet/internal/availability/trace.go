@@ -223,13 +223,15 @@ func includeLastDays(lines *table.Lines, from, to int, times [][]time.Time) (rem
 
 var zonedTime = regexp.MustCompile(`(?i)(:\d\d|T\d{4,6})([.,]\d+)? ?([AP]M)? ?(Z|UTC|[-+]\d\d)`)
 
+const zonesRemark = `The trace has time zones, so weekly patterns and all times without a zone were taken as UTC. The key start may have ` +
+	`a zone, as in "2027-01-31 18:00+01:00"`
+
 // remarkOnZones returns a remark if some time has a zone, since the user may then write other times in local time.
 func remarkOnZones(lines *table.Lines, from, to int) []string {
 	if !slices.ContainsFunc(lines.Rows, func(row table.Line) bool { return zonedTime.Match(row.Cells[from]) || zonedTime.Match(row.Cells[to]) }) {
 		return nil
 	}
-	return []string{`The trace has time zones, so weekly patterns and all times without a zone were taken as UTC. The key start may have ` +
-		`a zone, as in "2027-01-31 18:00+01:00"`}
+	return []string{zonesRemark}
 }
 
 // shift returns the time from the start of a study to the beginning of a dated trace.

@@ -141,7 +141,7 @@ func fromFiles(ctx context.Context, dictionary string, files []string, hospitals
 
 	for i, name := range c.Names {
 		if slices.Contains(c.Names[:i], name) {
-			return nil, fmt.Errorf("two tables are those of hospital %q: hospitals are named by their files", name)
+			return nil, fmt.Errorf("two file names give the same hospital name, %q: rename one file", name)
 		}
 	}
 	return c, nil

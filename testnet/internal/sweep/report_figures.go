@@ -53,7 +53,8 @@ func (r *Report) drawings() (all []drawing, err error) {
 	if len(metrics) > 0 && len(r.groups()) > 1 {
 		quality := r.qualityFigure(metrics[0])
 		quality.Curves = quality.Curves[:2] // without the baselines
-		add("overview.svg", "What absence does to the model and to the duration.", quality, r.durationFigure())
+		add("overview.svg", "What absence does to the model and to the duration. The bands are one standard deviation "+
+			"on the left, and the range on the right.", quality, r.durationFigure())
 	}
 	if len(metrics) > 0 {
 		addMetric("quality", metrics[0])
