@@ -301,7 +301,7 @@ func (b *byzantineAgreement) propose(v *viewState) error {
 
 	// An empty choice lists the abstainers as its justification.
 	if b.r.tooFewUpdates() {
-		c = choice{Holders: b.r.abstained}
+		c = choice{Holders: b.r.freshAbstainers()}
 		ok = false
 	}
 	if !ok && !stalled || ok && b.censors(c) { // wait for the omitted deal, which many others hold

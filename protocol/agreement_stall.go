@@ -68,6 +68,15 @@ func (r *Round) tooFewUpdatesPresent() bool {
 	return r.all.Minus(r.absent).Within(r.committed) && answered.Len() >= r.minSet && answered.Minus(r.abstained).Len() < r.minSet
 }
 
+// freshAbstainers returns the hospitals that an empty choice may blame. Such a choice can end the study, so after a wait the abstainers
+// get another attempt first.
+func (r *Round) freshAbstainers() Set {
+	if r.idled {
+		return Set{}
+	}
+	return r.abstained
+}
+
 // shareholders returns the hospitals that are known to hold what it takes to open a choice of this agreement. In scheme masked these are
 // always the deals of the first agreement, which must have decided before the second asks.
 func (b *byzantineAgreement) shareholders(c choice) Set {

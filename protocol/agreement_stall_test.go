@@ -139,3 +139,24 @@ func TestViewsStopAtTheLimit(t *testing.T) {
 		t.Errorf("the test shows nothing: view %d", view)
 	}
 }
+
+// Hospital 3 may have been repaired long before hospital 4 returns without an update.
+func TestAnOldAbstentionCannotEndTheStudy(t *testing.T) {
+	for round := range uint64(4) { // every hospital leads the first view once
+		d := testDescription(4)
+		d.Round = round
+		w := newWorldOf(t, d)
+		for i, update := range []Vector{{1, 2}, {3, 4}, nil, nil} {
+			require.NoError(t, w.step(Party(i+1), Trained{Update: update}))
+		}
+
+		w.among(AllOf(3), 20, nil)
+		if got := w.rounds[1].Status().Abstained; got != NewSet(3) {
+			t.Errorf("the status names the abstainers %v, want {3}", got)
+		}
+		w.among(AllOf(4), 60, nil)
+		if o := w.rounds[1].Outcome(); o == nil || len(o.Idle) > 0 {
+			t.Errorf("round %d has the outcome %+v, want one that blames nobody", round, o)
+		}
+	}
+}

@@ -90,7 +90,7 @@ func (b *byzantineAgreement) validateProposals() {
 func (b *byzantineAgreement) objectsTo(c choice) bool {
 	r := b.r
 	if c.aborts() {
-		return !b.stalled() || !c.Holders.Within(r.abstained)
+		return !b.stalled() || !c.Holders.Within(r.freshAbstainers())
 	}
 	if b.attests.isLockedOn(c) {
 		return b.lacksBoxes(c)

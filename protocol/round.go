@@ -49,6 +49,7 @@ type Round struct {
 	trainingAwaitedAt uint64           // the last tick at which awaitsTraining held
 	sittingOutAt      uint64           // tick at which that set last changed
 	absent            Set              // offline or sitting out: no phase waits for them
+	idled             bool             // the round has waited for an absent hospital's update, so the abstentions may be out of date
 
 	own     ownState
 	fetched map[Ref]Source
@@ -300,6 +301,7 @@ func (r *Round) applyEvent(e Event) error {
 		r.offline = e.Absent
 		r.absent = e.Absent.Or(e.SittingOut)
 		r.changed = true
+		r.idled = r.idled || r.tooFewUpdatesPresent() && !r.tooFewUpdates()
 		if r.awaitsTraining() {
 			r.trainingAwaitedAt = r.tick
 		}

@@ -8,7 +8,7 @@ type Status struct {
 	Needed  int     // how many of them the round needs to continue
 
 	Training  Set // those in Waiting that are still training; in phase Done, those that never finished
-	Abstained Set // in phase Done: those that had no update
+	Abstained Set // those that have no update, in phase Done or while the round stands still for that reason
 
 	// Indispensable has the absent hospitals without which the round can neither finish nor be given up, although enough others are
 	// online. They hold shares of the agreed set, or have to vote in place of a hospital that has lost its log.
@@ -73,6 +73,9 @@ func (r *Round) Status() Status {
 	case Describe:
 		waiting(r.all, r.described, q)
 	case Commit:
+		if r.tooFewUpdatesPresent() {
+			s.Abstained = r.abstained
+		}
 		if r.committed == r.all { // too few hospitals have an update
 			waiting(r.all, r.committed.Minus(r.abstained), r.minSet)
 			break

@@ -27,6 +27,7 @@ func program(t *testing.T, script string) Options {
 
 // A process that cannot continue ends the testnet, which quotes its last output.
 func TestProcessThatFails(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir()) // other processes make testnets too
 	before := temporaries(t)
 	_, err := Run(t.Context(), write(t, study4, nil), Process, program(t, "echo the disk is on fire >&2; exit 4"))
 	if err == nil || !strings.Contains(err.Error(), "exit status 4") || !strings.Contains(err.Error(), "the disk is on fire") {

@@ -105,6 +105,15 @@ func TestTheAlertRuleFollowsProgress(t *testing.T) {
 			cause: func(f *federation) { breakDown(f, func(context.Context) error { return errors.New("row 17 is odd") }) },
 			fires: true, paused: true, awaited: awaited{"h4": health.Failing, "h5": health.Offline}, failure: "row 17 is odd",
 		},
+		"a member's program crashes": {
+			cause: func(f *federation) {
+				var broken atomic.Bool
+				f.configure(3, func(_ context.Context, cfg *rounds.Config) { cfg.Work = crashingWork{cfg.Work, &broken} })
+				trainWithoutOne(f)
+				broken.Store(true)
+			},
+			fires: true, paused: true, awaited: awaited{"h4": health.Failing, "h5": health.Offline},
+		},
 		"a member hangs without a word": {
 			cause: func(f *federation) { breakDown(f, func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }) },
 			fires: true, awaited: awaited{"h4": health.Silent},

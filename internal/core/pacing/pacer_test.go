@@ -146,12 +146,12 @@ func TestAHospitalThatCatchesUpIsAwaitedInTheNextRound(t *testing.T) {
 	}
 }
 
-func TestAQuickRetryDoesNotHastenTheThirdAttempt(t *testing.T) {
+func TestAQuickRetryDoesNotDelayTheNextAttempt(t *testing.T) {
 	const stall = 700
 	first := Step{}.IdleTimeout(0, stall)
 	second := Step{}.IdleTimeout(1, 2*stall)
-	if first != 1 || second != stall+2*stall {
-		t.Errorf("the first two rounds wait %d and %d ticks, want 1 and %d", first, second, 3*stall)
+	if first != 1 || second != stall {
+		t.Errorf("the first two rounds wait %d and %d ticks, want 1 and %d", first, second, stall)
 	}
 }
 

@@ -52,16 +52,14 @@ func (s Step) After(o protocol.Outcome, tries int) Action {
 }
 
 // IdleTimeout returns protocol.Config.IdleTimeout for a round with that stall timeout, after tries rounds without a sum. A failed update
-// often succeeds the next time, so the first retry comes at once. The second round makes up for the wait, so that a lasting failure
-// counts towards MaxIdleRounds no sooner.
+// often succeeds the next time, so the first retry comes at once. It is an additional attempt: the later ones come when they
+// would have without it.
 func (s Step) IdleTimeout(tries int, stall uint32) uint64 {
 	switch {
 	case s.Optional || s.RaisesMinimum: // the one is never retried, and the other's first attempt is impatient anyway
 		return 0
 	case tries == 0:
 		return 1
-	case tries == 1:
-		return uint64(stall) + uint64(stall/2) // the first round's timeout was half of this one's
 	}
-	return 0
+	return uint64(stall / 2) // the timeout of the round before
 }

@@ -145,6 +145,9 @@ func (t *Tracker) Condition(v View, now time.Time) Condition {
 	if p.Complete || p.Ended != nil {
 		return c
 	}
+	if p.Status.Phase == protocol.Commit { // the round stands still for lack of their updates
+		v.Failing = v.Failing.Or(p.Status.Abstained)
+	}
 
 	for _, out := range t.lag.LeftOut { // it may have disconnected since the last sum
 		if slices.Contains(v.Roster.Names(v.Available().Or(v.Failing).Parties()), out.Hospital) {

@@ -298,6 +298,9 @@ func (n *Node) reportPhase() {
 	}
 
 	status := r.Status()
+	if n.step.IsOptional() && status.Phase != protocol.Done { // to abstain from such a sum is no failure
+		status.Abstained = protocol.Set{}
+	}
 	n.pacer.Await(status, n.trained, n.uptime())
 	if isSameWait(status, n.lastReported) {
 		return
@@ -317,7 +320,7 @@ func (n *Node) reportPhase() {
 
 func isSameWait(a, b protocol.Status) bool {
 	return a.Phase == b.Phase && len(a.Waiting) == len(b.Waiting) && a.Training == b.Training &&
-		a.Indispensable == b.Indispensable && a.Lost == b.Lost
+		a.Abstained == b.Abstained && a.Indispensable == b.Indispensable && a.Lost == b.Lost
 }
 
 // connected lists the connected hospitals that take part in the study.
