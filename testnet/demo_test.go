@@ -345,6 +345,7 @@ func TestRealHospitals(t *testing.T) {
 }
 
 func TestInterruptLeavesNothing(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir()) // other processes make testnets too
 	before := temporaries(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	_, err := Demo(ctx, DemoOptions{Seed: 1, Hospitals: 3}, Options{
