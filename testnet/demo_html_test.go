@@ -29,9 +29,9 @@ func reportWithOneDropout() *DemoReport {
 }
 
 func TestADropoutThatLastsIsReportedOnce(t *testing.T) {
-	const want = `Round 3: west dropped out in phase open. Its numbers are in the total all the same.
-Round 4: west was still away. Its numbers are not in the total.
-Round 6: west dropped out in phase describe. Its numbers are not in the total.
+	const want = `Round 3: west dropped out in phase open. Its update is still included in the sum.
+Round 4: west was still away. Its update is not in the sum.
+Round 6: west dropped out in phase describe. Its update is not in the sum.
 `
 	if text := reportWithOneDropout().Text(); !strings.Contains(text, want) {
 		t.Errorf("the text is:%s", text)

@@ -189,13 +189,13 @@ func (b *demoText) dropouts() {
 			}
 			switch {
 			case last > i:
-				b.line("Rounds %d to %d: %s was away. Its numbers are in none of these totals.", round.Round, b.Rounds[last].Round, d.Name)
+				b.line("Rounds %d to %d: %s was away. Its updates are in none of these sums.", round.Round, b.Rounds[last].Round, d.Name)
 			case away(i, d) && b.droppedIn(round.Round-1, d.Name): // the same dropout lasts
-				b.line("Round %d: %s was still away. Its numbers are not in the total.", round.Round, d.Name)
+				b.line("Round %d: %s was still away. Its update is not in the sum.", round.Round, d.Name)
 			case slices.Contains(round.Included, d.Name):
-				b.line("Round %d: %s dropped out in phase %s. Its numbers are in the total all the same.", round.Round, d.Name, d.Phase)
+				b.line("Round %d: %s dropped out in phase %s. Its update is still included in the sum.", round.Round, d.Name, d.Phase)
 			default:
-				b.line("Round %d: %s dropped out in phase %s. Its numbers are not in the total.", round.Round, d.Name, d.Phase)
+				b.line("Round %d: %s dropped out in phase %s. Its update is not in the sum.", round.Round, d.Name, d.Phase)
 			}
 		}
 	}
