@@ -49,7 +49,7 @@ expect "status shows the routes" "*a  *through the proxy*d  *relayed by *" "$("$
 study one 60 a b c d
 within 60 reached c 3 || exit 1
 stop proxy
-within 60 shows c 'a: the proxy'
+within 60 shows c 'a: the proxy .* cannot be reached' # a dial that was under way fails otherwise
 (inside c doctor) >doctor.out 2>&1
 expect "doctor names the proxy" "*a cannot be reached: the proxy 10.9.0.254:3128 (config.toml) cannot be reached*" "$(cat doctor.out)"
 proxy
