@@ -109,7 +109,7 @@ func (r *Round) awaitsDealers() bool {
 	// The round never goes on without more than f+c hospitals. Fewer are awaited until their deadline, which is longer for those that
 	// have reported that they are training.
 	return missing.Len() > r.t.Missing() || !r.mayDeal() ||
-		!r.doneWaiting(silent, began, deadlines.Commit) ||
+		!r.doneWaiting(silent, began, saturate32(uint64(deadlines.Commit)+uint64(r.cfg.Slack))) ||
 		!r.doneWaiting(training, began, max(deadlines.Commit, deadlines.Training))
 }
 

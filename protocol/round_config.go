@@ -44,6 +44,9 @@ type Config struct {
 	// Background leaves Scheme.Deal and Scheme.Open to the caller, as Effects.Compute, so that the round goes on answering meanwhile.
 	// The scheme must allow these two beside its other methods, which of package scheme only Paillier does.
 	Background bool
+	// Slack extends the wait for silent dealers by that many ticks. A hospital can say nothing in a round while it is still
+	// reconstructing the previous sum, which under scheme paillier may take long.
+	Slack uint32
 	// IdleTimeout, unless it is 0, replaces Deadlines.Stall once all hospitals that are present have answered, and abstentions leave
 	// them too few updates for a set.
 	IdleTimeout uint64

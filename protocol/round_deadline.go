@@ -87,5 +87,5 @@ func (r *Round) stallTimeout() uint64 {
 	if r.agreement.decided != nil {
 		size += r.openingBytes()
 	}
-	return uint64(r.cfg.Description.Deadlines.Stall) + r.allowance(size)
+	return uint64(r.cfg.Description.Deadlines.Stall) + uint64(r.cfg.Slack) + r.allowance(size)
 }

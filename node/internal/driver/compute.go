@@ -17,6 +17,7 @@ func (n *Node) startTask(task protocol.Task) {
 	ctx := n.current.ctx
 	computed := n.computed
 	n.taskStarted = true
+	n.taskBegan = time.Now()
 
 	n.tasks.Go(func() {
 		if !sendOrDone(ctx, n.computing, struct{}{}) {
@@ -39,10 +40,22 @@ func (n *Node) awaitShortTask(ctx context.Context) error {
 	n.taskStarted = false
 	select {
 	case c := <-n.computed:
-		return n.handle(ctx, 0, c)
+		return n.finishTask(ctx, c)
 	case <-time.After(shortTask):
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+}
+
+// finishTask hands the round the result of a task.
+func (n *Node) finishTask(ctx context.Context, c protocol.Computed) error {
+	n.lastTaskTook = time.Since(n.taskBegan)
+	return n.handle(ctx, 0, c)
+}
+
+// slack returns protocol.Config.Slack. A hospital with a slower kernel verifies and combines the openings in less time than this one
+// needs for a partial decryption, which is normally its last task.
+func (n *Node) slack() uint32 {
+	return uint32(min(int64(n.lastTaskTook/n.study.Tick), int64(n.study.Deadlines.Training)))
 }

@@ -69,3 +69,44 @@ func TestAHospitalThatComputesSlowlyIsInEverySum(t *testing.T) {
 		})
 	}
 }
+
+// largePaillier takes as long as a large model does: 20 s for a partial decryption, and combines for the rest.
+type largePaillier struct {
+	*scheme.Paillier
+	combines time.Duration
+}
+
+func (s largePaillier) Open(set protocol.Certified, seed protocol.Seed) (protocol.Body, error) {
+	<-time.After(20 * time.Second)
+	return s.Paillier.Open(set, seed)
+}
+
+func (s largePaillier) Combine(set protocol.Certified, openings []protocol.Post) (protocol.Vector, error) {
+	<-time.After(s.combines)
+	return s.Paillier.Combine(set, openings)
+}
+
+// Hospital 1 enters each round 15 s after the others, and the deadline commit is 10 s.
+func TestAHospitalThatCombinesSlowlyIsInTheNextSum(t *testing.T) {
+	long.SkipIfShort(t)
+
+	keys := paillierKeys(t, 4)
+	study := plan{Rounds: 1, Scheme: protocol.SchemePaillier, Tick: 100 * time.Millisecond, Deadlines: defaultDeadlines}
+	virtually(t, 4, study, func(t *testing.T, f *federation) {
+		f.wait = 10 * time.Minute
+		f.runAll(func(ctx context.Context, i int) ([]byte, error) {
+			cfg := f.config(i)
+			cfg.Paillier = keys[i]
+			cfg.Linger = time.Minute
+			cfg.Hooks.Round = func(_ *protocol.Config, s protocol.Scheme) protocol.Scheme {
+				return largePaillier{s.(*scheme.Paillier), []time.Duration{15 * time.Second, 0, 0, 0}[i]}
+			}
+			cfg.Progress = func(p Progress) {
+				if p.Finished != nil && len(p.Finished.Included) != 4 {
+					t.Errorf("round %d sums %v, want all four", p.Round, p.Finished.Included)
+				}
+			}
+			return f.run(ctx, cfg, i)
+		})
+	})
+}

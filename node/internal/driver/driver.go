@@ -77,7 +77,7 @@ func (n *Node) drive(ctx context.Context) error {
 		case u := <-n.updates: // this hospital's update for the current round
 			err = n.deal(ctx, u)
 		case c := <-n.computed: // its encryption or partial decryption
-			err = n.handle(ctx, 0, c)
+			err = n.finishTask(ctx, c)
 		case c := <-n.contents: // a part that the current round has requested
 			err = n.handleContent(ctx, c)
 		case reply := <-n.bases: // catchUp needs the position to replay from

@@ -33,10 +33,11 @@ type driverState struct {
 	hooked        [protocol.Done + 1]bool  // phases of this round whose Hooks.BeforePhase has run
 	bytesReceived uint64                   // at the last tick
 	late          bool                     // this hospital's last update came too late for its sum
-	lastReported  protocol.Status          // by reportPhase
-	fetchingRound uint64                   // the latest round whose position was requested
-	replaced      uint64                   // one more than the last round that was restarted from the quorum's state
-	replacing     bool                     // that state is being fetched
+	lastTaskTook  time.Duration
+	lastReported  protocol.Status // by reportPhase
+	fetchingRound uint64          // the latest round whose position was requested
+	replaced      uint64          // one more than the last round that was restarted from the quorum's state
+	replacing     bool            // that state is being fetched
 
 	stepMark stepMark // of a private training
 	restart  restart
@@ -56,6 +57,7 @@ type current struct {
 	updates     chan update  // this hospital's update, once computed
 	contents    chan content // finished downloads
 	computed    chan protocol.Computed
+	taskBegan   time.Time
 	taskStarted bool // by the last event
 	log         *store.Log
 	describedAs protocol.Hash // the hash of the round's description
@@ -398,6 +400,7 @@ func (n *Node) roundConfig(d protocol.Description, scheme protocol.Scheme) (prot
 	cfg.Random = rand.Reader
 	cfg.Spool = n.spool
 	cfg.Background = d.Scheme == protocol.SchemePaillier
+	cfg.Slack = n.slack()
 	cfg.StepOpened = n.step.Charged > 0 && n.stepMark.Opened >= n.step.Charged
 
 	// The round asks whether another follows as soon as it has the sum. The result is kept for Node.apply.
