@@ -2,7 +2,6 @@ package protocoltest
 
 import (
 	"math"
-	"slices"
 
 	"consilium/internal/core/pacing"
 	"consilium/protocol"
@@ -224,24 +223,6 @@ func (h *hospital) exchangeWhenQuiet() {
 	for _, p := range pacing.Partners(h.session.Round(), online, s.random.IntN) {
 		s.exchange(h, s.hospitals[p])
 	}
-}
-
-// status returns the status of the hospital's round. In a timed run, the hospitals that cannot open the certified set are not
-// waited for: they know that set, have nothing left to fetch or send, and still have not opened, so they lack its shares.
-func (h *hospital) status() protocol.Status {
-	s := h.sim
-	status := h.session.Round().Status()
-	if s.opt.Timing == nil || status.Phase != protocol.Open {
-		return status
-	}
-
-	status.Waiting = slices.DeleteFunc(status.Waiting, func(p protocol.Party) bool {
-		other := s.hospitals[p]
-		idle := max(h.receivingUntil, other.receivingUntil) <= s.now
-		return !other.offline && !other.away() && idle && other.disk.round == h.disk.round && other.session.Round() != nil &&
-			other.session.Round().Phase() == protocol.Open
-	})
-	return status
 }
 
 // exchange runs anti-entropy in both directions, as nodes do.

@@ -91,7 +91,7 @@ func (h *hospital) note(n Note) {
 	n.Round = h.disk.round
 	n.Sent = h.sim.res.Sent[h.party-1]
 	if n.What == Stepped {
-		n.Status = h.status()
+		n.Status = h.session.Round().Status()
 	}
 	h.sim.opt.Watch(n)
 }
