@@ -1,7 +1,7 @@
 """The tensors of a model that never change. The node gets their values or, if they stay at the hospitals, only their hashes."""
-import hashlib, json, math
+import hashlib, json, math, zlib
 from collections.abc import Iterable
-from typing import Any
+from typing import Any, Optional
 
 import numpy as np
 
@@ -14,7 +14,8 @@ class Frozen:
     """Remembers a tensor, to notice if the program changes it.
 
     A body can be far larger than what trains, so most rounds compare only a sample. A tensor that is not hashed is also compared
-    in full, at the 1st, 4th, 16th, … comparison, which finds a change to a few values."""
+    in full, at the 1st, 4th, 16th, … comparison, which finds a change to a few values. Any tensor is compared in full when
+    PyTorch has counted a write to it."""
 
     def __init__(self, value: Any, hashed: bool) -> None:
         self.hashed = hashed
@@ -22,13 +23,22 @@ class Frozen:
         self.value = value if hashed else array(value).copy()
         self._sampled = self._sample(value).copy()
         self._comparisons, self._next_full = 0, 1
+        self._writes = _count_writes(value)
+        self._checksum = _checksum(value) if hashed and self._writes is not None else None
 
     def equals(self, value: Any) -> bool:
         self._comparisons += 1
         if not self.hashed and self._comparisons == self._next_full:
             self._next_full *= 4
             return _equal(array(value), self.value)
-        return _equal(self._sample(value), self._sampled)
+
+        writes = _count_writes(value)
+        if writes in (None, self._writes) or self._writes is None:
+            return _equal(self._sample(value), self._sampled)
+        is_equal = _checksum(value) == self._checksum if self.hashed else _equal(array(value), self.value)
+        if is_equal:
+            self._writes = writes
+        return is_equal
 
     def replace(self, values: np.ndarray) -> bool:
         """Takes the study's values, and reports whether they differ at the precision of a frame."""
@@ -48,6 +58,15 @@ class Frozen:
         if is_contiguous:
             return array(values.reshape(-1)[::stride])
         return array(values[np.unravel_index(np.arange(0, size, stride), values.shape)])  # reshape would copy all of it
+
+
+def _count_writes(value: Any) -> Optional[int]:
+    """PyTorch's count of the in-place operations on a tensor, which misses those through .data. None if there is no such count."""
+    return None if not hasattr(value, "is_inference") or value.is_inference() else value._version
+
+
+def _checksum(value: Any) -> int:
+    return zlib.crc32(np.ascontiguousarray(array(value)).data)
 
 
 def _equal(a: np.ndarray, b: np.ndarray) -> bool:

@@ -125,7 +125,8 @@ def assign(model: "torch.nn.Module", arrays: dict[str, np.ndarray]) -> None:
     import torch
     # A frozen parameter would be copied onto itself, which takes time in proportion to the body.
     state = model.state_dict()
-    frozen = [name for name, value in model.named_parameters() if not value.requires_grad and name in state]
+    frozen = [name for name, value in tensors(model).items()
+              if isinstance(value, torch.nn.Parameter) and not value.requires_grad and name in state]
     for name in frozen:
         del state[name]
 

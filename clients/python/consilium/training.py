@@ -347,7 +347,7 @@ def _describe_model(named: list[tuple[str, Any]], kinds: dict[str, str], head: d
 
         values, stored = array(value), model_tensors.stored_type(value)
         t = _Tensor(name, "F32" if values.dtype.kind == "f" else "I64", list(values.shape), kind,
-                    model_frozen.Frozen(values, hashed=False) if kind == "fixed" else None)
+                    model_frozen.Frozen(value, hashed=False) if kind == "fixed" else None)
         tensors.append(t)
         described.append(dict(name=name, dtype=t.dtype, shape=t.shape, kind=kind, stored="" if stored == t.dtype else stored))
         untrained.append(_floats(values))

@@ -41,9 +41,18 @@ class FrozenTensors(unittest.TestCase):
             values[0, 0] = np.nan
             frozen = model_frozen.Frozen(values, hashed=False)
             self.assertTrue(frozen.equals(values))
-            values[0, 1] = 1
+            np.asarray(values)[0, 1] = 1  # PyTorch does not count this write
             self.assertEqual([frozen.equals(values) for _ in range(3)], [True, True, False])
             self.assertFalse(frozen.equals(values + 1))
+
+    def test_a_write_to_one_value_of_a_tensor_is_found_at_once(self):
+        for hashed in False, True:
+            values = torch.zeros(300, 200)
+            frozen = model_frozen.Frozen(values, hashed)
+            values[0, 1] = 0
+            self.assertTrue(all(frozen.equals(values) for _ in range(5)))
+            values[0, 1] = 1
+            self.assertFalse(frozen.equals(values))
 
 
 class Arguments(unittest.TestCase):
