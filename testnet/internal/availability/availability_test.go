@@ -143,6 +143,9 @@ func TestRowsOfWholeDaysIncludeTheLast(t *testing.T) {
 		"2024-01-02 00:00,2024-01-02 00:00": day,
 		"2024-01-02,2024-01-04":             3 * day,
 		"2024-01-02 00:00,2024-01-04 00:00": 2 * day,
+		"0,8.64e+04":                        day,
+
+		"2024-01-02 00:00,2024-01-02 00:00\n2024-01-03 10:00,2024-01-03 11:00": time.Hour,
 	} {
 		traces, err := parseTraces([]byte("from,to\n"+row+"\n"), []string{"north"}, "north")
 		require.NoError(t, err)
@@ -163,6 +166,9 @@ func TestATraceThatMayMisleadIsNamed(t *testing.T) {
 		"2024-01-02 18:00,2024-01-04 06:00":                                    "starts before",
 		"2024-01-01 01:00+01:00,2024-01-04 06:00+01:00":                        "time zones",
 		"2024-01-01,2024-01-04":                                                "the last day counts",
+		"2024-01-01 01:00,2024-01-04":                                          "counts as online",
+		"2024-01-01 00:00,2024-01-04 00:00":                                    "counts as online",
+		"":                                                                     "no absences",
 		"1h,1h\n2h,3d":                                                         "line 2",
 	} {
 		traces, err := parseTraces([]byte("from,to\n"+rows+"\n"), []string{"north"}, "north")

@@ -36,6 +36,7 @@ func (m Model) Cautions(start time.Time, length time.Duration) (cautions []strin
 	period := t.first.Format(minuteLayout) + " to " + t.last.Format(minuteLayout)
 	switch {
 	case t.length == 0:
+		cautions = append(cautions, fmt.Sprintf("The trace %s has no absences", t.file))
 	case t.dated && (begins+t.length <= 0 || begins >= length):
 		cautions = append(cautions, fmt.Sprintf("The study lies outside the trace %s, which covers %s, so none of its absences applied. "+
 			"Set start to a time within it", t.file, period))

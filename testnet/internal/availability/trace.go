@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"consilium/internal/base/strict"
+	"consilium/internal/base/words"
 	"consilium/model/table"
 )
 
@@ -119,6 +120,16 @@ func (t *Trace) survey(lines *table.Lines) {
 	}
 }
 
+// Replacing returns a hospital's own trace, with a remark if it takes the place of absences in the common one, which may be nil.
+func (t *Trace) Replacing(common *Trace, hospital string) *Trace {
+	own := *t
+	if common != nil && len(common.absences) > 0 && !(common.first.Equal(t.first) && slices.Equal(common.absences, t.absences)) {
+		own.remarks = append(slices.Clone(t.remarks), fmt.Sprintf("The rows for %s in %s were ignored, because that hospital has its own "+
+			"trace. Move them to %s", hospital, common.file, t.file))
+	}
+	return &own
+}
+
 // findColumn returns the index of the first column with one of the names, in any case, or −1.
 func findColumn(lines *table.Lines, names ...string) int {
 	return slices.IndexFunc(lines.Names, func(name string) bool { return slices.Contains(names, strings.ToLower(strings.TrimSpace(name))) })
@@ -170,6 +181,9 @@ func parseOffset(cell []byte) (time.Duration, error) {
 	if hasComma && len(fraction) != 3 { // 1,800 may be a thousand times 1.8, and is refused
 		text = whole + "." + fraction
 	}
+	if seconds, err := strconv.ParseFloat(text, 64); err == nil && strings.ContainsAny(text, "eE") { // R writes 100000 as 1e+05
+		text = strconv.FormatFloat(seconds, 'f', -1, 64)
+	}
 
 	if d, err := ParseDuration(text + "s"); err == nil && strings.Trim(text, "0123456789.") == "" {
 		return d, nil
@@ -200,22 +214,29 @@ func readDatedIntervals(lines *table.Lines, from, to int) (*Trace, error) {
 	return t, nil
 }
 
-// includeLastDays extends each row of whole days to the end of its last day, as a calendar means it. It returns a remark if a row
-// could also mean the midnight at which that day begins.
+// includeLastDays extends each row of whole days to the end of its last day, as a calendar means it. It returns remarks on the rows
+// that could be read in another way.
 func includeLastDays(lines *table.Lines, from, to int, times [][]time.Time) (remarks []string) {
+	isMidnight := func(t time.Time) bool { return t.Equal(t.Truncate(day)) }
+	// A spreadsheet may have added 00:00 to every date. In a log with other times, it is the minute of a short outage.
+	isCalendar := !slices.ContainsFunc(slices.Concat(times...), func(t time.Time) bool { return !isMidnight(t) })
+
 	for i, ends := range times {
-		row := lines.Rows[i]
-		isMidnight := ends[0].Equal(ends[0].Truncate(day)) && ends[1].Equal(ends[1].Truncate(day))
-		hasClock := bytes.ContainsRune(row.Cells[from], ':') || bytes.ContainsRune(row.Cells[to], ':')
+		cells := lines.Rows[i].Cells
+		endsWithDate := isMidnight(ends[1]) && !bytes.ContainsRune(cells[to], ':')
+		hasOnlyDates := endsWithDate && isMidnight(ends[0]) && !bytes.ContainsRune(cells[from], ':')
 
 		switch {
-		case !isMidnight || ends[1].Before(ends[0]):
-		case ends[0].Equal(ends[1]): // a spreadsheet may have added 00:00
+		case ends[0].Equal(ends[1]) && (hasOnlyDates || isCalendar):
 			ends[1] = ends[1].Add(day)
-		case !hasClock:
+		case !ends[1].After(ends[0]):
+		case hasOnlyDates:
 			ends[1] = ends[1].Add(day)
-			remarks = []string{"In rows of the trace that have dates without times, the last day counts as absent, too. Add 00:00 to end " +
-				"an absence when that day begins"}
+			remarks = words.Add(remarks, "In rows of the trace that have dates without times, the last day counts as absent, too. Add "+
+				"00:00 to end an absence when that day begins")
+		case endsWithDate || isCalendar:
+			remarks = words.Add(remarks, "Some absences of the trace were taken to end at 00:00, so their last day counts as online. To "+
+				"include that day, write 23:59")
 		}
 	}
 	return remarks

@@ -212,7 +212,7 @@ func (t *Timing) readTraces(names []string) ([]*availability.Trace, error) {
 		if err != nil {
 			return nil, t.File.AtHospital(i, fmt.Errorf("hospital %s: trace: %w", names[i], err))
 		}
-		traces[i] = own[i]
+		traces[i] = own[i].Replacing(traces[i], names[i])
 	}
 	return traces, nil
 }
@@ -249,9 +249,11 @@ func (k Keys) adjust(h *Hospital) (err error) {
 }
 
 func parseStart(text string) (time.Time, error) {
-	for _, layout := range []string{time.DateOnly, "2006-01-02 15:04", time.DateTime, "2006-01-02 15:04Z07:00", "2006-01-02 15:04 Z07:00", time.RFC3339} {
-		if start, err := time.Parse(layout, text); err == nil {
-			return start, nil
+	for _, clock := range []string{"", " 15:04", " 15:04:05", "T15:04", "T15:04:05"} {
+		for _, zone := range []string{"", "Z07:00", " Z07:00"} {
+			if start, err := time.Parse(time.DateOnly+clock+zone, text); err == nil {
+				return start, nil
+			}
 		}
 	}
 	return time.Time{}, fmt.Errorf(`%q is not a date: write it as "2027-01-31 18:00", or with a time zone as "2027-01-31 18:00+01:00"`, text)
