@@ -12,6 +12,8 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node/rounds"
 	"consilium/node/study"
+	"consilium/node/trainer"
+	"consilium/node/trainer/trainertest"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 	"consilium/testnet/internal/cohort"
@@ -142,15 +144,61 @@ analysis = {net = "nnet(disease ~ age + chol + thalach, hidden = 1000, rounds = 
 	return f.trace(t, "north,15,1h\n"), recorder
 }
 
+func init() { trainertest.Serve() }
+
+// privateProgram is privateNetwork for a program that answers as consilium.fit does. Only its first weight has a gradient.
+func privateProgram(t *testing.T, seed uint64) (*Federation, *sumRecorder) {
+	f := synthetic(t, 5, seed, "").steps(10 * time.Second)
+	c, err := cohort.FromTask(t.Context(), "synthetic", "", 5, 1)
+	require.NoError(t, err)
+	config := func(p protocol.Party) trainer.Config {
+		cfg := trainer.Config{Number: int(max(p, 1)), Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}
+		rows := c.Tables[cfg.Number-1]
+		cfg.SetTable(rows, []string{"age"}, make([]bool, rows.Rows))
+		return cfg
+	}
+
+	packed := &trainer.Bundle{}
+	settings := map[string]any{"clips": true, "values": 5000, "withoutMetrics": true}
+	require.NoError(t, trainer.Inspect(t.Context(), config(1), packed, trainer.Start{Settings: settings}))
+	f.Study, err = study.Parse([]byte(`name = "private"
+dictionary = "dictionary.toml"
+rounds = 3
+privacy = {epsilon = 0.5}
+program = {file = "program.toml", settings = {clips = true, values = 5000, withoutMetrics = true}}
+`), func(name string) ([]byte, error) {
+		if name == "program.toml" {
+			return packed.Encode(), nil
+		}
+		return c.DictionaryText()
+	})
+	require.NoError(t, err)
+	_, err = f.Study.Settle(f.Thresholds)
+	require.NoError(t, err)
+	plan, err := f.Study.ExternalPlan(f.Thresholds)
+	require.NoError(t, err)
+
+	program := &Program{Plan: plan, Config: config, Output: func(protocol.Party) string { return "" }}
+	t.Cleanup(program.closeTrainers)
+	recorder := &sumRecorder{Learner: program.Open(t.Context())}
+	f.Learner = recorder
+	return f.trace(t, "north,15,1h\n"), recorder
+}
+
 func TestSimulatedNoiseIsThatOfNodes(t *testing.T) {
 	long.SkipIfShort(t)
-	f, recorded := privateNetwork(t, 1)
+	t.Run("nnet", func(t *testing.T) { compareNoise(t, privateNetwork) })
+	t.Run("fit", func(t *testing.T) { compareNoise(t, privateProgram) })
+}
+
+func compareNoise(t *testing.T, federation func(*testing.T, uint64) (*Federation, *sumRecorder)) {
+	f, recorded := federation(t, 1)
 	seeded := finished(t, f)
 	variance := stat.Variance(recorded.sum, nil)
 	if !slices.ContainsFunc(seeded.Rounds, func(r Round) bool { return r.Repeated }) {
 		t.Fatalf("the rounds are %+v, want a dropout that lowers the minimum set", seeded.Rounds)
 	}
-	if other, _ := privateNetwork(t, 2); finished(t, f).State != seeded.State || finished(t, other).State == seeded.State {
+	if other, _ := federation(t, 2); finished(t, f).State != seeded.State || finished(t, other).State == seeded.State {
 		t.Error("the simulated noise does not follow from the seed")
 	}
 
