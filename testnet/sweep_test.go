@@ -118,7 +118,7 @@ func TestHospitalsHaveTheirOwnAbsences(t *testing.T) {
 	dir := t.TempDir()
 	sweepInto(t, dir, write(t, `runs = 1
 step = "1m"
-start = "2027-01-08 23:58"
+start = "2027-01-08T23:58"
 [study]
 task = "synthetic"
 rounds = 4
@@ -248,6 +248,7 @@ func TestABadSweepNamesItsLine(t *testing.T) {
 	const members = study + "[[hospital]]\nname = \"a\"\n[[hospital]]\nname = \"b\"\n[[hospital]]\nname = \"c\"\n"
 	for manifest, want := range map[string]string{
 		"runs = 1\naway = [0, 1]" + study:                          `line 2: away: "1" is not a fraction`,
+		"start = 2027-01-08" + study:                               "put it in quotation marks",
 		"away = nan" + study:                                       `line 1: away: "NaN" is not a fraction`,
 		"away = \"0,1,0,3\"" + study:                               `line 1: away: "1" is not a fraction`,
 		"away = \"sat,son\"" + study:                               `line 1: away: pattern "sat,son"`,
@@ -340,5 +341,18 @@ consilium.fit(model, inputs=["age", "bmi"], outcome="readmitted")
 		if loss := column(t, dir, "runs.csv", "loss")[0]; !(inSum > 3 && inSum < 4 && loss > 0 && loss < 1) {
 			t.Errorf("%s: %v hospitals in a sum and a loss of %v, want a dropout and a loss below 1", key, inSum, loss)
 		}
+	}
+}
+
+func TestASweepNamesTheRowsThatAHospitalsOwnTraceReplaces(t *testing.T) {
+	const manifest = `runs = 2
+trace = "all.csv"
+hospital = [{name = "a", trace = "a.csv"}, {name = "b", trace = "all.csv"}, {name = "c"}]
+study = {task = "synthetic", rounds = 2}
+`
+	traces := map[string]string{"all.csv": "hospital,from,to\na,1,9\nb,1,9\n", "a.csv": "from,to\n1,2\n"}
+	text := sweepInto(t, "", write(t, manifest, traces)).Text()
+	if !strings.Contains(text, "rows for a in all.csv were ignored") || strings.Contains(text, "rows for b") {
+		t.Errorf("want a warning about hospital a alone in:\n%s", text)
 	}
 }

@@ -146,6 +146,11 @@ func readModel(file string) (*fitted.Model, error) {
 			"with --model, or load it in Python with consilium.load (docs/training.md)", file)
 	}
 
+	if info, err := os.Stat(file); err == nil && info.IsDir() {
+		return nil, fmt.Errorf("the folder %s has no model that this command can use: name a model's JSON file or, for predict, the "+
+			"folder that `demo --program … --out` has written", file)
+	}
+
 	data, err := account.ReadFile(file)
 	if err != nil {
 		return nil, err

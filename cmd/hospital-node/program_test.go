@@ -109,9 +109,10 @@ func TestPredictAfterDemo(t *testing.T) {
 	}
 
 	for want, flags := range map[string][]string{
-		"name its command":     {"--model", out},
-		"--program needs":      {"--model", filepath.Join(out, "last.safetensors"), "--program", program},
-		"has only the weights": {"--model", filepath.Join(out, "last.safetensors")},
+		"name its command":          {"--model", out},
+		"--program needs":           {"--model", filepath.Join(out, "last.safetensors"), "--program", program},
+		"the folder . has no model": {"--model", "."},
+		"has only the weights":      {"--model", filepath.Join(out, "last.safetensors")},
 	} {
 		if got := typeCommand(t, exitInput, append([]string{"predict", patients}, flags...)...); !strings.Contains(got, want) {
 			t.Errorf("%q: %s, want %q", flags, got, want)

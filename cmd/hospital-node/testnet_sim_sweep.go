@@ -88,7 +88,7 @@ func (s *simSweep) runFlags(sim *cobra.Command, tables []string) (any, error) {
 
 // runManifest runs the sweep of a manifest.
 func (s *simSweep) runManifest(sim *cobra.Command, args []string) (any, error) {
-	if len(args) > 1 || filepath.Ext(args[0]) != ".toml" {
+	if len(args) > 1 || !strings.EqualFold(filepath.Ext(args[0]), ".toml") {
 		return nil, &usageError{fmt.Errorf("sim takes no argument %q, only one manifest in a .toml file: to sweep a study on tables, add --away, such as "+
 			"--away 0.1", strings.Join(args, " "))}
 	}

@@ -18,7 +18,9 @@ func TOML(data []byte, v any) error {
 	}
 	meta, err := toml.Decode(string(data), v)
 	if err != nil {
-		return errors.New(strings.TrimPrefix(err.Error(), "toml: "))
+		const unquotedDate = "incompatible types: TOML value has type time.Time; destination has type string"
+		message := strings.TrimPrefix(err.Error(), "toml: ")
+		return errors.New(strings.Replace(message, unquotedDate, "expected text, but found a date or a time: put it in quotation marks", 1))
 	}
 	// The decoder's own list of undecoded keys is not enough: it matches keys
 	// without regard to case, so that of "rate" and "Rate" either could win.

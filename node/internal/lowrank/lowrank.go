@@ -1,13 +1,13 @@
 package lowrank
 
-// minSize is the fewest entries of a matrix that is worth compressing.
-const minSize = 2000
+// MinSize is the fewest entries of a matrix that is worth compressing.
+const MinSize = 2000
 
 // Shape describes a row-major matrix and the rank of its compression.
 type Shape struct{ Rows, Columns, Rank int }
 
 // Saves reports whether the projections are shorter than the matrix. The other methods require that.
-func (s Shape) Saves() bool { return s.Rows*s.Columns >= minSize && s.Length() < s.Rows*s.Columns }
+func (s Shape) Saves() bool { return s.Rows*s.Columns >= MinSize && s.Length() < s.Rows*s.Columns }
 
 // Length returns the number of values in a [Pair].
 func (s Shape) Length() int { return s.Rank * (s.Rows + s.Columns) }
