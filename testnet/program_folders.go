@@ -14,7 +14,7 @@ import (
 
 // makeFolders gives each hospital's program a working folder of its own.
 func (x *programTraining) makeFolders() (err error) {
-	if x.source, err = workdir.Scan(cmp.Or(x.workDir, ".")); err != nil {
+	if x.source, err = workdir.Scan(cmp.Or(x.workDir, "."), x.Command...); err != nil {
 		return err
 	}
 	x.sharingWarnings = x.source.Watch()

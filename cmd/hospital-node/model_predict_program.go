@@ -75,7 +75,7 @@ func restoreDemoFiles(a *app, cfg *trainer.Config, folder, scratch string) (save
 	}
 	first := filepath.Join(folder, demo.Hospitals[0])
 
-	source, err := workdir.Scan(cfg.Folder)
+	source, err := workdir.Scan(cfg.Folder, cfg.Command...)
 	if err != nil {
 		return nil, err
 	}

@@ -45,10 +45,12 @@ func (p Place) launchTrial(b *Bundle) (_ *process, err error) {
 		}
 	}()
 
+	p.Folder = cmp.Or(p.Folder, ".")
+	if err := os.MkdirAll(p.Folder, 0o700); err != nil {
+		return nil, err
+	}
 	if len(b.Files) > 0 { // Folder may be the only file system that a launcher such as srun shares with its machines
-		if err = os.MkdirAll(p.Folder, 0o700); err == nil {
-			working, err = os.MkdirTemp(p.Folder, ".trial-")
-		}
+		working, err = os.MkdirTemp(p.Folder, ".trial-")
 		p.Folder = working
 	} else {
 		p, err = p.clonedInto(temp)
@@ -72,7 +74,7 @@ func (p Place) launchTrial(b *Bundle) (_ *process, err error) {
 
 // clonedInto returns a place with a copy of Folder, for a program that is not packed and so finds its files there.
 func (p Place) clonedInto(parent string) (Place, error) {
-	source, err := workdir.Scan(cmp.Or(p.Folder, "."))
+	source, err := workdir.Scan(p.Folder, p.Command...)
 	if err != nil {
 		return p, err
 	}

@@ -6,13 +6,14 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"unicode"
 )
 
 // Digest returns a hash of the program that a command starts in a folder. It covers the code and the configuration files below that
 // folder and below the folder of each script in the command, and any other file there whose name they mention, such as pretrained
-// weights. It leaves out environments, hidden folders, and the files and folders for which skip returns true.
+// weights. It leaves out environments, hidden folders that are not mentioned, and the paths for which skip returns true.
 func Digest(folder string, command []string, skip func(path string) bool) []byte {
 	l := &lister{skip: skip, visited: map[string]bool{}}
 	l.list(folder, ".")
@@ -39,15 +40,21 @@ func Digest(folder string, command []string, skip func(path string) bool) []byte
 	}
 	mention(strings.Join(command, " "))
 	for _, f := range l.files {
-		if info, err := os.Stat(f.path); f.isSource() && err == nil && info.Size() <= maxCopiedFile {
+		if info, err := os.Stat(f.path); (f.isSource() || slices.Contains(command, f.name)) && err == nil && info.Size() <= maxCopiedFile {
 			text, _ := os.ReadFile(f.path) // the program reports a file that it needs and cannot read
 			mention(string(text))
 		}
 	}
 
+	for _, hidden := range l.hidden {
+		if mentioned[filepath.Base(hidden.name)] {
+			l.list(hidden.path, hidden.name)
+		}
+	}
+
 	digest := sha256.New()
 	for _, f := range l.files {
-		if f.isSource() || mentioned[filepath.Base(f.name)] {
+		if f.isSource() || f.isAmong(mentioned) {
 			fmt.Fprintf(digest, "%q %x\n", f.name, hashFile(f.path))
 		}
 	}
@@ -65,11 +72,18 @@ func (f listed) isSource() bool {
 	return hasExtension(f.name, codeExtensions) || hasExtension(f.name, configExtensions)
 }
 
+// isAmong reports whether a file's name is mentioned. A name with a space or a bracket has been split into several words.
+func (f listed) isAmong(mentioned map[string]bool) bool {
+	parts := strings.FieldsFunc(filepath.Base(f.name), endsFileName)
+	return !slices.ContainsFunc(parts, func(part string) bool { return !mentioned[part] })
+}
+
 // lister collects the files below folders. It follows links, since a package is often linked into a project.
 type lister struct {
 	skip    func(path string) bool
 	visited map[string]bool
 	files   []listed
+	hidden  []listed // folders that were passed over
 }
 
 func (l *lister) list(folder, name string) {
@@ -86,7 +100,10 @@ func (l *lister) list(folder, name string) {
 		case err != nil || l.skip(f.path):
 		case info.Mode().IsRegular() && info.Size() > 0 && !isOwnOutput(info):
 			l.files = append(l.files, f)
-		case info.IsDir() && !strings.HasPrefix(child.Name(), ".") && child.Name() != SavedFolder && !isDerived(child.Name()) && !isEnvironment(f.path):
+		case !info.IsDir() || child.Name() == SavedFolder || isDerived(child.Name()) || isEnvironment(f.path):
+		case strings.HasPrefix(child.Name(), "."):
+			l.hidden = append(l.hidden, f)
+		default:
 			l.list(f.path, f.name)
 		}
 	}

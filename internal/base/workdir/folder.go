@@ -19,7 +19,14 @@ type Folder struct {
 	source *Source
 	temp   string
 	given  map[string]fs.FileInfo // the files that the program has not written itself
+
+	scripts *Folder // the clone of source.scripts, if there is one
 }
+
+// besideScript, within SavedFolder, has the files that were written in the folder of a script that lies elsewhere.
+const besideScript = "beside-script"
+
+const envCommand = "/usr/bin/env"
 
 // Clone makes a new working folder and a temporary folder somewhere below parent, which the caller removes in the end.
 func (s *Source) Clone(parent string) (*Folder, error) {
@@ -35,7 +42,10 @@ func (s *Source) Clone(parent string) (*Folder, error) {
 	if err := f.fill(); err != nil {
 		return nil, fmt.Errorf("make a working folder for the program: %w", err)
 	}
-	return f, nil
+	if s.scripts != nil {
+		f.scripts, err = s.scripts.Clone(parent)
+	}
+	return f, err
 }
 
 func (f *Folder) fill() error {
@@ -92,6 +102,9 @@ func (f *Folder) give(name, original string) error {
 // Command returns the command that runs a program with the folder's own TMPDIR. It must be started in Path. A command that does not
 // exist is returned as it is, so that the error of starting it names it.
 func (f *Folder) Command(command []string) []string {
+	if len(command) > 2 && command[0] == envCommand && strings.HasPrefix(command[1], "TMPDIR=") { // that of another clone would win
+		command = command[2:]
+	}
 	if len(command) == 0 || strings.Contains(command[0], "=") { // env would take it for a variable
 		return command
 	}
@@ -103,11 +116,29 @@ func (f *Folder) Command(command []string) []string {
 		return command
 	}
 
-	wrapped := []string{"/usr/bin/env", "TMPDIR=" + f.temp}
+	wrapped := []string{envCommand, "TMPDIR=" + f.temp}
 	for _, word := range command {
-		wrapped = append(wrapped, f.source.relative(word))
+		wrapped = append(wrapped, f.redirect(word))
 	}
 	return wrapped
+}
+
+// redirect returns the path of the clone's copy of a script, and any other word of a command unchanged.
+func (f *Folder) redirect(word string) string {
+	script := f.source.scriptPath(word)
+	if name, isInside := f.source.nameOf(script); isInside {
+		if filepath.IsAbs(word) {
+			return "./" + name
+		}
+		return word
+	}
+
+	if f.scripts != nil {
+		if name, isInside := f.scripts.source.nameOf(script); isInside {
+			return filepath.Join(f.scripts.Path, name)
+		}
+	}
+	return word
 }
 
 // Save replaces the folder SavedFolder in parent by the files that the program has created or changed. It makes no folder if there
@@ -118,6 +149,13 @@ func (f *Folder) Save(parent string) error {
 		return err
 	}
 
+	if err := f.saveInto(target); err != nil || f.scripts == nil {
+		return err
+	}
+	return f.scripts.saveInto(filepath.Join(target, besideScript))
+}
+
+func (f *Folder) saveInto(target string) error {
 	return walkFiles(f.Path, func(name string, info fs.FileInfo) error {
 		if given := f.given[name]; given != nil && isUnchanged(given, info) {
 			return nil
@@ -134,11 +172,18 @@ func (f *Folder) Save(parent string) error {
 func (f *Folder) Restore(parent string) error {
 	saved := filepath.Join(parent, SavedFolder)
 	return walkFiles(saved, func(name string, info fs.FileInfo) error {
-		replaced, err := os.Stat(filepath.Join(f.Path, name))
+		original := filepath.Join(saved, name)
+		into := f
+		name, isBeside := strings.CutPrefix(name, besideScript+string(filepath.Separator))
+		if isBeside && f.scripts != nil {
+			into = f.scripts
+		}
+
+		replaced, err := os.Stat(filepath.Join(into.Path, name))
 		if hasExtension(name, codeExtensions) || isExecutable(info) || err == nil && isExecutable(replaced) {
 			return nil
 		}
-		return f.give(name, filepath.Join(saved, name))
+		return into.give(name, original)
 	})
 }
 

@@ -3,10 +3,10 @@ package workdir
 import (
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"consilium/internal/base/words"
 )
@@ -22,6 +22,8 @@ const (
 type Source struct {
 	root    string  // absolute, and without symbolic links
 	entries []entry // a folder comes before its contents
+
+	scripts *Source // the folder of the program's script, if that lies outside root
 }
 
 type entry struct {
@@ -30,8 +32,27 @@ type entry struct {
 	linked bool // a clone has a link to it, instead of a copy
 }
 
-// Scan lists a folder. It goes breadth first, so that the limits are spent on what is nearest to the program.
-func Scan(folder string) (*Source, error) {
+// Scan lists the folder in which a command starts. If the command names a script elsewhere, it lists that script's folder too, since
+// programs often keep a cache beside their code.
+func Scan(folder string, command ...string) (*Source, error) {
+	s, err := scanFolder(folder)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, word := range slices.Backward(command) { // a launcher comes before the program
+		if script := s.scriptPath(word); script != "" {
+			if _, isInside := s.nameOf(script); !isInside {
+				s.scripts, _ = scanFolder(filepath.Dir(script)) // a folder that cannot be listed stays shared
+			}
+			break
+		}
+	}
+	return s, nil
+}
+
+// scanFolder goes breadth first, so that the limits are spent on what is nearest to the program.
+func scanFolder(folder string) (*Source, error) {
 	root, err := resolve(folder)
 	if err != nil {
 		return nil, err
@@ -93,21 +114,16 @@ func (s *Source) descend(i int) {
 // Watch returns a function that warns of changes, since the call of Watch, to the files and folders that all clones share. Of a shared
 // folder it notices only that an entry was added or removed at the top.
 func (s *Source) Watch() (warnings func() []string) {
-	before := map[string]fs.FileInfo{}
-	for _, e := range s.entries {
-		path := filepath.Join(s.root, e.name)
-		if !e.linked || isEnvironment(path) {
-			continue
-		}
-		if info, err := os.Stat(path); err == nil && !isOwnOutput(info) {
-			before[e.name] = info
-		}
+	before := s.shared()
+	if s.scripts != nil {
+		maps.Copy(before, s.scripts.shared())
 	}
 
 	return func() []string {
 		var changed []string
-		for name, info := range before {
-			if now, err := os.Stat(filepath.Join(s.root, name)); err == nil && !isUnchanged(info, now) {
+		for path, info := range before {
+			if now, err := os.Stat(path); err == nil && !isUnchanged(info, now) {
+				name, _ := s.nameOf(path)
 				changed = append(changed, name)
 			}
 		}
@@ -119,6 +135,21 @@ func (s *Source) Watch() (warnings func() []string) {
 	}
 }
 
+// shared returns the present state of the linked entries, by their absolute paths.
+func (s *Source) shared() map[string]fs.FileInfo {
+	found := map[string]fs.FileInfo{}
+	for _, e := range s.entries {
+		path := filepath.Join(s.root, e.name)
+		if !e.linked || isEnvironment(path) {
+			continue
+		}
+		if info, err := os.Stat(path); err == nil && !isOwnOutput(info) {
+			found[path] = info
+		}
+	}
+	return found
+}
+
 // isOwnOutput reports whether this process's output is redirected to a file.
 func isOwnOutput(info fs.FileInfo) bool {
 	return slices.ContainsFunc([]*os.File{os.Stdout, os.Stderr}, func(f *os.File) bool {
@@ -127,10 +158,20 @@ func isOwnOutput(info fs.FileInfo) bool {
 	})
 }
 
-// relative returns a script's absolute path as seen from the root, if it lies below it. It returns any other word unchanged.
-func (s *Source) relative(word string) string {
-	if name, below := strings.CutPrefix(word, s.root+string(filepath.Separator)); below && hasExtension(name, codeExtensions) {
-		return "./" + name
+// scriptPath returns the absolute path of the script that a word of a command names, or "". Links to folders are resolved.
+func (s *Source) scriptPath(word string) string {
+	if !filepath.IsAbs(word) {
+		word = filepath.Join(s.root, word)
 	}
-	return word
+	folder, err := resolve(filepath.Dir(word))
+	if err != nil || !hasExtension(word, codeExtensions) || !contains(folder, filepath.Base(word)) {
+		return ""
+	}
+	return filepath.Join(folder, filepath.Base(word))
+}
+
+// nameOf returns an absolute path relative to the root, and whether it lies below it.
+func (s *Source) nameOf(path string) (name string, isInside bool) {
+	name, err := filepath.Rel(s.root, path)
+	return name, err == nil && filepath.IsLocal(name)
 }

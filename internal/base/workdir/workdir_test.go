@@ -41,11 +41,16 @@ func clone(t *testing.T, s *Source) *Folder {
 
 func (f *Folder) expect(t *testing.T, script, want string) {
 	t.Helper()
-	command := f.Command([]string{"sh", "-c", script})
+	f.run(t, want, "sh", "-c", script)
+}
+
+func (f *Folder) run(t *testing.T, want string, command ...string) {
+	t.Helper()
+	command = f.Command(command)
 	cmd := exec.Command(command[0], command[1:]...)
 	cmd.Dir = f.Path
 	if got, err := cmd.CombinedOutput(); err != nil || string(got) != want {
-		t.Errorf("%s: got %q and %v, want %q", script, got, err, want)
+		t.Errorf("%s: got %q and %v, want %q", command, got, err, want)
 	}
 }
 
@@ -92,7 +97,7 @@ func TestWrittenFilesAreSavedAndAllButCodeRestored(t *testing.T) {
 
 func TestTheDigestCoversWhatTheProgramReads(t *testing.T) {
 	root := filepath.Join(t.TempDir(), "project")
-	write(t, root, "../scripts/train.py", `load("data/start.pt")`)
+	write(t, root, "../scripts/train.py", `load("data/start.pt", ".conf/a.yaml", "weights (1).pt")`)
 	write(t, root, "env/pyvenv.cfg", "home")
 	write(t, root, "../library/a.py", "a")
 	require.NoError(t, os.Symlink("../library", filepath.Join(root, "linked")))
@@ -103,6 +108,7 @@ func TestTheDigestCoversWhatTheProgramReads(t *testing.T) {
 
 	for name, matters := range map[string]bool{
 		"models/deep/net.py": true, "conf/base.yaml": true, "data/start.pt": true, "../scripts/lib/a.py": true, "../library/a.py": true,
+		".conf/a.yaml": true, "weights (1).pt": true,
 		"notes.md": false, "sweep.log": false, "out/run.json": false, "env/lib/a.py": false, "__pycache__/a.pyc": false, ".idea/a.json": false,
 	} {
 		before := digest()
@@ -111,4 +117,31 @@ func TestTheDigestCoversWhatTheProgramReads(t *testing.T) {
 			t.Errorf("editing %s changes the digest: %v, want %v", name, changed, matters)
 		}
 	}
+}
+
+func TestAScriptOutsideTheWorkingFolderHasItsOwnCache(t *testing.T) {
+	top := t.TempDir()
+	write(t, top, "tables/a.csv", "rows")
+	write(t, top, "code/train.sh", `cd "$(dirname "$0")"; printf x >> cache; cat cache`)
+
+	for _, script := range []string{"../code/train.sh", filepath.Join(top, "code/train.sh")} {
+		s, err := Scan(filepath.Join(top, "tables"), "sh", script)
+		require.NoError(t, err)
+		out := t.TempDir()
+		for range 2 {
+			f := clone(t, s)
+			f.run(t, "x", "sh", script)
+			require.NoError(t, f.Save(out))
+		}
+
+		predicting := clone(t, s)
+		require.NoError(t, predicting.Restore(out))
+		predicting.run(t, "xx", "sh", script)
+	}
+}
+
+func TestACloneOfACloneHasItsOwnTemporaryFolder(t *testing.T) {
+	s := project(t)
+	inner := clone(t, s)
+	inner.run(t, inner.temp+"\n", clone(t, s).Command([]string{"printenv", "TMPDIR"})...)
 }
