@@ -235,12 +235,13 @@ func (x *programTraining) planStudy(ctx context.Context, s *scenario, settings s
 		return err
 	}
 
-	// As `program check` does, Inspect asks the program for its model.
+	// As `program check` does, Inspect asks the program for its model. It passes placeholders for consilium.pooled, so the training
+	// must not find what the program stores under the study's name.
 	bundle := &trainer.Bundle{}
 	ctx, cancel := context.WithTimeout(ctx, x.Wait)
 	defer cancel()
 	x.start = trainer.Start{
-		Study:    settings.Name,
+		Study:    fmt.Sprint(settings.Name, "-check-", x.Seed),
 		Parties:  s.t.Parties,
 		Rounds:   x.Rounds,
 		Seed:     x.Seed,
@@ -309,6 +310,9 @@ func (x *programTraining) configIn(folder *workdir.Folder, p protocol.Party, log
 		Limit:    x.Wait,
 		Place:    trainer.Place{Command: folder.Command(x.Command), Folder: folder.Path, Library: x.privateDir(p)},
 		Keep:     x.privateDir(p),
+	}
+	if x.isRepeat { // its pooled statistics have no noise
+		cfg.StudySuffix = "-without-privacy"
 	}
 	if len(x.Tables) > 0 {
 		variables := x.Program.Variables

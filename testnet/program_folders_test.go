@@ -1,14 +1,18 @@
 package testnet
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"consilium/internal/base/words"
 	"consilium/internal/base/workdir"
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/trainer/trainertest"
 )
@@ -51,5 +55,58 @@ func TestEachHospitalHasItsOwnWorkingFolder(t *testing.T) {
 	for _, name := range []string{"away-0-seed-1.json", "away-0-seed-1.toml", "away-0-seed-1/hospital-1", "runs.csv"} {
 		_, err := os.Stat(filepath.Join("sweep/set-aside-1", name))
 		require.NoError(t, err)
+	}
+}
+
+// This program stores its rows on a scratch disk, where no other start may have been. Hospital n has the value n for a mean over n
+// lesions, and the first has no value for another metric.
+const scratchProgram = `import consilium, os, numpy as np
+study = consilium.start()
+os.makedirs(os.path.join(os.environ["SCRATCH"], study["study"], study["hospital"]))
+n = study["number"]
+for task in consilium.rounds([("w", np.zeros(1, "f4"))], ["loss", "dice"]):
+    task.answer([task.arrays()[0] + 0.1], 100, 50, {"loss": n, "dice": None if n == 1 else 1}, denominators={"loss": n / 50})
+`
+
+func TestASweepKeepsScratchFilesApartAndPoolsMetricsAsNodesDo(t *testing.T) {
+	long.SkipIfShort(t)
+	python := cmp.Or(os.Getenv("CONSILIUM_PYTHON"), "/usr/bin/python3")
+	if exec.Command(python, "-c", "import numpy").Run() != nil {
+		t.Skip("no Python with numpy here")
+	}
+	t.Setenv("SCRATCH", t.TempDir())
+
+	dir := t.TempDir()
+	manifest := fmt.Sprintf("runs = 2\nhospitals = 3\nprogram = %q\ndata = %q\n[study]\nrounds = 1\n", words.Shell(python)+" train.py", guideTable(t))
+	text := sweepInto(t, dir, write(t, manifest, map[string]string{"train.py": scratchProgram})).Text()
+
+	for _, loss := range column(t, dir, "runs.csv", "loss") {
+		if want := 14.0 / 6; !(math.Abs(loss-want) <= 1e-9) {
+			t.Errorf("the loss is %v, want %v", loss, want)
+		}
+	}
+	if !strings.Contains(text, "2 of 2 runs: The metric dice is undefined at some hospitals") {
+		t.Errorf("the report does not say why it lacks dice:\n%s", text)
+	}
+	if figure, err := os.ReadFile(filepath.Join(dir, "quality.svg")); !strings.Contains(string(figure), "pooled training") {
+		t.Errorf("the figure lacks the pooled training (%v)", err)
+	}
+}
+
+func TestASweepWarnsOfAProgramThatIsEditedMeanwhile(t *testing.T) {
+	script := "exec " + strings.Join(convert(trainertest.Command(), words.Shell), " ")
+	manifest := write(t, "runs = 1\nprogram = \"sh train.sh\"\n[study]\nrounds = 1\n", map[string]string{"train.sh": script})
+	edit := func(done, _ int) {
+		if done == 0 {
+			require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(manifest), "train.sh"), []byte(script+" # edited"), 0o600))
+		}
+	}
+
+	for _, want := range []bool{true, false} { // the second edit changes nothing
+		report, err := SweepFile(t.Context(), manifest, SweepOptions{Dir: filepath.Join(filepath.Dir(manifest), "out"), Progress: edit})
+		require.NoError(t, err)
+		if got := strings.Contains(report.Text(), "changed during the sweep"); got != want {
+			t.Errorf("the report warns: %v, want %v:\n%s", got, want, report.Text())
+		}
 	}
 }

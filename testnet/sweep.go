@@ -288,15 +288,17 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 		f.Learner = learner
 	case *programTraining:
 		f.Warnings = append(f.Warnings, w.plan.Warnings()...)
-		f.Learner, err = w.learner(ctx, !e.isSavedByFirstRelease())
+		f.IsEdited = e.isEdited
+		f.Learner, err = w.learner(ctx, fmt.Sprint("-away-", away, "-seed-", seed), !e.isSavedByFirstRelease())
 	default:
 		f.Learner = sweep.Task{Program: s.program, Splits: s.splits}
 	}
 	return f, err
 }
 
-// learner returns the programs of one run, which have folders of their own.
-func (x *programTraining) learner(ctx context.Context, withCurve bool) (sweep.Learner, error) {
+// learner returns the programs of one run, which have folders of their own. Runs overlap in time and have different tables, so
+// each also gets a study name of its own, from which a program may build the paths of its scratch files.
+func (x *programTraining) learner(ctx context.Context, studySuffix string, withCurve bool) (sweep.Learner, error) {
 	run, err := newProgramTraining(x.TrainOptions)
 	if err != nil {
 		return nil, err
@@ -326,6 +328,7 @@ func (x *programTraining) learner(ctx context.Context, withCurve bool) (sweep.Le
 		Config: func(party protocol.Party) trainer.Config {
 			hospital := max(party, 1)
 			cfg := run.configIn(folders[party], hospital, nil)
+			cfg.StudySuffix = studySuffix
 			cfg.Secrets = run.secrets(hospital)
 			cfg.Keep = run.privateDir(party)
 			cfg.Library = cfg.Keep

@@ -181,6 +181,12 @@ func keysOf(v reflect.Value) map[string]any {
 	return keys
 }
 
+// isEdited reports whether the files that the manifest reads have changed since the sweep began.
+func (e *experiment) isEdited() bool {
+	now, err := e.digestFiles()
+	return err != nil || !bytes.Equal(now, e.files)
+}
+
 // digestFiles returns a digest of what the manifest reads: tables, traces, the dictionary, the task, and the program's
 // code and configuration. A file that cannot be read is passed over here, and reported by whoever needs it.
 func (e *experiment) digestFiles() ([]byte, error) {

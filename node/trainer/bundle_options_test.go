@@ -136,3 +136,56 @@ func TestStandardisedInputsBringTheirRateAndAreRecorded(t *testing.T) {
 	_, err = without.ReadStart(model)
 	wantError(t, err, "standardised inputs [age]")
 }
+
+// This program refuses to find what it has stored with other statistics.
+const cachesPooled = `
+import consilium, os, pathlib, numpy as np
+study, mean = consilium.start(), str(consilium.pooled("age")["age"].mean)
+for cache in pathlib.Path("cache"), pathlib.Path(os.environ["SCRATCH"], f"{study['study']}-{study['number']}"):
+    assert not cache.exists() or cache.read_text() == mean
+    cache.write_text(mean)
+body = np.full(9, study["number"])
+list(consilium.rounds([("body", body), ("head", np.zeros(1, "f4"))], kinds={"body": "fixed"}, method="fit", per_patient="yes"))
+`
+
+func TestFrozenTensorsAreComparedBeforeTheSumsOfPooled(t *testing.T) {
+	t.Setenv("SCRATCH", t.TempDir())
+	rows := pooledTables(t, 1, 0.2, 60)[0]
+	var cfg Config
+	cfg.SetTable(rows, pooledVariables, make([]bool, rows.Rows))
+	s, err := packPython(t, "numpy", cachesPooled, cfg)
+	require.NoError(t, err)
+	s.repack(Start{modelRequest: modelRequest{HashFixed: true}})
+
+	exact, err := NewPlan(Plan{Bundle: s.plan.Bundle, Parties: 3})
+	require.NoError(t, err)
+	private := privatePlan(t, nil)
+	private.Bundle = s.plan.Bundle
+
+	for name, plan := range map[string]*Plan{"exact": exact, "private": private} {
+		plan.Study = name
+		plan.NameClasses(rows.Dictionary)
+		firstUpdate := func(number int) (*Trainer, error) {
+			h := New(t.Context(), plan, s.config(number, ""))
+			t.Cleanup(h.Close)
+			state, err := h.Start()
+			require.NoError(t, err)
+			if plan == private {
+				_, err = h.UpdateWithSurplus(state, [32]byte{}, 0)
+			} else {
+				_, err = h.Update(state)
+			}
+			return h, err
+		}
+
+		_, err := firstUpdate(2)
+		wantError(t, err, `the frozen tensor "body" differs`)
+
+		h, err := firstUpdate(1)
+		require.NoError(t, err)
+		h.usePreprocessing(preprocessing{Pooled: cfg.tableCoding().standIns(0.5)}.encode())
+		if _, err := h.launch(t.Context()); err != nil {
+			t.Errorf("%s: the training finds a cache of the placeholders: %v", name, err)
+		}
+	}
+}

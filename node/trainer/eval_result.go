@@ -63,5 +63,12 @@ func (t *Trainer) evaluateModel(s state, modelRound int, model []byte) (curve.Po
 			point.Metrics[t.Metrics[i]] = value
 		}
 	}
+
+	point.Weights = map[string]float64{}
+	for i, weight := range answer.metricWeights {
+		if weight != 1 {
+			point.Weights[t.Metrics[i]] = weight
+		}
+	}
 	return point, nil
 }

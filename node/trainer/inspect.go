@@ -61,6 +61,7 @@ func describe(ctx context.Context, cfg Config, b *Bundle, s Start) (*initialMode
 func separatePooled(ctx context.Context, cfg Config, b *Bundle, s Start, model *initialModel) (*initialModel, error) {
 	changedBy := func(shift float64) []string {
 		shifted := s
+		shifted.Study += fmt.Sprint("-shifted-", shift) // or the program might find what it has cached with other statistics
 		shifted.Pooled = cfg.tableCoding().standIns(shift)
 		if other, err := describe(ctx, cfg, b, shifted); err == nil {
 			return model.differences(other)
@@ -121,6 +122,7 @@ func checkFrozenRepeat(ctx context.Context, cfg Config, b *Bundle, s Start, mode
 		return nil
 	}
 
+	s.Study += "-repeated"
 	again, err := describe(ctx, cfg, b, s)
 	if err != nil {
 		return fmt.Errorf("start the program a second time, to compare its frozen tensors: %w", err)

@@ -1,6 +1,7 @@
 package trainer
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -230,7 +231,39 @@ func (t *Trainer) poolingUpdate(s state) (protocol.Vector, error) {
 	if fewest := max(t.Smallest, 1); t.completeRows(answer.trainingRows) < fewest {
 		return nil, t.fail(fmt.Errorf("it has fewer than %d examples to learn from at this hospital", fewest))
 	}
+
+	// For the same reason, a hospital with other frozen tensors has to find out now.
+	if len(t.options.FrozenHashes) > 0 {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		if err := t.checkBeforePooling(); err != nil {
+			return nil, t.fail(err)
+		}
+	}
 	return encodeBlocks([]block{t.poolingBlock(s)}, answer)
+}
+
+// checkBeforePooling starts the program on the real table with placeholder statistics, compares its model with the study's, and ends it.
+// Whatever it caches is wrong for the training, so it gets its own folders and study name. The caller holds t.mu.
+func (t *Trainer) checkBeforePooling() error {
+	if t.isChecked {
+		return nil
+	}
+	ctx, cancel := context.WithTimeoutCause(t.ctx, t.cfg.Limit, errRoundTimeout)
+	defer cancel()
+
+	cfg := t.cfg
+	cfg.isTrial = true
+	start := t.firstFrame()
+	start.Study += "-placeholders"
+	p, _, err := t.startAndCompare(ctx, cfg, start)
+	if err != nil {
+		return err
+	}
+
+	p.kill()
+	t.isChecked = true
+	return nil
 }
 
 // noisyPoolingBlock replaces noisyCountBlock for a program that calls consilium.pooled. Its first word is the count, and the others

@@ -8,6 +8,10 @@ type Point struct {
 	Metrics map[string]float64 `json:"metrics"`
 	Tested  int                `json:"tested"`
 
+	// Weights has the denominator, per test example, of each metric that is a mean over something else, such as lesions. Only a
+	// hospital's evaluation of a kept model sets it.
+	Weights map[string]float64 `json:"-"`
+
 	// Examples, Hospitals and Shortened describe the sum that led to this model: its training examples, the hospitals that
 	// contributed, and how many of their updates were clipped. They are 0 in round 0.
 	Examples  int `json:"examples"`

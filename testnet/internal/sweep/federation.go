@@ -2,8 +2,11 @@ package sweep
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
+	"consilium/internal/base/words"
 	"consilium/node/identity"
 	"consilium/node/rounds"
 	"consilium/node/study"
@@ -29,6 +32,8 @@ type Federation struct {
 	Assumptions func(trains bool) string
 	// Warnings are sentences on the tables and the program, which reports repeat.
 	Warnings []string
+	// IsEdited, which only a program has, reports whether its files or its data have changed since the sweep began.
+	IsEdited func() bool
 	// WithoutQuorum is [availability.Outages] of the hospitals.
 	WithoutQuorum []float64
 
@@ -65,35 +70,70 @@ type Scores struct {
 	All       Metrics   `json:"all"`
 	Hospitals []Metrics `json:"hospitals"`
 	Tested    []int     `json:"tested"` // test examples of each hospital
+
+	weights []map[string]float64 // by hospital: see curve.Point.Weights; nil if all metrics are means over examples
 }
 
-// add appends the next hospital's figures. All of them must be means over test examples.
+// add appends the next hospital's figures. All of them must be means.
 func (s *Scores) add(metrics Metrics, tested int) {
 	s.Hospitals = append(s.Hospitals, metrics)
 	s.Tested = append(s.Tested, tested)
 }
 
-// pool sets All to the hospitals' means, weighted by their test examples. A metric that some hospital with test examples lacks is
+// pool sets All to the hospitals' means, weighted as the nodes weight them. A metric that some hospital with test examples lacks is
 // left out, since it would describe only the others.
 func (s *Scores) pool() *Scores {
 	total := 0
 	s.All = Metrics{}
 	covered := map[string]int{}
+	denominators := map[string]float64{}
 	for i, metrics := range s.Hospitals {
 		total += s.Tested[i]
 		for name, value := range metrics {
-			s.All[name] += value * float64(s.Tested[i])
+			weight := s.denominator(i, name)
+			s.All[name] += value * weight
+			denominators[name] += weight
 			covered[name] += s.Tested[i]
 		}
 	}
 
 	for name := range s.All {
-		s.All[name] /= float64(total)
-		if total == 0 || covered[name] < total {
+		s.All[name] /= denominators[name]
+		if denominators[name] == 0 || covered[name] < total {
 			delete(s.All, name)
 		}
 	}
 	return s
+}
+
+// cautions names the metrics that pool has left out. A mean over the other runs may flatter a model that has diverged.
+func (s *Scores) cautions() (cautions []string) {
+	if !slices.ContainsFunc(s.Tested, func(n int) bool { return n > 0 }) {
+		return nil
+	}
+	if len(s.All) == 0 {
+		return []string{"No metric is a finite mean at all hospitals, so the figures of quality leave these runs out"}
+	}
+
+	for _, metrics := range s.Hospitals {
+		for _, name := range slices.Sorted(maps.Keys(metrics)) {
+			if _, isPooled := s.All[name]; !isPooled {
+				cautions = words.Add(cautions, "The metric "+name+" is undefined at some hospitals, so its overall figures leave these runs out")
+			}
+		}
+	}
+	return cautions
+}
+
+// denominator returns what a hospital's metric is a mean over.
+func (s *Scores) denominator(hospital int, metric string) float64 {
+	examples := float64(s.Tested[hospital])
+	if s.weights != nil {
+		if weight, has := s.weights[hospital][metric]; has {
+			return examples * weight
+		}
+	}
+	return examples
 }
 
 // Baselines holds the figures, on the test patients of all hospitals, of models that were trained without a federation. A model

@@ -128,6 +128,7 @@ func (p *Program) score(state []byte, trainerOf func(protocol.Party) *trainer.Tr
 		}
 		scores.Round = point.Round
 		scores.add(metrics, point.Tested)
+		scores.weights = append(scores.weights, point.Weights)
 	}
 	return scores.pool(), nil
 }
@@ -145,6 +146,7 @@ func (p *Program) Baselines(ctx context.Context) (*Baselines, error) {
 	single.SmallestSet = 1
 	alone := &Program{Plan: &single, Config: func(party protocol.Party) trainer.Config {
 		cfg := p.Config(party)
+		cfg.StudySuffix += fmt.Sprintf("-baseline-%d", party)
 		cfg.Number = 1
 		cfg.Secrets = reference.Secrets(p.Plan.Seed, 1, 1)
 		if party == 0 {
@@ -242,6 +244,8 @@ func (p *Program) Close() {
 // finish ends the programs, and keeps their files in dir unless it is empty.
 func (p *Program) finish(run *Run, dir string) error {
 	p.closeTrainers()
-	run.Setting.Warnings = append(run.Setting.Warnings, p.Warnings()...)
+	for _, warning := range p.Warnings() {
+		run.Cautions = append(run.Cautions, strings.TrimSuffix(warning, "."))
+	}
 	return p.SaveFiles(dir)
 }

@@ -213,6 +213,9 @@ func (r *Report) notes() (notes []string) {
 	if len(r.metrics()) > 0 {
 		legend += " Models are scored on the test patients of all hospitals, including the absent ones."
 	}
+	if len(r.runs) > len(r.groups()) && r.timeTable().Rows != nil {
+		legend += ` In "paused", every run counts equally. "Where the time went" divides the total time, so long runs weigh more there.`
+	}
 	if r.runs[0].OnNodes {
 		return append(notes, legend, leftOutOnNodes)
 	}

@@ -36,7 +36,7 @@ type Run struct {
 	State     string                  `json:"state"`  // SHA-256 of the final state, which holds the weights
 
 	Setting  Setting  `json:"setting"`
-	Cautions []string `json:"cautions,omitempty"` // see [availability.Model.Cautions]
+	Cautions []string `json:"cautions,omitempty"` // sentences, without a full stop, on how this run may mislead
 }
 
 // Round is a finished round of a run.
@@ -292,7 +292,9 @@ func (s *simulation) finish(completed bool, sent []int64) (err error) {
 		}
 	}
 	run.State = StateDigest(s.state)
-	run.Scores, err = s.Learner.Result(s.state)
+	if run.Scores, err = s.Learner.Result(s.state); run.Scores != nil {
+		run.Cautions = append(run.Cautions, run.Scores.cautions()...)
+	}
 	return err
 }
 

@@ -56,6 +56,10 @@ const runsFolder = "runs"
 // gcPercent trades memory for time, since a run allocates many small, short-lived messages.
 const gcPercent = 200
 
+// editedCaution stays with a saved run, whose inputs are recorded as they were when its sweep began.
+const editedCaution = "The program's files or the data changed during the sweep, so these runs may have used another version. Repeat the " +
+	"sweep with a new --out"
+
 // job is one run, or the baselines of one seed.
 type job struct {
 	away      float64
@@ -227,6 +231,9 @@ func (s *Sweep) do(ctx context.Context, j job) (*result, error) {
 		r.Run.Away = j.away
 		if program, ok := f.Learner.(*Program); ok {
 			err = program.finish(r.Run, s.file(j, ""))
+			if f.IsEdited() {
+				r.Run.Cautions = append(r.Run.Cautions, editedCaution)
+			}
 		}
 	}
 	if err != nil {
