@@ -141,7 +141,7 @@ func TestNodesAnswerWithCoefficientsAlone(t *testing.T) {
 }
 
 func TestRehearsalSaysWhereAStudyDiffers(t *testing.T) {
-	const line = "A study computes survival curves and quartiles otherwise"
+	const line = "A real study computes survival curves and quartiles differently"
 	median := analysis.Number(60)
 	answers := []analysis.Answer{
 		{Curve: []analysis.Point{{Strata: "all", Time: 9, Estimate: 0.5}}},
@@ -152,7 +152,7 @@ func TestRehearsalSaysWhereAStudyDiffers(t *testing.T) {
 		text := r.Text(nil)
 		differs := r.exact && len(r.Answers) == 2
 		if strings.Contains(text, line) != differs ||
-			strings.Contains(text, "A study computes") != differs {
+			strings.Contains(text, "A real study computes") != differs {
 			t.Error(text)
 		}
 	}

@@ -80,7 +80,7 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format
 	}
 	if o.Drafted != "" {
 		progress(
-			"Without --dictionary, the variables are what the tables suggest: %s.\n`hospital-node data describe` drafts a file to edit.",
+			"Without --dictionary, the variables were inferred from the tables: %s.\n`hospital-node data describe` drafts a file to edit.",
 			o.Drafted,
 		)
 	}
@@ -94,7 +94,7 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format
 			return o, page, err
 		}
 		progress(
-			"Two hospitals see only coefficients: a total would show each the other's numbers. So this is as with --reveal " +
+			"Two hospitals see only coefficients: a total would show each the other's numbers. So this runs with --reveal " +
 				"coefficients.",
 		)
 		o.Coefficients = true
@@ -151,7 +151,7 @@ func (a Asking) rehearse(ctx context.Context, o AskOptions, from DemoOptions) (A
 	}
 	if err == nil && !s.Asks() {
 		err = fmt.Errorf(
-			"%s trains a model, and here are tables for questions: give it [analysis], or train its task with "+
+			"%s trains a task, but tables can only be used for questions: give it [analysis], or train its task with "+
 				"`hospital-node demo --task FILE`",
 			a.Study,
 		)
@@ -253,7 +253,7 @@ func (r *AskReport) Text(d *table.Dictionary) string {
 		fmt.Fprintf(&b, "%s.\n", r.Key)
 	}
 	if figures := approximatedInAStudy(r.Answers); figures != nil && r.exact && !r.Noise {
-		fmt.Fprintf(&b, "A study computes %s otherwise, to protect patients: --study rehearses that.\n", words.And(figures))
+		fmt.Fprintf(&b, "A real study computes %s differently, to protect patients: --study rehearses that.\n", words.And(figures))
 	}
 	b.WriteString("Counts below 5 are not shown to readers. The hospitals that take part know the totals.\n")
 	fmt.Fprintf(&b, "\n%s in %.1f s.\n%s\nAgain: %s\n", words.Count(rounds, "round"), r.Seconds, r.Pauses.Text(), r.Replay)

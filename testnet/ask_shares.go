@@ -51,7 +51,7 @@ func (sharedQuestions) verify(n *network) (*verdict, error) {
 	first := n.hospitals[1]
 	for _, h := range n.hospitals[2:] {
 		if !bytes.Equal(h.state, first.state) {
-			return &verdict{}, fmt.Errorf("%s ends in another state than %s", h.name, first.name)
+			return &verdict{}, fmt.Errorf("the final states of %s and %s differ", h.name, first.name)
 		}
 	}
 	return &verdict{state: first.state}, nil
@@ -85,9 +85,9 @@ func askOnShares(ctx context.Context, ask AskOptions, opt Options, where inProce
 	started := time.Now()
 	switch {
 	case len(ask.Faults) > 0:
-		return nil, &InputError{Cause: errors.New("faults are injected only into rounds of sums: leave --drop and --fault out, or --reveal")}
+		return nil, &InputError{Cause: errors.New("faults are injected only into rounds of sums: leave out either --drop and --fault, or --reveal")}
 	case ask.Scheme != "" && ask.Scheme != "auto" && ask.Scheme != study.SchemeShares:
-		return nil, &InputError{Cause: fmt.Errorf("scheme %s adds up sums, and with --reveal hospitals compute on shares: leave one of them "+
+		return nil, &InputError{Cause: fmt.Errorf("scheme %s computes sums, but with --reveal the hospitals compute on shares: leave one of them "+
 			"out", ask.Scheme)}
 	}
 	ask.Scheme = protocol.SchemeShamir // only to derive the roster's thresholds: no round of that scheme runs

@@ -190,7 +190,7 @@ func TestTables(t *testing.T) {
 	if err != nil || len(c.Tables) != 3 || c.Tables[0].Rows != 2 || c.Tables[2].Rows != 1 || c.Tables[1].Columns["age"][1] != 5 {
 		t.Errorf("%+v, %v", c, err)
 	}
-	for want, files := range map[string][]string{`the same hospital name, "bern"`: {two, two},
+	for want, files := range map[string][]string{`would give the name "bern"`: {two, two},
 		"no such file": {filepath.Join(dir, "nobody.csv")}} {
 		if _, err := FileTables(t.Context(), dictionary, files, 0); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)

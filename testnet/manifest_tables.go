@@ -32,7 +32,7 @@ func (r *manifestReader) checkTableKeys(*scenario) error {
 
 	switch {
 	case r.hasProgram() && r.Study.Analysis != nil:
-		return at("a study asks questions, or has a program that trains: make two manifests", "study", "analysis")
+		return at("a study cannot have both questions and a training program: make two manifests", "study", "analysis")
 	case r.Model != "":
 		return at("model is for a task; a network has its settings in the question or the program", "model")
 	case r.Study.Reveal != "" || r.Study.Helpers != nil:
@@ -51,7 +51,7 @@ func (r *manifestReader) checkTableKeys(*scenario) error {
 	return r.checkMembers()
 }
 
-var errSplitNeedsTable = errors.New("split deals the single table of questions or a program: name it with data, at the top")
+var errSplitNeedsTable = errors.New("split partitions a single table, for questions or a program: name it with data, at the top")
 
 // readCohort reads the hospitals' tables: one for each, a single one that is dealt out, or those of a built-in task. A program may
 // also find its data itself.

@@ -53,7 +53,7 @@ func TestManifestMistakes(t *testing.T) {
 		{"unknown task", "[study]\ntask = \"haert\"\n", "", `net.toml: line 1: study: unknown task "haert"`},
 		{"questions in sim", "[study]\n[study.analysis]\nAge = \"lm(age ~ 1)\"\n", Sim, "net.toml: line 1: mode sim runs questions"},
 		{"unknown variable", "[study]\n[study.analysis]\nAge = \"lm(aeg ~ 1)\"\n", Virtual, "aeg"},
-		{"split of a task", "split = \"age:1\"\n" + study4, "", "net.toml: line 1: split deals the single table"},
+		{"split of a task", "split = \"age:1\"\n" + study4, "", "net.toml: line 1: split partitions a single table"},
 		{"no program", "[study.program]\nrate = 0.1\n", Virtual, "no program is named"},
 		{"unknown model", "model = \"cnn\"\n" + study4, "", "net.toml: line 1: --model cnn"},
 		{"unknown scheme", study4 + "scheme = \"xor\"\n", "", `net.toml: line 2: study: scheme "xor"`},

@@ -261,5 +261,5 @@ func (n *network) noUpdates() error {
 	if names == nil {
 		return nil
 	}
-	return fmt.Errorf("round %d: %s came without an update: %s", n.latestRound, strings.Join(names, ", "), why)
+	return fmt.Errorf("round %d: %s took part without an update: %s", n.latestRound, strings.Join(names, ", "), why)
 }

@@ -164,7 +164,7 @@ func TestVerdicts(t *testing.T) {
 				Round:   2,
 				Missing: []string{"north", "west"},
 			}, nil},
-		{"The test did not come to its end: nothing new for too long.", false, nil, ErrTimeout, nil},
+		{"The test did not finish: nothing new for too long.", false, nil, ErrTimeout, nil},
 		{"The hospitals failed this test: a sum of round 1 differs.", false, nil, nil, &Check{
 			Name:   sumsName,
 			Detail: "a sum of round 1 differs",

@@ -293,7 +293,7 @@ func (b *demoText) shares() {
 		}
 	}
 	if len(s.Hospitals) < len(b.Hospitals) {
-		b.line("%s reshared and continued without the others, whose patients stayed in.", words.And(s.Hospitals))
+		b.line("%s reshared and continued without the others, whose patients remained in the training.", words.And(s.Hospitals))
 	}
 	if s.Halvings > 0 {
 		b.line("The training left its range, and the rate was halved %s.", words.Count(s.Halvings, "time"))

@@ -245,7 +245,7 @@ func (s *scenario) checkByzantineFault(f protocoltest.Fault) error {
 		}
 	}
 	if liars.Len() > s.t.Liars {
-		return fmt.Errorf("fault %s: %d hospitals lie, and the federation tolerates %d: say how many it is to tolerate with "+
+		return fmt.Errorf("fault %s: %d hospitals lie, and the federation tolerates %d: raise that number with "+
 			"tolerate_liars in the manifest, or --tolerate-liars of sim", f, liars.Len(), s.t.Liars)
 	}
 	return nil

@@ -197,12 +197,12 @@ func (t *sharedTraining) checkFault(f protocoltest.Fault) error {
 	case !slices.Contains(phases, f.Phase):
 		return fmt.Errorf("fault %s: scheme %s has no phase %s there; %s %s", f, t.study.Scheme, f.Phase, where, phaseList(phases))
 	case f.Kind != protocoltest.Kill && f.Kind != protocoltest.Pause && f.Kind != protocoltest.Disconnect:
-		return fmt.Errorf("fault %s: a hospital of scheme %s suffers kill, pause and disconnect; what a liar does is in the tests of "+
+		return fmt.Errorf("fault %s: a hospital of scheme %s can only get the faults kill, pause and disconnect; Byzantine faults are tested in "+
 			"protocol/spdz", f, t.study.Scheme)
 	case t.t.Parties == 2 && f.ForGood():
-		return fmt.Errorf("fault %s: two hospitals cannot go on without one of them; give it a return, as in %s+1", f, f)
+		return fmt.Errorf("fault %s: two hospitals cannot go on without one of them; say when it returns, as in %s+1", f, f)
 	case f.Round == 0 && f.ForGood():
-		return fmt.Errorf("fault %s: before its rows are shared nobody goes on without a hospital; give it a return, as in %s+1", f, f)
+		return fmt.Errorf("fault %s: the others cannot continue without a hospital that has not shared its rows yet; say when it returns, as in %s+1", f, f)
 	}
 	return nil
 }

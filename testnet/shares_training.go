@@ -130,7 +130,7 @@ func (t *sharedTraining) checkSums(n *network, v *verdict) error {
 			return err
 		}
 		if !c.same(after) {
-			wrong = append(wrong, fmt.Sprintf("the sum of step %s is another than the plain one", step.Name))
+			wrong = append(wrong, fmt.Sprintf("the sum of step %s differs from the plain sum", step.Name))
 		}
 	}
 	v.check(sumsName, wrong, "of the standardisation and of the metrics")
@@ -156,7 +156,7 @@ func (t *sharedTraining) replay(n *network, v *verdict) error {
 	v.bound = finite(bound)
 	var wrong []string
 	if v.bound != nil && v.weightsMaxDiff > bound {
-		wrong = []string{fmt.Sprintf("weights differ by %.3g, truncation makes at most %.3g", v.weightsMaxDiff, bound)}
+		wrong = []string{fmt.Sprintf("weights differ by %.3g, but truncation explains at most %.3g", v.weightsMaxDiff, bound)}
 	}
 	v.check("the model is that of the same training in the clear", wrong, fmt.Sprintf("up to %.1e", v.weightsMaxDiff))
 

@@ -109,7 +109,7 @@ func TestOnlyRunsWithTheSameInputsAreReused(t *testing.T) {
 
 func TestQuestionsArePlannedWithoutDropouts(t *testing.T) {
 	text := sweepInto(t, "", write(t, "away = 0.2\nruns = 1\n[study.analysis]\nages = \"t.test(age ~ sex)\"\n", nil)).Text()
-	if !strings.Contains(text, "all of which every round needs") || !strings.Contains(text, "0 (simulated)       59.0 %") {
+	if !strings.Contains(text, "all of which are needed in every round") || !strings.Contains(text, "0 (simulated)       59.0 %") {
 		t.Errorf("want all hospitals needed, and no quorum for 1 − 0.8⁴ of the time, in:\n%s", text)
 	}
 }

@@ -216,7 +216,7 @@ func (n *network) checkAgreement(v *verdict) {
 		}
 		finished++
 		if first = cmp.Or(first, h); !bytes.Equal(h.state, first.state) {
-			wrong = append(wrong, fmt.Sprintf("%s ends in another state than %s", h.name, first.name))
+			wrong = append(wrong, fmt.Sprintf("the final states of %s and %s differ", h.name, first.name))
 		}
 	}
 	v.check("one result everywhere", wrong, fmt.Sprintf("%d hospitals hold it", finished))
@@ -241,7 +241,7 @@ func (n *network) checkEnd(v *verdict) {
 		switch end := h.ended; {
 		case h.isByzantine() || h.isPermanentlyAbsent():
 		case end == nil:
-			wrong = append(wrong, h.name+" has not ended the study, and others have")
+			wrong = append(wrong, h.name+" has not ended the study, although others have")
 		case end.Round != v.ended.Round || end.FalseUpdate != v.ended.FalseUpdate || !slices.Equal(end.Included, v.ended.Included):
 			wrong = append(wrong, fmt.Sprintf("%s says: %v", h.name, end))
 		}

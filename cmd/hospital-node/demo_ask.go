@@ -60,29 +60,29 @@ func (f *askFlags) check(cmd *cobra.Command) error {
 	var err error
 	switch {
 	case f.Study != "" && len(f.Questions) > 0:
-		err = errors.New("--study has its questions, and --ask asks others: leave one of them out")
+		err = errors.New("--study and --ask both give questions: leave one of them out")
 	case f.Levels != nil && (f.Study != "" || f.Dictionary != "" || len(f.Tables) == 0):
-		err = errors.New("--levels is for one's own tables without a dictionary: write the levels into the dictionary")
+		err = errors.New("--levels only applies to your own tables without a dictionary: write the levels into the dictionary")
 	case len(f.Ordered)+len(f.Numeric) > 0 && (f.Study != "" || f.Dictionary != "" || len(f.Tables) == 0):
-		err = errors.New("--ordered and --numeric are for one's own tables without a dictionary: write ordered(x) or as.numeric(x) in " +
+		err = errors.New("--ordered and --numeric only apply to your own tables without a dictionary: write ordered(x) or as.numeric(x) in " +
 			"the question")
 	case f.Study != "" && f.Dictionary != "":
-		err = errors.New("--study names its dictionary: leave --dictionary out")
+		err = errors.New("the file of --study already names a dictionary: leave --dictionary out")
 	case f.Study != "" && cmd.Flags().Changed("privacy"):
-		err = errors.New("--study says itself what hides patients, below [privacy]: leave --privacy out")
+		err = errors.New("the file of --study sets differential privacy in its [privacy] section: leave --privacy out")
 	case f.Reveal != "" && cmd.Flags().Changed("privacy"):
-		err = errors.New("--privacy adds noise to totals, and --reveal opens none: leave one of them out")
+		err = errors.New("--privacy adds noise to sums, but with --reveal no sums are revealed: leave one of them out")
 	case f.Study != "" && len(f.Helpers) > 0:
-		err = errors.New("--study names its helpers itself: leave --helper out")
+		err = errors.New("the file of --study lists the helpers: leave --helper out")
 	case f.Study != "" && f.Reveal != "":
-		err = errors.New("--study says itself what opens: leave --reveal out")
+		err = errors.New("the file of --study sets what is revealed: leave --reveal out")
 	case f.Reveal != "" && f.Reveal != study.RevealCoefficients && f.Reveal != study.RevealAnswer:
-		err = fmt.Errorf("--reveal %s: it is %s, %s, or left out", f.Reveal, study.RevealAnswer, study.RevealCoefficients)
+		err = fmt.Errorf("--reveal %s: expected %s or %s", f.Reveal, study.RevealAnswer, study.RevealCoefficients)
 	case f.Study != "" && len(f.Tables) == 0:
 		err = errors.New("--study needs your own tables: give them as arguments, as in `hospital-node demo aachen.csv bern.csv chur.csv " +
 			"--study study.toml`")
 	case f.Study == "" && len(f.Questions) == 0:
-		err = errors.New("what is to be asked? For example --ask 'table1(age + sex ~ arm)' or --ask 'glm(died ~ age + sex, binomial)'")
+		err = errors.New("no question was given: add one, such as --ask 'table1(age + sex ~ arm)' or --ask 'glm(died ~ age + sex, binomial)'")
 	case len(f.Tables) > 0 && (cmd.Flags().Changed("task") || cmd.Flags().Changed("data")):
 		err = errors.New("--task and --data select a built-in data set, but you have also given tables: leave out one or the other")
 	case len(f.Tables) == 0 && f.Dictionary != "":

@@ -162,7 +162,7 @@ func (f *demoFlags) checkFlags(flags *pflag.FlagSet) (warnings []string, err err
 		}
 		switch {
 		case rule.refused&f.mode != 0:
-			err = &usageError{fmt.Errorf("--%s does not go with %s: leave it out%s", flag.Name, modeNames[f.mode], advice)}
+			err = &usageError{fmt.Errorf("--%s cannot be combined with %s: leave it out%s", flag.Name, modeNames[f.mode], advice)}
 		case rule.acts&f.mode != 0:
 			warnings = append(warnings, fmt.Sprintf("--%s has no effect: %s.", flag.Name, rule.idle(f)))
 		default:

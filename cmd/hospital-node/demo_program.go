@@ -53,11 +53,11 @@ func (f *programFlags) define(flags *pflag.FlagSet) {
 	flags.Float64Var(&f.rate, "rate", 0,
 		"learning rate of the joint step (default: the task's; of a program 1, for adam 0.01, of fit 0.001, with standardise or --privacy more)")
 	flags.IntVar(&f.warmup, "warmup", 0, "rounds over which the learning rate rises to --rate")
-	flags.StringVar(&f.schedule, "schedule", "", "the learning rate after them, constant or cosine (default constant)")
+	flags.StringVar(&f.schedule, "schedule", "", "schedule of the learning rate after the warm-up: constant or cosine (default constant)")
 	flags.Float64Var(&f.decay, "decay", 0, "decoupled weight decay, as in AdamW")
 	flags.StringVar(&f.norm, "norm", "", "bound on the L2 norm of an update, or auto (default none)")
 	flags.IntVar(&f.batch, "batch", 0, "with consilium.fit: batch size, over all hospitals (default 256)")
-	flags.Float64Var(&f.sampling, "sampling", 0, "with consilium.fit and --privacy: a patient's chance to be in a batch (default 0.1)")
+	flags.Float64Var(&f.sampling, "sampling", 0, "with consilium.fit and --privacy: probability that a patient is in a batch (default 0.1)")
 	flags.Float64Var(&f.clip, "clip", 0, "with consilium.fit and --privacy: bound on the L2 norm of a patient's gradient (default 3)")
 	f.frozen.define(flags)
 	flags.IntVar(&f.localSteps, "local-steps", 0,
@@ -161,7 +161,7 @@ func (f *demoFlags) training(ctx context.Context, a *app) (o testnet.TrainOption
 		o.Cohort = testnet.NoTables(f.Hospitals)
 	}
 	if err == nil && o.Drafted != "" {
-		a.progressf("Without --dictionary, the variables are what the tables suggest: %s.", o.Drafted)
+		a.progressf("Without --dictionary, the variables were inferred from the tables: %s.", o.Drafted)
 	}
 	if err == nil {
 		for _, note := range o.Notes {

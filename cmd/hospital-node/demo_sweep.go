@@ -79,7 +79,7 @@ func (f *demoFlags) checkSweep(cmd *cobra.Command) error {
 	unsupported := []string{"frozen", "reveal", "helper", "complete", "levels", "ordered", "numeric", "passive", "bits", "fresh-key"}
 	switch i := slices.IndexFunc(unsupported, given); {
 	case i >= 0:
-		return refuse("--%s does not go with --away: leave it out, or use --drop, which runs real nodes", unsupported[i])
+		return refuse("--%s cannot be combined with --away: leave it out, or use --drop, which runs real nodes", unsupported[i])
 	case f.sweep.away == "":
 		return refuse("--away is empty: give a share of the time, such as 0.1")
 	case given("runs") && f.sweep.runs < 1:

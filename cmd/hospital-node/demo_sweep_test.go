@@ -51,7 +51,7 @@ func TestNoFlagOfASweepIsIgnored(t *testing.T) {
 func TestFlagsThatDoNotGoWithASweep(t *testing.T) {
 	for args, want := range map[string]string{
 		"--runs 3":                  "--runs only applies to a sweep",
-		"--away 0.1 --passive":      "--passive does not go with --away",
+		"--away 0.1 --passive":      "--passive cannot be combined with --away",
 		"--away 0.1 --mode process": "--mode process",
 		"--away 0.1 --runs 0":       "--runs 0",
 	} {

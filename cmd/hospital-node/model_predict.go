@@ -230,7 +230,7 @@ func (r *predictReport) warnOfInvalidValues(read *table.Report) {
 	}
 
 	for _, note := range invalid.Notes(nil) {
-		r.Warnings = append(r.Warnings, note+". Lines are counted with the header.")
+		r.Warnings = append(r.Warnings, note+". Line numbers include the header.")
 	}
 }
 
@@ -275,15 +275,15 @@ func (r *predictReport) printSummary(a *app, m *fitted.Model, read *table.Report
 	a.progressf("%s", strings.TrimSuffix(read.Text(false), "\n"))
 	switch {
 	case whoBelongs:
-		a.progressf("The model is for patients with %s; %d of these are others.", m.Population, r.Outside)
+		a.progressf("The model is for patients with %s, which does not hold for %d of the new patients.", m.Population, r.Outside)
 	case m.Population != "":
-		a.progressf("The model is for patients with %s. Make sure that these are: its variables cannot show that.", m.Population)
+		a.progressf("The model is for patients with %s. Check that the new patients meet that condition, which cannot be seen from the model's variables.", m.Population)
 	}
 	for _, c := range m.Coefficients {
 		switch {
 		case c.Estimate != nil:
 		case len(c.Factors) == 0:
-			a.progressf("The model has no intercept, and so no prediction for anybody.")
+			a.progressf("The model has no intercept, so it cannot make predictions.")
 		default:
 			a.progressf("The study says nothing about patients with %s: they have no prediction.", c)
 		}

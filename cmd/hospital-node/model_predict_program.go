@@ -109,7 +109,7 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 		return nil, nil, err
 	}
 	if m.Dictionary == nil {
-		return nil, nil, &usageError{errors.New("the program of this study gets no table, and so predicts for none")}
+		return nil, nil, &usageError{errors.New("the program of this study does not read a table, so it cannot predict from one")}
 	}
 
 	mapping, data, err := f.load(ctx, a.stdin)

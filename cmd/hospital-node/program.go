@@ -234,7 +234,7 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 		a.printf("%s (%s) stays beside %s. Hospitals fetch it when they have approved the study.\n", binary.Name, words.Bytes(binary.Size),
 			filepath.Base(f.out))
 	}
-	a.printf("%s has the program and its model. A study beside it names it:\n\n  [program]\n  file = %q\n", f.out, filepath.Base(f.out))
+	a.printf("%s has the program and its model. To use it, add this to a study in the same folder:\n\n  [program]\n  file = %q\n", f.out, filepath.Base(f.out))
 	for _, warning := range r.Warnings {
 		if !strings.HasPrefix(warning, finding.Note) {
 			warning = "Warning: " + warning
@@ -364,7 +364,7 @@ func newProgramServe() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "serve [flags] -- INTERPRETER...",
 		Short: "Run a node's training programs in a sandbox",
-		Long: "Is started by a service manager for each connection to a socket, which becomes its standard input\n" +
+		Long: "A service manager starts this command for each connection to a socket, which becomes its standard input\n" +
 			"and output (docs/programs.md has the systemd units). It unpacks the program below --folder, runs it,\n" +
 			"and kills it when the node disconnects.",
 		Example: "  hospital-node program serve --folder /tmp/program -- python3",

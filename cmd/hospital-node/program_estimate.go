@@ -26,7 +26,7 @@ func (f *estimateFlags) define(flags *pflag.FlagSet) {
 	flags.IntVar(&f.rounds, "rounds", 0, "for the estimate: rounds of training (default 10; fit: 200)")
 	flags.IntVar(&f.batch, "batch", 0, "for the estimate: batch size of consilium.fit, over all hospitals (default 256)")
 	flags.IntVar(&f.hospitals, "hospitals", 4, "for the estimate: number of hospitals")
-	flags.Float64Var(&f.line, "line", 100, "for the estimate: Mbit/s of the slowest hospital's line")
+	flags.Float64Var(&f.line, "line", 100, "for the estimate: Mbit/s of the slowest hospital's link")
 }
 
 func (f *estimateFlags) check() error {

@@ -40,7 +40,7 @@ func newReproduce(a *app) *cobra.Command {
   hospital-node reproduce all --data data --out poster`,
 		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
 			if len(args) != 1 {
-				return nil, &usageError{fmt.Errorf("name one experiment of %s", strings.Join(poster.Names(), ", "))}
+				return nil, &usageError{fmt.Errorf("name one of the experiments %s", strings.Join(poster.Names(), ", "))}
 			}
 			f.name = args[0]
 			if err := f.check(a, cmd.Flags().Changed); err != nil {
@@ -80,18 +80,18 @@ func newReproduce(a *app) *cobra.Command {
 func (f *reproduceFlags) check(a *app, given func(string) bool) error {
 	switch table := strings.HasPrefix(f.name, "table"); {
 	case table && given("eta") != given("iterations"):
-		return errors.New("--eta and --iterations are given together: they name one column of a table")
+		return errors.New("--eta and --iterations must be given together, since they select one column of a table")
 	case given("iterations") && f.Iterations < 1:
 		return fmt.Errorf("--iterations %d: there must be at least 1 iteration", f.Iterations)
 	case given("bits") && f.Bits < 1:
-		return fmt.Errorf("--bits %d: a key has 512 bits at least", f.Bits)
+		return fmt.Errorf("--bits %d: a key must have at least 512 bits", f.Bits)
 	case !given("bits"):
 		// 0 lets each experiment choose its own length, which the flag's default would override.
 		f.Bits = 0
 	}
 	for _, flag := range []string{"as-published", "bits", "data", "eta", "iterations", "seed"} {
 		if given(flag) && slices.Contains(poster.Names(), f.name) && !poster.Takes(f.name, flag) {
-			a.progressf("--%s has no part in %s", flag, f.name)
+			a.progressf("--%s does not apply to %s", flag, f.name)
 		}
 	}
 	return nil

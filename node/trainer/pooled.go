@@ -73,7 +73,7 @@ func (p *Plan) checkPooledAtStart(recorded preprocessing) error {
 	case p.Validate:
 		return errNoPooled
 	case p.pooling == nil && p.Parties > 1:
-		return errors.New("the program calls consilium.pooled, and gets no table: name a dictionary in the study")
+		return errors.New("the program calls consilium.pooled, but gets no table: name a dictionary in the study")
 	}
 	return p.CheckPooled()
 }
@@ -226,7 +226,7 @@ func (cfg Config) trainingRows() *table.Table {
 func (t *Trainer) poolingUpdate(s state) (protocol.Vector, error) {
 	answer := &update{hospital: t.cfg.Number, trainingRows: t.cfg.trainingRows()}
 	if answer.hospital > t.Parties {
-		return nil, fmt.Errorf("this is hospital %d, and the study has %d", answer.hospital, t.Parties)
+		return nil, fmt.Errorf("this is hospital %d, but the study has only %d hospitals", answer.hospital, t.Parties)
 	}
 	if fewest := max(t.Smallest, 1); t.completeRows(answer.trainingRows) < fewest {
 		return nil, t.fail(fmt.Errorf("it has fewer than %d examples to learn from at this hospital", fewest))

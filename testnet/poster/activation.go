@@ -158,7 +158,7 @@ func (r *bitsReport) text(room int) string {
 
 func costText(c *EvaluationCost) string {
 	if c == nil {
-		return "does not fit: numbers on the way are too large for shares; take a lower degree or a narrower interval"
+		return "does not fit: intermediate values are too large for shares; take a lower degree or a narrower interval"
 	}
 	return fmt.Sprintf("%s, %s a hospital", words.Count(c.Rounds, "round"), words.Bytes(c.BytesPerParty))
 }

@@ -54,7 +54,7 @@ func runAll(ctx context.Context, opt Options) (any, string, error) {
 		return nil, "", &testnet.InputError{Cause: errors.New("name a folder for the report with --out DIR")}
 	}
 	if opt.Iterations != 0 || opt.Eta != 0 {
-		return nil, "", &testnet.InputError{Cause: errors.New("--eta and --iterations are for one experiment; all takes each as it is")}
+		return nil, "", &testnet.InputError{Cause: errors.New("--eta and --iterations only apply to a single experiment; all runs each with its defaults")}
 	}
 	began := time.Now()
 	r := &allReport{
@@ -76,7 +76,7 @@ func runAll(ctx context.Context, opt Options) (any, string, error) {
 		}
 		if err != nil {
 			if len(r.shown) > 0 {
-				opt.Tell("%s What is done is in %s.", r.verdict(), r.Report)
+				opt.Tell("%s The finished experiments are in %s.", r.verdict(), r.Report)
 			}
 			return r, "", fmt.Errorf("%s: %w", one.name, err)
 		}
@@ -129,10 +129,10 @@ func (r *allReport) verdict() string {
 	}
 	for _, s := range r.shown {
 		if s.Fails {
-			return "Not all of the poster’s results come out again."
+			return "Not all of the poster’s results are reproduced."
 		}
 	}
-	return "The poster’s results come out again, and the explosion that it left open has a cure."
+	return "The poster’s results are reproduced, and the explosion that it left open has a cure."
 }
 
 // write writes the page and the report.

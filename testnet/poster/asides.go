@@ -37,7 +37,7 @@ func runGarbled(ctx context.Context, opt Options) (Exhibit, error) {
 			"The poster was right that garbled circuits take few rounds, however large the model is. And they need no third hospital.",
 			"Their price is data. Every addition of two bits costs 32 bytes, so that a model of twice as many measurements costs " +
 				"twice as much. On shares a weighted sum of any length is one product.",
-			"Each answer tells something about the model, whatever hides it. A hospital that may ask without end can work out its " +
+			"Each answer tells something about the model, whatever hides it. A hospital that may ask any number of questions can work out its " +
 				"weights.",
 		}}
 	if result.Garbled.Same != result.Patients || result.Shares.Same != result.Patients {
@@ -109,7 +109,7 @@ func runReference(_ context.Context, opt Options) (Exhibit, error) {
 	return &referenceExhibit{Experiment: "reference1", Seed: opt.Seed, VectorsReport: result, Learnt: []string{
 		"The encryption hides numbers behind noise, and its authors’ program draws none. What is left is linear equations, as many as " +
 			"the key has unknowns.",
-		"A program that decrypts rightly need not hide anything. Only an attack can tell.",
+		"A program that decrypts correctly need not hide anything. Only an attack can tell.",
 	}}, nil
 }
 
@@ -135,7 +135,7 @@ func (r *referenceExhibit) Section() Section {
 				first.Divided,
 			),
 			fmt.Sprintf(
-				"How long it took: %s, for a key of one column. A larger one is no help: one of %d × %d numbers came out of %d "+
+				"How long it took: %s, for a key of one column. A larger key does not help: one of %d × %d numbers came out of %d "+
 					"ciphertexts in %s.",
 				shortTime(r.Seconds),
 				r.Large,

@@ -328,13 +328,13 @@ func (r *ExplosionRun) take(out *course) {
 func (r *ExplosionRun) cause() string {
 	switch {
 	case r.ExplodedAt != nil && r.LeftAt != nil:
-		return fmt.Sprintf("a weighted sum left ±%g at iteration %d; there the polynomial is no sigmoid, its slope a·(1−a) pushes "+
+		return fmt.Sprintf("a weighted sum left ±%g at iteration %d; there the polynomial no longer approximates the sigmoid, its slope a·(1−a) pushes "+
 			"further out, and sums were beyond 2¹⁵ at %d", *r.Interval, *r.LeftAt, *r.ExplodedAt)
 	case r.LeftAt != nil:
-		return fmt.Sprintf("a weighted sum left ±%g at iteration %d and the weights found a balance out there: luck, nothing holds them",
+		return fmt.Sprintf("a weighted sum left ±%g at iteration %d and the weights settled outside the interval by chance, with nothing to bound them",
 			*r.Interval, *r.LeftAt)
 	case r.Guard == clipGuard:
-		return "nothing can leave the interval: what would is clipped by a secure comparison"
+		return "nothing can leave the interval: values beyond it are clipped by a secure comparison"
 	case r.Guard == checkGuard && r.Halvings > 0:
 		return fmt.Sprintf("secure comparisons saw weighted sums leave ±%g %d times; each time the weights went back and the rate "+
 			"was halved", *r.Interval, r.Halvings)

@@ -26,9 +26,9 @@ var figureTitles = map[string]string{
 }
 
 var figureLessons = []string{
-	"The poster's explosion after some 10,000 iterations is no matter of iterations. It comes some time after the first weighted sum " +
+	"The poster's explosion after some 10,000 iterations is not caused by the number of iterations. It comes some time after the first weighted sum " +
 		"has left the interval, where the polynomial grows without bound.",
-	"The slope a·(1−a), right for a sigmoid, is no derivative of a polynomial. Beyond the interval it points outwards and drives the " +
+	"The slope a·(1−a), correct for a sigmoid, is not the derivative of the polynomial. Beyond the interval it points outwards and drives the " +
 		"explosion.",
 	"Another approximation, a higher degree or a wider interval puts it off. It ends where nothing can leave the interval: every " +
 		"weighted sum is clipped by a secure comparison.",
@@ -184,7 +184,7 @@ func (r *figureExhibit) Section() Section {
 				exact.Accuracy,
 				100*math.Abs(r.Difference),
 			),
-			"The number behind a method is the polynomial's degree, ± is its interval. z is what it was given.",
+			"The number after a method is the polynomial's degree, ± gives its interval, and z is its input.",
 		},
 		Head: []string{
 			"activation",
@@ -199,7 +199,7 @@ func (r *figureExhibit) Section() Section {
 		},
 		Long: 1,
 		Slips: []string{
-			"The date of an explosion depends on rate, split and first weights as much as on the polynomial. “10,000 iterations” is " +
+			"When an explosion occurs depends on the rate, the split and the initial weights as much as on the polynomial. “10,000 iterations” is " +
 				"one draw.",
 		},
 		Learnt: r.Learnt,

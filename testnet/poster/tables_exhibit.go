@@ -149,18 +149,18 @@ func (t *tableExhibit) answer() (text string, fails bool) {
 	case printed == 0:
 		text = "The poster has no such figures."
 	case same == printed:
-		text = fmt.Sprintf("All %d printed figures come out again.", printed)
+		text = fmt.Sprintf("All %d printed figures are reproduced.", printed)
 	case fails && !t.AsPublished:
 		text = fmt.Sprintf(
-			"%d of the %d printed figures come out again. Each hospital counts once here, and the poster's figures come with "+
+			"%d of the %d printed figures are reproduced. Each hospital counts once here, and the poster's figures come with "+
 				"--as-published.",
 			same,
 			printed,
 		)
 	case fails:
-		text = fmt.Sprintf("%d of the %d printed figures come out again.", same, printed)
+		text = fmt.Sprintf("%d of the %d printed figures are reproduced.", same, printed)
 	default:
-		text = fmt.Sprintf("%d of the %d printed figures come out again. The other is a misprint.", same, printed)
+		text = fmt.Sprintf("%d of the %d printed figures are reproduced. The other is a misprint.", same, printed)
 	}
 	if t.AggregateError == 0 {
 		text += " Encrypted sums are exact."
@@ -175,7 +175,7 @@ func (t *tableExhibit) Section() Section {
 		Poster: "Three hospitals train linear regression on 442 diabetes patients, alone and then with Paillier-encrypted gradients. " +
 			"The table prints by how much the error falls.",
 		Facts: []string{
-			"η is the length of a step, N how many there are. The error is that of predictions for 50 patients, squared, on average.",
+			"η is the learning rate, and N the number of iterations. The error is the mean squared error on 50 patients.",
 			t.Key + ".",
 			fmt.Sprintf("The largest difference between an opened sum and the plain fixed-point sum is %d.", t.AggregateError),
 		},

@@ -52,7 +52,7 @@ class _Program:
         try:
             done = subprocess.run([*self.command, *words], input=text, capture_output=True, encoding="utf-8", errors="replace")
         except FileNotFoundError:
-            raise ConsiliumError(f"there is no program {self.command[0]} here: install it, or name it with program=") from None
+            raise ConsiliumError(f"the program {self.command[0]} was not found: install it, or give its path as program=") from None
         if not done.stdout.startswith("{"):
             raise ConsiliumError(f"{self.command[0]} has not answered: {done.stderr.strip()[-300:]}")
         answer = json.loads(done.stdout)

@@ -48,7 +48,7 @@ def _group_norm(layer: nn.Module, keep_layers: bool) -> nn.Module:
     is_extended = not type(layer).forward.__module__.startswith("torch.nn.")
     if is_extended and not keep_layers:
         is_extended = False
-        warnings.warn(f"the model's file has no metadata, as those of release 0.3.0, which dropped the layers inside {type(layer).__name__}"
+        warnings.warn(f"the model's file has no metadata, so it probably comes from release 0.3.0, which dropped the layers inside {type(layer).__name__}"
                       ": they are dropped here too")
     if is_extended and not _normalises_then_applies_children(layer):
         raise SystemExit(f'norm="group" cannot replace {type(layer).__name__}, which does more than BatchNorm followed by its own '

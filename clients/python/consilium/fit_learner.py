@@ -40,7 +40,7 @@ class Mean(NamedTuple):
 def _checked_count(count: Any) -> float:
     values = model_tensors.array(count).reshape(-1)
     if len(values) != 1 or not 0 <= values[0] < math.inf:
-        raise SystemExit("in a pair (mean, count), the count has to be one finite number of at least 0: what the mean was divided by")
+        raise SystemExit("in a pair (mean, count), the count is the mean's denominator, and must be one finite number of at least 0")
     return float(values[0])
 
 

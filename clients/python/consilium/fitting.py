@@ -149,7 +149,7 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
                 rows = Rows(table, list(filter(table.has_inputs, range(table.rows))), test_reader)
                 supervised.predict(learner, examples(rows), rows.rows, task)
             else:
-                task.fail("a model that learnt from a Dataset does not predict for a table: use consilium.load")
+                task.fail("a model that was trained on a Dataset cannot predict from a table: use consilium.load")
 
 
 def _kinds(model: torch.nn.Module, own: Sequence[str], study: dict[str, Any]) -> dict[str, str]:

@@ -279,7 +279,7 @@ class Task:
     def _checked_update(self, arrays: Any) -> list[np.ndarray]:
         """Checks a trained model, and returns the values that go to the node."""
         if arrays is None or len(arrays) != len(self._tensors):
-            raise ValueError(f"the answer has {0 if arrays is None else len(arrays)} arrays, and the model has {len(self._tensors)}: "
+            raise ValueError(f"the answer has {0 if arrays is None else len(arrays)} arrays, but the model has {len(self._tensors)}: "
                              "return them all, in the order that rounds was given")
 
         for values, t in zip(arrays, self._tensors):

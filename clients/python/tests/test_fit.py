@@ -337,7 +337,7 @@ class GeneralForm(unittest.TestCase):
             np.testing.assert_allclose([update["metrics"]["loss"], update["denominator"], update["denominators"]["loss"], update["batch"]],
                                        [want.item(), ILL.mean(), ILL.mean(), 60], rtol=1e-5)
             self.assertFalse(packed["faults"] and not micro_batch, packed["faults"])
-        self.assertRaisesRegex(SystemExit, "count has to be", run, lambda: consilium.fit(line(), data, step=lambda m, b: (m(b[0]).mean(), -1)))
+        self.assertRaisesRegex(SystemExit, "must be one finite number", run, lambda: consilium.fit(line(), data, step=lambda m, b: (m(b[0]).mean(), -1)))
 
     def test_a_batch_without_events_counts_as_zero_or_is_named(self):
         def per_event(model, batch):

@@ -152,7 +152,7 @@ confint.consilium_fit <- function(object, parm, level = 0.95, ...) {
   if (level == 0.95) {
     ci <- cbind(column(object, "conf.low"), column(object, "conf.high"))
   } else if (any(object$kind %in% c("confint", "logistf", "glmnet")) && !is_linear(object)) {
-    fail("no_answer", paste("the intervals of", object$question, "are not Wald's, and the study has computed no other level than 0.95"))
+    fail("no_answer", paste("the intervals of", object$question, "are not Wald intervals, and the study computed them only at level 0.95"))
   } else {
     width <- qt(1 - half, degrees_of_freedom(object)) * column(object, "std.error")
     ci <- cbind(coef(object) - width, coef(object) + width)
@@ -168,10 +168,10 @@ predict.consilium_answer <- function(object, newdata, type = c("link", "response
                                      time = NULL) {
   no_other_arguments(...)
   if (!is.null(time) && !(is.numeric(time) && length(time) == 1 && missing(type) && missing(reference))) {
-    fail("input", "time is one number, and gives a probability: leave out type and reference")
+    fail("input", "time must be one number, and always gives a probability: leave out type and reference")
   }
   if (!is.null(object$refused)) fail("no_answer", object$refused)
-  if (is.null(object$model)) fail("no_model", paste("the answer to", object$question, "is no formula for new patients"))
+  if (is.null(object$model)) fail("no_model", paste("the answer to", object$question, "cannot predict for new patients"))
   type <- if (missing(type)) { if (object$kind %in% c("nnet", "multinom", "polr")) "response" else "link" } else match.arg(type)
   is_hazard <- object$model$scale == "hazard ratio"
   if (!missing(reference) && !(is_hazard && isTRUE(reference %in% c("strata", "sample", "zero")))) {

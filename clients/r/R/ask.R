@@ -32,7 +32,7 @@ ask <- function(federation, ..., purpose, name = NULL, population = NULL, reveal
   files <- list(study.toml = study_file(asked, name, purpose, population, reveal, helpers, privacy, complete, reveals))
   files$dictionary.toml <- if (!is.null(federation$dictionary)) file_text(federation$dictionary)
   s <- at(federation, "study", "propose", "-", if (again) "--again", text = jsonlite::toJSON(files, auto_unbox = TRUE))
-  if (s$proposed) message("Proposed ", s$name, if (s$state == "draft") " as a draft", ". study(federation, \"", s$name, "\") comes back to it, whatever happens here.")
+  if (s$proposed) message("Proposed ", s$name, if (s$state == "draft") " as a draft", ". study(federation, \"", s$name, "\") finds it again, even if this R session ends.")
   s <- study(federation, s$hash, wait)
   if (attr(asked, "single") && length(s)) s[[1]] else s
 }
@@ -143,7 +143,7 @@ questions <- function(call, where, known) {
     if (is.null(names(text))) names(text) <- rep("", length(text))
     text
   }, asked, titles, USE.NAMES = FALSE))
-  if (!length(found)) fail("input", "what is to be asked? For example glm(died ~ age + sex, binomial)")
+  if (!length(found)) fail("input", "no question was given: pass one, such as glm(died ~ age + sex, binomial)")
   none <- !nzchar(names(found))
   single <- length(found) == 1 && none
   names(found)[none] <- paste("Question", which(none))
@@ -163,7 +163,7 @@ study_file <- function(asked, name, purpose, population, reveal, helpers = NULL,
   helpers <- if (length(helpers)) paste("helpers =", jsonlite::toJSON(helpers))
   reveals <- if (length(reveals)) paste("reveals =", json(reveals))
   complete <- if (length(complete) && !isFALSE(complete)) paste("complete =", json(complete, auto_unbox = is.logical(complete)))
-  if (!is.null(privacy) && !(is.numeric(privacy) && length(privacy) == 1)) fail("input", "privacy is one number, the study's epsilon")
+  if (!is.null(privacy) && !(is.numeric(privacy) && length(privacy) == 1)) fail("input", "privacy must be one number, the study's epsilon")
   privacy <- if (!is.null(privacy)) c("[privacy]", paste("epsilon =", format(privacy, digits = 15, decimal.mark = ".")))
   analysis <- c("[analysis]", paste(text(names(asked)), "=", text(asked)))
   paste(c(paste(names(head), "=", text(head)), helpers, reveals, complete, privacy, analysis, ""), collapse = "\n")

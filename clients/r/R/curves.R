@@ -70,7 +70,7 @@ summary.consilium_curve <- function(object, times = unlist(unique(lapply(object$
   no_other_arguments(...)
   d <- curve_points(object)
   if (is.null(times)) return(tidy.consilium_curve(object))
-  if (!is.numeric(times) || anyNA(times) || any(times < 0)) fail("input", "times are numbers from 0 on, such as c(365, 730)")
+  if (!is.numeric(times) || anyNA(times) || any(times < 0)) fail("input", "times must be numbers of at least 0, such as c(365, 730)")
 
   figures <- c("estimate", "std.error", "conf.low", "conf.high")
   leaving <- d$n.censor + stats::ave(d$n.event, d$strata, d$time, FUN = sum)

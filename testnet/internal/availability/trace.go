@@ -69,7 +69,7 @@ func parseTraces(data []byte, hospitals []string, owner string) ([]*Trace, error
 	to := findColumn(lines, "to", "end", "until")
 	named := findColumn(lines, "hospital", "name", "site")
 	if from < 0 || to < 0 || named < 0 && owner == "" {
-		return nil, fmt.Errorf("a trace needs the columns hospital, from and to, and this has %s: name them in its first line", strings.Join(lines.Names, ", "))
+		return nil, fmt.Errorf("a trace needs the columns hospital, from and to, but this file has %s: name them in its first line", strings.Join(lines.Names, ", "))
 	}
 
 	all, err := readIntervals(lines, from, to)

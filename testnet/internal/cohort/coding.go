@@ -35,7 +35,7 @@ func (c *Cohort) SetCoding(ordered, numeric []string) error {
 		case v.Ordered && (v.Levels == nil || v.Guessed):
 			return fmt.Errorf("--ordered %s: list its levels in their order with --levels", v.Name)
 		case v.AsNumber && (v.Ordered || !v.FromNumbers):
-			return fmt.Errorf("--numeric %s: it is a category, and no column of two numbers", v.Name)
+			return fmt.Errorf("--numeric %s: expected a column with two numeric values, but this one is a category", v.Name)
 		}
 	}
 

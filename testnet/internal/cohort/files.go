@@ -119,7 +119,7 @@ func fromFiles(ctx context.Context, dictionary string, files []string, hospitals
 			return nil, err
 		}
 		if len(files) != 1 {
-			return nil, fmt.Errorf("split deals a single table, and there are %d: each is a hospital already", len(files))
+			return nil, fmt.Errorf("split partitions a single table, but %d were given: give one table, or leave out split", len(files))
 		}
 	}
 
@@ -135,13 +135,13 @@ func fromFiles(ctx context.Context, dictionary string, files []string, hospitals
 	case len(files) == 1:
 		c.dealEvenly(cmp.Or(hospitals, DefaultHospitals), clusters...)
 	case hospitals != 0 && hospitals != len(files):
-		return nil, fmt.Errorf("--hospitals %d, and there are %d tables: each is a hospital, only a single one is dealt out",
+		return nil, fmt.Errorf("--hospitals is %d, but there are %d tables: leave --hospitals out, or give a single table to partition",
 			hospitals, len(files))
 	}
 
 	for i, name := range c.Names {
 		if slices.Contains(c.Names[:i], name) {
-			return nil, fmt.Errorf("two file names give the same hospital name, %q: rename one file", name)
+			return nil, fmt.Errorf("hospitals are named after their files, and two files would give the name %q: rename one of them", name)
 		}
 	}
 	return c, nil

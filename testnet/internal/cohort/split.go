@@ -89,9 +89,9 @@ func (s *split) owners(v *table.Variable, column []float64, groups []int, hospit
 
 	switch {
 	case hospitals < 2:
-		return nil, "", fmt.Errorf("split: it takes at least 2 hospitals, not %d", hospitals)
+		return nil, "", fmt.Errorf("split: at least 2 hospitals are needed, got %d", hospitals)
 	case len(classes) < 2*hospitals:
-		return nil, "", fmt.Errorf("split: %s are too few for %d hospitals: take fewer hospitals",
+		return nil, "", fmt.Errorf("split: %s are too few for %d hospitals: use fewer hospitals",
 			words.Count(len(classes), "patient"), hospitals)
 	case len(members) < 2:
 		return nil, "", fmt.Errorf("split: all patients have the same value of %s: name a column in which they differ", v.Name)
@@ -119,7 +119,7 @@ func (s *split) owners(v *table.Variable, column []float64, groups []int, hospit
 	}
 	note = fmt.Sprintf("Split by %s with a Dirichlet α of %g, the hospitals have %s patients.", by, s.alpha, words.And(sizes))
 	if moved > 0 {
-		note += fmt.Sprintf(" So that each has at least %d, the largest gave up %d.", least, moved)
+		note += fmt.Sprintf(" To give each at least %d, %d were moved from the largest.", least, moved)
 	}
 	return owners, note, nil
 }

@@ -97,15 +97,15 @@ func (r *Run) cell(round Round, name string) cell {
 
 	switch {
 	case none && dropped:
-		return cell{"fell", "✕", "dropped out; this round came to no total"}
+		return cell{"fell", "✕", "dropped out; this round produced no total"}
 	case none && odd:
-		return cell{"fell", "!", "lied or had a bad line; this round came to no total"}
+		return cell{"fell", "!", "lied or had a faulty connection; this round produced no total"}
 	case none:
-		return cell{"out", "…", "this round came to no total"}
+		return cell{"out", "…", "this round produced no total"}
 	case counts && dropped:
 		return cell{"in", "✕", "dropped out when its numbers were already with the others; they count"}
 	case counts && odd:
-		return cell{"in", "!", "lied or had a bad line; its numbers count"}
+		return cell{"in", "!", "lied or had a faulty connection; its numbers count"}
 	case counts:
 		return cellIn
 	case r.OnShares:
@@ -113,7 +113,7 @@ func (r *Run) cell(round Round, name string) cell {
 	case dropped:
 		return cell{"fell", "✕", "dropped out; the total is that of the others"}
 	case odd:
-		return cell{"fell", "!", "lied or had a bad line; the total is that of the others"}
+		return cell{"fell", "!", "lied or had a faulty connection; the total is that of the others"}
 	}
 	return cell{"out", "–", "not in this total: away, not yet back, or left out after a lie"}
 }

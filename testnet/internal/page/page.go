@@ -71,7 +71,7 @@ func (r *Run) Page(failed error) ([]byte, error) {
 		"%d hospitals, %s, computed together%s. ",
 		len(r.Hospitals),
 		words.And(r.Hospitals),
-		words.Plural(min(len(s.Story), 1), ", and were struck with faults on purpose", ""),
+		words.Plural(min(len(s.Story), 1), ", and were made to fail on purpose", ""),
 	) + modes[r.Mode]
 	for _, c := range r.Checks {
 		s.Checks = append(s.Checks, explainCheck(c))
@@ -165,7 +165,7 @@ func (r *Run) quality() []figures {
 		row(name+" alone", func(c *Comparison) *float64 { return c.Local[name] })
 	}
 
-	t.Text = fmt.Sprintf("Measured on %d patients of all hospitals, from whom nobody had learned.", r.TestRows)
+	t.Text = fmt.Sprintf("Measured on %d patients from all hospitals, who were not used for training.", r.TestRows)
 	if r.AUC != nil {
 		t.Note = "AUC: of two patients, one with the outcome and one without, how often the first is given the higher risk. 50 % is " +
 			"guessing, 100 % is always."

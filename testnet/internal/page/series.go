@@ -36,7 +36,7 @@ func (r *Series) Page(failed error) ([]byte, error) {
 	s := &sheet{Name: r.Name, Replay: r.Replay, By: r.Version, Made: r.Started.Format("2 January 2006, 15:04 UTC"), OK: failed == nil,
 		Lead: fmt.Sprintf(
 			"%d hospitals, %s, each a program of its own on one machine. Their people proposed and approved studies; meanwhile "+
-				"hospitals were struck with faults on purpose.",
+				"hospitals were made to fail on purpose.",
 			len(r.Hospitals),
 			words.And(r.Hospitals),
 		)}

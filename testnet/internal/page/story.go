@@ -50,7 +50,7 @@ func (r *Run) Verdict(failed error) (string, bool) {
 			words.And(few.Missing),
 		), false
 	case failed != nil:
-		return "The test did not come to its end: " + failed.Error() + ".", false
+		return "The test did not finish: " + failed.Error() + ".", false
 	case r.Ended != nil:
 		return fmt.Sprintf(
 			"A false update was found in round %d: the study ended at all hospitals alike, and nobody has a false result.",
@@ -128,7 +128,7 @@ func (r *Run) countFaults(all []incident) string {
 		parts = append(parts, words.Count(len(lied), "hospital")+" lied")
 	}
 	if len(badLinks) > 0 {
-		parts = append(parts, words.Count(len(badLinks), "hospital")+" had a bad line")
+		parts = append(parts, words.Count(len(badLinks), "hospital")+" had a faulty connection")
 	}
 	return words.And(parts)
 }
@@ -239,7 +239,7 @@ func (r *Run) describeRound(all []incident) string {
 	case at < 0 && r.Ended != nil && r.Ended.Round == round:
 		sentences = append(sentences, "The study ended at all hospitals alike, before anybody had a false result.")
 	case at < 0:
-		sentences = append(sentences, "This round came to no total.")
+		sentences = append(sentences, "This round produced no total.")
 	case r.OnShares && back:
 		sentences = append(sentences, "The others waited.")
 	case r.OnShares:

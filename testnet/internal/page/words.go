@@ -30,15 +30,15 @@ func faultTerms(was func(kind string) bool) (terms []fact) {
 // phaseWords say what hospitals do in a phase of a round.
 var phaseWords = map[string]string{
 	"describe": "make sure that all compute the same. Meanwhile each learns from its own patients.",
-	"commit":   "put what they learned under seal, so that nobody can suit it to that of others.",
+	"commit":   "put what they learned under seal, so that nobody can change it after seeing the others’.",
 	"deal":     "hand their numbers out, hidden: no other hospital can read them.",
 	"check":    "ask again for what did not arrive.",
 	"attest":   "confirm what has arrived.",
 	"mask":     "cover their numbers with random ones that cancel out in the total.",
-	"agree":    "agree whose numbers the total is of.",
+	"agree":    "agree whose numbers go into the total.",
 	"open":     "open the total, and nothing else.",
 	"combine":  "compare the total: all must have the same.",
-	"done":     "keep in touch, and greet who comes back.",
+	"done":     "keep in touch, and reconnect with any hospital that returns.",
 }
 
 // checkWords has, for each check of the verifier, a title and an explanation for lay readers.
@@ -60,7 +60,7 @@ var checkWords = map[string][2]string{
 	},
 	"one end everywhere": {"The study ended for all alike", "No hospital went on with something that the others had given up."},
 	"whoever is named has lied": {"Nobody is accused wrongly",
-		"Hospitals keep signed proof against those that lie. None of it speaks against an honest one."},
+		"Hospitals keep signed proof against those that lie. None of it accuses an honest hospital."},
 	"the model is that of the same training in the clear": {
 		"The result is that of ordinary training",
 		"The test trained once more on all patients in one table, and compared.",
@@ -81,7 +81,7 @@ func explainCheck(c Check) finding {
 
 // terms are explained on every page.
 var terms = []fact{
-	{"Round", "Each hospital computes something from its own patients, and all of them together one total. Learning takes many rounds."},
+	{"Round", "Each hospital computes something from its own patients, and together they compute one total. Learning takes many rounds."},
 	{"Total", "The sum of what some hospitals computed. It is all that anybody sees of the others’ numbers."},
 	{"Exact", "Each total is, to the last digit, what somebody would get who saw all numbers and added them up."},
 }

@@ -61,7 +61,7 @@ func RunChild(ctx context.Context, program, log string, hooks Hooks, args ...str
 	c.questions.Wait()
 	switch signal := c.killedBy(); {
 	case c.killed && signal != syscall.SIGKILL:
-		return nil, fmt.Errorf("it was to be killed and ended before: %v%s", c.err, LastLines(log))
+		return nil, fmt.Errorf("it exited before it could be killed: %v%s", c.err, LastLines(log))
 	case c.killed:
 		return nil, ErrCrash
 	case ctx.Err() != nil:

@@ -71,7 +71,7 @@ func (l Links) Parse() (Links, error) {
 	if l.Bandwidth != "" {
 		form := bandwidthForm.FindStringSubmatch(l.Bandwidth)
 		if form == nil {
-			return l, fmt.Errorf("bandwidth %q: a form is \"100mbit\"; kbit, mbit and gbit are known", l.Bandwidth)
+			return l, fmt.Errorf("bandwidth %q: expected a number with kbit, mbit or gbit, such as \"100mbit\"", l.Bandwidth)
 		}
 		number, _ := strconv.ParseInt(form[1], 10, 64) // six digits
 		l.Bits = number * map[string]int64{"k": 1e3, "m": 1e6, "g": 1e9}[form[2]]

@@ -155,7 +155,7 @@ func (settings *Settings) Run(ctx context.Context, progress func(format string, 
 func (f *batch) check() error {
 	switch {
 	case f.Scheme == study.SchemeShares:
-		return fmt.Errorf("--scheme %s: sim runs rounds that sum updates; see demo", f.Scheme)
+		return fmt.Errorf("--scheme %s: sim only simulates secure aggregation; use demo for this scheme", f.Scheme)
 	case f.Scheme != "auto" && !slices.Contains(study.Schemes, f.Scheme):
 		return fmt.Errorf("--scheme %s: this version knows auto, %s", f.Scheme, strings.Join(study.Schemes, ", "))
 	case f.Modulus != 32 && f.Modulus != 64:

@@ -106,7 +106,7 @@ func foundFor(ctx context.Context, dir, program string, tables []Table, liars, d
 	var settings []node.Settings
 	for i, t := range tables {
 		if slices.ContainsFunc(tables[:i], func(o Table) bool { return o.Name == t.Name }) {
-			return nil, &input.Error{Cause: fmt.Errorf("two file names give the same hospital name, %q: rename one file", t.Name)}
+			return nil, &input.Error{Cause: fmt.Errorf("hospitals are named after their files, and two files would give the name %q: rename one of them", t.Name)}
 		}
 		address := []string{fmt.Sprintf("/ip4/127.0.0.1/tcp/%d", free[i])}
 		settings = append(settings, node.Settings{

@@ -39,7 +39,7 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 	}
 	if federation, err = Reopen(f.Dir, program); federation != nil || err != nil {
 		if err == nil && (len(f.Tables) > 0 || f.Hospitals > 0 || f.Model != "" || f.Scheme != "") {
-			err = &input.Error{Cause: fmt.Errorf("%s has a testnet from before, which goes on as it was: leave out tables, "+
+			err = &input.Error{Cause: fmt.Errorf("%s already has a testnet, which keeps its settings: leave out tables, "+
 				"--hospitals, --scheme and --model, or name another folder with --dir", f.Dir)}
 		}
 		if err == nil {

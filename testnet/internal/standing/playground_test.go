@@ -82,7 +82,7 @@ func TestOnlyPaillierGetsTheTestKey(t *testing.T) {
 		"study file": {Playground: Playground{Study: pilot}, hasKey: true},
 		"both":       {Playground: Playground{Study: pilot, Scheme: "masked"}, err: `write scheme = "masked" into that file`},
 		"unknown":    {Playground: Playground{Scheme: "spdz"}, err: "--scheme spdz"},
-		"flag":       {Playground: Playground{Scheme: "shamir"}, err: "has a testnet from before"},
+		"flag":       {Playground: Playground{Scheme: "shamir"}, err: "already has a testnet"},
 	} {
 		c.Dir = filepath.Join(folder, name)
 		f, file, err := c.Found(t.Context(), "hospital-node")

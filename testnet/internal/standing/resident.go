@@ -204,7 +204,7 @@ func (f *Federation) Part(names []string) error {
 
 	if side.Len() < len(names) || rest == (protocol.Set{}) {
 		return &input.Error{Cause: errors.New(
-			"a partition is between some of the hospitals and the others: as in `testnet strike partition:north,south`")}
+			"a partition must name some of the hospitals, but not all, as in `testnet strike partition:north,south`")}
 	}
 
 	for _, r := range members {

@@ -191,7 +191,7 @@ func (r *Resident) Approve(ctx context.Context, hash string) error {
 			return nil
 		}
 		if pollDelay(ctx) != nil { // it may not have heard of the study yet
-			return fmt.Errorf("approve the study at %s: %w; see %s, and take fewer hospitals if the machine is overloaded", r.Name, err, r.Log())
+			return fmt.Errorf("approve the study at %s: %w; see %s, and use fewer hospitals if the machine is overloaded", r.Name, err, r.Log())
 		}
 	}
 }
@@ -251,7 +251,7 @@ func (l *studyRun) waitUntil(ctx context.Context, holds func([]service.Listed) b
 			return nil
 		}
 		if err := pollDelay(ctx); err != nil {
-			return fmt.Errorf("%s does not come to its end: %s: %w", l.report.Name, l.report.Why, err)
+			return fmt.Errorf("%s did not finish: %s: %w", l.report.Name, l.report.Why, err)
 		}
 	}
 }
@@ -273,7 +273,7 @@ func (l *studyRun) compare(ctx context.Context) error {
 
 		result, err := readResult(s.Results)
 		if err != nil && s.State == proposal.Finished {
-			return fmt.Errorf("%s has finished the study and holds no result: %w", r.Name, err)
+			return fmt.Errorf("%s has finished the study, but has no result: %w", r.Name, err)
 		}
 		if first == nil {
 			first = result

@@ -49,7 +49,7 @@ func (r *Report) introduction() string {
 	setting := r.runs[0].Setting
 	offline := fmt.Sprintf("of which %d may be offline", setting.Tolerated)
 	if setting.Tolerated == 0 {
-		offline = "all of which every round needs"
+		offline = "all of which are needed in every round"
 	} else if setting.NeedsAll {
 		offline += ", although some rounds need all"
 	}
@@ -235,7 +235,7 @@ func (r *Report) stragglerNotes() (notes []string) {
 	if names == nil {
 		return nil
 	}
-	return []string{fmt.Sprintf("In some runs, most sums lack %s in spite of few absences: the others were faster, or had passed "+
+	return []string{fmt.Sprintf("In some runs, most sums lack %s despite few absences: the updates came after the others had finished, or after "+
 		"deadlines.training. hospitals.csv has the figures.", words.And(names))}
 }
 
