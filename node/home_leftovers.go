@@ -32,7 +32,7 @@ var owned = []ownedFiles{
 	{folders: "results/*", targets: resultFiles},
 	{folders: ".", targets: []string{
 		"identity.key", "paillier.share", "patients.key", "patients.used", "keygen.checkpoint", "keygen.json", "keygen-progress.json",
-		statusFile, "shown.json", "drafts.json", "notices-*.jsonl", "restored", "successor-of-*",
+		statusFile, "shown.json", "drafts.json", "notices-*.jsonl", "restored", "successor-of-*", versionsFile, "series-*.txt",
 	}},
 	{folders: ".", shared: true, targets: []string{
 		SettingsFile, RosterFile, "roster-*.toml", "joining.json", "keygen-request.json", "page.json", "backups.json", "doctor.tmp",
@@ -40,8 +40,8 @@ var owned = []ownedFiles{
 }
 
 var resultFiles = []string{
-	"*.safetensors", "model*.json", "results.json", "predictions.json", "study.json", "training*.json", "trained.json", "program.toml",
-	"curve*.csv", "here*.csv", "answer*.csv", "*.svg", "index.html", "report*.html", "errors.txt",
+	"*.safetensors", "model*.json", "other-*.json", "results.json", "predictions.json", "study.json", "training*.json", "trained.json",
+	"program.toml", "curve*.csv", "here*.csv", "answer*.csv", "*.svg", "index.html", "report*.html", "errors.txt",
 }
 
 // maxWriteTime is the age from which a temporary file is taken to belong to no running command.

@@ -18,6 +18,8 @@ func TestLeftoversOfACrashAreRemovedAndNothingElse(t *testing.T) {
 		"studies/ab/.round-000004.key.7":          true,
 		"studies/ab/parts/.part-99":               true,
 		"results/trial/.model.safetensors.81":     true,
+		"results/trial/.other-1.json.82":          true,
+		".versions.json.83":                       true,
 		".paillier.share.12":                      true,
 		".config.toml.1":                          true,
 

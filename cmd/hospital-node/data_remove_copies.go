@@ -23,7 +23,8 @@ func eraseCopies(a *app, f *dataRemoveFlags, studies []*recordedStudy, chosen []
 	for _, s := range studies {
 		dir := folders[s.hash]
 		losesTable := slices.ContainsFunc(chosen, func(c *listedSnapshot) bool { return c.Table == s.table })
-		if dir == "" || !s.began || !f.all && !losesTable {
+		losesTable = losesTable || f.all && s.table != "" // an earlier release may have removed the snapshot, and left the shares
+		if dir == "" || !f.all && !losesTable {
 			continue
 		}
 
@@ -34,7 +35,7 @@ func eraseCopies(a *app, f *dataRemoveFlags, studies []*recordedStudy, chosen []
 			}
 		}
 
-		if f.all {
+		if f.all { // even if the study never began here, its program may have been tried on the table
 			paths, err := eraseWorkingFolder(a, s, dir)
 			if err != nil {
 				return erased, fmt.Errorf("erase the working folder of %s: %w", s.name, err)
@@ -61,7 +62,7 @@ func eraseWorkingFolder(a *app, s *recordedStudy, dir string) ([]string, error) 
 	return paths, studyfiles.Erase(dir, studyfiles.Working)
 }
 
-// studyFolders returns the folders of the studies that have begun here, by their hashes in the record. The record knows a proposed
+// studyFolders returns the folders of the studies, by their hashes in the record. The record knows a proposed
 // study by the ID of its proposal, and only the notices lead from that to its folder.
 func studyFolders(home string, studies []*recordedStudy) (map[string]string, error) {
 	folders := map[string]string{}

@@ -9,8 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/core/books"
 	"consilium/internal/test/require"
 	"consilium/node"
+	"consilium/node/identity"
+	"consilium/node/nodetest"
+	"consilium/node/proposal"
 	"consilium/node/record"
 	"consilium/node/tables"
 	"consilium/protocol"
@@ -93,6 +97,47 @@ func TestRemovingAllDataErasesTheWorkingFoldersOfPastStudies(t *testing.T) {
 		require.NoError(t, err)
 		if exists(cache(past)) == all || !exists(cache(open)) || strings.Contains(out.String(), "Erasing the working folder") != all {
 			t.Errorf("--all=%v: the caches exist: %v and %v. It says: %s", all, exists(cache(past)), exists(cache(open)), &out)
+		}
+	}
+}
+
+func TestRemovingAllDataErasesCopiesThatNoSnapshotLeadsTo(t *testing.T) {
+	asked := record.Event{Kind: record.Asked, Hospital: "h2"}
+	began := record.Event{Kind: record.Began, Table: protocol.Hash{9}.String()}
+	no := record.Event{Kind: record.Answered, Hospital: "h1", Answer: "no"}
+
+	for file, events := range map[string][]record.Event{
+		"trials-123/cache": {asked, no},        // the program was only tried
+		"shares/last":      {asked, began, no}, // the snapshot was removed earlier
+	} {
+		f := nodetest.Honest(t, 3)
+		home := f.Homes[0]
+		require.NoError(t, os.WriteFile(filepath.Join(home, "config.toml"), []byte("name = \"h1\"\n"), 0o600))
+		id, err := identity.Load(f.Homes[1])
+		require.NoError(t, err)
+		book, err := books.Read(home, f.Roster)
+		require.NoError(t, err)
+
+		files := map[string][]byte{proposal.StudyFile: []byte("name = 'stroke'\ntask = 'synthetic'\n")}
+		notice := book.Sign(proposal.Notice{By: 2, Proposal: &proposal.Proposal{Place: 1, Number: 1, Time: time.Now().UTC(), Files: files}}, id.Sign)
+		_, errs := book.Add(notice)
+		require.NoError(t, errors.Join(errs...))
+		require.NoError(t, os.WriteFile(books.File(home, f.Roster), append(notice.Encode(), '\n'), 0o600))
+		study := book.Proposed(notice)
+
+		r, err := record.Open(home)
+		require.NoError(t, err)
+		for _, e := range events {
+			e.Study = study.Name
+			e.Hash = study.ID.String()
+			require.NoError(t, r.Append(e))
+		}
+		path := filepath.Join(node.StudyDir(home, study.Hash), file)
+		require.NoError(t, errors.Join(r.Close(), os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, nil, 0o600)))
+
+		_, err = removeData(t.Context(), &app{stdout: io.Discard}, &dataRemoveFlags{home: home, all: true}, nil)
+		if err != nil || exists(path) {
+			t.Errorf("%s has not been erased: %v", file, err)
 		}
 	}
 }

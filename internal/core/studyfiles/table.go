@@ -42,6 +42,7 @@ var table = map[Class]*regexp.Regexp{
 	Working: anyOf(
 		`program`, // `predict` runs the program there again
 		`program\.log`,
+		`trials-\d+`, // left by a `program check --study` that was killed
 	),
 	Result: anyOf(
 		`result`, // which members that were offline fetch
