@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -44,12 +45,13 @@ func (s *Service) serveDelete(r *http.Request) (any, error) {
 	var lacking, attached []string
 	if err := s.inspect(ctx, func() error {
 		e, found, err := s.findDeletable(r.PathValue("name"))
-		if err == nil {
-			p = found
-			lacking = e.lackingResult(p)
-			attached = attachments.Unshared(s.hospital.Home, p, s.keptStudies())
+		if err != nil {
+			return err
 		}
-		return err
+		p = found
+		lacking = e.lackingResult(p)
+		attached = attachments.Unshared(s.hospital.Home, p, s.keptStudies())
+		return s.checkNamesakes(r.PathValue("name"), p)
 	}); err != nil {
 		return nil, err
 	}
@@ -84,6 +86,26 @@ func (s *Service) findDeletable(name string) (*epoch, *proposal.Study, error) {
 			"`hospital-node study stop %[1]s`", p.Name)
 	}
 	return s.epochs()[len(s.history)], p, nil
+}
+
+// checkNamesakes refuses a name that selects a deleted study while others of that name remain. Success would suggest that they are
+// gone too, and selecting the next one would let a repeated command delete more than was meant.
+func (s *Service) checkNamesakes(name string, selected *proposal.Study) error {
+	if !s.lifeOf(selected).IsDeleted() {
+		return nil
+	}
+
+	var others []string
+	for _, p := range s.keptStudies() {
+		if p.Name == name && s.draftOf(p.ID) == nil {
+			others = append(others, fmt.Sprintf("%s (proposed on %s)", p.ID.Short(), p.Proposal.Time.Format(time.DateOnly)))
+		}
+	}
+	if others == nil {
+		return nil
+	}
+	return fmt.Errorf("the latest study called %s has already been deleted. To delete another study of that name, give its hash "+
+		"in place of the name: %s", name, strings.Join(others, ", "))
 }
 
 // lackingResult returns the other members that are entitled to a study's result, and have not announced that they have it.

@@ -115,3 +115,30 @@ func TestDeletingSparesANamesakeAndItsDocument(t *testing.T) {
 		}
 	})
 }
+
+func TestARepeatedDeletionNamesTheRemainingNamesake(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 3)
+		var hashes []string
+		for range 2 {
+			hash := f.proposeWithFiles(0, "pilot", small).Hash
+			hashes = append(hashes, hash)
+			time.Sleep(idleInterval)
+			f.answer(1, hash, false)
+			time.Sleep(idleInterval)
+		}
+
+		if d, err := f.delete(0, "pilot", true); err != nil || d.Hash != hashes[1] {
+			t.Fatalf("got %+v, %v, want the later study to be deleted", d, err)
+		}
+		first := hashes[0][:12]
+		if _, err := f.delete(0, "pilot", true); err == nil || !strings.Contains(err.Error(), first) {
+			t.Errorf("got %v, want a refusal that names %s", err, first)
+		}
+
+		for _, name := range []string{hashes[1], first, "pilot"} {
+			_, err := f.delete(0, name, true)
+			require.NoError(t, err)
+		}
+	})
+}
