@@ -32,10 +32,6 @@ func (x *peers) isIncompatible(party protocol.Party, kind study.Kind) bool {
 
 // describeUpgrades says which hospitals must upgrade before a study can begin, or returns "".
 func (x *peers) describeUpgrades(p *proposal.Study) string {
-	if unreadable := describeUnreadable(x.hospital, p); unreadable != "" {
-		return unreadable
-	}
-
 	var older, newer []string
 	version := "" // of a newer hospital if there is one, and else of an older one
 

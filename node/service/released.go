@@ -89,7 +89,7 @@ func (s *Service) checkKeysKnown(spec *study.Study) error {
 
 // describeUnreadable names the members that cannot decide on a study because their release cannot read it, or returns "".
 func describeUnreadable(h *node.Hospital, p *proposal.Study) string {
-	if p.State() != proposal.Asked {
+	if p.State().Closed() {
 		return ""
 	}
 

@@ -44,3 +44,19 @@ func TestTheReleaseOfAnOfflineMemberOutlastsARestart(t *testing.T) {
 		f.until(0, name, "notices the upgrade", func(l Listed) bool { return !strings.Contains(l.Now, "cannot read") })
 	})
 }
+
+func TestARunningStudyNamesTheMemberThatCannotReadIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 4)
+		name := f.propose(0, "quorum = \"safe\"\nneeds = 3\n"+small)
+		f.end(3)
+		f.announce(0, 3, "0.5.0")
+		f.slowDown(1, time.Minute)
+		f.answerAll(name, 1, 2)
+
+		const want = "H4 cannot read this study with version 0.5.0"
+		if now := f.wait(0, name, proposal.Running).Now; !strings.Contains(now, want) {
+			t.Errorf("got %q, want %q", now, want)
+		}
+	})
+}

@@ -182,6 +182,9 @@ func (s *Service) list(study *proposal.Study) Listed {
 	if warning, retraces := s.retracing.Load(study.ID); retraces && (c.Paused != nil || len(c.LeftOut) > 0) {
 		l.Now = strings.TrimSuffix(l.Now, ".") + ". " + warning.(string)
 	}
+	if unreadable := describeUnreadable(s.hospital, study); unreadable != "" {
+		l.Now = strings.TrimSuffix(l.Now, ".") + ". " + unreadable
+	}
 	s.listTraining(study, &l)
 	listDeleted(s.hospital.Home, study, &l)
 	if d := s.draftOf(study.ID); d != nil {
