@@ -62,14 +62,13 @@ func (e *SetError) Error() string {
 
 	is := e.verb("is", "are")
 	with := e.verb("Without it", "Without them")
-	named := strings.Join(e.Hospitals, " ")
 	now := is + " not here"
 	remedy := fmt.Sprintf("Start again when %s %s back", e.names(), is)
 	switch e.reason { // each remedy restores the earlier set, which discloses no hospital's totals
 	case setGone:
 		now = is + " not in this roster"
 		remedy = fmt.Sprintf("Invite %s again: `hospital-node invite %s`. That helps only with the earlier home, or a backup of it",
-			e.names(), named)
+			e.names(), strings.Join(e.Hospitals, " "))
 	case setReplaced:
 		now = e.verb("has", "have") + " since joined with a new key, so the patients may be different ones"
 		with = "If they are"
@@ -85,7 +84,11 @@ func (e *SetError) Error() string {
 	case setAdded:
 		now = is + " in this roster"
 		with = e.verb("With it", "With them")
-		remedy = fmt.Sprintf("The study can run among the members of then: `hospital-node remove %s`, and invite %s again after it", named,
+		var removals []string
+		for _, name := range e.Hospitals { // unlike invite, the command takes a single name
+			removals = append(removals, "`hospital-node remove "+name+"`")
+		}
+		remedy = fmt.Sprintf("To run the study among the earlier members, type %s, and invite %s again afterwards", words.And(removals),
 			e.names())
 	}
 

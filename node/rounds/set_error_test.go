@@ -23,3 +23,10 @@ func TestOnlyAHospitalOutsideTheRosterIsToBeInvited(t *testing.T) {
 		}
 	}
 }
+
+func TestNewMembersAreToBeRemovedOneByOne(t *testing.T) {
+	const want = "`hospital-node remove chur` and `hospital-node remove erfurt`"
+	if got := setError(&store.Sum{}, setAdded, "chur", "erfurt").Error(); !strings.Contains(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -77,9 +77,12 @@ func (g guard) noteBarred(hospital string, earlier *store.Sum) {
 		return
 	}
 
+	change := "another learning rate"
+	if g.Study.Asks() { // a program's models need not depend on the seed
+		change = "another seed or learning rate"
+	}
 	text := fmt.Sprintf("%s was online but left out of some rounds, because the study %s had reached the same models without it, and "+
-		"comparing the two would reveal its own totals. To include it, train again with another seed or learning rate.",
-		words.Name(hospital), earlier.Study)
+		"comparing the two would reveal its own totals. To include it, train again with %s.", words.Name(hospital), earlier.Study, change)
 	if err := curve.NoteRemark(g.dir(), "barred "+hospital, text); err != nil {
 		g.hospital.Logger.Error("note why a hospital is left out", "error", err)
 	}

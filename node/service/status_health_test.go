@@ -201,6 +201,40 @@ func TestTheAlertFiresOnlyWhereUpdatesFail(t *testing.T) {
 	})
 }
 
+// This program's updates do not depend on the seed, so only another rate brings the hospital back.
+func TestTheRemedyForARepeatedProgramWorks(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	text := strings.Replace(endingKinds["program"], "rounds = 3", "rounds = 5", 1)
+	e := newEnding(t, newRealFederation(t, 4), text)
+	endings["missed"](e)
+	e.until(3, endingName, "has results", func(l Listed) bool { return l.Results != "" })
+
+	const remedy = "with another learning rate."
+	if shown := e.proposeWithFiles(3, "again", text); !strings.Contains(strings.Join(shown.Repeats, " "), remedy) {
+		t.Errorf("the proposal says %q, want %q", shown.Repeats, remedy)
+	}
+
+	for name, c := range map[string]struct {
+		text   string
+		barred bool
+	}{
+		"seed": {"seed = 7\n" + text, true},
+		"rate": {text + "rate = 0.37\n", false},
+	} {
+		e.proposeWithFiles(0, name, c.text)
+		e.answerAll(name, 1, 2, 3)
+		e.until(0, name, "has results", func(l Listed) bool { return l.Results != "" })
+
+		reports, err := e.services[0].Training(t.Context(), name, 0)
+		require.NoError(t, err)
+		if remarks := fmt.Sprint(reports[0].Remarks); strings.Contains(remarks, remedy) != c.barred {
+			t.Errorf("with another %s the results remark %s; want a barred hospital: %v", name, remarks, c.barred)
+		}
+	}
+}
+
 func TestARepeatedTrainingNamesTheEarlierOne(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()

@@ -20,13 +20,16 @@ import (
 	"consilium/protocol"
 )
 
-// remedy says how to avoid the models of the earlier study.
+// remedy says how to avoid the models of the earlier study. Only nnet draws its first model from the seed: a task starts from zero, and
+// a program from the model with which it was packed.
 func remedy(s *study.Study) string {
-	change := "another seed or learning rate"
-	if s.Kind() == study.Task { // its models start from zero
-		change = "another learning rate"
+	switch s.Kind() {
+	case study.Questions:
+		return "To avoid that, propose the study with another seed or learning rate."
+	case study.Program: // its rounds get new random seeds in each study, which it may or may not use
+		return "A program that trains on random batches is not affected. For any other, propose the study with another learning rate."
 	}
-	return "To avoid that, propose the study with " + change + "."
+	return "To avoid that, propose the study with another learning rate."
 }
 
 // Warning returns sentences for the approvers of a study, or "" if it retraces no earlier one from which a member was missing.
@@ -85,14 +88,17 @@ func Retraces(a, b *study.Study) bool {
 	case study.Questions:
 		others := networks(b)
 		return slices.ContainsFunc(networks(a), func(call string) bool { return slices.Contains(others, call) })
-	case study.Task, study.Program:
-		return reflect.DeepEqual(recipe(a), recipe(b))
+	case study.Task:
+		return reflect.DeepEqual(taskRecipe(a), taskRecipe(b))
+	case study.Program:
+		recipe := programRecipe(a)
+		return recipe != nil && reflect.DeepEqual(recipe, programRecipe(b))
 	}
 	return false
 }
 
-// duration matches the arguments of nnet that only decide when it stops.
-var duration = regexp.MustCompile(`^(rounds|patience)=`)
+// duration matches the arguments of nnet that only decide when it stops, and which of its models is kept.
+var duration = regexp.MustCompile(`^(rounds|patience|best)=`)
 
 // networks returns a study's calls of nnet, regardless of spacing, the order of their arguments, and their duration.
 func networks(s *study.Study) (calls []string) {
@@ -106,16 +112,29 @@ func networks(s *study.Study) (calls []string) {
 	return calls
 }
 
-// recipe returns the settings that determine the models of a task or a program.
-func recipe(s *study.Study) []any {
-	settings := []any{s.ModelTask(), s.Trainer, s.Rate, s.LocalEpochs, s.L2, s.TestFraction, s.Seed, s.Start}
-	if s.Kind() != study.Program {
-		return settings
+// taskRecipe returns the settings that determine the models of a task.
+func taskRecipe(s *study.Study) []any {
+	return []any{s.ModelTask(), s.Trainer, s.Rate, s.LocalEpochs, s.L2, s.TestFraction, s.Seed}
+}
+
+// programRecipe returns what determines the models of a program, or nil if the study trains none. It leaves out what a check of the
+// program has found, which differs between releases.
+func programRecipe(s *study.Study) []any {
+	plan, err := s.ExternalPlan(protocol.Thresholds{Parties: 1}) // the program is the same in any federation
+	if err != nil || plan.Validate {
+		return nil
 	}
 
-	plan, err := s.ExternalPlan(protocol.Thresholds{Parties: 1}) // the program is the same in any federation
-	if err != nil {
-		return []any{s.Hash()}
+	settings := plan.Settings // with their defaults
+	settings.File = ""
+	settings.EvaluateEvery = 0
+	recipe := []any{settings, plan.Run, plan.Files, plan.Untrained, s.TestFraction}
+
+	if start := s.StartModel(); start != nil { // its name may refer to another model by now
+		recipe = append(recipe, start.SHA256)
 	}
-	return append(settings, s.External, plan.Encode())
+	if settings.Schedule == "cosine" { // every step's rate then depends on the number of rounds
+		recipe = append(recipe, plan.Rounds)
+	}
+	return recipe
 }
