@@ -207,6 +207,9 @@ func problemsOf(s node.Status) []string {
 	if stalled := s.Health.Problem(time.Now()); stalled != "" {
 		problems = append(problems, stalled)
 	}
+	if h := s.Health; h != nil && !h.NoUpdateSince.IsZero() && s.Failing == 0 { // a failing program has a warning of its own
+		problems = append(problems, "this hospital cannot compute its updates for study "+h.Study+". The node's log has the error")
+	}
 	if s.Stuck != "" {
 		problems = append(problems, "the node is stuck: "+s.Stuck+". Restart it; running studies will resume")
 	}

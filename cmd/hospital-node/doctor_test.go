@@ -58,3 +58,11 @@ func TestDoctorFollowsTheStudy(t *testing.T) {
 		t.Errorf("problems %q, want this node's failure", r.Problems)
 	}
 }
+
+// The other hospitals continue, so the study is not stalled.
+func TestFailingUpdatesAreAProblem(t *testing.T) {
+	s := node.Status{Updated: time.Now(), Health: &health.Report{Study: "pilot", NoUpdateSince: time.Now()}}
+	if got := strings.Join(problemsOf(s), "\n"); !strings.Contains(got, "cannot compute its updates for study pilot") {
+		t.Errorf("got the problems %q, want one about the updates", got)
+	}
+}
