@@ -335,6 +335,21 @@ func TestSeriesOfAnEarlierReleaseResumeAndAreBound(t *testing.T) {
 	})
 }
 
+func TestASeriesOfAnEarlierReleaseIsBoundWithinItsFirstRound(t *testing.T) {
+	virtually(t, 3, "shamir", func(t *testing.T, f federation) {
+		peers := f.joinAll()
+		f.waits(peers[0], 1, 3*time.Second) // it deals, but there is no sum
+		crash(peers[0])
+		bindings, err := filepath.Glob(filepath.Join(f.Homes[0], "series-*"))
+		require.NoError(t, errors.Join(err, os.Remove(bindings[0])))
+
+		resumed := f.join(0)
+		f.sum(1, resumed, peers[1], peers[2])
+		crash(resumed)
+		f.refusesAnotherTimeout(0)
+	})
+}
+
 func TestSumsAtTheLimitDoNotOverflow(t *testing.T) {
 	for _, scheme := range []string{"shamir", "masked"} {
 		virtually(t, 3, scheme, func(t *testing.T, f federation) {
