@@ -229,7 +229,7 @@ func diskWarning(home string) string {
 // NoRoom diagnoses an error that comes from a full or read-only disk. It returns "" for any other error.
 func NoRoom(home string, err error) string {
 	if errors.Is(err, syscall.EROFS) {
-		return fmt.Sprintf("the disk of %s is read-only (`findmnt -T %s`): that happens after a fault, too, and then `dmesg` has it. "+
+		return fmt.Sprintf("the disk of %s is read-only (`findmnt -T %s`): if a disk error has caused that, `dmesg` shows it. "+
 			"Mount it for writing", home, home)
 	}
 	if !errors.Is(err, syscall.ENOSPC) && !errors.Is(err, syscall.EDQUOT) {

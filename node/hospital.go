@@ -213,8 +213,8 @@ func (h *Hospital) initHost(proxy *webProxy, tcpOnly bool) error {
 func (h *Hospital) MayStudy() error {
 	successor, err := roster.Consented(h.Home, h.Roster)
 	if err != nil || successor != "" {
-		return errors.Join(&NotAdmittedError{fmt.Sprintf("this hospital has consented to the successor %s of this roster: put that "+
-			"one into the home", successor)}, err)
+		return errors.Join(&NotAdmittedError{fmt.Sprintf("this hospital has consented to the successor %s of this roster: install that "+
+			"roster in the home", successor)}, err)
 	}
 	return nil
 }

@@ -59,8 +59,8 @@ func TestExplainAddress(t *testing.T) {
 	a := multiaddr.StringCast("/ip4/10.0.0.4/tcp/4001")
 	handshake := errors.New("failed to negotiate security protocol: EOF")
 	for want, err := range map[string]error{
-		"no answer at 10.0.0.4:4001; a firewall, or the machine is off":      &net.OpError{Op: "dial", Err: os.ErrDeadlineExceeded},
-		"no route to 10.0.0.4:4001":                                          &net.OpError{Op: "dial", Err: syscall.EHOSTUNREACH},
+		"no answer at 10.0.0.4:4001; a firewall blocks it, or the machine is off": &net.OpError{Op: "dial", Err: os.ErrDeadlineExceeded},
+		"no route to 10.0.0.4:4001": &net.OpError{Op: "dial", Err: syscall.EHOSTUNREACH},
 		"a connection to 10.0.0.4:4001, and then no answer; its node hangs,": errors.Join(handshake, os.ErrDeadlineExceeded),
 		"no hospital's node answers at 10.0.0.4:4001; another program,":      handshake,
 		"the clock there and this one differ by more than an " +

@@ -115,7 +115,7 @@ var (
 		"How long the finished rounds of the running study have waited for the hospital, in all.", []string{"hospital"}, nil)
 	sentMetric = prometheus.NewDesc("consilium_sent_bytes_total", "Bytes sent to the hospital, encryption not counted.",
 		[]string{"to"}, nil)
-	refusedMetric = prometheus.NewDesc("consilium_refused_total", "Messages of the hospital that were of no use and refused.",
+	refusedMetric = prometheus.NewDesc("consilium_refused_total", "Invalid messages from the hospital that this node has refused.",
 		[]string{"from"}, nil)
 	pausedMetric = prometheus.NewDesc("consilium_paused", "1 while too few hospitals can compute the running study or key ceremony.",
 		nil, nil)

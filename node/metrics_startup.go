@@ -23,7 +23,7 @@ func MonitorStart(address string) (stop func()) {
 	routes := metricsRoutes(prometheus.CollectorFunc(collectProcess))
 	routes.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
 	routes.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
-		http.Error(w, "the node starts, or waits for the members to be confirmed", http.StatusServiceUnavailable)
+		http.Error(w, "the node is starting, or waiting for the members to be confirmed", http.StatusServiceUnavailable)
 	})
 
 	server := newMonitorServer(routes)

@@ -301,7 +301,7 @@ func AddressWarning(home string, s Settings, r *roster.Roster, self protocol.Par
 
 	if len(s.Addresses) == 0 {
 		return fmt.Sprintf("the others dial this hospital at %s, and addresses in %s is empty: write them there again, "+
-			"or have the others dial no more with `hospital-node address none --home %s`",
+			"or tell the others to stop dialling it with `hospital-node address none --home %s`",
 			strings.Join(known, ", "), filepath.Join(home, SettingsFile), words.Shell(home))
 	}
 	where := cmp.Or(strings.Join(known, ", "), "no address")

@@ -145,9 +145,9 @@ func explainName(name string) string {
 const (
 	stoppedAnswering = "it has stopped answering; its node was killed or hangs, or the network is down"
 	noAnswerYet      = "no answer yet"
-	maybeFirewall    = "; a firewall, or the machine is off"
+	maybeFirewall    = "; a firewall blocks it, or the machine is off"
 	anotherNode      = "another hospital's node"
-	rosterMismatch   = "it answers, and refuses this hospital; its roster is another one"
+	rosterMismatch   = "it answers, and refuses this hospital; it has a different roster"
 )
 
 // explainAddress diagnoses the failure at one multiaddress. A higher rank means a more specific diagnosis.

@@ -171,10 +171,11 @@ func (h *Hospital) relayWarning(relays []protocol.Party) string {
 	case len(others) == 0 || len(relays) > 1:
 		return ""
 	case len(relays) == 0:
-		return "this hospital cannot reach " + strings.Join(others, ", ") + ": neither lets anybody in, and nobody relays; it takes " + cure
+		return "this hospital cannot reach " + strings.Join(others, ", ") + ": neither accepts inbound connections, and no " +
+			"member relays; set " + cure
 	default:
 		return "only " + h.Name(relays[0]) + " relays between this hospital and " + strings.Join(others, ", ") +
-			", and so could make this hospital late in a study; a second relay cures that: " + cure
+			", and so could delay this hospital's messages in a study; add a second relay: " + cure
 	}
 }
 
@@ -185,14 +186,14 @@ func (h *Hospital) explainOutboundOnly(lost bool) string {
 		relays := o.relays
 		o.mu.Unlock()
 		if relays.Len() == 0 {
-			return "neither lets anybody in, and no hospital that is here relays"
+			return "neither accepts inbound connections, and no connected hospital relays"
 		}
 	}
 	if lost {
-		return "it was here, and connects again by itself"
+		return "it was connected earlier, and will reconnect by itself"
 	}
 
-	const waiting = "it connects to the others by itself, and has not come yet"
+	const waiting = "it has no address, and has not dialled this hospital yet"
 	if h.hasMoved() {
 		return waiting + "; if it has missed this hospital's new address, it needs the line that `hospital-node address` has printed"
 	}

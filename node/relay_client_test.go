@@ -210,8 +210,8 @@ func TestDiagnosisOfOutboundOnlyMember(t *testing.T) {
 			t.Errorf("%q, want %q", why, want)
 		}
 	}
-	check(first, 3, "has not come yet")
-	check(second, 3, "no hospital that is here relays")
+	check(first, 3, "has not dialled this hospital yet")
+	check(second, 3, "no connected hospital relays")
 	require.NoError(t, node.KeepMove(first.Home, f.Roster, first.Addresses()))
 	until(t, "the new address is a possible cause", func() bool { return strings.Contains(first.Unreachable(3), "hospital-node address") })
 	until(t, "the second is here, and has said what it is", func() bool {
@@ -220,7 +220,7 @@ func TestDiagnosisOfOutboundOnlyMember(t *testing.T) {
 	})
 	second.Close()
 	until(t, "the second is gone", func() bool { return !first.IsConnected(2) })
-	until(t, "it is missed", func() bool { return strings.Contains(first.Unreachable(2), "connects again by itself") })
+	until(t, "it is missed", func() bool { return strings.Contains(first.Unreachable(2), "will reconnect by itself") })
 }
 
 type words chan string

@@ -135,13 +135,13 @@ func diagnoseMissingHome(home string) string {
 	hasKey := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == identity.KeyFile })
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Sprintf("there is no folder %s. Look at --home, and whether its disk is mounted. %s", home, help)
+		return fmt.Sprintf("there is no folder %s. Check --home, and that its disk is mounted. %s", home, help)
 	case err != nil:
 		return err.Error()
 	case hasKey:
 		return "restore it from your backup"
 	case len(entries) == 0:
-		return fmt.Sprintf("%s is empty. If a disk belongs there, mount it (`findmnt %[1]s` shows what is). %s", home, help)
+		return fmt.Sprintf("%s is empty. If a disk belongs there, mount it (`findmnt %[1]s` shows what is mounted). %s", home, help)
 	}
 	return fmt.Sprintf("%s is not a hospital's folder. Check --home. %s", home, help)
 }

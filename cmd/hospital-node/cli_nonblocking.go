@@ -41,7 +41,7 @@ func (w *nonBlockingWriter) forward() {
 		}
 		_, _ = w.to.Write(line) // the reader may have ended
 		if lost := w.lost.Swap(0); lost > 0 {
-			fmt.Fprintf(w.to, "%d lines are missing here: nobody read them in time\n", lost)
+			fmt.Fprintf(w.to, "%d lines are missing here: the output was not read fast enough\n", lost)
 		}
 	}
 }

@@ -111,7 +111,7 @@ func (a *app) parseRemoteCommand(typed string) (command string, rest []string, e
 	command = strings.TrimPrefix(found.CommandPath(), "hospital-node ")
 	flags, ok := remoteCommands[command]
 	if !ok {
-		return "", nil, errors.New("this is for people of the hospital")
+		return "", nil, errors.New("this command is reserved for the hospital's own staff")
 	}
 
 	if err := found.ParseFlags(rest); err != nil {
@@ -119,7 +119,7 @@ func (a *app) parseRemoteCommand(typed string) (command string, rest []string, e
 	}
 	found.Flags().Visit(func(f *pflag.Flag) {
 		if !slices.Contains(append(flags, "json", "quiet"), f.Name) {
-			err = fmt.Errorf("--%s is for people of the hospital", f.Name)
+			err = fmt.Errorf("--%s is reserved for the hospital's own staff", f.Name)
 		}
 	})
 	if args := found.Flags().Args(); (command == "study propose" || command == "predict") && !slices.Equal(args, []string{stdinName}) {

@@ -225,7 +225,7 @@ func printTolerance(a *app, r *roster.Roster) {
 			"%.0f MB.\n",
 			scheme.Sent(t, values)/1e6, scheme.Sent(few, values)/1e6)
 		if t.Liars == 0 {
-			a.printf("Programs and questions do not pay that: they send 8 MB, and up to 4 MB more after a dropout.\n")
+			a.printf("Programs and questions do not have that cost: they send 8 MB, and up to 4 MB more after a dropout.\n")
 		}
 	}
 
@@ -279,8 +279,8 @@ func printOutboundOnly(a *app, r *roster.Roster) {
 		}
 	}
 	if len(names) > 1 {
-		a.printf("%s let nobody in. To reach each other they need a hospital that others can reach, with `relay = true` in its\n"+
-			"config.toml: better two, since one alone could make them late.\n", strings.Join(names, ", "))
+		a.printf("%s accept no inbound connections. To reach each other they need a reachable hospital with `relay = true` in its\n"+
+			"config.toml: two are safer, since a single relay could delay their messages.\n", strings.Join(names, ", "))
 	}
 }
 
@@ -305,7 +305,7 @@ func printByzantineTolerance(a *app, t protocol.Thresholds) {
 		a.printf("Schemes shamir and masked tolerate them, and paillier with a key (`hospital-node keys make`).\n")
 	}
 	a.printf("With shamir and masked, each liar can make every other hospital publish one of its shares, which the liar holds already;\n" +
-		"a share that is published because a hospital was too slow counts as one more that compares notes.\n")
+		"a share that is published because a hospital was too slow counts as one more colluding hospital.\n")
 	a.printf("A liar is refused, and named where there is proof. It cannot stop a round or show two hospitals different sums; it can\n" +
 		"still contribute a false update. Where that shows, the study ends, and says whose updates were in the sum.\n")
 }

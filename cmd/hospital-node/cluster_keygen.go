@@ -121,7 +121,7 @@ func runKeygen(ctx context.Context, a *app, f *keygenFlags) (*keygenReport, erro
 		a.printf("Any %d of the %d holders decrypt. This hospital holds no share.\n", report.Key.Threshold, report.Key.Holders)
 	} else {
 		a.printf("Any %d of the %d %s decrypt. This hospital's share is in %s: back it up with\n"+
-			"`hospital-node keys backup --home %s --roster %s`. The share of the epoch before is erased, if there was one.\n",
+			"`hospital-node keys backup --home %s --roster %s`. The previous epoch's share is erased, if there was one.\n",
 			report.Key.Threshold, report.Key.Holders, holders, report.Share, words.Shell(f.home), words.Shell(report.File))
 	}
 	if report.Key.InsecureTest {
@@ -343,7 +343,8 @@ func (p *keygenProgress) step(s keygen.Progress) {
 	if s.Stage == keygen.StageSearch && p.last.Stage != keygen.StageSearch {
 		p.first = s
 		p.since = time.Now()
-		p.app.progressf("all %d hospitals are here; one candidate in %.0f is the key on average", p.mesh.Parties(), s.ExpectedProducts)
+		p.app.progressf("all %d hospitals are connected; finding a key takes %.0f candidates on average",
+			p.mesh.Parties(), s.ExpectedProducts)
 	}
 	if text := stageTexts[s.Stage]; text != "" {
 		p.app.progressf("%s (%d candidates, %d tested)", text, s.Products, s.Tested)

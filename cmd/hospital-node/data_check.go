@@ -60,7 +60,7 @@ func runDataCheck(ctx context.Context, a *app, f *dataCheckFlags) (*table.Report
 				words.Count(undecided, "thing is to be decided", "things are to be decided"))
 		}
 		if undecided > 0 {
-			err = &hintedError{err, "put what is proposed into table.toml, then: " + f.repeatCommand()}
+			err = &hintedError{err, "add the suggested lines to table.toml, then: " + f.repeatCommand()}
 		}
 	}
 	if err == nil {

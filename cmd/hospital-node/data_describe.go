@@ -87,7 +87,7 @@ func runDataDescribe(ctx context.Context, a *app, f *dataDescribeFlags) (*dataDe
 			check = &dataCheckFlags{home: f.home, dictionary: f.dictionary, study: f.study}
 		}
 		if n := r.Report.Undecided(); n > 0 {
-			a.printf("Only a person can know what is meant in %s: write it into %s.\n", words.Count(n, "place", "places"),
+			a.printf("A decision is needed in %s: write it into %s.\n", words.Count(n, "place", "places"),
 				words.Or(r.Files))
 		}
 		a.printf("Then: %s\n", check.repeatCommand())

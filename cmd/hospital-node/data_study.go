@@ -81,7 +81,7 @@ func describeForStudy(ctx context.Context, a *app, f *dataDescribeFlags) (*dataD
 		if err := durable.WriteFile(file+".old", before, 0o600); err != nil {
 			return nil, err
 		}
-		a.progressf("What %s said is kept in %s.old.", file, file)
+		a.progressf("The previous %s is kept in %s.old.", file, file)
 	}
 	if err := os.MkdirAll(f.out, 0o700); err != nil {
 		return nil, &usageError{err}

@@ -184,7 +184,7 @@ func (r *doctorReport) examinePolicy(home string) error {
 	}
 	idle := slices.DeleteFunc(sortedKeys(rules.Lift), func(limit string) bool { return !policy.Idle(limit) })
 	if len(idle) > 0 {
-		r.Notes = append(r.Notes, fmt.Sprintf("%s switches off %s. This version has no such %s: delete that, if you like.",
+		r.Notes = append(r.Notes, fmt.Sprintf("%s switches off %s. This version has no such %s: you can delete that entry.",
 			filepath.Join(home, policy.File), words.And(idle), words.Plural(len(idle), "rule")))
 	}
 	return nil

@@ -84,10 +84,10 @@ func runBackup(a *app, f *backupFlags) (*backupReport, error) {
 		return nil, explainFullDisk(filepath.Dir(f.file), err)
 	}
 
-	a.printf("%s: %s of %s, %s. Keep what opens it elsewhere.\n", f.file, words.Count(saved.Files, "file"), settings.Name,
+	a.printf("%s: %s of %s, %s. Store its key or passphrase separately.\n", f.file, words.Count(saved.Files, "file"), settings.Name,
 		words.Bytes(saved.Bytes))
 	if saved.Previous != "" {
-		a.printf("This home has no note of writing the file that was there. It is kept as %s.\n", saved.Previous)
+		a.printf("The existing file is not a known backup of this home. It is kept as %s.\n", saved.Previous)
 	}
 	if saved.Unrecorded != nil {
 		a.progressf("The home could not note this backup, so the next one will not replace it: %v", saved.Unrecorded)
@@ -184,7 +184,7 @@ func runRestore(a *app, f *backupFlags) (*backupReport, error) {
 	}
 
 	a.printf("%s is back, as of %s: %s.\n", r.Of.Hospital, r.Of.Time.Local().Format("2 January 2006, 15:04"), words.Count(r.Files, "file"))
-	a.printf("Make sure that the old home runs nowhere. Then: %s\n", installed.startCommand(f.home))
+	a.printf("Make sure that no node is running on the old home. Then: %s\n", installed.startCommand(f.home))
 	if settings, err := node.ReadSettings(f.home); err == nil && settings.Data != "" && !exists(settings.Data) {
 		a.printf("Its table %s is not on this machine. Studies use the copies in the home until `data add` brings a newer one.\n",
 			settings.Data)

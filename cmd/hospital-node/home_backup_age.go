@@ -90,5 +90,5 @@ func (f *ageFlags) parseIdentities() ([]age.Identity, error) {
 		}
 		return own, nil
 	}
-	return nil, errors.New("say what opens the backup: --identity with the file of an age private key, or --passphrase-file")
+	return nil, errors.New("the backup is encrypted: give --identity with the file of an age private key, or --passphrase-file")
 }

@@ -123,7 +123,7 @@ func runInit(a *app, f *initFlags) (*initReport, error) {
 	if err == nil {
 		a.printf("%s: key %s\n", r.Home, r.Fingerprint)
 		if f.outbound {
-			a.progressf("This hospital lets nobody in. It connects to those that have an address. Others like it are reached\n" +
+			a.progressf("This hospital accepts no inbound connections, and dials the members that have an address. It reaches the rest\n" +
 				"through hospitals with `relay = true` in their config.toml: ask for two.")
 		} else if len(r.Addresses) == 0 {
 			a.progressf("note: no address at which others can reach this hospital; it can only dial out. Set `addresses` in %s, or "+

@@ -50,8 +50,8 @@ func newKeysBackup(a *app) *cobra.Command {
 			"  hospital-node keys backup --home north --passphrase-file phrase.txt --out north.share.age",
 		RunE: a.reports(func(*cobra.Command, []string) (any, error) {
 			r, err := backupShare(f)
-			return printShareReport(a, r, err, "%s: the share of holder %d, encrypted. Keep it, and what opens it, in two places outside this "+
-				"machine.\n")
+			return printShareReport(a, r, err, "%s: the share of holder %d, encrypted. Keep it and its key or passphrase in two "+
+				"separate places outside this machine.\n")
 		}),
 	}
 	keysCommonFlags(cmd, f)
@@ -71,7 +71,7 @@ func newKeysRestore(a *app) *cobra.Command {
 		RunE: a.reports(func(_ *cobra.Command, args []string) (any, error) {
 			f.file = args[0]
 			r, err := restoreShare(f)
-			return printShareReport(a, r, err, "%s: the share of holder %d fits the key, and is back.\n")
+			return printShareReport(a, r, err, "%s: the share of holder %d matches the key, and has been restored.\n")
 		}),
 	}
 	keysCommonFlags(cmd, f)

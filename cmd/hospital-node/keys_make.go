@@ -290,7 +290,7 @@ func describeFailedRequest(home string, r *roster.Roster) string {
 	if consented, _ := roster.Consented(home, r); consented != "" {
 		return "This hospital has already signed a successor of the roster: `hospital-node status` says what that waits for"
 	}
-	return "The federation is as it was"
+	return "The federation is unchanged"
 }
 
 // cancelKey withdraws this hospital's request, or rejects those of the others.

@@ -111,9 +111,9 @@ func acceptAddress(a *app, home, line string) (*acceptReport, error) {
 
 	a.printf("%s is reached at %s from now on.\n", r.Member, cmp.Or(strings.Join(r.Addresses, ", "), "no address"))
 	if r.Running {
-		a.printf("This hospital's node follows within seconds.\n")
+		a.printf("This hospital's node will use the new address within seconds.\n")
 	} else {
-		a.printf("This hospital's node follows when it runs: %s\n", installed.startCommand(home))
+		a.printf("This hospital's node will use the new address when it starts: %s\n", installed.startCommand(home))
 	}
 	return r, nil
 }

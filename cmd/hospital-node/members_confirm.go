@@ -108,8 +108,8 @@ func showCode(a *app, home string) (*codeReport, error) {
 		own = s.Current
 	}
 	if own == nil {
-		return nil, &usageError{errors.New("this hospital proposes nothing that has to be confirmed: the code is shown at the one that " +
-			"has invited, and read out there")}
+		return nil, &usageError{errors.New("this hospital has proposed no change of members: the hospital that sent the invitations " +
+			"shows the code, and reads it out")}
 	}
 
 	r := &codeReport{Federation: own.Federation, Members: invitation.Names(own)}

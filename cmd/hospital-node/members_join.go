@@ -154,7 +154,7 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 	}
 
 	if replaced {
-		a.printf("These take the place of the invitations that this home made before: those are void.\n")
+		a.printf("These replace this home's earlier invitations, which are no longer valid.\n")
 	}
 	printInvitations(a, r.Invitations)
 	if len(r.Invitations) == 1 {
@@ -173,7 +173,7 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 		a.printf("\n%s To use it, repeat this command with %s before you send the invitations.\n", why, flags)
 	}
 	a.printf("\n%s\n", oneReachable)
-	a.printf("They join this hospital's node. Let it run: %s\n", installed.startCommand(f.home))
+	a.printf("They can join only while this hospital's node is running: %s\n", installed.startCommand(f.home))
 	return r, nil
 }
 

@@ -226,7 +226,7 @@ func (d *daemon) ready(home *node.Hospital) {
 	d.control.Up(home)
 	printAddresses(d.app, home)
 	if file := filepath.Join(home.Home, "study.toml"); exists(file) {
-		d.app.progressf("%s begins by itself no more: propose it, or start it at all hospitals with --study.", file)
+		d.app.progressf("%s no longer starts automatically: propose it, or start it at all hospitals with --study.", file)
 	}
 	d.app.progressf("This node stays, and takes part in the studies that you approve: hospital-node study list --home %s",
 		words.Shell(home.Home))

@@ -298,7 +298,7 @@ func tuneRuntime(members int) {
 // printAddresses prints how other hospitals reach this one.
 func printAddresses(a *app, h *node.Hospital) {
 	if len(h.Addresses()) == 0 {
-		a.progressf("%s lets nobody in, and connects to the others", h.Name(h.Self))
+		a.progressf("%s accepts no inbound connections, and dials the others", h.Name(h.Self))
 		return
 	}
 	a.progressf("%s listens on %s", h.Name(h.Self), strings.Join(h.Addresses(), " "))

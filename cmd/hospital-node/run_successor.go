@@ -51,7 +51,8 @@ func adoptSuccessor(a *app, home string) error {
 	return changeMembership(home, settings, func(s *invitation.State) error {
 		next, err := s.AdoptSuccessor()
 		if next != nil && err == nil {
-			a.progressf("%s is now the signed roster of epoch %d that lay beside it.", filepath.Join(home, node.RosterFile), next.Epoch)
+			a.progressf("%s has been replaced by the signed roster of epoch %d, which was found beside it.",
+				filepath.Join(home, node.RosterFile), next.Epoch)
 		}
 		return err
 	})

@@ -260,7 +260,7 @@ func noStudies(home string) string {
 	if list, err := os.ReadDir(results); err != nil || len(list) == 0 {
 		return "No studies yet."
 	}
-	return "No studies yet among these members. Results of others are in " + results + "."
+	return "No studies yet among these members. Earlier results are in " + results + "."
 }
 
 func showStudy(ctx context.Context, a *app, f *studyFlags, name string) (*studyReport, error) {

@@ -137,7 +137,7 @@ func TestDifferencingAcrossStudiesIsRefused(t *testing.T) {
 	rows := in.all("the first study", in.study(four, whole, in.names...), exitOK, "")
 	gone := "west was in an earlier sum over this table (study " +
 		"synthetic, " + time.Now().UTC().Format("2 January 2006") + ") and is not in this roster. " +
-		`Without it, everybody who has both results reads west's own totals. Invite west again`
+		`Without it, anybody who has both results can work out west's own totals. Invite west again`
 	in.all("another roster", in.study(three, again, in.names[:3]...), exitInput, gone)
 	if !long.Run() {
 		return
@@ -145,7 +145,7 @@ func TestDifferencingAcrossStudiesIsRefused(t *testing.T) {
 	in.all("and a column less", in.study(three, oneFewer, in.names[:3]...), exitInput, gone)
 	in.all("on shares", in.study(three, "scheme = \"spdz\"\n"+again, in.names[:3]...), exitInput, gone)
 	in.all("offline", in.study(four, again, in.names[:3]...), exitQuorum,
-		"and is not here. Without it, everybody who has both results reads west's own totals. Start again when west is back")
+		"and is not here. Without it, anybody who has both results can work out west's own totals. Start again when west is back")
 	if again := in.all("everybody is back", in.study(four, again, in.names...), exitOK, ""); again != rows {
 		t.Errorf("%d rows instead of %d", again, rows)
 	}

@@ -57,7 +57,7 @@ func TestNoStudiesYet(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(home, "results", "pilot"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if text := noStudies(home); !strings.Contains(text, "Results of others are in "+filepath.Join(home, "results")) {
+	if text := noStudies(home); !strings.Contains(text, "Earlier results are in "+filepath.Join(home, "results")) {
 		t.Error(text)
 	}
 }

@@ -162,7 +162,7 @@ func TestFamilyErrors(t *testing.T) {
 		"glm.nb(visits ~ age, weights = weight)":                          "column 30: glm.nb does not take weights",
 		"glmnet(died ~ age, alpha = 0, lambda = 1)":                       "column 8: died is a category",
 		"glmnet(died ~ age, binomial)":                                    "column 1: only ridge regression is supported: add alpha = 0",
-		"glmnet(died ~ age, binomial, alpha = 0)":                         "column 1: say how strong the penalty is: lambda = 0.1",
+		"glmnet(died ~ age, binomial, alpha = 0)":                         "column 1: set the strength of the penalty with lambda",
 		"logistf(died ~ age + strata(hospital))":                          "column 22: logistf does not take strata(hospital)",
 		"confint(died ~ age)":                                             "column 1: confint expects a regression",
 		"glmer(died ~ age, binomial)":                                     "column 1: the formula needs exactly one random intercept",

@@ -251,7 +251,7 @@ func TestWhatAPrivateNetworkRefuses(t *testing.T) {
 	private := Context{Dictionary: ward, Private: true}
 	for text, want := range map[string]string{
 		"nnet(Surv(days, died) ~ age)":      "couples the patients",
-		"nnet(died ~ age, local_steps = 2)": "does not go with local steps",
+		"nnet(died ~ age, local_steps = 2)": "cannot be combined with local steps",
 		"nnet(died ~ ns(age, 3))":           "does not take ns(x, df)",
 	} {
 		if _, err := Ask(text, private); err == nil || !strings.Contains(err.Error(), want) {

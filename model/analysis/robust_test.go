@@ -114,7 +114,7 @@ func TestClusters(t *testing.T) {
 
 func TestErrorsOfRegressions(t *testing.T) {
 	for text, want := range map[string]string{
-		"glm(died ~ age, binomial, cluster = hospital)":           "column 37: so few clusters say nothing about errors",
+		"glm(died ~ age, binomial, cluster = hospital)":           "column 37: there are too few hospitals for cluster-robust",
 		"glm(died ~ age, poisson)":                                "column 5: died is binary: take binomial",
 		"glm(died ~ age, binomial, weights = sex)":                "column 37: sex is a category, but a number is needed here",
 		"glm(died ~ age, binomial, weights = psm(arm ~ age))":     "column 37: psm(…) is not offered",

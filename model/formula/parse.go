@@ -235,9 +235,9 @@ func (p *parser) operand() Expr {
 			return p.operand()
 		}
 	case p.Kind == End:
-		p.fail("here the text ends, and a name, a number or a text is missing")
+		p.fail("the expression ends where a name, a number or a string is expected")
 	default:
-		p.fail("a name, a number or a text is missing before %q", p.Text)
+		p.fail("expected a name, a number or a string before %q", p.Text)
 	}
 	return e
 }
@@ -253,7 +253,7 @@ func (p *parser) call(e Expr) Expr {
 		}
 		p.advance()
 		if p.is(")") {
-			p.fail("behind the comma something is missing")
+			p.fail("an argument is missing after the comma")
 		}
 	}
 	p.expect(")")

@@ -38,20 +38,20 @@ func TestParse(t *testing.T) {
 
 func TestParseErrors(t *testing.T) {
 	for in, want := range map[string]string{
-		"":                             "column 1: here the text ends",
-		"y ~ age +":                    "column 10: here the text ends",
+		"":                             "column 1: the expression ends",
+		"y ~ age +":                    "column 10: the expression ends",
 		"y ~ (age":                     `column 9: ")" is missing`,
 		"y ~ age sex":                  `column 9: "sex" does not belong here`,
 		"größe == 'a":                  "column 10: the quote ' is not closed",
-		"f(,)":                         `column 3: a name, a number or a text is missing before ","`,
-		"f(a,)":                        "column 5: behind the comma something is missing",
-		"a = = 1":                      `column 5: a name, a number or a text is missing before "="`,
+		"f(,)":                         `column 3: expected a name, a number or a string before ","`,
+		"f(a,)":                        "column 5: an argument is missing after the comma",
+		"a = = 1":                      `column 5: expected a name, a number or a string before "="`,
 		"18 <= age < 65":               "column 11: compare two at a time, as in 18 <= age and age < 65",
 		"a ; b":                        `column 3: ";" is not known here: write ,`,
 		"1e999":                        "column 1: 1e999 is too large",
 		"2,5 * x":                      `column 2: "," does not belong here`,
 		"a §":                          `column 3: "§" is not known here`,
-		strings.Repeat("(", Longest):   "column 10001: here the text ends",
+		strings.Repeat("(", Longest):   "column 10001: the expression ends",
 		strings.Repeat("a", Longest+1): "10001 characters are too many",
 		"a\xff":                        "the text is not UTF-8",
 	} {

@@ -95,7 +95,7 @@ func TestGuessKeepsValues(t *testing.T) {
 func TestExcelsDays(t *testing.T) {
 	text := invent("admitted,y", 30, func(i int) string { return fmt.Sprint(45_800+i*7%23, ",1") })
 	_, report := readText(t, "[variable]\nadmitted = { range = [2020-01-01, 2030-01-01] }", "", text)
-	if err, want := report.Err(), "Excel's number of a day"; err == nil || !strings.Contains(err.Error(), want) {
+	if err, want := report.Err(), "an Excel serial number"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want an error with %q", err, want)
 	}
 	if got, want := drafted(t, text), "may hold Excel's numbers of days"; !strings.Contains(got, want) {

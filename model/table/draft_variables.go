@@ -203,7 +203,7 @@ func (d *drafter) addVariable(c *candidate) {
 		if all == nil {
 			all = p.clone()
 		} else if why := all.conflictWith(p); why != "" {
-			d.leaveOut(p.name, why+" in "+d.mappings[i].Source()+": a dictionary and a table.toml say what is meant")
+			d.leaveOut(p.name, why+" in "+d.mappings[i].Source()+": write a dictionary and a table.toml to say how to read it")
 			return
 		} else {
 			all.merge(p, uint64(i)<<40) // the offset keeps the patients of different tables apart

@@ -179,7 +179,7 @@ func (t *fileTally) write(inspected bool) {
 	g := &t.byState[pathAbsent]
 	t.note(g, decide, files(g)+" missing from "+t.root, hint)
 	g = &t.byState[pathOnWindows]
-	t.note(g, decide, "names a drive or a server of Windows in "+paths(g),
+	t.note(g, decide, "names a Windows drive or network share in "+paths(g),
 		`remove that beginning, and set folder = "…" to where the rest begins on this machine; backslashes may stay`)
 	g = &t.byState[pathAmbiguous]
 	t.note(g, decide, "fits several files, which differ in letter case, accents or extension, in "+paths(g), "write these paths exactly")

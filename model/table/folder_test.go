@@ -150,7 +150,7 @@ func TestPathsAsTablesWriteThem(t *testing.T) {
 		{`a/5`, "", "fits several files"},
 		{`a`, "", "names a folder"},
 		{`D:\a\1.png`, "", "drive"},
-		{`\\server\a\1.png`, "", "server"},
+		{`\\server\a\1.png`, "", "network share"},
 		{`a/7.txt`, "", "those that end in txt"},
 		{`a/8.png`, "", "missing from"},
 	} {

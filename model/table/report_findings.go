@@ -68,7 +68,7 @@ func (r *Report) reportInput(t *target, in *input) {
 		r.add(Finding{
 			Decide:   !r.lenient,
 			Variable: t.name,
-			Message:  "has Excel's number of a day, such as 45840, instead of a date in " + words.Count(in.serials.rows, "row"),
+			Message:  "has an Excel serial number, such as 45840, instead of a date in " + words.Count(in.serials.rows, "row"),
 			Hint:     "give the column a date format in Excel, and save the file again",
 			Rows:     in.serials.rows,
 			Lines:    in.serials.lines,
@@ -80,7 +80,7 @@ func (r *Report) reportInput(t *target, in *input) {
 	if in.missingInOtherUnit.rows > 0 {
 		r.noteRows(t.name, &in.missingInOtherUnit,
 			fmt.Sprintf("%s of column %q hold a number that means missing in the dictionary, but are taken as values here, since it is "+
-				"computed; recode.%s says otherwise", words.Count(in.missingInOtherUnit.rows, "row"), in.name, tomlKey(t.name)))
+				"computed; to change that, set recode.%s", words.Count(in.missingInOtherUnit.rows, "row"), in.name, tomlKey(t.name)))
 	}
 }
 

@@ -67,6 +67,6 @@ func (l *raggedRows) report(r *Report, s *sheet) {
 		Rows:    l.odd.rows,
 		Lines:   l.odd.lines,
 		Message: fmt.Sprintf("%s instead of %d cells in %s", strings.Join(counts, " or "), l.columns, words.Count(l.odd.rows, "row")),
-		Hint:    "a text with the separator or a line end in it stands in quotes",
+		Hint:    "a cell that contains the separator or a line break must be quoted",
 	})
 }

@@ -55,7 +55,7 @@ func (s *sheet) decode(data []byte, m *Mapping, d *Dictionary) (err error) {
 		})
 		s.text, s.encoding, err = decode(data, better)
 	} else if s.encoding != "windows-1252" {
-		s.note(fmt.Sprintf("letters are read as %s; encoding = \"…\" in table.toml says otherwise", s.encoding))
+		s.note(fmt.Sprintf("letters are read as %s; to change that, set encoding = \"…\" in table.toml", s.encoding))
 	}
 	return err
 }

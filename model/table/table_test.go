@@ -52,7 +52,7 @@ func TestFindings(t *testing.T) {
 		"likely column": {"age = { range = [0, 120] }", "", "Nummer,Alter\n1,2", `column.age = "Alter"`},
 		"two columns":   {number, "", "x,x\n1,2", `decide   x  2 columns are called "x": give them different names`},
 		"long rows": {number, "", "x,y\n1,2\n4,5,6\n7,8",
-			"decide 3 instead of 2 cells in 1 row (line 3): a text with the separator or a line end in it stands in quotes"},
+			"decide 3 instead of 2 cells in 1 row (line 3): a cell that contains the separator or a line break must be quoted"},
 		"a broken row":   {number, "", "x,y,z\n1,2,3\n1,no\nyes,3\n7,8,9\n", "decide 2 instead of 3 cells in 1 row (line 4)"},
 		"a remark below": {number, "", "x,y,z\n1,2,3\n(1 row)\n", "noted 1 line below the table left out"},
 		"a title": {number, "", "Bericht 2024\n\nx;y;z\n1;2;3\n50;5;6\n4;5;6\n",

@@ -111,7 +111,7 @@ func findMissingCharge(home string, all []record.Event) (why string, err error) 
 		}
 		hash, _, _ := strings.Cut(string(paid), " ")
 		if !slices.ContainsFunc(all, func(e record.Event) bool { return e.Kind == record.Cost && e.Hash == hash }) {
-			return fmt.Sprintf("a line is missing, about the study that %s is of", file), nil
+			return fmt.Sprintf("a line is missing for the study to which %s belongs", file), nil
 		}
 	}
 	return "", nil

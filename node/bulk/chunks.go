@@ -73,7 +73,7 @@ func (d *download) takeIndex(s network.Stream, party protocol.Party) error {
 
 	// The index matches the root, so its sender is honest. The hospital that announced the part gave a wrong size.
 	if errors.Is(err, store.ErrOtherSize) {
-		d.hospital.Refused(d.from, "it announced a part of another size than that has")
+		d.hospital.Refused(d.from, "it announced the wrong size for a part")
 		return err
 	}
 	if err != nil {

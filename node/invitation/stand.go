@@ -42,7 +42,7 @@ func (s *State) Stand() (string, error) {
 		default:
 			missing, err := r.Unsigned()
 			if err == nil && len(missing) == 0 {
-				return fmt.Sprintf("Confirmed by as many as it takes: %s is %s as soon as no study runs here.", r.Federation,
+				return fmt.Sprintf("Enough members have confirmed: %s will consist of %s as soon as no study runs here.", r.Federation,
 					words.And(Names(r))), nil
 			}
 			return s.describeUnsigned(r, missing), err
@@ -60,7 +60,7 @@ func (s *State) Stand() (string, error) {
 // describeUnsigned says whose signatures a roster that was confirmed here still needs.
 func (s *State) describeUnsigned(r *roster.Roster, missing []string) string {
 	if s.Current != nil && slices.Contains(missing, s.Name) {
-		return "Confirmed here. This hospital signs as soon as no study is unfinished."
+		return "Confirmed here. This hospital signs as soon as its current study has ended."
 	}
 
 	// A member that leaves is needed only if those that stay are too few for the old quorum, which shows once they have all signed.

@@ -532,6 +532,6 @@ func TestARemovalDoesNotWaitForTheRemovedMember(t *testing.T) {
 			t.Errorf("got %q and %v, want %q", got, err, want)
 		}
 	}
-	expect(true, "Confirmed here. This hospital signs as soon as no study is unfinished.")
+	expect(true, "Confirmed here. This hospital signs as soon as its current study has ended.")
 	expect(false, "Confirmed here. Waiting for aachen and dresden to do so, too.")
 }

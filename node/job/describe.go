@@ -120,5 +120,5 @@ func (sharedTask) takes(j *Job) string {
 	if err != nil {
 		return err.Error()
 	}
-	return takes + " This counts as many rows at the other hospital as here."
+	return takes + " This assumes that the other hospital has as many rows as this one."
 }

@@ -148,7 +148,7 @@ func (r *run) importBlobs(plan *trainer.Plan) error {
 			continue // the program can make the untrained model itself, whose hash is then checked
 		}
 		if err != nil {
-			return fmt.Errorf("a file of the study has to lie beside it: %w", err)
+			return fmt.Errorf("the files that a study names must be in the same folder as the study file: %w", err)
 		}
 	}
 	return nil

@@ -175,7 +175,7 @@ func (a *attempt) describe() (line string, search *keyrequest.Search) {
 	stage := "meeting the other hospitals"
 	switch p := a.progress; p.Stage {
 	case keygen.StageSearch:
-		stage = fmt.Sprintf("one candidate in %.0f is a modulus on average", p.ExpectedProducts)
+		stage = fmt.Sprintf("finding a modulus takes %.0f candidates on average", p.ExpectedProducts)
 		if tried := p.Products - a.stageStartCount; tried > 0 {
 			search = keyrequest.NewSearch(p.Products, tried, a.reported.Sub(a.since), p.ExpectedProducts)
 			stage = fmt.Sprintf("%s (%d candidates so far)", search, p.Products)

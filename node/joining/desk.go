@@ -104,7 +104,7 @@ func (j *joiner) printOnce(line string) {
 // serve handles a stream of the join protocol from a guest or a member.
 func (j *joiner) serve(s network.Stream, _ streams.Caller) {
 	if err := j.answer(s); err != nil {
-		j.Logger.Debug("answer a hospital that joins, or one that tells of a roster", "error", err)
+		j.Logger.Debug("answer a request to join, or a message about a roster", "error", err)
 		_ = s.Reset()
 		return
 	}

@@ -84,7 +84,7 @@ func newKeyMaker(j *joiner, h *node.Hospital) *keyMaker {
 
 	var err error
 	if k.progress, err = keyrequest.ReadProgress(h.Home, k.roster); err != nil {
-		j.Logger.Warn("read how far the making of a key was", "error", err)
+		j.Logger.Warn("read the progress of the key ceremony", "error", err)
 	}
 	k.saved = k.progress
 

@@ -14,5 +14,5 @@ func (m *Memory) Unknown() string {
 	if _, err := os.Stat(filepath.Join(m.home, askedFile)); err != nil || len(m.before) > 0 {
 		return ""
 	}
-	return "Which patients earlier studies used is known from the next study on: this version remembers it in another way."
+	return "This version cannot read which patients earlier studies used. It starts a new list with the next study."
 }

@@ -16,7 +16,7 @@ import (
 func (p *Server) decide(w http.ResponseWriter, r *http.Request, who visitor) error {
 	if who.ReadOnly {
 		return refusedError{http.StatusForbidden, who.Name + ", who may only read, wanted to decide something",
-			"You may read here, and not decide. Your IT department can change that."}
+			"You can read studies here, but you cannot decide on them. Your IT department can change that."}
 	}
 
 	hash := r.PathValue("hash")

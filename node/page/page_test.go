@@ -203,7 +203,7 @@ func TestNobodyElseDecides(t *testing.T) {
 		{"another hospital's page on this machine", decide,
 			as(anna, "Sec-Fetch-Site", "same-site", "Origin", "http://north.localhost:7411"), http.StatusForbidden, "another origin"},
 		{"a name that leads here", decide, func(r *http.Request) { as(anna)(r); r.Host = "evil.example" }, http.StatusMisdirectedRequest,
-			"a name that it does not have"},
+			"an unknown host name"},
 		{"a used link", link, nil, http.StatusGone, "this link was used"},
 		{"somebody who may only read", decide, as(reader), http.StatusForbidden, "Rita Read, who may only read"},
 		{"a stranger", decide, nil, http.StatusForbidden, "had not signed in"},

@@ -179,7 +179,7 @@ func (p *Server) handler() http.Handler {
 			w.Header().Set(name, value)
 		}
 		if !slices.Contains(p.hosts, r.Host) {
-			p.refuse(w, http.StatusMisdirectedRequest, "the page was asked for under a name that it does not have",
+			p.refuse(w, http.StatusMisdirectedRequest, "the page was requested under an unknown host name",
 				"This page has another address: "+p.URL(), "If that does not work, ask your IT department to set page_url in config.toml.")
 			return
 		}

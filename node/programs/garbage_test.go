@@ -63,7 +63,7 @@ func TestGarbageIsAttributed(t *testing.T) {
 		}.AppendHead(nil), "begins after 0"},
 		"begun twice":        {hello, append(begin, begin...), "begins after 1"},
 		"too long":           {hello, append(append([]byte{}, begin...), 1<<2|1, 0, 0xff, 0xff, 0xff, 0xff, 0x7f), "at most"},
-		"another roster":     {func(*parties) []byte { return frame.Hello{Incarnation: 7}.Encode() }, nil, "roster is another"},
+		"another roster":     {func(*parties) []byte { return frame.Hello{Incarnation: 7}.Encode() }, nil, "different roster"},
 		"a hello of 2 bytes": {func(*parties) []byte { return []byte{1, 2} }, nil, "decode hello"},
 		"many begun nowhere": {hello, manyBegin(maxPendingRuns+1, "x%d"), "not begun here"},
 		"one begun for ever": {hello, manyBegin(maxRuns+1, "the same"), "has not ended"},

@@ -72,7 +72,7 @@ func (m *Mesh) serve(s network.Stream, from streams.Caller) {
 		return
 	}
 	if hello.Roster != m.hospital.Roster.Settled().Hash() {
-		m.refuse(party, "its roster is another: compare roster.toml with theirs")
+		m.refuse(party, "it has a different roster: compare roster.toml with theirs")
 		return
 	}
 

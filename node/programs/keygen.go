@@ -98,7 +98,8 @@ func (m *Mesh) withNames(err error) error {
 		for _, party := range mismatch.Parties {
 			names = append(names, name(party))
 		}
-		text = fmt.Sprintf("started for another key than here: %s: compare --bits, the roster and the version of hospital-node",
+		text = fmt.Sprintf("started with different key parameters than this hospital: %s: compare --bits, the roster and the version of "+
+			"hospital-node",
 			strings.Join(names, ", "))
 	case errors.As(err, &different):
 		text = fmt.Sprintf("%s reports another version of a broadcast: either its sender equivocated, or %s is malicious",

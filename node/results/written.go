@@ -28,7 +28,7 @@ func Checked(folder string, answers []analysis.Answer) []analysis.Answer {
 			continue
 		}
 		answers[i] = analysis.Answer{Title: a.Title, Question: a.Question, Subject: a.Subject,
-			Refused: "another version of the program has answered this, and the figures stand in the files of the study"}
+			Refused: "another version of the program has answered this question; the figures are in the study's result files"}
 	}
 	return answers
 }

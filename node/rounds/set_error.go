@@ -93,7 +93,7 @@ func (e *SetError) Error() string {
 	}
 
 	reveals := words.Add(slices.Clone(e.reveals), e.Hospitals...)
-	return fmt.Sprintf("%s and %s. %s, everybody who has both results reads %s. %s. "+
+	return fmt.Sprintf("%s and %s. %s, anybody who has both results can work out %s. %s. "+
 		"To show these totals to everybody, write reveals = [\"%s\"]", e.Earlier(), now, with, OwnTotals(e.Hospitals), remedy,
 		strings.Join(reveals, `", "`))
 }

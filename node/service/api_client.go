@@ -99,8 +99,8 @@ var clientTimeout = 2 * time.Minute
 type SilentError struct{ home string }
 
 func (e *SilentError) Error() string {
-	return fmt.Sprintf("the program on %s is running and does not answer. Wait a minute, then restart it. It continues where it "+
-		"was", e.home)
+	return fmt.Sprintf("the program on %s is running and does not answer. Wait a minute, then restart it. It resumes "+
+		"where it left off", e.home)
 }
 
 func (e *SilentError) Unwrap() error { return context.DeadlineExceeded }

@@ -120,7 +120,7 @@ func (c *Client) sendBlobs(ctx context.Context, folder string, refs []blob.Ref) 
 		}
 		file, err := os.Open(filepath.Join(folder, filepath.FromSlash(ref.Name)))
 		if err != nil {
-			return fmt.Errorf("a file of the study has to lie beside it: %w", err)
+			return fmt.Errorf("the files that a study names must be in the same folder as the study file: %w", err)
 		}
 
 		query := url.Values{"name": {ref.Name}, "size": {strconv.FormatInt(ref.Size, 10)}, "sha256": {ref.SHA256}}

@@ -258,7 +258,7 @@ func (x *peers) warnOtherRoster(party protocol.Party) {
 	}
 	x.presence.Unlock()
 	if !since.IsZero() && time.Since(since) > 2*exchangeInterval {
-		x.hospital.Trouble(party, "has another roster: there, or here, people have still to confirm a change of the members")
+		x.hospital.Trouble(party, "has another roster: either that hospital or this one has yet to confirm a change of members")
 	}
 }
 

@@ -60,8 +60,8 @@ func (s *Service) blocksAnother(failing *proposal.Study) bool {
 // refuse rejects a study that violates this hospital's disclosure rules, so that nobody waits for it. The other hospitals learn
 // only which rule it is, and the details go to the local log.
 func (s *Service) refuse(study *proposal.Study, limit *policy.LimitError) {
-	s.hospital.Logger.Error("a limit of this hospital does not allow a study", "study", study.Name, "error", limit)
-	reason := "it is beyond a limit of this hospital: " + limit.Limit
+	s.hospital.Logger.Error("a study breaks a disclosure rule of this hospital", "study", study.Name, "error", limit)
+	reason := "it breaks a disclosure rule of this hospital: " + limit.Limit
 	if err := s.declare(proposal.Statement{Study: study.ID, Stage: proposal.No, Reason: reason}, ""); err != nil {
 		s.hospital.Logger.Error("reject a study", "study", study.Name, "error", err)
 	}

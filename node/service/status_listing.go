@@ -319,8 +319,8 @@ func (s *Service) find(name string) (*proposal.Study, error) {
 		for _, study := range open {
 			all = append(all, fmt.Sprintf("%s of %s", study.ID.Short(), s.hospital.Name(study.By)))
 		}
-		return nil, &NotFoundError{fmt.Sprintf("several studies are called %s. Add the code of the one you mean: %s", name,
-			strings.Join(all, ", "))}
+		return nil, &NotFoundError{fmt.Sprintf("several studies are called %s. In place of the name, give the hash of the "+
+			"one you mean: %s", name, strings.Join(all, ", "))}
 	}
 	if len(open) == 1 {
 		return open[0], nil

@@ -39,7 +39,7 @@ func (u Used) Name() string {
 func ReadUsed(home string) ([]Used, error) {
 	return readLines(filepath.Join(home, usedFile), func(line []byte) (u Used, err error) {
 		if err = json.Unmarshal(line, &u); err == nil && (u.Hash == "" || u.Patients == nil) {
-			err = errors.New("it does not say whom a question used")
+			err = errors.New("it does not say which patients a question used")
 		}
 		return u, err
 	})

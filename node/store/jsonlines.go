@@ -36,8 +36,8 @@ func decodeLines[T any](data []byte, decode func(line []byte) (T, error)) (all [
 		}
 		one, err := decode(data[whole : whole+length])
 		if err != nil {
-			return nil, 0, fmt.Errorf("line %d is damaged (%w): put the file back from a copy. Without that line this hospital does not "+
-				"notice what can be read by subtracting sums", line, err)
+			return nil, 0, fmt.Errorf("line %d is damaged (%w): restore the file from a backup. Without that line this hospital cannot "+
+				"detect that the difference between two sums would reveal protected data", line, err)
 		}
 		all = append(all, one)
 		whole = whole + length + 1

@@ -57,7 +57,7 @@ func (e *DamagedError) Error() string {
 
 // ErrOtherRound says that a log is intact, but belongs to a round with another description. An earlier version has begun that
 // round, and summed other numbers. Its signatures do not count in this round.
-var ErrOtherRound = errors.New("the log belongs to a round that is described otherwise")
+var ErrOtherRound = errors.New("the log belongs to a round with different parameters")
 
 // Log is the log of one round. One goroutine uses it.
 type Log struct {

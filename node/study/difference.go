@@ -30,7 +30,7 @@ func (s *Study) Differences(text []byte) string {
 		found = append(found[:most], fmt.Sprintf("and %d more settings", len(found)-most))
 	// A study has a task or a dictionary and never both, so their concatenation is the one that it names.
 	case len(found) == 0 && strings.HasSuffix(s.Task+s.Dictionary, ".toml"):
-		return "the file " + s.Task + s.Dictionary + " is another one at the others, or only comments and spaces differ in the study"
+		return "the file " + s.Task + s.Dictionary + " differs at the other hospitals, or only comments and spaces differ in the study"
 	case len(found) == 0:
 		return "only comments and spaces differ in the study"
 	}

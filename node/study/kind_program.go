@@ -42,7 +42,8 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 	if s.Dictionary != "" {
 		others.TestFraction = nil
 	} else if s.TestFraction != nil {
-		return at(errors.New("test_fraction divides a table: name its dictionary, too"), "test_fraction")
+		return at(errors.New("test_fraction applies only to a program that reads the hospitals' tables: name a dictionary in the study, "+
+			"or leave test_fraction out"), "test_fraction")
 	}
 	if key := others.trainingOnlyKey(); key == "rate" || key == "local_steps" || key == "decay" {
 		return at(fmt.Errorf("%s of a program belongs in the section [program]", key), key)
@@ -52,7 +53,8 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 	}
 
 	if s.External.Validate && s.Privacy != nil {
-		return at(errors.New("validate gives exact figures: leave out [privacy]"), "program", "validate")
+		return at(errors.New("validate reports exact figures, so it cannot be combined with differential privacy: leave "+
+			"out [privacy]"), "program", "validate")
 	}
 	if s.External.Validate && s.TestFraction != nil && *s.TestFraction == 0 {
 		return at(errors.New("test_fraction = 0 leaves nobody to validate on: leave it out to evaluate all patients"), "test_fraction")
@@ -124,8 +126,9 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 		return at(err, "program", "file")
 	}
 	if f := s.TestFraction; len(plan.Pooled) > 0 && s.Privacy == nil && f != nil && *f != 0 && *f != DefaultTestFraction {
-		return at(fmt.Errorf("the program calls consilium.pooled, whose exact figures need the standard test share of %v, or 0: with "+
-			"another, two studies' means could differ by one patient; leave out test_fraction", DefaultTestFraction), "test_fraction")
+		return at(fmt.Errorf("test_fraction must be %v or 0 for a program that calls consilium.pooled. That function reveals exact "+
+			"means over the training patients, so two studies with slightly different fractions could reveal one patient's values; "+
+			"leave out test_fraction", DefaultTestFraction), "test_fraction")
 	}
 
 	// The plan has resolved the key norm into a number, and has calibrated the noise, whose charge does not depend on the federation.

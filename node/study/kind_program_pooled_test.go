@@ -13,7 +13,7 @@ func TestPooledStatisticsAreCheckedWithTheStudy(t *testing.T) {
 	for _, c := range []struct{ top, settings, pooled, want string }{
 		{"", "", `"age", "sex"`, ""},
 		{"test_fraction = 0\n", "", `"age"`, ""},
-		{"test_fraction = 0.33\n", "", `"age"`, "standard test share"},
+		{"test_fraction = 0.33\n", "", `"age"`, "or 0 for a program that calls consilium.pooled"},
 		{"test_fraction = 0.33\n", withEpsilon, `"age"`, ""},
 		{"", "", `"scan"`, "neither a number nor a category"},
 		{"", "", `"age", "age"`, "twice"},

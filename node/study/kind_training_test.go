@@ -49,7 +49,7 @@ func TestKeysOfATraining(t *testing.T) {
 		"best = \"loss\"\ntask = \"synthetic\"\n":             "need a learning curve",
 		"decay = 0.1\n" + withProgram:                         "belongs in the section [program]",
 		"task = \"synthetic\"\ndecay = 0.1\nl2 = 0.1\n":       "the same key",
-		"test_fraction = 0.2\n" + withProgram:                 "name its dictionary",
+		"test_fraction = 0.2\n" + withProgram:                 "name a dictionary",
 	} {
 		if _, err := readTraining(t, text, ""); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", text, err, want)

@@ -25,7 +25,7 @@ func (s *Study) checkHelpers() error {
 	case !s.Asks() && s.Kind() != Program:
 		err = errors.New("members without patients can help with questions and programs, and this study has a task: leave helpers out")
 	case s.Asks() && s.Privacy != nil:
-		err = errors.New("[privacy] takes the noise of all members, except in the training of a program: leave helpers out")
+		err = errors.New("[privacy] needs noise from every member, except in the training of a program: leave helpers out")
 	case len(slices.Compact(slices.Sorted(slices.Values(s.Helpers)))) < len(s.Helpers):
 		err = errors.New("a member is named twice: name each once")
 	default:

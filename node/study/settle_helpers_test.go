@@ -33,7 +33,7 @@ func TestHelpersAreAllowedOnlyForQuestions(t *testing.T) {
 func TestNoHelpersWithNoise(t *testing.T) {
 	_, err := Parse([]byte("name = \"s\"\nhelpers = [\"uni\"]\ndictionary = \"d.toml\"\n[analysis]\na = \"lm(age ~ sex)\"\n[privacy]\n"+
 		"epsilon = 1\n"), beside(dictionary))
-	if want := "line 2: helpers: [privacy] takes the noise of all members"; err == nil || !strings.Contains(err.Error(), want) {
+	if want := "line 2: helpers: [privacy] needs noise from every member"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want an error with %q", err, want)
 	}
 }

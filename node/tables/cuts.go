@@ -370,5 +370,5 @@ func (c Cut) Few() string {
 	}
 	return fmt.Sprintf("Compared with the table that earlier studies used, %d of your patients are new, changed or gone. A partner who "+
 		"compares answers from before and now could work out those patients' values. "+
-		"Hand over a table in which at least %d differ, or ask no question again.", c.Changed, cut.Few)
+		"Import a table in which at least %d differ, or do not repeat any earlier question.", c.Changed, cut.Few)
 }

@@ -34,7 +34,7 @@ func Kept(folder string, other bool) (string, error) {
 
 	path := filepath.Join(folder, Other)
 	if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {
-		return "", errors.New("that study has kept no other model: write its name alone to start from its result")
+		return "", errors.New("that study has kept no other model: remove /other from start to begin from its main model")
 	}
 	return path, nil
 }

@@ -24,8 +24,8 @@ type Sandwich struct {
 // robust = FALSE says that they are frequencies or precisions.
 func ReadSandwich(o *rcall.Options) *Sandwich {
 	if v, _ := o.Value("cluster"); v.Kind == formula.Name && v.Text == "hospital" && o.Dictionary.Find("hospital") == nil {
-		o.Fail(v, "so few clusters say nothing about errors, and each hospital could compute the others' part: + strata(hospital) takes "+
-			"account of hospitals")
+		o.Fail(v, "there are too few hospitals for cluster-robust standard errors, and each hospital could compute the others' "+
+			"contribution: + strata(hospital) adjusts for hospitals")
 	}
 	r := Sandwich{o.VariableOf("cluster")}
 	if o.Flag("robust") || o.Has("weights") && !o.Has("robust") || r.Cluster != nil {

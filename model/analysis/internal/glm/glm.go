@@ -85,8 +85,8 @@ func glm(c rcall.Call) (*engine.Spec, error) {
 			r.Outcome, err = readCount(c, left)
 		}
 	default:
-		o.Fail(c.Expr, "say what the outcome is: binomial if it is binary, poisson for a count, as in %s; for a number there is lm(y ~ …)",
-			glmExample)
+		o.Fail(c.Expr, "name the family of the outcome: binomial if it is binary, poisson for a count, as in %s; for a number "+
+			"there is lm(y ~ …)", glmExample)
 	}
 
 	if err = cmp.Or(o.Err, err); err != nil {

@@ -67,7 +67,7 @@ func glmnet(c rcall.Call) (*engine.Spec, error) {
 	case alpha != 0:
 		return nil, c.Errorf("only ridge regression is supported: add alpha = 0, as in %s", glmnetExample)
 	case math.IsNaN(g.lambda):
-		return nil, c.Errorf("say how strong the penalty is: lambda = 0.1, as in %s", glmnetExample)
+		return nil, c.Errorf("set the strength of the penalty with lambda, as in %s", glmnetExample)
 	case len(g.Design.Columns) == 0:
 		return nil, c.Errorf("ridge regression needs variables, as in %s", glmnetExample)
 	}

@@ -183,7 +183,8 @@ func (n *Network) readSampling(o *rcall.Options) {
 		o.Fail(o.Expr, "with [privacy] a network predicts a number or classes: the partial likelihood of survival times couples "+
 			"the patients, so no bound holds for what one adds to the gradient")
 	case n.IsPrivate && n.localSteps > 1:
-		o.Fail(o.Expr, "[privacy] does not go with local steps: after a step without noise, one patient changes the gradients of all")
+		o.Fail(o.Expr, "[privacy] cannot be combined with local steps: after a step without noise, one patient affects every other "+
+			"patient's gradient")
 	}
 }
 

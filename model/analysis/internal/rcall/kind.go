@@ -84,11 +84,11 @@ var Nearest = map[string]string{
 	"poly":    "write age + I(age^2), or ns(age, 3)",
 	"scale":   "choose the unit yourself, as in I((age - 60)/10)",
 	"cbind":   "it is the outcome of glm or glmer with the binomial family, as cbind(successes, failures)",
-	"frailty": "cluster = gives standard errors for patients who are alike",
+	"frailty": "cluster = gives cluster-robust standard errors",
 	"tt":      "coxph with strata(hospital) tests whether hazards are proportional",
 	"ridge":   "glmnet has ridge regression",
 	"ifelse":  "a condition is a term by itself, as in I(age > 60)",
 	"min":     "write pmin, as in Surv(pmin(days, 365), died == 1 & days <= 365) to censor at one year",
 	"max":     "write pmax",
-	"ns":      "a spline is a term of a regression, and stands in no other function",
+	"ns":      "a spline is a term of a regression, and cannot be used inside another function",
 }

@@ -31,7 +31,7 @@ func (o *Options) Value(name string) (value formula.Expr, ok bool) {
 	for _, a := range o.Args[1:] {
 		switch {
 		case a.Kind == formula.Name && a.Text == name:
-			o.Fail(a, "%s says nothing: write %s = and what it is, as in %s", name, name, o.Example)
+			o.Fail(a, "%s lacks a value: write %s = followed by its value, as in %s", name, name, o.Example)
 		case a.Kind != formula.Operator || a.Text != "=" || a.Args[0].Text != name:
 		case ok:
 			o.Fail(a.Args[0], "%s is said twice", name)

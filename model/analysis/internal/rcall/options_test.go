@@ -25,7 +25,7 @@ func TestOptions(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"f(y ~ x, a = 3)":         "column 14: a must be A or B, got 3",
-		"f(y ~ x, a)":             "column 10: a says nothing: write a = and what it is, as in f(y ~ x, a = 1)",
+		"f(y ~ x, a)":             "column 10: a lacks a value: write a = followed by its value, as in f(y ~ x, a = 1)",
 		"f(y ~ x, a = A, a = B)":  "column 17: a is said twice",
 		"f(y ~ x, yes = 'TRUE')":  "column 16: yes must be TRUE or FALSE, got 'TRUE'",
 		"f(y ~ x, yes = perhaps)": "column 16: yes must be TRUE or FALSE, got perhaps",
