@@ -47,7 +47,7 @@ func groupByStudy(events []Event, hospital, name string) (all []*studyEvents) {
 
 	seen := map[string]bool{}
 	for i, e := range events {
-		if e.Study != name || e.Kind == Exported {
+		if e.Study != name || e.Kind == Exported || e.Kind == Removed { // these follow the end, which the other hospitals have confirmed
 			continue
 		}
 		at := slices.IndexFunc(all, func(c *studyEvents) bool { return c.hash == e.Hash })

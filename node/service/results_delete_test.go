@@ -1,6 +1,7 @@
 package service
 
 import (
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -68,6 +69,10 @@ func TestDeletedResultsStayDeleted(t *testing.T) {
 		})
 		if v, err := record.Verify(e.Homes[0]); err != nil || v.FirstBad != 0 || !noted {
 			t.Errorf("the record notes the deletion: %v; %+v, %v", noted, v, err)
+		}
+
+		if receipt, err := record.Export(e.Homes[0], "h1", endingName, io.Discard); !strings.Contains(receipt, "confirmed by H2 and H3") {
+			t.Errorf("the receipt has lost its confirmations: %s, %v", receipt, err)
 		}
 
 		e.start(3)
