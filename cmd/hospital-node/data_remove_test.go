@@ -113,6 +113,9 @@ func TestRemovingAllDataErasesCopiesThatNoSnapshotLeadsTo(t *testing.T) {
 		f := nodetest.Honest(t, 3)
 		home := f.Homes[0]
 		require.NoError(t, os.WriteFile(filepath.Join(home, "config.toml"), []byte("name = \"h1\"\n"), 0o600))
+		members, err := f.Roster.Encode()
+		require.NoError(t, errors.Join(err, os.WriteFile(filepath.Join(home, node.RosterFile), members, 0o600)))
+
 		id, err := identity.Load(f.Homes[1])
 		require.NoError(t, err)
 		book, err := books.Read(home, f.Roster)
