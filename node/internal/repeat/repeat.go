@@ -6,6 +6,7 @@
 package repeat
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"regexp"
@@ -89,7 +90,7 @@ func Retraces(a, b *study.Study) bool {
 		others := networks(b)
 		return slices.ContainsFunc(networks(a), func(call string) bool { return slices.Contains(others, call) })
 	case study.Task:
-		return reflect.DeepEqual(taskRecipe(a), taskRecipe(b))
+		return !usesNewton(a) && reflect.DeepEqual(taskRecipe(a), taskRecipe(b))
 	case study.Program:
 		recipe := programRecipe(a)
 		return recipe != nil && reflect.DeepEqual(recipe, programRecipe(b))
@@ -110,6 +111,12 @@ func networks(s *study.Study) (calls []string) {
 		}
 	}
 	return calls
+}
+
+// usesNewton reports whether a task is fitted by Newton's method. All its sums count as first sums, which every study shares, so no
+// change of its settings would let another hospital in.
+func usesNewton(s *study.Study) bool {
+	return cmp.Or(s.Trainer, s.ModelTask().Training.Trainer) == "newton"
 }
 
 // taskRecipe returns the settings that determine the models of a task.

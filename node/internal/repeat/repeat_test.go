@@ -36,6 +36,7 @@ func TestRetraces(t *testing.T) {
 	}{
 		"a longer task":               {task, task + "rounds = 77", true},
 		"a task with another rate":    {task, task + "rate = 0.07", false},
+		"two fits by newton":          {task + "trainer = 'newton'", task + "trainer = 'newton'", false},
 		"a network that keeps last":   {network + ")'", network + `, best = "last")'`, true},
 		"a longer program":            {program, "rounds = 77\n" + program, true},
 		"a program packed again":      {program, "[program]\nfile = 'repacked.toml'", true},
