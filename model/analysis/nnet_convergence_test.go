@@ -138,11 +138,19 @@ func TestNetworksPredictThePooledEventsWithAReferralCentre(t *testing.T) {
 			expected, observed, _ := judge(a.Model, tables)
 			t.Logf("seed %d%s: %.3f; %s", seed, options, expected/observed, a.Note)
 			mayLag := options != "" && long.IsFresh() // a hidden layer is still learning at the last round in a few draws of a hundred
-			if !(math.Abs(expected/observed-1) <= 0.1) || strings.Contains(a.Note, "not converged") && !mayLag {
+
+			// The network sees only the training set, so even an exact fit misses the total by the sampling error of the split.
+			standardError := math.Sqrt(observed * disclosure.TestShare / (1 - disclosure.TestShare))
+			if !(math.Abs(expected-observed) <= 0.1*observed+standardError) || strings.Contains(a.Note, "not converged") && !mayLag {
 				t.Errorf("seed %d%s: %.1f events expected, %v observed. %s", seed, options, expected, observed, a.Note)
 			}
 
-			if inTraining, _, _ := judge(a.Model, trainingSets(tables)); !(math.Abs(float64(a.Glance["nevent.expected"])-inTraining) <= 1e-6) {
+			inTraining, events, _ := judge(a.Model, trainingSets(tables))
+			mayMiss := options != "" && strings.Contains(a.Note, "risks are too")
+			if !(math.Abs(inTraining/events-1) <= 0.1) && !mayMiss {
+				t.Errorf("seed %d%s: %.1f events expected in the training set, %v observed", seed, options, inTraining, events)
+			}
+			if !(math.Abs(float64(a.Glance["nevent.expected"])-inTraining) <= 1e-6) {
 				t.Errorf("seed %d%s: the answer has %v, and its model expects %v events", seed, options, a.Glance, inTraining)
 			}
 		}
