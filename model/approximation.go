@@ -78,7 +78,7 @@ func Approximate(s ApproximationSettings) (*Approximation, error) {
 	switch s.Method {
 	case "taylor":
 		if curve.taylor == nil {
-			return nil, fmt.Errorf("%s has no Taylor series about 0; take least-squares or minimax", s.Function)
+			return nil, fmt.Errorf("%s has no Taylor series about 0; use least-squares or minimax", s.Function)
 		}
 		powers = curve.taylor(s.Degree)
 		for i := range powers {
@@ -165,7 +165,7 @@ func (a *Approximation) InPowersOfX() []float64 {
 }
 
 // ErrNoFixedPoint says that no usual number of fractional bits is enough.
-var ErrNoFixedPoint = errors.New("no fixed point of up to 60 fractional bits is exact enough")
+var ErrNoFixedPoint = errors.New("no fixed-point format with up to 60 fractional bits is precise enough")
 
 // FixedPointNeed says what an approximation needs of fixed-point arithmetic.
 type FixedPointNeed struct {

@@ -55,7 +55,7 @@ func legendre(k int, u float64) float64 {
 }
 
 // errNoMinimax says that Remez's algorithm did not converge.
-var errNoMinimax = errors.New("the minimax polynomial was not found; take least-squares, another degree or another interval")
+var errNoMinimax = errors.New("the minimax polynomial was not found; try least-squares, another degree or another interval")
 
 // roundingError is the largest error that rounding alone makes, for curves of order one.
 const roundingError = 1e-13

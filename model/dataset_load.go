@@ -42,7 +42,7 @@ func (t *Task) Load(dir string, hospitals int, seed uint64) ([]Hospital, error) 
 
 func (t *Task) loadHospitalFiles(dir string, hospitals int) ([]Hospital, error) {
 	if hospitals > len(t.Hospitals) {
-		return nil, fmt.Errorf("%d hospitals asked for, but the task has files of %d", hospitals, len(t.Hospitals))
+		return nil, fmt.Errorf("%d hospitals asked for, but the task has files for %d", hospitals, len(t.Hospitals))
 	}
 	loaded := make([]Hospital, hospitals)
 	for i, file := range t.Hospitals[:hospitals] {

@@ -27,7 +27,7 @@ func TestLoadHospitalFiles(t *testing.T) {
 		t.Errorf("the first: %+v, %v", first, err)
 	}
 	_, err = task.Load(dir, 3, 0)
-	checkError(t, err, "load task small: 3 hospitals asked for, but the task has files of 2")
+	checkError(t, err, "load task small: 3 hospitals asked for, but the task has files for 2")
 	_, err = task.Load(dir, -1, 0)
 	checkError(t, err, "load task small: -1 hospitals; it must be between 1 and 1000")
 	_, err = task.Load("", 0, 0)

@@ -126,7 +126,7 @@ func (t *Task) encode(rows *table.Table, source string) (data *Dataset, r Report
 	}
 	r.Rows = rows.Rows
 	if len(used) > t.MaxRows {
-		return nil, r, nil, fmt.Errorf("%s: %d complete rows are more than %d, the max_rows of the task", source, len(used), t.MaxRows)
+		return nil, r, nil, fmt.Errorf("%s: there are %d complete rows, but the task's max_rows is %d", source, len(used), t.MaxRows)
 	}
 	return data, r, used, nil
 }

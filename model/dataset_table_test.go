@@ -54,8 +54,8 @@ func TestTablesThatAreRefused(t *testing.T) {
 		{"empty label", "age,pain,ill\n1,1, \n", "the label ill is missing in row 1"},
 		{"text in the label", "age,pain,ill\n1,1,yes\n", "ill: a text in 1 row is not a number (line 2)"},
 		{"open quote", "age,pain,ill\n1,\"1,0\n1,1,0\n", "line 2: a quote is opened and never closed"},
-		{"too many rows", "age,pain,ill\n" + strings.Repeat("1,1,0\n", 101), "101 complete rows are more than 100, the max_rows of " +
-			"the task"},
+		{"too many rows", "age,pain,ill\n" + strings.Repeat("1,1,0\n", 101), "there are 101 complete rows, but the task's max_rows " +
+			"is 100"},
 	}
 	task := parseSmall(t)
 	for _, c := range cases {

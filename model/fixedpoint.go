@@ -84,7 +84,7 @@ func (c Codec) Encode(dst []int64, src []float64) error {
 		return fmt.Errorf("encode: %w", err)
 	}
 	if len(dst) != len(src) {
-		return fmt.Errorf("encode: room for %d values, got %d", len(dst), len(src))
+		return fmt.Errorf("encode: the destination has room for %d values, got %d", len(dst), len(src))
 	}
 	scale := math.Ldexp(1, c.FractionBits)
 	for i, x := range src {
@@ -111,7 +111,7 @@ func (c Codec) Decode(dst []float64, sum []int64) error {
 		return fmt.Errorf("decode: %w", err)
 	}
 	if len(dst) != len(sum) {
-		return fmt.Errorf("decode: room for %d values, got %d", len(dst), len(sum))
+		return fmt.Errorf("decode: the destination has room for %d values, got %d", len(dst), len(sum))
 	}
 	// At most 2⁵⁹, so that the conversion and the negation below are safe.
 	largest := int64(c.Parties) * c.Limit()

@@ -80,7 +80,7 @@ func TestEncodeRefusesInsteadOfClipping(t *testing.T) {
 	for _, test := range cases {
 		checkError(t, c.Encode(make([]int64, 2), []float64{100, test.x}), test.want)
 	}
-	checkError(t, c.Encode(make([]int64, 1), make([]float64, 2)), "encode: room for 1 values, got 2")
+	checkError(t, c.Encode(make([]int64, 1), make([]float64, 2)), "encode: the destination has room for 1 values, got 2")
 }
 
 func TestDecodeRefusesImpossibleSums(t *testing.T) {
@@ -96,7 +96,7 @@ func TestDecodeRefusesImpossibleSums(t *testing.T) {
 	checkError(t, c.Decode(dst, []int64{math.MinInt64}),
 		"decode value 0 of 1: -9223372036854775808 is beyond ±76800, the largest sum of 3 encodings; a hospital has not followed the "+
 			"program")
-	checkError(t, c.Decode(dst, nil), "decode: room for 1 values, got 0")
+	checkError(t, c.Decode(dst, nil), "decode: the destination has room for 1 values, got 0")
 }
 
 // The bits needed are fraction + ⌈log2 range⌉ + ⌈log2 parties⌉ + 1 sign, and at most 60.

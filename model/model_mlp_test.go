@@ -347,7 +347,7 @@ func TestNetworkReach(t *testing.T) {
 
 func TestNetworkPlansThatAreRefused(t *testing.T) {
 	_, err := NewProgram(newtonPlan(networkTask(t, parseSmall(t), []int{2}, "tanh")))
-	checkError(t, err, `plan study of task small: newton: model.kind is "mlp"; it fits "linear" and "logistic"`)
+	checkError(t, err, `plan study of task small: newton: model.kind is "mlp"; this trainer supports only "linear" and "logistic"`)
 	_, err = NewProgram(Plan{Task: networkTask(t, parseSmall(t), []int{1000, 100, 100}, "relu")})
 	if err == nil || !strings.Contains(err.Error(),
 		"beyond the range 65536; lower max_rows or the learning rate, or raise fixed_point.range (43 of 60 bits are used)") {
@@ -374,14 +374,14 @@ func TestNetworkTasksThatAreRefused(t *testing.T) {
 		{"four layers", "[8, 4]", "[8, 4, 2, 1]", "model.hidden has 4 layers; give the units of one to 3, such as [8, 4]"},
 		{"no units", "[8, 4]", "[8, 0]", "model.hidden has a layer of 0 units; it must be between 1 and 1000"},
 		{"too many units", "[8, 4]", "[1001]", "model.hidden has a layer of 1001 units; it must be between 1 and 1000"},
-		{"too many weights", "[8, 4]", "[1000, 1000]", "model.hidden makes 1006001 weights, the limit is 1000000"},
+		{"too many weights", "[8, 4]", "[1000, 1000]", "model.hidden results in 1006001 weights, but the limit is 1000000"},
 		{"activation", `"tanh"`, `"tan"`, `model.activation is "tan"; use one of sigmoid, tanh, relu, polynomial`},
 		{"coefficients", `"tanh"`, "\"tanh\"\ncoefficients = [1.0]",
 			`model.coefficients and model.interval are settings of activation = "polynomial", not "tanh"`},
 		{"no interval", `"tanh"`, "\"polynomial\"\ncoefficients = [0.0, 1.0]",
-			"model.coefficients and model.interval go together: the polynomial is in x/interval"},
+			"set both model.coefficients and model.interval, or neither: the polynomial is evaluated at x/interval"},
 		{"no coefficients", `"tanh"`, "\"polynomial\"\ninterval = 8.0",
-			"model.coefficients and model.interval go together: the polynomial is in x/interval"},
+			"set both model.coefficients and model.interval, or neither: the polynomial is evaluated at x/interval"},
 		{"negative interval", `"tanh"`, "\"polynomial\"\ninterval = -8.0\ncoefficients = [1.0]",
 			"model.coefficients [1] and model.interval -8: they must be finite, the interval positive"},
 		{"infinite coefficient", `"tanh"`, "\"polynomial\"\ninterval = 8.0\ncoefficients = [inf]",

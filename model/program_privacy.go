@@ -57,11 +57,11 @@ func (p Private) validate(settings Training, kind string) error {
 	}
 	switch {
 	case settings.Trainer == "newton":
-		return errors.New("privacy: trainer newton sums products of all columns, for which the noise would be too much: use fedsgd")
+		return errors.New("privacy: trainer newton sums products of all columns, which would need too much noise: use fedsgd")
 	case settings.Trainer != "fedsgd":
 		return fmt.Errorf("privacy: one patient's effect on an update of trainer %s is unbounded: use fedsgd", settings.Trainer)
 	case kind == "linear":
-		return errors.New("privacy: model linear is not trained with noise yet; logistic and mlp are")
+		return errors.New("privacy: model linear does not support differential privacy; logistic and mlp do")
 	}
 	return nil
 }

@@ -144,7 +144,7 @@ func TestPrivatePlansThatAreRefused(t *testing.T) {
 	}{
 		{Plan{Task: task, Trainer: "newton", Private: &good}, "products of all columns"},
 		{Plan{Task: task, Trainer: "fedavg", Private: &good}, "is unbounded"},
-		{Plan{Task: number, Private: &good}, "not trained with noise yet"},
+		{Plan{Task: number, Private: &good}, "does not support differential privacy"},
 		{Plan{Task: task, Private: &Private{0, 1e-5, 2}}, "epsilon = 0"},
 		{Plan{Task: task, Private: &Private{math.NaN(), 1e-5, 2}}, "epsilon = NaN"},
 		{Plan{Task: task, Private: &Private{1, 0.1, 2}}, "delta = 0.1"},

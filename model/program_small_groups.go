@@ -156,8 +156,8 @@ func (p *Program) checkEnough(train, test *Dataset) error {
 		return fmt.Errorf("this hospital has %d rows to train on without missing values, and needs at least %d to be in a sum",
 			train.Rows(), least)
 	case p.plan.Evaluate && test.Rows() == 0:
-		return fmt.Errorf("this hospital has no row to test on, and would not hide the others' in the evaluation: raise test_fraction, " +
-			"or set it to 0")
+		return fmt.Errorf("this hospital has no row to test on, so it would not help to hide the other hospitals' results in the " +
+			"evaluation: raise test_fraction, or set it to 0")
 	}
 	return nil
 }
@@ -179,7 +179,8 @@ func (p *Program) checkLate(s State, train *Dataset) error {
 			if column < len(p.features) {
 				name = p.features[column]
 			}
-			return fmt.Errorf("%s did not vary in the first sum, which this hospital was not in, and here it does in %v rows", name, few)
+			return fmt.Errorf("%s did not vary in the first sum, which this hospital missed, but it varies in %v of this "+
+				"hospital's rows", name, few)
 		}
 	}
 	return nil

@@ -200,8 +200,8 @@ func TestLateHospitalBringsNoRareGroup(t *testing.T) {
 			require.NoError(t, err)
 			continue
 		}
-		checkError(t, err, "update: round 1: pain=3 did not vary in the first sum, which this hospital was not in, and here it does "+
-			"in 1 rows")
+		checkError(t, err, "update: round 1: pain=3 did not vary in the first sum, which this hospital missed, but it varies "+
+			"in 1 of this hospital's rows")
 	}
 }
 

@@ -124,7 +124,7 @@ type Training struct {
 func (t *Training) settleNames() error {
 	// ParseTask presets LocalEpochs to 1, so any other value was written in the file.
 	if t.LocalSteps != 0 && t.LocalEpochs != 1 || t.Decay != 0 && t.L2 != 0 {
-		return errors.New("in [training], local_steps is the same key as local_epochs, and decay as l2: write one of each")
+		return errors.New("in [training], local_steps is the same key as local_epochs, and decay as l2: use only one name for each")
 	}
 
 	t.LocalEpochs = cmp.Or(t.LocalSteps, t.LocalEpochs)

@@ -93,7 +93,7 @@ func (t *Task) validateFeatures() error {
 
 func (f Feature) validate(missing []string) error {
 	if len(f.Levels) > maxLevels || len(f.Missing) > maxMissing {
-		return fmt.Errorf("%d levels and %d missing markers; the limits are %d and %d", len(f.Levels), len(f.Missing), maxLevels,
+		return fmt.Errorf("it has %d levels and %d missing markers; the limits are %d and %d", len(f.Levels), len(f.Missing), maxLevels,
 			maxMissing)
 	}
 	switch f.Kind {
@@ -118,7 +118,7 @@ func (f Feature) validateLevels(missing []string) error {
 	}
 	for i, level := range f.Levels {
 		if level != strings.TrimSpace(level) {
-			return fmt.Errorf("level %q has spaces around it, which a table's fields never have", level)
+			return fmt.Errorf("level %q has spaces around it, so it can never match a field: remove them", level)
 		}
 		for _, other := range f.Levels[:i] {
 			if sameValue(level, other) {
@@ -223,7 +223,7 @@ func (t *Task) validateNetwork() error {
 		return fmt.Errorf(`model.coefficients and model.interval are settings of activation = "polynomial", not %q`, m.Activation)
 	}
 	if (len(m.Coefficients) > 0) != (m.Interval != 0) {
-		return errors.New("model.coefficients and model.interval go together: the polynomial is in x/interval")
+		return errors.New("set both model.coefficients and model.interval, or neither: the polynomial is evaluated at x/interval")
 	}
 	if len(m.Coefficients) > maxDegree+1 {
 		return fmt.Errorf("model.coefficients are of degree %d, the limit is %d", len(m.Coefficients)-1, maxDegree)
@@ -237,7 +237,7 @@ func (t *Task) validateNetwork() error {
 	}
 
 	if size := newModel(t).Size(); size > maxWeights {
-		return fmt.Errorf("model.hidden makes %d weights, the limit is %d", size, maxWeights)
+		return fmt.Errorf("model.hidden results in %d weights, but the limit is %d", size, maxWeights)
 	}
 	return nil
 }

@@ -67,7 +67,7 @@ func newNewton(p Plan, m Model) (Newton, error) {
 	regression, ok := m.(Regression)
 	switch k := m.Size(); {
 	case !ok:
-		return Newton{}, fmt.Errorf("newton: model.kind is %q; it fits \"linear\" and \"logistic\"", p.Task.Model.Kind)
+		return Newton{}, fmt.Errorf(`newton: model.kind is %q; this trainer supports only "linear" and "logistic"`, p.Task.Model.Kind)
 	case p.L2 != 0:
 		return Newton{}, fmt.Errorf("newton: l2 is %v; it gives the maximum-likelihood fit and its standard errors, so set l2 = 0, or use "+
 			"fedsgd", p.L2)

@@ -29,7 +29,7 @@ func (h *Hospital) AwaitLoss(ctx context.Context) error {
 			missing = 0
 		}
 	}
-	return fmt.Errorf("the home %s was taken away from under this node: look at `findmnt -T %[1]s`, put it back, and start again", h.Home)
+	return fmt.Errorf("the home %s disappeared while the node was running: check `findmnt -T %[1]s`, put it back, and start again", h.Home)
 }
 
 // isHomeMissing looks for the identity key, because an unmounted home leaves its empty folder behind.

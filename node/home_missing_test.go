@@ -23,7 +23,7 @@ func TestNodeStopsWhenHomeDisappears(t *testing.T) {
 	away := f.Homes[0] + "-away"
 	require.NoError(t, os.Rename(f.Homes[0], away))
 	require.NoError(t, os.Mkdir(f.Homes[0], 0o700))
-	if err := h.AwaitLoss(t.Context()); err == nil || !strings.Contains(err.Error(), f.Homes[0]+" was taken away") {
+	if err := h.AwaitLoss(t.Context()); err == nil || !strings.Contains(err.Error(), f.Homes[0]+" disappeared") {
 		t.Errorf("it goes on: %v", err)
 	}
 	require.NoError(t, h.Close())

@@ -21,7 +21,7 @@ import (
 const JoinProtocol = libp2p.ID("/consilium/join/1")
 
 // ErrNotInvited reports that the inviting hospital does not admit this guest.
-var ErrNotInvited = errors.New("it answers, and does not know this invitation; it was withdrawn, or replaced by a later one")
+var ErrNotInvited = errors.New("it answers, but does not know this invitation, which was withdrawn, or replaced by a later one")
 
 // errGuest refuses a guest's stream of any other protocol.
 var errGuest = errors.New("a hospital that is not yet a member may only use " + string(JoinProtocol))

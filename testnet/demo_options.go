@@ -163,8 +163,8 @@ func checkThresholds(t protocol.Thresholds, scheme string) error {
 		return t.ValidateFederation()
 	}
 	if t.Parties == 2 {
-		return fmt.Errorf("a sum over two hospitals hides neither: each would subtract its own part and have the other's; three is the "+
-			"least, or --scheme %s, which trains two on secret shares", study.SchemeShares)
+		return fmt.Errorf("a sum over two hospitals hides neither: each would subtract its own part and have the other's; use at "+
+			"least three, or --scheme %s, which trains two on secret shares", study.SchemeShares)
 	}
 	return t.Validate()
 }

@@ -378,7 +378,7 @@ func TestBadOptions(t *testing.T) {
 		want string
 	}{
 		"one hospital":       {DemoOptions{Hospitals: 1}, "nobody to train with"},
-		"two hospitals":      {DemoOptions{Hospitals: 2}, "three is the least"},
+		"two hospitals":      {DemoOptions{Hospitals: 2}, "use at least three"},
 		"unknown task":       {DemoOptions{Task: "haert"}, "did you mean \"heart\"?"},
 		"no data":            {DemoOptions{Task: "heart"}, "--data DIR"},
 		"missing files":      {DemoOptions{Task: "heart", Data: "nowhere"}, "`hospital-node data get heart` gets the files"},
@@ -401,7 +401,7 @@ func TestBadOptions(t *testing.T) {
 			Hospitals:    5,
 			Data:         "nowhere",
 			TestFraction: &half,
-		}, "files of 4"},
+		}, "files for 4"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := run(t, c.opt)

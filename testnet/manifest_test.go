@@ -71,7 +71,7 @@ func TestManifestMistakes(t *testing.T) {
 			"net.toml: line 1: fault kill:1@1:mask: scheme shamir has no phase mask"},
 		{"fault of a process", "faults = [\"disk-full:1@1:deal\"]\n" + study4, Process,
 			"line 1: fault disk-full:1@1:deal: the processes share this machine's disk"},
-		{"clock of nodes", "faults = [\"clock-skew:1@1:deal\"]\n" + study4, Virtual, "mode sim can do it"},
+		{"clock of nodes", "faults = [\"clock-skew:1@1:deal\"]\n" + study4, Virtual, "mode sim supports it"},
 		{"a lie", "faults = [\"equivocate:1@1:deal\"]\n" + study4, Sim,
 			"line 1: fault equivocate:1@1:deal: 1 hospitals lie, and the federation tolerates 0"},
 		{"one lie too many", "tolerate_liars = 1\n" +
@@ -81,7 +81,7 @@ func TestManifestMistakes(t *testing.T) {
 		{"a lie that means nothing", "tolerate_liars = 1\nfaults = [\"wrong-opening:1@1:deal\"]\n" + study4 + "scheme = \"masked\"\n",
 			Sim, "means something in [open combine] only"},
 		{"a lie of a process", "tolerate_liars = 1\nfaults = [\"equivocate:1@1:deal\"]\n" + study4 + "scheme = \"masked\"\n", Process,
-			"modes virtual and sim can do it"},
+			"modes virtual and sim support it"},
 		{"links of a process", study4 + "[links]\nloss = 0.1\n", Process,
 			"net.toml: line 5: links in mode process: this mode uses the machine's real network"},
 		{"latency", study4 + "[links]\nlatency = \"soon\"\n", Sim, `line 5: links: latency "soon"`},

@@ -265,10 +265,10 @@ func (s *scenario) byzantineSet() (set protocol.Set) {
 func checkKind(f protocoltest.Fault, mode string) error {
 	kind := protocoltest.KindOf(f.Kind)
 	if kind.SimOnly != "" && mode != Sim {
-		return fmt.Errorf("fault %s: %s; mode %s can do it", f, kind.SimOnly, Sim)
+		return fmt.Errorf("fault %s: %s; mode %s supports it", f, kind.SimOnly, Sim)
 	}
 	if kind.NoProcess != "" && mode == Process {
-		return fmt.Errorf("fault %s: %s; modes %s and %s can do it", f, kind.NoProcess, Virtual, Sim)
+		return fmt.Errorf("fault %s: %s; modes %s and %s support it", f, kind.NoProcess, Virtual, Sim)
 	}
 	return nil
 }

@@ -123,7 +123,7 @@ func (a *app) parseRemoteCommand(typed string) (command string, rest []string, e
 		}
 	})
 	if args := found.Flags().Args(); (command == "study propose" || command == "predict") && !slices.Equal(args, []string{stdinName}) {
-		err = fmt.Errorf("%s takes -, and no file", command)
+		err = fmt.Errorf("%s reads only standard input here: pass - instead of a file", command)
 	}
 	return command, rest, err
 }

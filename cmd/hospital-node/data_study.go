@@ -40,7 +40,7 @@ func findStudy(ctx context.Context, home, name string) (s *study.Study, err erro
 		return nil, err
 	}
 	if d, _ := s.Reads(); d == nil {
-		return nil, fmt.Errorf("study %s has no dictionary: its program finds the data by itself", name)
+		return nil, fmt.Errorf("study %s has no dictionary: its program locates its own data", name)
 	}
 	return s, nil
 }

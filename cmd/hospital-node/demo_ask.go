@@ -165,7 +165,8 @@ func unpackStudy(from io.Reader) (folder string, err error) {
 	}
 	for name, text := range files {
 		if filepath.Base(name) != name {
-			err = &usageError{fmt.Errorf("the file name %q has a folder in it: the files of a study must lie beside it", name)}
+			err = &usageError{fmt.Errorf("the file name %q has a folder in it: a study's files must be in the same folder as "+
+				"the study file", name)}
 		} else {
 			err = os.WriteFile(filepath.Join(folder, name), text, 0o600)
 		}

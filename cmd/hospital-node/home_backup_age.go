@@ -66,7 +66,7 @@ func (f *ageFlags) parseRecipients() (recipients []age.Recipient, err error) {
 
 	postQuantum := func(r age.Recipient) bool { _, is := r.(*age.HybridRecipient); return is }
 	if slices.ContainsFunc(recipients, postQuantum) && len(slices.DeleteFunc(slices.Clone(recipients), postQuantum)) > 0 {
-		return nil, errors.New("--recipient: a classic key beside a post-quantum one would undo its protection: give keys of one kind")
+		return nil, errors.New("--recipient: adding a classical key to a post-quantum one would undo its protection: give keys of one kind")
 	}
 	return recipients, nil
 }

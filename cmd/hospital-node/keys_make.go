@@ -198,7 +198,7 @@ func (w *keyWatch) follow(ctx context.Context) (*roster.Roster, error) {
 		}
 		if current.Hash() != w.roster.Hash() {
 			if !current.JointKey || current.Paillier == w.roster.Paillier {
-				return nil, errors.New("the roster has changed before the key was made: propose the key again")
+				return nil, errors.New("the roster changed before the key was made: propose the key again")
 			}
 			awaitService(ctx, w.home)
 			return current, nil

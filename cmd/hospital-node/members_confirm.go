@@ -200,7 +200,7 @@ func confirm(ctx context.Context, a *app, home, typed string) (*confirmReport, e
 
 	switch {
 	case r == nil && len(others) == 0:
-		return nil, &usageError{errors.New("nothing was proposed to this home yet: let its node run until everybody has joined")}
+		return nil, &usageError{errors.New("nothing has been proposed to this home yet: let its node run until everybody has joined")}
 	case r == nil:
 		return nil, &wrongCodeError{others}
 	}
@@ -326,7 +326,7 @@ func invite(a *app, home string, names []string) (*foundReport, error) {
 		return nil, err
 	}
 	if len(names) == 0 {
-		return nil, &usageError{errors.New("name the hospital that is invited")}
+		return nil, &usageError{errors.New("name the hospital to invite")}
 	}
 	r := &foundReport{Federation: s.Federation}
 	if s.Current != nil {

@@ -105,7 +105,7 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 
 	// A model that a program has trained predicts by running that program, which is not allowed over ssh.
 	if folder, trained := f.trainedFolder(); trained && a.remote {
-		return nil, nil, &notAllowedError{"Whoever asks", "predict", errors.New("a program of the hospitals' own trained this model")}
+		return nil, nil, &notAllowedError{"Whoever asks", "predict", errors.New("this model was trained by a custom program")}
 	} else if trained && f.time != nil {
 		return nil, nil, &usageError{errors.New("--time is for a Cox model, and a program trained this one: leave it out")}
 	} else if trained {

@@ -50,7 +50,7 @@ func TestPredictWritesTheProbabilityOfEachClass(t *testing.T) {
 	}
 
 	out = typeCommand(t, exitFailed, "model", "export", "--model", model, "--format", "onnx", "--out", filepath.Join(dir, "m.onnx"))
-	if !strings.Contains(out, "no ONNX form") {
+	if !strings.Contains(out, "cannot be exported to ONNX") {
 		t.Errorf("the export says %s", out)
 	}
 }

@@ -37,7 +37,7 @@ func (f *estimateFlags) check() error {
 	case !(f.line >= 0.01):
 		return fmt.Errorf("--line %v: the bandwidth must be at least 0.01 Mbit/s; write a number such as 100", f.line)
 	case f.rounds < 0 || f.batch < 0:
-		return fmt.Errorf("--rounds %d and --batch %d: neither can be negative", f.rounds, f.batch)
+		return fmt.Errorf("--rounds %d and --batch %d: neither may be negative", f.rounds, f.batch)
 	}
 	return nil
 }

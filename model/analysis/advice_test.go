@@ -56,7 +56,7 @@ func TestAdviceSaysWhenAnOptionCanBeLeftOut(t *testing.T) {
 	for text, want := range map[string]string{
 		"glm.nb(visits ~ age, weights = weight)": "leave it out only if all rows count equally",
 		"polr(pain ~ age + offset(log(months)))": "leave it out only if it is the same for all patients",
-		"nnet(Surv(months, days, died) ~ age)":   "nnet takes no delayed entry: ask coxph",
+		"nnet(Surv(months, days, died) ~ age)":   "nnet does not support delayed entry: use coxph",
 	} {
 		if _, err := Ask(text, Context{Dictionary: ward}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want an error with %q", text, err, want)

@@ -70,7 +70,8 @@ func Encode(values []float64) ([]int64, error) {
 	encoded := make([]int64, 0, 2*len(values))
 	for i, x := range values {
 		if !(math.Abs(x) <= Limit) { // NaN, too
-			return nil, fmt.Errorf("value %d of %d is too large to be added, or undefined: is a range in the dictionary far too wide?",
+			return nil, fmt.Errorf("value %d of %d is undefined or too large to be added: check whether a range in the dictionary is "+
+				"far too wide",
 				i+1, len(values))
 		}
 		whole := math.RoundToEven(x)

@@ -155,7 +155,7 @@ func TestRandomIntercepts(t *testing.T) {
 
 func TestFamilyErrors(t *testing.T) {
 	for text, want := range map[string]string{
-		"polr(died ~ age)":                                                "column 6: died has two levels: ask glm(died ~ …, binomial)",
+		"polr(died ~ age)":                                                "column 6: died has two levels: use glm(died ~ …, binomial)",
 		"multinom(pain ~ age + strata(hospital))":                         "column 23: multinom does not take strata(hospital)",
 		"polr(pain ~ age + offset(log(months)))":                          "column 19: polr does not take offset()",
 		"glm.nb(bmi ~ age)":                                               "column 8: bmi is not a count in the dictionary",

@@ -20,9 +20,9 @@ import (
 func TestImputationIsRefusedInWords(t *testing.T) {
 	for text, want := range map[string]string{
 		"pool(glm(died ~ age, binomial))":                                    "column 1: write multiple imputation as in pool(",
-		"pool(with(mice(m = 20), nnet(died ~ age)))":                         "column 25: nnet is not answered with multiple imputation",
-		"pool(with(mice(m = 20), table1(age ~ arm)))":                        "column 25: table1 is not answered",
-		"pool(with(mice(m = 20), survfit(Surv(days, died) ~ arm)))":          "column 25: survfit is not answered",
+		"pool(with(mice(m = 20), nnet(died ~ age)))":                         "column 25: nnet is not supported with multiple imputation",
+		"pool(with(mice(m = 20), table1(age ~ arm)))":                        "column 25: table1 is not supported",
+		"pool(with(mice(m = 20), survfit(Surv(days, died) ~ arm)))":          "column 25: survfit is not supported",
 		"pool(with(mice(m = 1), lm(bmi ~ age)))":                             "column 20: m must be a whole number from 2 to 100, got 1",
 		"pool(with(mice(m = 2.5), lm(bmi ~ age)))":                           "column 20: m must be a whole number",
 		"pool(with(mice(ridge = 5), lm(bmi ~ age)))":                         "column 16: ridge does not belong here",

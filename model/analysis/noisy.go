@@ -46,7 +46,7 @@ func (t Together) WithNoise(n Noise) (*Noisy, error) {
 func (q *Question) bounded() (dp.Mechanism, error) {
 	b, err := dp.MechanismOf(q.spec.Method)
 	if b == nil && err == nil {
-		err = fmt.Errorf("%s has no answer %s, which is for %s", q.Text, rcall.ModeNames[rcall.ModeNoise],
+		err = fmt.Errorf("%s is not supported %s, which is only for %s", q.Text, rcall.ModeNames[rcall.ModeNoise],
 			registry.Stating(rcall.ModeNoise))
 	}
 	return b, err

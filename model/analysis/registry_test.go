@@ -17,7 +17,7 @@ func TestNamesOfRLeadToQuestions(t *testing.T) {
 			t.Errorf("%s is a question, and its hint leads to %s", name, instead)
 		}
 		_, err := Ask(name+"(age ~ arm)", Context{Dictionary: ward})
-		if err == nil || !strings.HasPrefix(err.Error(), "column 1: "+name+" is not asked here: ") {
+		if err == nil || !strings.HasPrefix(err.Error(), "column 1: "+name+" is not supported: ") {
 			t.Errorf("%s: %v", name, err)
 		}
 		question := instead[:strings.LastIndex(instead, ")")+1]

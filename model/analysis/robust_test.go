@@ -115,7 +115,7 @@ func TestClusters(t *testing.T) {
 func TestErrorsOfRegressions(t *testing.T) {
 	for text, want := range map[string]string{
 		"glm(died ~ age, binomial, cluster = hospital)":           "column 37: there are too few hospitals for cluster-robust",
-		"glm(died ~ age, poisson)":                                "column 5: died is binary: take binomial",
+		"glm(died ~ age, poisson)":                                "column 5: died is binary: use binomial",
 		"glm(died ~ age, binomial, weights = sex)":                "column 37: sex is a category, but a number is needed here",
 		"glm(died ~ age, binomial, weights = psm(arm ~ age))":     "column 37: psm(…) is not offered",
 		"glm(died ~ arm, binomial, weights = ps(arm ~ agee))":     `column 46: unknown variable "agee"; did you mean "age"?`,
@@ -132,7 +132,7 @@ func TestErrorsOfRegressions(t *testing.T) {
 	}
 	for _, text := range []string{"lm(bmi ~ age, robust = TRUE)", "glm(died ~ arm, binomial, weights = ps(arm ~ age))"} {
 		_, err := Ask(text, Context{Dictionary: ward, Coefficients: true})
-		if err == nil || !strings.Contains(err.Error(), "has no answer with reveal") {
+		if err == nil || !strings.Contains(err.Error(), "is not supported with reveal") {
 			t.Errorf("%s with reveal: %v", text, err)
 		}
 	}

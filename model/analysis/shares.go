@@ -173,7 +173,7 @@ func (t Together) CheckClosed() error {
 	if !t.Closed() {
 		return nil
 	}
-	return errors.New("reveal = \"answer\" takes three members: write reveal = \"coefficients\", or let a third one without patients help")
+	return errors.New(`reveal = "answer" needs three members: write reveal = "coefficients", or let a third one without patients help`)
 }
 
 // Sparse describes one group at one hospital: whether it has any patient, and how many. Hospitals secret-share it, and only whether

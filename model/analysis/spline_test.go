@@ -34,7 +34,7 @@ func TestSplinesOfFewValues(t *testing.T) {
 	for text, want := range map[string]string{
 		"lm(bmi ~ ns(sex, 3))":                                             "column 10: sex is a category",
 		"lm(bmi ~ ns(age, 3) + ns(age, 2))":                                "column 23: ns(age) appears twice",
-		"lm(bmi ~ ns(age, knots = c(20, 50), Boundary.knots = c(30, 80)))": "column 10: the knots must be different",
+		"lm(bmi ~ ns(age, knots = c(20, 50), Boundary.knots = c(30, 80)))": "column 10: the knots must be distinct",
 		"lm(bmi ~ ns(age, dg = 3))":                                        "column 21: (dg = 3) does not belong here",
 		"lm(bmi ~ ns(age, Boundary.knots = 30))":                           "column 10: Boundary.knots must be two numbers",
 		"nnet(died ~ ns(age, 3))":                                          "column 13: nnet does not take ns(x, df): say where",

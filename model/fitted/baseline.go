@@ -80,8 +80,8 @@ func (m *Model) Risk(t *table.Table, time float64) ([]float64, error) {
 		return nil, errors.New("the model has no baseline hazard: only coxph and crr without any strata and without imputation have one")
 	}
 	if !b.covers(time) {
-		return nil, fmt.Errorf("the baseline hazard is known for %s from 0 to %v, and too few patients were followed beyond: choose a "+
-			"time in that range", b.Variable, b.Times[len(b.Times)-1])
+		return nil, fmt.Errorf("the baseline hazard is known for %s from 0 to %v, and too few patients were followed for longer: "+
+			"choose a time in that range", b.Variable, b.Times[len(b.Times)-1])
 	}
 
 	_, hazard, _ := b.at(time)

@@ -122,7 +122,7 @@ func (m *Model) check() error {
 	case m.Dictionary == nil:
 		return errors.New("its dictionary is missing")
 	case (len(m.Coefficients) > 0) == (m.Network != nil):
-		return errors.New("it must have either coefficients or a network, and has both or neither")
+		return errors.New("it must have either coefficients or a network, but not both")
 	case (m.Scale == Class) != (m.Network != nil && len(m.Network.Levels) > 0):
 		return fmt.Errorf("the scale %q needs a network with levels, and no other scale may have one", Class)
 	}

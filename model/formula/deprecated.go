@@ -210,7 +210,7 @@ func (e Expr) atom(yes bool) ([]Expr, error) {
 	}
 
 	if len(all) > maxTerms {
-		return nil, e.Errorf("this computes with more than %d conditions: make it simpler", maxTerms)
+		return nil, e.Errorf("the expression has more than %d conditions: simplify it", maxTerms)
 	}
 	return all, nil
 }

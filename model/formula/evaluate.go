@@ -46,7 +46,7 @@ func (e Expr) Evaluate(rows int, columns map[string]Column) (Column, error) {
 		if day, ok := e.day(); ok {
 			return Column{Values: slices.Repeat([]float64{day}, rows), Date: true}, nil
 		}
-		return Column{}, e.Errorf("a text can only be compared, as in type == '%s'", e.Text)
+		return Column{}, e.Errorf("a string can only be compared, as in type == '%s'", e.Text)
 	case Call:
 		return e.call(rows, columns)
 	}

@@ -71,7 +71,7 @@ func TestEvaluateErrors(t *testing.T) {
 		"age == 'old'":             "column 8: age is a number or a date, and 'old' is neither",
 		"age and smoker":           "column 1: age is not a condition",
 		"age = 3":                  "column 5: write == to compare",
-		"age + 'x'":                "column 7: a text can only be compared",
+		"age + 'x'":                "column 7: a string can only be compared",
 		"age ~ weight":             "column 5: ~ can be used only in the formula of a question",
 	} {
 		e, err := Parse(text)

@@ -73,7 +73,7 @@ type parser struct {
 // Parse reads one expression. An error begins with the column of the mistake.
 func Parse(text string) (Expr, error) {
 	if len(text) > Longest {
-		return Expr{}, fmt.Errorf("%d characters are too many for one expression: %d are allowed", len(text), Longest)
+		return Expr{}, fmt.Errorf("the expression has %d characters, but at most %d are allowed", len(text), Longest)
 	}
 	if !utf8.ValidString(text) {
 		return Expr{}, fmt.Errorf("the text is not UTF-8")

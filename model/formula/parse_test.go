@@ -52,7 +52,7 @@ func TestParseErrors(t *testing.T) {
 		"2,5 * x":                      `column 2: "," does not belong here`,
 		"a §":                          `column 3: "§" is not known here`,
 		strings.Repeat("(", Longest):   "column 10001: the expression ends",
-		strings.Repeat("a", Longest+1): "10001 characters are too many",
+		strings.Repeat("a", Longest+1): "the expression has 10001 characters",
 		"a\xff":                        "the text is not UTF-8",
 	} {
 		if _, err := Parse(in); err == nil || !strings.HasPrefix(err.Error(), want) {

@@ -22,10 +22,11 @@ func Marshal(m *fitted.Model) ([]byte, error) {
 		return nil, errors.New("it has no variable: the prediction is the same for all patients")
 	}
 	if m.Scale == fitted.Class {
-		return nil, errors.New("a network for more than two classes has no ONNX form here: use predict, or the weights in its JSON file")
+		return nil, errors.New("a network for more than two classes cannot be exported to ONNX: use predict, or the weights in " +
+			"its JSON file")
 	}
 	if n := m.Network; n != nil && len(n.Hidden) > 0 && activations[n.Activation] == "" {
-		return nil, fmt.Errorf("the activation %q has no ONNX form here: use predict, or the weights in its JSON file", n.Activation)
+		return nil, fmt.Errorf("the activation %q cannot be exported to ONNX: use predict, or the weights in its JSON file", n.Activation)
 	}
 
 	for _, name := range m.Variables() {

@@ -15,7 +15,7 @@ func TestActivationWithoutAnOperatorIsRefused(t *testing.T) {
 				"activation": "` + activation + `", "weights": [1, 2, 3, 4]},
 			"dictionary": {"variables": [{"name": "age", "range": [18, 110]}]}}`))
 		require.NoError(t, err)
-		if _, err := Marshal(m); (err != nil && strings.Contains(err.Error(), `"polynomial" has no ONNX form`)) != refused {
+		if _, err := Marshal(m); (err != nil && strings.Contains(err.Error(), `"polynomial" cannot be exported to ONNX`)) != refused {
 			t.Errorf("%s: %v", activation, err)
 		}
 	}

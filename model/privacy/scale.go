@@ -29,8 +29,8 @@ const (
 func newScale(sensitivity int64, length int, norm float64) (Scale, error) {
 	rounding := math.Ceil(math.Sqrt(float64(length)))
 	if float64(sensitivity) < 2*rounding {
-		return Scale{}, fmt.Errorf("privacy: with this much noise, rounding a sum of %d values would take most of its signal: raise "+
-			"epsilon, lower rounds or sampling, or train fewer weights", length)
+		return Scale{}, fmt.Errorf("privacy: with this much noise, rounding a sum of %d values would destroy most of its signal: "+
+			"raise epsilon, lower rounds or sampling, or train fewer weights", length)
 	}
 
 	unit := float64((float64(sensitivity)-rounding)*(1-floatSlack)) / norm

@@ -69,8 +69,8 @@ func Calibrate(s Settings) (*SGD, error) {
 	enough := multiplierGrid // the search goes upwards, because Compose needs more orders for more noise
 	for ; !suffices(enough); enough *= 2 {
 		if enough > maxMultiplier*multiplierGrid {
-			return nil, fmt.Errorf("privacy: no noise makes %d rounds with sampling = %v cost only epsilon = %v: raise epsilon, or "+
-				"lower rounds or sampling", s.Rounds, s.Sampling, s.Epsilon)
+			return nil, fmt.Errorf("privacy: no noise level keeps %d rounds with sampling = %v within epsilon = %v: raise epsilon, "+
+				"or lower rounds or sampling", s.Rounds, s.Sampling, s.Epsilon)
 		}
 	}
 	least := sort.Search(enough, func(multiples int) bool { return multiples > 0 && suffices(multiples) })

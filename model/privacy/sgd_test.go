@@ -82,12 +82,12 @@ func TestCalibratedSumsCostWhatIsCharged(t *testing.T) {
 
 func TestCalibrateRefuses(t *testing.T) {
 	for want, change := range map[string]func(*Settings){
-		"sampling 1.5":        func(s *Settings) { s.Sampling = 1.5 },
-		"sampling NaN":        func(s *Settings) { s.Sampling = math.NaN() },
-		"clip -1":             func(s *Settings) { s.Clip = -1 },
-		"no noise makes":      func(s *Settings) { s.Epsilon = 0.01 },
-		"no hospital's noise": func(s *Settings) { s.Noises = 0 },
-		"epsilon = NaN":       func(s *Settings) { s.Epsilon = math.NaN() },
+		"sampling 1.5":         func(s *Settings) { s.Sampling = 1.5 },
+		"sampling NaN":         func(s *Settings) { s.Sampling = math.NaN() },
+		"clip -1":              func(s *Settings) { s.Clip = -1 },
+		"no noise level keeps": func(s *Settings) { s.Epsilon = 0.01 },
+		"no hospital's noise":  func(s *Settings) { s.Noises = 0 },
+		"epsilon = NaN":        func(s *Settings) { s.Epsilon = math.NaN() },
 	} {
 		s := Settings{Epsilon: 1, Delta: 1e-5, Rounds: 100, Noises: 2}
 		change(&s)

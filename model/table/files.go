@@ -20,7 +20,7 @@ var extensionName = regexp.MustCompile(`^[a-z0-9]+(\.[a-z0-9]+)*$`)
 // setFile makes v a file variable with the extensions of a dictionary's entry.
 func (v *Variable) setFile(f variableFile) error {
 	if f.Range != nil || f.Levels != nil || f.Codes != nil || f.Step != nil || f.Value != "" {
-		return errors.New("file: a variable that names files has no range, levels, codes, step or value")
+		return errors.New("file: a variable that names files cannot have a range, levels, codes, step or value")
 	}
 	if len(f.File) == 0 {
 		return errors.New(`file: list the extensions that the files may have, such as file = ["png", "nii.gz"]`)

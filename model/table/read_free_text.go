@@ -16,7 +16,7 @@ import (
 // setText makes v a variable of free text.
 func (v *Variable) setText(f variableFile) error {
 	if f.Range != nil || f.Levels != nil || f.Codes != nil || f.Step != nil || f.File != nil || f.Identifier || f.Value != "" {
-		return errors.New("text: free text has no range, levels, codes, step, file, identifier or value")
+		return errors.New("text: free text cannot have a range, levels, codes, step, file, identifier or value")
 	}
 	// An empty File that is not nil makes it a file variable without extensions.
 	v.Text = true

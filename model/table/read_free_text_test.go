@@ -30,7 +30,7 @@ func TestFreeTextReachesOnlyAProgram(t *testing.T) {
 
 	for more, want := range map[string]string{
 		"[population]\nsome = \"note > 3\"\n":       "free text, which only a program can read",
-		"other = { text = true, range = [0, 1] }\n": "free text has no range",
+		"other = { text = true, range = [0, 1] }\n": "free text cannot have a range",
 	} {
 		if _, err := ParseDictionary([]byte(dictionary + more)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want an error with %q", more, err, want)

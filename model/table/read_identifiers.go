@@ -13,7 +13,7 @@ import (
 // setIdentifier makes v an identifier from a dictionary's entry.
 func (v *Variable) setIdentifier(f variableFile) error {
 	if f.Range != nil || f.Levels != nil || f.Codes != nil || f.Step != nil || f.File != nil || f.Value != "" {
-		return errors.New("identifier: it has no range, levels, codes, step, file or value")
+		return errors.New("identifier: an identifier cannot have a range, levels, codes, step, file or value")
 	}
 	v.makeIdentifier()
 	return nil

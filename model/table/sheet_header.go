@@ -68,7 +68,7 @@ func (s *sheet) readNames(m *Mapping) error {
 		s.start = below
 		s.skipUnits()
 	case len(given) != len(names):
-		return fmt.Errorf("line %d has %d columns, and columns in table.toml has %d names", line, len(names), len(given))
+		return fmt.Errorf("line %d has %d columns, but `columns` in table.toml lists %d names", line, len(names), len(given))
 	default:
 		s.names = given
 	}

@@ -89,7 +89,7 @@ func errTooLarge(bytes int64) error {
 		return fmt.Errorf("it has %.1f GB, over the limit of %d GB: export only the rows and columns of the study", float64(bytes)/1e9,
 			MostBytes>>30)
 	}
-	return fmt.Errorf("it has more than %d GB, which is the limit: export only the rows and columns of the study", MostBytes>>30)
+	return fmt.Errorf("it is larger than %d GB, which is the limit: export only the rows and columns of the study", MostBytes>>30)
 }
 
 // LoadFrom reads a table from a stream, with the limits that [Mapping.Load] applies to a file.

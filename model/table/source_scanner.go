@@ -95,7 +95,7 @@ func (s *scanner) quoted(start, quote int) ([]byte, int, error) {
 			from++
 		}
 		if from < len(s.data) && s.data[from] != s.separator && s.data[from] != '\n' && s.data[from] != '\r' {
-			return nil, 0, fmt.Errorf("line %d: text follows a closing quote; a quote within a text is written twice", s.line)
+			return nil, 0, fmt.Errorf("line %d: text follows a closing quote; a quote inside a quoted field must be doubled", s.line)
 		}
 		return piece, from, nil
 	}

@@ -158,7 +158,7 @@ func unpack(data []byte, m *Mapping) ([]byte, error) {
 			return nil, err
 		}
 	}
-	return nil, errors.New("it is compressed several times: unpack it")
+	return nil, errors.New("it has too many layers of compression: unpack it first")
 }
 
 func ungzip(data []byte) ([]byte, error) {

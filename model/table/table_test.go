@@ -129,7 +129,7 @@ func TestMappingErrors(t *testing.T) {
 		"dates = 'mm/yyyy'":           "line 1: dates: write \"dd/mm/yyyy\"",
 		"columns = ['a', 'a']":        "line 1: columns: two have the name a",
 		"file = 'a'\ncommand = ['b']": "line 2: command: write file",
-		"recode.x = { a = [1] }":      "line 1: x: \"a\": [1] is neither a number nor a text",
+		"recode.x = { a = [1] }":      "line 1: x: \"a\": [1] is neither a number nor a string",
 	} {
 		if _, err := ParseMapping([]byte(text)); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", text, err, want)
@@ -146,7 +146,7 @@ func TestUnreadable(t *testing.T) {
 		"a quote too many": {"", "x,y\n1,\"a\"b\"\n3,4", "line 2: text follows a closing quote"},
 		"no names":         {"", "63,1,145\n67,0,160", "line 1 holds values where the columns' names are expected: write columns = "},
 		"no names, texts":  {"", "Meier,w,ja\nHuber,w,nein\nKunz,m,ja", "line 1 holds values"},
-		"names for others": {"columns = ['x']", "1,2", "line 1 has 2 columns, and columns in table.toml has 1 names"},
+		"names for others": {"columns = ['x']", "1,2", "line 1 has 2 columns, but `columns` in table.toml lists 1 names"},
 		"not a text file":  {"", "\x01\x00\x00\x00\x07\x00\x00\x03", "it is not a text file"},
 		"damaged UTF-8":    {"", "x,name\n1,Jörg Müller\n2,M\xfcller", "line 3: most of the file is UTF-8, but this line is not"},
 		"an encoding":      {"encoding = 'latin'", "x", "encoding = \"latin\" is not known"},

@@ -37,8 +37,8 @@ func SealShare(s *paillier.KeyShare, recipients ...age.Recipient) ([]byte, error
 // UnsealShare decrypts what SealShare made, and verifies the share against the public key.
 func UnsealShare(data []byte, key *paillier.ThresholdKey, identities ...age.Identity) (*paillier.KeyShare, error) {
 	if len(data) > maxBackup {
-		return nil, fmt.Errorf("the file has %d bytes, and the backup of a key share has at most %d: name the file that `keys backup` "+
-			"wrote", len(data), maxBackup)
+		return nil, fmt.Errorf("the file is too large for the backup of a key share (%d bytes, limit %d): use the file that `keys "+
+			"backup` wrote", len(data), maxBackup)
 	}
 	if !bytes.HasPrefix(bytes.TrimSpace(data), []byte(armor.Header)) {
 		return nil, errors.New("it is not the backup of a share, which begins with " + armor.Header)

@@ -33,7 +33,7 @@ func Code(roster protocol.Hash) (string, error) {
 func ReadCode(typed string) (string, error) {
 	text := strings.ToLower(strings.NewReplacer(" ", "", "-", "", "\t", "").Replace(typed))
 	if data, err := pasted.Letters.DecodeString(text); err != nil || len(data) != codeBytes || pasted.Letters.EncodeToString(data) != text {
-		return "", errors.New("a code has four groups of four letters or digits, and no 0, 1, l or o: such as k7mq-2f4d-x3za-9w5t")
+		return "", errors.New("a code has four groups of four letters or digits, without 0, 1, l or o, such as k7mq-2f4d-x3za-9w5t")
 	}
 	return strings.Join([]string{text[:4], text[4:8], text[8:12], text[12:]}, " "), nil
 }

@@ -77,7 +77,7 @@ func Decode(text string) (*Invitation, error) {
 		return nil, errors.New("this invitation comes from another version of the program: install the version that the inviting " +
 			"hospital runs")
 	case errors.Is(err, pasted.ErrNoPrefix):
-		return nil, errors.New("this is not an invitation: it is one line that begins with hn1-")
+		return nil, errors.New("this is not an invitation: expected one line that begins with hn1-")
 	case err != nil:
 		return nil, errAltered
 	}

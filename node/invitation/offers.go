@@ -136,7 +136,7 @@ func (s *State) hearRosters(by string, texts []string) error {
 			_, err = r.Unsigned() // it checks all signatures
 		}
 		if err != nil {
-			return fmt.Errorf("a roster that is proposed is invalid: %w", err)
+			return fmt.Errorf("the proposed roster is invalid: %w", err)
 		}
 
 		known, err := s.merge(r)

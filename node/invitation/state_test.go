@@ -445,7 +445,7 @@ func TestFalseRostersAreRefused(t *testing.T) {
 	}{
 		"of another federation":  {string(other), ""},
 		"with a false signature": {string(text), "the signature of chur does not verify"},
-		"no roster":              {"federation = 3", "a roster that is proposed"},
+		"no roster":              {"federation = 3", "the proposed roster"},
 	} {
 		err := all[0].send(all[0].id.Public(), all[1], &Message{Rosters: []string{c.text}})
 		if c.err == "" && err != nil || c.err != "" && (err == nil || !strings.Contains(err.Error(), c.err)) {

@@ -25,7 +25,7 @@ func (p Place) HeldOut(ctx context.Context, s *study.Study) (text []byte, rows i
 		return nil, 0, errNoTestPatients
 	}
 	if !tables.Begun(j.dir()) {
-		return nil, 0, errors.New("this hospital has not begun it with a table")
+		return nil, 0, errors.New("this hospital has not started this study with a table")
 	}
 
 	test, err := j.findTestRows(ctx)
@@ -74,7 +74,7 @@ func (j *Job) markSnapshot(ctx context.Context, test []bool) (text []byte, rows 
 		return nil, 0, err
 	}
 	if m.Stored == table.BegunEarlier {
-		return nil, 0, errors.New("a release up to 0.2.0 began it, and drew its test patients differently")
+		return nil, 0, errors.New("it was started by release 0.2.0 or earlier, which drew test patients differently")
 	}
 	data, err := os.ReadFile(j.Table.Rows())
 	if err != nil {

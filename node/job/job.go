@@ -248,7 +248,7 @@ func (j *Job) drawnRows() ([]bool, error) {
 	return j.Patients.TestRows(*j.Study.TestFraction, secrets), nil
 }
 
-var errRepeatedPatients = errors.New(`noise hides one row, and some patients of this table have several: ` +
+var errRepeatedPatients = errors.New("differential privacy protects one row at a time, but some patients in this table have several: " +
 	`choose one row for each patient with row = "first" or "last" in table.toml`)
 
 // checkBudget refuses noise that would cost this hospital's patients more than their budget allows. A study that has been charged

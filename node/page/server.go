@@ -74,8 +74,8 @@ func New(s *service.Service, h *node.Hospital, settings Settings) (*Server, erro
 		}
 		if strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "" {
 			// Applications under one host name share an origin, so each of them could decide in a signed-in person's name.
-			return nil, errors.Join(fmt.Errorf("page_url = %q: the page cannot lie under a path; give it a host name of its own, such as "+
-				"https://consilium.hospital.example", settings.URL), p.listener.Close())
+			return nil, errors.Join(fmt.Errorf("page_url = %q: the page cannot be served under a path; give it a host name of its "+
+				"own, such as https://consilium.hospital.example", settings.URL), p.listener.Close())
 		}
 		p.hosts = append(p.hosts, u.Host)
 	}

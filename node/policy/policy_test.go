@@ -45,7 +45,7 @@ func TestLimits(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"[lift.patient]\nname = \"a\"\nreason = \"b\"":   `line 1: unknown disclosure rule "patient"`,
-		"\n[lift.patients]\nname = \"a\"":                "line 2: lifting patients takes a name and a reason",
+		"\n[lift.patients]\nname = \"a\"":                "line 2: lifting patients requires a name and a reason",
 		"[lift.patients]\nnam = \"a\"":                   `line 2: unknown key "lift.patients.nam"; did you mean "lift.patients.name"?`,
 		"help = { name = \"a\" }":                        "line 1: automatic approval as a helper needs a name and a reason",
 		"patients = 3":                                   `line 1: unknown key "patients"`,

@@ -263,7 +263,7 @@ func (b *Book) FreePlaceBut(by protocol.Party, kept []int) (place int, number ui
 			return place, latest[place] + 1, nil
 		}
 	}
-	return 0, 0, fmt.Errorf("%d studies of this hospital are open: stop one of them first", Places)
+	return 0, 0, fmt.Errorf("this hospital already has %d open studies: stop one of them first", Places)
 }
 
 // Notices returns all notices, each study before the statements about it.

@@ -150,7 +150,7 @@ func (n Notice) check() error {
 
 func (p *Proposal) check() error {
 	if p.Place < 1 || p.Place > Places {
-		return fmt.Errorf("the proposal has place %d, and places are from 1 to %d", p.Place, Places)
+		return fmt.Errorf("the proposal has sequence number %d, expected 1 to %d", p.Place, Places)
 	}
 	if year := p.Time.Year(); year < 2000 || year > 9999 || p.Time.Location() != time.UTC {
 		return fmt.Errorf("the proposal is dated in the year %d: set the clock of that machine", year)

@@ -33,7 +33,7 @@ func Export(home, hospital, study string, out io.Writer) (receipt string, err er
 		return "", err
 	}
 	if verdict.FirstBad > 0 {
-		return "", fmt.Errorf("a changed record proves nothing: %w", &ChangedError{verdict})
+		return "", fmt.Errorf("the record has been altered, so it proves nothing: %w", &ChangedError{verdict})
 	}
 
 	events, err := readPublic(home)

@@ -86,7 +86,7 @@ func (h Head) valid() error {
 	raw, err := hex.DecodeString(h.Hash)
 	switch {
 	case h.Lines < 1 || err != nil || len(raw) != hashLen/2:
-		return errors.New("the head of a record has no line and hash")
+		return errors.New("the head of a record lacks its line number or hash")
 	case !identity.Verify(h.Record, headDomain, h.signed(), h.Signature):
 		return errors.New("the head of a record is not signed by its hospital")
 	case h.Witness == nil && h.Confirmation == nil:

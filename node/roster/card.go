@@ -87,7 +87,7 @@ func ReadCard(file string) (Card, error) {
 // ParseCard decodes and verifies a card.
 func ParseCard(data []byte) (c Card, err error) {
 	if len(data) > maxFile {
-		return Card{}, fmt.Errorf("the file has %d bytes, and a card has at most %d: name the file that `hospital-node id` wrote",
+		return Card{}, fmt.Errorf("the file is too large for a card (%d bytes, limit %d): use the file that `hospital-node id` wrote",
 			len(data), maxFile)
 	}
 	if err := strict.TOML(data, &c); err != nil {

@@ -179,10 +179,10 @@ func validSigners(list []Signature, members *Roster, domain string, hash protoco
 	for _, s := range list {
 		p := members.number(s.Member)
 		if p == 0 {
-			return nil, fmt.Errorf("the roster has a signature of %s, who is not in the roster", s.Member)
+			return nil, fmt.Errorf("the roster has a signature from %s, who is not in the roster", s.Member)
 		}
 		if signed[s.Member] {
-			return nil, fmt.Errorf("the roster has two signatures of %s", s.Member)
+			return nil, fmt.Errorf("the roster has two signatures from %s", s.Member)
 		}
 		if err := verifyOnce(members.Members[p-1], domain, hash, s.Signature); err != nil {
 			return nil, err

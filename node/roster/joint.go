@@ -75,14 +75,14 @@ func (r *Roster) Endorsement(home string, id *identity.Identity) ([]byte, error)
 // AddEndorsement adds a member's signature, and its consent if endorsements include one, provided that they are valid.
 func (r *Roster) AddEndorsement(p protocol.Party, endorsement []byte) error {
 	if p < 1 || int(p) > len(r.Members) {
-		return fmt.Errorf("the key is endorsed by hospital %d, and the roster has %d", p, len(r.Members))
+		return fmt.Errorf("the key is endorsed by hospital %d, but the roster has only %d members", p, len(r.Members))
 	}
 	size := 2 * ed25519.SignatureSize
 	if r.delegatesKey() {
 		size = ed25519.SignatureSize
 	}
 	if len(endorsement) != size {
-		return fmt.Errorf("the endorsement of %s has %d bytes instead of %d", r.Name(p), len(endorsement), size)
+		return fmt.Errorf("the endorsement from %s has %d bytes instead of %d", r.Name(p), len(endorsement), size)
 	}
 
 	hash := r.Hash()
@@ -90,7 +90,7 @@ func (r *Roster) AddEndorsement(p protocol.Party, endorsement []byte) error {
 	signature := endorsement[:ed25519.SignatureSize]
 	consent := endorsement[ed25519.SignatureSize:]
 	if !identity.Verify(key, rosterDomain, hash[:], signature) || len(consent) > 0 && !identity.Verify(key, consentDomain, hash[:], consent) {
-		return fmt.Errorf("the endorsement of %s does not verify", r.Name(p))
+		return fmt.Errorf("the endorsement from %s does not verify", r.Name(p))
 	}
 
 	r.add(Signature{r.Name(p), base64.StdEncoding.EncodeToString(signature)})

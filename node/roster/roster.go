@@ -111,7 +111,7 @@ func (r *Roster) Validate() error {
 			return fmt.Errorf("two hospitals are named %s", m.Name)
 		}
 		if other, taken := keys[m.Key]; taken {
-			return fmt.Errorf("hospitals %s and %s have the same key: each runs `hospital-node init` on its own machine", other, m.Name)
+			return fmt.Errorf("hospitals %s and %s have the same key: each must run `hospital-node init` on its own machine", other, m.Name)
 		}
 		names[m.Name] = true
 		keys[m.Key] = m.Name
@@ -276,7 +276,7 @@ func Read(file string) (*Roster, error) {
 // Parse decodes and validates a roster.
 func Parse(data []byte) (*Roster, error) {
 	if len(data) > maxFile {
-		return nil, fmt.Errorf("the file has %d bytes, and a roster has at most %d: name a roster, such as roster.toml in a home",
+		return nil, fmt.Errorf("the file is too large for a roster (%d bytes, limit %d): name a roster, such as roster.toml in a home",
 			len(data), maxFile)
 	}
 	r := &Roster{}

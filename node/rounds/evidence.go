@@ -84,7 +84,7 @@ func schemeOf(r *roster.Roster, d protocol.Description) (protocol.Scheme, error)
 		return nil, err
 	}
 	if public == nil {
-		return nil, errors.New("the round is of scheme paillier and the roster has no Paillier key")
+		return nil, errors.New("the round uses scheme paillier, but the roster has no Paillier key")
 	}
 
 	key, err := scheme.NewPaillierKey(public, nil)

@@ -47,7 +47,7 @@ func (w PrivateNetwork) Next(state []byte) (Step, bool, error) {
 
 // Update fails, because every sum needs a secret seed and noise.
 func (w PrivateNetwork) Update([]byte) (protocol.Vector, error) {
-	return nil, errors.New("a network with differential privacy has no update without a sample and noise")
+	return nil, errors.New("a network with differential privacy cannot compute an update without a sample and noise")
 }
 
 // UpdateSampled returns this hospital's contribution over the batch that seed selects, before noise.

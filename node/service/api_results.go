@@ -194,8 +194,8 @@ func (s *Service) findOrPrepare(ctx context.Context, w *Wanted) (*Shown, error) 
 	if err == nil && name == "" && !given {
 		w.Files[text.Dictionary], err = s.Dictionary(ctx)
 		if err == nil && w.Files[text.Dictionary] == nil {
-			err = invalid(fmt.Errorf("%s has no dictionary yet, which says what the variables are. Send one with the question, or put "+
-				"%s into the hospital's folder", s.Members().Self, table.DictionaryFile))
+			err = invalid(fmt.Errorf("%s has no dictionary of its variables yet. Send one with the question, or put %s into the "+
+				"hospital's folder", s.Members().Self, table.DictionaryFile))
 		}
 	}
 	if err != nil || name == "" {

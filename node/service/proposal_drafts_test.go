@@ -157,7 +157,7 @@ func TestNoDictionaryYet(t *testing.T) {
 		_, err := client.Propose(t.Context(), Wanted{Ask: true, Files: map[string][]byte{
 			proposal.StudyFile: []byte("name = \"pilot\"\ndictionary = \"dictionary.toml\"\n[analysis]\nAges = \"lm(age ~ sex)\"\n"),
 		}})
-		if want := "H1 has no dictionary yet"; err == nil || !strings.Contains(err.Error(), want) {
+		if want := "H1 has no dictionary of its variables yet"; err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want an error with %q", err, want)
 		}
 	})

@@ -77,7 +77,7 @@ func TestTwoHospitals(t *testing.T) {
 		propose := func(name, more string) (*Shown, *study.Study, error) { return f.ask(dictionary, name, more) }
 		for more, want := range map[string]string{
 			"[analysis]\na = \"table1(age ~ arm)\"\n":                            "invite a third hospital",
-			"reveal = \"coefficients\"\n[analysis]\na = \"table1(age ~ arm)\"\n": "a: this opens sums over all hospitals",
+			"reveal = \"coefficients\"\n[analysis]\na = \"table1(age ~ arm)\"\n": "a: this reveals sums over all hospitals",
 			"[analysis]\na = \"glm(readmitted ~ age, binomial)\"\n":              "write reveal = \"coefficients\" into the study",
 		} {
 			if _, _, err := propose("refused", more); err == nil || !strings.Contains(err.Error(), want) {
@@ -132,7 +132,7 @@ func TestTwoHospitalsAndAHelper(t *testing.T) {
 		const shares, fit = "reveal = \"coefficients\"\n", "[analysis]\na = \"lm(bmi ~ age + sex)\"\n"
 		helpers := func(name string) string { return "helpers = [\"" + name + "\"]\n" }
 		for more, want := range map[string]string{
-			shares + helpers(names[2]) + "[analysis]\na = \"table1(age ~ arm)\"\n": "a: this opens sums over all hospitals",
+			shares + helpers(names[2]) + "[analysis]\na = \"table1(age ~ arm)\"\n": "a: this reveals sums over all hospitals",
 			shares + helpers(names[2]+"x") + fit:                                   "did you mean",
 		} {
 			if _, _, err := f.ask(dictionary, "refused", more); err == nil || !strings.Contains(err.Error(), want) {

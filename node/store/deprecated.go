@@ -74,7 +74,7 @@ func (s *PackedSums) UnmarshalJSON(text []byte) error {
 	}
 
 	if len(data) != 8*len(s) {
-		return errors.New("a column has other sums than this version writes")
+		return errors.New("a column's stored sums are not those that this version writes")
 	}
 
 	for i := range s {

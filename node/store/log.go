@@ -253,7 +253,7 @@ func (l *Log) decode(body []byte, kept *Kept) error {
 	case kindSecret:
 		// ReadPosts decodes with a Log that has no key.
 		if l.aead == nil {
-			return errors.New("a record holds a secret, and the file of posts may hold none")
+			return errors.New("a record holds a secret, which is not allowed in the file of posts")
 		}
 		size := l.aead.NonceSize()
 		if len(data) < size {

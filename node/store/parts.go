@@ -69,7 +69,7 @@ func (x Index) Encode() []byte {
 }
 
 // ErrOtherSize says that a part has the announced root and another size. The hospital that announced it is to blame.
-var ErrOtherSize = errors.New("the index describes a part of another size than was announced")
+var ErrOtherSize = errors.New("the size of the part in the index differs from the announced size")
 
 // DecodeIndex decodes the index of the part that ref names and checks it against that name.
 func DecodeIndex(ref protocol.Ref, data []byte) (Index, error) {
@@ -85,7 +85,7 @@ func DecodeIndex(ref protocol.Ref, data []byte) (Index, error) {
 		size += uint64(x.Lengths[i])
 	}
 	if protocol.Root(x.Leaves) != ref.Root {
-		return Index{}, errors.New("the index does not match the name of the part")
+		return Index{}, errors.New("the index does not match the hash of the part")
 	}
 	if size != ref.Size || count != int(ref.Chunks) {
 		return Index{}, ErrOtherSize

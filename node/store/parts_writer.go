@@ -125,7 +125,7 @@ func (w *Writer) Done() bool {
 }
 
 // ErrMismatch says that a chunk does not belong to the part.
-var ErrMismatch = errors.New("a chunk does not match the name of the part")
+var ErrMismatch = errors.New("a chunk does not match the hash of the part")
 
 // Write takes chunk i, and does not keep its bytes. It returns ErrMismatch for a chunk that does not match its leaf, and ignores
 // one that is already here.
@@ -237,7 +237,7 @@ func (s *Parts) Put(ref protocol.Ref, content protocol.Source) error {
 		return err
 	}
 	if parts[0].Ref != ref {
-		return errors.New("store a part: its content is not what its name says")
+		return errors.New("store a part: its content does not match its hash")
 	}
 	return parts[0].Source.(*Part).Close()
 }

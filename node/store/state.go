@@ -90,7 +90,8 @@ func readStateFile(name string) (round uint64, state []byte, found bool, err err
 	}
 	if bytes.HasPrefix(b, []byte(stateMagicOld)) {
 		return 0, nil, false,
-			fmt.Errorf("%s is of an earlier version of this program: finish the study with that, or restart it in a home without %s",
+			fmt.Errorf("%s was written by an earlier version of this program: finish the study with that version, or restart it in a "+
+				"home without %s",
 				name, filepath.Dir(name))
 	}
 	end := len(b) - 4

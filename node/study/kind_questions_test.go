@@ -87,7 +87,7 @@ func TestReveal(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{"reveal = \"weights\"\n" + ask, "line 1: reveal = \"weights\": it must be \"answer\", \"coefficients\", or left out"},
 		{"reveal = \"coefficients\"\nscheme = \"masked\"\n" + ask, "line 2: reveal = \"coefficients\" computes on shares"},
-		{"reveal = \"coefficients\"\n" + ask + "N = \"nnet(sex ~ age)\"\n", "nnet has no answer with reveal = \"coefficients\""},
+		{"reveal = \"coefficients\"\n" + ask + "N = \"nnet(sex ~ age)\"\n", "nnet is not supported with reveal = \"coefficients\""},
 		{"reveal = \"coefficients\"\ntask = \"heart\"\n", "applies to the regressions in [analysis]"},
 		{"scheme = \"spdz\"\n" + ask, "reveal = \"coefficients\" is for regressions"},
 	} {

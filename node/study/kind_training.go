@@ -133,7 +133,7 @@ func (s *Study) checkTraining() error {
 	case s.Decay != 0 && s.L2 != 0:
 		return fmt.Errorf("line %d: decay and l2 are the same key: write one of them", max(1, s.lineOf("decay")))
 	case s.Start != "":
-		return fmt.Errorf("line %d: start is for a [program]; any other model is fitted from the beginning", max(1, s.lineOf("start")))
+		return fmt.Errorf("line %d: start is for a [program]; any other model is fitted from scratch", max(1, s.lineOf("start")))
 	case s.Patience < 0:
 		return fmt.Errorf("line %d: patience %d: write a number of rounds, or leave it out", max(1, s.lineOf("patience")), s.Patience)
 	case (s.Best != "" || s.Patience != 0) && !s.HasCurve():

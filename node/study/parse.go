@@ -57,7 +57,7 @@ func ParseStored(data []byte, readFile func(name string) ([]byte, error)) (*Stud
 
 func parse(data []byte, readFile func(name string) ([]byte, error), stored bool) (*Study, error) {
 	if len(data) > MaxFile {
-		return nil, fmt.Errorf("the file has %d bytes, and a study has at most %d", len(data), MaxFile)
+		return nil, fmt.Errorf("the file has %d bytes, but the limit for a study file is %d", len(data), MaxFile)
 	}
 	data = bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n"))
 	s := &Study{}

@@ -86,7 +86,7 @@ func (s *Study) checkProposal() error {
 			return nil
 		}
 	}
-	return errors.New(`needs says how many hospitals have to approve: write a number or "all"`)
+	return errors.New("`needs` is the number of hospitals that have to approve: write a number or \"all\"")
 }
 
 // Approvals returns how many hospitals have to approve the study before it begins, in a federation with these thresholds. Fewer

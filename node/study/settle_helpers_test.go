@@ -13,7 +13,7 @@ func TestHelpersAreAllowedOnlyForQuestions(t *testing.T) {
 	three := protocol.Thresholds{Parties: 3}
 	for _, c := range []struct{ head, question, want string }{
 		{"reveal = \"coefficients\"\nhelpers = [\"uni\"]\n", "lm(age ~ sex)", ""},
-		{"reveal = \"coefficients\"\nhelpers = [\"uni\"]\n", "table1(age ~ sex)", "opens sums over all hospitals"},
+		{"reveal = \"coefficients\"\nhelpers = [\"uni\"]\n", "table1(age ~ sex)", "reveals sums over all hospitals"},
 		{"helpers = [\"uni\"]\n", "lm(age ~ sex)", "write reveal = \"coefficients\" into the study"},
 		{"helpers = [\"uni\"]\n", "table1(age ~ sex)", "invite a third hospital"},
 		{"reveal = \"coefficients\"\nhelpers = [\"uni\", \"uni\"]\n", "lm(age ~ sex)", "line 3: helpers: a member is named twice"},

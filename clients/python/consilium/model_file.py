@@ -70,7 +70,7 @@ def _metadata(file: pathlib.Path) -> Optional[dict[str, str]]:
         try:
             return json.loads(stream.read(min(length, file.stat().st_size))).get("__metadata__")
         except (ValueError, AttributeError) as error:
-            raise ValueError(f"{file} is damaged, or not in the format safetensors") from error
+            raise ValueError(f"{file} is damaged, or not in the safetensors format") from error
 
 
 def preprocessing(results: Union[str, os.PathLike]) -> dict[str, Any]:
@@ -98,5 +98,5 @@ def read(file: pathlib.Path) -> dict[str, np.ndarray]:
                 values = np.frombuffer(part, np.dtype(numpy_types[entry["dtype"]]).newbyteorder("<")).copy()
             arrays[name] = values.reshape(entry["shape"])
     except (ValueError, KeyError, TypeError, AttributeError) as error:
-        raise ValueError(f"{file} is damaged, or not in the format safetensors") from error
+        raise ValueError(f"{file} is damaged, or not in the safetensors format") from error
     return arrays

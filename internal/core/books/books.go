@@ -57,7 +57,8 @@ func ReadNotices(name string) (stored []*proposal.Notice, err error) {
 		}
 		n, err := proposal.Decode(whole)
 		if err != nil {
-			return nil, fmt.Errorf("%s: line %d is damaged: %w; put the file back from a copy: it holds what this hospital has answered",
+			return nil, fmt.Errorf("%s: line %d is damaged: %w; restore the file from a backup, because it records what this "+
+				"hospital has answered",
 				name, len(stored)+1, err)
 		}
 		stored = append(stored, &n)

@@ -205,7 +205,8 @@ func (r Replayer) cutComputation(entry []byte) ([]byte, applyFunc, error) {
 	case !named || len(rest) == 0 || r.Apply == nil:
 		return nil, nil, errEntry
 	case int(rest[0]) != r.Computation:
-		return nil, nil, fmt.Errorf("the log of sums is of computation %d, and this release has %d: %s", rest[0], r.Computation, logAdvice)
+		return nil, nil, fmt.Errorf("the log of sums was written by version %d of the computation, but this release uses "+
+			"version %d: %s", rest[0], r.Computation, logAdvice)
 	}
 	return rest[1:], r.Apply, nil
 }

@@ -113,7 +113,7 @@ func (n *Node) catchUp(ctx context.Context, d protocol.Description, held []proto
 	case err != nil:
 		return err
 	case f.round != d.Round:
-		return fmt.Errorf("the fetched state is of round %d instead", f.round)
+		return fmt.Errorf("the fetched state belongs to a different round, %d", f.round)
 	}
 	f.replaces = replaces
 	sendOrDone(ctx, n.positions, f)
@@ -188,7 +188,7 @@ func rebuild(base position, pieces []protocol.Ref, parts fetchedParts, r Replaye
 // fetchedParts holds open parts, which stay readable when the driver clears the store.
 type fetchedParts map[protocol.Ref]*store.Part
 
-var errMoved = errors.New("this hospital has left the position that the fetched entries continue")
+var errMoved = errors.New("this hospital has moved on, so the fetched entries no longer continue its log")
 
 func (f fetchedParts) read(ref protocol.Ref) ([]byte, error) {
 	part := f[ref]

@@ -208,7 +208,7 @@ func TestAnswerBesideAHelper(t *testing.T) {
 	dictionary, four := tables(t, "heart")
 	near(t, "two", got.Terms, bySums(t, analysis.Context{Dictionary: dictionary, Exact: true}, four, c.Ask[0]).Terms)
 	_, report = run(all, two, interactivetest.Options{Seed: 1})
-	if err := report.Errors[1]; err == nil || !strings.Contains(err.Error(), "takes three members") {
+	if err := report.Errors[1]; err == nil || !strings.Contains(err.Error(), "needs three members") {
 		t.Errorf("two alone end with %v", err)
 	}
 }

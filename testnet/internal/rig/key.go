@@ -35,8 +35,8 @@ func NewKey(public *paillier.ThresholdKey, shares []*paillier.KeyShare, publishe
 func DealKey(bits int, fresh bool, minBits, holders, k int) (*paillier.ThresholdKey, []*paillier.KeyShare, error) {
 	if !fresh {
 		if !slices.Contains(testkey.Lengths(), bits) {
-			return nil, nil, &input.Error{Cause: fmt.Errorf("--bits %d: the published keys have %v bits; --fresh-key of demo, and "+
-				"reproduce from %d bits on, deal others", bits, testkey.Lengths(), paillier.MinBits)}
+			return nil, nil, &input.Error{Cause: fmt.Errorf("--bits %d: the published keys have %v bits; for another length use "+
+				"`demo --fresh-key`, or `reproduce` with at least %d bits", bits, testkey.Lengths(), paillier.MinBits)}
 		}
 		return testkey.Deal(bits, holders, k)
 	}

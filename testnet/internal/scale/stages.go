@@ -322,7 +322,7 @@ func (b *benchmark) compareModels(ctx context.Context, name string) error {
 			first = model
 		}
 		if !bytes.Equal(model, first) {
-			return fmt.Errorf("%s has another model than %s", m.name, b.members[0].name)
+			return fmt.Errorf("%s has a different model from %s", m.name, b.members[0].name)
 		}
 	}
 	return nil

@@ -314,7 +314,8 @@ func (f *batch) parseFaults(opt *protocoltest.Options) error {
 		}
 
 		if fault.NeedsTolerance() && opt.Thresholds.Liars == 0 {
-			return fmt.Errorf("fault %s makes a hospital lie: say with --tolerate-liars how many the federation tolerates", fault)
+			return fmt.Errorf("fault %s is Byzantine: set --tolerate-liars to the number of such hospitals that the "+
+				"federation tolerates", fault)
 		}
 		if err := protocoltest.CheckLie(fault, opt.Scheme); err != nil {
 			return err

@@ -112,7 +112,7 @@ func (r *Resident) Start(ctx context.Context) error {
 		return nil
 	case <-p.Done:
 		r.process = nil
-		return fmt.Errorf("the node of %s ended at once%s", r.Name, rig.LastLines(r.Log()))
+		return fmt.Errorf("the node of %s exited during startup%s", r.Name, rig.LastLines(r.Log()))
 	case <-ctx.Done():
 		return ctx.Err()
 	}

@@ -222,7 +222,7 @@ func (k Keys) adjust(h *Hospital) (err error) {
 	if k.Away != nil {
 		rates, pattern, err := parseAway(k.Away)
 		if err == nil && len(rates) > 1 {
-			err = errors.New("a hospital has one rate: sweep a list at the top of the manifest")
+			err = errors.New("a hospital has one rate: to sweep several, list them at the top of the manifest")
 		}
 		if err != nil {
 			return fmt.Errorf("away: %w", err)

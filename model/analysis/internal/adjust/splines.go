@@ -253,8 +253,8 @@ func (c splineModel) Result(state engine.State) result.Answer {
 	}
 
 	if slices.ContainsFunc(c.splines, func(s design.SplineTerm) bool { return s.Ends == nil }) {
-		engine.AddNote(&a, "Boundary knots are the 5th and 95th percentile, where R takes the extremes: R repeats this fit with the knots "+
-			"of the answer.")
+		engine.AddNote(&a, "Boundary knots are the 5th and 95th percentile, where R takes the extremes: to reproduce this fit in R, "+
+			"use the knots of the answer.")
 	}
 	return a
 }

@@ -257,7 +257,7 @@ func (w weighted) Result(state engine.State) result.Answer {
 	// A demonstration is not refused for a dominant weight, so it warns instead.
 	note := ""
 	if w.exact && ofWeights.Scalar(engine.KeyLargest) > smallestArm/disclosure.FewestPatients {
-		note = " The largest weight is more than a tenth of what a group has in all: the answer rests on few patients."
+		note = " The largest weight is more than a tenth of a group's total weight: the answer rests on few patients."
 	}
 	if w.mayBeNegative {
 		note += " Patients with a negative weight, if any, are left out as missing; R stops with an error."

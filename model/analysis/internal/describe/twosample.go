@@ -74,7 +74,7 @@ func readTwoSample(c rcall.Call, option string) (*engine.Spec, error) {
 	// More than two levels are accepted where some may prove empty: in a sparse category, or in one of the dictionary, which is spec.By.
 	// Result checks that two have patients.
 	if len(t.Variables) != 1 || len(t.By.Levels) > 2 && !t.sparseGroups && spec.By == nil {
-		return nil, right.Errorf("%s compares one number in two groups, as in %s", c.Text, o.Example)
+		return nil, right.Errorf("%s compares one numeric variable between two groups, as in %s", c.Text, o.Example)
 	}
 	spec.Method = t
 

@@ -191,7 +191,8 @@ func (d *Design) expand(c rcall.Call, e formula.Expr) ([][]int, error) {
 	case e.Text == "|":
 		return nil, e.Errorf("(1 | %s) is for glmer and lmer, as in glmer(died ~ age + sex + (1 | hospital), binomial)", e.Args[1])
 	case e.Text == "or":
-		return nil, e.Errorf("random slopes are not offered, and (1 | group) in glmer or lmer comes nearest; for a condition write I(…)")
+		return nil, e.Errorf("random slopes are not offered; the closest option is (1 | group) in glmer or lmer; for a " +
+			"condition write I(…)")
 	case e.Text == "/" && e.Args[1].Kind == formula.Number:
 		return nil, e.Errorf("in a formula / nests one term in another: for arithmetic write I(%s)", rcall.Deparse(e))
 	case !slices.Contains([]string{"+", "*", ":", "/"}, e.Text):

@@ -74,9 +74,9 @@ func ReadSpline(c rcall.Call, e formula.Expr) (n SplineTerm, err error) {
 	case n.Ends != nil && len(n.Ends) != 2:
 		return n, e.Errorf("Boundary.knots must be two numbers, as in Boundary.knots = c(40, 85)")
 	case n.DF > maxSplineDF:
-		return n, e.Errorf("the spline has %d degrees of freedom, and the limit is %d: take a smaller df or fewer knots", n.DF, maxSplineDF)
+		return n, e.Errorf("the spline has %d degrees of freedom, and the limit is %d: use a smaller df or fewer knots", n.DF, maxSplineDF)
 	case !num.IsIncreasing(n.AllKnots()):
-		return n, e.Errorf("the knots must be different numbers that lie between the Boundary.knots")
+		return n, e.Errorf("the knots must be distinct numbers that lie between the Boundary.knots")
 	}
 
 	return n, nil

@@ -124,11 +124,12 @@ const noisySteps = 20
 func newNoisySurvival(s survival.Curves) (Mechanism, error) {
 	switch {
 	case len(s.CauseNames()) > 0:
-		return nil, errors.New("several causes have no answer with noise: ask without [privacy], or about the time to any event")
+		return nil, errors.New("competing risks are not supported with differential privacy: ask without [privacy], or about the " +
+			"time to any event")
 	case s.Entry != nil:
-		return nil, errors.New("delayed entry has no answer with noise: ask without [privacy]")
+		return nil, errors.New("delayed entry is not supported with differential privacy: ask without [privacy]")
 	case s.Strata:
-		return nil, errors.New("strata(hospital) has no answer with noise: ask without [privacy]")
+		return nil, errors.New("strata(hospital) is not supported with differential privacy: ask without [privacy]")
 	}
 	return noisySurvival{Curves: s}, nil
 }

@@ -54,13 +54,13 @@ const (
 func newNoisyFit(r glm.Regression) (Mechanism, error) {
 	switch {
 	case r.Ratio == fit.Poisson.Ratio:
-		return nil, errors.New("glm(…, poisson) has no answer with noise: one patient's contribution to it is unbounded")
+		return nil, errors.New("glm(…, poisson) is not supported with differential privacy: one patient's contribution is unbounded")
 	case r.Sandwich != nil || r.Weighted:
-		return nil, errors.New("weights, robust = TRUE and cluster have no answer with noise: ask without [privacy]")
+		return nil, errors.New("weights, robust = TRUE and cluster are not supported with differential privacy: ask without [privacy]")
 	case r.Design.ByHospital:
-		return nil, errors.New("strata(hospital) has no answer with noise: ask without [privacy]")
+		return nil, errors.New("strata(hospital) is not supported with differential privacy: ask without [privacy]")
 	case r.Design.Offset != nil:
-		return nil, errors.New("offset(…) has no answer with noise: ask without [privacy]")
+		return nil, errors.New("offset(…) is not supported with differential privacy: ask without [privacy]")
 	}
 	return Regression{r.Model}, nil
 }

@@ -48,7 +48,8 @@ func confint(c rcall.Call) (*engine.Spec, error) {
 		return nil, err
 	}
 	if o := (rcall.Options{Call: c.Inside(c.Args[0])}); kind.Name == "glm" && o.Has("weights") && !hasSandwich(o) {
-		return nil, c.Errorf("there are no profile likelihood intervals with frequency weights or cbind(…): ask without confint for Wald's")
+		return nil, c.Errorf("there are no profile likelihood intervals with frequency weights or cbind(…): leave out confint to get " +
+			"Wald intervals")
 	}
 
 	// A linear model keeps its t intervals, and a model with robust standard errors its Wald intervals.

@@ -102,12 +102,12 @@ func glm(c rcall.Call) (*engine.Spec, error) {
 // readCount finds a number that counts something.
 func readCount(c rcall.Call, e formula.Expr) (*table.Variable, error) {
 	if v, err := c.Binary(e); err == nil && v.Levels != nil {
-		return nil, e.Errorf("%s is binary: take binomial for odds ratios; with poisson add robust = TRUE for risk ratios, or "+
+		return nil, e.Errorf("%s is binary: use binomial for odds ratios; with poisson add robust = TRUE for risk ratios, or "+
 			"offset(log(time)) for rate ratios", e)
 	}
 	v, err := c.Numeric(e)
 	if err == nil && v.Range[0] < 0 {
-		err = e.Errorf("%s can be negative in the dictionary, and a count cannot", e)
+		err = e.Errorf("%s can be negative according to the dictionary, but a count must not be", e)
 	}
 	return v, err
 }

@@ -149,7 +149,7 @@ func (c clusters) describe(a *result.Answer, groups, sd float64) {
 	a.Glance["groups"] = result.Number(groups)
 	a.Glance["sd"] = result.Number(sd)
 	if groups < fewGroups {
-		engine.AddNote(a, fmt.Sprintf("%v groups are few: how much they differ is known roughly.", groups))
+		engine.AddNote(a, fmt.Sprintf("%v groups are few, so the variance between them is estimated imprecisely.", groups))
 	}
 }
 

@@ -155,7 +155,7 @@ func (g ridge) Result(state engine.State) result.Answer {
 	}
 
 	a := result.Answer{Note: e.Note(g.Design)}
-	engine.AddNote(&a, "Estimates are drawn towards 0. Nobody knows by how much, so there is no p and no interval.")
+	engine.AddNote(&a, "Estimates are shrunk towards 0 by an unknown amount, so there are no p values or confidence intervals.")
 
 	// With the penalised Hessian A = H + P, the effective degrees of freedom are tr(A⁻¹H) = k − tr(A⁻¹P).
 	unpenalised := g.Regression.Result(state)

@@ -45,7 +45,7 @@ func readCategorical(c rcall.Call, example string, of func(*design.Design, *tabl
 
 	switch binary := len(outcome.Levels) == 2; {
 	case c.Text == "polr" && binary:
-		err = left.Errorf("%s has two levels: ask glm(%[1]s ~ …, binomial)", outcome.Name)
+		err = left.Errorf("%s has two levels: use glm(%[1]s ~ …, binomial)", outcome.Name)
 	case c.Text == "polr":
 		err = c.CheckOrder(left, outcome, "polr needs their order")
 	case binary:

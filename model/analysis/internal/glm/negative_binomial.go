@@ -200,7 +200,7 @@ func (o overdispersed) Result(state engine.State) result.Answer {
 	other := o.SideBySide[1].Result(o.SideBySide[1].OwnState(state))
 	if a.Refused == noTheta {
 		a = other
-		a.Note = "The counts vary no more than Poisson's, so theta has no end, and these are the figures of glm(…, poisson). " + a.Note
+		a.Note = "The counts vary no more than Poisson's, so theta is infinite, and these are the figures of glm(…, poisson). " + a.Note
 	}
 	if a.Refused == "" {
 		a.Glance["poisson.logLik"] = other.Glance["logLik"]

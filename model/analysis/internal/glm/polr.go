@@ -172,7 +172,7 @@ func (o ordinal) answer(state engine.State) result.Answer {
 	}
 
 	moveToEnd(&a, thresholds)
-	engine.AddNote(&a, fmt.Sprintf("An odds ratio above 1 means higher values of %s, at each step alike.", o.outcome.Name))
+	engine.AddNote(&a, fmt.Sprintf("An odds ratio above 1 means higher values of %s, and is the same at every cut point.", o.outcome.Name))
 	return a
 }
 

@@ -79,7 +79,7 @@ func pool(c rcall.Call) (*engine.Spec, error) {
 	asked := c.Args[0].Args[1]
 	kind, _ := c.Kinds.LookUp(asked.Text)
 	if asked.Kind != formula.Call || !slices.Contains(imputable, asked.Text) {
-		return nil, asked.Errorf("%s is not answered with multiple imputation: only lm, glm and coxph are, as in %s", asked.Text,
+		return nil, asked.Errorf("%s is not supported with multiple imputation: only lm, glm and coxph are, as in %s", asked.Text,
 			imputedExample)
 	}
 
@@ -126,7 +126,7 @@ func readMice(c rcall.Call, mice formula.Expr) (m int, err error) {
 			e = e.Args[0]
 		}
 		if e.Text != "m" && e.Text != "seed" {
-			return 0, e.Errorf("%s does not belong here: mice takes m, the number of tables, and seed, as in %s", e, imputedExample)
+			return 0, e.Errorf("%s does not belong here: mice takes m, the number of imputations, and seed, as in %s", e, imputedExample)
 		}
 	}
 

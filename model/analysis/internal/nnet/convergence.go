@@ -55,8 +55,8 @@ func (n Network) convergenceWarning(state engine.State) string {
 		return fmt.Sprintf("The training has not converged after %d rounds, but its test loss is rising, so it overfits. Choose the "+
 			`model by best = "loss", or penalise the weights by decay.`, n.Rounds)
 	}
-	return fmt.Sprintf("The training has not converged: after %d rounds its loss was still falling, or swinging. Take more rounds, "+
-		"or another rate than %v.", n.Rounds, n.optimiser.Rate)
+	return fmt.Sprintf("The training has not converged: after %d rounds its loss was still falling, or oscillating. Use more rounds, "+
+		"or a rate other than %v.", n.Rounds, n.optimiser.Rate)
 }
 
 // testLossRises reports whether the test loss has risen in the last tenth of the training. It adds only the changes between

@@ -121,7 +121,7 @@ func (n Network) Result(state engine.State) result.Answer {
 		}
 	}
 	if constant != nil {
-		engine.AddNote(&a, fmt.Sprintf("Nothing is learned from %s: the same in all patients.", strings.Join(constant, ", ")))
+		engine.AddNote(&a, fmt.Sprintf("Nothing is learned from %s: all patients have the same value.", strings.Join(constant, ", ")))
 	}
 	if choiceOf(state).ByFullest {
 		engine.AddNote(&a, fmt.Sprintf("This is the network after round %v of %v, which had the best %s of those that the most hospitals "+

@@ -23,7 +23,7 @@ func (n Network) addPrivateResults(a *result.Answer, state engine.State) {
 
 	engine.AddNote(a, "Noise protects each patient: the network and all figures contain it, and convergence is not checked.")
 	if n.Test > 0 && e[evalPatients] == 0 {
-		engine.AddNote(a, "The test patients are too few to be told from the noise.")
+		engine.AddNote(a, "There are too few test patients to measure anything through the noise.")
 	}
 
 	var unresolved []string

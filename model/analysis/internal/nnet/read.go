@@ -68,7 +68,7 @@ func nnet(c rcall.Call) (*engine.Spec, error) {
 		return nil, err
 	}
 	if n.Design.ByHospital || n.Design.Offset != nil || len(n.Design.Columns) == 0 {
-		return nil, right.Errorf("a network learns from variables, and has no strata() or offset()")
+		return nil, right.Errorf("a network needs at least one variable, and does not support strata() or offset()")
 	}
 
 	if err := n.readOptions(c); err != nil {
@@ -89,7 +89,7 @@ func (n *Network) readOutcome(c rcall.Call, left formula.Expr) (names []string, 
 			return nil, err
 		}
 		if l.Entry != nil {
-			return nil, left.Errorf("nnet takes no delayed entry: ask coxph")
+			return nil, left.Errorf("nnet does not support delayed entry: use coxph")
 		}
 		n.Outcome = l.Event
 		n.time = l.Exit

@@ -75,5 +75,5 @@ func (n Network) describeSplit() string {
 	case n.exact:
 		return fmt.Sprintf("This rehearsal tests on %.3g %% of the patients; a study always holds back about %v %%.", 100*n.Test, percent)
 	}
-	return fmt.Sprintf("Each hospital holds back about %v %% of its patients for testing, whatever share test = names.", percent)
+	return fmt.Sprintf("Each hospital holds back about %v %% of its patients for testing, regardless of the argument test.", percent)
 }

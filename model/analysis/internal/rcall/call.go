@@ -116,7 +116,8 @@ func (c Call) Event(e formula.Expr) (*table.Variable, error) {
 		return nil, err
 	}
 	if c.isGuessed(v) {
-		return nil, e.Errorf("say which value of %s is the event, as in %[1]s == %q or %[1]s == %[3]q: only the alphabet orders its levels",
+		return nil, e.Errorf("say which value of %s is the event, as in %[1]s == %q or %[1]s == %[3]q: its levels are only in "+
+			"alphabetical order",
 			e.Names()[0], v.Levels[0], v.Levels[1])
 	}
 
@@ -135,8 +136,8 @@ func (c Call) CheckOrder(e formula.Expr, v *table.Variable, needed string) error
 		return nil
 	}
 
-	return e.Errorf("only the alphabet orders the levels of %s, and %s: write them in their order, in a dictionary or as in "+
-		"factor(%[1]s, levels = c(\"%[3]s\"))", e.Names()[0], needed, strings.Join(v.Levels, `", "`))
+	return e.Errorf("the levels of %s are only in alphabetical order, and %s: list them in their natural order, in a dictionary or "+
+		`as in factor(%[1]s, levels = c("%[3]s"))`, e.Names()[0], needed, strings.Join(v.Levels, `", "`))
 }
 
 // Numeric finds a variable that is a number.
@@ -200,8 +201,8 @@ func (c *Call) TakeSubset() (*Derivation, error) {
 	condition := c.Args[last].Args[1]
 	c.Args = c.Args[:last]
 	if condition.Names() == nil {
-		return nil, condition.Errorf("rows have no numbers across hospitals: a subset is a condition, as in subset = age >= 18; " +
-			"to choose rows, mark them in a column")
+		return nil, condition.Errorf("row numbers have no meaning across hospitals: a subset must be a condition, as in subset = age " +
+			">= 18; to choose rows, mark them in a column")
 	}
 	// A name alone, as in subset = adult, means that this logical variable is true.
 	if condition.Kind == formula.Name {

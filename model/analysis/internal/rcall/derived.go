@@ -158,7 +158,7 @@ func (c Call) arithmetic(e formula.Expr) (value formula.Expr, err error) {
 		case IsCall(part, "as.numeric", "as.integer", "unclass") && c.isTextCategory(part.Args[0]):
 			return levelNumber(part.Args[0], c.Dictionary.Find(part.Args[0].Text).Levels)
 		case IsCall(part, "as.integer", "unclass"):
-			err = cmp.Or(err, part.Errorf("%s(…) is for a category whose levels are texts: write as.numeric(…)", part.Text))
+			err = cmp.Or(err, part.Errorf("%s(…) is for a category whose levels are strings: write as.numeric(…)", part.Text))
 		case IsCall(part, "as.numeric"):
 			// Multiplying by 1 makes a number of a condition, and of a category with numeric codes: see usedAsNumber.
 			return Operator("*", part.Args[0], one)

@@ -146,7 +146,7 @@ func setLabels(v *table.Variable, args map[string]formula.Expr) error {
 		labels = append(labels, l.Text)
 	}
 	if len(labels) != len(v.Levels) {
-		return given.Errorf("there are %d labels for %d levels: say which, as in levels = c(1, 2)", len(labels), len(v.Levels))
+		return given.Errorf("there are %d labels for %d levels: list the levels, as in levels = c(1, 2)", len(labels), len(v.Levels))
 	}
 
 	if !slices.Equal(v.Levels, labels) {

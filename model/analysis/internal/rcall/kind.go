@@ -40,7 +40,7 @@ func (all Kinds) ForCall(e formula.Expr) (Kind, error) {
 		return k, nil
 	}
 	if instead := Elsewhere[e.Text]; instead != "" {
-		return Kind{}, e.Errorf("%s is not asked here: %s", e.Text, instead)
+		return Kind{}, e.Errorf("%s is not supported: %s", e.Text, instead)
 	}
 
 	names := make([]string, len(all))

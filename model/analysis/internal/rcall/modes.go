@@ -118,7 +118,8 @@ func (all Kinds) CheckMode(e formula.Expr, mode string) error {
 func (all Kinds) check(k Kind, e formula.Expr, mode string) error {
 	allowed, stated := k.Modes[mode]
 	if !stated {
-		return e.Errorf("%s has no answer %s, which is for %s: ask it in a study of its own", k.Name, ModeNames[mode], all.Stating(mode))
+		return e.Errorf("%s is not supported %s, which is only for %s: ask it in a "+
+			"study of its own", k.Name, ModeNames[mode], all.Stating(mode))
 	}
 
 	for _, used := range all.optionsOf(e) {
@@ -140,9 +141,10 @@ func (all Kinds) check(k Kind, e formula.Expr, mode string) error {
 		}
 
 		if used.name == OptionPoisson {
-			return used.at.Errorf("glm(…, poisson) has no answer %s: ask it in a study of its own", ModeNames[mode])
+			return used.at.Errorf("glm(…, poisson) is not supported %s: ask it in a study of its own", ModeNames[mode])
 		}
-		return used.at.Errorf("%s in %s has no answer %s: %s, or ask it in a study of its own", used.name, k.Name, ModeNames[mode], advice)
+		return used.at.Errorf("%s in %s is not supported %s: %s, or ask it in a "+
+			"study of its own", used.name, k.Name, ModeNames[mode], advice)
 	}
 
 	return nil

@@ -56,8 +56,8 @@ func survfit(c rcall.Call) (*engine.Spec, error) {
 	}
 	switch {
 	case s.Entry != nil && !s.Exact:
-		return nil, left.Errorf("a study has no curves with delayed entry, since few patients can be at risk in an interval: " +
-			"coxph with strata(hospital) takes Surv(from, to, event)")
+		return nil, left.Errorf("a study cannot show curves with delayed entry, since very few patients may be at risk in an " +
+			"interval: coxph with strata(hospital) takes Surv(from, to, event)")
 	case s.Entry != nil && s.CauseNames() != nil:
 		return nil, left.Errorf("multi-state curves are not offered: with delayed entry name one event, as in %s == %q",
 			s.Event.Name, s.Event.Levels[1])
