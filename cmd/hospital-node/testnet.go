@@ -38,9 +38,9 @@ func newTestnetRun(a *app) *cobra.Command {
 		Long: "Runs the hospitals of a manifest and injects its faults at the given rounds and phases. In mode\n" +
 			"process each hospital is a process on loopback, which is killed with SIGKILL, paused with SIGSTOP or\n" +
 			"disconnected. Mode virtual runs real nodes on a simulated network in virtual time, and mode sim only\n" +
-			"the protocol's state machine. All modes train on the hospitals' rows. At the end every sum is\n" +
-			"compared with the sum in the clear, and every hospital's sets and model with the others'. No process\n" +
-			"is left running.",
+			"the protocol's state machine. All modes train on the hospitals' rows. At the end every hospital's\n" +
+			"sets and model are compared with the others' and, except for a program, every sum with the sum in the\n" +
+			"clear. No process is left running.",
 		Example: "  hospital-node testnet run examples/testnet-4.toml\n" +
 			"  hospital-node testnet run examples/testnet-7.toml --mode virtual --out seven",
 		Args: oneFile,
