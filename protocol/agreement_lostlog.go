@@ -3,8 +3,8 @@ package protocol
 import "slices"
 
 // A hospital that has lost its log sits the round out: it deals, attests, proposes and opens nothing. If it is one of a bare quorum, the
-// others could then neither finish the round nor give it up. It therefore seconds their votes for nil and for the empty choice, but never
-// a vote for a set.
+// others could then neither finish the round nor give it up. Where that is safe, it therefore seconds their votes for nil and for the
+// empty choice, but never a vote for a set.
 //
 // It may have forgotten a lock, so it counts as one equivocator. "A lost log" in docs/protocol.md has the argument.
 
@@ -31,43 +31,15 @@ func (r *Round) sitOut() {
 
 // maySecond reports whether this hospital, which has lost its log, is needed for a quorum and may safely vote.
 func (r *Round) maySecond() bool {
-	others := r.all.Minus(NewSet(r.cfg.Self))
-	q := r.t.Quorum()
-	if !r.t.toleratesLostLog() || others.Minus(r.absent).Len() >= q || r.own.witnesses.Len() < q-1 {
+	// If two quorums share only two hospitals, this one and a dishonest one may have opened a sum with all that are absent now. No witness
+	// need have noticed, and a retry would reveal the difference.
+	if r.t.Liars > 0 || r.t.overlap() < 3 {
 		return false
 	}
-	return r.t.overlap() > 2 || !r.mayHaveOpenedWitnesses()
-}
 
-// mayHaveOpenedWitnesses reports whether a sum that includes honest witnesses may have been opened without their knowledge. If two quorums
-// share only two hospitals, this one and a dishonest one may have formed a quorum with all that are absent now, and a retry would reveal
-// the difference.
-//
-// Whoever prevotes a set holds its boxes. If no witness has prevoted one, every absent hospital must have. A hospital from which no
-// witness has heard holds none of their boxes, so the set cannot include them. Scheme paillier has no boxes, and gains less from this rule.
-func (r *Round) mayHaveOpenedWitnesses() bool {
-	if r.agreement.hasPrevoteForSet() {
-		return true
-	}
-
-	for p := range r.all.Minus(r.own.witnesses).Minus(NewSet(r.cfg.Self)).members {
-		if len(r.peers[p].posts) == 0 {
-			return false
-		}
-	}
-	return true
-}
-
-// hasPrevoteForSet reports whether any hospital has prevoted for something other than nil or an empty choice.
-func (b *byzantineAgreement) hasPrevoteForSet() bool {
-	for _, v := range b.order {
-		for id := range v.backers[stepPrevote] {
-			if id != (Hash{}) && !b.isEmptyChoice(v, id) {
-				return true
-			}
-		}
-	}
-	return false
+	q := r.t.Quorum()
+	present := r.all.Minus(r.absent).Minus(NewSet(r.cfg.Self))
+	return present.Len() < q && r.own.witnesses.Len() >= q-1
 }
 
 // isEmptyChoice reports whether a vote of a view is for an empty choice. One that lists abstainers is known only by its proposal.

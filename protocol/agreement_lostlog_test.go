@@ -14,8 +14,6 @@ type hindsight struct {
 	voters    int  // for one value, in every step
 	witnesses int  // of these, whose exchanges are complete
 	forSet    bool // the value is a set, and not the empty choice
-	prevoted  bool // a witness has prevoted a set earlier
-	allHeard  bool // the witnesses have heard from every absent hospital
 }
 
 // secondsInTheCode reports whether hospital 1 precommits the voters' value.
@@ -34,14 +32,7 @@ func secondsInTheCode(t *testing.T, th Thresholds, seen hindsight) bool {
 		require.NoError(t, b.second())
 	}
 	voters := r.all.Minus(r.absent).Minus(NewSet(1))
-	if seen.allHeard {
-		vote(r.absent, 0, stepPrevote, Hash{})
-	}
-	earlier := Hash{}
-	if seen.prevoted {
-		earlier = sets[0].id
-	}
-	vote(voters, 0, stepPrevote, earlier)
+	vote(voters, 0, stepPrevote, Hash{})
 	r.tick += 1000
 	require.NoError(t, b.second())
 
@@ -62,52 +53,43 @@ func secondsInTheCode(t *testing.T, th Thresholds, seen hindsight) bool {
 
 // retriesAnOpenedStep searches for a round in which a set is certified with the forgotten precommit, and the empty choice with a seconded
 // one, so that the next round sums the step again. Dishonest hospitals vote for both, and reveal nothing to the one that has forgotten.
-// exposing is set if the first sum can include honest members of the second: their updates would then cancel in the difference.
-func retriesAnOpenedStep(th Thresholds, dishonest int, seconds func(hindsight) bool) (retries, exposing bool) {
+func retriesAnOpenedStep(th Thresholds, dishonest int, seconds func(hindsight) bool) bool {
 	q := th.Quorum()
 	honest := th.Parties - 1 - dishonest
 	free := honest - (q - 1 - dishonest) // the others have precommitted the set, and stay locked
 
 	for voters := q - 1; voters <= free+dishonest; voters++ {
 		for witnesses := range voters + 1 {
-			for _, prevoted := range []bool{false, true} {
-				for _, allHeard := range []bool{false, true} {
-					// What the free hospitals have seen is known only if all have been asked.
-					asked := witnesses == voters
-					if seconds(hindsight{voters: voters, witnesses: witnesses, prevoted: prevoted && asked, allHeard: allHeard && asked}) {
-						retries = true
-						exposing = exposing || prevoted || allHeard
-					}
-				}
+			if seconds(hindsight{voters: voters, witnesses: witnesses}) {
+				return true
 			}
 		}
 	}
-	return retries, exposing
+	return false
 }
 
-func TestNoScheduleWithALostLogExposesAWitness(t *testing.T) {
+func TestSecondingNeverRetriesAnOpenedStep(t *testing.T) {
 	always := func(hindsight) bool { return true }
 	for n := 3; n <= 10; n++ {
 		majority := Thresholds{Parties: n, Dropouts: MostDropouts(n, 0)}
 		for _, th := range []Thresholds{majority, majority.WithSafeQuorum()} {
 			code := func(seen hindsight) bool { return secondsInTheCode(t, th, seen) }
 			bare := hindsight{voters: th.Quorum() - 1, witnesses: th.Quorum() - 1}
-			if got := code(bare); got != (th.overlap() >= 2) {
+			if got := code(bare); got != (th.overlap() >= 3) {
 				t.Errorf("%+v: it seconds the empty choice: %v", th, got)
 			}
 			if bare.forSet = true; code(bare) {
 				t.Errorf("%+v: it seconds a set", th)
 			}
 
-			if retries, _ := retriesAnOpenedStep(th, 0, code); retries {
-				t.Errorf("%+v: honest hospitals retry an opened step", th)
-			}
-			if retries, exposing := retriesAnOpenedStep(th, 1, code); exposing || retries && n%2 == 1 {
-				t.Errorf("%+v: one dishonest hospital has an opened step retried; it includes a witness: %v", th, exposing)
+			for dishonest := range 2 {
+				if retriesAnOpenedStep(th, dishonest, code) {
+					t.Errorf("%+v: with %d dishonest hospitals, an opened step is retried", th, dishonest)
+				}
 			}
 
 			// Without the conditions of maySecond, the model finds what they prevent.
-			if _, exposing := retriesAnOpenedStep(th, th.overlap()-1, always); !exposing {
+			if !retriesAnOpenedStep(th, th.overlap()-1, always) {
 				t.Errorf("%+v: the model finds no attack on unconditional seconding", th)
 			}
 		}

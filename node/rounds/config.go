@@ -25,7 +25,7 @@ type Config struct {
 	Linger time.Duration
 	// Serve keeps the node serving after the last round until the context ends.
 	Serve bool
-	// SitOut makes the node follow a round whose log is damaged without sending anything, instead of stopping.
+	// SitOut makes the node follow a round whose log is damaged without dealing or opening, instead of stopping.
 	SitOut bool
 	// Sums guards against differencing: it remembers earlier sums over this hospital's table, and decides which sets of hospitals
 	// are admissible. It is nil for synthetic rows and in testnets.

@@ -116,7 +116,7 @@ func (s *Service) compute(ctx context.Context, r *runningStudy) (err error) {
 		Record:    s.record,
 		Hash:      r.study.ID,
 		Serve:     true,
-		SitOut:    true, // signing nothing in a round is always safe, and nobody is at a terminal to ask for it
+		SitOut:    true, // sitting a round out is safe, and nobody is at a terminal to ask for it
 		TakesPart: func(p protocol.Party) bool { return r.participants.Load().Has(p) },
 		Progress:  r.life.Observe,
 		Over: func(state []byte, end *node.AbortedError) {

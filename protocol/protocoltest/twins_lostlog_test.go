@@ -43,10 +43,10 @@ func (w *twinNetwork) loseLog(r *replica) {
 
 // playLostLog lets a quorum with hospital 1 and the first twin run ahead, heard by the others up to a random cut. Hospital 1 then loses its
 // log and joins the others, with as many of the quorum as these need. In one run of four it keeps its log, and the second twin says that
-// it sits out instead. The result has the honest hospitals that were not in the quorum.
-func (s twinSetting) playLostLog(t testing.TB, seed uint64) (w *twinNetwork, behind protocol.Set) {
+// it sits out instead.
+func (s twinSetting) playLostLog(t testing.TB, seed uint64) *twinNetwork {
 	random := newRandom(seed, 0)
-	w = newTwinNetwork(t, s.describe(seed), s.dishonest, seed)
+	w := newTwinNetwork(t, s.describe(seed), s.dishonest, seed)
 	n := s.thresholds.Parties
 	q := s.thresholds.Quorum()
 
@@ -83,7 +83,7 @@ func (s twinSetting) playLostLog(t testing.TB, seed uint64) (w *twinNetwork, beh
 		}
 		return intact
 	})
-	return w, protocol.AllOf(n - s.dishonest).Minus(protocol.AllOf(q - s.dishonest))
+	return w
 }
 
 // retry plays the next round among the dishonest members and the hospitals that have ended this one without a sum, and returns the sums
@@ -107,44 +107,34 @@ func (w *twinNetwork) retry(seed uint64) []protocol.Set {
 	return next.exposure().sums
 }
 
-// A lost log counts as one equivocator. Among an even number a dishonest member can therefore have a step summed twice, but only over
-// sets that share no honest hospital except the one that has forgotten. Under paillier they can share more.
-func TestWhatALostLogGivesADishonestMember(t *testing.T) {
+// A hospital that knows of its lost log never helps one dishonest member to a second sum. Seconding among an even number would.
+func TestAKnownLostLogOpensNoSecondSum(t *testing.T) {
 	for n := 4; n <= 7; n++ {
 		t.Run(fmt.Sprint("n = ", n), func(t *testing.T) {
 			t.Parallel()
 			retried := 0
-			twice := 0
 			for seed := range long.Seeds(t, 24, 1000) {
 				s := twinSetting{thresholds: majorityOf(n).WithSafeQuorum(), scheme: twinSchemes[seed%4], dishonest: min(1, int(seed%3))}
-				w, behind := s.playLostLog(t, seed)
+				w := s.playLostLog(t, seed)
 				label := fmt.Sprintf("%v, seed %d", s, seed)
 				w.checkHonestSums(label)
 
 				second := w.retry(seed)
 				retried += len(second)
-				sums := append(w.exposure().sums, second...)
-				if len(sums) < 2 {
-					continue
-				}
-
-				twice++
-				needsBoth := s.dishonest == 1 && w.replicas[0].sitsOut && n%2 == 0
-				if !needsBoth || sums[0].And(behind) != (protocol.Set{}) && s.scheme != protocol.SchemePaillier {
+				if sums := append(w.exposure().sums, second...); len(sums) > 1 {
 					t.Errorf("%s: the sums of %v can be opened", label, sums)
 				}
 			}
 
-			t.Logf("%d schedules retry the step, and %d sum it twice", retried, twice)
-			if retried == 0 && !long.IsFresh() {
+			t.Logf("%d schedules retry the step", retried)
+			if retried == 0 && n%2 == 1 && !long.IsFresh() {
 				t.Error("no schedule gets as far as a retry")
 			}
 		})
 	}
 }
 
-// Those two sums need no seconding. If the dishonest member keeps every message of hospital 1 from hospital 3, nothing tells hospital 1
-// that it has been in the round before.
+// If the dishonest member keeps every message of hospital 1 from hospital 3, nothing tells hospital 1 that it has been in the round before.
 func TestALostLogThatNobodyWitnessedIsAnEquivocation(t *testing.T) {
 	for _, name := range twinSchemes {
 		s := twinSetting{thresholds: majorityOf(4), scheme: name, dishonest: 1}

@@ -18,7 +18,7 @@ const (
 	TooFew        Exception = "Too few hospitals are online"
 	HolderLeft    Exception = "A holder left between its prevote and its opening"
 	LostAfterVote Exception = "A needed hospital lost its log while a set was being agreed or opened"
-	LostAmongEven Exception = "A needed hospital lost its log in a round that all of an even number had joined"
+	LostAmongEven Exception = "A needed hospital lost its log, and the number of members is even"
 	TooManyLost   Exception = "More needed hospitals lost their logs than the quorum tolerates"
 )
 
@@ -118,15 +118,15 @@ func (o *Oracle) excuseLostLog(r *round, intact protocol.Set) Exception {
 		return TooManyLost
 	}
 
-	for slot, voters := range r.prevotes {
-		if voters.Len() >= t.Quorum() || overlap == 2 && slot.Phase == protocol.Agree {
+	for _, voters := range r.prevotes {
+		if voters.Len() >= t.Quorum() {
 			return LostAfterVote
 		}
 	}
 	if r.fastPath {
 		return LostAfterVote
 	}
-	if overlap == 2 && r.joined.Len() == t.Parties {
+	if overlap == 2 {
 		return LostAmongEven
 	}
 	return None

@@ -21,7 +21,7 @@ type Config struct {
 	Serve bool
 	// Leave, once it is closed, makes Run return as soon as no connected hospital needs this one to finish a round. It may be nil.
 	Leave <-chan struct{}
-	// SitOut makes the node follow a round whose log is damaged without sending anything, instead of stopping.
+	// SitOut makes the node follow a round whose log is damaged without dealing or opening, instead of stopping.
 	SitOut bool
 	// Guard restricts the sets of hospitals that a sum may have. If it is nil, every set that is large enough is accepted.
 	Guard Guard

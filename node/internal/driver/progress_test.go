@@ -207,14 +207,14 @@ func (c *churning) advances(online protocol.Set, limit time.Duration) bool {
 	})
 }
 
-// withBareQuorum runs a test on four hospitals, of which the last has left, in the middle of round 3. Hospital 3 has dealt, and the first
-// two still train. Hospital 3 has a backup of round 1.
-func withBareQuorum(t *testing.T, test func(*churning)) {
+// withBareQuorum runs a test on four or five hospitals, of which the last has left, in the middle of round 3. Hospital 3 has dealt, and
+// the first two still train. Hospital 3 has a backup of round 1.
+func withBareQuorum(t *testing.T, n int, test func(*churning)) {
 	long.SkipIfShort(t)
 
 	s := churn.Schedule{
-		Thresholds: protocol.Thresholds{Parties: 4, Dropouts: 1},
-		Steps:      []time.Duration{0, 6 * time.Second, 6 * time.Second, time.Second, time.Second},
+		Thresholds: protocol.Thresholds{Parties: n, Dropouts: 1}.WithSafeQuorum(),
+		Steps:      []time.Duration{0, 6 * time.Second, 6 * time.Second, time.Second, time.Second, time.Second},
 	}
 	withChurn(t, s, protocol.SchemeShamir, func(c *churning) {
 		midRound := func(round uint64) {
@@ -226,7 +226,7 @@ func withBareQuorum(t *testing.T, test func(*churning)) {
 
 		midRound(1)
 		c.apply(3, churn.BackUp)
-		c.apply(4, churn.Kill)
+		c.apply(protocol.Party(n), churn.Kill)
 		midRound(3)
 		test(c)
 	})
@@ -245,17 +245,42 @@ func (c *churning) mustAdvance(online protocol.Set, limit time.Duration) {
 	}
 }
 
+// restore replaces a hospital's machine by one with its backup.
+func (c *churning) restore(p protocol.Party) {
+	for _, kind := range []churn.Kind{churn.Kill, churn.Restore, churn.Return} {
+		c.apply(p, kind)
+	}
+}
+
 func TestARestoredHospitalCompletesABareQuorum(t *testing.T) {
-	withBareQuorum(t, func(c *churning) {
-		for _, kind := range []churn.Kind{churn.Kill, churn.Restore, churn.Return} {
-			c.apply(3, kind)
+	withBareQuorum(t, 5, func(c *churning) {
+		c.restore(3)
+		c.mustAdvance(protocol.AllOf(4), 5*time.Minute)
+	})
+}
+
+// Hospitals 3 and 4 may have opened a sum with one of the others, for all that the remaining one can tell.
+func TestAmongFourARestoreWaitsForTheAbsentHospital(t *testing.T) {
+	withBareQuorum(t, 4, func(c *churning) {
+		c.restore(3)
+		if c.advances(protocol.AllOf(2), 5*time.Minute) {
+			c.t.Error("the training has advanced without hospital 4")
 		}
-		c.mustAdvance(protocol.AllOf(3), 5*time.Minute)
+		c.locked(func() {
+			for i, status := range c.statuses[:3] {
+				if status.Indispensable != protocol.NewSet(4) || status.Lost != (protocol.Set{}) {
+					c.t.Errorf("hospital %d reports %+v, want a pause until hospital 4 returns", i+1, status)
+				}
+			}
+		})
+
+		c.apply(4, churn.Return)
+		c.mustAdvance(protocol.AllOf(4), 5*time.Minute)
 	})
 }
 
 func TestAReturningHospitalReplacesADeadDealer(t *testing.T) {
-	withBareQuorum(t, func(c *churning) {
+	withBareQuorum(t, 4, func(c *churning) {
 		c.apply(3, churn.Kill)
 		<-time.After(10 * time.Second)
 		c.apply(4, churn.Return)
@@ -265,7 +290,7 @@ func TestAReturningHospitalReplacesADeadDealer(t *testing.T) {
 
 // Hospital 2 dies after it has said that it is training, which would earn it five minutes.
 func TestARestartedNodeAwaitsNoDeadMember(t *testing.T) {
-	withBareQuorum(t, func(c *churning) {
+	withBareQuorum(t, 4, func(c *churning) {
 		c.apply(2, churn.Kill)
 		c.apply(4, churn.Return)
 		c.mustAdvance(protocol.NewSet(1, 3, 4), 150*time.Second)
