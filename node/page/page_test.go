@@ -67,11 +67,12 @@ func newHouseIn(t *testing.T, f *nodetest.Federation, settings Settings) *house 
 			Ready: func() { close(ready) },
 		})
 		require.NoError(t, err)
-		h.pages, err = New(s, node, settings)
+		pages, err := New(s, node, settings)
 		require.NoError(t, err)
+		h.pages = pages
 		ctx, cancel := context.WithCancel(context.Background())
 		done := make(chan error, 2)
-		go func() { done <- h.pages.Serve(ctx) }()
+		go func() { done <- pages.Serve(ctx) }()
 		go func() { done <- errors.Join(s.Run(ctx), node.Close()) }()
 		<-ready
 		t.Cleanup(func() {
