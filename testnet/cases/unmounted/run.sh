@@ -9,7 +9,7 @@ study one 150 a b c d
 within 30 in_round d one '[5-9]'
 umount -l d
 expect "its node ends" yes "$(yes_no within 20 ended d)"
-expect "and says why" yes "$(yes_no says d 'taken away')"
+expect "and says why" yes "$(yes_no says d 'disappeared while the node was running')"
 expect "the mount point stays empty" 0 "$(ls -A d | wc -l)"
 expect "a start there says what to mount" "*d is empty*" "$("$HN" run --home d 2>&1)"
 mount --bind disk d
