@@ -2,8 +2,8 @@
 // from each other but sums. Each computes a vector from its own rows, and the next state from the sum of all vectors. Nothing
 // here knows the network or the cryptography.
 //
-// This API is kept for compatibility and is not extended. New programs should run studies through the hospital-node command or
-// its Python and R clients.
+// This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should run studies through
+// the hospital-node command or its Python and R clients.
 //
 // # Where to start
 //

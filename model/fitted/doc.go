@@ -2,6 +2,6 @@
 // formula over the variables of a dictionary, and does not depend on how it was fitted. Read reads a model, Predict uses it, and
 // package model/onnx writes it for other programs.
 //
-// This API is kept for compatibility and is not extended. New programs should use `hospital-node predict`, or export the model to
-// ONNX.
+// This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should use `hospital-node
+// predict`, or export the model to ONNX.
 package fitted

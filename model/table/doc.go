@@ -1,7 +1,7 @@
 // Package table reads a hospital's export, a delimited text or an Excel workbook, as the variables of a study's dictionary.
 //
-// This API is kept for compatibility and is not extended. New programs should run studies through the hospital-node command or
-// its Python and R clients.
+// This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should run studies through
+// the hospital-node command or its Python and R clients.
 //
 // Start with [Open]. [ReadDictionary] reads dictionary.toml, which is the same at every hospital, and [ReadMapping] reads table.toml,
 // a hospital's own. Open reads the table that both describe. Its [Report] accounts for every row of the file, and lists by line what

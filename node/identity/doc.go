@@ -5,6 +5,6 @@
 //   - noise.go: the seeds of differential privacy noise and of sampling, derived from the key.
 //   - share.go, atrest.go, backup.go: the hospital's share of the threshold Paillier key, its encryption on disk, and its backup.
 //
-// This API is kept for compatibility and is not extended. New programs should use [consilium/node/secagg] for secure sums, and
-// the hospital-node command with --json to operate a node.
+// This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should use
+// [consilium/node/secagg] for secure sums, and the hospital-node command with --json to operate a node.
 package identity

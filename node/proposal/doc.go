@@ -2,6 +2,6 @@
 // hospitals' signed notices, from which all derive the same state in any order of delivery, even if a hospital signs
 // two that conflict. The package uses no network, disk or clock; package service exchanges the notices.
 //
-// This API is kept for compatibility and is not extended. New programs should use [consilium/node/secagg] for secure sums, and
-// the hospital-node command with --json to operate a node.
+// This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should use
+// [consilium/node/secagg] for secure sums, and the hospital-node command with --json to operate a node.
 package proposal

@@ -2,6 +2,6 @@
 // that all members sign. Both are readable TOML files, which operators may pass on over any channel that they trust. The package
 // uses no network.
 //
-// This API is kept for compatibility and is not extended. New programs should use [consilium/node/secagg] for secure sums, and
-// the hospital-node command with --json to operate a node.
+// This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should use
+// [consilium/node/secagg] for secure sums, and the hospital-node command with --json to operate a node.
 package roster

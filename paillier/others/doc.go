@@ -1,5 +1,6 @@
 // Package others compares Paillier's exponentiations with OpenSSL and GMP. It is the only package of the project that needs cgo.
 // run.sh runs it. Without the build tag others it is empty.
 //
-// This API is kept for compatibility and is not extended. New programs should use [consilium/paillier].
+// This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should use
+// [consilium/paillier].
 package others

@@ -2,5 +2,6 @@
 // them: THEY PROTECT NOTHING, whatever their length. They are for tests, benchmarks and demonstrations, which need the same key
 // every time and without delay.
 //
-// This API is kept for compatibility and is not extended. New programs should use [consilium/paillier].
+// This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should use
+// [consilium/paillier].
 package testkey

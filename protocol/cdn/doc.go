@@ -1,6 +1,7 @@
 // Package cdn forwards to consilium/testnet/poster/cdn, to which it has moved, for programs that import this path.
 //
-// This API is kept for compatibility and is not extended. To repeat the poster's experiments, use `hospital-node reproduce`.
+// This package is a part of hospital-node. Its exported names are stable and are not extended. To repeat the poster's experiments, use
+// `hospital-node reproduce`.
 //
 // Deprecated: import consilium/testnet/poster/cdn.
 package cdn

@@ -1,8 +1,8 @@
 // Package scheme implements the cryptography of secure aggregation, as three implementations of [protocol.Scheme]: [Shamir] secret
 // sharing, [Masked] updates under pairwise masks, and threshold [Paillier] encryption.
 //
-// This API is kept for compatibility and is not extended. Use it to choose the scheme of a round of [consilium/protocol];
-// [consilium/node/secagg] does that for you.
+// This package is a part of hospital-node. Its exported names are stable and are not extended. Use it to choose the scheme of a round
+// of [consilium/protocol]; [consilium/node/secagg] does that for you.
 //
 // [New] returns the scheme of a round's description, and [Choose] picks the faster of the first two. A new scheme needs a file
 // here, a case in New and in [Phases], and a name beside protocol.SchemeShamir.

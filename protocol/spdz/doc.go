@@ -2,7 +2,8 @@
 // and regressions built on it. Every party calls [New] on its interactive.Channel, and then the same methods of the [Engine] in the
 // same order.
 //
-// This API is kept for compatibility and is not extended. To compute on secret shares, run a study with scheme = "spdz".
+// This package is a part of hospital-node. Its exported names are stable and are not extended. To compute on secret shares, run a
+// study with scheme = "spdz".
 //
 // Values are Shamir-shared with threshold t among n ≥ 2t+1 parties, in the field of package sharing/wide. Addition is local. So is
 // multiplication, but it yields a sharing of degree 2t (a [Product]) that needs a degree reduction: the parties open m = xy + r for

@@ -108,8 +108,8 @@ func TestPublicPackagesStateTheirStatus(t *testing.T) {
 		if isRecommended && !strings.Contains(string(manual), "`"+dir+"`") {
 			t.Errorf("docs/library.md does not recommend %s", dir)
 		}
-		if isFrozen := strings.Contains(string(comment), "This API is kept for compatibility"); isFrozen == isRecommended {
-			t.Errorf("%s/doc.go must say that the API is kept for compatibility if, and only if, the package is not recommended", dir)
+		if isFrozen := strings.Contains(string(comment), "Its exported names are stable and are not extended"); isFrozen == isRecommended {
+			t.Errorf("%s/doc.go must say that its exported names are not extended if, and only if, the package is not recommended", dir)
 		}
 	}
 }

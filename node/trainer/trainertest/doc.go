@@ -2,5 +2,6 @@
 // and speaks the frames of docs/programs.md. It adds a known change to the model in each round, or injects the fault that the
 // study's settings name.
 //
-// This API is kept for compatibility and is not extended. To test a training program, use `hospital-node program check`.
+// This package is a part of hospital-node. Its exported names are stable and are not extended. To test a training program, use
+// `hospital-node program check`.
 package trainertest

@@ -2,5 +2,6 @@
 // replaces the preprocessing by oblivious transfer, so nothing is hidden from a party that knows the seed. It opens the same values
 // as package dishonest.
 //
-// This API is kept for compatibility and is not extended. To simulate faults, use `hospital-node sim`.
+// This package is a part of hospital-node. Its exported names are stable and are not extended. To simulate faults, use `hospital-node
+// sim`.
 package dealertest

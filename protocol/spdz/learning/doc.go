@@ -3,5 +3,6 @@
 // share the rows themselves and train on the shares. Depending on the study, the result is the weights or only each hospital's own
 // predictions.
 //
-// This API is kept for compatibility and is not extended. To compute on secret shares, run a study with scheme = "spdz".
+// This package is a part of hospital-node. Its exported names are stable and are not extended. To compute on secret shares, run a
+// study with scheme = "spdz".
 package learning

@@ -2,7 +2,8 @@
 // revealed one after another. A regression can instead reveal only its coefficients (solve.go) or only its final result
 // (closed.go).
 //
-// This API is kept for compatibility and is not extended. To compute on secret shares, run a study with scheme = "spdz".
+// This package is a part of hospital-node. Its exported names are stable and are not extended. To compute on secret shares, run a
+// study with scheme = "spdz".
 //
 // In the first case every hospital shares the gradient and the Hessian of its own loss in each Newton step. The step is solved on
 // shares (see spdz.Normal), and only the new weights are revealed.
