@@ -15,10 +15,12 @@ A reference of the package `consilium`, generated from its docstrings by `python
 # The names of each section, as module.name.
 SECTIONS = {
     "Training a PyTorch model": "fitting.fit data_patients.patients data_pooled.pooled data_pooled.Statistics model_file.load",
-    "A loop of your own": "training.run training.rounds training.Task training.start training.table",
-    "Asking": "client.Federation client.Study client.Answer client.Training client.rehearse",
+    "Your own training loop": "training.run training.rounds training.Task training.start training.table",
+    "Asking questions": "client.Federation client.Study client.Answer client.Training client.rehearse",
     "Errors": "client.ConsiliumError client.Refused client.NoAnswer",
 }
+# Where the manual explains a function in full, the reference has only its signature, its summary and this link.
+EXPLAINED_IN = {"fit": "[Training a model](training.md#a-pytorch-model)"}
 FOR_FIT_ONLY = ("answer_clipped", "answer_fingerprints")
 
 
@@ -52,7 +54,10 @@ def describe(node: Any) -> Iterator[str]:
     call = node if isinstance(node, ast.FunctionDef) else methods["__init__"] if node.name == "Federation" else None
     if call:
         yield "```python\n" + textwrap.fill(signature("consilium." + node.name, call), 100, subsequent_indent="    ") + "\n```"
-    yield from paragraphs(node)
+    if node.name in EXPLAINED_IN:
+        yield f"{next(paragraphs(node))} {EXPLAINED_IN[node.name]} explains every argument."
+    else:
+        yield from paragraphs(node)
 
     members = [f"- `{signature(name, method)}`: {' '.join(paragraphs(method))}" for name, method in methods.items()
                if not name.startswith("_") and name not in FOR_FIT_ONLY]
