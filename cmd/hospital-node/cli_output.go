@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/progress"
 	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
@@ -251,7 +252,7 @@ func exitCode(err error) int {
 		return exitQuorum
 	case as[*usageError](err) || as[*testnet.InputError](err) || as[*service.WrongError](err) || as[*store.DamagedError](err) ||
 		as[*rounds.DiffersError](err) || as[*rounds.SetError](err) || as[*node.RemovedError](err) || is(store.ErrInUse) ||
-		is(node.ErrNoHome):
+		is(node.ErrNoHome) || as[*home.InputError](err):
 		return exitInput
 	case is(service.ErrNotRunning) || as[*notAllowedError](err) || as[*node.NotAdmittedError](err) ||
 		as[*invitation.RefusedError](err) || as[*wrongCodeError](err) || as[*node.ListenError](err) || as[*unreachableError](err) ||

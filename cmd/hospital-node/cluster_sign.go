@@ -7,11 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/account"
-	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/roster"
-	"consilium/node/store"
 )
 
 type clusterSignFlags struct {
@@ -74,7 +73,10 @@ func signRoster(a *app, f *clusterSignFlags) (*roster.Roster, error) {
 		}
 	}
 
-	if err := signAs(a, r, f.home, id); err != nil {
+	if r.Before != nil && !r.OnlyMoves() {
+		a.progressf("This roster changes more than addresses: a study that has begun cannot continue under it. Finish it first.")
+	}
+	if err := home.SignRoster(f.home, r, id); err != nil {
 		return nil, err
 	}
 	// Unsigned verifies all signatures, including the merged ones. Missing ones are no error here.
@@ -85,36 +87,4 @@ func signRoster(a *app, f *clusterSignFlags) (*roster.Roster, error) {
 		return nil, &usageError{err}
 	}
 	return r, writeRoster(f.files[0], r)
-}
-
-// signAs signs a roster as one of its members, and as one of the epoch before.
-func signAs(a *app, r *roster.Roster, home string, id *identity.Identity) error {
-	if r.Before != nil && !r.OnlyMoves() {
-		a.progressf("This roster changes more than addresses: a study that has begun cannot continue under it. Finish it first.")
-	}
-	if r.Before != nil {
-		if _, was := r.Before.Find(id.Public()); was {
-			lock, err := store.LockHome(home) // a running node would go on computing under the epoch that this signature ends
-			if err != nil {
-				return &usageError{err}
-			}
-			defer lock.Unlock()
-			// A roster may claim a jointly made key whose author knows the factors. TookPart refuses to sign that.
-			if err := r.TookPart(home); err != nil {
-				return &node.NotAdmittedError{Why: err.Error()}
-			}
-			if err := r.Consent(home, id); err != nil {
-				return &node.NotAdmittedError{Why: err.Error()}
-			}
-
-			// A member that leaves consents to its successor, but does not sign as a member of it.
-			if _, is := r.Find(id.Public()); !is {
-				return nil
-			}
-		}
-	}
-	if err := r.Sign(id); err != nil {
-		return &node.NotAdmittedError{Why: err.Error()}
-	}
-	return nil
 }

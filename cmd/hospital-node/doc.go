@@ -4,6 +4,9 @@
 // Start with newRoot (cli_root.go), which assembles the commands. A command `x` consists of newX, which defines its flags, a
 // function that does the work, and an xReport, which is its result under --json and whose fields never change between releases.
 //
+// This package has the flags, the prompts and the printing. The node itself is assembled in internal/daemon, and whatever locks a home,
+// changes its members or erases its data is in internal/home.
+//
 // # Files
 //
 //   - cli_*: what all commands share. Help, JSON documents, errors and exit codes (cli_output.go), the terminal (cli_screen.go),

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 
+	"consilium/cmd/hospital-node/internal/home"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/invitation"
@@ -13,8 +14,8 @@ import (
 
 // examineJoining checks a home whose federation is still being founded: the machine, the ports, and the hospital that has invited
 // it. If all that is well, the error says what the home waits for.
-func examineJoining(ctx context.Context, f *doctorFlags, home node.Settings) (*doctorReport, error) {
-	_, state, err := readMembershipState(f.home)
+func examineJoining(ctx context.Context, f *doctorFlags, settings node.Settings) (*doctorReport, error) {
+	state, err := home.Membership(f.home)
 	if err != nil {
 		return nil, err
 	}
@@ -28,9 +29,9 @@ func examineJoining(ctx context.Context, f *doctorFlags, home node.Settings) (*d
 		return nil, &usageError{err}
 	}
 
-	r := &doctorReport{Name: home.Name, Federation: cmp.Or(state.Federation, "a new federation"), Hospitals: []doctorHospital{},
+	r := &doctorReport{Name: settings.Name, Federation: cmp.Or(state.Federation, "a new federation"), Hospitals: []doctorHospital{},
 		Notes: []string{}}
-	if r.Settings, err = settingsOf(f, home); err != nil {
+	if r.Settings, err = settingsOf(f, settings); err != nil {
 		return nil, err
 	}
 	if r.Running, err = node.IsRunning(f.home); err != nil {
@@ -40,7 +41,7 @@ func examineJoining(ctx context.Context, f *doctorFlags, home node.Settings) (*d
 	r.examineMachine(f.home, []string{stand})
 
 	if !r.Running {
-		if err := tryListening(f.home, home.Listen); err != nil {
+		if err := tryListening(f.home, settings.Listen); err != nil {
 			r.Problems = append(r.Problems, err.Error())
 		}
 	}
@@ -62,8 +63,8 @@ func examineJoining(ctx context.Context, f *doctorFlags, home node.Settings) (*d
 }
 
 // tryListening checks that a node could listen on the home's addresses, by opening them for a moment.
-func tryListening(home string, listen []string) error {
-	id, err := identity.Load(home)
+func tryListening(settings string, listen []string) error {
+	id, err := identity.Load(settings)
 	if err != nil {
 		return err
 	}

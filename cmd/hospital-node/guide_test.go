@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/keyrequest"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
@@ -175,13 +176,13 @@ func (r *reader) awaitProposal(home string) {
 
 // interruptCeremony kills Dresden's node once it takes part in the ceremony, and starts it again.
 func (r *reader) interruptCeremony() {
-	home := r.path("dresden")
+	dir := r.path("dresden")
 	await.Until(r.t, "dresden makes the key", func() bool {
-		current, err := homeRoster(home)
+		current, err := home.Roster(dir)
 		require.NoError(r.t, err)
-		progress, err := keyrequest.ReadProgress(home, current.Hash().String())
+		progress, err := keyrequest.ReadProgress(dir, current.Hash().String())
 		require.NoError(r.t, err)
-		return current.JointKey || strings.HasPrefix(progress.Line, "Making") && exists(filepath.Join(home, "keygen.checkpoint"))
+		return current.JointKey || strings.HasPrefix(progress.Line, "Making") && exists(filepath.Join(dir, "keygen.checkpoint"))
 	})
 
 	r.kill("run dresden")

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"consilium/cmd/hospital-node/internal/home"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/roster"
@@ -140,27 +140,9 @@ func initHome(a *app, f *initFlags) (*initReport, error) {
 		return nil, err
 	}
 
-	// A home with a roster has lost its key, and Load says how to get it back.
-	if exists(filepath.Join(f.home, node.RosterFile)) && !exists(filepath.Join(f.home, identity.KeyFile)) {
-		_, err := identity.Load(f.home) // a new key would be another identity
-		return nil, &usageError{err}
-	}
-
-	if err := os.MkdirAll(f.home, 0o700); err != nil {
-		return nil, &usageError{err}
-	}
-	id, err := identity.Generate(f.home)
+	id, err := home.Create(f.home, c, func() error { return f.writeSettings(a, before, c) })
 	if err != nil {
-		return nil, &usageError{err}
-	}
-
-	// Making a card validates the name and the addresses as the other members will.
-	if _, err := roster.NewCard(id, c.Name, c.Addresses); err != nil {
-		return nil, errors.Join(&usageError{err}, os.Remove(filepath.Join(f.home, identity.KeyFile)))
-	}
-	if err := f.writeSettings(a, before, c); err != nil {
-		// Remove the key: without settings there is no home, and init can run again.
-		return nil, errors.Join(err, os.Remove(filepath.Join(f.home, identity.KeyFile)))
+		return nil, err
 	}
 	return &initReport{f.home, c.Name, identity.Fingerprint(id.Public()), c.Listen, c.Addresses}, nil
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/keyrequest"
-	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/ceremony"
 	"consilium/node/identity"
@@ -66,7 +65,7 @@ func newKeysMake(a *app) *cobra.Command {
 
 // makeKeyByNode consents to a key, and follows the home's running node until that key is in force.
 func makeKeyByNode(ctx context.Context, a *app, f *keygenFlags, r *roster.Roster) (*keygenReport, error) {
-	if current, err := homeRoster(f.home); err != nil || current.Hash() != r.Hash() {
+	if current, err := home.Roster(f.home); err != nil || current.Hash() != r.Hash() {
 		return nil, &usageError{fmt.Errorf("%s: %w, or leave out the roster: a running node makes a key for the one in its home",
 			f.home, store.ErrInUse)}
 	}
@@ -75,7 +74,7 @@ func makeKeyByNode(ctx context.Context, a *app, f *keygenFlags, r *roster.Roster
 	}
 
 	terms := keyrequest.Terms{Bits: f.bits, Insecure: f.insecure}
-	request, first, err := requestKey(f.home, r, terms)
+	request, first, err := home.RequestKey(f.home, r, terms)
 	if err != nil {
 		return nil, err
 	}
@@ -116,10 +115,6 @@ func (a *app) instructf(format string, args ...any) {
 	fmt.Fprintf(out, format, args...)
 }
 
-func homeRoster(home string) (*roster.Roster, error) {
-	return roster.Read(filepath.Join(home, node.RosterFile))
-}
-
 // keyCode returns the code with which members confirm a proposed key. It covers the roster and the key's terms.
 func keyCode(r *roster.Roster, terms keyrequest.Terms) (string, error) {
 	return invitation.Code(terms.Digest(r.Hash().String()))
@@ -130,50 +125,6 @@ func replacementNote(r *roster.Roster) string {
 		return ""
 	}
 	return " that replaces the present one"
-}
-
-// openKeyRequest returns this hospital's consent to a key, or nil if there is none or it has ended, and the node's last report.
-func openKeyRequest(home string, r *roster.Roster) (*keyrequest.Request, keyrequest.Progress, error) {
-	progress, err := keyrequest.ReadProgress(home, r.Hash().String())
-	if err != nil {
-		return nil, progress, &usageError{err}
-	}
-	request, err := keyrequest.Read(home, r.Hash().String())
-	if err != nil {
-		return nil, progress, &usageError{err}
-	}
-
-	if request == nil || request.Withdrawn != "" || request.ID == progress.Request && progress.Failure != nil {
-		return nil, progress, nil
-	}
-	return request, progress, nil
-}
-
-// requestKey records this hospital's consent, unless it stands already. first means that no other member is known to propose a key.
-func requestKey(home string, r *roster.Roster, terms keyrequest.Terms) (request *keyrequest.Request, first bool, err error) {
-	request, progress, err := openKeyRequest(home, r)
-	if err != nil {
-		return nil, false, err
-	}
-	first = len(progress.Proposals) == 0
-	if request != nil && request.Terms == terms {
-		return request, first, nil
-	}
-
-	if !first && !slices.Contains(slices.Collect(maps.Values(progress.Proposals)), terms) {
-		theirs := progress.Proposals[sortedKeys(progress.Proposals)[0]]
-		return nil, false, &usageError{fmt.Errorf("%s, not %s: agree with `%s`, or reject it with `hospital-node keys make --cancel`",
-			describeProposers(progress, theirs), terms, theirs.Command())}
-	}
-
-	request = keyrequest.New(r.Hash().String(), terms)
-	return request, first, request.Write(home)
-}
-
-// describeProposers names all members that ask for these terms, since a node cannot know which of them was the first.
-func describeProposers(p keyrequest.Progress, terms keyrequest.Terms) string {
-	names := slices.DeleteFunc(sortedKeys(p.Proposals), func(name string) bool { return p.Proposals[name] != terms })
-	return fmt.Sprintf("%s %s %s", words.And(names), words.Plural(len(names), "proposes", "propose"), terms)
 }
 
 // keyWatch follows a node that makes a key.
@@ -192,7 +143,7 @@ type keyWatch struct {
 // follow returns the roster with the new key once the node serves studies under it.
 func (w *keyWatch) follow(ctx context.Context) (*roster.Roster, error) {
 	for {
-		current, err := homeRoster(w.home)
+		current, err := home.Roster(w.home)
 		if err != nil {
 			return nil, err
 		}
@@ -286,50 +237,40 @@ func (w *keyWatch) withdraw(why string) error {
 }
 
 // describeFailedRequest says what a request that has ended leaves behind.
-func describeFailedRequest(home string, r *roster.Roster) string {
-	if consented, _ := roster.Consented(home, r); consented != "" {
+func describeFailedRequest(dir string, r *roster.Roster) string {
+	if consented, _ := roster.Consented(dir, r); consented != "" {
 		return "This hospital has already signed a successor of the roster: `hospital-node status` says what that waits for"
 	}
 	return "The federation is unchanged"
 }
 
-// cancelKey withdraws this hospital's request, or rejects those of the others.
-func cancelKey(ctx context.Context, a *app, home string) error {
-	r, err := homeRoster(home)
+// cancelKey ends the proposal of a key, and waits until the node has noticed.
+func cancelKey(ctx context.Context, a *app, dir string) error {
+	r, err := home.Roster(dir)
 	if err != nil {
 		return &usageError{err}
 	}
-	request, progress, err := openKeyRequest(home, r)
+	request, err := home.CancelKey(dir, r)
 	if err != nil {
 		return err
 	}
-	if request == nil && len(progress.Proposals) == 0 {
-		return &usageError{errors.New("no key is proposed")}
-	}
 
-	// Rejecting another member's proposal is done by a request of one's own that is withdrawn from the start.
-	request = cmp.Or(request, keyrequest.New(r.Hash().String(), keyrequest.Terms{}))
-	request.Withdrawn = "it was cancelled"
-	if err := request.Write(home); err != nil {
-		return err
-	}
-
-	awaitNode(ctx, home, nodeAnswersIn, func() bool {
-		p, err := keyrequest.ReadProgress(home, request.Roster)
+	awaitNode(ctx, dir, nodeAnswersIn, func() bool {
+		p, err := keyrequest.ReadProgress(dir, request.Roster)
 		return err != nil || p.Request == request.ID && p.Failure != nil
 	})
-	a.printf("Cancelled. %s.\n", describeFailedRequest(home, r))
+	a.printf("Cancelled. %s.\n", describeFailedRequest(dir, r))
 	return nil
 }
 
 // proposedKey returns the terms of the key that other members propose under a code, with a sentence that names these members, or nil.
 // wait says that the code can mean nothing but a key: then proposedKey gives a proposal a moment to arrive, and a code that matches
 // none of the proposals is an error.
-func proposedKey(ctx context.Context, home string, r *roster.Roster, code string, wait bool) (proposal string, terms *keyrequest.Terms,
+func proposedKey(ctx context.Context, dir string, r *roster.Roster, code string, wait bool) (proposal string, terms *keyrequest.Terms,
 	err error) {
 	var p keyrequest.Progress
-	awaitNode(ctx, home, proposalComesIn, func() bool {
-		p, err = keyrequest.ReadProgress(home, r.Hash().String())
+	awaitNode(ctx, dir, proposalComesIn, func() bool {
+		p, err = keyrequest.ReadProgress(dir, r.Hash().String())
 		return err != nil || len(p.Proposals) > 0 || !wait
 	})
 	if err != nil {
@@ -344,7 +285,7 @@ func proposedKey(ctx context.Context, home string, r *roster.Roster, code string
 		}
 		tried = append(tried, terms)
 		if own, err := keyCode(r, terms); err != nil || own == code {
-			return describeProposers(p, terms), &terms, err
+			return home.DescribeProposers(p, terms), &terms, err
 		}
 	}
 
@@ -356,18 +297,18 @@ func proposedKey(ctx context.Context, home string, r *roster.Roster, code string
 }
 
 // confirmKey asks the person, and consents to a key that another member proposes.
-func confirmKey(a *app, home string, r *roster.Roster, proposal string, terms keyrequest.Terms) (*confirmReport, error) {
+func confirmKey(a *app, dir string, r *roster.Roster, proposal string, terms keyrequest.Terms) (*confirmReport, error) {
 	if holders := describeHolders(r); holders != "" {
 		a.instructf("A Paillier key is proposed. %s", holders)
 	}
 	if !a.askYes(proposal + replacementNote(r) + ". Make it together?") {
 		return nil, errors.New("nothing was confirmed")
 	}
-	if _, _, err := requestKey(home, r, terms); err != nil {
+	if _, _, err := home.RequestKey(dir, r, terms); err != nil {
 		return nil, err
 	}
 
-	_, progress, err := openKeyRequest(home, r)
+	_, progress, err := home.OpenKeyRequest(dir, r)
 	if err != nil {
 		return nil, err
 	}
@@ -382,8 +323,8 @@ func confirmKey(a *app, home string, r *roster.Roster, proposal string, terms ke
 }
 
 // showKeyCode prints the code of the key that this hospital asks for. It returns nil if there is none.
-func showKeyCode(a *app, home string, r *roster.Roster) (*codeReport, error) {
-	request, _, err := openKeyRequest(home, r)
+func showKeyCode(a *app, dir string, r *roster.Roster) (*codeReport, error) {
+	request, _, err := home.OpenKeyRequest(dir, r)
 	if request == nil || err != nil {
 		return nil, err
 	}
@@ -425,15 +366,15 @@ func reportKey(f *keygenFlags, next *roster.Roster, cost keyrequest.Cost) (*keyg
 }
 
 // awaitService waits until the node answers commands again after it has adopted a roster.
-func awaitService(ctx context.Context, home string) {
-	current, err := homeRoster(home)
+func awaitService(ctx context.Context, dir string) {
+	current, err := home.Roster(dir)
 	if err != nil {
 		return
 	}
 
-	client := service.NewClient(home)
+	client := service.NewClient(dir)
 	for end := time.Now().Add(nodeAnswersIn); time.Now().Before(end); {
-		if s, err := node.ReadStatus(home); err == nil && s.Epoch == current.Epoch {
+		if s, err := node.ReadStatus(dir); err == nil && s.Epoch == current.Epoch {
 			if _, err := client.List(ctx); err == nil {
 				return
 			}
@@ -445,9 +386,9 @@ func awaitService(ctx context.Context, home string) {
 }
 
 // awaitNode polls done until it is true, the limit has passed, or no node runs on the home.
-func awaitNode(ctx context.Context, home string, limit time.Duration, done func() bool) {
+func awaitNode(ctx context.Context, dir string, limit time.Duration, done func() bool) {
 	for end := time.Now().Add(limit); !done() && time.Now().Before(end); {
-		if running, _ := node.IsRunning(home); !running || !awaitNextPoll(ctx) {
+		if running, _ := node.IsRunning(dir); !running || !awaitNextPoll(ctx) {
 			return
 		}
 	}

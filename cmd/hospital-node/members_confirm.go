@@ -7,17 +7,13 @@ import (
 	"fmt"
 	"os"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/words"
-	"consilium/internal/core/books"
-	"consilium/node"
 	"consilium/node/invitation"
-	"consilium/node/job"
 	"consilium/node/roster"
-	"consilium/node/store"
 	"consilium/node/study"
 )
 
@@ -58,7 +54,7 @@ func (e *wrongCodeError) Error() string {
 }
 
 func newCode(a *app) *cobra.Command {
-	var home string
+	var dir string
 	cmd := &cobra.Command{
 		Use:   "code",
 		Short: "Show the code with which all members confirm the roster",
@@ -66,27 +62,14 @@ func newCode(a *app) *cobra.Command {
 		Long: "Shows a short code derived from the proposed members' keys, at the hospital that invited them. Read\n" +
 			"it out in ONE call with all members, in which people recognise each other by voice. That detects an\n" +
 			"intercepted invitation.",
-		RunE: a.reports(func(*cobra.Command, []string) (any, error) { return showCode(a, home) }),
+		RunE: a.reports(func(*cobra.Command, []string) (any, error) { return showCode(a, dir) }),
 	}
-	homeFlag(cmd, &home)
+	homeFlag(cmd, &dir)
 	return cmd
 }
 
-// readMembershipState reads the settings of a home, and how far a change of its members is.
-func readMembershipState(home string) (node.Settings, *invitation.State, error) {
-	settings, err := node.ReadSettings(home)
-	if err != nil {
-		return settings, nil, &usageError{err}
-	}
-	s, err := invitation.Read(home, settings.Name, settings.Addresses)
-	if err != nil {
-		err = &usageError{err}
-	}
-	return settings, s, err
-}
-
-func showCode(a *app, home string) (*codeReport, error) {
-	_, s, err := readMembershipState(home)
+func showCode(a *app, dir string) (*codeReport, error) {
+	s, err := home.Membership(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +83,7 @@ func showCode(a *app, home string) (*codeReport, error) {
 
 	// Without a roster of its own to confirm, this hospital may be proposing a Paillier key.
 	if own == nil && s.Current != nil {
-		if r, err := showKeyCode(a, home, s.Current); r != nil || err != nil {
+		if r, err := showKeyCode(a, dir, s.Current); r != nil || err != nil {
 			return r, err
 		}
 	}
@@ -118,7 +101,7 @@ func showCode(a *app, home string) (*codeReport, error) {
 	}
 	a.printf("%s\n\n%s.%s Call all of them, in ONE call. Each says its name; then read the code out. Everybody types it, here too:\n"+
 		"hospital-node confirm %s --home %s\n",
-		r.Code, describeMembers(own), chosenTolerance(own), strings.ReplaceAll(r.Code, " ", "-"), words.Shell(home))
+		r.Code, describeMembers(own), chosenTolerance(own), strings.ReplaceAll(r.Code, " ", "-"), words.Shell(dir))
 	if len(own.Members) == 2 {
 		a.printf("\n%s", study.BetweenTwo)
 	}
@@ -156,7 +139,7 @@ type confirmReport struct {
 }
 
 func newConfirm(a *app) *cobra.Command {
-	var home string
+	var dir string
 	cmd := &cobra.Command{
 		Use:   "confirm CODE",
 		Short: "Confirm the members, or a new key, with the code that is read out",
@@ -166,15 +149,15 @@ func newConfirm(a *app) *cobra.Command {
 			"key.",
 		Example: "  hospital-node confirm k7mq-2f4d-x3za-9w5t --home dresden",
 		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
-			return confirm(cmd.Context(), a, home, strings.Join(args, ""))
+			return confirm(cmd.Context(), a, dir, strings.Join(args, ""))
 		}),
 	}
-	homeFlag(cmd, &home)
+	homeFlag(cmd, &dir)
 	return cmd
 }
 
-func confirm(ctx context.Context, a *app, home, typed string) (*confirmReport, error) {
-	settings, s, err := readMembershipState(home)
+func confirm(ctx context.Context, a *app, dir, typed string) (*confirmReport, error) {
+	s, err := home.Membership(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -189,12 +172,12 @@ func confirm(ctx context.Context, a *app, home, typed string) (*confirmReport, e
 
 	// The code of no proposed roster may be that of a proposed Paillier key.
 	if r == nil && s.Current != nil {
-		proposal, terms, err := proposedKey(ctx, home, s.Current, code, len(others) == 0)
+		proposal, terms, err := proposedKey(ctx, dir, s.Current, code, len(others) == 0)
 		if err != nil {
 			return nil, err
 		}
 		if terms != nil {
-			return confirmKey(a, home, s.Current, proposal, *terms)
+			return confirmKey(a, dir, s.Current, proposal, *terms)
 		}
 	}
 
@@ -208,23 +191,16 @@ func confirm(ctx context.Context, a *app, home, typed string) (*confirmReport, e
 		return nil, errors.New("nothing was confirmed")
 	}
 
-	hash := r.Hash().String()
-	if err := changeMembership(home, settings, func(s *invitation.State) error { return s.Confirm(r) }); err != nil {
-		return nil, err
-	}
-
-	report := &confirmReport{Federation: r.Federation, Members: invitation.Names(r)}
-	awaited, err := awaitedStudy(home)
+	c, err := home.Confirm(ctx, dir, r)
 	if err != nil {
 		return nil, err
 	}
-	if report.Confirmed, report.Of, err = signConfirmed(ctx, home, settings, hash, awaited != ""); err != nil {
-		return nil, err
-	}
+
+	report := &confirmReport{Federation: r.Federation, Members: invitation.Names(r), Confirmed: c.Signed, Of: c.Of}
 	switch {
-	case report.Confirmed == 0 && awaited != "":
+	case report.Confirmed == 0 && c.Awaited != "":
 		a.printf("Confirmed. This hospital signs when the study that runs has ended. That study is %s. If it cannot finish, end it "+
-			"with `hospital-node study stop %[1]s`.\n", awaited)
+			"with `hospital-node study stop %[1]s`.\n", c.Awaited)
 	case report.Confirmed == 0:
 		a.printf("Confirmed. This hospital signs when the study that runs has ended.\n")
 	case report.Confirmed == report.Of:
@@ -251,77 +227,31 @@ func chosenTolerance(r *roster.Roster) string {
 	return fmt.Sprintf(" It tolerates %s and %s.", words.Count(r.Liars, "dishonest hospital"), words.Count(r.Dropouts, "dropout"))
 }
 
-const signTimeout = 10 * time.Second
-
-// awaitedStudy returns the name of the unfinished study that keeps a home from signing the next roster, or "".
-func awaitedStudy(home string) (string, error) {
-	_, s, err := readMembershipState(home)
-	if err != nil || s.Current == nil || books.IsSuperseded(s) {
-		return "", err
-	}
-
-	place, err := job.PlaceOf(home, s.Current)
-	if err != nil {
-		return "", err
-	}
-	return new(books.Watcher).Unfinished(home, s.Current, place.Self)
-}
-
 // describeAwaitedStudy names the study that delays a change of members, or returns "" if none is known.
-func describeAwaitedStudy(home string) string {
-	name, _ := awaitedStudy(home) // confirm and the node report the error
+func describeAwaitedStudy(dir string) string {
+	name, _ := home.AwaitedStudy(dir) // confirm and the node report the error
 	if name == "" {
 		return ""
 	}
 	return fmt.Sprintf("The change waits for the study %s. If that cannot finish, end it with `hospital-node study stop %[1]s`.", name)
 }
 
-// signConfirmed lets the running node sign, or signs itself if none runs. It returns how many hospitals have signed, or 0 if this
-// one has to wait.
-func signConfirmed(ctx context.Context, home string, settings node.Settings, hash string, studying bool) (have, of int, err error) {
-	// If the lock can be had, no node runs.
-	lock, err := store.LockHome(home)
-	if err == nil {
-		err = changeMembership(home, settings, func(s *invitation.State) error { _, err := s.Settle(studying); return err })
-		err = errors.Join(err, lock.Unlock())
-	} else if errors.Is(err, store.ErrInUse) {
-		err = nil
-	}
-
-	// A running node signs when it is woken. Wait for the signature to appear in the state.
-	for end := time.Now().Add(signTimeout); err == nil && have == 0 && time.Now().Before(end); {
-		var s *invitation.State
-		if s, err = invitation.Read(home, settings.Name, settings.Addresses); err != nil {
-			break
-		}
-		if have, of, err = s.Signed(hash); have > 0 || err != nil || studying {
-			break
-		}
-		select {
-		case <-ctx.Done():
-			return 0, 0, ctx.Err()
-		case <-time.After(100 * time.Millisecond):
-		}
-	}
-	return have, of, err
-}
-
 func newInvite(a *app) *cobra.Command {
-	var home string
+	var dir string
 	cmd := &cobra.Command{
 		Use:   "invite NAME...",
 		Short: "Invite further hospitals, or replace a lost invitation",
 		Long: "Prints an invitation for each hospital. When they have joined, everybody confirms the new roster\n" +
 			"with the code that this hospital reads out (`code`). Running studies finish under the old roster.",
 		Example: "  hospital-node invite erfurt --home bern",
-		RunE:    a.reports(func(_ *cobra.Command, args []string) (any, error) { return invite(a, home, args) }),
+		RunE:    a.reports(func(_ *cobra.Command, args []string) (any, error) { return invite(a, dir, args) }),
 	}
-	homeFlag(cmd, &home)
+	homeFlag(cmd, &dir)
 	return cmd
 }
 
-func invite(a *app, home string, names []string) (*foundReport, error) {
-	settings, s, err := readMembershipState(home)
+func invite(a *app, dir string, names []string) (*foundReport, error) {
+	s, err := home.Membership(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -332,14 +262,12 @@ func invite(a *app, home string, names []string) (*foundReport, error) {
 	if s.Current != nil {
 		r.Federation = s.Current.Federation
 	}
-	err = changeMembership(home, settings, func(s *invitation.State) error {
-		list, err := s.Invite(names)
-		r.Invitations = reportInvitations(list)
-		return err
-	})
+	list, err := home.Invite(dir, names)
 	if err != nil {
 		return nil, err
 	}
+
+	r.Invitations = reportInvitations(list)
 	printInvitations(a, r.Invitations)
 	return r, nil
 }
@@ -350,7 +278,7 @@ type removeReport struct {
 }
 
 func newRemove(a *app) *cobra.Command {
-	var home string
+	var dir string
 	cmd := &cobra.Command{
 		Use:   "remove NAME",
 		Short: "Remove a member, or withdraw an invitation",
@@ -358,25 +286,23 @@ func newRemove(a *app) *cobra.Command {
 			"out (`code`). Running studies finish under the old roster.",
 		Example: "  hospital-node remove chur --home bern",
 		Args:    oneArg("the hospital that leaves"),
-		RunE:    a.reports(func(_ *cobra.Command, args []string) (any, error) { return remove(a, home, args[0]) }),
+		RunE:    a.reports(func(_ *cobra.Command, args []string) (any, error) { return remove(a, dir, args[0]) }),
 	}
-	homeFlag(cmd, &home)
+	homeFlag(cmd, &dir)
 	return cmd
 }
 
-func remove(a *app, home, name string) (*removeReport, error) {
-	settings, _, err := readMembershipState(home)
+func remove(a *app, dir, name string) (*removeReport, error) {
+	isMember, err := home.Remove(dir, name)
 	if err != nil {
 		return nil, err
 	}
-	r := &removeReport{Name: name}
-	if err := changeMembership(home, settings, func(s *invitation.State) (err error) { r.Member, err = s.Remove(name); return err }); err != nil {
-		return nil, err
-	}
+
+	r := &removeReport{Name: name, Member: isMember}
 	if r.Member {
 		a.printf("%s leaves when the others have confirmed it. Call them, and read them the code: hospital-node code --home %s\n", name,
-			words.Shell(home))
-		if wait := describeAwaitedStudy(home); wait != "" {
+			words.Shell(dir))
+		if wait := describeAwaitedStudy(dir); wait != "" {
 			a.printf("%s\n", wait)
 		}
 	} else {

@@ -1,13 +1,10 @@
 package main
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,14 +12,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/base/durable"
-	"consilium/internal/base/wake"
+	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/words"
 	"consilium/node"
-	"consilium/node/identity"
 	"consilium/node/invitation"
 	"consilium/node/joining"
-	"consilium/node/store"
 	"consilium/node/study"
 	"consilium/node/tables"
 	"consilium/protocol"
@@ -132,27 +126,18 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 			"Example: node.example.org:443. " + strings.TrimSuffix(oneReachable, "."))}
 	}
 
-	settings, end, err := prepareHome(ctx, a, &f.initFlags)
+	end, err := prepareHome(ctx, a, &f.initFlags)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = end(err) }()
 
-	r := &foundReport{Federation: f.federation}
-	replaced := false
-	err = changeMembership(f.home, settings, func(s *invitation.State) error {
-		replaced = len(s.Invited) > 0
-		list, err := s.Found(f.federation, f.invite)
-		if err != nil {
-			return err
-		}
-		r.Invitations = reportInvitations(list)
-		return s.Tolerate(f.liars, f.dropouts)
-	})
+	list, replaced, err := home.Found(f.home, f.federation, f.invite, f.liars, f.dropouts)
 	if err != nil {
 		return nil, err
 	}
 
+	r := &foundReport{Federation: f.federation, Invitations: reportInvitations(list)}
 	if replaced {
 		a.printf("These replace this home's earlier invitations, which are no longer valid.\n")
 	}
@@ -177,12 +162,10 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 	return r, nil
 }
 
-// prepareHome creates a home, or reuses one that belongs to no federation yet, and imports the table. It holds the home's lock until
-// the caller calls end with the command's error. After an error, end puts back the settings and the invitation state of a reused
-// home.
-func prepareHome(ctx context.Context, a *app, f *initFlags) (s node.Settings, end func(error) error, err error) {
+// prepareHome completes the flags of found and join, and passes them to home.Prepare.
+func prepareHome(ctx context.Context, a *app, f *initFlags) (end func(error) error, err error) {
 	if err := f.parseAddresses(); err != nil {
-		return s, nil, err
+		return nil, err
 	}
 
 	table := f.data
@@ -196,69 +179,11 @@ func prepareHome(ctx context.Context, a *app, f *initFlags) (s node.Settings, en
 		f.listen = portsOf(f.addresses)
 	}
 
-	isNew := !exists(filepath.Join(f.home, identity.KeyFile))
-	if isNew {
-		if _, err = initHome(a, f); err != nil {
-			return s, nil, err
-		}
-	}
-
-	lock, err := store.LockHome(f.home)
-	if err != nil {
-		return s, nil, err
-	}
-	restore, err := snapshotFiles(f.home, node.SettingsFile, invitation.File)
-	if err != nil {
-		return s, nil, errors.Join(err, lock.Unlock())
-	}
-	end = func(err error) error {
-		if err != nil && !isNew {
-			err = errors.Join(err, restore())
-		}
-		return errors.Join(err, lock.Unlock())
-	}
-
-	if !isNew {
-		err = f.changeHome(a)
-	}
-	if err == nil && table != "" {
-		if _, err = tables.Add(ctx, f.home, table); err != nil {
-			err = &usageError{err}
-		}
-	}
-	if err == nil {
-		s, err = node.ReadSettings(f.home)
-	}
-	if err != nil {
-		return s, nil, end(err)
-	}
-	return s, end, nil
-}
-
-// snapshotFiles remembers files of a home, and returns a function that restores them.
-func snapshotFiles(home string, names ...string) (restore func() error, err error) {
-	before := map[string][]byte{}
-	for _, name := range names {
-		data, err := os.ReadFile(filepath.Join(home, name))
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return nil, err
-		}
-		before[name] = data
-	}
-	return func() (err error) {
-		for name, data := range before {
-			path := filepath.Join(home, name)
-			if now, _ := os.ReadFile(path); bytes.Equal(now, data) {
-				continue // it may be read-only
-			}
-			if data != nil {
-				err = errors.Join(err, durable.WriteThrough(path, data, 0o600))
-			} else if removed := os.Remove(path); !errors.Is(removed, fs.ErrNotExist) {
-				err = errors.Join(err, removed)
-			}
-		}
-		return err
-	}, nil
+	return home.Prepare(ctx, f.home, home.Setup{
+		Table:  table,
+		Create: func() error { _, err := initHome(a, f); return err },
+		Reuse:  func() error { return f.changeHome(a) },
+	})
 }
 
 // changeHome writes the settings of the flags to a home that belongs to no federation yet.
@@ -340,12 +265,12 @@ func join(ctx context.Context, a *app, f *initFlags, text string) (_ *joinReport
 		return nil, &usageError{err}
 	}
 	f.name = i.Name
-	settings, end, err := prepareHome(ctx, a, f)
+	end, err := prepareHome(ctx, a, f)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = end(err) }()
-	if err := changeMembership(f.home, settings, func(s *invitation.State) error { return s.Join(i) }); err != nil {
+	if err := home.Join(f.home, i); err != nil {
 		return nil, err
 	}
 
@@ -364,19 +289,9 @@ func join(ctx context.Context, a *app, f *initFlags, text string) (_ *joinReport
 		a.printf("Import the table, unless this member only helps to compute: hospital-node data add FILE --home %s\n", words.Shell(f.home))
 	}
 	a.printf("Let the node run: %s\n", installed.startCommand(f.home))
-	s, err := invitation.Read(f.home, settings.Name, settings.Addresses)
+	s, err := home.Membership(f.home)
 	if err == nil {
 		r.Waiting = append(r.Waiting, s.Waiting...)
 	}
 	return r, err
-}
-
-// changeMembership runs f on the home's invitation state, saves the result, and wakes the node. Any error becomes a usageError.
-func changeMembership(home string, s node.Settings, f func(*invitation.State) error) error {
-	defer wake.Node(home)
-	err := invitation.Update(home, s.Name, s.Addresses, f)
-	if err != nil {
-		err = &usageError{err}
-	}
-	return err
 }

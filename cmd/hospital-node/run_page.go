@@ -1,34 +1,13 @@
 package main
 
 import (
-	"context"
 	"errors"
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/base/words"
-	"consilium/node"
 	"consilium/node/page"
 	"consilium/node/service"
 )
-
-// openPage serves the page on which people read and decide, unless the home's settings switch it off.
-func openPage(ctx context.Context, a *app, s *service.Service, home *node.Hospital, settings node.Settings) (*page.Server, error) {
-	if settings.Page == "off" {
-		return nil, nil
-	}
-	pages, err := page.New(s, home, page.Settings{Listen: settings.Page, URL: settings.PageURL, Login: settings.PageLogin})
-	if err != nil {
-		return nil, &usageError{err}
-	}
-	home.Go(func() {
-		if err := pages.Serve(ctx); err != nil {
-			home.Logger.Error("the page", "error", err)
-		}
-	})
-	a.progressf("its page: %s; `hospital-node page --for 'Your Name' --home %s` lets you in", pages.URL(), words.Shell(home.Home))
-	return pages, nil
-}
 
 func newPage(a *app) *cobra.Command {
 	home := ""

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/app/processor"
 	"consilium/internal/base/words"
 	"consilium/node"
@@ -99,7 +100,7 @@ func runNode(ctx context.Context, a *app, f *runFlags) (any, error) {
 // approval.
 func runStudy(ctx context.Context, a *app, f *runFlags) (any, error) {
 	if f.roster == "" {
-		if err := adoptSuccessor(a, f.home); err != nil {
+		if err := home.AdoptSuccessor(f.home, a.progressf); err != nil {
 			return nil, err
 		}
 	}
@@ -116,19 +117,19 @@ func runStudy(ctx context.Context, a *app, f *runFlags) (any, error) {
 	}
 	control.Watch(&options)
 
-	home, err := node.Open(f.home, options)
+	h, err := node.Open(f.home, options)
 	if err != nil {
 		return nil, err
 	}
-	defer home.Close()
-	tuneRuntime(home.Parties())
+	defer h.Close()
+	tuneRuntime(h.Parties())
 
-	show := &job.Follower{Hospital: home, Timeout: f.timeout, Say: a.progressf, Brief: j.Study.Kind() == study.Program}
+	show := &job.Follower{Hospital: h, Timeout: f.timeout, Say: a.progressf, Brief: j.Study.Kind() == study.Program}
 	o := job.Options{
 		Person:   personName(),
 		Serve:    f.serve,
 		SitOut:   f.sitOut,
-		Ready:    func() { control.Up(home); printAddresses(a, home) },
+		Ready:    func() { control.Up(h); printAddresses(a, h) },
 		Progress: show.Step,
 		Rounds:   func(ctx context.Context, cfg *rounds.Config) context.Context { return control.Direct(ctx, nil, cfg) },
 		Shares: func(ctx context.Context, part *learning.Study, _ func()) context.Context {
@@ -143,7 +144,7 @@ func runStudy(ctx context.Context, a *app, f *runFlags) (any, error) {
 	}
 
 	came, err := show.Run(ctx, func(ctx context.Context) (*job.Outcome, error) {
-		came, err := j.Run(ctx, home, o)
+		came, err := j.Run(ctx, h, o)
 		return came, errors.Join(err, control.End(came))
 	})
 	if err != nil {
@@ -155,7 +156,7 @@ func runStudy(ctx context.Context, a *app, f *runFlags) (any, error) {
 	} else if !came.Finished {
 		a.printf("Stopped in round %d. Start again to resume.\n", came.Rounds)
 	}
-	report, err := j.Report(home, came)
+	report, err := j.Report(h, came)
 	if report != nil {
 		a.printf("%s", report.Text())
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/keyrequest"
 	"consilium/internal/base/words"
 	"consilium/node"
@@ -27,18 +28,18 @@ type statusReport struct {
 
 // describeMembership says what a home waits for that has founded or joined a federation, or has to confirm a change of its members. It is
 // empty for other homes.
-func describeMembership(home string) (string, error) {
-	if !invitation.Begun(home) {
+func describeMembership(dir string) (string, error) {
+	if !invitation.Begun(dir) {
 		return "", nil
 	}
-	_, s, err := readMembershipState(home)
+	s, err := home.Membership(dir)
 	if err != nil {
 		return "", err
 	}
 
 	stand, err := s.Stand()
 	if stand != "" && s.Confirmed != "" {
-		stand = strings.TrimSpace(stand + " " + describeAwaitedStudy(home))
+		stand = strings.TrimSpace(stand + " " + describeAwaitedStudy(dir))
 	}
 	return stand, err
 }
@@ -58,21 +59,21 @@ func newStatus(a *app) *cobra.Command {
 	return cmd
 }
 
-func showStatus(ctx context.Context, a *app, home string) (*statusReport, error) {
-	stand, err := describeMembership(home)
+func showStatus(ctx context.Context, a *app, dir string) (*statusReport, error) {
+	stand, err := describeMembership(dir)
 	if err != nil {
 		return nil, &usageError{err}
 	}
 	if stand != "" {
 		a.printf("%s\n", stand)
 	}
-	if stand != "" && !exists(filepath.Join(home, node.RosterFile)) {
+	if stand != "" && !exists(filepath.Join(dir, node.RosterFile)) {
 		return &statusReport{Members: stand}, nil
 	}
 
 	var s node.Status
-	awaitNode(ctx, home, nodeStartTimeout, func() bool {
-		s, err = node.ReadStatus(home)
+	awaitNode(ctx, dir, nodeStartTimeout, func() bool {
+		s, err = node.ReadStatus(dir)
 		return err == nil
 	})
 	if err != nil {
@@ -89,7 +90,7 @@ func showStatus(ctx context.Context, a *app, home string) (*statusReport, error)
 		running += ", study " + s.Study
 	}
 	a.printf("%s of %s: %s\n", s.Name, s.Federation, running)
-	if without := withoutTable(home); without != "" {
+	if without := withoutTable(dir); without != "" {
 		a.printf("%s\n", without)
 	}
 
@@ -131,9 +132,9 @@ func showStatus(ctx context.Context, a *app, home string) (*statusReport, error)
 
 	key := ""
 	// Just after a change of roster, the status may still be that of the epoch before, whose members do not fit the tables.
-	if r, err := homeRoster(home); err == nil && s.Running && r.Epoch == s.Epoch {
+	if r, err := home.Roster(dir); err == nil && s.Running && r.Epoch == s.Epoch {
 		a.printf("\n%s\n%s\n", memberTable(r, s), peerTable(r, s))
-		if progress, err := keyrequest.ReadProgress(home, r.Hash().String()); err == nil && progress.Line != "" {
+		if progress, err := keyrequest.ReadProgress(dir, r.Hash().String()); err == nil && progress.Line != "" {
 			key = progress.Line
 			a.printf("%s\n", key)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/words"
 	"consilium/internal/core/studyfiles"
 	"consilium/node/service"
@@ -64,7 +65,7 @@ func deleteStudy(ctx context.Context, a *app, f *studyDeleteFlags, name string) 
 
 // describeLosses returns the lines that a person reads before confirming a deletion.
 func describeLosses(d *studyfiles.Deletion) []string {
-	lines := []string{fmt.Sprintf("This permanently deletes the files of study %s (%s, %s).", d.Name, d.Hash[:shortHash], words.Bytes(d.Bytes))}
+	lines := []string{fmt.Sprintf("This permanently deletes the files of study %s (%s, %s).", d.Name, d.Hash[:home.ShortHash], words.Bytes(d.Bytes))}
 	if d.Results != "" {
 		lines = append(lines, "Its results in "+d.Results+" are deleted, and will not be fetched again.")
 	}

@@ -76,6 +76,8 @@ var rules = []struct {
 	{under: "node", ban: []string{"consilium/testnet", "consilium/cmd", "consilium/protocol/protocoltest"},
 		why: "a node does not know that it is tested"},
 	{under: "testnet", ban: []string{"consilium/cmd"}, why: "the command line is on top"},
+	{under: "cmd/hospital-node/internal", ban: []string{"github.com/spf13/", "consilium/internal/app/terminal", "consilium/testnet"},
+		why: "flags, printing and the testnet's control stay in the command"},
 }
 
 // libp2pRooms are the only folders that may import libp2p; the decoders and

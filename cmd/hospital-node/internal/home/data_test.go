@@ -1,8 +1,8 @@
-package main
+package home
 
 import (
 	"errors"
-	"io"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -62,11 +62,11 @@ func TestSnapshotStaysWhileAStudyNeedsIt(t *testing.T) {
 		}
 		require.NoError(t, r.Close())
 
-		f := &dataRemoveFlags{home: home}
+		removal := Removal{Names: []string{added.Table.Hash[:ShortHash]}}
 		if c.abandon {
-			f.abandon = []string{"stroke"}
+			removal.Abandon = []string{"stroke"}
 		}
-		_, err = removeData(t.Context(), &app{stdout: io.Discard}, f, []string{added.Table.Hash[:shortHash]})
+		_, err = RemoveData(t.Context(), home, removal)
 		_, gone := os.Stat(added.Table.Folder)
 		if (gone == nil) != c.needed || (err != nil) != c.needed || c.needed && !strings.Contains(err.Error(), "needed by stroke") {
 			t.Errorf("%s: %v, %v", c.name, err, gone)
@@ -93,7 +93,8 @@ func TestRemovingAllDataErasesTheWorkingFoldersOfPastStudies(t *testing.T) {
 
 	for _, all := range []bool{false, true} {
 		var out strings.Builder
-		_, err = removeData(t.Context(), &app{stdout: &out}, &dataRemoveFlags{home: home, all: all}, nil)
+		printf := func(format string, args ...any) { fmt.Fprintf(&out, format, args...) }
+		_, err = RemoveData(t.Context(), home, Removal{All: all, Printf: printf})
 		require.NoError(t, err)
 		if exists(cache(past)) == all || !exists(cache(open)) || strings.Contains(out.String(), "Erasing the working folder") != all {
 			t.Errorf("--all=%v: the caches exist: %v and %v. It says: %s", all, exists(cache(past)), exists(cache(open)), &out)
@@ -138,22 +139,11 @@ func TestRemovingAllDataErasesCopiesThatNoSnapshotLeadsTo(t *testing.T) {
 		path := filepath.Join(node.StudyDir(home, study.Hash), file)
 		require.NoError(t, errors.Join(r.Close(), os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, nil, 0o600)))
 
-		_, err = removeData(t.Context(), &app{stdout: io.Discard}, &dataRemoveFlags{home: home, all: true}, nil)
+		_, err = RemoveData(t.Context(), home, Removal{All: true, Printf: t.Logf})
 		if err != nil || exists(path) {
 			t.Errorf("%s has not been erased: %v", file, err)
 		}
 	}
 }
 
-func TestOnlySlowStepsPrintProgress(t *testing.T) {
-	var out strings.Builder
-	var now time.Time
-	report := (&app{stderr: &out}).slowSteps(func() time.Time { return now })
-	for done := 1000; done <= 5000; done += 1000 {
-		now = now.Add(time.Second)
-		report("files checked", done, 5000)
-	}
-	if want := "2,000 of 5,000 files checked\n4,000 of 5,000 files checked\n"; out.String() != want {
-		t.Errorf("got %v, want %v", out.String(), want)
-	}
-}
+func exists(path string) bool { return Has(filepath.Split(path)) }

@@ -1,4 +1,4 @@
-package main
+package home
 
 import (
 	"strings"
@@ -14,7 +14,7 @@ func TestAllWhoAskForAKeyAreNamed(t *testing.T) {
 	p := keyrequest.Progress{Proposals: map[string]keyrequest.Terms{"bern": long, "aachen": long, "chur": short}}
 
 	for terms, want := range map[keyrequest.Terms]string{long: "aachen and bern propose ", short: "chur proposes "} {
-		if got := describeProposers(p, terms); !strings.HasPrefix(got, want) {
+		if got := DescribeProposers(p, terms); !strings.HasPrefix(got, want) {
 			t.Errorf("%q, want %q first", got, want)
 		}
 	}

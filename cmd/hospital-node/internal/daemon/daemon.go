@@ -1,0 +1,168 @@
+// Package daemon assembles the node that hospitals run: a node.Hospital, the service of its studies, the desk for changes of members,
+// and the page. [Run] opens all of them again under each new roster.
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+
+	"consilium/cmd/hospital-node/internal/home"
+	"consilium/internal/base/serving"
+	"consilium/internal/base/words"
+	"consilium/node"
+	"consilium/node/page"
+	"consilium/node/proposal"
+	"consilium/node/roster"
+	"consilium/node/rounds"
+	"consilium/node/service"
+)
+
+// Config describes the node of one home.
+type Config struct {
+	Home     string
+	Settings node.Settings
+	Roster   string // a file to use in place of the home's roster, or ""
+	Together bool   // see service.Options
+
+	Logger    *slog.Logger
+	Progressf func(format string, args ...any) // gets lines for the operator
+
+	// StopMonitor ends a node.MonitorStart with which the caller has covered its own preparations. If it is nil, Run starts one.
+	StopMonitor func()
+
+	// These hooks may be nil. Options and Ready are called once for each roster.
+	Options func(*node.Options)  // may change the options before the hospital is opened
+	Ready   func(*node.Hospital) // the node accepts peers and commands
+
+	// Rounds is passed on as service.Options.Rounds.
+	Rounds func(ctx context.Context, study string, cfg *rounds.Config) context.Context
+}
+
+// Report describes a node's run under its last roster. It is the output of `run --json`.
+type Report struct {
+	Name    string         `json:"name"`
+	Refused map[string]int `json:"refused"`
+	Traffic node.Traffic   `json:"traffic"`
+}
+
+type daemon struct{ Config }
+
+// Run takes part in the studies that people approve, until ctx ends. The report is nil if the node has not come to serve studies.
+// Mistakes in the home's files are returned as a *home.InputError.
+func Run(ctx context.Context, c Config) (*Report, error) {
+	d := &daemon{c}
+	if d.StopMonitor == nil {
+		d.StopMonitor = node.MonitorStart(d.Settings.Metrics)
+	}
+	defer func() { d.StopMonitor() }()
+	defer serving.Mark(d.Home)()
+
+	// Each pass runs under one roster. When the home adopts the next, the node is closed and opened again.
+	for {
+		r, err := d.awaitRoster(ctx)
+		if r == nil || err != nil {
+			return nil, err
+		}
+		report, changed, err := d.serve(ctx, r)
+		if !changed || err != nil {
+			return report, err
+		}
+		d.StopMonitor = node.MonitorStart(d.Settings.Metrics)
+	}
+}
+
+// serve takes part in studies under one roster, until the node is stopped or the home has another roster.
+func (d *daemon) serve(ctx context.Context, r *roster.Roster) (_ *Report, changed bool, err error) {
+	options := node.Options{
+		Roster:  r,
+		Listen:  d.Settings.Listen,
+		Relay:   d.Settings.Relay,
+		Metrics: d.Settings.Metrics,
+		Logger:  d.Logger,
+	}
+	if d.Options != nil {
+		d.Options(&options)
+	}
+
+	var h *node.Hospital
+	if err := retryWhileInUse(ctx, func() (err error) { h, err = node.Open(d.Home, options); return err }); err != nil {
+		return nil, false, err
+	}
+	defer func() { err = errors.Join(err, h.Close()) }()
+
+	// A new roster or a lost home cancels ctx with a *rosterEndedError. A roster that the configuration names is never replaced.
+	ctx, end := context.WithCancelCause(ctx)
+	defer end(nil)
+	if d.Roster != "" {
+		err = h.MayStudy()
+	} else {
+		err = d.serveMembership(ctx, h, end)
+	}
+	if err != nil {
+		return nil, false, err
+	}
+
+	// The page needs the service, and the service's routes need the page, so the callback reads pages only when it runs.
+	var pages *page.Server
+	waiting := make(chan string, 1)
+	s, err := service.New(h, service.Options{
+		Routes: func(all *http.ServeMux) {
+			if pages != nil {
+				pages.Routes(all)
+			}
+		},
+		Together: d.Together,
+		Rounds:   d.Rounds,
+		Ready: func() {
+			if d.Ready != nil {
+				d.Ready(h)
+			}
+		},
+		Asked: func(study *proposal.Study, by string) {
+			select {
+			case waiting <- fmt.Sprintf("%s asks %s to take part in the study %s: %q", by, h.Name(h.Self), study.Name, study.Purpose):
+			default: // a notification is pending already
+			}
+		},
+	})
+	if err != nil {
+		return nil, false, err
+	}
+
+	if pages, err = d.openPage(ctx, s, h); err != nil {
+		return nil, false, err
+	}
+	if d.Settings.Notify != "" {
+		h.Go(func() { notify(ctx, h.Logger, d.Settings.Notify, waiting, pages.URL()) })
+	}
+
+	d.StopMonitor()
+	err = s.Run(ctx)
+	over := (*rosterEndedError)(nil)
+	if errors.As(context.Cause(ctx), &over) {
+		changed = over.why == nil
+		err = errors.Join(err, over.why)
+	}
+	return &Report{h.Name(h.Self), h.Refusals(), h.Traffic.Read()}, changed, err
+}
+
+// openPage serves the page on which people read and decide, unless the home's settings switch it off.
+func (d *daemon) openPage(ctx context.Context, s *service.Service, h *node.Hospital) (*page.Server, error) {
+	if d.Settings.Page == "off" {
+		return nil, nil
+	}
+	pages, err := page.New(s, h, page.Settings{Listen: d.Settings.Page, URL: d.Settings.PageURL, Login: d.Settings.PageLogin})
+	if err != nil {
+		return nil, &home.InputError{Err: err}
+	}
+	h.Go(func() {
+		if err := pages.Serve(ctx); err != nil {
+			h.Logger.Error("the page", "error", err)
+		}
+	})
+	d.Progressf("its page: %s; `hospital-node page --for 'Your Name' --home %s` lets you in", pages.URL(), words.Shell(h.Home))
+	return pages, nil
+}

@@ -1,0 +1,58 @@
+package home
+
+import (
+	"fmt"
+	"slices"
+
+	"consilium/internal/core/studyfiles"
+)
+
+// eraseCopies erases the copies of patients' data that studies have left outside the snapshots that are about to be removed. With All
+// that includes the working folders of programs, whose paths it returns.
+func (r Removal) eraseCopies(dir string, studies []*recordedStudy, chosen []*Snapshot) (erased []string, err error) {
+	folders, err := studyFolders(dir, studies)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, s := range studies {
+		folder := folders[s.hash]
+		losesTable := slices.ContainsFunc(chosen, func(c *Snapshot) bool { return c.Table == s.table })
+		losesTable = losesTable || r.All && s.table != "" // an earlier release may have removed the snapshot, and left the shares
+		if folder == "" || !r.All && !losesTable {
+			continue
+		}
+
+		// The node leaves the secrets of a study that was abandoned, or interrupted by a change of members, since it could be resumed.
+		if isAbandoned := !s.proposed && !s.ended; !s.open && (isAbandoned || s.proposed && losesTable) {
+			if err := studyfiles.Erase(folder, studyfiles.Secret); err != nil {
+				return erased, fmt.Errorf("erase the secrets of %s: %w", s.name, err)
+			}
+		}
+
+		if r.All { // even if the study never began here, its program may have been tried on the table
+			paths, err := r.eraseWorkingFolder(s, folder)
+			if err != nil {
+				return erased, fmt.Errorf("erase the working folder of %s: %w", s.name, err)
+			}
+			erased = append(erased, paths...)
+		}
+	}
+	return erased, nil
+}
+
+// eraseWorkingFolder erases the folder and the log of a study's program, unless the study is open, and returns their paths.
+func (r Removal) eraseWorkingFolder(s *recordedStudy, folder string) ([]string, error) {
+	paths, err := studyfiles.List(folder, studyfiles.Working)
+	if len(paths) == 0 || err != nil {
+		return nil, err
+	}
+	if s.open { // its program finds its own data, or the removal of its snapshot would have been refused
+		r.Printf("The working folder of %s stays, because that study has not ended.\n", s.name)
+		return nil, nil
+	}
+
+	r.Printf("Erasing the working folder and log of the program of %s, which may contain patients' data. The results stay, but `predict` "+
+		"will not find files that the program kept there.\n", s.name)
+	return paths, studyfiles.Erase(folder, studyfiles.Working)
+}

@@ -1,0 +1,146 @@
+package home
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"consilium/internal/base/wake"
+	"consilium/internal/core/books"
+	"consilium/node"
+	"consilium/node/invitation"
+	"consilium/node/job"
+	"consilium/node/roster"
+	"consilium/node/store"
+)
+
+// signTimeout is how long Confirm waits for a running node to sign.
+const signTimeout = 10 * time.Second
+
+// Membership reads how far a change of a home's members is.
+func Membership(dir string) (*invitation.State, error) {
+	settings, err := node.ReadSettings(dir)
+	if err != nil {
+		return nil, &InputError{err}
+	}
+
+	s, err := invitation.Read(dir, settings.Name, settings.Addresses)
+	if err != nil {
+		return s, &InputError{err}
+	}
+	return s, nil
+}
+
+// changeMembership runs f on the home's invitation state, saves the result, and wakes the node. Any error becomes an InputError.
+func changeMembership(dir string, f func(*invitation.State) error) error {
+	settings, err := node.ReadSettings(dir)
+	if err != nil {
+		return &InputError{err}
+	}
+
+	defer wake.Node(dir)
+	if err := invitation.Update(dir, settings.Name, settings.Addresses, f); err != nil {
+		return &InputError{err}
+	}
+	return nil
+}
+
+// Found invites the other hospitals of a new federation, and reports whether that has replaced earlier invitations. A negative number
+// of dropouts stands for the default.
+func Found(dir, federation string, names []string, liars, dropouts int) (list []*invitation.Invitation, replaced bool, err error) {
+	err = changeMembership(dir, func(s *invitation.State) (err error) {
+		replaced = len(s.Invited) > 0
+		if list, err = s.Found(federation, names); err != nil {
+			return err
+		}
+		return s.Tolerate(liars, dropouts)
+	})
+	return list, replaced, err
+}
+
+// Join saves an invitation, which the home's node then presents to the hospital that sent it.
+func Join(dir string, i *invitation.Invitation) error {
+	return changeMembership(dir, func(s *invitation.State) error { return s.Join(i) })
+}
+
+// Invite makes an invitation for each of the named hospitals.
+func Invite(dir string, names []string) (list []*invitation.Invitation, err error) {
+	err = changeMembership(dir, func(s *invitation.State) (err error) {
+		list, err = s.Invite(names)
+		return err
+	})
+	return list, err
+}
+
+// Remove proposes a roster without a member. If the hospital has only been invited, it withdraws the invitation.
+func Remove(dir, name string) (isMember bool, err error) {
+	err = changeMembership(dir, func(s *invitation.State) (err error) {
+		isMember, err = s.Remove(name)
+		return err
+	})
+	return isMember, err
+}
+
+// Confirmation says how far a confirmed roster is from being in force.
+type Confirmation struct {
+	Signed  int // hospitals that are known to have signed; 0 while this one has to wait
+	Of      int
+	Awaited string // see AwaitedStudy
+}
+
+// Confirm records that a person has checked a proposed roster against its code. The hospital signs it as soon as no study is unfinished.
+func Confirm(ctx context.Context, dir string, r *roster.Roster) (c Confirmation, err error) {
+	if err := changeMembership(dir, func(s *invitation.State) error { return s.Confirm(r) }); err != nil {
+		return c, err
+	}
+
+	if c.Awaited, err = AwaitedStudy(dir); err != nil {
+		return c, err
+	}
+	c.Signed, c.Of, err = signConfirmed(ctx, dir, r.Hash().String(), c.Awaited != "")
+	return c, err
+}
+
+// AwaitedStudy returns the name of the unfinished study that keeps a home from signing the next roster, or "".
+func AwaitedStudy(dir string) (string, error) {
+	s, err := Membership(dir)
+	if err != nil || s.Current == nil || books.IsSuperseded(s) {
+		return "", err
+	}
+
+	place, err := job.PlaceOf(dir, s.Current)
+	if err != nil {
+		return "", err
+	}
+	return new(books.Watcher).Unfinished(dir, s.Current, place.Self)
+}
+
+// signConfirmed lets the running node sign, or signs itself if none runs. It returns how many hospitals have signed, or 0 if this
+// one has to wait.
+func signConfirmed(ctx context.Context, dir, hash string, studying bool) (have, of int, err error) {
+	// If the lock can be had, no node runs.
+	lock, err := store.LockHome(dir)
+	if err == nil {
+		err = changeMembership(dir, func(s *invitation.State) error { _, err := s.Settle(studying); return err })
+		err = errors.Join(err, lock.Unlock())
+	} else if errors.Is(err, store.ErrInUse) {
+		err = nil
+	}
+
+	// A running node signs when it is woken. Wait for the signature to appear in the state.
+	for end := time.Now().Add(signTimeout); err == nil && have == 0 && time.Now().Before(end); {
+		var s *invitation.State
+		if s, err = Membership(dir); err != nil {
+			break
+		}
+		if have, of, err = s.Signed(hash); have > 0 || err != nil || studying {
+			break
+		}
+		select {
+		case <-ctx.Done():
+			return 0, 0, ctx.Err()
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
+	return have, of, err
+}
