@@ -32,7 +32,7 @@ var owned = []ownedFiles{
 	{folders: "results/*", targets: resultFiles},
 	{folders: ".", targets: []string{
 		"identity.key", "paillier.share", "patients.key", "patients.used", "keygen.checkpoint", "keygen.json", "keygen-progress.json",
-		statusFile, "shown.json", "drafts.json", "notices-*.jsonl", "restored", "successor-of-*", versionsFile, "series-*.txt",
+		statusFile, "shown.json", "drafts.json", "notices-*.jsonl*", "restored", "successor-of-*", versionsFile, "series-*.txt",
 	}},
 	{folders: ".", shared: true, targets: []string{
 		SettingsFile, RosterFile, "roster-*.toml", "joining.json", "keygen-request.json", "page.json", "backups.json", "doctor.tmp",

@@ -9,7 +9,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -120,29 +119,17 @@ func Confirm(home string, heads ...Head) error {
 		text = append(append(text, line...), '\n')
 	}
 
-	file, err := os.OpenFile(filepath.Join(home, HeadsFile), os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o600)
+	file, err := durable.OpenAppend(filepath.Join(home, HeadsFile))
 	if err != nil {
 		return err
 	}
 	defer file.Close()
 	return locked(file, syscall.LOCK_EX, func() error {
-		if err := cutHalfLine(file); err != nil {
+		if err := durable.Append(file, text, durable.Flush|durable.Lines); err != nil {
 			return err
 		}
-		if _, err := file.Write(text); err != nil {
-			return err
-		}
-		return errors.Join(file.Sync(), durable.SyncDir(home))
+		return durable.SyncDir(home)
 	})
-}
-
-// cutHalfLine removes what a power cut has left of the last line.
-func cutHalfLine(file *os.File) error {
-	data, err := io.ReadAll(file)
-	if err != nil || len(data) == 0 || data[len(data)-1] == '\n' {
-		return err
-	}
-	return file.Truncate(int64(bytes.LastIndexByte(data, '\n') + 1))
 }
 
 // readHeads reads a file of heads, which may be missing. It ignores half a line at its end.

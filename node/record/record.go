@@ -33,7 +33,7 @@ type Record struct {
 // Open opens the record of a home, or begins it. It cuts off half a line that a power cut has left, and records that with an
 // event Torn. Such a line was never acknowledged. A changed line is no error here: Verify finds it.
 func Open(home string) (*Record, error) {
-	file, err := os.OpenFile(filepath.Join(home, File), os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o600)
+	file, err := durable.OpenAppend(filepath.Join(home, File))
 	if err != nil {
 		return nil, fmt.Errorf("open the record: %w", err)
 	}
@@ -106,11 +106,8 @@ func (r *Record) write(e Event) error {
 	if err != nil {
 		return err
 	}
-	if _, err = r.file.Write(line); err == nil {
-		err = r.file.Sync()
-	}
-	if err != nil {
-		return errors.Join(err, r.file.Truncate(r.end))
+	if err := durable.Append(r.file, line, durable.Flush); err != nil {
+		return err
 	}
 	r.end += int64(len(line))
 	r.lines++

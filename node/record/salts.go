@@ -2,8 +2,6 @@ package record
 
 import (
 	"bytes"
-	"errors"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -54,12 +52,7 @@ func (e *Event) commit(home string) error {
 		return nil
 	}
 
-	file, err := os.OpenFile(filepath.Join(home, saltsFile), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = file.WriteString(openings.String())
-	return errors.Join(err, durable.Sync(file), file.Close(), durable.SyncDir(home))
+	return durable.AppendFile(filepath.Join(home, saltsFile), []byte(openings.String()), durable.Flush)
 }
 
 // openCommitments puts the private values back into events. A commitment whose opening is lost or was changed stays as it is.

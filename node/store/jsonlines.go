@@ -3,11 +3,7 @@ package store
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
-	"os"
-	"path/filepath"
 
 	"consilium/internal/base/durable"
 )
@@ -50,35 +46,15 @@ func appendLine(file string, one any, sync bool) error {
 	if err != nil {
 		return err
 	}
-	f, err := os.OpenFile(file, os.O_APPEND|os.O_CREATE|os.O_RDWR, 0o600)
-	if err != nil {
-		return err
-	}
-	if err = truncateTornLine(f); err == nil {
-		_, err = f.Write(append(line, '\n'))
-	}
-	if err == nil && sync {
-		err = errors.Join(durable.Sync(f), durable.SyncDir(filepath.Dir(file)))
-	}
-	if err = errors.Join(err, f.Close()); err != nil {
-		return fmt.Errorf("append to %s: %w", f.Name(), err)
+	if err := durable.AppendFile(file, append(line, '\n'), durable.Lines|flushIf(sync)); err != nil {
+		return fmt.Errorf("append to %s: %w", file, err)
 	}
 	return nil
 }
 
-// truncateTornLine cuts off a last line that has no end, after a power cut or a failed write.
-func truncateTornLine(f *os.File) error {
-	info, err := f.Stat()
-	if err != nil || info.Size() == 0 {
-		return err
+func flushIf(sync bool) durable.AppendMode {
+	if sync {
+		return durable.Flush
 	}
-	last := make([]byte, 1)
-	if _, err := f.ReadAt(last, info.Size()-1); err != nil || last[0] == '\n' {
-		return err
-	}
-	data, err := io.ReadAll(io.NewSectionReader(f, 0, info.Size()))
-	if err != nil {
-		return err
-	}
-	return f.Truncate(int64(bytes.LastIndexByte(data, '\n') + 1))
+	return 0
 }

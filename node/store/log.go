@@ -143,11 +143,7 @@ func (l *Log) load(binding protocol.Hash, fresh bool) (kept Kept, err error) {
 		return kept, err
 	}
 
-	if err := l.file.Truncate(l.size); err != nil {
-		return kept, err
-	}
-	_, err = l.file.Seek(l.size, io.SeekStart)
-	return kept, err
+	return kept, l.file.Truncate(l.size)
 }
 
 // hasTornHeader reports whether the header ends early, or in zeros. Then the header was never durable, and neither was a record.
@@ -374,14 +370,8 @@ func (l *Log) Append(records []protocol.Record, sync bool) error {
 }
 
 func (l *Log) write(data []byte, sync bool) error {
-	_, err := l.file.Write(data)
-	if err == nil && sync {
-		err = durable.Sync(l.file)
-	}
-	if err != nil {
+	if err := durable.Append(l.file, data, flushIf(sync)); err != nil {
 		l.broken = fmt.Errorf("append to %s: %w", l.name, err)
-		// No part of a record stays. If this fails too, the next start cuts it off.
-		_ = l.file.Truncate(l.size)
 		return l.broken
 	}
 	l.size += int64(len(data))

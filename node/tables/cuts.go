@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,6 +17,7 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/model/cut"
 	"consilium/model/table"
+	"consilium/node"
 )
 
 // cutFile, beside a copy of a table, describes the snapshot.
@@ -97,6 +99,37 @@ func importTable(ctx context.Context, home, file string, current bool) (a Added,
 	if err != nil {
 		return a, err
 	}
+
+	folder := filepath.Join(home, Folder, export.hash)
+	_, absent := os.Lstat(folder)
+	a, err = export.register(home, file, current)
+	why := node.NoRoom(home, err)
+	if why == "" {
+		return a, err
+	}
+
+	// The rows may have fitted although the list of snapshots did not. Nobody would expect patients' data from a failed import.
+	if all, err := readCuts(home); errors.Is(absent, fs.ErrNotExist) && err == nil && !all.isLatest(export.hash) {
+		_ = os.RemoveAll(folder) // otherwise `data remove` lists it
+	}
+	return a, &noRoomError{why, err}
+}
+
+// noRoomError replaces the text of a failed write, which names temporary files, by its diagnosis.
+type noRoomError struct {
+	why   string
+	cause error
+}
+
+func (e *noRoomError) Error() string { return "the table was not imported, because " + e.why }
+func (e *noRoomError) Unwrap() error { return e.cause }
+
+func (c *cuts) isLatest(hash string) bool {
+	return slices.Contains(slices.Collect(maps.Values(c.Latest)), hash)
+}
+
+// register stores an export from file as the latest snapshot of its table.
+func (e *export) register(home, file string, current bool) (a Added, err error) {
 	all, err := readCuts(home)
 	if err != nil {
 		return a, err
@@ -111,17 +144,17 @@ func importTable(ctx context.Context, home, file string, current bool) (a Added,
 	if current && all.Current != "" {
 		name = all.Current
 	} else {
-		name = all.nameOf(home, name, export)
+		name = all.nameOf(home, name, e)
 	}
 
-	a, err = export.snapshot(home, name, all.predecessor(home, name))
+	a, err = e.snapshot(home, name, all.predecessor(home, name))
 	if err != nil {
 		return a, err
 	}
-	if err := a.Table.locateFiles(export.files); err != nil {
+	if err := a.Table.locateFiles(e.files); err != nil {
 		return a, err
 	}
-	a.Folder = export.summary
+	a.Folder = e.summary
 
 	all.Latest[name] = a.Table.Hash
 	if current {

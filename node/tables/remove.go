@@ -45,17 +45,12 @@ func (t Table) Remove(home, person string) error {
 	if err != nil {
 		return err
 	}
-	r, err := record.Open(home)
-	if err != nil {
-		return err
-	}
-	defer r.Close()
-	if err := r.Append(record.Event{Kind: record.Removed, Table: t.Hash, Person: person}); err != nil {
+	if err := durable.WithReserve(home, func() error { return t.recordRemoval(home, person) }); err != nil {
 		return err
 	}
 
 	maps.DeleteFunc(known.Latest, func(_, hash string) bool { return hash == t.Hash })
-	if err := known.write(home); err != nil {
+	if err := durable.WithReserve(home, func() error { return known.write(home) }); err != nil {
 		return err
 	}
 
@@ -64,4 +59,13 @@ func (t Table) Remove(home, person string) error {
 		return err
 	}
 	return errors.Join(os.RemoveAll(aside), durable.SyncDir(filepath.Join(home, Folder)))
+}
+
+func (t Table) recordRemoval(home, person string) error {
+	r, err := record.Open(home)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	return r.Append(record.Event{Kind: record.Removed, Table: t.Hash, Person: person})
 }

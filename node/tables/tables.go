@@ -119,15 +119,18 @@ func writeTable(home, file string, how, rows []byte, c Cut) (t Table, err error)
 	if err := errors.Join(os.RemoveAll(half), os.MkdirAll(half, 0o700)); err != nil {
 		return t, err
 	}
-	err = errors.Join(
-		durable.WriteFile(filepath.Join(half, t.File), rows, 0o600),
-		durable.WriteFile(filepath.Join(half, table.MappingFile), how, 0o600),
-		durable.WriteFile(filepath.Join(half, cutFile), text, 0o600),
+	err = durable.WriteFiles(0o600,
+		durable.File{Name: filepath.Join(half, t.File), Data: rows},
+		durable.File{Name: filepath.Join(half, table.MappingFile), Data: how},
+		durable.File{Name: filepath.Join(half, cutFile), Data: text},
 	)
 	if err == nil {
 		err = os.Rename(half, t.Folder)
 	}
-	return t, errors.Join(err, durable.SyncDir(filepath.Join(home, Folder)))
+	if err != nil {
+		return t, errors.Join(err, os.RemoveAll(half))
+	}
+	return t, durable.SyncDir(filepath.Join(home, Folder))
 }
 
 // findTable returns the mapping that says where the rows are and how they are read, and the text of its table.toml, if it has one.

@@ -2,7 +2,6 @@ package curve
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -31,13 +30,9 @@ func NoteClipping(dir string, round int, bound string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	file, err := os.OpenFile(filepath.Join(dir, clippingFile), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
 
-	_, err = fmt.Fprintf(file, "\n%d %s", round, bound) // the line end comes first, to close a line that a crash has torn
-	return errors.Join(err, file.Close())
+	// The newline comes first, to close a line that a crash has torn.
+	return durable.AppendFile(filepath.Join(dir, clippingFile), fmt.Appendf(nil, "\n%d %s", round, bound), 0)
 }
 
 // AddClipping adds what NoteClipping has recorded at a hospital, without the updates that reached no sum. The report must have its

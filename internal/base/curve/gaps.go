@@ -3,7 +3,6 @@ package curve
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -28,15 +27,10 @@ func NoteGap(dir string, gap Gap) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	file, err := os.OpenFile(filepath.Join(dir, gapsFile), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
-	if err != nil {
-		return err
-	}
 
 	// The newline comes first, so that it also ends a line that a crash has cut short.
 	line, _ := json.Marshal(gap) // it has only integers and text
-	_, err = fmt.Fprintf(file, "\n%s", line)
-	return errors.Join(err, file.Close())
+	return durable.AppendFile(filepath.Join(dir, gapsFile), fmt.Appendf(nil, "\n%s", line), 0)
 }
 
 // addGaps completes Uncovered. It leaves out the hospitals that were offline, which the report names already.

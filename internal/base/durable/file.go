@@ -58,7 +58,7 @@ func writeTemporary(file File, mode fs.FileMode) (name string, err error) {
 	err = f.Chmod(mode)
 	for _, piece := range append([][]byte{file.Data}, file.More...) {
 		if err == nil {
-			_, err = f.Write(piece)
+			err = write(f, piece)
 		}
 	}
 	if err == nil {

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -198,12 +197,7 @@ func (n *Node) appendHistory(r RoundReport) error {
 	if err != nil {
 		return err
 	}
-	f, err := os.OpenFile(filepath.Join(n.dir, historyFile), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(append(line, '\n'))
-	return errors.Join(err, f.Close())
+	return durable.AppendFile(filepath.Join(n.dir, historyFile), append(line, '\n'), durable.Lines)
 }
 
 // abort ends the study early, as does every hospital that finishes this round. The abort is durable before the round's secrets are

@@ -3,9 +3,7 @@ package training
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -129,10 +127,5 @@ func appendEntry(dir string, e entry) error {
 		return err
 	}
 
-	file, err := os.OpenFile(filepath.Join(dir, journalFile), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(append([]byte{'\n'}, line...))
-	return errors.Join(err, file.Close())
+	return durable.AppendFile(filepath.Join(dir, journalFile), append([]byte{'\n'}, line...), 0)
 }
