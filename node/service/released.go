@@ -43,25 +43,36 @@ func featuresOf(spec *study.Study) (used []usage) {
 	if keys := spec.Foreword.Keys(); keys != nil {
 		used = append(used, usage{feature.Foreword, words.And(keys), "leave these keys out"})
 	}
-	if options := programOptions(spec); options != nil {
+
+	keys := programKeys(spec)
+	if keys.IsDefined("corrections") || keys.IsDefined("sent_frozen") {
+		const what = "the corrections that this program needs (corrections or sent_frozen in its file)"
+		used = append(used, usage{feature.Corrections, what, "change the program so that it needs none (docs/programs.md)"})
+	}
+	if options := programOptions(keys); options != nil {
 		used = append(used, usage{feature.ProgramOptions, words.And(options), "pack the program without that"})
 	}
 	return used
 }
 
-// programOptions names what a study's program uses of feature.ProgramOptions, by the keys that an older parser would refuse.
-func programOptions(spec *study.Study) (names []string) {
+// programKeys returns the keys of a study's packed program, if it has one.
+func programKeys(spec *study.Study) (keys toml.MetaData) {
 	if spec.Kind() != study.Program {
-		return nil
+		return keys
 	}
 	plan, err := spec.ExternalPlan(protocol.Thresholds{Parties: 1})
 	if err != nil {
-		return nil
+		return keys
 	}
 
 	packed := *plan.Bundle
 	packed.Files = nil
-	keys, _ := toml.Decode(string(packed.Encode()), &struct{}{}) // Encode writes valid TOML
+	keys, _ = toml.Decode(string(packed.Encode()), &struct{}{}) // Encode writes valid TOML
+	return keys
+}
+
+// programOptions names what a program uses of feature.ProgramOptions, by the keys that an older parser would refuse.
+func programOptions(keys toml.MetaData) (names []string) {
 	for _, option := range [][2]string{
 		{"frozen_hashes", "--frozen local"},
 		{"rates", "rates= of consilium.fit"},

@@ -11,8 +11,8 @@ import (
 	"consilium/internal/base/words"
 )
 
-// options are the keys of a bundle that a program has only if it uses their features. Nodes before 0.7.0 refuse such a bundle, rather
-// than train in another way.
+// options are the keys of a bundle that a program has only if it uses their features. Nodes that predate a key refuse such a
+// bundle, rather than train in another way.
 type options struct {
 	// FrozenHashes has a hash of each frozen tensor, by name, if these stay at the hospitals (--frozen local).
 	FrozenHashes map[string]string `toml:"frozen_hashes"`
@@ -24,6 +24,8 @@ type options struct {
 	Standardised []string `toml:"standardised"`
 	// FreezesNorm records norm="freeze", on which the library of an earlier node would fail only after the study had begun.
 	FreezesNorm bool `toml:"freezes_norm"`
+	// Corrections lists those of knownCorrections that make a difference to the program.
+	Corrections []string `toml:"corrections"`
 }
 
 const maxRateFactor = 1000
@@ -42,7 +44,7 @@ func (b *Bundle) checkOptions() error {
 			return fmt.Errorf("the input %q is standardised, but is not listed in pooled: run `hospital-node program check` again", name)
 		}
 	}
-	return nil
+	return b.checkCorrections()
 }
 
 // encodeTables writes the options that are tables of TOML.
@@ -66,11 +68,18 @@ type startFrame struct {
 	TakesOptions  bool     `json:"takes_options"` // a library refuses rates and standardise without it
 	LocalFrozen   bool     `json:"local_frozen,omitempty"`
 	PooledBuffers []string `json:"pooled_buffers,omitempty"`
+	Corrections   []string `json:"corrections,omitempty"`
 }
 
 func (b *Bundle) startFrame(s Start) startFrame {
 	isLocal := len(b.options.FrozenHashes) > 0 || s.Inspect && s.HashFixed
-	return startFrame{Start: s, TakesOptions: true, LocalFrozen: isLocal, PooledBuffers: b.options.PooledBuffers}
+	return startFrame{
+		Start:         s,
+		TakesOptions:  true,
+		LocalFrozen:   isLocal,
+		PooledBuffers: b.options.PooledBuffers,
+		Corrections:   b.offeredCorrections(s),
+	}
 }
 
 // compareFrozen refuses a program whose local frozen tensors are not those with which it was packed.

@@ -162,6 +162,7 @@ func (b *Bundle) takeModel(model *initialModel, seed uint64) error {
 	b.FixedSeed = seed
 	b.options.Rates = model.Rates
 	b.options.Standardised = model.Standardised
+	b.options.Corrections = model.Corrections
 	b.options.FreezesNorm = model.FreezesNorm
 	b.options.FrozenHashes = model.FrozenHashes
 	b.isInspected = true

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, BinaryIO, NamedTuple, Optional
 
 import numpy as np
 
-from . import model_frozen, model_tensors, torchrun, version
+from . import corrections, model_frozen, model_tensors, torchrun, version
 from .model_tensors import array
 
 if TYPE_CHECKING:
@@ -359,6 +359,7 @@ def _describe_model(named: list[tuple[str, Any]], kinds: dict[str, str], head: d
     elif hashed:
         head["fixed_hash"] = model_frozen.digest(hashed)
     head["hashed_values"] = sum(sizes[name] for name, _ in hashed)
+    head["corrections"] = corrections.applied(study)
 
     _write_frame({**head, "tensors": described, "loads_fixed": True, "pooled": pooled_variables, "library": version.RELEASE}, untrained)
     return tensors

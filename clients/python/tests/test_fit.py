@@ -13,7 +13,7 @@ from torch.nn import functional
 from torch.utils.data import TensorDataset
 
 import consilium, mock_gpu
-from consilium import data_patients, fit_groupnorm, flower, model_loss, training
+from consilium import corrections, data_patients, fit_groupnorm, flower, model_loss, training
 
 RANDOM = np.random.RandomState(0)
 MARKER = RANDOM.uniform(-1, 1, 60).round(3)
@@ -27,6 +27,7 @@ def run(program, rounds=({},), rows="", planned=200, **start):
     """Runs a program as it is packed, and then for some rounds. The model's values are the first ones, plus a round's "shift". It
     returns the program's frames, each with its values, and its log."""
     frames, rounds = [], list(rounds)
+    start.setdefault("corrections", corrections.ALL if start.get("inspect", True) else ())
 
     def read():
         if training._study is None:

@@ -23,6 +23,7 @@ const (
 	OtherStart                    // a training that starts from the second model that another one has kept
 	Ratchet                       // round keys with the tags of package ratchet
 	ProgramOptions                // a packed program with local frozen tensors, rates, standardised inputs, pooled buffers or norm="freeze"
+	Corrections                   // a packed program with corrections, such as a standardised outcome, or with both local and sent frozen tensors
 )
 
 // table gives the first release with each feature, and whether a member whose release this home has never seen is presumed to have it.
@@ -40,6 +41,7 @@ var table = [...]struct {
 	ProgramHelpers: {release{0, 6, 0}, true},
 	OtherStart:     {release{0, 6, 0}, true},
 	ProgramOptions: {release{0, 7, 0}, true},
+	Corrections:    {release{0, 8, 0}, true},
 	Ratchet:        {release{0, 6, 0}, false},
 }
 

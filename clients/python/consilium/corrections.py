@@ -1,0 +1,33 @@
+"""Changes to what a program computes, which apply only if its packed form records them.
+
+Each node brings its own library, yet all hospitals must train alike, and a model must predict as it was trained. So the node offers
+every correction while a program is packed, records those that make a difference to it, and offers only these from then on.
+"""
+from typing import Any
+
+STANDARDISED_OUTCOME = "standardised_outcome"  # standardise=True covers a numeric outcome
+# By model.training: the output has probabilities, although autograd shows no final sigmoid or softmax.
+PROBABILITIES = {True: "probabilities_in_training", False: "probabilities_in_evaluation"}
+BATCH_HOOKS = "batch_hooks"  # Lightning's hooks around the transfer of a batch are called
+EXACT_BATCH = "exact_batch"  # Python's floats become float32, although the model begins with 16 bits
+EXACT_ARGUMENTS = "exact_arguments"  # the short form passes such a model its arguments in float32
+FROZEN_ENTRIES = "frozen_entries"  # entries of the state_dict that are neither parameters nor buffers are frozen
+
+ALL = (STANDARDISED_OUTCOME, *PROBABILITIES.values(), BATCH_HOOKS, EXACT_BATCH, EXACT_ARGUMENTS, FROZEN_ENTRIES)
+
+
+def request(study: dict[str, Any], name: str) -> bool:
+    """Whether a correction applies. Request only one that makes a difference, since earlier releases refuse a program with any."""
+    study.setdefault("requested_corrections", []).append(name)
+    return name in study.get("corrections", ())
+
+
+def is_recorded(study: dict[str, Any], name: str) -> bool:
+    """Whether a trial run has requested a correction when the program was packed."""
+    return not study.get("inspect") and name in study.get("corrections", ())
+
+
+def applied(study: dict[str, Any]) -> list[str]:
+    """The corrections that the node is to record or, for a packed program, those of its record that this library knows."""
+    known = study.get("requested_corrections", ()) if study.get("inspect") else ALL
+    return [name for name in study.get("corrections", ()) if name in known]

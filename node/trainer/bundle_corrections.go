@@ -1,0 +1,50 @@
+package trainer
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// A correction changes what the Python library computes for some programs. Each node brings its own library, so a correction applies
+// only if the bundle records it: nodes before 0.8.0 refuse such a bundle, and an older bundle trains and predicts as it always has.
+// corrections.py in the library explains each.
+
+const standardisedOutcome = "standardised_outcome"
+
+var knownCorrections = []string{
+	standardisedOutcome,
+	"probabilities_in_training",
+	"probabilities_in_evaluation",
+	"batch_hooks",
+	"exact_batch",
+	"exact_arguments",
+	"frozen_entries",
+}
+
+// offeredCorrections returns the corrections that a program may apply: any while it is packed, and afterwards the recorded ones.
+func (b *Bundle) offeredCorrections(s Start) []string {
+	isFromFile := b.Untrained != "" && !b.isInspected
+	if s.Inspect && !isFromFile {
+		return knownCorrections
+	}
+	return b.options.Corrections
+}
+
+func (b *Bundle) checkCorrections() error {
+	for _, name := range b.options.Corrections {
+		if !slices.Contains(knownCorrections, name) {
+			return fmt.Errorf("the program needs the correction %.40q, which this release does not know: upgrade the node", name)
+		}
+	}
+	return nil
+}
+
+// compareCorrections refuses a program whose library ignores a correction, as one that a container brings may.
+func (b *Bundle) compareCorrections(model *initialModel) error {
+	if !slices.Equal(b.options.Corrections, model.Corrections) {
+		return errors.New("its library is older than the one that packed it, and would compute something else: install the library " +
+			"of this node where the program runs")
+	}
+	return nil
+}
