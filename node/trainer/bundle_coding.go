@@ -22,6 +22,8 @@ const (
 	keyStandardised = "standardised"  // the inputs that are scaled by their pooled mean and standard deviation, and not by their range
 	keyLacksFrozen  = "lacks_frozen"  // the hashes of the frozen tensors that the program has to supply, by name
 	keyLacksBuffers = "lacks_buffers" // the names of the loss's buffers that the program computes from pooled statistics
+
+	keyStandardisedOutcome = "standardised_outcome" // true if keyScale has the outcome's pooled mean and standard deviation
 )
 
 // coding holds how a study's dictionary codes the variables of its program.
@@ -84,10 +86,25 @@ func (b *Bundle) metadata() map[string]string {
 		set(keyClasses, classes)
 	} else if r, isNumber := b.coding.ranges[b.Outcome]; isNumber && b.Fit() && r[1] > r[0] {
 		all[keyOutcome] = b.Outcome
-		// consilium.fit scales the outcome's range to [−1, 1], which this undoes.
-		set(keyScale, map[string]float64{"offset": (r[0] + r[1]) / 2, "factor": (r[1] - r[0]) / 2})
+		set(keyScale, b.outcomeScale(r[0], r[1]))
+		if b.standardisesOutcome() {
+			set(keyStandardisedOutcome, true)
+		}
 	}
 	return all
+}
+
+// outcomeScale undoes the scaling of a numeric outcome with that range, and has to agree with Table.scale in the Python library.
+func (b *Bundle) outcomeScale(low, high float64) map[string]float64 {
+	offset := (low + high) / 2
+	factor := (high - low) / 2
+	if pooled, isSummed := decodePreprocessing(b.preprocessing).Pooled[b.Outcome]; isSummed && b.standardisesOutcome() {
+		offset = pooled.Mean
+		if pooled.SD > 1e-9*factor { // a constant outcome is only centred
+			factor = pooled.SD
+		}
+	}
+	return map[string]float64{"offset": offset, "factor": factor}
 }
 
 // decodeMetadata returns the zero value for an entry that is absent, as in a file from elsewhere.

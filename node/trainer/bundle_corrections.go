@@ -48,3 +48,18 @@ func (b *Bundle) compareCorrections(model *initialModel) error {
 	}
 	return nil
 }
+
+func (b *Bundle) standardisesOutcome() bool {
+	return slices.Contains(b.options.Corrections, standardisedOutcome)
+}
+
+// checkOutcomeOf refuses a trained model whose outputs are on another scale than the program's. metadata is that of the model's file.
+func (b *Bundle) checkOutcomeOf(metadata map[string]string) error {
+	_, hasScale := metadata[keyScale]
+	_, isStandardised := metadata[keyStandardisedOutcome]
+	if hasScale && len(b.Inputs) > 0 && metadata[keyOutcome] == b.Outcome && isStandardised != b.standardisesOutcome() {
+		return errors.New("the model and the program scale the outcome differently, since standardise=True covers it only in programs " +
+			"packed by 0.8.0 or later: use the program.toml with which the model was trained")
+	}
+	return nil
+}

@@ -138,5 +138,5 @@ func (b *Bundle) checkOptionsOf(metadata map[string]string) error {
 		return fmt.Errorf("the model was trained with the standardised inputs [%s], and the program standardises [%s]: pass the same "+
 			"standardise to consilium.fit", words.Printable(strings.Join(standardised, ", ")), strings.Join(b.options.Standardised, ", "))
 	}
-	return nil
+	return b.checkOutcomeOf(metadata)
 }

@@ -5,14 +5,14 @@ from typing import Any, Optional
 
 import torch
 
-from . import data_pooled
+from . import corrections, data_pooled
 from .data_images import Reader
 
 
 class Table:
     """The inputs and the outcome of each row. Every input that is a file becomes an argument of the model, and all other inputs
     form one last argument: numbers scaled from their range in the dictionary to [-1, 1], and categories one-hot. After standardise,
-    numeric inputs are scaled by their pooled mean and standard deviation instead."""
+    numeric inputs and a numeric outcome are scaled by their pooled mean and standard deviation instead."""
 
     def __init__(self, study: dict[str, Any], cells: dict[str, list[str]], inputs: Sequence[str], outcome: str) -> None:
         for name in (*inputs, outcome):
@@ -31,18 +31,23 @@ class Table:
                              "prepare it yourself, from consilium.patients()")
 
         self.standardised: dict[str, tuple[float, float]] = {}  # the mean and the standard deviation, by input
+        self.standardised_outcome: Optional[tuple[float, float]] = None  # likewise
         self.rows = len(cells[outcome])
         self.classes: list[str] = self._levels.get(outcome, [])  # none for a number
         self._labels = {level: torch.tensor(i) for i, level in enumerate(["", *self.classes], -1)}  # a new patient has no outcome yet
 
-    def standardise(self) -> None:
-        """Asks for the pooled statistics of the numeric inputs. A constant input is only centred."""
+    def standardise(self, study: dict[str, Any]) -> None:
+        """Asks for the pooled statistics of the numeric variables. A constant one is only centred."""
         numbers = [name for name in self.inputs if name in self._ranges and name != self._outcome]
+        if self._outcome in self._ranges and not self.classes and corrections.request(study, corrections.STANDARDISED_OUTCOME):
+            numbers.append(self._outcome)
         if not numbers:
-            raise SystemExit("standardise=True applies to numeric inputs, and there are none: leave it out")
+            raise SystemExit("standardise=True applies to numeric variables, and there are none: leave it out")
+
         for name, found in data_pooled.pooled(*numbers).items():
             half = self.scale(name)[1]
             self.standardised[name] = found.mean, found.sd if found.sd > 1e-9 * half else half
+        self.standardised_outcome = self.standardised.pop(self._outcome, None)
 
     def has_inputs(self, row: int) -> bool:
         return all(self._cells[name][row] for name in self.inputs)
@@ -59,15 +64,19 @@ class Table:
             raise SystemExit(f"the model has {outputs} outputs, and the outcome has {wanted}")
 
     def scale(self, name: Optional[str] = None) -> tuple[float, float]:
-        """The middle and half the width of a number's range; by default the outcome's."""
-        low, high = self._ranges[name or self._outcome]
+        """The centre and the unit of a number, by default the outcome: its mean and standard deviation, or else the middle and half
+        the width of its range."""
+        name = name or self._outcome
+        if pooled := self.standardised_outcome if name == self._outcome else self.standardised.get(name):
+            return pooled
+        low, high = self._ranges[name]
         return ((low + high) / 2, (high - low) / 2) if high > low else (0.0, 1.0)
 
     def _encode(self, name: str, row: int) -> list[float]:
         cell = self._cells[name][row]
         if name in self._levels:
             return [float(cell == level) for level in self._levels[name]]
-        centre, unit = self.standardised.get(name) or self.scale(name)
+        centre, unit = self.scale(name)
         return [(float(cell) - centre) / unit]
 
     def arguments(self, row: int, reader: Reader) -> list[torch.Tensor]:

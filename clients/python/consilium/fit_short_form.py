@@ -61,8 +61,8 @@ class Supervised:
             if table.classes:
                 values = self._probabilities(model, output, len(target))
             else:
-                middle, half = table.scale()
-                values = middle + half * output.float().reshape(-1, 1)
+                centre, unit = table.scale()
+                values = centre + unit * output.float().reshape(-1, 1)
             mine.append(([rows[i] for i in batch.indices], model_tensors.array(values)))
 
         predictions = np.full((table.rows, max(len(table.classes), 1)), math.nan)

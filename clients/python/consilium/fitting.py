@@ -45,8 +45,9 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
     test_transform too. Or else the items of data and test are the model's arguments followed by the target. loss(output, target)
     returns the mean over a batch; the default is cross-entropy for classes, and squared error for a number.
 
-    Numeric inputs are scaled from their range in the dictionary to [-1, 1]. With standardise=True they are scaled by their mean and
-    standard deviation over all hospitals instead, which learns much faster, and the default rate is raised to suit the default 200 rounds.
+    Numeric inputs and a numeric outcome are scaled from their range in the dictionary to [-1, 1]. With standardise=True they are scaled
+    by their mean and standard deviation over all hospitals instead, which learns much faster, and the default rate is raised to suit
+    the default 200 rounds.
 
     At most micro_batch examples are in memory at once, and a hospital may lower that by the variable CONSILIUM_MICRO_BATCH. workers
     processes load them. autocast=torch.bfloat16 trains in mixed precision. norm="group" replaces BatchNorm by GroupNorm, and
@@ -94,7 +95,7 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
     if inputs is not None and outcome is not None:
         table = Table(study, training.cells(), [inputs] if isinstance(inputs, str) else list(inputs), outcome)
         if standardise:
-            table.standardise()
+            table.standardise(study)
         # The cache is divided between the two readers, for training and test, and among the worker processes.
         reader = functools.partial(deprecated.Reader if is_old_model else data_images.Reader, model,
                                    cache_bytes=data_images.CACHE_BYTES // 2 // max(workers, 1))
