@@ -7,7 +7,7 @@ import numpy as np
 import torch
 from torch.nn import functional
 
-from . import fit_device, model_tensors, torchrun, training
+from . import corrections, fit_device, model_tensors, torchrun, training
 from .data_batches import Examples
 from .data_table import Table
 from .fit_learner import EVALUATION_BATCH, Learner, Mean, last_operation
@@ -22,16 +22,17 @@ class Supervised:
         self._fit_target: Optional[Callable[[Any, Any], Any]] = None
 
         # Whether the output has probabilities, by model.training: some models apply their softmax only to evaluate.
-        self._is_probability: dict[bool, bool] = {}
+        self.is_probability = {mode: True for mode, name in corrections.PROBABILITIES.items()
+                               if corrections.is_recorded(training.start(), name)}
         if assume_logits or isinstance(loss, torch.nn.BCELoss):
-            self._is_probability = dict.fromkeys((False, True), not assume_logits)
+            self.is_probability = dict.fromkeys((False, True), not assume_logits)
 
     def step(self, model: torch.nn.Module, batch: Any) -> Any:
-        return self._loss_of(model, *self._forward(model, batch))
+        return self._loss_of(model, *self.forward(model, batch))
 
     def measure(self, model: torch.nn.Module, batch: Any) -> dict[str, Any]:
         """The metrics that suit the outcome. It refuses a model whose output does not fit the outcome."""
-        output, target = self._forward(model, batch)
+        output, target = self.forward(model, batch)
         if not isinstance(output, torch.Tensor):
             return {"loss": self._loss_of(model, output, target)}
 
@@ -57,7 +58,7 @@ class Supervised:
         mine = []
         for batch in examples.batches(range(len(rows)), 0, learner.micro_batch or EVALUATION_BATCH):
             with torch.no_grad(), learner.precision():
-                output, target = self._forward(model, batch.data)
+                output, target = self.forward(model, batch.data)
             if table.classes:
                 values = self._probabilities(model, output, len(target))
             else:
@@ -75,22 +76,21 @@ class Supervised:
         else:
             task.predictions(predictions[:, -1])
 
-    def _forward(self, model: torch.nn.Module, batch: Any) -> tuple[Any, Any]:
+    def forward(self, model: torch.nn.Module, batch: Any) -> tuple[Any, Any]:
         """The model's output, and the targets. The first pass in each mode records a graph, to see how the model ends."""
         *arguments, target = batch
         dtype = next(model.parameters()).dtype
-        with torch.set_grad_enabled(torch.is_grad_enabled() or model.training not in self._is_probability):
+        with torch.set_grad_enabled(torch.is_grad_enabled() or model.training not in self.is_probability):
             output = model(*(a.to(dtype) if a.is_floating_point() else a for a in arguments))
 
-        if model.training not in self._is_probability:
-            last = type(last_operation(output, skipping=("Clamp",))).__name__
-            self._is_probability[model.training] = last.startswith(("Sigmoid", "Softmax"))
+        if model.training not in self.is_probability:
+            self.is_probability[model.training] = ends_in_probabilities(output)
         return output, target.to(torch.float32 if target.is_floating_point() else torch.int64)
 
     def _logits(self, model: torch.nn.Module, output: torch.Tensor) -> Any:
         """The output as logits, whether or not the model ends in a sigmoid or a softmax."""
         output = output.float()
-        if not self._is_probability[model.training]:
+        if not self.is_probability[model.training]:
             return output
         # logit inverts a sigmoid, and log a softmax up to a constant. The bounds keep a probability of 0 or 1 finite.
         return output.logit(1e-7) if output.ndim == 1 or output.shape[1] == 1 else output.clamp(min=1e-30).log()
@@ -121,6 +121,11 @@ class Supervised:
             unsmoothed = functional.cross_entropy(output, target, loss.weight, ignore_index=loss.ignore_index)
             return Mean.of(unsmoothed, len(target))._replace(mean=value)  # both have the same denominator
         return value
+
+
+def ends_in_probabilities(output: Any) -> bool:
+    """Whether autograd shows a sigmoid or a softmax as the last operation."""
+    return type(last_operation(output, skipping=("Clamp",))).__name__.startswith(("Sigmoid", "Softmax"))
 
 
 _TARGET_FORMS: list[Callable[[Any, Any], Any]] = [
