@@ -87,6 +87,10 @@ def find_faults(learner: Learner, freezes_statistics: bool = False) -> list[str]
         faults.append(f"The model has BatchNorm, which sees only one hospital's part of a batch, {DIFFERS}. " +
                       (KEEP_STATISTICS if is_pretrained else 'consilium.fit(…, norm="group") replaces it by GroupNorm.') +
                       ' With norm="freeze", all hospitals use the same running statistics after the first quarter of the rounds.')
+    if _has_scripted_batch_statistics(learner, indices[:learner.micro_batch]):
+        return [*faults, f"The model has BatchNorm within TorchScript, which sees only one hospital's part of a batch, {DIFFERS}. Pass "
+                'the model without torch.jit.script or trace, and with norm="group" or norm="freeze".']
+
     first = learner.loss(learner.learn.load(indices[:learner.micro_batch], 0))
     if not first.denominator:  # as in a batch without events, whose gradient is rightly zero
         return [*faults, UNVERIFIED % "its count is zero in the batch that was tried"]
@@ -105,6 +109,37 @@ def find_faults(learner: Learner, freezes_statistics: bool = False) -> list[str]
     finally:
         learner.autocast = autocast
     return [*faults, fault] if fault else faults
+
+
+def _has_scripted_batch_statistics(learner: Learner, indices: list[int]) -> bool:
+    """A traced BatchNorm keeps the mode in which it was traced, so only a forward pass shows whether it takes the batch's statistics."""
+    means: list[Any] = [getattr(layer, "running_mean", None) for layer in fit_groupnorm.scripted(learner.model)]
+    if not means:
+        return False
+    if any(mean is None for mean in means):
+        return True
+
+    before = [mean.clone() for mean in means]
+    learner.loss(learner.learn.load(indices, 0))
+    return not all(map(torch.equal, means, before))
+
+
+def find_mode_faults(learner: Learner) -> list[str]:
+    """Warns of a body that is fine-tuned in evaluation mode. A wholly frozen one is usually meant to be in that mode, except in peft."""
+    def is_switched_off(layer: Any) -> bool:
+        dropout = layer.p if isinstance(layer, torch.nn.modules.dropout._DropoutNd) else getattr(layer, "attention_dropout", 0)
+        has_dropout = isinstance(dropout, float) and dropout > 0
+        return not layer.training and (has_dropout or getattr(layer, "gradient_checkpointing", False) is True)
+
+    model = learner.train_mode()
+    for name, body in model.named_modules():
+        if body.training or not any(map(is_switched_off, body.modules())):
+            continue
+        if any(value.requires_grad or hasattr(model, "peft_config") for value in body.parameters()):
+            return [f"The module {name[-60:]} is fine-tuned in evaluation mode, so its dropout and gradient checkpointing are off. "
+                    "from_pretrained returns a model in that mode, and get_peft_model keeps it. Call model.train() before consilium.fit, "
+                    "and then eval() on single layers that are to stay in that mode."]
+    return []
 
 
 def _steady_mode(learner: Learner) -> None:

@@ -38,6 +38,15 @@ def replace(model: nn.Module, norm: Optional[str], keep_layers: bool = True) -> 
     return replaced
 
 
+def scripted(model: nn.Module) -> list[nn.Module]:
+    """The BatchNorm layers within TorchScript, which keeps only the name of their class."""
+    def is_batch_norm(layer: nn.Module) -> bool:
+        name = getattr(layer, "original_name", "")
+        return name.startswith("BatchNorm") or hasattr(layer, "num_batches_tracked") and "InstanceNorm" not in name
+
+    return [layer for layer in model.modules() if isinstance(layer, torch.jit.ScriptModule) and is_batch_norm(layer)]
+
+
 def has_trained_statistics(layer: nn.Module) -> bool:
     """Whether a BatchNorm's running mean or variance has left its initial value."""
     return layer.running_mean is not None and bool(layer.running_mean.any() or (layer.running_var != 1).any())

@@ -72,6 +72,9 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
     if (standardise or rates) and not study.get("takes_options"):
         raise SystemExit("standardise and rates need hospital-node 0.7.0 or later: upgrade the node")
 
+    if norm and study.get("inspect") and fit_groupnorm.scripted(model):
+        raise SystemExit(f'norm="{norm}" cannot change a BatchNorm within TorchScript: pass the model without torch.jit.script or trace')
+
     is_old_model = study.get("trained_by") == "0.3.0"  # it predicts with the layers and the inputs that it was trained with
     replaced = fit_groupnorm.replace(model, norm, keep_layers=not is_old_model)
     device = fit_device.choose()
@@ -131,6 +134,7 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
             if (is_supervised or table) and not isinstance(loss, torch.nn.BCELoss):
                 fit_checks_output.find_probabilities(learner, supervised)
         faults += fit_checks.find_norm_faults(learner, replaced)
+        faults += fit_checks.find_mode_faults(learner)
         faults += fit_lightning.describe_ignored(model, has_own_metrics)
     with fit_device.autocast(device.type, None):  # the learner enters it for forward passes only
         for task in _rounds(learner, clipper, outcome or "", faults, has_own_metrics, norm == "freeze", device=fit_device.describe(device),
