@@ -9,6 +9,7 @@ from torch.utils.data import DataLoader, default_collate
 
 from . import data_generators, torchrun
 from .data_table import Rows
+from .fit_lightning_hooks import BatchHooks
 
 
 class Batch(NamedTuple):
@@ -21,11 +22,12 @@ class Examples:
     """A Dataset, of which each rank loads its part. patients has a number for each example, if it is known whose they are."""
 
     def __init__(self, data: Any, device: torch.device, dtype: torch.dtype, collate: Optional[Callable[[list[Any]], Any]] = None,
-                 workers: int = 0, patients: Optional[list[int]] = None) -> None:
+                 workers: int = 0, patients: Optional[list[int]] = None, hooks: Optional[BatchHooks] = None) -> None:
         # A Dataset of another length does not follow the table row by row, so it is unknown whose its examples are.
         self.patients = patients if patients is not None and len(patients) == len(data) else None
         self.unreadable: set[int] = set()  # as far as they have been tried
         self._source, self._device, self._dtype = _Source(data, collate or default_collate), device, dtype
+        self.hooks = hooks
 
         # This list is the loader's sampler, and batches refills it in place. One request is a whole batch, so the loader neither batches
         # nor collates.
@@ -38,11 +40,14 @@ class Examples:
     def __len__(self) -> int:
         return len(self._source.data)
 
-    def load(self, indices: Sequence[int], seed: int) -> Any:
-        """One batch on the device, loaded by this rank alone, or None if none of its examples can be read."""
+    def load(self, indices: Sequence[int], seed: int, hook_seed: Optional[int] = None) -> Any:
+        """One batch on the device, loaded by this rank alone, or None if none of its examples can be read. With hook_seed, the
+        random numbers of the hooks do not depend on the examples."""
         batch = self._source[list(indices), seed]
         self._log_unreadable(batch.failures)
-        return self._to_device(batch.data)
+        if self.hooks and hook_seed is not None:
+            self._source.seed(hook_seed, -1)  # no example has this index
+        return self._prepare(batch.data) if batch.indices else None
 
     def seed_own_generators(self) -> None:
         """From now on, the Dataset's own generators are seeded for each example too. Only the checks need that."""
@@ -63,7 +68,7 @@ class Examples:
         for batch in self._loader if self._loader is not None else (self._source[request] for request in self._requests):
             failures.update(batch.failures)
             if batch.indices:
-                yield batch._replace(data=self._to_device(batch.data))
+                yield batch._replace(data=self._prepare(batch.data))
 
         for found in torchrun.gather(failures):
             self._log_unreadable(found)
@@ -76,6 +81,9 @@ class Examples:
             if index not in self.unreadable and len(self.unreadable) < 10 and torchrun.RANK == 0:
                 print(f"consilium: an example is left out, because it cannot be read: {cause}", file=sys.stderr)
             self.unreadable.add(index)
+
+    def _prepare(self, batch: Any) -> Any:
+        return self.hooks.around(self._to_device, batch) if self.hooks else self._to_device(batch)
 
     def _to_device(self, value: Any) -> Any:
         """Moves a batch to the device. Python's floats are collated as float64, and get the model's type."""
@@ -105,7 +113,7 @@ class _Source(torch.utils.data.Dataset):
         is_random = not isinstance(self.data, Rows) or self.data.reader.augments
         for index in indices:
             if is_random or index == indices[-1]:  # the last seed is also that of the forward pass
-                self._seed(seed, index if self.seeds_by_index else 0)
+                self.seed(seed, index if self.seeds_by_index else 0)
             try:
                 items[index] = self.data[index]
             except Exception as error:
@@ -114,7 +122,7 @@ class _Source(torch.utils.data.Dataset):
         readable = [index for index in indices if index in items]
         return Batch(readable, self._collate([items[index] for index in readable]) if items else None, failures)
 
-    def _seed(self, seed: int, index: int) -> None:
+    def seed(self, seed: int, index: int) -> None:
         """Seeds the generators for one example, so that its augmentation does not depend on batches, workers or ranks."""
         # 32 bytes each for Python and numpy, 8 for torch and 4 for MONAI.
         digest = hashlib.shake_256(f"example {seed} {index}".encode()).digest(76)

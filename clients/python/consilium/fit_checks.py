@@ -278,7 +278,7 @@ def _gradient(learner: Learner, parts: list[list[int]], seed: int) -> Any:
     # As in Learner.backward, each part is weighted relative to the first denominator, unit, which the last line takes out again.
     total, unit = 0.0, 0.0
     for part in parts:
-        batch = learner.learn.load(part, 0)
+        batch = learner.learn.load(part, 0, hook_seed=seed)
         torch.manual_seed(seed)
         loss = learner.loss(batch, len(part))
         if loss.denominator and loss.mean.requires_grad:

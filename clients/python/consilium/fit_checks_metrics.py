@@ -58,7 +58,7 @@ def _perturb(learner: Learner, number: int) -> None:
 def _no_means(learner: Learner, examples: Examples, batch: list[int]) -> list[str]:
     """The metrics of a batch that differ from the weighted mean over two unequal parts of it."""
     def measure(indices: list[int], seed: int) -> dict[str, Any]:
-        data = examples.load(indices, 0)
+        data = examples.load(indices, 0, hook_seed=seed)
         torch.manual_seed(seed)
         return learner.measure(data, len(indices))
 

@@ -1,11 +1,11 @@
 """Checks, while a program is packed, that the parameters which its loss uses are trained, and by the joint step alone."""
-import contextlib
+import contextlib, textwrap
 from collections.abc import Iterable
 from typing import Any
 
 import torch
 
-from . import fit_lightning, model_tensors
+from . import fit_lightning_hooks, model_tensors
 from .fit_checks import DIFFERS
 from .fit_learner import Learner
 
@@ -33,9 +33,11 @@ def find_faults(learner: Learner, indices: list[int]) -> list[str]:
     if changed := _changed_by_step(learner, indices, trained):
         faults.append(f"The program changes weights between steps, as a max-norm does, and the joint model ignores that, {DIFFERS}: "
                       f"{_listed(changed)}. Apply the constraint to a copy in the forward pass, as torch.nn.utils.parametrize does.")
-    if hooks := fit_lightning.unused_hooks(learner.model):
-        faults.append(f"Lightning's hooks are never called: {_listed(hooks)}. If they change weights, gradients or the loss, the training "
-                      "will differ from the pooled one. Move that into training_step, which may read current_epoch.")
+    if hooks := fit_lightning_hooks.unused(learner.model, calls_batch_hooks=learner.learn.hooks is not None):
+        names = textwrap.shorten(", ".join(hooks), 350, placeholder=" …")
+        faults.append(f"Lightning's hooks are never called: {names}. If they change weights, gradients or the loss, the training "
+                      "will differ from the pooled one. Move that into training_step, which may read current_epoch, or do it before "
+                      "consilium.fit.")
     return faults
 
 

@@ -3,14 +3,12 @@ import inspect, textwrap
 from typing import Any
 
 import torch
+from torch.utils._pytree import tree_flatten
 
 from . import model_tensors
+from .fit_lightning_hooks import defines
 
 NOTE = "For the author: "  # the node shows a finding that begins so, and does not pack it
-
-# Hooks in which programs change weights, gradients or the loss. Those that mostly log, such as on_train_epoch_end, are not listed.
-HOOKS = ("on_train_epoch_start", "on_train_batch_start", "on_after_backward", "on_before_optimizer_step", "optimizer_step",
-         "on_before_zero_grad", "on_train_batch_end", "configure_gradient_clipping")
 
 
 class Progress:
@@ -43,20 +41,10 @@ class Progress:
         return model.training_step(*(batch, index)[:len(inspect.signature(model.training_step).parameters)])
 
 
-def unused_hooks(model: torch.nn.Module) -> list[str]:
-    """The hooks that the program defines itself, and that are never called."""
-    return [name for name in HOOKS if _defines(model, name)]
-
-
-def _defines(model: torch.nn.Module, name: str) -> bool:
-    method = getattr(type(model), name, None)
-    return inspect.isfunction(method) and method.__module__.partition(".")[0] not in ("lightning", "pytorch_lightning")
-
-
 def describe_ignored(model: torch.nn.Module, has_measure: bool) -> list[str]:
     """Notes on the module's optimiser and evaluation, with what takes their place."""
     notes = []
-    if _defines(model, "configure_optimizers"):
+    if defines(model, "configure_optimizers"):
         try:
             with model_tensors.unchanged(model):
                 advice = _equivalent_flags(model)
@@ -67,7 +55,7 @@ def describe_ignored(model: torch.nn.Module, has_measure: bool) -> list[str]:
 
     if not has_measure:
         notes += [f"{NOTE}{name} is ignored, and so is self.log. To report metrics, pass consilium.fit a function measure(model, batch) "
-                  "that returns {name: mean over the batch}." for name in ("validation_step", "test_step") if _defines(model, name)][:1]
+                  "that returns {name: mean over the batch}." for name in ("validation_step", "test_step") if defines(model, name)][:1]
     return notes
 
 
@@ -79,11 +67,15 @@ def _equivalent_flags(model: Any) -> str:
     finally:  # it may freeze layers, which it will not do in the training
         for value, needed in needs_gradient:
             value.requires_grad_(needed)
+
+    cycles = [part.max_lrs for part in tree_flatten(optimiser)[0] if isinstance(part, torch.optim.lr_scheduler.CyclicLR)]
     while not isinstance(optimiser, torch.optim.Optimizer):
         optimiser = optimiser["optimizer"] if isinstance(optimiser, dict) else optimiser[0]
 
+    # --rate is the peak of a schedule. OneCycleLR and CyclicLR begin far below theirs.
     groups = optimiser.param_groups
-    rate_of = {id(value): float(group.get("initial_lr", group["lr"])) for group in groups for value in group["params"]}
+    peaks = cycles[0] if cycles else [group.get("max_lr", group.get("initial_lr", group["lr"])) for group in groups]
+    rate_of = {id(value): float(peak) for group, peak in zip(groups, peaks) for value in group["params"]}
     rate = max(rate_of.values())
     flags = f"--rate {rate:g}"
     if isinstance(optimiser, torch.optim.SGD):

@@ -16,6 +16,7 @@ from .data_batches import Examples
 from .data_table import Rows, Table
 from .fit_learner import NAN_LOSS, Evaluation, Learner
 from .fit_lightning import Progress
+from .fit_lightning_hooks import BatchHooks
 from .fit_short_form import Supervised
 
 # A node takes no update from fewer examples (docs/programs.md).
@@ -114,7 +115,8 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
     else:
         patients = data_patients.patients_of_rows()
 
-    examples = functools.partial(Examples, device=device, dtype=next(model.parameters()).dtype, collate=collate, workers=workers)
+    examples = functools.partial(Examples, device=device, dtype=next(model.parameters()).dtype, collate=collate, workers=workers,
+                                 hooks=BatchHooks.of(model, study))
     learn, tested = examples(data, patients=patients[0]), examples(test, patients=patients[1])
     supervised = Supervised(loss, table, assume_logits=is_old_model and loss is None)
     own_loss = not (step or loss or table) and _computes_own_loss(model, learn if len(learn) else tested, study)
