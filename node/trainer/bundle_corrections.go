@@ -19,6 +19,7 @@ var knownCorrections = []string{
 	"batch_hooks",
 	"exact_batch",
 	"exact_arguments",
+	"float_numbers",
 	"frozen_entries",
 }
 

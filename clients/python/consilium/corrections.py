@@ -11,9 +11,10 @@ PROBABILITIES = {True: "probabilities_in_training", False: "probabilities_in_eva
 BATCH_HOOKS = "batch_hooks"  # Lightning's hooks around the transfer of a batch are called
 EXACT_BATCH = "exact_batch"  # Python's floats become float32, although the model begins with 16 bits
 EXACT_ARGUMENTS = "exact_arguments"  # the short form passes such a model its arguments in float32
+FLOAT_NUMBERS = "float_numbers"  # numbers stay floats, although the model begins with a quantised weight
 FROZEN_ENTRIES = "frozen_entries"  # entries of the state_dict that are neither parameters nor buffers are frozen
 
-ALL = (STANDARDISED_OUTCOME, *PROBABILITIES.values(), BATCH_HOOKS, EXACT_BATCH, EXACT_ARGUMENTS, FROZEN_ENTRIES)
+ALL = (STANDARDISED_OUTCOME, *PROBABILITIES.values(), BATCH_HOOKS, EXACT_BATCH, EXACT_ARGUMENTS, FLOAT_NUMBERS, FROZEN_ENTRIES)
 
 
 def request(study: dict[str, Any], name: str) -> bool:

@@ -26,7 +26,7 @@ class Examples:
         # A Dataset of another length does not follow the table row by row, so it is unknown whose its examples are.
         self.patients = patients if patients is not None and len(patients) == len(data) else None
         self.unreadable: set[int] = set()  # as far as they have been tried
-        self._source, self._device, self._dtype = _Source(data, collate or default_collate), device, dtype
+        self._source, self._device, self.dtype = _Source(data, collate or default_collate), device, dtype
         self.hooks = hooks
 
         # This list is the loader's sampler, and batches refills it in place. One request is a whole batch, so the loader neither batches
@@ -48,6 +48,10 @@ class Examples:
         if self.hooks and hook_seed is not None:
             self._source.seed(hook_seed, -1)  # no example has this index
         return self._prepare(batch.data) if batch.indices else None
+
+    def collated(self, indices: Sequence[int]) -> Any:
+        """One batch as collate makes it, before any hook or conversion."""
+        return self._source[list(indices), 0].data
 
     def seed_own_generators(self) -> None:
         """From now on, the Dataset's own generators are seeded for each example too. Only the checks need that."""
@@ -86,9 +90,9 @@ class Examples:
         return self.hooks.around(self._to_device, batch) if self.hooks else self._to_device(batch)
 
     def _to_device(self, value: Any) -> Any:
-        """Moves a batch to the device. Python's floats are collated as float64, and get the model's type."""
+        """Moves a batch to the device. Python's floats are collated as float64, and become dtype."""
         if isinstance(value, torch.Tensor):
-            return value.to(self._device, self._dtype if value.dtype == torch.float64 else value.dtype)
+            return value.to(self._device, self.dtype if value.dtype == torch.float64 else value.dtype)
         if isinstance(value, Mapping):
             moved = {key: self._to_device(item) for key, item in value.items()}
             kind: Any = type(value) if hasattr(value, "to") else dict  # such as a tokeniser's BatchEncoding

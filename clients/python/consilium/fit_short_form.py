@@ -17,8 +17,9 @@ class Supervised:
     """loss takes the output and the target, or is None for the default. With assume_logits a final sigmoid or softmax is not looked
     for, as by release 0.3.0."""
 
-    def __init__(self, loss: Any, table: Optional[Table], assume_logits: bool = False) -> None:
+    def __init__(self, loss: Any, table: Optional[Table], dtype: torch.dtype, assume_logits: bool = False) -> None:
         self._loss, self._table = loss, table
+        self.dtype = dtype  # of the model's arguments that have floats
         self._fit_target: Optional[Callable[[Any, Any], Any]] = None
 
         # Whether the output has probabilities, by model.training: some models apply their softmax only to evaluate.
@@ -79,9 +80,8 @@ class Supervised:
     def forward(self, model: torch.nn.Module, batch: Any) -> tuple[Any, Any]:
         """The model's output, and the targets. The first pass in each mode records a graph, to see how the model ends."""
         *arguments, target = batch
-        dtype = next(model.parameters()).dtype
         with torch.set_grad_enabled(torch.is_grad_enabled() or model.training not in self.is_probability):
-            output = model(*(a.to(dtype) if a.is_floating_point() else a for a in arguments))
+            output = model(*(a.to(self.dtype) if a.is_floating_point() else a for a in arguments))
 
         if model.training not in self.is_probability:
             self.is_probability[model.training] = ends_in_probabilities(output)

@@ -10,8 +10,8 @@ from typing import Any, Literal, Optional, Union
 import numpy as np
 import torch
 
-from . import data_images, data_patients, deprecated, fit_checks, fit_checks_metrics, fit_checks_output, fit_checks_weights, fit_device
-from . import fit_dpsgd, fit_dpsgd_trial, fit_groupnorm, fit_lightning, model_loss, model_tensors, training
+from . import corrections, data_images, data_patients, deprecated, fit_checks, fit_checks_metrics, fit_checks_output, fit_checks_weights
+from . import fit_device, fit_dpsgd, fit_dpsgd_trial, fit_groupnorm, fit_lightning, fit_precision, model_loss, model_tensors, training
 from .data_batches import Examples
 from .data_table import Rows, Table
 from .fit_learner import NAN_LOSS, Evaluation, Learner
@@ -115,10 +115,11 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
     else:
         patients = data_patients.patients_of_rows()
 
-    examples = functools.partial(Examples, device=device, dtype=next(model.parameters()).dtype, collate=collate, workers=workers,
-                                 hooks=BatchHooks.of(model, study))
+    examples = functools.partial(Examples, device=device, dtype=fit_precision.number_type(model, corrections.EXACT_BATCH),
+                                 collate=collate, workers=workers, hooks=BatchHooks.of(model, study))
     learn, tested = examples(data, patients=patients[0]), examples(test, patients=patients[1])
-    supervised = Supervised(loss, table, assume_logits=is_old_model and loss is None)
+    supervised = Supervised(loss, table, fit_precision.number_type(model, corrections.EXACT_ARGUMENTS),
+                            assume_logits=is_old_model and loss is None)
     own_loss = not (step or loss or table) and _computes_own_loss(model, learn if len(learn) else tested, study)
     is_supervised = not step and not own_loss
     if is_supervised:
@@ -133,6 +134,7 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
         tested.seed_own_generators()
         with model_tensors.unchanged(model), fit_checks.noting_reduced_depth(faults):  # before any other forward pass
             fit_dpsgd_trial.try_patients(learner, clipper, modules)
+            faults += fit_precision.try_float32(learner, supervised if is_supervised else None)
             if (is_supervised or table) and not isinstance(loss, torch.nn.BCELoss):
                 fit_checks_output.find_probabilities(learner, supervised)
         faults += fit_checks.find_norm_faults(learner, replaced)
