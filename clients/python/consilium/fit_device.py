@@ -1,6 +1,6 @@
 """Chooses the device and the precision of consilium.fit, and lets a program that was written for the CPU run on a GPU."""
 import contextlib, re, sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any, Optional
 
 import torch
@@ -36,10 +36,40 @@ def choose_autocast(dtype: Optional[torch.dtype], device: torch.device) -> Optio
     if dtype not in (torch.bfloat16, torch.float32, torch.float64):
         raise TypeError(f"autocast={dtype!r} is not supported: pass torch.bfloat16, or None")
 
-    if dtype == torch.bfloat16 and device.type == "cuda" and not torch.cuda.is_bf16_supported():
+    if dtype == torch.bfloat16 and device.type == "cuda" and not _has_bfloat16():
         print("consilium: this GPU has no bfloat16, so it trains in full precision", file=sys.stderr)
         return None
     return dtype if dtype == torch.bfloat16 else None
+
+
+def _has_bfloat16() -> bool:
+    """By default, torch also counts the emulation on older GPUs, which is slower than full precision."""
+    try:
+        return torch.cuda.is_bf16_supported(including_emulation=False)
+    except TypeError:  # an older torch lacks the argument
+        return torch.cuda.is_bf16_supported() and (bool(torch.version.hip) or torch.cuda.get_device_capability()[0] >= 8)
+
+
+@contextlib.contextmanager
+def for_checks(model: torch.nn.Module) -> Iterator[None]:
+    """Switches off TF32, whose 10 bits of mantissa are too few for the checks' tolerances. For a recurrent model it also switches off
+    cuDNN, which refuses a backward pass in evaluation mode."""
+    matmul, cudnn = torch.backends.cuda.matmul, torch.backends.cudnn
+    with contextlib.ExitStack() as stack:
+        def switch(backend: Any, name: str, on: Any, off: Any) -> None:
+            if getattr(backend, name, None) == on:
+                setattr(backend, name, off)
+                stack.callback(setattr, backend, name, on)
+
+        for backend in matmul, cudnn:
+            with contextlib.suppress(RuntimeError):  # torch refuses this flag once a program has used its successor, fp32_precision
+                switch(backend, "allow_tf32", True, False)
+        for backend in (matmul, cudnn.conv, cudnn.rnn) if hasattr(cudnn, "conv") else ():
+            switch(backend, "fp32_precision", "tf32", "ieee")
+
+        if any(isinstance(layer, (torch.nn.RNNBase, torch.jit.ScriptModule)) for layer in model.modules()):
+            switch(cudnn, "enabled", True, False)
+        yield
 
 
 def autocast(device_type: str, dtype: Optional[torch.dtype]) -> contextlib.AbstractContextManager[Any]:

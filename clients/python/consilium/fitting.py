@@ -132,8 +132,8 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
     if study.get("inspect"):
         learn.seed_own_generators()
         tested.seed_own_generators()
-        with model_tensors.unchanged(model), fit_checks.noting_reduced_depth(faults):  # before any other forward pass
-            fit_dpsgd_trial.try_patients(learner, clipper, modules)
+        with model_tensors.unchanged(model), fit_checks.noting_reduced_depth(faults), fit_device.for_checks(model):
+            fit_dpsgd_trial.try_patients(learner, clipper, modules)  # before any other forward pass
             faults += fit_precision.try_float32(learner, supervised if is_supervised else None)
             if (is_supervised or table) and not isinstance(loss, torch.nn.BCELoss):
                 fit_checks_output.find_probabilities(learner, supervised)
@@ -152,7 +152,8 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
                 learner.has_frozen_statistics = norm == "freeze" and task.number > math.ceil(study["rounds"] / 4)
 
             if task.fingerprints:
-                fit_checks.answer_fingerprints(learner, task)
+                with fit_device.for_checks(model):
+                    fit_checks.answer_fingerprints(learner, task)
             elif task.private:
                 clipper.answer(task)
             elif not task.predict:
@@ -177,7 +178,7 @@ def _rounds(learner: Learner, clipper: fit_dpsgd.Clipper, outcome: str, faults: 
     """Describes the model to the node, and returns the iterator of tasks."""
     study = training.start()
     if study.get("inspect"):
-        with model_tensors.unchanged(learner.model), fit_checks.noting_reduced_depth(faults):
+        with model_tensors.unchanged(learner.model), fit_checks.noting_reduced_depth(faults), fit_device.for_checks(learner.model):
             metrics, scores, classes = fit_checks.choose_metrics(learner)
             if has_own_metrics:
                 faults.extend(fit_checks_metrics.find_faults(learner))
