@@ -8,6 +8,8 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from . import corrections
+
 if TYPE_CHECKING:
     import torch
 
@@ -46,6 +48,25 @@ def adopted(model: "torch.nn.Module") -> dict[str, Any]:
     return vars(model).get("_consilium_adopted", {})
 
 
+def freeze_unregistered(model: "torch.nn.Module", study: dict[str, Any]) -> None:
+    """Has this module's functions treat as frozen the entries of a state_dict that are neither parameters nor buffers, such as the
+    scales of a quantised layer."""
+    registered = {**dict(model.named_parameters()), **dict(model.named_buffers())}
+    identities = set(map(id, registered.values()))
+    # get_extra_state is meant for state that changes, unless its module is frozen.
+    changing = {f"{path}._extra_state".lstrip(".") for path, module in model.named_modules()
+                if {value.requires_grad for value in module.parameters()} != {False}}
+
+    names = {name for name, value in tensors(model).items()
+             if not (name in registered or id(value) in identities or value.requires_grad or name in changing)}
+    if names and corrections.request(study, corrections.FROZEN_ENTRIES):
+        vars(model)["_consilium_unregistered"] = names
+
+
+def _unregistered(model: "torch.nn.Module") -> set[str]:
+    return vars(model).get("_consilium_unregistered", set())
+
+
 def kinds(model: "torch.nn.Module", own: Sequence[str] = (), averaged: Sequence[str] = ()) -> dict[str, str]:
     """The kind of each tensor of a module. own and averaged are patterns of names, as in a shell."""
     import torch
@@ -58,7 +79,7 @@ def kinds(model: "torch.nn.Module", own: Sequence[str] = (), averaged: Sequence[
         # A buffer with infinite or NaN values, such as an attention mask, cannot be averaged.
         return "fixed" if value.is_floating_point() and not value.isfinite().all() else "statistic"
 
-    found = {name: kind(value) for name, value in state.items()}
+    found = {name: "fixed" if name in _unregistered(model) else kind(value) for name, value in state.items()}
     found.update((name, "statistic") for name in _matching(state, averaged))
     found.update((name, "own") for name in _matching(state, own) if found[name] != "fixed")
     return found
@@ -145,7 +166,7 @@ def trained(model: "torch.nn.Module", joint: dict[str, np.ndarray]) -> dict[str,
     its change is added to these: the rounding must not count as training. Frozen parameters are not copied."""
     import torch
     found = tensors(model)
-    for name, value in _trainable_and_buffers(found).items():
+    for name, value in _trainable_and_buffers(model, found).items():
         found[name] = array(value)
         if name in joint and stored_type(value) in ("F16", "BF16"):
             rounded = torch.from_numpy(np.array(joint[name])).to(value.dtype).float().numpy()
@@ -153,16 +174,17 @@ def trained(model: "torch.nn.Module", joint: dict[str, np.ndarray]) -> dict[str,
     return found
 
 
-def _trainable_and_buffers(state: dict[str, Any]) -> dict[str, Any]:
-    """A module's tensors without its frozen parameters, which may be too large to copy."""
+def _trainable_and_buffers(model: "torch.nn.Module", state: dict[str, Any]) -> dict[str, Any]:
+    """A module's tensors without its frozen body, which may be too large to copy."""
     import torch
     learns = any(value.requires_grad for value in state.values())
-    return {name: value for name, value in state.items() if value.requires_grad or not (learns and isinstance(value, torch.nn.Parameter))}
+    return {name: value for name, value in state.items()
+            if value.requires_grad or not (learns and isinstance(value, torch.nn.Parameter) or name in _unregistered(model))}
 
 
 @contextlib.contextmanager
 def unchanged(model: "torch.nn.Module") -> Iterator[None]:
     """Restores a module's tensors afterwards."""
-    before = {name: array(value).copy() for name, value in _trainable_and_buffers(tensors(model)).items()}
+    before = {name: array(value).copy() for name, value in _trainable_and_buffers(model, tensors(model)).items()}
     yield
     assign(model, before)
