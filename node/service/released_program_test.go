@@ -32,3 +32,17 @@ func TestOnlyAProgramWithOptionsNeedsTheirRelease(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAProgramWithCorrectionsNeedsTheirRelease(t *testing.T) {
+	for keys, needs := range map[string]bool{
+		"freezes_norm = true":                    false,
+		"corrections = ['standardised_outcome']": true,
+	} {
+		program := []byte(keys + "\n[[tensor]]\nname = 'w'\ndtype = 'F32'\n")
+		spec, err := study.Parse([]byte("name = 'pilot'\n[program]\nfile = 'p.toml'\n"), func(string) ([]byte, error) { return program, nil })
+		require.NoError(t, err)
+		if got := slices.ContainsFunc(featuresOf(spec), func(u usage) bool { return !u.feature.In("0.7.0") }); got != needs {
+			t.Errorf("%s: needs a release after 0.7.0: %v, want %v", keys, got, needs)
+		}
+	}
+}

@@ -21,6 +21,7 @@ var knownCorrections = []string{
 	"exact_arguments",
 	"float_numbers",
 	"frozen_entries",
+	"scripted_parameters",
 }
 
 // offeredCorrections returns the corrections that a program may apply: any while it is packed, and afterwards the recorded ones.

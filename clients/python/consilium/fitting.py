@@ -87,7 +87,7 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
     # A program that an earlier release packed keeps its loss and its epoch as they are, which is what the hospitals approved.
     model_tensors.adopt(model, _loss_parameters(model, of_loss, study))
     model_tensors.leave_out(model, study.get("pooled_buffers", ()))
-    model_tensors.freeze_unregistered(model, study)
+    model_tensors.correct_kinds(model, study)
     progress = Progress()
     if study.get("inspect") or study.get("epochs"):
         progress.drive(model)

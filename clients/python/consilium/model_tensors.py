@@ -48,23 +48,33 @@ def adopted(model: "torch.nn.Module") -> dict[str, Any]:
     return vars(model).get("_consilium_adopted", {})
 
 
-def freeze_unregistered(model: "torch.nn.Module", study: dict[str, Any]) -> None:
-    """Has this module's functions treat as frozen the entries of a state_dict that are neither parameters nor buffers, such as the
-    scales of a quantised layer."""
+def correct_kinds(model: "torch.nn.Module", study: dict[str, Any]) -> None:
+    """Tells this module's functions the kinds of the tensors that are no buffers, although their class is not Parameter."""
+    import torch
+    corrected = vars(model)["_consilium_kinds"] = dict[str, str]()
+    if (names := _unregistered(model)) and corrections.request(study, corrections.FROZEN_ENTRIES):
+        corrected.update(dict.fromkeys(names, "fixed"))
+
+    # torch.jit.load makes parameters of the class Tensor.
+    plain = {id(value) for value in model.parameters() if not isinstance(value, torch.nn.Parameter)}
+    if plain and corrections.request(study, corrections.SCRIPTED_PARAMETERS):
+        corrected.update((name, "weight" if value.requires_grad else "fixed") for name, value in tensors(model).items() if id(value) in plain)
+
+
+def _corrected_kind(model: "torch.nn.Module", name: str) -> str:
+    return vars(model).get("_consilium_kinds", {}).get(name, "")
+
+
+def _unregistered(model: "torch.nn.Module") -> list[str]:
+    """The constant entries of a state_dict that are neither parameters nor buffers, such as the scales of a quantised layer."""
     registered = {**dict(model.named_parameters()), **dict(model.named_buffers())}
     identities = set(map(id, registered.values()))
     # get_extra_state is meant for state that changes, unless its module is frozen.
     changing = {f"{path}._extra_state".lstrip(".") for path, module in model.named_modules()
                 if {value.requires_grad for value in module.parameters()} != {False}}
 
-    names = {name for name, value in tensors(model).items()
-             if not (name in registered or id(value) in identities or value.requires_grad or name in changing)}
-    if names and corrections.request(study, corrections.FROZEN_ENTRIES):
-        vars(model)["_consilium_unregistered"] = names
-
-
-def _unregistered(model: "torch.nn.Module") -> set[str]:
-    return vars(model).get("_consilium_unregistered", set())
+    return [name for name, value in tensors(model).items()
+            if not (name in registered or id(value) in identities or value.requires_grad or name in changing)]
 
 
 def kinds(model: "torch.nn.Module", own: Sequence[str] = (), averaged: Sequence[str] = ()) -> dict[str, str]:
@@ -79,7 +89,7 @@ def kinds(model: "torch.nn.Module", own: Sequence[str] = (), averaged: Sequence[
         # A buffer with infinite or NaN values, such as an attention mask, cannot be averaged.
         return "fixed" if value.is_floating_point() and not value.isfinite().all() else "statistic"
 
-    found = {name: "fixed" if name in _unregistered(model) else kind(value) for name, value in state.items()}
+    found = {name: _corrected_kind(model, name) or kind(value) for name, value in state.items()}
     found.update((name, "statistic") for name in _matching(state, averaged))
     found.update((name, "own") for name in _matching(state, own) if found[name] != "fixed")
     return found
@@ -179,7 +189,7 @@ def _trainable_and_buffers(model: "torch.nn.Module", state: dict[str, Any]) -> d
     import torch
     learns = any(value.requires_grad for value in state.values())
     return {name: value for name, value in state.items()
-            if value.requires_grad or not (learns and isinstance(value, torch.nn.Parameter) or name in _unregistered(model))}
+            if value.requires_grad or not (learns and isinstance(value, torch.nn.Parameter) or _corrected_kind(model, name) == "fixed")}
 
 
 @contextlib.contextmanager

@@ -396,7 +396,7 @@ def run(model: "torch.nn.Module", train: Callable[[Any, Task], float],
     has those of tensors that change without a gradient, such as a moving average of the weights."""
     study = start()
     model_tensors.leave_out(model, study.get("pooled_buffers", ()))
-    model_tensors.freeze_unregistered(model, study)
+    model_tensors.correct_kinds(model, study)
     kinds = model_tensors.kinds(model, own, averaged)
     scores, classes = study.get("scores", False), study.get("confusion", 0)
     if evaluate and study.get("inspect"):  # only an evaluation shows whether there are scores
@@ -458,7 +458,7 @@ def untrained_with_kinds(text: str) -> tuple[Any, dict[str, str]]:
     if not hasattr(model, "named_parameters"):
         return model.state_dict(), {}
 
-    model_tensors.freeze_unregistered(model, _study or {})
+    model_tensors.correct_kinds(model, _study or {})
     return model.state_dict(), model_tensors.kinds(model)
 
 

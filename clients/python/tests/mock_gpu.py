@@ -1,4 +1,8 @@
-"""A GPU without bfloat16 that keeps its tensors in the host's memory. Like CUDA, it refuses an operation on tensors of two devices."""
+"""A GPU that keeps its tensors in the host's memory, and only emulates bfloat16.
+
+Like CUDA, it refuses an operation on tensors of two devices. Like cuDNN, it refuses to differentiate a recurrent layer in evaluation
+mode. With TF32, its products have an error that depends on the size of the batch, as the choice of a kernel does.
+"""
 import contextlib
 from collections.abc import Iterator
 from typing import Any
@@ -53,11 +57,22 @@ class _Device(torch.overrides.TorchFunctionMode):
             raise TypeError("can't convert cuda:0 device type tensor to numpy")
         if not (name == "__getitem__" and _is_on_gpu(args[0])) and any(t.ndim and not _is_on_gpu(t) for t in tensors):
             raise RuntimeError("Expected all tensors to be on the same device, but found at least two devices, cuda:0 and cpu!")
-        return _placed(function(*args, **kwargs), True)
+
+        result = function(*args, **kwargs)
+        if name == "linear" and torch.backends.cuda.matmul.allow_tf32 or name == "conv1d" and torch.backends.cudnn.allow_tf32:
+            result = result * (1 + len(result) % 5 * 2**-10)
+        if name in ("lstm", "gru") and torch.backends.cudnn.enabled and not args[6] and result[0].requires_grad:  # args[6] is train
+            result[0].register_hook(_refuse_backward)
+        return _placed(result, True)
+
+
+def _refuse_backward(gradient: torch.Tensor) -> None:
+    raise RuntimeError("cudnn RNN backward can only be called in training mode")
 
 
 @contextlib.contextmanager
 def present() -> Iterator[None]:
-    answers = dict(is_available=True, device_count=1, current_device=0, set_device=None, get_device_name="mock", is_bf16_supported=False)
-    with mock.patch.multiple(torch.cuda, **{name: mock.Mock(return_value=value) for name, value in answers.items()}), _Device():
+    answers = dict(is_available=True, device_count=1, current_device=0, set_device=None, get_device_name="mock")
+    functions: dict[str, Any] = {name: mock.Mock(return_value=value) for name, value in answers.items()}
+    with mock.patch.multiple(torch.cuda, is_bf16_supported=lambda including_emulation=True: including_emulation, **functions), _Device():
         yield

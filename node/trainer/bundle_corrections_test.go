@@ -1,0 +1,64 @@
+package trainer
+
+import (
+	"slices"
+	"testing"
+
+	"consilium/internal/test/require"
+	"consilium/model/analysis"
+)
+
+// packedRegression returns the bundle of a program with standardise=True, as it is read from its file.
+func packedRegression(t *testing.T, corrections ...string) *Bundle {
+	b := &Bundle{Method: methodFit, Untrained: "hash", Tensors: []Tensor{{Name: "w", DType: "F32"}}, Inputs: []string{"sex"}, Outcome: "days"}
+	b.options.Corrections = corrections
+	b, err := ParseBundle(b.Encode())
+	require.NoError(t, err)
+
+	b.coding = &coding{ranges: map[string][2]float64{"days": {0, 300}}}
+	b.preprocessing = preprocessing{Pooled: map[string]analysis.Statistics{"days": {Mean: 8, SD: 2}}}.encode()
+	return b
+}
+
+func TestAPackedProgramGetsOnlyItsOwnCorrections(t *testing.T) {
+	for _, want := range [][]string{nil, {standardisedOutcome}} {
+		for _, inspect := range []bool{false, true} {
+			frame := packedRegression(t, want...).startFrame(Start{modelRequest: modelRequest{Inspect: inspect}})
+			if !slices.Equal(frame.Corrections, want) {
+				t.Errorf("the program is offered %v, want %v", frame.Corrections, want)
+			}
+		}
+	}
+
+	wantError(t, packedRegression(t, standardisedOutcome).matches(&initialModel{}), "its library is older")
+	_, err := ParseBundle([]byte("corrections = ['later']"))
+	wantError(t, err, "upgrade the node")
+}
+
+func TestTheLibraryKnowsTheSameCorrections(t *testing.T) {
+	s, err := packPython(t, "numpy", `
+import consilium, numpy as np
+from consilium import corrections
+assert all(corrections.request(consilium.start(), name) for name in corrections.ALL)
+list(consilium.rounds([("w", np.zeros(1, "f4"))]))
+`, Config{})
+	require.NoError(t, err)
+
+	if got := s.plan.options.Corrections; !slices.Equal(got, knownCorrections) {
+		t.Errorf("the packed program has %v, want %v", got, knownCorrections)
+	}
+}
+
+func TestAModelRecordsTheScaleOfItsOutcome(t *testing.T) {
+	old := packedRegression(t)
+	corrected := packedRegression(t, standardisedOutcome)
+	for b, want := range map[*Bundle]string{old: `{"factor":150,"offset":150}`, corrected: `{"factor":2,"offset":8}`} {
+		if got := b.metadata()[keyScale]; got != want {
+			t.Errorf("the scale is %s, want %s", got, want)
+		}
+		require.NoError(t, b.checkOptionsOf(b.metadata()))
+	}
+
+	wantError(t, corrected.checkOptionsOf(old.metadata()), "scale the outcome differently")
+	wantError(t, old.checkOptionsOf(corrected.metadata()), "scale the outcome differently")
+}
