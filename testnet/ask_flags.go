@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/base/defaults"
 	"consilium/internal/base/words"
+	"consilium/internal/core/newstudy"
 	"consilium/model/analysis"
 	"consilium/model/report"
 	"consilium/model/table"
@@ -146,8 +146,8 @@ func (a Asking) complete(all analysis.Together, d *table.Dictionary) (analysis.T
 // tables would refuse.
 func (a Asking) rehearse(ctx context.Context, o AskOptions, from DemoOptions) (AskOptions, report.Page, error) {
 	s, err := study.Read(a.Study)
-	if err == nil && s.DefaultsToFullest() { // as in a proposal
-		s, err = study.Parse(defaults.WithFullest(s.Text()), study.Beside(s.Folder()))
+	if err == nil && s.Asks() { // the number of hospitals is not known yet, and only the quorum depends on it
+		s, err = newstudy.Complete(s, newstudy.Federation{Without: newstudy.Keys{SafeQuorum: true}}, study.Beside(s.Folder()))
 	}
 	if err == nil && !s.Asks() {
 		err = fmt.Errorf(

@@ -126,6 +126,7 @@ func newManifestScenario(ctx context.Context, m Manifest, file input.File, mode 
 	s := &scenario{
 		name:          m.Name,
 		mode:          mode,
+		savedBy:       m.savedBy(file),
 		seed:          m.Study.Seed,
 		quorumTimeout: quorumWait,
 		folder:        file.Path(m.Data),

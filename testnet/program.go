@@ -12,10 +12,8 @@ import (
 	"time"
 
 	"consilium/internal/base/curve"
-	"consilium/internal/base/defaults"
 	"consilium/internal/base/workdir"
 	"consilium/internal/core/finding"
-	"consilium/internal/core/footprint"
 	"consilium/node/results"
 	"consilium/node/rounds"
 	"consilium/node/study"
@@ -260,12 +258,7 @@ func (x *programTraining) planStudy(ctx context.Context, s *scenario, settings s
 	}
 
 	x.Program.File = "program.toml"
-	if settings.Privacy != nil && (settings.Scheme == "" || settings.Scheme == "auto") && bundle.Size() >= defaults.LargeModel { // as in a proposal
-		settings.Scheme = protocol.SchemeMasked
-	}
-	if settings.Privacy != nil && cmp.Or(x.Program.Optimiser, x.Program.Optimizer, trainer.Adam) == trainer.Adam { // likewise
-		x.Program.Rate = cmp.Or(x.Program.Rate, defaults.Rate(footprint.Model(bundle), x.Rounds))
-	}
+	addProgramDefaultsOf(s.savedBy, &settings, bundle.Size())
 	// makeStudy passes the settings through TOML, which has the norm only as NormKey.
 	if x.Program.Norm != 0 {
 		x.Program.NormKey = x.Program.Norm
@@ -281,10 +274,9 @@ func (x *programTraining) planStudy(ctx context.Context, s *scenario, settings s
 	if err := s.makeStudy(len(x.Names), settings, read); err != nil {
 		return err
 	}
-	if s.why, err = s.study.Settle(s.t); err != nil {
+	if err := s.settle(); err != nil {
 		return err
 	}
-	s.t = s.study.RoundThresholds(s.t)
 	if x.plan, err = s.study.ExternalPlan(s.t); err != nil {
 		return err
 	}

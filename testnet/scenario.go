@@ -9,7 +9,6 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"consilium/internal/base/defaults"
 	"consilium/model"
 	"consilium/node/identity"
 	"consilium/node/study"
@@ -35,6 +34,8 @@ type scenario struct {
 	mode          string
 	study         *study.Study
 	workload      workload
+	settings      study.Study       // as they were given, without the defaults of a new study
+	savedBy       string            // the release that saved the manifest as a run of a sweep, or ""
 	studyText     []byte            // the text of the study's file
 	studyFiles    map[string][]byte // that the study names: a task, a dictionary, a program
 	cohort        *Cohort           // the tables of a manifest's questions or program
@@ -120,36 +121,32 @@ func convert[From, To any](all []From, f func(From) To) []To {
 // they are. read reads a file that the study names.
 func (s *scenario) makeStudy(hospitals int, settings study.Study, read func(name string) ([]byte, error)) error {
 	settings.Tick = cmp.Or(settings.Tick, tickFor(hospitals).String())
+	s.settings = settings
 
-	if settings.External != nil { // as in a proposal
-		settings.Selection = cmp.Or(settings.Selection, study.SelectionFullest)
-	}
-	if settings.External != nil && settings.Privacy != nil { // likewise
-		settings.External.Clip = cmp.Or(settings.External.Clip, defaults.Clip)
-	}
+	s.studyFiles = map[string][]byte{}
+	return s.setStudy(settings, func(name string) ([]byte, error) {
+		content, err := read(name)
+		s.studyFiles[name] = content
+		return content, err
+	})
+}
 
-	// The settings go through TOML and the ordinary parser, which validates them and gives the text that the nodes read.
+// setStudy passes the settings through TOML and the ordinary parser, which validates them and gives the text that the nodes read.
+func (s *scenario) setStudy(settings study.Study, read func(name string) ([]byte, error)) (err error) {
 	var text bytes.Buffer
 	if err := toml.NewEncoder(&text).Encode(settings); err != nil {
 		return err
 	}
 	s.studyText = text.Bytes()
-	s.studyFiles = map[string][]byte{}
-	var err error
-	s.study, err = study.Parse(s.studyText, func(name string) ([]byte, error) {
-		content, err := read(name)
-		s.studyFiles[name] = content
-		return content, err
-	})
+	s.study, err = study.Parse(s.studyText, read)
 	return err
 }
 
 // plan makes the program that the hospitals run, splits their rows, and deals the key that the scheme needs.
 func (s *scenario) plan() (err error) {
-	if s.why, err = s.study.Settle(s.t); err != nil {
+	if err := s.settle(); err != nil {
 		return err
 	}
-	s.t = s.study.RoundThresholds(s.t)
 	if err := s.dealKey(); err != nil {
 		return err
 	}

@@ -160,16 +160,20 @@ func (e *experiment) adoptFoundedDefaults() error {
 	if err != nil {
 		return err
 	}
-	unsettled, err := study.Parse(s.studyText, func(name string) ([]byte, error) { return s.studyFiles[name], nil })
+
+	t := s.t
+	if e.Dropouts == nil {
+		t = rig.AsFounded(t)
+	}
+	proposed, err := s.completedSettings(t, keysUnknownTo(s.savedBy))
 	if err != nil {
 		return err
 	}
 
-	dropouts, quorum := rig.AsFounded(unsettled, s.t, e.Dropouts != nil)
-	if dropouts != s.t.Dropouts || quorum != e.Study.Quorum {
+	if t.Dropouts != s.t.Dropouts || proposed.Quorum != e.Study.Quorum {
 		e.Release(e.Study.Seed)
-		e.Dropouts = &dropouts
-		e.Study.Quorum = quorum
+		e.Dropouts = &t.Dropouts
+		e.Study.Quorum = proposed.Quorum
 	}
 	return nil
 }

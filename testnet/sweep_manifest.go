@@ -2,6 +2,7 @@ package testnet
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"io"
@@ -90,10 +91,13 @@ func (e *experiment) single(away float64, seed uint64) Manifest {
 	return m
 }
 
+// defaultsRelease returns the release whose defaults the runs have. A saved run keeps its own when it is saved again.
+func (e *experiment) defaultsRelease() string { return cmp.Or(e.savedBy(e.file), node.Version) }
+
 // Inputs returns the run's manifest, with the version of this program and the digests of the files that it reads.
 func (e *experiment) Inputs(away float64, seed uint64) ([]byte, error) {
 	text, err := encodeManifest(e.single(away, seed))
-	return slices.Concat([]byte(node.Version+e.opt.Mode), text, e.files), err
+	return slices.Concat([]byte(node.Version+e.opt.Mode+e.defaultsRelease()), text, e.files), err
 }
 
 // ReplayFile returns the manifest of a run with the sets of its sums.
@@ -109,7 +113,7 @@ func (e *experiment) ReplayFile(run *sweep.Run, folder string) ([]byte, error) {
 	onNodes := "real nodes run the same absences."
 	if run.Finished && m.Study.Privacy == nil && (m.Study.External == nil || m.Study.External.Rank == 0) {
 		onNodes = "real nodes sum the sets below [replay], and must end in the same state."
-		m.Replay = &ManifestReplay{State: run.State, Release: run.Release}
+		m.Replay = &ManifestReplay{State: run.State, Release: e.defaultsRelease()}
 		if e.isSavedByFirstRelease() {
 			m.Replay.Release = ""
 		}
@@ -125,7 +129,7 @@ func (e *experiment) ReplayFile(run *sweep.Run, folder string) ([]byte, error) {
 		}
 	}
 
-	head := "# One run of a sweep by release " + run.Release + ". `hospital-node sim FILE` simulates it again.\n" +
+	head := "# One run of a sweep by release " + e.defaultsRelease() + ". `hospital-node sim FILE` simulates it again.\n" +
 		"# With --mode virtual, " + onNodes + "\n"
 	text, err := encodeManifest(m)
 	return append([]byte(head), text...), err

@@ -167,14 +167,7 @@ func (s *Service) findOrPrepare(ctx context.Context, w *Wanted) (*Shown, error) 
 		if given {
 			return maps.EqualFunc(files, w.Files, bytes.Equal)
 		}
-		proposed := files[proposal.StudyFile]
-		wanted := w.Files[proposal.StudyFile]
-		for _, text := range [][]byte{wanted, defaults.WithSafeQuorum(wanted)} {
-			if bytes.Equal(proposed, text) || bytes.Equal(proposed, defaults.WithFullest(text)) {
-				return true
-			}
-		}
-		return false
+		return defaults.IsProposalOf(files[proposal.StudyFile], w.Files[proposal.StudyFile])
 	}
 
 	name := ""

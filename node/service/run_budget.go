@@ -8,15 +8,11 @@ import (
 	"os"
 	"path/filepath"
 
-	"consilium/internal/base/defaults"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
-	"consilium/internal/core/footprint"
 	"consilium/node/budget"
-	"consilium/node/internal/feature"
 	"consilium/node/proposal"
 	"consilium/node/store"
-	"consilium/node/study"
 	"consilium/protocol"
 )
 
@@ -98,35 +94,6 @@ func (s *Service) findFinishedDuplicate(ctx context.Context, files map[string][]
 		shown.Known = true
 	}
 	return shown, err
-}
-
-// withDefaults returns the text to propose in place of a study's, or nil if it lacks none of the defaults of new studies. The
-// caller asks again about that text.
-func (s *Service) withDefaults(ctx context.Context, spec *study.Study, files map[string][]byte) []byte {
-	// A member of an earlier release could not take part with either key. Approvers read what the majority risks.
-	lacksQuorum := feature.Quorum.Everywhere(s.hospital) && spec.DefaultsToSafeQuorum(s.hospital.Roster.Thresholds())
-	lacksSelection := feature.Selection.Everywhere(s.hospital) && spec.DefaultsToFullest()
-	if !lacksQuorum && !lacksSelection && (spec.Kind() != study.Program || spec.Privacy == nil) {
-		return nil
-	}
-
-	// An earlier release proposed the files as they were. With other files, sending them again would make a second study.
-	isOpen := false
-	if err := s.call(ctx, func() error { isOpen = s.findOpenDuplicate(files) != nil; return nil }); err != nil || isOpen {
-		return nil
-	}
-	if lacksQuorum {
-		return defaults.WithSafeQuorum(spec.Text())
-	}
-	if lacksSelection {
-		return defaults.WithFullest(spec.Text())
-	}
-
-	plan, err := spec.ExternalPlan(s.hospital.Roster.Thresholds())
-	if err != nil { // the proposal is refused with this error later
-		return nil
-	}
-	return defaults.Record(spec.Text(), footprint.Model(plan.Bundle))
 }
 
 // describeRepeats points to the results of earlier studies that asked the same as an open study with differential privacy, since

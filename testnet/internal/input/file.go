@@ -24,6 +24,9 @@ func Read(name string) (File, error) {
 	return File{name, strings.ReplaceAll(string(data), "\r\n", "\n"), filepath.Dir(name)}, err
 }
 
+// Text returns the manifest as it was written.
+func (f File) Text() string { return f.text }
+
 // InMemory reports whether f is the zero File.
 func (f File) InMemory() bool { return f.name == "" }
 

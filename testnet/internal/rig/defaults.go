@@ -5,20 +5,13 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/node/invitation"
-	"consilium/node/study"
 	"consilium/protocol"
 )
 
-// AsFounded returns the tolerated dropouts and the quorum that a study, which is not settled yet, gets from `found` and `study propose`.
-// t has the federation's size, and the dropouts that the user has chosen or else the most that the scheme tolerates.
-func AsFounded(s *study.Study, t protocol.Thresholds, isChosen bool) (dropouts int, quorum string) {
-	if !isChosen {
-		t.Dropouts = min(t.Dropouts, invitation.DefaultDropouts(t.Parties, t.Liars))
-	}
-	if s.DefaultsToSafeQuorum(t) {
-		return t.Dropouts, study.QuorumSafe
-	}
-	return t.Dropouts, s.Quorum
+// AsFounded returns t with no more tolerated dropouts than `found` gives a federation of that size.
+func AsFounded(t protocol.Thresholds) protocol.Thresholds {
+	t.Dropouts = min(t.Dropouts, invitation.DefaultDropouts(t.Parties, t.Liars))
+	return t
 }
 
 // CompareWithFounded returns a warning if a testnet's default thresholds tolerate more dropouts than those of `found`, and otherwise "".

@@ -1,0 +1,20 @@
+package defaults
+
+import (
+	"bytes"
+	"regexp"
+)
+
+// addedLine matches a first line that a function of this package has put before a study's text.
+var addedLine = regexp.MustCompile(`^(\x{feff}?)(quorum = "safe"|selection = "fullest")\n`)
+
+// IsProposalOf reports whether a proposed text is the written one, apart from the defaults in its first lines.
+func IsProposalOf(proposed, written []byte) bool {
+	for !bytes.Equal(proposed, written) {
+		if !addedLine.Match(proposed) {
+			return false
+		}
+		proposed = addedLine.ReplaceAll(proposed, []byte("${1}"))
+	}
+	return true
+}

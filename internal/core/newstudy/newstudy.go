@@ -1,0 +1,61 @@
+// Package newstudy gives a new study its defaults, whether it is proposed, demonstrated or swept.
+//
+// A key that a study lacks must keep its meaning, because stored studies were approved and begun with it. A better default is therefore
+// written into the text of each new study. Package defaults edits the text, and this one, which can import study, decides on the edits.
+package newstudy
+
+import (
+	"consilium/internal/base/defaults"
+	"consilium/internal/core/footprint"
+	"consilium/node/study"
+	"consilium/protocol"
+)
+
+// Federation is what the defaults depend on, besides the study.
+type Federation struct {
+	Thresholds protocol.Thresholds
+	Without    Keys // that a member cannot read, or that a testnet does without
+}
+
+// Keys is a set of the defaults that can be withheld.
+type Keys struct {
+	SafeQuorum bool
+	Selection  bool
+}
+
+// Complete returns a study with all the defaults that it lacks. It must not be settled yet. read reads the files that it names.
+func Complete(s *study.Study, f Federation, read func(name string) ([]byte, error)) (_ *study.Study, err error) {
+	for text := Next(s, f); text != nil; text = Next(s, f) {
+		if s, err = study.Parse(text, read); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+// Next is one step of [Complete]. It returns the study's text with one more default, or nil if it lacks none.
+//
+// A node looks for an earlier proposal after each step, so that the same file does not start a second study after an upgrade. The
+// defaults of a new release must therefore come last.
+func Next(s *study.Study, f Federation) []byte {
+	switch {
+	case !f.Without.SafeQuorum && s.DefaultsToSafeQuorum(f.Thresholds):
+		return defaults.WithSafeQuorum(s.Text())
+	case !f.Without.Selection && s.DefaultsToFullest():
+		return defaults.WithFullest(s.Text())
+	}
+	return withPrivateDefaults(s, f.Thresholds)
+}
+
+// withPrivateDefaults returns the text of a private program's study with its clip, rate and scheme, or nil if it needs no change.
+func withPrivateDefaults(s *study.Study, t protocol.Thresholds) []byte {
+	if s.Kind() != study.Program || s.Privacy == nil {
+		return nil
+	}
+
+	plan, err := s.ExternalPlan(t)
+	if err != nil { // the study is refused with this error later
+		return nil
+	}
+	return defaults.Record(s.Text(), footprint.Model(plan.Bundle))
+}

@@ -1,0 +1,57 @@
+package testnet
+
+import (
+	"cmp"
+	"regexp"
+
+	"consilium/internal/base/defaults"
+	"consilium/internal/core/newstudy"
+	"consilium/node/study"
+	"consilium/protocol"
+	"consilium/testnet/internal/input"
+)
+
+// This file serves the runs that the sweeps of earlier releases have saved. Their manifests have only the keys that the user set, so
+// they repeat only with the defaults of their own release.
+
+const firstReleaseWithSweeps = "0.6.0"
+
+// savedRunHead matches the first line of a saved run. Only that line records the release of a run that has no [replay].
+var savedRunHead = regexp.MustCompile(`^# One run of a sweep(?: by release (\S+))?\. `)
+
+// savedBy returns the release whose sweep has saved the manifest, or "" if it is no saved run.
+func (m *Manifest) savedBy(file input.File) string {
+	if m.Replay != nil {
+		return cmp.Or(m.Replay.Release, firstReleaseWithSweeps)
+	}
+	if match := savedRunHead.FindStringSubmatch(file.Text()); match != nil {
+		return cmp.Or(match[1], firstReleaseWithSweeps)
+	}
+	return ""
+}
+
+// hadOwnDefaults reports whether the sweeps of a release had other defaults than its proposals.
+func hadOwnDefaults(release string) bool {
+	return release == firstReleaseWithSweeps || release == "0.7.0"
+}
+
+// keysUnknownTo returns the defaults that the sweeps of a release did not take from package newstudy.
+func keysUnknownTo(release string) newstudy.Keys {
+	if !hadOwnDefaults(release) {
+		return newstudy.Keys{}
+	}
+	return newstudy.Keys{Selection: true}
+}
+
+// addProgramDefaultsOf sets the keys that the sweeps of a release gave a program even where a proposal did not get them. They are part
+// of the study's hash, from which a private run draws its noise.
+func addProgramDefaultsOf(release string, settings *study.Study, weights int) {
+	if !hadOwnDefaults(release) {
+		return
+	}
+
+	settings.Selection = cmp.Or(settings.Selection, study.SelectionFullest)
+	if settings.Privacy != nil && cmp.Or(settings.Scheme, "auto") == "auto" && weights >= defaults.LargeModel {
+		settings.Scheme = protocol.SchemeMasked
+	}
+}

@@ -1,0 +1,55 @@
+package testnet
+
+import (
+	"reflect"
+
+	"github.com/BurntSushi/toml"
+
+	"consilium/internal/core/newstudy"
+	"consilium/node/study"
+	"consilium/protocol"
+)
+
+// settle gives the scenario's study the defaults of a new one, chooses its scheme, and takes the thresholds of its rounds from it.
+func (s *scenario) settle() error {
+	// A testnet tolerates as many dropouts as a majority allows, unless its study names a quorum: see [SweepOptions.AsFounded].
+	without := keysUnknownTo(s.savedBy)
+	without.SafeQuorum = true
+
+	settings, err := s.completedSettings(s.t, without)
+	if err != nil {
+		return err
+	}
+	if err := s.setStudy(settings, s.readStudyFile); err != nil {
+		return err
+	}
+
+	if s.why, err = s.study.Settle(s.t); err != nil {
+		return err
+	}
+	s.t = s.study.RoundThresholds(s.t)
+	return nil
+}
+
+// completedSettings returns the scenario's settings with the defaults that a new study gets under the thresholds t.
+func (s *scenario) completedSettings(t protocol.Thresholds, without newstudy.Keys) (settings study.Study, err error) {
+	// A key that is written out gets no default, even if its value is zero.
+	text, err := toml.Marshal(keysOf(reflect.ValueOf(s.settings)))
+	if err != nil {
+		return settings, err
+	}
+	written, err := study.Parse(text, s.readStudyFile)
+	if err != nil {
+		return settings, err
+	}
+
+	completed, err := newstudy.Complete(written, newstudy.Federation{Thresholds: t, Without: without}, s.readStudyFile)
+	if err != nil {
+		return settings, err
+	}
+	err = toml.Unmarshal(completed.Text(), &settings)
+	return settings, err
+}
+
+// readStudyFile returns a file that makeStudy has read.
+func (s *scenario) readStudyFile(name string) ([]byte, error) { return s.studyFiles[name], nil }
