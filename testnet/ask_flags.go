@@ -110,14 +110,13 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format
 // because one person holds all tables.
 func (a Asking) read(d *table.Dictionary, coefficients, private bool) (all analysis.Together, err error) {
 	for _, text := range a.Questions {
-		q, err := analysis.Ask(text, analysis.Context{
+		q, err := analysis.Ask(text, newstudy.Context(analysis.Context{
 			Dictionary:   d,
 			Exact:        true,
-			Fullest:      true,
 			Private:      private,
 			Coefficients: coefficients,
 			Closed:       a.Reveal == study.RevealAnswer,
-		})
+		}))
 		if err != nil {
 			return nil, &InputError{Cause: fmt.Errorf("--ask '%s': %w", text, err)}
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/base/carry"
 	"consilium/internal/test/require"
 	"consilium/model/table"
 )
@@ -16,7 +17,7 @@ func sumOver(t *testing.T, all Together, known Known, tables []*table.Table, hos
 	sum := make([]float64, all.Next(known))
 	var included []int
 	for _, h := range hospitals {
-		part := all.Add(known, tables[h-1])
+		part := all.Add(carry.At(known, h), tables[h-1])
 		if part != nil {
 			included = append(included, h)
 		}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"consilium/internal/base/carry"
 	"consilium/internal/base/words"
 	"consilium/model/analysis/internal/cox"
 	"consilium/model/analysis/internal/engine"
@@ -32,6 +33,9 @@ func (t Together) Next(known Known) (length int) {
 // Add joins this hospital's parts of all questions. It returns nil if the hospital abstains from a vote.
 func (t Together) Add(known Known, rows *table.Table) (parts []float64) {
 	for i, own := range t.inNextSum(t.resumed(known)) {
+		if carry.IsIn(own) {
+			own = carry.At(own, carry.Hospital(known))
+		}
 		parts = append(parts, t[i].Add(Known(own), rows)...)
 	}
 	return parts
@@ -156,6 +160,12 @@ func (t Together) Weights() (weights int) {
 		}
 	}
 	return weights
+}
+
+// CanCarry reports whether [Context.Carry] applies to any question: a network with hidden layers that takes small steps along summed
+// gradients, without differential privacy.
+func (t Together) CanCarry() bool {
+	return slices.ContainsFunc(t, func(q *Question) bool { return q.network() != nil && q.network().CanCarry() })
 }
 
 // HoldsOut reports whether there are networks among the questions, and none of them learns from the test patients.

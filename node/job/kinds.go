@@ -160,7 +160,7 @@ func (questions) read(ctx context.Context, j *Job, file string) error {
 	// A helper takes part in the computation with an empty table, and reads none of its own.
 	if j.Helps() {
 		none := table.Empty(j.Study.Variables())
-		j.Work = rounds.Questions{Ask: asked, Rows: none, Hospitals: t.Parties, Helpers: j.helpers}
+		j.Work = rounds.Questions{Ask: asked, Rows: none, Self: j.Self, Hospitals: t.Parties, Helpers: j.helpers}
 		return nil
 	}
 
@@ -169,7 +169,7 @@ func (questions) read(ctx context.Context, j *Job, file string) error {
 		return err
 	}
 	j.Missing = slices.DeleteFunc(j.Missing, func(m table.Missing) bool { return !slices.Contains(asked.Variables(), m.Variable) })
-	j.Work = rounds.Questions{Ask: asked, Rows: j.Patients, Hospitals: t.Parties, Helpers: j.helpers}
+	j.Work = rounds.Questions{Ask: asked, Rows: j.Patients, Self: j.Self, Hospitals: t.Parties, Helpers: j.helpers}
 
 	// Under differential privacy another Work replaces the exact one: DP-SGD for a network, and noisy sums for all else.
 	if j.Study.Samples() {

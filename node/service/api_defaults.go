@@ -15,6 +15,8 @@ func (s *Service) withDefaults(ctx context.Context, spec *study.Study, files map
 	unreadable := newstudy.Keys{
 		SafeQuorum: !feature.Quorum.Everywhere(s.hospital),
 		Selection:  !feature.Selection.Everywhere(s.hospital),
+		Stopping:   !feature.Stopping.Everywhere(s.hospital),
+		Carry:      !feature.Carry.Everywhere(s.hospital),
 	}
 	text := newstudy.Next(spec, newstudy.Federation{Thresholds: s.hospital.Roster.Thresholds(), Without: unreadable})
 	if text == nil {

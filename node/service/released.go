@@ -33,6 +33,12 @@ func featuresOf(spec *study.Study) (used []usage) {
 	if spec.Selection != "" {
 		used = append(used, usage{feature.Selection, "selection", omit})
 	}
+	if spec.Stopping != "" {
+		used = append(used, usage{feature.Stopping, "stopping", omit})
+	}
+	if spec.Carry != nil {
+		used = append(used, usage{feature.Carry, "carry", omit})
+	}
 	if spec.Kind() == study.Program && len(spec.Helpers) > 0 {
 		used = append(used, usage{feature.ProgramHelpers, "helpers in the training of a program", omit})
 	}

@@ -205,7 +205,7 @@ func (s *Service) saveTraining(p *proposal.Study, of *roster.Roster, whyStopped 
 
 	source := s.source(p, of)
 	s.writing.Lock() // the results of an aborted study are written from the log
-	err := panics.Catch(source.EndLog)
+	err := errors.Join(panics.Catch(source.EndLog), source.ForgetCarried())
 	s.writing.Unlock()
 
 	switch {

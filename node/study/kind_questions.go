@@ -180,6 +180,8 @@ func (s *Study) analysisContext(d *table.Dictionary) analysis.Context {
 	c.Patience = s.Patience
 	c.Private = s.Privacy != nil
 	c.Fullest = s.Selection == SelectionFullest
+	c.StopForAll = s.Stopping == stoppingAll
+	c.Carry = s.carries()
 	if i := slices.IndexFunc(d.Populations, func(p table.Population) bool { return p.Name == s.Population }); i >= 0 {
 		c.Population = &d.Populations[i].Condition
 	}

@@ -117,6 +117,7 @@ func (s *Study) selectionRule() (curve.Rule, error) {
 		return rule, fmt.Errorf("line %d: %w", max(1, cmp.Or(s.lineOf("best"), s.lineOf("patience"))), err)
 	}
 	rule.Fullest = rule.Metric != "" && s.Selection == SelectionFullest
+	rule.ForAll = rule.Patience > 0 && s.Stopping == stoppingAll
 	return rule, nil
 }
 

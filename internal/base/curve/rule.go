@@ -14,6 +14,7 @@ type Rule struct {
 	Least    bool   `json:"least,omitempty"`    // smaller values are better
 	Patience int    `json:"patience,omitempty"` // evaluations without an improvement that end the training; 0: no early stopping
 	Fullest  bool   `json:"fullest,omitempty"`  // the model of the fullest set is kept, too: see [Fullest]
+	ForAll   bool   `json:"-"`                  // patience must run out at every hospital: see patience.go
 }
 
 // errorName matches the metrics of which less is better, also by their usual abbreviations, as in val_rmse.

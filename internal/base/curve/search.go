@@ -22,6 +22,8 @@ type Search struct {
 
 	evaluations int // with or without a figure
 	skipped     int // the latest of them that had none
+
+	evidence evidence // empty unless the rule is ForAll and has patience
 }
 
 // NeedsVote reports whether a candidate and the best model were evaluated over different sets.
@@ -52,6 +54,9 @@ func (r Rule) Judge(s *Search, candidate Evaluation, tally Tally) (wins bool) {
 		s.Best = candidate
 		s.Since = 0
 	}
+	if r.ForAll && r.Patience > 0 {
+		r.weigh(&s.evidence, candidate, wins)
+	}
 	return wins
 }
 
@@ -68,10 +73,8 @@ func (s *Search) Skip() {
 // the result is the last model.
 func (s Search) IsStale() bool { return 2*s.skipped > s.evaluations }
 
-// Exhausted reports whether the best model has won Patience comparisons.
-func (r Rule) Exhausted(s Search) bool { return r.Patience > 0 && s.Since >= r.Patience }
-
-// Indices of the numbers that encode a search. The set of the best model follows them, and no earlier release has stored so many.
+// Indices of the numbers that encode a search. The set of the best model and the evidence follow them. No release before 0.5.0
+// has stored so many.
 const (
 	atRound = iota
 	atSince
@@ -91,18 +94,21 @@ func (s Search) Numbers() []float64 {
 		atEvaluations: float64(s.evaluations), atSkipped: float64(s.skipped),
 		atVotes: float64(s.Votes), atUnequal: float64(s.Unequal), atSetSize: float64(len(s.Best.Set)),
 	}
-	return AppendSet(numbers, s.Best.Set)
+	return s.evidence.appendTo(AppendSet(numbers, s.Best.Set))
 }
 
 // SearchOf decodes Numbers, and the search of release 0.4.0. Anything else is a search that has not begun: see [Rule.Resume].
 func SearchOf(n []float64) Search {
-	if len(n) < atSet || len(n) != atSet+int(n[atSetSize]) {
+	if len(n) < atSet || !(n[atSetSize] >= 0 && n[atSetSize] <= float64(len(n)-atSet)) {
 		return searchOf040(n)
 	}
+
+	atEvidence := atSet + int(n[atSetSize])
 	return Search{
-		Best:  Evaluation{Round: int(n[atRound]), Value: n[atValue], Set: SetOf(n[atSet:])},
+		Best:  Evaluation{Round: int(n[atRound]), Value: n[atValue], Set: SetOf(n[atSet:atEvidence])},
 		Since: int(n[atSince]), Votes: int(n[atVotes]), Unequal: int(n[atUnequal]),
 		evaluations: int(n[atEvaluations]), skipped: int(n[atSkipped]),
+		evidence: evidenceOf(n[atEvidence:]),
 	}
 }
 

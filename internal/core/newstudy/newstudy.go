@@ -7,6 +7,7 @@ package newstudy
 import (
 	"consilium/internal/base/defaults"
 	"consilium/internal/core/footprint"
+	"consilium/model/analysis"
 	"consilium/node/study"
 	"consilium/protocol"
 )
@@ -21,6 +22,8 @@ type Federation struct {
 type Keys struct {
 	SafeQuorum bool
 	Selection  bool
+	Stopping   bool
+	Carry      bool
 }
 
 // Complete returns a study with all the defaults that it lacks. It must not be settled yet. read reads the files that it names.
@@ -44,7 +47,26 @@ func Next(s *study.Study, f Federation) []byte {
 	case !f.Without.Selection && s.DefaultsToFullest():
 		return defaults.WithFullest(s.Text())
 	}
-	return withPrivateDefaults(s, f.Thresholds)
+	if text := withPrivateDefaults(s, f.Thresholds); text != nil {
+		return text
+	}
+
+	asks := s.Kind() == study.Questions
+	switch {
+	case !f.Without.Stopping && s.Stopping == "" && (s.Patience > 0 || asks && s.Questions().SelectsModel()):
+		return defaults.WithStoppingForAll(s.Text())
+	case !f.Without.Carry && s.Carry == nil && asks && s.Questions().CanCarry():
+		return defaults.WithCarry(s.Text())
+	}
+	return nil
+}
+
+// Context is [Complete] for questions that are asked without a study. Each question takes only the defaults that apply to it.
+func Context(c analysis.Context) analysis.Context {
+	c.Fullest = true
+	c.StopForAll = true
+	c.Carry = true
+	return c
 }
 
 // withPrivateDefaults returns the text of a private program's study with its clip, rate and scheme, or nil if it needs no change.

@@ -69,6 +69,16 @@ func EndLog(dir string, replayer Replayer) error {
 	return saveCheckpoint(dir, p)
 }
 
+// ReplaceState puts another state into the checkpoint of a study that has no log of sums, and will not be resumed here.
+func ReplaceState(dir string, state []byte) error {
+	p, found, err := readCheckpoint(dir)
+	if !found {
+		return err
+	}
+	p.state = state
+	return saveCheckpoint(dir, p)
+}
+
 // reportReached passes the current position to Config.Reached.
 func (n *Node) reportReached() {
 	if n.cfg.Reached != nil {

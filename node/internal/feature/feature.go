@@ -19,6 +19,8 @@ const (
 	Foreword       Feature = iota // the keys of study.Foreword
 	Quorum                        // the key quorum
 	Selection                     // the key selection
+	Stopping                      // the key stopping
+	Carry                         // the key carry
 	ProgramHelpers                // helpers in the training of a program
 	OtherStart                    // a training that starts from the second model that another one has kept
 	Ratchet                       // round keys with the tags of package ratchet
@@ -38,6 +40,8 @@ var table = [...]struct {
 	Foreword:       {release{0, 2, 0}, true},
 	Quorum:         {release{0, 6, 0}, true},
 	Selection:      {release{0, 6, 0}, true},
+	Stopping:       {release{0, 8, 0}, true},
+	Carry:          {release{0, 8, 0}, true},
 	ProgramHelpers: {release{0, 6, 0}, true},
 	OtherStart:     {release{0, 6, 0}, true},
 	ProgramOptions: {release{0, 7, 0}, true},

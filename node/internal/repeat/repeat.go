@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/model/analysis"
 	"consilium/node/internal/attendance"
 	"consilium/node/roster"
 	"consilium/node/store"
@@ -87,6 +88,9 @@ func Retraces(a, b *study.Study) bool {
 
 	switch a.Kind() {
 	case study.Questions:
+		if carries(a) != carries(b) && !slices.ContainsFunc(a.Questions(), isNeverCarried) { // their weights are rounded differently
+			return false
+		}
 		others := networks(b)
 		return slices.ContainsFunc(networks(a), func(call string) bool { return slices.Contains(others, call) })
 	case study.Task:
@@ -96,6 +100,14 @@ func Retraces(a, b *study.Study) bool {
 		return recipe != nil && reflect.DeepEqual(recipe, programRecipe(b))
 	}
 	return false
+}
+
+func carries(s *study.Study) bool { return s.Carry != nil && *s.Carry }
+
+// isNeverCarried reports whether a question is a network that trains alike with and without the key carry.
+func isNeverCarried(q *analysis.Question) bool {
+	alone := analysis.Together{q}
+	return alone.Weights() > 0 && !alone.CanCarry()
 }
 
 // duration matches the arguments of nnet that only decide when it stops, and which of its models is kept.

@@ -8,10 +8,13 @@ import (
 	"strings"
 	"time"
 
+	"consilium/internal/base/carry"
 	"consilium/internal/base/curve"
 	"consilium/model/analysis"
 	"consilium/model/report"
+	"consilium/node/internal/driver"
 	"consilium/node/internal/modelfile"
+	"consilium/node/study"
 )
 
 // This file has what a Source does for a study whose questions train networks by nnet. program.go has the same for a user's program.
@@ -33,6 +36,28 @@ func (s Source) networkReports(state []byte) (reports []curve.Report, err error)
 		}
 	}
 	return reports, err
+}
+
+// ForgetCarried removes the carried gradients from the last state that this hospital reached in a study that is over. A training that
+// ran to its end here has done that itself.
+func (s Source) ForgetCarried() error {
+	if s.Study.Kind() != study.Questions || s.Study.Carry == nil {
+		return nil
+	}
+	reached, found, err := driver.ReadReached(s.dir())
+	if !found {
+		return err
+	}
+
+	var known analysis.Known
+	if err := known.UnmarshalBinary(reached.State); err != nil || !carry.IsIn(known) {
+		return err
+	}
+	state, err := analysis.Known(carry.Forget(known)).MarshalBinary()
+	if err != nil {
+		return err
+	}
+	return driver.ReplaceState(s.dir(), state)
 }
 
 // writeNetworks writes the models. A finished study has model-N.json among its answers.

@@ -42,7 +42,7 @@ func (q *Questions) Work(p protocol.Party) rounds.Work {
 	case q.Noisy != nil:
 		return rounds.NoisyQuestions{Ask: q.Noisy, Rows: rows, Hospitals: len(q.tables)}
 	}
-	return rounds.Questions{Ask: q.ask, Rows: rows, Hospitals: len(q.tables)}
+	return rounds.Questions{Ask: q.ask, Rows: rows, Self: p, Hospitals: len(q.tables)}
 }
 
 // Observe scores the latest network, and remembers the scores in case the study keeps it.

@@ -16,6 +16,7 @@ const (
 	keyFullest         = "fullest"           // the numbers of a curve.Fullest; absent unless the rule keeps that model
 	keyFullestWeights  = "fullest weights"   // the weights of its round
 	keyTestSet         = "test set"          // the numbers of the hospitals in the latest evaluation; absent if they are unknown
+	keyIncluded        = "included"          // the hospitals in the sum that is being applied, if the network carries gradients; never stored
 	keyVote            = "vote"              // present while the latest weights await a vote
 	keyHeldStep        = "held step"         // a [gradientSum], until the vote says whether the training stops
 	keyStopped         = "stopped"           // present after early stopping

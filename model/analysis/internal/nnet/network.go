@@ -39,6 +39,7 @@ type schedule struct {
 	localSteps int     // of each hospital in a round; with 1, the gradients of all are summed
 	decay      float64 // times the sum of squared weights is added to the summed loss, as in R's nnet
 	Rule       curve.Rule
+	carries    bool // the gradients of absent hospitals stay in the step: see carry.go
 
 	sampling, clip float64 // of DP-SGD
 }

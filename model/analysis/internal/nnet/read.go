@@ -127,6 +127,7 @@ func (n *Network) readOptions(c rcall.Call) error {
 	n.readOptimiser(&o)
 	n.readRule(&o)
 	n.readSampling(&o)
+	n.carries = c.Carry && !c.Coefficients && n.CanCarry()
 
 	switch {
 	case o.Err != nil:
@@ -233,5 +234,6 @@ func (n *Network) readRule(o *rcall.Options) {
 		o.Fail(o.Expr, "best and patience need test patients: leave them out, or hold some back, as in test = 0.2")
 	default:
 		n.Rule = curve.Rule{Metric: best, Least: best == metricLoss || best == metricMSE, Patience: int(patience), Fullest: o.Fullest}
+		n.Rule.ForAll = o.StopForAll
 	}
 }

@@ -15,7 +15,7 @@ func trainingRows(state engine.State) float64 { return state.Scalar(fit.KeyMomen
 type gradientSum struct {
 	hospitals float64 // that have training rows
 	rows      float64
-	gradient  []float64
+	gradient  []float64 // with one more value if the network carries gradients: see carry.go
 }
 
 func (s gradientSum) values() []float64 { return append([]float64{s.hospitals, s.rows}, s.gradient...) }

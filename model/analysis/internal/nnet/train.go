@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"consilium/internal/base/carry"
 	"consilium/internal/base/curve"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
@@ -59,7 +60,7 @@ func (n Network) phase(state engine.State) trainingPhase {
 }
 
 // StepLength returns the length of a training round's sum: a [gradientSum] and the evaluation.
-func (n Network) StepLength() int { return 2 + n.shape.Size() + n.evaluationLength() }
+func (n Network) StepLength() int { return 2 + n.gradientLength() + n.evaluationLength() }
 
 // Step returns the sum of the current phase.
 func (n Network) Step(state engine.State) engine.Step {
@@ -73,7 +74,7 @@ func (n Network) Step(state engine.State) engine.Step {
 	case phaseStep:
 		return engine.Step{Len: n.StepLength(), Apply: n.takeStep, Local: func(rows *table.Table) []float64 {
 			train, test := n.Split(rows)
-			own := gradientSum{hospitals: num.Indicator(train.Rows > 0), rows: float64(train.Rows), gradient: n.localGradient(state, train)}
+			own := gradientSum{hospitals: num.Indicator(train.Rows > 0), rows: float64(train.Rows), gradient: n.ownGradient(state, train)}
 			return append(own.values(), n.evaluate(state, test)...)
 		}}
 	case phaseEvaluate:
@@ -129,14 +130,17 @@ func (n Network) isExhausted(state engine.State) bool {
 
 // takeStep records the evaluation of the current weights, and moves them. If they await a vote, the move waits for it.
 func (n Network) takeStep(state engine.State, sum []float64) (engine.State, error) {
-	step := gradientSumOf(sum[:2+n.shape.Size()])
-	evaluation := sum[2+n.shape.Size():]
+	step := gradientSumOf(sum[:2+n.gradientLength()])
+	evaluation := sum[2+n.gradientLength():]
 	if engine.CheckCounts([]float64{step.hospitals, step.rows}) != nil || step.rows == 0 {
 		return nil, engine.ErrBadSum
 	}
 
 	state, err := n.takeEvaluation(n.resumed(state), evaluation)
 	if err != nil {
+		return nil, err
+	}
+	if state, step, err = n.withCarried(state, step); err != nil {
 		return nil, err
 	}
 	if state[keyVote] != nil {
@@ -152,13 +156,17 @@ func (n Network) move(state engine.State, step gradientSum) engine.State {
 		state = withExpectedEvents(state, step.rows, step.gradient[n.outputBias(0)])
 	}
 	if n.isExhausted(state) {
-		return state.With(keyStopped, 1)
+		return carry.Forget(state.With(keyStopped, 1))
 	}
 
-	gradient := n.meanGradient(state[fit.KeyWeights], step.gradient, step.rows)
+	total, rows := n.gradientAndRows(step)
+	gradient := n.meanGradient(state[fit.KeyWeights], total, rows)
 	next := n.descend(state, gradient)
 	if hasDiverged(next) {
-		return state.With(keyDiverged, state.Scalar(keyRound))
+		return carry.Forget(state.With(keyDiverged, state.Scalar(keyRound)))
+	}
+	if int(state.Scalar(keyRound)) == n.Rounds {
+		next = carry.Forget(next)
 	}
 	return withNextRound(n.withLossChange(state, next, gradient), state.Scalar(keyRound), step.rows, step.hospitals)
 }

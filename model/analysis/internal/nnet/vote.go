@@ -18,8 +18,12 @@ import (
 // no noise.
 
 // WithHospitals records in the state which hospitals the next sum covers, so that two evaluations can be told to differ in their set.
-// With nil the set is unknown, and no vote is held. A vote itself keeps the set of the evaluation that it follows.
+// With nil the set is unknown: no vote is held, and no gradient is carried. A vote keeps the set of the evaluation that it follows.
 func (n Network) WithHospitals(state engine.State, hospitals []int) engine.State {
+	if n.carries && len(hospitals) > 0 && n.phase(state) == phaseStep {
+		state = state.With(keyIncluded, curve.AppendSet(nil, hospitals)...)
+	}
+
 	if n.Rule.Metric == "" || n.phase(state) != phaseStep && n.phase(state) != phaseEvaluate {
 		return state
 	}

@@ -164,6 +164,8 @@ type Context struct {
 	Patience     int
 	Private      bool
 	Fullest      bool
+	StopForAll   bool
+	Carry        bool
 }
 
 // Strata reads strata(hospital), strata(sex) or strata(hospital, sex). found reports whether the hospital is among them.

@@ -1,0 +1,70 @@
+package nnet
+
+import (
+	"math"
+
+	"consilium/internal/base/carry"
+	"consilium/internal/base/curve"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/table"
+)
+
+// A network that carries the gradients of absent hospitals (package carry) follows each gradient with its number of rows. That number
+// fades with the gradient, and the step divides by its total.
+
+// CanCarry reports whether a study's key carry applies to the network. At higher rates or with momentum, a stale gradient does more
+// harm than good. A regression has to reach its one optimum. Under differential privacy, the old gradient would touch patients outside
+// the round's sample.
+func (n Network) CanCarry() bool {
+	isSlow := n.usesAdam() && n.optimiser.Rate <= hiddenAdamRate || n.optimiser.Moments == 0 && n.optimiser.Rate <= defaultRate
+	return isSlow && n.shape.Hidden != nil && n.localSteps == 1 && !n.IsPrivate && !n.OnShares
+}
+
+// gradientLength returns the length of gradientSum.gradient.
+func (n Network) gradientLength() int {
+	if n.carries {
+		return n.shape.Size() + 1
+	}
+	return n.shape.Size()
+}
+
+// ownGradient returns a hospital's part of gradientSum.gradient.
+func (n Network) ownGradient(state engine.State, train *table.Table) []float64 {
+	if !n.carries {
+		return n.localGradient(state, train)
+	}
+
+	x, outcomes := n.inputs(state, train)
+	loss := n.loss(train, outcomes)
+	part, ok := carry.Part(state, int(state.Scalar(keyRound)), state[fit.KeyWeights], func(weights []float64) []float64 {
+		return append(n.shape.Gradient(weights, x, loss), float64(train.Rows))
+	})
+	if !ok { // the gradient would count twice, so make sure that no sum accepts it
+		part[n.shape.Size()] = math.NaN()
+	}
+	return part
+}
+
+// withCarried completes a sum by the carried gradients. A training whose sums do not name their hospitals carries nothing.
+func (n Network) withCarried(state engine.State, step gradientSum) (engine.State, gradientSum, error) {
+	if hospitals := curve.SetOf(state[keyIncluded]); hospitals != nil {
+		round := int(state.Scalar(keyRound))
+		state, step.gradient = carry.Take(without(state, keyIncluded), round, state[fit.KeyWeights], step.gradient, hospitals)
+	} else if carry.IsIn(state) {
+		return nil, step, engine.ErrBadSum
+	}
+
+	if _, rows := n.gradientAndRows(step); !(rows > 0) {
+		return nil, step, engine.ErrBadSum
+	}
+	return state, step, nil
+}
+
+// gradientAndRows returns the gradient of a step, and the number of rows behind it.
+func (n Network) gradientAndRows(step gradientSum) (gradient []float64, rows float64) {
+	if n.carries {
+		return step.gradient[:n.shape.Size()], step.gradient[n.shape.Size()]
+	}
+	return step.gradient, step.rows
+}

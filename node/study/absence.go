@@ -1,0 +1,39 @@
+package study
+
+import "fmt"
+
+// The keys stopping and carry say how a training treats absent hospitals. Like selection, both change the state that hospitals share,
+// so a study without them trains as in release 0.7.0, and the proposer's node writes them into new proposals.
+
+// Values of the key stopping.
+const (
+	stoppingAll     = "all"     // patience must run out at every hospital: see curve.Rule.ForAll
+	stoppingPresent = "present" // every evaluation counts, whoever took part
+)
+
+// checkStopping refuses an unknown value of the key stopping, and the key in a study that has no learning curve.
+func (s *Study) checkStopping() error {
+	if s.Stopping == "" {
+		return nil
+	}
+
+	line := max(1, s.lineOf("stopping"))
+	if s.Stopping != stoppingAll && s.Stopping != stoppingPresent {
+		return fmt.Errorf("line %d: stopping = %q is unknown: write %q or %q", line, s.Stopping, stoppingAll, stoppingPresent)
+	}
+	if !s.HasCurve() {
+		return fmt.Errorf("line %d: stopping needs a learning curve: a [program], or nnet without reveal", line)
+	}
+	return nil
+}
+
+func (s *Study) carries() bool { return s.Carry != nil && *s.Carry }
+
+// checkCarry refuses carry = true where it would have no effect.
+func (s *Study) checkCarry() error {
+	if !s.carries() || s.Kind() == Questions && s.Questions().CanCarry() {
+		return nil
+	}
+	return fmt.Errorf("line %d: carry = true needs an nnet with hidden layers, trained by adam at a rate of at most 0.01 or by sgd at a "+
+		"rate of at most 0.1, without local steps, reveal or [privacy]: leave the key out", max(1, s.lineOf("carry")))
+}
