@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 // commandGroup is a heading of the help, with its commands in the order in which people need them.
@@ -22,13 +24,14 @@ var commandGroups = []commandGroup{
 	{"Keep it running", []string{"status", "doctor", "backup", "restore", "invite", "remove", "address"}},
 }
 
-// newHelp returns cobra's help command, which here knows `help all` and fails on an unknown command.
+// newHelp returns cobra's help command, which here knows `help all` and --all, and fails on an unknown command.
 func newHelp() *cobra.Command {
-	return &cobra.Command{
+	all := false
+	help := &cobra.Command{
 		Use:   "help [COMMAND | all]",
 		Short: "Help about any command",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if slices.Equal(args, []string{"all"}) {
+			if slices.Equal(args, []string{"all"}) || all && len(args) == 0 {
 				printRootHelp(cmd.OutOrStdout(), cmd.Root(), true)
 				return nil
 			}
@@ -37,9 +40,30 @@ func newHelp() *cobra.Command {
 			if err != nil || len(rest) > 0 {
 				return unknownCommand(of, rest[0])
 			}
+			if all {
+				of.SetHelpFunc(nil) // undoes setShortHelp
+			}
 			return of.Help()
 		},
 	}
+	help.Flags().BoolVar(&all, "all", false, "include the advanced commands or flags")
+	return help
+}
+
+// setShortHelp limits a command's help to what a newcomer needs; `help COMMAND --all` prints the full one. commonFlags has the names
+// of the flags to list, in order and separated by spaces.
+func setShortHelp(cmd *cobra.Command, introduction, examples, commonFlags string) {
+	cmd.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
+		var common pflag.FlagSet
+		for name := range strings.FieldsSeq(commonFlags) {
+			common.AddFlag(cmd.Flag(name))
+		}
+
+		w := cmd.OutOrStdout()
+		fmt.Fprintf(w, "%s\n\nUsage:\n  %s\n\nExamples:\n%s\n", introduction, cmd.UseLine(), examples)
+		fmt.Fprintf(w, "\nCommon flags:\n%s", common.FlagUsagesWrapped(helpColumns))
+		fmt.Fprintf(w, "\n`hospital-node help %s --all` has the details and the other flags.\n", cmd.Name())
+	})
 }
 
 // groupHelp replaces the help of the root. Cobra's own groups would sort the commands by alphabet and could not fold a group away.

@@ -33,6 +33,21 @@ type demoFlags struct {
 	chosen       []string // as typed, for the command that repeats the demonstration
 }
 
+// The short help of demo consists of these three parts.
+const (
+	demoIntroduction = "Starts a libp2p node for each hospital on this machine, and trains a model by secure aggregation.\n" +
+		"Without arguments, four hospitals train a built-in example (a task) on synthetic patients while one of\n" +
+		"them drops out, and the model is compared with the same training in the clear.\n\n" +
+		"Each TABLE is one hospital's CSV file or folder of images; a single one is split among the hospitals.\n" +
+		"--program trains your own model on them, and --ask answers statistical questions, written as in R."
+
+	demoExamples = "  hospital-node demo --model mlp --scheme paillier\n" +
+		"  hospital-node demo patients.csv --program 'python3 train.py'\n" +
+		"  hospital-node demo aachen.csv bern.csv chur.csv --ask 'glm(readmitted ~ age + sex, binomial)'"
+
+	demoCommonFlags = "model program ask study dictionary hospitals rounds scheme privacy drop seed out"
+)
+
 func newDemo(a *app) *cobra.Command { return (&demoFlags{}).command(a) }
 
 // command returns demo, with its flags bound to f. Each of them has a rule in [demoFlagGroups].
@@ -40,29 +55,25 @@ func (f *demoFlags) command(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "demo [TABLE...]",
 		Short: "Train a model among libp2p nodes on this machine while one drops out, or ask them questions",
-		Long: "Starts real libp2p nodes, each with its own key, store and connections, trains a model by secure\n" +
-			"aggregation, and compares it with the same computation in the clear. Without --task, --drop and\n" +
-			"--fault there are four hospitals with synthetic patients, one of which is killed in the opening\n" +
-			"phase of round 2 and returns three rounds later (with --scheme, only if --model is given as well).\n\n" +
-			"Each TABLE is one hospital's CSV file, table.toml or folder of images; a single one is split among\n" +
-			"the hospitals. --program trains your own PyTorch, scikit-learn, R, Flower or NVFlare code on them\n" +
-			"(docs/programs.md). --ask answers statistical questions, written as in R, and --study rehearses a\n" +
-			"study file under the disclosure rules. Two hospitals can only fit regressions, or train with\n" +
-			"--scheme spdz (docs/two-hospitals.md).\n\n" +
+		Long: demoIntroduction + "\n\n" +
+			"By default, one hospital is killed in the opening phase of round 2 and returns three rounds later.\n" +
+			"--drop and --fault replace that dropout. There is none with --task, or with --scheme but no --model.\n\n" +
+			"A TABLE may also be a table.toml. A program may use PyTorch, scikit-learn, R, Flower or NVFlare.\n" +
+			"--study rehearses a study file under the disclosure rules. Two hospitals can only fit regressions, or\n" +
+			"train with --scheme spdz (docs/two-hospitals.md).\n\n" +
 			"--away runs a sweep of dropout rates, as `hospital-node sim` does (docs/dropouts.md).\n\n" +
 			"A neural network of --ask keeps training while a hospital is away. Other questions and --scheme spdz\n" +
 			"need all hospitals, so a fault with +N ends as soon as the others have noticed it. With spdz, round 0\n" +
 			"shares the rows in phase deal, and each later round is one training step with the phases open and\n" +
 			"combine. If a hospital is lost for good, the others reshare if enough remain (docs/spdz.md).",
-		Example: "  hospital-node demo\n  hospital-node demo --model mlp --scheme paillier\n" +
-			"  hospital-node demo patients.csv --program 'python3 train.py'\n" +
-			"  hospital-node demo --task heart --data data/heart --drop cleveland@3:open\n" +
-			"  hospital-node demo aachen.csv bern.csv chur.csv --dictionary dictionary.toml --ask 'table1(age + sex ~ arm)'",
+		Example: demoExamples + "\n" +
+			"  hospital-node demo --task heart --data data/heart --drop cleveland@3:open",
 		Args: cobra.ArbitraryArgs,
 		RunE: a.reports(func(cmd *cobra.Command, tables []string) (any, error) {
 			return f.run(a, cmd, tables)
 		}),
 	}
+	setShortHelp(cmd, demoIntroduction, demoExamples, demoCommonFlags)
 	cmd.SetUsageFunc(func(cmd *cobra.Command) error { printDemoUsage(cmd.OutOrStderr(), cmd); return nil })
 
 	flags := cmd.Flags()
@@ -80,8 +91,8 @@ func (f *demoFlags) command(a *app) *cobra.Command {
 	flags.BoolVar(&f.Passive, "passive", false, "with --scheme spdz: assume semi-honest hospitals, which is cheaper")
 	flags.Float64Var(&f.Privacy, "privacy", 0,
 		"epsilon of differential privacy for each patient, such as 1")
-	flags.StringVar(&f.Trainer, "trainer", "", "fedsgd, fedavg or newton (default: the task's)")
-	flags.IntVar(&f.Rounds, "rounds", 0, "training rounds; newton ends by itself (default: the task's)")
+	flags.StringVar(&f.Trainer, "trainer", "", "fedsgd, fedavg, or newton, which stops once it has converged (default: the task's)")
+	flags.IntVar(&f.Rounds, "rounds", 0, "training rounds (default: the task's; 200 for consilium.fit)")
 	flags.Float64Var(&f.testFraction, "test-fraction", 0.34, "fraction of each hospital's rows held out for testing, in [0, 1)")
 	flags.StringArrayVar(&f.drops, "drop", nil,
 		"NAME@ROUND[:PHASE][+N]: kill a hospital, for N rounds, for a time such as +90s, or for good; repeatable")

@@ -11,22 +11,32 @@ import (
 	"consilium/testnet"
 )
 
+// The short help of sim consists of these three parts.
+const (
+	simIntroduction = "With --away, or with a MANIFEST, runs a sweep: it simulates a training in which each hospital is\n" +
+		"offline for a fraction of the time, for several rates and seeds, and reports the model's quality and\n" +
+		"the study's duration (docs/dropouts.md).\n\n" +
+		"Otherwise, tests the protocol in simulated time with seeded delays, losses, crashes and restarts."
+
+	simExamples = "  hospital-node sim --away 0,0.1,0.3 --hospitals 8 --runs 5 --out sweep\n" +
+		"  hospital-node sim patients.csv --program 'python3 train.py' --split died:0.3 --away 0,0.3 --out paper\n" +
+		"  hospital-node sim examples/one-away.toml"
+
+	simCommonFlags = "away outage step runs hospitals tolerate-dropouts split model program ask rounds out"
+)
+
 func newSim(a *app) *cobra.Command {
 	f := &testnet.Simulation{}
 	sweep := newSimSweep(a)
 	cmd := &cobra.Command{
 		Use:   "sim [MANIFEST | TABLE...]",
 		Short: "Simulate what dropouts cost a training, or test the protocol with random faults",
-		Long: "With --away, or with a MANIFEST, runs a sweep: it simulates a training in which each hospital is\n" +
-			"offline for a share of the time, for several rates and seeds, and reports the model's quality and the\n" +
-			"study's duration. --out gets CSV files and figures. The study is described by the flags of `demo`, and\n" +
-			"has the thresholds of a real federation. --mode virtual runs it on real nodes (docs/dropouts.md).\n\n" +
-			"Otherwise, tests the protocol's state machine in simulated time with seeded delays, losses, crashes\n" +
-			"and restarts. It checks that all hospitals that finish hold the exact sum over the same set, and that\n" +
-			"no run hangs. With the default --crypto, a seed always gives the same run.",
-		Example: "  hospital-node sim --away 0,0.1,0.3 --hospitals 8 --runs 5 --out sweep\n" +
-			"  hospital-node sim patients.csv --program 'python3 train.py' --split died:0.3 --away 0,0.3 --out paper\n" +
-			"  hospital-node sim examples/one-away.toml\n" +
+		Long: simIntroduction + "\n\n" +
+			"A sweep's study is described by the flags of `demo`, and has the thresholds of a real federation.\n" +
+			"--mode virtual runs it on real nodes.\n\n" +
+			"A test of the protocol checks that all hospitals that finish hold the exact sum over the same set, and\n" +
+			"that no run hangs. With the default --crypto, a seed always gives the same run.",
+		Example: simExamples + "\n" +
 			"  hospital-node sim --hospitals 4 --tolerate-dropouts 1 --random-faults 0.3 --runs 1000\n" +
 			"  hospital-node sim --hospitals 7 --fault kill:3@1:open --fault pause:5@1:deal+1",
 		Args: cobra.ArbitraryArgs,
@@ -59,18 +69,21 @@ func newSim(a *app) *cobra.Command {
 	flags.StringVar(&f.Sliced, "sliced", "auto", "slice the rounds of scheme masked: true, false, or auto (where it is cheaper)")
 	flags.Lookup("sliced").NoOptDefVal = "true"
 	flags.IntVar(&f.Liars, "tolerate-liars", 0, "how many hospitals may be Byzantine")
-	flags.IntVar(&f.Dropouts, "tolerate-dropouts", 0, "how many further hospitals may be offline (default: as many as possible; in a sweep, as for found)")
+	flags.IntVar(&f.Dropouts, "tolerate-dropouts", 0,
+		"hospitals that may be offline at a time (default: as many as possible; in a sweep, as in a real federation)")
 	flags.IntVar(&f.Colluders, "colluders", 0,
 		"privacy threshold; 0 is the largest, and a lower one lets scheme shamir pack")
 	flags.StringArrayVar(&f.Faults, "fault", nil, "KIND:NUMBER@ROUND[:PHASE][+N], for N rounds or a time such as 90s; rounds count from 1; repeatable")
 	flags.StringArrayVar(&f.Drops, "drop", nil, "NUMBER@ROUND[:PHASE][+N]: short for --fault kill:…; repeatable")
 	flags.Float64Var(&f.RandomFaults, "random-faults", 0,
 		"probability that a hospital suffers a random fault; every message is also lost with a fifth of that probability (6 % at 0.3)")
-	flags.Uint64Var(&f.Seed, "seed", 1, "seed of the first run")
-	flags.IntVar(&f.Runs, "runs", 100, "number of runs, with consecutive seeds; a sweep defaults to 20 for each rate, or 3 with a program or real nodes")
+	flags.Uint64Var(&f.Seed, "seed", 1, "seed of the first run; further runs have consecutive seeds")
+	flags.IntVar(&f.Runs, "runs", 100,
+		"runs for each rate of a sweep (default 20; 3 with a program or real nodes), or runs of a protocol test")
 	flags.BoolVar(&f.Adaptive, "adaptive", false, "let an adaptive adversary delay messages during the first virtual minute")
 	flags.StringVar(&f.Crypto, "crypto", "fast", "fast (deterministic stand-ins of the same size) or real")
 	sweep.addTo(cmd)
+	setShortHelp(cmd, simIntroduction, simExamples, simCommonFlags)
 	return cmd
 }
 

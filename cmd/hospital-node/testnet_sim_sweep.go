@@ -21,7 +21,7 @@ type simSweep struct {
 	demo  *cobra.Command
 }
 
-// shownSweepFlags are the borrowed flags that sim's help lists, in its order.
+// shownSweepFlags are the borrowed flags that sim's full help lists, in its order.
 var shownSweepFlags = strings.Fields("away outage step out shard mode model ask program study split rounds privacy rank")
 
 func newSimSweep(a *app) *simSweep {
@@ -52,7 +52,7 @@ func (s *simSweep) addTo(sim *cobra.Command) {
 	sim.SetUsageFunc(func(cmd *cobra.Command) error {
 		w := cmd.OutOrStderr()
 		fmt.Fprintf(w, "Usage:\n  %s\n\nExamples:\n%s\n", cmd.UseLine(), cmd.Example)
-		fmt.Fprintf(w, "\nSweeps (`hospital-node help demo` has more settings of the study):\n%s", sweeps.FlagUsagesWrapped(helpColumns))
+		fmt.Fprintf(w, "\nSweeps (`hospital-node help demo --all` has more settings of the study):\n%s", sweeps.FlagUsagesWrapped(helpColumns))
 		fmt.Fprintf(w, "\nSweeps and tests:\n%s", both.FlagUsagesWrapped(helpColumns))
 		fmt.Fprintf(w, "\nTests of the protocol:\n%s", tests.FlagUsagesWrapped(helpColumns))
 		fmt.Fprintf(w, "\nGlobal Flags:\n%s", cmd.InheritedFlags().FlagUsagesWrapped(helpColumns))
