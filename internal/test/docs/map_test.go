@@ -56,3 +56,19 @@ func TestTheMapLeadsToCode(t *testing.T) {
 		}
 	}
 }
+
+var methodLink = regexp.MustCompile("\\[`(\\w+)\\.(\\w+)`\\]\\(([a-z_/]+\\.go)\\)")
+
+func TestTheReadmeLinksMethodsToTheirFiles(t *testing.T) {
+	links := methodLink.FindAllStringSubmatch(read(t, filepath.Join(root, "README.md")), -1)
+	if len(links) < 5 {
+		t.Fatalf("the README links %d methods, want at least one for each of a round's five steps", len(links))
+	}
+
+	for _, m := range links {
+		receiver, method, file := m[1], m[2], m[3]
+		if !strings.Contains(read(t, filepath.Join(root, file)), receiver+") "+method+"(") {
+			t.Errorf("the README links %s.%s to %s, which does not declare it", receiver, method, file)
+		}
+	}
+}
