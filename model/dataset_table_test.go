@@ -43,16 +43,16 @@ func TestTablesThatAreRefused(t *testing.T) {
 		{"missing column", "age,ill\n1,0\n", "pain: no column has this name"},
 		{"repeated column", "age,pain,ill,age\n1,1,0,2\n", `age: 2 columns are called "age"`},
 		{"ragged, longer", "age,pain,ill\n1,1,0,0\n1,1,0\n1,1,0\n", "4 instead of 3 cells in 1 row (line 2)"},
-		{"unknown level", "age,pain,ill\n1,4,0\n", "pain: a text in 1 row is not a level (line 2)"},
-		{"text in a number", "age,pain,ill\n\n1,1,0\nold,1,0\n", "age: a text in 1 row is not a number (line 4)"},
-		{"infinity", "age,pain,ill\n-Inf,1,0\n", "age: a text in 1 row is not a number (line 2)"},
-		{"overflow", "age,pain,ill\n1e999,1,0\n", "age: a text in 1 row is not a number (line 2)"},
+		{"unknown level", "age,pain,ill\n1,4,0\n", "pain: the value in 1 row is not a level (line 2)"},
+		{"text in a number", "age,pain,ill\n\n1,1,0\nold,1,0\n", "age: the value in 1 row is not a number (line 4)"},
+		{"infinity", "age,pain,ill\n-Inf,1,0\n", "age: the value in 1 row is not a number (line 2)"},
+		{"overflow", "age,pain,ill\n1e999,1,0\n", "age: the value in 1 row is not a number (line 2)"},
 		{"out of range", "age,pain,ill\n121,1,0\n1,1,0\n1,1,0\n", "age: 1 of 3 values is above 120 (line 2)"},
 		{"below the range", "age,pain,ill\n-0.5,1,0\n", "age: 1 of 1 values is below 0 (line 2)"},
-		{"error in a row that is dropped", "age,pain,ill\n?,7,0\n", "pain: a text in 1 row is not a level (line 2)"},
+		{"error in a row that is dropped", "age,pain,ill\n?,7,0\n", "pain: the value in 1 row is not a level (line 2)"},
 		{"missing label", "age,pain,ill\n1,1,?\n", "the label ill is missing in row 1: remove the row or enter its outcome"},
 		{"empty label", "age,pain,ill\n1,1, \n", "the label ill is missing in row 1"},
-		{"text in the label", "age,pain,ill\n1,1,yes\n", "ill: a text in 1 row is not a number (line 2)"},
+		{"text in the label", "age,pain,ill\n1,1,yes\n", "ill: the value in 1 row is not a number (line 2)"},
 		{"open quote", "age,pain,ill\n1,\"1,0\n1,1,0\n", "line 2: a quote is opened and never closed"},
 		{"too many rows", "age,pain,ill\n" + strings.Repeat("1,1,0\n", 101), "there are 101 complete rows, but the task's max_rows " +
 			"is 100"},
@@ -121,7 +121,7 @@ func TestReadTableFile(t *testing.T) {
 	}
 	require.NoError(t, os.WriteFile(name, []byte("age,pain,ill\n1,9,0\n"), 0o600))
 	_, _, err = task.ReadTableFile(name)
-	if want := "pain: a text in 1 row is not a level (line 2)"; err == nil || !strings.Contains(err.Error(), want) {
+	if want := "pain: the value in 1 row is not a level (line 2)"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want an error with %q", err, want)
 	}
 }

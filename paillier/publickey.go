@@ -68,7 +68,7 @@ func newPublicKey(n *big.Int) *PublicKey {
 func checkBits(bits, minBits int) error {
 	switch {
 	case minBits < InsecureCeremonyBits:
-		return fmt.Errorf("the minimum length of N is given as %d bits, but MinBits is %d", minBits, MinBits)
+		return fmt.Errorf("a minimum key length of %d bits is too low: pass paillier.MinBits (%d) as minBits", minBits, MinBits)
 	case bits < minBits || bits > MaxBits:
 		return fmt.Errorf("N of %d bits is out of range: it must have from %d to %d bits", bits, minBits, MaxBits)
 	case bits%64 != 0:

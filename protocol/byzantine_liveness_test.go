@@ -37,7 +37,7 @@ func TestInvalidBoxKeyBlocksNobody(t *testing.T) {
 	garbage := w.message(3, Slot{Phase: Describe}, describePayload{w.d.Encode(), []byte("garbage")}.encode())
 	w.sent = slices.DeleteFunc(w.sent, func(m Message) bool { return m.From == 3 })
 	for _, p := range []Party{1, 2, 4} {
-		refused(t, w.step(p, Received{garbage}), 3, true, "the key to seal boxes to is none")
+		refused(t, w.step(p, Received{garbage}), 3, true, "the public key for boxes is invalid")
 	}
 	w.rounds[3] = nil
 	for tick := 0; tick < 200; tick++ {

@@ -38,11 +38,11 @@ func (r validator) check(m Message, content any) error {
 		return r.checkDescription(p)
 	case commitPayload:
 		if !d.commitsFirst() && p.Commitment != (Hash{}) {
-			return fmt.Errorf("a commitment, and scheme %s has none", d.Scheme)
+			return fmt.Errorf("the message contains a commitment, but scheme %s uses none", d.Scheme)
 		}
 	case listPayload:
 		if !d.commitsFirst() {
-			return fmt.Errorf("the message lists commitments, and scheme %s has none", d.Scheme)
+			return fmt.Errorf("the message lists commitments, but scheme %s uses none", d.Scheme)
 		}
 		return checkRoster(p.Commitments, d.Thresholds.Parties)
 	case dealPayload:
@@ -79,7 +79,7 @@ func (r validator) checkDescription(p describePayload) error {
 		return fmt.Errorf("the description is not the one that the message is signed for")
 	}
 	if err := r.sealer.CheckKey(p.Key); err != nil {
-		return fmt.Errorf("the key to seal boxes to is none: %w", err)
+		return fmt.Errorf("the public key for boxes is invalid: %w", err)
 	}
 	return nil
 }
@@ -90,13 +90,13 @@ func (r validator) checkDeal(from Party, p dealPayload) error {
 	shape := r.scheme.Shape(from)
 	public := len(shape) > 0 && shape[0].For == 0
 	if part := p.Body.Part; public != (part != Ref{}) || public && !shape[0].matches(part) {
-		return fmt.Errorf("the deal has %d bytes in %d chunks for everybody, which is not what scheme %s deals", part.Size, part.Chunks,
+		return fmt.Errorf("the deal's public part has %d bytes in %d chunks, which does not match scheme %s", part.Size, part.Chunks,
 			r.scheme.Name())
 	}
 
 	// A scheme deals either one public part alone, or a private part to each hospital.
 	if private := len(shape) > 1; private != (p.Body.Private != Hash{}) {
-		return fmt.Errorf("scheme %s deals single hospitals something: %v", r.scheme.Name(), private)
+		return fmt.Errorf("the deal's private parts do not match scheme %s", r.scheme.Name())
 	}
 
 	if !public {
@@ -111,7 +111,7 @@ func (s PartShape) matches(ref Ref) bool { return int(ref.Chunks) == s.Chunks &&
 // content, so the reference may point to nothing.
 func checkInlined(ref Ref, inline Chunks, limit uint64) error {
 	if inline == nil && ref.Size <= limit {
-		return fmt.Errorf("%d bytes are named and not sent along", ref.Size)
+		return fmt.Errorf("content of only %d bytes must be sent inline, but the message has just a reference to it", ref.Size)
 	}
 	return nil
 }
@@ -162,7 +162,7 @@ func (r validator) checkRejection(m Message) error {
 	dealer := m.Slot.Subject
 	if r.description.Thresholds.Liars > 0 || int(dealer) > r.description.Thresholds.Parties || dealer == m.From ||
 		len(r.scheme.Shape(dealer)) <= 1 {
-		return fmt.Errorf("a call for a part that hospital %d does not publish so", dealer)
+		return fmt.Errorf("the message rejects a box from hospital %d, which this round does not allow", dealer)
 	}
 	return nil
 }
@@ -193,7 +193,7 @@ func (r validator) checkAttestation(from Party, slot Slot, p attestPayload) erro
 // checkOpening rejects an opening that has private parts, which could not serve as evidence, or that exceeds the scheme's size.
 func (r validator) checkOpening(p openPayload) error {
 	if p.Body.Part == (Ref{}) || p.Body.Private != (Hash{}) {
-		return fmt.Errorf("an opening has one part, for everybody")
+		return fmt.Errorf("the opening is malformed: it must have a public part and no private parts")
 	}
 	size := p.Body.Part.Size
 	limit := r.scheme.PartSize()

@@ -67,15 +67,16 @@ func (f *askFlags) check(cmd *cobra.Command) error {
 		err = errors.New("--ordered and --numeric only apply to your own tables without a dictionary: write ordered(x) or as.numeric(x) in " +
 			"the question")
 	case f.Study != "" && f.Dictionary != "":
-		err = errors.New("the file of --study already names a dictionary: leave --dictionary out")
+		err = errors.New("--dictionary cannot be combined with --study: name the dictionary in the study file")
 	case f.Study != "" && cmd.Flags().Changed("privacy"):
-		err = errors.New("the file of --study sets differential privacy in its [privacy] section: leave --privacy out")
+		err = errors.New("--privacy cannot be combined with --study: set epsilon in the study file's [privacy] section")
 	case f.Reveal != "" && cmd.Flags().Changed("privacy"):
 		err = errors.New("--privacy adds noise to sums, but with --reveal no sums are revealed: leave one of them out")
 	case f.Study != "" && len(f.Helpers) > 0:
-		err = errors.New("the file of --study lists the helpers: leave --helper out")
+		err = errors.New(`--helper cannot be combined with --study: list the members without patients in the study file, as in ` +
+			`helpers = ["university"]`)
 	case f.Study != "" && f.Reveal != "":
-		err = errors.New("the file of --study sets what is revealed: leave --reveal out")
+		err = errors.New("--reveal cannot be combined with --study: set reveal in the study file")
 	case f.Reveal != "" && f.Reveal != study.RevealCoefficients && f.Reveal != study.RevealAnswer:
 		err = fmt.Errorf("--reveal %s: expected %s or %s", f.Reveal, study.RevealAnswer, study.RevealCoefficients)
 	case f.Study != "" && len(f.Tables) == 0:

@@ -223,7 +223,6 @@ func (r *predictReport) warnOfInvalidValues(read *table.Report) {
 	invalid := table.Report{}
 	for _, f := range read.Findings {
 		if f.Variable != "" && f.Rows > 0 {
-			f.Variable += ":"
 			f.Hint = "" // it is about table.toml
 			invalid.Findings = append(invalid.Findings, f)
 		}

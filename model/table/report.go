@@ -178,10 +178,18 @@ func (r *Report) Rename(variable, name string) {
 func (r *Report) Notes(variables []string) (lines []string) {
 	for _, f := range r.Findings {
 		if f.Variable == "" || variables == nil || slices.Contains(variables, f.Variable) {
-			lines = append(lines, strings.TrimSpace(f.Variable+" "+f.text(false)))
+			lines = append(lines, f.note())
 		}
 	}
 	return lines
+}
+
+// note returns the finding after its variable's name. A finding about rows is a sentence of its own, and the others continue the name.
+func (f Finding) note() string {
+	if f.Variable != "" && f.Rows > 0 {
+		return f.Variable + ": " + f.text(false)
+	}
+	return strings.TrimSpace(f.Variable + " " + f.text(false))
 }
 
 const noColumn = "no column has this name"

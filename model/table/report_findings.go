@@ -156,11 +156,15 @@ func (r *Report) listInvalid(t *target, m *invalidCells, what string) (Finding, 
 		}
 		slices.Sort(f.Lines)
 		f.Lines = f.Lines[:min(len(f.Lines), maxNamedLines)]
-		text := fmt.Sprintf("%s others in %s", words.Thousands(len(hidden.texts)), words.Count(hidden.rows, "row"))
-		if len(hidden.texts) == 1 {
-			text = "a text in " + words.Count(hidden.rows, "row")
+
+		text := words.Count(len(hidden.texts), "different value")
+		switch {
+		case len(shown) > 0:
+			text = words.Count(len(hidden.texts), "other value")
+		case len(hidden.texts) == 1:
+			text = "the value"
 		}
-		shown = append(shown, text)
+		shown = append(shown, text+" in "+words.Count(hidden.rows, "row"))
 	}
 
 	f.Message = words.And(shown) + " are not " + what + "s"

@@ -36,7 +36,11 @@ func TestFindings(t *testing.T) {
 		"levels": {category, "", many("x", "w", 902) + many("", "m", 874),
 			`decide   x  "w" in 902 rows and "m" in 874 are not levels: recode.x = { w = "female", m = "male" }`},
 		"a rare text": {category, "", many("x", "male", 9) + "\nMeier",
-			"decide   x  a text in 1 row is not a level (line 11): data check --show prints the texts that fewer than 5 patients share"},
+			"decide   x  the value in 1 row is not a level (line 11): data check --show prints the texts that fewer than 5 patients share"},
+		"rare texts": {number, "", "x\n1\n2\nhigh\nlow\nlow\n3\n4",
+			"decide   x  2 different values in 3 rows are not numbers"},
+		"rare texts beside a common one": {category, "", many("x", "w", 9) + "\nMeier\nHuber",
+			`decide   x  "w" in 9 rows and 2 other values in 2 rows are not levels`},
 		"words for missing": {number, "", "x\n1\nN/A\nn.d.\nnan\n-\n2",
 			`"N/A" in 1 row (line 3), "n.d." in 1 (line 4), "nan" in 1 (line 5) and "-" in 1 (line 6) are not numbers: missing = ["N/A", ` +
 				`"n.d.", ` +
@@ -76,7 +80,7 @@ func TestFindings(t *testing.T) {
 			`noted    x  1 row of column "y" hold a number that means missing in the dictionary`},
 		"nothing comes": {number, "column.x = '1/y'", "y\n0\n5",
 			"noted    x  cannot be computed, such as a division by 0, in 1 row: missing there (line 2)"},
-		"two marks": {number, "", "x;y\n1,5;1\n2,5;2\n3.5;3", "decide   x  a text in 1 row is not a number (line 4)"},
+		"two marks": {number, "", "x;y\n1,5;1\n2,5;2\n3.5;3", "decide   x  the value in 1 row is not a number (line 4)"},
 		"damage":    {category, "encoding = 'utf-8'", "x,y\nmale,M\xfcller", "1 characters could not be read and are �"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -226,7 +230,7 @@ func TestDescribeAll(t *testing.T) {
 		if err != nil || report.Err() != nil {
 			t.Error(err, report.Err())
 		}
-		if m.File == "0.csv" && !strings.Contains(report.Text(false), "noted    arm  a text in 1 row is not a level") {
+		if m.File == "0.csv" && !strings.Contains(report.Text(false), "noted    arm  the value in 1 row is not a level") {
 			t.Error(report.Text(false))
 		}
 	}

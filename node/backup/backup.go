@@ -262,7 +262,7 @@ func prepare(home string) error {
 	}
 	for _, entry := range there {
 		if name := entry.Name(); name != stagingFolder && name != "lost+found" && name != "lock" {
-			return fmt.Errorf("%s %w: it has %s", home, ErrNotEmpty, name)
+			return fmt.Errorf("cannot restore the backup, because the folder %s %w: it contains %q", home, ErrNotEmpty, name)
 		}
 	}
 

@@ -105,7 +105,7 @@ func parse(b []byte) (*Invitation, error) {
 	var parts [3][]byte
 	for at, rest := 0, b[fixed:]; at < len(parts); at++ {
 		if len(rest) == 0 || len(rest) <= int(rest[0]) {
-			return nil, errors.New("it ends too early")
+			return nil, errors.New("it is truncated")
 		}
 		end := 1 + int(rest[0])
 		parts[at] = rest[1:end]
