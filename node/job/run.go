@@ -2,6 +2,7 @@ package job
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"consilium/internal/base/lag"
@@ -73,6 +74,7 @@ type run struct {
 	Options
 	hospital  *node.Hospital
 	recording *recorder.Recorder
+	interrupt context.CancelFunc
 	over      bool
 	condition condition.Tracker
 }
@@ -109,7 +111,13 @@ func (j *Job) Run(ctx context.Context, h *node.Hospital, o Options) (*Outcome, e
 	if o.TakesPart == nil { // no service describes this study
 		h.Overview(r.completeStatus)
 	}
-	return j.kind.run(ctx, r)
+
+	ctx, r.interrupt = context.WithCancel(ctx)
+	outcome, err := j.kind.run(ctx, r)
+	if unwritten := r.recording.Unwritten(); unwritten != nil {
+		err = errors.Join(err, unwritten)
+	}
+	return outcome, err
 }
 
 // StartWork returns the job's Work for a caller that drives a [rounds.Node] itself. If the study has a program of the
@@ -161,7 +169,9 @@ func (r *run) end(state []byte, end *node.AbortedError) {
 		if end != nil {
 			why = end
 		}
-		r.logRecordError(r.recording.End(state, why))
+		if err := r.recording.End(state, why); err != nil {
+			r.hospital.Logger.Error("write the record", "error", err)
+		}
 	}
 	if r.Person != "" && end == nil { // at once: a node that stays for others may be killed before it ends
 		if err := r.Write(r.Folder(), r.Study, state); err != nil {
@@ -173,9 +183,9 @@ func (r *run) end(state []byte, end *node.AbortedError) {
 	}
 }
 
-// logRecordError logs a failure to write the record.
-func (r *run) logRecordError(err error) {
+// stopUnlessRecorded interrupts the study if a step could not be recorded, so that it does not go on unrecorded. Run returns the error.
+func (r *run) stopUnlessRecorded(err error) {
 	if err != nil {
-		r.hospital.Logger.Error("write the record", "error", err)
+		r.interrupt()
 	}
 }

@@ -200,7 +200,7 @@ func (sharedQuestions) run(ctx context.Context, r *run) (*Outcome, error) {
 				at.Round = uint64(p.Number)
 				at.Sent = p.Cost.Bytes
 			})
-			r.logRecordError(r.recording.Answering(p))
+			r.stopUnlessRecorded(r.recording.Answering(p))
 		}
 		if answered, cost, err = s.mesh.AnswerOnShares(ctx, r.Study.Hash(), part); err != nil {
 			return nil, err

@@ -50,7 +50,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 
 	cfg.Progress = func(p rounds.Progress) {
 		o.Rounds = int(p.Round)
-		r.logRecordError(r.recording.Observe(p))
+		r.stopUnlessRecorded(r.recording.Observe(p))
 		// Only the report that completes the study has absences. For all others this is nil, and Save stores nothing.
 		missing := attendance.Of(r.Roster, p.Round, p.Absences)
 		if err := attendance.Save(r.Home, r.Study, missing); err != nil {
@@ -101,7 +101,7 @@ func (r *run) runRounds(ctx context.Context, cfg rounds.Config) ([]byte, error) 
 	r.ready()
 
 	state, err := n.Run(ctx)
-	r.logRecordError(r.recording.Leave())
+	r.stopUnlessRecorded(r.recording.Leave())
 	return state, err
 }
 

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/internal/core/books"
 	"consilium/node"
@@ -115,6 +116,7 @@ func (m *Members) Run(ctx context.Context) (changed bool, err error) {
 	defer m.listenForCommands(m.changed, m.keys.news)()
 	making.Go(func() { m.keys.run(ctx) })
 
+	isFull := false
 	for sleep(ctx, pollInterval) {
 		if isIdle := m.idleFingerprint != ""; isIdle && !m.changed.Wait(ctx, idleInterval) {
 			break
@@ -125,11 +127,30 @@ func (m *Members) Run(ctx context.Context) (changed bool, err error) {
 			m.idleFingerprint = ""
 			continue
 		}
+		if durable.IsFull(err) { // the node keeps running, so that `study delete` can make room
+			if changed && m.hasAdopted() {
+				return true, nil
+			}
+			if !isFull {
+				m.Logger.Error("a change of members has to wait: " + node.NoRoom(m.home, err))
+			}
+			isFull = true
+			m.idleFingerprint = ""
+			continue
+		}
+		isFull = false
+
 		if changed || err != nil {
 			return changed, err
 		}
 	}
 	return false, nil
+}
+
+// hasAdopted reports whether the home's roster has been replaced. That happens before the invitation state is saved.
+func (m *Members) hasAdopted() bool {
+	r, err := roster.Read(filepath.Join(m.home, node.RosterFile))
+	return err == nil && r.Hash() != m.hospital.Roster.Hash()
 }
 
 func (m *Members) homeIsMissing() bool {

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"consilium/internal/base/durable"
 	"consilium/internal/base/panics"
 	"consilium/internal/base/socket"
 	"consilium/internal/base/words"
@@ -559,9 +560,9 @@ func (s *Service) recordDecision(study *proposal.Study, reply Reply) error {
 		}
 	}
 
-	if err := s.declare(statement, reply.Note); err != nil {
-		return err
+	declare := func() error { return s.explainNoRoom(s.declare(statement, reply.Note)) }
+	if reply.Approve {
+		return declare()
 	}
-	s.wake()
-	return nil
+	return durable.WithReserve(s.hospital.Home, declare) // the study that has filled the disk must be stopped before it can be deleted
 }

@@ -56,7 +56,12 @@ func (s *Service) rememberShown(name, id, text string) error {
 	if err != nil {
 		return err
 	}
-	return durable.WriteFile(filepath.Join(s.hospital.Home, shownFile), data, 0o600)
+
+	// On a full disk a study can still be read and stopped. After a restart it then has to be read again.
+	if err := durable.WriteFile(filepath.Join(s.hospital.Home, shownFile), data, 0o600); !durable.IsFull(err) {
+		return err
+	}
+	return nil
 }
 
 // describe fills in the approval text from the study and this hospital's table. why joins all errors that keep the study from

@@ -31,7 +31,7 @@ type epoch struct {
 	roster  *roster.Roster
 	self    protocol.Party // this hospital's number in that roster
 	book    *proposal.Book
-	notices *noticeFile
+	notices *books.Log
 }
 
 // openHistory opens the epochs in which this hospital was a member, the earliest first.
@@ -43,12 +43,11 @@ func (s *Service) openHistory() error {
 			continue
 		}
 
-		e := &epoch{roster: r, self: self, book: proposal.NewBook(r.Thresholds(), r.Hash(), r.Keys())}
-		var err error
-		if e.notices, err = openNotices(books.File(s.hospital.Home, r), e.book); err != nil {
+		log, err := s.openNotices(r, self)
+		if err != nil {
 			return err
 		}
-		s.history = slices.Insert(s.history, 0, e)
+		s.history = slices.Insert(s.history, 0, &epoch{roster: r, self: self, book: log.Book, notices: log})
 	}
 	return nil
 }
@@ -147,8 +146,8 @@ func (e *epoch) showEarlier(home string, p *proposal.Study) (*Shown, error) {
 
 // syncHistory fetches the missing notices of the earlier epochs that a newly connected hospital shared, and then any missing results.
 func (s *Service) syncHistory(ctx context.Context, party protocol.Party) {
-	s.historyMu.Lock() // two calls could write the same result
-	defer s.historyMu.Unlock()
+	s.historyTurn <- struct{}{} // two calls could write the same result
+	defer func() { <-s.historyTurn }()
 
 	for _, e := range s.history {
 		if e.partyOf(s, party) == 0 {
@@ -179,14 +178,15 @@ func (s *Service) fetchHistory(ctx context.Context, party protocol.Party, e *epo
 			return err
 		}
 		return s.call(ctx, func() error {
-			news, errs := e.book.Add(notices...)
+			if err := s.backlog.checkLimit(); err != nil {
+				return err
+			}
+
+			news, errs := e.notices.Receive(notices...)
 			for _, err := range errs {
 				s.hospital.Refused(party, err.Error())
 			}
-			if err := s.chargeFromNotices(e.book, e.self, news); err != nil {
-				return err
-			}
-			return e.notices.append(news)
+			return s.storeNews(e.notices, e.self, news)
 		})
 	})
 }

@@ -23,6 +23,7 @@ type presence struct {
 	sync.Mutex
 	hellos           []hello                            // the latest
 	synced           protocol.Set                       // the last exchange that this hospital began has succeeded, under one roster
+	syncedOnce       protocol.Set                       // some such exchange has succeeded since the node started
 	otherRosterSince [protocol.MaxParties + 1]time.Time // zero while the rosters agree
 	connected        protocol.Set                       // at the last call of reachable
 	lostAt           [protocol.MaxParties + 1]time.Time // when this hospital last lost its connection
@@ -99,7 +100,15 @@ func (p *presence) setSynced(party protocol.Party, synced bool) {
 	p.synced = p.synced.Minus(protocol.NewSet(party))
 	if synced {
 		p.synced.Add(party)
+		p.syncedOnce.Add(party)
 	}
+}
+
+// everSynced returns the hospitals whose notices this node has pulled since it started.
+func (p *presence) everSynced() protocol.Set {
+	p.Lock()
+	defer p.Unlock()
+	return p.syncedOnce
 }
 
 // knows reports whether a hospital has said hello, under this roster, since this node started.

@@ -45,23 +45,19 @@ func (s *Service) openDrafts() error {
 	for _, d := range all {
 		n, err := proposal.Decode(d.Notice)
 		d.notice = &n
-		if err == nil && s.parseDraft(d) == nil {
+		if err == nil && s.parseDraft(d) == nil && !s.book.Holds(d.notice) { // a draft is published before it leaves the file
 			s.drafts = append(s.drafts, d)
 		}
 	}
 	return nil
 }
 
-// parseDraft derives a draft's study in a scratch book, so that it is validated as the other hospitals will validate it.
-func (s *Service) parseDraft(d *draft) error {
-	members := s.hospital.Roster.Settled()
-	scratch := proposal.NewBook(members.Thresholds(), members.Hash(), members.Keys())
-	if _, errs := scratch.Add(d.notice); len(errs) > 0 {
-		return errors.Join(errs...)
+// parseDraft validates a draft's notice, and derives the other fields from it.
+func (s *Service) parseDraft(d *draft) (err error) {
+	if d.study, err = s.parseProposal(d.notice); err == nil {
+		d.Notice = d.notice.Encode()
 	}
-	d.study = scratch.Proposed(d.notice)
-	d.Notice = d.notice.Encode()
-	return nil
+	return err
 }
 
 func (s *Service) saveDrafts() error {
@@ -77,6 +73,9 @@ func (s *Service) addDraft(p *proposal.Proposal) (*proposal.Study, error) {
 	if len(s.reservedSlots()) == maxOpenDrafts {
 		return nil, fmt.Errorf("%d drafts are already waiting at %s. Somebody there has to approve or reject one first", maxOpenDrafts,
 			s.Members().Self)
+	}
+	if err := s.catchUp(); err != nil {
+		return nil, s.explainNoRoom(err)
 	}
 
 	d := &draft{notice: s.book.Sign(proposal.Notice{By: s.hospital.Self, Proposal: p}, s.hospital.Sign)}

@@ -34,12 +34,14 @@ func (s *Service) loadRecorded() {
 	}
 }
 
-// recordOnce appends an event about a study to the record, unless an earlier run has.
+// recordOnce appends an event about a study to the record, unless an earlier run or attempt has.
 func (s *Service) recordOnce(e record.Event) error {
 	if s.recorded[s.factOf(e)] {
 		return nil
 	}
-	return s.record.Append(e)
+	err := s.record.Append(e)
+	s.recorded[s.factOf(e)] = err == nil
+	return err
 }
 
 // Note appends an event that concerns no study to the audit record. An error is only logged.

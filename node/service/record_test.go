@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"consilium/internal/base/durable"
+	"consilium/internal/core/books"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/proposal"
@@ -51,17 +53,12 @@ func TestACrashNeitherLosesNorDoublesALineOfTheRecord(t *testing.T) {
 		}
 
 		f.start(1)
-		readOnly, err := os.Open(f.services[1].notices.Name())
-		require.NoError(t, err)
-		require.NoError(t, f.services[1].call(t.Context(), func() error {
-			defer f.services[1].notices.File.Close()
-			f.services[1].notices.File = readOnly
-			return nil
-		}))
+		makeRoom := durable.SimulateFull(f.Homes[1], func(name string) bool { return name == books.File(f.Homes[1], f.Roster) })
 		if receive() == nil {
 			t.Fatal("the notices were stored")
 		}
 		check("after a crash before the notices", 0)
+		makeRoom()
 
 		for _, when := range []string{"after the notices came again", "after the answer was repeated"} {
 			restartWithoutNotices()

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
+	"slices"
 	"sync/atomic"
 
 	"consilium/model/report"
@@ -136,6 +137,7 @@ func (s *Service) compute(ctx context.Context, r *runningStudy) (err error) {
 			return ctx
 		},
 	})
+	s.recordLater(err)
 
 	if end := (*node.AbortedError)(nil); err == nil || errors.As(err, &end) {
 		<-ctx.Done() // the main loop ends the study once the notices say so
@@ -175,10 +177,19 @@ func (s *Service) conclude(ctx context.Context, study *proposal.Study, r result)
 
 	s.post(ctx, func() {
 		s.recordWriteOutcome(study, writeErr)
-		if err := s.declareWith(statement, local); err != nil {
-			s.hospital.Logger.Error("announce the end of a study", "study", study.Name, "error", err)
-		}
+		s.unannounced = append(s.unannounced, func() error { return s.declareWith(statement, local) })
+		s.announceEnds()
 		s.wake()
+	})
+}
+
+// announceEnds declares the ends of the concluded studies. Those for which the disk has no room wait for the next call.
+func (s *Service) announceEnds() {
+	s.unannounced = slices.DeleteFunc(s.unannounced, func(declare func() error) bool {
+		if err := s.unlessBlocked(declare); err != nil {
+			s.hospital.Logger.Error("announce the end of a study", "error", err)
+		}
+		return s.blocked == nil
 	})
 }
 

@@ -102,7 +102,7 @@ func (s *Service) recordWriteOutcome(study *proposal.Study, err error) {
 // running, which may be nil. They would otherwise see a member that is connected and silent.
 func (s *Service) announceFailure(study *proposal.Study) {
 	var failing protocol.Hash
-	if study != nil && s.lifeOf(study).Failure().IsOwn() {
+	if study != nil && (s.lifeOf(study).Failure().IsOwn() || s.blocked != nil && s.running == nil) {
 		failing = study.ID
 	}
 

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"consilium/internal/base/durable"
 	"consilium/internal/base/panics"
 	"consilium/internal/base/words"
 	"consilium/internal/core/books"
@@ -36,7 +37,7 @@ type Service struct {
 	hospital *node.Hospital
 	options  Options
 	record   *record.Record
-	notices  *noticeFile
+	notices  *books.Log
 	calls    chan func()
 	reads    chan func() // calls that change nothing
 	wakeups  chan struct{}
@@ -51,7 +52,7 @@ type Service struct {
 	// writeResults writes the results of a finished study into a folder.
 	writeResults func(place job.Place, folder string, s *study.Study, state []byte) error
 	attachments  *attachments.Exchange
-	historyMu    sync.Mutex // held while results of earlier epochs are fetched
+	historyTurn  chan struct{} // full while earlier epochs are fetched; waiting for a mutex would stop a virtual clock
 
 	// Only the goroutine of Run touches these.
 	book            *proposal.Book
@@ -65,10 +66,15 @@ type Service struct {
 	pauses          map[protocol.Hash]time.Duration // between attempts to download something of a study
 	heads           map[protocol.Party]int          // record heads that each hospital has submitted
 	stored          map[protocol.Hash]bool          // results known to be on disk
-	recorded        map[recordedFact]bool           // by earlier runs
+	recorded        map[recordedFact]bool           // facts that the record has
 	history         []*epoch                        // earlier epochs, the earliest first
 	journal         studyLog
 	headUnconfirmed bool // a study has ended since confirmRecord was last called
+
+	backlog      backlog
+	unannounced  []func() error // each declares the end of a study, which the disk has not taken yet
+	blocked      error          // why this hospital cannot sign at present, or nil
+	blockWarning string         // the same for the operator
 }
 
 // Options configure a service.
@@ -99,6 +105,7 @@ func New(h *node.Hospital, o Options) (*Service, error) {
 		calls:        make(chan func(), 64),
 		reads:        make(chan func(), 64),
 		wakeups:      make(chan struct{}, 1),
+		historyTurn:  make(chan struct{}, 1),
 		approvedAt:   map[protocol.Hash]time.Time{},
 		lives:        map[protocol.Hash]*lifecycle.Life{},
 		replacements: map[protocol.Party][]time.Time{},
@@ -110,21 +117,21 @@ func New(h *node.Hospital, o Options) (*Service, error) {
 
 	s.writeResults = o.resultWriter()
 	s.attachments = attachments.New(h, s.findByID)
-	r := h.Roster.Settled()
-	s.book = proposal.NewBook(r.Thresholds(), r.Hash(), r.Keys())
-	s.peers = newPeers(h, s.book, s, &s.tasks)
 
 	var err error
 	if s.shown, err = readShown(h.Home); err != nil {
 		return nil, err
 	}
-	if s.notices, err = openNotices(books.File(h.Home, r), s.book); err != nil {
+	if s.notices, err = s.openNotices(h.Roster.Settled(), h.Self); err != nil {
 		return nil, err
 	}
+	s.book = s.notices.Book
+	s.peers = newPeers(h, s.book, s, &s.tasks)
+
 	if err = errors.Join(s.openDrafts(), s.openHistory()); err != nil {
 		return nil, errors.Join(err, s.notices.Close())
 	}
-	if s.record, err = record.Open(h.Home); err != nil {
+	if err := durable.WithReserve(h.Home, func() (err error) { s.record, err = record.Open(h.Home); return err }); err != nil {
 		return nil, errors.Join(err, s.notices.Close(), s.closeHistory())
 	}
 	s.loadRecorded()
@@ -135,15 +142,10 @@ func New(h *node.Hospital, o Options) (*Service, error) {
 func (s *Service) Run(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, s.record.Close(), s.notices.Close(), s.closeHistory()) }()
 
-	if err := s.record.Append(record.Event{
-		Kind:    record.Started,
-		Program: node.Version,
-		Roster:  s.peers.settledRoster.String(),
-	}); err != nil {
-		return err
-	}
-
-	if err := s.chargeInterrupted(); err != nil {
+	started := record.Event{Kind: record.Started, Time: time.Now(), Program: node.Version, Roster: s.peers.settledRoster.String()}
+	s.backlog.add(func() error { return s.record.Append(started) })
+	s.backlog.add(s.chargeInterrupted)
+	if err := s.backlog.flush(); err != nil && !durable.IsFull(err) {
 		return err
 	}
 	blob.RemovePartial(s.hospital.Home)
@@ -156,7 +158,7 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	}
 	defer close()
 
-	if err := s.serveSocket(ctx); err != nil {
+	if err := durable.WithReserve(s.hospital.Home, func() error { return s.serveSocket(ctx) }); err != nil { // it needs an inode
 		return err
 	}
 
@@ -166,7 +168,12 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	}
 	err = s.loop(ctx)
 	s.suspendStudy()
-	return errors.Join(err, s.record.Append(record.Event{Kind: record.Stopped}))
+
+	s.backlog.add(func() error { return s.record.Append(record.Event{Kind: record.Stopped}) })
+	if unwritten := s.backlog.flush(); !durable.IsFull(unwritten) { // what a full disk has refused is lost as in a crash
+		err = errors.Join(err, unwritten)
+	}
+	return err
 }
 
 // loop is the main loop. It calls reconcile after every call and wake-up, and when neither has come for a while.
@@ -212,7 +219,7 @@ func (s *Service) awaitsClock() bool {
 			return true
 		}
 	}
-	return s.running != nil || s.keyProgress().UnderWay()
+	return s.running != nil || s.blocked != nil || s.keyProgress().UnderWay()
 }
 
 // call runs f in the main loop and returns its error. It must not be used from the main loop itself.
@@ -247,7 +254,9 @@ func (s *Service) post(ctx context.Context, f func()) {
 // reconcile carries out what the book says to do next. The order matters: the hospital leaves a study before it announces that, and
 // publishes its statements before it begins the next study. The rest is housekeeping, which is idempotent.
 func (s *Service) reconcile(ctx context.Context) error {
-	if err := s.approveAsHelper(); err != nil {
+	s.blocked = s.catchUp()
+	s.announceEnds()
+	if err := s.unlessBlocked(s.approveAsHelper); err != nil {
 		return err
 	}
 
@@ -257,7 +266,7 @@ func (s *Service) reconcile(ctx context.Context) error {
 	}
 
 	for _, statement := range move.Say {
-		if err := s.declare(statement, ""); err != nil {
+		if err := s.unlessBlocked(func() error { return s.declare(statement, "") }); err != nil {
 			return err
 		}
 	}
@@ -265,17 +274,20 @@ func (s *Service) reconcile(ctx context.Context) error {
 	if s.running != nil {
 		s.running.setMembers(move.Run)
 	}
-	if move.Run != nil && s.running == nil && s.lifeOf(move.Run).MayStart(time.Now()) {
+	if move.Run != nil && s.running == nil && s.blocked == nil && s.lifeOf(move.Run).MayStart(time.Now()) {
 		s.startStudy(ctx, move.Run)
 	}
 
 	s.endStudies(ctx)
 	s.announceFailure(move.Run)
 	s.logStudies(time.Now())
+	s.reportBlock()
 	s.publishOverview()
-	s.fetchResults(ctx)
+	if s.blocked == nil { // a result is fetched again and again until it has been announced
+		s.fetchResults(ctx)
+	}
 	s.fetchAttachments(ctx)
-	if s.headUnconfirmed {
+	if s.headUnconfirmed && s.blocked == nil {
 		s.headUnconfirmed = false
 		s.confirmRecord(ctx)
 	}
@@ -318,6 +330,10 @@ func (s *Service) declareWith(statement proposal.Statement, event record.Event) 
 		return nil
 	}
 
+	if err := cmp.Or(statement.Check(), s.catchUp()); err != nil {
+		return err
+	}
+
 	event.Kind = record.Answered
 	event.Study = study.Name
 	event.Hash = study.ID.String()
@@ -357,21 +373,16 @@ func (s *Service) publish(n proposal.Notice) error {
 	return s.send(s.book.Sign(n, s.hospital.Sign))
 }
 
-// send adds a signed notice to the book, makes it durable, and only then pushes it. It records a
-// proposal; a statement is in the record already.
+// send stores a valid notice of this hospital, which is in the record already, and pushes it. It enters the book only once it is
+// durable, because any exchange hands the book to a peer.
 func (s *Service) send(signed *proposal.Notice) error {
-	news, errs := s.book.Add(signed)
-	if len(errs) > 0 {
+	if err := s.notices.Append(signed); err != nil {
+		return err
+	}
+	if _, errs := s.book.Add(signed); len(errs) > 0 {
 		return errors.Join(errs...)
 	}
 
-	var err error
-	if signed.Proposal != nil {
-		err = s.recordProposal(s.book.Proposed(signed))
-	}
-	if err := errors.Join(err, s.notices.append(news)); err != nil { // the book has the notice, so the file must get it in any case
-		return err
-	}
 	s.peers.push(signed)
 	s.wake() // reconcile itself publishes statements, and has to act on them
 	return nil
@@ -380,6 +391,10 @@ func (s *Service) send(signed *proposal.Notice) error {
 // receive verifies and stores the notices from a peer, and spreads the new ones. It adds each proposal together with the
 // statements that follow it, so that a study which has ended is known to be closed before the next proposal takes its slot.
 func (s *Service) receive(from protocol.Party, notices []*proposal.Notice) error {
+	if err := s.backlog.checkLimit(); err != nil {
+		return err
+	}
+
 	var news []*proposal.Notice
 	for len(notices) > 0 {
 		end := 1
@@ -392,7 +407,7 @@ func (s *Service) receive(from protocol.Party, notices []*proposal.Notice) error
 			continue
 		}
 
-		more, errs := s.book.Add(group...)
+		more, errs := s.notices.Receive(group...)
 		for _, err := range errs {
 			s.hospital.Refused(from, err.Error())
 		}
@@ -404,19 +419,13 @@ func (s *Service) receive(from protocol.Party, notices []*proposal.Notice) error
 		return nil
 	}
 
-	if err := s.chargeFromNotices(s.book, s.hospital.Self, news); err != nil {
-		return err
-	}
-	var errs []error
 	for _, n := range news {
-		errs = append(errs, s.recordNews(n))
+		if n.Proposal != nil && s.options.Asked != nil {
+			s.options.Asked(s.book.Proposed(n), s.hospital.Name(n.By))
+		}
 	}
-	if err := errors.Join(append(errs, s.notices.append(news))...); err != nil {
-		return err
-	}
-
 	s.peers.forward(from)
-	return nil
+	return s.storeNews(s.notices, s.hospital.Self, news)
 }
 
 // propose signs a study of this hospital, and sends it.
@@ -424,12 +433,29 @@ func (s *Service) propose(p *proposal.Proposal) (*proposal.Study, error) {
 	return s.announce(s.book.Sign(proposal.Notice{By: s.hospital.Self, Proposal: p}, s.hospital.Sign))
 }
 
-// announce sends a signed proposal of this hospital, and records it.
+// announce records a signed proposal of this hospital, and sends it.
 func (s *Service) announce(signed *proposal.Notice) (*proposal.Study, error) {
-	if err := s.send(signed); err != nil {
-		return nil, err
+	study, err := s.parseProposal(signed)
+	if err == nil {
+		err = s.catchUp()
 	}
-	return s.book.Proposed(signed), nil
+	if err == nil {
+		err = s.recordProposal(study)
+	}
+	if err == nil {
+		err = s.send(signed)
+	}
+	return s.book.Proposed(signed), s.explainNoRoom(err)
+}
+
+// parseProposal derives a proposal's study in a scratch book, so that it is validated as the other hospitals will validate it.
+func (s *Service) parseProposal(signed *proposal.Notice) (*proposal.Study, error) {
+	members := s.hospital.Roster.Settled()
+	scratch := proposal.NewBook(members.Thresholds(), members.Hash(), members.Keys())
+	if _, errs := scratch.Add(signed); len(errs) > 0 {
+		return nil, errors.Join(errs...)
+	}
+	return scratch.Proposed(signed), nil
 }
 
 func (s *Service) recordProposal(study *proposal.Study) error {
@@ -480,14 +506,7 @@ func (s *Service) admitProposal(from protocol.Party, n *proposal.Notice) bool {
 func (s *Service) recordNews(n *proposal.Notice) error {
 	event := record.Event{Hospital: s.hospital.Name(n.By)}
 	if n.Proposal != nil {
-		study := s.book.Proposed(n)
-		if study == nil { // replaced at once
-			return nil
-		}
-		if s.options.Asked != nil {
-			s.options.Asked(study, event.Hospital)
-		}
-		return s.recordProposal(study)
+		return s.recordProposal(s.book.Proposed(n))
 	}
 
 	said := n.Statement

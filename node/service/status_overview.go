@@ -29,7 +29,7 @@ type overview struct {
 	ceremony  *pause.Pause // of the making of a key
 
 	health   *health.Report // of that study, or else of the oldest that should start
-	warnings []string       // about the files of studies that are over
+	warnings []string       // about files that could not be written or erased
 }
 
 // publishOverview summarises the book, and installs the summary in the hospital's status.
@@ -86,6 +86,9 @@ func (s *Service) publishOverview() {
 		for _, study := range e.book.Studies() {
 			o.warnOfFiles(study.Name, s.lifeOf(study))
 		}
+	}
+	if s.blockWarning != "" {
+		o.warnings = append(o.warnings, s.blockWarning)
 	}
 	s.hospital.Overview(o.apply)
 }

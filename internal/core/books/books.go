@@ -1,10 +1,8 @@
-// Package books reads the notices that a home has stored, and says from them whether a study is over at this hospital or unfinished.
+// Package books stores the notices of a home, and says from them whether a study is over at this hospital or unfinished.
 // A hospital stores its own notices before it acts on them, so the answers hold whether or not its node is running.
 package books
 
 import (
-	"bytes"
-	"fmt"
 	"path/filepath"
 
 	"consilium/internal/base/durable"
@@ -18,14 +16,16 @@ func File(home string, r *roster.Roster) string {
 	return filepath.Join(home, "notices-"+r.Hash().Short()+".jsonl")
 }
 
-// Read returns the book of a roster's epoch. It is empty if the home has no notices of that epoch.
+// Read returns the book of a roster's epoch. It is empty if the home has no notices of that epoch. It skips damaged lines, which
+// the node repairs when it starts.
 func Read(home string, r *roster.Roster) (*proposal.Book, error) {
 	r = r.Settled()
-	notices, err := ReadNotices(File(home, r))
+	text, err := durable.ReadFile(File(home, r))
 	if err != nil {
 		return nil, err
 	}
 
+	notices, _ := salvage(text)
 	book := proposal.NewBook(r.Thresholds(), r.Hash(), r.Keys())
 	book.Restore(notices...)
 	return book, nil
@@ -41,27 +41,4 @@ func IsOver(study *proposal.Study, self protocol.Party) bool {
 // is not over. That includes the time in which the node is off, reads its table, or waits to retry after a failure.
 func IsUnfinished(study *proposal.Study, self protocol.Party) bool {
 	return study.Approved().Has(self) && study.TakePart().Len() > 0 && !IsOver(study, self)
-}
-
-// ReadNotices decodes a file of notices, without verifying them. It drops a last line that a power cut has torn.
-func ReadNotices(name string) (stored []*proposal.Notice, err error) {
-	text, err := durable.ReadFile(name)
-	if err != nil {
-		return nil, err
-	}
-
-	for line := range bytes.Lines(text) {
-		whole, complete := bytes.CutSuffix(line, []byte("\n"))
-		if !complete { // torn by a power cut
-			break
-		}
-		n, err := proposal.Decode(whole)
-		if err != nil {
-			return nil, fmt.Errorf("%s: line %d is damaged: %w; restore the file from a backup, because it records what this "+
-				"hospital has answered",
-				name, len(stored)+1, err)
-		}
-		stored = append(stored, &n)
-	}
-	return stored, nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"consilium/internal/base/curve"
 	"consilium/model"
@@ -27,6 +28,35 @@ type Recorder struct {
 	event    record.Event     // the fields that all events of the study share
 	sent     map[string]int64 // bytes to each hospital up to the last event
 	open     *openRound       // nil unless this hospital has dealt in a round that is not recorded yet
+
+	unwritten UnwrittenError
+}
+
+// UnwrittenError has the events about a study's steps that the record did not take. Their data may have left the hospital, so they
+// should still be appended once that is possible.
+type UnwrittenError struct {
+	Events []record.Event
+	Cause  error
+}
+
+func (e *UnwrittenError) Error() string { return e.Cause.Error() }
+func (e *UnwrittenError) Unwrap() error { return e.Cause }
+
+// Unwritten returns an *UnwrittenError, or nil if every step has been recorded.
+func (r *Recorder) Unwritten() error {
+	if r == nil || r.unwritten.Cause == nil {
+		return nil
+	}
+	return &r.unwritten
+}
+
+func (r *Recorder) appendStep(e record.Event) error {
+	e.Time = time.Now()
+	err := r.record.Append(e)
+	if err != nil {
+		r.unwritten = UnwrittenError{append(r.unwritten.Events, e), err}
+	}
+	return err
 }
 
 // New returns a Recorder that counts bytes from now on. hash names the study as people approved it.
@@ -150,7 +180,7 @@ func (r *Recorder) Answering(p questions.Progress) error {
 	e.Sent = r.newlySent()
 	e.Records = p.Step == questions.StepFit
 	r.include(&e, protocol.AllOf(r.hospital.Parties()).Parties())
-	return r.record.Append(e)
+	return r.appendStep(e)
 }
 
 // whatIsSummed describes the aggregate of each step to the record's readers.
@@ -250,7 +280,7 @@ func (r *Recorder) round(done *rounds.RoundReport, dealt int) error {
 	e.What = describeSum(done, r.study.Asks())
 	e.Values = countValues(dealt, r.study)
 	e.Sent = r.newlySent()
-	return r.record.Append(e)
+	return r.appendStep(e)
 }
 
 // End records the hash of the study's last state or, if why is not nil, the reason why there is none. The record salts either

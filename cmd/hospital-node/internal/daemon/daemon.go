@@ -139,6 +139,10 @@ func (d *daemon) serve(ctx context.Context, r *roster.Roster) (_ *Report, change
 		h.Go(func() { notify(ctx, h.Logger, d.Settings.Notify, waiting, pages.URL()) })
 	}
 
+	if !d.Together { // the homes of a testnet are thrown away
+		h.Go(func() { keepReserve(ctx, d.Home) })
+	}
+
 	d.StopMonitor()
 	err = s.Run(ctx)
 	over := (*rosterEndedError)(nil)
