@@ -63,8 +63,8 @@ func examineJoining(ctx context.Context, f *doctorFlags, settings node.Settings)
 }
 
 // tryListening checks that a node could listen on the home's addresses, by opening them for a moment.
-func tryListening(settings string, listen []string) error {
-	id, err := identity.Load(settings)
+func tryListening(dir string, listen []string) error {
+	id, err := identity.Load(dir)
 	if err != nil {
 		return err
 	}

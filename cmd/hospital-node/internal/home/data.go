@@ -92,7 +92,7 @@ func RemoveData(ctx context.Context, dir string, r Removal) (*Removed, error) {
 	}
 
 	// The copies go first, so that the same command can be repeated after a crash.
-	if done.Erased, err = r.eraseCopies(dir, studies, chosen); err != nil {
+	if done.Erased, err = r.eraseCopies(studies, chosen); err != nil {
 		return done, err
 	}
 

@@ -9,14 +9,9 @@ import (
 
 // eraseCopies erases the copies of patients' data that studies have left outside the snapshots that are about to be removed. With All
 // that includes the working folders of programs, whose paths it returns.
-func (r Removal) eraseCopies(dir string, studies []*recordedStudy, chosen []*Snapshot) (erased []string, err error) {
-	folders, err := studyFolders(dir, studies)
-	if err != nil {
-		return nil, err
-	}
-
+func (r Removal) eraseCopies(studies []*recordedStudy, chosen []*Snapshot) (erased []string, err error) {
 	for _, s := range studies {
-		folder := folders[s.hash]
+		folder := s.folder
 		losesTable := slices.ContainsFunc(chosen, func(c *Snapshot) bool { return c.Table == s.table })
 		losesTable = losesTable || r.All && s.table != "" // an earlier release may have removed the snapshot, and left the shares
 		if folder == "" || !r.All && !losesTable {

@@ -7,7 +7,10 @@ import (
 	"slices"
 
 	"consilium/internal/core/books"
+	"consilium/internal/core/studyfiles"
 	"consilium/node"
+	"consilium/node/identity"
+	"consilium/node/proposal"
 	"consilium/node/record"
 	"consilium/node/service"
 	"consilium/protocol"
@@ -18,11 +21,11 @@ type recordedStudy struct {
 	name, hash, table                string
 	proposed, approved, began, ended bool
 
-	open bool // this hospital has approved or begun it, and it has not ended
+	open   bool   // this hospital has approved or begun it, and it is not over
+	folder string // in the home, or "" if it is unknown
 }
 
-// readStudies returns the studies in the record, and finds out which of them are open. The record does not show that the
-// other hospitals' decisions have ended a study, so a running node is asked as well.
+// readStudies returns the studies in the record, and finds out which of them are open.
 func readStudies(ctx context.Context, dir string, abandon []string) ([]*recordedStudy, error) {
 	settings, err := node.ReadSettings(dir)
 	if err != nil {
@@ -32,29 +35,45 @@ func readStudies(ctx context.Context, dir string, abandon []string) ([]*recorded
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
+	proposals, err := readProposals(dir)
+	if err != nil {
+		return nil, err
+	}
 	listed, err := service.NewClient(dir).List(ctx)
 	running := err == nil
 	if !running && !errors.Is(err, service.ErrNotRunning) && !errors.As(err, new(*node.NotAdmittedError)) {
 		return nil, err
 	}
 
-	// A study that was never proposed was started by hand, and only --abandon closes it. A proposed one is closed if the running node
-	// does not list it as open.
-	isClosed := func(s *recordedStudy) bool {
-		switch {
-		case s.ended || !s.approved && !s.began:
-			return true
-		case !s.proposed:
-			return slices.Contains(abandon, s.name)
-		}
-		return running && !slices.ContainsFunc(listed, func(l service.Listed) bool { return l.Hash == s.hash && !l.State.Closed() })
-	}
-
 	studies := recordedStudies(events, settings.Name)
 	for _, s := range studies {
-		s.open = !isClosed(s)
+		if p, found := proposals[s.hash]; found {
+			s.folder = node.StudyDir(dir, p.Hash)
+			takesPart := s.approved || s.began || p.Approved().Has(p.self)
+			s.open = takesPart && !books.IsOver(p.Study, p.self) && !studyfiles.IsDeleted(s.folder)
+		} else {
+			s.judgeByRecord(dir, abandon)
+		}
+
+		// A running node also knows what no notice says: that a change of members has interrupted a study, or that a proposal was
+		// recorded but never published. After damage, a missing proposal may still come back from a peer.
+		if at := slices.IndexFunc(listed, func(l service.Listed) bool { return l.Hash == s.hash }); at >= 0 {
+			s.open = s.open && !listed[at].State.Closed()
+		} else if running && s.proposed && !(s.began && books.WasDamaged(dir)) {
+			s.open = false
+		}
 	}
 	return studies, nil
+}
+
+// judgeByRecord completes a study of which the home has no notices, normally because it was started by hand.
+func (s *recordedStudy) judgeByRecord(dir string, abandon []string) {
+	s.open = (s.approved || s.began) && !s.ended && (s.proposed || !slices.Contains(abandon, s.name))
+
+	var hash protocol.Hash
+	if s.began && !s.proposed && hash.UnmarshalText([]byte(s.hash)) == nil {
+		s.folder = node.StudyDir(dir, hash)
+	}
 }
 
 func recordedStudies(events []record.Event, hospital string) (all []*recordedStudy) {
@@ -87,33 +106,40 @@ func recordedStudies(events []record.Event, hospital string) (all []*recordedStu
 	return all
 }
 
-// studyFolders returns the folders of the studies, by their hashes in the record. The record knows a proposed
-// study by the ID of its proposal, and only the notices lead from that to its folder.
-func studyFolders(dir string, studies []*recordedStudy) (map[string]string, error) {
-	folders := map[string]string{}
-	for _, s := range studies {
-		var hash protocol.Hash
-		if s.began && !s.proposed && hash.UnmarshalText([]byte(s.hash)) == nil {
-			folders[s.hash] = node.StudyDir(dir, hash)
-		}
-	}
+// proposedStudy is a study in the notices, with this hospital's number in its epoch.
+type proposedStudy struct {
+	*proposal.Study
+	self protocol.Party
+}
 
+// readProposals returns the studies of all epochs by their IDs, under which the record knows them.
+func readProposals(dir string) (map[string]proposedStudy, error) {
 	if !Has(dir, node.RosterFile) {
-		return folders, nil
+		return nil, nil
 	}
 	members, err := Roster(dir)
 	if err != nil {
 		return nil, err
 	}
+	id, err := identity.Load(dir)
+	if err != nil {
+		return nil, err
+	}
 
+	all := map[string]proposedStudy{}
 	for ; members != nil; members = members.Settled().Before {
+		self, wasMember := members.Find(id.Public())
+		if !wasMember {
+			continue
+		}
+
 		book, err := books.Read(dir, members)
 		if err != nil {
 			return nil, err
 		}
 		for _, p := range book.Studies() {
-			folders[p.ID.String()] = node.StudyDir(dir, p.Hash)
+			all[p.ID.String()] = proposedStudy{p, self}
 		}
 	}
-	return folders, nil
+	return all, nil
 }

@@ -126,8 +126,9 @@ func TestRemovingAllDataErasesCopiesThatNoSnapshotLeadsTo(t *testing.T) {
 		notice := book.Sign(proposal.Notice{By: 2, Proposal: &proposal.Proposal{Place: 1, Number: 1, Time: time.Now().UTC(), Files: files}}, id.Sign)
 		_, errs := book.Add(notice)
 		require.NoError(t, errors.Join(errs...))
-		require.NoError(t, os.WriteFile(books.File(home, f.Roster), append(notice.Encode(), '\n'), 0o600))
 		study := book.Proposed(notice)
+		left := book.Sign(proposal.Notice{By: 1, Statement: &proposal.Statement{Study: study.ID, Stage: proposal.No}}, f.Identities[0].Sign)
+		require.NoError(t, os.WriteFile(books.File(home, f.Roster), fmt.Appendf(nil, "%s\n%s\n", notice.Encode(), left.Encode()), 0o600))
 
 		r, err := record.Open(home)
 		require.NoError(t, err)
