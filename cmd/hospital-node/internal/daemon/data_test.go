@@ -1,0 +1,57 @@
+package daemon
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"consilium/cmd/hospital-node/internal/home"
+	"consilium/internal/base/durable"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/node/service"
+)
+
+// Whether a snapshot is needed is the node's own answer to whether its study is over, also where the record suggests another.
+func TestDataRemoveAgreesWithTheNode(t *testing.T) {
+	long.SkipIfShort(t)
+
+	for name, c := range map[string]struct {
+		act    func(f *federation, m *member)
+		needed bool
+	}{
+		"undecided": {func(*federation, *member) {}, false},
+		"approved":  {func(f *federation, m *member) { require.NoError(f.t, m.approve("pilot")) }, true},
+		"withdrawn": {func(f *federation, m *member) {
+			require.NoError(f.t, errors.Join(m.approve("pilot"), m.reject("pilot")))
+		}, false},
+		"finished": {func(f *federation, _ *member) {
+			f.each(f.members, (*member).approve, "pilot")
+			f.each(f.members, (*member).hasResult, "pilot")
+		}, false},
+		"withdrawn only in the record": {func(f *federation, m *member) {
+			require.NoError(f.t, m.approve("pilot"))
+			defer durable.SimulateFull(m.dir, func(name string) bool { return strings.Contains(name, "notices-") })()
+			_ = m.reject("pilot")
+		}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 3, func(t *testing.T, f *federation) {
+				m := f.members[0]
+				require.NoError(t, f.members[1].propose("pilot", question))
+				f.each(f.members, (*member).knows, "pilot")
+				c.act(f, m)
+				require.NoError(t, m.lists("pilot", func(l *service.Listed) bool { return c.needed == (l.Mine == "yes" && !l.State.Closed()) }))
+
+				for _, state := range []string{"on", "off"} {
+					listed, err := home.RemoveData(t.Context(), m.dir, home.Removal{})
+					require.NoError(t, err)
+					if got := len(listed.Snapshots[0].NeededBy) > 0; got != c.needed {
+						t.Errorf("with the node %s, the snapshot is needed: %v, want %v", state, got, c.needed)
+					}
+					m.stop()
+				}
+			})
+		})
+	}
+}

@@ -1,0 +1,247 @@
+package daemon
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"consilium/cmd/hospital-node/internal/home"
+	"consilium/internal/base/durable"
+	"consilium/internal/base/stretch"
+	"consilium/internal/core/studyfiles"
+	"consilium/internal/test/require"
+	"consilium/node"
+	"consilium/node/invitation"
+	"consilium/node/nodetest"
+	"consilium/node/proposal"
+	"consilium/node/service"
+	"consilium/node/tables"
+	"consilium/protocol"
+)
+
+func TestMain(m *testing.M) {
+	stretch.Code = 1
+	nodetest.Main(m)
+}
+
+// These are the texts of studies, without their names.
+const (
+	training = "task = 'synthetic'\nrounds = 1\n"
+	endless  = "task = 'synthetic'\nrounds = 1000\n"
+	question = "dictionary = 'dictionary.toml'\n[analysis]\nQ = 'table1(age ~ back)'\n"
+
+	dictionary = "[variable]\nage = { label = 'age', range = [18, 110], step = 1 }\nback = { label = 'back', levels = ['no', 'yes'] }\n"
+)
+
+// federation runs whole nodes in virtual time. Tests act on them only as their operators could.
+type federation struct {
+	t       *testing.T
+	network *nodetest.Federation
+	members []*member
+	opening chan struct{} // hosts must not begin to listen on the simulated network concurrently
+	onPoll  func()        // is called while the test waits
+}
+
+// member is one hospital of a federation.
+type member struct {
+	*federation
+	name   string
+	dir    string
+	client *service.Client
+
+	cancel context.CancelFunc // nil while the node is off
+	done   chan struct{}
+}
+
+// simulate runs a test on n running hospitals with tables.
+func simulate(t *testing.T, n int, test func(*testing.T, *federation)) {
+	durable.SkipFlush = true // also in long runs, since no machine stops
+	synctest.Test(t, func(t *testing.T) {
+		f := &federation{t: t, network: nodetest.Honest(t, n), opening: make(chan struct{}, 1), onPoll: func() {}}
+		f.network.Simulate()
+		text, err := f.network.Roster.Encode()
+		require.NoError(t, err)
+
+		for i, dir := range f.network.Homes {
+			m := &member{federation: f, name: f.network.Roster.Members[i].Name, dir: dir, client: service.NewClient(dir)}
+			require.NoError(t, os.WriteFile(filepath.Join(dir, node.RosterFile), text, 0o600))
+			require.NoError(t, node.Settings{Name: m.name}.Write(dir))
+			m.addTable(i)
+			f.members = append(f.members, m)
+		}
+		for _, m := range f.members {
+			t.Cleanup(m.stop)
+			m.start()
+		}
+		test(t, f)
+	})
+}
+
+func (m *member) addTable(offset int) {
+	rows := "age,back\n"
+	for i := range 60 {
+		rows += fmt.Sprintf("%d,%s\n", 30+(7*i+offset)%55, []string{"no", "yes"}[i%2])
+	}
+
+	file := filepath.Join(m.t.TempDir(), "table.csv")
+	require.NoError(m.t, os.WriteFile(file, []byte(rows), 0o600))
+	_, err := tables.Add(m.t.Context(), m.dir, file)
+	require.NoError(m.t, err)
+}
+
+func (f *federation) addressOf(name string) []string {
+	return []string{nodetest.VirtualAddress(slices.IndexFunc(f.members, func(m *member) bool { return m.name == name }))}
+}
+
+// start starts the node unless it runs. The test fails if the node ever exits with an error, other than for its removal.
+func (m *member) start() {
+	if m.cancel != nil {
+		return
+	}
+
+	opened := func() {}
+	config := Config{
+		Home:      m.dir,
+		Settings:  node.Settings{Listen: m.addressOf(m.name), Page: "off"},
+		Logger:    slog.New(slog.NewTextHandler(m.t.Output(), nil)).With("node", m.name),
+		Progressf: func(string, ...any) {},
+		Ready:     func(*node.Hospital) { opened() },
+		Options: func(o *node.Options) {
+			m.opening <- struct{}{}
+			opened = sync.OnceFunc(func() { <-m.opening })
+			o.NewHost = m.network.Host
+			o.Dial = func(p protocol.Party) []string { return m.addressOf(o.Roster.Name(p)) }
+		},
+	}
+
+	ctx, cancel := context.WithCancel(context.Background())
+	m.cancel = cancel
+	m.done = make(chan struct{})
+	go func() {
+		defer close(m.done)
+		if _, err := Run(ctx, config); err != nil && !errors.As(err, new(*node.RemovedError)) {
+			m.t.Errorf("%s exits: %v", m.name, err)
+		}
+		opened()
+	}()
+	synctest.Wait()
+}
+
+func (m *member) stop() {
+	if m.cancel != nil {
+		m.cancel()
+		<-m.done
+		m.cancel = nil
+	}
+}
+
+func (m *member) restart() {
+	m.stop()
+	m.start()
+}
+
+// until repeats a step until it succeeds. It polls less often than package await, since each attempt is a request to a node.
+func (f *federation) until(step func() error) {
+	f.t.Helper()
+	for begun := time.Now(); ; time.Sleep(200*time.Millisecond + time.Since(begun)/4) {
+		f.onPoll()
+		err := step()
+		if err == nil {
+			return
+		}
+		if time.Since(begun) > 5*time.Minute || f.t.Failed() {
+			f.t.Fatal(err)
+		}
+	}
+}
+
+// each is until for a step that each of some members takes.
+func (f *federation) each(members []*member, step func(*member, string) error, argument string) {
+	f.t.Helper()
+	for _, m := range members {
+		f.until(func() error {
+			if err := step(m, argument); err != nil {
+				return fmt.Errorf("%s, %s: %w", m.name, argument, err)
+			}
+			return nil
+		})
+	}
+}
+
+// agree has the first of the members propose a study, and all of them approve it.
+func (f *federation) agree(members []*member, name, text string) {
+	f.t.Helper()
+	f.until(func() error { return members[0].propose(name, text) })
+	f.each(members[1:], (*member).approve, name)
+}
+
+// run is agree, and waits until all of the members have the same result.
+func (f *federation) run(members []*member, name, text string) {
+	f.t.Helper()
+	f.agree(members, name, text)
+	f.each(members, (*member).hasResult, name)
+	f.checkSameResult(members, name)
+}
+
+func (m *member) propose(name, text string) error {
+	files := map[string][]byte{proposal.StudyFile: fmt.Appendf(nil, "name = %q\n%s", name, text)}
+	if strings.Contains(text, "dictionary.toml") {
+		files["dictionary.toml"] = []byte(dictionary)
+	}
+	_, err := m.client.Propose(m.t.Context(), service.Wanted{Files: files})
+	return err
+}
+
+func (m *member) approve(name string) error { return m.answer(name, true) }
+func (m *member) reject(name string) error  { return m.answer(name, false) }
+
+func (m *member) answer(name string, approve bool) error {
+	_, err := m.client.Show(m.t.Context(), name, "")
+	if err == nil {
+		_, err = m.client.Answer(m.t.Context(), name, service.Reply{Approve: approve})
+	}
+	return err
+}
+
+func (m *member) delete(name string) error {
+	return m.client.Do(m.t.Context(), "/studies/"+name+"/delete", studyfiles.DeleteRequest{Confirmed: true}, &studyfiles.Deletion{})
+}
+
+// remove proposes a roster without another member, and returns its code.
+func (m *member) remove(other *member) (code string, err error) {
+	if _, err := home.Remove(m.dir, other.name); err != nil {
+		return "", err
+	}
+
+	state, err := home.Membership(m.dir)
+	require.NoError(m.t, err)
+	next, err := state.Own()
+	require.NoError(m.t, err)
+	return invitation.Code(next.Hash())
+}
+
+// confirm types a code, unless its roster is in force already.
+func (m *member) confirm(code string) error {
+	if m.hasRoster(code) == nil {
+		return nil
+	}
+
+	state, err := home.Membership(m.dir)
+	require.NoError(m.t, err)
+	next, _, err := state.Find(code)
+	if next == nil {
+		return cmp.Or(err, errors.New("the roster has not arrived"))
+	}
+	_, err = home.Confirm(m.t.Context(), m.dir, next)
+	return err
+}

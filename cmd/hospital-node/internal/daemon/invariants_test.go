@@ -1,0 +1,163 @@
+package daemon
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"consilium/cmd/hospital-node/internal/home"
+	"consilium/internal/base/durable"
+	"consilium/internal/core/books"
+	"consilium/internal/core/studyfiles"
+	"consilium/internal/test/require"
+	"consilium/node"
+	"consilium/node/invitation"
+	"consilium/node/proposal"
+	"consilium/node/record"
+	"consilium/node/service"
+	"consilium/protocol"
+)
+
+func (m *member) hasRoster(code string) error {
+	r, err := home.Roster(m.dir)
+	require.NoError(m.t, err)
+	if own, err := invitation.Code(r.Hash()); own != code {
+		return cmp.Or(err, fmt.Errorf("the roster of epoch %d is in force", r.Epoch))
+	}
+	return nil
+}
+
+// lists returns an error unless the node lists a study, and ok accepts that listing.
+func (m *member) lists(name string, ok func(*service.Listed) bool) error {
+	l, err := m.client.Look(m.t.Context(), name)
+	if err == nil && !ok(l) {
+		return fmt.Errorf("%s is %s at %s, whose answer is %q: %s", name, l.State, m.name, l.Mine, l.Now)
+	}
+	return err
+}
+
+func (m *member) knows(name string) error {
+	return m.lists(name, func(*service.Listed) bool { return true })
+}
+
+func (m *member) computes(name string) error {
+	return m.lists(name, func(l *service.Listed) bool { return l.Round > 0 })
+}
+
+func (m *member) hasResult(name string) error {
+	return m.lists(name, func(l *service.Listed) bool { return l.State == proposal.Finished && l.Results != "" })
+}
+
+// stored returns a study of any epoch from the home's notices, or nil, with the hospital's number in that epoch.
+func (m *member) stored(name string) (*proposal.Study, protocol.Party) {
+	r, err := home.Roster(m.dir)
+	require.NoError(m.t, err)
+
+	for ; r != nil; r = r.Before {
+		book, err := books.Read(m.dir, r)
+		require.NoError(m.t, err)
+		for _, study := range book.Studies() {
+			if study.Name == name {
+				return study, protocol.Party(1 + slices.Index(invitation.Names(r), m.name))
+			}
+		}
+	}
+	return nil, 0
+}
+
+func (m *member) folder(name string) string {
+	study, _ := m.stored(name)
+	return node.StudyDir(m.dir, study.Hash)
+}
+
+// isClean returns an error if a study has left files that its end or its deletion should have erased.
+func (m *member) isClean(name string) error {
+	study, self := m.stored(name)
+	if study == nil {
+		return nil
+	}
+
+	var erased []studyfiles.Class
+	dir := node.StudyDir(m.dir, study.Hash)
+	switch {
+	case studyfiles.IsDeleted(dir) && home.Has(m.dir, "results/"+name):
+		return errors.New("the results of a deleted study are left")
+	case studyfiles.IsDeleted(dir):
+		erased = []studyfiles.Class{studyfiles.Secret, studyfiles.Spent, studyfiles.Working, studyfiles.Result}
+	case books.IsOver(study, self):
+		erased = []studyfiles.Class{studyfiles.Secret}
+	}
+
+	for _, class := range erased {
+		if left, err := studyfiles.List(dir, class); len(left) > 0 || err != nil {
+			return cmp.Or(err, fmt.Errorf("%v are left", left))
+		}
+	}
+	return nil
+}
+
+// checkSameResult compares the final states of a study at the members that have one.
+func (f *federation) checkSameResult(members []*member, name string) {
+	f.t.Helper()
+	holders := map[string][]string{}
+	for _, m := range members {
+		if m.hasResult(name) != nil {
+			continue
+		}
+
+		var result struct{ State string }
+		text, err := os.ReadFile(filepath.Join(m.folder(name), service.ResultFile))
+		require.NoError(f.t, errors.Join(err, json.Unmarshal(text, &result)))
+		holders[result.State] = append(holders[result.State], m.name)
+	}
+
+	if len(holders) > 1 || holders[""] != nil {
+		f.t.Errorf("the results of %s are empty, or differ between %v", name, slices.Collect(maps.Values(holders)))
+	}
+}
+
+// checkHomes checks that every record verifies, that nobody holds evidence, and that no file of lines has ever been torn.
+func (f *federation) checkHomes() {
+	f.t.Helper()
+	for _, m := range f.members {
+		m.stop()
+		if verdict, err := record.Verify(m.dir); err != nil || verdict.FirstBad != 0 {
+			f.t.Errorf("the record of %s: %+v, %v", m.name, verdict, err)
+		}
+		if files := m.files("evidence/*", "*.damaged-*"); len(files) > 0 {
+			f.t.Errorf("%s has %v", m.name, files)
+		}
+
+		for _, file := range m.files("*.jsonl", "studies/*/*.jsonl") {
+			text, err := os.ReadFile(file)
+			require.NoError(f.t, err)
+			for line := range bytes.Lines(bytes.TrimSpace(text)) {
+				if !json.Valid(line) {
+					f.t.Errorf("%s has the line %s", file, line)
+				}
+			}
+		}
+	}
+}
+
+func (m *member) files(patterns ...string) (all []string) {
+	for _, pattern := range patterns {
+		files, err := durable.Glob(m.dir, pattern)
+		require.NoError(m.t, err)
+		all = append(all, files...)
+	}
+	return all
+}
+
+// recorded counts the record's events of a kind about a study.
+func (m *member) recorded(kind record.Kind, name string) int {
+	events, err := record.Read(m.dir)
+	require.NoError(m.t, err)
+	return len(slices.DeleteFunc(events, func(e record.Event) bool { return e.Kind != kind || e.Study != name }))
+}

@@ -1,0 +1,62 @@
+package daemon
+
+import (
+	"testing"
+	"time"
+
+	"consilium/internal/base/durable"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/node/roster"
+)
+
+func TestTheNextRosterWaitsForAnUnfinishedStudy(t *testing.T) {
+	long.SkipIfShort(t)
+
+	simulate(t, 4, func(t *testing.T, f *federation) {
+		remaining := f.members[:3]
+		f.agree(f.members, "pilot", endless)
+		f.each(f.members, (*member).computes, "pilot")
+		f.members[3].stop()
+
+		// The study fails everywhere, so it claims no hospital, and only the notices show that it is unfinished.
+		for _, m := range remaining {
+			defer durable.SimulateFull(m.folder("pilot"), func(string) bool { return true })()
+		}
+		code, err := remaining[0].remove(f.members[3])
+		require.NoError(t, err)
+		f.each(remaining, (*member).confirm, code)
+		time.Sleep(40 * time.Second)
+		for _, m := range remaining {
+			if signed, err := roster.Consented(m.dir, f.network.Roster); signed != "" || err != nil {
+				t.Errorf("%s has signed the next roster: %v", m.name, err)
+			}
+		}
+
+		require.NoError(t, remaining[0].reject("pilot"))
+		f.each(remaining, (*member).hasRoster, code)
+	})
+}
+
+// Under another roster the others no longer exchange notices with this hospital, so it cannot learn that the study has ended.
+func TestAHospitalThatMissedTheEndFollowsToTheNextRoster(t *testing.T) {
+	long.SkipIfShort(t)
+
+	simulate(t, 5, func(t *testing.T, f *federation) {
+		f.agree(f.members, "pilot", endless)
+		f.each(f.members, (*member).computes, "pilot")
+		late := f.members[3]
+		late.stop()
+		require.NoError(t, f.members[0].reject("pilot"))
+
+		code, err := f.members[0].remove(f.members[4])
+		require.NoError(t, err)
+		f.each(f.members[:3], (*member).confirm, code)
+		f.each(f.members[:3], (*member).hasRoster, code)
+		f.members[4].stop()
+
+		late.start()
+		f.until(func() error { return late.confirm(code) })
+		f.until(func() error { return late.hasRoster(code) })
+	})
+}
