@@ -34,11 +34,11 @@ func (t *tableView) addForest(terms []analysis.Term) {
 	for i, term := range terms {
 		values[i] = [3]float64{float64(term.Estimate), float64(term.ConfLow), float64(term.ConfHigh)}
 		for _, end := range []int{1, 2} { // an estimate without a confidence interval is drawn as a point
-			if x := values[i][end]; math.IsNaN(x) || math.IsInf(x, 0) {
+			if !isDrawable(values[i][end]) {
 				values[i][end] = values[i][0]
 			}
 		}
-		if x := values[i]; term.Term != interceptTerm && !math.IsNaN(x[0]) {
+		if x := values[i]; term.Term != interceptTerm && isDrawable(x[0]) {
 			f.low, f.high = min(f.low, x[1]), max(f.high, x[2])
 		}
 	}
@@ -51,12 +51,15 @@ func (t *tableView) addForest(terms []analysis.Term) {
 	f.low, f.high = f.low-room, f.high+room
 	f.None, f.Ticks = f.at(0), f.ticks()
 	for i, x := range values {
-		if terms[i].Term != interceptTerm && !math.IsNaN(x[0]) {
+		if terms[i].Term != interceptTerm && isDrawable(x[0]) {
 			t.Rows[i].Mark = &mark{Low: f.at(x[1]), At: f.at(x[0]), High: f.at(x[2])}
 		}
 	}
 	t.Forest = f
 }
+
+// isDrawable reports whether a value is a number, and small enough for the length of the axis not to overflow.
+func isDrawable(value float64) bool { return math.Abs(value) <= 1e150 }
 
 func (f *forest) at(x float64) float64 {
 	return math.Round(1000*(x-f.low)/(f.high-f.low)) / 10

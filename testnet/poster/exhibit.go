@@ -137,6 +137,9 @@ func keep(e Exhibit, dir, name, report, text string) error {
 	if dir == "" {
 		return nil
 	}
+	if err := durable.WriteFile(filepath.Join(dir, text), []byte(e.Section().text()), 0o644); err != nil {
+		return err
+	}
 	if drawing := e.Figure(); drawing != nil {
 		files, err := drawing.Write(dir, name)
 		if err != nil {
@@ -144,9 +147,7 @@ func keep(e Exhibit, dir, name, report, text string) error {
 		}
 		e.(interface{ keepFiles([]string) }).keepFiles(files)
 	}
-	return errors.Join(
-		durable.WriteJSON(filepath.Join(dir, report), e),
-		durable.WriteFile(filepath.Join(dir, text), []byte(e.Section().text()), 0o644))
+	return durable.WriteJSON(filepath.Join(dir, report), e)
 }
 
 // Section describes an exhibit in words.

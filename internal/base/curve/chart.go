@@ -104,7 +104,7 @@ func (r Report) charts() (all []chart) {
 	}
 
 	for _, name := range names {
-		if joint := measured(r.Points, name); len(joint) > 1 && len(all) < maxCharts {
+		if joint := drawable(r.Points, name); len(joint) > 1 && len(all) < maxCharts {
 			all = append(all, r.chart(name, joint))
 		}
 	}
@@ -115,13 +115,21 @@ func measured(points []Point, metric string) []Point {
 	return slices.DeleteFunc(slices.Clone(points), func(p Point) bool { _, has := p.Metrics[metric]; return !has })
 }
 
+// drawable returns the points at which a metric has a place on an axis.
+func drawable(points []Point, metric string) []Point {
+	return slices.DeleteFunc(measured(points, metric), func(p Point) bool { return !isDrawable(p.Metrics[metric]) })
+}
+
+// isDrawable reports whether a value is a number, and small enough for the length of an axis not to overflow.
+func isDrawable(value float64) bool { return math.Abs(value) <= 1e150 }
+
 func (r Report) chart(metric string, joint []Point) chart {
 	lines := [][]Point{joint}
-	pooled := measured(r.Pooled, metric)
+	pooled := drawable(r.Pooled, metric)
 	var values []float64
 	for _, own := range r.Own {
-		lines = append(lines, measured(own.Points, metric))
-		if alone, known := own.Alone[metric]; known {
+		lines = append(lines, drawable(own.Points, metric))
+		if alone, known := own.Alone[metric]; known && isDrawable(alone) {
 			values = append(values, alone)
 		}
 	}
@@ -145,7 +153,7 @@ func (r Report) chart(metric string, joint []Point) chart {
 		for _, part := range unbroken(lines[1+i], joint) {
 			c.Own = append(c.Own, line{r.ownClass(i), words.Name(own.Hospital), polyline(part, metric, x, y)})
 		}
-		if alone, known := own.Alone[metric]; known {
+		if alone, known := own.Alone[metric]; known && isDrawable(alone) {
 			c.Alone = coordinate(y.at(alone))
 		}
 	}

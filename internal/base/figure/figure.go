@@ -6,7 +6,6 @@ import (
 	"image/color"
 	"math"
 	"slices"
-	"strconv"
 
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/font"
@@ -194,14 +193,14 @@ func (f Figure) plot(legend *plot.Legend) (*plot.Plot, error) {
 	p.Title.TextStyle.Font.Size = 12
 	p.Title.Padding = 6
 	if f.OnPage {
-		p.BackgroundColor = color.Transparent
+		p.BackgroundColor = nil // the SVG writer would divide a transparent colour by its opacity
 		p.X.Tick.Label.Font.Size = 11
 		p.Y.Tick.Label.Font.Size = 11
 	}
 	p.Add(grid())
 	scale(&p.X, f.LogX)
 	scale(&p.Y, f.LogY)
-	if f.XTicks != nil {
+	if len(f.XTicks) > 0 {
 		p.X.Tick.Marker = plot.TickerFunc(func(float64, float64) []plot.Tick { return labelled(f.XTicks) })
 		p.X.Min = slices.Min(f.XTicks)
 		p.X.Max = slices.Max(f.XTicks)
@@ -212,14 +211,18 @@ func (f Figure) plot(legend *plot.Legend) (*plot.Plot, error) {
 			return nil, fmt.Errorf("draw %q, curve %q: %w", f.Title, c.Name, err)
 		}
 	}
-	if f.YMin != f.YMax {
+	if f.hasYRange() {
 		p.Y.Min, p.Y.Max = f.YMin, f.YMax
 	}
 	if f.XMin != 0 {
 		p.X.Min = f.XMin
 	}
 
+	widen(&p.X)
 	for _, l := range f.Levels {
+		if !isDrawable(l.Y, f.LogY) {
+			continue
+		}
 		line, err := plotter.NewLine(plotter.XYs{{X: p.X.Min, Y: l.Y}, {X: p.X.Max, Y: l.Y}})
 		if err != nil {
 			return nil, fmt.Errorf("draw %q, level %q: %w", f.Title, l.Name, err)
@@ -229,8 +232,16 @@ func (f Figure) plot(legend *plot.Legend) (*plot.Plot, error) {
 		p.Add(line)
 		legend.Add(l.Name, line)
 	}
+	widen(&p.Y)
 	return p, nil
 }
+
+func (f Figure) hasYRange() bool {
+	return f.YMin < f.YMax && f.YMax <= maxMagnitude && isDrawable(f.YMin, f.LogY)
+}
+
+// isDrawable reports whether a point has a place on both axes.
+func (f Figure) isDrawable(x, y float64) bool { return isDrawable(x, f.LogX) && isDrawable(y, f.LogY) }
 
 func grid() *plotter.Grid {
 	g := plotter.NewGrid()
@@ -239,75 +250,10 @@ func grid() *plotter.Grid {
 	return g
 }
 
-func scale(a *plot.Axis, log bool) {
-	if log {
-		a.Scale = plot.LogScale{}
-		a.Tick.Marker = plot.TickerFunc(decades)
-		return
-	}
-	a.Tick.Marker = plot.TickerFunc(roundTicks)
-}
-
-// decades returns the ticks of a logarithmic axis: 1 to 9 times each power of ten. The powers have labels. On an axis that spans less
-// than a factor of 500, so do twice and five times a power, and below a factor of 5 all ticks do.
-func decades(low, high float64) []plot.Tick {
-	few := high/low < 500
-	one := high/low < 5
-	var ticks []plot.Tick
-	for exponent := math.Floor(math.Log10(low)); exponent <= math.Log10(high); exponent++ {
-		for factor := 1.0; factor < 10; factor++ {
-			t := plot.Tick{Value: factor * math.Pow(10, exponent)}
-			if factor == 1 || one || few && (factor == 2 || factor == 5) {
-				t.Label = decadeLabel(factor, int(exponent))
-			}
-			if low <= t.Value*(1+1e-9) && t.Value <= high*(1+1e-9) {
-				ticks = append(ticks, t)
-			}
-		}
-	}
-	return ticks
-}
-
-// decadeLabel writes factor·10^exponent: large and small powers as such.
-func decadeLabel(factor float64, exponent int) string {
-	if -3 <= exponent && exponent <= 3 {
-		return strconv.FormatFloat(factor*math.Pow(10, float64(exponent)), 'g', 6, 64)
-	}
-	raised := []rune("⁰¹²³⁴⁵⁶⁷⁸⁹")
-	power := "10"
-	if exponent < 0 {
-		power += "⁻"
-	}
-	for _, digit := range strconv.Itoa(max(exponent, -exponent)) {
-		power += string(raised[digit-'0'])
-	}
-	if factor == 1 {
-		return power
-	}
-	return strconv.FormatFloat(factor, 'f', -1, 64) + "·" + power
-}
-
-// roundTicks are four to ten multiples of 1, 2 or 5 times a power of ten.
-func roundTicks(low, high float64) []plot.Tick {
-	step := math.Pow(10, math.Floor(math.Log10((high-low)/4)))
-	for _, factor := range []float64{5, 2} {
-		if step*factor <= (high-low)/4 {
-			step *= factor
-			break
-		}
-	}
-	var ticks []plot.Tick
-	for i := int(math.Ceil(low/step - 1e-9)); float64(i)*step <= high*(1+1e-9)+1e-9*step; i++ {
-		value := float64(i) * step
-		ticks = append(ticks, plot.Tick{Value: value, Label: strconv.FormatFloat(value, 'g', 6, 64)})
-	}
-	return ticks
-}
-
 func (f Figure) add(p *plot.Plot, legend *plot.Legend, c Curve, colour color.RGBA) error {
 	var last plotter.XYs
 	if c.Low != nil {
-		band, err := c.band(colour, f.LogY)
+		band, err := f.band(c, colour)
 		if err != nil {
 			return err
 		}
@@ -359,8 +305,8 @@ func (f Figure) visible(c Curve) []plotter.XYs {
 	broken := true
 	for i := range c.X {
 		x, y := c.X[i], c.Y[i]
-		outside := f.XMin != 0 && x < f.XMin || f.YMin != f.YMax && (y < f.YMin || y > f.YMax)
-		if math.IsNaN(x+y) || math.IsInf(x+y, 0) || f.LogX && x <= 0 || f.LogY && y <= 0 || outside {
+		outside := f.XMin != 0 && x < f.XMin || f.hasYRange() && (y < f.YMin || y > f.YMax)
+		if !f.isDrawable(x, y) || outside {
 			broken = true
 			continue
 		}

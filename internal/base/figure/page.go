@@ -3,7 +3,6 @@ package figure
 import (
 	"fmt"
 	"image/color"
-	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -131,7 +130,7 @@ func (c Curve) colour(place int) color.RGBA {
 }
 
 // band returns the area between Low and High. It leaves out the points at which an end does not exist or has no place on the axis.
-func (c Curve) band(colour color.RGBA, logY bool) (*plotter.Polygon, error) {
+func (f Figure) band(c Curve, colour color.RGBA) (*plotter.Polygon, error) {
 	var rings []plotter.XYer
 	var low, high plotter.XYs
 	closeRing := func() {
@@ -143,7 +142,7 @@ func (c Curve) band(colour color.RGBA, logY bool) (*plotter.Polygon, error) {
 	}
 
 	for i, x := range c.X {
-		if sum := x + c.Low[i] + c.High[i]; math.IsNaN(sum) || math.IsInf(sum, 0) || logY && c.Low[i] <= 0 {
+		if !f.isDrawable(x, c.Low[i]) || !f.isDrawable(x, c.High[i]) {
 			closeRing()
 			continue
 		}

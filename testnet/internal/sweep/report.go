@@ -38,17 +38,20 @@ func (r *Report) NoneFinished() (why string, noQuorum bool) {
 	return r.runs[0].Why, r.runs[0].NoQuorum
 }
 
-// Write writes the CSV files, the figures and the page into a folder.
+// Write writes the CSV files, the figures and the page into a folder. The tables come first, so that a figure that fails does not
+// cost the results.
 func (r *Report) Write(dir string) error {
-	files := map[string][]byte{}
 	for name, t := range r.tables() {
-		files[name+".csv"] = t.csv()
+		if err := durable.WriteFile(filepath.Join(dir, name+".csv"), t.csv(), 0o644); err != nil {
+			return err
+		}
 	}
 
 	drawings, err := r.drawings()
 	if err != nil {
 		return err
 	}
+	files := map[string][]byte{}
 	for _, d := range drawings {
 		files[d.File] = []byte(d.SVG)
 	}
