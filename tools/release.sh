@@ -1,12 +1,17 @@
 #!/usr/bin/env bash
-# Makes the packages of a release: tools/release.sh [FOLDER [ARCHITECTURE...]]
+# Makes the packages of a release: tools/release.sh [FOLDER [TARGET...]]
 # A tarball and a .deb for each architecture (default: amd64 and arm64), the packages for Python and R, and SHA256SUMS, in FOLDER
 # (default: out). The version is that of node/version.go. It needs Go, git, dpkg-deb and python3. The same commit and the same Go
-# give the same bytes on every machine.
+# give the same bytes on every machine. The targets darwin-arm64 and darwin-amd64 give a tarball for macOS.
 set -euo pipefail
-architectures=${*:2}
-for arch in ${architectures:=amd64 arm64}; do
-  [[ $arch = amd64 || $arch = arm64 ]] || { echo "there are packages for amd64 and arm64, not for $arch" >&2; exit 2; }
+requested=${*:2}
+targets=()
+for target in ${requested:-amd64 arm64}; do
+  case $target in
+  amd64 | arm64) targets+=("linux-$target") ;;
+  darwin-amd64 | darwin-arm64) targets+=("$target") ;;
+  *) echo "there are packages for amd64, arm64, darwin-amd64 and darwin-arm64, not for $target" >&2 && exit 2 ;;
+  esac
 done
 mkdir -p "${1:-out}"
 out=$(realpath "${1:-out}")
@@ -15,7 +20,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 umask 022
 export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)} # of all files
-export LC_ALL=C TZ=UTC CGO_ENABLED=0 GOOS=linux GOAMD64=v1 GOARM64=v8.0 GOEXPERIMENT= GOFLAGS="-trimpath -buildvcs=false"
+export LC_ALL=C TZ=UTC CGO_ENABLED=0 GOAMD64=v1 GOARM64=v8.0 GOEXPERIMENT= GOFLAGS="-trimpath -buildvcs=false"
 version=$(sed -n 's/^const Version = "\(.*\)"$/\1/p' node/version.go)
 package=tools/package
 
@@ -24,7 +29,7 @@ say() { echo "$*" >&2; }
 
 build() {
   say "$1: building the program; that takes minutes the first time"
-  GOARCH=$1 go build -ldflags "-s -buildid=" -o "$work/$1" ./cmd/hospital-node
+  GOOS=${1%-*} GOARCH=${1#*-} go build -ldflags "-s -buildid=" -o "$work/$1" ./cmd/hospital-node
 }
 
 # The package's service under both of its names: one for the first home, one for others.
@@ -36,8 +41,9 @@ services() {
 
 # What is the same on all machines. The program writes its own completions.
 common() {
-  local program=$work/$(go env GOHOSTARCH)
-  [ -e "$program" ] || build "$(go env GOHOSTARCH)"
+  local host=$(go env GOHOSTOS)-$(go env GOHOSTARCH)
+  local program=$work/$host
+  [ -e "$program" ] || build "$host"
   mkdir "$work/completions"
   "$program" completion bash >"$work/completions/hospital-node"
   "$program" completion zsh >"$work/completions/_hospital-node"
@@ -70,11 +76,11 @@ dated() {
 }
 
 tarball() {
-  local name=hospital-node-$version-linux-$1
+  local name=hospital-node-$version-$1
   local to=$work/tar/$name
   mkdir -p "$to"
   cp "$work/$1" "$to/hospital-node"
-  services "$to"
+  [[ $1 != linux-* ]] || services "$to"
   cp -r "$work/hospital-node.1" "$work/completions" "$work"/manual/* "$to"
   dated "$to"
   tar -C "$work/tar" --sort=name --owner=0 --group=0 --numeric-owner -c "$name" | gzip -n >"$out/$name.tar.gz"
@@ -83,7 +89,7 @@ tarball() {
 deb() {
   local to=$work/deb-$1
   local share=$to/usr/share
-  install -D "$work/$1" "$to/usr/bin/hospital-node"
+  install -D "$work/linux-$1" "$to/usr/bin/hospital-node"
   services "$to/usr/lib/systemd/system"
   install -D -m 644 "$work/completions/hospital-node" -t "$share/bash-completion/completions"
   install -D -m 644 "$work/completions/_hospital-node" -t "$share/zsh/vendor-completions"
@@ -124,12 +130,12 @@ r_package() {
 }
 
 rm -f "$out"/hospital-node[-_]* "$out"/consilium-*.whl "$out"/consilium_*.tar.gz "$out/SHA256SUMS"
-for arch in $architectures; do build $arch; done
+for target in "${targets[@]}"; do build "$target"; done
 common
-for arch in $architectures; do
-  say "$arch: packing"
-  tarball $arch
-  deb $arch
+for target in "${targets[@]}"; do
+  say "$target: packing"
+  tarball "$target"
+  [[ $target != linux-* ]] || deb "${target#*-}"
 done
 python3 clients/python/wheel_of_consilium.py "$out" >/dev/null
 r_package

@@ -19,7 +19,7 @@ func TestDoctorWhileJoining(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	taken, err := net.Listen("tcp", loopback()+":0")
+	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	bern := filepath.Join(t.TempDir(), "bern")
 	chur := filepath.Join(t.TempDir(), "chur")

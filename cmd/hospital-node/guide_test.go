@@ -44,7 +44,7 @@ func TestGuide(t *testing.T) {
 
 	guide, err := os.ReadFile(filepath.Join("..", "..", "docs", "guide.md"))
 	require.NoError(t, err)
-	r := &reader{t: t, dir: t.TempDir(), host: loopback(), printed: map[string]string{}, jobs: map[string]*exec.Cmd{}}
+	r := &reader{t: t, dir: t.TempDir(), host: long.Loopback(t), printed: map[string]string{}, jobs: map[string]*exec.Cmd{}}
 	require.NoError(t, os.CopyFS(r.dir, os.DirFS(filepath.Join("..", "..", "examples", "guide"))))
 
 	typed := map[string]int{} // until the network is trained, by hospital

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -99,7 +98,7 @@ func runScripts(t *testing.T, folder string) {
 			env.Setenv("DATA", realdata.Dir())
 			env.Setenv("HOME", env.WorkDir)
 			env.Setenv("GOGC", os.Getenv("GOGC"))
-			env.Setenv("LOOPBACK", loopback())
+			env.Setenv("LOOPBACK", long.Loopback(env.T().(testing.TB)))
 			mirrors(env)
 			return startShell(env)
 		},
@@ -111,12 +110,6 @@ func runScripts(t *testing.T, folder string) {
 			"captures":      captures,
 		},
 	})
-}
-
-// loopback returns an address of this machine that no other test uses. So the ports of a script are free, also while another
-// checkout runs its tests.
-func loopback() string {
-	return fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(254), 1+rand.IntN(254), 1+rand.IntN(254))
 }
 
 // runCommand runs hospital-node in the script's shell, and any other program as a process.

@@ -2,7 +2,6 @@ package sum
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,6 +9,7 @@ import (
 	"testing"
 
 	"consilium/internal/test/await"
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/identity"
@@ -20,9 +20,9 @@ func TestSecureSum(t *testing.T) {
 	var homes []string
 	var keys []*identity.Identity
 	var cards []roster.Card
-	host := fmt.Sprintf("127.%d.%d.1", 1+rand.IntN(254), 1+rand.IntN(254)) // so that the ports are free
+	host := long.Loopback(t)
 	for i, name := range []string{"aachen", "bern", "chur"} {
-		home, addresses := t.TempDir(), []string{fmt.Sprintf("/ip4/%s/tcp/%d", host, 4001+i)}
+		home, addresses := t.TempDir(), []string{fmt.Sprintf("/ip4/%s/tcp/%d", host, 12901+i)}
 		require.NoError(t, node.Settings{Name: name, Listen: addresses, Addresses: addresses}.Write(home))
 		key, err := identity.Generate(home)
 		require.NoError(t, err)

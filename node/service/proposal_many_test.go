@@ -23,7 +23,7 @@ func measure(t *testing.T) use {
 	runtime.GC() // what finalizers have freed
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
-	open, err := os.ReadDir("/proc/self/fd")
+	open, err := os.ReadDir("/dev/fd")
 	require.NoError(t, err)
 	return use{int(m.HeapAlloc), len(open), runtime.NumGoroutine()}
 }

@@ -1,6 +1,6 @@
 # An image with nothing but the static program. From the root of the checkout:
 #
-#   CGO_ENABLED=0 go build ./cmd/hospital-node
+#   CGO_ENABLED=0 GOOS=linux go build ./cmd/hospital-node
 #   docker build -f tools/container/Dockerfile -t hospital-node .
 
 # There is no shell to make a folder with, so empty ones are copied.
@@ -9,7 +9,7 @@ WORKDIR /lib/hospital-node
 WORKDIR /empty
 
 FROM scratch
-COPY hospital-node /usr/bin/hospital-node
+COPY --chmod=755 hospital-node /usr/bin/hospital-node
 COPY --from=empty --chown=65532:65532 --chmod=700 /lib /var/lib
 COPY --from=empty --chown=65532:65532 /empty /tmp
 

@@ -8,7 +8,7 @@ fail() { echo "$*" >&2; exit 1; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir "$work/context"
-cp "$1" "$work/context/hospital-node"
+install -m 750 "$1" "$work/context/hospital-node" # as a build under umask 027 leaves it
 export BUILDAH_ISOLATION=chroot
 buildah=(buildah --root "$work/storage" --runroot "$work/run" --storage-driver vfs)
 
