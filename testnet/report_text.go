@@ -19,7 +19,7 @@ import (
 // Unlimited is the notice for people who ask tables that are all on one machine.
 const Unlimited = "You hold all tables here. So the rules that protect single patients are switched off."
 
-// Text returns the report for people: what happened in this run, then the table of results and one sentence of caveats.
+// Text returns the report for people: what happened in this run, then the table of results and a line of caveats.
 func (r *DemoReport) Text() string {
 	b := &demoText{DemoReport: r}
 	b.line("")
@@ -230,7 +230,7 @@ func (b *demoText) droppedIn(round uint64, hospital string) bool {
 	})
 }
 
-// caveat says in one sentence what a hospital could learn, and who could learn more.
+// caveat says what a hospital could learn, and who could learn more.
 func (b *demoText) caveat() string {
 	if s := b.Shares; s != nil {
 		moments := "the pooled"
@@ -262,6 +262,9 @@ func (b *demoText) caveat() string {
 		"(SECURITY.md).", words.Number(min(e.Coalition, e.Threshold)), key)
 	if e.Equivocating == 1 {
 		caveat += fmt.Sprintf(" So could one that cheats and controls the connections, unless a study has quorum = %q.", study.QuorumSafe)
+	}
+	if b.Privacy == nil && e.Aggregate < len(b.Hospitals) {
+		caveat += " If a hospital misses a round, any one member can estimate its update from consecutive sums."
 	}
 	return caveat
 }

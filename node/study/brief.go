@@ -49,6 +49,7 @@ func (s *Study) Brief(m Members) Brief {
 	if s.Samples() {
 		s.briefDPSGD(&b)
 	}
+	b.Possible = append(b.Possible, s.describeAbsence(m.Thresholds)...)
 
 	if s.Scheme == protocol.SchemePaillier && m.DealtKey {
 		b.Possible = append(b.Possible, "One party made the encryption key. If it kept a copy, it can read "+m.Self+"'s totals.")
@@ -174,7 +175,7 @@ func (s *Study) describePopulation(m Members) string {
 		slices.Sort(others)
 		return fmt.Sprintf("All of this over the patients of %s together.", words.And(others))
 	}
-	return fmt.Sprintf("All of this over the patients of %s together, never over %s alone.", s.describeCoverage(m), m.Self)
+	return fmt.Sprintf("All of this over the patients of %s together.", s.describeCoverage(m))
 }
 
 // describeCoalition says how many hospitals together could work out this one's totals.
@@ -216,7 +217,7 @@ func (task) brief(s *Study, m Members) Brief {
 		Leaves: fmt.Sprintf("Only numbers that go into totals over %d or more hospitals.", smallest),
 		Seen: []string{"The number of patients, and the average and spread of each item.",
 			"The model after each step, and how well it predicts.",
-			fmt.Sprintf("All of this over the patients of %d or more hospitals together, never over %s alone.", smallest, m.Self)},
+			fmt.Sprintf("All of this over the patients of %d or more hospitals together.", smallest)},
 		Possible: s.describeCoalition(m),
 	}
 	if s.Privacy != nil {
