@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Runs the cases that are named, or all, three at a time: all.sh [NAME...]
+# Runs the cases that are named, three at a time: all.sh [NAME...]
+# Without a name it runs all but those that take minutes to build other programs.
 #   HN=FILE    the program; without it, it is built
 set -uo pipefail
 [ -z "${HN:-}" ] || HN=$(realpath "$HN")
@@ -29,7 +30,7 @@ one() {
 }
 
 names=("$@")
-[ $# -gt 0 ] || names=($(ls -d -- */run.sh | xargs -n1 dirname))
+[ $# -gt 0 ] || names=($(ls -d -- */run.sh | xargs -n1 dirname | grep -vxE 'clock|two-versions|two-processors'))
 for name in "${names[@]}"; do
   while [ "$(jobs -rp | wc -l)" -ge 3 ]; do wait -n; done
   one "$name" &

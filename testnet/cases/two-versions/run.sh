@@ -14,5 +14,5 @@ for version in 0.1.0 0.2.0 0.3.0; do
   mkdir old "$version" && git -C "$ROOT" archive "${RELEASES[$version]}" | tar -x -C old &&
     (cd old && CGO_ENABLED=0 go build -buildvcs=false -o ../released ./cmd/hospital-node) || exit 1
   rm -rf old
-  (cd "$version" && python3 -u "$(dirname "$SCRIPT")/versions.py" "$W/released" "$HN" "$version") || FAILED=yes
+  (cd "$version" && PYTHONPATH=$ROOT/testnet/cases python3 -B -u "$(dirname "$SCRIPT")/versions.py" "$W/released" "$HN" "$version") || FAILED=yes
 done
