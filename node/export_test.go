@@ -2,6 +2,7 @@ package node
 
 import (
 	"net/netip"
+	"time"
 
 	"github.com/multiformats/go-multiaddr"
 
@@ -37,6 +38,13 @@ func (h *Hospital) CountAsPublic(address string) bool {
 		h.holePuncher.policy.isPublic = func(ip netip.Addr) bool { return ip == netip.MustParseAddr(address) }
 	}
 	return h.holePuncher != nil
+}
+
+// SetClockAhead makes the wall clock that the hospital compares with the others' jump.
+func (h *Hospital) SetClockAhead(d time.Duration) {
+	h.peers.mu.Lock()
+	defer h.peers.mu.Unlock()
+	h.peers.wallClock = func() time.Time { return time.Now().Add(d) }
 }
 
 var WatchedBy = watchedBy

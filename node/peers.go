@@ -39,8 +39,8 @@ type peerManager struct {
 	lost          []time.Time             // by party: when the last connection was lost; zero while connected or never seen
 	dialFailure   []string                // by party: why the last dial failed
 	problem       []string                // by party: why it cannot take part although it is connected
-	clockOffset   []*time.Duration        // by party: how far its clock is ahead of this one; nil: not known yet
-	clockMeasured []time.Time             // by party; zero after each new connection
+	clocks        []peerClock             // by party
+	wallClock     func() time.Time        // tests make it jump
 	away          []absence               // by party, as the log has reported it
 	versions      []string                // by party: its version of the program, as the log has reported it
 	lastVersions  []string                // by party: see LastVersionOf
@@ -64,23 +64,23 @@ func NewDials() *Turns { return NewTurns(maxDials, dialLease) }
 func newPeerManager(h *Hospital) *peerManager {
 	size := h.Parties() + 1
 	p := &peerManager{
-		hospital:      h,
-		lost:          make([]time.Time, size),
-		away:          make([]absence, size),
-		versions:      make([]string, size),
-		lastVersions:  make([]string, size),
-		incompatible:  make([]string, size),
-		dialFailure:   make([]string, size),
-		problem:       make([]string, size),
-		clockOffset:   make([]*time.Duration, size),
-		clockMeasured: make([]time.Time, size),
-		redial:        make([]chan struct{}, size),
-		pruning:       make([]atomic.Bool, size),
-		dials:         cmp.Or(h.options.Dials, NewDials()),
-		detector:      &failureDetector{hospital: h},
-		lines:         &lineChecker{hospital: h, checks: map[lineID]*lineCheck{}},
-		avoided:       make([]avoidance, size),
-		statusDue:     make(chan struct{}, 1),
+		hospital:     h,
+		lost:         make([]time.Time, size),
+		away:         make([]absence, size),
+		versions:     make([]string, size),
+		lastVersions: make([]string, size),
+		incompatible: make([]string, size),
+		dialFailure:  make([]string, size),
+		problem:      make([]string, size),
+		clocks:       make([]peerClock, size),
+		wallClock:    time.Now,
+		redial:       make([]chan struct{}, size),
+		pruning:      make([]atomic.Bool, size),
+		dials:        cmp.Or(h.options.Dials, NewDials()),
+		detector:     &failureDetector{hospital: h},
+		lines:        &lineChecker{hospital: h, checks: map[lineID]*lineCheck{}},
+		avoided:      make([]avoidance, size),
+		statusDue:    make(chan struct{}, 1),
 	}
 
 	for i := range p.redial {
@@ -92,7 +92,7 @@ func newPeerManager(h *Hospital) *peerManager {
 // start subscribes to connection events, and starts a dialling loop for every other member.
 func (p *peerManager) start() {
 	h := p.hospital
-	streams.Handle(h.Host, clockProtocol, streams.Members(h), serveClock)
+	streams.Handle(h.Host, clockProtocol, streams.Members(h), p.serveClock)
 	p.detector.start()
 	p.lines.start()
 
@@ -140,7 +140,7 @@ func (p *peerManager) connected(party protocol.Party) {
 	p.lost[party] = time.Time{}
 	p.dialFailure[party] = ""
 	p.problem[party] = ""
-	p.clockMeasured[party] = time.Time{}
+	p.clocks[party].current = false
 	p.mu.Unlock()
 
 	p.hospital.Logger.Debug("connected", "hospital", p.hospital.Name(party))
@@ -281,26 +281,9 @@ func (p *peerManager) dial(party protocol.Party) error {
 		return err
 	}
 
-	p.refreshClockOffset(party)
+	p.refreshClock(party)
 	h.checkVersion(party) // identify has completed by now
 	return nil
-}
-
-// refreshClockOffset measures a hospital's clock, unless that was done within clockInterval.
-func (p *peerManager) refreshClockOffset(party protocol.Party) {
-	p.mu.Lock()
-	due := time.Since(p.clockMeasured[party]) >= clockInterval
-	p.mu.Unlock()
-	if !due {
-		return
-	}
-
-	if ahead, err := p.hospital.measureClockOffset(party); err == nil {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.clockOffset[party] = &ahead
-		p.clockMeasured[party] = time.Now()
-	}
 }
 
 // PartyOf returns the member with a peer ID, or 0 for a stranger.

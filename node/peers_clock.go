@@ -18,25 +18,81 @@ import (
 // operators to compare two hospitals' logs.
 const clockProtocol = libp2p.ID("/consilium/clock/1")
 
-const clockTimeout = 5 * time.Second
+const (
+	clockTimeout = 5 * time.Second
+	minClockJump = 5 * time.Second
+)
 
-// serveClock handles a stream of clockProtocol.
-func serveClock(s network.Stream, _ streams.Caller) {
+// peerClock is the latest comparison with another hospital's clock.
+type peerClock struct {
+	theirs, ours time.Time // the two wall clocks at one moment
+	measured     time.Time // that moment, with its monotonic reading; zero before the first comparison
+	asked        time.Time // when the latest attempt began
+	current      bool      // there has been no new connection since
+}
+
+// aheadOf advances a wall clock's reading at the comparison by the monotonic time since, and returns how far that is ahead of now.
+func (c peerClock) aheadOf(now, reading time.Time) time.Duration {
+	return reading.Round(0).Add(time.Since(c.measured)).Sub(now)
+}
+
+// serveClock handles a stream of clockProtocol. A hospital asks out of turn when its clock has jumped, so this one asks back. That
+// spreads a jump within seconds, without polling.
+func (p *peerManager) serveClock(s network.Stream, from streams.Caller) {
+	p.mu.Lock()
+	now := p.wallClock()
+	c := p.clocks[from.Party]
+	p.mu.Unlock()
+
 	_ = s.SetDeadline(time.Now().Add(clockTimeout))
-	if _, err := s.Write(binary.BigEndian.AppendUint64(nil, uint64(time.Now().UnixMilli()))); err != nil {
+	if _, err := s.Write(binary.BigEndian.AppendUint64(nil, uint64(now.UnixMilli()))); err != nil {
 		_ = s.Reset()
 		return
 	}
 	_ = s.Close()
+
+	if c.current && time.Since(c.asked) > clockTimeout { // otherwise the other hospital is the one that asks back
+		p.compareClocks(from.Party)
+	}
 }
 
-// measureClockOffset estimates how far a connected hospital's clock is ahead of this one, assuming a symmetric delay.
-func (h *Hospital) measureClockOffset(p protocol.Party) (time.Duration, error) {
+// refreshClock compares clocks with a hospital after a new connection, after a jump of this machine's clock, and every clockInterval.
+func (p *peerManager) refreshClock(party protocol.Party) {
+	p.mu.Lock()
+	c := p.clocks[party]
+	hasJumped := c.aheadOf(p.wallClock(), c.ours).Abs() >= minClockJump
+	p.mu.Unlock()
+
+	// The other hospital does not ask back within clockTimeout of its own question, which may have come a dial later than this one's.
+	wouldAskBack := time.Since(c.asked) >= maxBackoff+2*clockTimeout
+	if !c.current || time.Since(c.measured) >= clockInterval || hasJumped && wouldAskBack {
+		p.compareClocks(party)
+	}
+}
+
+// compareClocks keeps the earlier comparison if the hospital does not answer.
+func (p *peerManager) compareClocks(party protocol.Party) {
+	p.mu.Lock()
+	p.clocks[party].asked = time.Now()
+	p.mu.Unlock()
+
+	theirs, err := p.hospital.readClock(party)
+	if err != nil {
+		return
+	}
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.clocks[party] = peerClock{theirs: theirs, ours: p.wallClock(), measured: time.Now(), asked: p.clocks[party].asked, current: true}
+}
+
+// readClock estimates what a connected hospital's clock shows now, assuming a symmetric delay.
+func (h *Hospital) readClock(p protocol.Party) (time.Time, error) {
 	ctx, cancel := context.WithTimeout(h.ctx, clockTimeout)
 	defer cancel()
 	s, err := h.NewStream(ctx, p, clockProtocol)
 	if err != nil {
-		return 0, err
+		return time.Time{}, err
 	}
 	defer s.Reset()
 	_ = s.SetDeadline(time.Now().Add(clockTimeout))
@@ -44,23 +100,24 @@ func (h *Hospital) measureClockOffset(p protocol.Party) (time.Duration, error) {
 	asked := time.Now()
 	var answer [8]byte
 	if _, err := io.ReadFull(s, answer[:]); err != nil {
-		return 0, err
+		return time.Time{}, err
 	}
 
 	// Cristian's algorithm: the peer is taken to have read its clock halfway through the round trip.
 	oneWay := time.Since(asked) / 2
-	return time.UnixMilli(int64(binary.BigEndian.Uint64(answer[:]))).Sub(asked.Add(oneWay)), nil
+	return time.UnixMilli(int64(binary.BigEndian.Uint64(answer[:]))).Add(oneWay), nil
 }
 
-// clockOffsets returns, by name, how many seconds the clocks of connected hospitals are ahead of this one.
+// clockOffsets returns, by name, how many seconds the clocks of connected hospitals are ahead of this one. A jump of this machine's
+// clock shows at once.
 func (h *Hospital) clockOffsets() map[string]float64 {
 	all := map[string]float64{}
 	connected := h.Connected()
 	h.peers.mu.Lock()
 	defer h.peers.mu.Unlock()
 	for _, party := range connected {
-		if ahead := h.peers.clockOffset[party]; ahead != nil {
-			all[h.Name(party)] = ahead.Seconds()
+		if c := h.peers.clocks[party]; !c.measured.IsZero() {
+			all[h.Name(party)] = c.aheadOf(h.peers.wallClock(), c.theirs).Round(time.Millisecond).Seconds()
 		}
 	}
 	return all
