@@ -91,6 +91,8 @@ func (p *Server) hospitals(w http.ResponseWriter, r *http.Request, who visitor) 
 	title := "All other hospitals are connected."
 	if away != nil {
 		title = words.And(away) + " cannot be reached."
+	} else if isFailingHere(status.Health) {
+		title = "All are connected, but " + p.ownName() + " cannot compute its part."
 	} else if status.Health.IsStalled() {
 		title = "All are connected, but a study is held up."
 	}
@@ -158,7 +160,7 @@ func consequences(all []service.Listed, away []string, now time.Time) (lines []s
 	advice := "You do not have to do anything."
 	for _, l := range all {
 		switch {
-		case isHeldUp(l), l.Health != nil && !l.Health.NoUpdateSince.IsZero():
+		case isHeldUp(l), isFailingHere(l.Health):
 			lines = append(lines, fmt.Sprintf("“%s”. %s", l.Called(), sentence(l.Now)))
 			if l.Health != nil {
 				lines = append(lines, l.Health.Summary(now))

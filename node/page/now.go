@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"consilium/internal/base/curve"
+	"consilium/internal/base/health"
 	"consilium/internal/base/words"
 	"consilium/node/proposal"
 	"consilium/node/service"
@@ -112,6 +113,9 @@ func (v nowView) sentence() string {
 	}
 	var running []string
 	for _, l := range v.Running {
+		if l.Progress.Failing != "" {
+			return failingHeadline(v.Hospital, l.Title)
+		}
 		if l.Progress.Paused != "" {
 			return l.Title + " is paused."
 		}
@@ -123,12 +127,20 @@ func (v nowView) sentence() string {
 	return strings.Join(running, ", ") + " is running."
 }
 
+// isFailingHere reports whether this hospital follows a study but has no updates, as when its program crashes. h may be nil.
+func isFailingHere(h *health.Report) bool { return h != nil && !h.NoUpdateSince.IsZero() }
+
+func failingHeadline(hospital, study string) string {
+	return fmt.Sprintf("%s cannot compute its part of “%s”.", hospital, study)
+}
+
 // progress is how far a study is.
 type progress struct {
 	Step, Steps uint64
 	Text        string // "Round 216 of 304."
 	Left        string // "About 1 minute left."
 	Paused      string // why no round can end, or empty
+	Failing     string // since when this hospital's updates fail, or empty
 	Health      string // when the last sum was, and why hospitals are awaited
 }
 
@@ -167,7 +179,11 @@ func (p *Server) progress(l service.Listed, trainings []curve.Report) progress {
 	}
 
 	if l.Health != nil {
-		v.Health = l.Health.Summary(time.Now())
+		v.Health = strings.Join(append([]string{l.Health.Age(time.Now())}, l.Health.Reasons()...), " ")
+	}
+	if isFailingHere(l.Health) {
+		v.Failing = fmt.Sprintf("This hospital cannot compute its own part. It has added nothing to the study since %s. %s",
+			sinceText(l.Health.NoUpdateSince), adviceOn(l.Health))
 	}
 
 	switch {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"consilium/internal/base/curve"
+	"consilium/internal/base/health"
 	"consilium/internal/base/keyrequest"
 	"consilium/internal/base/pause"
 	"consilium/node/proposal"
@@ -36,6 +37,16 @@ func TestPausedStudyPromisesNothing(t *testing.T) {
 	text := strings.Join(consequences([]service.Listed{l}, []string{"Chur", "Dresden"}, time.Now()), " ")
 	if !strings.Contains(text, l.Now) || strings.Contains(text, "goes on without") || strings.Contains(text, "not have to do") {
 		t.Error(text)
+	}
+}
+
+func TestAFailingProgramIsTheHeadline(t *testing.T) {
+	l := service.Listed{Name: "net", State: proposal.Running, Health: &health.Report{NoUpdateSince: time.Unix(1e9, 0)}}
+	v := new(Server).progress(l, nil)
+
+	title := (nowView{Hospital: "Bern", Running: []runningLine{{Title: "Net", Progress: v}}}).sentence()
+	if want := "Bern cannot compute its part of “Net”."; title != want || !strings.Contains(v.Failing, "technical contact") {
+		t.Errorf("got %q and %q, want %q and whom to tell", title, v.Failing, want)
 	}
 }
 

@@ -77,9 +77,12 @@ func (p *Server) study(w http.ResponseWriter, r *http.Request, who visitor) erro
 		v.State = ""
 	// With the parameter "all", a running study shows its full description instead of its progress.
 	case f.State == proposal.Running && r.URL.Query().Get("all") == "":
-		if f.Paused != nil {
+		switch {
+		case isFailingHere(f.Health):
+			fr.Title = failingHeadline(v.Hospital, fr.Title)
+		case isHeldUp(f.Listed):
 			fr.Title += " is paused."
-		} else {
+		default:
 			fr.Title += " is running."
 		}
 		v.State = ""
