@@ -3,6 +3,7 @@ package results
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -48,7 +49,9 @@ func Answers(dir string, p report.Page) error {
 		return nil // a node that was started again; everything keeps its date
 	}
 
-	if err := removeDerived(dir); err != nil {
+	var earlier struct{ Answers []json.RawMessage }
+	_ = json.Unmarshal(old, &earlier) // there may be none
+	if err := removeDerived(dir, max(len(earlier.Answers), len(p.Answers))); err != nil {
 		return err
 	}
 	if err := durable.WriteFile(filepath.Join(dir, summaryFile), text, 0o600); err != nil {
@@ -63,20 +66,22 @@ func Answers(dir string, p report.Page) error {
 }
 
 // removeDerived removes the files of an earlier study of the same name, which may have asked more questions.
-func removeDerived(dir string) error {
-	for _, pattern := range []string{pageFile, errorsFile, "answer-*.csv", "model-*.json"} {
-		old, err := fs.Glob(os.DirFS(dir), pattern)
-		if err != nil {
+// It goes by the number of questions, because a pattern would also match people's copies.
+func removeDerived(dir string, questions int) error {
+	names := []string{pageFile, errorsFile}
+	for i := range questions {
+		names = append(names, answerFile(i), modelfile.FittedFile(i))
+	}
+
+	for _, name := range names {
+		if err := os.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
-		}
-		for _, file := range old {
-			if err := os.Remove(filepath.Join(dir, file)); err != nil {
-				return err
-			}
 		}
 	}
 	return nil
 }
+
+func answerFile(index int) string { return fmt.Sprintf("answer-%d.csv", index+1) }
 
 type derivedFile struct {
 	name string
@@ -96,7 +101,7 @@ func derive(p report.Page) (files []derivedFile) {
 	}
 
 	for i, answer := range p.Answers {
-		add(fmt.Sprintf("answer-%d.csv", i+1), func() ([]byte, error) { return []byte(report.CSV(answer)), nil })
+		add(answerFile(i), func() ([]byte, error) { return []byte(report.CSV(answer)), nil })
 		if answer.Model != nil {
 			add(modelfile.FittedFile(i), func() ([]byte, error) { return modelfile.Fitted(answer, p).Text() })
 		}

@@ -2,6 +2,7 @@ package training
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -69,7 +70,7 @@ func (s Source) writeNetworks(folder string, at Snapshot) error {
 
 	page := report.Page{Name: s.Study.Name, Population: s.Study.Population, Dictionary: s.Study.Variables(), When: time.Now()}
 	if at.Finished {
-		err = removeEarlierRounds(folder)
+		err = removeEarlierRounds(folder, networks)
 	} else {
 		err = modelfile.WriteUnfinished(folder, page, networks)
 	}
@@ -77,13 +78,18 @@ func (s Source) writeNetworks(folder string, at Snapshot) error {
 }
 
 // removeEarlierRounds removes what was written while the study ran. A network that has diverged since must leave no model.
-func removeEarlierRounds(folder string) (err error) {
+func removeEarlierRounds(folder string, networks []analysis.Training) (err error) {
 	names := []string{modelfile.Chosen, modelfile.Other, modelfile.Last, curve.JointFile, curve.OwnFile, curve.ReportFile, curve.PageFile}
 	for _, name := range names {
-		// model.safetensors becomes model*.safetensors, which also matches the files of further networks.
-		files, _ := fs.Glob(os.DirFS(folder), strings.Replace(name, ".", "*.", 1)) // only a wrong pattern is an error
+		files := []string{name}
+		for _, network := range networks { // a pattern would also match people's copies, such as model-good.safetensors
+			files = append(files, strings.Replace(name, ".", fmt.Sprintf("-%d.", network.Question+1), 1))
+		}
+
 		for _, file := range files {
-			err = errors.Join(err, os.Remove(filepath.Join(folder, file)))
+			if failure := os.Remove(filepath.Join(folder, file)); !errors.Is(failure, fs.ErrNotExist) {
+				err = errors.Join(err, failure)
+			}
 		}
 	}
 	return err
