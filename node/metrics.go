@@ -135,6 +135,9 @@ var (
 		[]string{"hospital", "version"}, nil)
 	backupMetric = prometheus.NewDesc("consilium_last_backup_timestamp_seconds", "Unix time of the last backup; 0 if there is none.",
 		nil, nil)
+	freeBytesMetric  = prometheus.NewDesc("consilium_disk_free_bytes", "Space that is available on the disk of the home.", nil, nil)
+	freeInodesMetric = prometheus.NewDesc("consilium_disk_free_inodes",
+		"How many more files the disk of the home takes; absent if it has no such limit.", nil, nil)
 	buildMetric = prometheus.NewDesc("consilium_build_info", "1 for the version of this node.", []string{"version"}, nil)
 	startMetric = prometheus.NewDesc("consilium_start_timestamp_seconds", "Unix time at which this process started.", nil, nil)
 )
@@ -174,7 +177,7 @@ type collector struct{ hospital *Hospital }
 func (collector) Describe(all chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{upMetric, studiesMetric, roundMetric, secondsMetric, waitingMetric, sentMetric, refusedMetric,
 		pausedMetric, trainingRoundMetric, undecidedMetric, failingMetric, versionMetric, backupMetric, waitedMetric,
-		stalledMetric, lastSumMetric, awaitedMetric, failureMetric} {
+		stalledMetric, lastSumMetric, awaitedMetric, failureMetric, freeBytesMetric, freeInodesMetric} {
 		all <- d
 	}
 }
@@ -205,14 +208,23 @@ func (c collector) Collect(all chan<- prometheus.Metric) {
 
 	report := cmp.Or(s.Health, &health.Report{})
 	stalled := 0.0
-	if since := cmp.Or(report.NoUpdateSince, report.StalledSince); !since.IsZero() {
-		stalled = time.Since(since).Seconds()
+	for _, since := range []time.Time{report.NoUpdateSince, report.StalledSince} {
+		if !since.IsZero() {
+			stalled = max(stalled, time.Since(since).Seconds())
+		}
 	}
 	gauge(stalledMetric, stalled)
 	gauge(lastSumMetric, float64(max(0, report.LastSum.Unix())))
 	gauge(failureMetric, indicator(slices.Contains(report.Failing, s.Name) || !report.NoUpdateSince.IsZero()))
 	for name, reason := range report.Awaited {
 		gauge(awaitedMetric, 1, name, string(reason))
+	}
+
+	if free, inodes, counted, err := Disk(h.Home); err == nil {
+		gauge(freeBytesMetric, float64(free))
+		if counted {
+			gauge(freeInodesMetric, float64(inodes))
+		}
 	}
 
 	// Without a backup the time is zero, whose Unix time is negative.

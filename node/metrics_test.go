@@ -45,7 +45,7 @@ func TestMetrics(t *testing.T) {
 		`consilium_up{hospital="h2"} 1`, `consilium_up{hospital="h3"} 0`, `consilium_studies{state="running"} 1`,
 		`consilium_studies{state="over"} 0`,
 		"consilium_round 7", "consilium_round_seconds ", `consilium_waiting_seconds{hospital="h3"} `,
-		`consilium_refused_total{from="h3"} 1`,
+		`consilium_refused_total{from="h3"} 1`, "consilium_disk_free_bytes ",
 	} {
 		if !strings.Contains(text, "\n"+line) {
 			t.Errorf("no line %q", line)

@@ -109,6 +109,7 @@ func (j *Job) Run(ctx context.Context, h *node.Hospital, o Options) (*Outcome, e
 		r.condition.Resume(1)
 	}
 	if o.TakesPart == nil { // no service describes this study
+		r.condition.Restore(r.dir(), time.Now())
 		h.Overview(r.completeStatus)
 	}
 

@@ -32,11 +32,11 @@ func (f *federation) probe(i int, path string) *httptest.ResponseRecorder {
 	return answer
 }
 
-// alertFires evaluates the manual's alert rule on a hospital's metrics.
+// alertFires evaluates the manual's rule for a stalled study on a hospital's present metrics.
 func (f *federation) alertFires(i int) bool {
-	manual, err := os.ReadFile("../../docs/operations.md")
+	manual, err := os.ReadFile("../../docs/alerts.yml")
 	require.NoError(f.t, err)
-	rules := regexp.MustCompile(`(?m)^ +expr: (\w+) > (\d+)$`).FindAllStringSubmatch(string(manual), -1)
+	rules := regexp.MustCompile(`(?m)^ +expr: max_over_time\((\w+)\[\w+\]\) > (\d+)$`).FindAllStringSubmatch(string(manual), -1)
 	if len(rules) != 1 {
 		f.t.Fatalf("the manual has the rules %q, want one", rules)
 	}
@@ -196,6 +196,14 @@ func TestTheAlertFiresOnlyWhereUpdatesFail(t *testing.T) {
 			time.Sleep(7 * time.Minute)
 			if f.alertFires(3) != isBroken || f.alertFires(0) {
 				t.Errorf("broken: %v. The alert fires there: %v, and elsewhere: %v", isBroken, f.alertFires(3), f.alertFires(0))
+			}
+
+			if isBroken {
+				f.end(3)
+				f.start(3)
+				if !f.alertFires(3) {
+					t.Error("a restart has resolved the alert")
+				}
 			}
 		}
 	})

@@ -91,6 +91,9 @@ type Tracker struct {
 	lag           lag.Report
 	pace          pace
 	noUpdateSince time.Time // see health.Report
+
+	dir   string // of the study; empty before Restore
+	saved savedClock
 }
 
 // Resume sets the round of training at which this run begins, which is 1 for a new training. The sums that prepare or evaluate do

@@ -31,6 +31,10 @@ type pace struct {
 
 	trained       time.Duration // since the last advance, up to trainingSince
 	trainingSince time.Time     // zero unless some hospital is training
+
+	stalledSince time.Time     // zero unless the study was stalled when it was last judged
+	restored     time.Time     // when the node started, if that was after the last advance
+	downtime     time.Duration // for which the node has been off since that advance
 }
 
 // start starts the clock, unless it is running.
@@ -82,7 +86,32 @@ func (p *pace) isOverdue(maxStep time.Duration, now time.Time) bool {
 	for _, interval := range p.recent {
 		limit = max(limit, stallFactor*interval)
 	}
-	return now.Sub(p.since)-min(p.trainingTime(now), maxStep) > limit
+	return now.Sub(p.idleSince(maxStep, now))-p.downtime > limit
+}
+
+// idleSince returns the time of the last advance, moved on by the time that training excuses.
+func (p *pace) idleSince(maxStep time.Duration, now time.Time) time.Time {
+	return p.since.Add(min(p.trainingTime(now), maxStep))
+}
+
+// isConnecting reports whether an obstacle is too recent to count. One that was there before a restart counts at once.
+func (p *pace) isConnecting(now time.Time) bool {
+	return p.stalledSince.IsZero() && now.Sub(cmp.Or(p.restored, p.since)) < connectGrace
+}
+
+// setStalled fixes the beginning of a standstill when it is first seen, so that it grows even if a hospital goes on training.
+func (p *pace) setStalled(stalled bool, maxStep time.Duration, now time.Time) {
+	if stalled {
+		p.stalledSince = cmp.Or(p.stalledSince, p.idleSince(maxStep, now))
+		return
+	}
+	p.stalledSince = time.Time{}
+
+	// The training has resumed, so a later obstacle is not a continuation of the time in which the node was off.
+	if !p.trainingSince.IsZero() && !p.isConnecting(now) {
+		p.since = p.since.Add(p.downtime)
+		p.downtime = 0
+	}
 }
 
 // isTraining reports whether a round is waiting for some hospital's training. This hospital's own keeps it in phase Describe although
@@ -98,15 +127,6 @@ func (t *Tracker) observeUpdate(p rounds.Progress, now time.Time) {
 		t.noUpdateSince = cmp.Or(t.noUpdateSince, now)
 	case p.Dealt > 0:
 		t.noUpdateSince = time.Time{}
-	}
-}
-
-// Recall adds a round from before the node's restart, so that its sum is still shown.
-func (t *Tracker) Recall(r rounds.RoundReport) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if r.Unopened == "" {
-		t.pace.addSum(r.Included, health.Sum{At: r.Started.Add(time.Duration(r.Seconds * float64(time.Second)))})
 	}
 }
 
@@ -138,7 +158,7 @@ func (t *Tracker) Interrupt(now time.Time) {
 func (t *Tracker) Queue() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.pace.since = time.Time{}
+	t.pace = pace{lastSum: t.pace.lastSum, sums: t.pace.sums, recent: t.pace.recent, interrupted: t.pace.interrupted}
 }
 
 // judge returns the health of a study in a condition. The caller holds the lock.
@@ -170,14 +190,15 @@ func (t *Tracker) judge(c Condition, v View, now time.Time) *health.Report {
 
 	t.pace.start(now)
 	hasObstacle := c.Paused != nil || v.Stage == health.Approved && len(c.Waiting) > 0
-	blocked := v.Failure != "" || hasObstacle && now.Sub(t.pace.since) >= connectGrace
+	blocked := v.Failure != "" || hasObstacle && !t.pace.isConnecting(now)
 	t.pace.interrupted = t.pace.interrupted || blocked
 
-	if blocked || t.pace.isOverdue(v.MaxStep, now) {
-		r.StalledSince = t.pace.since
-		if r.Stage == health.Running {
-			r.Stage = health.Waiting
-		}
+	t.pace.setStalled(blocked || t.pace.isOverdue(v.MaxStep, now), v.MaxStep, now)
+	t.saveClock(now)
+
+	r.StalledSince = t.pace.stalledSince
+	if r.IsStalled() && r.Stage == health.Running {
+		r.Stage = health.Waiting
 	}
 	return r
 }

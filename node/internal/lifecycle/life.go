@@ -9,12 +9,8 @@
 package lifecycle
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
-	"os"
-	"path/filepath"
 	"sync/atomic"
 	"time"
 
@@ -89,9 +85,7 @@ func (l *Life) MayStart(now time.Time) bool {
 // Start runs compute until Suspend or End, or until ctx ends. If compute returns earlier, that is a failure: the loop records it, and
 // then calls failed.
 func (l *Life) Start(ctx context.Context, compute func(context.Context) error, failed func(Failure)) {
-	if l.started.IsZero() {
-		l.recallSums()
-	}
+	l.tracker.Restore(l.dir, time.Now())
 
 	computing, cancel := context.WithCancel(ctx)
 	a := &attempt{cancel: cancel, done: make(chan struct{})}
@@ -143,17 +137,6 @@ func (l *Life) forgetAttempt() {
 	l.tracker.Interrupt(time.Now())
 }
 
-// recallSums reads the rounds that earlier runs of the node have finished. They are only shown, so damage is ignored.
-func (l *Life) recallSums() {
-	history, _ := os.ReadFile(filepath.Join(l.dir, "history.jsonl"))
-	for line := range bytes.Lines(history) {
-		var round rounds.RoundReport
-		if json.Unmarshal(line, &round) == nil {
-			l.tracker.Recall(round)
-		}
-	}
-}
-
 // Resume sets the round of training at which the attempt begins.
 func (l *Life) Resume(trainingRound int) { l.tracker.Resume(trainingRound) }
 
@@ -186,6 +169,8 @@ func (l *Life) Queue() { l.tracker.Queue() }
 
 // Condition combines the study's stage, progress and local failure with a view of the members.
 func (l *Life) Condition(v condition.View, now time.Time) condition.Condition {
+	l.tracker.Restore(l.dir, now)
+
 	v.Stage = l.Stage()
 	if f := l.Failure(); f.Err != nil {
 		v.Failure = f.Err.Error()
