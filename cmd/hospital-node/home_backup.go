@@ -12,6 +12,7 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
+	"consilium/internal/core/studyfiles"
 	"consilium/node"
 	"consilium/node/backup"
 	"consilium/node/identity"
@@ -29,7 +30,8 @@ type backupReport struct {
 	Bytes int64        `json:"bytes"`
 	Of    backup.About `json:"of"`
 
-	Previous string `json:"previous,omitempty"` // where a file that this home did not write is kept
+	Previous string   `json:"previous,omitempty"` // where a file that this home did not write is kept
+	Mounts   []string `json:"mounts,omitempty"`   // in the working folders of programs, which are left out
 }
 
 func newBackup(a *app) *cobra.Command {
@@ -92,7 +94,12 @@ func runBackup(a *app, f *backupFlags) (*backupReport, error) {
 	if saved.Unrecorded != nil {
 		a.progressf("The home could not note this backup, so the next one will not replace it: %v", saved.Unrecorded)
 	}
-	return &backupReport{File: f.file, Files: saved.Files, Bytes: saved.Bytes, Of: about, Previous: saved.Previous}, nil
+
+	mounts := studyfiles.WorkingMounts(f.home)
+	for _, point := range mounts {
+		a.printf("%s is a mount point in a program's working folder, so its content is not in the backup.\n", point)
+	}
+	return &backupReport{File: f.file, Files: saved.Files, Bytes: saved.Bytes, Of: about, Previous: saved.Previous, Mounts: mounts}, nil
 }
 
 // checkDestination refuses a destination inside the home, and an existing file that is not encrypted by age.

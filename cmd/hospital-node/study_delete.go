@@ -55,7 +55,7 @@ func deleteStudy(ctx context.Context, a *app, f *studyDeleteFlags, name string) 
 	}
 
 	// The name may refer to a newer study by now, so the confirmed one is named by its hash.
-	request := studyfiles.DeleteRequest{Confirmed: true, Person: cmp.Or(f.as, personName())}
+	request := studyfiles.DeleteRequest{Confirmed: true, Person: cmp.Or(f.as, personName()), Shown: d}
 	if err := client.Do(ctx, "/studies/"+d.Hash+"/delete", request, d); err != nil {
 		return nil, err
 	}
@@ -67,10 +67,14 @@ func deleteStudy(ctx context.Context, a *app, f *studyDeleteFlags, name string) 
 func describeLosses(d *studyfiles.Deletion) []string {
 	lines := []string{fmt.Sprintf("This permanently deletes the files of study %s (%s, %s).", d.Name, d.Hash[:home.ShortHash], words.Bytes(d.Bytes))}
 	if d.Results != "" {
-		lines = append(lines, "Its results in "+d.Results+" are deleted, and will not be fetched again.")
+		lines = append(lines, "Its results in "+d.Results+" are deleted, and will not be fetched again: "+words.And(d.Files)+".",
+			"Any other file in that folder stays.")
 	}
 	if d.WorkingFolder != "" {
 		lines = append(lines, "Its program's working folder, "+d.WorkingFolder+", is deleted with all that the program has written there.")
+	}
+	for _, place := range d.Spared {
+		lines = append(lines, place.String())
 	}
 	if d.OwnTensors {
 		lines = append(lines, "This hospital's own tensors (own.safetensors) are deleted. No other hospital has them.")

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
+	"consilium/internal/test/mounting"
 	"consilium/internal/test/require"
 	"consilium/node/identity"
 )
@@ -128,5 +130,33 @@ func TestRootFollowsNoLinkToWhatTheServiceMayNotRead(t *testing.T) {
 	_, err := Write(&bytes.Buffer{}, home, About{}, newKey(t).Recipient())
 	if want := "may not read"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want an error with %q", err, want)
+	}
+}
+
+func TestABackupCrossesNoMountInAWorkingFolder(t *testing.T) {
+	if !mounting.Isolate(t) {
+		return
+	}
+
+	home, _ := newHome(t)
+	archive := t.TempDir()
+	write(t, archive, "scan", "")
+	write(t, home, "studies/cd/program/vocabulary", "")
+	move(t, filepath.Join(home, "studies/cd/program"))
+	for _, point := range []string{"studies/cd/program/images", "studies/ef/program", "results"} {
+		mounting.Mount(t, filepath.Join(home, point), "--bind", archive)
+	}
+
+	all, err := listHome(home, nil)
+	require.NoError(t, err)
+	for name, want := range map[string]bool{
+		"studies/cd/program/images/scan": false,
+		"studies/ef/program/scan":        false,
+		"studies/cd/program/vocabulary":  true,
+		"results/scan":                   true, // the home's own folders may have disks of their own
+	} {
+		if slices.ContainsFunc(all, func(f homeFile) bool { return f.name == name }) != want {
+			t.Errorf("%s is in the backup: want %v", name, want)
+		}
 	}
 }

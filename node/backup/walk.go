@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/account"
+	"consilium/internal/core/studyfiles"
 )
 
 // authorizedKeys lists the people who may ask over ssh. It is the only hidden file that a backup includes.
@@ -26,6 +27,7 @@ type homeFile struct {
 type walker struct {
 	home        string
 	destination fs.FileInfo // the folder that receives the backup; may be nil
+	mounts      []string    // in the working folders of programs, where a hospital may have put its whole archive
 	files       []homeFile
 }
 
@@ -35,7 +37,7 @@ func listHome(home string, destination fs.FileInfo) ([]homeFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &walker{home: home, destination: destination}
+	w := &walker{home: home, destination: destination, mounts: studyfiles.WorkingMounts(home)}
 	if err := w.folder(homeFile{name: "."}, info, nil); err != nil {
 		return nil, err
 	}
@@ -72,7 +74,7 @@ func (w *walker) folder(dir homeFile, info fs.FileInfo, parents []fs.FileInfo) e
 func (w *walker) entry(dir homeFile, entry fs.DirEntry, parents []fs.FileInfo) error {
 	isLink := entry.Type()&fs.ModeSymlink != 0
 	m := homeFile{name: path.Join(dir.name, entry.Name()), linked: dir.linked || isLink}
-	if isTransient(m.name) || isLink && inProgramFolder(m.name) {
+	if isTransient(m.name) || isLink && inProgramFolder(m.name) || slices.Contains(w.mounts, w.path(m)) {
 		return nil
 	}
 

@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/core/studyfiles"
 	"consilium/node/internal/attendance"
 	"consilium/node/internal/streams"
 	"consilium/node/proposal"
@@ -57,14 +59,7 @@ func (a About) Called() string { return cmp.Or(a.Title, a.Name) }
 
 // saveResult stores a result twice: encoded in the study's folder, to be served to others, and as the files under results/.
 func (s *Service) saveResult(p *proposal.Study, of *roster.Roster, r result, data []byte) error {
-	dir := s.hospital.StudyDir(p.Hash)
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	if err := durable.WriteFile(filepath.Join(dir, ResultFile), data, 0o600); err != nil {
-		return err
-	}
-	if err := errors.Join(attendance.Save(s.hospital.Home, p.Spec, r.Attendance), s.noteRetracing(p, r)); err != nil {
+	if err := s.storeResult(p, r, data); err != nil {
 		return err
 	}
 
@@ -78,10 +73,29 @@ func (s *Service) saveResult(p *proposal.Study, of *roster.Roster, r result, dat
 
 		about.Why = r.Ended.Error()
 		if p.Spec.HasCurve() {
-			about.Round, err = s.writeAborted(folder, p, of, about.Why)
+			about.Round, err = s.writeAborted(folder, p, of, r.Ended)
 		}
 		return err
 	})
+}
+
+// storeResult writes a result into the study's folder, unless the study was deleted while the result was on its way.
+func (s *Service) storeResult(p *proposal.Study, r result, data []byte) error {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+
+	dir := s.hospital.StudyDir(p.Hash)
+	if studyfiles.IsDeleted(dir) {
+		return nil
+	}
+
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	if err := durable.WriteFile(filepath.Join(dir, ResultFile), data, 0o600); err != nil {
+		return err
+	}
+	return errors.Join(attendance.Save(s.hospital.Home, p.Spec, r.Attendance), s.noteRetracing(p, r))
 }
 
 // aboutOf describes a study that ends now.
@@ -150,6 +164,9 @@ func findResults(home, name, study string) (found, free string) {
 // findAfterGap finds the folder of a study after the results of an earlier one with the same name were deleted, or returns "".
 func findAfterGap(home, name, study string) string {
 	folders, _ := durable.Glob(home, "results/"+name+"-[0-9]*") // the name of a proposed study has no special characters
+
+	// The node counts from 2, whereas people name their copies by years and dates, so the lowest number is the original.
+	slices.SortStableFunc(folders, func(a, b string) int { return len(a) - len(b) })
 	for _, folder := range folders {
 		_, err := strconv.Atoi(strings.TrimPrefix(filepath.Base(folder), name+"-")) // NAME-2.copy would be somebody's own
 		if err == nil && study != "" && readAbout(folder).Study == study {

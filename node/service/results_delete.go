@@ -5,26 +5,17 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net/http"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
 	"time"
 
-	"consilium/internal/base/durable"
 	"consilium/internal/core/books"
 	"consilium/internal/core/studyfiles"
 	"consilium/node"
-	"consilium/node/internal/attachments"
-	"consilium/node/internal/outlet"
-	"consilium/node/job"
 	"consilium/node/proposal"
 	"consilium/node/record"
-	"consilium/node/results"
-	"consilium/node/trainer"
 	"consilium/protocol"
 )
 
@@ -41,29 +32,28 @@ func (s *Service) serveDelete(r *http.Request) (any, error) {
 	}
 
 	ctx := r.Context()
-	var p *proposal.Study
-	var lacking, attached []string
+	var d deletion
+	var lacking []string
 	if err := s.inspect(ctx, func() error {
-		e, found, err := s.findDeletable(r.PathValue("name"))
+		e, p, err := s.findDeletable(r.PathValue("name"))
 		if err != nil {
 			return err
 		}
-		p = found
-		lacking = e.lackingResult(p)
-		attached = attachments.Unshared(s.hospital.Home, p, s.keptStudies())
+		d = s.deletionOf(p)
+		lacking = s.lackingResult(e, p)
 		return s.checkNamesakes(r.PathValue("name"), p)
 	}); err != nil {
 		return nil, err
 	}
 
-	d, err := describeDeletion(s.hospital.Home, p, attached)
-	d.Lacking = lacking
+	shown, err := s.beginDeletion(ctx, d, request)
+	shown.Lacking = lacking
 	if err != nil || !request.Confirmed {
-		return d, err
+		return shown, err
 	}
 
-	d.Deleted = true
-	return d, s.deleteStudy(ctx, p, request.Person)
+	shown.Deleted = true
+	return shown, s.awaitDeletion(ctx, d.study)
 }
 
 // findDeletable finds a study of any epoch, and refuses one that this hospital may still have to compute.
@@ -109,7 +99,10 @@ func (s *Service) checkNamesakes(name string, selected *proposal.Study) error {
 }
 
 // lackingResult returns the other members that are entitled to a study's result, and have not announced that they have it.
-func (e *epoch) lackingResult(p *proposal.Study) (names []string) {
+func (s *Service) lackingResult(e *epoch, p *proposal.Study) (names []string) {
+	if t := s.stopped[p.ID]; t != nil {
+		return e.roster.Names(t.Lacking(s.viewOf(t)).Parties())
+	}
 	if _, ended := p.End(); !ended {
 		return nil
 	}
@@ -130,19 +123,71 @@ func (s *Service) keptStudies() []*proposal.Study {
 	return slices.DeleteFunc(all, func(p *proposal.Study) bool { return s.lifeOf(p).IsDeleted() })
 }
 
-// deleteStudy records the deletion, marks the study, and waits for the clean-up that removes its files.
-func (s *Service) deleteStudy(ctx context.Context, p *proposal.Study, person string) error {
-	err := s.call(ctx, func() error {
-		s.lifeOf(p).CleanAgain()
-		if s.lifeOf(p).IsDeleted() {
-			return nil
-		}
-		if err := s.record.Append(record.Event{Kind: record.Removed, Study: p.Name, Hash: p.ID.String(), Person: person}); err != nil {
-			return err
-		}
-		return studyfiles.MarkDeleted(s.hospital.StudyDir(p.Hash))
-	})
+// beginDeletion describes a deletion and, if the request confirms it, marks the study. No results are written in between.
+func (s *Service) beginDeletion(ctx context.Context, d deletion, request studyfiles.DeleteRequest) (studyfiles.Deletion, error) {
+	s.writing.Lock()
+	defer s.writing.Unlock()
 
+	scope, err := d.scope()
+	if err != nil {
+		return studyfiles.Deletion{}, err
+	}
+	shown, err := d.describe(scope)
+	if err != nil || !request.Confirmed {
+		return shown, err
+	}
+
+	if read := request.Shown; read != nil && (read.Results != shown.Results || !slices.Equal(read.Files, shown.Files)) {
+		return shown, fmt.Errorf("the results of %s have changed since they were listed, so nothing was deleted: repeat the command", shown.Name)
+	}
+	return shown, s.markDeleted(ctx, d, scope, request.Person)
+}
+
+// markDeleted records a deletion and marks the study, which makes the clean-up remove its files.
+//
+// People delete studies to make room, and a full disk takes neither the event nor the mark. Then confirmed files are removed first, and
+// the results only if the program's files have not freed enough.
+func (s *Service) markDeleted(ctx context.Context, d deletion, scope studyfiles.Scope, person string) error {
+	p := d.study
+	recorded := studyfiles.IsDeleted(d.dir)
+	mark := func() error {
+		if !recorded {
+			if err := s.record.Append(record.Event{Kind: record.Removed, Study: p.Name, Hash: p.ID.String(), Person: person}); err != nil {
+				return err
+			}
+			recorded = true
+		}
+
+		err := studyfiles.MarkDeleted(d.dir, scope)
+		if studyfiles.IsDeleted(d.dir) {
+			s.lifeOf(p).CleanAgain()
+		}
+		return err
+	}
+
+	// The clean-up repeats these removals, and reports their errors.
+	err := s.call(ctx, mark)
+	if isDiskFull(err) {
+		_ = studyfiles.Erase(d.dir, studyfiles.Working)
+		err = s.call(ctx, mark)
+	}
+	if isDiskFull(err) {
+		_ = errors.Join(d.remove(scope), studyfiles.Erase(d.dir, studyfiles.Deletable...))
+		err = s.call(ctx, mark)
+	}
+	if isDiskFull(err) {
+		return fmt.Errorf("the files of %s were removed, but the disk is still too full to note that. Make more room and repeat the "+
+			"command, or the node will fetch the results again", p.Name)
+	}
+	return err
+}
+
+func isDiskFull(err error) bool {
+	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
+}
+
+// awaitDeletion waits for the clean-up of a study that has been marked as deleted.
+func (s *Service) awaitDeletion(ctx context.Context, p *proposal.Study) (err error) {
 	for done := false; err == nil && !done; {
 		time.Sleep(deletionPoll)
 		err = s.inspect(ctx, func() (err error) {
@@ -155,79 +200,11 @@ func (s *Service) deleteStudy(ctx context.Context, p *proposal.Study, person str
 	return err
 }
 
-// describeDeletion looks at the files that deleting a study would remove.
-func describeDeletion(home string, p *proposal.Study, attached []string) (studyfiles.Deletion, error) {
-	d := studyfiles.Deletion{Name: p.Name, Hash: p.ID.String()}
-	dir := node.StudyDir(home, p.Hash)
-
-	folder, _ := partialResultsOf(home, p)
-	paths, err := resultFiles(folder)
-	for _, class := range []studyfiles.Class{studyfiles.Secret, studyfiles.Spent, studyfiles.Working, studyfiles.Result} {
-		more, listErr := studyfiles.List(dir, class)
-		paths = append(paths, more...)
-		err = errors.Join(err, listErr)
-	}
-
-	for _, path := range append(paths, attached...) {
-		d.Bytes += sizeOf(path)
-		d.OwnTensors = d.OwnTensors || filepath.Base(path) == trainer.OwnFile
-		d.Predictions = d.Predictions || filepath.Base(path) == results.PredictionsFile
-	}
-	if folder != "" {
-		d.Results, _ = filepath.Rel(home, folder) // it was joined to home
-	}
-	if working := job.ProgramFolder(home, dir); working != "" {
-		d.WorkingFolder, _ = filepath.Rel(home, working)
-	}
-	return d, err
-}
-
-// sizeOf returns the bytes in a file or below a folder, as far as they can be read.
-func sizeOf(path string) (size int64) {
-	_ = filepath.Walk(path, func(_ string, info fs.FileInfo, err error) error {
-		if err == nil && info.Mode().IsRegular() {
-			size += info.Size()
-		}
-		return nil
-	})
-	return size
-}
-
-// resultFiles returns the files that the node has written into a folder of results, which may be "". The AboutFile comes last.
-func resultFiles(folder string) (paths []string, err error) {
-	if folder == "" {
-		return nil, nil
-	}
-
-	paths, _ = durable.Glob(folder, ".*.safetensors.partial") // left by a crash; only a wrong pattern is an error
-	files, err := outlet.List(folder, outlet.Hospital)
-	for _, f := range files {
-		paths = append(paths, filepath.Join(folder, f.Name))
-	}
-	return paths, err
-}
-
-// deleteResults removes a study's results and the given attachments. The folder stays if people have put files of their own into it.
-// After an error or a crash the AboutFile is still there, by which the next attempt finds the folder.
-func deleteResults(home string, p *proposal.Study, attached []string) error {
-	folder, _ := partialResultsOf(home, p)
-	files, err := resultFiles(folder)
-	if err != nil {
-		return err
-	}
-
-	for _, path := range slices.Concat(attached, []string{stagingFolder(home, p)}, files) {
-		if err := os.RemoveAll(path); err != nil {
-			return err
-		}
-	}
-	_ = syscall.Rmdir(folder)
-	return nil
-}
-
 // listDeleted corrects the listing of a study that a person has deleted here.
 func listDeleted(home string, p *proposal.Study, l *Listed) {
 	if l.Deleted = studyfiles.IsDeleted(node.StudyDir(home, p.Hash)); l.Deleted {
 		l.Now += " " + deletedSentence
+		l.Results = "" // a folder that still names the study is somebody's copy
+		l.StoppedAfter = 0
 	}
 }

@@ -108,11 +108,11 @@ func TestDeletingSparesANamesakeAndItsDocument(t *testing.T) {
 			t.Errorf("the second study has its results in %q, and its document: %v", l.Results, store.Has(vote))
 		}
 
-		// A crash has come just after the mark.
+		// A crash has come just after the mark of release 0.7.0.
 		spec, err := f.services[0].lookUp(t.Context(), hashes[1])
 		require.NoError(t, err)
 		f.end(0)
-		require.NoError(t, studyfiles.MarkDeleted(node.StudyDir(f.Homes[0], spec.Hash)))
+		require.NoError(t, os.WriteFile(filepath.Join(node.StudyDir(f.Homes[0], spec.Hash), "deleted"), nil, 0o600))
 		f.start(0)
 		time.Sleep(idleInterval)
 		if left, _ := os.ReadDir(filepath.Join(f.Homes[0], "results")); len(left) > 0 || store.Has(vote) {

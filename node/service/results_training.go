@@ -16,6 +16,9 @@ import (
 	"consilium/internal/base/curve"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/panics"
+	"consilium/internal/core/studyfiles"
+	"consilium/node"
+	"consilium/node/internal/stopped"
 	"consilium/node/internal/training"
 	"consilium/node/proposal"
 	"consilium/node/roster"
@@ -74,8 +77,10 @@ func (c *Client) Training(ctx context.Context, name string, since int) (reports 
 
 // partialResultsOf returns the folder of a study's results, complete or not, or "".
 func partialResultsOf(home string, p *proposal.Study) (folder string, about About) {
-	if folder, _ = findResults(home, p.Name, p.ID.String()); folder == "" {
-		folder, _ = findResults(home, p.Name+stoppedSuffix, p.ID.String())
+	folder, _ = findResults(home, p.Name, p.ID.String())
+	if folder != resultsFolder(home, p.Name, 1) { // NAME-2026 may be a copy of a folder that has been moved aside since
+		aside, _ := findResults(home, p.Name+stoppedSuffix, p.ID.String())
+		folder = cmp.Or(aside, folder)
 	}
 	return folder, readAbout(folder)
 }
@@ -129,11 +134,14 @@ func (s *Service) savePartial(p *proposal.Study, of *roster.Roster, at training.
 	return s.writeFolder(p, &about, func(folder string) error { return source.Write(folder, at) })
 }
 
-// writeFolder lets write fill the folder of a study's results, unless they are complete already. A new folder appears at once with
+// writeFolder lets write fill the folder of a study's results, unless they are complete or deleted. A new folder appears at once with
 // all its files, also after a crash. In an existing one, study.json is replaced last.
 func (s *Service) writeFolder(p *proposal.Study, about *About, write func(folder string) error) error {
 	s.writing.Lock()
 	defer s.writing.Unlock()
+	if studyfiles.IsDeleted(s.hospital.StudyDir(p.Hash)) {
+		return nil
+	}
 
 	fill := func(folder string) error {
 		if err := panics.Catch(func() error { return write(folder) }); err != nil {
@@ -215,19 +223,27 @@ func (s *Service) saveTraining(p *proposal.Study, of *roster.Roster, whyStopped 
 		return err
 	}
 
+	caution, err := stopped.Begin(s.hospital.StudyDir(p.Hash), whyStopped)
+	if err != nil {
+		return err
+	}
 	at, found, err := source.Stopped(whyStopped)
 	if !found {
 		return err
 	}
+	at.Caution = caution
 	return s.savePartial(p, of, at)
 }
 
 // writeAborted writes what a training had reached when a round failed at all hospitals, and returns its last round.
-func (s *Service) writeAborted(folder string, p *proposal.Study, of *roster.Roster, why string) (round int, err error) {
+func (s *Service) writeAborted(folder string, p *proposal.Study, of *roster.Roster, end *node.AbortedError) (round int, err error) {
 	source := s.source(p, of)
-	at, found, err := source.Stopped(why)
+	at, found, err := source.Stopped(end.Error())
 	if !found {
 		return 0, err
+	}
+	if at.Round < end.Round {
+		at.Caution = "This hospital missed the end of the training. The other hospitals may have a later model."
 	}
 
 	reports, err := source.Reports(at)
@@ -244,7 +260,7 @@ func (s *Service) listTraining(p *proposal.Study, l *Listed) {
 	}
 
 	cleaned, _ := s.lifeOf(p).Cleaned()
-	l.Saving = isStoppedTraining(p, s.hospital.Self) && !cleaned
+	l.Saving = isStoppedTraining(p, s.hospital.Self) && (!cleaned || s.isSettling(p))
 	listStopped(s.hospital.Home, p, l)
 }
 

@@ -160,10 +160,8 @@ func TestATrainingIsStoppedAndContinued(t *testing.T) {
 		t.Error(r.Text())
 	}
 
-	f.start(3) // it learns of the end, and keeps the last round that it has seen
-	if late := f.look(3, first, func(l *Listed) bool { return l.StoppedAfter > 0 }); late.StoppedAfter >= stopped.StoppedAfter {
-		t.Errorf("the hospital that was offline has round %d", late.StoppedAfter)
-	}
+	f.start(3) // it learns of the end, and fetches the model
+	f.look(3, first, func(l *Listed) bool { return l.StoppedAfter >= stopped.StoppedAfter })
 	f.continueTraining(t, folder, f.look(0, first, func(l *Listed) bool { return l.StoppedAfter > 0 && !l.Saving }))
 }
 

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"consilium/internal/core/books"
-	"consilium/node/internal/attachments"
 	"consilium/node/internal/lifecycle"
 	"consilium/node/proposal"
 )
@@ -40,9 +39,22 @@ func (s *Service) endStudies(ctx context.Context) {
 
 // resultsAtEnd reads from the books what the clean-up of a study needs to know, since that runs outside the main loop.
 func (s *Service) resultsAtEnd(e *epoch, p *proposal.Study) lifecycle.Results {
-	home := s.hospital.Home
+	r := lifecycle.Results{Downloading: s.fetching[p.ID], Failed: func(err error) {
+		s.hospital.Logger.Error("clean up after a study; the node keeps trying", "study", p.Name, "error", err)
+	}}
+
+	if s.lifeOf(p).IsDeleted() {
+		d := s.deletionOf(p)
+		r.Delete = func() error {
+			s.writing.Lock()
+			defer s.writing.Unlock()
+			return d.resume()
+		}
+		return r
+	}
+
 	whyStopped := ""
-	switch folder, about := partialResultsOf(home, p); {
+	switch folder, about := partialResultsOf(s.hospital.Home, p); {
 	case !isStoppedTraining(p, e.self), about.Why != "": // a reason in the results shows that they have been written
 	case e.book == s.book:
 		whyStopped = s.list(p).Now
@@ -50,20 +62,6 @@ func (s *Service) resultsAtEnd(e *epoch, p *proposal.Study) lifecycle.Results {
 		whyStopped = "Stopped before the members changed."
 	}
 
-	var attached []string
-	if s.lifeOf(p).IsDeleted() {
-		attached = attachments.Unshared(home, p, s.keptStudies())
-	}
-
-	return lifecycle.Results{
-		Save: func() error { return s.saveTraining(p, e.roster, whyStopped) },
-		Delete: func() error {
-			s.writing.Lock()
-			defer s.writing.Unlock()
-			return deleteResults(home, p, attached)
-		},
-		Failed: func(err error) {
-			s.hospital.Logger.Error("clean up after a study; the node keeps trying", "study", p.Name, "error", err)
-		},
-	}
+	r.Save = func() error { return s.saveTraining(p, e.roster, whyStopped) }
+	return r
 }

@@ -60,6 +60,7 @@ type Service struct {
 	running         *runningStudy
 	approvedAt      map[protocol.Hash]time.Time // since when a study has had enough approvals
 	lives           map[protocol.Hash]*lifecycle.Life
+	stopped         map[protocol.Hash]*stoppedTraining
 	shown           map[string]shownText            // by name: what was last shown here
 	replacements    map[protocol.Party][]time.Time  // when each hospital recently replaced an open study
 	fetching        map[protocol.Hash]bool          // studies with a download in progress
@@ -108,6 +109,7 @@ func New(h *node.Hospital, o Options) (*Service, error) {
 		historyTurn:  make(chan struct{}, 1),
 		approvedAt:   map[protocol.Hash]time.Time{},
 		lives:        map[protocol.Hash]*lifecycle.Life{},
+		stopped:      map[protocol.Hash]*stoppedTraining{},
 		replacements: map[protocol.Party][]time.Time{},
 		fetching:     map[protocol.Hash]bool{},
 		pauses:       map[protocol.Hash]time.Duration{},
@@ -285,6 +287,7 @@ func (s *Service) reconcile(ctx context.Context) error {
 	s.publishOverview()
 	if s.blocked == nil { // a result is fetched again and again until it has been announced
 		s.fetchResults(ctx)
+		s.syncStopped(ctx)
 	}
 	s.fetchAttachments(ctx)
 	if s.headUnconfirmed && s.blocked == nil {

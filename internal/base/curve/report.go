@@ -16,6 +16,8 @@ type Report struct {
 	Chosen int    `json:"chosen"` // the round whose model is the result
 	End    End    `json:"end"`
 	Why    string `json:"why,omitempty"` // it was stopped
+	// Caution says that other hospitals have, or may have, a later model of a stopped training.
+	Caution string `json:"caution,omitempty"`
 	// LastKept is set if the result is the last model in spite of the rule, because too few hospitals were left to evaluate it.
 	LastKept bool `json:"last_kept,omitempty"`
 	// Votes and Unequal count the comparisons of two models with different test sets: see [Search].

@@ -54,6 +54,13 @@ func writeTable(b *strings.Builder, caption string, rows [][]string) {
 
 // summary says how far the training came, and which model is its result.
 func (r Report) summary() []string {
+	if r.Caution != "" {
+		return append(r.outcome(), r.Caution)
+	}
+	return r.outcome()
+}
+
+func (r Report) outcome() []string {
 	if r.isValidation() {
 		return []string{"The model was evaluated, and not trained."}
 	}

@@ -10,10 +10,11 @@ import (
 	"consilium/internal/base/durable"
 )
 
-// These empty files are marks in a study's folder.
+// These files are marks in a study's folder.
 const (
-	overFile    = "over"    // the secrets of an unfinished round have been erased
-	deletedFile = "deleted" // a person has deleted the study
+	overFile     = "over"    // the secrets of an unfinished round have been erased
+	deletedFile  = "deleted" // a person has deleted the study; it holds a Scope
+	completeFile = "deletion-complete"
 )
 
 // ErrErased reports an attempt to resume a study whose secrets are gone.
@@ -28,25 +29,8 @@ func CheckResumable(dir string) error {
 	return nil
 }
 
-// MarkDeleted records that a person has deleted the study. The mark comes before the removal, which a restart then completes.
-func MarkDeleted(dir string) error { return setMark(dir, deletedFile) }
-
-// IsDeleted reports whether MarkDeleted has been called for a study's folder.
-func IsDeleted(dir string) bool { return hasMark(dir, deletedFile) }
-
-func hasMark(dir, name string) bool {
-	_, err := os.Lstat(filepath.Join(dir, name))
-	return err == nil
-}
-
-func setMark(dir, name string) error {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	return durable.WriteFile(filepath.Join(dir, name), nil, 0o600)
-}
-
-// Erase removes the files of the given classes from the folder of a study that is over. It continues after an error.
+// Erase removes the files of the given classes from the folder of a study that is over. It continues after an error. It leaves
+// the places that [ListSpared] returns, which the caller has to name.
 func Erase(dir string, classes ...Class) (err error) {
 	for _, class := range classes {
 		err = errors.Join(err, eraseClass(dir, class))
@@ -62,13 +46,16 @@ func eraseClass(dir string, class Class) error {
 
 	remove := removeAll
 	if class == Secret {
-		if err := setMark(dir, overFile); err != nil {
+		if err := setMark(dir, overFile, nil); err != nil {
 			return err
 		}
 		remove = removeSecret
 	}
 
 	for _, path := range paths {
+		if class == Working && isLink(path) { // it is the only trace of where the program's files are
+			continue
+		}
 		err = errors.Join(err, remove(path))
 	}
 	_ = syscall.Rmdir(filepath.Join(dir, sharesFolder)) // succeeds only if it is an empty folder
@@ -85,19 +72,4 @@ func removeSecret(path string) error {
 		return err
 	}
 	return nil
-}
-
-// removeAll is os.RemoveAll for trees in which a program may have left read-only folders. It follows no symbolic link.
-func removeAll(path string) error {
-	if err := os.RemoveAll(path); !errors.Is(err, fs.ErrPermission) {
-		return err
-	}
-
-	_ = filepath.WalkDir(path, func(name string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.IsDir() {
-			_ = os.Chmod(name, 0o700) // the second removal reports a failure
-		}
-		return nil
-	})
-	return os.RemoveAll(path)
 }

@@ -24,6 +24,9 @@ const (
 	Guard                // never: it protects patients in later studies
 )
 
+// Deletable lists the classes that `study delete` erases.
+var Deletable = []Class{Secret, Spent, Working, Result}
+
 // sharesFolder has the checkpoints of a training on secret shares. Unlike other folders, it is classified file by file.
 const sharesFolder = "shares"
 
@@ -38,6 +41,7 @@ var table = map[Class]*regexp.Regexp{
 	Spent: anyOf(
 		`round-\d+\.sum`,            // a stopped training's model is rebuilt from these
 		`round-\d+\.posts`, `parts`, // only hospitals that are still in a round ask for these
+		`standstill\.json`, `fetched`,
 	),
 	Working: anyOf(
 		`program`, // `predict` runs the program there again
@@ -46,7 +50,7 @@ var table = map[Class]*regexp.Regexp{
 	),
 	Result: anyOf(
 		`result`, // which members that were offline fetch
-		`state`, `known`, `result\.json`, `ended\.json`,
+		`state`, `known`, `result\.json`, `ended\.json`, `stopped\.json`,
 		`(own|own-\d+|fixed)\.safetensors`,
 		`(history|here|metric-gaps)\.jsonl`, `(attendance|waits|left-out|remarks)\.json`, `clipped\.txt`,
 	),
@@ -54,7 +58,7 @@ var table = map[Class]*regexp.Regexp{
 		`paid`, `run`, `step\.json`, // the privacy budget
 		`begun`, `roster`, `restarted\.json`, `input`, // against computing the study a second time
 		`table`, `table-reader`, `binding-\d+`, // later snapshots are compared with those that studies have used
-		overFile, deletedFile,
+		overFile, deletedFile, completeFile,
 	),
 }
 

@@ -23,6 +23,7 @@ const (
 	Carry                         // the key carry
 	ProgramHelpers                // helpers in the training of a program
 	OtherStart                    // a training that starts from the second model that another one has kept
+	StoppedClaims                 // the protocols of package stopped
 	Ratchet                       // round keys with the tags of package ratchet
 	ProgramOptions                // a packed program with local frozen tensors, rates, standardised inputs, pooled buffers or norm="freeze"
 	Corrections                   // a packed program with corrections, such as a standardised outcome, or with both local and sent frozen tensors
@@ -44,6 +45,7 @@ var table = [...]struct {
 	Carry:          {release{0, 8, 0}, true},
 	ProgramHelpers: {release{0, 6, 0}, true},
 	OtherStart:     {release{0, 6, 0}, true},
+	StoppedClaims:  {release{0, 8, 0}, true},
 	ProgramOptions: {release{0, 7, 0}, true},
 	Corrections:    {release{0, 8, 0}, true},
 	Ratchet:        {release{0, 6, 0}, false},

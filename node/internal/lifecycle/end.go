@@ -23,8 +23,10 @@ type ending struct {
 // safe to repeat.
 type Results struct {
 	Save   func() error // writes whatever still has to be derived from the study's log of sums
-	Delete func() error // replaces Save once a person has deleted the study
+	Delete func() error // is set in place of Save once a person has deleted the study
 	Failed func(error)  // is called in the loop with each new error of the clean-up
+
+	Downloading bool // files may still arrive, so a deletion needs another pass after this one
 }
 
 // End stops a study that is over, and cleans up after it as one of tasks. The loop calls it for as long as the study is over: it does
@@ -56,15 +58,26 @@ func (l *Life) End(ctx context.Context, tasks *node.Tasks, results func() Result
 
 // cleanUp erases nothing that a later step reads, so a crash between any two loses nothing.
 func cleanUp(dir string, r Results) error {
-	secrets := studyfiles.Erase(dir, studyfiles.Secret)
-	if studyfiles.IsDeleted(dir) {
-		return errors.Join(secrets, r.Delete(), studyfiles.Erase(dir, studyfiles.Spent, studyfiles.Working, studyfiles.Result))
+	if r.Delete != nil {
+		return completeDeletion(dir, r)
 	}
 
+	secrets := studyfiles.Erase(dir, studyfiles.Secret)
 	if err := r.Save(); err != nil {
 		return errors.Join(secrets, err)
 	}
 	return errors.Join(secrets, studyfiles.Erase(dir, studyfiles.Spent))
+}
+
+// completeDeletion does nothing after it has succeeded once: whatever is at those paths then, somebody has put there since.
+func completeDeletion(dir string, r Results) error {
+	if studyfiles.IsComplete(dir) {
+		return nil
+	}
+	if err := errors.Join(r.Delete(), studyfiles.Erase(dir, studyfiles.Deletable...)); err != nil || r.Downloading {
+		return err
+	}
+	return studyfiles.MarkComplete(dir)
 }
 
 // CleanAgain makes a clean-up due, because files of the study have been written or it has been marked as deleted.

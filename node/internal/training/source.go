@@ -29,12 +29,29 @@ type Snapshot struct {
 	Attendance *report.Attendance // nil: no hospital was missing
 	Finished   bool
 	Why        string // the study was stopped; empty while it runs, and when it has finished
+	Caution    string // that other hospitals have, or may have, a later model
+
+	// A finished study has neither of these.
+	Round  uint64           // of the protocol: the first that has not ended
+	Absent []protocol.Party // from the last sum
 
 	journal *journal // nil: it is read from the study's folder
 }
 
 func (s Source) snapshot(r rounds.Reached) Snapshot {
-	return Snapshot{State: r.State, Attendance: attendance.Of(s.Roster, r.Round, r.Absences)}
+	at := Snapshot{State: r.State, Attendance: attendance.Of(s.Roster, r.Round, r.Absences), Round: r.Round}
+	for _, run := range r.Absences {
+		if run.To+1 == r.Round {
+			at.Absent = append(at.Absent, run.Party)
+		}
+	}
+	return at
+}
+
+// Checkpoint returns the state that is saved in a folder, which need not be the study's.
+func (s Source) Checkpoint(dir string) (Snapshot, error) {
+	reached, _, err := rounds.ReadReached(dir)
+	return s.snapshot(reached), err
 }
 
 // Stopped returns the last state that this hospital reached in a study that ended without finishing. found is false if there is
@@ -85,6 +102,7 @@ func (s Source) Reports(at Snapshot) (reports []curve.Report, err error) {
 		if r.End == curve.Running && at.Why != "" {
 			r.End = curve.Stopped
 			r.Why = at.Why
+			r.Caution = at.Caution
 		}
 	}
 	return reports, nil

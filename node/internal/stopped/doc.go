@@ -1,0 +1,10 @@
+// Package stopped brings the hospitals of a stopped training to the same model.
+//
+// A training that is stopped has no result that all have signed. Each hospital keeps the last state that it has reached, which is an
+// old one if it was offline. So the hospitals that took part exchange claims: each signs its last round and a salted hash of its state.
+// One that is behind fetches the latest state that more than f others have signed, of which at least one is honest. Until a hospital
+// knows that nobody has come further, its results carry a caution.
+//
+// A hospital that has withdrawn exchanges claims, but gets no salt, and neither receives nor sends a state. The claims travel on
+// streams of their own and not in notices, because releases up to 0.7.0 refuse a notice with an unknown field.
+package stopped

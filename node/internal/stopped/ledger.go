@@ -1,0 +1,95 @@
+package stopped
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"consilium/internal/base/durable"
+	"consilium/protocol"
+)
+
+// ledgerFile is in the study's folder.
+const ledgerFile = "stopped.json"
+
+// Unconfirmed is the caution of a hospital that does not know how far the others have come.
+const Unconfirmed = "The other hospitals may have a later model. Not all of them have confirmed that this round was the last."
+
+// ledger is what a hospital remembers about the end of a stopped training.
+type ledger struct {
+	Why string `json:"why"` // it was stopped
+	// Pinned marks results of a release up to 0.7.0. They had no caution, and people may have relied on them since, so their model is
+	// never replaced.
+	Pinned bool `json:"pinned,omitempty"`
+
+	Own    *ownState                `json:"own,omitempty"` // nil until the state has been read
+	Claims map[protocol.Party]claim `json:"claims,omitempty"`
+
+	Caution  string `json:"caution,omitempty"`  // that the results have
+	Outdated bool   `json:"outdated,omitempty"` // the state may be later than the model in the results
+}
+
+// ownState describes this hospital's state, so that a start of the node need not read every model.
+type ownState struct {
+	position
+	Digest protocol.Hash    `json:"digest"`           // unsalted, so it must not leave the hospital
+	Absent []protocol.Party `json:"absent,omitempty"` // from the last sum
+}
+
+// Begin is called before the results of a stopped training are first written, and returns the caution that they must have. dir is the
+// study's folder.
+func Begin(dir, why string) (caution string, err error) {
+	if l, found := readLedger(dir); found {
+		return l.Caution, nil
+	}
+	return Unconfirmed, ledger{Why: why, Caution: Unconfirmed}.save(dir)
+}
+
+// readLedger takes a damaged file for a missing one, since the claims can be asked for again.
+func readLedger(dir string) (l ledger, found bool) {
+	if text, err := os.ReadFile(filepath.Join(dir, ledgerFile)); err != nil || json.Unmarshal(text, &l) != nil {
+		return ledger{}, false
+	}
+	return l, true
+}
+
+func (l ledger) save(dir string) error {
+	text, err := json.Marshal(l)
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	return durable.WriteFile(filepath.Join(dir, ledgerFile), text, 0o600)
+}
+
+// claimants returns the hospitals with a claim for which f is true.
+func (l ledger) claimants(f func(claim) bool) (set protocol.Set) {
+	for party, c := range l.Claims {
+		if f(c) {
+			set.Add(party)
+		}
+	}
+	return set
+}
+
+func (l ledger) heard() protocol.Set { return l.claimants(func(claim) bool { return true }) }
+
+// dueCaution returns what the results should say about the models of the other hospitals that took part. Those that were absent from
+// the last sum need not be heard: the hospitals in it are a quorum, without which nobody can have gone on.
+func (l ledger) dueCaution(others protocol.Set) string {
+	latest := 0
+	for _, c := range l.Claims {
+		latest = max(latest, c.Trained)
+	}
+
+	switch unheard := others.Minus(l.heard()).Minus(protocol.NewSet(l.Own.Absent...)); {
+	case latest > l.Own.Trained:
+		return fmt.Sprintf("This hospital missed the end of the training. Another hospital reports a later model, of round %d.", latest)
+	case unheard.Len() > 0 && !l.Pinned:
+		return Unconfirmed
+	}
+	return ""
+}
