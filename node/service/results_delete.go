@@ -8,9 +8,9 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
+	"consilium/internal/base/durable"
 	"consilium/internal/core/books"
 	"consilium/internal/core/studyfiles"
 	"consilium/node"
@@ -145,13 +145,14 @@ func (s *Service) beginDeletion(ctx context.Context, d deletion, request studyfi
 
 // markDeleted records a deletion and marks the study, which makes the clean-up remove its files.
 //
-// People delete studies to make room, and a full disk takes neither the event nor the mark. Then confirmed files are removed first, and
-// the results only if the program's files have not freed enough.
+// People delete studies to make room, and a full disk takes neither the event nor the mark. If the home's reserve does not help,
+// confirmed files are removed first, and the results only if the program's files have not freed enough.
 func (s *Service) markDeleted(ctx context.Context, d deletion, scope studyfiles.Scope, person string) error {
 	p := d.study
 	recorded := studyfiles.IsDeleted(d.dir)
 	mark := func() error {
 		if !recorded {
+			_ = s.backlog.flush() // keeps the record in order, but a deletion must not wait for room for it
 			if err := s.record.Append(record.Event{Kind: record.Removed, Study: p.Name, Hash: p.ID.String(), Person: person}); err != nil {
 				return err
 			}
@@ -165,25 +166,22 @@ func (s *Service) markDeleted(ctx context.Context, d deletion, scope studyfiles.
 		return err
 	}
 
+	err := durable.WithReserve(d.home, func() error { return s.call(ctx, mark) })
+
 	// The clean-up repeats these removals, and reports their errors.
-	err := s.call(ctx, mark)
-	if isDiskFull(err) {
+	if durable.IsFull(err) {
 		_ = studyfiles.Erase(d.dir, studyfiles.Working)
 		err = s.call(ctx, mark)
 	}
-	if isDiskFull(err) {
+	if durable.IsFull(err) {
 		_ = errors.Join(d.remove(scope), studyfiles.Erase(d.dir, studyfiles.Deletable...))
 		err = s.call(ctx, mark)
 	}
-	if isDiskFull(err) {
+	if durable.IsFull(err) {
 		return fmt.Errorf("the files of %s were removed, but the disk is still too full to note that. Make more room and repeat the "+
 			"command, or the node will fetch the results again", p.Name)
 	}
 	return err
-}
-
-func isDiskFull(err error) bool {
-	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
 
 // awaitDeletion waits for the clean-up of a study that has been marked as deleted.

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"consilium/internal/base/durable"
 	"consilium/internal/core/studyfiles"
 	"consilium/internal/test/long"
 	"consilium/internal/test/mounting"
@@ -124,7 +125,7 @@ func TestADeletionMakesRoomForItsMark(t *testing.T) {
 		mounting.Mount(t, disk, "-t", "tmpfs", "-o", "size=1m", "none")
 
 		e, folder := finished(t, startFederation(t, homes))
-		if err := os.WriteFile(filepath.Join(disk, "ballast"), make([]byte, 1<<20), 0o600); !isDiskFull(err) {
+		if err := os.WriteFile(filepath.Join(disk, "ballast"), make([]byte, 1<<20), 0o600); !durable.IsFull(err) {
 			t.Fatalf("got %v, want the disk to be full", err)
 		}
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
+	"consilium/internal/core/studyfiles"
 	"consilium/node/store"
 	"consilium/node/tables"
 )
@@ -46,6 +47,8 @@ type Removal struct {
 type Removed struct {
 	Snapshots []*Snapshot `json:"snapshots"`        // all that the home had, the oldest first
 	Erased    []string    `json:"erased,omitempty"` // working folders and logs of programs
+
+	Spared []studyfiles.Spared `json:"spared,omitempty"` // mount points and links among those
 }
 
 // NeededError refuses to remove a snapshot that an open study reads.
@@ -92,7 +95,7 @@ func RemoveData(ctx context.Context, dir string, r Removal) (*Removed, error) {
 	}
 
 	// The copies go first, so that the same command can be repeated after a crash.
-	if done.Erased, err = r.eraseCopies(studies, chosen); err != nil {
+	if err := r.eraseCopies(done, studies, chosen); err != nil {
 		return done, err
 	}
 

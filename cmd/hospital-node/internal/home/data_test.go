@@ -100,6 +100,14 @@ func TestRemovingAllDataErasesTheWorkingFoldersOfPastStudies(t *testing.T) {
 			t.Errorf("--all=%v: the caches exist: %v and %v. It says: %s", all, exists(cache(past)), exists(cache(open)), &out)
 		}
 	}
+
+	scratch := t.TempDir()
+	require.NoError(t, os.Symlink(scratch, filepath.Dir(cache(past))))
+	var out strings.Builder
+	done, err := RemoveData(t.Context(), home, Removal{All: true, Printf: func(format string, args ...any) { fmt.Fprintf(&out, format, args...) }})
+	if err != nil || len(done.Erased) > 0 || len(done.Spared) != 1 || !strings.Contains(out.String(), scratch+" are not erased") {
+		t.Errorf("a linked folder: got %+v, %v, want its target to be named. It says: %s", done, err, &out)
+	}
 }
 
 func TestRemovingAllDataErasesCopiesThatNoSnapshotLeadsTo(t *testing.T) {
