@@ -11,6 +11,7 @@ import (
 	"consilium/node/internal/lifecycle"
 	"consilium/node/policy"
 	"consilium/node/proposal"
+	"consilium/node/roster"
 	"consilium/node/rounds"
 	"consilium/protocol"
 )
@@ -42,11 +43,21 @@ func (s *Service) fail(study *proposal.Study, f lifecycle.Failure) {
 		s.withdraw(study, err, "the privacy budget does not cover it")
 	case errors.As(err, &set) && !set.Waits():
 		s.withdraw(study, err, "together with an earlier study it would reveal a hospital's own totals")
+	case f.Attempts > 1 && s.hasSignedSuccessor():
+		// The new roster has not come into force since the last attempt. The others sign it only after this study, which may be
+		// waiting for this hospital.
+		s.withdraw(study, err, "it had already signed a change of members, after which the study can be proposed again")
 	case f.Attempts >= maxAttempts && s.blocksAnother(study):
 		s.withdraw(study, err, "it failed repeatedly while another study waited; the node's log there has the error")
 	case !f.Repeated:
 		s.hospital.Logger.Error("this hospital cannot take part yet", "study", study.Name, "error", err)
 	}
+}
+
+// hasSignedSuccessor reports whether this hospital has consented to the next roster, and so may no longer compute under this one.
+func (s *Service) hasSignedSuccessor() bool {
+	successor, _ := roster.Consented(s.hospital.Home, s.hospital.Roster) // the study fails with this error, too
+	return successor != ""
 }
 
 // blocksAnother reports whether another study that this hospital has approved is ready to run, or running.

@@ -7,7 +7,9 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/node/proposal"
 	"consilium/node/roster"
+	"consilium/node/service"
 )
 
 func TestTheNextRosterWaitsForAnUnfinishedStudy(t *testing.T) {
@@ -58,5 +60,23 @@ func TestAHospitalThatMissedTheEndFollowsToTheNextRoster(t *testing.T) {
 		late.start()
 		f.until(func() error { return late.confirm(code) })
 		f.until(func() error { return late.hasRoster(code) })
+	})
+}
+
+// The study needs a hospital that has signed the next roster, and the others wait with their signatures until the study has ended.
+func TestAStudyThatBeginsDuringAChangeOfMembersDoesNotBlockIt(t *testing.T) {
+	long.SkipIfShort(t)
+
+	simulate(t, 4, func(t *testing.T, f *federation) {
+		code, err := f.members[0].remove(f.members[3])
+		require.NoError(t, err)
+		require.NoError(t, f.members[0].confirm(code))
+
+		f.agree(f.members, "pilot", question)
+		f.until(func() error {
+			return f.members[1].lists("pilot", func(l *service.Listed) bool { return l.State == proposal.Running })
+		})
+		f.each(f.members[1:3], (*member).confirm, code)
+		f.each(f.members[:3], (*member).hasRoster, code)
 	})
 }
