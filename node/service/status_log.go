@@ -196,7 +196,7 @@ func (s *Service) describeWait(study *proposal.Study, c condition.Condition) str
 	names := strings.Join(s.hospital.Roster.Names(c.Waiting), ", ")
 	switch {
 	case c.Paused != nil:
-		return c.Paused.String() + " It waits for " + names
+		return c.Paused.String() + " It waits for " + cmp.Or(names, "this hospital")
 	case len(c.Waiting) > 0:
 		return "waits for " + names
 	case study.Approved().Has(s.hospital.Self) && s.continuesWithoutUs(study):
