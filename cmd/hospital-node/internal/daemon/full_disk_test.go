@@ -178,3 +178,26 @@ func (m *member) recordedRounds() (rounds []uint64) {
 	}
 	return slices.Compact(rounds)
 }
+
+func TestThereIsRoomToMakeRoom(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		m := f.members[0]
+		f.agree(f.members, "pilot", endless)
+		f.each(f.members, (*member).computes, "pilot")
+
+		// Each time, the disk is full until the node gives up a part of its reserve.
+		for _, command := range []func(string) error{m.reject, m.delete} {
+			reserve := len(m.files(".reserve-*"))
+			makeRoom := durable.SimulateFull(m.dir, func(string) bool { return len(m.files(".reserve-*")) >= reserve })
+			m.restart()
+			require.NoError(t, command("pilot"))
+			makeRoom()
+		}
+
+		require.NoError(t, m.isClean("pilot"))
+		if got := m.recorded(record.Removed, "pilot"); got != 1 {
+			t.Errorf("the record has %d deletions, want 1", got)
+		}
+		f.checkHomes()
+	})
+}
