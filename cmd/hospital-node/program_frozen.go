@@ -55,6 +55,11 @@ func describeLocal(b *trainer.Bundle) string {
 	}
 
 	frozen := footprint.Values(b, "fixed")
+	if frozen > 0 && b.HashedValues > 0 {
+		fmt.Fprintf(&text, "Another %s frozen values (%s) are drawn from the seed, so they travel with the study and its results.\n",
+			words.Thousands(frozen), words.Bytes(4*int64(frozen)))
+		return text.String()
+	}
 	if frozen > 0 {
 		fmt.Fprintf(&text, "The %s frozen values (%s) are sent to every hospital once, with the study, and are never summed.\n",
 			words.Thousands(frozen), words.Bytes(4*int64(frozen)))

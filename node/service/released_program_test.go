@@ -36,6 +36,7 @@ func TestOnlyAProgramWithOptionsNeedsTheirRelease(t *testing.T) {
 func TestOnlyAProgramWithCorrectionsNeedsTheirRelease(t *testing.T) {
 	for keys, needs := range map[string]bool{
 		"freezes_norm = true":                    false,
+		"sent_frozen.head = 'c'":                 true,
 		"corrections = ['standardised_outcome']": true,
 	} {
 		program := []byte(keys + "\n[[tensor]]\nname = 'w'\ndtype = 'F32'\n")

@@ -16,6 +16,8 @@ import (
 type options struct {
 	// FrozenHashes has a hash of each frozen tensor, by name, if these stay at the hospitals (--frozen local).
 	FrozenHashes map[string]string `toml:"frozen_hashes"`
+	// SentFrozen has the hashes of those that travel with the study all the same: see sendSeeded. Bundle.Fixed then covers only these.
+	SentFrozen map[string]string `toml:"sent_frozen"`
 	// PooledBuffers names the buffers of a loss that the program computes from consilium.pooled. They are not part of the model.
 	PooledBuffers []string `toml:"pooled_buffers"`
 	// Rates has the factor of the learning rate for each weight whose factor is not 1.
@@ -51,6 +53,7 @@ func (b *Bundle) checkOptions() error {
 func (o options) encodeTables(out *bytes.Buffer) {
 	encodeTable(out, "rates", o.Rates, func(factor float64) string { return fmt.Sprint(factor) })
 	encodeTable(out, "frozen_hashes", o.FrozenHashes, quote)
+	encodeTable(out, "sent_frozen", o.SentFrozen, quote)
 }
 
 func encodeTable[V any](out *bytes.Buffer, name string, table map[string]V, format func(V) string) {
@@ -67,16 +70,18 @@ type startFrame struct {
 	Start
 	TakesOptions  bool     `json:"takes_options"` // a library refuses rates and standardise without it
 	LocalFrozen   bool     `json:"local_frozen,omitempty"`
+	SentFrozen    []string `json:"sent_frozen,omitempty"`
 	PooledBuffers []string `json:"pooled_buffers,omitempty"`
 	Corrections   []string `json:"corrections,omitempty"`
 }
 
 func (b *Bundle) startFrame(s Start) startFrame {
-	isLocal := len(b.options.FrozenHashes) > 0 || s.Inspect && s.HashFixed
+	isLocal := len(b.options.allFrozenHashes()) > 0 || s.Inspect && s.HashFixed
 	return startFrame{
 		Start:         s,
 		TakesOptions:  true,
 		LocalFrozen:   isLocal,
+		SentFrozen:    slices.Sorted(maps.Keys(b.options.SentFrozen)),
 		PooledBuffers: b.options.PooledBuffers,
 		Corrections:   b.offeredCorrections(s),
 	}
@@ -98,7 +103,18 @@ func (b *Bundle) compareFrozen(model *initialModel) error {
 		return fmt.Errorf("%s from the study's: install the same pretrained weights as the program's author, in the same precision",
 			describeDiffering(names))
 	}
+	if len(b.options.SentFrozen) > 0 && len(model.FrozenHashes) != len(b.options.FrozenHashes) { // Bundle.Fixed would not show it
+		return errOtherModel
+	}
 	return nil
+}
+
+// allFrozenHashes returns the hashes of both the local and the sent frozen tensors of a program that was packed with --frozen local.
+func (o options) allFrozenHashes() map[string]string {
+	all := map[string]string{}
+	maps.Copy(all, o.FrozenHashes)
+	maps.Copy(all, o.SentFrozen)
+	return all
 }
 
 // differingHashes returns the sorted names in want for which got has another hash, or none.
@@ -123,10 +139,11 @@ func describeDiffering(names []string) string {
 // of the model's file.
 func (b *Bundle) checkOptionsOf(metadata map[string]string) error {
 	if recorded := decodeMetadata[map[string]string](metadata[keyLacksFrozen]); len(recorded) > 0 {
-		if len(b.options.FrozenHashes) == 0 {
+		hashes := b.options.allFrozenHashes()
+		if len(hashes) == 0 {
 			return errors.New("the model's file lacks its frozen tensors: pack the program with --frozen local, so that they can be compared")
 		}
-		if names := differingHashes(recorded, b.options.FrozenHashes); names != nil {
+		if names := differingHashes(recorded, hashes); names != nil {
 			return fmt.Errorf("%s between the model and the program: load the pretrained weights with which the model was trained",
 				describeDiffering(names))
 		}

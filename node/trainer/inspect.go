@@ -12,7 +12,7 @@ import (
 )
 
 // Inspect starts a program to see what it trains, and completes the bundle. With s.HashFixed, the frozen tensors stay with the
-// program, and the bundle records only their hashes.
+// program, and the bundle records only their hashes, except for small ones that depend on the seed.
 //
 // The first inspection of a bundle may start the program again on the same table, to refuse a model that hospitals could not start
 // from: one that contains pooled statistics, or whose local frozen tensors are random.
@@ -23,14 +23,24 @@ func Inspect(ctx context.Context, cfg Config, b *Bundle, s Start) error {
 
 	model, err := describe(ctx, cfg, b, s)
 	if err == nil && !b.isInspected {
-		if err = checkFrozenRepeat(ctx, cfg.forTrial(), b, s, model); err == nil {
-			model, err = separatePooled(ctx, cfg.forTrial(), b, s, model)
-		}
+		model, err = makeReproducible(ctx, cfg.forTrial(), b, s, model)
 	}
 	if err != nil {
 		return err
 	}
 	return b.takeModel(model, s.Seed)
+}
+
+// makeReproducible returns the model in a form from which every hospital can start, or refuses it.
+func makeReproducible(ctx context.Context, cfg Config, b *Bundle, s Start, model *initialModel) (*initialModel, error) {
+	if err := checkFrozenRepeat(ctx, cfg, b, s, model); err != nil {
+		return nil, err
+	}
+	model, err := separatePooled(ctx, cfg, b, s, model)
+	if err != nil {
+		return nil, err
+	}
+	return sendSeeded(ctx, cfg, b, s, model)
 }
 
 // describe starts a program as for packing, and returns the model that it announces.

@@ -59,7 +59,11 @@ func (p Place) launchTrial(b *Bundle) (_ *process, err error) {
 		return nil, fmt.Errorf("make a folder for a trial: %w", err)
 	}
 
-	started, err := p.startProcess(b, "TMPDIR="+temp)
+	env := []string{"TMPDIR=" + temp}
+	if p.trialEnv != "" {
+		env = append(env, p.trialEnv)
+	}
+	started, err := p.startProcess(b, env...)
 	if err != nil {
 		return nil, err
 	}

@@ -23,6 +23,8 @@ has_read_table = False  # the program has called table or patients
 pooled_variables: list[str] = []  # that the program has named to consilium.pooled; the node records them while it is packed
 _study: Any = None
 _torch_seed = 0
+# In a trial that looks for random frozen tensors, "library" shifts this module's seed, and "all" also those of torch.manual_seed.
+_SHIFTED_SEEDS = os.environ.get("CONSILIUM_SHIFT_SEED", "")
 
 
 @functools.cache
@@ -35,7 +37,9 @@ def connect() -> tuple[BinaryIO, BinaryIO]:
     os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
 
     sys.meta_path.insert(0, _SeedTorchOnImport())
-    _seed(0)
+    _seed(1 if _SHIFTED_SEEDS else 0)
+    if module := sys.modules.get("torch"):
+        _shift_manual_seed(module)
     return channel
 
 
@@ -117,6 +121,14 @@ def _has_accelerator(module: Any) -> bool:
     return any(kind.is_available() for kind in kinds if hasattr(kind, "is_available"))
 
 
+def _shift_manual_seed(module: Any) -> Any:
+    """Returns torch, whose manual_seed adds 1 to every seed if a trial asks for that."""
+    if _SHIFTED_SEEDS == "all":
+        manual_seed = module.manual_seed
+        module.manual_seed = module.random.manual_seed = lambda seed: manual_seed(int(seed) + 1)
+    return module
+
+
 class _SeedTorchOnImport:
     """Seeds torch when the program imports it: that takes seconds, and not every program does. It stays installed, because a
     library may look for torch without importing it."""
@@ -134,7 +146,7 @@ class _SeedTorchOnImport:
         loader: Any = spec and spec.loader
         if loader:
             execute = loader.exec_module
-            loader.exec_module = lambda module: (execute(module), module.manual_seed(_torch_seed))
+            loader.exec_module = lambda module: (execute(module), _shift_manual_seed(module).manual_seed(_torch_seed))
         return spec
 
 
@@ -210,7 +222,7 @@ class Task:
 
     def _replace_fixed(self) -> dict[str, np.ndarray]:
         """Takes the study's fixed tensors from the end of the frame, and returns those that the program had made otherwise."""
-        fixed = [t for t in self._tensors if t.fixed]
+        fixed = [t for t in self._tensors if t.fixed and not t.fixed.hashed]
         sent = _unpack(fixed, memoryview(self._body)[len(self._body) - 4 * sum(math.prod(t.shape) for t in fixed):])
         return {t.name: sent[t.name] for t in fixed if t.fixed and t.fixed.replace(sent[t.name])}
 
@@ -341,7 +353,7 @@ def _describe_model(named: list[tuple[str, Any]], kinds: dict[str, str], head: d
     tensors, described, untrained = [], [], []
     for name, value in named:
         kind = kinds.get(name, "")
-        if kind == "fixed" and hashes:
+        if kind == "fixed" and hashes and name not in study.get("sent_frozen", ()):
             tensors.append(_Tensor(name, "", _shape(value), kind, model_frozen.Frozen(value, hashed=True)))
             continue
 
@@ -356,6 +368,8 @@ def _describe_model(named: list[tuple[str, Any]], kinds: dict[str, str], head: d
     if hashed and study.get("local_frozen"):
         head["frozen_hashes"] = model_frozen.hashes(hashed)
         head["fixed_hash"] = hashlib.sha256(json.dumps(head["frozen_hashes"]).encode()).hexdigest()
+        if _SHIFTED_SEEDS:
+            head["frozen_sizes"] = {name: sizes[name] for name, _ in hashed}
     elif hashed:
         head["fixed_hash"] = model_frozen.digest(hashed)
     head["hashed_values"] = sum(sizes[name] for name, _ in hashed)
