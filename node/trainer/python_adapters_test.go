@@ -48,3 +48,16 @@ func TestClientsOfOtherFrameworksTrainAnAdapter(t *testing.T) {
 		}
 	}
 }
+
+func TestASettingKeepsItsType(t *testing.T) {
+	s, err := packPython(t, "numpy", `
+import consilium, numpy as np
+list(consilium.rounds([("w", np.zeros(1, "f4"))], [repr(consilium.start()["settings"])]))
+`, Config{})
+	require.NoError(t, err)
+
+	s.repack(Start{Settings: map[string]any{"share": 1.0, "steps": int64(1)}})
+	if got, want := s.plan.Metrics[0], "{'share': 1.0, 'steps': 1}"; got != want {
+		t.Errorf("the program gets %s, want %s", got, want)
+	}
+}

@@ -1,6 +1,7 @@
 package modelfile
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"io"
@@ -9,6 +10,7 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/model/table"
+	"consilium/node/internal/jsonfloat"
 	"consilium/node/study"
 	"consilium/node/trainer"
 	"consilium/protocol"
@@ -51,6 +53,29 @@ type Manifest struct {
 	Number     int               `json:"number,omitempty"` // of this hospital
 	// Program is the text of ProgramFile after a demo, whose folder may hold a file of that name which the author has packed.
 	Program string `json:"program,omitempty"`
+}
+
+// plainManifest is a Manifest without its methods.
+type plainManifest Manifest
+
+// MarshalJSON writes a setting of 1.0 as a float, so that the program predicts with the types that it was trained with.
+func (m Manifest) MarshalJSON() ([]byte, error) {
+	m.Settings.Settings = jsonfloat.Mark(m.Settings.Settings)
+	return json.Marshal(plainManifest(m))
+}
+
+// UnmarshalJSON keeps the numbers among the program's settings as they are written. Otherwise each integer would become a float.
+func (m *Manifest) UnmarshalJSON(text []byte) error {
+	if err := json.Unmarshal(text, (*plainManifest)(m)); err != nil {
+		return err
+	}
+
+	var literal plainManifest
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	err := decoder.Decode(&literal)
+	m.Settings.Settings = literal.Settings.Settings
+	return err
 }
 
 // WriteProgram writes the models in a state, the program that trained them, and its manifest. studyDir is the study's folder at
