@@ -24,6 +24,9 @@ func Audit(ctx context.Context, b *Bundle, s Start, hospitals ...Config) error {
 			return err
 		}
 	}
+	if b.triesMetrics {
+		b.addFaults(auditMetrics(ctx, hospitals[0], b, s))
+	}
 	if !b.isCustom { // the library prepares the rows, and knows that its loss is a mean
 		return nil
 	}
@@ -40,12 +43,30 @@ func Audit(ctx context.Context, b *Bundle, s Start, hospitals ...Config) error {
 	if slices.ContainsFunc(faults, finding.MixesPatients) {
 		faults = slices.DeleteFunc(faults, func(fault string) bool { return strings.HasPrefix(fault, uncheckedPrefix) })
 	}
+	b.addFaults(faults)
+	return nil
+}
+
+func (b *Bundle) addFaults(faults []string) {
 	for _, fault := range faults {
 		if !slices.Contains(b.Faults, fault) && len(b.Faults) < maxFaults {
 			b.Faults = append(b.Faults, fault)
 		}
 	}
-	return nil
+}
+
+// auditMetrics lets the adapter for Flower or NVFlare play some rounds with its client, as adapter_checks.py describes.
+func auditMetrics(ctx context.Context, cfg Config, b *Bundle, s Start) []string {
+	const played = 8 // a client may end after the rounds that it is told of
+	s.Rounds = max(s.Rounds, played)
+	trial := cfg.renamedForTrial(1)
+	trial.trialEnv = "CONSILIUM_TRY_METRICS=1"
+
+	model, err := describe(ctx, trial, b, s)
+	if err != nil {
+		return []string{finding.Unchecked + "the metrics describe the joint model, because the client failed or took too long in a trial."}
+	}
+	return model.printableFaults()
 }
 
 // reinspect starts a packed program at a hospital, refuses one that could not train there, and learns what the file does not record.

@@ -158,6 +158,7 @@ func (b *Bundle) takeModel(model *initialModel, seed uint64) error {
 	b.Inputs = model.Inputs
 	b.Pooled = model.Pooled
 	b.isCustom = model.Custom
+	b.triesMetrics = model.TriesMetrics
 	b.PerPatient = model.PerPatient
 	b.Tied = model.Tied
 	b.Matrices = model.Matrices

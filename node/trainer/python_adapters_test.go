@@ -2,6 +2,7 @@ package trainer
 
 import (
 	"math"
+	"strings"
 	"testing"
 
 	"consilium/internal/test/require"
@@ -59,5 +60,44 @@ list(consilium.rounds([("w", np.zeros(1, "f4"))], [repr(consilium.start()["setti
 	s.repack(Start{Settings: map[string]any{"share": 1.0, "steps": int64(1)}})
 	if got, want := s.plan.Metrics[0], "{'share': 1.0, 'steps': 1}"; got != want {
 		t.Errorf("the program gets %s, want %s", got, want)
+	}
+}
+
+// This client measures after its training, and starts a worker in the way that its argument names.
+const clientWithWorker = `
+import multiprocessing, sys, consilium, numpy as np
+import nvflare.client as flare
+learn, _ = consilium.patients()
+
+def model():
+    return {"w": np.zeros(1, "f4")}
+
+def work(rows):
+    assert rows == learn and flare.get_job_id() == consilium.start()["study"]
+
+if __name__ == "__main__":
+    worker = multiprocessing.get_context(sys.argv[1]).Process(target=work, args=(learn,))
+    worker.start()
+    worker.join()
+    assert worker.exitcode == 0
+    flare.init()
+    while flare.is_running():
+        before = abs(flare.receive().params["w"][0] - 1)
+        flare.send(flare.FLModel(params={"w": np.ones(1)}, metrics={"loss": before, "local_loss": 0}))
+`
+
+func TestAClientHasWorkersAndItsMetricsAreTried(t *testing.T) {
+	rows := pooledTables(t, 1, 0.2, 60)[0]
+	var cfg Config
+	cfg.SetTable(rows, pooledVariables, make([]bool, rows.Rows))
+	s, err := packPython(t, "numpy", clientWithWorker, cfg, "-m", "consilium.nvflare", "--model", "train:model", "--metrics",
+		"loss,local_loss", "train.py", "forkserver")
+	require.NoError(t, err)
+
+	b := s.plan.Bundle
+	b.Run[len(b.Run)-1] = "spawn"
+	require.NoError(t, Audit(t.Context(), b, Start{}, s.config(1, "")))
+	if len(b.Faults) != 1 || !strings.HasPrefix(b.Faults[0], "The metric local_loss ignores the model") {
+		t.Errorf("the audit finds %q, want a warning of local_loss alone", b.Faults)
 	}
 }

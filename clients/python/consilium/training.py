@@ -8,11 +8,12 @@ The frames of the protocol are described in docs/programs.md.
 """
 import csv, functools, hashlib, importlib.util, io, json, math, os, random, stat, sys, traceback
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from copy import deepcopy
 from typing import TYPE_CHECKING, Any, BinaryIO, NamedTuple, Optional
 
 import numpy as np
 
-from . import corrections, model_frozen, model_tensors, torchrun, version
+from . import corrections, model_frozen, model_tensors, torchrun, version, workers
 from .model_tensors import array
 
 if TYPE_CHECKING:
@@ -22,6 +23,7 @@ MAX_CLASSES = 32  # of a confusion matrix
 has_read_table = False  # the program has called table or patients
 pooled_variables: list[str] = []  # that the program has named to consilium.pooled; the node records them while it is packed
 _study: Any = None
+_parents_frame: Optional[tuple[dict[str, Any], bytes]] = None  # in a worker process, the first frame of the program that started it
 _torch_seed = 0
 # In a trial that looks for random frozen tensors, "library" shifts this module's seed, and "all" also those of torch.manual_seed.
 _SHIFTED_SEEDS = os.environ.get("CONSILIUM_SHIFT_SEED", "")
@@ -87,10 +89,16 @@ def start() -> dict[str, Any]:
     if _study is None:
         if os.isatty(0) or connect()[0].isatty():
             raise SystemExit("a training program is started by a node, and not by hand: try `hospital-node demo --program 'python3 FILE'`")
-        _study, rows = _receive_frame()
-        _study["rows"] = rows.decode()
+        head, rows = _parents_frame or _receive_frame()
+        workers.call_first(_become_worker, deepcopy(head), rows)  # the program may change its settings, and will do so again there
+        _study = {**head, "rows": rows.decode()}
         _seed(_study["seed"])
     return _study
+
+
+def _become_worker(head: dict[str, Any], rows: bytes) -> None:
+    global _parents_frame
+    _parents_frame = head, rows
 
 
 def _seed(seed: int) -> None:
@@ -385,6 +393,9 @@ def rounds(named: Iterable[tuple[str, Any]], metrics: Iterable[str] = (), kinds:
     a "weight", a "statistic", "fixed" or the hospital's "own". With scores, the metric auc is that of all hospitals' scores.
     With the number of classes, from 3 to 32, the study has their confusion matrix; outcome is the variable that is predicted.
     fields are further ones of the frame that describes the model."""
+    if _parents_frame:
+        raise SystemExit('a worker process has imported the program and begun to train: put that below `if __name__ == "__main__":`')
+
     scores, metrics = scores and not classes, list(metrics)
     # Scores imply the metric auc, and classes accuracy. fit has named its AUCs itself, one for each outcome.
     metrics += [name for name, follows in (("auc", scores and method != "fit"), ("accuracy", classes)) if follows and name not in metrics]
