@@ -43,6 +43,10 @@ type TrainOptions struct {
 	// LocalFrozen leaves the frozen tensors with the program, so that the nodes and the results have only their hashes.
 	LocalFrozen bool
 
+	// Trained, if set, gets the report as soon as the training has ended, with the error that has ended it. The comparison without
+	// privacy and the program's trials follow. They can take minutes, and add to the report.
+	Trained func(*TrainReport, error)
+
 	isRepeat bool // of a training whose program has been audited, but without privacy
 
 	Dropouts *int // how many hospitals may be offline at a time; nil: as many as the scheme tolerates
@@ -137,7 +141,11 @@ func train(ctx context.Context, o TrainOptions, opt Options, compares bool) (*Tr
 	if err != nil {
 		err = fmt.Errorf("%w%s", err, x.lastOutput())
 	}
-	if err = cmp.Or(err, n.durationsError(), x.saveOwn(r.Course), x.saveFiles(x.OwnDir)); err == nil && compares && r.Privacy != nil {
+	err = cmp.Or(err, n.durationsError(), x.saveOwn(r.Course), x.saveFiles(x.OwnDir))
+	if o.Trained != nil && !o.isRepeat {
+		o.Trained(r, err)
+	}
+	if err == nil && compares && r.Privacy != nil {
 		err = r.compareWithoutPrivacy(ctx, o)
 	}
 

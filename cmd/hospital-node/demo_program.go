@@ -178,30 +178,50 @@ func runProgramDemo(ctx context.Context, a *app, f *demoFlags) (*testnet.TrainRe
 		return nil, err
 	}
 
+	// The results are written and shown before the trials, and written again with what these have found.
+	var shown []string
+	o.Trained = func(r *testnet.TrainReport, failure error) {
+		_ = f.saveTraining(o, r) // a lasting error is reported by the second attempt
+		if failure == nil && !a.json {
+			shown = warningsOf(r)
+			printTraining(a, r)
+		}
+		if failure == nil && r.Privacy != nil {
+			a.progressf("Repeating the training without differential privacy, to show what it costs.")
+		}
+	}
+
 	r, err := trainProgram(ctx, a, o, f.out)
 	if ctx.Err() != nil {
 		err = errors.New("interrupted; all hospitals were stopped")
 	}
 	if r != nil {
-		r.Replay = strings.Join(append(append([]string{"hospital-node demo"}, quoteAll(f.ask.Tables)...), f.chosen...), " ")
-	}
-	if r != nil && r.Course != nil && f.out != "" { // also if it failed or was interrupted
-		r.Model = filepath.Join(f.out, results.TensorsFile)
-		start := trainer.Start{Study: "demo", Rounds: o.Rounds, Seed: o.Seed, Settings: o.Program.Settings}
-		err = cmp.Or(err, errors.Join(
-			results.Course(f.out, r.Bundle, r.Course),
-			results.DemoManifest(f.out, r.Bundle, o.Dictionary, start),
-			curve.Write(f.out, "demo", r.Training),
-			durable.WriteJSON(filepath.Join(f.out, "report.json"), r),
-		))
+		err = cmp.Or(err, f.saveTraining(o, r))
 	}
 	if err == nil && !a.json {
-		printTraining(a, r)
+		printAfterTrials(a, r, shown)
 		if r.Model != "" && len(r.Bundle.Inputs) > 0 { // the short form of fit, which is known to predict
 			a.printf("Predict: hospital-node predict FILE --model %s --program %s\n", words.Shell(f.out), words.Shell(f.program.command))
 		}
 	}
 	return r, err
+}
+
+// saveTraining completes the report and writes the results, also those of a training that has failed or was interrupted.
+func (f *demoFlags) saveTraining(o testnet.TrainOptions, r *testnet.TrainReport) error {
+	r.Replay = strings.Join(append(append([]string{"hospital-node demo"}, quoteAll(f.ask.Tables)...), f.chosen...), " ")
+	if r.Course == nil || f.out == "" {
+		return nil
+	}
+
+	r.Model = filepath.Join(f.out, results.TensorsFile)
+	start := trainer.Start{Study: "demo", Rounds: o.Rounds, Seed: o.Seed, Settings: o.Program.Settings}
+	return errors.Join(
+		results.Course(f.out, r.Bundle, r.Course),
+		results.DemoManifest(f.out, r.Bundle, o.Dictionary, start),
+		curve.Write(f.out, "demo", r.Training),
+		durable.WriteJSON(filepath.Join(f.out, "report.json"), r),
+	)
 }
 
 func trainProgram(ctx context.Context, a *app, o testnet.TrainOptions, out string) (*testnet.TrainReport, error) {
@@ -230,6 +250,23 @@ func printTraining(a *app, r *testnet.TrainReport) {
 		}
 		a.printf("\n%s", training.Text())
 	}
+}
+
+func warningsOf(r *testnet.TrainReport) (warnings []string) {
+	for _, training := range r.Training {
+		warnings = append(warnings, training.Warnings...)
+	}
+	return warnings
+}
+
+// printAfterTrials prints the warnings that have not been shown, and the summary. A trial may have voided its claim of privacy.
+func printAfterTrials(a *app, r *testnet.TrainReport, shown []string) {
+	for _, warning := range warningsOf(r) {
+		if !slices.Contains(shown, warning) {
+			a.printf("%s\n", warning)
+		}
+	}
+
 	if r.Privacy != nil {
 		a.printf("\n%s\n", r.Privacy.Text())
 	}

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
+	"consilium/internal/base/progress"
 	"consilium/internal/core/finding"
 )
 
@@ -24,6 +26,8 @@ func Audit(ctx context.Context, b *Bundle, s Start, hospitals ...Config) error {
 			return err
 		}
 	}
+
+	hospitals = reportingTrials(ctx, hospitals)
 	if b.triesMetrics {
 		b.addFaults(auditMetrics(ctx, hospitals[0], b, s))
 	}
@@ -45,6 +49,16 @@ func Audit(ctx context.Context, b *Bundle, s Start, hospitals ...Config) error {
 	}
 	b.addFaults(faults)
 	return nil
+}
+
+// reportingTrials returns configurations that count their trials as progress. How many are needed depends on what they find.
+func reportingTrials(ctx context.Context, hospitals []Config) []Config {
+	var started atomic.Int64
+	hospitals = slices.Clone(hospitals)
+	for i := range hospitals {
+		hospitals[i].onTrial = func() { progress.Report(ctx, "of the program's trial runs started", int(started.Add(1)), 0) }
+	}
+	return hospitals
 }
 
 func (b *Bundle) addFaults(faults []string) {
