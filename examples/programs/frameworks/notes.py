@@ -1,20 +1,20 @@
 """Hugging Face: LoRA adapts a frozen BERT to find sepsis in notes. Only the adapters and the classifier are summed.
 
     hospital-node demo data/{north,south,east,west}.csv --dictionary dictionary.toml --program 'python3 notes.py' \\
-        --rounds 40 --rate 0.03 --batch 64
+        --rounds 40 --rate 0.03 --batch 64 --frozen local
 
-So that nothing is downloaded, the BERT is tiny and random. A real study calls from_pretrained on a folder that each hospital has.
+The variable BERT names the folder of the pretrained model at each hospital. pretrain.py writes a tiny one to the default folder.
 """
+import os
 from typing import Any
 
 import consilium, peft, torch, transformers
 
 WORDS = "[CLS] stable ward review plan pain wound home today fever confused hypotensive".split()
 
-torch.manual_seed(0)
-bert = transformers.BertConfig(vocab_size=len(WORDS), hidden_size=32, num_hidden_layers=1, num_attention_heads=2, intermediate_size=32,
-                               max_position_embeddings=16, initializer_range=0.2)
-model = peft.get_peft_model(transformers.BertForSequenceClassification(bert), peft.LoraConfig(r=4, task_type="SEQ_CLS"))
+body = transformers.BertForSequenceClassification.from_pretrained(os.environ.get("BERT", "bert"))
+model = peft.get_peft_model(body, peft.LoraConfig(r=4, task_type="SEQ_CLS"))
+model.train()  # from_pretrained returns the body in evaluation mode, without dropout and gradient checkpointing
 
 
 def dataset(rows: list[dict[str, Any]], augment: bool = False) -> Any:
