@@ -62,3 +62,11 @@ func TestAModelRecordsTheScaleOfItsOutcome(t *testing.T) {
 	wantError(t, corrected.checkOptionsOf(old.metadata()), "scale the outcome differently")
 	wantError(t, old.checkOptionsOf(corrected.metadata()), "scale the outcome differently")
 }
+
+func TestAStandardisedOutcomeBringsItsRate(t *testing.T) {
+	p, err := NewPlan(Plan{Bundle: packedRegression(t, standardisedOutcome), Parties: 3})
+	require.NoError(t, err)
+	if p.Rate != 0.01 {
+		t.Errorf("the rate is %v, want 0.01", p.Rate)
+	}
+}

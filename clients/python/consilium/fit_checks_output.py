@@ -1,6 +1,6 @@
-"""Finds out, while a program is packed, whether its classifier returns probabilities although autograd shows no final sigmoid.
+"""Finds out, while a program is packed, whether its model's output is bounded, as probabilities are.
 
-torch.compile, TorchScript and checkpointing hide the last operation, and an ensemble may average its members' probabilities. Such
+torch.compile, TorchScript and checkpointing hide a final sigmoid from autograd, and an ensemble may average its members' probabilities. Such
 outputs are recognised by staying within [0, 1] whatever the weights are, which logits do not.
 """
 import contextlib
@@ -11,12 +11,24 @@ import torch
 
 from . import corrections, model_tensors, training
 from .fit_checks import sample_readable
-from .fit_learner import Learner
+from .fit_learner import Learner, last_operation
 from .fit_short_form import Supervised, ends_in_probabilities
 
 WARM_UP = 3  # passes, after which TorchScript has replaced its operations by one node
 NOISE = (0.1, 1.0, 1.0, 10.0) * 4  # standard deviations, one for each random model
 ROUNDING = 1e-6
+
+
+def find_bounded_regression(learner: Learner, supervised: Supervised) -> list[str]:
+    """Warns of a final activation that keeps a model from reaching a standardised outcome."""
+    if not len(learner.learn):
+        return []
+    batch = learner.learn.load(sample_readable(learner.learn, min(learner.micro_batch or 2, 2)), 0)
+    with torch.enable_grad(), learner.precision():
+        last = type(last_operation(supervised.forward(learner.model.eval(), batch)[0])).__name__
+
+    return [f"The model ends in {name}, so it cannot predict a standardised outcome, which spreads far to both sides of 0. Remove that "
+            "activation." for name in ("Tanh", "Sigmoid", "ReLU", "Softplus") if last.startswith(name.capitalize())]
 
 
 def find_probabilities(learner: Learner, supervised: Supervised) -> None:

@@ -136,7 +136,9 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
         with model_tensors.unchanged(model), fit_checks.noting_reduced_depth(faults), fit_device.for_checks(model):
             fit_dpsgd_trial.try_patients(learner, clipper, modules)  # before any other forward pass
             faults += fit_precision.try_float32(learner, supervised if is_supervised else None)
-            if (is_supervised or table) and not isinstance(loss, torch.nn.BCELoss):
+            if is_supervised and table and table.standardised_outcome:
+                faults += fit_checks_output.find_bounded_regression(learner, supervised)
+            elif (is_supervised or table) and not isinstance(loss, torch.nn.BCELoss):
                 fit_checks_output.find_probabilities(learner, supervised)
         faults += fit_checks.find_norm_faults(learner, replaced)
         faults += fit_checks.find_mode_faults(learner)

@@ -30,9 +30,14 @@ class Outcome(unittest.TestCase):
             model = line()
             want = (mean + sd * model(X)).detach()
             self.assertIn("size", packed["pooled"])
+            self.assertEqual(packed["faults"], [])
             np.testing.assert_allclose(update["values"], gradient(model, functional.mse_loss(model(X[:40]), (X[:40] / 2 - mean) / sd)), 1e-5)
             np.testing.assert_allclose(predicted["values"], want[:, 0], atol=1e-6)
             self.assertAlmostEqual(update["metrics"]["absolute_error"], float((want - X / 2)[40:].abs().mean()), 5)
+
+    def test_a_final_activation_is_named(self):
+        (packed,), _ = run(lambda: consilium.fit(line(nn.Tanh()), inputs="marker", outcome="size", standardise=True), [], **self.START)
+        self.assertRegex("|".join(packed["faults"]), "^The model ends in Tanh[^|]*$")
 
     def test_a_classifier_needs_no_correction(self):
         (packed,), _ = run(lambda: consilium.fit(line(nn.Sigmoid()), inputs="marker", outcome="ill", standardise=True), [], **self.START)
