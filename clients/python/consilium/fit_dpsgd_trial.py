@@ -46,14 +46,14 @@ class _Trial:
         patients = list(indices_by_patient(self._learner.learn).values())[:MAX_PATIENTS]
         negligible = TOLERANCE * self._norm_of_batch(patients[:MIN_PATIENTS])
 
-        witness: Optional[tuple[list[Part], torch.Tensor]] = None  # a patient with a gradient, and that gradient
+        witness: Optional[tuple[list[int], list[Part], torch.Tensor]] = None  # a patient with a gradient, and that gradient
         finite = 0
         for tried, indices in enumerate(patients, 1):
             parts, gradient = self._attempt(indices)
             if gradient is not None and gradient.isfinite().all():
                 finite += 1
                 if witness is None and gradient.norm() > negligible:
-                    witness = parts, gradient
+                    witness = indices, parts, gradient
             # After MIN_PATIENTS the trial ends as soon as one of them has a gradient, or if all have raised an error.
             if tried >= MIN_PATIENTS and (witness or len(self.errors) == tried):
                 break
@@ -94,9 +94,11 @@ class _Trial:
                 for part in self._clipper.parts(self._learner.test, indices, 0):
                     self._learner.measure(*part)
 
-    def _repeats(self, parts: list[Part], before: torch.Tensor) -> bool:
+    def _repeats(self, indices: list[int], parts: list[Part], before: torch.Tensor) -> bool:
         """Whether a patient has the same gradient after other patients. That finds a running mean in a plain variable."""
         try:
+            if self._learner.learn.hooks:  # they are part of the model, and run as a batch is loaded
+                parts = list(self._clipper.parts(self._learner.learn, indices, 0))
             return bool((self._gradient(parts) - before).norm() <= TOLERANCE * before.norm())
         except (Exception, SystemExit):
             return False

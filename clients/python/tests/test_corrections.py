@@ -8,7 +8,7 @@ from torch.nn import functional
 
 import consilium, mock_gpu
 from test_fit import TABLE, X, Y, gradient, line, run
-from test_habits import DATA, LightningModule, faults, squared_error
+from test_habits import DATA, ROWS, LightningModule, faults, squared_error
 
 
 def study(program, rounds=({},), old=False, **start):
@@ -136,6 +136,18 @@ class Hooks(unittest.TestCase):
 
         self.assertEqual(faults(Augments()), "")
         self.assertIn("not the weighted mean", faults(Normalises()))
+
+    def test_a_hook_that_remembers_patients_rules_out_privacy(self):
+        for memory, verdict in (0, "yes"), (0.5, "carries state"):
+            class Remembers(Regression):
+                mean = 0
+
+                def on_after_batch_transfer(self, batch, dataloader_idx):
+                    self.mean += memory * (batch[0].mean().item() - self.mean)
+                    return batch[0] - self.mean + torch.rand(1), batch[1]
+
+            (packed,), _ = run(lambda: consilium.fit(Remembers(), DATA, test=DATA), [], **ROWS)
+            self.assertEqual(packed["per_patient"], verdict)
 
     def test_other_hooks_are_named_unless_they_are_harmless(self):
         class Busy(Regression):
