@@ -75,8 +75,18 @@ func (r *TrainReport) compareWithoutPrivacy(ctx context.Context, o TrainOptions)
 		return fmt.Errorf("the same training without privacy: %w", err)
 	}
 	r.Privacy.With = r.exactMetrics()
-	r.Privacy.Without = plain.exactMetrics()
+	r.Privacy.Without = plain.comparableMetrics()
 	return nil
+}
+
+// comparableMetrics is exactMetrics without the loss of a standardised outcome. Its unit is the outcome's variance, which a private
+// training estimates with noise, so privacy could seem to lower it.
+func (r *TrainReport) comparableMetrics() map[string]float64 {
+	metrics := r.exactMetrics()
+	if _, isRegression := metrics["absolute_error"]; isRegression && slices.Contains(r.Bundle.Pooled, r.Bundle.Outcome) {
+		delete(metrics, "loss")
+	}
+	return metrics
 }
 
 // exactMetrics averages the hospitals' own metrics of the last model, weighted by their test examples.
