@@ -24,16 +24,16 @@ type schedule struct {
 }
 
 func TestSchedulesOfWholeNodes(t *testing.T) {
-	few := 2
+	few, steps := 2, 24
 	if testing.Short() {
-		few = 1
+		few, steps = 1, 8
 	}
 
 	for seed := range long.Seeds(t, few, 200) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			simulate(t, 5, func(_ *testing.T, f *federation) {
 				s := &schedule{federation: f, random: rand.New(rand.NewPCG(seed, 0)), remaining: slices.Clone(f.members)}
-				for range 24 {
+				for range steps {
 					s.step()
 					time.Sleep(10 * time.Millisecond << s.random.IntN(8))
 				}
