@@ -24,16 +24,16 @@ type schedule struct {
 }
 
 func TestSchedulesOfWholeNodes(t *testing.T) {
-	few, steps := 2, 24
+	few := 2
 	if testing.Short() {
-		few, steps = 1, 8
+		few = 1
 	}
 
 	for seed := range long.Seeds(t, few, 200) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			simulate(t, 5, func(_ *testing.T, f *federation) {
 				s := &schedule{federation: f, random: rand.New(rand.NewPCG(seed, 0)), remaining: slices.Clone(f.members)}
-				for range steps {
+				for range 24 {
 					s.step()
 					time.Sleep(10 * time.Millisecond << s.random.IntN(8))
 				}
