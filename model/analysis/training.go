@@ -44,6 +44,9 @@ type Training struct {
 	votes, unequal          int       // see curve.Report
 	auc                     curve.AUC // of Model, once the network is done; else zero
 	choice                  curve.Choice
+	flaws                   []curve.Flaw
+	scoreGroups             int
+	cutoffs                 []curve.Cutoff
 
 	Model *fitted.Model // nil if a model file cannot hold a term, such as a spline
 	Last  *fitted.Model // nil if that is Model
@@ -74,6 +77,7 @@ func (t Together) Trainings(known Known) (all []Training) {
 			Best: rule.Metric, Least: rule.Least, Patience: rule.Patience, BestRound: p.BestRound, StoppedEarly: p.StoppedEarly,
 			refused: p.Refused, done: p.Done, lastKept: p.LastKept, votes: p.Votes, unequal: p.Unequal, auc: p.AUC,
 			Model: finish(p.Best), Last: finish(p.Last), Other: finish(p.Other), choice: p.Choice, fullest: rule.Fullest,
+			flaws: p.Flaws, scoreGroups: p.ScoreGroups, cutoffs: p.Cutoffs,
 		}
 		for _, point := range p.Points {
 			training.Curve = append(training.Curve, evaluationOf(point))
@@ -104,6 +108,13 @@ func (t Training) Report() (curve.Report, bool) {
 	r.Rule = curve.Rule{Metric: t.Best, Least: t.Least, Patience: t.Patience, Fullest: t.fullest}
 	for _, e := range t.Curve {
 		r.Points = append(r.Points, e.Point())
+	}
+
+	r.ScoreGroups = t.scoreGroups
+	r.Cutoffs = t.cutoffs
+	r.Flaws = t.flaws
+	for _, flaw := range t.flaws { // the answer has the details
+		r.Warnings = append(r.Warnings, flaw.Summary)
 	}
 
 	switch {

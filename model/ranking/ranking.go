@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"consilium/internal/base/curve"
 	"consilium/model/disclosure"
 )
 
@@ -44,9 +45,6 @@ func (s Scale) lots(sizes []float64) [][]int {
 	return Lots(sizes)
 }
 
-// limits are the deciles of the standard normal distribution.
-var limits = []float64{-1.2816, -0.8416, -0.5244, -0.2533, 0, 0.2533, 0.5244, 0.8416, 1.2816}
-
 const tenths = 10
 
 // SizesLength is the length of [Sizes].
@@ -76,7 +74,7 @@ func inTenths(patients []Patient, s Scale) [][]Patient {
 	for _, p := range patients {
 		at := 0
 		if s.Spread > 0 {
-			at, _ = slices.BinarySearch(limits, (p.Score-s.Middle)/s.Spread)
+			at, _ = slices.BinarySearch(curve.Deciles, (p.Score-s.Middle)/s.Spread)
 		}
 		all[at] = append(all[at], p)
 	}

@@ -345,6 +345,7 @@ func (s *Service) lookUp(ctx context.Context, name string) (p *proposal.Study, e
 // is left open if the study is a draft or needs consents that w does not give.
 func (s *Service) Propose(ctx context.Context, w Wanted) (*Shown, error) {
 	s.dropUnservableInitial(w.Files)
+	s.dropUnreadableConstant(w.Files)
 	if err := s.resolveStartModel(ctx, w.Files); err != nil {
 		return nil, invalid(err)
 	}

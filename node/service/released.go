@@ -2,6 +2,7 @@ package service
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -56,6 +57,9 @@ func featuresOf(spec *study.Study) (used []usage) {
 		const what = "the corrections that this program needs (corrections or sent_frozen in its file)"
 		used = append(used, usage{feature.Corrections, what, "change the program so that it needs none (docs/programs.md)"})
 	}
+	if keys.IsDefined("constant") {
+		used = append(used, usage{feature.Constant, "the key constant of a packed program", omit})
+	}
 	if options := programOptions(keys); options != nil {
 		used = append(used, usage{feature.ProgramOptions, words.And(options), "pack the program without that"})
 	}
@@ -92,6 +96,22 @@ func programOptions(keys toml.MetaData) (names []string) {
 		}
 	}
 	return names
+}
+
+// constantKey matches that line of a packed program, where it precedes all tables, and so is no part of a source file.
+var constantKey = regexp.MustCompile(`\A((?:[^\[\n].*\n|\n)*?)constant = .*\n`)
+
+// dropUnreadableConstant takes the key constant out of a program that is about to be proposed, if a member could not read it. Nearly
+// every program has that key, and it only adds warnings. A private study, which never uses it, always loses it, so that sending the same
+// files after an upgrade is still recognised and does not spend the budget again.
+func (s *Service) dropUnreadableConstant(files map[string][]byte) {
+	spec, err := (&proposal.Proposal{Files: files}).Parse(protocol.Hash{})
+	if err != nil || spec.Kind() != study.Program { // the caller parses it again, and says what is wrong
+		return
+	}
+	if packed, has := files[spec.External.File]; has && (spec.Privacy != nil || !feature.Constant.Everywhere(s.hospital)) {
+		files[spec.External.File] = constantKey.ReplaceAll(packed, []byte("$1"))
+	}
 }
 
 // checkKeysKnown refuses a study that a member's release cannot read.

@@ -28,6 +28,8 @@ type options struct {
 	FreezesNorm bool `toml:"freezes_norm"`
 	// Corrections lists those of knownCorrections that make a difference to the program.
 	Corrections []string `toml:"corrections"`
+	// Constant says how the result is compared with a constant prediction: see eval_constant.go.
+	Constant string `toml:"constant"`
 }
 
 const maxRateFactor = 1000
@@ -46,7 +48,7 @@ func (b *Bundle) checkOptions() error {
 			return fmt.Errorf("the input %q is standardised, but is not listed in pooled: run `hospital-node program check` again", name)
 		}
 	}
-	return b.checkCorrections()
+	return errors.Join(b.checkCorrections(), checkConstant(b.options.Constant))
 }
 
 // encodeTables writes the options that are tables of TOML.

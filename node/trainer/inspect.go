@@ -176,6 +176,7 @@ func (b *Bundle) takeModel(model *initialModel, seed uint64) error {
 	b.options.Corrections = model.Corrections
 	b.options.FreezesNorm = model.FreezesNorm
 	b.options.FrozenHashes = model.FrozenHashes
+	b.options.Constant = model.constantKind()
 	b.isInspected = true
 	b.takeInitial(model)
 	return b.check()

@@ -18,7 +18,7 @@ class Supervised:
     for, as by release 0.3.0."""
 
     def __init__(self, loss: Any, table: Optional[Table], dtype: torch.dtype, assume_logits: bool = False) -> None:
-        self._loss, self._table = loss, table
+        self.loss, self._table = loss, table
         self.dtype = dtype  # of the model's arguments that have floats
         self._fit_target: Optional[Callable[[Any, Any], Any]] = None
 
@@ -29,20 +29,20 @@ class Supervised:
             self.is_probability = dict.fromkeys((False, True), not assume_logits)
 
     def step(self, model: torch.nn.Module, batch: Any) -> Any:
-        return self._loss_of(model, *self.forward(model, batch))
+        return self.loss_of(model, *self.forward(model, batch))
 
     def measure(self, model: torch.nn.Module, batch: Any) -> dict[str, Any]:
         """The metrics that suit the outcome. It refuses a model whose output does not fit the outcome."""
         output, target = self.forward(model, batch)
         if not isinstance(output, torch.Tensor):
-            return {"loss": self._loss_of(model, output, target)}
+            return {"loss": self.loss_of(model, output, target)}
 
         has_one_target = target.ndim == 1 and output.ndim <= 2
         if has_one_target and self._table:
             self._table.check_outputs(output.numel() // len(target))
         # Mean.of reads the denominator of a cross-entropy from its autograd node, so the loss needs a graph even in evaluation.
         with torch.enable_grad():
-            found = {"loss": self._loss_of(model, output.detach().requires_grad_(output.is_floating_point()), target)}
+            found = {"loss": self.loss_of(model, output.detach().requires_grad_(output.is_floating_point()), target)}
 
         if has_one_target and not target.is_floating_point():
             found.update(_classification_metrics(self._probabilities(model, output, len(target)), target))
@@ -101,8 +101,8 @@ class Supervised:
         # The softmax of (0, z) is (1 − sigmoid(z), sigmoid(z)).
         return (torch.cat([torch.zeros_like(logits), logits], 1) if logits.shape[1] == 1 else logits).softmax(1)
 
-    def _loss_of(self, model: torch.nn.Module, output: torch.Tensor, target: torch.Tensor) -> Any:
-        loss = self._loss
+    def loss_of(self, model: torch.nn.Module, output: torch.Tensor, target: torch.Tensor) -> Any:
+        loss = self.loss
         if loss is None:
             if target.is_floating_point():
                 return functional.mse_loss(output.float().reshape(target.shape), target)

@@ -14,6 +14,7 @@ from . import corrections, data_images, data_patients, deprecated, fit_checks, f
 from . import fit_device, fit_dpsgd, fit_dpsgd_trial, fit_groupnorm, fit_lightning, fit_precision, model_loss, model_tensors, training
 from .data_batches import Examples
 from .data_table import Rows, Table
+from .fit_constant import Constant
 from .fit_learner import NAN_LOSS, Evaluation, Learner
 from .fit_lightning import Progress
 from .fit_lightning_hooks import BatchHooks
@@ -130,6 +131,7 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
                       _choose_micro_batch(micro_batch), fit_device.choose_autocast(autocast, device), progress)
     learner.rates = model_tensors.rate_factors(model, rates or {})
     clipper = fit_dpsgd.Clipper(learner)
+    constant = Constant(learner, supervised if measure == supervised.measure else None)
     if study.get("inspect"):
         learn.seed_own_generators()
         tested.seed_own_generators()
@@ -144,7 +146,8 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
         faults += fit_checks.find_mode_faults(learner)
         faults += fit_lightning.describe_ignored(model, has_own_metrics)
     with fit_device.autocast(device.type, None):  # the learner enters it for forward passes only
-        for task in _rounds(learner, clipper, outcome or "", faults, has_own_metrics, norm == "freeze", device=fit_device.describe(device),
+        for task in _rounds(learner, clipper, constant, outcome or "", faults, has_own_metrics, norm == "freeze",
+                            device=fit_device.describe(device),
                             own_loss=own_loss, inputs=table.inputs if table else [], custom=is_custom, prepares_rows=prepares_rows,
                             epochs=progress.is_followed, standardised=list(table.standardised) if table else []):
             joint = task.received(copy=False)
@@ -160,7 +163,7 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
             elif task.private:
                 clipper.answer(task)
             elif not task.predict:
-                _answer(learner, task, joint)
+                _answer(learner, constant, task, joint)
             elif table:
                 rows = Rows(table, list(filter(table.has_inputs, range(table.rows))), test_reader)
                 supervised.predict(learner, examples(rows), rows.rows, task)
@@ -176,13 +179,14 @@ def _kinds(model: torch.nn.Module, own: Sequence[str], study: dict[str, Any]) ->
     return kinds
 
 
-def _rounds(learner: Learner, clipper: fit_dpsgd.Clipper, outcome: str, faults: list[str], has_own_metrics: bool,
+def _rounds(learner: Learner, clipper: fit_dpsgd.Clipper, constant: Constant, outcome: str, faults: list[str], has_own_metrics: bool,
             freezes_statistics: bool, **fields: Any) -> Iterator[training.Task]:
     """Describes the model to the node, and returns the iterator of tasks."""
     study = training.start()
     if study.get("inspect"):
         with model_tensors.unchanged(learner.model), fit_checks.noting_reduced_depth(faults), fit_device.for_checks(learner.model):
             metrics, scores, classes = fit_checks.choose_metrics(learner)
+            fields["constant_kind"] = constant.kind()
             if has_own_metrics:
                 faults.extend(fit_checks_metrics.find_faults(learner))
             faults.extend(fit_checks.find_faults(learner, freezes_statistics))
@@ -197,9 +201,10 @@ def _rounds(learner: Learner, clipper: fit_dpsgd.Clipper, outcome: str, faults: 
     return training.rounds(model_tensors.tensors(learner.model).items(), metrics, learner.kinds, scores, "fit", classes, outcome, **fields)
 
 
-def _answer(learner: Learner, task: training.Task, joint: dict[str, np.ndarray]) -> None:
+def _answer(learner: Learner, constant: Constant, task: training.Task, joint: dict[str, np.ndarray]) -> None:
     """Evaluates the joint model and trains it, as far as the task asks for either."""
     evaluation = learner.evaluate() if task.evaluate else Evaluation(0, {}, {})
+    of_constant = constant.answer(task.constant["mean"]) if task.constant else []
     arrays, fields = _train(learner, task, joint) if task.train else ({}, {})
     has_nan_loss = fields.pop("has_nan_loss", False)
     if not all(np.isfinite(arrays[name]).all() for name in arrays if learner.kinds[name] != "fixed"):
@@ -207,7 +212,7 @@ def _answer(learner: Learner, task: training.Task, joint: dict[str, np.ndarray])
         return
 
     examples = len(learner.learn) - len(learner.learn.unreadable)
-    task.answer(list(arrays.values()), examples, evaluation.tested, _by_outcome(evaluation.values),
+    task.answer(list(arrays.values()), examples, evaluation.tested, _by_outcome(evaluation.values), constant=of_constant,
                 denominators=evaluation.denominators, unreadable=len(learner.learn.unreadable) + len(learner.test.unreadable), **fields)
 
 

@@ -224,6 +224,7 @@ class Task:
         self.seed = head["seed"]  # this hospital's own for the round, below 2**31
         self.entropy = int(head["entropy"], 16) if "entropy" in head else self.seed  # the same with 256 bits
         self.fit: Any = head.get("fit")  # the study's settings for consilium.fit
+        self.constant: Any = head.get("constant")  # asks consilium.fit for a figure of the constant prediction
         self.private: Any = head.get("private")  # with differential privacy: the sample, the clipping norm and the joint metrics
         self._tensors, self._body, self._scored, self._classes = tensors, body, scored, classes
         self._replaced = self._replace_fixed() if head.get("fixed") else {}

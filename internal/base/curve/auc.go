@@ -19,25 +19,25 @@ type AUC struct {
 // aucCautions returns the bounds and the confidence interval of each joint AUC.
 func (r Report) aucCautions() (sentences []string) {
 	for _, a := range r.AUC {
-		name := "The AUC"
+		name := "AUC"
 		if a.Metric != "auc" {
 			name += " " + a.Metric
 		}
 
 		if a.Bounds != [2]float64{} {
-			sentences = append(sentences, fmt.Sprintf("%s is approximate: that of all test examples is between %.2f and %.2f.", name,
-				a.Bounds[0], a.Bounds[1]))
+			sentences = append(sentences, fmt.Sprintf("Worst-case bounds: scores are grouped, so the exact %s of these test examples is "+
+				"between %.2f and %.2f.", name, a.Bounds[0], a.Bounds[1]))
 		}
 
 		if a.Interval != [2]float64{} {
-			sentences = append(sentences, fmt.Sprintf("%s of %.2f has the 95 %% interval %.2f to %.2f.", name, a.Estimate, a.Interval[0],
-				a.Interval[1]))
+			sentences = append(sentences, fmt.Sprintf("Confidence interval, for new patients: the %s of %.2f has the 95 %% interval %.2f to %.2f.",
+				name, a.Estimate, a.Interval[0], a.Interval[1]))
 		}
 		if a.Widened {
 			sentences = append(sentences, "That interval is widened to allow for the grouping of the scores.")
 		}
 		if a.Dependent {
-			sentences = append(sentences, name+" has no 95 % interval.",
+			sentences = append(sentences, "The "+name+" has no 95 % interval.",
 				"There are more test examples than test patients, so the examples are not independent.")
 		}
 	}

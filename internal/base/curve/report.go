@@ -37,11 +37,16 @@ type Report struct {
 	// Calibration and Confusion describe the chosen model of a program that reports scores, of two classes or of more.
 	Calibration []Group    `json:"calibration,omitempty"`
 	Confusion   *Confusion `json:"confusion,omitempty"`
+	// ScoreGroups counts the groups of scores of a binary outcome, and Cutoffs has the figures at the borders between them.
+	ScoreGroups int      `json:"score_groups,omitempty"`
+	Cutoffs     []Cutoff `json:"cutoffs,omitempty"`
 	// AUC has the limits of each joint AUC.
 	AUC []AUC `json:"auc,omitempty"`
 
 	// Warnings are sentences on why the model may be worse than it should be.
 	Warnings []string `json:"warnings,omitempty"`
+	// Flaws are the gravest of these warnings, which a sweep repeats.
+	Flaws []Flaw `json:"-"`
 
 	// Clipped says how often this hospital's update was clipped, if ever. In a demonstration it covers all hospitals.
 	Clipped []Clipping `json:"clipped_here,omitempty"`

@@ -42,13 +42,14 @@ func (r Report) groupTable() *table {
 		Caption: "Predicted and observed risk, in groups of similar predictions",
 		Head:    []string{"predicted", "observed", "test examples"},
 	}
-	percent := func(share float64) string { return fmt.Sprintf("%.1f %%", 100*share) }
 	for i, g := range r.Calibration {
 		observed := float64(g.Events) / float64(g.Examples)
 		t.Rows = append(t.Rows, []string{fmt.Sprint("group ", i+1), percent(g.Predicted), percent(observed), words.Thousands(g.Examples)})
 	}
 	return t
 }
+
+func percent(share float64) string { return fmt.Sprintf("%.1f %%", 100*share) }
 
 func (c *Confusion) table() *table {
 	t := &table{Caption: "Test examples by their true class (rows) and the predicted one (columns)", Head: c.Classes}

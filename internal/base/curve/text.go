@@ -28,6 +28,9 @@ func (r Report) Text() string {
 			b.WriteString(t.Note + "\n")
 		}
 	}
+	if t := r.cutoffTable(); t != nil {
+		writeTable(&b, t.Caption, slices.Insert(t.Rows, 0, append([]string{""}, t.Head...)))
+	}
 	if caption, rows := r.otherFigures(); rows != nil {
 		writeTable(&b, caption, rows)
 	}
@@ -187,7 +190,8 @@ func (r Report) cautions() (sentences []string) {
 			words.Count(r.Unequal, "comparison")), "So another round's model may be better.")
 	}
 
-	return slices.Concat(sentences, r.aucCautions(), r.clippingCautions(), r.Warnings, r.remarkCautions(), r.LeftOutCautions())
+	return slices.Concat(sentences, r.aucCautions(), r.cutoffCautions(), r.clippingCautions(), r.Warnings, r.remarkCautions(),
+		r.LeftOutCautions())
 }
 
 // attendance says for each hospital that was missing in how many rounds it took part, and why not in all.
@@ -267,9 +271,14 @@ const none = "–"
 // Format writes the value of a metric with about three significant digits, or a dash if it was not measured.
 func Format(metrics map[string]float64, name string) string {
 	value, measured := metrics[name]
-	switch size := math.Abs(value); {
-	case !measured:
+	if !measured {
 		return none
+	}
+	return formatValue(value)
+}
+
+func formatValue(value float64) string {
+	switch size := math.Abs(value); {
 	case size == 0 || size >= 0.01 && size < 10:
 		return fmt.Sprintf("%.3f", value)
 	case size >= 10 && size < 1e6:

@@ -28,6 +28,7 @@ var (
 type view struct {
 	Title, Summary  string
 	Figures, Groups *table
+	Cutoffs         *table
 	Other           *table // the figures of the model that is not the result
 	Charts          []chart
 	Own, Alone      string // what the legend calls these lines; "" without them
@@ -97,6 +98,7 @@ func (r Report) view(titled bool) view {
 		Bands:      len(r.absences()) > 0,
 		Cautions:   r.cautions(),
 		Groups:     r.groupTable(),
+		Cutoffs:    r.cutoffTable(),
 		Grid:       r.grid(gridWidth),
 		Attendance: r.attendance(),
 	}

@@ -292,6 +292,7 @@ func (s *simulation) finish(completed bool, sent []int64) (err error) {
 		}
 	}
 	run.State = StateDigest(s.state)
+	run.Cautions = append(run.Cautions, flawCautions(s.Learner, s.state)...)
 	if run.Scores, err = s.Learner.Result(s.state); run.Scores != nil {
 		run.Cautions = append(run.Cautions, run.Scores.cautions()...)
 	}

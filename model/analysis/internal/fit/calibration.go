@@ -3,6 +3,7 @@ package fit
 import (
 	"math"
 
+	"consilium/internal/base/curve"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/analysis/result"
@@ -17,6 +18,28 @@ func HasRanking(state engine.State) bool {
 
 // HasBegunRanking reports whether the groups of scores are fixed. Their scale must not change afterwards.
 func HasBegunRanking(state engine.State) bool { return state[keyDeciles] != nil }
+
+// ScoreGroups returns the counts of the patients by their scores, and the log-odds at which each group but the last ends.
+func ScoreGroups(s ranking.Scale, state engine.State) (groups []curve.Group, borders []float64) {
+	sums := state[KeyScoreGroups]
+	if len(state[keyDeciles]) != ranking.SizesLength || len(sums) != s.Length(state[keyDeciles]) {
+		return nil, nil
+	}
+
+	for i := range len(sums) / ranking.LotLength {
+		firstBin := i
+		if !s.Open {
+			firstBin = ranking.Lots(state[keyDeciles])[i][0]
+		}
+		for _, g := range ranking.Groups(sums[i*ranking.LotLength:][:ranking.LotLength]) { // none if it is empty
+			if groups != nil {
+				borders = append(borders, curve.Border(s.Middle, s.Spread, firstBin-1))
+			}
+			groups = append(groups, curve.Group{Examples: int(g.Patients), Events: int(g.Events)})
+		}
+	}
+	return groups, borders
+}
 
 // RankingStep returns the next of the two sums from which the AUC and the calibration follow.
 func RankingStep(s ranking.Scale, state engine.State, predict func(rows *table.Table) (scores, outcomes []float64)) engine.Step {

@@ -16,9 +16,12 @@ type Progress struct {
 	Points                      []curve.Point
 	BestRound                   int
 	StoppedEarly, Refused, Done bool
-	LastKept                    bool      // see curve.Report
-	Votes, Unequal              int       // likewise
-	AUC                         curve.AUC // of the best model, once the training is done; else zero
+	LastKept                    bool         // see curve.Report
+	Votes, Unequal              int          // likewise
+	AUC                         curve.AUC    // of the best model, once the training is done; else zero
+	Flaws                       []curve.Flaw // likewise
+	ScoreGroups                 int
+	Cutoffs                     []curve.Cutoff
 	Best                        *fitted.Model
 	Last                        *fitted.Model // nil if it is the best
 	Choice                      curve.Choice
@@ -45,7 +48,12 @@ func (n Network) Progress(state engine.State) (Progress, bool) {
 		Best:         n.fittedModel(n.fitted(state, n.chosen(state))),
 	}
 	if p.Done && !p.Refused {
-		p.AUC = aucOf(n.Result(state).Glance, state)
+		glance := n.Result(state).Glance
+		groups, borders := fit.ScoreGroups(n.ranks(state), state)
+		p.AUC = aucOf(glance, state)
+		p.Flaws = n.findFlaws(state, glance)
+		p.ScoreGroups = len(groups)
+		p.Cutoffs = curve.Cutoffs(groups, borders)
 	}
 	if n.Test > 0 {
 		p.Metrics = n.metricNames()

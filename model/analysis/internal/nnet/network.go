@@ -149,6 +149,7 @@ func (n Network) Result(state engine.State) result.Answer {
 
 // addCaveats says how far the network can be trusted.
 func (n Network) addCaveats(a *result.Answer, state engine.State) {
+	engine.AddNote(a, strings.Join(curve.Sentences(n.findFlaws(state, a.Glance)), " "))
 	engine.AddNote(a, n.convergenceWarning(state))
 	n.addExpectedEvents(a, state)
 

@@ -1,0 +1,148 @@
+"""What the node needs from consilium.fit to compare the trained model with a constant prediction."""
+import math
+from typing import Any, Optional
+
+import numpy as np
+import torch
+
+from . import fit_checks, model_tensors, torchrun
+from .fit_learner import EVALUATION_BATCH, Learner, Mean, last_operation
+from .fit_short_form import Supervised
+
+# A hospital gives figures of a numeric outcome only if so many of its values differ from the commonest one. Any two hospitals then have
+# the 10 that the disclosure rules ask for.
+MIN_UNCOMMON = 5
+_LOG_ODDS = np.linspace(-10, 10, 201)  # among which the best constant for a binary outcome is sought
+_REFUSALS = (RuntimeError, ValueError, IndexError, TypeError, AssertionError)  # of a loss that is given an output outside its domain
+
+
+class Constant:
+    """supervised is None unless both the step and the metrics are those of the short form."""
+
+    def __init__(self, learner: Learner, supervised: Optional[Supervised]) -> None:
+        self._learner = learner
+        self._supervised: Any = supervised
+        self._answers: dict[Optional[float], list[float]] = {}
+
+    def kind(self) -> str:
+        """The packed program's key constant, which says how the comparison is made, or "" if it cannot be made."""
+        learner = self._learner
+        examples = learner.learn if len(learner.learn) else learner.test
+        indices = fit_checks.sample_readable(examples, min(learner.micro_batch or 2, 2))
+        batch = examples.load(indices, 0)
+        learner.model.eval()
+        metrics = learner.measure(batch, len(indices))
+
+        try:
+            if "labels" in metrics:
+                loss = learner.loss(batch, len(indices)).mean
+                if _is_plain_cross_entropy(loss, metrics["labels"].size):
+                    is_metric = "loss" in metrics and math.isclose(metrics["loss"].mean, loss.item(), rel_tol=1e-4)
+                    return "cross-entropy" if is_metric else "unweighted"
+            if self._can_measure(batch, len(indices)):
+                return "measured"
+        except Exception:  # a step need not work in evaluation mode, nor a loss on invented outputs
+            pass
+        return "ranks" if "labels" in metrics else ""
+
+    def answer(self, mean: Optional[float]) -> list[float]:
+        """The mean outcome of the test examples or, given the mean of all hospitals, the loss of a constant. It is empty to abstain."""
+        if mean not in self._answers:
+            value = self._measure(mean) if self._supervised else math.nan
+            self._answers[mean] = [value] if math.isfinite(value) else []
+        return self._answers[mean]
+
+    def _can_measure(self, batch: Any, examples: int) -> bool:
+        # The constant is measured early, so a loss that learns would have changed by the end.
+        if not self._supervised or model_tensors.adopted(self._learner.model):
+            return False
+        output, target = self._forward(batch)
+        if target.numel() != examples:
+            return False
+        if target.is_floating_point():
+            return output.numel() == examples
+        if target.ndim > 1 or output.numel() > 2 * examples:
+            return False
+
+        # The frequency of the outcome determines a constant's loss only if that loss is a weighted mean over the examples.
+        whole = self._loss(self._binary_output(output, 1, 3), target.new_tensor([0, 1, 1]))
+        return math.isclose(whole.mean, self._binary_loss(output, 1, 2 / 3), rel_tol=1e-4)
+
+    def _measure(self, mean: Optional[float]) -> float:
+        learner = self._learner
+        learner.model.eval()
+        batches = learner.test.batches(range(len(learner.test)), 0, learner.micro_batch or EVALUATION_BATCH)
+        mine = [[value.cpu() for value in self._forward(batch.data)] for batch in batches]
+        device = next(learner.model.parameters()).device
+        pairs = [(output.to(device), target.to(device)) for found in torchrun.gather(mine) for output, target in found]
+        if not pairs:
+            return math.nan
+
+        output, target = pairs[0]
+        if not target.is_floating_point():
+            return math.nan if mean is None else min((self._binary_loss(output, z, mean) for z in _LOG_ODDS), key=_nan_last)
+
+        targets = np.concatenate([model_tensors.array(target).reshape(-1) for _, target in pairs])
+        if len(targets) - np.unique(targets, return_counts=True)[1].max() < MIN_UNCOMMON:
+            return math.nan
+        if mean is None:
+            return float(targets.mean(dtype=float))
+
+        # The loss may take the prediction itself, its logarithm or its log-odds.
+        with np.errstate(all="ignore"):
+            links = [mean, float(np.log(mean)), float(np.log(mean) - np.log1p(-mean))]
+        best = min(links, key=lambda x: _nan_last(self._loss(torch.full_like(output, x), torch.full_like(target, mean)).mean))
+        return _combine([(1, self._loss(torch.full_like(output, best), target)) for output, target in pairs])
+
+    def _forward(self, batch: Any) -> tuple[Any, Any]:
+        with torch.no_grad(), self._learner.precision():
+            output, target = self._supervised.forward(self._learner.model, batch)
+        return torch.atleast_1d(output.detach().float()), target
+
+    def _loss(self, output: torch.Tensor, target: torch.Tensor) -> Mean:
+        """The program's loss as a float, which is NaN if it refuses the output."""
+        try:
+            with torch.enable_grad():  # Mean.of reads the denominator from the graph
+                loss = Mean.of(self._supervised.loss_of(self._learner.model, output.requires_grad_(), target), len(target))
+            return loss._replace(mean=loss.mean.item())
+        except _REFUSALS:
+            return Mean(math.nan, 1, 1)
+
+    def _binary_loss(self, like: torch.Tensor, log_odds: float, frequency: float) -> float:
+        """The loss of one output for all examples, of which a share has the outcome. It uses no patient's label."""
+        def of_label(label: int) -> Mean:
+            return self._loss(self._binary_output(like, log_odds, 2), torch.full([2], label, device=like.device))
+
+        return _combine([(1 - frequency, of_label(0)), (frequency, of_label(1))])
+
+    def _binary_output(self, like: torch.Tensor, log_odds: float, examples: int) -> torch.Tensor:
+        """Equal outputs in the form of the model's. Two outputs are log-probabilities, which also serve as logits."""
+        takes_logits = isinstance(self._supervised.loss, (torch.nn.BCEWithLogitsLoss, torch.nn.CrossEntropyLoss))
+        is_probability = self._supervised.is_probability[False] and not takes_logits
+        if like.shape[1:] == (2,):
+            pairs = like.new_tensor([[0, log_odds]] * examples)
+            return pairs.softmax(1) if is_probability else pairs.log_softmax(1)
+
+        single = like.new_full([examples, *like.shape[1:]], log_odds)
+        return single.sigmoid() if is_probability else single
+
+
+def _is_plain_cross_entropy(loss: torch.Tensor, labels: int) -> bool:
+    """Whether a loss is the mean cross-entropy of so many labels, without weights. Its value could not show that: class weights from
+    consilium.pooled are all equal while a program is packed."""
+    node = last_operation(loss, skipping=("Mean",))
+    if not type(node).__name__.startswith(("BinaryCrossEntropy", "NllLoss")):
+        return False
+
+    is_weighted = any(getattr(node, name, None) is not None for name in ("_saved_weight", "_saved_pos_weight"))
+    return not is_weighted and node._saved_reduction != 2 and node._saved_target.numel() == labels  # 2 is reduction="sum"
+
+
+def _combine(parts: list[tuple[float, Mean]]) -> float:
+    """The mean of some means, each weighted by a factor and by its denominator."""
+    total = sum(factor * part.denominator for factor, part in parts)
+    return sum(factor * part.denominator * part.mean for factor, part in parts if part.denominator) / total if total else math.nan
+
+
+def _nan_last(value: float) -> float:
+    return value if math.isfinite(value) else math.inf

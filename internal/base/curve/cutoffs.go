@@ -1,0 +1,89 @@
+package curve
+
+import (
+	"fmt"
+	"math"
+)
+
+// Cutoff describes the rule that calls a test example positive if its score is above one of the groups of scores. Its figures are exact,
+// and follow from the groups' counts alone.
+type Cutoff struct {
+	Group int `json:"group"` // the highest that counts as negative, from 1
+	// Risk is the predicted probability at the upper border of that group. It is 0 if the study has not stored the borders.
+	Risk        float64 `json:"risk,omitempty"`
+	Sensitivity float64 `json:"sensitivity"`
+	Specificity float64 `json:"specificity"`
+	PPV         float64 `json:"ppv"`
+	NPV         float64 `json:"npv"`
+}
+
+// Cutoffs returns a cutoff between any two neighbouring groups, none of which may be empty. borders has the log-odds at which each group
+// but the last ends, or is nil.
+func Cutoffs(groups []Group, borders []float64) (all []Cutoff) {
+	var events, others float64
+	for _, g := range groups {
+		events += float64(g.Events)
+		others += float64(g.Examples - g.Events)
+	}
+	if events <= 0 || others <= 0 {
+		return nil
+	}
+
+	var falseNegatives, trueNegatives float64
+	for i, g := range groups[:len(groups)-1] {
+		falseNegatives += float64(g.Events)
+		trueNegatives += float64(g.Examples - g.Events)
+		truePositives := events - falseNegatives
+		falsePositives := others - trueNegatives
+
+		c := Cutoff{
+			Group:       i + 1,
+			Sensitivity: truePositives / events,
+			Specificity: trueNegatives / others,
+			PPV:         truePositives / max(truePositives+falsePositives, 1),
+			NPV:         trueNegatives / max(trueNegatives+falseNegatives, 1),
+		}
+		if i < len(borders) {
+			c.Risk = 1 / (1 + math.Exp(-borders[i]))
+		}
+		all = append(all, c)
+	}
+	return all
+}
+
+// cutoffTable returns nil for a report without cutoffs.
+func (r Report) cutoffTable() *table {
+	if len(r.Cutoffs) == 0 {
+		return nil
+	}
+
+	t := &table{
+		Caption: "If a predicted risk above a threshold counts as positive",
+		Head:    []string{"sensitivity", "specificity", "positive predictive value", "negative predictive value"},
+	}
+	for _, c := range r.Cutoffs {
+		name := fmt.Sprint("above group ", c.Group)
+		if c.Risk > 0 {
+			name = fmt.Sprintf("above %.4g %%", 100*c.Risk)
+		}
+		t.Rows = append(t.Rows, []string{name, percent(c.Sensitivity), percent(c.Specificity), percent(c.PPV), percent(c.NPV)})
+	}
+	return t
+}
+
+// cutoffCautions explains why a model with an AUC has no cutoffs.
+func (r Report) cutoffCautions() []string {
+	if r.ScoreGroups != 1 {
+		return nil
+	}
+	return []string{
+		"There is no table of sensitivity and specificity, because all test examples form one group of scores.",
+		"The disclosure rules need at least 10 examples with the outcome, and 10 without, in each group.",
+	}
+}
+
+// Deciles are those of the standard normal distribution. Standardised scores are binned at them, and a group is a run of such bins.
+var Deciles = []float64{-1.2816, -0.8416, -0.5244, -0.2533, 0, 0.2533, 0.5244, 0.8416, 1.2816}
+
+// Border returns the score at which one of the first nine bins ends, numbered from 0, with the same bits on every processor.
+func Border(mean, sd float64, bin int) float64 { return mean + float64(sd*Deciles[bin]) }

@@ -1,0 +1,110 @@
+package nnet
+
+import (
+	"math"
+
+	"consilium/internal/base/curve"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/result"
+)
+
+// findFlaws compares the chosen network with a constant prediction, from sums that the training has anyway. glance is that of its answer.
+func (n Network) findFlaws(state engine.State, glance map[string]result.Number) []curve.Flaw {
+	kept := n.describeRound(state, n.chosenRecord(state))
+	if len(kept.Metrics) == 0 || n.IsPrivate {
+		return nil
+	}
+
+	switch {
+	case n.Linear:
+		return n.judgeSquaredError(state, kept)
+	case n.time != nil:
+		return n.judgeSurvival(state, kept)
+	}
+
+	constant := n.constantClassifier(state, kept.Tested)
+	flaws := append(constant.JudgeLoss(metricLoss, kept.Metrics[metricLoss]), constant.JudgeAccuracy(kept.Metrics[metricAccuracy], kept.Tested)...)
+	if auc := aucOf(glance, state); flaws == nil && auc.Estimate > 0 {
+		return auc.Judge()
+	}
+	return flaws
+}
+
+// judgeSquaredError compares with the variance of the test outcomes, and so finds an R² of at most 0.
+func (n Network) judgeSquaredError(state engine.State, kept curve.Point) []curve.Flaw {
+	tested, complete := testSumsOf(state)
+	if !complete {
+		return nil
+	}
+
+	scales := n.scales(state)
+	_, sd := meanAndSD(tested.total, tested.squares, tested.patients)
+	sd *= scales[len(scales)-1].Spread
+
+	constant := curve.Constant{Loss: sd * sd}
+	if int(tested.patients) != kept.Tested {
+		constant = constant.OnOtherExamples()
+	}
+	return constant.JudgeLoss(metricMSE, kept.Metrics[metricMSE])
+}
+
+func (n Network) judgeSurvival(state engine.State, kept curve.Point) []curve.Flaw {
+	if kept.Metrics[metricConcordance] <= 0.5 {
+		return curve.AUC{Metric: metricConcordance, Estimate: kept.Metrics[metricConcordance]}.Judge()
+	}
+
+	// Most of a partial likelihood is fixed by the sizes of the risk sets, so even a slight gain is no tie.
+	if constant, ok := n.untrainedConstant(state, kept.Tested); ok && kept.Metrics[metricLoss] >= constant.Loss {
+		return constant.JudgeLoss(metricLoss, kept.Metrics[metricLoss])
+	}
+	return nil
+}
+
+// untrainedConstant returns the figures of round 0 on so many test patients. Without hidden layers that model has only its biases.
+func (n Network) untrainedConstant(state engine.State, tested int) (c curve.Constant, ok bool) {
+	first := curve.At(n.points(state), 0)
+	c = curve.Constant{Loss: first.Metrics[metricLoss], Accuracy: first.Metrics[metricAccuracy]}
+	c.IsBound = n.time == nil // its accuracy would be a count of patients, however small
+	return c, len(n.shape.Hidden) == 0 && first.Tested == tested
+}
+
+// constantClassifier returns the figures of a constant from the best source that a state has.
+func (n Network) constantClassifier(state engine.State, tested int) curve.Constant {
+	counts := make([]float64, max(2, len(n.classes())))
+	groups, _ := fit.ScoreGroups(n.ranks(state), state)
+	for _, g := range groups {
+		counts[0] += float64(g.Examples - g.Events)
+		counts[1] += float64(g.Events)
+	}
+	if int(num.Sum(counts)) == tested && min(counts[0], counts[1]) >= result.MinCount {
+		return curve.ConstantOfClasses(counts, 0)
+	}
+
+	if constant, ok := n.untrainedConstant(state, tested); ok {
+		return constant
+	}
+	if state[keyClasses] == nil {
+		return curve.ConstantOfClasses(make([]float64, len(counts)), float64(tested))
+	}
+	return constantOfTrainingSet(state[keyClasses], tested)
+}
+
+// constantOfTrainingSet estimates a constant's test figures from the classes of the training patients. It allows two standard errors
+// for the difference between the two samples.
+func constantOfTrainingSet(classes []float64, tested int) curve.Constant {
+	c := curve.ConstantOfClasses(classes, 0)
+	trained := num.Sum(classes)
+
+	variance := 0.0 // of a patient's loss
+	for _, count := range classes {
+		if share := count / trained; share > 0 {
+			deviation := -math.Log(share) - c.Loss
+			variance += share * deviation * deviation
+		}
+	}
+
+	margin := func(variance float64) float64 { return 2 * math.Sqrt(variance/trained+variance/float64(tested)) }
+	return curve.Constant{Loss: c.Loss + margin(variance), Accuracy: c.Accuracy - margin(c.Accuracy*(1-c.Accuracy)), IsBound: true}
+}
