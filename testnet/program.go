@@ -87,6 +87,7 @@ type programTraining struct {
 	start trainer.Start // with which the program was inspected
 	dir   string        // of the logs
 	plain reference.FedAvg
+	alone map[string]aloneResult // by hospital
 
 	workDir      string // that has the program's files; empty: the current folder
 	testFraction float64
@@ -133,6 +134,7 @@ func train(ctx context.Context, o TrainOptions, opt Options, compares bool) (*Tr
 		return nil, err
 	}
 
+	x.trainAlone(ctx, n.trainings.Reached.State)
 	r := x.report(n)
 	r.Seconds = time.Since(started).Seconds()
 	if end := n.ended(); err == nil && end != nil {
@@ -391,6 +393,7 @@ func (x *programTraining) report(n *network) *TrainReport {
 
 	if report, err := x.plan.Report(n.trainings.Reached.State); err == nil && report.Round() > 0 {
 		n.trainings.Complete(&report, x.Names)
+		x.addAlone(&report)
 		report.Scheme = r.Scheme
 		report.Warnings = append(report.Warnings, x.sharingWarnings()...)
 		for i, name := range x.Names {

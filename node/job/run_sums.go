@@ -87,7 +87,20 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 		return o, err
 	}
 	o.Finished = o.Finished || err == nil
+	if o.Finished && r.Person != "" && r.Record != nil { // the service schedules that for a proposed study
+		return o, r.trainAlone(ctx, o.State)
+	}
 	return o, nil
+}
+
+// trainAlone trains the copy that a program may ask for by alone=True, and adds it to the results.
+func (r *run) trainAlone(ctx context.Context, state []byte) error {
+	source := r.trainingSource(r.Study)
+	found := source.TrainAlone(ctx, state, r.startProgram, r.hospital.Logger)
+	if found == nil {
+		return nil
+	}
+	return errors.Join(source.RecordAlone(found), r.Write(r.Folder(), r.Study, state))
 }
 
 // runRounds runs the study's rounds, and returns the last state.

@@ -60,6 +60,9 @@ func featuresOf(spec *study.Study) (used []usage) {
 	if keys.IsDefined("constant") {
 		used = append(used, usage{feature.Constant, "the key constant of a packed program", omit})
 	}
+	if keys.IsDefined("alone") {
+		used = append(used, usage{feature.Alone, "alone=True", "pack the program without that"})
+	}
 	if options := programOptions(keys); options != nil {
 		used = append(used, usage{feature.ProgramOptions, words.And(options), "pack the program without that"})
 	}

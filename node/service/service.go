@@ -69,6 +69,7 @@ type Service struct {
 	stored          map[protocol.Hash]bool          // results known to be on disk
 	recorded        map[recordedFact]bool           // facts that the record has
 	history         []*epoch                        // earlier epochs, the earliest first
+	alone           aloneQueue
 	journal         studyLog
 	headUnconfirmed bool // a study has ended since confirmRecord was last called
 
@@ -117,6 +118,7 @@ func New(h *node.Hospital, o Options) (*Service, error) {
 		heads:        map[protocol.Party]int{},
 	}
 
+	s.alone.settled = map[protocol.Hash]bool{}
 	s.writeResults = o.resultWriter()
 	s.attachments = attachments.New(h, s.findByID)
 
@@ -280,6 +282,7 @@ func (s *Service) reconcile(ctx context.Context) error {
 		s.startStudy(ctx, move.Run)
 	}
 
+	s.scheduleAlone(ctx)
 	s.endStudies(ctx)
 	s.announceFailure(move.Run)
 	s.logStudies(time.Now())

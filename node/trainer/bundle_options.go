@@ -30,6 +30,8 @@ type options struct {
 	Corrections []string `toml:"corrections"`
 	// Constant says how the result is compared with a constant prediction: see eval_constant.go.
 	Constant string `toml:"constant"`
+	// Alone records alone=True: see alone.go.
+	Alone bool `toml:"alone"`
 }
 
 const maxRateFactor = 1000
@@ -71,6 +73,7 @@ func encodeTable[V any](out *bytes.Buffer, name string, table map[string]V, form
 type startFrame struct {
 	Start
 	TakesOptions  bool     `json:"takes_options"` // a library refuses rates and standardise without it
+	TrainsAlone   bool     `json:"trains_alone"`  // likewise for alone
 	LocalFrozen   bool     `json:"local_frozen,omitempty"`
 	SentFrozen    []string `json:"sent_frozen,omitempty"`
 	PooledBuffers []string `json:"pooled_buffers,omitempty"`
@@ -82,6 +85,7 @@ func (b *Bundle) startFrame(s Start) startFrame {
 	return startFrame{
 		Start:         s,
 		TakesOptions:  true,
+		TrainsAlone:   true,
 		LocalFrozen:   isLocal,
 		SentFrozen:    slices.Sorted(maps.Keys(b.options.SentFrozen)),
 		PooledBuffers: b.options.PooledBuffers,

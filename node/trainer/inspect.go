@@ -177,6 +177,7 @@ func (b *Bundle) takeModel(model *initialModel, seed uint64) error {
 	b.options.FreezesNorm = model.FreezesNorm
 	b.options.FrozenHashes = model.FrozenHashes
 	b.options.Constant = model.constantKind()
+	b.options.Alone = model.Alone
 	b.isInspected = true
 	b.takeInitial(model)
 	return b.check()

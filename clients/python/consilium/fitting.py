@@ -35,7 +35,7 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
         own: Sequence[str] = (), step: Optional[Callable[[Any, Any], Any]] = None,
         measure: Optional[Callable[[Any, Any], Mapping[str, Any]]] = None, collate: Optional[Callable[[list[Any]], Any]] = None,
         micro_batch: Optional[int] = None, workers: int = 0, autocast: Optional[torch.dtype] = None,
-        standardise: bool = False, rates: Optional[Mapping[str, float]] = None) -> None:
+        standardise: bool = False, rates: Optional[Mapping[str, float]] = None, alone: bool = False) -> None:
     """Trains a model on a Dataset, or on variables of the table.
 
     In the general form, data and test are Datasets, usually of the rows from consilium.patients(), and collate makes a batch of their
@@ -58,6 +58,8 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
     own has patterns, such as "head.*", of tensors that each hospital trains for itself. rates maps such patterns to factors of the
     learning rate, as in {"body.*": 0.01}; where several match, the last one counts.
 
+    With alone=True, each hospital afterwards trains the model on its own patients only, and sees both models' figures in its results.
+
     If the model is in training mode, modules in evaluation mode stay so.
     Parameters of loss or step train too, unless frozen or in evaluation mode."""
     if (data is None) == (inputs is None) or (inputs is None) != (outcome is None):
@@ -73,6 +75,8 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
         raise SystemExit(OLD_NODE)
     if (standardise or rates) and not study.get("takes_options"):
         raise SystemExit("standardise and rates need hospital-node 0.7.0 or later: upgrade the node")
+    if alone and not study.get("trains_alone"):
+        raise SystemExit("alone needs hospital-node 0.8.0 or later: upgrade the node")
 
     if norm and study.get("inspect") and fit_groupnorm.scripted(model):
         raise SystemExit(f'norm="{norm}" cannot change a BatchNorm within TorchScript: pass the model without torch.jit.script or trace')
@@ -147,7 +151,7 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
         faults += fit_lightning.describe_ignored(model, has_own_metrics)
     with fit_device.autocast(device.type, None):  # the learner enters it for forward passes only
         for task in _rounds(learner, clipper, constant, outcome or "", faults, has_own_metrics, norm == "freeze",
-                            device=fit_device.describe(device),
+                            device=fit_device.describe(device), alone=bool(alone),
                             own_loss=own_loss, inputs=table.inputs if table else [], custom=is_custom, prepares_rows=prepares_rows,
                             epochs=progress.is_followed, standardised=list(table.standardised) if table else []):
             joint = task.received(copy=False)

@@ -60,6 +60,8 @@ type Report struct {
 
 	// Own holds the curve on this hospital's test examples. In a demonstration it holds those of all hospitals.
 	Own []Own `json:"here"`
+	// AwaitsAlone says that this hospital has yet to train the model on its own patients, for Own.Alone.
+	AwaitsAlone bool `json:"awaits_alone,omitempty"`
 	// Causes says why hospitals were missing, for the rounds in which this hospital could tell. Reasons has the hospitals that were
 	// missing for the same cause in every one of their rounds.
 	Causes  []Cause           `json:"causes,omitempty"`
@@ -115,6 +117,7 @@ func (r Report) MarshalJSON() ([]byte, error) {
 // Joint returns the report without anything that depends on one hospital's patients.
 func (r Report) Joint() Report {
 	r.Own = []Own{}
+	r.AwaitsAlone = false
 	r.Causes = nil
 	r.Reasons = nil
 	r.Clipped = nil

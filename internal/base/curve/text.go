@@ -191,7 +191,7 @@ func (r Report) cautions() (sentences []string) {
 	}
 
 	return slices.Concat(sentences, r.aucCautions(), r.cutoffCautions(), r.clippingCautions(), r.Warnings, r.remarkCautions(),
-		r.LeftOutCautions())
+		r.LeftOutCautions(), r.aloneCautions())
 }
 
 // attendance says for each hospital that was missing in how many rounds it took part, and why not in all.

@@ -28,6 +28,7 @@ const (
 	ProgramOptions                // a packed program with local frozen tensors, rates, standardised inputs, pooled buffers or norm="freeze"
 	Corrections                   // a packed program with corrections, such as a standardised outcome, or with both local and sent frozen tensors
 	Constant                      // a packed program with the sums that compare its result with a constant prediction
+	Alone                         // a packed program with alone=True
 )
 
 // table gives the first release with each feature, and whether a member whose release this home has never seen is presumed to have it.
@@ -50,6 +51,7 @@ var table = [...]struct {
 	ProgramOptions: {release{0, 7, 0}, true},
 	Corrections:    {release{0, 8, 0}, true},
 	Constant:       {release{0, 8, 0}, true},
+	Alone:          {release{0, 8, 0}, true},
 	Ratchet:        {release{0, 6, 0}, false},
 }
 

@@ -22,6 +22,7 @@ type entry struct {
 
 	Point  *curve.Point       `json:"point,omitempty"`  // of the joint model on the hospital's own test examples
 	Alone  map[string]float64 `json:"alone,omitempty"`  // of a model that learned at the hospital alone
+	Copy   *curve.Own         `json:"copy,omitempty"`   // likewise, of a program: see [Source.TrainAlone]
 	Reason string             `json:"reason,omitempty"` // why the hospital was missing from Round
 	Round  int                `json:"round,omitempty"`  // of the training; release 0.3.0 guessed its reasons, and noted none
 }
@@ -31,6 +32,7 @@ type journal struct {
 	own    map[int]curve.Own  // by question
 	causes []curve.Cause      // in the order in which they began
 	alone  map[string]float64 // of the first network that has these metrics
+	copy   *curve.Own         // nil until a program has been trained alone, or has failed to
 }
 
 // readJournal skips lines that a crash has torn.
@@ -53,6 +55,8 @@ func (j *journal) add(e entry) bool {
 		return e.Round > 0 && j.addCause(e)
 	case e.Alone != nil:
 		j.alone = e.Alone
+	case e.Copy != nil:
+		j.copy = e.Copy
 	case e.Point != nil:
 		return j.addPoint(e)
 	default:
@@ -98,7 +102,7 @@ func (j *journal) addCause(e entry) bool {
 
 // clone returns a journal that later entries do not change.
 func (j *journal) clone() *journal {
-	return &journal{maps.Clone(j.own), slices.Clone(j.causes), j.alone}
+	return &journal{maps.Clone(j.own), slices.Clone(j.causes), j.alone, j.copy}
 }
 
 // complete adds to a report what this hospital knows. It is called once for each training, in their order.
@@ -115,7 +119,11 @@ func (j *journal) complete(r *curve.Report) {
 			}
 		}
 		r.Own = append(r.Own, own)
+		if j.copy != nil {
+			r.SetAlone(0, *j.copy)
+		}
 	}
+	r.AwaitsAlone = r.AwaitsAlone && j.copy == nil && len(r.Own) > 0 // a member without test examples has nothing to compare
 
 	r.Explain(j.causes)
 }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"math"
 	"os"
+	"strings"
 	"time"
 )
 
@@ -20,6 +21,7 @@ func Command() []string { return []string{os.Args[0], argument} }
 // start is what the program reads of its first frame. The settings inject a fault: at the hospital named by At the program
 // misbehaves as How says, from round From on. If Once names a file, it does so only while that file does not exist, and creates it.
 type start struct {
+	Study    string
 	Hospital string
 	Settings struct {
 		Values         int
@@ -28,6 +30,7 @@ type start struct {
 		At, How, Once  string
 		From           int
 		Everywhere     bool // not only at At
+		InCopy         bool // only in the copy that trains alone
 		WithoutMetrics bool
 		Alone          bool // only At has examples
 		Clips          bool // it stands for consilium.fit, which can train with differential privacy
@@ -59,6 +62,10 @@ func Serve() {
 	_ = json.Unmarshal(line, &rows)
 	table := make([]byte, rows.Bytes)
 	_, _ = io.ReadFull(in, table)
+
+	if s.Settings.InCopy && !strings.HasSuffix(s.Study, "-alone") {
+		s.Settings.How = ""
+	}
 
 	n := max(s.Settings.Values, 4)
 	shape := n

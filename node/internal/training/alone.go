@@ -1,0 +1,47 @@
+package training
+
+import (
+	"context"
+	"log/slog"
+
+	"consilium/internal/base/curve"
+	"consilium/internal/base/panics"
+	"consilium/node/rounds"
+	"consilium/node/study"
+)
+
+// TrainAlone trains the copy that a program asks for by alone=True, given the study's final state. start prepares the program. The
+// result is for RecordAlone, also after a failure, which is logged and not retried. It is nil if no copy is due, or if ctx has ended.
+func (s Source) TrainAlone(ctx context.Context, state []byte, start func(context.Context) (rounds.Work, error), log *slog.Logger) *curve.Own {
+	if s.Study.Kind() != study.Program {
+		return nil
+	}
+	if reports, err := s.Reports(Snapshot{State: state, Finished: true}); err != nil || len(reports) == 0 || !reports[0].AwaitsAlone {
+		return nil
+	}
+
+	log.Info("training the model on this hospital's patients alone", "study", s.Study.Name)
+	ctx, cancel := context.WithCancel(ctx) // which ends the program, and closes its log
+	defer cancel()
+
+	var found curve.Own
+	err := panics.Catch(func() error {
+		work, err := start(ctx)
+		if err == nil {
+			found, err = work.(rounds.External).TrainAlone(state)
+		}
+		return err
+	})
+	if ctx.Err() != nil {
+		return nil
+	}
+	if err != nil {
+		log.Warn("train the model on this hospital's patients alone; the joint model is not affected", "study", s.Study.Name, "error", err)
+	}
+	return &found
+}
+
+// RecordAlone adds the outcome of TrainAlone to all later reports.
+func (s Source) RecordAlone(found *curve.Own) error {
+	return appendEntry(s.dir(), entry{Hospital: s.Roster.Name(s.Self), Copy: found})
+}
