@@ -221,7 +221,8 @@ func TestCutoffsEqualScikitLearn(t *testing.T) {
 	})
 
 	want := [][]float64{
-		//WANT
+		{0.143667088, 0.580000000, 0.734814815, 0.195505618, 0.940284360},
+		{0.195961370, 0.306666667, 0.878518519, 0.219047619, 0.919379845},
 	}
 	var got [][]float64
 	for _, c := range r.Cutoffs {

@@ -13,7 +13,7 @@ import torch
 from torch import nn
 from torch.nn import functional
 
-import habits, ports
+import habits, judged, ports
 
 DIVISIONS = {  # examples, and the share of positive labels
     "even": [(40, 0.3)] * 4,
@@ -176,7 +176,9 @@ def serve(connection: socket.socket) -> None:
         rank = int(os.fork() == 0)
         os.environ.update(RANK=str(rank), LOCAL_RANK=str(rank), WORLD_SIZE="2")
         torch.distributed.init_process_group("gloo", store, rank=rank, world_size=2)
-    if case["habit"]:
+    if case["judged"]:
+        judged.train(case)
+    elif case["habit"]:
         (ports if case["habit"] in ports.MODELS else habits).train(case["habit"])
     else:
         train(case)

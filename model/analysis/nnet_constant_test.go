@@ -1,0 +1,99 @@
+package analysis
+
+import (
+	"math"
+	"strings"
+	"testing"
+
+	"consilium/internal/base/curve"
+	"consilium/internal/test/long"
+	"consilium/model/table"
+)
+
+func trainAndReport(t *testing.T, call string, exact bool, tables []*table.Table) (Answer, curve.Report) {
+	t.Helper()
+	all := Together{question(t, call, Context{Dictionary: tables[0].Dictionary, Exact: exact})}
+	known := learnUntil(t, all, tables, func(Known) bool { return false })
+	r, _ := all.Trainings(known)[0].Report()
+	return all[0].Answer(all.Of(known, 0))[0], r
+}
+
+func TestANetworkIsComparedWithAConstant(t *testing.T) {
+	ordinary := similarHospitals(1, 800, 1, 0.3)
+	for _, c := range []struct {
+		call      string
+		tables    []*table.Table
+		isUseless bool
+	}{
+		{"nnet(died ~ age + marker, rounds = 20)", ordinary, false},
+		{"nnet(died ~ age + marker, rounds = 20)", similarHospitals(1, 4000, 1, 0.02), false},
+		{"nnet(died ~ age + marker, rounds = 2, rate = 40)", ordinary, true},
+		{"nnet(twin ~ marker, rounds = 20)", ordinary, false},
+		{"nnet(twin ~ age + lactate, hidden = 4, rounds = 2)", ordinary, true},
+		{"nnet(Surv(lactate, died) ~ age + marker, rounds = 20)", ordinary, false},
+		{"nnet(Surv(lactate, died) ~ age + marker, rounds = 1, rate = 5)", ordinary, true},
+		{"nnet(kind ~ ., hidden = 4, rounds = 20, rate = 0.1)", tumourTables(0.8), false},
+		{`nnet(kind ~ ., hidden = 4, rounds = 2, rate = 9, best = "last")`, tumourTables(2.5), true},
+	} {
+		a, r := trainAndReport(t, c.call, false, c.tables)
+		const warning = "than a constant prediction"
+		if a.Refused != "" || strings.Contains(a.Note, warning) != c.isUseless || strings.Contains(r.Text(), warning) != c.isUseless {
+			t.Errorf("%s: want a warning %v, got %q%s\n%s", c.call, c.isUseless, a.Note, a.Refused, r.Text())
+		}
+	}
+}
+
+// A small test set cannot always tell a weak signal from none.
+func TestHowOftenANetworkIsNoBetterThanAConstant(t *testing.T) {
+	if !long.Run() {
+		t.Skip("CONSILIUM_LONG is not set")
+	}
+
+	for _, c := range []struct {
+		patients           int
+		effect, prevalence float64
+		least, most        int
+	}{{600, 0, 0.3, 50, 100}, {600, 0.35, 0.3, 0, 50}, {3000, 0.35, 0.3, 0, 10}, {600, 1, 0.3, 0, 5}, {6000, 1, 0.02, 0, 10}} {
+		warned := 0
+		auc := 0.0
+		for seed := range uint64(100) {
+			_, r := trainAndReport(t, "nnet(died ~ age + marker, rounds = 40)", true, similarHospitals(seed, c.patients, c.effect, c.prevalence))
+			warned += min(len(r.Flaws), 1)
+			auc += r.Final["auc"] / 100
+		}
+		t.Logf("%+v: a mean AUC of %.2f, and %d warnings in 100 trainings", c, auc, warned)
+		if warned < c.least || warned > c.most {
+			t.Fail()
+		}
+	}
+}
+
+func TestCutoffsOfANetworkEqualThoseOfItsPredictions(t *testing.T) {
+	tables := similarHospitals(1, 3000, 1, 0.2)
+	for _, exact := range []bool{false, true} {
+		a, r := trainAndReport(t, "nnet(died ~ age + marker, rounds = 10)", exact, tables)
+		if len(r.Cutoffs) < 2 || len(r.Cutoffs) != len(a.Calibration)-1 {
+			t.Fatalf("%d cutoffs between %d groups", len(r.Cutoffs), len(a.Calibration))
+		}
+
+		for _, c := range r.Cutoffs {
+			var positive, negative [2]float64 // by outcome
+			for _, rows := range tables {
+				test := rows.Select(func(row int) bool { return rows.HeldBack[row] })
+				for i, risk := range a.Model.Predict(test) {
+					if died := int(test.Columns["died"][i]); risk > c.Risk {
+						positive[died]++
+					} else {
+						negative[died]++
+					}
+				}
+			}
+
+			sensitivity := positive[1] / (positive[1] + negative[1])
+			specificity := negative[0] / (positive[0] + negative[0])
+			if !(math.Hypot(c.Sensitivity-sensitivity, c.Specificity-specificity) <= 1e-12) {
+				t.Errorf("exact %v: got %+v, want %v and %v", exact, c, sensitivity, specificity)
+			}
+		}
+	}
+}
