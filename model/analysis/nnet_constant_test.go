@@ -14,8 +14,13 @@ func trainAndReport(t *testing.T, call string, exact bool, tables []*table.Table
 	t.Helper()
 	all := Together{question(t, call, Context{Dictionary: tables[0].Dictionary, Exact: exact})}
 	known := learnUntil(t, all, tables, func(Known) bool { return false })
+	a := all[0].Answer(all.Of(known, 0))[0]
+	if a.Refused != "" {
+		t.Fatalf("%s: %s", call, a.Refused)
+	}
+
 	r, _ := all.Trainings(known)[0].Report()
-	return all[0].Answer(all.Of(known, 0))[0], r
+	return a, r
 }
 
 func TestANetworkIsComparedWithAConstant(t *testing.T) {
@@ -26,7 +31,7 @@ func TestANetworkIsComparedWithAConstant(t *testing.T) {
 		isUseless bool
 	}{
 		{"nnet(died ~ age + marker, rounds = 20)", ordinary, false},
-		{"nnet(died ~ age + marker, rounds = 20)", similarHospitals(1, 4000, 1, 0.02), false},
+		{"nnet(died ~ age + marker, rounds = 20)", similarHospitals(1, 6000, 1, 0.02), false},
 		{"nnet(died ~ age + marker, rounds = 2, rate = 40)", ordinary, true},
 		{"nnet(twin ~ marker, rounds = 20)", ordinary, false},
 		{"nnet(twin ~ age + lactate, hidden = 4, rounds = 2)", ordinary, true},
@@ -35,10 +40,10 @@ func TestANetworkIsComparedWithAConstant(t *testing.T) {
 		{"nnet(kind ~ ., hidden = 4, rounds = 20, rate = 0.1)", tumourTables(0.8), false},
 		{`nnet(kind ~ ., hidden = 4, rounds = 2, rate = 9, best = "last")`, tumourTables(2.5), true},
 	} {
-		a, r := trainAndReport(t, c.call, false, c.tables)
+		a, r := trainAndReport(t, c.call, true, c.tables)
 		const warning = "than a constant prediction"
-		if a.Refused != "" || strings.Contains(a.Note, warning) != c.isUseless || strings.Contains(r.Text(), warning) != c.isUseless {
-			t.Errorf("%s: want a warning %v, got %q%s\n%s", c.call, c.isUseless, a.Note, a.Refused, r.Text())
+		if strings.Contains(a.Note, warning) != c.isUseless || strings.Contains(r.Text(), warning) != c.isUseless {
+			t.Errorf("%s: want a warning %v, got %q\n%s", c.call, c.isUseless, a.Note, r.Text())
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"consilium/internal/base/curve"
 	"consilium/internal/base/words"
 	"consilium/model"
 	"consilium/model/analysis"
@@ -276,6 +277,7 @@ type programReport struct {
 	Model    string             `json:"model"` // file
 	Refused  map[string]int     `json:"refused"`
 	Traffic  node.Traffic       `json:"traffic"`
+	Warnings []string           `json:"warnings,omitempty"` // that the model may be useless
 }
 
 func (program) report(j *Job, h *node.Hospital, o *Outcome) (Report, error) {
@@ -302,7 +304,10 @@ func (program) report(j *Job, h *node.Hospital, o *Outcome) (Report, error) {
 	if o.Finished {
 		r.Model = filepath.Join(j.Folder(), results.TensorsFile)
 	}
-	return r, nil
+
+	training, err := plan.Report(o.State)
+	r.Warnings = curve.Sentences(training.Flaws)
+	return r, err
 }
 
 // Text says how good the model is, and where.
@@ -310,5 +315,10 @@ func (r *programReport) Text() string {
 	if !r.Finished {
 		return ""
 	}
-	return fmt.Sprintf("%d rounds of %s. %s\nThe model is %s.\n", r.Rounds, r.Study, results.Metrics(r.Metrics), r.Model)
+
+	text := fmt.Sprintf("%d rounds of %s. %s\nThe model is %s.\n", r.Rounds, r.Study, results.Metrics(r.Metrics), r.Model)
+	for _, warning := range r.Warnings {
+		text += words.Printable(warning) + "\n"
+	}
+	return text
 }

@@ -1,6 +1,7 @@
 package study
 
 import (
+	"bytes"
 	"fmt"
 
 	"consilium/internal/base/words"
@@ -85,6 +86,9 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 	}
 	if plan.Rule.Metric != "" && !plan.Validate {
 		b.Seen = append(b.Seen, "After a dropout, how many hospitals prefer one step's model to another's.")
+	}
+	if !plan.Scores && !plan.Validate && bytes.Contains(plan.Encode(), []byte("\nconstant = \"measured\"\n")) {
+		b.Seen = append(b.Seen, "The average outcome of the test patients, and how well that average alone predicts.")
 	}
 	if plan.Scores {
 		b.Seen = append(b.Seen, "How many test patients have the outcome, in up to ten groups of similar predictions.")
