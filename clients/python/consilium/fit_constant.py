@@ -28,6 +28,9 @@ class Constant:
         """The packed program's key constant, which says how the comparison is made, or "" if it cannot be made."""
         learner = self._learner
         examples = learner.learn if len(learner.learn) else learner.test
+        if not len(examples):
+            return ""
+
         indices = fit_checks.sample_readable(examples, min(learner.micro_batch or 2, 2))
         batch = examples.load(indices, 0)
         learner.model.eval()
