@@ -33,6 +33,7 @@ var owned = []ownedFiles{
 	{folders: ".", targets: []string{
 		"identity.key", "paillier.share", "patients.key", "patients.used", "keygen.checkpoint", "keygen.json", "keygen-progress.json",
 		statusFile, "shown.json", "drafts.json", "notices-*.jsonl*", "restored", "successor-of-*", versionsFile, "series-*.txt",
+		"last-restore",
 	}},
 	{folders: ".", shared: true, targets: []string{
 		SettingsFile, RosterFile, "roster-*.toml", "joining.json", "keygen-request.json", "page.json", "backups.json", "doctor.tmp",

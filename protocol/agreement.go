@@ -339,7 +339,7 @@ func (b *byzantineAgreement) prevoteFor(p *proposalState) error {
 		support = support && (b.locked == p.id || c.set().And(b.r.convicted) == (Set{}) && !b.censors(c) && !b.lacksBoxes(c))
 	} else if b.premature(p.payload.Choice) {
 		return nil // objections may still arrive
-	} else if b.locked != p.id && b.objectsTo(p.payload.Choice) {
+	} else if b.locked != p.id && (b.objectsTo(p.payload.Choice) || b.lacksWitnesses(p.payload.Choice)) {
 		support = false // safe, since nothing is certified yet, and the objection will reach everybody
 	}
 

@@ -18,6 +18,21 @@ func (t Thresholds) overlap() int { return 2*t.Quorum() - t.Parties }
 // toleratesLostLog reports whether the agreement stays safe if an honest hospital forgets its votes.
 func (t Thresholds) toleratesLostLog() bool { return t.Liars == 0 && t.overlap() >= 2 }
 
+// GuardsRestores reports whether a hospital that was restored from a backup needs the word of a whole quorum of the others before it
+// signs again, and not just of q−1. It does wherever its lost log could otherwise complete a coalition that the quorum is meant to
+// withstand: where two quorums may share only two hospitals, and under the strict quorum.
+func (t Thresholds) GuardsRestores() bool {
+	return t.Liars == 0 && (t.StrictQuorum || t.overlap() == 2) && t.Parties > 3
+}
+
+// SitOut makes this hospital sit the round out although it has met none of its own messages, because it may have signed some. Call it
+// before the first Step, and carry out its effects.
+func (r *Round) SitOut() Effects {
+	r.out = Effects{}
+	r.sitOut()
+	return r.takeEffects()
+}
+
 // SitsOut reports whether this hospital has lost its log of the round. The caller must tell the others: see [Ticked].
 func (r *Round) SitsOut() bool { return r.own.lostLog }
 
@@ -31,15 +46,40 @@ func (r *Round) sitOut() {
 
 // maySecond reports whether this hospital, which has lost its log, is needed for a quorum and may safely vote.
 func (r *Round) maySecond() bool {
-	// If two quorums share only two hospitals, this one and a dishonest one may have opened a sum with all that are absent now. No witness
-	// need have noticed, and a retry would reveal the difference.
-	if r.t.Liars > 0 || r.t.overlap() < 3 {
+	if !r.t.toleratesLostLog() {
+		return false
+	}
+	// This hospital and the dishonest ones may have opened a sum with all that are absent now. No witness need have noticed, and a retry
+	// would reveal the difference. That is ruled out if one of the absent has never taken part.
+	if r.t.GuardsRestores() && r.rejected.Within(r.own.witnesses) {
 		return false
 	}
 
 	q := r.t.Quorum()
 	present := r.all.Minus(r.absent).Minus(NewSet(r.cfg.Self))
 	return present.Len() < q && r.own.witnesses.Len() >= q-1
+}
+
+// lacksWitnesses reports whether it is too early to prevote a choice, because no peer could remind this hospital of that vote after a
+// restore. A set has the attestations of a quorum, but the empty choice needs none, and a forgotten prevote for it could release the locks
+// on a set that is certified later. That yields a second sum only where fewer openings than a quorum's reveal something, so only there
+// does the empty choice wait until a quorum has voted, which costs one view.
+func (b *byzantineAgreement) lacksWitnesses(c choice) bool {
+	r := b.r
+	if !c.aborts() || !r.t.GuardsRestores() {
+		return false
+	}
+	if _, needed := r.scheme.Openers(); needed >= r.t.Quorum() && r.cfg.Description.Packing <= 1 {
+		return false
+	}
+
+	witnesses := NewSet(r.cfg.Self)
+	for p := range r.all.members {
+		if b.highest[p] >= 0 {
+			witnesses.Add(p)
+		}
+	}
+	return witnesses.Len() < r.t.Quorum()
 }
 
 // isEmptyChoice reports whether a vote of a view is for an empty choice. One that lists abstainers is known only by its proposal.

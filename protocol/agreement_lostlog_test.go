@@ -121,3 +121,22 @@ func TestAPausedRoundIsNotGivenUp(t *testing.T) {
 	w.among(AllOf(5), 50, nil)
 	w.haveSum(AllOf(5), AllOf(5))
 }
+
+// A forgotten prevote for the empty choice could release the locks on a set, of whose packed sum one opening reveals something.
+func TestAPackedRoundIsGivenUpOnlyBeforeWitnesses(t *testing.T) {
+	for voters, want := range map[int]bool{4: false, 5: true} {
+		b, _ := modelBallot(t, Thresholds{Parties: 8, Dropouts: 2}.WithStrictQuorum(3), 1, 0)
+		r := b.r
+		r.cfg.Description.Packing = 3
+		r.abstained = r.all
+		for p := range Party(voters) {
+			r.store(Message{From: p + 2, Slot: Slot{Phase: Agree, Step: stepPrevote}}, votePayload{})
+		}
+
+		empty := &proposalState{id: choice{}.id(r.hash), checked: true, ok: true}
+		require.NoError(t, b.prevoteFor(empty))
+		if got := b.viewAt(1).backers[stepPrevote][empty.id].Has(1); got != want {
+			t.Errorf("after the votes of %d others it supports the empty choice: %v, want %v", voters, got, want)
+		}
+	}
+}

@@ -45,6 +45,7 @@ type Round struct {
 	began             [Done + 1]uint64 // by phase: the tick at which its timeout started
 	progressAt        uint64           // tick at which a download last began or advanced
 	offline           Set              // according to the failure detector
+	rejected          Set              // see Ticked.Rejected
 	sittingOut        Set              // hospitals that have said that they have lost their log of this round
 	trainingAwaitedAt uint64           // the last tick at which awaitsTraining held
 	sittingOutAt      uint64           // tick at which that set last changed
@@ -298,6 +299,7 @@ func (r *Round) applyEvent(e Event) error {
 			r.sittingOut = e.SittingOut
 			r.sittingOutAt = r.tick
 		}
+		r.rejected = e.Rejected
 		r.offline = e.Absent
 		r.absent = e.Absent.Or(e.SittingOut)
 		r.changed = true

@@ -122,6 +122,9 @@ type Ticked struct {
 	// SittingOut lists the hospitals that have said that they sign nothing in this round, as after a restore from a backup.
 	// Unlike absent hospitals they can take part in a retry.
 	SittingOut Set
+	// Rejected lists the hospitals that have refused the study for good, without ever signing a message of it. Unlike the other sets it
+	// affects secrecy, so it must rest on their own signed statements.
+	Rejected Set
 	// Progress reports that new chunks of a wanted part have arrived since the last tick.
 	Progress bool
 	// Skipped is the number of ticks that have passed undelivered before this one. It lets a simulation cross an idle period in a

@@ -38,7 +38,8 @@ type Description struct {
 const (
 	flagSliced = 1 << iota
 	flagWraps
-	flagSafeQuorum // releases up to 0.5.0 refuse a description that has it
+	flagSafeQuorum   // releases up to 0.5.0 refuse a description that has it
+	flagStrictQuorum // and so do releases up to 0.7.0
 )
 
 func (d Description) flags() (flags uint8) {
@@ -51,17 +52,21 @@ func (d Description) flags() (flags uint8) {
 	if d.Thresholds.SafeQuorum {
 		flags |= flagSafeQuorum
 	}
+	if d.Thresholds.StrictQuorum {
+		flags |= flagStrictQuorum
+	}
 	return flags
 }
 
 func (r *reader) flags(d *Description) {
 	flags := r.uint8()
-	if flags > flagSliced|flagWraps|flagSafeQuorum {
+	if flags > flagSliced|flagWraps|flagSafeQuorum|flagStrictQuorum {
 		r.fail("unknown flags %#x", flags)
 	}
 	d.Sliced = flags&flagSliced != 0
 	d.Wraps = flags&flagWraps != 0
 	d.Thresholds.SafeQuorum = flags&flagSafeQuorum != 0
+	d.Thresholds.StrictQuorum = flags&flagStrictQuorum != 0
 }
 
 // Deadlines holds the timeouts of the phases, in ticks. Each is at least 1, except for Stall. Timeouts are local and affect only
@@ -207,6 +212,7 @@ func (d Description) Differences(other Description) string {
 	note("the key", d.Key.Short(), other.Key.Short())
 	note("the threshold setting", d.Thresholds.counts(), other.Thresholds.counts())
 	note("the safe quorum", d.Thresholds.SafeQuorum, other.Thresholds.SafeQuorum)
+	note("the strict quorum", d.Thresholds.StrictQuorum, other.Thresholds.StrictQuorum)
 	note("the smallest set", d.Smallest, other.Smallest)
 	note("the number of values", d.Length, other.Length)
 	note("the largest value", d.Limit, other.Limit)

@@ -115,11 +115,18 @@ type Thresholds struct {
 	// SafeQuorum sizes the quorum as if f were at least 1, and makes rounds with packed shares vote. It is a choice of a study's
 	// rounds, and never set in a roster. [Thresholds.WithSafeQuorum] sets it where it changes the quorum.
 	SafeQuorum bool
+	// StrictQuorum makes the quorum all hospitals but the tolerated dropouts. [Thresholds.WithStrictQuorum] sets it, together with
+	// SafeQuorum.
+	StrictQuorum bool
 }
 
 // Quorum returns q = ⌊(n+f)/2⌋+1. Any two quorums intersect in more than f hospitals, hence in an honest one, so two sets cannot
-// both be certified. With SafeQuorum it returns ⌊(n+max(f, 1))/2⌋+1.
+// both be certified. With SafeQuorum it returns ⌊(n+max(f, 1))/2⌋+1, and with StrictQuorum n−max(c, 1).
 func (t Thresholds) Quorum() int {
+	if t.StrictQuorum { // even with c = 0, the others must be able to end a round without a hospital that has lost its log
+		return t.Parties - max(t.Dropouts, 1)
+	}
+
 	f := t.Liars
 	if t.SafeQuorum {
 		f = max(f, 1)
@@ -141,6 +148,23 @@ func (t Thresholds) WithSafeQuorum() Thresholds {
 
 	t.SafeQuorum = true
 	t.Dropouts = min(t.Dropouts, t.Parties-t.Quorum())
+	return t
+}
+
+// WithStrictQuorum returns thresholds in which any two quorums share more hospitals than colluders, with c lowered to fit if
+// necessary. This is the condition 2t > n+n_C of Bonawitz et al. (CCS 2017).
+//
+// Two quorums never share more than n−2, so a value above n−3 has the effect of n−3. The thresholds are returned as they are if f > 0,
+// and among three.
+func (t Thresholds) WithStrictQuorum(colluders int) Thresholds {
+	if t.Liars > 0 || t.Parties <= 3 {
+		return t
+	}
+
+	colluders = min(max(colluders, 1), t.Parties-3)
+	t.SafeQuorum = true
+	t.StrictQuorum = true
+	t.Dropouts = min(t.Dropouts, (t.Parties-colluders-1)/2)
 	return t
 }
 
@@ -181,6 +205,9 @@ func (t Thresholds) Validate() error {
 	case f > MaxParties || c > MaxParties || minParties(f, c) > MaxParties:
 		return fmt.Errorf("no federation tolerates %d dishonest and %d offline hospitals: it has at most %d hospitals, more than three "+
 			"for each liar and two for each dropout", f, c, MaxParties)
+	case t.StrictQuorum && (f > 0 || !t.SafeQuorum || t.overlap() < 2):
+		return fmt.Errorf("the strict quorum does not fit %d hospitals with %d dishonest and %d offline ones: let WithStrictQuorum set it",
+			n, f, c)
 	case t.SafeQuorum && f == 0 && n < t.Quorum()+c:
 		return fmt.Errorf("%d hospitals do not tolerate %d offline ones with the safe quorum: %d must remain; %d hospitals would do",
 			n, c, t.Quorum(), 2*c+2)

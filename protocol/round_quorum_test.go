@@ -79,3 +79,23 @@ func TestViewsThatFailAtOnceArePaced(t *testing.T) {
 			b.r.t.maxPosts())
 	}
 }
+
+func TestStrictQuorumsShareMoreThanTheColludersAtTheLeastCost(t *testing.T) {
+	for n := 4; n <= 40; n++ {
+		for colluders := 1; colluders <= n-3; colluders++ {
+			for c := range MostDropouts(n, 0) + 1 {
+				th := Thresholds{Parties: n, Dropouts: c}.WithStrictQuorum(colluders)
+				wastes := th.Dropouts < c && th.overlap()-2 > colluders
+				if th.Validate() != nil || th.overlap() <= colluders || wastes || th.Quorum() == n || th.WithStrictQuorum(colluders) != th {
+					t.Fatalf("%d colluders and %d dropouts: %+v", colluders, c, th)
+				}
+			}
+		}
+	}
+
+	d := testDescription(8)
+	d.Thresholds = Thresholds{Parties: 8, Dropouts: 3}.WithStrictQuorum(3)
+	if decoded, err := DecodeDescription(d.Encode()); err != nil || decoded.Thresholds != d.Thresholds {
+		t.Errorf("decoded %+v, %v, want %+v", decoded.Thresholds, err, d.Thresholds)
+	}
+}

@@ -172,9 +172,12 @@ func (a Asking) rehearse(ctx context.Context, o AskOptions, from DemoOptions) (A
 		o.Epsilon = s.Privacy.Epsilon
 		o.Delta = s.Privacy.Delta
 	}
-	if s.Samples() {
+	if s.Samples() || s.Colluders > 0 && o.Questions.Weights() > 0 && !o.Coefficients {
 		o.smallestSet = s.SmallestSet
 		o.colluders = s.Colluders
+	}
+	if o.colluders > 0 {
+		o.quorum = s.Quorum
 	}
 
 	o.Cohort, err = FileTables(ctx, filepath.Join(filepath.Dir(a.Study), s.Dictionary), a.Tables, from.Hospitals,

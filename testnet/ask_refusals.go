@@ -1,12 +1,14 @@
 package testnet
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"os"
 
+	"consilium/internal/core/newstudy"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/job"
@@ -42,6 +44,7 @@ func checkAsHospitals(ctx context.Context, s *study.Study, names, tables []strin
 	if err != nil {
 		return &InputError{Cause: err}
 	}
+	s.Quorum = cmp.Or(s.Quorum, newstudy.QuorumForColluders(s, r.Thresholds()))
 	if _, err := s.Settle(r.Thresholds()); err != nil {
 		return &InputError{Cause: err}
 	}

@@ -40,7 +40,7 @@ func keysUnknownTo(release string) newstudy.Keys {
 	if !hadOwnDefaults(release) {
 		return newstudy.Keys{}
 	}
-	return newstudy.Keys{Selection: true, Stopping: true, Carry: true}
+	return newstudy.Keys{Colluders: true, Selection: true, Stopping: true, Carry: true}
 }
 
 // addProgramDefaultsOf sets the keys that the sweeps of a release gave a program even where a proposal did not get them. They are part

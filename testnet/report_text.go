@@ -9,6 +9,7 @@ import (
 	"text/tabwriter"
 
 	"consilium/internal/base/words"
+	"consilium/internal/core/newstudy"
 	"consilium/model/privacy"
 	"consilium/node/budget"
 	"consilium/node/results"
@@ -258,10 +259,14 @@ func (b *demoText) caveat() string {
 	} else if b.Key != "" {
 		key = ", and this process knows the key's factors"
 	}
-	caveat := fmt.Sprintf("Each hospital saw only the sums and the model, but %s that collude could work out another's update%s "+
-		"(SECURITY.md).", words.Number(min(e.Coalition, e.Threshold)), key)
+	coalition := words.Number(newstudy.Coalition(e)) + " that collude"
+	if e.Equivocating > 0 {
+		coalition = words.Number(e.Equivocating) + words.Plural(e.Equivocating, " that cheats and controls", " that cheat and control") +
+			" the connections"
+	}
+	caveat := fmt.Sprintf("Each hospital saw only the sums and the model, but %s could work out another's update%s (SECURITY.md).", coalition, key)
 	if e.Equivocating == 1 {
-		caveat += fmt.Sprintf(" So could one that cheats and controls the connections, unless a study has quorum = %q.", study.QuorumSafe)
+		caveat += fmt.Sprintf(" A study with quorum = %q holds against one.", study.QuorumSafe)
 	}
 	if b.Privacy == nil && e.Aggregate < len(b.Hospitals) {
 		caveat += " If a hospital misses a round, any one member can estimate its update from consecutive sums."

@@ -12,7 +12,7 @@ import (
 
 // settle gives the scenario's study the defaults of a new one, chooses its scheme, and takes the thresholds of its rounds from it.
 func (s *scenario) settle() error {
-	// A testnet tolerates as many dropouts as a majority allows, unless its study names a quorum: see [SweepOptions.AsFounded].
+	// A testnet tolerates as many dropouts as a majority allows, unless its study names a quorum or colluders: see [SweepOptions.AsFounded].
 	without := keysUnknownTo(s.savedBy)
 	without.SafeQuorum = true
 

@@ -161,7 +161,7 @@ func (e *experiment) adoptFoundedDefaults() error {
 		return err
 	}
 
-	t := s.t
+	t := protocol.Thresholds{Parties: s.t.Parties, Liars: s.t.Liars, Dropouts: s.t.Dropouts} // those of a roster
 	if e.Dropouts == nil {
 		t = rig.AsFounded(t)
 	}

@@ -203,7 +203,7 @@ func printTolerance(a *app, r *roster.Roster) {
 		return
 	}
 
-	a.printf("%s\n%s", study.Readers(t.SmallestSet(), maxColluders(r)), study.Dropouts(t))
+	a.printf("%s\n%s", describeCoalition(r), study.Dropouts(t))
 	if t.Liars == 0 {
 		a.printf(" This federation tolerates crashes and lost connections, but no dishonest hospital.\n")
 	} else {
@@ -240,6 +240,22 @@ func printTolerance(a *app, r *roster.Roster) {
 	if t.Parties == 3 {
 		a.printf("Of three hospitals, one may drop out only after it has dealt: a sum of two would show each the other's update.\n")
 	}
+}
+
+// describeCoalition says how many members can read an update in a training that is proposed with the defaults.
+func describeCoalition(r *roster.Roster) string {
+	t := r.Thresholds()
+	var training study.Study
+	if t.WithSafeQuorum().Dropouts == t.Dropouts {
+		training.Quorum = study.QuorumSafe
+	}
+
+	openings := training.RoundThresholds(t).Openings()
+	tolerated := openings - 1
+	if r.Paillier != "" {
+		_, tolerated = openingThreshold(r, true)
+	}
+	return training.Secrecy(t, openings, tolerated)
 }
 
 // describeQuorum says how many members a training of a new proposal needs. It returns "" for two, which reveal no sums.

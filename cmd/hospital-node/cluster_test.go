@@ -11,14 +11,19 @@ import (
 	"consilium/paillier/testkey"
 )
 
-// If there are more hospitals than holders of the key, the key says how many may combine their numbers: 9 of 18.
+// If there are more hospitals than holders of the key, the key says how many may combine their numbers: 9 of 18. The text gives
+// the smaller coalition that cheats.
 func TestThresholdOfKey(t *testing.T) {
 	key, _, err := testkey.Deal(2048, 16, 9)
 	require.NoError(t, err)
 	r := &roster.Roster{Dropouts: 7, Members: make([]roster.Member, 18), Paillier: base64.StdEncoding.EncodeToString(key.Encode())}
+	if got := maxColluders(r); got != 8 {
+		t.Errorf("%d hospitals that follow the protocol learn nothing, want 8", got)
+	}
+
 	var out bytes.Buffer
 	printTolerance(&app{stdout: &out}, r)
-	if text, want := out.String(), "Nine hospitals that combine their numbers"; !strings.Contains(text, want) {
+	if text, want := out.String(), "Two hospitals are enough"; !strings.Contains(text, want) {
 		t.Errorf("got %v, want it to contain %q", text, want)
 	}
 }

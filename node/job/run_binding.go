@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"consilium/node/internal/binding"
+	"consilium/node/internal/restore"
 	"consilium/node/rounds"
-	"consilium/node/store"
 	"consilium/protocol"
 )
 
@@ -29,11 +29,12 @@ func (r *run) runBound(ctx context.Context, cfg rounds.Config) (state []byte, er
 	if err != nil {
 		return nil, err
 	}
-	restored, err := store.IsRestored(r.Home)
+	mark, err := restore.Read(r.Home, r.dir())
 	if err != nil {
 		return nil, err
 	}
 
+	restored := mark.State != restore.Intact
 	bound := make(chan struct{})
 	if restored {
 		cfg.Hooks.BeforeRound = func(ctx context.Context, round uint64) error { return r.awaitBinding(ctx, round, bound) }
@@ -42,7 +43,7 @@ func (r *run) runBound(ctx context.Context, cfg rounds.Config) (state []byte, er
 	ctx, stop := context.WithCancel(ctx)
 	deposited := make(chan error, 1)
 	go func() {
-		err := depositor.Deposit(ctx)
+		err := depositor.Deposit(ctx, restored)
 		if err == nil {
 			close(bound)
 			err = depositor.Spread(ctx)

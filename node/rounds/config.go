@@ -38,6 +38,8 @@ type Config struct {
 	// Approved reports whether a hospital has approved the study, though it may not have begun yet. Only such hospitals are sent
 	// messages and parts, and are waited for. The default is TakesPart. Both may be called from any goroutine.
 	Approved func(protocol.Party) bool
+	// Rejected returns the hospitals of [protocol.Ticked.Rejected], for which a restored home does not wait. It may be nil.
+	Rejected func() protocol.Set
 	// Progress is called at every step, in the driver's goroutine. It may be nil.
 	Progress func(Progress)
 	// Reached is called when the node starts and whenever it comes to another round, in the driver's goroutine. It may be nil.
@@ -104,6 +106,10 @@ func (p *part) description(t protocol.Thresholds) driver.Description {
 		TrainingStep: model.StepTrain, // no sum that answers a question has this name
 	}
 
+	if s.RoundThresholds(t).StrictQuorum {
+		d.Colluders = max(1, s.Colluders)
+	}
+
 	switch s.Kind() {
 	case study.Task:
 		d.Released = driver.Released{FirstSlicing: true, ReplicatesSlices: true, LocalAbsences: true}
@@ -126,6 +132,7 @@ func (p *part) driverConfig() driver.Config {
 		Replayer:  replayer(p.Work.Apply),
 		TakesPart: p.TakesPart,
 		Approved:  p.Approved,
+		Rejected:  p.Rejected,
 		Reached:   p.Reached,
 		Hooks:     p.Hooks,
 	}

@@ -59,6 +59,9 @@ func VerifyEvidence(r *roster.Roster, file []byte) (protocol.Evidence, *roster.R
 
 // fitsRoster reports whether a study could give a round these thresholds under a roster.
 func fitsRoster(round, roster protocol.Thresholds) bool {
+	if round.StrictQuorum {
+		return round == roster.WithStrictQuorum(round.Parties-2*round.Dropouts-1)
+	}
 	if round.SafeQuorum {
 		roster = roster.WithSafeQuorum()
 		roster.SafeQuorum = true

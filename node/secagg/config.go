@@ -10,6 +10,7 @@ import (
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/internal/driver"
+	"consilium/node/roster"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )
@@ -26,6 +27,10 @@ type Config struct {
 	// goes on without them if enough members remain, and otherwise keeps waiting: only its context limits Sum. A member whose
 	// connection has been lost is not waited for. The default is a minute, and the range is from a second to a day.
 	Timeout time.Duration
+	// Colluders is the number of members that must learn no more than one sum of each round, even if they cheat and control the network
+	// while another member is restored from a backup. The default is 1. Among n members it is at most n−3, and rounds then go on without
+	// at most (n−Colluders−1)/2. Under paillier it must also be below half of the key's holders. Above 1, all members need release 0.8.0.
+	Colluders int
 	// Node optionally gives this member a logger, or overrides the settings of its home.
 	Node node.Options
 }
@@ -49,6 +54,8 @@ func (c Config) withDefaults() (Config, error) {
 		return c, fmt.Errorf("scheme %q is unknown: choose shamir, masked or paillier", c.Scheme)
 	case c.Length < 1 || c.Limit < 1:
 		return c, fmt.Errorf("the Length is %d and the Limit %d: set both to at least 1", c.Length, c.Limit)
+	case c.Colluders < 0:
+		return c, fmt.Errorf("the number of Colluders is %d: leave it out, or set it to at least 1", c.Colluders)
 	case c.Timeout < time.Second || c.Timeout > 24*time.Hour:
 		return c, fmt.Errorf("the Timeout is %v: choose from 1s to 24h", c.Timeout)
 	}
@@ -58,6 +65,12 @@ func (c Config) withDefaults() (Config, error) {
 // description returns the driver's description of the series with that name.
 func (c Config) description(name string) driver.Description {
 	text := fmt.Sprintf("name=%q scheme=%s length=%d limit=%d timeout=%v", name, c.Scheme, c.Length, c.Limit, c.Timeout)
+	colluders := 0
+	if c.Colluders > 1 { // the safe quorum holds against one, and such a series keeps the hash of earlier releases
+		colluders = c.Colluders
+		text += fmt.Sprint(" colluders=", colluders)
+	}
+
 	timeout := uint32(c.Timeout / tick)
 	return driver.Description{
 		Name:        name,
@@ -67,6 +80,7 @@ func (c Config) description(name string) driver.Description {
 		Differences: func(theirs []byte) string { return fmt.Sprintf("%#q here, %#.300q at the others", text, theirs) },
 		Scheme:      c.Scheme,
 		SafeQuorum:  true,
+		Colluders:   colluders,
 		Tick:        tick,
 		Deadlines:   protocol.Deadlines{Commit: timeout, Training: timeout, Deal: 100, Attest: 100, View: 20},
 	}
@@ -88,10 +102,27 @@ func (c Config) checkRoster(h *node.Hospital) error {
 	if most := maxSum / int64(t.Parties); c.Limit > most {
 		return fmt.Errorf("the Limit is %d, and a sum over %d members could overflow: choose at most %d", c.Limit, t.Parties, most)
 	}
+	if most := c.maxColluders(h.Roster); c.Colluders > most {
+		return fmt.Errorf("the number of Colluders is %d: with scheme %s and this roster of %d, choose at most %d", c.Colluders, c.Scheme,
+			t.Parties, most)
+	}
 	if c.Scheme == protocol.SchemeShamir {
 		return scheme.CheckCorrection(t)
 	}
 	return nil
+}
+
+// maxColluders returns the largest value of Colluders that a roster can honour.
+func (c Config) maxColluders(r *roster.Roster) int {
+	t := r.Thresholds()
+	most := t.Parties - 3
+	if t.Liars > 0 { // such a roster keeps its quorum, in which a lost log counts as a dishonest member
+		most = 2*t.Quorum() - t.Parties - 2
+	}
+	if key, _ := r.PaillierKey(); key != nil && c.Scheme == protocol.SchemePaillier { // paillierKey reports the error
+		most = min(most, (key.Holders()-1)/2) // any more can factor the modulus
+	}
+	return max(most, 1)
 }
 
 // paillierKey returns the roster's key with this member's share, or nil for a scheme that needs none.

@@ -35,8 +35,9 @@
 // # Guarantees
 //
 // A round reveals one sum, over one set of members that a quorum has agreed on. The set has at least three members and at least a
-// quorum, which in a roster from Found is 3 of 4, 4 of 5 or 6, 5 of 7 or 8, and so on. With fewer online, Sum waits. Members are assumed
-// to follow the protocol, unless the roster tolerates Byzantine ones; SECURITY.md gives the coalitions that each scheme withstands.
+// quorum, which in a roster from Found is 3 of 4, 4 of 5 or 6, 5 of 7 or 8, and so on. With fewer online, Sum waits. The sum is right if
+// all members follow the protocol, or the roster tolerates those that do not. Two members that cheat and control the network can have a
+// second sum of a round revealed, unless [Config.Colluders] raises the quorum; SECURITY.md gives the coalitions that each scheme withstands.
 //
 // Every message is logged in the home before it is sent. After a crash, call Join with the same arguments and start again at round 1:
 // Sum returns the latest result, and the program continues from there. Never run two copies of a home.

@@ -43,11 +43,13 @@ func virtually(t *testing.T, n int, scheme string, test func(t *testing.T, f fed
 }
 
 // join joins with member i, from 0.
-func (f federation) join(i int) *Peer {
+func (f federation) join(i int) *Peer { return f.joinSeries("test", i) }
+
+func (f federation) joinSeries(name string, i int) *Peer {
 	f.t.Helper()
 	f.cfg.Node = f.Options(i)
 	f.cfg.Node.Dial = func(p protocol.Party) []string { return []string{nodetest.VirtualAddress(int(p) - 1)} }
-	p, err := Join(f.Homes[i], "test", f.cfg)
+	p, err := Join(f.Homes[i], name, f.cfg)
 	require.NoError(f.t, err)
 	f.t.Cleanup(func() { _ = p.Close() })
 	return p

@@ -366,7 +366,7 @@ func (s *Service) Propose(ctx context.Context, w Wanted) (*Shown, error) {
 			return shown, err
 		}
 	}
-	if text := s.withDefaults(ctx, spec, w.Files); text != nil { // only now, so that an error names the author's line
+	if text := s.withDefaults(ctx, spec, w); text != nil { // only now, so that an error names the author's line
 		w.Files = maps.Clone(w.Files)
 		w.Files[proposal.StudyFile] = text
 		return s.Propose(ctx, w)

@@ -125,6 +125,7 @@ func (s *Service) describe(p *proposal.Study, j *job.Job, why error, shown *Show
 	}
 
 	for _, line := range append(lines,
+		Line{"Stronger", s.describeColluders(p)},
 		Line{"Noise", describeNoise(j)},
 		Line{"Asked before", strings.Join(shown.Repeats, "\n")},
 		Line{"So far", s.describeEarlierAggregates(shown.Hash)},

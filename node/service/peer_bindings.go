@@ -7,6 +7,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/node/internal/binding"
+	"consilium/node/internal/restore"
 	"consilium/node/internal/streams"
 	"consilium/node/job"
 	"consilium/node/tables"
@@ -32,7 +33,11 @@ func (s *Service) bindSnapshot(ctx context.Context, r *runningStudy, j *job.Job,
 	}
 
 	if !tables.Begun(s.hospital.StudyDir(r.study.Hash)) {
-		if err := depositor.Deposit(ctx); err != nil {
+		mark, err := s.restoreMark(r.study)
+		if err != nil {
+			return err
+		}
+		if err := depositor.Deposit(ctx, mark.State != restore.Intact); err != nil {
 			return err
 		}
 		if err := j.Begin(); err != nil {

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -82,5 +83,40 @@ func TestAProposalGetsTheSafeQuorumUnlessAMemberDoesNotKnowIt(t *testing.T) {
 		if _, err := propose("name = \"strict\"\nquorum = \"safe\"\n"); err == nil || !strings.Contains(err.Error(), "H5 runs a version") {
 			t.Errorf("a key that H5 cannot read: %v", err)
 		}
+	})
+}
+
+func TestColludersGetTheStrictQuorumUnlessAMemberDoesNotKnowIt(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		f := federationOfFive(t, 2)
+		expect := func(keys, want string) {
+			files := map[string][]byte{proposal.StudyFile: []byte(keys + "\ncolluders = 2\n" + small)}
+			shown, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files})
+			got := fmt.Sprint(err)
+			if err == nil {
+				got = strings.Join(strings.Fields(shown.Text), " ")
+			}
+			if !strings.Contains(got, want) {
+				t.Errorf("%s: %q is missing in %s", keys, want, got)
+			}
+		}
+
+		expect("name = 'new'", "holds against two members, and goes on without one instead of two")
+		f.answerAll("new", 1, 2, 3, 4)
+		f.wait(0, "new", proposal.Finished)
+
+		f.end(4)
+		f.announce(0, 4, "0.7.0")
+		expect("name = 'mixed'", "does not give the protection")
+		expect("name = 'strict'\nquorum = 'strict'", "H5 runs a version")
+
+		// After the upgrade, the same file finds the study that was proposed with the safe quorum.
+		const private = "name = 'private'\ntrainer = 'fedsgd'\nprivacy = {epsilon = 3}"
+		expect(private, "restored from a backup, one fewer")
+		f.announce(0, 4, "0.8.0")
+		expect(private, "restored from a backup, one fewer")
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"consilium/internal/base/defaults"
 	"consilium/internal/base/words"
 	"consilium/internal/core/studyfiles"
 	"consilium/node"
@@ -31,6 +32,12 @@ func featuresOf(spec *study.Study) (used []usage) {
 	const omit = "leave this key out"
 	if spec.Quorum != "" {
 		used = append(used, usage{feature.Quorum, "quorum", omit})
+	}
+	if spec.Quorum == defaults.StrictQuorum {
+		used = append(used, usage{feature.StrictQuorum, `quorum = "strict"`, omit})
+	}
+	if spec.Colluders != 0 && spec.Scheme == protocol.SchemePaillier {
+		used = append(used, usage{feature.StrictQuorum, "colluders with scheme paillier", omit})
 	}
 	if spec.Selection != "" {
 		used = append(used, usage{feature.Selection, "selection", omit})

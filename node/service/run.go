@@ -27,6 +27,8 @@ type runningStudy struct {
 	life         *lifecycle.Life
 	participants atomic.Pointer[protocol.Set] // according to the notices
 	approvers    atomic.Pointer[protocol.Set] // likewise
+	rejecters    atomic.Pointer[protocol.Set] // see rejectedOutright
+	others       []protocol.Party
 	accuracy     accuracyLog
 	salt         func() []byte // of the result; blocks until it is chosen
 
@@ -43,7 +45,7 @@ func (s *Service) startStudy(ctx context.Context, study *proposal.Study) {
 	s.tasks.Go(func() { chosen = s.chooseSalt(ctx, study, sources); close(ready) })
 	salt := func() []byte { <-ready; return chosen }
 
-	r := &runningStudy{study: study, life: s.lifeOf(study), salt: salt}
+	r := &runningStudy{study: study, life: s.lifeOf(study), salt: salt, others: s.hospital.Others()}
 	r.setMembers(study)
 	if warning := s.describeRetracing(study); warning != "" {
 		s.retracing.Store(study.ID, warning)
@@ -56,9 +58,10 @@ func (s *Service) startStudy(ctx context.Context, study *proposal.Study) {
 	})
 }
 
-// setMembers passes on to the study's goroutine who has approved it, and who has begun it.
+// setMembers passes on to the study's goroutine who has approved or rejected it, and who has begun it.
 func (r *runningStudy) setMembers(study *proposal.Study) {
 	r.approvers.Store(new(study.Approved()))
+	r.rejecters.Store(new(rejectedOutright(study, r.others)))
 	r.participants.Store(new(study.TakePart()))
 }
 
@@ -129,6 +132,7 @@ func (s *Service) compute(ctx context.Context, r *runningStudy) (err error) {
 		},
 		Rounds: func(ctx context.Context, cfg *rounds.Config) context.Context {
 			cfg.Approved = func(p protocol.Party) bool { return r.approvers.Load().Has(p) }
+			cfg.Rejected = func() protocol.Set { return *r.rejecters.Load() }
 			s.track(r, cfg)
 			cfg.Work = r.accuracy.watch(ctx, cfg.Work, r.tracker.Load())
 			if s.options.Rounds != nil {

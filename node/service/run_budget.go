@@ -11,8 +11,8 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/node/budget"
+	"consilium/node/internal/restore"
 	"consilium/node/proposal"
-	"consilium/node/store"
 	"consilium/protocol"
 )
 
@@ -21,15 +21,17 @@ import (
 
 // chargeInterrupted charges a restored home for the studies that its backup shows as running.
 func (s *Service) chargeInterrupted() error {
-	if restored, err := store.IsRestored(s.hospital.Home); err != nil || !restored {
-		return err
-	}
-
 	for _, study := range s.book.Studies() {
-		if mine := study.Said(s.hospital.Self); mine != nil && mine.Stage == proposal.Began {
-			if err := s.chargeInFull(study); err != nil {
-				return err
-			}
+		if mine := study.Said(s.hospital.Self); mine == nil || mine.Stage != proposal.Began {
+			continue
+		}
+
+		mark, err := s.restoreMark(study)
+		if err == nil && mark.State != restore.Intact {
+			err = s.chargeInFull(study)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil

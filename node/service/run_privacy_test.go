@@ -210,13 +210,13 @@ func TestAnOpenProposalWithoutDefaultsGetsNone(t *testing.T) {
 		p := &proposal.Proposal{Files: files}
 		spec, err := p.Parse(protocol.Hash{})
 		require.NoError(t, err)
-		if s.withDefaults(t.Context(), spec, files) == nil {
+		if s.withDefaults(t.Context(), spec, Wanted{Files: files}) == nil {
 			t.Fatal("a new proposal gets no defaults")
 		}
 
 		_, _, err = s.proposeNew(t.Context(), p, spec, false)
 		require.NoError(t, err)
-		if text := s.withDefaults(t.Context(), spec, files); text != nil {
+		if text := s.withDefaults(t.Context(), spec, Wanted{Files: files}); text != nil {
 			t.Errorf("the open proposal would be repeated as %q", text)
 		}
 	})

@@ -349,6 +349,9 @@ func (s *Service) declareWith(statement proposal.Statement, event record.Event) 
 	event.Follows = statement.Follows
 	switch statement.Stage {
 	case proposal.Yes:
+		if err := s.exemptIfNew(study); err != nil {
+			return err
+		}
 		event.Answer = "yes"
 		event.Shown = s.shown[study.Name].Text
 		event.Reveals = study.Spec.Reveals

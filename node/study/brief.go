@@ -47,7 +47,7 @@ func (f Fact) Code() bool { return f.Name == "Questions" }
 func (s *Study) Brief(m Members) Brief {
 	b := kinds[s.Kind()].brief(s, m)
 	if s.Samples() {
-		s.briefDPSGD(&b)
+		s.briefDPSGD(m, &b)
 	}
 	b.Possible = append(b.Possible, s.describeAbsence(m.Thresholds)...)
 
@@ -182,9 +182,13 @@ func (s *Study) describePopulation(m Members) string {
 func (s *Study) describeCoalition(m Members) []string {
 	e := s.exposure(m)
 	sentences := []string{describeCollusion(m, e.Coalition, "combine their own numbers", m.Self+"'s totals")}
-	sentences = append(sentences, e.describeEquivocation()...)
+	if e.Equivocating > 0 {
+		sentences = e.describeEquivocation(m.Self + "'s totals")
+	}
+	sentences = append(sentences, s.qualifyCoalition(m.Thresholds, e)...)
+
 	// A group's total may cover as few as FewestHospitals hospitals, so a smaller coalition could subtract its way to one of them.
-	if e.Coalition >= analysis.FewestHospitals && s.Asks() {
+	if e.smallestCoalition() >= analysis.FewestHospitals && s.Asks() {
 		sentences = append(sentences, "Fewer can be enough for a group of patients that some hospitals do not have.")
 	}
 	return sentences

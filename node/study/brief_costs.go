@@ -18,8 +18,12 @@ func Thousands(n int) string { return words.Thousands(n) }
 // Readers says what hospitals can read of each other in sums over at least smallest of them. Up to colluders hospitals may
 // combine their numbers.
 func Readers(smallest, colluders int) string {
-	return fmt.Sprintf("The hospitals see only totals over at least %d hospitals. %s hospitals that combine their numbers can work out "+
-		"another one's totals.", smallest, words.Capital(words.Number(colluders+1)))
+	return fmt.Sprintf("%s %s hospitals that combine their numbers can work out another one's totals.", describeAggregate(smallest),
+		words.Capital(words.Number(colluders+1)))
+}
+
+func describeAggregate(smallest int) string {
+	return fmt.Sprintf("The hospitals see only totals over at least %d hospitals.", smallest)
 }
 
 // BetweenTwo says what a federation of two hospitals can compute, and what it cannot.

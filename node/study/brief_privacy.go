@@ -9,7 +9,7 @@ import (
 )
 
 // briefDPSGD adds what differential privacy covers in a training by DP-SGD, and what it does not.
-func (s *Study) briefDPSGD(b *Brief) {
+func (s *Study) briefDPSGD(m Members, b *Brief) {
 	if s.Kind() == Program {
 		b.Seen = append(b.Seen, noiseSeen)
 		if s.Start != "" {
@@ -20,9 +20,8 @@ func (s *Study) briefDPSGD(b *Brief) {
 			"It fails if the program mixes patients' data before the training, or reads their data into the model.")
 	}
 	colluders := max(1, s.Colluders)
+	b.Possible = append(b.Possible, describeNoiseCoalition(colluders, s.exposure(m).smallestCoalition())...)
 	b.Possible = append(b.Possible,
-		fmt.Sprintf("The noise gives its full protection against %s.", againstColluders(colluders)),
-		fmt.Sprintf("If %s or more combine what they know, they can subtract their own noise. Then it protects less.", words.Number(colluders+1)),
 		"A crash, a missed deadline or the duration of a step can depend on patients. The noise does not hide that.",
 		"If no column of your table identifies patients, the noise protects each row, and not each person.")
 
@@ -48,6 +47,23 @@ func (s *Study) clipNorm() float64 {
 
 	network, _ := s.WithSampling(s.Questions(), alone)
 	return network.Clip()
+}
+
+// describeNoiseCoalition says against how many hospitals the noise protects in full. It is sized for colluders, but a coalition that gets
+// more than one sum of a step defeats it too.
+func describeNoiseCoalition(colluders, coalition int) []string {
+	if coalition <= 1 {
+		return []string{"The noise gives its full protection only if no hospital cheats, and no two combine what they know."}
+	}
+
+	beyond := fmt.Sprintf("If %s or more combine what they know, they can subtract their own noise.", words.Number(colluders+1))
+	if coalition <= colluders {
+		beyond = fmt.Sprintf("%s or more can learn more than one total of a step.", words.Capital(words.Number(coalition)))
+	}
+	return []string{
+		fmt.Sprintf("The noise gives its full protection against %s.", againstColluders(min(colluders, coalition-1))),
+		beyond + " Then it protects less.",
+	}
 }
 
 func againstColluders(n int) string {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
+	"consilium/protocol"
 )
 
 func TestTheBriefSaysHowManyPatientsNoiseNeeds(t *testing.T) {
@@ -20,7 +21,7 @@ func TestTheBriefNamesTheClip(t *testing.T) {
 	program, err := parsePrivateProgram("", "clip = 2.5\n"+withEpsilon, clippingProgram)
 	require.NoError(t, err)
 	var b Brief
-	program.briefDPSGD(&b)
+	program.briefDPSGD(Members{Thresholds: protocol.Thresholds{Parties: 4}}, &b)
 
 	_, network := briefAmongFour(t, asks("[privacy]\nepsilon = 1", "nnet(weight ~ age, clip = 2.5)"))
 	for _, text := range []string{fmt.Sprint(b), network} {

@@ -41,11 +41,15 @@ func (s *Study) Exposure(t protocol.Thresholds, keyHolders int) Exposure {
 	if s.Packing > 1 && !t.SafeQuorum { // the fast path can yield more shares of a second set than packing hides
 		fewest = 1
 	}
-	setsVary := !s.waitsForAll() && max(t.SmallestSet(), s.MinMembers(t)) < t.Parties
-	if setsVary && fewest < e.Coalition {
+	if s.setsVary(t) && fewest < e.Coalition {
 		e.Equivocating = fewest
 	}
 	return e
+}
+
+// setsVary reports whether rounds with the thresholds t can have more than one set.
+func (s *Study) setsVary(t protocol.Thresholds) bool {
+	return !s.waitsForAll() && max(t.SmallestSet(), s.MinMembers(t)) < t.Parties
 }
 
 // waitsForAll reports whether every aggregate covers all hospitals. Only a training by sums tolerates dropouts.

@@ -1,8 +1,10 @@
 package study
 
 import (
+	"cmp"
 	"fmt"
 
+	"consilium/internal/base/defaults"
 	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
 	"consilium/protocol"
@@ -11,7 +13,7 @@ import (
 // The quorum of a study's rounds follows from its text and the roster alone, so that all hospitals use the same one and a stored study
 // keeps its own. A study without the key has the majority, and the proposer's node writes the key into new proposals.
 
-// Values of the key quorum.
+// Values of the key quorum. The third, "strict", stands for [protocol.Thresholds.WithStrictQuorum] with the key colluders.
 const (
 	QuorumSafe     = "safe" // see [protocol.Thresholds.WithSafeQuorum]
 	QuorumMajority = "majority"
@@ -19,16 +21,35 @@ const (
 
 // checkQuorum refuses an unknown value of the key quorum.
 func (s *Study) checkQuorum() error {
-	if s.Quorum == "" || s.Quorum == QuorumSafe || s.Quorum == QuorumMajority {
+	if s.Quorum == "" || s.Quorum == QuorumSafe || s.Quorum == QuorumMajority || s.Quorum == defaults.StrictQuorum {
 		return nil
 	}
 	line := max(1, strict.Line(string(s.file.text), "quorum"))
-	return fmt.Errorf("line %d: quorum = %q is unknown: write %q or %q", line, s.Quorum, QuorumSafe, QuorumMajority)
+	return fmt.Errorf("line %d: quorum = %q is unknown: write %q, %q or %q", line, s.Quorum, defaults.StrictQuorum, QuorumSafe, QuorumMajority)
+}
+
+// checkColluders refuses more colluders than the scheme or the strict quorum can withstand. t has the thresholds of the rounds.
+func (s *Study) checkColluders(t protocol.Thresholds) error {
+	switch {
+	case s.Colluders != 0 && s.Scheme == SchemeShares:
+		return fmt.Errorf("colluders is for schemes shamir, masked and paillier: with %s, set threshold in [spdz]", s.Scheme)
+	case s.Scheme == protocol.SchemePaillier && s.Colluders >= s.reconstructionThreshold(t, 0):
+		factoring := s.reconstructionThreshold(t, 0)
+		return fmt.Errorf("colluders = %d: %d holders of the Paillier key can factor it; write at most %d, or choose another scheme",
+			s.Colluders, factoring, factoring-1)
+	case t.StrictQuorum && s.Colluders > t.Parties-3:
+		return fmt.Errorf("colluders = %d: among %d members the strict quorum holds against at most %d; lower the number",
+			s.Colluders, t.Parties, t.Parties-3)
+	}
+	return nil
 }
 
 // RoundThresholds returns the thresholds of a settled study's rounds in a federation with the thresholds t. It is idempotent, and
 // all other methods of Study apply it themselves.
 func (s *Study) RoundThresholds(t protocol.Thresholds) protocol.Thresholds {
+	if s.Quorum == defaults.StrictQuorum && !s.Kind().OnShares() {
+		return t.WithStrictQuorum(s.Colluders)
+	}
 	if s.Quorum != QuorumSafe || s.Kind().OnShares() {
 		return t
 	}
@@ -58,10 +79,12 @@ func (s *Study) DefaultsToSafeQuorum(t protocol.Thresholds) bool {
 	return err == nil && trial.RoundThresholds(t) != t
 }
 
-// describeQuorum says what the safe quorum does and costs, if the study has it, and how many members a training with helpers needs.
+// describeQuorum says what a quorum above the majority does and costs, and how many members a training with helpers needs.
 func (s *Study) describeQuorum(m Members) (sentences []string) {
 	t := s.RoundThresholds(m.Thresholds)
-	if t.SafeQuorum {
+	if t.StrictQuorum {
+		sentences = s.describeStrictQuorum(m)
+	} else if t.SafeQuorum {
 		sentences = []string{fmt.Sprintf("%s of the %s members confirm each total. So one that cheats cannot get a second total.",
 			words.Capital(words.Number(t.Quorum())), words.Number(t.Parties))}
 	}
@@ -70,23 +93,56 @@ func (s *Study) describeQuorum(m Members) (sentences []string) {
 		needed := max(s.MinMembers(t), t.LeastHolders())
 		sentences = append(sentences, fmt.Sprintf("The training goes on while %s of the %s members are online, helpers included.",
 			words.Number(needed), words.Number(t.Parties)))
-	} else if t.SafeQuorum && t.Dropouts < m.Thresholds.Dropouts && !s.waitsForAll() {
+	} else if t.SafeQuorum && !t.StrictQuorum && t.Dropouts < m.Thresholds.Dropouts && !s.waitsForAll() {
 		sentences = append(sentences, fmt.Sprintf("That costs one dropout: this study continues without %s %s, and pauses without %s.",
 			words.Number(t.Dropouts), words.Plural(t.Dropouts, "member"), words.Number(t.Dropouts+1)))
 	}
 	return sentences
 }
 
-// describeEquivocation says how many hospitals suffice to read another's totals if they cheat, where these are fewer than
-// Exposure.Coalition.
-func (e Exposure) describeEquivocation() []string {
-	switch e.Equivocating {
-	case 0:
-		return nil
-	case 1:
-		return []string{"One hospital alone is enough if it cheats and controls the connections between the others.",
+// describeStrictQuorum says against how many members the study holds, and what that costs in dropouts.
+func (s *Study) describeStrictQuorum(m Members) []string {
+	t := s.RoundThresholds(m.Thresholds)
+	withstood := s.exposure(m).smallestCoalition() - 1
+	holds := fmt.Sprintf("This study holds against %s %s", words.Number(withstood), words.Plural(withstood, "member"))
+
+	spare := t.Parties - s.MinMembers(m.Thresholds)
+	if dropouts := min(t.Dropouts, spare); dropouts > 0 && !s.waitsForAll() {
+		holds += ", and goes on without " + words.Number(dropouts)
+		if dropouts < m.Thresholds.Dropouts {
+			holds += " instead of " + words.Number(m.Thresholds.Dropouts)
+		}
+	}
+
+	return []string{
+		fmt.Sprintf("%s of the %s members confirm each total.", words.Capital(words.Number(t.Quorum())), words.Number(t.Parties)),
+		holds + ".",
+	}
+}
+
+// smallestCoalition returns how many members learn more than one sum for each step, whether or not they cheat. It is the one figure
+// that texts give.
+func (e Exposure) smallestCoalition() int { return cmp.Or(e.Equivocating, e.Coalition) }
+
+// describeEquivocation says that Exposure.Equivocating hospitals can work out what.
+func (e Exposure) describeEquivocation(what string) []string {
+	if e.Equivocating == 1 {
+		return []string{fmt.Sprintf("One hospital alone is enough to work out %s, if it cheats and controls the connections.", what),
 			fmt.Sprintf("The line quorum = %q in the study prevents that.", QuorumSafe)}
 	}
-	return []string{fmt.Sprintf("%s hospitals are enough if they cheat and control the connections between the others.",
-		words.Capital(words.Number(e.Equivocating)))}
+	return []string{fmt.Sprintf("%s hospitals are enough to work out %s, if they cheat and control the connections.",
+		words.Capital(words.Number(e.Equivocating)), what)}
+}
+
+// qualifyCoalition says where the study falls short of its smallest coalition, or of its key colluders.
+func (s *Study) qualifyCoalition(t protocol.Thresholds, e Exposure) (sentences []string) {
+	t = s.RoundThresholds(t)
+	coalition := e.smallestCoalition()
+	if s.setsVary(t) && !t.GuardsRestores() && coalition > 1 && coalition == 2*t.Quorum()-t.Parties {
+		sentences = append(sentences, "While a member is being restored from a backup, one fewer is enough if they cheat.")
+	}
+	if coalition <= s.Colluders {
+		sentences = append(sentences, fmt.Sprintf("So this study does not give the protection that its line colluders = %d asks for.", s.Colluders))
+	}
+	return sentences
 }

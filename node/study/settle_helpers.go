@@ -42,8 +42,9 @@ func (s *Study) settleHelpers(t protocol.Thresholds) error {
 	n := s.WithPatients(t.Parties)
 	needed := 2
 	if n > 2 && !s.Kind().OnShares() { // else too few hospitals could work out another one's totals
-		// The safe quorum counts members that confirm a sum, helpers among them, and needs no more hospitals with patients.
+		// A larger quorum counts members that confirm a sum, helpers among them, and needs no more hospitals with patients.
 		t.SafeQuorum = false
+		t.StrictQuorum = false
 		needed = t.SmallestSet()
 	}
 	if n < needed {

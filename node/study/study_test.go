@@ -153,20 +153,21 @@ func TestColluders(t *testing.T) {
 		packing uint32
 		secrecy string // or the error
 	}{
-		{"", ten, 1, "at least 6 hospitals. Five hospitals that combine"},
-		{"scheme = \"shamir\"\ncolluders = 5", ten, 1, "Five hospitals that combine"},
-		{"colluders = 2", ten, 4, "Three hospitals that combine"},
-		{"packing = 4", ten, 4, "Three hospitals that combine"},
-		{"packing = 2\ncolluders = 3", ten, 2, "Five hospitals that combine"},
+		{"", ten, 1, "at least 6 hospitals. Two hospitals are enough"},
+		{"scheme = \"shamir\"\ncolluders = 5", ten, 1, "does not give the protection"},
+		{"colluders = 2", ten, 4, "One hospital alone"},
+		{"colluders = 2\nquorum = 'strict'", ten, 5, "Three hospitals that combine"},
+		{"packing = 4\nsmallest_set = 10", ten, 4, "Three hospitals that combine"},
+		{"packing = 2\ncolluders = 3\nsmallest_set = 10", ten, 2, "Five hospitals that combine"},
 		{"colluders = 1", four, 1, "at least 3 hospitals. Two hospitals that combine"},
 		{"smallest_set = 4", four, 1, "at least 4 hospitals. Three hospitals that combine"},
-		{"smallest_set = 9", ten, 1, "at least 9 hospitals. Six hospitals that combine"},
+		{"smallest_set = 9", ten, 1, "at least 9 hospitals. Two hospitals are enough"},
 		{"smallest_set = 5", four, 0, "smallest_set 5: it must be from 3 to 4"},
 		{"smallest_set = 2", four, 0, "smallest_set 2: it must be from 3 to 4"},
 		{"packing = 4\ncolluders = 3", ten, 0, "packing 4: at most 3 values fit"},
 		{"colluders = 6", ten, 0, "from 1 to 5"},
 		{"colluders = -1", ten, 0, "from 1 to 5"},
-		{"scheme = \"paillier\"\ncolluders = 2", ten, 0, "colluders is for schemes shamir and masked"},
+		{"scheme = \"paillier\"\ncolluders = 5", ten, 0, "write at most 4"},
 		{"scheme = \"masked\"\npacking = 2", ten, 0, "packing is for scheme shamir"},
 	} {
 		s, err := Parse([]byte("task = \"synthetic\"\n"+c.text+"\n"), none)

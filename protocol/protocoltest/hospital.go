@@ -17,7 +17,8 @@ type hospital struct {
 	party       protocol.Party
 	session     *protocol.Session
 	pacer       *pacing.Pacer
-	recall      *pacing.Recall // nil unless it is asking for the messages that it has forgotten
+	recall      *pacing.Recall // nil unless it may have forgotten messages
+	recalling   bool           // it is asking for those of its round
 	bootedAt    int64
 	random      *random // for keys and seeds
 	disk        disk
@@ -103,6 +104,7 @@ func (h *hospital) start() error {
 	h.atGate = false
 	h.frozen = nil
 	h.recall = nil
+	h.recalling = false
 	h.pending = nil
 	h.serving = map[protocol.Hash]protocol.Source{}
 	h.pacer = pacing.New(h.party, h.sim.opt.Thresholds.Parties, pacing.Milliseconds(h.sim.tick()))
@@ -173,6 +175,9 @@ func (h *hospital) enter(forgotten ...protocol.Message) error {
 		Step:        h.sim.pacedStep(h.disk.round),
 		Tries:       h.sim.tries[h.disk.state],
 	}, h.uptime())
+	if h.recall != nil && h.recall.SitsOut() {
+		h.disk.records = append(h.disk.records, round.SitOut().Save...)
+	}
 	for _, m := range forgotten {
 		effects, _ := round.Step(protocol.Received{Message: m}) // refused, whereupon the hospital sits the round out
 		h.disk.records = append(h.disk.records, effects.Save...)
@@ -364,7 +369,7 @@ func (h *hospital) deliver(e protocol.Event) error {
 	if received, ok := e.(protocol.Received); ok && err == nil {
 		h.pacer.Observe(received.Message)
 	}
-	if h.recall != nil {
+	if h.recalling {
 		return h.stepRecall(e, effects)
 	}
 	return h.apply(effects)

@@ -217,7 +217,7 @@ func (s *sim) query(h, other *hospital) {
 		if sitsOut {
 			other.pacer.ObserveSitOut(h.party, query.Round)
 		}
-		if sitsOut || h.recall != nil {
+		if sitsOut || h.recalling {
 			h.receiveWhole(other, answer, query.Round, sitsOut)
 			return nil
 		}

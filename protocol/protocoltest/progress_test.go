@@ -3,6 +3,7 @@ package protocoltest
 import (
 	"container/heap"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"testing"
@@ -120,10 +121,13 @@ func (c *churnRun) advances(online protocol.Set) bool {
 	})
 }
 
-// namedByStatus returns the hospitals that the staying ones report as indispensable, and as lost.
-func (c *churnRun) namedByStatus() (indispensable, lost protocol.Set) {
-	for _, p := range c.Staying.Parties() {
-		if r := c.hospitals[p].session.Round(); r != nil {
+// namedByStatus returns the hospitals that the online ones report as indispensable, and as lost.
+func (c *churnRun) namedByStatus(online protocol.Set) (indispensable, lost protocol.Set) {
+	for _, p := range online.Parties() {
+		h := c.hospitals[p]
+		if h.recalling {
+			indispensable = indispensable.Or(h.recall.Awaited())
+		} else if r := h.session.Round(); r != nil {
 			indispensable = indispensable.Or(r.Status().Indispensable)
 			lost = lost.Or(r.Status().Lost)
 		}
@@ -147,18 +151,31 @@ func (c *churnRun) fail(format string, args ...any) {
 	c.t.Error(report)
 }
 
-// play runs the schedule, and returns the exception under which it stands still, if it does.
-func (c *churnRun) play() liveness.Exception {
+// excuse asks the oracle about a standstill of these hospitals.
+func (c *churnRun) excuse(online protocol.Set) liveness.Exception {
+	for _, p := range online.Parties() {
+		if r := c.hospitals[p].session.Round(); r != nil {
+			c.oracle.RecordHeld(r.Posts())
+		}
+	}
+	return c.oracle.Excuse(online)
+}
+
+// play runs the schedule, and says how it has ended: by the exception under which it stands still, if it does.
+func (c *churnRun) play() string {
 	for _, e := range c.Events {
 		c.runUntil(e.At.Milliseconds(), func() bool { return false })
 		c.apply(e)
 	}
+	if slices.ContainsFunc(c.Staying.Parties(), func(p protocol.Party) bool { return c.hospitals[p].finished }) {
+		return "ended before the last fault"
+	}
 	if c.advances(c.Staying) {
-		return liveness.None
+		return "advanced"
 	}
 
-	exception := c.oracle.Excuse(c.Staying)
-	indispensable, lost := c.namedByStatus()
+	exception := c.excuse(c.Staying)
+	indispensable, _ := c.namedByStatus(c.Staying)
 	switch {
 	case exception == liveness.None:
 		c.fail("%v stand still, and no exception applies", c.Staying)
@@ -168,29 +185,48 @@ func (c *churnRun) play() liveness.Exception {
 		c.fail("nobody names the awaited hospital: %s", exception)
 	}
 
-	// Once everybody is back the wait must end, unless the hospitals say that it never will.
+	c.returnOneByOne()
+	return string(exception)
+}
+
+// returnOneByOne brings back the hospitals that the pause names. The first must end it, unless the shares of a particular holder are
+// still missing. With everybody back it must end, unless the hospitals say that it never will.
+func (c *churnRun) returnOneByOne() {
 	all := protocol.AllOf(c.Thresholds.Parties)
-	for _, p := range all.Minus(c.Staying).Parties() {
+	for online := c.Staying; online != all; {
+		named, lost := c.namedByStatus(online)
+		if named.Within(online) {
+			named = all
+		}
+		absent := named.Minus(online).Parties()
+		p := absent[c.random.IntN(len(absent))]
+		online.Add(p)
 		c.apply(churn.Event{Hospital: p, Kind: churn.Return})
+
+		if c.advances(online) {
+			if lost != (protocol.Set{}) {
+				c.fail("the wait was called useless, and has ended")
+			}
+			return
+		}
+		if c.excuse(online) != liveness.HolderLeft {
+			c.fail("%v still stand still after the return of %d", online, p)
+		}
 	}
-	resumed := c.advances(all)
-	if resumed && lost != (protocol.Set{}) {
-		c.fail("the wait was called useless, and has ended")
-	}
-	if _, lost = c.namedByStatus(); !resumed && lost != protocol.NewSet(c.Restored) {
+
+	if _, lost := c.namedByStatus(all); lost != protocol.NewSet(c.Restored) {
 		c.fail("all are back and stand still, and nobody says that waiting is useless")
 	}
-	return exception
 }
 
 func TestAQuorumAdvances(t *testing.T) {
 	for _, scheme := range twinSchemes {
 		t.Run(scheme, func(t *testing.T) {
 			t.Parallel()
-			counts := map[liveness.Exception]int{}
+			counts := map[string]int{}
 			for seed := range long.Seeds(t, 16, 5000) {
 				c := newChurnRun(t, scheme, seed)
-				counts[c.play()]++
+				counts["n = "+c.Federation()+": "+c.play()]++
 
 				// A restored hospital describes a round again if its first description has reached none of those whom it asks.
 				res := c.finish()
@@ -198,7 +234,9 @@ func TestAQuorumAdvances(t *testing.T) {
 					c.fail("wrong sum: %v, fork: %v, evidence against %v", res.Wrong, res.Split, res.Named)
 				}
 			}
-			t.Logf("schedules by exception: %#v", counts)
+			for _, key := range slices.Sorted(maps.Keys(counts)) {
+				t.Logf("%s: %d", key, counts[key])
+			}
 		})
 	}
 }

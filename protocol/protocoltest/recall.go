@@ -15,7 +15,11 @@ func (h *hospital) startRecall() error {
 	}
 
 	d := round.Described()
-	h.recall = pacing.NewRecall(h.party, d.Round, d.Thresholds, d.Deadlines)
+	if h.recall == nil {
+		h.recall = pacing.NewRecall(h.party, d.Round, d.Thresholds, d.Deadlines)
+	}
+	h.recall.TurnTo(d.Round)
+	h.recalling = true
 	h.askUnanswered()
 	return nil
 }
@@ -48,14 +52,17 @@ func (h *hospital) enterIfRecalled() error {
 		return nil
 	}
 
-	h.recall = nil
-	h.disk.restored = !recall.IsLast()
+	h.recalling = false
+	if recall.IsLast() {
+		h.recall = nil
+		h.disk.restored = false
+	}
 	return h.enter(recall.Own()...)
 }
 
 // ownQuery returns this hospital's query for an exchange, and whether it sits the query's round out.
 func (h *hospital) ownQuery() (q protocol.Query, sitsOut bool) {
-	if h.recall != nil {
+	if h.recalling {
 		return h.recall.Query(), false
 	}
 	r := h.session.Round()
@@ -81,9 +88,11 @@ func (h *hospital) receiveWhole(from *hospital, answer []protocol.Message, mine 
 			}
 		}
 
-		switch {
-		case h.recall != nil:
+		if h.recall != nil {
 			h.recall.Answer(from.party, mine, theirs)
+		}
+		switch {
+		case h.recalling:
 			return h.enterIfRecalled()
 		case sitsOut && mine == h.disk.round && theirs == mine:
 			return h.deliver(protocol.Recalled{From: from.party})

@@ -135,6 +135,7 @@ func TestAKnownLostLogOpensNoSecondSum(t *testing.T) {
 }
 
 // If the dishonest member keeps every message of hospital 1 from hospital 3, nothing tells hospital 1 that it has been in the round before.
+// That is why it must not be content with the answers of these two.
 func TestALostLogThatNobodyWitnessedIsAnEquivocation(t *testing.T) {
 	for _, name := range twinSchemes {
 		s := twinSetting{thresholds: majorityOf(4), scheme: name, dishonest: 1}

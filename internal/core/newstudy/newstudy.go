@@ -20,10 +20,12 @@ type Federation struct {
 
 // Keys is a set of the defaults that can be withheld.
 type Keys struct {
-	SafeQuorum bool
-	Selection  bool
-	Stopping   bool
-	Carry      bool
+	Colluders    bool // the quorum that this key asks for
+	StrictQuorum bool // that quorum, if it is the strict one
+	SafeQuorum   bool
+	Selection    bool
+	Stopping     bool
+	Carry        bool
 }
 
 // Complete returns a study with all the defaults that it lacks. It must not be settled yet. read reads the files that it names.
@@ -39,8 +41,13 @@ func Complete(s *study.Study, f Federation, read func(name string) ([]byte, erro
 // Next is one step of [Complete]. It returns the study's text with one more default, or nil if it lacks none.
 //
 // A node looks for an earlier proposal after each step, so that the same file does not start a second study after an upgrade. The
-// defaults of a new release must therefore come last.
+// defaults of a new release must therefore come last. The quorum for colluders cannot, since it takes the place of the safe one.
 func Next(s *study.Study, f Federation) []byte {
+	quorum := QuorumForColluders(s, f.Thresholds)
+	if quorum != "" && !f.Without.Colluders && (quorum == study.QuorumSafe || !f.Without.StrictQuorum) {
+		return defaults.WithQuorum(s.Text(), quorum)
+	}
+
 	switch {
 	case !f.Without.SafeQuorum && s.DefaultsToSafeQuorum(f.Thresholds):
 		return defaults.WithSafeQuorum(s.Text())

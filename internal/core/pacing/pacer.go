@@ -26,6 +26,7 @@ type Pacer struct {
 	began      time.Duration
 	notAwaited protocol.Set // absent or sitting out, at the last tick
 	waits      waitTimer
+	outside    map[protocol.Party]span // see ObserveQuery
 
 	quietTicks   int // since the last new message, or the last exchange that silence has caused
 	nextExchange time.Duration
@@ -48,6 +49,7 @@ func New(self protocol.Party, parties int, tick time.Duration) *Pacer {
 		tick:     tick,
 		presence: make([]presence, parties+1),
 		backOffs: make([]backOff, parties+1),
+		outside:  map[protocol.Party]span{},
 	}
 }
 
@@ -64,6 +66,7 @@ func (p *Pacer) Enter(r Round, now time.Duration) {
 	p.began = now
 	p.notAwaited = protocol.Set{}
 	p.waits = waitTimer{}
+	clear(p.outside)
 	p.quietTicks = 0
 }
 

@@ -1,6 +1,10 @@
 package pacing
 
-import "consilium/protocol"
+import (
+	"time"
+
+	"consilium/protocol"
+)
 
 // presence tracks a hospital's participation, to decide whether to wait for it. One that joins every round but never deals, because
 // its network drops large messages or its training hangs, costs the others two rounds of waiting. In a training, backOff then takes over.
@@ -50,7 +54,46 @@ func (p *presence) observe(m protocol.Message, current uint64) {
 }
 
 // Observe records a message of any round that the session has not refused.
-func (p *Pacer) Observe(m protocol.Message) { p.presence[m.From].observe(m, p.round.Description.Round) }
+func (p *Pacer) Observe(m protocol.Message) {
+	p.presence[m.From].observe(m, p.round.Description.Round)
+	delete(p.outside, m.From)
+}
+
+// span has the times of the first and the latest of consecutive observations.
+type span struct{ first, latest time.Duration }
+
+// ObserveQuery records a hospital's request for messages. One that holds none has not entered its round, and one that keeps asking in that
+// state is in a [Recall].
+func (p *Pacer) ObserveQuery(party protocol.Party, q protocol.Query, now time.Duration) {
+	if len(q.Digest) > 0 || q.Round != p.round.Description.Round {
+		delete(p.outside, party)
+		return
+	}
+
+	s, known := p.outside[party]
+	if !known {
+		s.first = now
+	}
+	s.latest = now
+	p.outside[party] = s
+}
+
+// AwaitedByRestored returns the offline hospitals if the round lacks a quorum because a restored peer waits for one of them.
+func (p *Pacer) AwaitedByRestored(offline protocol.Set) protocol.Set {
+	d := &p.round.Description
+	t := d.Thresholds
+	away := offline
+	for party, s := range p.outside {
+		if s.latest-s.first >= time.Duration(d.Deadlines.Commit)*p.tick {
+			away.Add(party)
+		}
+	}
+
+	if away == offline || !t.GuardsRestores() || t.Parties-away.Len() >= t.Quorum() {
+		return protocol.Set{}
+	}
+	return offline
+}
 
 // ObserveSitOut records a hospital's statement that it has lost its log of a round.
 func (p *Pacer) ObserveSitOut(party protocol.Party, round uint64) {

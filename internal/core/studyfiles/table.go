@@ -56,7 +56,7 @@ var table = map[Class]*regexp.Regexp{
 	),
 	Guard: anyOf(
 		`paid`, `run`, `step\.json`, // the privacy budget
-		`begun`, `roster`, `restarted\.json`, `input`, // against computing the study a second time
+		`begun`, `roster`, `restarted\.json`, `input`, `recall`, // against computing the study a second time
 		`table`, `table-reader`, `binding-\d+`, // later snapshots are compared with those that studies have used
 		overFile, deletedFile, completeFile,
 	),

@@ -4,6 +4,7 @@ package churn
 
 import (
 	"cmp"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -39,7 +40,8 @@ type Schedule struct {
 }
 
 // Draw returns the schedule of a seed. Sixteen consecutive seeds cover four to seven hospitals, steps of up to half a second and of up to
-// slowStep, and runs with and without a lost log.
+// slowStep, and runs with and without a lost log. In every third such block, five and seven hospitals have the strict quorum, and six
+// give way to eight that have it.
 func Draw(seed uint64, slowStep time.Duration) Schedule {
 	random := rand.New(rand.NewPCG(seed, 0))
 	upTo := func(d time.Duration) time.Duration {
@@ -50,6 +52,12 @@ func Draw(seed uint64, slowStep time.Duration) Schedule {
 	n := 4 + int(seed%4)
 	longest := []time.Duration{500 * time.Millisecond, slowStep}[seed/4%2]
 	s := Schedule{Thresholds: protocol.Thresholds{Parties: n, Dropouts: protocol.MostDropouts(n, 0)}.WithSafeQuorum()}
+	if seed/16%3 == 2 && n > 4 {
+		if n == 6 {
+			n = 8
+		}
+		s.Thresholds = protocol.Thresholds{Parties: n, Dropouts: protocol.MostDropouts(n, 0)}.WithStrictQuorum(2)
+	}
 	for range n + 1 {
 		s.Steps = append(s.Steps, longest/4+upTo(3*longest/4))
 	}
@@ -97,4 +105,12 @@ func Draw(seed uint64, slowStep time.Duration) Schedule {
 
 	slices.SortStableFunc(s.Events, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
 	return s
+}
+
+// Federation names the schedule's size and quorum, by which the searches count their stalls.
+func (s Schedule) Federation() string {
+	if s.Thresholds.StrictQuorum {
+		return fmt.Sprint(s.Thresholds.Parties, ", strict")
+	}
+	return fmt.Sprint(s.Thresholds.Parties)
 }

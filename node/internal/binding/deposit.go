@@ -13,7 +13,6 @@ import (
 
 	"consilium/node"
 	"consilium/node/identity"
-	"consilium/node/store"
 	"consilium/protocol"
 )
 
@@ -53,11 +52,7 @@ func NewDepositor(h *node.Hospital, study protocol.Hash, description []byte, par
 //
 // A restored home first asks a quorum without offering anything. If it was given the wrong table, a peer would otherwise keep that
 // binding, and bar the right one.
-func (d *Depositor) Deposit(ctx context.Context) error {
-	restored, err := store.IsRestored(d.hospital.Home)
-	if err != nil {
-		return err
-	}
+func (d *Depositor) Deposit(ctx context.Context, restored bool) error {
 	if restored {
 		if err := d.offerToMajority(ctx, Binding{}, d.hospital.Roster.Thresholds().Quorum()-1); err != nil {
 			return err

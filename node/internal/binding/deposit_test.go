@@ -9,7 +9,6 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/nodetest"
-	"consilium/node/store"
 	"consilium/protocol"
 )
 
@@ -38,7 +37,7 @@ func TestALatecomerKeepsTheBindingToo(t *testing.T) {
 		f.Simulate()
 		d := depositorOf(t, openKeeper(t, f, 0), "right")
 		openKeeper(t, f, 1)
-		require.NoError(t, d.Deposit(t.Context()))
+		require.NoError(t, d.Deposit(t.Context(), false))
 		go func() { _ = d.Spread(t.Context()) }()
 
 		<-time.After(20 * time.Second)
@@ -56,14 +55,13 @@ func TestAWrongTableDoesNotBarTheRightOne(t *testing.T) {
 		f.Simulate()
 		h := openKeeper(t, f, 0)
 		openKeeper(t, f, 1)
-		require.NoError(t, depositorOf(t, h, "right").Deposit(t.Context()))
+		require.NoError(t, depositorOf(t, h, "right").Deposit(t.Context(), false))
 
 		openKeeper(t, f, 2) // which keeps nothing yet
 		require.NoError(t, h.Connect(t.Context(), 3))
-		require.NoError(t, store.MarkRestored(h.Home, time.Now()))
-		if err := depositorOf(t, h, "wrong").Deposit(t.Context()); !errors.Is(err, ErrOtherTable) {
+		if err := depositorOf(t, h, "wrong").Deposit(t.Context(), true); !errors.Is(err, ErrOtherTable) {
 			t.Fatalf("with another table: got %v, want ErrOtherTable", err)
 		}
-		require.NoError(t, depositorOf(t, h, "right").Deposit(t.Context()))
+		require.NoError(t, depositorOf(t, h, "right").Deposit(t.Context(), true))
 	})
 }

@@ -18,7 +18,11 @@ func minRate(tick time.Duration) uint64 { return uint64(minLineRate * tick.Secon
 
 // ticked returns the event that advances the round's clock, with what this node knows about who is worth waiting for.
 func (n *Node) ticked() protocol.Ticked {
-	e := n.pacer.Ticked(n.offline())
+	offline := n.offline()
+	e := n.pacer.Ticked(offline)
+	e.Rejected = n.rejected()
+	n.recallAwaits = n.pacer.AwaitedByRestored(offline)
+
 	received := n.bulk.Received()
 	e.Progress = received != n.bytesReceived
 	n.bytesReceived = received

@@ -24,6 +24,7 @@ type Description struct {
 	Sliced      *bool  // whether scheme masked slices its updates; nil: where that saves traffic
 	SmallestSet int    // minimum number of hospitals in any sum, if higher than the roster's
 	SafeQuorum  bool   // see protocol.Thresholds.WithSafeQuorum
+	Colluders   int    // unless it is 0, rounds have protocol.Thresholds.WithStrictQuorum for that many
 
 	Tick      time.Duration
 	Deadlines protocol.Deadlines // in ticks
@@ -37,6 +38,9 @@ type Description struct {
 
 // Thresholds returns the thresholds of the study's rounds, given those of the roster. It is idempotent.
 func (s Description) Thresholds(t protocol.Thresholds) protocol.Thresholds {
+	if s.Colluders > 0 {
+		return t.WithStrictQuorum(s.Colluders)
+	}
 	if s.SafeQuorum {
 		t = t.WithSafeQuorum()
 		t.SafeQuorum = t.SafeQuorum || s.Packing > 1 // packed rounds must vote, also among an even number

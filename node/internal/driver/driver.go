@@ -73,6 +73,7 @@ func (n *Node) drive(ctx context.Context) error {
 			reply <- n.query()
 		case r := <-n.requests: // another hospital lacks messages
 			n.noteSitOut(r)
+			n.pacer.ObserveQuery(r.party, r.query, n.uptime())
 			r.reply <- n.missingAt(r)
 		case u := <-n.updates: // this hospital's update for the current round
 			err = n.deal(ctx, u)
@@ -275,7 +276,7 @@ func (n *Node) tick(ctx context.Context) error {
 		return errFinished
 	}
 	n.repeatSitOut(ctx)
-	if n.recall != nil {
+	if n.recalling {
 		if err := n.tickRecall(ctx); err != nil {
 			return err
 		}
@@ -293,13 +294,16 @@ func (n *Node) tick(ctx context.Context) error {
 // reportPhase times the round's wait, and reports progress if the phase or the wait has changed.
 func (n *Node) reportPhase() {
 	r := n.session.Round()
-	if r == nil || n.finished {
+	if r == nil || n.finished || n.recalling {
 		return
 	}
 
 	status := r.Status()
 	if n.step.IsOptional() && status.Phase != protocol.Done { // to abstain from such a sum is no failure
 		status.Abstained = protocol.Set{}
+	}
+	if status.Phase != protocol.Done && status.Indispensable.Len() == 0 {
+		status.Indispensable = n.recallAwaits
 	}
 	n.pacer.Await(status, n.trained, n.uptime())
 	if isSameWait(status, n.lastReported) {

@@ -3,7 +3,9 @@
 package driver
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -26,24 +28,57 @@ func (c *churning) play() (exception liveness.Exception) {
 	if c.advances(staying, 10*time.Minute) {
 		return liveness.None
 	}
+
+	exception = c.excuse(staying)
+	var named protocol.Set
 	c.locked(func() {
-		exception = c.oracle.Excuse(staying)
-		namesOne := func(p protocol.Party) bool { return c.statuses[p-1].Indispensable != protocol.Set{} }
-		if exception == liveness.None || !slices.ContainsFunc(staying.Parties(), namesOne) {
+		for _, p := range staying.Parties() {
+			named = named.Or(c.statuses[p-1].Indispensable)
+		}
+		if exception == liveness.None || named.Len() == 0 {
 			c.t.Errorf("%v stand still under the exception %q\n%v\n%+v", staying, exception, c.schedule.Events, c.statuses)
 		}
 	})
+
+	// One return must end the wait, unless the shares of a particular holder are still missing.
+	if absent := named.Minus(staying).Parties(); len(absent) > 0 {
+		staying.Add(absent[0])
+		c.apply(absent[0], churn.Return)
+		if !c.advances(staying, 10*time.Minute) && c.excuse(staying) != liveness.HolderLeft {
+			c.locked(func() {
+				c.t.Errorf("the return of %d has not helped\n%v\n%+v", absent[0], c.schedule.Events, c.statuses)
+			})
+		}
+	}
+	return exception
+}
+
+// excuse asks the oracle about a standstill of these hospitals.
+func (c *churning) excuse(online protocol.Set) (exception liveness.Exception) {
+	for _, p := range online.Parties() {
+		n := c.nodes[p-1]
+		reply := make(chan []protocol.Message, 1)
+		if sendOrDone(n.life, n.requests, request{p, protocol.Query{Round: n.Progress().Round}, reply}) {
+			held := <-reply
+			c.locked(func() { c.oracle.RecordHeld(held) })
+		}
+	}
+	c.locked(func() { exception = c.oracle.Excuse(online) })
 	return exception
 }
 
 // Nodes do not replay from a seed, so this search runs only by hand. progress_test.go has fixed cases.
 func TestAQuorumOfNodesAdvances(t *testing.T) {
 	schemes := []string{protocol.SchemeShamir, protocol.SchemeMasked, protocol.SchemePaillier}
-	counts := map[liveness.Exception]int{}
+	counts := map[string]int{}
 	for seed := range long.Seeds(t, 16, 200) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			withChurn(t, churn.Draw(seed, 20*time.Second), schemes[seed%3], func(c *churning) { counts[c.play()]++ })
+			withChurn(t, churn.Draw(seed, 20*time.Second), schemes[seed%3], func(c *churning) {
+				counts["n = "+c.schedule.Federation()+": "+cmp.Or(string(c.play()), "advanced")]++
+			})
 		})
 	}
-	t.Logf("schedules by exception: %#v", counts)
+	for _, key := range slices.Sorted(maps.Keys(counts)) {
+		t.Logf("%s: %d", key, counts[key])
+	}
 }

@@ -30,6 +30,7 @@ type churning struct {
 	*federation
 	schedule churn.Schedule
 	keys     []*scheme.PaillierKey
+	nodes    []*Node
 	stops    []func() // nil for a dead hospital
 	archive  bytes.Buffer
 	sealedTo *age.X25519Identity
@@ -48,6 +49,7 @@ func withChurn(t *testing.T, s churn.Schedule, schemeName string, test func(*chu
 	c := &churning{
 		schedule: s,
 		keys:     make([]*scheme.PaillierKey, n),
+		nodes:    make([]*Node, n),
 		stops:    make([]func(), n),
 		oracle:   liveness.NewOracle(s.Thresholds, schemeName),
 		sums:     make([]int, n),
@@ -62,6 +64,9 @@ func withChurn(t *testing.T, s churn.Schedule, schemeName string, test func(*chu
 		study := plan{Rounds: 250, Scheme: schemeName, Tick: 100 * time.Millisecond, Deadlines: defaultDeadlines}
 		c.federation = newFederationWith(t, s.Thresholds, study)
 		c.study.SafeQuorum = true
+		if s.Thresholds.StrictQuorum {
+			c.study.Colluders = 2*s.Thresholds.Quorum() - n - 1
+		}
 		defer c.Simulate().Close()
 		c.Delay(c.delay)
 
@@ -144,6 +149,7 @@ func (c *churning) boot(i int) {
 
 	n, err := c.start(cfg, i)
 	require.NoError(c.t, err)
+	c.nodes[i] = n
 	var running sync.WaitGroup
 	running.Go(func() {
 		defer n.hospital.Close()
@@ -276,6 +282,31 @@ func TestAmongFourARestoreWaitsForTheAbsentHospital(t *testing.T) {
 
 		c.apply(4, churn.Return)
 		c.mustAdvance(protocol.AllOf(4), 5*time.Minute)
+	})
+}
+
+// Hospital 3 is away while the others begin a round, so that none of them has a message of its own to show it.
+func TestARestoreWithoutATraceWaitsForAQuorumOfTheOthers(t *testing.T) {
+	long.SkipIfShort(t)
+
+	s := churn.Schedule{
+		Thresholds: protocol.Thresholds{Parties: 5, Dropouts: 1}.WithStrictQuorum(2),
+		Steps:      slices.Repeat([]time.Duration{4 * time.Second}, 6),
+	}
+	withChurn(t, s, protocol.SchemeShamir, func(c *churning) {
+		c.apply(3, churn.BackUp)
+		c.apply(3, churn.Kill)
+		c.mustAdvance(protocol.NewSet(1, 2, 4, 5), 5*time.Minute)
+		<-time.After(2 * time.Second)
+		c.apply(5, churn.Kill)
+		c.restore(3)
+
+		namesAnother := func(s protocol.Status) bool { return s.Indispensable != protocol.NewSet(5) }
+		if !c.within(5*time.Minute, func() bool { return !slices.ContainsFunc(c.statuses[:4], namesAnother) }) {
+			c.locked(func() { c.t.Errorf("got %+v, want four pauses until hospital 5 returns", c.statuses) })
+		}
+		c.apply(5, churn.Return)
+		c.mustAdvance(protocol.AllOf(5), 5*time.Minute)
 	})
 }
 

@@ -3,9 +3,12 @@ package driver
 import (
 	"context"
 	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
 
 	"consilium/internal/core/pacing"
-	"consilium/node/store"
+	"consilium/node/internal/restore"
 	"consilium/protocol"
 )
 
@@ -13,8 +16,10 @@ import (
 
 // memoryLoss is the driver's state for detecting messages that this home has signed and forgotten.
 type memoryLoss struct {
-	restored     bool           // the home may have forgotten messages of the next round that it enters
-	recall       *pacing.Recall // nil unless it is asking for them
+	restored     bool // the home may have forgotten messages of the next round that it enters
+	mark         *restore.Mark
+	recall       *pacing.Recall // nil unless restored
+	recalling    bool           // it is asking for the messages of its round
 	peersSeen    protocol.Set   // hospitals that have reported their round since this node started
 	roundAtStart uint64         // the highest of their first reports
 	sitOutUntil  uint64         // one more than the last round that this hospital sits out
@@ -24,10 +29,25 @@ type memoryLoss struct {
 var errCopied = errors.New("another node runs with this home's key: stop one of the two, and never run a copy of a home. " +
 	"If you know of no copy, somebody has the key: warn the other hospitals, and give this one a new key")
 
-// checkRestored starts the recovery if the home is marked as restored from a backup.
+// checkRestored starts the recovery if the home was restored from a backup, and this study has not completed a recall since.
 func (n *Node) checkRestored() (err error) {
-	n.restored, err = store.IsRestored(n.hospital.Home)
-	return err
+	if n.mark, err = restore.Read(n.hospital.Home, n.dir); err != nil || n.mark.State == restore.Intact {
+		return err
+	}
+
+	// Whether a proposed study is new was settled at its approval.
+	isProposed := n.cfg.TakesPart != nil
+	_, err = os.Stat(filepath.Join(n.dir, rosterFile))
+	if err := n.mark.Begin(!isProposed && errors.Is(err, fs.ErrNotExist)); err != nil {
+		return err
+	}
+
+	n.restored = true
+	n.recall = pacing.NewRecall(n.hospital.Self, n.round, n.thresholds(), n.study.Deadlines)
+	if n.mark.State == restore.PresumedNew {
+		n.recall.PresumeNew()
+	}
+	return nil
 }
 
 // recordPeerRound records the first round that a peer reports after this node's start. Messages that this home has merely forgotten
@@ -68,10 +88,27 @@ func (n *Node) approachRound(ctx context.Context) error {
 		return n.enterRound(ctx)
 	}
 
-	n.recall = pacing.NewRecall(n.hospital.Self, n.round, n.thresholds(), n.study.Deadlines)
-	n.report(Progress{Round: n.round, Step: n.step.Name, Status: protocol.Status{Waiting: n.otherParticipants().Parties()}})
+	n.recalling = true
+	n.reportRecall()
 	n.askUnanswered(ctx)
 	return nil
+}
+
+// reportRecall reports whom the recall waits for.
+func (n *Node) reportRecall() {
+	status := protocol.Status{Waiting: n.otherParticipants().Parties()}
+	if awaited := n.recall.Awaited(); awaited.Len() > 0 {
+		status = protocol.Status{Waiting: awaited.Parties(), Needed: 1, Indispensable: awaited}
+	}
+	n.lastReported = status
+	n.report(Progress{Round: n.round, Step: n.step.Name, Status: status})
+}
+
+func (n *Node) rejected() protocol.Set {
+	if n.cfg.Rejected == nil {
+		return protocol.Set{}
+	}
+	return n.cfg.Rejected()
 }
 
 func (n *Node) otherParticipants() (set protocol.Set) {
@@ -91,13 +128,13 @@ func (n *Node) askUnanswered(ctx context.Context) {
 
 // query returns this hospital's query for an exchange.
 func (n *Node) query() protocol.Query {
-	if n.recall != nil {
+	if n.recalling {
 		return n.recall.Query()
 	}
 	return n.markSitOut(n.session.Query())
 }
 
-// collectOwn shows a message to the recall, if one is running.
+// collectOwn shows a message to the recall, if there is one.
 func (n *Node) collectOwn(d delivery) {
 	if n.recall != nil {
 		n.recall.Collect(d.by, d.message)
@@ -106,9 +143,12 @@ func (n *Node) collectOwn(d delivery) {
 
 // countAnswer hands a completed exchange to the recall, or to the round that this hospital sits out.
 func (n *Node) countAnswer(ctx context.Context, c exchangeReport) error {
-	switch {
-	case n.recall != nil:
+	if n.recall != nil {
 		n.recall.Answer(c.party, c.mine, c.theirs)
+	}
+
+	switch {
+	case n.recalling:
 		return n.enterIfRecalled(ctx)
 	case c.sittingOut && c.mine == n.round && c.theirs == n.round && !n.openedBeforeUpgrade:
 		return n.handle(ctx, 0, protocol.Recalled{From: c.party})
@@ -116,19 +156,22 @@ func (n *Node) countAnswer(ctx context.Context, c exchangeReport) error {
 	return nil
 }
 
-// enterIfRecalled enters the round once the recall is complete. The last recall clears the home's mark.
+// enterIfRecalled enters the round once the recall is complete. The last recall clears the study's mark.
 func (n *Node) enterIfRecalled(ctx context.Context) error {
 	recall := n.recall
+	recall.SetRejected(n.rejected())
 	if !recall.IsComplete(n.otherParticipants().Minus(n.pacer.Absent(n.round, n.offline()))) {
 		return nil
 	}
 
-	n.recall = nil
+	n.recalling = false
+	n.lastReported = protocol.Status{}
 	if recall.IsLast() {
-		if err := store.ForgetRestored(n.hospital.Home); err != nil {
+		if err := n.mark.Clear(); err != nil {
 			return err
 		}
 		n.restored = false
+		n.recall = nil
 	}
 	return n.enterRound(ctx, recall.Own()...)
 }
@@ -138,11 +181,20 @@ func (n *Node) tickRecall(ctx context.Context) error {
 	if n.recall.Tick(1) {
 		n.askUnanswered(ctx)
 	}
+	if n.recall.Awaited() != n.lastReported.Indispensable {
+		n.reportRecall()
+	}
 	return n.enterIfRecalled(ctx)
 }
 
-// replayOwn feeds the forgotten messages to a round, which this hospital then sits out.
+// replayOwn feeds the forgotten messages to a round, which this hospital then sits out, as it does one that is not cleared.
 func (n *Node) replayOwn(ctx context.Context, r *protocol.Round, forgotten []protocol.Message) error {
+	if n.recall != nil && n.recall.SitsOut() {
+		if err := n.carryOut(ctx, r.SitOut()); err != nil {
+			return err
+		}
+	}
+
 	for _, m := range forgotten {
 		effects, refused := r.Step(protocol.Received{Message: m})
 		if err := n.handleRefusal(ctx, 0, refused); err != nil {

@@ -34,6 +34,7 @@ type driverState struct {
 	bytesReceived uint64                   // at the last tick
 	late          bool                     // this hospital's last update came too late for its sum
 	lastTaskTook  time.Duration
+	recallAwaits  protocol.Set    // see Pacer.AwaitedByRestored; at the last tick
 	lastReported  protocol.Status // by reportPhase
 	fetchingRound uint64          // the latest round whose position was requested
 	replaced      uint64          // one more than the last round that was restarted from the quorum's state
@@ -99,7 +100,10 @@ type others struct {
 func (n *Node) beginRound(ctx context.Context) error {
 	n.due = false
 	n.held = nil
-	n.recall = nil
+	n.recalling = false
+	if n.recall != nil { // before the hook, during which answers arrive already
+		n.recall.TurnTo(n.round)
+	}
 	if n.aborted != nil || !n.more {
 		n.endStudy()
 		return nil

@@ -18,6 +18,7 @@ type Feature int
 const (
 	Foreword       Feature = iota // the keys of study.Foreword
 	Quorum                        // the key quorum
+	StrictQuorum                  // its value "strict", and the key colluders with scheme paillier
 	Selection                     // the key selection
 	Stopping                      // the key stopping
 	Carry                         // the key carry
@@ -42,6 +43,7 @@ var table = [...]struct {
 }{
 	Foreword:       {release{0, 2, 0}, true},
 	Quorum:         {release{0, 6, 0}, true},
+	StrictQuorum:   {release{0, 8, 0}, true},
 	Selection:      {release{0, 6, 0}, true},
 	Stopping:       {release{0, 8, 0}, true},
 	Carry:          {release{0, 8, 0}, true},
