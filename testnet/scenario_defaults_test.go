@@ -1,0 +1,169 @@
+package testnet
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"consilium/internal/base/words"
+	"consilium/internal/core/newstudy"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/model/analysis"
+	"consilium/model/table"
+	"consilium/node"
+	"consilium/node/study"
+	"consilium/node/trainer/trainertest"
+	"consilium/testnet/internal/reference"
+)
+
+// swept returns the scenario of a manifest.
+func swept(t *testing.T, file string) *scenario {
+	t.Helper()
+	m, f, err := decodeManifest(file)
+	require.NoError(t, err)
+	s, err := newManifestScenario(t.Context(), m, f, Sim)
+	require.NoError(t, err)
+	t.Cleanup(s.close)
+	return s
+}
+
+// proposed returns the study that a node would make of a text, with the thresholds and the files of a scenario.
+func proposed(t *testing.T, text string, like *scenario) *study.Study {
+	t.Helper()
+	s, err := study.Parse([]byte(text), like.readStudyFile)
+	require.NoError(t, err)
+	s, err = newstudy.Complete(s, newstudy.Federation{Thresholds: like.t}, like.readStudyFile)
+	require.NoError(t, err)
+	return s
+}
+
+// defaultsOf lists the values of the keys that a new study may get.
+func defaultsOf(s *study.Study) string {
+	values := []string{s.Quorum, s.Selection, s.Stopping}
+	if s.Carry != nil {
+		values = append(values, fmt.Sprint("carry=", *s.Carry))
+	}
+	if s.External != nil && s.Privacy != nil {
+		values = append(values, fmt.Sprint("clip=", s.External.Clip, " rate=", s.External.Rate))
+	}
+	return strings.Join(strings.Fields(strings.Join(values, " ")), " ")
+}
+
+// stateLayout returns the length of each entry of the state after a network's first step, in which every default shows.
+func stateLayout(t *testing.T, ask analysis.Together, tables []*table.Table) map[string]int {
+	t.Helper()
+	known := reference.Standardise(ask, tables...)
+	if known == nil {
+		return nil
+	}
+	known, err := ask.TakeOver(known, ask.Add(known, tables[0]), []int{1})
+	require.NoError(t, err)
+
+	layout := map[string]int{}
+	for key, values := range known {
+		layout[key] = len(values)
+	}
+	return layout
+}
+
+func TestQuestionsGetTheSameDefaultsEverywhere(t *testing.T) {
+	for call, want := range map[string]string{
+		"lm(age ~ sex)":                                               "",
+		"nnet(sex ~ age)":                                             "",
+		"nnet(sex ~ age, hidden = 2)":                                 "fullest all carry=true",
+		"nnet(sex ~ age, hidden = 2, rate = 0.1)":                     "carry=true",
+		"nnet(sex ~ age, hidden = 2, rate = 0.5)":                     "",
+		"nnet(sex ~ age, hidden = 2, local_steps = 2)":                "",
+		"nnet(sex ~ age, hidden = 2, optimizer = 'momentum')":         "",
+		"nnet(sex ~ age, hidden = 2, optimizer = 'adam', rate = 0.1)": "fullest all",
+	} {
+		sweep := swept(t, write(t, fmt.Sprintf("away = 0\n[study.analysis]\nq = %q\n", call), nil))
+		proposal := proposed(t, fmt.Sprintf("name = 's'\ndictionary = %q\n[analysis]\nq = %q\n", table.DictionaryFile, call), sweep)
+		if defaultsOf(proposal) != want || defaultsOf(sweep.study) != want {
+			t.Errorf("%s: a proposal gets %q and a sweep %q, want %q", call, defaultsOf(proposal), defaultsOf(sweep.study), want)
+		}
+
+		demo, err := Asking{Questions: []string{call}}.read(sweep.cohort.Dictionary, false, false)
+		require.NoError(t, err)
+		got := stateLayout(t, demo, sweep.cohort.Tables)
+		layout := stateLayout(t, proposal.Questions().Unlimited(), sweep.cohort.Tables)
+		if !maps.Equal(got, layout) || got == nil && demo.Weights() > 0 {
+			t.Errorf("%s: the state of a demo has %v, want %v", call, got, layout)
+		}
+	}
+}
+
+func TestTasksAndProgramsGetTheSameDefaultsEverywhere(t *testing.T) {
+	long.SkipIfShort(t)
+	compare := func(want, text string, demo, sweep *scenario) {
+		t.Helper()
+		for name, s := range map[string]*study.Study{"proposal": proposed(t, text, sweep), "demo": demo.study, "sweep": sweep.study} {
+			if got := defaultsOf(s); got != want {
+				t.Errorf("the %s of %q gets %q, want %q", name, text, got, want)
+			}
+		}
+	}
+
+	demo, err := prepare(DemoOptions{})
+	require.NoError(t, err)
+	compare("", "task = 'synthetic'", demo, swept(t, write(t, "away = 0\n"+study4, nil)))
+
+	head := fmt.Sprintf("away = 0\nprogram = %q\n[study]\ntask = 'synthetic'\n", strings.Join(convert(trainertest.Command(), words.Shell), " "))
+	for privacy, want := range map[string]string{"": "fullest", "privacy.epsilon = 3\n": "clip=3 rate=0.03"} {
+		o := privateProgram(t, 4)
+		o.Program.Optimiser = ""
+		o.Program.Rate = 0
+		o.Program.Sampling = 0
+		if privacy == "" {
+			o.Epsilon = 0
+		}
+		x, err := newProgramTraining(o)
+		require.NoError(t, err)
+		t.Cleanup(x.close)
+		demo, err := x.prepare(t.Context())
+		require.NoError(t, err)
+
+		sweep := swept(t, write(t, head+privacy+"program.settings = {clips = true, values = 4}\n", nil))
+		text := "name = 's'\n" + privacy + "[program]\nfile = 'program.toml'\n"
+		compare(want, text, demo, sweep)
+
+		plan, err := proposed(t, "patience = 3\n"+text, sweep).ExternalPlan(sweep.t)
+		require.NoError(t, err)
+		if !plan.Rule.ForAll {
+			t.Errorf("with patience, %q has the rule %+v", text, plan.Rule)
+		}
+	}
+}
+
+const sweptNetwork = "[study.analysis]\nq = 'nnet(sex ~ age, hidden = 2, rounds = 2)'\n"
+
+func TestASavedRunKeepsTheDefaultsOfItsRelease(t *testing.T) {
+	for head, want := range map[string]string{
+		"replay.release = '" + node.Version + "'\n":           "fullest all carry=true",
+		"[study]\ncarry = false\nstopping = 'present'\n":      "fullest present carry=false",
+		"replay.release = '0.7.0'\n":                          "",
+		"replay.state = 'of 0.6.0'\n":                         "",
+		"# One run of a sweep by release 0.7.0. It failed.\n": "",
+		"# One run of a sweep. It failed.\n":                  "",
+	} {
+		if got := defaultsOf(swept(t, write(t, head+sweptNetwork, nil)).study); got != want {
+			t.Errorf("%q gets %q, want %q", head, got, want)
+		}
+	}
+}
+
+func TestARunThatIsSavedAgainKeepsItsRelease(t *testing.T) {
+	long.SkipIfShort(t)
+	dir := t.TempDir()
+	sweepInto(t, dir, write(t, "away = 0\nruns = 1\nreplay.release = '0.7.0'\n"+sweptNetwork, nil))
+
+	text, err := os.ReadFile(filepath.Join(dir, "runs", "away-0-seed-0.toml"))
+	require.NoError(t, err)
+	if strings.Count(string(text), "0.7.0") != 2 {
+		t.Errorf("want 0.7.0 in the first line and below [replay] of:\n%s", text)
+	}
+}
