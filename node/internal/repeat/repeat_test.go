@@ -35,7 +35,7 @@ func TestRetraces(t *testing.T) {
 		want bool
 	}{
 		"a longer task":               {task, task + "rounds = 77", true},
-"a carrying network": {network + ")'", "carry = true\n" + network + ")'", false},
+		"a carrying network":          {network + ")'", "carry = true\n" + network + ")'", false},
 		"a task with another rate":    {task, task + "rate = 0.07", false},
 		"two fits by newton":          {task + "trainer = 'newton'", task + "trainer = 'newton'", false},
 		"a network that keeps last":   {network + ")'", network + `, best = "last")'`, true},
