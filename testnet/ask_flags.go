@@ -172,7 +172,7 @@ func (a Asking) rehearse(ctx context.Context, o AskOptions, from DemoOptions) (A
 		o.Epsilon = s.Privacy.Epsilon
 		o.Delta = s.Privacy.Delta
 	}
-	if s.Samples() || s.Colluders > 0 && o.Questions.Weights() > 0 && !o.Coefficients {
+	if o.Questions.Weights() > 0 && !o.Coefficients {
 		o.smallestSet = s.SmallestSet
 		o.colluders = s.Colluders
 	}
