@@ -109,7 +109,8 @@ func (p *Server) registerFacts(c *recordedStudy, f *service.Shown) ([]registerFa
 	all = append(all, c.recipients(p.ownName()), p.countries(),
 		registerFact{Name: "Erasure", Lines: []string{fmt.Sprintf("%s keeps the copy of the table that this study used.", p.ownName())},
 			Yours: "For you to add: until when."},
-		registerFact{Name: "Security", Lines: []string{"No single hospital can read the numbers that another one sends.",
+		registerFact{Name: "Security", Lines: []string{"The numbers that a hospital sends are protected, so that the others see only totals.",
+			"The study's own page says what these totals can reveal about one hospital.",
 			"All connections are encrypted."}})
 	if papers.Documents != nil {
 		papers.Name = "Documents"

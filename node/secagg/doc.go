@@ -46,5 +46,6 @@
 //
 // The package does not know what the numbers mean. It applies no disclosure rules, adds no noise, asks nobody for approval and keeps
 // no audit record, so the caller decides whether a sum may be revealed. Nor does it compare sums: two sums of the same vectors over
-// different sets differ by the vectors of the members that are in only one. A member can also contribute any vector that it likes.
+// different sets differ by the vectors of the members that are in only one. If vectors change slowly, as gradients do, consecutive rounds
+// therefore reveal about the vector of a member that misses one. A member can also contribute any vector that it likes.
 package secagg

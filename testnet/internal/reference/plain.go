@@ -50,10 +50,15 @@ func afterUnopened(w rounds.Work, state []byte) ([]byte, error) {
 	return w.Apply(state, nil)
 }
 
+// setApplier is a Work whose next state depends on the hospitals in a sum, as that of [rounds.Questions] does.
+type setApplier interface {
+	ApplyOver(state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error)
+}
+
 // ApplyOver applies a sum as a node does.
 func ApplyOver(w rounds.Work, state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error) {
-	if q, asks := w.(rounds.Questions); asks {
-		return q.ApplyOver(state, sum, included)
+	if w, needsSet := w.(setApplier); needsSet {
+		return w.ApplyOver(state, sum, included)
 	}
 	return w.Apply(state, sum)
 }

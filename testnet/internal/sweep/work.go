@@ -10,14 +10,14 @@ import (
 	"consilium/model"
 	"consilium/node/identity"
 	"consilium/node/rounds"
+	"consilium/node/study"
 	"consilium/protocol"
 )
 
 // trains reports whether a step is a round of training. Only tasks leave Step.Trains unset, and only their names can be trusted: nnet
 // names a step by whether it tolerates a dropout.
 func (f *Federation) trains(step rounds.Step) bool {
-	_, isTask := f.Learner.(Task)
-	return step.Trains > 0 || isTask && step.Name == model.StepTrain
+	return step.Trains > 0 || f.Study.Kind() == study.Task && step.Name == model.StepTrain
 }
 
 // stepTime returns how long a hospital works on its update. Only training takes time. An error means that it has no update in the
