@@ -2,6 +2,7 @@ package protocoltest_test
 
 import (
 	"cmp"
+	"crypto/ed25519"
 	"flag"
 	"fmt"
 	"slices"
@@ -11,10 +12,10 @@ import (
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/node/identity"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/protocol/scheme"
-	"consilium/testnet"
 )
 
 // The matrix has every fault in every phase of every scheme, with a chosen number of seeds:
@@ -119,10 +120,22 @@ func realCrypto(c protocoltest.Cell) (opt protocoltest.Options, err error) {
 	default:
 		return opt, fmt.Errorf("-matrix.crypto %s: fast or real", matrix.crypto)
 	}
+
+	// testnet.RealCrypto does the same, but importing it would compile and link libp2p for these tests.
 	t := matrix.Thresholds(c)
-	if opt.Signer, opt.Sealer, err = testnet.RealCrypto(t.Parties); err != nil || c.Scheme != protocol.SchemePaillier {
-		return opt, err
+	public := make([]ed25519.PublicKey, t.Parties)
+	private := make([]ed25519.PrivateKey, t.Parties)
+	for i := range public {
+		if public[i], private[i], err = ed25519.GenerateKey(nil); err != nil {
+			return opt, err
+		}
 	}
+	opt.Signer = func(p protocol.Party) protocol.Signer { return identity.NewSigner(identity.FromKey(private[p-1]), public) }
+	opt.Sealer = func(protocol.Party) protocol.Sealer { return identity.Sealer{} }
+	if c.Scheme != protocol.SchemePaillier {
+		return opt, nil
+	}
+
 	keys, err := protocoltest.TestKeys(1024, t)
 	opt.Key = func(self protocol.Party) *scheme.PaillierKey { return keys[self] }
 	return opt, err
