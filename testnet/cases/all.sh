@@ -30,7 +30,7 @@ one() {
 }
 
 names=("$@")
-[ $# -gt 0 ] || names=($(ls -d -- */run.sh | xargs -n1 dirname | grep -vxE 'clock|two-versions|two-processors'))
+[ $# -gt 0 ] || names=($(ls -d -- */run.sh | xargs -n1 dirname | grep -vxE 'clock|two-versions|rolling-upgrade|two-processors'))
 for name in "${names[@]}"; do
   while [ "$(jobs -rp | wc -l)" -ge 3 ]; do wait -n; done
   one "$name" &

@@ -44,40 +44,47 @@ trap '[ -n "${KEEP:-}" ] && echo "kept    $work" || rm -rf "$work"' EXIT
 selects() { [[ -z $1 || " $1 " == *" $2 "* ]]; }
 
 check_names() {
-  if "$here/names.sh" "$1" >"$work/names" 2>&1; then
+  if "$here/names.sh" "$1" >"$work/$1.names" 2>&1; then
     echo "ok      names: all exported Go names compile"
   else
-    sed 's/^/FAILED  names: /' "$work/names"
+    sed 's/^/FAILED  names: /' "$work/$1.names"
   fi
 }
 
 # check_parts RELEASE PART...: unpacks the release's homes, and hands them to its check.py.
 check_parts() {
   local folder=$work/$1
-  if [ -z "${HN:-}" ] && [ "${*:2}" != go ]; then
-    CGO_ENABLED=0 go build -buildvcs=false -o "$work/hospital-node" ./cmd/hospital-node || { echo "FAILED  the program does not build"; return; }
-    export HN=$work/hospital-node
-  fi
-
   mkdir "$folder" && tar -xf "$here/$1"/homes.tar.* --no-same-owner -C "$folder" &&
     python3 "$here/$1/check.py" "$folder/hospitals" "${@:2}" $record | tee "$folder/lines" ||
     grep -qs '^FAILED ' "$folder/lines" || echo "FAILED  the checks broke off"
 }
 
+# check_kit RELEASE PART...: checks those of the parts that were asked for.
+check_kit() {
+  local part chosen=()
+  echo "== $1"
+  for part in "${@:2}"; do
+    selects "$parts" "$part" || continue
+    if [ "$part" = names ]; then check_names "$1"; else chosen+=("$part"); fi
+  done
+  [ ${#chosen[@]} = 0 ] || check_parts "$1" "${chosen[@]}"
+}
+
+# Kits mostly wait, and each has its own ports, so two run at a time. Each prints its lines when it ends.
 check_kits() {
-  local release all part chosen
+  local release all
   while read -r -u 3 release all; do
     selects "$releases" "$release" || continue
-    echo "== $release"
-
-    chosen=()
-    for part in $all; do
-      selects "$parts" "$part" || continue
-      if [ "$part" = names ]; then check_names "$release"; else chosen+=("$part"); fi
-    done
-    [ ${#chosen[@]} = 0 ] || check_parts "$release" "${chosen[@]}"
+    while [ "$(jobs -rp | wc -l)" -ge 2 ]; do wait -n; done
+    { check_kit "$release" $all >"$work/$release.said" 2>&1; cat "$work/$release.said"; } &
   done 3<<<"$kits"
+  wait
 }
+
+if [ -z "${HN:-}" ] && [ "$parts" != " names" ]; then
+  export HN=$work/hospital-node
+  CGO_ENABLED=0 go build -buildvcs=false -o "$HN" ./cmd/hospital-node || { echo "FAILED  the program does not build"; exit 1; }
+fi
 
 check_kits | tee "$work/all"
 awk '/^== / { release = $2 } /^ok / { passed++ } /^FAILED / { failures = failures release ": " $0 "\n"; failed++ }

@@ -82,6 +82,7 @@ func invented(seed uint64, rows int) string {
 // TestLife follows a study as a data-protection officer does who uses the keyboard alone: rejected with a reason, proposed anew, approved,
 // run while a hospital is cut off, its results read, and its register entry printed.
 func TestLife(t *testing.T) {
+	t.Parallel()
 	folder := t.TempDir()
 	names := []string{"aachen", "bern", "chur", "dresden"}
 	var tables []string
@@ -165,6 +166,7 @@ func (f *federation) cutOff(propose func(string) (string, error), anna context.C
 
 // TestLinks: a link from web mail reaches the study after signing in; a used one says what to do.
 func TestLinks(t *testing.T) {
+	t.Parallel()
 	f := up(t)
 	anna := open(t)
 	link := f.must("page", "--for", "Anna Weber", "--home", f.home("east"))

@@ -113,6 +113,7 @@ func approve() chromedp.Action {
 
 // TestPage: two people who never open a terminal approve a study: one by keyboard alone, one without script.
 func TestPage(t *testing.T) {
+	t.Parallel()
 	f := up(t)
 	anna, ben := open(t), open(t)
 	east := f.enter(anna, "east", "Anna Weber")

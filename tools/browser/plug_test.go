@@ -20,6 +20,7 @@ tick = "20ms"
 // TestAPulledPlug: a hospital loses its network while a study runs, and is back: the others see it on their
 // pages, and all hold one result.
 func TestAPulledPlug(t *testing.T) {
+	t.Parallel()
 	folder := t.TempDir()
 	study := filepath.Join(folder, "network.toml")
 	dictionary, err := os.ReadFile("../../testnet/internal/cohort/dictionaries/synthetic.toml")

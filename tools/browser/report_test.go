@@ -8,6 +8,7 @@ import (
 
 // TestReport: the reports of testnets can be read on a phone and in the dark.
 func TestReport(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	if out, err := build(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

@@ -167,6 +167,7 @@ func (p livePage) expectRound(entry string, hasWest bool) {
 // TestDropoutsOnTheTestnetsPage kills a hospital after its update is in, a second one, and heals both. The nodes are held at the
 // page's steps for most of it, so they compute only a few rounds.
 func TestDropoutsOnTheTestnetsPage(t *testing.T) {
+	t.Parallel()
 	browser := open(t)
 	for scheme, update := range map[string]string{"shamir": "deal", "masked": "mask", "paillier": "deal"} {
 		t.Run(scheme, func(t *testing.T) {
@@ -203,6 +204,7 @@ func TestDropoutsOnTheTestnetsPage(t *testing.T) {
 
 // TestTestnetsPageByKeyboard injects a fault without a mouse, on a page that has no study to show.
 func TestTestnetsPageByKeyboard(t *testing.T) {
+	t.Parallel()
 	p := livePage{up(t), open(t)}
 	p.do("opens the page", chromedp.Navigate(p.printed(`http://\S+`)), says("waits for the approval of East and West"), says("6 libp2p connections"))
 	p.look("waiting")
