@@ -20,6 +20,8 @@ import (
 // Each start of this program adds a line to a file in TMPDIR, and that file to one in its working folder. So a folder that two starts
 // share ends with more than one line.
 func TestEachHospitalHasItsOwnWorkingFolder(t *testing.T) {
+	long.SkipIfShort(t)
+
 	script := "cat conf/line >> $TMPDIR/starts; cat $TMPDIR/starts >> starts; exec " + strings.Join(convert(trainertest.Command(), words.Shell), " ")
 	const study = "program = \"sh train.sh\"\nhospitals = 3\n[study]\nrounds = 1\nseed = 1\n"
 	manifest := write(t, study, map[string]string{"train.sh": script, "sweep.toml": "away = 0\nruns = 1\n" + study})

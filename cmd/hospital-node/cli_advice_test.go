@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/module"
 	"consilium/internal/test/require"
 )
@@ -32,6 +33,8 @@ var (
 
 // Every command that a message or a help text recommends exists, and takes the flags and arguments that it is shown with.
 func TestRecommendedCommandsParse(t *testing.T) {
+	long.SkipIfShort(t)
+
 	names := commandNames(newRoot(&app{}))
 	checked := 0
 	for position, text := range shippedTexts(t) {

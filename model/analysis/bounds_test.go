@@ -212,6 +212,8 @@ func TestMedianAtAStepNearOneHalfHasBounds(t *testing.T) {
 }
 
 func TestBoundsOfHazardRatios(t *testing.T) {
+	long.SkipIfShort(t)
+
 	answered := map[string]int{}
 	inHardFederations(t, func(s hardStudy) {
 		for _, text := range []string{"coxph(Surv(time, died) ~ arm + marker)", "coxph(Surv(time, died) ~ arm + log(marker))",
@@ -346,6 +348,8 @@ func TestTimeAmongTheTermsHasTheWarningOfR(t *testing.T) {
 }
 
 func TestNetworkWithoutHiddenLayersIsCoxRegression(t *testing.T) {
+	long.SkipIfShort(t)
+
 	tables, all := hardFederations[1].simulate(1)
 	s := hardStudy{t, tables, all}
 	got := s.shown("nnet(Surv(time, died) ~ arm + marker)")

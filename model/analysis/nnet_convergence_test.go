@@ -131,6 +131,8 @@ func TestADefaultNetworkWithoutHiddenLayersIsTheLogisticRegression(t *testing.T)
 
 // TestNetworksPredictThePooledEventsWithAReferralCentre: one hospital has a tenth of the patients, and ten times the prevalence.
 func TestNetworksPredictThePooledEventsWithAReferralCentre(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for seed := range long.Seeds(t, 1, 10) {
 		tables := riskTables(seed, 2000, 1, []float64{0.3, 0.3, 0.3, 0.1}, []float64{0.04, 0.04, 0.04, 0.4})
 		for _, options := range []string{"", ", hidden = 4"} {

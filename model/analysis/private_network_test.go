@@ -180,6 +180,8 @@ func testFigures(a Answer, all *table.Table) (auc, ratio float64) {
 }
 
 func TestAPrivateNetworkIsNearlyThatOfATrustedServer(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const text = "nnet(died ~ age + marker + twin + sex)"
 	var joint, central, ratio, runs float64
 	for seed := range long.Seeds(t, 1, 10) {

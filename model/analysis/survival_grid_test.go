@@ -208,6 +208,8 @@ func compareCox(t *testing.T, name, terms string, all *table.Table) (refused str
 // TestSurvivalGrid asks as hospitals do, under the disclosure rules, and compares what readers see with Kaplan and Meier's estimate and
 // Cox's model on the pooled table. With -v it prints how often each figure is answered.
 func TestSurvivalGrid(t *testing.T) {
+	long.SkipIfShort(t)
+
 	asked := map[string]int{}
 	answered := map[string]int{}
 	worst := 0.

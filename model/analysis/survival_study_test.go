@@ -68,6 +68,8 @@ func TestSurvivalOnTheLastDay(t *testing.T) {
 
 // Between visits the exact curve is level. A study either finds the days of the visits, or gives bounds.
 func TestSurvivalBetweenVisits(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for seed := range long.Seeds(t, 1, 10) {
 		for _, patients := range []int{150, 400, 1000} {
 			for _, period := range []float64{7, 30, 91, 365} {
@@ -123,6 +125,8 @@ func TestIncidenceInAStudy(t *testing.T) {
 
 // Where most of few patients have the event, the intervals are too coarse for one baseline hazard. Any answer has to be near.
 func TestCoxOfFewPatients(t *testing.T) {
+	long.SkipIfShort(t)
+
 	refusals := map[int]int{}
 	for seed := range long.Seeds(t, 36, 100) {
 		for _, patients := range []int{45, 70, 120, 250} {

@@ -114,6 +114,8 @@ func withReferralCentre(random *rand.Rand, centre float64) (hospitals [][]Patien
 }
 
 func TestAUCIsWithinItsBounds(t *testing.T) {
+	long.SkipIfShort(t)
+
 	random := rand.New(rand.NewPCG(1, 2))
 	var models, bias, worst float64
 	for i := range 80 {
@@ -266,6 +268,8 @@ func TestBoundsHoldForAnyScores(t *testing.T) {
 // TestConfidenceIntervalCoversTheAUC draws many federations with one referral centre. The further its risks are from the others', the
 // fewer groups the rules leave. Both limits have two decimals, so the AUC of the population is compared to that precision.
 func TestConfidenceIntervalCoversTheAUC(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const draws = 300
 	for _, centre := range []float64{-2.5, -1, 0.5, 3} {
 		random := rand.New(rand.NewPCG(7, 8))
@@ -333,6 +337,8 @@ func withMarker(random *rand.Rand, patients int, gap, skew float64) (hospitals [
 
 // A strong or skewed marker leaves few groups, and so an error of the estimate that more patients do not reduce.
 func TestConfidenceIntervalCoversTheAUCOfSkewedScores(t *testing.T) {
+	long.SkipIfShort(t)
+
 	draws := 20
 	if long.Run() {
 		draws = 400

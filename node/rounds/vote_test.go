@@ -107,6 +107,8 @@ func trainWithoutTheLast(f *federation, files []string, round uint64) (report cu
 }
 
 func TestANetworkKeepsItsBestModelAfterALastingDropout(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for name, c := range map[string]struct {
 		scheme, arguments string
 		noise             []int

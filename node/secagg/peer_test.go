@@ -16,6 +16,7 @@ import (
 
 	"consilium/internal/base/simhost"
 	"consilium/internal/test/await"
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/identity"
@@ -150,6 +151,8 @@ func TestAllCrashWithinARound(t *testing.T) {
 
 // Callers may pause for much longer than every deadline, all of them or all but one.
 func TestPausesEndNoSeries(t *testing.T) {
+	long.SkipIfShort(t)
+
 	virtually(t, 3, "shamir", func(t *testing.T, f federation) {
 		peers := f.joinAll()
 		f.sum(1, peers...)

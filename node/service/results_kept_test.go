@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"consilium/internal/base/curve"
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/proposal"
 )
@@ -17,6 +18,7 @@ import (
 const selectingNetwork = "tick = \"20ms\"\n[analysis]\nOld = \"nnet(old ~ age, hidden = 2, rounds = 12)\"\n"
 
 func TestAHospitalThatReturnsSeesItsFiguresOfBothModels(t *testing.T) {
+	long.SkipIfShort(t)
 	t.Parallel()
 
 	synctest.Test(t, func(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"consilium/internal/test/await"
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/proposal"
 	"consilium/node/rounds"
@@ -43,6 +44,7 @@ func (f *federation) hamper(i int, takes time.Duration, err error) {
 }
 
 func TestSlowAndLeftOutHospitalsAreNamed(t *testing.T) {
+	long.SkipIfShort(t)
 	t.Parallel()
 
 	synctest.Test(t, func(t *testing.T) {

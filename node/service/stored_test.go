@@ -8,6 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/job"
@@ -40,6 +41,7 @@ func (f *federation) heldOut(i int, name string) (map[string]int, error) {
 }
 
 func TestHeldOutPatientsAreThoseThatANetworkTested(t *testing.T) {
+	long.SkipIfShort(t)
 	t.Parallel()
 
 	synctest.Test(t, func(t *testing.T) {

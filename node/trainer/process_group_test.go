@@ -21,6 +21,8 @@ func launchScript(t *testing.T, script string) (p *process, folder string) {
 
 // Like srun, the launcher has a child that gives a job back once the launcher is gone, whether that ends by itself or is killed.
 func TestALaunchersChildMayCleanUp(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const srun = `mkfifo alive; (cat alive; sleep 0.1; touch "released$SLURM_UNBUFFEREDIO") & exec 3>alive; echo ready; exec `
 	for task, end := range map[string]func(*process){"cat": (*process).closeInput, "sleep 600": func(p *process) { p.kill() }} {
 		p, folder := launchScript(t, srun+task)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"consilium/internal/test/long"
 	"consilium/node/internal/quantise"
 )
 
@@ -55,6 +56,8 @@ func countWide(t *testing.T, settings Settings, hospitals int) *compressing {
 
 // A hospital misses a step, and another restarts. No step is clipped, although the projections grow manifold after the first.
 func TestEightBitProjectionsFollowExactSums(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for name, settings := range map[string]Settings{"plain": {}, "norm": {NormKey: 1.0}} {
 		exact := countWide(t, settings, 4)
 		settings.Rank = 16

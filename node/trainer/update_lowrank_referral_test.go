@@ -71,6 +71,8 @@ func drawPatient(random *rand.Rand, number int) (x *[inputs]float64, event float
 
 // The referral centre has a tenth of the patients. Both trainings see the same batches.
 func TestLowRankGradientsKeepTheMeanRiskWithAReferralCentre(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const steps, batch = 300, 200
 	meanRisk := func(seed uint64, rank int) (mean float64) {
 		c := newCompressing(t, Settings{Rank: rank, Optimiser: Adam, Rate: 0.003, Schedule: scheduleCosine}, &Bundle{

@@ -3,6 +3,7 @@ package protocoltest
 import (
 	"testing"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/protocol"
 )
@@ -37,6 +38,8 @@ func runFaults(t *testing.T, liars int, faults ...string) (r Result, ends []Note
 }
 
 func TestEveryKindOfFaultTakesADuration(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, kind := range []string{Kill, DiskFull, Pause, Disconnect, Partition, Slow, Lossy, Corrupt, Duplicate, ClockSkew, Malformed} {
 		// The second fault keeps the run going until the first has ended.
 		r, ends := runFaults(t, 0, kind+":a@1+1s", "kill:b@3+30s")

@@ -220,6 +220,8 @@ func (c *churnRun) returnOneByOne() {
 }
 
 func TestAQuorumAdvances(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, scheme := range twinSchemes {
 		t.Run(scheme, func(t *testing.T) {
 			t.Parallel()

@@ -109,6 +109,8 @@ func (w *twinNetwork) retry(seed uint64) []protocol.Set {
 
 // A hospital that knows of its lost log never helps one dishonest member to a second sum. Seconding among an even number would.
 func TestAKnownLostLogOpensNoSecondSum(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for n := 4; n <= 7; n++ {
 		t.Run(fmt.Sprint("n = ", n), func(t *testing.T) {
 			t.Parallel()

@@ -141,6 +141,7 @@ func TestSecurityPageStatesTheCoalitionsThatTwinsFind(t *testing.T) {
 }
 
 func TestHonestHospitalsEndTheRoundWhenThePartitionHeals(t *testing.T) {
+	long.SkipIfShort(t)
 	t.Parallel()
 	for seed := range long.Seeds(t, 60, 3000) {
 		s := twinSetting{thresholds: majorityOf(4 + int(seed%3)), scheme: twinSchemes[seed%uint64(len(twinSchemes))]}

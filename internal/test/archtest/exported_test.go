@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"consilium/internal/test/golden"
+	"consilium/internal/test/long"
 	"consilium/internal/test/module"
 	"consilium/internal/test/require"
 )
@@ -30,6 +31,8 @@ var recommended = []string{"node/secagg", "node/rounds", "protocol", "protocol/k
 // Every exported name outside internal/ is a promise to all later releases, so adding one is a decision that shows in the diff
 // of testdata/exported.txt. Whether the released names keep their types is checked by testnet/released/names.sh.
 func TestExportedNamesAreListed(t *testing.T) {
+	long.SkipIfShort(t)
+
 	found := map[string]bool{}
 	for _, p := range publicPackages(t, module.Root(t)) {
 		for _, name := range exportedNames(p) {

@@ -61,6 +61,8 @@ func surplusesIn(sum protocol.Vector) (all []int) {
 
 // Of seven hospitals, four stop before the last of four sums, and some of these restart from a later round with the first state.
 func TestMembersCannotRewindAPrivateTraining(t *testing.T) {
+	long.SkipIfShort(t)
+
 	type attack struct {
 		name      string
 		deviating int

@@ -124,6 +124,8 @@ func TestARoundAboveTheFloorDoesNotCountAsIdle(t *testing.T) {
 // Hospitals are killed in random phases and return after random times. In every other run one member describes a minimum of its own
 // choice, and sizes its noise for that.
 func TestEveryRevealedSumHasTheNoiseThatWasCharged(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const parties, steps = 5, 6
 	phases := []protocol.Phase{protocol.Describe, protocol.Deal, protocol.Mask, protocol.Attest, protocol.Agree, protocol.Open}
 	schemes := []string{protocol.SchemeShamir, protocol.SchemeMasked}

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"consilium/internal/test/long"
 	"consilium/protocol"
 )
 
@@ -71,6 +72,8 @@ func runAbsence(t *testing.T, scheme string) *absenceLog {
 }
 
 func TestAHospitalThatCrashedBeforeItsDealReturnsToTheSums(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, scheme := range []string{protocol.SchemeShamir, protocol.SchemeMasked} {
 		t.Run(scheme, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"consilium/internal/base/simhost"
+	"consilium/internal/test/long"
 	"consilium/protocol"
 )
 
@@ -44,6 +45,8 @@ func (c *boxCount) ratcheting(f *federation, i int) setup {
 
 // Hospital 2 restarts between its deal and its attestation, and hospital 5 leaves for good.
 func TestRatchetSurvivesARestartAndADropout(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const last = 9
 
 	for _, scheme := range []string{protocol.SchemeShamir, protocol.SchemeMasked} {

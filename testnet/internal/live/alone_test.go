@@ -73,6 +73,8 @@ func nobody(int, int) bool { return false }
 // The joint model of round 30 is compared with the best that each hospital ever reaches alone. That is within the first 50 rounds,
 // which a long run confirms.
 func TestJointModelOvertakesEachHospitalsOwn(t *testing.T) {
+	long.SkipIfShort(t)
+
 	rounds := 50
 	if long.Run() {
 		rounds = 400
