@@ -198,6 +198,9 @@ func confirm(ctx context.Context, a *app, dir, typed string) (*confirmReport, er
 
 	report := &confirmReport{Federation: r.Federation, Members: invitation.Names(r), Confirmed: c.Signed, Of: c.Of}
 	switch {
+	case report.Confirmed == 0 && c.AwaitsNotices:
+		a.printf("Confirmed. This hospital's notices were damaged, so it signs when the other members have sent their copies. " +
+			"`hospital-node status` names those that have not.\n")
 	case report.Confirmed == 0 && c.Awaited != "":
 		a.printf("Confirmed. This hospital signs when the study that runs has ended. That study is %s. If it cannot finish, end it "+
 			"with `hospital-node study stop %[1]s`.\n", c.Awaited)

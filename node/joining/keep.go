@@ -223,8 +223,8 @@ func (m *Members) poll(ctx context.Context) (changed bool, err error) {
 	return m.adopt(next)
 }
 
-// isBusy reports whether a study or a key ceremony keeps this hospital from signing the next roster. A stranded study does not: it is
-// unfinished here, but the others have already moved on to that roster.
+// isBusy reports whether a study or a key ceremony keeps this hospital from signing the next roster. That includes a study which damaged
+// notices may hide. A stranded study does not count: it is unfinished here, but the others have already moved on to that roster.
 func (m *Members) isBusy(s *invitation.State) (busy, stranded bool, err error) {
 	// A hospital that only waits for the holders of a new key is claimed, too, but must be free to sign their roster.
 	if m.keys.awaitsHolders.Load() {
@@ -235,7 +235,7 @@ func (m *Members) isBusy(s *invitation.State) (busy, stranded bool, err error) {
 	}
 
 	study, err := m.keys.unfinishedStudy()
-	if study == "" || err != nil {
+	if study == "" && !errors.Is(err, books.ErrIncomplete) {
 		return m.hospital.Studying(), false, err
 	}
 	stranded = books.IsSuperseded(s)

@@ -36,10 +36,31 @@ type Log struct {
 
 // Open loads the notices of a settled roster in which this hospital is self, and compacts their file if the disk has room for that.
 func Open(home string, r *roster.Roster, self protocol.Party) (*Log, error) {
-	l := &Log{Book: proposal.NewBook(r.Thresholds(), r.Hash(), r.Keys()), name: File(home, r)}
-	text, err := durable.ReadFile(l.name)
+	l, size, err := load(home, r, self)
 	if err != nil {
 		return nil, err
+	}
+
+	if live := encode(l.notices()); l.damaged != nil {
+		l.repaired = live
+	} else if len(live) < size {
+		if err := durable.WriteFile(l.name, live, 0o600); err != nil && !durable.IsFull(err) {
+			return nil, err
+		}
+	}
+
+	if err := durable.WithReserve(home, l.reopen); err != nil {
+		return nil, err
+	}
+	return l, nil
+}
+
+// load reads a log, and returns it with the size of its file. It writes nothing, so it needs no lock.
+func load(home string, r *roster.Roster, self protocol.Party) (l *Log, size int, err error) {
+	l = &Log{Book: proposal.NewBook(r.Thresholds(), r.Hash(), r.Keys()), name: File(home, r)}
+	text, err := durable.ReadFile(l.name)
+	if err != nil {
+		return nil, 0, err
 	}
 	_, err = os.Lstat(l.Mark())
 	l.incomplete = !errors.Is(err, fs.ErrNotExist)
@@ -53,22 +74,12 @@ func Open(home string, r *roster.Roster, self protocol.Party) (*Log, error) {
 		l.orphans = slices.DeleteFunc(notices, func(n *proposal.Notice) bool { return n.Statement == nil || l.Book.Holds(n) })
 	}
 
-	switch live := encode(l.notices()); {
-	case isDamaged:
+	if isDamaged {
 		l.damaged = text
-		l.repaired = live
 		isOwnTorn := slices.ContainsFunc(fragments, func(fragment []byte) bool { return mayBeOwn(fragment, self) })
 		l.incomplete = l.incomplete || isOwnTorn || l.lacksRecorded(home, r, self)
-	case len(live) < len(text):
-		if err := durable.WriteFile(l.name, live, 0o600); err != nil && !durable.IsFull(err) {
-			return nil, err
-		}
 	}
-
-	if err := durable.WithReserve(home, l.reopen); err != nil {
-		return nil, err
-	}
-	return l, nil
+	return l, len(text), nil
 }
 
 func (l *Log) reopen() error {

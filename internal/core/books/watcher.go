@@ -11,6 +11,9 @@ import (
 	"consilium/protocol"
 )
 
+// ErrIncomplete reports that damage to the notices may hide an unfinished study. See [Log.IsIncomplete].
+var ErrIncomplete = errors.New("damage to the notices may have cost one of this hospital's decisions")
+
 // Watcher finds the unfinished study of one home and roster. Verifying a book is slow in a large federation, so it reads the notices
 // again only when their file has changed. The zero value is ready, and it is safe for concurrent use.
 type Watcher struct {
@@ -20,7 +23,7 @@ type Watcher struct {
 }
 
 // Unfinished returns the name of the oldest study for which [IsUnfinished] holds, or "". A hospital that has signed the next roster
-// may no longer compute under this one, so a change of members waits for that study.
+// may no longer compute under this one, so a change of members waits for that study. It also waits while the error is ErrIncomplete.
 func (w *Watcher) Unfinished(home string, r *roster.Roster, self protocol.Party) (string, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -35,14 +38,17 @@ func (w *Watcher) Unfinished(home string, r *roster.Roster, self protocol.Party)
 		return w.unfinished, nil
 	}
 
-	book, err := Read(home, r)
+	log, _, err := load(home, r.Settled(), self)
 	if err != nil {
 		return "", err
+	}
+	if log.IsIncomplete() { // this answer is not kept, since it changes without the file
+		return "", ErrIncomplete
 	}
 
 	w.read = info
 	w.unfinished = ""
-	for _, study := range book.Studies() {
+	for _, study := range log.Book.Studies() {
 		if IsUnfinished(study, self) {
 			w.unfinished = study.Name
 			break

@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"consilium/internal/core/books"
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/node/roster"
 	"consilium/node/service"
 )
 
@@ -97,4 +99,40 @@ func TestAHospitalThatMayHaveLostADecisionAsksAllPeers(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The lost decision may be the approval of a study that the next roster would have to wait for.
+func TestAHospitalThatMayHaveLostADecisionSignsNoRoster(t *testing.T) {
+	long.SkipIfShort(t)
+
+	simulate(t, 4, func(t *testing.T, f *federation) {
+		m, witness := f.members[0], f.members[1]
+		require.NoError(t, witness.propose("pilot", training))
+		f.each(f.members[:1], (*member).reject, "pilot")
+		witness.stop()
+		m.stop()
+		m.tear(`{"by":1,`, 50)
+		hasSigned := func() bool {
+			signed, err := roster.Consented(m.dir, f.network.Roster)
+			require.NoError(t, err)
+			return signed != ""
+		}
+
+		code, err := m.remove(f.members[3])
+		require.NoError(t, err)
+		require.NoError(t, m.confirm(code))
+		if hasSigned() {
+			t.Fatal("the command has signed")
+		}
+
+		m.start()
+		time.Sleep(15 * time.Second)
+		if hasSigned() {
+			t.Fatal("the node has signed")
+		}
+
+		witness.start()
+		f.each(f.members[1:3], (*member).confirm, code)
+		f.each(f.members[:3], (*member).hasRoster, code)
+	})
 }

@@ -86,6 +86,8 @@ type Confirmation struct {
 	Signed  int // hospitals that are known to have signed; 0 while this one has to wait
 	Of      int
 	Awaited string // see AwaitedStudy
+
+	AwaitsNotices bool // the other members have to replace damaged notices first
 }
 
 // Confirm records that a person has checked a proposed roster against its code. The hospital signs it as soon as no study is unfinished.
@@ -94,10 +96,12 @@ func Confirm(ctx context.Context, dir string, r *roster.Roster) (c Confirmation,
 		return c, err
 	}
 
-	if c.Awaited, err = AwaitedStudy(dir); err != nil {
+	c.Awaited, err = AwaitedStudy(dir)
+	c.AwaitsNotices = errors.Is(err, books.ErrIncomplete)
+	if err != nil && !c.AwaitsNotices {
 		return c, err
 	}
-	c.Signed, c.Of, err = signConfirmed(ctx, dir, r.Hash().String(), c.Awaited != "")
+	c.Signed, c.Of, err = signConfirmed(ctx, dir, r.Hash().String(), c.Awaited != "" || c.AwaitsNotices)
 	return c, err
 }
 
