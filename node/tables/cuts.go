@@ -387,9 +387,10 @@ func removeUnused(home string, all *cuts) error {
 
 	copies, err := os.ReadDir(filepath.Join(home, Folder))
 	for _, copied := range slices.DeleteFunc(copies, func(f fs.DirEntry) bool { return !f.IsDir() || used[f.Name()] }) {
+		folder := filepath.Join(home, Folder, copied.Name())
 		info, gone := copied.Info()
-		if gone == nil && time.Since(info.ModTime()) > unusedAfter {
-			err = errors.Join(err, os.RemoveAll(filepath.Join(home, Folder, copied.Name())))
+		if gone == nil && time.Since(info.ModTime()) > unusedAfter && checkRemovable(folder) == nil {
+			err = errors.Join(err, os.RemoveAll(folder))
 		}
 	}
 	return err

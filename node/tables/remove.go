@@ -2,6 +2,7 @@ package tables
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -9,6 +10,7 @@ import (
 	"slices"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/core/studyfiles"
 	"consilium/node/record"
 )
 
@@ -27,7 +29,7 @@ func Snapshots(home string) (all []Table, current string, err error) {
 	}
 
 	for _, entry := range entries {
-		if entry.IsDir() {
+		if entry.IsDir() || entry.Type() == fs.ModeSymlink { // somebody may have moved a snapshot to another disk
 			t, _ := openSnapshot(home, entry.Name()) // what a crash has left holds patients too, and has a name and a folder
 			all = append(all, t)
 		}
@@ -37,10 +39,14 @@ func Snapshots(home string) (all []Table, current string, err error) {
 }
 
 // Remove deletes a snapshot, after it has written into the record that a person did so. The caller makes sure that no study needs the
-// snapshot. Studies that begin later have no table until the next [Add], if this was the one that they would have read.
+// snapshot. Studies that begin later have no table until the next [Add], if this was the one that they would have read. It refuses a
+// snapshot whose folder is a symbolic link or has a mount point.
 //
 // The table keeps its name, under which the home remembers the hospitals in earlier sums.
 func (t Table) Remove(home, person string) error {
+	if err := checkRemovable(t.Folder); err != nil {
+		return err
+	}
 	known, err := readCuts(home)
 	if err != nil {
 		return err
@@ -59,6 +65,19 @@ func (t Table) Remove(home, person string) error {
 		return err
 	}
 	return errors.Join(os.RemoveAll(aside), durable.SyncDir(filepath.Join(home, Folder)))
+}
+
+// checkRemovable refuses a folder whose removal would leave its rows behind a link, or erase what is mounted in it.
+func checkRemovable(folder string) error {
+	spared := studyfiles.SparedAt(folder)
+	switch {
+	case len(spared) == 0:
+		return nil
+	case spared[0].Target != "":
+		return fmt.Errorf("%s is a symbolic link, so the rows in %s are not erased: put that folder back in place of the link, and "+
+			"repeat the command", folder, spared[0].Target)
+	}
+	return fmt.Errorf("%s is a mount point, so the snapshot is not erased: unmount it, and repeat the command", spared[0].Path)
 }
 
 func (t Table) recordRemoval(home, person string) error {

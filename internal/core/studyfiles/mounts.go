@@ -119,20 +119,25 @@ func (s Spared) String() string {
 func ListSpared(dir string) (spared []Spared, err error) {
 	paths, err := List(dir, Working)
 	for _, path := range paths {
-		target, err := os.Readlink(path)
-		if err != nil {
-			for _, point := range Mounts(path) {
-				spared = append(spared, Spared{Path: point})
-			}
-			continue
-		}
-
-		if resolved, err := resolve(path); err == nil { // otherwise its disk may just not be mounted
-			target = resolved
-		}
-		spared = append(spared, Spared{Path: path, Target: target})
+		spared = append(spared, SparedAt(path)...)
 	}
 	return spared, err
+}
+
+// SparedAt returns a path itself if it is a symbolic link, and otherwise the mount points at and below it.
+func SparedAt(path string) (spared []Spared) {
+	target, err := os.Readlink(path)
+	if err != nil {
+		for _, point := range Mounts(path) {
+			spared = append(spared, Spared{Path: point})
+		}
+		return spared
+	}
+
+	if resolved, err := resolve(path); err == nil { // otherwise its disk may just not be mounted
+		target = resolved
+	}
+	return []Spared{{Path: path, Target: target}}
 }
 
 // Size returns the bytes that removing a file or a folder would free, as far as they can be read.

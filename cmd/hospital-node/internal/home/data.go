@@ -2,6 +2,7 @@ package home
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -99,13 +100,14 @@ func RemoveData(ctx context.Context, dir string, r Removal) (*Removed, error) {
 		return done, err
 	}
 
+	var errs []error
 	for _, s := range chosen {
-		if err := s.stored.Remove(dir, r.Person); err != nil {
-			return done, fmt.Errorf("remove snapshot %s: %w", s.Name(), err)
+		err := s.stored.Remove(dir, r.Person)
+		if s.Removed = err == nil; !s.Removed {
+			errs = append(errs, fmt.Errorf("remove snapshot %s: %w", s.Name(), err))
 		}
-		s.Removed = true
 	}
-	return done, nil
+	return done, errors.Join(errs...)
 }
 
 // chooseSnapshots returns the snapshots whose checksums begin with the names.
