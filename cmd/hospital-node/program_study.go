@@ -3,24 +3,20 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/curve"
 	"consilium/internal/base/words"
 	"consilium/internal/core/finding"
-	"consilium/internal/core/triallock"
 	"consilium/node"
 	"consilium/node/job"
 	"consilium/node/policy"
-	"consilium/node/proposal"
-	"consilium/node/service"
 	"consilium/node/study"
-	"consilium/node/tables"
 	"consilium/node/trainer"
 )
 
@@ -31,8 +27,8 @@ type studyCheckReport struct {
 }
 
 // checkStudyProgram tries the program of a study on this hospital's table, through the hospital's own setting program.
-func checkStudyProgram(ctx context.Context, a *app, home, name string) (*studyCheckReport, error) {
-	j, plan, err := openProgramStudy(ctx, home, name)
+func checkStudyProgram(ctx context.Context, a *app, dir, name string) (*studyCheckReport, error) {
+	j, plan, err := openProgramStudy(ctx, dir, name)
 	if err != nil {
 		return nil, &usageError{err}
 	}
@@ -42,16 +38,12 @@ func checkStudyProgram(ctx context.Context, a *app, home, name string) (*studyCh
 	}
 	cfg.Log = a.stderr
 
-	dir := node.StudyDir(home, j.Study.Hash())
-	release, err := lockForTrials(ctx, home, name, dir)
-	if err != nil {
-		return nil, &usageError{err}
-	}
-	defer release()
-	if cfg.Folder, err = os.MkdirTemp(dir, "trials-"); err != nil {
+	studyDir := node.StudyDir(dir, j.Study.Hash())
+	var end func()
+	if cfg.Folder, end, err = home.BeginTrials(ctx, dir, name, studyDir); err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(cfg.Folder)
+	defer end()
 
 	a.progressf("Running the program of %s on this hospital's table, and on altered copies of it.", j.Study.Name)
 	b := *plan.Bundle
@@ -77,7 +69,7 @@ func checkStudyProgram(ctx context.Context, a *app, home, name string) (*studyCh
 	}
 
 	r.print(a, b.Fit())
-	return r, curve.NoteRemark(dir, curve.TopicRows, strings.Join(remarks, " "))
+	return r, curve.NoteRemark(studyDir, curve.TopicRows, strings.Join(remarks, " "))
 }
 
 func (r *studyCheckReport) print(a *app, isFit bool) {
@@ -95,15 +87,15 @@ func (r *studyCheckReport) print(a *app, isFit bool) {
 }
 
 // openProgramStudy reads a study that trains a program, and this hospital's patients for it.
-func openProgramStudy(ctx context.Context, home, name string) (*job.Job, *trainer.Plan, error) {
-	s, members, err := findStudyIn(home, name)
+func openProgramStudy(ctx context.Context, dir, name string) (*job.Job, *trainer.Plan, error) {
+	s, members, err := findStudyIn(dir, name)
 	if err != nil {
 		return nil, nil, err
 	}
 	if s.Kind() != study.Program {
 		return nil, nil, fmt.Errorf("study %s has no training program: to check its questions, use `hospital-node data check`", s.Name)
 	}
-	place, err := job.PlaceOf(home, members)
+	place, err := job.PlaceOf(dir, members)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -158,22 +150,4 @@ func trialConfig(j *job.Job, plan *trainer.Plan) (trainer.Config, error) {
 		cfg.SetTable(j.Patients, j.Study.ExternalVariables(), j.Patients.TestRows(*fraction, secrets))
 	}
 	return cfg, nil
-}
-
-// lockForTrials refuses a study that is running, and keeps its program from starting until release is called.
-func lockForTrials(ctx context.Context, home, name, dir string) (release func(), err error) {
-	running := fmt.Errorf("study %s is running or is already being checked, and a trial could overwrite its program's files: check "+
-		"it before you approve it, or after it has ended", name)
-
-	// A node that does not answer may not be running at all. The lock covers one that is.
-	if listed, err := service.NewClient(home).Look(ctx, name); err == nil && listed.State == proposal.Running && tables.Begun(dir) {
-		return nil, running
-	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, err
-	}
-	if release, err = triallock.ForTrial(dir); errors.Is(err, triallock.ErrBusy) {
-		return nil, running
-	}
-	return release, err
 }

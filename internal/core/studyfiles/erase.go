@@ -44,7 +44,7 @@ func eraseClass(dir string, class Class) error {
 		return err
 	}
 
-	remove := removeAll
+	remove := RemoveAll
 	if class == Secret {
 		if err := setMark(dir, overFile, nil); err != nil {
 			return err
@@ -66,7 +66,7 @@ func eraseClass(dir string, class Class) error {
 // which may be large and is unreadable without its key.
 func removeSecret(path string) error {
 	if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() || filepath.Ext(path) == ".log" {
-		return removeAll(path)
+		return RemoveAll(path)
 	}
 	if err := durable.Erase(path); !errors.Is(err, fs.ErrNotExist) { // the node and a command may erase at the same time
 		return err

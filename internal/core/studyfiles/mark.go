@@ -56,7 +56,7 @@ func MarkDeleted(dir string, scope Scope) error {
 	if err := setMark(dir, deletedFile, text); err != nil {
 		return err
 	}
-	return errors.Join(removeAll(filepath.Join(dir, completeFile)), durable.SyncDir(dir))
+	return errors.Join(RemoveAll(filepath.Join(dir, completeFile)), durable.SyncDir(dir))
 }
 
 // ReadScope returns what MarkDeleted has recorded. listed is false for the empty mark of release 0.7.0, and for a damaged one.

@@ -12,9 +12,9 @@ import (
 	"syscall"
 )
 
-// removeAll removes a file or a tree, in which a program may have left read-only folders. It follows no symbolic link. Mount points stay
+// RemoveAll removes a file or a tree, in which a program may have left read-only folders. It follows no symbolic link. Mount points stay
 // untouched, together with the folders that lead to them, and that is no error.
-func removeAll(path string) error {
+func RemoveAll(path string) error {
 	if isGone(os.Remove(path)) {
 		return nil
 	}

@@ -16,12 +16,14 @@ import (
 // No test can import package main, so it neither assembles a node nor changes a home by itself.
 func TestTheCommandLeavesTheNodeAndTheHomeToItsPackages(t *testing.T) {
 	belongsIn := map[string]string{
-		"store.LockHome":    "home",
-		"invitation.Update": "home",
-		"studyfiles.Erase":  "home",
-		"durable.Erase":     "home",
-		"service.New":       "daemon",
-		"joining.Open":      "daemon",
+		"store.LockHome":       "home",
+		"invitation.Update":    "home",
+		"studyfiles.Erase":     "home",
+		"studyfiles.RemoveAll": "home",
+		"triallock.ForTrial":   "home",
+		"durable.Erase":        "home",
+		"service.New":          "daemon",
+		"joining.Open":         "daemon",
 	}
 
 	root := module.Root(t)
