@@ -6,6 +6,8 @@ import (
 	"os"
 	"strings"
 	"sync"
+
+	"consilium/internal/base/durable"
 )
 
 const maxLog = 1 << 20
@@ -20,7 +22,7 @@ type Log struct {
 
 // OpenLog opens a log, and appends to what it has.
 func OpenLog(name string) (*Log, error) {
-	f, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o600)
+	f, err := durable.OpenAppend(name)
 	if err != nil {
 		return nil, err
 	}
@@ -35,18 +37,19 @@ func (l *Log) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.size+int64(len(p)) > maxLog {
-		if _, err := l.file.Seek(0, io.SeekStart); err != nil {
-			return 0, err
-		}
 		l.size = 0
 		if l.file.Truncate(0) != nil {
 			return 0, errors.New("the log of the program cannot be truncated")
 		}
 	}
-	n, err := l.file.Write(p[:min(len(p), maxLog)])
-	l.size += int64(n)
-	if err != nil {
-		return n, err
+
+	// What a full disk refuses is dropped. An error would close the program's standard error for good, and its next warning would end it.
+	kept := p[:min(len(p), maxLog)]
+	err := durable.Append(l.file, kept, 0)
+	if err == nil {
+		l.size += int64(len(kept))
+	} else if !durable.IsFull(err) {
+		return 0, err
 	}
 	return len(p), nil
 }
