@@ -100,8 +100,8 @@ func (s *Service) checkNamesakes(name string, selected *proposal.Study) error {
 
 // lackingResult returns the other members that are entitled to a study's result, and have not announced that they have it.
 func (s *Service) lackingResult(e *epoch, p *proposal.Study) (names []string) {
-	if t := s.stopped[p.ID]; t != nil {
-		return e.roster.Names(t.Lacking(s.viewOf(t)).Parties())
+	if isStoppedTraining(p, e.self) {
+		return s.lackingModel(e, p)
 	}
 	if _, ended := p.End(); !ended {
 		return nil

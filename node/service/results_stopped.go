@@ -97,6 +97,20 @@ func (s *Service) openStopped(e *epoch, p *proposal.Study) *stoppedTraining {
 	return t
 }
 
+// lackingModel is lackingResult for a stopped training.
+func (s *Service) lackingModel(e *epoch, p *proposal.Study) []string {
+	_, about := partialResultsOf(s.hospital.Home, p)
+	if about.Round == 0 || s.lifeOf(p).IsDeleted() {
+		return nil
+	}
+
+	t := s.stopped[p.ID]
+	if t == nil { // the clean-up has not ended, or the node has started on a full disk
+		t = s.openStopped(e, p)
+	}
+	return e.roster.Names(t.Lacking(s.viewOf(t), about.Round).Parties())
+}
+
 // rewriteReports replaces the reports in the results of a stopped training, if it has any, and leaves the models as they are.
 func (s *Service) rewriteReports(t *stoppedTraining, at training.Snapshot) error {
 	folder, about := partialResultsOf(s.hospital.Home, t.study)

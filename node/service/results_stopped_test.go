@@ -112,6 +112,12 @@ func TestAStoppedTrainingLeavesOneModel(t *testing.T) {
 			e.expectModel(i, true, "")
 		}
 
+		makeRoom := durable.SimulateFull(e.Homes[1], func(string) bool { return true })
+		e.start(1)
+		e.expectLacking(1, "h4")
+		e.end(1)
+		makeRoom()
+
 		e.meet(0, 3) // the proposer has withdrawn, and so sends no model
 		e.expectModel(3, false, knownLater)
 		e.expectLacking(0, "h4")

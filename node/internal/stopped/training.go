@@ -89,13 +89,9 @@ func (t *Training) IsSettled(v View) bool {
 	return v.Reachable.Within(t.current().heard()) && !t.IsDue(v)
 }
 
-// Lacking returns the hospitals that may fetch this one's model, and have not claimed to have it.
-func (t *Training) Lacking(v View) protocol.Set {
-	l := t.current()
-	if l.Own == nil || l.Own.Trained == 0 {
-		return protocol.Set{}
-	}
-	return v.Others.And(v.Readers).Minus(l.claimants(func(c claim) bool { return c.Trained >= l.Own.Trained }))
+// Lacking returns the hospitals that may fetch the model of a round of training, and have not claimed to have it.
+func (t *Training) Lacking(v View, trained int) protocol.Set {
+	return v.Others.And(v.Readers).Minus(t.current().claimants(func(c claim) bool { return c.Trained >= trained }))
 }
 
 // current returns a copy of the ledger.
