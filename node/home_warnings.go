@@ -210,6 +210,11 @@ func diskHasRecovered(home string) bool {
 	return err == nil && free >= 2*minFreeBytes && (!counted || inodes >= 2*minFreeInodes)
 }
 
+func isDiskFull(home string) bool {
+	free, inodes, counted, err := Disk(home)
+	return err == nil && (free>>20 == 0 || counted && inodes == 0)
+}
+
 func diskWarning(home string) string {
 	free, inodes, counted, err := Disk(home)
 	switch {

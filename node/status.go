@@ -238,8 +238,8 @@ func ReadStatus(home string) (Status, error) {
 		return s, fmt.Errorf("%s: %w", filepath.Join(home, statusFile), err)
 	}
 
-	if now := diskWarning(home); now == diskFullText(home) { // the node cannot write that into its status
-		s.Warnings = withDiskWarning(s.Warnings, now)
+	if isDiskFull(home) { // the node cannot write that into its status
+		s.Warnings = withDiskWarning(s.Warnings, diskWarning(home))
 	}
 
 	s.Running, err = IsRunning(home)
