@@ -39,6 +39,7 @@ const (
 	training = "task = 'synthetic'\nrounds = 1\n"
 	endless  = "task = 'synthetic'\nrounds = 1000\n"
 	question = "dictionary = 'dictionary.toml'\n[analysis]\nQ = 'table1(age ~ back)'\n"
+	network  = "dictionary = 'dictionary.toml'\n[analysis]\nQ = 'nnet(back ~ age, hidden = 2, rounds = 1000, patience = 1000)'\n"
 
 	dictionary = "[variable]\nage = { label = 'age', range = [18, 110], step = 1 }\nback = { label = 'back', levels = ['no', 'yes'] }\n"
 )

@@ -1,7 +1,11 @@
 package daemon
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
+	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,26 +21,25 @@ import (
 	"consilium/node/service"
 )
 
-// failEachWrite runs a scenario once for each k, with the first hospital's disk full from its k-th write on. Some seconds later the
-// operator makes room, and in every other case restarts the node at once. The scenario must succeed all the same.
-func failEachWrite(t *testing.T, hospitals int, sample uint64, scenario func(*federation)) {
+// failEachWrite runs a scenario once for each k, with the first hospital's disk full from its k-th write after the call of fill. Some
+// seconds later the operator makes room, and in every other case restarts the node before and after that. The scenario must succeed all
+// the same. Except in a long run, only one k is drawn, up to the number of writes that the scenario usually has.
+func failEachWrite(t *testing.T, hospitals int, usualWrites int64, scenario func(f *federation, fill func())) {
 	long.SkipIfShort(t)
-	takes := long.Some(t, sample)
 	seed := long.Seed(t)
 
-	for k, reached := int64(1), true; reached && k < maxWrites; k++ {
-		if !takes() {
-			continue
-		}
-
-		restarts := (seed+uint64(k))%2 == 0
+	failWrite := func(k int64, restarts bool) (reached bool) {
+		reached = true // -run may leave this case out
 		t.Run(fmt.Sprintf("write=%d,restart=%v", k, restarts), func(t *testing.T) {
 			simulate(t, hospitals, func(t *testing.T, f *federation) {
 				victim := f.members[0]
-				writes, makeRoom := victim.fillFrom(k, restarts)
-				defer func() { reached = writes.Load() >= k }()
-				defer makeRoom()
-				scenario(f)
+				writes := new(atomic.Int64)
+				makeRoom := func() {}
+				defer func() {
+					reached = writes.Load() >= k
+					makeRoom()
+				}()
+				scenario(f, func() { writes, makeRoom = victim.fillFrom(k, restarts) })
 
 				makeRoom()
 				victim.restart()
@@ -45,6 +48,17 @@ func failEachWrite(t *testing.T, hospitals int, sample uint64, scenario func(*fe
 				f.checkHomes()
 			})
 		})
+		return reached
+	}
+
+	if !long.Run() {
+		failWrite(1+rand.New(rand.NewPCG(seed, 0)).Int64N(usualWrites), true)
+		return
+	}
+	for k := int64(1); k < maxWrites; k++ {
+		if !failWrite(k, (seed+uint64(k))%2 == 0) {
+			return
+		}
 	}
 }
 
@@ -71,7 +85,8 @@ func (m *member) fillFrom(k int64, restarts bool) (writes *atomic.Int64, makeRoo
 
 		fullSince.Store(nil)
 		if restarts {
-			m.stop() // before there is room, so that what it has not written is lost
+			m.restart() // it has to start on a full disk
+			m.stop()    // before there is room, so that what it has not written is lost
 		}
 		makeRoom()
 		m.start()
@@ -88,7 +103,8 @@ func TestEveryWriteOfAStudyMayFail(t *testing.T) {
 		"foreign training": {training, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			failEachWrite(t, 3, 97, func(f *federation) {
+			failEachWrite(t, 3, 190, func(f *federation, fill func()) {
+				fill()
 				victim := f.members[0]
 				f.run(slices.Concat(f.members[c.proposer:], f.members[:c.proposer]), "pilot", c.text)
 				f.until(func() error { return victim.delete("pilot") })
@@ -107,7 +123,8 @@ func TestEveryWriteOfAStudyMayFail(t *testing.T) {
 func TestEveryWriteOfAChangeOfMembersMayFail(t *testing.T) {
 	for name, proposer := range map[string]int{"own": 0, "foreign": 1} {
 		t.Run(name, func(t *testing.T) {
-			failEachWrite(t, 4, 11, func(f *federation) {
+			failEachWrite(t, 4, 20, func(f *federation, fill func()) {
+				fill()
 				var code string
 				remaining := f.members[:3]
 				f.until(func() (err error) { code, err = f.members[proposer].remove(f.members[3]); return err })
@@ -119,6 +136,51 @@ func TestEveryWriteOfAChangeOfMembersMayFail(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestEveryWriteOfAStoppedTrainingMayFail(t *testing.T) {
+	failEachWrite(t, 4, 30, func(f *federation, fill func()) {
+		victim, others := f.members[0], f.members[1:]
+		f.agree(append(slices.Clone(others), victim), "pilot", network)
+		f.until(func() error { return victim.hasTrained("pilot", 1) })
+		victim.stop()
+		behind := victim.results("pilot").Round
+		f.until(func() error { return others[0].hasTrained("pilot", behind+2) })
+		require.NoError(f.t, others[0].reject("pilot"))
+
+		fill()
+		victim.start()
+		f.until(func() error {
+			own, latest := victim.results("pilot"), others[1].results("pilot")
+			if latest.Why == "" || own.Round != latest.Round || !bytes.Equal(victim.model("pilot"), others[1].model("pilot")) {
+				return fmt.Errorf("it has the model of round %d, want that of round %d", own.Round, latest.Round)
+			}
+			return victim.isClean("pilot")
+		})
+	})
+}
+
+// results reads the description of a study's results, which is empty while there are none.
+func (m *member) results(name string) (about service.About) {
+	text, err := durable.ReadFile(filepath.Join(m.dir, "results", name, service.AboutFile))
+	if text != nil {
+		err = json.Unmarshal(text, &about)
+	}
+	require.NoError(m.t, err)
+	return about
+}
+
+func (m *member) model(name string) []byte {
+	model, err := os.ReadFile(filepath.Join(m.dir, "results", name, "model.safetensors"))
+	require.NoError(m.t, err)
+	return model
+}
+
+func (m *member) hasTrained(name string, rounds int) error {
+	if got := m.results(name).Round; got < rounds {
+		return fmt.Errorf("%s has trained %d rounds, want %d", m.name, got, rounds)
+	}
+	return nil
 }
 
 func TestADecisionThatIsNotStoredReachesNobody(t *testing.T) {
