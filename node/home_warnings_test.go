@@ -1,8 +1,14 @@
 package node
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
+
+	"consilium/internal/test/mounting"
+	"consilium/internal/test/require"
 )
 
 func TestLowDiskIsLoggedOnce(t *testing.T) {
@@ -20,5 +26,21 @@ func TestAFullDiskReplacesTheLastFigureInTheStatus(t *testing.T) {
 	got := withDiskWarning([]string{diskWarningPrefix + "home has 69 MB left", "the clock is off"}, full)
 	if !slices.Equal(got, []string{"the clock is off", full}) {
 		t.Errorf("the status warns %q", got)
+	}
+}
+
+func TestTheStatusWarnsOfADiskWithoutInodes(t *testing.T) {
+	if !mounting.Isolate(t) {
+		return
+	}
+
+	home := t.TempDir()
+	mounting.Mount(t, home, "-t", "tmpfs", "-o", "nr_inodes=3", "none")
+	for _, name := range []string{statusFile, "lock"} {
+		require.NoError(t, os.WriteFile(filepath.Join(home, name), []byte("{}"), 0o600))
+	}
+
+	if s, err := ReadStatus(home); !strings.Contains(strings.Join(s.Warnings, " "), "df -i") {
+		t.Errorf("got %q, %v, want a warning about inodes", s.Warnings, err)
 	}
 }
