@@ -142,7 +142,7 @@ func TestTheAlertRuleFollowsProgress(t *testing.T) {
 				}
 				f.propose(0, "name = \"pilot\"\ntask = \"synthetic\"\nrounds = 1000\ntick = \"1s\"\nquorum = \"safe\"\nwait = \"1h\"\n")
 				c.cause(f)
-				time.Sleep(7 * time.Minute)
+				time.Sleep(6 * time.Minute)
 
 				status := f.Hospital(0).Status()
 				if f.alertFires(0) != c.fires || f.alertFires(1) != c.fires || (status.Health.Problem(time.Now()) != "") != c.fires {
