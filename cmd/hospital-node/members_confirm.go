@@ -12,6 +12,7 @@ import (
 
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/words"
+	"consilium/internal/core/books"
 	"consilium/node/invitation"
 	"consilium/node/roster"
 	"consilium/node/study"
@@ -232,7 +233,10 @@ func chosenTolerance(r *roster.Roster) string {
 
 // describeAwaitedStudy names the study that delays a change of members, or returns "" if none is known.
 func describeAwaitedStudy(dir string) string {
-	name, _ := home.AwaitedStudy(dir) // confirm and the node report the error
+	name, err := home.AwaitedStudy(dir) // confirm and the node report other errors
+	if errors.Is(err, books.ErrIncomplete) {
+		return "The change waits until the other members have sent their copies of this hospital's damaged notices."
+	}
 	if name == "" {
 		return ""
 	}
