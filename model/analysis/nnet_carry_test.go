@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"errors"
+	"slices"
 	"testing"
 
 	"gonum.org/v1/gonum/floats"
@@ -44,6 +45,7 @@ func TestWithNobodyAwayCarryingChangesNothing(t *testing.T) {
 		"nnet(died ~ age + sex, hidden = 2, patience = 1)",
 		"nnet(bmi ~ age, hidden = c(2, 2), rounds = 20, rate = 0.1, test = 0)",
 		"nnet(pain ~ age, hidden = 2, rounds = 20)",
+		"nnet(Surv(days, died) ~ age, hidden = 2, rounds = 20)",
 	} {
 		all, carried := trainUntil(t, call, true, never, never)
 		_, plain := trainUntil(t, call, false, never, never)
@@ -85,5 +87,20 @@ func TestACarryingNetworkRefusesWhatWouldCountTwice(t *testing.T) {
 	sum[len(sum)-1] = -1e6
 	if _, err := all.TakeOver(known, sum, []int{1}); !errors.Is(err, engine.ErrBadSum) {
 		t.Errorf("a sum of a negative number of rows: %v", err)
+	}
+}
+
+// A study may be stopped during a vote, while the step waits in the state.
+func TestForgettingLeavesNoCopyOfTheCarriedTotal(t *testing.T) {
+	all, known := trainUntil(t, "nnet(died ~ age, hidden = 2)", true, never, 5)
+	known, _ = sumOver(t, all, known, unlikeHospitals(), 1, 2, 3)
+	if all.Voters(known) == nil {
+		t.Fatal("no vote follows the dropout")
+	}
+
+	for key, values := range carry.Forget(known) {
+		if slices.Contains(values, known["0/carried total"][0]) {
+			t.Errorf("%s still has the carried total", key)
+		}
 	}
 }

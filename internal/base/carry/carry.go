@@ -86,9 +86,9 @@ func Part(state State, round int, weights []float64, gradientAt func(weights []f
 	return part, true
 }
 
-// Take returns the state after the sum of some hospitals' parts, and the total to step along. It must be called for every round.
-func Take(state State, round int, weights, sum []float64, hospitals []int) (next State, total []float64) {
-	total = slices.Clone(sum)
+// Take returns the state after the sum of some hospitals' parts. It must be called for every round.
+func Take(state State, round int, weights, sum []float64, hospitals []int) State {
+	total := slices.Clone(sum)
 	faded := fade(round-1, round)
 	for i, y := range state[keyTotal] {
 		total[i] += float64(faded * y) // the conversion rules out a fused multiply-add, which only some processors have
@@ -100,7 +100,7 @@ func Take(state State, round int, weights, sum []float64, hospitals []int) (next
 		rounds[hospital-1] = float64(round)
 	}
 
-	next = maps.Clone(state)
+	next := maps.Clone(state)
 	next[keyTotal] = total
 	next[keyRounds] = rounds
 	next[keyWeightsOf(round)] = weights
@@ -109,8 +109,11 @@ func Take(state State, round int, weights, sum []float64, hospitals []int) (next
 			delete(next, keyWeightsOf(int(earlier)))
 		}
 	}
-	return next, total
+	return next
 }
+
+// Total returns the total to step along, or nil if nothing is carried. Store no copy of it, because [Forget] would miss that.
+func Total(state State) []float64 { return state[keyTotal] }
 
 // IsIn reports whether a state carries any gradient.
 func IsIn(state State) bool {

@@ -31,8 +31,8 @@ func TestTheTotalIsThatOfEveryHospitalsFadedGradient(t *testing.T) {
 				last[h] = round
 			}
 
-			var total []float64
-			state, total = Take(state, round, weights[round:], sum, present)
+			state = Take(state, round, weights[round:], sum, present)
+			total := Total(state)
 
 			var want float64
 			for h, s := range last {

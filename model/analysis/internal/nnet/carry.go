@@ -46,25 +46,26 @@ func (n Network) ownGradient(state engine.State, train *table.Table) []float64 {
 	return part
 }
 
-// withCarried completes a sum by the carried gradients. A training whose sums do not name their hospitals carries nothing.
-func (n Network) withCarried(state engine.State, step gradientSum) (engine.State, gradientSum, error) {
+// withCarried adds a sum to the carried total. A training whose sums do not name their hospitals carries nothing.
+func (n Network) withCarried(state engine.State, step gradientSum) (engine.State, error) {
 	if hospitals := curve.SetOf(state[keyIncluded]); hospitals != nil {
 		round := int(state.Scalar(keyRound))
-		state, step.gradient = carry.Take(without(state, keyIncluded), round, state[fit.KeyWeights], step.gradient, hospitals)
+		state = carry.Take(without(state, keyIncluded), round, state[fit.KeyWeights], step.gradient, hospitals)
 	} else if carry.IsIn(state) {
-		return nil, step, engine.ErrBadSum
+		return nil, engine.ErrBadSum
 	}
 
-	if _, rows := n.gradientAndRows(step); !(rows > 0) {
-		return nil, step, engine.ErrBadSum
+	if _, rows := n.gradientAndRows(state, step); !(rows > 0) {
+		return nil, engine.ErrBadSum
 	}
-	return state, step, nil
+	return state, nil
 }
 
-// gradientAndRows returns the gradient of a step, and the number of rows behind it.
-func (n Network) gradientAndRows(step gradientSum) (gradient []float64, rows float64) {
-	if n.carries {
-		return step.gradient[:n.shape.Size()], step.gradient[n.shape.Size()]
+// gradientAndRows returns the summed gradient to step along, with the carried ones, and the number of rows behind it.
+func (n Network) gradientAndRows(state engine.State, step gradientSum) (gradient []float64, rows float64) {
+	size := n.shape.Size()
+	if total := carry.Total(state); total != nil {
+		return total[:size], total[size]
 	}
-	return step.gradient, step.rows
+	return step.gradient[:size], step.rows
 }

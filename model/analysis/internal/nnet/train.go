@@ -140,7 +140,7 @@ func (n Network) takeStep(state engine.State, sum []float64) (engine.State, erro
 	if err != nil {
 		return nil, err
 	}
-	if state, step, err = n.withCarried(state, step); err != nil {
+	if state, err = n.withCarried(state, step); err != nil {
 		return nil, err
 	}
 	if state[keyVote] != nil {
@@ -151,15 +151,15 @@ func (n Network) takeStep(state engine.State, sum []float64) (engine.State, erro
 
 // move descends along a summed gradient, unless the training stops early.
 func (n Network) move(state engine.State, step gradientSum) engine.State {
+	total, rows := n.gradientAndRows(state, step)
 	// With local steps the sum is no gradient at the current weights, so it does not give their expected events.
 	if n.localSteps == 1 {
-		state = withExpectedEvents(state, step.rows, step.gradient[n.outputBias(0)])
+		state = withExpectedEvents(state, step.rows, total[n.outputBias(0)])
 	}
 	if n.isExhausted(state) {
 		return carry.Forget(state.With(keyStopped, 1))
 	}
 
-	total, rows := n.gradientAndRows(step)
 	gradient := n.meanGradient(state[fit.KeyWeights], total, rows)
 	next := n.descend(state, gradient)
 	if hasDiverged(next) {
