@@ -146,14 +146,17 @@ func (c *comparison) advanceJoint(joint curve.Report) {
 	round := len(c.joint)
 	for c.jointState != nil && c.question.Next(c.jointState) > 0 && c.question.TrainingRound(c.jointState) <= round {
 		trains := c.question.TrainingRound(c.jointState)
-		var present []*table.Table
-		for i, rows := range c.tables {
-			if trains == 0 || !slices.Contains(joint.Missing(trains), c.names[i]) {
-				present = append(present, rows)
+		var present []int
+		for i, name := range c.names {
+			if trains == 0 || !slices.Contains(joint.Missing(trains), name) {
+				present = append(present, i+1)
 			}
 		}
 
-		c.jointState = reference.TakeSum(c.question, c.jointState, present...)
+		c.jointState = reference.TakeSumOver(c.question, c.jointState, c.tables, present)
+		if voters := c.question.Voters(c.jointState); voters != nil { // the step waits for this vote
+			c.jointState = reference.TakeSumOver(c.question, c.jointState, c.tables, voters)
+		}
 		if trains > 0 {
 			break
 		}

@@ -4,8 +4,10 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
+	"consilium/internal/base/carry"
 	"consilium/internal/base/curve"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -15,8 +17,14 @@ import (
 	"consilium/testnet/internal/standing"
 )
 
-// watchedStudy founds synthetic hospitals without starting them, and prepares the comparison for the study of --model mlp.
+// watchedStudy prepares the comparison for the study of --model mlp.
 func watchedStudy(t *testing.T, hospitals int, seed uint64) *comparison {
+	t.Helper()
+	return compareStudy(t, hospitals, seed, "", standing.WatchedNetwork)
+}
+
+// compareStudy founds synthetic hospitals without starting them, and prepares the comparison for a network in a study with some keys.
+func compareStudy(t *testing.T, hospitals int, seed uint64, keys, network string) *comparison {
 	t.Helper()
 	dir := t.TempDir()
 	tables, err := standing.InventSmallTables(dir, hospitals, seed)
@@ -27,7 +35,7 @@ func watchedStudy(t *testing.T, hospitals int, seed uint64) *comparison {
 	require.NoError(t, err)
 
 	file := filepath.Join(dir, "study.toml")
-	text := "name = \"watched\"\ndictionary = \"dictionary.toml\"\n[analysis]\nnetwork = \"" + standing.WatchedNetwork + "\"\n"
+	text := keys + "name = \"watched\"\ndictionary = \"dictionary.toml\"\n[analysis]\nnetwork = \"" + network + "\"\n"
 	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	s, err := study.Read(file)
 	require.NoError(t, err)
@@ -49,17 +57,23 @@ func trainTogether(t *testing.T, c *comparison, rounds int, isAway func(hospital
 	for c.question.Next(known) > 0 && c.question.TrainingRound(known) <= rounds {
 		sum := make([]float64, c.question.Next(known))
 		round := c.question.TrainingRound(known)
+		voters := c.question.Voters(known)
+		var present []int
 		for i, rows := range c.tables {
+			if voters != nil && !slices.Contains(voters, i+1) {
+				continue
+			}
 			if isAway(i, round) {
 				absences = append(absences, curve.Absence{Hospital: c.names[i], From: round, To: round})
 				continue
 			}
-			for j, value := range c.question.Add(known, rows) {
+			present = append(present, i+1)
+			for j, value := range c.question.Add(carry.At(known, i+1), rows) {
 				sum[j] += value
 			}
 		}
 		var err error
-		known, err = c.question.Take(known, sum)
+		known, err = c.question.TakeOver(known, sum, present)
 		require.NoError(t, err)
 	}
 
@@ -144,5 +158,25 @@ func TestAllCurvesKeepTheTestPatientsOfAnAbsentHospital(t *testing.T) {
 	want := trainTogether(t, c, 8, nobody).Points[3].Metrics[lossMetric]
 	if got := joint.Points[3].Metrics[lossMetric]; !(math.Abs(got-want) < 1e-6) {
 		t.Errorf("the joint loss of round 3 is %v, want %v", got, want)
+	}
+}
+
+func TestTheJointCurveOfACarryingNetworkHasNoGap(t *testing.T) {
+	const rounds = 30
+	c := compareStudy(t, 4, 1, "carry = true\n", "nnet(disease ~ ., hidden = 2)")
+	joint := trainTogether(t, c, rounds, func(hospital, round int) bool { return hospital == 3 && round >= 5 })
+	for c.rounds() <= joint.Round() {
+		c.advance()
+		c.advanceJoint(joint)
+	}
+	if joint.Votes == 0 {
+		t.Fatal("the absence has led to no vote")
+	}
+
+	all := joint.Points[0].Tested
+	for _, p := range c.jointCurve(joint)[:rounds] {
+		if _, hasLoss := p.Metrics[lossMetric]; !hasLoss || p.Tested != all {
+			t.Errorf("round %d has %v for %d patients, want a loss for %d", p.Round, p.Metrics, p.Tested, all)
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package reference
 
 import (
+	"consilium/internal/base/carry"
 	"consilium/model/analysis"
 	"consilium/model/table"
 )
@@ -27,6 +28,31 @@ func Standardise(network analysis.Together, tables ...*table.Table) analysis.Kno
 // TakeSum returns the state after the next sum over these tables, or nil if the sum is unusable, as when a training has diverged.
 func TakeSum(ask analysis.Together, known analysis.Known, tables ...*table.Table) analysis.Known {
 	return takeCopies(ask, known, 1, tables)
+}
+
+// TakeSumOver is TakeSum as nodes compute it, with the votes and the carried gradients that depend on who is in a sum. tables has those
+// of all hospitals, and present the ascending numbers, from 1, of those that are online.
+func TakeSumOver(ask analysis.Together, known analysis.Known, tables []*table.Table, present []int) analysis.Known {
+	sum := make([]float64, ask.Next(known))
+	var included []int
+	for _, hospital := range present {
+		part := ask.Add(carry.At(known, hospital), tables[hospital-1])
+		if part != nil { // else it abstains from a vote
+			included = append(included, hospital)
+		}
+		for i, value := range part {
+			sum[i] += value
+		}
+	}
+	if ask.Voters(known) != nil && len(included) < analysis.FewestHospitals {
+		sum = nil
+	}
+
+	next, err := ask.TakeOver(known, sum, included)
+	if err != nil {
+		return nil
+	}
+	return next
 }
 
 func takeCopies(ask analysis.Together, known analysis.Known, copies float64, tables []*table.Table) analysis.Known {
