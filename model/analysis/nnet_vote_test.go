@@ -107,3 +107,38 @@ func TestNoAdviceToTrainLongerWhileTheTestLossRises(t *testing.T) {
 		}
 	}
 }
+
+func TestANetworkStopsEarlyOnlyForAllHospitals(t *testing.T) {
+	const patience = 3
+	tables := append(invented(), invented()[0])
+
+	// train returns the best and the last round, if the fourth hospital misses so many rounds from the one after leaves on.
+	train := func(forAll bool, leaves, misses int) (best, last int) {
+		c := Context{Dictionary: ward, Exact: true, StopForAll: forAll, Patience: patience}
+		all := Together{question(t, `nnet(died ~ age, hidden = 2, best = "accuracy")`, c)}
+		known := Known{}
+		for all.Next(known) > 0 {
+			present := []int{1, 2, 3, 4}
+			if round := all.TrainingRound(known); round > leaves && round <= leaves+misses {
+				present = present[:3]
+			}
+			if voters := all.Voters(known); voters != nil {
+				present = voters
+			}
+			known, _ = sumOver(t, all, known, tables, present...)
+		}
+		training := all.Trainings(known)[0]
+		return training.BestRound, len(training.Curve) - 1
+	}
+
+	// A round's sum evaluates the model of the round before, so the hospital leaves just after it has tested the best one.
+	best, last := train(false, 0, 0)
+	for misses, later := range map[int]int{0: 0, 4: 4, 300: 2 * patience} {
+		if _, got := train(true, best+1, misses); got != last+later {
+			t.Errorf("with %d missed rounds the training stops after round %d, want %d", misses, got, last+later)
+		}
+		if _, got := train(false, best+1, misses); got != last {
+			t.Errorf("with %d missed rounds and without the key the training stops after round %d, want %d", misses, got, last)
+		}
+	}
+}
