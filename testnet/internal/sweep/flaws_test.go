@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"consilium/internal/test/require"
@@ -9,22 +10,36 @@ import (
 	"consilium/testnet/internal/cohort"
 )
 
-func TestARunWarnsOfAUselessModel(t *testing.T) {
+// networkRun simulates the training of a network with these options.
+func networkRun(t *testing.T, options string) *Run {
+	t.Helper()
 	c, err := cohort.FromTask(t.Context(), "synthetic", "", 4, 1)
 	require.NoError(t, err)
 
-	for rate, isUseless := range map[string]bool{"1": false, "60": true} {
-		f := synthetic(t, 4, 1, "")
-		text := "name = 'net'\ndictionary = 'd.toml'\nanalysis.net = 'nnet(disease ~ age + chol + thalach, rounds = 2, rate = " + rate + ")'\n"
-		f.Study, err = study.Parse([]byte(text), func(string) ([]byte, error) { return c.DictionaryText() })
-		require.NoError(t, err)
-		_, err = f.Study.Settle(f.Thresholds)
-		require.NoError(t, err)
-		f.Learner = NewQuestions(f.Study.Questions(), c.Tables)
+	f := synthetic(t, 4, 1, "")
+	text := "name = 'net'\ndictionary = 'd.toml'\nanalysis.net = 'nnet(disease ~ age + chol + thalach, rounds = 2, " + options + ")'\n"
+	f.Study, err = study.Parse([]byte(text), func(string) ([]byte, error) { return c.DictionaryText() })
+	require.NoError(t, err)
+	_, err = f.Study.Settle(f.Thresholds)
+	require.NoError(t, err)
+	f.Learner = NewQuestions(f.Study.Questions(), c.Tables)
+	return finished(t, f)
+}
 
-		cautions := finished(t, f).Cautions
+func TestARunWarnsOfAUselessModel(t *testing.T) {
+	for rate, isUseless := range map[string]bool{"1": false, "60": true} {
+		cautions := networkRun(t, "rate = "+rate).Cautions
 		if slices.Contains(cautions, "the result is no better than a constant prediction, judged by its loss") != isUseless {
 			t.Errorf("rate %s: %q", rate, cautions)
+		}
+	}
+}
+
+func TestARunSaysWhyItHasNoModel(t *testing.T) {
+	for options, want := range map[string]string{"hidden = 200": "take fewer units", "rate = 100, decay = 1e6": "grew without end"} {
+		run := networkRun(t, options)
+		if run.Scores != nil || len(run.Cautions) != 1 || !strings.Contains(run.Cautions[0], want) {
+			t.Errorf("%s: the run has the scores %v and the cautions %q, want only %q", options, run.Scores, run.Cautions, want)
 		}
 	}
 }
