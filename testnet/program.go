@@ -256,6 +256,7 @@ func (x *programTraining) planStudy(ctx context.Context, s *scenario, settings s
 		Settings: x.Program.Settings,
 	}
 	x.start.HashFixed = x.LocalFrozen
+	x.start.AsRelease070 = hadOwnDefaults(s.savedBy)
 	first, err := x.scratchConfig(1)
 	if err != nil {
 		return err

@@ -27,7 +27,7 @@ var knownCorrections = []string{
 // offeredCorrections returns the corrections that a program may apply: any while it is packed, and afterwards the recorded ones.
 func (b *Bundle) offeredCorrections(s Start) []string {
 	isFromFile := b.Untrained != "" && !b.isInspected
-	if s.Inspect && !isFromFile {
+	if s.Inspect && !isFromFile && !s.AsRelease070 {
 		return knownCorrections
 	}
 	return b.options.Corrections

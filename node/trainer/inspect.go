@@ -28,7 +28,12 @@ func Inspect(ctx context.Context, cfg Config, b *Bundle, s Start) error {
 	if err != nil {
 		return err
 	}
-	return b.takeModel(model, s.Seed)
+
+	err = b.takeModel(model, s.Seed)
+	if s.AsRelease070 {
+		b.options.Constant = ""
+	}
+	return err
 }
 
 // makeReproducible returns the model in a form from which every hospital can start, or refuses it.
@@ -37,8 +42,8 @@ func makeReproducible(ctx context.Context, cfg Config, b *Bundle, s Start, model
 		return nil, err
 	}
 	model, err := separatePooled(ctx, cfg, b, s, model)
-	if err != nil {
-		return nil, err
+	if err != nil || s.AsRelease070 {
+		return model, err
 	}
 	return sendSeeded(ctx, cfg, b, s, model)
 }
