@@ -25,3 +25,16 @@ func TestAnyMetricCanBeDrawn(t *testing.T) {
 		}
 	}
 }
+
+func TestAnyMetricFitsIntoTheTable(t *testing.T) {
+	for want, values := range map[string]sample{
+		"–":               nil,
+		"0.500 ± 0.141":   {0.4, 0.6},
+		"1e+300":          {1e300},
+		"2e-30 ± 1.4e-30": {1e-30, 3e-30},
+	} {
+		if got := formatMetric(values); got != want {
+			t.Errorf("%v is written as %q, want %q", values, got, want)
+		}
+	}
+}

@@ -268,7 +268,17 @@ func decimalsOf(x float64, digits int) int {
 	return max(0, digits-1-int(math.Floor(math.Log10(math.Abs(x)))))
 }
 
-func formatMetric(s sample) string { return s.format(1, decimalsOf(s.mean(), 3), "") }
+// formatMetric writes three significant digits of the mean. A very large or small mean has an exponent, or it would fill the line.
+func formatMetric(s sample) string {
+	mean := s.mean()
+	switch size := math.Abs(mean); {
+	case len(s) == 0 || size == 0 || size >= 1e-6 && size < 1e9:
+		return s.format(1, decimalsOf(mean, 3), "")
+	case len(s) == 1:
+		return fmt.Sprintf("%.3g", mean)
+	}
+	return fmt.Sprintf("%.3g ± %.2g", mean, s.sd())
+}
 
 // formatShares writes the mean alone, since most runs have no pause and a few have long ones.
 func formatShares(s sample) string {
