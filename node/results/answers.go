@@ -66,10 +66,16 @@ func Answers(dir string, p report.Page) error {
 }
 
 // removeDerived removes the files of an earlier study of the same name, which may have asked more questions.
-// It goes by the number of questions, because a pattern would also match people's copies.
+// It goes by the number of questions, because a pattern would also match people's copies. Somebody may have removed results.json, with
+// its small counts, so answers that continue the numbering count too.
 func removeDerived(dir string, questions int) error {
+	exists := func(name string) bool {
+		_, err := os.Lstat(filepath.Join(dir, name))
+		return err == nil
+	}
+
 	names := []string{pageFile, errorsFile}
-	for i := range questions {
+	for i := 0; i < questions || exists(answerFile(i)); i++ {
 		names = append(names, answerFile(i), modelfile.FittedFile(i))
 	}
 

@@ -25,3 +25,18 @@ func TestAFileThatCannotBeMadeCostsNoResult(t *testing.T) {
 		}
 	}
 }
+
+func TestEarlierAnswersAreRemovedWithoutTheirSummary(t *testing.T) {
+	dir := t.TempDir()
+	stays := map[string]bool{"answer-2.csv": false, "answer-3.csv": false, "model-3.json": false, "answer-2026.csv": true}
+	for name := range stays {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
+	}
+
+	require.NoError(t, Answers(dir, report.Page{Name: "s", Answers: []analysis.Answer{{Question: "lm(y ~ x)"}}}))
+	for name, want := range stays {
+		if _, err := os.Stat(filepath.Join(dir, name)); (err == nil) != want {
+			t.Errorf("%s: got %v, want it to stay: %v", name, err, want)
+		}
+	}
+}
