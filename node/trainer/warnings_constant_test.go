@@ -69,7 +69,11 @@ func trainJudged(t *testing.T, place Place, c promiseCase, size, rounds int) (ho
 		hospitals = append(hospitals, New(t.Context(), plan, judgedConfig(t, place, i+1, (i+2)*size)))
 	}
 
-	state, err = pool(t, hospitals)
+	if len(bundle.Pooled) > 0 {
+		state, err = pool(t, hospitals)
+	} else {
+		state, err = hospitals[0].Start()
+	}
 	require.NoError(t, err)
 	for step := StepCount; step != ""; step, _, _ = plan.Next(state) {
 		state = sum(t, state, hospitals)
