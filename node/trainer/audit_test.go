@@ -1,22 +1,21 @@
 package trainer
 
 import (
-	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 )
 
-// TestAuditFindsStatisticsOfOwnRows needs torch, like TestFitEqualsPooledTraining. testdata/habits.py and ports.py have
-// the programs.
+// testdata/habits.py and ports.py have the programs.
 func TestAuditFindsStatisticsOfOwnRows(t *testing.T) {
-	python := os.Getenv("CONSILIUM_PYTHON")
-	if python == "" {
-		t.Skip("CONSILIUM_PYTHON is not set")
-	}
-	place := servePromise(t, python)
+	place := servePromise(t)
+
+	// Each program is started about twenty times. TestJudgeRows tries the verdicts without any.
+	sample := []string{"augmented", "own mean, augmented", "pooled in a buffer", "mean at one hospital"}
 
 	const silent, own = "^$", "^One patient's gradient depends[^|]*$"
 	const resampled, unchecked = "^[^|]*repeats or drops examples[^|]*$", "^It could not be checked[^|]*$"
@@ -31,6 +30,9 @@ func TestAuditFindsStatisticsOfOwnRows(t *testing.T) {
 		"own mean": own, "own mean, augmented": own, "own mean, random split": own, "own imputation": own, "own class weight": own,
 		"mean at one hospital": "^The loss of a batch is not the weighted mean[^|]*$",
 	} {
+		if !long.Run() && !slices.Contains(sample, habit) {
+			continue
+		}
 		t.Run(habit, func(t *testing.T) {
 			var hospitals []Config
 			for i, rows := range pooledTables(t, 1, 0.1, 450, 90, 90) {

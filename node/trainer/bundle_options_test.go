@@ -73,7 +73,7 @@ func TestOnlyThePooledBuffersOfALossAreLeftOut(t *testing.T) {
 	rows := pooledTables(t, 1, 0.2, 60)[0]
 	var cfg Config
 	cfg.SetTable(rows, pooledVariables, make([]bool, rows.Rows))
-	s, err := packPython(t, "torch", `
+	s, err := packTorch(t, `
 import consilium, torch
 counts = consilium.pooled("died")["died"].counts
 model = torch.nn.Linear(1, 1)

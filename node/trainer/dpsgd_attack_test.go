@@ -87,7 +87,7 @@ func TestNeighbouringTablesRevealTheSameUpToTheSensitivity(t *testing.T) {
 	for i := range 10 {
 		ordinary[3*i].test = true
 	}
-	s, err := packPython(t, "torch", neighboursProgram, configOfRows(ordinary, columns))
+	s, err := packTorch(t, neighboursProgram, configOfRows(ordinary, columns))
 	require.NoError(t, err)
 	p, err := NewPlan(Plan{Bundle: s.plan.Bundle, Parties: 4, Rounds: 2, Settings: Settings{Sampling: 1},
 		Privacy: &privacy.Settings{Epsilon: 8, Delta: 1e-5, Noises: 2}})

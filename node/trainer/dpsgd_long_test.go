@@ -27,7 +27,7 @@ func TestTheFirstLayerOfAProgramShowsRowsOnlyWithoutPrivacy(t *testing.T) {
 		tables = append(tables, inventRows(hospital, patients, columns))
 	}
 	all := slices.Concat(tables...)
-	s, err := packPython(t, "torch", firstLayerProgram, configOfRows(tables[0], columns))
+	s, err := packTorch(t, firstLayerProgram, configOfRows(tables[0], columns))
 	require.NoError(t, err)
 
 	rowsRead := func(settings Plan) int {

@@ -39,7 +39,7 @@ func TestFitPredictsThePooledEventsWithAReferralCentre(t *testing.T) {
 		}})
 	}
 
-	s, err := packPython(t, "torch", `
+	s, err := packTorch(t, `
 import consilium
 from torch import nn
 consilium.fit(nn.Sequential(nn.Linear(1, 32), nn.ReLU(), nn.Linear(32, 1)), inputs="marker", outcome="ill")

@@ -81,16 +81,8 @@ func trainJudged(t *testing.T, place Place, c promiseCase, size, rounds int) (ho
 	return hospitals, state
 }
 
-func serveJudged(t *testing.T) Place {
-	python := os.Getenv("CONSILIUM_PYTHON")
-	if python == "" {
-		t.Skip("CONSILIUM_PYTHON is not set")
-	}
-	return servePromise(t, python)
-}
-
 func TestOnlyUselessProgramsAreNoBetterThanAConstant(t *testing.T) {
-	place := serveJudged(t)
+	place := servePromise(t)
 	cases := []struct {
 		program      string // its form, its model or loss, and its outcome
 		size, rounds int
@@ -136,7 +128,7 @@ func TestOnlyUselessProgramsAreNoBetterThanAConstant(t *testing.T) {
 
 // Each hospital's training patients fit one batch, and those of all three do not.
 func TestAloneEqualsPlainPyTorchAndLeavesTheJointModel(t *testing.T) {
-	place := serveJudged(t)
+	place := servePromise(t)
 	folder := t.TempDir()
 	_, without := trainJudged(t, place, promiseCase{Judged: "general linear died"}, 60, 8)
 	hospitals, with := trainJudged(t, place, promiseCase{Judged: "alone linear died", Folder: folder}, 60, 8)

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"math/rand/v2"
 	"os"
+	"os/exec"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -103,6 +104,24 @@ func SkipUnlessInterpreters(t testing.TB) {
 	if os.Getenv("CONSILIUM_INTERPRETERS") != "1" {
 		t.Skip("needs Python or R: CONSILIUM_INTERPRETERS=1 runs it")
 	}
+}
+
+// Torch returns a Python interpreter with PyTorch: the one that CONSILIUM_PYTHON names or, as [SkipUnlessInterpreters] allows, Debian's or
+// the one on the PATH. Without one it skips the test.
+func Torch(t testing.TB) string {
+	t.Helper()
+	if python := os.Getenv("CONSILIUM_PYTHON"); python != "" {
+		return python
+	}
+	SkipUnlessInterpreters(t)
+
+	for _, python := range []string{"/usr/bin/python3", "python3"} {
+		if exec.Command(python, "-c", "import importlib.util as u; u.find_spec('torch').name").Run() == nil {
+			return python
+		}
+	}
+	t.Skip("no Python with torch here: CONSILIUM_PYTHON may name one")
+	return ""
 }
 
 // PrepareNodes is called by the TestMain of a package that runs nodes in its own process. Such tests mostly wait, so at least four

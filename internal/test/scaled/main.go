@@ -1,7 +1,7 @@
-// Command scaled lists the tests that do more in a long run, that draw their cases, that are slow, or that do less under -short. Each
-// line has a package and a pattern for `go test -run`. It is run in the module's root:
+// Command scaled lists the tests that do more in a long run, that draw their cases, that are slow, that do less under -short, or that
+// need PyTorch. Each line has a package and a pattern for `go test -run`. It is run in the module's root:
 //
-//	go run ./internal/test/scaled long|seeds|slow|short
+//	go run ./internal/test/scaled long|seeds|slow|short|torch
 package main
 
 import (
@@ -21,12 +21,13 @@ var causes = map[string][]string{
 	"seeds": {"long.Seed", "long.Seeds", "long.Some", "nodetest.Sample", "rapid.Check", "rapid.MakeCheck"},
 	"slow":  {"long.SkipUnlessSlow"},
 	"short": {"long.SkipIfShort", "testing.Short", "rapid.Check", "rapid.MakeCheck", "testscript.Run"}, // both libraries consult -short
+	"torch": {"long.Torch"},
 }
 
 func main() {
 	log.SetFlags(0)
 	if len(os.Args) != 2 || causes[os.Args[1]] == nil {
-		log.Fatal("usage: scaled long|seeds|slow|short")
+		log.Fatal("usage: scaled long|seeds|slow|short|torch")
 	}
 
 	folders, err := mentions.ReadFolders(os.DirFS("."))

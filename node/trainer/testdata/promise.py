@@ -5,7 +5,7 @@
 It listens as a sandbox does, and forks for each connection, so that torch is imported once. The bundle's only argument is a case in
 JSON. With "reference" in it, the answer is the pooled gradient of the examples that the hospitals' programs have logged.
 """
-import json, os, re, select, signal, socket, sys, traceback
+import compileall, importlib.util, json, os, re, select, signal, socket, sys, traceback
 from typing import Any
 
 import numpy as np
@@ -186,6 +186,10 @@ def serve(connection: socket.socket) -> None:
 
 def main(path: str) -> None:
     """Ends when its standard input does."""
+    # The library reads its environment when it is imported, so each fork imports it. Compiling it would take half of a fork's time.
+    library: Any = importlib.util.find_spec("consilium")
+    compileall.compile_dir(os.path.dirname(library.origin), quiet=1)
+
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)
     listener = socket.create_server(path, family=socket.AF_UNIX)  # type: ignore[arg-type]
     print("listening", flush=True)
