@@ -44,7 +44,7 @@ type TrainOptions struct {
 	LocalFrozen bool
 
 	// Trained, if set, gets the report as soon as the training has ended, with the error that has ended it. The comparison without
-	// privacy and the program's trials follow. They can take minutes, and add to the report.
+	// privacy, the copies of alone=True and the program's trials follow. They can take minutes, and add to the report.
 	Trained func(*TrainReport, error)
 
 	isRepeat bool // of a training whose program has been audited, but without privacy
@@ -134,7 +134,6 @@ func train(ctx context.Context, o TrainOptions, opt Options, compares bool) (*Tr
 		return nil, err
 	}
 
-	x.trainAlone(ctx, n.trainings.Reached.State)
 	r := x.report(n)
 	r.Seconds = time.Since(started).Seconds()
 	if end := n.ended(); err == nil && end != nil {
@@ -149,6 +148,9 @@ func train(ctx context.Context, o TrainOptions, opt Options, compares bool) (*Tr
 	}
 	if err == nil && compares && r.Privacy != nil {
 		err = r.compareWithoutPrivacy(ctx, o)
+	}
+	if x.trainAlone(ctx, n.trainings.Reached.State); x.alone != nil {
+		r.Training = x.report(n).Training
 	}
 
 	// The trials come last, so that nothing which they write can reach a training. They may also explain why it has failed.

@@ -178,12 +178,12 @@ func runProgramDemo(ctx context.Context, a *app, f *demoFlags) (*testnet.TrainRe
 		return nil, err
 	}
 
-	// The results are written and shown before the trials, and written again with what these have found.
-	var shown []string
+	// The results are written and shown before the copies of alone=True and the trials, and written again with what these have found.
+	var shown []curve.Report
 	o.Trained = func(r *testnet.TrainReport, failure error) {
 		_ = f.saveTraining(o, r) // a lasting error is reported by the second attempt
 		if failure == nil && !a.json {
-			shown = warningsOf(r)
+			shown = r.Training
 			printTraining(a, r)
 		}
 		if failure == nil && r.Privacy != nil {
@@ -252,19 +252,10 @@ func printTraining(a *app, r *testnet.TrainReport) {
 	}
 }
 
-func warningsOf(r *testnet.TrainReport) (warnings []string) {
-	for _, training := range r.Training {
-		warnings = append(warnings, training.Warnings...)
-	}
-	return warnings
-}
-
-// printAfterTrials prints the warnings that have not been shown, and the summary. A trial may have voided its claim of privacy.
-func printAfterTrials(a *app, r *testnet.TrainReport, shown []string) {
-	for _, warning := range warningsOf(r) {
-		if !slices.Contains(shown, warning) {
-			a.printf("%s\n", warning)
-		}
+// printAfterTrials prints what has been added to the reports that were shown, and the summary. A trial may have voided its claim of privacy.
+func printAfterTrials(a *app, r *testnet.TrainReport, shown []curve.Report) {
+	for i, earlier := range shown {
+		a.printf("%s", r.Training[i].TextSince(earlier))
 	}
 
 	if r.Privacy != nil {

@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 
 	"consilium/internal/test/long"
@@ -20,23 +21,47 @@ for task in consilium.rounds([("w", np.zeros(1, "f4"))], faults=faults, tries_me
     task.answer([task.arrays()[0] + 1], 100)
 `
 
-func TestADemoHasItsResultsBeforeTheTrials(t *testing.T) {
+// demoOf runs a program, whose setting model names the file of its result. It returns what the demo prints, and its report.json.
+func demoOf(t *testing.T, program string) (printed string, report []byte) {
 	long.SkipIfShort(t)
 	const python = "/usr/bin/python3"
 	if exec.Command(python, "-c", "import numpy").Run() != nil {
 		t.Skip("no Python with numpy here")
 	}
 	script := filepath.Join(t.TempDir(), "train.py")
-	require.NoError(t, os.WriteFile(script, []byte(looksForResults), 0o600))
+	require.NoError(t, os.WriteFile(script, []byte(program), 0o600))
 
 	out := filepath.Join(t.TempDir(), "out")
-	printed := typeCommand(t, exitOK, "demo", "--hospitals", "3", "--rounds", "1", "--program", python+" "+script, "--out", out,
+	printed = typeCommand(t, exitOK, "demo", "--hospitals", "3", "--rounds", "1", "--program", python+" "+script, "--out", out,
 		"--setting", "model="+filepath.Join(out, "model.safetensors"))
 	report, err := os.ReadFile(filepath.Join(out, "report.json"))
 	require.NoError(t, err)
+	return printed, report
+}
 
+func TestADemoHasItsResultsBeforeTheTrials(t *testing.T) {
+	printed, report := demoOf(t, looksForResults)
 	finding := regexp.MustCompile("The trial has found the model")
 	if len(finding.FindAllString(printed, -1)) != 1 || !finding.Match(report) {
 		t.Errorf("want the trial's finding in the report, and once in:\n%s", printed)
+	}
+}
+
+// The copy of this program has a loss of 7 only if the joint model has been written by then.
+const trainsAlone = `
+import consilium, os, numpy as np
+study = consilium.start()
+loss = 7 if study["study"].endswith("-alone") and os.path.exists(study["settings"]["model"]) else 1
+for task in consilium.rounds([("w", np.zeros(1, "f4"))], ["loss"], alone=True):
+    task.answer([task.arrays()[0] + 1], 100, 50, {"loss": loss})
+`
+
+func TestADemoHasItsResultsBeforeTheCopies(t *testing.T) {
+	printed, report := demoOf(t, trainsAlone)
+	if !regexp.MustCompile(`(?s)loss( +1.000){4}\n.* alone\n  loss +1.000( +1.000 +7.000){3}\n`).MatchString(printed) {
+		t.Errorf("want the joint figures, and then those of the copies:\n%s", printed)
+	}
+	if copies := strings.Count(string(report), `"alone"`); copies != 3 {
+		t.Errorf("the report has %d copies, want 3", copies)
 	}
 }

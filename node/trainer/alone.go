@@ -5,6 +5,8 @@ import (
 	"errors"
 
 	"consilium/internal/base/curve"
+	"consilium/internal/base/progress"
+	"consilium/internal/base/words"
 	"consilium/protocol"
 )
 
@@ -85,6 +87,9 @@ func (t *Trainer) trainByItself(preprocessing []byte) (map[string]float64, error
 	encoded = appendSection(encoded[:t.fixedLength()], sectionPreprocessing, preprocessing)
 
 	for step, _, _ := t.Next(encoded); step != ""; step, _, _ = t.Next(encoded) {
+		if round := t.TrainingRound(encoded); round > 0 {
+			progress.Report(t.ctx, "rounds at "+words.Name(t.cfg.Hospital)+" alone", round, t.Rounds)
+		}
 		update, err := t.Update(encoded)
 		if err = errors.Join(err, context.Cause(t.ctx)); err != nil {
 			return nil, err

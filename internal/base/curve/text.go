@@ -38,9 +38,30 @@ func (r Report) Text() string {
 	if remarks := slices.Concat(r.cautions(), r.attendance()); remarks != nil {
 		b.WriteString("\n" + strings.Join(remarks, "\n") + "\n")
 	}
+	return printable(b.String())
+}
 
-	lines := strings.Split(b.String(), "\n")
-	for i, line := range lines { // the names of metrics and classes are another hospital's
+// TextSince returns what Text adds to that of an earlier report of the same training: further columns of figures, and further cautions.
+func (r Report) TextSince(earlier Report) string {
+	var b strings.Builder
+	_, shown := earlier.figures()
+	if caption, rows := r.figures(); !slices.EqualFunc(rows, shown, slices.Equal) {
+		writeTable(&b, caption, rows)
+		b.WriteString("\n")
+	}
+
+	for _, sentence := range r.cautions() {
+		if !slices.Contains(earlier.cautions(), sentence) {
+			b.WriteString(sentence + "\n")
+		}
+	}
+	return printable(b.String())
+}
+
+// printable cleans each line, since the names of metrics and classes are another hospital's.
+func printable(text string) string {
+	lines := strings.Split(text, "\n")
+	for i, line := range lines {
 		lines[i] = words.Printable(line)
 	}
 	return strings.Join(lines, "\n")
