@@ -42,7 +42,7 @@ class Progress:
 
 
 def describe_ignored(model: torch.nn.Module, has_measure: bool) -> list[str]:
-    """Notes on the module's optimiser and evaluation, with what takes their place."""
+    """Notes on the module's optimiser, loader and evaluation, with what takes their place."""
     notes = []
     if defines(model, "configure_optimizers"):
         try:
@@ -52,6 +52,10 @@ def describe_ignored(model: torch.nn.Module, has_measure: bool) -> list[str]:
             advice = "Set it with --optimiser, --rate, --decay, --warmup and --schedule, and with rates= of consilium.fit."
         notes.append(f"{NOTE}configure_optimizers is ignored, because the nodes take the step. {advice} In a study, these flags are keys "
                      "below [program].")
+
+    if defines(model, "train_dataloader"):
+        notes.append(f"{NOTE}train_dataloader is ignored, and so are its sampler and its transforms. Pass consilium.fit its Dataset, and "
+                     "its collate_fn as collate. In place of a weighted sampler, use class weights from consilium.pooled.")
 
     if not has_measure:
         notes += [f"{NOTE}{name} is ignored, and so is self.log. To report metrics, pass consilium.fit a function measure(model, batch) "

@@ -165,6 +165,13 @@ class Hooks(unittest.TestCase):
 
         self.assertRegex(faults(Busy()), r"^Lightning's hooks are never called: on_train_epoch_end, setup\.[^|]*$")
 
+    def test_a_loader_is_named_to_the_author(self):
+        class Loads(Regression):
+            def train_dataloader(self):
+                return torch.utils.data.DataLoader(DATA)
+
+        self.assertRegex(faults(Loads()), "^For the author: train_dataloader is ignored[^|]*$")
+
     def test_the_advised_rate_is_the_peak_of_a_cycle(self):
         schedulers = torch.optim.lr_scheduler
         for schedule in lambda sgd: schedulers.OneCycleLR(sgd, 0.05, 100), lambda sgd: schedulers.CyclicLR(sgd, 0.001, 0.05):
