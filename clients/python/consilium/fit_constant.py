@@ -17,7 +17,7 @@ _REFUSALS = (RuntimeError, ValueError, IndexError, TypeError, AssertionError)  #
 
 
 class Constant:
-    """supervised is None unless both the step and the metrics are those of the short form."""
+    """supervised is None unless the step is that of the short form."""
 
     def __init__(self, learner: Learner, supervised: Optional[Supervised]) -> None:
         self._learner = learner
@@ -37,12 +37,11 @@ class Constant:
         metrics = learner.measure(batch, len(indices))
 
         try:
-            if "labels" in metrics:
-                loss = learner.loss(batch, len(indices)).mean
-                if _is_plain_cross_entropy(loss, metrics["labels"].size):
-                    is_metric = "loss" in metrics and math.isclose(metrics["loss"].mean, loss.item(), rel_tol=1e-4)
-                    return "cross-entropy" if is_metric else "unweighted"
-            if self._can_measure(batch, len(indices)):
+            loss = learner.loss(batch, len(indices)).mean
+            is_metric = "loss" in metrics and math.isclose(metrics["loss"].mean, loss.item(), rel_tol=1e-4)
+            if "labels" in metrics and _is_plain_cross_entropy(loss, metrics["labels"].size):
+                return "cross-entropy" if is_metric else "unweighted"
+            if is_metric and self._can_measure(batch, len(indices), has_labels="labels" in metrics):
                 return "measured"
         except Exception:  # a step need not work in evaluation mode, nor a loss on invented outputs
             pass
@@ -55,7 +54,7 @@ class Constant:
             self._answers[mean] = [value] if math.isfinite(value) else []
         return self._answers[mean]
 
-    def _can_measure(self, batch: Any, examples: int) -> bool:
+    def _can_measure(self, batch: Any, examples: int, has_labels: bool) -> bool:
         # The constant is measured early, so a loss that learns would have changed by the end.
         if not self._supervised or model_tensors.adopted(self._learner.model):
             return False
@@ -64,7 +63,7 @@ class Constant:
             return False
         if target.is_floating_point():
             return output.numel() == examples
-        if target.ndim > 1 or output.numel() > 2 * examples:
+        if not has_labels or target.ndim > 1 or output.numel() > 2 * examples:  # the frequency comes from the groups of scores
             return False
 
         # The frequency of the outcome determines a constant's loss only if that loss is a weighted mean over the examples.

@@ -51,6 +51,12 @@ class Constant(unittest.TestCase):
                                   (nn.BCEWithLogitsLoss(reduction="sum"), line(), "ranks")):
             self.assertEqual(short_form("ill", loss, model)[0], want, loss)
 
+    def test_a_regression_with_its_own_metrics_is_measured_if_one_is_its_loss(self):
+        for metric, want in ((functional.mse_loss, "measured"), (functional.l1_loss, "")):
+            frames, _ = run(lambda: consilium.fit(line(), inputs="marker", outcome="size",
+                                                  measure=lambda model, batch: {"loss": metric(model(batch[0])[:, 0], batch[1])}), [], **TABLE)
+            self.assertEqual(frames[0]["constant_kind"], want)
+
     def test_the_general_form_is_judged_by_its_step(self):
         data = TensorDataset(X, Y.float())
         for weight, want in ((None, "unweighted"), (torch.tensor(3.0), "ranks")):
