@@ -13,7 +13,7 @@ import (
 )
 
 // This file sums what warnings_constant.go needs to compare a model with a constant prediction. All of it depends on the bundle's key
-// constant, so an earlier bundle has the sums and the states that it always had. Nothing here runs under differential privacy.
+// constant, so an earlier bundle has the sums and the states that it always had. Nothing here is summed under differential privacy.
 
 // The values of that key say what is known about the program's loss.
 const (
@@ -54,10 +54,10 @@ type baseline struct {
 	Scores map[int]scoreFigures `json:",omitempty"` // by round, of the latest model and the kept ones
 }
 
-// scoreFigures describe one model's scores of a binary outcome.
+// scoreFigures describe one model's scores of binary outcomes.
 type scoreFigures struct {
-	CrossEntropy float64
-	Borders      []float64 // between its groups, as log-odds
+	CrossEntropy float64           `json:",omitempty"` // if there is a single outcome
+	Borders      map[int][]float64 // between the groups, as log-odds, by outcome
 }
 
 func (s state) baseline() baseline {
@@ -131,14 +131,34 @@ func constantBlock(set *metricSet) block {
 	})
 }
 
-// describesScores reports whether the state keeps scoreFigures.
-func (p *Plan) describesScores() bool { return p.options.Constant != "" && len(p.aucMetrics()) == 1 }
+// countsGroups reports whether the next round of an evaluation counts groups of scores, of which the state keeps scoreFigures.
+func (p *Plan) countsGroups(e *evaluation) bool {
+	return p.options.Constant != "" && p.Scores && e.Phase == p.evaluationRounds()-1
+}
 
-// crossEntropyBlock sums the cross-entropy of the scores. It follows aucBlock in the same round, and so is summed only where the
-// disclosure rules allow the count of events, which the cross-entropy of a constant model would reveal. It also keeps the borders of
-// the groups.
-func (p *Plan) crossEntropyBlock(s state, e *evaluation) block {
-	if !p.describesScores() || e.Phase != p.evaluationRounds()-1 {
+// bordersBlock sums nothing. It keeps the borders of the groups that aucBlock counts in the same round.
+func (p *Plan) bordersBlock(s state, e *evaluation) block {
+	if !p.countsGroups(e) {
+		return block{}
+	}
+
+	return block{apply: func(next state, _ protocol.Vector) error {
+		b := next.baseline()
+		needed := append(s.keptRounds(), e.Round)
+		maps.DeleteFunc(b.Scores, func(round int, _ scoreFigures) bool { return !slices.Contains(needed, round) })
+		if b.Scores[e.Round].Borders == nil {
+			b.Scores[e.Round] = scoreFigures{Borders: map[int][]float64{}}
+		}
+		b.Scores[e.Round].Borders[e.set().Outcome] = p.borders(s)
+		next.setBaseline(b)
+		return nil
+	}}
+}
+
+// crossEntropyBlock sums the cross-entropy of the scores of a single outcome. It follows aucBlock and bordersBlock in the same round, and
+// so is summed only where the disclosure rules allow the count of events, which the cross-entropy of a constant model would reveal.
+func (p *Plan) crossEntropyBlock(e *evaluation) block {
+	if !p.countsGroups(e) || p.outcomes() > 1 {
 		return block{}
 	}
 
@@ -156,8 +176,7 @@ func (p *Plan) crossEntropyBlock(s state, e *evaluation) block {
 		}
 
 		b := next.baseline()
-		maps.DeleteFunc(b.Scores, func(round int, _ scoreFigures) bool { return !slices.Contains(s.keptRounds(), round) })
-		b.Scores[e.Round] = scoreFigures{CrossEntropy: totals[0] / tested, Borders: p.borders(s)}
+		b.Scores[e.Round] = scoreFigures{CrossEntropy: totals[0] / tested, Borders: b.Scores[e.Round].Borders}
 		if b.Loss == nil {
 			b.Mean = new(events / tested)
 		}
@@ -175,12 +194,27 @@ func (p *Plan) borders(s state) (borders []float64) {
 	return borders
 }
 
-// scoreGroups returns the calibration table of what aucBlock has stored.
-func (p *Plan) scoreGroups(lots []float64) (groups []curve.Group) {
-	for _, g := range p.calibration(lots) {
+// scoreGroups returns the calibration table of what aucBlock has stored for a single outcome.
+func (p *Plan) scoreGroups(lots []float64) []curve.Group { return describeGroups(p.calibration(lots)) }
+
+func describeGroups(summed []ranking.Group) (groups []curve.Group) {
+	for _, g := range summed {
 		groups = append(groups, curve.Group{Examples: int(g.Patients), Events: int(g.Events), Predicted: g.Predicted / g.Patients})
 	}
 	return groups
+}
+
+// cutoffs returns those of each outcome whose groups aucBlock has stored.
+func (p *Plan) cutoffs(groups []float64, figures scoreFigures) (all []curve.Cutoff) {
+	for outcome, lots := range p.groupsByOutcome(groups) {
+		for _, c := range curve.Cutoffs(describeGroups(ranking.Groups(lots)), figures.Borders[outcome]) {
+			if p.outcomes() > 1 {
+				c.Metric = p.Metrics[p.aucMetrics()[outcome]]
+			}
+			all = append(all, c)
+		}
+	}
+	return all
 }
 
 func countEvents(groups []curve.Group) (events, examples float64) {

@@ -249,3 +249,104 @@ func TestOneGroupOfScoresHasNoCutoffs(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+// The third outcome has too few events for more than one group.
+func TestEachOfSeveralOutcomesHasItsCutoffs(t *testing.T) {
+	outcomes := [][2]float64{{-1, 1}, {-3.4, 1.2}, {-2.5, 0.6}}
+	b := oneWeight("auc_1", "auc_2", "auc_3")
+	b.Scores = true
+	b.options.Constant = constantRanks
+	r := newFederation(t, Settings{}, b).finish(func(_ state, k int) *update {
+		all := &update{}
+		for _, o := range outcomes {
+			one := scoredPatients(k, 60, o[0], o[1], trueOdds)
+			all.scores = append(all.scores, one.scores...)
+			all.labels = append(all.labels, one.labels...)
+		}
+		return all
+	})
+
+	var want []curve.Cutoff
+	for i, o := range outcomes {
+		single := newJudged(t, constantRanks, "loss", "accuracy", "auc").finish(func(_ state, k int) *update {
+			return scoredPatients(k, 60, o[0], o[1], trueOdds)
+		})
+		for _, c := range single.Cutoffs {
+			c.Metric = b.Metrics[i]
+			want = append(want, c)
+		}
+	}
+	text := r.Text()
+	if !slices.Equal(r.Cutoffs, want) || !strings.Contains(text, "outcome 2 above") || !strings.Contains(text, "specificity for outcome 3, because") {
+		t.Errorf("got %v, want %v\n%s", r.Cutoffs, want, text)
+	}
+}
+
+// Without hospital 4, the last evaluation has too few events for an AUC.
+func TestAWithheldAUCIsNoSignOfNaN(t *testing.T) {
+	r := newJudged(t, constantEntropy, "loss", "accuracy", "auc").finish(func(s state, k int) *update {
+		if k == 4 && s.modelRound() == 2 {
+			return nil
+		}
+		return scoredPatients(k, 30, -3.4, 1.2, trueOdds)
+	})
+	if _, hadAUC := r.Points[1].Metrics["auc"]; !hadAUC || r.Flaws != nil || !strings.Contains(r.Text(), "AUC is withheld") {
+		t.Errorf("%v\n%s", r.Points, r.Text())
+	}
+}
+
+// Two of four classes are too rare to be counted, so the constant's cross-entropy is known only to be between 0.644 and 0.661.
+func TestOneClassIsNoticedBehindHiddenCells(t *testing.T) {
+	for name, c := range map[string]struct {
+		kind     string
+		loss     float64
+		majority int // at each hospital, beside 18 of the second class, and one of each other
+		found    int // of the second class
+		want     string
+	}{
+		"another loss":           {constantRanks, 0.5, 60, 0, "only one class right"},
+		"a loop":                 {"", 0.5, 60, 0, "only one class right"},
+		"within the bounds":      {constantEntropy, 0.655, 60, 0, "only one class right"},
+		"weak":                   {constantEntropy, 0.63, 60, 0, ""},
+		"rare, another loss":     {constantRanks, 0.5, 600, 0, ""},
+		"a second class is seen": {constantRanks, 0.5, 60, 1, ""},
+	} {
+		f := newJudged(t, c.kind, "loss", "accuracy")
+		f.plan.Classes = 4
+		wantFlaw(t, name, f.finish(func(state, int) *update {
+			tested := c.majority + 20
+			answer := &update{testExamples: int64(tested), metrics: []float64{c.loss, float64(c.majority+c.found) / float64(tested)}}
+			answer.labels = slices.Concat(slices.Repeat([]float64{1}, 18), []float64{2, 3}, make([]float64, c.majority))
+			answer.scores = append(slices.Repeat([]float64{1}, c.found), make([]float64, tested-c.found)...)
+			return answer
+		}), c.want)
+	}
+}
+
+func TestAPrivateResultIsJudgedByItsNoisyFigures(t *testing.T) {
+	for name, c := range map[string]struct {
+		metric string
+		value  float64
+		tested int
+		warns  bool
+	}{
+		"two sigmoids":      {"accuracy", 0.3, 1000, true},
+		"class weights":     {"accuracy", 0.55, 1000, false},
+		"drowned in noise":  {"accuracy", 0.3, 30, false},
+		"diverged":          {"loss", 3, 1000, true},
+		"a weak regression": {"loss", 1.2, 1000, false},
+	} {
+		p := privatePlan(t, func(p *Plan) { p.Metrics = []string{c.metric} })
+		if p.Scores = c.metric == "accuracy"; !p.Scores {
+			p.options.Corrections = []string{standardisedOutcome}
+		}
+		s, err := p.decodeState(p.initialState(nil))
+		require.NoError(t, err)
+
+		r := curve.Report{End: curve.Finished}
+		r.Points = []curve.Point{{Tested: c.tested, Metrics: map[string]float64{c.metric: c.value}}}
+		if flaws := p.findFlaws(s, r); (flaws != nil) != c.warns {
+			t.Errorf("%s: got %v, want a warning: %v", name, flaws, c.warns)
+		}
+	}
+}

@@ -111,17 +111,17 @@ func (p *Plan) describeHighLoss(r curve.Report) []string {
 	kept := curve.At(r.Points, r.Chosen)
 	loss := kept.Metrics["loss"]
 	guessing := math.Log(float64(max(p.Classes, 2)))
-	if !slices.Contains(p.dp.measured, "loss") || !p.isScored() || kept.Tested == 0 || loss <= guessing+2*p.noiseOfLoss(kept) {
+	if !slices.Contains(p.dp.measured, "loss") || !p.isScored() || kept.Tested == 0 || loss <= guessing+2*p.noiseOf("loss", kept) {
 		return nil
 	}
 	return []string{fmt.Sprintf("The loss is %.2f, and guessing has an unweighted cross-entropy of %.2f.", loss, guessing),
 		"So the result may be worse than the untrained model. Try a lower rate."}
 }
 
-// noiseOfLoss returns the standard deviation of the noise in a private loss. It takes that of a sum over all hospitals without a
+// noiseOf returns the standard deviation of the noise in a private metric. It takes that of a sum over all hospitals without a
 // surplus, which is the largest.
-func (p *Plan) noiseOfLoss(point curve.Point) float64 {
-	bounds := p.dp.metrics.Ranges[slices.Index(p.dp.measured, "loss")]
+func (p *Plan) noiseOf(metric string, point curve.Point) float64 {
+	bounds := p.dp.metrics.Ranges[slices.Index(p.dp.measured, metric)]
 	return (bounds[1] - bounds[0]) * p.dp.metrics.Noise(p.Parties) / float64(point.Tested)
 }
 
@@ -174,7 +174,7 @@ func (p *Plan) lateChangeOfLoss(s state) (change, se float64) {
 	}
 
 	loss := last.Metrics[name]
-	noise := math.Sqrt2 * p.noiseOfLoss(last)
+	noise := math.Sqrt2 * p.noiseOf(name, last)
 	return loss - min(max(loss, slices.Min(early)), slices.Max(early)), math.Hypot(noise, 0.02*loss)
 }
 

@@ -3,12 +3,17 @@ package curve
 import (
 	"fmt"
 	"math"
+	"slices"
+	"strings"
+
+	"consilium/internal/base/words"
 )
 
 // Cutoff describes the rule that calls a test example positive if its score is above one of the groups of scores. Its figures are exact,
 // and follow from the groups' counts alone.
 type Cutoff struct {
-	Group int `json:"group"` // the highest that counts as negative, from 1
+	Metric string `json:"metric,omitempty"` // the AUC of its outcome, if there are several
+	Group  int    `json:"group"`            // the highest that counts as negative, from 1
 	// Risk is the predicted probability at the upper border of that group. It is 0 if the study has not stored the borders.
 	Risk        float64 `json:"risk,omitempty"`
 	Sensitivity float64 `json:"sensitivity"`
@@ -66,19 +71,37 @@ func (r Report) cutoffTable() *table {
 		if c.Risk > 0 {
 			name = fmt.Sprintf("above %.4g %%", 100*c.Risk)
 		}
+		if c.Metric != "" {
+			name = "outcome " + outcomeOf(c.Metric) + " " + name
+		}
 		t.Rows = append(t.Rows, []string{name, percent(c.Sensitivity), percent(c.Specificity), percent(c.PPV), percent(c.NPV)})
 	}
 	return t
 }
 
-// cutoffCautions explains why a model with an AUC has no cutoffs.
+// outcomeOf returns the number in the name of one of several AUCs.
+func outcomeOf(metric string) string { return strings.TrimPrefix(metric, "auc_") }
+
+// cutoffCautions explains why an outcome with an AUC has no cutoffs.
 func (r Report) cutoffCautions() []string {
-	if r.ScoreGroups != 1 {
+	var outcomes []string
+	for _, a := range r.AUC {
+		if a.Metric != "auc" && !slices.ContainsFunc(r.Cutoffs, func(c Cutoff) bool { return c.Metric == a.Metric }) {
+			outcomes = append(outcomes, outcomeOf(a.Metric))
+		}
+	}
+	if r.ScoreGroups != 1 && outcomes == nil {
 		return nil
 	}
+
+	missing := "There is no table of sensitivity and specificity"
+	if outcomes != nil {
+		missing += " for " + words.Plural(len(outcomes), "outcome ", "outcomes ") + words.And(outcomes)
+	}
 	return []string{
-		"There is no table of sensitivity and specificity, because all test examples form one group of scores.",
-		"The disclosure rules need at least 10 examples with the outcome, and 10 without, in each group.",
+		missing + ", because all test examples form one group of scores.",
+		"The disclosure rules ask for 10 examples with the outcome, and 10 without, in each group.",
+		"These must come from three hospitals or more, and the hospital with the most does not count towards the 10.",
 	}
 }
 

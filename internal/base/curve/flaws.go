@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"consilium/internal/base/words"
 )
@@ -126,14 +127,21 @@ func (r Report) LostMetrics(isComplete bool) []Flaw {
 	return nil
 }
 
-// lostAt returns the metrics that the model of a round lacks, and an earlier one has.
+// lostAt returns the metrics that the model of a round lacks, and an earlier one has. An AUC does not count if the model has a loss:
+// it then predicts numbers, and the AUC was withheld for a dropout or for too few events.
 func (r Report) lostAt(round int) (names []string) {
+	metrics := At(r.Points, round).Metrics
+	_, hasLoss := metrics["loss"]
 	for _, name := range r.Metrics {
-		has := func(p Point) bool {
-			_, measured := p.Metrics[name]
-			return measured && p.Round <= round
+		if _, measured := metrics[name]; measured || hasLoss && (name == "auc" || strings.HasPrefix(name, "auc_")) {
+			continue
 		}
-		if !has(At(r.Points, round)) && slices.ContainsFunc(r.Points, has) {
+
+		hadIt := func(p Point) bool {
+			_, measured := p.Metrics[name]
+			return measured && p.Round < round
+		}
+		if slices.ContainsFunc(r.Points, hadIt) {
 			names = append(names, name)
 		}
 	}
