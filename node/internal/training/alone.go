@@ -6,6 +6,7 @@ import (
 
 	"consilium/internal/base/curve"
 	"consilium/internal/base/panics"
+	"consilium/internal/base/progress"
 	"consilium/node/rounds"
 	"consilium/node/study"
 )
@@ -23,6 +24,7 @@ func (s Source) TrainAlone(ctx context.Context, state []byte, start func(context
 	log.Info("training the model on this hospital's patients alone", "study", s.Study.Name)
 	ctx, cancel := context.WithCancel(ctx) // which ends the program, and closes its log
 	defer cancel()
+	ctx = progress.With(ctx, func(string, int, int) {}) // a node would log a line every two seconds
 
 	var found curve.Own
 	err := panics.Catch(func() error {
