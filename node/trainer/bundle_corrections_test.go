@@ -2,6 +2,7 @@ package trainer
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"consilium/internal/test/require"
@@ -68,5 +69,24 @@ func TestAStandardisedOutcomeBringsItsRate(t *testing.T) {
 	require.NoError(t, err)
 	if p.Rate != 0.01 {
 		t.Errorf("the rate is %v, want 0.01", p.Rate)
+	}
+}
+
+func TestAnEarlierPackOfAStandardisedRegressionIsWarnedOf(t *testing.T) {
+	for name, c := range map[string]struct {
+		metric      string
+		corrections []string
+		warns       bool
+	}{
+		"earlier":    {"absolute_error", nil, true},
+		"current":    {"absolute_error", []string{standardisedOutcome}, false},
+		"classifier": {"accuracy", nil, false},
+	} {
+		f := newJudged(t, "", "loss", c.metric)
+		f.plan.options.Standardised = []string{"age"}
+		f.plan.options.Corrections = c.corrections
+		if warnings := f.report().Warnings; strings.Contains(strings.Join(warnings, " "), "Pack it again") != c.warns {
+			t.Errorf("%s: got %q", name, warnings)
+		}
 	}
 }
