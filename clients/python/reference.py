@@ -20,7 +20,10 @@ SECTIONS = {
     "Errors": "client.ConsiliumError client.Refused client.NoAnswer",
 }
 # Where the manual explains a function in full, the reference has only its signature, its summary and this link.
-EXPLAINED_IN = {"fit": "[Training a model](training.md#a-pytorch-model)"}
+EXPLAINED_IN = {
+    "fit": "[Training a model](training.md#a-pytorch-model) explains every argument.",
+    "pooled": "[Pooled statistics](training.md#pooled-statistics) explains its use.",
+}
 FOR_FIT_ONLY = ("answer_clipped", "answer_fingerprints")
 
 
@@ -55,7 +58,7 @@ def describe(node: Any) -> Iterator[str]:
     if call:
         yield "```python\n" + textwrap.fill(signature("consilium." + node.name, call), 100, subsequent_indent="    ") + "\n```"
     if node.name in EXPLAINED_IN:
-        yield f"{next(paragraphs(node))} {EXPLAINED_IN[node.name]} explains every argument."
+        yield f"{next(paragraphs(node))} {EXPLAINED_IN[node.name]}"
     else:
         yield from paragraphs(node)
 
