@@ -17,10 +17,10 @@ _REFUSALS = (RuntimeError, ValueError, IndexError, TypeError, AssertionError)  #
 
 
 class Constant:
-    """supervised is None unless the step is that of the short form."""
+    """supervised is None unless the step is that of the short form. reports_loss says that the metric loss is known to be the step's."""
 
-    def __init__(self, learner: Learner, supervised: Optional[Supervised]) -> None:
-        self._learner = learner
+    def __init__(self, learner: Learner, supervised: Optional[Supervised], reports_loss: bool) -> None:
+        self._learner, self._reports_loss = learner, reports_loss
         self._supervised: Any = supervised
         self._answers: dict[Optional[float], list[float]] = {}
 
@@ -38,7 +38,7 @@ class Constant:
 
         try:
             loss = learner.loss(batch, len(indices)).mean
-            is_metric = "loss" in metrics and math.isclose(metrics["loss"].mean, loss.item(), rel_tol=1e-4)
+            is_metric = self._reports_loss or "loss" in metrics and math.isclose(metrics["loss"].mean, loss.item(), rel_tol=1e-4)
             if "labels" in metrics and _is_plain_cross_entropy(loss, metrics["labels"].size):
                 return "cross-entropy" if is_metric else "unweighted"
             if is_metric and self._can_measure(batch, len(indices), has_labels="labels" in metrics):

@@ -135,7 +135,7 @@ def fit(model: torch.nn.Module, data: Optional[Data] = None, loss: Optional[Call
                       _choose_micro_batch(micro_batch), fit_device.choose_autocast(autocast, device), progress)
     learner.rates = model_tensors.rate_factors(model, rates or {})
     clipper = fit_dpsgd.Clipper(learner)
-    constant = Constant(learner, supervised if is_supervised else None)
+    constant = Constant(learner, supervised if is_supervised else None, reports_loss=not has_own_metrics)
     if study.get("inspect"):
         learn.seed_own_generators()
         tested.seed_own_generators()

@@ -57,6 +57,13 @@ class Constant(unittest.TestCase):
                                                   measure=lambda model, batch: {"loss": metric(model(batch[0])[:, 0], batch[1])}), [], **TABLE)
             self.assertEqual(frames[0]["constant_kind"], want)
 
+    def test_a_model_that_is_random_in_evaluation_is_judged_all_the_same(self):
+        class Noise(nn.Module):
+            def forward(self, x):
+                return x + torch.randn_like(x)
+
+        self.assertEqual([short_form(outcome, model=line(Noise()))[0] for outcome in ("size", "ill")], ["measured", "cross-entropy"])
+
     def test_the_general_form_is_judged_by_its_step(self):
         data = TensorDataset(X, Y.float())
         for weight, want in ((None, "unweighted"), (torch.tensor(3.0), "ranks")):
