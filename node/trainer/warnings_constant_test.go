@@ -112,7 +112,7 @@ func TestOnlyUselessProgramsAreNoBetterThanAConstant(t *testing.T) {
 		{"loop perceptron died", 100, 40, ""},
 	}
 	if !long.Run() {
-		cases = cases[:2]
+		cases = cases[:3]
 	}
 
 	for _, c := range cases {
