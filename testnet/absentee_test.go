@@ -1,12 +1,10 @@
 package testnet
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"math"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -379,10 +377,7 @@ func TestWhatOneMemberReadsOfAnAbsentProgram(t *testing.T) {
 	if !long.Run() {
 		t.Skip("this starts PyTorch dozens of times: set CONSILIUM_LONG=1")
 	}
-	python := cmp.Or(os.Getenv("CONSILIUM_PYTHON"), "/usr/bin/python3")
-	if exec.Command(python, "-c", "import torch").Run() != nil {
-		t.Skip("CONSILIUM_PYTHON names no interpreter with PyTorch")
-	}
+	python := long.Torch(t)
 
 	// The offsets pass over the counts that precede the weights in a program's sums.
 	program := trainingKind{program: words.Shell(python) + " train.py", keys: "rounds = 30\n", ownTables: true}

@@ -9,13 +9,13 @@ import (
 	"slices"
 	"strings"
 
+	"consilium/internal/app/cohort"
 	"consilium/internal/base/words"
 	"consilium/internal/core/newstudy"
 	"consilium/model/analysis"
 	"consilium/model/report"
 	"consilium/model/table"
 	"consilium/node/study"
-	"consilium/testnet/internal/cohort"
 )
 
 // Asking has the questions and settings of `hospital-node demo`, in the form of its flags.

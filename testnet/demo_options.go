@@ -12,13 +12,13 @@ import (
 	"strings"
 	"time"
 
+	"consilium/internal/app/cohort"
+	"consilium/internal/app/input"
 	"consilium/model"
 	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/protocol/scheme"
-	"consilium/testnet/internal/cohort"
-	"consilium/testnet/internal/input"
 	"consilium/testnet/internal/reference"
 	"consilium/testnet/internal/rig"
 )

@@ -10,12 +10,12 @@ import (
 	"slices"
 	"time"
 
+	"consilium/internal/app/input"
 	"consilium/model"
 	"consilium/node/roster"
 	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
-	"consilium/testnet/internal/input"
 	"consilium/testnet/internal/rig"
 )
 

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
+	"consilium/internal/app/cohort"
+	"consilium/internal/app/input"
 	"consilium/model"
 	"consilium/node"
 	"consilium/node/service"
 	"consilium/protocol/protocoltest"
-	"consilium/testnet/internal/cohort"
-	"consilium/testnet/internal/input"
 	"consilium/testnet/internal/standing"
 )
 

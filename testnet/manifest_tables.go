@@ -10,11 +10,11 @@ import (
 	"path/filepath"
 	"slices"
 
+	"consilium/internal/app/cohort"
 	"consilium/internal/base/words"
 	"consilium/model/table"
 	"consilium/node/study"
 	"consilium/node/trainer"
-	"consilium/testnet/internal/cohort"
 	"consilium/testnet/internal/sweep"
 )
 

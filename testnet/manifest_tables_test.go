@@ -9,12 +9,12 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/app/cohort"
 	"consilium/internal/base/words"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/table"
 	"consilium/node/trainer/trainertest"
-	"consilium/testnet/internal/cohort"
 )
 
 func guideTable(t *testing.T) string {

@@ -93,13 +93,9 @@ func relativeDistance(t *testing.T, got, want []byte) float64 {
 	return distanceBetween(t, got, want) / distanceBetween(t, want, make([]byte, len(want)))
 }
 
-// The accuracy of low-rank gradients is measured by testdata/lowrank.py, which has to compute what real nodes do. The test runs where
-// CONSILIUM_PYTHON names an interpreter with torch, as in the gate's step programs.
+// The accuracy of low-rank gradients is measured by testdata/lowrank.py, which has to compute what real nodes do.
 func TestLowRankSimulationAgreesWithRealNodes(t *testing.T) {
-	python := os.Getenv("CONSILIUM_PYTHON")
-	if python == "" {
-		t.Skip("it needs PyTorch: CONSILIUM_PYTHON is not set")
-	}
+	python := long.Torch(t)
 	const script = "testdata/lowrank.py"
 
 	simulate := func(rank string) []byte {

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"regexp"
 
+	"consilium/internal/app/input"
 	"consilium/internal/base/defaults"
 	"consilium/internal/core/newstudy"
 	"consilium/node/study"
 	"consilium/protocol"
-	"consilium/testnet/internal/input"
 )
 
 // This file serves the runs that the sweeps of earlier releases have saved. Their manifests have only the keys that the user set, so

@@ -9,13 +9,13 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"consilium/internal/app/input"
 	"consilium/model"
 	"consilium/node/identity"
 	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/protocol/scheme"
-	"consilium/testnet/internal/input"
 	"consilium/testnet/internal/reference"
 	"consilium/testnet/internal/rig"
 )

@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"consilium/internal/app/cohort"
 	"consilium/internal/app/ports"
 	"consilium/internal/base/durable"
 	"consilium/node"
 	"consilium/node/roster"
 	"consilium/paillier"
 	"consilium/protocol"
-	"consilium/testnet/internal/cohort"
 	"consilium/testnet/internal/rig"
 )
 

@@ -12,12 +12,12 @@ import (
 
 	"github.com/pbnjay/memory"
 
+	"consilium/internal/app/cohort"
+	"consilium/internal/app/input"
 	"consilium/internal/base/workdir"
 	"consilium/node/study"
 	"consilium/node/trainer"
 	"consilium/protocol"
-	"consilium/testnet/internal/cohort"
-	"consilium/testnet/internal/input"
 	"consilium/testnet/internal/rig"
 	"consilium/testnet/internal/sweep"
 )

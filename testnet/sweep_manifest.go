@@ -15,11 +15,11 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"consilium/internal/app/input"
 	"consilium/internal/base/words"
 	"consilium/internal/base/workdir"
 	"consilium/model/table"
 	"consilium/node"
-	"consilium/testnet/internal/input"
 	"consilium/testnet/internal/sweep"
 )
 

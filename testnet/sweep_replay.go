@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"consilium/internal/app/input"
 	"consilium/node/job"
 	"consilium/node/rounds"
 	"consilium/protocol"
-	"consilium/testnet/internal/input"
 	"consilium/testnet/internal/sweep"
 )
 

@@ -221,10 +221,7 @@ settings = {values = 5000}
 }
 
 func TestRealNodesReplayARunOfFit(t *testing.T) {
-	python := os.Getenv("CONSILIUM_PYTHON")
-	if python == "" {
-		t.Skip("CONSILIUM_PYTHON names no interpreter with PyTorch")
-	}
+	python := long.Torch(t)
 
 	const program = `import consilium
 from torch import nn
@@ -316,10 +313,10 @@ func TestSeedsReachANetwork(t *testing.T) {
 }
 
 func TestFitIsSweptWithPrivacyAndWithARank(t *testing.T) {
-	python := os.Getenv("CONSILIUM_PYTHON")
-	if python == "" {
-		t.Skip("CONSILIUM_PYTHON names no interpreter with PyTorch")
+	if !long.Run() {
+		t.Skip("this takes minutes: set CONSILIUM_LONG=1")
 	}
+	python := long.Torch(t)
 
 	const program = `import consilium
 from torch import nn

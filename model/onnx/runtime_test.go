@@ -182,11 +182,11 @@ func TestWardInAnotherRuntime(t *testing.T) {
 
 func TestHeartInAnotherRuntime(t *testing.T) {
 	folder := realdata.Of(t, "heart")
-	d, err := table.ReadDictionary("../../testnet/internal/cohort/dictionaries/heart.toml")
+	d, err := table.ReadDictionary("../../internal/app/cohort/dictionaries/heart.toml")
 	require.NoError(t, err)
 	var hospitals []*table.Table
 	for _, name := range []string{"cleveland", "hungarian", "switzerland", "va"} {
-		m, err := table.ReadMapping("../../testnet/internal/cohort/dictionaries/heart.table.toml")
+		m, err := table.ReadMapping("../../internal/app/cohort/dictionaries/heart.table.toml")
 		require.NoError(t, err)
 		m.Folder = folder
 		m.File = "processed." + name + ".data"

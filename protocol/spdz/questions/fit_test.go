@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/app/cohort"
 	"consilium/internal/test/long"
 	"consilium/internal/test/realdata"
 	"consilium/internal/test/require"
@@ -14,7 +15,6 @@ import (
 	"consilium/model/table"
 	"consilium/protocol/protocoltest/interactivetest"
 	"consilium/protocol/spdz/questions"
-	"consilium/testnet"
 )
 
 // bySums answers a question from sums, in the clear.
@@ -57,11 +57,11 @@ func TestAsBySums(t *testing.T) {
 		all = append(all, 5, 10)
 	}
 	for _, hospitals := range all {
-		cohort, err := testnet.TaskTables(t.Context(), "pima", realdata.Of(t, "pima"), hospitals, 1)
+		pima, err := cohort.FromTask(t.Context(), "pima", realdata.Of(t, "pima"), hospitals, 1)
 		require.NoError(t, err)
-		c := analysis.Context{Dictionary: cohort.Dictionary, Exact: true}
-		want := bySums(t, c, cohort.Tables, text)
-		got := alone(t, c, cohort.Tables, text)
+		c := analysis.Context{Dictionary: pima.Dictionary, Exact: true}
+		want := bySums(t, c, pima.Tables, text)
+		got := alone(t, c, pima.Tables, text)
 		if got.Refused != "" || len(got.Terms) != 7 {
 			t.Fatalf("%d hospitals: %+v", hospitals, got)
 		}
@@ -144,15 +144,15 @@ func TestNoFit(t *testing.T) {
 // TestWhoIsOutSharesNothing checks that a hospital that its limits exclude from a question takes part in none of its steps.
 func TestWhoIsOutSharesNothing(t *testing.T) {
 	const text = "glm(outcome ~ glucose + bmi, binomial)"
-	cohort, err := testnet.TaskTables(t.Context(), "pima", realdata.Of(t, "pima"), 4, 1)
+	pima, err := cohort.FromTask(t.Context(), "pima", realdata.Of(t, "pima"), 4, 1)
 	require.NoError(t, err)
-	c := analysis.Context{Dictionary: cohort.Dictionary, Exact: true, Coefficients: true}
+	c := analysis.Context{Dictionary: pima.Dictionary, Exact: true, Coefficients: true}
 	all := ask(t, c, text)
 	known := all.Of(nil, 0)
 	out := all.Without([]bool{true})[0]
 	for all[0].Next(known) > 0 {
-		sum := out.Add(known, cohort.Tables[3])
-		for _, rows := range cohort.Tables[:3] {
+		sum := out.Add(known, pima.Tables[3])
+		for _, rows := range pima.Tables[:3] {
 			for i, v := range all[0].Add(known, rows) {
 				sum[i] += v
 			}
@@ -160,12 +160,12 @@ func TestWhoIsOutSharesNothing(t *testing.T) {
 		known, err = all[0].Take(known, sum)
 		require.NoError(t, err)
 	}
-	if own := all[0].Equations(known, cohort.Tables[3], 1); own.Gradient[0] == 0 {
+	if own := all[0].Equations(known, pima.Tables[3], 1); own.Gradient[0] == 0 {
 		t.Fatal("there is nothing to keep out: the test shows nothing")
 	}
-	for _, v := range out.Equations(known, cohort.Tables[3], 1).Gradient {
+	for _, v := range out.Equations(known, pima.Tables[3], 1).Gradient {
 		if v != 0 {
-			t.Fatalf("its patients' derivatives are %v", out.Equations(known, cohort.Tables[3], 1).Gradient)
+			t.Fatalf("its patients' derivatives are %v", out.Equations(known, pima.Tables[3], 1).Gradient)
 		}
 	}
 }

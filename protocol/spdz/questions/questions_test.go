@@ -3,6 +3,7 @@ package questions_test
 import (
 	"testing"
 
+	"consilium/internal/app/cohort"
 	"consilium/internal/test/cases"
 	"consilium/internal/test/realdata"
 	"consilium/internal/test/require"
@@ -11,19 +12,18 @@ import (
 	"consilium/protocol/interactive"
 	"consilium/protocol/protocoltest/interactivetest"
 	"consilium/protocol/spdz/questions"
-	"consilium/testnet"
 )
 
 // tables returns those of the hospitals of a case.
 func tables(t testing.TB, data string) (*table.Dictionary, []*table.Table) {
 	t.Helper()
-	var c *testnet.Cohort
+	var c *cohort.Cohort
 	var err error
 	if data == "ward" || data == "transplant" {
 		dictionary, files := cases.Invented(t, data, t.TempDir())
-		c, err = testnet.FileTables(t.Context(), dictionary, files, 0)
+		c, err = cohort.FromFiles(t.Context(), dictionary, files, 0, cohort.Asked{})
 	} else {
-		c, err = testnet.TaskTables(t.Context(), data, realdata.Of(t, data), 0, 1)
+		c, err = cohort.FromTask(t.Context(), data, realdata.Of(t, data), 0, 1)
 	}
 	require.NoError(t, err)
 	return c.Dictionary, c.Tables

@@ -107,16 +107,16 @@ func examplesOf(k analysis.Kind, d *table.Dictionary) []string {
 	return examples
 }
 
-// cohort is a dictionary with the tables of four hospitals.
-type cohort struct {
+// sweptCohort is a dictionary with the tables of four hospitals.
+type sweptCohort struct {
 	dictionary *table.Dictionary
 	hospitals  []*table.Table
 }
 
 // sweptWard is the ward with variables for clusters, equal weights and a numeric code.
-func sweptWard(t *testing.T) cohort {
+func sweptWard(t *testing.T) sweptCohort {
 	d, hospitals := tables(t, "ward")
-	c := cohort{d, hospitals}.clone()
+	c := sweptCohort{d, hospitals}.clone()
 
 	for name, period := range map[string]int{"physician": 12, "ten": 1, "stage": 3} {
 		for _, rows := range c.hospitals {
@@ -133,11 +133,11 @@ func sweptWard(t *testing.T) cohort {
 	return c
 }
 
-func (c cohort) clone() cohort {
+func (c sweptCohort) clone() sweptCohort {
 	d := *c.dictionary
 	d.Variables = slices.Clone(d.Variables)
 
-	own := cohort{dictionary: &d}
+	own := sweptCohort{dictionary: &d}
 	for _, rows := range c.hospitals {
 		own.hospitals = append(own.hospitals, &table.Table{Dictionary: &d, Rows: rows.Rows, Columns: maps.Clone(rows.Columns)})
 	}
@@ -146,7 +146,7 @@ func (c cohort) clone() cohort {
 }
 
 // set replaces the values of a variable that are not missing.
-func (c cohort) set(name string, value func(rows *table.Table, row int, x float64) float64) {
+func (c sweptCohort) set(name string, value func(rows *table.Table, row int, x float64) float64) {
 	for _, rows := range c.hospitals {
 		column := slices.Clone(rows.Columns[name])
 		for row, x := range column {
@@ -159,7 +159,7 @@ func (c cohort) set(name string, value func(rows *table.Table, row int, x float6
 }
 
 // rescale changes the unit and the origin of a number.
-func (c cohort) rescale(name string, times, plus float64) {
+func (c sweptCohort) rescale(name string, times, plus float64) {
 	c.set(name, func(_ *table.Table, _ int, x float64) float64 { return x*times + plus })
 
 	v := c.dictionary.Find(name)
@@ -168,7 +168,7 @@ func (c cohort) rescale(name string, times, plus float64) {
 }
 
 // keep leaves a hospital with some rows, in that order.
-func (c cohort) keep(hospital int, kept []int) {
+func (c sweptCohort) keep(hospital int, kept []int) {
 	rows := c.hospitals[hospital]
 	for name, values := range rows.Columns {
 		rows.Columns[name] = nil
@@ -183,51 +183,51 @@ func (c cohort) keep(hospital int, kept []int) {
 type awkwardTable struct {
 	name       string
 	equivalent bool // the test statistics of all coefficients are those of the ordinary table
-	alter      func(c cohort)
+	alter      func(c sweptCohort)
 }
 
 var awkwardTables = []awkwardTable{
-	{"ordinary", false, func(cohort) {}},
-	{"shuffled", true, func(c cohort) {
+	{"ordinary", false, func(sweptCohort) {}},
+	{"shuffled", true, func(c sweptCohort) {
 		for h, rows := range c.hospitals {
 			c.keep(h, rand.New(rand.NewPCG(1, 2)).Perm(rows.Rows))
 		}
 	}},
-	{"huge unit", true, func(c cohort) { c.rescale("age", 4e9, 0) }},
-	{"tiny unit", true, func(c cohort) { c.rescale("age", 1e-10, 0) }},
-	{"year", true, func(c cohort) { c.rescale("age", 0.1, 2015) }},
-	{"negative", true, func(c cohort) { c.rescale("age", 1, -400) }},
-	{"distant outcome", true, func(c cohort) { c.rescale("bmi", 1, 1e5) }},
-	{"wide range", true, func(c cohort) { c.dictionary.Find("age").Range[1] = 9999 }},
-	{"wide outcome", true, func(c cohort) { c.dictionary.Find("bmi").Range[1] = 3000 }},
-	{"very wide ranges", true, func(c cohort) {
+	{"huge unit", true, func(c sweptCohort) { c.rescale("age", 4e9, 0) }},
+	{"tiny unit", true, func(c sweptCohort) { c.rescale("age", 1e-10, 0) }},
+	{"year", true, func(c sweptCohort) { c.rescale("age", 0.1, 2015) }},
+	{"negative", true, func(c sweptCohort) { c.rescale("age", 1, -400) }},
+	{"distant outcome", true, func(c sweptCohort) { c.rescale("bmi", 1, 1e5) }},
+	{"wide range", true, func(c sweptCohort) { c.dictionary.Find("age").Range[1] = 9999 }},
+	{"wide outcome", true, func(c sweptCohort) { c.dictionary.Find("bmi").Range[1] = 3000 }},
+	{"very wide ranges", true, func(c sweptCohort) {
 		c.dictionary.Find("age").Range[1] = 99999
 		c.dictionary.Find("bmi").Range[1] = 99999
 	}},
-	{"empty reference", true, func(c cohort) {
+	{"empty reference", true, func(c sweptCohort) {
 		c.dictionary.Find("sex").Levels = []string{"unknown", "female", "male"}
 		c.set("sex", func(_ *table.Table, _ int, x float64) float64 { return x + 1 })
 	}},
-	{"decimal times", false, func(c cohort) {
+	{"decimal times", false, func(c sweptCohort) {
 		c.set("days", func(_ *table.Table, _ int, x float64) float64 { return math.Ceil(x/3) / 10 })
 		*c.dictionary.Find("days") = table.Variable{Name: "days", Unit: "months", Range: [2]float64{0, 70}, Step: 0.1}
 	}},
-	{"all die", false, func(c cohort) { c.set("died", func(*table.Table, int, float64) float64 { return 1 }) }},
-	{"group without events", false, func(c cohort) {
+	{"all die", false, func(c sweptCohort) { c.set("died", func(*table.Table, int, float64) float64 { return 1 }) }},
+	{"group without events", false, func(c sweptCohort) {
 		c.set("died", func(rows *table.Table, row int, x float64) float64 {
 			return x * (1 - max(rows.Columns["arm"][row], rows.Columns["sex"][row]))
 		})
 	}},
-	{"ties", false, func(c cohort) {
+	{"ties", false, func(c sweptCohort) {
 		c.set("days", func(_ *table.Table, _ int, x float64) float64 { return 365 * min(4, 1+math.Floor(x/365)) })
 	}},
-	{"constants", false, func(c cohort) {
+	{"constants", false, func(c sweptCohort) {
 		c.set("age", func(*table.Table, int, float64) float64 { return 60 })
 		c.set("hba1c", func(*table.Table, int, float64) float64 { return 6 })
 	}},
-	{"hospital without events", false, func(c cohort) { c.hospitals[0].Columns["died"] = make([]float64, c.hospitals[0].Rows) }},
-	{"tiny hospital", false, func(c cohort) { c.keep(0, []int{0, 1, 2, 3, 4, 5, 6}) }},
-	{"long tail", false, func(c cohort) {
+	{"hospital without events", false, func(c sweptCohort) { c.hospitals[0].Columns["died"] = make([]float64, c.hospitals[0].Rows) }},
+	{"tiny hospital", false, func(c sweptCohort) { c.keep(0, []int{0, 1, 2, 3, 4, 5, 6}) }},
+	{"long tail", false, func(c sweptCohort) {
 		c.set("age", func(_ *table.Table, _ int, x float64) float64 { return math.Exp(x / 12) })
 		*c.dictionary.Find("age") = table.Variable{Name: "age", Range: [2]float64{0, 1e4}}
 	}},

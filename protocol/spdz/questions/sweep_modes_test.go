@@ -68,7 +68,7 @@ func (m mode) read(text string, d *table.Dictionary) (analysis.Together, error) 
 }
 
 // answer computes a question that was accepted. A panic is returned as an error.
-func (m mode) answer(asked analysis.Together, c cohort, seed uint64) (a analysis.Answer, err error) {
+func (m mode) answer(asked analysis.Together, c sweptCohort, seed uint64) (a analysis.Answer, err error) {
 	defer recoverAs(&err)
 
 	switch {
@@ -116,7 +116,7 @@ func stored(known analysis.Known, err error) (analysis.Known, error) {
 
 const maxSweptRounds = 1000
 
-func answerBySums(asked analysis.Together, c cohort) (a analysis.Answer, err error) {
+func answerBySums(asked analysis.Together, c sweptCohort) (a analysis.Answer, err error) {
 	known := analysis.Known{}
 	for round := 0; asked.Next(known) > 0; round++ {
 		if round == maxSweptRounds {
@@ -140,7 +140,7 @@ func answerBySums(asked analysis.Together, c cohort) (a analysis.Answer, err err
 	return asked.Answer(known)[0], nil
 }
 
-func answerWithNoise(asked analysis.Together, c cohort, seed uint64) (a analysis.Answer, err error) {
+func answerWithNoise(asked analysis.Together, c sweptCohort, seed uint64) (a analysis.Answer, err error) {
 	noisy, err := asked.WithNoise(sweptNoise)
 	if err != nil {
 		return a, err
@@ -167,7 +167,7 @@ func answerWithNoise(asked analysis.Together, c cohort, seed uint64) (a analysis
 	return noisy.Answer(known)[0], nil
 }
 
-func (m mode) answerOnShares(asked analysis.Together, c cohort, seed uint64) (analysis.Answer, error) {
+func (m mode) answerOnShares(asked analysis.Together, c sweptCohort, seed uint64) (analysis.Answer, error) {
 	members := c.hospitals
 	var helpers []int
 	if m.members > 0 {

@@ -19,7 +19,7 @@ import (
 var unreadable = regexp.MustCompile(`.{0,40}(\bNaN\b|[+-]Inf\b|%!|df = 0,|\d{20}|\b1\.00 +1\.00 to 1\.00|\b0\.0{8}\b).{0,20}`)
 
 // checkOutput requires that an answer can be written in every form, and that its figures can be read.
-func checkOutput(a analysis.Answer, c cohort, withPage bool) (err error) {
+func checkOutput(a analysis.Answer, c sweptCohort, withPage bool) (err error) {
 	defer recoverAs(&err)
 
 	if _, err := json.Marshal(a.Protected()); err != nil {
@@ -68,7 +68,7 @@ func checkTerms(a analysis.Answer) error {
 }
 
 // checkModel writes and reads the model file, which must have the answer's coefficients and predict what the model does.
-func checkModel(a analysis.Answer, c cohort) (err error) {
+func checkModel(a analysis.Answer, c sweptCohort) (err error) {
 	defer recoverAs(&err)
 	if a.Model == nil {
 		return nil

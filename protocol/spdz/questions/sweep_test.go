@@ -69,7 +69,7 @@ func TestStatedModes(t *testing.T) {
 // sweep remembers answers, since the oracles compare cells with each other.
 type sweep struct {
 	seed    uint64
-	cohorts map[string]cohort
+	cohorts map[string]sweptCohort
 	answers map[[3]string]analysis.Answer
 }
 
@@ -85,7 +85,7 @@ func TestSweep(t *testing.T) {
 
 	withDealer(t)
 	ward := sweptWard(t)
-	s := sweep{long.Seed(t), map[string]cohort{}, map[[3]string]analysis.Answer{}}
+	s := sweep{long.Seed(t), map[string]sweptCohort{}, map[[3]string]analysis.Answer{}}
 	for _, a := range awkwardTables {
 		s.cohorts[a.name] = ward.clone()
 		a.alter(s.cohorts[a.name])
@@ -112,7 +112,7 @@ func TestSweep(t *testing.T) {
 }
 
 // cellsOf returns those of the modes that take a question.
-func cellsOf(text string, ward cohort) (cells []cell) {
+func cellsOf(text string, ward sweptCohort) (cells []cell) {
 	for _, m := range sweptModes {
 		asked, err := m.read(text, ward.dictionary)
 		if err != nil || asked.TrainsPrivately() { // model/analysis tests private networks, which have no exact counterpart

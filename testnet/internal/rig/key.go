@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 
+	"consilium/internal/app/input"
 	"consilium/node/identity"
 	"consilium/paillier"
 	"consilium/paillier/testkey"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
-	"consilium/testnet/internal/input"
 )
 
 // TestKeyBits is the default length of the published Paillier key.

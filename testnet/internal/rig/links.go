@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"time"
 
+	"consilium/internal/app/input"
 	"consilium/protocol"
-	"consilium/testnet/internal/input"
 )
 
 // Links describes the symmetric connections between hospitals in a simulated network. Call Parse before use.

@@ -14,12 +14,12 @@ import (
 	"sync"
 	"time"
 
+	"consilium/internal/app/input"
 	"consilium/internal/base/words"
 	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/protocol/scheme"
-	"consilium/testnet/internal/input"
 )
 
 // Settings describes a batch of simulated runs of the protocol's state machine. Its fields are the flags of `hospital-node sim`.

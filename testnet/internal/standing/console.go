@@ -7,9 +7,9 @@ import (
 	"strings"
 	"sync"
 
+	"consilium/internal/app/input"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
-	"consilium/testnet/internal/input"
 	"consilium/testnet/internal/rig"
 )
 

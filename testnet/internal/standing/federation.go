@@ -12,6 +12,8 @@ import (
 	"slices"
 	"sync"
 
+	"consilium/internal/app/cohort"
+	"consilium/internal/app/input"
 	"consilium/internal/app/ports"
 	"consilium/internal/base/durable"
 	"consilium/model"
@@ -23,8 +25,6 @@ import (
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/protocol/scheme"
-	"consilium/testnet/internal/cohort"
-	"consilium/testnet/internal/input"
 	"consilium/testnet/internal/rig"
 )
 

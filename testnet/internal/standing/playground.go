@@ -10,13 +10,13 @@ import (
 	"slices"
 	"time"
 
+	"consilium/internal/app/input"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/node/invitation"
 	"consilium/node/service"
 	"consilium/node/study"
 	"consilium/protocol"
-	"consilium/testnet/internal/input"
 )
 
 // Playground has the flags of `hospital-node testnet up`.

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"consilium/internal/app/input"
 	"consilium/node"
 	"consilium/node/study"
 	"consilium/protocol"
-	"consilium/testnet/internal/input"
 )
 
 // allowPrograms lets the hospitals of a testnet run the program of the study to propose. They all belong to the person who names

@@ -10,11 +10,11 @@ import (
 	"sync/atomic"
 	"syscall"
 
+	"consilium/internal/app/input"
 	"consilium/node"
 	"consilium/node/service"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
-	"consilium/testnet/internal/input"
 	"consilium/testnet/internal/rig"
 )
 

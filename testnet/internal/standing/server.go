@@ -12,10 +12,10 @@ import (
 	"strings"
 	"time"
 
+	"consilium/internal/app/input"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/socket"
 	"consilium/protocol/protocoltest"
-	"consilium/testnet/internal/input"
 )
 
 // The process that started a federation manages it. Other commands send it orders over a socket in the federation's folder.

@@ -18,6 +18,7 @@ import (
 	"syscall"
 	"testing"
 
+	"consilium/internal/app/cohort"
 	"consilium/internal/app/ports"
 	"consilium/internal/base/durable"
 	"consilium/internal/test/require"
@@ -26,7 +27,6 @@ import (
 	"consilium/node/roster"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
-	"consilium/testnet/internal/cohort"
 	"consilium/testnet/internal/rig"
 )
 

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/app/cohort"
 	"consilium/internal/test/require"
 	"consilium/node/study"
-	"consilium/testnet/internal/cohort"
 )
 
 // networkRun simulates the training of a network with these options.

@@ -8,6 +8,7 @@ import (
 
 	"gonum.org/v1/gonum/stat"
 
+	"consilium/internal/app/cohort"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/rounds"
@@ -16,7 +17,6 @@ import (
 	"consilium/node/trainer/trainertest"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
-	"consilium/testnet/internal/cohort"
 	"consilium/testnet/internal/rig"
 )
 

@@ -12,11 +12,11 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"consilium/internal/app/input"
 	"consilium/internal/base/words"
 	"consilium/node/study"
 	"consilium/protocol/protocoltest"
 	"consilium/testnet/internal/availability"
-	"consilium/testnet/internal/input"
 	"consilium/testnet/internal/rig"
 )
 

@@ -10,9 +10,9 @@ import (
 	"math"
 	"slices"
 
+	"consilium/internal/app/input"
 	"consilium/model"
 	"consilium/model/table"
-	"consilium/testnet/internal/input"
 )
 
 // dictionaries has NAME.toml for each built-in task, and NAME.table.toml where the default mapping cannot read its files.

@@ -11,11 +11,11 @@ import (
 
 	"github.com/mozillazg/go-unidecode"
 
+	"consilium/internal/app/input"
 	"consilium/internal/base/words"
 	"consilium/model/analysis"
 	"consilium/model/formula"
 	"consilium/model/table"
-	"consilium/testnet/internal/input"
 )
 
 // Asked says what the questions refer to, so that mistakes in other columns can be ignored. It converts from testnet.Asked.
