@@ -130,7 +130,9 @@ func realCrypto(c protocoltest.Cell) (opt protocoltest.Options, err error) {
 			return opt, err
 		}
 	}
-	opt.Signer = func(p protocol.Party) protocol.Signer { return identity.NewSigner(identity.FromKey(private[p-1]), public) }
+	opt.Signer = func(p protocol.Party) protocol.Signer {
+		return identity.NewSigner(identity.FromKey(private[p-1]), public)
+	}
 	opt.Sealer = func(protocol.Party) protocol.Sealer { return identity.Sealer{} }
 	if c.Scheme != protocol.SchemePaillier {
 		return opt, nil
