@@ -91,6 +91,7 @@ type Tracker struct {
 	lag           lag.Report
 	pace          pace
 	noUpdateSince time.Time // see health.Report
+	resumedRound  uint64    // in which the running attempt began
 
 	dir   string // of the study; empty before Restore
 	saved savedClock

@@ -122,10 +122,14 @@ func isTraining(s protocol.Status) bool {
 
 // observeUpdate notes when this hospital's updates begin to fail, and when one has been dealt again. The caller holds the lock.
 func (t *Tracker) observeUpdate(p rounds.Progress, now time.Time) {
+	if t.latest == nil {
+		t.resumedRound = p.Round
+	}
+
 	switch {
 	case p.NoUpdate != "":
 		t.noUpdateSince = cmp.Or(t.noUpdateSince, now)
-	case p.Dealt > 0:
+	case p.Dealt > 0 && p.Round != t.resumedRound: // there, Dealt also counts an abstention from before the restart
 		t.noUpdateSince = time.Time{}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"consilium/internal/base/health"
+	"consilium/node/identity"
 	"consilium/node/rounds"
 )
 
@@ -96,7 +97,19 @@ func (t *Tracker) saveClock(now time.Time) {
 		StalledSince:  p.stalledSince,
 		NoUpdateSince: t.noUpdateSince,
 	}
-	if text, err := json.Marshal(t.saved); err == nil && os.MkdirAll(t.dir, 0o700) == nil {
+	if text, err := json.Marshal(t.saved); err == nil && t.makeDir() == nil {
 		_ = os.WriteFile(file, text, 0o600) // not synced, since the status must not wait for the disk
 	}
+}
+
+// makeDir creates the study's folder if necessary, but not in the empty mount point of a home whose disk has gone.
+func (t *Tracker) makeDir() error {
+	if _, err := os.Stat(t.dir); err == nil {
+		return nil
+	}
+	home := filepath.Dir(filepath.Dir(t.dir))
+	if _, err := os.Stat(filepath.Join(home, identity.KeyFile)); err != nil {
+		return err
+	}
+	return os.MkdirAll(t.dir, 0o700)
 }

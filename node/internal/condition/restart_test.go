@@ -109,6 +109,7 @@ func TestFailingUpdatesOutliveARestart(t *testing.T) {
 	w.Observe(rounds.Progress{NoUpdate: "out of memory"}, w.now)
 	w.pass(time.Second, 3)
 	w.restart(time.Minute)
+	w.Observe(rounds.Progress{Round: 7, Dealt: 1}, w.now) // it has abstained in this round
 	if since := w.pass(time.Second, 3).NoUpdateSince; !since.Equal(began) {
 		t.Errorf("got %v, want %v", since, began)
 	}
