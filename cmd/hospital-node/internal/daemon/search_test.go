@@ -28,7 +28,7 @@ const (
 	episodes       = 2
 	episodeSteps   = 12
 	trainingRounds = 6
-	maxHospitals   = 5 + episodes
+	maxHospitals   = 5 + episodes + 1 // each episode and the aftermath may bring a guest
 )
 
 // federations are taken in turn. Four hospitals are the cheapest, and their restores are guarded.
@@ -53,6 +53,7 @@ func TestSchedulesOfWholeNodes(t *testing.T) {
 				for range episodes {
 					s.episode()
 				}
+				s.aftermath()
 			})
 		})
 	}
@@ -135,10 +136,13 @@ func (s *schedule) delay(from, to int) time.Duration {
 	return 20 * time.Millisecond
 }
 
-// event is something that happens to a hospital, or that its operator does. A node may well refuse it.
+// action is something that happens to a hospital, or that its operator does. A node may well refuse it.
+type action func(*schedule, *hospital)
+
+// event is an action with its relative frequency.
 type event struct {
 	weight int
-	happen func(*schedule, *hospital)
+	happen action
 }
 
 var events = []event{
@@ -148,6 +152,7 @@ var events = []event{
 	{2, (*schedule).stopStudy},
 	{1, (*schedule).deleteStudy},
 	{3, (*schedule).changeMembers},
+	{3, (*schedule).decideUnheard},
 
 	{2, (*schedule).restartNode},
 	{2, (*schedule).switchOff},
@@ -190,6 +195,29 @@ func (s *schedule) episode() {
 		s.checkMeanwhile()
 	}
 	s.settle()
+}
+
+// aftermath lets the events that act on closed studies happen in a drawn order, each when the one before has run its course. Within an
+// episode, a change of members is rarely complete before the last event.
+func (s *schedule) aftermath() {
+	h := pick(s.random, s.remaining)
+	for _, happen := range shuffled(s.random, []action{
+		(*schedule).changeMembers,
+		(*schedule).restore,
+		(*schedule).damageNotices,
+		(*schedule).deleteStudy,
+	}) {
+		happen(s, h)
+		s.settle()
+	}
+}
+
+// decideUnheard lets an operator decide while the line is down, and the home lose data before any peer has a copy. Drawn one by one, the
+// three events would rarely come in this order and in time.
+func (s *schedule) decideUnheard(h *hospital) {
+	s.cutLine(h)
+	pick(s.random, []action{(*schedule).leaveStudy, (*schedule).leaveStudy, (*schedule).proposeStudy, (*schedule).changeMembers})(s, h)
+	pick(s.random, []action{(*schedule).damageNotices, (*schedule).cutPower, (*schedule).restore})(s, h)
 }
 
 func pick[T any](random *rand.Rand, from []T) T { return from[random.IntN(len(from))] }
