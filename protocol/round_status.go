@@ -13,7 +13,7 @@ type Status struct {
 	// Indispensable has the absent hospitals without which the round can neither finish nor be given up, although enough others are
 	// online. They hold shares of the agreed set, or have to vote in place of a hospital that has lost its log.
 	Indispensable Set
-	// Lost has those of them that have returned without their shares. If it is not empty, the round will never end.
+	// Lost has those of them that have returned without their shares or votes. If it is not empty, the round will never end.
 	Lost Set
 }
 
@@ -134,6 +134,9 @@ func (r *Round) indispensable() (awaited, lost Set) {
 	}
 
 	if r.all.Minus(r.absent).Len() < r.t.Quorum() && r.secondingIsOverdue() {
+		if r.offline == (Set{}) && r.agreement.decided == nil { // too many logs are lost, and nobody is left to return
+			return r.sittingOut, r.sittingOut
+		}
 		return r.offline, Set{}
 	}
 	return r.awaitedPledgers(), Set{}

@@ -16,7 +16,6 @@ import (
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/curve"
 	"consilium/internal/base/pause"
-	"consilium/internal/base/words"
 	"consilium/internal/core/books"
 	"consilium/internal/test/require"
 	"consilium/node/invitation"
@@ -117,7 +116,7 @@ func (s *schedule) closeStudies() (open error) {
 			open = errors.Join(open, fmt.Errorf("%s is %s at %s: %s", l.Name, l.State, h.name, l.Now))
 			if l.Mine == "" {
 				s.decide(h, l.Name)
-			} else if l.Mine == "yes" && (s.mayWaitForGood(l.Paused, l.Decisions) || s.awaitsSeveralLostLogs(l)) {
+			} else if l.Mine == "yes" && s.mayWaitForGood(l.Paused, l.Decisions) {
 				s.log(h, "reads: "+l.Now, nil)
 				s.sayNo(h, l.Name)
 			}
@@ -149,16 +148,6 @@ func (s *schedule) mayWaitForGood(p *pause.Pause, decisions []service.Decision) 
 		hasLeft := slices.ContainsFunc(decisions, func(d service.Decision) bool { return d.Hospital == h.name && d.Stage == proposal.No })
 		return slices.Contains(slices.Concat(p.Missing, p.Lost), h.name) && (h.wasRestored || hasLeft)
 	})
-}
-
-// awaitsSeveralLostLogs reports whether a study waits for more restored hospitals than any quorum tolerates. That exception is listed as a
-// stall, and not as a pause.
-func (s *schedule) awaitsSeveralLostLogs(l service.Listed) bool {
-	_, awaited, _ := strings.Cut(l.Now, "waiting for ")
-	restored := slices.DeleteFunc(slices.Clone(s.hospitals), func(h *hospital) bool {
-		return !h.wasRestored || !strings.Contains(awaited, words.Name(h.name))
-	})
-	return l.Health.IsStalled() && len(restored) > 1
 }
 
 // account is what the notices of some homes together say about a study.
