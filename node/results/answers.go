@@ -18,7 +18,7 @@ import (
 	"consilium/node/internal/modelfile"
 )
 
-// summary is results.json: the same at all hospitals.
+// summary is results.json: the same at all hospitals, apart from last digits that depend on the processor.
 type summary struct {
 	Study      string             `json:"study"`
 	Population string             `json:"population,omitempty"`
