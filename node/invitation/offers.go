@@ -8,6 +8,7 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"consilium/internal/base/durable"
 	"consilium/node/roster"
@@ -420,8 +421,8 @@ func (s *State) Adopt(r *roster.Roster) error {
 	return s.propose()
 }
 
-// dropObsolete drops what the current roster has made obsolete: the state of founding or joining, offers that do not succeed it, and
-// removals that have happened.
+// dropObsolete drops what the current roster has made obsolete: the state of founding or joining, offers that do not succeed it,
+// removals that have happened, and unused invitations of members.
 func (s *State) dropObsolete() {
 	if s.Current == nil {
 		return
@@ -439,6 +440,14 @@ func (s *State) dropObsolete() {
 		s.Confirmed = ""
 	}
 	s.Removed = slices.DeleteFunc(s.Removed, func(name string) bool { return !s.isMember(name) })
+
+	// A restore may have undone the use of an invitation, and no roster is proposed while one is unused.
+	for _, m := range s.Current.Members {
+		s.void(
+			func(i *Invited) bool { return i.Name == m.Name && i.Card == nil },
+			func(*Invited) Refused { return Refused{Why: Used, Since: time.Now().UTC(), Key: m.Fingerprint()} },
+		)
+	}
 }
 
 // Arrived removes the invitation of a hospital that has connected as a member.

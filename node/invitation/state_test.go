@@ -333,6 +333,40 @@ func TestMembersComeWhenMostHaveConfirmed(t *testing.T) {
 	}
 }
 
+// The inviter is restored to a time before its guest joined.
+func TestAnInvitationOfAMemberHoldsUpNoChange(t *testing.T) {
+	all := inForce(t, "bern", "aachen", "chur", "dresden")
+	bern, erfurt := all[0], newHospital(t, "erfurt")
+	var i []*Invitation
+	bern.must(func(s *State) (err error) { i, err = s.Invite([]string{"erfurt"}); return err })
+	backup, err := os.ReadFile(filepath.Join(bern.home, File))
+	require.NoError(t, err)
+
+	require.NoError(t, erfurt.join(i[0], bern))
+	bern.tellAll(all...)
+	code := bern.code()
+	for _, h := range append(slices.Clone(all), erfurt) {
+		h.confirm(code)
+	}
+	bern.tellAll(all...)
+	require.NoError(t, erfurt.tell(i[0].Public(), bern))
+	if bern.settle() != 2 {
+		t.Fatal("erfurt is no member: the test shows nothing")
+	}
+	require.NoError(t, os.WriteFile(filepath.Join(bern.home, File), backup, 0o600))
+
+	bern.must(func(s *State) error { _, err := s.Remove("chur"); return err })
+	if own, err := bern.state().Own(); own == nil {
+		t.Errorf("bern proposes nothing, and waits for %v: %v", bern.state().Missing(), err)
+	}
+
+	// A guest that reads its own key in this refusal fetches the roster as a member.
+	refused, _ := errors.AsType[*RefusedError](erfurt.join(i[0], bern))
+	if refused == nil || refused.Why != Used || refused.Key != identity.Fingerprint(erfurt.id.Public()) {
+		t.Errorf("the answer to the invitation is %v, want that erfurt has used it", refused)
+	}
+}
+
 // TestARestoredHomeFollowsWhatItsPeopleConfirmed: dresden confirms a change that is already in force, and then loses its disk.
 // Its backup is an epoch older. The confirmation comes back from the other hospitals, and people need not type a code again.
 func TestARestoredHomeFollowsWhatItsPeopleConfirmed(t *testing.T) {
