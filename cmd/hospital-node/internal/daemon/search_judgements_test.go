@@ -194,6 +194,12 @@ func (a *account) hasRefused(hospital string) bool {
 	})
 }
 
+// hasEnded reports whether a hospital has signed the end of the study. A no from a home that a restore has taken back before that comes too
+// late.
+func (a *account) hasEnded(hospital string) bool {
+	return slices.ContainsFunc(a.statements[hospital], func(s *proposal.Statement) bool { return s.Stage == proposal.Ended })
+}
+
 // isEntitled reports whether a hospital is to get the study's result, or the model of a stopped training.
 func (a *account) isEntitled(hospital string) bool {
 	takesPart := func(s *proposal.Statement) bool { return a.isFinished || s.Begun || s.Stage == proposal.Began }
@@ -218,7 +224,8 @@ func (s *schedule) pardonUnheardRefusals() {
 
 // checkStudies judges the studies when all are closed.
 func (s *schedule) checkStudies() {
-	for name, a := range readAccounts(s.remaining) {
+	accounts := readAccounts(s.remaining)
+	for name, a := range accounts {
 		entitled := slices.DeleteFunc(slices.Clone(s.remaining), func(h *hospital) bool { return !a.isEntitled(h.name) })
 		if a.isFinished || a.isOver {
 			s.until(func() error { return checkResults(entitled, name) })
@@ -233,7 +240,7 @@ func (s *schedule) checkStudies() {
 
 	for _, h := range s.remaining {
 		for by := range s.witness.refusers() {
-			if by.hospital == h.name && h.knows(by.study) == nil {
+			if by.hospital == h.name && h.knows(by.study) == nil && !accounts[by.study].hasEnded(h.name) {
 				s.until(func() error { return h.lists(by.study, func(l *service.Listed) bool { return l.Mine != "yes" }) })
 			}
 		}
