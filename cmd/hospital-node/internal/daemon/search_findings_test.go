@@ -72,3 +72,24 @@ func TestTwoRestoresInOneRoundAreAPauseThatWillNotEnd(t *testing.T) {
 		s.settle()
 	})
 }
+
+func TestRestoredHospitalsTakeTheRosterOfAMemberThatTheyDoNotKnow(t *testing.T) {
+	long.SkipIfShort(t)
+
+	newDesk(t).play(t, four, 1, func(s *schedule) {
+		founders := slices.Clone(s.remaining)
+		for _, h := range founders {
+			s.backUp(h)
+		}
+		s.beginInvitation(founders[0])
+		s.settle()
+
+		for _, h := range founders {
+			h.stop()
+		}
+		for _, h := range founders {
+			s.restore(h)
+		}
+		s.settle()
+	})
+}

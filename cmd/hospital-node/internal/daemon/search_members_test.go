@@ -3,6 +3,8 @@ package daemon
 import (
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -37,23 +39,29 @@ func (s *schedule) changeMembers(by *hospital) {
 }
 
 func (s *schedule) beginChange(by *hospital) {
-	s.change = &change{by: by}
 	if n := len(s.remaining); n > 4 || n == 4 && s.random.IntN(2) == 0 {
-		leaver := pick(s.random, slices.DeleteFunc(slices.Clone(s.remaining), func(h *hospital) bool { return h == by }))
-		s.log(by, "removes "+leaver.name, nil)
-		s.change.leaver = leaver
-		s.changed = append(s.changed, leaver.name)
-		s.remaining = slices.DeleteFunc(s.remaining, func(h *hospital) bool { return h == leaver })
-		return
+		s.beginRemoval(by)
+	} else {
+		s.beginInvitation(by)
 	}
+}
 
+func (s *schedule) beginRemoval(by *hospital) {
+	leaver := pick(s.random, slices.DeleteFunc(slices.Clone(s.remaining), func(h *hospital) bool { return h == by }))
+	s.log(by, "removes "+leaver.name, nil)
+	s.change = &change{by: by, leaver: leaver}
+	s.changed = append(s.changed, leaver.name)
+	s.remaining = slices.DeleteFunc(s.remaining, func(h *hospital) bool { return h == leaver })
+}
+
+func (s *schedule) beginInvitation(by *hospital) {
 	dir := s.t.TempDir()
 	s.t.Cleanup(socket.InMemory(dir))
 	_, err := identity.Generate(dir)
 	require.NoError(s.t, err)
 	guest := s.admit(s.addMember(dir))
 	s.log(by, "invites "+guest.name, nil)
-	s.change.guest = guest
+	s.change = &change{by: by, guest: guest}
 	s.changed = append(s.changed, guest.name)
 	s.remaining = append(s.remaining, guest)
 }
@@ -176,6 +184,30 @@ func (m *member) standing() string {
 	return line
 }
 
+// copyRosterIfIsolated follows the manual where only hospitals that joined after a backup have a newer roster. The restored node does not
+// know their keys, and refuses them.
+func (s *schedule) copyRosterIfIsolated(h *hospital) {
+	if !h.wasRestored || !h.isMember() {
+		return
+	}
+
+	own, err := home.Roster(h.dir)
+	require.NoError(s.t, err)
+	ahead := slices.DeleteFunc(s.present(), func(other *hospital) bool { return other.epoch() <= own.Epoch })
+	isKnown := func(other *hospital) bool { return slices.Contains(invitation.Names(own), other.name) }
+	if len(ahead) == 0 || slices.ContainsFunc(ahead, isKnown) {
+		return
+	}
+
+	text, err := os.ReadFile(filepath.Join(ahead[0].dir, node.RosterFile))
+	require.NoError(s.t, err)
+	h.stop()
+	require.NoError(s.t, os.WriteFile(filepath.Join(h.dir, node.RosterFile), text, 0o600))
+	h.disk.syncAll()
+	s.log(h, "copies the roster of "+ahead[0].name, nil)
+	h.start()
+}
+
 // completeChange returns an error until every remaining hospital has the latest roster.
 func (s *schedule) completeChange() (err error) {
 	if s.change != nil {
@@ -184,6 +216,7 @@ func (s *schedule) completeChange() (err error) {
 
 	for _, h := range s.remaining {
 		if !s.hasLatestRoster(h) {
+			s.copyRosterIfIsolated(h)
 			err = errors.Join(err, h.confirmOffer(s.codes), fmt.Errorf("%s lacks the roster of epoch %d: %s", h.name, s.latestEpoch(), h.standing()))
 		}
 	}
