@@ -64,8 +64,7 @@ func (r *Round) Status() Status {
 	n := r.t.Parties
 	q := r.t.Quorum()
 	waiting := func(from, have Set, need int) {
-		missing := from.Minus(have)
-		s.Waiting = missing.Parties()
+		s.Waiting = from.Minus(have).Parties()
 		s.Needed = max(0, need-from.And(have).Len())
 	}
 
@@ -133,13 +132,13 @@ func (r *Round) indispensable() (awaited, lost Set) {
 		return awaited, lost
 	}
 
-	if r.all.Minus(r.absent).Len() < r.t.Quorum() && r.secondingIsOverdue() {
-		if r.offline == (Set{}) && r.agreement.decided == nil { // too many logs are lost, and nobody is left to return
-			return r.sittingOut, r.sittingOut
-		}
-		return r.offline, Set{}
+	switch {
+	case r.all.Minus(r.absent).Len() >= r.t.Quorum() || !r.secondingIsOverdue():
+		return r.awaitedPledgers(), Set{}
+	case r.offline == Set{} && r.agreement.decided == nil: // too many logs are lost, and nobody is left to return
+		return r.sittingOut, r.sittingOut
 	}
-	return r.awaitedPledgers(), Set{}
+	return r.offline, Set{}
 }
 
 // secondingIsOverdue reports whether a hospital that sits out has had ample time to help end the round.
@@ -158,13 +157,18 @@ func (r *Round) awaitedWhileSittingOut() (awaited, lost Set) {
 		}
 	}
 	lacksShares := r.usesBoxes && 0 < openings && openings < r.t.Openings() && r.resultSenders() == Set{}
+	_, openers := r.scheme.Openers()
+	self := NewSet(r.cfg.Self)
+	present := r.all.Minus(r.absent).Minus(self).Len()
 
-	switch self := NewSet(r.cfg.Self); {
+	switch {
 	case !r.secondingIsOverdue():
 		return Set{}, Set{}
 	case lacksShares && r.offline.And(r.described) == Set{}:
 		return self, self
-	case lacksShares || r.all.Minus(r.absent).Len() <= r.t.Quorum():
+	case openings == 0 && r.offline == Set{} && present < min(openers, r.t.Quorum()): // the others can neither vote nor open
+		return r.sittingOut.Or(self), r.sittingOut.Or(self)
+	case lacksShares || present < r.t.Quorum():
 		return r.offline, Set{}
 	}
 	return Set{}, Set{}
@@ -219,8 +223,7 @@ func (b *byzantineAgreement) voters() Set {
 }
 
 // openers returns the hospitals whose usable opening of the certified set has arrived.
-func (r *Round) openers() Set {
-	var s Set
+func (r *Round) openers() (s Set) {
 	for p, peer := range r.peers {
 		if o := peer.opening; o != nil && o.held != nil && o.fault == "" && o.payload.Set == r.agreement.decidedID {
 			s.Add(Party(p))

@@ -159,3 +159,6 @@ func TestMultiExp(t *testing.T) {
 		}
 	})
 }
+
+// TableBytes returns the size of the tables in bytes.
+func (f *FixedBase) TableBytes() int { return 8 * len(f.tables) * len(f.tables[0]) }

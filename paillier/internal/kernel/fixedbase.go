@@ -72,9 +72,6 @@ func (f *FixedBase) table(powers []*Batch, i int) []uint64 {
 	return f.m.core.share(numbers)
 }
 
-// TableBytes returns the size of the tables in bytes.
-func (f *FixedBase) TableBytes() int { return 8 * len(f.tables) * len(f.tables[0]) }
-
 // Exp sets dst[i] = base^exponents[i], with one big-endian exponent per number. It fails if an exponent is longer than the tables
 // allow. The exponents may be secret: the time depends only on their number and on the length of the longest.
 func (f *FixedBase) Exp(dst *Batch, exponents [][]byte) error {

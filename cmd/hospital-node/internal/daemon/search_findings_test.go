@@ -47,7 +47,7 @@ func TestTwoRestoresInOneRoundAreAPauseThatWillNotEnd(t *testing.T) {
 	long.SkipIfShort(t)
 
 	newDesk(t).play(t, four, 1, func(s *schedule) {
-		observer, restored, absent := s.remaining[0], s.remaining[1:3], s.remaining[3]
+		restored, absent := s.remaining[1:3], s.remaining[3]
 		for _, h := range restored {
 			s.backUp(h)
 		}
@@ -55,7 +55,7 @@ func TestTwoRestoresInOneRoundAreAPauseThatWillNotEnd(t *testing.T) {
 		// The round stays open, since its sum needs the absent hospital.
 		s.stepTime.Store(int64(time.Second))
 		s.begin(s.remaining, "pilot", loopKind, draft{"smallest_set": "4"})
-		s.until(func() error { return observer.hasTrained("pilot", 1) })
+		s.until(func() error { return absent.hasTrained("pilot", 1) })
 		absent.stop()
 		s.pass(5 * time.Second)
 		for _, h := range restored {
@@ -66,9 +66,10 @@ func TestTwoRestoresInOneRoundAreAPauseThatWillNotEnd(t *testing.T) {
 		isHopeless := func(l *service.Listed) bool {
 			return l.Paused != nil && slices.Equal(l.Paused.Lost, []string{"h2", "h3"}) && strings.Contains(l.Now, "study stop")
 		}
-		s.until(func() error { return observer.lists("pilot", isHopeless) })
 		s.pass(2 * time.Minute)
-		require.NoError(s.t, observer.lists("pilot", isHopeless))
+		for _, h := range s.remaining {
+			require.NoError(s.t, h.lists("pilot", isHopeless))
+		}
 		s.settle()
 	})
 }
