@@ -181,8 +181,8 @@ func runRestore(a *app, f *backupFlags) (*backupReport, error) {
 
 	r.Of, r.Files, err = backup.Restore(from, f.home, openers...)
 	if errors.Is(err, backup.ErrNotEmpty) {
-		return nil, &usageError{fmt.Errorf("%w. A home is never restored over another one: move the existing one aside, or name "+
-			"another folder", err)}
+		return nil, &usageError{fmt.Errorf("%w. A home is never restored over another one, or over the files of an interrupted "+
+			"restore: move the existing one aside, or name another folder", err)}
 	}
 	if full := explainFullDisk(f.home, err); full != err {
 		return nil, full

@@ -24,7 +24,7 @@ const stagingFolder = ".restoring"
 var ErrNotEmpty = errors.New("is not empty")
 
 // Restore puts a home back into a folder that is empty or missing, and returns when it is durable. A restore that was interrupted
-// leaves no home, and can be repeated.
+// leaves no home. It can be repeated in the same folder, unless it had begun to move files into place.
 func Restore(from io.Reader, home string, identities ...age.Identity) (about About, files int, err error) {
 	if err := prepare(home); err != nil {
 		return about, 0, err

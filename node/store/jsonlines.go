@@ -80,7 +80,7 @@ func damageError(file string, line int, cause error, unreadable []int) error {
 		file = absolute
 	}
 	return fmt.Errorf("%s: line %d is damaged (%w). Without it this hospital cannot detect that the difference between two sums would "+
-		"reveal protected data. To go on without the unreadable lines, and keep a copy of the file, run `sed -i.damaged '%s' %s`",
+		"reveal protected data. To go on without the unreadable lines and any that refer to them, and keep a copy, run `sed -i.damaged '%s' %s`",
 		file, line, cause, strings.Join(deletions, ";"), words.Shell(file))
 }
 
