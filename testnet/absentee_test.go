@@ -393,8 +393,12 @@ func TestWhatOneMemberReadsOfAnAbsentProgram(t *testing.T) {
 	batches.isShare = true
 	r := batches.record(t, sweep.Simulate, longAbsence)
 	expectError(t, "fit", r.errorOfOneRound(t), 1, math.Inf(1))
-	expectError(t, "fit, the mean", r.errorOfTheMean(t), 0, 0.5)
-	expectError(t, "fit, waiting, the mean", batches.expectAwaited(t, "fit", sweep.Simulate).errorOfTheMean(t), 0.6, math.Inf(1))
+	withAbsence := r.errorOfTheMean(t)
+	expectError(t, "fit, the mean", withAbsence, 0, 0.5)
+
+	// With nobody away the reader still sees the trend of all hospitals. How near that is to the absentee's depends on the patients held out.
+	waiting := batches.expectAwaited(t, "fit", sweep.Simulate)
+	expectError(t, "fit, waiting, the mean", waiting.errorOfTheMean(t), 1.5*withAbsence, math.Inf(1))
 
 	private := program
 	private.script = fitScript
