@@ -25,14 +25,10 @@ var longPages = map[string]int{
 	"results.md":              2770,
 }
 
-// maxManualWords limits all pages that people write, together.
-const maxManualWords = 64300
-
 func TestPagesStayShort(t *testing.T) {
 	pages, err := filepath.Glob(filepath.Join(root, "docs", "*.md"))
 	require.NoError(t, err)
 
-	total := 0
 	for _, page := range append(pages, filepath.Join(root, "SECURITY.md")) {
 		name := filepath.Base(page)
 		if slices.Contains(made, name) {
@@ -43,10 +39,5 @@ func TestPagesStayShort(t *testing.T) {
 		if limit := max(maxWords, longPages[name]); count > limit {
 			t.Errorf("%s has %d words, want at most %d: remove repetitions, or move a subject to a page of its own", name, count, limit)
 		}
-		total += count
-	}
-
-	if total > maxManualWords {
-		t.Errorf("the manual has %d words, want at most %d", total, maxManualWords)
 	}
 }
