@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"golang.org/x/text/unicode/norm"
+
+	"consilium/internal/base/na"
 )
 
 // kind says how to read a column's cells.
@@ -154,7 +156,10 @@ func (in *input) read(line int, cell []byte) float64 {
 	x, ok := in.interpret(cell)
 	if !ok {
 		in.invalidCellsFor(cell).add(string(cell), line)
-		return math.NaN()
+		if in.spellsGap(cell) {
+			return math.NaN()
+		}
+		return na.Invalid()
 	}
 	// For texts, known is no mere cache: it gives equal texts the same level, so it has no limit.
 	if in.kind == texts || len(in.known) < maxCachedTexts {
@@ -164,6 +169,15 @@ func (in *input) read(line int, cell []byte) float64 {
 		in.common = append(in.common, rule{text: string(cell), means: x})
 	}
 	return x
+}
+
+// spellsGap reports whether a cell that no rule explains is a usual spelling of a missing value. In a category, words such as "none" and
+// "-" may be levels that the dictionary lacks.
+func (in *input) spellsGap(cell []byte) bool {
+	if in.kind == categories {
+		return isWordOf(surelyMissingWords, cell) || string(cell) == "?"
+	}
+	return isMissingWord(cell)
 }
 
 // readStored reads a cell that a workbook stores as a number.

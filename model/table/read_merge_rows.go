@@ -1,6 +1,10 @@
 package table
 
-import "math"
+import (
+	"math"
+
+	"consilium/internal/base/na"
+)
 
 // emptyCell stands for an empty cell while the rows of patients are merged. table.toml may give an empty cell a meaning, which must not
 // hide a value in a later row. No cell is read as an infinity.
@@ -58,8 +62,9 @@ func (o *loader) firstValues(values []float64, empty float64) []float64 {
 	}
 
 	for visited, x := range values {
-		// A later row replaces an empty cell or a missing value, but never a value.
-		if first := &merged[o.rowOf[visited]]; x != emptyCell && (*first == emptyCell || math.IsNaN(*first)) {
+		// A later row replaces an empty cell or a missing value, but never a value. A gap does not hide an invalid value.
+		first := &merged[o.rowOf[visited]]
+		if x != emptyCell && (*first == emptyCell || math.IsNaN(*first) && !na.IsGap(x)) {
 			*first = x
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"consilium/internal/base/na"
 	"consilium/internal/base/words"
 	"consilium/model/formula"
 )
@@ -244,6 +245,7 @@ func (o *loader) compute(t *target, rows int) {
 			break
 		}
 		o.reportUndefined(t, columns)
+		inheritReasons(t.column.Values, columns)
 	}
 
 	v := t.variable
@@ -295,6 +297,20 @@ func evaluate(e formula.Expr, rows int, columns map[string]formula.Column) (form
 	return whole, nil
 }
 
+// inheritReasons marks each NaN among the results of an expression as a gap or as invalid, according to its inputs.
+func inheritReasons(results []float64, columns map[string]formula.Column) {
+	var inputs [][]float64
+	for _, c := range columns {
+		inputs = append(inputs, c.Values)
+	}
+
+	for row, x := range results {
+		if math.IsNaN(x) {
+			results[row] = na.Derived(inputs, row)
+		}
+	}
+}
+
 // reportUndefined counts the rows in which all inputs have values, but the result is undefined.
 func (o *loader) reportUndefined(t *target, columns map[string]formula.Column) {
 	var m invalidCells
@@ -335,7 +351,7 @@ func (o *loader) convertToLevels(t *target) {
 	o.report.reportInvalid(t, in)
 }
 
-// roundIntoRange rounds numbers to the variable's step, and makes those out of range missing.
+// roundIntoRange rounds numbers to the variable's step, and replaces those out of range by [na.OutOfRange].
 func (o *loader) roundIntoRange(t *target) {
 	v := t.variable
 	values := t.column.Values
@@ -368,7 +384,7 @@ func (o *loader) roundIntoRange(t *target) {
 		}
 		if y := values[i]; y < v.Range[0] || y > v.Range[1] {
 			out.add(y, y > v.Range[1], o.lines[i])
-			values[i] = math.NaN()
+			values[i] = na.OutOfRange()
 		}
 	}
 

@@ -14,7 +14,7 @@ type Table struct {
 	Dictionary *Dictionary
 	Rows       int
 	// Columns maps a variable's name to its values, one for each row. Callers must not change them. A number is in the variable's
-	// unit, a category is the index of its level, and NaN is missing.
+	// unit, a category is the index of its level, and NaN is a missing or invalid value.
 	Columns map[string][]float64
 	// Patients identifies the patient of each row, whatever the row's place, and whichever columns are read:
 	// [disclosure.Patient].

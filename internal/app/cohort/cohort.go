@@ -7,10 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"math"
 	"slices"
 
 	"consilium/internal/app/input"
+	"consilium/internal/base/na"
 	"consilium/model"
 	"consilium/model/table"
 )
@@ -52,7 +52,7 @@ func groupRows(all *table.Table, byPatient bool, clusters []string) []int {
 	keyOf := func(row int) uint64 { return uint64(row) }
 	if at := slices.IndexFunc(clusters, func(name string) bool { return all.Columns[name] != nil }); at >= 0 {
 		column := all.Columns[clusters[at]]
-		keyOf = func(row int) uint64 { return math.Float64bits(column[row]) }
+		keyOf = func(row int) uint64 { return na.Bits(column[row]) }
 	} else if all.Repeats && byPatient {
 		keyOf = func(row int) uint64 { return all.Subjects[row] }
 	}
