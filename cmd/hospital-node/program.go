@@ -18,6 +18,8 @@ import (
 	"consilium/internal/base/words"
 	"consilium/internal/core/finding"
 	"consilium/internal/core/footprint"
+	"consilium/internal/core/packcheck"
+	"consilium/model/table"
 	"consilium/node/study"
 	"consilium/node/trainer"
 	"consilium/testnet"
@@ -50,6 +52,7 @@ type programCheckReport struct {
 	Norm    float64  `json:"norm"`           // the length of the whole change
 	Bytes   int      `json:"bytes"`          // that a hospital posts in a round, about
 	File    string   `json:"file"`
+	Packed  []string `json:"packed_files"`
 
 	Local    int `json:"local_values"` // that are frozen or a hospital's own, and are never summed
 	Examples int `json:"examples"`     // that the program learnt from
@@ -73,7 +76,8 @@ func newProgramCheck(a *app) *cobra.Command {
 		Long: "Copies the program's files to an empty folder and runs two rounds there, as a hospital would. It\n" +
 			"then packs the program and its model into one file, which accompanies the study for all hospitals to\n" +
 			"approve. The command's first word, the interpreter, is not packed: each hospital sets its own as\n" +
-			"`program` in config.toml.\n\n" +
+			"`program` in config.toml. The packed files are listed, and one that contains rows or images of --table\n" +
+			"is refused, because every member would receive it.\n\n" +
 			"With --study, it instead tries the program of a proposed study on this hospital's table, through\n" +
 			"that setting and its sandbox. This runs the proposer's code, so read it first. Nothing is sent, and\n" +
 			"the check is refused while the study runs here.",
@@ -152,6 +156,7 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 	if err := b.AddFiles(".", f.files); err != nil {
 		return nil, &usageError{err}
 	}
+	a.printf("%s", packcheck.List(b))
 
 	folder, err := os.MkdirTemp("", "consilium-program-*")
 	if err != nil {
@@ -164,9 +169,12 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 		Logger:   a.logger(),
 		Place:    trainer.Place{Command: []string{b.CheckedWith}, Folder: folder, Blobs: ".", Log: a.stderr},
 	}
+	var exports []string
+	var parsed []*table.Table
 	if f.table != "" {
+		exports = []string{f.table}
 		// The whole table goes to one hospital, which has index 0. Any seed will do to draw its test patients.
-		cohort, err := testnet.FileTables(ctx, f.dictionary, []string{f.table}, 1, testnet.Asked{Strict: true})
+		cohort, err := testnet.FileTables(ctx, f.dictionary, exports, 1, testnet.Asked{Strict: true})
 		if err != nil {
 			return nil, err
 		}
@@ -174,9 +182,15 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 			a.progressf("%s", note)
 		}
 		cohort.HandTo(&cfg, 0, 0)
+		parsed = cohort.Tables
 	}
 
-	r := &programCheckReport{}
+	found, packWarnings, err := searchPack(ctx, b, ".", exports, parsed)
+	if err := cmp.Or(err, found.Err()); err != nil {
+		return nil, &usageError{err}
+	}
+
+	r := &programCheckReport{Packed: packedNames(b)}
 	start := trainer.Start{
 		Study:    "check",
 		Parties:  1,
@@ -210,7 +224,7 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 	r.Encrypted = encryptedCosts(encrypted)
 
 	r.File = f.out
-	r.Warnings = append(programWarnings(b), tableWarnings(cfg.Keep)...)
+	r.Warnings = slices.Concat(programWarnings(b), tableWarnings(cfg.Keep), packWarnings)
 	b.Faults = finding.ToPack(b.Faults)
 	if info, err := os.Stat(f.out); err == nil && !info.Mode().IsRegular() && len(b.Blobs) > 0 {
 		return nil, &usageError{fmt.Errorf("--out %s: name a regular file, since the program's binary files are put beside it", f.out)}

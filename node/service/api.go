@@ -312,7 +312,12 @@ func (s *Service) Read(ctx context.Context, name, since string) (*Shown, error) 
 
 	j, why := s.newJob(ctx, p.Spec)
 	s.counts.put(p, j)
-	return s.readJob(ctx, p, since, j, why)
+	shown, err := s.readJob(ctx, p, since, j, why)
+	if err == nil && shown.State == Draft {
+		warnings, _ := s.checkPack(ctx, p.Proposal, j) // an approval gets the error
+		shown.addWarnings(warnings)
+	}
+	return shown, err
 }
 
 // readJob builds the approval text from a job that the caller has made. why is the error of job.New.
@@ -405,7 +410,8 @@ func (s *Service) Propose(ctx context.Context, w Wanted) (*Shown, error) {
 	}
 
 	j, err := s.newJob(ctx, spec)
-	if err := errors.Join(s.place().Refuse(spec.Name, err), s.checkOthersSets(ctx, j)); err != nil {
+	warnings, leak := s.checkPack(ctx, p, j)
+	if err := errors.Join(leak, s.place().Refuse(spec.Name, err), s.checkOthersSets(ctx, j)); err != nil {
 		return nil, err
 	}
 	study, known, err := s.proposeNew(ctx, p, spec, false)
@@ -432,6 +438,7 @@ func (s *Service) Propose(ctx context.Context, w Wanted) (*Shown, error) {
 	}
 	if err == nil {
 		shown.Known = known
+		shown.addWarnings(warnings)
 	}
 	return shown, err
 }
@@ -490,9 +497,11 @@ func (s *Service) Answer(ctx context.Context, name string, reply Reply) (*Listed
 	}
 
 	decided := false // this hospital has answered, or the study has ended; signer.decide then deals with an approval
+	isDraft := false
 	var comparison repeat.Comparison
 	if err := s.call(ctx, func() error {
 		decided = study.State().Closed() || study.Said(s.hospital.Self) != nil
+		isDraft = s.draftOf(study.ID) != nil
 		comparison = s.compareWithEarlier(study.Spec)
 		return s.checkWasRead(study, name, reply)
 	}); err != nil {
@@ -503,9 +512,14 @@ func (s *Service) Answer(ctx context.Context, name string, reply Reply) (*Listed
 		if err := errors.Join(s.checkConsents(study.Spec, reply.Accept), s.attachments.CheckDocuments(study.Documents)); err != nil {
 			return nil, err
 		}
-		_, err := s.newJob(ctx, study.Spec)
+		j, err := s.newJob(ctx, study.Spec)
 		if err := errors.Join(err, comparison.CheckCarry()); err != nil {
 			return nil, s.place().Refuse(study.Name, err)
+		}
+		if isDraft {
+			if _, err := s.checkPack(ctx, study.Proposal, j); err != nil {
+				return nil, err
+			}
 		}
 	}
 

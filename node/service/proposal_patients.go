@@ -1,0 +1,74 @@
+package service
+
+import (
+	"context"
+	"fmt"
+
+	"consilium/internal/core/packcheck"
+	"consilium/model/table"
+	"consilium/node/job"
+	"consilium/node/proposal"
+	"consilium/node/study"
+	"consilium/node/tables"
+	"consilium/node/trainer"
+)
+
+// checkPack refuses to send a program whose files contain this hospital's patients. In a testnet it only warns. The warnings
+// include the reason for a refusal.
+//
+// A draft is checked when it is read and approved, and not when it is made: its author may have no access to the table, and could
+// learn from a refusal whether it has a certain row.
+func (s *Service) checkPack(ctx context.Context, p *proposal.Proposal, j *job.Job) (warnings []string, err error) {
+	if j.Study.Kind() != study.Program {
+		return nil, nil
+	}
+	bundle, err := trainer.ParseBundle(p.Files[j.Study.External.File])
+	if err != nil {
+		return nil, err
+	}
+
+	var patients packcheck.Patients
+	if j.Patients != nil {
+		patients.AddTable(j.Patients)
+	}
+	if !tables.None(j.Home) {
+		m, err := currentMapping(ctx, j.Home)
+		if err == nil {
+			err = patients.AddExport(ctx, m)
+		}
+		if err != nil { // which does not stop a program that finds its own data
+			warnings = append(warnings, fmt.Sprintf("The program's files could not be compared with your table: %v.", err))
+		}
+	}
+
+	found, err := patients.Search(bundle, j.Home)
+	if err == nil && !s.options.Together {
+		err = found.Err()
+	}
+	return append(warnings, found.Warnings()...), err
+}
+
+// currentMapping returns how to read the home's latest snapshot or, if none was taken yet, the table that the home names.
+func currentMapping(ctx context.Context, home string) (*table.Mapping, error) {
+	source, err := tables.Source(home, "")
+	if err != nil {
+		return nil, err
+	}
+	if source != "" {
+		return table.MappingOf(source)
+	}
+
+	snapshot, err := tables.Current(ctx, home)
+	if err != nil {
+		return nil, err
+	}
+	return snapshot.Mapping()
+}
+
+// addWarnings puts warnings at the end of the approval text.
+func (s *Shown) addWarnings(warnings []string) {
+	for _, warning := range warnings {
+		s.Lines = append(s.Lines, Line{"Warning", warning})
+	}
+	s.render()
+}
