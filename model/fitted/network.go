@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"slices"
 
+	"consilium/internal/base/na"
 	"consilium/model"
 	"consilium/model/internal/neural"
+	"consilium/model/table"
 )
 
 // Network is a multilayer perceptron over standardised columns. Its output is the score. The weights are in the order of the
@@ -18,6 +20,8 @@ type Network struct {
 	Weights    []float64      `json:"weights"`
 	// Levels are those of an outcome with more than two. The network then has one output for each.
 	Levels []string `json:"levels,omitempty"`
+	// Missing is "mean" if a column takes its Mean where its variable has a gap. An invalid value never has a prediction.
+	Missing string `json:"missing,omitempty"`
 }
 
 // Standardised is a column minus its mean, in standard deviations.
@@ -40,7 +44,14 @@ func (n *Network) check() error {
 	if weights := n.perceptron().Size(); weights != len(n.Weights) {
 		return fmt.Errorf("it has %d weights, and its layers need %d", len(n.Weights), weights)
 	}
+	if n.Missing != "" && n.Missing != na.Mean {
+		return unknown("value of missing", n.Missing, []string{na.Mean})
+	}
+
 	for _, c := range n.Columns {
+		if n.Missing != "" && len(c.Factors) > 1 {
+			return fmt.Errorf("column %s is an interaction, whose missing values cannot be imputed", c.Name)
+		}
 		if !(c.SD > 0) || len(c.Factors) == 0 {
 			return fmt.Errorf("column %s needs a positive standard deviation, and factors", c.Name)
 		}
@@ -78,6 +89,17 @@ func (n *Network) Layers() (layers []Layer) {
 		inputs = units
 	}
 	return layers
+}
+
+// fillGaps gives each gap in the values of the columns its column's mean.
+func (n *Network) fillGaps(columns [][]float64, t *table.Table) {
+	for j, c := range n.Columns {
+		for i, x := range t.Columns[c.Factors[0].Variable] {
+			if na.IsGap(x) {
+				columns[j][i] = c.Mean
+			}
+		}
+	}
 }
 
 // scores returns the outputs, patient by patient. columns holds one slice for each input.

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"consilium/internal/base/na"
 	"consilium/model"
 	"consilium/model/formula"
 	"consilium/model/internal/neural"
@@ -14,8 +15,8 @@ import (
 // a number in the outcome's unit, a hazard in multiples of the average patient's, or for the scale [Class] the index of the most
 // probable of the network's levels.
 //
-// It is NaN where a variable is missing, as a value out of range is. It is also NaN where the study had no such patients, and for
-// patients outside its population.
+// It is NaN where a variable is invalid, or missing and not imputed (see [Network.Missing]). It is also NaN where the study had no such
+// patients, and for patients outside its population.
 func (m *Model) Predict(t *table.Table) []float64 {
 	if m.Scale == Class {
 		return m.classify(t)
@@ -82,6 +83,9 @@ func (m *Model) classify(t *table.Table) []float64 {
 func (m *Model) values(t *table.Table) (columns [][]float64) {
 	for _, c := range m.columns() {
 		columns = append(columns, c.values(t))
+	}
+	if m.Network != nil && m.Network.Missing == na.Mean {
+		m.Network.fillGaps(columns, t)
 	}
 	return columns
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"consilium/internal/base/na"
 	"consilium/model/fitted"
 	"consilium/model/internal/spline"
 	"consilium/model/table"
@@ -14,10 +15,10 @@ import (
 
 // Marshal is a model as an ONNX file. Its inputs are the model's variables by their names: a number in the
 // variable's unit (double; a date in days since 1970-01-01) or a level (string), one for each patient. Its
-// output is "prediction" (double), NaN where a value is out of its range or no level. A model without any
-// variable is refused, and so is a network for more than two classes.
+// output is "prediction" (double), NaN where a value is out of its range or no level. A network that imputes takes
+// NaN or empty text for a gap. A model without any variable is refused, and so is a network for more than two classes.
 func Marshal(m *fitted.Model) ([]byte, error) {
-	b := &builder{values: map[fitted.Factor]string{}}
+	b := &builder{values: map[fitted.Factor]string{}, gaps: map[string]string{}}
 	if len(m.Variables()) == 0 {
 		return nil, errors.New("it has no variable: the prediction is the same for all patients")
 	}
@@ -30,7 +31,11 @@ func Marshal(m *fitted.Model) ([]byte, error) {
 	}
 
 	for _, name := range m.Variables() {
-		b.input(m.Dictionary.Find(name))
+		v := m.Dictionary.Find(name)
+		if m.Network != nil && m.Network.Missing == na.Mean {
+			b.gaps[name] = b.isGap(v)
+		}
+		b.input(v)
 	}
 	score := b.sum(m.Coefficients)
 	if m.Network != nil {
@@ -69,6 +74,15 @@ type builder struct {
 	graph
 	values map[fitted.Factor]string // of the factors that are a variable itself, or one of its levels
 	guards []string                 // 0, but NaN for a text that is no level
+	gaps   map[string]string        // whether a variable has a gap, if the model imputes it
+}
+
+// isGap tests an input for empty text or for NaN, the only number that differs from itself.
+func (b *builder) isGap(v *table.Variable) string {
+	if v.Levels != nil {
+		return b.call("Equal", v.Name, b.text(""))
+	}
+	return b.call("Not", b.call("Equal", v.Name, v.Name))
 }
 
 // input declares a variable as an input. A number outside its range, or a text that is no level, makes the prediction NaN.
@@ -80,7 +94,10 @@ func (b *builder) input(v *table.Variable) {
 		return
 	}
 	b.inputs = append(b.inputs, valueInfo(v.Name, typeString, about(v)))
-	known := b.falseConstant()
+	known, imputed := b.gaps[v.Name]
+	if !imputed {
+		known = b.falseConstant()
+	}
 	for _, level := range v.Levels {
 		is := b.call("Equal", v.Name, b.text(level))
 		known = b.call("Or", known, is)
@@ -176,6 +193,9 @@ func (b *builder) network(n *fitted.Network) string {
 	var columns []string
 	for _, c := range n.Columns {
 		scaled := b.call("Div", b.call("Sub", b.column(c.Column), b.double(c.Mean)), b.double(c.SD))
+		if gap, imputed := b.gaps[c.Factors[0].Variable]; imputed {
+			scaled = b.call("Where", gap, b.double(0), scaled)
+		}
 		columns = append(columns, b.call("Unsqueeze", scaled, axis))
 	}
 	values := b.node(b.name(), "Concat", columns, intAttribute("axis", 1))

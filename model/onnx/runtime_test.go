@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/base/na"
 	"consilium/internal/test/realdata"
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
@@ -42,6 +43,10 @@ func run(t *testing.T, m *fitted.Model, rows *table.Table) output {
 		inputs[name] = make([]any, rows.Rows)
 		for i, x := range rows.Columns[name] {
 			switch {
+			case levels == nil && na.IsInvalid(x):
+				inputs[name][i] = m.Dictionary.Find(name).Range[1] + 1
+			case na.IsInvalid(x):
+				inputs[name][i] = "no level"
 			case levels == nil && !math.IsNaN(x):
 				inputs[name][i] = x
 			case levels != nil && !math.IsNaN(x):
@@ -178,6 +183,11 @@ func TestWardInAnotherRuntime(t *testing.T) {
 	} {
 		same(t, fit(t, d, hospitals, question), together(hospitals))
 	}
+
+	rows := together(hospitals)
+	copy(rows.Columns["hba1c"], []float64{math.NaN(), na.OutOfRange()})
+	copy(rows.Columns["smoker"][2:], []float64{math.NaN(), na.Invalid()})
+	same(t, fit(t, d, hospitals, "nnet(readmitted ~ age + smoker + log(hba1c), hidden = 2, rounds = 5, missing = 'mean')"), rows)
 }
 
 func TestHeartInAnotherRuntime(t *testing.T) {

@@ -48,7 +48,7 @@ func contradicts(a, b any) bool {
 	case map[string]any:
 		a, ok := a.(map[string]any)
 		for name, value := range b {
-			if name == "told" || name == "note" { // how a release words an answer for readers is no figure
+			if name == "told" || name == "note" || name == "refused" { // how a release words an answer for readers is no figure
 				continue
 			}
 			if there, has := a[name]; has && contradicts(there, value) {

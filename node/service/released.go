@@ -12,6 +12,8 @@ import (
 	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
 	"consilium/internal/core/studyfiles"
+	"consilium/model/analysis"
+	"consilium/model/formula"
 	"consilium/node"
 	"consilium/node/internal/feature"
 	"consilium/node/proposal"
@@ -62,6 +64,9 @@ func featuresOf(spec *study.Study) (used []usage) {
 	if keys := spec.Foreword.Keys(); keys != nil {
 		used = append(used, usage{feature.Foreword, words.And(keys), "leave these keys out"})
 	}
+	if spec.Asks() && slices.ContainsFunc(spec.Questions(), imputesMeans) {
+		used = append(used, usage{feature.MeanImputation, `missing = "mean" in nnet`, "leave this option out"})
+	}
 
 	keys := programKeys(spec)
 	if keys.IsDefined("corrections") || keys.IsDefined("sent_frozen") {
@@ -90,6 +95,15 @@ func featuresOf(spec *study.Study) (used []usage) {
 		used = append(used, usage{feature.ProgramOptions, words.And(options), "pack the program without that"})
 	}
 	return used
+}
+
+// imputesMeans reports whether a question is a network with the option missing.
+func imputesMeans(q *analysis.Question) bool {
+	call, _ := formula.Parse(q.Text) // the study has read it
+	isOption := func(e formula.Expr) bool {
+		return e.Kind == formula.Operator && e.Text == "=" && e.Args[0].Text == "missing"
+	}
+	return analysis.Together{q}.Weights() > 0 && call.Find(isOption) != nil
 }
 
 // packedKeys are the keys of a packed program, with the values of one.

@@ -47,3 +47,19 @@ func TestOnlyAProgramWithCorrectionsNeedsTheirRelease(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyANetworkThatImputesNeedsItsRelease(t *testing.T) {
+	dictionary := []byte("[variable]\nage = { range = [0, 110] }\nmissing = { range = [0, 9] }\n")
+	for call, needs := range map[string]bool{
+		"nnet(age ~ missing)":                  false,
+		"nnet(age ~ ., missing = 'mean')":      true,
+		"summary(nnet(age ~ ., missing=mean))": true,
+	} {
+		text := "name = 'pilot'\ndictionary = 'd.toml'\n[analysis]\nQ = \"" + call + "\"\n"
+		spec, err := study.Parse([]byte(text), func(string) ([]byte, error) { return dictionary, nil })
+		require.NoError(t, err)
+		if got := slices.ContainsFunc(featuresOf(spec), func(u usage) bool { return !u.feature.In("0.9.0") }); got != needs {
+			t.Errorf("%s: needs a release after 0.9.0: %v, want %v", call, got, needs)
+		}
+	}
+}

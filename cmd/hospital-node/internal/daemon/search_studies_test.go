@@ -66,10 +66,13 @@ var values = map[string][]string{
 	"dictionary": {dictionaryFile},
 	"population": {"'adults'"},
 	"complete":   {"true", "['age']"},
-	"analysis":   {"{Q = 'glm(back ~ age, binomial)'}", "{A = 'table1(age ~ back)', B = 'nnet(back ~ age, hidden = 2, rounds = $rounds)'}"},
-	"reveal":     {"'answer'", "'coefficients'"},
-	"carry":      {"true", "false"},
-	"helpers":    {"['h3']"},
+	"analysis": {
+		"{Q = 'glm(back ~ age, binomial)'}",
+		"{A = 'table1(age ~ back)', B = 'nnet(back ~ age, hidden = 2, rounds = $rounds, missing = mean)'}",
+	},
+	"reveal":  {"'answer'", "'coefficients'"},
+	"carry":   {"true", "false"},
+	"helpers": {"['h3']"},
 
 	"task":          {"'synthetic'"},
 	"trainer":       {"'fedsgd'", "'fedavg'", "'newton'"},

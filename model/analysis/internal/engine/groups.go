@@ -20,6 +20,7 @@ type Group struct {
 	Levels   []Level
 	Number   *table.Variable // if not nil, only patients with an unusual value of this variable count
 	Clusters bool            // Number identifies clusters, and these are counted instead of patients
+	Observed bool            // all patients with a value of Number count, and it may be a category
 	Interval *KnotInterval   // if not nil, only patients whose number is in this interval of a spline
 	Inner    bool            // the level is that of a condition inside a derived number
 }
@@ -97,7 +98,7 @@ func (g Group) countPatients(usable *table.Table) int {
 			known = append(known, x)
 		}
 	}
-	if len(known) == 0 || g.Interval != nil && g.Interval.isInner() {
+	if len(known) == 0 || g.Observed || g.Interval != nil && g.Interval.isInner() {
 		return usable.CountPatients(in)
 	}
 
@@ -144,7 +145,7 @@ func (g Group) countRows(usable *table.Table) int {
 	}
 
 	switch {
-	case g.Number == nil || g.Interval != nil && g.Interval.isInner():
+	case g.Number == nil || g.Observed || g.Interval != nil && g.Interval.isInner():
 		// Between two knots every patient counts. Beyond the outer ones only unusual values do: see knots.go.
 		return len(known)
 	case g.Clusters:
@@ -325,6 +326,8 @@ func (g Group) String() string {
 	switch {
 	case g.Number == nil:
 		return text
+	case g.Observed:
+		return "a recorded value of " + g.Number.Name
 	case text != "":
 		text = " where " + text
 	}

@@ -56,7 +56,15 @@ func (n Network) convergenceWarning(state engine.State) string {
 			`model by best = "loss", or penalise the weights by decay.`, n.Rounds)
 	}
 	return fmt.Sprintf("The training has not converged: after %d rounds its loss was still falling, or oscillating. Use more rounds, "+
-		"or a rate other than %v.", n.Rounds, n.optimiser.Rate)
+		"or a rate other than %v%s.", n.Rounds, n.optimiser.Rate, n.keepOptimiser())
+}
+
+// keepOptimiser completes advice on the rate. A call that names only a rate would replace Adam by plain gradient descent.
+func (n Network) keepOptimiser() string {
+	if !n.usesAdam() {
+		return ""
+	}
+	return ` together with optimiser = "adam"`
 }
 
 // testLossRises reports whether the test loss has risen in the last tenth of the training. It adds only the changes between

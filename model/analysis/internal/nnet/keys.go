@@ -6,6 +6,7 @@ package nnet
 const (
 	keyMean            = "mean"              // of the scaled columns
 	keySD              = "sd"                // of the scaled columns
+	keyObserved        = "observed"          // training rows with a value in each column; present only with missing = "mean"
 	keyRound           = "round"             // one more than the rounds taken
 	keyTrained         = "trained"           // training rows in the last round
 	keyCurve           = "curve"             // the records of the learning curve

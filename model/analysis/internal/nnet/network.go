@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/curve"
+	"consilium/internal/base/na"
 	"consilium/internal/base/optimiser"
 	"consilium/model"
 	"consilium/model/analysis/internal/design"
@@ -28,6 +29,7 @@ type Network struct {
 	Test      float64 // share of the patients that a demonstration holds back; in a study, only whether it is 0 matters
 	seed      uint64  // of that choice, and of the initial weights
 	exact     bool    // a demonstration: no disclosure rule applies, such as patientsPerWeight
+	imputes   bool    // gaps in the inputs get the mean: see missing.go
 	OnShares  bool    // it is trained on secret shares, and no gradient is revealed
 	IsPrivate bool    // it is trained by [Private]
 }
@@ -98,8 +100,12 @@ func (n Network) Reveals() string {
 	if n.Rule.Metric != "" {
 		votes = "After a dropout, how many hospitals prefer one step's network to another's. "
 	}
-	return "The mean and standard deviation of each item. In each step the joint change of the network, and how it does on test " +
-		"patients. " + votes + "In the end the network."
+	counts := ""
+	if n.imputes {
+		counts = "How many patients have each item. If very few lack an item, a partner could work out their other values. "
+	}
+	return counts + "The mean and standard deviation of each item. In each step the joint change of the network, and how it does on " +
+		"test patients. " + votes + "In the end the network."
 }
 
 // Result returns the chosen network, and how it did on the test patients.
@@ -160,25 +166,20 @@ func (n Network) addCaveats(a *result.Answer, state engine.State) {
 	if n.localSteps > 1 {
 		engine.AddNote(a, "With local steps the network can differ from that of the pooled table, especially if hospitals differ.")
 	}
+	engine.AddNote(a, n.describeImputation(state))
 	engine.AddNote(a, n.describeSplit())
 }
 
-// patientsPerWeight is the least number of training patients for each weight. Each round reveals a number for each weight, and
-// from more numbers than the patients have values, those values could be computed. Differential privacy needs no such rule.
-const patientsPerWeight = 3
-
 // refusal says why there is no network, or returns "".
 func (n Network) refusal(state engine.State) string {
-	// A study that an earlier release began counted no patients. Its training rows, the first of the moments, stand in for them.
-	switch patients := cmp.Or(state.Scalar(keyPatients), trainingRows(state)); {
+	switch {
 	case state[keyHidden] != nil:
 		return "too few patients for noise of this strength: allow a larger epsilon, or take fewer variables"
-	case !n.exact && !n.IsPrivate && patientsPerWeight*float64(n.shape.Size()) > patients:
-		return fmt.Sprintf("the network has %d weights, and each needs at least %d patients to learn from: take "+
-			"fewer units in hidden = c(…)", n.shape.Size(), patientsPerWeight)
+	case n.SizeRefusal(state) != "":
+		return n.SizeRefusal(state)
 	case state[keyDiverged] != nil && !n.OnShares:
 		return fmt.Sprintf("the weights grew without end from round %v on: take smaller steps than rate = %v, "+
-			"such as rate = %v", state.Scalar(keyDiverged), n.optimiser.Rate, n.optimiser.Rate/5)
+			"such as rate = %v%s", state.Scalar(keyDiverged), n.optimiser.Rate, n.optimiser.Rate/5, n.keepOptimiser())
 	case n.OnShares:
 		return n.refusalOnShares(state)
 	}
@@ -234,6 +235,9 @@ func (n Network) fittedModel(f *result.Network) *fitted.Model {
 		m.Scale = fitted.Class
 	}
 
+	if n.imputes {
+		m.Network.Missing = na.Mean
+	}
 	for j, c := range n.Design.FittedColumns() {
 		m.Network.Columns = append(m.Network.Columns, fitted.Standardised{Column: c, Mean: f.Mean[j], SD: f.SD[j]})
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/curve"
+	"consilium/internal/base/na"
 	"consilium/internal/base/optimiser"
 	"consilium/model"
 	"consilium/model/analysis/internal/design"
@@ -53,7 +54,7 @@ const (
 // nnet reads nnet(y ~ …) and its options.
 func nnet(c rcall.Call) (*engine.Spec, error) {
 	left, right, err := c.Formula(nnetExample, "hidden", "rounds", "rate", "epochs", "seed", "test", "decay", "optimizer", "best",
-		"patience", "optimiser", "local_steps", "sampling", "clip")
+		"patience", "optimiser", "local_steps", "sampling", "clip", "missing")
 	if err != nil {
 		return nil, err
 	}
@@ -74,11 +75,32 @@ func nnet(c rcall.Call) (*engine.Spec, error) {
 	if err := n.readOptions(c); err != nil {
 		return nil, err
 	}
-	spec := &engine.Spec{Needs: append(outcomes, n.Design.Variables()...), Groups: n.Design.InteractionGroups(), Method: &n}
+	if n.imputes {
+		if err := n.checkImputable(c, outcomes); err != nil {
+			return nil, c.Errorf(`missing = "mean" cannot be combined with %v: leave one of them out`, err)
+		}
+	}
+	return n.specify(outcomes), nil
+}
+
+// specify returns the patients and the groups of the network.
+func (n *Network) specify(outcomes []string) *engine.Spec {
+	spec := &engine.Spec{Groups: n.Design.InteractionGroups(), Method: n}
 	if n.Test > 0 {
 		spec.Split = n.Split
 	}
-	return spec, nil
+
+	used := slices.Concat(outcomes, n.Inputs())
+	if n.imputes {
+		spec.Needs = used
+		spec.MeanImputed = n.Inputs()
+		return spec
+	}
+
+	// As in R, y ~ . - x leaves out the patients who lack x.
+	spec.Needs = slices.Concat(outcomes, n.Design.Variables())
+	spec.Removed = slices.DeleteFunc(n.Design.Variables(), func(name string) bool { return slices.Contains(used, name) })
+	return spec
 }
 
 // readOutcome reads a number, a category or Surv(time, event), and returns the names of its variables.
@@ -124,6 +146,7 @@ func (n *Network) readOptions(c rcall.Call) error {
 	n.decay = o.Number("decay", 0, 0, 1e6, 0)
 	n.seed = uint64(o.Number("seed", 1, 0, 1<<53, 1))
 	n.Test = o.Number("test", 0.2, 0, 0.9, 0)
+	n.imputes = o.Choice("missing", "", na.Mean) == na.Mean
 	n.readOptimiser(&o)
 	n.readRule(&o)
 	n.readSampling(&o)

@@ -23,7 +23,7 @@ func (n Network) scalesStep() engine.Step {
 	return engine.Step{
 		Len: 2 + 2*len(n.Spans()),
 		Local: func(train *table.Table) []float64 {
-			return slices.Concat([]float64{float64(train.Rows)}, n.Moments(train), []float64{float64(engine.CountPatients(train))})
+			return slices.Concat([]float64{float64(train.Rows)}, n.observedMoments(train), []float64{float64(engine.CountPatients(train))})
 		},
 		Apply: func(state engine.State, sum []float64) (engine.State, error) {
 			moments := sum[:len(sum)-1]
@@ -38,14 +38,25 @@ func (n Network) scalesStep() engine.Step {
 
 func (n Network) scales(state engine.State) []design.Scale {
 	// The first stored value is the number of training rows, and the moments follow it.
-	return design.Scales(n.Spans(), state[fit.KeyMoments][1:], trainingRows(state))
+	moments := state[fit.KeyMoments][1:]
+	spans := n.Spans()
+	scales := design.Scales(spans, moments, trainingRows(state))
+
+	for j, observed := range state[keyObserved] {
+		scales[j] = design.Scales(spans[j:j+1], moments[2*j:], max(1, observed))[0]
+	}
+	return scales
 }
 
 // Dataset returns the scaled columns and outcomes.
 func (n Network) Dataset(state engine.State, rows *table.Table) *model.Dataset {
 	scaled := n.WithScales(n.scales(state))
 	x, outcomes, _ := scaled.Matrix(rows, len(scaled.Columns))
-	return &model.Dataset{Features: n.Names()[1:], X: slices.Concat(x...), Y: outcomes, Binary: !n.Linear}
+	d := &model.Dataset{Features: n.Names()[1:], X: slices.Concat(x...), Y: outcomes, Binary: !n.Linear}
+	if n.imputes {
+		n.fillGaps(state, rows, d)
+	}
+	return d
 }
 
 // standardiser returns the means and standard deviations of the scaled columns.
@@ -108,7 +119,11 @@ func (n Network) takeStandardiser(state engine.State, sum []float64) (engine.Sta
 	mean := make([]float64, columns)
 	sd := make([]float64, columns)
 	for j := range columns {
-		mean[j], sd[j] = meanAndSD(sum[1+j], sum[1+columns+j], rows)
+		if n.imputes {
+			mean[j], sd[j] = imputedMeanAndSD(sum[1+j], sum[1+columns+j], state[keyObserved][j], rows)
+		} else {
+			mean[j], sd[j] = meanAndSD(sum[1+j], sum[1+columns+j], rows)
+		}
 	}
 
 	if len(classes) > 0 {

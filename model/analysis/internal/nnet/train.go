@@ -66,7 +66,7 @@ func (n Network) StepLength() int { return 2 + n.gradientLength() + n.evaluation
 func (n Network) Step(state engine.State) engine.Step {
 	switch n = n.Resumed(state); n.phase(state) {
 	case phaseScales:
-		return n.scalesStep().Over(n.trainingSet)
+		return engine.Concat(n.scalesStep(), n.observedStep()).Over(n.trainingSet)
 	case phaseStandardise:
 		return n.standardiseStep(state).Over(n.trainingSet)
 	case phaseVote:

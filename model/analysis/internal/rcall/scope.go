@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"consilium/model/analysis/internal/engine"
 	"consilium/model/formula"
 	"consilium/model/table"
 )
@@ -83,6 +84,23 @@ func (r *Scope) FindDerived(name string) *Derivation {
 	}
 
 	return nil
+}
+
+// Sources returns the columns of a table from which the question and the dictionary compute a variable.
+func (r *Scope) Sources(d *table.Dictionary, name string) (sources []string) {
+	var reads []string
+	if v := d.Find(name); v == nil {
+		reads = r.FindDerived(name).Reads
+	} else if v.Value != nil {
+		reads = v.Value.Names()
+	} else {
+		return []string{name}
+	}
+
+	for _, read := range reads {
+		sources = engine.Union(sources, r.Sources(d, read))
+	}
+	return sources
 }
 
 // IsSparse reports whether a variable is a derived category whose empty levels are left out of answers.

@@ -1,0 +1,15 @@
+package na
+
+import "strings"
+
+// Mean names mean imputation, as the value of missing in a call of nnet and in a model file.
+const Mean = "mean"
+
+// recorded is stored in every home's memory of earlier studies, so it never changes.
+const recorded = " is recorded"
+
+// Recorded returns the condition that names the patients over whom mean imputation sums a variable.
+func Recorded(variable string) string { return variable + recorded }
+
+// IsRecorded reports whether a condition is one of [Recorded].
+func IsRecorded(condition string) bool { return strings.HasSuffix(condition, recorded) }

@@ -1,0 +1,88 @@
+package analysis
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"consilium/internal/base/na"
+	"consilium/internal/base/words"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/table"
+)
+
+// This file selects the patients of a network with missing = "mean", and tells the users of other networks about that option.
+
+// imputesMean reports whether a patient stays in spite of a gap in a variable.
+func (q *Question) imputesMean(name string) bool {
+	return slices.Contains(q.spec.MeanImputed, name) && !slices.Contains(q.complete, name)
+}
+
+// excuseGaps returns a variable's values with 0 in place of the gaps that are imputed, so that NaN marks the rows to leave out. A term
+// has a gap only where its variable has one: the logarithm of 0 is invalid.
+func (q *Question) excuseGaps(rows *table.Table, name string, values []float64) []float64 {
+	if !q.imputesMean(name) {
+		return values
+	}
+
+	values = slices.Clone(values)
+	for _, variable := range q.reads(name) {
+		for i, x := range rows.Columns[variable] {
+			if na.IsGap(x) {
+				values[i] = 0
+			}
+		}
+	}
+	return values
+}
+
+// observedPatients lists, for each variable of a network that imputes, the patients whose values are summed.
+func (q *Question) observedPatients(title string, usable *table.Table) (all []Used) {
+	if q.spec.MeanImputed == nil {
+		return nil
+	}
+
+	for _, name := range q.spec.Needs {
+		var observed []int
+		for row, x := range usable.Columns[name] {
+			if !math.IsNaN(x) {
+				observed = append(observed, row)
+			}
+		}
+
+		patients, _ := usable.Identities(observed)
+		for _, source := range q.scope.Sources(q.context.Dictionary, name) {
+			all = append(all, Used{title, na.Recorded(source), patients})
+		}
+	}
+	return all
+}
+
+// incompleteInputs returns the variables of a network's formula for which rows were left out, given that number for each of
+// [Question.lacking]. It omits the outcome and the variables of [Together.Complete], for which no option keeps a row.
+func (q *Question) incompleteInputs(leftOut []float64) (names []string) {
+	inputs := slices.Concat(q.network().Inputs(), q.spec.Removed)
+	for j, name := range q.lacking()[:len(leftOut)] {
+		if leftOut[j] > 0 && slices.Contains(inputs, name) && !slices.Contains(q.complete, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// noteIncomplete says why a network has left out patients, and how to keep them.
+func (q *Question) noteIncomplete(a *Answer, state engine.State) {
+	switch inputs := q.incompleteInputs(state[keyMissing]); {
+	case inputs == nil:
+	case q.spec.MeanImputed != nil:
+		engine.AddNote(a, fmt.Sprintf(`Patients with an invalid or out-of-range value of %s were left out: missing = "mean" does not `+
+			"replace such values.", words.Or(inputs)))
+	case q.withImputation() != nil:
+		engine.AddNote(a, words.Capital(adviseImputation(inputs))+".")
+	}
+}
+
+func adviseImputation(inputs []string) string {
+	return fmt.Sprintf(`patients who lack %s are left out, and missing = "mean" would keep them unless the value is invalid`,
+		words.Or(inputs))
+}

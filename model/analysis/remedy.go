@@ -1,0 +1,227 @@
+package analysis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"gonum.org/v1/gonum/floats"
+
+	"consilium/internal/base/na"
+	"consilium/internal/base/words"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/rcall"
+	"consilium/model/disclosure"
+	"consilium/model/formula"
+	"consilium/model/table"
+)
+
+// This file turns a network that the disclosure rules refuse into one that they accept. A study knows only the sums up to its refusal,
+// so it remedies one rule at a time. A rehearsal has all tables, and tries its remedies until one passes.
+
+// brokenRule returns why the disclosure rules refuse a network, or "".
+func (q *Question) brokenRule(state engine.State) string {
+	return cmp.Or(q.refused(state), q.network().SizeRefusal(state))
+}
+
+// adviseOnNetwork adds to a network's answer what its author can do about a refusal, or about patients who were left out.
+func (q *Question) adviseOnNetwork(a *Answer, state engine.State) {
+	switch {
+	case q.network() == nil:
+	case a.Refused == "":
+		q.noteIncomplete(a, state)
+	case q.brokenRule(state) != "":
+		a.Refused = q.explainRefusal(state, state[keyMissing])
+		if amended := q.amended(state); amended != nil {
+			a.Refused += fmt.Sprintf("; --ask %s meets this rule", words.Shell(amended.Text))
+		}
+	}
+}
+
+// explainRefusal returns the broken rule, with the part that incomplete patients may have in it. leftOut is as for incompleteInputs, or
+// nil if the refusal came before that count.
+func (q *Question) explainRefusal(state engine.State, leftOut []float64) string {
+	why := q.brokenRule(state)
+	switch inputs := q.incompleteInputs(leftOut); {
+	case q.withImputation() == nil:
+	case inputs != nil:
+		why += "; " + adviseImputation(inputs)
+	case leftOut == nil:
+		why += "; if patients lack inputs, which `study show` lists at each hospital, missing = \"mean\" keeps them"
+	}
+	return why
+}
+
+// amended returns the network without the inputs whose groups are too small or, once its patients are counted, with few enough weights.
+// It returns nil if there is no such network.
+func (q *Question) amended(state engine.State) *Question {
+	call := q.parsed
+	var without []string
+	if state[engine.KeyRows] != nil {
+		var hidden []int
+		hidden, without = q.network().Shrink(q.assuredPatients(state))
+		call = rcall.WithOption(call, "hidden", rcall.Vector(hidden))
+	} else if without = q.variablesOfSmallGroups(state); without == nil {
+		return nil
+	}
+
+	for _, name := range without {
+		for _, variable := range q.reads(name) {
+			call = rcall.WithoutVariable(call, variable)
+		}
+	}
+
+	// No edit of the terms removes the outcome, or a variable that a dot brings into an interaction.
+	amended := q.reread(call)
+	if amended == nil || slices.ContainsFunc(without, amended.sums) {
+		return nil
+	}
+	return amended
+}
+
+// sums reports whether a variable enters the method's sums.
+func (q *Question) sums(name string) bool {
+	return slices.Contains(q.spec.Needs, name) && !slices.Contains(q.spec.Removed, name)
+}
+
+func (q *Question) assuredPatients(state engine.State) float64 {
+	return q.network().AssuredPatients(state, cmp.Or(state.Scalar(keyPatients), state.Scalar(engine.KeyRows)))
+}
+
+// variablesOfSmallGroups returns variables without which no group would be too small. It returns nil if too few hospitals have patients.
+func (q *Question) variablesOfSmallGroups(state engine.State) (names []string) {
+	if !q.spec.GroupsCounted(state) || slices.Min(state[engine.KeyHospitals]) < FewestHospitals {
+		return nil
+	}
+
+	isListed := func(l engine.Level) bool { return slices.Contains(names, l.Variable.Name) }
+	for i, g := range q.spec.Groups {
+		if !slices.ContainsFunc(g.Levels, isListed) && q.spec.TooSmall(state, i) != "" {
+			names = words.Add(names, g.Variable().Name)
+		}
+	}
+	return names
+}
+
+// withImputation returns the network with missing = "mean", or nil if it has that option or cannot take it.
+func (q *Question) withImputation() *Question {
+	if q.spec.MeanImputed != nil {
+		return nil
+	}
+	return q.reread(rcall.WithOption(q.parsed, "missing", formula.Expr{Kind: formula.Text, Text: na.Mean}))
+}
+
+// reread returns a call as a study with this question's settings would read it, or nil if it is invalid.
+func (q *Question) reread(call formula.Expr) *Question {
+	c := q.context
+	c.Exact = false
+	other, err := Ask(rcall.Format(call), c)
+	if err != nil {
+		return nil
+	}
+
+	other.complete = q.complete
+	return other
+}
+
+// Rehearse is for a person who holds all tables. It adds to the answer of each network whether a study of these tables would refuse it,
+// and a call that would pass.
+func (t Together) Rehearse(answers []Answer, tables []*table.Table) {
+	for i, q := range t {
+		if q.network() == nil || q.trainsPrivately() {
+			continue
+		}
+		if inStudy := q.reread(q.parsed); inStudy != nil {
+			inStudy.rehearse(&answers[i], tables)
+		}
+	}
+}
+
+func (q *Question) rehearse(a *Answer, tables []*table.Table) {
+	state := q.checkRules(tables)
+	if state == nil || q.passes(state) {
+		return
+	}
+
+	remedy := "no smaller network was found that passes"
+	if passing := q.findPassing(tables); passing != nil {
+		remedy = fmt.Sprintf("--ask %s passes", words.Shell(passing.Text))
+	}
+	study := "a study"
+	if q.network().Test > 0 {
+		study += fmt.Sprintf(", which holds back about %v %% of the patients,", 100*disclosure.TestShare)
+	}
+
+	rule := q.brokenRule(state)
+	why := q.explainRefusal(state, q.countLeftOut(tables))
+	switch {
+	case a.Refused == "" && rule == "":
+		engine.AddNote(a, fmt.Sprintf("%s may refuse this network: depending on the draw, too few patients remain for its weights; %s.",
+			words.Capital(study), remedy))
+	case a.Refused == "":
+		engine.AddNote(a, fmt.Sprintf("%s would refuse this network: %s; %s.", words.Capital(study), why, remedy))
+	case rule != "" && strings.HasPrefix(a.Refused, rule):
+		a.Refused = why + "; " + remedy
+	case rule != "":
+		a.Refused += fmt.Sprintf(". %s would refuse it too: %s; %s", words.Capital(study), why, remedy)
+	}
+}
+
+// findPassing returns a similar network that a study of these tables accepts, or nil. It would rather keep the incomplete patients than
+// give up inputs or units.
+func (q *Question) findPassing(tables []*table.Table) *Question {
+	starts := []*Question{q}
+	if q.incompleteInputs(q.countLeftOut(tables)) != nil {
+		starts = []*Question{q.withImputation(), q}
+	}
+
+	for _, candidate := range starts {
+		for tried := 0; candidate != nil && tried < maxAmendments; tried++ {
+			state := candidate.checkRules(tables)
+			if state == nil {
+				break
+			}
+			if candidate.passes(state) {
+				return candidate
+			}
+			candidate = candidate.amended(state)
+		}
+	}
+	return nil
+}
+
+// maxAmendments ends the search. Two are usual, for groups and for weights, but the patients who return when an input goes can bring
+// further small groups.
+const maxAmendments = 8
+
+// passes reports whether the rules accept a network, whichever patients are drawn for testing.
+func (q *Question) passes(state engine.State) bool {
+	return q.brokenRule(state) == "" && q.network().Fits(q.assuredPatients(state))
+}
+
+// checkRules takes, in the clear, the sums by which the rules decide. It returns nil if one is unusable.
+func (q *Question) checkRules(tables []*table.Table) engine.State {
+	known := Known{}
+	for known[engine.KeyRows] == nil && q.Next(known) > 0 {
+		sum := make([]float64, q.Next(known))
+		for _, rows := range tables {
+			floats.Add(sum, q.Add(known, rows))
+		}
+
+		var err error
+		if known, err = q.Take(known, sum); err != nil {
+			return nil
+		}
+	}
+	return engine.State(known)
+}
+
+// countLeftOut sums [Question.leftOut] over the tables.
+func (q *Question) countLeftOut(tables []*table.Table) []float64 {
+	sum := make([]float64, len(q.lacking()))
+	for _, rows := range tables {
+		floats.Add(sum, q.leftOut(rows))
+	}
+	return sum
+}

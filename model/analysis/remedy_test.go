@@ -1,0 +1,103 @@
+package analysis
+
+import (
+	"strings"
+	"testing"
+
+	"consilium/model/table"
+)
+
+// withRareLevel leaves the last level of a category to a single patient.
+func withRareLevel(name string) []*table.Table {
+	tables := clinicTables(0)
+	last := float64(len(clinic.Find(name).Levels) - 1)
+	for _, rows := range tables {
+		for i, level := range rows.Columns[name] {
+			rows.Columns[name][i] = min(level, last-1)
+		}
+	}
+	tables[0].Columns[name][1] = last
+	return tables
+}
+
+// advisedCall returns the argument of --ask in a text, or "".
+func advisedCall(text string) string {
+	_, call, _ := strings.Cut(text, "--ask '")
+	call, _, _ = strings.Cut(call, "'")
+	return call
+}
+
+func TestARehearsalNamesANetworkThatAStudyAccepts(t *testing.T) {
+	rare := withRareLevel("ASA class")
+	for _, c := range []struct {
+		tables              []*table.Table
+		asked, says, passes string
+	}{
+		{clinicTables(0), "., hidden = 7", "", ""},
+		{clinicTables(0), "., hidden = 8", "may refuse", "., hidden = 7"},
+		{clinicTables(0), "., hidden = 20", "would refuse this network: the network has 121 weights", "., hidden = 7"},
+		{clinicTables(0), "., hidden = c(20, 3), test = 0", "A study would refuse", "., hidden = c(9, 3), test = 0"},
+		{rare, "., hidden = 20", "ASA class = III", ". - `ASA class`, hidden = 11"},
+		{rare, `., missing = "mean"`, "ASA class = III", ". - `ASA class`, missing = \"mean\""},
+		{rare, "`ASA class` + log(crp)", "ASA class = III", "log(crp)"},
+		{rare, ".^2", "no smaller network", ""},
+		{withRareLevel("died"), ".", "no smaller network", ""},
+		{clinicTables(0.3), "., hidden = 7", "lack ASA class, age or crp", `., hidden = 7, missing = "mean"`},
+		{clinicTables(0.65), "age + crp", "lack age or crp", `age + crp, missing = "mean"`},
+	} {
+		all := Together{question(t, "nnet(died ~ "+c.asked+", rounds = 1)", Context{Dictionary: clinic, Exact: true})}
+		answers := ask(t, all, c.tables)
+		answers[0].Note = ""
+		all.Rehearse(answers, c.tables)
+
+		text := answers[0].Refused + answers[0].Note
+		call := advisedCall(text)
+		got := strings.TrimSuffix(strings.NewReplacer("nnet(died ~ ", "", ", rounds = 1", "").Replace(call), ")")
+		if !strings.Contains(text, c.says) || c.says == "" && text != "" || got != c.passes {
+			t.Errorf("%s: got %q, want %q and the advice %q", c.asked, text, c.says, c.passes)
+		} else if call != "" && askClinic(t, call, c.tables).Model == nil {
+			t.Errorf("%s: a study refuses the advised %s", c.asked, call)
+		}
+	}
+}
+
+func TestRefusalsLeadToANetworkThatPasses(t *testing.T) {
+	tables := withRareLevel("ASA class")
+	call := "nnet(died ~ ., hidden = 20, rounds = 1)"
+	for _, rule := range []string{"ASA class = III", "81 weights"} {
+		why := askClinic(t, call, tables).Refused
+		if !strings.Contains(why, rule) {
+			t.Fatalf("%s: got the refusal %q, want %q", call, why, rule)
+		}
+		call = advisedCall(why)
+	}
+	if a := askClinic(t, call, tables); a.Model == nil {
+		t.Errorf("%s: %s", call, a.Refused)
+	}
+}
+
+func TestASubtractedVariableKeepsItsGroupsWhileATermUsesIt(t *testing.T) {
+	for _, right := range []string{"age * `ASA class` - `ASA class`", ". - `ASA class` + I(`ASA class` == 'III')"} {
+		if a := askClinic(t, "nnet(died ~ "+right+", rounds = 1)", withRareLevel("ASA class")); !strings.Contains(a.Refused, "too few") {
+			t.Errorf("%s: got the refusal %q, want one for the single patient", right, a.Refused)
+		}
+	}
+}
+
+func TestAdviceInANetworksNote(t *testing.T) {
+	const keep, adam = `lack age or crp are left out, and missing = "mean"`, `optimiser = "adam"`
+	for _, c := range []struct {
+		call, advice string
+		given        bool
+	}{
+		{"age + crp", keep, true},
+		{"age * crp", keep, false},
+		{"age", adam, true},
+		{"age, rate = 0.1", adam, false},
+	} {
+		a := askClinic(t, "nnet(died ~ "+c.call+", rounds = 2)", clinicTables(0.1))
+		if a.Refused != "" || strings.Contains(a.Note, c.advice) != c.given {
+			t.Errorf("%s: got %q, want the advice %q: %v", c.call, a.Refused+a.Note, c.advice, c.given)
+		}
+	}
+}
