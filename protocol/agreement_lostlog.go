@@ -25,6 +25,16 @@ func (t Thresholds) GuardsRestores() bool {
 	return t.Liars == 0 && (t.StrictQuorum || t.overlap() == 2) && t.Parties > 3
 }
 
+// Rejoin tells the round that this hospital enters it after a restore from a backup. It may have forgotten a key or a deal that only some
+// peers hold, so a box can be invalid although both sides are honest. The hospital therefore neither rejects a box nor answers a rejection,
+// either of which would publish an honest share. Call it before the first Step, and carry out its effects.
+func (r *Round) Rejoin() Effects {
+	r.out = Effects{}
+	r.own.rejoined = true
+	r.saveSecret([]byte{secretRejoined})
+	return r.takeEffects()
+}
+
 // SitOut makes this hospital sit the round out although it has met none of its own messages, because it may have signed some. Call it
 // before the first Step, and carry out its effects.
 func (r *Round) SitOut() Effects {

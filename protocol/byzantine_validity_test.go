@@ -387,7 +387,7 @@ func TestLeaderCannotCensor(t *testing.T) {
 				t.Errorf("%d liars, view %d: it votes against a sum without hospital 1: %v; against all: %v", liars, view,
 					b.objectsTo(part), b.objectsTo(c))
 			}
-			b.viewAt(view).add(stepPrecommit, 1, Hash{})
+			require.NoError(t, b.vote(stepPrecommit, Hash{}))
 		}
 	}
 }

@@ -93,3 +93,27 @@ func TestSmallContentMustBeInline(t *testing.T) {
 		t.Errorf("the test looked at %d messages", kinds)
 	}
 }
+
+// After a restore, a box may be invalid because one side has forgotten its key or its deal. The precaution survives a restart.
+func TestARejoinedHospitalCausesNoPublishedShare(t *testing.T) {
+	const recipient, dealer = 1, 3
+	for _, rejoined := range []Party{recipient, dealer} {
+		w := newWorld(t, 4)
+		before := w.rounds[rejoined]
+		restarted, err := Restore(before.cfg, before.scheme, before.Rejoin().Save)
+		if err != nil {
+			t.Fatal(err)
+		}
+		w.rounds[rejoined] = restarted
+
+		w.rounds[recipient].scheme = blind{w.rounds[recipient].scheme, dealer}
+		w.train()
+		w.until(400, nil)
+		if slots, from := w.answers(); len(slots) > 0 {
+			t.Errorf("hospital %d has rejoined, and hospitals %v published %v", rejoined, from, slots)
+		}
+		if o := w.rounds[2].Outcome(); o == nil || o.Sum == nil {
+			t.Errorf("hospital %d has rejoined: %+v, want a sum", rejoined, w.rounds[2].Status())
+		}
+	}
+}

@@ -227,11 +227,12 @@ func (r *Round) encapsulateKey(p Party) error {
 
 // Kinds of secret records.
 const (
-	secretKey     byte = 1 // the round's private sealing key
-	secretDealing byte = 2 // seed and nonce of a deal, and the first values of its update
-	secretBox     byte = 3 // the key of one box
-	secretUpdate  byte = 4 // further values, in order
-	secretLostLog byte = 5 // earlier records were lost, and this hospital sits the round out
+	secretKey      byte = 1 // the round's private sealing key
+	secretDealing  byte = 2 // seed and nonce of a deal, and the first values of its update
+	secretBox      byte = 3 // the key of one box
+	secretUpdate   byte = 4 // further values, in order
+	secretLostLog  byte = 5 // earlier records were lost, and this hospital sits the round out
+	secretRejoined byte = 6 // earlier records may have been lost: see Round.Rejoin
 )
 
 // valuesPerRecord limits the values of an update in one log record, so that the store never needs memory for a second copy of the
@@ -318,6 +319,8 @@ func (r *Round) restoreSecret(data []byte) error {
 		return r.restoreUpdate(&from)
 	case secretLostLog:
 		r.own.lostLog = true
+	case secretRejoined:
+		r.own.rejoined = true
 	case secretBox:
 		p := from.party()
 		key := boxKey{from.bytes(maxKey), from.bytes(KeySize)}

@@ -62,7 +62,7 @@
 //     leaves. After Restore the round requests its parts again; answer from the stored copies.
 //  5. Call Step with Ticked regularly. Ticks measure local timeouts, and need not be synchronised between hospitals.
 //  6. Deliver every message to every hospital, in any order and at least once. Run anti-entropy (Query and Answer) with another
-//     hospital now and then, because nothing else retransmits lost messages.
+//     hospital now and then, because nothing else retransmits lost messages. See also [Round.Owing] and [Round.Unanswered].
 //  7. Begin the next round after an Outcome. On Behind, fetch the State of that description from any hospital, check it against its
 //     root, and begin that round.
 //  8. Stop on any error other than a *Refusal: this hospital cannot continue.

@@ -152,16 +152,15 @@ func (b *byzantineAgreement) censors(c choice) bool {
 	})
 }
 
-// allHaveLed reports whether this hospital has precommitted in a view of every leader. Skipped views do not count, because a
-// Byzantine hospital can claim to be in any view.
-func (b *byzantineAgreement) allHaveLed() bool {
-	var led Set
-	for view, v := range b.views {
-		if v.hasVoted(stepPrecommit, b.r.cfg.Self) {
-			led.Add(b.leader(view))
-		}
-	}
-	return led == b.r.all
+// allHaveLed reports whether, since its last restart, this hospital has precommitted in a view of every leader while there was
+// something to propose. Other views do not count, because a Byzantine hospital can claim to be in any view, and can make the others
+// vote while they are still training.
+func (b *byzantineAgreement) allHaveLed() bool { return b.led == b.r.all }
+
+// hasChoice reports whether this hospital would have something to propose as the leader.
+func (b *byzantineAgreement) hasChoice() bool {
+	_, ok := b.attests.candidate()
+	return ok || b.proposableSum() != nil || b.stalled()
 }
 
 // premature reports whether it is too early to vote on a fresh choice, so that a fast leader gains nothing by proposing before the

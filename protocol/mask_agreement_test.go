@@ -100,9 +100,9 @@ func whoMasks(t *testing.T, d Description) (*Round, func(included []partyHash, v
 	return r, func(included []partyHash, view uint32) bool {
 		b := r.masking.join
 		b.view = view
-		clear(b.views)
+		b.led = Set{}
 		for led := range view {
-			b.viewAt(led).add(stepPrecommit, 1, Hash{})
+			b.led.Add(b.leader(led))
 		}
 		return b.objectsTo(choice{Holders: r.attests.holdersOf(included), Included: included})
 	}

@@ -23,6 +23,8 @@ type Config struct {
 	// within a round. A hospital neither proposes nor votes for a set that it does not admit, but it still opens one that a quorum
 	// has certified, because refusing would end the study for all.
 	Admits func(Set) bool
+	// Required lists hospitals that are in every set that Admits accepts. It affects only how the round waits for them.
+	Required Set
 	// Barred lists hospitals that this one excludes from the sum even if they are connected.
 	Barred Set
 	// GoesOn reports whether the study continues after a round with this sum, and must give the same answer at every hospital; nil

@@ -1,12 +1,21 @@
 package protocol_test
 
 import (
+	"time"
+
+	"consilium/internal/core/pacing"
 	"consilium/paillier/testkey"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )
 
-func init() { protocol.Schemes = schemes }
+func init() {
+	protocol.Schemes = schemes
+	protocol.Partners = pacing.Partners
+	protocol.NewPacer = func(self protocol.Party, parties int, tick time.Duration) protocol.Pacer {
+		return pacing.New(self, parties, tick)
+	}
+}
 
 // schemes makes a key of 512 bits if the round needs one.
 func schemes(d *protocol.Description) func(self protocol.Party) (protocol.Scheme, error) {

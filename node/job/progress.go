@@ -220,7 +220,7 @@ func (p *Follower) describeWait(last Progress) string {
 	switch {
 	case !last.OnShares && last.Round == 0 && last.Phase == protocol.Describe:
 		return "Not started yet: " + line
-	case c.Paused != nil && len(c.Paused.Lost) > 0:
+	case c.Paused != nil && c.Paused.IsFinal():
 		return c.Paused.String() + " Stop this run at every hospital, and run the study again under another name."
 	case c.Paused != nil:
 		return fmt.Sprintf("%s Round %d is %s", c.Paused, round, line)

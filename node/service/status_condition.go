@@ -128,7 +128,7 @@ func (s *Service) describeProgress(study *proposal.Study, c condition.Condition)
 		if len(c.Paused.Incompatible) > 0 {
 			return c.Paused.String() + " " + s.peers.describeUpgrades(study)
 		}
-		if c.Paused.Indispensable {
+		if c.Paused.Indispensable || c.Paused.Exhausted {
 			return c.Paused.Sentences(round) + " " + s.describeWayOut(study)
 		}
 		if study.Whole {

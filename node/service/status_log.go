@@ -183,7 +183,7 @@ func (s *Service) logWaiting(study *proposal.Study, logged *loggedStudy, now tim
 			wait += fmt.Sprintf("; %s: %s", s.hospital.Name(party), why)
 		}
 	}
-	if c.Paused != nil && c.Paused.Indispensable {
+	if c.Paused != nil && (c.Paused.Indispensable || c.Paused.Exhausted) {
 		wait += ". " + s.describeWayOut(study)
 	} else if c.Paused != nil && study.Whole {
 		wait += ". " + s.describeStop(study)
@@ -195,6 +195,8 @@ func (s *Service) logWaiting(study *proposal.Study, logged *loggedStudy, now tim
 func (s *Service) describeWait(study *proposal.Study, c condition.Condition) string {
 	names := strings.Join(s.hospital.Roster.Names(c.Waiting), ", ")
 	switch {
+	case c.Paused != nil && c.Paused.Exhausted:
+		return strings.TrimSuffix(c.Paused.String(), ".")
 	case c.Paused != nil:
 		return c.Paused.String() + " It waits for " + cmp.Or(names, "this hospital")
 	case len(c.Waiting) > 0:

@@ -17,7 +17,7 @@ func (s *sim) openGate() error {
 			continue
 		}
 		h.atGate = false
-		if err := h.enter(); err != nil {
+		if err := h.enter(nil); err != nil {
 			return err
 		}
 	}

@@ -163,11 +163,11 @@ func (h *hospital) begin() error {
 	if h.sim.opt.Gate {
 		return h.sim.arrive(h)
 	}
-	return h.enter()
+	return h.enter(nil)
 }
 
-// enter begins the round that the disk names, or resumes it.
-func (h *hospital) enter(forgotten ...protocol.Message) error {
+// enter begins the round that the disk names, or resumes it. recall is nil unless one has just been completed for this round.
+func (h *hospital) enter(recall *pacing.Recall) error {
 	round, err := h.restoreRound()
 	if err != nil {
 		return err
@@ -178,12 +178,8 @@ func (h *hospital) enter(forgotten ...protocol.Message) error {
 		Step:        h.sim.pacedStep(h.disk.round),
 		Tries:       h.sim.tries[h.disk.state],
 	}, h.uptime())
-	if h.recall != nil && h.recall.SitsOut() {
-		h.disk.records = append(h.disk.records, round.SitOut().Save...)
-	}
-	for _, m := range forgotten {
-		effects, _ := round.Step(protocol.Received{Message: m}) // refused, whereupon the hospital sits the round out
-		h.disk.records = append(h.disk.records, effects.Save...)
+	if recall != nil {
+		h.rejoin(round, recall)
 	}
 	effects, refused := h.session.Begin(round)
 	if err := h.fatal(refused...); err != nil {
@@ -432,7 +428,7 @@ func (h *hospital) carryOut(e protocol.Effects) error {
 	}
 
 	if len(e.Save) > 0 {
-		h.pacer.Stored()
+		h.pacer.Stored(e.Save)
 		h.sim.wake()
 	}
 	for _, rec := range e.Save {

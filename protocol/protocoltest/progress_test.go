@@ -32,11 +32,12 @@ type churnRun struct {
 
 // newChurnRun varies the study with the seed: one in five reaches its last round amid the faults, and one in three has private steps,
 // whose first attempt demands every hospital.
-func newChurnRun(t *testing.T, scheme string, seed uint64) *churnRun {
-	c := &churnRun{Schedule: churn.Draw(seed, time.Minute), t: t}
+func newChurnRun(t *testing.T, scheme string, schedule churn.Schedule, seed uint64) *churnRun {
+	c := &churnRun{Schedule: schedule, t: t}
 	c.sums = make([]int, len(c.Steps))
 
-	opt := Options{Thresholds: c.Thresholds, Scheme: scheme, Values: 2, Rounds: math.MaxInt32, Seed: seed, impatient: seed%3 == 0}
+	opt := Options{Thresholds: c.Thresholds, Scheme: scheme, Values: 2, Rounds: math.MaxInt32, Seed: seed}
+	opt.impatient = seed%3 == 0 && !c.NeedsAll
 	if seed%5 == 0 {
 		opt.Rounds = 4
 	}
@@ -68,6 +69,9 @@ func (c *churnRun) configure(cfg *protocol.Config) {
 	d := &cfg.Description
 	d.Deadlines = nodeDeadlines.Again(c.tries[d.State.Root], d.Thresholds)
 	d.Deadlines.Patient = !cfg.Impatient
+	if c.NeedsAll {
+		d.Smallest = uint32(d.Thresholds.Parties)
+	}
 	cfg.GoesOn = func(protocol.Vector) bool { return !c.over(d.Round+1, d.State.Root) }
 }
 
@@ -142,7 +146,7 @@ func (c *churnRun) sitsOutSilently(h *hospital) bool {
 
 // fail reports a fault with the schedule, and with the round of every hospital.
 func (c *churnRun) fail(format string, args ...any) {
-	report := fmt.Sprintf("seed %d: %s\n%v", c.opt.Seed, fmt.Sprintf(format, args...), c.Events)
+	report := fmt.Sprintf("seed %d, %+v: %s\n%v", c.opt.Seed, c.Thresholds, fmt.Sprintf(format, args...), c.Events)
 	for _, h := range c.hospitals[1:] {
 		if r := h.session.Round(); r != nil && h.alive {
 			report += fmt.Sprintf("\nhospital %d in round %d, sitting out: %v, %+v", h.party, h.disk.round, r.SitsOut(), r.Status())
@@ -221,13 +225,22 @@ func (c *churnRun) returnOneByOne() {
 
 func TestAQuorumAdvances(t *testing.T) {
 	long.SkipIfShort(t)
+	searchForStalls(t, churn.Draw, 16, 5000)
+}
 
+func TestAQuorumAdvancesAfterWeeksOfWaiting(t *testing.T) {
+	long.SkipIfShort(t)
+	searchForStalls(t, churn.DrawWithWaits, 2, 200)
+}
+
+// searchForStalls plays a few schedules under each scheme, or all in a long run.
+func searchForStalls(t *testing.T, draw func(uint64, time.Duration) churn.Schedule, few, all int) {
 	for _, scheme := range twinSchemes {
 		t.Run(scheme, func(t *testing.T) {
 			t.Parallel()
 			counts := map[string]int{}
-			for seed := range long.Seeds(t, 16, 5000) {
-				c := newChurnRun(t, scheme, seed)
+			for seed := range long.Seeds(t, few, all) {
+				c := newChurnRun(t, scheme, draw(seed, time.Minute), seed)
 				counts["n = "+c.Federation()+": "+c.play()]++
 
 				// A restored hospital describes a round again if its first description has reached none of those whom it asks.

@@ -57,7 +57,20 @@ func (h *hospital) enterIfRecalled() error {
 		h.recall = nil
 		h.disk.restored = false
 	}
-	return h.enter(recall.Own()...)
+	return h.enter(recall)
+}
+
+// rejoin applies the findings of a recall to its round.
+func (h *hospital) rejoin(round *protocol.Round, recall *pacing.Recall) {
+	h.disk.records = append(h.disk.records, round.Rejoin().Save...)
+	if recall.SitsOut() {
+		h.disk.records = append(h.disk.records, round.SitOut().Save...)
+	}
+
+	for _, m := range recall.Own() {
+		effects, _ := round.Step(protocol.Received{Message: m}) // refused, whereupon the hospital sits the round out
+		h.disk.records = append(h.disk.records, effects.Save...)
+	}
 }
 
 // ownQuery returns this hospital's query for an exchange, and whether it sits the query's round out.

@@ -24,11 +24,18 @@ type Pause struct {
 	Indispensable bool `json:"indispensable,omitempty"`
 	// Lost lists those in Missing that have returned without their shares of that round, which will therefore never end.
 	Lost []string `json:"lost,omitempty"`
+	// Exhausted is set if the round has used up its messages on futile votes, and will never end either.
+	Exhausted bool `json:"exhausted,omitempty"`
 }
+
+// IsFinal reports whether the pause will last whoever returns.
+func (p *Pause) IsFinal() bool { return len(p.Lost) > 0 || p.Exhausted }
 
 // String returns "Paused: 2 of 4 hospitals are online, and 3 are needed."
 func (p *Pause) String() string {
 	switch {
+	case p.Exhausted:
+		return "Paused: this round has used up the messages that it may send. Waiting will not help."
 	case len(p.Lost) > 0:
 		return fmt.Sprintf("Paused: %s came back without the secret shares that this round needs. Waiting will not help.",
 			words.And(words.Names(p.Lost)))
@@ -49,7 +56,7 @@ func (p *Pause) String() string {
 
 // Sentences adds to String who is missing. subject is what waits for them, such as "Round 12".
 func (p *Pause) Sentences(subject string) string {
-	if len(p.Missing) == 0 || len(p.Lost) > 0 {
+	if len(p.Missing) == 0 || p.IsFinal() {
 		return p.String()
 	}
 

@@ -1,5 +1,5 @@
 // Package churn draws the schedules on which the simulator and real nodes are searched for stalls. Hospitals leave and return so that
-// about a bare quorum is online. In the end one quorum stays, and the rest are dead.
+// barely enough are online. In the end just enough stay, and the rest are dead.
 package churn
 
 import (
@@ -37,18 +37,13 @@ type Schedule struct {
 	Events     []Event         // in their order
 	Staying    protocol.Set    // online after the last event
 	Restored   protocol.Party  // 0 if no log is lost
+	NeedsAll   bool            // every sum must cover all hospitals
 }
 
 // Draw returns the schedule of a seed. Sixteen consecutive seeds cover four to seven hospitals, steps of up to half a second and of up to
 // slowStep, and runs with and without a lost log. In every third such block, five and seven hospitals have the strict quorum, and six
 // give way to eight that have it.
 func Draw(seed uint64, slowStep time.Duration) Schedule {
-	random := rand.New(rand.NewPCG(seed, 0))
-	upTo := func(d time.Duration) time.Duration {
-		return time.Duration(1+random.Int64N(d.Milliseconds())) * time.Millisecond
-	}
-	pick := func(from protocol.Set) protocol.Party { return from.Parties()[random.IntN(from.Len())] }
-
 	n := 4 + int(seed%4)
 	longest := []time.Duration{500 * time.Millisecond, slowStep}[seed/4%2]
 	s := Schedule{Thresholds: protocol.Thresholds{Parties: n, Dropouts: protocol.MostDropouts(n, 0)}.WithSafeQuorum()}
@@ -58,20 +53,56 @@ func Draw(seed uint64, slowStep time.Duration) Schedule {
 		}
 		s.Thresholds = protocol.Thresholds{Parties: n, Dropouts: protocol.MostDropouts(n, 0)}.WithStrictQuorum(2)
 	}
-	for range n + 1 {
-		s.Steps = append(s.Steps, longest/4+upTo(3*longest/4))
+
+	s.drawEvents(rand.New(rand.NewPCG(seed, 0)), longest, 0, seed/8%2 == 1)
+	return s
+}
+
+// DrawWithWaits returns a schedule of four to ten hospitals that tolerate any number of dropouts. In every other one the sums need all
+// hospitals. While too few are online, the next event may be weeks away, so only a simulator that skips idle time can run it.
+func DrawWithWaits(seed uint64, slowStep time.Duration) Schedule {
+	random := rand.New(rand.NewPCG(seed, 1))
+	n := 4 + random.IntN(7)
+	longest := []time.Duration{500 * time.Millisecond, slowStep}[random.IntN(2)]
+	s := Schedule{
+		Thresholds: protocol.Thresholds{Parties: n, Dropouts: random.IntN(1 + protocol.MostDropouts(n, 0))}.WithSafeQuorum(),
+		NeedsAll:   seed%2 == 1,
 	}
 
-	// Something changes every round or two, and between q−1 and q+1 hospitals are online once the spare ones have left.
+	s.drawEvents(random, longest, 35*24*time.Hour, seed/2%2 == 1)
+	return s
+}
+
+// needed returns how many hospitals must be online for the study to advance.
+func (s Schedule) needed() int {
+	if s.NeedsAll {
+		return s.Thresholds.Parties
+	}
+	return s.Thresholds.Parties - s.Thresholds.Dropouts
+}
+
+// drawEvents completes a schedule that has its thresholds.
+func (s *Schedule) drawEvents(random *rand.Rand, maxStep, maxWait time.Duration, losesLog bool) {
+	upTo := func(d time.Duration) time.Duration {
+		return time.Duration(1+random.Int64N(d.Milliseconds())) * time.Millisecond
+	}
+	pick := func(from protocol.Set) protocol.Party { return from.Parties()[random.IntN(from.Len())] }
+
+	n := s.Thresholds.Parties
+	for range n + 1 {
+		s.Steps = append(s.Steps, maxStep/4+upTo(3*maxStep/4))
+	}
+
+	// Something changes every round or two, and between n−c−1 and n−c+1 hospitals are online once the spare ones have left.
 	all := protocol.AllOf(n)
-	q := s.Thresholds.Quorum()
-	threeRounds := 3 * (longest + 300*time.Millisecond)
+	bare := n - s.Thresholds.Dropouts
+	threeRounds := 3 * (maxStep + 300*time.Millisecond)
 	online := all
 	now := upTo(threeRounds)
 	var departures []Event
-	for range n - q + 3 + random.IntN(5) {
+	for range n - bare + 3 + random.IntN(5) {
 		e := Event{At: now, Kind: Return}
-		if online.Len() > q || online.Len() == q && random.IntN(5) < 3 {
+		if online == all || online.Len() > bare || online.Len() == bare && random.IntN(5) < 3 {
 			e.Hospital = pick(online)
 			e.Kind = []Kind{Disconnect, Kill}[random.IntN(2)]
 			online = online.Minus(protocol.NewSet(e.Hospital))
@@ -82,9 +113,12 @@ func Draw(seed uint64, slowStep time.Duration) Schedule {
 		}
 		s.Events = append(s.Events, e)
 		now += upTo(threeRounds)
+		if maxWait > 0 && online.Len() < s.needed() && random.IntN(2) == 0 {
+			now += upTo(maxWait)
+		}
 	}
 
-	if seed/8%2 == 1 {
+	if losesLog {
 		loss := departures[random.IntN(len(departures))]
 		s.Restored = loss.Hospital
 		s.Events = append(s.Events,
@@ -93,7 +127,7 @@ func Draw(seed uint64, slowStep time.Duration) Schedule {
 			Event{loss.At, s.Restored, Restore})
 	}
 
-	for s.Staying.Len() < q {
+	for s.Staying.Len() < s.needed() {
 		s.Staying.Add(pick(all.Minus(s.Staying)))
 	}
 	for _, p := range all.Minus(s.Staying).Parties() {
@@ -104,7 +138,6 @@ func Draw(seed uint64, slowStep time.Duration) Schedule {
 	}
 
 	slices.SortStableFunc(s.Events, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
-	return s
 }
 
 // Federation names the schedule's size and quorum, by which the searches count their stalls.

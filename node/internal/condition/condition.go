@@ -174,6 +174,15 @@ func (t *Tracker) obstacles(p rounds.Progress, v View, now time.Time) (*pause.Pa
 		return nil, t.blame(v, p.Status, required).Minus(v.Available()).And(t.lastSum.Or(required))
 	}
 
+	if p.Status.Exhausted {
+		return &pause.Pause{
+			Online:    v.Available().Len(),
+			Hospitals: v.Participants.Len(),
+			Needed:    Needed(v.Roster.Thresholds(), p.Smallest),
+			Missing:   []string{},
+			Exhausted: true,
+		}, protocol.Set{}
+	}
 	if paused, missing := v.pause(p.Smallest, required); paused != nil {
 		if missing.And(required).Len() > 0 {
 			paused.EarlierStudy = p.Missed.Study

@@ -61,6 +61,17 @@ func TestPauseAndBlame(t *testing.T) {
 	}
 }
 
+func TestAnExhaustedRoundAwaitsNobody(t *testing.T) {
+	var tracker Tracker
+	tracker.Observe(rounds.Progress{Smallest: 4, Status: protocol.Status{Exhausted: true}}, time.Time{})
+	view := View{Roster: nodetest.Honest(t, 4).Roster, Self: 1, Participants: protocol.AllOf(4), Online: protocol.AllOf(3)}
+
+	const want = "Paused: this round has used up the messages that it may send. Waiting will not help."
+	if c := tracker.Condition(view, time.Unix(1000, 0)); c.Paused == nil || c.Paused.Sentences("It") != want || len(c.Waiting) > 0 {
+		t.Errorf("got %+v, want %q", c, want)
+	}
+}
+
 // Of 20 members, the first 16 hold the key and 9 of those decrypt. A quorum of 11 may have too few of them.
 func TestAPauseCountsTheHoldersOfAPaillierKey(t *testing.T) {
 	all := protocol.AllOf(20)

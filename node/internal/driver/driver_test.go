@@ -22,7 +22,7 @@ func TestAbandonedRoundHasNoEffects(t *testing.T) {
 		require.NoError(t, err)
 		defer n.hospital.Close()
 
-		require.NoError(t, n.enterRound(ctx))
+		require.NoError(t, n.enterRound(ctx, nil))
 		require.NoError(t, n.closeRound())
 		n.cfg.Hooks.BeforeRound = func(ctx context.Context, _ uint64) error { <-ctx.Done(); return ctx.Err() }
 		n.cfg.Hooks.BeforePhase = func(_ context.Context, _ uint64, phase protocol.Phase) error {

@@ -48,6 +48,7 @@ func (n *Node) loadRule() (err error) {
 // restrictSets narrows the sets that a round accepts to those that the guard allows.
 func (n *Node) restrictSets(cfg *protocol.Config) {
 	cfg.Barred = cfg.Barred.Or(n.rule.Barred)
+	cfg.Required = n.rule.Required
 
 	byStep := cfg.Admits
 	byGuard := n.rule.Admits

@@ -85,7 +85,7 @@ func (n *Node) detectClonedHome() error {
 // approachRound enters the round. A restored home first asks the others for its own messages.
 func (n *Node) approachRound(ctx context.Context) error {
 	if !n.restored {
-		return n.enterRound(ctx)
+		return n.enterRound(ctx, nil)
 	}
 
 	n.recalling = true
@@ -173,7 +173,7 @@ func (n *Node) enterIfRecalled(ctx context.Context) error {
 		n.restored = false
 		n.recall = nil
 	}
-	return n.enterRound(ctx, recall.Own()...)
+	return n.enterRound(ctx, recall)
 }
 
 // tickRecall advances the recall by one tick.
@@ -187,15 +187,23 @@ func (n *Node) tickRecall(ctx context.Context) error {
 	return n.enterIfRecalled(ctx)
 }
 
-// replayOwn feeds the forgotten messages to a round, which this hospital then sits out, as it does one that is not cleared.
-func (n *Node) replayOwn(ctx context.Context, r *protocol.Round, forgotten []protocol.Message) error {
-	if n.recall != nil && n.recall.SitsOut() {
+// rejoin applies the findings of a recall, if there was one, to its round. This hospital sits the round out if it is not cleared, or if
+// one of the forgotten messages is valid.
+func (n *Node) rejoin(ctx context.Context, r *protocol.Round, recall *pacing.Recall) error {
+	if recall == nil {
+		return nil
+	}
+
+	if err := n.persist(r.Rejoin()); err != nil {
+		return err
+	}
+	if recall.SitsOut() {
 		if err := n.carryOut(ctx, r.SitOut()); err != nil {
 			return err
 		}
 	}
 
-	for _, m := range forgotten {
+	for _, m := range recall.Own() {
 		effects, refused := r.Step(protocol.Received{Message: m})
 		if err := n.handleRefusal(ctx, 0, refused); err != nil {
 			return err

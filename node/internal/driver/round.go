@@ -121,8 +121,9 @@ func (n *Node) beginRound(ctx context.Context) error {
 	return nil
 }
 
-// enterRound starts a round, or resumes it from its log. Messages that were buffered for it may end it at once.
-func (n *Node) enterRound(ctx context.Context, forgotten ...protocol.Message) error {
+// enterRound starts a round, or resumes it from its log. Messages that were buffered for it may end it at once. recall is nil
+// unless one has just been completed for this round.
+func (n *Node) enterRound(ctx context.Context, recall *pacing.Recall) error {
 	n.current = current{contents: make(chan content), computed: make(chan protocol.Computed), started: time.Now()}
 	n.current.ctx, n.current.end = context.WithCancel(ctx)
 	n.hooked = [protocol.Done + 1]bool{}
@@ -144,7 +145,7 @@ func (n *Node) enterRound(ctx context.Context, forgotten ...protocol.Message) er
 		Required:    n.rule.Required,
 		Barred:      n.rule.Barred,
 	}, n.uptime())
-	if err := n.replayOwn(ctx, round, forgotten); err != nil {
+	if err := n.rejoin(ctx, round, recall); err != nil {
 		return err
 	}
 	if round.SitsOut() && !n.openedBeforeUpgrade {
