@@ -17,7 +17,8 @@ ffc1f94e names homes cli clients library
 e91a8663 names homes cli clients library
 cf02d8b1 names homes cli sweeps clients library secagg
 409c59f6 names homes cli sweeps library secagg
-5d1c67df names homes cli sweeps library secagg"
+5d1c67df names homes cli sweeps library secagg
+8a4c6ed5 names homes cli sweeps library secagg"
 
 refuse() { echo "run.sh: $*" >&2; exit 2; }
 [ "$(sed -n 's/^module //p' go.mod 2>/dev/null)" = consilium ] || refuse "run this in the project's root"
@@ -71,12 +72,12 @@ check_kit() {
   [ ${#chosen[@]} = 0 ] || check_parts "$1" "${chosen[@]}"
 }
 
-# Kits mostly wait, and each has its own ports, so two run at a time. Each prints its lines when it ends.
+# Kits mostly wait, and each has its own ports, so three run at a time. Each prints its lines when it ends.
 check_kits() {
   local release all
   while read -r -u 3 release all; do
     selects "$releases" "$release" || continue
-    while [ "$(jobs -rp | wc -l)" -ge 2 ]; do wait -n; done
+    while [ "$(jobs -rp | wc -l)" -ge 3 ]; do wait -n; done
     { check_kit "$release" $all >"$work/$release.said" 2>&1; cat "$work/$release.said"; } &
   done 3<<<"$kits"
   wait
