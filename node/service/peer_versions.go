@@ -7,6 +7,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/node"
+	"consilium/node/internal/feature"
 	"consilium/node/proposal"
 	"consilium/node/study"
 	"consilium/protocol"
@@ -86,7 +87,7 @@ func (x *peers) describeIncompatible(p *proposal.Study) (names []string, version
 	for _, party := range parties {
 		versions = append(versions, node.ReadableVersion(x.presence.hellos[party].Version))
 	}
-	slices.Sort(versions)
+	slices.SortFunc(versions, feature.CompareVersions)
 	return words.Names(x.hospital.Roster.Names(parties)), strings.Join(slices.Compact(versions), " or ")
 }
 
