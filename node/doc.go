@@ -48,7 +48,7 @@
 //   - peers*: dialling the members, their addresses and clocks, the failure detector, impaired transports, and why one is unreachable.
 //   - relay*: circuit relay v2, as a service and as a client, and hole punching (DCUtR).
 //   - proxy*: dialling through an HTTP proxy.
-//   - pubsub*: the flooding router that all studies share, and the audience of each topic.
+//   - pubsub*: the flooding router that all studies share, the audience of each topic, and the limit on subscriptions.
 //   - status*, version.go: what `status` and `doctor` report.
 //   - metrics*: Prometheus metrics, /healthz and /readyz.
 //

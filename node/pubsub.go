@@ -33,7 +33,8 @@ func messageID(m *pb.Message) string {
 // The members form a full mesh, where forwarding would only multiply the traffic.
 type directRouter struct {
 	pubsub.FloodSubRouter
-	self peer.ID
+	self          peer.ID
+	subscriptions *subscriptionLimit
 }
 
 // GossipProtocol is the libp2p protocol ID of pubsub.
@@ -48,6 +49,9 @@ func (r *directRouter) Publish(m *pubsub.Message) {
 		r.FloodSubRouter.Publish(m)
 	}
 }
+
+// OnClosedIncomingStream implements pubsub.PubSubRouter. Pubsub has just forgotten the peer's subscriptions, so their count follows.
+func (r *directRouter) OnClosedIncomingStream(id peer.ID, _ libp2p.ID) { r.subscriptions.forget(id) }
 
 // Greet makes pubsub open its stream to a connected hospital, if there is none. The library does so when the identify protocol has
 // listed the peer's protocols, and never if that took more than five seconds, as it can on a busy machine. Greet therefore emits
@@ -65,7 +69,9 @@ func (h *Hospital) Greet(p protocol.Party) {
 //
 // pubsub.WithNoAuthor must stay out: it also rejects every message that names an author, as those of releases 0.1.0 and 0.2.0 do.
 func newPubSub(h *Hospital) (*pubsub.PubSub, error) {
-	router, err := pubsub.NewPubSub(h.ctx, audienceHost{&migratingHost{Host: h.Host, hospital: h}, h}, &directRouter{self: h.Host.ID()},
+	router := &directRouter{self: h.Host.ID(), subscriptions: newSubscriptionLimit(h)}
+	gossip, err := pubsub.NewPubSub(h.ctx, audienceHost{&migratingHost{Host: h.Host, hospital: h}, h}, router,
+		pubsub.WithSubscriptionFilter(router.subscriptions),
 		pubsub.WithMaxMessageSize(maxPubSubMessage),
 		pubsub.WithPeerOutboundQueueSize(pubSubQueueSize), pubsub.WithValidateQueueSize(pubSubQueueSize),
 		pubsub.WithMessageSignaturePolicy(pubsub.StrictNoSign), pubsub.WithMessageIdFn(messageID), pubsub.WithSeenMessagesTTL(seenTTL),
@@ -74,5 +80,5 @@ func newPubSub(h *Hospital) (*pubsub.PubSub, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start gossip: %w", err)
 	}
-	return router, nil
+	return gossip, nil
 }

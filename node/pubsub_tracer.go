@@ -25,8 +25,15 @@ func (t *pubsubTracer) DropRPC(*pubsub.RPC, peer.ID) { t.Dropped.Add(1) }
 // UndeliverableMessage counts messages dropped because a local subscriber was too slow.
 func (t *pubsubTracer) UndeliverableMessage(*pubsub.Message) { t.Dropped.Add(1) }
 
-// RejectMessage counts messages that validation refused or had no room for.
-func (t *pubsubTracer) RejectMessage(*pubsub.Message, string) { t.Rejected.Add(1) }
+// RejectMessage counts messages that validation refused. One for which it had no room is no fault of its sender, and counts as dropped.
+func (t *pubsubTracer) RejectMessage(_ *pubsub.Message, reason string) {
+	switch reason {
+	case pubsub.RejectValidationQueueFull, pubsub.RejectValidationThrottled:
+		t.Dropped.Add(1)
+	default:
+		t.Rejected.Add(1)
+	}
+}
 
 // The other events are not counted.
 

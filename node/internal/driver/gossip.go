@@ -160,7 +160,7 @@ func (g *gossip) receive(ctx context.Context, sub *pubsub.Subscription) {
 			return
 		}
 		decoded, ok := m.ValidatorData.(protocol.Message)
-		if !ok || m.Local {
+		if !ok || g.isOwn(m) {
 			continue
 		}
 
@@ -173,6 +173,9 @@ func (g *gossip) receive(ctx context.Context, sub *pubsub.Subscription) {
 		}
 	}
 }
+
+// isOwn reports whether this hospital has published a message, which pubsub delivers to its own subscriptions too.
+func (g *gossip) isOwn(m *pubsub.Message) bool { return m.ReceivedFrom == g.node.hospital.Host.ID() }
 
 // forwards reports whether self is among the first hospitals that are connected both to the author and to some hospital that is cut
 // off from it. They are counted cyclically from the author, which spreads the work.
@@ -242,7 +245,7 @@ func (g *gossip) subscribeDetour(ctx context.Context, d *detour) {
 			if err != nil {
 				return
 			}
-			if decoded, ok := m.ValidatorData.(protocol.Message); ok && !m.Local {
+			if decoded, ok := m.ValidatorData.(protocol.Message); ok && !g.isOwn(m) {
 				sendOrDone(ctx, g.node.messages, delivery{g.node.hospital.PartyOf(m.ReceivedFrom), decoded})
 			}
 		}
