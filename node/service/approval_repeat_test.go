@@ -80,7 +80,7 @@ func TestARepeatThatWasApprovedBeforeTheAbsenceDoesNotStart(t *testing.T) {
 
 	synctest.Test(t, func(t *testing.T) {
 		e := newEnding(t, newFederation(t, 4), "carry = false\n"+networkOf("rounds = 8"))
-		e.proposeWithFiles(0, "queued", networkOf("rounds = 9"))
+		e.proposeWithFiles(0, "queued", "smallest_set = 4\n"+networkOf("rounds = 9")) // so that only the earlier absence is against it
 		e.answerAll("queued", 1, 2)
 		release := e.interrupt()
 		e.start(3)
