@@ -115,7 +115,7 @@ func TestAStoppedTrainingLeavesOneModel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := missedStop(t, newFederation(t, 4))
 		for i := range 3 {
-			e.expectModel(i, true, "")
+			e.expectModel(i, true, "not final, and a later one could still replace it. H4 has yet to confirm it.")
 		}
 
 		makeRoom := durable.SimulateFull(e.Homes[1], func(string) bool { return true })
@@ -130,6 +130,7 @@ func TestAStoppedTrainingLeavesOneModel(t *testing.T) {
 
 		e.meet(1)
 		e.expectModel(3, true, stopped.Unconfirmed) // the third may have finished one more round
+		e.expectModel(3, true, "H3 has yet to confirm it.")
 		e.meet(2)
 		e.expectModel(3, true, "")
 		e.expectLacking(0)
@@ -201,6 +202,13 @@ func TestTheStoppedModelOfAnEarlierReleaseIsNotReplaced(t *testing.T) {
 		for _, i := range []int{1, 3} {
 			require.NoError(t, os.Remove(filepath.Join(e.dir(i), "stopped.json")))
 		}
+
+		// Such a release wrote neither a ledger nor a caution.
+		folder := filepath.Join(e.Homes[1], "results", endingName)
+		reports, err := curve.Read(folder)
+		require.NoError(t, err)
+		reports[0].Caution = ""
+		require.NoError(t, curve.Write(folder, endingName, reports))
 
 		e.meet(1, 3)
 		e.expectModel(1, true, "")
@@ -375,7 +383,7 @@ func TestNoResultReplacesAConfirmedModel(t *testing.T) {
 	})
 }
 
-// The absentee is not needed to lift the caution, but a model is not final without it.
+// A model is not final without the absentee.
 func TestAReplacedModelIsKeptAndRecorded(t *testing.T) {
 	long.SkipIfShort(t)
 
@@ -384,7 +392,7 @@ func TestAReplacedModelIsKeptAndRecorded(t *testing.T) {
 		e.meet(0, 3) // the proposer has withdrawn, and so sends no model
 		folder := filepath.Join(e.Homes[3], "results", endingName)
 		model, round := keptIn(t, folder), readAbout(folder).Round
-		if ledger := readResult(t, e.dir(1), "stopped.json"); strings.Contains(ledger, "final") {
+		if ledger := readResult(t, e.dir(1), "stopped.json"); strings.Contains(ledger, `"final"`) {
 			t.Errorf("the model is final although the absentee has not been heard: %s", ledger)
 		}
 

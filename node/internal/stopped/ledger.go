@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
+	"consilium/node/roster"
 	"consilium/protocol"
 )
 
@@ -83,31 +85,46 @@ func (l ledger) claimants(f func(claim) bool) (set protocol.Set) {
 func (l ledger) heard() protocol.Set { return l.claimants(func(claim) bool { return true }) }
 
 // isFinal reports whether the model is final, or has become so: all other hospitals that took part have been heard, and none is in a
-// later round. Unlike the caution, this waits for those that were absent from the last sum, because it cannot be taken back.
+// later round. This waits even for those that were absent from the last sum, because it cannot be taken back.
 func (l ledger) isFinal(others protocol.Set) bool {
 	// A model is never trained alone, so a hospital that knows of no other lacks their notices.
 	if l.Final || l.Own == nil || l.Own.Trained == 0 || others.Len() == 0 {
 		return l.Final
 	}
-	return others.Within(l.claimants(func(c claim) bool { return c.Round <= l.Own.Round }))
+	return others.Within(l.confirmers())
 }
 
-// dueCaution returns what the results should say about the models of the other hospitals that took part. Those that were absent from
-// the last sum need not be heard: the hospitals in it are a quorum, without which nobody can have gone on.
-func (l ledger) dueCaution(others protocol.Set) string {
+// confirmers returns the hospitals that have claimed no later round than this one's.
+func (l ledger) confirmers() protocol.Set {
+	return l.claimants(func(c claim) bool { return c.Round <= l.Own.Round })
+}
+
+// dueCaution returns what the results should say about the models of the other hospitals that took part. One that was absent from
+// the last sum cannot honestly have a later model, since the hospitals in that sum are a quorum. But it keeps the model from being final.
+func (l ledger) dueCaution(others protocol.Set, members *roster.Roster) string {
 	latest := 0
 	for _, c := range l.Claims {
 		latest = max(latest, c.Trained)
 	}
 
+	awaited := others.Minus(l.confirmers())
 	switch unheard := others.Minus(l.heard()).Minus(protocol.NewSet(l.Own.Absent...)); {
 	case latest > l.Own.Trained && l.Final:
 		return fmt.Sprintf("All hospitals had confirmed that this round was the last. One now reports a later model, of round %d, "+
 			"which this hospital does not fetch.", latest)
 	case latest > l.Own.Trained:
 		return fmt.Sprintf("This hospital missed the end of the training. Another hospital reports a later model, of round %d.", latest)
-	case unheard.Len() > 0 && !l.Pinned:
-		return Unconfirmed
+	case l.Pinned || l.Final || awaited.Len() == 0:
+		return ""
+	case unheard.Len() > 0:
+		return Unconfirmed + " " + describeAwaited(awaited, members)
 	}
-	return ""
+	return describeAwaited(awaited, members)
+}
+
+// describeAwaited says whose confirmation the model lacks.
+func describeAwaited(awaited protocol.Set, members *roster.Roster) string {
+	names := words.Names(members.Names(awaited.Parties()))
+	return fmt.Sprintf("This model is not final, and a later one could still replace it. %s %s yet to confirm it.", words.And(names),
+		words.Plural(len(names), "has", "have"))
 }
