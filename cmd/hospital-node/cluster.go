@@ -296,6 +296,27 @@ func describeMajority(t protocol.Thresholds) string {
 		"proposals with [privacy] get that key by default.", t.Dropouts, t.Parties, study.QuorumSafe, safe.Dropouts)
 }
 
+// describeStrictGain says what the strict quorum would give a federation that tolerates fewer dropouts than it could. It returns "" if
+// that quorum would take no more cheaters than the default.
+func describeStrictGain(t protocol.Thresholds) string {
+	overlap := func(t protocol.Thresholds) int { return 2*t.Quorum() - t.Parties }
+	safe := t.WithSafeQuorum()
+	strict := t.WithStrictQuorum(1)
+	if overlap(strict) <= overlap(safe) {
+		return ""
+	}
+
+	text := fmt.Sprintf(`This federation tolerates fewer dropouts than it could. With quorum = "strict" in a study, it therefore takes %s `+
+		"cheating members instead of %s to read another's update, and a training goes on while %d are online.",
+		words.Number(overlap(strict)), words.Number(overlap(safe)), strict.Quorum())
+
+	encrypted := study.Study{Scheme: protocol.SchemePaillier}
+	if factoring := encrypted.Exposure(strict, 0).Threshold; factoring < overlap(strict) {
+		text += fmt.Sprintf(" Under scheme paillier, %s holders of the key are enough with any quorum.", words.Number(factoring))
+	}
+	return text
+}
+
 // printOutboundOnly points out that members without an address need a relay, if there are at least two of them.
 func printOutboundOnly(a *app, r *roster.Roster) {
 	var names []string

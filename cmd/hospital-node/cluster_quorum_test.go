@@ -25,3 +25,20 @@ func TestFoundSaysWhyThreeMembersNeedMoreThanTheirQuorum(t *testing.T) {
 		t.Errorf("got:\n%s", out)
 	}
 }
+
+func TestFoundSaysWhatTheStrictQuorumWouldGive(t *testing.T) {
+	found := []string{"found", "woods", "--home", filepath.Join(t.TempDir(), "a"), "--address", "127.0.0.1:4001", "--invite", "b,c,d,e,f,g,h,i,j"}
+
+	out := typeCommand(t, exitOK, append(found, "--tolerate-dropouts", "2")...)
+	for _, want := range []string{`quorum = "strict"`, "six cheating members instead of two", "while 8 are online", "five holders"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("want %q in:\n%s", want, out)
+		}
+	}
+
+	for _, flags := range [][]string{nil, {"--tolerate-liars", "1", "--tolerate-dropouts", "1"}} {
+		if out := typeCommand(t, exitOK, append(found, flags...)...); strings.Contains(out, `"strict"`) {
+			t.Errorf("with %q the strict quorum gains nothing, but is advised:\n%s", flags, out)
+		}
+	}
+}

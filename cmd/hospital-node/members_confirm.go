@@ -276,7 +276,17 @@ func invite(a *app, dir string, names []string) (*foundReport, error) {
 
 	r.Invitations = reportInvitations(list)
 	printInvitations(a, r.Invitations)
+	if s.Current != nil { // a federation that is still being founded has had no study
+		a.printf("\n%s\n", describeReveals(names))
+	}
 	return r, nil
+}
+
+// describeReveals warns of what the guard against differencing demands once these hospitals have joined or left.
+func describeReveals(names []string) string {
+	return fmt.Sprintf(`Warning: after this change, a study on tables that earlier studies have used needs reveals = ["%s"], which every `+
+		"hospital must accept. Comparing its totals with the earlier ones would show those of %s (docs/studies.md).",
+		strings.Join(names, `", "`), words.And(names))
 }
 
 type removeReport struct {
@@ -312,6 +322,7 @@ func remove(a *app, dir, name string) (*removeReport, error) {
 		if wait := describeAwaitedStudy(dir); wait != "" {
 			a.printf("%s\n", wait)
 		}
+		a.printf("\n%s\n", describeReveals([]string{name}))
 	} else {
 		a.printf("The invitation of %s is withdrawn.\n", name)
 	}

@@ -154,6 +154,9 @@ func found(ctx context.Context, a *app, f *foundFlags) (_ *foundReport, err erro
 	if risk := describeMajority(tolerated); risk != "" {
 		a.printf("\n%s\n", risk)
 	}
+	if gain := describeStrictGain(tolerated); gain != "" {
+		a.printf("\n%s\n", gain)
+	}
 	if why, flags := describeHolderLimit(tolerated); why != "" {
 		a.printf("\n%s To use it, repeat this command with %s before you send the invitations.\n", why, flags)
 	}
