@@ -292,7 +292,7 @@ func (r *programCheckReport) advise(a *app, b *trainer.Bundle) {
 
 // programWarnings returns what consilium.fit has found in its own checks, and what the packed program shows.
 func programWarnings(b *trainer.Bundle) []string {
-	warnings := slices.Clone(b.Faults)
+	warnings := finding.Sentences(b.Faults)
 	if !b.Fit() && slices.ContainsFunc(b.Tensors, func(t trainer.Tensor) bool { return strings.HasSuffix(t.Name, "running_var") }) {
 		warnings = append(warnings, "The model has BatchNorm, which learns worse than GroupNorm where the hospitals' patients differ.")
 	}

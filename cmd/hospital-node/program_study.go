@@ -54,12 +54,13 @@ func checkStudyProgram(ctx context.Context, a *app, dir, name string) (*studyChe
 
 	r := &studyCheckReport{Study: j.Study.Name, Warnings: []string{}}
 	var remarks []string
-	for _, text := range b.Faults {
+	for _, fault := range b.Faults {
+		text := finding.Sentence(fault)
 		if strings.HasPrefix(text, finding.Note) {
 			continue
 		}
-		isKnown := slices.Contains(plan.Faults, text) || finding.IsInconclusive(text) && plan.Privacy == nil
-		if plan.Privacy != nil && finding.MixesPatients(text) {
+		isKnown := slices.Contains(finding.Sentences(plan.Faults), text) || finding.IsInconclusive(text) && plan.Privacy == nil
+		if plan.Privacy != nil && finding.MixesPatients(fault) {
 			text += " " + finding.VoidsEpsilon
 		}
 		r.Warnings = append(r.Warnings, text)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"consilium/internal/base/curve"
+	"consilium/internal/base/health"
 	"consilium/internal/base/lag"
 	"consilium/internal/base/words"
 	"consilium/node/service"
@@ -213,28 +215,31 @@ func (w *watcher) show(l *service.Listed, trainings []curve.Report, now time.Tim
 		w.since = now
 	}
 
-	// The node's sentence has the form "Round …, waiting for NAMES. …". The names are shown only if the round is slow. For a
-	// training, showRounds prints the rounds, so the protocol's own count is left out.
+	// The awaited hospitals are named only if the round is slow. A wait for one that is known to be offline counts as slow after a
+	// second already.
+	activity := activityOf(l)
+	inRound := activity.Code == health.InRound
+	waited := now.Sub(w.since)
+	slow := len(activity.Waiting) > 0 && (waited >= slowRound || awaitsOffline(l, activity.Waiting) && waited >= time.Second)
+
+	// For a training, showRounds prints the rounds, so the protocol's own count is left out.
 	sentence := l.Now
-	first, _, _ := strings.Cut(strings.TrimSuffix(sentence, "."), ". ")
-	round, awaited, _ := strings.Cut(first, ", waiting for ")
-	// A wait for a hospital that is known to be offline counts as slow after a second already.
-	switch slow := awaited != "" && (now.Sub(w.since) >= slowRound || awaitsOffline(l, awaited) && now.Sub(w.since) >= time.Second); {
-	case !strings.HasPrefix(sentence, "Round "):
+	switch {
+	case !inRound:
 	case l.Trains && slow:
-		sentence = "Waiting for " + awaited + "."
+		sentence = "Waiting for " + words.And(words.Names(activity.Waiting)) + "."
 	case l.Trains && w.following:
 		w.said = ""
 		return
 	case l.Trains:
 		sentence = "The training begins."
 	case !slow:
-		sentence = round + "."
+		sentence = fmt.Sprintf("Round %d.", cmp.Or(uint64(l.TrainingRound), l.Round))
 	}
 
 	switch {
 	case sentence == w.said:
-	case w.status != nil && strings.HasPrefix(sentence, "Round "):
+	case w.status != nil && inRound && !l.Trains:
 		w.status("%s: %s", l.Name, sentence)
 	default:
 		w.tell("%s: %s", l.Name, sentence)
@@ -265,12 +270,27 @@ func (w *watcher) showLag(l *service.Listed) {
 	w.leftOut = l.LeftOut
 }
 
-// awaitsOffline reports whether a list of names in a sentence has a hospital that is not connected.
-func awaitsOffline(l *service.Listed, awaited string) bool {
-	names := strings.Split(strings.Replace(awaited, " and ", ", ", 1), ", ")
-	return slices.ContainsFunc(l.Decisions, func(d service.Decision) bool {
-		return !d.Connected && slices.Contains(names, words.Name(d.Hospital))
-	})
+// activityOf returns what an open study does. A node of a release up to 0.9.0, which may still run after an upgrade, says that only in a
+// sentence of the form "Round …, waiting for NAMES. …".
+func activityOf(l *service.Listed) health.Activity {
+	if l.Activity != nil {
+		return *l.Activity
+	}
+	if !strings.HasPrefix(l.Now, "Round ") {
+		return health.Activity{Code: health.Otherwise}
+	}
+
+	activity := health.Activity{Code: health.InRound}
+	first, _, _ := strings.Cut(strings.TrimSuffix(l.Now, "."), ". ")
+	if _, names, waits := strings.Cut(first, ", waiting for "); waits {
+		activity.Waiting = strings.Split(strings.ToLower(strings.Replace(names, " and ", ", ", 1)), ", ")
+	}
+	return activity
+}
+
+// awaitsOffline reports whether one of the awaited hospitals is not connected.
+func awaitsOffline(l *service.Listed, awaited []string) bool {
+	return slices.ContainsFunc(l.Decisions, func(d service.Decision) bool { return !d.Connected && slices.Contains(awaited, d.Hospital) })
 }
 
 // showRounds prints a line for each new round. A round's model is evaluated in the next round, and its line waits for that.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"consilium/internal/base/curve"
+	"consilium/internal/base/health"
 	"consilium/internal/base/lag"
 	"consilium/internal/base/pause"
 	"consilium/node/proposal"
@@ -63,6 +64,20 @@ func TestWatchNamesHospitalsOnlyInASlowRound(t *testing.T) {
 
 	if got, want := strings.Join(lines, "|"), "glm: Round 1.|glm: Round 1, waiting for Chur."; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestWatchFollowsTheCodeAndNotTheWording(t *testing.T) {
+	var lines []string
+	w := &watcher{tell: func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }}
+	look := func(second int64, now string, activity health.Activity) {
+		w.show(&service.Listed{Name: "net", State: proposal.Running, Trains: true, Now: now, Activity: &activity}, nil, time.Unix(second, 0))
+	}
+
+	look(0, "Round tables have yet to meet.", health.Activity{Code: health.Otherwise})
+	look(20, "Somebody is late.", health.Activity{Code: health.InRound, Waiting: []string{"bern", "chur"}})
+	if want := []string{"net: Round tables have yet to meet.", "net: Waiting for Bern and Chur."}; !slices.Equal(lines, want) {
+		t.Errorf("got %q, want %q", lines, want)
 	}
 }
 

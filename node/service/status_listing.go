@@ -65,7 +65,8 @@ type Listed struct {
 	Unwritten bool `json:"unwritten,omitempty"` // it has finished, but its results could not be written here; Now says why
 	Deleted   bool `json:"deleted,omitempty"`   // a person has deleted its files and results here
 
-	Health *health.Report `json:"health,omitempty"` // while it runs, or should start, with this hospital's approval
+	Health   *health.Report   `json:"health,omitempty"`   // while it runs, or should start, with this hospital's approval
+	Activity *health.Activity `json:"activity,omitempty"` // while it is open: Now for programs
 }
 
 // Ended explains why a study has ended without results.
@@ -179,6 +180,7 @@ func (s *Service) list(study *proposal.Study) Listed {
 	failure := s.failureOf(study, l)
 	l.Troubled = failure.Err != nil
 	l.Unwritten = failure.Unwritten
+	l.Activity = s.activityOf(study, l, c)
 	l.Now = s.describeState(study, l, c, failure)
 	if warning, retraces := s.retracing.Load(study.ID); retraces && (c.Paused != nil || len(c.LeftOut) > 0) {
 		l.Now = strings.TrimSuffix(l.Now, ".") + ". " + warning.(string)
@@ -219,6 +221,20 @@ func (s *Service) failureOf(study *proposal.Study, l Listed) lifecycle.Failure {
 		failure.Err = errors.New(l.Health.Failure)
 	}
 	return failure
+}
+
+// activityOf returns Listed.Activity, or nil for a closed study.
+func (s *Service) activityOf(study *proposal.Study, l Listed, c condition.Condition) *health.Activity {
+	if l.State.Closed() {
+		return nil
+	}
+
+	_, hasRound := s.describeRound(study, c)
+	takesPart := l.State == proposal.Running && l.Mine == "yes" && !l.Troubled
+	if !hasRound || !takesPart || c.Paused != nil || s.continuesWithoutUs(study) {
+		return &health.Activity{Code: health.Otherwise}
+	}
+	return &health.Activity{Code: health.InRound, Waiting: s.hospital.Roster.Names(c.Waiting)}
 }
 
 // describeState returns Listed.Now, the state of a study in plain words.

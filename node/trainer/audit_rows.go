@@ -25,17 +25,18 @@ const (
 
 	faultOfOwnStatistics = finding.MixedGradients + differsFromPooled +
 		". This happens when a program standardises, imputes, weights, or numbers labels or words by its own rows. " +
-		"Take means and counts from consilium.pooled. " + useFixedNumbers
+		"Take means and counts from consilium.pooled. " + useFixedNumbers + finding.CodeMixesPatients
 	faultOfResampling = finding.MixedGradients + differsFromPooled +
-		". The program repeats or drops examples according to its own rows. " + useClassWeights
+		". The program repeats or drops examples according to its own rows. " + useClassWeights + finding.CodeMixesPatients
 	faultOfOwnModel = finding.MixedGradients + differsFromPooled +
 		". Given only a part of the table, the program builds a model of another shape, so it probably counts its own words or classes. " +
-		useFixedNumbers
+		useFixedNumbers + finding.CodeMixesPatients
 	faultOfOwnLevels = finding.MixedGradients + "so the training differs from the pooled one unless all hospitals have the same levels, in " +
 		"a similar order and proportion. The program numbers labels by its own rows, or balances classes. " + useFixedNumbers + " " +
-		useClassWeights
+		useClassWeights + finding.CodeMixesPatients
 	faultOfOwnTestRows = finding.MixedTests + "so the joint metrics will differ from the pooled ones. This happens when a program " +
-		"standardises, imputes or numbers the test rows by themselves. Prepare them like the training rows, with the figures of consilium.pooled."
+		"standardises, imputes or numbers the test rows by themselves. Prepare them like the training rows, with the figures of consilium.pooled." +
+		finding.CodeMixesPatients
 
 	uncheckedNoTable     = uncheckedPrefix + "its examples do not come from the table."
 	uncheckedFewPatients = uncheckedPrefix + "the table has too few patients."

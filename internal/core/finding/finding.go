@@ -1,7 +1,7 @@
 // Package finding classifies the sentences in which the checks of a training program report what they have found.
 //
-// Packed programs and homes store these sentences as plain text, so they are recognised by their wording. A wording that a release has
-// used must stay recognised, because one kind of finding voids a study's differential privacy.
+// Packed programs and homes store these sentences as plain text. The kind of finding that voids a study's differential privacy ends
+// with a code. The other kinds only decide who reads a sentence, and are recognised by their beginnings.
 package finding
 
 import (
@@ -11,6 +11,7 @@ import (
 
 // Beginnings of findings. The Python library writes Unverified and Note itself.
 const (
+	// A member that still runs 0.9.0 knows no code, and would miss a void epsilon if these two were reworded.
 	MixedGradients = "One patient's gradient depends on the other rows of the hospital's table, "
 	MixedTests     = "One test patient's example depends on the other rows of the hospital's table, "
 
@@ -24,12 +25,27 @@ const (
 	leftOpen = "The author's trials left open whether "
 )
 
+// CodeMixesPatients ends a finding for which [MixesPatients] holds. It is part of the text, because nodes of earlier releases would
+// refuse a packed program with a further key.
+const CodeMixesPatients = " [mixes-patients]"
+
+// Sentence returns a finding without its code.
+func Sentence(text string) string { return strings.TrimSuffix(text, CodeMixesPatients) }
+
+// Sentences returns findings without their codes.
+func Sentences(all []string) (sentences []string) {
+	for _, text := range all {
+		sentences = append(sentences, Sentence(text))
+	}
+	return sentences
+}
+
 // VoidsEpsilon follows a finding of [MixesPatients] in a study with differential privacy.
 const VoidsEpsilon = "The study's epsilon does not hold for this program, because one patient can change the gradients of all."
 
 // MixesPatients reports whether a finding says that patients influence each other's gradients or metrics.
 func MixesPatients(text string) bool {
-	return strings.HasPrefix(text, MixedGradients) || strings.HasPrefix(text, MixedTests)
+	return strings.HasSuffix(text, CodeMixesPatients) || mixedPatientsUntil090(text)
 }
 
 // IsInconclusive reports whether a finding says that a check gave no answer.
@@ -55,5 +71,5 @@ func ToPack(all []string) (packed []string) {
 // ToShow returns the findings that a study shows. An open question that was packed matters only to differential privacy, whose
 // guarantee depends on the answer.
 func ToShow(all []string, isPrivate bool) []string {
-	return slices.DeleteFunc(slices.Clone(all), func(text string) bool { return !isPrivate && strings.HasPrefix(text, leftOpen) })
+	return slices.DeleteFunc(Sentences(all), func(text string) bool { return !isPrivate && strings.HasPrefix(text, leftOpen) })
 }

@@ -30,3 +30,15 @@ func TestApproversReadOpenQuestionsOnlyUnderPrivacy(t *testing.T) {
 		}
 	}
 }
+
+func TestTheCodeOutlivesARewordingAndIsNotShown(t *testing.T) {
+	const reworded = "Patients influence each other."
+	packed := ToPack([]string{reworded + CodeMixesPatients})
+
+	if !MixesPatients(packed[0]) || MixesPatients(reworded) {
+		t.Errorf("%q is not recognised by its code", packed)
+	}
+	if got := ToShow(packed, true); !slices.Equal(got, []string{reworded}) {
+		t.Errorf("approvers read %q, want %q", got, reworded)
+	}
+}
