@@ -16,6 +16,7 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
+	"consilium/internal/core/evidence"
 	"consilium/node/identity"
 	"consilium/node/internal/disk"
 	"consilium/node/internal/warning"
@@ -75,8 +76,8 @@ func (h *Hospital) Warnings() []string {
 	return slices.Clone(found)
 }
 
-// CheckHome returns warnings about a home's permissions, ownership, disk space and addresses. self is the hospital's number in the
-// roster, or 0.
+// CheckHome returns warnings about a home's permissions, ownership, disk space and addresses, and about the evidence that it holds.
+// self is the hospital's number in the roster, or 0.
 func CheckHome(home string, r *roster.Roster, self protocol.Party) []string {
 	all := []string{}
 	add := func(text string) {
@@ -90,7 +91,7 @@ func CheckHome(home string, r *roster.Roster, self protocol.Party) []string {
 	if settings, err := ReadSettings(home); err == nil && self != 0 {
 		add(AddressWarning(home, settings, r, self))
 	}
-	return all
+	return append(all, evidence.Warnings(home)...)
 }
 
 // keyPermissionWarning warns if other accounts have access to the identity key or the Paillier share.

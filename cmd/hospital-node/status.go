@@ -14,6 +14,7 @@ import (
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/keyrequest"
 	"consilium/internal/base/words"
+	"consilium/internal/core/evidence"
 	"consilium/node"
 	"consilium/node/invitation"
 	"consilium/node/roster"
@@ -140,10 +141,12 @@ func showStatus(ctx context.Context, a *app, dir string) (*statusReport, error) 
 		}
 	}
 
+	problems := evidence.Warnings(dir) // these outlast the node
 	if s.Running {
-		for _, problem := range problemsOf(s) {
-			a.printf("%s\n", problem)
-		}
+		problems = problemsOf(s)
+	}
+	for _, problem := range problems {
+		a.printf("%s\n", problem)
 	}
 	for _, name := range sortedKeys(s.Unreachable) {
 		a.printf("%s: %s\n", name, s.Unreachable[name])

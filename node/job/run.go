@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"consilium/internal/base/lag"
+	"consilium/internal/core/evidence"
 	"consilium/internal/core/studyfiles"
 	"consilium/model/report"
 	"consilium/node"
@@ -82,7 +83,7 @@ type run struct {
 // Run takes part in the study until it has ended, or ctx ends. In the second case the outcome is not finished, and another Run
 // resumes the study. Run returns a *node.AbortedError if the study ended without results, which is the same at all hospitals. Any
 // other error is this hospital's own.
-func (j *Job) Run(ctx context.Context, h *node.Hospital, o Options) (*Outcome, error) {
+func (j *Job) Run(ctx context.Context, h *node.Hospital, o Options) (_ *Outcome, err error) {
 	r := &run{Job: j, Options: o, hospital: h}
 	if o.Hash == (protocol.Hash{}) {
 		r.Hash = j.Study.Hash()
@@ -90,6 +91,19 @@ func (j *Job) Run(ctx context.Context, h *node.Hospital, o Options) (*Outcome, e
 
 	if err := studyfiles.CheckResumable(h.StudyDir(j.Study.Hash())); err != nil {
 		return nil, err
+	}
+
+	if o.Record != nil && o.Person != "" { // otherwise a service records the incidents
+		past, _ := record.Read(h.Home) // the recorder below refuses a damaged record
+		incidents := recorder.NewIncidents(h.Home, o.Record, past, h.Refusals)
+		if err := incidents.NoteRestore(); err != nil {
+			return nil, err
+		}
+		defer func() {
+			if unwritten := incidents.Flush(r.studyOfEvidence); unwritten != nil {
+				err = errors.Join(err, unwritten)
+			}
+		}()
 	}
 
 	// The snapshot is pinned and the start is recorded before anything can leave the hospital.
@@ -119,6 +133,14 @@ func (j *Job) Run(ctx context.Context, h *node.Hospital, o Options) (*Outcome, e
 		err = errors.Join(err, unwritten)
 	}
 	return outcome, err
+}
+
+// studyOfEvidence is a recorder.StudyFinder that knows only this study.
+func (r *run) studyOfEvidence(key string) (name, hash string) {
+	if key != evidence.StudyKey(r.Study.Hash()) {
+		return "", ""
+	}
+	return r.Study.Name, r.Hash.String()
 }
 
 // StartWork returns the job's Work for a caller that drives a [rounds.Node] itself. If the study has a program of the

@@ -13,6 +13,7 @@ import (
 
 	"consilium/internal/base/page"
 	"consilium/internal/base/words"
+	"consilium/internal/core/evidence"
 	"consilium/node/internal/disk"
 	"consilium/node/service"
 )
@@ -34,7 +35,7 @@ type frame struct {
 	Who        visitor
 	Version    string // of what the page shows
 	Waiting    int    // studies that wait for this hospital's decision
-	Disk       string // a warning that the disk is full or nearly so, or empty
+	Warning    string // about the disk or about evidence, or empty
 	Main       template.HTML
 }
 
@@ -57,7 +58,7 @@ func (p *Server) write(w http.ResponseWriter, view string, f frame, body any) er
 			return err
 		}
 		f.Version = p.version(all)
-		f.Disk = describeDisk(p.hospital.Home)
+		f.Warning = describeHome(p.hospital.Home)
 		f.Waiting = len(slices.DeleteFunc(all, func(l service.Listed) bool { return !awaitsDecision(l) }))
 	}
 
@@ -75,6 +76,25 @@ func (p *Server) write(w http.ResponseWriter, view string, f frame, body any) er
 	w.WriteHeader(cmp.Or(f.Status, http.StatusOK))
 	_, err := w.Write(replaceControls(all.Bytes()))
 	return err
+}
+
+// describeHome returns the warning that every tab shows, or "".
+func describeHome(home string) string {
+	return strings.TrimSpace(describeDisk(home) + " " + describeEvidence(home))
+}
+
+// describeEvidence names the hospitals against which a home has proof, or returns "".
+func describeEvidence(home string) string {
+	var names []string
+	for _, f := range evidence.OnePerHospital(home) {
+		names = append(names, words.Name(f.Hospital))
+	}
+	if names == nil {
+		return ""
+	}
+
+	return fmt.Sprintf("There is evidence that messages from %s broke the rules of a study. "+
+		"The cause may be cheating, a stolen key, or a computer that was copied or restored.", words.And(names))
 }
 
 // describeDisk returns the warning of a full disk, or "". Unlike the operator's warning it has no figure, so it rarely changes.

@@ -3,29 +3,34 @@ package page
 import (
 	"io"
 	"net/http"
+	"os"
 	"strings"
 	"syscall"
 	"testing"
+	"testing/fstest"
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
 )
 
-func TestEveryTabWarnsOfAFullDisk(t *testing.T) {
+func TestEveryTabWarnsOfAFullDiskAndOfEvidence(t *testing.T) {
 	long.SkipIfShort(t)
 
 	h := newHouse(t, Settings{})
 	cookie := h.signIn(h.invite("Anna Weber", false))
-	for _, isFull := range []bool{false, true} {
-		if isFull {
+	for _, warns := range []bool{false, true} {
+		if warns {
 			node.NoRoom(h.home, syscall.EDQUOT)
+			require.NoError(t, os.CopyFS(h.home, fstest.MapFS{"evidence/0123456789abcdef-round-3-west.evidence": {}}))
 		}
 		for _, path := range []string{"/", "/studies", "/studies/" + h.study, "/hospitals", "/record"} {
 			text, err := io.ReadAll(h.ask(path, nil, func(r *http.Request) { r.AddCookie(cookie) }).Body)
 			require.NoError(t, err)
-			if got := strings.Contains(string(text), "disk of this program is full"); got != isFull {
-				t.Errorf("%s warns: %v, want %v", path, got, isFull)
+			for _, warning := range []string{"disk of this program is full", "evidence that messages from West"} {
+				if got := strings.Contains(string(text), warning); got != warns {
+					t.Errorf("%s says %q: %v, want %v", path, warning, got, warns)
+				}
 			}
 		}
 	}

@@ -20,7 +20,7 @@ func (p *Server) version(all []service.Listed) string {
 	}
 
 	// This is plain data, which always encodes.
-	text, _ := json.Marshal([]any{all, ages, p.hospital.Connected(), p.ceremony(), describeDisk(p.hospital.Home)})
+	text, _ := json.Marshal([]any{all, ages, p.hospital.Connected(), p.ceremony(), describeHome(p.hospital.Home)})
 	return fmt.Sprintf("%x", sha256.Sum256(text))[:16]
 }
 

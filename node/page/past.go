@@ -126,7 +126,7 @@ func (c *recordedStudy) milestones(own string) (lines []entry) {
 			}
 		case record.Removed:
 			text = who + " deleted its files and results here."
-		case events.Adopted:
+		case events.Adopted, record.Evidence:
 			text = e.Sentence()
 		case record.Lifted:
 			text = fmt.Sprintf("%s switched off the rule “%s” for this study.%s", who, e.What, reason)

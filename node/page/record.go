@@ -93,6 +93,7 @@ func (p *Server) otherEvents() (all []pastView, err error) {
 	}{
 		{"Sign-ins", func(e record.Event) bool { return e.Kind == record.Page && e.Person != "" }},
 		{"Refused access", func(e record.Event) bool { return e.Kind == record.Page && e.Person == "" }},
+		{"Refused messages", func(e record.Event) bool { return e.Kind == record.Refused }},
 		{"Program started or stopped", func(e record.Event) bool { return e.Kind == record.Started || e.Kind == record.Stopped }},
 		{"Register entries taken", func(e record.Event) bool { return e.Kind == record.Exported }},
 		{"Other", func(e record.Event) bool { return true }},

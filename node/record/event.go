@@ -29,9 +29,9 @@ const (
 	Cost     Kind = "cost"     // a study with noise may begin: Rho for each patient
 	Round    Kind = "round"    // numbers left: Round, Included, What, Values, Sent
 	Ended    Kind = "ended"    // a study: Result, or the Reason why there is none
-	Missing  Kind = "missing"  // Hospital was offline in a study
-	Refused  Kind = "refused"  // Count messages of Hospital, within an hour
-	Evidence Kind = "evidence" // Hospital signed a message that no honest hospital signs
+	Missing  Kind = "missing"  // Hospital was offline; no node writes it, since each Round lists who was included
+	Refused  Kind = "refused"  // Count messages of Hospital, since the previous such line
+	Evidence Kind = "evidence" // Hospital signed a message that no honest hospital signs; What names the file with the proof
 	Exported Kind = "exported" // a person exported a receipt
 	Removed  Kind = "removed"  // Person deleted the snapshot Table, or the files and results of Study
 	Page     Kind = "page"     // Person opened the page, or was refused for Reason
@@ -40,7 +40,7 @@ const (
 
 var kinds = []Kind{
 	Started, Stopped, Asked, Answered, Lifted, Began, Cost, Round, Ended, Missing, Refused, Evidence, Exported, Removed, Page, Torn,
-	events.Adopted,
+	events.Adopted, events.Restored,
 }
 
 // Event is one line of the record. It never contains a cell of a table, an update or a key. A caller that copies an error into
@@ -79,7 +79,7 @@ type Event struct {
 	Result   string           `json:"result,omitempty"`   // hash
 	Salted   bool             `json:"salted,omitempty"`   // Result is salted with a secret of the participants, and so the same in their exports
 	Note     string           `json:"note,omitempty"`     // a person's own file number; it leaves this hospital only with a receipt
-	Count    int              `json:"count,omitempty"`    // of messages refused, in an hour
+	Count    int              `json:"count,omitempty"`    // of messages refused
 }
 
 // Sampled describes Gaussian sums over Poisson samples of the patients, from which their curve of Rényi differential privacy follows.

@@ -1,6 +1,12 @@
 package record
 
-import "fmt"
+import (
+	"fmt"
+	"time"
+
+	"consilium/node/internal/events"
+	"consilium/node/internal/restore"
+)
 
 // Verdict is the result of Verify.
 type Verdict struct {
@@ -27,7 +33,39 @@ func Verify(home string, others ...string) (Verdict, error) {
 		return Verdict{}, err
 	}
 	c.end(rest)
+
+	if c.contradicted != nil {
+		c.Why += mentionRestore(home, *c.contradicted)
+	}
 	return c.Verdict, nil
+}
+
+// mentionRestore returns what to add to the fault if a restore can explain why the record contradicts a head, or "". The verdict stays,
+// because a forger could claim a restore, too.
+func mentionRestore(home string, head Head) string {
+	for _, at := range restoresUpTo(home, head.Lines) {
+		if !at.Before(head.Time) {
+			return fmt.Sprintf(". By its own account, this home was restored from a backup on %s at %s UTC, which loses the lines written "+
+				"since that backup. The other hospitals' records show what happened in between", day(at), clock(at))
+		}
+	}
+	return ""
+}
+
+// restoresUpTo returns the times of the restores that took the record back to before a line.
+func restoresUpTo(home string, line int) (times []time.Time) {
+	all, _ := readPublic(home) // the lines before any damage suffice
+	for _, e := range all[:min(line, len(all))] {
+		if e.Kind == events.Restored {
+			times = append(times, e.Time)
+		}
+	}
+
+	// The latest restore has no line until the node starts.
+	if at, found := restore.Latest(home); found && len(all) < line {
+		times = append(times, at)
+	}
+	return times
 }
 
 // checker reads a record line by line.
@@ -35,6 +73,8 @@ type checker struct {
 	Verdict
 	previous string // hash of the line before
 	heads    []Head // heads of later lines, in order
+
+	contradicted *Head // set if the first fault is that the record does not fit this head
 }
 
 func (c *checker) next(line []byte) {
@@ -49,7 +89,8 @@ func (c *checker) next(line []byte) {
 	for ; len(c.heads) > 0 && c.heads[0].Lines == c.Lines; c.heads = c.heads[1:] {
 		if h := c.heads[0]; h.Hash == hash {
 			c.Confirmed[h.Hospital] = h.Lines
-		} else {
+		} else if c.FirstBad == 0 {
+			c.contradicted = &h
 			c.setFault("line %d is not the one that %s saw on %s: it was written anew, perhaps with lines before it", c.Lines, h.Hospital,
 				day(h.Time))
 		}
@@ -65,8 +106,9 @@ func (c *checker) end(rest []byte) {
 	}
 	if len(c.heads) > 0 && c.FirstBad == 0 {
 		last := c.heads[len(c.heads)-1]
+		c.contradicted = &last
 		c.setFault("line %d is missing: %s saw %d lines on %s", c.Lines+1, last.Hospital, last.Lines, day(last.Time))
-		// blame has named the last line, and the fault is in the first missing one.
+		// setFault has named the last line, and the fault is in the first missing one.
 		c.FirstBad = c.Lines + 1
 	}
 }

@@ -39,13 +39,15 @@ func (e Event) Sentence() string {
 		return fmt.Sprintf("%s finished.", e.Study)
 	case events.Adopted:
 		return fmt.Sprintf("This hospital fetched a later model of %s from %s%s.", e.Study, e.who(), prefixed(": ", e.What))
+	case events.Restored:
+		return "This hospital's folder was restored from a backup. Any entries written after that backup are lost."
 	case Missing:
 		return fmt.Sprintf("%s was not connected%s%s.", e.who(), e.in(), prefixed(": ", e.Reason))
 	case Refused:
 		return fmt.Sprintf("The program refused %s from "+
 			"%s%s%s.", words.Count(e.Count, "message"), e.who(), e.in(), prefixed(": ", e.Reason))
 	case Evidence:
-		return fmt.Sprintf("There is proof that %s broke the rules%s%s.", e.who(), e.in(), prefixed(": ", e.Reason))
+		return fmt.Sprintf("There is evidence that messages signed by %s broke the rules%s%s.", e.who(), e.in(), prefixed(": ", e.Reason))
 	case Exported:
 		return fmt.Sprintf("%s took a receipt of %s.", orSomebody(e.Person), e.Study)
 	case Removed:

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"consilium/internal/core/evidence"
 	"consilium/node"
 	"consilium/node/internal/events"
 	"consilium/node/proposal"
@@ -46,7 +47,7 @@ func (f *facts) factOf(e record.Event) recordedFact {
 }
 
 // loadFacts remembers what earlier runs have recorded.
-func loadFacts(h *node.Hospital, r *record.Record) *facts {
+func loadFacts(h *node.Hospital, r *record.Record, past []record.Event) *facts {
 	f := &facts{
 		hospital:   h,
 		record:     r,
@@ -54,7 +55,7 @@ func loadFacts(h *node.Hospital, r *record.Record) *facts {
 		rejections: map[string]record.Event{},
 		begun:      map[string]bool{},
 	}
-	for _, e := range readIntactEvents(h.Home) {
+	for _, e := range past {
 		switch e.Kind {
 		case record.Asked, record.Answered, record.Ended, events.Adopted:
 			f.remember(e)
@@ -167,6 +168,28 @@ func (f *facts) addNews(book *proposal.Book, n *proposal.Notice) error {
 	event.Reason = said.Reason
 	event.Follows = said.Follows
 	return f.add(event)
+}
+
+// recordIncidents writes new evidence and refusals to the audit record. A failure holds up nothing, and the next pass tries again.
+func (s *Service) recordIncidents() {
+	if s.backlog.blocked != nil { // earlier lines come first
+		return
+	}
+	if err := s.incidents.Update(s.studyOfEvidence); err != nil {
+		s.hospital.Logger.Debug("write the record", "error", err)
+	}
+}
+
+// studyOfEvidence is a recorder.StudyFinder for the studies of all epochs.
+func (s *Service) studyOfEvidence(key string) (name, hash string) {
+	for _, e := range s.epochs() {
+		for _, p := range e.book.Studies() {
+			if p.Begun() && evidence.StudyKey(p.Hash) == key {
+				return p.Name, p.ID.String()
+			}
+		}
+	}
+	return "", ""
 }
 
 // Note appends an event that concerns no study to the audit record. An error is only logged.

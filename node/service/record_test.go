@@ -6,14 +6,19 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"testing/synctest"
+	"time"
 
 	"consilium/internal/base/durable"
 	"consilium/internal/core/books"
+	"consilium/internal/core/evidence"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/node/internal/events"
 	"consilium/node/proposal"
 	"consilium/node/record"
+	"consilium/node/store"
 )
 
 // lines counts the lines of a kind that hospital i has recorded about the action of a hospital.
@@ -81,6 +86,83 @@ func TestAStudyIsNotAmongThoseBeforeIt(t *testing.T) {
 		}
 		if got := f.services[0].describeEarlierAggregates("of a later study"); !strings.Contains(got, "1 earlier study") {
 			t.Errorf("before a later study: %s", got)
+		}
+	})
+}
+
+func TestMisbehaviourIsShownAndCannotFillTheRecord(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 3)
+		listed := f.wait(0, f.approved("pilot", ""), proposal.Finished)
+		f.end(1)
+		f.end(2)
+		shown, err := f.services[0].Show(t.Context(), listed.Hash, "")
+		require.NoError(t, err)
+
+		for round := range uint64(5) {
+			proof := evidence.File{Study: evidence.StudyKey(shown.Spec.Hash()), Round: round, Hospital: "h2"}
+			require.NoError(t, os.CopyFS(filepath.Join(f.Homes[0], evidence.Dir), fstest.MapFS{proof.Name(): {}}))
+			f.Hospital(0).Refused(2, "a test")
+			time.Sleep(2 * idleInterval)
+		}
+		if warnings := strings.Join(f.Hospital(0).Status().Warnings, "\n"); strings.Count(warnings, "evidence that h2") != 1 {
+			t.Errorf("the status warns %q, want one warning about h2", warnings)
+		}
+		f.end(0)
+		f.start(0)
+		f.end(0)
+
+		var got []string
+		for _, e := range readIntactEvents(f.Homes[0]) {
+			if e.Kind == record.Evidence || e.Kind == record.Refused {
+				got = append(got, e.Sentence())
+			}
+		}
+		slices.Sort(got)
+		want := []string{
+			"The program refused 1 message from H2.",
+			"The program refused 4 messages from H2.",
+			"There is evidence that messages signed by H2 broke the rules in pilot, step 1.",
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("the record says %q, want %q", got, want)
+		}
+	})
+}
+
+func TestARestoreExplainsLostLinesButDoesNotExcuseThem(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 3)
+		home := f.Homes[2]
+		saved := readResult(t, home, record.File)
+		f.wait(2, f.approved("pilot", ""), proposal.Finished)
+		time.Sleep(idleInterval) // the heads are signed
+		f.end(2)
+
+		expectMention := func(when string, want bool) {
+			t.Helper()
+			v, err := record.Verify(home, f.Homes[0])
+			if err != nil || v.FirstBad == 0 || strings.Contains(v.Why, "restored from a backup") != want {
+				t.Errorf("%s: got %+v and %v; want a fault that mentions a restore: %v", when, v, err, want)
+			}
+		}
+		lines := len(readIntactEvents(home))
+		require.NoError(t, os.WriteFile(filepath.Join(home, record.File), []byte(saved), 0o600))
+		expectMention("without a restore", false)
+		require.NoError(t, store.MarkRestored(home, time.Now().Add(-time.Hour)))
+		expectMention("after a restore that is older than the lost lines", false)
+		require.NoError(t, store.MarkRestored(home, time.Now()))
+		expectMention("before the node starts", true)
+
+		f.start(2)
+		f.end(2)
+		f.start(2)
+		for range lines {
+			f.services[2].Note(record.Event{Kind: record.Page})
+		}
+		expectMention("once the record has grown again", true)
+		if got := f.lines(2, events.Restored, ""); got != 1 {
+			t.Errorf("the record has %d lines on the restore, want 1", got)
 		}
 	})
 }

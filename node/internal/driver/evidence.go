@@ -2,15 +2,16 @@ package driver
 
 import (
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/core/evidence"
 )
 
 // EvidenceDir is the folder in a node's home directory that holds proofs of misbehaviour. Anybody with the roster can verify them.
-const EvidenceDir = "evidence"
+const EvidenceDir = evidence.Dir
 
 // maxEvidence limits the files about one hospital in a study, so that a malicious one cannot fill the disk. One proof is enough to
 // expel it, and each can hold all deals of a round.
@@ -26,18 +27,14 @@ func (n *Node) saveEvidence() error {
 
 	number := round.Described().Round
 	for _, e := range round.Evidence() {
-		name := filepath.Join(n.hospital.Home, EvidenceDir,
-			fmt.Sprintf("%s-round-%d-%s.evidence", n.study.Hash.String()[:16], number, n.hospital.Roster.Name(e.Liar)))
+		file := evidence.File{Study: evidence.StudyKey(n.study.Hash), Round: number, Hospital: n.hospital.Roster.Name(e.Liar)}
+		name := filepath.Join(n.hospital.Home, EvidenceDir, file.Name())
 		if n.savedEvidence[name] {
 			continue
 		}
 		n.savedEvidence[name] = true
 
-		pattern := fmt.Sprintf("%s-round-*-%s.evidence", n.study.Hash.String()[:16], n.hospital.Roster.Name(e.Liar))
-		existing, err := fs.Glob(os.DirFS(filepath.Dir(name)), pattern)
-		if err != nil {
-			return err
-		}
+		existing := slices.DeleteFunc(evidence.List(n.hospital.Home), func(other evidence.File) bool { return !file.SameCase(other) })
 		if len(existing) >= maxEvidence {
 			continue
 		}

@@ -3,3 +3,6 @@ package events
 
 // Adopted says that a stopped training's model was fetched from Hospital. What has its round, and where the replaced model is kept.
 const Adopted = "adopted"
+
+// Restored says that the home was restored from a backup at the event's Time. The node writes it when it next starts.
+const Restored = "restored"

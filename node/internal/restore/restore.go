@@ -43,13 +43,11 @@ type Mark struct {
 // Read returns the mark of the study with the folder dir, which need not exist.
 func Read(home, dir string) (*Mark, error) {
 	m := &Mark{State: Intact, home: home, dir: dir}
-	at, err := durable.ReadFile(filepath.Join(home, freshFile))
-	if m.isFresh = at != nil; err == nil && !m.isFresh {
-		at, err = durable.ReadFile(filepath.Join(home, pastFile))
-	}
+	at, isFresh, err := readTime(home)
 	if err != nil || at == nil {
 		return m, err
 	}
+	m.isFresh = isFresh
 	m.time = strings.TrimSpace(string(at))
 
 	saved, err := durable.ReadFile(filepath.Join(dir, markFile))
@@ -61,6 +59,22 @@ func Read(home, dir string) (*Mark, error) {
 		}
 	}
 	return m, err
+}
+
+// readTime returns the time of the latest restore as it is stored, or nil.
+func readTime(home string) (at []byte, isFresh bool, err error) {
+	if at, err = durable.ReadFile(filepath.Join(home, freshFile)); err != nil || at != nil {
+		return at, true, err
+	}
+	at, err = durable.ReadFile(filepath.Join(home, pastFile))
+	return at, false, err
+}
+
+// Latest returns the second in which a home was last restored, if it has a legible mark of that.
+func Latest(home string) (at time.Time, found bool) {
+	text, _, _ := readTime(home)
+	at, err := time.Parse(time.RFC3339, strings.TrimSpace(string(text)))
+	return at.Truncate(time.Second), err == nil
 }
 
 func (m *Mark) line(state State) string { return m.time + " " + string(state) + "\n" }

@@ -139,6 +139,9 @@ func (m *member) checkRecord() {
 	if verdict, err := record.Verify(m.dir); err != nil || verdict.FirstBad != 0 {
 		m.t.Errorf("the record of %s: %+v, %v", m.name, verdict, err)
 	}
+	if len(m.files("restored", "last-restore")) > 0 && m.recorded("restored", "") == 0 {
+		m.t.Errorf("the record of %s does not mention its restore", m.name)
+	}
 	if files := m.files("evidence/*"); len(files) > 0 {
 		m.t.Errorf("%s has %v", m.name, files)
 	}
