@@ -97,7 +97,7 @@ func (r *manifestReader) readCohort(ctx context.Context, s *scenario) (err error
 
 // asked says which variables the study uses, and how a single table is dealt.
 func (r *manifestReader) asked() Asked {
-	a := Asked{Population: r.Study.Population, Split: r.Split, Seed: r.Study.Seed}
+	a := Asked{Population: r.Study.Population, Split: r.Split, Seed: r.Study.Seed, savedBy: r.savedBy(r.file)}
 	if r.Study.Analysis != nil {
 		a.questions = slices.Sorted(maps.Values(r.Study.Analysis))
 		a.Variables = cohort.NamesIn(a.questions)

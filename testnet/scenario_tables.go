@@ -36,6 +36,7 @@ type Asked struct {
 
 	questions []string // as they are written, for the variables that group rows
 	levels    []string // as in Asking
+	savedBy   string   // the release whose sweep has saved the run, or ""
 }
 
 // FileTables reads a person's own tables: files, or a table.toml for each. Each of several tables becomes a hospital, named by
@@ -51,6 +52,8 @@ func FileTables(ctx context.Context, dictionary string, files []string, hospital
 		Strict:     a.Strict,
 		Split:      a.Split,
 		Seed:       a.Seed,
+
+		AsRelease090: draftedAs090(a.savedBy),
 	})
 	return (*Cohort)(c), err
 }

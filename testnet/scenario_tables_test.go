@@ -23,7 +23,7 @@ func TestOneInvalidCell(t *testing.T) {
 	right := write("bern.csv",
 		"age,sex\n"+strings.Repeat("60,f\n70,m\n", 9))
 	c, err := FileTables(t.Context(), dictionary, []string{odd, right}, 0, Asked{Variables: []string{"age"}})
-	if err != nil || !strings.Contains(strings.Join(c.Notes, " "), "köln.csv: age: the value in 1 row is not a number, and missing (line 2)") {
+	if err != nil || !strings.Contains(strings.Join(c.Notes, " "), "köln.csv: age: the value in 1 row is not a number, and not used (line 2)") {
 		t.Errorf("%+v, %v", c, err)
 	}
 	if _, err := FileTables(t.Context(), dictionary, []string{odd, right}, 0, Asked{Variables: []string{"sex"}, Strict: true}); err != nil {

@@ -25,7 +25,7 @@ var remoteCommands = map[string][]string{
 	"study results":   nil,
 	"study propose":   {"again"},
 	"study watch":     {"timeout"},
-	"predict":         {"study", "title", "time"},
+	"predict":         {"study", "title", "time", "clip"},
 }
 
 // sshCommand is the variable in which sshd puts the command that a person typed after `ssh HOST`.

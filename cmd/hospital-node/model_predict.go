@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/internal/base/na"
 	"consilium/model/analysis"
 	"consilium/model/fitted"
 	"consilium/model/table"
@@ -24,6 +25,7 @@ type predictFlags struct {
 	out      string
 	program  string   // the command that trained the model in a demo
 	time     *float64 // nil: the hazard ratio, and not a risk
+	clip     bool
 }
 
 // predictReport is the result of predict.
@@ -38,6 +40,7 @@ type predictReport struct {
 	// Low and High bound each prediction where a risk is interpolated.
 	Low      []analysis.Number `json:"bound.low,omitempty"`
 	High     []analysis.Number `json:"bound.high,omitempty"`
+	Clipped  []bool            `json:"clipped,omitempty"` // with --clip, for each row: its prediction rests on a clipped value
 	Warnings []string          `json:"warnings,omitempty"`
 	// With more than two classes, a prediction is the index of the most probable of the Levels, from 0.
 	Levels        []string            `json:"levels,omitempty"`
@@ -53,9 +56,10 @@ func newPredict(a *app) *cobra.Command {
 		Short: "Apply a fitted model to new patients",
 		Long: "Writes the rows of FILE with a further column, prediction: a probability, an expected value, a\n" +
 			"hazard ratio against the average patient, or a class with the probability of each. The file is read\n" +
-			"as the home's table.toml describes, and needs only the model's variables. Rows with a missing or\n" +
-			"out-of-range value get no prediction, and are counted. Nothing leaves this machine. With - as FILE,\n" +
-			"the rows come from standard input under the dictionary's names.",
+			"as the home's table.toml describes, and needs only the model's variables. A row with a value out\n" +
+			"of range, an unknown level or a text such as >10 gets no prediction, and is counted. The same holds\n" +
+			"for a missing value, unless the model was trained to accept those. Nothing leaves this machine.\n" +
+			"With - as FILE, the rows come from standard input under the dictionary's names.",
 		Example: "  hospital-node predict --home north --study readmission-30d new.csv --out scored.csv\n" +
 			"  hospital-node predict --model readmission.json new.csv\n" +
 			"  hospital-node predict --model out --program 'python3 train.py' new.csv\n" +
@@ -85,6 +89,7 @@ func newPredict(a *app) *cobra.Command {
 	cmd.Flags().StringVar(&f.program, "program", "", "with the folder of a program's demo: the command that trained the model, as for demo")
 	cmd.Flags().StringVar(&f.out, "out", "", "file for the rows with their predictions (default: standard output)")
 	cmd.Flags().Float64Var(&time, "time", 0, "for a Cox model without strata: predict the risk of the event up to this time")
+	cmd.Flags().BoolVar(&f.clip, "clip", false, "score a value out of range as the nearer end of the range, and mark its row in a column clipped")
 	return cmd
 }
 
@@ -120,30 +125,30 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 	if err != nil {
 		return nil, nil, &usageError{err}
 	}
-	patients, read, layout, err := table.ReadWithLayout(data, mapping, m.Dictionary)
+	patients, err := readNewPatients(data, *mapping, m.Dictionary, m.Variables(), f.clip)
 	if err == nil {
-		err = read.Err()
+		err = patients.report.Err()
 	}
 	if err != nil {
 		return nil, nil, &usageError{err}
 	}
 
-	values := m.Predict(patients)
+	values := m.Predict(patients.Table)
 	r := &predictReport{
 		Predicts: m.Predicts,
 		Formula:  m.Formula,
 		Patients: patients.Rows,
-		Missing:  read.Missing,
+		Missing:  patients.report.Missing,
 	}
 
 	// With --time, a Cox model's absolute risk replaces its hazard ratio. It has bounds if the baseline hazard is known only at the
 	// ends of intervals.
 	var bounds []table.NewColumn
 	if f.time != nil {
-		if values, err = m.Risk(patients, *f.time); err != nil {
+		if values, err = m.Risk(patients.Table, *f.time); err != nil {
 			return nil, nil, &usageError{fmt.Errorf("--time %v: %w", *f.time, err)}
 		}
-		if low, high := m.RiskBounds(patients, *f.time); low != nil {
+		if low, high := m.RiskBounds(patients.Table, *f.time); low != nil {
 			bounds = []table.NewColumn{{Name: "bound_low", Values: low}, {Name: "bound_high", Values: high}}
 		}
 
@@ -159,43 +164,42 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 		// The model gives the probabilities by patient, and the columns need them by class.
 		predictions.Classes = m.Network.Levels
 		predictions.Probabilities = make([][]float64, len(m.Network.Levels))
-		for _, ofPatient := range m.Probabilities(patients) {
+		for _, ofPatient := range m.Probabilities(patients.Table) {
 			for class, p := range ofPatient {
 				predictions.Probabilities[class] = append(predictions.Probabilities[class], p)
 			}
 		}
 	}
-	rows, err := r.fill(layout, predictions, bounds...)
+
+	outside := m.Outside(patients.forPopulation())
+	rows, err := r.fill(patients, outside, predictions, bounds...)
 	if err != nil {
 		return nil, nil, err
 	}
 
-	outside := m.Outside(patients)
 	for _, is := range outside {
 		if is {
 			r.Outside++
 		}
 	}
-	r.printSummary(a, m, read, outside != nil)
-	r.warnOfInvalidValues(read)
+	r.printSummary(a, m, patients, values, outside != nil)
+	r.warnOfInvalidValues(a, patients, values)
 	return r, rows, nil
 }
 
 // fill enters the predictions into the report, one for each row of the file, and returns the file's rows with the new columns. bounds
-// is empty, or a column of lower and one of upper bounds.
-func (r *predictReport) fill(layout *table.Layout, p trainer.Predictions, bounds ...table.NewColumn) ([]byte, error) {
-	for _, x := range p.Values {
-		if !math.IsNaN(x) {
-			r.Predicted++
-		}
-	}
-
+// is empty, or a column of lower and one of upper bounds. The predictions that [newPatients.withhold] refuses become NaN, in p too.
+func (r *predictReport) fill(patients *newPatients, outside []bool, p trainer.Predictions, bounds ...table.NewColumn) ([]byte, error) {
 	columns := []table.NewColumn{{Name: "prediction", Values: p.Values, Levels: p.Classes}}
 	for i, class := range p.Classes {
 		columns = append(columns, table.NewColumn{Name: "probability_" + class, Values: p.Probabilities[i]})
 	}
 
 	columns = append(columns, bounds...)
+	patients.withhold(columns, outside)
+	r.Predicted = len(p.Values) - na.Count(p.Values, math.IsNaN)
+
+	layout := patients.layout
 	listed := make([][]analysis.Number, len(columns))
 	for i, column := range columns {
 		byRow, err := layout.Spread(column.Values)
@@ -214,14 +218,26 @@ func (r *predictReport) fill(layout *table.Layout, p trainer.Predictions, bounds
 	if bounds != nil {
 		r.Low, r.High = listed[len(listed)-2], listed[len(listed)-1]
 	}
+
+	if patients.unclipped != nil {
+		clipped := patients.clippedColumn(p.Values)
+		marks, err := layout.Spread(clipped.Values)
+		if err != nil {
+			return nil, err
+		}
+		for _, mark := range marks {
+			r.Clipped = append(r.Clipped, mark == 1)
+		}
+		columns = append(columns, clipped)
+	}
 	return layout.Extend(columns...)
 }
 
-// warnOfInvalidValues adds a warning with the variable and the lines of values that were read as missing. People have read that in the
-// summary, but the clients get only the report.
-func (r *predictReport) warnOfInvalidValues(read *table.Report) {
+// warnOfInvalidValues adds a warning with the variable and the lines of invalid values. People have read that in the
+// summary, but the clients get only the report. Both are told what became of the rows out of range.
+func (r *predictReport) warnOfInvalidValues(a *app, patients *newPatients, predictions []float64) {
 	invalid := table.Report{}
-	for _, f := range read.Findings {
+	for _, f := range patients.report.Findings {
 		if f.Variable != "" && f.Rows > 0 {
 			f.Hint = "" // it is about table.toml
 			invalid.Findings = append(invalid.Findings, f)
@@ -230,6 +246,10 @@ func (r *predictReport) warnOfInvalidValues(read *table.Report) {
 
 	for _, note := range invalid.Notes(nil) {
 		r.Warnings = append(r.Warnings, note+". Line numbers include the header.")
+	}
+	for _, warning := range patients.rangeWarnings(predictions) {
+		a.progressf("%s", warning)
+		r.Warnings = append(r.Warnings, warning)
 	}
 }
 
@@ -267,11 +287,12 @@ func (f *predictFlags) mapping() (m *table.Mapping, err error) {
 
 // printSummary prints how the patients were read, and how many have no prediction. It shows no patient's value. whoBelongs says that
 // the model's variables suffice to decide who is in its population.
-func (r *predictReport) printSummary(a *app, m *fitted.Model, read *table.Report, whoBelongs bool) {
+func (r *predictReport) printSummary(a *app, m *fitted.Model, patients *newPatients, predictions []float64, whoBelongs bool) {
+	read := patients.report
 	read.Findings = slices.DeleteFunc(read.Findings, func(f table.Finding) bool { // table.toml is about other variables, too
 		return f.Variable != "" && m.Dictionary.Find(f.Variable) == nil
 	})
-	a.progressf("%s", strings.TrimSuffix(read.Text(false), "\n"))
+	a.progressf("%s", patients.describeReading(predictions))
 	switch {
 	case whoBelongs:
 		a.progressf("The model is for patients with %s, which does not hold for %d of the new patients.", m.Population, r.Outside)

@@ -90,6 +90,14 @@ func restoreDemoFiles(a *app, cfg *trainer.Config, folder, scratch string) (save
 	return func() error { return clone.Save(filepath.Join(first, "predict")) }, clone.Restore(first)
 }
 
+// programInputs returns the variables on which a program's predictions may depend. Only the short form of fit names them.
+func programInputs(m *results.Trained) []string {
+	if len(m.Plan.Inputs) > 0 {
+		return m.Plan.Inputs
+	}
+	return slices.DeleteFunc(slices.Clone(m.Variables), func(name string) bool { return name == m.Plan.Outcome })
+}
+
 // predictByProgram lets the program that trained a model predict for new patients.
 func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder string) (*predictReport, []byte, error) {
 	readTrained := results.ReadTrained
@@ -116,25 +124,25 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 	if err != nil {
 		return nil, nil, &usageError{err}
 	}
-	patients, read, layout, err := table.ReadWithLayout(data, mapping, m.Dictionary)
+	patients, err := readNewPatients(data, *mapping, m.Dictionary, programInputs(m), f.clip)
 
 	// New patients lack some variables, such as the outcome. These are mapped to no column and the file is read again, so that the
 	// program gets them as missing values.
 	var warnings []string
-	if err == nil && len(read.WithoutColumn()) > 0 {
+	if err == nil && len(patients.report.WithoutColumn()) > 0 {
 		columns := map[string]string{}
 		maps.Copy(columns, mapping.Column)
-		for _, name := range read.WithoutColumn() {
+		for _, name := range patients.report.WithoutColumn() {
 			columns[name] = ""
 			if slices.Contains(m.Plan.Inputs, name) { // with missing="indicator", the predictions would not show that
 				warnings = append(warnings, "The table has no column for the input "+name+", so every patient lacks it.")
 			}
 		}
 		mapping.Column = columns
-		patients, read, layout, err = table.ReadWithLayout(data, mapping, m.Dictionary)
+		patients, err = readNewPatients(data, *mapping, m.Dictionary, programInputs(m), f.clip)
 	}
 	if err == nil {
-		err = read.Err()
+		err = patients.report.Err()
 	}
 	if err != nil {
 		return nil, nil, &usageError{err}
@@ -155,7 +163,7 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 	}
 	cfg.Log = a.stderr
 	cfg.Keep = keep
-	cfg.SetTable(patients, m.Variables, nil)
+	cfg.SetTable(patients.Table, m.Variables, nil)
 	predictions, err := trainer.PredictClasses(ctx, m.Plan, cfg, m.Values, patients.Rows)
 	if err := errors.Join(err, saveFiles()); err != nil {
 		return nil, nil, err
@@ -164,27 +172,27 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 	r := &predictReport{
 		Predicts: "what the program of study " + m.Study + " says",
 		Patients: patients.Rows,
-		Missing:  read.Missing,
+		Missing:  patients.report.Missing,
 		Warnings: warnings,
 	}
 	if predictions.Classes != nil {
 		r.Predicts = "the most probable class, numbered from 0: " + strings.Join(predictions.Classes, ", ")
 	}
 
-	rows, err := r.fill(layout, predictions)
+	rows, err := r.fill(patients, nil, predictions)
 	if err != nil {
 		return nil, nil, err
 	}
 
-	// A program may predict despite a value that it got as missing, so the reader's findings are shown in any case.
+	read := patients.report
 	read.Findings = slices.DeleteFunc(read.Findings, func(f table.Finding) bool { // the outcome, mapped to no column above
 		column, mapped := mapping.Column[f.Variable]
 		return mapped && column == ""
 	})
-	a.progressf("%s%d of %d patients have a prediction.", read.Text(false), r.Predicted, r.Patients)
+	a.progressf("%s\n%d of %d patients have a prediction.", patients.describeReading(predictions.Values), r.Predicted, r.Patients)
 	for _, warning := range warnings {
 		a.progressf("%s", warning)
 	}
-	r.warnOfInvalidValues(read)
+	r.warnOfInvalidValues(a, patients, predictions.Values)
 	return r, rows, nil
 }

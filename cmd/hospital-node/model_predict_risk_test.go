@@ -44,7 +44,7 @@ func TestPredictWarnsOfAValueOutOfRange(t *testing.T) {
 	require.NoError(t, os.WriteFile(model, []byte(linear), 0o600))
 	require.NoError(t, os.WriteFile(patients, []byte("id,age\na,60\nb,17\nc,70\n"), 0o600))
 
-	const want = `"warnings":["age: 1 of 3 values is below 18, and missing (line 3).`
+	const want = `"warnings":["age: 1 of 3 values is below 18, and not used (line 3).`
 	if out := typeCommand(t, 0, "predict", "--model", model, patients, "--json"); !strings.Contains(out, want) {
 		t.Errorf("got %v, want it to contain %q", out, want)
 	}

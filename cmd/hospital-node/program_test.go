@@ -102,9 +102,10 @@ func TestPredictAfterDemo(t *testing.T) {
 	}
 
 	var notes strings.Builder
-	_, err := runPredict(t.Context(), &app{stdout: io.Discard, stderr: &notes},
+	r, err := runPredict(t.Context(), &app{stdout: io.Discard, stderr: &notes},
 		&predictFlags{modelChoice: modelChoice{file: out}, program: program, patients: write("typo.csv", "age\n40\n700\n")})
-	if err != nil || !strings.Contains(notes.String(), "above 120, and missing (line 3)") || strings.Contains(notes.String(), "table.toml") {
+	if err != nil || r.Predicted != 1 || !strings.Contains(notes.String(), "above 120, and not used (line 3)") ||
+		strings.Contains(notes.String(), "table.toml") {
 		t.Errorf("with a value outside its range: %v\n%s", err, &notes)
 	}
 

@@ -154,6 +154,9 @@ func (in *input) read(line int, cell []byte) float64 {
 	}
 
 	x, ok := in.interpret(cell)
+	if !ok && string(cell) == na.InvalidCell { // it was reported when the original was read
+		return na.Invalid()
+	}
 	if !ok {
 		in.invalidCellsFor(cell).add(string(cell), line)
 		if in.spellsGap(cell) {

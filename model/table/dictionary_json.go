@@ -105,7 +105,8 @@ func anyOf(texts []string) (values []any) {
 	return values
 }
 
-// UnmarshalJSON checks its input as ParseDictionary does.
+// UnmarshalJSON checks its input as ParseDictionary does, except that a variable may have a name such as "ASA class". A
+// demonstration names its variables as the question spells their columns, in backticks if need be.
 func (d *Dictionary) UnmarshalJSON(data []byte) error {
 	var in dictionaryJSON
 	if err := json.Unmarshal(norm.NFC.Bytes(data), &in); err != nil {
@@ -118,6 +119,10 @@ func (d *Dictionary) UnmarshalJSON(data []byte) error {
 
 	seen := map[string]bool{}
 	for i, v := range in.Variables {
+		if v.Name == "" || strings.ContainsFunc(v.Name, isControl) {
+			return fmt.Errorf("variable %q: its name is empty or contains a control character", v.Name)
+		}
+
 		err := errors.New("it appears twice")
 		if !seen[v.Name] {
 			seen[v.Name] = true

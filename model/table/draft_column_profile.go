@@ -31,6 +31,8 @@ type profile struct {
 	uneven      bool // they grow by different steps
 	isRowNumber bool // it numbers the rows
 
+	isPatientNumber bool // see numbersPatients
+
 	patients   int  // of the table
 	identifies bool // it is the column that identifies patients
 	repeats    bool // patients have several rows
@@ -141,6 +143,7 @@ func (s *sheet) profiles(m *Mapping) ([]*profile, error) {
 	for i, p := range all {
 		s.formats[i] = &p.cellFormats
 		p.isRowNumber = p.numbersRows()
+		p.isPatientNumber = p.numbersPatients()
 	}
 	return all, err
 }
@@ -150,6 +153,7 @@ func (p *profile) merge(other *profile, offset uint64) {
 	p.rows += other.rows
 	p.truncated = p.truncated || other.truncated
 	p.isRowNumber = p.isRowNumber && other.isRowNumber
+	p.isPatientNumber = p.isPatientNumber || other.isPatientNumber
 	p.coded = p.coded || other.coded
 	p.identifies = p.identifies || other.identifies
 	p.patients += other.patients

@@ -62,9 +62,14 @@ func draftedFrom(v *Variable, columns []string) (matches []int) {
 		return nil
 	}
 
+	name := v.Name
+	if !isName(name) { // a question has spelled it in backticks
+		name = variableName(name)
+	}
+
 	for i, column := range columns {
 		withUnit := bracketed.FindStringSubmatch(oneLine(column))
-		if variableName(column) == v.Name && (withUnit == nil || withUnit[2] == v.Unit) {
+		if variableName(column) == name && (withUnit == nil || withUnit[2] == v.Unit) {
 			matches = append(matches, i)
 		}
 	}

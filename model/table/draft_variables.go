@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"consilium/internal/base/reading"
 	"consilium/internal/base/words"
 )
 
@@ -24,6 +25,7 @@ type drafter struct {
 	// unattended says that the draft is used at once, as by [Together], and nobody reviews it. A number that may mean missing then
 	// counts as a value.
 	unattended bool
+	options    reading.Options // which all mappings share
 
 	dictionary *Dictionary
 	questions  map[string]string    // about variables, for readers of the draft
@@ -137,6 +139,12 @@ func (d *drafter) draft() (tables []*Table, reports []*Report, err error) {
 		}
 	}
 
+	for _, o := range d.options.Outcomes {
+		if v := d.dictionary.Called(o.Name); v != nil && v.Step > 0 {
+			d.draftOutcome(v, o, opened)
+		}
+	}
+
 	for _, o := range opened {
 		for _, name := range sortedKeys(d.kept) {
 			if d.unattended { // a draft asks instead
@@ -220,6 +228,11 @@ func (d *drafter) addVariable(c *candidate) {
 	// An unattended draft stays with the person who holds all tables, so its ranges need no protection.
 	if why == "" && v.Levels == nil && !d.unattended {
 		why = all.privateNumbers()
+	}
+	// A patient's number must not become an input of y ~ ., but a program may need it to group its rows.
+	isNumber := why == "" && v.Levels == nil && !v.Date
+	if isNumber && (d.options.HasDot || !d.unattended) && !all.wanted && all.isPatientNumber {
+		why = isIdentifier
 	}
 	if why != "" {
 		d.leaveOut(all.name, why)

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"consilium/internal/base/account"
+	"consilium/internal/base/reading"
 	"consilium/internal/base/strict"
 	"consilium/model/table/internal/folder"
 )
@@ -58,6 +59,9 @@ type Mapping struct {
 	// identifiers. Clusters has those that they use only to group rows, which become identifiers. Categories has those whose
 	// values are all levels, however rare. Offsets has those that they use only in an offset, which may be constant.
 	Asked, Clusters, Categories, Offsets []string `toml:"-"`
+
+	// Options is for the commands of hospital-node. Other callers leave it empty.
+	Options reading.Options `toml:"-" json:"-"`
 }
 
 // Storage says whether a table is a snapshot in a hospital's home, and which release took it.

@@ -128,6 +128,7 @@ func (o *loader) finish() *Table {
 	t := &Table{Dictionary: o.dictionary, Rows: len(o.lines), Columns: map[string][]float64{}, Patients: o.patients,
 		within: map[string][]float64{}}
 	o.reportReading()
+	o.recordFormats()
 	for _, target := range o.targets {
 		o.compute(target, t.Rows)
 		if target.variable != nil {

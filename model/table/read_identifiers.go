@@ -79,6 +79,19 @@ func (p *profile) holdsIdentifiers() bool {
 	return p.isNamedIdentifier() || 2*rows > p.rows && !p.repeats && !codeName.MatchString(p.name)
 }
 
+// numbersPatients reports whether a numeric column identifies patients or cases, even if some of its numbers repeat or are missing.
+func (p *profile) numbersPatients() bool {
+	if p.isNamedIdentifier() {
+		return true
+	}
+
+	// A name such as "sample number" may also be a count's. Small counts are nearly all different only in a small table.
+	whole := p.fractions()+p.ambiguous == 0
+	mostlyDistinct := 10*len(p.count) >= 9*p.rows || p.truncated && slices.Max(p.count) < minSharers
+	beyondChance := p.rows >= 200 || p.rows >= 20 && p.belowThousand == 0
+	return whole && mostlyDistinct && beyondChance && identifying.MatchString(p.name)
+}
+
 // privateNumbers returns the reason for which a column of numbers or dates must be left out of a draft, or "". The draft goes to other
 // hospitals, and would show the range of identifiers, or of the values of very few patients.
 func (p *profile) privateNumbers() string {

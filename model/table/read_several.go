@@ -55,6 +55,7 @@ func (d *drafter) add(s *sheet, m *Mapping) {
 	own := m.clone()
 	// Nobody is there to decide about cells that do not fit an unattended draft, so they are missing.
 	own.Lenient = d.unattended
+	d.options = m.Options
 	d.sheets = append(d.sheets, s)
 	d.mappings = append(d.mappings, own)
 }

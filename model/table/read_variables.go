@@ -324,7 +324,7 @@ func (o *loader) reportUndefined(t *target, columns map[string]formula.Column) {
 		}
 	}
 	if m.rows > 0 {
-		o.report.noteRows(t.name, &m, fmt.Sprintf("cannot be computed, such as a division by 0, in %s: missing there",
+		o.report.noteRows(t.name, &m, fmt.Sprintf("cannot be computed, such as a division by 0, in %s: no value there",
 			words.Count(m.rows, "row")))
 	}
 }
@@ -351,7 +351,7 @@ func (o *loader) convertToLevels(t *target) {
 	o.report.reportInvalid(t, in)
 }
 
-// roundIntoRange rounds numbers to the variable's step, and replaces those out of range by [na.OutOfRange].
+// roundIntoRange rounds numbers to the variable's step, and replaces those out of range by [na.OutOfRange] or by the nearer end.
 func (o *loader) roundIntoRange(t *target) {
 	v := t.variable
 	values := t.column.Values
@@ -360,7 +360,7 @@ func (o *loader) roundIntoRange(t *target) {
 	perUnit := math.Round(1 / v.Step)
 	whole := v.Step > 0 && math.Abs(perUnit*v.Step-1) < 1e-9
 	completed := v.Step == 1 && t.expr != nil && t.expr.Kind == formula.Call && (t.expr.Text == "years" || t.expr.Text == "months")
-	out := outliers{}
+	out := outliers{clipped: o.mapping.Options.Clip}
 	rounded := 0
 	for i, x := range values {
 		if math.IsNaN(x) {
@@ -385,6 +385,9 @@ func (o *loader) roundIntoRange(t *target) {
 		if y := values[i]; y < v.Range[0] || y > v.Range[1] {
 			out.add(y, y > v.Range[1], o.lines[i])
 			values[i] = na.OutOfRange()
+			if out.clipped {
+				values[i] = min(max(y, v.Range[0]), v.Range[1])
+			}
 		}
 	}
 

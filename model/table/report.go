@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"consilium/internal/base/na"
 	"consilium/internal/base/words"
 )
 
@@ -31,6 +32,9 @@ type Report struct {
 	strict  bool
 	// suggested counts the names that were compared in search of suggestions; see maxComparisons.
 	suggested int
+
+	causes         map[string][]na.Cause // by variable: the rows of Missing, by their reason
+	decimal, dates string                // see Formats
 }
 
 // Missing counts the rows in which a variable has no value, for whatever reason.
@@ -75,6 +79,7 @@ func newReport(m *Mapping) *Report {
 		Findings: []Finding{},
 		Missing:  []Missing{},
 		Unused:   []string{},
+		causes:   map[string][]na.Cause{},
 		lenient:  m.Lenient,
 		strict:   m.Strict,
 	}
@@ -149,13 +154,13 @@ func (r *Report) About(d *Dictionary, variables []string, population string) {
 	}
 }
 
-// Overlook turns decisions about fewer than 5 rows of a variable into notes, and the values stay missing. A testnet calls it, so that a
+// Overlook turns decisions about fewer than 5 rows of a variable into notes, and the values stay invalid. A testnet calls it, so that a
 // few typing mistakes do not stop a rehearsal.
 func (r *Report) Overlook() {
 	for i := range r.Findings {
 		if f := &r.Findings[i]; f.Decide && f.Variable != "" && f.Rows > 0 && f.Rows < minSharers {
 			f.Decide = false
-			f.Message += ", and missing"
+			f.Message += notUsed
 		}
 	}
 }
@@ -171,6 +176,9 @@ func (r *Report) Rename(variable, name string) {
 		if m := &r.Missing[i]; m.Variable == variable {
 			m.Variable = name
 		}
+	}
+	if causes := r.causes[variable]; causes != nil {
+		r.causes[name] = causes
 	}
 }
 
@@ -235,28 +243,43 @@ func (r *Report) Text(show bool) string {
 	}
 	if len(r.Missing)+len(r.Questions) > 0 {
 		fmt.Fprintf(&b, "left out %s\n",
-			strings.Join(slices.DeleteFunc([]string{missingText(r.Missing), usesText(r.Questions)},
+			strings.Join(slices.DeleteFunc([]string{r.missingText(r.Missing), usesText(r.Questions)},
 				func(s string) bool { return s == "" }), "; "))
 	}
 
 	for _, q := range r.Questions {
 		if len(q.LeftOut) > 0 {
-			fmt.Fprintf(&b, "         %q: %s\n", q.Question, missingText(q.LeftOut))
+			fmt.Fprintf(&b, "         %q: %s\n", q.Question, r.missingText(q.LeftOut))
 		}
 	}
 	return b.String()
 }
 
-func missingText(missing []Missing) string {
-	var all []string
-	for i, m := range missing {
-		if i == 0 {
-			all = append(all, m.Variable+" is missing in "+words.Count(m.Rows, "row"))
+// missingText says why variables have no value in some rows, which may be a subset of those in r.Missing.
+func (r *Report) missingText(missing []Missing) string {
+	var all []na.Cause
+	for _, m := range missing {
+		causes := r.causes[m.Variable]
+		if causes == nil {
+			causes = []na.Cause{{Reason: na.Missing, Rows: m.Rows}}
+		}
+
+		if slices.Contains(r.Missing, m) {
+			for _, c := range causes {
+				c.Variable = m.Variable // it may have been renamed
+				all = append(all, c)
+			}
 			continue
 		}
-		all = append(all, m.Variable+" in "+words.Thousands(m.Rows))
+
+		// The reasons were not counted within the subset.
+		var possible []string
+		for _, c := range causes {
+			possible = append(possible, c.Reason)
+		}
+		all = append(all, na.Cause{Variable: m.Variable, Reason: words.Or(possible), Rows: m.Rows})
 	}
-	return strings.Join(all, ", ")
+	return na.Describe(all)
 }
 
 func usesText(questions []Use) string {
@@ -312,13 +335,8 @@ func plainNumber(x float64) string {
 }
 
 func (r *Report) missing(variable string, values []float64) {
-	rows := 0
-	for _, x := range values {
-		if math.IsNaN(x) {
-			rows++
-		}
-	}
-	if rows > 0 {
+	if rows := na.Count(values, math.IsNaN); rows > 0 {
+		r.causes[variable] = na.Causes(variable, values)
 		r.Missing = append(r.Missing, Missing{Variable: variable, Rows: rows})
 	}
 }
@@ -364,8 +382,8 @@ func (o *loader) reportReading() {
 	}
 	for _, in := range o.inputs {
 		if l := o.formats[in.at]; in.kind == dates && l.day+l.month+l.ambiguousDates > 0 {
-			said := map[byte]string{dayFirst: "dates dd/mm/yyyy", monthFirst: "dates mm/dd/yyyy"}[in.order]
-			if said != "" && !slices.Contains(r.Reading, said) {
+			said := "dates " + dateFormats[in.order]
+			if dateFormats[in.order] != "" && !slices.Contains(r.Reading, said) {
 				r.Reading = append(r.Reading, said)
 			}
 		}

@@ -15,6 +15,9 @@ import (
 // maxComparisons limits the names of columns that are compared with those of variables in search of a suggestion.
 const maxComparisons = 200_000
 
+// notUsed ends a finding about invalid values that need no decision.
+const notUsed = ", and not used"
+
 // missingColumn reports that a variable has no column, and suggests one.
 func (r *Report) missingColumn(t *target, names []string) {
 	if r.suggested += len(names); r.suggested > maxComparisons {
@@ -109,7 +112,7 @@ func (r *Report) censored(t *target, in *input) {
 	f, texts := r.listInvalid(t, &in.censored, "number")
 	f.Message += ", but beyond a limit of measurement"
 	if r.lenient {
-		f.Message += ", and missing"
+		f.Message += notUsed
 	}
 
 	var pairs []string
@@ -269,6 +272,7 @@ type outliers struct {
 	present int // values that are not missing, in range or not
 	above   int
 	some    []float64 // the first outliers, from which likelyUnit guesses
+	clipped bool      // they are replaced by the nearer end of the range
 }
 
 func (o *outliers) add(x float64, above bool, line int) {
@@ -313,8 +317,10 @@ func (r *Report) outOfRange(t *target, out *outliers) {
 	if out.rows == 1 {
 		f.Message = fmt.Sprintf("1 of %s values is %s", words.Thousands(out.present), where)
 	}
-	if !f.Decide {
-		f.Message += ", and missing"
+	if out.clipped {
+		f.Message += ", and clipped"
+	} else if !f.Decide {
+		f.Message += notUsed
 	}
 	if u := likelyUnit(v, out.some); u != nil {
 		f.Hint = "is it " + u.from + "?"
@@ -323,7 +329,7 @@ func (r *Report) outOfRange(t *target, out *outliers) {
 			f.Hint += fmt.Sprintf(" column.%s = %s", tomlKey(v.Name), tomlText(f.proposed.column))
 		}
 	} else if f.Decide {
-		f.Hint = "is it another unit, or another column?"
+		f.Hint = "is it another unit, or another column? If the values are right, the dictionary needs a wider range"
 	}
 	r.add(f)
 }

@@ -11,7 +11,9 @@ import (
 	"github.com/mozillazg/go-unidecode"
 
 	"consilium/internal/app/input"
+	"consilium/internal/base/reading"
 	"consilium/internal/base/words"
+	"consilium/internal/core/outcome"
 	"consilium/model/analysis"
 	"consilium/model/formula"
 	"consilium/model/table"
@@ -28,6 +30,23 @@ type Asked struct {
 
 	Split string // of a single table: COLUMN by its values, COLUMN:ALPHA by a Dirichlet distribution over them; empty: evenly
 	Seed  uint64 // of the split
+
+	// AsRelease090 drafts and splits as releases up to 0.9.0 did, so that the runs which they saved compute as before.
+	AsRelease090 bool
+}
+
+// draftOptions returns what a draft needs to know about the questions. An outcome whose levels the user lists is left to
+// [Cohort.SetLevels].
+func (a Asked) draftOptions() reading.Options {
+	if a.AsRelease090 {
+		return reading.Options{}
+	}
+
+	options := outcome.DraftOptions(a.Questions)
+	options.Outcomes = slices.DeleteFunc(options.Outcomes, func(o reading.Outcome) bool {
+		return slices.ContainsFunc(a.Levels, func(entry string) bool { return strings.HasPrefix(entry, o.Name+"=") })
+	})
+	return options
 }
 
 // NamesIn returns the names in some questions, without that of a data frame, which may resemble a column's.
@@ -172,6 +191,7 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 	}
 
 	c := &Cohort{}
+	options := asked.draftOptions()
 	_, clusters := clustersOf(asked.Questions)
 	for _, file := range files {
 		m, err := table.MappingOf(file)
@@ -184,6 +204,7 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 			}
 		}
 		m.Asked = asked.Variables
+		m.Options = options
 		m.Clusters = clusters
 		m.Offsets = offsetsOf(asked.Questions)
 		m.Inspect = asked.Variables == nil // no question reads a file
@@ -220,6 +241,9 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 		}
 	}
 	c.Notes = notes(reports, asked.Variables)
+	if warnings := outcome.Warnings(options.Outcomes, c.Tables, d == nil); warnings != nil {
+		c.Notes = append(c.Notes, strings.Join(warnings, " "))
+	}
 	return c, left, nil
 }
 

@@ -3,9 +3,7 @@ package cohort
 import (
 	"context"
 	"fmt"
-	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"consilium/internal/base/words"
@@ -22,21 +20,16 @@ func namesColumn(split string) bool { return split != "" && !strings.Contains(sp
 
 // assignByColumn makes a hospital of each value of the column about.Split. hospitals is the number that the user expects, or 0.
 func (c *Cohort) assignByColumn(ctx context.Context, file string, about Asked, hospitals int) (*assignment, error) {
-	v, column, err := readSites(ctx, file, about.Split)
+	column, err := readSites(ctx, file, about)
 	if err != nil {
 		return nil, err
 	}
-	if len(column) != c.Tables[0].Rows {
+	if len(column.rows) != c.Tables[0].Rows {
 		return nil, fmt.Errorf("split: the rows of %s depend on the columns that are read: give each hospital a table of its own", file)
 	}
 
-	present := slices.DeleteFunc(slices.Clone(column), math.IsNaN)
-	missing := len(column) - len(present)
-	values := slices.Compact(slices.Sorted(slices.Values(present)))
+	values := slices.Compact(slices.SortedFunc(slices.Values(column.rows), compareSites))
 	switch count := len(values); {
-	case missing > 0:
-		return nil, fmt.Errorf("split: %s is missing in %s, and every row needs a hospital: fill it in, or remove those rows",
-			about.Split, words.Count(missing, "row"))
 	case count < 2:
 		return nil, fmt.Errorf("split: all patients have the same value of %s: name a column in which they differ", about.Split)
 	case hospitals != 0 && hospitals != count:
@@ -51,20 +44,19 @@ func (c *Cohort) assignByColumn(ctx context.Context, file string, about Asked, h
 	}
 
 	a := &assignment{}
-	if a.names, err = siteNames(v, values); err != nil {
+	if a.names, err = column.hospitalNames(values); err != nil {
 		return nil, err
 	}
 	sizes := make([]int, len(values))
-	for _, value := range column {
-		owner, _ := slices.BinarySearch(values, value)
+	for _, value := range column.rows {
+		owner, _ := slices.BinarySearchFunc(values, value, compareSites)
 		a.owners = append(a.owners, owner)
 		sizes[owner]++
 	}
 
 	clusters, _ := clustersOf(about.Questions)
 	if !keepsTogether(groupRows(c.Tables[0], true, clusters), a.owners) {
-		return nil, fmt.Errorf("split: a patient or cluster has rows with different values of %s, but hospitals share neither: "+
-			"give all of its rows one value", about.Split)
+		return nil, c.sharedGroupError(clusters, column.patient, about.Split)
 	}
 
 	var parts []string
@@ -75,40 +67,15 @@ func (c *Cohort) assignByColumn(ctx context.Context, file string, about Asked, h
 	return a, nil
 }
 
-// readSites reads the column that names the hospitals. It does without the study's dictionary, which seldom has such a variable, and
-// keeps the rare values that an ordinary draft takes for missing.
-func readSites(ctx context.Context, file, name string) (*table.Variable, []float64, error) {
-	c, left, err := readFiles(ctx, "", []string{file}, Asked{Variables: []string{name}, Levels: []string{name}})
-	if err != nil {
-		return nil, nil, fmt.Errorf("split: %w", err)
+// sharedGroupError explains that a cluster, or else a patient, has rows at several sites. patient and site are the names of columns.
+func (c *Cohort) sharedGroupError(clusters []string, patient, site string) error {
+	group, column := "patient", patient
+	if at := slices.IndexFunc(clusters, func(name string) bool { return c.Tables[0].Columns[name] != nil }); at >= 0 {
+		group, column = "cluster", clusters[at]
 	}
-
-	v, err := (&split{column: name}).variable(c.Dictionary, left)
-	if err != nil {
-		return nil, nil, err
-	}
-	return v, c.Tables[0].Columns[v.Name], nil
-}
-
-// siteNames names a hospital after each value. A number gets the column's name in front, since faults take a number for a position.
-func siteNames(v *table.Variable, values []float64) (names []string, err error) {
-	for _, value := range values {
-		text := strconv.FormatFloat(value, 'f', -1, 64)
-		if v.Levels != nil {
-			text = v.Levels[int(value)]
-		}
-
-		name := latinName(text)
-		if strings.Trim(name, "0123456789-") == "" {
-			name = latinName(v.Name + " " + text)
-		}
-		name = name[:min(len(name), maxNameLength)]
-		if slices.Contains(names, name) {
-			return nil, fmt.Errorf("split: two values of %s would give a hospital the same name: spell each hospital in one way", v.Name)
-		}
-		names = append(names, name)
-	}
-	return names, nil
+	return fmt.Errorf("split: rows with the same value of %[1]s have different values of %[2]s, but hospitals share neither patients "+
+		"nor clusters. If each site numbers its own %[3]ss, put the site in front of each value of %[1]s, or give each hospital a table "+
+		"of its own. If a %[3]s really was at several sites, keep the rows of one", column, site, group)
 }
 
 // keepsTogether reports whether all rows of each group have the same owner.

@@ -30,6 +30,8 @@ func TestABareColumnNamesTheHospitals(t *testing.T) {
 	}{
 		{[]string{"Wien", "Köln", "Wien", "St. Gallen"}, []string{"koeln", "st-gallen", "wien"}, []int{30, 30, 60}},
 		{[]string{"10", "2", "7"}, []string{"site-2", "site-7", "site-10"}, []int{40, 40, 40}},
+		{[]string{"1.1", "1.10", "2", "2.0"}, []string{"site-1-1", "site-1-10", "site-2"}, []int{30, 30, 60}},
+		{[]string{"1.1", "1.10", "3a"}, []string{"site-1-1", "site-1-10", "3a"}, []int{40, 40, 40}},
 		{append(slices.Repeat([]string{"Graz", "Linz"}, 59), "Wels", "Wels"), []string{"graz", "linz", "wels"}, []int{59, 59, 2}},
 	} {
 		file := sites(t, c.values...)
@@ -75,8 +77,9 @@ func TestRefusalsOfABareColumn(t *testing.T) {
 		{three, "Sitte", 0, `did you mean "Site"`},
 		{sites(t, "Graz"), "Site", 0, `all rows have "Graz"`},
 		{sites(t, "Graz", "Linz", "Wien", ""), "Site", 0, "missing in 30 rows"},
-		{sites(t, "Köln", "Koeln", "Wien"), "Site", 0, "the same name"},
+		{sites(t, "Köln", "Koeln", "Wien"), "Site", 0, `"Koeln" and "Köln" of Site would give two hospitals the same name`},
 		{admissions(t), "stay", 0, "hospitals share neither"},
+		{withColumn(t, "patient_id;site", func(row int) string { return fmt.Sprintf("%d;s%d", row/3, row%3) }), "site", 0, "each value of patient_id"},
 	} {
 		_, err := FromFiles(t.Context(), "", []string{c.file}, c.hospitals, Asked{Split: c.split})
 		if err == nil || !strings.Contains(err.Error(), c.want) {

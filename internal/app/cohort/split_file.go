@@ -61,12 +61,17 @@ func splitFile(ctx context.Context, dir, dictionary, file string, hospitals int,
 	if err != nil {
 		return nil, err
 	}
+	keeper, err := newFormatKeeper(ctx, file, c.Dictionary, about.Variables, about.Drafted || dictionary == "")
+	if err != nil {
+		return nil, err
+	}
+
 	p := &Parts{Names: a.names, Note: a.note}
 	var files []durable.File
 	for h, text := range texts {
 		name := a.names[h]
 		keys["file"] = name + ".csv"
-		mapping, err := toml.Marshal(keys)
+		mapping, err := keeper.mappingOfPart(keys, text, func(row int) bool { return row < len(a.owners) && a.owners[row] == h })
 		if err != nil {
 			return nil, err
 		}

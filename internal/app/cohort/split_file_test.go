@@ -61,3 +61,41 @@ func TestSplitFileRefusesHospitalsWithoutPatients(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+// Site b has only cells that can be read in two ways.
+func TestPartsKeepTheFormatsOfTheTable(t *testing.T) {
+	for _, c := range []struct{ a, b, refusal string }{
+		{a: "0,50|7 1.300,50|8 2.100,50|9", b: "1.234|7 2.345|8 900|9"},
+		{a: "03/24/2024|7 05/13/2024|8", b: "03/01/2024|7 05/01/2024|9"},
+		{a: "1,5|0.25 2,5|0.75", b: "3,5|1.25 4,5|1.250"},
+		{a: "0,50|0.25 2.500,50|0.75", b: "1.234|1.25 2.345|1.75", refusal: "x would be read differently in the part b.csv"},
+	} {
+		text := "site|x|y\n"
+		for row := range 30 {
+			text += "a|" + inTurn(c.a)(row) + "\nb|" + inTurn(c.b)(row) + "\n"
+		}
+		file := tempFile(t, "all.tsv", strings.ReplaceAll(text, "|", "\t"))
+		about := Asked{Split: "site"}
+
+		parts, err := SplitFile(t.Context(), t.TempDir(), "", file, 0, about)
+		if c.refusal != "" {
+			if err == nil || !strings.Contains(err.Error(), c.refusal) {
+				t.Errorf("%s: got %v, want %q", c.b, err, c.refusal)
+			}
+			continue
+		}
+		require.NoError(t, err)
+
+		want, err := FromFiles(t.Context(), "", []string{file}, 0, about)
+		require.NoError(t, err)
+		dictionary, err := want.SourceDictionary()
+		require.NoError(t, err)
+		got, err := FromFiles(t.Context(), tempFile(t, "d.toml", string(dictionary)), parts.Mappings, 0, Asked{})
+		require.NoError(t, err)
+		for name, column := range got.Tables[1].Columns {
+			if !reflect.DeepEqual(column, want.Tables[1].Columns[name]) {
+				t.Errorf("%s: %s is %v, want %v", c.b, name, column[:2], want.Tables[1].Columns[name][:2])
+			}
+		}
+	}
+}

@@ -2,6 +2,7 @@ package cohort
 
 import (
 	"bytes"
+	"encoding/csv"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -11,6 +12,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/base/na"
 	"consilium/model/table"
 )
 
@@ -75,18 +77,48 @@ func (c *Cohort) WriteTables(dir string) (mappings []string, err error) {
 	var files []durable.File
 	for i, name := range c.Names {
 		rows, patient := withPatientColumn(c.Tables[i])
-		var columns []string
-		for _, v := range rows.Dictionary.Variables {
-			columns = append(columns, v.Name)
+		text, err := tableText(rows)
+		if err != nil {
+			return nil, err
 		}
 
 		mapping := fmt.Appendf(nil, "file = %q\npatient = %q\n%s", name+".csv", patient, writtenFormat)
 		mappings = append(mappings, filepath.Join(dir, name+".table.toml"))
 		files = append(files,
-			durable.File{Name: filepath.Join(dir, name+".csv"), Data: rows.CSV(columns)},
+			durable.File{Name: filepath.Join(dir, name+".csv"), Data: text},
 			durable.File{Name: mappings[i], Data: mapping})
 	}
 	return mappings, durable.WriteFiles(0o600, files...)
+}
+
+// tableText returns all variables of a table as CSV, in which invalid values stay apart from gaps.
+func tableText(t *table.Table) ([]byte, error) {
+	var names []string
+	hasInvalid := false
+	for _, v := range t.Dictionary.Variables {
+		names = append(names, v.Name)
+		hasInvalid = hasInvalid || slices.ContainsFunc(t.Columns[v.Name], na.IsInvalid)
+	}
+	text := t.CSV(names)
+	if !hasInvalid {
+		return text, nil
+	}
+
+	records, err := csv.NewReader(bytes.NewReader(text)).ReadAll()
+	if err != nil {
+		return nil, err
+	}
+	for column, name := range names {
+		for row, x := range t.Columns[name] {
+			if na.IsInvalid(x) {
+				records[1+row][column] = na.InvalidCell
+			}
+		}
+	}
+
+	var marked bytes.Buffer
+	err = csv.NewWriter(&marked).WriteAll(records)
+	return marked.Bytes(), err
 }
 
 // writtenFormat describes the files of WriteTables, so that nothing is guessed from a hospital's few rows.

@@ -13,6 +13,9 @@ const (
 	outOfRangeBits = 0x7ff8_0000_0000_0200
 )
 
+// InvalidCell stands for an invalid value in a table that is written for a node to read again. An empty cell would become a gap.
+const InvalidCell = "#INVALID!"
+
 // Invalid returns the NaN for a value that cannot be read or computed, such as an unknown level, ">10" or a division by 0.
 func Invalid() float64 { return math.Float64frombits(invalidBits) }
 

@@ -1,0 +1,113 @@
+package cohort
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/BurntSushi/toml"
+
+	"consilium/model/table"
+)
+
+// formatKeeper makes the parts of a table read as the whole does. A part may lack the cells that show the decimal mark or the order of
+// dates, so that 1.234 would be a thousand in the table and about one in the part.
+type formatKeeper struct {
+	mapping    *table.Mapping // of the whole table
+	whole      *table.Table
+	variables  []string // that must read alike; nil: all
+	candidates []formats
+}
+
+// formats has values for the keys decimal and dates of a table.toml. An empty one is guessed.
+type formats struct{ decimal, dates string }
+
+// newFormatKeeper reads the whole table as a hospital would read it. drafted says that [MatchColumns] applies.
+func newFormatKeeper(ctx context.Context, file string, d *table.Dictionary, variables []string, drafted bool) (*formatKeeper, error) {
+	m, err := table.MappingOf(file)
+	if err != nil {
+		return nil, err
+	}
+	k := &formatKeeper{mapping: m, variables: variables}
+
+	// Later studies may use any column, so the formats of all columns are preferred. Not every table can be drafted, though.
+	var ofAll, ofStudy formats
+	if _, _, reports, _, err := table.Together(ctx, []*table.Mapping{m}, nil); err == nil {
+		ofAll.decimal, ofAll.dates = reports[0].Formats()
+	}
+
+	if drafted {
+		if _, err := MatchColumns(ctx, m, d); err != nil {
+			return nil, err
+		}
+	}
+	whole, report, err := table.Open(ctx, m, d)
+	if err != nil {
+		return nil, err
+	}
+	ofStudy.decimal, ofStudy.dates = report.Formats()
+
+	k.whole = whole
+	k.candidates = []formats{ofAll, {dates: ofAll.dates}, ofStudy}
+	return k, nil
+}
+
+// mappingOfPart returns a table.toml with the given keys and the formats under which a part's text has the values of its rows in the
+// whole table.
+func (k *formatKeeper) mappingOfPart(keys map[string]any, text []byte, has func(row int) bool) ([]byte, error) {
+	want := k.whole.Select(has)
+
+	var differing string
+	for _, f := range k.candidates {
+		file, err := toml.Marshal(f.addTo(keys))
+		if err != nil {
+			return nil, err
+		}
+		m, err := table.ParseMapping(file)
+		if err != nil {
+			return nil, err
+		}
+		m.Column = k.mapping.Column
+		got, _, err := table.Read(text, m, want.Dictionary)
+		if err != nil {
+			return nil, err
+		}
+
+		if differing = k.firstDifference(got, want); differing == "" {
+			return file, nil
+		}
+	}
+	return nil, fmt.Errorf("split: %s would be read differently in the part %s than in %s: write all columns with the same decimal "+
+		"mark and the same order of day and month", differing, keys["file"], k.mapping.Source())
+}
+
+// addTo returns a copy of a table.toml's keys, with the formats that it does not set itself.
+func (f formats) addTo(keys map[string]any) map[string]any {
+	keys = maps.Clone(keys)
+	for key, value := range map[string]string{"decimal": f.decimal, "dates": f.dates} {
+		if own, _ := keys[key].(string); own == "" && value != "" {
+			keys[key] = value
+		}
+	}
+	return keys
+}
+
+// firstDifference returns a number or date whose values differ between two readings of the same rows, or "".
+func (k *formatKeeper) firstDifference(got, want *table.Table) string {
+	// No format changes which rows count, and the hospital accounts for those itself.
+	if got.Rows != want.Rows {
+		return ""
+	}
+
+	same := func(x, y float64) bool { return x == y || math.IsNaN(x) && math.IsNaN(y) }
+	for _, v := range want.Dictionary.Variables {
+		hasFormat := v.Levels == nil && v.File == nil && !v.Identifier
+		isUsed := k.variables == nil || slices.Contains(k.variables, v.Name) || slices.Contains(k.variables, ".")
+		if hasFormat && isUsed && !slices.EqualFunc(got.Columns[v.Name], want.Columns[v.Name], same) {
+			return v.Name
+		}
+	}
+	return ""
+}

@@ -1,0 +1,20 @@
+// Package reading has the options of the table reader that only this program's commands set.
+package reading
+
+// Options extends a table's mapping. With the zero value a table is read as its dictionary and table.toml say.
+type Options struct {
+	// Clip replaces a value outside its variable's range by the nearer end, before other variables are computed from it.
+	Clip bool
+
+	// HasDot tells a draft that a question takes every variable as an input, as y ~ . does.
+	HasDot bool
+	// Outcomes tells a draft which columns networks predict.
+	Outcomes []Outcome
+}
+
+// Outcome is a column that a network predicts.
+type Outcome struct {
+	Name     string // as the question spells it
+	IsFactor bool   // it is written factor(y)
+	IsShared bool   // a question also uses it in another way, for which a number has to stay a number
+}

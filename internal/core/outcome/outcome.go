@@ -1,0 +1,67 @@
+// Package outcome keeps a network from fitting classes as a quantity. A table often codes classes by numbers, and only the question shows
+// that such a column is an outcome. The package passes that on to drafts, and warns where a dictionary has decided otherwise.
+package outcome
+
+import (
+	"slices"
+	"strings"
+
+	"consilium/internal/base/reading"
+	"consilium/model/analysis"
+	"consilium/model/formula"
+)
+
+// DraftOptions returns what the draft of a dictionary needs to know about questions. It skips those that cannot be parsed.
+func DraftOptions(questions []string) reading.Options {
+	var options reading.Options
+	var parsed []formula.Expr
+	for _, text := range questions {
+		if e, err := analysis.Parse(text); err == nil {
+			parsed = append(parsed, e)
+			options.HasDot = options.HasDot || uses(e, ".")
+		}
+	}
+
+	for _, e := range parsed {
+		o, found := ofNetwork(e)
+		if !found {
+			continue
+		}
+
+		o.IsShared = slices.ContainsFunc(parsed, func(other formula.Expr) bool { return usesOtherwise(other, o) })
+		if !slices.Contains(options.Outcomes, o) {
+			options.Outcomes = append(options.Outcomes, o)
+		}
+	}
+	return options
+}
+
+// ofNetwork returns the outcome of a call of nnet, if it is written y, factor(y) or Surv(time, y).
+func ofNetwork(e formula.Expr) (o reading.Outcome, found bool) {
+	if e.Kind != formula.Call || e.Text != "nnet" || len(e.Args) == 0 || e.Args[0].Text != "~" || len(e.Args[0].Args) != 2 {
+		return o, false
+	}
+
+	left := e.Args[0].Args[0]
+	switch {
+	case len(left.Args) == 1 && slices.Contains([]string{"factor", "as.factor", "ordered", "as.ordered"}, left.Text):
+		o.IsFactor = true
+		left = left.Args[0]
+	case len(left.Args) == 2 && left.Text == "Surv":
+		left = left.Args[1]
+	}
+	o.Name = left.Text
+	return o, left.Kind == formula.Name
+}
+
+// usesOtherwise reports whether a question uses an outcome's column, but not as that same outcome of a network.
+func usesOtherwise(question formula.Expr, o reading.Outcome) bool {
+	if own, found := ofNetwork(question); found && own == o {
+		return false
+	}
+	return uses(question, o.Name) || uses(question, ".")
+}
+
+func uses(e formula.Expr, name string) bool {
+	return slices.ContainsFunc(e.Names(), func(used string) bool { return strings.EqualFold(used, name) })
+}
