@@ -130,13 +130,15 @@ func people(r *analysis.Rows) string {
 
 // patients says which patients the answer covers, and which it leaves out.
 func patients(a analysis.Answer, d *table.Dictionary) string {
-	text := words.Capital(people(a.Rows)) + "." + flow(a.Rows)
+	text := words.Capital(people(a.Rows)) + "." + flow(a.Rows, d)
 
 	var missing []string
 	for _, name := range slices.Sorted(maps.Keys(a.Rows.LeftOut)) {
 		state := "missing"
 		if name == a.Rows.Weight {
 			state = "0 or missing"
+		} else if hasRange(name, d) {
+			state = "missing or out of range"
 		}
 		missing = append(missing, fmt.Sprintf("%s is %s for %s", plain.Label(name, d), state, countText(a.Rows.Missing(name))))
 	}
@@ -146,8 +148,21 @@ func patients(a analysis.Answer, d *table.Dictionary) string {
 	return text + imputedText(a, d)
 }
 
+// hasRange reports whether a variable or term may lack a value because of a range. The hospitals sum such values together with the
+// missing ones, so an answer cannot tell them apart.
+func hasRange(name string, d *table.Dictionary) bool {
+	if d == nil {
+		return false
+	}
+	v := d.Find(name)
+	if v == nil {
+		return strings.Contains(name, "(") // a term such as I(age/10)
+	}
+	return v.Value != nil || v.Levels == nil && !v.Identifier
+}
+
 // flow says how many patients of the tables an answer leaves out, and why. It says nothing if all are analysed.
-func flow(rows *analysis.Rows) string {
+func flow(rows *analysis.Rows, d *table.Dictionary) string {
 	f := rows.Flow
 	if f == nil || f.Outside == 0 && f.Incomplete == 0 && !f.AtLeast {
 		return ""
@@ -167,7 +182,11 @@ func flow(rows *analysis.Rows) string {
 	if _, byWeight := rows.LeftOut[rows.Weight]; byWeight && f.Incomplete != 0 {
 		reasons = append(reasons, countText(f.Incomplete)+" with a weight of 0 or a missing value")
 	} else if f.Incomplete != 0 {
-		reasons = append(reasons, countText(f.Incomplete)+" with missing values")
+		reason := " with missing values"
+		if slices.ContainsFunc(slices.Collect(maps.Keys(rows.LeftOut)), func(name string) bool { return hasRange(name, d) }) {
+			reason += " or values out of range"
+		}
+		reasons = append(reasons, countText(f.Incomplete)+reason)
 	}
 
 	if f.Tables < 0 { // suppressed

@@ -12,6 +12,7 @@ import (
 	"consilium/internal/base/keyrequest"
 	"consilium/internal/base/panics"
 	"consilium/internal/base/words"
+	"consilium/internal/core/outofrange"
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/budget"
@@ -61,8 +62,11 @@ type Job struct {
 	Rows     int             // of the table
 	Used     int             // by the study
 	Columns  int             // used by the study
-	Missing  []table.Missing // variables that leave rows out
+	Missing  []table.Missing // variables whose missing values leave rows out
 	Patients *table.Table    // patients that the questions are about; nil for other studies
+
+	// OutOfRange has sentences on the values outside the study's ranges, which Missing does not count. They stay in this hospital.
+	OutOfRange []string
 
 	Work   rounds.Work    // nil for a program, before it runs
 	Sums   *rounds.Sums   // what the hospital remembers of earlier sums over its table; nil for generated rows
@@ -306,7 +310,10 @@ func (j *Job) Begin() error {
 	if j.Table.Hash == "" {
 		return nil
 	}
-	return j.Table.Begin(j.dir())
+	if err := j.Table.Begin(j.dir()); err != nil {
+		return err
+	}
+	return outofrange.Save(j.dir(), j.OutOfRange) // for the results, which may be written after the snapshot is gone
 }
 
 // Write writes the results of a finished study into a folder. state is the study's last one.
@@ -315,6 +322,14 @@ func (p Place) Write(folder string, s *study.Study, state []byte) error {
 		return err
 	}
 	if err := os.MkdirAll(folder, 0o700); err != nil {
+		return err
+	}
+
+	sentences, err := outofrange.Read(node.StudyDir(p.Home, s.Hash()))
+	if err != nil {
+		return err
+	}
+	if err := outofrange.Save(folder, sentences); err != nil {
 		return err
 	}
 	return kindOf(s).write(p, folder, s, state)

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"consilium/internal/base/na"
+	"consilium/internal/core/outofrange"
 	"consilium/model"
 	"consilium/model/analysis"
 	"consilium/model/report"
@@ -184,6 +186,23 @@ func (questions) read(ctx context.Context, j *Job, file string) error {
 	return nil
 }
 
+// missingInRange returns the counts of a report without the values that are out of range, or are computed from such a value.
+func missingInRange(t *table.Table, r *table.Report) []table.Missing {
+	missing := []table.Missing{}
+	for _, m := range r.Missing {
+		sources := t.Dictionary.Only([]string{m.Variable}).Variables
+		for row, x := range t.Columns[m.Variable] {
+			if na.IsInvalid(x) && slices.ContainsFunc(sources, func(v table.Variable) bool { return na.IsOutOfRange(t.Columns[v.Name][row]) }) {
+				m.Rows--
+			}
+		}
+		if m.Rows > 0 {
+			missing = append(missing, m)
+		}
+	}
+	return missing
+}
+
 // readPatients reads the patients of a study with a dictionary.
 func (j *Job) readPatients(ctx context.Context, file string) error {
 	m, err := j.openTable(ctx, file)
@@ -196,7 +215,8 @@ func (j *Job) readPatients(ctx context.Context, file string) error {
 	}
 	j.Fit = r
 	j.Rows = r.Rows
-	j.Missing = slices.Clone(r.Missing)
+	j.Missing = missingInRange(all, r)
+	j.OutOfRange = outofrange.Describe(all, j.Study.VariablesRead())
 	if r.Err() != nil {
 		return &MisfitError{r.Err()}
 	}

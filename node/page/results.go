@@ -11,6 +11,7 @@ import (
 
 	"consilium/internal/base/curve"
 	"consilium/internal/base/words"
+	"consilium/internal/core/outofrange"
 	"consilium/model/report"
 	"consilium/node/internal/attendance"
 	"consilium/node/internal/outlet"
@@ -25,6 +26,7 @@ type resultsView struct {
 	Stopped                      bool
 	Finished, Hospitals, Contact string
 	About                        string // where the study can be read
+	OutOfRange                   []string
 	Waited                       []string
 	Files                        []fileView
 }
@@ -63,6 +65,10 @@ func (p *Server) results(w http.ResponseWriter, r *http.Request, who visitor) er
 	v := resultsView{ID: id, Stopped: f.Why != ""}
 	if !f.Ended.IsZero() {
 		v.Finished = day(f.Ended)
+	}
+
+	if v.OutOfRange, err = outofrange.Read(f.folder); err != nil {
+		return err
 	}
 
 	trainings, err := curve.Read(f.folder)

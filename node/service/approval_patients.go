@@ -3,10 +3,14 @@ package service
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 
 	"consilium/internal/base/words"
+	"consilium/internal/core/outcome"
+	"consilium/model/table"
 	"consilium/node/budget"
 	"consilium/node/job"
 	"consilium/node/proposal"
@@ -64,6 +68,32 @@ func describeImplausible(j *job.Job) (sentences []string) {
 		sentences = append(sentences, "If that means “not measured”, the results will be wrong. Ask your data team before you approve.")
 	}
 	return sentences
+}
+
+// describeOutOfRange warns of this hospital's values outside a study's ranges, and says how to get wider ones.
+func (s *Service) describeOutOfRange(p *proposal.Study, j *job.Job) []string {
+	if j.OutOfRange == nil {
+		return nil
+	}
+
+	advice := []string{"If the values are right, propose the study again with a wider range in its dictionary."}
+	if p.By != s.hospital.Self {
+		advice = []string{
+			fmt.Sprintf("If the values are right, ask %s to propose the study again with a wider range.", words.Name(s.hospital.Name(p.By))),
+			"You can reject the study and give that as your reason.",
+		}
+	}
+	return slices.Concat(j.OutOfRange, advice, []string{"Only your hospital sees this warning."})
+}
+
+// describeOutcomes warns of a network whose numeric outcome looks like classes in this hospital's table.
+func describeOutcomes(j *job.Job) []string {
+	if j.Patients == nil {
+		return nil
+	}
+
+	questions := slices.Sorted(maps.Values(j.Study.Analysis))
+	return outcome.Warnings(outcome.DraftOptions(questions).Outcomes, []*table.Table{j.Patients}, false)
 }
 
 func labelOf(s *study.Study, variable string) string {

@@ -1,28 +1,66 @@
 package service
 
 import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
+	"testing/synctest"
 
-	"consilium/model/table"
+	"consilium/internal/core/outofrange"
+	"consilium/internal/test/require"
+	"consilium/node/internal/outlet"
 	"consilium/node/job"
+	"consilium/node/proposal"
+	"consilium/node/tables"
 )
 
-func TestApproversReadRowsAndPatients(t *testing.T) {
-	for _, c := range []struct {
-		subjects []uint64 // of the rows that the study uses
-		patients int      // of the table's six rows
-		want     string
-	}{
-		{[]uint64{1, 1, 2, 2, 3, 3}, 3, "6 rows of 3 patients."},
-		{[]uint64{1, 1, 2}, 3, "3 rows of 2 patients, out of 6 rows of 3 patients."},
-		{[]uint64{1, 2, 3}, 6, "3 of 6 patients."},
-	} {
-		j := &job.Job{
-			Rows: 6, Used: len(c.subjects), Fit: &table.Report{Account: &table.Account{Patients: c.patients}},
-			Patients: &table.Table{Rows: len(c.subjects), Subjects: c.subjects, Repeats: c.patients < 6},
+func TestOnlyItsOwnHospitalLearnsOfValuesOutOfRange(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 3)
+		for i, home := range f.Homes {
+			rows := "age,sex\n" + strings.Repeat("50,f\n61,m\n72,f\n43,m\n", 20)
+			if i == 1 {
+				rows += strings.Repeat("500,f\n", 13) + strings.Repeat(",m\n", 7)
+			}
+			file := filepath.Join(t.TempDir(), "table.csv")
+			require.NoError(t, os.WriteFile(file, []byte(rows), 0o600))
+			_, err := tables.Add(t.Context(), home, file)
+			require.NoError(t, err)
+			f.alter(i, func(s *Service) { s.writeResults = job.Place.Write })
 		}
-		if got := describePatients(j); got != c.want {
-			t.Errorf("%q, want %q", got, c.want)
+
+		files := map[string][]byte{proposal.StudyFile: []byte(askedStudy), "d.toml": []byte(askedDictionary)}
+		shown, err := NewClient(f.Homes[1]).Propose(t.Context(), Wanted{Files: files})
+		require.NoError(t, err)
+		const warning = "13 of your values lie outside"
+		for _, want := range []string{warning, "age is missing for 7.", "wider range"} {
+			if !strings.Contains(strings.Join(strings.Fields(shown.Text), " "), want) {
+				t.Errorf("%q is not in\n%s", want, shown.Text)
+			}
 		}
-	}
+		f.answerAll(shown.Name, 0, 2)
+
+		for i, home := range f.Homes {
+			folder := f.until(i, shown.Name, "has results", func(l Listed) bool { return l.Results != "" }).Results
+			own, err := outofrange.Read(folder)
+			require.NoError(t, err)
+			if strings.Contains(strings.Join(own, " "), warning) != (i == 1) {
+				t.Errorf("the results of hospital %d say %q", i+1, own)
+			}
+
+			// These go to an auditor, and to somebody who asks over ssh.
+			shared, err := outlet.List(folder, outlet.Participants)
+			require.NoError(t, err)
+			answers, err := NewClient(home).Results(t.Context(), shown.Hash, true)
+			require.NoError(t, err)
+			text, err := json.Marshal(answers)
+			require.NoError(t, err)
+			if strings.Contains(string(text), warning) || slices.ContainsFunc(shared, func(f outlet.File) bool { return f.Name == outofrange.File }) {
+				t.Errorf("the count can leave hospital %d", i+1)
+			}
+		}
+	})
 }

@@ -97,7 +97,7 @@ func (s *Service) describe(p *proposal.Study, j *job.Job, why error, shown *Show
 	} else if j.Together {
 		shown.Unknown = "One person holds all tables here. So this study is not compared with earlier ones."
 	}
-	shown.Implausible = describeImplausible(j)
+	shown.Implausible = slices.Concat(s.describeOutOfRange(p, j), describeImplausible(j), describeOutcomes(j))
 
 	brief := p.Spec.Brief(s.Members())
 	lines := []Line{

@@ -117,10 +117,12 @@ func (s state) describeFlow(missing string) (sentences []string) {
 	switch {
 	case incomplete >= result.MinCount:
 		sentences = append(sentences,
-			fmt.Sprintf("%s of %s rows are left out, because they have missing values.", words.Thousands(incomplete), words.Thousands(all)),
+			fmt.Sprintf("%s of %s rows are left out, because they have missing values or values out of range.",
+				words.Thousands(incomplete), words.Thousands(all)),
 			"The model describes the complete rows, whose patients may differ from the others.")
 	case incomplete > 0:
-		sentences = append(sentences, fmt.Sprintf("Fewer than %d rows are left out, because they have missing values.", result.MinCount))
+		sentences = append(sentences,
+			fmt.Sprintf("Fewer than %d rows are left out, because they have missing values or values out of range.", result.MinCount))
 	}
 	if incomplete > 0 && missing == "" {
 		sentences = append(sentences, curve.KeepIncomplete)

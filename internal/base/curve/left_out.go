@@ -67,7 +67,8 @@ func (r Report) LeftOutCautions() (sentences []string) {
 	for _, l := range r.LeftOut {
 		name := words.Name(l.Hospital)
 		if l.Incomplete > 0 {
-			sentences = append(sentences, fmt.Sprintf("%s left out %s with missing values.", name, words.Count(l.Incomplete, "row")))
+			sentences = append(sentences, fmt.Sprintf("%s left out %s with missing values or values out of range.",
+				name, words.Count(l.Incomplete, "row")))
 		}
 		if l.Unreadable > 0 {
 			sentences = append(sentences, fmt.Sprintf("%s left out %s that it could not read. The program's log has the causes.", name,

@@ -46,6 +46,7 @@ var files = []File{
 	{Name: "results.json", Audience: Participants, Title: "Exact results", What: "Contains counts below 5"},
 	{Name: "errors.txt", Audience: Participants, Title: "Errors", What: "Files that could not be made"},
 	{Name: "predictions.json", Audience: Hospital, Title: "Predictions", What: "One for each of your test patients"},
+	{Name: "out-of-range.txt", Audience: Hospital, Title: "Values out of range", What: "How many of yours the study could not use"},
 
 	{Name: "model.safetensors", numbered: true, Audience: Readers, Title: "Model", What: "The result, as safetensors"},
 	{Name: "other.safetensors", numbered: true, Audience: Readers, Title: "Other model", What: "A second choice, after a dropout"},
