@@ -26,6 +26,7 @@ const (
 type overview struct {
 	study    *service.Listed // nil without studies
 	training *curve.Report   // its Own has each hospital alone; nil before the first round, and while nobody watches
+	result   *result         // nil until a node holds the results
 }
 
 // isClosed reports whether the study of that name is known to have ended.
@@ -41,6 +42,7 @@ type poller struct {
 
 	compared   string      // the hash of the study that comparison belongs to
 	comparison *comparison // nil if that study has none
+	result     *result     // the latest that was fetched
 }
 
 func (p *poller) run(ctx context.Context) {
@@ -63,13 +65,15 @@ func (p *poller) run(ctx context.Context) {
 func (p *poller) poll(ctx context.Context) (o overview, err error) {
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
-	node := p.federation.Members()[p.state.bestInformed()].Client()
+	member := p.federation.Members()[p.state.bestInformed()]
+	node := member.Client()
 
 	all, err := node.List(ctx)
 	if err != nil || len(all) == 0 {
 		return o, err
 	}
 	o.study = new(slices.MaxFunc(all, byRelevance))
+	o.result = p.resultOf(ctx, member, o.study)
 	if !o.study.Trains || !p.isWatched() {
 		return o, nil
 	}
@@ -81,6 +85,19 @@ func (p *poller) poll(ctx context.Context) (o overview, err error) {
 	o.training = new(reports[0].Joint())
 	p.addComparison(ctx, node, o.study.Hash, o.training)
 	return o, nil
+}
+
+// resultOf returns the result of a study, which it fetches once, or nil if there is none yet.
+func (p *poller) resultOf(ctx context.Context, member *standing.Resident, study *service.Listed) *result {
+	if p.result != nil && p.result.study == study.Hash {
+		return p.result
+	}
+	if study.State != proposal.Finished || study.Results == "" {
+		return nil
+	}
+
+	p.result, _ = fetchResult(ctx, member, study) // the next poll tries again
+	return p.result
 }
 
 // byRelevance ranks a running study above an open one, and that above a closed one. Among equals the latest comes first.
@@ -170,19 +187,20 @@ func (s *state) setOverview(o overview) {
 	s.update(func() {
 		before := s.overview.study
 		now := o.study
+		if o.result != nil && o.result != s.announced { // a study that is refused can end before any poll has seen it run
+			s.announce(now.Name, o.result)
+		}
 		s.overview = o
 		if before == nil || now == nil || before.Hash != now.Hash {
 			return
 		}
 
 		switch {
-		case now.State == proposal.Finished && !before.State.Closed():
-			s.note(good, "The study %s has finished.", now.Name)
-		case now.State == proposal.Over && !before.State.Closed():
+		case now.State == proposal.Over && !before.State.Closed(), now.Unwritten && !before.Unwritten:
 			s.note(warning, "The study %s has ended. %s", now.Name, now.Now)
 		case now.Paused != nil && before.Paused == nil:
 			s.note(warning, "%s", now.Paused)
-		case now.Paused == nil && before.Paused != nil:
+		case now.Paused == nil && before.Paused != nil && !now.State.Closed():
 			s.note(good, "Enough hospitals are online again, and the study resumes.")
 		}
 	})

@@ -38,8 +38,9 @@ type state struct {
 	lastSum  protocol.Set
 	lastPost int
 
-	overview overview
-	log      []entry
+	overview  overview
+	announced *result // the latest whose study's end is in the log
+	log       []entry
 }
 
 // hospital is a node's process.

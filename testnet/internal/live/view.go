@@ -74,6 +74,7 @@ type view struct {
 	Post        *postView
 	Idle        string // stands in place of a round
 	Training    *trainingView
+	Result      *result
 	Log         []entry
 }
 
@@ -106,6 +107,7 @@ func (s *state) view(chosen selection, c controls) (view, error) {
 		CanStep:  c.waiting && c.pace == standing.Stepwise,
 		Hospital: s.hospitalView(selected, c),
 		Idle:     s.idleText(),
+		Result:   s.overview.result,
 		Log:      slices.Clone(s.log),
 	}
 	v.Headline, v.Tone = s.headline()
@@ -142,8 +144,11 @@ func (s *state) headline() (text, tone string) {
 		return all + " are online. No study is running.", plain
 	case study.Paused != nil:
 		return study.Paused.String(), warning
+	case s.overview.result != nil:
+		predicate, tone := s.overview.result.ending()
+		return "The study " + predicate, tone
 	case study.State == proposal.Finished:
-		return "The study has finished.", good
+		return "The study has ended.", plain
 	case study.State == proposal.Asked && s.undecided().Len() > 0:
 		return "The study waits for the approval of " + s.few(s.undecided()) + ".", plain
 	case study.State != proposal.Running:

@@ -1,0 +1,104 @@
+package live
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"consilium/internal/base/curve"
+	"consilium/internal/base/words"
+	"consilium/node/results"
+	"consilium/node/service"
+	"consilium/testnet/internal/standing"
+)
+
+// result is what a finished study has found.
+type result struct {
+	Text     string   // as readers see it
+	Commands []string // that predict, one for each model
+
+	study              string // its hash
+	questions, refused int
+}
+
+// answer is the part of a results.ForProgram that decides how a study has ended.
+type answer struct {
+	Title, Refused string
+	Model          *struct{}
+}
+
+// fetchResult asks a node that holds the results of a study.
+func fetchResult(ctx context.Context, node *standing.Resident, study *service.Listed) (*result, error) {
+	found, err := node.Client().Results(ctx, study.Hash, false)
+	if err != nil {
+		return nil, err
+	}
+	var answers []answer
+	if err := json.Unmarshal(found.Answers, &answers); err != nil {
+		return nil, err
+	}
+
+	folder := filepath.Base(study.Results)
+	predict := fmt.Sprintf("hospital-node predict new.csv --home %s --study %s", words.Shell(node.Home), words.Shell(folder))
+	r := &result{study: study.Hash, Text: found.Text}
+	r.addAnswers(answers, predict)
+
+	// A program or a task has no answers, but a report of its training.
+	if len(answers) == 0 && study.Trains {
+		reports, err := node.Client().Training(ctx, study.Hash, 0)
+		if err != nil {
+			return nil, err
+		}
+		r.Text = curve.Texts(reports)
+	}
+	folder = results.Folder(node.Home, folder)
+	if results.HasTrained(folder) {
+		r.Commands = []string{predict}
+	}
+
+	r.Text = strings.TrimSpace(strings.TrimSpace(r.Text) + "\n\nThe results are in " + folder + ".")
+	return r, nil
+}
+
+// addAnswers counts the refusals, and completes the command that predicts for each model.
+func (r *result) addAnswers(answers []answer, predict string) {
+	r.questions = len(answers)
+	for _, a := range answers {
+		if a.Refused != "" {
+			r.refused++
+		}
+		if a.Model != nil {
+			r.Commands = append(r.Commands, predict+" --title "+words.Shell(a.Title))
+		}
+	}
+
+	if len(r.Commands) == 1 {
+		r.Commands[0] = predict
+	}
+}
+
+// ending completes a sentence that begins with the study.
+func (r *result) ending() (predicate, tone string) {
+	switch r.refused {
+	case 0:
+		return "has finished.", good
+	case r.questions:
+		return "has ended without an answer.", warning
+	}
+	return fmt.Sprintf("has ended, with %d of %d questions unanswered.", r.refused, r.questions), warning
+}
+
+// announce logs the end of a study. The page has a card for the result, so only the terminal gets it here.
+func (s *state) announce(name string, r *result) {
+	s.announced = r
+	predicate, tone := r.ending()
+	s.note(tone, "The study %s %s", name, predicate)
+
+	text := "Its result:\n\n" + r.Text + "\n"
+	if r.Commands != nil {
+		text += "\nTo predict for the patients in new.csv:\n\n  " + strings.Join(r.Commands, "\n  ") + "\n"
+	}
+	s.tell(text)
+}

@@ -1,0 +1,40 @@
+package live
+
+import (
+	"strings"
+	"testing"
+
+	"consilium/node/proposal"
+	"consilium/node/service"
+)
+
+func TestTheEndOfAStudyIsShownOnceWithItsResult(t *testing.T) {
+	model := func(title string) answer { return answer{Title: title, Model: &struct{}{}} }
+	refused := answer{Refused: "too many weights"}
+
+	for _, c := range []struct {
+		answers         []answer
+		ending, command string
+	}{
+		{[]answer{model("Risk")}, "has finished.", "PREDICT"},
+		{[]answer{model("Risk"), model("Stay"), refused}, "has ended, with 1 of 3 questions unanswered.", "PREDICT --title Stay"},
+		{[]answer{refused}, "has ended without an answer.", ""},
+	} {
+		r := &result{Text: "The figures."}
+		r.addAnswers(c.answers, "PREDICT")
+
+		// No poll has seen this study run, and the second asks a node that has no result yet.
+		s := newScript("north", "south", "east")
+		study := &service.Listed{Name: "quick", Hash: "2", State: proposal.Finished}
+		for _, found := range []*result{r, nil, r} {
+			s.setOverview(overview{study: study, result: found})
+		}
+
+		told := strings.Join(s.told, "\n")
+		if strings.Count(told, c.ending) != 1 || strings.Contains(told, "predict") != (c.command != "") {
+			t.Errorf("want %q once, and a command only for a model, in\n%s", c.ending, told)
+		}
+		expectAll(t, told, r.Text, c.command+"\n")
+		expectAll(t, s.render(t, ""), "The study "+c.ending, r.Text, c.command)
+	}
+}
