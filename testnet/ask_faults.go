@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"consilium/node/rounds"
+	"consilium/model/analysis"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/testnet/internal/rig"
@@ -68,13 +68,19 @@ func (q *questions) checkLoss(f protocoltest.Fault, training []uint64) error {
 	if f.Training {
 		round = training[f.Round-1]
 	}
-	if q.canLose(f, round) {
+	remain := q.remainingAfter(f)
+	needed := q.neededFrom(round)
+	trains := q.steps[round].Trains > 0
+	if trains && remain >= needed {
 		return nil
 	}
 
 	name := q.hospitals[f.Party-1].Name
 	respelled := rig.TrainingProgress{IsNetwork: true}.Respell(f)
 	switch {
+	case trains && round > training[0] && (needed < q.t.Parties || q.onlyTrains()):
+		return fmt.Errorf("fault %s: without %s the training loses its quorum for good, since it needs %d of the %d hospitals and %d "+
+			"would remain: say for how many rounds it is away, as in %[1]s+1", f, name, needed, q.t.Parties, remain)
 	case len(training) < 2 || round > training[0]:
 	case !f.Training:
 		return fmt.Errorf("fault %s: its round also counts the sums before the training. These and the first round of training wait for "+
@@ -86,16 +92,27 @@ func (q *questions) checkLoss(f protocoltest.Fault, training []uint64) error {
 		"away, as in %[1]s+1", f, name)
 }
 
-// canLose reports whether the questions can finish if a fault's hospitals never return from a round on, nor those of the faults before
-// it. That takes a round of a network's training, and no later step that needs more hospitals than remain.
-func (q *questions) canLose(f protocoltest.Fault, round uint64) bool {
+// remainingAfter counts the hospitals that are left if those of a fault never return, nor those of the faults before it.
+func (q *questions) remainingAfter(f protocoltest.Fault) int {
 	gone := len(f.Parties())
 	for _, earlier := range q.faults {
 		if earlier.ForGood() && protocoltest.KindOf(earlier.Kind).Away {
 			gone += len(earlier.Parties())
 		}
 	}
+	return q.t.Parties - gone
+}
 
-	needsMore := func(step rounds.Step) bool { return step.Smallest > q.t.Parties-gone }
-	return q.trainsNetworks() && gone <= q.t.Dropouts && q.steps[round].Trains > 0 && !slices.ContainsFunc(q.steps[round:], needsMore)
+// neededFrom returns how many hospitals it takes to finish the questions from a round on.
+func (q *questions) neededFrom(round uint64) int {
+	needed := q.t.Parties - q.t.Dropouts
+	for _, step := range q.steps[round:] {
+		needed = max(needed, step.Smallest)
+	}
+	return needed
+}
+
+// onlyTrains reports whether all questions are networks.
+func (q *questions) onlyTrains() bool {
+	return !slices.ContainsFunc(q.Questions, func(one *analysis.Question) bool { return analysis.Together{one}.Weights() == 0 })
 }

@@ -63,9 +63,12 @@ func TestANetworkTrainsOnWithoutAHospital(t *testing.T) {
 		t.Error(r.Text())
 	}
 
-	for _, faults := range [][]string{{"kill:north@0:commit"}, {"kill:north@7:commit", "kill:south@8:commit"}} {
+	for want, faults := range map[string][]string{
+		"would not come back": {"kill:north@0:commit"},
+		"loses its quorum for good, since it needs 3 of the 4 hospitals and 2": {"kill:north@7:commit", "kill:south@8:commit"},
+	} {
 		_, err := askAll(t, c, "", faults, network)
-		if want := "would not come back"; err == nil || !strings.Contains(err.Error(), want) {
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: %v, want an error with %q", faults, err, want)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -88,7 +89,7 @@ func studyResults(ctx context.Context, a *app, f *studyFlags, name string, exact
 		return nil, err
 	}
 	r.Results = *found
-	a.printf("%s%s", found.Text, curve.Texts(r.Training))
+	a.printf("%s%s", found.Text, curve.Texts(belowAnswers(r.Training, found.Answers)))
 	if exact && found.Text != "" { // approvers were promised that printed results suppress them
 		a.printf("Printed tables never show counts below 5. With --json, --exact includes them in the answers.\n")
 	}
@@ -99,6 +100,20 @@ func studyResults(ctx context.Context, a *app, f *studyFlags, name string, exact
 		a.printf("%s asks no questions: its results are the files in results/%s of the home.\n", study.Name, folder)
 	}
 	return r, nil
+}
+
+// belowAnswers shortens the report of each network that has an answer, so that nothing is said twice.
+func belowAnswers(reports []curve.Report, encoded json.RawMessage) []curve.Report {
+	var answers []struct{ Text, Refused string }
+	_ = json.Unmarshal(encoded, &answers) // without them the reports stay whole
+
+	reports = slices.Clone(reports)
+	for i, r := range reports {
+		if at := r.Question - 1; at >= 0 && at < len(answers) && answers[at].Refused == "" {
+			reports[i] = r.BelowAnswer(answers[at].Text)
+		}
+	}
+	return reports
 }
 
 // unfinishedError returns why a study has no results, with the kind of error that clients tell apart, or nil if it has finished.

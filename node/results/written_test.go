@@ -31,3 +31,16 @@ func TestAnswersAreThoseOfTheStudy(t *testing.T) {
 		}
 	}
 }
+
+func TestARefusalMayBeWordedAnew(t *testing.T) {
+	refusal := func(why string) []analysis.Answer {
+		return []analysis.Answer{{Question: "nnet(died ~ age)", Refused: why}}
+	}
+	folder := t.TempDir()
+	require.NoError(t, Answers(folder, report.Page{Name: "old", Dictionary: &table.Dictionary{}, Answers: refusal("too large")}))
+
+	const want = "too large, with advice"
+	if got := Checked(folder, refusal(want))[0].Refused; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -79,7 +79,7 @@ func (g guard) noteBarred(hospital string, earlier *store.Sum) {
 
 	change := "another learning rate"
 	if g.Study.Asks() { // a program's models need not depend on the seed
-		change = "another seed or learning rate"
+		change = `another seed or learning rate (and optimiser = "adam", to keep Adam)`
 	}
 	text := fmt.Sprintf("%s was online but left out of some rounds, because the study %s had reached the same models without it, and "+
 		"comparing the two would reveal its own totals. To include it, train again with %s.", words.Name(hospital), earlier.Study, change)

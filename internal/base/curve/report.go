@@ -67,6 +67,8 @@ type Report struct {
 	// missing for the same cause in every one of their rounds.
 	Causes  []Cause           `json:"causes,omitempty"`
 	Reasons map[string]string `json:"reasons,omitempty"`
+
+	belowAnswer bool // see BelowAnswer
 }
 
 // End says how a training ended.

@@ -41,6 +41,16 @@ func (r Report) Text() string {
 	return printable(b.String())
 }
 
+// BelowAnswer returns the report of an nnet for printing below the text of its answer. Its Text leaves out what that answer says: how the
+// round was chosen, the AUC with its limits, and the flaws.
+func (r Report) BelowAnswer(answer string) Report {
+	r.belowAnswer = true
+	r.Final = nil
+	r.AUC = nil
+	r.Warnings = slices.DeleteFunc(slices.Clone(r.Warnings), func(warning string) bool { return strings.Contains(answer, warning) })
+	return r
+}
+
 // TextSince returns what Text adds to that of an earlier report of the same training: further columns of figures, and further cautions.
 func (r Report) TextSince(earlier Report) string {
 	var b strings.Builder
@@ -102,6 +112,9 @@ func (r Report) outcome() []string {
 		sentences = append(sentences, fmt.Sprintf("The training finished after %s.", words.Count(r.Round(), "round")))
 	}
 
+	if r.belowAnswer {
+		return sentences
+	}
 	if r.LastKept {
 		return append(sentences, "Hospitals were missing from more than half of the tests, and from all recent ones.",
 			"So the rounds cannot be compared, and the last model is kept.")
@@ -195,18 +208,19 @@ func (r Report) figureRows(joint Point) (rows [][]string) {
 // cautions lists what a reader has to know to judge the figures.
 func (r Report) cautions() (sentences []string) {
 	sentences = append(r.gapCautions(), r.coverageCautions()...)
-	if r.isChosen() && r.End != Running {
+	explainsChoice := r.isChosen() && !r.belowAnswer
+	if explainsChoice && r.End != Running {
 		sentences = append(sentences, fmt.Sprintf("The round was chosen on the same test examples, so its %s is a little too good.",
 			r.Rule.Metric))
 	}
 	if r.isChosen() && len(r.absences()) > 0 {
 		sentences = append(sentences, "Rounds without a hospital lack its test examples.")
 	}
-	if r.isChosen() && !r.ByFullest && r.Votes > 0 {
+	if explainsChoice && !r.ByFullest && r.Votes > 0 {
 		sentences = append(sentences, fmt.Sprintf("Where two models had different test examples, the hospitals chose between them, in %s.",
 			words.Count(r.Votes, "vote")))
 	}
-	if r.isChosen() && !r.ByFullest && r.Unequal > 0 {
+	if explainsChoice && !r.ByFullest && r.Unequal > 0 {
 		sentences = append(sentences, fmt.Sprintf("In %s, the models had different test examples and no vote was possible.",
 			words.Count(r.Unequal, "comparison")), "So another round's model may be better.")
 	}
