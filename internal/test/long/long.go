@@ -37,9 +37,9 @@ func Seed(t testing.TB) uint64 {
 	return seed
 }
 
-// IsFresh reports whether [Seed] departs from the fixed seed.
+// IsFresh reports whether [Seed] departs from the fixed seed, or [Seeds] from the first batch.
 func IsFresh() bool {
-	return os.Getenv("CONSILIUM_SEEDS") == "new" || os.Getenv("CONSILIUM_SEED") != ""
+	return os.Getenv("CONSILIUM_SEEDS") == "new" || os.Getenv("CONSILIUM_SEED") != "" || batchNumber() > 1
 }
 
 // Tolerance returns the limit of a random error that has no bound. The fixed seeds are held to its usual size. Fresh seeds would exceed
@@ -51,7 +51,7 @@ func Tolerance(usual, extreme float64) float64 {
 	return usual
 }
 
-// Seeds yields consecutive seeds from [Seed] on: few of them, or all in a long run.
+// Seeds yields consecutive seeds from [Seed] on: few of them, or all in a long run, unless [BatchVariable] selects some.
 func Seeds(t testing.TB, few, all int) iter.Seq[uint64] {
 	t.Helper()
 	first := Seed(t)
@@ -59,6 +59,14 @@ func Seeds(t testing.TB, few, all int) iter.Seq[uint64] {
 	if Run() {
 		count = all
 	}
+
+	if number := batchNumber(); number > 0 {
+		var offset int
+		offset, count = batch(number, few, all)
+		first += uint64(offset)
+		t.Logf(BatchReport, min(offset+count, all), all)
+	}
+
 	return func(yield func(uint64) bool) {
 		for i := range uint64(count) {
 			if !yield(first + i) {
