@@ -110,7 +110,7 @@ func TestShortChallengesAreGuessed(t *testing.T) {
 func TestZeroAndTwoEncodingsWouldHurt(t *testing.T) {
 	key, shares := testDeal(t, 3, 2)
 	c, _ := encrypt(t, testEncryptor(t, key.PublicKey), 77)
-	zero := &Ciphertexts{key.PublicKey, key.modulus.fromInts(new(big.Int))}
+	zero := &Ciphertexts{key: key.PublicKey, values: key.modulus.fromInts(new(big.Int))}
 	sum, err := c.Add(zero)
 	require.NoError(t, err)
 	partials := []*Partials{key.partials(context.Background(), shares[0], sum), key.partials(context.Background(), shares[1], sum)}

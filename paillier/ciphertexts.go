@@ -1,6 +1,7 @@
 package paillier
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 )
@@ -10,6 +11,8 @@ import (
 type Ciphertexts struct {
 	key    *PublicKey
 	values batch
+
+	formerKey *PublicKey // of a receiver that has read the zero value, and still has to decode what comes next
 }
 
 // DecodeCiphertexts decodes big-endian ciphertexts of CiphertextSize bytes each. It rejects values ≥ N² and values that are not
@@ -19,7 +22,7 @@ func (k *PublicKey) DecodeCiphertexts(data []byte) (*Ciphertexts, error) {
 		return nil, fmt.Errorf("open ciphertexts: %w", errEmptyKey)
 	}
 
-	c := &Ciphertexts{key: k}
+	c := &Ciphertexts{key: k.clone()}
 	if err := c.Extend(data); err != nil {
 		return nil, err
 	}
@@ -28,17 +31,21 @@ func (k *PublicKey) DecodeCiphertexts(data []byte) (*Ciphertexts, error) {
 
 // Extend decodes a chunk of whole ciphertexts as DecodeCiphertexts does, and appends them. After an error c is unchanged.
 func (c *Ciphertexts) Extend(chunk []byte) error {
-	if c.key == nil {
+	key := c.decodingKey()
+	if key == nil {
 		return errNoKey
 	}
 
-	values, err := c.key.modulus.decode(chunk)
+	values, err := key.modulus.decode(chunk)
 	if err != nil {
 		return fmt.Errorf("open ciphertexts from number %d on: %w", c.Len(), err)
 	}
-	c.values = c.key.modulus.join(c.values, values)
+	c.key = key
+	c.values = key.modulus.join(c.values, values)
 	return nil
 }
+
+func (c *Ciphertexts) decodingKey() *PublicKey { return cmp.Or(c.key, c.formerKey) }
 
 // Len returns the number of ciphertexts.
 func (c *Ciphertexts) Len() int { return c.values.len() }
@@ -58,7 +65,7 @@ func (c *Ciphertexts) Encode() []byte { return c.Append(nil, 0, c.Len()) }
 // Add returns the elementwise homomorphic sum of c and other, which encrypts the sums of their plaintexts mod N. The result is not
 // rerandomised.
 func (c *Ciphertexts) Add(other *Ciphertexts) (*Ciphertexts, error) {
-	sum := &Ciphertexts{c.key, c.values}
+	sum := &Ciphertexts{key: c.key, values: c.values}
 	if err := sum.AddTo(other); err != nil {
 		return nil, err
 	}

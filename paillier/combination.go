@@ -64,7 +64,7 @@ func (c *Ciphertexts) CombineVarTime(rows [][]Term) (*Ciphertexts, error) {
 		}
 		sum = m.mulVarTime(sum, m.expVarTime(bases, weights...))
 	}
-	return &Ciphertexts{c.key, sum}, nil
+	return &Ciphertexts{key: c.key, values: sum}, nil
 }
 
 // repeatOne returns a batch of ones.
@@ -84,7 +84,7 @@ func (k *PublicKey) Constants(messages []*big.Int) (*Ciphertexts, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode constants: %w", err)
 	}
-	return &Ciphertexts{k, k.modulus.declassify(k.modulus.onePlus(encoded))}, nil
+	return &Ciphertexts{key: k.clone(), values: k.modulus.declassify(k.modulus.onePlus(encoded))}, nil
 }
 
 // SecretTerm is the index of a ciphertext and a secret, non-negative, big-endian factor. The factor's length is public.
@@ -133,7 +133,7 @@ func (e *Encryptor) Multiply(random io.Reader, c *Ciphertexts, rows [][]SecretTe
 		}
 		sum = m.mul(sum, m.exp(m.asSecret(bases), factors))
 	}
-	return &Ciphertexts{c.key, m.declassify(sum)}, nil
+	return &Ciphertexts{key: c.key, values: m.declassify(sum)}, nil
 }
 
 // PartialDecryptUnproved is PartialDecrypt without the proof, for semi-honest holders. A wrong partial decryption causes wrong
@@ -153,7 +153,7 @@ func (c *Ciphertexts) Join(other *Ciphertexts) (*Ciphertexts, error) {
 	if !c.key.Equal(other.key) {
 		return nil, errors.New("join ciphertexts: they are under different keys")
 	}
-	return &Ciphertexts{c.key, c.key.modulus.join(c.values, other.values)}, nil
+	return &Ciphertexts{key: c.key, values: c.key.modulus.join(c.values, other.values)}, nil
 }
 
 // Slice returns a copy of the ciphertexts [from, to).
@@ -173,5 +173,5 @@ func (c *Ciphertexts) copyOf(from, to int) *Ciphertexts {
 	for i := range out.count {
 		out.put(i, c.values, from+i)
 	}
-	return &Ciphertexts{c.key, out}
+	return &Ciphertexts{key: c.key, values: out}
 }

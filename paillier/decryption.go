@@ -58,7 +58,7 @@ func (k *ThresholdKey) partials(ctx context.Context, s *KeyShare, c *Ciphertexts
 			m.kernel.Exp(to[i], from[i], [][]byte{exponent})
 		}
 	})
-	return &Partials{k, s.holder, m.declassify(secretBatch(out))}
+	return &Partials{k.clone(), s.holder, m.declassify(secretBatch(out))}
 }
 
 // DecodePartials decodes a holder's partial decryptions, with the checks of DecodeCiphertexts.
@@ -66,7 +66,7 @@ func (k *ThresholdKey) DecodePartials(holder int, data []byte) (*Partials, error
 	if holder < 1 || holder > k.holders {
 		return nil, fmt.Errorf("open partial decryptions: holder %d is not in 1…%d", holder, k.holders)
 	}
-	p := &Partials{key: k, holder: holder}
+	p := &Partials{key: k.clone(), holder: holder}
 	if err := p.Extend(data); err != nil {
 		return nil, err
 	}
@@ -75,6 +75,10 @@ func (k *ThresholdKey) DecodePartials(holder int, data []byte) (*Partials, error
 
 // Extend decodes a chunk of whole partial decryptions and appends it. After an error p is unchanged.
 func (p *Partials) Extend(chunk []byte) error {
+	if p.isEmpty() {
+		return fmt.Errorf("open partial decryptions: %w", errEmptyPartials)
+	}
+
 	values, err := p.key.modulus.decode(chunk)
 	if err != nil {
 		return fmt.Errorf("open partial decryptions from number %d on: %w", p.Len(), err)
@@ -92,6 +96,9 @@ func (p *Partials) Len() int { return p.values.len() }
 // Append appends the canonical encoding of the partial decryptions [from, to) to dst, as big-endian numbers of CiphertextSize bytes
 // each.
 func (p *Partials) Append(dst []byte, from, to int) []byte {
+	if p.isEmpty() {
+		return dst
+	}
 	return p.key.modulus.appendTo(dst, p.values, from, to)
 }
 
@@ -147,6 +154,8 @@ func (k *ThresholdKey) sortBySign(partials []*Partials) (positive, negative powe
 	holders := make([]int, len(partials))
 	for i, p := range partials {
 		switch {
+		case p.isEmpty():
+			return positive, negative, errEmptyPartials
 		case p.key.digest != k.digest:
 			return positive, negative, fmt.Errorf("holder %d decrypted under another key", p.holder)
 		case p.Len() != partials[0].Len():

@@ -67,6 +67,11 @@ func (k *ThresholdKey) VerifyAllPartials(c *Ciphertexts, partials []*Partials, p
 		if errs[i] = k.checkCompatible(c, p); errs[i] != nil {
 			continue
 		}
+		if i >= len(proofs) || proofs[i].isEmpty() {
+			errs[i] = fmt.Errorf("verify partial decryptions: %w", errEmptyDecryptionProof)
+			continue
+		}
+
 		statements[i] = k.statement(c, p, round, set)
 		bases = m.join(bases, k.bases(statements[i], c))
 		images = m.join(m.join(images, m.expVarTime(k.combination(statements[i], p.values), two)), m.at(k.verification, p.holder-1))
@@ -97,6 +102,8 @@ func (k *ThresholdKey) VerifyAllPartials(c *Ciphertexts, partials []*Partials, p
 // checkCompatible checks that c and p are under this key and have the same non-zero length.
 func (k *ThresholdKey) checkCompatible(c *Ciphertexts, p *Partials) error {
 	switch {
+	case p.isEmpty():
+		return fmt.Errorf("verify partial decryptions: %w", errEmptyPartials)
 	case !k.PublicKey.Equal(c.key) || p.key.digest != k.digest:
 		return errors.New("verify partial decryptions: they are under another key")
 	case c.Len() != p.Len() || c.Len() == 0:
@@ -142,8 +149,11 @@ func (k *ThresholdKey) responseSize() int { return bytesFor(k.proofNonceBits() +
 func (k *ThresholdKey) DecryptionProofSize() int { return challengeSize + k.responseSize() }
 
 // EncodeDecryptionProof returns the canonical encoding: e in 16 bytes, and then z, big-endian, in a fixed length that depends on
-// the key.
+// the key. An empty proof has no bytes.
 func (k *ThresholdKey) EncodeDecryptionProof(p *DecryptionProof) []byte {
+	if p.isEmpty() {
+		return nil
+	}
 	return append(append([]byte(nil), p.challenge...), p.response.FillBytes(make([]byte, k.responseSize()))...)
 }
 

@@ -21,11 +21,18 @@
 // such as [PublicKey.DecodeCiphertexts]. Secrets marshal as {}, so that no logger can print them. Save them explicitly, by
 // [KeyShare.Encode] and [ThresholdKey.DecodeKeyShare], or by [PrivateKey.Factors] and [NewPrivateKey].
 //
+// [Partials], proofs and a [Packing] also marshal as {}, and using one that was read from JSON returns an error. Send the bytes of
+// [Partials.Encode], [ThresholdKey.EncodeDecryptionProof] and [Encryptor.EncodePlaintextProof], and the arguments of [NewPacking].
+//
+// A struct that embeds a key or Ciphertexts inherits their marshalling, which leaves out the struct's other fields. Give the field a
+// name instead.
+//
 // # The caller's duties
 //
 // Ciphertexts are malleable by design, so authenticate them, and demand a [PlaintextProof] from a sender who might copy
 // another's. A key holder decrypts the agreed sum and nothing else, because any ciphertext that k holders decrypt is revealed.
-// Never use the same random bytes for two encryptions.
+// Never use the same random bytes for two encryptions. All addends of a sum need the same Packing, and negative weights defeat
+// its check for overflow.
 //
 // # Conventions
 //

@@ -74,7 +74,7 @@ func NewEncryptor(key *PublicKey, context []byte, exponentBits int) (*Encryptor,
 // newEncryptor computes hᴺ and its table for a given h, without any check.
 func newEncryptor(key *PublicKey, h *big.Int, exponentBits int) *Encryptor {
 	base := key.modulus.expVarTime(key.modulus.fromInts(h), key.n) // all public
-	e := &Encryptor{key: key, exponentBits: exponentBits, base: base}
+	e := &Encryptor{key: key.clone(), exponentBits: exponentBits, base: base}
 	e.table = key.modulus.newFixedBase(base, 8*e.exponentSize())
 	return e
 }
@@ -105,7 +105,7 @@ func (e *Encryptor) Encrypt(random io.Reader, messages []*big.Int) (*Ciphertexts
 
 	m := e.key.modulus
 	c := m.declassify(m.mul(m.onePlus(encoded), e.table.exp(exponents)))
-	return &Ciphertexts{e.key, c}, &Witness{encoded, exponents}, nil
+	return &Ciphertexts{key: e.key, values: c}, &Witness{encoded, exponents}, nil
 }
 
 // drawExponents reads the secret exponent r of each of count encryptions.

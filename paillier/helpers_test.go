@@ -102,7 +102,7 @@ func (p *Partials) ints() []*big.Int { return p.key.modulus.ints(p.values) }
 
 // ciphertextsOf makes ciphertexts of any numbers.
 func ciphertextsOf(key *PublicKey, values ...*big.Int) *Ciphertexts {
-	return &Ciphertexts{key, key.modulus.fromInts(values...)}
+	return &Ciphertexts{key: key, values: key.modulus.fromInts(values...)}
 }
 
 func (k *PublicKey) times(a, b *big.Int) *big.Int {
@@ -112,7 +112,7 @@ func (k *PublicKey) times(a, b *big.Int) *big.Int {
 
 // MulSmallVarTime returns encryptions of w times what c encrypts, as an attacker would.
 func (c *Ciphertexts) MulSmallVarTime(w uint64) (*Ciphertexts, error) {
-	return &Ciphertexts{c.key, c.key.modulus.expVarTime(c.values, new(big.Int).SetUint64(w))}, nil
+	return &Ciphertexts{key: c.key, values: c.key.modulus.expVarTime(c.values, new(big.Int).SetUint64(w))}, nil
 }
 
 // Rerandomise returns other, fresh-looking encryptions of the same messages.
@@ -122,5 +122,5 @@ func (e *Encryptor) Rerandomise(random io.Reader, c *Ciphertexts) (*Ciphertexts,
 		return nil, err
 	}
 	m := e.key.modulus
-	return &Ciphertexts{c.key, m.declassify(m.mul(m.asSecret(c.values), e.table.exp(exponents)))}, nil
+	return &Ciphertexts{key: c.key, values: m.declassify(m.mul(m.asSecret(c.values), e.table.exp(exponents)))}, nil
 }

@@ -18,6 +18,8 @@ func (k PublicKey) MarshalBinary() ([]byte, error) {
 }
 
 // UnmarshalBinary decodes the output of [PublicKey.Encode], and checks N as [NewPublicKey] does with [MinBits].
+// Ciphertexts, encryptors and other keys that were made with k keep the former key. It refuses to replace the PublicKey within a
+// [ThresholdKey], whose other parts would no longer fit.
 func (k *PublicKey) UnmarshalBinary(data []byte) error {
 	decoded, rest, err := decodePublicKey(data, MinBits)
 	if err != nil {
@@ -27,7 +29,12 @@ func (k *PublicKey) UnmarshalBinary(data []byte) error {
 		return fmt.Errorf("open public key: %d bytes follow N; a threshold key must be decoded as a ThresholdKey", len(rest))
 	}
 
-	*k = *decoded
+	switch {
+	case k.pinned != k:
+		*k = *decoded
+	case !k.Equal(decoded):
+		return errors.New("open public key: the receiver is part of another threshold key; decode into a new PublicKey")
+	}
 	return nil
 }
 
@@ -85,12 +92,20 @@ func (c Ciphertexts) MarshalJSON() ([]byte, error) {
 // UnmarshalJSON replaces c by the output of [Ciphertexts.MarshalJSON]. Ciphertexts can only be checked against their key, so c must
 // have one already, as the result of key.DecodeCiphertexts(nil) does. Alternatively, unmarshal into a []byte and pass that to
 // [PublicKey.DecodeCiphertexts].
+//
+// After {} or null, c acts as the zero value, and can read further ciphertexts.
 func (c *Ciphertexts) UnmarshalJSON(text []byte) error {
+	key := c.decodingKey()
+	if isEmptyJSON(text) {
+		*c = Ciphertexts{formerKey: key}
+		return nil
+	}
+
 	return unmarshalJSON(text, func(data []byte) error {
-		if c.key == nil {
+		if key == nil {
 			return errNoKey
 		}
-		decoded, err := c.key.DecodeCiphertexts(data)
+		decoded, err := key.DecodeCiphertexts(data)
 		if err != nil {
 			return err
 		}
@@ -108,10 +123,31 @@ var (
 	errNoKey    = errors.New("open ciphertexts: their key is needed; read them as []byte, and pass those to PublicKey.DecodeCiphertexts")
 )
 
+// These errors are for the types that marshal as {}, and thus arrive empty.
+var (
+	errEmptyPartials = errors.New("the partial decryptions are empty; JSON does not carry them, so send them by Partials.Encode and " +
+		"ThresholdKey.DecodePartials")
+	errEmptyDecryptionProof = errors.New("the proof is empty; JSON does not carry it, so send it by ThresholdKey.EncodeDecryptionProof " +
+		"and DecodeDecryptionProof")
+	errEmptyPlaintextProof = errors.New("the proof is empty; JSON does not carry it, so send it by Encryptor.EncodePlaintextProof and " +
+		"DecodePlaintextProof")
+	errEmptyPacking = errors.New("the Packing is empty; JSON does not carry it, so send the arguments of NewPacking")
+)
+
+func (p *Partials) isEmpty() bool        { return p == nil || p.key == nil }
+func (p *DecryptionProof) isEmpty() bool { return p == nil || p.response == nil }
+func (p *PlaintextProof) isEmpty() bool  { return p == nil || p.message == nil }
+func (p *Packing) isEmpty() bool         { return p == nil || p.lanes == 0 }
+
+// isEmptyJSON reports whether a text is null or an object without fields.
+func isEmptyJSON(text []byte) bool {
+	var fields map[string]json.RawMessage
+	return json.Unmarshal(text, &fields) == nil && len(fields) == 0
+}
+
 // unmarshalJSON hands the bytes of a string in base64 to decode. It does nothing for null and for an empty object.
 func unmarshalJSON(text []byte, decode func([]byte) error) error {
-	var fields map[string]json.RawMessage
-	if json.Unmarshal(text, &fields) == nil && len(fields) == 0 {
+	if isEmptyJSON(text) {
 		return nil
 	}
 

@@ -129,3 +129,91 @@ func TestANegativeMessagePointsToPacking(t *testing.T) {
 	_, err := must(testkey.Private(1024)).Public().Encrypt(rand.Reader, []*big.Int{big.NewInt(-5)})
 	wantError(t, err, "a Packing encodes negative numbers")
 }
+
+func TestLoadingAKeyChangesOnlyItsReceiver(t *testing.T) {
+	other, _, err := testkey.Deal(2048, 3, 2)
+	require.NoError(t, err)
+	private := must(testkey.Private(1024))
+	key, shares, err := paillier.Deal(rand.Reader, private, 3, 2)
+	require.NoError(t, err)
+
+	public := private.Public()
+	seven := []*big.Int{big.NewInt(7)}
+	c := must(public.Encrypt(rand.Reader, seven))
+	made := []*paillier.Ciphertexts{c, must(public.Constants(seven)), must(public.DecodeCiphertexts(c.Encode()))}
+	encryptor := must(paillier.NewEncryptor(public, nil, paillier.DefaultExponentBits(public)))
+
+	require.NoError(t, public.UnmarshalBinary(other.PublicKey.Encode()))
+	if !public.Equal(other.PublicKey) {
+		t.Error("the receiver does not have the loaded key")
+	}
+	later, _, err := encryptor.Encrypt(rand.Reader, seven)
+	require.NoError(t, err)
+	for i, c := range append(made, later) {
+		if got := must(private.Decrypt(c))[0]; got.Cmp(seven[0]) != 0 {
+			t.Errorf("ciphertext %d decrypts to %v, want 7", i, got)
+		}
+	}
+
+	wantError(t, key.PublicKey.UnmarshalBinary(public.Encode()), "into a new PublicKey")
+	require.NoError(t, other.PublicKey.UnmarshalBinary(public.Encode()))
+	require.NoError(t, new(*key.PublicKey).UnmarshalBinary(public.Encode()))
+
+	sent := must(key.PartialDecryptUnproved(shares[1], c)).Encode()
+	partials := []*paillier.Partials{must(key.PartialDecryptUnproved(shares[0], c)), must(key.DecodePartials(2, sent))}
+	former := *key
+	require.NoError(t, key.UnmarshalBinary(other.Encode()))
+	if got := must(former.Combine(partials))[0]; got.Cmp(seven[0]) != 0 {
+		t.Errorf("the partial decryptions combine to %v, want 7", got)
+	}
+}
+
+func TestAnEmptySubtotalAddsNothing(t *testing.T) {
+	private := must(testkey.Private(1024))
+	c := must(private.Public().Encrypt(rand.Reader, []*big.Int{big.NewInt(7)}))
+
+	var total paillier.Ciphertexts
+	received := must(private.Public().DecodeCiphertexts(nil))
+	for _, subtotal := range []*paillier.Ciphertexts{{}, c, {}, {}, c, nil} {
+		require.NoError(t, json.Unmarshal(must(json.Marshal(subtotal)), received))
+		require.NoError(t, total.AddTo(received))
+	}
+	if got := must(private.Decrypt(&total))[0]; got.Int64() != 14 {
+		t.Errorf("the total is %v, want 14", got)
+	}
+}
+
+func throughJSON[T any](t *testing.T, sent *T) (received *T) {
+	require.NoError(t, json.Unmarshal(must(json.Marshal(sent)), &received))
+	return received
+}
+
+func TestWhatJSONDoesNotCarrySaysHowToSendIt(t *testing.T) {
+	key, shares, err := testkey.Deal(1024, 3, 2)
+	require.NoError(t, err)
+	encryptor := must(paillier.NewEncryptor(key.PublicKey, nil, paillier.DefaultExponentBits(key.PublicKey)))
+	c, witness, err := encryptor.Encrypt(rand.Reader, []*big.Int{big.NewInt(7)})
+	require.NoError(t, err)
+	partials, proof, err := key.PartialDecrypt(rand.Reader, shares[0], c, nil, nil)
+	require.NoError(t, err)
+
+	lostPartials := throughJSON(t, partials)
+	wantError(t, key.VerifyPartials(c, lostPartials, proof, nil, nil), "DecodePartials")
+	wantError(t, last(key.Combine([]*paillier.Partials{partials, lostPartials})), "DecodePartials")
+	wantError(t, lostPartials.Extend(partials.Encode()), "DecodePartials")
+
+	lostProof := throughJSON(t, proof)
+	wantError(t, key.VerifyPartials(c, partials, lostProof, nil, nil), "DecodeDecryptionProof")
+	lostKnowledge := throughJSON(t, must(encryptor.ProvePlaintexts(rand.Reader, c, witness, nil)))
+	wantError(t, encryptor.VerifyPlaintexts(c, lostKnowledge, nil), "DecodePlaintextProof")
+
+	packing := throughJSON(t, must(paillier.NewPacking(1024, 100, 3, 1)))
+	wantError(t, last(packing.Pack(nil)), "NewPacking")
+	wantError(t, last(packing.PackFloats([]float64{1}, 2)), "NewPacking")
+	wantError(t, last(packing.UnpackFloats(nil, 1, 2)), "NewPacking")
+
+	if packing.Plaintexts() != 0 || lostPartials.Encode() != nil || key.EncodeDecryptionProof(lostProof) != nil ||
+		encryptor.EncodePlaintextProof(lostKnowledge) != nil {
+		t.Error("an empty value has content")
+	}
+}

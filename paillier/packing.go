@@ -19,6 +19,10 @@ import (
 //
 // Every plaintext has its own counter of about ten bits, for two reasons. The bias must be subtracted once for each contribution to
 // that particular ciphertext, and a sum that overflows the highest lane changes the counter above it.
+//
+// All addends of a sum, and whoever unpacks it, need the same Packing: the same arguments of [NewPacking] and, for floats, the same
+// number of fractional bits. A plaintext does not record its layout, so a party with another maxAbs can shift every sum without
+// causing an error.
 type Packing struct {
 	maxAbs        int64
 	contributions int
@@ -70,10 +74,18 @@ func (p *Packing) Lanes() int { return p.lanes }
 func (p *Packing) Width() int { return p.width }
 
 // Plaintexts returns the number of plaintexts that hold a vector.
-func (p *Packing) Plaintexts() int { return (p.length + p.lanes - 1) / p.lanes }
+func (p *Packing) Plaintexts() int {
+	if p.isEmpty() {
+		return 0
+	}
+	return (p.length + p.lanes - 1) / p.lanes
+}
 
 // Pack packs one contribution of exactly length values into Plaintexts() plaintexts.
 func (p *Packing) Pack(values []int64) ([]*big.Int, error) {
+	if p.isEmpty() {
+		return nil, fmt.Errorf("pack: %w", errEmptyPacking)
+	}
 	if len(values) != p.length {
 		return nil, fmt.Errorf("pack: got %d values, expected %d", len(values), p.length)
 	}
@@ -98,6 +110,10 @@ func (p *Packing) Pack(values []int64) ([]*big.Int, error) {
 // PackFloats is Pack for fixed-point numbers: it multiplies each value by 2^fractionalBits, and rounds it to the nearest integer. The
 // maxAbs of [NewPacking] bounds these integers, so values within ±100 with 20 fractional bits need a maxAbs of 100<<20.
 func (p *Packing) PackFloats(values []float64, fractionalBits int) ([]*big.Int, error) {
+	if p.isEmpty() {
+		return nil, fmt.Errorf("pack: %w", errEmptyPacking)
+	}
+
 	integers, err := fixedpoint.Encode(values, fractionalBits, p.maxAbs)
 	if err != nil {
 		return nil, fmt.Errorf("pack: %w", err)
@@ -123,7 +139,13 @@ func (e *LaneError) Error() string {
 // Unpack returns the sums held by plaintexts to which that many contributions were added; with weights, contributions is their sum.
 // It returns a *LaneError if the counter is wrong or a lane has overflowed. It cannot detect false values that stay within their
 // lanes.
+//
+// Negative weights defeat the check for overflow: the counter has only the sum of the weights, while a lane can borrow from its
+// neighbour and land within its range again. To subtract a vector, negate its values before packing them.
 func (p *Packing) Unpack(plaintexts []*big.Int, contributions int) ([]int64, error) {
+	if p.isEmpty() {
+		return nil, fmt.Errorf("unpack: %w", errEmptyPacking)
+	}
 	if len(plaintexts) != p.Plaintexts() || contributions < 1 || contributions > p.contributions {
 		return nil, fmt.Errorf("unpack: got %d plaintexts with %d contributions, expected %d with at most %d",
 			len(plaintexts), contributions, p.Plaintexts(), p.contributions)

@@ -88,6 +88,9 @@ func (e *Encryptor) ProvePlaintexts(random io.Reader, c *Ciphertexts, w *Witness
 
 // VerifyPlaintexts returns an error unless p proves knowledge of the plaintexts of c for this context.
 func (e *Encryptor) VerifyPlaintexts(c *Ciphertexts, p *PlaintextProof, context []byte) error {
+	if p.isEmpty() {
+		return fmt.Errorf("verify plaintexts: %w", errEmptyPlaintextProof)
+	}
 	if !e.key.Equal(c.key) || c.Len() == 0 {
 		return errors.New("verify plaintexts: the ciphertexts are under another key, or there are none")
 	}
@@ -139,8 +142,12 @@ func (e *Encryptor) PlaintextProofSize() int {
 func (e *Encryptor) exponentSize() int { return bytesFor(e.nonceBits() + 1) }
 
 // EncodePlaintextProof returns the canonical encoding: e in 16 bytes, z in as many as N, and w in exponentBits/8+53, all
-// big-endian.
+// big-endian. An empty proof has no bytes.
 func (e *Encryptor) EncodePlaintextProof(p *PlaintextProof) []byte {
+	if p.isEmpty() {
+		return nil
+	}
+
 	out := append([]byte(nil), p.challenge...)
 	out = append(out, p.message.FillBytes(make([]byte, e.key.size))...)
 	return append(out, p.exponent.FillBytes(make([]byte, e.exponentSize()))...)

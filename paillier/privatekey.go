@@ -103,8 +103,13 @@ func newPrivateKey(p, q *big.Int) *PrivateKey {
 	}
 }
 
-// Public returns the key's public part.
-func (k *PrivateKey) Public() *PublicKey { return k.public }
+// Public returns a copy of the key's public part.
+func (k *PrivateKey) Public() *PublicKey {
+	if k.public == nil {
+		return nil
+	}
+	return k.public.clone()
+}
 
 // Factors returns p and q, the only secrets of the key.
 func (k *PrivateKey) Factors() (p, q *big.Int) {

@@ -28,7 +28,12 @@ type PublicKey struct {
 	n       *big.Int
 	size    int // bytes of N
 	modulus *modulus
+	pinned  *PublicKey // the key's own address, if it is the field of a ThresholdKey; a copy is thus not pinned
 }
+
+// clone returns a key that stays as it is when another is unmarshalled into k. No value of this package shares a key's pointer with
+// its caller.
+func (k *PublicKey) clone() *PublicKey { return new(*k) }
 
 // NewPublicKey returns the key for a modulus received from elsewhere, after sanity checks. The length of N must be a multiple of 64
 // between minBits (MinBits, InsecureTestBits or InsecureCeremonyBits) and MaxBits. N must be 1 mod 4, and must not be prime, a
@@ -142,7 +147,7 @@ func (k *PublicKey) Encrypt(random io.Reader, messages []*big.Int) (*Ciphertexts
 func (k *PublicKey) encryptWith(messages, randomness [][]byte) *Ciphertexts {
 	m := k.modulus
 	powers := m.expPublicVarTime(m.secretFromBytes(randomness), k.n)
-	return &Ciphertexts{k, m.declassify(m.mul(m.onePlus(messages), powers))}
+	return &Ciphertexts{key: k.clone(), values: m.declassify(m.mul(m.onePlus(messages), powers))}
 }
 
 // encodeMessages checks the range of messages, and encodes each in k.size bytes. Its time depends on how many of a message's

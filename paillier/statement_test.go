@@ -27,7 +27,7 @@ func TestDecryptionStatementCoversEverything(t *testing.T) {
 	again, _, err := Deal(seeded("other deal"), testPrivateKey(t), 3, 2)
 	require.NoError(t, err)
 	numbers := func(values ...int64) batch { return key.modulus.fromInts(bigs(values...)...) }
-	c := &Ciphertexts{key.PublicKey, numbers(5, 6)}
+	c := &Ciphertexts{key: key.PublicKey, values: numbers(5, 6)}
 	p := &Partials{key, 1, numbers(7, 8)}
 	base := key.statement(c, p, []byte("round"), []byte("set"))
 	allDiffer(t, map[string][]byte{
@@ -36,10 +36,10 @@ func TestDecryptionStatementCoversEverything(t *testing.T) {
 		"round":           key.statement(c, p, []byte("round 2"), []byte("set")),
 		"set":             key.statement(c, p, []byte("round"), []byte("set 2")),
 		"between the two": key.statement(c, p, []byte("rounds"), []byte("et")),
-		"ciphertexts":     key.statement(&Ciphertexts{key.PublicKey, numbers(5, 7)}, p, []byte("round"), []byte("set")),
-		"their order":     key.statement(&Ciphertexts{key.PublicKey, numbers(6, 5)}, p, []byte("round"), []byte("set")),
+		"ciphertexts":     key.statement(&Ciphertexts{key: key.PublicKey, values: numbers(5, 7)}, p, []byte("round"), []byte("set")),
+		"their order":     key.statement(&Ciphertexts{key: key.PublicKey, values: numbers(6, 5)}, p, []byte("round"), []byte("set")),
 		"partials":        key.statement(c, &Partials{key, 1, numbers(7, 9)}, []byte("round"), []byte("set")),
-		"from one to other": key.statement(&Ciphertexts{key.PublicKey, numbers(5)}, &Partials{key, 1, numbers(6, 7, 8)}, []byte("round"),
+		"from one to other": key.statement(&Ciphertexts{key: key.PublicKey, values: numbers(5)}, &Partials{key, 1, numbers(6, 7, 8)}, []byte("round"),
 			[]byte("set")),
 		"key": again.statement(c, p, []byte("round"), []byte("set")),
 	})
@@ -83,7 +83,7 @@ func TestPlaintextStatementCoversEverything(t *testing.T) {
 		"encryptor":         vary(func(e *Encryptor) { e.context = []byte("round 2") }),
 		"base of the noise": vary(func(e *Encryptor) { e.base = numbers(2).values }),
 		"exponents":         vary(func(e *Encryptor) { e.exponentBits += 8 }),
-		"key":               vary(func(e *Encryptor) { e.key = &PublicKey{new(big.Int).Add(key.n, four), key.size, key.modulus} }),
+		"key":               vary(func(e *Encryptor) { e.key = &PublicKey{new(big.Int).Add(key.n, four), key.size, key.modulus, nil} }),
 	})
 	allDiffer(t, map[string][]byte{
 		"base":      e.challenge(base, numbers(1).values),
@@ -103,7 +103,7 @@ func TestEncryptionBaseIsMinusASquare(t *testing.T) {
 		t.Error("h is not a non-square mod both factors")
 	}
 	// It is an N-th power: it decrypts to 0.
-	if m, err := private.Decrypt(&Ciphertexts{private.Public(), e.base}); err != nil || m[0].Sign() != 0 {
+	if m, err := private.Decrypt(&Ciphertexts{key: private.Public(), values: e.base}); err != nil || m[0].Sign() != 0 {
 		t.Errorf("h^N decrypts to %v, %v", m, err)
 	}
 }

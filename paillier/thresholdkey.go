@@ -26,6 +26,9 @@ type ThresholdKey struct {
 
 // newThresholdKey assembles a key, and derives V and the digest.
 func newThresholdKey(key *PublicKey, n, k, shareBits int, theta *big.Int, verification batch) *ThresholdKey {
+	key = key.clone()
+	key.pinned = key
+
 	t := &ThresholdKey{
 		PublicKey:    key,
 		holders:      n,
@@ -39,6 +42,9 @@ func newThresholdKey(key *PublicKey, n, k, shareBits int, theta *big.Int, verifi
 	copy(t.digest[:], digest.expand(digestSize))
 	return t
 }
+
+// clone returns a key that stays as it is when another is unmarshalled into k.
+func (k *ThresholdKey) clone() *ThresholdKey { return new(*k) }
 
 // verificationBase returns V = H(N)² mod N², a square that no party can choose.
 func verificationBase(key *PublicKey) batch {

@@ -10,7 +10,8 @@ import (
 )
 
 // Share is one party's Shamir share of a vector of secrets. It can be saved by encoding/json or encoding/gob, and is as secret as
-// a key.
+// a key. A struct that embeds a Share inherits [Share.MarshalJSON], which leaves out the struct's other fields, so give the field
+// a name.
 type Share struct {
 	Party     int       // from 1; the point at which the polynomials are evaluated
 	Threshold int       // how many shares determine the secrets
