@@ -5,7 +5,7 @@ from typing import Any, Optional
 
 import torch
 
-from . import data_images, fit_groupnorm, model_tensors, torchrun, training
+from . import data_images, fit_checks_mixing, fit_groupnorm, model_tensors, torchrun, training
 from .data_batches import Examples
 from .fit_learner import NAN_LOSS, Learner, sample_order
 
@@ -263,6 +263,8 @@ def _compare_with_parts(learner: Learner, indices: list[int]) -> Optional[str]:
 
         if not whole.isfinite().all():
             return "The gradient is not finite. Look for missing or extreme inputs."
+        if not training.start().get("as_earlier") and fit_checks_mixing.mixes_examples(learner, indices, 0.05 if is_coarse else 1e-4):
+            return fit_checks_mixing.MIXES_EXAMPLES
         if (whole - parts).norm() <= tolerance:
             return None
         return (f"The loss of a batch is not the weighted mean of the losses of its parts, {DIFFERS}, and will depend on micro_batch. "

@@ -1,5 +1,5 @@
 """Programs whose model would be wrong: what consilium.fit corrects, and what it warns of while they are packed."""
-import functools, unittest
+import copy, functools, inspect, io, sys, unittest
 
 import numpy as np
 import torch
@@ -101,6 +101,7 @@ class Warnings(unittest.TestCase):
             "short": lambda model: consilium.fit(model, inputs="marker", outcome="ill"),
             "step": lambda model: consilium.fit(model, data, test=data, step=noisy_step),
             "part": lambda model: consilium.fit(nn.ModuleDict({"net": model}), data, test=data, step=lambda m, b: noisy_step(m["net"], b)),
+            "forward": lambda model: consilium.fit(model, data, test=data, step=lambda m, b: noisy_step(m.forward, b)),
             "loop": lambda model: consilium.run(model, lambda *_: 60, lambda m: (60, {"loss": noisy_step(m.eval(), data.tensors).item()})),
         }
         for name, form in forms.items():
@@ -108,6 +109,46 @@ class Warnings(unittest.TestCase):
                                     (lambda net, x: functional.dropout(x, training=net.training), False)):
                 self.assertEqual("output is random" in faults_of(lambda: form(Net(drop)), **TABLE), is_random, name)
         self.assertIn("output is random", faults_of(lambda: forms["short"](torch.jit.script(Scripted())), **TABLE))
+
+    def test_an_evaluation_finds_the_model_as_it_was_built(self):
+        def evaluate(model):
+            self.assertEqual(list(inspect.signature(model.forward).parameters), ["input"])
+            self.assertEqual(list(inspect.signature(model[0].forward).parameters), ["input"])
+            torch.save(model, io.BytesIO())
+            copy.deepcopy(model)(X)
+            torch.jit.script(model)(X)
+            torch.jit.trace(model.eval(), X)
+            loss = model(X).mean().item()
+            model.train()
+            return 60, {"loss": loss}
+
+        model = line(nn.Dropout())
+        self.assertEqual(faults_of(lambda: consilium.run(model, lambda *_: 60, evaluate), **TABLE), "")
+        self.assertTrue(all(module.training for module in model.modules()))
+        self.assertIsNone(sys.getprofile())
+
+    def test_a_model_that_mixes_patients_is_told_from_such_a_loss(self):
+        data = TensorDataset(X, Y.float()[:, None])
+
+        def over_visits(net, x):
+            output = net.layer(x.reshape(-1, 4, 4))
+            return (output[0] if isinstance(output, tuple) else output).flatten(1)
+
+        def faults(layer, loss, **start):
+            model = Net(over_visits)
+            model.layer = layer
+            return faults_of(lambda: consilium.fit(model, data, test=data, step=lambda m, b: loss(m(b[0]), b[1])), **start)
+
+        def dice(output, target):
+            return -(output.sigmoid() * target).sum() / (output.sigmoid() + target).sum()
+
+        torch.manual_seed(1)
+        for layer in (lambda first: nn.LSTM(4, 4, batch_first=first), lambda first: nn.Softmax(dim=int(first)),
+                      lambda first: nn.TransformerEncoderLayer(4, 1, 8, batch_first=first)):
+            self.assertIn("depends on the other patients", faults(layer(False), functional.mse_loss))
+            self.assertNotIn("other patients", faults(layer(False), functional.mse_loss, as_earlier=True))
+            self.assertIn("The loss of a batch", faults(layer(True), dice))
+            self.assertEqual(faults(layer(True), functional.mse_loss), "")
 
     def test_the_outcome_is_no_input(self):
         def program():
