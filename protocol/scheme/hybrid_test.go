@@ -232,6 +232,27 @@ func TestHybridRefusesCopiedAndMalformedDeals(t *testing.T) {
 	}
 }
 
+func TestHybridChecksEveryChunk(t *testing.T) {
+	d := hybridDescription()
+	d.Length *= 2 // the update then has a first, a middle and a last chunk
+	schemes := hybridSchemes(t, d, 512)
+	body, err := schemes[1].Deal(make(protocol.Vector, d.Length), protocol.Seed{1})
+	require.NoError(t, err)
+	require.NoError(t, schemes[2].Check(1, body))
+
+	deal := protocol.Post{From: 1, Body: body}
+	for i := range body.Parts[0].Chunks() {
+		for name, damage := range map[string]func([]byte) []byte{
+			"is not reduced": func(chunk []byte) []byte { return append(bytes.Repeat([]byte{0xff}, 8), chunk[8:]...) },
+			"is too short":   func(chunk []byte) []byte { return chunk[32:] },
+		} {
+			chunks := chunksOf(t, deal)
+			chunks[i] = damage(chunks[i])
+			mustInvalid(t, fmt.Sprintf("chunk %d %s", i, name), schemes[2].Check(1, withPart(deal, chunks).Body))
+		}
+	}
+}
+
 // unreadableFrom is a part whose chunks cannot be read from some index on.
 type unreadableFrom struct {
 	protocol.Source

@@ -1,20 +1,14 @@
 package kernel
 
 import (
-	"math"
 	"math/big"
-	"math/rand/v2"
-	"slices"
 	"testing"
-	"time"
 
+	"consilium/internal/test/dudect"
 	"consilium/internal/test/require"
 )
 
-// BenchmarkLeak searches for times that depend on secrets, as dudect does (Reparaz, Balasch and Verbauwhede 2017). Each operation
-// runs on one fixed secret or on a random one, in random order. Welch's t says whether the two kinds of times have different
-// means. |t| above 10 is a leak, and below 4.5 none was found. The benchmark removes the slowest runs at several limits, and
-// reports the largest |t|.
+// BenchmarkLeak searches for times that depend on secrets. Package dudect says how to read its |t|.
 //
 // Two operations are controls. Same gets random secrets in both classes, so its |t| comes from the measurement alone. VarTime
 // does leak, and shows that a leak is found.
@@ -23,7 +17,7 @@ import (
 func BenchmarkLeak(b *testing.B) {
 	for _, kernel := range Kernels() {
 		for _, o := range leakOperations(b, kernel) {
-			b.Run("kernel="+kernel+"/"+o.name, func(b *testing.B) { measureLeak(b, o) })
+			b.Run("kernel="+kernel+"/"+o.name, func(b *testing.B) { dudect.Measure(b, o.secret, o.load, o.run) })
 		}
 	}
 }
@@ -94,62 +88,4 @@ func leakOperations(b *testing.B, kernel string) []leakOperation {
 		operations = append(operations, leakOperation{"ExpModN", exponents, loadExponents, func() { m.expHalf(public, views[0]) }})
 	}
 	return operations
-}
-
-// measureLeak reports the largest |t|. It copies all secrets to the same place before the clock starts, since the place itself
-// would make a difference.
-func measureLeak(b *testing.B, o leakOperation) {
-	const variants = 64
-	var secrets [2][variants][]byte
-	for i := range variants {
-		secrets[0][i] = o.secret(true)
-		secrets[1][i] = o.secret(false)
-	}
-	var times [2][]float64
-	for b.Loop() {
-		choice := rand.IntN(2 * variants)
-		class := choice % 2
-		i := choice / 2
-		o.load(secrets[class][i])
-		start := time.Now()
-		o.run()
-		times[class] = append(times[class], float64(time.Since(start)))
-	}
-	all := slices.Concat(times[0], times[1])
-	slices.Sort(all)
-	largest := 0.0
-	for _, keep := range []float64{0.5, 0.75, 0.9, 0.95, 0.99, 1} {
-		limit := all[int(keep*float64(len(all)-1))]
-		largest = max(largest, math.Abs(welch(below(times[0], limit), below(times[1], limit))))
-	}
-	b.ReportMetric(largest, "|t|")
-	b.ReportMetric(float64(len(all)), "runs")
-}
-
-func below(x []float64, limit float64) []float64 {
-	return slices.DeleteFunc(slices.Clone(x), func(v float64) bool { return v > limit })
-}
-
-// welch returns the t statistic of two samples, 0 if there are too few.
-func welch(x, y []float64) float64 {
-	if len(x) < 2 || len(y) < 2 {
-		return 0
-	}
-	meanX, errX := meanAndError(x)
-	meanY, errY := meanAndError(y)
-	if errX+errY == 0 {
-		return 0
-	}
-	return (meanX - meanY) / math.Sqrt(errX+errY)
-}
-
-// meanAndError returns the mean and the square of its standard error.
-func meanAndError(x []float64) (mean, squared float64) {
-	for _, v := range x {
-		mean += v / float64(len(x))
-	}
-	for _, v := range x {
-		squared += (v - mean) * (v - mean)
-	}
-	return mean, squared / float64(len(x)-1) / float64(len(x))
 }

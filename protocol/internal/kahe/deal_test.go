@@ -2,6 +2,7 @@ package kahe_test
 
 import (
 	"bytes"
+	"fmt"
 	"math"
 	"math/big"
 	"slices"
@@ -156,6 +157,24 @@ func TestSecretAndNoiseOfADealAreGaussian(t *testing.T) {
 	}
 	if shared := agreement(found.secret, found.noise[:kahe.Degree]); !(shared <= 0.1) {
 		t.Errorf("the secret and the noise agree in %.2f of their places", shared)
+	}
+}
+
+// TestMasksAreProductsInTheRing shows that each of these secrets is used.
+func TestEverySecretOfALongKeyIsGaussianAndFresh(t *testing.T) {
+	const count, lanes = 3, 7
+	layout, err := kahe.NewLayout(1<<29, 3, count*kahe.PerSecret*kahe.Degree*lanes)
+	require.NoError(t, err)
+	key := layout.DrawKey(1, kahe.Seed{1})
+
+	all := slices.Collect(slices.Chunk(key[:count*kahe.Degree], kahe.Degree))
+	for i, secret := range all {
+		checkGaussian(t, fmt.Sprint("secret ", i), secret, 4.5)
+		for j, earlier := range all[:i] {
+			if shared := agreement(secret, earlier); !(shared <= 0.1) {
+				t.Errorf("secrets %d and %d agree in %.2f of their places, want about 0.06", j, i, shared)
+			}
+		}
 	}
 }
 
