@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/internal/base/curve"
+	"consilium/internal/core/outofrange"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/node/proposal"
@@ -30,6 +31,8 @@ type resultsReport struct {
 	Text string `json:"text,omitempty"` // people read it without --json
 
 	Training []curve.Report `json:"training,omitempty"` // also of a study that runs or was stopped
+
+	OutOfRange []string `json:"out_of_range,omitempty"` // sentences on this hospital's own values
 }
 
 func newStudyResults(a *app) *cobra.Command {
@@ -93,7 +96,17 @@ func studyResults(ctx context.Context, a *app, f *studyFlags, name string, exact
 	if exact && found.Text != "" { // approvers were promised that printed results suppress them
 		a.printf("Printed tables never show counts below 5. With --json, --exact includes them in the answers.\n")
 	}
+
 	folder := filepath.Base(cmp.Or(study.Results, study.Name))
+	if !a.remote {
+		if r.OutOfRange, err = outofrange.Read(filepath.Join(f.home, "results", folder)); err != nil {
+			return nil, err
+		}
+	}
+	if r.OutOfRange != nil {
+		a.printf("Only for this hospital:\n%s\n", strings.Join(r.OutOfRange, "\n"))
+	}
+
 	if r.Training != nil {
 		a.printf("\nThe model and the curves are in results/%s of the home.\n", folder)
 	} else if found.Text == "" {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"consilium/internal/base/na"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/disclosure"
 	"consilium/model/formula"
@@ -407,7 +408,7 @@ func (g Group) Members(rows *table.Table) []byte {
 			cells = binary.BigEndian.AppendUint64(nil, rows.Patients[row])
 		}
 		if g.Number != nil {
-			cells = binary.BigEndian.AppendUint64(cells, math.Float64bits(rows.Columns[g.Number.Name][row]))
+			cells = binary.BigEndian.AppendUint64(cells, na.Bits(rows.Columns[g.Number.Name][row]))
 		}
 		all.Write(cells)
 	}
