@@ -104,7 +104,7 @@ func studyResults(ctx context.Context, a *app, f *studyFlags, name string, exact
 		}
 	}
 	if r.OutOfRange != nil {
-		a.printf("Only for this hospital:\n%s\n", strings.Join(r.OutOfRange, "\n"))
+		a.printf("\nOnly for this hospital:\n%s\n", strings.Join(r.OutOfRange, "\n"))
 	}
 
 	if r.Training != nil {
