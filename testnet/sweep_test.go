@@ -183,6 +183,12 @@ func TestRealNodesReplayARunOfATask(t *testing.T) {
 	if _, err := Run(t.Context(), saved, Virtual, silent()); err == nil || !strings.Contains(err.Error(), "has another state") {
 		t.Errorf("a replay on other sets ends with %v, want another state", err)
 	}
+
+	again, err := SweepFile(t.Context(), saved, SweepOptions{Dir: t.TempDir()})
+	require.NoError(t, err)
+	if text := again.Text(); !strings.Contains(text, "other sets of hospitals than the saved run") {
+		t.Errorf("simulated again, the run has no warning of its other sets:\n%s", text)
+	}
 }
 
 func TestRealNodesReplayARunOfANetwork(t *testing.T) {

@@ -13,7 +13,6 @@ import (
 	"consilium/node/internal/condition"
 	"consilium/node/proposal"
 	"consilium/node/study"
-	"consilium/protocol"
 )
 
 // conditionOf returns the condition of a study that this hospital has approved, if it is running or should start. For any other it
@@ -198,11 +197,6 @@ func (s *Service) describeRound(study *proposal.Study, c condition.Condition) (t
 	default:
 		return fmt.Sprintf("Round %d", cmp.Or(uint64(c.TrainingRound), at.Round)), true
 	}
-}
-
-// absentApprovers returns the hospitals that have approved a study and are not reachable.
-func (s *Service) absentApprovers(study *proposal.Study) []protocol.Party {
-	return study.Approved().Minus(s.peers.reachable()).Parties()
 }
 
 // describeWayOut says how to go on from a round that may never end.

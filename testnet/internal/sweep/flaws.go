@@ -48,7 +48,7 @@ func asCaution(sentence string) string {
 
 // headingOf returns the word that introduces a caution. That a model was not judged is no sign of a fault.
 func headingOf(caution string) string {
-	if strings.HasPrefix(caution, asCaution(curve.NotCompared)) {
+	if strings.HasPrefix(caution, asCaution(curve.NotCompared)) || caution == startCaution {
 		return "Note"
 	}
 	return "Warning"

@@ -308,6 +308,7 @@ func (s *simulation) finish(completed bool, sent []int64) (err error) {
 		}
 	}
 	run.Pauses, run.Waited = s.pauses()
+	run.Cautions = append(run.Cautions, s.fidelityCautions()...)
 
 	run.Finished = s.err == nil && completed
 	if !run.Finished {

@@ -8,11 +8,14 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/marcopolo/simnet"
 
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/durable"
@@ -50,6 +53,7 @@ const (
 type federation struct {
 	t       *testing.T
 	network *nodetest.Federation
+	lines   *simnet.Simnet
 	members []*member
 	opening chan struct{} // hosts must not begin to listen on the simulated network concurrently
 	lobbies int           // how many have been opened; opening guards it
@@ -83,7 +87,7 @@ func simulate(t *testing.T, n int, test func(*testing.T, *federation)) {
 // newFederation prepares the homes of a network, and starts no node.
 func newFederation(t *testing.T, network *nodetest.Federation, settings node.Settings) *federation {
 	f := &federation{t: t, network: network, opening: make(chan struct{}, 1), onPoll: func() {}, settings: settings}
-	network.Simulate()
+	f.lines = network.Simulate()
 	t.Cleanup(lobbyhost.Simulate(f.newLobbyHost))
 	text, err := network.Roster.Encode()
 	require.NoError(t, err)
@@ -130,7 +134,10 @@ func (m *member) addTable(offset int) {
 }
 
 // hostOf returns the number that the hospital h1, h2, … has on the simulated network.
-func hostOf(name string) int { return int(name[1] - '1') }
+func hostOf(name string) int {
+	number, _ := strconv.Atoi(name[1:])
+	return number - 1
+}
 
 func addressOf(name string) []string { return []string{nodetest.VirtualAddress(hostOf(name))} }
 

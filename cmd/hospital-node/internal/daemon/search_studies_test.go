@@ -317,7 +317,9 @@ func (d *desk) found(t *testing.T, thresholds protocol.Thresholds) *federation {
 		name := network.Roster.Members[i].Name
 		card, err := roster.NewCard(id, name, addressOf(name))
 		require.NoError(t, err)
-		require.NoError(t, identity.KeepShare(network.Homes[i], shares[i]))
+		if i < len(shares) {
+			require.NoError(t, identity.KeepShare(network.Homes[i], shares[i]))
+		}
 		cards = append(cards, card)
 	}
 

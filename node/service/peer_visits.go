@@ -1,0 +1,107 @@
+package service
+
+import (
+	"time"
+
+	"consilium/internal/base/words"
+	"consilium/internal/core/turns"
+	"consilium/node/internal/feature"
+	"consilium/node/proposal"
+	"consilium/protocol"
+)
+
+// visits records when the members have been reachable, for the studies that start in turns. A restart forgets it.
+type visits struct {
+	now         time.Time // of the latest observation
+	lastSeen    map[protocol.Party]time.Time
+	quorumSince time.Time // zero while fewer are reachable
+}
+
+func (v *visits) observe(reachable protocol.Set, quorum int, now time.Time) {
+	if v.lastSeen == nil {
+		v.lastSeen = map[protocol.Party]time.Time{}
+	}
+	v.now = now
+	for _, party := range reachable.Parties() {
+		v.lastSeen[party] = now
+	}
+
+	if reachable.Len() < quorum {
+		v.quorumSince = time.Time{}
+	} else if v.quorumSince.IsZero() {
+		v.quorumSince = now
+	}
+}
+
+// seenSince returns the members that were reachable at that time or later.
+func (v *visits) seenSince(start time.Time) (seen protocol.Set) {
+	for party, at := range v.lastSeen {
+		if !at.Before(start) {
+			seen.Add(party)
+		}
+	}
+	return seen
+}
+
+// isInformed reports whether a quorum has been reachable for long enough to deliver the notices that this hospital has missed.
+func (v *visits) isInformed() bool {
+	return !v.quorumSince.IsZero() && v.now.Sub(v.quorumSince) >= exchangeTimeout
+}
+
+// view returns the local observations that the book needs to decide: which hospitals are reachable or incompatible, and whether a
+// study has waited long enough for missing ones.
+func (s *Service) view() proposal.Sight {
+	sight := proposal.Sight{
+		Here:   s.peers.reachable(),
+		Apart:  s.peers.incompatible,
+		Name:   func(p protocol.Party) string { return words.Name(s.hospital.Name(p)) },
+		Waited: s.hasWaited,
+	}
+
+	s.visits.observe(sight.Here, s.hospital.Roster.Thresholds().Quorum(), time.Now())
+	if feature.QuietWaits.Everywhere(s.hospital) { // one older member would use up the messages of a waiting round
+		sight.Visits = s.visitsOf
+	}
+	return sight
+}
+
+// waitBegan returns since when a study has waited for its approvers. The first call starts that wait, and it does not run while a
+// required hospital has to upgrade.
+func (s *Service) waitBegan(study *proposal.Study) time.Time {
+	if _, known := s.approvedAt[study.ID]; !known || study.Whole && s.peers.incompatible(study).Len() > 0 {
+		s.approvedAt[study.ID] = s.visits.now
+	}
+	return s.approvedAt[study.ID]
+}
+
+func (s *Service) hasWaited(study *proposal.Study) bool {
+	return s.visits.now.Sub(s.waitBegan(study)) >= study.Wait
+}
+
+// visitsOf implements [proposal.Sight.Visits].
+func (s *Service) visitsOf(study *proposal.Study) (seen, overdue protocol.Set) {
+	seen = s.visits.seenSince(s.waitBegan(study))
+
+	// A hospital that was cut off after its deal may not know yet that the last approver has come, and that the study has gone on.
+	mayBeBehind := study.TakePart().Has(s.hospital.Self) && !s.visits.isInformed()
+	if mayBeBehind || !s.hasWaited(study) {
+		return seen, protocol.Set{}
+	}
+	return seen, study.Approved().Minus(s.visits.seenSince(s.visits.now.Add(-study.Wait)))
+}
+
+// absentApprovers returns the hospitals for which the start of a study waits. If it starts in turns, these are only the hospitals that
+// have not been seen yet, unless all have been seen and the quorum is lacking.
+func (s *Service) absentApprovers(study *proposal.Study) []protocol.Party {
+	absent := study.Approved().Minus(s.peers.reachable())
+	t := study.Spec.RoundThresholds(s.hospital.Roster.Thresholds())
+	if !feature.QuietWaits.Everywhere(s.hospital) || !turns.Suffice(study.Spec, t) {
+		return absent.Parties()
+	}
+
+	unseen := absent.Minus(s.visits.seenSince(s.waitBegan(study)))
+	if unseen.Len() == 0 && t.Parties-absent.Len() < t.Quorum() {
+		return absent.Parties()
+	}
+	return unseen.Parties()
+}
