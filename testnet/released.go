@@ -41,9 +41,9 @@ func sharedOneDraw(release string) bool { return hadOwnDefaults(release) || rele
 // keysUnknownTo returns the defaults that the sweeps of a release did not take from package newstudy.
 func keysUnknownTo(release string) newstudy.Keys {
 	if !hadOwnDefaults(release) {
-		return newstudy.Keys{CarryByAll: release == "0.8.0"}
+		return newstudy.Keys{CarryByAll: release == "0.8.0", Masked: release == "0.8.0" || release == "0.9.0"}
 	}
-	return newstudy.Keys{Colluders: true, Selection: true, Stopping: true, Carry: true}
+	return newstudy.Keys{Colluders: true, Selection: true, Stopping: true, Carry: true, Masked: true}
 }
 
 // addProgramDefaultsOf sets the keys that the sweeps of a release gave a program even where a proposal did not get them. They are part

@@ -17,7 +17,8 @@ import (
 
 // Config describes a series of sums. All members must use the same, except for Node.
 type Config struct {
-	// Scheme is "shamir", "masked" or "paillier". The default is "shamir".
+	// Scheme is "shamir", "masked" or "paillier". The default is "shamir". Choose another one if the roster tolerates Byzantine
+	// members, because one member can then read a vector after lost messages. Join warns of that.
 	Scheme string
 	// Hybrid makes paillier fast for long vectors: a member encrypts its vector under a fresh ring-LWE key, and only that key under
 	// Paillier. Secrecy then rests on both assumptions. Vectors shorter than [protocol.MinHybridLength] stay plain. All members need

@@ -1,9 +1,11 @@
 package secagg
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"sync"
 	"time"
@@ -44,6 +46,7 @@ const maxLinger = 10 * time.Second
 // name identifies a series of sums, which the home remembers: joining again with the same name and Config resumes it. So take a new
 // name for new data. Once this home has contributed to a series, its name is refused with any other Config ([ErrConfigMismatch]).
 func Join(home, name string, cfg Config) (*Peer, error) {
+	isDefaultScheme := cfg.Scheme == ""
 	cfg, err := cfg.withDefaults()
 	if err != nil {
 		return nil, fmt.Errorf("join %s: %w", name, err)
@@ -51,6 +54,12 @@ func Join(home, name string, cfg Config) (*Peer, error) {
 	h, err := node.Open(home, cfg.Node)
 	if err != nil {
 		return nil, fmt.Errorf("join %s: %w", name, err)
+	}
+
+	// The default cannot change, because members that run an earlier release must arrive at the same scheme.
+	if isDefaultScheme && h.Roster.Thresholds().Liars > 0 {
+		cmp.Or(cfg.Node.Logger, slog.Default()).Warn("this roster tolerates Byzantine members, so under the default scheme, shamir, one " +
+			`member can read a vector after lost messages: set Config.Scheme to "masked" at all members`)
 	}
 
 	p := &Peer{

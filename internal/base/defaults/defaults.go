@@ -96,7 +96,7 @@ func Record(text []byte, m Model) []byte {
 	// packing and colluders can make shamir the cheaper scheme, and so does sliced = false.
 	isOpen := (k.Scheme == "" || k.Scheme == "auto") && k.Packing == 0 && k.Colluders == 0 && (k.Sliced == nil || *k.Sliced)
 	if isOpen && m.Weights >= LargeModel {
-		recorded = apply(recorded, schemeEdits, func(k keys) bool { return k.Scheme == "masked" })
+		recorded = apply(recorded, schemeEdits, isMasked)
 	}
 
 	if bytes.Equal(recorded, text) {
@@ -104,6 +104,22 @@ func Record(text []byte, m Model) []byte {
 	}
 	return recorded
 }
+
+// WithMasked returns the text of a study with the scheme masked, or nil unless the study leaves its scheme open.
+func WithMasked(text []byte) []byte {
+	var k keys
+	if _, err := toml.Decode(string(text), &k); err != nil || k.Scheme != "" && k.Scheme != "auto" {
+		return nil
+	}
+
+	changed := apply(text, schemeEdits, isMasked)
+	if bytes.Equal(changed, text) {
+		return nil
+	}
+	return changed
+}
+
+func isMasked(k keys) bool { return k.Scheme == "masked" }
 
 // takesDefaultRate reports whether the study trains a new model by Adam, and sets no rate. A trained model needs smaller steps.
 func (k keys) takesDefaultRate() bool {

@@ -6,11 +6,12 @@ import (
 )
 
 // addedLine matches a first line that a function of this package has put before a study's text.
-var addedLine = regexp.MustCompile(`^(\x{feff}?)(quorum = "(?:safe|strict)"|selection = "fullest"|stopping = "all"|carry = true)\n`)
+var addedLine = regexp.MustCompile(`^(\x{feff}?)(quorum = "(?:safe|strict)"|selection = "fullest"|stopping = "all"|carry = true|scheme = "masked")\n`)
 
 // IsProposalOf reports whether a proposed text is the written one, apart from the defaults in its first lines.
 func IsProposalOf(proposed, written []byte) bool {
-	for !bytes.Equal(proposed, written) {
+	masked := WithMasked(written) // that default replaces "auto" where it stands
+	for !bytes.Equal(proposed, written) && (masked == nil || !bytes.Equal(proposed, masked)) {
 		if !addedLine.Match(proposed) {
 			return false
 		}

@@ -30,6 +30,7 @@ type Keys struct {
 	Stopping     bool
 	Carry        bool
 	CarryByAll   bool // the condition that all networks can carry; in 0.8.0 one was enough
+	Masked       bool // the scheme of a federation that tolerates Byzantine members
 }
 
 // maxSteps bounds the defaults that one study can take. Each is taken once, so only a fault in [Next] can reach it.
@@ -73,12 +74,15 @@ func Versions(s *study.Study, f Federation, read func(name string) ([]byte, erro
 	return all, nil
 }
 
-// steps returns a study as it was written, and after each default that [Next] gives it.
+// steps returns a study as it was written, and after each default that [Next] gives it. The scheme of [withMasked] comes last.
 func steps(s *study.Study, f Federation, read func(name string) ([]byte, error)) ([]*study.Study, error) {
 	all := []*study.Study{s}
 	for range maxSteps {
 		text := Next(s, f)
 		if text == nil {
+			if masked := withMasked(s, f, read); masked != nil {
+				all = append(all, masked)
+			}
 			return all, nil
 		}
 
@@ -92,7 +96,7 @@ func steps(s *study.Study, f Federation, read func(name string) ([]byte, error))
 		s.Name, maxSteps)
 }
 
-// Next is one step of [Complete]. It returns the study's text with one more default, or nil if it lacks none.
+// Next is one step of [Complete]. It returns the study's text with one more default, or nil if it lacks none but the scheme.
 //
 // The defaults of a new release must come last, so that [Versions] includes what the earlier releases made of the same file. The quorum
 // for colluders cannot, since it takes the place of the safe one.
