@@ -417,7 +417,7 @@ func TestARehearsedNetworkWaitsForAll(t *testing.T) {
 	file := write(t, text, map[string]string{"dictionary.toml": string(dictionary)})
 	options, _, err := Asking{Tables: tables, Study: file}.Read(t.Context(), DemoOptions{}, t.Logf)
 	require.NoError(t, err)
-	q, err := newQuestions(options)
+	q, err := options.prepare(t.Context())
 	require.NoError(t, err)
 	if q.study.SmallestSet != 4 {
 		t.Errorf("the rehearsal has the smallest set %d, want the study's 4", q.study.SmallestSet)

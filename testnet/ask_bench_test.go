@@ -55,7 +55,7 @@ func askVirtually(b *testing.B, ask AskOptions, links rig.Links) (seconds float6
 	b.Helper()
 	opt := Options{Logger: slog.New(slog.DiscardHandler), Tell: func(Event) {}}
 	if !ask.Coefficients {
-		s, err := ask.prepare()
+		s, err := ask.prepare(b.Context())
 		require.NoError(b, err)
 		s.mode = Virtual
 		s.links = links

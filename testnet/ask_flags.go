@@ -4,12 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 
-	"consilium/internal/app/cohort"
+	"consilium/internal/app/rehearsal"
+	"consilium/internal/app/studytext"
 	"consilium/internal/base/words"
 	"consilium/internal/core/newstudy"
 	"consilium/model/analysis"
@@ -33,60 +32,76 @@ type Asking struct {
 }
 
 // AllComplete stands for the variables of all questions.
-const AllComplete = "true"
+const AllComplete = studytext.AllComplete
 
 // Read reads the tables and the questions, and begins the page of their answers. from has the task, the number of hospitals and
 // the scheme.
 func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format string, args ...any)) (AskOptions, report.Page, error) {
-	o := AskOptions{
-		Scheme:       from.Scheme,
-		Faults:       from.Faults,
-		Coefficients: a.Reveal != "",
-		Helpers:      a.Helpers,
-		Epsilon:      from.Privacy,
-		Seed:         from.Seed,
-		Dropouts:     from.Dropouts,
-		keyBits:      from.Bits,
-		freshKey:     from.FreshKey,
-		hybrid:       from.Hybrid,
-	}
 	page := report.Page{Name: "Demonstration"}
-	if len(a.Tables) > 0 {
-		progress("Reading %s.", strings.Join(a.Tables, ", "))
+	m := Manifest{Hospitals: from.Hospitals, Data: from.Data, Split: from.Split, Dropouts: from.Dropouts, Faults: from.Faults}
+	for _, file := range a.Tables {
+		m.Members = append(m.Members, ManifestHospital{Data: file})
 	}
+
+	m.Study = study.Study{Task: from.Task, Dictionary: a.Dictionary, Analysis: studytext.Numbered(a.Questions), Reveal: a.Reveal}
+	m.Study.Helpers = a.Helpers
+	if len(a.Tables) == 0 {
+		m.Study.Task = cmp.Or(from.Task, "synthetic")
+	}
+
+	var err error
 	if a.Study != "" {
-		return a.rehearse(ctx, o, from)
+		m.Study, err = studytext.Read(a.Study)
+		page = report.Page{Name: m.Study.Name, Population: m.Study.Population}
+	}
+	m.Study.Seed = from.Seed
+	m.Study.Privacy = cmp.Or(m.Study.Privacy, privacyOf(from.Privacy))
+	flags := study.Study{Scheme: from.Scheme, Complete: studytext.Complete(a.Complete)}
+	flags.Hybrid = from.Hybrid
+	if err = cmp.Or(err, studytext.Override(&m.Study, flags)); err != nil {
+		return AskOptions{}, page, &InputError{Cause: err}
+	}
+
+	o, err := newDemoReader(m, rehearsal.Demo{
+		StudyFile: a.Study,
+		KeyBits:   from.Bits,
+		FreshKey:  from.FreshKey,
+		Levels:    a.Levels,
+		Ordered:   a.Ordered,
+		Numeric:   a.Numeric,
+		Progress:  progress,
+	}).readQuestions(ctx)
+	return o, page, err
+}
+
+// readQuestions reads the tables and the questions of a demo.
+func (r *manifestReader) readQuestions(ctx context.Context) (o AskOptions, err error) {
+	o = AskOptions{
+		Scheme:       r.Study.Scheme,
+		Faults:       r.Faults,
+		Coefficients: r.Study.Reveal != "",
+		Helpers:      r.Study.Helpers,
+		Seed:         r.Study.Seed,
+		Dropouts:     r.Dropouts,
+		keys:         r.Study,
+		demo:         r.demo.Demo,
+	}
+	if privacy := r.Study.Privacy; privacy != nil {
+		o.Epsilon = privacy.Epsilon
+		o.Delta = privacy.Delta
+	}
+	if files := r.tableFiles(); files != nil {
+		r.demo.Progressf("Reading %s.", strings.Join(files, ", "))
+	}
+	if r.demo.StudyFile != "" {
+		return r.readStudyQuestions(ctx, o)
 	}
 
 	o.exact = true
-	var err error
-	if len(a.Tables) > 0 {
-		o.Cohort, err = FileTables(ctx, a.Dictionary, a.Tables, from.Hospitals,
-			Asked{Variables: cohort.NamesIn(a.Questions), questions: a.Questions, levels: a.Levels, Split: from.Split, Seed: from.Seed})
-	} else {
-		o.Cohort, err = TaskTables(ctx, from.Task, from.Data, from.Hospitals, from.Seed)
+	if o.Cohort, err = r.cohort(ctx); err != nil {
+		return o, &InputError{Cause: err}
 	}
-	if err != nil {
-		return o, page, err
-	}
-
-	if a.Levels != nil {
-		if err := (*cohort.Cohort)(o.Cohort).SetLevels(a.Levels); err != nil {
-			return o, page, &InputError{Cause: err}
-		}
-		o.Drafted = cohort.Describe(o.Dictionary)
-	}
-	if a.Ordered != nil || a.Numeric != nil {
-		if err := (*cohort.Cohort)(o.Cohort).SetCoding(a.Ordered, a.Numeric); err != nil {
-			return o, page, &InputError{Cause: err}
-		}
-	}
-	if o.Drafted != "" {
-		progress(
-			"Without --dictionary, the variables were inferred from the tables: %s.\n`hospital-node data describe` drafts a file to edit.",
-			o.Drafted,
-		)
-	}
+	a := Asking{Questions: studytext.InOrder(r.Study.Analysis), Reveal: r.Study.Reveal}
 
 	// Two hospitals cannot reveal totals. If the questions are regressions, they are solved on secret shares instead.
 	if len(o.Names) == 2 && !o.Coefficients {
@@ -94,19 +109,17 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format
 			err = &InputError{Cause: analysis.ErrSumOfTwo}
 		}
 		if err != nil {
-			return o, page, err
+			return o, err
 		}
-		progress(
-			"Two hospitals see only coefficients: a total would show each the other's numbers. So this runs with --reveal " +
-				"coefficients.",
-		)
+		r.demo.Progressf("Two hospitals see only coefficients: a total would show each the other's numbers. So this runs with " +
+			"--reveal coefficients.")
 		o.Coefficients = true
 	}
 
 	if o.Questions, err = a.read(o.Dictionary, o.Coefficients, o.Epsilon != 0); err == nil {
-		o.Questions, err = a.complete(o.Questions, o.Dictionary)
+		o.Questions, err = completeCases(o.Questions, r.Study.Complete, o.Dictionary)
 	}
-	return o, page, err
+	return o, err
 }
 
 // read parses the questions against a dictionary. They are exact, without the approximations by which a study protects patients,
@@ -139,84 +152,20 @@ func (a Asking) readIn(c analysis.Context) (all analysis.Together, err error) {
 	return all, nil
 }
 
-// complete limits all questions to the same patients, if the settings say so.
-func (a Asking) complete(all analysis.Together, d *table.Dictionary) (analysis.Together, error) {
-	if a.Complete == nil {
+// completeCases limits all questions to the same patients, as the key that [studytext.Complete] returns says.
+func completeCases(all analysis.Together, key any, d *table.Dictionary) (analysis.Together, error) {
+	if key == nil {
 		return all, nil
 	}
-	if slices.Equal(a.Complete, []string{AllComplete}) {
-		return all.Complete(), nil
-	}
-	for _, name := range a.Complete {
+
+	listed, _ := key.([]any) // none for true
+	names := convert(listed, func(name any) string { return fmt.Sprint(name) })
+	for _, name := range names {
 		if d.Find(name) == nil {
 			return nil, &InputError{Cause: fmt.Errorf("--complete %s: the dictionary has no such variable", name)}
 		}
 	}
-	return all.Complete(a.Complete...), nil
-}
-
-// rehearse is Read for `demo --study`: it takes the questions and settings from a study file, and refuses what real hospitals with these
-// tables would refuse.
-func (a Asking) rehearse(ctx context.Context, o AskOptions, from DemoOptions) (AskOptions, report.Page, error) {
-	s, err := study.Read(a.Study)
-	if err == nil && s.Asks() { // the number of hospitals is not known yet, and only the quorum depends on it
-		s, err = newstudy.Complete(s, newstudy.Federation{Without: newstudy.Keys{SafeQuorum: true}}, study.Beside(s.Folder()))
-	}
-	if err == nil && !s.Asks() {
-		err = fmt.Errorf(
-			"%s trains a task, but tables can only be used for questions: give it [analysis], or train its task with "+
-				"`hospital-node demo --task FILE`",
-			a.Study,
-		)
-	}
-	if err != nil {
-		return o, report.Page{}, &InputError{Cause: err}
-	}
-
-	page := report.Page{Name: s.Name, Population: s.Population}
-	o.Scheme = cmp.Or(o.Scheme, s.Scheme)
-	o.hybrid = o.hybrid || s.Hybrid && o.Scheme == s.Scheme // another --scheme replaces the study's together with this key
-	o.Questions = s.Questions()
-	o.Coefficients = s.Reveal != ""
-	o.Helpers = nil
-	// Helpers take part only in a computation on shares. They have no patients to add to a total.
-	if o.Coefficients {
-		o.Helpers = s.Helpers
-	}
-	if s.Privacy != nil {
-		o.Epsilon = s.Privacy.Epsilon
-		o.Delta = s.Privacy.Delta
-	}
-	if o.Questions.Weights() > 0 && !o.Coefficients {
-		o.smallestSet = s.SmallestSet
-		o.colluders = s.Colluders
-	}
-	if o.colluders > 0 {
-		o.quorum = s.Quorum
-	}
-
-	o.Cohort, err = FileTables(ctx, filepath.Join(filepath.Dir(a.Study), s.Dictionary), a.Tables, from.Hospitals,
-		Asked{Variables: s.Questions().Variables(), questions: slices.Sorted(maps.Values(s.Analysis)), Population: s.Population,
-			Strict: true, Split: from.Split, Seed: from.Seed})
-	if err != nil {
-		return o, page, err
-	}
-	if len(a.Tables) == len(o.Names) { // else one table is dealt out, and no hospital has a file
-		if err := checkAsHospitals(ctx, s, o.with(s.Helpers).Names, a.Tables); err != nil {
-			return o, page, err
-		}
-	}
-
-	for i, rows := range o.Tables {
-		if s.Population == "" {
-			break
-		}
-		if o.Tables[i], err = rows.Restrict(s.Population); err != nil {
-			return o, page, err
-		}
-	}
-	o.Questions, err = a.complete(o.Questions, s.Variables())
-	return o, page, err
+	return all.Complete(names...), nil
 }
 
 // approximatedInAStudy names the figures of exact answers that a study takes from intervals, or perturbs.

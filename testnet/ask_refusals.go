@@ -40,7 +40,7 @@ func checkAsHospitals(ctx context.Context, s *study.Study, names, tables []strin
 		return err
 	}
 
-	r, err := rehearsalRoster(members, s.Scheme)
+	r, err := rehearsalRoster(members, s)
 	if err != nil {
 		return &InputError{Cause: err}
 	}
@@ -68,10 +68,14 @@ func checkAsHospitals(ctx context.Context, s *study.Study, names, tables []strin
 	return nil
 }
 
-// rehearsalRoster returns a roster, with a Paillier key if the scheme needs one.
-func rehearsalRoster(members []rig.Member, name string) (*roster.Roster, error) {
+// rehearsalRoster returns a roster with the thresholds that a study assumes, and with a Paillier key if its scheme needs one.
+func rehearsalRoster(members []rig.Member, s *study.Study) (*roster.Roster, error) {
 	t := rig.MaxDropouts(len(members), "")
-	if name != protocol.SchemePaillier {
+	if s.Thresholds != nil {
+		t.Liars = s.Thresholds.Liars
+		t.Dropouts = s.Thresholds.Dropouts
+	}
+	if s.Scheme != protocol.SchemePaillier {
 		return rig.SignedRoster("rehearsal", members, t, nil)
 	}
 

@@ -89,7 +89,7 @@ func askOnShares(ctx context.Context, ask AskOptions, opt Options, where inProce
 	case ask.Scheme != "" && ask.Scheme != "auto" && ask.Scheme != study.SchemeShares:
 		return nil, &InputError{Cause: fmt.Errorf("scheme %s computes sums, but with --reveal the hospitals compute on shares: leave one of them "+
 			"out", ask.Scheme)}
-	case ask.keyBits != 0 || ask.freshKey || ask.hybrid:
+	case ask.demo.KeyBits != 0 || ask.demo.FreshKey || ask.keys.Hybrid:
 		return nil, &InputError{Cause: errors.New("--bits, --fresh-key and --hybrid only apply to scheme paillier, but these hospitals " +
 			"compute on shares: leave them out")}
 	}
@@ -126,6 +126,7 @@ func askOnShares(ctx context.Context, ask AskOptions, opt Options, where inProce
 	r.Shares.Coefficients = answered.Solved
 	r.Shares.Steps = answered.Steps
 	r.answer(ask.Questions, answered.Known)
+	ask.Questions.Rehearse(r.Answers, ask.Tables)
 	r.Seconds = time.Since(started).Seconds()
 	return r, nil
 }

@@ -110,7 +110,7 @@ func TestEachSumIsComputedOnce(t *testing.T) {
 	require.NoError(t, err)
 	q, err := analysis.Ask("lm(age ~ sex)", analysis.Context{Dictionary: c.Dictionary, Exact: true})
 	require.NoError(t, err)
-	s, err := AskOptions{Cohort: c, Questions: analysis.Together{q}}.prepare()
+	s, err := AskOptions{Cohort: c, Questions: analysis.Together{q}}.prepare(t.Context())
 	require.NoError(t, err)
 	if computed := len(s.updates); computed > 0 {
 		t.Errorf("%d updates are computed before the hospitals begin", computed)

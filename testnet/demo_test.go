@@ -419,3 +419,6 @@ func shamirPhases(t *testing.T) []protocol.Phase {
 	require.NoError(t, err)
 	return phases
 }
+
+// prepare returns the scenario of a task's demo.
+func prepare(o DemoOptions) (*scenario, error) { return o.reader().taskScenario(context.Background()) }

@@ -9,13 +9,16 @@
 //
 // # Files
 //
-// Each kind of study has its entry point, options and workload in one group:
+// Every run begins as a [Manifest], from which manifestReader.scenario (manifest.go) builds the scenario. `hospital-node demo` enters by
+// [Manifest.Rehearse], and Demo, Ask and Train convert their options for the same reader. Only exact questions, and those on secret
+// shares, build their own scenario, because no study can ask them in that way. Each kind of study has its options and workload in one
+// group:
 //
 //	demo*        the model of a task, as `hospital-node demo` trains it
 //	ask*         statistical questions, from sums or on secret shares
 //	program*     a user's training program, with or without differential privacy
 //	shares_*     a task trained on secret shares, and resharing after a dropout
-//	manifest*    a testnet that a file describes, with one study or several in turn
+//	manifest*    a testnet that a file or the flags describe, with one study or several in turn
 //	sweep*       a manifest under absences in time, simulated for several rates, seeds, schemes and thresholds
 //	sums.go      any work that the caller supplies
 //

@@ -5,16 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
 	"consilium/internal/app/input"
-	"consilium/model"
 	"consilium/node/roster"
 	"consilium/node/study"
 	"consilium/protocol"
+	"consilium/protocol/protocoltest"
 	"consilium/protocol/scheme"
 	"consilium/testnet/internal/rig"
 )
@@ -77,6 +75,9 @@ func Run(ctx context.Context, manifest, mode string, opt Options) (*Report, erro
 type manifestReader struct {
 	Manifest
 	file input.File
+
+	isDemo bool
+	demo   demoSettings
 }
 
 // readManifest checks everything that can be checked before hospitals start.
@@ -117,28 +118,33 @@ func decodeManifest(name string) (m Manifest, file input.File, err error) {
 // newManifestScenario returns the scenario of a manifest, which the caller has to close. Its workload is a [taskTraining] or a
 // [sharedTraining], [questions], or a [programTraining].
 func newManifestScenario(ctx context.Context, m Manifest, file input.File, mode string) (*scenario, error) {
+	return (&manifestReader{Manifest: m, file: file}).scenario(ctx, mode)
+}
+
+func (r *manifestReader) scenario(ctx context.Context, mode string) (*scenario, error) {
 	// The readers of tables have looser limits of their own, which would mislead.
-	if m.Hospitals < 0 || m.Hospitals > protocol.MaxParties {
-		return nil, file.At(protocol.Thresholds{Parties: m.Hospitals}.Validate(), "hospitals")
+	if r.Hospitals < 0 || r.Hospitals > protocol.MaxParties {
+		return nil, r.file.At(protocol.Thresholds{Parties: r.Hospitals}.Validate(), "hospitals")
 	}
 
-	r := &manifestReader{Manifest: m, file: file}
 	s := &scenario{
-		name:          m.Name,
+		name:          r.Name,
 		mode:          mode,
-		savedBy:       m.savedBy(file),
-		seed:          m.Study.Seed,
+		savedBy:       r.savedBy(r.file),
+		seed:          r.Study.Seed,
 		quorumTimeout: quorumWait,
-		folder:        file.Path(m.Data),
+		folder:        r.file.Path(r.Data),
+		keyBits:       r.demo.KeyBits,
+		freshKey:      r.demo.FreshKey,
 	}
 
 	readCohort := func(s *scenario) error { return r.readCohort(ctx, s) }
 	planProgram := func(s *scenario) error { return r.planProgram(ctx, s) }
 	var steps []func(*scenario) error
 	switch {
-	case m.trainsTask():
+	case r.trainsTask():
 		steps = append(steps, r.wait, r.links, r.makeStudy, r.load, r.pairs, r.thresholds, r.plan, r.faults)
-	case m.hasProgram():
+	case r.hasProgram():
 		steps = append(steps, r.wait, r.links, r.checkTableKeys, readCohort, r.pairs, r.thresholds, planProgram, r.faults)
 	default:
 		steps = append(steps, r.wait, r.links, r.checkTableKeys, readCohort, r.pairs, r.thresholds, r.planQuestions, r.faults)
@@ -191,7 +197,9 @@ func (r *manifestReader) settings(mode string) study.Study {
 	settings.Name = cmp.Or(settings.Name, r.Name)
 
 	usual := manifestDeadlines
-	if mode == Process { // the others run in virtual time, where the machine cannot stall
+	if r.isDemo {
+		usual = deadlinesFor(r.Faults, demoDeadlines)
+	} else if mode == Process { // the others run in virtual time, where the machine cannot stall
 		usual = deadlinesFor(r.Faults, usual)
 	}
 	d := &settings.Deadlines
@@ -200,65 +208,6 @@ func (r *manifestReader) settings(mode string) study.Study {
 	d.Attest = cmp.Or(d.Attest, usual.Attest)
 	d.View = cmp.Or(d.View, usual.View)
 	return settings
-}
-
-// makeStudy makes the study of a task.
-func (r *manifestReader) makeStudy(s *scenario) error {
-	if r.Split != "" {
-		return r.file.At(errSplitNeedsTable, "split")
-	}
-
-	settings := r.settings(s.mode)
-	readTask := func(name string) ([]byte, error) { return os.ReadFile(r.file.Path(name)) }
-	if r.Model != "" {
-		task := DemoOptions{Task: cmp.Or(settings.Task, "synthetic"), Model: r.Model, Scheme: settings.Scheme}
-		if !task.hasOwnTask() && !slices.Contains(model.EmbeddedNames(), task.Task) {
-			return r.inStudy(input.Unknown("task", task.Task, model.EmbeddedNames()))
-		}
-		name, text, err := task.taskFile()
-		if err != nil {
-			return r.file.At(err, "model")
-		}
-		settings.Task = name
-		readTask = func(string) ([]byte, error) { return text, nil }
-	}
-	return r.inStudy(s.makeStudy(max(r.Hospitals, len(r.Members)), settings, readTask))
-}
-
-// load reads all hospitals' rows.
-func (r *manifestReader) load(s *scenario) (err error) {
-	task := s.study.ModelTask()
-	if r.Members == nil {
-		if task.Generator == nil && r.Data == "" {
-			return r.file.At(fmt.Errorf("task %s needs its files: name their folder with data, or list every [[hospital]] with its own",
-				task.Name), "study", "task")
-		}
-		if s.hospitals, err = task.Load(s.folder, r.Hospitals, s.study.Seed); err != nil {
-			return r.file.At(err, "data")
-		}
-		return nil
-	}
-
-	// The hospitals are listed. Either each names its own table, or they only give their names to the task's tables.
-	if r.Hospitals != 0 {
-		return r.file.At(errCountAndList, "hospitals")
-	}
-	if err := r.checkMembers(); err != nil {
-		return err
-	}
-	if r.Members[0].Data != "" {
-		return r.readTables(s)
-	}
-	if task.Generator == nil && r.Data == "" {
-		return r.file.AtHospital(0, fmt.Errorf("hospital %s has no rows: name its table with data", r.Members[0].Name))
-	}
-	if s.hospitals, err = task.Load(s.folder, len(r.Members), s.study.Seed); err != nil {
-		return r.file.At(err, "data")
-	}
-	for i, m := range r.Members {
-		s.hospitals[i].Name = m.Name
-	}
-	return nil
 }
 
 var errCountAndList = errors.New("the manifest has both the key hospitals and a list of [[hospital]]: leave one of them out")
@@ -281,31 +230,28 @@ func (r *manifestReader) checkMembers() error {
 	return nil
 }
 
-// readTables reads each hospital's own table.
-func (r *manifestReader) readTables(s *scenario) error {
-	for i, m := range r.Members {
-		file, err := filepath.Abs(r.file.Path(m.Data))
+func (r *manifestReader) thresholds(s *scenario) error {
+	liars := r.Liars
+	if r.isDemo && r.trainsTask() {
+		byzantine, err := s.countByzantine(r.Faults)
 		if err != nil {
 			return err
 		}
-		data, report, err := s.study.ModelTask().ReadTableFile(file)
-		if err != nil {
-			return r.file.AtHospital(i, fmt.Errorf("hospital %s: %w", m.Name, err))
-		}
-		s.hospitals = append(s.hospitals, model.Hospital{Name: m.Name, Data: data, Report: report})
-		s.files = append(s.files, file)
+		liars = max(liars, byzantine)
 	}
-	return nil
-}
 
-func (r *manifestReader) thresholds(s *scenario) error {
 	s.t = protocol.Thresholds{
 		Parties:  len(s.hospitals),
-		Liars:    r.Liars,
-		Dropouts: max(0, scheme.MostDropouts(r.Study.Scheme, len(s.hospitals), r.Liars)),
+		Liars:    liars,
+		Dropouts: max(0, scheme.MostDropouts(r.Study.Scheme, len(s.hospitals), liars)),
 	}
 	s.tolerate(r.Dropouts)
-	if err := checkThresholds(s.t, r.Study.Scheme); err != nil {
+
+	err := s.t.Validate()
+	if r.trainsTask() {
+		err = checkThresholds(s.t, r.Study.Scheme)
+	}
+	if err != nil {
 		// Report the error at the line of the setting that is most likely to be at fault.
 		for _, key := range []string{"tolerate_dropouts", "tolerate_liars", "hospitals"} {
 			if r.file.Has(key) {
@@ -317,12 +263,39 @@ func (r *manifestReader) thresholds(s *scenario) error {
 	return nil
 }
 
+// checkThresholds refuses what the scheme cannot do. Two hospitals compute on shares, and open no sum.
+func checkThresholds(t protocol.Thresholds, scheme string) error {
+	if scheme == study.SchemeShares {
+		return t.ValidateFederation()
+	}
+	if t.Parties == 2 {
+		return fmt.Errorf("a sum over two hospitals hides neither: each would subtract its own part and have the other's; use at "+
+			"least three, or --scheme %s, which trains two on secret shares", study.SchemeShares)
+	}
+	return t.Validate()
+}
+
+// countByzantine returns how many hospitals the faults make Byzantine. A demonstration sets its thresholds to tolerate that many.
+func (s *scenario) countByzantine(faults []string) (int, error) {
+	var liars protocol.Set
+	for _, text := range faults {
+		f, err := protocoltest.ParseFault(text, s.names())
+		if err != nil {
+			return 0, err
+		}
+		if f.NeedsTolerance() {
+			liars.Add(f.Party)
+		}
+	}
+	return liars.Len(), nil
+}
+
 func (r *manifestReader) plan(s *scenario) error { return r.inStudy(s.plan()) }
 
 // inStudy places an error at [study]. It returns nil for nil.
 func (r *manifestReader) inStudy(err error) error {
-	if err == nil {
-		return nil
+	if err == nil || r.file.InMemory() {
+		return err
 	}
 	return r.file.At(fmt.Errorf("study: %w", err), "study")
 }

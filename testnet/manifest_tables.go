@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"consilium/internal/app/cohort"
+	"consilium/internal/app/studytext"
 	"consilium/internal/base/words"
 	"consilium/model/table"
 	"consilium/node/study"
@@ -27,6 +28,10 @@ func (m *Manifest) trainsTask() bool { return !m.hasProgram() && m.Study.Analysi
 
 // checkTableKeys refuses the keys that have no meaning for questions or a program.
 func (r *manifestReader) checkTableKeys(*scenario) error {
+	if r.isDemo {
+		return r.checkRehearsable()
+	}
+
 	ownTables := r.Members != nil && r.Members[0].Data != ""
 	at := func(text string, key ...string) error { return r.file.At(errors.New(text), key...) }
 
@@ -53,53 +58,78 @@ func (r *manifestReader) checkTableKeys(*scenario) error {
 
 var errSplitNeedsTable = errors.New("split partitions a single table, for questions or a program: name it with data, at the top")
 
-// readCohort reads the hospitals' tables: one for each, a single one that is dealt out, or those of a built-in task. A program may
-// also find its data itself.
+// readCohort gives the scenario its hospitals and their tables.
 func (r *manifestReader) readCohort(ctx context.Context, s *scenario) (err error) {
-	hospitals := max(r.Hospitals, len(r.Members))
-	var files []string
+	if s.cohort, err = r.cohort(ctx); err == nil {
+		s.setNames(s.cohort.Names)
+	}
+	return err
+}
+
+// tableFiles returns a table for each hospital, a single one that is dealt out, or nil.
+func (r *manifestReader) tableFiles() (files []string) {
 	for _, m := range r.Members {
 		if m.Data != "" {
 			files = append(files, r.file.Path(m.Data))
 		}
 	}
 	if files == nil && r.Data != "" && r.Study.Task == "" {
-		files = []string{r.file.Path(r.Data)}
+		return []string{r.file.Path(r.Data)}
+	}
+	return files
+}
+
+// cohort reads those tables, or else the rows of a built-in task. A program may also find its data itself.
+func (r *manifestReader) cohort(ctx context.Context) (c *Cohort, err error) {
+	if c = (*Cohort)(r.demo.Tables); c != nil {
+		return c, r.amendDraft(c)
 	}
 
-	switch {
+	hospitals := r.Hospitals
+	if !r.isDemo { // whose members only list the tables
+		hospitals = max(hospitals, len(r.Members))
+	}
+	switch files := r.tableFiles(); {
 	case files != nil:
-		s.cohort, err = FileTables(ctx, r.file.Path(r.Study.Dictionary), files, hospitals, r.asked())
+		c, err = FileTables(ctx, r.file.Path(r.Study.Dictionary), files, hospitals, r.asked())
 	case r.Study.Task != "" || !r.hasProgram():
-		s.cohort, err = TaskTables(ctx, r.Study.Task, s.folder, hospitals, s.seed)
+		c, err = TaskTables(ctx, r.Study.Task, r.file.Path(r.Data), hospitals, r.Study.Seed)
 	default:
-		s.cohort = NoTables(hospitals)
+		c = NoTables(hospitals)
 	}
 	if err != nil {
-		return r.file.At(err, "data")
+		return nil, r.file.At(err, "data")
 	}
 
 	for i, m := range r.Members {
-		s.cohort.Names[i] = m.Name
+		c.Names[i] = cmp.Or(m.Name, c.Names[i])
 	}
-	s.setNames(s.cohort.Names)
-
-	if r.Study.Population == "" {
-		return nil
-	}
-	for i, rows := range s.cohort.Tables {
-		if s.cohort.Tables[i], err = rows.Restrict(r.Study.Population); err != nil {
-			return r.file.At(err, "study", "population")
+	if r.Study.Population != "" {
+		for i, rows := range c.Tables {
+			if c.Tables[i], err = rows.Restrict(r.Study.Population); err != nil {
+				return nil, r.file.At(err, "study", "population")
+			}
 		}
 	}
-	return nil
+	return c, r.amendDraft(c)
 }
 
 // asked says which variables the study uses, and how a single table is dealt.
 func (r *manifestReader) asked() Asked {
 	a := Asked{Population: r.Study.Population, Split: r.Split, Seed: r.Study.Seed, savedBy: r.savedBy(r.file)}
-	if r.Study.Analysis != nil {
-		a.questions = slices.Sorted(maps.Values(r.Study.Analysis))
+	a.levels = r.demo.Levels
+	a.Strict = r.demo.StudyFile != ""
+	a.questions = slices.Sorted(maps.Values(r.Study.Analysis))
+
+	switch {
+	case r.demo.questions != nil:
+		a.Variables = r.demo.questions.Variables()
+	case r.isDemo && r.hasProgram():
+		a.Variables = cmp.Or(r.Study.External, &trainer.Settings{}).Variables
+	case r.isDemo:
+		a.questions = studytext.InOrder(r.Study.Analysis)
+		fallthrough
+	default:
 		a.Variables = cohort.NamesIn(a.questions)
 	}
 	return a
@@ -111,12 +141,23 @@ func (r *manifestReader) tableStudy(s *scenario) study.Study {
 	settings := r.settings(s.mode)
 	settings.Name = cmp.Or(settings.Name, "testnet")
 	settings.Task = ""
-	if s.cohort.Dictionary != nil {
+
+	switch {
+	case s.cohort.Dictionary == nil:
+	case r.demo.questions != nil: // they were read with the study's own dictionary
+		settings.Dictionary = filepath.Base(settings.Dictionary)
+	case r.namesNoTable():
+		settings.Dictionary = ""
+	default:
 		settings.Dictionary = table.DictionaryFile
 		settings.Population = ""
 	}
 	return settings
 }
+
+// namesNoTable reports whether the study lacks the keys dictionary and variables although its program gets rows. That holds for
+// `demo --program`, whose study must keep its hash: a private training draws its noise from it.
+func (r *manifestReader) namesNoTable() bool { return r.isDemo && r.demo.StudyFile == "" }
 
 // planQuestions makes the workload of [study.analysis].
 func (r *manifestReader) planQuestions(s *scenario) error {
@@ -126,9 +167,13 @@ func (r *manifestReader) planQuestions(s *scenario) error {
 		sweep.DrawTestPatients(settings.Analysis, s.cohort.Tables)
 	}
 
-	err := s.makeStudy(len(s.hospitals), settings, s.readDictionary)
+	read := s.readDictionary
+	if r.demo.questions != nil {
+		read = study.Beside(filepath.Dir(r.Study.Dictionary))
+	}
+	err := s.makeStudy(len(s.hospitals), settings, read)
 	if err == nil {
-		err = planStudyQuestions(s, len(r.Faults) > 0)
+		err = planStudyQuestions(s, r.demo.questions, len(r.Faults) > 0)
 	}
 	return r.inStudy(err)
 }
@@ -136,11 +181,24 @@ func (r *manifestReader) planQuestions(s *scenario) error {
 // planProgram starts the study's program once, to learn what it trains, and makes its workload.
 func (r *manifestReader) planProgram(ctx context.Context, s *scenario) error {
 	settings := r.tableStudy(s)
-	o := TrainOptions{Cohort: s.cohort, Command: words.SplitCommand(r.Program), Rounds: settings.Rounds, Seed: s.seed}
+	r.printNotes(s.cohort)
+	o := TrainOptions{
+		Cohort:      s.cohort,
+		Command:     r.demo.command,
+		Rounds:      settings.Rounds,
+		Seed:        s.seed,
+		Wait:        r.demo.wait,
+		OwnDir:      r.demo.OwnDir,
+		LocalFrozen: r.demo.LocalFrozen,
+		isRepeat:    r.demo.isRepeat,
+	}
+	if o.Command == nil {
+		o.Command = words.SplitCommand(r.Program)
+	}
 	if settings.External != nil {
 		o.Program = *settings.External
 	}
-	if len(o.Program.Variables) == 0 && s.cohort.Dictionary != nil {
+	if len(o.Program.Variables) == 0 && settings.Dictionary != "" {
 		o.Program.Variables = s.cohort.variables()
 	}
 	for _, name := range o.Program.Variables {

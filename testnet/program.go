@@ -11,9 +11,12 @@ import (
 	"slices"
 	"time"
 
+	"consilium/internal/app/cohort"
+	"consilium/internal/app/rehearsal"
 	"consilium/internal/base/curve"
 	"consilium/internal/base/workdir"
 	"consilium/internal/core/finding"
+	"consilium/model/table"
 	"consilium/node/results"
 	"consilium/node/rounds"
 	"consilium/node/study"
@@ -76,6 +79,16 @@ type TrainReport struct {
 	Course *trainer.Course `json:"-"`
 	Bundle *trainer.Bundle `json:"-"`
 	Result *trainer.Result `json:"-"`
+
+	dictionary *table.Dictionary
+}
+
+// result returns the report, which may be nil, as [Manifest.Rehearse] does.
+func (r *TrainReport) result() rehearsal.Result {
+	if r == nil {
+		return rehearsal.Result{}
+	}
+	return rehearsal.Result{Report: r, Dictionary: r.dictionary}
 }
 
 const programWait = 10 * time.Minute
@@ -114,60 +127,82 @@ func (x *programTraining) close() {
 
 // Train lets a program train at real nodes in this process.
 func Train(ctx context.Context, o TrainOptions, opt Options) (*TrainReport, error) {
-	return train(ctx, o, opt, true)
+	return o.reader().trainProgram(ctx, opt, true)
 }
 
-// train is Train, which repeats a private training without privacy only if compares is set.
-func train(ctx context.Context, o TrainOptions, opt Options, compares bool) (*TrainReport, error) {
+// reader converts the options to the manifest and the settings of [Manifest.Rehearse].
+func (o TrainOptions) reader() *manifestReader {
+	o.Program.File = "" // Command starts the program
+	m := Manifest{
+		Dropouts: o.Dropouts,
+		Faults:   o.Faults,
+		Study:    study.Study{Scheme: o.Scheme, Rounds: o.Rounds, Seed: o.Seed, Privacy: privacyOf(o.Epsilon), External: &o.Program},
+	}
+	m.Study.Hybrid = o.Hybrid
+
+	r := newDemoReader(m, rehearsal.Demo{
+		Tables:      (*cohort.Cohort)(o.Cohort),
+		KeyBits:     o.Bits,
+		FreshKey:    o.FreshKey,
+		LocalFrozen: o.LocalFrozen,
+		OwnDir:      o.OwnDir,
+	})
+	r.demo.command = o.Command
+	r.demo.wait = o.Wait
+	if o.Trained != nil {
+		r.demo.Trained = func(result rehearsal.Result, err error) { o.Trained(result.Report.(*TrainReport), err) }
+	}
+	return r
+}
+
+// trainProgram runs the demo of a program. It repeats a private training without privacy only if compares is set.
+func (r *manifestReader) trainProgram(ctx context.Context, opt Options, compares bool) (*TrainReport, error) {
 	started := time.Now()
-	x, err := newProgramTraining(o)
+	s, err := r.demoScenario(ctx)
 	if err != nil {
 		return nil, err
 	}
-	defer x.close()
+	defer s.close()
 
-	s, err := x.prepare(ctx)
-	if err != nil {
-		return nil, &InputError{Cause: err}
-	}
+	x := s.workload.(*programTraining)
 	n, err := s.run(ctx, opt)
 	if n == nil {
 		return nil, err
 	}
 
-	r := x.report(n)
-	r.Seconds = time.Since(started).Seconds()
+	report := x.report(n)
+	report.Seconds = time.Since(started).Seconds()
 	if end := n.ended(); err == nil && end != nil {
 		err = end
 	}
 	if err != nil {
 		err = fmt.Errorf("%w%s", err, x.lastOutput())
 	}
-	err = cmp.Or(err, n.durationsError(), x.saveOwn(r.Course), x.saveFiles(x.OwnDir))
-	if o.Trained != nil && !o.isRepeat {
-		o.Trained(r, err)
+	err = cmp.Or(err, n.durationsError(), x.saveOwn(report.Course), x.saveFiles(x.OwnDir))
+	if r.demo.Trained != nil {
+		r.demo.Trained(report.result(), err)
 	}
-	if err == nil && compares && r.Privacy != nil {
-		err = r.compareWithoutPrivacy(ctx, o)
+	if err == nil && compares && report.Privacy != nil {
+		err = report.compareWithoutPrivacy(ctx, *r, x)
 	}
 	if x.trainAlone(ctx, n.trainings.Reached.State); x.alone != nil {
-		r.Training = x.report(n).Training
+		report.Training = x.report(n).Training
 	}
 
 	// The trials come last, so that nothing which they write can reach a training. They may also explain why it has failed.
 	found := x.audit(ctx)
 	if len(found) == 0 {
-		return r, err
+		return report, err
 	}
-	r.Training = x.report(n).Training
-	r.Bundle = x.plan.Bundle
-	if r.Privacy != nil {
-		r.Privacy.isVoid = x.plan.ExceedsSensitivity()
+	report.Training = x.report(n).Training
+	report.Bundle = x.plan.Bundle
+	if report.Privacy != nil {
+		report.Privacy.isVoid = x.plan.ExceedsSensitivity()
 	}
 	if i := slices.IndexFunc(found, finding.MixesPatients); err != nil && i >= 0 {
 		err = fmt.Errorf("%w\n%s", err, found[i])
 	}
-	return r, err
+	return report, err
 }
 
 // audit tries the program on altered tables, as `program check` does. It adds its findings to the plan, and returns them.
@@ -205,37 +240,6 @@ func (x *programTraining) saveOwn(course *trainer.Course) (err error) {
 		err = errors.Join(err, results.OwnTensors(filepath.Join(x.OwnDir, name), x.privateDir(protocol.Party(i+1)), course))
 	}
 	return err
-}
-
-// prepare makes the scenario of a demonstration.
-func (x *programTraining) prepare(ctx context.Context) (*scenario, error) {
-	s := newScenario(x.Names, x.Scheme)
-	s.name = "demo"
-	s.keyBits = x.Bits
-	s.freshKey = x.FreshKey
-	s.tolerate(x.Dropouts)
-	if err := s.t.Validate(); err != nil {
-		return nil, err
-	}
-
-	settings := study.Study{
-		Name:      "demo",
-		Scheme:    x.Scheme,
-		Rounds:    x.Rounds,
-		Seed:      x.Seed,
-		Privacy:   x.privacy(),
-		Deadlines: deadlinesFor(x.Faults, demoDeadlines),
-	}
-	settings.Hybrid = x.Hybrid
-	if err := x.planStudy(ctx, s, settings); err != nil {
-		return nil, err
-	}
-	for _, text := range x.Faults {
-		if err := s.addFault(text); err != nil {
-			return nil, err
-		}
-	}
-	return s, nil
 }
 
 // planStudy starts the program once, to learn what it trains. It then completes the settings of the study, and makes the training
@@ -381,6 +385,8 @@ func (x *programTraining) report(n *network) *TrainReport {
 		Bundle:    x.plan.Bundle,
 		Metrics:   x.plain.Metrics,
 		Tested:    x.plain.Tested,
+
+		dictionary: x.Dictionary,
 	}
 	r.Privacy = describePrivacy(x.plan)
 	// The distance from plain FedAvg means something only if the training has nothing that FedAvg lacks, and if the programs

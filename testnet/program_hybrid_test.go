@@ -80,7 +80,7 @@ func TestAPrivateProgramTrainsUnderHybridEncryption(t *testing.T) {
 	o := privateProgram(t, 9000)
 	o.Scheme, o.Hybrid = protocol.SchemePaillier, true
 	o.Rounds = 2
-	r, err := train(t.Context(), o, quietOptions(), false)
+	r, err := o.reader().trainProgram(t.Context(), quietOptions(), false)
 	require.NoError(t, err)
 
 	weights := make([]float32, 9000)
@@ -110,7 +110,8 @@ func TestAWideNetworkTrainsUnderHybridEncryption(t *testing.T) {
 				summary = e.Detail
 			}
 		}
-		ask := AskOptions{Cohort: c, Questions: analysis.Together{q}, Scheme: protocol.SchemePaillier, Epsilon: epsilon, hybrid: true}
+		ask := AskOptions{Cohort: c, Questions: analysis.Together{q}, Scheme: protocol.SchemePaillier, Epsilon: epsilon}
+		ask.keys.Hybrid = true
 		r, err := Ask(t.Context(), ask, opt)
 		require.NoError(t, err)
 
@@ -150,14 +151,12 @@ func TestADemoNamesTheSwitchWhereAStepIsSlow(t *testing.T) {
 	}{{4, false, ""}, {4, true, tooShort}, {300_000, false, suggestion}, {300_000, true, isHybrid}} {
 		o := programAt("", map[string]any{"values": c.values})
 		o.Scheme, o.Hybrid, o.Bits = protocol.SchemePaillier, c.hybrid, 2048
-		x, err := newProgramTraining(o)
+		s, err := o.reader().demoScenario(t.Context())
 		require.NoError(t, err)
-		defer x.close()
-		_, err = x.prepare(t.Context())
-		require.NoError(t, err)
+		defer s.close()
 
 		for _, text := range []string{isHybrid, suggestion, tooShort} {
-			if summary := x.summary(); strings.Contains(summary, text) != (text == c.want) {
+			if summary := s.workload.summary(); strings.Contains(summary, text) != (text == c.want) {
 				t.Errorf("%d values, hybrid %v: want only %q in\n%s", c.values, c.hybrid, c.want, summary)
 			}
 		}
@@ -168,14 +167,14 @@ func TestQuestionsTakeTheKeyOfADemo(t *testing.T) {
 	demo := DemoOptions{Scheme: protocol.SchemePaillier, Bits: 768, FreshKey: true, Hybrid: true}
 	ask, _, err := Asking{Questions: []string{"nnet(sex ~ age, hidden = 2)"}}.Read(t.Context(), demo, t.Logf)
 	require.NoError(t, err)
-	q, err := ask.prepare()
+	q, err := ask.prepare(t.Context())
 	require.NoError(t, err)
 	if got := q.key.Describe(); !strings.Contains(got, "768 bits was dealt") || !q.study.Hybrid {
 		t.Errorf("%s, and hybrid is %v", got, q.study.Hybrid)
 	}
 
 	// Without a key the flags are refused, by sums as on shares.
-	ask.Scheme, ask.hybrid = "", false
+	ask.Scheme, ask.keys.Hybrid = "", false
 	for _, ask.Coefficients = range []bool{false, true} {
 		if _, err := Ask(t.Context(), ask, quietOptions()); !strings.Contains(fmt.Sprint(err), "only apply to scheme paillier") {
 			t.Errorf("got %v, want a refusal of --bits", err)

@@ -1,15 +1,17 @@
 package testnet
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"log/slog"
 	"maps"
 	"math"
 	"slices"
 	"strings"
 	"text/tabwriter"
 
+	"consilium/internal/app/cohort"
+	"consilium/internal/app/rehearsal"
 	"consilium/internal/base/words"
 	"consilium/node/study"
 	"consilium/node/trainer"
@@ -33,13 +35,6 @@ type TrainPrivacy struct {
 	rate   float64 // with its default
 }
 
-func (o TrainOptions) privacy() *study.Privacy {
-	if o.Epsilon == 0 {
-		return nil
-	}
-	return &study.Privacy{Epsilon: o.Epsilon}
-}
-
 func describePrivacy(plan *trainer.Plan) *TrainPrivacy {
 	m := plan.Mechanism()
 	if m == nil {
@@ -50,27 +45,43 @@ func describePrivacy(plan *trainer.Plan) *TrainPrivacy {
 }
 
 // compareWithoutPrivacy repeats a training without clipping, noise, faults or output, and records the final metrics of both runs.
-func (r *TrainReport) compareWithoutPrivacy(ctx context.Context, o TrainOptions) error {
+func (r *TrainReport) compareWithoutPrivacy(ctx context.Context, repeat manifestReader, private *programTraining) error {
 	rows := 0
-	for _, t := range o.Tables {
+	for _, t := range private.Tables {
 		rows += t.Rows
 	}
 
 	// The batch size is the expected size of the private run's samples: the sampling rate times the number of training rows.
-	o.Program.Batch = max(1, int(math.Round(r.Privacy.Sampling*(1-study.DefaultTestFraction)*float64(rows))))
-	// The settings of privacy are cleared. Only the last model is compared, so no round before it is evaluated.
-	o.Program.Sampling = 0
-	o.Program.Clip = 0
-	o.Program.MetricRanges = nil
-	o.Program.EvaluateEvery = r.Result.Round
-	o.Epsilon = 0
-	o.Scheme = ""
-	o.Faults = nil
-	o.OwnDir = ""
-	o.Program.Rate = r.Privacy.rate
-	o.isRepeat = true
+	program := *cmp.Or(repeat.Study.External, &trainer.Settings{})
+	program.Batch = max(1, int(math.Round(r.Privacy.Sampling*(1-private.draw.fraction)*float64(rows))))
+	program.Rate = r.Privacy.rate
 
-	plain, err := train(ctx, o, Options{Logger: slog.New(slog.DiscardHandler), Tell: func(Event) {}}, false)
+	// The settings of privacy are cleared. Only the last model is compared, so no round before it is evaluated.
+	program.Sampling = 0
+	program.Clip = 0
+	program.MetricRanges = nil
+	program.EvaluateEvery = r.Result.Round
+
+	// Only the keys that decide on the model are kept. The scheme does not change an exact sum, so the cheapest will do.
+	keys := repeat.Study
+	repeat.Study = study.Study{
+		Name:         keys.Name,
+		Dictionary:   keys.Dictionary,
+		Rounds:       keys.Rounds,
+		Seed:         keys.Seed,
+		TestFraction: keys.TestFraction,
+		External:     &program,
+	}
+	repeat.Faults = nil
+	repeat.demo.isRepeat = true
+	repeat.demo.Demo = rehearsal.Demo{
+		Mode:        InProcess,
+		StudyFile:   repeat.demo.StudyFile,
+		Tables:      (*cohort.Cohort)(private.Cohort),
+		LocalFrozen: private.LocalFrozen,
+	}
+
+	plain, err := repeat.trainProgram(ctx, Options{}, false)
 	if err != nil {
 		return fmt.Errorf("the same training without privacy: %w", err)
 	}

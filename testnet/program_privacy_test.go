@@ -52,7 +52,7 @@ func TestAPrivateProgramSurvivesADropoutUnderEveryScheme(t *testing.T) {
 			o := privateProgram(t, values)
 			o.Scheme = scheme
 			o.Faults = []string{"kill:3@2:open+3"} // round 3 ends unopened, and round 4 repeats it without that hospital
-			r, err := train(t.Context(), o, quietOptions(), false)
+			r, err := o.reader().trainProgram(t.Context(), quietOptions(), false)
 			require.NoError(t, err)
 
 			// A round after one with a sum sizes its noise for that sum's set, and any other for the floor of three.

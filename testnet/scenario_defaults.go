@@ -1,10 +1,9 @@
 package testnet
 
 import (
-	"reflect"
-
 	"github.com/BurntSushi/toml"
 
+	"consilium/internal/app/studytext"
 	"consilium/internal/core/newstudy"
 	"consilium/node/study"
 	"consilium/protocol"
@@ -34,7 +33,7 @@ func (s *scenario) settle() error {
 // completedSettings returns the scenario's settings with the defaults that a new study gets under the thresholds t.
 func (s *scenario) completedSettings(t protocol.Thresholds, without newstudy.Keys) (settings study.Study, err error) {
 	// A key that is written out gets no default, even if its value is zero.
-	text, err := toml.Marshal(keysOf(reflect.ValueOf(s.settings)))
+	text, err := toml.Marshal(studytext.Keys(s.settings))
 	if err != nil {
 		return settings, err
 	}

@@ -121,11 +121,9 @@ func TestTasksAndProgramsGetTheSameDefaultsEverywhere(t *testing.T) {
 		if privacy == "" {
 			o.Epsilon = 0
 		}
-		x, err := newProgramTraining(o)
+		demo, err := o.reader().demoScenario(t.Context())
 		require.NoError(t, err)
-		t.Cleanup(x.close)
-		demo, err := x.prepare(t.Context())
-		require.NoError(t, err)
+		t.Cleanup(demo.close)
 
 		sweep := swept(t, write(t, head+privacy+"program.settings = {clips = true, values = 4}\n", nil))
 		text := "name = 's'\n" + privacy + "[program]\nfile = 'program.toml'\n"
@@ -152,6 +150,15 @@ func TestASavedRunKeepsTheDefaultsOfItsRelease(t *testing.T) {
 	} {
 		if got := defaultsOf(swept(t, write(t, head+sweptNetwork, nil)).study); got != want {
 			t.Errorf("%q gets %q, want %q", head, got, want)
+		}
+	}
+}
+
+func TestOnlyASavedRunKeepsShamirWithByzantineMembers(t *testing.T) {
+	for head, want := range map[string]string{"away = 0\n": "masked", "replay.release = '0.9.0'\n": "shamir"} {
+		s := swept(t, write(t, "hospitals = 6\ntolerate_liars = 1\ntolerate_dropouts = 0\n"+head+sweptNetwork, nil))
+		if s.study.Scheme != want {
+			t.Errorf("%q runs under %s, want %s", head, s.study.Scheme, want)
 		}
 	}
 }

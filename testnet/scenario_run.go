@@ -12,10 +12,20 @@ import (
 
 // Options say how a testnet runs, independently of its scenario.
 type Options struct {
-	Dir     string // where the homes go, and stay; empty for a folder that is removed
-	Program string // hospital-node itself, for mode process
-	Logger  *slog.Logger
-	Tell    func(Event) // receives events while it runs
+	Dir     string       // where the homes go, and stay; empty for a folder that is removed
+	Program string       // hospital-node itself, for mode process; empty for the one on the PATH
+	Logger  *slog.Logger // may be nil
+	Tell    func(Event)  // receives events while it runs; may be nil
+}
+
+// withDefaults returns the options with stand-ins for Program, Logger and Tell, where these are not set.
+func (opt Options) withDefaults() Options {
+	opt.Program = cmp.Or(opt.Program, "hospital-node")
+	opt.Logger = cmp.Or(opt.Logger, slog.New(slog.DiscardHandler))
+	if opt.Tell == nil {
+		opt.Tell = func(Event) {}
+	}
+	return opt
 }
 
 // provideDir sets Dir to a temporary folder if it is empty. The returned function removes only such a folder.
@@ -74,7 +84,7 @@ func runAndVerify(ctx context.Context, s *scenario, opt Options) (*Report, error
 // run runs the hospitals. The network has what they did, also with an error. It is nil if they did not start.
 func (s *scenario) run(ctx context.Context, opt Options) (*network, error) {
 	if s.mode == Sim {
-		n := newNetwork(s, opt)
+		n := newNetwork(s, opt.withDefaults())
 		return n, n.simulate(ctx)
 	}
 	if s.mode == Virtual {
@@ -85,6 +95,7 @@ func (s *scenario) run(ctx context.Context, opt Options) (*network, error) {
 
 // runOn runs real nodes.
 func (s *scenario) runOn(ctx context.Context, opt Options, where runner) (*network, error) {
+	opt = opt.withDefaults()
 	remove, err := opt.provideDir()
 	if err != nil {
 		return nil, err

@@ -6,13 +6,13 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/BurntSushi/toml"
 
 	"consilium/internal/app/input"
+	"consilium/internal/app/studytext"
 	"consilium/internal/base/words"
 	"consilium/internal/base/workdir"
 	"consilium/model/table"
@@ -151,35 +151,8 @@ func encodeManifest(m Manifest) ([]byte, error) {
 	var text bytes.Buffer
 	encoder := toml.NewEncoder(&text)
 	encoder.Indent = ""
-	err := encoder.Encode(keysOf(reflect.ValueOf(m)))
+	err := encoder.Encode(studytext.Keys(m))
 	return text.Bytes(), err
-}
-
-// keysOf returns the TOML keys of a struct whose fields are not zero. The encoder would write every key, and a manifest with some
-// hundred defaults is unreadable.
-func keysOf(v reflect.Value) map[string]any {
-	keys := map[string]any{}
-	for _, field := range reflect.VisibleFields(v.Type()) {
-		name, _, _ := strings.Cut(field.Tag.Get("toml"), ",")
-		value := v.FieldByIndex(field.Index)
-		if name == "" || name == "-" || value.IsZero() {
-			continue
-		}
-
-		switch value = reflect.Indirect(value); {
-		case value.Kind() == reflect.Struct:
-			keys[name] = keysOf(value)
-		case value.Kind() == reflect.Slice && value.Type().Elem().Kind() == reflect.Struct:
-			var tables []map[string]any
-			for _, element := range value.Seq2() {
-				tables = append(tables, keysOf(element))
-			}
-			keys[name] = tables
-		default:
-			keys[name] = value.Interface()
-		}
-	}
-	return keys
 }
 
 // isEdited reports whether the files that the manifest reads have changed since the sweep began.

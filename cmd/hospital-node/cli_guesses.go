@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"consilium/internal/base/words"
 	"consilium/protocol"
 )
 
@@ -72,14 +73,14 @@ func (v schemeValue) Set(text string) error {
 
 // adviceForFlag says how to do what an unknown flag asks for, or returns "".
 func adviceForFlag(cmd *cobra.Command, name string, args []string) string {
-	has := func(flag string) bool { return cmd.Flags().Lookup(flag) != nil }
+	has := func(flag string) bool { return cmd.Flag(flag) != nil && !cmd.Flag(flag).Hidden }
 	switch {
 	case has("away") && (strings.HasPrefix(name, "dropout") || strings.HasPrefix(name, "drop-")):
 		return "for a dropout rate, use --away, such as --away 0.3"
 	case !slices.Contains(wordsForOutcome, name):
 		return ""
-	case has("ask"):
-		return fmt.Sprintf("the outcome stands in the model's formula: --ask 'nnet(%s ~ .)'", typedValue(args, name, "OUTCOME"))
+	case has("outcome"):
+		return fmt.Sprintf("name the column to predict with --outcome %s", words.Shell(typedValue(args, name, "COLUMN")))
 	case has("study"):
 		return fmt.Sprintf("the outcome stands in a formula of the study file, such as nnet(%s ~ .)", typedValue(args, name, "OUTCOME"))
 	}

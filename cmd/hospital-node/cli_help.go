@@ -62,7 +62,7 @@ func setShortHelp(cmd *cobra.Command, introduction, examples, commonFlags string
 		w := cmd.OutOrStdout()
 		fmt.Fprintf(w, "%s\n\nUsage:\n  %s\n\nExamples:\n%s\n", introduction, cmd.UseLine(), examples)
 		fmt.Fprintf(w, "\nCommon flags:\n%s", common.FlagUsagesWrapped(helpColumns))
-		fmt.Fprintf(w, "\n`hospital-node help %s --all` has the details and the other flags.\n", cmd.Name())
+		fmt.Fprintf(w, "\n`hospital-node help %s --all` has the details and the other flags.\n", strings.TrimPrefix(cmd.CommandPath(), "hospital-node "))
 	})
 }
 

@@ -159,6 +159,9 @@ func (a *app) printNoRulesNotice() {
 // envAnnotation is the annotation of a flag that a variable has set. Its value is the variable's name.
 const envAnnotation = "environment"
 
+// typedOnlyAnnotation marks a flag that no variable sets.
+const typedOnlyAnnotation = "typed-only"
+
 // fromEnvironment sets flags that were not given from HOSPITAL_NODE_*: --home from HOSPITAL_NODE_HOME. Commas separate several
 // values of one flag.
 func fromEnvironment(flags *pflag.FlagSet, lookup func(string) (string, bool)) error {
@@ -167,6 +170,10 @@ func fromEnvironment(flags *pflag.FlagSet, lookup func(string) (string, bool)) e
 		name := "HOSPITAL_NODE_" + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))
 		value, set := lookup(name)
 		if f.Changed || !set || f.Name == "help" || f.Name == "version" { // images often define a variable with their version
+			return
+		}
+
+		if f.Annotations[typedOnlyAnnotation] != nil {
 			return
 		}
 

@@ -22,7 +22,7 @@ import (
 
 // findStudy reads a study by its file, or by the name under which a hospital has proposed it.
 func findStudy(ctx context.Context, home, name string) (s *study.Study, err error) {
-	if home == "" || exists(name) || strings.EqualFold(filepath.Ext(name), ".toml") {
+	if home == "" || isFile(name) || strings.EqualFold(filepath.Ext(name), ".toml") {
 		s, err = account.Access(name, study.Read)
 	} else {
 		var files map[string][]byte
@@ -43,6 +43,12 @@ func findStudy(ctx context.Context, home, name string) (s *study.Study, err erro
 		return nil, fmt.Errorf("study %s has no dictionary: its program locates its own data", name)
 	}
 	return s, nil
+}
+
+// isFile reports whether a name is that of a file. The folder of a draft has the name of its study.
+func isFile(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && !info.IsDir()
 }
 
 // describeForStudy drafts how the hospital's table is read for a study. It keeps what table.toml says already.
@@ -96,7 +102,7 @@ func (f *dataCheckFlags) nextAfterCheck() string {
 		if file := cmp.Or(f.data, f.table); file != "" {
 			next += " " + words.Shell(file)
 		}
-		if f.study != "" && !exists(f.study) {
+		if f.study != "" && !isFile(f.study) {
 			next += fmt.Sprintf(" && hospital-node study approve %s --home %s", words.Shell(f.study), words.Shell(f.home))
 		}
 		return next

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,25 +12,14 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"consilium/internal/app/cohort"
+	"consilium/internal/app/rehearsal"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
+	"consilium/node/proposal"
 	"consilium/node/study"
-	"consilium/protocol"
 	"consilium/testnet"
 )
-
-// demoFlags are the arguments of demo.
-type demoFlags struct {
-	testnet.DemoOptions
-	testFraction float64
-	drops        []string
-	out          string
-	ask          askFlags
-	program      programFlags
-	sweep        sweepFlags
-	mode         demoMode
-	chosen       []string // as typed, for the command that repeats the demonstration
-}
 
 // The short help of demo consists of these three parts.
 const (
@@ -39,34 +27,17 @@ const (
 		"Without arguments, four hospitals train a built-in example (a task) on synthetic patients while one of\n" +
 		"them drops out, and the model is compared with the same training in the clear.\n\n" +
 		"Each TABLE is one hospital's CSV file or folder of images; a single one is split among the hospitals.\n" +
-		"--program trains your own model on them, and --ask answers statistical questions, written as in R."
+		"--outcome and --program train a model on them, and --ask answers questions that are written as in R."
 
 	demoExamples = "  hospital-node demo --model mlp --scheme paillier\n" +
-		"  hospital-node demo patients.csv --program 'python3 train.py'\n" +
+		"  hospital-node demo patients.csv --outcome readmitted --model mlp\n" +
 		"  hospital-node demo aachen.csv bern.csv chur.csv --ask 'glm(readmitted ~ age + sex, binomial)'"
 
-	demoCommonFlags = "model program ask study dictionary hospitals rounds scheme privacy drop seed out"
+	demoCommonFlags = "outcome model program ask study dictionary hospitals rounds scheme privacy drop out"
 )
 
-// splitUsage describes --split, in demo, sim and testnet up.
-const splitUsage = "partition one TABLE: COLUMN makes a hospital of each value, such as site; " +
-	"COLUMN:ALPHA draws Dirichlet label skew, such as died:0.3 (default: evenly)"
-
-// hybridUsage describes --hybrid, in demo, sim and testnet up.
-const hybridUsage = "with --scheme paillier: encrypt long updates under a ring-LWE key, and only that key under Paillier"
-
-// checkHybrid refuses --hybrid unless paillier is among the schemes. A study file may name the scheme instead, and is checked when it is read.
-func checkHybrid(hybrid bool, studyFile string, schemes ...string) error {
-	if !hybrid || slices.Contains(schemes, protocol.SchemePaillier) || cmp.Or(schemes...) == "" && studyFile != "" {
-		return nil
-	}
-	return &usageError{errors.New("--hybrid only applies to scheme paillier: use --scheme paillier, or leave --hybrid out")}
-}
-
-func newDemo(a *app) *cobra.Command { return (&demoFlags{}).command(a) }
-
-// command returns demo, with its flags bound to f. Each of them has a rule in [demoFlagGroups].
-func (f *demoFlags) command(a *app) *cobra.Command {
+func newDemo(a *app) *cobra.Command {
+	d := &design{}
 	cmd := &cobra.Command{
 		Use:   "demo [TABLE...]",
 		Short: "Train a model among libp2p nodes on this machine while one drops out, or ask them questions",
@@ -82,155 +53,30 @@ func (f *demoFlags) command(a *app) *cobra.Command {
 			"shares the rows in phase deal, and each later round is one training step with the phases open and\n" +
 			"combine. If a hospital is lost for good, the others reshare if enough remain (docs/spdz.md).",
 		Example: demoExamples + "\n" +
+			"  hospital-node demo patients.csv --program 'python3 train.py'\n" +
 			"  hospital-node demo --task heart --data data/heart --drop cleveland@train3:open",
 		Args: cobra.ArbitraryArgs,
 		RunE: a.reports(func(cmd *cobra.Command, tables []string) (any, error) {
-			return f.run(a, cmd, tables)
+			return d.rehearse(cmd.Context(), a, tables)
 		}),
 	}
 	setShortHelp(cmd, demoIntroduction, demoExamples, demoCommonFlags)
-	cmd.SetUsageFunc(func(cmd *cobra.Command) error { printDemoUsage(cmd.OutOrStderr(), cmd); return nil })
 
-	flags := cmd.Flags()
-	flags.StringVar(&f.Task, "task", "", "task to train: heart, pima, diabetes442, synthetic, or a task file (default synthetic)")
-	flags.StringVar(&f.Model, "model", "", "mlp trains a neural network with 8 hidden units (default: the task's regression)")
-	flags.StringVar(&f.Data, "data", "", "folder with the task's files (default for a task's file: its folder)")
-	flags.IntVar(&f.Hospitals, "hospitals", 0, "number of hospitals (default: the task's)")
-	flags.StringVar(&f.Split, "split", "", splitUsage)
-	f.ask.define(flags)
-	f.program.define(flags)
-	f.sweep.define(flags)
-	flags.StringVar(&f.Scheme, "scheme", "",
-		"aggregation scheme: shamir, masked, paillier or auto; spdz trains on secret shares of the rows (default auto); "+listUsage)
-	flags.BoolVar(&f.Hybrid, "hybrid", false, hybridUsage)
-	flags.BoolVar(&f.Passive, "passive", false, "with --scheme spdz: assume semi-honest hospitals, which is cheaper")
-	flags.Float64Var(&f.Privacy, "privacy", 0,
-		"epsilon of differential privacy for each patient, such as 1")
-	flags.StringVar(&f.Trainer, "trainer", "", "fedsgd, fedavg, or newton, which stops once it has converged (default: the task's)")
-	flags.IntVar(&f.Rounds, "rounds", 0, "training rounds (default: the task's; 200 for consilium.fit)")
-	flags.Float64Var(&f.testFraction, "test-fraction", 0.34, "fraction of each hospital's rows held out for testing, in [0, 1)")
-	flags.StringArrayVar(&f.drops, "drop", nil,
-		"NAME@ROUND[:PHASE][+N]: kill a hospital, for N rounds, for a time such as +90s, or for good; repeatable. "+
-			"2@train3+2 misses training rounds 3 and 4; without train, ROUND and N count every sum")
-	flags.StringArrayVar(&f.Faults, "fault", nil, "KIND:NAME@ROUND[:PHASE][+N]: inject a fault (docs/manifest.md); repeatable")
-	flags.String("tolerate-dropouts", "", "hospitals that may be offline at a time (default: as many as possible); "+listUsage)
-	flags.StringVar(&f.Mode, "mode", "",
-		"inprocess, process (one for each hospital) or virtual (simulated time and network) (default inprocess)")
-	flags.Uint64Var(&f.Seed, "seed", 1, "seed of the train/test split, of --split and of synthetic rows")
-	flags.IntVar(&f.Bits, "bits", 0,
-		fmt.Sprintf("length of the Paillier key (default: the built-in insecure test key of %d)", testnet.TestKeyBits))
-	flags.BoolVar(&f.FreshKey, "fresh-key", false, "deal a fresh Paillier key, of 3072 bits unless --bits says otherwise")
-	flags.StringVar(&f.out, "out", "", "folder for report.html, report.json, the roster and the hospitals' homes")
-	recordListFlags(flags)
+	d.bind(cmd, demoCommand)
+	cmd.Flag("scheme").Usage += "; spdz trains a task on secret shares"
+	cmd.Flag("study").Usage += "; - reads it from standard input"
 	return cmd
-}
-
-// run does what the flags of cmd, which are bound to f, ask for.
-func (f *demoFlags) run(a *app, cmd *cobra.Command, tables []string) (any, error) {
-	warnings, err := f.read(cmd, tables)
-	if err != nil {
-		return nil, err
-	}
-	for _, warning := range warnings {
-		a.warnf("%s", warning)
-	}
-	return runDemo(cmd.Context(), a, f)
-}
-
-// read checks the arguments and completes them. It returns a warning for each flag that has no effect.
-func (f *demoFlags) read(cmd *cobra.Command, tables []string) (warnings []string, err error) {
-	f.chosen = typedFlags(cmd, "json", "quiet", "verbose", "out") // before they are turned into faults
-	for _, drop := range f.drops {
-		f.Faults = append(f.Faults, "kill:"+drop)
-	}
-	f.ask.Tables = tables
-	if err := f.readLists(cmd.Flags()); err != nil {
-		return nil, err
-	}
-	if cmd.Flags().Changed("split") && (f.Split == "" || len(tables) == 0) {
-		return nil, &usageError{errors.New("--split partitions one table or folder of images by one of its columns, as in " +
-			"`hospital-node demo patients.csv --split readmitted:0.3 --program 'python3 train.py'`")}
-	}
-
-	if f.Hospitals > protocol.MaxParties {
-		return nil, &usageError{protocol.Thresholds{Parties: f.Hospitals}.Validate()}
-	}
-	if err := cmp.Or(f.checkSweep(cmd), checkHybrid(f.Hybrid, f.ask.Study, append(f.sweep.schemes, f.Scheme)...)); err != nil {
-		return nil, err
-	}
-
-	// `demo --hospitals 2` becomes a regression on secret shares, with a default question.
-	if f.isTwoParty(cmd) {
-		f.ask.Reveal = study.RevealCoefficients
-	}
-	if f.ask.onlyReveal() && !cmd.Flags().Changed("task") && !cmd.Flags().Changed("program") {
-		f.ask.Questions = []string{defaultQuestion}
-	}
-
-	check := f.checkTask
-	f.mode = taskMode
-	switch {
-	case cmd.Flags().Changed("program"):
-		f.mode = programMode
-		check = f.checkProgram
-	case f.ask.Study != "":
-		f.mode = studyMode
-		check = f.checkStudy
-	case f.ask.given():
-		f.mode = askMode
-		check = f.ask.check
-	}
-
-	if warnings, err = f.checkFlags(cmd.Flags()); err != nil {
-		return nil, err
-	}
-	return append(warnings, repeatedListFlags(cmd.Flags())...), check(cmd)
-}
-
-// checkStudy checks the arguments of --study. A sweep also takes a study that trains, which may need no tables.
-func (f *demoFlags) checkStudy(cmd *cobra.Command) error {
-	if f.sweep.away != "" && len(f.ask.Tables) == 0 && len(f.ask.Questions) == 0 {
-		return nil
-	}
-	return f.ask.check(cmd)
-}
-
-// checkTask checks and completes the arguments for training the model of a task.
-func (f *demoFlags) checkTask(cmd *cobra.Command) error {
-	if f.hasEffect("rate") {
-		f.Rate = f.program.rate
-	}
-	if f.hasEffect("local-steps") {
-		f.LocalSteps = f.program.localSteps
-	}
-
-	if cmd.Flags().Changed("test-fraction") {
-		f.TestFraction = &f.testFraction
-	}
-	if cmd.Flags().Changed("rounds") && f.Rounds < 1 {
-		return &usageError{fmt.Errorf("--rounds %d: there must be at least 1 round", f.Rounds)}
-	}
-	if cmd.Flags().Changed("hospitals") && f.Hospitals < 1 {
-		return &usageError{fmt.Errorf("--hospitals %d: a federation has at least 2 hospitals", f.Hospitals)}
-	}
-	if len(f.Faults) == 0 {
-		f.Faults = f.defaultFaults(cmd)
-	}
-	return nil
 }
 
 // defaultFaults returns the dropout of a command that names no fault. --task and --scheme alone run undisturbed, as scripts
 // written against earlier releases expect.
-func (f *demoFlags) defaultFaults(cmd *cobra.Command) []string {
-	given := cmd.Flags().Changed
+func (d *design) defaultFaults() []string {
 	switch {
-	case given("away"):
+	case d.given("task"), d.given("scheme") && (!d.given("model") || d.keys.Scheme == study.SchemeShares):
 		return nil
-	case given("task"), given("scheme") && (!given("model") || f.Scheme == study.SchemeShares):
+	case d.dropouts != nil && *d.dropouts == 0:
 		return nil
-	case f.Dropouts != nil && *f.Dropouts == 0:
-		return nil
-	case f.Hospitals == 3, f.Trainer == "newton":
+	case d.hospitals == 3, d.keys.Trainer == "newton":
 		// The hospital misses no sum: two hospitals cannot form one, and Newton's method could converge before its return.
 		// So hospital 3 is killed in round 2 only in the opening phase, after it has dealt, and is back one round later.
 		return []string{"kill:3@2:open+1"}
@@ -241,58 +87,113 @@ func (f *demoFlags) defaultFaults(cmd *cobra.Command) []string {
 // defaultQuestion is asked of invented hospitals if the command names no question and reveals only coefficients.
 const defaultQuestion = "glm(disease ~ age + sex + chol + thalach, binomial)"
 
-// isTwoParty reports whether the command wants two hospitals and nothing that needs three. Without --scheme spdz two hospitals
-// train no model, since they open no sum.
-func (f *demoFlags) isTwoParty(cmd *cobra.Command) bool {
-	return f.Hospitals == 2 && len(f.ask.Tables) == 0 && !f.ask.given() && !cmd.Flags().Changed("program") &&
-		!cmd.Flags().Changed("task") && !cmd.Flags().Changed("scheme") && f.Model == "" && len(f.Faults) == 0 && f.sweep.away == ""
+// addDefaultQuestion turns `demo --hospitals 2` and `demo --reveal …` into a regression on secret shares. Without --scheme spdz two
+// hospitals train no model, since they open no sum.
+func (d *design) addDefaultQuestion() {
+	if len(d.tables) > 0 || d.keys.Dictionary != "" || d.studyFile != "" || d.given("ask", "outcome", "program", "task") {
+		return
+	}
+
+	if d.hospitals == 2 && d.model == "" && !d.given("scheme", "drop", "fault") {
+		d.keys.Reveal = cmp.Or(d.keys.Reveal, study.RevealCoefficients)
+	}
+	if d.keys.Reveal != "" {
+		d.questions = []string{defaultQuestion}
+	}
 }
 
 // typedFlags returns the flags that were set, other than those in except, as words of a command line that repeats the run.
-func typedFlags(cmd *cobra.Command, except ...string) []string {
+func typedFlags(flags *pflag.FlagSet, except ...string) []string {
 	var list []string
-	cmd.Flags().Visit(appendFlagTo(&list, except))
+	flags.Visit(appendFlagTo(&list, except))
 	return list
 }
 
-func runDemo(ctx context.Context, a *app, f *demoFlags) (any, error) {
-	if f.sweep.away != "" {
-		return runDemoSweep(ctx, a, f)
+// rehearse runs the study that the command line describes, once or as a sweep.
+func (d *design) rehearse(ctx context.Context, a *app, tables []string) (any, error) {
+	if err := d.parse(a, tables); err != nil {
+		return nil, err
 	}
-	if f.mode == programMode {
-		return runProgramDemo(ctx, a, f)
-	}
-	if f.program.bits != 0 {
-		return nil, &usageError{errors.New("--update-bits is for the updates of a program: name one with --program")}
-	}
-	if f.mode != taskMode {
-		if f.mode == askMode { // a study file is asked under the disclosure rules
-			a.printNoRulesNotice()
+	if d.studyFile == stdinName {
+		folder, err := unpackStudy(a.stdin)
+		if err != nil {
+			return nil, err
 		}
-		return runAsk(ctx, a, f)
+		defer os.RemoveAll(folder)
+		d.studyFile = filepath.Join(folder, proposal.StudyFile)
+	}
+	if err := d.fitQuestions(ctx, a); err != nil {
+		return nil, err
+	}
+
+	switch m, err := d.manifest(); {
+	case err != nil:
+		return nil, &usageError{err}
+	case d.command == sweepCommand:
+		return runDemoSweep(ctx, a, d, m)
+	case m.Study.External != nil:
+		return runProgramDemo(ctx, a, d, m)
+	case m.Study.Analysis != nil:
+		return runAsk(ctx, a, d, m)
+	default:
+		return runTaskDemo(ctx, a, d, m)
+	}
+}
+
+// fitQuestions reads the tables ahead of the rehearsal, if the text of the questions depends on them.
+func (d *design) fitQuestions(ctx context.Context, a *app) (err error) {
+	if err := d.respellColumns(ctx); err != nil || d.kind != outcomeKind {
+		return err
+	}
+	if d.demo.Tables, err = d.readTables(ctx, cohort.NamesIn(d.calls())); err != nil {
+		return err
+	}
+	return d.explainOutcome(a, d.demo.Tables.Dictionary)
+}
+
+// runDemo starts the nodes of a demo, and waits for their result.
+func (d *design) runDemo(ctx context.Context, a *app, m testnet.Manifest, onEvent func(testnet.Event)) (rehearsal.Result, error) {
+	opt, err := a.testnetOptions(d.out, onEvent)
+	if err != nil {
+		return rehearsal.Result{}, err
+	}
+
+	d.demo.StudyFile = d.studyFile
+	d.demo.LocalFrozen = d.frozen.isLocal
+	d.demo.OwnDir = d.out
+	d.demo.Progress = a.progressf
+	result, err := m.Rehearse(ctx, d.demo, opt)
+	if ctx.Err() != nil {
+		err = errors.New("interrupted; all hospitals were stopped")
+	}
+	return result, err
+}
+
+// replayCommand returns the command line that repeats a demo.
+func (d *design) replayCommand() string {
+	return strings.Join(slices.Concat([]string{"hospital-node demo"}, quoteAll(d.tables), d.typed), " ")
+}
+
+func runTaskDemo(ctx context.Context, a *app, d *design, m testnet.Manifest) (*testnet.DemoReport, error) {
+	if m.Faults == nil && d.kind == taskKind {
+		m.Faults = d.defaultFaults()
 	}
 
 	show := a.testnetProgress()
-	opt, err := a.testnetOptions(f.out, func(e testnet.Event) {
+	result, err := d.runDemo(ctx, a, m, func(e testnet.Event) {
 		show.Event(e)
 		if e.What == testnet.Start {
 			a.printNoRulesNotice()
 		}
 	})
-	if err != nil {
+	report, _ := result.Report.(*testnet.DemoReport)
+	if report == nil {
 		return nil, err
 	}
 
-	report, err := testnet.Demo(ctx, f.DemoOptions, opt)
-	if ctx.Err() != nil {
-		err = errors.New("interrupted; all hospitals were stopped")
-	}
-
-	if report != nil {
-		report.Replay = strings.Join(append([]string{"hospital-node demo"}, f.chosen...), " ")
-	}
-	if err == nil && f.out != "" {
-		err = errors.Join(durable.WriteJSON(filepath.Join(f.out, "report.json"), report), report.WritePage(f.out))
+	report.Replay = d.replayCommand()
+	if err == nil && d.out != "" {
+		err = errors.Join(durable.WriteJSON(filepath.Join(d.out, "report.json"), report), report.WritePage(d.out))
 	} else if folder := a.demoReportFolder(); err == nil && folder != "" {
 		_ = report.WritePage(folder) // nobody has asked for it, and the text names it only if it was written
 	}

@@ -5,24 +5,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
-
 	"consilium/internal/base/curve"
-	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
-	"consilium/node/study"
 	"consilium/testnet"
 )
 
-// sweepFlags are the arguments of demo that are about absences in time.
+// sweepFlags are the arguments of demo and sim that are about absences in time.
 type sweepFlags struct {
 	away   string
 	outage string
@@ -55,42 +48,29 @@ func (f *sweepFlags) timing() (step, outage string) {
 
 const shardUsage = "I/N: do the I-th of N parts of a sweep, into the same --out; 0/N is N/N"
 
-func (f *sweepFlags) define(flags *pflag.FlagSet) {
-	flags.StringVar(&f.away, "away", "",
-		"simulate hospitals that are offline for this share of the time; a list such as 0,0.1,0.3 is swept (docs/sweeps.md)")
-	flags.StringVar(&f.outage, "outage", "", "mean length of an absence, such as 2h (default: 30 steps)")
-	flags.StringVar(&f.step, "step", "", "time that a hospital takes for a training step (default "+defaultStep+")")
-	flags.IntVar(&f.runs, "runs", 0, "runs for each rate, with seeds from --seed on (default 20; 3 with a program or real nodes)")
-	flags.StringVar(&f.shard, "shard", "", shardUsage)
-}
-
-// checkSweep refuses the flags that need --away without it, and those that do not go with it.
-func (f *demoFlags) checkSweep(cmd *cobra.Command) error {
-	given := cmd.Flags().Changed
-	refuse := func(format string, args ...any) error { return &usageError{fmt.Errorf(format, args...)} }
-	if err := refuseRateAsDrop(f.drops); err != nil {
+// checkSweep refuses the flags that need --away without it, and the values that do not go with it.
+func (d *design) checkSweep() error {
+	if err := refuseRateAsDrop(d.drops); err != nil {
 		return err
 	}
-	if !given("away") {
-		names := []string{"outage", "step", "runs", "shard"}
-		if i := slices.IndexFunc(names, given); i >= 0 {
-			return refuse("--%s only applies to a sweep: add --away, such as --away 0.1", names[i])
+	if d.command != sweepCommand {
+		for _, row := range d.sweepRows() {
+			if d.given(row.name) {
+				return fmt.Errorf("--%s only applies to a sweep: add --away, such as --away 0.1", row.name)
+			}
 		}
 		return nil
 	}
 
-	unsupported := []string{"frozen", "reveal", "helper", "complete", "levels", "ordered", "numeric", "passive", "bits", "fresh-key"}
-	switch i := slices.IndexFunc(unsupported, given); {
-	case i >= 0:
-		return refuse("--%s cannot be combined with --away: leave it out, or use --drop, which runs real nodes", unsupported[i])
-	case f.sweep.away == "":
-		return refuse("--away is empty: give a share of the time, such as 0.1")
-	case given("runs") && f.sweep.runs < 1:
-		return refuse("--runs %d: there must be at least 1 run", f.sweep.runs)
-	case given("mode") && f.Mode != testnet.Sim && f.Mode != testnet.Virtual:
-		return refuse("--away needs simulated time, which --mode %s does not have: leave --mode out, or use --mode virtual for real nodes", f.Mode)
-	case f.ask.Study == stdinName:
-		return refuse("--away needs the study in a file, to which its saved runs refer")
+	switch mode := d.demo.Mode; {
+	case d.sweep.away == "":
+		return errors.New("--away is empty: give a share of the time, such as 0.1")
+	case d.given("runs") && d.sweep.runs < 1:
+		return fmt.Errorf("--runs %d: there must be at least 1 run", d.sweep.runs)
+	case d.given("mode") && mode != testnet.Sim && mode != testnet.Virtual:
+		return fmt.Errorf("--away needs simulated time, which --mode %s does not have: leave --mode out, or use --mode virtual for real nodes", mode)
+	case d.studyFile == stdinName:
+		return errors.New("--away needs the study in a file, to which its saved runs refer")
 	}
 	return nil
 }
@@ -105,132 +85,18 @@ func refuseRateAsDrop(drops []string) error {
 	return nil
 }
 
-// manifest returns the manifest that has the same effect as the flags.
-func (f *demoFlags) manifest() (m testnet.Manifest, err error) {
-	m = testnet.Manifest{
-		Hospitals: f.Hospitals,
-		Data:      f.Data,
-		Split:     f.Split,
-		Model:     f.Model,
-		Dropouts:  f.Dropouts,
-		Faults:    f.Faults,
-		Away:      f.sweep.away,
-		Runs:      f.sweep.runs,
-	}
-	m.Step, m.Outage = f.sweep.timing()
-
-	switch tables := f.ask.Tables; {
-	case len(tables) == 1:
-		m.Data = tables[0]
-	case len(tables) > 1 && (f.Hospitals == 0 || f.Hospitals == len(tables)):
-		m.Hospitals = 0
-		for _, table := range tables {
-			m.Members = append(m.Members, testnet.ManifestHospital{Data: table})
-		}
-	case len(tables) > 1:
-		return m, fmt.Errorf("--hospitals is %d, but there are %d tables: leave --hospitals out", f.Hospitals, len(tables))
-	}
-
-	if f.mode == studyMode {
-		err = f.readStudyInto(&m)
-	} else {
-		err = f.describeStudyIn(&m)
-	}
-	if m.Study.Seed == 0 || slices.Contains(f.chosen, "--seed") {
-		m.Study.Seed = f.Seed
-	}
-	if f.Privacy != 0 {
-		m.Study.Privacy = cmp.Or(m.Study.Privacy, &study.Privacy{})
-		m.Study.Privacy.Epsilon = f.Privacy
-	}
-	if f.Scheme != "" && f.Scheme != m.Study.Scheme { // it replaces a study's scheme together with the key hybrid
-		m.Study.Scheme = f.Scheme
-		m.Study.Hybrid = false
-	}
-	m.Study.Hybrid = m.Study.Hybrid || f.Hybrid
-	return m, err
-}
-
-// readStudyInto takes the keys of [study] from the file of --study, as it has them.
-func (f *demoFlags) readStudyInto(m *testnet.Manifest) error {
-	text, err := os.ReadFile(f.ask.Study)
-	if err != nil {
-		return err
-	}
-	if err := strict.TOML(text, &m.Study); err != nil {
-		return fmt.Errorf("%s: %w", f.ask.Study, err)
-	}
-	m.Study.Task = cmp.Or(m.Study.Task, f.Task)
-
-	// A study's files lie beside it.
-	beside := func(name *string) {
-		if *name != "" {
-			*name = filepath.Join(filepath.Dir(f.ask.Study), *name)
-		}
-	}
-	beside(&m.Study.Dictionary)
-	if m.Study.External != nil {
-		beside(&m.Study.External.File)
-	}
-	if filepath.Ext(m.Study.Task) == ".toml" {
-		beside(&m.Study.Task)
-	}
-
-	if m.Study.Dictionary != "" && len(f.ask.Tables) == 0 {
-		return fmt.Errorf("%s needs your own tables: give one for each hospital, or a single one to partition", f.ask.Study)
-	}
-	return nil
-}
-
-// describeStudyIn sets the keys of [study] from the flags.
-func (f *demoFlags) describeStudyIn(m *testnet.Manifest) error {
-	s := &m.Study
-	s.Name = "demo"
-	s.Task = f.Task
-	s.Dictionary = f.ask.Dictionary
-	s.Rounds = f.Rounds
-
-	switch f.mode {
-	case programMode:
-		settings, err := f.program.trainerSettings()
-		m.Program = f.program.command
-		s.External = &settings
-		return err
-	case askMode:
-		s.Analysis = map[string]string{}
-		for i, question := range f.ask.Questions {
-			s.Analysis[fmt.Sprintf("q%02d", i+1)] = question
-		}
-		return nil
-	}
-
-	s.Task = cmp.Or(f.Task, "synthetic")
-	s.Trainer = f.Trainer
-	s.Rate = f.Rate
-	s.LocalEpochs = f.LocalSteps
-	s.TestFraction = f.TestFraction
-	if filepath.Ext(s.Task) == ".toml" {
-		m.Data = cmp.Or(m.Data, filepath.Dir(s.Task))
-	}
-	return nil
-}
-
-func runDemoSweep(ctx context.Context, a *app, f *demoFlags) (*testnet.SweepReport, error) {
-	m, err := f.manifest()
-	if err != nil {
-		return nil, &usageError{err}
-	}
-	opt, err := a.sweepOptions(f.out, f.sweep.shard)
+func runDemoSweep(ctx context.Context, a *app, d *design, m testnet.Manifest) (*testnet.SweepReport, error) {
+	opt, err := a.sweepOptions(d.out, d.sweep.shard)
 	if err != nil {
 		return nil, err
 	}
 
-	opt.Mode = f.Mode
-	opt.AsFounded = f.sweep.asFounded
-	opt.Schemes = f.sweep.schemes
-	opt.Dropouts = f.sweep.dropouts
+	opt.Mode = d.demo.Mode
+	opt.AsFounded = d.sweep.asFounded
+	opt.Schemes = d.sweep.schemes
+	opt.Dropouts = d.sweep.dropouts
 	report, err := testnet.Sweep(ctx, m, opt)
-	return report, a.printSweep(ctx, report, f.out, err)
+	return report, a.printSweep(ctx, report, d.out, err)
 }
 
 // sweepOptions returns the options that demo and testnet run share.

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"io"
 	"path/filepath"
 	"reflect"
 	"strings"
@@ -14,21 +13,20 @@ import (
 // sweepManifest returns the manifest of a command line of demo.
 func sweepManifest(t *testing.T, args ...string) (testnet.Manifest, error) {
 	t.Helper()
-	f := &demoFlags{}
-	cmd := f.command(&app{stdout: io.Discard, stderr: io.Discard})
-	require.NoError(t, cmd.ParseFlags(args))
-	if _, err := f.read(cmd, cmd.Flags().Args()); err != nil {
+	d, _, err := parseDesign(t, demoCommand, strings.Join(args, " "))
+	if err != nil {
 		return testnet.Manifest{}, err
 	}
-	return f.manifest()
+	return d.manifest()
 }
 
 // Every flag that demo accepts beside --away reaches the manifest.
 func TestNoFlagOfASweepIsIgnored(t *testing.T) {
 	table := filepath.Join("..", "..", "examples", "guide", "bern.csv")
 	for base, flags := range map[string][]string{
+		"--away 0.1 --task pima": {"--data d"},
 		"--away 0.1": {
-			"--task pima", "--data d", "--model mlp", "--hospitals 5", "--seed 2", "--scheme masked", "--trainer newton", "--rounds 3", "--rate 2",
+			"--task pima", "--model mlp", "--hospitals 5", "--seed 2", "--scheme masked", "--trainer newton", "--rounds 3", "--rate 2",
 			"--test-fraction 0", "--drop 1@1", "--fault slow:1@1", "--tolerate-dropouts 0", "--outage 1h", "--step 2m", "--runs 2", "--privacy 1",
 		},
 		"--away 0.1 --program train " + table: {
@@ -51,7 +49,7 @@ func TestNoFlagOfASweepIsIgnored(t *testing.T) {
 func TestFlagsThatDoNotGoWithASweep(t *testing.T) {
 	for args, want := range map[string]string{
 		"--runs 3":                  "--runs only applies to a sweep",
-		"--away 0.1 --passive":      "--passive cannot be combined with --away",
+		"--away 0.1 --passive":      "--passive does not apply to a sweep",
 		"--away 0.1 --mode process": "--mode process",
 		"--away 0.1 --runs 0":       "--runs 0",
 	} {

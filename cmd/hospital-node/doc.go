@@ -18,6 +18,7 @@
 //   - data_*: importing, describing and checking the hospital's table.
 //   - run_*: `run`, as a daemon (run_service.go) or for a single study (run_study.go).
 //   - status.go, doctor*: what a node is doing, and what is wrong with it.
+//   - study_flags*: the flags that describe a study, which `demo`, `sim`, `testnet up` and `study propose` share.
 //   - study*: proposing, approving and watching studies, and their results.
 //   - program*: checking and serving a training program. model_*: `predict`, `model export` and `model activation`.
 //   - record*: the audit record, and evidence of misbehaviour.

@@ -9,15 +9,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"consilium/internal/base/curve"
-	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/internal/core/finding"
-	"consilium/internal/core/footprint"
 	"consilium/internal/core/packcheck"
 	"consilium/model/table"
 	"consilium/node/study"
@@ -38,6 +35,7 @@ type programCheckFlags struct {
 	command    []string
 	frozen     frozenFlag
 	estimate   estimateFlags
+	seed       uint64 // of the untrained model
 
 	home, study string
 }
@@ -65,7 +63,8 @@ type programCheckReport struct {
 
 	Encrypted []encryptedCost `json:"paillier_estimates"` // of a round under that scheme: plain, and hybrid where that applies
 
-	measured map[string]float64 // the metrics that had a value
+	measured      map[string]float64 // the metrics that had a value
+	initialVaries bool               // see checkInitial
 }
 
 func newProgramCheck(a *app) *cobra.Command {
@@ -112,7 +111,7 @@ func newProgramCheck(a *app) *cobra.Command {
 		"a file or folder of the program, text or binary; repeatable (default: the files that the command names)")
 	flags.StringArrayVar(&f.settings, "setting", nil, "a setting for the program, such as lr=0.01; repeatable")
 	flags.StringVar(&f.out, "out", "program.toml", "file for the packed program")
-	f.frozen.define(flags)
+	flags.Var(&f.frozen, "frozen", frozenUsage)
 	f.estimate.define(flags)
 	flags.StringVar(&f.study, "study", "", "try the program of this study on the hospital's own table, instead of packing one")
 	optionalHomeFlag(cmd, &f.home)
@@ -134,86 +133,41 @@ func checkOnlyStudy(cmd *cobra.Command, args []string) error {
 
 // checkProgram bundles a program's files, runs it in a temporary folder as a federation of one hospital, and writes the bundle.
 func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCheckReport, error) {
-	// Without --file, the program's files are those among the command's arguments.
 	if len(f.files) == 0 {
-		for _, word := range f.command[1:] {
-			if info, err := os.Stat(word); err == nil && info.Mode().IsRegular() {
-				f.files = append(f.files, word)
-			}
-		}
+		f.files = filesAmong(f.command[1:])
 	}
-	settings, err := parseSettings(f.settings)
-	if err := cmp.Or(err, f.estimate.check()); err != nil {
+	if err := f.estimate.check(); err != nil {
 		return nil, &usageError{err}
 	}
-
-	b := &trainer.Bundle{Run: f.command[1:], CheckedWith: f.command[0]}
-	if strings.ContainsRune(b.CheckedWith, filepath.Separator) { // programs start in another folder
-		if b.CheckedWith, err = filepath.Abs(b.CheckedWith); err != nil {
-			return nil, err
-		}
-	}
-	if err := b.AddFiles(".", f.files); err != nil {
-		return nil, &usageError{err}
-	}
-	a.printf("%s", packcheck.List(b))
-
-	folder, err := os.MkdirTemp("", "consilium-program-*")
+	b, err := f.bundleFiles()
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(folder)
-	cfg := trainer.Config{
-		Hospital: "check",
-		Number:   1,
-		Logger:   a.logger(),
-		Place:    trainer.Place{Command: []string{b.CheckedWith}, Folder: folder, Blobs: ".", Log: a.stderr},
-	}
+	a.printf("%s", packcheck.List(b))
+
 	var exports []string
 	var parsed []*table.Table
 	if f.table != "" {
 		exports = []string{f.table}
-		// The whole table goes to one hospital, which has index 0. Any seed will do to draw its test patients.
-		cohort, err := testnet.FileTables(ctx, f.dictionary, exports, 1, testnet.Asked{Strict: true})
+		whole, err := testnet.FileTables(ctx, f.dictionary, exports, 1, testnet.Asked{Strict: true})
 		if err != nil {
 			return nil, err
 		}
-		for _, note := range cohort.Notes {
+		for _, note := range whole.Notes {
 			a.progressf("%s", note)
 		}
-		cohort.HandTo(&cfg, 0, 0)
-		parsed = cohort.Tables
+		parsed = whole.Tables
 	}
 
 	found, packWarnings, err := searchPack(ctx, b, ".", exports, parsed)
 	if err := cmp.Or(err, found.Err()); err != nil {
 		return nil, &usageError{err}
 	}
+	r, err := f.try(ctx, a, b, cmp.Or(parsed...))
+	if err != nil {
+		return nil, err
+	}
 
-	r := &programCheckReport{Packed: packedNames(b)}
-	start := trainer.Start{
-		Study:    "check",
-		Parties:  1,
-		Rounds:   2,
-		Settings: settings,
-	}
-	start.HashFixed = f.frozen.isLocal
-	if err := trainer.Inspect(ctx, cfg, b, start); err != nil {
-		return nil, err
-	}
-	if err := checkInitial(ctx, a, cfg, b, start); err != nil {
-		return nil, err
-	}
-	cfg.Keep = filepath.Join(folder, ".kept") // no file of a program has such a name
-	if err := os.MkdirAll(cfg.Keep, 0o700); err != nil {
-		return nil, err
-	}
-	if err := r.train(ctx, cfg, b, settings); err != nil {
-		return nil, err
-	}
-	if err := trainer.Audit(ctx, b, start, cfg); err != nil {
-		return nil, err
-	}
 	stated, err := f.estimate.plan(b)
 	if err != nil {
 		return nil, &usageError{err}
@@ -224,18 +178,8 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 	r.Encrypted = encryptedCosts(encrypted)
 
 	r.File = f.out
-	r.Warnings = slices.Concat(programWarnings(b), tableWarnings(cfg.Keep), packWarnings)
-	b.Faults = finding.ToPack(b.Faults)
-	if info, err := os.Stat(f.out); err == nil && !info.Mode().IsRegular() && len(b.Blobs) > 0 {
-		return nil, &usageError{fmt.Errorf("--out %s: name a regular file, since the program's binary files are put beside it", f.out)}
-	}
-	if err := b.CopyBlobs(filepath.Dir(f.out), "."); err != nil {
-		return nil, err
-	}
-	if err := saveInitial(b, f.out); err != nil {
-		return nil, err
-	}
-	if err := durable.WriteThrough(f.out, b.Encode(), 0o644); err != nil {
+	r.Warnings = append(r.Warnings, packWarnings...)
+	if err := savePack(b, f.out); err != nil {
 		return nil, err
 	}
 
@@ -313,69 +257,6 @@ func tableWarnings(keep string) []string {
 		warnings = append(warnings, remark.Text)
 	}
 	return warnings
-}
-
-// train lets the program train for two rounds, and measures it.
-func (r *programCheckReport) train(ctx context.Context, cfg trainer.Config, b *trainer.Bundle, settings map[string]any) error {
-	every := 1
-	if b.Fit() { // it evaluates once a pass, so the round that is timed does not
-		every = 2
-	}
-	plan, err := trainer.NewPlan(trainer.Plan{
-		Settings: trainer.Settings{Settings: settings, EvaluateEvery: every},
-		Bundle:   b,
-		Study:    "check",
-		Parties:  1,
-		Rounds:   2,
-	})
-	if err != nil {
-		return err
-	}
-
-	var answer []byte
-	cfg.Trained = func(_ int, _ int64, values []byte) { answer = values }
-	t := trainer.New(ctx, plan, cfg)
-	defer t.Close()
-	// A hospital posts 4 bytes for each value of its update.
-	r.Values = b.Size()
-	r.Tensors = len(b.Tensors)
-	r.Metrics = b.Metrics
-	r.Bytes = 4 * plan.Longest()
-	r.Memory = footprint.Memory(b)
-	r.Local = int(b.HashedValues)
-	for _, tensor := range b.Local {
-		r.Local += tensor.Size()
-	}
-
-	// With one hospital, a round's sum is that hospital's own update, so it is applied directly.
-	state, err := t.Start()
-	for err == nil {
-		before, _ := plan.Result(state)
-		r.measured = before.Metrics
-		if before.Round == plan.Rounds {
-			break
-		}
-
-		answer = nil
-		began := time.Now()
-		update, failed := t.Update(state)
-		if failed != nil {
-			return failed
-		}
-		// Only the last round of training is timed. Step 0 counts examples, and a Phase above 0 evaluates.
-		if before.Step == plan.Rounds && before.Phase == 0 { // the first round's time includes the program's start
-			r.Seconds = time.Since(began).Seconds()
-		}
-
-		if answer != nil {
-			most, length := b.WeightChange(before.Model, answer)
-			r.Change = max(r.Change, most)
-			r.Norm = max(r.Norm, length)
-			r.Examples = before.Examples
-		}
-		state, err = t.Apply(state, update)
-	}
-	return err
 }
 
 func newProgramServe() *cobra.Command {

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/spf13/pflag"
-
 	"consilium/internal/base/words"
 	"consilium/internal/core/footprint"
 	"consilium/node/trainer"
@@ -15,9 +13,7 @@ import (
 // frozenFlag is --frozen, which says how hospitals get a model's frozen tensors.
 type frozenFlag struct{ isLocal bool }
 
-func (f *frozenFlag) define(flags *pflag.FlagSet) {
-	flags.Var(f, "frozen", "frozen weights are sent with the study, or are local: each hospital's program loads them itself")
-}
+const frozenUsage = "frozen weights are sent with the study, or are local: each hospital's program loads them itself"
 
 func (f *frozenFlag) Type() string { return "string" }
 

@@ -14,13 +14,14 @@ import (
 // The initial weights are packed with a program, and so reach every hospital. This file has the part of `program check` that tests whether
 // they depend on the author's table, and saves them.
 
-const initialFromTable = "the untrained model depends on the patients in --table, and every hospital of the study would get it. Make " +
+const initialFromTable = "the untrained model depends on the patients in the table, and every hospital of the study would get it. Make " +
 	"the model before the program reads the table, and take constants such as a mean from the dictionary or the literature"
 
 // checkInitial keeps the table's patients out of the untrained model. It starts the program again with other rows and, if the model
 // then differs, once more with the same rows, since a program may draw from a generator without a seed. Of such a program it can tell
-// nothing. A small model only gets a warning, because earlier releases have packed it.
-func checkInitial(ctx context.Context, a *app, cfg trainer.Config, b *trainer.Bundle, start trainer.Start) error {
+// nothing. A small model only gets a warning, because earlier releases have packed it. varies is false only if the
+// model has stayed the same.
+func checkInitial(ctx context.Context, a *app, cfg trainer.Config, b *trainer.Bundle, start trainer.Start) (varies bool, err error) {
 	cfg.Log = nil
 	trials := 0
 	inspect := func(rows []byte) *trainer.Bundle {
@@ -49,21 +50,21 @@ func checkInitial(ctx context.Context, a *app, cfg trainer.Config, b *trainer.Bu
 
 	rows := cfg.Rows
 	if rows == nil {
-		return nil
+		return false, nil
 	}
 
 	// The table is to blame only if other rows give another model, and the same rows give the same model.
 	other := inspect(halveRows(rows))
 	if other == nil || same(other) || !same(inspect(rows)) {
-		return nil
+		return !same(other), nil
 	}
 
 	// Values is set for a small model, which is packed inline. If the fixed tensors depend on the table, that is always an error.
 	if b.Values != "" && other.Fixed == b.Fixed {
 		a.progressf("Warning: %s.", initialFromTable)
-		return nil
+		return true, nil
 	}
-	return errors.New(initialFromTable)
+	return true, errors.New(initialFromTable)
 }
 
 // halveRows replaces every second row of a CSV table by the one before it.

@@ -20,17 +20,16 @@ import (
 )
 
 type studyFlags struct {
-	home      string
-	as        string
-	reason    string
-	since     string
-	files     string
-	reveals   []string
-	questions []string
-	again     bool
-	draft     bool
-	timeout   time.Duration
-	timed     bool // --timeout was given
+	home    string
+	as      string
+	reason  string
+	since   string
+	files   string
+	reveals []string
+	again   bool
+	draft   bool
+	timeout time.Duration
+	timed   bool // --timeout was given
 }
 
 func (f *studyFlags) defineReveals(c *cobra.Command) {
@@ -118,87 +117,6 @@ func oneArg(what string) cobra.PositionalArgs {
 		}
 		return nil
 	}
-}
-
-func newStudyPropose(a *app) *cobra.Command {
-	f := &studyFlags{}
-	cmd := &cobra.Command{
-		Use:   "propose {FILE | --ask QUESTION}",
-		Short: "Propose a study to the other hospitals, and approve it here",
-		Long: "Sends the study, with its dictionary, task or program, to the other hospitals, each of which decides\n" +
-			"once. Proposing a study also approves it here. The smallest study file is:\n\n" +
-			"  name       = \"readmission\"\n" +
-			"  dictionary = \"dictionary.toml\"   # `hospital-node data describe` drafts it\n" +
-			"  [analysis]\n" +
-			"  \"Risk\" = \"glm(readmitted ~ age + sex, binomial)\"\n\n" +
-			"--ask needs no file: it uses the home's dictionary.toml, or that of the latest study, and returns the\n" +
-			"earlier study if it is repeated. If there is no dictionary yet, it drafts one from the home's table\n" +
-			"into a new folder, for you to read, and prints the command that proposes it.\n\n" +
-			"With - as FILE, the files come from standard input as a JSON object keyed by their names. If an open\n" +
-			"or finished study has the same files, that study is returned and nobody is asked again. The same\n" +
-			"holds for a finished study with [privacy], because a new one would spend the budget again.",
-		Example: "  hospital-node study propose --home bern readmission.toml\n" +
-			"  hospital-node study propose --home bern --ask 'glm(readmitted ~ age + sex, binomial)'",
-		Args: func(cmd *cobra.Command, args []string) error {
-			switch {
-			case f.questions == nil:
-				return oneArg("the study file, or give a question with --ask")(cmd, args)
-			case len(args) > 0:
-				return &usageError{errors.New("a study file and --ask both give questions: leave one of them out")}
-			}
-			return nil
-		},
-		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
-			if len(args) == 0 {
-				return proposeQuestions(cmd.Context(), a, f)
-			}
-			return proposeStudy(cmd.Context(), a, f, args[0])
-		}),
-	}
-	homeFlag(cmd, &f.home)
-	cmd.Flags().StringVar(&f.as, "as", "", "who proposes it, for the record and the other hospitals (default: your account's name)")
-	cmd.Flags().StringArrayVar(&f.questions, "ask", nil, askUsage)
-	cmd.Flags().BoolVar(&f.again, "again", false, "with -, --ask or [privacy]: propose a new study even if the same one exists")
-	cmd.Flags().BoolVar(&f.draft, "draft", false, "keep it local until somebody else at this hospital approves it")
-	f.defineReveals(cmd)
-	return cmd
-}
-
-func proposeStudy(ctx context.Context, a *app, f *studyFlags, file string) (*studyReport, error) {
-	if file == stdinName {
-		return proposeFromStdin(ctx, a, f)
-	}
-	files, err := account.Access(file, service.ReadStudy)
-	if err != nil {
-		return nil, &usageError{err}
-	}
-
-	// Documents and binary files are too large for the proposal, which names them by hash. The node must have them first.
-	client := service.NewClient(f.home)
-	lacks, err := account.Access(file, func(file string) ([]string, error) { return client.SendDocuments(ctx, file) })
-	if err != nil {
-		return nil, err
-	}
-	if len(lacks) > 0 {
-		a.progressf("%s lacks information that approvers will expect. You can stop the study, add it, and propose again:\n  %s", file,
-			strings.Join(lacks, "\n  "))
-	}
-
-	shown, err := client.Propose(ctx, service.Wanted{
-		Person: cmp.Or(f.as, personName()),
-		Files:  files,
-		Accept: f.accepts(),
-		Again:  f.again,
-		Draft:  f.draft,
-	})
-	if err != nil {
-		return nil, err
-	}
-	a.printf("%s%s", shown.Text, howToApprove(&shown.Listed))
-	if shown.Known && shown.State.Closed() {
-		a.progressf("A study with these files has already finished. With --again, a new study draws new noise and spends the budget again.")
-	}
-	return &studyReport{Listed: shown.Listed, Text: shown.Text, Proposed: new(!shown.Known)}, nil
 }
 
 // howToApprove returns the command that approves a study together with the consents it needs, or "" if it needs none or is decided.
@@ -353,4 +271,19 @@ func refuseStudy(ctx context.Context, a *app, f *studyFlags, name string) (*stud
 		a.printf("The model and the learning curve up to round %d are in %s.\n", listed.StoppedAfter, listed.Results)
 	}
 	return &studyReport{Listed: *listed}, nil
+}
+
+// writeNewFolder writes files, whose names have no folder, into a folder that must not exist yet.
+func writeNewFolder(folder string, files map[string][]byte) error {
+	return account.Do(folder, func() error {
+		if err := os.Mkdir(folder, 0o755); err != nil {
+			return err
+		}
+		for name, data := range files {
+			if err := os.WriteFile(filepath.Join(folder, name), data, 0o644); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }

@@ -35,48 +35,56 @@ func dirFlag(cmd *cobra.Command, dir *string) {
 // upFlags are the arguments of testnet up.
 type upFlags struct {
 	testnet.Playground
-	questions []string
+	design design
+
+	generatedName string // of the study that the flags describe, unless they name it
 }
 
 // startsAtOnce reports whether all hospitals approve the study, which otherwise waits for the user.
-func (f *upFlags) startsAtOnce() bool { return f.Model != "" || f.questions != nil }
+func (f *upFlags) startsAtOnce() bool { return f.Model != "" || f.describesStudy() }
+
+func (f *upFlags) describesStudy() bool { return f.design.kind&(askKind|outcomeKind|programKind) != 0 }
+
+// The short help of testnet up consists of these three parts.
+const (
+	upIntroduction = "Starts a node for each hospital, with your tables or synthetic patients, and proposes a study. It prints\n" +
+		"the address of a page that shows the network and each round as it happens, and injects faults. It runs\n" +
+		"until Ctrl-C or `testnet down`, while the other testnet commands work from another terminal. The homes\n" +
+		"remain in the directory, and the same command resumes from them.\n\n" +
+		"Each TABLE is one hospital's; a single one is split among the hospitals, as `demo` splits it."
+
+	upExamples = "  hospital-node testnet up --model mlp --scheme paillier\n" +
+		"  hospital-node testnet up patients.csv --split site --outcome readmitted --model mlp\n" +
+		"  hospital-node testnet up patients.csv --program 'python3 train.py'\n" +
+		"  hospital-node testnet up aachen.csv bern.csv chur.csv --study study.toml"
+
+	upCommonFlags = "dir outcome model program ask study interpreter hospitals split rounds scheme hybrid privacy tolerate-dropouts"
+)
 
 func newTestnetUp(a *app) *cobra.Command {
 	f := &upFlags{}
 	cmd := &cobra.Command{
 		Use:   "up [TABLE...]",
 		Short: "Start an interactive federation on this machine",
-		Long: "Starts a node for each hospital, with your tables or synthetic patients, and proposes a study that\n" +
-			"waits for approval. It prints the address of a page that shows the network and each round as it\n" +
-			"happens, and injects faults. It runs until Ctrl-C or `testnet down`, while the other testnet commands\n" +
-			"work from another terminal. The homes remain in the directory, and the same command resumes from them.\n\n" +
-			"Each TABLE is one hospital's; a single one is split among the hospitals, as `demo` splits it.\n" +
-			"The study of --ask is approved at once, and so is that of --model mlp, which trains a neural network\n" +
-			"for about ten minutes.",
-		Example: "  hospital-node testnet up\n  hospital-node testnet up --model mlp --scheme paillier\n" +
-			"  hospital-node testnet up patients.csv --split site --ask 'nnet(readmitted ~ ., hidden = 4)'\n" +
-			"  hospital-node testnet up patients.csv --hospitals 4 --split readmitted:0.3 --study study.toml\n" +
-			"  hospital-node testnet up aachen.csv bern.csv chur.csv --study study.toml",
-		Args: cobra.ArbitraryArgs,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			f.Tables = args
-			if cmd.Flag("ask").Annotations[envAnnotation] != nil { // the variable is meant for demo
-				f.questions = nil
+		Long: upIntroduction + "\n\n" +
+			"The study of --outcome, --ask or --program is approved at once. So is that of --model mlp alone, which\n" +
+			"trains a neural network on synthetic patients for about ten minutes. Any other waits for the approval\n" +
+			"of the last two hospitals. Scheme paillier runs under a published test key.",
+		Example: "  hospital-node testnet up\n" + upExamples,
+		Args:    cobra.ArbitraryArgs,
+		RunE: func(cmd *cobra.Command, tables []string) error {
+			if err := f.parse(a, tables); err != nil {
+				return err
 			}
-			f.Tell = func(sentence string) { a.progressf("%s", sentence) }
 			return runTestnetUp(cmd.Context(), a, f)
 		},
 	}
+
+	f.design.bind(cmd, upCommand)
 	dirFlag(cmd, &f.Dir)
-	cmd.Flags().IntVar(&f.Hospitals, "hospitals", 0, "number of hospitals, with synthetic patients or parts of a single TABLE (default: 4)")
-	cmd.Flags().StringVar(&f.Split, "split", "", splitUsage)
-	cmd.Flags().StringVar(&f.Model, "model", "", "mlp trains a neural network on the synthetic patients, slowly enough to watch")
-	cmd.Flags().StringVar(&f.Scheme, "scheme", "", "shamir (default), masked, or paillier under a published test key")
-	cmd.Flags().BoolVar(&f.Hybrid, "hybrid", false, hybridUsage)
-	cmd.Flags().StringArrayVar(&f.questions, "ask", nil, askUsage)
-	cmd.Flags().StringVar(&f.Study, "study", "", "a study to propose, which the last two hospitals still have to approve")
 	cmd.Flags().StringVar(&f.Interpreter, "interpreter", "",
-		"interpreter for the study's program, such as python3 (default: the one that program check used)")
+		"interpreter for the study's program, such as python3 (default: the one that packed it)")
+	setShortHelp(cmd, upIntroduction, upExamples, upCommonFlags)
 	return cmd
 }
 
@@ -99,21 +107,12 @@ func newUpReport(dir string, hospitals []testnet.Standing) *upReport {
 }
 
 func runTestnetUp(ctx context.Context, a *app, f *upFlags) error {
-	if err := checkHybrid(f.Hybrid, f.Study, f.Scheme); err != nil {
-		return err
-	}
-	if f.questions != nil {
-		files, err := testnetStudyFiles(ctx, a, &f.Playground, f.questions)
+	if f.describesStudy() {
+		folder, err := f.writeStudy(ctx, a)
 		if err != nil {
 			return err
 		}
-		folder, err := writeTemporaryStudy(files)
-		if err != nil {
-			return err
-		}
-		defer os.RemoveAll(folder)
-		f.Study = filepath.Join(folder, proposal.StudyFile)
-		f.Drafted = len(f.Tables) > 0
+		defer folder.remove()
 	}
 
 	if f.Hybrid && f.Model == "" && f.Study == "" {
@@ -192,7 +191,14 @@ func startTestnet(ctx context.Context, federation *testnet.Federation, f *upFlag
 	if r.earlier, err = federation.Members()[0].Client().List(ctx); err != nil {
 		return nil, err
 	}
+
+	// A testnet resumes with its stored study, although this release may draft another dictionary, or a program draw other weights.
+	stored := slices.IndexFunc(r.earlier, func(l service.Listed) bool { return l.Name == f.generatedName && l.State != proposal.Over })
 	switch {
+	case stored >= 0:
+		if !r.earlier[stored].State.Closed() {
+			r.Study = f.generatedName
+		}
 	case study != "":
 		// All hospitals but the last two approve it, which leaves those to the user.
 		if r.Study, err = federation.ProposeHalf(ctx, study); err != nil {
@@ -231,6 +237,7 @@ func printUp(a *app, f *upFlags, r *upReport, links []string) {
 	a.printf("Watch the network, and inject faults, in a browser:\n\n  %s\n\n", r.Page)
 	a.printf("%s run on this machine, until Ctrl-C here or `hospital-node testnet down%s`.\n", words.And(names), dir)
 	a.printNoRulesNotice()
+	a.progressf("The limit on the size of an nnet still applies.")
 	if r.TestKey {
 		a.printf("The Paillier key is the built-in test key, whose factors everybody knows: it protects nothing.\n")
 	}
@@ -256,14 +263,14 @@ func printUp(a *app, f *upFlags, r *upReport, links []string) {
 	}
 	switch {
 	case r.Study == "" && len(r.earlier) == 0:
-		a.printf("\nNo study is proposed yet. To train a model, press Ctrl-C and repeat this command with --ask 'nnet(OUTCOME ~ .)'.\n"+
+		a.printf("\nNo study is proposed yet. Press Ctrl-C and repeat this command with --ask QUESTION, or with --outcome COLUMN to train a model.\n"+
 			"Or write a study (docs/studies.md), and propose it in another terminal:\n\n"+
 			"  hospital-node study propose study.toml --home %s\n", words.Shell(first.Home))
 	case r.Study == "":
 	case f.Model != "":
 		fault = "kill"
 		a.printf("\nThe network is training. Follow it on the page, or in another terminal:\n\n%s", study("watch", first))
-	case f.questions != nil:
+	case f.describesStudy():
 		a.printf("\nThe study is approved. Follow it on the page, or in another terminal, and read its results:\n\n%s",
 			study("watch", first)+study("results", first))
 	default:

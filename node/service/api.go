@@ -150,6 +150,7 @@ func (s *Service) api() http.Handler {
 		return s.Propose(r.Context(), w)
 	}))
 	mux.HandleFunc("POST /studies/{name}/delete", jsonHandler(s.serveDelete))
+	mux.HandleFunc("POST /lacking/mean-imputation", jsonHandler(s.serveLackingImputation))
 	mux.HandleFunc("POST /binaries", jsonHandler(s.attachments.AddBlob))
 	mux.HandleFunc("POST /documents", jsonHandler(s.attachments.AddDocument))
 	mux.HandleFunc("POST /studies/{name}/answer", jsonHandler(func(r *http.Request) (any, error) {

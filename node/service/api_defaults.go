@@ -3,6 +3,7 @@ package service
 import (
 	"context"
 	"maps"
+	"net/http"
 
 	"consilium/internal/core/newstudy"
 	"consilium/node"
@@ -59,4 +60,9 @@ func federationOf(h *node.Hospital) newstudy.Federation {
 		Carry:        !feature.Carry.Everywhere(h),
 	}
 	return newstudy.Federation{Thresholds: h.Roster.Thresholds(), Without: unreadable}
+}
+
+// serveLackingImputation names the members whose release keeps the flag --outcome from imputing means.
+func (s *Service) serveLackingImputation(*http.Request) (any, error) {
+	return s.hospital.Roster.Names(feature.MeanImputation.Lacking(s.hospital).Parties()), nil
 }

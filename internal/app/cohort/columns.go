@@ -2,9 +2,14 @@ package cohort
 
 import (
 	"context"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/BurntSushi/toml"
+
+	"consilium/internal/app/studytext"
 	"consilium/model/table"
 )
 
@@ -33,4 +38,25 @@ func MatchColumns(ctx context.Context, m *table.Mapping, d *table.Dictionary) (a
 		added = true
 	}
 	return added, nil
+}
+
+// WriteMapping writes a table.toml that reads what m reads, wherever that file is put.
+func WriteMapping(file string, m *table.Mapping) error {
+	// Paths that lead from the root become absolute.
+	const root = string(filepath.Separator)
+	moved := *m
+	if err := moved.In(root); err != nil {
+		return err
+	}
+	for _, path := range []*string{&moved.File, &moved.RunsIn} {
+		if *path != "" {
+			*path = filepath.Join(root, *path)
+		}
+	}
+
+	text, err := toml.Marshal(studytext.Keys(moved))
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(file, text, 0o600)
 }

@@ -20,7 +20,7 @@ import (
 // watchedStudy prepares the comparison for the study of --model mlp.
 func watchedStudy(t *testing.T, hospitals int, seed uint64) *comparison {
 	t.Helper()
-	return compareStudy(t, hospitals, seed, "", standing.WatchedNetwork)
+	return compareStudy(t, hospitals, seed, "", standing.WatchedNetwork())
 }
 
 // compareStudy founds synthetic hospitals without starting them, and prepares the comparison for a network in a study with some keys.

@@ -5,8 +5,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/BurntSushi/toml"
-
 	"consilium/internal/app/cohort"
 	"consilium/model/table"
 	"consilium/node/study"
@@ -48,15 +46,8 @@ func addMatchedSnapshot(ctx context.Context, home string, d *table.Dictionary) e
 		return err
 	}
 
-	if m.File, err = filepath.Abs(current.Rows()); err != nil {
-		return err
-	}
-	text, err := toml.Marshal(m)
-	if err != nil {
-		return err
-	}
 	file := filepath.Join(home, "matched.toml")
-	if err := os.WriteFile(file, text, 0o600); err != nil {
+	if err := cohort.WriteMapping(file, m); err != nil {
 		return err
 	}
 	defer os.Remove(file)

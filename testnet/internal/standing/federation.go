@@ -35,6 +35,7 @@ type Federation struct {
 	members []*Resident
 	program string
 	console *Console
+	tell    func(sentence string) // see Playground.Tell; may be nil
 
 	commands net.Listener // where other commands ask for something
 }

@@ -31,6 +31,8 @@ type founding struct {
 	Model     string            `json:"model,omitempty"`
 	Scheme    string            `json:"scheme"`
 	Hybrid    bool              `json:"hybrid,omitempty"`
+	Seed      *uint64           `json:"seed,omitempty"`
+	Example   string            `json:"example,omitempty"`  // see Playground.exampleSettings
 	Study     string            `json:"study,omitempty"`    // the file, in the folder, of the study that the testnet has written itself
 	Proposed  string            `json:"proposed,omitempty"` // the SHA-256 of the files of the last study that `up` has proposed
 }
@@ -44,6 +46,8 @@ func (f Playground) founding() founding {
 		Model:     f.Model,
 		Scheme:    cmp.Or(f.Scheme, protocol.SchemeShamir),
 		Hybrid:    f.Hybrid,
+		Seed:      f.Settings.Seed,
+		Example:   f.exampleSettings(),
 	}
 	for _, file := range f.Tables {
 		o.Tables[cohort.HospitalName(file)] = f.digestTable(file)
@@ -98,7 +102,7 @@ func (f Playground) resume(federation *Federation) (study string, err error) {
 		was = &founding{}
 	}
 
-	if err := cmp.Or(f.compareTables(was), f.compareFlags(was)); err != nil {
+	if err := cmp.Or(f.compareTables(was), f.compareFlags(was), f.compareSettings(was, federation)); err != nil {
 		return "", &input.Error{Cause: fmt.Errorf("%s already has a testnet, %w. Resume it with `hospital-node testnet up --dir %s`, or "+
 			"make a new one with another --dir", f.Dir, err, words.Shell(f.Dir))}
 	}
@@ -151,6 +155,28 @@ func (f Playground) compareFlags(was *founding) error {
 	}
 	return cmp.Or(hospitals, differs("split", f.Split, was.Split), differs("model", f.Model, was.Model),
 		differs("scheme", f.Scheme, was.Scheme), hybrid)
+}
+
+// compareSettings is compareFlags for Playground.Settings.
+func (f Playground) compareSettings(was *founding, federation *Federation) error {
+	if seed := seedOf(was.Seed); f.Settings.Seed != nil && *f.Settings.Seed != seed {
+		return fmt.Errorf("which has --seed %d, not %d", seed, *f.Settings.Seed)
+	}
+	if given := f.exampleSettings(); given != "" && given != was.Example {
+		return errors.New("whose study was made with other flags")
+	}
+	if f.Settings.Dropouts == nil {
+		return nil
+	}
+
+	members, err := federation.Roster()
+	if err != nil {
+		return fmt.Errorf("whose roster cannot be read: %w", err)
+	}
+	if has := members.Thresholds().Dropouts; has != *f.Settings.Dropouts {
+		return fmt.Errorf("which has --tolerate-dropouts %d, not %d", has, *f.Settings.Dropouts)
+	}
+	return nil
 }
 
 // compareTables returns a clause on the first table that contradicts a testnet, or nil. The tables' order and folder do not matter.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/app/rehearsal"
 	"consilium/internal/test/require"
 	"consilium/node/service"
 )
@@ -42,6 +43,10 @@ func TestATestnetResumesUnlessAFlagOrTableDiffers(t *testing.T) {
 		{Playground{Dir: "invented", Hospitals: 4, Model: "mlp"}, ""},
 		{Playground{Dir: "invented", Hospitals: 5}, "has --hospitals 4, not 5"},
 		{Playground{Dir: "invented", Scheme: "shamir"}, "has --scheme masked, not shamir"},
+		{Playground{Dir: "invented", Settings: rehearsal.Testnet{Dropouts: new(1), Seed: new(uint64(1))}}, ""},
+		{Playground{Dir: "invented", Settings: rehearsal.Testnet{Dropouts: new(0)}}, "has --tolerate-dropouts 1, not 0"},
+		{Playground{Dir: "invented", Settings: rehearsal.Testnet{Seed: new(uint64(2))}}, "has --seed 1, not 2"},
+		{Playground{Dir: "invented", Settings: rehearsal.Testnet{Network: wideNetwork}}, "made with other flags"},
 		{Playground{Dir: "invented", Hybrid: true}, "made without --hybrid"},
 		{Playground{Dir: "invented", Tables: []string{north}}, "has invented patients"},
 		{Playground{Dir: "several", Tables: []string{east, "./" + north, south}, Scheme: "shamir"}, ""},

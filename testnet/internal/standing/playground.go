@@ -9,16 +9,16 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"consilium/internal/app/cohort"
 	"consilium/internal/app/input"
-	"consilium/internal/base/durable"
+	"consilium/internal/app/rehearsal"
 	"consilium/internal/base/words"
 	"consilium/node/invitation"
 	"consilium/node/service"
 	"consilium/node/study"
 	"consilium/protocol"
+	"consilium/testnet/internal/rig"
 )
 
 // Playground has the flags of `hospital-node testnet up`.
@@ -37,11 +37,12 @@ type Playground struct {
 
 	Interpreter string // that runs the study's program; empty: the one with which it was checked
 
-	Tell func(sentence string) // if set, is told how a table was split
+	Tell func(sentence string) // if set, is told how a table was split, and gets the warnings about a proposal
+
+	Settings rehearsal.Testnet // the command's further flags
 }
 
-// splitSeed is the default of `demo --seed`, so that both commands make the same hospitals of a table.
-const splitSeed = 1
+func seedOf(given *uint64) uint64 { return *cmp.Or(given, new(uint64(rehearsal.DefaultSeed))) }
 
 // hospitals returns the number of hospitals with patients. Several tables override Hospitals.
 func (f Playground) hospitals() int {
@@ -62,6 +63,7 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 		return nil, "", err
 	}
 	if federation != nil {
+		federation.tell = f.Tell
 		if study, err = f.resume(federation); err == nil {
 			err = f.matchColumns(ctx, federation)
 		}
@@ -85,8 +87,8 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 	if err != nil {
 		return nil, "", &input.Error{Cause: err}
 	}
-	if len(f.Tables) == 1 { // a column may have decided the number, and helpers have no file
-		made.Hospitals = len(slices.DeleteFunc(slices.Clone(tables), func(t Table) bool { return t.File == "" }))
+	if len(f.Tables) == 1 { // a column may have decided the number
+		made.Hospitals = len(tables)
 	}
 	if len(tables) == 0 {
 		invent := InventTables
@@ -95,28 +97,30 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 		} else if f.Model != "" {
 			invent = InventSmallTables
 		}
-		if tables, err = invent(f.Dir, f.Hospitals, 1); err != nil {
+		if tables, err = invent(f.Dir, f.Hospitals, seedOf(f.Settings.Seed)); err != nil {
 			return nil, "", err
 		}
 		if f.Study == "" {
-			name, text := f.defaultStudy(len(tables))
-			f.Study = filepath.Join(f.Dir, name+".toml")
-			made.Study = filepath.Base(f.Study)
-			err = durable.WriteFile(f.Study, []byte(text), 0o600)
+			made.Study, err = f.writeExample(len(tables))
+			f.Study = filepath.Join(f.Dir, made.Study)
 		}
 	}
 
 	if err == nil {
-		// It tolerates no Byzantine member, and as many dropouts as the scheme allows (−1).
-		federation, err = foundFor(ctx, f.Dir, program, tables, 0, -1, f.Scheme)
+		tables, err = f.addHelpers(tables)
 	}
 	if err == nil {
+		// It tolerates no Byzantine member, and by default as many dropouts as the scheme allows (−1).
+		federation, err = foundFor(ctx, f.Dir, program, tables, 0, *cmp.Or(f.Settings.Dropouts, new(-1)), f.Scheme)
+	}
+	if err == nil {
+		federation.tell = f.Tell
 		err = errors.Join(f.allowPrograms(federation), f.matchColumns(ctx, federation), made.write(f.Dir), federation.Keep())
 	}
 	return federation, f.Study, err
 }
 
-// members returns the hospitals with tables, followed by the helpers that the study names.
+// members returns the hospitals with the given tables.
 func (f Playground) members(ctx context.Context) (all []Table, err error) {
 	if len(f.Tables) == 0 {
 		return nil, nil
@@ -129,16 +133,35 @@ func (f Playground) members(ctx context.Context) (all []Table, err error) {
 		}
 	}
 
-	all = Tables(f.Tables)
-	if len(all) == 1 {
-		if all, err = f.splitTable(ctx, s); err != nil {
-			return nil, err
-		}
+	if len(f.Tables) == 1 {
+		return f.splitTable(ctx, s)
 	}
-	if s != nil {
-		for _, name := range s.Helpers {
+	return Tables(f.Tables), nil
+}
+
+// addHelpers appends the members without patients that the study names, and refuses a study that they all cannot run.
+func (f Playground) addHelpers(all []Table) ([]Table, error) {
+	if f.Study == "" {
+		return all, nil
+	}
+	s, err := study.Read(f.Study)
+	if err != nil {
+		return nil, &input.Error{Cause: err}
+	}
+
+	for _, name := range s.Helpers {
+		if !slices.ContainsFunc(all, func(t Table) bool { return t.Name == name }) {
 			all = append(all, Table{Name: name})
 		}
+	}
+
+	t := rig.MaxDropouts(len(all), f.Scheme)
+	t.Dropouts = *cmp.Or(f.Settings.Dropouts, &t.Dropouts)
+	if err = t.ValidateFederation(); err == nil {
+		_, err = s.Settle(t)
+	}
+	if err != nil {
+		return nil, &input.Error{Cause: err}
 	}
 	return all, nil
 }
@@ -146,7 +169,7 @@ func (f Playground) members(ctx context.Context) (all []Table, err error) {
 // splitTable divides the only table among the hospitals. A study, unless it is nil, supplies the dictionary and the clusters that must
 // stay together.
 func (f Playground) splitTable(ctx context.Context, s *study.Study) (tables []Table, err error) {
-	about := cohort.Asked{Split: f.Split, Seed: splitSeed, Drafted: f.Drafted}
+	about := cohort.Asked{Split: f.Split, Seed: seedOf(f.Settings.Seed), Drafted: f.Drafted}
 	var dictionary string
 	if s != nil && s.Dictionary != "" {
 		dictionary = filepath.Join(s.Folder(), s.Dictionary)
@@ -199,7 +222,7 @@ func (f Playground) check() error {
 		return input.Choice("model", f.Model, []string{"mlp"})
 	}
 	if f.Model != "" && (f.Study != "" || len(f.Tables) > 0) {
-		return errors.New("--model trains on invented patients: for your own tables, use --ask 'nnet(OUTCOME ~ .)'")
+		return errors.New("--model trains on invented patients: for your own tables, add --outcome COLUMN")
 	}
 
 	if err := cohort.CheckSplit(f.Split, len(f.Tables)); err != nil {
@@ -207,6 +230,9 @@ func (f Playground) check() error {
 	}
 	if f.Hospitals < 0 {
 		return fmt.Errorf("--hospitals %d: a federation has at least 2 hospitals", f.Hospitals)
+	}
+	if c := f.Settings.Dropouts; c != nil && *c < 0 {
+		return fmt.Errorf("--tolerate-dropouts %d: the number cannot be negative", *c)
 	}
 	// Only the number of hospitals is checked, as for a real federation. The names are placeholders.
 	if err := invitation.Founders("testnet", "first", make([]string, f.hospitals()-1)); err != nil {
@@ -231,46 +257,6 @@ func emptyDir(dir string) error {
 	return err
 }
 
-// Questions for synthetic hospitals. The network's weight decay keeps it from overfitting, so its last model is kept and every
-// sum is a round of training.
-const (
-	pilotQuestions = `"Patients"   = "table1(age + sex + chol ~ disease)"
-"Odds ratios" = "glm(disease ~ age + sex + cp, binomial)"`
-
-	// WatchedNetwork is what --model mlp trains.
-	WatchedNetwork = "nnet(disease ~ ., hidden = c(3), optimizer = 'adam', rate = 0.03, decay = 2, rounds = 400, best = 'last')"
-
-	// wideNetwork takes its place under --hybrid. It has just enough weights for its sums to reach protocol.MinHybridLength.
-	wideNetwork = "nnet(disease ~ ., hidden = c(280), optimizer = 'adam', rate = 0.003, decay = 2, rounds = 400, best = 'last')"
-)
-
-// defaultStudy returns the name and the text of the study for so many synthetic hospitals.
-func (f Playground) defaultStudy(hospitals int) (name, text string) {
-	name = "pilot"
-	purpose := "Who has heart disease?"
-	questions := pilotQuestions
-	if f.Model != "" {
-		name = slowMotion
-		purpose = "Watch a neural network learn while hospitals come and go."
-		network := WatchedNetwork
-		if f.Hybrid {
-			network = wideNetwork
-		}
-		questions = `"Heart disease" = "` + network + `"`
-	}
-
-	// All nodes share this machine's processors, so more of them need longer deadlines.
-	tick := 20 * time.Millisecond * time.Duration(max(1, hospitals/4))
-	text = fmt.Sprintf("name = %q\npurpose = %q\ndictionary = \"dictionary.toml\"\ntick = %q\n", name, purpose, tick)
-	if f.Scheme != "" {
-		text += fmt.Sprintf("scheme = %q\n", f.Scheme)
-	}
-	if f.Hybrid {
-		text += "hybrid = true\n"
-	}
-	return name, text + "\n[analysis]\n" + questions + "\n"
-}
-
 // ProposeHalf proposes a study at the first hospital, and lets all but the last two approve it.
 func (f *Federation) ProposeHalf(ctx context.Context, file string) (name string, err error) {
 	files, err := service.ReadStudy(file)
@@ -286,6 +272,12 @@ func (f *Federation) ProposeHalf(ctx context.Context, file string) (name string,
 	shown, err := all[0].Client().Propose(ctx, service.Wanted{Person: "testnet", Files: files})
 	if err != nil {
 		return "", err
+	}
+
+	for _, line := range shown.Lines {
+		if line.Title == "Warning" && f.tell != nil {
+			f.tell("Warning: " + line.Text)
+		}
 	}
 
 	for _, r := range all[1:max(1, len(all)-2)] {

@@ -33,7 +33,7 @@ helpers = ["university"]
 "Who comes back" = "glm(readmitted ~ age, binomial)"
 `), 0o600))
 
-	all, err := Playground{Study: file, Tables: []string{"bern.csv", "chur.csv"}}.members(t.Context())
+	all, err := Playground{Study: file}.addHelpers(Tables([]string{"bern.csv", "chur.csv"}))
 	require.NoError(t, err)
 	if want := []Table{{"bern", "bern.csv"}, {"chur", "chur.csv"}, {Name: "university"}}; !slices.Equal(all, want) {
 		t.Errorf("members are %v, want %v", all, want)
@@ -120,11 +120,12 @@ func TestTheWideNetworkIsHybridAndHasEnoughPatients(t *testing.T) {
 		patients += strings.Count(string(text), "\n") - 1
 	}
 
-	_, text := Playground{Model: "mlp", Scheme: protocol.SchemePaillier, Hybrid: true}.defaultStudy(len(tables))
-	s, err := study.Parse([]byte(text), study.Beside(dir))
+	file, err := Playground{Dir: dir, Model: "mlp", Scheme: protocol.SchemePaillier, Hybrid: true}.writeExample(len(tables))
+	require.NoError(t, err)
+	s, err := study.Read(filepath.Join(dir, file))
 	require.NoError(t, err)
 	weights := s.Questions().Weights()
 	if !s.Hybrid || 2*weights < protocol.MinHybridLength || (1-disclosure.TestShare)*float64(patients) < 3.1*float64(weights) {
-		t.Errorf("%d patients for %d weights in\n%s", patients, weights, text)
+		t.Errorf("%d patients for %d weights in\n%s", patients, weights, s.Text())
 	}
 }

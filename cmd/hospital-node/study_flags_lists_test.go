@@ -2,11 +2,8 @@ package main
 
 import (
 	"fmt"
-	"io"
 	"strings"
 	"testing"
-
-	"consilium/internal/test/require"
 )
 
 func TestListsOfASweep(t *testing.T) {
@@ -25,13 +22,8 @@ func TestListsOfASweep(t *testing.T) {
 		"--away 0 --scheme shamir,masked --hybrid":                 "--hybrid only applies to scheme paillier",
 		"--away 0 --scheme masked,shamir --scheme paillier,masked": "write --scheme masked,shamir,paillier.",
 	} {
-		f := &demoFlags{}
-		cmd := f.command(&app{stdout: io.Discard, stderr: io.Discard})
-		acceptGuesses(cmd)
-		require.NoError(t, cmd.ParseFlags(strings.Fields(args)))
-
-		warnings, err := f.read(cmd, nil)
-		got := fmt.Sprintf("%q %v %v %s.", f.Scheme, f.sweep.schemes, f.sweep.dropouts, strings.Join(warnings, " "))
+		d, warnings, err := parseDesign(t, demoCommand, args)
+		got := fmt.Sprintf("%q %v %v %s.", d.keys.Scheme, d.sweep.schemes, d.sweep.dropouts, strings.Join(warnings, " "))
 		if err != nil {
 			got = err.Error()
 		}

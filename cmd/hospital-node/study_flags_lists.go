@@ -34,10 +34,8 @@ func (v recordedValue) Set(text string) error {
 func recordListFlags(flags *pflag.FlagSet) {
 	for _, name := range listFlags {
 		flag := flags.Lookup(name)
-		if _, done := flag.Annotations[givenAnnotation]; !done { // sim borrows --away from demo
-			_ = flags.SetAnnotation(name, givenAnnotation, nil) // it exists
-			flag.Value = recordedValue{flag.Value, flag.Annotations}
-		}
+		_ = flags.SetAnnotation(name, givenAnnotation, nil) // it exists
+		flag.Value = recordedValue{flag.Value, flag.Annotations}
 	}
 }
 
@@ -74,16 +72,16 @@ func splitList(text string) (items []string) {
 }
 
 // readLists sets the scheme and the tolerated dropouts or, where a flag has several values, the sweep's list of them.
-func (f *demoFlags) readLists(flags *pflag.FlagSet) error {
-	schemes, dropouts, err := parseLists(flags)
+func (d *design) readLists() error {
+	schemes, dropouts, err := parseLists(d.flags)
 	if len(schemes) > 1 {
-		f.Scheme = ""
-		f.sweep.schemes = schemes
+		d.keys.Scheme = ""
+		d.sweep.schemes = schemes
 	}
 	if len(dropouts) > 1 {
-		f.sweep.dropouts = dropouts
+		d.sweep.dropouts = dropouts
 	} else if len(dropouts) == 1 {
-		f.Dropouts = &dropouts[0]
+		d.dropouts = &dropouts[0]
 	}
 	return err
 }
@@ -124,7 +122,7 @@ func parseList(flags *pflag.FlagSet, name string) ([]string, error) {
 	case len(slices.Compact(slices.Sorted(slices.Values(items)))) < len(items):
 		return nil, refuse("a value is listed twice")
 	case !flags.Changed("away"):
-		return nil, refuse("only a sweep compares several values: give one, or add --away, such as --away 0,0.1")
+		return nil, refuse("only a sweep compares several values: give one, or use `hospital-node sim` with --away, such as --away 0,0.1")
 	default:
 		return items, nil
 	}

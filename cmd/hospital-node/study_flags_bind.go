@@ -1,0 +1,149 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"consilium/internal/app/rehearsal"
+	"consilium/internal/app/studytext"
+	"consilium/node/study"
+)
+
+// studyCommand is a set of the commands that make a study of their flags.
+type studyCommand int
+
+const (
+	demoCommand  studyCommand = 1 << iota
+	sweepCommand              // sim, and demo with --away
+	upCommand
+	proposeCommand
+)
+
+var commandLabels = map[studyCommand]string{
+	demoCommand: "demo", sweepCommand: "a sweep", upCommand: "testnet up", proposeCommand: "study propose",
+}
+
+// of returns why a command refuses the flag, or "".
+func (e excuses) of(command studyCommand) string {
+	for commands, reason := range e {
+		if commands&command != 0 {
+			return reason
+		}
+	}
+	return ""
+}
+
+// rows returns the rows of all groups.
+func (d *design) rows() (all []flagRow) {
+	for _, group := range d.flagTable() {
+		all = append(all, group.rows...)
+	}
+	return all
+}
+
+// bind gives cmd all flags of the table. Those that it is excused from are hidden, and exist only to be refused with their reason.
+func (d *design) bind(cmd *cobra.Command, command studyCommand) {
+	d.command = command
+	d.flags = cmd.Flags()
+	d.seed = rehearsal.DefaultSeed
+	d.testFraction = study.DefaultTestFraction
+
+	for _, row := range d.rows() {
+		d.define(row)
+		d.flags.Lookup(row.name).Hidden = row.excused.of(command) != ""
+		if !readsEnvironment(command, row.name) {
+			_ = d.flags.SetAnnotation(row.name, typedOnlyAnnotation, []string{}) // it exists
+		}
+	}
+	d.flags.Lookup("complete").NoOptDefVal = studytext.AllComplete
+	if !d.proposes() {
+		recordListFlags(d.flags)
+	}
+	cmd.SetUsageFunc(d.printUsage)
+}
+
+// define adds a flag, whose default is the present value of its variable.
+func (d *design) define(row flagRow) {
+	switch v := row.variable.(type) {
+	case *string:
+		d.flags.StringVar(v, row.name, *v, row.usage)
+	case *bool:
+		d.flags.BoolVar(v, row.name, *v, row.usage)
+	case *int:
+		d.flags.IntVar(v, row.name, *v, row.usage)
+	case *uint64:
+		d.flags.Uint64Var(v, row.name, *v, row.usage)
+	case *float64:
+		d.flags.Float64Var(v, row.name, *v, row.usage)
+	case *[]string:
+		if v == &d.complete || v == &d.keys.Helpers { // names have no commas, so commas may separate them
+			d.flags.StringSliceVar(v, row.name, nil, row.usage)
+		} else {
+			d.flags.StringArrayVar(v, row.name, nil, row.usage)
+		}
+	default:
+		d.flags.Var(v.(pflag.Value), row.name, row.usage)
+	}
+}
+
+// readsEnvironment reports whether a variable can set a command's flag. A node's environment has variables such as HOSPITAL_NODE_NAME
+// and HOSPITAL_NODE_DATA for other commands, which must not change a study. So only the flags that 0.9.0 read from there still are.
+func readsEnvironment(command studyCommand, name string) bool {
+	switch command {
+	case upCommand:
+		return slices.Contains([]string{"hospitals", "split", "model", "scheme", "hybrid", "study"}, name)
+	case proposeCommand:
+		return name == "ask"
+	}
+	return !slices.Contains([]string{"name", "purpose", "outcome", "file"}, name)
+}
+
+// given reports whether any of the flags was set.
+func (d *design) given(names ...string) bool { return slices.ContainsFunc(names, d.flags.Changed) }
+
+// proposes reports whether the study goes to nodes that keep running.
+func (d *design) proposes() bool { return d.command&(upCommand|proposeCommand) != 0 }
+
+// hasRow reports whether a flag is one of the table, as opposed to a command's own.
+func (d *design) hasRow(flag *pflag.Flag) bool {
+	return slices.ContainsFunc(d.rows(), func(row flagRow) bool { return row.name == flag.Name })
+}
+
+// helpColumns is the width for which the descriptions of commands are written.
+const helpColumns = 104
+
+// printUsage prints the usage of a command, with its flags in their groups.
+func (d *design) printUsage(cmd *cobra.Command) error {
+	w := cmd.OutOrStderr()
+	printGroup := func(title string, flags *pflag.FlagSet) {
+		if flags.HasAvailableFlags() {
+			fmt.Fprintf(w, "\n%s:\n%s", title, flags.FlagUsagesWrapped(helpColumns))
+		}
+	}
+
+	fmt.Fprintf(w, "Usage:\n  %s\n\nExamples:\n%s\n", cmd.UseLine(), cmd.Example)
+	for _, group := range d.flagTable() {
+		var flags pflag.FlagSet
+		for _, row := range group.rows {
+			flags.AddFlag(cmd.Flag(row.name))
+		}
+		printGroup(group.title, &flags)
+	}
+
+	var own pflag.FlagSet
+	cmd.LocalFlags().VisitAll(func(flag *pflag.Flag) {
+		if !d.hasRow(flag) && flag.Name != "help" {
+			own.AddFlag(flag)
+		}
+	})
+	title := "Other flags"
+	if d.command == sweepCommand {
+		title = "Tests of the protocol"
+	}
+	printGroup(title, &own)
+	printGroup("Global Flags", cmd.InheritedFlags())
+	return nil
+}

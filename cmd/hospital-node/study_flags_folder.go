@@ -1,0 +1,172 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"consilium/internal/app/input"
+	"consilium/internal/app/studytext"
+	"consilium/internal/base/account"
+	"consilium/internal/base/words"
+	"consilium/internal/core/packcheck"
+	"consilium/model/table"
+	"consilium/node/proposal"
+	"consilium/node/study"
+	"consilium/node/trainer"
+)
+
+// studyFolder is a temporary folder in which `testnet up` and `study propose` assemble the files of the study that their flags describe.
+type studyFolder struct {
+	path       string
+	dictionary *table.Dictionary // nil for a program that finds its own data
+	program    *trainer.Bundle   // nil for questions
+
+	// generatedName depends on everything that was typed about the study, so that the same command gives the same study, and no
+	// other does. It is the study's name unless --name gives one.
+	generatedName string
+}
+
+const packedProgramFile = "program.toml"
+
+// newStudyFolder returns a folder with a dictionary, unless that is empty. The caller removes the folder.
+func newStudyFolder(dictionary []byte) (f *studyFolder, err error) {
+	f = &studyFolder{}
+	files := map[string][]byte{}
+	if len(dictionary) > 0 {
+		if f.dictionary, err = table.ParseDictionary(dictionary); err != nil {
+			return nil, &usageError{fmt.Errorf("%s: %w", table.DictionaryFile, err)}
+		}
+		files[table.DictionaryFile] = dictionary
+	}
+
+	f.path, err = writeTemporaryStudy(files)
+	return f, err
+}
+
+func (f *studyFolder) remove() { os.RemoveAll(f.path) }
+
+func (f *studyFolder) studyFile() string { return filepath.Join(f.path, proposal.StudyFile) }
+
+// packProgram tries the program of --program on a hospital's rows, as `program check` does, and packs it. rows may be nil.
+func (f *studyFolder) packProgram(ctx context.Context, a *app, d *design, rows *table.Table) (*programCheckReport, error) {
+	command := words.SplitCommand(d.programCommand)
+	check := &programCheckFlags{
+		command:  command,
+		files:    slices.Clone(d.programFiles),
+		settings: d.settings,
+		frozen:   d.frozen,
+		seed:     d.seed,
+		out:      filepath.Join(f.path, packedProgramFile),
+	}
+
+	for _, file := range filesAmong(command[1:]) {
+		if !slices.ContainsFunc(check.files, func(listed string) bool { return account.Within(listed, file) }) {
+			check.files = append(check.files, file)
+		}
+	}
+
+	var err error
+	if f.program, err = check.bundleFiles(); err != nil {
+		return nil, err
+	}
+	a.progressf("%sTrying the program for two rounds.", packcheck.List(f.program))
+
+	r, err := check.try(ctx, a, f.program, rows)
+	if err != nil {
+		return nil, fmt.Errorf("%w\nThe program has only the packed files: add any other with --file", err)
+	}
+	for _, warning := range r.Warnings {
+		a.warnf("%s", warning)
+	}
+	return r, savePack(f.program, check.out)
+}
+
+// writeStudy adds the study's own file. It refuses a study that no node would accept.
+func (f *studyFolder) writeStudy(a *app, d *design) error {
+	if err := d.explainOutcome(a, f.dictionary); err != nil {
+		return err
+	}
+	s, err := d.study()
+	if err != nil {
+		return err
+	}
+
+	questions := studytext.InOrder(s.Analysis)
+	for i, question := range questions {
+		questions[i] = studytext.Respell(question, f.dictionary, nil)
+	}
+	if f.program != nil {
+		f.addProgramKeys(&s, d.seed)
+	} else {
+		s.Analysis = studytext.Titled(questions)
+	}
+
+	if err := f.generateName(d, s, questions); err != nil {
+		return err
+	}
+	s.Name = cmp.Or(s.Name, f.generatedName)
+	if f.dictionary != nil {
+		s.Dictionary = table.DictionaryFile
+	}
+
+	text, err := studytext.Encode(s)
+	if err != nil {
+		return err
+	}
+	if err := studytext.Check(text, f.path); err != nil {
+		return &usageError{fmt.Errorf("%s: %w", kindLabels[d.kind], err)}
+	}
+	return os.WriteFile(f.studyFile(), text, 0o600)
+}
+
+func (f *studyFolder) addProgramKeys(s *study.Study, seed uint64) {
+	s.Seed = seed
+	s.External.File = packedProgramFile
+	if len(s.External.Settings) == 0 {
+		s.External.Settings = nil
+	}
+
+	// As in a demo, the program gets all variables. A study has to list them if free text is among them.
+	if f.dictionary != nil && slices.ContainsFunc(f.dictionary.Variables, func(v table.Variable) bool { return v.Text }) {
+		for _, v := range f.dictionary.Variables {
+			s.External.Variables = append(s.External.Variables, v.Name)
+		}
+	}
+}
+
+// generateName hashes the questions or the program's files, and the other keys of the study s.
+func (f *studyFolder) generateName(d *design, s study.Study, questions []string) error {
+	prefix := "ask"
+	digest := sha256.New()
+	for _, question := range questions {
+		fmt.Fprintln(digest, question)
+	}
+	if b := f.program; b != nil {
+		prefix = "program"
+		fmt.Fprintln(digest, b.Run, b.Files, b.Blobs, d.frozen.isLocal)
+	}
+	if s.Dictionary != "" { // it counts by its content, wherever it lies
+		input.DigestPath(digest, filepath.Join(f.path, table.DictionaryFile), "")
+	}
+
+	// The lines that 0.9.0 accepted keep their names, which depended on the questions alone. A testnet has only one scheme.
+	s.Analysis = nil
+	s.Dictionary = ""
+	if d.command == upCommand {
+		s.Scheme = ""
+		s.Hybrid = false
+	}
+	if !d.given("reveal") {
+		s.Reveal = ""
+	}
+
+	keys, err := studytext.Encode(s)
+	digest.Write(keys)
+	f.generatedName = fmt.Sprintf("%s-%x", prefix, digest.Sum(nil)[:3])
+	return err
+}

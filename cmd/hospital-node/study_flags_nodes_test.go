@@ -1,0 +1,154 @@
+package main
+
+import (
+	"math"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"consilium/internal/test/await"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/model"
+)
+
+const threeTables = "aachen.csv bern.csv chur.csv"
+
+func TestFourCommandsTrainOneModel(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	const flags = " --outcome readmitted --model mlp --scheme paillier --dictionary dictionary.toml --rounds 3 --rate 0.05 --test-fraction 0"
+	w := newWorkspace(t, "guide")
+	w.write("bern.csv", regexp.MustCompile(`(?m)^7\d,`).ReplaceAllString(w.read("bern.csv"), ",")) // so that ages are imputed
+
+	w.run(exitOK, "demo --out demo "+threeTables+flags)
+
+	// A sweep saves no model, but real nodes replay its run to the same weights, bit for bit.
+	w.run(exitOK, "sim --away 0 --runs 1 --out sweep "+threeTables+flags)
+	w.run(exitOK, "sim sweep/runs/away-0-seed-1.toml --mode virtual --out replay")
+
+	w.startTestnet(threeTables + flags)
+	rehearsed := w.latestStudy("testnet/bern", 1)
+	w.run(exitOK, "study watch --home testnet/bern "+rehearsed)
+
+	w.run(exitOK, "study propose --home testnet/bern"+flags)
+	proposed := w.approveAndWatch(2)
+
+	want := w.weights("demo")
+	for _, folder := range []string{"replay/results", "testnet/bern/results/" + rehearsed, "testnet/bern/results/" + proposed} {
+		got := w.weights(folder)
+		if len(got) < 100 || !slices.EqualFunc(got, want, func(a, b float64) bool { return math.Abs(a-b) <= 1e-8 }) {
+			t.Errorf("%s has the weights %v, want those of the demo, %v", folder, got, want)
+		}
+	}
+}
+
+// approveAndWatch lets Aachen and Chur approve the study that Bern has proposed as the testnet's count-th, and waits for its end.
+func (w *workspace) approveAndWatch(count int) (name string) {
+	for _, home := range []string{"testnet/aachen", "testnet/chur"} {
+		name = w.latestStudy(home, count)
+		w.run(exitOK, "study approve "+name+" --home "+home)
+	}
+	w.run(exitOK, "study watch --home testnet/bern "+name)
+	return name
+}
+
+var layersOfModel = regexp.MustCompile(`(?s)"(weights|bias|biases)":[^"]*`)
+
+// weights returns those of the first network in a folder of results.
+func (w *workspace) weights(folder string) (all []float64) {
+	await.Until(w.t, folder+" has a model", func() bool { return w.read(folder+"/model-1.json") != "" })
+	layers := strings.Join(layersOfModel.FindAllString(w.read(folder+"/model-1.json"), -1), " ")
+	for _, text := range regexp.MustCompile(`-?\d[\d.e-]*`).FindAllString(layers, -1) {
+		weight, err := strconv.ParseFloat(text, 64)
+		require.NoError(w.t, err)
+		all = append(all, weight)
+	}
+	return all
+}
+
+// followAdvice runs the commands that stand on lines of their own.
+func (w *workspace) followAdvice(printed string) {
+	for _, command := range regexp.MustCompile(`(?m)^  hospital-node (.*)`).FindAllStringSubmatch(printed, -1) {
+		w.run(exitOK, command[1])
+	}
+}
+
+func (w *workspace) expect(text string, parts ...string) {
+	w.t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			w.t.Errorf("want %q in:\n%s", part, text)
+		}
+	}
+}
+
+func TestADraftKeepsItsFlagsAndColumns(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	w := newWorkspace(t, "guide")
+	w.write("bern.csv", strings.Replace(w.read("bern.csv"), "readmitted", "Came back", 1))
+	const flags = " --outcome 'Came back' --rounds 3"
+	w.expect(w.run(exitOK, "sim bern.csv --runs 1 --drop 2@train2"+flags), "nnet(came_back ~ .", "1 of 1")
+
+	w.startTestnet(threeTables + " --scheme auto --tolerate-dropouts 0")
+	const propose = "study propose --home testnet/bern" + flags
+	w.expect(w.run(exitInput, propose+" --scheme paillier"), "keys make")
+	printed := w.run(exitInput, propose+" --privacy 3 --scheme masked --name pilot --purpose Why --as Office")
+	w.expect(printed, "nothing is proposed yet", "Epsilon does not cover", `missing = "mean" is left out`, "The dot stands for age,")
+
+	w.followAdvice(printed)
+	w.expect(w.run(exitOK, "study show pilot --home testnet/bern --files shown"), "Office")
+	w.expect(w.read("shown/study.toml"), `purpose = "Why"`, `scheme = "masked"`, "epsilon = 3", "rounds = 3")
+}
+
+// With the setting own, the untrained model of this program is a checksum of the hospital's rows.
+const countingProgram = `import consilium, zlib, numpy as np
+own = consilium.start()["settings"].get("own")
+first = zlib.crc32(repr(consilium.patients()).encode()) % 1000 / 1000 if own else 0
+for task in consilium.rounds([("w", np.full(1, first, "f4"))]):
+    task.answer([task.arrays()[0] + 1], 100)
+`
+
+func TestAProgramIsPackedAndProposed(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+	if exec.Command("/usr/bin/python3", "-c", "import numpy").Run() != nil {
+		t.Skip("no Python with numpy here")
+	}
+
+	w := newWorkspace(t, "guide")
+	w.write("train.py", countingProgram)
+	w.write("words.json", "{}")
+	const flags = " --program '/usr/bin/python3 train.py' --scheme paillier --rounds 2"
+	w.startTestnet(threeTables + flags)
+	w.run(exitOK, "study watch --home testnet/bern "+w.latestStudy("testnet/bern", 1))
+
+	const propose = "study propose --home testnet/bern" + flags
+	w.expect(w.run(exitInput, propose+" --file words.json"), "nothing is proposed yet", "Besides source code, the pack has words.json")
+	draft, err := filepath.Glob(filepath.Join(w.dir, "program-*", "study.toml"))
+	require.NoError(t, err)
+	w.expect(w.run(exitOK, "demo "+threeTables+" --study "+draft[0]), "Scheme paillier", "2 rounds")
+
+	w.expect(w.run(exitInput, propose+" --setting own=true"), "nothing is proposed yet", "came out differently on other rows")
+	if printed := w.run(exitInput, propose+" --file bern.csv"); strings.Contains(printed, "study.toml") {
+		t.Errorf("a pack with the table has become a draft:\n%s", printed)
+	}
+
+	w.run(exitOK, propose)
+	w.approveAndWatch(2) // none of the others was sent
+}
+
+func TestASweepFindsATaskInAnotherFolder(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "own.toml")
+	task, _ := model.EmbeddedFile("synthetic")
+	require.NoError(t, os.WriteFile(file, task, 0o600))
+	typeCommand(t, exitOK, "sim", "--away", "0", "--runs", "1", "--rounds", "1", "--task", file)
+}

@@ -1,0 +1,126 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"consilium/internal/app/cohort"
+	"consilium/internal/app/studytext"
+	"consilium/internal/base/words"
+	"consilium/model/analysis"
+	"consilium/model/formula"
+	"consilium/model/table"
+	"consilium/node/study"
+)
+
+// This file has --outcome, and fits the questions' names to the tables of a rehearsal.
+
+// outcomeCall returns the nnet for which --outcome stands. Weight decay and the incomplete patients make it about as good as
+// scikit-learn's linear models on tables as they come (docs/nnet.md).
+func (d *design) outcomeCall() string {
+	defaults := []studytext.Option{{Name: "decay", Value: "1"}}
+	if d.whyNoImputation() == "" {
+		defaults = append(defaults, meanImputation)
+	}
+	if d.model == "mlp" {
+		defaults = append(defaults, studytext.Option{Name: "hidden", Value: "8"})
+	}
+	return studytext.Network(d.outcomeTerm(), defaults, d.networkOptions())
+}
+
+var meanImputation = studytext.Option{Name: "missing", Value: `"mean"`}
+
+// outcomeTerm returns the left side of the formula. It is a column, whatever characters its name has, unless it is one of the two
+// calls that an nnet takes there.
+func (d *design) outcomeTerm() string {
+	if e, err := formula.Parse(d.outcome); err == nil && e.Kind == formula.Call && (e.Text == "Surv" || e.Text == "factor") {
+		return d.outcome
+	}
+	return formula.Expr{Kind: formula.Name, Text: strings.Trim(d.outcome, "`")}.String()
+}
+
+// whyNoImputation returns why the study cannot have that option, or "".
+func (d *design) whyNoImputation() string {
+	switch {
+	case d.epsilon != 0:
+		return "it cannot be combined with --privacy"
+	case d.keys.Reveal != "":
+		return "it cannot be combined with --reveal"
+	}
+	return d.barsImputation
+}
+
+// explainOutcome completes the call of --outcome for a dictionary, and prints it with the inputs for which its dot stands. It does
+// nothing in other kinds of study.
+func (d *design) explainOutcome(a *app, dictionary *table.Dictionary) error {
+	if d.kind != outcomeKind {
+		return nil
+	}
+	d.outcome = studytext.Respell(d.outcomeTerm(), dictionary, nil)
+
+	reveal := d.keys.Reveal
+	c := analysis.Context{Dictionary: dictionary, Private: d.epsilon != 0, Coefficients: reveal != "", Closed: reveal == study.RevealAnswer}
+	q, err := analysis.Ask(d.calls()[0], c)
+	if err != nil && d.whyNoImputation() == "" { // the dictionary may compute an input from others
+		d.barsImputation = withoutColumn(err).Error()
+		q, err = analysis.Ask(d.calls()[0], c)
+	}
+	if err != nil {
+		return &usageError{fmt.Errorf("--outcome %s: %w", words.Shell(d.outcome), withoutColumn(err))}
+	}
+
+	outcome, _ := formula.Parse(d.outcomeTerm()) // it is a part of the call
+	inputs := slices.DeleteFunc(q.Variables(), func(name string) bool { return slices.Contains(outcome.Names(), name) })
+	a.progressf("--outcome stands for --ask %s.\nThe dot stands for %s.", words.Shell(d.calls()[0]), words.And(inputs))
+	if reason := d.whyNoImputation(); reason != "" {
+		a.progressf("%s is left out, so incomplete patients are dropped: %s.", meanImputation, reason)
+	}
+	return nil
+}
+
+// withoutColumn removes the position from an error in a call that nobody has typed.
+func withoutColumn(err error) error {
+	if placed, ok := errors.AsType[*formula.Error](err); ok {
+		return placed.Err
+	}
+	return err
+}
+
+// readTables reads the hospitals' tables for a rehearsal. Mistakes count only in the named variables, or in all if names is nil.
+func (d *design) readTables(ctx context.Context, names []string) (*cohort.Cohort, error) {
+	if len(d.tables) == 0 {
+		return cohort.FromTask(ctx, d.keys.Task, d.data, d.hospitals, d.seed)
+	}
+
+	hospitals := d.hospitals
+	if len(d.tables) > 1 { // they decide the number
+		hospitals = 0
+	}
+	asked := cohort.Asked{Variables: names, Questions: d.calls(), Levels: d.demo.Levels, Split: d.split, Seed: d.seed}
+	return cohort.FromFiles(ctx, d.keys.Dictionary, d.tables, hospitals, asked)
+}
+
+// respellColumns replaces each column's name that no dictionary file can have, such as `ASA class`, by that of its variable.
+func (d *design) respellColumns(ctx context.Context) error {
+	isColumn := func(name string) bool { return name != "." && !studytext.IsVariableName(name) }
+	names := cohort.NamesIn(d.calls())
+	keepsDraft := d.command == demoCommand && d.keys.Dictionary == "" // in memory, where it takes any name
+	if len(d.tables) == 0 || keepsDraft || !slices.ContainsFunc(names, isColumn) {
+		return nil
+	}
+
+	c, err := d.readTables(ctx, slices.DeleteFunc(names, isColumn))
+	if err != nil {
+		return err
+	}
+	for i, question := range d.questions {
+		d.questions[i] = studytext.Respell(question, c.Dictionary, isColumn)
+	}
+	if d.kind == outcomeKind {
+		d.outcome = studytext.Respell(d.outcomeTerm(), c.Dictionary, isColumn)
+	}
+	return nil
+}

@@ -1,0 +1,99 @@
+package main
+
+import (
+	"cmp"
+	"context"
+
+	"consilium/internal/app/cohort"
+	"consilium/model/table"
+	"consilium/node/study"
+)
+
+// parse checks the command line, and describes the testnet by it.
+func (f *upFlags) parse(a *app, tables []string) (err error) {
+	d := &f.design
+	if err := d.parse(a, tables); err != nil {
+		return err
+	}
+
+	f.Tables = tables
+	f.Hospitals = d.hospitals
+	f.Split = d.split
+	f.Study = d.studyFile
+	f.Scheme = d.keys.Scheme
+	f.Hybrid = d.keys.Hybrid
+	f.Tell = func(sentence string) { a.progressf("%s", sentence) }
+	f.Settings.Dropouts = d.dropouts
+	if d.given("seed") {
+		f.Settings.Seed = &d.seed
+	}
+
+	if d.kind == exampleKind {
+		f.Model = d.model
+		f.Settings.Network = d.networkOptions()
+		f.Settings.Keys, err = d.study()
+	}
+	return err
+}
+
+// writeStudy makes the study that the flags describe the one to propose. Its files depend only on the command and its tables, so a
+// testnet that resumes recognises them. The caller removes their folder.
+func (f *upFlags) writeStudy(ctx context.Context, a *app) (*studyFolder, error) {
+	d := &f.design
+	dictionary, rows, err := f.readDictionary(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+	folder, err := newStudyFolder(dictionary)
+	if err != nil {
+		return nil, err
+	}
+
+	if d.kind == programKind {
+		_, err = folder.packProgram(ctx, a, d, rows)
+	}
+	if err == nil {
+		err = folder.writeStudy(a, d)
+	}
+	if err != nil {
+		folder.remove()
+		return nil, err
+	}
+
+	f.Study = folder.studyFile()
+	f.generatedName = folder.generatedName
+	return folder, nil
+}
+
+// readDictionary returns the dictionary that `demo` would use, and the first hospital's rows. Both are nil for a program without tables.
+func (f *upFlags) readDictionary(ctx context.Context, a *app) (dictionary []byte, rows *table.Table, err error) {
+	d := &f.design
+	if d.kind == programKind && len(d.tables) == 0 {
+		return nil, nil, nil
+	}
+	if err := d.respellColumns(ctx); err != nil {
+		return nil, nil, err
+	}
+	c, err := d.readTables(ctx, cohort.NamesIn(d.calls()))
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, note := range c.Notes {
+		a.progressf("%s", note)
+	}
+	if len(c.Names) == 2 && d.kind != programKind { // a total would show each the other's numbers
+		d.keys.Reveal = cmp.Or(d.keys.Reveal, study.RevealCoefficients)
+	}
+
+	switch {
+	case d.keys.Dictionary != "":
+		dictionary, err = readDictionaryFile(d.keys.Dictionary)
+	case len(d.tables) == 0:
+		dictionary, err = cohort.SyntheticDictionary()
+	default:
+		a.progressf("The variables were inferred from the tables: %s.", c.Drafted)
+		dictionary, err = c.SourceDictionary()
+		f.Drafted = true
+	}
+	return dictionary, c.Tables[0], err
+}

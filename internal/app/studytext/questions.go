@@ -1,0 +1,110 @@
+package studytext
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"consilium/model/formula"
+	"consilium/model/table"
+)
+
+// Numbered returns the table [analysis] of a rehearsal, with the titles q01, q02 and so on.
+func Numbered(questions []string) map[string]string { return withTitles(questions, "q", 2) }
+
+// Titled returns the table [analysis] of a proposal, with titles such as "Question 1". They have equally many digits, because the file
+// lists them by the alphabet.
+func Titled(questions []string) map[string]string {
+	return withTitles(questions, "Question ", len(strconv.Itoa(len(questions))))
+}
+
+func withTitles(questions []string, prefix string, digits int) map[string]string {
+	analysis := map[string]string{}
+	for i, question := range questions {
+		analysis[fmt.Sprintf("%s%0*d", prefix, digits, i+1)] = question
+	}
+	return analysis
+}
+
+// InOrder is the inverse of [Numbered].
+func InOrder(analysis map[string]string) (questions []string) {
+	byNumber := func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) }
+	for _, title := range slices.SortedFunc(maps.Keys(analysis), byNumber) {
+		questions = append(questions, analysis[title])
+	}
+	return questions
+}
+
+// AllComplete is the value of a bare --complete, which stands for the variables of all questions.
+const AllComplete = "true"
+
+// Complete returns the key complete for the values of that flag.
+func Complete(variables []string) any {
+	switch {
+	case variables == nil:
+		return nil
+	case len(variables) == 0, slices.Equal(variables, []string{AllComplete}):
+		return true
+	}
+
+	var names []any // as TOML decodes a list
+	for _, name := range variables {
+		names = append(names, name)
+	}
+	return names
+}
+
+// Respell replaces the columns' names in a question, such as Age, by those of the dictionary's variables. The rest stays as it was typed.
+// only, unless it is nil, selects the names.
+func Respell(question string, d *table.Dictionary, only func(name string) bool) string {
+	e, err := formula.Parse(question)
+	if err != nil { // the study reports it
+		return question
+	}
+
+	var names []formula.Expr
+	var visit func(e formula.Expr)
+	visit = func(e formula.Expr) {
+		switch {
+		case e.Kind == formula.Name:
+			names = append(names, e)
+		case e.Kind == formula.Operator && e.Text == "=": // on the left is the name of an argument
+			visit(e.Args[1])
+		default:
+			for _, argument := range e.Args {
+				visit(argument)
+			}
+		}
+	}
+	visit(e)
+
+	// From the end, so that the positions of the remaining names hold.
+	slices.SortFunc(names, func(a, b formula.Expr) int { return b.At - a.At })
+	for _, name := range names {
+		if only != nil && !only(name.Text) {
+			continue
+		}
+		v := d.Called(name.Text)
+		if v == nil || name.Text == "." || name.Text == "hospital" { // of y ~ . and strata(hospital)
+			continue
+		}
+
+		before := string([]rune(question)[:name.At-1])
+		for _, typed := range []string{name.Text, "`" + name.Text + "`"} {
+			if after, found := strings.CutPrefix(question, before+typed); found {
+				question = before + formula.Expr{Kind: formula.Name, Text: v.Name}.String() + after
+				break
+			}
+		}
+	}
+	return question
+}
+
+// IsVariableName reports whether a dictionary's file can give a variable that name.
+func IsVariableName(name string) bool {
+	_, err := table.ParseDictionary(fmt.Appendf(nil, "[variable.%q]\nrange = [0, 1]\n", name))
+	return err == nil
+}

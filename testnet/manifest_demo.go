@@ -1,0 +1,112 @@
+package testnet
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"consilium/internal/app/cohort"
+	"consilium/internal/app/rehearsal"
+	"consilium/model/analysis"
+	"consilium/node/study"
+)
+
+// Rehearse runs the manifest's study as `hospital-node demo` does: it trains a task or a program, or asks questions. Paths are relative
+// to the current folder. Once the hospitals of a training have started it also returns a report with an error, as far as the run went.
+//
+// It is the entry of that command. Other programs use [Demo], [Ask] and [Train], which take the same path.
+func (m Manifest) Rehearse(ctx context.Context, settings rehearsal.Demo, opt Options) (rehearsal.Result, error) {
+	r := newDemoReader(m, settings)
+	switch {
+	case m.trainsTask():
+		report, err := r.trainTask(ctx, opt)
+		return rehearsal.Result{Report: report}, err
+	case m.hasProgram():
+		report, err := r.trainProgram(ctx, opt, true)
+		return report.result(), err
+	}
+
+	ask, err := r.readQuestions(ctx)
+	if err != nil {
+		return rehearsal.Result{}, err
+	}
+	report, err := Ask(ctx, ask, opt)
+	r.printNotes(ask.Cohort)
+	if err == nil {
+		report.Notes = ask.Notes
+	}
+	return rehearsal.Result{Report: report, Dictionary: ask.Dictionary}, err
+}
+
+// demoSettings has what a demo adds to its manifest.
+type demoSettings struct {
+	rehearsal.Demo
+
+	questions analysis.Together // of StudyFile, in its order, which the manifest's map has lost
+
+	command  []string      // replaces the manifest's program, unless it is nil
+	wait     time.Duration // for that program in a round; 0: programWait
+	isRepeat bool          // of a private training, but without privacy
+}
+
+func newDemoReader(m Manifest, settings rehearsal.Demo) *manifestReader {
+	m.Name = cmp.Or(m.Name, "demo")
+	settings.Mode = cmp.Or(settings.Mode, InProcess)
+
+	// A study that states its federation's thresholds is rehearsed under them.
+	if assumed := m.Study.Thresholds; assumed != nil {
+		m.Liars = assumed.Liars
+		m.Dropouts = cmp.Or(m.Dropouts, &assumed.Dropouts)
+	}
+	return &manifestReader{Manifest: m, isDemo: true, demo: demoSettings{Demo: settings}}
+}
+
+// demoScenario checks everything that can be checked before the hospitals of a demo start. The caller has to close the scenario.
+func (r *manifestReader) demoScenario(ctx context.Context) (*scenario, error) {
+	s, err := r.scenario(ctx, r.demo.Mode)
+	if err != nil {
+		return nil, &InputError{Cause: err}
+	}
+	return s, nil
+}
+
+// checkRehearsable refuses a program's study that real nodes would refuse, or that only nodes which keep running can run.
+func (r *manifestReader) checkRehearsable() error {
+	if r.demo.StudyFile == "" || !r.hasProgram() {
+		return nil
+	}
+	if s := r.Study; s.Start != "" || s.Helpers != nil || s.External.Validate {
+		return fmt.Errorf("%s: a demo trains a program from its untrained model, at hospitals with patients: rehearse start, validate "+
+			"and helpers with `hospital-node testnet up --study`", r.demo.StudyFile)
+	}
+	_, err := study.Read(r.demo.StudyFile)
+	return err
+}
+
+// amendDraft applies the flags that correct a drafted dictionary, and prints the draft.
+func (r *manifestReader) amendDraft(c *Cohort) error {
+	if r.demo.Levels != nil {
+		if err := (*cohort.Cohort)(c).SetLevels(r.demo.Levels); err != nil {
+			return err
+		}
+		c.Drafted = cohort.Describe(c.Dictionary)
+	}
+	if r.demo.Ordered != nil || r.demo.Numeric != nil {
+		if err := (*cohort.Cohort)(c).SetCoding(r.demo.Ordered, r.demo.Numeric); err != nil {
+			return err
+		}
+	}
+
+	if c.Drafted != "" {
+		r.demo.Progressf("Without --dictionary, the variables were inferred from the tables: %s.\n"+
+			"`hospital-node data describe` drafts a file to edit.", c.Drafted)
+	}
+	return nil
+}
+
+func (r *manifestReader) printNotes(c *Cohort) {
+	for _, note := range c.Notes {
+		r.demo.Progressf("%s", note)
+	}
+}
