@@ -104,7 +104,7 @@ func (s sheet) compare(packed *table.Lines) Content {
 	var ours, theirs []int
 	for i, name := range s.Names {
 		j := slices.IndexFunc(packed.Names, func(other string) bool { return strings.EqualFold(name, other) })
-		if j >= 0 && !isNumber([]byte(name)) { // columns without names are numbered
+		if j >= 0 && hasValues(packed, j) && !isNumber([]byte(name)) { // columns without names are numbered
 			ours = append(ours, i)
 			theirs = append(theirs, j)
 		}
@@ -117,6 +117,10 @@ func (s sheet) compare(packed *table.Lines) Content {
 		return Rows
 	}
 	return SameColumns
+}
+
+func hasValues(lines *table.Lines, column int) bool {
+	return slices.ContainsFunc(lines.Rows, func(row table.Line) bool { return len(row.Cells[column]) > 0 })
 }
 
 // project returns some columns of a table, with points for decimal commas.

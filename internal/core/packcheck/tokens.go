@@ -4,11 +4,12 @@ import (
 	"bytes"
 	"hash/fnv"
 	"iter"
+	"strconv"
 	"unicode/utf8"
 )
 
-// tokens yields the words and numbers of a text, without separators, quotes, signs, escaped line ends and the zeros that end a
-// fraction. A row thus has the same tokens in a CSV file, in JSON and in source code.
+// tokens yields the words and numbers of a text, without separators, quotes, signs and escaped line ends, and with one spelling
+// for each number. A row thus has the same tokens in a CSV file, in JSON and in source code.
 func tokens(text []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for at := 0; at < len(text); at++ {
@@ -17,21 +18,30 @@ func tokens(text []byte) iter.Seq[[]byte] {
 				at++
 			}
 
-			token := text[start:at]
-			if bytes.IndexByte(token, '.') >= 0 {
-				token = bytes.TrimSuffix(bytes.TrimRight(token, "0"), []byte("."))
-			}
-			if len(token) > 0 && !yield(token) {
+			token := bytes.TrimPrefix(text[start:at], []byte("−"))
+			if len(token) > 0 && !yield(respell(token)) {
 				return
 			}
 		}
 	}
 }
 
+// respell returns the shortest form of a number such as 1.50 or 1.5e+00, and any other token as it is.
+func respell(token []byte) []byte {
+	if isDigit(token[0]) && bytes.ContainsAny(token, ".eE") {
+		if x, err := strconv.ParseFloat(string(token), 64); err == nil {
+			return strconv.AppendFloat(nil, x, 'f', -1, 64)
+		}
+	}
+	return token
+}
+
 func isInToken(text []byte, at int) bool {
 	switch c := text[at]; c {
 	case '.':
 		return at > 0 && at+1 < len(text) && isDigit(text[at-1]) && isDigit(text[at+1])
+	case '+', '-': // of an exponent
+		return at > 1 && isDigit(text[at-2]) && (text[at-1] == 'e' || text[at-1] == 'E')
 	case 'n', 'r', 't':
 		return at == 0 || text[at-1] != '\\'
 	default:
