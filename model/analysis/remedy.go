@@ -148,23 +148,29 @@ func (q *Question) rehearse(a *Answer, tables []*table.Table) {
 	if passing := q.findPassing(tables); passing != nil {
 		remedy = fmt.Sprintf("--ask %s passes", words.Shell(passing.Text))
 	}
-	study := "a study"
+	study := "A study"
 	if q.network().Test > 0 {
 		study += fmt.Sprintf(", which holds back about %v %% of the patients,", 100*disclosure.TestShare)
 	}
 
 	rule := q.brokenRule(state)
-	why := q.explainRefusal(state, q.countLeftOut(tables))
+	if a.Refused == "" {
+		verdict := "would refuse this network: " + rule
+		if rule == "" {
+			verdict = "may refuse this network: depending on the draw, too few patients remain for its weights"
+		}
+		a.Note = strings.TrimSpace(fmt.Sprintf("%s\n\n%s %s; %s.", a.Note, study, verdict, remedy))
+		return
+	}
+
+	// The rehearsal itself was refused, by the same rule or for another reason.
+	why := q.explainRefusal(state, q.countLeftOut(tables)) + "; " + remedy
 	switch {
-	case a.Refused == "" && rule == "":
-		engine.AddNote(a, fmt.Sprintf("%s may refuse this network: depending on the draw, too few patients remain for its weights; %s.",
-			words.Capital(study), remedy))
-	case a.Refused == "":
-		engine.AddNote(a, fmt.Sprintf("%s would refuse this network: %s; %s.", words.Capital(study), why, remedy))
-	case rule != "" && strings.HasPrefix(a.Refused, rule):
-		a.Refused = why + "; " + remedy
-	case rule != "":
-		a.Refused += fmt.Sprintf(". %s would refuse it too: %s; %s", words.Capital(study), why, remedy)
+	case rule == "":
+	case strings.HasPrefix(a.Refused, rule):
+		a.Refused = why
+	default:
+		a.Refused += fmt.Sprintf(". %s would refuse it too: %s", study, why)
 	}
 }
 

@@ -42,7 +42,7 @@ func TestARehearsalNamesANetworkThatAStudyAccepts(t *testing.T) {
 		{rare, "`ASA class` + log(crp)", "ASA class = III", "log(crp)"},
 		{rare, ".^2", "no smaller network", ""},
 		{withRareLevel("died"), ".", "no smaller network", ""},
-		{clinicTables(0.3), "., hidden = 7", "lack ASA class, age or crp", `., hidden = 7, missing = "mean"`},
+		{clinicTables(0.3), "., hidden = 7", "would refuse", `., hidden = 7, missing = "mean"`},
 		{clinicTables(0.65), "age + crp", "lack age or crp", `age + crp, missing = "mean"`},
 	} {
 		all := Together{question(t, "nnet(died ~ "+c.asked+", rounds = 1)", Context{Dictionary: clinic, Exact: true})}
