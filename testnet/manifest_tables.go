@@ -13,6 +13,7 @@ import (
 	"consilium/internal/app/cohort"
 	"consilium/internal/app/studytext"
 	"consilium/internal/base/words"
+	"consilium/internal/core/packcheck"
 	"consilium/model/table"
 	"consilium/node/study"
 	"consilium/node/trainer"
@@ -248,7 +249,17 @@ func (x *programTraining) unpack(file string) error {
 	if err := packed.Unpack(x.workDir); err != nil {
 		return err
 	}
-	return packed.CopyBlobs(x.workDir, filepath.Dir(file))
+	if err := packed.CopyBlobs(x.workDir, filepath.Dir(file)); err != nil {
+		return err
+	}
+
+	var patients packcheck.Patients
+	for _, t := range x.Tables {
+		patients.AddTable(t)
+	}
+	found, err := patients.Search(packed, x.workDir)
+	x.packWarnings = found.Warnings()
+	return err
 }
 
 // readDictionary returns the dictionary of the scenario's tables, whatever a study calls it.

@@ -109,6 +109,7 @@ type programTraining struct {
 	source          *workdir.Source   // the contents of workDir
 	folders         []*workdir.Folder // each hospital's clone of it
 	sharingWarnings func() []string
+	packWarnings    []string // of patients in the files of a packed program
 }
 
 // newProgramTraining returns a workload that has no scenario yet, and has to be closed.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"consilium/internal/base/words"
@@ -17,7 +18,8 @@ func (x *programTraining) makeFolders() (err error) {
 	if x.source, err = workdir.Scan(cmp.Or(x.workDir, "."), x.Command...); err != nil {
 		return err
 	}
-	x.sharingWarnings = x.source.Watch()
+	changes := x.source.Watch()
+	x.sharingWarnings = func() []string { return slices.Concat(x.packWarnings, changes()) }
 
 	for range x.Names {
 		folder, err := x.source.Clone(x.dir)
