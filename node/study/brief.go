@@ -64,7 +64,7 @@ func (s *Study) Brief(m Members) Brief {
 	for _, hospital := range s.Reveals {
 		b.Seen = append(b.Seen, fmt.Sprintf("%s's own totals, which follow from this study and an earlier one.", words.Name(hospital)))
 	}
-	briefEncryption(s, m, &b)
+	s.briefEncryption(m, &b)
 	b.Exact = append(b.Exact, Fact{"Protection", append([]string{s.describeScheme()}, s.describeQuorum(m)...)})
 	return b
 }
@@ -186,7 +186,7 @@ func (s *Study) describeCoalition(m Members) []string {
 	sentences := []string{describeCollusion(m, e.Coalition, "combine their own numbers", m.Self+"'s totals")}
 	if e.Equivocating > 0 {
 		sentences = e.describeEquivocation(m.Self + "'s totals")
-	} else if lost := describeLostBoxes(s, m.Thresholds, e, m.Self+"'s totals"); lost != nil {
+	} else if lost := s.describeLostBoxes(m.Thresholds, e, m.Self+"'s totals"); lost != nil {
 		sentences = lost
 	}
 	sentences = append(sentences, s.qualifyCoalition(m.Thresholds, e)...)

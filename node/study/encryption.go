@@ -12,7 +12,7 @@ import (
 // This file has what follows from the size of a study's updates under scheme paillier: its cost, and whether it can run at all.
 
 // longestSum returns the study's longest sum, under a Paillier key of so many bits.
-func longestSum(s *Study, t protocol.Thresholds, keyBits int) (sum footprint.Sum, err error) {
+func (s *Study) longestSum(t protocol.Thresholds, keyBits int) (sum footprint.Sum, err error) {
 	if s.Kind() == Program {
 		plan, err := s.ExternalPlan(t)
 		if err != nil {
@@ -32,13 +32,13 @@ func longestSum(s *Study, t protocol.Thresholds, keyBits int) (sum footprint.Sum
 
 // checkEncryptedSize refuses a program whose encrypted update is too large to be sent, which the training would find out only after
 // its first rounds. A study that was accepted earlier must still open.
-func checkEncryptedSize(s *Study, t protocol.Thresholds) error {
+func (s *Study) checkEncryptedSize(t protocol.Thresholds) error {
 	if s.Kind() != Program || s.Scheme != protocol.SchemePaillier || s.file.stored {
 		return nil
 	}
 
 	// The roster's key is not known here. The shortest one packs values least densely, and longer ones gain only a few percent.
-	sum, err := longestSum(s, t, paillier.MinBits)
+	sum, err := s.longestSum(t, paillier.MinBits)
 	if err != nil || sum.DealSize() <= protocol.MaxPart {
 		return err
 	}
@@ -53,11 +53,11 @@ func checkEncryptedSize(s *Study, t protocol.Thresholds) error {
 
 // briefEncryption adds what a step costs under scheme paillier, if the study trains a program or is slow. A slow study that hybrid
 // encryption would help gets the estimate for that, too.
-func briefEncryption(s *Study, m Members, b *Brief) {
+func (s *Study) briefEncryption(m Members, b *Brief) {
 	if s.Scheme != protocol.SchemePaillier {
 		return
 	}
-	sum, err := longestSum(s, m.Thresholds, m.KeyBits)
+	sum, err := s.longestSum(m.Thresholds, m.KeyBits)
 	if err != nil { // then the study cannot run, and says why
 		return
 	}

@@ -82,11 +82,11 @@ func (s *Study) reconstructionThreshold(t protocol.Thresholds, keyHolders int) i
 			keyHolders = scheme.Holders(t)
 		}
 		return (keyHolders-1)/2 + 1
-	case publishesShares(s, t) && s.Scheme != protocol.SchemeMasked && scheme.CheckCorrection(t) == nil:
+	case s.publishesShares(t) && s.Scheme != protocol.SchemeMasked && scheme.CheckCorrection(t) == nil:
 		// The scheme is shamir, or may become it. Its openings are sums of shares, from which anybody can subtract the published
 		// shares of other dealers, so no dealer's own limit protects it.
 		return 1
-	case publishesShares(s, t):
+	case s.publishesShares(t):
 		return t.Liars + 1 // a dealer publishes up to k−1−f of the k shares
 	}
 	// Openings shares determine a sum. Each further value that is packed into a polynomial lowers the threshold of secrecy by one.
@@ -94,14 +94,14 @@ func (s *Study) reconstructionThreshold(t protocol.Thresholds, keyHolders int) i
 }
 
 // publishesShares reports whether a hospital publishes the share in a box that the network has lost.
-func publishesShares(s *Study, t protocol.Thresholds) bool {
+func (s *Study) publishesShares(t protocol.Thresholds) bool {
 	return t.Liars > 0 && s.Scheme != protocol.SchemePaillier && !s.Kind().OnShares()
 }
 
 // secondStudyCoalition returns how many cheating members can have a second study with the same quorum sum another set at the same
 // model. Only the hospitals that have opened the first set refuse that, so they need as many as these share with a quorum. t has the
 // thresholds of the rounds.
-func secondStudyCoalition(s *Study, t protocol.Thresholds) int {
+func (s *Study) secondStudyCoalition(t protocol.Thresholds) int {
 	revealing := t.Openings() - max(1, int(s.Packing)) + 1
 	if s.Scheme == protocol.SchemePaillier {
 		revealing = scheme.HolderThreshold(t)

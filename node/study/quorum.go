@@ -135,8 +135,8 @@ func (e Exposure) describeEquivocation(what string) []string {
 }
 
 // describeLostBoxes says how few hospitals can work out what if the network loses boxes. It returns nil if that lowers no coalition.
-func describeLostBoxes(s *Study, t protocol.Thresholds, e Exposure, what string) []string {
-	if !publishesShares(s, t) || e.Threshold >= e.Aggregate-1 {
+func (s *Study) describeLostBoxes(t protocol.Thresholds, e Exposure, what string) []string {
+	if !s.publishesShares(t) || e.Threshold >= e.Aggregate-1 {
 		return nil
 	}
 
@@ -156,7 +156,7 @@ func (s *Study) qualifyCoalition(t protocol.Thresholds, e Exposure) (sentences [
 	if s.setsVary(t) && !t.GuardsRestores() && coalition > 1 && coalition == 2*t.Quorum()-t.Parties {
 		sentences = append(sentences, "While a member is being restored from a backup, one fewer is enough if they cheat.")
 	}
-	if second := secondStudyCoalition(s, t); s.setsVary(t) && second < coalition {
+	if second := s.secondStudyCoalition(t); s.setsVary(t) && second < coalition {
 		sentences = append(sentences, fmt.Sprintf("If a second study reaches the same model, %s can be enough.",
 			words.Number(second)+words.Plural(second, " member that cheats", " members that cheat")))
 	}

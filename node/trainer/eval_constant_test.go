@@ -360,7 +360,7 @@ func TestAPrivateResultIsJudgedByItsNoisyFigures(t *testing.T) {
 
 		r := curve.Report{End: curve.Finished}
 		r.Points = []curve.Point{{Tested: c.tested, Metrics: map[string]float64{c.metric: c.value}}}
-		if flaws, line := judgeResult(p, s, r); (flaws != nil) != c.warns || (line != nil) == c.warns {
+		if flaws, line := p.judgeResult(s, r); (flaws != nil) != c.warns || (line != nil) == c.warns {
 			t.Errorf("%s: got %v, want a warning: %v", name, flaws, c.warns)
 		}
 	}

@@ -29,7 +29,7 @@ type judge struct {
 
 // judgeResult returns the signs that the result of a finished study is useless or, if it has none and has not passed either, a line
 // that says so.
-func judgeResult(p *Plan, s state, r curve.Report) (flaws []curve.Flaw, unjudged []string) {
+func (p *Plan) judgeResult(s state, r curve.Report) (flaws []curve.Flaw, unjudged []string) {
 	if r.End == curve.Running {
 		return nil, nil
 	}

@@ -24,7 +24,7 @@ func (n Network) findFlaws(state engine.State, glance map[string]result.Number) 
 		return n.judgeSurvival(state, kept)
 	}
 
-	if scores, ok := scoresOf(n, state, glance); ok {
+	if scores, ok := n.scoresOf(state, glance); ok {
 		return scores.Judge()
 	}
 
@@ -37,7 +37,7 @@ func (n Network) findFlaws(state engine.State, glance map[string]result.Number) 
 }
 
 // explainUnjudged returns the line for a network that findFlaws cannot judge, or nil.
-func explainUnjudged(n Network, state engine.State, glance map[string]result.Number) []string {
+func (n Network) explainUnjudged(state engine.State, glance map[string]result.Number) []string {
 	switch kept := n.describeRound(state, n.chosenRecord(state)); {
 	case n.IsPrivate:
 		return []string{curve.NotCompared + " With differential privacy, its figures are too noisy for that."}
@@ -45,14 +45,14 @@ func explainUnjudged(n Network, state engine.State, glance map[string]result.Num
 		return []string{curve.NotCompared + " That needs test patients."}
 	}
 
-	if scores, ok := scoresOf(n, state, glance); ok && scores.Judge() == nil && scores.IsUndecided() {
+	if scores, ok := n.scoresOf(state, glance); ok && scores.Judge() == nil && scores.IsUndecided() {
 		return []string{curve.NotCompared + " " + curve.TooFewExamples}
 	}
 	return nil
 }
 
 // scoresOf reports false unless the outcome is binary, and its groups of scores count enough test patients with and without it.
-func scoresOf(n Network, state engine.State, glance map[string]result.Number) (curve.Scores, bool) {
+func (n Network) scoresOf(state engine.State, glance map[string]result.Number) (curve.Scores, bool) {
 	kept := n.describeRound(state, n.chosenRecord(state))
 	groups, _ := fit.ScoreGroups(n.ranks(state), state)
 

@@ -53,7 +53,7 @@ func (n Network) Progress(state engine.State) (Progress, bool) {
 		groups, borders := fit.ScoreGroups(n.ranks(state), state)
 		p.AUC = aucOf(glance, state)
 		p.Flaws = n.findFlaws(state, glance)
-		p.Unjudged = explainUnjudged(n, state, glance)
+		p.Unjudged = n.explainUnjudged(state, glance)
 		p.ScoreGroups = len(groups)
 		p.Cutoffs = curve.Cutoffs(groups, borders)
 	}
