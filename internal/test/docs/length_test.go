@@ -15,13 +15,11 @@ const maxWords = 2300
 // longPages have their own limits. Lower one when its page shrinks, and split the page instead of raising it.
 var longPages = map[string]int{
 	"SECURITY.md":             3430,
-	"architecture.md":         2520,
 	"claims.md":               3360,
-	"differential-privacy.md": 2970,
-	"performance.md":          2410,
+	"differential-privacy.md": 2800,
 	"programs.md":             2730,
 	"protocol.md":             6260,
-	"questions.md":            2960,
+	"questions.md":            2750,
 	"results.md":              2770,
 }
 

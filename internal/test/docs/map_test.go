@@ -19,9 +19,10 @@ var (
 	codeOfOld = filepath.Join(root, "testnet", "released") // programs of users
 )
 
-// TestTheMapLeadsToCode: docs/architecture.md names what is declared. Where a row begins with a file, it goes on with functions there.
+// TestTheMapLeadsToCode: docs/architecture.md and docs/home.md name what is declared. Where a row begins with a file, it goes on with
+// functions there.
 func TestTheMapLeadsToCode(t *testing.T) {
-	text := read(t, filepath.Join(root, "docs", "architecture.md"))
+	text := read(t, filepath.Join(root, "docs", "architecture.md")) + read(t, filepath.Join(root, "docs", "home.md"))
 	names := map[string]bool{}
 	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		switch {
@@ -39,7 +40,7 @@ func TestTheMapLeadsToCode(t *testing.T) {
 	require.NoError(t, err)
 	for _, m := range quoted.FindAllStringSubmatch(text, -1) {
 		if name := codeName.FindStringSubmatch(m[1]); name != nil && !names[name[1]] {
-			t.Errorf("docs/architecture.md names %s, which is not declared", m[1])
+			t.Errorf("docs/architecture.md or docs/home.md names %s, which is not declared", m[1])
 		}
 	}
 	has := func(file, name string) {
