@@ -12,6 +12,7 @@ import (
 
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/keyrequest"
+	"consilium/internal/base/words"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -30,7 +31,7 @@ type reader struct {
 }
 
 var (
-	codeBlock   = regexp.MustCompile("(?s)```(sh|toml|)\n(.*?)```")
+	codeBlock   = regexp.MustCompile("(?s)```(sh|)\n(.*?)```")
 	commandKind = regexp.MustCompile(`^hospital-node ((?:study|keys) \w+|\w+) .*--home (\w+)`)
 	backgrounds = regexp.MustCompile(`( 2>>?\S+)? &( \w+=\$!)?$`)
 )
@@ -49,12 +50,8 @@ func TestGuide(t *testing.T) {
 
 	typed := map[string]int{} // until the network is trained, by hospital
 	for _, block := range codeBlock.FindAllStringSubmatch(string(guide), -1) {
-		if block[1] == "toml" {
-			if !long.Run() { // model/analysis tests what the whole training reaches
-				block[2] = strings.Replace(block[2], "rounds = 80", "rounds = 16", 1)
-			}
-			require.NoError(t, os.WriteFile(r.path("readmission.toml"), []byte(block[2]), 0o600))
-			continue
+		if !long.Run() { // model/analysis tests what the whole training reaches
+			block[2] = strings.Replace(block[2], "rounds = 80", "rounds = 16", 1)
 		}
 		if block[1] == "" {
 			r.expectShown(block[2])
@@ -134,7 +131,7 @@ func (r *reader) run(kind, home, line string) {
 	r.block = append(r.block, out.Name())
 
 	ctx, cancel := await.Context(r.t)
-	args := strings.Fields(strings.ReplaceAll(backgrounds.ReplaceAllString(line, ""), "127.0.0.1", r.host))
+	args := words.SplitCommand(strings.ReplaceAll(backgrounds.ReplaceAllString(line, ""), "127.0.0.1", r.host))
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Dir = r.dir
 	cmd.Stdin = strings.NewReader("y\n")

@@ -137,6 +137,9 @@ func (p Place) Refuse(study string, why error) error {
 	if why == nil {
 		return nil
 	}
+	if _, misfits := errors.AsType[*MisfitError](why); misfits {
+		why = fmt.Errorf("%w\n`hospital-node data describe --study %s --home DIR` drafts how to read the table for it", why, study)
+	}
 	return fmt.Errorf("%s cannot take part in %s yet: %w", words.Name(p.Roster.Name(p.Self)), study, why)
 }
 

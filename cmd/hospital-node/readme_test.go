@@ -1,0 +1,117 @@
+package main
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+)
+
+// readmeSection returns the text of the README from a heading to the next.
+func readmeSection(t *testing.T, heading string) string {
+	text, err := os.ReadFile(filepath.Join("..", "..", "README.md"))
+	require.NoError(t, err)
+	_, rest, found := strings.Cut(string(text), heading+"\n")
+	if !found {
+		t.Fatalf("the README has no heading %q", heading)
+	}
+	section, _, _ := strings.Cut(rest, "\n## ")
+	return section
+}
+
+var readmeCommand = regexp.MustCompile(`(?m)^(?:go run ./cmd/)?hospital-node (.*?) *(#.*)?$`)
+
+// commandsIn returns the command lines in a text, without the program's name. A training of one's own gets only a few rounds.
+func commandsIn(text string) (lines []string) {
+	for _, match := range readmeCommand.FindAllStringSubmatch(text, -1) {
+		line := strings.Replace(match[1], "--runs 5", "--runs 1", 1)
+		if strings.Contains(line, "--outcome") || strings.HasPrefix(line, "demo patients.csv") {
+			line += " --rounds 3"
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+func TestTheReadmesFirstDemoPrintsWhatItShows(t *testing.T) {
+	long.SkipUnlessSlow(t)
+	t.Parallel()
+
+	section := readmeSection(t, "# consilium")
+	w := newWorkspace(t, "dropouts")
+	shown := strings.TrimSpace(strings.Split(section, "```")[3])
+	w.expect(w.run(exitOK, commandsIn(section)[0]), regexp.MustCompile(`\n|[\d.]+e-\d+`).Split(shown, -1)...)
+}
+
+// The commands run as they stand, except for the founder's address and a short key. Each line of Chur is typed at the others, too.
+func TestTheReadmeLeadsFromATableToAFederation(t *testing.T) {
+	long.SkipUnlessSlow(t)
+	t.Parallel()
+
+	w := newWorkspace(t, "dropouts")
+	require.NoError(t, os.CopyFS(w.dir, os.DirFS(filepath.Join("..", "..", "examples", "guide"))))
+	r := &reader{t: t, dir: w.dir, host: long.Loopback(t), printed: map[string]string{}, jobs: map[string]*exec.Cmd{}}
+	others := []string{"aachen", "chur", "dresden"}
+	typeAt := func(line string, homes ...string) {
+		for _, home := range homes {
+			r.follow("hospital-node " + strings.ReplaceAll(line, "chur", home))
+		}
+	}
+
+	var name string
+	for _, line := range commandsIn(readmeSection(t, "## From a table to a federation")) {
+		switch regexp.MustCompile(`^(study )?\w+`).FindString(line) {
+		case "testnet":
+			up := w.startTestnet(strings.TrimPrefix(line, "testnet up "))
+			if !up.prints("hospital-node predict") {
+				t.Errorf("the testnet has no model:\n%s", up.output())
+			}
+			up.stop()
+		case "found", "code":
+			r.follow("hospital-node " + strings.Replace(line, "node.bern.example:443", "127.0.0.1:4005", 1))
+		case "run":
+			typeAt(line+" &", "bern")
+		case "join":
+			typeAt(line, others...)
+			typeAt("run --home chur &", others...)
+		case "confirm":
+			typeAt(line, append(others, "bern")...)
+		case "keys":
+			typeAt(line+" &", "bern")
+			typeAt("confirm CODE --home chur", others...)
+			require.NoError(t, r.jobs["keys make bern"].Wait())
+		case "study propose":
+			w.followAdvice(w.run(exitInput, line))
+		case "study approve":
+			for _, home := range others {
+				name = w.latestStudy(home, 1)
+				w.run(exitOK, strings.NewReplacer("NAME", name, "chur", home).Replace(line))
+			}
+		default:
+			w.run(exitOK, line)
+		}
+	}
+
+	w.run(exitOK, "study watch --home chur "+name)
+	w.expect(w.run(exitOK, "study results --home chur "+name), "hidden = 8", "accuracy")
+}
+
+func TestTheReadmesProgramTrainsAndPredicts(t *testing.T) {
+	python := long.Torch(t)
+	t.Parallel()
+
+	section := readmeSection(t, "## Train your own model")
+	w := newWorkspace(t, "dropouts")
+	w.write("train.py", strings.TrimPrefix(strings.Split(section, "```")[1], "python"))
+
+	var printed string
+	for _, line := range commandsIn(section) {
+		printed = w.run(exitOK, strings.Replace(line, "python3", python, 1))
+	}
+	w.expect(printed, "readmitted,prediction")
+}
