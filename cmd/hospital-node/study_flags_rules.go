@@ -160,7 +160,7 @@ func (d *design) checkKind() error {
 		return fmt.Errorf("%w; without --model, --outcome trains a regression", input.Choice("model", d.model, []string{"mlp"}))
 	case d.kind != programKind && d.given("rounds") && d.rounds < 1:
 		return fmt.Errorf("--rounds %d: there must be at least 1 round", d.rounds)
-	case d.kind == taskKind && d.given("hospitals") && d.hospitals < 1:
+	case d.hospitals < 0, d.kind == taskKind && d.given("hospitals") && d.hospitals == 0:
 		return fmt.Errorf("--hospitals %d: a federation has at least 2 hospitals", d.hospitals)
 	case hasTables && (d.keys.Task != "" || d.data != ""):
 		return errors.New("--task and --data select a built-in data set, but you have also given tables: leave out one or the other")
