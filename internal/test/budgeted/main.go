@@ -32,8 +32,8 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	s := session{plan: p, state: *state, tree: *tree, workers: 2, out: os.Stdout}
-	if err := spend(&s, *budget); err != nil {
+	s := session{plan: p, state: *state, tree: *tree, budget: *budget, workers: 2, out: os.Stdout}
+	if err := spend(&s); err != nil {
 		log.Fatal(err)
 	}
 
@@ -47,11 +47,9 @@ func main() {
 }
 
 // spend runs a session with real tests, until the budget is used up or the program is interrupted.
-func spend(s *session, budget time.Duration) error {
+func spend(s *session) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
-	ctx, cancel := context.WithTimeout(ctx, budget)
-	defer cancel()
 
 	dir, err := os.MkdirTemp("", "")
 	if err != nil {

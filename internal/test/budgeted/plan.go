@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -43,6 +44,7 @@ type test struct {
 type progress struct {
 	Turns   int
 	Limit   time.Duration // of the next turn
+	Overran time.Duration // the largest budget that this turn has used up by itself
 	Batches int           // that have passed
 	Seeds   coverage
 	Done    bool
@@ -98,10 +100,18 @@ func readPlan(list io.Reader, module fs.FS) (p plan, err error) {
 	return p, lines.Err()
 }
 
-// next returns the first of the waiting tests that have had the fewest turns, or nil.
-func (p plan) next() (next *test) {
+// next returns the first of the waiting tests that have had the fewest turns, or nil. Those that have overrun such a budget before
+// come last, so that they do not use up every call.
+func (p plan) next(budget time.Duration) (next *test) {
+	position := func(t *test) int {
+		if t.Overran >= budget {
+			return math.MaxInt
+		}
+		return t.Turns
+	}
+
 	for _, t := range p {
-		if !t.Done && !t.running && !t.failed && (next == nil || t.Turns < next.Turns) {
+		if !t.Done && !t.running && !t.failed && (next == nil || position(t) < position(next)) {
 			next = t
 		}
 	}

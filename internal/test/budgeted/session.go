@@ -35,26 +35,27 @@ type turn struct {
 	outcome
 }
 
-// overrunPenalty is charged, in turns, to a test that has used up a whole budget. It then waits until the others have finished.
-const overrunPenalty = 100
-
 // session is one call of the command.
 type session struct {
 	plan        plan
 	state, tree string
+	budget      time.Duration
 	workers     int
 	out         io.Writer
 }
 
-// run hands out turns until no test is left or ctx ends, and saves the progress after each.
+// run hands out turns until no test is left, the budget is used up or ctx ends, and saves the progress after each.
 func (s *session) run(ctx context.Context, play func(context.Context, *test) outcome) error {
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+
 	err := s.plan.load(s.state)
 	ended := make(chan turn)
 	running := 0
 
 	for isFirst := true; ; isFirst = false {
 		for ; err == nil && ctx.Err() == nil && running < s.workers; running++ {
-			t := s.plan.next()
+			t := s.plan.next(s.budget)
 			if t == nil {
 				break
 			}
@@ -88,6 +89,7 @@ func (s *session) conclude(turn turn) {
 	case passed, skipped:
 		t.Turns++
 		t.Batches++
+		t.Overran = 0
 		t.Seeds = turn.seeds
 		t.Done = turn.seeds.Played == turn.seeds.All
 		t.Skipped = turn.verdict == skipped
@@ -98,7 +100,7 @@ func (s *session) conclude(turn turn) {
 		t.Limit *= limitGrowth
 	case interrupted:
 		if turn.isFirst {
-			t.Turns += overrunPenalty
+			t.Overran = max(t.Overran, s.budget)
 		}
 	case failed:
 		t.failed = true
@@ -118,7 +120,7 @@ func (s *session) report() {
 	}
 
 	hasPassed := func(t *test) bool { return t.Done && !t.Skipped }
-	isUntried := func(t *test) bool { return t.Turns == 0 && !t.failed }
+	isUntried := func(t *test) bool { return t.Turns == 0 && t.Overran == 0 && !t.failed }
 	fmt.Fprintf(s.out, "Of %d tests, %d have passed in full, %d have failed, and %d have had no turn.\n", len(s.plan),
 		s.plan.count(hasPassed), s.plan.count(hasFailed), s.plan.count(isUntried))
 
@@ -138,7 +140,7 @@ func (t *test) describe() string {
 		return fmt.Sprintf("%d of %d seeds", t.Seeds.Played, t.Seeds.All)
 	case t.Done:
 		return ""
-	case t.Turns > 0:
+	case t.Turns > 0 || t.Overran > 0:
 		return "needs more time"
 	case t.isSearch:
 		return "no seeds yet"

@@ -19,12 +19,10 @@ func call(t *testing.T, state string, budget time.Duration, quick verdict) (turn
 	p, err := readPlan(strings.NewReader("./model ^(TestQuick)$\n./protocol/protocoltest ^(TestMinute|TestSearch)$\n"), module)
 	require.NoError(t, err)
 
-	ctx, cancel := context.WithTimeout(t.Context(), budget)
-	defer cancel()
 	var out strings.Builder
-	s := session{plan: p, state: state, workers: 1, out: &out}
+	s := session{plan: p, state: state, budget: budget, workers: 1, out: &out}
 
-	require.NoError(t, s.run(ctx, func(ctx context.Context, x *test) outcome {
+	require.NoError(t, s.run(t.Context(), func(ctx context.Context, x *test) outcome {
 		turns += strings.TrimPrefix(x.name, "Test") + " "
 		needs := 10 * time.Second
 		o := outcome{verdict: passed}
@@ -62,7 +60,8 @@ func TestEachCallGoesOnFromTheLast(t *testing.T) {
 			{25 * time.Second, failed, "Quick Search Minute", "1 have failed"},
 			{15 * time.Second, passed, "Quick Minute", "1 have passed in full, 0 have failed"},
 			{15 * time.Second, passed, "Minute", "needs more time"},
-			{time.Hour, passed, "Search Minute", "3 have passed in full"},
+			{15 * time.Second, passed, "Search Minute", "3 of 3 seeds"},
+			{time.Hour, passed, "Minute", "3 have passed in full"},
 			{15 * time.Second, passed, "Search Minute", "2 have had no turn"}, // it starts again
 		} {
 			if turns, printed := call(t, state, c.budget, c.quick); turns != c.turns || !strings.Contains(printed, c.says) {
