@@ -11,6 +11,7 @@ import (
 const (
 	tickLength = 100 * time.Millisecond
 	never      = -1 // the delay of a message that is withheld
+	maxForged  = 64 // attestations; many more would convict their sender
 
 	cheater Party = 2
 	target  Party = 3
@@ -166,7 +167,9 @@ func (w *timedWorld) withhold(phases ...Phase) {
 // trickle sends all a new complaint every few ticks, so that none of them sees a silence.
 func (w *timedWorld) trickle(number uint32) {
 	w.send(w.complaint(number), w.honest(), 1)
-	w.after(8, func() { w.trickle(number + 1) })
+	if number < maxForged {
+		w.after(8, func() { w.trickle(number + 1) })
+	}
 }
 
 // startVoting makes the others begin an agreement, if f = 0.
