@@ -106,11 +106,23 @@ func (r *Round) awaitsDealers() bool {
 		silent = silent.And(r.described)
 	}
 
+	if r.othersHaveStoppedWaiting() {
+		training = Set{}
+	}
+
 	// The round never goes on without more than f+c hospitals. Fewer are awaited until their deadline, which is longer for those that
 	// have reported that they are training.
 	return missing.Len() > r.t.Missing() || !r.mayDeal() ||
 		!r.doneWaiting(silent, began, saturate32(uint64(deadlines.Commit)+uint64(r.cfg.Slack))) ||
 		!r.doneWaiting(training, began, max(deadlines.Commit, deadlines.Training))
+}
+
+// othersHaveStoppedWaiting reports whether so many hospitals have closed their dealers that dishonest ones could complete a quorum. If
+// the rest kept waiting for a member that has reported its training only to them, that member's list or attestation would choose the set.
+func (r *Round) othersHaveStoppedWaiting() bool {
+	closed := r.attests.senders.Or(r.listed).Len()
+	tolerated := max(r.t.Liars, 1)
+	return closed > tolerated && closed >= r.t.Quorum()-tolerated
 }
 
 // awaitsTraining reports whether this hospital has dealt, and waits within Deadlines.Training for another that is still training. That

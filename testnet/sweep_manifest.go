@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/BurntSushi/toml"
 
@@ -110,19 +109,9 @@ func (e *experiment) ReplayFile(run *sweep.Run, folder string) ([]byte, error) {
 	onNodes := "real nodes run the same absences."
 	if run.Finished && m.Study.Privacy == nil && (m.Study.External == nil || m.Study.External.Rank == 0) {
 		onNodes = "real nodes sum the sets below [replay], and must end in the same state."
-		m.Replay = &ManifestReplay{State: run.State, Release: e.defaultsRelease()}
+		m.Replay = &ManifestReplay{Sets: run.Sets(), State: run.State, Release: e.defaultsRelease()}
 		if e.isSavedByFirstRelease() {
 			m.Replay.Release = ""
-		}
-		for _, round := range run.Rounds {
-			if round.Repeated {
-				continue
-			}
-			var names []string
-			for _, p := range round.Included {
-				names = append(names, run.Hospitals[p-1].Name)
-			}
-			m.Replay.Sets = append(m.Replay.Sets, strings.Join(names, " "))
 		}
 	}
 
