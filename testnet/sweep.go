@@ -325,6 +325,7 @@ func (x *programTraining) learner(ctx context.Context, studySuffix string, withC
 	}
 	run.workDir = x.workDir
 	run.draw = x.draw
+	run.packWarnings = x.packWarnings
 
 	// Party 0 trains on the pooled rows, so it must not find what the first hospital has prepared.
 	var pooled *workdir.Folder

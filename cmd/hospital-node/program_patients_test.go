@@ -23,7 +23,7 @@ func TestProgramCheckRefusesToPackPatients(t *testing.T) {
 
 	for culprit, files := range map[string][]string{"patients.csv": nil, "code/sample.txt": {"code"}} {
 		f := &programCheckFlags{table: "patients.csv", out: "program.toml", files: files}
-		f.command = []string{"python3", "code/train.py", "patients.csv"}
+		f.command = []string{"interpreter", "code/train.py", "patients.csv"}
 		f.estimate = estimateFlags{hospitals: 4, line: 100}
 		var out strings.Builder
 		_, err := checkProgram(t.Context(), &app{stdout: &out, stderr: io.Discard}, f)

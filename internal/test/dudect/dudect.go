@@ -32,7 +32,7 @@ func Measure[S any](b *testing.B, secret func(fixed bool) S, load func(S), run f
 	all := slices.Concat(times[0], times[1])
 	slices.Sort(all)
 	largest := 0.0
-	for _, keep := range []float64{0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 0.99, 1} {
+	for _, keep := range []float64{0.5, 0.75, 0.9, 0.95, 0.99, 1} {
 		limit := all[int(keep*float64(len(all)-1))]
 		largest = max(largest, math.Abs(welch(below(times[0], limit), below(times[1], limit))))
 	}

@@ -3,6 +3,7 @@ package kahe
 import (
 	"crypto/rand"
 	"encoding/binary"
+	"math/big"
 	"testing"
 
 	"consilium/internal/test/dudect"
@@ -81,12 +82,12 @@ func benchmarkProductLeak(b *testing.B) {
 	measure("Secret", draw, multiply)
 	measure("Same", func(bool) Key { return draw(false) }, multiply)
 	measure("VarTime", draw, func() {
-		// A careless conversion to residues would branch on the sign.
+		// A careless conversion to residues would use math/big, which takes shortcuts for zero and branches on the sign.
+		var value, residue big.Int
 		for i, q := range primes {
+			prime := bigOf(q)
 			for k, v := range key[:degree] {
-				if v < 0 {
-					m.secret[i][k] = uint64(v) + q
-				}
+				m.secret[i][k] = residue.Mod(value.SetInt64(v), prime).Uint64()
 			}
 		}
 		multiply()
