@@ -159,11 +159,13 @@ func completeCases(all analysis.Together, key any, d *table.Dictionary) (analysi
 	}
 
 	listed, _ := key.([]any) // none for true
-	names := convert(listed, func(name any) string { return fmt.Sprint(name) })
-	for _, name := range names {
-		if d.Find(name) == nil {
+	var names []string
+	for _, name := range listed {
+		v := d.Called(strings.Trim(fmt.Sprint(name), "`"))
+		if v == nil {
 			return nil, &InputError{Cause: fmt.Errorf("--complete %s: the dictionary has no such variable", name)}
 		}
+		names = append(names, v.Name)
 	}
 	return all.Complete(names...), nil
 }

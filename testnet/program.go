@@ -201,7 +201,7 @@ func (r *manifestReader) trainProgram(ctx context.Context, opt Options, compares
 		report.Privacy.isVoid = x.plan.ExceedsSensitivity()
 	}
 	if i := slices.IndexFunc(found, finding.MixesPatients); err != nil && i >= 0 {
-		err = fmt.Errorf("%w\n%s", err, found[i])
+		err = fmt.Errorf("%w\n%s", err, finding.Sentence(found[i]))
 	}
 	return report, err
 }

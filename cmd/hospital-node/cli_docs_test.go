@@ -22,7 +22,9 @@ func TestCommandLineIsDocumented(t *testing.T) {
 		"5 internal, 6 quorum not reached.\n\n" +
 		"With `--json` there is one document on standard output: `schema` (`hospital-node/COMMAND/1`), `command`, `ok`,\n" +
 		"`error` (null, or `{code, message, hint, kind}`) and the command's own fields. Diagnostics and progress go to standard\n" +
-		"error. A flag that is not given is taken from the environment: `--test-fraction` from `HOSPITAL_NODE_TEST_FRACTION`.\n")
+		"error. A flag that is not given is taken from the environment: `--test-fraction` from `HOSPITAL_NODE_TEST_FRACTION`.\n" +
+		"Type the flags that describe a study to `testnet up` and `study propose`, which take most of them from no variable.\n" +
+		"The same holds for `--name`, `--purpose`, `--outcome` and `--file` of `demo` and `sim`.\n")
 	describeCommand(&b, newRoot(&app{}))
 	describeSettings(t, &b)
 	everyFlag(newRoot(&app{}), func(c *cobra.Command, f *pflag.Flag) {

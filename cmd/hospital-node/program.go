@@ -37,6 +37,8 @@ type programCheckFlags struct {
 	estimate   estimateFlags
 	seed       uint64 // of the untrained model
 
+	isSentUnread bool // the pack is proposed at once, unless a check has doubts
+
 	home, study string
 }
 

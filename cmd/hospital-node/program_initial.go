@@ -21,7 +21,7 @@ const initialFromTable = "the untrained model depends on the patients in the tab
 // then differs, once more with the same rows, since a program may draw from a generator without a seed. Of such a program it can tell
 // nothing. A small model only gets a warning, because earlier releases have packed it. varies is false only if the
 // model has stayed the same.
-func checkInitial(ctx context.Context, a *app, cfg trainer.Config, b *trainer.Bundle, start trainer.Start) (varies bool, err error) {
+func (f *programCheckFlags) checkInitial(ctx context.Context, a *app, cfg trainer.Config, b *trainer.Bundle, start trainer.Start) (varies bool, err error) {
 	cfg.Log = nil
 	trials := 0
 	inspect := func(rows []byte) *trainer.Bundle {
@@ -54,7 +54,10 @@ func checkInitial(ctx context.Context, a *app, cfg trainer.Config, b *trainer.Bu
 	}
 
 	// The table is to blame only if other rows give another model, and the same rows give the same model.
-	other := inspect(halveRows(rows))
+	other := inspect(halveRows(rows, false))
+	if f.isSentUnread && same(other) { // that half may have all the patients on whom the model depends, such as the oldest
+		other = inspect(halveRows(rows, true))
+	}
 	if other == nil || same(other) || !same(inspect(rows)) {
 		return !same(other), nil
 	}
@@ -67,14 +70,19 @@ func checkInitial(ctx context.Context, a *app, cfg trainer.Config, b *trainer.Bu
 	return true, errors.New(initialFromTable)
 }
 
-// halveRows replaces every second row of a CSV table by the one before it.
-func halveRows(table []byte) []byte {
+// halveRows replaces every second row of a CSV table by the one before it or, with others set, the remaining rows by these.
+func halveRows(table []byte, others bool) []byte {
 	rows, err := csv.NewReader(bytes.NewReader(table)).ReadAll()
 	if err != nil {
 		return table
 	}
 	// Row 0 is the header. The number of rows stays, so that only their values can change the model.
-	for i := 2; i < len(rows); i += 2 {
+	first := 2
+	if others && len(rows) > 2 {
+		rows[1] = rows[2]
+		first = 3
+	}
+	for i := first; i < len(rows); i += 2 {
 		rows[i] = rows[i-1]
 	}
 

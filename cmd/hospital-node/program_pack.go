@@ -72,7 +72,7 @@ func (f *programCheckFlags) try(ctx context.Context, a *app, b *trainer.Bundle, 
 	if err := trainer.Inspect(ctx, cfg, b, start); err != nil {
 		return nil, err
 	}
-	if r.initialVaries, err = checkInitial(ctx, a, cfg, b, start); err != nil {
+	if r.initialVaries, err = f.checkInitial(ctx, a, cfg, b, start); err != nil {
 		return nil, err
 	}
 

@@ -62,6 +62,8 @@ func (f *studyFolder) packProgram(ctx context.Context, a *app, d *design, rows *
 		frozen:   d.frozen,
 		seed:     d.seed,
 		out:      filepath.Join(f.path, packedProgramFile),
+
+		isSentUnread: d.command == proposeCommand,
 	}
 
 	for _, file := range filesAmong(command[1:]) {
@@ -91,6 +93,7 @@ func (f *studyFolder) writeStudy(a *app, d *design) error {
 	if err := d.explainOutcome(a, f.dictionary); err != nil {
 		return err
 	}
+	d.respellComplete(f.dictionary)
 	s, err := d.study()
 	if err != nil {
 		return err

@@ -94,25 +94,32 @@ func TestADraftKeepsItsFlagsAndColumns(t *testing.T) {
 	t.Parallel()
 
 	w := newWorkspace(t, "guide")
-	w.write("bern.csv", strings.Replace(w.read("bern.csv"), "readmitted", "Came back", 1))
+	for _, file := range []string{"bern.csv", "chur.csv"} {
+		w.write(file, strings.Replace(w.read(file), "readmitted", "Came back", 1))
+	}
 	const flags = " --outcome 'Came back' --rounds 3"
-	w.expect(w.run(exitOK, "sim bern.csv --runs 1 --drop 2@train2"+flags), "nnet(came_back ~ .", "1 of 1")
+	w.expect(w.run(exitOK, "sim bern.csv --runs 1 --drop 2@train2 --complete='Came back'"+flags), "nnet(came_back ~ .", "1 of 1")
 
 	w.startTestnet(threeTables + " --scheme auto --tolerate-dropouts 0")
 	const propose = "study propose --home testnet/bern" + flags
 	w.expect(w.run(exitInput, propose+" --scheme paillier"), "keys make")
-	printed := w.run(exitInput, propose+" --privacy 3 --scheme masked --name pilot --purpose Why --as Office")
+	const private = propose + " --privacy 3 --scheme masked --name pilot --purpose Why --as Office"
+	printed := w.run(exitInput, private)
 	w.expect(printed, "nothing is proposed yet", "Epsilon does not cover", `missing = "mean" is left out`, "The dot stands for age,")
+
+	// The draft of another home, in the same folder, must not import Bern's patients.
+	atChur := w.run(exitInput, private+" --home testnet/chur")
+	w.expect(w.read(regexp.MustCompile(`\S+/table-\S+`).FindString(atChur)), "chur.csv")
 
 	w.followAdvice(printed)
 	w.expect(w.run(exitOK, "study show pilot --home testnet/bern --files shown"), "Office")
 	w.expect(w.read("shown/study.toml"), `purpose = "Why"`, `scheme = "masked"`, "epsilon = 3", "rounds = 3")
 }
 
-// With the setting own, the untrained model of this program is a checksum of the hospital's rows.
-const countingProgram = `import consilium, zlib, numpy as np
+// With the setting own, the untrained model of this program is the first patient's age.
+const countingProgram = `import consilium, numpy as np
 own = consilium.start()["settings"].get("own")
-first = zlib.crc32(repr(consilium.patients()).encode()) % 1000 / 1000 if own else 0
+first = float(consilium.table()["age"][0]) if own else 0
 for task in consilium.rounds([("w", np.full(1, first, "f4"))]):
     task.answer([task.arrays()[0] + 1], 100)
 `

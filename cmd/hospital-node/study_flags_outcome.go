@@ -106,9 +106,9 @@ func (d *design) readTables(ctx context.Context, names []string) (*cohort.Cohort
 // respellColumns replaces each column's name that no dictionary file can have, such as `ASA class`, by that of its variable.
 func (d *design) respellColumns(ctx context.Context) error {
 	isColumn := func(name string) bool { return name != "." && !studytext.IsVariableName(name) }
-	names := cohort.NamesIn(d.calls())
+	names := append(cohort.NamesIn(d.calls()), d.completeNames()...)
 	keepsDraft := d.command == demoCommand && d.keys.Dictionary == "" // in memory, where it takes any name
-	if len(d.tables) == 0 || keepsDraft || !slices.ContainsFunc(names, isColumn) {
+	if len(d.tables) == 0 || d.kind == fileKind || keepsDraft || !slices.ContainsFunc(names, isColumn) {
 		return nil
 	}
 
@@ -119,8 +119,26 @@ func (d *design) respellColumns(ctx context.Context) error {
 	for i, question := range d.questions {
 		d.questions[i] = studytext.Respell(question, c.Dictionary, isColumn)
 	}
+	d.respellComplete(c.Dictionary)
 	if d.kind == outcomeKind {
 		d.outcome = studytext.Respell(d.outcomeTerm(), c.Dictionary, isColumn)
 	}
 	return nil
+}
+
+// completeNames returns the variables that --complete lists.
+func (d *design) completeNames() []string {
+	if slices.Equal(d.complete, []string{studytext.AllComplete}) {
+		return nil
+	}
+	return d.complete
+}
+
+// respellComplete replaces the columns' names in --complete by those of the dictionary's variables.
+func (d *design) respellComplete(dictionary *table.Dictionary) {
+	for i, name := range d.completeNames() {
+		if v := dictionary.Called(strings.Trim(name, "`")); v != nil {
+			d.complete[i] = v.Name
+		}
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -41,6 +42,11 @@ func (d *design) parse(a *app, tables []string) error {
 	warnings, err := d.read(tables)
 	for _, warning := range warnings {
 		a.warnf("%s", warning)
+	}
+
+	// That variable has made the rehearsals private: see readsEnvironment.
+	if d.proposes() && d.kind != fileKind && !d.given("privacy") && os.Getenv("HOSPITAL_NODE_PRIVACY") != "" {
+		a.warnf("This study has no differential privacy, because %s does not read HOSPITAL_NODE_PRIVACY: type --privacy.", commandLabels[d.command])
 	}
 	return err
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -33,9 +34,10 @@ type flagProposal struct {
 	design *design
 	folder *studyFolder
 
-	drafted string         // the dictionary, if it was drafted from the table
-	matched *table.Mapping // the table's mapping, if it needs more entries for that dictionary
-	doubts  []string       // sentences on what the person has to read in the packed program
+	drafted string          // the dictionary, if it was drafted from the table
+	leftOut []table.LeftOut // the columns that this draft lacks
+	matched *table.Mapping  // the table's mapping, if it needs more entries for that dictionary
+	doubts  []string        // sentences on what the person has to read in the packed program
 }
 
 const rangesAreNotPrivate = "Epsilon does not cover the dictionary, which all hospitals see: ranges and levels that were drafted from " +
@@ -93,6 +95,7 @@ func (p *flagProposal) findDictionary(ctx context.Context) ([]byte, error) {
 		return nil, &usageError{err}
 	}
 	p.drafted = draft.Dictionary
+	p.leftOut = draft.LeftOut
 	return []byte(p.drafted), nil
 }
 
@@ -198,12 +201,6 @@ func (p *flagProposal) readPatients(ctx context.Context, sought *packcheck.Patie
 
 // writeDraft copies the study into a new folder. It proposes nothing, and so always returns an error, with the commands that do.
 func (p *flagProposal) writeDraft() error {
-	if p.matched != nil {
-		if err := cohort.WriteMapping(filepath.Join(p.folder.path, table.MappingFile), p.matched); err != nil {
-			return err
-		}
-	}
-
 	draft := p.folder.generatedName
 	err := account.Do(draft, func() error {
 		if err := os.Mkdir(draft, 0o755); err != nil {
@@ -213,10 +210,19 @@ func (p *flagProposal) writeDraft() error {
 	})
 	switch {
 	case errors.Is(err, fs.ErrExist): // the person may have edited an earlier draft, which stays
+		p.app.progressf("%s has an earlier draft of this study, which is kept. To draft it again, delete that folder.", draft)
 	case err != nil:
 		return err
 	case p.drafted != "":
 		p.app.printf("%s\n", p.drafted)
+		for _, c := range p.leftOut {
+			p.app.progressf("Column %q is not a variable: %s.", c.Column, c.Why)
+		}
+	}
+
+	mapping, err := p.writeMapping(draft)
+	if err != nil {
+		return err
 	}
 
 	cause := fmt.Sprintf("all hospitals will get %s, which a person has to read first", filepath.Join(draft, packedProgramFile))
@@ -230,7 +236,17 @@ func (p *flagProposal) writeDraft() error {
 		advice = append(advice, "Scheme paillier also needs a key, which the members generate with `hospital-node keys make`.")
 	}
 	return &usageError{fmt.Errorf("nothing is proposed yet, because %s.\n%s Then:\n\n  %s", cause, strings.Join(advice, "\n"),
-		strings.Join(p.nextCommands(draft), "\n  "))}
+		strings.Join(p.nextCommands(draft, mapping), "\n  "))}
+}
+
+// writeMapping adds the mapping of columns to a draft, and returns its file, or "" if none is needed. The file names the rows, too. It is
+// therefore named after them, so that a draft which is kept never imports those of another home or of an earlier snapshot.
+func (p *flagProposal) writeMapping(draft string) (string, error) {
+	if p.matched == nil {
+		return "", nil
+	}
+	file := filepath.Join(draft, fmt.Sprintf("table-%.3x.toml", sha256.Sum256([]byte(p.matched.Path()))))
+	return file, account.Do(draft, func() error { return cohort.WriteMapping(file, p.matched) })
 }
 
 func (p *flagProposal) lacksKey() bool {
@@ -239,10 +255,10 @@ func (p *flagProposal) lacksKey() bool {
 }
 
 // nextCommands returns the commands that propose a draft. The flags about the study are in its file, and the others are repeated.
-func (p *flagProposal) nextCommands(draft string) (commands []string) {
+func (p *flagProposal) nextCommands(draft, mapping string) (commands []string) {
 	home := " --home " + words.Shell(p.home)
-	if p.matched != nil {
-		commands = append(commands, "hospital-node data add "+filepath.Join(draft, table.MappingFile)+home)
+	if mapping != "" {
+		commands = append(commands, "hospital-node data add "+mapping+home)
 	}
 
 	propose := "hospital-node study propose " + filepath.Join(draft, proposal.StudyFile) + home

@@ -36,8 +36,6 @@ func dirFlag(cmd *cobra.Command, dir *string) {
 type upFlags struct {
 	testnet.Playground
 	design design
-
-	generatedName string // of the study that the flags describe, unless they name it
 }
 
 // startsAtOnce reports whether all hospitals approve the study, which otherwise waits for the user.
@@ -192,12 +190,13 @@ func startTestnet(ctx context.Context, federation *testnet.Federation, f *upFlag
 		return nil, err
 	}
 
-	// A testnet resumes with its stored study, although this release may draft another dictionary, or a program draw other weights.
-	stored := slices.IndexFunc(r.earlier, func(l service.Listed) bool { return l.Name == f.generatedName && l.State != proposal.Over })
+	// A testnet resumes with its stored study, although this release may draft another dictionary than the one that made it.
+	name := f.Settings.GeneratedName
+	stored := slices.IndexFunc(r.earlier, func(l service.Listed) bool { return l.Name == name && l.State != proposal.Over })
 	switch {
 	case stored >= 0:
 		if !r.earlier[stored].State.Closed() {
-			r.Study = f.generatedName
+			r.Study = name
 		}
 	case study != "":
 		// All hospitals but the last two approve it, which leaves those to the user.

@@ -61,7 +61,7 @@ func (f *upFlags) writeStudy(ctx context.Context, a *app) (*studyFolder, error) 
 	}
 
 	f.Study = folder.studyFile()
-	f.generatedName = folder.generatedName
+	f.Settings.GeneratedName = folder.generatedName
 	return folder, nil
 }
 

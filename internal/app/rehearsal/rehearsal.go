@@ -51,6 +51,10 @@ type Testnet struct {
 	Dropouts *int    // that the federation tolerates; nil: as many as the scheme allows
 	Seed     *uint64 // of a split or of invented patients; nil: DefaultSeed
 
+	// GeneratedName identifies the flags that describe the study, if any do. The same flags can give other files, as when a
+	// program draws its initial weights.
+	GeneratedName string
+
 	// Keys and Network amend the example that a testnet of invented patients proposes: its study, and the options of its nnet.
 	Keys    study.Study
 	Network []studytext.Option

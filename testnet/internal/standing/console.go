@@ -39,7 +39,7 @@ type Console struct {
 }
 
 func newFederation(dir, program string) *Federation {
-	f := &Federation{Dir: dir, program: program}
+	f := &Federation{Dir: dir, program: program, opener: &Playground{}}
 	f.console = &Console{federation: f, aims: map[string]Aim{}, inSet: map[string]bool{}}
 	f.console.pacer.changed = func() { f.console.emit(Event{}) }
 	return f

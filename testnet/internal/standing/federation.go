@@ -35,7 +35,7 @@ type Federation struct {
 	members []*Resident
 	program string
 	console *Console
-	tell    func(sentence string) // see Playground.Tell; may be nil
+	opener  *Playground // that has founded or resumed it; the zero value if none has
 
 	commands net.Listener // where other commands ask for something
 }

@@ -1,6 +1,7 @@
 package standing
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"encoding/json"
@@ -16,6 +17,7 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/model/table"
+	"consilium/node/proposal"
 	"consilium/node/service"
 	"consilium/protocol"
 )
@@ -32,9 +34,10 @@ type founding struct {
 	Scheme    string            `json:"scheme"`
 	Hybrid    bool              `json:"hybrid,omitempty"`
 	Seed      *uint64           `json:"seed,omitempty"`
-	Example   string            `json:"example,omitempty"`  // see Playground.exampleSettings
-	Study     string            `json:"study,omitempty"`    // the file, in the folder, of the study that the testnet has written itself
-	Proposed  string            `json:"proposed,omitempty"` // the SHA-256 of the files of the last study that `up` has proposed
+	Example   string            `json:"example,omitempty"`   // see Playground.exampleSettings
+	Study     string            `json:"study,omitempty"`     // the file, in the folder, of the study that the testnet has written itself
+	Proposed  string            `json:"proposed,omitempty"`  // the SHA-256 of the files of the last study that `up` has proposed
+	Generated string            `json:"generated,omitempty"` // the generated name of that study, if --name has replaced it
 }
 
 // founding returns what a new testnet is made from, except for its study.
@@ -115,16 +118,23 @@ func (f Playground) resume(federation *Federation) (study string, err error) {
 	if files, err := service.ReadStudy(study); err == nil && digestStudy(files) == was.Proposed {
 		study = ""
 	}
+	if was.Generated != "" && was.Generated == f.Settings.GeneratedName {
+		study = ""
+	}
 	return study, f.allowPrograms(federation)
 }
 
 // noteProposed keeps a testnet that is resumed by the same command from proposing its study again.
-func noteProposed(dir string, files map[string][]byte) error {
+func noteProposed(dir string, files map[string][]byte, generatedName string) error {
 	was, err := readFounding(dir)
 	if was == nil {
 		return err
 	}
 	was.Proposed = digestStudy(files)
+	was.Generated = ""
+	if !bytes.Contains(files[proposal.StudyFile], []byte(generatedName)) {
+		was.Generated = generatedName
+	}
 	return was.write(dir)
 }
 

@@ -80,7 +80,7 @@ func TestAResumedTestnetProposesEachStudyOnce(t *testing.T) {
 
 	files, err := service.ReadStudy(pilot)
 	require.NoError(t, err)
-	require.NoError(t, noteProposed(f.Dir, files))
+	require.NoError(t, noteProposed(f.Dir, files, ""))
 	for _, f.Study = range []string{"", pilot} {
 		if got := toPropose(); got != "" {
 			t.Errorf("with --study %q, %s is proposed again", f.Study, got)
@@ -107,5 +107,20 @@ func TestATestnetOfAnEarlierReleaseResumesByItsFolder(t *testing.T) {
 	f.Model = "mlp"
 	if _, _, err := f.Found(t.Context(), "hospital-node"); err == nil || !strings.Contains(err.Error(), "with --dir alone") {
 		t.Errorf("a flag that cannot be compared: %v", err)
+	}
+}
+
+func TestANamedStudyIsRecognisedByItsFlags(t *testing.T) {
+	f := Playground{Dir: t.TempDir()}
+	_, pilot, err := f.Found(t.Context(), "hospital-node")
+	require.NoError(t, err)
+	require.NoError(t, noteProposed(f.Dir, map[string][]byte{"program.toml": []byte("other weights")}, "program-1"))
+
+	f.Study = pilot
+	for generated, want := range map[string]string{"program-1": "", "program-2": pilot} {
+		f.Settings.GeneratedName = generated
+		if _, got, err := f.Found(t.Context(), "hospital-node"); got != want || err != nil {
+			t.Errorf("%s proposes %q (%v), want %q", generated, got, err, want)
+		}
 	}
 }

@@ -63,7 +63,7 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 		return nil, "", err
 	}
 	if federation != nil {
-		federation.tell = f.Tell
+		federation.opener = &f
 		if study, err = f.resume(federation); err == nil {
 			err = f.matchColumns(ctx, federation)
 		}
@@ -114,7 +114,7 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 		federation, err = foundFor(ctx, f.Dir, program, tables, 0, *cmp.Or(f.Settings.Dropouts, new(-1)), f.Scheme)
 	}
 	if err == nil {
-		federation.tell = f.Tell
+		federation.opener = &f
 		err = errors.Join(f.allowPrograms(federation), f.matchColumns(ctx, federation), made.write(f.Dir), federation.Keep())
 	}
 	return federation, f.Study, err
@@ -275,8 +275,8 @@ func (f *Federation) ProposeHalf(ctx context.Context, file string) (name string,
 	}
 
 	for _, line := range shown.Lines {
-		if line.Title == "Warning" && f.tell != nil {
-			f.tell("Warning: " + line.Text)
+		if line.Title == "Warning" && f.opener.Tell != nil {
+			f.opener.Tell("Warning: " + line.Text)
 		}
 	}
 
@@ -285,7 +285,7 @@ func (f *Federation) ProposeHalf(ctx context.Context, file string) (name string,
 			return "", err
 		}
 	}
-	return shown.Name, noteProposed(f.Dir, files)
+	return shown.Name, noteProposed(f.Dir, files, f.opener.Settings.GeneratedName)
 }
 
 // FreshDir makes a folder, and refuses one that is not empty.
