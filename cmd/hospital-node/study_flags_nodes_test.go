@@ -114,6 +114,15 @@ func TestADraftKeepsItsFlagsAndColumns(t *testing.T) {
 	w.followAdvice(printed)
 	w.expect(w.run(exitOK, "study show pilot --home testnet/bern --files shown"), "Office")
 	w.expect(w.read("shown/study.toml"), `purpose = "Why"`, `scheme = "masked"`, "epsilon = 3", "rounds = 3")
+
+	// A partner with the same header maps it without editing a file.
+	approve := "study approve --home testnet/chur " + w.latestStudy("testnet/chur", 1)
+	refused := w.start(approve)
+	refused.wait()
+	w.expect(refused.output(), "data describe --study pilot")
+	w.run(exitOK, "data describe chur.csv --study pilot --home testnet/chur")
+	w.run(exitOK, "data add --home testnet/chur")
+	w.run(exitOK, approve)
 }
 
 // With the setting own, the untrained model of this program is the first patient's age.

@@ -51,6 +51,8 @@ Age, years, mean (SD)            61.2 (9.9)          7.0 (0.5)         30.0 (20.
 sex, n (%)                                                                            0.012       –
   female                                 <5                  …           32 (32.0)
   male                                    …                  …           68 (68.0)
+
+The counts of missing values include any values outside the dictionary's ranges.
 `)
 	compare(t, strings.TrimPrefix(CSV(a), "\ufeff"), `
 variable,level,group,n,missing,percent,mean,sd,q1,median,q3

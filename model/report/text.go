@@ -97,12 +97,20 @@ func remarks(a analysis.Answer, d *table.Dictionary) (list []string) {
 	if a.Refused != "" {
 		return []string{"Not answered: " + a.Refused + "."}
 	}
-	for _, text := range []string{event(a), tests(a), splineTests(a, d), glance(a), interpolation(a), a.Note} {
+	for _, text := range []string{event(a), tests(a), splineTests(a, d), glance(a), interpolation(a), rangeRemark(a, d), a.Note} {
 		if text != "" {
 			list = append(list, text)
 		}
 	}
 	return list
+}
+
+// rangeRemark explains the rows "missing" of a Table 1. No separate count of the values out of range leaves a hospital.
+func rangeRemark(a analysis.Answer, d *table.Dictionary) string {
+	if !slices.ContainsFunc(a.Table, func(c analysis.Cell) bool { return c.Missing != 0 && hasRange(c.Variable, d) }) {
+		return ""
+	}
+	return "The counts of missing values include any values outside the dictionary's ranges."
 }
 
 // heading says what was asked, and about whom.

@@ -56,7 +56,7 @@ func (all Findings) Err() error {
 		reasons = append(reasons[:maxNamed], "there are patients in "+words.Count(more, "more file", "more files"))
 	}
 	return fmt.Errorf("a proposal sends the program's files to every member, but %s. Pack the program again, and name only files "+
-		"without patients with --file. The program gets each hospital's rows from consilium.table()", words.And(reasons))
+		"without patients, in its command and with --file. The program gets each hospital's rows from consilium.table()", words.And(reasons))
 }
 
 // Warnings describes all findings. It includes those of [Findings.Err], for a rehearsal, which sends nothing and goes on.
