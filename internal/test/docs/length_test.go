@@ -18,7 +18,7 @@ var longPages = map[string]int{
 	"claims.md":               3360,
 	"differential-privacy.md": 2800,
 	"programs.md":             2730,
-	"protocol.md":             6260,
+	"protocol.md":             6100,
 	"questions.md":            2750,
 	"results.md":              2770,
 }
