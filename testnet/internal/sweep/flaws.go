@@ -46,12 +46,17 @@ func asCaution(sentence string) string {
 	return words.Printable(strings.ToLower(sentence[:1]) + strings.TrimSuffix(sentence[1:], "."))
 }
 
-// headingOf returns the word that introduces a caution. That a model was not judged is no sign of a fault.
+// isWarning reports whether a caution is a sign of a fault. That a model was not judged is not.
+func isWarning(caution string) bool {
+	return !strings.HasPrefix(caution, asCaution(curve.NotCompared)) && caution != startCaution
+}
+
+// headingOf returns the word that introduces a caution.
 func headingOf(caution string) string {
-	if strings.HasPrefix(caution, asCaution(curve.NotCompared)) || caution == startCaution {
-		return "Note"
+	if isWarning(caution) {
+		return "Warning"
 	}
-	return "Warning"
+	return "Note"
 }
 
 // refusal returns why a finished study has no model of the network that is scored, or "" if it has one or trains none.

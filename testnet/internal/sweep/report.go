@@ -47,15 +47,17 @@ func (r *Report) Write(dir string) error {
 		}
 	}
 
-	drawings, err := r.drawings()
+	sections, err := r.sections()
 	if err != nil {
 		return err
 	}
 	files := map[string][]byte{}
-	for _, d := range drawings {
-		files[d.File] = []byte(d.SVG)
+	for _, s := range sections {
+		for _, d := range s.Drawings {
+			files[d.File] = []byte(d.SVG)
+		}
 	}
-	if files[curve.PageFile], err = r.page(drawings); err != nil {
+	if files[curve.PageFile], err = r.page(sections); err != nil {
 		return err
 	}
 

@@ -14,72 +14,7 @@ import (
 	"consilium/testnet/internal/availability"
 )
 
-// drawing is a figure of the page, which is also a file of its own.
-type drawing struct {
-	File    string
-	Caption string
-	SVG     template.HTML
-}
-
 const rateAxis = "share of the time that a hospital is away (%)"
-
-func (r *Report) drawings() (all []drawing, err error) {
-	if len(r.runs) == 0 {
-		return nil, nil
-	}
-
-	add := func(file, caption string, panels ...figure.Figure) {
-		if err != nil || len(panels) == 0 || slices.ContainsFunc(panels, isBlank) {
-			return
-		}
-		var svg []byte
-		svg, err = figure.Row(panels...)
-		if r.compares() {
-			caption += " Lines that coincide hide each other, and the table has the spread over the seeds."
-		}
-		all = append(all, drawing{file, caption, template.HTML(svg)})
-	}
-
-	// onBands returns a part of a caption, unless the lines have no bands.
-	onBands := func(text string) string {
-		if r.compares() {
-			return ""
-		}
-		return text
-	}
-	scored := "Every model is scored on the test patients of all hospitals. " + onBands("Bands are one standard deviation over the seeds. ") +
-		"Where a program draws batches, pooled training draws them from all rows, and the federation takes a fixed share from each " +
-		"hospital. The two then differ by chance, and the federation's steadier batches can do better where hospitals are unlike."
-	learning := "The latest model of each run, scored on the test patients of all hospitals: the mean over the seeds" +
-		onBands(", with a band of one standard deviation") +
-		". A run counts with its first model until that is trained, and keeps its last one when it has ended."
-	addMetric := func(name, metric string) {
-		add(name+".svg", scored, r.withBaselines(r.qualityFigure(metric), metric))
-		add(name+"-by-round.svg", learning, r.roundsFigures(metric)...)
-		add(name+"-by-time.svg", learning, r.timeFigures(metric)...)
-	}
-
-	metrics := r.metrics()
-	if len(metrics) > 0 && len(r.sweptRates()) > 1 {
-		quality := r.qualityFigure(metrics[0])
-		add("overview.svg", "What absence does to the model and to the duration."+
-			onBands(" The bands are one standard deviation on the left, and the range on the right."), quality, r.durationFigure())
-	}
-	if len(metrics) > 0 {
-		addMetric("quality", metrics[0])
-	}
-	if slices.Index(metrics, accuracyMetric) > 0 {
-		addMetric(accuracyMetric, accuracyMetric)
-	}
-	if len(r.sweptRates()) == 1 {
-		add("duration.svg", "The distribution of the finished runs' durations.", r.distributionFigure())
-	} else {
-		add("duration.svg", "The duration of the finished runs."+onBands(" The band runs from the shortest to the longest."), r.durationFigure())
-	}
-
-	caption := "Who was away when, in the first run of each rate. Red marks the pauses."
-	return append(all, drawing{"absences.svg", caption, r.timelines()}), err
-}
 
 func isBlank(f figure.Figure) bool {
 	return !slices.ContainsFunc(f.Curves, func(c figure.Curve) bool {

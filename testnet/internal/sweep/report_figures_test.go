@@ -18,10 +18,12 @@ func TestAnyMetricCanBeDrawn(t *testing.T) {
 			r.runs = append(r.runs, &changed)
 		}
 
-		drawings, err := r.drawings()
+		sections, err := r.sections()
 		require.NoError(t, err)
-		for _, d := range drawings {
-			require.SoundDrawing(t, name+", "+d.File, string(d.SVG))
+		for _, s := range sections {
+			for _, d := range s.Drawings {
+				require.SoundDrawing(t, name+", "+d.File, string(d.SVG))
+			}
 		}
 	}
 }

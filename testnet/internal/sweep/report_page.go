@@ -16,18 +16,21 @@ var pageTemplate = sync.OnceValue(func() *template.Template { return page.Standa
 
 // pageView is what the template shows.
 type pageView struct {
+	Conclusion   []string
 	Introduction string
 	Summary      page.Table
 	Durations    page.Table
 	Time         page.Table
 	Quorum       page.Table
 	Notes        []string
-	Drawings     []drawing
+	Sections     []section
+	Compares     bool // whether the figures have a line for each of several variants
 }
 
-func (r *Report) page(drawings []drawing) ([]byte, error) {
-	view := pageView{Drawings: drawings}
+func (r *Report) page(sections []section) ([]byte, error) {
+	view := pageView{Sections: sections, Compares: r.compares()}
 	if len(r.runs) > 0 {
+		view.Conclusion = r.conclusion()
 		view.Introduction = r.introduction()
 		view.Summary = r.summary()
 		view.Quorum = r.quorumTable()

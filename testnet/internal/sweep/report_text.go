@@ -38,6 +38,7 @@ func (r *Report) Text() string {
 		return "This shard has no run.\n"
 	}
 
+	fmt.Fprintf(&b, "%s\n\n", strings.Join(r.conclusion(), "\n"))
 	fmt.Fprintf(&b, "%s\n\n%s\n", r.introduction(), aligned(r.summary()))
 	if len(r.sweptRates()) == 1 {
 		fmt.Fprintf(&b, "%s\n%s\n", aligned(r.durationTable()), aligned(r.quorumTable()))
@@ -218,9 +219,6 @@ func (r *Report) cautionNotes() (notes []string) {
 func (r *Report) notes() (notes []string) {
 	if r.setAside != "" {
 		notes = append(notes, r.setAside)
-	}
-	if r.Done < r.Planned {
-		notes = append(notes, fmt.Sprintf("These are %d of %d runs: other shards have the rest.", r.Done, r.Planned))
 	}
 	for _, g := range r.groups() {
 		if i := slices.IndexFunc(g.runs, func(run *Run) bool { return !run.Finished }); i >= 0 {
