@@ -71,6 +71,9 @@ func TestGuide(t *testing.T) {
 	if typed["bern"] > 8 || max(typed["aachen"], typed["chur"], typed["dresden"]) > 6 {
 		t.Errorf("commands until the network is trained: %v", typed)
 	}
+	r.expect(r.printed["found"], `3 invitations\. Send each to its hospital; each works once`)
+	r.expect(r.printed["study watch"], `The results are in bern/results/readmission`)
+	r.expect(r.printed["predict"], `500 of 500 patients have a prediction: probability p of readmitted = yes`)
 	r.expect(r.printed["keys make"], `epoch 2 with a Paillier key of 512 bits that nobody holds`)
 	r.expect(r.printed["study results"], `(?i)accuracy`)
 	r.expect(r.path("scored.csv"), `prediction\n.*,0\.\d+\n`)
