@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"consilium/internal/app/processor"
+	"consilium/internal/base/carry"
+	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/table"
 )
@@ -73,4 +75,56 @@ func BenchmarkRound(b *testing.B) {
 		})
 	}
 	runtime.KeepAlive(rows)
+}
+
+// BenchmarkNetworkRound measures what a node computes for a round of nnet on 100,000 patients: its update, and the evaluations that it
+// shows to its own people. kept-MiB is the memory that stays in use between rounds, beside the table.
+func BenchmarkNetworkRound(b *testing.B) {
+	const call = "nnet(event ~ sex + arm + x1 + x2 + x3 + x4 + x5 + x6 + x7 + x8, hidden = 8, rounds = 1000)"
+	rows := large(100_000)
+	rows.HeldBack = make([]bool, rows.Rows)
+	for i := 0; i < rows.Rows; i += 3 {
+		rows.HeldBack[i] = true
+	}
+
+	for _, cached := range []bool{false, true} {
+		b.Run(fmt.Sprint("cached=", cached), func(b *testing.B) {
+			before := liveMiB()
+			all := Together{question(b, call, Context{Dictionary: rows.Dictionary, Carry: true})}
+			if cached {
+				all = all.Cached(rows)
+			}
+
+			known := Known{}
+			round := func() {
+				all.EvaluateHere(known, rows)
+				all.Right(known, rows)
+
+				var err error
+				known, err = all.TakeOver(known, scaled(all.Add(carry.At(known, 1), rows)), []int{1, 2, 3})
+				require.NoError(b, err)
+			}
+			for all.Next(known) > 0 && all.TrainingRound(known) < 2 {
+				round()
+			}
+
+			b.ReportAllocs()
+			start := processor.Time()
+			for b.Loop() {
+				round()
+			}
+			b.ReportMetric((processor.Time()-start).Seconds()/float64(b.N), "cpu-s/op")
+			b.ReportMetric(liveMiB()-before, "kept-MiB")
+			if all.TrainingRound(known) == 0 {
+				b.Fatal("the training ended before the benchmark")
+			}
+		})
+	}
+}
+
+func liveMiB() float64 {
+	var m runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&m)
+	return float64(m.HeapAlloc) / (1 << 20)
 }

@@ -32,33 +32,42 @@ func (k Known) MarshalBinary() ([]byte, error) {
 // UnmarshalBinary accepts what MarshalBinary writes, and nothing else.
 func (k *Known) UnmarshalBinary(data []byte) error {
 	*k = Known{}
-	for rest := data; len(rest) > 0; {
-		length, used := binary.Uvarint(rest)
-		if used <= 0 || length > uint64(len(rest)-used) {
+	previous := ""
+	for len(data) > 0 {
+		name, rest, ok := cutField(data, 1)
+		if !ok || len(*k) > 0 && string(name) <= previous {
+			return engine.ErrKnown
+		}
+		numbers, rest, ok := cutField(rest, 8)
+		if !ok {
 			return engine.ErrKnown
 		}
 
-		name := string(rest[used : used+int(length)])
-		rest = rest[used+int(length):]
-		count, used := binary.Uvarint(rest)
-		if used <= 0 || count > uint64(len(rest)-used)/8 {
-			return engine.ErrKnown
-		}
-
-		rest = rest[used:]
-		values := make([]float64, count)
+		values := make([]float64, len(numbers)/8)
 		for i := range values {
-			values[i] = math.Float64frombits(binary.BigEndian.Uint64(rest))
-			rest = rest[8:]
+			values[i] = math.Float64frombits(binary.BigEndian.Uint64(numbers[8*i:]))
+			if math.IsNaN(values[i]) || math.IsInf(values[i], 0) {
+				return engine.ErrKnown
+			}
 		}
-		(*k)[name] = values
-	}
 
-	// Encoding again rejects unordered or repeated keys, padded varints and numbers that are not finite.
-	if again, err := k.MarshalBinary(); err != nil || !slices.Equal(again, data) {
-		return engine.ErrKnown
+		previous = string(name)
+		(*k)[previous] = values
+		data = rest
 	}
 	return nil
+}
+
+// cutField reads a count in its shortest form, and returns that many elements of size bytes, and what follows them.
+func cutField(data []byte, size int) (field, rest []byte, ok bool) {
+	count, used := binary.Uvarint(data)
+	isPadded := used > 1 && data[used-1] == 0
+	if used <= 0 || isPadded || count > uint64((len(data)-used)/size) {
+		return nil, nil, false
+	}
+
+	end := used + int(count)*size
+	return data[used:end], data[end:], true
 }
 
 // Limit bounds both the values that Encode accepts and the integers that it returns, so that a sum over 1,000 hospitals stays below 2⁶⁰.

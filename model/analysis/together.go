@@ -184,7 +184,7 @@ func (t Together) locate(key string) (question int, rest string, ok bool) {
 func (t Together) parts(known Known) []engine.State {
 	parts := make([]engine.State, len(t))
 	for i := range parts {
-		parts[i] = engine.State{}
+		parts[i] = make(engine.State, len(known)/len(t))
 	}
 
 	for key, values := range known {

@@ -167,6 +167,17 @@ func (t Together) EvaluateHere(known Known, rows *table.Table) map[int]Evaluatio
 	return all
 }
 
+// EvaluateChosen is EvaluateHere for the model that each network has chosen so far: see [Training.BestRound].
+func (t Together) EvaluateChosen(known Known, rows *table.Table) map[int]Evaluation {
+	parts := t.parts(known)
+	for i, own := range parts {
+		if n := t[i].network(); n != nil {
+			parts[i] = n.AtChosen(own)
+		}
+	}
+	return t.EvaluateHere(t.joined(known, parts), rows)
+}
+
 // EvaluateKept is EvaluateHere for both models of each network that keeps two: see [Training.Other].
 func (t Together) EvaluateKept(known Known, rows *table.Table) map[int][]Evaluation {
 	all := map[int][]Evaluation{}

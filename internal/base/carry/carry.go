@@ -7,7 +7,7 @@
 //	all step along    Y(t) = sum + fade(t−1, t) · Y(t−1)
 //
 // so Y has the gradients of those present, and the faded ones of those absent. The shared state holds Y, each sᵢ and the weights of
-// those rounds. A hospital recomputes gᵢ(sᵢ) from them, so it has nothing to lose in a crash or a restore. Its number cannot change,
+// those rounds. A hospital can recompute gᵢ(sᵢ) from them, so it has nothing to lose in a crash or a restore. Its number cannot change,
 // because a study does not resume under another roster.
 //
 // Stale updates in place of absent ones are from MIFA (Gu et al., NeurIPS 2021), and giving them less weight is from FedStale (arXiv
@@ -68,19 +68,22 @@ func Hospital(state State) int {
 // Part returns what a hospital adds to the sum of a round, in which the model has these weights. It reports false if that depends on
 // which hospital it is, and the state is not [At] one.
 func Part(state State, round int, weights []float64, gradientAt func(weights []float64) []float64) (part []float64, ok bool) {
-	part = gradientAt(weights)
 	hospital := Hospital(state)
 	rounds := state[keyRounds]
 	switch {
 	case hospital == 0:
-		return part, rounds == nil
+		return gradientAt(weights), rounds == nil
 	case hospital > len(rounds) || rounds[hospital-1] == 0:
-		return part, true
+		return gradientAt(weights), true
 	}
 
+	// The earlier gradient comes first, while a cache of the latest one still has it.
 	last := int(rounds[hospital-1])
+	earlier := gradientAt(state[keyWeightsOf(last)])
+	part = gradientAt(weights)
+
 	faded := fade(last, round)
-	for i, g := range gradientAt(state[keyWeightsOf(last)]) {
+	for i, g := range earlier {
 		part[i] -= float64(faded * g)
 	}
 	return part, true

@@ -24,7 +24,7 @@ type Questions struct {
 
 // NewQuestions returns the Learner of questions about these hospitals' tables.
 func NewQuestions(ask analysis.Together, tables []*table.Table) *Questions {
-	q := &Questions{ask: ask, tables: tables, network: -1, scores: map[int]*Scores{}}
+	q := &Questions{ask: ask.Cached(tables...), tables: tables, network: -1, scores: map[int]*Scores{}}
 	for i := range ask {
 		if q.network < 0 && ask[i:i+1].Weights() > 0 {
 			q.network = i
@@ -51,33 +51,37 @@ func (q *Questions) Observe(state []byte) *Scores {
 	if known.UnmarshalBinary(state) != nil {
 		return nil // Result reports it
 	}
-	return q.observe(known)
-}
-
-func (q *Questions) observe(known analysis.Known) *Scores {
 	if q.network < 0 {
 		return nil
 	}
 
-	scores := &Scores{}
-	trained := false
-	for _, rows := range q.tables {
-		e, evaluated := q.ask.EvaluateHere(known, rows)[q.network]
-		scores.add(finite(e.Metrics), e.Tested)
-		if evaluated {
-			scores.Round = e.Round
-			trained = true
-		}
-	}
-	if !trained {
+	scores := q.score(func(rows *table.Table) (analysis.Evaluation, bool) {
+		e, ok := q.ask.EvaluateHere(known, rows)[q.network]
+		return e, ok
+	})
+	if scores == nil {
 		return nil
 	}
 
 	// The state of a finished training may hold the best weights in place of the latest, so the first scores of a round stay.
 	if q.scores[scores.Round] == nil {
-		q.scores[scores.Round] = scores.pool()
+		q.scores[scores.Round] = scores
 	}
 	return q.scores[scores.Round]
+}
+
+// score pools the evaluations of a model at all hospitals, and returns nil if there are none.
+func (q *Questions) score(evaluate func(*table.Table) (analysis.Evaluation, bool)) *Scores {
+	scores := &Scores{}
+	for _, rows := range q.tables {
+		e, ok := evaluate(rows)
+		if !ok { // the network has no weights yet, or holds back no patients
+			return nil
+		}
+		scores.Round = e.Round
+		scores.add(finite(e.Metrics), e.Tested)
+	}
+	return scores.pool()
 }
 
 // Result returns the scores of the round that the hospitals have chosen.
@@ -86,16 +90,13 @@ func (q *Questions) Result(state []byte) (*Scores, error) {
 	if err := known.UnmarshalBinary(state); err != nil {
 		return nil, err
 	}
-	return q.chosen(known), nil
-}
 
-func (q *Questions) chosen(known analysis.Known) *Scores {
 	for _, training := range q.ask.Trainings(known) {
 		if report, trained := training.Report(); trained && training.Question == q.network {
-			return q.scores[report.Chosen]
+			return q.scores[report.Chosen], nil
 		}
 	}
-	return nil
+	return nil, nil
 }
 
 // Baselines trains the network on all tables, and on each alone. Each training chooses its model on its own test patients.
@@ -112,20 +113,22 @@ func (q *Questions) Baselines(ctx context.Context) (*Baselines, error) {
 	return b, ctx.Err()
 }
 
-// trainOn trains the network in the clear, and returns nil if that fails.
+// trainOn trains the network in the clear, and scores the chosen model at all hospitals. It returns nil if the training fails.
 func (q *Questions) trainOn(ctx context.Context, tables ...*table.Table) Metrics {
-	alone := NewQuestions(q.ask[q.network:q.network+1], q.tables)
-	known := reference.Standardise(alone.ask, tables...)
-	for known != nil && ctx.Err() == nil {
-		alone.observe(known)
-		if alone.ask.Next(known) == 0 {
-			break
-		}
-		known = reference.TakeSum(alone.ask, known, tables...)
+	network := q.ask[q.network : q.network+1]
+	known := reference.Standardise(network, tables...)
+	for known != nil && network.Next(known) > 0 && ctx.Err() == nil {
+		known = reference.TakeSum(network, known, tables...)
 	}
 
-	if scores := alone.chosen(known); known != nil && scores != nil {
-		return scores.All
+	scores := q.score(func(rows *table.Table) (analysis.Evaluation, bool) {
+		e, ok := network.EvaluateChosen(known, rows)[0]
+		return e, ok
+	})
+	for _, training := range network.Trainings(known) {
+		if _, trained := training.Report(); trained && scores != nil {
+			return scores.All
+		}
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package nnet
 
 import (
 	"math"
+	"slices"
 
 	"consilium/internal/base/carry"
 	"consilium/internal/base/curve"
@@ -38,7 +39,8 @@ func (n Network) ownGradient(state engine.State, train *table.Table) []float64 {
 	x, outcomes := n.inputs(state, train)
 	loss := n.loss(train, outcomes)
 	part, ok := carry.Part(state, int(state.Scalar(keyRound)), state[fit.KeyWeights], func(weights []float64) []float64 {
-		return append(n.shape.Gradient(weights, x, loss), float64(train.Rows))
+		gradient := n.cache.gradients.get(train, state, weights, func() []float64 { return n.shape.Gradient(weights, x, loss) })
+		return slices.Concat(gradient, []float64{float64(train.Rows)})
 	})
 	if !ok { // the gradient would count twice, so make sure that no sum accepts it
 		part[n.shape.Size()] = math.NaN()

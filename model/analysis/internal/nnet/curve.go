@@ -92,16 +92,23 @@ func (n Network) EvaluateHere(state engine.State, usable *table.Table) (curve.Po
 	}
 
 	train, test := n.Split(usable)
-	x, outcomes := n.inputs(state, test)
-	weights := state[fit.KeyWeights]
+	s := n.score(state, state[fit.KeyWeights], test)
 	point := n.describeRound(state, roundRecord{
-		round: state.Scalar(keyRound) - 1, examples: float64(train.Rows), hospitals: 1, evaluation: n.evaluateRows(weights, x, outcomes, test),
+		round: state.Scalar(keyRound) - 1, examples: float64(train.Rows), hospitals: 1, evaluation: s.evaluation,
 	})
 
 	if n.Classifies() && n.classes() == nil {
-		point.AUC = curve.MeasureAUC("auc", n.shape.Scores(weights, x).Data, outcomes, test.CountPatients(nil))
+		point.AUC = curve.MeasureAUC("auc", s.scores, s.outcomes, test.CountPatients(nil))
 	}
 	return point, true
+}
+
+// AtChosen returns a state for EvaluateHere in which the chosen weights are the latest.
+func (n Network) AtChosen(state engine.State) engine.State {
+	if state[fit.KeyWeights] == nil {
+		return state
+	}
+	return state.With(fit.KeyWeights, n.chosen(state)...).With(keyRound, n.chosenRecord(state).round+1)
 }
 
 // EvaluateKept is EvaluateHere for both models of a training that keeps two.

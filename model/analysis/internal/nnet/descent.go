@@ -6,6 +6,7 @@ import (
 	"gonum.org/v1/gonum/blas/blas64"
 
 	"consilium/internal/base/optimiser"
+	"consilium/model"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
 	"consilium/model/analysis/internal/num"
@@ -13,9 +14,9 @@ import (
 	"consilium/model/table"
 )
 
-// inputs returns the standardised columns after a column of ones, and the scaled outcomes.
+// inputs returns the standardised columns after a column of ones, and the scaled outcomes. The caller must not modify them.
 func (n Network) inputs(state engine.State, rows *table.Table) (x blas64.General, outcomes []float64) {
-	d := standardiser(state).Design(n.Dataset(state, rows))
+	d := n.cache.designs.get(rows, state, nil, func() model.Design { return standardiser(state).Design(n.Dataset(state, rows)) })
 	return d.X, d.Y
 }
 

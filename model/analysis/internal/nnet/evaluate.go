@@ -57,15 +57,29 @@ func (n Network) evaluate(state engine.State, test *table.Table) []float64 {
 	if n.Test == 0 {
 		return nil
 	}
-	x, outcomes := n.inputs(state, test)
-	return n.evaluateRows(state[fit.KeyWeights], x, outcomes, test)
+	return slices.Clone(n.score(state, state[fit.KeyWeights], test).evaluation)
 }
 
-// evaluateRows evaluates weights on standardised rows. Their table is needed only for survival times.
-func (n Network) evaluateRows(weights []float64, x blas64.General, outcomes []float64, test *table.Table) []float64 {
-	scores := n.shape.Scores(weights, x)
+// scored is the result of applying weights to a test set.
+type scored struct {
+	scores     []float64 // by row and output
+	outcomes   []float64
+	evaluation []float64
+}
 
-	sums := []float64{evalPatients: float64(x.Rows), evalDenominator: float64(x.Rows)}
+// score applies weights to a hospital's test patients. The caller must not modify the result.
+func (n Network) score(state engine.State, weights []float64, test *table.Table) scored {
+	return n.cache.evaluations.get(test, state, weights, func() scored {
+		x, outcomes := n.inputs(state, test)
+		scores := n.shape.Scores(weights, x)
+		kept := slices.Clone(scores.Data)
+		return scored{kept, outcomes, n.evaluateScores(scores, outcomes, test)}
+	})
+}
+
+// evaluateScores returns the evaluation of scores, and overwrites them. Their table is needed only for survival times.
+func (n Network) evaluateScores(scores blas64.General, outcomes []float64, test *table.Table) []float64 {
+	sums := []float64{evalPatients: float64(scores.Rows), evalDenominator: float64(scores.Rows)}
 	for i, y := range outcomes {
 		s := neural.Row(scores, i)
 		switch {
@@ -134,8 +148,8 @@ func (n Network) metrics(state engine.State, sums []float64) map[string]float64 
 
 // predict returns the chosen model's scores, and the outcomes.
 func (n Network) predict(state engine.State, test *table.Table) (scores, outcomes []float64) {
-	x, outcomes := n.inputs(state, test)
-	return n.shape.Scores(n.chosen(state), x).Data, outcomes
+	s := n.score(state, n.chosen(state), test)
+	return slices.Clone(s.scores), slices.Clone(s.outcomes)
 }
 
 // testMoments returns the number of test patients, with the sum and the sum of squares of their scores, or of a numeric outcome.
@@ -221,6 +235,7 @@ func (n Network) AccuracyAlone(ctx context.Context, usable *table.Table) (share 
 	fixed.HeldBack = n.heldBack(usable)
 	usable = &fixed
 	n.exact = true // nothing is revealed, so few patients may train many weights
+	n = n.Cached(usable)
 
 	state := engine.State{}
 	for n.phase(state) <= phaseEvaluate {

@@ -32,6 +32,7 @@ type Network struct {
 	imputes   bool    // gaps in the inputs get the mean: see missing.go
 	OnShares  bool    // it is trained on secret shares, and no gradient is revealed
 	IsPrivate bool    // it is trained by [Private]
+	cache     cache
 }
 
 // schedule says how a network is trained.

@@ -285,7 +285,7 @@ func (p *Private) gradientBlock(state engine.State) block {
 func (p *Private) metricsBlock(state engine.State) block {
 	add := func(sum []float64, _, test *table.Table, _ [32]byte) {
 		p.eachPatient(state, test, engine.RowsByPatient(test), func(own model.Design) {
-			e := p.evaluateRows(state[fit.KeyWeights], own.X, own.Y, nil)
+			e := p.evaluateScores(p.shape.Scores(state[fit.KeyWeights], own.X), own.Y, nil)
 			p.metrics.AddPatient(sum, []float64{e[evalLoss] / e[evalPatients], e[evalNumerator] / e[evalDenominator]})
 		})
 	}

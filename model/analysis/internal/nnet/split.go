@@ -11,6 +11,10 @@ import (
 
 // Split divides a hospital's usable rows into a training and a test set, always in the same way. All rows of a patient are in one set.
 func (n Network) Split(rows *table.Table) (train, test *table.Table) {
+	if cached, ok := n.cache.splits[rows]; ok {
+		return cached.train, cached.test
+	}
+
 	held := n.heldBack(rows)
 	return rows.Select(func(row int) bool { return !held[row] }), rows.Select(func(row int) bool { return held[row] })
 }

@@ -48,9 +48,8 @@ func (n Network) voteStep(state engine.State) engine.Step {
 			return nil
 		}
 
-		x, outcomes := n.inputs(state, test)
-		candidate, measured := n.metrics(state, n.evaluateRows(state[fit.KeyWeights], x, outcomes, test))[n.Rule.Metric]
-		best := n.metrics(state, n.evaluateRows(state[keyBestWeights], x, outcomes, test))[n.Rule.Metric]
+		candidate, measured := n.metrics(state, n.score(state, state[fit.KeyWeights], test).evaluation)[n.Rule.Metric]
+		best := n.metrics(state, n.score(state, state[keyBestWeights], test).evaluation)[n.Rule.Metric]
 		if !measured || math.IsNaN(candidate) || math.IsNaN(best) {
 			return nil
 		}
