@@ -26,6 +26,26 @@ func standInSignature(p protocol.Party, message []byte) []byte {
 	return d.Sum(append(make([]byte, 0, protocol.SignatureSize), make([]byte, protocol.SignatureSize-sha256.Size)...))
 }
 
+// echoSigner is the fake of timed runs, which hashes nothing. A round signs only digests, so the signer's number and the digest itself fit
+// into a signature.
+type echoSigner struct{ self protocol.Party }
+
+func (s echoSigner) Sign(digest []byte) []byte {
+	signature := echoSignature(s.self, digest)
+	return signature[:]
+}
+
+func (echoSigner) Verify(from protocol.Party, digest, signature []byte) bool {
+	want := echoSignature(from, digest)
+	return string(signature) == string(want[:])
+}
+
+func echoSignature(p protocol.Party, digest []byte) (signature [protocol.SignatureSize]byte) {
+	binary.BigEndian.PutUint16(signature[:], uint16(p))
+	copy(signature[len(signature)-sha256.Size:], digest)
+	return signature
+}
+
 // Sizes of X25519+ML-KEM-768 keys and encapsulations (crypto/hpke).
 const (
 	publicKeySize     = 1216
@@ -38,12 +58,15 @@ type standInSealer struct{ random *random }
 func (s standInSealer) NewKey() (private, public []byte, err error) {
 	private = make([]byte, 32)
 	s.random.Read(private)
-	return private, standInPublic(private), nil
+	public = make([]byte, publicKeySize)
+	copy(public, standInPublic(private))
+	return private, public, nil
 }
 
+// standInPublic returns the beginning of a public key. The rest is zeros.
 func standInPublic(private []byte) []byte {
 	h := sha256.Sum256(append([]byte("stand-in public key"), private...))
-	return append(h[:], make([]byte, publicKeySize-len(h))...)
+	return h[:]
 }
 
 func (s standInSealer) CheckKey(public []byte) error {

@@ -86,6 +86,9 @@ func (h *hospital) signer() protocol.Signer {
 	if h.sim.opt.Signer != nil {
 		return h.sim.opt.Signer(h.party)
 	}
+	if h.sim.opt.Timing != nil {
+		return echoSigner{h.party}
+	}
 	return standInSigner{h.party}
 }
 

@@ -2,51 +2,10 @@ package protocoltest
 
 import (
 	"cmp"
-	"container/heap"
 	"slices"
 
 	"consilium/protocol"
 )
-
-// event is an action scheduled at a point in virtual time.
-type event struct {
-	at       int64
-	sequence uint64 // breaks ties
-	what     string
-	to       protocol.Party
-	id       [32]byte // of what is delivered, for the trace
-	do       func() error
-}
-
-// queue is a min-heap of events by time.
-type queue []*event
-
-func (q queue) Len() int { return len(q) }
-func (q queue) Less(i, j int) bool {
-	return q[i].at < q[j].at || q[i].at == q[j].at && q[i].sequence < q[j].sequence
-}
-func (q queue) Swap(i, j int) { q[i], q[j] = q[j], q[i] }
-func (q *queue) Push(x any)   { *q = append(*q, x.(*event)) }
-func (q *queue) Pop() any {
-	old := *q
-	e := old[len(old)-1]
-	old[len(old)-1] = nil
-	*q = old[:len(old)-1]
-	return e
-}
-
-// after schedules do to run after delay milliseconds. what, to and id go into the trace.
-func (s *sim) after(delay int64, what string, to protocol.Party, id [32]byte, do func() error) {
-	s.sequence++
-	heap.Push(&s.queue, &event{
-		at:       s.now + delay,
-		sequence: s.sequence,
-		what:     what,
-		to:       to,
-		id:       id,
-		do:       do,
-	})
-}
 
 // connected reports whether two hospitals can reach each other.
 func (s *sim) connected(a, b *hospital) bool {
@@ -128,8 +87,12 @@ func (s *sim) lost(a, b *hospital) bool {
 
 // broadcast sends a message of h to all its recipients, each copy with its own delay.
 func (s *sim) broadcast(h *hospital, m protocol.Message) {
+	only := m.For()
+	isHonest := !s.byzantine().Has(h.party)
+	alike := protocol.Event(protocol.Received{Message: m.Outlined(s.opt.Thresholds)}) // allocated once for all recipients
+
 	for _, to := range s.hospitals[1:] {
-		if to == h || m.For() != 0 && m.For() != to.party {
+		if to == h || only != 0 && only != to.party {
 			continue
 		}
 
@@ -138,19 +101,24 @@ func (s *sim) broadcast(h *hospital, m protocol.Message) {
 			copies = int(s.random.between(2, 4))
 		}
 		for range copies {
+			if isHonest {
+				s.send(h, to, alike)
+				continue
+			}
 			for _, sent := range s.tamper(h, to, m) {
-				s.send(h, to, sent.Outlined(s.opt.Thresholds))
+				s.send(h, to, protocol.Received{Message: sent.Outlined(s.opt.Thresholds)})
 			}
 		}
 	}
 }
 
-// send schedules the delivery of one copy of a message, subject to loss, corruption and delay.
-func (s *sim) send(from, to *hospital, m protocol.Message) {
+// send schedules the delivery of a [protocol.Received], subject to loss, corruption and delay.
+func (s *sim) send(from, to *hospital, received protocol.Event) {
 	if !s.connected(from, to) || s.lost(from, to) {
 		return
 	}
 
+	m := received.(protocol.Received).Message
 	if from.activeFaults[Corrupt] && s.random.chance(corruptShare) {
 		encoded := m.Encode()
 		encoded[s.random.IntN(len(encoded))] ^= byte(1 << s.random.IntN(8))
@@ -159,6 +127,7 @@ func (s *sim) send(from, to *hospital, m protocol.Message) {
 			return // refused before it reaches the round
 		}
 		m = damaged
+		received = protocol.Received{Message: m}
 	}
 
 	late, inTransit := s.lateness(to, m)
@@ -173,7 +142,7 @@ func (s *sim) send(from, to *hospital, m protocol.Message) {
 			if from.offline || to.offline { // the connection has closed with the message under way
 				return nil
 			}
-			return to.deliver(protocol.Received{Message: m})
+			return to.deliver(received)
 		})
 }
 
@@ -224,7 +193,7 @@ func (s *sim) query(h, other *hospital) {
 
 		for _, m := range answer {
 			for _, sent := range s.tamper(other, h, m) {
-				s.send(other, h, sent)
+				s.send(other, h, protocol.Received{Message: sent})
 			}
 		}
 		return nil

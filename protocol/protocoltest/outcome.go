@@ -84,11 +84,18 @@ func (h *hospital) nextRound(outcome protocol.Hash, tries int) error {
 		h.sim.unopened[state]++
 	}
 
-	posts := h.session.Round().Posts()
 	maps.Copy(h.disk.parts, h.serving)
 	h.resetDisk(h.disk.round+1, state)
-	h.disk.posts = posts
+	h.disk.posts = h.postsToKeep()
 	return h.begin()
+}
+
+// postsToKeep returns the posts of the round that has just ended, unless the run has no fault after which they would be read.
+func (h *hospital) postsToKeep() []protocol.Message {
+	if opt := &h.sim.opt; opt.Timing != nil && len(opt.Faults)+len(opt.CrashAt) == 0 && opt.RandomFaults == 0 {
+		return nil
+	}
+	return h.session.Round().Posts()
 }
 
 // withEntry sets an entry of a map, allocating the map if it is nil.

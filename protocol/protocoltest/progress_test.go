@@ -1,7 +1,6 @@
 package protocoltest
 
 import (
-	"container/heap"
 	"fmt"
 	"maps"
 	"math"
@@ -80,7 +79,7 @@ func (c *churnRun) runUntil(end int64, done func() bool) bool {
 	over := false
 	c.afterIdle(end-c.now, "end", 0, func() error { over = true; return nil })
 	for !over && !done() {
-		e := heap.Pop(&c.queue).(*event)
+		e := c.queue.pop()
 		c.now = e.at
 		if err := e.do(); err != nil {
 			c.t.Fatalf("seed %d: %v", c.opt.Seed, err)

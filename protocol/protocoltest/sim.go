@@ -1,11 +1,11 @@
 package protocoltest
 
 import (
-	"container/heap"
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
 	"hash"
+	"hash/crc32"
 	"slices"
 
 	"consilium/internal/core/liveness"
@@ -183,7 +183,6 @@ type sim struct {
 	opt           Options
 	random        *random
 	now           int64
-	sequence      uint64
 	queue         queue
 	first         uint64      // round
 	hospitals     []*hospital // by party; 0 is nil
@@ -205,6 +204,7 @@ type sim struct {
 	oracle        *liveness.Oracle
 	res           Result
 	trace         hash.Hash
+	traced        []byte // the latest event, as the trace has it
 	clock
 	script
 }
@@ -256,6 +256,9 @@ func newSim(opt Options) (*sim, error) {
 		oracle:  liveness.NewOracle(opt.Thresholds, opt.Scheme),
 		aborted: map[uint64]string{},
 	}
+	if opt.Timing != nil { // a timed run has millions of events, and a checksum suffices to tell two runs apart
+		s.trace = crc32.New(crc32.MakeTable(crc32.Castagnoli))
+	}
 	s.unopened = map[protocol.Hash]uint64{}
 	s.tries = map[protocol.Hash]int{}
 	s.opened = map[uint64]map[protocol.Hash]bool{}
@@ -299,7 +302,7 @@ func (s *sim) loop() error {
 			}
 		}
 
-		e := heap.Pop(&s.queue).(*event)
+		e := s.queue.pop()
 		s.now = e.at
 		if s.hasGivenUp() {
 			return nil
@@ -330,20 +333,20 @@ func (s *sim) maxTime() int64 {
 
 // traceEvent adds an event to the trace.
 func (s *sim) traceEvent(e *event) {
-	b := binary.BigEndian.AppendUint64([]byte(e.what), uint64(e.at))
+	b := binary.BigEndian.AppendUint64(append(s.traced[:0], e.what...), uint64(e.at))
 	b = binary.BigEndian.AppendUint16(b, uint16(e.to))
-	s.trace.Write(b)
-	s.trace.Write(e.id[:])
+	s.traced = append(b, e.id[:]...)
+	s.trace.Write(s.traced)
 }
 
 // finished reports whether every honest hospital has finished or is permanently away. A timed run does not wait for those that
 // are offline at its end, so one honest hospital suffices there.
 func (s *sim) finished() bool {
-	byzantine := s.byzantine()
 	if s.opt.Timing != nil {
-		return slices.ContainsFunc(s.hospitals[1:], func(h *hospital) bool { return h.finished && !byzantine.Has(h.party) })
+		return slices.ContainsFunc(s.hospitals[1:], func(h *hospital) bool { return h.finished && !s.byzantine().Has(h.party) })
 	}
 
+	byzantine := s.byzantine()
 	for _, h := range s.hospitals[1:] {
 		if !h.finished && !h.goneForGood() && !byzantine.Has(h.party) {
 			return false

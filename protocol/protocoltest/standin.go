@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"consilium/paillier"
 	"consilium/protocol"
@@ -143,7 +144,7 @@ func (s *standIn) verify(what string, from protocol.Party, body protocol.Body, p
 		return nil, &protocol.Invalid{Why: "no content"}
 	}
 
-	part, err := copyOf(body.Parts[0])
+	part, err := protocol.ReadAll(body.Parts[0])
 	if err != nil {
 		return nil, err
 	}
@@ -167,16 +168,12 @@ func (s *standIn) sum(set protocol.Certified) (protocol.Vector, error) {
 			return nil, protocol.ErrMoreOpenings
 		}
 
-		part, err := copyOf(deal.Body.Parts[0])
+		part, err := protocol.ReadAll(deal.Body.Parts[0])
 		if err != nil {
 			return nil, err
 		}
 
-		var content []byte
-		for _, chunk := range part {
-			content = append(content, chunk...)
-		}
-		s.addUpdate(sum, content[len(protocol.Seed{}):])
+		s.addUpdate(sum, slices.Concat(part...)[len(protocol.Seed{}):])
 	}
 
 	if s.description.Wraps {
@@ -187,10 +184,22 @@ func (s *standIn) sum(set protocol.Certified) (protocol.Vector, error) {
 	return sum, nil
 }
 
-// partial returns the opening of hospital p for a sum.
-func (s *standIn) partial(p protocol.Party, sum protocol.Vector, set protocol.Hash) protocol.Chunks {
-	d := sha256.Sum256(fmt.Appendf(nil, "partial %d %v %x", p, sum, set))
-	return s.chunks(d[:])
+// partial returns the opening of hospital p for a sum, which is given as [formatSum] writes it.
+func (s *standIn) partial(p protocol.Party, sum []byte, set protocol.Hash) protocol.Chunks {
+	d := sha256.New()
+	fmt.Fprintf(d, "partial %d [%s] %x", p, sum, set)
+	return s.chunks(d.Sum(nil))
+}
+
+// formatSum writes the values in decimal. The traces of runs depend on this form.
+func formatSum(sum protocol.Vector) (text []byte) {
+	for i, value := range sum {
+		if i > 0 {
+			text = append(text, ' ')
+		}
+		text = strconv.AppendInt(text, value, 10)
+	}
+	return text
 }
 
 func (s *standIn) Open(set protocol.Certified, _ protocol.Seed) (protocol.Body, error) {
@@ -198,7 +207,7 @@ func (s *standIn) Open(set protocol.Certified, _ protocol.Seed) (protocol.Body, 
 	if err != nil {
 		return protocol.Body{}, err
 	}
-	part := s.partial(s.self, sum, set.ID)
+	part := s.partial(s.self, formatSum(sum), set.ID)
 	return protocol.Body{Public: s.proof("opening", s.self, part, set.ID), Parts: map[protocol.Party]protocol.Source{0: part}}, nil
 }
 
@@ -208,13 +217,17 @@ func (s *standIn) CheckOpening(set protocol.Certified, opening protocol.Post) er
 	if err != nil {
 		return err
 	}
+	return s.checkAgainst(formatSum(sum), set.ID, opening)
+}
 
-	part, err := s.verify("opening", opening.From, opening.Body, set.ID)
+// checkAgainst verifies that an opening is of the formatted sum of a set.
+func (s *standIn) checkAgainst(sum []byte, set protocol.Hash, opening protocol.Post) error {
+	part, err := s.verify("opening", opening.From, opening.Body, set)
 	if err != nil {
 		return err
 	}
 
-	want := s.partial(opening.From, sum, set.ID)
+	want := s.partial(opening.From, sum, set)
 	for i := range want {
 		if len(part) != len(want) || string(part[i]) != string(want[i]) {
 			return &protocol.Invalid{Why: "an opening of another sum"}
@@ -233,8 +246,9 @@ func (s *standIn) Combine(set protocol.Certified, openings []protocol.Post) (pro
 		return nil, err
 	}
 
+	formatted := formatSum(sum)
 	for _, opening := range openings[:s.k] {
-		err := s.CheckOpening(set, opening)
+		err := s.checkAgainst(formatted, set.ID, opening)
 		if invalid := (*protocol.Invalid)(nil); errors.As(err, &invalid) {
 			return nil, &protocol.BadOpening{From: opening.From, Why: invalid.Why}
 		}

@@ -34,7 +34,7 @@ func TestAReturningHospitalAsksNoFurtherPeerWhileAnswersArrive(t *testing.T) {
 		s.hospitals[1].receivingUntil = backlog
 		require.NoError(t, s.hospitals[1].exchangeInTurn(s.hospitals[2], turn, turn))
 
-		if got := s.queue[0].what; got != want {
+		if got := s.queue.pop().what; got != want {
 			t.Errorf("with a backlog of %d ms the next event is %q, want %q", backlog, got, want)
 		}
 	}
