@@ -1,7 +1,6 @@
 package protocol
 
 import (
-	"slices"
 	"testing"
 
 	"consilium/internal/test/require"
@@ -71,7 +70,7 @@ func TestOpeningsOfAnotherSetDoNotCount(t *testing.T) {
 	w.run(Combine)
 	r := w.rounds[1]
 	counts := func() bool {
-		return slices.ContainsFunc(r.usableOpenings(), func(p Post) bool { return p.From == 2 })
+		return r.usableOpeners().Has(2)
 	}
 	if !counts() {
 		t.Fatal("the opening of hospital 2 is not here: the test shows nothing")

@@ -157,7 +157,7 @@ func (r *Round) serveAgain() error {
 // this hospital's part.
 func (r *Round) verifyDeals() error {
 	r.adoptDecidedDeals()
-	for p := range r.dealers[dealPending].Or(r.dealers[dealInvalid]).members {
+	for p := range r.dealers[dealPending].Minus(r.boxless).Or(r.dealers[dealInvalid]).members {
 		d := r.peers[p].deal
 		if d.status == dealInvalid && (r.publishedPart(p) == nil || r.bindingStatus(p, d) != dealHeld) {
 			continue
@@ -251,6 +251,10 @@ func (r *Round) verifyDeal(p Party, d *dealState) error {
 		}
 	}
 	if hasPublic && public == nil || hasPrivate && private == nil {
+		// Only the dealer's next message can change that, unless an answer awaits its check or commitments may yet refute the deal.
+		if hasPrivate && len(r.peers[p].boxes) == 0 && !r.answered.Has(p) && !r.cfg.Description.commitsFirst() {
+			r.boxless.Add(p)
+		}
 		return nil
 	}
 
@@ -354,7 +358,7 @@ func (r *Round) announced() Set {
 func (r *Round) setDealStatus(dealer Party, status dealStatus) {
 	r.peers[dealer].deal.status = status
 	for other := range r.dealers {
-		r.dealers[other] = r.dealers[other].Minus(NewSet(dealer))
+		r.dealers[other].remove(dealer)
 	}
 	r.dealers[status].Add(dealer)
 }

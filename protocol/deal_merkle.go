@@ -14,7 +14,8 @@ type membership struct {
 const maxPath = 8
 
 func (m membership) encode() []byte {
-	b := append(m.Salt[:], uint8(len(m.Path)))
+	b := make([]byte, 0, len(Hash{})*(1+len(m.Path))+1)
+	b = append(append(b, m.Salt[:]...), uint8(len(m.Path)))
 	for _, h := range m.Path {
 		b = append(b, h[:]...)
 	}
@@ -36,7 +37,9 @@ func (r *reader) membership() membership {
 }
 
 // leaf returns the salted Merkle leaf of a part.
-func (ref Ref) leaf(salt Hash) Hash { return Digest("consilium/part/1", salt[:], ref.Append(nil)) }
+func (ref Ref) leaf(salt Hash) Hash {
+	return Digest("consilium/part/1", salt[:], ref.Append(make([]byte, 0, 64)))
+}
 
 // verify reports whether ref is the part for hospital to under a deal's root. shape determines which hospitals get a part, its size
 // and the order of the leaves.
@@ -46,29 +49,38 @@ func (m membership) verify(root Hash, shape []PartShape, to Party, ref Ref) bool
 		return false
 	}
 
-	private := slices.DeleteFunc(slices.Clone(shape), func(s PartShape) bool { return s.For == 0 })
+	private := shape
+	if shape[0].For == 0 {
+		private = shape[1:]
+	}
 	top, rest := rootFromPath(ref.leaf(m.Salt), slices.Index(private, want), len(private), m.Path)
 	return rest == 0 && rootOf(len(private), top[:]) == root
 }
 
-// merklePaths returns, for each leaf, the sibling hashes from the root down.
-func merklePaths(leaves []Hash) [][]Hash {
-	if len(leaves) <= 1 {
-		return make([][]Hash, len(leaves))
+// merkleTree returns the root over at least one leaf, as [Root] does, and for each leaf the sibling hashes from the root down.
+func merkleTree(leaves []Hash) (root Hash, paths [][]Hash) {
+	paths = make([][]Hash, len(leaves))
+	top := fillPaths(paths, leaves, 0)
+	return rootOf(len(leaves), top[:]), paths
+}
+
+// fillPaths returns the hash of a subtree at some depth, and fills in the paths of its leaves from that depth on.
+func fillPaths(paths [][]Hash, leaves []Hash, depth int) Hash {
+	if len(leaves) == 1 {
+		paths[0] = make([]Hash, depth)
+		return leaves[0]
 	}
 
 	split := splitPoint(len(leaves))
-	left := Hash(subtreeHash(leaves[:split]))
-	right := Hash(subtreeHash(leaves[split:]))
-	all := append(merklePaths(leaves[:split]), merklePaths(leaves[split:])...)
-	for i := range all {
-		sibling := right
-		if i >= split {
-			sibling = left
-		}
-		all[i] = append([]Hash{sibling}, all[i]...)
+	left := fillPaths(paths[:split], leaves[:split], depth+1)
+	right := fillPaths(paths[split:], leaves[split:], depth+1)
+	for _, path := range paths[:split] {
+		path[depth] = right
 	}
-	return all
+	for _, path := range paths[split:] {
+		path[depth] = left
+	}
+	return Digest("consilium/node/1", left[:], right[:])
 }
 
 // rootFromPath recomputes the top of a tree of count leaves from leaf i and its path. rest is the number of unused hashes, which is

@@ -16,7 +16,11 @@ func TestMerklePathBindsPartToRecipient(t *testing.T) {
 			shape = append(shape, PartShape{For: p, Chunks: 1, Size: 3})
 			d.leaves = append(d.leaves, partyHash{p, ref.leaf(d.salt(p))})
 		}
-		root := Root(d.hashes())
+		root, paths := merkleTree(d.hashes())
+		if root != Root(d.hashes()) {
+			t.Fatalf("the tree over %d leaves has another root than Root gives", len(paths))
+		}
+		d.paths = paths
 		for p := Party(1); int(p) <= n; p++ {
 			m := d.membership(p)
 			for to := Party(0); int(to) <= n+1; to++ {

@@ -163,7 +163,7 @@ func (d *dealing) commitToParts() error {
 		d.leaves = append(d.leaves, partyHash{p, refs[i].leaf(d.salt(p))})
 	}
 	if len(parts) > 0 {
-		d.header.Private = Root(d.hashes())
+		d.header.Private, d.paths = merkleTree(d.hashes())
 	}
 	return nil
 }
@@ -179,9 +179,6 @@ func (d *dealing) hashes() []Hash {
 // membership returns the Merkle proof for the part of hospital p.
 func (d *dealing) membership(p Party) membership {
 	i := slices.IndexFunc(d.leaves, func(leaf partyHash) bool { return leaf.Party == p })
-	if d.paths == nil {
-		d.paths = merklePaths(d.hashes())
-	}
 	return membership{d.salt(p), d.paths[i]}
 }
 
@@ -220,7 +217,8 @@ func (r *Round) encapsulateKey(p Party) error {
 	}
 
 	r.own.deal.keys[p] = boxKey{encapsulation, key}
-	secret := p.Append([]byte{secretBox})
+	secret := make([]byte, 0, 16+len(encapsulation)+len(key))
+	secret = p.Append(append(secret, secretBox))
 	r.saveSecret(appendBytes(appendBytes(secret, encapsulation), key))
 	return nil
 }

@@ -330,7 +330,7 @@ func (r *Round) blameByOthers(p Party) {
 	slot := Slot{Phase: Open}
 	messages := []Message{r.peers[p].posts[slot.key()].message}
 	var parts []Part
-	for _, post := range append([]Post{{p, *r.peers[p].opening.held}}, r.usableOpenings()...) {
+	for _, post := range append([]Post{{p, *r.peers[p].opening.held}}, r.openingsOf(r.usableOpeners())...) {
 		h := r.peers[post.From].opening.payload.Body
 		if ref := h.Part; ref != (Ref{}) && h.Inline == nil {
 			parts = append(parts, Part{ref, post.Body.Parts[0]})

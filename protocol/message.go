@@ -21,8 +21,9 @@ type Message struct {
 	Payload     []byte
 	Signature   []byte
 
-	hash    *Hash    // of Payload, computed once: payloads never change
-	outline *outline // sent instead of Payload
+	hash     *Hash     // of Payload, computed once: payloads never change
+	outline  *outline  // sent instead of Payload
+	original *original // nil unless it was signed in this process
 }
 
 // For returns the single recipient of a private message, or 0 for a broadcast. Only the first transmission of a box is private. A
@@ -47,8 +48,12 @@ func (m *Message) payloadHash() Hash {
 
 // signedBytes returns what a signature covers: domain, federation, epoch, round, description, slot, sender and payload hash.
 func (m *Message) signedBytes(federation string, epoch uint64) []byte {
+	if o := m.original; m.isOriginal() && o.federation == federation && o.epoch == epoch {
+		return o.signed[:]
+	}
+
 	payload := m.payloadHash()
-	var position []byte
+	position := make([]byte, 0, 32)
 	position = binary.BigEndian.AppendUint64(position, epoch)
 	position = binary.BigEndian.AppendUint64(position, m.Round)
 	position = appendSlot(position, m.Slot)
@@ -140,6 +145,10 @@ func (m *Message) isSame(other *Message) bool {
 
 // id returns the identifier by which anti-entropy refers to a message. It is the same for a message and its outline.
 func (m *Message) id() (id messageID) {
+	if m.isOriginal() {
+		return m.original.id
+	}
+
 	payload := m.payloadHash()
 	full := Digest("consilium/id/1", m.From.Append(appendSlot(nil, m.Slot)), payload[:], m.Signature)
 	copy(id[:], full[:])

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"math/bits"
+	"slices"
 )
 
 // ChunkSize is the largest size of a chunk's content, in bytes. A sealed chunk is longer by its authentication tag.
@@ -274,7 +275,13 @@ func appendInline(dst []byte, inline Chunks) []byte {
 	if len(inline) == 0 {
 		return append(dst, 0)
 	}
-	dst = append(dst, 1)
+
+	size := 1
+	for _, chunk := range inline {
+		size += 4 + len(chunk)
+	}
+
+	dst = append(slices.Grow(dst, size), 1)
 	for _, chunk := range inline {
 		dst = appendBytes(dst, chunk)
 	}

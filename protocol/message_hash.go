@@ -39,19 +39,22 @@ func Digest(domain string, fields ...[]byte) Hash {
 
 	// Every received message takes several short digests, which need no allocation.
 	var short [256]byte
+	b := append(binary.BigEndian.AppendUint32(short[:0], uint32(len(domain))), domain...)
 	if size <= len(short) {
-		b := append(binary.BigEndian.AppendUint32(short[:0], uint32(len(domain))), domain...)
 		for _, f := range fields {
 			b = appendBytes(b, f)
 		}
 		return sha256.Sum256(b)
 	}
 
-	d := newDigest(domain)
+	// Unlike a digester, a hash whose type the compiler knows does not make every caller's fields escape to the heap.
+	d := sha256.New()
+	d.Write(b)
 	for _, f := range fields {
-		d.field(f)
+		d.Write(binary.BigEndian.AppendUint32(short[:0], uint32(len(f))))
+		d.Write(f)
 	}
-	return Hash(d.Sum(nil))
+	return Hash(d.Sum(short[:0]))
 }
 
 // digester computes a Digest incrementally.

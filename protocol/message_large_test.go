@@ -85,7 +85,7 @@ func TestOnlyNeededOpeningsAreFetched(t *testing.T) {
 	}
 	wants := func(count int, why string) []Want {
 		t.Helper()
-		r.usableOpenings()
+		r.usableOpeners()
 		if len(r.out.Want) != count {
 			t.Fatalf("%s: %d openings are wanted, not %d", why, len(r.out.Want), count)
 		}
@@ -119,13 +119,13 @@ func TestCopiedRootWithWrongSize(t *testing.T) {
 		5: right} {
 		r.peers[p].opening = &openingState{payload: openPayload{Body: header{Part: ref}}}
 	}
-	r.usableOpenings()
+	r.usableOpeners()
 	if len(r.out.Want) != 4 ||
 		!slices.ContainsFunc(r.out.Want, func(w Want) bool { return w.From == 5 && w.Ref == right }) {
 		t.Fatalf("hospital 1 wants %+v", r.out.Want)
 	}
 	require.NoError(t, r.applyEvent(Fetched{Ref: right, Source: Chunks{{1}, {2}, {3}}}))
-	if here := r.usableOpenings(); len(here) != 1 || here[0].From != 5 {
+	if here := r.usableOpeners(); here != NewSet(5) {
 		t.Fatalf("it has %+v", here)
 	}
 }

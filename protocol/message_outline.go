@@ -39,6 +39,10 @@ func isAttestation(s Slot) bool {
 	return s.Phase == Attest || s.Phase == Mask && s.Step == stepAttestMasked
 }
 
+func (o *outline) equal(other *outline) bool {
+	return o.payload == other.payload && o.held == other.held && slices.Equal(o.claim, other.claim)
+}
+
 func (o *outline) encode() []byte {
 	return append(o.held.append(append([]byte{}, o.payload[:]...)), o.claim...)
 }
@@ -56,6 +60,13 @@ func (r *reader) outline(s Slot, data []byte) *outline {
 	return o
 }
 
+// expansion is an outline with the payload that it stands for.
+type expansion struct {
+	phase   Phase
+	outline *outline
+	payload []byte
+}
+
 // expandOutline rebuilds the attestation that an outline stands for. It returns false until this hospital has the same deals as the
 // sender.
 func (r *Round) expandOutline(m Message) (Message, bool) {
@@ -63,16 +74,29 @@ func (r *Round) expandOutline(m Message) (Message, bool) {
 		return m, false
 	}
 
+	full := m
+	full.outline = nil
+
+	// Most hospitals attest the same list, which need not be built and hashed for each.
+	if last := r.expanded; last.outline != nil && last.phase == m.Slot.Phase && last.outline.equal(m.outline) {
+		full.Payload = last.payload
+		full.hash = &last.outline.payload
+		return full, true
+	}
+
 	p := attestPayload{Held: make([]partyHash, 0, m.outline.held.Len()), Claim: m.outline.claim}
 	for dealer := range m.outline.held.members {
 		p.Held = append(p.Held, partyHash{dealer, r.attestedRoot(m.Slot, dealer)})
 	}
 
-	full := m
 	full.Payload = p.encode()
-	full.outline = nil
 	full.hash = nil
-	return full, full.payloadHash() == m.outline.payload
+	if full.payloadHash() != m.outline.payload {
+		return full, false
+	}
+
+	r.expanded = expansion{m.Slot.Phase, m.outline, full.Payload}
+	return full, true
 }
 
 // announcers returns the hospitals that have announced to this one what the attestations of a slot list: a deal or a masked update.

@@ -160,26 +160,35 @@ func (r *Round) postSum(sum Vector, c choice) error {
 	return r.postResult(sum, spoiled)
 }
 
-// usableOpenings returns the openings of the certified set that have arrived and are not known to be wrong, and requests more if
-// needed. It accepts them from any opener, not only the holders, because Byzantine holders may never open.
-func (r *Round) usableOpenings() []Post {
-	var list []Post
+// usableOpeners returns the hospitals whose openings of the certified set have arrived and are not known to be wrong, and requests more
+// if needed. It accepts them from any opener, not only the holders, because Byzantine holders may never open.
+func (r *Round) usableOpeners() Set {
+	var usable Set
 	requested := 0
 	openers, needed := r.scheme.Openers()
-	for _, p := range openers.Parties() {
+	for p := range openers.members {
 		o := r.peers[p].opening
 		if o == nil || o.fault != "" || o.payload.Set != r.agreement.decidedID {
 			continue
 		}
 		if ref, content := r.openingContent(p, o); content {
-			list = append(list, Post{p, *o.held})
+			usable.Add(p)
 		} else if r.wanted[ref] && !r.absent.Has(p) {
 			requested++
 		}
 	}
 
-	r.wantOpenings(openers, max(needed, r.result.minOpenings)-len(list)-requested)
-	return list
+	r.wantOpenings(openers, max(needed, r.result.minOpenings)-usable.Len()-requested)
+	return usable
+}
+
+// openingsOf returns the openings of usable openers.
+func (r *Round) openingsOf(openers Set) []Post {
+	openings := make([]Post, 0, openers.Len())
+	for p := range openers.members {
+		openings = append(openings, Post{p, *r.peers[p].opening.held})
+	}
+	return openings
 }
 
 // openingContent returns the address of an opening's content, and reports whether that content has arrived.
@@ -214,10 +223,10 @@ func (r *Round) wantOpenings(openers Set, missing int) {
 		missing = r.t.Parties
 	}
 
-	for i := range r.t.Parties {
+	for i := 0; i < r.t.Parties && missing > 0; i++ {
 		p := Party((int(r.cfg.Self)+i)%r.t.Parties) + 1
 		o := r.peers[p].opening
-		if missing <= 0 || !openers.Has(p) || o == nil || o.held != nil || p == r.cfg.Self || o.fault != "" ||
+		if !openers.Has(p) || o == nil || o.held != nil || p == r.cfg.Self || o.fault != "" ||
 			o.payload.Set != r.agreement.decidedID {
 			continue
 		}

@@ -60,11 +60,12 @@ func (c combiner) post(sum Vector, err error) error {
 // again only when the inputs have changed.
 func (c combiner) withOpenings(use func(set Certified, openings []Post) error) error {
 	r := c.round
-	openings := r.usableOpenings()
-	if _, needed := r.scheme.Openers(); len(openings) < needed {
+	openers := r.usableOpeners()
+	if _, needed := r.scheme.Openers(); openers.Len() < needed {
 		return nil
 	}
 
+	openings := r.openingsOf(openers)
 	set, _, available := r.certified(c.choice)
 	if len(openings)+available == r.result.lastInputs {
 		return r.abortIfStalled(len(openings))

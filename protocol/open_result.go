@@ -115,8 +115,8 @@ func (r *Round) finish() error {
 
 	aborts := 0
 	reason := ""
-	for _, peer := range r.peers {
-		for _, v := range peer.results {
+	for p := range r.peers {
+		for _, v := range r.peers[p].results {
 			if v.Reason != "" {
 				aborts++
 				reason = v.Reason
@@ -126,7 +126,7 @@ func (r *Round) finish() error {
 
 	c := r.agreement.decided
 	q := r.t.Quorum()
-	o := &Outcome{Set: r.agreement.decidedID, Included: c.set().Parties(), Holders: c.Holders.Parties()}
+	o := Outcome{Set: r.agreement.decidedID}
 	switch {
 	case r.result.implicit, r.result.hash != (Hash{}) && r.signers(r.result.hash).Len() >= q:
 		o.Sum = r.result.sum
@@ -140,7 +140,10 @@ func (r *Round) finish() error {
 	default:
 		return nil
 	}
-	r.end(o)
+
+	o.Included = c.set().Parties()
+	o.Holders = c.Holders.Parties()
+	r.end(new(o))
 	return nil
 }
 
@@ -213,7 +216,7 @@ func (v Vector) hash(description, set Hash) Hash {
 	d.field(set[:])
 
 	d.beginField(8 * len(v))
-	buffer := make([]byte, 0, 8<<10)
+	buffer := make([]byte, 0, min(8*len(v), 8<<10))
 	for i, x := range v {
 		buffer = binary.BigEndian.AppendUint64(buffer, uint64(x))
 		if len(buffer) == cap(buffer) || i == len(v)-1 {

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/bits"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -35,14 +34,17 @@ func NewSet(parties ...Party) Set {
 // AllOf returns {1…n}.
 func AllOf(n int) Set {
 	var s Set
-	for p := range n {
-		s.Add(Party(p + 1))
+	for word := 0; 64*word <= n; word++ {
+		s[word] = 1<<(n+1-64*word) - 1 // all ones if the shift is 64 or more
 	}
+	s.remove(0)
 	return s
 }
 
 // Add puts p into s.
 func (s *Set) Add(p Party) { s[p/64] |= 1 << (p % 64) }
+
+func (s *Set) remove(p Party) { s[p/64] &^= 1 << (p % 64) }
 
 // Has reports whether p is in s.
 func (s Set) Has(p Party) bool { return int(p/64) < len(s) && s[p/64]>>(p%64)&1 == 1 }
@@ -84,7 +86,15 @@ func (s Set) Or(t Set) Set {
 func (s Set) Within(t Set) bool { return s.Minus(t) == Set{} }
 
 // Parties lists s in ascending order.
-func (s Set) Parties() []Party { return slices.AppendSeq(make([]Party, 0, s.Len()), s.members) }
+func (s Set) Parties() []Party {
+	parties := make([]Party, s.Len())
+	i := 0
+	for p := range s.members {
+		parties[i] = p
+		i++
+	}
+	return parties
+}
 
 // members iterates over s in ascending order. Unlike Parties it does not allocate, which matters in rules that run at every step.
 func (s Set) members(yield func(Party) bool) {

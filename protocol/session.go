@@ -309,7 +309,8 @@ func DecodeQuery(data []byte) (Query, error) {
 	return Query{binary.BigEndian.Uint64(data), data[8:]}, nil
 }
 
-// Query returns the anti-entropy request for the current round. Between rounds it names the next one, with an empty digest.
+// Query returns the anti-entropy request for the current round. Between rounds it names the next one, with an empty digest. The
+// caller must not modify the digest.
 func (s *Session) Query() Query {
 	if s.current == nil || s.current.outcome != nil {
 		return Query{Round: s.next}

@@ -18,6 +18,7 @@ func compareIDs(a, b messageID) int { return bytes.Compare(a[:], b[:]) }
 type postIndex struct {
 	sorted []indexedPost
 	fresh  []indexedPost // added since the last query
+	ids    []byte        // the digest, or nil if a message was added since it was made
 }
 
 // indexedPost is an entry of a postIndex. It repeats the fields by which answers are filtered and sorted.
@@ -31,8 +32,11 @@ type indexedPost struct {
 
 func (x *postIndex) add(p post, rank int) {
 	m := p.message
+	x.ids = nil
 	x.fresh = append(x.fresh, indexedPost{id: p.id, message: &m, from: m.From, to: m.For(), slot: m.Slot.key(), rank: rank})
 }
+
+func (x *postIndex) len() int { return len(x.sorted) + len(x.fresh) }
 
 // byID returns all entries in ascending order. It merges the fresh ones in from the back.
 func (x *postIndex) byID() []indexedPost {
@@ -51,14 +55,18 @@ func (x *postIndex) byID() []indexedPost {
 	return x.sorted
 }
 
-// digest returns the sorted IDs of all messages.
+// digest returns the sorted IDs of all messages. The caller must not modify them.
 func (x *postIndex) digest() []byte {
-	posts := x.byID()
-	out := make([]byte, 0, len(posts)*len(messageID{}))
-	for i := range posts {
-		out = append(out, posts[i].id[:]...)
+	if x.ids != nil {
+		return x.ids
 	}
-	return out
+
+	posts := x.byID()
+	x.ids = make([]byte, 0, len(posts)*len(messageID{}))
+	for i := range posts {
+		x.ids = append(x.ids, posts[i].id[:]...)
+	}
+	return x.ids
 }
 
 // missingFrom returns the messages whose IDs are not in a peer's digest, in the order of parties and slots. It omits private ones
@@ -67,6 +75,10 @@ func (x *postIndex) missingFrom(digest []byte, recipients Set) ([]Message, error
 	const size = len(messageID{})
 	if len(digest)%size != 0 {
 		return nil, fmt.Errorf("the digest has %d bytes, which is not a multiple of %d", len(digest), size)
+	}
+
+	if x.ids != nil && bytes.Equal(digest, x.ids) { // as it mostly is while a round waits
+		return nil, nil
 	}
 
 	var lacked []indexedPost

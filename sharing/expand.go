@@ -13,11 +13,16 @@ const SeedSize = 32
 // of every 8 bytes, and rejects the value p. A seed and stream give the same elements on every platform.
 type Expander struct {
 	keystream cipher.Stream
-	buffer    [keystreamSize]byte
-	used      int
+	buffer    *keystreamBuffer // behind a pointer, so that Expander stays comparable
 }
 
-// keystreamSize is the number of keystream bytes generated at a time: enough to amortise the call, and small enough for the
+// keystreamBuffer grows with the requests, since a large federation expands many seeds to a few elements each.
+type keystreamBuffer struct {
+	bytes []byte
+	used  int
+}
+
+// keystreamSize is the largest number of keystream bytes generated at a time: enough to amortise the call, and small enough for the
 // first-level cache.
 const keystreamSize = 4096
 
@@ -33,10 +38,7 @@ func NewExpander(seed [SeedSize]byte, stream uint64) *Expander {
 
 	var iv [aes.BlockSize]byte
 	binary.BigEndian.PutUint64(iv[:], stream)
-	x := &Expander{keystream: cipher.NewCTR(block, iv[:])}
-	// The buffer counts as used up, so that the first Fill generates it.
-	x.used = len(x.buffer)
-	return x
+	return &Expander{keystream: cipher.NewCTR(block, iv[:]), buffer: &keystreamBuffer{}}
 }
 
 // Read fills p with the stream's bytes. Use either Read or Fill on a stream, not both.
@@ -48,13 +50,19 @@ func (x *Expander) Read(p []byte) (int, error) {
 
 // Fill sets every entry of dst to a uniform element.
 func (x *Expander) Fill(dst []Element) {
+	b := x.buffer
 	for len(dst) > 0 {
-		if x.used == len(x.buffer) {
-			x.keystream.XORKeyStream(x.buffer[:], zeros[:])
-			x.used = 0
+		if b.used == len(b.bytes) {
+			if size := min(8*len(dst), keystreamSize); size > len(b.bytes) {
+				b.bytes = make([]byte, size)
+			}
+			x.keystream.XORKeyStream(b.bytes, zeros[:len(b.bytes)])
+			b.used = 0
 		}
-		made, used := unpack(dst, x.buffer[x.used:])
-		dst, x.used = dst[made:], x.used+used
+
+		made, used := unpack(dst, b.bytes[b.used:])
+		dst = dst[made:]
+		b.used += used
 	}
 }
 
