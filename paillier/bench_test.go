@@ -19,6 +19,9 @@ import (
 // Benchmarks work on batches of eight on one thread. ns/op is the processor time of one ciphertext in the fastest batch, since a
 // busy machine can only add time. kernel=big is math/big in the same run, which is not constant-time. Compare only figures of one
 // run.
+//
+// The kernels run one after another, so a virtual core whose speed changes in between distorts their ratio. To compare kernels, use
+// others/run.sh, which alternates between them.
 
 const benchmarkBatch = 8
 
