@@ -1,6 +1,7 @@
 package bulk
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -48,14 +49,7 @@ func (d *download) readAll(s network.Stream, party protocol.Party) error {
 		return nil
 	}
 
-	room, release := borrowRoom()
-	defer release()
-	for i := range all.count {
-		if err := d.receive(s, party, all.first+i, room); err != nil {
-			return err
-		}
-	}
-	return nil
+	return d.receive(s, party, all)
 }
 
 // takeIndex reads a part's index, which has the length and the Merkle leaf of each chunk, and verifies it against the root. The first
@@ -155,11 +149,9 @@ func (d *download) readHeld(s network.Stream, party protocol.Party) ([]bool, err
 }
 
 // pull requests and receives chunks until claim finds no more, with up to spansAtOnce requests in flight. held says which chunks the
-// hospital has, and is nil if it has all. came reports whether any chunk arrived.
+// hospital has, and is nil if it has all. came reports whether any span arrived.
 func (d *download) pull(s network.Stream, party protocol.Party, held []bool) (came bool, err error) {
 	var spans []span
-	room, release := borrowRoom()
-	defer release()
 	defer func() {
 		for _, left := range spans {
 			d.giveBack(left)
@@ -184,32 +176,66 @@ func (d *download) pull(s network.Stream, party protocol.Party, held []bool) (ca
 		if len(spans) == 0 {
 			return came, nil
 		}
-		for i := spans[0].first; i < spans[0].first+spans[0].count; i++ {
-			if err := d.receive(s, party, i, room); err != nil {
-				return came, err
-			}
-			came = true
+		if err := d.receive(s, party, spans[0]); err != nil {
+			return came, err
 		}
+		came = true
 		spans = spans[1:]
 	}
 }
 
-// receive reads chunk i into the buffer room, and stores it. A chunk that does not match its Merkle leaf excludes the sender. Any
-// other error of the store is this hospital's own, and ends the download.
-func (d *download) receive(s network.Stream, party protocol.Party, i int, room []byte) error {
-	_ = s.SetDeadline(time.Now().Add(chunkTimeout))
-	chunk, err := frame.ReadInto(countingReader{s, &d.received}, maxChunkFrame, room)
-	if err != nil {
-		return err
-	}
-	if len(chunk) == 0 {
-		return errNotHere
-	}
+// receive reads and stores the chunks of a span. A chunk that does not match the index excludes the sender.
+func (d *download) receive(s network.Stream, party protocol.Party, wanted span) error {
+	room, release := borrowRoom(wanted.count)
+	defer release()
 
-	switch err = d.w.Write(i, chunk); {
-	case errors.Is(err, store.ErrMismatch):
-		d.blame(party, "a chunk of another part than asked for")
-	case err != nil:
+	for wanted.count > 0 {
+		content, count, err := d.readBatch(s, wanted, room)
+		if count > 0 { // what has arrived before an error is kept
+			err = cmp.Or(d.keep(wanted.first, content), err)
+		}
+		if errors.Is(err, store.ErrMismatch) {
+			d.blame(party, "a chunk of another part than asked for")
+		}
+		if err != nil {
+			return err
+		}
+
+		wanted.first += count
+		wanted.count -= count
+	}
+	return nil
+}
+
+// batchTime is the time after which a batch ends with its next chunk. On a slow line, chunks that were held back for longer would
+// count as missing, and be requested from other hospitals.
+const batchTime = 250 * time.Millisecond
+
+// readBatch reads the first count chunks of a span into room, one behind the other, so that the store can hash them side by side.
+func (d *download) readBatch(s network.Stream, wanted span, room []byte) (content []byte, count int, err error) {
+	lengths := d.w.Index().Lengths[wanted.first:]
+	content = room[:0]
+
+	for began := time.Now(); count < wanted.count && time.Since(began) < batchTime; count++ {
+		_ = s.SetDeadline(time.Now().Add(chunkTimeout))
+		chunk, err := frame.ReadInto(countingReader{s, &d.received}, maxChunkFrame, content[len(content):])
+		switch {
+		case err != nil:
+			return content, count, err
+		case len(chunk) == 0:
+			return content, count, errNotHere
+		case len(chunk) != int(lengths[count]):
+			return content, count, store.ErrMismatch
+		}
+		content = content[:len(content)+len(chunk)]
+	}
+	return content, count, nil
+}
+
+// keep stores consecutive chunks. Any error but a mismatch is this hospital's own, and ends the download.
+func (d *download) keep(first int, content []byte) error {
+	err := d.w.Write(first, content)
+	if err != nil && !errors.Is(err, store.ErrMismatch) {
 		d.mu.Lock()
 		d.failed = err
 		d.mu.Unlock()

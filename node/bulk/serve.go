@@ -22,19 +22,26 @@ const (
 	maxChunkFrame = 80 << 10
 )
 
-// rooms is a pool of buffers for one chunk each.
-var rooms = sync.Pool{New: func() any { return new([maxChunkFrame]byte) }}
+// Pools of buffers, for one chunk and for a whole span.
+var (
+	chunkRooms = sync.Pool{New: func() any { return new(make([]byte, 0, maxChunkFrame)) }}
+	spanRooms  = sync.Pool{New: func() any { return new(make([]byte, 0, spanLength*maxChunkFrame)) }}
+)
 
-// borrowRoom returns an empty buffer for one chunk at a time. A round of a small model opens many streams, each for a few chunks.
-func borrowRoom() (room []byte, release func()) {
-	array := rooms.Get().(*[maxChunkFrame]byte)
-	return array[:0], func() { rooms.Put(array) }
+// borrowRoom returns an empty buffer for some chunks, at most spanLength. A round of a small model opens many streams, each for a few.
+func borrowRoom(chunks int) (room []byte, release func()) {
+	pool := &chunkRooms
+	if chunks > 1 {
+		pool = &spanRooms
+	}
+	buffer := pool.Get().(*[]byte)
+	return *buffer, func() { pool.Put(buffer) }
 }
 
 // serve answers requests one after the other. An empty frame means that the requested content, or the rest of it, is not here.
 func (x *Exchange) serve(s network.Stream, from streams.Caller) {
 	defer s.Close()
-	room, release := borrowRoom()
+	room, release := borrowRoom(1)
 	defer release()
 	for {
 		_ = s.SetDeadline(time.Now().Add(chunkTimeout))

@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"sync"
 
 	"consilium/internal/base/durable"
+	"consilium/node/internal/vectorsha"
 	"consilium/protocol"
 )
 
@@ -127,12 +129,43 @@ func (w *Writer) Done() bool {
 // ErrMismatch says that a chunk does not belong to the part.
 var ErrMismatch = errors.New("a chunk does not match the hash of the part")
 
-// Write takes chunk i, and does not keep its bytes. It returns ErrMismatch for a chunk that does not match its leaf, and ignores
-// one that is already here.
-func (w *Writer) Write(i int, chunk []byte) error {
-	if i < 0 || i >= len(w.has) || len(chunk) != int(w.part.index.Lengths[i]) || protocol.Leaf(chunk) != w.part.index.Leaves[i] {
+// Write takes chunk i, or the concatenation of consecutive chunks from i on, which can be verified faster together. It does not keep
+// the bytes, and ignores chunks that are already here. If any chunk does not match its leaf, it takes none and returns ErrMismatch.
+func (w *Writer) Write(i int, content []byte) error {
+	chunks := w.split(i, content)
+	if chunks == nil || !slices.Equal(vectorsha.AppendLeaves(nil, chunks), w.part.index.Leaves[i:i+len(chunks)]) {
 		return ErrMismatch
 	}
+
+	for k, chunk := range chunks {
+		if err := w.put(i+k, chunk); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// split cuts content into the chunks from first on. It returns nil unless the content ends where a chunk does.
+func (w *Writer) split(first int, content []byte) (chunks [][]byte) {
+	if first < 0 || first >= w.part.Chunks() {
+		return nil
+	}
+
+	for _, length := range w.part.index.Lengths[first:] {
+		if int64(length) > int64(len(content)) {
+			break
+		}
+		chunks = append(chunks, content[:length])
+		content = content[length:]
+		if len(content) == 0 {
+			return chunks
+		}
+	}
+	return nil
+}
+
+// put stores a verified chunk.
+func (w *Writer) put(i int, chunk []byte) error {
 	if w.Has(i) {
 		return nil
 	}
@@ -259,19 +292,16 @@ func (s *Parts) Spool(sources []protocol.Source) (parts []protocol.Part, err err
 		longest = max(longest, source.Chunks())
 	}
 	// The sources are read side by side: chunk c of each, before chunk c+1 of any.
-	var room []byte
+	var unhashed leafQueue
 	for c := range longest {
 		for i, w := range writers {
 			if c >= w.chunks {
 				continue
 			}
-			// The chunks of a part that has a file are written at once, so they can all pass through one buffer.
+			// The chunks of a part that has a file are written at once, so they can pass through the queue's buffers.
 			var buffer []byte
 			if w.file != nil {
-				if room == nil {
-					room = make([]byte, 0, protocol.ChunkSize)
-				}
-				buffer = room
+				buffer = unhashed.buffer()
 			}
 
 			chunk, err := protocol.ReadChunk(sources[i], c, buffer)
@@ -281,8 +311,10 @@ func (s *Parts) Spool(sources []protocol.Source) (parts []protocol.Part, err err
 			if err != nil {
 				return nil, err
 			}
+			unhashed.add(chunk, &w.index)
 		}
 	}
+	unhashed.flush()
 
 	for _, w := range writers {
 		part, err := w.finish(s)
@@ -292,6 +324,39 @@ func (s *Parts) Spool(sources []protocol.Source) (parts []protocol.Part, err err
 		parts = append(parts, part)
 	}
 	return parts, nil
+}
+
+// leafQueue collects chunks until there are enough to hash them side by side.
+type leafQueue struct {
+	chunks  [][]byte
+	indexes []*Index // to which the leaf of each chunk belongs
+	buffers [vectorsha.Lanes][]byte
+}
+
+// buffer returns room for the next chunk, which no chunk in the queue occupies.
+func (q *leafQueue) buffer() []byte {
+	next := len(q.chunks)
+	if q.buffers[next] == nil {
+		q.buffers[next] = make([]byte, 0, protocol.ChunkSize)
+	}
+	return q.buffers[next]
+}
+
+// add has the leaf of a chunk appended to an index, at the latest by flush.
+func (q *leafQueue) add(chunk []byte, to *Index) {
+	q.chunks = append(q.chunks, chunk)
+	q.indexes = append(q.indexes, to)
+	if len(q.chunks) == vectorsha.Lanes {
+		q.flush()
+	}
+}
+
+func (q *leafQueue) flush() {
+	for i, leaf := range vectorsha.AppendLeaves(nil, q.chunks) {
+		q.indexes[i].Leaves = append(q.indexes[i].Leaves, leaf)
+	}
+	q.chunks = q.chunks[:0]
+	q.indexes = q.indexes[:0]
 }
 
 // spooler receives the chunks of a part in order, without knowing its name.
@@ -305,9 +370,9 @@ type spooler struct {
 	size    uint64
 }
 
+// add takes the next chunk. The caller adds its leaf to the index.
 func (w *spooler) add(chunk []byte) error {
 	w.index.Lengths = append(w.index.Lengths, uint32(len(chunk)))
-	w.index.Leaves = append(w.index.Leaves, protocol.Leaf(chunk))
 	w.sums = append(w.sums, checksum(chunk))
 	w.content = append(w.content, chunk)
 	w.size += uint64(len(chunk))

@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"consilium/internal/base/durable"
+	"consilium/node/internal/vectorsha"
 	"consilium/protocol"
 )
 
@@ -49,10 +50,9 @@ func (s *Parts) PutState(dir string, state State) (protocol.Ref, error) {
 // putLinked serves the content of a file that has the layout of a state file.
 func (s *Parts) putLinked(file, suffix string, state State) (protocol.Ref, error) {
 	chunks := state.chunks()
-	var x Index
+	x := Index{Leaves: vectorsha.AppendLeaves(nil, chunks)}
 	for _, chunk := range chunks {
 		x.Lengths = append(x.Lengths, uint32(len(chunk)))
-		x.Leaves = append(x.Leaves, protocol.Leaf(chunk))
 	}
 	ref := protocol.Ref{Root: protocol.Root(x.Leaves), Chunks: uint32(len(chunks)), Size: uint64(len(state.Head) + len(state.Body))}
 
