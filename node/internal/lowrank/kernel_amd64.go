@@ -4,6 +4,9 @@ package lowrank
 
 import "golang.org/x/sys/cpu"
 
+// hasAVX512 is a variable so that tests can compare both kernels.
+var hasAVX512 = cpu.X86.HasAVX512F
+
 // addCombinationVector processes a prefix of dst, and returns its length.
 func addCombinationVector(dst, coefficients, rows []float32, stride int) int {
 	if !cpu.X86.HasAVX {
@@ -26,13 +29,18 @@ func addProductVector(dst []float32, left factor, right []float32, columns int) 
 		return 0, 0
 	}
 
+	addBlock := addBlockAVX
+	if hasAVX512 {
+		addBlock = addBlockAVX512
+	}
+
 	const panel = 128 // columns of right, which stay in the first-level cache while all rows use them
-	// addBlockAVX takes rows in fours and columns in sixteens.
+	// addBlock takes rows in fours and columns in sixteens.
 	doneRows = left.rows &^ 3
 	doneColumns = columns &^ 15
 	for first := 0; first < doneColumns; first += panel {
 		for i := 0; i < doneRows; i += 4 {
-			addBlockAVX(&dst[i*columns+first], &left.values[i*left.stride], &right[first], min(panel, doneColumns-first), left.columns,
+			addBlock(&dst[i*columns+first], &left.values[i*left.stride], &right[first], min(panel, doneColumns-first), left.columns,
 				columns, left.stride)
 		}
 	}
@@ -44,3 +52,8 @@ func addProductVector(dst []float32, left factor, right []float32, columns int) 
 //
 //go:noescape
 func addBlockAVX(dst, left, right *float32, columns, terms, stride, leftStride int)
+
+// addBlockAVX512 is addBlockAVX with registers of twice the width.
+//
+//go:noescape
+func addBlockAVX512(dst, left, right *float32, columns, terms, stride, leftStride int)

@@ -147,3 +147,52 @@ tileTerm:
 	JGT     tile
 	VZEROUPPER
 	RET
+
+// ROW512 adds a coefficient times the sixteen values in Z8 to the accumulator of a row.
+#define ROW512(coefficient, sum) \
+	VBROADCASTSS coefficient, Z10 \
+	VMULPS       Z8, Z10, Z11     \
+	VADDPS       Z11, sum, sum
+
+// func addBlockAVX512(dst, left, right *float32, columns, terms, stride, leftStride int)
+TEXT ·addBlockAVX512(SB), NOSPLIT, $0-56
+	MOVQ dst+0(FP), DI
+	MOVQ right+16(FP), SI
+	MOVQ columns+24(FP), CX
+	MOVQ stride+40(FP), DX
+	MOVQ leftStride+48(FP), BX
+	SHLQ $2, DX
+	SHLQ $2, BX
+	LEAQ (DX)(DX*2), R8 // three rows of dst
+	LEAQ (BX)(BX*2), R9 // three rows of left
+
+tile: // four rows of sixteen elements stay in Z0 to Z3 for all terms
+	VMOVUPS (DI), Z0
+	VMOVUPS (DI)(DX*1), Z1
+	VMOVUPS (DI)(DX*2), Z2
+	VMOVUPS (DI)(R8*1), Z3
+	MOVQ    SI, R10
+	MOVQ    left+8(FP), R11
+	MOVQ    terms+32(FP), AX
+
+tileTerm:
+	VMOVUPS (R10), Z8
+	ROW512((R11), Z0)
+	ROW512((R11)(BX*1), Z1)
+	ROW512((R11)(BX*2), Z2)
+	ROW512((R11)(R9*1), Z3)
+	ADDQ    DX, R10
+	ADDQ    $4, R11
+	DECQ    AX
+	JNZ     tileTerm
+
+	VMOVUPS Z0, (DI)
+	VMOVUPS Z1, (DI)(DX*1)
+	VMOVUPS Z2, (DI)(DX*2)
+	VMOVUPS Z3, (DI)(R8*1)
+	ADDQ    $64, DI
+	ADDQ    $64, SI
+	SUBQ    $16, CX
+	JGT     tile
+	VZEROUPPER
+	RET
