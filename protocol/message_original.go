@@ -4,7 +4,7 @@ import "bytes"
 
 // original is a message as its sender has signed it, with what the sender has computed from it. A simulator passes messages in memory,
 // so their recipients need not each hash and decode them again; they still verify the signature and validate the content. A copy that a
-// fault has altered no longer matches its original, and a message from a network has none.
+// fault has altered no longer matches its original ([Resigned] drops the payload's hash), and a message from a network has none.
 //
 // Nothing in an original may be modified, since all recipients share it.
 type original struct {

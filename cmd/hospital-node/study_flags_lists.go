@@ -42,14 +42,14 @@ func recordListFlags(flags *pflag.FlagSet) {
 // repeatedListFlags returns a warning for each list flag that was repeated with a value that does not count.
 func repeatedListFlags(flags *pflag.FlagSet) (warnings []string) {
 	for _, name := range listFlags {
-		flag := flags.Lookup(name)
+		given := flags.Lookup(name).Annotations[givenAnnotation]
 		var all []string
-		for _, text := range flag.Annotations[givenAnnotation] {
+		for _, text := range given {
 			for _, item := range splitList(text) {
 				all = words.Add(all, item)
 			}
 		}
-		if len(all) <= len(splitList(flag.Value.String())) {
+		if len(given) < 2 || len(all) <= len(splitList(given[len(given)-1])) {
 			continue
 		}
 

@@ -8,8 +8,8 @@ import (
 
 func TestListsOfASweep(t *testing.T) {
 	for args, want := range map[string]string{
-		"--away 0 --scheme shares,paillier --hybrid":               `"" [shamir paillier] []`,
-		"--away 0 --scheme masked --tolerate-dropouts 0,1":         `"masked" [] [0 1]`,
+		"--away 0 --scheme shares,paillier --hybrid":               `"" [shamir paillier] [] .`,
+		"--away 0 --scheme masked --tolerate-dropouts 0,1":         `"masked" [] [0 1] .`,
 		"--away 0 --scheme shamir --scheme paillier":               `"paillier" [] [] --scheme is given more than once`,
 		"--away 0 --scheme shamir --scheme shamir":                 `"shamir" [] [] .`,
 		"--away 0 --away 0.1,0.3":                                  "write --away 0,0.1,0.3.",

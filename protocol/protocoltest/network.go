@@ -135,7 +135,7 @@ func (s *sim) send(from, to *hospital, received protocol.Event) {
 		return
 	}
 
-	// The end of the signature identifies the message in the trace; the start of a fake signature is zeros (standInSignature).
+	// The end of the signature identifies the message in the trace; the start of a fake signature is mostly padding.
 	id := [32]byte(m.Signature[protocol.SignatureSize-32:])
 	s.after(max(s.transmit(from, to, m.Size())+s.delay(from, to)+s.adversarialDelay(to, m), late), "message", to.party, id,
 		func() error {

@@ -116,7 +116,7 @@ type Result struct {
 	Unopened  int     // rounds that ended without a set and were retried
 	Pauses    int     // periods in which faults that end had taken the quorum away
 	Included  []protocol.Set
-	Trace     [sha256.Size]byte
+	Trace     [sha256.Size]byte // a hash of all events; with Options.Timing, a 32-bit checksum followed by zeros
 }
 
 // Times of the simulated world, in milliseconds of virtual time.

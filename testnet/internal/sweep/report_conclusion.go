@@ -125,6 +125,10 @@ func (r *Report) caveats() (sentences []string) {
 	if len(r.runs) == len(r.groups()) {
 		sentences = append(sentences, "Each result comes from a single run, and another seed may change it.")
 	}
+	hasOtherScheme := func(run *Run) bool { return run.choice.Scheme != r.runs[0].choice.Scheme }
+	if len(r.metrics()) > 0 && slices.ContainsFunc(r.runs, hasOtherScheme) {
+		sentences = append(sentences, "All schemes add exactly, but their timing can change which hospitals are in a sum.")
+	}
 
 	warned := 0
 	for _, run := range r.runs {

@@ -122,7 +122,8 @@ func TestTheTextBeginsWithATrueConclusion(t *testing.T) {
 			runs: slices.Concat(
 				underScheme("shamir", inventedRuns(0, 10, 0.3, 0.3)),
 				underScheme("masked", withEach(inventedRuns(0, 10, none, none), stall))),
-			want: "Shamir: " + atZero + "\nMasked: No run finished.",
+			want: "Shamir: " + atZero + "\nMasked: No run finished.\n" +
+				"All schemes add exactly, but their timing can change which hospitals are in a sum.",
 		},
 	} {
 		r := &Report{runs: c.runs, Done: len(c.runs), Planned: len(c.runs) + c.elsewhere}
