@@ -137,10 +137,16 @@ func (w *Writer) Write(i int, content []byte) error {
 		return ErrMismatch
 	}
 
-	for k, chunk := range chunks {
-		if err := w.put(i+k, chunk); err != nil {
-			return err
+	if w.Lacks(i, len(chunks)) == 0 {
+		return nil
+	}
+	if w.part.file != nil { // a chunk that is here already is overwritten with the same bytes
+		if _, err := w.part.file.WriteAt(content, w.part.offsets[i]); err != nil {
+			return fmt.Errorf("store a part: %w", err)
 		}
+	}
+	for k, chunk := range chunks {
+		w.markReceived(i+k, chunk)
 	}
 	return nil
 }
@@ -164,30 +170,23 @@ func (w *Writer) split(first int, content []byte) (chunks [][]byte) {
 	return nil
 }
 
-// put stores a verified chunk.
-func (w *Writer) put(i int, chunk []byte) error {
-	if w.Has(i) {
-		return nil
-	}
-
+// markReceived makes a verified chunk readable. That of a large part must be in the file.
+func (w *Writer) markReceived(i int, chunk []byte) {
 	if w.part.file != nil {
-		if _, err := w.part.file.WriteAt(chunk, w.part.offsets[i]); err != nil {
-			return fmt.Errorf("store a part: %w", err)
-		}
 		w.part.checksums[i].Store(checksum(chunk))
 	}
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if w.has[i] {
+		return
+	}
 	if w.part.file == nil {
 		w.part.content[i] = bytes.Clone(chunk)
 	}
-	if !w.has[i] {
-		w.has[i] = true
-		w.dirty = true
-		w.left--
-	}
-	return nil
+	w.has[i] = true
+	w.dirty = true
+	w.left--
 }
 
 // partial is a part that is still being received.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"consilium/internal/base/memo"
 	"consilium/protocol"
 	"consilium/sharing"
 )
@@ -33,14 +32,6 @@ type Shamir struct {
 }
 
 var _ protocol.OpeningsChecker = (*Shamir)(nil)
-
-// knownShapes spares each round the n² shapes of its deals.
-var knownShapes = memo.Table[shapeKey, [][]protocol.PartShape]{Size: 4}
-
-type shapeKey struct {
-	thresholds     protocol.Thresholds
-	length, packed int
-}
 
 // Packed sharing needs at least this many hospitals, and must stay private against at least this many colluders.
 const (
@@ -80,13 +71,10 @@ func newShamir(self protocol.Party, t protocol.Thresholds, length, packed int) (
 		s.blinds = repetitions
 	}
 
-	shapes, _ := knownShapes.Get(shapeKey{t, length, packed}, func() ([][]protocol.PartShape, error) {
-		shapes := make([][]protocol.PartShape, s.n+1)
-		for dealer := range shapes {
-			shapes[dealer] = s.shape(protocol.Party(dealer))
-		}
-		return shapes, nil
-	})
+	shapes := make([][]protocol.PartShape, s.n+1)
+	for dealer := range shapes {
+		shapes[dealer] = s.shape(protocol.Party(dealer))
+	}
 	s.shapes = &shapes
 
 	var err error
@@ -134,7 +122,7 @@ func (s *Shamir) PartSize() uint64 {
 	return max(sharing.SeedSize, sharing.Size*uint64(s.polynomials()))
 }
 
-// Shape lists a part for each hospital: a seed, or a share of each polynomial. The caller must not modify the list.
+// Shape lists a part for each hospital: a seed, or a share of each polynomial.
 func (s *Shamir) Shape(dealer protocol.Party) []protocol.PartShape { return (*s.shapes)[dealer] }
 
 func (s *Shamir) shape(dealer protocol.Party) []protocol.PartShape {

@@ -55,7 +55,8 @@ func (n *Node) logOrCheckpoint(next position, sum protocol.Vector) (position, un
 	}
 
 	// It is also due once the log would be as large as the state.
-	size := uint64(wordSize(sum) * len(sum))
+	width := wordSize(sum)
+	size := uint64(width * len(sum))
 	for _, entry := range n.pieces[1:] {
 		size += entry.Size
 	}
@@ -64,7 +65,7 @@ func (n *Node) logOrCheckpoint(next position, sum protocol.Vector) (position, un
 	}
 
 	next.pieces = n.pieces
-	return next, unsaved{entries: [][]byte{encodeEntry(n.cfg.Replayer.Computation, next, sum)}}
+	return next, unsaved{entries: [][]byte{encodeEntry(n.cfg.Replayer.Computation, next, sum, width)}}
 }
 
 // files returns the files that save a position. The checkpoint comes first, so that a crash leaves no entry without it.
@@ -169,8 +170,8 @@ func wordSize(sum protocol.Vector) int {
 	return 4
 }
 
-func encodeEntry(computation int, next position, sum protocol.Vector) []byte {
-	size := wordSize(sum)
+// encodeEntry takes the sum's wordSize, which costs a pass over the sum.
+func encodeEntry(computation int, next position, sum protocol.Vector, size int) []byte {
 	head := next.encode().Head
 	b := hugepage.Make[byte](len(entryMagic) + 1 + entryHead + size*len(sum) + len(head))[:0]
 	b = append(append(b, entryMagic...), byte(computation))

@@ -240,7 +240,7 @@ func loggedFolder(t *testing.T) (string, position) {
 			state, _ := heavy{}.Apply(p.state, sum, nil)
 			p = p.after(state, protocol.NewSet(4), int(state[0]))
 		}
-		u.entries = append(u.entries, encodeEntry(computation, p, sum))
+		u.entries = append(u.entries, encodeEntry(computation, p, sum, wordSize(sum)))
 	}
 	require.NoError(t, durable.WriteFiles(0o600, u.files(dir, p)...))
 	return dir, p
@@ -286,7 +286,7 @@ func TestEachEntryIsAppliedByItsComputation(t *testing.T) {
 
 	p := position{round: 1}
 	for _, want := range []string{"3", "33", "334"} {
-		entry := encodeEntry(computation, p.after([]byte(want), protocol.Set{}, 1), protocol.Vector{1})
+		entry := encodeEntry(computation, p.after([]byte(want), protocol.Set{}, 1), protocol.Vector{1}, 4)
 		if want != "334" {
 			entry = entry[len(entryMagic)+1:]
 		}
@@ -296,12 +296,12 @@ func TestEachEntryIsAppliedByItsComputation(t *testing.T) {
 		}
 	}
 
-	later := encodeEntry(computation, p.again(), nil)
+	later := encodeEntry(computation, p.again(), nil, 4)
 	later[len(entryMagic)]++
 	if _, err := p.replay(later, replayer); err == nil || !strings.Contains(err.Error(), "run the release that wrote the log") {
 		t.Errorf("an entry of a later release: %v", err)
 	}
-	for _, entry := range [][]byte{encodeEntry(0, p.again(), nil), later[len(entryMagic)+1:]} {
+	for _, entry := range [][]byte{encodeEntry(0, p.again(), nil, 4), later[len(entryMagic)+1:]} {
 		if _, err := p.replay(entry, Replayer{}); !errors.Is(err, errEntry) {
 			t.Errorf("an entry in a study without a log: %v", err)
 		}
@@ -310,8 +310,8 @@ func TestEachEntryIsAppliedByItsComputation(t *testing.T) {
 
 func FuzzEntry(f *testing.F) {
 	p := position{round: 1, state: []byte{1}}
-	f.Add(encodeEntry(computation, p.again(), nil))
-	f.Add(encodeEntry(computation, p.after(p.state, protocol.NewSet(2), 1), protocol.Vector{-1, 1 << 40}))
+	f.Add(encodeEntry(computation, p.again(), nil, 4))
+	f.Add(encodeEntry(computation, p.after(p.state, protocol.NewSet(2), 1), protocol.Vector{-1, 1 << 40}, 8))
 	f.Add(encodeManifest([]protocol.Ref{{Chunks: 1}, {Size: 2}}))
 	keep := func(state []byte, _ protocol.Vector) ([]byte, error) { return state, nil }
 	f.Fuzz(func(t *testing.T, data []byte) {
