@@ -309,13 +309,12 @@ func DecodeQuery(data []byte) (Query, error) {
 	return Query{binary.BigEndian.Uint64(data), data[8:]}, nil
 }
 
-// Query returns the anti-entropy request for the current round. Between rounds it names the next one, with an empty digest. The
-// caller must not modify the digest.
+// Query returns the anti-entropy request for the current round. Between rounds it names the next one, with an empty digest.
 func (s *Session) Query() Query {
 	if s.current == nil || s.current.outcome != nil {
 		return Query{Round: s.next}
 	}
-	return Query{s.current.cfg.Description.Round, s.current.index.digest()}
+	return Query{s.current.cfg.Description.Round, slices.Clone(s.current.index.digest())}
 }
 
 // Answer returns the messages of the query's round that its sender lacks. If this hospital is in a later round, it adds the

@@ -39,3 +39,22 @@ func TestIndexAnswersWithWhatAPeerLacks(t *testing.T) {
 		}
 	}
 }
+
+func TestACallerMayOverwriteItsQuery(t *testing.T) {
+	d := testDescription(4)
+	s := NewSession(SessionConfig{Self: 1, Thresholds: d.Thresholds}, d.Round)
+	s.Begin(newWorldOf(t, d).rounds[1])
+	_, err := s.Step(Ticked{})
+	require.NoError(t, err)
+
+	want := s.Query().Encode()
+	digest := s.Query().Digest
+	if len(digest) == 0 {
+		t.Fatal("the round has no message")
+	}
+
+	clear(digest)
+	if got := s.Query().Encode(); !bytes.Equal(got, want) {
+		t.Errorf("the next query is %x, want %x", got, want)
+	}
+}

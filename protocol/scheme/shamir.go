@@ -126,17 +126,17 @@ func (s *Shamir) PartSize() uint64 {
 func (s *Shamir) Shape(dealer protocol.Party) []protocol.PartShape { return (*s.shapes)[dealer] }
 
 func (s *Shamir) shape(dealer protocol.Party) []protocol.PartShape {
+	seed := protocol.PartShape{Chunks: 1, Size: sharing.SeedSize}
+	shares := protocol.PartShape{Chunks: blocks(s.polynomials()), Size: sharing.Size * uint64(s.polynomials())}
+
 	shape := make([]protocol.PartShape, s.n)
 	for i := range shape {
-		shape[i] = protocol.PartShape{
-			For:    protocol.Party(i + 1),
-			Chunks: blocks(s.polynomials()),
-			Size:   sharing.Size * uint64(s.polynomials()),
+		to := protocol.Party(i + 1)
+		shape[i] = shares
+		if s.getsSeed(dealer, to) {
+			shape[i] = seed
 		}
-		if s.getsSeed(dealer, shape[i].For) {
-			shape[i].Chunks = 1
-			shape[i].Size = sharing.SeedSize
-		}
+		shape[i].For = to
 	}
 	return shape
 }
