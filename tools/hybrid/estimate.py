@@ -1,4 +1,4 @@
-"""The cost of the primal lattice attack: "The estimate of 216 bits" in docs/hybrid-format.md."""
+"""The cost of the primal lattice attack: docs/hybrid-security.md."""
 
 from math import e, log2, pi, sqrt
 
