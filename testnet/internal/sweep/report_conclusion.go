@@ -102,17 +102,21 @@ func describeChange(from, to float64, format func(float64) string) string {
 // omissions returns the sentences on a group's runs that lack a duration or the metric. These tend to be the worst runs, so the
 // figures of the others would mislead on their own.
 func (g group) omissions(metric string) (sentences []string) {
-	rate := percent(g.away)
+	where := "At " + percent(g.away)
+	if g.hasOnlyGivenAbsences() {
+		where = "With the given absences alone"
+	}
+
 	finished := len(g.sample(seconds))
 	switch {
 	case finished == 0:
-		return []string{fmt.Sprintf("At %s, no run finished.", rate)}
+		return []string{fmt.Sprintf("%s, no run finished.", where)}
 	case finished < len(g.runs):
-		sentences = append(sentences, fmt.Sprintf("At %s, only %d of %d runs finished, and the figures leave out the rest.", rate, finished, len(g.runs)))
+		sentences = append(sentences, fmt.Sprintf("%s, only %d of %d runs finished, and the figures leave out the rest.", where, finished, len(g.runs)))
 	}
 
 	if unscored := finished - len(g.sample(overall(metric))); metric != "" && unscored > 0 {
-		sentences = append(sentences, fmt.Sprintf("At %s, the %s is missing for %s.", rate, metric, words.Count(unscored, "finished run")))
+		sentences = append(sentences, fmt.Sprintf("%s, the %s is missing for %s.", where, metric, words.Count(unscored, "finished run")))
 	}
 	return sentences
 }
@@ -128,6 +132,12 @@ func (r *Report) caveats() (sentences []string) {
 	hasOtherScheme := func(run *Run) bool { return run.choice.Scheme != r.runs[0].choice.Scheme }
 	if len(r.metrics()) > 0 && slices.ContainsFunc(r.runs, hasOtherScheme) {
 		sentences = append(sentences, "All schemes add exactly, but their timing can change which hospitals are in a sum.")
+	}
+
+	trained := group{runs: r.runs}.sample(func(run *Run) float64 { return float64(run.trainingRounds()) })
+	if len(trained) > 0 && slices.Min(trained) < slices.Max(trained) {
+		sentences = append(sentences, fmt.Sprintf("The trainings stopped after %.0f to %.0f rounds, so a short duration may mean an early stop.",
+			slices.Min(trained), slices.Max(trained)))
 	}
 
 	warned := 0

@@ -44,6 +44,7 @@ func underScheme(scheme string, runs []*Run) []*Run {
 func TestTheTextBeginsWithATrueConclusion(t *testing.T) {
 	none := math.NaN()
 	stall := func(run *Run) { run.Finished = false }
+	stopEarly := func(run *Run) { run.Rounds = run.Rounds[:1] }
 	drop := func(run *Run) { run.Hospitals[0].Absences = []availability.Interval{{To: time.Minute}} }
 	warn := func(run *Run) { run.Cautions = []string{editedCaution, otherSetsCaution} }
 	note := func(run *Run) { run.Cautions = []string{startCaution} }
@@ -83,7 +84,17 @@ func TestTheTextBeginsWithATrueConclusion(t *testing.T) {
 		},
 		"no model at one rate": {
 			runs: slices.Concat(present, inventedRuns(0.3, 20, none, none)),
-			want: between + slower + " At 30 %, the loss is missing for 2 finished runs.",
+			want: between + slower + " At 30 %, the loss is missing for 2 finished runs.\n" +
+				"The trainings stopped after 0 to 2 rounds, so a short duration may mean an early stop.",
+		},
+		"given absences stall some runs": {
+			runs: slices.Concat(dropped, withEach(inventedRuns(0, 90, 0.9), stall)),
+			want: "With the given absences, the mean loss is 0.300, and the median duration is 10 min. " +
+				"With the given absences alone, only 2 of 3 runs finished, and the figures leave out the rest.",
+		},
+		"early stops": {
+			runs: slices.Concat(present, withEach(inventedRuns(0.3, 20, 0.45, 0.55), stopEarly)),
+			want: worse + "\nThe trainings stopped after 1 to 2 rounds, so a short duration may mean an early stop.",
 		},
 		"some runs stall": {
 			runs: slices.Concat(present, absent, stalled),

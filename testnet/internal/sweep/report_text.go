@@ -227,12 +227,6 @@ func (r *Report) notes() (notes []string) {
 		}
 	}
 
-	trained := group{runs: r.runs}.sample(func(run *Run) float64 { return float64(run.trainingRounds()) })
-	if len(trained) > 0 && slices.Min(trained) < slices.Max(trained) {
-		notes = append(notes, fmt.Sprintf("The trainings stopped after %.0f to %.0f rounds, so a short duration may mean an early stop.",
-			slices.Min(trained), slices.Max(trained)))
-	}
-
 	for _, setting := range r.settings() {
 		for _, warning := range setting.Warnings {
 			notes = words.Add(notes, warning)
