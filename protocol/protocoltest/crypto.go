@@ -26,7 +26,7 @@ func standInSignature(p protocol.Party, message []byte) []byte {
 	return d.Sum(append(make([]byte, 0, protocol.SignatureSize), make([]byte, protocol.SignatureSize-sha256.Size)...))
 }
 
-// echoSigner is the fake of timed runs, which hashes nothing. A round signs only digests, so the signer's number and the digest itself fit
+// echoSigner is the fake of rehearsals, which hashes nothing. A round signs only digests, so the signer's number and the digest itself fit
 // into a signature.
 type echoSigner struct{ self protocol.Party }
 

@@ -86,7 +86,7 @@ func (h *hospital) signer() protocol.Signer {
 	if h.sim.opt.Signer != nil {
 		return h.sim.opt.Signer(h.party)
 	}
-	if h.sim.opt.Timing != nil {
+	if h.sim.opt.isRehearsal() {
 		return echoSigner{h.party}
 	}
 	return standInSigner{h.party}

@@ -92,7 +92,7 @@ func (h *hospital) nextRound(outcome protocol.Hash, tries int) error {
 
 // postsToKeep returns the posts of the round that has just ended, unless the run has no fault after which they would be read.
 func (h *hospital) postsToKeep() []protocol.Message {
-	if opt := &h.sim.opt; opt.Timing != nil && len(opt.Faults)+len(opt.CrashAt) == 0 && opt.RandomFaults == 0 {
+	if opt := &h.sim.opt; opt.isRehearsal() && len(opt.Faults)+len(opt.CrashAt) == 0 && opt.RandomFaults == 0 {
 		return nil
 	}
 	return h.session.Round().Posts()

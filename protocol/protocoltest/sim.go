@@ -78,6 +78,9 @@ type Options struct {
 	Evidence func(protocol.Evidence)
 }
 
+// isRehearsal reports whether a run times a study, as a sweep does, instead of searching for faults.
+func (o *Options) isRehearsal() bool { return o.Timing != nil && o.Work != nil }
+
 // Hardship holds the further adversities that testnet explore uses.
 type Hardship struct {
 	Spite int64 // maximum delay by Adaptive in milliseconds; 0 stays below the deadlines
@@ -116,7 +119,7 @@ type Result struct {
 	Unopened  int     // rounds that ended without a set and were retried
 	Pauses    int     // periods in which faults that end had taken the quorum away
 	Included  []protocol.Set
-	Trace     [sha256.Size]byte // a hash of all events; with Options.Timing, a 32-bit checksum followed by zeros
+	Trace     [sha256.Size]byte // a hash of all events; with both Timing and Work, a 32-bit checksum followed by zeros
 }
 
 // Times of the simulated world, in milliseconds of virtual time.
@@ -256,7 +259,7 @@ func newSim(opt Options) (*sim, error) {
 		oracle:  liveness.NewOracle(opt.Thresholds, opt.Scheme),
 		aborted: map[uint64]string{},
 	}
-	if opt.Timing != nil { // a timed run has millions of events, and a checksum suffices to tell two runs apart
+	if opt.isRehearsal() { // it has millions of events, and a checksum suffices to tell two runs apart
 		s.trace = crc32.New(crc32.MakeTable(crc32.Castagnoli))
 	}
 	s.unopened = map[protocol.Hash]uint64{}
