@@ -43,7 +43,7 @@ func TestRecipientsShareAnOriginalWithoutChangingIt(t *testing.T) {
 	}
 }
 
-func TestAnAlteredCopySharesNothingWithItsOriginal(t *testing.T) {
+func TestAnAlteredCopyIsTreatedAsIfFromANetwork(t *testing.T) {
 	flipped := func(data []byte) []byte {
 		data = slices.Clone(data)
 		data[len(data)-1] ^= 1

@@ -6,7 +6,8 @@ import (
 	"consilium/model/table"
 )
 
-// maxCachedValues ends the caching of further networks, since each holds up to three copies of the values that it reads.
+// maxCachedValues is the number of values after which no further network gets a cache, since a cache holds up to three copies of the
+// values that its network reads. The first network always gets one.
 const maxCachedValues = 1 << 24
 
 // Cached returns the same questions for a training on these tables, which must not change afterwards. Their networks select, split and

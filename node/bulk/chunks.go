@@ -208,7 +208,7 @@ func (d *download) receive(s network.Stream, party protocol.Party, wanted span) 
 }
 
 // batchTime is the time after which a batch ends with its next chunk. On a slow line, chunks that were held back for longer would
-// count as missing, and be requested from other hospitals.
+// count as missing, and be requested from other hospitals. That still happens to a batch whose sender stalls.
 const batchTime = 250 * time.Millisecond
 
 // readBatch reads the first count chunks of a span into room, one behind the other, so that the store can hash them side by side.

@@ -5,6 +5,7 @@ import (
 
 	"consilium/internal/base/carry"
 	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
 	"consilium/model/table"
 )
 
@@ -27,6 +28,20 @@ func TestACarriedGradientIsComputedOnce(t *testing.T) {
 
 		if computed != round {
 			t.Fatalf("%d gradients were computed for %d rounds", computed, round)
+		}
+	}
+}
+
+func TestEachPartOfTheScalingIsInTheCacheKey(t *testing.T) {
+	rows := &table.Table{}
+	weights := []float64{1}
+
+	for _, key := range []string{fit.KeyMoments, keyObserved, keyMean, keySD} {
+		results := newLatest[string]([]*table.Table{rows})
+		results.get(rows, engine.State{key: {1}}, weights, func() string { return "stale" })
+
+		if got := results.get(rows, engine.State{key: {2}}, weights, func() string { return "fresh" }); got != "fresh" {
+			t.Errorf("after a change of %q the result is %s, want fresh", key, got)
 		}
 	}
 }
