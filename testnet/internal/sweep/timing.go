@@ -283,7 +283,7 @@ func (t *Timing) describeAssumptions(usual Hospital, f *Federation, trains bool)
 		others = append(others, words.Count(len(f.Faults), "scripted fault"))
 	}
 	if others != nil {
-		text += " In addition to the random outages, the runs follow " + words.And(others) + "."
+		text += " In addition to any random outages, the runs follow " + words.And(others) + "."
 	}
 	return text
 }
