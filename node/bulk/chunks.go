@@ -186,11 +186,16 @@ func (d *download) pull(s network.Stream, party protocol.Party, held []bool) (ca
 
 // receive reads and stores the chunks of a span. A chunk that does not match the index excludes the sender.
 func (d *download) receive(s network.Stream, party protocol.Party, wanted span) error {
-	room, release := borrowRoom(wanted.count)
+	// The buffer for a batch would be about as large as a small part, of which many are fetched at once.
+	batchLength := 1
+	if d.isLarge() {
+		batchLength = wanted.count
+	}
+	room, release := borrowRoom(batchLength)
 	defer release()
 
 	for wanted.count > 0 {
-		content, count, err := d.readBatch(s, wanted, room)
+		content, count, err := d.readBatch(s, span{wanted.first, min(wanted.count, batchLength)}, room)
 		if count > 0 { // what has arrived before an error is kept
 			err = cmp.Or(d.keep(wanted.first, content), err)
 		}
