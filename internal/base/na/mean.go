@@ -5,6 +5,9 @@ import "strings"
 // Mean names mean imputation, as the value of missing in a call of nnet and in a model file.
 const Mean = "mean"
 
+// Typical names imputation by values that patients have: the commonest level, or the rounded mean.
+const Typical = "typical"
+
 // recorded is stored in every home's memory of earlier studies, so it never changes.
 const recorded = " is recorded"
 
