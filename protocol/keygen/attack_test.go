@@ -373,3 +373,15 @@ func TestConfigurationsThatCannotBe(t *testing.T) {
 		}
 	}
 }
+
+func TestTheSenderOfANonUnitIsNamed(t *testing.T) {
+	b := &batch{layout: &layout{parties: 3, bits: 8}, net: &echoBroadcast{}, moduli: []*big.Int{big.NewInt(77), big.NewInt(209)}}
+	for i := range 12 {
+		g := test{[]int{0, 1}, [][]*big.Int{{one, one}, {one, one}}, [][]byte{nil, {1, 2, 3, 4}, {1, 2, 3, 4}, {1, 2, 3, 4}}}
+		g.values[1+i/4][i%4] = 11
+		var cheat *CheatError
+		if _, err := b.decodePowersOfAll(g); !errors.As(err, &cheat) || cheat.Party != 1+i/4 {
+			t.Errorf("power %d: got %v, want party %d to be named", i, err, 1+i/4)
+		}
+	}
+}
