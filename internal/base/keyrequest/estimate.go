@@ -8,8 +8,8 @@ import (
 	"consilium/internal/base/words"
 )
 
-// Search describes the search for a modulus. Candidates are independent, so the search is memoryless: the time left never shrinks,
-// and an estimate of it would stand still. What does advance is the probability that a search has ended by now.
+// Search describes the search for a modulus. Candidates are independent, so the search is memoryless: on average, a whole search
+// always remains. What does advance is the probability that a search has ended by now.
 type Search struct {
 	Seconds     float64 `json:"seconds"`      // since the search began or resumed here
 	Chance      float64 `json:"chance"`       // that a search needs no more than the candidates so far
@@ -29,7 +29,10 @@ func NewSearch(total, recent int, elapsed time.Duration, expected float64) *Sear
 // Percent returns the chance rounded down, and at most 99: a search that still runs is never certain to have ended.
 func (s *Search) Percent() int { return min(int(100*s.Chance), 99) }
 
+// String gives the time so far, and the mean and the 95th percentile of the time that remains. That is nearly exponential, so the
+// percentile is ln 20 ≈ 3 means.
 func (s *Search) String() string {
-	return fmt.Sprintf("searching for %s; %d %% of searches have ended by now, and the mean is %s",
-		words.RoughDuration(math.Ceil(s.Seconds)), s.Percent(), words.RoughDuration(math.Ceil(s.MeanSeconds)))
+	rough := func(seconds float64) string { return words.RoughDuration(math.Ceil(seconds)) }
+	return fmt.Sprintf("searching for %s; on average %s more, but over %s in one search of 20",
+		rough(s.Seconds), rough(s.MeanSeconds), rough(3*s.MeanSeconds))
 }

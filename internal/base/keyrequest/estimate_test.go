@@ -10,15 +10,16 @@ func TestSearchReportsTheGeometricDistribution(t *testing.T) {
 	for _, c := range []struct {
 		total, recent int
 		elapsed       time.Duration
+		percent       int
 		want          string
 	}{
-		{100, 100, 12 * time.Second, "searching for 12 s; 4 % of searches have ended by now, and the mean is 4 min"},
-		{2000, 2000, 4 * time.Minute, "searching for 4 min; 63 % of searches have ended by now, and the mean is 4 min"},
-		{6000, 100, 6 * time.Minute, "searching for 6 min; 95 % of searches have ended by now, and the mean is 2.0 h"}, // after a restart
-		{200_000, 200_000, 400 * time.Minute, "searching for 6.7 h; 99 % of searches have ended by now, and the mean is 4 min"},
+		{100, 100, 12 * time.Second, 4, "searching for 12 s; on average 4 min more, but over 12 min in one search of 20"},
+		{2000, 2000, 4 * time.Minute, 63, "searching for 4 min; on average 4 min more, but over 12 min in one search of 20"},
+		{6000, 100, 6 * time.Minute, 95, "searching for 6 min; on average 2.0 h more, but over 6.0 h in one search of 20"}, // resumed
+		{200_000, 200_000, 400 * time.Minute, 99, "searching for 6.7 h; on average 4 min more, but over 12 min in one search of 20"},
 	} {
-		if got := NewSearch(c.total, c.recent, c.elapsed, 2000).String(); got != c.want {
-			t.Errorf("%d candidates: %q, want %q", c.total, got, c.want)
+		if got := NewSearch(c.total, c.recent, c.elapsed, 2000); got.String() != c.want || got.Percent() != c.percent {
+			t.Errorf("%d candidates: %q at %d %%, want %q at %d %%", c.total, got, got.Percent(), c.want, c.percent)
 		}
 	}
 }
