@@ -75,32 +75,6 @@ func sumLanes(prefix []byte, messages [Lanes][]byte) (digests [Lanes]protocol.Ha
 	return digests
 }
 
-// sum256 hashes a single message. Its rounds are sequential, but the schedules of consecutive blocks can share the lanes.
-func sum256(message []byte) (digest [32]byte) {
-	const stride = Lanes * blockSize
-	if !useVectors || len(message) < stride {
-		return sha256.Sum256(message)
-	}
-
-	var room [2 * stride]byte
-	whole := len(message) / stride * stride
-	tail := pad(append(room[:0], message[whole:]...), len(message))
-
-	hash := initialHash
-	var w schedules
-	for _, blocks := range [][]byte{message[:whole], tail} {
-		for at := 0; at < len(blocks); at += stride {
-			expand(&w, (*[stride]byte)(blocks[at:at+stride])) // beyond the tail, spare lanes read the rest of room
-			chain(&hash, &w, min(Lanes, (len(blocks)-at)/blockSize))
-		}
-	}
-
-	for i, word := range hash {
-		binary.BigEndian.PutUint32(digest[4*i:], word)
-	}
-	return digest
-}
-
 // pad completes the last block of a message of length bytes (FIPS 180-4, section 5.1.1).
 func pad(tail []byte, length int) []byte {
 	tail = append(tail, 0x80)
@@ -118,19 +92,6 @@ type state [8][Lanes]uint32
 //
 //go:noescape
 func compress(s *state, blocks *[Lanes][]byte)
-
-// schedules holds W[t] + K[t] of each round t, for a block in each lane.
-type schedules [64][Lanes]uint32
-
-// expand computes the schedules of consecutive blocks.
-//
-//go:noescape
-func expand(w *schedules, blocks *[Lanes * blockSize]byte)
-
-// chain applies the rounds of the first blocks of w, at least one, to a hash value.
-//
-//go:noescape
-func chain(hash *[8]uint32, w *schedules, blocks int)
 
 // hasSHA reports whether the processor has the SHA extensions, which package cpu does not say.
 func hasSHA() bool

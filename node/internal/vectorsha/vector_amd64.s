@@ -2,8 +2,7 @@
 
 #include "textflag.h"
 
-// This is the hash computation of FIPS 180-4, section 6.2.2, with its symbols. In compress and expand, a register holds one word of
-// all eight lanes:
+// This is the hash computation of FIPS 180-4, section 6.2.2, with its symbols. A register holds one word of all eight lanes:
 //
 //	Y0 to Y7    the working variables a to h
 //	Y8 to Y13   scratch
@@ -45,24 +44,6 @@
 	VPADDD w7, w16, w16                    \
 	ADD_SIGMA(w2, 17, 19, VPSRLD, 10, w16)
 
-#define SCHEDULE_SIXTEEN \
-	SCHEDULE(Y16, Y17, Y25, Y30) \
-	SCHEDULE(Y17, Y18, Y26, Y31) \
-	SCHEDULE(Y18, Y19, Y27, Y16) \
-	SCHEDULE(Y19, Y20, Y28, Y17) \
-	SCHEDULE(Y20, Y21, Y29, Y18) \
-	SCHEDULE(Y21, Y22, Y30, Y19) \
-	SCHEDULE(Y22, Y23, Y31, Y20) \
-	SCHEDULE(Y23, Y24, Y16, Y21) \
-	SCHEDULE(Y24, Y25, Y17, Y22) \
-	SCHEDULE(Y25, Y26, Y18, Y23) \
-	SCHEDULE(Y26, Y27, Y19, Y24) \
-	SCHEDULE(Y27, Y28, Y20, Y25) \
-	SCHEDULE(Y28, Y29, Y21, Y26) \
-	SCHEDULE(Y29, Y30, Y22, Y27) \
-	SCHEDULE(Y30, Y31, Y23, Y28) \
-	SCHEDULE(Y31, Y16, Y24, Y29)
-
 // LOAD_PAIR reads four big-endian words of two lanes into the halves of y, whose lower half is x.
 #define LOAD_PAIR(at, low, high, x, y) \
 	VMOVDQU     at(low)(CX*1), x         \
@@ -83,13 +64,6 @@
 	VPUNPCKHDQ  Y11, Y10, Y13        \
 	VPUNPCKLQDQ Y13, Y12, w2         \
 	VPUNPCKHQDQ Y13, Y12, w3
-
-// LOAD_BLOCKS reads the block at offset CX of every lane.
-#define LOAD_BLOCKS \
-	LOAD(0, Y16, Y17, Y18, Y19)  \
-	LOAD(16, Y20, Y21, Y22, Y23) \
-	LOAD(32, Y24, Y25, Y26, Y27) \
-	LOAD(48, Y28, Y29, Y30, Y31)
 
 // ACCUMULATE adds a working variable to word i of the hash value, with which the next block begins.
 #define ACCUMULATE(i, y) \
@@ -125,7 +99,10 @@ TEXT ·compress(SB), NOSPLIT, $0-16
 	VBROADCASTI128 byteSwap<>(SB), Y14
 
 block:
-	LOAD_BLOCKS
+	LOAD(0, Y16, Y17, Y18, Y19)
+	LOAD(16, Y20, Y21, Y22, Y23)
+	LOAD(32, Y24, Y25, Y26, Y27)
+	LOAD(48, Y28, Y29, Y30, Y31)
 	LEAQ constants<>(SB), R12
 	MOVQ $4, R14 // times sixteen rounds
 
@@ -149,7 +126,22 @@ rounds:
 	DECQ R14
 	JZ   accumulate
 
-	SCHEDULE_SIXTEEN
+	SCHEDULE(Y16, Y17, Y25, Y30)
+	SCHEDULE(Y17, Y18, Y26, Y31)
+	SCHEDULE(Y18, Y19, Y27, Y16)
+	SCHEDULE(Y19, Y20, Y28, Y17)
+	SCHEDULE(Y20, Y21, Y29, Y18)
+	SCHEDULE(Y21, Y22, Y30, Y19)
+	SCHEDULE(Y22, Y23, Y31, Y20)
+	SCHEDULE(Y23, Y24, Y16, Y21)
+	SCHEDULE(Y24, Y25, Y17, Y22)
+	SCHEDULE(Y25, Y26, Y18, Y23)
+	SCHEDULE(Y26, Y27, Y19, Y24)
+	SCHEDULE(Y27, Y28, Y20, Y25)
+	SCHEDULE(Y28, Y29, Y21, Y26)
+	SCHEDULE(Y29, Y30, Y22, Y27)
+	SCHEDULE(Y30, Y31, Y23, Y28)
+	SCHEDULE(Y31, Y16, Y24, Y29)
 	ADDQ $64, R12
 	JMP  rounds
 
@@ -166,143 +158,6 @@ accumulate:
 	CMPQ CX, R13
 	JLT  block
 	VZEROUPPER
-	RET
-
-// STORE writes W[t] + K[t].
-#define STORE(w, t) \
-	VPADDD.BCST (4*t)(R12), w, Y8 \
-	VMOVDQU     Y8, (32*t)(DI)
-
-// func expand(w *schedules, blocks *[Lanes * blockSize]byte)
-TEXT ·expand(SB), NOSPLIT, $0-16
-	MOVQ w+0(FP), DI
-	MOVQ blocks+8(FP), AX
-	LEAQ 64(AX), BX
-	LEAQ 128(AX), DX
-	LEAQ 192(AX), SI
-	LEAQ 256(AX), R8
-	LEAQ 320(AX), R9
-	LEAQ 384(AX), R10
-	LEAQ 448(AX), R11
-	XORQ CX, CX
-
-	VBROADCASTI128 byteSwap<>(SB), Y14
-	LOAD_BLOCKS
-	LEAQ constants<>(SB), R12
-	MOVQ $4, R14 // times sixteen words
-
-words:
-	STORE(Y16, 0)
-	STORE(Y17, 1)
-	STORE(Y18, 2)
-	STORE(Y19, 3)
-	STORE(Y20, 4)
-	STORE(Y21, 5)
-	STORE(Y22, 6)
-	STORE(Y23, 7)
-	STORE(Y24, 8)
-	STORE(Y25, 9)
-	STORE(Y26, 10)
-	STORE(Y27, 11)
-	STORE(Y28, 12)
-	STORE(Y29, 13)
-	STORE(Y30, 14)
-	STORE(Y31, 15)
-	DECQ R14
-	JZ   done
-
-	SCHEDULE_SIXTEEN
-	ADDQ $64, R12
-	ADDQ $(16*32), DI
-	JMP  words
-
-done:
-	VZEROUPPER
-	RET
-
-// A round does nearly the same to a, b and c as to e, f and g. So chain keeps the pairs (a, e), (b, f), (c, g) and (d, h) in the
-// low and high halves of X0 to X3, and computes T₂ and T₁ together. X4 to X7 hold the hash value in the same way.
-#define LOW  K1
-#define HIGH K2
-
-// PAIR_ROUND leaves the new (a, e) in dh.
-#define PAIR_ROUND(ae, bf, cg, dh, t) \
-	VPRORVD      X13, ae, X8               \
-	VPRORVD      X14, ae, X9               \
-	VPRORVD      X15, ae, X10              \
-	VPTERNLOGD   XOR3, X10, X9, X8         \ // (Σ₀, Σ₁)
-	VMOVDQA      cg, X9                    \
-	VPADDD.BCST  (32*t)(SI), dh, HIGH, X9  \
-	VPTERNLOGD   MAJ, ae, bf, LOW, X9      \ // (Maj, h + W + K)
-	VMOVDQA      ae, X10                   \
-	VPTERNLOGD.Z CH, cg, bf, HIGH, X10     \ // (0, Ch)
-	VPADDD       X10, X9, X9               \
-	VPADDD       X9, X8, X8                \ // (T₂, T₁)
-	VPALIGNR     $8, X8, dh, dh            \ // (T₁, d)
-	VPADDD       X8, dh, dh
-
-// GET_PAIR reads words i and i+4 of an array, and PUT_PAIR writes them.
-#define GET_PAIR(array, i, x) \
-	VMOVD   (4*i)(array), x           \
-	VPINSRD $2, (4*i+16)(array), x, x
-
-#define PUT_PAIR(array, i, x) \
-	VMOVD   x, (4*i)(array)        \
-	VPEXTRD $2, x, (4*i+16)(array)
-
-// ROTATIONS sets x to a rotation of Σ₀ and one of Σ₁.
-#define ROTATIONS(low, high, x) \
-	MOVL    $low, AX     \
-	VMOVD   AX, x        \
-	MOVL    $high, AX    \
-	VPINSRD $2, AX, x, x
-
-// func chain(hash *[8]uint32, w *schedules, blocks int)
-TEXT ·chain(SB), NOSPLIT, $0-24
-	MOVQ  hash+0(FP), DI
-	MOVQ  w+8(FP), BX
-	MOVQ  blocks+16(FP), CX
-	MOVL  $0b0001, AX
-	KMOVW AX, LOW
-	MOVL  $0b0100, AX
-	KMOVW AX, HIGH
-	ROTATIONS(2, 6, X13)
-	ROTATIONS(13, 11, X14)
-	ROTATIONS(22, 25, X15)
-	GET_PAIR(DI, 0, X4)
-	GET_PAIR(DI, 1, X5)
-	GET_PAIR(DI, 2, X6)
-	GET_PAIR(DI, 3, X7)
-
-block:
-	VMOVDQA X4, X0
-	VMOVDQA X5, X1
-	VMOVDQA X6, X2
-	VMOVDQA X7, X3
-	MOVQ    BX, SI
-	MOVQ    $16, DX // times four rounds
-
-rounds:
-	PAIR_ROUND(X0, X1, X2, X3, 0)
-	PAIR_ROUND(X3, X0, X1, X2, 1)
-	PAIR_ROUND(X2, X3, X0, X1, 2)
-	PAIR_ROUND(X1, X2, X3, X0, 3)
-	ADDQ $(4*32), SI
-	DECQ DX
-	JNZ  rounds
-
-	VPADDD X0, X4, X4
-	VPADDD X1, X5, X5
-	VPADDD X2, X6, X6
-	VPADDD X3, X7, X7
-	ADDQ   $4, BX // the next lane
-	DECQ   CX
-	JNZ    block
-
-	PUT_PAIR(DI, 0, X4)
-	PUT_PAIR(DI, 1, X5)
-	PUT_PAIR(DI, 2, X6)
-	PUT_PAIR(DI, 3, X7)
 	RET
 
 // func hasSHA() bool

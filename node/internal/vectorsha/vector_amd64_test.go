@@ -12,5 +12,4 @@ func TestTheOtherImplementationGivesTheSameHashes(t *testing.T) {
 	useVectors = !useVectors
 	defer func() { useVectors = !useVectors }()
 	compareLeaves(t)
-	compareSums(t)
 }

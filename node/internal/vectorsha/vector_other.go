@@ -2,13 +2,7 @@
 
 package vectorsha
 
-import (
-	"crypto/sha256"
-
-	"consilium/protocol"
-)
-
-func sum256(message []byte) [32]byte { return sha256.Sum256(message) }
+import "consilium/protocol"
 
 func appendGroup(leaves []protocol.Hash, chunks [][]byte) []protocol.Hash {
 	return appendSingly(leaves, chunks)

@@ -1,12 +1,9 @@
-// Package vectorsha computes the SHA-256 hashes of large updates and models. It has its own implementation for processors with
+// Package vectorsha hashes the chunks of large updates and models. It has its own SHA-256 for processors with
 // AVX-512 but without SHA instructions, such as Xeons before Ice Lake, where hashing would otherwise be a third of a training step.
 // Everywhere else it calls crypto/sha256.
 package vectorsha
 
 import "consilium/protocol"
-
-// Sum256 returns the SHA-256 of a message.
-func Sum256(message []byte) [32]byte { return sum256(message) }
 
 // Lanes is the number of chunks that are hashed side by side, one in each lane of the vector registers. A caller of [AppendLeaves]
 // should collect that many.

@@ -1,7 +1,6 @@
 package vectorsha
 
 import (
-	"crypto/sha256"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -36,35 +35,6 @@ func compareLeaves(t *testing.T) {
 		if want := appendSingly([]protocol.Hash{{1}}, chunks); !slices.Equal(got, want) {
 			t.Fatalf("chunks of %v bytes have the leaves %v, want %v", lengths, got, want)
 		}
-	}
-}
-
-func TestSumsAreThoseOfTheStandardLibrary(t *testing.T) { compareSums(t) }
-
-func compareSums(t *testing.T) {
-	message := randomChunks([]int{1 << 20})[0]
-	lengths := []int{len(message) - 1}
-	for length := range 3 * Lanes * sha256.BlockSize { // every length of the tail
-		lengths = append(lengths, length)
-	}
-
-	for _, length := range lengths {
-		unaligned := message[1:][:length:length]
-		if got, want := Sum256(unaligned), sha256.Sum256(unaligned); got != want {
-			t.Fatalf("%d bytes have the hash %x, want %x", length, got, want)
-		}
-	}
-}
-
-func BenchmarkSum256(b *testing.B) {
-	message := make([]byte, 1<<20)
-	for name, hash := range map[string]func([]byte) [32]byte{"vectorsha": Sum256, "crypto": sha256.Sum256} {
-		b.Run(name, func(b *testing.B) {
-			b.SetBytes(int64(len(message)))
-			for b.Loop() {
-				hash(message)
-			}
-		})
 	}
 }
 
