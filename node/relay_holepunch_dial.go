@@ -31,8 +31,15 @@ type punchPolicy struct {
 	limiters []*rate.Limiter       // by party
 }
 
+// testInternet is a range of addresses that stands in for the public ones. Only the linker sets it, for testnet/cases/hole-punching.
+var testInternet string
+
 func newPunchPolicy(parties int) *punchPolicy {
 	p := &punchPolicy{isPublic: isPublicUnicast}
+	if testInternet != "" {
+		p.isPublic = netip.MustParsePrefix(testInternet).Contains
+	}
+
 	for range parties + 1 {
 		p.limiters = append(p.limiters, rate.NewLimiter(rate.Every(punchInterval), punchBurst))
 	}
