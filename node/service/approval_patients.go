@@ -76,10 +76,10 @@ func (s *Service) describeOutOfRange(p *proposal.Study, j *job.Job) []string {
 		return nil
 	}
 
-	advice := []string{"If the values are right, propose the study again with a wider range in its dictionary."}
+	advice := []string{"If the values are right, propose the study again with a wider range or more levels."}
 	if p.By != s.hospital.Self {
 		advice = []string{
-			fmt.Sprintf("If the values are right, ask %s to propose the study again with a wider range.", words.Name(s.hospital.Name(p.By))),
+			fmt.Sprintf("If the values are right, ask %s to propose the study again with a wider range or more levels.", words.Name(s.hospital.Name(p.By))),
 			"You can reject the study and give that as your reason.",
 		}
 	}
