@@ -11,17 +11,17 @@ import (
 	"consilium/model/table"
 )
 
-// This file selects the patients of a network with missing = "mean", and tells the users of other networks about that option.
+// This file selects the patients of a network that fills gaps, and tells the users of other networks about the option missing.
 
-// imputesMean reports whether a patient stays in spite of a gap in a variable.
-func (q *Question) imputesMean(name string) bool {
-	return slices.Contains(q.spec.MeanImputed, name) && !slices.Contains(q.complete, name)
+// fillsGaps reports whether a patient stays in spite of a gap in a variable.
+func (q *Question) fillsGaps(name string) bool {
+	return slices.Contains(q.spec.Filled, name) && !slices.Contains(q.complete, name)
 }
 
 // excuseGaps returns a variable's values with 0 in place of the gaps that are imputed, so that NaN marks the rows to leave out. A term
 // has a gap only where its variable has one: the logarithm of 0 is invalid.
 func (q *Question) excuseGaps(rows *table.Table, name string, values []float64) []float64 {
-	if !q.imputesMean(name) {
+	if !q.fillsGaps(name) {
 		return values
 	}
 
@@ -38,7 +38,7 @@ func (q *Question) excuseGaps(rows *table.Table, name string, values []float64) 
 
 // observedPatients lists, for each variable of a network that imputes, the patients whose values are summed.
 func (q *Question) observedPatients(title string, usable *table.Table) (all []Used) {
-	if q.spec.MeanImputed == nil {
+	if q.spec.Filled == nil {
 		return nil
 	}
 
@@ -61,7 +61,7 @@ func (q *Question) observedPatients(title string, usable *table.Table) (all []Us
 // incompleteInputs returns the variables of a network's formula for which rows were left out, given that number for each of
 // [Question.lacking]. It omits the outcome and the variables of [Together.Complete], for which no option keeps a row.
 func (q *Question) incompleteInputs(leftOut []float64) (names []string) {
-	inputs := slices.Concat(q.network().Inputs(), q.spec.Removed)
+	inputs := slices.Concat(q.approvedNetwork().Inputs(), q.spec.Removed)
 	for j, name := range q.lacking()[:len(leftOut)] {
 		if leftOut[j] > 0 && slices.Contains(inputs, name) && !slices.Contains(q.complete, name) {
 			names = append(names, name)
@@ -74,15 +74,15 @@ func (q *Question) incompleteInputs(leftOut []float64) (names []string) {
 func (q *Question) noteIncomplete(a *Answer, state engine.State) {
 	switch inputs := q.incompleteInputs(state[keyMissing]); {
 	case inputs == nil:
-	case q.spec.MeanImputed != nil:
-		engine.AddNote(a, fmt.Sprintf(`Patients with an invalid or out-of-range value of %s were left out: missing = "mean" does not `+
-			"replace such values.", words.Or(inputs)))
+	case q.spec.Filled != nil:
+		engine.AddNote(a, fmt.Sprintf("Patients with an invalid or out-of-range value of %s were left out: missing = %q does not "+
+			"replace such values.", words.Or(inputs), q.network().Missing))
 	case q.withImputation() != nil:
 		engine.AddNote(a, words.Capital(adviseImputation(inputs))+".")
 	}
 }
 
 func adviseImputation(inputs []string) string {
-	return fmt.Sprintf(`patients who lack %s are left out, and missing = "mean" would keep them unless the value is invalid`,
+	return fmt.Sprintf(`patients who lack %s are left out, and missing = "typical" would keep them unless the value is invalid`,
 		words.Or(inputs))
 }

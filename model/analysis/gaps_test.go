@@ -60,12 +60,14 @@ func eraseFrom(column []float64, row int) {
 
 const imputingCall = "nnet(died ~ age + log(crp) + `ASA class`, hidden = 3, decay = 1, rounds = 25, best = 'last', missing = 'mean')"
 
-func TestMeanImputationEqualsPyTorch(t *testing.T) {
+func TestMeanImputationEqualsPyTorch(t *testing.T) { compareImputationWithPyTorch(t, na.Mean) }
+
+func compareImputationWithPyTorch(t *testing.T, missing string) {
 	python := long.Torch(t)
 	tables := clinicTables(0.2)
 	eraseFrom(tables[3].Columns["crp"], 0)
-	q := question(t, imputingCall, Context{Dictionary: clinic})
-	m := ask(t, q, tables)[0].Model
+	q := question(t, strings.Replace(imputingCall, na.Mean, missing, 1), Context{Dictionary: clinic})
+	a := ask(t, q, tables)[0]
 
 	given := map[string][]Number{}
 	add := func(name string, values ...float64) {
@@ -74,17 +76,17 @@ func TestMeanImputationEqualsPyTorch(t *testing.T) {
 		}
 	}
 	add("start", learnUntil(t, q, tables, func(known Known) bool { return known["weights"] != nil })["weights"]...)
-	got := slices.Clone(m.Network.Weights)
+	got := slices.Clone(a.Network.Weights)
 	for _, rows := range tables {
 		for name, values := range rows.Columns {
 			add(name, values...)
 		}
-		got = append(got, m.Predict(rows)...)
+		got = append(got, a.Model.Predict(rows)...)
 	}
 
 	input, err := json.Marshal(given)
 	require.NoError(t, err)
-	cmd := exec.Command(python, "testdata/mean_imputation.py")
+	cmd := exec.Command(python, "testdata/imputation.py", missing)
 	cmd.Stdin = bytes.NewReader(input)
 	cmd.Stderr = t.Output()
 	output, err := cmd.Output()

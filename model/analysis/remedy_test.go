@@ -1,6 +1,7 @@
 package analysis
 
 import (
+	"math"
 	"strings"
 	"testing"
 
@@ -40,10 +41,12 @@ func TestARehearsalNamesANetworkThatAStudyAccepts(t *testing.T) {
 		{rare, "., hidden = 20", "ASA class = III", ". - `ASA class`, hidden = 11"},
 		{rare, `., missing = "mean"`, "ASA class = III", ". - `ASA class`, missing = \"mean\""},
 		{rare, "`ASA class` + log(crp)", "ASA class = III", "log(crp)"},
+		{rare, `., missing = "typical", simplify = TRUE`, "smaller network, about this one: ASA class = III counts as I", ""},
+		{clinicTables(0), `., missing = "typical", simplify = TRUE`, "", ""},
 		{rare, ".^2", "no smaller network", ""},
 		{withRareLevel("died"), ".", "no smaller network", ""},
-		{clinicTables(0.3), "., hidden = 7", "would refuse", `., hidden = 7, missing = "mean"`},
-		{clinicTables(0.65), "age + crp", "lack age or crp", `age + crp, missing = "mean"`},
+		{clinicTables(0.3), "., hidden = 7", "would refuse", `., hidden = 7, missing = "typical"`},
+		{clinicTables(0.65), "age + crp", "lack age or crp", `age + crp, missing = "typical"`},
 	} {
 		all := Together{question(t, "nnet(died ~ "+c.asked+", rounds = 1)", Context{Dictionary: clinic, Exact: true})}
 		answers := ask(t, all, c.tables)
@@ -85,7 +88,7 @@ func TestASubtractedVariableKeepsItsGroupsWhileATermUsesIt(t *testing.T) {
 }
 
 func TestAdviceInANetworksNote(t *testing.T) {
-	const keep, adam = `lack age or crp are left out, and missing = "mean"`, `optimiser = "adam"`
+	const keep, adam = `lack age or crp are left out, and missing = "typical"`, `optimiser = "adam"`
 	for _, c := range []struct {
 		call, advice string
 		given        bool
@@ -99,5 +102,30 @@ func TestAdviceInANetworksNote(t *testing.T) {
 		if a.Refused != "" || strings.Contains(a.Note, c.advice) != c.given {
 			t.Errorf("%s: got %q, want the advice %q: %v", c.call, a.Refused+a.Note, c.advice, c.given)
 		}
+	}
+}
+
+func TestASubtractedConditionKeepsItsGroupsInsideANumber(t *testing.T) {
+	tables := clinicTables(0)
+	tables[0].Columns["crp"][1] = math.NaN()
+	tables[0].Columns["age"][1] = 105
+
+	for _, model := range []string{
+		"died ~ age + I(age + is.na(crp)*age) + is.na(crp) - is.na(crp)",
+		"died ~ age + I(age + is.na(crp)*age) - is.na(crp)",
+		"died ~ age + I(age + (age > 100)) - I(age > 100)",
+		"I(age + is.na(crp)) ~ died - is.na(crp)",
+	} {
+		if a := askClinic(t, "nnet("+model+", rounds = 1)", tables); !strings.Contains(a.Refused, "concerns too few") {
+			t.Errorf("%s: got the refusal %q, want one for the single patient", model, a.Refused)
+		}
+	}
+}
+
+func TestARefusalAdvisesToSimplify(t *testing.T) {
+	tables := withRareLevel("ASA class")
+	call := advisedCall(askClinic(t, "nnet(died ~ ., hidden = 20, rounds = 1, missing = 'typical')", tables).Refused)
+	if a := askClinic(t, call, tables); a.Model == nil || !strings.Contains(call, "~ ., hidden = 20") {
+		t.Errorf("%s: got the refusal %q, want a model for the same formula and units", call, a.Refused)
 	}
 }

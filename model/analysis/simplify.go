@@ -1,13 +1,16 @@
 package analysis
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"consilium/internal/base/words"
 	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/nnet"
 	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/internal/rcall"
 	"consilium/model/table"
 )
 
@@ -17,6 +20,9 @@ import (
 
 func (q *Question) simplifies() bool { return q.network() != nil && q.network().Simplifies }
 
+// approvedNetwork returns the network as its call describes it, before any simplification.
+func (q *Question) approvedNetwork() *nnet.Network { return cmp.Or(q.approved, q.network()) }
+
 // enforcersStep counts the hospitals that apply the rule on groups. One that has lifted it must train the same network as they do.
 func (q *Question) enforcersStep() engine.Step {
 	if !q.simplifies() {
@@ -25,87 +31,75 @@ func (q *Question) enforcersStep() engine.Step {
 	return engine.StoreCounts(keyEnforcers, 1, func(*table.Table) []float64 { return []float64{num.Indicator(!q.exact)} })
 }
 
-// findUnused returns the groups to give up, once all sizes are known. It returns nil if no input would remain.
+// findUnused returns the indices of the groups to give up, once all sizes are known. It returns nil if no input would remain.
 func (q *Question) findUnused(state engine.State) (unused []float64) {
 	if !q.simplifies() {
 		return nil
 	}
 
-	remains := false
+	anyRemains := false
 	for _, name := range q.network().Inputs() {
-		var all, thin []float64 // thin levels are small or empty, and must not become the reference
-		isSmall, canJoin, largeLevels := false, true, 0
-		for i, g := range q.spec.Groups {
-			if g.Inner || g.Variable().Name != name {
-				continue
-			}
-			all = append(all, float64(i))
-			small := q.spec.TooSmall(state, i) != ""
-			isSmall = isSmall || small
-			switch {
-			case g.IsDerived():
-				canJoin = canJoin && !small
-			case small || q.spec.Size(state, i).Hospitals() == 0:
-				thin = append(thin, float64(i))
-			default:
-				largeLevels++
-			}
-		}
-
-		switch {
-		case !isSmall:
-			remains = true
-		case canJoin && largeLevels >= 2:
-			remains = true
-			unused = append(unused, thin...)
-		default:
-			unused = append(unused, all...)
-		}
+		groups, remains := q.simplifyInput(state, name)
+		unused = append(unused, groups...)
+		anyRemains = anyRemains || remains
 	}
 
-	if !remains {
+	if !anyRemains {
 		return nil
 	}
 	return unused
+}
+
+// simplifyInput returns the groups that one input gives up, and whether the input remains. Small levels of the dictionary join the first
+// large one, if two large ones remain. Any other small group costs the whole input.
+func (q *Question) simplifyInput(state engine.State, name string) (unused []float64, remains bool) {
+	var all, small, empty []float64
+	largeLevels := 0
+	canJoin := true
+	for i, g := range q.spec.Groups {
+		if g.Inner || g.Variable().Name != name {
+			continue
+		}
+
+		all = append(all, float64(i))
+		switch {
+		case q.spec.TooSmall(state, i) != "":
+			small = append(small, float64(i))
+			canJoin = canJoin && !g.IsDerived()
+		case g.IsDerived():
+		case q.spec.Size(state, i).Hospitals() == 0:
+			empty = append(empty, float64(i))
+		default:
+			largeLevels++
+		}
+	}
+
+	switch {
+	case small == nil:
+		return nil, true
+	case canJoin && largeLevels >= 2: // an empty level goes too: as the reference, it would hold just the small ones
+		return slices.Concat(small, empty), true
+	}
+	return all, false
 }
 
 func isUnused(state engine.State, group int) bool {
 	return slices.Contains(state[keyUnused], float64(group))
 }
 
-// keeps reports whether a result of simplified still distinguishes a level, or uses a number.
-func (q *Question) keeps(v *table.Variable, level int) bool {
-	return !slices.ContainsFunc(q.unused, func(i float64) bool {
-		g := q.spec.Groups[int(i)]
-		return g.Variable().Name == v.Name && (g.Levels == nil || g.Levels[0].Index == level)
-	})
-}
-
-// removeJoinedLevels keeps a model from predicting for them: stage IV must not get the risk of stage I.
-func (q *Question) removeJoinedLevels(d *table.Dictionary) {
-	for i, v := range d.Variables {
-		kept := func(texts []string) (some []string) {
-			for level, text := range texts {
-				if q.keeps(&v, level) {
-					some = append(some, text)
-				}
-			}
-			return some
-		}
-		if q.unused != nil && kept(v.Levels) != nil {
-			d.Variables[i].Levels, d.Variables[i].Codes = kept(v.Levels), kept(v.Codes)
-		}
-	}
-}
-
-// simplified is [Question.given] for such a network.
+// simplified is [Question.given] for a network with simplify = TRUE.
 func (q *Question) simplified(state engine.State) *Question {
-	own, spec := *q, *q.spec
-	if own.approved == nil {
-		own.approved = q.network()
+	own := *q
+	own.approved = q.approvedNetwork()
+	own.unused = nil
+	for i, g := range q.spec.Groups {
+		if isUnused(state, i) {
+			own.unused = append(own.unused, g)
+		}
 	}
-	own.unused = state[keyUnused]
-	spec.Method = own.approved.Narrowed(state, own.keeps)
+
+	spec := *q.spec
+	spec.Method = own.approved.Simplified(state, own.unused.keeps)
 	own.spec = &spec
 	return &own
 }
@@ -117,31 +111,63 @@ func (q *Question) describeSimplification() string {
 	}
 
 	var changes []string
+	remaining := q.network().Inputs()
 	for _, name := range q.approved.Inputs() {
-		var joined, kept []string
-		if v := q.context.Dictionary.Find(name); v != nil {
-			for i, level := range v.Levels {
-				if q.keeps(v, i) {
-					kept = append(kept, level)
-				} else {
-					joined = append(joined, level)
-				}
-			}
-		}
-
-		if !slices.Contains(q.network().Inputs(), name) {
+		if !slices.Contains(remaining, name) {
 			changes = append(changes, name+" is left out")
-		} else if joined != nil {
-			changes = append(changes, fmt.Sprintf("%s = %s counts as %s in the training, and gets no prediction", name, words.Or(joined), kept[0]))
+		} else if v := q.context.Dictionary.Find(name); v != nil {
+			changes = append(changes, q.unused.describeJoining(v)...)
 		}
 	}
 
 	switch hidden := q.network().Hidden(); {
 	case slices.Equal(hidden, q.approved.Hidden()):
 	case hidden == nil:
-		changes = append(changes, "there is no hidden layer")
+		changes = append(changes, "there is no hidden layer, which leaves a regression")
 	default:
-		changes = append(changes, fmt.Sprintf("the hidden units are %v instead of %v", hidden, q.approved.Hidden()))
+		units := func(layers []int) string { return rcall.Format(rcall.Vector(layers)) }
+		changes = append(changes, fmt.Sprintf("there are %s hidden units instead of %s", units(hidden), units(q.approved.Hidden())))
 	}
 	return strings.Join(changes, "; ")
+}
+
+// unusedGroups are the groups that a simplified network does not distinguish.
+type unusedGroups []engine.Group
+
+// keeps reports whether the network still distinguishes a level, or uses a number.
+func (u unusedGroups) keeps(v *table.Variable, level int) bool {
+	return !slices.ContainsFunc(u, func(g engine.Group) bool { return g.IsOf(v) && (g.Levels == nil || g.Levels[0].Index == level) })
+}
+
+// partition divides the levels of a variable, or their codes.
+func (u unusedGroups) partition(v *table.Variable, texts []string) (kept, joined []string) {
+	for level, text := range texts {
+		if u.keeps(v, level) {
+			kept = append(kept, text)
+		} else {
+			joined = append(joined, text)
+		}
+	}
+	return kept, joined
+}
+
+// describeJoining returns a clause on the joined levels of an input that remains, or nil if it has none.
+func (u unusedGroups) describeJoining(v *table.Variable) []string {
+	kept, joined := u.partition(v, v.Levels)
+	if joined == nil {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s = %s counts as %s in the training, and gets no prediction", v.Name, words.Or(joined), kept[0])}
+}
+
+// removeLevels takes the joined levels out of a model's dictionary, so that they get no prediction: stage IV must not get the risk of
+// stage I.
+func (u unusedGroups) removeLevels(d *table.Dictionary) {
+	for i := range d.Variables {
+		v := &d.Variables[i]
+		if kept, joined := u.partition(v, v.Levels); joined != nil {
+			v.Levels = kept
+			v.Codes, _ = u.partition(v, v.Codes)
+		}
+	}
 }

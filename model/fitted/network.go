@@ -20,11 +20,12 @@ type Network struct {
 	Weights    []float64      `json:"weights"`
 	// Levels are those of an outcome with more than two. The network then has one output for each.
 	Levels []string `json:"levels,omitempty"`
-	// Missing is "mean" if a column takes its Mean where its variable has a gap. An invalid value never has a prediction.
+	// Missing is "mean" or "typical" if a column takes its Mean where its variable has a gap. With "typical", that field holds the
+	// rounded mean or the indicator of the commonest level. An invalid value never has a prediction.
 	Missing string `json:"missing,omitempty"`
 }
 
-// Standardised is a column minus its mean, in standard deviations.
+// Standardised is a column minus its centre, in standard deviations. The centre is the mean, but see [Network.Missing].
 type Standardised struct {
 	Column
 	Mean float64 `json:"mean"`
@@ -44,8 +45,8 @@ func (n *Network) check() error {
 	if weights := n.perceptron().Size(); weights != len(n.Weights) {
 		return fmt.Errorf("it has %d weights, and its layers need %d", len(n.Weights), weights)
 	}
-	if n.Missing != "" && n.Missing != na.Mean {
-		return unknown("value of missing", n.Missing, []string{na.Mean})
+	if known := []string{na.Mean, na.Typical}; n.Missing != "" && !slices.Contains(known, n.Missing) {
+		return unknown("value of missing", n.Missing, known)
 	}
 
 	for _, c := range n.Columns {
@@ -91,7 +92,7 @@ func (n *Network) Layers() (layers []Layer) {
 	return layers
 }
 
-// fillGaps gives each gap in the values of the columns its column's mean.
+// fillGaps gives each gap in the values of the columns its column's centre.
 func (n *Network) fillGaps(columns [][]float64, t *table.Table) {
 	for j, c := range n.Columns {
 		for i, x := range t.Columns[c.Factors[0].Variable] {

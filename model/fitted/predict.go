@@ -4,7 +4,6 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/base/na"
 	"consilium/model"
 	"consilium/model/formula"
 	"consilium/model/internal/neural"
@@ -84,7 +83,7 @@ func (m *Model) values(t *table.Table) (columns [][]float64) {
 	for _, c := range m.columns() {
 		columns = append(columns, c.values(t))
 	}
-	if m.Network != nil && m.Network.Missing == na.Mean {
+	if m.Network != nil && m.Network.Missing != "" {
 		m.Network.fillGaps(columns, t)
 	}
 	return columns

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 
-	"consilium/internal/base/na"
 	"consilium/model/fitted"
 	"consilium/model/internal/spline"
 	"consilium/model/table"
@@ -32,7 +31,7 @@ func Marshal(m *fitted.Model) ([]byte, error) {
 
 	for _, name := range m.Variables() {
 		v := m.Dictionary.Find(name)
-		if m.Network != nil && m.Network.Missing == na.Mean {
+		if m.Network != nil && m.Network.Missing != "" {
 			b.gaps[name] = b.isGap(v)
 		}
 		b.input(v)

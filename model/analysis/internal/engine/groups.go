@@ -24,6 +24,7 @@ type Group struct {
 	Observed bool            // all patients with a value of Number count, and it may be a category
 	Interval *KnotInterval   // if not nil, only patients whose number is in this interval of a spline
 	Inner    bool            // the level is that of a condition inside a derived number
+	Removed  bool            // the group is there only for a term that the formula subtracts, so no sum distinguishes it
 }
 
 // Level is one level of a category.

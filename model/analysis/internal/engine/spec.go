@@ -22,8 +22,8 @@ type Spec struct {
 	// Invalid reports, by variable, the values that count as missing, such as an exit before the entry.
 	Invalid map[string]func(rows *table.Table, row int) bool
 
-	MeanImputed []string // those of Needs in which only an invalid value leaves a patient out, since a gap gets the mean
-	Removed     []string // those of Needs that the formula subtracts, so that no sum distinguishes their groups
+	Filled  []string // those of Needs in which only an invalid value leaves a patient out, since a gap is filled
+	Removed []string // those of Needs that the formula subtracts, so that no sum distinguishes their groups
 
 	// Advice says, by variable, what to do if one of its levels is too small, where leaving it out or joining levels makes no sense.
 	Advice map[string]func(level int) string

@@ -61,7 +61,7 @@ func (l latest[V]) get(rows *table.Table, state engine.State, weights []float64,
 		return compute()
 	}
 
-	key := cacheKey(state[fit.KeyMoments], state[keyObserved], state[keyMean], state[keySD], weights)
+	key := cacheKey(state[fit.KeyMoments], state[keyObserved], state[keyTypical], state[keyMean], state[keySD], weights)
 	result, _ := results.Get(key, func() (V, error) { return compute(), nil })
 	return result
 }

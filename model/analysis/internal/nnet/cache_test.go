@@ -36,7 +36,7 @@ func TestEachPartOfTheScalingIsInTheCacheKey(t *testing.T) {
 	rows := &table.Table{}
 	weights := []float64{1}
 
-	for _, key := range []string{fit.KeyMoments, keyObserved, keyMean, keySD} {
+	for _, key := range []string{fit.KeyMoments, keyObserved, keyTypical, keyMean, keySD} {
 		results := newLatest[string]([]*table.Table{rows})
 		results.get(rows, engine.State{key: {1}}, weights, func() string { return "stale" })
 

@@ -6,7 +6,8 @@ package nnet
 const (
 	keyMean            = "mean"              // of the scaled columns
 	keySD              = "sd"                // of the scaled columns
-	keyObserved        = "observed"          // training rows with a value in each column; present only with missing = "mean"
+	keyObserved        = "observed"          // training rows with a value in each column; present only if gaps are filled
+	keyTypical         = "typical"           // what a gap gets in each unscaled column; present only with missing = "typical"
 	keyRound           = "round"             // one more than the rounds taken
 	keyTrained         = "trained"           // training rows in the last round
 	keyCurve           = "curve"             // the records of the learning curve

@@ -15,10 +15,12 @@ import (
 	"consilium/model/table"
 )
 
-// With missing = "mean", a gap in a column of the design gets that column's pooled mean among the training rows that have a value. The
-// question has left out the rows with invalid values, so every NaN that reaches this file is a gap.
+// With missing = "mean", a gap in a column of the design gets that column's pooled mean among the training rows that have a value; for
+// "typical", see typical.go. The question has left out the rows with invalid values, so every NaN that reaches this file is a gap.
 
-// checkImputable returns why the network cannot take missing = "mean", or nil.
+func (n Network) imputes() bool { return n.Missing != "" }
+
+// checkImputable returns why the network cannot fill gaps, or nil.
 //
 // Each column's mean covers its own set of patients. If a variable entered two columns, their difference would isolate the patients by
 // whom the sets differ: the means of age, bmi and I(age + bmi) give the age of the only patient without a BMI.
@@ -66,7 +68,7 @@ func (n Network) inputOf(j int) string {
 
 // observedStep counts the training rows that have a value in each column. It is empty unless the network imputes.
 func (n Network) observedStep() engine.Step {
-	if !n.imputes {
+	if !n.imputes() {
 		return engine.Step{}
 	}
 
@@ -82,7 +84,7 @@ func (n Network) observedStep() engine.Step {
 // observedMoments returns the sums for the rough scales, each over the rows that have a value.
 func (n Network) observedMoments(train *table.Table) []float64 {
 	moments := n.Moments(train)
-	if !n.imputes {
+	if !n.imputes() {
 		return moments
 	}
 
@@ -99,15 +101,19 @@ func (n Network) observedMoments(train *table.Table) []float64 {
 	return moments
 }
 
-// fillGaps gives each gap the mean of its scaled column. Until the means are known a gap is 0, and so adds nothing to their sums.
+// fillGaps gives each gap the mean or the typical value of its scaled column. Until these are known a gap is 0, and adds nothing to sums.
 func (n Network) fillGaps(state engine.State, rows *table.Table, d *model.Dataset) {
-	means := make([]float64, n.shape.Inputs)
-	copy(means, state[keyMean])
+	fills := make([]float64, n.shape.Inputs)
+	if n.Missing == na.Typical {
+		copy(fills, scaledTypical(state, n.scales(state)))
+	} else {
+		copy(fills, state[keyMean])
+	}
 
-	for j, mean := range means {
+	for j, fill := range fills {
 		for i, value := range rows.Columns[n.inputOf(j)] {
 			if math.IsNaN(value) {
-				d.Row(i)[j] = mean
+				d.Row(i)[j] = fill
 			}
 		}
 	}
@@ -131,6 +137,11 @@ func (n Network) describeImputation(state engine.State) string {
 	if inputs == nil {
 		return ""
 	}
-	return fmt.Sprintf("Missing values of %s were replaced by the mean of the training patients, as they are in predictions.",
-		words.And(inputs))
+
+	fill := "mean"
+	if n.Missing == na.Typical {
+		fill = "rounded mean or the commonest level"
+	}
+	return fmt.Sprintf("Missing values of %s were replaced by the %s of the training patients, as they are in predictions.",
+		words.And(inputs), fill)
 }

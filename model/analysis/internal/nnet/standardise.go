@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"consilium/internal/base/na"
 	"consilium/model"
 	"consilium/model/analysis/internal/design"
 	"consilium/model/analysis/internal/engine"
@@ -53,7 +54,7 @@ func (n Network) Dataset(state engine.State, rows *table.Table) *model.Dataset {
 	scaled := n.WithScales(n.scales(state))
 	x, outcomes, _ := scaled.Matrix(rows, len(scaled.Columns))
 	d := &model.Dataset{Features: n.Names()[1:], X: slices.Concat(x...), Y: outcomes, Binary: !n.Linear}
-	if n.imputes {
+	if n.imputes() {
 		n.fillGaps(state, rows, d)
 	}
 	return d
@@ -107,7 +108,7 @@ func meanAndSD(sum, squares, rows float64) (mean, sd float64) {
 	return mean, sd
 }
 
-// takeStandardiser stores the means and standard deviations, and the initial weights.
+// takeStandardiser stores the means and standard deviations of the columns with their gaps filled, and the initial weights.
 func (n Network) takeStandardiser(state engine.State, sum []float64) (engine.State, error) {
 	columns := n.shape.Inputs
 	rows := sum[0]
@@ -116,13 +117,24 @@ func (n Network) takeStandardiser(state engine.State, sum []float64) (engine.Sta
 		return nil, engine.ErrBadSum
 	}
 
+	sums := sum[1 : 1+columns]
+	squares := sum[1+columns : 1+2*columns]
+	if n.Missing == na.Typical {
+		state = state.With(keyTypical, n.typicalValues(state, sums, squares)...)
+	}
+
+	typical := scaledTypical(state, n.scales(state))
 	mean := make([]float64, columns)
 	sd := make([]float64, columns)
 	for j := range columns {
-		if n.imputes {
-			mean[j], sd[j] = imputedMeanAndSD(sum[1+j], sum[1+columns+j], state[keyObserved][j], rows)
-		} else {
-			mean[j], sd[j] = meanAndSD(sum[1+j], sum[1+columns+j], rows)
+		switch n.Missing {
+		case na.Typical:
+			filled := float64((rows - state[keyObserved][j]) * typical[j])
+			mean[j], sd[j] = meanAndSD(sums[j]+filled, squares[j]+float64(filled*typical[j]), rows)
+		case na.Mean:
+			mean[j], sd[j] = imputedMeanAndSD(sums[j], squares[j], state[keyObserved][j], rows)
+		default:
+			mean[j], sd[j] = meanAndSD(sums[j], squares[j], rows)
 		}
 	}
 
