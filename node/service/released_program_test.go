@@ -63,3 +63,22 @@ func TestOnlyANetworkThatImputesNeedsItsRelease(t *testing.T) {
 		}
 	}
 }
+
+func TestNewOptionsOfANetworkNeedTheirRelease(t *testing.T) {
+	dictionary := []byte("[variable]\nage = { range = [0, 110] }\nsimplify = { range = [0, 9] }\n")
+	for call, needs := range map[string]bool{
+		"nnet(age ~ simplify, missing = 'mean', optimiser = 'adam')": false,
+		"nnet(age ~ ., missing = 'typical')":                         true,
+		"nnet(age ~ ., missing = 'mean', simplify = TRUE)":           true,
+		"nnet(age ~ ., simplify = FALSE)":                            true,
+		"nnet(age ~ ., optimiser = 'lbfgs')":                         true,
+		"summary(nnet::nnet(age ~ ., optimizer=lbfgs))":              true,
+	} {
+		text := "name = 'pilot'\ndictionary = 'd.toml'\n[analysis]\nQ = \"" + call + "\"\n"
+		spec, err := study.Parse([]byte(text), func(string) ([]byte, error) { return dictionary, nil })
+		require.NoError(t, err)
+		if got := slices.ContainsFunc(featuresOf(spec), func(u usage) bool { return !u.feature.In("0.10.0") }); got != needs {
+			t.Errorf("%s: needs a release after 0.10.0: %v, want %v", call, got, needs)
+		}
+	}
+}

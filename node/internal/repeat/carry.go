@@ -128,10 +128,10 @@ func (c Comparison) withOtherCarry() []*study.Study {
 	return slices.DeleteFunc(slices.Clone(c.Earlier), func(e *study.Study) bool { return carries(e) == carries(c.Study) || !c.dependsOnCarry(e) })
 }
 
-// dependsOnCarry reports whether the study repeats a network of an earlier one to which the key carry applies.
+// dependsOnCarry reports whether the study may repeat a network of an earlier one to which the key carry applies.
 func (c Comparison) dependsOnCarry(earlier *study.Study) bool {
 	s := c.Study
-	return s.Kind() == study.Questions && areComparable(s, earlier) && slices.ContainsFunc(sharedNetworks(s, earlier), canCarry)
+	return s.Kind() == study.Questions && areComparable(s, earlier) && sharedNetworks(s, earlier, mayCarryAlike) != nil
 }
 
 func carries(s *study.Study) bool { return s.Carry != nil && *s.Carry }

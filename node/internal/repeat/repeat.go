@@ -10,7 +10,6 @@ import (
 	"cmp"
 	"fmt"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -109,7 +108,9 @@ func Retraces(a, b *study.Study) bool {
 
 	switch a.Kind() {
 	case study.Questions: // with and without carried gradients, the weights are rounded differently
-		return slices.ContainsFunc(sharedNetworks(a, b), func(q *analysis.Question) bool { return carries(a) == carries(b) || !canCarry(q) })
+		return slices.ContainsFunc(sharedNetworks(a, b, isSameCall), func(q *analysis.Question) bool {
+			return carries(a) == carries(b) || !canCarry(q)
+		})
 	case study.Task:
 		return !usesNewton(a) && reflect.DeepEqual(taskRecipe(a), taskRecipe(b))
 	case study.Program:
@@ -122,32 +123,6 @@ func Retraces(a, b *study.Study) bool {
 // areComparable reports whether two studies are of one kind and about the same patients, and have no noise, which leads to other models.
 func areComparable(a, b *study.Study) bool {
 	return a.Kind() == b.Kind() && a.Privacy == nil && b.Privacy == nil && a.Population == b.Population
-}
-
-// duration matches the arguments of nnet that only decide when it stops, and which of its models is kept.
-var duration = regexp.MustCompile(`^(rounds|patience|best)=`)
-
-// sharedNetworks returns the networks of a that b trains too. Both studies ask questions.
-func sharedNetworks(a, b *study.Study) (shared []*analysis.Question) {
-	for _, q := range a.Questions() {
-		call := networkCall(q)
-		if call != "" && slices.ContainsFunc(b.Questions(), func(other *analysis.Question) bool { return networkCall(other) == call }) {
-			shared = append(shared, q)
-		}
-	}
-	return shared
-}
-
-// networkCall returns the arguments of nnet, regardless of spacing, order and duration. It returns "" for any other question.
-func networkCall(q *analysis.Question) string {
-	inner, is := strings.CutPrefix(strings.Join(strings.Fields(q.Text), ""), "nnet(")
-	if !is {
-		return ""
-	}
-
-	arguments := slices.DeleteFunc(strings.Split(strings.TrimSuffix(inner, ")"), ","), duration.MatchString)
-	slices.Sort(arguments)
-	return strings.Join(arguments, ",")
 }
 
 // usesNewton reports whether a task is fitted by Newton's method. All its sums count as first sums, which every study shares, so no

@@ -1,0 +1,42 @@
+package study
+
+import (
+	"consilium/internal/base/na"
+	"consilium/internal/base/words"
+	"consilium/model/analysis"
+	"consilium/node/internal/nnetcall"
+)
+
+// These paragraphs tell approvers what the options missing and simplify of nnet do, and what they can reveal.
+const (
+	meanRisk = "A missing value is replaced by the exact average, which no real patient has. " +
+		"If very few patients lack an item, any member can work out their whole records. " +
+		"If one hospital lacks an item altogether, any member can work out its totals, such as its deaths. " +
+		`With missing = "typical" these risks are much smaller.`
+
+	typicalRisk = "A missing value is replaced by a typical one: the commonest answer, or the rounded average. " +
+		"That can give one patient a combination that nobody else has, such as “never smoked” beside “former smoker”. " +
+		"Any member could then work out that patient's whole record. " +
+		"A replaced number can stand out too, in a logarithm or curve, or if real values are rounded more coarsely."
+
+	simplifyRisk = "If patients are too few, the network may leave out items, join rare answers with common ones, or get smaller. " +
+		"That never adds an item or changes the patients, and the results name each change. " +
+		"Another item or a second study can still set the patients with a rare answer apart. " +
+		"Any member could then work out their totals, or a single patient's whole record."
+)
+
+// describeNetworkOptions returns the paragraphs that apply to some questions, each once.
+func describeNetworkOptions(asked analysis.Together) (paragraphs []string) {
+	for _, call := range nnetcall.All(asked) {
+		switch call.Options["missing"] {
+		case na.Mean:
+			paragraphs = words.Add(paragraphs, meanRisk)
+		case na.Typical:
+			paragraphs = words.Add(paragraphs, typicalRisk)
+		}
+		if call.Simplifies() {
+			paragraphs = words.Add(paragraphs, simplifyRisk)
+		}
+	}
+	return paragraphs
+}
