@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 
+	"consilium/internal/app/rehearsal"
 	"consilium/internal/core/newstudy"
 	"consilium/node"
 	"consilium/node/identity"
@@ -19,6 +20,11 @@ import (
 	"consilium/protocol/scheme"
 	"consilium/testnet/internal/rig"
 )
+
+// forecast returns what real nodes would make of the networks. Unless the command knows better, they read the tables as the demo has.
+func (ask AskOptions) forecast() *rehearsal.Forecast {
+	return cmp.Or(ask.demo.Forecast, &rehearsal.Forecast{Questions: ask.Questions, Tables: ask.Tables})
+}
 
 // checkAsHospitals checks a study as real hospitals with these tables would, and returns all their reasons to refuse it, such as their
 // disclosure rules. `demo --study` calls it before it rehearses the study. The check needs homes and a signed roster, which are made in a

@@ -126,7 +126,7 @@ func askOnShares(ctx context.Context, ask AskOptions, opt Options, where inProce
 	r.Shares.Coefficients = answered.Solved
 	r.Shares.Steps = answered.Steps
 	r.answer(ask.Questions, answered.Known)
-	ask.Questions.Rehearse(r.Answers, ask.Tables)
+	ask.forecast().Annotate(r.Answers)
 	r.Seconds = time.Since(started).Seconds()
 	return r, nil
 }

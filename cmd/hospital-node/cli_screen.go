@@ -75,3 +75,9 @@ func (a *app) live() bool { return !a.quiet && a.screen().Live() }
 func (a *app) warnf(format string, args ...any) {
 	a.screen().Note("Warning: " + fmt.Sprintf(format, args...))
 }
+
+func (a *app) warnAll(warnings []string) {
+	for _, warning := range warnings {
+		a.warnf("%s", warning)
+	}
+}

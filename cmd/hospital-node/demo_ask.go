@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"consilium/internal/base/curve"
@@ -19,20 +20,22 @@ import (
 	"consilium/testnet"
 )
 
-// runAsk puts questions to hospitals on this machine.
-func runAsk(ctx context.Context, a *app, d *design, m testnet.Manifest) (any, error) {
+// runAsk puts questions to hospitals on this machine, and prints the verdict after their answers.
+func runAsk(ctx context.Context, a *app, d *design, m testnet.Manifest, v verdict) (any, error) {
 	page := reports.Page{Name: m.Study.Name, Population: m.Study.Population}
 	if d.kind != fileKind { // a study file is asked under the disclosure rules
 		page.Name = cmp.Or(d.keys.Name, "Demonstration")
 		a.printNoRulesNotice()
 	}
 
+	d.demo.Forecast = v.forecast
 	result, err := d.runDemo(ctx, a, m, a.testnetProgress().Event)
 	if err != nil {
 		return nil, err
 	}
 	answers := result.Report.(*testnet.AskReport)
 	answers.Replay = d.replayCommand()
+	answers.Notes = slices.Concat(answers.Notes, v.remarks, v.warnings)
 	page.Hospitals = answers.Hospitals
 	page.Dictionary = result.Dictionary
 	page.Answers = answers.Answers
@@ -43,6 +46,7 @@ func runAsk(ctx context.Context, a *app, d *design, m testnet.Manifest) (any, er
 	}
 	if err == nil {
 		a.printf("%s", answers.Text(page.Dictionary))
+		v.print(a)
 
 		// If some questions were refused, the command fails, although the other answers are printed and saved.
 		if without := job.Unanswered(answers.Answers); without != nil {

@@ -47,6 +47,7 @@ func (d *design) rows() (all []flagRow) {
 // bind gives cmd all flags of the table. Those that it is excused from are hidden, and exist only to be refused with their reason.
 func (d *design) bind(cmd *cobra.Command, command studyCommand) {
 	d.command = command
+	d.path = cmd.CommandPath
 	d.flags = cmd.Flags()
 	d.seed = rehearsal.DefaultSeed
 	d.testFraction = study.DefaultTestFraction
@@ -79,7 +80,7 @@ func (d *design) define(row flagRow) {
 	case *float64:
 		d.flags.Float64Var(v, row.name, *v, row.usage)
 	case *[]string:
-		if v == &d.complete || v == &d.keys.Helpers { // names have no commas, so commas may separate them
+		if v == &d.complete || v == &d.without || v == &d.keys.Helpers { // names have no commas, so commas may separate them
 			d.flags.StringSliceVar(v, row.name, nil, row.usage)
 		} else {
 			d.flags.StringArrayVar(v, row.name, nil, row.usage)
@@ -98,7 +99,7 @@ func readsEnvironment(command studyCommand, name string) bool {
 	case proposeCommand:
 		return name == "ask"
 	}
-	return !slices.Contains([]string{"name", "purpose", "outcome", "file"}, name)
+	return !slices.Contains([]string{"name", "purpose", "outcome", "without", "file"}, name)
 }
 
 // given reports whether any of the flags was set.

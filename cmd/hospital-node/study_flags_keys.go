@@ -86,7 +86,7 @@ func (d *design) networkOptions() (options []studytext.Option) {
 // calls returns the questions, with the options that flags give to each nnet.
 func (d *design) calls() []string {
 	if d.kind == outcomeKind {
-		return []string{d.keepOptimiser(d.outcomeCall())}
+		return []string{d.outcomeCall()}
 	}
 
 	calls := slices.Clone(d.questions)

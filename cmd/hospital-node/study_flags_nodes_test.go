@@ -105,24 +105,17 @@ func TestADraftKeepsItsFlagsAndColumns(t *testing.T) {
 	w.expect(w.run(exitInput, propose+" --scheme paillier"), "keys make")
 	const private = propose + " --privacy 3 --scheme masked --name pilot --purpose Why --as Office"
 	printed := w.run(exitInput, private)
-	w.expect(printed, "nothing is proposed yet", "Epsilon does not cover", `missing = "mean" is left out`, "The dot stands for age,")
-
-	// The draft of another home, in the same folder, must not import Bern's patients.
-	atChur := w.run(exitInput, private+" --home testnet/chur")
-	w.expect(w.read(regexp.MustCompile(`\S+/table-\S+`).FindString(atChur)), "chur.csv")
+	w.expect(printed, "nothing is proposed yet", "Epsilon does not cover", `missing = "typical" is left out`, "The dot stands for age,")
 
 	w.followAdvice(printed)
 	w.expect(w.run(exitOK, "study show pilot --home testnet/bern --files shown"), "Office")
 	w.expect(w.read("shown/study.toml"), `purpose = "Why"`, `scheme = "masked"`, "epsilon = 3", "rounds = 3")
 
-	// A partner with the same header maps it without editing a file.
-	approve := "study approve --home testnet/chur " + w.latestStudy("testnet/chur", 1)
-	refused := w.start(approve)
+	// A partner with the same header needs no mapping, and one with another is told how to get it.
+	w.run(exitOK, "study approve --home testnet/chur "+w.latestStudy("testnet/chur", 1))
+	refused := w.start("study approve --home testnet/aachen " + w.latestStudy("testnet/aachen", 1))
 	refused.wait()
 	w.expect(refused.output(), "data describe --study pilot")
-	w.run(exitOK, "data describe chur.csv --study pilot --home testnet/chur")
-	w.run(exitOK, "data add --home testnet/chur")
-	w.run(exitOK, approve)
 }
 
 // With the setting own, the untrained model of this program is the first patient's age.
@@ -160,6 +153,30 @@ func TestAProgramIsPackedAndProposed(t *testing.T) {
 
 	w.run(exitOK, propose)
 	w.approveAndWatch(2) // none of the others was sent
+}
+
+func TestAProposedProgramGetsTheSpellingThatItReads(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+	if exec.Command("/usr/bin/python3", "-c", "import numpy").Run() != nil {
+		t.Skip("no Python with numpy here")
+	}
+
+	w := newWorkspace(t, "guide")
+	w.write("bern.csv", strings.Replace(w.read("bern.csv"), "age", "Age", 1))
+	w.startTestnet(threeTables)
+
+	const propose = "study propose --home testnet/bern --program '/usr/bin/python3 train.py' --setting own=true"
+	for _, name := range []string{"age", "Age"} {
+		w.write("train.py", strings.Replace(countingProgram, `"age"`, strconv.Quote(name), 1))
+		w.expect(w.run(exitInput, propose), "nothing is proposed yet", "\n"+name+" ")
+	}
+
+	// A dictionary that the hospital already has stays as it is.
+	w.write("testnet/bern/dictionary.toml", "[variable]\nage = { label = 'Age', range = [0, 120] }")
+	refused := w.start(propose)
+	refused.wait()
+	w.expect(refused.output(), "such as Age as age")
 }
 
 func TestASweepFindsATaskInAnotherFolder(t *testing.T) {

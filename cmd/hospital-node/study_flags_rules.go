@@ -40,9 +40,7 @@ var kindLabels = map[studyKind]string{
 // parse checks the command line, completes it, and prints its warnings.
 func (d *design) parse(a *app, tables []string) error {
 	warnings, err := d.read(tables)
-	for _, warning := range warnings {
-		a.warnf("%s", warning)
-	}
+	a.warnAll(warnings)
 
 	// That variable has made the rehearsals private: see readsEnvironment.
 	if d.proposes() && d.kind != fileKind && !d.given("privacy") && os.Getenv("HOSPITAL_NODE_PRIVACY") != "" {

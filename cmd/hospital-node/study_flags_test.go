@@ -32,7 +32,7 @@ func parseDesign(t *testing.T, command studyCommand, line string) (d *design, wa
 func effectOf(t *testing.T, d *design) string {
 	s, err := d.study()
 	require.NoError(t, err)
-	all := []any{d.kind, s, d.programCommand, d.frozen.isLocal, d.seed}
+	all := []any{d.kind, s, d.without, d.programCommand, d.frozen.isLocal, d.seed}
 
 	switch d.command {
 	case proposeCommand:
@@ -137,10 +137,12 @@ func checkFlag(t *testing.T, base *design, line string, row flagRow) {
 }
 
 func TestFlagsReachANetwork(t *testing.T) {
+	const mlp = ` ~ ., decay = 1, missing = "typical", hidden = 8, simplify = TRUE`
 	for line, want := range map[string]string{
-		"--outcome y":                                      `nnet(y ~ ., decay = 1, missing = "mean")`,
-		"--outcome 'ASA class' --model mlp":                "nnet(`ASA class` ~ ., decay = 1, missing = \"mean\", hidden = 8)",
-		"--outcome y --decay 0 --rounds 5":                 `nnet(y ~ ., decay = 0, missing = "mean", rounds = 5)`,
+		"--outcome y":                                      `nnet(y ~ ., decay = 1, missing = "typical", simplify = TRUE, optimiser = "lbfgs")`,
+		"--outcome 'ASA class' --model mlp":                "nnet(`ASA class`" + mlp + `, optimiser = "lbfgs")`,
+		"--outcome 'Surv(t, y)' --model mlp":               "nnet(Surv(t, y)" + mlp + ")",
+		"--outcome y --decay 0 --rounds 5":                 `nnet(y ~ ., decay = 0, missing = "typical", simplify = TRUE, rounds = 5)`,
 		"--outcome y --privacy 1 --rate 0.03":              `nnet(y ~ ., decay = 1, rate = 0.03, optimiser = "adam")`,
 		"--outcome y --reveal answer --rate 0.5":           "nnet(y ~ ., decay = 1, rate = 0.5)",
 		"--ask 'table(y)' --ask 'nnet(y~x)' --rounds 5":    "table(y); nnet(y~x, rounds = 5)",
@@ -170,7 +172,7 @@ func TestEachStudyGetsANameOfItsOwn(t *testing.T) {
 	for _, flags := range []string{"", "--privacy 1", "--privacy 2", "--scheme masked", "--rounds 3", "--purpose p", "--dictionary d.toml"} {
 		d, _, err := parseDesign(t, proposeCommand, "--ask 'nnet(y ~ x)' "+flags)
 		require.NoError(t, err)
-		require.NoError(t, folder.writeStudy(&app{}, d))
+		require.NoError(t, folder.writeStudy(d, localData{}))
 
 		if other, taken := seen[folder.generatedName]; taken {
 			t.Errorf("%q and %q give the same name", flags, other)

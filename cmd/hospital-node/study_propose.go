@@ -29,7 +29,7 @@ const (
 		"  hospital-node study propose --home bern --ask 'glm(readmitted ~ age + sex, binomial)'\n" +
 		"  hospital-node study propose --home bern readmission.toml"
 
-	proposeCommonFlags = "home outcome model program ask dictionary rounds scheme privacy name purpose as again draft reveals"
+	proposeCommonFlags = "home outcome without model program ask dictionary rounds scheme privacy name purpose as again draft reveals"
 )
 
 func newStudyPropose(a *app) *cobra.Command {

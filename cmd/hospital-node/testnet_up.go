@@ -56,7 +56,7 @@ const (
 		"  hospital-node testnet up patients.csv --program 'python3 train.py'\n" +
 		"  hospital-node testnet up aachen.csv bern.csv chur.csv --study study.toml"
 
-	upCommonFlags = "dir outcome model program ask study interpreter hospitals split rounds scheme hybrid privacy tolerate-dropouts"
+	upCommonFlags = "dir outcome without model program ask study interpreter hospitals split rounds scheme hybrid privacy tolerate-dropouts"
 )
 
 func newTestnetUp(a *app) *cobra.Command {

@@ -26,7 +26,6 @@ type Asked struct {
 	Levels     []string // as for [Cohort.SetLevels]: the draft keeps the rare levels of these variables
 	Population string
 	Strict     bool // what a hospital would have to decide stops the answer, also where few patients have it
-	Drafted    bool // the dictionary was drafted from these tables, so [MatchColumns] applies
 
 	Split string // of a single table: COLUMN by its values, COLUMN:ALPHA by a Dirichlet distribution over them; empty: evenly
 	Seed  uint64 // of the split
@@ -123,46 +122,55 @@ func offsetsOf(questions []string) (only []string) {
 // FromFiles reads a user's tables, each a data file or a table.toml. Several tables become one hospital each, named after the
 // file; a single one is partitioned among that many hospitals (0: the default). Without a dictionary it drafts one.
 func FromFiles(ctx context.Context, dictionary string, files []string, hospitals int, about Asked) (*Cohort, error) {
-	c, err := fromFiles(ctx, dictionary, files, hospitals, about)
-	if err != nil {
-		return nil, &input.Error{Cause: err}
+	c, left, err := Read(ctx, dictionary, files, hospitals, about)
+	if err == nil && left != nil && slices.Contains(about.Variables, ".") {
+		c.Notes = append(c.Notes, DescribeLeftOut(left))
 	}
-	return c, nil
+	return c, err
 }
 
-func fromFiles(ctx context.Context, dictionary string, files []string, hospitals int, about Asked) (*Cohort, error) {
+// Read is [FromFiles], but returns the columns that are no variables instead of noting them.
+func Read(ctx context.Context, dictionary string, files []string, hospitals int, about Asked) (*Cohort, []table.LeftOut, error) {
 	if err := CheckSplit(about.Split, len(files)); err != nil {
-		return nil, err
+		return nil, nil, &input.Error{Cause: err}
 	}
 
 	c, left, err := readFiles(ctx, dictionary, files, about)
+	if err == nil {
+		err = c.makeHospitals(ctx, files, hospitals, about, left)
+	}
 	if err != nil {
-		return nil, err
+		return nil, nil, &input.Error{Cause: err}
 	}
 
+	if namesColumn(about.Split) {
+		left = append(left, c.dropSiteVariable(about)...)
+	}
+	return c, left, nil
+}
+
+// makeHospitals partitions a single table, and checks the number and the names of the hospitals.
+func (c *Cohort) makeHospitals(ctx context.Context, files []string, hospitals int, about Asked, left []table.LeftOut) error {
 	switch {
 	case len(files) == 1:
 		a, err := c.assignRows(ctx, files[0], about, left, hospitals)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if c.partition(a.names, a.owners); a.note != "" {
 			c.Notes = append(c.Notes, a.note)
 		}
-		if namesColumn(about.Split) {
-			c.dropSiteVariable(about)
-		}
 	case hospitals != 0 && hospitals != len(files):
-		return nil, fmt.Errorf("--hospitals is %d, but there are %d tables: leave --hospitals out, or give a single table to partition",
+		return fmt.Errorf("--hospitals is %d, but there are %d tables: leave --hospitals out, or give a single table to partition",
 			hospitals, len(files))
 	}
 
 	for i, name := range c.Names {
 		if slices.Contains(c.Names[:i], name) {
-			return nil, fmt.Errorf("hospitals are named after their files, and two files would give the name %q: rename one of them", name)
+			return fmt.Errorf("hospitals are named after their files, and two files would give the name %q: rename one of them", name)
 		}
 	}
-	return c, nil
+	return nil
 }
 
 // CheckSplit checks Asked.Split for a number of tables, before any of them is read.
@@ -179,7 +187,7 @@ func CheckSplit(text string, tables int) error {
 	return nil
 }
 
-// readFiles reads each file as one hospital's table. It also returns the columns that a drafted dictionary leaves out.
+// readFiles reads each file as one hospital's table. It also returns the columns that are no variables.
 func readFiles(ctx context.Context, dictionary string, files []string, asked Asked) (*Cohort, []table.LeftOut, error) {
 	var d *table.Dictionary
 	var mappings []*table.Mapping
@@ -197,11 +205,6 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 		m, err := table.MappingOf(file)
 		if err != nil {
 			return nil, nil, err
-		}
-		if asked.Drafted && d != nil {
-			if _, err := MatchColumns(ctx, m, d); err != nil {
-				return nil, nil, err
-			}
 		}
 		m.Asked = asked.Variables
 		m.Options = options
@@ -227,11 +230,15 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 		if err := c.renameAsAsked(asked.Variables, left, reports); err != nil {
 			return nil, nil, err
 		}
+	} else {
+		left = UnusedColumns(reports...)
 	}
 
+	subtracted := outcome.Subtracted(asked.Questions)
+	used := slices.DeleteFunc(slices.Clone(asked.Variables), func(name string) bool { return slices.Contains(subtracted, name) })
 	for _, r := range reports {
-		if asked.Variables != nil {
-			r.About(c.Dictionary, asked.Variables, asked.Population)
+		if used != nil {
+			r.About(c.Dictionary, used, asked.Population)
 		}
 		if !asked.Strict {
 			r.Overlook()
@@ -279,10 +286,8 @@ func (c *Cohort) renameAsAsked(asked []string, left []table.LeftOut, reports []*
 
 		v := c.Dictionary.Called(name)
 		if v == nil {
-			for _, l := range left {
-				if strings.EqualFold(l.Column, name) || table.PlainName(l.Column, "_") == table.PlainName(name, "_") {
-					return fmt.Errorf("column %q cannot be used as a variable: %s", l.Column, l.Why)
-				}
+			if err := CheckUsable(left, name); err != nil {
+				return err
 			}
 			continue // the question names what was probably meant
 		}

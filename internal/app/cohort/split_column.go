@@ -91,11 +91,11 @@ func keepsTogether(groups, owners []int) bool {
 }
 
 // dropSiteVariable removes the column that has named the hospitals from the dictionary, so that it is no input of y ~ . or of a
-// program. It stays if a question names it.
-func (c *Cohort) dropSiteVariable(about Asked) {
+// program. It stays if a question names it. The result has the column if it was removed.
+func (c *Cohort) dropSiteVariable(about Asked) []table.LeftOut {
 	site := c.Dictionary.Called(about.Split)
 	if site == nil || slices.Contains(about.Variables, site.Name) {
-		return
+		return nil
 	}
 
 	name := site.Name
@@ -103,4 +103,5 @@ func (c *Cohort) dropSiteVariable(about Asked) {
 	if c.Drafted != "" {
 		c.Drafted = Describe(c.Dictionary)
 	}
+	return []table.LeftOut{{Column: name, Why: "it names the hospitals"}}
 }

@@ -34,6 +34,35 @@ func SplitFile(ctx context.Context, dir, dictionary, file string, hospitals int,
 	return p, nil
 }
 
+// Mappings returns each hospital's table as its node would get it. A single file is split into a temporary folder, which remove deletes.
+func Mappings(ctx context.Context, dictionary string, files []string, hospitals int, about Asked) (_ []*table.Mapping, remove func(), err error) {
+	dir, err := os.MkdirTemp("", "consilium-parts-*")
+	if err != nil {
+		return nil, nil, err
+	}
+	defer func() {
+		if err != nil {
+			os.RemoveAll(dir)
+		}
+	}()
+
+	if len(files) == 1 {
+		parts, err := SplitFile(ctx, dir, dictionary, files[0], hospitals, about)
+		if err != nil {
+			return nil, nil, err
+		}
+		files = parts.Mappings
+	}
+
+	mappings := make([]*table.Mapping, len(files))
+	for i, file := range files {
+		if mappings[i], err = table.MappingOf(file); err != nil {
+			return nil, nil, err
+		}
+	}
+	return mappings, func() { os.RemoveAll(dir) }, nil
+}
+
 func splitFile(ctx context.Context, dir, dictionary, file string, hospitals int, about Asked) (*Parts, error) {
 	c, left, err := readFiles(ctx, dictionary, []string{file}, about)
 	if err != nil {
@@ -49,7 +78,7 @@ func splitFile(ctx context.Context, dir, dictionary, file string, hospitals int,
 		return nil, err
 	}
 	d := c.Dictionary
-	if dictionary == "" { // the draft's variables are not mapped to columns, and only the rows are needed
+	if dictionary == "" { // only the rows are needed
 		d = &table.Dictionary{}
 	}
 	texts, err := divideRows(ctx, m, d, c.Tables[0], a.owners, len(a.names))
@@ -61,7 +90,7 @@ func splitFile(ctx context.Context, dir, dictionary, file string, hospitals int,
 	if err != nil {
 		return nil, err
 	}
-	keeper, err := newFormatKeeper(ctx, file, c.Dictionary, about.Variables, about.Drafted || dictionary == "")
+	keeper, err := newFormatKeeper(ctx, file, c.Dictionary, about.Variables)
 	if err != nil {
 		return nil, err
 	}

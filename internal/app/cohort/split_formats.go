@@ -24,8 +24,8 @@ type formatKeeper struct {
 // formats has values for the keys decimal and dates of a table.toml. An empty one is guessed.
 type formats struct{ decimal, dates string }
 
-// newFormatKeeper reads the whole table as a hospital would read it. drafted says that [MatchColumns] applies.
-func newFormatKeeper(ctx context.Context, file string, d *table.Dictionary, variables []string, drafted bool) (*formatKeeper, error) {
+// newFormatKeeper reads the whole table as a hospital would read it.
+func newFormatKeeper(ctx context.Context, file string, d *table.Dictionary, variables []string) (*formatKeeper, error) {
 	m, err := table.MappingOf(file)
 	if err != nil {
 		return nil, err
@@ -38,11 +38,6 @@ func newFormatKeeper(ctx context.Context, file string, d *table.Dictionary, vari
 		ofAll.decimal, ofAll.dates = reports[0].Formats()
 	}
 
-	if drafted {
-		if _, err := MatchColumns(ctx, m, d); err != nil {
-			return nil, err
-		}
-	}
 	whole, report, err := table.Open(ctx, m, d)
 	if err != nil {
 		return nil, err
@@ -69,7 +64,6 @@ func (k *formatKeeper) mappingOfPart(keys map[string]any, text []byte, has func(
 		if err != nil {
 			return nil, err
 		}
-		m.Column = k.mapping.Column
 		got, _, err := table.Read(text, m, want.Dictionary)
 		if err != nil {
 			return nil, err

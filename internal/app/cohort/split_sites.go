@@ -49,7 +49,7 @@ func readSites(ctx context.Context, file string, about Asked) (*siteColumn, erro
 		return nil, fmt.Errorf("split: %s is missing in %s, and every row needs a hospital: fill it in, or remove those rows",
 			name, words.Count(missing, "row"))
 	}
-	cells, report, err := readCells(ctx, file, v.Name)
+	cells, report, err := readCells(ctx, file, v)
 	if err != nil {
 		return nil, fmt.Errorf("split: %w", err)
 	}
@@ -70,24 +70,21 @@ func readSites(ctx context.Context, file string, about Asked) (*siteColumn, erro
 }
 
 // readCells returns the texts of a drafted variable's cells, without the empty ones.
-func readCells(ctx context.Context, file, variable string) ([]string, *table.Report, error) {
+func readCells(ctx context.Context, file string, v *table.Variable) ([]string, *table.Report, error) {
 	m, err := table.MappingOf(file)
 	if err != nil {
 		return nil, nil, err
 	}
-	d := &table.Dictionary{Variables: []table.Variable{{Name: variable, Text: true, File: []string{}}}}
-	if _, err := MatchColumns(ctx, m, d); err != nil {
-		return nil, nil, err
-	}
 
+	d := &table.Dictionary{Variables: []table.Variable{{Name: v.Name, Label: v.Label, Text: true, File: []string{}}}}
 	t, report, err := table.Open(ctx, m, d)
 	if err != nil {
 		return nil, nil, err
 	}
 	var cells []string
-	for _, at := range t.Columns[variable] {
+	for _, at := range t.Columns[v.Name] {
 		if !math.IsNaN(at) {
-			cells = append(cells, t.Files[variable][int(at)])
+			cells = append(cells, t.Files[v.Name][int(at)])
 		}
 	}
 	return cells, report, nil

@@ -22,7 +22,7 @@ func (c *Cohort) DictionaryText() ([]byte, error) {
 	return entriesText(c.Dictionary.Entries(nil))
 }
 
-// SourceDictionary returns a dictionary.toml for the files from which the dictionary was drafted. See also [MatchColumns].
+// SourceDictionary returns a dictionary.toml for the files from which the dictionary was drafted.
 func (c *Cohort) SourceDictionary() ([]byte, error) {
 	// Unlike Entries, the dictionary's JSON has the codes, and the texts that mean missing.
 	var whole struct {

@@ -57,15 +57,13 @@ func Complete(variables []string) any {
 	return names
 }
 
-// Respell replaces the columns' names in a question, such as Age, by those of the dictionary's variables. The rest stays as it was typed.
-// only, unless it is nil, selects the names.
-func Respell(question string, d *table.Dictionary, only func(name string) bool) string {
+// Operands returns each occurrence of a name in a question, other than the names of functions and arguments.
+func Operands(question string) (names []formula.Expr) {
 	e, err := formula.Parse(question)
 	if err != nil { // the study reports it
-		return question
+		return nil
 	}
 
-	var names []formula.Expr
 	var visit func(e formula.Expr)
 	visit = func(e formula.Expr) {
 		switch {
@@ -80,6 +78,13 @@ func Respell(question string, d *table.Dictionary, only func(name string) bool) 
 		}
 	}
 	visit(e)
+	return names
+}
+
+// Respell replaces the columns' names in a question, such as Age, by those of the dictionary's variables. The rest stays as it was typed.
+// only, unless it is nil, selects the names.
+func Respell(question string, d *table.Dictionary, only func(name string) bool) string {
+	names := Operands(question)
 
 	// From the end, so that the positions of the remaining names hold.
 	slices.SortFunc(names, func(a, b formula.Expr) int { return b.At - a.At })
@@ -95,7 +100,7 @@ func Respell(question string, d *table.Dictionary, only func(name string) bool) 
 		before := string([]rune(question)[:name.At-1])
 		for _, typed := range []string{name.Text, "`" + name.Text + "`"} {
 			if after, found := strings.CutPrefix(question, before+typed); found {
-				question = before + formula.Expr{Kind: formula.Name, Text: v.Name}.String() + after
+				question = before + Name(v.Name) + after
 				break
 			}
 		}

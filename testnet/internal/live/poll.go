@@ -97,6 +97,11 @@ func (p *poller) resultOf(ctx context.Context, member *standing.Resident, study 
 	}
 
 	p.result, _ = fetchResult(ctx, member, study) // the next poll tries again
+	if p.result != nil {
+		for _, warning := range standing.WarningsOn(p.federation, study.Name) {
+			p.result.Text += "\n\nWarning: " + warning
+		}
+	}
 	return p.result
 }
 

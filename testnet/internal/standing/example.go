@@ -21,7 +21,7 @@ const pilotQuestions = `"Patients"   = "table1(age + sex + chol ~ disease)"
 // WatchedNetwork returns what --model mlp trains, with some options overridden. Its weight decay keeps it from overfitting, so its last
 // model is kept and every sum is a round of training.
 func WatchedNetwork(overrides ...studytext.Option) string {
-	return studytext.Network("disease", []studytext.Option{
+	return studytext.Network("disease ~ .", []studytext.Option{
 		{Name: "hidden", Value: "c(3)"},
 		{Name: "optimizer", Value: "'adam'"},
 		{Name: "rate", Value: "0.03"},

@@ -32,7 +32,9 @@ type Playground struct {
 	Scheme    string // of that study; empty: shamir. With paillier, here or in Study, the federation gets the published test key
 	Hybrid    bool   // that study has this key
 
-	// Drafted says that the dictionary of Study was drafted from Tables. The hospitals then get the entries of table.toml that it needs.
+	// Drafted says that the dictionary of Study was drafted from Tables.
+	//
+	// Deprecated: it has no effect, since a node finds the column from which a variable was drafted.
 	Drafted bool
 
 	Interpreter string // that runs the study's program; empty: the one with which it was checked
@@ -41,6 +43,10 @@ type Playground struct {
 
 	Settings rehearsal.Testnet // the command's further flags
 }
+
+// WarningsOn returns what the command that has opened a testnet wants to say beside the result of a study. It is no method, because
+// Federation is public.
+func WarningsOn(f *Federation, study string) []string { return f.opener.Settings.Warnings[study] }
 
 func seedOf(given *uint64) uint64 { return *cmp.Or(given, new(uint64(rehearsal.DefaultSeed))) }
 
@@ -64,9 +70,7 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 	}
 	if federation != nil {
 		federation.opener = &f
-		if study, err = f.resume(federation); err == nil {
-			err = f.matchColumns(ctx, federation)
-		}
+		study, err = f.resume(federation)
 		return federation, study, err
 	}
 
@@ -115,7 +119,7 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 	}
 	if err == nil {
 		federation.opener = &f
-		err = errors.Join(f.allowPrograms(federation), f.matchColumns(ctx, federation), made.write(f.Dir), federation.Keep())
+		err = errors.Join(f.allowPrograms(federation), made.write(f.Dir), federation.Keep())
 	}
 	return federation, f.Study, err
 }
@@ -169,7 +173,7 @@ func (f Playground) addHelpers(all []Table) ([]Table, error) {
 // splitTable divides the only table among the hospitals. A study, unless it is nil, supplies the dictionary and the clusters that must
 // stay together.
 func (f Playground) splitTable(ctx context.Context, s *study.Study) (tables []Table, err error) {
-	about := cohort.Asked{Split: f.Split, Seed: seedOf(f.Settings.Seed), Drafted: f.Drafted}
+	about := cohort.Asked{Split: f.Split, Seed: seedOf(f.Settings.Seed)}
 	var dictionary string
 	if s != nil && s.Dictionary != "" {
 		dictionary = filepath.Join(s.Folder(), s.Dictionary)

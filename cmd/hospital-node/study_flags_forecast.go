@@ -1,0 +1,174 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+
+	"consilium/internal/app/cohort"
+	"consilium/internal/app/rehearsal"
+	"consilium/internal/app/studytext"
+	"consilium/internal/base/words"
+	"consilium/model/table"
+	"consilium/node/study"
+)
+
+// This file tells a rehearsal of networks what would happen if its first hospital typed the same flags after `study propose`.
+
+// verdict is a forecast, with what the person should know about the reading of the tables.
+type verdict struct {
+	forecast *rehearsal.Forecast // nil if there is none
+	warnings []string
+	remarks  []string
+}
+
+// foretell takes the way of real nodes through the rehearsal's tables. It reports no error, since the rehearsal itself reports bad input.
+func (d *design) foretell(ctx context.Context) (v verdict) {
+	if !d.canForetell() {
+		return v
+	}
+	hospitals, remove, err := cohort.Mappings(ctx, d.keys.Dictionary, d.tables, d.hospitals, d.asked(cohort.NamesIn(d.calls())))
+	if err != nil {
+		return v
+	}
+	defer remove()
+
+	proposed := d.asProposal()
+	v.forecast = proposed.forecast(ctx, hospitals)
+	nodes := "Real nodes"
+	if d.keys.Dictionary == "" {
+		nodes = fmt.Sprintf("With a dictionary drafted from %s alone, real nodes", hospitals[0].Source())
+	}
+
+	if v.forecast.Refusal != nil {
+		advice := d.adviseWithout(ctx, hospitals, v.forecast.Misfits)
+		v.warnings = []string{fmt.Sprintf("%s would refuse this study: %v.%s", nodes, v.forecast.Refusal, advice)}
+	} else if losses := d.findLosses(proposed, v.forecast); losses != nil {
+		v.remarks = []string{fmt.Sprintf("%s would do without %s.", nodes, words.And(losses))}
+	}
+	return v
+}
+
+// canForetell reports whether flags that `study propose` takes describe a network, on tables that can be read again. A pipe cannot, and an
+// export's command is not run twice for a remark.
+func (d *design) canForetell() bool {
+	isNetwork := func(call string) bool {
+		_, is := studytext.NetworkOptions(call)
+		return is
+	}
+	isTransient := func(file string) bool {
+		m, err := table.MappingOf(file)
+		return err != nil || len(m.Command) > 0 || !isRegularFile(m.Path())
+	}
+	return slices.ContainsFunc(d.calls(), isNetwork) && !d.given("levels", "ordered", "numeric") &&
+		len(d.tables) > 0 && !slices.ContainsFunc(d.tables, isTransient)
+}
+
+func isRegularFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular()
+}
+
+// asProposal returns a copy of the flags that has seen no dictionary yet.
+func (d *design) asProposal() *design {
+	proposed := *d
+	proposed.command = proposeCommand
+	proposed.resolved = nil
+	proposed.complete = slices.Clone(d.complete)
+	return &proposed
+}
+
+// forecast proposes the study at the first of some hospitals, and reads it at all.
+func (d *design) forecast(ctx context.Context, hospitals []*table.Mapping) *rehearsal.Forecast {
+	s, err := d.studyAt(ctx, hospitals[0])
+	if err != nil {
+		return &rehearsal.Forecast{Refusal: err}
+	}
+	return rehearsal.NewForecast(ctx, s, hospitals)
+}
+
+// studyAt returns the study that a hospital with one table would propose as its first.
+func (d *design) studyAt(ctx context.Context, own *table.Mapping) (*study.Study, error) {
+	var dictionary proposedDictionary
+	var err error
+	if d.keys.Dictionary != "" {
+		dictionary, err = givenDictionary(d.keys.Dictionary)
+	} else {
+		dictionary, err = d.draftDictionary(ctx, *own, false)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	folder, err := newStudyFolder(dictionary.text)
+	if err != nil {
+		return nil, err
+	}
+	defer folder.remove()
+
+	if err := folder.writeStudy(d, dictionary.read(ctx, folder, own)); err != nil {
+		return nil, err
+	}
+	return study.Read(folder.studyFile())
+}
+
+// adviseWithout returns the command line without some inputs, if real nodes would accept that, or "".
+func (d *design) adviseWithout(ctx context.Context, hospitals []*table.Mapping, inputs []string) string {
+	if d.kind != outcomeKind || inputs == nil {
+		return ""
+	}
+	amended := d.asProposal()
+	amended.without = slices.Concat(d.without, inputs)
+	if !amended.forecast(ctx, hospitals).Passes() {
+		return ""
+	}
+	return fmt.Sprintf(" They would accept it without %s:\n%s", words.And(inputs), d.lineWithout(inputs))
+}
+
+// notableLoss is the share of the rehearsal's rows above which their loss at real nodes is worth a remark.
+const notableLoss = 0.05
+
+// findLosses names the inputs and the rows that this rehearsal of --outcome has, but its proposal would lack.
+func (d *design) findLosses(proposed *design, f *rehearsal.Forecast) (losses []string) {
+	if d.resolved == nil {
+		return nil
+	}
+	for _, name := range d.resolved.inputs() {
+		if l := cohort.FindLeftOut(proposed.resolved.leftOut, d.resolved.dictionary.Find(name).Label); l != nil {
+			losses = append(losses, fmt.Sprintf("%s (%s)", name, l.Why))
+		}
+	}
+
+	rehearsed, err := d.resolved.ask(d.resolved.call)
+	if err != nil {
+		return losses
+	}
+	var here, there int
+	for i, rows := range f.Tables {
+		here += rehearsed.Uses(d.resolved.tables[i]).Rows
+		there += f.Questions[0].Uses(rows).Rows
+	}
+	if float64(here-there) > notableLoss*float64(here) {
+		losses = append(losses, fmt.Sprintf("%s of these %s, which are outside its ranges or levels",
+			words.Thousands(here-there), words.Count(here, "row")))
+	}
+	return losses
+}
+
+// withRules adds the verdict of the disclosure rules, for a rehearsal that prints no answers to which it could belong.
+func (v verdict) withRules() verdict {
+	if v.forecast != nil {
+		refused, simplified := v.forecast.Verdicts()
+		v.warnings = slices.Concat(v.warnings, refused)
+		v.remarks = slices.Concat(v.remarks, simplified)
+	}
+	return v
+}
+
+func (v verdict) print(a *app) {
+	for _, remark := range v.remarks {
+		a.progressf("%s", remark)
+	}
+	a.warnAll(v.warnings)
+}

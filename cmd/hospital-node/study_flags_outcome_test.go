@@ -1,0 +1,229 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"consilium/internal/base/words"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+)
+
+// registry returns an export as it comes. Only Age, sex and alk.phos are sound inputs for course.
+func registry(site, rows, year int) string {
+	random := rand.New(rand.NewPCG(uint64(site), 1))
+	text := "X,patient_id,admitted,Age,sex,alk.phos,dialysis,futime,Site of relapse,course\n"
+	for i, number := range random.Perm(rows) {
+		age := 31 + random.IntN(58)
+		sex := []string{"F", "M"}[random.IntN(2)]
+		dialysis := 0
+		if i == 7 {
+			sex, dialysis = "U", 1
+		}
+		course, where := "stable", ""
+		if random.IntN(160) < age {
+			course, where = "relapse", []string{"bone", "liver"}[i%2]
+		}
+		text += fmt.Sprintf("%d,%d,%d-03-%02d,%d,%s,%d,%d,%d,%s,%s\n", 1000*site+number, 10000*site+i/2, year, 1+i%28, age, sex,
+			41+random.IntN(150), dialysis, 5+random.IntN(900), where, course)
+	}
+	return text
+}
+
+// writeTables returns the files of some tables, as words of a command line.
+func writeTables(t *testing.T, texts ...string) (files string) {
+	dir := t.TempDir()
+	for i, text := range texts {
+		file := filepath.Join(dir, fmt.Sprintf("site%d.csv", i+1))
+		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+		files += words.Shell(file) + " "
+	}
+	return files
+}
+
+// prepareDemo does what a demo does before its nodes start, and returns what it would print around their result.
+func prepareDemo(t *testing.T, line string) (*design, string) {
+	d, _, err := parseDesign(t, demoCommand, line)
+	if err == nil {
+		err = d.fitQuestions(t.Context())
+	}
+	if err != nil {
+		return d, err.Error()
+	}
+
+	var out strings.Builder
+	a := &app{stdout: &out, stderr: &out}
+	d.explainOutcome(a)
+	d.foretell(t.Context()).withRules().print(a)
+	return d, out.String()
+}
+
+func TestOutcomeAccountsForEveryColumn(t *testing.T) {
+	demo := writeTables(t, registry(1, 160, 2020), registry(2, 160, 2022), registry(3, 160, 2024)) + "--outcome course "
+	const sound = "--without 'futime,site of relapse' "
+	for flags, wanted := range map[string][]string{
+		"": {
+			"nnet(course ~ . - X - admitted,", "The dot stands for Age, alk.phos, futime, sex and site_of_relapse.",
+			`"patient_id": it identifies`, `"dialysis": all values but "0" are rare`, `"X": it numbers the rows`, `"admitted": it is a date`,
+			`The event is course = stable; --outcome 'course == "relapse"' takes`,
+			"futime seems to be a time of follow-up; whether site_of_relapse is recorded", "'Surv(futime, course)'",
+			"--outcome course --without futime,site_of_relapse\n",
+		},
+		sound:                          {"~ . - futime - site_of_relapse - X - admitted,", "--without names it"},
+		sound + "--without patient_id": {"The dot stands for Age, alk.phos and sex."},
+		sound + "--privacy 3":          {"nnet(course ~ Age + sex + alk.phos, decay = 1)"},
+		sound + `--levels 'course=["stable","relapse"]'`: {"The event is course = relapse"},
+		"--outcome 'Surv(futime, course)'":               {`--outcome 'Surv(futime, course == "relapse")' takes`, "--without site_of_relapse\n"},
+		"--without futim":                                {`no such column; did you mean "futime"?`},
+		"--without course":                               {"the outcome is never an input"},
+	} {
+		_, printed := prepareDemo(t, demo+flags)
+		(&workspace{t: t}).expect(printed, wanted...)
+		if strings.HasPrefix(flags, sound) && strings.Contains(printed, "Warning") {
+			t.Errorf("%s draws a warning:\n%s", flags, printed)
+		}
+	}
+}
+
+// bySite returns one table of four sites, with a further column.
+func bySite(column string, cell func(site, row int) any) string {
+	random := rand.New(rand.NewPCG(1, 1))
+	text := "site,Age,died," + column + "\n"
+	for row := range 480 {
+		text += fmt.Sprintf("s%d,%d,%d,%v\n", row/120, 31+random.IntN(58), random.IntN(2), cell(row/120, row%120))
+	}
+	return text
+}
+
+func TestARehearsalForetellsWhatTheFirstDraftDoes(t *testing.T) {
+	const outcome = "--split site --outcome died"
+	for _, c := range []struct{ table, flags, want string }{
+		{bySite("ward", func(site, row int) any { return fmt.Sprint("ward ", site, row%2) }), outcome, "They would accept it without ward:"},
+		{bySite("dose", func(site, row int) any { return 10*site + row%7 }), outcome, "2 other tables would be refused, too"},
+		{bySite("dose", func(site, row int) any { return (2 + min(site, 1)) * (row % 49) }), outcome, "rows, which are outside its ranges"},
+		{bySite("copd", func(site, row int) any { return min(site, row%2) }), outcome, `would do without copd (all rows have "0")`},
+		{bySite("y", func(site, row int) any { return min(site, row%2) }), "--split site --outcome y", `refuse this study: column "y" cannot`},
+		{bySite("patient_id", func(site, row int) any { return 1000*site + row/12 }), outcome, "which row counts?"},
+	} {
+		if _, printed := prepareDemo(t, writeTables(t, c.table)+c.flags); !strings.Contains(printed, c.want) {
+			t.Errorf("want %q in:\n%s", c.want, printed)
+		}
+	}
+
+	// The demo's own draft has both flags. The first hospital's lacks one, so a call that subtracts it could not be proposed.
+	rare := func(site, row int) any { return fmt.Sprint(min(1, row/112)*(1-min(site, 1)), ",", min(1, row/118)) }
+	demo := writeTables(t, bySite("Rare.A,Rare.B", rare)) + "--split site "
+	_, printed := prepareDemo(t, demo+"--ask 'nnet(died ~ .)'")
+	advice := regexp.MustCompile(`--ask '.*'`).FindString(printed)
+	if want := "--ask 'nnet(died ~ . - rare_a)'"; advice != want {
+		t.Fatalf("want the advice %s in:\n%s", want, printed)
+	}
+	if _, printed = prepareDemo(t, demo+advice); printed != "" {
+		t.Errorf("the advice draws:\n%s", printed)
+	}
+}
+
+func TestALineKeepsItsNameAndFindsItsEarlierCall(t *testing.T) {
+	write := func(flags string, isGiven bool, older ...string) (name, text string, equivalent []string) {
+		folder, err := newStudyFolder([]byte("[variable]\na = {range = [0, 9]}\nb = {range = [0, 9]}\nc = {range = [0, 9]}\n" +
+			"day = {range = [2020-01-01, 2021-01-01]}\ny = {levels = ['no', 'yes']}\n"))
+		require.NoError(t, err)
+		defer folder.remove()
+
+		d, _, err := parseDesign(t, proposeCommand, flags)
+		require.NoError(t, err)
+		d.older.options = older
+		require.NoError(t, folder.writeStudy(d, localData{dictionary: folder.dictionary, isGiven: isGiven}))
+
+		written, err := os.ReadFile(folder.studyFile())
+		require.NoError(t, err)
+		for _, other := range folder.equivalent {
+			equivalent = append(equivalent, string(other))
+		}
+		return folder.generatedName, string(written), equivalent
+	}
+
+	// The flags on the right give the study that release 0.10.0 has made of those on the left.
+	for flags, released := range map[string]string{
+		"--outcome y --model mlp": `--ask 'nnet(y ~ ., decay = 1, missing = "mean", hidden = 8)'`,
+		"--outcome y --rate 0.5":  `--ask 'nnet(y ~ ., decay = 1, missing = "mean", rate = 0.5, optimiser = "adam")'`,
+		"--outcome y --privacy 3": `--ask 'nnet(y ~ ., decay = 1)' --privacy 3`,
+	} {
+		oldName, oldText, _ := write(released, false)
+		name, text, equivalent := write(flags, false)
+		_, fallback, ofFallback := write(flags, false, "chur")
+		if name != oldName || !slices.Contains(equivalent, oldText) {
+			t.Errorf("%s is named %s and equals %q, want %s and %q", flags, name, equivalent, oldName, oldText)
+		}
+		if text != fallback && !(slices.Contains(equivalent, fallback) && slices.Contains(ofFallback, text)) {
+			t.Errorf("%s starts a second study when the members' releases change", flags)
+		}
+		if regexp.MustCompile("typical|simplify|lbfgs").MatchString(fallback) {
+			t.Errorf("an older member cannot read %s", fallback)
+		}
+
+		narrowName, narrow, equivalent := write(flags+" --without b,a", false)
+		if again, _, _ := write(flags+" --without A --without b", false); narrowName == name || narrowName != again {
+			t.Errorf("%s is named %s, and with --without %s or %s", flags, name, narrowName, again)
+		}
+		for _, text := range append(equivalent, narrow) {
+			if !strings.Contains(text, "~ . - a - b") && !strings.Contains(text, "~ c") {
+				t.Errorf("--without is lost in %s", text)
+			}
+		}
+	}
+
+	if _, text, _ := write("--outcome y", true); !strings.Contains(text, "y ~ .,") {
+		t.Errorf("a given dictionary loses its date: %s", text)
+	}
+}
+
+func TestATableAsItComesServesNewPatients(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	w := newWorkspace(t, "guide")
+	for i, file := range strings.Fields(threeTables) {
+		w.write(file, registry(i+1, 160, 2020+2*i))
+	}
+	w.write("new.csv", "Age,sex,alk.phos,admitted,futime\n35,F,90,2031-01-01,\n85,F,90,2031-01-01,unknown\n")
+
+	// Both rehearsals warn before they start, and again beside their result.
+	for _, command := range []string{"demo ", "sim --away 0 --runs 1 "} {
+		if printed := w.run(exitOK, command+threeTables+" --outcome course --rounds 2"); strings.Count(printed, "target leakage") != 2 {
+			t.Errorf("want two warnings in:\n%s", printed)
+		}
+	}
+	w.expect(w.run(exitInput, "demo "+threeTables+" --ask 'nnet(course ~ Age)'"), "say which value")
+
+	w.startTestnet(threeTables)
+	const propose = `study propose --home testnet/bern --outcome 'course == "relapse"'`
+	sound := regexp.MustCompile(`(?m)^hospital-node (study propose .*--without.*)`).FindStringSubmatch(w.run(exitInput, propose))
+	if sound == nil {
+		t.Fatal("the proposer is not warned")
+	}
+	w.followAdvice(w.run(exitInput, sound[1]))
+	name := w.latestStudy("testnet/chur", 1)
+	w.expect(w.run(exitOK, "study show --home testnet/chur "+name), "not among the study's levels")
+	w.approveAndWatch(1)
+
+	var scored struct{ Predictions []float64 }
+	require.NoError(t, json.Unmarshal([]byte(w.run(exitOK, "predict new.csv --json --quiet --home testnet/bern --study "+name)), &scored))
+	if risks := scored.Predictions; len(risks) != 2 || !(0 < risks[0] && risks[0] < risks[1]) {
+		t.Errorf("the risks at 35 and 85 years are %v, want them to rise", risks)
+	}
+	w.expect(w.run(exitOK, sound[1]+" --json"), `"proposed":false`)
+
+	// The warning is for the proposer alone.
+	w.expect(w.run(exitOK, propose), "target leakage")
+	if shown := w.run(exitOK, "study show --home testnet/chur "+w.latestStudy("testnet/chur", 2)); strings.Contains(shown, "leakage") {
+		t.Errorf("a partner reads:\n%s", shown)
+	}
+}

@@ -1,0 +1,122 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"consilium/internal/app/cohort"
+	"consilium/internal/app/screening"
+	"consilium/internal/app/studytext"
+	"consilium/internal/base/words"
+	"consilium/model/formula"
+	"consilium/model/table"
+)
+
+// This file tells the person what --outcome has decided, and what may be wrong with its inputs.
+
+// explainOutcome prints the call of --outcome with its inputs and its event. It returns the warnings about the inputs, which it has
+// printed too, so that a rehearsal can repeat them beside its result. It does nothing in other kinds of study.
+func (d *design) explainOutcome(a *app) (warnings []string) {
+	m := d.resolved
+	if m == nil {
+		return nil
+	}
+
+	inputs := slices.Sorted(slices.Values(m.inputs()))
+	a.progressf("--outcome stands for --ask %s.\nThe dot stands for %s.", words.Shell(m.call), words.And(inputs))
+	if left := m.allLeftOut(); left != nil {
+		a.progressf("%s", cohort.DescribeLeftOut(left))
+	}
+	if event := m.describeEvent(); event != "" {
+		a.progressf("%s", event)
+	}
+
+	if m.whyUnfilled != "" {
+		a.progressf("%s is left out, so incomplete patients are dropped: %s.", currentCall.imputation(), m.whyUnfilled)
+	} else if older := d.older.options; len(older) > 0 {
+		a.warnf("Until an upgrade at %s, gaps are filled with the mean, which no real patient has. The gradients can then reveal the whole "+
+			"row of the only patient with a gap, and the outcomes of a hospital that lacks a column. A rare level or too many weights "+
+			"also refuse the study.", words.And(older))
+	}
+
+	if warning := m.describeLeaks(); warning != "" {
+		warnings = append(warnings, warning)
+	}
+	a.warnAll(warnings)
+	return warnings
+}
+
+// allLeftOut returns every column and variable that is neither an input nor the outcome.
+func (m *outcomeModel) allLeftOut() []table.LeftOut {
+	isInput := func(l table.LeftOut) bool { return slices.Contains(m.dot, l.Column) } // it has another source than that column
+	left := slices.Concat(slices.DeleteFunc(slices.Clone(m.leftOut), isInput), m.unsuited)
+
+	outcomes := m.design.outcomeExpr().Names()
+	for _, v := range m.dictionary.Variables {
+		l := table.LeftOut{Column: v.Name}
+		switch {
+		case slices.Contains(m.without, v.Name):
+			l.Why = "--without names it"
+		case slices.Contains(m.dot, v.Name), slices.Contains(outcomes, v.Name):
+			continue
+		case v.Identifier:
+			l.Why = "it is an identifier"
+		case v.File != nil:
+			l.Why = "only a program can read files and free text"
+		default:
+			l.Why = "it shares a source with the outcome"
+		}
+		left = append(left, l)
+	}
+	return left
+}
+
+// describeEvent names the level of a binary outcome whose probability the model predicts. It returns "" if the person has named it.
+func (m *outcomeModel) describeEvent() string {
+	event := m.design.outcomeExpr()
+	before, after := "", ""
+	if event.Text == "Surv" && len(event.Args) == 2 {
+		before, after = "Surv("+event.Args[0].String()+", ", ")"
+		event = event.Args[1]
+	} else if event.Text == "factor" && len(event.Args) == 1 {
+		event = event.Args[0]
+	}
+
+	v := m.dictionary.Find(event.Text)
+	if event.Kind != formula.Name || v == nil || len(v.Levels) != 2 {
+		return ""
+	}
+	other := fmt.Sprintf("%s%s == %q%s", before, event, v.Levels[0], after)
+	return fmt.Sprintf("The event is %s = %s; --outcome %s takes the other.", v.Name, v.Levels[1], words.Shell(other))
+}
+
+// describeLeaks returns a warning of target leakage, or "". Only a person knows when a value is recorded, so no input is dropped.
+func (m *outcomeModel) describeLeaks() string {
+	outcome := m.design.outcomeExpr()
+	leaks := screening.Leaks(m.dictionary, m.tables, outcome, m.inputs())
+	if leaks == nil {
+		return ""
+	}
+
+	var signs, inputs []string
+	for _, leak := range leaks {
+		signs = append(signs, leak.Sign)
+		inputs = append(inputs, leak.Input)
+	}
+	text := fmt.Sprintf("Possible target leakage: %s. An input that is known only after the outcome flatters the test figures, and "+
+		"misleads the model on new patients.", strings.Join(signs, "; "))
+
+	if at := slices.IndexFunc(leaks, func(l screening.Leak) bool { return l.IsFollowUp }); at >= 0 {
+		survival := fmt.Sprintf("Surv(%s, %s)", studytext.Name(leaks[at].Input), m.design.outcomeTerm())
+		if _, err := m.ask("nnet(" + survival + " ~ .)"); err == nil {
+			text += fmt.Sprintf(" --outcome %s would model the time to the event.", words.Shell(survival))
+		}
+	}
+	return fmt.Sprintf("%s To train without %s:\n%s", text, words.Plural(len(inputs), "that input", "those inputs"), m.design.lineWithout(inputs))
+}
+
+// lineWithout returns the command line with more columns in --without. It is not indented, as the next step of a command would be.
+func (d *design) lineWithout(columns []string) string {
+	return d.replayCommand() + " --without " + words.Shell(strings.Join(columns, ","))
+}

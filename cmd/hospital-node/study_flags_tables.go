@@ -1,0 +1,98 @@
+package main
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"consilium/internal/app/cohort"
+	"consilium/internal/app/studytext"
+	"consilium/model/table"
+)
+
+// This file reads the tables that a command has at hand, and fits the questions' names to them.
+
+// localData is what a command knows about the patients before its study starts: all tables in a rehearsal, and at most its own hospital's
+// in a proposal.
+type localData struct {
+	dictionary *table.Dictionary
+	isGiven    bool // a person has chosen the dictionary, so all its variables are wanted
+	tables     []*table.Table
+	leftOut    []table.LeftOut // the columns that are no variables
+}
+
+// readTables reads the hospitals' tables for a rehearsal. Mistakes count only in the named variables, or in all if names is nil.
+func (d *design) readTables(ctx context.Context, names []string) (c *cohort.Cohort, data localData, err error) {
+	switch len(d.tables) {
+	case 0:
+		c, err = cohort.FromTask(ctx, d.keys.Task, d.data, d.hospitals, d.seed)
+	case 1:
+		c, data.leftOut, err = cohort.Read(ctx, d.keys.Dictionary, d.tables, d.hospitals, d.asked(names))
+	default: // the tables decide the number of hospitals
+		c, data.leftOut, err = cohort.Read(ctx, d.keys.Dictionary, d.tables, 0, d.asked(names))
+	}
+	if err != nil {
+		return nil, data, err
+	}
+
+	data.dictionary = c.Dictionary
+	data.isGiven = c.Drafted == ""
+	data.tables = c.Tables
+	return c, data, nil
+}
+
+func (d *design) asked(names []string) cohort.Asked {
+	return cohort.Asked{Variables: names, Questions: d.calls(), Levels: d.demo.Levels, Split: d.split, Seed: d.seed}
+}
+
+// unknownNames returns the names in the questions that may stand for columns, but are no variables of a dictionary.
+func (d *design) unknownNames(dictionary *table.Dictionary) (names []string) {
+	for _, call := range d.calls() {
+		for _, name := range studytext.Operands(call) {
+			if name.Text != "." && dictionary.Called(name.Text) == nil {
+				names = append(names, name.Text)
+			}
+		}
+	}
+	return names
+}
+
+// respellColumns replaces each column's name that no dictionary file can have, such as `ASA class`, by that of its variable.
+func (d *design) respellColumns(ctx context.Context) error {
+	isColumn := func(name string) bool { return name != "." && !studytext.IsVariableName(name) }
+	names := append(cohort.NamesIn(d.calls()), d.completeNames()...)
+	keepsDraft := d.command == demoCommand && d.keys.Dictionary == "" // in memory, where it takes any name
+	if len(d.tables) == 0 || d.kind == fileKind || keepsDraft || !slices.ContainsFunc(names, isColumn) {
+		return nil
+	}
+
+	c, _, err := d.readTables(ctx, slices.DeleteFunc(names, isColumn))
+	if err != nil {
+		return err
+	}
+	for i, question := range d.questions {
+		d.questions[i] = studytext.Respell(question, c.Dictionary, isColumn)
+	}
+	d.respellComplete(c.Dictionary)
+	if d.kind == outcomeKind {
+		d.outcome = studytext.Respell(d.outcomeTerm(), c.Dictionary, isColumn)
+	}
+	return nil
+}
+
+// completeNames returns the variables that --complete lists.
+func (d *design) completeNames() []string {
+	if slices.Equal(d.complete, []string{studytext.AllComplete}) {
+		return nil
+	}
+	return d.complete
+}
+
+// respellComplete replaces the columns' names in --complete by those of the dictionary's variables.
+func (d *design) respellComplete(dictionary *table.Dictionary) {
+	for i, name := range d.completeNames() {
+		if v := dictionary.Called(strings.Trim(name, "`")); v != nil {
+			d.complete[i] = v.Name
+		}
+	}
+}

@@ -1,0 +1,140 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"consilium/internal/app/cohort"
+	"consilium/internal/base/account"
+	"consilium/internal/base/words"
+	"consilium/internal/core/outcome"
+	"consilium/model/table"
+	"consilium/node/service"
+	"consilium/node/tables"
+)
+
+// proposedDictionary is the dictionary of a study that flags describe.
+type proposedDictionary struct {
+	text    []byte // nil for a program that finds its own data
+	isGiven bool   // by --dictionary or as the home's own, rather than taken from a study
+
+	// A person has to read the parts that come from the hospital's table before they are sent.
+	isDrafted bool
+	leftOut   []table.LeftOut // the columns that the draft lacks
+	added     []string        // the variables that were drafted into an existing dictionary
+}
+
+// givenDictionary reads the file of --dictionary.
+func givenDictionary(file string) (proposedDictionary, error) {
+	text, err := readDictionaryFile(file)
+	return proposedDictionary{text: text, isGiven: true}, err
+}
+
+// readDictionaryFile returns the text of a valid dictionary.
+func readDictionaryFile(file string) ([]byte, error) {
+	text, err := account.Access(file, os.ReadFile)
+	if err == nil {
+		_, err = table.ParseDictionary(text)
+	}
+	if err != nil {
+		return nil, &usageError{fmt.Errorf("--dictionary %s: %w", words.Shell(file), err)}
+	}
+	return text, nil
+}
+
+// draftDictionary drafts a dictionary from one hospital's table. Its names are in lower case, unless it keeps the columns' spelling.
+func (d *design) draftDictionary(ctx context.Context, own table.Mapping, keepsSpelling bool) (proposedDictionary, error) {
+	own.Options = outcome.DraftOptions(d.calls())
+	own.Options.KeepsSpelling = keepsSpelling
+	draft, err := table.Describe(ctx, &own, nil)
+	if err != nil {
+		return proposedDictionary{}, &usageError{err}
+	}
+	return proposedDictionary{text: []byte(draft.Dictionary), isDrafted: true, leftOut: draft.LeftOut}, nil
+}
+
+// read returns the proposer's own table under this dictionary, which is that of the folder. There is no table if own is nil or cannot be
+// read. The node reports that, and whatever a person has to decide.
+func (p proposedDictionary) read(ctx context.Context, f *studyFolder, own *table.Mapping) localData {
+	data := localData{dictionary: f.dictionary, isGiven: p.isGiven, leftOut: p.leftOut}
+	if own == nil {
+		return data
+	}
+	rows, report, err := table.Open(ctx, own, f.dictionary)
+	if err != nil {
+		return data
+	}
+
+	data.tables = []*table.Table{rows}
+	if !p.isDrafted {
+		data.leftOut = cohort.UnusedColumns(report)
+	}
+	return data
+}
+
+// findDictionary returns the dictionary of the flag, of the home or of its latest study, or else drafts one. A program at a hospital
+// without a table gets none.
+func (p *flagProposal) findDictionary(ctx context.Context) (proposedDictionary, error) {
+	if file := p.design.keys.Dictionary; file != "" {
+		return givenDictionary(file)
+	}
+
+	known, err := service.NewClient(p.home).Dictionary(ctx)
+	if err != nil || len(known) > 0 || p.design.kind == programKind && tables.None(p.home) {
+		return proposedDictionary{text: known, isGiven: isRegularFile(filepath.Join(p.home, table.DictionaryFile))}, err
+	}
+	return p.draftFromTable(ctx, false)
+}
+
+func (p *flagProposal) draftFromTable(ctx context.Context, keepsSpelling bool) (proposedDictionary, error) {
+	own, err := currentMapping(p.home)
+	if err != nil {
+		err = fmt.Errorf("%s needs a dictionary, or a table to draft it from: %w", kindLabels[p.design.kind], err)
+		return proposedDictionary{}, &usageError{err}
+	}
+	return p.design.draftDictionary(ctx, *own, keepsSpelling)
+}
+
+// addOwnColumns returns the dictionary with a drafted variable for each column of the hospital's table that the questions name in vain. It
+// reports false if there is no such column.
+func (p *flagProposal) addOwnColumns(ctx context.Context) (wider proposedDictionary, found bool) {
+	draft, err := p.draftFromTable(ctx, false)
+	if err != nil {
+		return wider, false
+	}
+	all, err := table.ParseDictionary(draft.text)
+	if err != nil {
+		return wider, false
+	}
+
+	wider = p.dictionary
+	for _, name := range p.design.unknownNames(p.folder.dictionary) {
+		if v := all.Called(name); v != nil {
+			wider.added = words.Add(wider.added, v.Name)
+		}
+	}
+
+	// The dictionary's own spellings of a missing value stay as they are, so that its variables are read as before.
+	added := &table.Dictionary{Variables: all.Only(wider.added).Variables}
+	for i, v := range added.Variables {
+		added.Variables[i].Missing = slices.Concat(v.Missing, except(all.Missing, p.folder.dictionary.Missing))
+	}
+	text, err := (&cohort.Cohort{Dictionary: added}).SourceDictionary()
+	wider.text = slices.Concat(wider.text, []byte("\n"), text)
+	return wider, err == nil && wider.added != nil
+}
+
+// currentMapping returns the table that a new study would read: the home's current snapshot, or else the source that it names.
+func currentMapping(home string) (*table.Mapping, error) {
+	all, current, err := tables.Snapshots(home)
+	if err != nil {
+		return nil, err
+	}
+	if at := slices.IndexFunc(all, func(t tables.Table) bool { return t.Hash == current }); at >= 0 {
+		return all[at].Mapping()
+	}
+	return findMapping(&dataCheckFlags{home: home})
+}

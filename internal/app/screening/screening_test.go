@@ -1,0 +1,123 @@
+package screening
+
+import (
+	"math"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"consilium/internal/base/na"
+	"consilium/internal/test/require"
+	"consilium/model/formula"
+	"consilium/model/table"
+)
+
+// patient is a row from which a test makes an input. u is uniform, and z is standard normal.
+type patient struct{ died, stay, u, z float64 }
+
+// screen returns the sign of leakage in one input of 400 patients, of whom about a quarter die.
+func screen(t *testing.T, seed uint64, outcome string, input table.Variable, value func(patient) float64) string {
+	d := &table.Dictionary{Variables: []table.Variable{{Name: "died", Levels: []string{"no", "yes"}}, {Name: "stay"}, input}}
+	columns := map[string][]float64{}
+	random := rand.New(rand.NewPCG(seed, 0))
+	for range 400 {
+		p := patient{math.Floor(random.Float64() + 0.25), random.ExpFloat64(), random.Float64(), random.NormFloat64()}
+		columns["died"] = append(columns["died"], p.died)
+		columns["stay"] = append(columns["stay"], p.stay)
+		columns[input.Name] = append(columns[input.Name], value(p))
+	}
+
+	e, err := formula.Parse(outcome)
+	require.NoError(t, err)
+	leaks := Leaks(d, []*table.Table{{Dictionary: d, Rows: 400, Columns: columns}}, e, []string{input.Name})
+	if leaks == nil {
+		return ""
+	}
+	return leaks[0].Sign
+}
+
+func either(is bool, a, b float64) float64 {
+	if is {
+		return a
+	}
+	return b
+}
+
+func TestLeaksAreToldFromStrongPredictors(t *testing.T) {
+	const byAbsence, byValue = "whether x is recorded", "x alone"
+	number := table.Variable{Name: "x"}
+	category := table.Variable{Name: "x", Levels: []string{"a", "b", "c"}}
+	gap := math.NaN()
+
+	for name, c := range map[string]struct {
+		input table.Variable
+		value func(p patient) float64
+		want  string
+	}{
+		"a cause of death":          {category, func(p patient) float64 { return either(p.died == 1, math.Floor(3*p.u), gap) }, byAbsence},
+		"a cause that is no level":  {category, func(p patient) float64 { return either(p.died == 1, na.Invalid(), gap) }, byAbsence},
+		"an incomplete cause":       {category, func(p patient) float64 { return either(p.died == 1 && p.u < 0.7, 0, gap) }, byAbsence},
+		"a score of the survivors":  {number, func(p patient) float64 { return either(p.died == 0, p.z, gap) }, byAbsence},
+		"a destination":             {category, func(p patient) float64 { return either(p.died == 1 && p.u < 0.88, 2, either(p.z > 0, 1, 0)) }, byValue},
+		"a copy with mistakes":      {category, func(p patient) float64 { return either(p.u < 0.02, 1-p.died, p.died) }, byValue},
+		"a code between others":     {number, func(p patient) float64 { return either(p.died == 1, 11, either(p.z > 0, 1, 20)) }, byValue},
+		"a size with an AUC of .97": {number, func(p patient) float64 { return 2.7*p.died + p.z }, ""},
+		"a good test":               {category, func(p patient) float64 { return either(p.u < 0.1, 1-p.died, p.died) }, ""},
+		"a test of the sicker":      {number, func(p patient) float64 { return either(p.u < 0.2+0.6*p.died, p.z, gap) }, ""},
+		"a rare fatal sign":         {category, func(p patient) float64 { return either(p.died == 1 && p.u < 0.2, 1, 0) }, ""},
+		"an empty column":           {number, func(patient) float64 { return gap }, ""},
+	} {
+		for seed, outcome := range []string{"died", `died == "no"`, "factor(died)", "Surv(stay, died)", `Surv(stay, event = died == "yes")`} {
+			if got := screen(t, uint64(seed), outcome, c.input, c.value); !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
+				t.Errorf("%s beside %s: got %q, want %q", name, outcome, got, c.want)
+			}
+		}
+	}
+
+	if screen(t, 1, "stay", number, func(p patient) float64 { return -math.Log(p.stay) }) == "" {
+		t.Error("a function of a numeric outcome is not found")
+	}
+	if got := screen(t, 1, "stay", number, func(p patient) float64 { return p.stay + 0.3*p.z }); got != "" {
+		t.Errorf("a correlation of 0.96 gives %q", got)
+	}
+}
+
+func TestNamesOfFollowUp(t *testing.T) {
+	for _, c := range []struct {
+		status, inputs string
+		want           bool
+	}{
+		{"status", "time futime rfstime stime lenfol OS_MONTHS days N_Days time_days t2 days_to_last_followup", true},
+		{"stroke", "followup_time fu_days SurvivalMonths time_to_stroke stroke_days", true},
+		{"status", "protime time_in_hospital operation_time pack_years age_years diabetes_duration platelets year month day t3 t4", false},
+		{"stroke", "time days", false},
+	} {
+		for input := range strings.FieldsSeq(c.inputs) {
+			if got := namesFollowUp(&table.Variable{Name: input}, &table.Variable{Name: c.status}); got != c.want {
+				t.Errorf("%s beside %s: got %v, want %v", input, c.status, got, c.want)
+			}
+		}
+	}
+}
+
+func TestARowNumberNeedsItsNameAndDistinctWholeValues(t *testing.T) {
+	for _, c := range []struct {
+		header string
+		step   float64
+		values []float64
+		want   bool
+	}{
+		{"X", 1, []float64{7, 2, 9}, true},
+		{"Unnamed: 0", 1, []float64{7, na.OutOfRange(), na.OutOfRange()}, true},
+		{"...1", 1, []float64{7, 2, 9}, true},
+		{"X", 1, []float64{7, 2, 7}, false},
+		{"X", 0.1, []float64{7.5, 2, 9}, false},
+		{"platelets", 1, []float64{7, 2, 9}, false},
+	} {
+		rows := &table.Table{Columns: map[string][]float64{"v": c.values}}
+		why := Unsuited(&table.Variable{Name: "v", Label: c.header, Step: c.step}, []*table.Table{rows, rows})
+		if got := why != ""; got != c.want {
+			t.Errorf("%+v: got %q", c, why)
+		}
+	}
+}
