@@ -75,10 +75,11 @@ type Job struct {
 
 	kind    kind
 	key     *scheme.PaillierKey
-	began   bool           // the study has begun here, with this table
-	seen    *table.Mapping // set by Check: a table that is read without being imported
-	repeats bool           // a patient has several rows
-	helpers []int          // members without patients in the study
+	began   bool              // the study has begun here, with this table
+	seen    *table.Mapping    // set by Check: a table that is read without being imported
+	repeats bool              // a patient has several rows
+	owners  map[uint64]uint64 // see ownersOf
+	helpers []int             // members without patients in the study
 }
 
 // kind has a method for each difference between kinds of study.
@@ -213,6 +214,8 @@ func (j *Job) applyDisclosureRules() (err error) {
 			return err
 		}
 	}
+
+	j.Sums.NoteOwners(j.owners)
 
 	// A program's training and test patients are two groups, and each is compared with those of earlier studies.
 	if j.Study.Kind() == study.Program && j.Patients != nil {
