@@ -15,7 +15,7 @@ const (
 		`With missing = "typical" these risks are much smaller.`
 
 	typicalRisk = "A missing value is replaced by a typical one: the commonest answer, or the rounded average. " +
-		"That can give one patient a combination that nobody else has, such as “never smoked” beside “former smoker”. " +
+		"That can give one patient a combination that nobody else has, such as “never smoked” beside “has quit smoking”. " +
 		"Any member could then work out that patient's whole record. " +
 		"A replaced number can stand out too, in a logarithm or curve, or if real values are rounded more coarsely."
 

@@ -31,6 +31,10 @@ type draft map[string]string
 
 const dictionaryFile = "'dictionary.toml'"
 
+// simplifiedNetwork has the options of --outcome, and more units than any federation here has patients for.
+const simplifiedNetwork = "{Q = 'nnet(back ~ ., hidden = 60, rounds = $rounds, seed = $seed, missing = typical, simplify = TRUE, " +
+	"optimiser = lbfgs)'}"
+
 // These are the least that a study of each kind says.
 var (
 	questionsKind = draft{"dictionary": dictionaryFile, "analysis": "{Q = 'table1(age ~ back)'}"}
@@ -69,6 +73,7 @@ var values = map[string][]string{
 	"analysis": {
 		"{Q = 'glm(back ~ age, binomial)'}",
 		"{A = 'table1(age ~ back)', B = 'nnet(back ~ age, hidden = 2, rounds = $rounds, missing = mean)'}",
+		simplifiedNetwork,
 	},
 	"reveal":  {"'answer'", "'coefficients'"},
 	"carry":   {"true", "false"},
