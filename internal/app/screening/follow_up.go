@@ -10,7 +10,7 @@ import (
 
 // These are parts of names in lower case, without blanks or punctuation.
 const (
-	duration = `(time|duration|length|len|days?|weeks?|months?|mos?|years?|yrs?|zeit|dauer|tage|monate|jahre)`
+	duration = `(time|duration|length|len|days?|weeks?|months?|mos|years?|yrs?|zeit|dauer|tage|monate|jahre)`
 	endpoint = `(followup|follow|fol|fup?|(overall|[a-z]+free)?surv(ival)?|os|pfs|dfs|dss|rfs|efs|death|event|relapse|recurrence|progression|` +
 		`cens(or|oring)?|obs(erved|ervation)?|atrisk|last(contact|followup|seen)|ueberlebens?|(nach)?beobachtungs?)`
 )
@@ -25,6 +25,9 @@ var (
 
 	statusName = regexp.MustCompile(`stat|dea(th|d)|died|deceased|alive|surviv|mort|event|cens|relapse|recur|progress|fail|outcome|delta|` +
 		`verstorben|^(tod|os|d\d?)$`)
+
+	// statusSuffix ends a status whose time has the same stem, as in mace_event and mace_days.
+	statusSuffix = regexp.MustCompile(`(.)(status|stat|event|cens|flag)$`)
 )
 
 // timeOf returns a pattern for the time until something, such as os_months or days_to_death.
@@ -39,7 +42,8 @@ func namesFollowUp(input, status *table.Variable) bool {
 	}
 
 	event := table.PlainName(status.Name, "")
-	ownTime := regexp.MustCompile(`^` + timeOf(regexp.QuoteMeta(event)) + `$`)
+	stem := statusSuffix.ReplaceAllString(event, "$1")
+	ownTime := regexp.MustCompile(`^` + timeOf(`(`+event+`|`+stem+`)`) + `$`) // plain names need no quoting
 	isStatus := statusName.MatchString(event) || statusName.MatchString(strings.ToLower(strings.Join(status.Levels, " ")))
 
 	return slices.ContainsFunc([]string{input.Name, input.Label + input.Unit}, func(name string) bool {

@@ -89,7 +89,8 @@ func TestNamesOfFollowUp(t *testing.T) {
 	}{
 		{"status", "time futime rfstime stime lenfol OS_MONTHS days N_Days time_days t2 days_to_last_followup", true},
 		{"stroke", "followup_time fu_days SurvivalMonths time_to_stroke stroke_days", true},
-		{"status", "protime time_in_hospital operation_time pack_years age_years diabetes_duration platelets year month day t3 t4", false},
+		{"status", "protime time_in_hospital operation_time pack_years age_years diabetes_duration platelets year month day t3 osmo", false},
+		{"mace_event", "mace_days time_to_mace", true},
 		{"stroke", "time days", false},
 	} {
 		for input := range strings.FieldsSeq(c.inputs) {
