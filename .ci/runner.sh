@@ -31,7 +31,7 @@ run_steps() {
     timed+=("$logs/$name.tests")
     if [ -z "$again" ] && has_passed "$name"; then
       echo "== $name has passed on this tree: --again repeats it"
-      add_row "$name" skipped -
+      add_row "$name" skipped - -
     else
       run_step "$name"
     fi
@@ -50,8 +50,10 @@ run_step() {
   echo "== $name"
 
   set +e
+  times >"$scratch/times"
   (set -e; "step_$name") </dev/null 2>&1 | tee "$logs/$name.log"
   code=${PIPESTATUS[0]}
+  times >>"$scratch/times"
   set -e
 
   if [ "$code" != 0 ]; then
@@ -63,7 +65,13 @@ run_step() {
     echo "$before" >"$logs/$name.passed"
   fi
   echo "== $name $verdict in $((SECONDS - began)) s"
-  add_row "$name" "$verdict" $((SECONDS - began))
+  add_row "$name" "$verdict" $((SECONDS - began)) "$(processor_seconds <"$scratch/times")"
+}
+
+# processor_seconds reads two outputs of `times`, and prints what this shell's children have used between them. Every second line has
+# their user and system time, as in "1m2.345s 0m0.678s". A process counts only if its parent has waited for it.
+processor_seconds() {
+  tr , . | LC_ALL=C awk -F '[ms]' '{ used[NR] = 60 * ($1 + $3) + $2 + $4 } END { printf "%.0f", used[4] - used[2] }'
 }
 
 # left_out TEXT: reports that this machine lacks something that the step needs. The step does not fail, but runs again next time.
@@ -86,14 +94,14 @@ fingerprint() {
   { echo "$tree $UID"; go version; env | sed -n '/^CONSILIUM_/p' | sort; } | git hash-object --stdin
 }
 
-add_row() { rows+=("$(printf '%-12s %-10s %7s' "$@")"); }
+add_row() { rows+=("$(printf '%-12s %-10s %7s %18s' "$@")"); }
 
 print_summary() {
   local slowest
   slowest=$(sort -rn "${timed[@]}" 2>/dev/null | awk 'NR <= 20 { printf "%7.1f  %s %s\n", $1, $2, $3 }') || true
   [ -z "$slowest" ] || printf '\n%s\n%s\n' "seconds  the slowest tests" "$slowest"
 
-  printf '\n%-12s %-10s %7s\n' step verdict seconds
+  printf '\n%-12s %-10s %7s %18s\n' step verdict seconds "processor seconds"
   printf '%s\n' "${rows[@]}"
   if [ ${#failed[@]} = 0 ]; then
     echo "== all passed in $SECONDS s"

@@ -29,8 +29,9 @@ one() {
   cat "$out/$1.shown"
 }
 
+rebuilding='clock|mixed-restore|next-version|rolling-upgrade|two-processors|two-versions'
 names=("$@")
-[ $# -gt 0 ] || names=($(ls -d -- */run.sh | xargs -n1 dirname | grep -vxE 'clock|two-versions|rolling-upgrade|two-processors'))
+[ $# -gt 0 ] || names=($(ls -d -- */run.sh | xargs -n1 dirname | grep -vxE "$rebuilding"))
 for name in "${names[@]}"; do
   while [ "$(jobs -rp | wc -l)" -ge 3 ]; do wait -n; done
   one "$name" &

@@ -147,6 +147,9 @@ finish() {
   expect "they have one model" 1 "$(for n; do sha256sum <"$n/model.json" || echo "$n has none"; done 2>/dev/null | sort -u | wc -l)"
 }
 
+# relink OUT VARIABLE=VALUE builds the program with a string variable set by the linker. Unlike change, it compiles nothing again.
+relink() { build "$W/$1" -ldflags "-s -w -X $2" ./cmd/hospital-node || exit 1; }
+
 # change OUT FILE SCRIPT... builds the program with each of some source files changed by its script of sed.
 change() {
   local name=$1 replaced=

@@ -36,8 +36,11 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// build makes the program when the first test needs it.
+// build makes the program when the first test needs it, unless HN has the absolute path of one.
 var build = sync.OnceValues(func() ([]byte, error) {
+	if built := os.Getenv("HN"); built != "" {
+		return nil, os.Symlink(built, program)
+	}
 	return exec.Command("go", "-C", "../..", "build", "-o", program, "./cmd/hospital-node").CombinedOutput()
 })
 

@@ -49,7 +49,7 @@ func (p *project) write(name, text string) {
 	require.NoError(p.t, os.WriteFile(filepath.Join(p.dir, name), []byte(text), 0o600))
 }
 
-var row = regexp.MustCompile(`(?m)^(\w+) +(\w+) +[-\d]+$`)
+var row = regexp.MustCompile(`(?m)^(\w+) +(\w+) +[-\d]+ +[-\d]+$`)
 
 // check runs the gate, compares its table and its exit code, and returns its output.
 func (p *project) check(args, wantTable string, wantCode int) string {
@@ -102,4 +102,14 @@ func TestGateSkipsOnlyWhatHasPassedOnThisTree(t *testing.T) {
 	p.check("good good", "good passed, good skipped", 0)
 	p.ci = "true"
 	p.check("good", "good passed", 0)
+}
+
+func TestProcessorTimeIsThatOfAStepsProcesses(t *testing.T) {
+	command := exec.Command("bash", "-c", `source "$0" && processor_seconds`, filepath.Join(module.Root(t), ".ci", "runner.sh"))
+	command.Dir = newProject(t).dir
+	command.Stdin = strings.NewReader("0m1.000s 0m1.000s\n1m2.000s 0m3.000s\n0m9.000s 0m9.000s\n3m2.400s 1m4,400s\n")
+
+	if got, err := command.Output(); err != nil || string(got) != "182" {
+		t.Errorf("got %q seconds, want 182 (%v)", got, err)
+	}
 }

@@ -4,11 +4,12 @@
 . "$(dirname "$0")/../lib.sh"
 ROUNDS=100000 STUDY=$'[deadlines]\ncommit = 40\ntraining = 40' # ticks: 2 s
 federation a b c d
-change silent "$ROOT/node/rounds/work.go" '/^func \(t Training\) Update\(/a select {}'
+relink silent consilium/node/rounds.testHang=yes
 HN=$W/silent start d
 start_all a b c
 within 20 has_sums a 1
 expect "20 rounds take less than 20 s" yes "$(yes_no more_sums 20 a 20)"
+expect "it is in none of their sums" no "$(yes_no has_sums a 1 "a, b, c, d")"
 stop d
 start d
 expect "once it has an update it is in the sums" yes "$(yes_no more_sums 20 a 3 "a, b, c, d")"

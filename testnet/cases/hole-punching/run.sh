@@ -7,7 +7,7 @@ isolate
 unset HTTPS_PROXY https_proxy
 
 # Nodes punch holes only to public addresses, so this build takes the private range between the routers for the internet.
-change punching "$ROOT/node/relay_holepunch_dial.go" 's|isPublic: isPublicUnicast|isPublic: netip.MustParsePrefix("10.9.0.0/24").Contains|'
+relink punching consilium/node.testInternet=10.9.0.0/24
 HN=$W/punching
 network hub router-a router-b router-c
 

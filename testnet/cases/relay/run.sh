@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../lib.sh"
 isolate
 network a b c d e f g h
-build "$W/hospital-node" ./cmd/hospital-node && HN=$W/hospital-node || exit 1
+[ -n "${HN:-}" ] || { HN=$W/hospital-node && build "$HN" ./cmd/hospital-node; } || exit 1
 cd "$W" || exit 1
 sed '/^\[model\]/,/^$/c [model]\nkind = "mlp"\nhidden = [200, 20]\nactivation = "polynomial"\nseed = 3\n' "$ROOT/model/tasks/synthetic.toml" >large.toml
 
