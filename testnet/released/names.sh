@@ -17,20 +17,22 @@ if [ "${1:-}" = --make ]; then
   exit
 fi
 
+version=$(grep '^go ' go.mod)
 go list ./... >"$work/packages" || cannot "the project's packages cannot be listed"
 [ $# != 0 ] || for packed in "$here"/*/names.tar.gz; do set -- "$@" "$(basename "$(dirname "$packed")")"; done
 for release; do
-  # Another module with the project's dependencies. An empty package stands in for each that is gone.
+  # Another module, in a workspace with the project. An empty package stands in for each that is gone.
   module=$work/$release
-  mkdir -p "$module/gone" && cp "$project"/go.{mod,sum} "$module" && cd "$module" || exit 2
+  mkdir -p "$module/gone" && cd "$module" || exit 2
   tar -xzf "$here/$release/names.tar.gz" --no-same-owner || cannot "there is no release $release"
   echo "package gone" >gone/gone.go
-  go mod edit -module example.org/user -require consilium@v0.0.0 -replace "consilium=$project" || exit 2
+  printf 'module example.org/user\n%s\n' "$version" >go.mod
+  printf '%s\nuse .\nuse "%s"\n' "$version" "$project" >go.work
   sed -n 's|^import [^ ]* "\(consilium/[^"]*\)".*|\1|p' ./*/uses.go | sort -u | grep -vxFf "$work/packages" | while read -r gone; do
     sed -i.old "s|\"$gone\"|\"example.org/user/gone\"|" ./*/uses.go
   done
 
-  go build -gcflags=-e ./... >errors 2>&1
+  GOWORK=$module/go.work go build -gcflags=-e ./... >errors 2>&1
   # Each line of uses.go ends with its name. Any other error means that names were not looked at.
   awk -v release="$release" -v code=$? '
     FILENAME ~ /exceptions.txt$/ { if ($1 == release) excepted[$2] = 1; next }
