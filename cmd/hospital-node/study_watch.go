@@ -372,14 +372,14 @@ func (w *watcher) roundLine(r curve.Report, p curve.Point, metrics []string) str
 		took = fmt.Sprintf("%.1f s", own.Seconds())
 	}
 
-	// The time left is extrapolated from the remembered rounds. With early stopping (Patience) it is only an upper bound.
+	// The time left is extrapolated from the remembered rounds. If the training may end early, it is only an upper bound.
 	first := w.pace[0]
 	latest := w.pace[len(w.pace)-1]
 	if latest.rounds > first.rounds && p.Round > 0 && r.End == curve.Running &&
 		!w.paused {
 		each := latest.at.Sub(first.at) / time.Duration(latest.rounds-first.rounds)
 		if rest := each * time.Duration(r.Rounds-r.Round()); rest >= time.Second {
-			left = words.TimeLeft(rest, r.Rule.Patience > 0)
+			left = words.TimeLeft(rest, r.MayEndEarly())
 		}
 	}
 

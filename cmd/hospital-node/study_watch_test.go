@@ -52,6 +52,21 @@ net: Waiting for Chur.
 	}
 }
 
+func TestWatchOnlyBoundsTheTimeOfATrainingThatMaySettle(t *testing.T) {
+	var line string
+	w := &watcher{tell: func(format string, args ...any) { line = fmt.Sprintf(format, args...) }}
+	r := curve.Report{Curve: curve.Curve{Rounds: 300, Points: []curve.Point{{}}}, MaySettle: true}
+	for round := 1; round <= 3; round++ {
+		r.Points = append(r.Points, curve.Point{Round: round})
+		l := &service.Listed{Name: "net", State: proposal.Running, Trains: true, Round: uint64(round)}
+		w.show(l, []curve.Report{r.Since(w.next)}, time.Unix(int64(round), 0))
+	}
+
+	if want := "at most 5 min left"; !strings.Contains(line, want) {
+		t.Errorf("got %q, want it to contain %q", line, want)
+	}
+}
+
 func TestWatchNamesHospitalsOnlyInASlowRound(t *testing.T) {
 	var lines []string
 	w := &watcher{tell: func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -194,7 +195,9 @@ func (p *Server) progress(l service.Listed, trainings []curve.Report) progress {
 			v.Text = "No round can end."
 		}
 	case counts:
-		v.Left = p.pace.left(l.Hash, v.Step, v.Steps, time.Now())
+		if left, known := p.pace.left(l.Hash, v.Step, v.Steps, time.Now()); known {
+			v.Left = timeLeftText(left, slices.ContainsFunc(trainings, curve.Report.MayEndEarly))
+		}
 	case l.Trains && l.Rounds > 0:
 		v.Text = "The training begins."
 	}
@@ -216,8 +219,8 @@ func (p *pace) forget() {
 }
 
 // left estimates the remaining time from the mean duration of the rounds since the page first showed the study. The current round
-// counts as remaining. It returns "" until a few rounds have ended.
-func (p *pace) left(study string, step, steps uint64, now time.Time) string {
+// counts as remaining. It reports false until a few rounds have ended.
+func (p *pace) left(study string, step, steps uint64, now time.Time) (time.Duration, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	const enough = 3 // rounds
@@ -227,15 +230,19 @@ func (p *pace) left(study string, step, steps uint64, now time.Time) string {
 		p.at = now
 	}
 	if done := step - p.step; done >= enough {
-		return timeLeftText(now.Sub(p.at) / time.Duration(done) * time.Duration(steps-step+1))
+		return now.Sub(p.at) / time.Duration(done) * time.Duration(steps-step+1), true
 	}
-	return ""
+	return 0, false
 }
 
-// timeLeftText returns a sentence about the remaining time.
-func timeLeftText(left time.Duration) string {
+// timeLeftText returns a sentence about the remaining time, which is only a bound if the study may end early.
+func timeLeftText(left time.Duration, mayEndEarly bool) string {
 	text := words.SpokenDuration(left.Seconds())
-	if text != words.LessThanAMinute {
+	switch {
+	case text == words.LessThanAMinute:
+	case mayEndEarly:
+		text = "at most " + text
+	default:
 		text = "about " + text
 	}
 	return words.Capital(text) + " left."

@@ -66,3 +66,11 @@ func TestCeremonyShowsElapsedTimeAndChance(t *testing.T) {
 		t.Errorf("after its end: %q", text)
 	}
 }
+
+func TestTheTimeLeftIsABoundIfATrainingMayEndEarly(t *testing.T) {
+	for mayEndEarly, want := range map[bool]string{false: "About 5 minutes left.", true: "At most 5 minutes left."} {
+		if got := timeLeftText(5*time.Minute, mayEndEarly); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

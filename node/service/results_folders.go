@@ -115,7 +115,7 @@ func (f *resultFolders) saveTraining(p *proposal.Study, of *roster.Roster, whySt
 
 	source := sourceOf(f.hospital, p, of)
 	f.Lock() // the results of an aborted study are written from the log
-	err := errors.Join(panics.Catch(source.EndLog), source.ForgetCarried())
+	err := errors.Join(panics.Catch(source.EndLog), source.ForgetGradients())
 	f.Unlock()
 
 	switch {

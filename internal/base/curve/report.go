@@ -16,6 +16,8 @@ type Report struct {
 	Chosen int    `json:"chosen"` // the round whose model is the result
 	End    End    `json:"end"`
 	Why    string `json:"why,omitempty"` // it was stopped
+	// MaySettle is set if the training finishes as soon as its loss has settled, so that Rounds is only a limit.
+	MaySettle bool `json:"may_settle,omitempty"`
 	// Caution says that other hospitals have, or may have, a later model of a stopped training.
 	Caution string `json:"caution,omitempty"`
 	// LastKept is set if the result is the last model in spite of the rule, because too few hospitals were left to evaluate it.
@@ -77,10 +79,13 @@ type End string
 // The ways in which a training ends.
 const (
 	Running  End = ""
-	Finished End = "finished" // after all planned rounds
+	Finished End = "finished" // after all planned rounds, or once the loss has settled
 	Early    End = "early"    // by early stopping
 	Stopped  End = "stopped"  // by a person, or by a failure
 )
+
+// MayEndEarly reports whether the training can end by itself before its planned rounds.
+func (r Report) MayEndEarly() bool { return r.MaySettle || r.Rule.Patience > 0 }
 
 // Absence is a run of training rounds whose sums lack one hospital's update.
 type Absence struct {

@@ -11,6 +11,7 @@ import (
 
 	"consilium/internal/base/carry"
 	"consilium/internal/base/curve"
+	"consilium/internal/base/lbfgs"
 	"consilium/model/analysis"
 	"consilium/model/report"
 	"consilium/node/internal/driver"
@@ -39,10 +40,10 @@ func (s Source) networkReports(state []byte) (reports []curve.Report, err error)
 	return reports, err
 }
 
-// ForgetCarried removes the carried gradients from the last state that this hospital reached in a study that is over. A training that
-// ran to its end here has done that itself.
-func (s Source) ForgetCarried() error {
-	if s.Study.Kind() != study.Questions || s.Study.Carry == nil {
+// ForgetGradients removes the carried gradients and the pairs of L-BFGS from the last state that this hospital reached in a study that
+// is over. A training that ran to its end here has done that itself.
+func (s Source) ForgetGradients() error {
+	if s.Study.Kind() != study.Questions {
 		return nil
 	}
 	reached, found, err := driver.ReadReached(s.dir())
@@ -51,10 +52,15 @@ func (s Source) ForgetCarried() error {
 	}
 
 	var known analysis.Known
-	if err := known.UnmarshalBinary(reached.State); err != nil || !carry.IsIn(known) {
+	if err := known.UnmarshalBinary(reached.State); err != nil {
 		return err
 	}
-	state, err := analysis.Known(carry.Forget(known)).MarshalBinary()
+	cleaned := lbfgs.Forget(carry.Forget(known))
+	if len(cleaned) == len(known) {
+		return nil
+	}
+
+	state, err := analysis.Known(cleaned).MarshalBinary()
 	if err != nil {
 		return err
 	}

@@ -22,6 +22,7 @@ const (
 	keyVote            = "vote"              // present while the latest weights await a vote
 	keyHeldStep        = "held step"         // a [gradientSum], until the vote says whether the training stops
 	keyStopped         = "stopped"           // present after early stopping
+	keySettled         = "settled"           // present once L-BFGS has converged
 	keyDiverged        = "diverged"          // the round in which the weights left their bound
 	keyTested          = "tested"            // see [testSums]
 	keyFirstMoment     = "adam first"        // of the optimiser

@@ -22,8 +22,9 @@ func (n *Network) readOptimiser(o *rcall.Options) {
 		name = plain
 	}
 	name = o.Choice(spelling(o, "optimizer", "optimiser"), name, slices.Concat([]string{plain}, optimiser.Names(), []string{lbfgsName})...)
-	if n.usesLBFGS = name == lbfgsName; n.usesLBFGS {
-		name = optimiser.Adam
+	n.usesLBFGS = name == lbfgsName
+	if n.usesLBFGS {
+		name = optimiser.Adam // for the sums that lack a hospital
 	}
 	method, _ := optimiser.Find(name)
 
@@ -35,14 +36,8 @@ func (n *Network) readOptimiser(o *rcall.Options) {
 		rate = hiddenAdamRate
 	}
 	n.optimiser = newOptimiser(method, o.Number("rate", rate, 1e-6, 100, 0))
-
-	n.tolerance = tightTolerance
-	if n.usesLBFGS && n.shape.Hidden != nil {
-		n.optimiser.Beta1 = shortBeta1
-		n.optimiser.Beta2 = shortBeta2
-		if !o.Has("rounds") {
-			n.tolerance = looseTolerance
-		}
+	if n.usesLBFGS {
+		n.tuneForLBFGS(o.Has("rounds"))
 	}
 }
 
