@@ -298,3 +298,16 @@ func TestTestnetWithItsOwnFiles(t *testing.T) {
 	r.run(exitOK)
 	r.good(0)
 }
+
+func TestOnlyAPersonsOutcomeIsSlowedDown(t *testing.T) {
+	f := &upFlags{design: design{kind: outcomeKind}}
+	f.Settings.GeneratedName = "readmitted-1"
+	if person, script := f.watchedStudy(true), f.watchedStudy(false); person != "readmitted-1" || script != "" {
+		t.Errorf("%q is slowed down for a person, and %q for a script", person, script)
+	}
+
+	f.design.kind = askKind
+	if got := f.watchedStudy(true); got != "" {
+		t.Errorf("the questions of %q are slowed down", got)
+	}
+}

@@ -43,6 +43,15 @@ func (f *upFlags) startsAtOnce() bool { return f.Model != "" || f.describesStudy
 
 func (f *upFlags) describesStudy() bool { return f.design.kind&(askKind|outcomeKind|programKind) != 0 }
 
+// watchedStudy returns the name of the study to slow down, or "". At full speed, the training of --outcome would be over before a
+// person could kill a hospital. Scripts get full speed, and a training on secret shares has no rounds to hold back.
+func (f *upFlags) watchedStudy(isInteractive bool) string {
+	if !isInteractive || f.design.kind != outcomeKind || f.design.keys.Reveal != "" {
+		return ""
+	}
+	return cmp.Or(f.design.keys.Name, f.Settings.GeneratedName)
+}
+
 // The short help of testnet up consists of these three parts.
 const (
 	upIntroduction = "Starts a node for each hospital, with your tables or synthetic patients, and proposes a study. It prints\n" +
@@ -112,6 +121,7 @@ func runTestnetUp(ctx context.Context, a *app, f *upFlags) error {
 		}
 		defer folder.remove()
 	}
+	f.Settings.Watched = f.watchedStudy(a.screen().IsTerminal() && !a.json)
 
 	if f.Hybrid && f.Model == "" && f.Study == "" {
 		a.warnf("--hybrid has no effect without a large model: add --model mlp, or --study with one of your own.")
@@ -275,6 +285,9 @@ func printUp(a *app, f *upFlags, r *upReport, links []string) {
 	default:
 		a.printf("\nIn another terminal, read the study, approve it at the two hospitals that have not, and follow it:\n\n%s",
 			study("show", last[0])+study("approve", last[0])+study("approve", last[1])+study("watch", first))
+	}
+	if r.Study != "" && r.Study == f.Settings.Watched {
+		a.printf("\nIts rounds are slowed down, so that you have time to kill a hospital. Choose another pace on the page.\n")
 	}
 	a.printf("\nInject a fault (kill, pause or disconnect), and end it:\n\n")
 	a.printf("  hospital-node testnet strike %s:%s%s\n  hospital-node testnet heal %[2]s%[3]s\n\n", fault, last[1].Name, dir)

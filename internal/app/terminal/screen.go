@@ -49,6 +49,9 @@ func newStream(w io.Writer) stream {
 // Live reports whether Status updates a line in place.
 func (s *Screen) Live() bool { return s.err.columns() > 0 }
 
+// IsTerminal reports whether both outputs go to a terminal, so that no script is reading either.
+func (s *Screen) IsTerminal() bool { return s.Live() && s.out.columns() > 0 }
+
 // Print writes a result to standard output, which ends the progress line.
 func (s *Screen) Print(text string) {
 	s.Clear()

@@ -45,6 +45,12 @@ func newFederation(dir, program string) *Federation {
 	return f
 }
 
+// setOpener applies the settings with which the federation was founded or resumed.
+func (f *Federation) setOpener(p *Playground) {
+	f.opener = p
+	f.console.pacer.watched = p.Settings.Watched
+}
+
 // ConsoleOf returns a federation's console. It is no method, because Federation's methods are public.
 func ConsoleOf(f *Federation) *Console { return f.console }
 

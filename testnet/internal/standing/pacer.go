@@ -52,6 +52,7 @@ func (g Gate) compare(other Gate) int {
 // pacer opens the gates of a study one after the other, each for all nodes at once. A gate stays open, so only the leading nodes
 // ever wait. One that returns from a fault passes freely until it has caught up; were it delayed too, it would never do so.
 type pacer struct {
+	watched string // the name of a study that is paced like slowMotion, or ""; set before any node starts
 	changed func() // called without the lock, when the pace or the waiting nodes have changed
 
 	mu     sync.Mutex
@@ -176,7 +177,8 @@ func (p *pacer) stopTimer() {
 }
 
 func (p *pacer) pace() Pace {
-	if p.chosen == "" && p.study.Name == slowMotion {
+	isWatched := p.study.Name == slowMotion || p.watched != "" && p.study.Name == p.watched
+	if p.chosen == "" && isWatched {
 		return Normal
 	}
 	return cmp.Or(p.chosen, Full)

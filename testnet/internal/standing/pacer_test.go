@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"consilium/internal/app/rehearsal"
 	"consilium/protocol"
 	"consilium/testnet/internal/rig"
 )
@@ -127,5 +128,19 @@ func TestAnAimedFaultStaysArmedWhileItsNodeIsBehind(t *testing.T) {
 		p.ask("s", "west", 8, protocol.Open)
 		time.Sleep(time.Hour)
 		p.expect(t, "fault at west", "west")
+	})
+}
+
+func TestOnlyTheWatchedStudyStartsSlowly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		federation := newFederation("", "")
+		federation.setOpener(&Playground{Settings: rehearsal.Testnet{Watched: "readmitted"}})
+
+		for name, want := range map[string]Pace{"readmitted": Normal, "another": Full} {
+			federation.console.pacer.request(rig.Study{Name: name}, request{release: func() {}, takeFault: func() func() { return nil }})
+			if got, _, _ := federation.console.Pace(); got != want {
+				t.Errorf("study %s has the pace %s, want %s", name, got, want)
+			}
+		}
 	})
 }

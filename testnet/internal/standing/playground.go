@@ -69,7 +69,7 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 		return nil, "", err
 	}
 	if federation != nil {
-		federation.opener = &f
+		federation.setOpener(&f)
 		study, err = f.resume(federation)
 		return federation, study, err
 	}
@@ -118,7 +118,7 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 		federation, err = foundFor(ctx, f.Dir, program, tables, 0, *cmp.Or(f.Settings.Dropouts, new(-1)), f.Scheme)
 	}
 	if err == nil {
-		federation.opener = &f
+		federation.setOpener(&f)
 		err = errors.Join(f.allowPrograms(federation), made.write(f.Dir), federation.Keep())
 	}
 	return federation, f.Study, err
