@@ -19,6 +19,7 @@ func (q *questions) countRounds() error {
 	for ; err == nil; q.rounds++ {
 		step, more, err := work.Next(state)
 		if err != nil || !more {
+			q.unused = max(0, int(q.trainingRounds.Load())-len(q.trainingSteps()))
 			return err
 		}
 
@@ -40,6 +41,29 @@ func (q *questions) trainingSteps() (numbers []uint64) {
 	return numbers
 }
 
+// lastPossibleRound returns the last round that a fault may name. Absences can prolong a training that would end early, up to all its
+// planned rounds and a vote after each.
+func (q *questions) lastPossibleRound() uint64 {
+	if q.unused == 0 {
+		return q.lastRound()
+	}
+	return q.lastRound() + uint64(q.unused) + uint64(q.trainingRounds.Load())
+}
+
+// placeFault keeps the loss of a hospital out of the final test of a training that ends early, since that test could wait for it for
+// ever. Nobody can foresee these rounds, so the fault gets the round of training that its number has in a training of full length.
+func (q *questions) placeFault(f protocoltest.Fault) protocoltest.Fault {
+	if q.unused == 0 || f.Training || !f.ForGood() || !isAbsence(&f) || f.Round > q.lastRound() {
+		return f
+	}
+
+	if training := q.trainingSteps(); training != nil && f.Round > training[len(training)-1] {
+		f.Round -= training[0] - 1
+		f.Training = true
+	}
+	return f
+}
+
 // checkFault refuses a fault after which the questions could never be answered. Only the training of a network continues without a
 // hospital.
 func (q *questions) checkFault(f protocoltest.Fault) error {
@@ -48,10 +72,10 @@ func (q *questions) checkFault(f protocoltest.Fault) error {
 	switch {
 	case f.Training && training == nil:
 		return fmt.Errorf("fault %s: only nnet(…) has rounds of training; name one of the rounds 0 to %d by its number alone", f, q.lastRound())
-	case f.Training && f.Round > uint64(len(training)):
-		return fmt.Errorf("fault %s: the training has rounds 1 to %d", f, len(training))
-	case f.Round > q.lastRound():
-		return fmt.Errorf("fault %s: the questions have rounds 0 to %d", f, q.lastRound())
+	case f.Training && f.Round > uint64(len(training)+q.unused):
+		return fmt.Errorf("fault %s: the training has rounds 1 to %d", f, len(training)+q.unused)
+	case f.Round > q.lastPossibleRound():
+		return fmt.Errorf("fault %s: the questions have rounds 0 to %d", f, q.lastPossibleRound())
 	case f.Lie():
 		return fmt.Errorf("fault %s: a Byzantine hospital is excluded, but a question needs all hospitals: without %s there is no answer", f, name)
 	case f.ForGood() && protocoltest.KindOf(f.Kind).Away:
@@ -65,9 +89,15 @@ func (q *questions) checkFault(f protocoltest.Fault) error {
 // checkLoss refuses an absence that never ends, unless the questions can finish in spite of it. training is as trainingSteps returns it.
 func (q *questions) checkLoss(f protocoltest.Fault, training []uint64) error {
 	round := f.Round
-	if f.Training {
+	switch isLater := f.Round > q.lastRound() || f.Training && f.Round > uint64(len(training)); {
+	case isLater && len(training) < 2: // the first round waits for all, so no absence can prolong this training
+		return nil
+	case isLater: // a training that is prolonged needs as many hospitals as in its last round
+		round = training[len(training)-1]
+	case f.Training:
 		round = training[f.Round-1]
 	}
+
 	remain := q.remainingAfter(f)
 	needed := q.neededFrom(round)
 	trains := q.steps[round].Trains > 0

@@ -179,6 +179,9 @@ func (n *network) run(ctx context.Context) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.stopTimers()
+	if err == nil {
+		n.warnOfUnreachedFaults()
+	}
 	return err
 }
 

@@ -56,6 +56,8 @@ const (
 	Regrouped = "regrouped" // without hospitals that are gone for good; Detail names those that continue
 	Complete  = "complete"  // a hospital has finished the study
 	Ended     = "ended"     // the study has ended before its end at a hospital; Detail says why
+
+	unreached = "unreached" // the study has ended before the round of a fault
 )
 
 // emit reports an event, and keeps it for the timeline. The caller holds the network's lock.

@@ -180,12 +180,29 @@ func (n *network) checkDurations(v *verdict) {
 			remarks = append(remarks, fmt.Sprintf("%s was cut short in round %d", in.Fault, in.endRound))
 		}
 	}
-	for _, f := range n.scenario.faults {
-		if !slices.ContainsFunc(n.injections, func(in *injection) bool { return *in.Fault == f }) {
-			remarks = append(remarks, fmt.Sprintf("the hospital never reached %s", f))
-		}
+	for _, f := range n.unreachedFaults() {
+		remarks = append(remarks, fmt.Sprintf("the hospital never reached %s", f))
 	}
 	v.check(durationsName, wrong, strings.Join(remarks, "; "))
+}
+
+// unreachedFaults returns the faults that have not begun.
+func (n *network) unreachedFaults() []protocoltest.Fault {
+	return slices.DeleteFunc(slices.Clone(n.scenario.faults), func(f protocoltest.Fault) bool {
+		return slices.ContainsFunc(n.injections, func(in *injection) bool { return *in.Fault == f })
+	})
+}
+
+// warnOfUnreachedFaults names the faults that a finished training has not come to. These events are not part of the timeline.
+func (n *network) warnOfUnreachedFaults() {
+	if !n.scenario.workload.traits().trainsBySums {
+		return
+	}
+
+	progress := n.trainingAt(n.latestRound + 1)
+	for _, f := range n.unreachedFaults() {
+		n.onEvent(Event{Time: n.now(), Hospital: n.hospitals[f.Party].name, What: unreached, warning: progress.WarnOfUnreached(f)})
+	}
 }
 
 // durationsError is checkDurations for a run whose report lists no checks.

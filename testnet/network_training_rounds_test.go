@@ -152,3 +152,54 @@ func TestAFaultOnSharesHasOneNumbering(t *testing.T) {
 		t.Error(warning)
 	}
 }
+
+// settling returns the manifest of a regression that needs about ten of its 300 rounds, with one fault.
+func settling(t *testing.T, fault string) string {
+	return strings.Replace(trainings(t, fault)["nnet"], "hidden = 2, rounds = 5", "optimiser = 'lbfgs'", 1)
+}
+
+func TestAFaultAfterAnEarlyEndIsAcceptedAndPointedOut(t *testing.T) {
+	for i, fault := range []string{"kill:2@train100", "kill:2@train300+2", "kill:2@302", "slow:2@306+1"} {
+		texts := []string{sweepInto(t, "", write(t, "away = 0\nruns = 1\n"+settling(t, fault), nil)).Text()}
+		if i == 0 && !testing.Short() {
+			_, printed := runPrinting(t, settling(t, fault), Virtual)
+			texts = append(texts, printed)
+		}
+
+		for _, text := range texts {
+			if !strings.Contains(strings.Join(strings.Fields(text), " "), "its round was never reached") {
+				t.Errorf("%s: no warning in\n%s", fault, text)
+			}
+		}
+	}
+
+	_, err := Run(t.Context(), write(t, settling(t, "kill:2@train301"), nil), Virtual, silent())
+	if want := "the training has rounds 1 to 300"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want %q", err, want)
+	}
+}
+
+// The last sums are the last gradient and the final test. A hospital that is lost in phase open is still in that round's sum.
+func TestAHospitalMayBeLostAroundAnEarlyEnd(t *testing.T) {
+	long.SkipIfShort(t)
+
+	sums := func(fault string) []float64 {
+		dir := t.TempDir()
+		if text := sweepInto(t, dir, write(t, "away = 0\nruns = 1\n"+settling(t, fault), nil)).Text(); !strings.Contains(text, "1 of 1") {
+			t.Errorf("%s: the run has not finished:\n%s", fault, text)
+		}
+		return column(t, dir, "rounds.csv", "training_round")
+	}
+
+	undisturbed := sums("kill:2@train300")
+	lastGradient := slices.Index(undisturbed, 1)
+	for undisturbed[lastGradient+1] > 0 {
+		lastGradient++
+	}
+
+	for round := lastGradient; round <= len(undisturbed); round++ {
+		if got := sums(fmt.Sprintf("kill:2@%d:open", round)); len(got) != len(undisturbed) {
+			t.Errorf("a loss in round %d leaves %d sums, want %d", round, len(got), len(undisturbed))
+		}
+	}
+}

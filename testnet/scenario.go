@@ -214,9 +214,7 @@ func (s *scenario) addFault(text string) error {
 	if err != nil {
 		return err
 	}
-	if s.study.Scheme == study.SchemeShares { // its rounds from 1 on are the steps of training
-		f.Training = false
-	}
+	f = s.workload.placeFault(f)
 	if err := s.workload.checkFault(f); err != nil {
 		return err
 	}

@@ -27,6 +27,8 @@ type workload interface {
 	threshold() int
 	// summary returns the first lines of a run: who computes what, how inputs are hidden, and what is tolerated.
 	summary() string
+	// placeFault returns a fault with the numbering of rounds by which this study injects it.
+	placeFault(f protocoltest.Fault) protocoltest.Fault
 	// checkFault refuses a fault that has no meaning in this study.
 	checkFault(f protocoltest.Fault) error
 
@@ -75,6 +77,13 @@ func (a aggregation) threshold() int {
 
 func (a aggregation) summary() string {
 	return a.describeRounds("Secure aggregation", study.Dropouts(a.t))
+}
+
+func (a aggregation) placeFault(f protocoltest.Fault) protocoltest.Fault {
+	if a.study.Scheme == study.SchemeShares { // its rounds from 1 on are the steps of training
+		f.Training = false
+	}
+	return f
 }
 
 func (a aggregation) checkFault(f protocoltest.Fault) error {

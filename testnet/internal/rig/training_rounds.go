@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"consilium/internal/base/words"
 	"consilium/model"
 	"consilium/node/rounds"
 	"consilium/protocol"
@@ -78,4 +79,14 @@ func (p TrainingProgress) WarnOfEarlyEnd(f protocoltest.Fault) string {
 		return fmt.Sprintf("fault %s ends early, because the first training round of an nnet needs all hospitals. Write %s", f, p.Respell(f))
 	}
 	return fmt.Sprintf("fault %s ends early, because too few hospitals are left to complete training round %d", f, p.Trained+1)
+}
+
+// WarnOfUnreached returns a warning, without a full stop, for a fault that has not begun by the end of the study.
+func (p TrainingProgress) WarnOfUnreached(f protocoltest.Fault) string {
+	return fmt.Sprintf("%s: the training ended after %s", DescribeUnreached(f), words.Count(int(p.Trained), "round"))
+}
+
+// DescribeUnreached is the part of that warning which all runs of a sweep share.
+func DescribeUnreached(f protocoltest.Fault) string {
+	return fmt.Sprintf("fault %s had no effect, because its round was never reached", f)
 }

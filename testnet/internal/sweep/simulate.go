@@ -90,6 +90,7 @@ type simulation struct {
 	schedules []*availability.Schedule
 	scripted  [][]availability.Interval // by hospital: absences through scripted faults; one that lasts has To = 0
 	lost      protocol.Set              // by scripted faults that never end
+	begun     []protocoltest.Fault      // the scripted faults so far
 	demands   []demand                  // by round
 	waits     []wait
 	training  []availability.Interval // by hospital: its latest step, which may not have begun yet
@@ -239,8 +240,11 @@ func (s *simulation) warnOfFault(note protocoltest.Note) {
 	}
 }
 
-// recordFault notes the beginning or the end of a scripted fault that takes hospitals offline.
+// recordFault notes the beginning or the end of a scripted fault, and the absences that it causes.
 func (s *simulation) recordFault(f protocoltest.Fault, begins bool) {
+	if begins {
+		s.begun = append(s.begun, f)
+	}
 	if !protocoltest.KindOf(f.Kind).Away {
 		return
 	}
@@ -319,6 +323,12 @@ func (s *simulation) finish(completed bool, sent []int64) (err error) {
 		run.NoQuorum = errors.Is(cause, errNoQuorum)
 		run.Why = fmt.Sprintf("round %d: %v", s.running(), cause)
 		return nil
+	}
+
+	for _, f := range s.Faults {
+		if !slices.Contains(s.begun, f) {
+			run.Cautions = words.Add(run.Cautions, rig.DescribeUnreached(f))
+		}
 	}
 
 	if program, ok := s.Learner.(*Program); ok {
