@@ -247,7 +247,11 @@ func TestHospitalsThatLiftTheRuleTrainTheSameNetwork(t *testing.T) {
 	enforcing := Together{question(t, simplifying("died ~ age + dialysis"), Context{Dictionary: smokersDictionary})}
 
 	for lifting, columns := range map[int]int{1: 1, 5: 1, 6: 2} {
-		hospitals := slices.Concat(slices.Repeat([]Together{enforcing.Unlimited()}, lifting), slices.Repeat([]Together{enforcing}, 6-lifting))
+		hospitals := slices.Repeat([]Together{enforcing}, len(tables))
+		for h := range lifting {
+			hospitals[h] = enforcing.Unlimited()
+		}
+
 		known := Known{}
 		for hospitals[0].Next(known) > 0 {
 			sum := make([]float64, hospitals[0].Next(known))

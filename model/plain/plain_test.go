@@ -54,3 +54,12 @@ func TestQuestionsInWords(t *testing.T) {
 		}
 	}
 }
+
+func TestAVariableSubtractedFromTheDotIsNoInput(t *testing.T) {
+	d := &table.Dictionary{Variables: []table.Variable{{Name: "y"}, {Name: "a"}, {Name: "b"}, {Name: "c"}}}
+	for right, want := range map[string]int{".": 3, ". - a - c": 1, ".^2 - a": 3, ". + log(a) - a": 3, ". - log(a)": 3} {
+		if got := Read("nnet(y ~ "+right+")", d).Of; len(got) != want {
+			t.Errorf("%s: got %v, want %d inputs", right, got, want)
+		}
+	}
+}

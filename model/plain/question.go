@@ -151,8 +151,9 @@ func Read(text string, d *table.Dictionary) (a Asked) {
 		a.Of = Labels(variables(first.Args[1]), d)
 		if slices.Contains(first.Args[1].Names(), ".") { // as in R: all other variables
 			var others []string
+			excluded := slices.Concat(first.Args[0].Names(), subtractedFromDot(first.Args[1]))
 			for _, v := range d.Variables {
-				if v.File == nil && !v.Identifier && !slices.Contains(first.Args[0].Names(), v.Name) {
+				if v.File == nil && !v.Identifier && !slices.Contains(excluded, v.Name) {
 					others = append(others, v.Name)
 				}
 			}
@@ -163,6 +164,19 @@ func Read(text string, d *table.Dictionary) (a Asked) {
 		}
 	}
 	return a
+}
+
+// subtractedFromDot returns a and b of the right side . - a - b. It returns nil for any other, whose terms may still use them.
+func subtractedFromDot(right formula.Expr) (names []string) {
+	for right.Kind == formula.Operator && right.Text == "-" && len(right.Args) == 2 && right.Args[1].Kind == formula.Name {
+		names = append(names, right.Args[1].Text)
+		right = right.Args[0]
+	}
+
+	if right.Kind != formula.Name || right.Text != "." {
+		return nil
+	}
+	return names
 }
 
 // YesNo reports whether a variable is binary with levels such as no/yes, so that one can speak of patients with and without it.
