@@ -190,6 +190,10 @@ func approximatedInAStudy(answers []analysis.Answer) (figures []string) {
 
 // Text returns the answers for people.
 func (r *AskReport) Text(d *table.Dictionary) string {
+	if r.endsWithModel {
+		return r.modelText(d)
+	}
+
 	var b strings.Builder
 	for _, answer := range r.Answers {
 		fmt.Fprintf(&b, "\n%s", report.Text(answer, d))
@@ -200,9 +204,18 @@ func (r *AskReport) Text(d *table.Dictionary) string {
 		}
 	}
 
-	rounds := len(r.Rounds)
+	b.WriteString(r.checkText())
+	if figures := approximatedInAStudy(r.Answers); figures != nil && r.exact && !r.Noise {
+		fmt.Fprintf(&b, "A real study computes %s differently, to protect patients: --study rehearses that.\n", words.And(figures))
+	}
+	b.WriteString("Counts below 5 are not shown to readers. The hospitals that take part know the totals.\n")
+	return b.String() + "\n" + r.runText()
+}
+
+// checkText says what the hospitals saw, and whether their totals were right.
+func (r *AskReport) checkText() string {
+	var b strings.Builder
 	if s := r.Shares; s != nil {
-		rounds = s.Rounds
 		steps := "of regressions, at their end"
 		if s.Steps > 0 {
 			steps = fmt.Sprintf("in %s of regressions", words.Count(s.Steps, "step"))
@@ -226,10 +239,14 @@ func (r *AskReport) Text(d *table.Dictionary) string {
 	if r.Key != "" {
 		fmt.Fprintf(&b, "%s.\n", r.Key)
 	}
-	if figures := approximatedInAStudy(r.Answers); figures != nil && r.exact && !r.Noise {
-		fmt.Fprintf(&b, "A real study computes %s differently, to protect patients: --study rehearses that.\n", words.And(figures))
-	}
-	b.WriteString("Counts below 5 are not shown to readers. The hospitals that take part know the totals.\n")
-	fmt.Fprintf(&b, "\n%s in %.1f s.\n%s\nAgain: %s\n", words.Count(rounds, "round"), r.Seconds, r.Pauses.Text(), r.Replay)
 	return b.String()
+}
+
+// runText says how long the run took, and how to repeat it.
+func (r *AskReport) runText() string {
+	rounds := len(r.Rounds)
+	if r.Shares != nil {
+		rounds = r.Shares.Rounds
+	}
+	return fmt.Sprintf("%s in %.1f s.\n%s\nAgain: %s\n", words.Count(rounds, "round"), r.Seconds, r.Pauses.Text(), r.Replay)
 }

@@ -36,6 +36,10 @@ func (m Manifest) Rehearse(ctx context.Context, settings rehearsal.Demo, opt Opt
 	if err == nil {
 		report.Notes = ask.Notes
 	}
+	if err == nil && settings.EndsWithModel && report.Answers[0].Refused == "" {
+		report.endsWithModel = true
+		report.comparison = ask.compareAlone(ctx, report)
+	}
 	return rehearsal.Result{Report: report, Dictionary: ask.Dictionary}, err
 }
 

@@ -90,12 +90,19 @@ func (b *demoText) metrics() {
 		return
 	}
 
-	b.line("\n%s:", caption)
-	w := tabwriter.NewWriter(b, 0, 0, 3, ' ', tabwriter.AlignRight)
+	fmt.Fprint(b, comparisonText(caption, rows))
+}
+
+// comparisonText aligns a table of models below its caption.
+func comparisonText(caption string, rows [][]string) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "\n%s:\n", caption)
+	w := tabwriter.NewWriter(&b, 0, 0, 3, ' ', tabwriter.AlignRight)
 	for _, row := range rows {
 		fmt.Fprintln(w, strings.Join(row, "\t")+"\t")
 	}
 	w.Flush()
+	return b.String()
 }
 
 // comparisonTable compares each hospital's own model with the joint and the pooled one. The first row is the head. There are no

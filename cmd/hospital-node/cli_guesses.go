@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -85,6 +86,17 @@ func adviceForFlag(cmd *cobra.Command, name string, args []string) string {
 		return fmt.Sprintf("the outcome stands in a formula of the study file, such as nnet(%s ~ .)", typedValue(args, name, "OUTCOME"))
 	}
 	return ""
+}
+
+// adviceForValue replaces the error about a list in --hospitals, and returns "" for any other.
+func adviceForValue(err error) string {
+	invalid, ok := errors.AsType[*pflag.InvalidValueError](err)
+	if !ok || invalid.GetFlag().Name != "hospitals" || !strings.Contains(invalid.GetValue(), ",") {
+		return ""
+	}
+	sizes := splitList(invalid.GetValue())
+	return fmt.Sprintf("--hospitals takes one number: to compare sizes, run the command once for each, with --hospitals %s",
+		strings.Join(sizes, " and then --hospitals "))
 }
 
 // typedValue returns the value that follows an unknown flag, or else the placeholder.

@@ -306,6 +306,10 @@ func flagHint(cmd *cobra.Command, args []string, err error) error {
 		return unknownCommand(cmd, word)
 	}
 
+	if advice := adviceForValue(err); advice != "" {
+		return errors.New(advice)
+	}
+
 	_, wrong, found := strings.Cut(err.Error(), "unknown flag: --")
 	if !found {
 		return err

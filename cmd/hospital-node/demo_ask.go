@@ -13,6 +13,7 @@ import (
 
 	"consilium/internal/base/curve"
 	"consilium/internal/base/durable"
+	"consilium/internal/base/methodnote"
 	"consilium/internal/base/words"
 	reports "consilium/model/report"
 	"consilium/node/job"
@@ -29,6 +30,7 @@ func runAsk(ctx context.Context, a *app, d *design, m testnet.Manifest, v verdic
 	}
 
 	d.demo.Forecast = v.forecast
+	d.demo.EndsWithModel = d.kind == outcomeKind && !a.json
 	result, err := d.runDemo(ctx, a, m, a.testnetProgress().Event)
 	if err != nil {
 		return nil, err
@@ -46,7 +48,13 @@ func runAsk(ctx context.Context, a *app, d *design, m testnet.Manifest, v verdic
 	}
 	if err == nil {
 		a.printf("%s", answers.Text(page.Dictionary))
+		for _, answer := range answers.Answers {
+			a.printMethod(answer.Note)
+		}
 		v.print(a)
+		if d.kind == outcomeKind && answers.Answers[0].Model != nil {
+			a.printf("\n%s", d.describeNextStep())
+		}
 
 		// If some questions were refused, the command fails, although the other answers are printed and saved.
 		if without := job.Unanswered(answers.Answers); without != nil {
@@ -54,6 +62,24 @@ func runAsk(ctx context.Context, a *app, d *design, m testnet.Manifest, v verdic
 		}
 	}
 	return &askedReport{answers, titledAnswers(page)}, err
+}
+
+// printMethod prints, with --verbose, the part of an answer's note that its text leaves out.
+func (a *app) printMethod(note string) {
+	if _, method := methodnote.Split(note); method != "" && a.verbose {
+		a.printf("\n%s\n", method)
+	}
+}
+
+// describeNextStep gives the commands that lead from a demo's model to predictions.
+func (d *design) describeNextStep() string {
+	const predict = "  hospital-node predict new.csv --model %s\n"
+	if d.out == "" {
+		return fmt.Sprintf("To save the model and a report on the method, and then predict for the patients in new.csv:\n  %s --out model\n"+predict,
+			d.replayCommand(), "model")
+	}
+	return fmt.Sprintf("The model is saved, and %s has notes on the method. To predict for the patients in new.csv:\n"+predict,
+		filepath.Join(d.out, "report.html"), words.Shell(d.out))
 }
 
 // askedReport is the testnet's report, with its answers replaced by the fuller form that the clients read.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 
 	"consilium/internal/app/cohort"
 	"consilium/internal/app/rehearsal"
@@ -43,6 +44,9 @@ func (d *design) foretell(ctx context.Context) (v verdict) {
 
 	if v.forecast.Refusal != nil {
 		advice := d.adviseWithout(ctx, hospitals, v.forecast.Misfits)
+		if advice == "" && d.keys.Dictionary == "" {
+			advice = " `hospital-node data describe` drafts a dictionary that you can mend, and then name with --dictionary."
+		}
 		v.warnings = []string{fmt.Sprintf("%s would refuse this study: %v.%s", nodes, v.forecast.Refusal, advice)}
 	} else if losses := d.findLosses(proposed, v.forecast); losses != nil {
 		v.remarks = []string{fmt.Sprintf("%s would do without %s.", nodes, words.And(losses))}
@@ -162,6 +166,16 @@ func (v verdict) withRules() verdict {
 		refused, simplified := v.forecast.Verdicts()
 		v.warnings = slices.Concat(v.warnings, refused)
 		v.remarks = slices.Concat(v.remarks, simplified)
+	}
+	return v
+}
+
+// forSweep is withRules for a sweep. If it has drawn its hospitals with a skew, nobody will propose to them, so nothing calls for action.
+func (v verdict) forSweep(split string) verdict {
+	v = v.withRules()
+	if strings.Contains(split, ":") {
+		v.remarks = slices.Concat(v.remarks, v.warnings)
+		v.warnings = nil
 	}
 	return v
 }

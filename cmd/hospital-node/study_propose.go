@@ -106,7 +106,7 @@ func proposeStudy(ctx context.Context, a *app, f *studyFlags, file string) (*stu
 	if err != nil {
 		return nil, err
 	}
-	if len(lacks) > 0 {
+	if len(lacks) > 0 && !isDraftFile(file) { // no flag gives most of it
 		a.progressf("%s lacks information that approvers will expect. You can stop the study, add it, and propose again:\n  %s", file,
 			strings.Join(lacks, "\n  "))
 	}

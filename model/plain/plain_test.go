@@ -63,3 +63,15 @@ func TestAVariableSubtractedFromTheDotIsNoInput(t *testing.T) {
 		}
 	}
 }
+
+func TestAQuestionNamesItsModelAndOnlyItsInputs(t *testing.T) {
+	d := &table.Dictionary{Variables: []table.Variable{{Name: "age"}, {Name: "days"}, {Name: "stay"}}}
+	for call, want := range map[string]string{
+		"nnet(stay ~ . - days, decay = 1)":    "How well can a regression predict stay from age?",
+		"nnet(stay ~ .^2 - days, hidden = 2)": "How well can a neural network predict stay from age and days?",
+	} {
+		if got := Question(call, d); got != want {
+			t.Errorf("%s: got %q, want %q", call, got, want)
+		}
+	}
+}

@@ -41,6 +41,8 @@ func (a Asked) question(text string) string {
 		return a.fill("How many patients are still without {outcome} after some time?")
 	case a.Kind == "survfit":
 		return a.fill("How many patients are still without {outcome} after some time, for each " + each + " of {of}?")
+	case a.isRegression:
+		return a.fill("How well can a regression predict {outcome} from {of}?")
 	}
 	return a.fill(kind.Asks)
 }
@@ -58,6 +60,8 @@ func Title(text string, d *table.Dictionary) string {
 		return a.fill("Patients by {by}")
 	case a.Kind == "table1":
 		return "All patients"
+	case a.isRegression:
+		return a.fill("A regression that predicts {outcome}")
 	}
 	return a.fill(kind.Title)
 }
@@ -79,6 +83,8 @@ type Asked struct {
 	By      string // what divides the patients into groups
 	subset  string // the condition for the patients of this question
 	HaveIt  bool   // By is something that patients have or do not have
+
+	isRegression bool // it is an nnet without a hidden layer
 }
 
 // Read finds the parts of a question. Without a dictionary, or where the text is no question, there are none.
@@ -118,6 +124,11 @@ func Read(text string, d *table.Dictionary) (a Asked) {
 	if a.Kind = e.Text; a.Kind == "t.test" || a.Kind == "wilcox.test" {
 		a.Kind = "table1"
 	}
+	isHidden := func(option formula.Expr) bool {
+		return option.Kind == formula.Operator && option.Args[0].Text == "hidden"
+	}
+	a.isRegression = a.Kind == "nnet" && !slices.ContainsFunc(e.Args[1:], isHidden)
+
 	variables := func(side ...formula.Expr) (names []string) {
 		for _, part := range side {
 			for _, name := range part.Names() {

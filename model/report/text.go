@@ -17,6 +17,10 @@ import (
 // Text returns an answer for a terminal. The dictionary has the labels and units.
 func Text(a analysis.Answer, d *table.Dictionary) string {
 	a = a.Protected()
+	if a.Network != nil {
+		return strings.Map(visible, networkText(a, d))
+	}
+
 	texts := []string{heading(a, d)}
 	for _, g := range grids(a, d) {
 		texts = append(texts, g.text())
@@ -395,10 +399,11 @@ func aucLimits(glance map[string]analysis.Number) string {
 }
 
 // glance returns the line with a model's summary statistics.
-func glance(a analysis.Answer) string {
-	var list []string
+func glance(a analysis.Answer) string { return words.Capital(strings.Join(listGlance(a), ", ")) }
+
+func listGlance(a analysis.Answer) (list []string) {
 	if a.Counts != nil {
-		return "" // the figures are those of the test
+		return nil // the figures are those of the test
 	}
 	for _, g := range glances {
 		if x, ok := a.Glance[g.name]; ok {
@@ -418,5 +423,5 @@ func glance(a analysis.Answer) string {
 			list = append(list, g.label+" "+value)
 		}
 	}
-	return words.Capital(strings.Join(list, ", "))
+	return list
 }

@@ -19,7 +19,7 @@ func (s *Study) describeAbsence(t protocol.Thresholds) []string {
 
 	_, all := s.smallestSetRange(t)
 	sentences := []string{fmt.Sprintf("If a hospital misses a round, any member can estimate that round's totals over that hospital's patients. "+
-		"The remedies are to wait for all hospitals (smallest_set = %d), or differential privacy ([privacy]).", all)}
+		"The remedies are to wait for all hospitals (smallest_set = %d), or differential privacy (--privacy, [privacy]).", all)}
 
 	if s.carries() && slices.ContainsFunc(s.Questions(), isNeverCarried) {
 		sentences = append(sentences, "With carry = true, some networks of this study reuse an absent hospital's contribution, and others do not.",

@@ -19,7 +19,7 @@ const (
 		"Any member could then work out that patient's whole record. " +
 		"A replaced number can stand out too, in a logarithm or curve, or if real values are rounded more coarsely."
 
-	simplifyRisk = "If patients are too few, the network may leave out items, join rare answers with common ones, or get smaller. " +
+	simplifyRisk = "If patients are too few, the model may leave out items, join rare answers with common ones, or get smaller. " +
 		"That never adds an item or changes the patients, and the results name each change. " +
 		"Another item or a second study can still set the patients with a rare answer apart. " +
 		"Any member could then work out their totals, or a single patient's whole record."

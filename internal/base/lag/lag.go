@@ -24,10 +24,13 @@ type Waits struct {
 	For   map[string]float64 `json:"seconds"`       // by hospital; a wait for several counts for each
 }
 
-// Every round waits a moment for whoever is last. A straggler has been awaited for this long, and for this share of the time.
+// Every round waits for whoever is last, so each of four equal hospitals is awaited for about a quarter of the time. A straggler has been
+// awaited for minSeconds and minShare of the time, and either minRatio times as long as a typical other one, or for sureShare of the time.
 const (
 	minSeconds = 10
 	minShare   = 0.1
+	minRatio   = 2.5
+	sureShare  = 0.5
 )
 
 // Stragglers returns the hospitals that have delayed the study notably, the worst first. w may be nil.
@@ -36,9 +39,14 @@ func (w *Waits) Stragglers() []string {
 		return nil
 	}
 
-	names := slices.DeleteFunc(slices.Sorted(maps.Keys(w.For)), func(name string) bool {
-		return w.For[name] < max(minSeconds, minShare*w.Total)
-	})
+	// The typical wait is the lower median of all but the longest, so that two stragglers do not excuse each other.
+	typical := 0.0
+	if waits := slices.Sorted(maps.Values(w.For)); len(waits) > 1 {
+		typical = waits[(len(waits)-2)/2]
+	}
+	limit := max(minSeconds, minShare*w.Total, min(minRatio*typical, sureShare*w.Total))
+
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(w.For)), func(name string) bool { return w.For[name] < limit })
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(w.For[b], w.For[a]) })
 	return names
 }

@@ -42,9 +42,9 @@ func Warnings(outcomes []reading.Outcome, tables []*table.Table, drafted bool) (
 		}
 
 		sentences = append(sentences,
-			fmt.Sprintf("The network fits %s as a number, although it has only %d whole values here.", name, len(counts)))
+			fmt.Sprintf("The model fits %s as a number, although it has only %d whole values here.", name, len(counts)))
 		if drafted {
-			sentences = append(sentences, fmt.Sprintf("If these are classes, write factor(%s) as the outcome.", name))
+			sentences = append(sentences, fmt.Sprintf("If these are classes, write factor(%s) as the outcome, also in --outcome.", name))
 			continue
 		}
 		sentences = append(sentences, "If these are classes, give it levels instead of a range in the dictionary.")

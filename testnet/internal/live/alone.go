@@ -21,10 +21,6 @@ import (
 
 const lossMetric = "loss"
 
-// maxComparedWeights limits the networks that are compared. A study has at least three patients for each weight, so the cost of a round
-// grows with the square, and the curves of a larger network would fall ever further behind its nodes.
-const maxComparedWeights = 2000
-
 // errNoComparison says that a study's training cannot be repeated at one hospital.
 var errNoComparison = errors.New("only a small nnet without privacy is compared with each hospital alone")
 
@@ -85,7 +81,7 @@ func newComparison(ctx context.Context, members *roster.Roster, homes []string, 
 		c.question = work.Ask[question-1 : question]
 		c.names = append(c.names, members.Name(party))
 		c.tables = append(c.tables, work.Rows)
-		if c.question.Weights() > maxComparedWeights {
+		if c.question.Weights() > reference.MaxComparedWeights {
 			return nil, errNoComparison
 		}
 		c.states = append(c.states, reference.Standardise(c.question, work.Rows))

@@ -18,6 +18,7 @@ import (
 type result struct {
 	Text     string   // as readers see it
 	Commands []string // that predict, one for each model
+	Another  string   // the command that tries another model on the same hospitals
 
 	study              string // its hash
 	questions, refused int
@@ -43,6 +44,7 @@ func fetchResult(ctx context.Context, node *standing.Resident, study *service.Li
 	folder := filepath.Base(study.Results)
 	predict := fmt.Sprintf("hospital-node predict new.csv --home %s --study %s", words.Shell(node.Home), words.Shell(folder))
 	r := &result{study: study.Hash, Text: found.Text}
+	r.Another = fmt.Sprintf("hospital-node study propose --home %s --outcome COLUMN", words.Shell(node.Home))
 	r.addAnswers(answers, predict)
 
 	// A program or a task has no answers, but a report of its training.
@@ -100,5 +102,6 @@ func (s *state) announce(name string, r *result) {
 	if r.Commands != nil {
 		text += "\nTo predict for the patients in new.csv:\n\n  " + strings.Join(r.Commands, "\n  ") + "\n"
 	}
+	text += "\nTo try another model, propose it with any flags of a study, and approve it on each other hospital's page:\n\n  " + r.Another + "\n"
 	s.tell(text)
 }

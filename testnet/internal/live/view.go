@@ -241,7 +241,7 @@ func (h *hospital) condition() page.Condition {
 func (s *state) hospitalView(h *hospital, c controls) hospitalView {
 	v := hospitalView{Key: h.key, Name: h.name, State: s.activity(h), Condition: h.condition(), CanStrike: h.state == standing.Running}
 	for _, kind := range protocoltest.ProcessKinds() {
-		v.Faults = append(v.Faults, choice{Value: kind, Label: words.Capital(kind), Help: faults[kind].help})
+		v.Faults = append(v.Faults, choice{Value: kind, Label: faultButton(kind), Help: faults[kind].help})
 	}
 	if !v.CanStrike {
 		v.Heal = "Heal " + h.name

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"consilium/internal/base/words"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/testnet/internal/standing"
@@ -25,6 +26,14 @@ var faults = map[string]faultWords{
 	protocoltest.Lossy:      {"lossy line", "now loses half of its posts", "Lose half of its posts"},
 	protocoltest.Corrupt:    {"corrupt line", "now sends damaged posts", "Flip a bit in each of its posts"},
 	protocoltest.Duplicate:  {"repeats posts", "now sends each post three times", "Send each of its posts three times"},
+}
+
+// faultButton returns the label of the button that injects a fault. "Slow" alone is a pace.
+func faultButton(kind string) string {
+	if kind == protocoltest.Slow {
+		return "Delay"
+	}
+	return words.Capital(kind)
 }
 
 // phaseLabels say what a hospital does in a phase, as protocol.Round.Phase reports it.

@@ -1,10 +1,31 @@
 package reference
 
 import (
+	"context"
+
 	"consilium/internal/base/carry"
 	"consilium/model/analysis"
 	"consilium/model/table"
 )
+
+// MaxComparedWeights limits the networks that a demo or a testnet also trains at each hospital alone. A study has at least three patients
+// for each weight, so the cost of a round grows with the square.
+const MaxComparedWeights = 2000
+
+// Train trains a network in the clear, and returns its final state, or nil if the training fails.
+func Train(ctx context.Context, network analysis.Together, tables ...*table.Table) analysis.Known {
+	known := Standardise(network, tables...)
+	for known != nil && network.Next(known) > 0 && ctx.Err() == nil {
+		known = TakeSum(network, known, tables...)
+	}
+
+	for _, training := range network.Trainings(known) {
+		if _, trained := training.Report(); trained && ctx.Err() == nil {
+			return known
+		}
+	}
+	return nil
+}
 
 // Copies is how often Standardise counts each row.
 const Copies = 1000

@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"context"
+	"maps"
 
 	"consilium/model/analysis"
 	"consilium/model/table"
@@ -9,6 +10,8 @@ import (
 	"consilium/protocol"
 	"consilium/testnet/internal/reference"
 )
+
+const aucMetric = "auc"
 
 // Questions is the Learner of statistical questions. If some are networks, it scores the first.
 type Questions struct {
@@ -93,7 +96,7 @@ func (q *Questions) Result(state []byte) (*Scores, error) {
 
 	for _, training := range q.ask.Trainings(known) {
 		if report, trained := training.Report(); trained && training.Question == q.network {
-			return q.scores[report.Chosen], nil
+			return q.scores[report.Chosen].withAUC(q.ask.EvaluatePooled(known, q.tables...)[q.network]), nil
 		}
 	}
 	return nil, nil
@@ -116,21 +119,27 @@ func (q *Questions) Baselines(ctx context.Context) (*Baselines, error) {
 // trainOn trains the network in the clear, and scores the chosen model at all hospitals. It returns nil if the training fails.
 func (q *Questions) trainOn(ctx context.Context, tables ...*table.Table) Metrics {
 	network := q.ask[q.network : q.network+1]
-	known := reference.Standardise(network, tables...)
-	for known != nil && network.Next(known) > 0 && ctx.Err() == nil {
-		known = reference.TakeSum(network, known, tables...)
-	}
-
+	known := reference.Train(ctx, network, tables...)
 	scores := q.score(func(rows *table.Table) (analysis.Evaluation, bool) {
 		e, ok := network.EvaluateChosen(known, rows)[0]
 		return e, ok
 	})
-	for _, training := range network.Trainings(known) {
-		if _, trained := training.Report(); trained && scores != nil {
-			return scores.All
-		}
+	if scores == nil {
+		return nil
 	}
-	return nil
+	return scores.withAUC(network.EvaluatePooled(known, q.tables...)[0]).All
+}
+
+// withAUC returns a copy of the scores with the AUC of the pooled test patients, if they have one. s may be nil.
+func (s *Scores) withAUC(pooled analysis.Evaluation) *Scores {
+	auc, isMeasured := pooled.Metrics[aucMetric]
+	if s == nil || !isMeasured {
+		return s
+	}
+	more := *s
+	more.All = maps.Clone(s.All)
+	more.All[aucMetric] = auc
+	return &more
 }
 
 // Close does nothing.

@@ -82,6 +82,6 @@ func taskMetrics(m model.Metrics) Metrics {
 	set(lossMetric, m.LogLoss)
 	set(lossMetric, m.MSE)
 	set(accuracyMetric, m.Accuracy)
-	set("auc", m.AUC)
+	set(aucMetric, m.AUC)
 	return finite(metrics)
 }

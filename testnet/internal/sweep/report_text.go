@@ -94,8 +94,11 @@ func (r *Report) summary() page.Table {
 	if metrics := r.metrics(); len(metrics) > 0 {
 		columns = []column{{metrics[0], overall(metrics[0]), formatMetric}, {"worst hospital", worstHospital(metrics[0]), formatMetric}}
 	}
+	if slices.Index(r.metrics(), aucMetric) > 0 {
+		columns = append(columns, column{"AUC", overall(aucMetric), formatMetric})
+	}
 	columns = append(columns,
-		column{"in a sum", (*Run).InSum, func(s sample) string { return s.format(1, 1, "") }},
+		column{"in a sum", (*Run).InSum, formatHospitals},
 		column{"paused", (*Run).Paused, formatShares},
 		column{"duration", seconds, formatDurations},
 		column{"MB each", (*Run).MegabytesEach, func(s sample) string { return s.format(1, decimalsOf(s.mean(), 2), "") }})
@@ -115,6 +118,18 @@ func (r *Report) summary() page.Table {
 		t.Rows = append(t.Rows, row)
 	}
 	return t
+}
+
+// formatHospitals writes a mean number of hospitals with enough decimals to tell it from a whole one, since "4.0" would hide an absence.
+func formatHospitals(s sample) string {
+	const maxDecimals = 4
+	distance := math.Abs(s.mean() - math.Round(s.mean()))
+
+	decimals := 1
+	for distance > 1e-9 && distance < 0.51*math.Pow10(-decimals) && decimals < maxDecimals {
+		decimals++
+	}
+	return s.format(1, decimals, "")
 }
 
 // quorumTable has the calculated share of the time without a quorum, for each number of tolerated dropouts and each rate.

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -60,6 +61,9 @@ func (t *Timing) Rates() (rates []float64, pattern *availability.Pattern, err er
 	return rates, pattern, nil
 }
 
+// ownRate matches an attempt to give one hospital a rate, such as chur:0.5. No time of day looks like that.
+var ownRate = regexp.MustCompile(`^([\w-]+)[:=@](0?\.\d+|[\d.]+%)(,|$)`)
+
 // parseAway reads a rate, a list of rates, or a text with rates or a pattern. It returns at least one rate.
 func parseAway(value any) (rates []float64, pattern *availability.Pattern, err error) {
 	var items []string
@@ -71,6 +75,11 @@ func parseAway(value any) (rates []float64, pattern *availability.Pattern, err e
 			items = append(items, fmt.Sprint(item))
 		}
 	case string:
+		if own := ownRate.FindStringSubmatch(value); own != nil {
+			return nil, nil, fmt.Errorf("a rate applies to all hospitals: for %s alone, write away = %q in its [[hospital]] of a manifest, and "+
+				"run that with `hospital-node sim FILE.toml` (docs/manifest.md)", own[1], own[2])
+		}
+
 		// A pattern names hours or begins with a day.
 		if text := strings.ToLower(strings.TrimSpace(value)); strings.Contains(text, ":") || strings.IndexAny(text, "mtwfs") == 0 {
 			pattern, err = availability.ParsePattern(value)
@@ -262,7 +271,12 @@ func parseStart(text string) (time.Time, error) {
 // describeAssumptions states the times that a reader might not know were assumed, and the absences that a rate does not count.
 func (t *Timing) describeAssumptions(usual Hospital, f *Federation, trains bool) string {
 	latency, _ := f.Links.Between(0, 0)
-	clauses := []string{"a random outage lasts " + words.ExactDuration(usual.Absences.Outage) + " on average"}
+	var clauses []string
+	follow := " The runs follow "
+	if t.drawsOutages() {
+		clauses = append(clauses, "a random outage lasts "+words.ExactDuration(usual.Absences.Outage)+" on average")
+		follow = " In addition to any random outages, the runs follow "
+	}
 	if trains {
 		clauses = append(clauses, "a training step takes "+words.ExactDuration(usual.Step))
 	}
@@ -283,7 +297,16 @@ func (t *Timing) describeAssumptions(usual Hospital, f *Federation, trains bool)
 		others = append(others, words.Count(len(f.Faults), "scripted fault"))
 	}
 	if others != nil {
-		text += " In addition to any random outages, the runs follow " + words.And(others) + "."
+		text += follow + words.And(others) + "."
 	}
 	return text
+}
+
+// drawsOutages reports whether any run of the sweep has a rate above 0 for any hospital.
+func (t *Timing) drawsOutages() bool {
+	hasRate := func(k Keys) bool {
+		rates, _, err := parseAway(k.Away)
+		return err == nil && slices.Max(rates) > 0
+	}
+	return hasRate(t.Keys) || slices.ContainsFunc(t.Members, hasRate)
 }

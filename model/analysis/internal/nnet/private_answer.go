@@ -21,7 +21,7 @@ func (n Network) addPrivateResults(a *result.Answer, state engine.State) {
 		a.Glance["nobs.test"] = result.Number(e[evalPatients])
 	}
 
-	engine.AddNote(a, "Noise protects each patient: the network and all figures contain it, and convergence is not checked.")
+	engine.AddNote(a, "Noise protects each patient: the model and all figures contain it, and convergence is not checked.")
 	if n.Test > 0 && e[evalPatients] == 0 {
 		engine.AddNote(a, "There are too few test patients to measure anything through the noise.")
 	}
@@ -33,7 +33,7 @@ func (n Network) addPrivateResults(a *result.Answer, state engine.State) {
 	}
 	if unresolved != nil {
 		engine.AddNote(a, fmt.Sprintf("The spread of %s is too small for the declared range to be measured with this noise, which "+
-			"weakens the network: narrow the ranges in the dictionary.", words.And(unresolved)))
+			"weakens the model: narrow the ranges in the dictionary.", words.And(unresolved)))
 	}
 
 	if n.Linear {
@@ -41,7 +41,7 @@ func (n Network) addPrivateResults(a *result.Answer, state engine.State) {
 			"count less in the mean squared error.")
 	} else {
 		engine.AddNote(a, "Clipping each patient's gradient biases the predicted risks, and those of a rare outcome can be far too low: "+
-			"calibrate the network on other patients before you read its output as a risk.")
+			"calibrate the model on other patients before you read its output as a risk.")
 	}
 
 	if risks := testRisksOf(state); !risks.hidden {

@@ -1,0 +1,49 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"strings"
+
+	"consilium/internal/base/methodnote"
+	"consilium/internal/base/words"
+	"consilium/model/analysis"
+	"consilium/model/table"
+)
+
+// networkText is [Text] for the protected answer of an nnet. It begins with the test figures, and has no notes on method.
+func networkText(a analysis.Answer, d *table.Dictionary) string {
+	var text string
+	if figures := testFigures(a); figures != "" {
+		text = cmp.Or(a.Title, "Result") + ": " + figures + ".\n"
+		a.Title = ""
+	}
+
+	text += heading(a, d)
+	if a.Event != "" {
+		text += event(a) + "\n"
+	}
+	if particular, _ := methodnote.Split(a.Note); particular != "" {
+		text += "\n" + particular + "\n"
+	}
+	return text
+}
+
+// testFigures returns a network's figures with the size of its test set, or "" if it was not tested.
+func testFigures(a analysis.Answer) string {
+	const size = "nobs.test"
+	tested, isKnown := a.Glance[size]
+	a.Glance = maps.Clone(a.Glance)
+	delete(a.Glance, size)
+
+	figures := listGlance(a)
+	if figures != nil && isKnown {
+		unit := "patient"
+		if a.Rows != nil && a.Rows.Patients > 0 {
+			unit = "row"
+		}
+		figures = append(figures, fmt.Sprintf("on %s held back for testing", words.Count(int(tested), unit)))
+	}
+	return strings.Join(figures, ", ")
+}

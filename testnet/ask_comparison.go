@@ -1,0 +1,101 @@
+package testnet
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"consilium/internal/base/curve"
+	"consilium/internal/base/methodnote"
+	"consilium/internal/base/words"
+	"consilium/model/analysis"
+	"consilium/model/report"
+	"consilium/model/table"
+	"consilium/testnet/internal/reference"
+)
+
+// This file has the end of `demo --outcome`, which shows whether joining has helped.
+
+// comparedMetrics are the columns that the table can have.
+var comparedMetrics = []struct{ name, label string }{
+	{"accuracy", "accuracy"}, {"auc", "AUC"}, {"concordance", "concordance"}, {"mse", "MSE"}, {"r.squared", "R²"},
+}
+
+// compareAlone returns a table of the only question's network, trained at each hospital alone and by all together. It returns "" for a
+// network that has no such baselines: the noise of a private one is sized for the federation, and a large one would take too long.
+func (ask AskOptions) compareAlone(ctx context.Context, r *AskReport) string {
+	if r.Noise || r.Training == nil || ask.Questions.Weights() > reference.MaxComparedWeights {
+		return ""
+	}
+	network := ask.Questions.Cached(ask.Tables...)
+	joint, isTested := network.EvaluatePooled(r.known, ask.Tables...)[0]
+	if !isTested {
+		return ""
+	}
+
+	unit := "patient"
+	if r.Rows.Patients > 0 { // some have several
+		unit = "row"
+	}
+	rows := [][]string{{"", unit + "s"}}
+	var models []analysis.Evaluation
+	total := 0
+	for i, own := range ask.Tables {
+		examples := network.EvaluateHere(r.known, own)[0].Examples
+		total += examples
+		rows = append(rows, []string{ask.Names[i] + " alone", words.Thousands(examples)})
+		models = append(models, network.EvaluatePooled(reference.Train(ctx, network, own), ask.Tables...)[0])
+	}
+	examples := meanExamples(r.Training[0])
+	rows = append(rows, []string{"all together", words.Thousands(examples)})
+	addMetrics(rows, append(models, joint))
+
+	caption := fmt.Sprintf("On the %s of all hospitals", words.Count(joint.Tested, "test "+unit))
+	if examples < total {
+		caption += fmt.Sprintf(" (a round of training had %s of the %s, on average)", words.Thousands(examples), words.Count(total, unit))
+	}
+	return comparisonText(caption, rows)
+}
+
+// addMetrics adds a column for each metric of the last model. The first row is the head, and each other belongs to a model.
+func addMetrics(rows [][]string, models []analysis.Evaluation) {
+	for _, metric := range comparedMetrics {
+		if _, isMeasured := models[len(models)-1].Metrics[metric.name]; !isMeasured {
+			continue
+		}
+		rows[0] = append(rows[0], metric.label)
+		for i, model := range models {
+			rows[i+1] = append(rows[i+1], curve.Format(model.Metrics, metric.name))
+		}
+	}
+}
+
+// meanExamples returns the mean number of examples in the sums of a training that has had a round.
+func meanExamples(training curve.Report) int {
+	var examples, sums int
+	for _, p := range training.Points {
+		if p.Round > 0 {
+			examples += p.Examples
+			sums++
+		}
+	}
+	return (examples + sums/2) / sums
+}
+
+// modelText is [AskReport.Text] for a single trained model. Its result comes last, where a terminal still shows it.
+func (r *AskReport) modelText(d *table.Dictionary) string {
+	answer := r.Answers[0]
+	note, _ := methodnote.Split(answer.Note)
+	answer.Note = ""
+	text := r.checkText() + r.runText() + "\n" + report.Text(answer, d) + r.comparison
+
+	cautions := []string{note}
+	for _, training := range r.Training {
+		cautions = slices.Concat(cautions, training.Unjudged, training.RemarkCautions())
+	}
+	if all := strings.TrimSpace(strings.Join(cautions, "\n")); all != "" {
+		text += "\n" + all + "\n"
+	}
+	return text
+}
