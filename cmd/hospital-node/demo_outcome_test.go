@@ -1,0 +1,80 @@
+package main
+
+import (
+	"encoding/json"
+	"math"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+)
+
+// figuresAfter returns the numbers that the groups of a pattern match.
+func figuresAfter(t *testing.T, text, pattern string) (figures []float64) {
+	t.Helper()
+	match := regexp.MustCompile(pattern).FindStringSubmatch(text)
+	if match == nil {
+		t.Fatalf("want %s in:\n%s", pattern, text)
+	}
+	for _, group := range match[1:] {
+		x, err := strconv.ParseFloat(group, 64)
+		require.NoError(t, err)
+		figures = append(figures, x)
+	}
+	return figures
+}
+
+func TestADemoEndsWithItsComparisonAndTheNextStep(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	w := newWorkspace(t, "guide")
+	w.write("new.csv", w.read("dresden.csv"))
+	const demo = "demo " + threeTables + " --outcome readmitted --rounds 8"
+	const method = "a study always holds back"
+
+	// The table is computed in the clear, and the line from the nodes' sums.
+	printed := w.run(exitOK, demo)
+	line := figuresAfter(t, printed, `Result: accuracy ([\d.]+), AUC ([\d.]+)`)
+	joint := figuresAfter(t, printed, `chur alone.*\n +all together +[\d,]+ +(\S+) +(\S+)`)
+	alone := figuresAfter(t, printed, `bern alone +[\d,]+ +(\S+) +(\S+)`)
+	if !(math.Abs(line[0]-joint[0]) <= 0.006 && math.Abs(line[1]-joint[1]) <= 0.015) || alone[1] == joint[1] {
+		t.Errorf("the line has %v, all together %v, and Bern alone %v", line, joint, alone)
+	}
+	for _, unwanted := range []string{method, "Warning", "network"} {
+		if strings.Contains(printed, unwanted) {
+			t.Errorf("want no %q in:\n%s", unwanted, printed)
+		}
+	}
+
+	w.followAdvice(printed)
+	w.expect(w.read("model/report.html"), method)
+	w.expect(w.run(exitOK, demo+" --verbose"), method)
+
+	var document struct{ Answers []struct{ Note, Text string } }
+	require.NoError(t, json.Unmarshal([]byte(w.run(exitOK, demo+" --json --quiet")), &document))
+	if a := document.Answers[0]; !strings.Contains(a.Note, method) || !strings.Contains(printed, strings.Split(a.Text, "\n\n")[0]) {
+		t.Errorf("the JSON has %+v, want the whole note and the terminal's text", a)
+	}
+
+	w.expect(w.run(exitOK, demo+" --outcome age"), "MSE", "R²")
+	if printed := w.run(exitOK, demo+" --privacy 8"); strings.Contains(printed, "all together") {
+		t.Errorf("a private model is compared:\n%s", printed)
+	}
+}
+
+func TestASweepDescribesAScriptedAbsence(t *testing.T) {
+	const sweep = "sim ../../examples/guide/bern.csv --outcome readmitted --rounds 25 --runs 1 "
+	w := &workspace{t: t}
+	w.expect(typeCommand(t, exitInput, strings.Fields(sweep+"--away 0 --hospitals 4,8")...), "--hospitals 4 and then --hospitals 8")
+	w.expect(typeCommand(t, exitInput, strings.Fields(sweep+"--away c:0.5")...), `away = "0.5" in its [[hospital]]`)
+
+	long.SkipIfShort(t)
+	printed := typeCommand(t, exitOK, strings.Fields(sweep+"--drop 2@train3+1")...)
+	if auc := figuresAfter(t, printed, `AUC +in a sum.*\n.* (0\.\d+) +3\.9\d `)[0]; !(auc > 0.5) || strings.Contains(printed, "random outage") {
+		t.Errorf("want an AUC, and no random outages:\n%s", printed)
+	}
+}
