@@ -62,6 +62,13 @@ class Client(unittest.TestCase):
         with self.assertWarnsRegex(UserWarning, "chur missed much of the training"):
             list(study)
 
+    def test_another_study_than_expected_is_a_warning(self) -> None:
+        stored = says(**FINISHED, studies=[], asked="2026-03-03", proposed=False, changes=["The members have changed since."])
+        with self.assertWarnsRegex(UserWarning, "study of 2026-03-03. The members have changed since. again=True"):
+            consilium.Federation(program=stored).ask("lm(days ~ age)", purpose="A test.")
+        with self.assertWarnsRegex(UserWarning, "A later study"):
+            consilium.Federation(program=says(studies=[FINISHED], namesakes=[{"note": "A later study has this name."}])).study("pilot")
+
     def test_answers(self) -> None:
         study = consilium.Federation(program=says(studies=[FINISHED], answers=ANSWERS)).study("pilot").wait()
         self.assertEqual(list(study), ["Odds", "Few", "Counts"])

@@ -21,6 +21,7 @@ import (
 	"consilium/internal/base/progress"
 	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
+	"consilium/internal/core/catalogue"
 	"consilium/node"
 	"consilium/node/invitation"
 	"consilium/node/job"
@@ -62,6 +63,8 @@ type document struct {
 	Command string     `json:"command"`
 	OK      bool       `json:"ok"`
 	Error   *errorInfo `json:"error"`
+
+	Namesakes []catalogue.Namesake `json:"namesakes,omitempty"` // other studies that a typed name could mean
 }
 
 type errorInfo struct {
@@ -163,7 +166,7 @@ type reportedError struct{ error }
 func (e *reportedError) Unwrap() error { return e.error }
 
 func (a *app) writeDocument(command string, fields any, err error) error {
-	frame := document{Schema: "hospital-node/" + command + "/1", Command: command, OK: err == nil}
+	frame := document{Schema: "hospital-node/" + command + "/1", Command: command, OK: err == nil, Namesakes: a.namesakes}
 	if err != nil {
 		frame.Error = a.describe(err)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"consilium/internal/app/terminal"
 	"consilium/internal/base/strict"
+	"consilium/internal/core/catalogue"
 	"consilium/testnet"
 )
 
@@ -31,6 +32,8 @@ type app struct {
 	args     []string // as typed
 	home     string   // of the command, or empty
 	switched bool     // root has typed the command, which runs as the owner of the home
+
+	namesakes []catalogue.Namesake // of the studies that the command has found by name
 
 	screenOnce sync.Once
 	terminal   *terminal.Screen // see screen

@@ -51,7 +51,7 @@ func newDataCheck(a *app) *cobra.Command {
 }
 
 func runDataCheck(ctx context.Context, a *app, f *dataCheckFlags) (*table.Report, error) {
-	r, err := checkData(ctx, f)
+	r, err := checkData(ctx, a, f)
 	if r != nil {
 		a.printf("%s", r.Text(f.show))
 		undecided := r.Undecided()
@@ -74,9 +74,9 @@ func runDataCheck(ctx context.Context, a *app, f *dataCheckFlags) (*table.Report
 
 // checkData returns how the table was read. An error without a report is about the arguments. An error with one says why the
 // study cannot run here.
-func checkData(ctx context.Context, f *dataCheckFlags) (r *table.Report, err error) {
+func checkData(ctx context.Context, a *app, f *dataCheckFlags) (r *table.Report, err error) {
 	if f.study != "" {
-		r, err = checkForStudy(ctx, f)
+		r, err = checkForStudy(ctx, a, f)
 	} else if m, wrong := findMapping(f); wrong != nil {
 		err = wrong
 	} else if d, wrong := findDictionary(f.dictionary, m.Folder); wrong != nil {
@@ -95,7 +95,7 @@ func checkData(ctx context.Context, f *dataCheckFlags) (r *table.Report, err err
 }
 
 // checkForStudy answers as `study approve` does, for the table as it is now. Outside a federation it checks only the table.
-func checkForStudy(ctx context.Context, f *dataCheckFlags) (*table.Report, error) {
+func checkForStudy(ctx context.Context, a *app, f *dataCheckFlags) (*table.Report, error) {
 	if f.dictionary != "" {
 		return nil, errors.New("--study already specifies the dictionary: leave --dictionary out")
 	}
@@ -109,7 +109,7 @@ func checkForStudy(ctx context.Context, f *dataCheckFlags) (*table.Report, error
 		m.Inspect = true
 	}
 
-	s, err := findStudy(ctx, f.home, f.study)
+	s, err := findStudy(ctx, a, f.home, f.study)
 	if err != nil {
 		return nil, err
 	}

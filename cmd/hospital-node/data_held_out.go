@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/internal/base/words"
+	"consilium/internal/core/catalogue"
 	"consilium/node"
 	"consilium/node/job"
 	"consilium/node/roster"
@@ -57,7 +58,7 @@ func writeHeldOut(ctx context.Context, a *app, f *heldOutFlags) (*heldOutReport,
 		return nil, err
 	}
 
-	s, members, err := findStudyIn(f.home, f.study)
+	s, members, err := findStudyIn(a, f.home, f.study)
 	if err != nil {
 		return nil, &usageError{err}
 	}
@@ -78,9 +79,18 @@ func writeHeldOut(ctx context.Context, a *app, f *heldOutFlags) (*heldOutReport,
 }
 
 // findStudyIn returns a study that was proposed to a home, or reads one that is run by hand from its file.
-func findStudyIn(home, name string) (*study.Study, *roster.Roster, error) {
+func findStudyIn(a *app, home, name string) (*study.Study, *roster.Roster, error) {
 	if !strings.EqualFold(filepath.Ext(name), ".toml") {
-		return service.StoredStudy(home, name)
+		c, err := catalogue.Read(home)
+		if err != nil {
+			return nil, nil, err
+		}
+		m, err := c.Find(name, catalogue.Current)
+		if err != nil {
+			return nil, nil, &service.NotFoundError{Why: err.Error()}
+		}
+		a.warnOfNamesakes(m.Namesakes)
+		return m.Study.Spec, m.Roster, nil
 	}
 
 	members, err := roster.Read(filepath.Join(home, node.RosterFile))

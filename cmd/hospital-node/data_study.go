@@ -21,12 +21,16 @@ import (
 // This file has what `data describe` and `data check` need for --study, and the next command that each of them suggests.
 
 // findStudy reads a study by its file, or by the name under which a hospital has proposed it.
-func findStudy(ctx context.Context, home, name string) (s *study.Study, err error) {
+func findStudy(ctx context.Context, a *app, home, name string) (s *study.Study, err error) {
 	if home == "" || isFile(name) || strings.EqualFold(filepath.Ext(name), ".toml") {
 		s, err = account.Access(name, study.Read)
 	} else {
+		var hash string
+		if hash, err = a.findCurrent(ctx, home, name); err != nil {
+			return nil, err
+		}
 		var files map[string][]byte
-		if files, err = service.NewClient(home).Files(ctx, name); err != nil {
+		if files, err = service.NewClient(home).Files(ctx, hash); err != nil {
 			return nil, err
 		}
 		s, err = study.Parse(files[proposal.StudyFile], func(file string) ([]byte, error) {
@@ -53,7 +57,7 @@ func isFile(name string) bool {
 
 // describeForStudy drafts how the hospital's table is read for a study. It keeps what table.toml says already.
 func describeForStudy(ctx context.Context, a *app, f *dataDescribeFlags) (*dataDescribeReport, error) {
-	s, err := findStudy(ctx, f.home, f.study)
+	s, err := findStudy(ctx, a, f.home, f.study)
 	if err != nil {
 		return nil, &usageError{err}
 	}

@@ -17,6 +17,7 @@ import (
 
 	"consilium/internal/base/account"
 	"consilium/internal/base/words"
+	"consilium/internal/core/snapshot"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/invitation"
@@ -42,6 +43,7 @@ type doctorReport struct {
 	FreeFiles  uint64           `json:"disk_free_files"` // files that can still be made there
 	OpenFiles  uint64           `json:"open_files"`      // files that a process may have open
 	Kernel     string           `json:"paillier_kernel"` // see paillier.Kernel
+	Table      string           `json:"table,omitempty"` // the version that future studies read
 	Settings   []setting        `json:"settings"`
 	Problems   []string         `json:"problems"`
 	Notes      []string         `json:"notes"` // nothing is wrong, but people may want to know
@@ -132,6 +134,7 @@ func examine(ctx context.Context, f *doctorFlags) (*doctorReport, error) {
 	if without := withoutTable(f.home); without != "" && !given {
 		r.Notes = append(r.Notes, without)
 	}
+	r.examineTable(ctx, f.home)
 	if r.testKey = members.HasTestKey(); r.testKey {
 		r.Notes = append(r.Notes, "The federation's Paillier key is a test key and protects nothing. Before any study with scheme paillier "+
 			"on real patients, replace it: hospital-node keys make")
@@ -174,6 +177,28 @@ func withoutTable(home string) string {
 		return ""
 	}
 	return "This member has no table. It can help others to compute, without patients, in studies that name it as a helper."
+}
+
+// examineTable names the version of the table that future studies read, and notes if it is out of date or missing.
+func (r *doctorReport) examineTable(ctx context.Context, home string) {
+	if t, found := snapshot.Current(home); found {
+		r.Table = snapshot.Describe(t)
+		if stale := snapshot.Stale(ctx, home, t); stale != "" {
+			r.Notes = append(r.Notes, stale)
+		}
+		return
+	}
+	if tables.None(home) {
+		return
+	}
+
+	remedy := "Studies cannot run here until: hospital-node data add FILE --home " + words.Shell(home)
+	source, _ := tables.Source(home, "") // without one the remedy is the same
+	if source == "" {
+		r.Notes = append(r.Notes, "This hospital has no table, because its snapshot has been removed. "+remedy)
+	} else if m, err := findMapping(&dataCheckFlags{home: home}); err == nil && m.File != "" && !exists(m.Path()) {
+		r.Notes = append(r.Notes, fmt.Sprintf("This hospital has no table, because %s is missing. %s", m.Path(), remedy))
+	}
 }
 
 // examinePolicy validates policy.toml, and notes if it lifts disclosure rules that only earlier releases had.

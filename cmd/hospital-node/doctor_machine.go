@@ -91,6 +91,9 @@ func (r *doctorReport) print(a *app) {
 	if r.quorum != "" {
 		a.printf("\n%s\n\n", r.quorum)
 	}
+	if r.Table != "" {
+		a.printf("%-12s %s\n", "table", r.Table)
+	}
 	a.printf("%-12s %.1f GB free\n%-12s %d\n", "disk", float64(r.DiskFree)/1e9, "open files", r.OpenFiles)
 	a.printf("%-12s kernel %s\n\nSettings, and where they come from:\n", "Paillier", r.Kernel)
 	for _, s := range r.Settings {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,6 +17,8 @@ import (
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/node"
+	"consilium/node/proposal"
 	"consilium/node/service"
 )
 
@@ -28,6 +31,7 @@ type reader struct {
 	jobs    map[string]*exec.Cmd // in the background, by kind and home
 	block   []string             // files with the output of the commands of the current block
 	code    string               // file with the last code that was read out
+	change  string               // a word of what Bern has proposed last: the members, or a key
 }
 
 var (
@@ -48,8 +52,21 @@ func TestGuide(t *testing.T) {
 	r := &reader{t: t, dir: t.TempDir(), host: long.Loopback(t), printed: map[string]string{}, jobs: map[string]*exec.Cmd{}}
 	require.NoError(t, os.CopyFS(r.dir, os.DirFS(filepath.Join("..", "..", "examples", "guide"))))
 
-	typed := map[string]int{} // until the network is trained, by hospital
-	for _, block := range codeBlock.FindAllStringSubmatch(string(guide), -1) {
+	firstWeek, laterWeeks, _ := strings.Cut(string(guide), "## 7.")
+	r.checkFirstWeek(r.followAll(firstWeek))
+
+	r.followAll(laterWeeks)
+	rescored := r.read(r.path("rescored.csv"))
+	if r.read(r.path("at-erfurt.csv")) != rescored {
+		t.Error("Erfurt predicts otherwise than Bern's new model")
+	}
+	await.Until(t, "erfurt is a member", func() bool { return home.Has(r.path("erfurt"), node.RosterFile) })
+}
+
+// followAll types the commands of a part of the guide, and counts those of each hospital until a network is trained.
+func (r *reader) followAll(guide string) map[string]int {
+	typed := map[string]int{}
+	for _, block := range codeBlock.FindAllStringSubmatch(guide, -1) {
 		if !long.Run() { // model/analysis tests what the whole training reaches
 			block[2] = strings.Replace(block[2], "rounds = 80", "rounds = 16", 1)
 		}
@@ -67,7 +84,11 @@ func TestGuide(t *testing.T) {
 			}
 		}
 	}
+	return typed
+}
 
+func (r *reader) checkFirstWeek(typed map[string]int) {
+	t := r.t
 	if typed["bern"] > 8 || max(typed["aachen"], typed["chur"], typed["dresden"]) > 6 {
 		t.Errorf("commands until the network is trained: %v", typed)
 	}
@@ -97,6 +118,10 @@ func (r *reader) follow(line string) (home string) {
 		r.kill("run chur")
 		return ""
 	}
+	if strings.HasPrefix(line, "sed ") {
+		r.run("sed", "", line)
+		return ""
+	}
 	parts := commandKind.FindStringSubmatch(line)
 	if parts == nil {
 		r.t.Fatalf("the guide has a line that this test cannot type: %s", line)
@@ -105,17 +130,26 @@ func (r *reader) follow(line string) (home string) {
 	home = parts[2]
 
 	switch kind {
+	case "found":
+		r.change = "heart"
+	case "keys make":
+		r.change = "Paillier"
+	case "invite":
+		r.change = "erfurt"
 	case "join":
-		await.Until(r.t, "bern's node listens", func() bool { return strings.Contains(r.read(r.printed["run"]), "to join") })
-		line = strings.Replace(line, "INVITATION", r.find(r.printed["found"], home+`:\n.* join (hn1-\w+)`), 1)
+		invitations := cmp.Or(r.printed["invite"], r.printed["found"])
+		await.Until(r.t, "bern's node listens", func() bool { return len(r.jobs) > 1 || strings.Contains(r.read(r.printed["run"]), "to join") })
+		line = strings.Replace(line, "INVITATION", r.find(invitations, home+`:\n.* join (hn1-\w+)`), 1)
 	case "confirm":
 		line = strings.Replace(line, "CODE", r.find(r.code, `confirm ([\w-]{19})`), 1)
 		r.awaitProposal(home)
 	case "study propose":
-		r.interruptCeremony()
-		require.NoError(r.t, r.jobs["keys make bern"].Wait())
+		if r.printed[kind] == "" {
+			r.interruptCeremony()
+			require.NoError(r.t, r.jobs["keys make bern"].Wait())
+		}
 	case "study approve":
-		await.Until(r.t, home+" has the study", func() bool { return r.study(home).Name != "" })
+		await.Until(r.t, home+" has the study", func() bool { return r.study(home).State == proposal.Asked })
 	}
 
 	r.run(kind, home, line)
@@ -161,16 +195,11 @@ func (r *reader) run(kind, home, line string) {
 // awaitProposal waits until a hospital has heard what Bern proposed last: the members, or a key. Its status is an error for a
 // moment between the two, while the node begins to run under the new roster.
 func (r *reader) awaitProposal(home string) {
-	subject := "heart"
-	if r.printed["keys make"] != "" {
-		subject = "Paillier"
-	}
-
-	proposal := regexp.MustCompile(` proposes? .*` + subject)
+	proposed := regexp.MustCompile(` proposes? .*` + r.change)
 	await.State(r.t, home+" has the proposal", func() (string, bool) {
 		var status strings.Builder
 		execute(r.t.Context(), []string{"status", "--home", r.path(home)}, &status, &status)
-		return status.String(), home == "bern" || proposal.MatchString(status.String())
+		return status.String(), home == "bern" || proposed.MatchString(status.String())
 	})
 }
 

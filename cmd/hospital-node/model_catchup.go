@@ -1,13 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"path/filepath"
 	"slices"
 	"time"
 
 	"consilium/internal/base/curve"
+	"consilium/internal/core/resultdir"
 	"consilium/node/proposal"
 	"consilium/node/service"
 )
@@ -22,8 +23,8 @@ const (
 
 // awaitCatchUp waits while a home has the model of a running training that is probably out of date, because its node has only just
 // started. It returns at once for any other study, and gives up silently: the caller says which round the model is from.
-func awaitCatchUp(ctx context.Context, a *app, home, study string) {
-	reports, _ := curve.Read(filepath.Join(home, "results", study)) // whoever reads the model reports a damaged folder
+func awaitCatchUp(ctx context.Context, a *app, home string, folder resultdir.Folder) {
+	reports, _ := curve.Read(folder.Path) // whoever reads the model reports a damaged folder
 	if !slices.ContainsFunc(reports, func(r curve.Report) bool { return r.End == curve.Running }) {
 		return
 	}
@@ -32,7 +33,7 @@ func awaitCatchUp(ctx context.Context, a *app, home, study string) {
 	begun := time.Now()
 	announced := false
 	for time.Since(begun) < catchUpTimeout {
-		l, err := client.Look(ctx, study)
+		l, err := client.Look(ctx, cmp.Or(folder.Study, folder.Base()))
 		switch {
 		case errors.Is(err, service.ErrNotRunning) && time.Since(begun) < launchTimeout:
 		case err != nil || !isCatchingUp(l, time.Now()):

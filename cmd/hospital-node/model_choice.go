@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -15,11 +14,11 @@ import (
 
 	"consilium/internal/base/account"
 	"consilium/internal/base/curve"
-	"consilium/internal/base/durable"
 	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
+	"consilium/internal/core/catalogue"
 	"consilium/model/fitted"
-	"consilium/node/service"
+	"consilium/node/results"
 )
 
 // `predict` and `model export` find their model through modelChoice.
@@ -30,6 +29,8 @@ type modelChoice struct {
 	home  string
 	study string
 	title string
+
+	notFound error // why study has no folder
 }
 
 func (c *modelChoice) define(cmd *cobra.Command) {
@@ -49,50 +50,27 @@ func (c *modelChoice) read() (*fitted.Model, error) {
 		return readModel(c.file)
 	case c.home == "" || c.study == "":
 		return nil, errors.New("no model is named: name one with --home DIR --study NAME, or with --model FILE")
+	case c.notFound != nil:
+		return nil, c.notFound
 	}
-
-	c.resolve()
-	results := filepath.Join(c.home, "results")
-	entries, err := os.ReadDir(results)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	var names []string
-	for _, e := range entries {
-		names = append(names, e.Name())
-	}
-	if !slices.Contains(names, c.study) {
-		return nil, unknownName("finished study", c.study, names)
-	}
-	return c.ofStudy(filepath.Join(results, c.study))
+	return c.ofStudy(results.Folder(c.home, c.study))
 }
 
-// resolve replaces c.study by the name of its folder of results, if it is a prefix of a study's hash with at least 12 digits.
-func (c *modelChoice) resolve() {
-	if c.home == "" || len(c.study) < 12 {
-		return
-	}
-	files, _ := durable.Glob(c.home, "results/*/"+service.AboutFile) // only a wrong pattern causes an error
-	for _, file := range files {
-		var about service.About
-		text, err := os.ReadFile(file)
-		if err == nil && json.Unmarshal(text, &about) == nil && strings.HasPrefix(about.Study, c.study) {
-			c.study = filepath.Base(filepath.Dir(file))
-			return
-		}
-	}
-}
-
-// warnIfUnfinished says so if the model is that of a training which still runs, or was stopped. It first gives a node
-// that has just started the time to fetch a newer one.
-func (c *modelChoice) warnIfUnfinished(ctx context.Context, a *app) {
-	c.resolve()
+// resolve replaces c.study by the name of its folder of results, and must come before the model is read. It warns of namesakes, and
+// of a training that still runs or was stopped. It first gives a node that has just started the time to fetch a newer model.
+func (c *modelChoice) resolve(ctx context.Context, a *app) {
 	if c.home == "" || c.study == "" {
 		return
 	}
+	m, err := catalogue.FindFolder(c.home, c.study)
+	if c.notFound = err; err != nil {
+		return
+	}
+	c.study = m.Results.Base()
+	a.warnOfNamesakes(m.Namesakes)
 
-	awaitCatchUp(ctx, a, c.home, c.study)
-	reports, _ := curve.Read(filepath.Join(c.home, "results", c.study)) // whoever reads the model reports a damaged folder
+	awaitCatchUp(ctx, a, c.home, m.Results)
+	reports, _ := curve.Read(m.Results.Path) // whoever reads the model reports a damaged folder
 	for _, r := range reports {
 		if r.End == curve.Running || r.End == curve.Stopped {
 			a.progressf("The training of %s has not finished: this is its model of round %d, of %d that were planned.", c.study, r.Chosen,
@@ -129,16 +107,9 @@ func (c *modelChoice) ofStudy(dir string) (*fitted.Model, error) {
 		return nil, fmt.Errorf("study %s has %d models: choose one with --title: %s", c.study, len(models),
 			strings.Join(quoteAll(titles), ", "))
 	case at < 0:
-		return nil, unknownName("model", c.title, titles)
+		return nil, fmt.Errorf("no model %q; there are %s%s", c.title, strings.Join(quoteAll(titles), ", "), strict.DidYouMean(c.title, titles))
 	}
 	return models[at], nil
-}
-
-func unknownName(what, name string, known []string) error {
-	if len(known) == 0 {
-		return fmt.Errorf("no %s %q: there is none yet", what, name)
-	}
-	return fmt.Errorf("no %s %q; there are %s%s", what, name, strings.Join(quoteAll(known), ", "), strict.DidYouMean(name, known))
 }
 
 func readModel(file string) (*fitted.Model, error) {

@@ -51,7 +51,7 @@ func exportModel(ctx context.Context, a *app, f *modelExportFlags) (*modelExport
 		return nil, &usageError{fmt.Errorf("name the file to write with --out, such as model.onnx")}
 	}
 
-	f.warnIfUnfinished(ctx, a)
+	f.resolve(ctx, a)
 	m, err := f.read()
 	if err != nil {
 		return nil, &usageError{err}

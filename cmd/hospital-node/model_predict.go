@@ -106,7 +106,7 @@ func runPredict(ctx context.Context, a *app, f *predictFlags) (*predictReport, e
 
 // predict returns the report, and the rows with their predictions.
 func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []byte, error) {
-	f.warnIfUnfinished(ctx, a)
+	f.resolve(ctx, a)
 
 	// A model that a program has trained predicts by running that program, which is not allowed over ssh.
 	if folder, trained := f.trainedFolder(); trained && a.remote {

@@ -28,7 +28,6 @@ func (c *modelChoice) trainedFolder() (folder string, trained bool) {
 		return folder, c.study+c.title == "" && results.HasTrained(folder)
 	}
 
-	c.resolve()
 	folder = results.Folder(c.home, c.study)
 	return folder, c.home != "" && c.study != "" && results.HasTrained(folder)
 }

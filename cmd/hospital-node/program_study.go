@@ -28,7 +28,7 @@ type studyCheckReport struct {
 
 // checkStudyProgram tries the program of a study on this hospital's table, through the hospital's own setting program.
 func checkStudyProgram(ctx context.Context, a *app, dir, name string) (*studyCheckReport, error) {
-	j, plan, err := openProgramStudy(ctx, dir, name)
+	j, plan, err := openProgramStudy(ctx, a, dir, name)
 	if err != nil {
 		return nil, &usageError{err}
 	}
@@ -88,8 +88,8 @@ func (r *studyCheckReport) print(a *app, isFit bool) {
 }
 
 // openProgramStudy reads a study that trains a program, and this hospital's patients for it.
-func openProgramStudy(ctx context.Context, dir, name string) (*job.Job, *trainer.Plan, error) {
-	s, members, err := findStudyIn(dir, name)
+func openProgramStudy(ctx context.Context, a *app, dir, name string) (*job.Job, *trainer.Plan, error) {
+	s, members, err := findStudyIn(a, dir, name)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -67,7 +67,7 @@ func TestAHospitalChecksAStudysProgramOnItsOwnTable(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join("north", "config.toml"), []byte("name = 'north'\nprogram = '"+python+"'\n"), 0o600))
 	check(exitOK, "epsilon does not hold")
 
-	s, _, err := findStudyIn("north", "study.toml")
+	s, _, err := findStudyIn(&app{}, "north", "study.toml")
 	require.NoError(t, err)
 	dir := node.StudyDir("north", s.Hash())
 	var r curve.Report

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/internal/base/account"
+	"consilium/internal/core/catalogue"
 	"consilium/node"
 	"consilium/node/record"
 )
@@ -67,13 +68,16 @@ func showRecord(a *app, f *recordFlags) (*recordReport, error) {
 }
 
 func readRecord(f *recordFlags) (*recordReport, error) {
-	events, err := record.Read(f.home)
+	c := catalogue.New(f.home)
+	audit, err := c.Record()
 	if err != nil {
 		return nil, &usageError{err}
 	}
+
+	name, hash := findRecorded(c, f.study)
 	r := &recordReport{Events: []recordedEvent{}}
-	for i, e := range events {
-		if f.study == "" || f.study == e.Study {
+	for i, e := range audit.Events {
+		if f.study == "" || e.Study == name && (hash == "" || e.Hash == hash) {
 			r.Events = append(r.Events, recordedEvent{i + 1, e.Sentence(), e})
 		}
 	}
@@ -135,7 +139,7 @@ func newRecordExport(a *app) *cobra.Command {
 		Short: "Export a study's record for the data-protection officer",
 		Long: "Writes a ZIP file with a receipt in plain English, the study's lines of the record, a script that\n" +
 			"verifies them, and the results. Lines about other studies appear only as hashes. The export is\n" +
-			"itself recorded.",
+			"itself recorded. STUDY is the start of a hash, or a name, which covers all studies of that name.",
 		Example: "  hospital-node record export readmission-2 --home dresden",
 		RunE: a.reports(func(_ *cobra.Command, args []string) (any, error) {
 			if len(args) != 1 {
@@ -167,8 +171,9 @@ func exportRecord(a *app, f *recordFlags) (*exportReport, error) {
 		return nil, err
 	}
 
+	name, hash := findRecorded(catalogue.New(f.home), f.study)
 	var zip bytes.Buffer
-	receipt, err := record.Export(f.home, settings.Name, f.study, &zip)
+	receipt, err := record.Export(f.home, settings.Name, cmp.Or(hash, name), &zip)
 	if as[*record.ChangedError](err) {
 		return nil, err
 	}
@@ -184,7 +189,7 @@ func exportRecord(a *app, f *recordFlags) (*exportReport, error) {
 	defer r.Close()
 	if err := r.Append(record.Event{
 		Kind:   record.Exported,
-		Study:  f.study,
+		Study:  name,
 		Person: cmp.Or(f.as, personName()),
 	}); err != nil {
 		return nil, err

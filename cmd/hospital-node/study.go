@@ -14,6 +14,7 @@ import (
 
 	"consilium/internal/base/account"
 	"consilium/internal/base/words"
+	"consilium/internal/core/catalogue"
 	"consilium/node/proposal"
 	"consilium/node/service"
 	"consilium/node/study"
@@ -49,6 +50,8 @@ type studyReport struct {
 	service.Listed
 	Text     string `json:"text,omitempty"`     // what a person reads
 	Proposed *bool  `json:"proposed,omitempty"` // by this command; false: it was there already
+
+	Changes []string `json:"changes,omitempty"` // sentences on what has changed since a study that was there already
 }
 
 type studiesReport struct {
@@ -148,27 +151,25 @@ func newStudyList(a *app) *cobra.Command {
 }
 
 func listStudies(ctx context.Context, a *app, f *studyFlags, name []string) (*studiesReport, error) {
-	all := []service.Listed{}
+	all, err := service.NewClient(f.home).List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	named := map[string]int{}
+	for _, l := range all {
+		named[l.Name]++
+	}
+
 	if len(name) > 0 {
-		one, err := findListed(ctx, f, name[0])
+		one, err := a.findAnswered(f.home, all, name[0])
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, *one)
-	} else if some, err := service.NewClient(f.home).List(ctx); err != nil {
-		return nil, err
-	} else {
-		all = append(all, some...)
+		all = []service.Listed{*one}
 	}
 	if len(all) == 0 {
+		all = []service.Listed{}
 		a.printf("%s `hospital-node study propose FILE` proposes one.\n", noStudies(f.home))
-	}
-
-	open := map[string]int{} // by name
-	for _, l := range all {
-		if !l.State.Closed() {
-			open[l.Name]++
-		}
 	}
 
 	for i, l := range all {
@@ -177,10 +178,6 @@ func listStudies(ctx context.Context, a *app, f *studyFlags, name []string) (*st
 			l = l.Outside()
 			all[i] = l
 		}
-		// Two open studies of one name can be told apart only by their hashes, of which commands take 12 digits.
-		if open[l.Name] > 1 {
-			l.Name += " " + l.Hash[:12]
-		}
 		rows := ""
 		if l.AllPatients > 0 {
 			rows = fmt.Sprintf("%s of your %s", study.Thousands(l.RowsUsed), words.RowsOf(l.Rows, l.AllPatients))
@@ -188,6 +185,12 @@ func listStudies(ctx context.Context, a *app, f *studyFlags, name []string) (*st
 			rows = fmt.Sprintf("%s of your %s patients", study.Thousands(l.RowsUsed), study.Thousands(l.Rows))
 		}
 		a.printf("%-24s %-10s %s, %s  %s  %s\n", l.Name, l.State, l.AskedBy, l.Asked, rows, l.Now)
+
+		if named[l.Name] > 1 {
+			a.printf("  (%s) %s\n", catalogue.Mark(l.Hash, l.Results), l.Summary)
+		} else if l.Summary != "" {
+			a.printf("  %s\n", l.Summary)
+		}
 	}
 	return &studiesReport{all}, nil
 }
@@ -203,7 +206,15 @@ func noStudies(home string) string {
 }
 
 func showStudy(ctx context.Context, a *app, f *studyFlags, name string) (*studyReport, error) {
-	shown, err := service.NewClient(f.home).Show(ctx, name, f.since)
+	hash, err := a.findCurrent(ctx, f.home, name)
+	if err == nil && f.since != "" {
+		f.since, err = a.findCurrent(ctx, f.home, f.since)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	shown, err := service.NewClient(f.home).Show(ctx, hash, f.since)
 	if err != nil {
 		return nil, err
 	}
@@ -225,6 +236,11 @@ func writeStudyFiles(ctx context.Context, f *studyFlags, hash string) error {
 
 // approveStudy approves the study that the person read last under this name. If there is none, it shows the study first.
 func approveStudy(ctx context.Context, a *app, f *studyFlags, name string) (*studyReport, error) {
+	// A decision goes by the typed word, so that the node can check it against what was read under that name.
+	if _, err := a.findCurrent(ctx, f.home, name); err != nil {
+		return nil, err
+	}
+
 	client := service.NewClient(f.home)
 	reply := service.Reply{
 		Approve: true,
@@ -257,6 +273,10 @@ func approveStudy(ctx context.Context, a *app, f *studyFlags, name string) (*stu
 
 // refuseStudy serves both `study reject` and `study stop`, which send the same answer: a reply without approval.
 func refuseStudy(ctx context.Context, a *app, f *studyFlags, name string) (*studyReport, error) {
+	if _, err := a.findCurrent(ctx, f.home, name); err != nil {
+		return nil, err
+	}
+
 	client := service.NewClient(f.home)
 	listed, err := client.Answer(ctx, name, service.Reply{Person: cmp.Or(f.as, personName()), Reason: f.reason})
 	if err == nil {

@@ -41,6 +41,11 @@ func newStudyDelete(a *app) *cobra.Command {
 }
 
 func deleteStudy(ctx context.Context, a *app, f *studyDeleteFlags, name string) (*studyfiles.Deletion, error) {
+	// The node gets the typed word, since it refuses a name whose latest study is deleted while others remain.
+	if _, err := a.findCurrent(ctx, f.home, name); err != nil {
+		return nil, err
+	}
+
 	client := service.NewClient(f.home)
 	d := &studyfiles.Deletion{}
 	if err := client.Do(ctx, "/studies/"+url.PathEscape(name)+"/delete", studyfiles.DeleteRequest{}, d); err != nil {

@@ -121,9 +121,5 @@ func proposeStudy(ctx context.Context, a *app, f *studyFlags, file string) (*stu
 	if err != nil {
 		return nil, err
 	}
-	a.printf("%s%s", shown.Text, howToApprove(&shown.Listed))
-	if shown.Known && shown.State.Closed() {
-		a.progressf("A study with these files has already finished. With --again, a new study draws new noise and spends the budget again.")
-	}
-	return &studyReport{Listed: shown.Listed, Text: shown.Text, Proposed: new(!shown.Known)}, nil
+	return a.reportProposal(shown), nil
 }

@@ -51,6 +51,7 @@ func watchStudy(ctx context.Context, a *app, f *studyFlags, name string) (*study
 		if err != nil {
 			return nil, err
 		}
+		a.takeNamesakes(shown)
 		name = shown.Hash // later studies may have the same name
 
 		ended := shown.State.Closed() && !shown.Saving

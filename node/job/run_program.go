@@ -13,10 +13,10 @@ import (
 
 	"consilium/internal/base/optimiser"
 	"consilium/internal/base/words"
+	"consilium/internal/core/catalogue"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/internal/modelfile"
-	"consilium/node/results"
 	"consilium/node/rounds"
 	"consilium/node/trainer"
 	"consilium/protocol"
@@ -133,7 +133,14 @@ func (j *Job) startModel() (string, error) {
 	}
 
 	name, other := j.Study.StartStudy()
-	return modelfile.Kept(results.Folder(j.Home, name), other)
+	m, err := catalogue.FindFolder(j.Home, name)
+	if err != nil {
+		return "", fmt.Errorf("start %q: %w", j.Study.Start, err)
+	}
+	if m.Namesakes != nil && j.Logger != nil {
+		j.Logger.Warn(catalogue.Warning(m.Namesakes))
+	}
+	return modelfile.Kept(m.Results.Path, other)
 }
 
 // importBlobs copies the binary files of a study that a person runs by hand into the home, from beside the study's file. The

@@ -12,6 +12,7 @@ import (
 	"consilium/internal/base/curve"
 	"consilium/internal/base/health"
 	"consilium/internal/base/words"
+	"consilium/internal/core/resultdir"
 	"consilium/node/proposal"
 	"consilium/node/service"
 )
@@ -46,8 +47,8 @@ func (p *Server) now(w http.ResponseWriter, r *http.Request, who visitor) error 
 		return err
 	}
 	v := nowView{Hospital: p.ownName(), ReadOnly: who.ReadOnly, Any: len(all) > 0, Ceremony: p.ceremony()}
-	for _, l := range all {
-		line := p.line(l)
+	for i, line := range linesOf(all) {
+		l := all[i]
 		switch {
 		case awaitsDecision(l):
 			f, err := p.service.Read(r.Context(), l.Hash, "")
@@ -68,7 +69,7 @@ func (p *Server) now(w http.ResponseWriter, r *http.Request, who visitor) error 
 			}
 			v.Running = append(v.Running, runningLine{l.Hash, line.Title, p.progress(f.Listed, p.training(r.Context(), f.Listed))})
 		case l.State == proposal.Finished:
-			if ended := endOf(l.Results); sameMonth(ended, time.Now()) {
+			if ended := resultdir.ReadAbout(l.Results).Ended; sameMonth(ended, time.Now()) {
 				line.Day = day(ended)
 				v.Finished = append([]studyLine{line}, v.Finished...)
 			}

@@ -1,107 +1,73 @@
 package page
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"time"
 
 	"consilium/internal/base/words"
+	"consilium/internal/core/catalogue"
 	"consilium/node/internal/events"
 	"consilium/node/record"
 )
 
-// recordedStudy is a study as the audit record has it. Unlike the service's list, the record also knows studies of earlier rosters and
-// those that were run by hand.
-type recordedStudy struct {
-	ID, Name, Title string
-	By              string // the hospital that proposed it
-	First, Last     time.Time
-	State           string
-	Results         string // where they can be read
-	Events          []record.Event
-}
+// recordedStudy puts the events of a study into words.
+type recordedStudy struct{ *catalogue.History }
 
-// past returns the studies in this hospital's record, the latest first.
-func (p *Server) past() ([]*recordedStudy, error) {
-	events, err := record.Read(p.hospital.Home)
+// lines returns a line for each study of the list, and for each that only the record knows. The latest come first.
+func (p *Server) lines(ctx context.Context, c *catalogue.Catalogue) (listed, others []studyLine, err error) {
+	all, err := p.service.List(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-
-	var all []*recordedStudy
-	byID := map[string]*recordedStudy{}
-	for _, e := range events {
-		if e.Study == "" || e.Hash == "" || e.Kind == record.Exported {
-			continue
-		}
-		c := byID[e.Hash]
-		if c == nil {
-			c = &recordedStudy{ID: e.Hash, Name: e.Study, Title: e.Study, First: e.Time}
-			byID[e.Hash] = c
-			all = append(all, c)
-		}
-		c.Last = e.Time
-		c.Events = append(c.Events, e)
-		if e.Kind == record.Asked {
-			c.By = e.Hospital
-		}
-	}
-
-	// The record has only a study's name. Its title comes from the list while it is there, and from its results afterwards.
-	open, err := p.service.List(p.hospital.Life())
+	audit, err := c.Record()
 	if err != nil {
-		return nil, err
-	}
-	for _, l := range open {
-		if c := byID[l.Hash]; c != nil {
-			c.Title = l.Called()
-		}
-	}
-	for _, c := range all {
-		c.State = c.state(p.hospital.Name(p.hospital.Self))
-		if f, err := p.found(c.ID); err == nil {
-			c.Title = f.Called()
-			// A study that was stopped (Why) has results to show only if it had trained for some rounds.
-			if f.Why == "" || f.Round > 0 {
-				c.Results = "/studies/" + c.ID + "/results"
-			}
-		}
+		return nil, nil, err
 	}
 
-	slices.SortStableFunc(all, func(a, b *recordedStudy) int { return b.Last.Compare(a.Last) })
-	return all, nil
+	known := map[string]bool{}
+	for _, l := range all {
+		known[l.Hash] = true
+	}
+	listed = linesOf(all)
+	slices.Reverse(listed)
+
+	for _, h := range slices.Backward(audit.Studies) {
+		if !known[h.Hash] {
+			others = append(others, recordedStudy{h}.line(c))
+		}
+	}
+	return listed, others, nil
 }
 
-// state says how a study ended, or how far it came.
-func (c *recordedStudy) state(own string) string {
-	state := "Not decided"
-	for _, e := range c.Events {
-		switch {
-		case e.Kind == record.Answered && e.Answer == "no":
-			state = "Rejected by " + words.Name(e.Hospital)
-			if c.has(record.Began) {
-				state = "Stopped: " + words.Name(e.Hospital) + " withdrew"
-			}
-			return state
-		case e.Kind == record.Ended && e.Reason != "":
-			return "Stopped without results"
-		case e.Kind == record.Ended:
-			return "Finished"
-		case e.Kind == record.Began:
-			state = "Started"
-		case e.Kind == record.Answered && e.Hospital == own && state != "Started":
-			state = "Approved"
-		}
+// line describes a study that no book has: one that was run by hand, replaced before anybody had answered, or rejected as a draft.
+func (c recordedStudy) line(all *catalogue.Catalogue) studyLine {
+	line := studyLine{
+		ID:    c.Hash,
+		Title: c.Name,
+		Href:  "/record/" + c.Hash,
+		State: "Not started.",
+		By:    words.Name(c.Last(record.Asked).Hospital),
+		Day:   day(c.Events[0].Time),
 	}
-	return state
-}
+	switch {
+	case c.Last(record.Ended).Reason != "":
+		line.State = "Stopped without results."
+	case c.Has(record.Ended):
+		line.State = "Finished."
+	case c.Has(record.Began):
+		line.State = "Started."
+	}
 
-func (c *recordedStudy) has(kind record.Kind) bool {
-	return slices.ContainsFunc(c.Events, func(e record.Event) bool { return e.Kind == kind })
+	if m, err := all.Find(c.Hash, catalogue.Folder); err == nil {
+		line.Results = linkToResults(m.Results)
+	}
+	return line
 }
 
 // milestones returns a sentence for each decision and milestone of the study. Its rounds are summarised in the sentence about its end.
-func (c *recordedStudy) milestones(own string) (lines []entry) {
+func (c recordedStudy) milestones(own string) (lines []entry) {
 	steps := 0
 	numbers := 0
 	var among []string

@@ -5,8 +5,10 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"time"
 
 	"consilium/internal/base/words"
+	"consilium/internal/core/catalogue"
 	"consilium/node/record"
 )
 
@@ -25,10 +27,10 @@ type yearView struct {
 
 // pastView is a study or a group of events in the record, shown as a line that can be expanded.
 type pastView struct {
-	ID, Title, State, Day, Results string
-	Acts                           []entry
-	EntriesTitle                   string
-	Entries                        []entry
+	studyLine
+	Acts         []entry
+	EntriesTitle string
+	Entries      []entry
 }
 
 type entry struct{ When, Text string }
@@ -36,7 +38,7 @@ type entry struct{ When, Text string }
 const maxEntries = 300
 
 // record renders the Record tab: the verdict on the hash chain, and for each study a line that expands to its decisions and events.
-func (p *Server) record(w http.ResponseWriter, _ *http.Request, who visitor) error {
+func (p *Server) record(w http.ResponseWriter, r *http.Request, who visitor) error {
 	verdict, err := record.Verify(p.hospital.Home)
 	if err != nil {
 		return err
@@ -50,26 +52,33 @@ func (p *Server) record(w http.ResponseWriter, _ *http.Request, who visitor) err
 		v.Lead += fmt.Sprintf(" %s confirmed the record.", words.And(words.Names(confirmed)))
 	}
 
-	past, err := p.past()
+	all := catalogue.New(p.hospital.Home)
+	listed, others, err := p.lines(r.Context(), all)
 	if err != nil {
 		return err
 	}
-	for _, c := range past {
-		year := c.Last.Format("2006")
+	lines := map[string]studyLine{}
+	for _, line := range append(listed, others...) {
+		lines[line.ID] = line
+	}
+
+	audit, _ := all.Record() // lines has read it
+	end := func(h *catalogue.History) time.Time { return h.Events[len(h.Events)-1].Time }
+	slices.SortStableFunc(audit.Studies, func(a, b *catalogue.History) int { return end(b).Compare(end(a)) })
+	for _, c := range audit.Studies {
+		year := end(c).Format("2006")
 		if len(v.Years) == 0 || v.Years[len(v.Years)-1].Year != year {
 			v.Years = append(v.Years, yearView{Year: year})
 		}
 		last := &v.Years[len(v.Years)-1]
-		line := pastView{ID: c.ID, Title: c.Title, State: c.State, Day: c.Last.Format("2 January"), Results: c.Results,
-			Acts: c.milestones(p.hospital.Name(p.hospital.Self))}
+		line := pastView{studyLine: lines[c.Hash], Acts: recordedStudy{c}.milestones(p.hospital.Name(p.hospital.Self))}
+		line.Day = end(c).Format("2 January")
 		line.EntriesTitle = fmt.Sprintf("All %s of the record", words.Count(len(c.Events), "entry", "entries"))
 		line.Entries = entries(c.Events)
 		last.Studies = append(last.Studies, line)
 	}
 
-	if v.Other, err = p.otherEvents(); err != nil {
-		return err
-	}
+	v.Other = otherEvents(audit.Events)
 	return p.write(w, "record", frame{Title: fmt.Sprintf("What %s has taken part in", v.Hospital), Tab: "record", Who: who}, v)
 }
 
@@ -82,11 +91,7 @@ func entries(events []record.Event) (all []entry) {
 }
 
 // otherEvents groups the events that belong to no study, the latest first.
-func (p *Server) otherEvents() (all []pastView, err error) {
-	events, err := record.Read(p.hospital.Home)
-	if err != nil {
-		return nil, err
-	}
+func otherEvents(events []record.Event) (all []pastView) {
 	groups := []struct {
 		title string
 		in    func(record.Event) bool
@@ -115,10 +120,9 @@ func (p *Server) otherEvents() (all []pastView, err error) {
 		if len(events) > 0 {
 			last := events[len(events)-1]
 			slices.Reverse(events)
-			all = append(all, pastView{Title: groups[i].title, State: words.Count(len(events), "time"),
-				Day:     "last " + last.Time.Format("2 January"),
-				Entries: entries(events[:min(len(events), maxEntries)])})
+			line := studyLine{Title: groups[i].title, State: words.Count(len(events), "time"), Day: "last " + last.Time.Format("2 January")}
+			all = append(all, pastView{studyLine: line, Entries: entries(events[:min(len(events), maxEntries)])})
 		}
 	}
-	return all, nil
+	return all
 }

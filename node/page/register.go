@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"consilium/internal/base/words"
+	"consilium/internal/core/catalogue"
 	"consilium/node"
 	"consilium/node/record"
 	"consilium/node/service"
@@ -31,42 +32,44 @@ type registerFact struct {
 
 // register renders a study's entry for the register of processing, for printing.
 func (p *Server) register(w http.ResponseWriter, r *http.Request, who visitor) error {
-	c, err := p.recordedStudyOf(r.PathValue("study"))
+	c, facts, err := p.readRecorded(r)
 	if err != nil {
 		return err
 	}
-	facts, err := p.service.Read(r.Context(), c.ID, "")
-	if err != nil { // a study of an earlier roster is known only from the record
-		facts = nil
-	}
-	v := registerView{ID: c.ID}
+	v := registerView{ID: c.Hash}
 	if v.Facts, err = p.registerFacts(c, facts); err != nil {
 		return err
 	}
-	return p.write(w, "register", frame{Title: "Register entry: " + c.Title, Tab: "record", Who: who, Kicker: &place{"Record",
-		"/record"}}, v)
+
+	title := c.Name
+	if facts != nil {
+		title = facts.Called()
+	}
+	return p.write(w, "register", frame{Title: "Register entry: " + title, Tab: "record", Who: who, Kicker: &place{"Record", "/record"}}, v)
 }
 
-func (p *Server) recordedStudyOf(id string) (*recordedStudy, error) {
-	past, err := p.past()
-	if err != nil {
-		return nil, err
+// readRecorded returns the events of the study in a request's path, and its approval text. That is nil if no book has the study.
+func (p *Server) readRecorded(r *http.Request) (recordedStudy, *service.Shown, error) {
+	if f, err := p.service.Read(r.Context(), r.PathValue("study"), ""); err == nil {
+		_, err := f.Provenance.Entry.Catalogue.Record()
+		return recordedStudy{f.Provenance.Entry.History()}, f, err
 	}
-	i := slices.IndexFunc(past, func(c *recordedStudy) bool { return c.ID == id || c.Name == id })
-	if i < 0 {
-		return nil, errNotFound
+
+	h, err := catalogue.New(p.hospital.Home).FindRecorded(r.PathValue("study"))
+	if h == nil {
+		return recordedStudy{}, nil, cmp.Or(err, errNotFound)
 	}
-	return past[i], nil
+	return recordedStudy{h}, nil, nil
 }
 
-func (p *Server) registerFacts(c *recordedStudy, f *service.Shown) ([]registerFact, error) {
+func (p *Server) registerFacts(c recordedStudy, f *service.Shown) ([]registerFact, error) {
 	settings, err := node.ReadSettings(p.hospital.Home)
 	if err != nil {
 		return nil, err
 	}
 
 	own := p.hospital.Name(p.hospital.Self)
-	began := c.event(record.Began)
+	began := c.Last(record.Began)
 	all := []registerFact{{Name: "Controller", Lines: []string{cmp.Or(settings.Title, p.ownName())}}}
 	if settings.DataProtectionOfficer != "" {
 		all[0].Lines = append(all[0].Lines, "Data-protection officer: "+settings.DataProtectionOfficer)
@@ -80,7 +83,7 @@ func (p *Server) registerFacts(c *recordedStudy, f *service.Shown) ([]registerFa
 	}
 	all = append(all, registerFact{Name: "Joint controllers", Lines: []string{cmp.Or(words.And(words.Names(others)), "None")}})
 
-	// f is nil for a study of an earlier roster. What only its files would say is then left for the reader to add.
+	// f is nil for a study that was run by hand. What only its files would say is then left for the reader to add.
 	purpose := registerFact{Name: "Purpose", Lines: []string{c.purpose()}}
 	if purpose.Lines[0] == "" {
 		purpose = registerFact{Name: "Purpose", Yours: "For you to add."}
@@ -95,7 +98,7 @@ func (p *Server) registerFacts(c *recordedStudy, f *service.Shown) ([]registerFa
 				words.Name(f.AskedBy))},
 				Yours: fmt.Sprintf("For you to confirm for %s.", p.ownName())}
 		}
-		if items := f.Spec.Brief(p.service.Members()).Items; len(items) > 0 {
+		if items := f.Spec.Brief(f.Provenance.Entry.Members()).Items; len(items) > 0 {
 			which.Lines = []string{words.Capital(words.And(items)) + ". Health data (Art. 9)."}
 		}
 		papers.Documents = p.view(f).Documents
@@ -106,7 +109,7 @@ func (p *Server) registerFacts(c *recordedStudy, f *service.Shown) ([]registerFa
 		all = append(all, registerFact{Name: "Whose data", Lines: []string{fmt.Sprintf("%s of %s", words.Count(began.RowsUsed, "patient"),
 			p.ownName())}}, which)
 	}
-	all = append(all, c.recipients(p.ownName()), p.countries(),
+	all = append(all, c.recipients(p.ownName()), p.countries(others),
 		registerFact{Name: "Erasure", Lines: []string{fmt.Sprintf("%s keeps the copy of the table that this study used.", p.ownName())},
 			Yours: "For you to add: until when."},
 		registerFact{Name: "Security", Lines: []string{"The numbers that a hospital sends are protected, so that the others see only totals.",
@@ -119,11 +122,11 @@ func (p *Server) registerFacts(c *recordedStudy, f *service.Shown) ([]registerFa
 	return append(all, c.decision(own)), nil
 }
 
-// countries lists the countries that the members state for themselves. Whether the GDPR applies there is left to the reader.
-func (p *Server) countries() registerFact {
+// countries lists the countries that a study's hospitals state for themselves. Whether the GDPR applies there is left to the reader.
+func (p *Server) countries(hospitals []string) registerFact {
 	var all []string
 	for _, party := range p.hospital.Others() {
-		if country := p.service.Hospital(party).Country; country != "" {
+		if country := p.service.Hospital(party).Country; country != "" && slices.Contains(hospitals, p.hospital.Name(party)) {
 			all = append(all, fmt.Sprintf("%s (%s)", words.Name(p.hospital.Name(party)), country))
 		}
 	}
@@ -142,19 +145,10 @@ func hospitalsOf(f *service.Shown) (names []string) {
 	return names
 }
 
-func (c *recordedStudy) event(kind record.Kind) (found record.Event) {
-	for _, e := range c.Events {
-		if e.Kind == kind {
-			return e
-		}
-	}
-	return found
-}
-
-func (c *recordedStudy) purpose() string { return c.event(record.Asked).Purpose }
+func (c recordedStudy) purpose() string { return c.Last(record.Asked).Purpose }
 
 // others returns the hospitals that took part, or decided.
-func (c *recordedStudy) others(own string) (all []string) {
+func (c recordedStudy) others(own string) (all []string) {
 	for _, e := range c.Events {
 		all = words.Add(all, slices.Concat(e.Included, e.Helpers, []string{e.Hospital})...)
 	}
@@ -164,9 +158,9 @@ func (c *recordedStudy) others(own string) (all []string) {
 
 // recipients says who received totals of the study. It names the smallest set of hospitals in any sum, since the statement about the
 // size of the totals has to hold for all of them.
-func (c *recordedStudy) recipients(own string) registerFact {
+func (c recordedStudy) recipients(own string) registerFact {
 	f := registerFact{Name: "Recipients", Lines: []string{fmt.Sprintf("Nobody. No number left %s.", own)}}
-	if c.has(record.Began) { // a crash loses the line of the running round
+	if c.Has(record.Began) { // a crash loses the line of the running round
 		f.Lines = []string{"The record lists no step. The other hospitals may have received protected numbers in an interrupted one."}
 	}
 
@@ -189,7 +183,7 @@ func (c *recordedStudy) recipients(own string) registerFact {
 	return f
 }
 
-func (c *recordedStudy) decision(own string) registerFact {
+func (c recordedStudy) decision(own string) registerFact {
 	f := registerFact{Name: "Decision", Lines: []string{"None yet"}}
 	for _, e := range c.Events {
 		if e.Kind != record.Answered || e.Hospital != own {
@@ -213,13 +207,13 @@ func (c *recordedStudy) decision(own string) registerFact {
 
 // receipt sends the zip file for the data-protection officer, with the study's documents.
 func (p *Server) receipt(w http.ResponseWriter, r *http.Request, who visitor) error {
-	c, err := p.recordedStudyOf(r.PathValue("study"))
+	c, f, err := p.readRecorded(r)
 	if err != nil {
 		return err
 	}
 
 	var proof bytes.Buffer
-	if _, err := record.Export(p.hospital.Home, p.hospital.Name(p.hospital.Self), c.Name, &proof); err != nil {
+	if _, err := record.Export(p.hospital.Home, p.hospital.Name(p.hospital.Self), c.Hash, &proof); err != nil {
 		return err
 	}
 	files, err := zip.NewReader(bytes.NewReader(proof.Bytes()), int64(proof.Len()))
@@ -239,8 +233,7 @@ func (p *Server) receipt(w http.ResponseWriter, r *http.Request, who visitor) er
 		}
 	}
 
-	f, err := p.service.Read(r.Context(), c.ID, "")
-	if err != nil { // the service has no documents of a study of an earlier roster
+	if f == nil {
 		return z.Close()
 	}
 	for i, d := range f.Documents {

@@ -5,17 +5,18 @@ import (
 	"mime"
 	"net/http"
 	"os"
-	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"consilium/internal/base/curve"
 	"consilium/internal/base/words"
+	"consilium/internal/core/catalogue"
 	"consilium/internal/core/outofrange"
+	"consilium/internal/core/resultdir"
 	"consilium/model/report"
 	"consilium/node/internal/attendance"
 	"consilium/node/internal/outlet"
-	"consilium/node/service"
 	"consilium/node/study"
 )
 
@@ -36,29 +37,27 @@ type fileView struct {
 	Secret            bool // it is not for readers
 }
 
-// found is a folder of results with its description. It may belong to a study of an earlier roster.
-type found struct {
-	service.About
-	folder string
+// folderOf returns the results of the study with a hash, or errNotFound.
+func (p *Server) folderOf(hash string) (resultdir.Folder, error) {
+	m, err := catalogue.New(p.hospital.Home).Find(hash, catalogue.Folder)
+	if err != nil || !strings.HasPrefix(m.Hash, hash) {
+		return resultdir.Folder{}, errNotFound
+	}
+	return m.Results, nil
 }
 
-// found returns the folder of results of the study with a hash, or errNotFound.
-func (p *Server) found(id string) (found, error) {
-	folder := filepath.Join(p.hospital.Home, "results")
-	entries, _ := os.ReadDir(folder) // none before the first study
-	for _, e := range entries {
-		dir := filepath.Join(folder, e.Name())
-		if about, ok := aboutOf(dir); ok && about.Study == id {
-			return found{about, dir}, nil
-		}
+// linkToResults returns the address of some results, or "". A study that was stopped has any only if it had trained for some rounds.
+func linkToResults(f resultdir.Folder) string {
+	if f.Path == "" || f.Why != "" && f.Round == 0 {
+		return ""
 	}
-	return found{}, errNotFound
+	return "/studies/" + f.Study + "/results"
 }
 
 // results renders the answers and learning curves of a study, and lists its files.
 func (p *Server) results(w http.ResponseWriter, r *http.Request, who visitor) error {
 	id := r.PathValue("hash")
-	f, err := p.found(id)
+	f, err := p.folderOf(id)
 	if err != nil {
 		return err
 	}
@@ -67,11 +66,11 @@ func (p *Server) results(w http.ResponseWriter, r *http.Request, who visitor) er
 		v.Finished = day(f.Ended)
 	}
 
-	if v.OutOfRange, err = outofrange.Read(f.folder); err != nil {
+	if v.OutOfRange, err = outofrange.Read(f.Path); err != nil {
 		return err
 	}
 
-	trainings, err := curve.Read(f.folder)
+	trainings, err := curve.Read(f.Path)
 	if err == nil {
 		v.Training, err = curve.HTML(trainings)
 	}
@@ -79,19 +78,19 @@ func (p *Server) results(w http.ResponseWriter, r *http.Request, who visitor) er
 		return err
 	}
 
-	// The service knows only the studies of the present roster. Of any other, the page shows the curves and the files.
+	// Of a folder that was copied from another hospital, the page shows only the curves and the files.
 	if facts, err := p.service.Read(r.Context(), id, ""); err == nil {
 		v.Waited = facts.Waited.Sentences()
 		v.About = "/studies/" + id
 		v.Contact = contactOf(facts.Spec, facts.Person, words.Name(facts.AskedBy)).Name
 		hospitals := slices.DeleteFunc(hospitalsOf(facts), facts.Spec.Helps)
 		v.Hospitals = words.And(words.Names(hospitals))
-		if v.Answers, err = p.answers(facts.Spec, f.folder, hospitals, f.Ended, trainings != nil); err != nil {
+		if v.Answers, err = p.answers(facts.Spec, f.Path, hospitals, f.Ended, trainings != nil); err != nil {
 			return err
 		}
 	}
 
-	v.Files = f.files()
+	v.Files = filesOf(f)
 	switch {
 	case f.Why != "" && trainings != nil:
 		v.Why = "The study did not finish. " + sentence(f.Why)
@@ -123,9 +122,9 @@ func (p *Server) answers(s *study.Study, folder string, hospitals []string, when
 		Dictionary: s.Variables(), Answers: answers, Attendance: missing})
 }
 
-// files lists the files of the results that can be downloaded.
-func (f found) files() (all []fileView) {
-	listed, _ := outlet.List(f.folder, outlet.Hospital) // a folder that cannot be read has none
+// filesOf lists the files of the results that can be downloaded.
+func filesOf(f resultdir.Folder) (all []fileView) {
+	listed, _ := outlet.List(f.Path, outlet.Hospital) // a folder that cannot be read has none
 	for _, file := range listed {
 		if file.Title != "" {
 			href := "/studies/" + f.Study + "/results/" + file.Name
@@ -137,12 +136,12 @@ func (f found) files() (all []fileView) {
 
 // resultFile sends one of the listed files that a study has left. A page among them may have styles, and no script.
 func (p *Server) resultFile(w http.ResponseWriter, r *http.Request, _ visitor) error {
-	f, err := p.found(r.PathValue("hash"))
+	f, err := p.folderOf(r.PathValue("hash"))
 	name := r.PathValue("file")
 	if _, listed := outlet.Find(name); err != nil || !listed {
 		return errNotFound
 	}
-	file, err := os.OpenInRoot(f.folder, name)
+	file, err := os.OpenInRoot(f.Path, name)
 	if err != nil {
 		return errNotFound
 	}

@@ -1,15 +1,10 @@
 package page
 
 import (
-	"encoding/json"
-	"fmt"
 	"net/http"
-	"os"
-	"path/filepath"
-	"slices"
-	"time"
 
 	"consilium/internal/base/words"
+	"consilium/internal/core/catalogue"
 	"consilium/node/proposal"
 	"consilium/node/service"
 )
@@ -18,37 +13,42 @@ import (
 type studyLine struct {
 	ID, Title, Href string
 	State           string
+	Summary         string // what it trains or asks
+	Mark            string // its hash and folder, if another study is called the same
 	Results         string // where they can be read
 	Waits           bool   // for a person here
 	By, Day         string // who proposed it, and when
 }
 
-func (p *Server) line(l service.Listed) studyLine {
-	line := studyLine{
-		ID: l.Hash, Title: l.Called(), Href: "/studies/" + l.Hash, State: l.Now, Waits: awaitsDecision(l), By: words.Name(l.AskedBy), Day: l.Asked,
+// linesOf returns a line for each of some studies.
+func linesOf(all []service.Listed) (lines []studyLine) {
+	names := map[string]int{}
+	titles := map[string]int{}
+	for _, l := range all {
+		names[l.Name]++
+		titles[l.Called()]++
 	}
-	if at, err := time.Parse(time.DateOnly, l.Asked); err == nil {
-		line.Day = day(at)
-	}
-	if l.State == proposal.Finished && l.Results != "" {
-		line.Results = line.Href + "/results"
-	}
-	return line
-}
 
-// endOf returns when a study ended here, as its results say.
-func endOf(results string) time.Time {
-	about, _ := aboutOf(results)
-	return about.Ended
-}
-
-// aboutOf reads the description of a study from its folder of results.
-func aboutOf(results string) (about service.About, ok bool) {
-	if results == "" {
-		return about, false
+	for _, l := range all {
+		line := studyLine{
+			ID:      l.Hash,
+			Title:   l.Called(),
+			Href:    "/studies/" + l.Hash,
+			State:   l.Now,
+			Summary: l.Summary,
+			Waits:   awaitsDecision(l),
+			By:      words.Name(l.AskedBy),
+			Day:     day(l.Proposed),
+		}
+		if l.Results != "" && (l.State == proposal.Finished || l.StoppedAfter > 0) {
+			line.Results = line.Href + "/results"
+		}
+		if names[l.Name] > 1 || titles[l.Called()] > 1 {
+			line.Mark = catalogue.Mark(l.Hash, l.Results)
+		}
+		lines = append(lines, line)
 	}
-	text, err := os.ReadFile(filepath.Join(results, service.AboutFile))
-	return about, err == nil && json.Unmarshal(text, &about) == nil
+	return lines
 }
 
 type studiesView struct {
@@ -56,30 +56,13 @@ type studiesView struct {
 	EarlierTitle string
 }
 
-// studies renders the Studies tab: those of the present roster, and then those that only the record knows.
+// studies renders the Studies tab: those that were proposed, and then those that only the record knows.
 func (p *Server) studies(w http.ResponseWriter, r *http.Request, who visitor) error {
-	all, err := p.service.List(r.Context())
+	listed, others, err := p.lines(r.Context(), catalogue.New(p.hospital.Home))
 	if err != nil {
 		return err
 	}
 
-	var v studiesView
-	known := map[string]bool{}
-	for _, l := range slices.Backward(all) {
-		known[l.Hash] = true
-		v.Now = append(v.Now, p.line(l))
-	}
-
-	past, err := p.past()
-	if err != nil {
-		return err
-	}
-	for _, c := range past {
-		if !known[c.ID] {
-			v.Earlier = append(v.Earlier, studyLine{Title: c.Title, Href: "/record/" + c.ID, State: c.State, Results: c.Results,
-				By: words.Name(c.By), Day: day(c.First)})
-		}
-	}
-	v.EarlierTitle = fmt.Sprintf("%s from before the members changed", words.Count(len(v.Earlier), "study", "studies"))
+	v := studiesView{Now: listed, Earlier: others, EarlierTitle: words.Count(len(others), "study", "studies") + " that only the record knows"}
 	return p.write(w, "studies", frame{Title: "Studies", Tab: "studies", Who: who}, v)
 }

@@ -13,6 +13,7 @@ import (
 	"consilium/internal/base/curve"
 	"consilium/internal/base/lag"
 	"consilium/internal/base/words"
+	"consilium/internal/core/catalogue"
 	"consilium/model/plain"
 	"consilium/node/proposal"
 	"consilium/node/record"
@@ -29,6 +30,7 @@ type studyView struct {
 	Brief               study.Brief
 	Items               string
 	Patients            string
+	Provenance          catalogue.Provenance
 	Misfits             []string // what the data team has to do first
 	Weigh               []string
 	Reveals             []revealed
@@ -103,8 +105,8 @@ func (p *Server) view(f *service.Shown) studyView {
 	own := p.ownName()
 	v := studyView{
 		ID: f.Hash, Hospital: own, By: words.Name(f.AskedBy), Purpose: f.Purpose, LegalBasis: strings.TrimSuffix(f.Spec.LegalBasis, "."),
-		Text: f.TextHash(), Contact: contactOf(f.Spec, f.Person, words.Name(f.AskedBy)), Brief: f.Spec.Brief(p.service.Members()),
-		Weigh: p.weigh(f), State: f.Now, Misfits: f.Reasons,
+		Text: f.TextHash(), Contact: contactOf(f.Spec, f.Person, words.Name(f.AskedBy)), Brief: f.Spec.Brief(f.Provenance.Entry.Members()),
+		Weigh: p.weigh(f), State: f.Now, Misfits: f.Reasons, Provenance: f.Provenance,
 	}
 
 	if n := len(v.Brief.Items); n > 0 {
@@ -141,7 +143,7 @@ func (p *Server) view(f *service.Shown) studyView {
 			words.Number(len(f.Decisions)))
 	}
 
-	v.Earlier, v.NoEarlier = p.earlier(f)
+	v.Earlier, v.NoEarlier = earlierStudies(f)
 	if !f.State.Closed() && f.State != proposal.Running {
 		v.Compared = true
 	}
@@ -208,8 +210,8 @@ type runningView struct {
 func (p *Server) running(ctx context.Context, f *service.Shown) (v *runningView, err error) {
 	trainings := p.training(ctx, f.Listed)
 	v = &runningView{Hospital: p.ownName(), Progress: p.progress(f.Listed, trainings), Waited: f.Waited.Sentences()}
-	if c, err := p.recordedStudyOf(f.Hash); err == nil && c.has(record.Began) {
-		v.Started = fmt.Sprintf("Started at %s UTC.", c.event(record.Began).Time.Format("15:04"))
+	if history := f.Provenance.Entry.History(); history.Has(record.Began) {
+		v.Started = fmt.Sprintf("Started at %s UTC.", history.Last(record.Began).Time.Format("15:04"))
 	}
 	for _, d := range f.Decisions {
 		name := words.Name(d.Hospital)

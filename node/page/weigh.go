@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/internal/core/catalogue"
 	"consilium/model/plain"
 	"consilium/node/memory"
 	"consilium/node/service"
@@ -21,7 +22,7 @@ const maxNearDifference = 2
 // weigh returns the risks that need an approver's judgement, each with what can be done about it.
 func (p *Server) weigh(f *service.Shown) (points []string) {
 	by := words.Name(f.AskedBy)
-	if f.Spec.Scheme == protocol.SchemePaillier && p.hospital.Roster.HasTestKey() {
+	if f.Spec.Scheme == protocol.SchemePaillier && f.Provenance.Entry.Roster.HasTestKey() {
 		points = append(points, fmt.Sprintf("The encryption key is a test key and protects nothing. Every member could read %s's own "+
 			"numbers. For real patients, ask your IT team for a new key first.", p.ownName()))
 	}
@@ -36,12 +37,15 @@ func (p *Server) weigh(f *service.Shown) (points []string) {
 			continue
 		}
 		title := n.Study
-		if c, err := p.recordedStudyOf(n.Study); err == nil {
-			title = c.Title
+		if m, err := f.Provenance.Entry.Catalogue.Find(n.Study, catalogue.Answered); err == nil {
+			title = m.Study.Spec.Called()
 		}
 		points = append(points, differencingWarning(n, title, by))
 	}
 
+	if f.Provenance.Stale != "" {
+		points = append(points, f.Provenance.Stale)
+	}
 	if f.Implausible != nil {
 		points = append(points, strings.Join(f.Implausible, " "))
 	}
@@ -98,8 +102,13 @@ func (p *Server) revealed(c service.Consent) revealed {
 	return r
 }
 
-// earlier returns studies of the same patients. Where some are not known, the page does not claim that there are none.
-func (p *Server) earlier(f *service.Shown) (all []earlier, none string) {
+// earlierStudies returns studies of the same patients. Where some are not known, the page does not claim that there are none.
+func earlierStudies(f *service.Shown) (all []earlier, none string) {
+	bySpec := map[string]*catalogue.Entry{} // the memory of patients knows a study by the hash that its rounds sign
+	for _, e := range f.Provenance.Entry.Catalogue.Entries {
+		bySpec[e.Study.Hash.String()] = e
+	}
+
 	for _, e := range f.Earlier {
 		line := earlier{Title: e.Study, Near: 0 < e.Fewer+e.More && e.Fewer+e.More <= maxNearDifference,
 			Patients: "the same " + words.Thousands(e.Both)}
@@ -116,9 +125,9 @@ func (p *Server) earlier(f *service.Shown) (all []earlier, none string) {
 		case e.More > 0:
 			line.Patients = fmt.Sprintf("%s fewer than this study", words.Thousands(e.More))
 		}
-		if c, err := p.recordedStudyOf(e.Study); err == nil {
-			line.Title = c.Title
-			line.Href = c.Results
+		if known := bySpec[e.Hash]; known != nil {
+			line.Title = known.Study.Spec.Called()
+			line.Href = linkToResults(known.Folder())
 		}
 		all = append(all, line)
 	}

@@ -8,8 +8,10 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"consilium/internal/core/resultdir"
 	"consilium/node/internal/outlet"
 )
 
@@ -27,6 +29,9 @@ var ErrUnknownStudy = errors.New("the record has no such study")
 // Export writes a zip file about a study, and returns the receipt. The file has receipt.txt for the data-protection officer, and
 // the study's results for readers, if the home has any. It also has the record's lines about the study, with their proof. hospital is the name
 // of the home's hospital. Of other studies only digests of lines leave the home.
+//
+// study is a full hash, or a name, which covers all studies of that name. The results of the first are in results/, and those of each
+// further one in results-HASH/.
 func Export(home, hospital, study string, out io.Writer) (receipt string, err error) {
 	verdict, err := Verify(home)
 	if err != nil {
@@ -40,11 +45,19 @@ func Export(home, hospital, study string, out io.Writer) (receipt string, err er
 	if err != nil {
 		return "", err
 	}
+
+	hash := ""
+	if at := slices.IndexFunc(events, func(e Event) bool { return e.Hash == study && e.Study != "" }); at >= 0 && study != "" {
+		hash = study
+		study = events[at].Study
+	}
+	covers := func(e Event) bool { return e.Study == study && (hash == "" || e.Hash == "" || e.Hash == hash) }
+
 	unsalted, err := withholdUnsaltedEnds(home, study, events)
 	if err != nil {
 		return "", err
 	}
-	all := groupByStudy(events, hospital, study)
+	all := slices.DeleteFunc(groupByStudy(events, hospital, study), func(c *studyEvents) bool { return hash != "" && c.hash != hash })
 	if len(all) == 0 {
 		return "", fmt.Errorf("%w: %s", ErrUnknownStudy, study)
 	}
@@ -65,7 +78,7 @@ func Export(home, hospital, study string, out io.Writer) (receipt string, err er
 		receipt += unsaltedNote
 	}
 	receipt += verificationInstructions(study, last, confirmed == last)
-	proof, err := proof(home, study, events, first, last)
+	proof, err := proof(home, covers, events, first, last)
 	if err != nil {
 		return "", err
 	}
@@ -80,7 +93,7 @@ func Export(home, hospital, study string, out io.Writer) (receipt string, err er
 			return "", err
 		}
 	}
-	return receipt, errors.Join(addResults(z, home, study), z.Close())
+	return receipt, errors.Join(addResults(z, foldersOf(home, all, hash == "" || hash == lastRunByHand(events, study))), z.Close())
 }
 
 // verificationInstructions returns the receipt's instructions for verifying it.
@@ -97,7 +110,7 @@ func verificationInstructions(study string, last int, confirmed bool) string {
 
 // proof returns the text of record.txt, from which verify.sh recomputes the hash of line last. It begins with the number and the hash
 // of the line before first. Then come the study's lines in full, and of each other line only the digest of its body.
-func proof(home, study string, events []Event, first, last int) (string, error) {
+func proof(home string, covers func(Event) bool, events []Event, first, last int) (string, error) {
 	var b strings.Builder
 	number := 0
 	previous := ""
@@ -108,7 +121,7 @@ func proof(home, study string, events []Event, first, last int) (string, error) 
 		case number == first:
 			fmt.Fprintf(&b, "%d %s\n", number-1, previous)
 			fallthrough
-		case number > first && number <= last && events[number-1].Study == study:
+		case number > first && number <= last && covers(events[number-1]):
 			fmt.Fprintf(&b, "%s\n", line)
 		case number > first && number <= last:
 			fmt.Fprintln(&b, digest(body))
@@ -119,32 +132,67 @@ func proof(home, study string, events []Event, first, last int) (string, error) 
 	return b.String(), err
 }
 
-// addResults adds the files of the study's results that are for readers, if the home has any.
-func addResults(z *zip.Writer, home, study string) error {
-	if !filepath.IsLocal(study) || strings.ContainsAny(study, `/\`) || study == "." {
-		return nil // this name has no folder of results
+// lastRunByHand returns the hash of the study of a name that has finished last without having been proposed, or "". Each such study
+// overwrites the results of the one before.
+func lastRunByHand(events []Event, name string) (hash string) {
+	proposed := map[string]bool{}
+	for _, e := range events {
+		proposed[e.Hash] = proposed[e.Hash] || e.Kind == Asked
+		if e.Kind == Ended && e.Study == name && e.Reason == "" && !proposed[e.Hash] {
+			hash = e.Hash
+		}
 	}
-	folder := filepath.Join(home, "results", study)
-	files, err := outlet.List(folder, outlet.Readers)
-	if err != nil {
-		return err
+	return hash
+}
+
+// foldersOf returns the folders of some studies of one name, results/NAME first. byHand includes that folder if it names no study.
+func foldersOf(home string, studies []*studyEvents, byHand bool) (folders []resultdir.Folder) {
+	index := resultdir.Scan(home)
+	first := index.Named(studies[0].name)
+	if byHand && first.Path != "" && first.Study == "" {
+		folders = append(folders, first)
 	}
 
-	for _, f := range files {
-		if err := addResult(z, folder, f); err != nil {
-			return fmt.Errorf("export %s: %w", filepath.Join(folder, f.Name), err)
+	for _, c := range studies {
+		switch f := index.Of(c.name, c.hash); f.Path {
+		case "":
+		case first.Path:
+			folders = slices.Insert(folders, 0, f)
+		default:
+			folders = append(folders, f)
+		}
+	}
+	return folders
+}
+
+// addResults adds the files in some folders that are for readers.
+func addResults(z *zip.Writer, folders []resultdir.Folder) error {
+	for i, folder := range folders {
+		files, err := outlet.List(folder.Path, outlet.Readers)
+		if err != nil {
+			return err
+		}
+
+		prefix := "results/"
+		if i > 0 {
+			prefix = fmt.Sprintf("results-%.12s/", folder.Study)
+		}
+		for _, f := range files {
+			if err := addResult(z, prefix, folder.Path, f); err != nil {
+				return fmt.Errorf("export %s: %w", filepath.Join(folder.Path, f.Name), err)
+			}
 		}
 	}
 	return nil
 }
 
-func addResult(z *zip.Writer, folder string, f outlet.File) error {
+func addResult(z *zip.Writer, prefix, folder string, f outlet.File) error {
 	file, err := os.Open(filepath.Join(folder, f.Name))
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	w, err := z.Create("results/" + f.Name)
+	w, err := z.Create(prefix + f.Name)
 	if err != nil {
 		return err
 	}

@@ -14,18 +14,11 @@ import (
 
 // Files returns the files of a study as they were proposed, including the source of any training program.
 func (s *Service) Files(ctx context.Context, name string) (files map[string][]byte, err error) {
-	err = s.call(ctx, func() error {
-		p, err := s.find(name)
-		if _, earlier := s.findEarlier(name); err != nil && earlier != nil {
-			p = earlier
-			err = nil
-		}
-		if err == nil {
-			files = p.Proposal.Files
-		}
-		return err
-	})
-	return files, err
+	e, _, err := s.lookUp(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	return e.Study.Proposal.Files, nil
 }
 
 // ReadStudy reads and validates a study file and the files that it names, for Wanted.Files. An error names the file and the line.

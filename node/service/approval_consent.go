@@ -7,9 +7,11 @@ import (
 
 	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
+	"consilium/node/roster"
 	"consilium/node/rounds"
 	"consilium/node/store"
 	"consilium/node/study"
+	"consilium/protocol"
 )
 
 // Consent is a disclosure that an approval must accept explicitly, by its code.
@@ -45,10 +47,10 @@ func (e *ConsentError) Error() string {
 	return fmt.Sprintf("%s If you agree: `hospital-node study approve %s%s`", strings.Join(texts, " "), e.Study, Flags(e.Missing))
 }
 
-// consents lists the consents that an approval of a study requires.
-func (s *Service) consents(spec *study.Study) []Consent {
+// consentsAmong lists the consents that an approval of a study requires.
+func consentsAmong(r *roster.Roster, spec *study.Study) []Consent {
 	all := []Consent{}
-	members := s.memberNames()
+	members := r.Names(protocol.AllOf(len(r.Members)).Parties())
 	for _, name := range spec.Reveals {
 		c := Consent{Code: Reveals(name), Hospital: name, Member: slices.Contains(members, name)}
 		c.Text = fmt.Sprintf("All hospitals can work out %s, from this study and an earlier "+
@@ -63,7 +65,7 @@ func (s *Service) consents(spec *study.Study) []Consent {
 
 // checkConsents verifies that codes are exactly the consents that a study requires. Missing ones are a *ConsentError.
 func (s *Service) checkConsents(spec *study.Study, codes []string) error {
-	all := s.consents(spec)
+	all := consentsAmong(s.hospital.Roster, spec)
 	for _, code := range codes {
 		if !slices.ContainsFunc(all, func(c Consent) bool { return c.Code == code }) {
 			return fmt.Errorf("%s does not ask you to accept %q: leave that out", spec.Name, code)

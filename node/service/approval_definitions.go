@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/internal/core/catalogue"
 	"consilium/model/table"
 	"consilium/node/job"
 	"consilium/node/record"
@@ -53,19 +54,19 @@ func countLevels(rows *table.Table, v *table.Variable) string {
 	return strings.Join(all, ", ")
 }
 
-// describeEarlierAggregates reports how many aggregates over this hospital's patients were revealed before the study with that hash.
+// describeEarlierAggregates reports how many aggregates over this hospital's patients were revealed before a study.
 // One exact aggregate discloses little about a patient, but the disclosure accumulates.
-func (s *Service) describeEarlierAggregates(hash string) string {
-	events, err := record.Read(s.hospital.Home)
+func describeEarlierAggregates(study *catalogue.Entry) string {
+	audit, err := study.Catalogue.Record()
 	if err != nil {
 		return ""
 	}
 
 	numbers := 0
 	studies := map[string]bool{}
-	self := s.hospital.Name(s.hospital.Self)
-	for _, e := range events {
-		if e.Kind == record.Round && e.Hash == hash {
+	self := study.Roster.Name(study.Self)
+	for _, e := range audit.Events {
+		if e.Kind == record.Round && e.Hash == study.Hash {
 			break
 		}
 		if e.Kind == record.Round && slices.Contains(e.Included, self) {

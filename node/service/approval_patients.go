@@ -71,15 +71,15 @@ func describeImplausible(j *job.Job) (sentences []string) {
 }
 
 // describeOutOfRange warns of this hospital's values outside a study's ranges, and says how to get wider ones.
-func (s *Service) describeOutOfRange(p *proposal.Study, j *job.Job) []string {
+func describeOutOfRange(p *proposal.Study, j *job.Job) []string {
 	if j.OutOfRange == nil {
 		return nil
 	}
 
 	advice := []string{"If the values are right, propose the study again with a wider range or more levels."}
-	if p.By != s.hospital.Self {
+	if p.By != j.Self {
 		advice = []string{
-			fmt.Sprintf("If the values are right, ask %s to propose the study again with a wider range or more levels.", words.Name(s.hospital.Name(p.By))),
+			fmt.Sprintf("If the values are right, ask %s to propose the study again with a wider range or more levels.", words.Name(j.Roster.Name(p.By))),
 			"You can reject the study and give that as your reason.",
 		}
 	}

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -14,6 +15,7 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
+	"consilium/internal/core/catalogue"
 	"consilium/node/job"
 	"consilium/node/proposal"
 	"consilium/node/study"
@@ -65,14 +67,16 @@ func (s *Service) rememberShown(name, id, text string) error {
 }
 
 // describe fills in the approval text from the study and this hospital's table. why joins all errors that keep the study from
-// running here. It runs outside the main loop, so it reads only the immutable parts of p.
-func (s *Service) describe(p *proposal.Study, j *job.Job, why error, shown *Shown) {
+// running here. It runs outside the main loop, so it reads only the immutable parts of the study.
+func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Shown) {
+	e := shown.Provenance.Entry
+	p := e.Study
 	person := ""
 	if p.Proposal.Person != "" {
 		person = " (" + p.Proposal.Person + ")"
 	}
 	shown.Head = fmt.Sprintf("%s, proposed by %s%s on "+
-		"%s", p.Name, words.Name(s.hospital.Name(p.By)), person, p.Proposal.Time.Format("2 January 2006"))
+		"%s", p.Name, words.Name(shown.AskedBy), person, p.Proposal.Time.Format("2 January 2006"))
 	if p.Purpose != "" {
 		shown.Head += fmt.Sprintf(": “%s”", p.Purpose)
 	}
@@ -97,21 +101,29 @@ func (s *Service) describe(p *proposal.Study, j *job.Job, why error, shown *Show
 	} else if j.Together {
 		shown.Unknown = "One person holds all tables here. So this study is not compared with earlier ones."
 	}
-	shown.Implausible = slices.Concat(s.describeOutOfRange(p, j), describeImplausible(j), describeOutcomes(j))
+	shown.Implausible = slices.Concat(describeOutOfRange(p, j), describeImplausible(j), describeOutcomes(j))
 
-	brief := p.Spec.Brief(s.Members())
+	patients := shown.describeTable(ctx, j)
+	if shown.State != proposal.Running { // its page is read every second, and a model can be large
+		shown.Provenance.Start = describeStart(e)
+	}
+
+	brief := p.Spec.Brief(e.Members())
 	lines := []Line{
 		{"Cannot run", strings.Join(shown.Reasons, "\n")},
-		{"Warning", s.describeTestKey(p.Spec)},
+		{"Warning", describeTestKey(e)},
+		{"Members", describeEarlierMembers(e)},
 		{"No table", s.describeMissingTables(p, shown.State)},
 		{"Contact", contactOf(p.Spec)},
 		{"Legal basis", p.Spec.LegalBasis},
 		{"Documents", documentsText(shown.Documents)},
-		{"Patients", describePatients(j)},
+		{"Patients", patients},
+		{"Table", strings.TrimSpace(shown.Provenance.Table + "\n" + shown.Provenance.Stale)},
 		{"Your table", strings.Join(shown.Implausible, "\n")},
 		{"Limits", strings.Join(j.Limits(), "\n")},
 		{"Earlier", strings.Join(j.Earlier(), "\n")},
 		{"Wants to know", strings.Join(brief.Questions, "\n")},
+		{"Starts from", shown.Provenance.Start},
 		{"Uses", words.And(brief.Items)},
 		{"Leaves", brief.Leaves},
 		{"Others see", strings.Join(brief.Seen, "\n")},
@@ -125,10 +137,10 @@ func (s *Service) describe(p *proposal.Study, j *job.Job, why error, shown *Show
 	}
 
 	for _, line := range append(lines,
-		Line{"Stronger", s.describeColluders(p)},
+		Line{"Stronger", s.describeColluders(e)},
 		Line{"Noise", describeNoise(j)},
 		Line{"Asked before", strings.Join(shown.Repeats, "\n")},
-		Line{"So far", s.describeEarlierAggregates(shown.Hash)},
+		Line{"So far", describeEarlierAggregates(e)},
 		Line{"Reveals", describeConsents(shown.Consents)},
 		Line{"Answers", answersText(shown.Decisions)}) {
 		if line.Text != "" {
@@ -137,11 +149,18 @@ func (s *Service) describe(p *proposal.Study, j *job.Job, why error, shown *Show
 	}
 }
 
-func (s *Service) describeTestKey(spec *study.Study) string {
-	if spec.Scheme != protocol.SchemePaillier || !s.hospital.Roster.HasTestKey() {
+func describeEarlierMembers(e *catalogue.Entry) string {
+	if !e.Earlier {
 		return ""
 	}
-	return "The encryption key is a test key and protects nothing. Every member could read " + s.Members().Self + "'s own numbers."
+	return strings.Join(e.Roster.Names(protocol.AllOf(len(e.Roster.Members)).Parties()), ", ") + ", until the members or their key changed"
+}
+
+func describeTestKey(e *catalogue.Entry) string {
+	if e.Study.Spec.Scheme != protocol.SchemePaillier || !e.Roster.HasTestKey() {
+		return ""
+	}
+	return "The encryption key is a test key and protects nothing. Every member could read " + e.Members().Self + "'s own numbers."
 }
 
 func describeConsents(all []Consent) string {
@@ -169,18 +188,7 @@ func answersText(decisions []Decision) string {
 }
 
 // Members returns the federation from this hospital's point of view, for the description of a study.
-func (s *Service) Members() study.Members {
-	m := study.Members{Self: words.Name(s.hospital.Name(s.hospital.Self)), Thresholds: s.hospital.Roster.Thresholds()}
-	for _, party := range s.hospital.Others() {
-		m.Others = append(m.Others, words.Name(s.hospital.Name(party)))
-	}
-	if key, err := s.hospital.Roster.PaillierKey(); err == nil && key != nil {
-		m.KeyHolders = key.Holders()
-		m.KeyBits = key.Bits()
-		m.DealtKey = !s.hospital.Roster.JointKey
-	}
-	return m
-}
+func (s *Service) Members() study.Members { return s.presentEpoch().Members() }
 
 func contactOf(spec *study.Study) string {
 	if spec.Contact == nil {

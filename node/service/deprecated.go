@@ -7,11 +7,13 @@ import (
 	"log/slog"
 	"path/filepath"
 
+	"consilium/internal/core/catalogue"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/internal/recorder"
 	"consilium/node/job"
 	"consilium/node/policy"
+	"consilium/node/proposal"
 	"consilium/node/record"
 	"consilium/node/roster"
 	"consilium/node/rounds"
@@ -28,6 +30,26 @@ func (o Options) resultWriter() func(job.Place, string, *study.Study, []byte) er
 		return job.Place.Write
 	}
 	return func(_ job.Place, folder string, s *study.Study, state []byte) error { return o.Write(folder, s, state) }
+}
+
+// StoredStudy finds a proposed study in a home, by its name or the beginning of its hash, and returns it with the roster under which
+// it was proposed. Of several it returns the latest. It only reads, and the node need not run.
+//
+// Deprecated: use [Client.Files].
+func StoredStudy(home, name string) (*study.Study, *roster.Roster, error) {
+	c, err := catalogue.Read(home)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	for _, e := range c.Entries { // so that no open study is preferred to the latest
+		e.State = proposal.Over
+	}
+	m, err := c.Find(name, catalogue.Current)
+	if err != nil {
+		return nil, nil, &NotFoundError{err.Error()}
+	}
+	return m.Study.Spec, m.Roster, nil
 }
 
 // Added describes a table that a hospital has taken in.

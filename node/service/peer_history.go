@@ -1,24 +1,20 @@
 package service
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"slices"
-	"strings"
+	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
 
-	"consilium/internal/base/words"
 	"consilium/internal/core/books"
 	"consilium/node"
 	"consilium/node/frame"
 	"consilium/node/internal/streams"
 	"consilium/node/proposal"
 	"consilium/node/roster"
-	"consilium/node/study"
 	"consilium/protocol"
 )
 
@@ -66,85 +62,6 @@ func (e *epoch) partyOf(h *node.Hospital, party protocol.Party) protocol.Party {
 	return then
 }
 
-// listHistory lists the studies of all earlier epochs, the oldest first.
-func (s *Service) listHistory() (all []Listed) {
-	for _, e := range s.history {
-		for _, study := range e.book.Studies() {
-			all = append(all, e.list(s.hospital.Home, study))
-		}
-	}
-	return all
-}
-
-// list returns the listing of a study of this epoch. One that had not ended counts as stopped by the change of roster.
-func (e *epoch) list(home string, study *proposal.Study) Listed {
-	l := Listed{
-		Name:    study.Name,
-		Hash:    study.ID.String(),
-		State:   study.State(),
-		AskedBy: e.roster.Name(study.By),
-		Asked:   study.Proposal.Time.Format("2006-01-02"),
-		Purpose: study.Purpose,
-		Answers: map[string]*string{},
-		Results: resultsOf(home, study),
-		Trains:  study.Spec.HasCurve(),
-	}
-
-	for p := range e.roster.Members {
-		l.Answers[e.roster.Name(protocol.Party(p+1))] = answerOf(study.Said(protocol.Party(p + 1)))
-	}
-	if mine := l.Answers[e.roster.Name(e.self)]; mine != nil {
-		l.Mine = *mine
-	}
-
-	why := whyAborted(home, study)
-	switch {
-	case l.State == proposal.Finished:
-		l.Now = "Finished."
-	case why != "":
-		l.Now = "Stopped without results: " + why
-	case l.State == proposal.Over:
-		l.Now = "Stopped without results."
-	default:
-		l.State = proposal.Over
-		l.Now = "The members or their key changed before it ended. Propose it again."
-	}
-	if l.State == proposal.Over {
-		listStopped(home, study, &l)
-		l.Ended = &Ended{Reason: cmp.Or(why, l.Now)}
-	}
-	listDeleted(home, study, &l)
-	return l
-}
-
-// findEarlier finds the latest study of a name, or the one of a hash, in the epochs before this one.
-func (s *Service) findEarlier(name string) (*epoch, *proposal.Study) {
-	for _, e := range slices.Backward(s.history) {
-		for _, study := range slices.Backward(e.book.Studies()) {
-			if study.Name == name || len(name) >= 12 && strings.HasPrefix(study.ID.String(), name) { // as in find
-				return e, study
-			}
-		}
-	}
-	return nil, nil
-}
-
-// showEarlier returns a short description of a study of this epoch, in place of the approval text.
-func (e *epoch) showEarlier(home string, p *proposal.Study) (*Shown, error) {
-	shown := &Shown{Listed: e.list(home, p)}
-	shown.Head = fmt.Sprintf("%s, proposed by %s on %s", p.Name, e.roster.Name(p.By), p.Proposal.Time.Format("2 January 2006"))
-	if p.Purpose != "" {
-		shown.Head += fmt.Sprintf(": %q", p.Purpose)
-	}
-
-	names := e.roster.Names(protocol.AllOf(len(e.roster.Members)).Parties())
-	shown.Lines = []Line{{"Members", strings.Join(names, ", ") + ", until the members changed"}}
-	brief := p.Spec.Brief(study.Members{Self: words.Name(e.roster.Name(e.self)), Thresholds: e.roster.Thresholds()})
-	shown.Lines = append(shown.Lines, Line{"Wants to know", strings.Join(brief.Questions, "\n")})
-	shown.render()
-	return shown, nil
-}
-
 // syncHistory fetches the missing notices of the earlier epochs that a newly connected hospital shared, and then any missing results.
 func (s *Service) syncHistory(ctx context.Context, party protocol.Party) {
 	s.historyTurn <- struct{}{} // two calls could write the same result
@@ -159,6 +76,15 @@ func (s *Service) syncHistory(ctx context.Context, party protocol.Party) {
 		}
 	}
 	s.fetchEarlier(ctx)
+	s.post(ctx, func() { s.historyAsked.Add(party) })
+}
+
+// maxHistoryWait bounds how long after its start a node puts off the results of this epoch for those of earlier ones.
+const maxHistoryWait = 30 * time.Second
+
+// awaitsHistory reports whether a connected hospital may yet bring results of an earlier epoch, which must get their folders first.
+func (s *Service) awaitsHistory() bool {
+	return len(s.history) > 0 && time.Since(s.opened) < maxHistoryWait && !protocol.NewSet(s.hospital.Connected()...).Within(s.historyAsked)
 }
 
 // fetchHistory fetches the missing notices of an epoch from one hospital, and stores them.

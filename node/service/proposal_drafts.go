@@ -152,12 +152,10 @@ func (s *Service) decideDraft(d *draft, reply Reply) (*proposal.Study, error) {
 	}), s.saveDrafts())
 }
 
-// describeDraft overrides the state in the listing of a draft.
+// describeDraft completes the listing of a draft.
 func (s *Service) describeDraft(d *draft, l *Listed) {
-	l.State = Draft
 	l.Ended = d.Refused
 	if d.Refused != nil {
-		l.State = proposal.Over
 		l.Mine = "no"
 		l.Now = d.Refused.String()
 		return

@@ -1,15 +1,15 @@
 package service
 
 import (
+	"consilium/internal/core/catalogue"
 	"consilium/internal/core/newstudy"
 	"consilium/node/internal/feature"
-	"consilium/node/proposal"
 )
 
 // describeColluders says what the key colluders would buy a study, or returns "".
-func (s *Service) describeColluders(p *proposal.Study) string {
+func (s *Service) describeColluders(e *catalogue.Entry) string {
 	if !feature.StrictQuorum.Everywhere(s.hospital) {
 		return ""
 	}
-	return newstudy.SuggestColluders(p.Spec, s.hospital.Roster.Thresholds())
+	return newstudy.SuggestColluders(e.Study.Spec, e.Roster.Thresholds())
 }

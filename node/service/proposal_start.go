@@ -3,7 +3,9 @@ package service
 import (
 	"context"
 	"fmt"
+	"strings"
 
+	"consilium/internal/core/catalogue"
 	"consilium/node/internal/blob"
 	"consilium/node/internal/modelfile"
 	"consilium/node/proposal"
@@ -13,66 +15,58 @@ import (
 )
 
 // resolveStartModel prepares a proposal that starts from a trained model. If `start` names an earlier study, it adds a reference to
-// that study's model to the files. It refuses a model that does not fit the program.
-func (s *Service) resolveStartModel(ctx context.Context, files map[string][]byte) error {
+// that study's model to the files, and returns what else the name could mean. It refuses a model that does not fit the program.
+func (s *Service) resolveStartModel(ctx context.Context, files map[string][]byte) (namesakes []catalogue.Namesake, err error) {
 	spec, err := (&proposal.Proposal{Files: files}).Parse(protocol.Hash{})
 	if err != nil || spec.Start == "" {
-		return nil // the caller parses again and reports the error
+		return nil, nil // the caller parses again and reports the error
 	}
 
 	ref := spec.StartModel()
 	if ref == nil {
-		if ref, err = s.modelOf(ctx, spec); err != nil {
-			return fmt.Errorf("start %q: %w", spec.Start, err)
+		name, _ := spec.StartStudy()
+		earlier, listed, err := s.lookUp(ctx, name)
+		if err == nil {
+			ref, err = s.importModel(spec, listed)
 		}
-		if err := s.checkHeldOut(ctx, spec); err != nil {
-			return err
+		if err != nil {
+			return nil, fmt.Errorf("start %q: %w", spec.Start, err)
+		}
+		if err := checkHeldOut(spec, earlier.Study.Spec); err != nil {
+			return nil, err
 		}
 		study.NameStart(files, *ref)
+		namesakes = listed.Namesakes
 	}
 	if !ref.IsIn(s.hospital.Home) {
-		return nil // checkBlobs reports that
+		return namesakes, nil // checkBlobs reports that
 	}
 
 	plan, err := spec.ExternalPlan(s.hospital.Roster.Thresholds())
 	if err == nil {
 		_, err = plan.ReadStart(ref.In(s.hospital.Home))
 	}
-	return err
+	return namesakes, err
 }
 
 // checkHeldOut refuses a validation on more test patients than the training of its model has held out. Test sets are nested, so any
 // smaller fraction is safe.
-func (s *Service) checkHeldOut(ctx context.Context, spec *study.Study) error {
-	if !spec.ValidatesTestPatients() {
+func checkHeldOut(spec, earlier *study.Study) error {
+	if !spec.ValidatesTestPatients() || *spec.TestFraction <= *earlier.TestFraction {
 		return nil
 	}
-
-	return s.call(ctx, func() error {
-		name, _ := spec.StartStudy()
-		earlier, err := s.find(name)
-		if err != nil {
-			_, earlier = s.findEarlier(name)
-		}
-		if earlier == nil || *spec.TestFraction <= *earlier.Spec.TestFraction {
-			return nil
-		}
-		return fmt.Errorf("test_fraction = %v includes training patients, since %s has held out only %v: use that fraction or a smaller one",
-			*spec.TestFraction, earlier.Name, *earlier.Spec.TestFraction)
-	})
+	return fmt.Errorf("test_fraction = %v includes training patients, since %s has held out only %v: use that fraction or a smaller one",
+		*spec.TestFraction, earlier.Name, *earlier.TestFraction)
 }
 
-// modelOf stores the model of the earlier study that start names as a binary file.
-func (s *Service) modelOf(ctx context.Context, spec *study.Study) (*blob.Ref, error) {
-	name, other := spec.StartStudy()
-	earlier, err := s.Look(ctx, name)
-	if err != nil {
-		return nil, err
-	}
+// importModel stores the model of the earlier study that start names as a binary file.
+func (s *Service) importModel(spec *study.Study, earlier *Listed) (*blob.Ref, error) {
 	if earlier.Results == "" || !results.HasTrained(earlier.Results) {
-		return nil, fmt.Errorf("that study has left no model of a program at this hospital. %s", earlier.Now)
+		return nil, fmt.Errorf("that study has left no model of a program at this hospital. %s",
+			strings.TrimSpace(earlier.Now+" "+catalogue.Warning(earlier.Namesakes)))
 	}
 
+	name, other := spec.StartStudy()
 	path, err := modelfile.Kept(earlier.Results, other)
 	if err != nil {
 		return nil, err
@@ -82,4 +76,35 @@ func (s *Service) modelOf(ctx context.Context, spec *study.Study) (*blob.Ref, er
 		return nil, err
 	}
 	return &ref, ref.Import(s.hospital.Home, path)
+}
+
+// describeStart names the study whose model a study starts from, or returns "". A proposal has only the word that its author typed,
+// which may mean another study here, so the model is recognised by its checksum.
+func describeStart(e *catalogue.Entry) string {
+	word, other := e.Study.Spec.StartStudy()
+	want := e.Study.Spec.StartModel()
+	if word == "" || want == nil {
+		return ""
+	}
+
+	for _, earlier := range e.Catalogue.Entries {
+		couldBeMeant := strings.HasPrefix(word, earlier.Name) || strings.HasPrefix(earlier.Hash, word)
+		if earlier == e || !couldBeMeant || !holdsModel(earlier.Folder().Path, other, want) {
+			continue
+		}
+		if folder := earlier.Folder(); folder.Why != "" {
+			return fmt.Sprintf("The model of %s. That training was stopped after round %d.", earlier, folder.Round)
+		}
+		return fmt.Sprintf("The model of %s.", earlier)
+	}
+	return fmt.Sprintf("A model that the proposer calls %s. This hospital has no such results to compare it with.", word)
+}
+
+func holdsModel(folder string, other bool, want *blob.Ref) bool {
+	path, err := modelfile.Kept(folder, other)
+	if folder == "" || err != nil {
+		return false
+	}
+	ref, err := blob.Describe(want.Name, path)
+	return err == nil && ref.SHA256 == want.SHA256
 }

@@ -62,6 +62,15 @@ func TestValidationKnowsTheTrainingPatients(t *testing.T) {
 		t.Error(text)
 	}
 
+	// Only the proposer has the other model, and so can say whose it is.
+	for i, want := range []string{training[:12] + ").", "has no such results"} {
+		shown, err := f.services[i].Read(t.Context(), validation, "")
+		require.NoError(t, err)
+		if !strings.Contains(shown.Provenance.Start, want) || !strings.Contains(shown.Text, shown.Provenance.Start) {
+			t.Errorf("hospital %d reads that the study starts from %q, want %q", i+1, shown.Provenance.Start, want)
+		}
+	}
+
 	counts, err := f.heldOut(1, training)
 	require.NoError(t, err)
 	spec, _, err := StoredStudy(f.Homes[1], validation)

@@ -81,10 +81,13 @@ func TestAStudyIsNotAmongThoseBeforeIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFederation(t, 3)
 		hash := f.wait(0, f.approved("first", ""), proposal.Finished).Hash
-		if got := f.services[0].describeEarlierAggregates(hash); !strings.Contains(got, "no earlier study") {
+		e, _, err := f.services[0].lookUp(t.Context(), hash)
+		require.NoError(t, err)
+		if got := describeEarlierAggregates(e); !strings.Contains(got, "no earlier study") {
 			t.Errorf("before the study: %s", got)
 		}
-		if got := f.services[0].describeEarlierAggregates("of a later study"); !strings.Contains(got, "1 earlier study") {
+		e.Hash = "of a later study"
+		if got := describeEarlierAggregates(e); !strings.Contains(got, "1 earlier study") {
 			t.Errorf("before a later study: %s", got)
 		}
 	})

@@ -10,14 +10,12 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/core/resultdir"
 	"consilium/internal/core/studyfiles"
 	"consilium/node/internal/attendance"
 	"consilium/node/internal/streams"
@@ -33,29 +31,15 @@ const (
 	resultTimeout  = 10 * time.Minute
 	maxResult      = 1 << 30
 
-	ResultFile = "result"     // in the folder of a study: the encoded result, as it is signed and served
-	AboutFile  = "study.json" // in the folder of its results: an About
+	// A result whose failed attempts are further apart than this may be lost everywhere, and no longer holds up later ones of its name.
+	maxOrderedPause = 2 * time.Second
+
+	ResultFile = "result"            // in the folder of a study: the encoded result, as it is signed and served
+	AboutFile  = resultdir.AboutFile // in the folder of its results: an About
 )
 
 // About is the metadata in results/NAME that identifies the study.
-type About struct {
-	Name    string    `json:"name"`
-	Title   string    `json:"title,omitempty"`
-	Study   string    `json:"study"` // its ID
-	Purpose string    `json:"purpose,omitempty"`
-	AskedBy string    `json:"asked_by"`
-	Asked   time.Time `json:"asked"`
-	Ended   time.Time `json:"ended"`         // by this hospital's clock
-	Why     string    `json:"why,omitempty"` // why there is no answer
-
-	// Partial marks a training that has not finished: it is still running, or was stopped for the reason Why. Round is the last
-	// round in its files.
-	Partial bool `json:"partial,omitempty"`
-	Round   int  `json:"round,omitempty"`
-}
-
-// Called returns the study's title, or its name.
-func (a About) Called() string { return cmp.Or(a.Title, a.Name) }
+type About = resultdir.About
 
 // saveResult stores a result twice: encoded in the study's folder, to be served to others, and as the files under results/.
 func (s *Service) saveResult(p *proposal.Study, of *roster.Roster, r result, data []byte) error {
@@ -122,17 +106,6 @@ func aboutOf(p *proposal.Study, of *roster.Roster) About {
 	}
 }
 
-// readAbout reads a folder's AboutFile. It returns the zero value if that is missing or damaged.
-func readAbout(folder string) (about About) {
-	if folder == "" {
-		return About{}
-	}
-	if text, err := os.ReadFile(filepath.Join(folder, AboutFile)); err != nil || json.Unmarshal(text, &about) != nil {
-		return About{}
-	}
-	return about
-}
-
 // resultsOf returns the folder of a study's complete results, or "".
 func resultsOf(home string, p *proposal.Study) string {
 	if folder, about := partialResultsOf(home, p); !about.Partial {
@@ -147,55 +120,21 @@ func whyAborted(home string, p *proposal.Study) string {
 	if !end.Broken {
 		return ""
 	}
-	return cmp.Or(readAbout(resultsOf(home, p)).Why, end.Reason)
-}
-
-// resultsFolder returns the folder of the first, second, … study of a name.
-func resultsFolder(home, name string, number int) string {
-	if number > 1 {
-		name += "-" + strconv.Itoa(number)
-	}
-	return filepath.Join(home, "results", name)
-}
-
-// findResults searches results/NAME, results/NAME-2 and so on for the folder of the study with the given ID. If there is none, free
-// is the first unused name.
-func findResults(home, name, study string) (found, free string) {
-	for i := 1; ; i++ {
-		folder := resultsFolder(home, name, i)
-		if _, err := os.Stat(folder); err != nil { // any error but absence recurs when the folder is written
-			return findAfterGap(home, name, study), folder
-		}
-		if study != "" && readAbout(folder).Study == study {
-			return folder, ""
-		}
-	}
-}
-
-// findAfterGap finds the folder of a study after the results of an earlier one with the same name were deleted, or returns "".
-func findAfterGap(home, name, study string) string {
-	folders, _ := durable.Glob(home, "results/"+name+"-[0-9]*") // the name of a proposed study has no special characters
-
-	// The node counts from 2, whereas people name their copies by years and dates, so the lowest number is the original.
-	slices.SortStableFunc(folders, func(a, b string) int { return len(a) - len(b) })
-	for _, folder := range folders {
-		_, err := strconv.Atoi(strings.TrimPrefix(filepath.Base(folder), name+"-")) // NAME-2.copy would be somebody's own
-		if err == nil && study != "" && readAbout(folder).Study == study {
-			return folder
-		}
-	}
-	return ""
+	return cmp.Or(resultdir.ReadAbout(resultsOf(home, p)).Why, end.Reason)
 }
 
 // fetchResults starts to fetch the results that this hospital lacks of studies that have ended. It tries the local disk first: a
 // result saved just before a crash may not have been announced, and then no other hospital would fetch it from here.
+//
+// Folders are numbered as they are written. So the studies of one name are fetched oldest first, and a restored home numbers them as before.
 func (s *Service) fetchResults(ctx context.Context) {
+	awaited := map[string]bool{} // the names under which an older result is on its way
 	for _, study := range s.book.Studies() {
 		_, ended := study.End()
 		mine := study.Said(s.hospital.Self)
 		// A result is settled only once it is both stored and announced, which is this hospital's stage Ended. MayRead implies that mine is
 		// not nil.
-		if !ended || !study.MayRead(s.hospital.Self) || mine.Stage == proposal.Ended && s.isStored(study) || s.fetching[study.ID] {
+		if !ended || !study.MayRead(s.hospital.Self) || mine.Stage == proposal.Ended && s.isStored(study) {
 			continue
 		}
 		if life := s.lifeOf(study); life.IsDeleted() || life.Failure().Unwritten && !life.Failure().MayRetry(time.Now()) {
@@ -208,6 +147,14 @@ func (s *Service) fetchResults(ctx context.Context) {
 			from = append([]protocol.Party{s.hospital.Self}, from...)
 		}
 		if len(from) == 0 {
+			continue
+		}
+
+		if awaited[study.Name] || s.awaitsHistory() {
+			continue
+		}
+		awaited[study.Name] = s.pauses[study.ID] <= maxOrderedPause
+		if s.fetching[study.ID] {
 			continue
 		}
 

@@ -12,6 +12,7 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/core/books"
+	"consilium/internal/core/catalogue"
 	"consilium/internal/core/studyfiles"
 	"consilium/node"
 	"consilium/node/proposal"
@@ -34,14 +35,13 @@ func (s *Service) serveDelete(r *http.Request) (any, error) {
 	ctx := r.Context()
 	var d deletion
 	var lacking []string
-	if err := s.inspect(ctx, func() error {
-		e, p, err := s.findDeletable(r.PathValue("name"))
-		if err != nil {
+	if err := s.withStudy(ctx, r.PathValue("name"), func(m catalogue.Match) error {
+		if err := s.checkDeletable(m.Entry); err != nil {
 			return err
 		}
-		d = s.deletionOf(p)
-		lacking = s.lackingResult(e, p)
-		return s.checkNamesakes(r.PathValue("name"), p)
+		d = s.deletionOf(m.Study)
+		lacking = s.lackingResult(m.Entry)
+		return s.checkNamesakes(r.PathValue("name"), m.Entry)
 	}); err != nil {
 		return nil, err
 	}
@@ -56,38 +56,28 @@ func (s *Service) serveDelete(r *http.Request) (any, error) {
 	return shown, s.awaitDeletion(ctx, d.study)
 }
 
-// findDeletable finds a study of any epoch, and refuses one that this hospital may still have to compute.
-func (s *Service) findDeletable(name string) (*epoch, *proposal.Study, error) {
-	p, err := s.find(name)
-	if err != nil {
-		// An ambiguous name must not select an earlier study.
-		isAmbiguous := slices.ContainsFunc(s.studies(), func(p *proposal.Study) bool { return p.Name == name })
-		if e, earlier := s.findEarlier(name); earlier != nil && !isAmbiguous {
-			return e, earlier, nil
-		}
-		return nil, nil, err
+// checkDeletable refuses a draft, and a study that this hospital may still have to compute.
+func (s *Service) checkDeletable(e *catalogue.Entry) error {
+	if s.draftOf(e.Study.ID) != nil {
+		return fmt.Errorf("%s is a draft that was never sent, so it has no results to delete", e.Name)
 	}
-
-	if s.draftOf(p.ID) != nil {
-		return nil, nil, fmt.Errorf("%s is a draft that was never sent, so it has no results to delete", p.Name)
+	if !e.State.Closed() && !books.IsOver(e.Study, e.Self) {
+		return fmt.Errorf("%s is not over, so nothing was deleted. Wait for its end, or leave it with "+
+			"`hospital-node study stop %[1]s`", e.Name)
 	}
-	if !books.IsOver(p, s.hospital.Self) {
-		return nil, nil, fmt.Errorf("%s is not over, so nothing was deleted. Wait for its end, or leave it with "+
-			"`hospital-node study stop %[1]s`", p.Name)
-	}
-	return s.epochs()[len(s.history)], p, nil
+	return nil
 }
 
 // checkNamesakes refuses a name that selects a deleted study while others of that name remain. Success would suggest that they are
 // gone too, and selecting the next one would let a repeated command delete more than was meant.
-func (s *Service) checkNamesakes(name string, selected *proposal.Study) error {
-	if !s.lifeOf(selected).IsDeleted() {
+func (s *Service) checkNamesakes(name string, selected *catalogue.Entry) error {
+	if !s.lifeOf(selected.Study).IsDeleted() {
 		return nil
 	}
 
 	var others []string
-	for _, p := range s.keptStudies() {
-		if p.Name == name && s.draftOf(p.ID) == nil {
+	for _, e := range selected.Catalogue.Entries {
+		if p := e.Study; p.Name == name && s.draftOf(p.ID) == nil && !s.lifeOf(p).IsDeleted() {
 			others = append(others, fmt.Sprintf("%s (proposed on %s)", p.ID.Short(), p.Proposal.Time.Format(time.DateOnly)))
 		}
 	}
@@ -99,7 +89,11 @@ func (s *Service) checkNamesakes(name string, selected *proposal.Study) error {
 }
 
 // lackingResult returns the other members that are entitled to a study's result, and have not announced that they have it.
-func (s *Service) lackingResult(e *epoch, p *proposal.Study) (names []string) {
+func (s *Service) lackingResult(entry *catalogue.Entry) (names []string) {
+	epochs := s.epochs()
+	e := epochs[slices.IndexFunc(epochs, func(e *epoch) bool { return e.roster == entry.Roster })]
+	p := entry.Study
+
 	if isStoppedTraining(p, e.self) {
 		return s.stopped.lacking(e, p)
 	}
@@ -112,15 +106,6 @@ func (s *Service) lackingResult(e *epoch, p *proposal.Study) (names []string) {
 		}
 	}
 	return names
-}
-
-// keptStudies returns the drafts and the studies of all epochs that nobody has deleted.
-func (s *Service) keptStudies() []*proposal.Study {
-	all := s.studies()
-	for _, e := range s.history {
-		all = append(all, e.book.Studies()...)
-	}
-	return slices.DeleteFunc(all, func(p *proposal.Study) bool { return s.lifeOf(p).IsDeleted() })
 }
 
 // beginDeletion describes a deletion and, if the request confirms it, marks the study. No results are written in between.

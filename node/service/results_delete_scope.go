@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/core/resultdir"
 	"consilium/internal/core/studyfiles"
 	"consilium/node"
 	"consilium/node/internal/attachments"
@@ -30,16 +31,18 @@ type deletion struct {
 // deletionOf reads from the books what a deletion needs to know. It runs in the main loop.
 func (s *Service) deletionOf(p *proposal.Study) deletion {
 	d := deletion{home: s.hospital.Home, dir: node.StudyDir(s.hospital.Home, p.Hash), study: p}
-	for _, path := range attachments.Unshared(d.home, p, s.keptStudies()) {
-		d.unshared = append(d.unshared, d.relative(path))
+	var kept []*proposal.Study
+	for _, e := range s.catalogue().Entries {
+		if !s.lifeOf(e.Study).IsDeleted() {
+			kept = append(kept, e.Study)
+		}
+		if e.Name == p.Name && s.draftOf(e.Study.ID) == nil {
+			d.namesakes++
+		}
 	}
 
-	for _, e := range s.epochs() {
-		for _, other := range e.book.Studies() {
-			if other.Name == p.Name {
-				d.namesakes++
-			}
-		}
+	for _, path := range attachments.Unshared(d.home, p, kept) {
+		d.unshared = append(d.unshared, d.relative(path))
 	}
 	return d
 }
@@ -83,8 +86,8 @@ func (d deletion) isOwnFolder(folder string) bool {
 	}
 
 	for number := 1; number <= d.namesakes; number++ {
-		isMovedAside := number < d.namesakes && folder == resultsFolder(d.home, d.study.Name+stoppedSuffix, number)
-		if isMovedAside || folder == resultsFolder(d.home, d.study.Name, number) {
+		isMovedAside := number < d.namesakes && folder == resultdir.Path(d.home, d.study.Name+resultdir.StoppedSuffix, number)
+		if isMovedAside || folder == resultdir.Path(d.home, d.study.Name, number) {
 			return true
 		}
 	}
@@ -153,7 +156,7 @@ func (d deletion) remove(scope studyfiles.Scope) error {
 		if _, err := durable.ReadFile(filepath.Join(folder, AboutFile)); err != nil {
 			return err
 		}
-		if readAbout(folder).Study != d.study.ID.String() {
+		if resultdir.ReadAbout(folder).Study != d.study.ID.String() {
 			scope = studyfiles.Scope{Attached: scope.Attached}
 		}
 	}

@@ -109,10 +109,10 @@ func TestDeletingSparesANamesakeAndItsDocument(t *testing.T) {
 		}
 
 		// A crash has come just after the mark of release 0.7.0.
-		spec, err := f.services[0].lookUp(t.Context(), hashes[1])
+		second, _, err := f.services[0].lookUp(t.Context(), hashes[1])
 		require.NoError(t, err)
 		f.end(0)
-		require.NoError(t, os.WriteFile(filepath.Join(node.StudyDir(f.Homes[0], spec.Hash), "deleted"), nil, 0o600))
+		require.NoError(t, os.WriteFile(filepath.Join(node.StudyDir(f.Homes[0], second.Study.Hash), "deleted"), nil, 0o600))
 		f.start(0)
 		time.Sleep(idleInterval)
 		if left, _ := os.ReadDir(filepath.Join(f.Homes[0], "results")); len(left) > 0 || store.Has(vote) {

@@ -10,6 +10,7 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/panics"
+	"consilium/internal/core/resultdir"
 	"consilium/internal/core/studyfiles"
 	"consilium/node"
 	"consilium/node/internal/stopped"
@@ -17,9 +18,6 @@ import (
 	"consilium/node/proposal"
 	"consilium/node/roster"
 )
-
-// stoppedSuffix is added to the folder of a stopped training when a later study takes its name.
-const stoppedSuffix = "-stopped"
 
 // resultFolders writes the folders under results/. Its methods run outside the main loop.
 type resultFolders struct {
@@ -90,20 +88,14 @@ func stagingFolder(home string, p *proposal.Study) string {
 // freeFolder returns the folder for the results of a new study. If the latest study of that name was stopped, its folder is moved
 // aside, because a user who stops a training and proposes it again expects the new model under that name.
 func freeFolder(home, name string) (string, error) {
-	number := 1
-	for ; ; number++ {
-		if _, err := os.Stat(resultsFolder(home, name, number)); err != nil {
-			break
-		}
-	}
-
-	latest := resultsFolder(home, name, number-1)
+	number := resultdir.FreeNumber(home, name)
+	latest := resultdir.Path(home, name, number-1)
 	// The name is compared because results/NAME-2 may belong to a study that is itself called NAME-2.
-	if about := readAbout(latest); number == 1 || !about.Partial || about.Name != name {
-		return resultsFolder(home, name, number), nil
+	if about := resultdir.ReadAbout(latest); number == 1 || !about.Partial || about.Name != name {
+		return resultdir.Path(home, name, number), nil
 	}
-	_, aside := findResults(home, name+stoppedSuffix, "")
-	return latest, os.Rename(latest, aside)
+	aside := name + resultdir.StoppedSuffix
+	return latest, os.Rename(latest, resultdir.Path(home, aside, resultdir.FreeNumber(home, aside)))
 }
 
 // saveTraining folds the log of sums of a training that is over into its last state, and so makes the log dispensable. If whyStopped is

@@ -13,6 +13,7 @@ import (
 
 	"consilium/internal/base/curve"
 	"consilium/internal/base/panics"
+	"consilium/internal/core/catalogue"
 	"consilium/node"
 	"consilium/node/internal/events"
 	"consilium/node/internal/feature"
@@ -45,7 +46,8 @@ type studyOwner interface {
 	inspect(context.Context, func() error) error
 	wake()
 	epochs() []*epoch
-	list(*proposal.Study) Listed
+	entryOf(*proposal.Study) *catalogue.Entry
+	list(*catalogue.Entry) Listed
 	lifeOf(*proposal.Study) *lifecycle.Life
 	download(ctx context.Context, p *proposal.Study, attempt func() (complete bool))
 }
@@ -155,7 +157,7 @@ func (x *stoppedTrainings) why(e *epoch, p *proposal.Study) string {
 	if e.roster != x.hospital.Roster {
 		return "Stopped before the members changed."
 	}
-	return x.owner.list(p).Now
+	return x.owner.list(x.owner.entryOf(p)).Now
 }
 
 // lacking is lackingResult for a stopped training.

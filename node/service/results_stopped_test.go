@@ -20,6 +20,7 @@ import (
 
 	"consilium/internal/base/curve"
 	"consilium/internal/base/durable"
+	"consilium/internal/core/resultdir"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/internal/events"
@@ -391,7 +392,7 @@ func TestAReplacedModelIsKeptAndRecorded(t *testing.T) {
 		e := missedStop(t, newFederation(t, 4))
 		e.meet(0, 3) // the proposer has withdrawn, and so sends no model
 		folder := filepath.Join(e.Homes[3], "results", endingName)
-		model, round := keptIn(t, folder), readAbout(folder).Round
+		model, round := keptIn(t, folder), resultdir.ReadAbout(folder).Round
 		if ledger := readResult(t, e.dir(1), "stopped.json"); strings.Contains(ledger, `"final"`) {
 			t.Errorf("the model is final although the absentee has not been heard: %s", ledger)
 		}
@@ -406,7 +407,7 @@ func TestAReplacedModelIsKeptAndRecorded(t *testing.T) {
 		e.meet(3)
 
 		want := fmt.Sprintf("This hospital fetched a later model of pilot from H2: round %d, in place of round %d, which is kept in the "+
-			"folder replaced-1.", readAbout(filepath.Join(e.Homes[1], "results", endingName)).Round, round)
+			"folder replaced-1.", resultdir.ReadAbout(filepath.Join(e.Homes[1], "results", endingName)).Round, round)
 		if got := e.adoptions(3); !slices.Equal(got, []string{want}) {
 			t.Errorf("the record says %q, want %q", got, want)
 		}

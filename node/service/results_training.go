@@ -1,7 +1,6 @@
 package service
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -12,6 +11,8 @@ import (
 
 	"consilium/internal/base/curve"
 	"consilium/internal/base/panics"
+	"consilium/internal/core/catalogue"
+	"consilium/internal/core/resultdir"
 	"consilium/node/internal/training"
 	"consilium/node/proposal"
 	"consilium/node/rounds"
@@ -24,15 +25,11 @@ import (
 // Training returns the learning curves of a study from a round on, whether it runs, has finished or was stopped. It returns none
 // for a study that does not train, and before its first round of training.
 func (s *Service) Training(ctx context.Context, name string, since int) ([]curve.Report, error) {
-	var p *proposal.Study
+	var folder resultdir.Folder
 	var tracker *training.Tracker
-	err := s.call(ctx, func() (err error) {
-		if p, err = s.find(name); err != nil {
-			if _, p = s.findEarlier(name); p == nil {
-				return err
-			}
-		}
-		if r := s.running; r != nil && r.study.ID == p.ID {
+	err := s.withStudy(ctx, name, func(m catalogue.Match) error {
+		folder = m.Folder()
+		if r := s.running; r != nil && r.study.ID == m.Study.ID {
 			tracker = r.tracker.Load()
 		}
 		return nil
@@ -42,10 +39,10 @@ func (s *Service) Training(ctx context.Context, name string, since int) ([]curve
 	}
 
 	var reports []curve.Report
-	if folder, about := partialResultsOf(s.hospital.Home, p); tracker != nil && (folder == "" || about.Partial) {
+	if tracker != nil && (folder.Path == "" || folder.Partial) {
 		err = panics.Catch(func() (err error) { reports, err = tracker.Live(); return err })
-	} else if folder != "" {
-		reports, err = curve.Read(folder)
+	} else if folder.Path != "" {
+		reports, err = curve.Read(folder.Path)
 	}
 	for i := range reports {
 		reports[i] = reports[i].Since(since)
@@ -66,12 +63,8 @@ func (c *Client) Training(ctx context.Context, name string, since int) (reports 
 
 // partialResultsOf returns the folder of a study's results, complete or not, or "".
 func partialResultsOf(home string, p *proposal.Study) (folder string, about About) {
-	folder, _ = findResults(home, p.Name, p.ID.String())
-	if folder != resultsFolder(home, p.Name, 1) { // NAME-2026 may be a copy of a folder that has been moved aside since
-		aside, _ := findResults(home, p.Name+stoppedSuffix, p.ID.String())
-		folder = cmp.Or(aside, folder)
-	}
-	return folder, readAbout(folder)
+	f := resultdir.Scan(home).Of(p.Name, p.ID.String())
+	return f.Path, f.About
 }
 
 // track attaches a tracker to a running training, which writes its partial results after each round.
@@ -110,21 +103,18 @@ func isStoppedTraining(p *proposal.Study, self protocol.Party) bool {
 }
 
 // listTraining adds the fields of a training to its listing.
-func (s *Service) listTraining(p *proposal.Study, l *Listed) {
+func (s *Service) listTraining(e *catalogue.Entry, l *Listed) {
+	p := e.Study
 	if l.Trains = p.Spec.HasCurve(); !l.Trains || l.State != proposal.Over && l.Mine != "no" {
 		return
 	}
 
 	cleaned, _ := s.lifeOf(p).Cleaned()
-	l.Saving = isStoppedTraining(p, s.hospital.Self) && (!cleaned || s.stopped.isSettling(p))
-	listStopped(s.hospital.Home, p, l)
-}
+	l.Saving = isStoppedTraining(p, e.Self) && (!cleaned || s.stopped.isSettling(p))
 
-// listStopped adds the model that a stopped or aborted training has left, if any, to its listing.
-func listStopped(home string, p *proposal.Study, l *Listed) {
-	if folder, about := partialResultsOf(home, p); about.Why != "" && about.Round > 0 {
-		l.Results = folder
-		l.StoppedAfter = about.Round
-		l.Now = strings.Replace(l.Now, "Stopped without results", fmt.Sprintf("Stopped after round %d", about.Round), 1)
+	if folder := e.Folder(); folder.Why != "" && folder.Round > 0 { // a stopped or aborted training has left a model
+		l.Results = folder.Path
+		l.StoppedAfter = folder.Round
+		l.Now = strings.Replace(l.Now, "Stopped without results", fmt.Sprintf("Stopped after round %d", folder.Round), 1)
 	}
 }

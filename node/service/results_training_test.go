@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 
 	"consilium/internal/base/curve"
+	"consilium/internal/core/resultdir"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -145,7 +146,7 @@ func TestATrainingIsStoppedAndContinued(t *testing.T) {
 	stalled()
 	f.end(3)
 	await.Until(t, "the results of a running training are written", func() bool {
-		return readAbout(filepath.Join(f.Homes[0], "results", "images")).Round >= 5
+		return resultdir.ReadAbout(filepath.Join(f.Homes[0], "results", "images")).Round >= 5
 	})
 	f.answer(0, first, false)
 
@@ -190,7 +191,7 @@ func (f *federation) continueTraining(t *testing.T, folder string, stopped *List
 		}
 
 		switch {
-		case done.Results != filepath.Join(home, "results", "images") || !results.HasTrained(done.Results+stoppedSuffix):
+		case done.Results != filepath.Join(home, "results", "images") || !results.HasTrained(done.Results+resultdir.StoppedSuffix):
 			t.Errorf("the results are in %s", done.Results)
 		case readResult(t, done.Results, results.TensorsFile) != model:
 			t.Errorf("hospital %d has the wrong model as the best; the curve is\n%s", i+1, joint)

@@ -1,15 +1,13 @@
 package service
 
 import (
-	"bytes"
-	"context"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
+	"consilium/internal/core/catalogue"
 	"consilium/node/budget"
 	"consilium/node/internal/restore"
 	"consilium/node/proposal"
@@ -76,50 +74,21 @@ func (s *Service) chargeInFull(study *proposal.Study) error {
 	return durable.WriteFile(filepath.Join(dir, budget.PaidFile), []byte(bill.Hash), 0o600)
 }
 
-// findFinishedDuplicate returns the latest finished study with the same files whose results this hospital may read, or nil.
-func (s *Service) findFinishedDuplicate(ctx context.Context, files map[string][]byte) (*Shown, error) {
-	var found *proposal.Study
-	err := s.call(ctx, func() error {
-		for _, p := range s.book.Studies() {
-			if p.State() == proposal.Finished && p.MayRead(s.hospital.Self) && maps.EqualFunc(p.Proposal.Files, files, bytes.Equal) {
-				found = p
-			}
-		}
-		return nil
-	})
-	if err != nil || found == nil {
-		return nil, err
-	}
-
-	shown, err := s.Read(ctx, found.ID.String(), "")
-	if err == nil {
-		shown.Known = true
-	}
-	return shown, err
-}
-
 // describeRepeats points to the results of earlier studies that asked the same as an open study with differential privacy, since
 // asking again spends the budget again.
-func (s *Service) describeRepeats(p *proposal.Study) (lines []string) {
-	if p.Spec.Privacy == nil || p.State().Closed() {
+func describeRepeats(e *catalogue.Entry) (lines []string) {
+	if e.Study.Spec.Privacy == nil {
 		return nil
 	}
 
-	all := s.book.Studies()
-	for _, e := range s.history {
-		all = append(all, e.book.Studies()...)
-	}
-	for _, earlier := range all {
-		if earlier.State() != proposal.Finished {
+	for _, earlier := range e.Catalogue.Entries {
+		if earlier.State != proposal.Finished {
 			continue
 		}
-		same := p.Spec.Repeats(earlier.Spec)
-		if len(same) == 0 {
-			continue
-		}
-		if folder := resultsOf(s.hospital.Home, earlier); folder != "" {
+		same := e.Study.Spec.Repeats(earlier.Study.Spec)
+		if folder := earlier.Folder(); len(same) > 0 && folder.Path != "" && !folder.Partial {
 			lines = append(lines, fmt.Sprintf("The study %s asked the same: %s. Its results are in results/%s.", earlier.Name,
-				words.And(same), filepath.Base(folder)))
+				words.And(same), folder.Base()))
 		}
 	}
 

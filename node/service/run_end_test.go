@@ -261,10 +261,12 @@ func TestAnEarlierEpochListsTheModelOfAStoppedTraining(t *testing.T) {
 		s := e.services[0]
 		var got Listed
 		require.NoError(t, s.inspect(t.Context(), func() error {
-			got = s.epochs()[0].list(e.Homes[0], s.book.Studies()[0])
+			entry := s.catalogue().Entries[0]
+			entry.Earlier = true
+			got = s.list(entry)
 			return nil
 		}))
-		if got.Results != want.Results || got.Now != fmt.Sprintf("Stopped after round %d.", want.StoppedAfter) {
+		if got.Results != want.Results || got.StoppedAfter != want.StoppedAfter || got.Now != want.Now {
 			t.Errorf("got %q with results in %q, want round %d in %q", got.Now, got.Results, want.StoppedAfter, want.Results)
 		}
 	})

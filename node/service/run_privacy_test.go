@@ -212,8 +212,7 @@ func TestAnOpenProposalWithoutDefaultsGetsNone(t *testing.T) {
 		require.NoError(t, err)
 		completed := func() string {
 			w := Wanted{Files: files}
-			_, err := s.addDefaults(t.Context(), spec, &w)
-			require.NoError(t, err)
+			require.NoError(t, s.addDefaults(t.Context(), spec, &w))
 			return string(w.Files[proposal.StudyFile])
 		}
 		written := string(spec.Text())

@@ -4,15 +4,14 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"consilium/internal/base/health"
 	"consilium/internal/base/lag"
 	"consilium/internal/base/pause"
-	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
+	"consilium/internal/core/catalogue"
 	"consilium/node/internal/attendance"
 	"consilium/node/internal/condition"
 	"consilium/node/internal/lifecycle"
@@ -67,6 +66,9 @@ type Listed struct {
 
 	Health   *health.Report   `json:"health,omitempty"`   // while it runs, or should start, with this hospital's approval
 	Activity *health.Activity `json:"activity,omitempty"` // while it is open: Now for programs
+
+	Summary   string               `json:"summary,omitempty"`   // what it trains or asks, and the main figures of a finished training
+	Namesakes []catalogue.Namesake `json:"namesakes,omitempty"` // other studies that the name in the request could mean
 }
 
 // Ended explains why a study has ended without results.
@@ -77,11 +79,16 @@ type Ended struct {
 	Begun  bool   `json:"begun"` // it withdrew after the start
 }
 
+// interruptedReason ends a study that was open when its roster was replaced.
+const interruptedReason = "The members or their key changed before it ended. Propose it again."
+
 func (e *Ended) String() string {
 	text := "Rejected by " + words.Name(e.By)
 	switch {
 	case e.By == "" && e.Reason == "":
 		return "Over: too few hospitals take part."
+	case e.By == "" && e.Reason == interruptedReason:
+		return e.Reason
 	case e.By == "":
 		return "Over: " + e.Reason + "."
 	case e.Begun:
@@ -114,29 +121,62 @@ func (l Listed) Arriving() bool {
 	return (l.State == proposal.Finished || aborted) && l.Mine == "yes" && l.Results == "" && !l.Unwritten && !l.Deleted
 }
 
-// list returns the current listing of a study of this epoch. It runs in the main loop.
-func (s *Service) list(study *proposal.Study) Listed {
+// list returns the current listing of a study of any epoch. It runs in the main loop.
+func (s *Service) list(e *catalogue.Entry) Listed {
+	study := e.Study
 	l := Listed{
 		Name:     study.Name,
 		Title:    study.Spec.Title,
-		Hash:     study.ID.String(),
-		State:    study.State(),
-		AskedBy:  s.hospital.Name(study.By),
+		Hash:     e.Hash,
+		State:    e.State,
+		AskedBy:  e.Roster.Name(study.By),
 		Asked:    study.Proposal.Time.Format("2006-01-02"),
 		Purpose:  study.Purpose,
 		Answers:  map[string]*string{},
-		Consents: s.consents(study.Spec),
+		Consents: consentsAmong(e.Roster, study.Spec),
 		Person:   study.Proposal.Person,
 		Proposed: study.Proposal.Time,
 		Whole:    study.Whole,
 		Needs:    study.Needs,
 	}
 
+	s.listDecisions(e, &l)
+
+	// No notice announces a result that was fetched after its epoch had closed.
+	if mine := study.Said(e.Self); (e.Earlier || mine != nil && mine.Stage == proposal.Ended) && !e.Folder().Partial {
+		l.Results = e.Folder().Path
+	}
+	if l.State == proposal.Over {
+		l.Ended = s.describeEnding(e)
+	}
+
+	var c condition.Condition
+	if !l.State.Closed() {
+		c = s.conditionOf(study)
+	}
+	s.listProgress(e, c, &l)
+	s.listTraining(e, &l)
+	listDeleted(s.hospital.Home, study, &l)
+	s.listSummary(e, &l)
+	if d := s.draftOf(study.ID); d != nil {
+		s.describeDraft(d, &l)
+	}
+	return l
+}
+
+// listDecisions adds what the members of the study's own roster have decided.
+func (s *Service) listDecisions(e *catalogue.Entry, l *Listed) {
+	study := e.Study
 	here := s.peers.reachable()
-	for p := range s.hospital.Parties() {
-		party := protocol.Party(p + 1)
-		l.Answers[s.hospital.Name(party)] = answerOf(study.Said(party))
-		d := Decision{Hospital: s.hospital.Name(party), Connected: here.Has(party)}
+	for i, member := range e.Roster.Members {
+		party := protocol.Party(i + 1)
+		l.Answers[member.Name] = answerOf(study.Said(party))
+
+		now, isMember := party, true
+		if e.Earlier {
+			now, isMember = s.hospital.Roster.Find(member.PublicKey())
+		}
+		d := Decision{Hospital: member.Name, Connected: isMember && here.Has(now)}
 		if said := study.Said(party); said != nil {
 			d.Stage = said.Stage
 			d.Person = said.Person
@@ -147,13 +187,14 @@ func (s *Service) list(study *proposal.Study) Listed {
 		l.Decisions = append(l.Decisions, d)
 	}
 
-	if mine := l.Answers[s.hospital.Name(s.hospital.Self)]; mine != nil {
+	if mine := l.Answers[e.Roster.Name(e.Self)]; mine != nil {
 		l.Mine = *mine
 	}
-	if mine := study.Said(s.hospital.Self); mine != nil && mine.Stage == proposal.Ended {
-		l.Results = resultsOf(s.hospital.Home, study)
-	}
+}
 
+// listProgress adds what only a running node knows, and puts the state into words.
+func (s *Service) listProgress(e *catalogue.Entry, c condition.Condition, l *Listed) {
+	study := e.Study
 	if r := s.running; r != nil && r.study.ID == study.ID && r.life.Progress() != nil {
 		at := r.life.Progress()
 		l.Round = at.Round
@@ -165,10 +206,6 @@ func (s *Service) list(study *proposal.Study) Listed {
 		}
 	}
 
-	if l.State == proposal.Over {
-		l.Ended = s.describeEnding(study)
-	}
-	c := s.conditionOf(study)
 	l.Paused = c.Paused
 	l.Health = c.Health
 	l.TrainingRound = c.TrainingRound
@@ -177,23 +214,21 @@ func (s *Service) list(study *proposal.Study) Listed {
 		l.Waited = attendance.ReadWaits(s.hospital.Home, study.Spec)
 	}
 
-	failure := s.failureOf(study, l)
+	failure := s.failureOf(study, *l)
 	l.Troubled = failure.Err != nil
 	l.Unwritten = failure.Unwritten
-	l.Activity = s.activityOf(study, l, c)
-	l.Now = s.describeState(study, l, c, failure)
+	l.Activity = s.activityOf(study, *l, c)
+	l.Now = s.describeState(study, *l, c, failure)
+	if l.State.Closed() {
+		return
+	}
+
 	if warning, retraces := s.retracing.Load(study.ID); retraces && (c.Paused != nil || len(c.LeftOut) > 0) {
 		l.Now = strings.TrimSuffix(l.Now, ".") + ". " + warning.(string)
 	}
 	if unreadable := describeUnreadable(s.hospital, study); unreadable != "" {
 		l.Now = strings.TrimSuffix(l.Now, ".") + ". " + unreadable
 	}
-	s.listTraining(study, &l)
-	listDeleted(s.hospital.Home, study, &l)
-	if d := s.draftOf(study.ID); d != nil {
-		s.describeDraft(d, &l)
-	}
-	return l
 }
 
 // answerOf returns "yes" or "no" for a hospital's statement. It returns nil if there is none, or if the node declined by itself
@@ -301,56 +336,25 @@ func (s *Service) displayNames(set protocol.Set, keep func(protocol.Party) bool)
 
 // describeEnding returns why a study has ended without results. It prefers the reason for an abort, then a person's rejection, the first
 // in roster order, and then a node's own withdrawal.
-func (s *Service) describeEnding(study *proposal.Study) *Ended {
+func (s *Service) describeEnding(e *catalogue.Entry) *Ended {
+	study := e.Study
+	if e.Earlier && !study.State().Closed() {
+		return &Ended{Reason: interruptedReason}
+	}
 	if why := whyAborted(s.hospital.Home, study); why != "" {
 		return &Ended{Reason: why}
 	}
 
 	others := &Ended{} // from a node, such as one that has waited in vain
-	for party := range protocol.Party(s.hospital.Parties()) {
+	for party := range protocol.Party(len(e.Roster.Members)) {
 		said := study.Said(party + 1)
 		switch {
 		case said == nil || said.Stage != proposal.No:
 		case !said.Follows:
-			return &Ended{s.hospital.Name(party + 1), said.Person, said.Reason, said.Begun}
+			return &Ended{e.Roster.Name(party + 1), said.Person, said.Reason, said.Begun}
 		case others.Reason == "" || strings.Contains(said.Reason, couldNotCompute): // a failure is the cause, and the others only followed
 			others.Reason = said.Reason
 		}
 	}
 	return others
 }
-
-// find resolves a study's name, or a prefix of its ID of at least 12 digits. Among studies of the same name it returns the open
-// one, or else the latest. Several open ones are an error.
-func (s *Service) find(name string) (*proposal.Study, error) {
-	var found []*proposal.Study
-	var names []string
-	for _, study := range s.studies() {
-		names = append(names, study.Name)
-		if study.Name == name || len(name) >= 12 && strings.HasPrefix(study.ID.String(), name) {
-			found = append(found, study)
-		}
-	}
-	if len(found) == 0 {
-		return nil, &NotFoundError{fmt.Sprintf("no study %q%s", name, strict.DidYouMean(name, names))}
-	}
-
-	open := slices.DeleteFunc(slices.Clone(found), func(s *proposal.Study) bool { return s.State().Closed() })
-	if len(open) > 1 {
-		var all []string
-		for _, study := range open {
-			all = append(all, fmt.Sprintf("%s of %s", study.ID.Short(), s.hospital.Name(study.By)))
-		}
-		return nil, &NotFoundError{fmt.Sprintf("several studies are called %s. In place of the name, give the hash of the "+
-			"one you mean: %s", name, strings.Join(all, ", "))}
-	}
-	if len(open) == 1 {
-		return open[0], nil
-	}
-	return found[len(found)-1], nil
-}
-
-// NotFoundError reports that a name matches no study, or several. Its text suggests what was meant.
-type NotFoundError struct{ Why string }
-
-func (e *NotFoundError) Error() string { return e.Why }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"consilium/internal/core/resultdir"
 	"consilium/node/internal/condition"
 	"consilium/node/proposal"
 	"consilium/protocol"
@@ -127,7 +128,7 @@ func (s *Service) logState(study *proposal.Study) {
 	case proposal.Over:
 		why := whyAborted(s.hospital.Home, study)
 		if why == "" {
-			why = s.describeEnding(study).String()
+			why = s.describeEnding(s.entryOf(study)).String()
 		}
 		s.log(study, "stopped without results: "+why)
 	}
@@ -136,7 +137,8 @@ func (s *Service) logState(study *proposal.Study) {
 // describeFinished names the folder of a study's results, which is NAME-2 if an earlier study had the name. It may be written a moment
 // later.
 func describeFinished(home string, study *proposal.Study) string {
-	found, free := findResults(home, study.Name, study.ID.String())
+	found, _ := partialResultsOf(home, study)
+	free := resultdir.Path(home, study.Name, resultdir.FreeNumber(home, study.Name))
 	return "finished; its results are in results/" + filepath.Base(cmp.Or(found, free))
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/core/resultdir"
 	"consilium/internal/test/require"
 	"consilium/node/proposal"
 	"consilium/protocol"
@@ -19,7 +20,7 @@ func TestTheLogNamesTheFolderOfASecondStudyOfAName(t *testing.T) {
 	home := t.TempDir()
 	second := &proposal.Study{Name: "pilot", ID: protocol.Hash{2}}
 	for i, id := range []protocol.Hash{{1}, second.ID} { // before and after its own folder is written
-		folder := resultsFolder(home, "pilot", i+1)
+		folder := resultdir.Path(home, "pilot", i+1)
 		require.NoError(t, os.MkdirAll(folder, 0o700))
 		require.NoError(t, durable.WriteJSON(filepath.Join(folder, AboutFile), About{Study: id.String()}))
 		if line := describeFinished(home, second); !strings.HasSuffix(line, "results/pilot-2") {

@@ -34,6 +34,9 @@ type Cut struct {
 	Files   string            `json:"files,omitempty"`   // folder in which the paths of file variables begin
 	Reader  int               `json:"reader,omitempty"`  // version of the rules by which the rows are read; 0 up to release 0.2.0
 	Known   map[uint64]uint64 `json:"known,omitempty"`   // each patient's number in earlier snapshots, by the number of the present row
+
+	Rows   int    `json:"rows,omitempty"`   // 0 up to release 0.10.0
+	Source string `json:"source,omitempty"` // see [Table.Origin]
 }
 
 // currentReader is the version of the rules by which this release finds the patients in a file.
@@ -83,6 +86,7 @@ type Added struct {
 	Table   Table       // for studies that begin later
 	Changes cut.Changes // since the snapshot that studies used last
 	New     bool        // the snapshot is new
+	Reused  bool        // it is read by the mapping of the snapshot before it
 
 	Folder *table.FolderSummary // of a folder of images; otherwise nil
 }
@@ -95,7 +99,7 @@ func Add(ctx context.Context, home, file string) (Added, error) {
 
 // importTable imports a table as a snapshot. current makes it the one for studies that name no table.
 func importTable(ctx context.Context, home, file string, current bool) (a Added, err error) {
-	export, err := loadExport(ctx, home, file)
+	export, err := loadExport(ctx, home, file, current)
 	if err != nil {
 		return a, err
 	}
@@ -151,10 +155,11 @@ func (e *export) register(home, file string, current bool) (a Added, err error) 
 	if err != nil {
 		return a, err
 	}
-	if err := a.Table.locateFiles(e.files); err != nil {
+	if err := a.Table.locate(e.files, e.origin(home)); err != nil {
 		return a, err
 	}
 	a.Folder = e.summary
+	a.Reused = e.reused
 
 	all.Latest[name] = a.Table.Hash
 	if current {
@@ -183,12 +188,13 @@ func (c *cuts) predecessor(home, name string) (hash string) {
 	return hash
 }
 
-// locateFiles records the folder of a snapshot's files. The files are not copied, so the folder may move while the rows stay.
-func (t *Table) locateFiles(folder string) error {
-	if t.Cut.Files == folder {
+// locate records the folder of a snapshot's files, and the file that it comes from. Both may move while the rows stay.
+func (t *Table) locate(folder, source string) error {
+	if t.Cut.Files == folder && t.Cut.Source == source {
 		return nil
 	}
 	t.Cut.Files = folder
+	t.Cut.Source = source
 	return durable.WriteJSON(filepath.Join(t.Folder, cutFile), t.Cut)
 }
 
@@ -227,21 +233,30 @@ type export struct {
 	seen  *table.Mapping // the table is only checked, and no copy is kept
 
 	summary *table.FolderSummary
+	source  string // the absolute path of the rows, unless a command or a folder has given them
+	reused  bool   // how is that of the current snapshot
 }
 
-func loadExport(ctx context.Context, home, file string) (*export, error) {
+// loadExport reads a table at its source. A refresh of the current table that has no mapping may inherit one.
+func loadExport(ctx context.Context, home, file string, isRefresh bool) (*export, error) {
 	m, how, err := findTable(home, file)
 	if err != nil {
 		return nil, err
 	}
-	return loadFrom(ctx, m, how)
-}
-
-func loadFrom(ctx context.Context, m *table.Mapping, how []byte) (*export, error) {
 	rows, summary, err := m.LoadWithSummary(ctx)
 	if err != nil {
 		return nil, err
 	}
+
+	if isRefresh && how == nil && !m.IsListing() {
+		if e := inheritMapping(home, m.Path(), rows); e != nil {
+			return e, nil
+		}
+	}
+	return newExport(m, how, rows, summary)
+}
+
+func newExport(m *table.Mapping, how, rows []byte, summary *table.FolderSummary) (*export, error) {
 	lines, err := table.ReadLines(rows, m)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", m.Source(), err)
@@ -260,15 +275,16 @@ func loadFrom(ctx context.Context, m *table.Mapping, how []byte) (*export, error
 		e.file = table.ListingFile
 	} else if len(m.Command) == 0 {
 		e.file = filepath.Base(m.File)
+		e.source, err = filepath.Abs(m.Path())
 	}
-	return e, nil
+	return e, err
 }
 
 // snapshot returns the snapshot that studies use after this export, and makes it unless an existing one has the same content. It counts
 // the patients who differ from the last snapshot that a study used, because a small difference allows a differencing attack. latest
 // is the hash of the table's last snapshot, or "" for a table without history.
 func (e *export) snapshot(home, name, latest string) (a Added, err error) {
-	first := Cut{Date: time.Now().UTC().Truncate(time.Second), Name: name, Export: e.hash, Reader: currentReader}
+	first := Cut{Date: time.Now().UTC().Truncate(time.Second), Name: name, Export: e.hash, Reader: currentReader, Rows: len(e.lines.Rows)}
 	if latest == "" {
 		a.New = true
 		a.Table, err = e.keep(home, first)

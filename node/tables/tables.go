@@ -293,7 +293,11 @@ func Look(ctx context.Context, home, study string, m *table.Mapping) (t Table, b
 	if err != nil {
 		return t, false, err
 	}
-	e, err := loadFrom(ctx, m, nil)
+	rows, summary, err := m.LoadWithSummary(ctx)
+	if err != nil {
+		return t, false, err
+	}
+	e, err := newExport(m, nil, rows, summary)
 	if err != nil {
 		return t, false, err
 	}
@@ -343,6 +347,6 @@ func (t Table) Begin(study string) error {
 
 // Differs reports whether a file has other rows than the export that the table was taken from.
 func (t Table) Differs(ctx context.Context, home, file string) bool {
-	now, err := loadExport(ctx, home, file)
+	now, err := loadExport(ctx, home, file, false)
 	return err == nil && now.hash != t.Cut.Export
 }

@@ -56,6 +56,7 @@ class _Program:
         if not done.stdout.startswith("{"):
             raise ConsiliumError(f"{self.command[0]} has not answered: {done.stderr.strip()[-300:]}")
         answer = json.loads(done.stdout)
+        _warn_of_other_study(answer)
         error = answer["error"]
         # Only a study has a state. So a refusal with answers and without a state is a rehearsal's, and its answers are still of use.
         if error is None or error["kind"] == "refused" and "answers" in answer and "state" not in answer:
@@ -415,6 +416,15 @@ def _html(rows: list[list[str]]) -> str:
         return "<tr>" + "".join(f"<{tag}>{html.escape(cell)}</{tag}>" for cell in cells) + "</tr>"
 
     return "<table>" + line("th", rows[0]) + "".join(line("td", row) for row in rows[1:]) + "</table>"
+
+
+def _warn_of_other_study(answer: dict[str, Any]) -> None:
+    """Warns if a name could mean another study, or if a stored study is returned although something has changed since."""
+    if answer.get("namesakes"):
+        warnings.warn(" ".join(namesake["note"] for namesake in answer["namesakes"]), stacklevel=5)
+    if answer.get("proposed") is False and answer.get("changes"):
+        stored = f"Nothing was proposed: this is the study of {answer['asked']}."
+        warnings.warn(" ".join([stored, *answer["changes"], "again=True proposes a new one."]), stacklevel=5)
 
 
 def _show_progress(line: str) -> None:

@@ -33,6 +33,10 @@ ask <- function(federation, ..., purpose, name = NULL, population = NULL, reveal
   files$dictionary.toml <- if (!is.null(federation$dictionary)) file_text(federation$dictionary)
   s <- at(federation, "study", "propose", "-", if (again) "--again", text = jsonlite::toJSON(files, auto_unbox = TRUE))
   if (s$proposed) message("Proposed ", s$name, if (s$state == "draft") " as a draft", ". study(federation, \"", s$name, "\") finds it again, even if this R session ends.")
+  if (length(s$changes)) {
+    warning("Nothing was proposed: this is the study of ", s$asked, ". ", paste(s$changes, collapse = " "),
+            " again = TRUE proposes a new one.", call. = FALSE)
+  }
   s <- study(federation, s$hash, wait)
   if (attr(asked, "single") && length(s)) s[[1]] else s
 }

@@ -14,6 +14,7 @@ run <- function(program, words, text = NULL) {
   }
   Encoding(answer) <- "UTF-8"
   answer <- jsonlite::fromJSON(answer[1], simplifyVector = FALSE)
+  if (length(answer$namesakes)) warning(paste(vapply(answer$namesakes, `[[`, "", "note"), collapse = " "), call. = FALSE)
   error <- answer$error
   rehearsed <- !is.null(answer$answers) && is.null(answer$state) # then some questions may have no answer
   if (is.null(error) || error$kind == "refused" && rehearsed) return(answer)

@@ -20,3 +20,10 @@ stopifnot(identical(consilium:::coding_flags(list(cbind(a, sex = 1), b, "c.csv")
 imp <- structure(list(), class = "mids")
 refusal <- tryCatch(consilium:::questions(quote(list(with(imp, lm(bmi ~ age)))), environment(), "lm"), error = conditionMessage)
 stopifnot(grepl("imputed in R", refusal))
+
+# A stored study after a change, and a name of several studies, are warnings.
+says <- function(json) c("sh", "-c", paste("echo", shQuote(json)), "sh")
+warned <- function(call) tryCatch(call, warning = conditionMessage)
+stored <- says('{"questions":["lm"],"proposed":false,"asked":"2026-03-03","changes":["The members have changed since."]}')
+stopifnot(grepl("2026-03-03. The members", warned(ask(list(program = stored), lm(days ~ age), purpose = "A test."))),
+          identical(warned(consilium:::run(says('{"namesakes":[{"note":"A later study."}]}'), "study")), "A later study."))

@@ -1,0 +1,113 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"consilium/internal/core/snapshot"
+	"consilium/internal/test/require"
+	"consilium/model/table"
+	"consilium/node"
+)
+
+// newTableHome returns a workspace that is a home, with an export.csv whose column alk.phos the file mapping.toml renames.
+func newTableHome(t *testing.T) *workspace {
+	w := &workspace{t: t, dir: t.TempDir()}
+	w.write(node.SettingsFile, "name = 'bern'\ndata = 'export.csv'\n")
+	w.write(table.DictionaryFile, "[variable]\nalk = { range = [0, 500], step = 1 }\n")
+	w.write("mapping.toml", "file = 'export.csv'\npatient = 'id'\nrow = 'all'\n[column]\nalk = 'alk.phos'\n")
+	w.export("export.csv", "id,alk.phos", 40)
+	return w
+}
+
+// export writes two rows for each patient.
+func (w *workspace) export(file, header string, patients int) {
+	for row := range 2 * patients {
+		header += fmt.Sprintf("\n%d,%d", 1000+row/2, 50+row)
+	}
+	w.write(file, header+"\n")
+}
+
+func (w *workspace) addData(file string) string {
+	var out strings.Builder
+	if code := execute(w.t.Context(), []string{"data", "add", "--home", w.dir, filepath.Join(w.dir, file)}, &out, &out); code != exitOK {
+		w.t.Fatalf("data add %s: exit code %d: %s", file, code, &out)
+	}
+	return out.String()
+}
+
+func (w *workspace) notesOnTable() string {
+	var r doctorReport
+	r.examineTable(w.t.Context(), w.dir)
+	return strings.Join(r.Notes, "\n")
+}
+
+func TestARefreshKeepsTheMappingOfItsHeader(t *testing.T) {
+	w := newTableHome(t)
+	w.expect(w.addData("mapping.toml"), "export.csv, imported on ", "80 rows", ": 40 patients.")
+
+	w.export("march.csv", "id,alk.phos", 55)
+	printed := w.addData("march.csv")
+	w.expect(printed, "55 patients, 15 more than before", "mapping of columns is reused")
+	if strings.Contains(printed, "does not fit") {
+		t.Errorf("the mapping is lost:\n%s", printed)
+	}
+
+	w.export("april.csv", "id,ap", 55)
+	w.expect(w.addData("april.csv"), "Warning: april.csv does not fit the dictionary")
+
+	w.addData("mapping.toml")
+	w.write(table.MappingFile, "row = 'all'\n")
+	w.expect(w.addData("march.csv"), "does not fit") // the home's own mapping comes first
+}
+
+func TestOnlyAChangedExportIsNoted(t *testing.T) {
+	w := newTableHome(t)
+	expectSilence := func(when string) {
+		if notes := w.notesOnTable(); notes != "" {
+			t.Errorf("%s: %s", when, notes)
+		}
+	}
+
+	w.export("march.csv", "id,alk.phos", 55)
+	w.addData("march.csv")
+	expectSilence("although the configured file was not imported last")
+
+	// A drafted mapping names the snapshot's copy of the rows.
+	copied, _ := snapshot.Current(w.dir)
+	w.write("draft.toml", fmt.Sprintf("file = %q\n", copied.Rows()))
+	w.addData("draft.toml")
+	w.export("march.csv", "id,alk.phos", 54)
+	w.expect(w.notesOnTable(), "march.csv has changed", "data add "+filepath.Join(w.dir, "march.csv"))
+	w.addData("march.csv")
+	expectSilence("after the import")
+
+	old, _ := snapshot.Current(w.dir)
+	want := snapshot.Describe(old) + old.Origin()
+	old.Cut.Rows = 0
+	old.Cut.Source = ""
+	if got := snapshot.Describe(old) + old.Origin(); got != want {
+		t.Errorf("a snapshot of 0.10.0 is %q, want %q", got, want)
+	}
+
+	w.write("query.toml", `command = ["sh", "-c", "echo >>runs; cat export.csv"]`)
+	w.addData("query.toml")
+	expectSilence("for a command")
+	if runs := len(w.read("runs")); runs != 1 {
+		t.Errorf("the command has run %d times, want once", runs)
+	}
+}
+
+func TestDoctorNotesAMissingTable(t *testing.T) {
+	w := newTableHome(t)
+	require.NoError(t, os.Rename(filepath.Join(w.dir, "export.csv"), filepath.Join(w.dir, "moved.csv")))
+	w.expect(w.notesOnTable(), "export.csv is missing")
+
+	w.addData("moved.csv")
+	current, _ := snapshot.Current(w.dir)
+	require.NoError(t, current.Remove(w.dir, "Office"))
+	w.expect(w.notesOnTable(), "snapshot has been removed", "data add")
+}

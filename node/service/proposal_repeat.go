@@ -1,0 +1,150 @@
+package service
+
+import (
+	"bytes"
+	"context"
+	"crypto/ed25519"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/BurntSushi/toml"
+
+	"consilium/internal/base/defaults"
+	"consilium/internal/core/catalogue"
+	"consilium/internal/core/newstudy"
+	"consilium/model/table"
+	"consilium/node/proposal"
+	"consilium/node/study"
+	"consilium/protocol"
+)
+
+// A repeated request returns its stored study, whatever has happened to tables or members since. A proposer cannot see the other
+// hospitals' tables, and only Wanted.Again may spend a privacy budget twice.
+
+// findOrPrepare returns the latest stored study that answers a request. If there is none it returns nil, after adding this hospital's
+// dictionary to files that lack theirs under Wanted.Ask.
+func (s *Service) findOrPrepare(ctx context.Context, w *Wanted) (*Shown, error) {
+	r := &repetition{Wanted: w, unreadable: federationOf(s.hospital).Without}
+	_, _ = toml.Decode(string(w.Files[proposal.StudyFile]), &r.keys) // propose reports syntax errors
+	if own, err := os.ReadFile(filepath.Join(s.hospital.Home, table.DictionaryFile)); err == nil && r.lacksDictionary() {
+		w.Files[r.keys.Dictionary] = own
+	}
+
+	var reusable []*catalogue.Entry
+	var dictionary []byte
+	if err := s.call(ctx, func() error {
+		c := s.catalogue()
+		dictionary = c.LatestDictionary()
+		reusable = slices.DeleteFunc(slices.Clone(c.Entries), func(e *catalogue.Entry) bool { return !s.isReusable(e, w) })
+		return nil
+	}); err != nil {
+		return nil, err
+	}
+
+	for _, e := range slices.Backward(reusable) {
+		if r.matches(e) {
+			return s.showStored(ctx, e, w.Draft)
+		}
+	}
+
+	if r.lacksDictionary() {
+		if dictionary == nil {
+			return nil, invalid(fmt.Errorf("%s has no dictionary of its variables yet. Send one with the question, or put %s into the "+
+				"hospital's folder", s.Members().Self, table.DictionaryFile))
+		}
+		w.Files[r.keys.Dictionary] = dictionary
+	}
+	return nil, nil
+}
+
+// isReusable reports whether a study would answer a request with the same files. It runs in the main loop.
+func (s *Service) isReusable(e *catalogue.Entry, w *Wanted) bool {
+	finished := e.State == proposal.Finished
+	switch {
+	case e.State == proposal.Over, finished && w.Again:
+		return false
+	case finished && e.Study.Spec.Privacy != nil && e.Study.MayRead(e.Self): // its budget is spent, even if its results were deleted
+		return true
+	case !w.Ask, s.lifeOf(e.Study).IsDeleted():
+		return false
+	}
+
+	if mine := answerOf(e.Study.Said(e.Self)); mine != nil {
+		return *mine == "yes"
+	}
+	return !finished
+}
+
+// showStored returns a stored study in answer to a request, with what has changed since.
+func (s *Service) showStored(ctx context.Context, e *catalogue.Entry, isDraft bool) (shown *Shown, err error) {
+	if isDraft { // its author may have no access to the patients, on whom even the time that Read takes depends
+		shown, err = s.showListing(ctx, e.Hash)
+	} else {
+		shown, err = s.Read(ctx, e.Hash, "")
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	shown.Known = true
+	if !slices.EqualFunc(e.Roster.Keys(), s.hospital.Roster.Keys(), func(a, b ed25519.PublicKey) bool { return a.Equal(b) }) {
+		shown.Provenance.Changes = []string{"The members have changed since."}
+	}
+	if !isDraft {
+		shown.Provenance.Changes = append(shown.Provenance.Changes, describeNewerTable(ctx, s.hospital.Home, shown.Provenance.Entry)...)
+	}
+	return shown, nil
+}
+
+// repetition compares a request with stored studies.
+type repetition struct {
+	*Wanted
+	keys       struct{ Name, Dictionary string } // of its study file
+	unreadable newstudy.Keys
+}
+
+// lacksDictionary reports whether the request leaves its dictionary to the node. Only its study file can be compared then.
+func (r *repetition) lacksDictionary() bool {
+	return r.Ask && r.keys.Dictionary != "" && r.Files[r.keys.Dictionary] == nil
+}
+
+// matches reports whether a study was proposed from the request's files, apart from the defaults that a node adds.
+func (r *repetition) matches(e *catalogue.Entry) bool {
+	stored := e.Study.Proposal.Files
+	isProposalOf := func(written []byte) bool { return defaults.IsProposalOf(stored[proposal.StudyFile], written) }
+	if r.Ask && slices.ContainsFunc(r.Equivalent, isProposalOf) {
+		return r.lacksDictionary() || bytes.Equal(stored[r.keys.Dictionary], r.Files[r.keys.Dictionary])
+	}
+
+	written := maps.Clone(stored)
+	written[proposal.StudyFile] = r.Files[proposal.StudyFile]
+	if r.keys.Name != "" && r.keys.Name != e.Name || !r.lacksDictionary() && !maps.EqualFunc(written, r.Files, bytes.Equal) {
+		return false
+	}
+	return isProposalOf(written[proposal.StudyFile]) || slices.ContainsFunc(r.completed(written, e), isProposalOf)
+}
+
+// completed returns the texts that a node may have made of a private program's study under the roster of e. Only these have defaults
+// below their first lines.
+func (r *repetition) completed(files map[string][]byte, e *catalogue.Entry) (texts [][]byte) {
+	if stored := e.Study.Spec; stored.Privacy == nil || stored.Kind() != study.Program {
+		return nil
+	}
+	spec, err := (&proposal.Proposal{Files: files}).Parse(protocol.Hash{})
+	if err != nil {
+		return nil
+	}
+
+	read := func(name string) ([]byte, error) { return files[name], nil } // spec was parsed from them, so none is missing
+	for _, without := range []newstudy.Keys{{}, r.unreadable} {
+		// A study that cannot be completed was never proposed.
+		versions, _ := newstudy.Versions(spec, newstudy.Federation{Thresholds: e.Roster.Thresholds(), Without: without}, read)
+		for _, version := range versions {
+			texts = append(texts, version.Text())
+		}
+	}
+	return texts
+}

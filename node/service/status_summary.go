@@ -1,0 +1,172 @@
+package service
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"consilium/internal/base/curve"
+	"consilium/internal/base/words"
+	"consilium/internal/core/catalogue"
+	"consilium/model/analysis"
+	"consilium/node/proposal"
+	"consilium/node/record"
+	"consilium/node/results"
+	"consilium/node/study"
+)
+
+// maxSubject is the number of characters after which a list cuts a question short.
+const maxSubject = 110
+
+// listSummary adds what tells a study from others in a list. A study without any answer says so in place of "Finished."
+func (s *Service) listSummary(e *catalogue.Entry, l *Listed) {
+	l.Summary = describeSubject(e)
+	if l.State != proposal.Finished || l.Results == "" {
+		return
+	}
+
+	d, known := s.digests[e.Hash]
+	if !known { // complete results never change, and a live page lists all studies every second
+		d = readDigest(l.Results, e.Study.Spec)
+		s.digests[e.Hash] = d
+	}
+	if d.figures != nil {
+		l.Summary += ": " + strings.Join(d.figures, ", ")
+	}
+	l.Now = cmp.Or(d.refusal, l.Now)
+}
+
+// describeSubject says what a study trains or asks.
+func describeSubject(e *catalogue.Entry) string {
+	spec := e.Study.Spec
+	switch {
+	case spec.ModelTask() != nil:
+		return "Trains a model of " + shorten(spec.ModelTask().Name)
+	case spec.Kind() == study.Program && spec.External.Validate:
+		return "Validates " + shorten(cmp.Or(spec.Start, "a model"))
+	case spec.Kind() == study.Program:
+		if plan, err := spec.ExternalPlan(e.Roster.Thresholds()); err == nil && len(plan.Run) > 0 {
+			return "Trains with " + shorten(strings.Join(plan.Run, " "))
+		}
+		return "Trains with a program"
+	case len(spec.Questions()) == 0: // this release refuses them
+		return ""
+	}
+
+	questions := spec.Questions()
+	text := "Asks " + shorten(questions[0].Text)
+	if at := slices.IndexFunc(questions, func(q *analysis.Question) bool { return analysis.Together{q}.Weights() > 0 }); at >= 0 {
+		text = "Trains " + shorten(questions[at].Text)
+	}
+	if len(questions) > 1 {
+		text += " and " + words.Count(len(questions)-1, "more question")
+	}
+	return text
+}
+
+// shorten makes one short line of a text that another hospital may have written.
+func shorten(text string) string {
+	line := []rune(record.Line(text))
+	if len(line) > maxSubject {
+		return string(line[:maxSubject]) + "…"
+	}
+	return string(line)
+}
+
+// digest is what a list shows of a study's results. It has only joint figures that their readers see too.
+type digest struct {
+	figures []string // of a training
+	refusal string   // a sentence, if no question has an answer
+}
+
+// readDigest leaves out whatever cannot be read. `study results` reports that.
+func readDigest(folder string, spec *study.Study) (d digest) {
+	switch {
+	case spec.Asks():
+		return digestAnswers(folder, spec.Privacy != nil)
+	case spec.Kind() == study.Program:
+		if reports, _ := curve.Read(folder); len(reports) > 0 {
+			r := reports[0]
+			metrics := map[string]float64{}
+			maps.Copy(metrics, curve.At(r.Points, r.Chosen).Metrics)
+			maps.Copy(metrics, r.Final)
+			d.figures = mainFigure(metrics, slices.Concat([]string{r.Rule.Metric}, r.Metrics)...)
+		}
+		return d
+	}
+
+	var task struct {
+		Rows    int
+		Metrics testFigures `json:"secure_metrics"`
+	}
+	text, _ := os.ReadFile(filepath.Join(folder, results.ModelFile))
+	if json.Unmarshal(text, &task) == nil && task.Rows > 0 {
+		d.figures = append([]string{words.Count(task.Rows, "patient")}, task.Metrics.main()...)
+	}
+	return d
+}
+
+func digestAnswers(folder string, hasNoise bool) (d digest) {
+	var written struct {
+		Answers []struct {
+			Refused string
+			Rows    struct{ Told, Patients int }
+			Glance  testFigures
+			Network *struct{}
+		}
+	}
+	text, _ := os.ReadFile(filepath.Join(folder, "results.json"))
+	if json.Unmarshal(text, &written) != nil {
+		return d
+	}
+
+	refused := 0
+	for _, a := range written.Answers {
+		if a.Refused != "" {
+			refused++
+		}
+		if a.Network == nil || d.figures != nil || a.Rows.Told == 0 {
+			continue
+		}
+
+		patients := words.Count(cmp.Or(a.Rows.Patients, a.Rows.Told), "patient")
+		if hasNoise {
+			patients = "about " + words.Count(a.Rows.Told, "patient")
+		}
+		d.figures = append([]string{patients}, a.Glance.main()...)
+	}
+
+	if refused > 0 && refused == len(written.Answers) {
+		d.refusal = "No answer: " + words.Plural(refused, "its question was", "all its questions were") + " refused. The results say why."
+	}
+	return d
+}
+
+// testFigures are metrics as a file has them, where an undefined one is no number.
+type testFigures map[string]any
+
+func (t testFigures) main() []string {
+	metrics := map[string]float64{}
+	for name, value := range t {
+		if x, isNumber := value.(float64); isNumber {
+			metrics[name] = x
+		}
+	}
+	return mainFigure(metrics, "loss")
+}
+
+// mainFigure formats the most telling of some test metrics, or else the first of others that is among them. It returns nil for none.
+func mainFigure(metrics map[string]float64, others ...string) []string {
+	labels := map[string]string{"auc": "AUC", "r.squared": "R²", "r2": "R²", "mse": "mean squared error"}
+	for _, name := range append([]string{"auc", "concordance", "accuracy", "r.squared", "r2", "mse"}, others...) {
+		if x, has := metrics[name]; has {
+			return []string{fmt.Sprintf("test %s %.2f", cmp.Or(labels[name], shorten(name)), x)}
+		}
+	}
+	return nil
+}
