@@ -19,6 +19,8 @@ type newPatients struct {
 	report    *table.Report
 	layout    *table.Layout
 	inputs    []table.Variable // of the model, with the variables from which they are computed
+
+	unaffected map[int]bool // by row: see findUnaffected
 }
 
 // readNewPatients reads a file for a model with some inputs. The caller checks the report for open decisions.
@@ -44,7 +46,7 @@ func (p *newPatients) anyInput(t *table.Table, row int, is func(float64) bool) b
 // accepts missing values has scored an invalid one as missing, although it may be the most extreme of all.
 func (p *newPatients) withhold(columns []table.NewColumn, outside []bool) {
 	for row := range p.Rows {
-		if p.anyInput(p.Table, row, na.IsInvalid) || outside != nil && outside[row] {
+		if p.anyInput(p.Table, row, na.IsInvalid) && !p.unaffected[row] || outside != nil && outside[row] {
 			for _, c := range columns {
 				c.Values[row] = math.NaN()
 			}
@@ -113,7 +115,7 @@ func (p *newPatients) causes(in func(row int) bool) (all []na.Cause) {
 func (p *newPatients) rangeWarnings(predictions []float64) (warnings []string) {
 	var withheld, clipped int
 	for row, x := range predictions {
-		if p.anyInput(p.Table, row, na.IsOutOfRange) {
+		if p.anyInput(p.Table, row, na.IsOutOfRange) && !p.unaffected[row] {
 			withheld++
 		} else if p.unclipped != nil && !math.IsNaN(x) && p.anyInput(p.unclipped, row, na.IsOutOfRange) {
 			clipped++

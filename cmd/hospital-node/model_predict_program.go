@@ -162,8 +162,16 @@ func predictByProgram(ctx context.Context, a *app, f *predictFlags, folder strin
 	}
 	cfg.Log = a.stderr
 	cfg.Keep = keep
-	cfg.SetTable(patients.Table, m.Variables, nil)
-	predictions, err := trainer.PredictClasses(ctx, m.Plan, cfg, m.Values, patients.Rows)
+	run := func(t *table.Table) (trainer.Predictions, error) {
+		cfg.SetTable(t, m.Variables, nil)
+		return trainer.PredictClasses(ctx, m.Plan, cfg, m.Values, t.Rows)
+	}
+
+	// The trial comes first, so that the files which the program leaves behind are about the real rows.
+	if len(m.Plan.Inputs) == 0 && patients.findUnaffected(run) != nil {
+		warnings = append(warnings, "The program failed in a trial of whether it reads the invalid values, so their rows get no prediction.")
+	}
+	predictions, err := run(patients.Table)
 	if err := errors.Join(err, saveFiles()); err != nil {
 		return nil, nil, err
 	}
