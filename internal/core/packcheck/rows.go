@@ -44,11 +44,12 @@ func newRowIndex(lines *table.Lines) *rowIndex {
 		x.counts[all.hash(bounds[i], bounds[i+1])]++
 		x.addPassage(all, bounds[i], bounds[i+1], isIdentifying(row))
 	}
-	x.addOrderedRuns(all, bounds)
+	contents := newRowContents(lines, x.ignored)
+	x.addOrderedRuns(all, bounds, contents)
 
 	// The share of repeated rows estimates the chance that a new patient equals one in the table (Good and Turing).
 	repeated := 0
-	for _, count := range x.counts {
+	for _, count := range contents.counts {
 		if count > 1 {
 			repeated += count
 		}
@@ -82,15 +83,15 @@ func isIdentifying(row table.Line) bool {
 }
 
 // addOrderedRuns adds the shortest conclusive passage that begins at each row.
-func (x *rowIndex) addOrderedRuns(all *sequence, bounds []int) {
+func (x *rowIndex) addOrderedRuns(all *sequence, bounds []int, contents rowContents) {
 	rows := len(bounds) - 1
 	information := make([]float64, rows+1) // of the first i rows
 	var previous uint64
 	for i := range rows {
 		information[i+1] = information[i]
 		// A row that repeats its predecessor is no surprise in a sorted table.
-		if row := all.hash(bounds[i], bounds[i+1]); row != previous {
-			information[i+1] -= math.Log2(float64(x.counts[row]) / float64(rows))
+		if row := contents.hashes[i]; row != previous {
+			information[i+1] -= math.Log2(float64(contents.counts[row]) / float64(rows))
 			previous = row
 		}
 	}
