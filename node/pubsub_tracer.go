@@ -30,6 +30,7 @@ func (t *pubsubTracer) RejectMessage(_ *pubsub.Message, reason string) {
 	switch reason {
 	case pubsub.RejectValidationQueueFull, pubsub.RejectValidationThrottled:
 		t.Dropped.Add(1)
+	case pubsub.RejectValidationIgnored: // no fault either: its sender's approval has not arrived yet
 	default:
 		t.Rejected.Add(1)
 	}

@@ -11,6 +11,7 @@ func TestAFullValidationQueueCountsAsDropped(t *testing.T) {
 	for _, reason := range []string{pubsub.RejectValidationQueueFull, pubsub.RejectValidationThrottled, pubsub.RejectValidationFailed} {
 		tracer.RejectMessage(nil, reason)
 	}
+	tracer.RejectMessage(nil, pubsub.RejectValidationIgnored) // which counts as neither
 
 	if got := tracer.Read(); got.Dropped != 2 || got.Rejected != 1 {
 		t.Errorf("%d messages count as dropped and %d as rejected, want 2 and 1", got.Dropped, got.Rejected)

@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash"
-	"hash/crc32"
 	"slices"
 
 	"consilium/internal/core/liveness"
@@ -119,7 +118,7 @@ type Result struct {
 	Unopened  int     // rounds that ended without a set and were retried
 	Pauses    int     // periods in which faults that end had taken the quorum away
 	Included  []protocol.Set
-	Trace     [sha256.Size]byte // a hash of all events; with both Timing and Work, a 32-bit checksum followed by zeros
+	Trace     [sha256.Size]byte // a hash of all events
 }
 
 // Times of the simulated world, in milliseconds of virtual time.
@@ -258,9 +257,6 @@ func newSim(opt Options) (*sim, error) {
 		trace:   sha256.New(),
 		oracle:  liveness.NewOracle(opt.Thresholds, opt.Scheme),
 		aborted: map[uint64]string{},
-	}
-	if opt.isRehearsal() { // it has millions of events, and a checksum suffices to tell two runs apart
-		s.trace = crc32.New(crc32.MakeTable(crc32.Castagnoli))
 	}
 	s.unopened = map[protocol.Hash]uint64{}
 	s.tries = map[protocol.Hash]int{}

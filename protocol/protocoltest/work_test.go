@@ -111,3 +111,23 @@ func TestLinks(t *testing.T) {
 		t.Error("equal seeds give different runs")
 	}
 }
+
+func TestTimedWorkHasAWholeHashAsItsTrace(t *testing.T) {
+	opt := options(4, 0, 1, 1)
+	opt.Work = growing{}
+	opt.Timing = &Timing{
+		Tick:      100,
+		Absence:   func(protocol.Party, int64) (from, to int64, ok bool) { return 0, 0, false },
+		Bandwidth: func(protocol.Party) int64 { return 100e6 },
+		Compute:   func(protocol.Party, uint64) int64 { return 1 },
+		Configure: func(cfg *protocol.Config) {
+			cfg.Description.Length, cfg.Description.Limit = growing{}.Shape(cfg.Description.Round)
+		},
+	}
+
+	r, err := Run(opt)
+	require.NoError(t, err)
+	if slices.Max(r.Trace[4:]) == 0 {
+		t.Errorf("the trace %x has only 32 bits", r.Trace)
+	}
+}
