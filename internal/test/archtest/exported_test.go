@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -40,6 +41,15 @@ func TestExportedNamesAreListed(t *testing.T) {
 		}
 	}
 
+	text, err := os.ReadFile(exportedFile)
+	require.NoError(t, err)
+	listed := strings.Fields(string(text))
+	for name := range found {
+		if isNewMarshaller(name, listed) {
+			t.Fatalf("%s changes how a released type is encoded, and every struct that embeds it: write a function instead", name)
+		}
+	}
+
 	for _, name := range exceptions(t) {
 		if !found[name] {
 			t.Errorf("%s lists %s, which does not exist", exceptionsFile, name)
@@ -47,9 +57,6 @@ func TestExportedNamesAreListed(t *testing.T) {
 		delete(found, name)
 	}
 
-	text, err := os.ReadFile(exportedFile)
-	require.NoError(t, err)
-	listed := strings.Fields(string(text))
 	for _, name := range listed {
 		if !found[name] {
 			t.Errorf("%s is gone: if it was released, keep it in the package's deprecated.go, and otherwise delete its line", name)
@@ -71,6 +78,32 @@ func TestExportedNamesAreListed(t *testing.T) {
 	if golden.Update() {
 		slices.Sort(listed)
 		golden.Compare(t, exportedFile, strings.Join(listed, "\n")+"\n")
+	}
+}
+
+// marshalling matches the methods that encoders look for.
+var marshalling = regexp.MustCompile(`^([^.]+\.\w+)\.((Unm|M)arshal[A-Z]\w*|Append(Text|Binary)|Gob(En|De)code)$`)
+
+// isNewMarshaller reports whether a name is such a method, which its listed type did not have. No exception excuses that.
+func isNewMarshaller(name string, listed []string) bool {
+	parts := marshalling.FindStringSubmatch(name)
+	return parts != nil && slices.Contains(listed, parts[1]) && !slices.Contains(listed, name)
+}
+
+func TestAReleasedTypeMayNotBecomeAMarshaller(t *testing.T) {
+	listed := []string{"a/b.Old", "a/b.Old.MarshalBinary"}
+	for name, want := range map[string]bool{
+		"a/b.Old.MarshalJSON":   true,
+		"a/b.Old.UnmarshalText": true,
+		"a/b.Old.GobDecode":     true,
+		"a/b.Old.MarshalBinary": false,
+		"a/b.Old.Close":         false,
+		"a/b.New.MarshalJSON":   false,
+		"a/b.UnmarshalOld":      false,
+	} {
+		if got := isNewMarshaller(name, listed); got != want {
+			t.Errorf("%s: got %v, want %v", name, got, want)
+		}
 	}
 }
 
