@@ -6,6 +6,8 @@ import (
 	"reflect"
 
 	"consilium/internal/app/cohort"
+	"consilium/internal/app/rehearsal"
+	"consilium/internal/app/studytext"
 	"consilium/internal/core/newstudy"
 	"consilium/node/study"
 )
@@ -30,16 +32,33 @@ func (r *manifestReader) readStudyQuestions(ctx context.Context, o AskOptions) (
 	if o.Cohort, err = r.cohort(ctx); err != nil {
 		return o, &InputError{Cause: err}
 	}
-	if files := r.tableFiles(); len(files) == len(o.Names) { // else one table is dealt out, and no hospital has a file
+	if files := r.tableFiles(); len(files) == len(o.Names) {
 		if err := checkAsHospitals(ctx, s, o.with(s.Helpers).Names, files); err != nil {
 			return o, err
 		}
+	} else if why := r.refusalOfParts(ctx, s, len(o.Names)); why != nil {
+		o.Notes = append(o.Notes, fmt.Sprintf("Warning: Real nodes with these parts of the table would refuse this study: %v.", why))
 	}
 
 	if !reflect.DeepEqual(r.Study.Complete, s.Complete) { // --complete restricts them further
 		o.Questions, err = completeCases(o.Questions, r.Study.Complete, s.Variables())
 	}
 	return o, err
+}
+
+// refusalOfParts returns why nodes would not train on their parts of a single table, although the whole fits the dictionary, or nil.
+func (r *manifestReader) refusalOfParts(ctx context.Context, s *study.Study, hospitals int) error {
+	if s.Questions().Weights() == 0 {
+		return nil
+	}
+	asked := cohort.Asked{Variables: s.Questions().Variables(), Questions: studytext.InOrder(s.Analysis), Split: r.Split, Seed: r.Study.Seed}
+	parts, remove, err := cohort.Mappings(ctx, r.Study.Dictionary, r.tableFiles(), hospitals, asked)
+	if err != nil {
+		return nil // the demo needs no files
+	}
+	defer remove()
+
+	return rehearsal.NewForecast(ctx, s, parts).Refusal
 }
 
 // prepareStudy is prepare for the options of readStudyQuestions.

@@ -4,12 +4,16 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"consilium/internal/app/cohort"
 	"consilium/internal/app/rehearsal"
+	"consilium/internal/core/newstudy"
 	"consilium/model/analysis"
 	"consilium/node/study"
+	"consilium/protocol"
+	"consilium/protocol/scheme"
 )
 
 // Rehearse runs the manifest's study as `hospital-node demo` does: it trains a task or a program, or asks questions. Paths are relative
@@ -64,6 +68,33 @@ func newDemoReader(m Manifest, settings rehearsal.Demo) *manifestReader {
 		m.Dropouts = cmp.Or(m.Dropouts, &assumed.Dropouts)
 	}
 	return &manifestReader{Manifest: m, isDemo: true, demo: demoSettings{Demo: settings}}
+}
+
+// fewestHospitals returns the smallest number, from the default up, among which a single table can rehearse the study's file. It returns 0
+// if something else decides the number, or if none fits.
+func (r *manifestReader) fewestHospitals() int {
+	isSplitBySite := r.Split != "" && !strings.Contains(r.Split, ":")
+	if r.demo.StudyFile == "" || len(r.tableFiles()) != 1 || isSplitBySite || r.Study.Reveal != "" {
+		return 0
+	}
+
+	for n := cohort.DefaultHospitals; n <= protocol.MaxParties; n++ {
+		s, err := study.Read(r.demo.StudyFile) // anew, because Settle completes it
+		if err != nil {
+			return 0
+		}
+
+		t := protocol.Thresholds{Parties: n + len(s.Helpers), Liars: r.Liars}
+		t.Dropouts = *cmp.Or(r.Dropouts, new(max(0, scheme.MostDropouts(r.Study.Scheme, t.Parties, t.Liars))))
+		if t.Validate() != nil {
+			continue
+		}
+		s.Quorum = cmp.Or(s.Quorum, newstudy.QuorumForColluders(s, t))
+		if _, err := s.Settle(t); err == nil {
+			return n
+		}
+	}
+	return 0
 }
 
 // demoScenario checks everything that can be checked before the hospitals of a demo start. The caller has to close the scenario.

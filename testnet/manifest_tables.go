@@ -86,7 +86,7 @@ func (r *manifestReader) cohort(ctx context.Context) (c *Cohort, err error) {
 		return c, r.amendDraft(c)
 	}
 
-	hospitals := r.Hospitals
+	hospitals := cmp.Or(r.Hospitals, r.fewestHospitals())
 	if !r.isDemo { // whose members only list the tables
 		hospitals = max(hospitals, len(r.Members))
 	}

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
@@ -54,24 +53,13 @@ func (d *design) foretell(ctx context.Context) (v verdict) {
 	return v
 }
 
-// canForetell reports whether flags that `study propose` takes describe a network, on tables that can be read again. A pipe cannot, and an
-// export's command is not run twice for a remark.
+// canForetell reports whether flags that `study propose` takes describe a network on tables.
 func (d *design) canForetell() bool {
 	isNetwork := func(call string) bool {
 		_, is := studytext.NetworkOptions(call)
 		return is
 	}
-	isTransient := func(file string) bool {
-		m, err := table.MappingOf(file)
-		return err != nil || len(m.Command) > 0 || !isRegularFile(m.Path())
-	}
-	return slices.ContainsFunc(d.calls(), isNetwork) && !d.given("levels", "ordered", "numeric") &&
-		len(d.tables) > 0 && !slices.ContainsFunc(d.tables, isTransient)
-}
-
-func isRegularFile(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.Mode().IsRegular()
+	return slices.ContainsFunc(d.calls(), isNetwork) && len(d.tables) > 0 && !d.given("levels", "ordered", "numeric")
 }
 
 // asProposal returns a copy of the flags that has seen no dictionary yet.

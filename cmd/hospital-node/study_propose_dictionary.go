@@ -138,3 +138,8 @@ func currentMapping(home string) (*table.Mapping, error) {
 	}
 	return findMapping(&dataCheckFlags{home: home})
 }
+
+func isRegularFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular()
+}

@@ -36,6 +36,10 @@ func SplitFile(ctx context.Context, dir, dictionary, file string, hospitals int,
 
 // Mappings returns each hospital's table as its node would get it. A single file is split into a temporary folder, which remove deletes.
 func Mappings(ctx context.Context, dictionary string, files []string, hospitals int, about Asked) (_ []*table.Mapping, remove func(), err error) {
+	if at := slices.IndexFunc(files, isTransient); at >= 0 {
+		return nil, nil, fmt.Errorf("%s is no file that can be read again", files[at])
+	}
+
 	dir, err := os.MkdirTemp("", "consilium-parts-*")
 	if err != nil {
 		return nil, nil, err
@@ -61,6 +65,17 @@ func Mappings(ctx context.Context, dictionary string, files []string, hospitals 
 		}
 	}
 	return mappings, func() { os.RemoveAll(dir) }, nil
+}
+
+// isTransient reports whether a table is anything but a plain file. A pipe is gone once it has been read, and an export's command should
+// run only once.
+func isTransient(file string) bool {
+	m, err := table.MappingOf(file)
+	if err != nil || len(m.Command) > 0 {
+		return true
+	}
+	info, err := os.Stat(m.Path())
+	return err != nil || !info.Mode().IsRegular()
 }
 
 func splitFile(ctx context.Context, dir, dictionary, file string, hospitals int, about Asked) (*Parts, error) {
