@@ -79,7 +79,7 @@ func (d *design) describeNextStep() string {
 			d.replayCommand(), "model")
 	}
 	return fmt.Sprintf("The model is saved, and %s has notes on the method. To predict for the patients in new.csv:\n"+predict,
-		filepath.Join(d.out, "report.html"), words.Shell(d.out))
+		filepath.Join(d.out, "index.html"), words.Shell(d.out))
 }
 
 // askedReport is the testnet's report, with its answers replaced by the fuller form that the clients read.

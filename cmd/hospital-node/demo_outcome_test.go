@@ -51,7 +51,7 @@ func TestADemoEndsWithItsComparisonAndTheNextStep(t *testing.T) {
 	}
 
 	w.followAdvice(printed)
-	w.expect(w.read("model/report.html"), method)
+	w.expect(w.read("model/index.html"), method)
 	w.expect(w.run(exitOK, demo+" --verbose"), method)
 
 	var document struct{ Answers []struct{ Note, Text string } }

@@ -3,12 +3,14 @@ package main
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
 	"consilium/internal/base/words"
 	"consilium/model/fitted"
 	"consilium/model/onnx"
+	"consilium/node/results"
 )
 
 type modelExportFlags struct {
@@ -52,6 +54,10 @@ func exportModel(ctx context.Context, a *app, f *modelExportFlags) (*modelExport
 	}
 
 	f.resolve(ctx, a)
+	if folder, isProgram := f.trainedFolder(); isProgram {
+		return nil, &usageError{fmt.Errorf("a program trained this model, so only the program can export it: its weights are in %s, which "+
+			"consilium.load reads in Python (docs/evaluation.md)", filepath.Join(folder, results.TensorsFile))}
+	}
 	m, err := f.read()
 	if err != nil {
 		return nil, &usageError{err}

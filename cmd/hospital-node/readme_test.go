@@ -48,6 +48,17 @@ func TestTheReadmesFirstDemoPrintsWhatItShows(t *testing.T) {
 	w.expect(w.run(exitOK, commandsIn(section)[0]), regexp.MustCompile(`\n|[\d.]+e-\d+`).Split(shown, -1)...)
 }
 
+// Every scheme sums exactly, so the fastest one gives the same table.
+func TestTheReadmesComparisonIsThatOfItsDemo(t *testing.T) {
+	long.SkipUnlessSlow(t)
+	t.Parallel()
+
+	blocks := strings.Split(readmeSection(t, "## From a table to a federation"), "```")
+	line := strings.Replace(readmeCommand.FindStringSubmatch(blocks[1])[1], "paillier", "shamir", 1)
+	w := newWorkspace(t, "dropouts")
+	w.expect(w.run(exitOK, line), blocks[3])
+}
+
 // The commands run as they stand, except for the founder's address and a short key. Each line of Chur is typed at the others, too.
 func TestTheReadmeLeadsFromATableToAFederation(t *testing.T) {
 	long.SkipUnlessSlow(t)
@@ -87,7 +98,7 @@ func TestTheReadmeLeadsFromATableToAFederation(t *testing.T) {
 			require.NoError(t, r.jobs["keys make bern"].Wait())
 		case "study propose":
 			w.followAdvice(w.run(exitInput, line))
-		case "study approve":
+		case "study show", "study approve":
 			for _, home := range others {
 				name = w.latestStudy(home, 1)
 				w.run(exitOK, strings.NewReplacer("NAME", name, "chur", home).Replace(line))

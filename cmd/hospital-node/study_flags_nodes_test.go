@@ -152,7 +152,8 @@ func TestAProgramIsPackedAndProposed(t *testing.T) {
 	}
 
 	w.run(exitOK, propose)
-	w.approveAndWatch(2) // none of the others was sent
+	name := w.approveAndWatch(2) // none of the others was sent
+	w.expect(w.run(exitInput, "model export --home testnet/bern --study "+name), name+"/model.safetensors")
 }
 
 func TestAProposedProgramGetsTheSpellingThatItReads(t *testing.T) {

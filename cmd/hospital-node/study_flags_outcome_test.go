@@ -209,10 +209,23 @@ func TestATableAsItComesServesNewPatients(t *testing.T) {
 	if sound == nil {
 		t.Fatal("the proposer is not warned")
 	}
-	w.followAdvice(w.run(exitInput, sound[1]))
+	send := regexp.MustCompile(`study propose ask-.*`).FindString(w.run(exitInput, sound[1]))
+	if printed := w.run(exitOK, send); strings.Contains(printed, "lacks information") {
+		t.Errorf("the program finds fault with its own draft:\n%s", printed)
+	}
 	name := w.latestStudy("testnet/chur", 1)
-	w.expect(w.run(exitOK, "study show --home testnet/chur "+name), "not among the study's levels")
+	shown := w.run(exitOK, "study show --home testnet/chur "+name)
+	if !regexp.MustCompile(`(?s)a regression predict.*not among the study's levels.*Leaves`).MatchString(shown) || strings.Contains(shown, "reject") {
+		t.Errorf("want the question, then this hospital's table, and no advice to reject:\n%s", shown)
+	}
 	w.approveAndWatch(1)
+
+	printed := w.run(exitOK, "study results --home testnet/bern "+name)
+	if !strings.HasPrefix(printed, "Question 1: accuracy") || !strings.Contains(printed, "  hospital-node predict") {
+		t.Errorf("want the figures first, and the next command:\n%s", printed)
+	}
+	w.followAdvice(printed)
+	w.expect(w.run(exitOK, "study results --verbose --home testnet/bern "+name), "Each hospital holds back")
 
 	var scored struct{ Predictions []float64 }
 	require.NoError(t, json.Unmarshal([]byte(w.run(exitOK, "predict new.csv --json --quiet --home testnet/bern --study "+name)), &scored))

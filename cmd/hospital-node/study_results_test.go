@@ -20,7 +20,7 @@ func TestANetworksReportDoesNotRepeatItsAnswer(t *testing.T) {
 		`[{}, {"refused": "by another version"}]`:  true,
 		`[]`: true,
 	} {
-		text := curve.Texts(belowAnswers([]curve.Report{r}, []byte(answers)))
+		text := curve.Texts(belowAnswers([]curve.Report{r}, decodeAnswers([]byte(answers))))
 		for _, said := range []string{"The result is", "too good", "2 votes", "95 %", "flawed"} {
 			if strings.Contains(text, said) != repeats || !strings.Contains(text, "not judged") {
 				t.Errorf("below %s, want %q: %v, and the other warning, in\n%s", answers, said, repeats, text)

@@ -251,7 +251,7 @@ func TestAStoredSearchThatWentStaleKeepsTheLastNetwork(t *testing.T) {
 
 	a := q.Answer(known)[0]
 	training := Together{q}.Trainings(Together{}.With(Known{}, 0, known))[0]
-	if training.BestRound != 30 || training.Last != nil || !strings.Contains(a.Note, "last network and not the best") {
+	if training.BestRound != 30 || training.Last != nil || !strings.Contains(a.Note, "last model and not the best") {
 		t.Errorf("the network of round %d is kept. %s", training.BestRound, a.Note)
 	}
 	r, _ := training.Report()

@@ -41,7 +41,7 @@ func TestARehearsalNamesANetworkThatAStudyAccepts(t *testing.T) {
 		{rare, "., hidden = 20", "ASA class = III", ". - `ASA class`, hidden = 11"},
 		{rare, `., missing = "mean"`, "ASA class = III", ". - `ASA class`, missing = \"mean\""},
 		{rare, "`ASA class` + log(crp)", "ASA class = III", "log(crp)"},
-		{rare, `., missing = "typical", simplify = TRUE`, "smaller network, about this one: ASA class = III counts as I", ""},
+		{rare, `., missing = "typical", simplify = TRUE`, "smaller model, about this one: ASA class = III counts as I", ""},
 		{clinicTables(0), `., missing = "typical", simplify = TRUE`, "", ""},
 		{rare, ".^2", "no smaller network", ""},
 		{withRareLevel("died"), ".", "no smaller network", ""},

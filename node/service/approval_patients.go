@@ -76,14 +76,12 @@ func describeOutOfRange(p *proposal.Study, j *job.Job) []string {
 		return nil
 	}
 
-	advice := []string{"If the values are right, propose the study again with a wider range or more levels."}
+	action := "propose"
 	if p.By != j.Self {
-		advice = []string{
-			fmt.Sprintf("If the values are right, ask %s to propose the study again with a wider range or more levels.", words.Name(j.Roster.Name(p.By))),
-			"You can reject the study and give that as your reason.",
-		}
+		action = "ask " + words.Name(j.Roster.Name(p.By)) + " to propose"
 	}
-	return slices.Concat(j.OutOfRange, advice, []string{"Only your hospital sees this warning."})
+	advice := "If the values are right, " + action + " the study again with a wider range or more levels."
+	return slices.Concat(j.OutOfRange, []string{advice, "Only your hospital sees this warning."})
 }
 
 // describeOutcomes warns of a network whose numeric outcome looks like classes in this hospital's table.

@@ -108,12 +108,15 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 		shown.Provenance.Start = describeStart(e)
 	}
 
+	// What is particular to this study and this hospital comes before what every study of its kind reveals.
 	brief := p.Spec.Brief(e.Members())
 	lines := []Line{
 		{"Cannot run", strings.Join(shown.Reasons, "\n")},
 		{"Warning", describeTestKey(e)},
 		{"Members", describeEarlierMembers(e)},
 		{"No table", s.describeMissingTables(p, shown.State)},
+		{"Wants to know", strings.Join(brief.Questions, "\n")},
+		{"Starts from", shown.Provenance.Start},
 		{"Contact", contactOf(p.Spec)},
 		{"Legal basis", p.Spec.LegalBasis},
 		{"Documents", documentsText(shown.Documents)},
@@ -122,8 +125,9 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 		{"Your table", strings.Join(shown.Implausible, "\n")},
 		{"Limits", strings.Join(j.Limits(), "\n")},
 		{"Earlier", strings.Join(j.Earlier(), "\n")},
-		{"Wants to know", strings.Join(brief.Questions, "\n")},
-		{"Starts from", shown.Provenance.Start},
+		{"Asked before", strings.Join(shown.Repeats, "\n")},
+		{"So far", describeEarlierAggregates(e)},
+		{"Reveals", describeConsents(shown.Consents)},
 		{"Uses", words.And(brief.Items)},
 		{"Leaves", brief.Leaves},
 		{"Others see", strings.Join(brief.Seen, "\n")},
@@ -139,9 +143,6 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 	for _, line := range append(lines,
 		Line{"Stronger", s.describeColluders(e)},
 		Line{"Noise", describeNoise(j)},
-		Line{"Asked before", strings.Join(shown.Repeats, "\n")},
-		Line{"So far", describeEarlierAggregates(e)},
-		Line{"Reveals", describeConsents(shown.Consents)},
 		Line{"Answers", answersText(shown.Decisions)}) {
 		if line.Text != "" {
 			shown.Lines = append(shown.Lines, line)

@@ -86,7 +86,7 @@ func (questions) brief(s *Study, m Members) Brief {
 	if asked.Weights() > 0 && s.Privacy == nil { // a neural network is trained by exact sums
 		b.Leaves = fmt.Sprintf("Only numbers that go into totals over %s.", s.describeCoverage(m))
 		b.Possible = append(b.Possible, describeReconstruction(asked.Rounds(), "all training patients")...)
-		b.Possible = append(b.Possible, describeNetworkOptions(asked)...)
+		b.Possible = append(describeNetworkOptions(asked), b.Possible...) // what is particular to the study comes first
 	}
 	s.briefHelpers(m, "totals", &b)
 	return s.briefQuestions(m, b, fmt.Sprintf("%s in the first of about %d steps.", words.Count(numbers, "number"), asked.Rounds()))

@@ -20,7 +20,7 @@ func TestTheEndOfAStudyIsShownOnceWithItsResult(t *testing.T) {
 		{[]answer{model("Risk"), model("Stay"), refused}, "has ended, with 1 of 3 questions unanswered.", "PREDICT --title Stay"},
 		{[]answer{refused}, "has ended without an answer.", ""},
 	} {
-		r := &result{Text: "The figures."}
+		r := &result{Text: "The figures.", Another: "PROPOSE"}
 		r.addAnswers(c.answers, "PREDICT")
 
 		// No poll has seen this study run, and the second asks a node that has no result yet.
@@ -34,7 +34,13 @@ func TestTheEndOfAStudyIsShownOnceWithItsResult(t *testing.T) {
 		if strings.Count(told, c.ending) != 1 || strings.Contains(told, "predict") != (c.command != "") {
 			t.Errorf("want %q once, and a command only for a model, in\n%s", c.ending, told)
 		}
-		expectAll(t, told, r.Text, c.command+"\n")
-		expectAll(t, s.render(t, ""), "The study "+c.ending, r.Text, c.command)
+		expectAll(t, told, r.Text, r.Another, c.command+"\n")
+		expectAll(t, s.render(t, ""), "The study "+c.ending, r.Text, r.Another, c.command)
+	}
+}
+
+func TestNoFaultHasTheButtonOfAPace(t *testing.T) {
+	if page := newScript("north", "south", "east").render(t, ""); strings.Count(page, ">Slow<") != 1 {
+		t.Errorf("want one button Slow in\n%s", page)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"consilium/internal/app/cohort"
 	"consilium/internal/app/input"
@@ -279,7 +280,11 @@ func (f *Federation) ProposeHalf(ctx context.Context, file string) (name string,
 	}
 
 	for _, line := range shown.Lines {
-		if line.Title == "Warning" && f.opener.Tell != nil {
+		switch {
+		case line.Title != "Warning" || f.opener.Tell == nil:
+		case strings.Contains(line.Text, "is a test key"): // a testnet is meant to have one
+			f.opener.Tell(line.Text)
+		default:
 			f.opener.Tell("Warning: " + line.Text)
 		}
 	}
