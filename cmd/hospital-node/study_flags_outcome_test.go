@@ -81,6 +81,7 @@ func TestOutcomeAccountsForEveryColumn(t *testing.T) {
 		sound + "--privacy 3":          {"nnet(course ~ Age + sex + alk.phos, decay = 1)"},
 		sound + `--levels 'course=["stable","relapse"]'`: {"The event is course = relapse"},
 		"--outcome 'Surv(futime, course)'":               {`--outcome 'Surv(futime, course == "relapse")' takes`, "--without site_of_relapse\n"},
+		"--outcome 'age > 60'":                           {"nnet(Age > 60 ~ .", "The dot stands for alk.phos,"},
 		"--without futim":                                {`no such column; did you mean "futime"?`},
 		"--without course":                               {"the outcome is never an input"},
 	} {
@@ -108,6 +109,8 @@ func TestARehearsalForetellsWhatTheFirstDraftDoes(t *testing.T) {
 		{bySite("ward", func(site, row int) any { return fmt.Sprint("ward ", site, row%2) }), outcome, "They would accept it without ward:"},
 		{bySite("dose", func(site, row int) any { return 10*site + row%7 }), outcome, "2 other tables would be refused, too"},
 		{bySite("dose", func(site, row int) any { return (2 + min(site, 1)) * (row % 49) }), outcome, "rows, which are outside its ranges"},
+		{bySite("year", func(site, row int) any { return 2010 + row%5 }), outcome, "--without year leaves it out"},
+		{bySite("stay>7", func(site, row int) any { return row % 2 }), "--outcome 'stay>7'", "nnet(`stay>7` ~ ."},
 		{bySite("copd", func(site, row int) any { return min(site, row%2) }), outcome, `would do without copd (all rows have "0")`},
 		{bySite("y", func(site, row int) any { return min(site, row%2) }), "--split site --outcome y", `refuse this study: column "y" cannot`},
 		{bySite("patient_id", func(site, row int) any { return 1000*site + row/12 }), outcome, "which row counts?"},
@@ -205,12 +208,22 @@ func TestATableAsItComesServesNewPatients(t *testing.T) {
 
 	w.startTestnet(threeTables)
 	const propose = `study propose --home testnet/bern --outcome 'course == "relapse"'`
+	sendDraft := func(line string) string {
+		return regexp.MustCompile(`study propose ask-.*`).FindString(w.run(exitInput, line))
+	}
+
+	// A person has to decide about a rare text in the outcome, and the advice names a study that exists.
+	refused := w.start(sendDraft(propose + " --outcome sex"))
+	refused.wait()
+	check := w.start(regexp.MustCompile(`data check --show --study \S+`).FindString(refused.output()) + " --home testnet/bern")
+	check.wait()
+	w.expect(check.output(), `"U" line 9`)
+
 	sound := regexp.MustCompile(`(?m)^hospital-node (study propose .*--without.*)`).FindStringSubmatch(w.run(exitInput, propose))
 	if sound == nil {
 		t.Fatal("the proposer is not warned")
 	}
-	send := regexp.MustCompile(`study propose ask-.*`).FindString(w.run(exitInput, sound[1]))
-	if printed := w.run(exitOK, send); strings.Contains(printed, "lacks information") {
+	if printed := w.run(exitOK, sendDraft(sound[1])); strings.Contains(printed, "lacks information") {
 		t.Errorf("the program finds fault with its own draft:\n%s", printed)
 	}
 	name := w.latestStudy("testnet/chur", 1)

@@ -28,6 +28,11 @@ func (d *design) explainOutcome(a *app) (warnings []string) {
 	if left := m.allLeftOut(); left != nil {
 		a.progressf("%s", cohort.DescribeLeftOut(left))
 	}
+	for _, name := range inputs {
+		if screening.IsCalendarYear(m.dictionary.Find(name)) && !m.isGiven {
+			a.progressf("%s seems to be a calendar year, so patients of other years would be out of range; --without %[1]s leaves it out.", name)
+		}
+	}
 	if event := m.describeEvent(); event != "" {
 		a.progressf("%s", event)
 	}
@@ -99,21 +104,38 @@ func (m *outcomeModel) describeLeaks() string {
 		return ""
 	}
 
-	var signs, inputs []string
+	var signs, inputs, times []string
 	for _, leak := range leaks {
 		signs = append(signs, leak.Sign)
 		inputs = append(inputs, leak.Input)
+		if leak.IsFollowUp {
+			times = append(times, leak.Input)
+		}
 	}
 	text := fmt.Sprintf("Possible target leakage: %s. An input that is known only after the outcome flatters the test figures, and "+
 		"misleads the model on new patients.", strings.Join(signs, "; "))
 
-	if at := slices.IndexFunc(leaks, func(l screening.Leak) bool { return l.IsFollowUp }); at >= 0 {
-		survival := fmt.Sprintf("Surv(%s, %s)", studytext.Name(leaks[at].Input), m.design.outcomeTerm())
-		if _, err := m.ask("nnet(" + survival + " ~ .)"); err == nil {
-			text += fmt.Sprintf(" --outcome %s would model the time to the event.", words.Shell(survival))
-		}
-	}
+	text += m.suggestSurvival(times)
 	return fmt.Sprintf("%s To train without %s:\n%s", text, words.Plural(len(inputs), "that input", "those inputs"), m.design.lineWithout(inputs))
+}
+
+// suggestSurvival returns a sentence on Surv if the outcome is an event and there are times of follow-up, or "".
+func (m *outcomeModel) suggestSurvival(times []string) string {
+	if times == nil {
+		return ""
+	}
+	survival := func(time string) string {
+		return fmt.Sprintf("Surv(%s, %s)", studytext.Name(time), m.design.outcomeTerm())
+	}
+	if _, err := m.ask("nnet(" + survival(times[0]) + " ~ .)"); err != nil {
+		return ""
+	}
+
+	time := times[0]
+	if len(times) > 1 { // their names do not say which belongs to this event
+		time = "TIME"
+	}
+	return fmt.Sprintf(" --outcome %s would model the time to the event.", words.Shell(survival(time)))
 }
 
 // lineWithout returns the command line with more columns in --without. It is not indented, as the next step of a command would be.

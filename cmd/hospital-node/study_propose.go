@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"consilium/internal/base/account"
+	"consilium/internal/base/words"
 	"consilium/node/service"
 )
 
@@ -119,7 +121,23 @@ func proposeStudy(ctx context.Context, a *app, f *studyFlags, file string) (*stu
 		Draft:  f.draft,
 	})
 	if err != nil {
-		return nil, err
+		return nil, unproposedError{err, file}
 	}
 	return a.reportProposal(shown), nil
 }
+
+// unproposedError is a node's refusal of a study's file. The node knows only the study's name, by which no command could find it.
+type unproposedError struct {
+	cause error
+	file  string
+}
+
+var describeAdvice = regexp.MustCompile(`data describe --study \S+`)
+
+func (e unproposedError) Error() string {
+	study := " --study " + words.Shell(e.file)
+	text := describeAdvice.ReplaceAllLiteralString(e.cause.Error(), "data describe"+study)
+	return strings.ReplaceAll(text, "data check --show", "data check --show"+study)
+}
+
+func (e unproposedError) Unwrap() error { return e.cause }

@@ -151,6 +151,8 @@ func patients(a analysis.Answer, d *table.Dictionary) string {
 			state = "0 or missing"
 		} else if hasRange(name, d) {
 			state = "missing or out of range"
+		} else if a.Network != nil { // only a training passes over unknown texts
+			state = "missing or not among its levels"
 		}
 		missing = append(missing, fmt.Sprintf("%s is %s for %s", plain.Label(name, d), state, countText(a.Rows.Missing(name))))
 	}

@@ -48,6 +48,9 @@ func namesFollowUp(input, status *table.Variable) bool {
 
 	return slices.ContainsFunc([]string{input.Name, input.Label + input.Unit}, func(name string) bool {
 		name = table.PlainName(name, "")
+		if name == "time" && len(status.Levels) == 2 { // the usual layout of survival data, whatever the event is called
+			return true
+		}
 		return followUpName.MatchString(name) || ownTime.MatchString(name) || isStatus && bareTimeName.MatchString(name)
 	})
 }

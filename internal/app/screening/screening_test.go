@@ -88,13 +88,13 @@ func TestNamesOfFollowUp(t *testing.T) {
 		want           bool
 	}{
 		{"status", "time futime rfstime stime lenfol OS_MONTHS days N_Days time_days t2 days_to_last_followup", true},
-		{"stroke", "followup_time fu_days SurvivalMonths time_to_stroke stroke_days", true},
+		{"stroke", "time followup_time fu_days SurvivalMonths time_to_stroke stroke_days", true},
 		{"status", "protime time_in_hospital operation_time pack_years age_years diabetes_duration platelets year month day t3 osmo", false},
 		{"mace_event", "mace_days time_to_mace", true},
-		{"stroke", "time days", false},
+		{"stroke", "days", false},
 	} {
 		for input := range strings.FieldsSeq(c.inputs) {
-			if got := namesFollowUp(&table.Variable{Name: input}, &table.Variable{Name: c.status}); got != c.want {
+			if got := namesFollowUp(&table.Variable{Name: input}, &table.Variable{Name: c.status, Levels: formula.Truth}); got != c.want {
 				t.Errorf("%s beside %s: got %v, want %v", input, c.status, got, c.want)
 			}
 		}

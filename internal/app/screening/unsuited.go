@@ -28,3 +28,10 @@ func Unsuited(v *table.Variable, tables []*table.Table) string {
 	}
 	return ""
 }
+
+var yearName = regexp.MustCompile(`(?i)year|yr|jahr`)
+
+// IsCalendarYear reports whether a number's name and range are those of a year. It may be a year of birth, so it is not unsuited as such.
+func IsCalendarYear(v *table.Variable) bool {
+	return v.Step == 1 && v.Range[0] >= 1900 && v.Range[1] <= 2100 && yearName.MatchString(v.Name)
+}

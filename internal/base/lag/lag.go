@@ -39,10 +39,10 @@ func (w *Waits) Stragglers() []string {
 		return nil
 	}
 
-	// The typical wait is the lower median of all but the longest, so that two stragglers do not excuse each other.
+	// The typical wait is the lower median, which one hospital that has long been offline does not move.
 	typical := 0.0
 	if waits := slices.Sorted(maps.Values(w.For)); len(waits) > 1 {
-		typical = waits[(len(waits)-2)/2]
+		typical = waits[(len(waits)-1)/2]
 	}
 	limit := max(minSeconds, minShare*w.Total, min(minRatio*typical, sureShare*w.Total))
 

@@ -17,7 +17,8 @@ func TestEqualsAreNoStragglers(t *testing.T) {
 		{[]float64{20}, "a"},
 		{[]float64{3, 20, 2}, "b"},
 		{[]float64{12, 13, 45}, "c"},
-		{[]float64{30, 40, 2}, "ba"},
+		{[]float64{25, 25, 1}, ""},
+		{[]float64{55, 60, 2}, "ba"},
 		{[]float64{80, 80}, "ab"},
 	} {
 		w := &Waits{Total: 100, For: map[string]float64{}}
