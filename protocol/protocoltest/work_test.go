@@ -121,7 +121,8 @@ func TestTimedWorkHasAWholeHashAsItsTrace(t *testing.T) {
 		Bandwidth: func(protocol.Party) int64 { return 100e6 },
 		Compute:   func(protocol.Party, uint64) int64 { return 1 },
 		Configure: func(cfg *protocol.Config) {
-			cfg.Description.Length, cfg.Description.Limit = growing{}.Shape(cfg.Description.Round)
+			cfg.Description.Length = cfg.Description.Round + 1
+			cfg.Description.Limit = 100
 		},
 	}
 
