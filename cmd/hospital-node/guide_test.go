@@ -148,7 +148,7 @@ func (r *reader) follow(line string) (home string) {
 			r.interruptCeremony()
 			require.NoError(r.t, r.jobs["keys make bern"].Wait())
 		}
-	case "study approve":
+	case "study show", "study approve":
 		await.Until(r.t, home+" has the study", func() bool { return r.study(home).State == proposal.Asked })
 	}
 

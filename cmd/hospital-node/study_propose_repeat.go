@@ -1,0 +1,126 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+
+	"consilium/internal/base/defaults"
+	"consilium/internal/core/catalogue"
+	"consilium/internal/core/newstudy"
+	"consilium/internal/core/studyfiles"
+	"consilium/model/table"
+	"consilium/node"
+	"consilium/node/proposal"
+	"consilium/node/study"
+)
+
+// Flags without --dictionary take that of the latest study, which is among the files that the node compares. Once a later study has
+// added a variable, the node alone would no longer recognise a repeated line.
+
+// findRepeated returns the files of the latest study that the typed design has given, if that was before variables were added to the
+// dictionary. Otherwise it returns nil.
+func (p *flagProposal) findRepeated(ctx context.Context, typed design) map[string][]byte {
+	if p.again || p.dictionary.isGiven || p.folder.dictionary == nil {
+		return nil
+	}
+	studies, err := catalogue.Read(p.home)
+	if err != nil { // the proposal gives the reason
+		return nil
+	}
+
+	rewritten := map[string]*studyFolder{string(p.dictionary.text): p.folder} // by dictionary
+	for _, e := range slices.Backward(studies.Entries) {
+		spec := e.Study.Spec
+		isDeleted := studyfiles.IsDeleted(node.StudyDir(p.home, e.Study.Hash)) && spec.Privacy == nil
+		if e.State == proposal.Over || isDeleted || !e.Study.Approved().Has(e.Self) || !extends(p.folder.dictionary, spec.Variables()) {
+			continue
+		}
+
+		dictionary := e.Study.Proposal.Files[spec.Dictionary]
+		folder, tried := rewritten[string(dictionary)]
+		if !tried {
+			folder = p.rewrite(ctx, typed, dictionary)
+			rewritten[string(dictionary)] = folder
+			defer folder.remove()
+		}
+
+		switch {
+		case folder == nil || !folder.wasProposedAs(e):
+		case folder == p.folder:
+			return nil
+		default:
+			return e.Study.Proposal.Files
+		}
+	}
+	return nil
+}
+
+// extends reports whether a dictionary defines all that an earlier one does, and in the same way.
+func extends(d, earlier *table.Dictionary) bool {
+	differs := func(v table.Variable) bool { return !reflect.DeepEqual(d.Find(v.Name), &v) }
+	return earlier != nil && !slices.ContainsFunc(earlier.Variables, differs) && slices.Equal(d.Missing, earlier.Missing) &&
+		reflect.DeepEqual(d.Populations, earlier.Populations)
+}
+
+// rewrite returns a copy of the study's folder under another dictionary, or nil if the design needs variables that this one lacks.
+func (p *flagProposal) rewrite(ctx context.Context, typed design, dictionary []byte) *studyFolder {
+	folder, err := newStudyFolder(dictionary)
+	if err != nil {
+		return nil
+	}
+
+	var own *table.Mapping
+	if folder.program = p.folder.program; folder.program != nil {
+		err = os.WriteFile(filepath.Join(folder.path, packedProgramFile), folder.program.Encode(), 0o600)
+	} else if typed.kind == outcomeKind {
+		own, _ = currentMapping(p.home) // as in assemble
+	}
+	if err != nil || folder.writeStudy(&typed, proposedDictionary{text: dictionary}.read(ctx, folder, own)) != nil {
+		folder.remove()
+		return nil
+	}
+	return folder
+}
+
+// wasProposedAs reports whether a stored study has the folder's program and its study file, apart from the defaults that a node adds.
+func (f *studyFolder) wasProposedAs(e *catalogue.Entry) bool {
+	written, err := os.ReadFile(f.studyFile())
+	if err != nil {
+		return false
+	}
+
+	texts := append([][]byte{written}, f.equivalent...)
+	if f.program != nil {
+		texts = f.programVersions(e)
+	}
+	stored := e.Study.Proposal.Files[proposal.StudyFile]
+	return slices.ContainsFunc(texts, func(text []byte) bool { return defaults.IsProposalOf(stored, text) })
+}
+
+// programVersions returns what a node may have made of the folder's study file, if a stored study has the same sources. Their packs may
+// differ, since the program was tried with other variables.
+func (f *studyFolder) programVersions(e *catalogue.Entry) (texts [][]byte) {
+	if e.Study.Spec.Kind() != study.Program {
+		return nil
+	}
+	stored, err := e.Study.Spec.ExternalPlan(e.Roster.Thresholds())
+	if err != nil || fmt.Sprint(stored.Run, stored.Files, stored.Blobs) != fmt.Sprint(f.program.Run, f.program.Files, f.program.Blobs) {
+		return nil
+	}
+
+	written, _ := os.ReadFile(f.studyFile()) // Parse refuses an empty text
+	read := func(name string) ([]byte, error) { return e.Study.Proposal.Files[name], nil }
+	spec, err := study.Parse(written, read)
+	if err != nil {
+		return nil
+	}
+	versions, _ := newstudy.Versions(spec, newstudy.Federation{Thresholds: e.Roster.Thresholds()}, read) // else it was never proposed
+	for _, version := range versions {
+		texts = append(texts, version.Text())
+	}
+	return texts
+}

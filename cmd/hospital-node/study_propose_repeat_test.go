@@ -1,0 +1,42 @@
+package main
+
+import (
+	"os/exec"
+	"regexp"
+	"testing"
+	"time"
+
+	"consilium/internal/test/long"
+)
+
+func TestARepeatedLineOutlivesAnAddedVariable(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	f := newAgeingFederation(t)
+	lines := []string{"--outcome readmitted --rounds 2", "--ask 'table1(sex)' --privacy 1 --name noisy"}
+	if exec.Command("/usr/bin/python3", "-c", "import numpy").Run() == nil {
+		f.write("bern/config.toml", "program = '/usr/bin/python3'\n"+f.read("bern/config.toml"))
+		f.write("train.py", countingProgram)
+		lines = append(lines, "--program '/usr/bin/python3 train.py' --rounds 2")
+	}
+
+	f.write("narrow.toml", regexp.MustCompile(`(?m)^bmi .*\n`).ReplaceAllString(f.read("dictionary.toml"), ""))
+	f.propose("--ask 'table1(age)' --dictionary narrow.toml")
+	f.repeats = map[string]string{}
+	for _, line := range lines {
+		f.repeats[line] = f.propose(line)
+	}
+	time.Sleep(time.Second) // so that the next study is the latest
+	f.followAdvice(f.run(exitInput, "study propose --home bern --ask 'lm(bmi ~ age)'"))
+	f.expect(f.run(exitOK, "study variables --home bern"), "bmi")
+	f.checkRepeats()
+
+	// The others have not decided yet, so these studies will read a table that is imported now.
+	f.expect(f.run(exitOK, "data add aachen.csv --home bern"), f.repeats[lines[1]][:12]+") is already approved here")
+
+	again := f.propose(lines[0] + " --again")
+	if repeated := f.propose(lines[0]); again == f.repeats[lines[0]] || repeated != again {
+		t.Errorf("after %.12s, --again gives %.12s, and the line then gives %.12s", f.repeats[lines[0]], again, repeated)
+	}
+}
