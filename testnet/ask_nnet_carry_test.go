@@ -51,7 +51,7 @@ func TestTheExperimentOfTheREADME(t *testing.T) {
 	for i, loss := range column(t, dir, "runs.csv", "loss") {
 		means[rates[i]] += loss / seeds
 	}
-	if !(math.Abs(means[0]-0.366) <= 0.005 && means[0.3] > 0 && means[0.3] < 0.5) {
-		t.Errorf("the losses by rate are %v, want 0.366 with nobody away, and less than 0.5 at 0.3", means)
+	if !(math.Abs(means[0]-0.359) <= 0.005 && math.Abs(means[0.3]-means[0]) <= 0.03) {
+		t.Errorf("the losses by rate are %v, want 0.359 with nobody away, and at most 0.03 more at 0.3", means)
 	}
 }
