@@ -125,7 +125,7 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 	if err != nil {
 		return nil, nil, &usageError{err}
 	}
-	patients, err := readNewPatients(data, *mapping, m.Dictionary, m.Variables(), f.clip)
+	patients, err := readNewPatients(data, *mapping, m.Dictionary, neededVariables(m), f.clip)
 	if err == nil {
 		err = patients.report.Err()
 	}
@@ -181,6 +181,9 @@ func predict(ctx context.Context, a *app, f *predictFlags) (*predictReport, []by
 		if is {
 			r.Outside++
 		}
+	}
+	if m.Network != nil {
+		r.Warnings = append(r.Warnings, patients.joinedWarnings(m.Network.Joined)...)
 	}
 	r.printSummary(a, m, patients, values, outside != nil)
 	r.warnOfInvalidValues(a, patients, values)

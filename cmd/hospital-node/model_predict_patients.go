@@ -9,6 +9,8 @@ import (
 
 	"consilium/internal/base/na"
 	"consilium/internal/base/words"
+	"consilium/model/fitted"
+	"consilium/model/formula"
 	"consilium/model/table"
 )
 
@@ -21,6 +23,15 @@ type newPatients struct {
 	inputs    []table.Variable // of the model, with the variables from which they are computed
 
 	unaffected map[int]bool // by row: see findUnaffected
+}
+
+// neededVariables returns a model's inputs, and the variables of its population. A simplified network may keep one only for that.
+func neededVariables(m *fitted.Model) []string {
+	population, err := formula.Parse(m.Population)
+	if err != nil { // there is none
+		return m.Variables()
+	}
+	return slices.Concat(m.Variables(), population.Names())
 }
 
 // readNewPatients reads a file for a model with some inputs. The caller checks the report for open decisions.
@@ -109,6 +120,23 @@ func (p *newPatients) causes(in func(row int) bool) (all []na.Cause) {
 		all = append(all, na.Causes(v.Name, some.Columns[v.Name])...)
 	}
 	return all
+}
+
+// joinedWarnings explains the rows with one of a network's joined levels.
+func (p *newPatients) joinedWarnings(joined map[string][]string) (warnings []string) {
+	for _, v := range p.inputs {
+		levels := joined[v.Name]
+		if len(levels) == 0 {
+			continue
+		}
+
+		isJoined := func(x float64) bool { return !math.IsNaN(x) && slices.Contains(levels, v.Levels[int(x)]) }
+		if rows := na.Count(p.Columns[v.Name], isJoined); rows > 0 {
+			warnings = append(warnings, fmt.Sprintf("There is no prediction for %s with %s = %s, because the study had too few such patients.",
+				words.Count(rows, "row"), v.Name, words.Or(levels)))
+		}
+	}
+	return warnings
 }
 
 // rangeWarnings says what became of the rows with a value out of range.

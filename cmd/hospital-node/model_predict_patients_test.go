@@ -56,3 +56,17 @@ func TestPredictScoresAGapButNoInvalidValue(t *testing.T) {
 		t.Errorf("got\n%s%s\nexpected\n%s", scored, notes, want)
 	}
 }
+
+func TestPredictWithholdsWhatASimplifiedNetworkHasNotLearned(t *testing.T) {
+	const model = `{"question": "nnet(y ~ .)", "scale": "value", "outcome": {"variable": "y"}, "population": "dose <= 9",
+		"network": {"columns": [{"name": "stageII", "factors": [{"variable": "stage", "level": "II"}], "mean": 0, "sd": 1}],
+			"weights": [3, 4], "missing": "typical", "joined": {"stage": ["missing"]}},
+		"dictionary": {"variables": [{"name": "stage", "levels": ["missing", "I", "II"]}, {"name": "dose", "range": [0, 9]}]}}`
+
+	for _, clip := range []bool{false, true} {
+		r, scored, notes := scoreRows(t, model, "stage,dose\nII,0\n,0\nmissing,0\nII,50\n", clip)
+		if r.Predicted != 2 || r.Predictions[0] != 7 || r.Predictions[1] != 3 || !strings.Contains(notes, "1 row with stage = missing") {
+			t.Errorf("clip %v: want predictions for the first two rows only, and the reason:\n%s%s", clip, scored, notes)
+		}
+	}
+}

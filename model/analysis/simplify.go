@@ -11,6 +11,7 @@ import (
 	"consilium/model/analysis/internal/nnet"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/analysis/internal/rcall"
+	"consilium/model/fitted"
 	"consilium/model/table"
 )
 
@@ -139,9 +140,9 @@ func (u unusedGroups) keeps(v *table.Variable, level int) bool {
 	return !slices.ContainsFunc(u, func(g engine.Group) bool { return g.IsOf(v) && (g.Levels == nil || g.Levels[0].Index == level) })
 }
 
-// partition divides the levels of a variable, or their codes.
-func (u unusedGroups) partition(v *table.Variable, texts []string) (kept, joined []string) {
-	for level, text := range texts {
+// partition divides the levels of a variable.
+func (u unusedGroups) partition(v *table.Variable) (kept, joined []string) {
+	for level, text := range v.Levels {
 		if u.keeps(v, level) {
 			kept = append(kept, text)
 		} else {
@@ -153,21 +154,35 @@ func (u unusedGroups) partition(v *table.Variable, texts []string) (kept, joined
 
 // describeJoining returns a clause on the joined levels of an input that remains, or nil if it has none.
 func (u unusedGroups) describeJoining(v *table.Variable) []string {
-	kept, joined := u.partition(v, v.Levels)
+	kept, joined := u.partition(v)
 	if joined == nil {
 		return nil
 	}
 	return []string{fmt.Sprintf("%s = %s counts as %s in the training, and gets no prediction", v.Name, words.Or(joined), kept[0])}
 }
 
-// removeLevels takes the joined levels out of a model's dictionary, so that they get no prediction: stage IV must not get the risk of
-// stage I.
-func (u unusedGroups) removeLevels(d *table.Dictionary) {
-	for i := range d.Variables {
-		v := &d.Variables[i]
-		if kept, joined := u.partition(v, v.Levels); joined != nil {
-			v.Levels = kept
-			v.Codes, _ = u.partition(v, v.Codes)
+// joinedLevels returns [fitted.Network.Joined] for a model.
+func (u unusedGroups) joinedLevels(m *fitted.Model) map[string][]string {
+	all := map[string][]string{}
+	for _, name := range m.Variables() {
+		if _, joined := u.partition(m.Dictionary.Find(name)); joined != nil {
+			all[name] = joined
 		}
 	}
+	return all
+}
+
+// populationInputs returns the variables of the population if the approved network had them all. Its simplified model keeps them, in
+// order to recognise the patients for whom it is not meant.
+func (q *Question) populationInputs(d *table.Dictionary) []string {
+	if q.approved == nil || q.context.Population == nil {
+		return nil
+	}
+
+	approved := d.Only(q.approved.Inputs())
+	names := q.context.Population.Names()
+	if slices.ContainsFunc(names, func(name string) bool { return approved.Find(name) == nil }) {
+		return nil
+	}
+	return names
 }

@@ -17,6 +17,7 @@ import (
 	"consilium/internal/base/na"
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
+	"consilium/model/formula"
 	"consilium/model/table"
 )
 
@@ -293,5 +294,45 @@ func TestAJoinedLevelGetsNoPrediction(t *testing.T) {
 	}
 	if m.Dictionary.Find("dialysis") != nil || len(smokersDictionary.Find("smoking").Levels) != 3 {
 		t.Error("the model needs the input that was left out, or the study's dictionary has changed")
+	}
+}
+
+// predictSimplified trains a network for a population, with the rare level of smoking renamed, and reports which rows of a file it scores.
+func predictSimplified(t *testing.T, population, rareLevel, text string) (isScored []bool) {
+	t.Helper()
+	d := &table.Dictionary{Variables: slices.Clone(smokersDictionary.Variables)}
+	d.Find("smoking").Levels = []string{"never", "former", rareLevel}
+	condition, err := formula.Parse(population)
+	require.NoError(t, err)
+
+	q := question(t, simplifying("died ~ age + smoking + dose"), Context{Dictionary: d, Population: &condition})
+	m := saved(t, ask(t, q, smokers(nil))[0])
+	m.Population = population
+
+	rows, report, _, err := table.ReadWithLayout([]byte(text), &table.Mapping{File: "new.csv"}, m.Dictionary)
+	require.NoError(t, err)
+	require.NoError(t, report.Err())
+	for _, p := range m.Predict(rows) {
+		isScored = append(isScored, !math.IsNaN(p))
+	}
+	return isScored
+}
+
+func TestAJoinedLevelIsNoGapWhateverItsName(t *testing.T) {
+	for _, level := range []string{"missing", "unknown", "nil", "?"} {
+		if got := predictSimplified(t, "age > 18", level, "age,smoking\n60,\n60,"+level+"\n"); !slices.Equal(got, []bool{true, false}) {
+			t.Errorf("a gap and the level %q are scored: %v, want only the gap", level, got)
+		}
+	}
+}
+
+func TestASimplifiedModelChecksItsPopulation(t *testing.T) {
+	for population, text := range map[string]string{
+		"age > 18 or smoking == 'pipe'": "age,smoking\n60,never\n9,never\n",
+		"dose < 6":                      "age,smoking,dose\n60,never,0\n60,never,9\n",
+	} {
+		if got := predictSimplified(t, population, "pipe", text); !slices.Equal(got, []bool{true, false}) {
+			t.Errorf("%s: a patient inside and one outside are scored: %v, want only the first", population, got)
+		}
 	}
 }

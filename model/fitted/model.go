@@ -127,7 +127,7 @@ func (m *Model) check() error {
 		return fmt.Errorf("the scale %q needs a network with levels, and no other scale may have one", Class)
 	}
 	if m.Network != nil {
-		if err := m.Network.check(); err != nil {
+		if err := m.Network.check(m.Dictionary); err != nil {
 			return fmt.Errorf("network: %w", err)
 		}
 	}

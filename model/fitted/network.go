@@ -3,6 +3,7 @@ package fitted
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"consilium/internal/base/na"
@@ -23,6 +24,9 @@ type Network struct {
 	// Missing is "mean" or "typical" if a column takes its Mean where its variable has a gap. With "typical", that field holds the
 	// rounded mean or the indicator of the commonest level. An invalid value never has a prediction.
 	Missing string `json:"missing,omitempty"`
+	// Joined has, by variable, the rare levels that counted as the reference level in the training. They get no prediction: stage IV must
+	// not get the risk of stage I.
+	Joined map[string][]string `json:"joined,omitempty"`
 }
 
 // Standardised is a column minus its centre, in standard deviations. The centre is the mean, but see [Network.Missing].
@@ -35,7 +39,7 @@ type Standardised struct {
 // maxUnits limits the units of a layer, so that sizes do not overflow.
 const maxUnits = 100_000
 
-func (n *Network) check() error {
+func (n *Network) check(d *table.Dictionary) error {
 	if model.NewActivation(n.Activation) == nil && len(n.Hidden) > 0 {
 		return unknown("activation", n.Activation, model.ActivationNames())
 	}
@@ -55,6 +59,14 @@ func (n *Network) check() error {
 		}
 		if !(c.SD > 0) || len(c.Factors) == 0 {
 			return fmt.Errorf("column %s needs a positive standard deviation, and factors", c.Name)
+		}
+	}
+
+	for name, levels := range n.Joined {
+		for _, level := range levels {
+			if v := d.Find(name); v == nil || !slices.Contains(v.Levels, level) {
+				return fmt.Errorf("the joined level %q of %s is not in the dictionary", level, name)
+			}
 		}
 	}
 	return nil
@@ -98,6 +110,20 @@ func (n *Network) fillGaps(columns [][]float64, t *table.Table) {
 		for i, x := range t.Columns[c.Factors[0].Variable] {
 			if na.IsGap(x) {
 				columns[j][i] = c.Mean
+			}
+		}
+	}
+}
+
+// withholdJoined makes the columns of a variable NaN for the patients with one of its joined levels.
+func (n *Network) withholdJoined(columns [][]float64, t *table.Table) {
+	for j, c := range n.Columns {
+		name := c.Factors[0].Variable
+		for _, level := range n.Joined[name] {
+			for i, has := range (Factor{Variable: name, Level: level}).values(t) {
+				if has == 1 {
+					columns[j][i] = math.NaN()
+				}
 			}
 		}
 	}

@@ -83,9 +83,14 @@ func (m *Model) values(t *table.Table) (columns [][]float64) {
 	for _, c := range m.columns() {
 		columns = append(columns, c.values(t))
 	}
-	if m.Network != nil && m.Network.Missing != "" {
+	if m.Network == nil {
+		return columns
+	}
+
+	if m.Network.Missing != "" {
 		m.Network.fillGaps(columns, t)
 	}
+	m.Network.withholdJoined(columns, t)
 	return columns
 }
 

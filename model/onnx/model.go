@@ -29,6 +29,9 @@ func Marshal(m *fitted.Model) ([]byte, error) {
 		return nil, fmt.Errorf("the activation %q cannot be exported to ONNX: use predict, or the weights in its JSON file", n.Activation)
 	}
 
+	if m.Network != nil {
+		b.joined = m.Network.Joined
+	}
 	for _, name := range m.Variables() {
 		v := m.Dictionary.Find(name)
 		if m.Network != nil && m.Network.Missing != "" {
@@ -74,6 +77,7 @@ type builder struct {
 	values map[fitted.Factor]string // of the factors that are a variable itself, or one of its levels
 	guards []string                 // 0, but NaN for a text that is no level
 	gaps   map[string]string        // whether a variable has a gap, if the model imputes it
+	joined map[string][]string      // see [fitted.Network.Joined]
 }
 
 // isGap tests an input for empty text or for NaN, the only number that differs from itself.
@@ -99,7 +103,9 @@ func (b *builder) input(v *table.Variable) {
 	}
 	for _, level := range v.Levels {
 		is := b.call("Equal", v.Name, b.text(level))
-		known = b.call("Or", known, is)
+		if !slices.Contains(b.joined[v.Name], level) {
+			known = b.call("Or", known, is)
+		}
 		b.values[fitted.Factor{Variable: v.Name, Level: level}] = b.call("Where", is, b.double(1), b.double(0))
 	}
 	b.guards = append(b.guards, b.call("Where", known, b.double(0), b.double(math.NaN())))
