@@ -50,7 +50,12 @@ func (s *Study) Brief(m Members) Brief {
 	if s.Samples() {
 		s.briefDPSGD(m, &b)
 	}
-	b.Possible = append(b.Possible, s.describeAbsence(m.Thresholds)...)
+
+	absence := s.describeAbsence(m.Thresholds)
+	b.Possible = append(b.Possible, absence...)
+	if absence != nil && s.Kind() == Questions && s.Questions().Weights() > 0 {
+		b.Possible = append(b.Possible, exactAbsenceRisk)
+	}
 
 	if s.Scheme == protocol.SchemePaillier && m.DealtKey {
 		b.Possible = append(b.Possible, "One party made the encryption key. If it kept a copy, it can read "+m.Self+"'s totals.")

@@ -17,13 +17,19 @@ const (
 	typicalRisk = "A missing value is replaced by a typical one: the commonest answer, or the rounded average. " +
 		"That can give one patient a combination that nobody else has, such as “never smoked” beside “has quit smoking”. " +
 		"Any member could then work out that patient's whole record. " +
-		"A replaced number can stand out too, in a logarithm or curve, or if real values are rounded more coarsely."
+		"A replaced number can stand out too, in a logarithm or curve, or if real values are rounded more coarsely. " +
+		"So can one that contradicts other items, such as a total beside its parts. " +
+		"A second study that replaces it differently can reveal that patient's outcome."
 
 	simplifyRisk = "If patients are too few, the model may leave out items, join rare answers with common ones, or get smaller. " +
 		"That never adds an item or changes the patients, and the results name each change. " +
 		"Another item or a second study can still set the patients with a rare answer apart. " +
 		"Any member could then work out their totals, or a single patient's whole record."
 )
+
+// exactAbsenceRisk follows [Study.describeAbsence] in a study of networks.
+const exactAbsenceRisk = "An absent hospital's totals can show almost exactly, late in a training or beside a similar study. " +
+	"If only one of its patients has some answer, they then reveal that patient's outcome."
 
 // describeNetworkOptions returns the paragraphs that apply to some questions, each once.
 func describeNetworkOptions(asked analysis.Together) (paragraphs []string) {

@@ -21,3 +21,13 @@ func TestApproversReadWhatFillingAndJoiningReveal(t *testing.T) {
 		}
 	}
 }
+
+func TestApproversReadThatAnAbsenceCanRevealExactTotals(t *testing.T) {
+	for keys, want := range map[string]bool{"": true, "smallest_set = 4\n": false} {
+		s, thresholds := settled(t, asks(keys, "nnet(weight ~ age)"), layered, 4)
+		b := s.Brief(Members{Self: "Bern", Others: []string{"Aachen", "Chur", "Dresden"}, Thresholds: thresholds})
+		if got := slices.Contains(b.Possible, exactAbsenceRisk); got != want {
+			t.Errorf("%q: approvers read of the risk: %v, want %v", keys, got, want)
+		}
+	}
+}
