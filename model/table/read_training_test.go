@@ -69,6 +69,8 @@ func TestTrainingsAskLessButReadTheSameValues(t *testing.T) {
 		"a further level":            {true, []wardEdit{put("ward", "annex", 0, 45, 1)}},
 		"three rows a patient":       {true, []wardEdit{rowsPerPatient(3)}},
 		"a text in the outcome":      {false, []wardEdit{put("ill", "pending", 1, 2, 1)}},
+		"nil in a category":          {false, []wardEdit{put("copd", "nil", 2, 12, 1)}},
+		"NA written as ?":            {true, []wardEdit{put("copd", "?", 0, 99, 1), put("age", "?", 0, 9, 1)}},
 		"a known synonym":            {false, []wardEdit{put("copd", "ja", 1, 2, 1)}},
 		"another word for each yes":  {false, []wardEdit{put("copd", "igen", 1, 300, 15)}},
 		"half of the events":         {false, []wardEdit{put("sex", "X", 0, 300, 20)}},

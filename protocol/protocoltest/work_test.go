@@ -120,6 +120,8 @@ func TestTimedWorkHasAWholeHashAsItsTrace(t *testing.T) {
 		Absence:   func(protocol.Party, int64) (from, to int64, ok bool) { return 0, 0, false },
 		Bandwidth: func(protocol.Party) int64 { return 100e6 },
 		Compute:   func(protocol.Party, uint64) int64 { return 1 },
+		GoesOn:    func(round uint64, _ protocol.Vector, _ protocol.Set) bool { return round == 0 },
+		GivesUp:   func() bool { return false },
 		Configure: func(cfg *protocol.Config) {
 			cfg.Description.Length = cfg.Description.Round + 1
 			cfg.Description.Limit = 100
