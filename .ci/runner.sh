@@ -21,6 +21,7 @@ run_steps() {
 
   rows=()
   failed=()
+  incomplete=()
   timed=()
   scratch=$(mktemp -d)
   mkdir -p "$logs"
@@ -61,6 +62,7 @@ run_step() {
     failed+=("$name")
   elif [ -e "$scratch/left-out" ]; then
     verdict=incomplete
+    incomplete+=("$name")
   elif [ -n "$before" ] && [ "$before" = "$(fingerprint)" ]; then
     echo "$before" >"$logs/$name.passed"
   fi
@@ -103,6 +105,7 @@ print_summary() {
 
   printf '\n%-12s %-10s %7s %18s\n' step verdict seconds "processor seconds"
   printf '%s\n' "${rows[@]}"
+  [ ${#incomplete[@]} = 0 ] || echo "== incomplete: ${incomplete[*]}. Look for \"left out\" in .ci/logs/STEP.log"
   if [ ${#failed[@]} = 0 ]; then
     echo "== all passed in $SECONDS s"
   else

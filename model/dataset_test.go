@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"consilium/internal/test/require"
+	"consilium/internal/test/seeds"
 )
 
 // numbered returns a data set whose only feature is the row number.
@@ -21,7 +22,7 @@ func numbered(labels []float64) *Dataset {
 }
 
 func TestSplit(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeds.Check(t, func(t *rapid.T) {
 		labels := rapid.SliceOfN(rapid.SampledFrom([]float64{0, 1}), 0, 200).Draw(t, "labels")
 		fraction := rapid.Float64Range(0, 0.999).Draw(t, "fraction")
 		seed := rapid.Uint64().Draw(t, "seed")
@@ -112,7 +113,7 @@ func TestPool(t *testing.T) {
 }
 
 func TestDeal(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeds.Check(t, func(t *rapid.T) {
 		rows := rapid.IntRange(0, 100).Draw(t, "rows")
 		parts := rapid.IntRange(1, 10).Draw(t, "parts")
 		var all []int

@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "consilium/internal/test/seeds"
+	"consilium/internal/test/seeds"
 
 	"consilium/internal/test/require"
 )
@@ -26,7 +26,7 @@ func drawCodec(t *rapid.T) Codec {
 
 // A sum of n encodings errs by at most n·2^−(fraction+1), and lies in [−2^(Bits−1), 2^(Bits−1)].
 func TestSumsOfEncodingsAreWithinTheBound(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeds.Check(t, func(t *rapid.T) {
 		c := drawCodec(t)
 		exact := new(big.Float).SetPrec(200)
 		var sum int64

@@ -15,6 +15,7 @@ import (
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/internal/test/seeds"
 )
 
 // networkTask returns a task with an MLP in place of its model.
@@ -68,7 +69,7 @@ func textbookNetworkLoss(m MLP, weights []float64, rows Design) float64 {
 
 // The gradient agrees with central differences of the loss, for a network that is computed unit by unit.
 func TestNetworkGradients(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeds.Check(t, func(t *rapid.T) {
 		m := MLP{
 			Features:   rapid.IntRange(1, 3).Draw(t, "features"),
 			Hidden:     rapid.SliceOfN(rapid.IntRange(1, 4), 1, 3).Draw(t, "hidden"),
@@ -120,7 +121,7 @@ func TestNetworkGradients(t *testing.T) {
 }
 
 func TestHorner(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeds.Check(t, func(t *rapid.T) {
 		p := Polynomial{
 			Interval:     rapid.Float64Range(0.5, 10).Draw(t, "interval"),
 			Coefficients: rapid.SliceOfN(rapid.Float64Range(-2, 2), 0, 10).Draw(t, "coefficients"),

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"consilium/internal/test/long"
+	"consilium/internal/test/seeds"
 )
 
 // textbookLoss returns the summed loss, computed in plain loops.
@@ -48,7 +49,7 @@ func drawDesign(t *rapid.T, features int) Design {
 
 // The gradient agrees with central differences of the loss.
 func TestGradients(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeds.Check(t, func(t *rapid.T) {
 		features := rapid.IntRange(1, 6).Draw(t, "features")
 		rows := drawDesign(t, features)
 		weights := rapid.SliceOfN(rapid.Float64Range(-2, 2), features+1, features+1).Draw(t, "weights")

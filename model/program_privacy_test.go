@@ -15,10 +15,10 @@ import (
 )
 
 // heartSplits returns the rows of heart's hospitals, each divided alone, and all test rows together.
-func heartSplits(t *testing.T, seed uint64) (task *Task, splits []Split, test *Dataset) {
+func heartSplits(t *testing.T, dir string, seed uint64) (task *Task, splits []Split, test *Dataset) {
 	t.Helper()
 	task, _ = Embedded("heart")
-	hospitals, err := task.Load(realdata.Of(t, "heart"), 0, 1)
+	hospitals, err := task.Load(dir, 0, 1)
 	require.NoError(t, err)
 	var tests []*Dataset
 	for _, h := range hospitals {
@@ -39,7 +39,7 @@ func TestNoiseCostsLittle(t *testing.T) {
 	const seeds = 20
 	var exact, private, told float64
 	for seed := range uint64(seeds) {
-		task, splits, test := heartSplits(t, seed)
+		task, splits, test := heartSplits(t, realdata.Of(t, "heart"), seed)
 		accuracy := func(p *Program, s State, err error) float64 {
 			require.NoError(t, err)
 			m, err := p.Evaluate(s, test)
@@ -65,7 +65,7 @@ func TestNoiseCostsLittle(t *testing.T) {
 
 // Any patient changes a hospital's vector by no more than the privacy budget counts.
 func TestOnePatientIsBounded(t *testing.T) {
-	task, splits, _ := heartSplits(t, 1)
+	task, splits, _ := heartSplits(t, realdata.InventedHeart(t), 1)
 	for _, kind := range []ModelSettings{{Kind: "logistic"}, {Kind: "mlp", Hidden: []int{4}, Activation: "tanh"}} {
 		task.Model = kind
 		plan := Plan{Task: task, Rounds: 3, Evaluate: true, Private: &Private{Epsilon: 1, Delta: 1e-5, Noises: 2}}
@@ -162,7 +162,7 @@ func TestPrivatePlansThatAreRefused(t *testing.T) {
 func TestMembershipIsHidden(t *testing.T) {
 	long.SkipIfShort(t)
 
-	task, splits, _ := heartSplits(t, 1)
+	task, splits, _ := heartSplits(t, realdata.InventedHeart(t), 1)
 	noise := make([][]int64, 20_000)
 	opened := newProgram(t, Plan{Task: task, Rounds: 1, Private: &Private{Epsilon: 1, Delta: 1e-5, Noises: 2}})
 	for i := range noise {

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"consilium/internal/test/require"
+	"consilium/internal/test/seeds"
 	"consilium/model/ranking"
 )
 
@@ -71,7 +72,7 @@ func encoded(s State) []byte {
 }
 
 func TestStateRoundTrip(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeds.Check(t, func(t *rapid.T) {
 		s := drawState(t)
 		encoded, err := s.MarshalBinary()
 		require.NoError(t, err)

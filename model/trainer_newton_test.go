@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"consilium/internal/test/require"
+	"consilium/internal/test/seeds"
 )
 
 // newtonPlan returns the plan of a fit over all rows.
@@ -188,7 +189,7 @@ func TestOvershootingStepsAreHalved(t *testing.T) {
 	plan.Rounds = 200
 	p := newProgram(t, plan)
 	fit := replay(t, p, splits)
-	rapid.Check(t, func(t *rapid.T) {
+	seeds.Check(t, func(t *rapid.T) {
 		s := State{
 			Round:        2,
 			Standardiser: fit.Standardiser,

@@ -13,7 +13,7 @@ import (
 // use a kernel, and in a long run all of them.
 func TestOnEveryKernel(t *testing.T) {
 	if os.Getenv("CONSILIUM_KERNEL") != "" {
-		t.Skip("this is one of those processes")
+		long.SkipInapplicable(t, "this is one of those processes")
 	}
 	tests := "^Test(Batches|FixedBase|Combinations|SecretFactors|GoldenBytes|EverySubset)"
 	if long.Run() {

@@ -8,13 +8,13 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "consilium/internal/test/seeds"
+	"consilium/internal/test/seeds"
 
 	"consilium/internal/test/require"
 )
 
 func TestPackingAddsLanes(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeds.Check(t, func(t *rapid.T) {
 		valueBits := rapid.IntRange(1, 50).Draw(t, "bits")
 		maxAbs := rapid.Int64Range(1, 1<<valueBits).Draw(t, "largest")
 		contributions := rapid.IntRange(1, 300).Draw(t, "contributions")

@@ -6,12 +6,12 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "consilium/internal/test/seeds"
+	"consilium/internal/test/seeds"
 )
 
 // TestCorrect: Reed–Solomon corrects ⌊(m−k)/2⌋ wrong points of m, in any places, and not one more.
 func TestCorrect(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeds.Check(t, func(t *rapid.T) {
 		k := rapid.IntRange(1, 12).Draw(t, "k")
 		m := rapid.IntRange(k, 30).Draw(t, "m")
 		coefficients := make([]Element, k)

@@ -7,11 +7,13 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"consilium/internal/test/seeds"
 )
 
 // TestMasksAgainstPlainSum compares with masks that are made in one piece, and added value by value.
 func TestMasksAgainstPlainSum(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeds.Check(t, func(t *rapid.T) {
 		r := rapid.SampledFrom([]Ring{Ring32, Ring64}).Draw(t, "ring")
 		length := rapid.IntRange(0, 5000).Draw(t, "lanes")
 		values := make([]int64, length)

@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"consilium/internal/test/require"
+	"consilium/internal/test/seeds"
 )
 
 // dealPacked deals l blocks of secrets.
@@ -95,7 +96,7 @@ func TestDealerRefuses(t *testing.T) {
 
 // TestWeighAgainstAccumulate compares sums that are reduced late with sums that are reduced at once. It includes extreme values.
 func TestWeighAgainstAccumulate(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeds.Check(t, func(t *rapid.T) {
 		rows := make([][]Element, rapid.IntRange(0, 14).Draw(t, "rows"))
 		weights := make([]Element, len(rows))
 		const width = 5

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"consilium/internal/test/require"
+	"consilium/internal/test/seeds"
 )
 
 var prime = big.NewInt(Prime)
@@ -23,7 +24,7 @@ func element(t *rapid.T, name string) Element {
 func toBig(e Element) *big.Int { return new(big.Int).SetUint64(uint64(e)) }
 
 func TestFieldAgainstBig(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeds.Check(t, func(t *rapid.T) {
 		a, b := element(t, "a"), element(t, "b")
 		check := func(op string, got Element, want *big.Int) {
 			want.Mod(want, prime)

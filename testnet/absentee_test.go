@@ -372,9 +372,8 @@ consilium.run(model, train)
 )
 
 func TestWhatOneMemberReadsOfAnAbsentProgram(t *testing.T) {
-	if !long.Run() {
-		t.Skip("this starts PyTorch dozens of times: set CONSILIUM_LONG=1")
-	}
+	long.SkipUnlessLong(t)
+
 	python := long.Torch(t)
 
 	// The offsets pass over the counts that precede the weights in a program's sums.

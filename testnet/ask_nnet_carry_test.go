@@ -39,9 +39,8 @@ net = "nnet(sex ~ age, hidden = 1, rounds = 6, test = 0)"
 }
 
 func TestTheExperimentOfTheREADME(t *testing.T) {
-	if !long.Run() {
-		t.Skip("it takes minutes: set CONSILIUM_LONG=1")
-	}
+	long.SkipUnlessLong(t)
+
 	dir := t.TempDir()
 	sweepInto(t, dir, "../examples/dropouts/sweep.toml")
 

@@ -65,7 +65,7 @@ func TestAFaultOfASweepCountsTrainingRounds(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
 
 	for kind, manifest := range trainings(t, "kill:2@train3+2") {
-		if kind == "program" && testing.Short() {
+		if kind == "program" && long.Short(t) {
 			continue
 		}
 		dir := t.TempDir()
@@ -105,7 +105,7 @@ func TestAFaultThatMissesTheTrainingIsPointedOut(t *testing.T) {
 	} {
 		manifest := trainings(t, fault)["nnet"]
 		texts := []string{sweepInto(t, "", write(t, "away = 0\nruns = 1\n"+manifest, nil)).Text()}
-		if !testing.Short() {
+		if !long.Short(t) {
 			_, printed := runPrinting(t, manifest, Virtual)
 			texts = append(texts, printed)
 		}
@@ -161,7 +161,7 @@ func settling(t *testing.T, fault string) string {
 func TestAFaultAfterAnEarlyEndIsAcceptedAndPointedOut(t *testing.T) {
 	for i, fault := range []string{"kill:2@train100", "kill:2@train300+2", "kill:2@302", "slow:2@306+1"} {
 		texts := []string{sweepInto(t, "", write(t, "away = 0\nruns = 1\n"+settling(t, fault), nil)).Text()}
-		if i == 0 && !testing.Short() {
+		if i == 0 && !long.Short(t) {
 			_, printed := runPrinting(t, settling(t, fault), Virtual)
 			texts = append(texts, printed)
 		}

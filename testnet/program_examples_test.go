@@ -14,7 +14,7 @@ import (
 	"consilium/node/trainer"
 )
 
-// The programs of examples/programs, and a client for each foreign interface, train at four nodes. `.ci/run programs` installs
+// The programs of examples/programs, and a client for each foreign interface, train at four nodes. `.ci/run test` installs
 // what they need.
 func TestExamplePrograms(t *testing.T) {
 	long.SkipUnlessInterpreters(t)

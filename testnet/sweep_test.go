@@ -319,9 +319,8 @@ func TestSeedsReachANetwork(t *testing.T) {
 }
 
 func TestFitIsSweptWithPrivacyAndWithARank(t *testing.T) {
-	if !long.Run() {
-		t.Skip("this takes minutes: set CONSILIUM_LONG=1")
-	}
+	long.SkipUnlessLong(t)
+
 	python := long.Torch(t)
 
 	const program = `import consilium

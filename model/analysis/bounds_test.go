@@ -124,7 +124,7 @@ func inHardFederations(t *testing.T, test func(s hardStudy)) {
 			t.Run(fmt.Sprint(f.name, " ", seed), func(t *testing.T) {
 				for cause := range 3 {
 					if !slices.Contains(tables[len(tables)-1].Columns["cause"], float64(cause)) {
-						t.Skip("the smallest hospital lacks survivors or a cause, so the disclosure rules refuse these questions")
+						long.SkipInapplicable(t, "the smallest hospital lacks survivors or a cause, so the disclosure rules refuse")
 					}
 				}
 				test(hardStudy{t, tables, all})
@@ -142,7 +142,7 @@ func TestBoundsOfTheAUC(t *testing.T) {
 			}
 
 			if _, hasAUC := a.Glance["auc"]; !hasAUC && s.hasRareOutcome() {
-				s.Skip("the smallest hospital has so few of one outcome that the disclosure rules withhold the AUC")
+				long.SkipInapplicable(s, "the smallest hospital has so few of one outcome that the disclosure rules withhold the AUC")
 			}
 
 			got := a.Glance["auc"]
@@ -301,7 +301,7 @@ func TestBoundsOfRankTests(t *testing.T) {
 		for _, text := range []string{"wilcox.test(marker ~ died)", "wilcox.test(time ~ arm)", "wilcox.test(score ~ ill)"} {
 			shown := s.shown(text)
 			if shown.Refused != "" && s.hasRareOutcome() {
-				s.Skip(shown.Refused)
+				long.SkipInapplicable(s, shown.Refused)
 			}
 
 			z := func(a Answer) float64 { return math.Sqrt2 * math.Erfcinv(max(1e-15, float64(a.TwoSample.PValue))) }

@@ -68,9 +68,7 @@ func TestAHospitalWithSwappedLabelsIsToldSo(t *testing.T) {
 
 // A small test set cannot always tell a weak signal from none.
 func TestHowOftenANetworkIsNoBetterThanAConstant(t *testing.T) {
-	if !long.Run() {
-		t.Skip("CONSILIUM_LONG is not set")
-	}
+	long.SkipUnlessLong(t)
 
 	for _, c := range []struct {
 		patients           int

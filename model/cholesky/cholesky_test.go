@@ -8,7 +8,7 @@ import (
 	"gonum.org/v1/gonum/mat"
 	"pgregory.net/rapid"
 
-	_ "consilium/internal/test/seeds"
+	"consilium/internal/test/seeds"
 )
 
 // upperTriangle writes a symmetric matrix as newton sums it.
@@ -26,7 +26,7 @@ func loose(float64) float64 { return 1e-12 }
 
 // Against gonum, for columns of very unlike lengths.
 func TestCholesky(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeds.Check(t, func(t *rapid.T) {
 		k := rapid.IntRange(1, 7).Draw(t, "k")
 		x := mat.NewDense(k+3, k, rapid.SliceOfN(rapid.Float64Range(-1, 1), (k+3)*k, (k+3)*k).Draw(t, "x"))
 		for j := range k {

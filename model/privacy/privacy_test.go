@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "consilium/internal/test/seeds"
+	"consilium/internal/test/seeds"
 )
 
 // Known values with 40 digits, and those of the continuous Gaussian, below which no account may fall.
@@ -38,7 +38,7 @@ func TestEpsilon(t *testing.T) {
 
 // What is granted is never more than what was asked for.
 func TestRhoStaysWithin(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeds.Check(t, func(t *rapid.T) {
 		epsilon := rapid.Float64Range(0.01, 50).Draw(t, "epsilon")
 		delta := math.Pow(10, -rapid.Float64Range(2, 12).Draw(t, "digits"))
 		rho := Rho(epsilon, delta)
@@ -63,7 +63,7 @@ func TestSentence(t *testing.T) {
 
 // Whatever a patient's values are, his integers are within the bound.
 func TestAddKeepsTheBound(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeds.Check(t, func(t *rapid.T) {
 		values := rapid.SliceOfN(rapid.Float64(), 1, 20).Draw(t, "values")
 		if rapid.Bool().Draw(t, "odd") {
 			values[0] = rapid.SampledFrom([]float64{math.NaN(), math.Inf(1), math.Inf(-1), math.MaxFloat64, 5e-324}).Draw(t, "what")

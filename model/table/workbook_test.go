@@ -220,8 +220,6 @@ func TestSamePatientsInEveryForm(t *testing.T) {
 	seeds := uint64(120)
 	if long.Run() {
 		seeds = 5000
-	} else if testing.Short() {
-		seeds = 25
 	}
 
 	for seed := range seeds {
@@ -259,8 +257,9 @@ func TestDamagedWorkbook(t *testing.T) {
 	want, err := patientsOf(t, whole, &Mapping{})
 	require.NoError(t, err)
 
+	isShort := long.Short(t)
 	for at := range whole {
-		if testing.Short() && at%7 != 0 {
+		if isShort && at%7 != 0 {
 			continue
 		}
 		changed := slices.Clone(whole)

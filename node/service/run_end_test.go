@@ -188,7 +188,7 @@ var endings = map[string]func(*ending) proposal.State{
 	},
 	"missed": func(e *ending) proposal.State {
 		if l := e.wait(0, endingName, proposal.Asked); l.Whole && !l.Trains {
-			e.t.Skip("it cannot finish without a hospital; one misses its end in the other ways")
+			long.SkipInapplicable(e.t, "it cannot finish without a hospital; one misses its end in the other ways")
 		}
 		e.interrupt()()
 		e.wait(0, endingName, proposal.Finished)

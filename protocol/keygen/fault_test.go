@@ -171,7 +171,7 @@ func TestSeededCeremonies(t *testing.T) {
 	long.SkipIfShort(t)
 
 	ends := map[string]int{}
-	for seed := range long.Seeds(t, 6, 100) {
+	for seed := range long.Search(t, 6) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		n := 3 + r.IntN(3)
 		k := n/2 + 1

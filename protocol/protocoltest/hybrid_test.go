@@ -109,8 +109,8 @@ func TestHybridFederations(t *testing.T) {
 		"more members than holders":     {protocol.Thresholds{Parties: 18, Dropouts: 7}, math.MaxInt32 / 18, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if c.slow && !long.Run() {
-				t.Skip("takes many seconds: CONSILIUM_LONG=1 runs it")
+			if c.slow {
+				long.SkipUnlessLong(t)
 			}
 
 			opt := withHybridKeys(t, Options{Thresholds: c.thresholds, Seed: 1, Work: abstaining{protocol.MinHybridLength, c.limit, 2}})

@@ -224,21 +224,21 @@ func (c *churnRun) returnOneByOne() {
 
 func TestAQuorumAdvances(t *testing.T) {
 	long.SkipIfShort(t)
-	searchForStalls(t, churn.Draw, 16, 5000)
+	searchForStalls(t, churn.Draw, 16)
 }
 
 func TestAQuorumAdvancesAfterWeeksOfWaiting(t *testing.T) {
 	long.SkipIfShort(t)
-	searchForStalls(t, churn.DrawWithWaits, 2, 200)
+	searchForStalls(t, churn.DrawWithWaits, 2)
 }
 
-// searchForStalls plays a few schedules under each scheme, or all in a long run.
-func searchForStalls(t *testing.T, draw func(uint64, time.Duration) churn.Schedule, few, all int) {
+// searchForStalls plays count schedules under each scheme.
+func searchForStalls(t *testing.T, draw func(uint64, time.Duration) churn.Schedule, count int) {
 	for _, scheme := range twinSchemes {
 		t.Run(scheme, func(t *testing.T) {
 			t.Parallel()
 			counts := map[string]int{}
-			for seed := range long.Seeds(t, few, all) {
+			for seed := range long.Search(t, count) {
 				c := newChurnRun(t, scheme, draw(seed, time.Minute), seed)
 				counts["n = "+c.Federation()+": "+c.play()]++
 

@@ -45,7 +45,7 @@ func TestAComplaintThatItsDealerDoesNotHear(t *testing.T) {
 	for _, seed := range []uint64{2745, 3441, 3480, 3944} {
 		check(seed)
 	}
-	for seed := range long.Seeds(t, 40, 4000) {
+	for seed := range long.Search(t, 40) {
 		check(seed)
 	}
 }

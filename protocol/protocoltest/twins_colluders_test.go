@@ -134,7 +134,7 @@ func (s twinSetting) expectCoalition(t *testing.T, coalition int, withRestore bo
 	s.dishonest = coalition - 1
 	runs := 0
 	opened := 0
-	for seed := range long.Seeds(t, 12, 500) {
+	for seed := range long.Search(t, 12) {
 		sums := s.sumsOfStep(t, seed, withRestore)
 		if sums > 1 {
 			t.Errorf("%v, seed %d: %d sums can be opened", s, seed, sums)

@@ -115,7 +115,7 @@ func TestAKnownLostLogOpensNoSecondSum(t *testing.T) {
 		t.Run(fmt.Sprint("n = ", n), func(t *testing.T) {
 			t.Parallel()
 			retried := 0
-			for seed := range long.Seeds(t, 24, 1000) {
+			for seed := range long.Search(t, 24) {
 				s := twinSetting{thresholds: majorityOf(n).WithSafeQuorum(), scheme: twinSchemes[seed%4], dishonest: min(1, int(seed%3))}
 				w := s.playLostLog(t, seed)
 				label := fmt.Sprintf("%v, seed %d", s, seed)

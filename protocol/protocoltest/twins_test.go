@@ -32,10 +32,10 @@ func (w *twinNetwork) checkHonestSums(label string) {
 }
 
 // searchInVain plays schedules, each under the next of the schemes, and fails if the dishonest members gain more than one sum.
-func (s twinSetting) searchInVain(t *testing.T, schemes []string, few, all int) {
+func (s twinSetting) searchInVain(t *testing.T, schemes []string, count int) {
 	runs := 0
 	opened := 0
-	for seed := range long.Seeds(t, few, all) {
+	for seed := range long.Search(t, count) {
 		s.scheme = schemes[seed%uint64(len(schemes))]
 		w := s.play(t, seed)
 		label := fmt.Sprintf("%v, seed %d", s, seed)
@@ -60,7 +60,7 @@ func TestOneDishonestMemberOpensNoSecondSum(t *testing.T) {
 	for n := 3; n <= 7; n++ {
 		t.Run(fmt.Sprint("n = ", n), func(t *testing.T) {
 			t.Parallel()
-			twinSetting{thresholds: majorityOf(n).WithSafeQuorum(), dishonest: 1}.searchInVain(t, twinSchemes, 32, 5000)
+			twinSetting{thresholds: majorityOf(n).WithSafeQuorum(), dishonest: 1}.searchInVain(t, twinSchemes, 32)
 		})
 	}
 }
@@ -70,7 +70,7 @@ func TestTwoDishonestMembersAmongAnOddNumberOpenNoSecondSum(t *testing.T) {
 	for _, n := range []int{5, 7} {
 		t.Run(fmt.Sprint("n = ", n), func(t *testing.T) {
 			t.Parallel()
-			twinSetting{thresholds: majorityOf(n).WithSafeQuorum(), dishonest: 2}.searchInVain(t, twinSchemes, 24, 1000)
+			twinSetting{thresholds: majorityOf(n).WithSafeQuorum(), dishonest: 2}.searchInVain(t, twinSchemes, 24)
 		})
 	}
 }
@@ -82,7 +82,7 @@ func TestOneDishonestMemberGetsNoPackedSharesOfASecondSum(t *testing.T) {
 			t.Parallel()
 			s := twinSetting{thresholds: majorityOf(n).WithSafeQuorum(), packing: 3, dishonest: 1}
 			s.thresholds.SafeQuorum = true
-			s.searchInVain(t, []string{protocol.SchemeShamir}, 16, 500)
+			s.searchInVain(t, []string{protocol.SchemeShamir}, 16)
 		})
 	}
 }
@@ -143,7 +143,7 @@ func TestSecurityPageStatesTheCoalitionsThatTwinsFind(t *testing.T) {
 func TestHonestHospitalsEndTheRoundWhenThePartitionHeals(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
-	for seed := range long.Seeds(t, 60, 3000) {
+	for seed := range long.Search(t, 60) {
 		s := twinSetting{thresholds: majorityOf(4 + int(seed%3)), scheme: twinSchemes[seed%uint64(len(twinSchemes))]}
 		if seed%5 < 2 {
 			s.thresholds = s.thresholds.WithSafeQuorum()

@@ -82,7 +82,7 @@ func TestDropouts(t *testing.T) {
 	went := 0
 	early := 0
 	late := 0
-	for seed := range long.Seeds(t, 100, 3000) {
+	for seed := range long.Search(t, 100) {
 		n := 3 + int(seed%2)
 		cfg := Config{Threshold: 1, Passive: seed%50 != 0}
 		want, bounds := trainClear(t, n, cfg, c, count)

@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "consilium/internal/test/seeds"
+	"consilium/internal/test/seeds"
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -18,7 +18,7 @@ func TestMatrixProductsAgainstTheClear(t *testing.T) {
 	long.SkipIfShort(t)
 
 	sizes := [][2]int{{3, 1}, {4, 1}, {5, 2}, {7, 3}}
-	rapid.Check(t, func(rt *rapid.T) {
+	seeds.Check(t, func(rt *rapid.T) {
 		size := rapid.SampledFrom(sizes).Draw(rt, "parties, threshold")
 		rows := rapid.IntRange(1, 4).Draw(rt, "rows")
 		inner := rapid.IntRange(1, 5).Draw(rt, "inner")

@@ -10,6 +10,7 @@ import (
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/internal/test/seeds"
 	"consilium/protocol/protocoltest/interactivetest"
 	"consilium/sharing/wide"
 )
@@ -115,7 +116,7 @@ func TestRandomProgramsAgainstTheClear(t *testing.T) {
 	long.SkipIfShort(t)
 
 	done := map[string]int{}
-	rapid.Check(t, func(rt *rapid.T) {
+	seeds.Check(t, func(rt *rapid.T) {
 		size := rapid.SampledFrom([][2]int{{3, 1}, {3, 1}, {4, 1}, {5, 2}}).Draw(rt, "parties, threshold")
 		cfg := Config{Threshold: size[1], Passive: rapid.Bool().Draw(rt, "passive")}
 		seed := rapid.Uint64Range(0, 1<<16-1).Draw(rt, "seed")
@@ -152,7 +153,7 @@ func TestRandomProgramsAgainstTheClear(t *testing.T) {
 		require.NoError(rt, report.Err())
 	})
 	for _, o := range operations {
-		if done[o.name] == 0 && !testing.Short() {
+		if done[o.name] == 0 && !long.Short(t) {
 			t.Errorf("%s was never tried", o.name)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "consilium/internal/test/seeds"
+	"consilium/internal/test/seeds"
 
 	"consilium/internal/test/require"
 )
@@ -31,7 +31,7 @@ func element(t *rapid.T, name string) Element {
 }
 
 func TestFieldAgainstBig(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeds.Check(t, func(t *rapid.T) {
 		a, b := element(t, "a"), element(t, "b")
 		check := func(op string, got Element, want *big.Int) {
 			want.Mod(want, prime)
@@ -52,7 +52,7 @@ func TestFieldAgainstBig(t *testing.T) {
 }
 
 func TestDotAndMatMulAgainstBig(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeds.Check(t, func(t *rapid.T) {
 		rows := rapid.IntRange(1, 3).Draw(t, "rows")
 		inner := rapid.IntRange(1, 20).Draw(t, "inner")
 		cols := rapid.IntRange(1, 3).Draw(t, "cols")

@@ -6,8 +6,6 @@ import (
 	"math"
 	"testing"
 	"time"
-
-	_ "consilium/internal/test/seeds"
 )
 
 // The time of a trial does not depend on its value, or on whether it is accepted.

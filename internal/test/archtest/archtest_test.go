@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/test/mentions"
 	"consilium/internal/test/module"
 	"consilium/internal/test/require"
 )
@@ -130,29 +131,17 @@ func TestTopLevel(t *testing.T) {
 	}
 }
 
-// Cases that rapid draws are the same in each run: a test package that uses it imports internal/test/seeds.
-func TestSeedsAreFixed(t *testing.T) {
-	root := module.Root(t)
-	draws := map[string]bool{}
-	fixed := map[string]bool{}
-	require.NoError(t, filepath.WalkDir(root, func(name string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() || !strings.HasSuffix(name, "_test.go") {
-			return err
-		}
-		f, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ImportsOnly)
-		if err != nil {
-			return err
-		}
-		for _, spec := range f.Imports {
-			dir := filepath.Dir(name)
-			draws[dir] = draws[dir] || spec.Path.Value == `"pgregory.net/rapid"`
-			fixed[dir] = fixed[dir] || spec.Path.Value == `"consilium/internal/test/seeds"`
-		}
-		return nil
-	}))
-	for dir := range draws {
-		if draws[dir] && !fixed[dir] {
-			t.Errorf("tests in %s use rapid with another seed each time: import _ \"consilium/internal/test/seeds\"", dir)
+// The gate would never run in full a test that shrinks under -short without saying so. Package seeds also fixes rapid's seed.
+func TestTestsThatShrinkSaySo(t *testing.T) {
+	folders, err := mentions.ReadFolders(os.DirFS(module.Root(t)))
+	require.NoError(t, err)
+
+	replacements := map[string]string{"testing.Short": "long.Short", "rapid.Check": "seeds.Check", "rapid.MakeCheck": "seeds.Check"}
+	for dir, folder := range folders {
+		for name, replacement := range replacements {
+			for _, test := range folder.TestsUsing([]string{name}) {
+				t.Errorf("%s in %s uses %s: call %s instead", test, dir, name, replacement)
+			}
 		}
 	}
 }

@@ -38,7 +38,10 @@ func TestClaimsMarkTestsThatDoNotRunByDefault(t *testing.T) {
 	folders, err := mentions.ReadFolders(os.DirFS(root))
 	require.NoError(t, err)
 
-	causes := []string{mentions.LongOnly, "long.SkipUnlessSlow", "long.SkipUnlessInterpreters", "long.Torch", `"CONSILIUM_PYTHON"`, `"python3"`}
+	causes := []string{
+		mentions.LongOnly, "long.SkipUnlessLong", "long.SkipUnlessSlow", "long.SkipUnlessInterpreters", "long.Torch",
+		`"CONSILIUM_PYTHON"`, `"python3"`,
+	}
 	runs := map[string]bool{}
 	for _, folder := range folders {
 		leftOut := folder.TestsUsing(causes)

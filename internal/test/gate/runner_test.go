@@ -91,6 +91,13 @@ func TestGateGoesOnAfterAFailedStep(t *testing.T) {
 	p.check("good mistyped", "", 2)
 }
 
+func TestAnIncompleteStepIsNamedAndIsNoFailure(t *testing.T) {
+	output := newProject(t).check("good lacking", "good passed, lacking incomplete", 0)
+	if want := "== incomplete: lacking."; !strings.Contains(output, want) {
+		t.Errorf("the output lacks %q:\n%s", want, output)
+	}
+}
+
 func TestGateSkipsOnlyWhatHasPassedOnThisTree(t *testing.T) {
 	p := newProject(t)
 	p.check("good search lacking breaks", "good passed, search passed, lacking incomplete, breaks FAILED", 1)

@@ -5,7 +5,6 @@ import (
 	"iter"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -37,9 +36,9 @@ func Seed(t testing.TB) uint64 {
 	return seed
 }
 
-// IsFresh reports whether [Seed] departs from the fixed seed, or [Seeds] from the first batch.
+// IsFresh reports whether [Seed] departs from the fixed seed.
 func IsFresh() bool {
-	return os.Getenv("CONSILIUM_SEEDS") == "new" || os.Getenv("CONSILIUM_SEED") != "" || batchNumber() > 1
+	return os.Getenv("CONSILIUM_SEEDS") == "new" || os.Getenv("CONSILIUM_SEED") != ""
 }
 
 // Tolerance returns the limit of a random error that has no bound. The fixed seeds are held to its usual size. Fresh seeds would exceed
@@ -51,22 +50,20 @@ func Tolerance(usual, extreme float64) float64 {
 	return usual
 }
 
-// Seeds yields consecutive seeds from [Seed] on: few of them, or all in a long run, unless [BatchVariable] selects some.
+// Seeds yields consecutive seeds from [Seed] on: few of them, or all in a long run, as a test needs that judges a statistic over them.
 func Seeds(t testing.TB, few, all int) iter.Seq[uint64] {
 	t.Helper()
-	first := Seed(t)
-	count := few
 	if Run() {
-		count = all
+		return Search(t, all)
 	}
+	return Search(t, few)
+}
 
-	if number := batchNumber(); number > 0 {
-		var offset int
-		offset, count = batch(number, few, all)
-		first += uint64(offset)
-		t.Logf(BatchReport, min(offset+count, all), all)
-	}
-
+// Search yields count consecutive seeds from [Seed] on, for a search for failures of secrecy or agreement. A long run plays no more:
+// the step seeds repeats the search with fresh ones for as long as it has time.
+func Search(t testing.TB, count int) iter.Seq[uint64] {
+	t.Helper()
+	first := Seed(t)
 	return func(yield func(uint64) bool) {
 		for i := range uint64(count) {
 			if !yield(first + i) {
@@ -85,51 +82,6 @@ func Some(t testing.TB, every uint64) (takes func() bool) {
 	}
 	number := Seed(t)
 	return func() bool { number++; return number%every == 0 }
-}
-
-// SkipIfShort leaves a test out of `go test -short`. It is for tests that start processes, wait for real nodes, or compute for
-// more than a fraction of a second.
-func SkipIfShort(t testing.TB) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("too slow for -short")
-	}
-}
-
-// SkipUnlessSlow skips a test that takes several seconds of processor time and has no useful sample, unless CONSILIUM_SLOW is 1. The
-// gate's step slow runs these tests.
-func SkipUnlessSlow(t testing.TB) {
-	t.Helper()
-	if os.Getenv("CONSILIUM_SLOW") != "1" && !Run() {
-		t.Skip("slow: CONSILIUM_SLOW=1 runs it")
-	}
-}
-
-// SkipUnlessInterpreters skips a test that spends seconds in PyTorch or R, unless CONSILIUM_INTERPRETERS is 1. The gate sets that in
-// the steps that install them.
-func SkipUnlessInterpreters(t testing.TB) {
-	t.Helper()
-	if os.Getenv("CONSILIUM_INTERPRETERS") != "1" {
-		t.Skip("needs Python or R: CONSILIUM_INTERPRETERS=1 runs it")
-	}
-}
-
-// Torch returns a Python interpreter with PyTorch: the one that CONSILIUM_PYTHON names or, as [SkipUnlessInterpreters] allows, Debian's or
-// the one on the PATH. Without one it skips the test.
-func Torch(t testing.TB) string {
-	t.Helper()
-	if python := os.Getenv("CONSILIUM_PYTHON"); python != "" {
-		return python
-	}
-	SkipUnlessInterpreters(t)
-
-	for _, python := range []string{"/usr/bin/python3", "python3"} {
-		if exec.Command(python, "-c", "import importlib.util as u; u.find_spec('torch').name").Run() == nil {
-			return python
-		}
-	}
-	t.Skip("no Python with torch here: CONSILIUM_PYTHON may name one")
-	return ""
 }
 
 // PrepareNodes is called by the TestMain of a package that runs nodes in its own process. Such tests mostly wait, so at least four

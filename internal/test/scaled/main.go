@@ -1,7 +1,7 @@
-// Command scaled lists the tests that do more in a long run, that draw their cases, that are slow, that do less under -short, or that
-// need PyTorch. Each line has a package and a pattern for `go test -run`. It is run in the module's root:
+// Command scaled lists the tests that do more in a long run, that search for failures of secrecy and agreement, or that draw other cases.
+// Each line has a package and a pattern for `go test -run`. It is run in the module's root:
 //
-//	go run ./internal/test/scaled long|seeds|slow|short|torch
+//	go run ./internal/test/scaled long|searches|seeds
 package main
 
 import (
@@ -17,17 +17,15 @@ import (
 
 // causes are the names whose use makes a test depend on the kind of run.
 var causes = map[string][]string{
-	"long":  {"long.Run", "long.Seeds", "long.Some", "nodetest.Sample", mentions.LongOnly},
-	"seeds": {"long.Seed", "long.Seeds", "long.Some", "nodetest.Sample", "rapid.Check", "rapid.MakeCheck"},
-	"slow":  {"long.SkipUnlessSlow"},
-	"short": {"long.SkipIfShort", "testing.Short", "rapid.Check", "rapid.MakeCheck", "testscript.Run"}, // both libraries consult -short
-	"torch": {"long.Torch"},
+	"long":     {"long.Run", "long.Seeds", "long.SkipUnlessLong", mentions.LongOnly},
+	"searches": {"long.Search"},
+	"seeds":    {"long.Seed", "long.Seeds", "long.Some", "nodetest.Sample", "seeds.Check"},
 }
 
 func main() {
 	log.SetFlags(0)
 	if len(os.Args) != 2 || causes[os.Args[1]] == nil {
-		log.Fatal("usage: scaled long|seeds|slow|short|torch")
+		log.Fatal("usage: scaled long|searches|seeds")
 	}
 
 	folders, err := mentions.ReadFolders(os.DirFS("."))

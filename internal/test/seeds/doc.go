@@ -1,3 +1,3 @@
-// Package seeds fixes the seed of the property-testing library rapid, so that tests are reproducible. A test package that uses rapid
-// imports it for that side effect. With CONSILIUM_SEEDS=new rapid draws fresh cases.
+// Package seeds runs the property-testing library rapid with a fixed seed, so that tests are reproducible. CONSILIUM_SEED names another
+// seed, and with CONSILIUM_SEEDS=new rapid draws one.
 package seeds

@@ -330,7 +330,7 @@ func TestRandomCrashesWithALogOfSums(t *testing.T) {
 	long.SkipIfShort(t)
 
 	const steps = 7
-	for seed := range long.Seeds(t, 1, 20) {
+	for seed := range long.Search(t, 1) {
 		heavily(t, steps, func(t *testing.T, f *federation) {
 			f.wait = time.Hour
 			states := f.runAll(func(ctx context.Context, i int) ([]byte, error) {

@@ -140,8 +140,8 @@ func TestHybridSumsAreExact(t *testing.T) {
 		"3072 bits":                     {thresholds: fourHospitals, keyBits: 3072},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if c.thresholds.Parties > 16 && !long.Run() {
-				t.Skip("set CONSILIUM_LONG=1")
+			if c.thresholds.Parties > 16 {
+				long.SkipUnlessLong(t)
 			}
 			c.run(t, func(t *testing.T, f *hybridFederation) {
 				f.Homes = f.Homes[:len(f.Homes)-1]

@@ -130,7 +130,7 @@ func TestEveryRevealedSumHasTheNoiseThatWasCharged(t *testing.T) {
 	phases := []protocol.Phase{protocol.Describe, protocol.Deal, protocol.Mask, protocol.Attest, protocol.Agree, protocol.Open}
 	schemes := []string{protocol.SchemeShamir, protocol.SchemeMasked}
 
-	for seed := range long.Seeds(t, 2, 60) {
+	for seed := range long.Search(t, 2) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			virtually(t, parties, plan{Tick: 100 * time.Millisecond, Scheme: schemes[seed%2]}, func(t *testing.T, f *federation) {
 				ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)

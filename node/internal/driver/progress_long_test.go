@@ -71,7 +71,7 @@ func (c *churning) excuse(online protocol.Set) (exception liveness.Exception) {
 func TestAQuorumOfNodesAdvances(t *testing.T) {
 	schemes := []string{protocol.SchemeShamir, protocol.SchemeMasked, protocol.SchemePaillier}
 	counts := map[string]int{}
-	for seed := range long.Seeds(t, 16, 200) {
+	for seed := range long.Search(t, 16) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			withChurn(t, churn.Draw(seed, 20*time.Second), schemes[seed%3], func(c *churning) {
 				counts["n = "+c.schedule.Federation()+": "+cmp.Or(string(c.play()), "advanced")]++

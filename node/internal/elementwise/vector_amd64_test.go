@@ -8,6 +8,8 @@ import (
 	"math"
 	"math/rand/v2"
 	"testing"
+
+	"consilium/internal/test/long"
 )
 
 // results runs every function on n values of many magnitudes, and prints the results exactly. Each output has a guard behind its end.
@@ -39,7 +41,7 @@ func results(n int) string {
 
 func TestVectorsAndPortableLoopsGiveTheSameBits(t *testing.T) {
 	if !hasVectors {
-		t.Skip("this processor has no AVX2")
+		long.SkipInapplicable(t, "this processor has no AVX2")
 	}
 	defer func() { hasVectors = true }()
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"unsafe"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 )
 
@@ -36,7 +37,7 @@ func scans(line string, first, last *uintptr) bool {
 
 func TestALargeBufferIsMarkedToItsEnd(t *testing.T) {
 	if _, err := os.Stat("/sys/kernel/mm/transparent_hugepage"); err != nil {
-		t.Skip("this kernel has no transparent huge pages")
+		long.SkipInapplicable(t, "this kernel has no transparent huge pages")
 	}
 
 	buffer := Make[int64](minSize/8 + 3)

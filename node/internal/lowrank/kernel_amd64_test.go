@@ -2,11 +2,15 @@
 
 package lowrank
 
-import "testing"
+import (
+	"testing"
+
+	"consilium/internal/test/long"
+)
 
 func TestProductsHaveTheSameBitsWithoutAVX512(t *testing.T) {
 	if !hasAVX512 {
-		t.Skip("the other tests already run without it")
+		long.SkipInapplicable(t, "the other tests already run without it")
 	}
 
 	hasAVX512 = false

@@ -2,11 +2,15 @@
 
 package vectorsha
 
-import "testing"
+import (
+	"testing"
+
+	"consilium/internal/test/long"
+)
 
 func TestTheOtherImplementationGivesTheSameHashes(t *testing.T) {
 	if !hasVectors {
-		t.Skip("this processor has no AVX-512")
+		long.SkipInapplicable(t, "this processor has no AVX-512")
 	}
 
 	useVectors = !useVectors

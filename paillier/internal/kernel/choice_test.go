@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"consilium/internal/test/long"
 )
 
 // timings returns samples of these many microseconds, over and over.
@@ -31,7 +33,7 @@ func TestTheFasterKernelWinsUnderLoad(t *testing.T) {
 
 func TestTheMeasurementOrdersTheKernels(t *testing.T) {
 	if names := Kernels(); !slices.Contains(names, FMA) || !slices.Contains(names, ADX) {
-		t.Skip("this machine does not have both fma and adx")
+		long.SkipInapplicable(t, "this machine does not have both fma and adx")
 	}
 	defer func(measure func() bool) { fmaOutrunsADX = measure }(fmaOutrunsADX)
 

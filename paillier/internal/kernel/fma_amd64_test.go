@@ -19,7 +19,7 @@ import (
 // numbers, up to halves of 2N−1.
 func TestFMAIsItsTwin(t *testing.T) {
 	if !slices.Contains(Kernels(), FMA) {
-		t.Skip("this machine has no AVX2 and FMA")
+		long.SkipInapplicable(t, "this machine has no AVX2 and FMA")
 	}
 	groups := 40 // of four products and four squares, for each modulus
 	if long.Run() {
@@ -210,7 +210,7 @@ func (s *wide) addColumn(x, y []uint64, k int) {
 // A caller's rounding mode does not change results, and is restored afterwards.
 func TestRoundingMode(t *testing.T) {
 	if !slices.Contains(Kernels(), FMA) {
-		t.Skip("this machine has no AVX2 and FMA")
+		long.SkipInapplicable(t, "this machine has no AVX2 and FMA")
 	}
 	const usual, flags = 0x1f80, 0x3f
 	runtime.LockOSThread() // whose mode it is

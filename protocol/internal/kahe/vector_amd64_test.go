@@ -10,13 +10,15 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"consilium/internal/test/long"
 )
 
 // requireSameBothWays fails unless compute gives the same with the assembly and without it.
 func requireSameBothWays[T comparable](t *testing.T, compute func() []T) {
 	t.Helper()
 	if !hasVectors {
-		t.Skip("the processor lacks AVX-512")
+		long.SkipInapplicable(t, "the processor lacks AVX-512")
 	}
 	got := compute()
 
@@ -67,7 +69,7 @@ func TestVectorsInterpolateExtremeValues(t *testing.T) {
 // Random bits never come near a threshold's low word, or reach the tails.
 func TestVectorsSampleBothSidesOfEveryThreshold(t *testing.T) {
 	if !hasVectors {
-		t.Skip("the processor lacks AVX-512")
+		long.SkipInapplicable(t, "the processor lacks AVX-512")
 	}
 
 	for _, g := range []gaussian{secretGaussian, noiseGaussian} {

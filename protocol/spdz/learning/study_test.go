@@ -192,7 +192,7 @@ func TestManyCrashes(t *testing.T) {
 	long.SkipIfShort(t)
 
 	resumed := 0
-	for seed := range long.Seeds(t, 8, 300) {
+	for seed := range long.Search(t, 8) {
 		n := 3 + int(seed%2)
 		c := newCohort(t, n, 15)
 		p := c.plan(n, Settings{Passive: seed%10 > 0})

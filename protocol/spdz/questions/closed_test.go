@@ -205,7 +205,7 @@ func TestAnswerBesideAHelper(t *testing.T) {
 	if got.Refused != "" {
 		t.Fatal(got.Refused)
 	}
-	dictionary, four := tables(t, "heart")
+	dictionary, four := inventedHeart(t)
 	near(t, "two", got.Terms, bySums(t, analysis.Context{Dictionary: dictionary, Exact: true}, four, c.Ask[0]).Terms)
 	_, report = run(all, two, interactivetest.Options{Seed: 1})
 	if err := report.Errors[1]; err == nil || !strings.Contains(err.Error(), "needs three members") {

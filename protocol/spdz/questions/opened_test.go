@@ -73,7 +73,7 @@ func (l *listener) opened(t *testing.T) (all []wide.Element) {
 // the coefficients and two coins, random numbers for the proofs. At the end, the variances open, how well the model fits, and
 // zeros that show that there is an inverse.
 func TestNothingElseOpens(t *testing.T) {
-	dictionary, hospitals := tables(t, "heart")
+	dictionary, hospitals := inventedHeart(t)
 	all := ask(t, analysis.Context{Dictionary: dictionary, Exact: true, Coefficients: true},
 		"glm(disease ~ age + sex + cp + trestbps + chol + fbs + restecg + thalach + exang + oldpeak, binomial)")
 	l := &listener{heard: map[int][][]byte{}}
@@ -95,7 +95,7 @@ func TestNothingElseOpens(t *testing.T) {
 func TestOpenedOfAnAnswer(t *testing.T) {
 	long.SkipIfShort(t)
 
-	dictionary, hospitals := tables(t, "heart")
+	dictionary, hospitals := inventedHeart(t)
 	all := ask(t, analysis.Context{Dictionary: dictionary, Exact: true, Coefficients: true, Closed: true},
 		"glm(disease ~ age + sex + cp + trestbps + chol + fbs + restecg + thalach + exang + oldpeak, binomial)")
 	l := &listener{heard: map[int][][]byte{}}

@@ -29,6 +29,14 @@ func tables(t testing.TB, data string) (*table.Dictionary, []*table.Table) {
 	return c.Dictionary, c.Tables
 }
 
+// inventedHeart returns four tables with the columns and the sizes of heart's.
+func inventedHeart(t testing.TB) (*table.Dictionary, []*table.Table) {
+	t.Helper()
+	c, err := cohort.FromTask(t.Context(), "heart", realdata.InventedHeart(t), 0, 1)
+	require.NoError(t, err)
+	return c.Dictionary, c.Tables
+}
+
 // smallWard returns the first patients of each hospital of the ward. A fit on shares costs in proportion to their number.
 func smallWard(t testing.TB, patients int) (*table.Dictionary, []*table.Table) {
 	t.Helper()

@@ -71,6 +71,25 @@ func TestTwoAsR(t *testing.T) {
 	}
 }
 
+// Two hospitals find the fit of all their patients, and open no step of it if one has a small group.
+func TestTwoFitUnlessAGroupIsSmall(t *testing.T) {
+	withDealer(t)
+	all, two := heartOfTwo(t)
+	dictionary, four := inventedHeart(t)
+
+	results, report := run(all, two, interactivetest.Options{Seed: 1})
+	require.NoError(t, report.Err())
+	want := bySums(t, analysis.Context{Dictionary: dictionary, Exact: true}, four, cases.Read(t, "heart-odds-ratios").Ask[0])
+	asBySums(t, "heart", all.Answer(results[0].Known)[0], want)
+
+	results, report = run(all, []*table.Table{four[0], together(four[1:]...)}, interactivetest.Options{Seed: 1})
+	require.NoError(t, report.Err())
+	r := results[0]
+	if refused := all.Answer(r.Known)[0].Refused; !strings.HasPrefix(refused, "too few patients") || r.Solved > 0 || r.Sums != 1 {
+		t.Errorf("got the refusal %q after %+v, want too few patients after one sum", refused, r)
+	}
+}
+
 // TestTwoAsBySums compares, for other data, with the coefficients from sums over four hospitals.
 func TestTwoAsBySums(t *testing.T) {
 	withDealer(t)
@@ -152,13 +171,15 @@ func TestNothingElseOpensBetweenTwo(t *testing.T) {
 	}
 }
 
+// heartOfTwo returns a fit and two hospitals without a small group. A liar in these tests keeps its own guard against steering, so the
+// honest first hospital is the one whose patients become certain sooner.
 func heartOfTwo(t testing.TB) (analysis.Together, []*table.Table) {
 	c := cases.Read(t, "heart-odds-ratios")
-	dictionary, four := tables(t, c.Data)
+	dictionary, four := inventedHeart(t)
 	return ask(t, analysis.Context{
 		Dictionary:   dictionary,
 		Coefficients: true,
-	}, c.Ask...), []*table.Table{together(four[0], four[2]), together(four[1], four[3])}
+	}, c.Ask...), []*table.Table{together(four[1], four[3]), together(four[0], four[2])}
 }
 
 // TestDerivativesOfNoPatientsBetweenTwo checks that too large ones end the study for both hospitals, before a coefficient opens.

@@ -74,9 +74,7 @@ func TestSimulatorAndNodesAgreeOnAPauseAndAStraggler(t *testing.T) {
 
 // A hospital that leaves a moment sooner or later can cost a whole outage, so single schedules may differ.
 func TestSimulatorAndNodesAgreeOnDrawnSchedules(t *testing.T) {
-	if !long.Run() {
-		t.Skip("this takes minutes: set CONSILIUM_LONG=1")
-	}
+	long.SkipUnlessLong(t)
 
 	const schedules = 24
 	differing := 0

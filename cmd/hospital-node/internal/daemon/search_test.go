@@ -41,13 +41,13 @@ var federations = []protocol.Thresholds{
 }
 
 func TestSchedulesOfWholeNodes(t *testing.T) {
-	few := 4
-	if testing.Short() {
-		few = 1
+	count := 4
+	if long.Short(t) {
+		count = 1
 	}
 
 	d := newDesk(t)
-	for seed := range long.Seeds(t, few, 500) {
+	for seed := range long.Search(t, count) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			d.play(t, federations[seed%uint64(len(federations))], seed, func(s *schedule) {
 				for range episodes {
