@@ -11,7 +11,7 @@ from make import LUNG, METRICS, NOISE, PORT  # first: it finds kit.py
 import cli
 import homes
 import library
-from kit import attempt, end, free, start, stop
+from kit import attempt, compare, end, flags, free, record, start, stop
 
 project, folder, parts = os.getcwd(), sys.argv[1], sys.argv[2:]
 recording = homes.recording = "--record" in parts
@@ -23,7 +23,7 @@ attempt("the ports are free", free, range(PORT, METRICS + 1))
 if "homes" in parts:
     homes.without_nodes()
 if "cli" in parts:
-    cli.flags()
+    flags()
     for script in [cli.demo, cli.thresholds, cli.testnet]:
         attempt(f"cli: {script.__name__}", script)
 
@@ -50,8 +50,8 @@ if "homes" in parts and (nodes := attempt("two nodes start that were stopped in 
     attempt("nodes stop", stop, list(nodes.values()))
 
 if recording:
-    homes.record()
+    record()
     cli.record()
 elif {"homes", "cli"} <= set(parts):  # some fields show only after what the other part has done
-    cli.compare()
+    compare()
 end()

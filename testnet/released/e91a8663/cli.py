@@ -10,10 +10,9 @@ import urllib.parse
 from typing import Any
 
 from homes import FINISHED, pooled
-from kit import ENV, HN, PATIENCE, agree, attempt, check, command, document, page, until, write
+from kit import ENV, HN, PATIENCE, agree, attempt, command, document, fields, lines, page, until, write
 from make import HERE, LUNG, METRICS, MOVED_PORT, NOISE, finished
 
-fields: dict[str, dict[str, set[str]]] = {}  # of each command: the types that each path had
 PASSING = re.compile(r"\.(away|unreachable|clocks|refused|versions|warnings|waiting|decisions|studies\.\w+$|links\.\*\.via)")  # they depend on the moment
 
 
@@ -37,11 +36,6 @@ def ask(*args: Any, **more: Any) -> Any:
     return learn(name, d)
 
 
-def lines(name: str) -> list[str]:
-    with open(os.path.join(HERE, name)) as f:
-        return f.read().splitlines()
-
-
 def record() -> None:
     """Writes the fields that the older kits do not have. Null says nothing."""
     older = lines("../7e290bb/cli/fields.txt") + lines("../f3743021/fields.txt") + lines("../b4b9b043/fields.txt") + lines("../ffc1f94e/fields.txt")
@@ -50,31 +44,6 @@ def record() -> None:
                   if kinds != {"null"} and (name, path) not in old and not (name == "status" and PASSING.match(path))]
            for name, of in sorted(fields.items())}
     write(os.path.join(HERE, "fields.txt"), "".join(f"{name} {' '.join(found)}\n" for name, found in new.items() if found))
-
-
-def compare() -> None:
-    """What fields.txt names is still there, of the same type."""
-    wanted = [line.split() for line in lines("fields.txt")]
-    gone = 0
-    for name, *old in wanted:
-        now = fields.get(name, {})
-        wrong = [f"{path}, {kinds}, is {'|'.join(now.get(path, ['gone']))}" for path, kinds in (o.rsplit("=", 1) for o in old)
-                 if not now.get(path, set()) & set(kinds.split("|"))]
-        gone += bool(wrong) and not check(f"fields of {name}", False, "; ".join(wrong))
-    if not gone:
-        check(f"{len(wanted)} commands have their {sum(map(len, wanted)) - len(wanted)} new fields", True)
-
-
-def flags() -> None:
-    """Each line of flags.txt is a command with its new flags; none of them runs, since --help follows."""
-    gone = 0
-    for line in lines("flags.txt"):
-        name = line.split(" --")[0]
-        p = command(*line.split(), "--help", code=None)
-        if p.returncode != 0 or f"hospital-node {name}" not in p.stdout:
-            gone += not check(f"cli: {name}", False, f"it is gone, or a flag: {p.stderr}")
-    if not gone:
-        check("cli: new commands and flags are there", True)
 
 
 def demo() -> None:

@@ -6,15 +6,13 @@ import shutil
 from collections.abc import Callable
 from typing import Any
 
-from kit import Node, agree, attempt, command, document, hashes, read, rows, start, studies, tensors, until, write
-from make import HERE, LUNG, MADE_IN, MOVED_PORT, NOISE, OFFICE, begin, finished, noisy, program, study
+from kit import EXPECTED, Node, agree, attempt, command, document, events, hashes, read, recorded, rows, start, studies, study, tensors, until, write
+from make import HERE, LUNG, MADE_IN, MOVED_PORT, NOISE, OFFICE, begin, finished, noisy, program
 
-EXPECTED = os.path.join(HERE, "expected.json")
 FINISHED = ["questions", "masked", "voted"]
 WORDS = {"schema", "command", "ok", "error", "sentence", "text", "shown", "remarks", "note", "now", "formula", "predicts", "told", "why", "reason", "reasons",
          "method", "warnings"}
 recording = False
-recorded: dict[str, Any] = {}
 stored: dict[str, str] = {}  # the hash of each file of results, as it was unpacked
 
 
@@ -43,10 +41,6 @@ def same(what: str, f: Callable[[], Any], near: float = 1e-6, part: str = "homes
     attempt(f"{part}: {what}", compare)
 
 
-def record() -> None:
-    write(EXPECTED, "{\n" + ",\n".join(f"{json.dumps(k)}: {json.dumps(v, ensure_ascii=False)}" for k, v in recorded.items()) + "\n}\n")
-
-
 def kept_results() -> dict[str, str]:
     """Pages are for people, and may be drawn anew."""
     return {f: h for name in FINISHED for home in LUNG for f, h in hashes(f"{home}/results/{name}/*").items() if not f.endswith(".html")}
@@ -59,10 +53,6 @@ def locate() -> None:
             with open(name) as f:
                 text = f.read()
             write(name, text.replace(MADE_IN, json.dumps(os.getcwd())[1:-1]))
-
-
-def events(home: str, *kinds: str) -> list[Any]:
-    return [e for e in document("record", "show", "--home", home)["events"] if e["event"] in kinds]
 
 
 # Without a node.

@@ -8,8 +8,8 @@ import subprocess
 import sys
 
 from homes import pooled
-from kit import ENV, PATIENCE, agree, attempt, command, has, rows, tensors, write
-from make import HERE, LUNG, begin, finished, program, study
+from kit import ENV, PATIENCE, agree, attempt, command, has, rows, study, tensors, write
+from make import HERE, LUNG, begin, finished, program
 
 PROGRAMS = os.path.join(HERE, "programs")
 python = sys.executable

@@ -11,11 +11,10 @@ import shutil
 import signal
 import sys
 import tarfile
-import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.append(os.path.join(HERE, ".."))
-from kit import ENV, Node, command, document, studies, until, write  # noqa: E402
+from kit import ENV, Node, command, document, halts, interrupt, studies, study, until, write  # noqa: E402
 
 MADE_IN = "/srv/hospitals"
 LUNG = ["bern", "aachen", "chur", "dresden"]  # only the first of a federation can be dialled
@@ -57,12 +56,6 @@ STUDIES = {
 }
 
 
-def study(name: str, text: str) -> str:
-    """Writes a study that waits long for slow machines."""
-    write(f"{name}.toml", f'name = "{name}"\npurpose = "An invented study"\ndictionary = "dictionary.toml"\n{text}[deadlines]\ncommit = 1200\n')
-    return name
-
-
 def tables() -> None:
     for seed, h in enumerate(LUNG + NOISE):
         r, text = random.Random(seed), "id,age,old,coughs,days,died,cause\n"
@@ -87,12 +80,6 @@ def finished(name: str, hospitals: list[str] = LUNG) -> None:
         command("study", "watch", name, "--home", h, seconds=300)
 
 
-def halts(hospital: str) -> None:
-    """Waits until a hospital's program has fallen asleep, and the others have sent their updates of that round."""
-    until(f"{hospital} halts", lambda: os.path.exists(f"{hospital}-halts.log"), 300)
-    time.sleep(4)
-
-
 def found(name: str, hospitals: list[str], port: int) -> dict[str, Node]:
     def run(h: str) -> Node:
         with open(f"{h}/config.toml", "a") as f:
@@ -112,12 +99,6 @@ def found(name: str, hospitals: list[str], port: int) -> dict[str, Node]:
     for h in hospitals:
         until(f"{h} works", lambda: command("study", "list", "--home", h))
     return nodes
-
-
-def interrupt(nodes: dict[str, Node]) -> None:
-    for i, n in enumerate(nodes.values()):
-        n.process.send_signal(signal.SIGTERM if i % 2 else signal.SIGKILL)
-    print("interrupted:", [n.process.wait() for n in nodes.values()], flush=True)
 
 
 def use_lung() -> None:
