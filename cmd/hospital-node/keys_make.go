@@ -44,6 +44,8 @@ func newKeysMake(a *app) *cobra.Command {
 			"or by typing this command. The running nodes then generate the key together, without a dealer, adopt\n" +
 			"the roster that contains it, and continue. The command shows the progress and ends when the key is in\n" +
 			"force; the nodes continue if it is interrupted, and resume after a restart.\n\n" +
+			"A key takes minutes. The search for it is random, and one in twenty takes three times the average.\n" +
+			"The schemes shamir and masked need no key.\n\n" +
 			"Among more than 16 members, the first 16 of the roster make and hold the key for all.\n" +
 			"A running study ends first. Studies that have not started have to be proposed again afterwards.\n" +
 			"Where no node runs, the command takes part in the ceremony itself, like `cluster keygen`.",
