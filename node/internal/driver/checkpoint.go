@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"consilium/internal/base/durable"
-	"consilium/node/internal/hugepage"
+	"consilium/node/internal/largebuffer"
 	"consilium/node/store"
 	"consilium/protocol"
 )
@@ -173,7 +173,7 @@ func wordSize(sum protocol.Vector) int {
 // encodeEntry takes the sum's wordSize, which costs a pass over the sum.
 func encodeEntry(computation int, next position, sum protocol.Vector, size int) []byte {
 	head := next.encode().Head
-	b := hugepage.Make[byte](len(entryMagic) + 1 + entryHead + size*len(sum) + len(head))[:0]
+	b := largebuffer.Make[byte](len(entryMagic) + 1 + entryHead + size*len(sum) + len(head))[:0]
 	b = append(append(b, entryMagic...), byte(computation))
 	b = append(binary.BigEndian.AppendUint32(b, crc32.Checksum(next.state, castagnoli)), byte(size))
 	b = binary.BigEndian.AppendUint64(b, uint64(len(sum)))

@@ -1,4 +1,4 @@
-package hugepage
+package largebuffer
 
 import (
 	"runtime/debug"
