@@ -13,6 +13,7 @@ import (
 
 	"consilium/internal/base/account"
 	"consilium/internal/core/catalogue"
+	"consilium/internal/core/recordtext"
 	"consilium/node"
 	"consilium/node/record"
 )
@@ -76,9 +77,10 @@ func readRecord(f *recordFlags) (*recordReport, error) {
 
 	name, hash := findRecorded(c, f.study)
 	r := &recordReport{Events: []recordedEvent{}}
+	sentences := recordtext.Sentences(audit.Events)
 	for i, e := range audit.Events {
 		if f.study == "" || e.Study == name && (hash == "" || e.Hash == hash) {
-			r.Events = append(r.Events, recordedEvent{i + 1, e.Sentence(), e})
+			r.Events = append(r.Events, recordedEvent{i + 1, sentences[i], e})
 		}
 	}
 	if f.study != "" && len(r.Events) == 0 {

@@ -9,6 +9,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/internal/core/catalogue"
+	"consilium/internal/core/recordtext"
 	"consilium/node/record"
 )
 
@@ -84,8 +85,9 @@ func (p *Server) record(w http.ResponseWriter, r *http.Request, who visitor) err
 
 // entries returns the last maxEntries of some events, each with its time and its sentence.
 func entries(events []record.Event) (all []entry) {
-	for _, e := range events[max(0, len(events)-maxEntries):] {
-		all = append(all, entry{stamp(e.Time), e.Sentence()})
+	sentences := recordtext.Sentences(events)
+	for i := max(0, len(events)-maxEntries); i < len(events); i++ {
+		all = append(all, entry{stamp(events[i].Time), sentences[i]})
 	}
 	return all
 }

@@ -1,6 +1,7 @@
 package proposal
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -58,6 +59,32 @@ func TestStudyEndsWithDifferentSalts(t *testing.T) {
 		s := studyAfter(t, protocol.Thresholds{Parties: 6, Liars: 1}, []protocol.Party{1, 2, 3}, statements)
 		if _, ended := s.End(); ended != c.ended {
 			t.Errorf("with the hashes %v it has ended: %v", c.hashes, ended)
+		}
+	}
+}
+
+func TestOnlyAHospitalsOwnDecisionNamesIt(t *testing.T) {
+	sight := Sight{Name: func(p protocol.Party) string { return fmt.Sprint("h", int(p)) }}
+	limits := protocol.Thresholds{Parties: 4}
+	timeout := studyAfter(t, limits, nil, nil).timeoutReason()
+	follower := Statement{Stage: No, Follows: true, Reason: "rejected by h4"}
+
+	for _, c := range []struct {
+		by         []protocol.Party
+		statements []Statement
+		want       string
+	}{
+		{[]protocol.Party{2}, []Statement{follower}, "too few hospitals take part"},
+		{[]protocol.Party{2}, []Statement{{Stage: No, Follows: true, Begun: true}}, "too few hospitals take part"},
+		{[]protocol.Party{2}, []Statement{{Stage: No, Follows: true, Reason: timeout}}, timeout},
+		{[]protocol.Party{2, 3}, []Statement{follower, {Stage: No}}, "rejected by h3"},
+		{[]protocol.Party{2, 3}, []Statement{follower, {Stage: No, Begun: true}}, "h3 withdrew"},
+		{[]protocol.Party{2, 1}, []Statement{follower, {Stage: No}}, "stopped by h1, which proposed it"},
+	} {
+		s := studyAfter(t, limits, c.by, c.statements)
+		s.Whole = true
+		if got := s.reasonToEnd(nil, sight); got != c.want {
+			t.Errorf("after %+v: got %q, want %q", c.statements, got, c.want)
 		}
 	}
 }

@@ -13,6 +13,7 @@ type studyEvents struct {
 	name     string
 	hospital string  // the record's hospital
 	hash     string  // of the study
+	proposer string  // the hospital; empty if the record lacks the proposal
 	first    int     // the study's first line in the record, from 1
 	last     int     // and its last
 	answers  []Event // of this hospital
@@ -94,6 +95,8 @@ func (c *studyEvents) add(e Event) {
 	}
 
 	switch {
+	case e.Kind == Asked:
+		c.proposer = e.Hospital
 	case e.Kind == Answered && e.Hospital == c.hospital:
 		c.answers = append(c.answers, e)
 	case e.Kind == Ended:
@@ -125,6 +128,8 @@ func (c *studyEvents) text(confirmed map[string]int) string {
 			fmt.Fprintf(&b, " %s approved it on %s%s.", orSomebody(a.Person), day(a.Time), a.reveals(", and that all hospitals see %s"))
 		case a.Follows:
 			fmt.Fprintf(&b, " Its part ended on %s%s.", day(a.Time), prefixed(": ", a.Reason))
+		case a.Hospital == c.proposer:
+			fmt.Fprintf(&b, " %s stopped it on %s%s", orSomebody(a.Person), day(a.Time), endWithQuote(a.Reason))
 		default:
 			fmt.Fprintf(&b, " %s rejected it on %s%s", orSomebody(a.Person), day(a.Time), endWithQuote(a.Reason))
 		}

@@ -99,10 +99,7 @@ func (s *Service) answersSince(logged *loggedStudy, study *proposal.Study) (line
 		said := study.Said(party)
 		line := "approved by " + s.person(party, said.Person)
 		if *answer == "no" {
-			line = "rejected by " + s.person(party, said.Person)
-			if before != "" {
-				line = s.person(party, said.Person) + " has withdrawn"
-			}
+			line = describeNo(s.person(party, said.Person), said, party == study.By, before != "")
 			if said.Reason != "" {
 				line += fmt.Sprintf(": %q", said.Reason)
 			}
@@ -110,6 +107,19 @@ func (s *Service) answersSince(logged *loggedStudy, study *proposal.Study) (line
 		lines = append(lines, line)
 	}
 	return lines
+}
+
+// describeNo words a hospital's no for the log.
+func describeNo(who string, said *proposal.Statement, isProposer, hadApproved bool) string {
+	switch {
+	case said.Follows:
+		return who + " no longer takes part"
+	case isProposer:
+		return "stopped by " + who
+	case hadApproved || said.Begun:
+		return who + " has withdrawn"
+	}
+	return "rejected by " + who
 }
 
 // awaitsReason reports whether a study was aborted, and this hospital is about to learn why.
