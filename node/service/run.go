@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
+	"math"
 	"sync/atomic"
 
 	"consilium/model/report"
@@ -121,6 +122,11 @@ func (s *Service) compute(ctx context.Context, r *runningStudy) (err error) {
 	if j.Sums != nil && j.Sums.Beyond() != nil { // the error itself stays out of the log, since it contains counts of patients
 		s.hospital.Logger.Warn("this hospital has too few patients for some questions: `hospital-node study show` says why",
 			"study", r.study.Name)
+	}
+
+	// The round stays open for a hospital that an earlier sum requires, and so continues the moment that it is back.
+	if j.Sums != nil {
+		j.Sums.Wait = math.MaxInt64
 	}
 
 	_, err = j.Run(ctx, s.hospital, job.Options{

@@ -43,6 +43,27 @@ func TestAStudyNamesTheHospitalThatHasRejectedItAndThatItsSumNeeds(t *testing.T)
 	})
 }
 
+func TestAStudyGivesWayIfItsSumNeedsAHospitalThatHasRejectedIt(t *testing.T) {
+	long.SkipIfShort(t)
+
+	newDesk(t).play(t, four, 1, func(s *schedule) {
+		await := func(name string, ok func(*service.Listed) bool) {
+			s.until(func() error { return s.members[0].lists(name, ok) })
+		}
+
+		s.begin(s.remaining, "first", loopKind, draft{"rounds": "1"})
+		s.settle()
+		s.begin(s.remaining[:3], "second", loopKind, draft{"needs": "3"})
+		s.each(s.members[3:], (*member).reject, "second")
+		await("second", func(l *service.Listed) bool { return l.Paused != nil && l.Paused.EarlierStudy == "first" })
+
+		s.begin(s.remaining, "third", loopKind, draft{"rounds": "1"})
+		await("second", func(l *service.Listed) bool { return l.Ended != nil })
+		await("third", func(l *service.Listed) bool { return l.Results != "" })
+		s.settle()
+	})
+}
+
 func TestTwoRestoresInOneRoundAreAPauseThatWillNotEnd(t *testing.T) {
 	long.SkipIfShort(t)
 
