@@ -17,6 +17,7 @@ import (
 
 	"consilium/internal/base/account"
 	"consilium/internal/base/words"
+	"consilium/internal/core/removal"
 	"consilium/internal/core/snapshot"
 	"consilium/node"
 	"consilium/node/identity"
@@ -128,6 +129,10 @@ func examine(ctx context.Context, f *doctorFlags) (*doctorReport, error) {
 	}
 	if r.Settings, err = settingsOf(f, home); err != nil {
 		return nil, err
+	}
+
+	if notice := removal.Notice(f.home); notice != "" && f.roster == "" {
+		return r, r.examineRemoved(f.home, notice)
 	}
 
 	given := slices.ContainsFunc(r.Settings, func(s setting) bool { return s.Name == "data" && s.Value != "" })

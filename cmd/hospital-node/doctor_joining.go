@@ -62,6 +62,15 @@ func examineJoining(ctx context.Context, f *doctorFlags, settings node.Settings)
 	return r, &usageError{errors.New(stand)}
 }
 
+// examineRemoved completes the report on a hospital that was removed. It dials nobody, since the members admit it no longer.
+func (r *doctorReport) examineRemoved(dir, notice string) (err error) {
+	if r.Running, err = node.IsRunning(dir); err != nil {
+		return err
+	}
+	r.examineMachine(dir, []string{notice})
+	return &node.NotAdmittedError{Why: "this hospital was removed from " + r.Federation}
+}
+
 // tryListening checks that a node could listen on the home's addresses, by opening them for a moment.
 func tryListening(dir string, listen []string) error {
 	id, err := identity.Load(dir)

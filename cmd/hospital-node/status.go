@@ -15,6 +15,7 @@ import (
 	"consilium/internal/base/keyrequest"
 	"consilium/internal/base/words"
 	"consilium/internal/core/evidence"
+	"consilium/internal/core/removal"
 	"consilium/node"
 	"consilium/node/invitation"
 	"consilium/node/roster"
@@ -32,6 +33,9 @@ type statusReport struct {
 func describeMembership(dir string) (string, error) {
 	if !invitation.Begun(dir) {
 		return "", nil
+	}
+	if notice := removal.Notice(dir); notice != "" {
+		return notice + ".", nil
 	}
 	s, err := home.Membership(dir)
 	if err != nil {
@@ -148,8 +152,10 @@ func showStatus(ctx context.Context, a *app, dir string) (*statusReport, error) 
 	for _, problem := range problems {
 		a.printf("%s\n", problem)
 	}
-	for _, name := range sortedKeys(s.Unreachable) {
-		a.printf("%s: %s\n", name, s.Unreachable[name])
+	if removal.Notice(dir) == "" { // otherwise the network is not the cause
+		for _, name := range sortedKeys(s.Unreachable) {
+			a.printf("%s: %s\n", name, s.Unreachable[name])
+		}
 	}
 	for _, name := range sortedKeys(s.Refused) {
 		a.printf("refused %d messages of %s\n", s.Refused[name], name)

@@ -15,6 +15,7 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/internal/core/books"
+	"consilium/internal/core/removal"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/internal/streams"
@@ -260,9 +261,7 @@ func (m *Members) key(p protocol.Party) ed25519.PublicKey {
 // adopt installs the next roster in the home, or returns a *node.RemovedError if this hospital is not in it.
 func (m *Members) adopt(next *roster.Roster) (changed bool, err error) {
 	if _, in := next.Find(m.key(m.hospital.Self)); !in {
-		why := fmt.Sprintf("%s goes on without this hospital: %s have confirmed that", next.Federation,
-			words.And(invitation.Names(next)))
-		return false, &node.RemovedError{NotAdmittedError: node.NotAdmittedError{Why: why}}
+		return false, &node.RemovedError{NotAdmittedError: node.NotAdmittedError{Why: removal.Describe(m.home, next)}}
 	}
 
 	if next.JointKey && next.Paillier != m.hospital.Roster.Paillier {

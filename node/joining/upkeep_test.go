@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -13,6 +14,7 @@ import (
 
 	"consilium/internal/base/keyrequest"
 	"consilium/internal/base/wake"
+	"consilium/internal/core/removal"
 	"consilium/internal/test/await"
 	"consilium/internal/test/require"
 	"consilium/node"
@@ -79,6 +81,37 @@ func TestAChangeOfMembersIsNoticed(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestOnlyAQuorumProvesARemoval(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := runIdleMembers(t, 4)
+		leaving := all[3]
+		var hash string
+		require.NoError(t, all[0].update(func(s *invitation.State) error {
+			_, err := s.Remove(leaving.hospital.Name(4))
+			require.NoError(t, err)
+			next, err := s.Own()
+			require.NoError(t, err)
+			hash = next.Hash().String()
+			return nil
+		}))
+
+		for confirmed, m := range all[:3] {
+			time.Sleep(2 * idleInterval)
+			if notice := removal.Notice(leaving.home); notice != "" || !invitation.Begun(leaving.home) {
+				t.Fatalf("after %d confirmations: got %q, want an offer and no notice", confirmed, notice)
+			}
+			require.NoError(t, m.update(func(s *invitation.State) error { s.Confirmed = hash; return nil }))
+		}
+
+		await.Until(t, "h4 has the proof", func() bool { return strings.Contains(removal.Notice(leaving.home), "was removed") })
+		for _, m := range all[:3] {
+			if notice := removal.Notice(m.home); notice != "" {
+				t.Errorf("a remaining member reads %q", notice)
+			}
+		}
+	})
 }
 
 func TestARequestForAKeyWakesAllMembers(t *testing.T) {

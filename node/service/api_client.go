@@ -18,6 +18,7 @@ import (
 	"consilium/internal/base/serving"
 	"consilium/internal/base/socket"
 	"consilium/internal/base/words"
+	"consilium/internal/core/removal"
 	"consilium/node"
 )
 
@@ -153,6 +154,9 @@ func (c *Client) do(ctx context.Context, method, path string, body, result any) 
 			"repeat the command", c.home)
 	}
 	if err != nil {
+		if notice := removal.Notice(c.home); notice != "" {
+			return fmt.Errorf("%w on %s: %s", ErrNotRunning, c.home, notice)
+		}
 		return fmt.Errorf("%w on %s: start it with `hospital-node run --home %s`", ErrNotRunning, c.home, words.Shell(c.home))
 	}
 	defer response.Body.Close()

@@ -53,6 +53,12 @@ for time in "c stops" "and does not start again"; do
   expect "it says why" "*goes on without this hospital*" "$(tail -n 1 c.log)"
   service c
 done
+within 30 ended c
+for command in "study list" status doctor; do
+  said=$("$HN" $command --home c 2>&1)
+  expect "$command tells c what has happened" "*was removed*c/results*data remove --all*" "$said"
+  expect "and gives no false advice" 0 "$(grep -cE 'hospital-node (run|confirm)|cannot be reached|firewall' <<<"$said")"
+done
 
 stop d
 rm -r d

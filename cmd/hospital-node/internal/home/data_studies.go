@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"consilium/internal/core/books"
+	"consilium/internal/core/removal"
 	"consilium/internal/core/studyfiles"
 	"consilium/node"
 	"consilium/node/identity"
@@ -45,12 +46,13 @@ func readStudies(ctx context.Context, dir string, abandon []string) ([]*recorded
 		return nil, err
 	}
 
+	isRemoved := !running && removal.Notice(dir) != "" // its node will never run a proposed study again
 	studies := recordedStudies(events, settings.Name)
 	for _, s := range studies {
 		if p, found := proposals[s.hash]; found {
 			s.folder = node.StudyDir(dir, p.Hash)
 			takesPart := s.approved || s.began || p.Approved().Has(p.self)
-			s.open = takesPart && !books.IsOver(p.Study, p.self) && !studyfiles.IsDeleted(s.folder)
+			s.open = takesPart && !isRemoved && !books.IsOver(p.Study, p.self) && !studyfiles.IsDeleted(s.folder)
 		} else {
 			s.judgeByRecord(dir, abandon)
 		}
