@@ -277,16 +277,21 @@ func invite(a *app, dir string, names []string) (*foundReport, error) {
 	r.Invitations = reportInvitations(list)
 	printInvitations(a, r.Invitations)
 	if s.Current != nil { // a federation that is still being founded has had no study
-		a.printf("\n%s\n", describeReveals(names))
+		a.printf("\n%s\n", describeConsequences(s.Current, names))
 	}
 	return r, nil
 }
 
-// describeReveals warns of what the guard against differencing demands once these hospitals have joined or left.
-func describeReveals(names []string) string {
-	return fmt.Sprintf(`Warning: after this change, a study on tables that earlier studies have used needs reveals = ["%s"], which every `+
-		"hospital must accept. Comparing its totals with the earlier ones would show those of %s (docs/studies.md).",
-		strings.Join(names, `", "`), words.And(names))
+// describeConsequences warns of what studies will need once these hospitals have joined or left the current roster.
+func describeConsequences(current *roster.Roster, names []string) string {
+	text := fmt.Sprintf(`Warning: after this change, a study on tables that earlier studies have used needs reveals = ["%s"], which every `+
+		"hospital must accept. Comparing its totals with the earlier ones would show those of %s (docs/studies.md). "+
+		"With flags, add --reveals %s.", strings.Join(names, `", "`), words.And(names), strings.Join(names, " --reveals "))
+
+	if current.Paillier != "" {
+		text += "\n\nThe Paillier key ends with this change. Scheme paillier will need a new key, which takes minutes: hospital-node keys make"
+	}
+	return text
 }
 
 type removeReport struct {
@@ -310,6 +315,10 @@ func newRemove(a *app) *cobra.Command {
 }
 
 func remove(a *app, dir, name string) (*removeReport, error) {
+	s, err := home.Membership(dir)
+	if err != nil {
+		return nil, err
+	}
 	isMember, err := home.Remove(dir, name)
 	if err != nil {
 		return nil, err
@@ -322,7 +331,7 @@ func remove(a *app, dir, name string) (*removeReport, error) {
 		if wait := describeAwaitedStudy(dir); wait != "" {
 			a.printf("%s\n", wait)
 		}
-		a.printf("\n%s\n", describeReveals([]string{name}))
+		a.printf("\n%s\n", describeConsequences(s.Current, []string{name}))
 	} else {
 		a.printf("The invitation of %s is withdrawn.\n", name)
 	}

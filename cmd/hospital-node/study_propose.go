@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -63,6 +64,7 @@ func newStudyPropose(a *app) *cobra.Command {
 			if d.kind == fileKind {
 				return proposeStudy(cmd.Context(), a, f, d.studyFile)
 			}
+			d.keys.Reveals = slices.Compact(slices.Sorted(slices.Values(f.reveals))) // their order must not change the study
 			return (&flagProposal{app: a, design: d, studyFlags: f}).propose(cmd.Context())
 		}),
 	}
@@ -74,6 +76,7 @@ func newStudyPropose(a *app) *cobra.Command {
 	cmd.Flags().BoolVar(&f.again, "again", false, "with flags, - or [privacy]: propose a new study even if the same one exists")
 	cmd.Flags().BoolVar(&f.draft, "draft", false, "keep it local until somebody else at this hospital approves it")
 	f.defineReveals(cmd)
+	cmd.Flag("reveals").Usage = "consent to revealing the named hospital's own totals; with flags, also declare it; repeatable"
 	setShortHelp(cmd, proposeIntroduction, proposeExamples, proposeCommonFlags)
 	return cmd
 }

@@ -23,6 +23,7 @@ func TestHelpersAreInNoSum(t *testing.T) {
 		{`["h3"]`, EarlierSet{Members: members[:2]}, ""},
 		{`["h3"]`, EarlierSet{Members: members[:2], Missing: members[2:]}, ""},
 		{`[]`, EarlierSet{Members: members[:2]}, "anybody who has both results can work out h3's own totals"},
+		{`[]`, EarlierSet{Members: members[:2]}, `write helpers = ["h3"]`},
 		{`["h3"]`, EarlierSet{Members: members}, "h3 was in an earlier sum over these tables (1 January 0001) and helps without"},
 	} {
 		text := "name = \"s\"\nreveal = \"coefficients\"\nhelpers = " + c.helpers +

@@ -30,6 +30,7 @@ type SetError struct {
 	Time      time.Time // likewise
 	reason    int
 	reveals   []string // under which the study could run, if that takes more than Hospitals
+	helpers   []string // with which the study would cover the earlier set; nil if it can have none
 }
 
 // setError returns the error for hospitals whose presence or absence conflicts with the earlier sum p.
@@ -84,18 +85,17 @@ func (e *SetError) Error() string {
 	case setAdded:
 		now = is + " in this roster"
 		with = e.verb("With it", "With them")
-		var removals []string
-		for _, name := range e.Hospitals { // unlike invite, the command takes a single name
-			removals = append(removals, "`hospital-node remove "+name+"`")
+		remedy = fmt.Sprintf("This kind of study has no helpers, so it cannot leave out the patients of %s", e.names())
+		if e.helpers != nil {
+			remedy = fmt.Sprintf(`To use only the earlier members' patients, write helpers = ["%s"] in a study file`,
+				strings.Join(e.helpers, `", "`))
 		}
-		remedy = fmt.Sprintf("To run the study among the earlier members, type %s, and invite %s again afterwards", words.And(removals),
-			e.names())
 	}
 
 	reveals := words.Add(slices.Clone(e.reveals), e.Hospitals...)
 	return fmt.Sprintf("%s and %s. %s, anybody who has both results can work out %s. %s. "+
-		"To show these totals to everybody, write reveals = [\"%s\"]", e.Earlier(), now, with, OwnTotals(e.Hospitals), remedy,
-		strings.Join(reveals, `", "`))
+		`To show these totals to everybody, write reveals = ["%s"], or add --reveals %s to a proposal by flags`,
+		e.Earlier(), now, with, OwnTotals(e.Hospitals), remedy, strings.Join(reveals, `", "`), strings.Join(reveals, " --reveals "))
 }
 
 func (e *SetError) names() string { return words.And(e.Hospitals) }

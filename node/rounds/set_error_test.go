@@ -24,9 +24,14 @@ func TestOnlyAHospitalOutsideTheRosterIsToBeInvited(t *testing.T) {
 	}
 }
 
-func TestNewMembersAreToBeRemovedOneByOne(t *testing.T) {
-	const want = "`hospital-node remove chur` and `hospital-node remove erfurt`"
-	if got := setError(&store.Sum{}, setAdded, "chur", "erfurt").Error(); !strings.Contains(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+func TestATaskIsAdvisedToRevealNewMembers(t *testing.T) {
+	members := []store.Member{{Name: "bern", Key: "1"}, {Name: "chur", Key: "2"}, {Name: "erfurt", Key: "3"}}
+	rule := setRule{required: reasons{}, barred: reasons{}}
+	rule.add(&store.Sum{Members: members[:1]}, &Sums{study: &study.Study{Task: "heart"}, members: members})
+
+	for text, want := range map[string]bool{"--reveals chur --reveals erfurt": true, "helpers = ": false, "remove": false} {
+		if got := strings.Contains(rule.impossible.Error(), text); got != want {
+			t.Errorf("the refusal has %q: %v, want %v:\n%v", text, got, want, rule.impossible)
+		}
 	}
 }

@@ -68,7 +68,8 @@ func (s *Service) checkConsents(spec *study.Study, codes []string) error {
 	all := consentsAmong(s.hospital.Roster, spec)
 	for _, code := range codes {
 		if !slices.ContainsFunc(all, func(c Consent) bool { return c.Code == code }) {
-			return fmt.Errorf("%s does not ask you to accept %q: leave that out", spec.Name, code)
+			return fmt.Errorf("%s does not ask you to accept %q: leave that out. A study file asks for that with its key reveals",
+				spec.Name, code)
 		}
 	}
 

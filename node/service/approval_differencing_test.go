@@ -50,7 +50,7 @@ func TestNewMemberLearnsOfEarlierSets(t *testing.T) {
 			t.Fatal("it is proposed")
 		}
 		for _, part := range []string{
-			"H1, H2 and H3 would reject it", name + " was not in an earlier sum", "3 May 2026", "hospital-node remove " + name,
+			"H1, H2 and H3 would reject it", name + " was not in an earlier sum", "3 May 2026", `helpers = ["` + name,
 		} {
 			if !strings.Contains(err.Error(), part) {
 				t.Errorf("it does not say %q: %v", part, err)
