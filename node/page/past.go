@@ -83,8 +83,14 @@ func (c recordedStudy) milestones(own string) (lines []entry) {
 		case record.Asked:
 			text = who + " proposed the study."
 		case record.Answered:
-			text = who + " approved it."
-			if e.Answer == "no" {
+			switch {
+			case e.Answer != "no":
+				text = who + " approved it."
+			case e.Follows:
+				text = who + " took no further part." + reason
+			case e.Hospital == c.Last(record.Asked).Hospital:
+				text = who + " stopped it." + reason
+			default:
 				text = who + " rejected it." + reason
 			}
 			if e.Note != "" {

@@ -178,13 +178,17 @@ func (p *Server) decisions(f *service.Shown) (all []saidView) {
 		switch {
 		case d.Stage == proposal.No && !d.Follows:
 			line = saidView{Text: name + " rejected", Class: "no"}
-			if d.Begun {
+			if d.Hospital == f.AskedBy {
+				line.Text = name + " stopped it"
+			} else if d.Begun {
 				line.Text = name + " withdrew"
 			}
 		case d.Stage != "" && !d.Follows:
 			line = saidView{Text: name + " approved"}
 		case d.Hospital == p.hospital.Name(p.hospital.Self):
 			line.Text = name + ": you"
+		case d.Stage == "" && !d.Connected && !f.State.Closed():
+			line.Text += ", and is offline"
 		}
 		if d.Person != "" && !d.Follows {
 			line.Text += ": " + d.Person

@@ -289,17 +289,19 @@ func (s *Service) describeState(study *proposal.Study, l Listed, c condition.Con
 	case l.State == proposal.Over && end.Reason != "":
 		return "Stopped without results: " + l.Ended.Reason
 	case l.State == proposal.Over:
-		return l.Ended.String()
+		return describeEnd(study, l.AskedBy, l.Ended)
 	case l.Mine == "":
 		return "Waits for your decision."
+	case l.Mine == "no" && study.Said(s.hospital.Self).Follows:
+		return self + " no longer takes part."
+	case l.Mine == "no" && study.By == s.hospital.Self:
+		return self + " has stopped it."
 	case l.Mine == "no" && study.Said(s.hospital.Self).Begun:
 		return self + " has withdrawn."
 	case l.Mine == "no":
 		return self + " has rejected it."
 	case l.State == proposal.Asked:
-		undecided := s.displayNames(protocol.AllOf(s.hospital.Parties()), func(p protocol.Party) bool { return study.Said(p) == nil })
-		return strings.TrimSpace(words.And(undecided) + words.Plural(len(undecided), " has", " have") + " not decided yet. " +
-			s.peers.describeUpgrades(study))
+		return strings.TrimSpace(describeUndecided(l.Decisions) + " " + s.peers.describeUpgrades(study))
 		// An upgrade is named as the obstacle only while no study runs here. If this study runs, the book has decided that it can begin
 		// without the incompatible hospitals. If another one runs, this one has to wait for it whatever the versions are.
 	case l.State == proposal.Waiting && s.running == nil && s.peers.describeUpgrades(study) != "":
@@ -322,16 +324,6 @@ func (s *Service) describeState(study *proposal.Study, l Listed, c condition.Con
 		return "Approved. The study starts now."
 	}
 	return s.describeProgress(study, c)
-}
-
-// displayNames returns the capitalised names of the members of a set for which keep is true.
-func (s *Service) displayNames(set protocol.Set, keep func(protocol.Party) bool) (names []string) {
-	for _, party := range set.Parties() {
-		if keep(party) {
-			names = append(names, words.Name(s.hospital.Name(party)))
-		}
-	}
-	return names
 }
 
 // describeEnding returns why a study has ended without results. It prefers the reason for an abort, then a person's rejection, the first

@@ -138,7 +138,7 @@ func (s *Service) logState(study *proposal.Study) {
 	case proposal.Over:
 		why := whyAborted(s.hospital.Home, study)
 		if why == "" {
-			why = s.describeEnding(s.entryOf(study)).String()
+			why = describeEnd(study, s.hospital.Name(study.By), s.describeEnding(s.entryOf(study)))
 		}
 		s.log(study, "stopped without results: "+why)
 	}

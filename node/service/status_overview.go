@@ -59,7 +59,7 @@ func (s *Service) publishOverview() {
 		o.ended[study.Name] = ""
 		switch {
 		case state == proposal.Over:
-			o.ended[study.Name] = s.describeEnding(s.entryOf(study)).String()
+			o.ended[study.Name] = describeEnd(study, s.hospital.Name(study.By), s.describeEnding(s.entryOf(study)))
 		case state == proposal.Finished:
 		case mine == nil:
 			o.undecided = append(o.undecided, study.Name)
