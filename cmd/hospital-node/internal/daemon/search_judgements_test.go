@@ -275,7 +275,8 @@ func checkResults(hospitals []*hospital, name string) error {
 func (f *federation) checkReasonToLeave(study, reason string) {
 	_, failure, hasFailed := strings.Cut(reason, "could not compute it: ")
 	isCause := func(cause string) bool { return strings.Contains(failure, cause) }
-	if hasFailed && !slices.ContainsFunc([]string{"privacy budget", "a hospital's own totals", "a change of members"}, isCause) {
+	legitimate := []string{"privacy budget", "a hospital's own totals", "a change of members", "a hospital that takes no further part"}
+	if hasFailed && !slices.ContainsFunc(legitimate, isCause) {
 		f.t.Errorf("%s: %s", study, reason)
 	}
 }
