@@ -237,8 +237,9 @@ func (f *ageingFederation) awaitEnd(hash string) {
 func (f *ageingFederation) ask(command, word string) (facts, using string) {
 	reader := studyReaders[command]
 	arguments := strings.NewReplacer("OUT", filepath.Join(f.t.TempDir(), "out"), "TABLE", f.path("chur.csv")).Replace(reader.arguments)
+	line := append(strings.Fields(command+" "+arguments), word, "--json", "--quiet", "--home", f.path("bern"))
 	var stdout, stderr bytes.Buffer
-	execute(f.t.Context(), append(strings.Fields(command+" "+arguments), word, "--json", "--quiet", "--home", f.path("bern")), &stdout, &stderr)
+	execute(f.t.Context(), line, &stdout, &stderr)
 
 	var fields map[string]any
 	require.NoError(f.t, json.Unmarshal(stdout.Bytes(), &fields))

@@ -80,7 +80,7 @@ func describeRefresh(e *catalogue.Entry, j *job.Job) []string {
 	return nil
 }
 
-// sharesSums reports whether two studies ask the same question, or one reads all variables of the other, as a model with a further term does.
+// sharesSums reports whether two studies ask the same question, or one reads all variables of the other.
 func sharesSums(a, b *study.Study) bool {
 	fewer := a.VariablesRead()
 	more := b.VariablesRead()

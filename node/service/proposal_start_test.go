@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -39,6 +40,9 @@ func TestValidationKnowsTheTrainingPatients(t *testing.T) {
 	}
 
 	training, _ := run("rounds = 1\n", "")
+	if got := f.read(1, training).Summary; !regexp.MustCompile(`^Trains with .*: test \w+ \d`).MatchString(got) {
+		t.Errorf("the training is listed as %q, want its program and a test figure", got)
+	}
 	start := fmt.Sprintf("start = %q\n", training[:16])
 	if _, r := run(start, "validate = true\n"); !strings.Contains(r.Text(), `was trained on patients of this federation, in the study "images"`) {
 		t.Error(r.Text())

@@ -126,7 +126,7 @@ func whyAborted(home string, p *proposal.Study) string {
 // fetchResults starts to fetch the results that this hospital lacks of studies that have ended. It tries the local disk first: a
 // result saved just before a crash may not have been announced, and then no other hospital would fetch it from here.
 //
-// Folders are numbered as they are written. So the studies of one name are fetched oldest first, and a restored home numbers them as before.
+// Folders are numbered as they are written. Fetching those of one name oldest first lets a restored home number them as before.
 func (s *Service) fetchResults(ctx context.Context) {
 	awaited := map[string]bool{} // the names under which an older result is on its way
 	for _, study := range s.book.Studies() {

@@ -20,7 +20,8 @@ func homeWith(t *testing.T, studies string) (home string, entries []*Entry) {
 	home = t.TempDir()
 	for i, study := range strings.Split(studies, ",") {
 		words := strings.Fields(study)
-		e := &Entry{Hash: hashOf(words[0]), Name: words[1], State: proposal.State(words[2]), Proposed: time.Date(2026, 3, 3+i, 0, 0, 0, 0, time.UTC)}
+		e := &Entry{Hash: hashOf(words[0]), Name: words[1], State: proposal.State(words[2])}
+		e.Proposed = time.Date(2026, 3, 3+i, 0, 0, 0, 0, time.UTC)
 		entries = append(entries, e)
 
 		for _, name := range words[3:] {

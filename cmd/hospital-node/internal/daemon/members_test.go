@@ -1,6 +1,9 @@
 package daemon
 
 import (
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -78,5 +81,38 @@ func TestAStudyThatBeginsDuringAChangeOfMembersDoesNotBlockIt(t *testing.T) {
 		})
 		f.each(f.members[1:3], (*member).confirm, code)
 		f.each(f.members[:3], (*member).hasRoster, code)
+	})
+}
+
+func TestLostNamesakesOfTwoRostersGetTheirFoldersBack(t *testing.T) {
+	long.SkipIfShort(t)
+
+	simulate(t, 4, func(t *testing.T, f *federation) {
+		remaining := f.members[:3]
+		f.run(f.members, "pilot", training)
+		code, err := remaining[0].remove(f.members[3])
+		require.NoError(t, err)
+		f.each(remaining, (*member).confirm, code)
+		f.each(remaining, (*member).hasRoster, code)
+		f.members[3].stop()
+		f.run(remaining, "pilot", training)
+
+		m := remaining[1]
+		before, err := m.client.List(t.Context())
+		require.NoError(t, err)
+		m.stop()
+		for _, folder := range []string{"results", "studies"} {
+			require.NoError(t, os.RemoveAll(filepath.Join(m.dir, folder)))
+		}
+
+		m.start()
+		for _, want := range before {
+			f.until(func() error {
+				return m.lists(want.Hash, func(l *service.Listed) bool { return l.Results == want.Results })
+			})
+			if !strings.Contains(want.Summary, "patients, test ") {
+				t.Errorf("the task is listed as %q, want its patients and a test figure", want.Summary)
+			}
+		}
 	})
 }
