@@ -1,10 +1,14 @@
 package service
 
 import (
+	"log/slog"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
 
+	"consilium/internal/test/require"
 	"consilium/node/proposal"
 )
 
@@ -41,4 +45,22 @@ func TestAProposersStopIsNoRejection(t *testing.T) {
 			}
 		}
 	})
+}
+
+// captureLog restarts a hospital, and returns a function that reads its log.
+func (f *federation) captureLog(i int) func() string {
+	log, err := os.Create(filepath.Join(f.t.TempDir(), "log"))
+	require.NoError(f.t, err)
+	f.t.Cleanup(func() { log.Close() })
+
+	f.end(i)
+	f.logger = slog.New(slog.NewTextHandler(log, nil))
+	f.start(i)
+	f.logger = nil
+
+	return func() string {
+		text, err := os.ReadFile(log.Name())
+		require.NoError(f.t, err)
+		return string(text)
+	}
 }

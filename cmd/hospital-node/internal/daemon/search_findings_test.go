@@ -43,6 +43,34 @@ func TestAStudyNamesTheHospitalThatHasRejectedItAndThatItsSumNeeds(t *testing.T)
 	})
 }
 
+func TestWaitingForAHospitalThatASumNeedsIsNoFailure(t *testing.T) {
+	long.SkipIfShort(t)
+
+	newDesk(t).play(t, four, 1, func(s *schedule) {
+		s.begin(s.remaining, "first", loopKind, draft{"rounds": "1"})
+		s.settle()
+		absent := s.remaining[3]
+		absent.stop()
+		s.begin(s.remaining[:3], "second", loopKind, draft{"needs": "3", "rounds": "1"})
+
+		waitsForH4 := func(l *service.Listed) bool {
+			return !l.Troubled && l.Paused != nil && l.Paused.EarlierStudy == "first" && slices.Equal(l.Paused.Missing, []string{"h4"})
+		}
+		s.until(func() error { return s.members[0].lists("second", waitsForH4) })
+		for range 20 {
+			s.pass(7 * time.Second)
+			for _, m := range s.members[:3] {
+				require.NoError(s.t, m.lists("second", waitsForH4))
+			}
+		}
+
+		absent.start()
+		s.each(s.members[3:], (*member).approve, "second")
+		s.pass(15 * time.Second) // half of the pause after a failure
+		require.NoError(s.t, s.members[0].lists("second", func(l *service.Listed) bool { return l.Results != "" }))
+	})
+}
+
 func TestAStudyGivesWayIfItsSumNeedsAHospitalThatHasRejectedIt(t *testing.T) {
 	long.SkipIfShort(t)
 
