@@ -32,7 +32,9 @@ func Subtracted(questions []string) (names []string) {
 		return nil
 	}
 	e, err := analysis.Parse(questions[0])
-	fillsGaps := func(argument formula.Expr) bool { return isOperator(argument, "=") && argument.Args[0].Text == "missing" }
+	fillsGaps := func(argument formula.Expr) bool {
+		return isOperator(argument, "=") && argument.Args[0].Text == "missing"
+	}
 	if err != nil || !isNetwork(e) || !slices.ContainsFunc(e.Args, fillsGaps) {
 		return nil
 	}
