@@ -35,3 +35,12 @@ func TestATaskIsAdvisedToRevealNewMembers(t *testing.T) {
 		}
 	}
 }
+
+func TestARepeatedRoundNamesTheMissingHospitalFromItsStart(t *testing.T) {
+	for _, want := range []*SetError{nil, setError(&store.Sum{}, setMissing, "chur")} {
+		s := &Sums{rule: setRule{refused: want, required: reasons{1: {}}}}
+		if got := s.missed(protocol.Status{Phase: protocol.Describe, Waiting: []protocol.Party{1}}); got != want {
+			t.Errorf("got %v, want %v", got, want)
+		}
+	}
+}

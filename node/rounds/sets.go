@@ -132,11 +132,13 @@ func (g guard) Missed(status protocol.Status) error {
 
 // missed explains why a round is waiting for a hospital that it would otherwise drop, or returns nil.
 func (s *Sums) missed(status protocol.Status) *SetError {
-	if status.Phase < protocol.Commit || status.Phase >= protocol.Open {
+	if status.Phase >= protocol.Open {
 		return nil
 	}
-	// After phase Commit only a refused set holds up the round. During it, so does a required hospital that has not committed.
-	if s.rule.refused != nil || status.Phase > protocol.Commit {
+
+	// A refused set holds up the round, and from the start any round that repeats it. During phase Commit, so does a required hospital
+	// that has not committed.
+	if s.rule.refused != nil || status.Phase != protocol.Commit {
 		return s.rule.refused
 	}
 
