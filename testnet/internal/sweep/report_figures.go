@@ -68,13 +68,10 @@ func (r *Report) qualityFigure(metric string) figure.Figure {
 // black is a figure.Curve.Colour.
 const black = 7
 
-// withBaselines adds to a figure of quality the levels that are reached without a federation.
-func (r *Report) withBaselines(f figure.Figure, metric string) figure.Figure {
-	_, x, _ := r.rates()
-
-	// The baselines of each seed are reduced to one figure, since a split gives the same name to other patients in every seed.
+// baselineLevels returns, by seed, the levels that are reached without a federation. The hospitals of each seed are reduced to the best and
+// the median one, since a split gives the same name to other patients in every seed.
+func (r *Report) baselineLevels(metric string) (pooled, bestAlone, medianAlone sample) {
 	rule := ruleOf(metric)
-	var pooled, bestAlone, medianAlone sample
 	for _, b := range r.baselines {
 		pooled = pooled.with(b.Pooled.value(metric))
 
@@ -92,6 +89,13 @@ func (r *Report) withBaselines(f figure.Figure, metric string) figure.Figure {
 		bestAlone = bestAlone.with(best)
 		medianAlone = medianAlone.with(alone.quantile(0.5))
 	}
+	return pooled, bestAlone, medianAlone
+}
+
+// withBaselines adds those levels to a figure of quality.
+func (r *Report) withBaselines(f figure.Figure, metric string) figure.Figure {
+	_, x, _ := r.rates()
+	pooled, bestAlone, medianAlone := r.baselineLevels(metric)
 
 	colour := 0 // that of its place
 	if r.compares() {

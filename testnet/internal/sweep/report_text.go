@@ -40,6 +40,7 @@ func (r *Report) Text() string {
 
 	fmt.Fprintf(&b, "%s\n\n", strings.Join(r.conclusion(), "\n"))
 	fmt.Fprintf(&b, "%s\n\n%s\n", r.introduction(), aligned(r.summary()))
+	b.WriteString(r.describeAlone())
 	if len(r.sweptRates()) == 1 {
 		fmt.Fprintf(&b, "%s\n%s\n", aligned(r.durationTable()), aligned(r.quorumTable()))
 	}
@@ -50,6 +51,17 @@ func (r *Report) Text() string {
 		fmt.Fprintf(&b, "%s\n", note)
 	}
 	return b.String()
+}
+
+// describeAlone returns a paragraph that shows whether joining has helped, or "" if the sweep has no baselines.
+func (r *Report) describeAlone() string {
+	for _, metric := range r.metrics() {
+		if _, best, median := r.baselineLevels(metric); len(best) > 0 {
+			return fmt.Sprintf("Training alone, the best hospital reaches a mean %s of %s, and the median one %s.\n\n", metric,
+				formatScore(best.mean()), formatScore(median.mean()))
+		}
+	}
+	return ""
 }
 
 func (r *Report) introduction() string {
