@@ -195,7 +195,7 @@ func (r *manifestReader) pairs(s *scenario) error {
 func (r *manifestReader) settings(mode string) study.Study {
 	settings := r.Study
 	settings.Name = cmp.Or(settings.Name, r.Name)
-	if r.demo.StudyFile != "" { // its deadlines are for a real network, and a demo would sit them out by the clock
+	if r.demo.StudyFile != "" && len(r.Faults) > 0 { // its deadlines are for a real network, and a demo would sit them out by the clock
 		settings.Tick = ""
 		settings.Deadlines = study.Deadlines{}
 	}
