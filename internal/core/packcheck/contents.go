@@ -10,8 +10,10 @@ type rowContents struct {
 
 func newRowContents(lines *table.Lines, ignored map[string]bool) rowContents {
 	isRunning := map[int]bool{}
-	for column := range lines.Names {
-		isRunning[column] = countsRows(lines.Rows, column)
+	if len(lines.Rows) > 0 {
+		for column := range lines.Rows[0].Cells {
+			isRunning[column] = countsRows(lines.Rows, column)
+		}
 	}
 
 	c := rowContents{counts: map[uint64]int{}}

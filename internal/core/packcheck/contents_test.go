@@ -4,30 +4,23 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
-
-	"consilium/model/table"
 )
 
 func TestRunningNumbersAreNoEvidence(t *testing.T) {
 	for format, first := range map[string]int{"%d": 1, "%v": 1001, "P%04d": 0} {
-		draw := func(seed uint64, rows int) (lines *table.Lines, text []byte) {
+		draw := func(seed uint64, rows int) string {
 			r := rand.New(rand.NewPCG(seed, 0))
-			lines = &table.Lines{Names: []string{"id", "smoker", "died"}}
+			text := []byte("id,smoker,died\n")
 			for i := range rows {
-				cells := [][]byte{fmt.Appendf(nil, format, first+i), {"001"[r.IntN(3)]}, {"00001"[r.IntN(5)]}}
-				lines.Rows = append(lines.Rows, table.Line{Cells: cells})
-				text = fmt.Appendf(text, "%s,%s,%s\n", cells[0], cells[1], cells[2])
+				text = fmt.Appendf(text, format+",%d,%d\n", first+i, r.IntN(3)/2, r.IntN(5)/4)
 			}
-			return lines, text
+			return string(text)
 		}
 
-		patients, _ := draw(0, 2000)
-		index := newRowIndex(patients)
-		for seed := range uint64(31) {
-			_, sample := draw(seed, 50)
-			if isCopy := seed == 0; index.occursIn(sample) != isCopy {
-				t.Errorf("%s from %d: the sample of seed %d counts as patients: %v, want %v", format, first, seed, !isCopy, isCopy)
-			}
+		p := patientsOf(t, draw(0, 2000))
+		expect(t, p, "copy.csv", draw(0, 50), Rows)
+		for seed := range uint64(30) {
+			expect(t, p, "sample.csv", draw(1+seed, 50), SameColumns)
 		}
 	}
 }
