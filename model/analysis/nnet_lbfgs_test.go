@@ -176,8 +176,13 @@ func TestLBFGSNeverReturnsToAModel(t *testing.T) {
 // TestLBFGSHasTheSameBits is TestSameBits for a training with an absence, also at a hospital that restarts after every sum.
 func TestLBFGSHasTheSameBits(t *testing.T) {
 	tables := unlikeHospitals()
+	for row := 0; row < tables[0].Rows; row += 9 {
+		tables[0].Columns["hba1c"][row] = math.NaN()
+	}
+
+	const network = `died ~ age + bmi + hba1c, hidden = 3, decay = 0.1, rounds = 50, missing = "typical", simplify = TRUE`
 	read := func() Together {
-		return slices.Concat(lbfgsQuestion(t, "died ~ age + bmi + hba1c, hidden = 3, decay = 0.1, rounds = 50", ward),
+		return slices.Concat(lbfgsQuestion(t, network, ward),
 			lbfgsQuestion(t, "bmi ~ age*hba1c, decay = 1", ward))
 	}
 
@@ -207,7 +212,7 @@ func TestLBFGSHasTheSameBits(t *testing.T) {
 			}
 		}
 
-		if got, want := fmt.Sprintf("%.8x", digest.Sum(nil)), "0b56c26c7f74f2c3"; got != want {
+		if got, want := fmt.Sprintf("%.8x", digest.Sum(nil)), "b8d184c07a9b480f"; got != want {
 			t.Errorf("restarts %v: the states have the hash %s, want %s", restarts, got, want)
 		}
 	}
