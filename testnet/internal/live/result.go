@@ -47,13 +47,16 @@ func fetchResult(ctx context.Context, node *standing.Resident, study *service.Li
 	r.Another = fmt.Sprintf("hospital-node study propose --home %s --outcome COLUMN", words.Shell(node.Home))
 	r.addAnswers(answers, predict)
 
-	// A program or a task has no answers, but a report of its training.
-	if len(answers) == 0 && study.Trains {
+	if study.Trains {
 		reports, err := node.Client().Training(ctx, study.Hash, 0)
 		if err != nil {
 			return nil, err
 		}
-		r.Text = curve.Texts(reports)
+		if len(answers) == 0 { // a program or a task has only a report of its training
+			r.Text = curve.Texts(reports)
+		} else if len(reports) == 1 {
+			r.Text += describeGain(reports[0])
+		}
 	}
 	folder = results.Folder(node.Home, folder)
 	if results.HasTrained(folder) {
@@ -62,6 +65,19 @@ func fetchResult(ctx context.Context, node *standing.Resident, study *service.Li
 
 	r.Text = strings.TrimSpace(strings.TrimSpace(r.Text) + "\n\nThe results are in " + folder + ".")
 	return r, nil
+}
+
+// describeGain compares a network with the one that the reporting hospital has trained alone. It returns "" if there is none.
+func describeGain(r curve.Report) string {
+	const metric = "accuracy"
+	for _, own := range r.Own {
+		joint := curve.At(own.Points, r.Chosen).Metrics
+		if own.Alone != nil && joint != nil {
+			return fmt.Sprintf("On its own test patients, %s gets an %s of %s with this model, and %s if it trains alone.",
+				words.Name(own.Hospital), metric, curve.Format(joint, metric), curve.Format(own.Alone, metric))
+		}
+	}
+	return ""
 }
 
 // addAnswers counts the refusals, and completes the command that predicts for each model.

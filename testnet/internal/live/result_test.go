@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/base/curve"
 	"consilium/node/proposal"
 	"consilium/node/service"
 )
@@ -43,4 +44,14 @@ func TestNoFaultHasTheButtonOfAPace(t *testing.T) {
 	if page := newScript("north", "south", "east").render(t, ""); strings.Count(page, ">Slow<") != 1 {
 		t.Errorf("want one button Slow in\n%s", page)
 	}
+}
+
+func TestAResultSaysWhetherJoiningHasHelped(t *testing.T) {
+	own := curve.Own{Hospital: "north", Points: []curve.Point{{Round: 3, Metrics: map[string]float64{"accuracy": 0.8}}}}
+	if got := describeGain(curve.Report{Chosen: 3, Own: []curve.Own{own}}); got != "" {
+		t.Errorf("without a model of its own: %s", got)
+	}
+
+	own.Alone = map[string]float64{"accuracy": 0.7}
+	expectAll(t, describeGain(curve.Report{Chosen: 3, Own: []curve.Own{own}}), "North gets an accuracy of 0.800 with this model, and 0.700 if")
 }
