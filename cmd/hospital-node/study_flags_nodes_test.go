@@ -111,7 +111,7 @@ func TestADraftKeepsItsFlagsAndColumns(t *testing.T) {
 	w.expect(w.run(exitOK, "study show pilot --home testnet/bern --files shown"), "Office")
 	w.expect(w.read("shown/study.toml"), `purpose = "Why"`, `scheme = "masked"`, "epsilon = 3", "rounds = 3")
 
-	// A partner with the same header needs no mapping, and one with another is told how to get it.
+	// A partner with the same header needs no mapping, and one with another gets instructions for it.
 	w.run(exitOK, "study approve --home testnet/chur "+w.latestStudy("testnet/chur", 1))
 	refused := w.start("study approve --home testnet/aachen " + w.latestStudy("testnet/aachen", 1))
 	refused.wait()

@@ -156,7 +156,7 @@ func TestOnlyAMeanRevealsTheRowWithAGap(t *testing.T) {
 	}
 }
 
-// This leak remains, and approvers are told: ever − former is 1 only for the patient whose smoking has become "never".
+// This leak remains, and approvers are warned: ever − former is 1 only for the patient whose smoking has become "never".
 func TestALoneCombinationOfLevelsRevealsARow(t *testing.T) {
 	for name, smoking := range map[string]float64{"filled": math.NaN(), "joined": 2} {
 		tables := withLonePatient(func(p patient) { p["smoking"] = smoking })
