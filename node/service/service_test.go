@@ -16,6 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"consilium/internal/base/durable"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -84,7 +85,8 @@ func (f *federation) start(i int) {
 		if written != nil {
 			written(i, cancel)
 		}
-		return os.WriteFile(filepath.Join(folder, "state"), state, 0o600)
+		// The folder of a training is already in its place, so a test may read the file as soon as it exists.
+		return durable.WriteFile(filepath.Join(folder, "state"), state, 0o600)
 	}
 	hook := f.hook
 	s, err := New(h, Options{
