@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Runs the steps of the gate. The script that sources this file stands in the project's root, defines a function step_NAME for each
-# step, lists those of the whole gate in $all, and calls run_steps.
+# step, lists those of the whole gate in $all, and calls run_steps. A function unread_by_NAME may list files that its step does not read,
+# each ended by a NUL.
 
 # Each step leaves STEP.log with its output, STEP.tests with the times of its tests, and STEP.passed if it need not run again.
 logs=$PWD/.ci/logs
@@ -44,7 +45,7 @@ run_steps() {
 
 run_step() {
   local name=$1 began=$SECONDS before code verdict=passed
-  before=$(fingerprint)
+  before=$(fingerprint "$name")
   rm -f "$logs/$name.passed" "$scratch/left-out"
   export TEST_TIMES=$logs/$name.tests
   : >"$TEST_TIMES"
@@ -63,7 +64,7 @@ run_step() {
   elif [ -e "$scratch/left-out" ]; then
     verdict=incomplete
     incomplete+=("$name")
-  elif [ -n "$before" ] && [ "$before" = "$(fingerprint)" ]; then
+  elif [ -n "$before" ] && [ "$before" = "$(fingerprint "$name")" ]; then
     echo "$before" >"$logs/$name.passed"
   fi
   echo "== $name $verdict in $((SECONDS - began)) s"
@@ -84,16 +85,26 @@ left_out() {
 
 # has_passed STEP: succeeds if the step has passed on this tree. Steps outside $all search for new failures, and always run.
 has_passed() {
-  [[ " $all " == *" $1 "* && -s $logs/$1.passed && $(<"$logs/$1.passed") == "$(fingerprint)" ]]
+  [[ " $all " == *" $1 "* && -s $logs/$1.passed && $(<"$logs/$1.passed") == "$(fingerprint "$1")" ]]
 }
 
-# fingerprint prints a hash of what a verdict depends on: the files that git does not ignore, whether committed or not, the
-# toolchain, the user, and the variables that tests read. It prints nothing in CI, or where git cannot list the files.
+# fingerprint STEP: prints a hash of what the step's verdict depends on: its files, the toolchain, the user, and the variables that tests
+# read. It prints nothing in CI, or where git cannot list the files.
 fingerprint() {
   local tree
   [ -z "${CI:-}" ] || return 0
-  tree=$(export GIT_INDEX_FILE=$scratch/index && git add --all 2>/dev/null && git write-tree) || return 0
+  tree=$(GIT_INDEX_FILE=$scratch/index tree_of "$1") || return 0
   { echo "$tree $UID"; go version; env | sed -n '/^CONSILIUM_/p' | sort; } | git hash-object --stdin
+}
+
+# tree_of STEP: prints a hash of the files that git does not ignore, whether committed or not, without those that the step does not read.
+# It overwrites git's index.
+tree_of() {
+  git add --all 2>/dev/null || return
+  if declare -F "unread_by_$1" >/dev/null; then
+    "unread_by_$1" | git update-index --force-remove -z --stdin || return
+  fi
+  git write-tree
 }
 
 add_row() { rows+=("$(printf '%-12s %-10s %7s %18s' "$@")"); }

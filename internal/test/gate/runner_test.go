@@ -18,6 +18,7 @@ source "$1"
 step_breaks() { false; echo "went on after an error"; }
 step_pipe() { false | cat; }
 step_good() { for i in {1..25}; do echo "$i package Test$i"; done >>"$TEST_TIMES"; echo "output of good"; }
+unread_by_good() { git ls-files -z '*.md'; }
 step_lacking() { left_out "no browser"; }
 step_edits() { echo more >>source; }
 step_search() { true; }
@@ -109,6 +110,20 @@ func TestGateSkipsOnlyWhatHasPassedOnThisTree(t *testing.T) {
 	p.check("good good", "good passed, good skipped", 0)
 	p.ci = "true"
 	p.check("good", "good passed", 0)
+}
+
+func TestAStepIsNotRepeatedForAFileThatItDoesNotRead(t *testing.T) {
+	p := newProject(t)
+	p.check("good", "good passed", 0)
+
+	p.write("a manual.md", "changed")
+	p.check("good", "good skipped", 0)
+
+	p.write("source", "changed")
+	p.check("good", "good passed", 0)
+	if _, err := os.Stat(filepath.Join(p.dir, ".git", "index")); err == nil {
+		t.Error("the gate has written the repository's own index")
+	}
 }
 
 func TestProcessorTimeIsThatOfAStepsProcesses(t *testing.T) {
