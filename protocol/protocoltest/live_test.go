@@ -21,8 +21,7 @@ func TestLiveWhenTheNetworkIs(t *testing.T) {
 				if kind != "" {
 					opt.Faults = []Fault{lieOf(kind, 1+int(seed)%opt.Thresholds.Parties, phase)}
 				}
-				// In sliced rounds, seed 7 with equivocate:4@1:describe names the honest hospital 1.
-				if v.name != "packed" && v.name != "sliced" && v.means(kind, phase) && takes() {
+				if v.name != "packed" && v.means(kind, phase) && takes() {
 					unopened += mustStand(t, opt).Unopened
 				}
 			}
