@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"gonum.org/v1/gonum/floats"
+
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/fitted"
@@ -179,6 +181,32 @@ func TestNoFigureIsSummedTwiceAtTheSameWeights(t *testing.T) {
 	training := all.Trainings(known)[0]
 	if got, want := float64(all.Answer(known)[0].Glance["accuracy"]), training.Curve[training.BestRound].Metrics["accuracy"]; got != want {
 		t.Errorf("the answer has the accuracy %v, and its round %v", got, want)
+	}
+}
+
+func TestAnAnswerSaysIfItsFiguresAreOfDifferentTestPatients(t *testing.T) {
+	tables := invented()
+	for _, lost := range []int{0, 1} { // hospitals that miss the final test
+		all := Together{question(t, `nnet(died ~ age, hidden = 4, optimizer = "adam", rate = 0.3, patience = 3)`, Context{Dictionary: ward})}
+		present := tables
+		known := Known{}
+		for all.Next(known) > 0 {
+			if models, _ := all.Networks(known); models != nil && strings.HasSuffix(models[0], "-test") {
+				present = tables[lost:]
+			}
+
+			sum := make([]float64, all.Next(known))
+			for _, rows := range present {
+				floats.Add(sum, all.Add(known, rows))
+			}
+			var err error
+			known, err = all.Take(known, sum)
+			require.NoError(t, err)
+		}
+
+		if note := all.Answer(known)[0].Note; strings.Contains(note, "The accuracy is that of the model's own round") != (lost > 0) {
+			t.Errorf("with %d hospitals lost the note is %q", lost, note)
+		}
 	}
 }
 

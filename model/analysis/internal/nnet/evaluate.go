@@ -2,6 +2,7 @@ package nnet
 
 import (
 	"context"
+	"fmt"
 	"math"
 	"slices"
 
@@ -201,6 +202,7 @@ func (n Network) addTestMetrics(a *result.Answer, state engine.State) {
 	tested, _ := testSumsOf(state)
 	patients := tested.patients
 	a.Glance["nobs.test"] = result.Number(patients)
+	engine.AddNote(a, n.describeTestSets(state, patients))
 	if n.Linear {
 		scales := n.scales(state)
 		unit := scales[len(scales)-1].Spread
@@ -211,6 +213,19 @@ func (n Network) addTestMetrics(a *result.Answer, state engine.State) {
 	}
 	a.Glance[metricAccuracy] = result.Number(tested.metric / patients)
 	fit.AddAUCAndCalibration(a, state)
+}
+
+// describeTestSets says which figure comes from the chosen round, if the final test had other patients: see takeMoments.
+func (n Network) describeTestSets(state engine.State, finalPatients float64) string {
+	if n.OnShares || state[keyCurve] == nil || n.chosenRecord(state).evaluation[evalPatients] == finalPatients {
+		return ""
+	}
+
+	const note = "The %s is that of the model's own round, which had other hospitals' test patients than the final test. %s"
+	if n.Linear {
+		return fmt.Sprintf(note, "mean squared error", "R² mixes the two sets, so it is only approximate.")
+	}
+	return fmt.Sprintf(note, "accuracy", "The number of test patients and the AUC are those of the final test.")
 }
 
 // aucOf returns the AUC of an answer as a training's report has it.
