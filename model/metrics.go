@@ -7,7 +7,8 @@ import (
 )
 
 // Metrics says how well a model predicts some rows. A value is nil where it is undefined. That is so for all of them without
-// rows, for AUC with one class, for R² if the label does not vary, and for metrics of the other kind of label.
+// rows, for AUC with one class, for R² if the label does not vary, and for metrics of the other kind of label. Joint errors are also
+// nil if the label's declared range is so wide that rounding hides them.
 //
 // Metrics of one data set are exact ([Program.Evaluate]). Joint metrics come from secure sums over the test rows, which show
 // their terms. For a binary label these are the rows, right predictions, the sums of log-loss, Brier score and scores, and the
@@ -100,9 +101,16 @@ func numberMetrics(sums []float64, label interval, sumError float64) (Metrics, e
 	squared := sums[1] / n
 	absolute := sums[2] / n
 	mean := sums[3] / n
-	m.MSE = pointer(squared * label.span * label.span)
-	m.MAE = pointer(absolute * label.span)
 	variance := sums[4]/n - float64(mean*mean)
+
+	if !isUnresolved(sums[2], n*variance, sumError) {
+		m.MAE = pointer(absolute * label.span)
+	}
+	if isUnresolved(sums[1], n*variance, sumError) {
+		return m, nil
+	}
+
+	m.MSE = pointer(squared * label.span * label.span)
 	// R² is undefined for a constant label, whose variance is zero apart from rounding.
 	if variance > smallestVariance(sumError, rows) {
 		m.R2 = pointer(1 - squared/variance)

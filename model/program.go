@@ -257,11 +257,15 @@ func (p *Program) Apply(s State, sum []float64) (State, error) {
 			if err := p.checkGroups(sum); err != nil {
 				return State{}, err
 			}
+			err = p.checkResolved(z, sum)
 		}
 		next.Standardiser = &z
 		next.OneLabel = p.hasOneLabel(sum)
 	case step.Name == StepTrain:
 		next, err = p.trainer.Apply(s, sum)
+		if errors.Is(err, errWideRange) {
+			err = fmt.Errorf("column %q: %w", p.plan.Task.Label.Column, err)
+		}
 	default:
 		next, err = p.evaluated(s, sum)
 	}

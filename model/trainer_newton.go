@@ -140,9 +140,9 @@ func (t Newton) Apply(s State, sum []float64) (State, error) {
 		unit := t.Model.Unit()
 		variance := 1.0
 		if t.Model.Quadratic() {
-			// One step minimises a quadratic loss exactly, and lowers it by λ²/2.
-			if fit.Loss = sum[1] - fit.Decrement/2; fit.Loss < 1e-11 {
-				fit.Loss = 0 // nothing that rounding could not have left
+			// One step minimises a quadratic loss exactly.
+			if fit.Loss, err = residualLoss(sum[1], fit.Decrement); err != nil {
+				return State{}, err
 			}
 
 			// The residual variance is RSS/(n−k), and the loss is RSS/2.

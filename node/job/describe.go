@@ -87,7 +87,12 @@ func (task) about(j *Job) (all []string) {
 	if _, why := j.Study.Slices(j.Roster.Thresholds(), uint64(work.Program.Values()), uint64(work.Program.Limit())); why != "" {
 		all = append(all, fmt.Sprintf("scheme %s, %s", j.Study.Scheme, why))
 	}
-	return append(all, fmt.Sprintf("study %s: %d rows to train on, %d to test on", j.Study.Name, work.Train.Rows(), work.Test.Rows()))
+
+	rows := fmt.Sprintf("study %s: %d rows to train on, %d to test on", j.Study.Name, work.Train.Rows(), work.Test.Rows())
+	if j.Rows > j.Used {
+		rows += fmt.Sprintf(", %d left out for missing values", j.Rows-j.Used)
+	}
+	return append(all, rows)
 }
 
 func (k sharedTask) about(j *Job) []string {

@@ -183,6 +183,9 @@ func (r *taskReport) Text() string {
 				fmt.Fprintf(&b, " (approximate, off by at most %.2f)", *m.AUCError)
 			}
 		}
+		if !r.binary && m.MSE == nil {
+			b.WriteString(" rounding hides the MSE. Set the label's min and max closer to its values.")
+		}
 		b.WriteString("\n")
 	}
 	show("this hospital's rows", r.Local)
