@@ -23,6 +23,7 @@ func TestNodesAnswerAsR(t *testing.T) {
 
 	takes := long.Some(t, 2)  // other schemes add up the same parts
 	asked := long.Some(t, 11) // model/analysis compares every case with R, without nodes
+	thinned := long.Thin(t, 11)
 	for _, c := range cases.All(t, "") {
 		if !asked() {
 			continue
@@ -34,7 +35,7 @@ func TestNodesAnswerAsR(t *testing.T) {
 			}
 			for _, scheme := range []string{protocol.SchemeShamir, protocol.SchemeMasked, protocol.SchemePaillier} {
 				many := strings.Contains(c.Name, "imputed") && !long.Run() // steps, and totals in each
-				if scheme != protocol.SchemeShamir && (many || !takes()) || scheme == protocol.SchemePaillier && !long.Run() {
+				if scheme != protocol.SchemeShamir && (many || !takes()) || scheme == protocol.SchemePaillier && !long.Run() || !thinned() {
 					continue
 				}
 				t.Run(scheme, func(t *testing.T) {

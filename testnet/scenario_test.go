@@ -35,10 +35,7 @@ func TestManyHospitalsHaveLongerTicks(t *testing.T) {
 func TestManyHospitals(t *testing.T) {
 	long.SkipIfShort(t)
 
-	hospitals := 9
-	if long.Run() {
-		hospitals = 100
-	}
+	hospitals := long.Size(9, 30, 100)
 	report, err := run(t, DemoOptions{
 		Hospitals:    hospitals,
 		Mode:         Virtual,

@@ -184,7 +184,12 @@ func TestCoverageWithNoise(t *testing.T) {
 		studies = 1000
 	}
 
+	takes := long.Thin(t, 5)
 	for _, p := range populations {
+		if !takes() {
+			continue
+		}
+
 		allAnswered := 0.0
 		allCovered := make([]float64, len(p.truth))
 		for _, epsilon := range epsilons {

@@ -90,10 +90,9 @@ func TestIntervalsWithNoiseAreHonest(t *testing.T) {
 	long.SkipIfShort(t)
 
 	// so few seeds tell the share to 3 %
-	seeds := 20
+	seeds := long.Size(20, 200, 1000)
 	least := 0.89
 	if long.Run() {
-		seeds = 1000
 		least = 0.93
 	}
 	takes := long.Some(t, 3)

@@ -21,12 +21,8 @@ import (
 func TestTrainingWithRandomDropoutsEqualsTheClearOne(t *testing.T) {
 	long.SkipIfShort(t)
 
-	n := 7
-	dropouts := 2
-	if long.Run() {
-		n = 50
-		dropouts = 5
-	}
+	n := long.Size(7, 20, 50)
+	dropouts := long.Size(2, 5, 5)
 	virtually(t, n, study.Study{}, func(t *testing.T, f *federation) {
 		noise := make([]int, n)
 		for i := range noise {

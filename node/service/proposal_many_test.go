@@ -44,10 +44,7 @@ func TestManyStudies(t *testing.T) {
 	long.SkipUnlessSlow(t)
 
 	synctest.Test(t, func(t *testing.T) {
-		studies := 12
-		if long.Run() {
-			studies = 200 // a second each
-		}
+		studies := long.Size(12, 60, 200) // a second each
 		f := newFederation(t, 4)
 		run := func(i int, hospitals ...int) string {
 			name := f.propose(i%3, fmt.Sprintf("name = \"study-%d\"\nneeds = 3\nwait = \"1s\"\n%s", i, strings.Replace(small, "3", "1", 1)))

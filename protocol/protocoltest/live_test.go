@@ -11,6 +11,7 @@ import (
 // complete, whatever a liar does.
 func TestLiveWhenTheNetworkIs(t *testing.T) {
 	unopened := 0
+	thinned := long.Thin(t, 5)
 	forSome(t, 8, 1, func(t *testing.T, v variant, seed uint64) {
 		takes := long.Some(t, 41)
 		for _, kind := range []string{"", Equivocate, WrongShare, WrongOpen, FalseUpdate} {
@@ -21,7 +22,7 @@ func TestLiveWhenTheNetworkIs(t *testing.T) {
 				if kind != "" {
 					opt.Faults = []Fault{lieOf(kind, 1+int(seed)%opt.Thresholds.Parties, phase)}
 				}
-				if v.name != "packed" && v.means(kind, phase) && takes() {
+				if v.name != "packed" && v.means(kind, phase) && takes() && thinned() {
 					unopened += mustStand(t, opt).Unopened
 				}
 			}

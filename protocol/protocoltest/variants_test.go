@@ -241,7 +241,7 @@ func TestEverybodyRestarts(t *testing.T) {
 func TestEveryLieInEveryPhase(t *testing.T) {
 	named := map[string]int{}
 	kinds := []string{Equivocate, WrongShare, WrongOpen, BadProof}
-	forSome(t, 8, 1, func(t *testing.T, v variant, seed uint64) {
+	forSome(t, uint64(long.Size(8, 1, 8)), 1, func(t *testing.T, v variant, seed uint64) {
 		takes := long.Some(t, 41)
 		for _, kind := range kinds {
 			for _, phase := range v.against(1, 0, seed).phases() {

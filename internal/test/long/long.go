@@ -15,8 +15,8 @@ import (
 	"consilium/internal/base/durable"
 )
 
-// Run reports whether the environment variable CONSILIUM_LONG is 1.
-func Run() bool { return os.Getenv("CONSILIUM_LONG") == "1" }
+// Run reports whether the environment variable CONSILIUM_LONG is 1, or "sampled".
+func Run() bool { return os.Getenv("CONSILIUM_LONG") == "1" || IsSampled() }
 
 // Seed returns the seed of a randomised test: 1, so that it is reproducible, or a fresh one with CONSILIUM_SEEDS=new. A test that fails
 // logs it, and CONSILIUM_SEED=NUMBER repeats it.
@@ -78,8 +78,13 @@ func Search(t testing.TB, count int) iter.Seq[uint64] {
 func Some(t testing.TB, every uint64) (takes func() bool) {
 	t.Helper()
 	if Run() {
-		return func() bool { return true }
+		every = 1
 	}
+	return oneIn(t, every)
+}
+
+func oneIn(t testing.TB, every uint64) func() bool {
+	t.Helper()
 	number := Seed(t)
 	return func() bool { number++; return number%every == 0 }
 }

@@ -17,7 +17,7 @@ import (
 
 // causes are the names whose use makes a test depend on the kind of run.
 var causes = map[string][]string{
-	"long":     {"long.Run", "long.Seeds", "long.SkipUnlessLong", mentions.LongOnly},
+	"long":     {"long.Run", "long.Size", "long.Seeds", "long.SkipUnlessLong", mentions.LongOnly},
 	"searches": {"long.Search"},
 	"seeds":    {"long.Seed", "long.Seeds", "long.Some", "nodetest.Sample", "seeds.Check"},
 }

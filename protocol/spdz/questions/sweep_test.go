@@ -130,7 +130,7 @@ func cellsOf(text string, ward sweptCohort) (cells []cell) {
 func (c cell) share() float64 {
 	share := 0.007
 	switch ordinary := c.table.name == "ordinary"; {
-	case long.Run():
+	case long.Run() && !long.IsSampled():
 		return 1
 	case ordinary && !c.mode.context.Exact && !c.mode.context.Coefficients:
 		share = 0.2
@@ -140,6 +140,9 @@ func (c cell) share() float64 {
 		share = 0.001
 	}
 
+	if long.IsSampled() {
+		return 5 * share
+	}
 	return share
 }
 

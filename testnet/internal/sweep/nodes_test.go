@@ -76,7 +76,7 @@ func TestSimulatorAndNodesAgreeOnAPauseAndAStraggler(t *testing.T) {
 func TestSimulatorAndNodesAgreeOnDrawnSchedules(t *testing.T) {
 	long.SkipUnlessLong(t)
 
-	const schedules = 24
+	schedules := long.Size(0, 10, 24)
 	differing := 0
 	for i := range schedules {
 		f := synthetic(t, 4+i%4, uint64(i+1), withScheme(schemes[i%3], 8)).steps(30*time.Second).away(0.25, 5*time.Minute)

@@ -55,8 +55,10 @@ func failEachWrite(t *testing.T, hospitals int, usualWrites int64, scenario func
 		failWrite(1+rand.New(rand.NewPCG(seed, 0)).Int64N(usualWrites), true)
 		return
 	}
+
+	takes := long.Thin(t, 5)
 	for k := int64(1); k < maxWrites; k++ {
-		if !failWrite(k, (seed+uint64(k))%2 == 0) {
+		if takes() && !failWrite(k, (seed+uint64(k))%2 == 0) {
 			return
 		}
 	}

@@ -67,9 +67,14 @@ func TestEveryPairOfKeysIsProposed(t *testing.T) {
 	d := newDesk(t)
 	random := rand.New(rand.NewPCG(long.Seed(t), 0))
 	keys := drawnKeys()
+	takes := long.Thin(t, 5)
 	var trials []trial
 	for i, a := range keys {
 		for _, b := range keys[:i] {
+			if !takes() {
+				continue
+			}
+
 			pair := draft{a: pick(random, values[a]), b: pick(random, values[b])}
 			var next trial
 			for _, kind := range shuffled(random, usualKinds()) {
@@ -103,20 +108,30 @@ func (d *desk) try(t *testing.T, trials []trial, report func(trial, error)) {
 		return true
 	})
 
-	tryBatch, batchSize := d.proposeAll, maxOpenStudies*trialThresholds.Parties
-	if long.Run() {
-		tryBatch, batchSize = d.computeAll, 8 // nodes get slower with each study that they have seen, and the privacy budget runs out
+	var proposed, computed []trial
+	takes := long.Thin(t, 7)
+	for _, tried := range trials {
+		if long.Run() && takes() {
+			computed = append(computed, tried)
+		} else {
+			proposed = append(proposed, tried)
+		}
 	}
-	for batch := range slices.Chunk(trials, batchSize) {
-		t.Run("", func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				f := d.found(t, trialThresholds)
-				f.startAll()
-				time.Sleep(time.Second) // the defaults depend on the releases that the members report
-				tryBatch(f, batch, report)
+
+	inBatches := func(trials []trial, size int, tryBatch func(*federation, []trial, func(trial, error))) {
+		for batch := range slices.Chunk(trials, size) {
+			t.Run("", func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					f := d.found(t, trialThresholds)
+					f.startAll()
+					time.Sleep(time.Second) // the defaults depend on the releases that the members report
+					tryBatch(f, batch, report)
+				})
 			})
-		})
+		}
 	}
+	inBatches(proposed, maxOpenStudies*trialThresholds.Parties, d.proposeAll)
+	inBatches(computed, 8, d.computeAll) // nodes get slower with each study that they have seen, and the privacy budget runs out
 }
 
 // maxOpenStudies is how many undecided proposals a hospital may have.
