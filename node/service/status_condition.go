@@ -142,6 +142,9 @@ func (s *Service) describeProgress(study *proposal.Study, c condition.Condition)
 	text := strings.TrimSpace(round + ". " + s.peers.describeLeftOut(study))
 	if c.Health.IsStalled() {
 		text += " The study is stalled."
+		if len(s.attachments.MissingBlobs(study.Spec)) > 0 {
+			text += " If no hospital has the files any more, waiting will not help. " + s.describeStop(study)
+		}
 	}
 	for _, out := range c.LeftOut {
 		text += " " + out.String()

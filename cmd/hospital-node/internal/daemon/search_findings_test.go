@@ -143,3 +143,26 @@ func TestRestoredHospitalsTakeTheRosterOfAMemberThatTheyDoNotKnow(t *testing.T) 
 		s.settle()
 	})
 }
+
+func TestAStudyWhoseFilesAreLostSaysHowToEndIt(t *testing.T) {
+	long.SkipIfShort(t)
+
+	newDesk(t).play(t, four, 1, func(s *schedule) {
+		proposer := s.remaining[0]
+		s.backUp(proposer)
+		s.begin(s.remaining[:1], "lost", loopKind, draft{"start": "'loop.safetensors'"})
+		s.proposers["lost"] = proposer
+		s.each(s.members, (*member).knows, "lost")
+
+		// Hospitals fetch the files only once they have approved.
+		s.restore(proposer)
+		s.each(s.members[1:], (*member).approve, "lost")
+		s.until(func() error {
+			return proposer.lists("lost", func(l *service.Listed) bool { return strings.Contains(l.Now, "`hospital-node study stop lost`") })
+		})
+		s.settle()
+
+		s.begin(s.remaining, "again", loopKind, draft{"start": "'loop.safetensors'", "rounds": "1"})
+		s.each(s.members, (*member).hasResult, "again")
+	})
+}

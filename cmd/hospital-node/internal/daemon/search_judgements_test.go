@@ -116,7 +116,7 @@ func (s *schedule) closeStudies() (open error) {
 			open = errors.Join(open, fmt.Errorf("%s is %s at %s: %s", l.Name, l.State, h.name, l.Now))
 			if l.Mine == "" {
 				s.decide(h, l.Name)
-			} else if l.Mine == "yes" && s.mayWaitForGood(l.Paused, l.Decisions) {
+			} else if l.Mine == "yes" && (s.mayWaitForGood(l.Paused, l.Decisions) || s.awaitsLostFile(h, l)) {
 				s.log(h, "reads: "+l.Now, nil)
 				s.sayNo(h, l.Name)
 			}
@@ -148,6 +148,28 @@ func (s *schedule) mayWaitForGood(p *pause.Pause, decisions []service.Decision) 
 		hasLeft := slices.ContainsFunc(decisions, func(d service.Decision) bool { return d.Hospital == h.name && d.Stage == proposal.No })
 		return slices.Contains(slices.Concat(p.Missing, p.Lost), h.name) && (h.wasRestored || hasLeft)
 	})
+}
+
+// awaitsLostFile reports whether a hospital is advised to stop a study, of whose files a restore of the proposer has erased the only copy.
+func (s *schedule) awaitsLostFile(h *hospital, l service.Listed) bool {
+	if !strings.Contains(l.Now, "study stop "+l.Name) || s.proposers[l.Name] == nil || !s.proposers[l.Name].wasRestored {
+		return false
+	}
+
+	r, err := home.Roster(h.dir)
+	require.NoError(s.t, err)
+	book, err := books.Read(h.dir, r)
+	require.NoError(s.t, err)
+
+	for _, study := range book.Studies() {
+		for _, file := range study.Spec.Blobs() {
+			isKept := slices.ContainsFunc(s.present(), func(other *hospital) bool { return file.IsIn(other.dir) })
+			if study.Name == l.Name && !isKept {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // account is what the notices of some homes together say about a study.
