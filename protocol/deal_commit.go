@@ -107,7 +107,7 @@ func (r *Round) awaitsDealers() bool {
 	}
 
 	if r.othersHaveStoppedWaiting() {
-		training = Set{}
+		training = r.justListed(training)
 	}
 
 	// The round never goes on without more than f+c hospitals. Fewer are awaited until their deadline, which is longer for those that
@@ -123,6 +123,18 @@ func (r *Round) othersHaveStoppedWaiting() bool {
 	closed := r.attests.senders.Or(r.listed).Len()
 	tolerated := max(r.t.Liars, 1)
 	return closed > tolerated && closed >= r.t.Quorum()-tolerated
+}
+
+// justListed returns those of the hospitals whose commitment has only just appeared on a list, which may have overtaken it. The wait
+// is short, because a dishonest hospital can commit to some and not to the rest.
+func (r *Round) justListed(hospitals Set) (listed Set) {
+	grace := uint64(r.cfg.Description.Deadlines.View) / 2
+	for p := range hospitals.members {
+		if on := r.peers[p].onLists; on.total > 0 && r.tick-on.since < grace {
+			listed.Add(p)
+		}
+	}
+	return listed
 }
 
 // awaitsTraining reports whether this hospital has dealt, and waits within Deadlines.Training for another that is still training. That
@@ -173,7 +185,8 @@ func (r *Round) dealersKnown() bool {
 // tally counts the lists on which a hospital's commitment appears. An equivocating hospital may have several commitments.
 type tally struct {
 	byCommitment map[Hash]int
-	total        int // lists with any of its commitments
+	total        int    // lists with any of its commitments
+	since        uint64 // the tick at which the first of them arrived
 }
 
 // tallyList counts the commitments on a sender's first list.
@@ -186,6 +199,7 @@ func (r *Round) tallyList(from Party, p listPayload) {
 		t := &r.peers[e.Party].onLists
 		if t.byCommitment == nil {
 			t.byCommitment = map[Hash]int{}
+			t.since = r.tick
 		}
 		t.byCommitment[e.Hash]++
 		t.total++

@@ -42,6 +42,7 @@ func TestFoundSchedulesBreakNothing(t *testing.T) {
 				PowerCuts:    []protocoltest.PowerCut{{Hospital: 3, Records: 23}},
 			}},
 		protocoltest.Draw(7_008_703), // half of them lacked a vote for a liar's proposal, and did not notice the lie
+		protocoltest.Draw(1105),      // two lists overtook the commitment of a hospital that had reported its training
 	} {
 		what, err := s.Broke(nil)
 		require.NoError(t, err)
