@@ -40,8 +40,6 @@ type inProcessRunner struct {
 	listen func(protocol.Party) string
 	// newHost makes a hospital's libp2p host. nil makes real ones.
 	newHost func(crypto.PrivKey, connmgr.ConnectionGater) (host.Host, error)
-	// starting lets one node at a time start. nil lets all.
-	starting chan struct{}
 	// dials is shared by all nodes. Without it thousands of handshakes compete for the processors, and all take too long.
 	dials *node.Turns
 }
@@ -90,12 +88,8 @@ func (r inProcessRunner) run(ctx context.Context, h *hospital, c *committee) ([]
 	return o.State, err
 }
 
-// open opens a hospital's home, one at a time if starting is set.
+// open opens a hospital's home.
 func (r inProcessRunner) open(h *hospital, c *committee) (*node.Hospital, error) {
-	if r.starting != nil {
-		r.starting <- struct{}{}
-		defer func() { <-r.starting }()
-	}
 	return node.Open(h.network.homes[h.party-1], node.Options{
 		Roster:    c.roster,
 		Listen:    []string{r.listen(h.party)},
@@ -175,13 +169,8 @@ func (s *scenario) runVirtually(ctx context.Context, opt Options) (*network, err
 		net := rig.NewVirtualNet(links)
 		net.Start()
 		defer net.Close()
-		// Adding a host to the simulated network is not safe for concurrent use, so nodes start one at a time. They queue on a
-		// channel, because waiting for a mutex would stop the virtual clock.
-		n, err := s.runOn(ctx, opt, inProcessRunner{
-			listen:   rig.VirtualAddress,
-			newHost:  rig.VirtualHost(net, links),
-			starting: make(chan struct{}, 1),
-		})
+
+		n, err := s.runOn(ctx, opt, inProcessRunner{listen: rig.VirtualAddress, newHost: rig.VirtualHost(net, links)})
 		ended.Store(n)
 		return err
 	})

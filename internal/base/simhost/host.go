@@ -3,6 +3,7 @@ package simhost
 import (
 	"errors"
 	"net"
+	"sync"
 	"sync/atomic"
 
 	"github.com/libp2p/go-libp2p/config"
@@ -97,7 +98,13 @@ func (e *endpoint) sockets(key crypto.PrivKey) (*quicreuse.ConnManager, error) {
 		quicreuse.OverrideSourceIPSelector(func() (quicreuse.SourceIPSelector, error) { return e, nil }))
 }
 
+// attaching guards Simnet.NewEndpoint, which is not safe for concurrent use. It never waits, so the lock cannot stop a virtual clock.
+var attaching sync.Mutex
+
 func (e *endpoint) listen(_ string, address *net.UDPAddr) (net.PacketConn, error) {
+	attaching.Lock()
+	defer attaching.Unlock()
+
 	e.ip.Store(&address.IP)
 	return e.on.NewEndpoint(address, simnet.NodeBiDiLinkSettings{Downlink: e.line, Uplink: e.line}), nil
 }

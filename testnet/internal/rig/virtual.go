@@ -30,7 +30,12 @@ import (
 // f learns of the end of ctx only while the virtual clock runs. If it has not returned soon after that in real time, it is abandoned.
 func InVirtualTime(ctx context.Context, f func(ctx context.Context) error) error {
 	result := make(chan error, 1)
-	go func() { result <- inBubble(ctx, f) }()
+	go func() {
+		// A report of the race detector fails the empty test, and synctest.Test then ends this goroutine.
+		err := errors.New("the run in virtual time was aborted")
+		defer func() { result <- err }()
+		err = inBubble(ctx, f)
+	}()
 
 	select {
 	case err := <-result:
