@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"consilium/internal/test/await"
 	"consilium/internal/test/require"
-
 	"consilium/node"
 	"consilium/node/nodetest"
 )
@@ -31,6 +31,7 @@ func TestMetrics(t *testing.T) {
 	defer h1.Close()
 	defer h2.Close()
 	require.NoError(t, h1.Connect(t.Context(), 2))
+	await.Until(t, "h1 has greeted h2", func() bool { return h1.SentTo(2) > 0 }) // Connect returns at once if h2 has dialled first
 	require.NoError(t, h1.Study(func(s *node.Status) {
 		s.Study = "heart"
 		s.Round = 7
