@@ -128,7 +128,8 @@ func (r *Round) othersHaveStoppedWaiting() bool {
 // justListed returns those of the hospitals whose commitment has only just appeared on a list, which may have overtaken it. The wait
 // is short, because a dishonest hospital can commit to some and not to the rest.
 func (r *Round) justListed(hospitals Set) (listed Set) {
-	grace := uint64(r.cfg.Description.Deadlines.View) / 2
+	deadlines := r.cfg.Description.Deadlines
+	grace := uint64(min(deadlines.View, deadlines.Deal)) / 2
 	for p := range hospitals.members {
 		if on := r.peers[p].onLists; on.total > 0 && r.tick-on.since < grace {
 			listed.Add(p)

@@ -39,6 +39,11 @@ type timedWorld struct {
 
 func newTimedWorld(t *testing.T, d Description, seed uint64) *timedWorld {
 	d.Deadlines = nodeDeadlines.Again(0, d.Thresholds)
+	return timedWorldOf(t, d, seed)
+}
+
+// timedWorldOf is newTimedWorld with the description's own deadlines.
+func timedWorldOf(t *testing.T, d Description, seed uint64) *timedWorld {
 	w := &timedWorld{
 		world:  newWorldOf(t, d),
 		due:    map[int][]func(){},
