@@ -213,8 +213,9 @@ func TestSurvivalGrid(t *testing.T) {
 	asked := map[string]int{}
 	answered := map[string]int{}
 	worst := 0.
+	takes := long.Thin(t, 7)
 	for seed, c := range trials() {
-		if !long.Run() && (seed%29 != 0 || c.patients > 3000) {
+		if !takes() || !long.Run() && (seed%29 != 0 || c.patients > 3000) {
 			continue
 		}
 

@@ -15,16 +15,13 @@ import (
 	"consilium/internal/test/long"
 )
 
-// The assembly produces the same digits as Go. A long run compares ten million products and squares of random and extreme
+// The assembly produces the same digits as Go. A full long run compares ten million products and squares of random and extreme
 // numbers, up to halves of 2N−1.
 func TestFMAIsItsTwin(t *testing.T) {
 	if !slices.Contains(Kernels(), FMA) {
 		long.SkipInapplicable(t, "this machine has no AVX2 and FMA")
 	}
-	groups := 40 // of four products and four squares, for each modulus
-	if long.Run() {
-		groups = 31_000
-	}
+	groups := long.Size(40, 8000, 31_000) // of four products and four squares, for each modulus
 	var threads sync.WaitGroup
 	for _, size := range []int{512, 1024, 1034, 2048, 3072, 4096, 8192} {
 		for shape, n := range moduli(size) {
