@@ -101,16 +101,9 @@ func numberMetrics(sums []float64, label interval, sumError float64) (Metrics, e
 	squared := sums[1] / n
 	absolute := sums[2] / n
 	mean := sums[3] / n
-	variance := sums[4]/n - float64(mean*mean)
-
-	if !isUnresolved(sums[2], n*variance, sumError) {
-		m.MAE = pointer(absolute * label.span)
-	}
-	if isUnresolved(sums[1], n*variance, sumError) {
-		return m, nil
-	}
-
 	m.MSE = pointer(squared * label.span * label.span)
+	m.MAE = pointer(absolute * label.span)
+	variance := sums[4]/n - float64(mean*mean)
 	// R² is undefined for a constant label, whose variance is zero apart from rounding.
 	if variance > smallestVariance(sumError, rows) {
 		m.R2 = pointer(1 - squared/variance)

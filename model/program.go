@@ -263,8 +263,8 @@ func (p *Program) Apply(s State, sum []float64) (State, error) {
 		next.OneLabel = p.hasOneLabel(sum)
 	case step.Name == StepTrain:
 		next, err = p.trainer.Apply(s, sum)
-		if errors.Is(err, errWideRange) {
-			err = fmt.Errorf("column %q: %w", p.plan.Task.Label.Column, err)
+		if err == nil {
+			err = p.checkExactFit(next, sum)
 		}
 	default:
 		next, err = p.evaluated(s, sum)

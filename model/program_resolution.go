@@ -16,34 +16,71 @@ func (p *Program) checkResolved(z Standardiser, sum []float64) error {
 	sizes := sum[1+2*len(p.features):]
 	for i, g := range p.groups {
 		isNumericFeature := g.level == uncommon && g.from < len(p.features)
-		if isNumericFeature && z.SD[g.from] == 0 && disclosure.SizeAt(sizes, i).Hospitals() > 0 {
+		varies := !disclosure.SizeAt(sizes, i).Shows(true) // a smaller group, which a rehearsal allows, may lie among the test rows
+		if isNumericFeature && varies && z.SD[g.from] == 0 {
 			return fmt.Errorf("column %q: %w", p.features[g.from], errWideRange)
 		}
 	}
 	return nil
 }
 
+// lossResolution is a hundred times the rounding error of splitIntoWords.
+const lossResolution = 1e-13
+
 // residualLoss returns the minimum of a quadratic loss, given its value and the squared Newton decrement λ² at zero weights. It is 0
-// for a fit that is exact up to rounding.
-func residualLoss(atZero, decrement float64) (float64, error) {
-	const (
-		resolution   = 1e-13 // a hundred times the rounding error of splitIntoWords
-		cancellation = 1e-11 // what the subtraction may leave of a loss of 1
-		exact        = 1e-6  // a fit that may have left a larger share of the loss is not called exact
-	)
+// if rounding alone could have left it.
+func residualLoss(atZero, decrement float64) float64 {
+	const cancellation = 1e-11 // what the subtraction may leave of a loss of 1
 
 	loss := atZero - decrement/2
-	switch {
-	case loss >= max(resolution, cancellation*min(1, atZero)):
-		return loss, nil
-	case decrement > 0 && exact*atZero < resolution: // without a decrement, all labels are 0
-		return 0, errWideRange
+	if loss < max(lossResolution, cancellation*min(1, atZero)) {
+		return 0
 	}
-	return 0, nil
+	return loss
 }
 
-// isUnresolved reports whether rounding may have changed a sum of test errors by more than 5 %. A nearly perfect model has such a sum
-// too, but there the rounding is negligible beside the labels' own sum of squares.
-func isUnresolved(errorSum, labelSquares, sumError float64) bool {
-	return errorSum < 20*sumError && labelSquares < 1e4*sumError
+// checkExactFit refuses a least-squares fit without residuals, if rounding could hide a millionth of the loss that it had to explain.
+func (p *Program) checkExactFit(s State, words []float64) error {
+	if p.plan.Task.Label.Binary() || s.Fit == nil || s.Fit.Outcome != Converged || s.Fit.Loss > 0 {
+		return nil
+	}
+
+	// The sum begins with the rows, the loss at zero weights, and the intercept's gradient.
+	sum := joinWords(words)
+	nullLoss := sum[1]
+	switch {
+	case p.groups != nil && !s.OneLabel: // the label is known to vary about its mean
+		nullLoss -= sum[2] * sum[2] / (2 * sum[0])
+	case s.Fit.Decrement == 0: // all labels are 0
+		return nil
+	}
+
+	if nullLoss < 1e6*lossResolution {
+		return fmt.Errorf("column %q: %w", p.plan.Task.Label.Column, errWideRange)
+	}
+	return nil
+}
+
+// jointNumberMetrics is numberMetrics without the errors that rounding may have changed by more than 5 %.
+func (p *Program) jointNumberMetrics(s State, sums []float64) (Metrics, error) {
+	sumError := p.codec.SumError(p.plan.Hospitals)
+	m, err := numberMetrics(sums, p.label, sumError)
+	if err != nil || m.Rows == 0 {
+		return m, err
+	}
+
+	// Tiny errors are real if the label is constant, or if rounding is negligible beside its own sum of squares.
+	labelSquares := sums[4] - sums[3]*sums[3]/sums[0]
+	if s.OneLabel || labelSquares >= 1e4*sumError {
+		return m, nil
+	}
+
+	if sums[1] < 20*sumError {
+		m.MSE = nil
+		m.R2 = nil
+	}
+	if sums[2] < 20*sumError {
+		m.MAE = nil
+	}
+	return m, nil
 }

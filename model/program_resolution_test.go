@@ -51,6 +51,20 @@ func TestAWideRangeOfTheLabelGivesNoErrorOfZero(t *testing.T) {
 	}
 }
 
+func TestAConstantLabelKeepsItsErrorOfZero(t *testing.T) {
+	task := numberTask(t)
+	p := newProgram(t, Plan{Task: task, Trainer: "newton", Evaluate: true, SmallestGroup: SmallestGroup})
+	hospitals := stays(task) // they share their rows
+	for i := range hospitals[0].Train.Y {
+		hospitals[0].Train.Y[i] = 2
+	}
+
+	states := runFixedPoint(t, p, hospitals, nil)
+	if m := states[len(states)-1].Metrics; m.MSE == nil || *m.MSE != 0 || m.MAE == nil || m.R2 != nil {
+		t.Errorf("the metrics are %+v, want errors of 0 and no R²", m)
+	}
+}
+
 func TestALabelThatRoundingHidesIsNamed(t *testing.T) {
 	p, hospitals := labelWithin(t, 1e10)
 	s, err := firstSum(t, p, hospitals...)
@@ -68,4 +82,32 @@ func TestAFeatureThatRoundingHidesIsNamed(t *testing.T) {
 
 	_, err := firstSum(t, p, stays(task)...)
 	checkError(t, err, `apply sum: round 0, standardise: column "age": `+errWideRange.Error())
+}
+
+func TestALargeMeanDoesNotMakeAFitExact(t *testing.T) {
+	task := numberTask(t)
+	task.Label.Min = -1e7
+	task.Label.Max = 1e7
+	p := newProgram(t, Plan{Task: task, Trainer: "newton", SmallestGroup: SmallestGroup})
+	hospitals := stays(task)
+	for i, y := range hospitals[0].Train.Y {
+		hospitals[0].Train.Y[i] = 2000 + y/10
+	}
+
+	s, err := firstSum(t, p, hospitals...)
+	require.NoError(t, err)
+	_, err = p.Apply(s, must[[]float64](t)(p.Update(s, hospitals[0].Train, nil)))
+	checkError(t, err, `apply sum: round 1, train: column "ill": `+errWideRange.Error())
+}
+
+func TestAFeatureMayVaryOnlyAmongTheTestRowsOfARehearsal(t *testing.T) {
+	task := numberTask(t)
+	p := newProgram(t, Plan{Task: task, SmallestGroup: SmallestGroup}).Unlimited()
+	hospital := Split{
+		Train: askedOf(task, 60, func(_ int, row []float64, _ *float64) { row[0] = 50 }),
+		Test:  askedOf(task, 30, func(i int, row []float64, _ *float64) { row[0] = 50 + flagged(i == 0) }),
+	}
+
+	_, err := firstSum(t, p, hospital, hospital, hospital)
+	require.NoError(t, err)
 }

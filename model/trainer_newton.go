@@ -141,9 +141,7 @@ func (t Newton) Apply(s State, sum []float64) (State, error) {
 		variance := 1.0
 		if t.Model.Quadratic() {
 			// One step minimises a quadratic loss exactly.
-			if fit.Loss, err = residualLoss(sum[1], fit.Decrement); err != nil {
-				return State{}, err
-			}
+			fit.Loss = residualLoss(sum[1], fit.Decrement)
 
 			// The residual variance is RSS/(n−k), and the loss is RSS/2.
 			variance = 2 * fit.Loss / float64(rows-int64(k)) * unit * unit
