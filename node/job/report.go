@@ -39,6 +39,7 @@ type taskReport struct {
 	Finished     bool                `json:"finished"`
 	Features     []string            `json:"features"`
 	Weights      []float64           `json:"weights"`
+	Rows         int64               `json:"rows,omitempty"` // training rows of all hospitals in round 0, as in the model's file
 	Coefficients []model.Coefficient `json:"coefficients"`   // with newton
 	Metrics      *model.Metrics      `json:"secure_metrics"` // from all hospitals' test rows together
 	Local        *model.Metrics      `json:"local_metrics"`  // from this hospital's test rows
@@ -111,6 +112,9 @@ func (r *taskReport) evaluate(j *Job, state model.State) error {
 	work := j.Work.(rounds.Training)
 	local, err := work.Program.Evaluate(state, work.Test)
 	r.Local = &local
+	if state.Standardiser != nil {
+		r.Rows = state.Standardiser.Rows
+	}
 	r.Model = filepath.Join(j.Folder(), results.ModelFile)
 	return err
 }
@@ -167,6 +171,10 @@ func (r *taskReport) Text() string {
 		return b.String()
 	}
 	fmt.Fprintf(&b, "The model is in %s.\n%s", r.Model, results.Coefficients(r.Coefficients, r.binary))
+	if len(r.Coefficients) > 0 {
+		fmt.Fprintf(&b, "The first sum counted %d training rows.\n", r.Rows)
+	}
+
 	show := func(who string, m *model.Metrics) {
 		if m == nil || m.Rows == 0 {
 			return

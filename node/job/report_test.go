@@ -19,6 +19,13 @@ func TestAWithheldMSEHasItsReason(t *testing.T) {
 	}
 }
 
+func TestCoefficientsComeWithTheirRows(t *testing.T) {
+	r := taskReport{Finished: true, Local: &model.Metrics{}, Rows: 237, Coefficients: []model.Coefficient{{Name: "age"}}}
+	if text := r.Text(); !strings.Contains(text, "237 training rows") {
+		t.Errorf("the report lacks the rows:\n%s", text)
+	}
+}
+
 func TestATaskCountsTheRowsThatItLeavesOut(t *testing.T) {
 	s, err := study.Parse([]byte(`task = "synthetic"`), nil)
 	require.NoError(t, err)
