@@ -46,7 +46,7 @@ type sumLine struct {
 	Set string `json:"set,omitempty"` // a hash of Members and Missing
 }
 
-// isSynced reports whether the guard waits for the disk after such a line, which it does for the first sums of a study.
+// isSynced reports whether every release has waited for the disk after such a line. Those up to 0.10.0 do so only for a study's first sums.
 func (l sumLine) isSynced() bool { return l.At == "first" }
 
 // setLookback is how many bytes at the end of sumsFile are searched for a set, which is about a thousand lines that only name theirs.
@@ -70,8 +70,8 @@ func ReadSums(home string) ([]Sum, error) {
 	return all, err
 }
 
-// AppendSum adds a sum. With sync it is durable on return.
-func AppendSum(home string, s Sum, sync bool) error {
+// AppendSum adds a sum, which is durable on return. isFirst marks one of a study's first sums.
+func AppendSum(home string, s Sum, isFirst bool) error {
 	set, err := json.Marshal([][]Member{s.Members, s.Missing})
 	if err != nil {
 		return err
@@ -79,10 +79,10 @@ func AppendSum(home string, s Sum, sync bool) error {
 	hash := sha256.Sum256(set)
 	line := sumLine{Sum: s, Set: hex.EncodeToString(hash[:16])}
 
-	// Zeros before a synced line would count as damage, so the whole file is put in order before one.
+	// Zeros before a first sum would count as damage, so the whole file is put in order before one.
 	file := filepath.Join(home, sumsFile)
 	recent := readRecentLines(file)
-	if sync || slices.Contains(recent, 0) {
+	if isFirst || slices.Contains(recent, 0) {
 		if err := repairSums(file); err != nil {
 			return err
 		}
@@ -95,8 +95,7 @@ func AppendSum(home string, s Sum, sync bool) error {
 		line.Missing = nil
 	}
 
-	// The first line is always synced, since a hospital that joins a training late begins with a later sum.
-	return appendLine(file, line, sync || !slices.Contains(recent, '\n'))
+	return appendLine(file, line, true)
 }
 
 // readRecentLines returns the end of a file, from the first line that begins within setLookback. It returns nil if the file cannot be

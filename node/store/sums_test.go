@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/base/durable"
 	"consilium/internal/test/require"
 )
 
@@ -135,4 +136,20 @@ func FuzzSums(f *testing.F) {
 			t.Fatalf("%d sums, then %d: %v", len(all), len(again), err)
 		}
 	})
+}
+
+// Under seed 953788721 of TestSchedulesOfWholeNodes, two hospitals that had lost such a line in power cuts stalled a training.
+func TestEverySumIsDurable(t *testing.T) {
+	home := t.TempDir()
+	syncs := 0
+	durable.Synced = func() { syncs++ }
+	defer func() { durable.Synced = nil }()
+
+	for _, at := range []string{"first", "a", "b"} {
+		before := syncs
+		require.NoError(t, AppendSum(home, Sum{At: at, Members: []Member{{Key: "1", Name: "north"}}}, at == "first"))
+		if syncs == before {
+			t.Errorf("the sum at %q was not synced", at)
+		}
+	}
 }
