@@ -16,7 +16,8 @@ func (p *Program) checkResolved(z Standardiser, sum []float64) error {
 	sizes := sum[1+2*len(p.features):]
 	for i, g := range p.groups {
 		isNumericFeature := g.level == uncommon && g.from < len(p.features)
-		varies := !disclosure.SizeAt(sizes, i).Shows(true) // a smaller group, which a rehearsal allows, may lie among the test rows
+		// A smaller group, which a rehearsal allows, may lie among the test rows.
+		varies := disclosure.SizeAt(sizes, i).Left() >= disclosure.FewestPatients
 		if isNumericFeature && varies && z.SD[g.from] == 0 {
 			return fmt.Errorf("column %q: %w", p.features[g.from], errWideRange)
 		}

@@ -82,6 +82,9 @@ func TestAFeatureThatRoundingHidesIsNamed(t *testing.T) {
 
 	_, err := firstSum(t, p, stays(task)...)
 	checkError(t, err, `apply sum: round 0, standardise: column "age": `+errWideRange.Error())
+
+	_, err = firstSum(t, p.Unlimited(), stays(task)[:2]...)
+	checkError(t, err, `apply sum: round 0, standardise: column "age": `+errWideRange.Error())
 }
 
 func TestALargeMeanDoesNotMakeAFitExact(t *testing.T) {
