@@ -102,5 +102,5 @@ func decodeAsked(line []byte) (a Asked, err error) {
 //
 // Deprecated: the program neither writes nor reads asked.jsonl.
 func AppendAsked(home string, a Asked) error {
-	return appendLine(filepath.Join(home, askedFile), a, true)
+	return appendLine(filepath.Join(home, askedFile), a)
 }

@@ -61,7 +61,7 @@ func appendSyncedLine(file string, one any) error {
 	if err != nil {
 		return fmt.Errorf("append to %s: %w", file, err)
 	}
-	return appendLine(file, one, true)
+	return appendLine(file, one)
 }
 
 // damageError explains why a line cannot be read, and gives the command that removes all unreadable lines of its file.
@@ -84,13 +84,13 @@ func damageError(file string, line int, cause error, unreadable []int) error {
 		file, line, cause, strings.Join(deletions, ";"), words.Shell(file))
 }
 
-// appendLine adds one line. With sync it is durable on return. The caller prevents two calls at the same time.
-func appendLine(file string, one any, sync bool) error {
+// appendLine adds one line, which is durable on return. The caller prevents two calls at the same time.
+func appendLine(file string, one any) error {
 	line, err := json.Marshal(one)
 	if err != nil {
 		return err
 	}
-	if err := durable.AppendFile(file, append(line, '\n'), durable.Lines|flushIf(sync)); err != nil {
+	if err := durable.AppendFile(file, append(line, '\n'), durable.Lines|durable.Flush); err != nil {
 		return fmt.Errorf("append to %s: %w", file, err)
 	}
 	return nil

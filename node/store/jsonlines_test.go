@@ -13,7 +13,7 @@ import (
 func TestAppendDropsATornLine(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "lines")
 	decode := func(line []byte) (string, error) { return string(line), nil }
-	require.NoError(t, appendLine(file, 1, true))
+	require.NoError(t, appendLine(file, 1))
 	f, err := os.OpenFile(file, os.O_APPEND|os.O_WRONLY, 0)
 	require.NoError(t, err)
 	_, err = f.WriteString("hal")
@@ -28,7 +28,7 @@ func TestAppendDropsATornLine(t *testing.T) {
 			t.Fatalf("%q, %q instead of %q", all, text, want)
 		}
 		if want == "1\nhal" {
-			require.NoError(t, appendLine(file, 2, true))
+			require.NoError(t, appendLine(file, 2))
 		}
 	}
 }

@@ -95,7 +95,7 @@ func AppendSum(home string, s Sum, isFirst bool) error {
 		line.Missing = nil
 	}
 
-	return appendLine(file, line, true)
+	return appendLine(file, line)
 }
 
 // readRecentLines returns the end of a file, from the first line that begins within setLookback. It returns nil if the file cannot be

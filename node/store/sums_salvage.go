@@ -13,8 +13,8 @@ import (
 	"consilium/internal/base/durable"
 )
 
-// Most lines of sumsFile are not synced, and after a power cut any block of them may read as zeros. The guard allows for losing those
-// lines. Zeros before a synced line, and damage of any other kind, may hide a line on which it relies.
+// Releases up to 0.10.0 sync few lines of sumsFile, and after a power cut any block of the others may read as zeros. Those are dropped.
+// Zeros before a line that every release syncs, and damage of any other kind, are not explained by a power cut.
 
 var (
 	errZeroed     = errors.New("it contains zeros")
