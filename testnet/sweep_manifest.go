@@ -70,7 +70,7 @@ func (e *experiment) withSeed(seed uint64) Manifest {
 	m := e.Manifest
 	m.Study.Seed = seed
 	if m.seedsNetworks() {
-		m.Study.Analysis = sweep.SeedNetworks(m.Study.Analysis, seed)
+		m.Study.Analysis = seedingOf(e.savedBy(e.file)).Networks(m.Study.Analysis, seed)
 	}
 	return m
 }

@@ -8,8 +8,8 @@ import (
 
 	"consilium/internal/app/cohort"
 	"consilium/internal/app/rehearsal"
-	"consilium/internal/app/studytext"
 	"consilium/internal/base/words"
+	"consilium/internal/core/nnetcall"
 	"consilium/model/table"
 	"consilium/node/study"
 )
@@ -56,7 +56,7 @@ func (d *design) foretell(ctx context.Context) (v verdict) {
 // canForetell reports whether flags that `study propose` takes describe a network on tables.
 func (d *design) canForetell() bool {
 	isNetwork := func(call string) bool {
-		_, is := studytext.NetworkOptions(call)
+		_, is := nnetcall.Read(call)
 		return is
 	}
 	return slices.ContainsFunc(d.calls(), isNetwork) && len(d.tables) > 0 && !d.given("levels", "ordered", "numeric")

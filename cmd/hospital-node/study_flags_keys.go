@@ -12,6 +12,7 @@ import (
 
 	"consilium/internal/app/studytext"
 	"consilium/internal/base/words"
+	"consilium/internal/core/nnetcall"
 	"consilium/node/study"
 	"consilium/node/trainer"
 	"consilium/testnet"
@@ -74,10 +75,10 @@ func (d *design) programKeys() (_ *trainer.Settings, err error) {
 }
 
 // networkOptions returns the options of nnet that flags set.
-func (d *design) networkOptions() (options []studytext.Option) {
+func (d *design) networkOptions() (options []nnetcall.Option) {
 	for _, names := range [][2]string{{"rounds", "rounds"}, {"rate", "rate"}, {"decay", "decay"}, {"test-fraction", "test"}} {
 		if flag := d.flags.Lookup(names[0]); flag.Changed {
-			options = append(options, studytext.Option{Name: names[1], Value: flag.Value.String()})
+			options = append(options, nnetcall.Option{Name: names[1], Value: flag.Value.String()})
 		}
 	}
 	return options
@@ -91,13 +92,7 @@ func (d *design) calls() []string {
 
 	calls := slices.Clone(d.questions)
 	for i, call := range calls {
-		if _, isNetwork := studytext.NetworkOptions(call); !isNetwork {
-			continue
-		}
-		for _, option := range d.networkOptions() {
-			call = studytext.WithOption(call, option)
-		}
-		calls[i] = d.keepOptimiser(call)
+		calls[i] = d.keepOptimiser(nnetcall.With(call, d.networkOptions()...))
 	}
 	return calls
 }
@@ -107,7 +102,7 @@ func (d *design) keepOptimiser(call string) string {
 	if !d.given("rate") || d.keys.Reveal == study.RevealAnswer {
 		return call
 	}
-	return studytext.KeepAdam(call)
+	return nnetcall.KeepAdam(call)
 }
 
 // manifest returns the rehearsal that demo and sim run.

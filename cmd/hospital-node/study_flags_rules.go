@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"consilium/internal/app/input"
-	"consilium/internal/app/studytext"
 	"consilium/internal/base/words"
+	"consilium/internal/core/nnetcall"
 	"consilium/node/study"
 	"consilium/protocol"
 )
@@ -317,8 +317,8 @@ func (d *design) withoutNetwork(option string) func() string {
 	return func() string {
 		trains := d.kind&(askKind|exampleKind) == 0 || d.model != ""
 		for _, question := range d.questions {
-			written, isNetwork := studytext.NetworkOptions(question)
-			if slices.Contains(written, option) {
+			call, isNetwork := nnetcall.Read(question)
+			if call.Has(option) {
 				return "the call of nnet sets " + option + " itself"
 			}
 			trains = trains || isNetwork

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/internal/core/nnetcall"
 	"consilium/model/analysis"
 	"consilium/model/formula"
 	"consilium/model/table"
@@ -124,10 +125,8 @@ func Read(text string, d *table.Dictionary) (a Asked) {
 	if a.Kind = e.Text; a.Kind == "t.test" || a.Kind == "wilcox.test" {
 		a.Kind = "table1"
 	}
-	isHidden := func(option formula.Expr) bool {
-		return option.Kind == formula.Operator && option.Args[0].Text == "hidden"
-	}
-	a.isRegression = a.Kind == "nnet" && !slices.ContainsFunc(e.Args[1:], isHidden)
+	network, isNetwork := nnetcall.Read(text)
+	a.isRegression = isNetwork && !network.Has("hidden")
 
 	variables := func(side ...formula.Expr) (names []string) {
 		for _, part := range side {

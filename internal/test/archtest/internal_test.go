@@ -12,7 +12,7 @@ import (
 // internalGroups lists the folders of the root's internal/, each with the folders whose shipped code may import it.
 var internalGroups = map[string][]string{
 	"internal/base": nil, // everybody
-	"internal/core": {"cmd", "testnet", "node", "protocol/protocoltest", "internal/core", "internal/app", "internal/test"},
+	"internal/core": {"cmd", "testnet", "node", "model/plain", "protocol/protocoltest", "internal/core", "internal/app", "internal/test"},
 	"internal/app":  {"cmd", "testnet", "internal/app"},
 	"internal/test": {"internal/test", "node/nodetest", "node/trainer/trainertest"},
 }

@@ -10,6 +10,7 @@ import (
 	"consilium/internal/app/input"
 	"consilium/internal/app/studytext"
 	"consilium/internal/base/durable"
+	"consilium/internal/core/nnetcall"
 	"consilium/model/table"
 )
 
@@ -20,8 +21,8 @@ const pilotQuestions = `"Patients"   = "table1(age + sex + chol ~ disease)"
 
 // WatchedNetwork returns what --model mlp trains, with some options overridden. Its weight decay keeps it from overfitting, so its last
 // model is kept and every sum is a round of training.
-func WatchedNetwork(overrides ...studytext.Option) string {
-	return studytext.Network("disease ~ .", []studytext.Option{
+func WatchedNetwork(overrides ...nnetcall.Option) string {
+	return nnetcall.Write("disease ~ .", []nnetcall.Option{
 		{Name: "hidden", Value: "c(3)"},
 		{Name: "optimizer", Value: "'adam'"},
 		{Name: "rate", Value: "0.03"},
@@ -32,7 +33,7 @@ func WatchedNetwork(overrides ...studytext.Option) string {
 }
 
 // wideNetwork has the overrides under --hybrid. They give just enough weights for the sums to reach protocol.MinHybridLength.
-var wideNetwork = []studytext.Option{{Name: "hidden", Value: "c(280)"}, {Name: "rate", Value: "0.003"}}
+var wideNetwork = []nnetcall.Option{{Name: "hidden", Value: "c(280)"}, {Name: "rate", Value: "0.003"}}
 
 // writeExample writes the study for so many synthetic hospitals beside their dictionary, and returns the name of its file.
 func (f Playground) writeExample(hospitals int) (file string, err error) {

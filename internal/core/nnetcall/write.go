@@ -1,0 +1,64 @@
+package nnetcall
+
+import (
+	"slices"
+
+	"consilium/model/formula"
+)
+
+// Option is a named argument of nnet. Its value is written as in R.
+type Option struct{ Name, Value string }
+
+func (o Option) String() string { return o.Name + " = " + o.Value }
+
+// Write returns the call for a model formula. An override takes the place of the default with its name, or else follows the defaults.
+func Write(model string, defaults, overrides []Option) string {
+	options := slices.Clone(defaults)
+	for _, override := range overrides {
+		if i := slices.IndexFunc(options, func(o Option) bool { return o.Name == override.Name }); i >= 0 {
+			options[i] = override
+		} else {
+			options = append(options, override)
+		}
+	}
+	return "nnet(" + model + list(options) + ")"
+}
+
+// With returns a question with further options at the end of its call of nnet. Any other question stays as it is.
+func With(question string, options ...Option) string {
+	c, isNetwork := Read(question)
+	if !isNetwork {
+		return question
+	}
+	end := c.end()
+	return question[:end] + list(options) + question[end:]
+}
+
+func list(options []Option) (text string) {
+	for _, option := range options {
+		text += ", " + option.String()
+	}
+	return text
+}
+
+// end returns the offset of the bracket that closes the call. Only the parser knows which brackets stand in names and strings.
+func (c Call) end() int {
+	start := len(string([]rune(c.text)[:c.at-1]))
+	for end := start; ; end++ {
+		if c.text[end] != ')' {
+			continue
+		}
+		if _, err := formula.Parse(c.text[start : end+1]); err == nil {
+			return end
+		}
+	}
+}
+
+// KeepAdam names the default optimiser in a call that has been given a rate, which alone would select plain gradient descent. It returns
+// the question unchanged if other options decide on the optimiser.
+func KeepAdam(question string) string {
+	if c, _ := Read(question); c.Has("optimiser", "local_steps", "epochs") {
+		return question
+	}
+	return With(question, Option{"optimiser", `"adam"`})
+}
