@@ -45,23 +45,98 @@ func (w *workspace) notesOnTable() string {
 	return strings.Join(r.Notes, "\n")
 }
 
-func TestARefreshKeepsTheMappingOfItsHeader(t *testing.T) {
+func TestARefreshKeepsTheNamedMapping(t *testing.T) {
 	w := newTableHome(t)
 	w.expect(w.addData("mapping.toml"), "export.csv, imported on ", "80 rows", ": 40 patients.")
 
 	w.export("march.csv", "id,alk.phos", 55)
 	printed := w.addData("march.csv")
-	w.expect(printed, "55 patients, 15 more than before", "mapping of columns is reused")
+	w.expect(printed, "55 patients, 15 more than before", "read as in the last import", "mapping.toml")
 	if strings.Contains(printed, "does not fit") {
 		t.Errorf("the mapping is lost:\n%s", printed)
 	}
 
 	w.export("april.csv", "id,ap", 55)
-	w.expect(w.addData("april.csv"), "Warning: april.csv does not fit the dictionary")
+	w.expect(w.addData("april.csv"), `april.csv lacks the column "alk.phos"`, "without a mapping", "Warning: april.csv does not fit the dictionary")
 
 	w.addData("mapping.toml")
 	w.write(table.MappingFile, "row = 'all'\n")
-	w.expect(w.addData("march.csv"), "does not fit") // the home's own mapping comes first
+	w.expect(w.addData("march.csv"), "read by the home's table.toml", "does not fit") // the home's own mapping comes first
+}
+
+// inPounds is a mapping that converts one column, recodes another and renames a third.
+const inPounds = `file = 'export.csv'
+[column]
+weight = 'weight * 0.5'
+alk = 'ap'
+[recode]
+sex = { 1 = 'f' }
+`
+
+func TestWhichMappingARefreshGets(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		named  string // the mapping of the first import, which is then deleted
+		header string
+		want   string
+		weight float64 // as studies read it; 0: the import is refused
+	}{
+		{"a further column", "named.toml", "ward,sex,weight,ap", "read as in the last import", 80},
+		{"without an unread column", "named.toml", "weight,sex,ap", "read as in the last import", 80},
+		{"the home's own is deleted", table.MappingFile, "weight,sex,ap,age", "no longer exists", 160},
+		{"a conversion would be lost", "named.toml", "weight,age", `the column "weight" would no longer be converted`, 0},
+		{"in another spelling", "named.toml", "Weight,ap", `the column "Weight" would no longer be converted`, 0},
+		{"a recoding would be lost", "named.toml", "sex,ap", `the column "sex" would no longer be converted`, 0},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			w := newTableHome(t)
+			w.write(table.DictionaryFile, "[variable]\nweight = { range = [0, 500] }\n")
+			export := func(header string) {
+				row := strings.NewReplacer("weight", "160", "Weight", "160", "sex", "1", "ap", "70", "age", "50", "ward", "3").Replace(header)
+				w.write("export.csv", header+"\n"+strings.Repeat(row+"\n", 12))
+			}
+			run := func(args ...string) (string, bool) {
+				var out strings.Builder
+				code := execute(t.Context(), args, &out, &out)
+				return out.String(), code == exitOK
+			}
+
+			export("weight,sex,ap,age")
+			w.write(c.named, inPounds)
+			w.addData(c.named)
+			require.NoError(t, os.Remove(filepath.Join(w.dir, c.named)))
+			export(c.header)
+
+			for _, command := range []string{"check", "add"} {
+				args := []string{"data", command, "--home", w.dir}
+				if command == "check" {
+					args = append(args, "--dictionary", filepath.Join(w.dir, table.DictionaryFile))
+				}
+				printed, ok := run(args...)
+				w.expect(strings.Join(strings.Fields(printed), " "), c.want)
+				if ok != (c.weight > 0) {
+					t.Fatalf("data %s succeeds: %t\n%s", command, ok, printed)
+				}
+
+				if !ok && command == "add" {
+					_, line, _ := strings.Cut(printed, "  hospital-node ")
+					line, _, _ = strings.Cut(line, "\n")
+					printed, _ = run(strings.Fields(strings.ReplaceAll(line, "'", ""))...)
+					w.expect(printed, "read as they are")
+					return
+				}
+			}
+
+			current, _ := snapshot.Current(w.dir)
+			m, err := current.Mapping()
+			require.NoError(t, err)
+			rows, _, err := table.Open(t.Context(), m, &table.Dictionary{Variables: []table.Variable{{Name: "weight", Range: [2]float64{0, 500}}}})
+			require.NoError(t, err)
+			if got := rows.Columns["weight"][0]; got != c.weight {
+				t.Errorf("studies read a weight of %v, want %v", got, c.weight)
+			}
+		})
+	}
 }
 
 func TestOnlyAChangedExportIsNoted(t *testing.T) {

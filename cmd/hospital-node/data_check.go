@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/internal/base/words"
+	"consilium/internal/core/snapshot"
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/job"
@@ -77,7 +78,7 @@ func runDataCheck(ctx context.Context, a *app, f *dataCheckFlags) (*table.Report
 func checkData(ctx context.Context, a *app, f *dataCheckFlags) (r *table.Report, err error) {
 	if f.study != "" {
 		r, err = checkForStudy(ctx, a, f)
-	} else if m, wrong := findMapping(f); wrong != nil {
+	} else if m, wrong := chooseMapping(ctx, a, f); wrong != nil {
 		err = wrong
 	} else if d, wrong := findDictionary(f.dictionary, m.Folder); wrong != nil {
 		err = wrong
@@ -99,7 +100,7 @@ func checkForStudy(ctx context.Context, a *app, f *dataCheckFlags) (*table.Repor
 	if f.dictionary != "" {
 		return nil, errors.New("--study already specifies the dictionary: leave --dictionary out")
 	}
-	m, missing := findMapping(f)
+	m, missing := chooseMapping(ctx, a, f)
 	if missing != nil && !as[*noTableError](missing) {
 		return nil, missing
 	}
@@ -167,6 +168,20 @@ func findMapping(f *dataCheckFlags) (*table.Mapping, error) {
 	m.Command = nil
 	m.File, err = filepath.Abs(f.data)
 	return m, err
+}
+
+// chooseMapping is findMapping, but a home without a table.toml inherits the mapping of its last import, as in `data add`.
+func chooseMapping(ctx context.Context, a *app, f *dataCheckFlags) (*table.Mapping, error) {
+	m, err := findMapping(f)
+	if err != nil || f.home == "" || f.table != "" || exists(filepath.Join(f.home, table.MappingFile)) {
+		return m, err
+	}
+
+	choice, err := snapshot.Inherit(ctx, f.home, m)
+	if err == nil && (choice.Reused || choice.Warning != "") {
+		a.printMapping(choice)
+	}
+	return choice.Mapping, err
 }
 
 // withoutMapping returns the default mapping for a table that has no table.toml: that of --data, or else the one in config.toml.

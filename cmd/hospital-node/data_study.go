@@ -71,7 +71,7 @@ func describeForStudy(ctx context.Context, a *app, f *dataDescribeFlags) (*dataD
 	d := all.Only(used)
 	d.Populations = population
 
-	m, err := findMapping(&dataCheckFlags{home: f.home, data: f.file})
+	m, err := chooseMapping(ctx, a, &dataCheckFlags{home: f.home, data: f.file})
 	if err != nil {
 		return nil, &usageError{err}
 	}

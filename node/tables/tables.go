@@ -136,9 +136,8 @@ func writeTable(home, file string, how, rows []byte, c Cut) (t Table, err error)
 // findTable returns the mapping that says where the rows are and how they are read, and the text of its table.toml, if it has one.
 // file is a table.toml, or rows to read by the home's table.toml, or "" for the source that the home names there or in config.toml.
 func findTable(home, file string) (m *table.Mapping, how []byte, err error) {
-	mapping := filepath.Join(home, table.MappingFile)
-	if strings.EqualFold(filepath.Ext(file), ".toml") {
-		mapping = file
+	mapping := mappingPath(home, file)
+	if mapping == file {
 		file = ""
 	}
 	how, err = account.ReadFile(mapping)
@@ -163,6 +162,14 @@ func findTable(home, file string) (m *table.Mapping, how []byte, err error) {
 	m.Command = nil
 	m.File, err = filepath.Abs(file)
 	return m, how, err
+}
+
+// mappingPath returns file if that is a table.toml, and otherwise the path of the home's.
+func mappingPath(home, file string) string {
+	if strings.EqualFold(filepath.Ext(file), ".toml") {
+		return file
+	}
+	return filepath.Join(home, table.MappingFile)
 }
 
 // sourceOf names where a table comes from, which stays the same when its rows change.

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"consilium/internal/base/words"
+	"consilium/internal/core/mappings"
 	"consilium/model/table"
 	"consilium/node/tables"
 )
@@ -69,6 +70,25 @@ func Check(ctx context.Context, t tables.Table, d *table.Dictionary) (*table.Rep
 	}
 	_, report, err := table.Open(ctx, m, d)
 	return report, err
+}
+
+// Inherit returns the mapping that an import of a file would inherit from the current snapshot. plain names the file.
+func Inherit(ctx context.Context, home string, plain *table.Mapping) (mappings.Choice, error) {
+	none := mappings.Choice{Mapping: plain}
+	last, found := Current(home)
+	if info, err := os.Stat(plain.Path()); !found || err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
+		return none, nil
+	}
+	m, err := last.Mapping()
+	if err != nil { // an import would replace the damaged snapshot
+		return none, nil
+	}
+
+	rows, err := plain.Load(ctx)
+	if err != nil {
+		return none, err
+	}
+	return mappings.Last{Home: home, Mapping: m, Name: last.Cut.Mapping}.Inherit(plain, rows)
 }
 
 // HasChanged reports whether a snapshot has other rows than the earlier one with a hash. Another mapping alone is no change.

@@ -1,0 +1,107 @@
+// Package mappings decides by which table.toml a hospital's export is read, for imports and checks alike. The first of these applies:
+//
+//  1. the mapping that the command names;
+//  2. the home's own table.toml, while it exists;
+//  3. the mapping that was named to the last import, while the columns that it reads exist;
+//  4. none.
+package mappings
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"consilium/internal/base/words"
+	"consilium/model/table"
+)
+
+// Own is the Name of a home's own table.toml.
+const Own = table.MappingFile
+
+// Choice says which mapping applies to an export.
+type Choice struct {
+	Mapping *table.Mapping // it names the export
+	Text    []byte         // of the table.toml; nil if none applies
+	Name    string         // Own or an absolute path; "" also for a mapping that a release up to 0.11.0 has stored
+	Reused  bool           // Text is the copy in the last snapshot
+	Warning string         // that the mapping of the last import no longer applies, and why
+}
+
+// NameOf returns the Name of the table.toml at a path.
+func NameOf(home, path string) string {
+	own, errOwn := os.Stat(filepath.Join(home, Own))
+	named, errNamed := os.Stat(path)
+	if errOwn == nil && errNamed == nil && os.SameFile(own, named) {
+		return Own
+	}
+
+	if absolute, err := filepath.Abs(path); err == nil {
+		return absolute
+	}
+	return path
+}
+
+// String returns a sentence that names the mapping.
+func (c Choice) String() string {
+	switch {
+	case c.Reused:
+		return fmt.Sprintf("The columns are read as in the last import, by its copy of %s. `data add --plain` uses none.", describe(c.Name))
+	case c.Name != "":
+		return fmt.Sprintf("The columns are read by %s.", describe(c.Name))
+	}
+	return "The columns are read as they are, without a mapping."
+}
+
+func describe(name string) string {
+	switch name {
+	case Own:
+		return "the home's table.toml"
+	case "":
+		return "the mapping"
+	}
+	return "the mapping " + name
+}
+
+// Last is the snapshot that an import replaces.
+type Last struct {
+	Home    string
+	Mapping *table.Mapping // it names the snapshot's rows, and its Folder has the copy of table.toml
+	Name    string         // see Choice
+}
+
+// Inherit applies the rules 3 and 4 to an export, which plain names and whose content is rows. It fails if the last mapping no longer
+// fits, and a remaining column would silently change its meaning without it.
+func (l Last) Inherit(plain *table.Mapping, rows []byte) (Choice, error) {
+	none := Choice{Mapping: plain}
+	text, _ := os.ReadFile(filepath.Join(l.Mapping.Folder, table.MappingFile)) // a damaged snapshot must not keep its replacement out
+	m, err := table.ParseMapping(text)
+	if len(text) == 0 || err != nil || plain.IsListing() {
+		return none, nil
+	}
+	if l.Name == Own {
+		none.Warning = "the last import was read by the home's table.toml, which no longer exists"
+		return none, nil
+	}
+
+	m.File = plain.File
+	m.Folder = plain.Folder
+	m.Command = nil
+	if m.Files != "" { // it was relative to the mapping's original place
+		m.Files = l.Mapping.Files
+	}
+
+	stored, _ := os.ReadFile(l.Mapping.Path()) // likewise
+	before := linesOf(stored, *l.Mapping).Names
+	misfit := describeMisfit(m, before, linesOf(rows, *m).Names)
+	if misfit == "" {
+		return Choice{Mapping: m, Text: text, Name: l.Name, Reused: true}, nil
+	}
+
+	none.Warning = fmt.Sprintf("%s of the last import no longer applies, because %s %s", describe(l.Name), plain.Source(), misfit)
+	if changed := changedColumns(m, before, linesOf(rows, *plain)); changed != nil {
+		return none, fmt.Errorf("%s. Without it, %s would no longer be converted or recoded. Name a corrected mapping to `data add` (the "+
+			"last one is in %s), or import the values as they are:\n  hospital-node data add %s --plain --home %s", none.Warning,
+			quoteAll(changed), filepath.Join(l.Mapping.Folder, table.MappingFile), words.Shell(plain.Path()), words.Shell(l.Home))
+	}
+	return none, nil
+}
