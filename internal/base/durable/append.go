@@ -45,17 +45,31 @@ func Append(f *os.File, data []byte, mode AppendMode) error {
 	return nil
 }
 
-// AppendFile is Append for a file that is not open, and need not exist. With Flush its name becomes durable, too.
+// AppendFile is Append for a file that is not open, and need not exist. With Flush its name is durable, too, provided that
+// the first append had Flush as well.
 func AppendFile(name string, data []byte, mode AppendMode) error {
 	f, err := OpenAppend(name)
 	if err != nil {
 		return err
 	}
 
-	if err = Append(f, data, mode); err == nil && mode&Flush != 0 {
-		err = SyncDir(filepath.Dir(name))
+	if mode&Flush != 0 {
+		err = syncNameIfEmpty(f)
+	}
+	if err == nil {
+		err = Append(f, data, mode)
 	}
 	return errors.Join(err, f.Close())
+}
+
+// syncNameIfEmpty makes a file's name durable before its first byte is written. So a file with content has a durable name, even if
+// the process that created it has crashed, and later appends need not sync the folder.
+func syncNameIfEmpty(f *os.File) error {
+	info, err := f.Stat()
+	if err != nil || info.Size() > 0 {
+		return err
+	}
+	return SyncDir(filepath.Dir(f.Name()))
 }
 
 func cutTornLine(f *os.File) error {

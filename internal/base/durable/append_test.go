@@ -3,6 +3,7 @@ package durable
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"testing"
 
@@ -24,6 +25,28 @@ func TestAFailedAppendLeavesNothing(t *testing.T) {
 		require.NoError(t, AppendFile(name, []byte("three\n"), mode))
 		if got, err := os.ReadFile(name); string(got) != want {
 			t.Errorf("mode %d: got %q, %v; want %q", mode, got, err, want)
+		}
+	}
+}
+
+func TestOnlyTheFirstAppendSyncsTheFolder(t *testing.T) {
+	for origin, prepare := range map[string]func(name string) error{
+		"new":                   func(string) error { return nil },
+		"left empty by a crash": func(name string) error { return os.WriteFile(name, nil, 0o600) },
+	} {
+		dir := t.TempDir()
+		name := filepath.Join(dir, "log")
+		require.NoError(t, prepare(name))
+
+		var synced []string
+		stop := ObserveSyncs(dir, func(f *os.File) { synced = append(synced, f.Name()) })
+		for range 3 {
+			require.NoError(t, AppendFile(name, []byte("line\n"), Flush|Lines))
+		}
+		stop()
+
+		if want := []string{dir, name, name, name}; !slices.Equal(synced, want) {
+			t.Errorf("%s: synced %q, want %q", origin, synced, want)
 		}
 	}
 }
