@@ -45,6 +45,36 @@ func TestASweepSaysOnceThatItsModelsWereNotJudged(t *testing.T) {
 	}
 }
 
+func TestAWarningNamesItsRuns(t *testing.T) {
+	var r Report
+	for _, rate := range []struct {
+		away   float64
+		warned string // for each seed
+	}{{0, "--"}, {0.1, "-w"}, {0.2, "w-w"}, {0.3, "ww"}, {0.4, "wwwwwww-"}} {
+		for i, mark := range rate.warned {
+			run := inventedRuns(rate.away, 10, 0.3)[0]
+			run.Seed = uint64(i + 1)
+			if mark == 'w' {
+				run.Cautions = []string{"the risks are wrong"}
+			}
+			r.runs = append(r.runs, run)
+		}
+	}
+
+	want := "Warning, for 12 of 17 runs (seed 2 at 10 %; seeds 1 and 3 at 20 %; all seeds at 30 %; seeds 1, 2, 3, 4, 5 and 2 more at 40 %): " +
+		"the risks are wrong."
+	if got := r.cautionNotes(); !slices.Equal(got, []string{want}) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+
+	lines := strings.Split(string(r.tables()["runs"].csv()), "\n")
+	for i, end := range map[int]string{0: ",warnings", 3: ",", 4: ",the risks are wrong"} {
+		if !strings.HasSuffix(lines[i], end) {
+			t.Errorf("line %d of runs.csv is %q, want it to end with %q", i+1, lines[i], end)
+		}
+	}
+}
+
 func TestARunSaysWhyItHasNoModel(t *testing.T) {
 	for options, want := range map[string]string{"hidden = 200": "take fewer units", "rate = 100, decay = 1e6": "grew without end"} {
 		run := networkRun(t, options)

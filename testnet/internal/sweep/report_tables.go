@@ -37,6 +37,7 @@ func (r *Report) tables() map[string]records {
 	for _, name := range headings {
 		runs.columns = append(runs.columns, worstPrefix+name)
 	}
+	runs.columns = append(runs.columns, warningsHeading(runs.columns))
 	rounds := records{columns: slices.Concat(afterRate(roundColumns, compared), headings)}
 	hospitals := records{columns: slices.Concat(afterRate(hospitalColumns, compared), headings)}
 
@@ -63,6 +64,15 @@ const (
 	worstPrefix     = "worst_"
 	processorColumn = "estimated_processor_seconds"
 )
+
+// warningsHeading returns the name of the last column of the runs. A metric of that name keeps its own.
+func warningsHeading(taken []string) string {
+	name := "warnings"
+	for slices.Contains(taken, name) {
+		name = "run_" + name
+	}
+	return name
+}
 
 // metricHeadings returns a distinct column name for each metric. One that would repeat a column that is taken gets the prefix metric_.
 func metricHeadings(metrics, taken []string) (headings []string) {
@@ -100,7 +110,9 @@ func (r *Run) row(metrics []string) []any {
 	for _, name := range metrics {
 		row = append(row, worstHospital(name)(r))
 	}
-	return row
+
+	warnings := slices.DeleteFunc(slices.Clone(r.Cautions), func(caution string) bool { return !isWarning(caution) })
+	return append(row, strings.Join(warnings, "; "))
 }
 
 var roundColumns = []string{"away", "seed", "round", "step", "training_round", "start", "seconds", "repeated", "in_sum", "missing"}

@@ -228,7 +228,7 @@ func (r *Report) timeTable() page.Table {
 	return t
 }
 
-// cautionNotes returns the cautions of all runs, each with the number of runs that it concerns.
+// cautionNotes returns the cautions of all runs, each with the runs that it concerns.
 func (r *Report) cautionNotes() (notes []string) {
 	counts := map[string]int{}
 	for _, run := range r.runs {
@@ -237,9 +237,45 @@ func (r *Report) cautionNotes() (notes []string) {
 		}
 	}
 	for _, caution := range slices.Sorted(maps.Keys(counts)) {
-		notes = append(notes, fmt.Sprintf("%s, for %d of %s: %s.", headingOf(caution), counts[caution], words.Count(len(r.runs), "run"), caution))
+		runs := fmt.Sprintf("%d of %s", counts[caution], words.Count(len(r.runs), "run"))
+		if counts[caution] < len(r.runs) && isWarning(caution) {
+			runs += " (" + r.nameRunsWith(caution) + ")"
+		}
+		notes = append(notes, fmt.Sprintf("%s, for %s: %s.", headingOf(caution), runs, caution))
 	}
 	return notes
+}
+
+// maxNamedSeeds limits the seeds that a warning lists for one rate. runs.csv marks them all.
+const maxNamedSeeds = 5
+
+// nameRunsWith names the rates and seeds of the runs that have a caution: "seed 2 at 10 %; all seeds at 30 %".
+func (r *Report) nameRunsWith(caution string) string {
+	var parts []string
+	for _, g := range r.groups() {
+		var seeds []string
+		for _, run := range g.runs {
+			if slices.Contains(run.Cautions, caution) {
+				seeds = append(seeds, fmt.Sprint(run.Seed))
+			}
+		}
+
+		var which string
+		switch n := len(seeds); {
+		case n == 0:
+			continue
+		case n == 1:
+			which = "seed " + seeds[0]
+		case n == len(g.runs):
+			which = "all seeds"
+		case n > maxNamedSeeds:
+			which = fmt.Sprintf("seeds %s and %d more", strings.Join(seeds[:maxNamedSeeds], ", "), n-maxNamedSeeds)
+		default:
+			which = "seeds " + words.And(seeds)
+		}
+		parts = append(parts, which+" at "+g.choice.qualify(percent(g.away)))
+	}
+	return strings.Join(parts, "; ")
 }
 
 // notes explain the table, and name what has gone wrong.
