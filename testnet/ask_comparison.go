@@ -88,7 +88,7 @@ func (r *AskReport) modelText(d *table.Dictionary) string {
 	answer := r.Answers[0]
 	note, _ := methodnote.Split(answer.Note)
 	answer.Note = ""
-	text := r.checkText() + r.runText() + "\n" + report.Text(answer, d) + r.comparison
+	text := r.checkText() + r.runText() + "\n" + curve.Annotate(report.Text(answer, d), 1, r.Training) + r.comparison
 
 	cautions := []string{note}
 	for _, training := range r.Training {

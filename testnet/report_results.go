@@ -14,8 +14,8 @@ import (
 func (r *Report) ResultsText() string {
 	var b strings.Builder
 	if r.Questions != nil {
-		for _, answer := range r.Questions.Answers {
-			b.WriteString(report.Text(answer, r.dictionary) + "\n")
+		for i, answer := range r.Questions.Answers {
+			b.WriteString(curve.Annotate(report.Text(answer, r.dictionary), i+1, r.Questions.Training) + "\n")
 		}
 	}
 	if r.Program != nil {

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"consilium/internal/base/curve"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/panics"
 	"consilium/model/analysis"
@@ -135,8 +136,9 @@ type ForProgram struct {
 // ForPrograms returns the answers of a study for --json and the clients. Small counts are suppressed unless exact is set.
 func ForPrograms(p report.Page, exact bool) []ForProgram {
 	all := []ForProgram{}
-	for _, answer := range p.Answers {
-		one := ForProgram{Answer: answer, Model: modelfile.Fitted(answer, p), Text: report.Text(answer, p.Dictionary)}
+	for i, answer := range p.Answers {
+		one := ForProgram{Answer: answer, Model: modelfile.Fitted(answer, p)}
+		one.Text = curve.Annotate(report.Text(answer, p.Dictionary), i+1, p.Trainings)
 		one.Interpolated = answer.Intervals
 		one.Shown, one.Remarks = report.Shown(answer, p.Dictionary)
 		if !exact {

@@ -2,6 +2,8 @@ package curve
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"consilium/internal/base/words"
 )
@@ -15,14 +17,12 @@ func (r Report) testers(round int) string {
 	}
 
 	all := len(r.Hospitals)
-	tested := all - len(r.Missing(round+1)) // a model is tested in the round that trains from it
+	tested := all - len(r.absentFromTest(round))
 	switch {
 	case round == r.Chosen && r.TestedBy > 0:
 		tested = r.TestedBy
 	case r.Other != nil && round == r.Other.Round && r.Other.TestedBy > 0:
 		tested = r.Other.TestedBy
-	case round == r.Round():
-		tested = all - len(r.Untested)
 	}
 
 	if tested >= all || tested <= 0 {
@@ -52,15 +52,84 @@ func (r Report) Underserved() (hospitals []string) {
 	return hospitals
 }
 
-// coverageCautions warns of the hospitals that the result may not serve, and says what the other model is.
-func (r Report) coverageCautions() (sentences []string) {
-	if names := words.Names(r.Underserved()); len(names) > 0 {
+// omissions names the hospitals that are missing from the training of the result, or from its test. Readers get these sentences
+// beside the first figure.
+func (r Report) omissions() (sentences []string) {
+	underserved := r.Underserved()
+	if len(underserved) > 0 {
 		sentences = append(sentences, fmt.Sprintf("%s missed much of this model's training, so it may serve %s patients worse.",
-			words.And(names), words.Plural(len(names), "that hospital's", "those hospitals'")))
+			listHospitals(underserved), words.Plural(len(underserved), "that hospital's", "those hospitals'")))
 	}
-	if len(r.Final) > 0 && len(r.Untested) > 0 {
-		sentences = append(sentences, fmt.Sprintf("The auc lacks the test examples of %s.", words.And(words.Names(r.Untested))))
+
+	var others []string
+	for _, a := range r.absences() {
+		if a.From <= r.Chosen && !slices.Contains(underserved, a.Hospital) {
+			others = words.Add(others, a.Hospital)
+		}
 	}
+	if len(others) > 0 {
+		sentences = append(sentences, listHospitals(others)+" missed a small part of this model's training.")
+	}
+	return append(sentences, r.testOmissions()...)
+}
+
+// testOmissions names the hospitals that have not tested the result. The final figures are a sum of their own, and may lack others than
+// the figures of the curve.
+func (r Report) testOmissions() (sentences []string) {
+	var ofCurve, ofFinal []string
+	if shown, isTested := r.shown(); isTested && (shown.Round != r.Chosen || r.TestedBy != len(r.Hospitals)) {
+		ofCurve = r.absentFromTest(shown.Round)
+	}
+	if len(r.Final) > 0 {
+		ofFinal = r.Untested
+	}
+
+	describe := func(subject string, hospitals []string) {
+		if len(hospitals) > 0 {
+			sentences = append(sentences, fmt.Sprintf("%s the test examples of %s.", subject, listHospitals(hospitals)))
+		}
+	}
+	if len(r.Final) == 0 || slices.Equal(slices.Sorted(slices.Values(ofCurve)), slices.Sorted(slices.Values(ofFinal))) {
+		describe("The joint figures lack", ofCurve)
+		return sentences
+	}
+	describe("The joint "+words.And(r.Metrics)+words.Plural(len(r.Metrics), " lacks", " lack"), ofCurve)
+	describe("The figures of the final test, such as an AUC, lack", ofFinal)
+	return sentences
+}
+
+// absentFromTest returns the hospitals that were away when the model of a round was tested.
+func (r Report) absentFromTest(round int) []string {
+	if round == r.Round() {
+		return r.Untested
+	}
+	return r.Missing(round + 1) // a model is tested in the round that trains from it
+}
+
+func listHospitals(hospitals []string) string { return words.And(words.Names(hospitals)) }
+
+// Annotate returns the text of the answer to a question, numbered from 1, and names the hospitals that its model or its test lacks. They
+// follow the first line, which has the figures. Questions without a report keep their text.
+func Annotate(answer string, question int, reports []Report) string {
+	at := slices.IndexFunc(reports, func(r Report) bool { return r.Question == question })
+	if at < 0 {
+		return answer
+	}
+
+	headline, rest, _ := strings.Cut(answer, "\n")
+	return headline + "\n" + reports[at].omissionsText() + rest
+}
+
+// omissionsText has the omissions on a line each.
+func (r Report) omissionsText() (text string) {
+	for _, sentence := range r.omissions() {
+		text += words.Printable(sentence) + "\n"
+	}
+	return text
+}
+
+// coverageCautions says whether the training was cut short, and what the other model is.
+func (r Report) coverageCautions() (sentences []string) {
 	if r.Question > 0 { // a program has this among its Warnings
 		sentences = append(sentences, r.CutShort()...)
 	}

@@ -60,6 +60,9 @@ func stoppedReport() Report {
 
 func TestText(t *testing.T) {
 	want := `The training was stopped after round 5 of 30. The result is the model of round 2, the best by its loss.
+West missed much of this model's training, so it may serve that hospital's patients worse.
+North missed a small part of this model's training.
+The joint figures lack the test examples of West and North.
 
 The joint model of round 2, on test examples
                   2 of 4 hospitals   at South
@@ -67,7 +70,6 @@ The joint model of round 2, on test examples
   tested          –                  –
   test examples   200                200
 
-West missed much of this model's training, so it may serve that hospital's patients worse.
 The round was chosen on the same test examples, so its loss is a little too good.
 Rounds without a hospital lack its test examples.
 The result was not compared with a constant prediction. That needs a finished training.

@@ -18,6 +18,9 @@ const maxRuns = 4
 func (r Report) Text() string {
 	var b strings.Builder
 	b.WriteString(strings.Join(r.summary(), " ") + "\n")
+	if !r.belowAnswer {
+		b.WriteString(r.omissionsText())
+	}
 
 	if caption, rows := r.figures(); rows != nil {
 		writeTable(&b, caption, rows)
@@ -42,12 +45,13 @@ func (r Report) Text() string {
 }
 
 // BelowAnswer returns the report of an nnet for printing below the text of its answer. Its Text leaves out what that answer says: how the
-// round was chosen, the AUC with its limits, and the flaws.
+// round was chosen, who is missing, the AUC with its limits, and the flaws.
 func (r Report) BelowAnswer(answer string) Report {
 	r.belowAnswer = true
+	r.Warnings = slices.Concat(r.omissions(), r.Warnings) // the answer of an earlier release's node lacks them
 	r.Final = nil
 	r.AUC = nil
-	r.Warnings = slices.DeleteFunc(slices.Clone(r.Warnings), func(warning string) bool { return strings.Contains(answer, warning) })
+	r.Warnings = slices.DeleteFunc(r.Warnings, func(warning string) bool { return strings.Contains(answer, warning) })
 	return r
 }
 

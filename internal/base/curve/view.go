@@ -27,6 +27,7 @@ var (
 // view is a Report as the template needs it.
 type view struct {
 	Title, Summary  string
+	Omissions       []string
 	Figures, Groups *table
 	Cutoffs         *table
 	Other           *table // the figures of the model that is not the result
@@ -92,6 +93,7 @@ func render(t *template.Template, study string, preface template.HTML, reports [
 func (r Report) view(titled bool) view {
 	v := view{
 		Summary:    strings.Join(r.summary(), " "),
+		Omissions:  r.omissions(),
 		Charts:     r.charts(),
 		Scheme:     r.Scheme,
 		Pooled:     len(r.Pooled) > 1,
