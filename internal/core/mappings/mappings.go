@@ -7,6 +7,7 @@
 package mappings
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -17,6 +18,14 @@ import (
 
 // Own is the Name of a home's own table.toml.
 const Own = table.MappingFile
+
+type plainKey struct{}
+
+// WithPlain returns a context under which an import uses no mapping at all. The released tables.Add has no other options.
+func WithPlain(ctx context.Context) context.Context { return context.WithValue(ctx, plainKey{}, true) }
+
+// IsPlain reports whether a context comes from WithPlain.
+func IsPlain(ctx context.Context) bool { return ctx.Value(plainKey{}) != nil }
 
 // Choice says which mapping applies to an export.
 type Choice struct {
