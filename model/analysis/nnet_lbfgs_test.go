@@ -173,6 +173,22 @@ func TestLBFGSNeverReturnsToAModel(t *testing.T) {
 	}
 }
 
+// takeRounded is sumOver with a sum that is rounded so far that it is the same on every processor.
+func takeRounded(t *testing.T, all Together, known Known, tables []*table.Table, hospitals []int) Known {
+	t.Helper()
+	sum := make([]float64, all.Next(known))
+	for _, h := range hospitals {
+		floats.Add(sum, all.Add(carry.At(known, h), tables[h-1]))
+	}
+	for i, x := range sum {
+		sum[i] = float64(int64(math.Round(x*(1<<20)))) / (1 << 20) // an integer has no negative zero
+	}
+
+	known, err := all.TakeOver(known, sum, hospitals)
+	require.NoError(t, err)
+	return known
+}
+
 // TestLBFGSHasTheSameBits is TestSameBits for a training with an absence, also at a hospital that restarts after every sum.
 func TestLBFGSHasTheSameBits(t *testing.T) {
 	tables := unlikeHospitals()
@@ -190,18 +206,7 @@ func TestLBFGSHasTheSameBits(t *testing.T) {
 		all := read()
 		digest := sha256.New()
 		for known := (Known{}); all.Next(known) > 0; {
-			hospitals := attendance(all, known, 14, 15)
-			sum := make([]float64, all.Next(known))
-			for _, h := range hospitals {
-				floats.Add(sum, all.Add(carry.At(known, h), tables[h-1]))
-			}
-			for i, x := range sum {
-				sum[i] = float64(int64(math.Round(x*(1<<20)))) / (1 << 20) // an integer has no negative zero
-			}
-
-			var err error
-			known, err = all.TakeOver(known, sum, hospitals)
-			require.NoError(t, err)
+			known = takeRounded(t, all, known, tables, attendance(all, known, 14, 15))
 			saved, err := known.MarshalBinary()
 			require.NoError(t, err)
 			digest.Write(saved)

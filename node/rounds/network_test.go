@@ -16,6 +16,7 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/policy"
+	"consilium/node/study"
 	"consilium/protocol"
 )
 
@@ -105,5 +106,89 @@ func TestOnlyANetworkGoesOnWithoutAHospital(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// While the regression iterates, all sums of its study need every hospital. They still hold the network's models to that set.
+func TestAModelHasOneSetBesideAnotherQuestion(t *testing.T) {
+	long.SkipIfShort(t)
+
+	const head = "dictionary = 'd.toml'\ntick = '20ms'\ndeadlines.commit = 25\nanalysis.Network = 'nnet(died ~ age + sex, rounds = 3, test = 0)'\n"
+	const beside = "name = 'beside'\n" + head + "analysis.Death = 'glm(died ~ age + sex, binomial)'\n"
+	const alone = "name = 'alone'\n" + head
+
+	// train runs a study from whose second gradient hospital 4 stays away for long, and reports whether a sum has lacked it.
+	train := func(f *federation, text string, files []string) (hasLacked bool) {
+		f.ask(text, files)
+		f.runAll(func(ctx context.Context, i int) ([]byte, error) {
+			cfg := f.remembering(i, files[i])
+			if i == 0 {
+				cfg.Progress = func(p Progress) { hasLacked = hasLacked || p.Finished != nil && len(p.Finished.Included) < 4 }
+			}
+			if i == 3 {
+				crashing := f.remembering(i, files[i])
+				crashing.Hooks.BeforePhase = crashAt(4, protocol.Commit)
+				if _, err := f.run(ctx, crashing, i); !errors.Is(err, errCrash) {
+					return nil, fmt.Errorf("no crash: %w", err)
+				}
+				time.Sleep(2500 * time.Millisecond) // of virtual time: five times what a round waits for who may be missing
+			}
+			return f.run(ctx, cfg, i)
+		})
+		return hasLacked
+	}
+
+	simulate := func(name string, test func(t *testing.T, f *federation, files []string)) {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				files := wardFiles(t, 60, 60, 60, 60)
+				f := asking(t, beside, wardDictionary, files)
+				defer f.Simulate().Close()
+				f.wait = time.Hour
+				test(t, f, files)
+			})
+		})
+	}
+
+	simulate("the network alone waits", func(t *testing.T, f *federation, files []string) {
+		train(f, beside, files)
+		if train(f, alone, files) {
+			t.Error("a model of the first study was summed without hospital 4")
+		}
+	})
+
+	simulate("the network beside a regression is refused", func(t *testing.T, f *federation, files []string) {
+		if !train(f, alone, files) {
+			t.Fatal("the first study has waited for hospital 4")
+		}
+
+		f.ask(beside, files)
+		f.runAll(func(ctx context.Context, i int) ([]byte, error) {
+			if i == 3 { // it knows nothing of the sum that it has missed, and so waits for the others
+				var cancel context.CancelFunc
+				ctx, cancel = context.WithTimeout(ctx, time.Minute)
+				defer cancel()
+			}
+			_, err := f.run(ctx, f.remembering(i, files[i]), i)
+			if _, isRefused := errors.AsType[*SetError](err); i < 3 && !(isRefused && strings.Contains(err.Error(), "another seed")) {
+				t.Errorf("hospital %d: got %v, want a refusal that advises another seed", i+1, err)
+			}
+			return nil, nil
+		})
+	})
+}
+
+// ask replaces the study of a federation that [asking] has made with wardDictionary.
+func (f *federation) ask(text string, files []string) {
+	var err error
+	f.study, err = study.Parse([]byte(text), func(string) ([]byte, error) { return []byte(wardDictionary), nil })
+	require.NoError(f.t, err)
+	_, err = f.study.Settle(f.Roster.Thresholds())
+	require.NoError(f.t, err)
+
+	for i := range files {
+		q := f.work[i].(Questions)
+		q.Ask = f.study.Questions()
+		f.work[i] = q
 	}
 }

@@ -29,13 +29,14 @@ type SetError struct {
 	Study     string    // of the earlier sum
 	Time      time.Time // likewise
 	reason    int
+	isTrained bool     // the earlier sum was at a model that a training had reached, and no first sum
 	reveals   []string // under which the study could run, if that takes more than Hospitals
 	helpers   []string // with which the study would cover the earlier set; nil if it can have none
 }
 
 // setError returns the error for hospitals whose presence or absence conflicts with the earlier sum p.
 func setError(p *store.Sum, reason int, hospitals ...string) *SetError {
-	return &SetError{Hospitals: hospitals, Study: p.Study, Time: p.Time, reason: reason}
+	return &SetError{Hospitals: hospitals, Study: p.Study, Time: p.Time, reason: reason, isTrained: !isFirst(p.At)}
 }
 
 // Waits reports whether the study can continue once these hospitals are connected. Otherwise it cannot run under this roster.
@@ -82,6 +83,9 @@ func (e *SetError) Error() string {
 		now = is + " needed in this study"
 		with = e.verb("With it", "With them")
 		remedy = "A study that leaves out other hospitals than an earlier one, as each fold of a validation does, needs their consent"
+		if e.isTrained {
+			remedy = "This training has reached a model of that study. Another learning rate avoids that or, for nnet, another seed"
+		}
 	case setAdded:
 		now = is + " in this roster"
 		with = e.verb("With it", "With them")

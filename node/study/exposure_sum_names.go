@@ -62,21 +62,22 @@ func (program) computedAt(s *Study, _ protocol.Thresholds) (func(state []byte) s
 	}, nil
 }
 
-// computedAt counts every round of questions as a first sum, because each counts patients. If only networks continue to learn, it
-// returns all their names, separated by blanks.
+// computedAt names the models of all networks in a sum, separated by blanks. Unless only networks continue to learn, the sum also counts
+// as a first one, because every round of other questions counts patients.
 func (questions) computedAt(s *Study, _ protocol.Thresholds) (func(state []byte) string, error) {
 	return func(state []byte) string {
 		var known analysis.Known
 		if err := known.UnmarshalBinary(state); err != nil {
 			return AtFirst
 		}
+
+		name := s.Questions().SumName(known)
 		if s.Samples() {
-			return cmp.Or(s.Questions().SumName(known), AtFirst)
+			return cmp.Or(name, AtFirst)
 		}
-		models, _ := s.Questions().Networks(known)
-		if models == nil {
-			return AtFirst
+		if models, _ := s.Questions().Networks(known); models == nil {
+			return strings.TrimSpace(AtFirst + " " + name)
 		}
-		return strings.Join(models, " ")
+		return name
 	}, nil
 }

@@ -31,6 +31,11 @@ type Report struct {
 	Absences  []Absence `json:"absences"`
 	Untested  []string  `json:"untested,omitempty"` // hospitals that were missing from the final evaluation
 
+	// Unlearned has the hospitals whose carried gradients had faded too far when the training ended. The shared state has only their
+	// numbers in the roster: see [Report.NameUnlearned].
+	Unlearned        []string `json:"unlearned,omitempty"`
+	UnlearnedNumbers []int    `json:"-"`
+
 	// Uncovered has, for each joint metric of the result, the hospitals that took part but had no value for it.
 	Uncovered map[string][]string `json:"uncovered,omitempty"`
 

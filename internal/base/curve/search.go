@@ -47,6 +47,15 @@ func (r Rule) Judge(s *Search, candidate Evaluation, tally Tally) (wins bool) {
 		wins = r.Better(candidate.Value, s.Best.Value)
 	}
 
+	r.count(s, candidate, wins)
+	return wins
+}
+
+// Prefer is Judge for a candidate that replaces the best model without a comparison.
+func (r Rule) Prefer(s *Search, candidate Evaluation) { r.count(s, candidate, true) }
+
+// count adds a candidate that has won or lost to the search.
+func (r Rule) count(s *Search, candidate Evaluation, wins bool) {
 	s.evaluations++
 	s.skipped = 0
 	s.Since++
@@ -57,7 +66,6 @@ func (r Rule) Judge(s *Search, candidate Evaluation, tally Tally) (wins bool) {
 	if r.ForAll && r.Patience > 0 {
 		r.weigh(&s.evidence, candidate, wins)
 	}
-	return wins
 }
 
 // Skip counts an evaluation that has no figure, because too few of the hospitals that were present had one.

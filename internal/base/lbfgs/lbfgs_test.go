@@ -41,7 +41,7 @@ func TestASearchFindsTheMinimumWithoutRepeatingAPoint(t *testing.T) {
 		s.Observe(c.start, c.gradient(c.start))
 
 		for !s.HasSettled(0) {
-			weights := s.Propose()
+			weights := s.Propose(0)
 			if length := norm(subtract(weights, s.base)); seen[fmt.Sprint(weights)] || len(seen) > 150 || !(length <= maxStep+1e-12) {
 				t.Fatalf("%s: step %d has the length %v, and leads to %v", name, len(seen), length, weights)
 			}
@@ -65,8 +65,8 @@ func TestAStoredSearchTakesTheSameSteps(t *testing.T) {
 		loaded.Observe(weights, rosenbrock(weights))
 		kept.Observe(weights, rosenbrock(weights))
 
-		weights = kept.Propose()
-		if got := loaded.Propose(); !slices.Equal(got, weights) || !slices.Equal(loaded.changes, kept.changes) {
+		weights = kept.Propose(0)
+		if got := loaded.Propose(0); !slices.Equal(got, weights) || !slices.Equal(loaded.changes, kept.changes) {
 			t.Fatalf("step %d leads to %v, want %v", step, got, weights)
 		}
 		state = loaded.StoreIn(state)

@@ -77,9 +77,10 @@ func (s Source) Reports(at Snapshot) (reports []curve.Report, err error) {
 		return nil, err
 	}
 
-	var hospitals []string
+	var members, hospitals []string
 	if s.Roster != nil { // the model of a program can be written without one
 		for _, m := range s.Roster.Members {
+			members = append(members, m.Name)
 			if !s.Study.Helps(m.Name) {
 				hospitals = append(hospitals, m.Name)
 			}
@@ -90,6 +91,7 @@ func (s Source) Reports(at Snapshot) (reports []curve.Report, err error) {
 	for i := range reports {
 		r := &reports[i]
 		r.Hospitals = hospitals
+		r.NameUnlearned(members)
 		at.setAttendance(r, s.Study)
 		journal.complete(r)
 		if s.Roster != nil && s.Self != 0 {

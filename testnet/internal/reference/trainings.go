@@ -95,6 +95,7 @@ func (t *Trainings) FindAbsences(w rounds.Work, parties int, last uint64, opened
 // Complete adds to a report who took part, and each hospital's own curve. All hospitals have ended.
 func (t *Trainings) Complete(r *curve.Report, hospitals []string) {
 	r.Hospitals = hospitals
+	r.NameUnlearned(hospitals)
 	r.Absences = []curve.Absence{}
 	r.Own = []curve.Own{}
 	if r.End == curve.Running {

@@ -95,12 +95,12 @@ func (n Network) judgeSurvival(state engine.State, kept curve.Point) []curve.Fla
 	return nil
 }
 
-// untrainedConstant returns the figures of round 0 on so many test patients. Without hidden layers that model has only its biases.
+// untrainedConstant returns the figures of round 0 on so many test patients. It reports false unless that model had only biases.
 func (n Network) untrainedConstant(state engine.State, tested int) (c curve.Constant, ok bool) {
 	first := curve.At(n.points(state), 0)
 	c = curve.Constant{Loss: first.Metrics[metricLoss], Accuracy: first.Metrics[metricAccuracy]}
 	c.IsBound = n.time == nil // its accuracy would be a count of patients, however small
-	return c, len(n.shape.Hidden) == 0 && first.Tested == tested
+	return c, len(n.shape.Hidden) == 0 && !n.redraws && first.Tested == tested
 }
 
 // constantClassifier returns the figures of a constant where the groups of scores do not count the classes.

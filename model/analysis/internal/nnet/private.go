@@ -329,10 +329,13 @@ func (p *Private) risksBlock(state engine.State) block {
 	return block{p.risks.Scale, add, apply}
 }
 
-// SumName identifies the next sum of a private training, or returns "" for the first.
+// SumName returns the [Network.ModelName] of the next sum, or "" before there are weights. A private training adds the phase.
 func (n Network) SumName(state engine.State) string {
-	if state[fit.KeyWeights] == nil {
+	switch {
+	case state[fit.KeyWeights] == nil:
 		return ""
+	case !n.IsPrivate:
+		return n.ModelName(state)
 	}
 	return fmt.Sprintf("%s-%d", n.ModelName(state), n.phase(state))
 }

@@ -1,0 +1,37 @@
+package nnet
+
+import (
+	"consilium/internal/base/curve"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
+)
+
+// If no metric chooses, as in a regression, the result is the last model, which may have forgotten a hospital that left. With
+// fullest = TRUE such a training also keeps the model of the least test loss among those that the most hospitals have tested. Their
+// figures are over one set, so this needs no vote and no further sum.
+
+// trackFullest keeps the current weights if they are that model. evaluation is their sum over a set of hospitals.
+func (n Network) trackFullest(state engine.State, evaluation []float64, set []int) engine.State {
+	loss, measured := n.metrics(state, evaluation)[metricLoss]
+	if !measured || set == nil {
+		return state
+	}
+
+	rule := curve.Rule{Metric: metricLoss, Least: true, Fullest: true}
+	candidate := curve.Evaluation{Round: int(state.Scalar(keyRound)) - 1, Value: loss, Set: set}
+	fullest := fullestOf(state)
+	if rule.Track(&fullest, curve.Search{}, candidate, curve.Tally{}) {
+		state = state.With(keyFullestWeights, state[fit.KeyWeights]...)
+	}
+	return state.With(keyFullest, fullest.Numbers()...)
+}
+
+func fullestOf(state engine.State) curve.Fullest { return curve.FullestOf(state[keyFullest]) }
+
+// choiceOf says whether the result is the model of the search or that of the fullest set, and which other model is kept.
+func choiceOf(state engine.State) curve.Choice {
+	if state[keySearch] == nil {
+		return fullestOf(state).BesideLast(int(state.Scalar(keyRound))-1, int(state.Scalar(keyEvaluated)))
+	}
+	return fullestOf(state).Choose(curve.SearchOf(state[keySearch]))
+}
