@@ -64,6 +64,20 @@ func (v callVersion) imputation() nnetcall.Option {
 	return nnetcall.Option{Name: "missing", Value: `"` + na.Typical + `"`}
 }
 
+// optimiser returns the options that say how the network is trained. Under Adam, the current call asks for what carried L-BFGS implies:
+// weights that retrace no study of an earlier call, and the best model that all hospitals have tested.
+func (v callVersion) optimiser(suitsLBFGS bool) []nnetcall.Option {
+	switch {
+	case v == currentCall && suitsLBFGS:
+		return []nnetcall.Option{{Name: "optimiser", Value: `"carried-lbfgs"`}}
+	case v == currentCall:
+		return []nnetcall.Option{{Name: "redraw", Value: "TRUE"}, {Name: "fullest", Value: "TRUE"}}
+	case v == callOf0110 && suitsLBFGS:
+		return []nnetcall.Option{{Name: "optimiser", Value: `"lbfgs"`}}
+	}
+	return nil
+}
+
 // outcomeCall returns the nnet for which --outcome stands. Until [design.resolveOutcome] has seen a dictionary, its dot is bare.
 func (d *design) outcomeCall() string {
 	if d.resolved != nil {
@@ -89,9 +103,7 @@ func (d *design) network(inputs string, s callShape) string {
 	if s.version >= callOf0110 && s.fillsGaps {
 		defaults = append(defaults, nnetcall.Option{Name: "simplify", Value: "TRUE"})
 	}
-	if s.version >= callOf0110 && d.suitsLBFGS() {
-		defaults = append(defaults, nnetcall.Option{Name: "optimiser", Value: `"lbfgs"`})
-	}
+	defaults = append(defaults, s.version.optimiser(d.suitsLBFGS())...)
 	return d.keepOptimiser(nnetcall.Write(d.outcomeTerm()+" ~ "+inputs, defaults, d.networkOptions()))
 }
 

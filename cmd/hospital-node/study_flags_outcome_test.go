@@ -168,7 +168,7 @@ func TestALineKeepsItsNameAndFindsItsEarlierCall(t *testing.T) {
 		if text != fallback && !(slices.Contains(equivalent, fallback) && slices.Contains(ofFallback, text)) {
 			t.Errorf("%s starts a second study when the members' releases change", flags)
 		}
-		if regexp.MustCompile("typical|simplify|lbfgs").MatchString(fallback) {
+		if regexp.MustCompile("typical|simplify|lbfgs|redraw|fullest").MatchString(fallback) {
 			t.Errorf("an older member cannot read %s", fallback)
 		}
 

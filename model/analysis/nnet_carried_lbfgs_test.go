@@ -111,7 +111,7 @@ func TestCarriedLBFGSAwaitsASmallAtypicalHospital(t *testing.T) {
 	for _, hidden := range []string{"", ", hidden = 4"} {
 		lossAtFourth := func(isAway absences) float64 {
 			all, known := trainWith(t, "ill ~ a + b + c"+hidden+carriedLBFGS, tables, isAway)
-			if note := all.Answer(known)[0].Note; strings.Contains(note, "learned enough") {
+			if note := all.Answer(known)[0].Note; strings.Contains(note, "away for too long") {
 				t.Errorf("%q: every hospital has returned, but: %s", hidden, note)
 			}
 			return all.EvaluateChosen(known, tables[3])[0].Metrics["loss"]
@@ -133,10 +133,10 @@ func TestATrainingThatEndsUninformedNamesTheHospital(t *testing.T) {
 		r.Hospitals = []string{"ash", "birch", "cedar", "oak"}
 		r.NameUnlearned(r.Hospitals)
 
-		if !slices.Equal(r.Unlearned, []string{"oak"}) || r.Round() < 90 || r.Round() > 150 {
-			t.Errorf("%q: after %d rounds it lacks %v, want oak after about 90", hidden, r.Round(), r.Unlearned)
+		if !strings.Contains(r.Text(), "learned enough from Oak.") || r.Round() < 90 || r.Round() > 150 {
+			t.Errorf("%q: want it to end after about 90 rounds, and to name Oak:\n%s", hidden, r.Text())
 		}
-		if note, want := all.Answer(known)[0].Note, "learned enough from 1 absent hospital"; !strings.Contains(note, want) {
+		if note, want := all.Answer(known)[0].Note, "away for too long"; !strings.Contains(note, want) {
 			t.Errorf("%q: got %q, want it to contain %q", hidden, note, want)
 		}
 	}

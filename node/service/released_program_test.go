@@ -82,3 +82,18 @@ func TestNewOptionsOfANetworkNeedTheirRelease(t *testing.T) {
 		}
 	}
 }
+
+func TestCarriedLBFGSAndItsSafeguardsNeedTheirRelease(t *testing.T) {
+	for option, needs := range map[string]bool{
+		"optimiser = 'lbfgs'": false, "optimizer = 'carried-lbfgs'": true, "redraw = TRUE": true, "fullest = FALSE": true,
+	} {
+		text := "name = 'pilot'\ndictionary = 'd.toml'\n[analysis]\nQ = \"nnet(age ~ bmi, " + option + ")\"\n"
+		spec, err := study.Parse([]byte(text), func(string) ([]byte, error) {
+			return []byte("[variable]\nage = { range = [0, 110] }\nbmi = { range = [0, 99] }\n"), nil
+		})
+		require.NoError(t, err)
+		if got := slices.ContainsFunc(featuresOf(spec), func(u usage) bool { return !u.feature.In("0.11.0") }); got != needs {
+			t.Errorf("%s: needs a release after 0.11.0: %v, want %v", option, got, needs)
+		}
+	}
+}

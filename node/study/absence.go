@@ -35,5 +35,6 @@ func (s *Study) checkCarry() error {
 		return nil
 	}
 	return fmt.Errorf("line %d: carry = true needs an nnet with hidden layers, trained by adam at a rate of at most 0.01 or by sgd at a "+
-		"rate of at most 0.1, without local steps, reveal or [privacy], or any nnet trained by carried-lbfgs: leave the key out", max(1, s.lineOf("carry")))
+		"rate of at most 0.1, without local steps, reveal or [privacy], or any nnet trained by carried-lbfgs: leave the key out",
+		max(1, s.lineOf("carry")))
 }

@@ -52,9 +52,24 @@ func (r Report) Underserved() (hospitals []string) {
 	return hospitals
 }
 
+// NameUnlearned sets Unlearned from UnlearnedNumbers, given the names of all members in the order of the roster. It skips the members
+// that are not among Hospitals, since they have no patients.
+func (r *Report) NameUnlearned(members []string) {
+	r.Unlearned = nil
+	for i, name := range members {
+		if slices.Contains(r.UnlearnedNumbers, i+1) && slices.Contains(r.Hospitals, name) {
+			r.Unlearned = append(r.Unlearned, name)
+		}
+	}
+}
+
 // omissions names the hospitals that are missing from the training of the result, or from its test. Readers get these sentences
 // beside the first figure.
 func (r Report) omissions() (sentences []string) {
+	if len(r.Unlearned) > 0 {
+		sentences = append(sentences, fmt.Sprintf("The training ended before it had learned enough from %s.", listHospitals(r.Unlearned)))
+	}
+
 	underserved := r.Underserved()
 	if len(underserved) > 0 {
 		sentences = append(sentences, fmt.Sprintf("%s missed much of this model's training, so it may serve %s patients worse.",
@@ -63,7 +78,7 @@ func (r Report) omissions() (sentences []string) {
 
 	var others []string
 	for _, a := range r.absences() {
-		if a.From <= r.Chosen && !slices.Contains(underserved, a.Hospital) {
+		if a.From <= r.Chosen && !slices.Contains(underserved, a.Hospital) && !slices.Contains(r.Unlearned, a.Hospital) {
 			others = words.Add(others, a.Hospital)
 		}
 	}

@@ -23,8 +23,13 @@ func TestWhichNetworksRepeatEachOther(t *testing.T) {
 		{simple, "sex ~ ., hidden = 5, missing = 'mean'", false, true},
 		{simple, "sex ~ . - bmi, hidden = 16, missing = 'typical', simplify = T", false, true},
 		{simple, "sex ~ age, hidden = 8, missing = 'typical'", false, true},
-		{simple, "sex ~ ., missing = 'typical', simplify = TRUE", false, false}, // a regression never carries
+		{simple, "sex ~ ., missing = 'typical', simplify = TRUE", false, false}, // Adam's regression never carries
 		{simple, simple + ", optimiser = 'lbfgs'", false, false},
+		{simple + ", optimiser = 'lbfgs'", simple + ", optimiser = 'carried-lbfgs'", false, false},
+		{simple + ", optimiser = 'carried-lbfgs'", "sex ~ ., missing = 'typical', optimiser = 'carried-lbfgs'", false, true},
+		{"sex ~ ., optimiser = 'carried-lbfgs'", "sex ~ ., optimiser = 'carried-lbfgs', rounds = 9", true, true},
+		{simple, simple + ", fullest = TRUE", true, true},
+		{simple, simple + ", redraw = TRUE", false, false},
 		{simple, simple + ", seed = 2", false, false},
 		{simple, "age ~ ., hidden = 8, missing = 'typical'", false, false},
 		{"sex ~ ., hidden = 8, missing = 'typical', simplify = FALSE", "sex ~ ., hidden = 5, missing = 'typical'", false, false},

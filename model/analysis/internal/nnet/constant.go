@@ -10,8 +10,17 @@ import (
 	"consilium/model/analysis/result"
 )
 
-// findFlaws compares the chosen network with a constant prediction, from sums that the training has anyway. glance is that of its answer.
+// findFlaws returns the signs that a finished training is useless. glance is that of its answer.
 func (n Network) findFlaws(state engine.State, glance map[string]result.Number) []curve.Flaw {
+	flaws := n.compareWithConstant(state, glance)
+	if state[keyUnlearned] != nil {
+		flaws = append(flaws, curve.Flaw{Summary: "A hospital was away for too long, so the model can be far from that of all patients together."})
+	}
+	return flaws
+}
+
+// compareWithConstant judges the chosen network by sums that the training has anyway.
+func (n Network) compareWithConstant(state engine.State, glance map[string]result.Number) []curve.Flaw {
 	kept := n.describeRound(state, n.chosenRecord(state))
 	if len(kept.Metrics) == 0 || n.IsPrivate {
 		return nil
@@ -36,7 +45,7 @@ func (n Network) findFlaws(state engine.State, glance map[string]result.Number) 
 	return flaws
 }
 
-// explainUnjudged returns the line for a network that findFlaws cannot judge, or nil.
+// explainUnjudged returns the line for a network that compareWithConstant cannot judge, or nil.
 func (n Network) explainUnjudged(state engine.State, glance map[string]result.Number) []string {
 	switch kept := n.describeRound(state, n.chosenRecord(state)); {
 	case n.IsPrivate:
