@@ -3,3 +3,8 @@ package testnet
 // draftedAs090 reports whether the sweeps of a release fitted an outcome of 0.0 and 1.0 as a number, took a repeated patient number as an
 // input, and merged the sites 1.1 and 1.10.
 func draftedAs090(release string) bool { return sharedOneDraw(release) || release == "0.9.0" }
+
+// draftedAs0110 reports whether the sweeps of a release took codes for quantities, and people's names for levels.
+func draftedAs0110(release string) bool {
+	return draftedAs090(release) || release == "0.10.0" || release == "0.11.0"
+}

@@ -53,7 +53,8 @@ func FileTables(ctx context.Context, dictionary string, files []string, hospital
 		Split:      a.Split,
 		Seed:       a.Seed,
 
-		AsRelease090: draftedAs090(a.savedBy),
+		AsRelease090:  draftedAs090(a.savedBy),
+		AsRelease0110: draftedAs0110(a.savedBy),
 	})
 	return (*Cohort)(c), err
 }

@@ -128,6 +128,7 @@ func describeData(ctx context.Context, _ *app, f *dataDescribeFlags) (*dataDescr
 	if err := account.Do(f.out, func() error { return os.MkdirAll(f.out, 0o700) }); err != nil {
 		return nil, &usageError{err}
 	}
+	m.Options.LeavesMargin = true
 	draft, err := table.Describe(ctx, m, d)
 	if err != nil {
 		if missing != nil {

@@ -67,7 +67,7 @@ func studyOfCommand(t *testing.T, line string) string {
 		defer w.startTestnet("aachen.csv bern.csv chur.csv").stop()
 		p = w.start(line + " --home testnet/bern")
 		if p.wait(); w.read("ask-*/study.toml") != "" {
-			return digest(w.read("ask-*/study.toml") + w.read("ask-*/dictionary.toml"))
+			return digest(w.read("ask-*/study.toml") + draftedRange.ReplaceAllString(w.read("ask-*/dictionary.toml"), ""))
 		}
 	case strings.HasPrefix(line, "testnet up"):
 		p = w.start(line)
@@ -97,3 +97,6 @@ func studyOfCommand(t *testing.T, line string) string {
 
 // recordOfRun matches the lines of a saved run that name its release and its result.
 var recordOfRun = regexp.MustCompile(`(?m)^(#|release =|sets =|state =).*\n`)
+
+// draftedRange matches the ranges of a proposer's draft. They may change, since a repeated line takes the dictionary of its study.
+var draftedRange = regexp.MustCompile(`range = \[.*?\]`)

@@ -42,7 +42,15 @@ func (d *design) readTables(ctx context.Context, names []string) (c *cohort.Coho
 }
 
 func (d *design) asked(names []string) cohort.Asked {
-	return cohort.Asked{Variables: names, Questions: d.calls(), Levels: d.demo.Levels, Split: d.split, Seed: d.seed}
+	return cohort.Asked{
+		Variables: names,
+		Questions: d.calls(),
+		Levels:    d.demo.Levels,
+		Split:     d.split,
+		Seed:      d.seed,
+
+		AsRelease0110: d.draftsAs0110,
+	}
 }
 
 // unknownNames returns the names in the questions that may stand for columns, but are no variables of a dictionary.

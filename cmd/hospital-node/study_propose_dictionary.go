@@ -49,6 +49,8 @@ func readDictionaryFile(file string) ([]byte, error) {
 func (d *design) draftDictionary(ctx context.Context, own table.Mapping, keepsSpelling bool) (proposedDictionary, error) {
 	own.Options = outcome.DraftOptions(d.calls())
 	own.Options.KeepsSpelling = keepsSpelling
+	own.Options.Named = cohort.NamesIn(d.calls())
+	own.Options.LeavesMargin = d.epsilon == 0
 	draft, err := table.Describe(ctx, &own, nil)
 	if err != nil {
 		return proposedDictionary{}, &usageError{err}

@@ -30,7 +30,8 @@ func (d *drafter) setRange(v *Variable, opened []*loader) bool {
 	}
 
 	// The values have been read already, so the codes that turn out to mean missing are blanked here.
-	gone, asked := v.setRangeOf(append(values, d.limits[v.Name]...), d.unattended)
+	values = append(values, d.limits[v.Name]...)
+	gone, asked := v.setRangeOf(values, d.unattended, d.options.LeavesMargin && !areCodes(values))
 	for _, o := range opened {
 		for i, in := 0, o.byName[v.Name].plain; len(gone) > 0 && in != nil && i < len(in.values); i++ {
 			if slices.Contains(gone, in.values[i]) {
@@ -61,6 +62,8 @@ var dateName = regexp.MustCompile(`(?i)date|datum|fecha|admi[st]|discharg|birth|
 
 const (
 	daysOfYear = 365.2425
+	// earlyDay, in 1000, is the first whose year has four digits.
+	earlyDay = (1000 - 1970) * daysOfYear
 	// lateDay, in 2200, is the first that may stand for "no end". Dates that were shifted to protect patients are that late, too.
 	lateDay = (2200 - 1970) * daysOfYear
 	// endlessDay, in 9000, is the first that always does.
@@ -111,6 +114,9 @@ func (d *drafter) setDateRange(v *Variable, opened []*loader) bool {
 
 	if least > most {
 		return false
+	}
+	if margin := (most - least) * rangeMargin; d.options.LeavesMargin && least-margin > earlyDay && most+margin < endlessDay {
+		least, most = least-margin, most+margin
 	}
 	v.Range = [2]float64{startOfYear(least, 0), startOfYear(most, 1)}
 
@@ -168,12 +174,37 @@ func spreadOf(values []float64) *spread {
 	return s
 }
 
+const (
+	// rangeMargin is the share of the values' span that a range leaves on either side, for the patients of other hospitals.
+	rangeMargin = 0.25
+	// maxFactorSteps is the length, in steps, of the longest range that factor(x) accepts.
+	maxFactorSteps = 100
+	// maxNumberedCodes is the number of distinct whole values up to which they may be codes.
+	maxNumberedCodes = 10
+)
+
+// areCodes reports whether values are so few and whole that they are probably flags or codes. With a margin, factor(x) would get
+// levels that nobody has.
+func areCodes(values []float64) bool {
+	var distinct []float64
+	for _, x := range values {
+		if math.IsNaN(x) || slices.Contains(distinct, x) {
+			continue
+		}
+		if x != math.Trunc(x) || len(distinct) == maxNumberedCodes {
+			return false
+		}
+		distinct = append(distinct, x)
+	}
+	return true
+}
+
 // setRangeOf sets a variable's range and step from its values. The range ends at round numbers beyond them, since an exact extreme
 // would reveal one patient's value.
 //
 // gone has the codes that are far from all other values and so mean missing. asked has such codes that stay values until a person
 // decides: always 0 and −1, and all of them if keeps is set, as it is for an unattended draft.
-func (v *Variable) setRangeOf(values []float64, keeps bool) (gone []float64, asked []string) {
+func (v *Variable) setRangeOf(values []float64, keeps, leavesMargin bool) (gone []float64, asked []string) {
 	s := spreadOf(values)
 	least := s.least
 	most := s.most
@@ -209,18 +240,43 @@ func (v *Variable) setRangeOf(values []float64, keeps bool) (gone []float64, ask
 		}
 	}
 
-	v.Range = widen(least, most, 1/powersOfTen[decimals])
+	step := 1 / powersOfTen[decimals]
+	v.Range = widen(least, most, 0, step)
+	if leavesMargin {
+		v.Range = withMargin(least, most, step, s.least >= 0)
+	}
 	if least > 0 && v.Range[0] == 0 && (decimals > 0 || keeps) {
-		v.Range[0] = min(least, 1/powersOfTen[decimals]) // positive, so that log(x) is defined on the whole range
+		v.Range[0] = min(least, step) // positive, so that log(x) is defined on the whole range
 	}
 	if decimals < 7 {
-		v.Step = 1 / powersOfTen[decimals]
+		v.Step = step
 	}
 	return gone, asked
 }
 
-// widen returns the next round numbers outside a range. It stays at 0 or above for values that are never negative.
-func widen(least, most, step float64) [2]float64 {
+// withMargin is widen with [rangeMargin], or with as much of it as keeps the variable acceptable to factor. The margin does not cross
+// zero. isNonNegative says that no value is below it, except for codes such as −1.
+func withMargin(least, most, step float64, isNonNegative bool) [2]float64 {
+	suitsFactor := func(r [2]float64) bool { return math.Round((r[1]-r[0])/step) <= maxFactorSteps }
+
+	tight := widen(least, most, 0, step)
+	for _, share := range []float64{rangeMargin, rangeMargin / 2, rangeMargin / 4} {
+		wide := widen(least, most, float64(share*(most-least)), step)
+		if isNonNegative {
+			wide[0] = max(wide[0], min(tight[0], 0))
+		}
+		if most <= 0 {
+			wide[1] = min(wide[1], max(tight[1], 0))
+		}
+		if suitsFactor(wide) || !suitsFactor(tight) {
+			return wide
+		}
+	}
+	return tight
+}
+
+// widen returns the next round numbers outside a range and its margins. It stays at 0 or above for values that are never negative.
+func widen(least, most, margin, step float64) [2]float64 {
 	// The ends are multiples of 10^size, the order of magnitude of the range. For a negative size, dividing by 10^−size avoids the
 	// inexact 0.1.
 	size := math.Floor(math.Log10(max(most-least, step)) + 1e-9)
@@ -232,7 +288,7 @@ func widen(least, most, step float64) [2]float64 {
 		unit := math.Pow(10, size)
 		return (math.Floor(x/unit) + up) * unit
 	}
-	low, high := round(least, 0), round(most, 1)
+	low, high := round(least-margin, 0), round(most+margin, 1)
 	if low == least {
 		low = round(least, -1) // the end must not be a patient's value
 	}

@@ -258,7 +258,7 @@ func TestSetRange(t *testing.T) {
 		{[]float64{5, 5}, [2]float64{4, 6}, 1, "[]"},
 	} {
 		var v Variable
-		v.setRangeOf(c.values, false)
+		v.setRangeOf(c.values, false, false)
 		if v.Range != c.want || v.Step != c.step || fmt.Sprint(v.Missing) != c.missing {
 			t.Errorf("%v: %v by %v, missing %v; want %v by %v, %s", c.values, v.Range, v.Step, v.Missing, c.want, c.step, c.missing)
 		}

@@ -32,16 +32,19 @@ type Asked struct {
 
 	// AsRelease090 drafts and splits as releases up to 0.9.0 did, so that the runs which they saved compute as before.
 	AsRelease090 bool
+	// AsRelease0110 is as in [reading.Options].
+	AsRelease0110 bool
 }
 
 // draftOptions returns what a draft needs to know about the questions. An outcome whose levels the user lists is left to
 // [Cohort.SetLevels].
 func (a Asked) draftOptions() reading.Options {
 	if a.AsRelease090 {
-		return reading.Options{}
+		return reading.Options{AsRelease0110: true}
 	}
 
 	options := outcome.DraftOptions(a.Questions)
+	options.AsRelease0110 = a.AsRelease0110
 	options.Outcomes = slices.DeleteFunc(options.Outcomes, func(o reading.Outcome) bool {
 		return slices.ContainsFunc(a.Levels, func(entry string) bool { return strings.HasPrefix(entry, o.Name+"=") })
 	})

@@ -1,6 +1,7 @@
 package screening
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -23,6 +24,8 @@ const (
 	minPrecision      = 0.98
 	minShareOfAbsence = 0.5 // of the class, which has such values
 	minShareOfLevels  = 0.75
+
+	maxShareOfRare = 1.0 / 6 // of the rows, in the classes that a number need not separate
 
 	minCorrelation = 0.98 // Spearman's, with a quantity
 
@@ -125,17 +128,53 @@ func (y target) isDecidedByValue(v *table.Variable, x []float64) bool {
 	case v.Levels != nil:
 		return y.isDecidedByGroups(poolRareLevels(x), minShareOfLevels)
 	}
+	return y.isMarkedByValue(x) || y.withoutRareClasses().isSeparatedBy(x)
+}
 
-	// A measurement often separates one of several classes, so a number has to decide all.
-	decides := false
+// isMarkedByValue reports whether a single value of a number tells a class from all others, as a placeholder for "not detected" does.
+func (y target) isMarkedByValue(x []float64) bool {
+	return slices.ContainsFunc(y.classes, func(class float64) bool {
+		t := y.tabulate(x, class)
+		return t.isLargeEnough() && slices.ContainsFunc(t.cells, func(c cell) bool { return math.Abs(t.youden(c)) >= minYoudenOfNumber })
+	})
+}
+
+// isSeparatedBy reports whether each class has its own interval of a number. An honest measurement often separates one of several.
+func (y target) isSeparatedBy(x []float64) (separates bool) {
 	for _, class := range y.classes {
 		if t := y.tabulate(x, class); t.isLargeEnough() {
-			if decides = t.bestInterval() >= minYoudenOfNumber; !decides {
+			if separates = t.bestInterval() >= minYoudenOfNumber; !separates {
 				break
 			}
 		}
 	}
-	return decides
+	return separates
+}
+
+// withoutRareClasses returns the outcome without its smallest classes, such as "invalid" beside negative and positive, which would
+// hide that a number separates the others. Two classes always stay.
+func (y target) withoutRareClasses() target {
+	rows := map[float64]float64{}
+	total := 0.0
+	for _, class := range y.values {
+		if !math.IsNaN(class) {
+			rows[class]++
+			total++
+		}
+	}
+
+	y.classes = slices.SortedStableFunc(slices.Values(y.classes), func(a, b float64) int { return cmp.Compare(rows[a], rows[b]) })
+	for spare := maxShareOfRare * total; len(y.classes) > 2 && rows[y.classes[0]] <= spare; y.classes = y.classes[1:] {
+		spare -= rows[y.classes[0]]
+	}
+
+	y.values = slices.Clone(y.values)
+	for row, class := range y.values {
+		if !slices.Contains(y.classes, class) {
+			y.values[row] = math.NaN()
+		}
+	}
+	return y
 }
 
 // poolRareLevels returns a category with a further level for missing values, and one for all rare and unknown levels.

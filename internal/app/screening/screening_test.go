@@ -82,6 +82,57 @@ func TestLeaksAreToldFromStrongPredictors(t *testing.T) {
 	}
 }
 
+func TestANumberThatDecidesTwoOfThreeClasses(t *testing.T) {
+	for name, c := range map[string]struct {
+		third  float64 // the share of the third class
+		value  func(class, z float64) float64
+		isLeak bool
+	}{
+		"a placeholder in two classes":   {0.33, func(class, z float64) float64 { return either(class == 1, 25+z, 45) }, true},
+		"a rare class among the others":  {0.08, func(class, z float64) float64 { return either(class == 1, 25, 45) + z }, true},
+		"a size that singles out a kind": {0.33, func(class, z float64) float64 { return either(class == 1, 25, 45+class) + z }, false},
+		"a size that tells nothing":      {0.08, func(_, z float64) float64 { return z }, false},
+	} {
+		d := &table.Dictionary{Variables: []table.Variable{{Name: "result", Levels: []string{"a", "b", "c"}}, {Name: "x"}}}
+		columns := map[string][]float64{}
+		random := rand.New(rand.NewPCG(1, 0))
+		for range 400 {
+			class := either(random.Float64() < c.third, 2, float64(random.IntN(2)))
+			columns["result"] = append(columns["result"], class)
+			columns["x"] = append(columns["x"], c.value(class, random.NormFloat64()))
+		}
+
+		rows := &table.Table{Dictionary: d, Rows: 400, Columns: columns}
+		leaks := Leaks(d, []*table.Table{rows}, formula.Expr{Kind: formula.Name, Text: "result"}, []string{"x"})
+		if got := leaks != nil; got != c.isLeak {
+			t.Errorf("%s: got %v, want a leak: %v", name, leaks, c.isLeak)
+		}
+	}
+}
+
+func TestFewWholeValuesMayBeCodes(t *testing.T) {
+	for _, c := range []struct {
+		v      table.Variable
+		values int
+		want   bool
+	}{
+		{table.Variable{Name: "race", Step: 1}, 5, true},
+		{table.Variable{Name: "race", Step: 1}, 2, false},
+		{table.Variable{Name: "pulse", Step: 1}, 40, false},
+		{table.Variable{Name: "dose", Step: 1, Unit: "mg"}, 5, false},
+		{table.Variable{Name: "n_drugs", Step: 1}, 5, false},
+		{table.Variable{Name: "ratio", Step: 0.1}, 5, false},
+	} {
+		var values []float64
+		for row := range 400 {
+			values = append(values, float64(row%c.values))
+		}
+		if got := MayBeCodes(&c.v, []*table.Table{{Columns: map[string][]float64{c.v.Name: values}}}); got != c.want {
+			t.Errorf("%s with %d values: got %v, want %v", c.v.Name, c.values, got, c.want)
+		}
+	}
+}
+
 func TestNamesOfFollowUp(t *testing.T) {
 	for _, c := range []struct {
 		status, inputs string

@@ -33,5 +33,24 @@ var yearName = regexp.MustCompile(`(?i)year|yr|jahr`)
 
 // IsCalendarYear reports whether a number's name and range are those of a year. It may be a year of birth, so it is not unsuited as such.
 func IsCalendarYear(v *table.Variable) bool {
-	return v.Step == 1 && v.Range[0] >= 1900 && v.Range[1] <= 2100 && yearName.MatchString(v.Name)
+	return v.Step == 1 && v.Range[0] >= 1800 && v.Range[1] <= 2200 && yearName.MatchString(v.Name)
+}
+
+// maxCodes is the number of distinct whole values up to which an input may be numbered codes.
+const maxCodes = 20
+
+// quantityName matches the names, in lower case, of counts, scores and durations, whose few values are in order.
+var quantityName = regexp.MustCompile(`(^|_)(n|no|nr|num|age)(_|$)|number|count|anzahl|score|scale|grade|stage|parity|children|visits|` +
+	`hours|days|weeks|months|year`)
+
+// MayBeCodes reports whether a number has so few whole values that they may stand for categories, and neither a unit nor its name says
+// otherwise. Two values are fitted alike either way.
+func MayBeCodes(v *table.Variable, tables []*table.Table) bool {
+	if v.Levels != nil || v.Step != 1 || v.Unit != "" || v.Value != nil || quantityName.MatchString(table.PlainName(v.Name, "_")) {
+		return false
+	}
+
+	values := slices.DeleteFunc(pool(tables, v.Name), math.IsNaN)
+	distinct := len(slices.Compact(slices.Sorted(slices.Values(values))))
+	return distinct > 2 && distinct <= maxCodes && len(values) >= minLevel*distinct
 }

@@ -1,0 +1,145 @@
+package table
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"consilium/internal/base/reading"
+	"consilium/internal/test/require"
+)
+
+// networkOptions are those of a draft for nnet(y ~ .).
+var networkOptions = reading.Options{HasDot: true, Training: &reading.Training{}, Named: []string{"y"}}
+
+// draftColumn returns what a draft makes of a column of 300 rows, or nil if it leaves the column out.
+func draftColumn(t *testing.T, options reading.Options, header string, cell func(row int) string) *Variable {
+	t.Helper()
+	m := fileWith(t, "ward.csv", invent("y;"+header, 300, func(i int) string { return fmt.Sprint(i%2, ";", cell(i)) }))
+	m.Options = options
+	draft, err := Describe(t.Context(), m, nil)
+	require.NoError(t, err)
+	d, err := ParseDictionary([]byte(draft.Dictionary))
+	require.NoError(t, err)
+	return d.Called(header)
+}
+
+func inTurn(texts string) func(row int) string {
+	all := strings.Split(texts, "|")
+	return func(row int) string { return all[row%len(all)] }
+}
+
+func typeOf(v *Variable) string {
+	switch {
+	case v == nil:
+		return "left out"
+	case v.Levels != nil:
+		return "category"
+	}
+	return "number"
+}
+
+func TestCodesAreNoQuantities(t *testing.T) {
+	common := func(row int) string { return fmt.Sprint(400 + 7*(row%14)) }
+	rare := func(row int) string { return fmt.Sprintf("%d.%d", 200+row%97, row%3) }
+	withLetters := func(cell func(int) string) func(int) string {
+		return func(row int) string {
+			if row < 2 {
+				return []string{"V57", "E888.1"}[row]
+			}
+			return cell(row)
+		}
+	}
+	numbered := inTurn("1|2|3|4|5|6|7|8")
+
+	for _, c := range []struct {
+		header string
+		cell   func(row int) string
+		want   string
+	}{
+		{"reason", withLetters(common), "category"},
+		{"reason", withLetters(rare), "left out"},
+		{"diag_1", common, "category"},
+		{"PrimaryDiagnosis", rare, "left out"},
+		{"DRG code", common, "category"},
+		{"discharge_disposition_id", numbered, "category"},
+		{"admissionType", numbered, "category"},
+		{"zip_code", func(row int) string { return fmt.Sprint(100 + row%50) }, "left out"},
+		{"age_at_diagnosis", rare, "number"},
+		{"number_diagnoses", numbered, "number"},
+		{"uric_acid", numbered, "number"},
+		{"diagnosis", numbered, "number"},
+	} {
+		if got := typeOf(draftColumn(t, networkOptions, c.header, c.cell)); got != c.want {
+			t.Errorf("%s: got %s, want %s", c.header, got, c.want)
+		}
+
+		earlier := networkOptions
+		earlier.AsRelease0110 = true
+		if got := typeOf(draftColumn(t, earlier, c.header, c.cell)); got != "number" {
+			t.Errorf("%s in a saved run: got %s, want a number", c.header, got)
+		}
+	}
+
+	named := networkOptions
+	named.Named = []string{"type"}
+	if got := typeOf(draftColumn(t, named, "type", numbered)); got != "number" {
+		t.Errorf("a column that the question names: got %s, want a number", got)
+	}
+}
+
+func TestPeoplesNamesAreNoLevels(t *testing.T) {
+	names := inTurn("Meier|Rossi|Novak")
+	for header := range strings.SplitSeq("patient_last_name|PatientSurname|pt_name|Name of patient|next_of_kin_name|xyz_name|lname|"+
+		"Familienname|attending_physician|primer_apellido|name_2", "|") {
+		if v := draftColumn(t, reading.Options{}, header, names); v != nil {
+			t.Errorf("%s has the levels %v", header, v.Levels)
+		}
+	}
+	if v := draftColumn(t, reading.Options{}, "seen_by", inTurn("Dr. Meier|Dr. Rossi")); v != nil {
+		t.Errorf("seen_by has the levels %v", v.Levels)
+	}
+	if v := draftColumn(t, reading.Options{Named: []string{"doctor_name"}}, "doctor_name", names); v != nil {
+		t.Errorf("doctor_name, which y ~ . - doctor_name names, has the levels %v", v.Levels)
+	}
+
+	for header, levels := range map[string]string{
+		"drug_name": "Aspirin|Heparin", "HospitalName": "North|South", "has_last_name": "yes|no", "surgeon": "junior|senior", "title": "Mr|Mrs",
+	} {
+		if got := typeOf(draftColumn(t, reading.Options{}, header, inTurn(levels))); got != "category" {
+			t.Errorf("%s: got %s, want a category", header, got)
+		}
+	}
+	for _, options := range []reading.Options{{Named: []string{"xyz_name"}}, {AsRelease0110: true}} {
+		if got := typeOf(draftColumn(t, options, "xyz_name", names)); got != "category" {
+			t.Errorf("with %+v: got %s, want a category", options, got)
+		}
+	}
+}
+
+func TestRangesLeaveAMargin(t *testing.T) {
+	between := func(least, most int, format string) func(int) string {
+		return func(row int) string { return fmt.Sprintf(format, least+row%(most-least+1)) }
+	}
+	for name, c := range map[string]struct {
+		cell        func(row int) string
+		tight, wide [2]float64
+	}{
+		"a quarter":           {between(41, 89, "%d"), [2]float64{40, 90}, [2]float64{20, 110}},
+		"as factor allows":    {between(18, 85, "%d"), [2]float64{10, 90}, [2]float64{0, 100}},
+		"not below zero":      {between(3, 280, "%d"), [2]float64{0, 300}, [2]float64{0, 400}},
+		"positive for log":    {between(11, 68, "%d.5"), [2]float64{10, 70}, [2]float64{0.1, 90}},
+		"not above zero":      {between(11, 68, "-%d.5"), [2]float64{-70, -10}, [2]float64{-90, 0}},
+		"-1 may mean missing": {between(-1, 46, "%d"), [2]float64{-10, 50}, [2]float64{-10, 60}},
+		"a flag":              {inTurn("0.0|1.0"), [2]float64{0, 2}, [2]float64{0, 2}},
+		"codes":               {between(2, 9, "%d"), [2]float64{1, 10}, [2]float64{1, 10}},
+		"dates":               {between(1971, 1979, "%d-06-01"), [2]float64{365, 3652}, [2]float64{-365, 4383}},
+	} {
+		if got := draftColumn(t, reading.Options{}, "x", c.cell).Range; got != c.tight {
+			t.Errorf("%s: without a margin, got %v, want %v", name, got, c.tight)
+		}
+		if got := draftColumn(t, reading.Options{LeavesMargin: true}, "x", c.cell).Range; got != c.wide {
+			t.Errorf("%s: got %v, want %v", name, got, c.wide)
+		}
+	}
+}
