@@ -154,8 +154,20 @@ func TestAFaultOnSharesHasOneNumbering(t *testing.T) {
 }
 
 // settling returns the manifest of a regression that needs about ten of its 300 rounds, with one fault.
-func settling(t *testing.T, fault string) string {
-	return strings.Replace(trainings(t, fault)["nnet"], "hidden = 2, rounds = 5", "optimiser = 'lbfgs'", 1)
+func settling(t *testing.T, fault string) string { return settlingBy(t, "lbfgs", fault) }
+
+func settlingBy(t *testing.T, optimiser, fault string) string {
+	return strings.Replace(trainings(t, fault)["nnet"], "hidden = 2, rounds = 5", "optimiser = '"+optimiser+"'", 1)
+}
+
+func TestCarriedLBFGSGoesOnWithoutAHospitalFromTheFirstGradient(t *testing.T) {
+	long.SkipIfShort(t)
+
+	manifest := settlingBy(t, "carried-lbfgs", "kill:2@train1")
+	text := sweepInto(t, "", write(t, "away = 0\nruns = 1\n"+manifest, nil)).Text()
+	if text = strings.Join(strings.Fields(text), " "); !strings.Contains(text, "1 of 1") || !strings.Contains(text, "away for too long") {
+		t.Errorf("want a finished run with a warning:\n%s", text)
+	}
 }
 
 func TestAFaultAfterAnEarlyEndIsAcceptedAndPointedOut(t *testing.T) {
@@ -183,9 +195,16 @@ func TestAFaultAfterAnEarlyEndIsAcceptedAndPointedOut(t *testing.T) {
 func TestAHospitalMayBeLostAroundAnEarlyEnd(t *testing.T) {
 	long.SkipIfShort(t)
 
+	for _, optimiser := range []string{"lbfgs", "carried-lbfgs"} {
+		t.Run(optimiser, func(t *testing.T) { checkLossesAroundTheEnd(t, optimiser) })
+	}
+}
+
+func checkLossesAroundTheEnd(t *testing.T, optimiser string) {
 	sums := func(fault string) []float64 {
 		dir := t.TempDir()
-		if text := sweepInto(t, dir, write(t, "away = 0\nruns = 1\n"+settling(t, fault), nil)).Text(); !strings.Contains(text, "1 of 1") {
+		manifest := "away = 0\nruns = 1\n" + settlingBy(t, optimiser, fault)
+		if text := sweepInto(t, dir, write(t, manifest, nil)).Text(); !strings.Contains(text, "1 of 1") {
 			t.Errorf("%s: the run has not finished:\n%s", fault, text)
 		}
 		return column(t, dir, "rounds.csv", "training_round")

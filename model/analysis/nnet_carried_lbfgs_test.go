@@ -178,7 +178,8 @@ func TestBriefOutagesDoNotEndACollinearRegressionEarly(t *testing.T) {
 	}
 }
 
-// The straight line explains 90 % of the variance, and leaves an error of 9.
+// The straight line explains 90 % of the variance, and beside that gain all later steps are small. A network that stops for this reason
+// has an error of up to 3, and one that goes on about 0.75.
 func TestANetworkDoesNotSettleAtTheStraightLine(t *testing.T) {
 	tables := sixInputTables([]int{300, 300, 300, 300}, func(_ int, x []float64, r *rand.Rand) float64 {
 		return 10*x[0] + 3*x[1]*x[2] + 0.5*r.NormFloat64()
@@ -186,9 +187,8 @@ func TestANetworkDoesNotSettleAtTheStraightLine(t *testing.T) {
 	for seed := 1; seed <= 8 && (seed <= 2 || !long.Short(t)); seed++ {
 		all, known := trainWith(t, fmt.Sprintf("y ~ a + b + c + d + e + f, hidden = 8, seed = %d", seed)+carriedLBFGS, tables, nobodyAway)
 		mse := all.Answer(known)[0].Glance["mse"]
-		t.Logf("seed %d: %.2f after %v rounds", seed, mse, known["0/round"][0]-1)
-		if !(mse <= 4) {
-			t.Errorf("seed %d: the mean squared error is %.2f, want at most 4", seed, mse)
+		if !(mse <= 1.25) {
+			t.Errorf("seed %d: the mean squared error is %.2f, want at most 1.25", seed, mse)
 		}
 	}
 }
