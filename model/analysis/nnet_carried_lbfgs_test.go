@@ -126,6 +126,18 @@ func TestCarriedLBFGSAwaitsASmallAtypicalHospital(t *testing.T) {
 	}
 }
 
+func TestCarriedLBFGSReachesThePooledRegressionAfterAnAbsence(t *testing.T) {
+	const formula = "died ~ age*sex + marker + twin + lactate"
+	tables := unequalHospitals()
+	all, known := trainWith(t, formula+`, test = 0, optimiser = "carried-lbfgs"`, tables, fourthAway(3, 12))
+	want := ask(t, question(t, "glm("+formula+", binomial)", Context{Dictionary: riskFactors, Exact: true}), tables)[0]
+
+	got := all.Answer(known)[0]
+	if gap := floats.Distance(predictPooled(got.Model, tables), predictPooled(want.Model, tables), math.Inf(1)); !(gap <= 1e-4) {
+		t.Errorf("a prediction is off by %v, want at most 1e-4", gap)
+	}
+}
+
 func TestATrainingThatEndsUninformedNamesTheHospital(t *testing.T) {
 	for _, hidden := range []string{"", ", hidden = 4"} {
 		all, known := trainWith(t, "ill ~ a + b + c"+hidden+carriedLBFGS, withAtypicalHospital(), fourthAway(1, math.MaxInt))
