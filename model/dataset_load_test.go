@@ -18,7 +18,7 @@ func TestLoadHospitalFiles(t *testing.T) {
 	writeTable(t, dir, "a.csv", "age,pain,ill\n1,1,0\n2,?,0\n")
 	writeTable(t, dir, "b.csv", "age,pain,ill\n3,2,1\n")
 	all, err := task.Load(dir, 0, 0)
-	if err != nil || len(all) != 2 || all[0].Name != "a" || all[1].Name != "b" || all[0].Report != (Report{2, 1}) ||
+	if err != nil || len(all) != 2 || all[0].Name != "a" || all[1].Name != "b" || all[0].Report != (Report{Rows: 2, Dropped: 1}) ||
 		all[1].Data.Rows() != 1 {
 		t.Errorf("loaded %+v, %v", all, err)
 	}

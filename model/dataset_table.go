@@ -17,6 +17,8 @@ import (
 type Report struct {
 	Rows    int // rows in the table
 	Dropped int // rows left out because a feature has no value
+
+	Warning string // of values that may be codes for an unknown outcome
 }
 
 // Dictionary describes the task's columns, as for a study with questions. The last variable is the label, which is computed if
@@ -94,7 +96,14 @@ func (t *Task) readRows(text []byte, m *table.Mapping) (data *Dataset, r Report,
 	if err != nil {
 		return nil, r, nil, err
 	}
-	return t.encode(rows, m.Source())
+
+	data, r, used, err = t.encode(rows, m.Source())
+	for _, f := range report.Findings {
+		if f.Implausible {
+			r.Warning = strings.TrimSpace(fmt.Sprintf("%s In %s, %s %s; %s.", r.Warning, m.Source(), f.Variable, f.Message, f.Hint))
+		}
+	}
+	return data, r, used, err
 }
 
 // Encode turns a table into rows that models train on. The table was read with the task's dictionary and [Task.Mapping], and fits

@@ -37,6 +37,32 @@ func TestReadTable(t *testing.T) {
 	}
 }
 
+func TestCodesInALabelAreNoted(t *testing.T) {
+	for _, c := range []struct {
+		rule   string
+		labels string
+		want   string
+	}{
+		{"ill > 0", "0 1 -9 -9 -9 -9 -9", "ill is -9 in 5 rows"},
+		{"ill > 0", "0 1 -999", "ill is one of -9, -99 and -999 in 1 row"},
+		{"ill == yes", "no yes -99 -99 -99 -99 -99", "ill is -99 in 5 rows"},
+		{"ill < -3", "2 -7 -9 -99", "in 1 row"},
+		{"ill < -3", "2 -7 -9", ""},
+		{"ill == -9", "0 -9", ""},
+		{"ill > 0", "0 1 2", ""},
+	} {
+		task := parseSmall(t)
+		task.Label.Rule = c.rule
+		text := "age,pain,ill\n50,1," + strings.ReplaceAll(c.labels, " ", "\n50,1,") + "\n"
+
+		_, report, err := task.ReadTable(strings.NewReader(text), "t.csv")
+		require.NoError(t, err)
+		if !strings.Contains(report.Warning, c.want) || strings.Count(report.Warning, "t.csv") != min(len(c.want), 1) {
+			t.Errorf("%s of %s: got %q, want %q", c.rule, c.labels, report.Warning, c.want)
+		}
+	}
+}
+
 func TestTablesThatAreRefused(t *testing.T) {
 	cases := []struct{ name, table, want string }{
 		{"empty", "", "it is empty"},
@@ -151,8 +177,8 @@ func TestHeartCounts(t *testing.T) {
 		report Report
 		rows   int
 	}{
-		{"cleveland", Report{303, 0}, 303}, {"hungarian", Report{294, 33}, 261},
-		{"switzerland", Report{123, 77}, 46}, {"va", Report{200, 70}, 130},
+		{"cleveland", Report{Rows: 303, Dropped: 0}, 303}, {"hungarian", Report{Rows: 294, Dropped: 33}, 261},
+		{"switzerland", Report{Rows: 123, Dropped: 77}, 46}, {"va", Report{Rows: 200, Dropped: 70}, 130},
 	}
 	rows := 0
 	positive := 0.0
@@ -181,7 +207,7 @@ func TestPimaCounts(t *testing.T) {
 	dir := realdata.Of(t, "pima")
 	task := embedded(t, "pima")
 	data, report, err := task.ReadTableFile(filepath.Join(dir, "pima.csv"))
-	if err != nil || report != (Report{768, 44}) || data.Rows() != 724 {
+	if err != nil || report != (Report{Rows: 768, Dropped: 44}) || data.Rows() != 724 {
 		t.Errorf("%+v, %d rows, %v; want 724 of 768", report, data.Rows(), err)
 	}
 	// With all eight columns, 392 rows remain.

@@ -103,3 +103,56 @@ func standsApart(value float64, column []float64) bool {
 	gap := max(others[0]-value, value-others[n-1])
 	return spread > 0 && gap >= spread && max(median-value, value-median) > 2.5*spread
 }
+
+// outcomeCodes often stand for an unknown outcome.
+var outcomeCodes = []float64{-9, -99, -999}
+
+// noteCodes warns of such codes in the column of a task's label rule. That column has no range which would exclude them, so a rule such as
+// "died > 0" would take them for outcomes. A code passes if the rule names it, or if other values come at least half-way to it.
+func (o *loader) noteCodes(t *target) {
+	if !o.mapping.Strict || t.variable != nil {
+		return
+	}
+
+	least := 0.0
+	rows := map[float64]int{}
+	patients := map[float64]*sharers{}
+	for _, code := range outcomeCodes {
+		patients[code] = &sharers{}
+	}
+	for row, x := range t.column.Values {
+		if t.column.Levels != nil && !math.IsNaN(x) {
+			x, _ = strconv.ParseFloat(t.column.Levels[int(x)], 64) // other texts count as 0
+		}
+		if sharers := patients[x]; sharers != nil {
+			rows[x]++
+			sharers.add(o.sheet.patients.patientAt(o.lines[row]))
+		} else if x < least {
+			least = x
+		}
+	}
+
+	for _, code := range outcomeCodes {
+		text := strconv.FormatFloat(code, 'f', -1, 64)
+		if rows[code] == 0 || least <= code/2 || o.dictionary.comparesWith(t.name, text) {
+			continue
+		}
+
+		if !patients[code].enough() {
+			text = "one of -9, -99 and -999"
+		}
+		o.report.add(Finding{
+			Variable:    t.name,
+			Message:     fmt.Sprintf("is %s in %s, which the label's rule takes for a known outcome", text, words.Count(rows[code], "row")),
+			Implausible: true,
+			Hint:        `if that means "unknown", remove these rows from the table`,
+		})
+	}
+}
+
+// comparesWith reports whether a variable is defined by comparing a column with a number.
+func (d *Dictionary) comparesWith(column, number string) bool {
+	return slices.ContainsFunc(d.Variables, func(v Variable) bool {
+		return v.Value != nil && len(v.Value.Args) == 2 && v.Value.Args[0].Text == column && v.Value.Args[1].Text == number
+	})
+}

@@ -88,6 +88,14 @@ func (task) about(j *Job) (all []string) {
 		all = append(all, fmt.Sprintf("scheme %s, %s", j.Study.Scheme, why))
 	}
 
+	if j.Fit != nil {
+		for _, f := range j.Fit.Findings {
+			if f.Implausible {
+				all = append(all, fmt.Sprintf("WARNING: %s %s; %s", f.Variable, f.Message, f.Hint))
+			}
+		}
+	}
+
 	rows := fmt.Sprintf("study %s: %d rows to train on, %d to test on", j.Study.Name, work.Train.Rows(), work.Test.Rows())
 	if j.Rows > j.Used {
 		rows += fmt.Sprintf(", %d left out for missing values", j.Rows-j.Used)

@@ -18,6 +18,7 @@ import (
 	"consilium/node/budget"
 	"consilium/node/identity"
 	"consilium/node/internal/charges"
+	"consilium/node/internal/events"
 	"consilium/node/policy"
 	"consilium/node/roster"
 	"consilium/node/rounds"
@@ -61,6 +62,7 @@ type Job struct {
 	Changed  bool            // the study keeps the rows that it began with, and the table has others by now
 	Rows     int             // of the table
 	Used     int             // by the study
+	Counts   events.Counts   // the patients behind Rows and Used
 	Columns  int             // used by the study
 	Missing  []table.Missing // variables whose missing values leave rows out
 	Patients *table.Table    // patients that the questions are about; nil for other studies
@@ -125,9 +127,12 @@ func (j *Job) prepare(ctx context.Context, file string) error {
 	}
 
 	err := panics.Catch(func() error { // a study that cannot be read can still be listed and rejected
-		if err := j.kind.read(ctx, j, file); err != nil {
+		unread := j.kind.read(ctx, j, file)
+		if err := errors.Join(j.checkRefusedVariables(), unread); err != nil {
 			return err
 		}
+
+		defer j.countQuestioned() // a rule may leave a question without patients
 		return j.applyDisclosureRules()
 	})
 	return errors.Join(err, j.findKey(), j.checkBudget())
@@ -230,9 +235,6 @@ func (j *Job) applyDisclosureRules() (err error) {
 	// Where a rule forbids every question, the hospital takes part with no patients, which the others cannot tell.
 	if j.Work, err = j.Sums.Limited(j.Work); err != nil {
 		return err
-	}
-	if q, asks := j.Work.(rounds.Questions); asks && q.Ask.Absent() {
-		j.Used = 0
 	}
 
 	// A study that has begun is past its first sum. The rounds check each later one.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -48,6 +49,9 @@ func TestLimits(t *testing.T) {
 		"\n[lift.patients]\nname = \"a\"":                "line 2: lifting patients requires a name and a reason",
 		"[lift.patients]\nnam = \"a\"":                   `line 2: unknown key "lift.patients.nam"; did you mean "lift.patients.name"?`,
 		"help = { name = \"a\" }":                        "line 1: automatic approval as a helper needs a name and a reason",
+		"[refuse]\ngroups = 20":                          "did you mean \"refuse.few\"?\nThe keys are refuse.variables",
+		"refuse.noise = true":                            `did you mean "require.noise"?`,
+		"refuse.variables = ['hiv', '']":                 "line 1: variables has an empty name",
 		"patients = 3":                                   `line 1: unknown key "patients"`,
 		"lift.parameters = { reason = \"b\", name = 3 }": "line 1",
 	} {
@@ -83,4 +87,30 @@ func FuzzPolicy(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestEveryKeyIsListed(t *testing.T) {
+	page, err := os.ReadFile("../../docs/disclosure-rules.md")
+	require.NoError(t, err)
+
+	for table := range reflect.TypeFor[Policy]().Fields() {
+		if !table.IsExported() {
+			continue
+		}
+		prefix := table.Tag.Get("toml") + "."
+		keys := table.Type
+		if keys.Kind() == reflect.Map {
+			prefix += "RULE."
+		}
+		if keys.Kind() != reflect.Struct {
+			keys = keys.Elem()
+		}
+
+		for field := range keys.Fields() {
+			key := prefix + field.Tag.Get("toml")
+			if !strings.Contains(allKeys, key) || !strings.Contains(string(page), "`"+key) {
+				t.Errorf("the error about an unknown key, or the manual, lacks %s", key)
+			}
+		}
+	}
 }

@@ -23,9 +23,9 @@ const (
 	Started  Kind = "started"  // the node: Program, Settings, Roster
 	Stopped  Kind = "stopped"  // the node, by itself or by a person
 	Asked    Kind = "asked"    // a study was proposed: Hospital, Person, Purpose
-	Answered Kind = "answered" // by Hospital and Person: Answer, Reason, Shown
+	Answered Kind = "answered" // by Hospital and Person: Answer, Reason, Shown; of its own yes also Table, Rows, Counts
 	Lifted   Kind = "lifted"   // a disclosure rule of this hospital, What, was switched off by Person, for Reason
-	Began    Kind = "began"    // a study: Table, Rows, RowsUsed, Columns
+	Began    Kind = "began"    // a study: Table, Rows, RowsUsed, Counts, Columns
 	Cost     Kind = "cost"     // a study with noise may begin: Rho for each patient
 	Round    Kind = "round"    // numbers left: Round, Included, What, Values, Sent
 	Ended    Kind = "ended"    // a study: Result, or the Reason why there is none
@@ -64,6 +64,7 @@ type Event struct {
 	Table    string           `json:"table,omitempty"`     // SHA-256 of this hospital's table
 	Rows     int              `json:"rows,omitempty"`      // of the table
 	RowsUsed int              `json:"rows_used,omitempty"` // by the study
+	Counts   *events.Counts   `json:"counts,omitempty"`    // the patients behind Rows and RowsUsed
 	Columns  int              `json:"columns,omitempty"`   // used by the study
 	Rho      float64          `json:"rho,omitempty"`       // what it costs each patient
 	Epsilon  float64          `json:"epsilon,omitempty"`   // of the study's Rho so far, at the budget's δ, for people

@@ -1,11 +1,12 @@
 package record
 
 import (
-	"consilium/internal/base/words"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+
+	"consilium/internal/base/words"
 )
 
 // studyEvents collects the events of one study, for its receipt.
@@ -24,6 +25,7 @@ type studyEvents struct {
 	rho      float64 // the study's cost in zero-concentrated differential privacy; 0 without noise
 	epsilon  float64 // the same as ε; releases up to 0.5.0 recorded it only for trainings on sampled batches
 	records  bool    // secret shares of patients' records have left the hospital
+	isSummed bool    // a total includes this hospital's numbers
 }
 
 // traffic totals the numbers that this hospital sent in some rounds of a study.
@@ -103,6 +105,7 @@ func (c *studyEvents) add(e Event) {
 		c.ended = e
 	case e.Kind == Round && len(e.Included) > 0:
 		c.sums.add(e)
+		c.isSummed = c.isSummed || slices.Contains(e.Included, c.hospital)
 	case e.Kind == Round:
 		c.rest.add(e)
 	}
@@ -135,10 +138,7 @@ func (c *studyEvents) text(confirmed map[string]int) string {
 		}
 	}
 
-	if c.began.Rows > 0 {
-		fmt.Fprintf(&b, " The study used %s and %s.", c.began.patients(), words.Count(c.began.Columns, "item"))
-	}
-
+	b.WriteString(c.describePatients())
 	if !c.records {
 		b.WriteString(" No patient's record left the hospital.")
 	}
@@ -168,6 +168,31 @@ func (c *studyEvents) text(confirmed map[string]int) string {
 		}
 	}
 	return b.String()
+}
+
+// describePatients returns sentences, each after a space, on the patients that the study used and on the table that they came from.
+func (c *studyEvents) describePatients() string {
+	e := c.began
+	switch {
+	case e.Counts == nil && e.Rows == 0:
+		return ""
+	case e.Counts == nil:
+		return fmt.Sprintf(" The table had %s. An earlier version wrote this record, and did not count the patients that the study used.",
+			words.Count(e.Rows, "row"))
+	case e.Counts.Program && e.Table == "":
+		return " " + findsData
+	case e.Rows == 0:
+		return e.Counts.DescribeChange(e.Rows)
+	}
+
+	format := " The study used %s and %s."
+	switch {
+	case !c.isSummed && !c.records:
+		format = " The study was to use %s and %s, but the record lists no total that includes them."
+	case e.Counts.Program:
+		format = " The study's program was given %s and %s."
+	}
+	return fmt.Sprintf(format, e.Counts.Describe(e.RowsUsed, e.Rows), words.Count(e.Columns, "item")) + e.Counts.DescribeChange(e.Rows)
 }
 
 // describeParticipation says when the hospital took part, and with which others.

@@ -24,10 +24,7 @@ func (e Event) Sentence() string {
 		return fmt.Sprintf("%s switched off the rule%s for "+
 			"%s%s", orSomebody(e.Person), quoted(" ", e.What), e.Study, endWithQuote(e.Reason))
 	case Began:
-		if e.Rows == 0 {
-			return fmt.Sprintf("%s started without patients of this hospital.", e.Study)
-		}
-		return fmt.Sprintf("%s started with %s and %s.", e.Study, e.patients(), words.Count(e.Columns, "item"))
+		return e.began()
 	case Cost:
 		return e.cost()
 	case Round:
@@ -148,12 +145,22 @@ func (e Event) in() string {
 	return text
 }
 
-func (e Event) patients() string {
-	if e.RowsUsed == e.Rows {
-		return "all " + words.Count(e.Rows, "patient")
+func (e Event) began() string {
+	items := words.Count(e.Columns, "item")
+	switch {
+	case e.Counts == nil && e.Rows == 0:
+		return fmt.Sprintf("%s started without a table of this hospital.", e.Study)
+	case e.Counts == nil:
+		return fmt.Sprintf("%s started with %s of a table that had %s.", e.Study, items, words.Count(e.Rows, "row"))
+	case e.Counts.Program && e.Table == "":
+		return fmt.Sprintf("%s started. %s", e.Study, findsData)
+	case e.Rows == 0:
+		return fmt.Sprintf("%s started without patients of this hospital.%s", e.Study, e.Counts.DescribeChange(e.Rows))
 	}
-	return words.Thousands(e.RowsUsed) + " of " + words.Count(e.Rows, "patient")
+	return fmt.Sprintf("%s started with %s and %s.%s", e.Study, e.Counts.Describe(e.RowsUsed, e.Rows), items, e.Counts.DescribeChange(e.Rows))
 }
+
+const findsData = "Its program finds its data by itself, so the record does not count the patients."
 
 func orSomebody(person string) string {
 	if person == "" {

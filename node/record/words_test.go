@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"consilium/internal/test/require"
+	"consilium/node/internal/events"
 )
 
 func at(hour, minute int) time.Time { return time.Date(2026, 5, 3, hour, minute, 0, 0, time.UTC) }
@@ -20,13 +21,14 @@ func at(hour, minute int) time.Time { return time.Date(2026, 5, 3, hour, minute,
 // pilot returns dresden's record of a study, among others.
 func pilot() []Event {
 	four := []string{"aachen", "bern", "chur", "dresden"}
-	events := []Event{
+	return []Event{
 		{Time: at(7, 0), Kind: Started, Program: "0.5"},
 		{Time: at(7, 1), Kind: Asked, Study: "another", Hash: "00", Hospital: "chur"},
 		{Time: at(8, 0), Kind: Asked, Study: "los-pilot", Hash: "5d", Hospital: "bern", Person: "L. Keller", Purpose: "Who stays long?"},
 		{Time: at(8, 5), Kind: Answered, Study: "los-pilot", Hash: "5d", Hospital: "aachen", Person: "P. Roth", Answer: "yes"},
 		{Time: at(9, 0), Kind: Answered, Study: "los-pilot", Hash: "5d", Hospital: "dresden", Person: "Anna Weber", Answer: "yes"},
-		{Time: at(14, 2), Kind: Began, Study: "los-pilot", Hash: "5d", Table: "7a", Rows: 1600, RowsUsed: 1338, Columns: 9},
+		{Time: at(14, 2), Kind: Began, Study: "los-pilot", Hash: "5d", Table: "7a", Rows: 1600, RowsUsed: 1338, Columns: 9,
+			Counts: &events.Counts{Patients: 1600, Used: 1338}},
 		{Time: at(14, 2), Kind: Round, Study: "los-pilot", Hash: "5d", Round: some(uint64(0)), Included: four,
 			What: "row count, means and spreads", Values: 19, Sent: map[string]int64{"aachen": 700, "bern": 712}},
 		{Time: at(14, 2), Kind: Refused, Hospital: "chur", Count: 1},
@@ -39,7 +41,6 @@ func pilot() []Event {
 		{Time: at(15, 0), Kind: Answered, Study: "another", Hash: "00", Hospital: "dresden", Answer: "no",
 			Reason: "smoker is not in our ethics vote"},
 	}
-	return events
 }
 
 func TestSentences(t *testing.T) {
@@ -131,6 +132,38 @@ SHA-256 of the result: 9c
 	want = `Dresden has not taken part in another. Somebody rejected it on 3 May 2026: “smoker is not in our ethics vote”.`
 	if got := receiptOf(pilot(), "another"); !strings.HasPrefix(got, want) {
 		t.Errorf("%s\nwant\n%s", got, want)
+	}
+}
+
+func TestAReceiptCountsOnlyWhomTheStudyUsed(t *testing.T) {
+	const began = 5
+	for want, change := range map[string]func([]Event) []Event{
+		"The table had 1,600 rows. An earlier version": func(all []Event) []Event {
+			all[began].Counts = nil
+			return all
+		},
+		"was to use 1,338 of 1,600 patients and 9 items, but": func(all []Event) []Event { return all[:began+1] },
+		"but the record lists no total that includes them": func(all []Event) []Event {
+			all[began+1].Included = []string{"aachen", "bern", "chur"}
+			return all[:began+2]
+		},
+		"used 1,338 rows of 700 patients, out of 1,600 rows of 800 patients": func(all []Event) []Event {
+			all[began].Counts = &events.Counts{Patients: 800, Used: 700}
+			return all
+		},
+		"program was given 1,338 of 1,600 patients": func(all []Event) []Event {
+			all[began].Counts.Program = true
+			return all
+		},
+		"does not count the patients": func(all []Event) []Event {
+			all[began] = Event{Time: at(14, 2), Kind: Began, Study: "los-pilot", Hash: "5d", Counts: &events.Counts{Program: true}}
+			return all
+		},
+	} {
+		got := receiptOf(change(pilot()), "los-pilot")
+		if !strings.Contains(got, want) || strings.Contains(got, "used 1,338 of") {
+			t.Errorf("%s\nwant %q", got, want)
+		}
 	}
 }
 

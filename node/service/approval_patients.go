@@ -42,15 +42,12 @@ func describePatients(j *job.Job) string {
 }
 
 // countRepeated counts the distinct patients that a study uses, and those in the table, if some patients have several rows.
-// Otherwise both are 0. used is also 0 for a task, whose examples carry no patient identifier.
+// Otherwise both are 0.
 func countRepeated(j *job.Job) (used, all int) {
-	if j.Fit == nil || j.Fit.Account == nil || j.Fit.Account.Patients >= j.Rows {
+	if j.Counts.Patients >= j.Rows {
 		return 0, 0
 	}
-	if j.Patients != nil && j.Used > 0 {
-		used = j.Patients.CountPatients(nil)
-	}
-	return used, j.Fit.Account.Patients
+	return j.Counts.Used, j.Counts.Patients
 }
 
 // describeImplausible names values in this hospital's table that look like a code for "not measured".

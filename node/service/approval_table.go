@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -22,6 +23,10 @@ func (s *Shown) describeTable(ctx context.Context, j *job.Job) (patients string)
 	began := s.Provenance.Entry.History().Last(record.Began)
 	isBound := tables.Begun(node.StudyDir(j.Home, j.Study.Hash()))
 
+	if began.Table != "" || !s.State.Closed() {
+		s.Provenance.Replaced = describeReplaced(s.Provenance.Entry, cmp.Or(began.Table, j.Table.Hash))
+	}
+
 	switch {
 	case isBound && j.Table.File == "" && began.Table != "":
 		s.Provenance.Table = fmt.Sprintf("a snapshot that has been removed (%.12s)", began.Table)
@@ -37,10 +42,21 @@ func (s *Shown) describeTable(ctx context.Context, j *job.Job) (patients string)
 		return ""
 	}
 
-	if began.Table == "" || !s.State.Closed() || began.RowsUsed == j.Used && began.Rows == j.Rows {
+	// Releases up to 0.11.0 also counted the rows that the questions left out, so the snapshot knows better while it exists.
+	isRecounted := began.Counts == nil && j.Table.Hash == began.Table && j.Used > 0
+	if began.Table == "" || !s.State.Closed() || began.Rows == j.Rows && (began.RowsUsed == j.Used || isRecounted) {
 		return describePatients(j)
 	}
+
 	s.setCounts(began.RowsUsed, began.Rows)
+	switch {
+	case began.Counts == nil:
+		return fmt.Sprintf("at most %s of %s patients.", words.Thousands(s.Used), words.Thousands(s.All))
+	case began.Counts.Patients < began.Rows:
+		s.UsedPatients = began.Counts.Used
+		s.AllPatients = began.Counts.Patients
+		return words.SomeRowsOf(s.Used, s.UsedPatients, s.All, s.AllPatients) + "."
+	}
 	return fmt.Sprintf("%s of %s patients.", words.Thousands(s.Used), words.Thousands(s.All))
 }
 

@@ -26,6 +26,8 @@ import (
 type shownText struct {
 	Study string `json:"study"` // its ID
 	Text  string `json:"text"`  // SHA-256
+
+	Table tableVersion `json:"table,omitzero"` // that the text describes
 }
 
 const shownFile = "shown.json"
@@ -53,7 +55,11 @@ func (s *Service) rememberShown(name, id, text string) error {
 		return errors.New("the text that was read must be named by its SHA-256, in 64 hexadecimal digits: show the study again")
 	}
 
-	s.shown[name] = shownText{id, text}
+	shown := shownText{id, text, s.versions.get(text)}
+	if before := s.shown[name]; before.Text == text && shown.Table.Hash == "" { // it was read before a restart
+		shown.Table = before.Table
+	}
+	s.shown[name] = shown
 	data, err := json.Marshal(s.shown)
 	if err != nil {
 		return err
@@ -121,7 +127,7 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 		{"Legal basis", p.Spec.LegalBasis},
 		{"Documents", documentsText(shown.Documents)},
 		{"Patients", patients},
-		{"Table", strings.TrimSpace(shown.Provenance.Table + "\n" + shown.Provenance.Stale)},
+		{"Table", joinLines(shown.Provenance.Table, shown.Provenance.Replaced, shown.Provenance.Stale)},
 		{"Your table", strings.Join(shown.Implausible, "\n")},
 		{"Limits", strings.Join(j.Limits(), "\n")},
 		{"Earlier", strings.Join(j.Earlier(), "\n")},
@@ -148,6 +154,11 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 			shown.Lines = append(shown.Lines, line)
 		}
 	}
+}
+
+// joinLines joins the lines that are not empty.
+func joinLines(lines ...string) string {
+	return strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n")
 }
 
 func describeEarlierMembers(e *catalogue.Entry) string {

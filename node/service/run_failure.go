@@ -86,6 +86,10 @@ func (h failureHandler) blocksAnother(failing *proposal.Study) bool {
 func (h failureHandler) refuse(study *proposal.Study, limit *policy.LimitError) {
 	h.hospital.Logger.Error("a study breaks a disclosure rule of this hospital", "study", study.Name, "error", limit)
 	statement := proposal.Statement{Study: study.ID, Stage: proposal.No, Reason: breaksRule + limit.Limit}
+	if refusedVariable(limit) != nil {
+		statement.Person = standingRule
+		statement.Reason = oneLine(limit.Why)
+	}
 	if err := h.signer.declare(statement, ""); err != nil {
 		h.hospital.Logger.Error("reject a study", "study", study.Name, "error", err)
 	}

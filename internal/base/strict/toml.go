@@ -10,6 +10,9 @@ import (
 	"github.com/BurntSushi/toml"
 )
 
+// ErrUnknownKey is in the error of TOML about a key that the struct lacks.
+var ErrUnknownKey = errors.New("unknown key")
+
 // TOML decodes data into v, a pointer to a struct with toml tags. Errors begin
 // with the line where there is one; the caller adds the file.
 func TOML(data []byte, v any) error {
@@ -52,9 +55,14 @@ func isWildcard(part string) bool { return part == anyName || part == anyTree }
 
 // unknown returns the error for an unknown key. It suggests a known one, with the key's own names in place of wildcards.
 func unknown(path string, key toml.Key, known [][]string, text string) error {
-	message := fmt.Sprintf("unknown key %q", path)
+	isInKnownTable := slices.ContainsFunc(known, func(k []string) bool { return k[0] == key[0] })
 	var candidates []string
 	for _, k := range known {
+		// Every name would fit another table's wildcard, whatever that table means.
+		if isInKnownTable && k[0] != key[0] && slices.ContainsFunc(k[1:], isWildcard) {
+			continue
+		}
+
 		named := slices.Clone(k)
 		for i := range min(len(k), len(key)) {
 			if isWildcard(k[i]) {
@@ -66,11 +74,11 @@ func unknown(path string, key toml.Key, known [][]string, text string) error {
 			candidates = append(candidates, c)
 		}
 	}
-	message += DidYouMean(path, candidates)
+	err := fmt.Errorf("%w %q%s", ErrUnknownKey, path, DidYouMean(path, candidates))
 	if line := Line(text, key...); line > 0 {
-		message = fmt.Sprintf("line %d: %s", line, message)
+		return fmt.Errorf("line %d: %w", line, err)
 	}
-	return errors.New(message)
+	return err
 }
 
 // keys lists the keys of a struct with toml tags, in field order. Those of a map are wildcards.

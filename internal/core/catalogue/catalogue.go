@@ -151,8 +151,9 @@ func (c *Catalogue) LatestDictionary() []byte {
 type Provenance struct {
 	Entry *Entry `json:"-"`
 
-	Table   string   `json:"table,omitempty"`   // the version that the study reads
-	Stale   string   `json:"stale,omitempty"`   // a warning that the export has changed since that version
-	Start   string   `json:"start,omitempty"`   // the study whose model it starts from
-	Changes []string `json:"changes,omitempty"` // since the study, if it is returned for a repeated request
+	Table    string   `json:"table,omitempty"`    // the version that the study reads
+	Stale    string   `json:"stale,omitempty"`    // a warning that the export has changed since that version
+	Replaced string   `json:"replaced,omitempty"` // that it is not the version that was approved here
+	Start    string   `json:"start,omitempty"`    // the study whose model it starts from
+	Changes  []string `json:"changes,omitempty"`  // since the study, if it is returned for a repeated request
 }

@@ -1,4 +1,4 @@
-// Package events names the kinds of events that the audit record has gained since the API of package record was frozen.
+// Package events has the kinds and parts of events that the audit record has gained since the API of package record was frozen.
 package events
 
 // Adopted says that a stopped training's model was fetched from Hospital. What has its round, and where the replaced model is kept.

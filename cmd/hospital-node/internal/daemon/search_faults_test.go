@@ -163,7 +163,8 @@ func (s *schedule) damageNotices(h *hospital) {
 func (s *schedule) tightenPolicy(h *hospital) {
 	s.relieve(h, strictPolicy)
 	file := filepath.Join(h.dir, policy.File)
-	text := pick(s.random, []string{"require.noise = true\n", "require.noise = true\nbudget.epsilon = 0.0\n", "refuse.few = true\n"})
+	text := pick(s.random, []string{"require.noise = true\n", "require.noise = true\nbudget.epsilon = 0.0\n", "refuse.few = true\n",
+		"refuse.variables = ['back']\n"})
 	require.NoError(s.t, os.WriteFile(file, []byte(text), 0o600))
 	h.disk.syncAll()
 

@@ -1,0 +1,141 @@
+package job
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"consilium/internal/test/require"
+	"consilium/node/internal/events"
+	"consilium/node/nodetest"
+	"consilium/node/policy"
+	"consilium/node/study"
+)
+
+const (
+	testMapping    = "file = 'rows.csv'\npatient = 'id'\nrow = 'all'\ncolumn.hiv = 'Serology'\n"
+	testDictionary = `[variable]
+age = { range = [0, 120] }
+days = { range = [0, 30] }
+hiv = { levels = ["no", "yes"] }
+Serology = { levels = ["no", "yes"] }
+exposed = { levels = ["no", "yes"], value = "hiv == 'yes'" }
+long = { levels = ["no", "yes"], value = "nights > 5" }
+[population]
+old = "age >= 50"
+positive = "Serology == 'yes'"
+`
+	testTask = `name = "t"
+title = "t"
+source = "invented"
+max_rows = 1000
+table = { header = true, separator = ",", missing = [""] }
+feature = [{ column = "days", kind = "number", min = 0, max = 30 }]
+label.rule = "nights > 5"
+model.kind = "logistic"
+training = { trainer = "fedsgd", rounds = 3, rate = 1.0, local_epochs = 1 }
+fixed_point = { fraction_bits = 32, range = 1000000.0 }
+single_file = { file = "all.csv", hospitals = 3 }
+`
+)
+
+// jobOf reads a table of 60 patients with two rows each. They are 20 to 79 years old. The first 10 lack days in both rows, and the next 10
+// in one. The last 6 have the code -9 for their nights.
+func jobOf(t *testing.T, rules, text string) (*Job, error) {
+	t.Helper()
+	rows := "id,age,days,Serology,nights\n"
+	for row := range 120 {
+		patient := row / 2
+		days := fmt.Sprint(row % 20)
+		if patient < 10 || patient < 20 && row%2 == 0 {
+			days = ""
+		}
+		nights := row % 12
+		if patient >= 54 {
+			nights = -9
+		}
+		rows += fmt.Sprintf("%d,%d,%s,%s,%d\n", 1000+patient, 20+patient, days, []string{"no", "yes"}[patient%2], nights)
+	}
+
+	f := nodetest.Honest(t, 3)
+	for file, text := range map[string]string{"rows.csv": rows, "table.toml": testMapping, policy.File: rules} {
+		require.NoError(t, os.WriteFile(filepath.Join(f.Homes[0], file), []byte(text), 0o600))
+	}
+	s, err := study.Parse([]byte(text), func(name string) ([]byte, error) {
+		return []byte(map[string]string{"d.toml": testDictionary, "task.toml": testTask}[name]), nil
+	})
+	require.NoError(t, err)
+	return New(t.Context(), Place{Home: f.Homes[0], Roster: f.Roster, Self: 1}, s, "")
+}
+
+func asking(keys string, questions ...string) string {
+	text := "name = 's'\ndictionary = 'd.toml'\n" + keys + "\n[analysis]\n"
+	for i, q := range questions {
+		text += fmt.Sprintf("Q%d = %q\n", i, q)
+	}
+	return text
+}
+
+const taskStudy = "task = 'task.toml'"
+
+func TestAJobCountsWhomItUses(t *testing.T) {
+	for _, c := range []struct {
+		study    string
+		rows     int
+		patients int
+	}{
+		{asking("", "table1(age + days)"), 120, 60},
+		{asking("", "lm(days ~ age)"), 90, 50},
+		{asking("", "lm(days ~ age, subset = age < 50)"), 30, 20},
+		{asking("population = 'old'", "lm(days ~ age)"), 60, 30},
+		{asking("", "lm(days ~ age, subset = age < 50)", "lm(days ~ age, subset = age >= 45 and age < 60)"), 50, 30},
+		{taskStudy, 90, 50},
+	} {
+		j, err := jobOf(t, "", c.study)
+		require.NoError(t, err)
+		if want := (events.Counts{Patients: 60, Used: c.patients}); j.Rows != 120 || j.Used != c.rows || j.Counts != want {
+			t.Errorf("%s: %d of %d rows and %+v, want %d of 120 and %+v", c.study, j.Used, j.Rows, j.Counts, c.rows, want)
+		}
+	}
+}
+
+func TestNoStudyReadsARefusedVariable(t *testing.T) {
+	for _, c := range []struct {
+		refused string
+		study   string
+		reads   string // "": it is allowed
+	}{
+		{"hiv", asking("", "table1(age + days + long)"), ""},
+		{"HIV", asking("", "table1(hiv)"), "hiv"},
+		{"serology", asking("", "table1(hiv)"), "hiv"},
+		{"hiv", asking("", "table1(Serology)"), "Serology"},
+		{"hiv", asking("", "table1(exposed)"), "hiv"},
+		{"hiv", asking("", "lm(days ~ I(hiv == 'yes'))"), "hiv"},
+		{"hiv", asking("", "lm(days ~ age, subset = hiv == 'yes')"), "hiv"},
+		{"hiv", asking("complete = ['hiv']", "table1(age)"), "hiv"},
+		{"hiv", asking("population = 'positive'", "table1(age)"), "Serology"},
+		{"nights", asking("", "table1(long)"), "nights"},
+		{"nights", taskStudy, "nights"},
+		{"age", taskStudy, ""},
+	} {
+		_, err := jobOf(t, fmt.Sprintf("refuse.variables = [%q]", c.refused), c.study)
+		limit, isRefused := errors.AsType[*policy.LimitError](err)
+		switch {
+		case c.reads == "":
+			require.NoError(t, err)
+		case !isRefused || !strings.HasPrefix(limit.Why, "it reads "+c.reads+",") || strings.Contains(err.Error(), "lift"):
+			t.Errorf("%s is refused, and the study is\n%s\ngot %v, want that it reads %s", c.refused, c.study, err, c.reads)
+		}
+	}
+}
+
+func TestATaskWarnsOfACodeInItsLabel(t *testing.T) {
+	j, err := jobOf(t, "", taskStudy)
+	require.NoError(t, err)
+	if got, want := strings.Join(j.About(), "\n"), "WARNING: nights is -9 in 12 rows"; !strings.Contains(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
