@@ -36,6 +36,7 @@ type Asked struct {
 
 	questions []string // as they are written, for the variables that group rows
 	levels    []string // as in Asking
+	complete  any      // the study's key of that name
 	savedBy   string   // the release whose sweep has saved the run, or ""
 }
 
@@ -49,6 +50,7 @@ func FileTables(ctx context.Context, dictionary string, files []string, hospital
 		Questions:  a.questions,
 		Levels:     a.levels,
 		Population: a.Population,
+		Complete:   a.complete,
 		Strict:     a.Strict,
 		Split:      a.Split,
 		Seed:       a.Seed,

@@ -50,6 +50,11 @@ func (d *design) foretell(ctx context.Context) (v verdict) {
 	} else if losses := d.findLosses(proposed, v.forecast); losses != nil {
 		v.remarks = []string{fmt.Sprintf("%s would do without %s.", nodes, words.And(losses))}
 	}
+
+	if suspects := v.forecast.Suspects; suspects != nil && v.forecast.Refusal == nil {
+		v.warnings = append(v.warnings, fmt.Sprintf("%s would replace %s. Check whether these tables have another unit, language or "+
+			"column there.", nodes, words.And(suspects)))
+	}
 	return v
 }
 
@@ -132,7 +137,7 @@ func (d *design) findLosses(proposed *design, f *rehearsal.Forecast) (losses []s
 		}
 	}
 
-	rehearsed, err := d.resolved.ask(d.resolved.call)
+	rehearsed, err := d.resolved.ask(d.resolved.call.text)
 	if err != nil {
 		return losses
 	}

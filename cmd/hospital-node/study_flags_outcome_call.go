@@ -1,13 +1,16 @@
 package main
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
+	"consilium/internal/app/screening"
 	"consilium/internal/app/studytext"
 	"consilium/internal/base/na"
 	"consilium/internal/base/words"
 	"consilium/internal/core/nnetcall"
+	"consilium/model/table"
 )
 
 // This file writes the call of nnet for which --outcome stands, in this release and in earlier ones.
@@ -43,7 +46,8 @@ func (o olderMembers) version() callVersion {
 type callShape struct {
 	version   callVersion
 	fillsGaps bool
-	inputs    int // 0 if they are not known yet
+	isStrict  bool // it lacks tolerant = TRUE although its version has that option
+	inputs    int  // 0 if they are not known yet
 }
 
 // inputsPerDecay is the number of inputs for each unit of weight decay. No number of patients may enter a call, which partners read.
@@ -81,18 +85,23 @@ func (v callVersion) optimiser(suitsLBFGS bool) []nnetcall.Option {
 // outcomeCall returns the nnet for which --outcome stands. Until [design.resolveOutcome] has seen a dictionary, its dot is bare.
 func (d *design) outcomeCall() string {
 	if d.resolved != nil {
-		return d.resolved.call
+		return d.resolved.call.text
 	}
 	return d.network(".", callShape{version: d.older.version(), fillsGaps: d.whyUnfilled() == ""})
+}
+
+// limit returns the version that the flags allow in place of another. The current options are for exact sums.
+func (d *design) limit(v callVersion) callVersion {
+	if d.epsilon != 0 || d.keys.Reveal != "" {
+		return min(v, callOf0110)
+	}
+	return v
 }
 
 // network returns the call for the right side of a formula. Weight decay and the incomplete patients make it about as good as
 // scikit-learn's linear models on tables as they come (docs/outcome.md).
 func (d *design) network(inputs string, s callShape) string {
-	if d.epsilon != 0 || d.keys.Reveal != "" { // the current options are for exact sums
-		s.version = min(s.version, callOf0110)
-	}
-
+	s.version = d.limit(s.version)
 	defaults := []nnetcall.Option{s.decay()}
 	if s.fillsGaps {
 		defaults = append(defaults, s.version.imputation())
@@ -102,6 +111,9 @@ func (d *design) network(inputs string, s callShape) string {
 	}
 	if s.version >= callOf0110 && s.fillsGaps {
 		defaults = append(defaults, nnetcall.Option{Name: "simplify", Value: "TRUE"})
+	}
+	if s.version == currentCall && s.fillsGaps && !s.isStrict {
+		defaults = append(defaults, nnetcall.Option{Name: "tolerant", Value: "TRUE"})
 	}
 	defaults = append(defaults, s.version.optimiser(d.suitsLBFGS())...)
 	return d.keepOptimiser(nnetcall.Write(d.outcomeTerm()+" ~ "+inputs, defaults, d.networkOptions()))
@@ -127,39 +139,117 @@ func (d *design) whyUnfilled() string {
 	return ""
 }
 
-// writeCalls chooses the call that all members can read. Every call has the columns of --without left out.
-func (m *outcomeModel) writeCalls() {
-	m.firstCall, _ = m.callWithout(m.without, callOf0100)
+// writtenCall is a call for which --outcome stands.
+type writtenCall struct {
+	text string
+	// remark ends the study's file. It names what the command has left out by itself, so that a line with these columns in --without is
+	// not taken for the same line. Stored studies are compared with it, so its words never change.
+	remark string
 
-	all := []string{m.firstCall}
-	for version := range currentCall + 1 {
-		call, whyUnfilled := m.callWithout(m.excluded(), version)
-		all = words.Add(all, call)
-		if version == m.design.older.version() {
-			m.call = call
-			m.whyUnfilled = whyUnfilled
-		}
-	}
-	m.otherCalls = except(all, []string{m.call})
+	whyUnfilled string // why the call fills no gaps, or ""
+	whyStrict   string // why a current call that fills gaps is not tolerant, or ""
 }
 
-// callWithout returns a call in which some variables cost no row, and why it fills no gaps, if it does not.
-func (m *outcomeModel) callWithout(names []string, version callVersion) (call, whyUnfilled string) {
-	d := m.design
-	count := len(except(m.dot, names))
-	if whyUnfilled = d.whyUnfilled(); whyUnfilled == "" {
-		call = d.network(studytext.DotWithout(names), callShape{version: version, fillsGaps: true, inputs: count})
-		_, err := m.ask(call)
-		if err == nil {
-			return call, ""
+func (c writtenCall) isTolerant() bool {
+	call, _ := nnetcall.Read(c.text)
+	return call.IsTrue("tolerant")
+}
+
+// writeCalls chooses the call that all members can read, and lists the others.
+func (m *outcomeModel) writeCalls() {
+	chosen := m.design.older.version()
+	unsuited := columnsOf(m.unsuited)
+
+	// A replaced total would contradict its parts, so a tolerant call does without it, whoever has written the dictionary.
+	var determined []string
+	if m.write(unsuited, currentCall).isTolerant() {
+		determined = screening.Determined(m.inputs(), m.tables)
+	}
+
+	calls := map[callVersion]writtenCall{
+		callOf0100:  m.write(unsuited, callOf0100),
+		callOf0110:  m.write(unsuited, callOf0110),
+		currentCall: m.write(slices.Concat(unsuited, determined), currentCall),
+	}
+	first := m.write(nil, callOf0100)
+	m.call = calls[chosen]
+	m.firstCall = first.text
+
+	for _, other := range append([]writtenCall{first, calls[callOf0100], calls[callOf0110], calls[currentCall]}, m.storedCalls()...) {
+		isSame := func(c writtenCall) bool { return c.text == other.text && c.remark == other.remark }
+		if !isSame(m.call) && !slices.ContainsFunc(m.otherCalls, isSame) {
+			m.otherCalls = append(m.otherCalls, other)
 		}
-		whyUnfilled = err.Error() // the dictionary may compute an input from others
+	}
+
+	if chosen == currentCall {
+		for _, name := range determined {
+			m.unsuited = append(m.unsuited, table.LeftOut{Column: name, Why: "other inputs determine it"})
+		}
+	}
+}
+
+// storedCalls returns those calls of the home's studies that this command may have written for an earlier table, in which it found other
+// columns to leave out.
+func (m *outcomeModel) storedCalls() (calls []writtenCall) {
+	versions := []callVersion{currentCall}
+	if m.design.keys.Name == "" { // an older call has no remark, so only a generated name shows what was typed
+		versions = append(versions, callOf0110)
+	}
+
+	for _, stored := range m.design.storedQuestions {
+		call, isNetwork := nnetcall.Read(stored)
+		if !isNetwork || !strings.EqualFold(call.Outcome.String(), m.design.outcomeExpr().String()) {
+			continue
+		}
+
+		left, rest := call.Subtracted()
+		if rest.Text != "." {
+			left = except(m.dot, rest.Names())
+		}
+		for _, version := range versions {
+			if written := m.write(left, version); written.text == stored {
+				calls = append(calls, written)
+			}
+		}
+	}
+	return calls
+}
+
+// write returns a version's call without the columns of --without and some further ones, whose values then cost no row.
+func (m *outcomeModel) write(further []string, version callVersion) (c writtenCall) {
+	d := m.design
+	further = except(except(m.dot, except(m.dot, further)), m.without) // in the order of the dictionary
+	excluded := slices.Concat(m.without, further)
+	inputs := except(m.dot, excluded)
+
+	shape := callShape{version: d.limit(version), inputs: len(inputs)}
+	if shape.version == currentCall && len(further) > 0 {
+		c.remark = "\n# --outcome has left out " + strings.Join(further, ", ") + ".\n"
+	}
+
+	// The dictionary may compute an input, which rules out tolerant, or even missing.
+	if c.whyUnfilled = d.whyUnfilled(); c.whyUnfilled == "" {
+		shape.fillsGaps = true
+		c.text = d.network(studytext.DotWithout(excluded), shape)
+		_, err := m.ask(c.text)
+		if err != nil && c.isTolerant() {
+			shape.isStrict = true
+			c.whyStrict = "the dictionary computes an input"
+			c.text = d.network(studytext.DotWithout(excluded), shape)
+			_, err = m.ask(c.text)
+		}
+		if err == nil {
+			return c
+		}
+		c.whyUnfilled = err.Error()
 	}
 
 	// As in R, y ~ . - x would drop the patients who lack x.
-	inputs := "."
-	if len(names) > 0 {
-		inputs = studytext.Sum(except(m.dot, names))
+	shape.fillsGaps = false
+	c.text = d.network(".", shape)
+	if len(excluded) > 0 {
+		c.text = d.network(studytext.Sum(inputs), shape)
 	}
-	return d.network(inputs, callShape{version: version, inputs: count}), whyUnfilled
+	return c
 }

@@ -105,10 +105,14 @@ func bySite(column string, cell func(site, row int) any) string {
 
 func TestARehearsalForetellsWhatTheFirstDraftDoes(t *testing.T) {
 	const outcome = "--split site --outcome died"
+	wards := bySite("ward", func(site, row int) any { return fmt.Sprint("ward ", site, row%2) })
+	doses := bySite("dose", func(site, row int) any { return 10*site + row%7 })
 	for _, c := range []struct{ table, flags, want string }{
-		{bySite("ward", func(site, row int) any { return fmt.Sprint("ward ", site, row%2) }), outcome, "They would accept it without ward:"},
-		{bySite("dose", func(site, row int) any { return 10*site + row%7 }), outcome, "2 other tables would be refused, too"},
-		{bySite("dose", func(site, row int) any { return (2 + min(site, 1)) * (row % 49) }), outcome, "rows, which are outside its ranges"},
+		{wards, outcome, "would replace ward for 120 of the 120 patients in"},
+		{doses, outcome, "would replace dose for 120 of the 120 patients in"},
+		{wards, outcome + " --complete", "They would accept it without ward:"},
+		{doses, outcome + " --complete", "2 other tables would be refused, too"},
+		{bySite("dose", func(site, row int) any { return (2 + min(site, 1)) * (row % 49) }), outcome + " --complete", "rows, which are outside its ranges"},
 		{bySite("year", func(site, row int) any { return 2010 + row%5 }), outcome, "--without year leaves it out"},
 		{bySite("stay>7", func(site, row int) any { return row % 2 }), "--outcome 'stay>7'", "nnet(`stay>7` ~ ."},
 		{bySite("copd", func(site, row int) any { return min(site, row%2) }), outcome, `would do without copd (all rows have "0")`},

@@ -46,6 +46,7 @@ func (d *design) asked(names []string) cohort.Asked {
 		Variables: names,
 		Questions: d.calls(),
 		Levels:    d.demo.Levels,
+		Complete:  studytext.Complete(d.complete),
 		Split:     d.split,
 		Seed:      d.seed,
 

@@ -8,9 +8,12 @@ import (
 	"reflect"
 	"slices"
 
+	"consilium/internal/app/studytext"
 	"consilium/internal/base/defaults"
+	"consilium/internal/base/words"
 	"consilium/internal/core/catalogue"
 	"consilium/internal/core/newstudy"
+	"consilium/internal/core/nnetcall"
 	"consilium/internal/core/studyfiles"
 	"consilium/model/table"
 	"consilium/node"
@@ -57,6 +60,45 @@ func (p *flagProposal) findRepeated(ctx context.Context, typed design) map[strin
 		}
 	}
 	return nil
+}
+
+// storedQuestions returns the questions of a home's studies, each once.
+func storedQuestions(home string) (all []string) {
+	studies, err := catalogue.Read(home)
+	if err != nil { // the proposal gives the reason
+		return nil
+	}
+
+	for _, e := range studies.Entries {
+		all = words.Add(all, studytext.InOrder(e.Study.Spec.Analysis)...)
+	}
+	return all
+}
+
+// send proposes the study's files. If that returns a study with the call of an earlier release, which may be stuck or refused for a reason
+// that the current call removes, it says how to get the current one.
+func (p *flagProposal) send(ctx context.Context, files map[string][]byte, equivalent ...[]byte) (*studyReport, error) {
+	r, err := proposeOnce(ctx, p.app, p.studyFlags, files, equivalent...)
+	if err != nil || *r.Proposed || p.design.resolved == nil || !p.design.resolved.call.isTolerant() {
+		return r, err
+	}
+	studies, err := catalogue.Read(p.home)
+	if err != nil { // the study has been returned all the same
+		return r, nil
+	}
+
+	for _, e := range studies.Entries {
+		if call, _ := nnetcall.Only(studytext.InOrder(e.Study.Spec.Analysis)); e.Hash != r.Hash || call.IsTrue("tolerant") {
+			continue
+		}
+		step := "add --again"
+		if !e.State.Closed() {
+			step = "end it with `hospital-node study stop`, and repeat this line with --again"
+		}
+		p.app.progressf("That study has the call of an earlier release, in which a value outside the dictionary costs its row. For "+
+			"the current call, %s.", step)
+	}
+	return r, nil
 }
 
 // extends reports whether a dictionary defines all that an earlier one does, and in the same way.

@@ -40,3 +40,30 @@ func TestARepeatedLineOutlivesAnAddedVariable(t *testing.T) {
 		t.Errorf("after %.12s, --again gives %.12s, and the line then gives %.12s", f.repeats[lines[0]], again, repeated)
 	}
 }
+
+func TestARepeatedLineOutlivesAnImportThatChangesItsInputs(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	f := newAgeingFederation(t)
+	f.write("scores.toml", scoreDictionary)
+	f.write("related.csv", scores(true))
+	f.write("unrelated.csv", scores(false))
+
+	// Each line is first given on one table, and repeated on the other.
+	first := map[string]string{}
+	for _, export := range []string{"related", "unrelated", "related"} {
+		f.run(exitOK, "data add "+export+".csv --home bern")
+		for line, hash := range first {
+			if repeated := f.propose(line); repeated != hash {
+				t.Errorf("on %s.csv, %s gives the study %.12s instead of %.12s", export, line, repeated, hash)
+			}
+		}
+
+		line := "--outcome y --dictionary scores.toml --name " + export
+		first[line] = f.propose(line)
+	}
+
+	f.expect(f.run(exitOK, "study show related --home bern"), "y ~ . - total, decay = 1.25")
+	f.expect(f.run(exitOK, "study show unrelated --home bern"), "y ~ ., decay = 1.5")
+}

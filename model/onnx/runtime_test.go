@@ -5,6 +5,7 @@ package onnx
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"math"
 	"os"
 	"os/exec"
@@ -13,6 +14,7 @@ import (
 	"testing"
 
 	"consilium/internal/base/na"
+	"consilium/internal/base/reading"
 	"consilium/internal/test/realdata"
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
@@ -56,6 +58,12 @@ func run(t *testing.T, m *fitted.Model, rows *table.Table) output {
 			}
 		}
 	}
+	return runOn(t, m, inputs)
+}
+
+// runOn is run for the inputs as a caller gives them, with nil for NaN.
+func runOn(t *testing.T, m *fitted.Model, inputs map[string][]any) output {
+	t.Helper()
 	given, err := json.Marshal(inputs)
 	require.NoError(t, err)
 	exported, err := Marshal(m)
@@ -193,6 +201,43 @@ func TestWardInAnotherRuntime(t *testing.T) {
 
 	typical.Network.Joined = map[string][]string{"smoker": d.Find("smoker").Levels[:1]}
 	same(t, typical, rows)
+}
+
+func TestATolerantNetworkInAnotherRuntime(t *testing.T) {
+	folder := filepath.Join("..", "..", "examples", "ward")
+	d, err := table.ReadDictionary(filepath.Join(folder, "dictionary.toml"))
+	require.NoError(t, err)
+	var hospitals []*table.Table
+	for _, name := range []string{"aachen", "bern", "chur"} {
+		hospitals = append(hospitals, open(t, &table.Mapping{File: filepath.Join(folder, name+".csv")}, d))
+	}
+
+	m := fit(t, d, hospitals, "nnet(readmitted ~ age + smoker + hba1c, hidden = 2, rounds = 5, missing = 'typical', simplify = TRUE, "+
+		"tolerant = TRUE)")
+	levels := d.Find("smoker").Levels
+	m.Network.Joined = map[string][]string{"smoker": levels[:1]}
+	m.Population = "age >= 18"
+
+	inputs := map[string][]any{
+		"age":    {60, 60, 60, 60, 60, 60, 60, 500},
+		"hba1c":  {7, 400, 0.1, 999.9, -9, 7, 7, 7},
+		"smoker": {levels[1], levels[1], levels[1], levels[1], levels[1], "unlisted", levels[0], levels[1]},
+	}
+	text := "age,hba1c,smoker\n"
+	for row := range inputs["age"] {
+		text += fmt.Sprintf("%v,%v,%v\n", inputs["age"][row], inputs["hba1c"][row], inputs["smoker"][row])
+	}
+	tolerance := &reading.Tolerance{Selecting: []string{"age"}, Predicts: true}
+	rows, _, err := table.Read([]byte(text), &table.Mapping{Lenient: true, Options: reading.Options{Tolerance: tolerance}}, m.Dictionary)
+	require.NoError(t, err)
+
+	got := runOn(t, m, inputs).Predictions
+	for row, want := range m.Predict(rows) {
+		isOutside := row == 7
+		if (got[row] == nil) != isOutside || math.IsNaN(want) != isOutside || !isOutside && !(math.Abs(*got[row]-want) <= 1e-9) {
+			t.Errorf("row %d: onnxruntime says %v, this program %v", row, first(got[row:row+1]), want)
+		}
+	}
 }
 
 func TestHeartInAnotherRuntime(t *testing.T) {

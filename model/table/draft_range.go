@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"consilium/internal/base/na"
 )
 
 // setRange drafts a variable's range from its values in all tables, and records the questions that they raise for the draft's reader. It
@@ -55,8 +57,7 @@ func (d *drafter) setRange(v *Variable, opened []*loader) bool {
 	return true
 }
 
-// missingCodes are numbers that often mean missing, and probably do so where they are far from all other values.
-var missingCodes = []float64{-1, -7, -8, -9, -99, -999, -9999, 99, 99.9, 888, 999, 999.9, 9999, 99999, 999999}
+var missingCodes = na.Codes
 
 var dateName = regexp.MustCompile(`(?i)date|datum|fecha|admi[st]|discharg|birth|dob|aufnahme|entlass|geburt|onset|visit|start|_dt$`)
 

@@ -72,6 +72,9 @@ func describeOutOfRange(p *proposal.Study, j *job.Job) []string {
 	if j.OutOfRange == nil {
 		return nil
 	}
+	if j.Patients != nil && j.Patients.Replaced != nil { // a second study with other ranges could reveal the replaced patients
+		return append(slices.Clone(j.OutOfRange), "Only your hospital sees this warning.")
+	}
 
 	action := "propose"
 	if p.By != j.Self {

@@ -118,6 +118,7 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 	brief := p.Spec.Brief(e.Members())
 	lines := []Line{
 		{"Cannot run", strings.Join(shown.Reasons, "\n")},
+		{"Your table", strings.Join(shown.Implausible, "\n")},
 		{"Warning", describeTestKey(e)},
 		{"Members", describeEarlierMembers(e)},
 		{"No table", s.describeMissingTables(p, shown.State)},
@@ -128,7 +129,6 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 		{"Documents", documentsText(shown.Documents)},
 		{"Patients", patients},
 		{"Table", joinLines(shown.Provenance.Table, shown.Provenance.Replaced, shown.Provenance.Stale)},
-		{"Your table", strings.Join(shown.Implausible, "\n")},
 		{"Limits", strings.Join(j.Limits(), "\n")},
 		{"Earlier", strings.Join(j.Earlier(), "\n")},
 		{"Asked before", strings.Join(shown.Repeats, "\n")},

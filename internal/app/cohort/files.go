@@ -25,6 +25,7 @@ type Asked struct {
 	Questions  []string // as they are written, for the variables that group rows
 	Levels     []string // as for [Cohort.SetLevels]: the draft keeps the rare levels of these variables
 	Population string
+	Complete   any  // the study's key of that name
 	Strict     bool // what a hospital would have to decide stops the answer, also where few patients have it
 
 	Split string // of a single table: COLUMN by its values, COLUMN:ALPHA by a Dirichlet distribution over them; empty: evenly
@@ -45,6 +46,9 @@ func (a Asked) draftOptions() reading.Options {
 
 	options := outcome.DraftOptions(a.Questions)
 	options.AsRelease0110 = a.AsRelease0110
+	if a.AsRelease0110 && options.Training != nil {
+		options.Training.Events = nil
+	}
 	options.Outcomes = slices.DeleteFunc(options.Outcomes, func(o reading.Outcome) bool {
 		return slices.ContainsFunc(a.Levels, func(entry string) bool { return strings.HasPrefix(entry, o.Name+"=") })
 	})
@@ -203,6 +207,7 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 
 	c := &Cohort{}
 	options := asked.draftOptions()
+	options.Tolerance = outcome.ToleranceOf(asked.Questions, outcome.Selection{Population: asked.Population, Complete: asked.Complete})
 	_, clusters := clustersOf(asked.Questions)
 	for _, file := range files {
 		m, err := table.MappingOf(file)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/internal/core/outofrange"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/node/job"
@@ -21,6 +22,7 @@ type Forecast struct {
 	// Without a Refusal, these are the questions and the patients as the nodes read them.
 	Questions analysis.Together
 	Tables    []*table.Table
+	Suspects  []string // the inputs that a tolerant network replaces for many patients, each with their number and its table
 }
 
 // NewForecast reads each hospital's table as its node would.
@@ -52,6 +54,10 @@ func (f *Forecast) read(ctx context.Context, s *study.Study, m *table.Mapping) e
 	}
 
 	f.Tables = append(f.Tables, rows)
+	for _, suspect := range outofrange.Suspects(rows, s.VariablesRead()) {
+		f.Suspects = append(f.Suspects, fmt.Sprintf("%s for %s of the %s in %s", suspect.Variable, words.Thousands(suspect.Patients),
+			words.Count(rows.CountPatients(nil), "patient"), m.Source()))
+	}
 	for _, finding := range report.Findings {
 		if finding.Decide {
 			f.Misfits = words.Add(f.Misfits, finding.Variable)

@@ -11,8 +11,9 @@ import (
 // Scores has the joint figures of a model's scores.
 type Scores struct {
 	AUC          AUC
-	Groups       []Group // behind the AUC
-	CrossEntropy float64 // NaN if it was not summed
+	Groups       []Group  // behind the AUC
+	CrossEntropy float64  // NaN if it was not summed
+	Advice       []string // for wrong risks, from a caller that knows their likely cause; nil gives the usual causes in a program
 }
 
 // TooFewExamples follows NotCompared for scores that are undecided.
@@ -85,14 +86,20 @@ func (s Scores) wrongRisks(gap float64) []Flaw {
 		predicted += g.Predicted * float64(g.Examples) / (events + others)
 	}
 
-	return []Flaw{{
-		Summary: "The result ranks patients by their risk, but the risks themselves are wrong.",
-		Details: []string{
-			fmt.Sprintf("It predicts %s on average, and %s of the test examples have the outcome.", percent(predicted), percent(observed)),
-			fmt.Sprintf("In the groups of scores, the risks are off by %.1f percentage points on average.", 100*gap),
+	advice := s.Advice
+	if advice == nil {
+		advice = []string{
 			"Check the rate, and that the loss suits the model's last layer.",
 			"Wrong risks are expected with class weights or oversampling, and then call for recalibration.",
-		},
+		}
+	}
+
+	return []Flaw{{
+		Summary: "The result ranks patients by their risk, but the risks themselves are wrong.",
+		Details: append([]string{
+			fmt.Sprintf("It predicts %s on average, and %s of the test examples have the outcome.", percent(predicted), percent(observed)),
+			fmt.Sprintf("In the groups of scores, the risks are off by %.1f percentage points on average.", 100*gap),
+		}, advice...),
 		HasAdvice: true,
 	}}
 }

@@ -34,6 +34,7 @@ func (n Network) compareWithConstant(state engine.State, glance map[string]resul
 	}
 
 	if scores, ok := n.scoresOf(state, glance); ok {
+		scores.Advice = n.adviseOnWrongRisks(state)
 		return scores.Judge()
 	}
 
@@ -43,6 +44,15 @@ func (n Network) compareWithConstant(state engine.State, glance map[string]resul
 		return auc.Judge()
 	}
 	return flaws
+}
+
+// adviseOnWrongRisks returns nil for a training that may have stepped too far or stopped too soon. Any other has fitted its training
+// patients, so it is wrong only on new ones.
+func (n Network) adviseOnWrongRisks(state engine.State) []string {
+	if !n.usesLBFGS && n.convergenceWarning(state) != "" && !n.testLossRises(state) {
+		return nil
+	}
+	return []string{"It has probably overfitted its training patients: take fewer inputs (--without), or a larger decay (--decay)."}
 }
 
 // explainUnjudged returns the line for a network that compareWithConstant cannot judge, or nil.

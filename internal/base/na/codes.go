@@ -1,0 +1,25 @@
+package na
+
+import (
+	"math"
+	"slices"
+)
+
+// Codes are numbers that often mean missing, and probably do so where they are far from all other values.
+var Codes = []float64{-1, -7, -8, -9, -99, -999, -9999, 99, 99.9, 888, 999, 999.9, 9999, 99999, 999999}
+
+// CodesBeyond returns the [Codes] that lie far outside a range. A tolerant network takes them for gaps, because clipping would make their
+// patients look the most extreme of all. Exported models and stored studies depend on this rule, so it never changes.
+func CodesBeyond(low, high float64) []float64 {
+	return slices.DeleteFunc(slices.Clone(Codes), func(code float64) bool {
+		factor := 1.5
+		if math.Abs(code) < 888 { // an age of 99 is no code, even if the range ends at 60
+			factor = 5
+		}
+
+		if code > 0 {
+			return code <= factor*high
+		}
+		return low < 0 && (code > -99 || code >= factor*low)
+	})
+}
