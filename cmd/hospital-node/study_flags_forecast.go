@@ -35,7 +35,7 @@ func (d *design) foretell(ctx context.Context) (v verdict) {
 	defer remove()
 
 	proposed := d.asProposal()
-	v.forecast = proposed.forecast(ctx, hospitals)
+	v.forecast = d.withNamedEvent(ctx, hospitals, proposed.forecast(ctx, hospitals))
 	nodes := "Real nodes"
 	if d.keys.Dictionary == "" {
 		nodes = fmt.Sprintf("With a dictionary drafted from %s alone, real nodes", hospitals[0].Source())
@@ -83,6 +83,24 @@ func (d *design) forecast(ctx context.Context, hospitals []*table.Mapping) *rehe
 		return &rehearsal.Forecast{Refusal: err}
 	}
 	return rehearsal.NewForecast(ctx, s, hospitals)
+}
+
+// withNamedEvent repeats a forecast that advises another call, with an outcome that names its event. A rehearsal of that call would
+// otherwise refuse to guess the event.
+func (d *design) withNamedEvent(ctx context.Context, hospitals []*table.Mapping, f *rehearsal.Forecast) *rehearsal.Forecast {
+	if d.resolved == nil || !d.resolved.isEventGuessed || f.Refusal != nil || f.Passes() {
+		return f
+	}
+
+	named := d.asProposal()
+	var binary *table.Variable
+	if binary, named.outcome = d.resolved.outcomeWithEvent(1); binary == nil {
+		return f
+	}
+	if again := named.forecast(ctx, hospitals); again.Refusal == nil {
+		return again
+	}
+	return f
 }
 
 // studyAt returns the study that a hospital with one table would propose as its first.

@@ -9,6 +9,7 @@ import (
 	"consilium/internal/app/studytext"
 	"consilium/internal/base/na"
 	"consilium/internal/base/words"
+	"consilium/internal/core/holdout"
 	"consilium/internal/core/nnetcall"
 	"consilium/model/table"
 )
@@ -115,6 +116,9 @@ func (d *design) network(inputs string, s callShape) string {
 	if s.version == currentCall && s.fillsGaps && !s.isStrict {
 		defaults = append(defaults, nnetcall.Option{Name: "tolerant", Value: "TRUE"})
 	}
+	if s.version == currentCall {
+		defaults = append(defaults, holdout.Option)
+	}
 	defaults = append(defaults, s.version.optimiser(d.suitsLBFGS())...)
 	return d.keepOptimiser(nnetcall.Write(d.outcomeTerm()+" ~ "+inputs, defaults, d.networkOptions()))
 }
@@ -183,6 +187,7 @@ func (m *outcomeModel) writeCalls() {
 	}
 
 	if chosen == currentCall {
+		m.determined = determined
 		for _, name := range determined {
 			m.unsuited = append(m.unsuited, table.LeftOut{Column: name, Why: "other inputs determine it"})
 		}

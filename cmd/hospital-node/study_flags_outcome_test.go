@@ -113,6 +113,7 @@ func TestARehearsalForetellsWhatTheFirstDraftDoes(t *testing.T) {
 		{wards, outcome + " --complete", "They would accept it without ward:"},
 		{doses, outcome + " --complete", "2 other tables would be refused, too"},
 		{bySite("dose", func(site, row int) any { return (2 + min(site, 1)) * (row % 49) }), outcome + " --complete", "rows, which are outside its ranges"},
+		{bySite("race", func(site, row int) any { return 1 + row%5 }), outcome, "race has few whole values"},
 		{bySite("year", func(site, row int) any { return 2010 + row%5 }), outcome, "--without year leaves it out"},
 		{bySite("stay>7", func(site, row int) any { return row % 2 }), "--outcome 'stay>7'", "nnet(`stay>7` ~ ."},
 		{bySite("copd", func(site, row int) any { return min(site, row%2) }), outcome, `would do without copd (all rows have "0")`},
@@ -172,7 +173,7 @@ func TestALineKeepsItsNameAndFindsItsEarlierCall(t *testing.T) {
 		if text != fallback && !(slices.Contains(equivalent, fallback) && slices.Contains(ofFallback, text)) {
 			t.Errorf("%s starts a second study when the members' releases change", flags)
 		}
-		if regexp.MustCompile("typical|simplify|lbfgs|redraw|fullest").MatchString(fallback) {
+		if regexp.MustCompile("typical|simplify|lbfgs|split|redraw|fullest").MatchString(fallback) {
 			t.Errorf("an older member cannot read %s", fallback)
 		}
 

@@ -137,12 +137,12 @@ func checkFlag(t *testing.T, base *design, line string, row flagRow) {
 }
 
 func TestFlagsReachANetwork(t *testing.T) {
-	const mlp = ` ~ ., decay = 1, missing = "typical", hidden = 8, simplify = TRUE, tolerant = TRUE`
+	const mlp = ` ~ ., decay = 1, missing = "typical", hidden = 8, simplify = TRUE, tolerant = TRUE, split = "rows"`
 	for line, want := range map[string]string{
-		"--outcome y":                                      `nnet(y ~ ., decay = 1, missing = "typical", simplify = TRUE, tolerant = TRUE, optimiser = "carried-lbfgs")`,
+		"--outcome y":                                      `nnet(y ~ ., decay = 1, missing = "typical", simplify = TRUE, tolerant = TRUE, split = "rows", optimiser = "carried-lbfgs")`,
 		"--outcome 'ASA class' --model mlp":                "nnet(`ASA class`" + mlp + `, optimiser = "carried-lbfgs")`,
 		"--outcome 'Surv(t, y)' --model mlp":               "nnet(Surv(t, y)" + mlp + ", redraw = TRUE, fullest = TRUE)",
-		"--outcome y --decay 0 --rounds 5":                 `nnet(y ~ ., decay = 0, missing = "typical", simplify = TRUE, tolerant = TRUE, redraw = TRUE, fullest = TRUE, rounds = 5)`,
+		"--outcome y --decay 0 --rounds 5":                 `nnet(y ~ ., decay = 0, missing = "typical", simplify = TRUE, tolerant = TRUE, split = "rows", redraw = TRUE, fullest = TRUE, rounds = 5)`,
 		"--outcome y --privacy 1 --rate 0.03":              `nnet(y ~ ., decay = 1, rate = 0.03, optimiser = "adam")`,
 		"--outcome y --reveal answer --rate 0.5":           "nnet(y ~ ., decay = 1, rate = 0.5)",
 		"--ask 'table(y)' --ask 'nnet(y~x)' --rounds 5":    "table(y); nnet(y~x, rounds = 5)",

@@ -107,7 +107,7 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 	} else if j.Together {
 		shown.Unknown = "One person holds all tables here. So this study is not compared with earlier ones."
 	}
-	shown.Implausible = slices.Concat(describeOutOfRange(p, j), describeImplausible(j), describeOutcomes(j))
+	shown.Implausible = slices.Concat(describeOutOfRange(p, j), describeImplausible(j), describeOutcomes(j), describeEqualRows(j))
 
 	patients := shown.describeTable(ctx, j)
 	if shown.State != proposal.Running { // its page is read every second, and a model can be large

@@ -28,6 +28,7 @@ func TestWhichNetworksRepeatEachOther(t *testing.T) {
 		{simple + ", optimiser = 'lbfgs'", simple + ", optimiser = 'carried-lbfgs'", false, false},
 		{simple + ", optimiser = 'carried-lbfgs'", "sex ~ ., missing = 'typical', optimiser = 'carried-lbfgs'", false, true},
 		{"sex ~ ., optimiser = 'carried-lbfgs'", "sex ~ ., optimiser = 'carried-lbfgs', rounds = 9", true, true},
+		{simple, simple + ", split = 'rows'", true, true},
 		{simple, simple + ", fullest = TRUE", true, true},
 		{simple, simple + ", redraw = TRUE", false, false},
 		{simple, simple + ", seed = 2", false, false},

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"consilium/internal/core/holdout"
 	"consilium/internal/core/nnetcall"
 	"consilium/model/disclosure"
 	"consilium/model/table"
@@ -36,7 +37,11 @@ func (s Seeding) DrawTestPatients(questions map[string]string, tables []*table.T
 	for _, title := range slices.Sorted(maps.Keys(questions)) {
 		if call, isSeeded := s.read(questions[title]); isSeeded {
 			for i, t := range tables {
-				t.HeldBack = t.TestRows(disclosure.TestShare, disclosure.Secrets{Key: fmt.Appendf(nil, "%d %s", i, call.Arguments["seed"].Text)})
+				drawn := *t
+				if holdout.IsAskedBy(call) { // a sweep protects nobody, so even a few rows may change sides
+					drawn.Patients = holdout.Numbers(t)
+				}
+				t.HeldBack = drawn.TestRows(disclosure.TestShare, disclosure.Secrets{Key: fmt.Appendf(nil, "%d %s", i, call.Arguments["seed"].Text)})
 			}
 			return
 		}

@@ -1,0 +1,27 @@
+package service
+
+import (
+	"consilium/internal/core/holdout"
+	"consilium/model/table"
+	"consilium/node/job"
+	"consilium/node/rounds"
+)
+
+// describeEqualRows warns of a network whose test patients are no fair sample of this hospital's table.
+func describeEqualRows(j *job.Job) []string {
+	var rows *table.Table
+	switch w := j.Work.(type) {
+	case rounds.Questions:
+		rows = w.Rows
+	case rounds.PrivateNetwork:
+		rows = w.Rows
+	}
+	if rows == nil || rows.HeldBack == nil || !j.Study.Questions().HoldsOut() {
+		return nil
+	}
+
+	if warning := holdout.Warning(rows, func(row int) bool { return rows.HeldBack[row] }); warning != "" {
+		return []string{warning}
+	}
+	return nil
+}
