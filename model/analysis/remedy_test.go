@@ -1,6 +1,7 @@
 package analysis
 
 import (
+	"fmt"
 	"math"
 	"strings"
 	"testing"
@@ -127,5 +128,23 @@ func TestARefusalAdvisesToSimplify(t *testing.T) {
 	call := advisedCall(askClinic(t, "nnet(died ~ ., hidden = 20, rounds = 1, missing = 'typical')", tables).Refused)
 	if a := askClinic(t, call, tables); a.Model == nil || !strings.Contains(call, "~ ., hidden = 20") {
 		t.Errorf("%s: got the refusal %q, want a model for the same formula and units", call, a.Refused)
+	}
+}
+
+func TestAdviceAdmitsThatItDropsInputsBlindly(t *testing.T) {
+	d := &table.Dictionary{Variables: []table.Variable{numeric("y", 0, 99, 1)}}
+	for i := range 30 {
+		d.Variables = append(d.Variables, numeric(fmt.Sprint("x", i), 0, 99, 1))
+	}
+	rows := &table.Table{Dictionary: d, Rows: 20, Columns: map[string][]float64{}}
+	for i, v := range d.Variables {
+		for row := range rows.Rows {
+			rows.Columns[v.Name] = append(rows.Columns[v.Name], float64((row*(i+1)+i)%97))
+		}
+	}
+
+	why := ask(t, question(t, "nnet(y ~ ., test = 0, rounds = 1)", Context{Dictionary: d}), []*table.Table{rows, rows, rows})[0].Refused
+	if !strings.Contains(advisedCall(why), "- x29") || !strings.HasSuffix(why, "whatever they tell") {
+		t.Errorf("the refusal is %q", why)
 	}
 }
