@@ -48,6 +48,16 @@ func TestANetworkIsComparedWithAConstant(t *testing.T) {
 	}
 }
 
+func TestAnOverfittedNetworkIsNotToldToChangeItsRate(t *testing.T) {
+	const call = `nnet(died ~ age + marker + twin + lactate, hidden = 12, decay = 0.01, rounds = 60, best = "last", optimiser = "lbfgs")`
+	a, r := trainAndReport(t, call, true, similarHospitals(1, 600, 2, 0.3))
+	for _, text := range []string{a.Note, r.Text()} {
+		if !strings.Contains(text, "probably overfitted") || strings.Contains(text, " rate") {
+			t.Errorf("want advice on overfitting, and none on the rate:\n%s", text)
+		}
+	}
+}
+
 func TestAHospitalWithSwappedLabelsIsToldSo(t *testing.T) {
 	tables := similarHospitals(1, 3000, 1.5, 0.3)
 	for row, died := range tables[0].Columns["died"] {

@@ -89,11 +89,12 @@ func (r *Scope) FindDerived(name string) *Derivation {
 // Sources returns the columns of a table from which the question and the dictionary compute a variable.
 func (r *Scope) Sources(d *table.Dictionary, name string) (sources []string) {
 	var reads []string
-	if v := d.Find(name); v == nil {
-		reads = r.FindDerived(name).Reads
-	} else if v.Value != nil {
+	switch v, derived := d.Find(name), r.FindDerived(name); {
+	case v == nil && derived != nil:
+		reads = derived.Reads
+	case v != nil && v.Value != nil:
 		reads = v.Value.Names()
-	} else {
+	default: // also a column that is no variable, from which the dictionary computes one
 		return []string{name}
 	}
 
