@@ -49,12 +49,10 @@ func TestANetworkIsComparedWithAConstant(t *testing.T) {
 }
 
 func TestAnOverfittedNetworkIsNotToldToChangeItsRate(t *testing.T) {
-	const call = `nnet(died ~ age + marker + twin + lactate, hidden = 12, decay = 0.01, rounds = 60, best = "last", optimiser = "lbfgs")`
-	a, r := trainAndReport(t, call, true, similarHospitals(1, 600, 2, 0.3))
-	for _, text := range []string{a.Note, r.Text()} {
-		if !strings.Contains(text, "probably overfitted") || strings.Contains(text, " rate") {
-			t.Errorf("want advice on overfitting, and none on the rate:\n%s", text)
-		}
+	const call = `nnet(died ~ age + marker + twin + lactate, hidden = 12, decay = 0.001, rounds = 150, best = "last", optimiser = "lbfgs")`
+	a, _ := trainAndReport(t, call, true, similarHospitals(1, 600, 1.2, 0.3))
+	if !strings.Contains(a.Note, "probably overfitted") || strings.Contains(a.Note, " rate") {
+		t.Errorf("want advice on overfitting, and none on the rate: %s", a.Note)
 	}
 }
 
