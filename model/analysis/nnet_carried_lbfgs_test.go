@@ -230,6 +230,19 @@ func TestAnInformedModelReplacesTheBestWithoutAVote(t *testing.T) {
 	}
 }
 
+// All four hospitals test the first third of the training. Then two take turns, so that neither gradient fades.
+func TestAnUndertrainedModelDoesNotOverruleAnInformedOne(t *testing.T) {
+	tables := sixInputTables([]int{150, 150, 150, 150}, func(_ int, x []float64, r *rand.Rand) float64 {
+		return x[0] + 3*x[1]*x[2] + 0.5*r.NormFloat64()
+	})
+	inTurns := func(hospital, round int) bool { return round > 10 && hospital == 3+round%2 }
+	all, known := trainWith(t, "y ~ a + b + c, hidden = 4, rounds = 30"+carriedLBFGS, tables, inTurns)
+
+	if r, _ := all.Trainings(known)[0].Report(); r.Chosen < 20 || r.Other == nil || r.Other.Round > 9 || r.Other.TestedBy != 4 {
+		t.Errorf("round %d is the result and the other is %+v, want a late one beside one that all have tested", r.Chosen, r.Other)
+	}
+}
+
 func TestARegressionKeepsTheBestModelThatAllHaveTested(t *testing.T) {
 	tables := withAtypicalHospital()
 	for _, options := range []string{carriedLBFGS, ", decay = 1, redraw = TRUE, fullest = TRUE, rounds = 40"} {

@@ -1,5 +1,5 @@
 // Package nnet answers nnet: a multilayer perceptron for a numeric, binary, categorical or survival outcome, trained by federated
-// Adam, gradient descent or federated averaging, with early stopping on patients that each hospital holds back.
+// Adam, L-BFGS, gradient descent or federated averaging, with early stopping on patients that each hospital holds back.
 //
 // With the option missing it fills gaps in the inputs, and reveals how many training rows have each input.
 //

@@ -30,8 +30,12 @@ func fullestOf(state engine.State) curve.Fullest { return curve.FullestOf(state[
 
 // choiceOf says whether the result is the model of the search or that of the fullest set, and which other model is kept.
 func choiceOf(state engine.State) curve.Choice {
-	if state[keySearch] == nil {
-		return fullestOf(state).BesideLast(int(state.Scalar(keyRound))-1, int(state.Scalar(keyEvaluated)))
+	fullest, search := fullestOf(state), curve.SearchOf(state[keySearch])
+	switch {
+	case state[keySearch] == nil:
+		return fullest.BesideLast(int(state.Scalar(keyRound))-1, int(state.Scalar(keyEvaluated)))
+	case state[keyContributors] != nil && state[keyBestUninformed] == nil: // only carried L-BFGS knows that a model is informed
+		return fullest.ChooseInformed(search)
 	}
-	return fullestOf(state).Choose(curve.SearchOf(state[keySearch]))
+	return fullest.Choose(search)
 }
