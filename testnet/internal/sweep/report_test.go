@@ -9,12 +9,12 @@ import (
 )
 
 func TestHeadingsAreDistinctAndNoFormulas(t *testing.T) {
-	metrics := Metrics{"loss": 1, "worst_loss": 2, "seconds": 3, "+LR": 4, "'+LR": 5}
+	metrics := Metrics{"loss": 1, "worst_loss": 2, "seconds": 3, "+LR": 4, "'+LR": 5, "warnings": 6}
 	run := &Run{Hospitals: make([]Attendance, 1), Scores: &Scores{All: metrics, Hospitals: []Metrics{metrics}, Tested: []int{1}}}
 	head, _, _ := strings.Cut(string((&Report{runs: []*Run{run}}).tables()["runs"].csv()), "\n")
 
 	distinct := slices.Compact(slices.Sorted(strings.SplitSeq(head, ",")))
-	if want := len(runColumns) + 2*len(metrics); len(distinct) != want || strings.Contains(head, ",+") {
+	if want := len(runColumns) + 2*len(metrics) + 1; len(distinct) != want || strings.Contains(head, ",+") {
 		t.Errorf("the headings are %s, want %d distinct ones, and none that begins with +", head, want)
 	}
 }
