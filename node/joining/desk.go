@@ -16,6 +16,7 @@ import (
 	"consilium/node/frame"
 	"consilium/node/internal/streams"
 	"consilium/node/invitation"
+	"consilium/node/roster"
 )
 
 const (
@@ -43,6 +44,9 @@ type joiner struct {
 	lastLine string
 	replies  replies
 	changed  wake.Signal // a command or a peer may have changed the state
+
+	inForce      *roster.Roster // nil unless the home is a member's
+	inviterMoves []*roster.Move // see readMoves
 }
 
 func newJoiner(home string, o Options) (*joiner, error) {
@@ -127,7 +131,10 @@ func (j *joiner) answer(s network.Stream) error {
 	if err != nil {
 		return err
 	}
-	return frame.Write(s, data)
+	if err := frame.Write(s, data); err != nil {
+		return err
+	}
+	return j.writeMoves(s, data)
 }
 
 // replyTo returns the encoded reply to a message, from memory if neither the message nor the state has changed since the last one.
@@ -184,11 +191,9 @@ func (j *joiner) hear(from ed25519.PublicKey, request []byte) (answer *invitatio
 	return answer, err
 }
 
-// request sends a message and merges the reply into the invitation state.
+// request sends a message and merges the reply into the invitation state. The caller resets the stream.
 func (j *joiner) request(s network.Stream, m *invitation.Message) error {
 	_ = s.SetDeadline(time.Now().Add(exchangeTimeout))
-	defer s.Reset()
-
 	from, err := remoteKey(s)
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@
 //   - wait.go: a home without a roster, as the founder or as an invited hospital. Start with [Wait].
 //   - keep.go: the membership of a running node. Start with [Members.Run].
 //   - desk.go: what both use, the exchange of one message in each direction.
+//   - addresses.go: how a new member learns that others have moved.
 //   - keymaker.go, attempt.go: when the members generate a key, and one attempt to do so.
 //
 // This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should use

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -233,6 +234,42 @@ func TestHospitalsJoinAndLeave(t *testing.T) {
 		if epoch := h.roster().Epoch; i != 2 && epoch != 2 || i == 2 && epoch != 1 {
 			t.Errorf("%s is in epoch %d", h.settings.Name, epoch)
 		}
+	}
+}
+
+func TestANewMemberLearnsThatItsInviterHasMoved(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	all := begin(t, "bern", "aachen", "chur")
+	bern := all[0]
+	bern.settings = newHospital(t, "bern", true).settings
+	require.NoError(t, errors.Join(bern.settings.Write(bern.home), node.KeepMove(bern.home, bern.roster(), bern.settings.Addresses)))
+	line, err := node.Announcement(bern.home, bern.roster(), 2)
+	require.NoError(t, err)
+	for _, h := range all[1:] {
+		_, err := node.AcceptAnnouncement(h.home, h.roster(), line)
+		require.NoError(t, err)
+	}
+	nodes := []*running{member(t, bern), member(t, all[1]), member(t, all[2])}
+
+	dresden := newHospital(t, "dresden", false)
+	var invitations []*invitation.Invitation
+	bern.update(func(s *invitation.State) (err error) { invitations, err = s.Invite([]string{"dresden"}); return err })
+	dresden.update(func(s *invitation.State) error { return s.Join(invitations[0]) })
+	joined := make(chan error, 1)
+	go func() { joined <- Wait(t.Context(), dresden.home, Options{Tell: dresden.tell}) }()
+	for _, h := range append(all, dresden) {
+		h.confirm()
+	}
+	for _, n := range nodes {
+		require.NoError(t, <-n.done)
+	}
+	defer member(t, bern).stop()
+	require.NoError(t, <-joined)
+
+	if got, err := node.AddressesIn(dresden.home, dresden.roster(), 2); err != nil || !slices.Equal(got, bern.settings.Addresses) {
+		t.Errorf("dresden dials bern at %q, %v; want %q", got, err, bern.settings.Addresses)
 	}
 }
 

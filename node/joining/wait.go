@@ -10,6 +10,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/identity"
+	"consilium/node/internal/moves"
 	"consilium/node/internal/streams"
 	"consilium/node/invitation"
 	"consilium/node/roster"
@@ -138,6 +139,10 @@ func (j *joiner) askUntilMember(ctx context.Context, i *invitation.Invitation) e
 			hospitals = max(hospitals, len(s.Waiting), confirming)
 			r, err := j.settle(s)
 			if member = signed && r != nil && askErr == nil; member {
+				// The moves come first, since a home with a roster never asks its inviter again.
+				if err := moves.WriteValid(j.home, r, j.inviterMoves); err != nil {
+					return err
+				}
 				return s.Adopt(r)
 			}
 			signed = r != nil
@@ -259,9 +264,11 @@ func (v *inviter) ask(ctx context.Context) error {
 	if err != nil {
 		return &UnreachedError{v.invitation.By, err}
 	}
+	defer stream.Reset()
 	if err := v.joiner.request(stream, m); err != nil {
 		return &UnreachedError{v.invitation.By, err}
 	}
+	v.joiner.readMoves(stream)
 
 	return v.joiner.update(func(s *invitation.State) error { return s.NotIn(v.invitation) })
 }

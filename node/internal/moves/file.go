@@ -47,6 +47,42 @@ func Read(home string, r *roster.Roster, p protocol.Party) (*roster.Move, error)
 	return m, nil
 }
 
+// ReadAll returns the latest move of each member that has one.
+func ReadAll(home string, r *roster.Roster) (all []*roster.Move, err error) {
+	for _, p := range protocol.AllOf(len(r.Members)).Parties() {
+		m, err := Read(home, r, p)
+		if err != nil {
+			return nil, err
+		}
+		if m != nil {
+			all = append(all, m)
+		}
+	}
+	return all, nil
+}
+
+// WriteValid saves those of a peer's moves that a member has signed, and that supersede the known ones. It ignores the others.
+func WriteValid(home string, r *roster.Roster, received []*roster.Move) error {
+	for _, m := range received[:min(len(received), protocol.MaxParties)] {
+		if m == nil {
+			continue
+		}
+		p, err := r.CheckMove(m)
+		if err != nil {
+			continue
+		}
+
+		known, err := Read(home, r, p)
+		if err == nil && Supersedes(r, p, m, known) {
+			err = Write(home, r.Name(p), m)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // Addresses returns a member's current addresses as a home knows them: those of its latest move, or else those of the roster.
 func Addresses(home string, r *roster.Roster, p protocol.Party) ([]string, error) {
 	m, err := Read(home, r, p)
