@@ -38,7 +38,8 @@
 //     (status_links.go). If a dial fails, the status has a diagnosis instead (peers_diagnosis.go).
 //  5. Beside a QUIC connection, a hospital dials a TCP connection for large downloads (peers_bulk.go).
 //  6. A connection that falls silent is closed (peers_liveness.go), and so is a duplicate (peers_duplicates.go). One that carries
-//     little gives way to the other transport (peers_linecheck.go).
+//     little gives way to the other transport (peers_linecheck.go). Duplicates that end at two copies of a home stop both
+//     (peers_copies.go).
 //
 // # Files
 //

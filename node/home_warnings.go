@@ -16,6 +16,7 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
+	"consilium/internal/core/copied"
 	"consilium/internal/core/evidence"
 	"consilium/node/identity"
 	"consilium/node/internal/disk"
@@ -76,8 +77,8 @@ func (h *Hospital) Warnings() []string {
 	return slices.Clone(found)
 }
 
-// CheckHome returns warnings about a home's permissions, ownership, disk space and addresses, and about the evidence that it holds.
-// self is the hospital's number in the roster, or 0.
+// CheckHome returns warnings about a home's permissions, ownership, disk space and addresses, about a copy of it that has run, and
+// about the evidence that it holds. self is the hospital's number in the roster, or 0.
 func CheckHome(home string, r *roster.Roster, self protocol.Party) []string {
 	all := []string{}
 	add := func(text string) {
@@ -88,6 +89,7 @@ func CheckHome(home string, r *roster.Roster, self protocol.Party) []string {
 	add(keyPermissionWarning(home))
 	add(ownershipWarning(home))
 	add(disk.Warning(home))
+	add(copied.Warning(home))
 	if settings, err := ReadSettings(home); err == nil && self != 0 {
 		add(AddressWarning(home, settings, r, self))
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/core/copied"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 
@@ -286,12 +287,12 @@ func TestCopiedHomeIsTold(t *testing.T) {
 	t.Parallel()
 
 	f := newFederation(t, 4, plan{Rounds: 8})
-	copied := t.TempDir()
-	require.NoError(t, os.CopyFS(copied, os.DirFS(f.Homes[3])))
+	twin := t.TempDir()
+	require.NoError(t, os.CopyFS(twin, os.DirFS(f.Homes[3])))
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	told := make(chan error, 2)
-	for _, home := range []string{f.Homes[3], copied} {
+	for _, home := range []string{f.Homes[3], twin} {
 		cfg := f.config(3)
 		go func() { told <- f.runIn(ctx, home, cfg) }()
 	}
@@ -303,7 +304,7 @@ func TestCopiedHomeIsTold(t *testing.T) {
 	})
 	one := <-told
 	cancel()
-	if other := <-told; !errors.Is(one, errCopied) && !errors.Is(other, errCopied) {
+	if other := <-told; !errors.Is(one, copied.Err) && !errors.Is(other, copied.Err) {
 		t.Errorf("the copies end with %v and %v", one, other)
 	}
 }

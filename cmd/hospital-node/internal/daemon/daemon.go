@@ -104,6 +104,7 @@ func (d *daemon) serve(ctx context.Context, r *roster.Roster) (_ *Report, change
 	if err != nil {
 		return nil, false, err
 	}
+	h.Go(func() { watchHome(ctx, h, end) })
 
 	// The page needs the service, and the service's routes need the page, so the callback reads pages only when it runs.
 	var pages *page.Server

@@ -3,9 +3,11 @@ package daemon
 import (
 	"cmp"
 	"context"
+	"errors"
 	"path/filepath"
 
 	"consilium/cmd/hospital-node/internal/home"
+	"consilium/internal/core/copied"
 	"consilium/node"
 	"consilium/node/invitation"
 	"consilium/node/joining"
@@ -46,8 +48,7 @@ type rosterEndedError struct{ why error }
 
 func (e *rosterEndedError) Error() string { return "the roster is over" }
 
-// serveMembership lets hospitals join, and members agree on the next roster, while studies run. It ends the studies if the home is
-// lost.
+// serveMembership lets hospitals join, and members agree on the next roster, while studies run.
 func (d *daemon) serveMembership(ctx context.Context, h *node.Hospital, end context.CancelCauseFunc) error {
 	members, err := joining.Open(h, d.joining())
 	if err != nil {
@@ -58,10 +59,16 @@ func (d *daemon) serveMembership(ctx context.Context, h *node.Hospital, end cont
 			end(&rosterEndedError{err})
 		}
 	})
-	h.Go(func() {
-		if lost := h.AwaitLoss(ctx); lost != nil {
-			end(&rosterEndedError{lost})
-		}
-	})
 	return nil
+}
+
+// watchHome ends the studies if the home is lost, or a copy of it runs.
+func watchHome(ctx context.Context, h *node.Hospital, end context.CancelCauseFunc) {
+	err := h.AwaitLoss(ctx)
+	if errors.Is(err, copied.Err) { // systemd does not restart a node after such an error, so that a person chooses the copy
+		err = &home.InputError{Err: err}
+	}
+	if err != nil {
+		end(&rosterEndedError{err})
+	}
 }
