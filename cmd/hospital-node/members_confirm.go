@@ -212,6 +212,13 @@ func confirm(ctx context.Context, a *app, dir, typed string) (*confirmReport, er
 	default:
 		a.printf("Signed. %d of %d have confirmed.\n", report.Confirmed, report.Of)
 	}
+
+	switch {
+	case c.IsComplete && r.Before == nil:
+		a.printf("The founding is done. %s.\n", describeMembers(r))
+	case c.IsComplete:
+		a.printf("The change of members is done. %s.\n", describeMembers(r))
+	}
 	return report, nil
 }
 
@@ -277,21 +284,22 @@ func invite(a *app, dir string, names []string) (*foundReport, error) {
 	r.Invitations = reportInvitations(list)
 	printInvitations(a, r.Invitations)
 	if s.Current != nil { // a federation that is still being founded has had no study
-		a.printf("\n%s\n", describeConsequences(s.Current, names))
+		printConsequences(a, s.Current, names)
 	}
 	return r, nil
 }
 
-// describeConsequences warns of what studies will need once these hospitals have joined or left the current roster.
-func describeConsequences(current *roster.Roster, names []string) string {
-	text := fmt.Sprintf(`Warning: after this change, a study on tables that earlier studies have used needs reveals = ["%s"], which every `+
-		"hospital must accept. Comparing its totals with the earlier ones would show those of %s (docs/studies.md). "+
-		"With flags, add --reveals %s.", strings.Join(names, `", "`), words.And(names), strings.Join(names, " --reveals "))
-
-	if current.Paillier != "" {
-		text += "\n\nThe Paillier key ends with this change. Scheme paillier will need a new key, which takes minutes: hospital-node keys make"
+// printConsequences warns of what studies will need after a change of the current roster. Comparing their totals with earlier ones would
+// show those of the hospitals in revealed.
+func printConsequences(a *app, current *roster.Roster, revealed []string) {
+	if len(revealed) > 0 {
+		a.printf("\n"+`Warning: after this change, a study on tables that earlier studies have used needs reveals = ["%s"], which every `+
+			"hospital must accept. Comparing its totals with the earlier ones would show those of %s (docs/studies.md). "+
+			"With flags, add --reveals %s.\n", strings.Join(revealed, `", "`), words.And(revealed), strings.Join(revealed, " --reveals "))
 	}
-	return text
+	if current.Paillier != "" {
+		a.printf("\nThe Paillier key ends with this change. Scheme paillier will need a new key, which takes minutes: hospital-node keys make\n")
+	}
 }
 
 type removeReport struct {
@@ -325,15 +333,22 @@ func remove(a *app, dir, name string) (*removeReport, error) {
 	}
 
 	r := &removeReport{Name: name, Member: isMember}
-	if r.Member {
-		a.printf("%s leaves when the others have confirmed it. Call them, and read them the code: hospital-node code --home %s\n", name,
-			words.Shell(dir))
-		if wait := describeAwaitedStudy(dir); wait != "" {
-			a.printf("%s\n", wait)
-		}
-		a.printf("\n%s\n", describeConsequences(s.Current, []string{name}))
-	} else {
+	if !isMember {
 		a.printf("The invitation of %s is withdrawn.\n", name)
+		return r, nil
 	}
+
+	a.printf("%s leaves when the others have confirmed it. Call them, and read them the code: hospital-node code --home %s\n", name,
+		words.Shell(dir))
+	if wait := describeAwaitedStudy(dir); wait != "" {
+		a.printf("%s\n", wait)
+	}
+
+	// A member that was in no sum has no totals to reveal. If the sums cannot be read, the warning may be needed.
+	var revealed []string
+	if wasSummed, err := home.WasSummed(dir, name); wasSummed || err != nil {
+		revealed = []string{name}
+	}
+	printConsequences(a, s.Current, revealed)
 	return r, nil
 }

@@ -200,6 +200,10 @@ func (c *studyEvents) describeParticipation() string {
 	hospital := words.Name(c.hospital)
 	begin := c.began.Time
 	end := c.ended.Time
+	if last := len(c.answers) - 1; last >= 0 && c.answers[last].Answer == "no" { // the others may have gone on
+		end = c.answers[last].Time
+	}
+
 	if begin.IsZero() {
 		return fmt.Sprintf("%s has not taken part in %s.", hospital, c.name)
 	}

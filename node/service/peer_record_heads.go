@@ -97,13 +97,13 @@ func (s *Service) serveHead(ctx context.Context, stream network.Stream, from str
 	return s.peers.writeFrame(stream, data)
 }
 
-// maxExtraHeads is how many heads a hospital may submit beyond one for each study that it has ended. Each takes disk space here.
+// maxExtraHeads is how many heads a hospital may submit beyond one for each study that it has ended or left. Each takes disk space here.
 const maxExtraHeads = 100
 
 func (s *Service) admitHead(party protocol.Party) error {
 	ended := 0
 	for _, study := range s.book.Studies() {
-		if said := study.Said(party); said != nil && said.Stage == proposal.Ended {
+		if said := study.Said(party); said != nil && (said.Stage == proposal.Ended || said.Begun) {
 			ended++
 		}
 	}

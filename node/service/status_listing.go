@@ -223,6 +223,7 @@ func (s *Service) listProgress(e *catalogue.Entry, c condition.Condition, l *Lis
 		return
 	}
 
+	l.Now = s.addKeyWarning(*l)
 	if warning, retraces := s.retracing.Load(study.ID); retraces && (c.Paused != nil || len(c.LeftOut) > 0) {
 		l.Now = strings.TrimSuffix(l.Now, ".") + ". " + warning.(string)
 	}

@@ -21,12 +21,16 @@ type Progress struct {
 	Waiting   map[string]time.Time `json:"waiting,omitempty"`   // the members that hold up the ceremony, and since when
 	Paused    *pause.Pause         `json:"paused,omitempty"`    // set while members are offline
 	Search    *Search              `json:"search,omitempty"`    // set during the search for a modulus
+	Running   bool                 `json:"running,omitempty"`   // the ceremony occupies the hospital, or has succeeded
 	Failure   *Failure             `json:"failure,omitempty"`
 	Cost      Cost                 `json:"cost,omitzero"`
 }
 
 // UnderWay reports whether this hospital has agreed to a key, and the ceremony runs or waits to run.
 func (p Progress) UnderWay() bool { return p.Request != "" && p.Failure == nil && p.Line != "" }
+
+// IsProposed reports whether any member is known to ask for a key.
+func (p Progress) IsProposed() bool { return p.UnderWay() || len(p.Proposals) > 0 }
 
 // Awaited returns the names in Waiting, sorted.
 func (p Progress) Awaited() []string { return slices.Sorted(maps.Keys(p.Waiting)) }

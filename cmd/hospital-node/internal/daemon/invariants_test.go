@@ -173,6 +173,18 @@ func (m *member) files(patterns ...string) (all []string) {
 	return all
 }
 
+// hasRecordedEnd fails while the record has the proposal of a study, and neither its end nor this hospital's no.
+func (m *member) hasRecordedEnd(name string) error {
+	events, err := record.Read(m.dir)
+	isEnd := func(e record.Event) bool {
+		return e.Study == name && (e.Kind == record.Ended || e.Hospital == m.name && e.Answer == "no")
+	}
+	if err == nil && m.recorded(record.Asked, name) > 0 && !slices.ContainsFunc(events, isEnd) {
+		return errors.New("the record has no end of it")
+	}
+	return err
+}
+
 // recorded counts the record's events of a kind about a study.
 func (m *member) recorded(kind record.Kind, name string) int {
 	events, err := record.Read(m.dir)

@@ -311,6 +311,7 @@ func (s *schedule) checkEnd() {
 	for _, name := range s.studies {
 		s.checkSameResult(remaining, name)
 		s.each(remaining, (*member).isClean, name)
+		s.each(remaining, (*member).hasRecordedEnd, name)
 	}
 	for _, h := range s.hospitals {
 		h.stop()

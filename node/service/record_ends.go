@@ -1,0 +1,85 @@
+package service
+
+import (
+	"cmp"
+	"slices"
+
+	"consilium/internal/core/catalogue"
+	"consilium/node/proposal"
+	"consilium/node/record"
+	"consilium/protocol"
+)
+
+// A hospital that gets a study's result records the end with its own notice. This file records every other end: of a study that was
+// rejected or stopped, that went on without this hospital, or that a new roster has interrupted.
+
+// recordEnds writes the ends that the audit record lacks.
+func (s *Service) recordEnds() {
+	for _, e := range s.epochs() {
+		for _, p := range e.book.Studies() {
+			if s.backlog.blocked != nil || !s.facts.unended[p.ID.String()] || !s.endsUnannounced(e, p) {
+				continue
+			}
+
+			entry := catalogue.Epoch{Roster: e.roster, Self: e.self, Earlier: e.book != s.book}.Entries(p)[0]
+			event := record.Event{Kind: record.Ended, Study: p.Name, Hash: p.ID.String(), Reason: s.reasonForRecord(entry)}
+			if err := s.backlog.unlessBlocked(func() error { return s.facts.add(event) }); err != nil {
+				s.hospital.Logger.Debug("write the record", "error", err) // the next pass tries again
+				return
+			}
+			s.signer.headUnconfirmed = s.signer.headUnconfirmed || hasBegun(p, e.self)
+		}
+	}
+}
+
+// endsUnannounced reports whether a study has ended, and this hospital will sign no notice of that.
+func (s *Service) endsUnannounced(e *epoch, p *proposal.Study) bool {
+	if e.book == s.book {
+		_, hasResult := p.End()
+		isComputing := s.running != nil && s.running.study == p
+		return p.State().Closed() && !isComputing && (!hasResult || !p.MayRead(e.self))
+	}
+
+	// A hospital that was offline learns from a member of that epoch how its studies have ended.
+	wasMember := func(party protocol.Party) bool { return e.partyOf(s.hospital, party) != 0 }
+	return p.State().Closed() || slices.ContainsFunc(s.historyAsked.Parties(), wasMember) && !s.awaitsHistory()
+}
+
+// reasonForRecord returns why a study has ended without results, or "" if it has finished.
+func (s *Service) reasonForRecord(e *catalogue.Entry) string {
+	switch state := e.Study.State(); {
+	case state == proposal.Finished:
+		return ""
+	case !state.Closed():
+		return "the members or their key changed before it ended"
+	}
+
+	var reason string
+	switch end := s.describeEnding(e); {
+	case end.By == "":
+		reason = cmp.Or(end.Reason, "too few hospitals take part")
+	case end.By == e.Roster.Name(e.Study.By):
+		reason = "stopped by " + end.By + ", which proposed it"
+	case end.Begun:
+		reason = end.By + " withdrew"
+	default:
+		reason = "rejected by " + end.By
+	}
+
+	if isStoppedTraining(e.Study, e.Self) {
+		reason += "; any model that it had trained by then is kept"
+	}
+	return reason
+}
+
+// skipEarlierEnds keeps recordEnds from dating to today the studies that were closed before this run, and whose end the record has in
+// the form of this hospital's no. Releases up to 0.11.0 wrote nothing else.
+func (f *facts) skipEarlierEnds(epochs []*epoch) {
+	for _, e := range epochs {
+		for _, p := range e.book.Studies() {
+			if _, isRejected := f.rejection(p); isRejected && p.State().Closed() {
+				delete(f.unended, p.ID.String())
+			}
+		}
+	}
+}

@@ -1,0 +1,43 @@
+package service
+
+import (
+	"errors"
+	"strings"
+
+	"consilium/node/proposal"
+)
+
+// A new Paillier key comes with a new roster, which ends the open studies, whatever their scheme. The ceremony waits for a study that
+// has started, but none can start during it.
+
+var errMakingKey = errors.New("the hospitals are making a Paillier key, and the new key would end this study before it starts: " +
+	"propose it when `hospital-node status` no longer shows the ceremony, or end that with `hospital-node keys make --cancel`")
+
+// checkNoCeremony refuses a proposal that the running key ceremony would end.
+func (s *Service) checkNoCeremony() error {
+	if s.keyProgress().Running {
+		return errMakingKey
+	}
+	return nil
+}
+
+// addKeyWarning returns Listed.Now of an open study, with what a key ceremony means for it.
+func (s *Service) addKeyWarning(l Listed) string {
+	const (
+		running  = "The hospitals are making an encryption key, which ends this study. Propose it again when the key is ready."
+		proposed = "An encryption key is to be made. If that begins before this study starts, the study ends. Then propose it again."
+	)
+
+	now := strings.TrimSuffix(l.Now, ".") + ". "
+	switch key := s.keyProgress(); {
+	case l.Mine == "no":
+		return l.Now
+	case key.Running && l.Mine == "yes" && l.State != proposal.Asked: // it only seems to start
+		return "Approved. " + running
+	case key.Running:
+		return now + running
+	case key.IsProposed() && l.State != proposal.Running:
+		return now + proposed
+	}
+	return l.Now
+}
