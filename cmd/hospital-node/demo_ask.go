@@ -15,6 +15,7 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/base/methodnote"
 	"consilium/internal/base/words"
+	"consilium/model/analysis"
 	reports "consilium/model/report"
 	"consilium/node/job"
 	"consilium/node/results"
@@ -49,7 +50,7 @@ func runAsk(ctx context.Context, a *app, d *design, m testnet.Manifest, v verdic
 	if err == nil {
 		a.printf("%s", answers.Text(page.Dictionary))
 		for _, answer := range answers.Answers {
-			a.printMethod(answer.Note)
+			a.printMethod(answer.Note, answer.Glance)
 		}
 		v.print(a)
 		if d.kind == outcomeKind && answers.Answers[0].Model != nil {
@@ -64,10 +65,26 @@ func runAsk(ctx context.Context, a *app, d *design, m testnet.Manifest, v verdic
 	return &askedReport{answers, titledAnswers(page)}, err
 }
 
-// printMethod prints, with --verbose, the part of an answer's note that its text leaves out.
-func (a *app) printMethod(note string) {
-	if _, method := methodnote.Split(note); method != "" && a.verbose {
+// printMethod prints, with --verbose, what the text of an answer leaves out: a part of its note, and the bounds of its AUC.
+func (a *app) printMethod(note string, glance map[string]analysis.Number) {
+	if !a.verbose {
+		return
+	}
+	if _, method := methodnote.Split(note); method != "" {
 		a.printf("\n%s\n", method)
+	}
+
+	low, hasBounds := glance["auc.bound.low"]
+	if _, hasInterval := glance["auc.conf.low"]; hasBounds && hasInterval {
+		auc := curve.AUC{Metric: "auc", Bounds: [2]float64{float64(low), float64(glance["auc.bound.high"])}}
+		a.printf("\n%s\n", auc.DescribeBounds())
+	}
+}
+
+// printDetails prints, with --verbose, what the text of trainings leaves out.
+func (a *app) printDetails(reports []curve.Report) {
+	if a.verbose {
+		a.printf("%s", curve.Details(reports))
 	}
 }
 

@@ -59,7 +59,7 @@ func (r *doctorReport) print(a *app) {
 	case len(r.Problems) > 0:
 		a.printf("%s of %s has a problem:\n  %s\n", r.Name, r.Federation, strings.Join(r.Problems, "\n  "))
 	case r.testKey:
-		a.printf("%s of %s works, but with an insecure test key.\n", r.Name, r.Federation)
+		a.printf("%s of %s works, but its scheme paillier is unfit for real patients.\n", r.Name, r.Federation)
 	default:
 		a.printf("All is well with %s of %s.\n", r.Name, r.Federation)
 	}

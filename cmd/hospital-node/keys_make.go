@@ -85,7 +85,8 @@ func makeKeyByNode(ctx context.Context, a *app, f *keygenFlags, r *roster.Roster
 		if err != nil {
 			return nil, err
 		}
-		a.instructf("Proposed %s%s. Every other hospital agrees with:\nhospital-node confirm %s\n", terms, replacementNote(r),
+		size := keyrequest.Terms{Bits: terms.Bits} // reportKey warns of a test key
+		a.instructf("Proposed %s%s. Every other hospital agrees with:\nhospital-node confirm %s\n", size, replacementNote(r),
 			strings.ReplaceAll(code, " ", "-"))
 	}
 	if holders := describeHolders(r); holders != "" {
@@ -195,7 +196,7 @@ func (w *keyWatch) check() error {
 	case p.Request != w.request.ID:
 		return nil
 	default:
-		w.show(p.Line)
+		w.show(strings.Replace(p.Line, w.request.Terms.String(), "the key", 1))
 	}
 
 	var late []string

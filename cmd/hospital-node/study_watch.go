@@ -149,6 +149,7 @@ func printEnd(ctx context.Context, a *app, client *service.Client, l *service.Li
 		}
 		if len(reports) > 0 {
 			a.printf("%s\n", curve.Texts(reports))
+			a.printDetails(reports)
 		}
 	}
 

@@ -245,8 +245,7 @@ func printUp(a *app, f *upFlags, r *upReport, links []string) {
 
 	a.printf("Watch the network, and inject faults, in a browser:\n\n  %s\n\n", r.Page)
 	a.printf("%s run on this machine, until Ctrl-C here or `hospital-node testnet down%s`.\n", words.And(names), dir)
-	a.printNoRulesNotice()
-	a.progressf("The limit on the size of an nnet still applies.")
+	a.progressf("%s Only the limit on the size of an nnet applies.", testnet.Unlimited)
 	if r.TestKey {
 		a.printf("The Paillier key is the built-in test key, whose factors everybody knows: it protects nothing.\n")
 	}

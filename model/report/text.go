@@ -14,9 +14,15 @@ import (
 	"consilium/model/table"
 )
 
-// Text returns an answer for a terminal. The dictionary has the labels and units.
+// Text returns an answer for a terminal. The dictionary has the labels and units. An AUC has one interval: the bounds that the grouping
+// of scores leaves open appear only where there is no confidence interval.
 func Text(a analysis.Answer, d *table.Dictionary) string {
 	a = a.Protected()
+	if _, hasInterval := a.Glance["auc.conf.low"]; hasInterval {
+		a.Glance = maps.Clone(a.Glance)
+		delete(a.Glance, "auc.bound.low")
+	}
+
 	if a.Network != nil {
 		return strings.Map(visible, networkText(a, d))
 	}

@@ -51,12 +51,6 @@ func (s *Study) Brief(m Members) Brief {
 		s.briefDPSGD(m, &b)
 	}
 
-	absence := s.describeAbsence(m.Thresholds)
-	b.Possible = append(b.Possible, absence...)
-	if absence != nil && s.Kind() == Questions && s.Questions().Weights() > 0 {
-		b.Possible = append(b.Possible, exactAbsenceRisk)
-	}
-
 	if s.Scheme == protocol.SchemePaillier && m.DealtKey {
 		b.Possible = append(b.Possible, "One party made the encryption key. If it kept a copy, it can read "+m.Self+"'s totals.")
 	}
@@ -65,13 +59,30 @@ func (s *Study) Brief(m Members) Brief {
 			"together can factor the key, and then read %s's totals.", holders, m.Thresholds.Parties, words.Number(s.exposure(m).Threshold), m.Self))
 	}
 
-	b.Possible = append(b.Possible, "The results may be published. The printed results show counts below 5 as “<5”.")
+	// What a study's options can reveal about some patient follows what concerns this hospital in any case.
+	b.Possible = append(b.Possible, s.briefAbsence(m)...)
+	if s.trainsExactly() && !s.isHelper(m) {
+		b.Possible = append(b.Possible, s.describeNetworkOptions()...)
+	}
+
+	b.Seen = append(b.Seen, "The results may be published. The printed results show counts below 5 as “<5”.")
 	for _, hospital := range s.Reveals {
 		b.Seen = append(b.Seen, fmt.Sprintf("%s's own totals, which follow from this study and an earlier one.", words.Name(hospital)))
 	}
 	s.briefEncryption(m, &b)
 	b.Exact = append(b.Exact, Fact{"Protection", append([]string{s.describeScheme()}, s.describeQuorum(m)...)})
 	return b
+}
+
+// trainsExactly reports whether a question of the study trains a network by sums without noise.
+func (s *Study) trainsExactly() bool {
+	return s.Kind() == Questions && s.Privacy == nil && s.Questions().Weights() > 0
+}
+
+// isHelper reports whether the reader's hospital takes part without patients.
+func (s *Study) isHelper(m Members) bool {
+	helpers, _ := s.splitHelpers(m.Others)
+	return len(helpers) < len(s.Helpers)
 }
 
 const noiseSeen = "All of these numbers contain noise (differential privacy). It limits what anybody can learn about one patient."
@@ -88,10 +99,9 @@ func (questions) brief(s *Study, m Members) Brief {
 	if network, err := s.WithSampling(asked, m.Thresholds); err == nil {
 		numbers = network.Next(nil)
 	}
-	if asked.Weights() > 0 && s.Privacy == nil { // a neural network is trained by exact sums
+	if s.trainsExactly() {
 		b.Leaves = fmt.Sprintf("Only numbers that go into totals over %s.", s.describeCoverage(m))
-		b.Possible = append(b.Possible, describeReconstruction(asked.Rounds(), "all training patients")...)
-		b.Possible = append(describeNetworkOptions(asked), b.Possible...) // what is particular to the study comes first
+		b.Possible = append(b.Possible, describeReconstruction(asked.Rounds(), "all training patients"))
 	}
 	s.briefHelpers(m, "totals", &b)
 	return s.briefQuestions(m, b, fmt.Sprintf("%s in the first of about %d steps.", words.Count(numbers, "number"), asked.Rounds()))
@@ -136,7 +146,7 @@ func (s *Study) briefQuestions(m Members, b Brief, steps ...string) Brief {
 	b.Seen = append(b.Seen, s.describePopulation(m))
 	if s.Privacy != nil {
 		b.Seen = append(append(b.Seen, noiseSeen), s.describeMinPatients(m)...)
-	} else {
+	} else if !s.trainsExactly() || slices.ContainsFunc(asked, isStatistical) { // a single training reveals more than that
 		b.Possible = append(b.Possible, "A partner who compares the exact results of several studies could learn something about "+
 			"single patients.")
 	}
@@ -148,6 +158,8 @@ func (s *Study) briefQuestions(m Members, b Brief, steps ...string) Brief {
 	b.Exact = append(b.Exact, Fact{"Numbers sent", steps}, Fact{"Shown to all", slices.Compact(opens)})
 	return b
 }
+
+func isStatistical(q *analysis.Question) bool { return analysis.Together{q}.Weights() == 0 }
 
 // describeMinPatients says which questions with noise are refused unless the hospitals have enough patients.
 func (s *Study) describeMinPatients(m Members) (sentences []string) {
@@ -237,7 +249,7 @@ func (task) brief(s *Study, m Members) Brief {
 	if s.Privacy != nil {
 		b.Seen = append(b.Seen, noiseSeen)
 	} else if program, err := s.Program(m.Thresholds); err == nil {
-		b.Possible = append(b.Possible, describeReconstruction(program.Plan().Rounds, "all training patients")...)
+		b.Possible = append(b.Possible, describeReconstruction(program.Plan().Rounds, "all training patients"))
 	}
 	return s.briefTraining(m, b)
 }
@@ -255,11 +267,9 @@ func (sharedTask) brief(s *Study, m Members) Brief {
 }
 
 // describeReconstruction says what members can do with the exact steps of a training, each of which is computed from a batch.
-func describeReconstruction(rounds int, batch string) []string {
-	return []string{
-		"This training has no differential privacy. So other members may reconstruct the data of individual patients from it.",
-		fmt.Sprintf("They see up to %s, each computed from %s.", words.Count(rounds, "round"), batch),
-	}
+func describeReconstruction(rounds int, batch string) string {
+	return "This training has no differential privacy. So other members may reconstruct the data of individual patients from it. " +
+		fmt.Sprintf("They see up to %s, each computed from %s.", words.Count(rounds, "round"), batch)
 }
 
 // briefTraining adds to b what holds for all studies that train a model.

@@ -71,7 +71,7 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 		b.Seen = []string{"How well the model predicts, and on how many examples."}
 		b.Possible = append(b.Possible, "Whoever chose the model's weights can make a result describe one patient.")
 	} else if s.Privacy == nil {
-		b.Possible = append(b.Possible, describeReconstruction(plan.Rounds, describeBatch(plan))...)
+		b.Possible = append(b.Possible, describeReconstruction(plan.Rounds, describeBatch(plan)))
 		b.Possible = append(b.Possible, "Whoever chose the model's first weights can make a result describe one patient.")
 		if bytes.Contains(plan.Encode(), []byte("\nmissing = \"indicator\"\n")) {
 			b.Possible = append(b.Possible, "If only one hospital or a few patients lack an item, members can single out their numbers.")

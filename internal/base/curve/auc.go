@@ -1,6 +1,9 @@
 package curve
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // AUC describes the precision of the chosen model's area under the ROC curve, over the test examples of all hospitals. Hospitals cannot
 // pool single scores, so it is computed from counts in bins of scores. Bounds covers the error of that binning, and Interval both that
@@ -16,17 +19,53 @@ type AUC struct {
 	Dependent bool       `json:"dependent,omitempty"` // some patient has several test examples
 }
 
+func (a AUC) name() string {
+	if a.Metric == "auc" {
+		return "AUC"
+	}
+	return "AUC " + a.Metric
+}
+
+// DescribeBounds returns a sentence on the bounds.
+func (a AUC) DescribeBounds() string {
+	return fmt.Sprintf("Worst-case bounds: scores are grouped, so the exact %s of this sample is between %.2f and %.2f.",
+		a.name(), a.Bounds[0], a.Bounds[1])
+}
+
+// hidesBounds reports whether a terminal shows only an AUC's confidence interval. A single group of scores leaves the AUC wide open.
+func (r Report) hidesBounds(a AUC) bool {
+	return a.Bounds != [2]float64{} && a.Interval != [2]float64{} && r.ScoreGroups != 1
+}
+
+// forTerminal returns the report without the bounds that it hides.
+func (r Report) forTerminal() Report {
+	r.AUC = slices.Clone(r.AUC)
+	for i, a := range r.AUC {
+		if r.hidesBounds(a) {
+			r.AUC[i].Bounds = [2]float64{}
+		}
+	}
+	return r
+}
+
+// Details returns what the Text of some reports leaves to --verbose, a sentence on each line.
+func Details(reports []Report) (text string) {
+	for _, r := range reports {
+		for _, a := range r.AUC {
+			if r.hidesBounds(a) {
+				text += a.DescribeBounds() + "\n"
+			}
+		}
+	}
+	return printable(text)
+}
+
 // aucCautions returns the bounds and the confidence interval of each joint AUC.
 func (r Report) aucCautions() (sentences []string) {
 	for _, a := range r.AUC {
-		name := "AUC"
-		if a.Metric != "auc" {
-			name += " " + a.Metric
-		}
-
+		name := a.name()
 		if a.Bounds != [2]float64{} {
-			sentences = append(sentences, fmt.Sprintf("Worst-case bounds: scores are grouped, so the exact %s of these test examples is "+
-				"between %.2f and %.2f.", name, a.Bounds[0], a.Bounds[1]))
+			sentences = append(sentences, a.DescribeBounds())
 		}
 
 		if a.Interval != [2]float64{} {

@@ -16,6 +16,8 @@ const maxRuns = 4
 
 // Text describes the training for a terminal: how it ended, the figures of its model, and who was missing.
 func (r Report) Text() string {
+	r = r.forTerminal()
+
 	var b strings.Builder
 	b.WriteString(strings.Join(r.summary(), " ") + "\n")
 	if !r.belowAnswer {

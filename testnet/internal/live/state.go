@@ -257,11 +257,7 @@ func (s *state) record(h *hospital, study rig.Study, o rig.Observation) {
 func (s *state) begin(study rig.Study, number uint64, start rig.RoundStart) {
 	if study != s.study {
 		s.study, s.rounds, s.trained, s.lastSum = study, nil, 0, s.everybody()
-		key := ""
-		if start.Scheme == protocol.SchemePaillier && s.testKey {
-			key = " and a test key, which protects nothing"
-		}
-		s.note(plain, "The study %s runs, with the scheme %s%s.", study.Name, start.Scheme, key)
+		s.note(plain, "The study %s runs, with the scheme %s.", study.Name, start.Scheme)
 	}
 	if len(s.rounds) == 0 || number > s.rounds[len(s.rounds)-1].number {
 		r := &round{number: number, RoundStart: start, posts: map[protocol.Party][]*post{}}

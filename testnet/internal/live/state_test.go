@@ -109,7 +109,7 @@ func TestLogTellsADropoutBeforeItsUpdateFromOneAfter(t *testing.T) {
 
 	want := []string{
 		"All 4 hospitals are connected to each other.",
-		"The study heart runs, with the scheme paillier and a test key, which protects nothing.",
+		"The study heart runs, with the scheme paillier.",
 		"West was killed in round 1, after its update was in the agreed set.",
 		"Round 1 finished with the update of West, which had arrived in time.",
 		"Round 2 finished without West.",

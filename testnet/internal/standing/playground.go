@@ -280,11 +280,8 @@ func (f *Federation) ProposeHalf(ctx context.Context, file string) (name string,
 	}
 
 	for _, line := range shown.Lines {
-		switch {
-		case line.Title != "Warning" || f.opener.Tell == nil:
-		case strings.Contains(line.Text, "is a test key"): // a testnet is meant to have one
-			f.opener.Tell(line.Text)
-		default:
+		// A testnet is meant to have a test key, which its command mentions itself.
+		if line.Title == "Warning" && f.opener.Tell != nil && !strings.Contains(line.Text, "is a test key") {
 			f.opener.Tell("Warning: " + line.Text)
 		}
 	}
