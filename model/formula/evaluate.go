@@ -217,7 +217,8 @@ func (e Expr) compare(rows int, columns map[string]Column) (Column, error) {
 		other = slices.Repeat([]float64{float64(level)}, rows)
 	// The message shows the first level as an example. The appended "" serves a column without any.
 	case c.Levels != nil:
-		err = right.Errorf("a category must be compared with a quoted level, as in %s == '%s'", left, append(c.Levels, "")[0])
+		err = right.Errorf("a category must be compared with a quoted level, as in %s == %s", left,
+			Expr{Kind: Text, Text: append(c.Levels, "")[0]})
 	case right.Kind == Text:
 		day, ok := right.day()
 		if !ok {

@@ -6,6 +6,8 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -15,6 +17,7 @@ import (
 	"consilium/node/documents"
 	"consilium/node/proposal"
 	"consilium/node/service"
+	"consilium/node/tables"
 )
 
 // as sends a cookie, and headers.
@@ -34,6 +37,25 @@ func (h *house) read(path string, c *http.Cookie) string {
 	text, err := io.ReadAll(h.ask(path, nil, as(c)).Body)
 	require.NoError(h.t, err)
 	return string(text)
+}
+
+func TestThePageSaysThatTheApprovedTableHasChanged(t *testing.T) {
+	h := newHouse(t, Settings{})
+	anna := h.signIn(h.invite("Anna Weber", false))
+	id := h.propose(map[string][]byte{
+		proposal.StudyFile: []byte("name = 'ages'\ndictionary = 'd.toml'\n[analysis]\nAges = 'table1(age)'\n"),
+		"d.toml":           []byte("[variable]\nage = { range = [0, 120], step = 1 }\n"),
+	}, "L. Keller")
+	_, err := h.pages.service.Answer(t.Context(), id, service.Reply{Approve: true, Hash: id})
+	require.NoError(t, err)
+
+	const changed = "The approved table had 40 patients"
+	same(t, strings.Contains(h.read("/studies/"+id, anna), changed), false)
+
+	require.NoError(t, os.WriteFile(filepath.Join(h.home, "table.csv"), []byte("age,sex\n"+strings.Repeat("50,m\n61,f\n", 30)), 0o600))
+	_, err = tables.Add(t.Context(), h.home, "")
+	require.NoError(t, err)
+	same(t, strings.Contains(h.read("/studies/"+id, anna), changed), true)
 }
 
 // A rejection without a reason decides nothing: the page asks for one, and says what happens to the others.

@@ -17,6 +17,14 @@ func Shell(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
+// Literal quotes a text for a formula, which has no escapes. No formula can have a text with both kinds of quotation mark.
+func Literal(text string) string {
+	if strings.Contains(text, `"`) {
+		return "'" + text + "'"
+	}
+	return `"` + text + `"`
+}
+
 // SplitCommand splits a command into words as a shell does, without expanding anything. A command that a shell would not read as one
 // list of words is split at its blanks, and so is one without quotes, whose backslashes may be those of a path.
 func SplitCommand(command string) []string {

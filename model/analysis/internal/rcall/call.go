@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"consilium/internal/base/words"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/formula"
 	"consilium/model/table"
@@ -116,9 +117,9 @@ func (c Call) Event(e formula.Expr) (*table.Variable, error) {
 		return nil, err
 	}
 	if c.isGuessed(v) {
-		return nil, e.Errorf("say which value of %s is the event, as in %[1]s == %q or %[1]s == %[3]q: its levels are only in "+
+		return nil, e.Errorf("say which value of %s is the event, as in %[1]s == %s or %[1]s == %[3]s: its levels are only in "+
 			"alphabetical order",
-			e.Names()[0], v.Levels[0], v.Levels[1])
+			e.Names()[0], words.Literal(v.Levels[0]), words.Literal(v.Levels[1]))
 	}
 
 	if c.EventLabel == "" && v.Levels == nil {

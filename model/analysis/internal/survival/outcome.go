@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"consilium/internal/base/words"
 	"consilium/model/analysis/internal/rcall"
 	"consilium/model/formula"
 	"consilium/model/table"
@@ -24,7 +25,7 @@ func ReadSurv(c rcall.Call, e formula.Expr) (Outcome, error) {
 	l, err := ReadCauses(c, e)
 	if err == nil && l.CauseNames() != nil {
 		last := e.Args[len(e.Args)-1]
-		err = last.Errorf("%s has several causes, but a single event is needed here, as in %[1]s == %q", last, l.Event.Levels[1])
+		err = last.Errorf("%s has several causes, but a single event is needed here, as in %[1]s == %s", last, words.Literal(l.Event.Levels[1]))
 	}
 	return l, err
 }
