@@ -284,22 +284,23 @@ func invite(a *app, dir string, names []string) (*foundReport, error) {
 	r.Invitations = reportInvitations(list)
 	printInvitations(a, r.Invitations)
 	if s.Current != nil { // a federation that is still being founded has had no study
-		printConsequences(a, s.Current, names)
+		a.printf("%s", describeConsequences(s.Current, names))
 	}
 	return r, nil
 }
 
-// printConsequences warns of what studies will need after a change of the current roster. Comparing their totals with earlier ones would
+// describeConsequences warns of what studies will need after a change of the current roster. Comparing their totals with earlier ones would
 // show those of the hospitals in revealed.
-func printConsequences(a *app, current *roster.Roster, revealed []string) {
+func describeConsequences(current *roster.Roster, revealed []string) (text string) {
 	if len(revealed) > 0 {
-		a.printf("\n"+`Warning: after this change, a study on tables that earlier studies have used needs reveals = ["%s"], which every `+
+		text = fmt.Sprintf("\n"+`Warning: after this change, a study on tables that earlier studies have used needs reveals = ["%s"], which every `+
 			"hospital must accept. Comparing its totals with the earlier ones would show those of %s (docs/studies.md). "+
 			"With flags, add --reveals %s.\n", strings.Join(revealed, `", "`), words.And(revealed), strings.Join(revealed, " --reveals "))
 	}
 	if current.Paillier != "" {
-		a.printf("\nThe Paillier key ends with this change. Scheme paillier will need a new key, which takes minutes: hospital-node keys make\n")
+		text += "\nThe Paillier key ends with this change. Scheme paillier will need a new key, which takes minutes: hospital-node keys make\n"
 	}
+	return text
 }
 
 type removeReport struct {
@@ -349,6 +350,6 @@ func remove(a *app, dir, name string) (*removeReport, error) {
 	if wasSummed, err := home.WasSummed(dir, name); wasSummed || err != nil {
 		revealed = []string{name}
 	}
-	printConsequences(a, s.Current, revealed)
+	a.printf("%s", describeConsequences(s.Current, revealed))
 	return r, nil
 }
