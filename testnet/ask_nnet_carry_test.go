@@ -44,7 +44,7 @@ func TestTheExperimentOfTheREADME(t *testing.T) {
 	dir := t.TempDir()
 	sweepInto(t, dir, "../examples/dropouts/sweep.toml")
 
-	const seeds = 5
+	const seeds = 10
 	means := map[float64]float64{}
 	rates := column(t, dir, "runs.csv", "away")
 	for i, loss := range column(t, dir, "runs.csv", "loss") {

@@ -145,8 +145,9 @@ func TestATrainingThatEndsUninformedNamesTheHospital(t *testing.T) {
 		r.Hospitals = []string{"ash", "birch", "cedar", "oak"}
 		r.NameUnlearned(r.Hospitals)
 
-		if !strings.Contains(r.Text(), "learned enough from Oak.") || r.Round() < 90 || r.Round() > 150 {
-			t.Errorf("%q: want it to end after about 90 rounds, and to name Oak:\n%s", hidden, r.Text())
+		text := r.Text()
+		if !strings.Contains(text, "learned enough from Oak.") || strings.Contains(text, "settled") || r.Round() < 90 || r.Round() > 150 {
+			t.Errorf("%q: want it to end after about 90 rounds, and to name Oak:\n%s", hidden, text)
 		}
 		if note, want := all.Answer(known)[0].Note, "away for too long"; !strings.Contains(note, want) {
 			t.Errorf("%q: got %q, want it to contain %q", hidden, note, want)

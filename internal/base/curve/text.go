@@ -116,7 +116,7 @@ func (r Report) outcome() []string {
 		sentences = append(sentences, fmt.Sprintf("The training was stopped after round %d of %d.", r.Round(), r.Rounds))
 	default:
 		sentences = append(sentences, fmt.Sprintf("The training finished after %s.", words.Count(r.Round(), "round")))
-		if r.MaySettle && r.Round() < r.Rounds {
+		if r.MaySettle && r.Round() < r.Rounds && len(r.Unlearned) == 0 {
 			sentences = append(sentences, fmt.Sprintf("Its loss had settled, so it did not need all %d.", r.Rounds))
 		}
 	}
