@@ -9,6 +9,7 @@ import (
 	"math"
 	"slices"
 
+	"consilium/internal/base/na"
 	"consilium/internal/base/strict"
 	"consilium/model/formula"
 	"consilium/model/table"
@@ -68,9 +69,11 @@ type Column struct {
 type Factor struct {
 	Variable string  `json:"variable"`
 	Level    string  `json:"level,omitempty"`
-	Function string  `json:"function,omitempty"` // log, sqrt or ns
+	Function string  `json:"function,omitempty"` // log, sqrt, ns, or is.na for the indicator of a gap
 	Spline   *Spline `json:"spline,omitempty"`   // if the function is ns
 }
+
+func (f Factor) indicatesGap() bool { return f.Function == na.Indicator }
 
 // Coefficient is a column's weight. It is null where the study had no patients whose column is not 0, or all of them had the same
 // outcome.
@@ -157,6 +160,7 @@ func (m *Model) checkFactor(f Factor) error {
 			names = append(names, v.Name)
 		}
 		return unknown("variable", f.Variable, names)
+	case m.Network != nil && m.Offset == nil && f == Factor{Variable: f.Variable, Function: na.Indicator}:
 	case v.Levels != nil && !slices.Contains(v.Levels, f.Level):
 		return unknown("level of "+v.Name, f.Level, v.Levels)
 	case v.Levels == nil && f.Level != "" || v.Levels != nil && f.Function != "":

@@ -3,8 +3,10 @@ package study
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"consilium/internal/base/words"
+	"consilium/internal/core/nnetcall"
 	"consilium/protocol"
 )
 
@@ -27,13 +29,37 @@ func (s *Study) briefDPSGD(m Members, b *Brief) {
 
 	c := s.sampled
 	delta := cmp.Or(s.Privacy.Delta, DefaultDelta)
-	b.Exact = append(b.Exact, Fact{"Privacy", []string{
-		fmt.Sprintf("Epsilon = %v and delta = %v for each patient, by DP-SGD.", s.Privacy.Epsilon, delta),
+	guarantee := fmt.Sprintf("Epsilon = %v and delta = %v for each patient", s.Privacy.Epsilon, delta)
+	lines := []string{
+		guarantee + ", by DP-SGD.",
 		fmt.Sprintf("At most %d steps, each with a secret random %.3g %% of the training patients.", c.Steps, 100*c.Sampling),
 		fmt.Sprintf("What one patient adds to a step is cut back to the length clip = %v.", s.clipNorm()),
 		fmt.Sprintf("The noise is at least %v times the most that one patient adds to a step.", c.Multiplier),
-		fmt.Sprintf("That allows for %s whose own noise is left out or subtracted.", words.Count(colluders, "hospital")),
-	}})
+	}
+	if s.isAdaptive() {
+		b.Possible = append(b.Possible, uncoveredByNoise...)
+		lines[2] = "What one patient adds to a step is cut back to a length that follows from earlier noisy totals."
+	}
+	if c.Steps == 0 {
+		lines = []string{guarantee + ", by the Gaussian mechanism.", "Each step covers all patients, and has a fixed share of that cost.", lines[2]}
+	}
+
+	lines = append(lines, fmt.Sprintf("That allows for %s whose own noise is left out or subtracted.", words.Count(colluders, "hospital")))
+	b.Exact = append(b.Exact, Fact{"Privacy", lines})
+}
+
+// uncoveredByNoise says what the guarantee of adaptive = TRUE takes as public.
+var uncoveredByNoise = []string{
+	"The noise does not hide which items the study has, their kinds, and their listed answers.",
+	"Nor does it hide which hospitals take part, or the format in which a table is written.",
+}
+
+// isAdaptive reports whether the study's only question is a network with adaptive = TRUE.
+func (s *Study) isAdaptive() bool {
+	if !s.Asks() {
+		return false
+	}
+	return slices.ContainsFunc(nnetcall.All(s.Questions()), func(c nnetcall.Call) bool { return c.IsTrue("adaptive") })
 }
 
 // clipNorm returns the bound on a patient's gradient. It does not depend on the federation, and parsing has calibrated the same

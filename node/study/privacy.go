@@ -119,5 +119,6 @@ func (s *Study) Charge() privacy.Charge {
 	return privacy.Charge{Rho: s.Cost()}
 }
 
-// Samples reports whether the study trains by DP-SGD, on secret random samples of the patients.
+// Samples reports whether the study trains a program or a network with differential privacy. All but a regression with adaptive = TRUE
+// use DP-SGD, on secret random samples of the patients.
 func (s *Study) Samples() bool { return s.sampled != nil }

@@ -8,6 +8,9 @@ const Mean = "mean"
 // Typical names imputation by values that patients have: the commonest level, or the rounded mean.
 const Typical = "typical"
 
+// Indicator names the function of a model file that is 1 where a variable has a gap, and 0 where it has a value.
+const Indicator = "is.na"
+
 // recorded is stored in every home's memory of earlier studies, so it never changes.
 const recorded = " is recorded"
 

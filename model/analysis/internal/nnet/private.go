@@ -6,14 +6,15 @@ import (
 	"slices"
 
 	"consilium/model"
+	"consilium/model/analysis/internal/adaptive"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
 	"consilium/model/privacy"
 	"consilium/model/table"
 )
 
-// Private trains a network by DP-SGD. It takes the place of [Network.Step], and keeps its state under the same keys, so that the
-// network's curve, models and answer are read as those of any other. Every number in that state is a function of noisy sums.
+// Private trains a network by DP-SGD, or as adaptive.go describes. It takes the place of [Network.Step], and keeps its state under the
+// same keys, so that its curve, models and answer are read as those of any other. Every number in that state is a function of noisy sums.
 type Private struct {
 	Network
 	Mechanism *privacy.SGD
@@ -21,6 +22,7 @@ type Private struct {
 
 	setup, gradient privacy.Scale
 	metrics, risks  privacy.Metrics
+	features        *adaptive.Fit // in place of the design's columns, with adaptive = TRUE
 }
 
 const (
@@ -35,11 +37,16 @@ const (
 // Calibrate finds the noise of a network that was read with differential privacy. The settings give ε, δ and the number of noises.
 func (n Network) Calibrate(s privacy.Settings, hospitals int) (_ *Private, err error) {
 	p := &Private{Network: n, Hospitals: hospitals}
-	s.Rounds = n.Rounds
-	s.Sampling = n.sampling
-	s.Clip = n.clip
-	s.Setup = setupShare
-	if p.Mechanism, err = privacy.Calibrate(s); err != nil {
+	if n.Adaptive != nil {
+		p.Mechanism, err = n.calibrateAdaptive(s)
+	} else {
+		s.Rounds = n.Rounds
+		s.Sampling = n.sampling
+		s.Clip = n.clip
+		s.Setup = setupShare
+		p.Mechanism, err = privacy.Calibrate(s)
+	}
+	if err != nil {
 		return nil, err
 	}
 
@@ -48,6 +55,10 @@ func (n Network) Calibrate(s privacy.Settings, hospitals int) (_ *Private, err e
 
 // setScales derives the scales of all sums from the mechanism.
 func (p *Private) setScales() (err error) {
+	if p.Adaptive != nil {
+		return p.setAdaptiveScales()
+	}
+
 	if p.setup, err = p.Mechanism.SetupScale(p.setupSize()); err != nil {
 		return err
 	}
@@ -71,6 +82,8 @@ func (p *Private) setScales() (err error) {
 // privatePhase is phase with differential privacy. phaseMoments stands for the sum of the test patients' risks and events.
 func (n Network) privatePhase(state engine.State) trainingPhase {
 	switch {
+	case n.Adaptive != nil:
+		return n.adaptivePhase(state)
 	case state[fit.KeyMoments] == nil:
 		return phaseScales
 	case n.refusal(state) != "":
@@ -96,6 +109,10 @@ type block struct {
 
 // blocks returns the parts of the next sum, or nil at the end. They do not depend on any hospital's patients.
 func (p *Private) blocks(state engine.State) []block {
+	if p.Adaptive != nil {
+		return p.adaptiveBlocks(state)
+	}
+
 	switch p.phase(state) {
 	case phaseScales:
 		return []block{p.setupBlock()}
@@ -153,6 +170,11 @@ func (p *Private) withSurplus(surplus int) *Private {
 // Position returns the number, from 1, of the next sum among those that the training is charged for, and the number of hospitals in
 // the sum before it, or 0 if that is unknown.
 func (p *Private) Position(state engine.State) (number, lastSet int, err error) {
+	lastSet = max(0, min(int(state.Scalar(keyLastSet)), p.Hospitals))
+	if p.Adaptive != nil {
+		return p.adaptivePosition(state, lastSet)
+	}
+
 	// The order is fixed: the scales, the rounds, the last evaluation, and the risks.
 	switch p.phase(state) {
 	case phaseScales:
@@ -168,7 +190,7 @@ func (p *Private) Position(state engine.State) (number, lastSet int, err error) 
 	default:
 		number = p.Rounds + 3
 	}
-	return number, max(0, min(int(state.Scalar(keyLastSet)), p.Hospitals)), nil
+	return number, lastSet, nil
 }
 
 // Length returns the number of words in the next sum, or 0 at the end.
@@ -226,8 +248,15 @@ func (p *Private) Take(state engine.State, sum []int64) (engine.State, error) {
 }
 
 // eachPatient calls visit with the standardised columns and the outcomes of each of some patients, who are given by their rows.
-func (n Network) eachPatient(state engine.State, rows *table.Table, patients [][]int, visit func(own model.Design)) {
-	x, outcomes := n.inputs(state, rows)
+func (p *Private) eachPatient(state engine.State, rows *table.Table, patients [][]int, visit func(own model.Design)) {
+	var all model.Design
+	if p.features != nil {
+		all = p.features.Design(rows)
+	} else {
+		all.X, all.Y = p.inputs(state, rows)
+	}
+
+	x, outcomes := all.X, all.Y
 	for _, own := range patients {
 		d := model.Design{X: model.NewMatrix(len(own), x.Cols)}
 		for i, row := range own {
@@ -332,6 +361,8 @@ func (p *Private) risksBlock(state engine.State) block {
 // SumName returns the [Network.ModelName] of the next sum, or "" before there are weights. A private training adds the phase.
 func (n Network) SumName(state engine.State) string {
 	switch {
+	case n.Adaptive != nil:
+		return adaptiveSumName(state)
 	case state[fit.KeyWeights] == nil:
 		return ""
 	case !n.IsPrivate:
