@@ -23,8 +23,11 @@ var comparedMetrics = []struct{ name, label string }{
 }
 
 // compareAlone returns a table of the only question's network, trained at each hospital alone and by all together. It returns "" for a
-// network that has no such baselines: the noise of a private one is sized for the federation, and a large one would take too long.
+// network that has no such baselines: the noise of DP-SGD is sized for the federation, and a large one would take too long.
 func (ask AskOptions) compareAlone(ctx context.Context, r *AskReport) string {
+	if r.comparePrivately != nil {
+		return r.comparePrivately(ctx)
+	}
 	if r.Noise || r.Training == nil || ask.Questions.Weights() > reference.MaxComparedWeights {
 		return ""
 	}

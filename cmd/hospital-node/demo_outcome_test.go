@@ -62,8 +62,25 @@ func TestADemoEndsWithItsComparisonAndTheNextStep(t *testing.T) {
 
 	w.expect(w.run(exitOK, demo+" --outcome age"), "MSE", "R²")
 	if printed := w.run(exitOK, demo+" --privacy 8"); strings.Contains(printed, "all together") {
-		t.Errorf("a private model is compared:\n%s", printed)
+		t.Errorf("a model of DP-SGD is compared:\n%s", printed)
 	}
+}
+
+func TestAPrivateDemoEndsWithTheExactModelAndEachHospital(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	w := newWorkspace(t, "guide")
+	printed := w.run(exitOK, "demo "+threeTables+" --outcome readmitted --privacy 8 --scheme shamir --out model")
+	w.expect(printed, "adaptive = TRUE", "30 rounds", "estimated through noise", "bern alone", "The saved one has learned from all")
+
+	exact := figuresAfter(t, printed, `all together, exact +[\d,]+ +\S+ +(\S+)`)[0]
+	private := figuresAfter(t, printed, `all together, private +[\d,]+ +\S+ +(\S+)`)[0]
+	if !(math.Abs(exact-private) <= 0.1) || private == exact {
+		t.Errorf("the private AUC is %v, want one near the exact %v", private, exact)
+	}
+	w.expect(w.read("model/model-1.json"), `"cutoff": 4`)
+	w.run(exitOK, "predict dresden.csv --model model")
 }
 
 func TestASweepDescribesAScriptedAbsence(t *testing.T) {

@@ -88,6 +88,9 @@ func (d *design) outcomeCall() string {
 	if d.resolved != nil {
 		return d.resolved.call.text
 	}
+	if d.older.version() == currentCall && d.suitsAdaptive() {
+		return d.adaptiveNetwork(".")
+	}
 	return d.network(".", callShape{version: d.older.version(), fillsGaps: d.whyUnfilled() == ""})
 }
 
@@ -229,8 +232,14 @@ func (m *outcomeModel) write(further []string, version callVersion) (c writtenCa
 	inputs := except(m.dot, excluded)
 
 	shape := callShape{version: d.limit(version), inputs: len(inputs)}
-	if shape.version == currentCall && len(further) > 0 {
+	isAdaptive := version == currentCall && d.suitsAdaptive()
+	if (shape.version == currentCall || isAdaptive) && len(further) > 0 {
 		c.remark = "\n# --outcome has left out " + strings.Join(further, ", ") + ".\n"
+	}
+
+	if isAdaptive {
+		c.text = d.adaptiveNetwork(studytext.DotWithout(excluded))
+		return c
 	}
 
 	// The dictionary may compute an input, which rules out tolerant, or even missing.

@@ -76,9 +76,10 @@ func TestOutcomeAccountsForEveryColumn(t *testing.T) {
 			"futime seems to be a time of follow-up; whether site_of_relapse is recorded", "'Surv(futime, course)'",
 			"--outcome course --without futime,site_of_relapse\n",
 		},
-		sound:                          {"~ . - futime - site_of_relapse - X - admitted,", "--without names it"},
-		sound + "--without patient_id": {"The dot stands for Age, alk.phos and sex."},
-		sound + "--privacy 3":          {"nnet(course ~ Age + sex + alk.phos, decay = 1)"},
+		sound:                            {"~ . - futime - site_of_relapse - X - admitted,", "--without names it"},
+		sound + "--without patient_id":   {"The dot stands for Age, alk.phos and sex."},
+		sound + "--privacy 3":            {"nnet(course ~ . - futime - site_of_relapse - X - admitted, adaptive = TRUE)"},
+		sound + "--privacy 3 --rounds 5": {"nnet(course ~ Age + sex + alk.phos, decay = 1, rounds = 5)"},
 		sound + `--levels 'course=["stable","relapse"]'`: {"The event is course = relapse"},
 		"--outcome 'Surv(futime, course)'":               {`--outcome 'Surv(futime, course == "relapse")' takes`, "--without site_of_relapse\n"},
 		"--outcome 'age > 60'":                           {"nnet(Age > 60 ~ .", "The dot stands for alk.phos,"},
@@ -173,7 +174,7 @@ func TestALineKeepsItsNameAndFindsItsEarlierCall(t *testing.T) {
 		if text != fallback && !(slices.Contains(equivalent, fallback) && slices.Contains(ofFallback, text)) {
 			t.Errorf("%s starts a second study when the members' releases change", flags)
 		}
-		if regexp.MustCompile("typical|simplify|lbfgs|split|redraw|fullest").MatchString(fallback) {
+		if regexp.MustCompile("typical|simplify|lbfgs|split|redraw|fullest|adaptive").MatchString(fallback) {
 			t.Errorf("an older member cannot read %s", fallback)
 		}
 

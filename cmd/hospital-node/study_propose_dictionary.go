@@ -10,6 +10,7 @@ import (
 	"consilium/internal/app/cohort"
 	"consilium/internal/base/account"
 	"consilium/internal/base/words"
+	"consilium/internal/core/catalogue"
 	"consilium/internal/core/outcome"
 	"consilium/model/table"
 	"consilium/node/service"
@@ -84,9 +85,15 @@ func (p *flagProposal) findDictionary(ctx context.Context) (proposedDictionary, 
 		return givenDictionary(file)
 	}
 
+	isOwn := isRegularFile(filepath.Join(p.home, table.DictionaryFile))
 	known, err := service.NewClient(p.home).Dictionary(ctx)
+	if err == nil && !isOwn && p.design.isAdaptive() {
+		if studies, err := catalogue.Read(p.home); err == nil { // else the proposal gives the reason
+			known = studies.LatestDictionaryOfAnyKind()
+		}
+	}
 	if err != nil || len(known) > 0 || p.design.kind == programKind && tables.None(p.home) {
-		return proposedDictionary{text: known, isGiven: isRegularFile(filepath.Join(p.home, table.DictionaryFile))}, err
+		return proposedDictionary{text: known, isGiven: isOwn}, err
 	}
 	return p.draftFromTable(ctx, false)
 }

@@ -39,7 +39,14 @@ func (p *flagProposal) findRepeated(ctx context.Context, typed design) map[strin
 	for _, e := range slices.Backward(studies.Entries) {
 		spec := e.Study.Spec
 		isDeleted := studyfiles.IsDeleted(node.StudyDir(p.home, e.Study.Hash)) && spec.Privacy == nil
-		if e.State == proposal.Over || isDeleted || !e.Study.Approved().Has(e.Self) || !extends(p.folder.dictionary, spec.Variables()) {
+		if e.State == proposal.Over || isDeleted || !e.Study.Approved().Has(e.Self) {
+			continue
+		}
+
+		// Only adaptive = TRUE inherits a dictionary without ranges, so no dictionary of another study extends one, or the reverse.
+		isExtended := extends(p.folder.dictionary, spec.Variables())
+		isOfOtherKind := isAdaptiveStudy(spec) || spec.Privacy != nil && catalogue.LacksRanges(p.folder.dictionary)
+		if !isExtended && (!isOfOtherKind || typed.kind != outcomeKind) {
 			continue
 		}
 
@@ -55,11 +62,20 @@ func (p *flagProposal) findRepeated(ctx context.Context, typed design) map[strin
 		case folder == nil || !folder.wasProposedAs(e):
 		case folder == p.folder:
 			return nil
+		case isExtended:
+			p.app.progressf("The dictionary has gained variables since this command was first given.")
+			return e.Study.Proposal.Files
 		default:
+			p.app.progressf("This command was first given with another dictionary.")
 			return e.Study.Proposal.Files
 		}
 	}
 	return nil
+}
+
+func isAdaptiveStudy(s *study.Study) bool {
+	call, _ := nnetcall.Only(studytext.InOrder(s.Analysis))
+	return call.IsTrue("adaptive")
 }
 
 // storedQuestions returns the questions of a home's studies, each once.

@@ -67,3 +67,28 @@ func TestARepeatedLineOutlivesAnImportThatChangesItsInputs(t *testing.T) {
 	f.expect(f.run(exitOK, "study show related --home bern"), "y ~ . - total, decay = 1.25")
 	f.expect(f.run(exitOK, "study show unrelated --home bern"), "y ~ ., decay = 1.5")
 }
+
+func TestAPrivateLinePaysOnceAndLendsNoDictionary(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	f := newAgeingFederation(t)
+	const line = "--outcome readmitted --privacy 3 --scheme shamir"
+	printed := f.run(exitInput, "study propose --home bern "+line)
+	f.expect(printed, "range = [-4294967296, 4294967296]", "Epsilon does not cover which columns", "all hospitals together need about")
+	f.followAdvice(printed)
+
+	hash := f.propose(line)
+	f.expect(f.until("study show --home chur "+hash, "(?s).*"), "there is no model below about", "does not hide which items")
+	f.approve(hash)
+	f.awaitEnd(hash)
+	f.expect(f.run(exitOK, "study results --home bern "+hash), "estimated through noise")
+	f.expect(f.run(exitInput, "data held-out --home bern --out held.csv --study "+hash), "learned from all patients")
+
+	// An exact study drafts ranges, and its dictionary is then the latest.
+	printed = f.run(exitInput, "study propose --home bern --ask 'lm(bmi ~ age)'")
+	f.expect(printed, "the first study needs a dictionary")
+	f.followAdvice(printed)
+	f.repeats = map[string]string{line: hash}
+	f.checkRepeats()
+}

@@ -3,6 +3,7 @@ package analysis
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
 	"maps"
 	"math"
 	"math/rand/v2"
@@ -11,6 +12,7 @@ import (
 	"testing"
 
 	"consilium/internal/base/na"
+	"consilium/internal/base/reading"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/adaptive"
@@ -235,6 +237,56 @@ func TestAdaptiveSharesAddUpToTheCharge(t *testing.T) {
 	}
 }
 
+// TestAnExtremePatientChangesNoOtherPatientsVector reads an export with and without one more patient. That patient has the largest valid
+// age, and tips the markers into being mostly out of range. An exact study repairs the other patients' values by both.
+func TestAnExtremePatientChangesNoOtherPatientsVector(t *testing.T) {
+	d, err := table.ParseDictionary([]byte(`[variable]
+age = { range = [18, 100] }
+marker = { range = [0, 10] }
+smoker = { levels = ["never", "current"] }
+died = { levels = ["no", "yes"] }`))
+	require.NoError(t, err)
+
+	export := "age,marker,smoker,died\n"
+	for row := range 200 {
+		age := []any{30 + row%50, 130, "> 60", "old", 999}[max(0, row%20-15)]
+		export += fmt.Sprintf("%v,%d,%s,%s\n", age, 4+row%2*20+row%5, []string{"never", "current", "pipe"}[row%3], []string{"no", "yes"}[row/7%2])
+	}
+
+	changedSums := func(isPrivate bool) (changed, all int) {
+		read := func(text string) *table.Table {
+			tolerance := &reading.Tolerance{Outcome: []string{"died"}, Event: "died", IsPrivate: isPrivate}
+			rows, _, err := table.Read([]byte(text), &table.Mapping{Options: reading.Options{Tolerance: tolerance}}, d)
+			require.NoError(t, err)
+			return rows
+		}
+		without, with := read(export), read(export+"100,5000,never,yes\n")
+
+		n := privateNetwork(t, d, "nnet(died ~ ., adaptive = TRUE)", 8, 4)
+		trainWithNoise(t, n, slices.Repeat([]*table.Table{without}, 4), 1, func(known Known, _ [32]byte) {
+			f, err := n.training.Adaptive.Load(n.state(known))
+			require.NoError(t, err)
+			vectors := func(rows *table.Table) (all [][]float64) {
+				f.Next().EachPatient(n.questions[0].usable(rows), func(v []float64) { all = append(all, slices.Clone(v)) })
+				return all
+			}
+
+			all++
+			if !slices.EqualFunc(vectors(without), vectors(with)[:200], slices.Equal) {
+				changed++
+			}
+		})
+		return changed, all
+	}
+
+	if changed, all := changedSums(true); changed != 0 || all != adaptive.Sums {
+		t.Errorf("other patients' vectors change in %d of %d sums, want 0 of %d", changed, all, adaptive.Sums)
+	}
+	if changed, _ := changedSums(false); changed == 0 {
+		t.Error("the reading of an exact study changes no vector either, so the test shows nothing")
+	}
+}
+
 // squaredError returns the mean squared error of a model's prediction, or of its probability of the first class, and that of the mean.
 func squaredError(m *fitted.Model, rows *table.Table) (ofModel, ofMean float64) {
 	predicted := m.Predict(rows)
@@ -273,10 +325,9 @@ func TestAdaptiveModelsPredictWithoutRanges(t *testing.T) {
 		if mse, stated := a.Glance["mse"]; stated && !(math.Abs(float64(mse)/ofModel-1) <= 0.3) {
 			t.Errorf("%s states a squared error of %v, want about %v", adaptiveCalls[i], mse, ofModel)
 		}
-		for _, want := range []string{"About 2,000 patients.", "Inputs: age, marker (with gaps), smoker (3 levels). Too rare for this noise: dialysis."} {
-			if !strings.Contains(a.Note, want) {
-				t.Errorf("%s has the note %q, want %q in it", adaptiveCalls[i], a.Note, want)
-			}
+		const want = "Inputs: age, marker (with gaps), smoker (3 levels). Too rare for this noise: dialysis."
+		if !strings.Contains(a.Note, want) || a.Rows.Told() != 2000 {
+			t.Errorf("%s has %d patients and the note %q, want 2000 and %q", adaptiveCalls[i], a.Rows.Told(), a.Note, want)
 		}
 	}
 }

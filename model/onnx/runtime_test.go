@@ -240,6 +240,31 @@ func TestATolerantNetworkInAnotherRuntime(t *testing.T) {
 	}
 }
 
+func TestIndicatorsOfGapsAndTheCutoffInAnotherRuntime(t *testing.T) {
+	d, err := table.ParseDictionary([]byte("[variable]\ndose = { range = [-4294967296, 4294967296] }\nward = { levels = ['east', 'west'] }"))
+	require.NoError(t, err)
+	network := &fitted.Network{Weights: []float64{0.1, 0.5, -0.7, 0.3, 0.9}, Missing: na.Mean, Tolerant: true, Cutoff: 4}
+	for _, f := range []fitted.Factor{
+		{Variable: "dose"}, {Variable: "dose", Function: na.Indicator}, {Variable: "ward", Level: "west"}, {Variable: "ward", Function: na.Indicator},
+	} {
+		network.Columns = append(network.Columns, fitted.Standardised{Column: fitted.Column{Factors: []fitted.Factor{f}}, Mean: 0.25, SD: 0.5})
+	}
+	m := &fitted.Model{Scale: fitted.Value, Network: network, Dictionary: d}
+
+	options := reading.Options{Tolerance: &reading.Tolerance{Predicts: true}}
+	text := "dose,ward\n1,east\n1e6,west\n-1e12,east\nNA,west\n1,annex\n"
+	rows, _, err := table.Read([]byte(text), &table.Mapping{Lenient: true, Options: options}, d)
+	require.NoError(t, err)
+
+	inputs := map[string][]any{"dose": {1, 1e6, -1e12, nil, 1}, "ward": {"east", "west", "east", "west", "annex"}}
+	got := runOn(t, m, inputs).Predictions
+	for row, want := range []float64{0.6, 2.45, -2.15, -0.95, 2.55} {
+		if own := m.Predict(rows)[row]; got[row] == nil || !(math.Abs(*got[row]-want) <= 1e-9) || !(math.Abs(own-want) <= 1e-9) {
+			t.Errorf("row %d: onnxruntime says %v and this program %v, want %v", row, first(got[row:row+1]), own, want)
+		}
+	}
+}
+
 func TestHeartInAnotherRuntime(t *testing.T) {
 	folder := realdata.Of(t, "heart")
 	d, err := table.ReadDictionary("../../internal/app/cohort/dictionaries/heart.toml")

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"strings"
 
 	"consilium/internal/base/methodnote"
@@ -37,6 +38,11 @@ func testFigures(a analysis.Answer) string {
 	a.Glance = maps.Clone(a.Glance)
 	delete(a.Glance, size)
 
+	// A private network that holds nobody back estimates its figures, of which two decimals mean something.
+	if isKnown && tested == 0 && a.Rows != nil && a.Rows.About {
+		return noisyFigures(a)
+	}
+
 	figures := listGlance(a)
 	if figures != nil && isKnown {
 		unit := "patient"
@@ -46,4 +52,19 @@ func testFigures(a analysis.Answer) string {
 		figures = append(figures, fmt.Sprintf("on %s held back for testing", words.Count(int(tested), unit)))
 	}
 	return strings.Join(figures, ", ")
+}
+
+// noisyFigures is testFigures for figures that were estimated from the training patients. It changes a.Glance.
+func noisyFigures(a analysis.Answer) string {
+	for _, name := range []string{"accuracy", "auc", "r.squared"} {
+		if value, has := a.Glance[name]; has {
+			a.Glance[name] = analysis.Number(math.Round(float64(value)*100) / 100)
+		}
+	}
+
+	figures := listGlance(a)
+	if figures == nil {
+		return ""
+	}
+	return strings.Join(figures, ", ") + ", estimated through noise from the training patients"
 }

@@ -163,13 +163,6 @@ func isStatistical(q *analysis.Question) bool { return analysis.Together{q}.Weig
 
 // describeMinPatients says which questions with noise are refused unless the hospitals have enough patients.
 func (s *Study) describeMinPatients(m Members) (sentences []string) {
-	if network, err := s.WithSampling(s.Questions(), m.Thresholds); err == nil && network.MinPatients() > 0 {
-		return []string{
-			fmt.Sprintf("With this noise, there is no model below about %s patients in all.", words.Thousands(network.MinPatients())),
-			"The study then still spends its whole privacy cost.",
-		}
-	}
-
 	noisy, err := s.Noisy(m.Thresholds)
 	if err != nil {
 		return nil

@@ -37,6 +37,7 @@ func (s *Study) briefDPSGD(m Members, b *Brief) {
 		fmt.Sprintf("The noise is at least %v times the most that one patient adds to a step.", c.Multiplier),
 	}
 	if s.isAdaptive() {
+		b.Seen = append(b.Seen, s.describeAdaptiveNeed(m)...)
 		b.Possible = append(b.Possible, uncoveredByNoise...)
 		lines[2] = "What one patient adds to a step is cut back to a length that follows from earlier noisy totals."
 	}
@@ -52,6 +53,18 @@ func (s *Study) briefDPSGD(m Members, b *Brief) {
 var uncoveredByNoise = []string{
 	"The noise does not hide which items the study has, their kinds, and their listed answers.",
 	"Nor does it hide which hospitals take part, or the format in which a table is written.",
+}
+
+// describeAdaptiveNeed says below how many patients the cost of adaptive = TRUE buys nothing.
+func (s *Study) describeAdaptiveNeed(m Members) []string {
+	network, err := s.WithSampling(s.Questions(), m.Thresholds)
+	if err != nil { // the study is refused, with that reason
+		return nil
+	}
+	return []string{
+		fmt.Sprintf("With this noise, there is no model below about %s patients in all.", words.Thousands(network.MinPatients())),
+		"With fewer, the study still spends its whole privacy cost.",
+	}
 }
 
 // isAdaptive reports whether the study's only question is a network with adaptive = TRUE.

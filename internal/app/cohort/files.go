@@ -365,6 +365,8 @@ func Describe(d *table.Dictionary) string {
 			list = append(list, v.Name+" (files: "+strings.Join(v.File, ", ")+")")
 		case v.Levels != nil:
 			list = append(list, v.Name+" ("+strings.Join(v.Levels, ", ")+")")
+		case v.Range == reading.NoRange:
+			list = append(list, v.Name+" (a number)")
 		case v.Date:
 			day := func(n float64) string { return time.Unix(int64(n)*24*60*60, 0).UTC().Format(time.DateOnly) }
 			list = append(list, fmt.Sprintf("%s (%s to %s)", v.Name, day(v.Range[0]), day(v.Range[1])))

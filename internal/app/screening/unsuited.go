@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 
+	"consilium/internal/base/reading"
 	"consilium/model/table"
 )
 
@@ -23,7 +24,7 @@ func Unsuited(v *table.Variable, tables []*table.Table) string {
 	switch {
 	case v.Date:
 		return "it is a date, and would be out of range for later patients"
-	case v.Step == 1 && rowNumberName.MatchString(cmp.Or(v.Label, v.Name)) && !slices.ContainsFunc(tables, hasRepeats):
+	case (v.Step == 1 || v.Range == reading.NoRange) && rowNumberName.MatchString(cmp.Or(v.Label, v.Name)) && !slices.ContainsFunc(tables, hasRepeats):
 		return "it numbers the rows"
 	}
 	return ""

@@ -13,6 +13,8 @@ type Tolerance struct {
 	Population string   // the name of the study's population in the dictionary, or ""
 
 	Predicts bool // the rows are new patients, and enter no sum
+	// IsPrivate is for adaptive = TRUE. No value then depends on another patient's, since noise covers only a patient's own contribution.
+	IsPrivate bool
 }
 
 // Role says how an outcome's variables enter the sums.

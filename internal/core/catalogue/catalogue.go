@@ -11,6 +11,9 @@ import (
 	"sync"
 	"time"
 
+	"consilium/internal/base/reading"
+	"consilium/model/table"
+
 	"consilium/internal/base/words"
 	"consilium/internal/core/books"
 	"consilium/internal/core/resultdir"
@@ -134,13 +137,28 @@ func (e *Entry) String() string {
 }
 
 // LatestDictionary returns the dictionary of the latest study that this hospital approved and did not withdraw from. Drafts and
-// other hospitals' proposals do not count, because no person here has accepted their definitions.
+// other hospitals' proposals do not count, because no person here has accepted their definitions. Nor does a dictionary without
+// ranges, which only a network with adaptive = TRUE can use.
 func (c *Catalogue) LatestDictionary() []byte {
+	return c.latestDictionary(func(e *Entry) bool { return !LacksRanges(e.Study.Spec.Variables()) })
+}
+
+// LatestDictionaryOfAnyKind is LatestDictionary for such a network.
+func (c *Catalogue) LatestDictionaryOfAnyKind() []byte {
+	return c.latestDictionary(func(*Entry) bool { return true })
+}
+
+// LacksRanges reports whether a dictionary has a number as the draft for adaptive = TRUE writes it. d may be nil.
+func LacksRanges(d *table.Dictionary) bool {
+	return d != nil && slices.ContainsFunc(d.Variables, func(v table.Variable) bool { return v.Range == reading.NoRange })
+}
+
+func (c *Catalogue) latestDictionary(counts func(*Entry) bool) []byte {
 	for _, e := range slices.Backward(c.Entries) {
 		mine := e.Study.Said(e.Self)
 		dictionary := e.Study.Proposal.Files[e.Study.Spec.Dictionary]
 		// A rejection with Follows came from the node, so the approval of the person still stands.
-		if dictionary != nil && mine != nil && mine.Approved() && (mine.Stage != proposal.No || mine.Follows) {
+		if dictionary != nil && mine != nil && mine.Approved() && (mine.Stage != proposal.No || mine.Follows) && counts(e) {
 			return dictionary
 		}
 	}

@@ -15,15 +15,17 @@ type Selection struct {
 	Complete   any // nil, a bool, or a list of variables as TOML decodes it
 }
 
-// ToleranceOf returns how nodes and rehearsals read a table for a network with tolerant = TRUE, or nil for any other questions. It is also
-// nil if all variables have to be complete, since a value that became a gap would then cost its row without a decision.
+// ToleranceOf returns how nodes and rehearsals read a table for a network with tolerant = TRUE or adaptive = TRUE, or nil for any other
+// questions. It is also nil if all variables have to be complete, since a value that became a gap would then cost its row without a
+// decision.
 func ToleranceOf(questions []string, s Selection) *reading.Tolerance {
 	call, _ := nnetcall.Only(questions)
-	if !call.IsTrue("tolerant") || s.Complete == true {
+	isPrivate := call.IsTrue("adaptive")
+	if !call.IsTrue("tolerant") && !isPrivate || s.Complete == true {
 		return nil
 	}
 
-	t := &reading.Tolerance{Outcome: call.Outcome.Names(), Population: s.Population}
+	t := &reading.Tolerance{Outcome: call.Outcome.Names(), Population: s.Population, IsPrivate: isPrivate}
 	if subset, has := call.Arguments["subset"]; has {
 		t.Selecting = subset.Names()
 	}

@@ -1,0 +1,54 @@
+package table
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"consilium/internal/base/reading"
+	"consilium/internal/test/require"
+)
+
+func TestAPrivateDraftHasOnlyNamesKindsAndCommonLevels(t *testing.T) {
+	export := "dose,ward,dialysis,outcome\n"
+	for row := range 300 {
+		pick := func(common, rare string, below int) string {
+			return map[bool]string{false: common, true: rare}[row < below]
+		}
+		dose := pick(fmt.Sprint(10+row%50), "999", 12)
+		export += fmt.Sprintf("%s,%s,%s,%s\n", pick(dose, "73456", 1), pick([]string{"east", "west"}[row%2], "zebrafinch", 19),
+			pick("no", "yes", 19), pick([]string{"home", "care"}[row%2], "died", 5))
+	}
+	file := filepath.Join(t.TempDir(), "export.csv")
+	require.NoError(t, os.WriteFile(file, []byte(export), 0o600))
+
+	options := reading.Options{WithoutRanges: true, Training: &reading.Training{Decisive: []string{"outcome"}}}
+	draft, err := Describe(t.Context(), &Mapping{File: file, Options: options}, nil)
+	require.NoError(t, err)
+	_, lines, _ := strings.Cut(draft.Dictionary, "\n") // the first names the file
+	for _, trace := range []string{"73456", "999", "zebrafinch", "yes", "step"} {
+		if strings.Contains(lines, trace) {
+			t.Errorf("want no %q in:\n%s", trace, lines)
+		}
+	}
+
+	d, err := ParseDictionary([]byte(draft.Dictionary))
+	require.NoError(t, err)
+	for name, want := range map[string][]string{"ward": {"east", "west"}, "dialysis": {"no", "other"}, "outcome": {"care", "died", "home"}} {
+		if got := slices.Sorted(slices.Values(d.Find(name).Levels)); !slices.Equal(got, want) {
+			t.Errorf("%s has the levels %q, want %q", name, got, want)
+		}
+	}
+	if got := d.Find("dose").Range; got != reading.NoRange {
+		t.Errorf("dose has the range %v, want %v", got, reading.NoRange)
+	}
+
+	// The texts that the draft lacks are gaps, about which nobody has to decide.
+	tolerance := &reading.Tolerance{Outcome: []string{"outcome"}, Event: "outcome", IsPrivate: true}
+	_, report, err := Open(t.Context(), &Mapping{File: file, Options: reading.Options{Tolerance: tolerance}}, d)
+	require.NoError(t, err)
+	require.NoError(t, report.Err())
+}
