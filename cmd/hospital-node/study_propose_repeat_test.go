@@ -83,7 +83,7 @@ func TestAPrivateLinePaysOnceAndLendsNoDictionary(t *testing.T) {
 	f.approve(hash)
 	f.awaitEnd(hash)
 	f.expect(f.run(exitOK, "study results --home bern "+hash), "estimated through noise")
-	f.expect(f.run(exitInput, "data held-out --home bern --out held.csv --study "+hash), "learned from all patients")
+	f.expect(f.run(exitInput, "data held-out --home bern --out held.csv "+hash), "learned from all patients")
 
 	// An exact study drafts ranges, and its dictionary is then the latest.
 	printed = f.run(exitInput, "study propose --home bern --ask 'lm(bmi ~ age)'")
