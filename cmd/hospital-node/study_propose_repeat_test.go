@@ -3,6 +3,7 @@ package main
 import (
 	"os/exec"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -76,6 +77,13 @@ func TestAPrivateLinePaysOnceAndLendsNoDictionary(t *testing.T) {
 	const line = "--outcome readmitted --privacy 3 --scheme shamir"
 	printed := f.run(exitInput, "study propose --home bern "+line)
 	f.expect(printed, "range = [-4294967296, 4294967296]", "Epsilon does not cover which columns", "all hospitals together need about")
+
+	// A draft that an earlier release has left under the same name is not passed off as the new one.
+	file := regexp.MustCompile(`ask-\w{6}/study.toml`).FindString(printed)
+	draft := f.read(file)
+	f.write(file, strings.Replace(draft, "adaptive = TRUE", "decay = 1", 1))
+	f.expect(f.run(exitInput, "study propose --home bern "+line), "delete that folder, and repeat")
+	f.write(file, draft)
 	f.followAdvice(printed)
 
 	hash := f.propose(line)

@@ -16,6 +16,8 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/adaptive"
+	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
 	"consilium/model/fitted"
 	"consilium/model/privacy"
 	"consilium/model/table"
@@ -91,7 +93,7 @@ func adaptiveAnswer(t *testing.T, call string, epsilon float64, tables []*table.
 }
 
 // absurdValues are what a cell or a peer's state may hold.
-var absurdValues = []float64{0, 1, -1, 2, 0.5, 7, 29, 1e-200, -1e-320, 1e9, -1e150, 1e300, math.Inf(1), math.NaN(), na.Invalid()}
+var absurdValues = []float64{0, 1, -1, 2, 0.5, 7, 29, 1e-200, -1e-320, 1e9, 9.223372036854e18, -1e150, 1e300, math.Inf(1), math.NaN(), na.Invalid()}
 
 // absurdNeighbour returns a table with one more patient, who has up to 40 rows. Half of such patients have the same values in all.
 func absurdNeighbour(random *rand.Rand, rows *table.Table) *table.Table {
@@ -111,15 +113,27 @@ func absurdNeighbour(random *rand.Rand, rows *table.Table) *table.Table {
 	return rows
 }
 
-// hostileState returns a state in which a peer has changed one to three values or lengths.
+// foreignKeys belong to other trainings, or to a later phase.
+var foreignKeys = []string{
+	"measured", "resumed", "search", "diverged", "stopped", "round", "curve", "best round", "adaptive weights", "adaptive numbers",
+	"adaptive progress", fit.KeyWeights, fit.KeyMoments, engine.KeyEmpty, engine.KeyHospitals,
+}
+
+// hostileState returns a state in which a peer has changed a few values, lengths or keys.
 func hostileState(random *rand.Rand, known Known) Known {
 	known = maps.Clone(known)
 	keys := slices.Sorted(maps.Keys(known))
-	for range min(len(keys), 1+random.IntN(3)) {
+	if random.IntN(4) == 0 {
+		known["0/"+foreignKeys[random.IntN(len(foreignKeys))]] = []float64{absurdValues[random.IntN(len(absurdValues))]}
+	}
+	for range min(len(keys), random.IntN(4)) {
 		key := keys[random.IntN(len(keys))]
 		values := slices.Clone(known[key])
 		switch choice := random.IntN(8); {
 		case len(values) == 0:
+		case choice == 2:
+			delete(known, key)
+			continue
 		case choice == 0:
 			values = values[:random.IntN(len(values))]
 		case choice == 1:
@@ -157,10 +171,10 @@ func TestAdaptiveSumsStayWithinTheirShares(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		n := privateNetwork(t, rangeless, call, epsilon, hospitals)
 		longest, limit := n.Size()
-		largest := map[int]float64{} // by number, as a share of the allowed cost
+		largest := map[float64]float64{} // by the allowed cost, which tells the kinds of sums apart, as a share of it
 		refused := 0
 
-		compare := func(known Known, sample [32]byte) {
+		compare := func(known Known) {
 			number, _, err := n.PrivateStep(known)
 			length := n.Next(known)
 			n.questions.Answer(known)
@@ -174,6 +188,7 @@ func TestAdaptiveSumsStayWithinTheirShares(t *testing.T) {
 			}
 
 			surplus := random.IntN(2)
+			sample := sha256.Sum256(fmt.Append(nil, random.Uint64()))
 			words := n.AddWithSurplus(known, own, sample, surplus)
 			moved := n.AddWithSurplus(known, absurdNeighbour(random, own), sample, surplus)
 			if len(words) != length || len(moved) != length || length > longest {
@@ -191,12 +206,12 @@ func TestAdaptiveSumsStayWithinTheirShares(t *testing.T) {
 			if !(cost <= allowed) {
 				t.Fatalf("%s, sum %d: one patient costs %v, want at most %v", call, number, cost, allowed)
 			}
-			largest[number] = max(largest[number], cost/allowed)
+			largest[allowed] = max(largest[allowed], cost/allowed)
 			_, _ = n.Take(known, moved) // it must not panic
 		}
 
 		previous := 0
-		trainWithNoise(t, n, tables, seed, func(known Known, sample [32]byte) {
+		trainWithNoise(t, n, tables, seed, func(known Known, _ [32]byte) {
 			number, _, err := n.PrivateStep(known)
 			if err != nil || number <= previous {
 				t.Fatalf("%s: sum %d follows sum %d (%v)", call, number, previous, err)
@@ -208,13 +223,13 @@ func TestAdaptiveSumsStayWithinTheirShares(t *testing.T) {
 				trials = 1 - min(1, number%4)
 			}
 			for range trials {
-				compare(known, sample)
-				compare(hostileState(random, known), sample)
+				compare(known)
+				compare(hostileState(random, known))
 			}
 		})
 
-		// The test has teeth only if its patients come near the bound.
-		if previous != n.questions.Rounds() || refused == 0 || !(largest[2] > 0.9) || !(largest[previous] > 0.2) {
+		// The test has teeth only if its patients come near the bound of each kind of sum.
+		if previous != n.questions.Rounds() || refused == 0 || len(largest) < 5 || !(slices.Min(slices.Collect(maps.Values(largest))) > 0.2) {
 			t.Errorf("%s: %d sums, %d refused states, and costs of %v of the allowed", call, previous, refused, largest)
 		}
 	}

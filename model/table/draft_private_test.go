@@ -42,6 +42,9 @@ func TestAPrivateDraftHasOnlyNamesKindsAndCommonLevels(t *testing.T) {
 			t.Errorf("%s has the levels %q, want %q", name, got, want)
 		}
 	}
+	if !slices.Equal(d.Missing, reading.FixedMissing) {
+		t.Errorf("the spellings of a gap are %q, want the fixed ones", d.Missing)
+	}
 	if got := d.Find("dose").Range; got != reading.NoRange {
 		t.Errorf("dose has the range %v, want %v", got, reading.NoRange)
 	}

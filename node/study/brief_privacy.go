@@ -51,8 +51,9 @@ func (s *Study) briefDPSGD(m Members, b *Brief) {
 
 // uncoveredByNoise says what the guarantee of adaptive = TRUE takes as public.
 var uncoveredByNoise = []string{
-	"The noise does not hide which items the study has, their kinds, and their listed answers.",
-	"Nor does it hide which hospitals take part, or the format in which a table is written.",
+	"The noise does not hide which items the study has, their kinds, their listed answers, and any ranges.",
+	"Nor does it hide which hospitals take part.",
+	"It does not cover what is guessed from a table: its format, its column of patients, and rows of totals.",
 }
 
 // describeAdaptiveNeed says below how many patients the cost of adaptive = TRUE buys nothing.

@@ -21,10 +21,14 @@ func Unsuited(v *table.Variable, tables []*table.Table) string {
 		return len(slices.Compact(values)) < len(values)
 	}
 
+	// A draft without ranges has no steps either.
+	hasFraction := func(x float64) bool { return math.Abs(x-math.Round(x)) > 0 }
+	isWhole := v.Step == 1 || v.Range == reading.NoRange && !slices.ContainsFunc(pool(tables, v.Name), hasFraction)
+
 	switch {
 	case v.Date:
 		return "it is a date, and would be out of range for later patients"
-	case (v.Step == 1 || v.Range == reading.NoRange) && rowNumberName.MatchString(cmp.Or(v.Label, v.Name)) && !slices.ContainsFunc(tables, hasRepeats):
+	case isWhole && rowNumberName.MatchString(cmp.Or(v.Label, v.Name)) && !slices.ContainsFunc(tables, hasRepeats):
 		return "it numbers the rows"
 	}
 	return ""

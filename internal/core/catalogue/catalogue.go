@@ -148,9 +148,10 @@ func (c *Catalogue) LatestDictionaryOfAnyKind() []byte {
 	return c.latestDictionary(func(*Entry) bool { return true })
 }
 
-// LacksRanges reports whether a dictionary has a number as the draft for adaptive = TRUE writes it. d may be nil.
+// LacksRanges reports whether a dictionary stems from the draft for adaptive = TRUE, which may have no number at all. d may be nil.
 func LacksRanges(d *table.Dictionary) bool {
-	return d != nil && slices.ContainsFunc(d.Variables, func(v table.Variable) bool { return v.Range == reading.NoRange })
+	lacksRange := func(v table.Variable) bool { return v.Range == reading.NoRange }
+	return d != nil && (slices.Equal(d.Missing, reading.FixedMissing) || slices.ContainsFunc(d.Variables, lacksRange))
 }
 
 func (c *Catalogue) latestDictionary(counts func(*Entry) bool) []byte {

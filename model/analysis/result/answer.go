@@ -162,7 +162,7 @@ func (r Rows) Told() int {
 		return r.Used
 	}
 	unit := 10
-	for r.Used >= 100*unit {
+	for r.Used/100 >= unit {
 		unit *= 10
 	}
 	return (r.Used + unit/2) / unit * unit

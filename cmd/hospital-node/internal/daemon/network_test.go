@@ -44,6 +44,34 @@ func TestASimplifiedNetworkOutlastsADropoutUnderEveryScheme(t *testing.T) {
 	}
 }
 
+func TestAnAdaptiveRegressionOutlastsARestartUnderEveryScheme(t *testing.T) {
+	long.SkipIfShort(t)
+
+	d := newDesk(t)
+	for _, scheme := range []string{"'shamir'", "'masked'", "'paillier'"} {
+		t.Run(scheme, func(t *testing.T) {
+			d.play(t, protocol.Thresholds{Parties: 4, Dropouts: 1}, 1, func(s *schedule) {
+				s.begin(s.remaining, "pilot", adaptiveKind, draft{"scheme": scheme, "privacy.epsilon": "6.0"})
+
+				first, absent := s.remaining[0], s.remaining[3]
+				s.until(func() error { return first.hasTrained("pilot", 2) })
+				absent.stop()
+				s.until(func() error { return first.hasTrained("pilot", 4) })
+				absent.start()
+				s.settle()
+
+				for _, h := range []*hospital{first, absent} {
+					text, err := os.ReadFile(filepath.Join(results.Folder(h.dir, "pilot"), "results.json"))
+					require.NoError(s.t, err)
+					if !strings.Contains(string(text), "Inputs: age.") {
+						s.t.Errorf("%s has no model: %s", h.name, text)
+					}
+				}
+			})
+		})
+	}
+}
+
 func TestAPopulationWithoutOnePatientsManyRowsDrawsAWarning(t *testing.T) {
 	long.SkipIfShort(t)
 
