@@ -95,8 +95,14 @@ func storedQuestions(home string) (all []string) {
 // that the current call removes, it says how to get the current one.
 func (p *flagProposal) send(ctx context.Context, files map[string][]byte, equivalent ...[]byte) (*studyReport, error) {
 	r, err := proposeOnce(ctx, p.app, p.studyFlags, files, equivalent...)
-	if err != nil || *r.Proposed || p.design.resolved == nil || !p.design.resolved.call.isTolerant() {
+	if err != nil || *r.Proposed || p.design.resolved == nil {
 		return r, err
+	}
+	option, lack := "tolerant", "in which a value outside the dictionary costs its row"
+	if p.design.isAdaptive() {
+		option, lack = "adaptive", "which trains by DP-SGD, and a new study would spend the budget again"
+	} else if !p.design.resolved.call.isTolerant() {
+		return r, nil
 	}
 	studies, err := catalogue.Read(p.home)
 	if err != nil { // the study has been returned all the same
@@ -104,15 +110,14 @@ func (p *flagProposal) send(ctx context.Context, files map[string][]byte, equiva
 	}
 
 	for _, e := range studies.Entries {
-		if call, _ := nnetcall.Only(studytext.InOrder(e.Study.Spec.Analysis)); e.Hash != r.Hash || call.IsTrue("tolerant") {
+		if call, _ := nnetcall.Only(studytext.InOrder(e.Study.Spec.Analysis)); e.Hash != r.Hash || call.IsTrue(option) {
 			continue
 		}
 		step := "add --again"
 		if !e.State.Closed() {
 			step = "end it with `hospital-node study stop`, and repeat this line with --again"
 		}
-		p.app.progressf("That study has the call of an earlier release, in which a value outside the dictionary costs its row. For "+
-			"the current call, %s.", step)
+		p.app.progressf("That study has the call of an earlier release, %s. For the current call, %s.", lack, step)
 	}
 	return r, nil
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"consilium/internal/base/reading"
+
 	"consilium/internal/base/words"
 	"consilium/model"
 	"consilium/model/analysis"
@@ -346,6 +348,10 @@ func definition(v *table.Variable) string {
 		name += ": " + strings.Join(v.Levels, ", ")
 	case v.Date:
 		name += ": a date"
+	case v.Range == reading.NoRange && v.Unit != "":
+		name += " in " + v.Unit
+	case v.Range == reading.NoRange:
+		name += ": a number"
 	case v.Unit != "":
 		name += fmt.Sprintf(" in %s, %v to %v", v.Unit, v.Range[0], v.Range[1])
 	default:

@@ -53,7 +53,7 @@ var fateSentences = []struct {
 }{
 	{reading.Dropped, "Where most numbers lie outside the study's range, all are replaced as if they were missing."},
 	{reading.Unknown, "Answers that the study does not list are replaced as if they were missing."},
-	{reading.Nearest, "Numbers outside the study's range are replaced by your nearest number within it."},
+	{reading.Nearest, "Numbers outside the study's range are replaced by the nearest permitted number."},
 	{reading.Code, "Codes such as 999 are replaced as if they were missing."},
 	{reading.Limit, "Values such as “> 89” are replaced by that limit."},
 	{reading.Recorded, "Outcomes outside the study's range are used as they are."},

@@ -31,7 +31,7 @@ sex   = { levels = ["female", "male"] }`))
 		"999 for a gap": {func(row int, p *patient) { p.pulse = []int{999, 70, 80, 90}[row%4] },
 			"Codes such as 999 are replaced as if they were missing. Pulse: 25 patients."},
 		"a few outliers": {func(row int, p *patient) { p.pulse = 64 + row },
-			"Numbers outside the study's range are replaced by your nearest number within it. Pulse: 3 patients."},
+			"Numbers outside the study's range are replaced by the nearest permitted number. Pulse: 3 patients."},
 	} {
 		text := "age,pulse,crea,sex\n"
 		for row := range 100 {
