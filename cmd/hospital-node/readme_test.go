@@ -29,7 +29,7 @@ var readmeCommand = regexp.MustCompile(`(?m)^(?:go run ./cmd/)?hospital-node (.*
 // commandsIn returns the command lines in a text, without the program's name. A training of one's own gets only a few rounds.
 func commandsIn(text string) (lines []string) {
 	for _, match := range readmeCommand.FindAllStringSubmatch(text, -1) {
-		line := strings.Replace(match[1], "--runs 5", "--runs 1", 1)
+		line := strings.Replace(match[1], "--runs 10", "--runs 1", 1)
 		if strings.Contains(line, "--outcome") || strings.HasPrefix(line, "demo patients.csv") {
 			line += " --rounds 3"
 		}
