@@ -86,6 +86,7 @@ func TestNewOptionsOfANetworkNeedTheirRelease(t *testing.T) {
 func TestCarriedLBFGSAndItsSafeguardsNeedTheirRelease(t *testing.T) {
 	for option, needs := range map[string]bool{
 		"optimiser = 'lbfgs'": false, "optimizer = 'carried-lbfgs'": true, "redraw = TRUE": true, "fullest = FALSE": true,
+		"split = 'rows'": true,
 	} {
 		text := "name = 'pilot'\ndictionary = 'd.toml'\n[analysis]\nQ = \"nnet(age ~ bmi, " + option + ")\"\n"
 		spec, err := study.Parse([]byte(text), func(string) ([]byte, error) {
