@@ -19,7 +19,7 @@ const analysisRoot = "model/analysis"
 // analysisLayers lists the packages of model/analysis from the bottom up. Each may import only those before it.
 var analysisLayers = []string{
 	"num", "period", "result", "engine", "rcall", "design", "fit",
-	"describe", "glm", "survival", "cox", "mpc", "nnet", "impute", "adjust", "dp",
+	"describe", "glm", "survival", "cox", "mpc", "adaptive", "nnet", "impute", "adjust", "dp",
 	"analysis",
 }
 
