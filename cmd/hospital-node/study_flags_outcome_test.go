@@ -116,6 +116,7 @@ func TestARehearsalForetellsWhatTheFirstDraftDoes(t *testing.T) {
 		{bySite("dose", func(site, row int) any { return (2 + min(site, 1)) * (row % 49) }), outcome + " --complete", "rows, which are outside its ranges"},
 		{bySite("race", func(site, row int) any { return 1 + row%5 }), outcome, "race has few whole values"},
 		{bySite("year", func(site, row int) any { return 2010 + row%5 }), outcome, "--without year leaves it out"},
+		{bySite("hospital", func(site, row int) any { return row % 3 }), "--outcome 'hospital > 0'", "nnet(v_hospital > 0 ~ ."},
 		{bySite("stay>7", func(site, row int) any { return row % 2 }), "--outcome 'stay>7'", "nnet(`stay>7` ~ ."},
 		{bySite("copd", func(site, row int) any { return min(site, row%2) }), outcome, `would do without copd (all rows have "0")`},
 		{bySite("y", func(site, row int) any { return min(site, row%2) }), "--split site --outcome y", `refuse this study: column "y" cannot`},

@@ -159,6 +159,9 @@ func TestToleranceChangesNoSumOfACleanTable(t *testing.T) {
 	got := trainSmokers(t, tolerating(model+", rounds = 8"), read, withAbsence)
 	requireSameTraining(t, got, trainSmokers(t, simplifying(model), smokers(nil), withAbsence))
 
+	if !strings.Contains(got.answer.Note, "dialysis is left out. An input needs usable values at 3 hospitals") {
+		t.Errorf("the note does not suggest a partner's column: %s", got.answer.Note)
+	}
 	if risks := saved(t, got.answer).Predict(read[0]); slices.ContainsFunc(risks, math.IsNaN) {
 		t.Errorf("a joined level gets no prediction: %v", risks[:3])
 	}

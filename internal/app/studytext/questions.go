@@ -84,16 +84,24 @@ func Operands(question string) (names []formula.Expr) {
 // Respell replaces the columns' names in a question, such as Age, by those of the dictionary's variables. The rest stays as it was typed.
 // only, unless it is nil, selects the names.
 func Respell(question string, d *table.Dictionary, only func(name string) bool) string {
+	return respell(question, d, func(name string) bool {
+		return name != "hospital" && (only == nil || only(name)) // of strata(hospital)
+	})
+}
+
+// RespellOutcome is Respell for the left side of a formula, where hospital can only be a column.
+func RespellOutcome(term string, d *table.Dictionary) string {
+	return respell(term, d, func(string) bool { return true })
+}
+
+func respell(question string, d *table.Dictionary, selects func(name string) bool) string {
 	names := Operands(question)
 
 	// From the end, so that the positions of the remaining names hold.
 	slices.SortFunc(names, func(a, b formula.Expr) int { return b.At - a.At })
 	for _, name := range names {
-		if only != nil && !only(name.Text) {
-			continue
-		}
 		v := d.Called(name.Text)
-		if v == nil || name.Text == "." || name.Text == "hospital" { // of y ~ . and strata(hospital)
+		if v == nil || name.Text == "." || !selects(name.Text) {
 			continue
 		}
 
