@@ -219,8 +219,8 @@ func TestATableAsItComesServesNewPatients(t *testing.T) {
 		return regexp.MustCompile(`study propose ask-.*`).FindString(w.run(exitInput, line))
 	}
 
-	// A person has to decide about a rare text in the outcome, and the advice names a study that exists.
-	refused := w.start(sendDraft(propose + " --outcome sex"))
+	// A person has to decide about a rare text in an outcome that must be complete, and the advice names a study that exists.
+	refused := w.start(sendDraft(propose + " --outcome sex --complete"))
 	refused.wait()
 	check := w.start(regexp.MustCompile(`data check --show --study \S+`).FindString(refused.output()) + " --home testnet/bern")
 	check.wait()
@@ -235,8 +235,8 @@ func TestATableAsItComesServesNewPatients(t *testing.T) {
 	}
 	name := w.latestStudy("testnet/chur", 1)
 	shown := w.run(exitOK, "study show --home testnet/chur "+name)
-	if !regexp.MustCompile(`(?s)a regression predict.*not among the study's levels.*Leaves`).MatchString(shown) || strings.Contains(shown, "reject") {
-		t.Errorf("want the question, then this hospital's table, and no advice to reject:\n%s", shown)
+	if !regexp.MustCompile(`(?s)does not list are replaced.*a regression predict.*Leaves`).MatchString(shown) || strings.Contains(shown, "reject") {
+		t.Errorf("want this hospital's table, then the question, and no advice to reject:\n%s", shown)
 	}
 	w.approveAndWatch(1)
 

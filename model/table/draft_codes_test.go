@@ -69,6 +69,7 @@ func TestCodesAreNoQuantities(t *testing.T) {
 		{"number_diagnoses", numbered, "number"},
 		{"uric_acid", numbered, "number"},
 		{"diagnosis", numbered, "number"},
+		{"diag", func(row int) string { return fmt.Sprint(8302 + row*row%211) }, "number"},
 	} {
 		if got := typeOf(draftColumn(t, networkOptions, c.header, c.cell)); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.header, got, c.want)

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"gonum.org/v1/gonum/floats"
+
 	"consilium/internal/base/na"
 	"consilium/internal/test/require"
 	"consilium/model/formula"
@@ -129,6 +131,11 @@ func TestFewWholeValuesMayBeCodes(t *testing.T) {
 		}
 		if got := MayBeCodes(&c.v, []*table.Table{{Columns: map[string][]float64{c.v.Name: values}}}); got != c.want {
 			t.Errorf("%s with %d values: got %v, want %v", c.v.Name, c.values, got, c.want)
+		}
+
+		floats.AddConst(130, values)
+		if MayBeCodes(&c.v, []*table.Table{{Columns: map[string][]float64{c.v.Name: values}}}) {
+			t.Errorf("%s from 130 on is taken for codes", c.v.Name)
 		}
 	}
 }

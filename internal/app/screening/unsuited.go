@@ -44,6 +44,9 @@ func IsCalendarYear(v *table.Variable) bool {
 // maxCodes is the number of distinct whole values up to which an input may be numbered codes.
 const maxCodes = 20
 
+// maxFirstCode is where a list of codes begins at the latest. A narrow measurement, such as sodium from 130 to 148, has few values too.
+const maxFirstCode = 11
+
 // quantityName matches the names, in lower case, of counts, scores and durations, whose few values are in order.
 var quantityName = regexp.MustCompile(`(^|_)(n|no|nr|num|age)(_|$)|number|count|anzahl|score|scale|grade|stage|parity|children|visits|` +
 	`hours|days|weeks|months|year`)
@@ -57,5 +60,5 @@ func MayBeCodes(v *table.Variable, tables []*table.Table) bool {
 
 	values := slices.DeleteFunc(pool(tables, v.Name), math.IsNaN)
 	distinct := len(slices.Compact(slices.Sorted(slices.Values(values))))
-	return distinct > 2 && distinct <= maxCodes && len(values) >= minLevel*distinct
+	return distinct > 2 && distinct <= maxCodes && len(values) >= minLevel*distinct && slices.Min(values) <= maxFirstCode
 }
