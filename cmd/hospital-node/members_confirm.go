@@ -295,7 +295,8 @@ func describeConsequences(current *roster.Roster, revealed []string) (text strin
 	if len(revealed) > 0 {
 		text = fmt.Sprintf("\n"+`Warning: after this change, a study on tables that earlier studies have used needs reveals = ["%s"], which every `+
 			"hospital must accept. Comparing its totals with the earlier ones would show those of %s (docs/studies.md). "+
-			"With flags, add --reveals %s.\n", strings.Join(revealed, `", "`), words.And(revealed), strings.Join(revealed, " --reveals "))
+			"With flags, add --reveals %s, beside any that earlier changes of members need.\n",
+			strings.Join(revealed, `", "`), words.And(revealed), strings.Join(revealed, " --reveals "))
 	}
 	if current.Paillier != "" {
 		text += "\nThe Paillier key ends with this change. Scheme paillier will need a new key, which takes minutes: hospital-node keys make\n"

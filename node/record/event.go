@@ -55,7 +55,7 @@ type Event struct {
 	Purpose  string           `json:"purpose,omitempty"`
 	Answer   string           `json:"answer,omitempty"`    // yes or no
 	Reason   string           `json:"reason,omitempty"`    // of a no, of a round without a sum, or of an end without results
-	Follows  bool             `json:"follows,omitempty"`   // of a no: no person there said so; Reason says why its part ended
+	Follows  bool             `json:"follows,omitempty"`   // of a no: no person there said so; of an end: Reason is known to all members
 	Reveals  []string         `json:"reveals,omitempty"`   // hospitals whose own totals the study shows; of a yes: it accepts that by name
 	Shown    string           `json:"shown,omitempty"`     // SHA-256 of the text that the person read before answering
 	Program  string           `json:"program,omitempty"`   // version

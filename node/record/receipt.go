@@ -1,23 +1,26 @@
 package record
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/node/internal/events"
 )
 
 // studyEvents collects the events of one study, for its receipt.
 type studyEvents struct {
 	name     string
-	hospital string  // the record's hospital
-	hash     string  // of the study
-	proposer string  // the hospital; empty if the record lacks the proposal
-	first    int     // the study's first line in the record, from 1
-	last     int     // and its last
-	answers  []Event // of this hospital
+	hospital string   // the record's hospital
+	hash     string   // of the study
+	proposer string   // the hospital; empty if the record lacks the proposal
+	first    int      // the study's first line in the record, from 1
+	last     int      // and its last
+	answers  []Event  // of all hospitals
+	reveals  []string // hospitals whose own totals the study shows
 	began    Event
 	ended    Event
 	sums     traffic // rounds that revealed a sum
@@ -25,6 +28,7 @@ type studyEvents struct {
 	rho      float64 // the study's cost in zero-concentrated differential privacy; 0 without noise
 	epsilon  float64 // the same as ε; releases up to 0.5.0 recorded it only for trainings on sampled batches
 	records  bool    // secret shares of patients' records have left the hospital
+	trains   bool    // a round has summed updates of a model
 	isSummed bool    // a total includes this hospital's numbers
 }
 
@@ -95,11 +99,13 @@ func (c *studyEvents) add(e Event) {
 	if e.Kind == Round && (e.Records || sharedRecordsUntil050(e)) {
 		c.records = true
 	}
+	c.trains = c.trains || e.Kind == Round && e.What == events.TrainingStep
+	c.reveals = words.Add(c.reveals, e.Reveals...)
 
 	switch {
 	case e.Kind == Asked:
 		c.proposer = e.Hospital
-	case e.Kind == Answered && e.Hospital == c.hospital:
+	case e.Kind == Answered:
 		c.answers = append(c.answers, e)
 	case e.Kind == Ended:
 		c.ended = e
@@ -125,22 +131,14 @@ func (t *traffic) add(e Event) {
 func (c *studyEvents) text(confirmed map[string]int) string {
 	var b strings.Builder
 	b.WriteString(c.describeParticipation())
-	for _, a := range c.answers {
-		switch {
-		case a.Answer == "yes":
-			fmt.Fprintf(&b, " %s approved it on %s%s.", orSomebody(a.Person), day(a.Time), a.reveals(", and that all hospitals see %s"))
-		case a.Follows:
-			fmt.Fprintf(&b, " Its part ended on %s%s.", day(a.Time), prefixed(": ", a.Reason))
-		case a.Hospital == c.proposer:
-			fmt.Fprintf(&b, " %s stopped it on %s%s", orSomebody(a.Person), day(a.Time), endWithQuote(a.Reason))
-		default:
-			fmt.Fprintf(&b, " %s rejected it on %s%s", orSomebody(a.Person), day(a.Time), endWithQuote(a.Reason))
-		}
-	}
-
+	b.WriteString(c.describeDecisions())
 	b.WriteString(c.describePatients())
 	if !c.records {
 		b.WriteString(" No patient's record left the hospital.")
+	}
+	if c.trains && c.rho == 0 && c.epsilon == 0 {
+		b.WriteString(" The record lists no noise for this training. " +
+			"Without noise, other members may reconstruct the data of individual patients from its totals.")
 	}
 
 	b.WriteString("\n\n" + c.describeSent())
@@ -165,6 +163,44 @@ func (c *studyEvents) text(confirmed map[string]int) string {
 	for _, h := range []struct{ what, hash string }{{"study", c.hash}, {"table", c.began.Table}, {"result", c.ended.Result}} {
 		if h.hash != "" {
 			fmt.Fprintf(&b, "SHA-256 of the %-7s %s\n", h.what+":", h.hash)
+		}
+	}
+	return b.String()
+}
+
+// describeDecisions returns sentences, each after a space, on this hospital's answers, and on each other hospital that said no of its
+// own accord. The record stores a stop and a withdrawal as a no, like a rejection.
+func (c *studyEvents) describeDecisions() string {
+	var b strings.Builder
+	approved := map[string]bool{} // by hospital
+	for _, a := range c.answers {
+		isOwn := a.Hospital == c.hospital
+		if !isOwn { // its people and their words are for its own receipt
+			a.Person = ""
+			a.Reason = ""
+		}
+		who := cmp.Or(a.Person, words.Name(a.Hospital))
+		approved[a.Hospital] = approved[a.Hospital] || a.Answer == "yes"
+
+		switch {
+		case !isOwn && (a.Answer == "yes" || a.Follows):
+		case a.Answer == "yes":
+			fmt.Fprintf(&b, " %s approved it on %s%s.", orSomebody(a.Person), day(a.Time), a.reveals(", and that all hospitals see %s"))
+		case a.Follows:
+			fmt.Fprintf(&b, " %s's part ended on %s%s.", words.Name(c.hospital), day(a.Time), prefixed(": ", a.Reason))
+		default:
+			verb := "rejected it"
+			if a.Hospital == c.proposer {
+				verb = "stopped it"
+			} else if approved[a.Hospital] {
+				verb = "withdrew the approval"
+			}
+
+			when := " on " + day(a.Time)
+			if !isOwn { // the line has the time at which the news arrived
+				when = ""
+			}
+			fmt.Fprintf(&b, " %s %s%s%s", who, verb, when, endWithQuote(a.Reason))
 		}
 	}
 	return b.String()
@@ -200,8 +236,9 @@ func (c *studyEvents) describeParticipation() string {
 	hospital := words.Name(c.hospital)
 	begin := c.began.Time
 	end := c.ended.Time
-	if last := len(c.answers) - 1; last >= 0 && c.answers[last].Answer == "no" { // the others may have gone on
-		end = c.answers[last].Time
+	own := slices.DeleteFunc(slices.Clone(c.answers), func(a Event) bool { return a.Hospital != c.hospital })
+	if last := len(own) - 1; last >= 0 && own[last].Answer == "no" { // the others may have gone on
+		end = own[last].Time
 	}
 
 	if begin.IsZero() {
@@ -232,8 +269,13 @@ func (c *studyEvents) describeSent() string {
 		if slices.ContainsFunc(s.among, func(set []string) bool { return !slices.Equal(set, s.among[0]) }) {
 			over = "at least " + over
 		}
-		texts = append(texts, fmt.Sprintf("%s. All hospitals saw only totals over "+
+
+		// The record lacks the rounds that this hospital has missed, whose totals may cover fewer.
+		texts = append(texts, fmt.Sprintf("%s. In these steps the hospitals saw only totals over "+
 			"%s%s.", sent(s), over, prefixed(": ", strings.Join(s.what, "; "))))
+		if len(c.reveals) > 0 {
+			texts = append(texts, Event{Reveals: c.reveals}.reveals("But by comparing totals, all hospitals may work out %s."))
+		}
 	}
 	if r := c.rest; r.rounds > 0 {
 		texts = append(texts, fmt.Sprintf("%s, and the record names no total of "+

@@ -30,7 +30,7 @@ func (e *Event) privateFields() []privateField {
 	if !e.Salted {
 		fields = append(fields, privateField{value: &e.Result})
 	}
-	if e.Kind == Ended { // the reason may quote a sum, or name a small group
+	if e.Kind == Ended && !e.Follows { // the reason of an abort may quote a sum, or name a small group
 		fields = append(fields, privateField{&e.Reason, onlyParticipantsKnow + "; the reason has the checksum "})
 	}
 	return fields

@@ -66,9 +66,11 @@ func (e Event) When() string { return day(e.Time) + ", " + clock(e.Time) + " UTC
 func (e Event) answered() string {
 	switch {
 	case e.Follows:
-		return fmt.Sprintf("%s did not take part in %s%s.", e.who(), e.Study, prefixed(": ", e.Reason))
+		return fmt.Sprintf("%s took no further part in %s%s.", e.who(), e.Study, prefixed(": ", e.Reason))
 	case e.Answer == "stop": // never stored: see package recordtext
 		return fmt.Sprintf("%s stopped %s%s", e.who(), e.Study, endWithQuote(e.Reason))
+	case e.Answer == "withdraw": // likewise
+		return fmt.Sprintf("%s withdrew the approval of %s%s", e.who(), e.Study, endWithQuote(e.Reason))
 	case e.Answer == "yes":
 		return fmt.Sprintf("%s approved %s%s%s", e.who(), e.Study, e.reveals(", and that all hospitals see %s"), endWithQuote(e.Reason))
 	}

@@ -100,7 +100,7 @@ func TestDecisionsAreTold(t *testing.T) {
 			Answer:   "no",
 			Follows:  true,
 			Reason:   "rejected by Dresden",
-		}, "Aachen did not take part in pilot: rejected by Dresden."},
+		}, "Aachen took no further part in pilot: rejected by Dresden."},
 	} {
 		c.event.Study = "pilot"
 		if got := c.event.Sentence(); got != c.want {
@@ -120,7 +120,7 @@ func receiptOf(events []Event, study string) string {
 func TestReceipt(t *testing.T) {
 	want := `Dresden took part in los-pilot with Aachen, Bern and Chur on 3 May 2026, 14:02 to 14:03 UTC. Anna Weber approved it on 3 May 2026. The study used 1,338 of 1,600 patients and 9 items. No patient's record left the hospital.
 
-Dresden sent 74 protected numbers in 2 steps. All hospitals saw only totals over 4 hospitals: row count, means and spreads; steps of the model. Record lines 3 to 11, confirmed by Aachen and Bern.
+Dresden sent 74 protected numbers in 2 steps. In these steps the hospitals saw only totals over 4 hospitals: row count, means and spreads; steps of the model. Record lines 3 to 11, confirmed by Aachen and Bern.
 
 SHA-256 of the study:  5d
 SHA-256 of the table:  7a
@@ -129,7 +129,7 @@ SHA-256 of the result: 9c
 	if got := receiptOf(pilot(), "los-pilot"); got != want {
 		t.Errorf("%s\nwant\n%s", got, want)
 	}
-	want = `Dresden has not taken part in another. Somebody rejected it on 3 May 2026: “smoker is not in our ethics vote”.`
+	want = `Dresden has not taken part in another. Dresden rejected it on 3 May 2026: “smoker is not in our ethics vote”.`
 	if got := receiptOf(pilot(), "another"); !strings.HasPrefix(got, want) {
 		t.Errorf("%s\nwant\n%s", got, want)
 	}
@@ -303,5 +303,35 @@ func TestAReceiptWithoutStepsDoesNotDenyThatNumbersLeft(t *testing.T) {
 	events = slices.DeleteFunc(events, func(e Event) bool { return e.Kind == Began })
 	if got := receiptOf(events, "los-pilot"); !strings.Contains(got, "sent no number") {
 		t.Errorf("a study that has not begun: %s", got)
+	}
+}
+
+func TestAReceiptSaysWhatTotalsMayReveal(t *testing.T) {
+	const (
+		reconstruct = "may reconstruct the data of individual patients"
+		workOut     = "may work out Chur's own totals"
+	)
+	training := pilot()
+	training[8].What = events.TrainingStep
+	training[9].What = events.TrainingStep
+	revealing := pilot()
+	revealing[2].Reveals = []string{"chur"}
+
+	for name, c := range map[string]struct {
+		events []Event
+		want   string
+	}{
+		"questions":              {pilot(), ""},
+		"a training":             {training, reconstruct},
+		"a private training":     {append(slices.Clone(training), Event{Kind: Cost, Study: "los-pilot", Hash: "5d", Rho: 0.03}), ""},
+		"reveals":                {revealing, workOut},
+		"reveals, never started": {revealing[:5], ""},
+	} {
+		got := receiptOf(c.events, "los-pilot")
+		for _, caution := range []string{reconstruct, workOut} {
+			if strings.Contains(got, caution) != (caution == c.want) {
+				t.Errorf("%s: want the caution %q alone:\n%s", name, c.want, got)
+			}
+		}
 	}
 }

@@ -23,6 +23,9 @@ func (s *Service) recordEnds() {
 
 			entry := catalogue.Epoch{Roster: e.roster, Self: e.self, Earlier: e.book != s.book}.Entries(p)[0]
 			event := record.Event{Kind: record.Ended, Study: p.Name, Hash: p.ID.String(), Reason: s.reasonForRecord(entry)}
+
+			// Only the reason of an abort is part of the result. Any other follows from the notices or the roster, and readers may have it.
+			event.Follows = event.Reason != "" && whyAborted(s.hospital.Home, p) == ""
 			if err := s.backlog.unlessBlocked(func() error { return s.facts.add(event) }); err != nil {
 				s.hospital.Logger.Debug("write the record", "error", err) // the next pass tries again
 				return

@@ -87,19 +87,23 @@ func TestAStandingRuleRejectsAStudy(t *testing.T) {
 			_, err := tables.Add(t.Context(), f.Homes[1], "")
 			require.NoError(t, err)
 		}
-		expectRejection := func(hash string) {
+		expectRejection := func(hash, decision, end string) {
 			t.Helper()
 			ended := f.look(0, hash, func(l *Listed) bool { return l.State.Closed() })
 			expectText(t, "the proposer's listing", ended.Now, "it reads sex, which is refused here")
 			if strings.Contains(ended.Now, "Geschlecht") || ended.State == proposal.Finished {
 				t.Errorf("the study is %s: %s", ended.State, ended.Now)
 			}
-			expectText(t, "the receipt", f.receipt(1, hash), "A standing rule rejected it", "sent no number")
+			expectText(t, "the receipt", f.receipt(1, hash), "A standing rule "+decision, "sent no number")
+
+			f.look(1, hash, func(l *Listed) bool { return l.State.Closed() })
+			synctest.Wait()
+			expectText(t, "the receipt", f.receipt(1, hash), "The study ended: "+end)
 		}
 
 		importAs("Geschlecht")
 		write(policy.File, "refuse.variables = ['geschlecht']")
-		expectRejection(f.send(requestOf("table1(sex)", "")).Hash)
+		expectRejection(f.send(requestOf("table1(sex)", "")).Hash, "rejected it", "rejected by h2.")
 		f.conduct(requestOf("table1(age)", ""))
 
 		// The rule also holds if an import brings the column after the approval.
@@ -110,6 +114,6 @@ func TestAStandingRuleRejectsAStudy(t *testing.T) {
 		importAs("Geschlecht")
 		f.read(2, hash)
 		f.answer(2, hash, true)
-		expectRejection(hash)
+		expectRejection(hash, "withdrew the approval", "h2 withdrew.")
 	})
 }

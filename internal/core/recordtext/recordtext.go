@@ -3,9 +3,11 @@ package recordtext
 
 import "consilium/node/record"
 
-// Sentences returns the sentence of each event. The record stores a proposer's stop as a no, like a rejection, so only the earlier
-// proposal tells the two apart. A draft has no such event, and its rejection stays one.
+// Sentences returns the sentence of each event. The record stores a proposer's stop and a withdrawal as a no, like a rejection, so only
+// the earlier proposal or approval tells them apart. A draft has no such event, and its rejection stays one.
 func Sentences(events []record.Event) []string {
+	type approval struct{ hash, hospital string }
+	approved := map[approval]bool{}
 	proposers := map[string]string{} // by the study's hash
 	sentences := make([]string, len(events))
 
@@ -15,6 +17,10 @@ func Sentences(events []record.Event) []string {
 			proposers[e.Hash] = e.Hospital
 		case e.Answer == "no" && isProposed && e.Hospital == proposer:
 			e.Answer = "stop"
+		case e.Answer == "no" && approved[approval{e.Hash, e.Hospital}]:
+			e.Answer = "withdraw"
+		case e.Answer == "yes":
+			approved[approval{e.Hash, e.Hospital}] = true
 		}
 		sentences[i] = e.Sentence()
 	}

@@ -6,3 +6,6 @@ const Adopted = "adopted"
 
 // Restored says that the home was restored from a backup at the event's Time. The node writes it when it next starts.
 const Restored = "restored"
+
+// TrainingStep is the What of a round that sums the updates of a model.
+const TrainingStep = "a step of the model"
