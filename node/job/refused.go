@@ -17,7 +17,7 @@ func (j *Job) checkRefusedVariables() error {
 		return nil
 	}
 	rules, err := policy.Of(j.Home)
-	if err != nil || len(rules.Refuse.Variables) == 0 { // applyDisclosureRules reports a faulty file
+	if err != nil || len(rules.RefusedVariables) == 0 { // applyDisclosureRules reports a faulty file
 		return nil
 	}
 
@@ -25,7 +25,7 @@ func (j *Job) checkRefusedVariables() error {
 	if j.FindsData() {
 		return rules.Reads("its program finds its data by itself, and so could read a variable that is refused here")
 	}
-	refused := j.withMappedColumns(rules.Refuse.Variables)
+	refused := j.withMappedColumns(rules.RefusedVariables)
 	isRefused := func(name string) bool {
 		return slices.ContainsFunc(refused, func(r string) bool { return mappings.SameName(r, name) })
 	}

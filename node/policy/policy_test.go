@@ -93,8 +93,8 @@ func TestEveryKeyIsListed(t *testing.T) {
 	page, err := os.ReadFile("../../docs/disclosure-rules.md")
 	require.NoError(t, err)
 
-	for table := range reflect.TypeFor[Policy]().Fields() {
-		if !table.IsExported() {
+	for _, table := range reflect.VisibleFields(reflect.TypeFor[content]()) {
+		if tag := table.Tag.Get("toml"); tag == "" || tag == "-" {
 			continue
 		}
 		prefix := table.Tag.Get("toml") + "."
