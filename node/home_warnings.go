@@ -16,8 +16,8 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
-	"consilium/internal/core/copied"
-	"consilium/internal/core/evidence"
+	"consilium/internal/node/copied"
+	"consilium/internal/node/evidence"
 	"consilium/node/identity"
 	"consilium/node/internal/disk"
 	"consilium/node/internal/warning"

@@ -16,8 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"consilium/internal/base/health"
-	"consilium/internal/base/pause"
+	"consilium/internal/node/health"
 	"consilium/node/backup"
 	"consilium/node/internal/disk"
 	"consilium/node/internal/warning"
@@ -34,8 +33,8 @@ const (
 // monitor holds what the metrics need beyond the status. It contains no secrets and no counts of rows.
 type monitor struct {
 	sent      sentBytes
-	heartbeat atomic.Pointer[time.Time]   // time of the last status; nil before the first
-	paused    atomic.Pointer[pause.Pause] // of the running study, in that status
+	heartbeat atomic.Pointer[time.Time]    // time of the last status; nil before the first
+	paused    atomic.Pointer[health.Pause] // of the running study, in that status
 
 	mu      sync.Mutex
 	round   uint64

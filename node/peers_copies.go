@@ -14,7 +14,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	libp2p "github.com/libp2p/go-libp2p/core/protocol"
 
-	"consilium/internal/core/copied"
+	"consilium/internal/node/copied"
 	"consilium/node/identity"
 	"consilium/node/internal/streams"
 	"consilium/protocol"

@@ -14,7 +14,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
-	"consilium/internal/core/copied"
+	"consilium/internal/node/copied"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/nodetest"

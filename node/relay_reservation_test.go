@@ -15,7 +15,7 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/util"
 	"github.com/multiformats/go-multiaddr"
 
-	"consilium/internal/base/simhost"
+	"consilium/internal/node/simhost"
 	"consilium/internal/test/require"
 )
 

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/app/processor"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/processor"
 	"consilium/paillier"
 	"consilium/paillier/internal/kernel"
 	"consilium/paillier/testkey"

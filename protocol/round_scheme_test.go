@@ -3,7 +3,7 @@ package protocol_test
 import (
 	"time"
 
-	"consilium/internal/core/pacing"
+	"consilium/internal/protocol/pacing"
 	"consilium/paillier/testkey"
 	"consilium/protocol"
 	"consilium/protocol/scheme"

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/app/processor"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/processor"
 	"consilium/model/analysis"
 	"consilium/node/study"
 	"consilium/testnet/internal/rig"

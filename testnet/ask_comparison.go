@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/base/curve"
-	"consilium/internal/base/methodnote"
 	"consilium/internal/base/words"
+	"consilium/internal/model/curve"
+	"consilium/internal/model/methodnote"
 	"consilium/model/analysis"
 	"consilium/model/report"
 	"consilium/model/table"

@@ -6,9 +6,9 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/base/reading"
 	"consilium/internal/base/words"
-	"consilium/internal/core/nnetcall"
+	"consilium/internal/model/nnetcall"
+	"consilium/internal/model/reading"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/node/rounds"

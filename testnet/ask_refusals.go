@@ -8,8 +8,8 @@ import (
 	"log/slog"
 	"os"
 
-	"consilium/internal/app/rehearsal"
-	"consilium/internal/core/newstudy"
+	"consilium/internal/node/newstudy"
+	"consilium/internal/testnet/rehearsal"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/job"

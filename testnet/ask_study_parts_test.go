@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/app/rehearsal"
-	"consilium/internal/app/studytext"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/rehearsal"
+	"consilium/internal/testnet/studytext"
 )
 
 func TestADemoFitsTheStudyOfARealFederationToOneMachine(t *testing.T) {

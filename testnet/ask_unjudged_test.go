@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/protocol"

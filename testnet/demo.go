@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"consilium/internal/app/input"
-	"consilium/internal/app/studytext"
+	"consilium/internal/testnet/input"
+	"consilium/internal/testnet/studytext"
 	"consilium/model"
 	"consilium/node/study"
 	"consilium/testnet/internal/reference"

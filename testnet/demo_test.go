@@ -14,7 +14,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/realdata"

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/app/cohort"
-	"consilium/internal/app/rehearsal"
-	"consilium/internal/core/newstudy"
+	"consilium/internal/node/newstudy"
+	"consilium/internal/testnet/cohort"
+	"consilium/internal/testnet/rehearsal"
 	"consilium/model/analysis"
 	"consilium/node/study"
 	"consilium/protocol"

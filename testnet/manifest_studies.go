@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/app/cohort"
-	"consilium/internal/app/input"
+	"consilium/internal/testnet/cohort"
+	"consilium/internal/testnet/input"
 	"consilium/model"
 	"consilium/node"
 	"consilium/node/service"

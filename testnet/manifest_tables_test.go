@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/app/cohort"
 	"consilium/internal/base/words"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/cohort"
 	"consilium/model/table"
 	"consilium/node/trainer/trainertest"
 )

@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"consilium/internal/app/cohort"
-	"consilium/internal/app/input"
-	"consilium/internal/app/studytext"
+	"consilium/internal/testnet/cohort"
+	"consilium/internal/testnet/input"
+	"consilium/internal/testnet/studytext"
 	"consilium/model"
 )
 

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"consilium/internal/core/pacing"
+	"consilium/internal/protocol/pacing"
 	"consilium/node"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/node/trainer"
 	"consilium/protocol"
 )

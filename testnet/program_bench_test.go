@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/app/ports"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/ports"
 	"consilium/node"
 	"consilium/protocol"
 )

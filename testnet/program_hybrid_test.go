@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/base/defaults"
 	"consilium/internal/base/words"
-	"consilium/internal/core/footprint"
+	"consilium/internal/node/defaults"
+	"consilium/internal/node/footprint"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/analysis"

@@ -3,7 +3,7 @@ package testnet
 import (
 	"testing"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/node/trainer"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/base/defaults"
+	"consilium/internal/node/defaults"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/privacy"

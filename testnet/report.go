@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/model"
 	"consilium/model/privacy"
 	"consilium/model/table"

@@ -5,7 +5,7 @@ import (
 	"os"
 	"strings"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/model/report"
 	"consilium/node/results"
 )

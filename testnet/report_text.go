@@ -9,7 +9,7 @@ import (
 	"text/tabwriter"
 
 	"consilium/internal/base/words"
-	"consilium/internal/core/newstudy"
+	"consilium/internal/node/newstudy"
 	"consilium/model/privacy"
 	"consilium/node/budget"
 	"consilium/node/results"

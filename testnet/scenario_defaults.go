@@ -3,8 +3,8 @@ package testnet
 import (
 	"github.com/BurntSushi/toml"
 
-	"consilium/internal/app/studytext"
-	"consilium/internal/core/newstudy"
+	"consilium/internal/node/newstudy"
+	"consilium/internal/testnet/studytext"
 	"consilium/node/study"
 	"consilium/protocol"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"consilium/internal/base/words"
-	"consilium/internal/core/newstudy"
+	"consilium/internal/node/newstudy"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/analysis"

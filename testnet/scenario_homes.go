@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"consilium/internal/app/cohort"
-	"consilium/internal/app/ports"
 	"consilium/internal/base/durable"
+	"consilium/internal/testnet/cohort"
+	"consilium/internal/testnet/ports"
 	"consilium/node"
 	"consilium/node/roster"
 	"consilium/paillier"

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"slices"
 
-	"consilium/internal/app/cohort"
+	"consilium/internal/testnet/cohort"
 	"consilium/model/disclosure"
 	"consilium/model/table"
 	"consilium/node/study"

@@ -12,9 +12,9 @@ import (
 
 	"github.com/pbnjay/memory"
 
-	"consilium/internal/app/cohort"
-	"consilium/internal/app/input"
 	"consilium/internal/base/workdir"
+	"consilium/internal/testnet/cohort"
+	"consilium/internal/testnet/input"
 	"consilium/node/study"
 	"consilium/node/trainer"
 	"consilium/protocol"

@@ -10,10 +10,10 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"consilium/internal/app/input"
-	"consilium/internal/app/studytext"
 	"consilium/internal/base/words"
 	"consilium/internal/base/workdir"
+	"consilium/internal/testnet/input"
+	"consilium/internal/testnet/studytext"
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/testnet/internal/sweep"

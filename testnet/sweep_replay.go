@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/app/input"
+	"consilium/internal/testnet/input"
 	"consilium/node/job"
 	"consilium/node/rounds"
 	"consilium/protocol"

@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"consilium/internal/app/terminal"
+	"consilium/cmd/hospital-node/internal/terminal"
 	"consilium/internal/base/strict"
-	"consilium/internal/core/catalogue"
+	"consilium/internal/node/catalogue"
 	"consilium/testnet"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"log/slog"
 
-	"consilium/internal/app/terminal"
+	"consilium/cmd/hospital-node/internal/terminal"
 )
 
 // Commands write for people only through these methods, which apply --json, --quiet and --verbose. Results go to standard output, and

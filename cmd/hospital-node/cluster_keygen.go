@@ -16,8 +16,8 @@ import (
 
 	"consilium/internal/base/account"
 	"consilium/internal/base/durable"
-	"consilium/internal/base/keyrequest"
 	"consilium/internal/base/words"
+	"consilium/internal/node/keyrequest"
 	"consilium/node"
 	"consilium/node/ceremony"
 	"consilium/node/invitation"

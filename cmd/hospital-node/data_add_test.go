@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/core/snapshot"
+	"consilium/internal/node/snapshot"
 	"consilium/internal/test/require"
 	"consilium/model/table"
 	"consilium/node"

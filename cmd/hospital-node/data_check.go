@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/internal/base/words"
-	"consilium/internal/core/snapshot"
+	"consilium/internal/node/snapshot"
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/job"

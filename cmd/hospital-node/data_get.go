@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/app/fetch"
+	"consilium/cmd/hospital-node/internal/fetch"
 	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
 	"consilium/model"

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/internal/base/words"
-	"consilium/internal/core/catalogue"
+	"consilium/internal/node/catalogue"
 	"consilium/node"
 	"consilium/node/job"
 	"consilium/node/roster"

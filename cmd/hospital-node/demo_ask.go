@@ -11,10 +11,10 @@ import (
 	"slices"
 	"time"
 
-	"consilium/internal/base/curve"
 	"consilium/internal/base/durable"
-	"consilium/internal/base/methodnote"
 	"consilium/internal/base/words"
+	"consilium/internal/model/curve"
+	"consilium/internal/model/methodnote"
 	"consilium/model/analysis"
 	reports "consilium/model/report"
 	"consilium/node/job"

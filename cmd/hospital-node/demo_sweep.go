@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/base/curve"
 	"consilium/internal/base/words"
+	"consilium/internal/model/curve"
 	"consilium/testnet"
 )
 

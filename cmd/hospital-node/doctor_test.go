@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/base/health"
+	"consilium/internal/node/health"
 	"consilium/node"
 )
 

@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"consilium/cmd/hospital-node/internal/home"
-	"consilium/internal/base/keyrequest"
 	"consilium/internal/base/words"
+	"consilium/internal/node/keyrequest"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"

@@ -12,7 +12,7 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
-	"consilium/internal/core/studyfiles"
+	"consilium/internal/node/studyfiles"
 	"consilium/node"
 	"consilium/node/backup"
 	"consilium/node/identity"

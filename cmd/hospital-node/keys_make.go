@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/cmd/hospital-node/internal/home"
-	"consilium/internal/base/keyrequest"
+	"consilium/internal/node/keyrequest"
 	"consilium/node"
 	"consilium/node/ceremony"
 	"consilium/node/identity"

@@ -21,7 +21,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/base/stretch"
+	"consilium/internal/node/stretch"
 	"consilium/internal/test/golden"
 	"consilium/internal/test/long"
 	"consilium/internal/test/realdata"

@@ -12,7 +12,7 @@ import (
 
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/words"
-	"consilium/internal/core/books"
+	"consilium/internal/node/books"
 	"consilium/node/invitation"
 	"consilium/node/roster"
 	"consilium/node/study"

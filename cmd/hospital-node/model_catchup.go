@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"consilium/internal/base/curve"
-	"consilium/internal/core/resultdir"
+	"consilium/internal/model/curve"
+	"consilium/internal/node/resultdir"
 	"consilium/node/proposal"
 	"consilium/node/service"
 )

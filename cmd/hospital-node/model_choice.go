@@ -13,10 +13,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/internal/base/account"
-	"consilium/internal/base/curve"
 	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
-	"consilium/internal/core/catalogue"
+	"consilium/internal/model/curve"
+	"consilium/internal/node/catalogue"
 	"consilium/model/fitted"
 	"consilium/node/results"
 )

@@ -5,10 +5,10 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/base/na"
-	"consilium/internal/base/reading"
 	"consilium/internal/base/words"
-	"consilium/internal/core/outofrange"
+	"consilium/internal/model/na"
+	"consilium/internal/model/outofrange"
+	"consilium/internal/model/reading"
 	"consilium/model/fitted"
 	"consilium/model/formula"
 	"consilium/model/table"

@@ -12,10 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/internal/base/curve"
 	"consilium/internal/base/words"
-	"consilium/internal/core/finding"
-	"consilium/internal/core/packcheck"
+	"consilium/internal/model/curve"
+	"consilium/internal/node/finding"
+	"consilium/internal/node/packcheck"
 	"consilium/model/table"
 	"consilium/node/study"
 	"consilium/node/trainer"

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"consilium/internal/base/words"
-	"consilium/internal/core/footprint"
+	"consilium/internal/node/footprint"
 	"consilium/node/trainer"
 	"consilium/protocol"
 	"consilium/protocol/scheme"

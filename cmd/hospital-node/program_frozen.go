@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/internal/core/footprint"
+	"consilium/internal/node/footprint"
 	"consilium/node/trainer"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/core/finding"
-	"consilium/internal/core/footprint"
+	"consilium/internal/node/finding"
+	"consilium/internal/node/footprint"
 	"consilium/model/table"
 	"consilium/node/trainer"
 	"consilium/testnet"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"os"
 
-	"consilium/internal/core/packcheck"
+	"consilium/internal/node/packcheck"
 	"consilium/model/table"
 	"consilium/node/trainer"
 )

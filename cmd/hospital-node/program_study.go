@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"consilium/cmd/hospital-node/internal/home"
-	"consilium/internal/base/curve"
 	"consilium/internal/base/words"
-	"consilium/internal/core/finding"
+	"consilium/internal/model/curve"
+	"consilium/internal/node/finding"
 	"consilium/node"
 	"consilium/node/job"
 	"consilium/node/policy"

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/base/curve"
-	"consilium/internal/core/triallock"
+	"consilium/internal/model/curve"
+	"consilium/internal/node/triallock"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"

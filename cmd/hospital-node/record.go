@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/internal/base/account"
-	"consilium/internal/core/catalogue"
-	"consilium/internal/core/recordtext"
+	"consilium/internal/node/catalogue"
+	"consilium/internal/node/recordtext"
 	"consilium/node"
 	"consilium/node/record"
 )

@@ -18,10 +18,10 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/app/ports"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/ports"
 )
 
 // institution is four homes on loopback, run by separate processes.

@@ -12,10 +12,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/cmd/hospital-node/internal/home"
-	"consilium/internal/base/keyrequest"
 	"consilium/internal/base/words"
-	"consilium/internal/core/evidence"
-	"consilium/internal/core/removal"
+	"consilium/internal/node/evidence"
+	"consilium/internal/node/keyrequest"
+	"consilium/internal/node/removal"
 	"consilium/node"
 	"consilium/node/invitation"
 	"consilium/node/roster"

@@ -14,7 +14,7 @@ import (
 
 	"consilium/internal/base/account"
 	"consilium/internal/base/words"
-	"consilium/internal/core/catalogue"
+	"consilium/internal/node/catalogue"
 	"consilium/node/proposal"
 	"consilium/node/service"
 	"consilium/node/study"

@@ -12,7 +12,7 @@ import (
 
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/words"
-	"consilium/internal/core/studyfiles"
+	"consilium/internal/node/studyfiles"
 	"consilium/node/service"
 )
 

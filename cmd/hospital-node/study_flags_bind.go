@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"consilium/internal/app/rehearsal"
-	"consilium/internal/app/studytext"
+	"consilium/internal/testnet/rehearsal"
+	"consilium/internal/testnet/studytext"
 	"consilium/node/study"
 )
 

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/app/cohort"
-	"consilium/internal/app/rehearsal"
 	"consilium/internal/base/words"
-	"consilium/internal/core/nnetcall"
+	"consilium/internal/model/nnetcall"
+	"consilium/internal/testnet/cohort"
+	"consilium/internal/testnet/rehearsal"
 	"consilium/model/table"
 	"consilium/node/study"
 )

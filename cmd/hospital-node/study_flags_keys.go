@@ -10,9 +10,9 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"consilium/internal/app/studytext"
 	"consilium/internal/base/words"
-	"consilium/internal/core/nnetcall"
+	"consilium/internal/model/nnetcall"
+	"consilium/internal/testnet/studytext"
 	"consilium/node/study"
 	"consilium/node/trainer"
 	"consilium/testnet"

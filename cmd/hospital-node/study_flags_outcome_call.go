@@ -5,12 +5,12 @@ import (
 	"strconv"
 	"strings"
 
-	"consilium/internal/app/screening"
-	"consilium/internal/app/studytext"
-	"consilium/internal/base/na"
 	"consilium/internal/base/words"
-	"consilium/internal/core/holdout"
-	"consilium/internal/core/nnetcall"
+	"consilium/internal/model/holdout"
+	"consilium/internal/model/na"
+	"consilium/internal/model/nnetcall"
+	"consilium/internal/model/screening"
+	"consilium/internal/testnet/studytext"
 	"consilium/model/table"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/base/na"
 	"consilium/internal/base/words"
+	"consilium/internal/model/na"
 	"consilium/internal/test/require"
 	"consilium/model/table"
 )

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/app/input"
 	"consilium/internal/base/words"
-	"consilium/internal/core/nnetcall"
+	"consilium/internal/model/nnetcall"
+	"consilium/internal/testnet/input"
 	"consilium/node/study"
 	"consilium/protocol"
 )

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/app/cohort"
-	"consilium/internal/app/studytext"
+	"consilium/internal/testnet/cohort"
+	"consilium/internal/testnet/studytext"
 	"consilium/model/table"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"consilium/internal/base/words"
-	"consilium/internal/core/nnetcall"
+	"consilium/internal/model/nnetcall"
 	"consilium/model/analysis"
 	"consilium/model/disclosure"
 	"consilium/model/formula"

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/app/cohort"
 	"consilium/internal/base/words"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/cohort"
 	"consilium/model/analysis"
 	"consilium/model/table"
 )

@@ -24,7 +24,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/internal/base/words"
-	"consilium/internal/core/catalogue"
+	"consilium/internal/node/catalogue"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"

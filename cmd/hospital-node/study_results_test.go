@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 )
 
 func TestANetworksReportDoesNotRepeatItsAnswer(t *testing.T) {

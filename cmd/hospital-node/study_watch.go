@@ -9,10 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/base/curve"
-	"consilium/internal/base/health"
-	"consilium/internal/base/lag"
 	"consilium/internal/base/words"
+	"consilium/internal/model/curve"
+	"consilium/internal/node/health"
 	"consilium/node/service"
 )
 
@@ -183,7 +182,7 @@ type watcher struct {
 	since  time.Time // when that round was first seen
 
 	waited  map[string]float64 // seconds, by straggler, when it was last named
-	leftOut []lag.LeftOut      // at the last look
+	leftOut []health.LeftOut   // at the last look
 
 	following bool // a training, from its round next on
 	next      int
@@ -265,7 +264,7 @@ func (w *watcher) showLag(l *service.Listed) {
 	}
 
 	for _, out := range l.LeftOut {
-		if !slices.ContainsFunc(w.leftOut, func(known lag.LeftOut) bool { return known.Hospital == out.Hospital }) {
+		if !slices.ContainsFunc(w.leftOut, func(known health.LeftOut) bool { return known.Hospital == out.Hospital }) {
 			w.tell("  ! %s", out)
 		}
 	}

@@ -7,10 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/base/curve"
-	"consilium/internal/base/health"
-	"consilium/internal/base/lag"
-	"consilium/internal/base/pause"
+	"consilium/internal/model/curve"
+	"consilium/internal/node/health"
 	"consilium/node/proposal"
 	"consilium/node/service"
 )
@@ -125,7 +123,7 @@ func TestWatchShowsAPauseWithoutTimeLeft(t *testing.T) {
 		t.Errorf("a narrow terminal would cut the hospitals from %q", status)
 	}
 
-	l.Paused = &pause.Pause{Online: 2, Hospitals: 4, Needed: 3, Missing: []string{"chur", "dresden"}}
+	l.Paused = &health.Pause{Online: 2, Hospitals: 4, Needed: 3, Missing: []string{"chur", "dresden"}}
 	look(5, l.Paused.Sentences("Round 3"), false)
 	if strings.Contains(status, "left") {
 		t.Errorf("in a pause: %q", status)
@@ -150,8 +148,8 @@ func TestWatchNamesStragglers(t *testing.T) {
 	w := &watcher{tell: func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }}
 	for i, seconds := range []float64{9, 12, 20, 30} {
 		w.showLag(&service.Listed{
-			Waited:  &lag.Waits{Total: 2 * seconds, For: map[string]float64{"bern": 1, "chur": seconds}},
-			LeftOut: []lag.LeftOut{{Hospital: "dresden", Sums: 40 + i}},
+			Waited:  &health.Waits{Total: 2 * seconds, For: map[string]float64{"bern": 1, "chur": seconds}},
+			LeftOut: []health.LeftOut{{Hospital: "dresden", Sums: 40 + i}},
 		})
 	}
 

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"consilium/internal/app/cohort"
-	"consilium/internal/core/catalogue"
+	"consilium/internal/node/catalogue"
+	"consilium/internal/testnet/cohort"
 	"consilium/node"
 )
 

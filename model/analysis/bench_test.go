@@ -7,9 +7,9 @@ import (
 	"runtime"
 	"testing"
 
-	"consilium/internal/app/processor"
-	"consilium/internal/base/carry"
+	"consilium/internal/model/carry"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/processor"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/table"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"weak"
 
-	"consilium/internal/base/carry"
+	"consilium/internal/model/carry"
 	"consilium/model/table"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/base/na"
+	"consilium/internal/model/na"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"

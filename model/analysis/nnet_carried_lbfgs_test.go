@@ -11,7 +11,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
-	"consilium/internal/base/carry"
+	"consilium/internal/model/carry"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model"

@@ -7,7 +7,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
-	"consilium/internal/base/carry"
+	"consilium/internal/model/carry"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/table"
 )

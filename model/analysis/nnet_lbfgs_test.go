@@ -14,9 +14,9 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
-	"consilium/internal/base/carry"
-	"consilium/internal/base/curve"
-	"consilium/internal/base/lbfgs"
+	"consilium/internal/model/carry"
+	"consilium/internal/model/curve"
+	"consilium/internal/model/lbfgs"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"

@@ -9,8 +9,8 @@ import (
 	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/mat"
 
-	"consilium/internal/base/carry"
-	"consilium/internal/base/na"
+	"consilium/internal/model/carry"
+	"consilium/internal/model/na"
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/table"

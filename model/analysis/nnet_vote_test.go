@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/base/carry"
+	"consilium/internal/model/carry"
 	"consilium/internal/test/require"
 	"consilium/model/table"
 )

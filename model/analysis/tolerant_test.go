@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/base/na"
-	"consilium/internal/base/reading"
+	"consilium/internal/model/na"
+	"consilium/internal/model/reading"
 	"consilium/internal/test/require"
 	"consilium/model/table"
 )

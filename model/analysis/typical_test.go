@@ -7,7 +7,7 @@ import (
 
 	"gonum.org/v1/gonum/mat"
 
-	"consilium/internal/base/na"
+	"consilium/internal/model/na"
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/fitted"

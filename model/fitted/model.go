@@ -9,8 +9,8 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/base/na"
 	"consilium/internal/base/strict"
+	"consilium/internal/model/na"
 	"consilium/model/formula"
 	"consilium/model/table"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/internal/core/nnetcall"
+	"consilium/internal/model/nnetcall"
 	"consilium/model/analysis"
 	"consilium/model/formula"
 	"consilium/model/table"

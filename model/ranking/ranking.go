@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/model/disclosure"
 )
 

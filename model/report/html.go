@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
-	learning "consilium/internal/base/curve"
 	"consilium/internal/base/page"
 	"consilium/internal/base/panics"
 	"consilium/internal/base/words"
+	learning "consilium/internal/model/curve"
 	"consilium/model/analysis"
 	"consilium/model/plain"
 	"consilium/model/table"

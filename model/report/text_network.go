@@ -7,8 +7,8 @@ import (
 	"math"
 	"strings"
 
-	"consilium/internal/base/methodnote"
 	"consilium/internal/base/words"
+	"consilium/internal/model/methodnote"
 	"consilium/model/analysis"
 	"consilium/model/table"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/base/reading"
+	"consilium/internal/model/reading"
 	"consilium/internal/test/require"
 )
 

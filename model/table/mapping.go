@@ -11,8 +11,8 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"consilium/internal/base/account"
-	"consilium/internal/base/reading"
 	"consilium/internal/base/strict"
+	"consilium/internal/model/reading"
 	"consilium/model/table/internal/folder"
 )
 

@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/base/na"
-	"consilium/internal/base/reading"
+	"consilium/internal/model/na"
+	"consilium/internal/model/reading"
 	"consilium/model/formula"
 )
 

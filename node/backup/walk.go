@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/account"
-	"consilium/internal/core/studyfiles"
+	"consilium/internal/node/studyfiles"
 )
 
 // authorizedKeys lists the people who may ask over ssh. It is the only hidden file that a backup includes.

@@ -10,7 +10,7 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
-	"consilium/internal/base/stretch"
+	"consilium/internal/node/stretch"
 	"consilium/paillier"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/crypto/scrypt"
 
-	"consilium/internal/base/stretch"
+	"consilium/internal/node/stretch"
 	"consilium/node/internal/pasted"
 	"consilium/protocol"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/base/stretch"
+	"consilium/internal/node/stretch"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/internal/pasted"

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"consilium/internal/base/keyrequest"
 	"consilium/internal/base/words"
+	"consilium/internal/node/keyrequest"
 	"consilium/node/ceremony"
 	"consilium/node/identity"
 	"consilium/node/roster"

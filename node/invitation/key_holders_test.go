@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/base/keyrequest"
+	"consilium/internal/node/keyrequest"
 	"consilium/internal/test/require"
 	"consilium/node/roster"
 	"consilium/paillier"

@@ -9,10 +9,10 @@ import (
 	"path/filepath"
 	"slices"
 
-	"consilium/internal/base/keyrequest"
 	"consilium/internal/base/panics"
 	"consilium/internal/base/words"
-	"consilium/internal/core/outofrange"
+	"consilium/internal/model/outofrange"
+	"consilium/internal/node/keyrequest"
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/budget"

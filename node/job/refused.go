@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"consilium/internal/core/mappings"
+	"consilium/internal/node/mappings"
 	"consilium/model/table"
 	"consilium/node/policy"
 )

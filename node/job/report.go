@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/base/curve"
 	"consilium/internal/base/words"
+	"consilium/internal/model/curve"
 	"consilium/model"
 	"consilium/model/analysis"
 	"consilium/model/report"

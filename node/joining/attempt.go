@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/base/keyrequest"
+	"consilium/internal/node/keyrequest"
 	"consilium/node"
 	"consilium/node/ceremony"
 	"consilium/node/identity"

@@ -11,7 +11,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
-	"consilium/internal/base/wake"
+	"consilium/internal/node/wake"
 	"consilium/node"
 	"consilium/node/frame"
 	"consilium/node/internal/streams"

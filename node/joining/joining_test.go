@@ -11,11 +11,11 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/app/ports"
-	"consilium/internal/base/wake"
+	"consilium/internal/node/wake"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/ports"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/invitation"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/base/keyrequest"
+	"consilium/internal/node/keyrequest"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"

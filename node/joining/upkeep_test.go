@@ -12,9 +12,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/base/keyrequest"
-	"consilium/internal/base/wake"
-	"consilium/internal/core/removal"
+	"consilium/internal/node/keyrequest"
+	"consilium/internal/node/removal"
+	"consilium/internal/node/wake"
 	"consilium/internal/test/await"
 	"consilium/internal/test/require"
 	"consilium/node"

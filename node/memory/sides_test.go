@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/base/na"
-	"consilium/internal/core/holdout"
+	"consilium/internal/model/holdout"
+	"consilium/internal/model/na"
 	"consilium/internal/test/require"
 	"consilium/node/policy"
 )

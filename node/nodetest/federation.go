@@ -14,8 +14,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/marcopolo/simnet"
 
-	"consilium/internal/base/simhost"
 	"consilium/internal/base/socket"
+	"consilium/internal/node/simhost"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/roster"

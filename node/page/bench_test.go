@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/app/processor"
 	"consilium/internal/base/durable"
-	"consilium/internal/core/books"
+	"consilium/internal/node/books"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/processor"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/job"

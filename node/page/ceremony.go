@@ -3,8 +3,8 @@ package page
 import (
 	"fmt"
 
-	"consilium/internal/base/keyrequest"
 	"consilium/internal/base/words"
+	"consilium/internal/node/keyrequest"
 )
 
 // ceremony returns the start page's sentences about a distributed Paillier key generation. There are none unless this hospital has

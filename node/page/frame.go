@@ -13,7 +13,7 @@ import (
 
 	"consilium/internal/base/page"
 	"consilium/internal/base/words"
-	"consilium/internal/core/evidence"
+	"consilium/internal/node/evidence"
 	"consilium/node/internal/disk"
 	"consilium/node/service"
 )

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/base/health"
 	"consilium/internal/base/page"
 	"consilium/internal/base/words"
+	"consilium/internal/node/health"
 	"consilium/node/proposal"
 	"consilium/node/service"
 )

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/base/health"
 	"consilium/internal/base/words"
+	"consilium/internal/node/health"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/nodetest"

@@ -9,10 +9,10 @@ import (
 	"sync"
 	"time"
 
-	"consilium/internal/base/curve"
-	"consilium/internal/base/health"
 	"consilium/internal/base/words"
-	"consilium/internal/core/resultdir"
+	"consilium/internal/model/curve"
+	"consilium/internal/node/health"
+	"consilium/internal/node/resultdir"
 	"consilium/node/proposal"
 	"consilium/node/service"
 )

@@ -5,10 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/base/curve"
-	"consilium/internal/base/health"
-	"consilium/internal/base/keyrequest"
-	"consilium/internal/base/pause"
+	"consilium/internal/model/curve"
+	"consilium/internal/node/health"
+	"consilium/internal/node/keyrequest"
 	"consilium/node/proposal"
 	"consilium/node/service"
 )
@@ -23,7 +22,7 @@ func TestPausedStudyPromisesNothing(t *testing.T) {
 		t.Errorf("while it runs: %+v", v)
 	}
 
-	l.Paused = &pause.Pause{Online: 2, Hospitals: 4, Needed: 3, Missing: []string{"chur", "dresden"}}
+	l.Paused = &health.Pause{Online: 2, Hospitals: 4, Needed: 3, Missing: []string{"chur", "dresden"}}
 	l.Now = l.Paused.Sentences("Round 127")
 	v := p.progress(l, trainings)
 	if v.Left != "" || v.Paused != l.Now {
@@ -56,7 +55,7 @@ func TestCeremonyShowsElapsedTimeAndChance(t *testing.T) {
 		t.Error(text)
 	}
 
-	progress.Paused = &pause.Pause{Online: 3, Hospitals: 4, Needed: 4, Missing: []string{"chur"}}
+	progress.Paused = &health.Pause{Online: 3, Hospitals: 4, Needed: 4, Missing: []string{"chur"}}
 	if text := describeCeremony(progress); text[0] != "Paused: 3 of 4 hospitals are online, and 4 are needed. It is waiting for Chur." {
 		t.Error(text)
 	}

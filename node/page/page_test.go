@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/base/stretch"
+	"consilium/internal/node/stretch"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"

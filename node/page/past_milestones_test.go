@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/core/catalogue"
+	"consilium/internal/node/catalogue"
 	"consilium/node/record"
 )
 

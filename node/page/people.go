@@ -19,7 +19,7 @@ import (
 	"golang.org/x/crypto/scrypt"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/base/stretch"
+	"consilium/internal/node/stretch"
 	"consilium/node/study"
 )
 

@@ -4,7 +4,7 @@ import (
 	"net/http"
 
 	"consilium/internal/base/words"
-	"consilium/internal/core/catalogue"
+	"consilium/internal/node/catalogue"
 	"consilium/node/proposal"
 	"consilium/node/service"
 )

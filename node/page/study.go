@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/base/curve"
-	"consilium/internal/base/lag"
 	"consilium/internal/base/words"
-	"consilium/internal/core/catalogue"
+	"consilium/internal/model/curve"
+	"consilium/internal/node/catalogue"
+	"consilium/internal/node/health"
 	"consilium/model/plain"
 	"consilium/node/proposal"
 	"consilium/node/record"
@@ -220,7 +220,7 @@ func (p *Server) running(ctx context.Context, f *service.Shown) (v *runningView,
 	for _, d := range f.Decisions {
 		name := words.Name(d.Hospital)
 		line := saidView{Text: name}
-		leftOut := slices.IndexFunc(f.LeftOut, func(out lag.LeftOut) bool { return out.Hospital == d.Hospital })
+		leftOut := slices.IndexFunc(f.LeftOut, func(out health.LeftOut) bool { return out.Hospital == d.Hospital })
 		switch {
 		case d.Stage == "" || d.Stage == proposal.No:
 			line = saidView{Text: name + " does not take part", Class: "no"}

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/base/lag"
+	"consilium/internal/node/health"
 	"consilium/internal/test/require"
 	"consilium/node/proposal"
 	"consilium/node/service"
@@ -15,8 +15,8 @@ func TestARunningStudyNamesItsStragglers(t *testing.T) {
 	shown, err := h.pages.service.Read(t.Context(), h.study, "")
 	require.NoError(t, err)
 	shown.Decisions = []service.Decision{{Hospital: "h4", Stage: proposal.Began, Connected: true}}
-	shown.LeftOut = []lag.LeftOut{{Hospital: "h4", Sums: 40}}
-	shown.Waited = &lag.Waits{Total: 120, For: map[string]float64{"h3": 96}}
+	shown.LeftOut = []health.LeftOut{{Hospital: "h4", Sums: 40}}
+	shown.Waited = &health.Waits{Total: 120, For: map[string]float64{"h3": 96}}
 
 	view, err := h.pages.running(t.Context(), shown)
 	require.NoError(t, err)

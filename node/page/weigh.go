@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/internal/core/catalogue"
+	"consilium/internal/node/catalogue"
 	"consilium/model/plain"
 	"consilium/node/memory"
 	"consilium/node/service"

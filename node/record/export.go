@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/core/resultdir"
+	"consilium/internal/node/resultdir"
 	"consilium/node/internal/outlet"
 )
 

@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"consilium/internal/base/curve"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/panics"
+	"consilium/internal/model/curve"
 	"consilium/model/analysis"
 	"consilium/model/fitted"
 	"consilium/model/report"

@@ -13,7 +13,7 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/internal/test/await"
 	"consilium/model"
 	"consilium/node/internal/driver"

@@ -14,7 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/base/simhost"
+	"consilium/internal/node/simhost"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"

@@ -15,10 +15,10 @@ import (
 	"syscall"
 	"time"
 
-	"consilium/internal/base/serving"
 	"consilium/internal/base/socket"
 	"consilium/internal/base/words"
-	"consilium/internal/core/removal"
+	"consilium/internal/node/removal"
+	"consilium/internal/node/serving"
 	"consilium/node"
 )
 

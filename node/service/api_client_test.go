@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/base/serving"
 	"consilium/internal/base/socket"
+	"consilium/internal/node/serving"
 	"consilium/internal/test/require"
 	"consilium/node"
 )

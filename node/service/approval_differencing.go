@@ -12,8 +12,8 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
-	"consilium/internal/base/curve"
 	"consilium/internal/base/words"
+	"consilium/internal/model/curve"
 	"consilium/node/frame"
 	"consilium/node/internal/repeat"
 	"consilium/node/internal/streams"

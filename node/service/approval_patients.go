@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"consilium/internal/base/words"
-	"consilium/internal/core/outcome"
+	"consilium/internal/model/outcome"
 	"consilium/model/table"
 	"consilium/node/budget"
 	"consilium/node/job"

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"consilium/internal/core/outofrange"
+	"consilium/internal/model/outofrange"
 	"consilium/internal/test/require"
 	"consilium/node/internal/outlet"
 	"consilium/node/job"

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/base/defaults"
+	"consilium/internal/node/defaults"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/proposal"

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"consilium/internal/base/words"
-	"consilium/internal/core/catalogue"
-	"consilium/internal/core/snapshot"
+	"consilium/internal/node/catalogue"
+	"consilium/internal/node/snapshot"
 	"consilium/node"
 	"consilium/node/job"
 	"consilium/node/proposal"

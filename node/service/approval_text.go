@@ -15,7 +15,7 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
-	"consilium/internal/core/catalogue"
+	"consilium/internal/node/catalogue"
 	"consilium/node/job"
 	"consilium/node/proposal"
 	"consilium/node/study"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"consilium/internal/core/catalogue"
+	"consilium/internal/node/catalogue"
 	"consilium/node/internal/events"
 	"consilium/node/job"
 	"consilium/node/record"

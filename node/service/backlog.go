@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"consilium/internal/core/books"
+	"consilium/internal/node/books"
 	"consilium/node"
 	"consilium/node/internal/lifecycle"
 	"consilium/node/proposal"

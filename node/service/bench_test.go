@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/app/processor"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/processor"
 	"consilium/model/table"
 	"consilium/node/proposal"
 	"consilium/node/tables"

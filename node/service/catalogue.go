@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"consilium/internal/core/catalogue"
+	"consilium/internal/node/catalogue"
 	"consilium/node/proposal"
 )
 

@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/core/snapshot"
-	"consilium/internal/core/studyfiles"
+	"consilium/internal/node/snapshot"
+	"consilium/internal/node/studyfiles"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"

@@ -7,7 +7,7 @@ import (
 	"log/slog"
 	"path/filepath"
 
-	"consilium/internal/core/catalogue"
+	"consilium/internal/node/catalogue"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/internal/recorder"

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/internal/core/turns"
+	"consilium/internal/node/turns"
 	"consilium/node/internal/feature"
 	"consilium/node/proposal"
 	"consilium/protocol"

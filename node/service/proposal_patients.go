@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"consilium/internal/core/packcheck"
+	"consilium/internal/node/packcheck"
 	"consilium/model/table"
 	"consilium/node/job"
 	"consilium/node/proposal"

@@ -1,8 +1,8 @@
 package service
 
 import (
-	"consilium/internal/core/catalogue"
-	"consilium/internal/core/newstudy"
+	"consilium/internal/node/catalogue"
+	"consilium/internal/node/newstudy"
 	"consilium/node/internal/feature"
 )
 

@@ -12,9 +12,9 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"consilium/internal/base/defaults"
-	"consilium/internal/core/catalogue"
-	"consilium/internal/core/newstudy"
+	"consilium/internal/node/catalogue"
+	"consilium/internal/node/defaults"
+	"consilium/internal/node/newstudy"
 	"consilium/model/table"
 	"consilium/node/proposal"
 	"consilium/node/study"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"consilium/internal/core/catalogue"
+	"consilium/internal/node/catalogue"
 	"consilium/node/internal/blob"
 	"consilium/node/internal/modelfile"
 	"consilium/node/proposal"

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"consilium/internal/core/catalogue"
+	"consilium/internal/node/catalogue"
 	"consilium/node/proposal"
 	"consilium/node/record"
 	"consilium/protocol"

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/core/books"
-	"consilium/internal/core/evidence"
+	"consilium/internal/node/books"
+	"consilium/internal/node/evidence"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/internal/events"

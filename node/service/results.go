@@ -15,8 +15,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/core/resultdir"
-	"consilium/internal/core/studyfiles"
+	"consilium/internal/node/resultdir"
+	"consilium/internal/node/studyfiles"
 	"consilium/node/internal/attendance"
 	"consilium/node/internal/streams"
 	"consilium/node/proposal"

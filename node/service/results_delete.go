@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/core/books"
-	"consilium/internal/core/catalogue"
-	"consilium/internal/core/studyfiles"
+	"consilium/internal/node/books"
+	"consilium/internal/node/catalogue"
+	"consilium/internal/node/studyfiles"
 	"consilium/node"
 	"consilium/node/proposal"
 	"consilium/node/record"

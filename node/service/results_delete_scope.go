@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/core/resultdir"
-	"consilium/internal/core/studyfiles"
+	"consilium/internal/node/resultdir"
+	"consilium/internal/node/studyfiles"
 	"consilium/node"
 	"consilium/node/internal/attachments"
 	"consilium/node/internal/outlet"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/core/studyfiles"
+	"consilium/internal/node/studyfiles"
 	"consilium/internal/test/long"
 	"consilium/internal/test/mounting"
 	"consilium/internal/test/require"

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/core/studyfiles"
+	"consilium/internal/node/studyfiles"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/documents"

@@ -10,8 +10,8 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/panics"
-	"consilium/internal/core/resultdir"
-	"consilium/internal/core/studyfiles"
+	"consilium/internal/node/resultdir"
+	"consilium/internal/node/studyfiles"
 	"consilium/node"
 	"consilium/node/internal/stopped"
 	"consilium/node/internal/training"

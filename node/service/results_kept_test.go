@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/proposal"

@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/core/studyfiles"
+	"consilium/internal/node/studyfiles"
 	"consilium/node/internal/outlet"
 	"consilium/node/proposal"
 )

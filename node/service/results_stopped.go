@@ -11,9 +11,9 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	libp2p "github.com/libp2p/go-libp2p/core/protocol"
 
-	"consilium/internal/base/curve"
 	"consilium/internal/base/panics"
-	"consilium/internal/core/catalogue"
+	"consilium/internal/model/curve"
+	"consilium/internal/node/catalogue"
 	"consilium/node"
 	"consilium/node/internal/events"
 	"consilium/node/internal/feature"

@@ -18,9 +18,9 @@ import (
 
 	libp2p "github.com/libp2p/go-libp2p/core/protocol"
 
-	"consilium/internal/base/curve"
 	"consilium/internal/base/durable"
-	"consilium/internal/core/resultdir"
+	"consilium/internal/model/curve"
+	"consilium/internal/node/resultdir"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/internal/events"

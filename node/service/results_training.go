@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/base/curve"
 	"consilium/internal/base/panics"
-	"consilium/internal/core/catalogue"
-	"consilium/internal/core/resultdir"
+	"consilium/internal/model/curve"
+	"consilium/internal/node/catalogue"
+	"consilium/internal/node/resultdir"
 	"consilium/node/internal/training"
 	"consilium/node/proposal"
 	"consilium/node/rounds"

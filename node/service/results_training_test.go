@@ -7,8 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"consilium/internal/base/curve"
-	"consilium/internal/core/resultdir"
+	"consilium/internal/model/curve"
+	"consilium/internal/node/resultdir"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"

@@ -5,9 +5,9 @@ import (
 	"encoding/json"
 	"os"
 
-	"consilium/internal/base/curve"
 	"consilium/internal/base/panics"
-	"consilium/internal/core/studyfiles"
+	"consilium/internal/model/curve"
+	"consilium/internal/node/studyfiles"
 	"consilium/node/job"
 	"consilium/node/proposal"
 	"consilium/node/rounds"

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"consilium/internal/core/books"
+	"consilium/internal/node/books"
 	"consilium/node/internal/lifecycle"
 	"consilium/node/proposal"
 )

@@ -17,8 +17,8 @@ import (
 	"filippo.io/age"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/core/books"
-	"consilium/internal/core/studyfiles"
+	"consilium/internal/node/books"
+	"consilium/internal/node/studyfiles"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"

@@ -12,7 +12,7 @@ import (
 
 	"filippo.io/age"
 
-	"consilium/internal/base/defaults"
+	"consilium/internal/node/defaults"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/core/books"
+	"consilium/internal/node/books"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/proposal"

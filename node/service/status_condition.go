@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/internal/core/books"
+	"consilium/internal/node/books"
 	"consilium/node"
 	"consilium/node/internal/condition"
 	"consilium/node/proposal"

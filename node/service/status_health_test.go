@@ -16,8 +16,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/base/curve"
-	"consilium/internal/base/health"
+	"consilium/internal/model/curve"
+	"consilium/internal/node/health"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/proposal"

@@ -7,11 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/base/health"
-	"consilium/internal/base/lag"
-	"consilium/internal/base/pause"
 	"consilium/internal/base/words"
-	"consilium/internal/core/catalogue"
+	"consilium/internal/node/catalogue"
+	"consilium/internal/node/health"
 	"consilium/node/internal/attendance"
 	"consilium/node/internal/condition"
 	"consilium/node/internal/lifecycle"
@@ -50,11 +48,11 @@ type Listed struct {
 
 	Started time.Time `json:"started,omitzero"` // when it started or resumed here; zero unless it runs
 
-	Paused        *pause.Pause `json:"paused,omitempty"`         // set while too few hospitals are online; State stays "running"
-	TrainingRound int          `json:"training_round,omitempty"` // as people count the rounds of a training, from 1
+	Paused        *health.Pause `json:"paused,omitempty"`         // set while too few hospitals are online; State stays "running"
+	TrainingRound int           `json:"training_round,omitempty"` // as people count the rounds of a training, from 1
 
-	Waited  *lag.Waits    `json:"waited,omitempty"`   // how long the rounds have waited here for each hospital; it stays after the end
-	LeftOut []lag.LeftOut `json:"left_out,omitempty"` // connected hospitals that are in none of the latest sums
+	Waited  *health.Waits    `json:"waited,omitempty"`   // how long the rounds have waited here for each hospital; it stays after the end
+	LeftOut []health.LeftOut `json:"left_out,omitempty"` // connected hospitals that are in none of the latest sums
 
 	Trains       bool `json:"trains,omitempty"`        // it has a learning curve: see [Service.Training]
 	StoppedAfter int  `json:"stopped_after,omitempty"` // the last round of a stopped training, whose model is in Results

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"consilium/internal/base/health"
+	"consilium/internal/node/health"
 )
 
 func TestTheActivityAgreesWithTheSentence(t *testing.T) {

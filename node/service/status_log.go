@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/core/resultdir"
+	"consilium/internal/node/resultdir"
 	"consilium/node/internal/condition"
 	"consilium/node/proposal"
 	"consilium/protocol"

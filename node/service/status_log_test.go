@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/core/resultdir"
+	"consilium/internal/node/resultdir"
 	"consilium/internal/test/require"
 	"consilium/node/proposal"
 	"consilium/protocol"

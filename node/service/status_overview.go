@@ -4,9 +4,8 @@ import (
 	"cmp"
 	"fmt"
 
-	"consilium/internal/base/health"
-	"consilium/internal/base/keyrequest"
-	"consilium/internal/base/pause"
+	"consilium/internal/node/health"
+	"consilium/internal/node/keyrequest"
 	"consilium/node"
 	"consilium/node/internal/condition"
 	"consilium/node/internal/lifecycle"
@@ -25,8 +24,8 @@ type overview struct {
 	roster    *roster.Roster
 	running   string // name of the study that runs in the federation with this hospital's approval, or empty
 	condition condition.Condition
-	versions  string       // how differing releases affect that study, or empty
-	ceremony  *pause.Pause // of the making of a key
+	versions  string        // how differing releases affect that study, or empty
+	ceremony  *health.Pause // of the making of a key
 
 	health   *health.Report // of that study, or else of the oldest that should start
 	warnings []string       // about files that could not be written or erased

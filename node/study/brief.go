@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/base/reading"
+	"consilium/internal/model/reading"
 
 	"consilium/internal/base/words"
 	"consilium/model"

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"consilium/internal/base/words"
-	"consilium/internal/core/nnetcall"
+	"consilium/internal/model/nnetcall"
 	"consilium/protocol"
 )
 

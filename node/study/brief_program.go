@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"consilium/internal/base/words"
-	"consilium/internal/core/footprint"
+	"consilium/internal/node/footprint"
 	"consilium/model/plain"
 	"consilium/node/trainer"
 	"consilium/protocol"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"consilium/internal/base/words"
-	"consilium/internal/core/footprint"
+	"consilium/internal/node/footprint"
 	"consilium/paillier"
 	"consilium/protocol"
 )

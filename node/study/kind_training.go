@@ -12,8 +12,8 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"consilium/internal/base/curve"
 	"consilium/internal/base/strict"
+	"consilium/internal/model/curve"
 	"consilium/node/internal/blob"
 )
 

@@ -3,7 +3,7 @@ package study
 import (
 	"testing"
 
-	"consilium/internal/base/defaults"
+	"consilium/internal/node/defaults"
 	"consilium/internal/test/require"
 	"consilium/protocol"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/base/defaults"
+	"consilium/internal/node/defaults"
 	"consilium/internal/test/require"
 	"consilium/protocol"
 )

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/base/defaults"
+	"consilium/internal/node/defaults"
 )
 
 func TestWhichProposalsKeepTheFullestSet(t *testing.T) {

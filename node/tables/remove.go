@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/core/studyfiles"
+	"consilium/internal/node/studyfiles"
 	"consilium/node/record"
 )
 

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"consilium/internal/base/curve"
 	"consilium/internal/base/progress"
 	"consilium/internal/base/words"
+	"consilium/internal/model/curve"
 	"consilium/protocol"
 )
 

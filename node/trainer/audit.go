@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 
 	"consilium/internal/base/progress"
-	"consilium/internal/core/finding"
+	"consilium/internal/node/finding"
 )
 
 // Audit runs a program on altered copies of the hospitals' tables, and adds what it finds to the bundle's Faults. A check that gives

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/core/triallock"
+	"consilium/internal/node/triallock"
 	"consilium/internal/test/require"
 )
 

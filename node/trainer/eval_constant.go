@@ -8,7 +8,7 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/model/ranking"
 	"consilium/protocol"
 )

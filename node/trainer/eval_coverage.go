@@ -3,7 +3,7 @@ package trainer
 import (
 	"slices"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/protocol"
 )
 

@@ -1,6 +1,6 @@
 package trainer
 
-import "consilium/internal/base/curve"
+import "consilium/internal/model/curve"
 
 // Sections of the state in a study that also keeps the best model of the fullest set: see [curve.Fullest].
 const (

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/internal/test/require"
 	"consilium/protocol"
 )

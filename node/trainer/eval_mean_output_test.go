@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/internal/test/require"
 )
 

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/model"
 	"consilium/protocol"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/internal/test/require"
 	"consilium/model"
 	"consilium/node/trainer/trainertest"

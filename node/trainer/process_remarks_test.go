@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/internal/test/require"
 )
 

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/base/curve"
 	"consilium/internal/base/panics"
+	"consilium/internal/model/curve"
 	"consilium/internal/test/require"
 	"consilium/node/internal/released"
 	"consilium/protocol"

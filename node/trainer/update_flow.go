@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/base/curve"
 	"consilium/internal/base/words"
+	"consilium/internal/model/curve"
 	"consilium/model"
 	"consilium/model/analysis/result"
 	"consilium/model/table"

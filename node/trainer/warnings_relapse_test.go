@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 )
 
 func TestAGainThatDidNotLastIsWarnedOf(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"consilium/internal/core/pacing"
+	"consilium/internal/protocol/pacing"
 	"consilium/protocol"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/core/liveness"
+	"consilium/internal/protocol/liveness"
 	"consilium/internal/test/churn"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"consilium/internal/core/newstudy"
-	"consilium/internal/core/pacing"
+	"consilium/internal/node/newstudy"
+	"consilium/internal/protocol/pacing"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/study"

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/app/processor"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/processor"
 	"consilium/paillier/testkey"
 	"consilium/protocol"
 )

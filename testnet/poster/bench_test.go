@@ -5,8 +5,8 @@ import (
 	"log/slog"
 	"testing"
 
-	"consilium/internal/app/processor"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/processor"
 	"consilium/model"
 	"consilium/protocol/interactive"
 	"consilium/protocol/spdz"

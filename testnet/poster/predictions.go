@@ -9,7 +9,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
-	"consilium/internal/app/processor"
+	"consilium/internal/testnet/processor"
 	"consilium/protocol/interactive"
 	"consilium/protocol/spdz"
 	"consilium/testnet"

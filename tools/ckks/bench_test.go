@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/app/processor"
+	"consilium/internal/testnet/processor"
 )
 
 const (

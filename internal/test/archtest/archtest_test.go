@@ -21,16 +21,13 @@ import (
 // releaseKits holds programs that were written against releases, and stay as they are.
 const releaseKits = "testnet/released"
 
-// outside are the rooms that the three arithmetic ones may not call.
-var outside = []string{"consilium/paillier", "consilium/sharing", "consilium/model", "consilium/protocol",
-	"consilium/node", "consilium/testnet", "consilium/cmd"}
-
 // rounds are the two that take a hospital through a study.
 var rounds = []string{"consilium/node/rounds", "consilium/node/programs"}
 
-// rules says, for the folders below a prefix, what the shipped code there may
-// not import directly. The longest matching prefix does not win: every rule
-// whose prefix matches applies.
+var terminal = []string{"consilium/cmd/hospital-node/internal/terminal"}
+
+// rules says what the shipped code below a folder may not import directly, although the order of the layers would allow it. Every rule
+// whose folder matches applies.
 var rules = []struct {
 	under  string
 	except string // a folder below under that the rule leaves alone
@@ -38,9 +35,6 @@ var rules = []struct {
 	ban    []string
 	why    string
 }{
-	{under: "paillier", ban: outside, why: "the cryptosystem is arithmetic only"},
-	{under: "sharing", ban: outside, why: "sharing knows no other room"},
-	{under: "model", ban: outside, why: "models know no network and no protocol"},
 	{under: "paillier", ban: []string{"net", "github.com/libp2p/"}, why: "local steps only"},
 	{under: "sharing", ban: []string{"net", "github.com/libp2p/"}, why: "local steps only"},
 	{under: "model", ban: []string{"net", "github.com/libp2p/"}, why: "local steps only"},
@@ -49,15 +43,13 @@ var rules = []struct {
 	{under: "model/formula", ban: []string{"consilium/model"}, why: "an expression knows no table: its names stand for columns"},
 	{under: "model/table", ban: []string{"consilium/model/analysis", "consilium/model/report"}, why: "a table does not know what is asked"},
 	{under: "model/analysis", ban: []string{"consilium/model/report"}, why: "an answer does not know how it is shown"},
-	{under: "protocol", except: "protocol/cdn", ban: []string{"consilium/node", "consilium/testnet", "consilium/cmd"},
-		why: "imports point from the network to the protocol"},
-	{under: "protocol", ban: []string{"consilium/model"}, except: "protocol/spdz",
+	{under: "protocol", ban: []string{"consilium/model", "consilium/internal/model"}, except: "protocol/spdz",
 		why: "a round sums integers; it does not know what they mean"},
 	{under: "protocol", ban: []string{"github.com/libp2p/", "net", "os", "time", "log", "log/slog", "crypto/rand"},
 		why: "the round is a pure machine: no network, disk, clock, log or random source of its own"},
 	{under: "protocol", except: "protocol/protocoltest", ban: []string{"sync", "sync/atomic", "math/rand", "math/rand/v2"},
 		why: "the round is a pure machine: one caller, randomness handed in"},
-	{under: "internal/core/pacing", ban: []string{"consilium/node", "consilium/testnet", "net", "os", "sync", "math/rand", "crypto/rand"},
+	{under: "internal/protocol/pacing", ban: []string{"net", "os", "sync", "math/rand", "crypto/rand"},
 		why: "nodes and simulators share these rules, so they are as pure as a round"},
 	{under: "node/bulk", ban: rounds, why: "parts know no study"},
 	{under: "node/record", ban: []string{"consilium/node/study", "consilium/node/service", "consilium/protocol", "consilium/model",
@@ -74,19 +66,19 @@ var rules = []struct {
 		why: "the experiments are built on the testnet"},
 	{under: "protocol", alone: true, ban: []string{"consilium/paillier", "consilium/sharing"},
 		why: "a round does not know how updates are hidden"},
-	{under: "node", ban: []string{"consilium/testnet", "consilium/cmd", "consilium/protocol/protocoltest"},
-		why: "a node does not know that it is tested"},
-	{under: "testnet", ban: []string{"consilium/cmd"}, why: "the command line is on top"},
-	{under: "cmd/hospital-node/internal", ban: []string{"github.com/spf13/", "consilium/internal/app/terminal", "consilium/testnet"},
-		why: "flags, printing and the testnet's control stay in the command"},
+	{under: "node", ban: []string{"consilium/protocol/protocoltest"}, why: "a node does not know that it is tested"},
+	{under: "cmd/hospital-node/internal", ban: []string{"github.com/spf13/", "consilium/testnet"},
+		why: "flags and the testnet's control stay in the command"},
+	{under: "cmd/hospital-node/internal/daemon", ban: terminal, why: "printing stays in the command"},
+	{under: "cmd/hospital-node/internal/home", ban: terminal, why: "printing stays in the command"},
 }
 
 // libp2pRooms are the only folders that may import libp2p; the decoders and
 // the store below node live apart from it, so that fuzzing them builds fast.
 var libp2pRooms = map[string]bool{"node": true, "node/bulk": true, "node/internal/driver": true, "node/programs": true,
 	"node/service": true, "node/joining": true, "node/internal/streams": true, "node/internal/attachments": true,
-	"node/internal/binding": true, "internal/base/lobbyhost": true,
-	"internal/base/simhost": true, "node/nodetest": true, "testnet": true, "testnet/internal/rig": true}
+	"node/internal/binding": true, "internal/node/lobbyhost": true,
+	"internal/node/simhost": true, "node/nodetest": true, "testnet": true, "testnet/internal/rig": true}
 
 func TestImportDirections(t *testing.T) {
 	root := module.Root(t)

@@ -67,7 +67,7 @@ func TestExportedNamesAreListed(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(found)) {
 		switch dir, _, _ := strings.Cut(name, "."); {
 		case !slices.Contains(recommended, dir):
-			t.Errorf("%s is new, but the API of %s is frozen: unexport it, or move it to internal/core", name, dir)
+			t.Errorf("%s is new, but the API of %s is frozen: unexport it, or move it below internal", name, dir)
 		case golden.Update():
 			listed = append(listed, name)
 		default:

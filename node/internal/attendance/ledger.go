@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/base/lag"
+	"consilium/internal/node/health"
 	"consilium/node"
 	"consilium/node/rounds"
 	"consilium/node/study"
@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	waitsFile = "waits.json"     // in the folder of a study: a lag.Waits
+	waitsFile = "waits.json"     // in the folder of a study: a health.Waits
 	saveEvery = 10 * time.Second // a crash loses the waits since then
 
 	// A connected hospital is left out once it has missed this many sums, over this long. One that returns needs a moment to catch up.
@@ -25,17 +25,17 @@ const (
 	minMissedTime = 10 * time.Second
 )
 
-// Ledger follows the rounds of a running study, and keeps this hospital's lag.Report. It is not safe for concurrent use.
+// Ledger follows the rounds of a running study, and keeps this hospital's health.Lag. It is not safe for concurrent use.
 type Ledger struct {
 	hospital *node.Hospital
 	study    *study.Study
 	approved func(protocol.Party) bool
 
-	report  lag.Report
+	report  health.Lag
 	streaks []streak // by party
 	next    uint64   // the round after the latest that has ended here
 
-	saved   *lag.Waits
+	saved   *health.Waits
 	savedAt time.Time
 }
 
@@ -54,7 +54,7 @@ func NewLedger(h *node.Hospital, s *study.Study, approved func(protocol.Party) b
 		hospital: h,
 		study:    s,
 		approved: approved,
-		report:   lag.Report{Waited: waits},
+		report:   health.Lag{Waited: waits},
 		streaks:  make([]streak, h.Parties()+1),
 		saved:    waits,
 		savedAt:  time.Now(),
@@ -62,7 +62,7 @@ func NewLedger(h *node.Hospital, s *study.Study, approved func(protocol.Party) b
 }
 
 // Observe records a step of the study, and returns the report as it stands.
-func (l *Ledger) Observe(p rounds.Progress) lag.Report {
+func (l *Ledger) Observe(p rounds.Progress) health.Lag {
 	if p.Finished != nil {
 		l.addWaits(p)
 		l.countSum(p.Finished)
@@ -74,7 +74,7 @@ func (l *Ledger) Observe(p rounds.Progress) lag.Report {
 }
 
 func (l *Ledger) addWaits(p rounds.Progress) {
-	waits := &lag.Waits{Total: p.Finished.Seconds, For: map[string]float64{}}
+	waits := &health.Waits{Total: p.Finished.Seconds, For: map[string]float64{}}
 	if earlier := l.report.Waited; earlier != nil {
 		waits.Total += earlier.Total
 		maps.Copy(waits.For, earlier.For)
@@ -112,7 +112,7 @@ func (l *Ledger) countSum(r *rounds.RoundReport) {
 		if !s.extend(h.IsConnected(party) && l.contributes(party), time.Now()) {
 			continue
 		}
-		out := lag.LeftOut{Hospital: h.Name(party), Sums: s.sums}
+		out := health.LeftOut{Hospital: h.Name(party), Sums: s.sums}
 		l.report.LeftOut = append(l.report.LeftOut, out)
 		if s.sums >= 10*s.logged {
 			s.logged = s.sums
@@ -155,8 +155,8 @@ func (l *Ledger) Save() {
 }
 
 // ReadWaits returns how long the rounds of a study have waited at this hospital, or nil if that is not known.
-func ReadWaits(home string, s *study.Study) *lag.Waits {
-	waits := &lag.Waits{}
+func ReadWaits(home string, s *study.Study) *health.Waits {
+	waits := &health.Waits{}
 	if data, err := durable.ReadFile(waitsPath(home, s)); err != nil || json.Unmarshal(data, waits) != nil {
 		return nil
 	}

@@ -7,9 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"consilium/internal/base/health"
-	"consilium/internal/base/lag"
-	"consilium/internal/base/pause"
+	"consilium/internal/node/health"
 	"consilium/node"
 	"consilium/node/roster"
 	"consilium/node/rounds"
@@ -27,11 +25,11 @@ type Condition struct {
 	// TrainingRound is the round of training that is being summed or evaluated, from 1. It is 0 in studies without a learning
 	// curve. The protocol's rounds run ahead of it, since they also prepare, evaluate and retry.
 	TrainingRound int
-	Paused        *pause.Pause     // nil while enough hospitals are online
+	Paused        *health.Pause    // nil while enough hospitals are online
 	Waiting       []protocol.Party // the other hospitals that hold up the round
 	Health        *health.Report   // nil once the study has ended
 
-	lag.Report
+	health.Lag
 }
 
 // View is what a hospital knows about the members, apart from the messages of the round.
@@ -71,7 +69,7 @@ func Direct(h *node.Hospital, studyScheme string) View {
 }
 
 // PauseOfAll returns the pause of a key ceremony, which needs a connection to every member, or nil.
-func PauseOfAll(h *node.Hospital) *pause.Pause {
+func PauseOfAll(h *node.Hospital) *health.Pause {
 	paused, _ := Direct(h, "").pause(h.Parties(), protocol.Set{})
 	return paused
 }
@@ -88,7 +86,7 @@ type Tracker struct {
 	trainingRound int
 	lastSum       protocol.Set // the hospitals in it; empty before the first
 	lastEnd       time.Time    // of a round
-	lag           lag.Report
+	lag           health.Lag
 	pace          pace
 	noUpdateSince time.Time // see health.Report
 	resumedRound  uint64    // in which the running attempt began
@@ -129,7 +127,7 @@ func (t *Tracker) Observe(p rounds.Progress, now time.Time) {
 }
 
 // ObserveLag records what this hospital has observed of stragglers.
-func (t *Tracker) ObserveLag(r lag.Report) {
+func (t *Tracker) ObserveLag(r health.Lag) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.lag = r
@@ -167,7 +165,7 @@ func (t *Tracker) Condition(v View, now time.Time) Condition {
 }
 
 // obstacles returns why no round can end, if that is so, and the hospitals that hold up the study.
-func (t *Tracker) obstacles(p rounds.Progress, v View, now time.Time) (*pause.Pause, protocol.Set) {
+func (t *Tracker) obstacles(p rounds.Progress, v View, now time.Time) (*health.Pause, protocol.Set) {
 	required := requiredByEarlierSums(v.Roster, p.Missed)
 	if now.Sub(t.lastEnd) < minStandstill {
 		// Every round waits for somebody for a moment. Only a hospital that was lost since the last sum is worth naming.
@@ -175,7 +173,7 @@ func (t *Tracker) obstacles(p rounds.Progress, v View, now time.Time) (*pause.Pa
 	}
 
 	if p.Status.Exhausted {
-		return &pause.Pause{
+		return &health.Pause{
 			Online:    v.Available().Len(),
 			Hospitals: v.Participants.Len(),
 			Needed:    Needed(v.Roster.Thresholds(), p.Smallest),
@@ -204,7 +202,7 @@ func (v View) Available() protocol.Set {
 }
 
 // pause returns why the study cannot continue and which hospitals it lacks, or nil if the available ones can complete a sum.
-func (v View) pause(smallest int, required protocol.Set) (_ *pause.Pause, missing protocol.Set) {
+func (v View) pause(smallest int, required protocol.Set) (_ *health.Pause, missing protocol.Set) {
 	available := v.Available()
 	needed := Needed(v.Roster.Thresholds(), smallest)
 	candidates := v.Participants
@@ -224,7 +222,7 @@ func (v View) pause(smallest int, required protocol.Set) (_ *pause.Pause, missin
 		needed = available.Len() + required.Len() + lacking
 	}
 
-	p := &pause.Pause{Online: available.Len(), Hospitals: candidates.Len(), Needed: needed, Missing: v.Roster.Names(missing.Parties())}
+	p := &health.Pause{Online: available.Len(), Hospitals: candidates.Len(), Needed: needed, Missing: v.Roster.Names(missing.Parties())}
 	if incompatible := missing.And(v.Online).And(v.Incompatible); incompatible.Len() > 0 {
 		p.Incompatible = v.Roster.Names(incompatible.Parties())
 	}
@@ -235,9 +233,9 @@ func (v View) pause(smallest int, required protocol.Set) (_ *pause.Pause, missin
 }
 
 // pauseFor returns the pause of a round that has enough hospitals online, but needs particular ones.
-func (v View) pauseFor(indispensable, lost protocol.Set) *pause.Pause {
+func (v View) pauseFor(indispensable, lost protocol.Set) *health.Pause {
 	online := v.Available().Minus(indispensable).Len()
-	return &pause.Pause{
+	return &health.Pause{
 		Online:        online,
 		Hospitals:     v.Participants.Len(),
 		Needed:        online + 1,

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"consilium/internal/base/health"
+	"consilium/internal/node/health"
 	"consilium/node/rounds"
 	"consilium/protocol"
 )

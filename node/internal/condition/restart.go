@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"consilium/internal/base/health"
+	"consilium/internal/node/health"
 	"consilium/node/identity"
 	"consilium/node/rounds"
 )

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/base/health"
+	"consilium/internal/node/health"
 	"consilium/internal/test/require"
 	"consilium/node/nodetest"
 	"consilium/node/rounds"

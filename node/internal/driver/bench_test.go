@@ -13,7 +13,7 @@ import (
 
 	"consilium/internal/test/require"
 
-	"consilium/internal/app/processor"
+	"consilium/internal/testnet/processor"
 	"consilium/paillier/testkey"
 	"consilium/protocol"
 	"consilium/protocol/scheme"

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/core/evidence"
+	"consilium/internal/node/evidence"
 )
 
 // EvidenceDir is the folder in a node's home directory that holds proofs of misbehaviour. Anybody with the roster can verify them.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/core/pacing"
+	"consilium/internal/protocol/pacing"
 	"consilium/node"
 	"consilium/node/bulk"
 	"consilium/node/internal/ratchet"

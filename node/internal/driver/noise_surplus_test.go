@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/core/pacing"
+	"consilium/internal/protocol/pacing"
 	"consilium/internal/test/long"
 	"consilium/protocol"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"consilium/internal/core/pacing"
+	"consilium/internal/protocol/pacing"
 	"consilium/protocol"
 )
 

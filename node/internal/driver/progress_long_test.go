@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/core/liveness"
+	"consilium/internal/protocol/liveness"
 	"consilium/internal/test/churn"
 	"consilium/internal/test/long"
 	"consilium/protocol"

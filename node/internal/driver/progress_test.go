@@ -13,7 +13,7 @@ import (
 
 	"filippo.io/age"
 
-	"consilium/internal/core/liveness"
+	"consilium/internal/protocol/liveness"
 	"consilium/internal/test/churn"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/core/copied"
+	"consilium/internal/node/copied"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 

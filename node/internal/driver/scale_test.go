@@ -12,11 +12,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/app/processor"
 	"consilium/internal/base/durable"
-	"consilium/internal/base/simhost"
+	"consilium/internal/node/simhost"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/processor"
 	"consilium/node"
 	"consilium/node/internal/quantise"
 	"consilium/protocol"

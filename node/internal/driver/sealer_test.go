@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/base/simhost"
+	"consilium/internal/node/simhost"
 	"consilium/internal/test/long"
 	"consilium/protocol"
 )

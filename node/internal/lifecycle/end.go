@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"consilium/internal/base/panics"
-	"consilium/internal/core/studyfiles"
+	"consilium/internal/node/studyfiles"
 	"consilium/node"
 )
 

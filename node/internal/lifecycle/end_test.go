@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/base/health"
+	"consilium/internal/node/health"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/protocol"

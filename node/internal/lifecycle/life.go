@@ -14,8 +14,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"consilium/internal/base/health"
 	"consilium/internal/base/panics"
+	"consilium/internal/node/health"
 	"consilium/node"
 	"consilium/node/internal/condition"
 	"consilium/node/job"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"consilium/internal/core/evidence"
+	"consilium/internal/node/evidence"
 	"consilium/node/internal/events"
 	"consilium/node/internal/restore"
 	"consilium/node/record"

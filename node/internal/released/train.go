@@ -8,7 +8,7 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/base/optimiser"
+	"consilium/internal/model/optimiser"
 	"consilium/node/internal/lowrank"
 	"consilium/node/internal/quantise"
 )

@@ -4,9 +4,9 @@ import (
 	"context"
 	"log/slog"
 
-	"consilium/internal/base/curve"
 	"consilium/internal/base/panics"
 	"consilium/internal/base/progress"
+	"consilium/internal/model/curve"
 	"consilium/node/rounds"
 	"consilium/node/study"
 )

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"consilium/internal/base/curve"
 	"consilium/internal/base/durable"
+	"consilium/internal/model/curve"
 )
 
 // journalFile, in the folder of a study, has a line for each entry. It is not synced: a crash may cost the last points of this

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/internal/test/require"
 )
 

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"slices"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 )
 
 // LacksOwnFigures reports whether a finished training keeps two models, and this hospital has not evaluated both.

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/base/carry"
-	"consilium/internal/base/curve"
-	"consilium/internal/base/lbfgs"
+	"consilium/internal/model/carry"
+	"consilium/internal/model/curve"
+	"consilium/internal/model/lbfgs"
 	"consilium/model/analysis"
 	"consilium/model/report"
 	"consilium/node/internal/driver"

@@ -1,7 +1,7 @@
 package training
 
 import (
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/node/rounds"
 	"consilium/protocol"
 )

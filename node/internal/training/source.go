@@ -1,7 +1,7 @@
 package training
 
 import (
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/model/report"
 	"consilium/node"
 	"consilium/node/internal/attendance"

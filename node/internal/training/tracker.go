@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"consilium/internal/base/curve"
 	"consilium/internal/base/panics"
 	"consilium/internal/base/words"
+	"consilium/internal/model/curve"
 	"consilium/node"
 	"consilium/node/rounds"
 	"consilium/protocol"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"consilium/internal/app/processor"
+	"consilium/internal/testnet/processor"
 	"consilium/protocol/interactive"
 	"consilium/protocol/protocoltest/interactivetest"
 	"consilium/protocol/spdz"

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/app/processor"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/processor"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/protocol/protocoltest/interactivetest"

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/app/cohort"
 	"consilium/internal/test/long"
 	"consilium/internal/test/realdata"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/cohort"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/protocol/protocoltest/interactivetest"

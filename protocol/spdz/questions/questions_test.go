@@ -3,10 +3,10 @@ package questions_test
 import (
 	"testing"
 
-	"consilium/internal/app/cohort"
 	"consilium/internal/test/cases"
 	"consilium/internal/test/realdata"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/cohort"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/protocol/interactive"

@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/node/job"

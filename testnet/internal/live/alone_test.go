@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/base/carry"
-	"consilium/internal/base/curve"
+	"consilium/internal/model/carry"
+	"consilium/internal/model/curve"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/analysis"

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"consilium/internal/base/curve"
 	"consilium/internal/base/words"
+	"consilium/internal/model/curve"
 	"consilium/node/results"
 	"consilium/node/service"
 	"consilium/testnet/internal/standing"

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/node/proposal"
 	"consilium/node/service"
 )

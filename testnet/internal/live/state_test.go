@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/base/pause"
+	"consilium/internal/node/health"
 	"consilium/internal/test/require"
 	"consilium/node/proposal"
 	"consilium/node/rounds"
@@ -97,7 +97,7 @@ func TestLogTellsADropoutBeforeItsUpdateFromOneAfter(t *testing.T) {
 
 	s.begin(6, three...)
 	s.setState(3, "pause")
-	s.setOverview(overview{study: &service.Listed{Name: "heart", State: proposal.Running, Paused: &pause.Pause{Online: 2, Hospitals: 4, Needed: 3}}})
+	s.setOverview(overview{study: &service.Listed{Name: "heart", State: proposal.Running, Paused: &health.Pause{Online: 2, Hospitals: 4, Needed: 3}}})
 	expectAll(t, s.render(t, ""), `<h1 class="warning">Paused: 2 of 4 hospitals are online, and 3 are needed.</h1>`)
 
 	s.setState(3, standing.Running)

@@ -7,8 +7,8 @@ import (
 	"html/template"
 	"slices"
 
-	"consilium/internal/base/curve"
 	"consilium/internal/base/words"
+	"consilium/internal/model/curve"
 )
 
 // Widths of the grid of who was in which round.

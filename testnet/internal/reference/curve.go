@@ -3,7 +3,7 @@ package reference
 import (
 	"slices"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/model"
 	"consilium/protocol"
 )

@@ -3,7 +3,7 @@ package reference
 import (
 	"context"
 
-	"consilium/internal/base/carry"
+	"consilium/internal/model/carry"
 	"consilium/model/analysis"
 	"consilium/model/table"
 )

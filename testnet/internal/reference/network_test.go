@@ -5,8 +5,8 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
-	"consilium/internal/app/cohort"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/cohort"
 	"consilium/model/analysis"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/node/rounds"
 	"consilium/protocol"
 )

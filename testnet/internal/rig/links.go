@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"consilium/internal/app/input"
+	"consilium/internal/testnet/input"
 	"consilium/protocol"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/marcopolo/simnet"
 
-	"consilium/internal/base/simhost"
+	"consilium/internal/node/simhost"
 	"consilium/node"
 	"consilium/protocol"
 )

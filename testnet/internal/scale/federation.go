@@ -17,7 +17,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"consilium/internal/app/ports"
+	"consilium/internal/testnet/ports"
 	"consilium/testnet/internal/rig"
 )
 

@@ -14,9 +14,9 @@ import (
 	"sync"
 	"time"
 
-	"consilium/internal/app/input"
 	"consilium/internal/base/words"
-	"consilium/internal/core/footprint"
+	"consilium/internal/node/footprint"
+	"consilium/internal/testnet/input"
 	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"

@@ -1,7 +1,7 @@
 package sim
 
 import (
-	"consilium/internal/core/pacing"
+	"consilium/internal/protocol/pacing"
 	"consilium/model"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"consilium/internal/app/input"
+	"consilium/internal/testnet/input"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/testnet/internal/rig"

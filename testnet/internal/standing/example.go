@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"consilium/internal/app/input"
-	"consilium/internal/app/studytext"
 	"consilium/internal/base/durable"
-	"consilium/internal/core/nnetcall"
+	"consilium/internal/model/nnetcall"
+	"consilium/internal/testnet/input"
+	"consilium/internal/testnet/studytext"
 	"consilium/model/table"
 )
 

@@ -12,10 +12,10 @@ import (
 	"slices"
 	"sync"
 
-	"consilium/internal/app/cohort"
-	"consilium/internal/app/input"
-	"consilium/internal/app/ports"
 	"consilium/internal/base/durable"
+	"consilium/internal/testnet/cohort"
+	"consilium/internal/testnet/input"
+	"consilium/internal/testnet/ports"
 	"consilium/model"
 	"consilium/node"
 	"consilium/node/identity"

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/app/rehearsal"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/rehearsal"
 	"consilium/node/service"
 )
 

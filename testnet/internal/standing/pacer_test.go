@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/app/rehearsal"
+	"consilium/internal/testnet/rehearsal"
 	"consilium/protocol"
 	"consilium/testnet/internal/rig"
 )

@@ -11,10 +11,10 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/app/cohort"
-	"consilium/internal/app/input"
-	"consilium/internal/app/rehearsal"
 	"consilium/internal/base/words"
+	"consilium/internal/testnet/cohort"
+	"consilium/internal/testnet/input"
+	"consilium/internal/testnet/rehearsal"
 	"consilium/node/invitation"
 	"consilium/node/service"
 	"consilium/node/study"

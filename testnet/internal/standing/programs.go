@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/app/input"
+	"consilium/internal/testnet/input"
 	"consilium/node"
 	"consilium/node/study"
 	"consilium/protocol"

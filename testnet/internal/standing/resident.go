@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"consilium/internal/app/input"
+	"consilium/internal/testnet/input"
 	"consilium/node"
 	"consilium/node/service"
 	"consilium/protocol"

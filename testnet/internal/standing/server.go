@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/app/input"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/socket"
+	"consilium/internal/testnet/input"
 	"consilium/protocol/protocoltest"
 )
 

@@ -18,10 +18,10 @@ import (
 	"syscall"
 	"testing"
 
-	"consilium/internal/app/cohort"
-	"consilium/internal/app/ports"
 	"consilium/internal/base/durable"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/cohort"
+	"consilium/internal/testnet/ports"
 	"consilium/node"
 	"consilium/node/proposal"
 	"consilium/node/roster"

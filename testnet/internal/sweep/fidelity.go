@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/core/turns"
+	"consilium/internal/node/turns"
 	"consilium/testnet/internal/availability"
 )
 

@@ -3,8 +3,8 @@ package sweep
 import (
 	"strings"
 
-	"consilium/internal/base/curve"
 	"consilium/internal/base/words"
+	"consilium/internal/model/curve"
 	"consilium/model/analysis"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/app/cohort"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/cohort"
 	"consilium/node/study"
 )
 

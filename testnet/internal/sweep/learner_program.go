@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/model/table"
 	"consilium/node/rounds"
 	"consilium/node/trainer"

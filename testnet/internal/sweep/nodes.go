@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"consilium/internal/base/simhost"
+	"consilium/internal/node/simhost"
 	"consilium/node"
 	"consilium/node/roster"
 	"consilium/node/rounds"

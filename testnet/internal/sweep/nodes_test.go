@@ -8,9 +8,9 @@ import (
 
 	"gonum.org/v1/gonum/stat"
 
-	"consilium/internal/app/cohort"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/cohort"
 	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/node/trainer"

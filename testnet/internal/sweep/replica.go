@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/core/pacing"
+	"consilium/internal/protocol/pacing"
 	"consilium/model"
 	"consilium/node/rounds"
 	"consilium/protocol"

@@ -10,8 +10,8 @@ import (
 
 	"gonum.org/v1/gonum/stat"
 
-	"consilium/internal/base/curve"
 	"consilium/internal/base/durable"
+	"consilium/internal/model/curve"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/internal/test/require"
 	"consilium/testnet/internal/availability"
 )

@@ -12,7 +12,7 @@ import (
 
 	"consilium/internal/base/page"
 	"consilium/internal/base/words"
-	"consilium/internal/core/footprint"
+	"consilium/internal/node/footprint"
 	"consilium/protocol"
 )
 

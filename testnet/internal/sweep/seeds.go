@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"consilium/internal/core/holdout"
-	"consilium/internal/core/nnetcall"
+	"consilium/internal/model/holdout"
+	"consilium/internal/model/nnetcall"
 	"consilium/model/disclosure"
 	"consilium/model/table"
 )

@@ -12,9 +12,9 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/base/curve"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
+	"consilium/internal/model/curve"
 	"consilium/node"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"consilium/internal/app/input"
 	"consilium/internal/base/words"
+	"consilium/internal/testnet/input"
 	"consilium/node/study"
 	"consilium/protocol/protocoltest"
 	"consilium/testnet/internal/availability"

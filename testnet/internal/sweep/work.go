@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/internal/core/footprint"
+	"consilium/internal/node/footprint"
 	"consilium/model"
 	"consilium/node/identity"
 	"consilium/node/rounds"

@@ -7,8 +7,8 @@ import (
 
 	"github.com/gtank/ristretto255"
 
-	"consilium/internal/app/processor"
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/processor"
 	"consilium/protocol/interactive"
 	"consilium/protocol/protocoltest/interactivetest"
 )

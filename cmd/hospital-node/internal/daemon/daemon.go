@@ -10,8 +10,8 @@ import (
 	"net/http"
 
 	"consilium/cmd/hospital-node/internal/home"
-	"consilium/internal/base/serving"
 	"consilium/internal/base/words"
+	"consilium/internal/node/serving"
 	"consilium/node"
 	"consilium/node/page"
 	"consilium/node/proposal"

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"consilium/cmd/hospital-node/internal/home"
-	"consilium/internal/base/keyrequest"
+	"consilium/internal/node/keyrequest"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/record"

@@ -19,9 +19,9 @@ import (
 
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/durable"
-	"consilium/internal/base/lobbyhost"
-	"consilium/internal/base/stretch"
-	"consilium/internal/core/studyfiles"
+	"consilium/internal/node/lobbyhost"
+	"consilium/internal/node/stretch"
+	"consilium/internal/node/studyfiles"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/invitation"

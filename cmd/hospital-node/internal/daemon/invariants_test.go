@@ -13,8 +13,8 @@ import (
 
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/durable"
-	"consilium/internal/core/books"
-	"consilium/internal/core/studyfiles"
+	"consilium/internal/node/books"
+	"consilium/internal/node/studyfiles"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/invitation"

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"consilium/cmd/hospital-node/internal/home"
-	"consilium/internal/core/copied"
+	"consilium/internal/node/copied"
 	"consilium/node"
 	"consilium/node/invitation"
 	"consilium/node/joining"

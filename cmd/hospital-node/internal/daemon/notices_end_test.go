@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/core/books"
+	"consilium/internal/node/books"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/proposal"

@@ -13,7 +13,7 @@ import (
 
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/durable"
-	"consilium/internal/core/books"
+	"consilium/internal/node/books"
 	"consilium/internal/test/require"
 	"consilium/node/backup"
 	"consilium/node/policy"

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"consilium/cmd/hospital-node/internal/home"
-	"consilium/internal/base/curve"
-	"consilium/internal/base/pause"
-	"consilium/internal/core/books"
+	"consilium/internal/model/curve"
+	"consilium/internal/node/books"
+	"consilium/internal/node/health"
 	"consilium/internal/test/require"
 	"consilium/node/invitation"
 	"consilium/node/proposal"
@@ -139,7 +139,7 @@ func (s *schedule) decide(h *hospital, name string) {
 
 // mayWaitForGood reports whether a pause is one of the exceptions to the promise of progress (docs/dropouts.md), and names a hospital
 // that has lost its log or will never come back to the study.
-func (s *schedule) mayWaitForGood(p *pause.Pause, decisions []service.Decision) bool {
+func (s *schedule) mayWaitForGood(p *health.Pause, decisions []service.Decision) bool {
 	if p == nil || !p.Indispensable && p.EarlierStudy == "" && len(p.Lost) == 0 {
 		return false
 	}

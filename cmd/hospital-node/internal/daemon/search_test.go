@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"consilium/cmd/hospital-node/internal/home"
-	"consilium/internal/base/simhost"
+	"consilium/internal/node/simhost"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/service"

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/base/simhost"
+	"consilium/internal/node/simhost"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/proposal"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/internal/core/studyfiles"
+	"consilium/internal/node/studyfiles"
 	"consilium/node/store"
 	"consilium/node/tables"
 )

@@ -6,9 +6,9 @@ import (
 	"io/fs"
 	"slices"
 
-	"consilium/internal/core/books"
-	"consilium/internal/core/removal"
-	"consilium/internal/core/studyfiles"
+	"consilium/internal/node/books"
+	"consilium/internal/node/removal"
+	"consilium/internal/node/studyfiles"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/proposal"

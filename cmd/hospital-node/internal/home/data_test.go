@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/core/books"
+	"consilium/internal/node/books"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/identity"

@@ -7,8 +7,8 @@ import (
 	"maps"
 	"slices"
 
-	"consilium/internal/base/keyrequest"
 	"consilium/internal/base/words"
+	"consilium/internal/node/keyrequest"
 	"consilium/node/roster"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/base/keyrequest"
+	"consilium/internal/node/keyrequest"
 )
 
 // A hospital that has only agreed to a key is not presented as its proposer.

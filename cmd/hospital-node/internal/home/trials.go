@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"os"
 
-	"consilium/internal/core/studyfiles"
-	"consilium/internal/core/triallock"
+	"consilium/internal/node/studyfiles"
+	"consilium/internal/node/triallock"
 	"consilium/node/proposal"
 	"consilium/node/service"
 	"consilium/node/tables"

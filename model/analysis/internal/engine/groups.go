@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/base/na"
+	"consilium/internal/model/na"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/disclosure"
 	"consilium/model/formula"

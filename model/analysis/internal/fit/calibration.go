@@ -3,7 +3,7 @@ package fit
 import (
 	"math"
 
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/analysis/result"

@@ -3,7 +3,7 @@ package nnet
 import (
 	"testing"
 
-	"consilium/internal/base/carry"
+	"consilium/internal/model/carry"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
 	"consilium/model/table"

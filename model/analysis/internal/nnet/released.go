@@ -1,7 +1,7 @@
 package nnet
 
 import (
-	"consilium/internal/base/curve"
+	"consilium/internal/model/curve"
 	"consilium/model/analysis/internal/engine"
 )
 
