@@ -19,10 +19,11 @@ var (
 	codeOfOld = filepath.Join(root, "testnet", "released") // programs of users
 )
 
-// TestTheMapLeadsToCode: docs/architecture.md and docs/home.md name what is declared. Where a row begins with a file, it goes on with
+// TestTheMapLeadsToCode: docs/architecture.md and docs/operations.md name what is declared. Where a row begins with a file, it goes on with
 // functions there.
 func TestTheMapLeadsToCode(t *testing.T) {
-	text := read(t, filepath.Join(root, "docs", "architecture.md")) + read(t, filepath.Join(root, "docs", "home.md"))
+	_, homeFiles, _ := strings.Cut(read(t, filepath.Join(root, "docs", "operations.md")), "## The files of a home")
+	text := read(t, filepath.Join(root, "docs", "architecture.md")) + homeFiles
 	names := map[string]bool{}
 	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		switch {
@@ -40,7 +41,7 @@ func TestTheMapLeadsToCode(t *testing.T) {
 	require.NoError(t, err)
 	for _, m := range quoted.FindAllStringSubmatch(text, -1) {
 		if name := codeName.FindStringSubmatch(m[1]); name != nil && !names[name[1]] {
-			t.Errorf("docs/architecture.md or docs/home.md names %s, which is not declared", m[1])
+			t.Errorf("docs/architecture.md or docs/operations.md names %s, which is not declared", m[1])
 		}
 	}
 	has := func(file, name string) {
