@@ -11,6 +11,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/internal/model/outcome"
 	"consilium/internal/node/catalogue"
+	"consilium/internal/node/snapshot"
 	"consilium/internal/testnet/cohort"
 	"consilium/model/table"
 	"consilium/node/service"
@@ -99,7 +100,7 @@ func (p *flagProposal) findDictionary(ctx context.Context) (proposedDictionary, 
 }
 
 func (p *flagProposal) draftFromTable(ctx context.Context, keepsSpelling bool) (proposedDictionary, error) {
-	own, err := currentMapping(p.home)
+	own, err := snapshot.Mapping(ctx, p.home)
 	if err != nil {
 		err = fmt.Errorf("%s needs a dictionary, or a table to draft it from: %w", kindLabels[p.design.kind], err)
 		return proposedDictionary{}, &usageError{err}
@@ -134,18 +135,6 @@ func (p *flagProposal) addOwnColumns(ctx context.Context) (wider proposedDiction
 	text, err := (&cohort.Cohort{Dictionary: added}).SourceDictionary()
 	wider.text = slices.Concat(wider.text, []byte("\n"), text)
 	return wider, err == nil && wider.added != nil
-}
-
-// currentMapping returns the table that a new study would read: the home's current snapshot, or else the source that it names.
-func currentMapping(home string) (*table.Mapping, error) {
-	all, current, err := tables.Snapshots(home)
-	if err != nil {
-		return nil, err
-	}
-	if at := slices.IndexFunc(all, func(t tables.Table) bool { return t.Hash == current }); at >= 0 {
-		return all[at].Mapping()
-	}
-	return findMapping(&dataCheckFlags{home: home})
 }
 
 func isRegularFile(path string) bool {

@@ -11,13 +11,10 @@ import (
 	"consilium/internal/base/words"
 	"consilium/internal/model/nnetcall"
 	"consilium/internal/node/catalogue"
-	"consilium/internal/node/defaults"
 	"consilium/internal/node/newstudy"
-	"consilium/internal/node/studyfiles"
+	"consilium/internal/node/snapshot"
 	"consilium/internal/testnet/studytext"
 	"consilium/model/table"
-	"consilium/node"
-	"consilium/node/proposal"
 	"consilium/node/study"
 )
 
@@ -38,8 +35,7 @@ func (p *flagProposal) findRepeated(ctx context.Context, typed design) map[strin
 	rewritten := map[string]*studyFolder{string(p.dictionary.text): p.folder} // by dictionary
 	for _, e := range slices.Backward(studies.Entries) {
 		spec := e.Study.Spec
-		isDeleted := studyfiles.IsDeleted(node.StudyDir(p.home, e.Study.Hash)) && spec.Privacy == nil
-		if e.State == proposal.Over || isDeleted || !e.Study.Approved().Has(e.Self) {
+		if !e.Answers(catalogue.Request{Ask: true}) {
 			continue
 		}
 
@@ -140,7 +136,7 @@ func (p *flagProposal) rewrite(ctx context.Context, typed design, dictionary []b
 	if folder.program = p.folder.program; folder.program != nil {
 		err = os.WriteFile(filepath.Join(folder.path, packedProgramFile), folder.program.Encode(), 0o600)
 	} else if typed.kind == outcomeKind {
-		own, _ = currentMapping(p.home) // as in assemble
+		own, _ = snapshot.Mapping(ctx, p.home) // as in assemble
 	}
 	if err != nil || folder.writeStudy(&typed, proposedDictionary{text: dictionary}.read(ctx, folder, own)) != nil {
 		folder.remove()
@@ -152,38 +148,20 @@ func (p *flagProposal) rewrite(ctx context.Context, typed design, dictionary []b
 // wasProposedAs reports whether a stored study has the folder's program and its study file, apart from the defaults that a node adds.
 func (f *studyFolder) wasProposedAs(e *catalogue.Entry) bool {
 	written, err := os.ReadFile(f.studyFile())
-	if err != nil {
+	if err != nil || f.program != nil && !f.hasSourcesOf(e) {
 		return false
 	}
 
-	texts := append([][]byte{written}, f.equivalent...)
-	if f.program != nil {
-		texts = f.programVersions(e)
-	}
-	stored := e.Study.Proposal.Files[proposal.StudyFile]
-	return slices.ContainsFunc(texts, func(text []byte) bool { return defaults.IsProposalOf(stored, text) })
+	wasWritten := func(text []byte) bool { return e.WasWrittenAs(text, newstudy.Keys{}) }
+	return wasWritten(written) || slices.ContainsFunc(f.equivalent, wasWritten)
 }
 
-// programVersions returns what a node may have made of the folder's study file, if a stored study has the same sources. Their packs may
-// differ, since the program was tried with other variables.
-func (f *studyFolder) programVersions(e *catalogue.Entry) (texts [][]byte) {
+// hasSourcesOf reports whether a stored study runs the folder's program. Their packs may differ, since the program was tried with other
+// variables.
+func (f *studyFolder) hasSourcesOf(e *catalogue.Entry) bool {
 	if e.Study.Spec.Kind() != study.Program {
-		return nil
+		return false
 	}
 	stored, err := e.Study.Spec.ExternalPlan(e.Roster.Thresholds())
-	if err != nil || fmt.Sprint(stored.Run, stored.Files, stored.Blobs) != fmt.Sprint(f.program.Run, f.program.Files, f.program.Blobs) {
-		return nil
-	}
-
-	written, _ := os.ReadFile(f.studyFile()) // Parse refuses an empty text
-	read := func(name string) ([]byte, error) { return e.Study.Proposal.Files[name], nil }
-	spec, err := study.Parse(written, read)
-	if err != nil {
-		return nil
-	}
-	versions, _ := newstudy.Versions(spec, newstudy.Federation{Thresholds: e.Roster.Thresholds()}, read) // else it was never proposed
-	for _, version := range versions {
-		texts = append(texts, version.Text())
-	}
-	return texts
+	return err == nil && fmt.Sprint(stored.Run, stored.Files, stored.Blobs) == fmt.Sprint(f.program.Run, f.program.Files, f.program.Blobs)
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"consilium/internal/node/packcheck"
-	"consilium/model/table"
+	"consilium/internal/node/snapshot"
 	"consilium/node/job"
 	"consilium/node/proposal"
 	"consilium/node/study"
@@ -32,7 +32,7 @@ func (s *Service) checkPack(ctx context.Context, p *proposal.Proposal, j *job.Jo
 		patients.AddTable(j.Patients)
 	}
 	if !tables.None(j.Home) {
-		m, err := currentMapping(ctx, j.Home)
+		m, err := snapshot.Mapping(ctx, j.Home)
 		if err == nil {
 			err = patients.AddExport(ctx, m)
 		}
@@ -46,23 +46,6 @@ func (s *Service) checkPack(ctx context.Context, p *proposal.Proposal, j *job.Jo
 		err = found.Err()
 	}
 	return append(warnings, found.Warnings()...), err
-}
-
-// currentMapping returns how to read the home's latest snapshot or, if none was taken yet, the table that the home names.
-func currentMapping(ctx context.Context, home string) (*table.Mapping, error) {
-	source, err := tables.Source(home, "")
-	if err != nil {
-		return nil, err
-	}
-	if source != "" {
-		return table.MappingOf(source)
-	}
-
-	snapshot, err := tables.Current(ctx, home)
-	if err != nil {
-		return nil, err
-	}
-	return snapshot.Mapping()
 }
 
 // addWarnings puts warnings at the end of the approval text.

@@ -13,16 +13,10 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"consilium/internal/node/catalogue"
-	"consilium/internal/node/defaults"
 	"consilium/internal/node/newstudy"
 	"consilium/model/table"
 	"consilium/node/proposal"
-	"consilium/node/study"
-	"consilium/protocol"
 )
-
-// A repeated request returns its stored study, whatever has happened to tables or members since. A proposer cannot see the other
-// hospitals' tables, and only Wanted.Again may spend a privacy budget twice.
 
 // findOrPrepare returns the latest stored study that answers a request. If there is none it returns nil, after adding this hospital's
 // dictionary to files that lack theirs under Wanted.Ask.
@@ -33,12 +27,13 @@ func (s *Service) findOrPrepare(ctx context.Context, w *Wanted) (*Shown, error) 
 		w.Files[r.keys.Dictionary] = own
 	}
 
+	request := catalogue.Request{Ask: w.Ask, Again: w.Again}
 	var reusable []*catalogue.Entry
 	var dictionary []byte
 	if err := s.call(ctx, func() error {
 		c := s.catalogue()
 		dictionary = c.LatestDictionary()
-		reusable = slices.DeleteFunc(slices.Clone(c.Entries), func(e *catalogue.Entry) bool { return !s.isReusable(e, w) })
+		reusable = slices.DeleteFunc(slices.Clone(c.Entries), func(e *catalogue.Entry) bool { return !e.Answers(request) })
 		return nil
 	}); err != nil {
 		return nil, err
@@ -58,24 +53,6 @@ func (s *Service) findOrPrepare(ctx context.Context, w *Wanted) (*Shown, error) 
 		w.Files[r.keys.Dictionary] = dictionary
 	}
 	return nil, nil
-}
-
-// isReusable reports whether a study would answer a request with the same files. It runs in the main loop.
-func (s *Service) isReusable(e *catalogue.Entry, w *Wanted) bool {
-	finished := e.State == proposal.Finished
-	switch {
-	case e.State == proposal.Over, finished && w.Again:
-		return false
-	case finished && e.Study.Spec.Privacy != nil && e.Study.MayRead(e.Self): // its budget is spent, even if its results were deleted
-		return true
-	case !w.Ask, s.lifeOf(e.Study).IsDeleted():
-		return false
-	}
-
-	if mine := answerOf(e.Study.Said(e.Self)); mine != nil {
-		return *mine == "yes"
-	}
-	return !finished
 }
 
 // showStored returns a stored study in answer to a request, with what has changed since.
@@ -114,7 +91,7 @@ func (r *repetition) lacksDictionary() bool {
 // matches reports whether a study was proposed from the request's files, apart from the defaults that a node adds.
 func (r *repetition) matches(e *catalogue.Entry) bool {
 	stored := e.Study.Proposal.Files
-	isProposalOf := func(written []byte) bool { return defaults.IsProposalOf(stored[proposal.StudyFile], written) }
+	isProposalOf := func(written []byte) bool { return e.WasWrittenAs(written, r.unreadable) }
 	if r.Ask && slices.ContainsFunc(r.Equivalent, isProposalOf) {
 		return r.lacksDictionary() || bytes.Equal(stored[r.keys.Dictionary], r.Files[r.keys.Dictionary])
 	}
@@ -124,27 +101,5 @@ func (r *repetition) matches(e *catalogue.Entry) bool {
 	if r.keys.Name != "" && r.keys.Name != e.Name || !r.lacksDictionary() && !maps.EqualFunc(written, r.Files, bytes.Equal) {
 		return false
 	}
-	return isProposalOf(written[proposal.StudyFile]) || slices.ContainsFunc(r.completed(written, e), isProposalOf)
-}
-
-// completed returns the texts that a node may have made of a private program's study under the roster of e. Only these have defaults
-// below their first lines.
-func (r *repetition) completed(files map[string][]byte, e *catalogue.Entry) (texts [][]byte) {
-	if stored := e.Study.Spec; stored.Privacy == nil || stored.Kind() != study.Program {
-		return nil
-	}
-	spec, err := (&proposal.Proposal{Files: files}).Parse(protocol.Hash{})
-	if err != nil {
-		return nil
-	}
-
-	read := func(name string) ([]byte, error) { return files[name], nil } // spec was parsed from them, so none is missing
-	for _, without := range []newstudy.Keys{{}, r.unreadable} {
-		// A study that cannot be completed was never proposed.
-		versions, _ := newstudy.Versions(spec, newstudy.Federation{Thresholds: e.Roster.Thresholds(), Without: without}, read)
-		for _, version := range versions {
-			texts = append(texts, version.Text())
-		}
-	}
-	return texts
+	return isProposalOf(written[proposal.StudyFile])
 }

@@ -20,6 +20,27 @@ func Current(home string) (t tables.Table, found bool) {
 	return Find(home, hash)
 }
 
+// Mapping returns the table that a new study would read: the current snapshot or, if none was taken yet, the source that the home names.
+func Mapping(ctx context.Context, home string) (*table.Mapping, error) {
+	if tables.None(home) {
+		return nil, fmt.Errorf("this hospital has no table: import one with `hospital-node data add FILE --home %s`", words.Shell(home))
+	}
+
+	source, err := tables.Source(home, "")
+	if err != nil {
+		return nil, err
+	}
+	if source != "" {
+		return table.MappingOf(source)
+	}
+
+	current, err := tables.Current(ctx, home)
+	if err != nil {
+		return nil, err
+	}
+	return current.Mapping()
+}
+
 // Find returns the snapshot with a hash, unless it has been removed.
 func Find(home, hash string) (t tables.Table, found bool) {
 	all, _, _ := tables.Snapshots(home)
