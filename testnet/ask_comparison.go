@@ -8,7 +8,6 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/internal/model/curve"
-	"consilium/internal/model/methodnote"
 	"consilium/model/analysis"
 	"consilium/model/report"
 	"consilium/model/table"
@@ -44,11 +43,12 @@ func (ask AskOptions) compareAlone(ctx context.Context, r *AskReport) string {
 	rows := [][]string{{"", unit + "s"}}
 	var models []analysis.Evaluation
 	total := 0
+	alone := network.Baseline()
 	for i, own := range ask.Tables {
 		examples := network.EvaluateHere(r.known, own)[0].Examples
 		total += examples
 		rows = append(rows, []string{ask.Names[i] + " alone", words.Thousands(examples)})
-		models = append(models, network.EvaluatePooled(reference.Train(ctx, network, own), ask.Tables...)[0])
+		models = append(models, alone.EvaluatePooled(reference.Train(ctx, alone, own), ask.Tables...)[0])
 	}
 	examples := meanExamples(r.Training[0])
 	rows = append(rows, []string{"all together", words.Thousands(examples)})
@@ -89,7 +89,7 @@ func meanExamples(training curve.Report) int {
 // modelText is [AskReport.Text] for a single trained model. Its result comes last, where a terminal still shows it.
 func (r *AskReport) modelText(d *table.Dictionary) string {
 	answer := r.Answers[0]
-	note, _ := methodnote.Split(answer.Note)
+	note := answer.NoteFacts.OnRun(answer.Note)
 	answer.Note = ""
 	text := r.checkText() + r.runText() + "\n" + curve.Annotate(report.Text(answer, d), 1, r.Training) + r.comparison
 

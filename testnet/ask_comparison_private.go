@@ -29,7 +29,7 @@ func (q *questions) comparePrivately(ctx context.Context) string {
 		train = append(train, own.Select(func(row int) bool { return !own.HeldBack[row] }))
 		test = append(test, own.Select(func(row int) bool { return own.HeldBack[row] }))
 	}
-	exact = exact.Cached(q.Tables...)
+	exact = exact.Cached(q.Tables...).Baseline()
 	known := reference.Train(ctx, exact, q.Tables...)
 	joint, isTested := exact.EvaluatePooled(known, q.Tables...)[0]
 	if !isTested {

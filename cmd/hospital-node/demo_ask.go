@@ -14,7 +14,6 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/internal/model/curve"
-	"consilium/internal/model/methodnote"
 	"consilium/model/analysis"
 	reports "consilium/model/report"
 	"consilium/node/job"
@@ -50,7 +49,7 @@ func runAsk(ctx context.Context, a *app, d *design, m testnet.Manifest, v verdic
 	if err == nil {
 		a.printf("%s", answers.Text(page.Dictionary))
 		for _, answer := range answers.Answers {
-			a.printMethod(answer.Note, answer.Glance)
+			a.printMethod(answer.NoteFacts.OnMethod(), answer.Glance)
 		}
 		v.print(a)
 		if d.kind == outcomeKind && answers.Answers[0].Model != nil {
@@ -66,11 +65,11 @@ func runAsk(ctx context.Context, a *app, d *design, m testnet.Manifest, v verdic
 }
 
 // printMethod prints, with --verbose, what the text of an answer leaves out: a part of its note, and the bounds of its AUC.
-func (a *app) printMethod(note string, glance map[string]analysis.Number) {
+func (a *app) printMethod(method string, glance map[string]analysis.Number) {
 	if !a.verbose {
 		return
 	}
-	if _, method := methodnote.Split(note); method != "" {
+	if method != "" {
 		a.printf("\n%s\n", method)
 	}
 

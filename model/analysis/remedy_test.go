@@ -53,6 +53,9 @@ func TestARehearsalNamesANetworkThatAStudyAccepts(t *testing.T) {
 		answers := ask(t, all, c.tables)
 		answers[0].Note = ""
 		all.Rehearse(answers, c.tables)
+		if got := answers[0].NoteFacts.ForetellsRefusal; got != strings.Contains(answers[0].Note, "refuse this network") {
+			t.Errorf("%s: ForetellsRefusal is %t beside the note %q", c.asked, got, answers[0].Note)
+		}
 
 		text := answers[0].Refused + answers[0].Note
 		call := advisedCall(text)

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/methodnote"
 	"consilium/model/analysis"
 	"consilium/model/table"
 )
@@ -25,7 +24,7 @@ func networkText(a analysis.Answer, d *table.Dictionary) string {
 	if a.Event != "" {
 		text += event(a) + "\n"
 	}
-	if particular, _ := methodnote.Split(a.Note); particular != "" {
+	if particular := a.NoteFacts.OnRun(a.Note); particular != "" {
 		text += "\n" + particular + "\n"
 	}
 	return text

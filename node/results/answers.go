@@ -131,6 +131,8 @@ type ForProgram struct {
 
 	// Interpolated says that a survival curve has points at the ends of intervals and is linear between them, not a step function.
 	Interpolated bool `json:"interpolated,omitempty"`
+	// MethodNote is the part of Note that Text leaves out, because it is much the same in every run.
+	MethodNote string `json:"method_note,omitempty"`
 }
 
 // ForPrograms returns the answers of a study for --json and the clients. Small counts are suppressed unless exact is set.
@@ -139,6 +141,7 @@ func ForPrograms(p report.Page, exact bool) []ForProgram {
 	for i, answer := range p.Answers {
 		one := ForProgram{Answer: answer, Model: modelfile.Fitted(answer, p)}
 		one.Text = curve.Annotate(report.Text(answer, p.Dictionary), i+1, p.Trainings)
+		one.MethodNote = answer.NoteFacts.OnMethod()
 		one.Interpolated = answer.Intervals
 		one.Shown, one.Remarks = report.Shown(answer, p.Dictionary)
 		if !exact {

@@ -29,7 +29,9 @@ func (t *Trainer) TrainAlone(final []byte) (own curve.Own, err error) {
 		return own, err
 	}
 
-	alone := New(t.ctx, t.planAlone(), t.configAlone())
+	plan := t.ForOneHospital()
+	plan.pooling = nil // the joint model has these statistics
+	alone := New(t.ctx, plan, t.configAlone())
 	defer alone.Close()
 	own.Hospital = t.cfg.Hospital
 	if own.Alone, err = alone.trainByItself(joint.section(sectionPreprocessing)); err != nil || len(alone.own) > 0 {
@@ -43,8 +45,9 @@ func (t *Trainer) TrainAlone(final []byte) (own curve.Own, err error) {
 	return own, err
 }
 
-// planAlone keeps the study's optimiser, batch, rounds and rule, but not its compression, which a single hospital would not use.
-func (p *Plan) planAlone() *Plan {
+// ForOneHospital returns the plan of a hospital that trains by itself. It keeps the study's optimiser, batch, rounds and rule, but not its
+// compression, which a single hospital would not use.
+func (p *Plan) ForOneHospital() *Plan {
 	alone := *p
 	alone.Parties = 1
 	alone.Helpers = 0
@@ -53,7 +56,6 @@ func (p *Plan) planAlone() *Plan {
 	alone.Bits = 0
 	alone.Rank = 0
 	alone.compressed = nil
-	alone.pooling = nil
 	return &alone
 }
 

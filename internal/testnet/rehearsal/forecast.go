@@ -3,7 +3,6 @@ package rehearsal
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"consilium/internal/base/words"
 	"consilium/internal/model/outofrange"
@@ -79,7 +78,7 @@ func (f *Forecast) Verdicts() (refused, simplified []string) {
 	f.Annotate(answers)
 
 	for _, a := range answers {
-		if strings.Contains(a.Note, "refuse this network") {
+		if a.NoteFacts.ForetellsRefusal {
 			refused = append(refused, a.Note)
 		} else if a.Note != "" {
 			simplified = append(simplified, a.Note)

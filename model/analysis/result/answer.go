@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"consilium/internal/model/note"
 	"consilium/model/fitted"
 	"consilium/model/table"
 )
@@ -24,6 +25,8 @@ type Answer struct {
 	Refused string `json:"refused,omitempty"`
 	// Note says what is missing from the answer, and why.
 	Note string `json:"note,omitempty"`
+	// NoteFacts is what this module's commands need to know of Note. It is not stored.
+	NoteFacts note.Facts `json:"-"`
 
 	// Model predicts the outcome of new patients. It is nil if the answer is no formula, and is kept in a file of its own.
 	Model *fitted.Model `json:"-"`

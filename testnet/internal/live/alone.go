@@ -28,6 +28,7 @@ var errNoComparison = errors.New("only a small nnet without privacy is compared 
 // After each round a hospital keeps its best model so far, chosen on those very patients, which favours it over the joint model.
 type comparison struct {
 	question analysis.Together // the network
+	alone    analysis.Together // its baseline
 	names    []string
 	tables   []*table.Table
 	states   []analysis.Known // nil once a hospital's training has ended
@@ -79,12 +80,13 @@ func newComparison(ctx context.Context, members *roster.Roster, homes []string, 
 			return nil, errNoComparison
 		}
 		c.question = work.Ask[question-1 : question]
+		c.alone = c.question.Baseline()
 		c.names = append(c.names, members.Name(party))
 		c.tables = append(c.tables, work.Rows)
 		if c.question.Weights() > reference.MaxComparedWeights {
 			return nil, errNoComparison
 		}
-		c.states = append(c.states, reference.Standardise(c.question, work.Rows))
+		c.states = append(c.states, reference.Standardise(c.alone, work.Rows))
 	}
 	return c, nil
 }
@@ -120,7 +122,7 @@ func (c *comparison) advance() {
 			best = done[len(done)-1]
 		}
 		if known != nil {
-			if present := c.evaluate(known); present.overall() < best.overall() {
+			if present := c.evaluate(c.alone, known); present.overall() < best.overall() {
 				best = present
 			}
 			c.states[i] = c.train(known, c.tables[i])
@@ -129,19 +131,19 @@ func (c *comparison) advance() {
 	}
 }
 
-func (c *comparison) evaluate(known analysis.Known) (all losses) {
+func (c *comparison) evaluate(network analysis.Together, known analysis.Known) (all losses) {
 	for _, rows := range c.tables {
-		all = append(all, c.question.EvaluateHere(known, rows)[0])
+		all = append(all, network.EvaluateHere(known, rows)[0])
 	}
 	return all
 }
 
 // train returns the state after one more round, or nil if the training has ended or diverged.
 func (c *comparison) train(known analysis.Known, rows *table.Table) analysis.Known {
-	if c.question.TrainingRound(known) == 0 {
+	if c.alone.TrainingRound(known) == 0 {
 		return nil
 	}
-	return reference.TakeSum(c.question, known, rows)
+	return reference.TakeSum(c.alone, known, rows)
 }
 
 // advanceJoint repeats the next round of the nodes' training in the clear, and evaluates its model.
@@ -167,7 +169,7 @@ func (c *comparison) advanceJoint(joint curve.Report) {
 
 	var evaluated losses
 	if c.jointState != nil {
-		evaluated = c.evaluate(c.jointState)
+		evaluated = c.evaluate(c.question, c.jointState)
 	}
 	c.joint = append(c.joint, evaluated)
 }

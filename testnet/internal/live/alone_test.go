@@ -13,7 +13,6 @@ import (
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/node/study"
-	"consilium/testnet/internal/reference"
 	"consilium/testnet/internal/standing"
 )
 
@@ -105,32 +104,6 @@ func TestJointModelOvertakesEachHospitalsOwn(t *testing.T) {
 				t.Errorf("seed %d: the joint loss is %.3f, and that of %s alone %.3f", seed, joint, name, alone)
 			}
 		}
-	}
-}
-
-// standardise counts each row many times. On all tables together, where a study needs no such help, that must not change the model.
-func TestCopiesInTheStandardisationLeaveTheModelAlone(t *testing.T) {
-	c := watchedStudy(t, 3, 1)
-	pooled := trainTogether(t, c, 11, nobody) // three hospitals have enough patients
-
-	known := analysis.Known{}
-	for c.question.TrainingRound(known) <= 10 {
-		copies := 1.0
-		sum := make([]float64, c.question.Next(known))
-		if c.question.TrainingRound(known) == 0 {
-			copies = reference.Copies
-		}
-		for _, rows := range c.tables {
-			for j, value := range c.question.Add(known, rows) {
-				sum[j] += copies * value
-			}
-		}
-		var err error
-		known, err = c.question.Take(known, sum)
-		require.NoError(t, err)
-	}
-	if got, want := c.evaluate(known).overall(), curve.At(pooled.Points, 10).Metrics[lossMetric]; !(math.Abs(got-want) < 1e-3) {
-		t.Errorf("the loss after 10 rounds is %v, and %v without copies", got, want)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 // for each weight, so the cost of a round grows with the square.
 const MaxComparedWeights = 2000
 
-// Train trains a network in the clear, and returns its final state, or nil if the training fails.
+// Train trains the [analysis.Together.Baseline] of a network, and returns its final state, or nil if the training fails.
 func Train(ctx context.Context, network analysis.Together, tables ...*table.Table) analysis.Known {
 	known := Standardise(network, tables...)
 	for known != nil && network.Next(known) > 0 && ctx.Err() == nil {
@@ -27,28 +27,33 @@ func Train(ctx context.Context, network analysis.Together, tables ...*table.Tabl
 	return nil
 }
 
-// Copies is how often Standardise counts each row.
-const Copies = 1000
-
 // Standardise computes, in the clear, the sums that precede the training of a network, such as the columns' means and variances. It
 // returns the state before the first round of training, or nil if no training follows.
-//
-// These sums count hospitals and patients, and a study refuses to train on as few as one hospital has, because its gradients would give
-// them away. Nothing is revealed here, so each row counts Copies times, which leaves the means and variances as they are.
 func Standardise(network analysis.Together, tables ...*table.Table) analysis.Known {
 	known := analysis.Known{}
 	for known != nil && network.TrainingRound(known) == 0 {
 		if network.Next(known) == 0 {
 			return nil
 		}
-		known = takeCopies(network, known, Copies, tables)
+		known = TakeSum(network, known, tables...)
 	}
 	return known
 }
 
 // TakeSum returns the state after the next sum over these tables, or nil if the sum is unusable, as when a training has diverged.
 func TakeSum(ask analysis.Together, known analysis.Known, tables ...*table.Table) analysis.Known {
-	return takeCopies(ask, known, 1, tables)
+	sum := make([]float64, ask.Next(known))
+	for _, rows := range tables {
+		for i, value := range ask.Add(known, rows) {
+			sum[i] += value
+		}
+	}
+
+	next, err := ask.Take(known, sum)
+	if err != nil {
+		return nil
+	}
+	return next
 }
 
 // TakeSumOver is TakeSum as nodes compute it, with the votes and the carried gradients that depend on who is in a sum. tables has those
@@ -70,21 +75,6 @@ func TakeSumOver(ask analysis.Together, known analysis.Known, tables []*table.Ta
 	}
 
 	next, err := ask.TakeOver(known, sum, included)
-	if err != nil {
-		return nil
-	}
-	return next
-}
-
-func takeCopies(ask analysis.Together, known analysis.Known, copies float64, tables []*table.Table) analysis.Known {
-	sum := make([]float64, ask.Next(known))
-	for _, rows := range tables {
-		for i, value := range ask.Add(known, rows) {
-			sum[i] += copies * value
-		}
-	}
-
-	next, err := ask.Take(known, sum)
 	if err != nil {
 		return nil
 	}

@@ -141,10 +141,7 @@ func (p *Program) Baselines(ctx context.Context) (*Baselines, error) {
 		return nil, nil
 	}
 
-	single := *p.Plan
-	single.Parties = 1
-	single.SmallestSet = 1
-	alone := &Program{Plan: &single, Config: func(party protocol.Party) trainer.Config {
+	alone := &Program{Plan: p.Plan.ForOneHospital(), Config: func(party protocol.Party) trainer.Config {
 		cfg := p.Config(party)
 		cfg.StudySuffix += fmt.Sprintf("-baseline-%d", party)
 		cfg.Number = 1

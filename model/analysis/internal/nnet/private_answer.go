@@ -1,6 +1,7 @@
 package nnet
 
 import (
+	"context"
 	"fmt"
 
 	"consilium/internal/base/words"
@@ -50,7 +51,7 @@ func (n Network) addPrivateResults(a *result.Answer, state engine.State) {
 		engine.AddNote(a, fmt.Sprintf("In the test set its mean risk is %.1f %%, and %.1f %% had the event; the noise moves "+
 			"each figure by up to about %.1f points.", 100*risks.expected, 100*risks.observed, 100*num.Z95*risks.noise))
 	}
-	engine.AddNote(a, n.describeSplit())
+	engine.AddMethodNote(a, n.describeSplit())
 }
 
 // Cost compares the chosen network with one that was trained in as many rounds without sampling, clipping and noise, by their exact
@@ -68,23 +69,11 @@ func (n Network) Cost(state engine.State, usable []*table.Table) string {
 		divided = append(divided, &own)
 	}
 
-	plain := n
-	trained := engine.State{}
+	plain := n.Baseline()
 	plain.IsPrivate = false
-	plain.exact = true
-	for plain.phase(trained) <= phaseEvaluate {
-		step := plain.Step(trained)
-		sum := make([]float64, step.Len)
-		for _, rows := range divided {
-			for i, x := range step.Local(rows) {
-				sum[i] += x
-			}
-		}
-
-		var err error
-		if trained, err = step.Apply(trained, sum); err != nil || plain.refusal(trained) != "" {
-			return ""
-		}
+	trained := plain.trainBaseline(context.Background(), divided...)
+	if trained == nil || plain.refusal(trained) != "" {
+		return ""
 	}
 
 	return fmt.Sprintf("Only this rehearsal can show the exact test figures: %s with privacy, and %s without.",
