@@ -2,7 +2,9 @@ package main
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,6 +20,7 @@ import (
 func TestCommandLineIsDocumented(t *testing.T) {
 	var b strings.Builder
 	b.WriteString("# Command line\n\nMade from the program by `go test ./cmd/hospital-node -run Documented -update`; do not edit.\n\n" +
+		"`hospital-node help COMMAND --all` explains a command, with examples.\n\n" +
 		"Exit codes: 0 ok, 1 the run failed, 2 cannot connect or not admitted, 3 timeout, 4 bad arguments or files,\n" +
 		"5 internal, 6 quorum not reached.\n\n" +
 		"With `--json` there is one document on standard output: `schema` (`hospital-node/COMMAND/1`), `command`, `ok`,\n" +
@@ -25,7 +28,7 @@ func TestCommandLineIsDocumented(t *testing.T) {
 		"error. A flag that is not given is taken from the environment: `--test-fraction` from `HOSPITAL_NODE_TEST_FRACTION`.\n" +
 		"Type the flags that describe a study to `testnet up` and `study propose`, which take most of them from no variable.\n" +
 		"The same holds for `--name`, `--purpose`, `--outcome` and `--file` of `demo` and `sim`.\n")
-	describeCommand(&b, newRoot(&app{}))
+	describeCommands(&b, documentedCommands(newRoot(&app{})))
 	describeSettings(t, &b)
 	everyFlag(newRoot(&app{}), func(c *cobra.Command, f *pflag.Flag) {
 		if value, _ := pflag.UnquoteUsage(f); strings.Contains(value, " ") { // what stands in backquotes in its text
@@ -42,23 +45,55 @@ func everyFlag(c *cobra.Command, look func(*cobra.Command, *pflag.Flag)) {
 	}
 }
 
-func describeCommand(b *strings.Builder, c *cobra.Command) {
-	if c.Name() == "help" || c.Hidden {
-		return
-	}
-	if c.HasParent() {
-		fmt.Fprintf(b, "\n## `%s`\n\n%s.\n", strings.TrimSuffix(c.UseLine(), " [flags]"), c.Short)
-		if c.Long != "" {
-			fmt.Fprintf(b, "\n%s\n", c.Long)
-		}
-		if c.Example != "" {
-			fmt.Fprintf(b, "\n```\n%s\n```\n", strings.ReplaceAll(c.Example, "  hospital-node", "hospital-node"))
-		}
-		describeFlags(b, c)
-	}
+// documentedCommands returns the commands below c that help lists.
+func documentedCommands(c *cobra.Command) (commands []*cobra.Command) {
 	for _, sub := range c.Commands() {
-		describeCommand(b, sub)
+		if sub.Name() != "help" && !sub.Hidden {
+			commands = append(append(commands, sub), documentedCommands(sub)...)
+		}
 	}
+	return commands
+}
+
+// describeCommands lists each command with its own flags, and then explains the shared flags once.
+func describeCommands(b *strings.Builder, commands []*cobra.Command) {
+	shared := findSharedFlags(commands)
+	for _, c := range commands {
+		fmt.Fprintf(b, "\n## `%s`\n\n%s.\n", strings.TrimSuffix(c.UseLine(), " [flags]"), c.Short)
+
+		own := describeFlags(c)
+		var names []string
+		for _, name := range slices.Sorted(maps.Keys(own)) {
+			if own[name] == shared[name] {
+				names = append(names, "`--"+name+"`")
+				delete(own, name)
+			}
+		}
+		writeFlagList(b, own)
+		if len(names) > 0 {
+			fmt.Fprintf(b, "\n[Shared](#shared-flags): %s\n", strings.Join(names, ", "))
+		}
+	}
+
+	b.WriteString("\n## Shared flags\n")
+	writeFlagList(b, shared)
+}
+
+// findSharedFlags returns the commonest description of each flag that several commands describe alike.
+func findSharedFlags(commands []*cobra.Command) map[string]string {
+	type flag struct{ name, description string }
+	uses := map[flag]int{}
+	shared := map[string]string{}
+	for _, c := range commands {
+		for name, description := range describeFlags(c) {
+			f := flag{name, description}
+			uses[f]++
+			if uses[f] > max(1, uses[flag{name, shared[name]}]) {
+				shared[name] = description
+			}
+		}
+	}
+	return shared
 }
 
 // describeSettings lists what a home's config.toml may say.
@@ -73,19 +108,26 @@ func describeSettings(t *testing.T, b *strings.Builder) {
 	}
 }
 
-func describeFlags(b *strings.Builder, c *cobra.Command) {
-	rows := ""
+// describeFlags returns the meaning and the default of a command's flags, by name.
+func describeFlags(c *cobra.Command) map[string]string {
+	descriptions := map[string]string{}
 	c.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
 		if f.Hidden {
 			return
 		}
-		value := ""
-		if f.DefValue != "" && f.DefValue != "[]" && f.DefValue != "false" && f.DefValue != "0" && f.DefValue != "0s" {
-			value = "`" + f.DefValue + "`"
+		descriptions[f.Name] = f.Usage
+		if !slices.Contains([]string{"", "[]", "false", "0", "0s"}, f.DefValue) {
+			descriptions[f.Name] += " (default `" + f.DefValue + "`)"
 		}
-		rows += fmt.Sprintf("| `--%s` | %s | %s |\n", f.Name, strings.ReplaceAll(f.Usage, "|", "\\|"), value)
 	})
-	if rows != "" {
-		fmt.Fprintf(b, "\n| flag | meaning | default |\n|---|---|---|\n%s", rows)
+	return descriptions
+}
+
+func writeFlagList(b *strings.Builder, descriptions map[string]string) {
+	if len(descriptions) > 0 {
+		b.WriteString("\n")
+	}
+	for _, name := range slices.Sorted(maps.Keys(descriptions)) {
+		fmt.Fprintf(b, "- `--%s`: %s\n", name, descriptions[name])
 	}
 }

@@ -67,9 +67,6 @@ func TestGuide(t *testing.T) {
 func (r *reader) followAll(guide string) map[string]int {
 	typed := map[string]int{}
 	for _, block := range codeBlock.FindAllStringSubmatch(guide, -1) {
-		if !long.Run() { // model/analysis tests what the whole training reaches
-			block[2] = strings.Replace(block[2], "rounds = 80", "rounds = 16", 1)
-		}
 		if block[1] == "" {
 			r.expectShown(block[2])
 			continue
@@ -97,7 +94,7 @@ func (r *reader) checkFirstWeek(typed map[string]int) {
 	r.expect(r.printed["predict"], `500 of 500 patients have a prediction: probability p of readmitted = yes`)
 	r.expect(r.printed["keys make"], `epoch 2 with a Paillier key of 512 bits that nobody holds`)
 	r.expect(r.printed["study results"], `(?i)accuracy`)
-	r.expect(r.path("scored.csv"), `prediction\n.*,0\.\d+\n`)
+	r.expect(r.path("scored.csv"), `prediction,replaced\n.*,0\.\d+,no\n`)
 	for _, home := range []string{"aachen", "chur", "dresden"} {
 		results := filepath.Join("results", "readmission", "results.json")
 		await.Until(t, home+" has the results", func() bool { return exists(r.path(home, results)) })

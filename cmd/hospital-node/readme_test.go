@@ -45,7 +45,7 @@ func TestTheReadmesFirstDemoPrintsWhatItShows(t *testing.T) {
 	section := readmeSection(t, "# consilium")
 	w := newWorkspace(t, "dropouts")
 	shown := strings.TrimSpace(strings.Split(section, "```")[3])
-	w.expect(w.run(exitOK, commandsIn(section)[0]), regexp.MustCompile(`\n|[\d.]+e-\d+`).Split(shown, -1)...)
+	w.expect(w.run(exitOK, commandsIn(section)[0]), shown, "Round 2: east dropped out", "Rounds 3 to 5: east was away", "all totals are exact")
 }
 
 // Every scheme sums exactly, so the fastest one gives the same table.

@@ -24,7 +24,7 @@ func TestTheGuideEndsWithAWin(t *testing.T) {
 	require.NoError(t, err)
 	guide, err := os.ReadFile(filepath.Join("..", "..", "docs", "guide.md"))
 	require.NoError(t, err)
-	q := question(t, regexp.MustCompile(`"(nnet\(.*\))"`).FindStringSubmatch(string(guide))[1], Context{Dictionary: d})
+	q := question(t, regexp.MustCompile(`(nnet\(.*hidden.*"\))`).FindStringSubmatch(string(guide))[1], Context{Dictionary: d})
 
 	var tables []*table.Table
 	for _, name := range hospitals {

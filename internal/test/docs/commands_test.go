@@ -35,7 +35,7 @@ func TestCommandsAreExplained(t *testing.T) {
 
 var (
 	typed       = regexp.MustCompile("(?m)(?:^|[ `$(])(?:hospital-node|hn) ([a-z][^`|&;#\n]*)")
-	commandFlag = regexp.MustCompile("(?m)^\\| `--([a-z0-9-]+)` ")
+	commandFlag = regexp.MustCompile("(?m)(?:^-|:|,) `--([a-z0-9-]+)`")
 	flagTyped   = regexp.MustCompile(` --([a-z][a-z0-9-]*)`)
 	everywhere  = []string{"json", "quiet", "verbose", "help"} // flags of all commands
 )

@@ -118,7 +118,7 @@ func TestKeysAreExplained(t *testing.T) {
 		pages []string
 	}{
 		{"node/settings.go", []string{"docs/cli.md"}},
-		{"node/policy/*.go", []string{"docs/disclosure-rules.md", "docs/differential-privacy.md"}},
+		{"node/policy/*.go", []string{"docs/disclosure-rules.md"}},
 		{"model/table/*.go", []string{"docs/tables.md"}},
 		{"testnet/manifest*.go", []string{"docs/manifest.md"}},
 		{"model/task*.go", []string{"docs/tasks.md", "examples/task.toml"}},

@@ -8,12 +8,18 @@ import (
 	"consilium/internal/test/require"
 )
 
-// maxWords limits the manual as a whole, since a limit for each page only breeds pages. Lower it when the manual shrinks.
-const maxWords = 90_000
+// The manual is limited as a whole, since a limit for each page only breeds pages. Lower the limits when it shrinks.
+const (
+	maxWords = 77_000
+	maxPages = 44
+)
 
 func TestTheManualStaysShort(t *testing.T) {
 	pages, err := filepath.Glob(filepath.Join(root, "docs", "*.md"))
 	require.NoError(t, err)
+	if len(pages) > maxPages {
+		t.Errorf("docs has %d pages, want at most %d: add to the page that has the subject", len(pages), maxPages)
+	}
 
 	count := 0
 	for _, page := range pages {
