@@ -61,6 +61,12 @@ func TestCodesAreNoQuantities(t *testing.T) {
 		{"reason", withLetters(rare), "left out"},
 		{"diag_1", common, "category"},
 		{"PrimaryDiagnosis", rare, "left out"},
+		{"ms_drg", common, "category"},
+		{"I9_DX1", rare, "left out"},
+		{"pdx", rare, "left out"},
+		{"diagnosis_at_admission", rare, "left out"},
+		{"referral_diagnosis_code", rare, "left out"},
+		{"ldh_dx", rare, "number"},
 		{"DRG code", common, "category"},
 		{"discharge_disposition_id", numbered, "category"},
 		{"admissionType", numbered, "category"},
@@ -92,7 +98,8 @@ func TestCodesAreNoQuantities(t *testing.T) {
 func TestPeoplesNamesAreNoLevels(t *testing.T) {
 	names := inTurn("Meier|Rossi|Novak")
 	for header := range strings.SplitSeq("patient_last_name|PatientSurname|pt_name|Name of patient|next_of_kin_name|xyz_name|lname|"+
-		"Familienname|attending_physician|primer_apellido|name_2", "|") {
+		"Familienname|attending_physician|primer_apellido|name_2|Nachname_Patient|SURNAME_AT_BIRTH|lastname_txt|cognome_paziente|"+
+		"nombre_paciente|last_nm|patient_last|Hausarzt|referring_md", "|") {
 		if v := draftColumn(t, reading.Options{}, header, names); v != nil {
 			t.Errorf("%s has the levels %v", header, v.Levels)
 		}
@@ -106,6 +113,7 @@ func TestPeoplesNamesAreNoLevels(t *testing.T) {
 
 	for header, levels := range map[string]string{
 		"drug_name": "Aspirin|Heparin", "HospitalName": "North|South", "has_last_name": "yes|no", "surgeon": "junior|senior", "title": "Mr|Mrs",
+		"drug_nm": "Aspirin|Heparin", "Notarzt": "Ja|Nein", "therapy_first": "Surgery|Radiation",
 	} {
 		if got := typeOf(draftColumn(t, reading.Options{}, header, inTurn(levels))); got != "category" {
 			t.Errorf("%s: got %s, want a category", header, got)

@@ -18,20 +18,32 @@ const personWords = `patient(en)?|pat|pt|person|subject|participant|member|clien
 const professionWords = `physician|doctor|dr|gp|surgeon|attending|consultant|clinician|nurse|midwife|therapist|` +
 	`(cardi|onc|radi|path|anesthesi)ologist|anaesthetist|arzt|operateur`
 
+// nameKinds precede "name" in the English and German words for a person's names.
+const nameKinds = `first|last|given|family|maiden|middle|full|birth|sur|fore|nick|vor|nach|familien|geburts`
+
+const foreignNameWords = `prenom|cognome|apellidos?|achternaam|voornaam|nomdefamille|nazwisko`
+
 // These patterns match headers in lower case, without blanks or punctuation.
 var (
 	// personsName is certain, whatever precedes it.
-	personsName = regexp.MustCompile(`(first|last|given|family|maiden|middle|full|birth|sur|fore|nick|vor|nach|familien|geburts|` +
-		personWords + `)s?names?\d*$|^[flm]name$|name(first|last|given|family|middle|of(the)?(` + personWords + `))\d*$|` +
-		`(prenom|cognome|apellidos?|achternaam|voornaam|nomdefamille|nazwisko)\d*$`)
+	personsName = regexp.MustCompile(`(` + nameKinds + `|` + personWords + `)s?names?\d*$|^[flm]name$|` +
+		`name(first|last|given|family|middle|of(the)?(` + personWords + `))\d*$|` +
+		`(` + foreignNameWords + `)\d*$`)
 
 	// thingsName is a name that is known to be no person's.
 	thingsName = regexp.MustCompile(`(drug|medication|medicine|generic|brand|product|device|implant|vaccine|antibiotic|regimen|treatment|` +
 		`therapy|procedure|operation|surgery|test|assay|lab|diagnosis|disease|condition|organism|pathogen|species|gene|tissue|organ|` +
 		`hospital|clinic|facility|site|cent(er|re)|ward|unit|department|dept|service|specialty|region|state|county|country|district|city|` +
 		`arm|group|cohort|study|trial|visit|event|class|label|category|type|target|payer|plan|day|month)s?names?\d*$`)
+)
 
-	professionName = regexp.MustCompile(`(^|_)(` + professionWords + `)(_?\d+)?$`) // with its words separated
+// These patterns match headers whose words are separated by underscores. They count only if the values look like names.
+var (
+	professionName = regexp.MustCompile(`(^|_)(` + professionWords + `|\w+arzt|(referring|admitting|attending|ordering)_md)(_?\d+)?$`)
+
+	// likelyName matches a name that further words follow, as in surname_at_birth, or that is abbreviated, as in last_nm and patient_last.
+	likelyName = regexp.MustCompile(`(^|_)((` + nameKinds + `|` + personWords + `)_?(name|nm)|[flm]name|nom(br)?e_(del_)?pa[cz]iente|` +
+		foreignNameWords + `)\d*(_|$)|(^|_)(patient|pat|pt)_(first|last)$`)
 )
 
 var (
@@ -60,5 +72,7 @@ func (p *profile) holdsNames(levels []string) bool {
 	case slices.Contains(header, "name"), slices.Contains(header, "nom"), strings.HasSuffix(plain, "name"):
 		return !thingsName.MatchString(plain)
 	}
-	return professionName.MatchString(strings.Join(header, "_")) && areMostly(capitalisedName)
+
+	separated := strings.Join(header, "_")
+	return (professionName.MatchString(separated) || likelyName.MatchString(separated)) && areMostly(capitalisedName)
 }
