@@ -40,3 +40,13 @@ func TestPredictNamesAColumnInAnotherUnit(t *testing.T) {
 		t.Errorf("got the prediction %v, want that of a gap, and a warning in:\n%s", r.Predictions[0], notes)
 	}
 }
+
+func TestPredictNamesALargerUnitWithinTheRange(t *testing.T) {
+	inMonths := strings.Replace(tolerantModel, "[18, 90]", "[0, 1200]", 1)
+	for rows, want := range map[string]bool{"5,I,0\n17,I,0\n": true, "60,I,0\n204,I,0\n": false} {
+		_, _, notes := scoreRows(t, inMonths, "age,stage,dose\n"+strings.Repeat(rows, 10), false)
+		if strings.Contains(notes, "All values of age lie at the very bottom") != want {
+			t.Errorf("with %q, want a warning %v in:\n%s", rows, want, notes)
+		}
+	}
+}

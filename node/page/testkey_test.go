@@ -35,6 +35,11 @@ func TestApproversAreWarnedOfATestKey(t *testing.T) {
 			if warns(shown.Text) != want || slices.ContainsFunc(h.pages.weigh(shown), warns) != want {
 				t.Errorf("%d bits, warning wanted: %v\n%s%q", bits, want, shown.Text, h.pages.weigh(shown))
 			}
+
+			shown.Implausible = []string{"Age is replaced."}
+			if points := h.pages.weigh(shown); points[0] != shown.Implausible[0] {
+				t.Errorf("%d bits: want the replaced input first, got %q", bits, points)
+			}
 		}
 	}
 }

@@ -21,6 +21,11 @@ const maxNearDifference = 2
 
 // weigh returns the risks that need an approver's judgement, each with what can be done about it.
 func (p *Server) weigh(f *service.Shown) (points []string) {
+	// A wrong column comes first, as in `study show`, since it need not block the approval.
+	if f.Implausible != nil {
+		points = append(points, strings.Join(f.Implausible, " "))
+	}
+
 	by := words.Name(f.AskedBy)
 	if f.Spec.Scheme == protocol.SchemePaillier && f.Provenance.Entry.Roster.HasTestKey() {
 		points = append(points, fmt.Sprintf("The encryption key is a test key and protects nothing. Every member could read %s's own "+
@@ -45,9 +50,6 @@ func (p *Server) weigh(f *service.Shown) (points []string) {
 
 	if f.Provenance.Stale != "" {
 		points = append(points, f.Provenance.Stale)
-	}
-	if f.Implausible != nil {
-		points = append(points, strings.Join(f.Implausible, " "))
 	}
 	if f.Repeats != nil {
 		points = append(points, strings.Join(f.Repeats, " "))

@@ -68,7 +68,7 @@ func describeReplaced(t *table.Table, variables []string) (sentences []string) {
 			label(v), words.Thousands(s.Patients), words.Count(t.CountPatients(nil), "patient"), v.Values()))
 	}
 	for _, v := range entries {
-		if isAtBottom(t, v.Name) {
+		if IsAtBottom(t, v.Name) {
 			sentences = append(sentences, fmt.Sprintf("%s: all your values lie at the very bottom of the study's range, %s.", label(v), v.Values()))
 		}
 	}
@@ -92,8 +92,8 @@ func describeReplaced(t *table.Table, variables []string) (sentences []string) {
 
 func label(v table.Entry) string { return words.Capital(cmp.Or(v.Label, v.Name)) }
 
-// isAtBottom reports the one sign of a larger unit that no range catches: creatinine in mg/dl fits a range of 0 to 900 µmol/l.
-func isAtBottom(t *table.Table, variable string) bool {
+// IsAtBottom reports the one sign of a larger unit that no range catches: creatinine in mg/dl fits a range of 0 to 900 µmol/l.
+func IsAtBottom(t *table.Table, variable string) bool {
 	const (
 		minValues = 20
 		minReach  = 0.02 // of the range
