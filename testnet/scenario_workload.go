@@ -60,6 +60,7 @@ type traits struct {
 	mayEndEarly    bool          // before lastRound
 	waitsForAll    bool          // no round passes while a hospital is away
 	solvesOnShares bool          // the nodes solve regressions on secret shares, without rounds
+	epsilon        float64       // of differential privacy, if the scenario's study does not state it
 	computeTime    time.Duration // that a hospital may spend on an update, beyond the usual timeouts
 }
 

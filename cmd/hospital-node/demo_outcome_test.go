@@ -71,8 +71,14 @@ func TestAPrivateDemoEndsWithTheExactModelAndEachHospital(t *testing.T) {
 	t.Parallel()
 
 	w := newWorkspace(t, "guide")
-	printed := w.run(exitOK, "demo "+threeTables+" --outcome readmitted --privacy 8 --scheme shamir --out model")
+	printed := w.run(exitOK, "demo "+threeTables+" dresden.csv --outcome readmitted --privacy 8 --scheme shamir --out model")
 	w.expect(printed, "adaptive = TRUE", "30 rounds", "estimated through noise", "bern alone", "The saved one has learned from all")
+	w.expect(w.read("model/index.html"), "estimated through noise from the training patients")
+	for _, ofExactStudies := range []string{"The remedies are", "All other rounds wait"} {
+		if strings.Contains(printed, ofExactStudies) {
+			t.Errorf("a private demo prints %q:\n%s", ofExactStudies, printed)
+		}
+	}
 
 	exact := figuresAfter(t, printed, `all together, exact +[\d,]+ +\S+ +(\S+)`)[0]
 	private := figuresAfter(t, printed, `all together, private +[\d,]+ +\S+ +(\S+)`)[0]

@@ -407,7 +407,12 @@ func aucLimits(glance map[string]analysis.Number) string {
 }
 
 // glance returns the line with a model's summary statistics.
-func glance(a analysis.Answer) string { return words.Capital(strings.Join(listGlance(a), ", ")) }
+func glance(a analysis.Answer) string {
+	if tested, isKnown := a.Glance["nobs.test"]; isKnown && tested == 0 { // the reader must learn where the figures come from instead
+		return words.Capital(testFigures(a))
+	}
+	return words.Capital(strings.Join(listGlance(a), ", "))
+}
 
 func listGlance(a analysis.Answer) (list []string) {
 	if a.Counts != nil {
