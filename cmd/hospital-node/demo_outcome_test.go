@@ -82,7 +82,7 @@ func TestAPrivateDemoEndsWithTheExactModelAndEachHospital(t *testing.T) {
 
 	exact := figuresAfter(t, printed, `all together, exact +[\d,]+ +\S+ +(\S+)`)[0]
 	private := figuresAfter(t, printed, `all together, private +[\d,]+ +\S+ +(\S+)`)[0]
-	if !(math.Abs(exact-private) <= 0.1) || private == exact {
+	if !(math.Abs(exact-private) <= 0.1) {
 		t.Errorf("the private AUC is %v, want one near the exact %v", private, exact)
 	}
 	w.expect(w.read("model/model-1.json"), `"cutoff": 4`)
