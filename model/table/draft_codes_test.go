@@ -99,7 +99,7 @@ func TestPeoplesNamesAreNoLevels(t *testing.T) {
 	names := inTurn("Meier|Rossi|Novak")
 	for header := range strings.SplitSeq("patient_last_name|PatientSurname|pt_name|Name of patient|next_of_kin_name|xyz_name|lname|"+
 		"Familienname|attending_physician|primer_apellido|name_2|Nachname_Patient|SURNAME_AT_BIRTH|lastname_txt|cognome_paziente|"+
-		"nombre_paciente|last_nm|patient_last|Hausarzt|referring_md", "|") {
+		"nombre_paciente|last_nm|patient_last|Hausarzt|referring_md|latest_name|steward_name|next_of_kin|EmergencyContact", "|") {
 		if v := draftColumn(t, reading.Options{}, header, names); v != nil {
 			t.Errorf("%s has the levels %v", header, v.Levels)
 		}

@@ -23,19 +23,16 @@ const nameKinds = `first|last|given|family|maiden|middle|full|birth|sur|fore|nic
 
 const foreignNameWords = `prenom|cognome|apellidos?|achternaam|voornaam|nomdefamille|nazwisko`
 
-// These patterns match headers in lower case, without blanks or punctuation.
-var (
-	// personsName is certain, whatever precedes it.
-	personsName = regexp.MustCompile(`(` + nameKinds + `|` + personWords + `)s?names?\d*$|^[flm]name$|` +
-		`name(first|last|given|family|middle|of(the)?(` + personWords + `))\d*$|` +
-		`(` + foreignNameWords + `)\d*$`)
+// personsName matches a header in lower case, without blanks or punctuation. It is certain, whatever precedes it.
+var personsName = regexp.MustCompile(`(` + nameKinds + `|` + personWords + `)s?names?\d*$|^[flm]name$|` +
+	`name(first|last|given|family|middle|of(the)?(` + personWords + `))\d*$|` +
+	`(` + foreignNameWords + `)\d*$`)
 
-	// thingsName is a name that is known to be no person's.
-	thingsName = regexp.MustCompile(`(drug|medication|medicine|generic|brand|product|device|implant|vaccine|antibiotic|regimen|treatment|` +
-		`therapy|procedure|operation|surgery|test|assay|lab|diagnosis|disease|condition|organism|pathogen|species|gene|tissue|organ|` +
-		`hospital|clinic|facility|site|cent(er|re)|ward|unit|department|dept|service|specialty|region|state|county|country|district|city|` +
-		`arm|group|cohort|study|trial|visit|event|class|label|category|type|target|payer|plan|day|month)s?names?\d*$`)
-)
+// thingsName matches a name that is known to be no person's. The header's words are separated, since latest_name names no test.
+var thingsName = regexp.MustCompile(`(^|_)(sub)?(drug|medication|medicine|generic|brand|product|device|implant|vaccine|antibiotic|` +
+	`regimen|treatment|\w*therapy|procedure|operation|surgery|test|assay|lab|diagnosis|disease|condition|organism|pathogen|species|gene|` +
+	`tissue|organ|hospital|clinic|facility|site|cent(er|re)|ward|unit|department|dept|service|specialty|region|state|county|country|` +
+	`district|city|arm|group|cohort|study|trial|visit|event|class|label|category|type|target|payer|plan|day|month)+s?_?names?_?\d*$`)
 
 // These patterns match headers whose words are separated by underscores. They count only if the values look like names.
 var (
@@ -43,7 +40,7 @@ var (
 
 	// likelyName matches a name that further words follow, as in surname_at_birth, or that is abbreviated, as in last_nm and patient_last.
 	likelyName = regexp.MustCompile(`(^|_)((` + nameKinds + `|` + personWords + `)_?(name|nm)|[flm]name|nom(br)?e_(del_)?pa[cz]iente|` +
-		foreignNameWords + `)\d*(_|$)|(^|_)(patient|pat|pt)_(first|last)$`)
+		foreignNameWords + `)\d*(_|$)|(^|_)(patient|pat|pt)_(first|last)$|(^|_)(next_of_kin|emergency_contact|contact_person)$`)
 )
 
 var (
@@ -61,6 +58,7 @@ func (p *profile) holdsNames(levels []string) bool {
 	isFlag := !slices.ContainsFunc(levels, func(level string) bool { return !isWordOf(yesOrNo, []byte(level)) })
 	header := headerWords(p.name)
 	plain := strings.Join(header, "")
+	separated := strings.Join(header, "_")
 
 	switch {
 	case isFlag || p.classes || p.asRelease0110:
@@ -70,9 +68,7 @@ func (p *profile) holdsNames(levels []string) bool {
 	case p.isNamed:
 		return false
 	case slices.Contains(header, "name"), slices.Contains(header, "nom"), strings.HasSuffix(plain, "name"):
-		return !thingsName.MatchString(plain)
+		return !thingsName.MatchString(separated)
 	}
-
-	separated := strings.Join(header, "_")
 	return (professionName.MatchString(separated) || likelyName.MatchString(separated)) && areMostly(capitalisedName)
 }

@@ -183,6 +183,12 @@ func (s *Service) describeMissingTables(p *proposal.Study, state proposal.State)
 	case with == 2:
 		reveal = fmt.Sprintf("reveal = %q and ", study.RevealCoefficients)
 	}
-	return fmt.Sprintf("%s\nTo let %s help without patients, propose it again with %shelpers = [\"%s\"].", text,
-		words.Plural(len(names), "it", "them"), reveal, strings.Join(append(names, p.Spec.Helpers...), `", "`))
+
+	helpers := slices.Concat(names, p.Spec.Helpers)
+	text += fmt.Sprintf("\nTo let %s help without patients, propose it again with %shelpers = [\"%s\"].",
+		words.Plural(len(names), "it", "them"), reveal, strings.Join(helpers, `", "`))
+	if kind := p.Spec.Kind(); reveal == "" && (kind == study.Questions || kind == study.Program) {
+		text += " Without a study file, add --helper " + strings.Join(helpers, " --helper ") + "."
+	}
+	return text
 }
