@@ -187,8 +187,8 @@ func (s *Service) describeMissingTables(p *proposal.Study, state proposal.State)
 	helpers := slices.Concat(names, p.Spec.Helpers)
 	text += fmt.Sprintf("\nTo let %s help without patients, propose it again with %shelpers = [\"%s\"].",
 		words.Plural(len(names), "it", "them"), reveal, strings.Join(helpers, `", "`))
-	if kind := p.Spec.Kind(); reveal == "" && (kind == study.Questions || kind == study.Program) {
-		text += " Without a study file, add --helper " + strings.Join(helpers, " --helper ") + "."
+	if p.Spec.Asks() || p.Spec.Kind() == study.Program { // tasks have no such flag
+		text += " The flag for a helper is --helper NAME."
 	}
 	return text
 }

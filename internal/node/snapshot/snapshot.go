@@ -22,10 +22,6 @@ func Current(home string) (t tables.Table, found bool) {
 
 // Mapping returns the table that a new study would read: the current snapshot or, if none was taken yet, the source that the home names.
 func Mapping(ctx context.Context, home string) (*table.Mapping, error) {
-	if tables.None(home) {
-		return nil, fmt.Errorf("this hospital has no table: import one with `hospital-node data add FILE --home %s`", words.Shell(home))
-	}
-
 	source, err := tables.Source(home, "")
 	if err != nil {
 		return nil, err

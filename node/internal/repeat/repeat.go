@@ -27,7 +27,7 @@ import (
 func remedy(s *study.Study) string {
 	switch s.Kind() {
 	case study.Questions:
-		return `To avoid that, propose the study with another seed or learning rate. To keep Adam, write optimiser = "adam" beside the rate.`
+		return `To avoid that, propose the study with another seed or learning rate. Beside a rate, write optimiser = "adam".`
 	case study.Program: // its rounds get new random seeds in each study, which it may or may not use
 		return "A program that trains on random batches is not affected. For any other, propose the study with another learning rate."
 	}
