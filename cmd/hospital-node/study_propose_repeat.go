@@ -22,7 +22,7 @@ import (
 // added a variable, the node alone would no longer recognise a repeated line.
 
 // findRepeated returns the files of the latest study that the typed design has given, if that was before variables were added to the
-// dictionary. Otherwise it returns nil.
+// dictionary, or if it was a private --outcome. Otherwise it returns nil.
 func (p *flagProposal) findRepeated(ctx context.Context, typed design) map[string][]byte {
 	if p.again || p.dictionary.isGiven || p.folder.dictionary == nil {
 		return nil
@@ -39,10 +39,10 @@ func (p *flagProposal) findRepeated(ctx context.Context, typed design) map[strin
 			continue
 		}
 
-		// Only adaptive = TRUE inherits a dictionary without ranges, so no dictionary of another study extends one, or the reverse.
+		// A private --outcome must not spend the budget again, whichever dictionary a later study has brought.
 		isExtended := extends(p.folder.dictionary, spec.Variables())
-		isOfOtherKind := isAdaptiveStudy(spec) || spec.Privacy != nil && catalogue.LacksRanges(p.folder.dictionary)
-		if !isExtended && (!isOfOtherKind || typed.kind != outcomeKind) {
+		isPrivateOutcome := spec.Privacy != nil && typed.kind == outcomeKind
+		if !isExtended && !isPrivateOutcome {
 			continue
 		}
 
@@ -67,11 +67,6 @@ func (p *flagProposal) findRepeated(ctx context.Context, typed design) map[strin
 		}
 	}
 	return nil
-}
-
-func isAdaptiveStudy(s *study.Study) bool {
-	call, _ := nnetcall.Only(studytext.InOrder(s.Analysis))
-	return call.IsTrue("adaptive")
 }
 
 // storedQuestions returns the questions of a home's studies, each once.

@@ -100,3 +100,18 @@ func TestAPrivateLinePaysOnceAndLendsNoDictionary(t *testing.T) {
 	f.repeats = map[string]string{line: hash}
 	f.checkRepeats()
 }
+
+func TestALineOfDPSGDPaysOnceAfterAStudyWithAnotherDictionary(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	f := newAgeingFederation(t)
+	f.propose("--ask 'table1(age)' --dictionary dictionary.toml")
+	const line = "--outcome readmitted --privacy 3 --rounds 2"
+	f.repeats = map[string]string{line: f.propose(line)}
+
+	time.Sleep(time.Second) // so that the next study is the latest
+	f.write("narrow.toml", regexp.MustCompile(`(?m)^bmi .*\n`).ReplaceAllString(f.read("dictionary.toml"), ""))
+	f.propose("--ask 'table1(sex)' --dictionary narrow.toml")
+	f.checkRepeats()
+}
