@@ -14,7 +14,7 @@ func TestAHospitalThatMissedARoundIsARecipient(t *testing.T) {
 	}}}
 
 	const want = "Aachen, Bern, Chur and Dresden received totals over the patients of 3 or more hospitals."
-	if got := study.recipients("Bern").Lines[0]; got != want {
+	if got := study.recipients("Bern", false).Lines[0]; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"consilium/internal/base/words"
 	"consilium/node/internal/events"
@@ -30,6 +31,8 @@ type studyEvents struct {
 	records  bool    // secret shares of patients' records have left the hospital
 	trains   bool    // a round has summed updates of a model
 	isSummed bool    // a total includes this hospital's numbers
+
+	restored time.Time // when the home was restored, if that may have lost lines of this study
 }
 
 // traffic totals the numbers that this hospital sent in some rounds of a study.
@@ -53,7 +56,17 @@ func groupByStudy(events []Event, hospital, name string) (all []*studyEvents) {
 	}
 
 	seen := map[string]bool{}
+	var restored time.Time // the latest restore so far
 	for i, e := range events {
+		if e.isRestore() {
+			restored = e.Time
+			for _, c := range all {
+				if c.endOfPart().IsZero() {
+					c.restored = restored
+				}
+			}
+		}
+
 		if e.Study != name || e.Kind == Exported || e.Kind == Removed { // these follow the end, which the other hospitals have confirmed
 			continue
 		}
@@ -72,6 +85,9 @@ func groupByStudy(events []Event, hospital, name string) (all []*studyEvents) {
 		}
 
 		all[at].last = i + 1
+		if !restored.IsZero() && all[at].isFetchedApproval(e) {
+			all[at].restored = restored
+		}
 		if e.Kind == Round && e.Round != nil { // a round that is repeated after a restart sends the same again
 			again := fmt.Sprint(at, *e.Round, e.Values, e.Included, e.What)
 			if seen[again] || len(e.Included) == 0 && i < latest[fmt.Sprint(e.Hash, *e.Round, e.What)] {
@@ -82,6 +98,23 @@ func groupByStudy(events []Event, hospital, name string) (all []*studyEvents) {
 		all[at].add(e)
 	}
 	return all
+}
+
+func (e Event) isRestore() bool { return e.Kind == events.Restored }
+
+// isFetchedApproval reports whether an event may be this hospital's approval as a peer has sent it back after a restore. Such a copy
+// lacks the text and the table that the approver saw, and has the time of its arrival.
+func (c *studyEvents) isFetchedApproval(e Event) bool {
+	return c.proposer != "" && e.Hospital == c.hospital && e.Answer == "yes" && e.Shown == "" && e.Counts == nil
+}
+
+// endOfPart returns when this hospital's part in the study ended, or the zero time.
+func (c *studyEvents) endOfPart() time.Time {
+	own := slices.DeleteFunc(slices.Clone(c.answers), func(a Event) bool { return a.Hospital != c.hospital })
+	if last := len(own) - 1; last >= 0 && own[last].Answer == "no" { // the others may have gone on
+		return own[last].Time
+	}
+	return c.ended.Time
 }
 
 func (c *studyEvents) add(e Event) {
@@ -133,7 +166,10 @@ func (c *studyEvents) text(confirmed map[string]int) string {
 	b.WriteString(c.describeParticipation())
 	b.WriteString(c.describeDecisions())
 	b.WriteString(c.describePatients())
-	if !c.records {
+	if !c.restored.IsZero() {
+		fmt.Fprintf(&b, " The hospital's folder was restored from a backup on %s. So steps of this study may be missing here, "+
+			"and its dates may be too late. Compare the other hospitals' records.", day(c.restored))
+	} else if !c.records {
 		b.WriteString(" No patient's record left the hospital.")
 	}
 	if c.trains && c.rho == 0 && c.epsilon == 0 {
@@ -235,12 +271,11 @@ func (c *studyEvents) describePatients() string {
 func (c *studyEvents) describeParticipation() string {
 	hospital := words.Name(c.hospital)
 	begin := c.began.Time
-	end := c.ended.Time
-	own := slices.DeleteFunc(slices.Clone(c.answers), func(a Event) bool { return a.Hospital != c.hospital })
-	if last := len(own) - 1; last >= 0 && own[last].Answer == "no" { // the others may have gone on
-		end = own[last].Time
-	}
+	end := c.endOfPart()
 
+	if begin.IsZero() && !c.restored.IsZero() {
+		return fmt.Sprintf("The record does not show whether %s took part in %s.", hospital, c.name)
+	}
 	if begin.IsZero() {
 		return fmt.Sprintf("%s has not taken part in %s.", hospital, c.name)
 	}
@@ -285,6 +320,8 @@ func (c *studyEvents) describeSent() string {
 	switch {
 	case len(texts) > 0:
 		return strings.Join(texts, " ")
+	case !c.restored.IsZero():
+		return fmt.Sprintf("The record lists no step of it. %s may have sent protected numbers before the restore.", hospital)
 	case c.began.Time.IsZero():
 		return fmt.Sprintf("%s sent no number for it.", hospital)
 	}

@@ -1,9 +1,12 @@
 package record
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"consilium/node/internal/events"
 )
 
 func TestAHospitalsPartEndsWithItsNo(t *testing.T) {
@@ -44,5 +47,37 @@ func TestAReceiptSaysWhoSaidNoAndInWhatWay(t *testing.T) {
 		if want = "Anna Weber approved it on 3 May 2026. " + want + " No patient's"; !strings.Contains(got, want) {
 			t.Errorf("%s\nwant %q", got, want)
 		}
+	}
+}
+
+func TestAReceiptDeniesNothingThatARestoreMayHaveLost(t *testing.T) {
+	whole := pilot()
+	restore := []Event{{Time: at(16, 0), Kind: events.Restored}}
+	decided := pilot()
+	decided[4].Shown = "3e"
+
+	for backup, c := range map[string]struct {
+		events []Event
+		hasGap bool
+	}{
+		"before the proposal":  {slices.Concat(restore, whole[:5], whole[10:]), true},
+		"before the start":     {slices.Concat(decided[:5], restore, whole[10:]), true},
+		"between two rounds":   {slices.Concat(decided[:7], restore, whole[10:]), true},
+		"after the end":        {slices.Concat(whole, restore), false},
+		"restored before that": {slices.Concat(restore, decided), false},
+	} {
+		got := receiptOf(c.events, "los-pilot")
+		if strings.Contains(got, "restored from a backup on 3 May") != c.hasGap || strings.Contains(got, "No patient's record") == c.hasGap ||
+			strings.Contains(got, "not taken part") || strings.Contains(got, "sent no number") {
+			t.Errorf("a backup %s, want a gap: %t\n%s", backup, c.hasGap, got)
+		}
+	}
+}
+
+func TestAnInterruptedRoundSharesNoRecords(t *testing.T) {
+	interrupted := pilot()[:7]
+	interrupted[6].Included = nil
+	if got := receiptOf(interrupted, "los-pilot"); !strings.Contains(got, "no total that includes them. No patient's record left") {
+		t.Error(got)
 	}
 }

@@ -6,9 +6,9 @@ import (
 )
 
 // sharedRecordsUntil050 recognises the rounds in which releases up to 0.5.0, which lack Event.Records, sent secret shares of records:
-// a training, which names no sum and was not abandoned, and a fit, which has this description.
+// a training, which names no sum and was not abandoned, and a fit, which has this description. An interrupted round names no sum either.
 func sharedRecordsUntil050(e Event) bool {
-	return len(e.Included) == 0 && e.Reason == "" || strings.HasPrefix(e.What, "patients' values")
+	return len(e.Included) == 0 && e.Reason == "" && strings.Contains(e.What, "shares") || strings.HasPrefix(e.What, "patients' values")
 }
 
 // withholdUnsaltedEnds takes the result's hash and the reason out of each end of a study that a release up to 0.5.0 recorded, and

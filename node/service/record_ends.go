@@ -35,12 +35,14 @@ func (s *Service) recordEnds() {
 	}
 }
 
-// endsUnannounced reports whether a study has ended, and this hospital will sign no notice of that.
+// endsUnannounced reports whether a study has ended, and this hospital will sign no further notice of that.
 func (s *Service) endsUnannounced(e *epoch, p *proposal.Study) bool {
 	if e.book == s.book {
 		_, hasResult := p.End()
 		isComputing := s.running != nil && s.running.study == p
-		return p.State().Closed() && !isComputing && (!hasResult || !p.MayRead(e.self))
+		mine := p.Said(e.self)
+		isSigned := mine != nil && mine.Stage == proposal.Ended // a restore has lost the line, and a peer has sent the notice back
+		return p.State().Closed() && !isComputing && (!hasResult || !p.MayRead(e.self) || isSigned)
 	}
 
 	// A hospital that was offline learns from a member of that epoch how its studies have ended.

@@ -108,7 +108,7 @@ func (f *federation) addMember(dir string) *member {
 		settings.Addresses = addressOf(m.name)
 	}
 	require.NoError(f.t, settings.Write(dir))
-	m.addTable(len(f.members))
+	require.NoError(m.t, m.addTable(len(f.members), 60))
 
 	f.members = append(f.members, m)
 	f.t.Cleanup(m.stop)
@@ -121,16 +121,16 @@ func (f *federation) startAll() {
 	}
 }
 
-func (m *member) addTable(offset int) {
+func (m *member) addTable(offset, patients int) error {
 	rows := "age,back\n"
-	for i := range 60 {
+	for i := range patients {
 		rows += fmt.Sprintf("%d,%s\n", 30+(7*i+offset)%55, []string{"no", "yes"}[i%2])
 	}
 
 	file := filepath.Join(m.t.TempDir(), "table.csv")
 	require.NoError(m.t, os.WriteFile(file, []byte(rows), 0o600))
 	_, err := tables.Add(m.t.Context(), m.dir, file)
-	require.NoError(m.t, err)
+	return err
 }
 
 // hostOf returns the number that the hospital h1, h2, … has on the simulated network.

@@ -153,6 +153,7 @@ var events = []event{
 	{1, (*schedule).deleteStudy},
 	{3, (*schedule).changeMembers},
 	{3, (*schedule).decideUnheard},
+	{2, (*schedule).refreshTable},
 
 	{2, (*schedule).restartNode},
 	{2, (*schedule).switchOff},
@@ -303,6 +304,12 @@ func (s *schedule) drawStudy(o occasion) string {
 		add(pick(s.random, drawnKeys()))
 	}
 	return kind.with(keys).text(o)
+}
+
+// refreshTable imports an export with further patients.
+func (s *schedule) refreshTable(h *hospital) {
+	patients := 80 + 20*s.random.IntN(3)
+	s.log(h, fmt.Sprint("imports ", patients, " patients"), h.addTable(slices.Index(s.members, h.member), patients))
 }
 
 // recentStudies returns the last two studies, or fewer.
