@@ -104,6 +104,12 @@ func TestAStandingRuleRejectsAStudy(t *testing.T) {
 		importAs("Geschlecht")
 		write(policy.File, "refuse.variables = ['geschlecht']")
 		expectRejection(f.send(requestOf("table1(sex)", "")).Hash, "rejected it", "rejected by h2.")
+
+		// The rejection can overtake the proposer's own approval, whose error would then hide the reason.
+		proposer := f.services[0]
+		require.NoError(t, proposer.call(t.Context(), func() error {
+			return proposer.signer.approveProposed(proposer.book.Studies()[0], Reply{Approve: true}, tableVersion{})
+		}))
 		f.conduct(requestOf("table1(age)", ""))
 
 		// The rule also holds if an import brings the column after the approval.
