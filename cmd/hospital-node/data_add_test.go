@@ -61,7 +61,7 @@ func TestARefreshKeepsTheNamedMapping(t *testing.T) {
 
 	w.addData("mapping.toml")
 	w.write(table.MappingFile, "row = 'all'\n")
-	w.expect(w.addData("march.csv"), "read by the home's table.toml", "does not fit") // the home's own mapping comes first
+	w.expect(w.addData("march.csv"), "read by the home's table.toml", "does not fit", "mapping.toml of the last import no longer applies")
 }
 
 // inPounds is a mapping that converts one column, recodes another and renames a third.
