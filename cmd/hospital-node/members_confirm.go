@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -284,7 +285,8 @@ func invite(a *app, dir string, names []string) (*foundReport, error) {
 	r.Invitations = reportInvitations(list)
 	printInvitations(a, r.Invitations)
 	if s.Current != nil { // a federation that is still being founded has had no study
-		a.printf("%s", describeConsequences(s.Current, names))
+		earlier, _ := home.Revealed(dir, append(invitation.Names(s.Current), names...)) // a proposal reports unreadable sums
+		a.printf("%s", describeConsequences(s.Current, words.Add(slices.Clone(names), earlier...)))
 	}
 	return r, nil
 }
@@ -295,7 +297,7 @@ func describeConsequences(current *roster.Roster, revealed []string) (text strin
 	if len(revealed) > 0 {
 		text = fmt.Sprintf("\n"+`Warning: after this change, a study on tables that earlier studies have used needs reveals = ["%s"], which every `+
 			"hospital must accept. Comparing its totals with the earlier ones would show those of %s (docs/studies.md). "+
-			"With flags, add --reveals %s, beside any that earlier changes of members need.\n",
+			"With flags, add --reveals %s.\n",
 			strings.Join(revealed, `", "`), words.And(revealed), strings.Join(revealed, " --reveals "))
 	}
 	if current.Paillier != "" {
@@ -346,9 +348,9 @@ func remove(a *app, dir, name string) (*removeReport, error) {
 		a.printf("%s\n", wait)
 	}
 
-	// A member that was in no sum has no totals to reveal. If the sums cannot be read, the warning may be needed.
-	var revealed []string
-	if wasSummed, err := home.WasSummed(dir, name); wasSummed || err != nil {
+	leaves := func(member string) bool { return member == name || slices.Contains(s.Removed, member) }
+	revealed, err := home.Revealed(dir, slices.DeleteFunc(invitation.Names(s.Current), leaves))
+	if err != nil { // the warning may be needed
 		revealed = []string{name}
 	}
 	a.printf("%s", describeConsequences(s.Current, revealed))

@@ -97,9 +97,9 @@ func TestAFormerMemberMayBeRevealedAndOnlyASummedOneNeedsIt(t *testing.T) {
 
 		f.until(func() error { return remaining[0].propose("revealing", "reveals = ['h4']\n"+question) })
 		f.run(remaining, "later", question)
-		for name, want := range map[string]bool{"h2": true, "h4": false} {
-			if got, err := home.WasSummed(remaining[0].dir, name); got != want || err != nil {
-				t.Errorf("%s was summed: %v, %v; want %v", name, got, err, want)
+		for members, want := range map[string]string{"h1 h2 h3": "", "h1 h3": "h2", "h1 h3 h5": "h2 h5"} {
+			if got, err := home.Revealed(remaining[0].dir, strings.Fields(members)); strings.Join(got, " ") != want || err != nil {
+				t.Errorf("a study of %s reveals %v, %v; want %q", members, got, err, want)
 			}
 		}
 	})
