@@ -13,7 +13,11 @@ func TestApproversReadWhatFillingAndJoiningReveal(t *testing.T) {
 		"age, missing = typical, simplify = FALSE":                 {byTypical, byReplacing},
 		"age, missing = typical, simplify = TRUE":                  {byTypical, byReplacing, simplifyRisk},
 		"log(age), missing = typical":                              {byTypical, byCurve, byReplacing},
-		"age, missing = typical, simplify = TRUE, tolerant = TRUE": {byTypical, byTolerance, byReplacing, simplifyRisk, leftOutRisk},
+		"age, missing = typical, simplify = TRUE, tolerant = TRUE": {byTypical, byTolerance, byReplacing, simplifyRisk},
+
+		"age + log(age) - log(age), missing = typical, simplify = TRUE, tolerant = TRUE": {
+			byTypical, byTolerance, byCurve, byReplacing, simplifyRisk, leftOutRisk,
+		},
 	} {
 		s, thresholds := settled(t, asks("", "nnet(weight ~ "+call+")"), layered, 3)
 		text := strings.Join(s.Brief(Members{Self: "Bern", Others: []string{"Aachen", "Chur"}, Thresholds: thresholds}).Possible, " ")

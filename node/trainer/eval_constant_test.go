@@ -260,8 +260,13 @@ func TestOneGroupOfScoresHasNoCutoffs(t *testing.T) {
 	r := newJudged(t, constantEntropy, "loss", "accuracy", "auc").finish(func(_ state, k int) *update {
 		return scoredPatients(k, 18, -1.5, 1.5, trueOdds)
 	})
-	if text := r.Text(); r.Cutoffs != nil || !strings.Contains(text, "form one group") || !strings.Contains(text, "Worst-case bounds") {
+	if text := r.Text(); r.Cutoffs != nil || !strings.Contains(text, "form one group") {
 		t.Error(text)
+	}
+	for _, detail := range []string{"Worst-case bounds", "The disclosure rules ask"} {
+		if details := curve.Details([]curve.Report{r}); strings.Contains(r.Text(), detail) || !strings.Contains(details, detail) {
+			t.Errorf("want %q only in the details:\n%s\n%s", detail, r.Text(), details)
+		}
 	}
 }
 

@@ -32,16 +32,17 @@ func (a AUC) DescribeBounds() string {
 		a.name(), a.Bounds[0], a.Bounds[1])
 }
 
-// hidesBounds reports whether a terminal shows only an AUC's confidence interval. A single group of scores leaves the AUC wide open.
-func (r Report) hidesBounds(a AUC) bool {
-	return a.Bounds != [2]float64{} && a.Interval != [2]float64{} && r.ScoreGroups != 1
+// hidesBounds reports whether a terminal shows only an AUC's confidence interval.
+func (a AUC) hidesBounds() bool {
+	return a.Bounds != [2]float64{} && a.Interval != [2]float64{}
 }
 
-// forTerminal returns the report without the bounds that it hides.
+// forTerminal returns the report without its Details.
 func (r Report) forTerminal() Report {
+	r.onTerminal = true
 	r.AUC = slices.Clone(r.AUC)
 	for i, a := range r.AUC {
-		if r.hidesBounds(a) {
+		if a.hidesBounds() {
 			r.AUC[i].Bounds = [2]float64{}
 		}
 	}
@@ -52,9 +53,12 @@ func (r Report) forTerminal() Report {
 func Details(reports []Report) (text string) {
 	for _, r := range reports {
 		for _, a := range r.AUC {
-			if r.hidesBounds(a) {
+			if a.hidesBounds() {
 				text += a.DescribeBounds() + "\n"
 			}
+		}
+		for _, sentence := range r.cutoffRules() {
+			text += sentence + "\n"
 		}
 	}
 	return printable(text)

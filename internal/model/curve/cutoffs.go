@@ -98,8 +98,15 @@ func (r Report) cutoffCautions() []string {
 	if outcomes != nil {
 		missing += " for " + words.Plural(len(outcomes), "outcome ", "outcomes ") + words.And(outcomes)
 	}
+	return []string{missing + ", because all test examples form one group of scores."}
+}
+
+// cutoffRules follows cutoffCautions on a page, and with --verbose.
+func (r Report) cutoffRules() []string {
+	if r.cutoffCautions() == nil || r.onTerminal {
+		return nil
+	}
 	return []string{
-		missing + ", because all test examples form one group of scores.",
 		"The disclosure rules ask for 10 examples with the outcome, and 10 without, in each group.",
 		"These must come from three hospitals or more, and the hospital with the most does not count towards the 10.",
 	}

@@ -76,6 +76,7 @@ type Report struct {
 	Reasons map[string]string `json:"reasons,omitempty"`
 
 	belowAnswer bool // see BelowAnswer
+	onTerminal  bool // see forTerminal
 }
 
 // End says how a training ended.

@@ -237,8 +237,8 @@ func (r Report) cautions() (sentences []string) {
 		sentences = append(sentences, NotCompared+" That needs a finished training.")
 	}
 
-	return slices.Concat(sentences, r.aucCautions(), r.cutoffCautions(), r.clippingCautions(), r.Warnings, r.RemarkCautions(),
-		r.LeftOutCautions(), r.aloneCautions())
+	return slices.Concat(sentences, r.aucCautions(), r.cutoffCautions(), r.cutoffRules(), r.clippingCautions(), r.Warnings,
+		r.RemarkCautions(), r.LeftOutCautions(), r.aloneCautions())
 }
 
 // attendance says for each hospital that was missing in how many rounds it took part, and why not in all.
