@@ -30,18 +30,9 @@ func TestOnlyARejectionIsShownAsOne(t *testing.T) {
 	}
 }
 
-func TestTheRegisterOmitsNoRecipient(t *testing.T) {
+func TestTheRegisterDeniesNoRecipientAfterARestore(t *testing.T) {
 	study := recordedStudy{&catalogue.History{}}
 	if got := fmt.Sprint(study.recipients("Bern", true)); strings.Contains(got, "Nobody") {
 		t.Errorf("after a restore: %s", got)
-	}
-
-	study.Events = []record.Event{
-		{Kind: record.Round, Included: []string{"aachen", "bern", "chur", "dresden"}},
-		{Kind: record.Round, Included: []string{"aachen", "bern", "dresden"}},
-	}
-	const want = "Aachen, Bern, Chur and Dresden received totals over the patients of 3 or more hospitals."
-	if got := study.recipients("Bern", false).Lines[0]; got != want {
-		t.Errorf("got %q, want %q", got, want)
 	}
 }

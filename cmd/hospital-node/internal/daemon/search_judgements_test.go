@@ -255,7 +255,9 @@ func (s *schedule) checkStudies() {
 
 		for _, statements := range a.statements {
 			for _, said := range statements {
-				s.checkReasonToLeave(name, said.Reason)
+				if !s.isForLostImport(said.Reason) {
+					s.checkReasonToLeave(name, said.Reason)
+				}
 			}
 		}
 	}
@@ -267,6 +269,13 @@ func (s *schedule) checkStudies() {
 			}
 		}
 	}
+}
+
+// isForLostImport reports whether a hospital has left a study because a restore has taken the table that it began with.
+func (s *schedule) isForLostImport(reason string) bool {
+	return slices.ContainsFunc(s.hospitals, func(h *hospital) bool {
+		return h.hasLostImport && strings.Contains(strings.ToLower(reason), h.name+" could not compute it: it began with another table")
+	})
 }
 
 // checkResults returns an error unless each of the hospitals has the best result that one of them has, or has deleted the study.

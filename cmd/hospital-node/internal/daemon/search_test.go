@@ -91,6 +91,9 @@ type hospital struct {
 
 	finalModels map[string][sha256.Size]byte // by the ID of the study
 
+	imported      time.Time // of the latest refresh of its table
+	hasLostImport bool      // a restore has brought back an older table
+
 	wasRestored bool
 	wasDamaged  bool // by a power cut, or in its notices
 	hasExcuse   bool // since the faults last ended, something has happened to it that may keep it from computing
@@ -308,6 +311,7 @@ func (s *schedule) drawStudy(o occasion) string {
 
 // refreshTable imports an export with further patients.
 func (s *schedule) refreshTable(h *hospital) {
+	h.imported = time.Now()
 	patients := 80 + 20*s.random.IntN(3)
 	s.log(h, fmt.Sprint("imports ", patients, " patients"), h.addTable(slices.Index(s.members, h.member), patients))
 }
