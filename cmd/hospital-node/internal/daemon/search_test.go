@@ -156,7 +156,6 @@ var events = []event{
 	{1, (*schedule).deleteStudy},
 	{3, (*schedule).changeMembers},
 	{3, (*schedule).decideUnheard},
-	{2, (*schedule).refreshTable},
 
 	{2, (*schedule).restartNode},
 	{2, (*schedule).switchOff},
@@ -190,9 +189,12 @@ func (s *schedule) episode() {
 	}
 
 	victimChanges := s.random.IntN(2) == 0
-	for range episodeSteps {
+	for step := range episodeSteps {
 		if victimChanges && s.random.IntN(3) == 0 || !slices.Contains(s.remaining, s.victim) || !s.victim.isMember() {
 			s.victim = pick(s.random, s.present())
+		}
+		if step == episodeSteps/2 { // by now studies wait or run, and a backup is older
+			s.refreshTable(s.victim)
 		}
 		pick(s.random, s.events).happen(s, s.victim)
 		s.pass(20 * time.Millisecond << s.random.IntN(8))
@@ -312,7 +314,7 @@ func (s *schedule) drawStudy(o occasion) string {
 // refreshTable imports an export with further patients.
 func (s *schedule) refreshTable(h *hospital) {
 	h.imported = time.Now()
-	patients := 80 + 20*s.random.IntN(3)
+	patients := 80 + 20*len(s.studies)
 	s.log(h, fmt.Sprint("imports ", patients, " patients"), h.addTable(slices.Index(s.members, h.member), patients))
 }
 
