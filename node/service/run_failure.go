@@ -12,6 +12,7 @@ import (
 	"consilium/node/internal/lifecycle"
 	"consilium/node/internal/repeat"
 	"consilium/node/policy"
+	"consilium/node/programs"
 	"consilium/node/proposal"
 	"consilium/node/roster"
 	"consilium/node/rounds"
@@ -44,6 +45,11 @@ func (h failureHandler) handle(study *proposal.Study, f lifecycle.Failure) {
 	var bug *panics.Error
 	var spent *budget.SpentError
 	var set *rounds.SetError
+
+	// A partner that gives up a computation on shares decides for itself, since only it knows whether a shortage was the cause.
+	var ended *programs.EndedError
+	isPartnersFailure := errors.As(err, &ended) && !ended.Finished
+
 	switch {
 	case errors.As(err, &limit):
 		h.refuse(study, limit)
@@ -60,7 +66,7 @@ func (h failureHandler) handle(study *proposal.Study, f lifecycle.Failure) {
 		// The new roster has not come into force since the last attempt. The others sign it only after this study, which may be
 		// waiting for this hospital.
 		h.withdraw(study, err, "it had already signed a change of members, after which the study can be proposed again")
-	case !f.Shortage && f.Attempts >= maxAttempts && h.blocksAnother(study):
+	case !f.Shortage && !isPartnersFailure && f.Attempts >= maxAttempts && h.blocksAnother(study):
 		h.withdraw(study, err, "it failed repeatedly while another study waited; the node's log there has the error")
 	case !f.Repeated:
 		h.hospital.Logger.Error("this hospital cannot take part yet", "study", study.Name, "error", err)

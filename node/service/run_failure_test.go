@@ -18,6 +18,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node/internal/lifecycle"
 	"consilium/node/job"
+	"consilium/node/programs"
 	"consilium/node/proposal"
 	"consilium/node/rounds"
 	"consilium/node/study"
@@ -167,8 +168,16 @@ func TestAStudyThatKeepsFailingGivesWay(t *testing.T) {
 	})
 }
 
-// The first failures have another cause, and have used up the attempts while no study waited.
 func TestAShortageMakesNoStudyGiveWay(t *testing.T) {
+	checkThatAStudyOutlasts(t, fmt.Errorf("save the state: %w", syscall.ENOSPC))
+}
+
+func TestAPartnersFailureMakesNoHospitalWithdraw(t *testing.T) {
+	checkThatAStudyOutlasts(t, &programs.EndedError{Party: 2, Hospital: "h2"})
+}
+
+// checkThatAStudyOutlasts lets a study fail while another waits. Its first failures have another cause, and use up the attempts.
+func checkThatAStudyOutlasts(t *testing.T, failure error) {
 	long.SkipIfShort(t)
 
 	synctest.Test(t, func(t *testing.T) {
@@ -180,14 +189,14 @@ func TestAShortageMakesNoStudyGiveWay(t *testing.T) {
 				case n <= maxAttempts:
 					return errors.New("the table is odd")
 				case n <= 2*maxAttempts:
-					return fmt.Errorf("save the state: %w", syscall.ENOSPC)
+					return failure
 				}
 				return nil
 			}
 		})
 
 		f.answerAll(f.propose(0, "name = 'first'\ntask = 'synthetic'\nrounds = 1\ntick = '1s'\n"), 1, 2)
-		await.Until(t, "the shortage begins", func() bool { time.Sleep(lifecycle.RetryAfter); return failures.Load() > maxAttempts })
+		await.Until(t, "that failure begins", func() bool { time.Sleep(lifecycle.RetryAfter); return failures.Load() > maxAttempts })
 		f.approved("next", "")
 		time.Sleep(maxAttempts * lifecycle.RetryAfter)
 		f.wait(0, "first", proposal.Finished)
