@@ -88,6 +88,11 @@ func (r Report) omissions() (sentences []string) {
 	return append(sentences, r.testOmissions()...)
 }
 
+// Lacking returns the hospitals that have missed much of the result's training, or its final test.
+func (r Report) Lacking() []string {
+	return words.Add(nil, slices.Concat(r.Unlearned, r.Underserved(), r.Untested)...)
+}
+
 // testOmissions names the hospitals that have not tested the result. The final figures are a sum of their own, and may lack others than
 // the figures of the curve.
 func (r Report) testOmissions() (sentences []string) {
