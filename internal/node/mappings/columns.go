@@ -2,6 +2,8 @@ package mappings
 
 import (
 	"bytes"
+	"maps"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -150,4 +152,19 @@ func quoteAll(headers []string) string {
 		quoted[i] = strconv.Quote(header)
 	}
 	return words.Plural(len(headers), "the column") + " " + words.And(quoted)
+}
+
+// Unknown returns the names that match neither a column of a mapping's file nor a variable that it defines. It returns nil if the file
+// cannot be read.
+func Unknown(m *table.Mapping, names []string) []string {
+	rows, _ := os.ReadFile(m.Path())
+	headers := linesOf(rows, *m).Names
+	if len(headers) == 0 {
+		return nil
+	}
+
+	known := slices.AppendSeq(slices.Concat(headers, m.Columns), maps.Keys(m.Column))
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		return slices.ContainsFunc(known, func(header string) bool { return SameName(name, header) })
+	})
 }
