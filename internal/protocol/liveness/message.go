@@ -25,8 +25,29 @@ func isPrevoteForSet(m protocol.Message) bool {
 }
 
 func attestedDealers(m protocol.Message) protocol.Set {
+	if len(m.Payload) == 0 {
+		return outlinedDealers(m)
+	}
+
 	payload := cryptobyte.String(m.Payload)
 	return readParties(&payload, len(protocol.Hash{}))
+}
+
+// outlinedDealers reads an attestation as nodes broadcast it. In place of a payload, its encoding has a hash and a bitmap of the dealers.
+func outlinedDealers(m protocol.Message) (dealers protocol.Set) {
+	header := protocol.Message{Slot: m.Slot}.Encode()
+	encoded := cryptobyte.String(m.Encode())
+	var bitmap cryptobyte.String
+	if !encoded.Skip(len(header)+len(protocol.Hash{})) || !encoded.ReadUint8LengthPrefixed(&bitmap) {
+		return dealers
+	}
+
+	for p := 1; p < 8*len(bitmap) && p <= protocol.MaxParties; p++ {
+		if bitmap[p/8]>>(p%8)&1 == 1 {
+			dealers.Add(protocol.Party(p))
+		}
+	}
+	return dealers
 }
 
 func proposedSet(m protocol.Message) protocol.Set {

@@ -87,3 +87,13 @@ func TestTheFastPathExcusesOnlyIfItBindsAHospitalThatRemembers(t *testing.T) {
 		}
 	}
 }
+
+func TestABroadcastAttestationNamesItsDealers(t *testing.T) {
+	for _, count := range []byte{0, 1, 7, 8, 20} {
+		full := protocol.Message{From: 1, Slot: protocol.Slot{Phase: protocol.Attest}, Payload: deals(count)}
+		sent := full.Outlined(protocol.Thresholds{Parties: 20})
+		if got := attestedDealers(sent); got != protocol.AllOf(int(count)) || sent.Payload != nil {
+			t.Errorf("%d deals: got %v from a payload of %d bytes", count, got, len(sent.Payload))
+		}
+	}
+}
