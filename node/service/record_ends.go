@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"consilium/internal/node/books"
 	"consilium/internal/node/catalogue"
 	"consilium/node/proposal"
 	"consilium/node/record"
@@ -11,7 +12,7 @@ import (
 )
 
 // A hospital that gets a study's result records the end with its own notice. This file records every other end: of a study that was
-// rejected or stopped, that went on without this hospital, or that a new roster has interrupted.
+// rejected or stopped, that went on without this hospital, that a new roster has interrupted, or whose proposal is lost.
 
 // recordEnds writes the ends that the audit record lacks.
 func (s *Service) recordEnds() {
@@ -33,6 +34,59 @@ func (s *Service) recordEnds() {
 			s.signer.headUnconfirmed = s.signer.headUnconfirmed || hasBegun(p, e.self)
 		}
 	}
+}
+
+// recordLostProposals writes the end of each proposal that damage to the notices has destroyed before it reached a peer. That is known
+// only once every member has sent its copies.
+func (s *Service) recordLostProposals() {
+	if len(s.facts.unanswered) == 0 || s.backlog.blocked != nil || !s.hasCopiesOfAll() {
+		return
+	}
+
+	for _, asked := range s.facts.unanswered {
+		if !s.facts.unended[asked.Hash] || s.holdsProposal(asked.Hash) || !books.WasDamaged(s.hospital.Home) {
+			continue
+		}
+
+		event := record.Event{
+			Kind:    record.Ended,
+			Study:   asked.Study,
+			Hash:    asked.Hash,
+			Reason:  "its proposal is lost, and no member has sent a copy",
+			Follows: true,
+		}
+		if err := s.backlog.unlessBlocked(func() error { return s.facts.add(event) }); err != nil || s.backlog.blocked != nil {
+			s.hospital.Logger.Debug("write the record", "error", err) // the next pass tries again
+			return
+		}
+	}
+	s.facts.unanswered = nil
+}
+
+// hasCopiesOfAll reports whether every other member has been asked for its notices, in all epochs.
+func (s *Service) hasCopiesOfAll() bool {
+	others := protocol.NewSet(s.hospital.Others()...)
+	return others.Within(s.peers.presence.everSynced()) && (len(s.history) == 0 || others.Within(s.historyAsked))
+}
+
+// holdsProposal reports whether the book of any epoch has the study with an ID in hexadecimal.
+func (s *Service) holdsProposal(id string) bool {
+	return slices.ContainsFunc(s.epochs(), func(e *epoch) bool {
+		return slices.ContainsFunc(e.book.Studies(), func(p *proposal.Study) bool { return p.ID.String() == id })
+	})
+}
+
+// unansweredProposals returns the recorded proposals of a hospital that it has not stopped, and that no other has answered.
+func unansweredProposals(past []record.Event, hospital string) (asked []record.Event) {
+	for _, e := range past {
+		switch {
+		case e.Kind == record.Asked && e.Hospital == hospital:
+			asked = append(asked, e)
+		case e.Kind == record.Answered && (e.Hospital != hospital || e.Answer == "no"):
+			asked = slices.DeleteFunc(asked, func(a record.Event) bool { return a.Hash == e.Hash })
+		}
+	}
+	return asked
 }
 
 // endsUnannounced reports whether a study has ended, and this hospital will sign no further notice of that.

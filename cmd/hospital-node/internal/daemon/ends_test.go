@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/node/keyrequest"
@@ -56,6 +57,35 @@ func TestEveryStudyHasOneEndInTheRecord(t *testing.T) {
 		f.each(remaining, recordsEnd("rejected by h2"), "rejected")
 		f.each(remaining, recordsEnd("finished."), "finished")
 		f.each(remaining, recordsEnd("stopped by h1"), "stopped")
+	})
+}
+
+func TestAProposalEndsOnceItsLastCopyIsKnownToBeLost(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		m, witness, other := f.members[0], f.members[1], f.members[2]
+		other.stop()
+		require.NoError(t, m.propose("copied", training))
+		f.until(func() error { return witness.knows("copied") })
+		witness.stop()
+		require.NoError(t, m.propose("lost", question))
+		m.stop()
+		for range 2 {
+			m.tear(`"proposal"`, 10)
+		}
+
+		m.start()
+		other.start()
+		time.Sleep(15 * time.Second)
+		if m.recorded(record.Ended, "lost") > 0 {
+			t.Error("the proposal was given up before h2 had sent its copies")
+		}
+
+		witness.start()
+		f.each(f.members[:1], recordsEnd("its proposal is lost"), "lost")
+		require.NoError(t, m.knows("copied"))
+		if m.recorded(record.Ended, "copied") > 0 {
+			t.Error("the proposal that h2 has sent back was given up")
+		}
 	})
 }
 
