@@ -52,8 +52,8 @@ func (n *network) isWaitingOut() bool {
 }
 
 // track notes that a fault begins, and starts the timer of a timed one. The simulator has timers of its own.
-func (n *network) track(f *protocoltest.Fault) {
-	in := &injection{Fault: f, begun: n.now(), firstRound: n.latestRound}
+func (n *network) track(f *protocoltest.Fault, round uint64) {
+	in := &injection{Fault: f, begun: n.now(), firstRound: max(n.latestRound, round)}
 	n.injections = append(n.injections, in)
 	if f.Lasts == 0 || n.scenario.mode == Sim {
 		return

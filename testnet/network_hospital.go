@@ -117,6 +117,9 @@ func (h *hospital) markStarted(l runningNode) {
 	n := h.network
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if h.node != l { // the node of an earlier committee
+		h.pastTraffic = h.traffic()
+	}
 	h.node = l
 	h.status = protocol.Status{}
 	h.at = nowhere

@@ -105,13 +105,13 @@ func (r inProcessRunner) open(h *hospital, c *committee) (*node.Hospital, error)
 type inProcessNode struct {
 	*node.Hospital
 	onShares bool
-	sent     atomic.Int64 // by a computation on shares
+	sent     rig.SharesTraffic
 }
 
 // Traffic returns what the node has sent.
 func (l *inProcessNode) Traffic() node.Traffic {
 	if l.onShares {
-		return node.Traffic{StreamBytes: l.sent.Load()}
+		return node.Traffic{StreamBytes: l.sent.Bytes()}
 	}
 	return l.Hospital.Traffic.Read()
 }

@@ -46,7 +46,7 @@ func (t *sharedTraining) hookNode(h *hospital, running *inProcessNode, o *job.Op
 	o.Shares = func(ctx context.Context, part *learning.Study, abandon func()) context.Context {
 		part.DrawSeed = func() [wide.SeedSize]byte { return t.seen.drawSeed(h) }
 		part.Before = func(at learning.Moment) error {
-			running.sent.Store(at.Cost.Bytes)
+			running.sent.Note(at)
 			err := t.seen.moment(ctx, h, at)
 			if errors.Is(err, rig.ErrCrash) {
 				abandon()
@@ -81,7 +81,6 @@ func (r *sharesRun) note(h *hospital, m learning.Moment) {
 	n := r.network
 	round := uint64(m.Round)
 	h.round = round
-	n.latestRound = max(n.latestRound, round)
 	// It needs a message from every other member, which lets quorumLacking notice any absence. members has an unused entry 0.
 	h.status = protocol.Status{Phase: protocol.Open, Needed: len(n.committee.members) - 2}
 	for _, other := range n.committee.members[1:] {
@@ -94,10 +93,36 @@ func (r *sharesRun) note(h *hospital, m learning.Moment) {
 	if r.attempts.Note(m, r.plan, n.committee.parties(), int(h.party), r.drawn[h]) {
 		n.emit(Event{Round: round, What: Resumed, Detail: strings.Join(n.committee.names(), ", ")})
 	}
-	if m.Phase != learning.PhaseCombine {
-		r.begin(round)
+
+	reached := min(round, r.horizon())
+	for next := n.latestRound; next <= reached; next++ {
+		r.begin(next)
+		n.latestRound = next
 	}
 	r.show(m)
+}
+
+// horizon returns the last round that the committee can begin before a fault holds up one of its members. A product needs only 2t+1
+// hospitals, so the others may compute a few rounds further, but they can neither check nor keep those without that member.
+func (r *sharesRun) horizon() uint64 {
+	n := r.network
+	var faults []*protocoltest.Fault
+	for _, h := range n.committee.members[1:] {
+		faults = append(faults, h.faults...)
+		for _, in := range h.absences() {
+			faults = append(faults, in.Fault)
+		}
+	}
+
+	horizon := n.scenario.workload.lastRound()
+	for _, f := range faults {
+		missed := n.seenFrom(n.latestRound, f).Round
+		if f.Phase == protocol.Combine { // it has done its part of that round
+			missed++
+		}
+		horizon = min(horizon, missed)
+	}
+	return horizon
 }
 
 // begin records that a round has begun, which ends the one before.

@@ -61,6 +61,21 @@ func TestSharesWithDropouts(t *testing.T) {
 	}
 }
 
+// Three of four hospitals can compute a few rounds ahead of the fourth.
+func TestSharesReportNoRoundAheadOfAnAbsentHospital(t *testing.T) {
+	long.SkipIfShort(t)
+
+	for fault, wantRounds := range map[string]int{"pause:west@2:open": 1, "pause:west@2:open+1": 7, "kill:west@2:open+1": 7} {
+		r, err := run(t, DemoOptions{Scheme: "spdz", Hospitals: 4, Rounds: 7, Faults: []string{fault}, Mode: Virtual, Seed: 1})
+		exact(t, r, err)
+		for i, round := range r.Rounds {
+			if slices.Contains(round.Included, "west") != (i < wantRounds) || round.BytesStream < 0 {
+				t.Errorf("%s: round %d has %v and %d bytes", fault, i+1, round.Included, round.BytesStream)
+			}
+		}
+	}
+}
+
 // Three hospitals of which one is lost pause, and the demonstration ends. So do four if the study demands that two together learn
 // nothing.
 func TestSharesPauseWhenTooFewAreLeft(t *testing.T) {

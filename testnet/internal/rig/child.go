@@ -42,6 +42,7 @@ type Child struct {
 	mu        sync.Mutex
 	addresses []string
 	traffic   node.Traffic
+	onShares  SharesTraffic
 }
 
 // RunChild runs `hospital-node run` with these arguments until it exits, and returns the last state that it reported. The error is
@@ -106,7 +107,8 @@ func (c *Child) handle(ctx context.Context, m Message) {
 		}
 	case m.Moment != nil:
 		c.mu.Lock()
-		c.traffic.StreamBytes = m.Moment.Cost.Bytes
+		c.onShares.Note(*m.Moment)
+		c.traffic.StreamBytes = c.onShares.Bytes()
 		c.mu.Unlock()
 		c.questions.Go(func() {
 			c.answer(m.Question, func() error { return c.hooks.BeforeMoment(ctx, *m.Moment) })
