@@ -246,6 +246,33 @@ consilium.fit(nn.Linear(2, 1), inputs=["age", "bmi"], outcome="readmitted")
 	}
 }
 
+func TestTheBaselinesOfAProgramIgnoreItsCompression(t *testing.T) {
+	python := long.Torch(t)
+
+	baselinesWith := func(keys string) string {
+		manifest := fmt.Sprintf("away = 0\nruns = 1\nprogram = %q\ndata = %q\n[study]\nrounds = 3\nseed = 1\nscheme = 'masked'\n%s",
+			words.Shell(python)+" train.py", guideTable(t), keys)
+		dir := t.TempDir()
+		sweepInto(t, dir, write(t, manifest, map[string]string{"train.py": wideFit}))
+
+		saved, err := os.ReadFile(filepath.Join(dir, "runs", "baselines-seed-1.json"))
+		require.NoError(t, err)
+		_, figures, _ := strings.Cut(string(saved), `"pooled"`)
+		return figures
+	}
+	if got, want := baselinesWith("program.bits = 8"), baselinesWith(""); got != want || !strings.Contains(got, "loss") {
+		t.Errorf("with 8 bits the baselines are %s, want %s", got, want)
+	}
+}
+
+// wideFit has a layer that is large enough to be compressed.
+const wideFit = `import consilium
+from torch import nn
+
+model = nn.Sequential(nn.Linear(2, 80), nn.Tanh(), nn.Linear(80, 80), nn.Tanh(), nn.Linear(80, 1))
+consilium.fit(model, inputs=["age", "bmi"], outcome="readmitted")
+`
+
 func TestABadSweepNamesItsLine(t *testing.T) {
 	const study = "\n[study]\ntask = \"synthetic\"\n"
 	const members = study + "[[hospital]]\nname = \"a\"\n[[hospital]]\nname = \"b\"\n[[hospital]]\nname = \"c\"\n"
