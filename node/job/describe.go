@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"consilium/internal/model/holdout"
 	"consilium/node/memory"
 	"consilium/node/policy"
 	"consilium/node/rounds"
@@ -94,6 +95,10 @@ func (task) about(j *Job) (all []string) {
 				all = append(all, fmt.Sprintf("WARNING: %s %s; %s", f.Variable, f.Message, f.Hint))
 			}
 		}
+	}
+
+	if warning := holdout.TaskWarning(work.Train, work.Test); warning != "" {
+		all = append(all, "WARNING: "+warning)
 	}
 
 	rows := fmt.Sprintf("study %s: %d rows to train on, %d to test on", j.Study.Name, work.Train.Rows(), work.Test.Rows())

@@ -12,6 +12,7 @@ import (
 	"consilium/node/internal/events"
 	"consilium/node/nodetest"
 	"consilium/node/policy"
+	"consilium/node/rounds"
 	"consilium/node/study"
 )
 
@@ -136,6 +137,19 @@ func TestATaskWarnsOfACodeInItsLabel(t *testing.T) {
 	j, err := jobOf(t, "", taskStudy)
 	require.NoError(t, err)
 	if got, want := strings.Join(j.About(), "\n"), "WARNING: nights is -9 in 12 rows"; !strings.Contains(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestATaskThatIsRunByHandWarnsOfEqualRows(t *testing.T) {
+	j, err := jobOf(t, "", taskStudy+"\ntest_fraction = 0.0")
+	require.NoError(t, err)
+	work := j.Work.(rounds.Training)
+	work.Train, work.Test, err = work.Train.SplitAlone(0.3, 1) // by the values that the task reads
+	require.NoError(t, err)
+	j.Work = work
+
+	if got, want := strings.Join(j.About(), "\n"), "WARNING: The table has few distinct rows"; !strings.Contains(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -7,10 +7,14 @@ import (
 	"consilium/node/rounds"
 )
 
-// describeEqualRows warns of a network whose test patients are no fair sample of this hospital's table.
+// describeEqualRows warns of a network or a task whose test patients are no fair sample of this hospital's table.
 func describeEqualRows(j *job.Job) []string {
 	var rows *table.Table
 	switch w := j.Work.(type) {
+	case rounds.Training:
+		if warning := holdout.TaskWarning(w.Train, w.Test); warning != "" {
+			return []string{warning}
+		}
 	case rounds.Questions:
 		rows = w.Rows
 	case rounds.PrivateNetwork:

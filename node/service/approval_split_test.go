@@ -65,3 +65,48 @@ func TestEqualRowsAreDrawnSeparatelyOrWarnedOf(t *testing.T) {
 		}
 	})
 }
+
+func TestATaskWarnsOfEqualRowsThatItHoldsOutTogether(t *testing.T) {
+	const task = `name = "t"
+title = "t"
+source = "invented"
+max_rows = 1000
+table = { header = true, separator = ",", missing = [""] }
+feature = [{ column = "age", kind = "number", min = 0, max = 120 }]
+label.rule = "ill > 0"
+model.kind = "logistic"
+training = { trainer = "fedsgd", rounds = 3, rate = 1.0, local_epochs = 1 }
+fixed_point = { fraction_bits = 32, range = 1000000.0 }
+single_file = { file = "all.csv", hospitals = 3 }
+`
+	for _, c := range []struct {
+		keys  string
+		codes int // distinct values of a column that the task does not read
+		warns bool
+	}{
+		{"", 1, true},
+		{"", 480, false},
+		{"test_fraction = 0.0", 1, false},
+		{"privacy.epsilon = 1.0", 480, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			// The task sees 48 kinds of row, ten times each.
+			text := "age,ill,code\n"
+			for row := range 480 {
+				text += fmt.Sprintf("%d,%d,%d\n", 40+row/2%24, row%2, row%c.codes)
+			}
+			file := filepath.Join(t.TempDir(), "table.csv")
+			require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+			home := newFederation(t, 3).Homes[0]
+			_, err := tables.Add(t.Context(), home, file)
+			require.NoError(t, err)
+
+			files := map[string][]byte{"task.toml": []byte(task), proposal.StudyFile: []byte("task = 'task.toml'\n" + c.keys)}
+			shown, err := NewClient(home).Propose(t.Context(), Wanted{Files: files})
+			require.NoError(t, err)
+			if strings.Contains(strings.Join(shown.Implausible, " "), "few distinct rows") != c.warns {
+				t.Errorf("%+v: the proposer reads %q", c, shown.Implausible)
+			}
+		})
+	}
+}

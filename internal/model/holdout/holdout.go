@@ -6,7 +6,6 @@ package holdout
 
 import (
 	"encoding/binary"
-	"fmt"
 	"slices"
 
 	"consilium/internal/model/nnetcall"
@@ -115,41 +114,4 @@ func Indexed(rows *table.Table) *table.Table {
 		indexed.Patients[row] = uint64(row)
 	}
 	return &indexed
-}
-
-// minGroups is the number of equally large groups of rows below which the test fraction has a standard deviation above 0.07.
-const minGroups = 50
-
-// Warning returns sentences on a table whose test rows are no fair sample because equal rows were drawn together, or "".
-func Warning(rows *table.Table, isTest func(row int) bool) string {
-	if rows.Subjects != nil || rows.Patients == nil {
-		return ""
-	}
-
-	copies := map[uint64]float64{}
-	sides := map[uint64]bool{}
-	tested := 0
-	for row, patient := range rows.Patients {
-		if copies[patient] > 0 && sides[patient] != isTest(row) {
-			return "" // they were drawn separately
-		}
-		copies[patient]++
-		sides[patient] = isTest(row)
-		if isTest(row) {
-			tested++
-		}
-	}
-
-	squares := 0.0
-	for _, n := range copies {
-		squares += float64(n * n)
-	}
-
-	// This is Kish's effective sample size. A table that is merely small has as many groups as rows.
-	n := float64(rows.Rows)
-	if groups := n * n / squares; groups < minGroups && groups < n/2 {
-		return fmt.Sprintf("The table has few distinct rows and no patient identifier, so equal rows are held out together. Here %d of %d "+
-			"rows are test rows, and the model never trains on their values. Add a column that identifies each patient.", tested, rows.Rows)
-	}
-	return ""
 }
