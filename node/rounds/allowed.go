@@ -78,7 +78,7 @@ func EarlierSets(home, name, file string) (all []EarlierSet, err error) {
 
 // AllowedBy is like [Sums.Allowed] for another hospital, given that hospital's earlier sets.
 func AllowedBy(r *roster.Roster, s *study.Study, sets []EarlierSet) error {
-	sums := &Sums{study: s, members: membersOf(r)}
+	sums := &Sums{study: s, members: membersOf(r), floor: s.RoundThresholds(r.Thresholds()).SmallestSet()}
 	for _, set := range sets[:min(len(sets), maxSets)] {
 		if slices.ContainsFunc(set.Members, func(m store.Member) bool { return roster.CheckName(m.Name) != nil }) {
 			continue // the names come from a peer, and end up in an error's text

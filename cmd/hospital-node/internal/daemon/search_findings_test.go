@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/service"
+	"consilium/node/store"
 	"consilium/protocol"
 )
 
@@ -164,5 +166,34 @@ func TestAStudyWhoseFilesAreLostSaysHowToEndIt(t *testing.T) {
 
 		s.begin(s.remaining, "again", loopKind, draft{"start": "'loop.safetensors'", "rounds": "1"})
 		s.each(s.members, (*member).hasResult, "again")
+	})
+}
+
+func TestAStudyEndsIfEarlierSumsLeaveItNoQuorum(t *testing.T) {
+	long.SkipIfShort(t)
+
+	newDesk(t).play(t, protocol.Thresholds{Parties: 5, Dropouts: 1}, 1, func(s *schedule) {
+		// The first gradient has the patients of three hospitals. Its quorum of four includes the helper.
+		absent := s.remaining[1]
+		s.stepTime.Store(int64(4 * time.Second))
+		s.begin(s.remaining, "helped", fitKind, draft{"helpers": "['h3']", "rounds": "1"})
+		s.until(func() error {
+			if sums, _ := store.ReadSums(absent.dir); len(sums) == 0 {
+				return errors.New("h2 is in no sum yet")
+			}
+			return nil
+		})
+		absent.stop()
+		s.each(s.members[:1], (*member).hasResult, "helped")
+		absent.start()
+		s.settle()
+
+		s.begin(s.remaining, "again", fitKind, draft{"rounds": "1"})
+		s.until(func() error {
+			return s.members[0].lists("again", func(l *service.Listed) bool {
+				return l.State.Closed() && strings.Contains(l.Now, "together with an earlier study")
+			})
+		})
+		s.settle()
 	})
 }
