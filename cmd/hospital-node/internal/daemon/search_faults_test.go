@@ -207,7 +207,7 @@ func (s *schedule) restore(h *hospital) {
 
 	clear(h.finalModels)
 	h.wasRestored = true
-	h.hasLostImport = h.hasLostImport || !h.imported.Before(h.backup.time)
+	h.hasOtherTable = h.hasOtherTable || !h.imported.Before(h.backup.time)
 	h.hasExcuse = true
 	s.witness.noteRestore(h.name, h.backup.time)
 	s.pardonUnheardRefusals()

@@ -255,7 +255,7 @@ func (s *schedule) checkStudies() {
 
 		for _, statements := range a.statements {
 			for _, said := range statements {
-				if !s.isForLostImport(said.Reason) {
+				if !s.isForOtherTable(said.Reason) {
 					s.checkReasonToLeave(name, said.Reason)
 				}
 			}
@@ -271,10 +271,10 @@ func (s *schedule) checkStudies() {
 	}
 }
 
-// isForLostImport reports whether a hospital has left a study because a restore has taken the table that it began with.
-func (s *schedule) isForLostImport(reason string) bool {
+// isForOtherTable reports whether a hospital has left a study because a restore has taken the table that it began with.
+func (s *schedule) isForOtherTable(reason string) bool {
 	return slices.ContainsFunc(s.hospitals, func(h *hospital) bool {
-		return h.hasLostImport && strings.Contains(strings.ToLower(reason), h.name+" could not compute it: it began with another table")
+		return h.hasOtherTable && strings.Contains(strings.ToLower(reason), h.name+" could not compute it: it began with another table")
 	})
 }
 

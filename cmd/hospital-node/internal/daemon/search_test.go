@@ -92,7 +92,7 @@ type hospital struct {
 	finalModels map[string][sha256.Size]byte // by the ID of the study
 
 	imported      time.Time // of the latest refresh of its table
-	hasLostImport bool      // a restore has brought back an older table
+	hasOtherTable bool      // a restore has brought back an older table, or was followed by an import before things had settled
 
 	wasRestored bool
 	wasDamaged  bool // by a power cut, or in its notices
@@ -314,6 +314,7 @@ func (s *schedule) drawStudy(o occasion) string {
 // refreshTable imports an export with further patients.
 func (s *schedule) refreshTable(h *hospital) {
 	h.imported = time.Now()
+	h.hasOtherTable = h.hasOtherTable || h.wasRestored && h.hasExcuse
 	patients := 80 + 20*len(s.studies)
 	s.log(h, fmt.Sprint("imports ", patients, " patients"), h.addTable(slices.Index(s.members, h.member), patients))
 }
