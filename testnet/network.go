@@ -22,7 +22,6 @@ const (
 	checkEvery = 100 * time.Millisecond // of the quorum
 	quorumWait = 10 * time.Second       // for a quorum to return; tests may set less
 	returnWait = 20 * time.Second       // for a hospital that is due back, before the others continue without it
-	linger     = 3 * time.Second        // for which a node that has finished serves slower ones
 	forever    = 1 << 62                // a limit for wait that never passes: 146 years
 )
 

@@ -37,10 +37,13 @@ func (h *hospital) beforeRound(ctx context.Context, round uint64) error {
 	if errors.Is(err, ErrTimeout) {
 		n.logger.Warn("continuing without a hospital that was due back", "round", round)
 	}
-	if r := n.round(round); !r.opened {
+	r := n.round(round)
+	if !r.opened {
 		n.openGate(round, r)
 	}
-	h.recordRecovery(round)
+	if r.ended.IsZero() { // otherwise it has yet to fetch this round's result
+		h.recordRecovery(round)
+	}
 	return nil
 }
 

@@ -63,7 +63,7 @@ func (r inProcessRunner) run(ctx context.Context, h *hospital, c *committee) ([]
 		Ready: func() { h.markStarted(running) },
 		Rounds: func(ctx context.Context, cfg *rounds.Config) context.Context {
 			cfg.Paillier = s.key.Of(h.party)
-			cfg.Linger = linger
+			cfg.Linger = rig.Linger
 			cfg.Progress = h.recordProgress
 			n.trainings.Watch(h.party, cfg)
 			if s.faults != nil {

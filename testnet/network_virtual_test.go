@@ -55,3 +55,25 @@ func TestVirtualLinks(t *testing.T) {
 		t.Errorf("a round took %.2f s near, %.2f s far, %.2f s over a narrow line", near, far, narrow)
 	}
 }
+
+// A hospital that misses the last round returns when the others have finished. Over these links it needs seconds to fetch the result.
+func TestFinishedHospitalsStayForOneThatReturnsSlowly(t *testing.T) {
+	long.SkipIfShort(t)
+
+	manifest := `
+hospitals = 4
+faults = ["kill:east@1:deal+1"]
+[study]
+task = "synthetic"
+rounds = 1
+test_fraction = 0
+[links]
+latency = "900ms"
+`
+	r, err := Run(t.Context(), write(t, manifest, nil), Virtual, silent())
+	require.NoError(t, err)
+	passed(t, r)
+	if len(r.Recoveries) != 1 || r.Recoveries[0].Seconds < 1.8 {
+		t.Errorf("recoveries %+v, want one that takes at least a round trip", r.Recoveries)
+	}
+}

@@ -48,6 +48,9 @@ func TestHybridEncryptionGivesTheModelOfMasks(t *testing.T) {
 			o.Faults = []string{"kill:hospital-2@2:describe+1"}
 			r, err := Train(t.Context(), o, quietOptions())
 			require.NoError(t, err)
+			for _, round := range r.Rounds {
+				t.Logf("%s, %s: round %d sums %v after %.0f s", c.name, scheme, round.Round, round.Included, round.Seconds)
+			}
 			return r
 		}
 

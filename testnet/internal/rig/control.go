@@ -4,10 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"math"
 	"net"
 	"os"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"consilium/node"
 	"consilium/node/job"
@@ -15,6 +17,10 @@ import (
 	"consilium/protocol"
 	"consilium/protocol/spdz/learning"
 )
+
+// Linger is how long a finished node serves slower ones: until the testnet stops it. Any limit could strand a hospital that returns for
+// the result on a busy machine or over a slow link.
+const Linger time.Duration = math.MaxInt64
 
 // Control is a node's end of the control socket, which it inherits from the testnet (`hospital-node run --control FD`). The node's
 // hooks ask for permission before each round and phase, so a fault hits a child process as exactly as a node in the testnet's own
@@ -70,6 +76,7 @@ func (c *Control) Direct(ctx context.Context, o *node.Options, cfg *rounds.Confi
 	}
 
 	ctx = c.followOrders(ctx)
+	cfg.Linger = Linger
 	cfg.Hooks.BeforeRound = func(ctx context.Context, round uint64) error {
 		return c.waitForPermission(ctx, Message{At: &Position{Round: round}})
 	}

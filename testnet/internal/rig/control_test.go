@@ -25,6 +25,9 @@ func TestControl(t *testing.T) {
 	hospital := node.Options{}
 	cfg := rounds.Config{Progress: func(rounds.Progress) {}}
 	ctx := control.Direct(t.Context(), &hospital, &cfg)
+	if cfg.Linger != Linger {
+		t.Errorf("a finished node leaves after %v, want it to stay", cfg.Linger)
+	}
 	asked := make(chan error, 1)
 	go func() { asked <- cfg.Hooks.BeforePhase(ctx, 3, protocol.Deal) }()
 	var line [64]byte
