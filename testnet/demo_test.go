@@ -27,6 +27,7 @@ import (
 func TestMain(m *testing.M) {
 	long.PrepareNodes()
 	overallWait = 30 * time.Minute // under the race detector, one round on oblivious transfer takes minutes
+	returnWait = 5 * time.Minute
 	if !long.Run() {
 		defaultKeyBits = 512
 	}

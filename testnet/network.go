@@ -21,12 +21,14 @@ const (
 	demoTick   = 20 * time.Millisecond
 	checkEvery = 100 * time.Millisecond // of the quorum
 	quorumWait = 10 * time.Second       // for a quorum to return; tests may set less
-	returnWait = 20 * time.Second       // for a hospital that is due back, before the others continue without it
 	forever    = 1 << 62                // a limit for wait that never passes: 146 years
 )
 
-// overallWait is how long a run may go without progress. Tests raise it.
-var overallWait = 2 * time.Minute
+// Tests raise these limits, so that their results do not depend on the machine's speed.
+var (
+	overallWait = 2 * time.Minute  // for any progress
+	returnWait  = 20 * time.Second // for a hospital that is due back, before the others continue without it
+)
 
 // loadFactor returns the factor by which this many hospitals take longer than 20: (hospitals/20)², and at least 1. They share this
 // machine's processors, and each handles messages of all others, so the work grows with the square.
