@@ -184,9 +184,14 @@ func (r *sharesRun) show(m learning.Moment) {
 	}
 	if key := fmt.Sprint(e.Step, e.Round); e.Step != "" && !r.shown[key] {
 		r.shown[key] = true
-		e.Bytes = m.Cost.Bytes
+		e.Bytes = r.meanSent()
 		r.network.emit(e)
 	}
+}
+
+// meanSent returns the bytes that a hospital has sent so far, on average and over all computations.
+func (r *sharesRun) meanSent() int64 {
+	return r.network.traffic().StreamBytes / int64(len(r.network.hospitals)-1)
 }
 
 // nodeFinished notes that a hospital holds the model, which no round reports.

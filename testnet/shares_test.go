@@ -76,6 +76,24 @@ func TestSharesReportNoRoundAheadOfAnAbsentHospital(t *testing.T) {
 	}
 }
 
+func TestProgressOnSharesCountsBytesAcrossARestart(t *testing.T) {
+	long.SkipIfShort(t)
+
+	var sent []int64
+	opt := silent()
+	opt.Tell = func(e Event) {
+		if e.What == Shared {
+			sent = append(sent, e.Bytes)
+		}
+	}
+	r, err := Demo(t.Context(), DemoOptions{Scheme: "spdz", Rounds: 7, Faults: []string{"kill:west@7:open+1"}, Mode: Virtual, Seed: 1}, opt)
+	exact(t, r, err)
+
+	if total := r.Shares.Bytes; !slices.IsSorted(append(sent, total)) || slices.Max(sent) < total/2 {
+		t.Errorf("the progress lines count %v bytes, want them to rise towards %d", sent, total)
+	}
+}
+
 // Three hospitals of which one is lost pause, and the demonstration ends. So do four if the study demands that two together learn
 // nothing.
 func TestSharesPauseWhenTooFewAreLeft(t *testing.T) {

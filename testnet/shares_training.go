@@ -192,7 +192,7 @@ func (t *sharedTraining) amendReport(n *network, report *Report) {
 		Computations: len(r.attempts),
 		Halvings:     r.outcome.Halvings,
 		Ranges:       r.outcome.Ranges,
-		Bytes:        n.traffic().StreamBytes / int64(len(n.hospitals)-1),
+		Bytes:        r.meanSent(),
 	}
 	s.Rounds, s.RoundsPerEpoch, s.BytesPerEpoch = r.attempts.Cost()
 	report.Shares = s
