@@ -20,7 +20,8 @@ cf02d8b1 names homes cli sweeps clients library secagg
 5d1c67df names homes cli sweeps library secagg
 8a4c6ed5 names homes cli sweeps library secagg
 1e151482 names homes cli sweeps sharing
-33c0b2eb names homes cli sweeps"
+33c0b2eb names homes cli sweeps
+88bedf9d names homes cli sweeps"
 
 refuse() { echo "run.sh: $*" >&2; exit 2; }
 [ "$(sed -n 's/^module //p' go.mod 2>/dev/null)" = consilium ] || refuse "run this in the project's root"
