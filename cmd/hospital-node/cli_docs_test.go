@@ -26,8 +26,8 @@ func TestCommandLineIsDocumented(t *testing.T) {
 		"With `--json` there is one document on standard output: `schema` (`hospital-node/COMMAND/1`), `command`, `ok`,\n" +
 		"`error` (null, or `{code, message, hint, kind}`) and the command's own fields. Diagnostics and progress go to standard\n" +
 		"error. A flag that is not given is taken from the environment: `--test-fraction` from `HOSPITAL_NODE_TEST_FRACTION`.\n" +
-		"Type the flags that describe a study to `testnet up` and `study propose`, which take most of them from no variable.\n" +
-		"The same holds for `--name`, `--purpose`, `--outcome` and `--file` of `demo` and `sim`.\n")
+		"Some flags ignore the environment, and must be given on the command line: in `testnet up` and `study propose`, most\n" +
+		"flags that describe the study, and in `demo` and `sim`, `--name`, `--purpose`, `--outcome` and `--file`.\n")
 	describeCommands(&b, documentedCommands(newRoot(&app{})))
 	describeSettings(t, &b)
 	everyFlag(newRoot(&app{}), func(c *cobra.Command, f *pflag.Flag) {
