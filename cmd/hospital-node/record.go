@@ -13,7 +13,6 @@ import (
 
 	"consilium/internal/base/account"
 	"consilium/internal/node/catalogue"
-	"consilium/internal/node/recordtext"
 	"consilium/node"
 	"consilium/node/record"
 )
@@ -77,7 +76,7 @@ func readRecord(f *recordFlags) (*recordReport, error) {
 
 	name, hash := findRecorded(c, f.study)
 	r := &recordReport{Events: []recordedEvent{}}
-	sentences := recordtext.Sentences(audit.Events)
+	sentences := catalogue.Sentences(audit.Events)
 	for i, e := range audit.Events {
 		if f.study == "" || e.Study == name && (hash == "" || e.Hash == hash) {
 			r.Events = append(r.Events, recordedEvent{i + 1, sentences[i], e})

@@ -67,7 +67,7 @@ func (e Event) answered() string {
 	switch {
 	case e.Follows:
 		return fmt.Sprintf("%s took no further part in %s%s.", e.who(), e.Study, prefixed(": ", e.Reason))
-	case e.Answer == "stop": // never stored: see package recordtext
+	case e.Answer == "stop": // never stored: see catalogue.Sentences
 		return fmt.Sprintf("%s stopped %s%s", e.who(), e.Study, endWithQuote(e.Reason))
 	case e.Answer == "withdraw": // likewise
 		return fmt.Sprintf("%s withdrew the approval of %s%s", e.who(), e.Study, endWithQuote(e.Reason))

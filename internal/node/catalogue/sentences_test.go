@@ -1,4 +1,4 @@
-package recordtext
+package catalogue
 
 import (
 	"testing"

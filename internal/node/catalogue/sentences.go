@@ -1,5 +1,4 @@
-// Package recordtext words the events of an audit record in the light of those before them.
-package recordtext
+package catalogue
 
 import "consilium/node/record"
 
