@@ -123,7 +123,7 @@ func auditHospital(ctx context.Context, cfg Config, b *Bundle, s Start, isFirst 
 	// A loss can be a mean at one hospital and not at another, as one over the unpadded hours is where all stays have one length.
 	again := *b
 	if !isFirst && Inspect(ctx, cfg.renamedForTrial(0), &again, s) == nil {
-		faults = slices.DeleteFunc(again.Faults, func(fault string) bool { return !isCertain(fault) })
+		faults = slices.DeleteFunc(again.Faults, func(fault string) bool { return !finding.IsCertain(fault) })
 	}
 	if !b.preparesRows {
 		return faults
@@ -139,13 +139,4 @@ func auditHospital(ctx context.Context, cfg Config, b *Bundle, s Start, isFirst 
 		faults = append(faults, fault)
 	}
 	return faults
-}
-
-// differsFromPooled is in the faults of a training that are certain.
-const differsFromPooled = "so the training will differ from the pooled one"
-
-// isCertain reports whether a fault holds for the whole study. The others, such as a gradient of zero, may be due to one hospital's
-// few rows.
-func isCertain(fault string) bool {
-	return strings.Contains(fault, differsFromPooled) || strings.Contains(fault, "differs from the pooled one")
 }

@@ -1,7 +1,7 @@
 // Package finding classifies the sentences in which the checks of a training program report what they have found.
 //
 // Packed programs and homes store these sentences as plain text. The kind of finding that voids a study's differential privacy ends
-// with a code. The other kinds only decide who reads a sentence, and are recognised by their beginnings.
+// with a code. The other kinds only decide who reads a sentence, and are recognised by fixed phrases.
 package finding
 
 import (
@@ -51,6 +51,13 @@ func MixesPatients(text string) bool {
 // IsInconclusive reports whether a finding says that a check gave no answer.
 func IsInconclusive(text string) bool {
 	return strings.HasPrefix(text, Unchecked) || strings.HasPrefix(text, Unverified)
+}
+
+// IsCertain reports whether a finding at one hospital holds for the whole study. The others, such as a gradient of zero, may be due to
+// that hospital's few rows.
+func IsCertain(text string) bool {
+	differs := strings.Contains(text, "will differ from the pooled one") || strings.Contains(text, "differs from the pooled one")
+	return differs && !IsInconclusive(text)
 }
 
 // ToPack returns the findings that travel with a packed program. Notes are left out, and an inconclusive check loses its reason and
