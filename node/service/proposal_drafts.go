@@ -152,13 +152,10 @@ func (s *Service) decideDraft(d *draft, reply Reply) (*proposal.Study, error) {
 	}), s.saveDrafts())
 }
 
-// describeDraft completes the listing of a draft.
-func (s *Service) describeDraft(d *draft, l *Listed) {
+// list completes the listing of a draft.
+func (d *draft) list(l *Listed) {
 	l.Ended = d.Refused
 	if d.Refused != nil {
 		l.Mine = "no"
-		l.Now = d.Refused.String()
-		return
 	}
-	l.Now = fmt.Sprintf("A draft. The other hospitals hear of it when somebody at %s approves it.", s.Members().Self)
 }

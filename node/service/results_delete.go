@@ -190,7 +190,6 @@ func (s *Service) awaitDeletion(ctx context.Context, p *proposal.Study) (err err
 // listDeleted corrects the listing of a study that a person has deleted here.
 func listDeleted(home string, p *proposal.Study, l *Listed) {
 	if l.Deleted = studyfiles.IsDeleted(node.StudyDir(home, p.Hash)); l.Deleted {
-		l.Now += " " + deletedSentence
 		l.Results = "" // a folder that still names the study is somebody's copy
 		l.StoppedAfter = 0
 	}

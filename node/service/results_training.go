@@ -2,11 +2,9 @@ package service
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
-	"strings"
 	"time"
 
 	"consilium/internal/base/panics"
@@ -115,6 +113,5 @@ func (s *Service) listTraining(e *catalogue.Entry, l *Listed) {
 	if folder := e.Folder(); folder.Why != "" && folder.Round > 0 { // a stopped or aborted training has left a model
 		l.Results = folder.Path
 		l.StoppedAfter = folder.Round
-		l.Now = strings.Replace(l.Now, "Stopped without results", fmt.Sprintf("Stopped after round %d", folder.Round), 1)
 	}
 }

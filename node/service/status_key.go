@@ -2,7 +2,6 @@ package service
 
 import (
 	"errors"
-	"strings"
 
 	"consilium/node/proposal"
 )
@@ -21,23 +20,22 @@ func (s *Service) checkNoCeremony() error {
 	return nil
 }
 
-// addKeyWarning returns Listed.Now of an open study, with what a key ceremony means for it.
-func (s *Service) addKeyWarning(l Listed) string {
+// addKeyWarning returns the state of an open study in words, with what a key ceremony means for it.
+func (s *Service) addKeyWarning(state string, l Listed) string {
 	const (
 		running  = "The hospitals are making an encryption key, which ends this study. Propose it again when the key is ready."
 		proposed = "An encryption key is to be made. If that begins before this study starts, the study ends. Then propose it again."
 	)
 
-	now := strings.TrimSuffix(l.Now, ".") + ". "
 	switch key := s.keyProgress(); {
 	case l.Mine == "no":
-		return l.Now
+		return state
 	case key.Running && l.Mine == "yes" && l.State != proposal.Asked: // it only seems to start
 		return "Approved. " + running
 	case key.Running:
-		return now + running
+		return addSentence(state, running)
 	case key.IsProposed() && l.State != proposal.Running:
-		return now + proposed
+		return addSentence(state, proposed)
 	}
-	return l.Now
+	return state
 }

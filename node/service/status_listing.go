@@ -152,13 +152,17 @@ func (s *Service) list(e *catalogue.Entry) Listed {
 	if !l.State.Closed() {
 		c = s.conditionOf(study)
 	}
-	s.listProgress(e, c, &l)
+	failure := s.failureOf(study, l, c)
+
+	s.listProgress(e, c, failure, &l)
 	s.listTraining(e, &l)
 	listDeleted(s.hospital.Home, study, &l)
 	s.listSummary(e, &l)
 	if d := s.draftOf(study.ID); d != nil {
-		s.describeDraft(d, &l)
+		d.list(&l)
 	}
+
+	l.Now = s.describeNow(e, l, c, failure)
 	return l
 }
 
@@ -190,8 +194,8 @@ func (s *Service) listDecisions(e *catalogue.Entry, l *Listed) {
 	}
 }
 
-// listProgress adds what only a running node knows, and puts the state into words.
-func (s *Service) listProgress(e *catalogue.Entry, c condition.Condition, l *Listed) {
+// listProgress adds what only a running node knows.
+func (s *Service) listProgress(e *catalogue.Entry, c condition.Condition, failure lifecycle.Failure, l *Listed) {
 	study := e.Study
 	if r := s.running; r != nil && r.study.ID == study.ID && r.life.Progress() != nil {
 		at := r.life.Progress()
@@ -212,22 +216,9 @@ func (s *Service) listProgress(e *catalogue.Entry, c condition.Condition, l *Lis
 		l.Waited = attendance.ReadWaits(s.hospital.Home, study.Spec)
 	}
 
-	failure := s.failureOf(study, *l)
 	l.Troubled = failure.Err != nil
 	l.Unwritten = failure.Unwritten
 	l.Activity = s.activityOf(study, *l, c)
-	l.Now = s.describeState(study, *l, c, failure)
-	if l.State.Closed() {
-		return
-	}
-
-	l.Now = s.addKeyWarning(*l)
-	if warning, retraces := s.retracing.Load(study.ID); retraces && (c.Paused != nil || len(c.LeftOut) > 0) {
-		l.Now = strings.TrimSuffix(l.Now, ".") + ". " + warning.(string)
-	}
-	if unreadable := describeUnreadable(s.hospital, study); unreadable != "" {
-		l.Now = strings.TrimSuffix(l.Now, ".") + ". " + unreadable
-	}
 }
 
 // answerOf returns "yes" or "no" for a hospital's statement. It returns nil if there is none, or if the node declined by itself
@@ -244,15 +235,15 @@ func answerOf(said *proposal.Statement) *string {
 }
 
 // failureOf returns the local failure that keeps this hospital from a study that it approved, or from its results, if there is one.
-func (s *Service) failureOf(study *proposal.Study, l Listed) lifecycle.Failure {
+func (s *Service) failureOf(study *proposal.Study, l Listed, c condition.Condition) lifecycle.Failure {
 	life := s.lifeOf(study)
 	if l.State == proposal.Over || l.Mine == "no" || l.Results != "" || life.IsDeleted() {
 		return lifecycle.Failure{}
 	}
 
 	failure := life.Failure()
-	if failure.Err == nil && l.Health != nil && l.Health.Failure != "" { // something keeps it from starting: see conditionOf
-		failure.Err = errors.New(l.Health.Failure)
+	if failure.Err == nil && c.Health != nil && c.Health.Failure != "" { // something keeps it from starting: see conditionOf
+		failure.Err = errors.New(c.Health.Failure)
 	}
 	return failure
 }
@@ -269,60 +260,6 @@ func (s *Service) activityOf(study *proposal.Study, l Listed, c condition.Condit
 		return &health.Activity{Code: health.Otherwise}
 	}
 	return &health.Activity{Code: health.InRound, Waiting: s.hospital.Roster.Names(c.Waiting)}
-}
-
-// describeState returns Listed.Now, the state of a study in plain words.
-func (s *Service) describeState(study *proposal.Study, l Listed, c condition.Condition, failure lifecycle.Failure) string {
-	self := words.Name(s.hospital.Name(s.hospital.Self))
-	if failure.Err != nil {
-		if failure.Unwritten {
-			return "Finished, but " + self + " could not write the results: " + failure.Err.Error()
-		}
-		return self + " cannot take part yet: " + failure.Err.Error()
-	}
-
-	end, _ := study.End()
-	switch {
-	case l.State == proposal.Finished:
-		return "Finished."
-	case l.State == proposal.Over && end.Reason != "":
-		return "Stopped without results: " + l.Ended.Reason
-	case l.State == proposal.Over:
-		return describeEnd(study, l.AskedBy, l.Ended)
-	case l.Mine == "":
-		return "Waits for your decision."
-	case l.Mine == "no" && study.Said(s.hospital.Self).Follows:
-		return self + " no longer takes part."
-	case l.Mine == "no" && study.By == s.hospital.Self:
-		return self + " has stopped it."
-	case l.Mine == "no" && study.Said(s.hospital.Self).Begun:
-		return self + " has withdrawn."
-	case l.Mine == "no":
-		return self + " has rejected it."
-	case l.State == proposal.Asked:
-		return strings.TrimSpace(describeUndecided(l.Decisions) + " " + s.peers.describeUpgrades(study))
-		// An upgrade is named as the obstacle only while no study runs here. If this study runs, the book has decided that it can begin
-		// without the incompatible hospitals. If another one runs, this one has to wait for it whatever the versions are.
-	case l.State == proposal.Waiting && s.running == nil && s.peers.describeUpgrades(study) != "":
-		return s.peers.describeUpgrades(study)
-	case l.State == proposal.Waiting:
-		if blocked := s.describeBlockage(); blocked != "" {
-			return "Approved. " + blocked
-		}
-		if away := words.Names(s.hospital.Roster.Names(s.absentApprovers(study))); len(away) > 0 {
-			return fmt.Sprintf("Approved. The study starts when %s connected.", words.And(away)+words.Plural(len(away), " is", " are"))
-		}
-		for _, other := range s.book.Studies() { // one runs at a time
-			if other.State() == proposal.Running {
-				return fmt.Sprintf("Approved. The study starts when %s has finished.", other.Name)
-			}
-		}
-		if c.Health.IsStalled() {
-			return strings.TrimSpace("Approved, but the study has not started. " + strings.Join(c.Health.Reasons(), " "))
-		}
-		return "Approved. The study starts now."
-	}
-	return s.describeProgress(study, c)
 }
 
 // describeEnding returns why a study has ended without results. It prefers the reason for an abort, then a person's rejection, the first

@@ -28,3 +28,17 @@ func TestTheActivityAgreesWithTheSentence(t *testing.T) {
 		}
 	})
 }
+
+func TestOutsidersReadNoLocalErrorHoweverItIsWorded(t *testing.T) {
+	const now = "The value 4711 keeps H1 from going on: correct it."
+	for want, l := range map[string]Listed{
+		now:                                   {},
+		"This hospital cannot take part yet.": {Troubled: true},
+		"Finished, but this hospital could not write the results.": {Troubled: true, Unwritten: true},
+	} {
+		l.Now = now
+		if got := l.Outside().Now; got != want {
+			t.Errorf("an outsider reads %q, want %q", got, want)
+		}
+	}
+}
