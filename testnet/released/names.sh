@@ -2,7 +2,7 @@
 # Compiles programs that use every exported Go name of a release against the project in the current folder.
 # Prints each name that no longer compiles, and last their number. Exit code 1 if there are any, 2 if nobody can tell.
 #
-#   testnet/released/names.sh [RELEASE...]     without any: all that have a names.tar.gz
+#   testnet/released/names.sh [RELEASE...]     without any: the one that has a names.tar.gz, which is the newest
 #   testnet/released/names.sh --make RELEASE   in a checkout of that release: writes RELEASE/names.tar.gz
 set -uo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd) project=$PWD
@@ -35,7 +35,6 @@ for release; do
   GOWORK=$module/go.work go build -gcflags=-e ./... >errors 2>&1
   # Each line of uses.go ends with its name. Any other error means that names were not looked at.
   awk -v release="$release" -v code=$? '
-    FILENAME ~ /exceptions.txt$/ { if ($1 == release) excepted[$2] = 1; next }
     FILENAME ~ /uses.go$/ { if (/ \/\/ [^ ]+$/) at[substr(FILENAME, 3) ":" FNR] = $NF; next }
     /^#|^\t|^go: downloading/ { next }
     {
@@ -49,10 +48,9 @@ for release; do
         name = type = order[i]
         if (!sub(/\(.*/, "", type)) sub(/\.[^.]*$/, "", type)
         if (type != name && type in why) continue # a type that is gone stands for its fields and methods
-        if (name in excepted) print release, name, "is an exception" > "/dev/stderr"
-        else print release, name ": " substr(why[name], 1, 220)
+        print release, name ": " substr(why[name], 1, 220)
       }
-    }' "$here/exceptions.txt" ./*/uses.go errors >broken || cannot "the project does not compile, or lacks a module that $release had in its names"
+    }' ./*/uses.go errors >broken || cannot "the project does not compile, or lacks a module that $release had in its names"
   sort broken | tee -a "$work/all"
 done
 count=$(grep -c . "$work/all")

@@ -10,17 +10,17 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 export PYTHONDONTWRITEBYTECODE=1 OMP_NUM_THREADS=1 OPENBLAS_NUM_THREADS=1
 
 # Each line has a release and its parts.
-kits="7e290bb names go cli homes python
-f3743021 names homes cli routes clients
-b4b9b043 names homes cli routes clients library
-ffc1f94e names homes cli clients library
-e91a8663 names homes cli clients library
-cf02d8b1 names homes cli sweeps clients library secagg
-409c59f6 names homes cli sweeps library secagg
-5d1c67df names homes cli sweeps library secagg
-8a4c6ed5 names homes cli sweeps library secagg
-1e151482 names homes cli sweeps sharing
-33c0b2eb names homes cli sweeps
+kits="7e290bb go cli homes python
+f3743021 homes cli routes clients
+b4b9b043 homes cli routes clients library
+ffc1f94e homes cli clients library
+e91a8663 homes cli clients library
+cf02d8b1 homes cli sweeps clients library secagg
+409c59f6 homes cli sweeps library secagg
+5d1c67df homes cli sweeps library secagg
+8a4c6ed5 homes cli sweeps library secagg
+1e151482 homes cli sweeps sharing
+33c0b2eb homes cli sweeps
 88bedf9d names homes cli sweeps"
 
 refuse() { echo "run.sh: $*" >&2; exit 2; }
