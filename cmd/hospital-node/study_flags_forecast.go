@@ -155,7 +155,7 @@ func (d *design) findLosses(proposed *design, f *rehearsal.Forecast) (losses []s
 		}
 	}
 
-	rehearsed, err := d.resolved.ask(d.resolved.call.text)
+	rehearsed, err := d.resolved.ask(d.resolved.call.Text)
 	if err != nil {
 		return losses
 	}

@@ -87,7 +87,7 @@ func (d *design) networkOptions() (options []nnetcall.Option) {
 // calls returns the questions, with the options that flags give to each nnet.
 func (d *design) calls() []string {
 	if d.kind == outcomeKind {
-		return []string{d.outcomeCall()}
+		return []string{d.outcomeCall().Text}
 	}
 
 	calls := slices.Clone(d.questions)

@@ -2,135 +2,73 @@ package main
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/holdout"
-	"consilium/internal/model/na"
 	"consilium/internal/model/nnetcall"
+	"consilium/internal/model/outcome"
 	"consilium/internal/model/screening"
-	"consilium/internal/testnet/studytext"
 	"consilium/model/table"
+	"consilium/node/study"
 )
 
-// This file writes the call of nnet for which --outcome stands, in this release and in earlier ones.
-
-// callVersion selects the options of a release.
-type callVersion int
-
-const (
-	callOf0100 callVersion = iota
-	callOf0110
-	currentCall
-)
+// This file asks package outcome for the calls for which --outcome stands, in this release and in earlier ones.
 
 // olderMembers names the members whose release cannot read an option of nnet.
 type olderMembers struct {
-	imputation []string // missing = "mean"
-	options    []string // missing = "typical", simplify and optimiser = "lbfgs"
-	tolerance  []string // the options that only the current call has
+	imputation  []string // missing = "mean"
+	options     []string // missing = "typical", simplify and optimiser = "lbfgs"
+	tolerance   []string // the options of 0.12.0
+	refinements []string // the options that only the current call has
 }
 
-// version returns the latest call that all members can read.
-func (o olderMembers) version() callVersion {
+// release returns the latest release whose call all members can read.
+func (o olderMembers) release() outcome.Release {
 	switch {
 	case len(o.options) > 0:
-		return callOf0100
+		return outcome.Release0100
 	case len(o.tolerance) > 0:
-		return callOf0110
+		return outcome.Release0110
+	case len(o.refinements) > 0:
+		return outcome.Release0120
 	}
-	return currentCall
+	return outcome.Current
 }
 
-// callShape is what decides the options of a call, besides the flags.
-type callShape struct {
-	version   callVersion
-	fillsGaps bool
-	isStrict  bool // it lacks tolerant = TRUE although its version has that option
-	inputs    int  // 0 if they are not known yet
+// request returns what the flags and the members decide about a release's call.
+func (d *design) request(release outcome.Release) outcome.Request {
+	r := outcome.Request{
+		Release:        release,
+		Term:           d.outcomeTerm(),
+		HasHiddenLayer: d.model == "mlp",
+		IsPrivate:      d.epsilon != 0,
+		IsOnShares:     d.keys.Reveal != "",
+		IsClosed:       d.keys.Reveal == study.RevealAnswer,
+		IsSweep:        d.command == sweepCommand,
+		Tuning:         d.tuningFlags(),
+		Options:        d.networkOptions(),
+	}
+	if len(d.older.imputation) > 0 {
+		r.Rows = outcome.CompleteRows
+	}
+	return r
 }
 
-// inputsPerDecay is the number of inputs for each unit of weight decay. No number of patients may enter a call, which partners read.
-const inputsPerDecay = 4
-
-func (s callShape) decay() nnetcall.Option {
-	decay := 1.0
-	if s.version == currentCall {
-		decay = max(decay, float64(s.inputs)/inputsPerDecay)
+func (d *design) tuningFlags() (flags []string) {
+	for _, name := range []string{"rounds", "rate", "decay", "test-fraction"} {
+		if d.given(name) {
+			flags = append(flags, "--"+name)
+		}
 	}
-	return nnetcall.Option{Name: "decay", Value: strconv.FormatFloat(decay, 'f', -1, 64)}
-}
-
-func (v callVersion) imputation() nnetcall.Option {
-	if v == callOf0100 {
-		return nnetcall.Option{Name: "missing", Value: `"` + na.Mean + `"`}
-	}
-	return nnetcall.Option{Name: "missing", Value: `"` + na.Typical + `"`}
-}
-
-// optimiser returns the options that say how the network is trained. Under Adam, the current call asks for what carried L-BFGS implies:
-// weights that retrace no study of an earlier call, and the best model that all hospitals have tested.
-func (v callVersion) optimiser(suitsLBFGS bool) []nnetcall.Option {
-	switch {
-	case v == currentCall && suitsLBFGS:
-		return []nnetcall.Option{{Name: "optimiser", Value: `"carried-lbfgs"`}}
-	case v == currentCall:
-		return []nnetcall.Option{{Name: "redraw", Value: "TRUE"}, {Name: "fullest", Value: "TRUE"}}
-	case v == callOf0110 && suitsLBFGS:
-		return []nnetcall.Option{{Name: "optimiser", Value: `"lbfgs"`}}
-	}
-	return nil
+	return flags
 }
 
 // outcomeCall returns the nnet for which --outcome stands. Until [design.resolveOutcome] has seen a dictionary, its dot is bare.
-func (d *design) outcomeCall() string {
+func (d *design) outcomeCall() outcome.Call {
 	if d.resolved != nil {
-		return d.resolved.call.text
+		return d.resolved.call.Call
 	}
-	if d.older.version() == currentCall && d.suitsAdaptive() {
-		return d.adaptiveNetwork(".")
-	}
-	return d.network(".", callShape{version: d.older.version(), fillsGaps: d.whyUnfilled() == ""})
-}
-
-// limit returns the version that the flags allow in place of another. The current options are for exact sums.
-func (d *design) limit(v callVersion) callVersion {
-	if d.epsilon != 0 || d.keys.Reveal != "" {
-		return min(v, callOf0110)
-	}
-	return v
-}
-
-// network returns the call for the right side of a formula. Weight decay and the incomplete patients make it about as good as
-// scikit-learn's linear models on tables as they come (docs/outcome.md).
-func (d *design) network(inputs string, s callShape) string {
-	s.version = d.limit(s.version)
-	defaults := []nnetcall.Option{s.decay()}
-	if s.fillsGaps {
-		defaults = append(defaults, s.version.imputation())
-	}
-	if d.model == "mlp" {
-		defaults = append(defaults, nnetcall.Option{Name: "hidden", Value: "8"})
-	}
-	if s.version >= callOf0110 && s.fillsGaps {
-		defaults = append(defaults, nnetcall.Option{Name: "simplify", Value: "TRUE"})
-	}
-	if s.version == currentCall && s.fillsGaps && !s.isStrict {
-		defaults = append(defaults, nnetcall.Option{Name: "tolerant", Value: "TRUE"})
-	}
-	if s.version == currentCall {
-		defaults = append(defaults, holdout.Option)
-	}
-	defaults = append(defaults, s.version.optimiser(d.suitsLBFGS())...)
-	return d.keepOptimiser(nnetcall.Write(d.outcomeTerm()+" ~ "+inputs, defaults, d.networkOptions()))
-}
-
-// suitsLBFGS reports whether the call gets that optimiser. It needs exact gradients, and a decay that bounds the weights. With a hidden
-// layer it predicts survival worse than Adam does.
-func (d *design) suitsLBFGS() bool {
-	isSurvivalNetwork := d.model == "mlp" && strings.HasPrefix(d.outcomeTerm(), "Surv(")
-	return d.epsilon == 0 && d.keys.Reveal == "" && !d.given("rate", "rounds", "decay") && !isSurvivalNetwork
+	return outcome.Write(d.request(d.older.release()))
 }
 
 // whyUnfilled returns why the flags or the members keep the call from filling gaps, or "".
@@ -146,50 +84,44 @@ func (d *design) whyUnfilled() string {
 	return ""
 }
 
-// writtenCall is a call for which --outcome stands.
+// writtenCall is a call that has been tried on the dictionary.
 type writtenCall struct {
-	text string
-	// remark ends the study's file. It names what the command has left out by itself, so that a line with these columns in --without is
-	// not taken for the same line. Stored studies are compared with it, so its words never change.
-	remark string
-
+	outcome.Call
 	whyUnfilled string // why the call fills no gaps, or ""
 	whyStrict   string // why a current call that fills gaps is not tolerant, or ""
 }
 
-func (c writtenCall) isTolerant() bool {
-	call, _ := nnetcall.Read(c.text)
-	return call.IsTrue("tolerant")
-}
-
 // writeCalls chooses the call that all members can read, and lists the others.
 func (m *outcomeModel) writeCalls() {
-	chosen := m.design.older.version()
 	unsuited := columnsOf(m.unsuited)
 
 	// A replaced total would contradict its parts, so a tolerant call does without it, whoever has written the dictionary.
 	var determined []string
-	if m.write(unsuited, currentCall).isTolerant() {
+	if m.write(unsuited, outcome.Current).IsTolerant() {
 		determined = screening.Determined(m.inputs(), m.tables)
 	}
 
-	calls := map[callVersion]writtenCall{
-		callOf0100:  m.write(unsuited, callOf0100),
-		callOf0110:  m.write(unsuited, callOf0110),
-		currentCall: m.write(slices.Concat(unsuited, determined), currentCall),
+	all := []writtenCall{m.write(nil, outcome.Release0100)}
+	m.firstCall = all[0].Text
+	for _, release := range outcome.Releases {
+		call := m.write(unsuited, release)
+		if call.IsTolerant() {
+			call = m.write(slices.Concat(unsuited, determined), release)
+		}
+		if release == m.design.older.release() {
+			m.call = call
+		}
+		all = append(all, call)
 	}
-	first := m.write(nil, callOf0100)
-	m.call = calls[chosen]
-	m.firstCall = first.text
 
-	for _, other := range append([]writtenCall{first, calls[callOf0100], calls[callOf0110], calls[currentCall]}, m.storedCalls()...) {
-		isSame := func(c writtenCall) bool { return c.text == other.text && c.remark == other.remark }
+	for _, other := range append(all, m.storedCalls()...) {
+		isSame := func(c writtenCall) bool { return c.Text == other.Text && c.Remark == other.Remark }
 		if !isSame(m.call) && !slices.ContainsFunc(m.otherCalls, isSame) {
 			m.otherCalls = append(m.otherCalls, other)
 		}
 	}
 
-	if chosen == currentCall {
+	if m.call.IsTolerant() {
 		m.determined = determined
 		for _, name := range determined {
 			m.unsuited = append(m.unsuited, table.LeftOut{Column: name, Why: "other inputs determine it"})
@@ -200,9 +132,9 @@ func (m *outcomeModel) writeCalls() {
 // storedCalls returns those calls of the home's studies that this command may have written for an earlier table, in which it found other
 // columns to leave out.
 func (m *outcomeModel) storedCalls() (calls []writtenCall) {
-	versions := []callVersion{currentCall}
+	releases := []outcome.Release{outcome.Current, outcome.Release0120}
 	if m.design.keys.Name == "" { // an older call has no remark, so only a generated name shows what was typed
-		versions = append(versions, callOf0110)
+		releases = append(releases, outcome.Release0110)
 	}
 
 	for _, stored := range m.design.storedQuestions {
@@ -215,8 +147,8 @@ func (m *outcomeModel) storedCalls() (calls []writtenCall) {
 		if rest.Text != "." {
 			left = except(m.dot, rest.Names())
 		}
-		for _, version := range versions {
-			if written := m.write(left, version); written.text == stored {
+		for _, release := range releases {
+			if written := m.write(left, release); written.Text == stored {
 				calls = append(calls, written)
 			}
 		}
@@ -224,46 +156,33 @@ func (m *outcomeModel) storedCalls() (calls []writtenCall) {
 	return calls
 }
 
-// write returns a version's call without the columns of --without and some further ones, whose values then cost no row.
-func (m *outcomeModel) write(further []string, version callVersion) (c writtenCall) {
-	d := m.design
-	further = except(except(m.dot, except(m.dot, further)), m.without) // in the order of the dictionary
-	excluded := slices.Concat(m.without, further)
-	inputs := except(m.dot, excluded)
+// write returns a release's call without the columns of --without and some further ones, whose values then cost no row.
+func (m *outcomeModel) write(further []string, release outcome.Release) writtenCall {
+	r := m.design.request(release)
+	r.Without = m.without
+	r.LeftOut = except(except(m.dot, except(m.dot, further)), m.without) // in the order of the dictionary
+	r.Inputs = except(m.dot, slices.Concat(r.Without, r.LeftOut))
 
-	shape := callShape{version: d.limit(version), inputs: len(inputs)}
-	isAdaptive := version == currentCall && d.suitsAdaptive()
-	if (shape.version == currentCall || isAdaptive) && len(further) > 0 {
-		c.remark = "\n# --outcome has left out " + strings.Join(further, ", ") + ".\n"
-	}
-
-	if isAdaptive {
-		c.text = d.adaptiveNetwork(studytext.DotWithout(excluded))
+	c := writtenCall{Call: outcome.Write(r)}
+	if c.Method == outcome.Adaptive {
 		return c
 	}
+	c.whyUnfilled = m.design.whyUnfilled()
 
 	// The dictionary may compute an input, which rules out tolerant, or even missing.
-	if c.whyUnfilled = d.whyUnfilled(); c.whyUnfilled == "" {
-		shape.fillsGaps = true
-		c.text = d.network(studytext.DotWithout(excluded), shape)
-		_, err := m.ask(c.text)
-		if err != nil && c.isTolerant() {
-			shape.isStrict = true
-			c.whyStrict = "the dictionary computes an input"
-			c.text = d.network(studytext.DotWithout(excluded), shape)
-			_, err = m.ask(c.text)
-		}
-		if err == nil {
+	for c.Rows != outcome.CompleteRows {
+		_, err := m.ask(c.Text)
+		switch {
+		case err == nil:
 			return c
+		case c.IsTolerant():
+			r.Rows = outcome.ValidRows
+			c.whyStrict = "the dictionary computes an input"
+		default:
+			r.Rows = outcome.CompleteRows
+			c.whyUnfilled = err.Error()
 		}
-		c.whyUnfilled = err.Error()
-	}
-
-	// As in R, y ~ . - x would drop the patients who lack x.
-	shape.fillsGaps = false
-	c.text = d.network(".", shape)
-	if len(excluded) > 0 {
-		c.text = d.network(studytext.Sum(inputs), shape)
+		c.Call = outcome.Write(r)
 	}
 	return c
 }

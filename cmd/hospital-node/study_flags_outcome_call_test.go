@@ -41,7 +41,7 @@ func proposalOf(t *testing.T, line, export string, earlier ...*design) (d *desig
 	d, _, err = parseDesign(t, proposeCommand, line)
 	require.NoError(t, err)
 	for _, other := range earlier {
-		d.storedQuestions = append(d.storedQuestions, other.outcomeCall())
+		d.storedQuestions = append(d.storedQuestions, other.outcomeCall().Text)
 	}
 	require.NoError(t, folder.writeStudy(d, localData{dictionary: folder.dictionary, isGiven: true, tables: []*table.Table{rows}}))
 
@@ -57,8 +57,8 @@ func TestALineFindsItsStudyWhateverThatHasSubtracted(t *testing.T) {
 	for _, line := range []string{"--outcome y", "--outcome y --name risk"} {
 		with, withText, _ := proposalOf(t, line, scores(true))
 		without, withoutText, _ := proposalOf(t, line, scores(false))
-		(&workspace{t: t}).expect(with.outcomeCall(), "nnet(y ~ . - total, decay = 1.25,")
-		(&workspace{t: t}).expect(without.outcomeCall(), "nnet(y ~ ., decay = 1.5,")
+		(&workspace{t: t}).expect(with.outcomeCall().Text, "nnet(y ~ . - total, decay = 1.25,")
+		(&workspace{t: t}).expect(without.outcomeCall().Text, "nnet(y ~ ., decay = 1.5,")
 
 		if _, _, equivalent := proposalOf(t, line, scores(false), with); !slices.Contains(equivalent, withText) {
 			t.Errorf("%s misses its study without the total: %q", line, equivalent)

@@ -29,7 +29,7 @@ var memberships = []struct {
 	{"0.9", olderMembers{imputation: []string{"chur"}, options: []string{"chur"}, tolerance: []string{"chur"}}},
 	{"0.10", olderMembers{options: []string{"chur"}, tolerance: []string{"chur"}}},
 	{"0.11", olderMembers{tolerance: []string{"chur"}}},
-	{"0.12", olderMembers{}},
+	{"0.12", olderMembers{refinements: []string{"chur"}}},
 }
 
 // combinations returns every command line with one choice from each list.
@@ -49,7 +49,7 @@ func combinations(lists ...[]string) (lines []string) {
 type callLegend map[string]string
 
 func (l callLegend) keyOf(c writtenCall) string {
-	text := c.text + strings.ReplaceAll(c.remark, "\n", `\n`)
+	text := c.Text + strings.ReplaceAll(c.Remark, "\n", `\n`)
 	key := fmt.Sprintf("%x", sha256.Sum256([]byte(text)))[:6]
 	l[key] = text
 	return key
@@ -150,8 +150,8 @@ func TestEverySpellingOfAnOutcomeKeepsItsCall(t *testing.T) {
 		if err != nil {
 			return nil, "", err
 		}
-		if got := studytext.InOrder(s.Analysis)[0]; got != d.outcomeCall() {
-			t.Errorf("%s proposes %s, but prints %s", line, got, d.outcomeCall())
+		if got := studytext.InOrder(s.Analysis)[0]; got != d.outcomeCall().Text {
+			t.Errorf("%s proposes %s, but prints %s", line, got, d.outcomeCall().Text)
 		}
 		return d, s.Name, nil
 	}
@@ -174,7 +174,7 @@ func TestEverySpellingOfAnOutcomeKeepsItsCall(t *testing.T) {
 			fmt.Fprintln(&out, line)
 			for i, prepare := range []func(string) (*design, string, error){demo, propose, up} {
 				if d, name, err := prepare(line); err == nil {
-					model, _, _ := strings.Cut(d.outcomeCall(), ", missing") // the other test has the options
+					model, _, _ := strings.Cut(d.outcomeCall().Text, ", missing") // the other test has the options
 					fmt.Fprintln(&out, "   ", []string{"demo", "propose", "up"}[i], name, model)
 				}
 			}

@@ -44,7 +44,7 @@ func (d *design) asksForOtherTestShare() bool {
 
 // describeNeed says how many patients the inputs need, or returns "" if this hospital alone has them. It does not know the others' numbers.
 func (m *outcomeModel) describeNeed() string {
-	q, err := m.ask(m.call.text)
+	q, err := m.ask(m.call.Text)
 	if err != nil { // the proposal gives the reason
 		return ""
 	}

@@ -92,7 +92,7 @@ func (p *flagProposal) send(ctx context.Context, files map[string][]byte, equiva
 	option, lack := "tolerant", "in which a value outside the dictionary costs its row"
 	if p.design.isAdaptive() {
 		option, lack = "adaptive", "which trains by DP-SGD, and a new study would spend the budget again"
-	} else if !p.design.resolved.call.isTolerant() {
+	} else if !p.design.resolved.call.IsTolerant() {
 		return r, nil
 	}
 	studies, err := catalogue.Read(p.home)

@@ -1,6 +1,8 @@
-// Package outcome tells the reader of a table what networks predict from it. A table often codes classes by numbers, and only the question
-// shows that such a column is an outcome. The package passes that on to drafts, and warns where a dictionary has decided otherwise. It
-// also names the variables in which a training may not pass over an unknown text.
+// Package outcome decides how a column of a table is predicted. [Write] chooses the method of --outcome, and writes its call.
+//
+// The rest tells the reader of a table what networks predict from it. A table often codes classes by numbers, and only the question shows
+// that such a column is an outcome. The package passes that on to drafts, and warns where a dictionary has decided otherwise. It also names
+// the variables in which a training may not pass over an unknown text.
 package outcome
 
 import (
