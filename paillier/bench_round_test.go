@@ -2,10 +2,12 @@ package paillier_test
 
 import (
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"testing"
 
 	"consilium/internal/test/require"
+	"consilium/internal/testnet/processor"
 	"consilium/paillier"
 	"consilium/paillier/internal/kernel"
 )
@@ -13,19 +15,21 @@ import (
 // post is a hospital's message: ciphertexts or partial decryptions, and a proof.
 type post struct{ numbers, proof []byte }
 
-// BenchmarkRound runs all cryptography of one hospital in a round of three, two of whom decrypt. The hospital encrypts and
-// proves, checks two others, adds, decrypts partially and proves, checks one other, and combines. Encodings are included. As in
+// BenchmarkRound runs all cryptography of one hospital in a round, in which a majority decrypts. The hospital encrypts and proves,
+// checks the others, adds, decrypts partially and proves, checks the other openings, and combines. Encodings are included. As in
 // package protocol, the ciphertexts are added up once for each of the last two steps.
+//
+// ms/round is the fastest round. ms/mean is the mean of all rounds with a fresh key, and includes building the table of V.
 func BenchmarkRound(b *testing.B) {
-	for _, shape := range []struct{ bits, ciphertexts int }{{1024, 1}, {2048, 1}, {2048, 64}, {3072, 1}} {
+	for _, shape := range []struct{ bits, holders, ciphertexts int }{
+		{1024, 3, 1}, {2048, 3, 1}, {2048, 3, 64}, {3072, 3, 1}, {3072, 4, 5}, {3072, 10, 5},
+	} {
 		for _, name := range kernel.Kernels() {
-			b.Run(fmt.Sprintf("bits=%d/ciphertexts=%d/kernel=%s", shape.bits, shape.ciphertexts, name), func(b *testing.B) {
+			title := fmt.Sprintf("bits=%d/holders=%d/ciphertexts=%d/kernel=%s", shape.bits, shape.holders, shape.ciphertexts, name)
+			b.Run(title, func(b *testing.B) {
 				choose(b, name)
-				r := &hospital{newSetting(b, shape.bits, 3, 2, shape.ciphertexts), b}
-				deals := []post{r.deal(), r.deal(), r.deal()}
-				opening := r.open(r.sum(deals), 1)
-				best := each(b, 1, func() error { r.round(deals, opening); return nil })
-				b.ReportMetric(best/1e6, "ms/round")
+				h := &hospital{newSetting(b, shape.bits, shape.holders, shape.holders/2+1, shape.ciphertexts), b}
+				h.measure()
 			})
 		}
 	}
@@ -37,8 +41,27 @@ type hospital struct {
 	b *testing.B
 }
 
-// round makes a deal, and continues with those to which the opening belongs.
-func (h *hospital) round(deals []post, opening post) {
+func (h *hospital) measure() {
+	var deals, openings []post
+	for range h.key.Holders() {
+		deals = append(deals, h.deal())
+	}
+	for share := 1; share < h.key.Threshold(); share++ {
+		openings = append(openings, h.open(h.sum(deals), share))
+	}
+
+	var err error
+	h.key, err = paillier.DecodeThresholdKey(h.key.Encode(), paillier.InsecureTestBits)
+	require.NoError(h.b, err)
+
+	start := processor.Time()
+	best := each(h.b, 1, func() error { h.round(deals, openings); return nil })
+	h.b.ReportMetric(best/1e6, "ms/round")
+	h.b.ReportMetric(float64(processor.Time()-start)/1e6/float64(h.b.N), "ms/mean")
+}
+
+// round makes a deal, and continues with those to which the openings belong.
+func (h *hospital) round(deals, openings []post) {
 	h.deal()
 	for _, d := range deals[1:] {
 		proof, err := h.encryptor.DecodePlaintextProof(d.proof)
@@ -47,13 +70,17 @@ func (h *hospital) round(deals []post, opening post) {
 	}
 	own, _, err := h.key.PartialDecrypt(rand.Reader, h.shares[0], h.sum(deals), nil, nil)
 	require.NoError(h.b, err)
-	sum := h.sum(deals)
-	other, err := h.key.DecodePartials(2, opening.numbers)
-	require.NoError(h.b, err)
-	proof, err := h.key.DecodeDecryptionProof(opening.proof)
-	require.NoError(h.b, err)
-	require.NoError(h.b, h.key.VerifyPartials(sum, other, proof, nil, nil))
-	require.NoError(h.b, last(h.key.Combine([]*paillier.Partials{own, other})))
+
+	others := make([]*paillier.Partials, len(openings))
+	proofs := make([]*paillier.DecryptionProof, len(openings))
+	for i, opening := range openings {
+		others[i], err = h.key.DecodePartials(i+2, opening.numbers)
+		require.NoError(h.b, err)
+		proofs[i], err = h.key.DecodeDecryptionProof(opening.proof)
+		require.NoError(h.b, err)
+	}
+	require.NoError(h.b, errors.Join(h.key.VerifyAllPartials(h.sum(deals), others, proofs, nil, nil)...))
+	require.NoError(h.b, last(h.key.Combine(append(others, own))))
 }
 
 func (h *hospital) deal() post {
