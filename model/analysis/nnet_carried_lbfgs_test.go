@@ -127,14 +127,23 @@ func TestCarriedLBFGSAwaitsASmallAtypicalHospital(t *testing.T) {
 }
 
 func TestCarriedLBFGSReachesThePooledRegressionAfterAnAbsence(t *testing.T) {
-	const formula = "died ~ age*sex + marker + twin + lactate"
-	tables := unequalHospitals()
-	all, known := trainWith(t, formula+`, test = 0, optimiser = "carried-lbfgs"`, tables, fourthAway(3, 12))
-	want := ask(t, question(t, "glm("+formula+", binomial)", Context{Dictionary: riskFactors, Exact: true}), tables)[0]
+	for _, c := range []struct {
+		formula string
+		tables  []*table.Table
+		isAway  absences
+	}{
+		{"died ~ age*sex + marker + twin + lactate", unequalHospitals(), fourthAway(3, 12)},
+		// The search has long converged without the fourth hospital. Unless the return re-bases it, it counts as settled at once.
+		{"ill ~ a + b + c", withAtypicalHospital(), fourthAway(3, 40)},
+	} {
+		all, known := trainWith(t, c.formula+`, test = 0, optimiser = "carried-lbfgs"`, c.tables, c.isAway)
+		pooled := question(t, "glm("+c.formula+", binomial)", Context{Dictionary: c.tables[0].Dictionary, Exact: true})
 
-	got := all.Answer(known)[0]
-	if gap := floats.Distance(predictPooled(got.Model, tables), predictPooled(want.Model, tables), math.Inf(1)); !(gap <= 1e-4) {
-		t.Errorf("a prediction is off by %v, want at most 1e-4", gap)
+		got := predictPooled(all.Answer(known)[0].Model, c.tables)
+		want := predictPooled(ask(t, pooled, c.tables)[0].Model, c.tables)
+		if gap := floats.Distance(got, want, math.Inf(1)); !(gap <= 1e-4) {
+			t.Errorf("%s: a prediction is off by %v, want at most 1e-4", c.formula, gap)
+		}
 	}
 }
 
@@ -347,6 +356,12 @@ func TestAReturnRevealsTheAbsentHospitalsGradient(t *testing.T) {
 
 func TestCarriedLBFGSNeverReturnsToAModel(t *testing.T) {
 	tables := unlikeHospitals()
+
+	// In a long absence the search idles at the others' optimum, where its own steps would become too short to change a weight.
+	for _, formula := range []string{"died ~ age", "bmi ~ age", "pain ~ age"} {
+		trainWith(t, formula+carriedLBFGS, tables, fourthAway(1, 60))
+	}
+
 	for seed := range long.Seeds(t, 2, 30) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		from := 1 + random.IntN(20)

@@ -29,7 +29,8 @@ long = { levels = ["no", "yes"], value = "nights > 5" }
 old = "age >= 50"
 positive = "Serology == 'yes'"
 `
-	testTask = `name = "t"
+	testProgram = "[[tensor]]\nname = 'w'\ndtype = 'F32'\n"
+	testTask    = `name = "t"
 title = "t"
 source = "invented"
 max_rows = 1000
@@ -66,7 +67,7 @@ func jobOf(t *testing.T, rules, text string) (*Job, error) {
 		require.NoError(t, os.WriteFile(filepath.Join(f.Homes[0], file), []byte(text), 0o600))
 	}
 	s, err := study.Parse([]byte(text), func(name string) ([]byte, error) {
-		return []byte(map[string]string{"d.toml": testDictionary, "task.toml": testTask}[name]), nil
+		return []byte(map[string]string{"d.toml": testDictionary, "task.toml": testTask, "p.toml": testProgram}[name]), nil
 	})
 	require.NoError(t, err)
 	return New(t.Context(), Place{Home: f.Homes[0], Roster: f.Roster, Self: 1}, s, "")
@@ -104,6 +105,11 @@ func TestAJobCountsWhomItUses(t *testing.T) {
 }
 
 func TestNoStudyReadsARefusedVariable(t *testing.T) {
+	const (
+		program          = "name = 's'\n[program]\nfile = 'p.toml'\n"
+		programWithTable = "dictionary = 'd.toml'\n" + program
+	)
+
 	for _, c := range []struct {
 		refused string
 		study   string
@@ -121,6 +127,8 @@ func TestNoStudyReadsARefusedVariable(t *testing.T) {
 		{"nights", asking("", "table1(long)"), "nights"},
 		{"nights", taskStudy, "nights"},
 		{"age", taskStudy, ""},
+		{"days", programWithTable, "days"},
+		{"hiv", programWithTable + "variables = ['age', 'exposed']", "hiv"},
 	} {
 		_, err := jobOf(t, fmt.Sprintf("refuse.variables = [%q]", c.refused), c.study)
 		limit, isRefused := errors.AsType[*policy.LimitError](err)
@@ -129,6 +137,14 @@ func TestNoStudyReadsARefusedVariable(t *testing.T) {
 			require.NoError(t, err)
 		case !isRefused || !strings.HasPrefix(limit.Why, "it reads "+c.reads+",") || strings.Contains(err.Error(), "lift"):
 			t.Errorf("%s is refused, and the study is\n%s\ngot %v, want that it reads %s", c.refused, c.study, err, c.reads)
+		}
+	}
+
+	// Without a dictionary, nobody knows what a program reads. This home runs no programs, so there is always some error.
+	for text, want := range map[string]bool{program: true, programWithTable + "variables = ['age']": false} {
+		_, err := jobOf(t, "refuse.variables = ['hiv']", text)
+		if _, got := errors.AsType[*policy.LimitError](err); got != want {
+			t.Errorf("%s\nis refused by the rule: %v, want %v (%v)", text, got, want, err)
 		}
 	}
 }
