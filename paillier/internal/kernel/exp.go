@@ -90,19 +90,42 @@ func (m *Modulus) usesScalarForLast(b *Batch, exponentBits int) bool {
 	return m.scalar != nil && b.count%m.core.lanes() == 1 && exponentBits >= 64
 }
 
+// ExpIsCheaper reports whether fewer numbers take less time to raise to long exponents than more do. They do not if the further
+// numbers only fill idle lanes.
+func (m *Modulus) ExpIsCheaper(fewer, more int) bool {
+	lanes := m.core.lanes()
+	idle := (lanes - fewer%lanes) % lanes
+	if m.scalar != nil && fewer%lanes == 1 {
+		idle = 0
+	}
+	return more > fewer+idle
+}
+
 // expLast exponentiates the last number with the scalar kernel. The exponent is padded to length bytes, so that its own length does
 // not leak.
 func (m *Modulus) expLast(dst, bases *Batch, exponent []byte, length int) {
 	padded := make([]byte, length)
 	copy(padded[length-len(exponent):], exponent)
-	single := m.NewBatch(1)
-	scalar := m.scalar.NewBatch(1)
-	single.Put(0, bases, bases.count-1)
-	convert(scalar, single)
-	m.scalar.Exp(scalar, scalar, [][]byte{padded})
-	convert(single, scalar)
-	dst.Put(dst.count-1, single, 0)
+	last := m.lastToScalar(bases)
+	m.scalar.Exp(last, last, [][]byte{padded})
+	m.lastFromScalar(dst, last)
 	clear(padded)
+}
+
+// lastToScalar returns the last number of b as a batch of the scalar kernel.
+func (m *Modulus) lastToScalar(b *Batch) *Batch {
+	single := m.NewBatch(1)
+	single.Put(0, b, b.count-1)
+	last := m.scalar.NewBatch(1)
+	convert(last, single)
+	return last
+}
+
+// lastFromScalar sets the last number of dst to the only number of a batch of the scalar kernel.
+func (m *Modulus) lastFromScalar(dst, last *Batch) {
+	single := m.NewBatch(1)
+	convert(single, last)
+	dst.Put(dst.count-1, single, 0)
 }
 
 // convert copies a batch of another kernel to dst.

@@ -3,6 +3,7 @@ package kernel
 import (
 	"fmt"
 	"math/big"
+	"slices"
 	"testing"
 
 	"consilium/internal/base/memo"
@@ -126,6 +127,60 @@ func TestFixedBase(t *testing.T) {
 	})
 }
 
+// The counts leave every number of lanes idle, and the lengths end an exponent at every place between two tables of a comb.
+func TestFixedBaseAcrossLanes(t *testing.T) {
+	onEveryKernel(t, func(t *testing.T, kernel string) {
+		s := &stream{seed: "across lanes"}
+		m := mustModulus(t, kernel, s.odd(128))
+		base := s.below(m.square)
+
+		for _, stride := range []int{1, combStride} {
+			for count := 1; count <= 17; count++ {
+				length := 200 + count
+				f, err := newFixedBase(m, base, 8*length, 4+count%3, stride)
+				require.NoError(t, err)
+
+				exponents := make([][]byte, count)
+				for i := range exponents {
+					exponents[i] = s.bytes(length)
+				}
+				for _, last := range [][]byte{s.bytes(length), slices.Repeat([]byte{255}, length), s.bytes(3), nil} {
+					exponents[count-1] = last
+					b := m.NewBatch(count)
+					require.NoError(t, f.Exp(b, exponents))
+					wantNumbers(t, b, func(i int) *big.Int { return powerOf(m, base, new(big.Int).SetBytes(exponents[i])) })
+				}
+
+				if digits := 8 * length / f.window; m.core.lanes() > 1 && f.groupsByLane(m.NewBatch(1), digits) != 0 {
+					t.Errorf("a single power of %d digits leaves lanes idle", digits)
+				}
+			}
+		}
+	})
+}
+
+func TestMultiExpOfANumberThatIsAloneInItsGroup(t *testing.T) {
+	onEveryKernel(t, func(t *testing.T, kernel string) {
+		s := &stream{seed: "alone"}
+		m := mustModulus(t, kernel, s.odd(256))
+		exponents := []*big.Int{s.odd(200), s.odd(70)}
+
+		for _, count := range []int{1, 5, 9} {
+			var x, y []*big.Int
+			for range count {
+				x = append(x, s.below(m.square))
+				y = append(y, s.below(m.square))
+			}
+
+			dst := mustBatch(t, m, y) // which may be a base, too
+			m.MultiExpVarTime(dst, []*Batch{mustBatch(t, m, x), dst}, exponents)
+			wantNumbers(t, dst, func(i int) *big.Int {
+				return productOf(m, powerOf(m, x[i], exponents[0]), powerOf(m, y[i], exponents[1]))
+			})
+		}
+	})
+}
+
 func TestMultiExp(t *testing.T) {
 	onEveryKernel(t, func(t *testing.T, kernel string) {
 		s := &stream{seed: "multi"}
@@ -159,6 +214,3 @@ func TestMultiExp(t *testing.T) {
 		}
 	})
 }
-
-// TableBytes returns the size of the tables in bytes.
-func (f *FixedBase) TableBytes() int { return 8 * len(f.tables) * len(f.tables[0]) }

@@ -11,11 +11,15 @@ type FixedBase struct {
 	m      *Modulus
 	length int        // of exponents, in bytes
 	window int        // bits
-	tables [][]uint64 // table i holds base^(v·2^(window·i)) for v below 2^window
+	stride int        // digits from one table to the next: 1, or combStride
+	tables [][]uint64 // table i holds base^(v·2^(window·stride·i)) for v below 2^window
 }
 
 // groupsPerPass is the number of groups that use one table before the next is loaded. Their partial powers fit in the L2 cache.
 const groupsPerPass = 32
+
+// combStride is a multiple of every kernel's number of lanes.
+const combStride = groupAlignment
 
 // DefaultWindow is a window width that suits every kernel. One more bit nearly doubles the table and gains little speed.
 const DefaultWindow = 6
@@ -23,22 +27,33 @@ const DefaultWindow = 6
 // NewFixedBase precomputes the tables of a public base in [0, N²), for exponents of at most exponentBits bits and a window of 1 to
 // 8 bits. It takes about 2^window·exponentBits/window products.
 func NewFixedBase(m *Modulus, base *big.Int, exponentBits, window int) (*FixedBase, error) {
+	return newFixedBase(m, base, exponentBits, window, 1)
+}
+
+// NewComb is NewFixedBase for a few powers with long exponents. It keeps only every eighth table, and each power takes 7·window
+// squarings more.
+func NewComb(m *Modulus, base *big.Int, exponentBits, window int) (*FixedBase, error) {
+	return newFixedBase(m, base, exponentBits, window, combStride)
+}
+
+func newFixedBase(m *Modulus, base *big.Int, exponentBits, window, stride int) (*FixedBase, error) {
 	if exponentBits < 1 || window < 1 || window > 8 {
 		return nil, fmt.Errorf("make table of a base: exponents of %d bits with windows of %d, want at least 1 and 1 to 8", exponentBits,
 			window)
 	}
 
-	f := &FixedBase{m: m, length: exponentBytes(exponentBits), window: window}
+	f := &FixedBase{m: m, length: exponentBytes(exponentBits), window: window, stride: stride}
 	first := m.NewBatch(1)
 	if err := first.SetInts([]*big.Int{base}); err != nil {
 		return nil, fmt.Errorf("make table of a base: %w", err)
 	}
 
-	count := (8*f.length + window - 1) / window
-	steps := m.NewBatch(count) // base^(2^(window·i))
+	spacing := window * stride
+	count := (8*f.length + spacing - 1) / spacing
+	steps := m.NewBatch(count) // base^(2^(spacing·i))
 	for i := range count {
 		steps.Put(i, first, 0)
-		for range window {
+		for range spacing {
 			m.Square(first, first)
 		}
 	}
@@ -72,6 +87,9 @@ func (f *FixedBase) table(powers []*Batch, i int) []uint64 {
 	return f.m.core.share(numbers)
 }
 
+// TableBytes returns the size of the tables in bytes.
+func (f *FixedBase) TableBytes() int { return 8 * len(f.tables) * len(f.tables[0]) }
+
 // Exp sets dst[i] = base^exponents[i], with one big-endian exponent per number. It fails if an exponent is longer than the tables
 // allow. The exponents may be secret: the time depends only on their number and on the length of the longest.
 func (f *FixedBase) Exp(dst *Batch, exponents [][]byte) error {
@@ -87,16 +105,43 @@ func (f *FixedBase) Exp(dst *Batch, exponents [][]byte) error {
 		}
 	}
 
+	digits := (8*length + f.window - 1) / f.window
+	groups := f.groupsByLane(dst, digits)
+	if groups > 0 {
+		f.expByLane(dst, groups, exponents, digits)
+	}
+	for i := groups * f.m.core.lanes(); i < dst.count; i++ {
+		dst.Put(i, f.expAcrossLanes(exponents[i], digits), 0)
+	}
+	return nil
+}
+
+// groupsByLane returns how many groups of b get a lane for each number. The numbers after them are computed one at a time.
+func (f *FixedBase) groupsByLane(b *Batch, digits int) int {
+	if f.stride > 1 {
+		return 0
+	}
+
+	// A group takes a product for each digit, however few of its lanes are used.
+	lanes := f.m.core.lanes()
+	productsAcross := digits/lanes + lanes*f.window
+	if rest := b.count % lanes; rest*productsAcross < digits {
+		return b.count / lanes
+	}
+	return b.groups()
+}
+
+// expByLane computes the first groups of dst. It needs a table for every digit.
+func (f *FixedBase) expByLane(dst *Batch, groups int, exponents [][]byte, digits int) {
 	lanes := f.m.core.lanes()
 	scratch := f.m.borrow()
 	defer f.m.release(scratch)
 	picked := alignedWords(f.m.groupWords())
 	index := make([]uint64, lanes)
-	tables := f.tables[:(8*length+f.window-1)/f.window]
 
-	for from := 0; from < dst.groups(); from += groupsPerPass {
-		for i, table := range tables {
-			for g := from; g < min(from+groupsPerPass, dst.groups()); g++ {
+	for from := 0; from < groups; from += groupsPerPass {
+		for i, table := range f.tables[:digits] {
+			for g := from; g < min(from+groupsPerPass, groups); g++ {
 				for lane := range index {
 					index[lane] = windowOf(exponentAt(exponents, g*lanes+lane), i*f.window, f.window)
 				}
@@ -111,7 +156,42 @@ func (f *FixedBase) Exp(dst *Batch, exponents [][]byte) error {
 			}
 		}
 	}
-	return nil
+}
+
+// expAcrossLanes returns one power as a batch of one, and keeps all lanes busy with it. It splits the exponent like a comb (Lim,
+// Lee 1994): with t parts, part p takes the digits p, t+p, 2t+p, …. The lanes can only share a table, so digit i+p is looked up in
+// the table of digit i, and part p then lacks p·window squarings.
+func (f *FixedBase) expAcrossLanes(exponent []byte, digits int) *Batch {
+	m := f.m
+	lanes := m.core.lanes()
+	scratch := m.borrow()
+	defer m.release(scratch)
+	index := make([]uint64, lanes)
+	factor := m.NewBatch(1)
+
+	parts := m.NewBatch(max(lanes, f.stride))
+	m.SetOne(parts)
+	for i := 0; i < digits; i += parts.count {
+		for g := range parts.groups() {
+			for lane := range index {
+				index[lane] = windowOf(exponent, (i+g*lanes+lane)*f.window, f.window)
+			}
+			m.core.pickShared(factor.words, f.tables[i/f.stride], index)
+			m.core.mul(parts.group(g), parts.group(g), factor.words, *scratch)
+		}
+	}
+
+	// Horner's rule supplies the missing squarings.
+	power := m.NewBatch(1)
+	power.Put(0, parts, parts.count-1)
+	for p := parts.count - 2; p >= 0; p-- {
+		for range f.window {
+			m.Square(power, power)
+		}
+		factor.Put(0, parts, p)
+		m.Mul(power, power, factor)
+	}
+	return power
 }
 
 func exponentBytes(bits int) int { return (bits + 7) / 8 }

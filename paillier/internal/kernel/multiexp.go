@@ -19,6 +19,13 @@ func (m *Modulus) MultiExpVarTime(dst *Batch, bases []*Batch, exponents []*big.I
 		return
 	}
 
+	// Each base has to be converted, so it takes longer exponents for the scalar kernel to pay.
+	groups := dst.groups()
+	if m.usesScalarForLast(dst, maxBitLen(exponents)/len(bases)) {
+		groups--
+		m.multiExpLastVarTime(dst, bases, exponents)
+	}
+
 	terms := make([]slidingTerm, len(bases))
 	for k, x := range exponents {
 		terms[k] = m.newSlidingTerm(x)
@@ -28,7 +35,7 @@ func (m *Modulus) MultiExpVarTime(dst *Batch, bases []*Batch, exponents []*big.I
 	defer m.release(scratch)
 	power := alignedWords(m.groupWords())
 	top := maxBitLen(exponents) - 1
-	for g := range dst.groups() {
+	for g := range groups {
 		for k := range terms {
 			terms[k].fillTable(m.core, bases[k].group(g), *scratch)
 		}
@@ -52,6 +59,16 @@ func (m *Modulus) MultiExpVarTime(dst *Batch, bases []*Batch, exponents []*big.I
 		}
 		copy(dst.group(g), power)
 	}
+}
+
+// multiExpLastVarTime computes the last number with the scalar kernel.
+func (m *Modulus) multiExpLastVarTime(dst *Batch, bases []*Batch, exponents []*big.Int) {
+	last := make([]*Batch, len(bases))
+	for k, b := range bases {
+		last[k] = m.lastToScalar(b)
+	}
+	m.scalar.MultiExpVarTime(last[0], last, exponents)
+	m.lastFromScalar(dst, last[0])
 }
 
 // selectedProduct is MultiExpVarTime for exponents that are 0 or 1.
