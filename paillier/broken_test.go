@@ -16,7 +16,7 @@ import (
 // commitments returns a and b, whose hash is a proof's challenge. It computes them for a statement with math/big.
 func commitments(key *ThresholdKey, statement []byte, c *Ciphertexts, p *Partials, challenge, response *big.Int) batch {
 	m := key.modulus
-	bases := m.ints(key.bases(statement, c))
+	bases := m.ints(m.join(key.batchedBase(statement, c), key.base))
 	images := append(m.ints(m.expVarTime(key.combination(statement, p.values), two)), m.ints(key.verification)[p.holder-1])
 	for i, base := range bases {
 		base.Exp(base, response, m.square)

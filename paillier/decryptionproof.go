@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
+	"slices"
 )
 
 // DecryptionProof is a proof of equal discrete logarithms: all of a holder's partial decryptions use the exponent of its
@@ -38,9 +39,7 @@ func (k *ThresholdKey) prove(seed []byte, s *KeyShare, c *Ciphertexts, p *Partia
 
 // proveWith computes the proof (e, z) for the nonce w. The response is computed over the integers, since nobody knows the group's order.
 func (k *ThresholdKey) proveWith(nonce, statement []byte, s *KeyShare, c *Ciphertexts) *DecryptionProof {
-	m := k.modulus
-	bases := k.bases(statement, c)
-	ab := m.declassify(m.exp(m.asSecret(bases), [][]byte{nonce}))
+	ab := k.commit(k.batchedBase(statement, c), nonce)
 	challenge := k.challenge(statement, ab)
 
 	z := newIntegers(k.proofNonceBits() + 1)
@@ -54,13 +53,13 @@ func (k *ThresholdKey) VerifyPartials(c *Ciphertexts, p *Partials, proof *Decryp
 	return k.VerifyAllPartials(c, []*Partials{p}, []*DecryptionProof{proof}, round, set)[0]
 }
 
-// VerifyAllPartials is VerifyPartials for several holders. Error i belongs to partials[i] and proofs[i]. With few ciphertexts,
-// verifying four holders takes only a fifth longer than verifying one.
+// VerifyAllPartials is VerifyPartials for several holders. Error i belongs to partials[i] and proofs[i]. With few ciphertexts it is
+// faster than separate calls, because the proofs share the lanes of a vector kernel.
 func (k *ThresholdKey) VerifyAllPartials(c *Ciphertexts, partials []*Partials, proofs []*DecryptionProof, round, set []byte) []error {
 	errs := make([]error, len(partials))
 	statements := make([][]byte, len(partials))
 	m := k.modulus
-	var bases, images batch // a pair for each holder whose proof is checked
+	var bases, images, verification batch // A⁴, B² and v_i of each holder whose proof is checked
 	var responses, challenges []*big.Int
 
 	for i, p := range partials {
@@ -73,11 +72,11 @@ func (k *ThresholdKey) VerifyAllPartials(c *Ciphertexts, partials []*Partials, p
 		}
 
 		statements[i] = k.statement(c, p, round, set)
-		bases = m.join(bases, k.bases(statements[i], c))
-		images = m.join(m.join(images, m.expVarTime(k.combination(statements[i], p.values), two)), m.at(k.verification, p.holder-1))
-		challenge := new(big.Int).SetBytes(proofs[i].challenge)
-		responses = append(responses, proofs[i].response, proofs[i].response)
-		challenges = append(challenges, challenge, challenge)
+		bases = m.join(bases, k.batchedBase(statements[i], c))
+		images = m.join(images, m.expVarTime(k.combination(statements[i], p.values), two))
+		verification = m.join(verification, m.at(k.verification, p.holder-1))
+		responses = append(responses, proofs[i].response)
+		challenges = append(challenges, new(big.Int).SetBytes(proofs[i].challenge))
 	}
 
 	if bases.len() == 0 {
@@ -85,16 +84,18 @@ func (k *ThresholdKey) VerifyAllPartials(c *Ciphertexts, partials []*Partials, p
 	}
 
 	// Recompute the two commitments of every proof as base^response / image^challenge. A proof is valid if they hash to its challenge.
-	ab := m.mulVarTime(m.expVarTime(bases, responses...), m.expVarTime(m.inverseVarTime(images), challenges...))
-	pair := 0
+	inverses := m.expVarTime(m.inverseVarTime(m.join(images, verification)), slices.Repeat(challenges, 2)...)
+	commitments := m.mulVarTime(k.raiseBasesVarTime(bases, responses), inverses) // every a, and then every b
+	checked := 0
 	for i, p := range partials {
 		if errs[i] != nil {
 			continue
 		}
-		if string(k.challenge(statements[i], m.slice(ab, pair, pair+2))) != string(proofs[i].challenge) {
+		ab := m.join(m.at(commitments, checked), m.at(commitments, bases.len()+checked))
+		if string(k.challenge(statements[i], ab)) != string(proofs[i].challenge) {
 			errs[i] = fmt.Errorf("verify partial decryptions: holder %d's proof is wrong for this round and set", p.holder)
 		}
-		pair += 2
+		checked++
 	}
 	return errs
 }
@@ -124,9 +125,9 @@ func (k *ThresholdKey) statement(c *Ciphertexts, p *Partials, round, set []byte)
 	return t.expand(digestSize)
 }
 
-// bases returns A⁴ and V.
-func (k *ThresholdKey) bases(statement []byte, c *Ciphertexts) batch {
-	return k.modulus.join(k.modulus.expVarTime(k.combination(statement, c.values), four), k.base)
+// batchedBase returns A⁴.
+func (k *ThresholdKey) batchedBase(statement []byte, c *Ciphertexts) batch {
+	return k.modulus.expVarTime(k.combination(statement, c.values), four)
 }
 
 // combination returns ∏ b[m]^ρ_m with the statement's weights.

@@ -15,7 +15,7 @@ func TestOnEveryKernel(t *testing.T) {
 	if os.Getenv("CONSILIUM_KERNEL") != "" {
 		long.SkipInapplicable(t, "this is one of those processes")
 	}
-	tests := "^Test(Batches|FixedBase|Combinations|SecretFactors|GoldenBytes|EverySubset)"
+	tests := "^Test(Batches|FixedBase|Combinations|SecretFactors|GoldenBytes|BaseTable|EverySubset)"
 	if long.Run() {
 		tests = "^Test"
 	}

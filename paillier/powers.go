@@ -88,6 +88,15 @@ func (m *modulus) newFixedBase(base batch, exponentBits int) *fixedBase {
 	return &fixedBase{m, table}
 }
 
+// newComb is newFixedBase with an eighth of the rows, for a few powers at a time.
+func (m *modulus) newComb(base batch, exponentBits int) *fixedBase {
+	table, err := kernel.NewComb(m.kernel, m.ints(base)[0], exponentBits, window)
+	if err != nil {
+		panic("paillier: " + err.Error()) // as in newFixedBase
+	}
+	return &fixedBase{m, table}
+}
+
 // exp returns base^exponents[i] for secret big-endian exponents of one length.
 func (f *fixedBase) exp(exponents [][]byte) secretBatch {
 	out := f.modulus.newBatch(len(exponents))

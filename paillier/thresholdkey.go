@@ -20,6 +20,7 @@ type ThresholdKey struct {
 	shareBits    int // bit length of a share f(i)
 	theta        *big.Int
 	base         batch // V = H(N)², one residue
+	baseTable    *baseTable
 	verification batch // v_i = V^(n!·f(i)), at index i−1
 	digest       [digestSize]byte
 }
@@ -36,6 +37,7 @@ func newThresholdKey(key *PublicKey, n, k, shareBits int, theta *big.Int, verifi
 		shareBits:    shareBits,
 		theta:        theta,
 		base:         verificationBase(key),
+		baseTable:    new(baseTable),
 		verification: verification,
 	}
 	digest := newTranscript("threshold key", t.Encode())
