@@ -10,8 +10,8 @@ import (
 	"consilium/protocol"
 )
 
-// PrivateNetwork is the work of a study that trains an nnet by DP-SGD. The node draws the seed of each batch, adds the noise, and
-// charges the whole study when it begins.
+// PrivateNetwork is the work of a study that trains an nnet with differential privacy. The node draws the seed of each batch, adds the
+// noise, and charges the whole study when it begins.
 type PrivateNetwork struct {
 	Network *analysis.PrivateNetwork
 	Rows    *table.Table
@@ -27,7 +27,7 @@ var (
 // Start returns a state in which nothing is known.
 func (w PrivateNetwork) Start() ([]byte, error) { return analysis.Known{}.MarshalBinary() }
 
-// Next returns the sum that the training needs. Any hospital may be missing from it.
+// Next returns the sum that the training needs. Any hospital may be missing from it, except from the count of revision = 2.
 func (w PrivateNetwork) Next(state []byte) (Step, bool, error) {
 	var known analysis.Known
 	if err := known.UnmarshalBinary(state); err != nil {
@@ -40,8 +40,13 @@ func (w PrivateNetwork) Next(state []byte) (Step, bool, error) {
 		step.Name = model.StepTrain
 	}
 
-	var err error
-	step.terms.Charged, step.terms.LastSet, err = w.Network.PrivateStep(known)
+	number, hospitals, err := w.Network.PrivateStep(known)
+	step.terms.Charged = number
+	if number == 1 {
+		step.Smallest = hospitals
+	} else {
+		step.terms.LastSet = hospitals
+	}
 	return step, step.Length > 0, err
 }
 

@@ -10,16 +10,33 @@ import (
 
 const (
 	momentum = 0.6
-	averaged = Steps / 2 // the last iterates
 
 	// interceptWeight is the bound of the intercepts' gradient beside that of the slopes'. With a bound of their own they are hardly ever
 	// clipped, which keeps the mean risk right.
 	interceptWeight = 0.5
 
-	// The penalty is baseDecay, and grows by noiseDecay times the ratio of the noise's variance to that of sampling.
-	baseDecay  = 0.3
-	noiseDecay = 10
+	// baseDecay is the penalty without noise.
+	baseDecay = 0.3
 )
+
+// tuning has the constants in which the revisions differ.
+type tuning struct {
+	averaged    int     // the last iterates; each that is left out wastes some of its share of ρ
+	noiseDecay  float64 // the penalty grows by this times the ratio of the noise's variance to that of sampling
+	clipShare   float64 // the share of the commonest class, as the clip assumes it
+	scoresRidge float64 // is added to the features' variances when the check scales the scores
+}
+
+// tuning lets the clip grow with the commonest class, as the residuals of the other classes do. A fixed clip would cut those alone.
+func (f Fit) tuning() tuning {
+	if !f.IsRevised {
+		return f.firstTuning()
+	}
+	return tuning{averaged: Steps - 2, noiseDecay: 40, clipShare: max(slices.Max(f.classes)/f.Patients(), 0.5)}
+}
+
+// decay returns the factor of the ridge penalty.
+func (f Fit) decay() float64 { return baseDecay + float64(f.tuning().noiseDecay*f.noiseRatio) }
 
 // family has what the descent needs to know of a loss.
 type family struct {
@@ -33,9 +50,9 @@ func (f Fit) family() family {
 	case 1:
 		return family{curvature: 1, clip: 0.8, largest: 2}
 	case 2:
-		return family{curvature: max(f.classes[0]*f.classes[1]/square(patients), 0.1), clip: 0.35, largest: 1}
+		return family{curvature: max(f.classes[0]*f.classes[1]/square(patients), 0.1), clip: 0.7 * f.tuning().clipShare, largest: 1}
 	default:
-		return family{curvature: min(slices.Max(f.classes)/patients, 0.5), clip: 0.5, largest: math.Sqrt2}
+		return family{curvature: min(slices.Max(f.classes)/patients, 0.5), clip: f.tuning().clipShare, largest: math.Sqrt2}
 	}
 }
 
@@ -142,7 +159,8 @@ func (f Fit) gradient() Sum {
 func (f *Fit) descend(whitening *cholesky.Factors, ahead []float64, gradient revealed) {
 	information := float64(gradient.patients * f.family().curvature)
 	f.noiseRatio = square(gradient.noise) / Steps * (1 + f.ridge) / information
-	decay := baseDecay + float64(noiseDecay*f.noiseRatio)
+	decay := f.decay()
+	averaged := f.tuning().averaged
 
 	// The penalty is on the slopes of the features themselves.
 	var penalty []float64
@@ -159,7 +177,7 @@ func (f *Fit) descend(whitening *cholesky.Factors, ahead []float64, gradient rev
 		f.velocity[i] = float64(momentum*f.velocity[i]) - (g+float64(decay*penalty[i]))/(information+decay/f.ridge)
 		f.iterate[i] += f.velocity[i]
 		if f.Number > checkSum-averaged {
-			f.average[i] += f.iterate[i] / averaged
+			f.average[i] += f.iterate[i] / float64(averaged)
 		}
 	}
 }

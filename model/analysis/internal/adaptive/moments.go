@@ -69,11 +69,13 @@ func (f *Fit) takeMoments(r revealed) {
 
 // whitening returns the Cholesky factor of the moments with their ridge. Its Forward whitens a row, whose first value stays a constant, and
 // its Solve turns the weights of whitened rows into those of the features.
-func (f Fit) whitening() *cholesky.Factors {
+func (f Fit) whitening() *cholesky.Factors { return f.factorMoments(f.ridge) }
+
+func (f Fit) factorMoments(ridge float64) *cholesky.Factors {
 	k := f.columns()
 	ridged := slices.Clone(f.moments)
 	for i := range k {
-		ridged[cholesky.Triangle(k, i, i)] += f.ridge
+		ridged[cholesky.Triangle(k, i, i)] += ridge
 	}
 	return cholesky.Factor(ridged, k, 0, func(float64) float64 { return 0 })
 }

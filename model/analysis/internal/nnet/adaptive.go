@@ -34,15 +34,20 @@ const (
 	measuredValues
 )
 
-// readAdaptive reads the option adaptive, after all others.
+// readAdaptive reads the options adaptive and revision, after all others.
 func (n *Network) readAdaptive(c rcall.Call) error {
 	o := rcall.Options{Call: c, Example: nnetExample}
-	if !o.Flag("adaptive") {
+	isAdaptive := o.Flag("adaptive")
+	revision := o.Number("revision", 1, 1, 2, 1)
+	if o.Has("revision") && !isAdaptive {
+		o.Fail(c.Expr, "revision is for adaptive = TRUE: leave it out")
+	}
+	if o.Err != nil || !isAdaptive {
 		return o.Err
 	}
 
 	tuning := slices.IndexFunc(optionNames, func(name string) bool {
-		return o.Has(name) && !slices.Contains([]string{"adaptive", "hidden", "seed"}, name)
+		return o.Has(name) && !slices.Contains([]string{"adaptive", "revision", "hidden", "seed"}, name)
 	})
 	switch {
 	case !n.IsPrivate:
@@ -55,7 +60,7 @@ func (n *Network) readAdaptive(c rcall.Call) error {
 		return c.Errorf("adaptive = TRUE takes an intercept and plain variables: define other terms in the dictionary, or leave adaptive out")
 	}
 
-	n.Adaptive = &adaptive.Problem{Outcome: n.Outcome, Classes: max(1, n.countedClasses())}
+	n.Adaptive = &adaptive.Problem{Outcome: n.Outcome, Classes: max(1, n.countedClasses()), IsRevised: revision == 2}
 	for _, name := range n.Inputs() {
 		n.Adaptive.Inputs = append(n.Adaptive.Inputs, c.Dictionary.Find(name))
 	}
@@ -129,12 +134,18 @@ func (n Network) sumNumber(state engine.State, f adaptive.Fit) int {
 }
 
 // adaptivePosition is Position for adaptive = TRUE.
-func (n Network) adaptivePosition(state engine.State, lastSet int) (number, _ int, err error) {
-	f, err := n.loadFit(state)
+func (p *Private) adaptivePosition(state engine.State, lastSet int) (number, _ int, err error) {
+	f, err := p.loadFit(state)
 	if err != nil {
 		return 0, 0, err
 	}
-	return cmp.Or(n.sumNumber(state, f), n.Sums()+1), lastSet, nil
+
+	// The first sums of all studies must have the same hospitals, so one that missed the count would be barred from every later study.
+	number = cmp.Or(p.sumNumber(state, f), p.Sums()+1)
+	if number == 1 && f.IsRevised {
+		return number, p.Hospitals, nil
+	}
+	return number, lastSet, nil
 }
 
 // adaptivePhase is phase for adaptive = TRUE.

@@ -168,7 +168,7 @@ func (p *Private) withSurplus(surplus int) *Private {
 }
 
 // Position returns the number, from 1, of the next sum among those that the training is charged for, and the number of hospitals in
-// the sum before it, or 0 if that is unknown.
+// the sum before it, or 0 if that is unknown. For the first sum it returns how many hospitals that sum must await, or 0.
 func (p *Private) Position(state engine.State) (number, lastSet int, err error) {
 	lastSet = max(0, min(int(state.Scalar(keyLastSet)), p.Hospitals))
 	if p.Adaptive != nil {

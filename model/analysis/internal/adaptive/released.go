@@ -1,0 +1,13 @@
+package adaptive
+
+// This file has what differs in revision 1, the arithmetic of release 0.12.0. With rare events or many inputs it shrinks a good model
+// almost to a constant. Its calls keep their bits, since stored studies and members with that release still compute them.
+
+func (f Fit) firstTuning() tuning {
+	return tuning{averaged: Steps / 2, noiseDecay: 10, clipShare: 0.5, scoresRidge: float64(f.ridge / 2)}
+}
+
+// firstDegrees counts every slope in full, and takes the gradients' noise for further degrees of freedom.
+func (f Fit) firstDegrees(dispersion float64) float64 {
+	return float64(f.Features()*max(1, f.Classes-1)) * (1 + float64(2*(f.noiseRatio/dispersion)))
+}
