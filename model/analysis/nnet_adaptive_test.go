@@ -7,10 +7,13 @@ import (
 	"maps"
 	"math"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"consilium/internal/model/curve"
 	"consilium/internal/model/na"
 	"consilium/internal/model/reading"
 	"consilium/internal/test/long"
@@ -36,7 +39,7 @@ cost = { range = [-4294967296, 4294967296] }
 
 var rangeless, _ = table.ParseDictionary([]byte(rangelessText))
 
-const adaptiveInputs = " ~ age + marker + smoker + dialysis, adaptive = TRUE"
+const adaptiveInputs = " ~ age + marker + smoker + dialysis, adaptive = TRUE, revision = 2"
 
 // adaptiveCalls have each kind of sum. The last has no number, and so skips the sums of the scales.
 var adaptiveCalls = []string{
@@ -45,7 +48,15 @@ var adaptiveCalls = []string{
 	"nnet(cost" + adaptiveInputs + ")",
 	"nnet(died" + adaptiveInputs + ", hidden = 3)",
 	"nnet(cost" + adaptiveInputs + ", hidden = 3)",
-	"nnet(died ~ smoker, adaptive = TRUE)",
+	"nnet(died ~ smoker, adaptive = TRUE, revision = 2)",
+}
+
+// unrevised returns some calls as release 0.12.0 wrote them.
+func unrevised(calls ...string) (first []string) {
+	for _, call := range calls {
+		first = append(first, strings.Replace(call, ", revision = 2", "", 1))
+	}
+	return first
 }
 
 // rangelessTables returns four hospitals. The marker is tiny and missing for a fifth of the patients, who are sicker, and hardly anybody
@@ -167,7 +178,7 @@ func TestAdaptiveSumsStayWithinTheirShares(t *testing.T) {
 	tables := rangelessTables(1, 600, 1)
 	own := tables[0].Select(func(row int) bool { return row < 12 })
 
-	for _, call := range adaptiveCalls {
+	for _, call := range append(unrevised(adaptiveCalls...), adaptiveCalls...) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		n := privateNetwork(t, rangeless, call, epsilon, hospitals)
 		longest, limit := n.Size()
@@ -250,6 +261,12 @@ func TestAdaptiveSharesAddUpToTheCharge(t *testing.T) {
 	if epsilon := privacy.Compose(1e-5, layered); !(epsilon <= 3) || !(layered.Rho > adaptive.ScalingShare*regression.Rho) {
 		t.Errorf("with a hidden layer the charge is %+v, which gives epsilon = %v, want at most 3", layered, epsilon)
 	}
+
+	for call, want := range map[string]privacy.Charge{adaptiveCalls[0]: regression, adaptiveCalls[3]: layered} {
+		if got := privateNetwork(t, rangeless, unrevised(call)[0], 3, 4).Charge(); got != want {
+			t.Errorf("%s without its revision is charged %+v, want %+v", call, got, want)
+		}
+	}
 }
 
 // TestAnExtremePatientChangesNoOtherPatientsVector reads an export with and without one more patient. That patient has the largest valid
@@ -277,7 +294,7 @@ died = { levels = ["no", "yes"] }`))
 		}
 		without, with := read(export), read(export+"100,5000,never,yes\n")
 
-		n := privateNetwork(t, d, "nnet(died ~ ., adaptive = TRUE)", 8, 4)
+		n := privateNetwork(t, d, "nnet(died ~ ., adaptive = TRUE, revision = 2)", 8, 4)
 		trainWithNoise(t, n, slices.Repeat([]*table.Table{without}, 4), 1, func(known Known, _ [32]byte) {
 			f, err := n.training.Adaptive.Load(n.state(known))
 			require.NoError(t, err)
@@ -362,6 +379,13 @@ func TestAdaptiveRisksAreCalibrated(t *testing.T) {
 			t.Errorf("%s is %v, want about %.3f", name, got, value)
 		}
 	}
+
+	// The penalty flattens the risks of rare events, whereas clipping and overfitting exaggerate a weak signal.
+	for _, c := range []labCohort{rareEvents, {patients: 1200, sd: 0.8}} {
+		if got := measureLabModels(t, labCall, c); !(math.Abs(got.slope-1) <= 0.2) {
+			t.Errorf("%+v: the calibration slope is %.2f, want about 1", c, got.slope)
+		}
+	}
 }
 
 func TestAdaptiveModelWithoutSignalIsAConstant(t *testing.T) {
@@ -371,6 +395,11 @@ func TestAdaptiveModelWithoutSignalIsAConstant(t *testing.T) {
 		if !(ofModel <= 1.02*ofMean) {
 			t.Errorf("%s has a squared error of %v, want about the constant's %v", call, ofModel, ofMean)
 		}
+	}
+
+	// Only many inputs overfit enough to need the shrinkage.
+	if got := measureLabModels(t, labCall, labCohort{patients: 1200}); !(got.score >= -1.2) || !(got.stated <= 0.56) || got.warned < labSeeds/2 {
+		t.Errorf("with many inputs: %+v, want a score of about 0, an AUC of about 0.5, and warnings", got)
 	}
 }
 
@@ -391,10 +420,12 @@ func TestAdaptiveTrainingEndsAfterTheCountOfTooFewPatients(t *testing.T) {
 
 func TestAdaptiveRefusesWhatItCannotHonour(t *testing.T) {
 	for call, want := range map[string]string{
-		"nnet(died ~ age, adaptive = TRUE, rounds = 5)": "leave out rounds",
-		"nnet(died ~ age, adaptive = TRUE, test = 0.2)": "leave out test",
-		"nnet(died ~ age*smoker, adaptive = TRUE)":      "plain variables",
-		"nnet(died ~ I(age + marker), adaptive = TRUE)": "plain variables",
+		"nnet(died ~ age, adaptive = TRUE, rounds = 5)":   "leave out rounds",
+		"nnet(died ~ age, adaptive = TRUE, test = 0.2)":   "leave out test",
+		"nnet(died ~ age, revision = 2)":                  "revision is for adaptive",
+		"nnet(died ~ age, adaptive = TRUE, revision = 3)": "from 1 to 2",
+		"nnet(died ~ age*smoker, adaptive = TRUE)":        "plain variables",
+		"nnet(died ~ I(age + marker), adaptive = TRUE)":   "plain variables",
 	} {
 		if _, err := Ask(call, Context{Dictionary: rangeless, Private: true}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", call, err, want)
@@ -407,14 +438,39 @@ func TestAdaptiveRefusesWhatItCannotHonour(t *testing.T) {
 
 // TestSameBitsOfAdaptiveTrainings is [TestSameBits] for adaptive = TRUE. The hospitals' own parts are rounded to integers anyway.
 func TestSameBitsOfAdaptiveTrainings(t *testing.T) {
-	digest := sha256.New()
-	for _, call := range adaptiveCalls {
-		known := trainWithNoise(t, privateNetwork(t, rangeless, call, 3, 4), rangelessTables(1, 600, 1), 1, nil)
-		state, err := known.MarshalBinary()
-		require.NoError(t, err)
-		digest.Write(state)
+	for want, calls := range map[string][]string{"a965fa0b61a8bd68": unrevised(adaptiveCalls...), "9454aaab31e229bb": adaptiveCalls} {
+		digest := sha256.New()
+		for _, call := range calls {
+			known := trainWithNoise(t, privateNetwork(t, rangeless, call, 3, 4), rangelessTables(1, 600, 1), 1, nil)
+			state, err := known.MarshalBinary()
+			require.NoError(t, err)
+			digest.Write(state)
+		}
+		if got := hex.EncodeToString(digest.Sum(nil)[:8]); got != want {
+			t.Errorf("what is known has the hash %s, want %s", got, want)
+		}
 	}
-	if got, want := hex.EncodeToString(digest.Sum(nil)[:8]), "a965fa0b61a8bd68"; got != want {
-		t.Errorf("what is known has the hash %s, want %s", got, want)
+}
+
+func TestAnAdaptiveCurveEndsWithItsEstimates(t *testing.T) {
+	for call, second := range map[string]string{adaptiveCalls[0]: "accuracy", unrevised(adaptiveCalls[2])[0]: "mse", adaptiveCalls[3]: "accuracy"} {
+		n := privateNetwork(t, rangeless, call, 3, 4)
+		known := trainWithNoise(t, n, rangelessTables(1, 600, 1), 1, nil)
+		glance := n.questions.Answer(known)[0].Glance
+		report, _ := n.questions.Trainings(known)[0].Report()
+
+		folder := t.TempDir()
+		require.NoError(t, curve.Write(folder, "pilot", []curve.Report{report}))
+		text, err := os.ReadFile(filepath.Join(folder, curve.JointFile))
+		require.NoError(t, err)
+
+		head := "round,tested,examples,hospitals,shortened,loss," + second + "\n0,,,,,,\n"
+		end := fmt.Sprintf(",4,0,%v,%v\n", float64(glance["loss"]), float64(glance[second]))
+		if !strings.HasPrefix(string(text), head) || !strings.HasSuffix(string(text), end) {
+			t.Errorf("%s has the curve\n%s\nwant %q first and %q last", call, text, head, end)
+		}
+		if strings.Contains(report.Text(), "test") {
+			t.Errorf("%s has no test patients, but its report says:\n%s", call, report.Text())
+		}
 	}
 }

@@ -292,7 +292,8 @@ class Training:
     def _rows(self, points: list[dict[str, Any]], **more: str) -> list[dict[str, Any]]:
         counts = ("tested", "examples", "hospitals", "shortened")
         return [{"round": p["round"], **{name: (p["metrics"] or {}).get(name) for name in self.raw["metrics"]},
-                 **{name: p[name] for name in counts}, **more} for p in points]
+                 **{name: p[name] for name in counts},
+                 **{name: (p["metrics"] or {}).get(name) for name in self.raw.get("estimated", ())}, **more} for p in points]
 
     @property
     def curve(self) -> Any:

@@ -11,9 +11,10 @@ training <- function(federation, name, which = 1) {
   warn_of_underserved(raw)
 
   metrics <- as.character(unlist(raw$metrics))
+  estimated <- as.character(unlist(raw$estimated))
   points <- function(list) {
     counts <- c("tested", "examples", "hospitals", "shortened")
-    rows(lapply(list, function(p) c(p["round"], p$metrics, p[counts])), c("round", metrics, counts))
+    rows(lapply(list, function(p) c(p["round"], p$metrics, p[counts])), c("round", metrics, counts, estimated))
   }
   curve <- points(raw$points)
   structure(class = "consilium_training", list(
@@ -22,7 +23,7 @@ training <- function(federation, name, which = 1) {
     missing = rows(raw$absences, c("hospital", "from", "to")),
     underserved = as.character(unlist(raw$underserved)),
     best_round = raw$chosen,
-    figures = unlist(c(curve[curve$round == raw$chosen, metrics, drop = FALSE], raw$final)),
+    figures = unlist(c(curve[curve$round == raw$chosen, c(metrics, estimated), drop = FALSE], raw$final)),
     metrics = metrics,
     text = raw$text
   ))

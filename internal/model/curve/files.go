@@ -58,7 +58,7 @@ func WriteWithPreface(folder, study string, preface template.HTML, reports []Rep
 		files = append(files, durable.File{Name: filepath.Join(folder, name), Data: data})
 	}
 	for i, r := range reports {
-		add(FileOf(JointFile, reports, i), r.csv([]Own{{Points: r.Points}}))
+		add(FileOf(JointFile, reports, i), r.csv([]Own{{Points: r.Points}}, r.Estimated...))
 		add(FileOf(OwnFile, reports, i), r.csv(r.Own))
 	}
 	add(PageFile, page)
@@ -82,7 +82,8 @@ func Read(folder string) (reports []Report, err error) {
 var countColumns = []string{"tested", "examples", "hospitals", "shortened"}
 
 // csv writes curves with a row for each round. Several curves are told apart by a last column. What was not measured is empty.
-func (r Report) csv(curves []Own) []byte {
+// Estimated metrics follow the counts, whose places release 0.12.0 has fixed.
+func (r Report) csv(curves []Own, estimated ...string) []byte {
 	head := []string{"round"}
 	for _, name := range r.Metrics {
 		if name == "round" || name == "hospital" || slices.Contains(countColumns, name) {
@@ -90,7 +91,7 @@ func (r Report) csv(curves []Own) []byte {
 		}
 		head = append(head, words.Cell(words.Printable(name)))
 	}
-	head = append(head, countColumns...)
+	head = slices.Concat(head, countColumns, estimated)
 	if len(curves) > 1 {
 		head = append(head, "hospital")
 	}
@@ -100,23 +101,26 @@ func (r Report) csv(curves []Own) []byte {
 	_ = w.Write(head) // into memory
 	for _, c := range curves {
 		for _, p := range c.Points {
-			_ = w.Write(append(r.cells(p), c.Hospital)[:len(head)]) // cuts off the hospital if it has no column
+			cells := slices.Concat([]string{strconv.Itoa(p.Round)}, p.metricCells(r.Metrics), p.countCells(), p.metricCells(estimated))
+			_ = w.Write(append(cells, c.Hospital)[:len(head)]) // cuts off the hospital if it has no column
 		}
 	}
 	w.Flush()
 	return out.Bytes()
 }
 
-func (r Report) cells(p Point) []string {
-	cells := []string{strconv.Itoa(p.Round)}
-	for _, name := range r.Metrics {
+func (p Point) metricCells(names []string) (cells []string) {
+	for _, name := range names {
 		if value, measured := p.Metrics[name]; measured {
 			cells = append(cells, strconv.FormatFloat(value, 'g', -1, 64))
 		} else {
 			cells = append(cells, "")
 		}
 	}
+	return cells
+}
 
+func (p Point) countCells() []string {
 	count := func(n int, known bool) string {
 		if !known {
 			return ""
@@ -124,6 +128,5 @@ func (r Report) cells(p Point) []string {
 		return strconv.Itoa(n)
 	}
 	trained := p.Hospitals > 0
-	cells = append(cells, count(p.Tested, p.Tested > 0))
-	return append(cells, count(p.Examples, trained), count(p.Hospitals, trained), count(p.Shortened, trained))
+	return []string{count(p.Tested, p.Tested > 0), count(p.Examples, trained), count(p.Hospitals, trained), count(p.Shortened, trained)}
 }

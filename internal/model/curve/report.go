@@ -39,6 +39,9 @@ type Report struct {
 	// Uncovered has, for each joint metric of the result, the hospitals that took part but had no value for it.
 	Uncovered map[string][]string `json:"uncovered,omitempty"`
 
+	// Estimated names the metrics of a training without test examples. Its last point gets them at the end, as noisy estimates from the
+	// training examples. Metrics is then empty.
+	Estimated []string `json:"estimated,omitempty"`
 	// Final holds joint metrics that were measured for the chosen model only, such as the AUC of a network.
 	Final map[string]float64 `json:"final,omitempty"`
 	// Calibration and Confusion describe the chosen model of a program that reports scores, of two classes or of more.
@@ -207,10 +210,10 @@ func (r Report) absences() (all []Absence) {
 }
 
 // shown returns the point whose figures describe the result: that of the chosen round or, if the training stopped before that
-// model was evaluated, the latest one with metrics.
+// model was evaluated, the latest one with test metrics.
 func (r Report) shown() (Point, bool) {
 	for _, p := range slices.Backward(r.Points) {
-		if p.Round <= r.Chosen && len(p.Metrics) > 0 {
+		if p.Round <= r.Chosen && len(p.Metrics) > 0 && r.Estimated == nil {
 			return p, true
 		}
 	}
