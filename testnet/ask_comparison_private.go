@@ -24,11 +24,7 @@ func (q *questions) comparePrivately(ctx context.Context) string {
 		return ""
 	}
 
-	var train, test []*table.Table
-	for _, own := range q.Tables {
-		train = append(train, own.Select(func(row int) bool { return !own.HeldBack[row] }))
-		test = append(test, own.Select(func(row int) bool { return own.HeldBack[row] }))
-	}
+	train, test := reference.Split(q.Tables)
 	exact = exact.Cached(q.Tables...).Baseline()
 	known := reference.Train(ctx, exact, q.Tables...)
 	joint, isTested := exact.EvaluatePooled(known, q.Tables...)[0]

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -15,11 +16,13 @@ import (
 	"consilium/internal/base/words"
 	"consilium/internal/model/curve"
 	"consilium/node/frame"
+	"consilium/node/identity"
 	"consilium/node/internal/repeat"
 	"consilium/node/internal/streams"
 	"consilium/node/job"
 	"consilium/node/proposal"
 	"consilium/node/rounds"
+	"consilium/node/store"
 	"consilium/node/study"
 	"consilium/protocol"
 )
@@ -77,21 +80,43 @@ func (s *Service) fetchSets(ctx context.Context, party protocol.Party, asked set
 	return sets, err
 }
 
-// checkOthersSets asks all connected hospitals in parallel, and returns an error if any would reject the study. The error groups
-// the hospitals by reason.
-func (s *Service) checkOthersSets(ctx context.Context, j *job.Job) error {
-	connected := s.hospital.Connected()
-	answers := make([][]rounds.EarlierSet, len(connected))
+// fetchAllSets asks all connected hospitals in parallel.
+func (s *Service) fetchAllSets(ctx context.Context, asked setsRequest) (connected []protocol.Party, answers [][]rounds.EarlierSet) {
+	connected = s.hospital.Connected()
+	answers = make([][]rounds.EarlierSet, len(connected))
 	var all sync.WaitGroup
 	for i, party := range connected {
 		all.Go(func() {
 			var err error
-			if answers[i], err = s.fetchSets(ctx, party, setsRequest{j.FindsData()}); err != nil {
+			if answers[i], err = s.fetchSets(ctx, party, asked); err != nil {
 				s.hospital.Logger.Debug("ask for earlier sums", "hospital", s.hospital.Name(party), "error", err)
 			}
 		})
 	}
 	all.Wait()
+	return connected, answers
+}
+
+// serveBarred names the members that were missing from an earlier first sum over the tables, and so may be in no other. It asks the
+// other hospitals too, because a hospital has no record of a sum that it has missed.
+func (s *Service) serveBarred(r *http.Request) (any, error) {
+	own, _ := job.EarlierSets(r.Context(), s.hospital.Home, false) // a member without a table has none
+	_, others := s.fetchAllSets(r.Context(), setsRequest{})
+	sets := slices.Concat(append(others, own)...)
+
+	names := []string{}
+	for _, m := range s.hospital.Roster.Members {
+		member := store.Member{Key: identity.Fingerprint(m.PublicKey()), Name: m.Name}
+		if slices.ContainsFunc(sets, func(set rounds.EarlierSet) bool { return slices.ContainsFunc(set.Missing, member.Is) }) {
+			names = append(names, m.Name)
+		}
+	}
+	return names, nil
+}
+
+// checkOthersSets returns an error if any connected hospital would reject the study. The error groups the hospitals by reason.
+func (s *Service) checkOthersSets(ctx context.Context, j *job.Job) error {
+	connected, answers := s.fetchAllSets(ctx, setsRequest{j.FindsData()})
 
 	by := map[string][]string{}
 	reasons := []string{}
