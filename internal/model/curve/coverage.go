@@ -93,6 +93,17 @@ func (r Report) Lacking() []string {
 	return words.Add(nil, slices.Concat(r.Unlearned, r.Underserved(), r.Untested)...)
 }
 
+// MissedAll reports whether a hospital was in no round of an ended training, nor in its final test if it has one.
+func (r Report) MissedAll(hospital string) bool {
+	missed := 0
+	for _, a := range r.absences() {
+		if a.Hospital == hospital {
+			missed += a.To - a.From + 1
+		}
+	}
+	return r.End != Running && missed == r.Round() && (len(r.Metrics) == 0 || slices.Contains(r.Untested, hospital))
+}
+
 // testOmissions names the hospitals that have not tested the result. The final figures are a sum of their own, and may lack others than
 // the figures of the curve.
 func (r Report) testOmissions() (sentences []string) {
