@@ -72,6 +72,7 @@ func (d *design) asProposal() *design {
 	proposed := *d
 	proposed.command = proposeCommand
 	proposed.resolved = nil
+	proposed.sweep = sweepFlags{}
 	proposed.complete = slices.Clone(d.complete)
 	return &proposed
 }

@@ -20,16 +20,19 @@ type olderMembers struct {
 	options     []string // missing = "typical", simplify and optimiser = "lbfgs"
 	tolerance   []string // the options of 0.12.0
 	refinements []string // the options that only the current call has
+
+	// barred members have missed an earlier first sum, so the count of the current private call would wait for them in vain.
+	barred []string
 }
 
-// release returns the latest release whose call all members can read.
+// release returns the latest release whose call all members can run.
 func (o olderMembers) release() outcome.Release {
 	switch {
 	case len(o.options) > 0:
 		return outcome.Release0100
 	case len(o.tolerance) > 0:
 		return outcome.Release0110
-	case len(o.refinements) > 0:
+	case len(o.refinements) > 0, len(o.barred) > 0:
 		return outcome.Release0120
 	}
 	return outcome.Current
@@ -44,7 +47,7 @@ func (d *design) request(release outcome.Release) outcome.Request {
 		IsPrivate:      d.epsilon != 0,
 		IsOnShares:     d.keys.Reveal != "",
 		IsClosed:       d.keys.Reveal == study.RevealAnswer,
-		IsSweep:        d.command == sweepCommand,
+		Obstacle:       d.sweep.obstacle,
 		Tuning:         d.tuningFlags(),
 		Options:        d.networkOptions(),
 	}

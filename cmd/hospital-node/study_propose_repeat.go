@@ -89,19 +89,15 @@ func (p *flagProposal) send(ctx context.Context, files map[string][]byte, equiva
 	if err != nil || *r.Proposed || p.design.resolved == nil {
 		return r, err
 	}
-	option, lack := "tolerant", "in which a value outside the dictionary costs its row"
-	if p.design.isAdaptive() {
-		option, lack = "adaptive", "which trains by DP-SGD, and a new study would spend the budget again"
-	} else if !p.design.resolved.call.IsTolerant() {
-		return r, nil
-	}
 	studies, err := catalogue.Read(p.home)
 	if err != nil { // the study has been returned all the same
 		return r, nil
 	}
 
 	for _, e := range studies.Entries {
-		if call, _ := nnetcall.Only(studytext.InOrder(e.Study.Spec.Analysis)); e.Hash != r.Hash || call.IsTrue(option) {
+		call, _ := nnetcall.Only(studytext.InOrder(e.Study.Spec.Analysis))
+		lack := p.design.describeLack(call)
+		if e.Hash != r.Hash || lack == "" {
 			continue
 		}
 		step := "add --again"
@@ -111,6 +107,20 @@ func (p *flagProposal) send(ctx context.Context, files map[string][]byte, equiva
 		p.app.progressf("That study has the call of an earlier release, %s. For the current call, %s.", lack, step)
 	}
 	return r, nil
+}
+
+// describeLack returns a relative clause on what a stored call lacks beside the one that --outcome stands for now, or "".
+func (d *design) describeLack(stored nnetcall.Call) string {
+	const cost = ", and a new study would spend the budget again"
+	switch {
+	case d.isAdaptive() && !stored.IsTrue("adaptive"):
+		return "which trains by DP-SGD" + cost
+	case d.isRevised() && !stored.Has("revision") && d.model != "mlp": // a hidden layer is trained alike in both revisions
+		return d.unrevisedFlaw() + cost
+	case d.outcomeCall().IsTolerant() && !stored.IsTrue("tolerant"):
+		return "in which a value outside the dictionary costs its row"
+	}
+	return ""
 }
 
 // extends reports whether a dictionary defines all that an earlier one does, and in the same way.

@@ -301,7 +301,7 @@ func (w *watcher) showRounds(r curve.Report, closed bool, now time.Time) {
 		const remembered = 20
 		w.pace = append(w.pace[max(0, n-remembered):], roundMark{last, now})
 	}
-	if len(r.Metrics) > 0 && !closed {
+	if len(r.Metrics)+len(r.Estimated) > 0 && !closed {
 		last--
 	}
 

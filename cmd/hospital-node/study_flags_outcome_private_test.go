@@ -1,0 +1,136 @@
+package main
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/node/store"
+)
+
+func TestAPrivateOutcomeSaysWhyItIsNotTheRegression(t *testing.T) {
+	chur := []string{"chur"}
+	for _, c := range []struct {
+		flags string
+		older olderMembers
+		want  string
+	}{
+		{want: "^$"},
+		{flags: "--test-fraction 0", want: "Because of --test-fraction, .* DP-SGD, .* incomplete patients, and predicts worse"},
+		{flags: "--rounds 9", want: "Because of --rounds, .* DP-SGD, .* holds back a third"},
+		{flags: "--rate 0.1 --decay 2", want: "Because of --rate and --decay, "},
+		{flags: "--model mlp", want: "^With a few thousand patients, .* rarely beats the regression"},
+		{older: olderMembers{tolerance: chur, refinements: chur}, want: "upgrade at chur, .* DP-SGD"},
+		{older: olderMembers{refinements: chur}, want: "upgrade at chur, .* 0.12.0, .* understate the AUC"},
+		{older: olderMembers{barred: chur}, want: "without chur, .* 0.12.0"},
+	} {
+		d, _, err := parseDesign(t, proposeCommand, "--outcome y --privacy 3 "+c.flags)
+		require.NoError(t, err)
+		d.older = c.older
+		if got := strings.Join(d.privateWarnings(), "\n"); !regexp.MustCompile(c.want).MatchString(got) {
+			t.Errorf("%q with %+v warns %q, want %q", c.flags, c.older, got, c.want)
+		}
+	}
+}
+
+const privateSweepLine = "../../examples/dropouts/patients.csv --outcome readmitted --scheme shamir --away 0 --runs 1 "
+
+func TestAPrivateSweepKeepsDPSGDOnlyWhereItMust(t *testing.T) {
+	for flags, want := range map[string]string{
+		"--privacy 3": "",
+		"--privacy 3 --drop 2@train22 --drop 3@29": "",
+		"--privacy 3 --drop 2@train23":             "end before that fault",
+		"--privacy 3 --drop 2@30+1":                "end before that fault",
+		"--privacy 0.4":                            "would learn from all patients",
+		"--privacy 0.1":                            "end after its count",
+	} {
+		d, _, err := parseDesign(t, sweepCommand, privateSweepLine+flags)
+		require.NoError(t, err)
+		require.NoError(t, d.fitQuestions(t.Context()))
+		require.NoError(t, d.fitPrivateSweep(t.Context()))
+
+		warned := strings.Join(d.privateWarnings(), "\n")
+		keepsDPSGD := want != ""
+		if !strings.Contains(warned, want) || d.isRevised() == keepsDPSGD || hasRanges(d.resolved.dictionary) != keepsDPSGD {
+			t.Errorf("%s simulates %s and warns %q, want %q", flags, d.outcomeCall().Text, warned, want)
+		}
+	}
+}
+
+func TestAPrivateSweepScoresTheStudysOwnMethod(t *testing.T) {
+	long.SkipIfShort(t)
+
+	sweep := func(flags string) *workspace {
+		w := &workspace{t: t, dir: t.TempDir()}
+		typeCommand(t, exitOK, strings.Fields("sim "+privateSweepLine+"--privacy 3 --out "+w.dir+" "+flags)...)
+		return w
+	}
+
+	for _, flags := range []string{"--drop 2@3", "--drop 2@0+2", "--fault corrupt:2@0", "--outcome age"} {
+		own, dpsgd := sweep(flags), sweep(flags+" --rounds 4")
+		for _, file := range []string{"runs.csv", "rounds.csv", "hospitals.csv"} {
+			if got, want := strings.Fields(own.read(file))[0], strings.Fields(dpsgd.read(file))[0]; got != want {
+				t.Errorf("%s: %s has the columns %s, want %s", flags, file, got, want)
+			}
+		}
+
+		var saved struct {
+			Run struct {
+				Rounds []struct{ Included []int }
+				Scores struct {
+					Round  int
+					Tested []int
+					All    struct{ Loss float64 }
+				}
+			}
+		}
+		require.NoError(t, json.Unmarshal([]byte(own.read("runs/away-0-seed-1.json")), &saved))
+		counted, s := saved.Run.Rounds[0].Included, saved.Run.Scores
+		if len(counted) != 4 || s.Round != 22 || s.Tested[1] < 120 || s.Tested[1] > 220 || !(s.All.Loss > 0.3 && s.All.Loss < 0.75) {
+			t.Errorf("%s counts %v and scores %+v, want all four, round 22, and a third of 500 patients", flags, counted, s)
+		}
+	}
+}
+
+func TestABarredHospitalSelectsTheEarlierPrivateCallAndNoLinePaysTwice(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	f := newAgeingFederation(t)
+	f.join("aachen", f.run(exitOK, "invite aachen --home bern"))
+	f.confirm("aachen")
+
+	const line = "--outcome readmitted --dictionary dictionary.toml --scheme shamir --privacy "
+	revised := f.propose(line + "3")
+	f.approve(revised)
+	f.until("study approve --home aachen "+revised, "")
+	f.awaitEnd(revised)
+	f.until("study list --home bern", "patients, estimated AUC")
+
+	// Only chur remembers a count that a hospital has missed.
+	ledger := filepath.Join("chur", "sums.jsonl")
+	before := f.read(ledger)
+	sums, err := store.ReadSums(f.path("chur"))
+	require.NoError(t, err)
+	count := sums[0]
+	count.Missing, count.Members = count.Members[:1], count.Members[1:]
+	for name := range f.nodes {
+		require.NoError(t, os.Remove(filepath.Join(f.path(name), "sums.jsonl")))
+	}
+	require.NoError(t, store.AppendSum(f.path("chur"), count, true))
+
+	barred := count.Missing[0].Name
+	f.expect(f.run(exitOK, "study propose --home bern "+line+"1"), "adaptive = TRUE)", "An earlier count went on without "+barred)
+	f.expect(f.run(exitOK, "study propose --home bern "+line+"1 --reveals "+barred), "revision = 2)")
+	f.repeats = map[string]string{line + "3": revised, line + "1": f.propose(line + "1")}
+	f.checkRepeats()
+
+	f.write(ledger, before)
+	f.checkRepeats()
+	f.expect(f.run(exitOK, "study propose --home bern "+line+"1"), "That study has the call of an earlier release, which can flatten")
+}
