@@ -79,7 +79,7 @@ func TestOutcomeAccountsForEveryColumn(t *testing.T) {
 		sound:                            {"~ . - futime - site_of_relapse - X - admitted,", "--without names it"},
 		sound + "--without patient_id":   {"The dot stands for Age, alk.phos and sex."},
 		sound + "--privacy 3":            {"nnet(course ~ . - futime - site_of_relapse - X - admitted, adaptive = TRUE, revision = 2)"},
-		sound + "--privacy 3 --rounds 5": {"nnet(course ~ Age + sex + alk.phos, decay = 1, rounds = 5)"},
+		sound + "--privacy 3 --rounds 5": {"nnet(course ~ Age + sex + alk.phos, decay = 1, rounds = 5)", "Because of --rounds"},
 		sound + `--levels 'course=["stable","relapse"]'`: {"The event is course = relapse"},
 		"--outcome 'Surv(futime, course)'":               {`--outcome 'Surv(futime, course == "relapse")' takes`, "--without site_of_relapse\n"},
 		"--outcome 'age > 60'":                           {"nnet(Age > 60 ~ .", "The dot stands for alk.phos,"},
@@ -88,7 +88,7 @@ func TestOutcomeAccountsForEveryColumn(t *testing.T) {
 	} {
 		_, printed := prepareDemo(t, demo+flags)
 		(&workspace{t: t}).expect(printed, wanted...)
-		if strings.HasPrefix(flags, sound) && strings.Contains(printed, "Warning") {
+		if strings.HasPrefix(flags, sound) && strings.Count(printed, "Warning") > strings.Count(flags, "--rounds") {
 			t.Errorf("%s draws a warning:\n%s", flags, printed)
 		}
 	}

@@ -98,3 +98,16 @@ func TestCarriedLBFGSAndItsSafeguardsNeedTheirRelease(t *testing.T) {
 		}
 	}
 }
+
+func TestTheRevisionOfAnAdaptiveCallNeedsItsRelease(t *testing.T) {
+	for option, needs := range map[string]bool{"seed = 1": false, "revision = 1": true, "revision = 2": true} {
+		text := "name = 'pilot'\ndictionary = 'd.toml'\nprivacy.epsilon = 3\n[analysis]\nQ = 'nnet(age ~ bmi, adaptive = TRUE, " + option + ")'\n"
+		spec, err := study.Parse([]byte(text), func(string) ([]byte, error) {
+			return []byte("[variable]\nage = { range = [0, 110] }\nbmi = { range = [0, 99] }\n"), nil
+		})
+		require.NoError(t, err)
+		if got := slices.ContainsFunc(featuresOf(spec), func(u usage) bool { return !u.feature.In("0.12.0") }); got != needs {
+			t.Errorf("%s: needs a release after 0.12.0: %v, want %v", option, got, needs)
+		}
+	}
+}
