@@ -109,7 +109,7 @@ func TestOnlyAMeanRevealsTheDeathsOfAHospitalWithoutAColumn(t *testing.T) {
 // in the weights, and its slopes are the cross-products of the standardised columns.
 func crossProducts(t *testing.T, run trace) *mat.Dense {
 	n := run.answer.Network
-	size := len(n.Columns)
+	size := len(run.weights[0]) - 1 // the answer has further columns for joined levels
 	weights := mat.NewDense(len(run.steps), 1+size, slices.Concat(run.weights...))
 	gradients := mat.NewDense(len(run.steps), size, nil)
 	for i, step := range run.steps {

@@ -6,7 +6,9 @@ import (
 	"maps"
 	"slices"
 
+	"consilium/internal/base/words"
 	"consilium/internal/model/holdout"
+	"consilium/internal/model/recoding"
 	"consilium/node/memory"
 	"consilium/node/policy"
 	"consilium/node/rounds"
@@ -39,13 +41,18 @@ func (j *Job) Earlier() (all []string) {
 	if few := j.Table.Cut.Few(); few != "" {
 		all = append(all, few)
 	}
-	near := j.Sums.Near()
-	for _, n := range near {
+
+	var advice []string
+	for _, n := range j.Sums.Near() {
 		all = append(all, n.String())
+		if recoding.IsCondition(n.Now.Condition) {
+			advice = words.Add(advice, "Its author can keep the earlier model.")
+		} else {
+			advice = words.Add(advice, memory.Advice)
+		}
 	}
-	if near != nil {
-		all = append(all, memory.Advice)
-	}
+	all = append(all, advice...)
+
 	if _, unknown := j.Sums.Earlier(); unknown != "" {
 		all = append(all, unknown)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/internal/model/recoding"
 	"consilium/internal/node/catalogue"
 	"consilium/model/plain"
 	"consilium/node/memory"
@@ -76,6 +77,12 @@ func differencingWarning(n memory.Near, title, by string) string {
 	if n.More > 0 && n.Fewer > 0 {
 		how = "used almost the same patients"
 	}
+	remedy := "use the same patients in both"
+	if item, isRecoded := recoding.CutExposed(n.Now.Condition); isRecoded {
+		how = fmt.Sprintf("may have read %s differently for %d of your patients", item, n.More)
+		remedy = "keep the earlier model"
+	}
+
 	whose := "that patient's"
 	if n.More+n.Fewer > 1 {
 		whose = "these patients'"
@@ -85,7 +92,7 @@ func differencingWarning(n memory.Near, title, by string) string {
 		other = fmt.Sprintf("The question “%s”", n.Before)
 	}
 	return fmt.Sprintf("%s %s. A partner who compares the two results could work out %s values. "+
-		"You can ask %s to use the same patients in both.", other, how, whose, by)
+		"You can ask %s to %s.", other, how, whose, by, remedy)
 }
 
 // revealed warns that all hospitals will read one hospital's own totals.

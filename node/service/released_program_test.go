@@ -111,3 +111,18 @@ func TestTheRevisionOfAnAdaptiveCallNeedsItsRelease(t *testing.T) {
 		}
 	}
 }
+
+func TestListsOfLevelsNeedTheirRelease(t *testing.T) {
+	for option, needs := range map[string]bool{
+		"tolerant = TRUE": false, "ordered = list(stage = c('I', 'II'))": true, "merged = list(stage = c('I', 'II'))": true,
+	} {
+		text := "name = 'pilot'\ndictionary = 'd.toml'\n[analysis]\nQ = \"nnet(age ~ ., missing = typical, simplify = T, " + option + ")\"\n"
+		spec, err := study.Parse([]byte(text), func(string) ([]byte, error) {
+			return []byte("[variable]\nage = { range = [0, 110] }\nstage = { levels = ['I', 'II', 'III'] }\n"), nil
+		})
+		require.NoError(t, err)
+		if got := slices.ContainsFunc(featuresOf(spec), func(u usage) bool { return !u.feature.In("0.12.0") }); got != needs {
+			t.Errorf("%s: needs a release after 0.12.0: %v, want %v", option, got, needs)
+		}
+	}
+}

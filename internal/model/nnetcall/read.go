@@ -104,8 +104,10 @@ func (c Call) Subtracted() (names []string, rest formula.Expr) {
 
 // NamesInOptions returns the names in the values of the options, such as the variables of subset, sorted.
 func (c Call) NamesInOptions() (names []string) {
-	for _, value := range c.Arguments {
-		names = append(names, value.Names()...)
+	for option, value := range c.Arguments {
+		if !slices.Contains(ListOptions, option) { // their variables are ordinary inputs
+			names = append(names, value.Names()...)
+		}
 	}
 	slices.Sort(names)
 	return names

@@ -30,6 +30,8 @@ func TestWhichNetworksRepeatEachOther(t *testing.T) {
 		{"sex ~ ., optimiser = 'carried-lbfgs'", "sex ~ ., optimiser = 'carried-lbfgs', rounds = 9", true, true},
 		{simple, simple + ", split = 'rows'", true, true},
 		{simple, simple + ", fullest = TRUE", true, true},
+		{simple, simple + ", ordered = list(stage = c('I', 'II', 'III'))", true, true},
+		{simple, simple + ", merged = list(stage = c('I', 'III')), merged_by = list(stage = c('age'))", false, true},
 		{simple, simple + ", redraw = TRUE", false, false},
 		{simple, simple + ", seed = 2", false, false},
 		{simple, "age ~ ., hidden = 8, missing = 'typical'", false, false},

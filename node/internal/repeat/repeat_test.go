@@ -14,7 +14,8 @@ func parse(t *testing.T, text string) *study.Study {
 		"p.toml":        program,
 		"repacked.toml": "audits_rows = true\n" + program,
 		"edited.toml":   strings.Replace(program, "pass", "fit()", 1),
-		"d.toml":        "[variable]\nage = { range = [0, 120] }\nbmi = { range = [9, 90] }\nsex = { levels = ['f', 'm'] }\n",
+		"d.toml": "[variable]\nage = { range = [0, 120] }\nbmi = { range = [9, 90] }\nsex = { levels = ['f', 'm'] }\n" +
+			"stage = { levels = ['I', 'II', 'III'] }\n",
 	}
 
 	s, err := study.Parse([]byte("name = 'pilot'\n"+text), func(name string) ([]byte, error) { return []byte(files[name]), nil })

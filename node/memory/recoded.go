@@ -1,0 +1,102 @@
+package memory
+
+import (
+	"slices"
+	"strings"
+
+	"consilium/internal/model/na"
+	"consilium/internal/model/recoding"
+	"consilium/node/store"
+)
+
+// This file compares networks that code a category differently: see package recoding.
+
+// question has the groups of one question.
+type question []store.Used
+
+// byQuestion divides groups into their questions, and keeps the order.
+func byQuestion(groups []store.Used) (questions []question) {
+	index := map[questionID]int{}
+	for _, u := range groups {
+		id := questionID{u.Hash, u.Question}
+		if _, known := index[id]; !known {
+			index[id] = len(questions)
+			questions = append(questions, nil)
+		}
+		questions[index[id]] = append(questions[index[id]], u)
+	}
+	return questions
+}
+
+// patients returns the bitmap of a condition, or nil if the question has none.
+func (q question) patients(condition string) []byte {
+	for _, u := range q {
+		if strings.EqualFold(u.Condition, condition) {
+			return u.Patients
+		}
+	}
+	return nil
+}
+
+// coding returns how the question codes a variable, or "" for the plain coding.
+func (q question) coding(variable string) string {
+	for _, u := range q {
+		if name, coding, found := recoding.CutCoded(u.Condition); found && strings.EqualFold(name, variable) {
+			return coding
+		}
+	}
+	return ""
+}
+
+// compareCodings returns a warning for each question of the new study that may read a few patients differently than an earlier one. The
+// groups of the new study have no hash.
+func (m *Memory) compareCodings(groups []store.Used) (found []Near) {
+	questions := byQuestion(groups)
+	for i, now := range questions {
+		if now[0].Hash != "" {
+			continue
+		}
+
+		for _, before := range slices.Backward(questions[:i]) {
+			variable, patients := m.findExposed(now, before)
+			if patients == 0 {
+				variable, patients = m.findExposed(before, now)
+			}
+			if patients > 0 {
+				found = append(found, Near{
+					Now:    Group{Study: now[0].Study, Question: now[0].Question, Condition: recoding.Exposed(variable)},
+					Study:  before[0].Study,
+					Before: before[0].Question,
+					More:   patients,
+					stored: before[0].Hash != "",
+				})
+				break
+			}
+		}
+	}
+	return found
+}
+
+// findExposed returns the variable and the size of the smallest exposed group of q that another network has under another coding.
+func (m *Memory) findExposed(q, other question) (variable string, patients int) {
+	for _, u := range q {
+		name, isExposed := recoding.CutExposed(u.Condition)
+		if !isExposed || other.patients(na.Recorded(name)) == nil || q.coding(name) == other.coding(name) {
+			continue
+		}
+
+		_, shared := m.countDifferingPatients(nil, intersect(u.Patients, other.patients("")))
+		if shared > 0 && (patients == 0 || shared < patients) {
+			variable, patients = name, shared
+		}
+	}
+	return variable, patients
+}
+
+func intersect(a, b []byte) []byte {
+	both := make([]byte, min(len(a), len(b)))
+	for i := range both {
+		both[i] = a[i] & b[i]
+	}
+	return both
+}
