@@ -7,7 +7,6 @@ import (
 	"consilium/internal/base/words"
 	"consilium/internal/model/nnetcall"
 	"consilium/internal/model/outcome"
-	"consilium/internal/model/screening"
 	"consilium/model/table"
 	"consilium/node/study"
 )
@@ -96,26 +95,17 @@ type writtenCall struct {
 
 // writeCalls chooses the call that all members can read, and lists the others.
 func (m *outcomeModel) writeCalls() {
-	unsuited := columnsOf(m.unsuited)
-
-	// A replaced total would contradict its parts, so a tolerant call does without it, whoever has written the dictionary.
-	var determined []string
-	if m.write(unsuited, outcome.Current).IsTolerant() {
-		determined = screening.Determined(m.inputs(), m.tables)
-	}
-
-	all := []writtenCall{m.write(nil, outcome.Release0100)}
+	all := []writtenCall{m.write(nil, nil, outcome.Release0100)}
 	m.firstCall = all[0].Text
 	for _, release := range outcome.Releases {
-		call := m.write(unsuited, release)
-		if call.IsTolerant() {
-			call = m.write(slices.Concat(unsuited, determined), release)
-		}
+		call, determined := m.writeScreened(release)
 		if release == m.design.older.release() {
 			m.call = call
+			m.determined = determined
 		}
 		all = append(all, call)
 	}
+	m.latestCall = all[len(all)-1].Text
 
 	for _, other := range append(all, m.storedCalls()...) {
 		isSame := func(c writtenCall) bool { return c.Text == other.Text && c.Remark == other.Remark }
@@ -124,16 +114,13 @@ func (m *outcomeModel) writeCalls() {
 		}
 	}
 
-	if m.call.IsTolerant() {
-		m.determined = determined
-		for _, name := range determined {
-			m.unsuited = append(m.unsuited, table.LeftOut{Column: name, Why: "other inputs determine it"})
-		}
+	for _, name := range m.determined {
+		m.unsuited = append(m.unsuited, table.LeftOut{Column: name, Why: "other inputs determine it"})
 	}
 }
 
 // storedCalls returns those calls of the home's studies that this command may have written for an earlier table, in which it found other
-// columns to leave out.
+// columns to leave out or levels to merge.
 func (m *outcomeModel) storedCalls() (calls []writtenCall) {
 	releases := []outcome.Release{outcome.Current, outcome.Release0120}
 	if m.design.keys.Name == "" { // an older call has no remark, so only a generated name shows what was typed
@@ -151,7 +138,7 @@ func (m *outcomeModel) storedCalls() (calls []writtenCall) {
 			left = except(m.dot, rest.Names())
 		}
 		for _, release := range releases {
-			if written := m.write(left, release); written.Text == stored {
+			if written := m.write(left, call.Lists(), release); written.Text == stored {
 				calls = append(calls, written)
 			}
 		}
@@ -160,8 +147,9 @@ func (m *outcomeModel) storedCalls() (calls []writtenCall) {
 }
 
 // write returns a release's call without the columns of --without and some further ones, whose values then cost no row.
-func (m *outcomeModel) write(further []string, release outcome.Release) writtenCall {
+func (m *outcomeModel) write(further []string, lists nnetcall.Lists, release outcome.Release) writtenCall {
 	r := m.design.request(release)
+	r.Lists = lists
 	r.Without = m.without
 	r.LeftOut = except(except(m.dot, except(m.dot, further)), m.without) // in the order of the dictionary
 	r.Inputs = except(m.dot, slices.Concat(r.Without, r.LeftOut))

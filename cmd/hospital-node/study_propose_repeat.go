@@ -120,6 +120,10 @@ func (d *design) describeLack(stored nnetcall.Call) string {
 	case d.outcomeCall().IsTolerant() && !stored.IsTrue("tolerant"):
 		return "in which a value outside the dictionary costs its row"
 	}
+
+	if flaw := describeLevelFlaws(stored, d.outcomeCall().Text); flaw != "" {
+		return "in which " + flaw + ". Training again can reveal the patients who are then read differently"
+	}
 	return ""
 }
 

@@ -1,9 +1,11 @@
 package screening
 
 import (
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"consilium/model/table"
@@ -43,16 +45,54 @@ func TestDetermined(t *testing.T) {
 
 	inputs := []string{"eye", "motor", "total", "similar", "constant", "seldom", "ever", "smoking"}
 	for name, c := range map[string]struct {
-		tables []*table.Table
-		want   []string
+		tables       []*table.Table
+		want, in0120 []string
 	}{
-		"complete":     {[]*table.Table{tableOf(200, func(int, map[string]float64) {})}, []string{"total", "ever"}},
-		"with gaps":    {[]*table.Table{tableOf(100, withGaps), tableOf(100, withGaps)}, []string{"total", "ever"}},
-		"too few rows": {[]*table.Table{tableOf(12, withGaps)}, nil},
-		"no table":     {nil, nil},
+		"complete":     {[]*table.Table{tableOf(200, func(int, map[string]float64) {})}, []string{"total"}, []string{"total", "ever"}},
+		"with gaps":    {[]*table.Table{tableOf(100, withGaps), tableOf(100, withGaps)}, []string{"total"}, []string{"total", "ever"}},
+		"too few rows": {[]*table.Table{tableOf(12, withGaps)}, nil, nil},
+		"no table":     {nil, nil, nil},
 	} {
-		if got := Determined(inputs, c.tables); !slices.Equal(got, c.want) {
+		if got := DeterminedIn0120(inputs, c.tables); !slices.Equal(got, c.in0120) {
+			t.Errorf("%s: got %q for release 0.12.0, want %q", name, got, c.in0120)
+		}
+		if got := Determined(inputs, c.tables).Inputs; !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestDeterminedLevels(t *testing.T) {
+	// Each input is a pattern of levels that repeats down the rows.
+	for name, c := range map[string]struct {
+		x, y         string
+		hasException bool // the first row has the last one's x
+		want         string
+	}{
+		"a shared level":           {x: "nabcabca", y: "npppqqqq", want: "{[] map[y:[q n]] map[y:[x]]}"},
+		"the commonest is shared":  {x: "nnnnnabcabca", y: "nnnnnpppqqqq", want: "{[] map[y:[q n]] map[y:[x]]}"},
+		"a flag for one level":     {x: "aabbbcd", y: "0000001", want: "{[] map[x:[b d]] map[x:[y]]}"},
+		"a flag for two levels":    {x: "aaabccd", y: "0000111", want: "{[] map[x:[a c]] map[x:[y]]}"},
+		"a flag with an exception": {x: "abcdefghijklmnopqrst", y: "00000000001111111111", hasException: true, want: "{[] map[x:[t b]] map[x:[y]]}"},
+		"a coarser category":       {x: "abcdef", y: "ppqqrr", want: "{[y] map[] map[]}"},
+		"two flags":                {x: "001", y: "110", want: "{[y] map[] map[]}"},
+		"no relation":              {x: "nabc", y: "npq", want: "{[] map[] map[]}"},
+	} {
+		rows := &table.Table{Dictionary: &table.Dictionary{}, Rows: 840, Columns: map[string][]float64{}}
+		for input, pattern := range map[string]string{"x": c.x, "y": c.y} {
+			texts := strings.Split(pattern, "")
+			v := table.Variable{Name: input, Levels: slices.Compact(slices.Sorted(slices.Values(texts)))}
+			rows.Dictionary.Variables = append(rows.Dictionary.Variables, v)
+			for row := range rows.Rows {
+				rows.Columns[input] = append(rows.Columns[input], float64(slices.Index(v.Levels, texts[row%len(texts)])))
+			}
+		}
+		if c.hasException {
+			rows.Columns["x"][0] = rows.Columns["x"][rows.Rows-1]
+		}
+
+		if got := fmt.Sprint(Determined([]string{"x", "y"}, []*table.Table{rows})); got != c.want {
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}
 }

@@ -1,5 +1,6 @@
 // Package screening finds the inputs that would spoil a model for new patients. [Unsuited] finds dates and row numbers, and [Leaks] finds
-// signs of target leakage: inputs that are known only once the outcome is.
+// signs of target leakage: inputs that are known only once the outcome is. [Determined] finds linear relations between inputs, and
+// [Order] finds the levels that are stages, grades or bands.
 //
 // What it finds depends on single patients, so it is only for the person who holds the tables. No node calls it.
 //

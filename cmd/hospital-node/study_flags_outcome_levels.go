@@ -1,0 +1,72 @@
+package main
+
+import (
+	"slices"
+	"strings"
+
+	"consilium/internal/base/words"
+	"consilium/internal/model/nnetcall"
+	"consilium/internal/model/outcome"
+	"consilium/internal/model/screening"
+)
+
+// This file writes into the call of --outcome how its inputs and their levels are related.
+
+// writeScreened returns a release's call for the tables at hand, and the inputs that it leaves out because others determine them. A
+// replaced total would contradict its parts, so a tolerant call does without it, whoever has written the dictionary.
+func (m *outcomeModel) writeScreened(release outcome.Release) (_ writtenCall, determined []string) {
+	unsuited := columnsOf(m.unsuited)
+	plain := m.write(unsuited, nil, release)
+	if release != outcome.Current {
+		if !plain.IsTolerant() {
+			return plain, nil
+		}
+		determined = screening.DeterminedIn0120(m.inputs(), m.tables)
+		return m.write(slices.Concat(unsuited, determined), nil, release), determined
+	}
+
+	var found screening.Relations
+	if plain.IsTolerant() {
+		found = screening.Determined(m.inputs(), m.tables)
+	}
+	orders := map[string][]string{}
+	for _, name := range except(m.inputs(), found.Inputs) {
+		orders[name] = screening.Order(m.dictionary.Find(name))
+	}
+
+	// The lists can exceed the length of a call, or have a level that no quotes can hold. They must not cost the call its rows.
+	for _, lists := range []nnetcall.Lists{
+		{nnetcall.Merged: found.Levels, nnetcall.MergedBy: found.By, nnetcall.Ordered: orders},
+		{nnetcall.Merged: found.Levels, nnetcall.MergedBy: found.By},
+	} {
+		if call := m.write(slices.Concat(unsuited, found.Inputs), lists, release); call.Rows == plain.Rows {
+			return call, found.Inputs
+		}
+	}
+	return m.writeScreened(outcome.Release0120)
+}
+
+// describeLevelFlaws returns a clause on what an earlier call gets wrong without the lists of the current one, or "".
+func describeLevelFlaws(earlier nnetcall.Call, currentText string) string {
+	current, _ := nnetcall.Read(currentText)
+
+	var flaws []string
+	if current.Has(nnetcall.Ordered) && !earlier.Has(nnetcall.Ordered) {
+		flaws = append(flaws, "a rare stage or band counts as the first level")
+	}
+
+	before, _ := earlier.Subtracted()
+	now, _ := current.Subtracted()
+	if lost := except(before, now); len(lost) > 0 && current.Has(nnetcall.Merged) && !earlier.Has(nnetcall.Merged) {
+		flaws = append(flaws, "the model does without "+words.And(lost))
+	}
+	return strings.Join(flaws, ", and ")
+}
+
+// warnOfLevelFlaws says what the members with release 0.12.0 cost the model.
+func (m *outcomeModel) warnOfLevelFlaws(a *app) {
+	call, _ := nnetcall.Read(m.call.Text)
+	if flaws := describeLevelFlaws(call, m.latestCall); flaws != "" && m.design.older.release() == outcome.Release0120 {
+		a.warnf("Until an upgrade at %s, %s.", words.And(m.design.older.refinements), flaws)
+	}
+}
