@@ -1,6 +1,8 @@
 package main
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -127,14 +129,63 @@ func TestWhichMappingARefreshGets(t *testing.T) {
 				}
 			}
 
-			current, _ := snapshot.Current(w.dir)
-			m, err := current.Mapping()
-			require.NoError(t, err)
-			rows, _, err := table.Open(t.Context(), m, &table.Dictionary{Variables: []table.Variable{{Name: "weight", Range: [2]float64{0, 500}}}})
-			require.NoError(t, err)
-			if got := rows.Columns["weight"][0]; got != c.weight {
+			if got := w.firstWeight(); got != c.weight {
 				t.Errorf("studies read a weight of %v, want %v", got, c.weight)
 			}
+		})
+	}
+}
+
+// firstWeight returns the first patient's weight, as studies read it.
+func (w *workspace) firstWeight() float64 {
+	current, _ := snapshot.Current(w.dir)
+	m, err := current.Mapping()
+	require.NoError(w.t, err)
+	rows, _, err := table.Open(w.t.Context(), m, &table.Dictionary{Variables: []table.Variable{{Name: "weight", Range: [2]float64{0, 500}}}})
+	require.NoError(w.t, err)
+	return rows.Columns["weight"][0]
+}
+
+func TestARefreshReadsTheMappingAsItNowStands(t *testing.T) {
+	for name, c := range map[string]struct {
+		mapping string // "": a folder has taken its place, which not even root can read
+		header  string
+		weight  float64 // 0: the import is refused
+	}{
+		"another unit":  {"column.weight = 'weight * 0.25'", "weight,sex,ap", 50},
+		"other headers": {"column.weight = 'mass * 2'", "mass,gender,alp", 400},
+		"invalid":       {"column.weight = ", "weight,sex,ap", 0},
+		"unreadable":    {"", "weight,sex,ap", 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newTableHome(t)
+			w.write("export.csv", "weight,sex,ap\n160,1,70\n")
+			w.write("named.toml", inPounds)
+			w.addData("named.toml")
+
+			w.write("export.csv", c.header+"\n200,1,70\n")
+			w.write("named.toml", c.mapping)
+			if named := filepath.Join(w.dir, "named.toml"); c.mapping == "" {
+				require.NoError(t, errors.Join(os.Remove(named), os.Mkdir(named, 0o700)))
+			}
+
+			var out strings.Builder
+			code := execute(t.Context(), []string{"data", "add", "--home", w.dir}, &out, &out)
+			if got, want := w.firstWeight(), cmp.Or(c.weight, 80); got != want || (code == exitOK) != (c.weight > 0) {
+				t.Fatalf("studies read a weight of %v, want %v; exit code %d: %s", got, want, code, &out)
+			}
+
+			printed := strings.Join(strings.Fields(out.String()), " ")
+			if c.weight == 0 {
+				w.expect(printed, "named.toml of the last import cannot be used", "--plain")
+				return
+			}
+			w.expect(printed, "named.toml, which has changed")
+			w.expect(w.addData("export.csv"), "read as in the last import")
+
+			w.write("named.toml", c.mapping+" # checked")
+			execute(t.Context(), []string{"data", "add", "--home", w.dir, "--json"}, &out, &out)
+			w.expect(strings.ReplaceAll(out.String(), " ", ""), `"reused_mapping":true`, `"changed_mapping":true`)
 		})
 	}
 }

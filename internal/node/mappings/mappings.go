@@ -2,16 +2,23 @@
 //
 //  1. the mapping that the command names;
 //  2. the home's own table.toml, while it exists;
-//  3. the mapping that was named to the last import, while the columns that it reads exist;
+//  3. the mapping that was named to the last import, as its file now stands, while the columns that it reads exist. The snapshot's
+//     copy serves only if that file is gone;
 //  4. none.
 package mappings
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 
+	"consilium/internal/base/account"
 	"consilium/internal/base/words"
 	"consilium/model/table"
 )
@@ -32,7 +39,9 @@ type Choice struct {
 	Mapping *table.Mapping // it names the export
 	Text    []byte         // of the table.toml; nil if none applies
 	Name    string         // Own or an absolute path; "" also for a mapping that a release up to 0.11.0 has stored
-	Reused  bool           // Text is the copy in the last snapshot
+	Reused  bool           // it is the mapping of the last import
+	Changed bool           // its file has been edited since that import
+	IsCopy  bool           // its file is gone or unknown, so Text is the copy in the last snapshot
 	Warning string         // that the mapping of the last import no longer applies, and why
 }
 
@@ -53,6 +62,10 @@ func NameOf(home, path string) string {
 // String returns a sentence that names the mapping.
 func (c Choice) String() string {
 	switch {
+	case c.Changed:
+		return fmt.Sprintf("The columns are read by %s, which has changed since the last import.", describe(c.Name))
+	case c.Reused && !c.IsCopy:
+		return fmt.Sprintf("The columns are read as in the last import, by %s. `data add --plain` uses none.", describe(c.Name))
 	case c.Reused:
 		return fmt.Sprintf("The columns are read as in the last import, by its copy of %s. `data add --plain` uses none.", describe(c.Name))
 	case c.Name != "":
@@ -78,39 +91,100 @@ type Last struct {
 	Name    string         // see Choice
 }
 
-// Inherit applies the rules 3 and 4 to an export, which plain names and whose content is rows. It fails if the last mapping no longer
-// fits, and a remaining column would silently change its meaning without it.
+// Inherit applies the rules 3 and 4 to an export, which plain names and whose content is rows. It fails if the last mapping's file is
+// unreadable or invalid. It also fails if that mapping no longer fits, and a remaining column would silently change its meaning without it.
 func (l Last) Inherit(plain *table.Mapping, rows []byte) (Choice, error) {
 	none := Choice{Mapping: plain}
-	text, _ := os.ReadFile(filepath.Join(l.Mapping.Folder, table.MappingFile)) // a damaged snapshot must not keep its replacement out
-	m, err := table.ParseMapping(text)
-	if len(text) == 0 || err != nil || plain.IsListing() {
+	if plain.IsListing() {
 		return none, nil
 	}
-	if l.Name == Own {
+	importPlain := fmt.Sprintf("import the values as they are:\n  hospital-node data add %s --plain --home %s", words.Shell(plain.Path()),
+		words.Shell(l.Home))
+
+	c, err := l.reread()
+	switch {
+	case err != nil:
+		return none, fmt.Errorf("%s of the last import cannot be used: %w\nCorrect it, name another one, or %s", describe(l.Name), err,
+			importPlain)
+	case c.Mapping == nil:
+		return none, nil
+	case l.Name == Own:
 		none.Warning = "the last import was read by the home's table.toml, which no longer exists"
 		return none, nil
 	}
 
+	m := c.Mapping
 	m.File = plain.File
 	m.Folder = plain.Folder
 	m.Command = nil
-	if m.Files != "" { // it was relative to the mapping's original place
-		m.Files = l.Mapping.Files
-	}
 
-	stored, _ := os.ReadFile(l.Mapping.Path()) // likewise
+	stored, _ := os.ReadFile(l.Mapping.Path()) // a damaged snapshot must not keep its replacement out
 	before := linesOf(stored, *l.Mapping).Names
-	misfit := describeMisfit(m, before, linesOf(rows, *m).Names)
-	if misfit == "" {
-		return Choice{Mapping: m, Text: text, Name: l.Name, Reused: true}, nil
+	now := linesOf(rows, *m).Names
+	misfit := describeMisfit(m, before, now)
+	if misfit == "" || c.Changed && isRewrittenFor(now, m, l.Mapping) {
+		return c, nil
 	}
 
 	none.Warning = fmt.Sprintf("%s of the last import no longer applies, because %s %s", describe(l.Name), plain.Source(), misfit)
 	if changed := changedColumns(m, before, linesOf(rows, *plain)); changed != nil {
 		return none, fmt.Errorf("%s. Without it, %s would no longer be converted or recoded. Name a corrected mapping to `data add` (the "+
-			"last one is in %s), or import the values as they are:\n  hospital-node data add %s --plain --home %s", none.Warning,
-			quoteAll(changed), filepath.Join(l.Mapping.Folder, table.MappingFile), words.Shell(plain.Path()), words.Shell(l.Home))
+			"last one is in %s), or %s", none.Warning, quoteAll(changed), l.copyPath(), importPlain)
 	}
 	return none, nil
+}
+
+func (l Last) copyPath() string { return filepath.Join(l.Mapping.Folder, table.MappingFile) }
+
+// reread returns the mapping of the last import as its file now stands, or else its copy. The Mapping is nil if there is neither.
+func (l Last) reread() (Choice, error) {
+	copied := l.readCopy()
+	if !filepath.IsAbs(l.Name) {
+		return copied, nil
+	}
+
+	text, err := account.ReadFile(l.Name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return copied, nil
+	}
+	if err != nil {
+		return Choice{}, err
+	}
+	m, err := table.ParseMapping(text)
+	if err != nil {
+		return Choice{}, err
+	}
+
+	if m.Files != "" && !filepath.IsAbs(m.Files) {
+		m.Files = filepath.Join(filepath.Dir(l.Name), m.Files)
+	}
+	return Choice{Mapping: m, Text: text, Name: l.Name, Reused: true, Changed: !bytes.Equal(text, copied.Text)}, nil
+}
+
+// readCopy returns the snapshot's copy of its mapping, or the zero value if that is missing or damaged.
+func (l Last) readCopy() Choice {
+	text, _ := os.ReadFile(l.copyPath())
+	m, err := table.ParseMapping(text)
+	if len(text) == 0 || err != nil {
+		return Choice{}
+	}
+
+	if m.Files != "" { // it was relative to the mapping's original place
+		m.Files = l.Mapping.Files
+	}
+	return Choice{Mapping: m, Text: text, Name: l.Name, Reused: true, IsCopy: true}
+}
+
+// isRewrittenFor reports whether a mapping was edited to suit a file with these headers, which then need not resemble the last ones.
+func isRewrittenFor(headers []string, edited, last *table.Mapping) bool {
+	if edited.Columns != nil {
+		return len(edited.Columns) == len(headers) && !slices.Equal(edited.Columns, last.Columns)
+	}
+
+	var read []string
+	for variable := range edited.Column {
+		read = append(read, Inputs(edited, variable, headers)...)
+	}
+	isMissing := func(column string) bool { return !slices.Contains(headers, column) }
+	return len(read) > 0 && !slices.ContainsFunc(read, isMissing) && !maps.Equal(edited.Column, last.Column)
 }
