@@ -309,10 +309,13 @@ func describeConsequences(current *roster.Roster, revealed []string) (text strin
 type removeReport struct {
 	Name   string `json:"name"`
 	Member bool   `json:"member"` // false: only an invitation was withdrawn
+
+	Cancelled bool `json:"cancelled,omitempty"` // the member stays
 }
 
 func newRemove(a *app) *cobra.Command {
 	var dir string
+	var cancel bool
 	cmd := &cobra.Command{
 		Use:   "remove NAME",
 		Short: "Remove a member, or withdraw an invitation",
@@ -320,10 +323,25 @@ func newRemove(a *app) *cobra.Command {
 			"out (`code`). Running studies finish under the old roster.",
 		Example: "  hospital-node remove chur --home bern",
 		Args:    oneArg("the hospital that leaves"),
-		RunE:    a.reports(func(_ *cobra.Command, args []string) (any, error) { return remove(a, dir, args[0]) }),
+		RunE: a.reports(func(_ *cobra.Command, args []string) (any, error) {
+			if cancel {
+				return cancelRemoval(a, dir, args[0])
+			}
+			return remove(a, dir, args[0])
+		}),
 	}
 	homeFlag(cmd, &dir)
+	cmd.Flags().BoolVar(&cancel, "cancel", false, "take back a removal that nobody has confirmed")
 	return cmd
+}
+
+func cancelRemoval(a *app, dir, name string) (*removeReport, error) {
+	if err := home.CancelRemoval(dir, name); err != nil {
+		return nil, err
+	}
+
+	a.printf("The removal is taken back, and %s stays a member. If you have read out its code, tell the others not to type it.\n", name)
+	return &removeReport{Name: name, Member: true, Cancelled: true}, nil
 }
 
 func remove(a *app, dir, name string) (*removeReport, error) {
@@ -344,6 +362,7 @@ func remove(a *app, dir, name string) (*removeReport, error) {
 
 	a.printf("%s leaves when the others have confirmed it. Call them, and read them the code: hospital-node code --home %s\n", name,
 		words.Shell(dir))
+	a.printf("Until somebody confirms, you can take it back: hospital-node remove --cancel %s --home %s\n", name, words.Shell(dir))
 	if wait := describeAwaitedStudy(dir); wait != "" {
 		a.printf("%s\n", wait)
 	}

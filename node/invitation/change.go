@@ -72,12 +72,13 @@ func Founders(federation, name string, invited []string) error {
 	return protocol.Thresholds{Parties: n, Dropouts: max(0, protocol.MostDropouts(n, 0))}.ValidateFederation()
 }
 
-// Invite makes an invitation for each name. A hospital that was invited before has to use the new one.
+// Invite makes an invitation for each name. A hospital that was invited before has to use the new one. Without names, Invite
+// only brings this hospital's proposed roster up to date.
 func (s *State) Invite(names []string) ([]*Invitation, error) {
 	if err := s.mayChange(); err != nil {
 		return nil, err
 	}
-	if len(s.card.Addresses) == 0 {
+	if len(names) > 0 && len(s.card.Addresses) == 0 {
 		return nil, errors.New("a hospital that invites others must be reachable, and this one has no address: ask a member with an " +
 			"address to invite them, or write `addresses` into config.toml")
 	}
@@ -86,6 +87,9 @@ func (s *State) Invite(names []string) ([]*Invitation, error) {
 	for _, name := range names {
 		if err := roster.CheckName(name); err != nil {
 			return nil, err
+		}
+		if slices.Contains(s.Removed, name) {
+			return nil, fmt.Errorf("%s is already a member until its removal is confirmed: to keep it, type `hospital-node remove --cancel %[1]s`", name)
 		}
 		if name == s.Name || s.isMember(name) ||
 			slices.ContainsFunc(list, func(i *Invitation) bool { return i.Name == name }) {

@@ -192,22 +192,22 @@ func (j *joiner) hear(from ed25519.PublicKey, request []byte) (answer *invitatio
 }
 
 // request sends a message and merges the reply into the invitation state. The caller resets the stream.
-func (j *joiner) request(s network.Stream, m *invitation.Message) error {
+func (j *joiner) request(s network.Stream, m *invitation.Message) (*invitation.Message, error) {
 	_ = s.SetDeadline(time.Now().Add(exchangeTimeout))
 	from, err := remoteKey(s)
 	if err != nil {
-		return err
+		return nil, err
 	}
 
 	if err := writeMessage(s, m); err != nil {
-		return err
+		return nil, err
 	}
 	answer, err := readMessage(s)
 	if err != nil {
-		return err
+		return nil, err
 	}
 
-	return j.update(func(state *invitation.State) error {
+	return answer, j.update(func(state *invitation.State) error {
 		_, err := state.Hear(from, answer)
 		return err
 	})

@@ -265,7 +265,7 @@ func (v *inviter) ask(ctx context.Context) error {
 		return &UnreachedError{v.invitation.By, err}
 	}
 	defer stream.Reset()
-	if err := v.joiner.request(stream, m); err != nil {
+	if _, err := v.joiner.request(stream, m); err != nil {
 		return &UnreachedError{v.invitation.By, err}
 	}
 	v.joiner.readMoves(stream)

@@ -1,12 +1,14 @@
 package daemon
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/durable"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -114,5 +116,38 @@ func TestLostNamesakesOfTwoRostersGetTheirFoldersBack(t *testing.T) {
 				t.Errorf("the task is listed as %q, want its patients and a test figure", want.Summary)
 			}
 		}
+	})
+}
+
+func TestARemovalCanBeTakenBackUntilSomebodyConfirmsIt(t *testing.T) {
+	long.SkipIfShort(t)
+
+	simulate(t, 4, func(t *testing.T, f *federation) {
+		proposer, absent, leaver := f.members[0], f.members[2], f.members[3]
+		reads := func(m *member, want string) error {
+			if got := m.standing(); !strings.HasPrefix(got, want) || want == "" && got != "" {
+				return fmt.Errorf("its status is %q", got)
+			}
+			return nil
+		}
+
+		_, err := proposer.remove(leaver)
+		require.NoError(t, err)
+		f.each(f.members[1:], reads, "h1 proposes")
+		absent.stop()
+		require.NoError(t, home.CancelRemoval(proposer.dir, leaver.name))
+		absent.start()
+		f.each(f.members, reads, "")
+		f.run(f.members, "pilot", training)
+
+		code, err := proposer.remove(leaver)
+		require.NoError(t, err)
+		f.each(f.members[1:2], (*member).confirm, code)
+		f.each(f.members[:1], reads, "h2 has confirmed")
+		if err := home.CancelRemoval(proposer.dir, leaver.name); err == nil {
+			t.Error("a removal was taken back after h2 had confirmed it")
+		}
+		f.each(f.members[:3], (*member).confirm, code)
+		f.each(f.members[:3], (*member).hasRoster, code)
 	})
 }
