@@ -12,6 +12,7 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
+	"consilium/internal/node/snapshot"
 	"consilium/internal/node/studyfiles"
 	"consilium/node"
 	"consilium/node/backup"
@@ -192,6 +193,11 @@ func runRestore(a *app, f *backupFlags) (*backupReport, error) {
 	}
 
 	a.printf("%s is back, as of %s: %s.\n", r.Of.Hospital, r.Of.Time.Local().Format("2 January 2006, 15:04"), words.Count(r.Files, "file"))
+	if current, found := snapshot.Current(f.home); found {
+		a.printf("Its table is %s. Patients who have opted out since then are in it again.\n", snapshot.Describe(current))
+	}
+	a.printf("Before you start the node, repeat any later imports (`data add`), changes of rules (policy.toml) and deletions\n" +
+		"(`data remove`). Once it runs, repeat any later `study delete`.\n")
 	a.printf("Make sure that no node is running on the old home. Then: %s\n", installed.startCommand(f.home))
 	if settings, err := node.ReadSettings(f.home); err == nil && settings.Data != "" && !exists(settings.Data) {
 		a.printf("Its table %s is not on this machine. Studies use the copies in the home until `data add` brings a newer one.\n",

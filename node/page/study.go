@@ -35,7 +35,7 @@ type studyView struct {
 	Weigh               []string
 	Reveals             []revealed
 	Earlier             []earlier
-	NoEarlier           string
+	EarlierNote         string
 	Compared            bool // the comparison with earlier studies is shown, as it is until the study starts
 	Documents           []documentView
 	Decisions           []saidView
@@ -143,7 +143,7 @@ func (p *Server) view(f *service.Shown) studyView {
 			words.Number(len(f.Decisions)))
 	}
 
-	v.Earlier, v.NoEarlier = earlierStudies(f)
+	v.Earlier, v.EarlierNote = earlierStudies(f)
 	if !f.State.Closed() && f.State != proposal.Running {
 		v.Compared = true
 	}

@@ -111,8 +111,8 @@ func (p *Server) revealed(c service.Consent) revealed {
 	return r
 }
 
-// earlierStudies returns studies of the same patients. Where some are not known, the page does not claim that there are none.
-func earlierStudies(f *service.Shown) (all []earlier, none string) {
+// earlierStudies returns studies of the same patients. The note says that some are not known, or else that there are none.
+func earlierStudies(f *service.Shown) (all []earlier, note string) {
 	bySpec := map[string]*catalogue.Entry{} // the memory of patients knows a study by the hash that its rounds sign
 	for _, e := range f.Provenance.Entry.Catalogue.Entries {
 		bySpec[e.Study.Hash.String()] = e
@@ -140,7 +140,11 @@ func earlierStudies(f *service.Shown) (all []earlier, none string) {
 		}
 		all = append(all, line)
 	}
-	return all, cmp.Or(f.Unknown, "This record lists no earlier study of the same patients.")
+
+	if len(all) > 0 {
+		return all, f.Unknown
+	}
+	return nil, cmp.Or(f.Unknown, "This record lists no earlier study of the same patients.")
 }
 
 // sameItems returns the variables among items that the study's questions use, too.

@@ -107,6 +107,9 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 	} else if j.Together {
 		shown.Unknown = "One person holds all tables here. So this study is not compared with earlier ones."
 	}
+	if followsRestore(e) {
+		shown.Unknown = strings.TrimSpace(shown.Unknown + " " + forgottenStudies)
+	}
 	shown.Implausible = slices.Concat(describeOutOfRange(p, j), describeImplausible(j), describeOutcomes(j), describeEqualRows(j))
 
 	patients := shown.describeTable(ctx, j)

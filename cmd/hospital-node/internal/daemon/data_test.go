@@ -2,14 +2,19 @@ package daemon
 
 import (
 	"errors"
+	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/durable"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/node/policy"
 	"consilium/node/record"
 	"consilium/node/service"
 )
@@ -76,5 +81,48 @@ func TestAReceiptOfARestoredHomeDoesNotDenyAStudy(t *testing.T) {
 		if err != nil || !strings.Contains(receipt, "does not show whether") || strings.Contains(receipt, "sent no number") {
 			s.t.Errorf("%v\n%s", err, receipt)
 		}
+	})
+}
+
+func TestApproversReadWhatARestoreHasForgotten(t *testing.T) {
+	long.SkipIfShort(t)
+
+	newDesk(t).play(t, four, 1, func(s *schedule) {
+		blank, partial, intact := s.remaining[1], s.remaining[2], s.remaining[3]
+		s.backUp(blank)
+		s.run(s.members, "first", question)
+		s.backUp(partial)
+		s.run(s.members, "second", question)
+		s.restore(blank)
+		s.restore(partial)
+		require.NoError(s.t, s.members[0].propose("third", question))
+		s.each(s.members, (*member).knows, "third")
+
+		for h, remembered := range map[*hospital]int{blank: 0, partial: 1, intact: 2} {
+			shown, err := h.client.Show(s.t.Context(), "third", "")
+			require.NoError(s.t, err)
+			text := strings.Join(strings.Fields(shown.Text), " ")
+			if strings.Contains(text, "cannot be compared") != (h != intact) || strings.Contains(text, "no earlier study") ||
+				remembered > 0 && !strings.Contains(text, fmt.Sprint(remembered, " earlier stud")) {
+				s.t.Errorf("%s remembers %d of 2 studies, and its approver reads:\n%s", h.name, remembered, shown.Text)
+			}
+		}
+		s.settle()
+	})
+}
+
+func TestANewRuleDoesNotStopARunningStudy(t *testing.T) {
+	long.SkipIfShort(t)
+
+	newDesk(t).play(t, four, 1, func(s *schedule) {
+		h := s.remaining[1]
+		s.stepTime.Store(int64(time.Second))
+		s.begin(s.remaining, "pilot", nnetKind, nil)
+		s.each(s.members, (*member).computes, "pilot")
+
+		rules := filepath.Join(h.dir, policy.File)
+		require.NoError(s.t, os.WriteFile(rules, []byte("refuse.variables = ['back']\n"), 0o600))
+		s.each(s.members, (*member).hasResult, "pilot")
+		require.NoError(s.t, os.Remove(rules))
 	})
 }
