@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"consilium/internal/node/catalogue"
+	"consilium/internal/node/register"
 	"consilium/node/record"
 )
 
@@ -20,8 +21,10 @@ func TestOnlyARejectionIsShownAsOne(t *testing.T) {
 		{Kind: record.Answered, Answer: "no", Hospital: "dresden"},
 	}
 
-	got := fmt.Sprint(study.milestones("bern"), study.decision("aachen"), study.decision("bern"), study.decision("chur"),
-		study.decision("dresden"))
+	got := fmt.Sprint(study.milestones("bern"))
+	for _, hospital := range []string{"aachen", "bern", "chur", "dresden"} {
+		got += fmt.Sprint(describeOwnDecisions(register.Read(study.Events, hospital, "")))
+	}
 	for _, want := range []string{"Chur rejected it.", "Bern stopped it.", "Aachen took no further part.", "Dresden withdrew the approval.",
 		"Rejected by Chur", "Stopped by Bern", "Ended for Aachen", "Approval withdrawn by Dresden"} {
 		if !strings.Contains(got, want) {
@@ -31,8 +34,10 @@ func TestOnlyARejectionIsShownAsOne(t *testing.T) {
 }
 
 func TestTheRegisterDeniesNoRecipientAfterARestore(t *testing.T) {
-	study := recordedStudy{&catalogue.History{}}
-	if got := fmt.Sprint(study.recipients("Bern", true)); strings.Contains(got, "Nobody") {
-		t.Errorf("after a restore: %s", got)
+	for _, e := range []register.Entry{{MayLackSteps: true}, {MayLackSteps: true, Recipients: []string{"bern", "chur"}, Smallest: 2}} {
+		got := fmt.Sprint(describeRecipients(e, "Bern"), describeOwnDecisions(e))
+		if strings.Contains(got, "Nobody.") || strings.Contains(got, "None yet") || !strings.Contains(got, "restored from a backup") {
+			t.Errorf("after a restore: %s", got)
+		}
 	}
 }

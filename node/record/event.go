@@ -22,7 +22,7 @@ type Kind string
 const (
 	Started  Kind = "started"  // the node: Program, Settings, Roster
 	Stopped  Kind = "stopped"  // the node, by itself or by a person
-	Asked    Kind = "asked"    // a study was proposed: Hospital, Person, Purpose
+	Asked    Kind = "asked"    // a study was proposed: Hospital, Person, Purpose; if it arrives late, also its Roster or a Reason
 	Answered Kind = "answered" // by Hospital and Person: Answer, Reason, Shown; of its own yes also Table, Rows, Counts
 	Lifted   Kind = "lifted"   // a disclosure rule of this hospital, What, was switched off by Person, for Reason
 	Began    Kind = "began"    // a study: Table, Rows, RowsUsed, Counts, Columns

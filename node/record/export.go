@@ -11,8 +11,10 @@ import (
 	"slices"
 	"strings"
 
+	"consilium/internal/node/gap"
 	"consilium/internal/node/resultdir"
 	"consilium/node/internal/outlet"
+	"consilium/node/internal/restore"
 )
 
 //go:embed verify.sh
@@ -57,7 +59,13 @@ func Export(home, hospital, study string, out io.Writer) (receipt string, err er
 	if err != nil {
 		return "", err
 	}
-	all := slices.DeleteFunc(groupByStudy(events, hospital, study), func(c *studyEvents) bool { return hash != "" && c.hash != hash })
+
+	known, wasRestored := withLatestRestore(home, events)
+	all := slices.DeleteFunc(groupByStudy(known, hospital, study), func(c *studyEvents) bool { return hash != "" && c.hash != hash })
+	if len(all) == 0 && wasRestored {
+		return "", fmt.Errorf("%w: %s. The home was restored from a backup, which may have lost the study's lines: compare the other "+
+			"hospitals' records", ErrUnknownStudy, study)
+	}
 	if len(all) == 0 {
 		return "", fmt.Errorf("%w: %s", ErrUnknownStudy, study)
 	}
@@ -94,6 +102,16 @@ func Export(home, hospital, study string, out io.Writer) (receipt string, err er
 		}
 	}
 	return receipt, errors.Join(addResults(z, foldersOf(home, all, hash == "" || hash == lastRunByHand(events, study))), z.Close())
+}
+
+// withLatestRestore adds the event of a home's latest restore if the record lacks it, as it does until the node has started.
+func withLatestRestore(home string, events []Event) (_ []Event, wasRestored bool) {
+	at, wasRestored := restore.Latest(home)
+	isRecorded := slices.ContainsFunc(events, func(e Event) bool { return e.Kind == gap.Restored && e.Time.Equal(at) })
+	if wasRestored && !isRecorded {
+		events = append(slices.Clip(events), Event{Kind: gap.Restored, Time: at})
+	}
+	return events, wasRestored
 }
 
 // verificationInstructions returns the receipt's instructions for verifying it.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
+	"consilium/internal/node/gap"
 	"consilium/node/internal/events"
 )
 
@@ -56,17 +57,7 @@ func groupByStudy(events []Event, hospital, name string) (all []*studyEvents) {
 	}
 
 	seen := map[string]bool{}
-	var restored time.Time // the latest restore so far
 	for i, e := range events {
-		if e.isRestore() {
-			restored = e.Time
-			for _, c := range all {
-				if c.endOfPart().IsZero() {
-					c.restored = restored
-				}
-			}
-		}
-
 		if e.Study != name || e.Kind == Exported || e.Kind == Removed { // these follow the end, which the other hospitals have confirmed
 			continue
 		}
@@ -85,9 +76,6 @@ func groupByStudy(events []Event, hospital, name string) (all []*studyEvents) {
 		}
 
 		all[at].last = i + 1
-		if !restored.IsZero() && all[at].isFetchedApproval(e) {
-			all[at].restored = restored
-		}
 		if e.Kind == Round && e.Round != nil { // a round that is repeated after a restart sends the same again
 			again := fmt.Sprint(at, *e.Round, e.Values, e.Included, e.What)
 			if seen[again] || len(e.Included) == 0 && i < latest[fmt.Sprint(e.Hash, *e.Round, e.What)] {
@@ -97,15 +85,28 @@ func groupByStudy(events []Event, hospital, name string) (all []*studyEvents) {
 		}
 		all[at].add(e)
 	}
+
+	for _, c := range all {
+		c.restored = c.findGap(events)
+	}
 	return all
 }
 
-func (e Event) isRestore() bool { return e.Kind == events.Restored }
-
-// isFetchedApproval reports whether an event may be this hospital's approval as a peer has sent it back after a restore. Such a copy
-// lacks the text and the table that the approver saw, and has the time of its arrival.
-func (c *studyEvents) isFetchedApproval(e Event) bool {
-	return c.proposer != "" && e.Hospital == c.hospital && e.Answer == "yes" && e.Shown == "" && e.Counts == nil
+func (c *studyEvents) findGap(events []Event) time.Time {
+	var lines []gap.Line
+	for _, e := range events {
+		if e.Study == c.name && e.Hash == c.hash || e.Kind == gap.Restored {
+			lines = append(lines, gap.Line{
+				Time:     e.Time,
+				Kind:     string(e.Kind),
+				Hospital: e.Hospital,
+				Answer:   e.Answer,
+				Reason:   e.Reason,
+				WasRead:  e.Shown != "" || e.Counts != nil,
+			})
+		}
+	}
+	return gap.Find(lines, c.hospital)
 }
 
 // endOfPart returns when this hospital's part in the study ended, or the zero time.

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/node/gap"
 	"consilium/node/internal/events"
 )
 
@@ -55,16 +56,20 @@ func TestAReceiptDeniesNothingThatARestoreMayHaveLost(t *testing.T) {
 	restore := []Event{{Time: at(16, 0), Kind: events.Restored}}
 	decided := pilot()
 	decided[4].Shown = "3e"
+	fetched := Event{Kind: Asked, Study: "los-pilot", Hash: "5d", Hospital: "bern", Reason: gap.Predates}
+	charged := Event{Kind: Cost, Study: "los-pilot", Hash: "5d", Rho: 0.3}
 
 	for backup, c := range map[string]struct {
 		events []Event
 		hasGap bool
 	}{
-		"before the proposal":  {slices.Concat(restore, whole[:5], whole[10:]), true},
-		"before the start":     {slices.Concat(decided[:5], restore, whole[10:]), true},
-		"between two rounds":   {slices.Concat(decided[:7], restore, whole[10:]), true},
-		"after the end":        {slices.Concat(whole, restore), false},
-		"restored before that": {slices.Concat(restore, decided), false},
+		"before the proposal":             {slices.Concat(restore, whole[:5], whole[10:]), true},
+		"before the start":                {slices.Concat(decided[:5], restore, whole[10:]), true},
+		"between two rounds":              {slices.Concat(decided[:7], restore, whole[10:]), true},
+		"and only the proposal is back":   {append(restore, fetched), true},
+		"of an earlier roster, by 0.12.0": {append(restore, charged), true},
+		"after the end":                   {slices.Concat(whole, restore), false},
+		"restored before that":            {slices.Concat(restore, decided), false},
 	} {
 		got := receiptOf(c.events, "los-pilot")
 		if strings.Contains(got, "restored from a backup on 3 May") != c.hasGap || strings.Contains(got, "No patient's record") == c.hasGap ||

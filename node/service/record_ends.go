@@ -18,7 +18,7 @@ import (
 func (s *Service) recordEnds() {
 	for _, e := range s.epochs() {
 		for _, p := range e.book.Studies() {
-			if s.backlog.blocked != nil || !s.facts.unended[p.ID.String()] || !s.endsUnannounced(e, p) {
+			if s.backlog.blocked != nil || !s.facts.lacksEnd(p) || !s.endsUnannounced(e, p) {
 				continue
 			}
 
@@ -34,6 +34,13 @@ func (s *Service) recordEnds() {
 			s.signer.headUnconfirmed = s.signer.headUnconfirmed || hasBegun(p, e.self)
 		}
 	}
+}
+
+// lacksEnd reports whether the record has no end of a study, or one that has proved wrong: the news that a member has the result can
+// arrive after a stop or a change of members.
+func (f *facts) lacksEnd(p *proposal.Study) bool {
+	id := p.ID.String()
+	return f.unended[id] || f.unfinished[id] && p.State() == proposal.Finished
 }
 
 // recordLostProposals writes the end of each proposal that damage to the notices has destroyed before it reached a peer. That is known

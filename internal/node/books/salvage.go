@@ -118,7 +118,8 @@ func (l *Log) lacksRecorded(home string, r *roster.Roster, self protocol.Party) 
 	return false
 }
 
-// eventsUnder returns the events that a node has recorded while it ran under a roster.
+// eventsUnder returns the events that a node has recorded while it ran under a roster, without the proposals that it has
+// fetched from earlier ones.
 func eventsUnder(r *roster.Roster, events []record.Event) (under []record.Event) {
 	hash := r.Hash().String()
 	inEpoch := false
@@ -126,7 +127,7 @@ func eventsUnder(r *roster.Roster, events []record.Event) (under []record.Event)
 		if e.Kind == record.Started {
 			inEpoch = e.Roster == hash
 		}
-		if inEpoch {
+		if inEpoch && (e.Roster == "" || e.Roster == hash) {
 			under = append(under, e)
 		}
 	}
