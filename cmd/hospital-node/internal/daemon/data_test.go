@@ -3,7 +3,6 @@ package daemon
 import (
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,7 +14,6 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/policy"
-	"consilium/node/record"
 	"consilium/node/service"
 )
 
@@ -63,25 +61,6 @@ func TestDataRemoveAgreesWithTheNode(t *testing.T) {
 			})
 		})
 	}
-}
-
-// A restore takes a hospital back to before an import, and to before the study that has read it.
-func TestAReceiptOfARestoredHomeDoesNotDenyAStudy(t *testing.T) {
-	long.SkipIfShort(t)
-
-	newDesk(t).play(t, federations[1], 1, func(s *schedule) {
-		h := s.remaining[1]
-		s.backUp(h)
-		s.refreshTable(h)
-		s.run(s.members, "pilot", question)
-		s.restore(h)
-		s.each(s.members, recordsEnd("finished."), "pilot")
-
-		receipt, err := record.Export(h.dir, h.name, "pilot", io.Discard)
-		if err != nil || !strings.Contains(receipt, "does not show whether") || strings.Contains(receipt, "sent no number") {
-			s.t.Errorf("%v\n%s", err, receipt)
-		}
-	})
 }
 
 func TestApproversReadWhatARestoreHasForgotten(t *testing.T) {

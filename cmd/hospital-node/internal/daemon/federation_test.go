@@ -59,6 +59,9 @@ type federation struct {
 	lobbies int           // how many have been opened; opening guards it
 	onPoll  func()        // is called while the test waits
 
+	ledger  *ledger // nil outside the search
+	excuses excuses
+
 	settings node.Settings                         // of every home, apart from its name
 	onStudy  func(*member, string, *rounds.Config) // may be nil; see Config.Rounds
 }
@@ -242,7 +245,7 @@ func (m *member) propose(name, text string) error {
 	if strings.Contains(text, "dictionary.toml") {
 		files["dictionary.toml"] = []byte(dictionary)
 	}
-	_, err := m.client.Propose(m.t.Context(), service.Wanted{Files: files})
+	_, err := m.submit(service.Wanted{Files: files})
 	return err
 }
 
@@ -260,6 +263,9 @@ func (m *member) answer(name string, approve bool) error {
 		reply.Accept = append(reply.Accept, consent.Code)
 	}
 	_, err = m.client.Answer(m.t.Context(), name, reply)
+	if m.ledger != nil {
+		m.ledger.noteAnswer(m.name, shown.Hash, approve, err)
+	}
 	return err
 }
 

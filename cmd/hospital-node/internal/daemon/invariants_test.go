@@ -14,6 +14,7 @@ import (
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/durable"
 	"consilium/internal/node/books"
+	"consilium/internal/node/resultdir"
 	"consilium/internal/node/studyfiles"
 	"consilium/internal/test/require"
 	"consilium/node"
@@ -65,7 +66,7 @@ func (m *member) stored(name string) (*proposal.Study, protocol.Party) {
 		book, err := books.Read(m.dir, r)
 		require.NoError(m.t, err)
 		for _, study := range book.Studies() {
-			if study.Name == name {
+			if study.Name == name || study.ID.String() == name {
 				return study, protocol.Party(1 + slices.Index(invitation.Names(r), m.name))
 			}
 		}
@@ -88,7 +89,7 @@ func (m *member) isClean(name string) error {
 	var erased []studyfiles.Class
 	dir := node.StudyDir(m.dir, study.Hash)
 	switch {
-	case studyfiles.IsDeleted(dir) && home.Has(m.dir, "results/"+name):
+	case studyfiles.IsDeleted(dir) && m.hasResultsFolder(study):
 		return errors.New("the results of a deleted study are left")
 	case studyfiles.IsDeleted(dir):
 		erased = []studyfiles.Class{studyfiles.Secret, studyfiles.Spent, studyfiles.Working, studyfiles.Result}
@@ -102,6 +103,12 @@ func (m *member) isClean(name string) error {
 		}
 	}
 	return nil
+}
+
+// hasResultsFolder reports whether a study has a folder of results, or its name has one that belongs to no study.
+func (m *member) hasResultsFolder(study *proposal.Study) bool {
+	folders := resultdir.Scan(m.dir)
+	return folders.Of(study.Name, study.ID.String()).Path != "" || home.Has(m.dir, "results/"+study.Name) && folders.Named(study.Name).Study == ""
 }
 
 // checkSameResult compares the final states of a study at the members that have one.
@@ -171,18 +178,6 @@ func (m *member) files(patterns ...string) (all []string) {
 		all = append(all, files...)
 	}
 	return all
-}
-
-// hasRecordedEnd fails while the record has the proposal of a study, and neither its end nor this hospital's no.
-func (m *member) hasRecordedEnd(name string) error {
-	events, err := record.Read(m.dir)
-	isEnd := func(e record.Event) bool {
-		return e.Study == name && (e.Kind == record.Ended || e.Hospital == m.name && e.Answer == "no")
-	}
-	if err == nil && m.recorded(record.Asked, name) > 0 && !slices.ContainsFunc(events, isEnd) {
-		return errors.New("the record has no end of it")
-	}
-	return err
 }
 
 // recorded counts the record's events of a kind about a study.

@@ -86,8 +86,9 @@ func TestAPopulationWithoutOnePatientsManyRowsDrawsAWarning(t *testing.T) {
 	d := newDesk(t)
 	d.put("dictionary.toml", []byte(dictionary+"younger = 'age < 95'\n"))
 	d.play(t, four, 1, func(s *schedule) {
-		_, err := tables.Add(s.t.Context(), s.members[0].dir, d.put("table.csv", []byte(rows)))
+		added, err := tables.Add(s.t.Context(), s.members[0].dir, d.put("table.csv", []byte(rows)))
 		require.NoError(s.t, err)
+		s.remaining[0].useTable(export{hash: added.Table.Hash, rows: 72, selected: map[string]int{"'younger'": 60}})
 		s.begin(s.remaining, "first", nnetKind, nil)
 		s.settle()
 
@@ -97,7 +98,6 @@ func TestAPopulationWithoutOnePatientsManyRowsDrawsAWarning(t *testing.T) {
 		if !strings.Contains(strings.Join(strings.Fields(shown.Text), " "), "leaves out 1 of your patients") {
 			s.t.Errorf("there is no warning in\n%s", shown.Text)
 		}
-		s.studies = append(s.studies, "second")
 		s.settle()
 	})
 }

@@ -94,16 +94,19 @@ func (s *schedule) cutLine(h *hospital) {
 }
 
 // cutPower strikes in the middle of one of the node's next writes, or after some seconds without any.
-func (s *schedule) cutPower(h *hospital) {
+func (s *schedule) cutPower(h *hospital) { s.cutPowerWithin(h, 2*time.Second) }
+
+func (s *schedule) cutPowerWithin(h *hospital, limit time.Duration) {
 	line := &s.cutOff[hostOf(h.name)]
 	h.disk.failAt(1+s.random.IntN(12), func() {
 		line.Add(1)
 		s.witness.ignore(h.name, true)
 	})
-	for begun := time.Now(); !h.disk.hasFailed() && time.Since(begun) < 2*time.Second; {
+	for begun := time.Now(); !h.disk.hasFailed() && time.Since(begun) < limit; {
 		time.Sleep(50 * time.Millisecond)
 	}
 	h.disk.failNow()
+	h.crashes = append(h.crashes, period{time.Now(), time.Now()})
 	h.stop()
 
 	unsynced := h.disk.recover(s.random)
@@ -169,7 +172,9 @@ func (s *schedule) tightenPolicy(h *hospital) {
 	h.disk.syncAll()
 
 	h.hasExcuse = true
-	s.suffer(h, strictPolicy, 2*s.drawDuration(), func() { require.NoError(s.t, os.RemoveAll(file)) })
+	lasts := 2 * s.drawDuration()
+	h.strictUntil = time.Now().Add(lasts)
+	s.suffer(h, strictPolicy, lasts, func() { require.NoError(s.t, os.RemoveAll(file)) })
 }
 
 // savedHome is a backup with its key.
@@ -177,13 +182,14 @@ type savedHome struct {
 	archive bytes.Buffer
 	key     *age.X25519Identity
 	time    time.Time
+	table   export
 }
 
 // backUp saves a home, whose node may be running.
 func (s *schedule) backUp(h *hospital) {
 	key, err := age.GenerateX25519Identity()
 	require.NoError(s.t, err)
-	h.backup = &savedHome{key: key, time: time.Now()}
+	h.backup = &savedHome{key: key, time: time.Now(), table: h.tables[len(h.tables)-1]}
 	_, err = backup.Write(&h.backup.archive, h.dir, backup.About{Hospital: h.name, Time: time.Now()}, key.Recipient())
 	require.NoError(s.t, err)
 	s.log(h, "makes a backup", nil)
@@ -206,10 +212,12 @@ func (s *schedule) restore(h *hospital) {
 	s.log(h, "is restored to "+h.backup.time.Format("04:05.000"), nil)
 
 	clear(h.finalModels)
-	h.wasRestored = true
+	h.gaps = append(h.gaps, period{h.backup.time, time.Now()})
+	h.useTable(h.backup.table)
 	h.hasOtherTable = h.hasOtherTable || !h.imported.Before(h.backup.time)
 	h.hasExcuse = true
 	s.witness.noteRestore(h.name, h.backup.time)
 	s.pardonUnheardRefusals()
+	s.auditReceipts(h)
 	s.bringBack(h)
 }

@@ -23,7 +23,6 @@ func (s *schedule) begin(hospitals []*hospital, name string, kind, keys draft) {
 	s.t.Helper()
 	_, err := s.desk.propose(hospitals[0].member, kind.with(keys).text(occasion{name: name, rounds: trainingRounds, seed: 1}))
 	require.NoError(s.t, err)
-	s.studies = append(s.studies, name)
 	s.each(membersOf(hospitals[1:]), (*member).approve, name)
 }
 
@@ -153,7 +152,6 @@ func TestAStudyWhoseFilesAreLostSaysHowToEndIt(t *testing.T) {
 		proposer := s.remaining[0]
 		s.backUp(proposer)
 		s.begin(s.remaining[:1], "lost", loopKind, draft{"start": "'loop.safetensors'"})
-		s.proposers["lost"] = proposer
 		s.each(s.members, (*member).knows, "lost")
 
 		// Hospitals fetch the files only once they have approved.

@@ -33,14 +33,14 @@ func (s *schedule) checkMeanwhile() {
 
 	// A hospital that has signed the next roster cannot compute either.
 	observer := pick(s.random, s.present())
-	for _, name := range s.recentStudies() {
-		l, err := observer.client.Look(s.t.Context(), name)
+	for _, f := range s.recentStudies() {
+		l, err := observer.client.Look(s.t.Context(), f.id)
 		if err != nil || l.Paused == nil || s.change != nil {
 			continue
 		}
 		for _, h := range s.remaining {
-			if slices.Contains(l.Paused.Failing, h.name) && !h.hasExcuse {
-				s.t.Errorf("%s cannot compute %s, although it has lost nothing: %s", h.name, name, l.Now)
+			if slices.Contains(l.Paused.Failing, h.name) && !s.excuses.grant(cannotCompute, h.hasExcuse) {
+				s.t.Errorf("%s cannot compute %s, although it has lost nothing: %s", h.name, f, l.Now)
 			}
 		}
 	}
@@ -91,6 +91,7 @@ func (s *schedule) settle() {
 	s.checkStudies()
 	s.checkMeanwhile()
 	for _, h := range s.remaining {
+		s.awaitTruth(h)
 		h.hasExcuse = false
 	}
 }
@@ -98,9 +99,9 @@ func (s *schedule) settle() {
 // closeStudies returns an error while a study is open. Operators approve what they can, and stop only a study whose wait is documented.
 func (s *schedule) closeStudies() (open error) {
 	if s.change != nil && s.change.leaver != nil {
-		for _, name := range s.studies {
-			if s.change.leaver.isUndecided(name) {
-				s.sayNo(s.change.leaver, name)
+		for _, f := range s.ledger.studies {
+			if s.change.leaver.isUndecided(f.id) {
+				s.sayNo(s.change.leaver, f)
 			}
 		}
 	}
@@ -114,26 +115,28 @@ func (s *schedule) closeStudies() (open error) {
 			}
 
 			open = errors.Join(open, fmt.Errorf("%s is %s at %s: %s", l.Name, l.State, h.name, l.Now))
+			f := s.ledger.find(l.Hash)
 			if l.Mine == "" {
-				s.decide(h, l.Name)
-			} else if l.Mine == "yes" && (s.mayWaitForGood(l.Paused, l.Decisions) || s.awaitsLostFile(h, l)) {
+				s.decide(h, f)
+			} else if l.Mine == "yes" && (s.excuses.grant(waitsForGood, s.mayWaitForGood(l.Paused, l.Decisions)) ||
+				s.excuses.grant(lostFile, s.awaitsLostFile(f, l))) {
 				s.log(h, "reads: "+l.Now, nil)
-				s.sayNo(h, l.Name)
+				s.sayNo(h, f)
 			}
 		}
 	}
 	return open
 }
 
-func (s *schedule) decide(h *hospital, name string) {
-	if s.witness.hasRefused(h.name, name) { // its home is about to be reminded of that
+func (s *schedule) decide(h *hospital, f *facts) {
+	if s.witness.hasRefused(h.name, f.id) { // its home is about to be reminded of that
 		return
 	}
 
-	err := h.approve(name)
-	s.log(h, "approves "+name, err)
-	if err != nil { // as for a question that would reveal the totals of a former member
-		s.sayNo(h, name)
+	err := h.approve(f.id)
+	s.log(h, fmt.Sprint("approves ", f), err)
+	if s.excuses.grant(cannotApprove, err != nil) { // as for a question that would reveal the totals of a former member
+		s.sayNo(h, f)
 	}
 }
 
@@ -146,27 +149,19 @@ func (s *schedule) mayWaitForGood(p *health.Pause, decisions []service.Decision)
 
 	return slices.ContainsFunc(s.hospitals, func(h *hospital) bool {
 		hasLeft := slices.ContainsFunc(decisions, func(d service.Decision) bool { return d.Hospital == h.name && d.Stage == proposal.No })
-		return slices.Contains(slices.Concat(p.Missing, p.Lost), h.name) && (h.wasRestored || hasLeft)
+		return slices.Contains(slices.Concat(p.Missing, p.Lost), h.name) && (h.wasRestored() || hasLeft)
 	})
 }
 
 // awaitsLostFile reports whether a hospital is advised to stop a study, of whose files a restore of the proposer has erased the only copy.
-func (s *schedule) awaitsLostFile(h *hospital, l service.Listed) bool {
-	if !strings.Contains(l.Now, "study stop "+l.Name) || s.proposers[l.Name] == nil || !s.proposers[l.Name].wasRestored {
+func (s *schedule) awaitsLostFile(f *facts, l service.Listed) bool {
+	if !strings.Contains(l.Now, "study stop "+l.Name) || !s.named(f.proposer).wasRestored() {
 		return false
 	}
 
-	r, err := home.Roster(h.dir)
-	require.NoError(s.t, err)
-	book, err := books.Read(h.dir, r)
-	require.NoError(s.t, err)
-
-	for _, study := range book.Studies() {
-		for _, file := range study.Spec.Blobs() {
-			isKept := slices.ContainsFunc(s.present(), func(other *hospital) bool { return file.IsIn(other.dir) })
-			if study.Name == l.Name && !isKept {
-				return true
-			}
+	for _, file := range f.Spec.Blobs() {
+		if !slices.ContainsFunc(s.present(), func(h *hospital) bool { return file.IsIn(h.dir) }) {
+			return true
 		}
 	}
 	return false
@@ -178,7 +173,7 @@ type account struct {
 	statements         map[string][]*proposal.Statement // by hospital
 }
 
-// readAccounts reads the notices of all epochs, and returns the accounts by study.
+// readAccounts reads the notices of all epochs, and returns the accounts by the study's ID.
 func readAccounts(hospitals []*hospital) map[string]*account {
 	accounts := map[string]*account{}
 	for _, h := range hospitals {
@@ -188,10 +183,11 @@ func readAccounts(hospitals []*hospital) map[string]*account {
 			book, err := books.Read(h.dir, r)
 			require.NoError(h.t, err)
 			for _, study := range book.Studies() {
-				if accounts[study.Name] == nil {
-					accounts[study.Name] = &account{statements: map[string][]*proposal.Statement{}}
+				id := study.ID.String()
+				if accounts[id] == nil {
+					accounts[id] = &account{statements: map[string][]*proposal.Statement{}}
 				}
-				accounts[study.Name].add(study, invitation.Names(r))
+				accounts[id].add(study, invitation.Names(r))
 			}
 		}
 	}
@@ -238,7 +234,7 @@ func (s *schedule) pardonUnheardRefusals() {
 		if accounts == nil {
 			accounts = readAccounts(s.present())
 		}
-		if a := accounts[by.study]; a == nil || !a.hasRefused(by.hospital) {
+		if a := accounts[by.study]; s.excuses.grant(unheardRefusal, a == nil || !a.hasRefused(by.hospital)) {
 			s.witness.pardon(by)
 		}
 	}
@@ -255,7 +251,7 @@ func (s *schedule) checkStudies() {
 
 		for _, statements := range a.statements {
 			for _, said := range statements {
-				if !s.isForOtherTable(said.Reason) {
+				if !s.excuses.grant(otherTable, s.isForOtherTable(said.Reason)) {
 					s.checkReasonToLeave(name, said.Reason)
 				}
 			}
@@ -307,25 +303,35 @@ func (f *federation) checkReasonToLeave(study, reason string) {
 	_, failure, hasFailed := strings.Cut(reason, "could not compute it: ")
 	isCause := func(cause string) bool { return strings.Contains(failure, cause) }
 	legitimate := []string{"privacy budget", "a hospital's own totals", "a change of members", "a hospital that takes no further part"}
-	if hasFailed && !slices.ContainsFunc(legitimate, isCause) {
+	if hasFailed && !f.excuses.grant(leftByRule, slices.ContainsFunc(legitimate, isCause)) {
 		f.t.Errorf("%s: %s", study, reason)
 	}
 }
 
+// lastStudy is the name of the study that ends every schedule.
+const lastStudy = "last"
+
 // checkEnd judges the homes after the last episode. The federation must still be able to compute.
 func (s *schedule) checkEnd() {
 	remaining := membersOf(s.remaining)
-	s.run(remaining, "last", training)
+	studies := s.ledger.studies
+	s.run(remaining, lastStudy, training)
 
-	for _, name := range s.studies {
-		s.checkSameResult(remaining, name)
-		s.each(remaining, (*member).isClean, name)
-		s.each(remaining, (*member).hasRecordedEnd, name)
+	for _, f := range studies {
+		s.checkSameResult(remaining, f.id)
+		s.each(remaining, (*member).isClean, f.id)
 	}
+	for _, h := range s.remaining {
+		s.awaitTruth(h)
+	}
+
 	for _, h := range s.hospitals {
 		h.stop()
 		h.checkRecord()
-		if !h.wasDamaged {
+		if !slices.Contains(s.remaining, h) {
+			s.auditReceipts(h)
+		}
+		if !s.excuses.grant(tornLines, h.wasDamaged) {
 			h.checkLines()
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/libp2p/go-libp2p/core/connmgr"
 	"github.com/libp2p/go-libp2p/core/crypto"
@@ -40,18 +41,32 @@ func (s *schedule) changeMembers(by *hospital) {
 
 func (s *schedule) beginChange(by *hospital) {
 	if n := len(s.remaining); n > 4 || n == 4 && s.random.IntN(2) == 0 {
-		s.beginRemoval(by)
+		s.beginRemoval(by, pick(s.random, slices.DeleteFunc(slices.Clone(s.remaining), func(h *hospital) bool { return h == by })))
 	} else {
 		s.beginInvitation(by)
 	}
 }
 
-func (s *schedule) beginRemoval(by *hospital) {
-	leaver := pick(s.random, slices.DeleteFunc(slices.Clone(s.remaining), func(h *hospital) bool { return h == by }))
+func (s *schedule) beginRemoval(by, leaver *hospital) {
 	s.log(by, "removes "+leaver.name, nil)
 	s.change = &change{by: by, leaver: leaver}
 	s.changed = append(s.changed, leaver.name)
 	s.remaining = slices.DeleteFunc(s.remaining, func(h *hospital) bool { return h == leaver })
+}
+
+// removeByMistake proposes a removal, and takes it back when the others may have heard of it.
+func (s *schedule) removeByMistake(by *hospital) {
+	if s.change != nil || !s.hasLatestRoster(by) {
+		return
+	}
+
+	name := pick(s.random, s.remaining).name
+	_, err := home.Remove(by.dir, name)
+	s.log(by, "removes "+name+" by mistake", err)
+	if err == nil {
+		s.pass(2 * time.Second)
+		require.NoError(s.t, home.CancelRemoval(by.dir, name))
+	}
 }
 
 func (s *schedule) beginInvitation(by *hospital) {
@@ -187,7 +202,7 @@ func (m *member) standing() string {
 // copyRosterIfIsolated follows the manual where only hospitals that joined after a backup have a newer roster. The restored node does not
 // know their keys, and refuses them.
 func (s *schedule) copyRosterIfIsolated(h *hospital) {
-	if !h.wasRestored || !h.isMember() {
+	if !h.wasRestored() || !h.isMember() {
 		return
 	}
 
@@ -195,7 +210,7 @@ func (s *schedule) copyRosterIfIsolated(h *hospital) {
 	require.NoError(s.t, err)
 	ahead := slices.DeleteFunc(s.present(), func(other *hospital) bool { return other.epoch() <= own.Epoch })
 	isKnown := func(other *hospital) bool { return slices.Contains(invitation.Names(own), other.name) }
-	if len(ahead) == 0 || slices.ContainsFunc(ahead, isKnown) {
+	if !s.excuses.grant(isolatedRestore, len(ahead) > 0 && !slices.ContainsFunc(ahead, isKnown)) {
 		return
 	}
 
@@ -218,6 +233,8 @@ func (s *schedule) completeChange() (err error) {
 		if !s.hasLatestRoster(h) {
 			s.copyRosterIfIsolated(h)
 			err = errors.Join(err, h.confirmOffer(s.codes), fmt.Errorf("%s lacks the roster of epoch %d: %s", h.name, s.latestEpoch(), h.standing()))
+		} else if line := h.standing(); strings.Contains(line, " proposes ") {
+			err = errors.Join(err, fmt.Errorf("%s still reads: %s", h.name, line))
 		}
 	}
 	if err != nil {

@@ -3,6 +3,7 @@ package daemon
 import (
 	"crypto/sha256"
 	"errors"
+	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -22,7 +23,8 @@ import (
 )
 
 // The search draws what operators do and suffer in a year, and judges by what they rely on. This file has the schedule and the operators'
-// decisions. The files search_*_test.go have the studies, the faults, the changes of members, and the judgements.
+// decisions. The files search_*_test.go have the plan of events, the studies, the tables, the faults, the changes of members, the
+// ledger of what has happened, and the judgements with their excuses.
 
 const (
 	episodes       = 2
@@ -40,23 +42,37 @@ var federations = []protocol.Thresholds{
 	{Parties: 4, Dropouts: 1},
 }
 
+var (
+	schedulesFlag = flag.Int("schedules", 4, "how many schedules the search plays")
+	planFlag      = flag.String("plan", "", "the events to play in place of those that the seed draws")
+	shrinkFlag    = flag.Bool("shrink", false, "reduce each failed schedule to the events that matter")
+)
+
 func TestSchedulesOfWholeNodes(t *testing.T) {
-	count := 4
-	if long.Short(t) {
+	given, err := parsePlan(*planFlag)
+	require.NoError(t, err)
+	count := *schedulesFlag
+	if long.Short(t) || given != nil {
 		count = 1
 	}
 
 	d := newDesk(t)
 	for seed := range long.Search(t, count) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			d.play(t, federations[seed%uint64(len(federations))], seed, func(s *schedule) {
-				for range episodes {
-					s.episode()
-				}
-				s.aftermath()
-			})
-		})
+		thresholds := federations[seed%uint64(len(federations))]
+		p := given
+		if p == nil {
+			p = drawPlan(seed, thresholds.Parties)
+		}
+		if t.Run(fmt.Sprint(seed), func(t *testing.T) { d.play(t, thresholds, seed, p.play) }) {
+			continue
+		}
+
+		if *shrinkFlag {
+			p = p.shrink(func(shorter plan) bool { return shorter.failsApart(seed) })
+		}
+		t.Logf("repeat it with CONSILIUM_SEED=%d and -plan '%v'; -shrink deletes the events that do not matter", seed, p)
 	}
+	fmt.Print(&d.tally) // t.Log would need -v, and so come with the logs of all nodes
 }
 
 // schedule is one year of a federation. The seed fixes the draws, but not the order of the nodes' goroutines.
@@ -71,13 +87,9 @@ type schedule struct {
 	changed   []string    // those that have joined or left
 	codes     []string    // of the rosters that have been offered
 	change    *change     // nil unless one is under way
-	studies   []string
-	proposers map[string]*hospital // by study
 
-	events      []event   // that this schedule draws from
-	victim      *hospital // of the last event
-	whenSettled []func()  // commands that operators have been told to repeat
-	faults      []fault   // that have not ended
+	whenSettled []func() // commands that operators have been told to repeat
+	faults      []fault  // that have not ended
 
 	cutOff   [maxHospitals]atomic.Int32 // by host, the number of reasons why its packets are lost
 	stepTime atomic.Int64               // how long a hospital takes to begin a round
@@ -94,10 +106,28 @@ type hospital struct {
 	imported      time.Time // of the latest refresh of its table
 	hasOtherTable bool      // a restore has brought back an older table, or was followed by an import before things had settled
 
-	wasRestored bool
-	wasDamaged  bool // by a power cut, or in its notices
-	hasExcuse   bool // since the faults last ended, something has happened to it that may keep it from computing
+	tables      []export  // that studies have read in turn, the current one last
+	gaps        []period  // from each backup that was restored to that restore
+	crashes     []period  // in which the node may have lost lines that it had yet to write
+	strictUntil time.Time // the end of its latest standing rule
+
+	wasDamaged bool // by a power cut, or in its notices
+	hasExcuse  bool // since the faults last ended, something has happened to it that may keep it from computing
 }
+
+// period includes both of its ends.
+type period struct{ from, to time.Time }
+
+func (p period) overlaps(q period) bool { return !p.from.After(q.to) && !q.from.After(p.to) }
+
+func (h *hospital) wasRestored() bool { return len(h.gaps) > 0 }
+
+// hasForgotten reports whether a restore has erased what the home did at a time.
+func (h *hospital) hasForgotten(at time.Time) bool {
+	return slices.ContainsFunc(h.gaps, period{at, at}.overlaps)
+}
+
+func (s *schedule) named(name string) *hospital { return s.hospitals[hostOf(name)] }
 
 func membersOf(hospitals []*hospital) (members []*member) {
 	for _, h := range hospitals {
@@ -110,14 +140,15 @@ func membersOf(hospitals []*hospital) (members []*member) {
 func (d *desk) play(t *testing.T, thresholds protocol.Thresholds, seed uint64, script func(*schedule)) {
 	synctest.Test(t, func(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		s := &schedule{federation: d.found(t, thresholds), desk: d, random: random, proposers: map[string]*hospital{}}
-		s.witness = newWitness(t)
+		s := &schedule{federation: d.found(t, thresholds), desk: d, random: random}
+		s.witness = newWitness(t, &s.excuses)
+		s.ledger = &ledger{}
+		defer d.tally.add(s)
 		s.onStudy = s.watchStudy
 		s.network.Delay(s.delay)
 		for _, m := range s.members {
 			s.remaining = append(s.remaining, s.admit(m))
 		}
-		s.victim = pick(random, s.remaining)
 		s.startAll()
 
 		script(s)
@@ -126,7 +157,9 @@ func (d *desk) play(t *testing.T, thresholds protocol.Thresholds, seed uint64, s
 }
 
 func (s *schedule) admit(m *member) *hospital {
-	h := &hospital{member: m, disk: watchDisk(s.t, m.dir), finalModels: map[string][sha256.Size]byte{}}
+	h := &hospital{member: m, finalModels: map[string][sha256.Size]byte{}}
+	require.NoError(s.t, s.importTable(h, 60))
+	h.disk = watchDisk(s.t, m.dir)
 	s.hospitals = append(s.hospitals, h)
 	return h
 }
@@ -139,83 +172,22 @@ func (s *schedule) delay(from, to int) time.Duration {
 	return 20 * time.Millisecond
 }
 
-// action is something that happens to a hospital, or that its operator does. A node may well refuse it.
-type action func(*schedule, *hospital)
-
-// event is an action with its relative frequency.
-type event struct {
-	weight int
-	happen action
-}
-
-var events = []event{
-	{2, (*schedule).proposeStudy},
-	{1, (*schedule).approveStudies},
-	{3, (*schedule).leaveStudy},
-	{2, (*schedule).stopStudy},
-	{1, (*schedule).deleteStudy},
-	{3, (*schedule).changeMembers},
-	{3, (*schedule).decideUnheard},
-
-	{2, (*schedule).restartNode},
-	{2, (*schedule).switchOff},
-	{3, (*schedule).cutLine},
-	{3, (*schedule).cutPower},
-	{2, (*schedule).fillDisk},
-	{3, (*schedule).damageNotices},
-	{1, (*schedule).tightenPolicy},
-	{3, (*schedule).backUp},
-	{3, (*schedule).restore},
-}
-
-// episode begins a study, lets events meet it, ends the faults, and judges the outcome.
-//
-// Most bugs need two or three particular events at one hospital. So an episode draws from only half of the events, as in swarm testing
-// (Groce et al., ISSTA 2012), and an event usually hits the same hospital as the one before, in every other episode always.
-func (s *schedule) episode() {
-	s.events = nil
-	for _, e := range shuffled(s.random, events)[:len(events)/2] {
-		s.events = append(s.events, slices.Repeat([]event{e}, e.weight)...)
-	}
-
+// openEpisode begins a study for the next events to meet.
+func (s *schedule) openEpisode(proposer *hospital) {
 	s.stepTime.Store(int64(time.Second << s.random.IntN(2)))
-	s.proposeStudy(pick(s.random, s.remaining))
+	backUpSome := func(oneIn int) {
+		for _, h := range s.present() {
+			if s.random.IntN(oneIn) == 0 && h.backup == nil {
+				s.backUp(h)
+			}
+		}
+	}
+
+	// Every restore is to have something to forget: the whole study, or its later rounds.
+	backUpSome(3)
+	s.proposeStudy(proposer)
 	s.pass(time.Second << s.random.IntN(4))
-
-	for _, h := range s.present() {
-		if h.backup == nil { // so that every restore has something to forget
-			s.backUp(h)
-		}
-	}
-
-	victimChanges := s.random.IntN(2) == 0
-	for step := range episodeSteps {
-		if victimChanges && s.random.IntN(3) == 0 || !slices.Contains(s.remaining, s.victim) || !s.victim.isMember() {
-			s.victim = pick(s.random, s.present())
-		}
-		if step == episodeSteps/2 { // by now studies wait or run, and a backup is older
-			s.refreshTable(s.victim)
-		}
-		pick(s.random, s.events).happen(s, s.victim)
-		s.pass(20 * time.Millisecond << s.random.IntN(8))
-		s.checkMeanwhile()
-	}
-	s.settle()
-}
-
-// aftermath lets the events that act on closed studies happen in a drawn order, each when the one before has run its course. Within an
-// episode, a change of members is rarely complete before the last event.
-func (s *schedule) aftermath() {
-	h := pick(s.random, s.remaining)
-	for _, happen := range shuffled(s.random, []action{
-		(*schedule).changeMembers,
-		(*schedule).restore,
-		(*schedule).damageNotices,
-		(*schedule).deleteStudy,
-	}) {
-		happen(s, h)
-		s.settle()
-	}
+	backUpSome(1)
 }
 
 // decideUnheard lets an operator decide while the line is down, and the home lose data before any peer has a copy. Drawn one by one, the
@@ -256,12 +228,16 @@ func (s *schedule) log(h *hospital, action string, err error) {
 func (s *schedule) proposeStudy(h *hospital) {
 	r, err := home.Roster(h.dir)
 	require.NoError(s.t, err)
+	before := len(s.ledger.studies)
 	o := occasion{
-		name:       fmt.Sprint("study", len(s.studies)),
+		name:       fmt.Sprint("study", before),
 		rounds:     trainingRounds,
 		seed:       1 + s.random.IntN(3), // so some studies repeat an earlier one
 		thresholds: r.Thresholds(),
 		changed:    s.changed[:r.Epoch-s.network.Roster.Epoch],
+	}
+	if s.random.IntN(3) == 0 {
+		s.withRecentStudy(func(namesake *facts) { o.name = namesake.Name })
 	}
 
 	for range 4 {
@@ -271,9 +247,7 @@ func (s *schedule) proposeStudy(h *hospital) {
 		if errors.Is(err, service.ErrNotRunning) {
 			return
 		}
-		if h.knows(o.name) == nil { // a full disk may have refused only the approval
-			s.studies = append(s.studies, o.name)
-			s.proposers[o.name] = h
+		if len(s.ledger.studies) > before {
 			s.pass(200 * time.Millisecond)
 			s.approveStudies(h)
 			return
@@ -283,7 +257,7 @@ func (s *schedule) proposeStudy(h *hospital) {
 
 // drawStudy returns a valid file with a few keys. Trainings are the likeliest, since only they last long enough to meet many events.
 func (s *schedule) drawStudy(o occasion) string {
-	kind := pick(s.random, append([]draft{nnetKind, nnetKind, taskKind, loopKind, fitKind}, usualKinds()...))
+	kind := pick(s.random, append([]draft{nnetKind, subsetKind, taskKind, loopKind, fitKind}, usualKinds()...))
 	keys := draft{}
 	add := func(key string) {
 		keys[key] = pick(s.random, values[key])
@@ -311,29 +285,41 @@ func (s *schedule) drawStudy(o occasion) string {
 	return kind.with(keys).text(o)
 }
 
-// refreshTable imports an export with further patients.
-func (s *schedule) refreshTable(h *hospital) {
-	h.imported = time.Now()
-	h.hasOtherTable = h.hasOtherTable || h.wasRestored && h.hasExcuse
-	patients := 80 + 20*len(s.studies)
-	s.log(h, fmt.Sprint("imports ", patients, " patients"), h.addTable(slices.Index(s.members, h.member), patients))
+// repeatProposal types the line of a recent study again. That has to return a study of the same line, or propose a new one.
+func (s *schedule) repeatProposal(h *hospital) {
+	s.withRecentStudy(func(f *facts) {
+		again := s.random.IntN(2) == 0
+		shown, err := s.desk.request(h.member, f.text, service.Wanted{Ask: true, Again: again})
+		s.log(h, fmt.Sprint("repeats the line of ", f, ", again: ", again), err)
+		if err != nil {
+			return
+		}
+
+		if got := s.ledger.find(shown.Hash); got.Name != f.Name || !maps.Equal(got.Spec.Analysis, f.Spec.Analysis) {
+			s.t.Errorf("the line of %s has returned %s", f, got)
+		}
+		s.pass(200 * time.Millisecond)
+		s.approveStudies(h)
+	})
 }
 
 // recentStudies returns the last two studies, or fewer.
-func (s *schedule) recentStudies() []string { return s.studies[max(0, len(s.studies)-2):] }
+func (s *schedule) recentStudies() []*facts {
+	return s.ledger.studies[max(0, len(s.ledger.studies)-2):]
+}
 
-// withRecentStudy calls f with one of the recent studies, if there is any.
-func (s *schedule) withRecentStudy(f func(name string)) {
+// withRecentStudy calls use with one of the recent studies, if there is any.
+func (s *schedule) withRecentStudy(use func(*facts)) {
 	if recent := s.recentStudies(); len(recent) > 0 {
-		f(pick(s.random, append(slices.Clone(recent), recent[len(recent)-1])))
+		use(pick(s.random, append(slices.Clone(recent), recent[len(recent)-1])))
 	}
 }
 
 func (s *schedule) approveStudies(*hospital) {
 	for _, h := range s.most() {
-		for _, name := range s.recentStudies() {
-			if h.isUndecided(name) {
-				s.log(h, "approves "+name, h.approve(name))
+		for _, f := range s.recentStudies() {
+			if h.isUndecided(f.id) {
+				s.log(h, fmt.Sprint("approves ", f), h.approve(f.id))
 			}
 		}
 	}
@@ -345,27 +331,27 @@ func (m *member) isUndecided(name string) bool {
 
 // leaveStudy is a rejection, a withdrawal or a stop, depending on who and when.
 func (s *schedule) leaveStudy(h *hospital) {
-	s.withRecentStudy(func(name string) { s.sayNo(h, name) })
+	s.withRecentStudy(func(f *facts) { s.sayNo(h, f) })
 }
 
 func (s *schedule) stopStudy(*hospital) {
-	s.withRecentStudy(func(name string) { s.sayNo(s.proposers[name], name) })
+	s.withRecentStudy(func(f *facts) { s.sayNo(s.named(f.proposer), f) })
 }
 
-func (s *schedule) sayNo(h *hospital, name string) {
-	err := h.reject(name)
-	s.log(h, "leaves "+name, err)
+func (s *schedule) sayNo(h *hospital, f *facts) {
+	err := h.reject(f.id)
+	s.log(h, fmt.Sprint("leaves ", f), err)
 	if err == nil {
-		s.witness.noteRefusal(h.name, name)
+		s.witness.noteRefusal(h.name, f.id)
 	}
 }
 
 func (s *schedule) deleteStudy(h *hospital) {
-	s.withRecentStudy(func(name string) {
-		err := h.delete(name)
-		s.log(h, "deletes "+name, err)
+	s.withRecentStudy(func(f *facts) {
+		err := h.delete(f.id)
+		s.log(h, fmt.Sprint("deletes ", f), err)
 		if err != nil && strings.Contains(err.Error(), "repeat the command") {
-			s.whenSettled = append(s.whenSettled, func() { s.log(h, "deletes "+name+" again", h.delete(name)) })
+			s.whenSettled = append(s.whenSettled, func() { s.log(h, fmt.Sprint("deletes ", f, " again"), h.delete(f.id)) })
 		}
 	})
 }

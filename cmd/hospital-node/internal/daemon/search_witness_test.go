@@ -3,6 +3,8 @@ package daemon
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -12,15 +14,18 @@ import (
 	"consilium/protocol"
 )
 
-// witness sees what the hospitals deal and open. It fails the test if one deals after its refusal, or if a step gets a second sum.
+// witness sees what the hospitals deal and open. It fails the test if one deals after its refusal, if a step gets a second sum, or if
+// two studies sum one model over different sets.
 type witness struct {
-	t *testing.T
+	t       *testing.T
+	excuses *excuses
 
 	mu       sync.Mutex
 	ignored  map[string]bool // hospitals without power, whose nodes run on for a moment without any effect
 	restored map[string]bool
 	refusals map[answerer]*refusal
 	sums     map[step]sum
+	sets     map[summedModel]map[*facts][]string
 }
 
 // answerer is a hospital in a study.
@@ -38,23 +43,31 @@ type step struct {
 	state        protocol.Hash
 }
 
+// summedModel is a model at which sums over the same patients are computed, in whichever study.
+type summedModel struct {
+	name       string // see study.Study.ComputedAt
+	readsTable bool
+}
+
 type sum struct {
 	round uint64
 	set   protocol.Set
 }
 
-func newWitness(t *testing.T) *witness {
+func newWitness(t *testing.T, e *excuses) *witness {
 	return &witness{
 		t:        t,
+		excuses:  e,
 		ignored:  map[string]bool{},
 		restored: map[string]bool{},
 		refusals: map[answerer]*refusal{},
 		sums:     map[step]sum{},
+		sets:     map[summedModel]map[*facts][]string{},
 	}
 }
 
-// watchStudy slows a hospital's rounds down, and shows them to the witness.
-func (s *schedule) watchStudy(m *member, name string, cfg *rounds.Config) {
+// watchStudy slows a hospital's rounds down, and shows them to the witness and the ledger.
+func (s *schedule) watchStudy(m *member, _ string, cfg *rounds.Config) {
 	cfg.Hooks.BeforeRound = func(ctx context.Context, _ uint64) error {
 		select {
 		case <-time.After(time.Duration(s.stepTime.Load())):
@@ -64,7 +77,25 @@ func (s *schedule) watchStudy(m *member, name string, cfg *rounds.Config) {
 		}
 	}
 
+	f := s.ledger.find(cfg.Study.Hash().String())
+	computedAt, err := cfg.Study.ComputedAt(f.roster.Thresholds())
+	if err != nil {
+		s.t.Error(err)
+		return
+	}
+
 	// The driver's goroutine calls all of the following.
+	var models []string
+	reach := cfg.Reached
+	cfg.Reached = func(r rounds.Reached) {
+		if cfg.Sums != nil { // otherwise the patients are invented
+			models = strings.Fields(computedAt(r.State))
+		}
+		if reach != nil {
+			reach(r)
+		}
+	}
+
 	var current protocol.Description
 	cfg.Hooks.Round = func(round *protocol.Config, scheme protocol.Scheme) protocol.Scheme {
 		current = round.Description
@@ -72,15 +103,23 @@ func (s *schedule) watchStudy(m *member, name string, cfg *rounds.Config) {
 	}
 	cfg.Hooks.BeforePhase = func(_ context.Context, _ uint64, phase protocol.Phase) error {
 		if phase == protocol.Deal {
-			s.witness.seeDeal(answerer{m.name, name})
+			s.witness.seeDeal(answerer{m.name, f.id})
 		}
 		return nil
 	}
+
 	report := cfg.Progress
 	isMajority := cfg.Study.Quorum == "" || cfg.Study.Quorum == study.QuorumMajority
 	cfg.Progress = func(p rounds.Progress) {
+		if s.witness.isIgnored(m.name) {
+			report(p)
+			return
+		}
+
+		s.ledger.update(func() { f.noteProgress(m.name, p) })
 		if p.Round == current.Round && p.Certified.Len() > 0 && p.Phase >= protocol.Open {
-			s.witness.seeSum(m.name, step{name, current.Step, current.State.Root}, sum{p.Round, p.Certified}, isMajority)
+			s.witness.seeSum(m.name, step{f.id, current.Step, current.State.Root}, sum{p.Round, p.Certified}, isMajority)
+			s.witness.seeModels(f, models, f.withPatients(p.Certified.Parties()), isMajority)
 		}
 		report(p)
 	}
@@ -90,6 +129,12 @@ func (w *witness) ignore(hospital string, isIgnored bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.ignored[hospital] = isIgnored
+}
+
+func (w *witness) isIgnored(hospital string) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.ignored[hospital]
 }
 
 func (w *witness) noteRefusal(hospital, study string) {
@@ -143,16 +188,42 @@ func (w *witness) seeDeal(by answerer) {
 func (w *witness) seeSum(hospital string, of step, revealed sum, isMajority bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.ignored[hospital] {
-		return
-	}
 
-	// A restored hospital may be an equivocator (SECURITY.md, "A lost log"). A majority tolerates none, and the other quorums one.
-	isExcused := len(w.restored) > 1 || len(w.restored) == 1 && isMajority
-	if first, known := w.sums[of]; known && first != revealed && !isExcused {
+	if first, known := w.sums[of]; known && first != revealed && !w.excuses.grant(secondSum, w.hasTooManyRestores(isMajority)) {
 		w.t.Errorf("%s opens a second sum of the step %q of %s: %v after %v", hospital, of.label, of.study, revealed, first)
 	}
 	w.sums[of] = revealed
+}
+
+// seeModels compares the set of a sum with those that other studies have had at the same models. They may differ only by hospitals whose
+// totals one of the studies openly reveals.
+func (w *witness) seeModels(f *facts, names, set []string, isMajority bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	for _, name := range names {
+		model := summedModel{name, f.Spec.Variables() != nil}
+		for other, earlier := range w.sets[model] {
+			isExposed := func(h string) bool {
+				return slices.Contains(set, h) != slices.Contains(earlier, h) && !slices.Contains(slices.Concat(f.Spec.Reveals, other.Spec.Reveals), h)
+			}
+			if other != f && slices.ContainsFunc(slices.Concat(set, earlier), isExposed) &&
+				!w.excuses.grant(secondSet, w.hasTooManyRestores(isMajority)) {
+				w.t.Errorf("%s sums the model %.12s over %v, and %s did over %v", f, name, set, other, earlier)
+			}
+		}
+
+		if w.sets[model] == nil {
+			w.sets[model] = map[*facts][]string{}
+		}
+		w.sets[model][f] = set
+	}
+}
+
+// hasTooManyRestores reports whether two quorums may share only restored hospitals, each of which may be an equivocator (SECURITY.md,
+// "A lost log"). A majority tolerates none, and the other quorums one.
+func (w *witness) hasTooManyRestores(isMajority bool) bool {
+	return len(w.restored) > 1 || len(w.restored) == 1 && isMajority
 }
 
 func (s sum) String() string { return fmt.Sprintf("that of %v in round %d", s.set.Parties(), s.round) }
