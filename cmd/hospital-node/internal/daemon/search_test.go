@@ -16,6 +16,7 @@ import (
 
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/node/simhost"
+	"consilium/internal/test/drawn"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/service"
@@ -81,6 +82,7 @@ type schedule struct {
 	desk    *desk
 	random  *rand.Rand
 	witness *witness
+	world   *drawn.World
 
 	hospitals []*hospital // all that have ever had a home
 	remaining []*hospital // those in the latest roster that was proposed
@@ -140,7 +142,8 @@ func membersOf(hospitals []*hospital) (members []*member) {
 func (d *desk) play(t *testing.T, thresholds protocol.Thresholds, seed uint64, script func(*schedule)) {
 	synctest.Test(t, func(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		s := &schedule{federation: d.found(t, thresholds), desk: d, random: random}
+		s := &schedule{federation: d.found(t, thresholds), desk: d, random: random, world: drawWorld(seed)}
+		d.put(drawnDictionary, writeDictionary(s.world))
 		s.witness = newWitness(t, &s.excuses)
 		s.ledger = &ledger{}
 		defer d.tally.add(s)
@@ -255,9 +258,15 @@ func (s *schedule) proposeStudy(h *hospital) {
 	}
 }
 
-// drawStudy returns a valid file with a few keys. Trainings are the likeliest, since only they last long enough to meet many events.
+// drawStudy returns a valid file with a few keys. Trainings are the likeliest, since only they last long enough to meet many events,
+// and above all that of --outcome.
 func (s *schedule) drawStudy(o occasion) string {
 	kind := pick(s.random, append([]draft{nnetKind, subsetKind, taskKind, loopKind, fitKind}, usualKinds()...))
+	isOutcome := s.random.IntN(5) < 2
+	if isOutcome {
+		kind = s.drawOutcomeKind()
+	}
+
 	keys := draft{}
 	add := func(key string) {
 		keys[key] = pick(s.random, values[key])
@@ -280,7 +289,9 @@ func (s *schedule) drawStudy(o occasion) string {
 		add("hybrid")
 	}
 	for range 4 {
-		add(pick(s.random, drawnKeys()))
+		if key := pick(s.random, drawnKeys()); !isOutcome || key != "complete" { // --outcome decides which patients it uses
+			add(key)
+		}
 	}
 	return kind.with(keys).text(o)
 }
