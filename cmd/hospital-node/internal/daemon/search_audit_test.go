@@ -110,13 +110,13 @@ func (a *audit) hasLine(matches func(record.Event) bool) bool {
 }
 
 func (a *audit) hasApproved(hospital string) bool {
-	return a.parts[hospital] != nil && a.parts[hospital].yes.wasTyped
+	return a.parts[hospital] != nil && a.parts[hospital].yes.typed > 0
 }
 
 // hasRefused reports whether a hospital's operator has said no, or has had a standing rule that may have.
 func (a *audit) hasRefused(hospital string) bool {
 	p := a.parts[hospital]
-	return p != nil && (p.no.wasTyped || !a.schedule.named(hospital).strictUntil.Before(a.Proposal.Time))
+	return p != nil && (p.no.typed > 0 || !a.schedule.named(hospital).strictUntil.Before(a.Proposal.Time))
 }
 
 // blame finds the hospital that the reason of an end names.
@@ -134,7 +134,7 @@ func (a *audit) checkLines() {
 		case e.Answer == "no" && !e.Follows:
 			isTrue = a.hasRefused(e.Hospital)
 		case e.Kind == record.Began:
-			isTrue = a.own.yes.wasTyped
+			isTrue = a.own.yes.typed > 0
 			a.checkPatients(e)
 		case e.Kind == record.Round:
 			_, hasDealt := a.own.dealt[*e.Round]
@@ -181,15 +181,20 @@ func (a *audit) checkCompleteness() {
 // checkClaims checks what a document says of participation and decisions.
 func (a *audit) checkClaims(c claims) {
 	a.expect(!c.deniesSending || len(a.own.dealt) == 0, "it has dealt in %d rounds, which is denied by %s", len(a.own.dealt), c.source)
-	a.expect(!c.tookPart || a.own.yes.wasTyped, "it has never approved, against %s", c.source)
+	a.expect(!c.tookPart || a.own.yes.typed > 0, "it has never approved, against %s", c.source)
 
 	// The time of a proposal has whole seconds.
 	wasRestoredSince := a.hospital.wasRestored() && !a.hospital.gaps[len(a.hospital.gaps)-1].to.Before(a.Proposal.Time.Truncate(time.Second))
 	a.expect(!c.admitsGap || wasRestoredSince || len(a.lines) == 0, "no restore has followed the proposal, against %s", c.source)
 
+	approvals := 0
 	for _, d := range c.decisions {
 		a.expect(a.hasDecided(d), "%s has not %s it, against %s", d.hospital, d.act, c.source)
+		if d == (decision{a.hospital.name, register.Approved}) {
+			approvals++
+		}
 	}
+	a.expect(approvals <= a.own.yes.typed, "it has approved %d times, against %s", a.own.yes.typed, c.source)
 }
 
 func (a *audit) hasDecided(d decision) bool {

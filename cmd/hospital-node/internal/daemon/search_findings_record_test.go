@@ -172,3 +172,20 @@ func TestTheRecordCorrectsTheEndOfAStudyThatHasFinishedAfterAll(t *testing.T) {
 		s.settle()
 	})
 }
+
+func TestAnApprovalThatComesBackIsRecordedOnce(t *testing.T) {
+	long.SkipIfShort(t)
+
+	newDesk(t).play(t, four, 1, func(s *schedule) {
+		h := s.remaining[1]
+		s.begin(s.remaining[:2], "pilot", questionsKind, nil)
+		s.pass(time.Second)
+
+		h.stop()
+		h.tear(`"proposal"`, 10)
+		h.wasDamaged = true
+		h.start()
+		s.each(s.members, (*member).knows, "pilot")
+		s.settle()
+	})
+}

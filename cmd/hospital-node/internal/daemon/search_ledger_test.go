@@ -45,7 +45,7 @@ type part struct {
 
 // command is an operator's answer. One that has failed, as on a full disk, may still have taken effect.
 type command struct {
-	wasTyped  bool
+	typed     int       // how often
 	succeeded time.Time // or zero
 }
 
@@ -103,8 +103,9 @@ func (l *ledger) noteProposal(by string, study *proposal.Study, r *roster.Roster
 		revealed: map[uint64][]string{},
 	}
 	for _, m := range r.Members {
-		f.parts[m.Name] = &part{yes: command{wasTyped: m.Name == by}, dealt: map[uint64]time.Time{}}
+		f.parts[m.Name] = &part{dealt: map[uint64]time.Time{}}
 	}
+	f.parts[by].yes.typed++
 	l.update(func() { l.studies = append(l.studies, f) })
 }
 
@@ -115,7 +116,7 @@ func (l *ledger) noteAnswer(by, id string, approves bool, err error) {
 		c = &p.yes
 	}
 
-	c.wasTyped = true
+	c.typed++
 	if err == nil && c.succeeded.IsZero() {
 		c.succeeded = time.Now()
 	}
