@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"consilium/internal/base/words"
 	"consilium/model/analysis"
 )
 
@@ -70,5 +71,5 @@ func CSV(a analysis.Answer) string {
 	default:
 		g = grid{{"refused"}, {a.Refused}}
 	}
-	return g.csv()
+	return words.CSV(g)
 }

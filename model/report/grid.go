@@ -1,12 +1,8 @@
 package report
 
 import (
-	"encoding/csv"
-	"slices"
 	"strings"
 	"unicode/utf8"
-
-	"consilium/internal/base/words"
 )
 
 // grid is a table for people. Its first row is the header.
@@ -38,27 +34,4 @@ func (g grid) text() string {
 		b.WriteString(strings.TrimRight(line.String(), " ") + "\n")
 	}
 	return b.String()
-}
-
-// csv writes a grid for a spreadsheet. It keeps cells from being read as formulas. A byte order mark makes the spreadsheet read
-// letters beyond ASCII correctly.
-func (g grid) csv() string {
-	var b strings.Builder
-	if slices.ContainsFunc(g, func(row []string) bool { return slices.ContainsFunc(row, isBeyondASCII) }) {
-		b.WriteString("\ufeff")
-	}
-	w := csv.NewWriter(&b)
-	for _, row := range g {
-		safe := make([]string, len(row))
-		for i, cell := range row {
-			safe[i] = words.Cell(cell)
-		}
-		_ = w.Write(safe) // a strings.Builder takes all
-	}
-	w.Flush()
-	return b.String()
-}
-
-func isBeyondASCII(text string) bool {
-	return strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf })
 }

@@ -15,6 +15,7 @@ import (
 	"consilium/internal/base/panics"
 	"consilium/internal/base/words"
 	learning "consilium/internal/model/curve"
+	"consilium/internal/model/effects"
 	"consilium/model/analysis"
 	"consilium/model/plain"
 	"consilium/model/table"
@@ -121,7 +122,8 @@ type section struct {
 	Question  string
 	Patients  string
 	Figures   []drawn
-	Check     *drawn // of a model
+	Effects   template.HTML // of a network's inputs
+	Check     *drawn        // of a model
 	Tables    []tableView
 	Refused   string
 	Explained []string // how to read it
@@ -184,6 +186,12 @@ func (s *section) addFigures(a analysis.Answer, d *table.Dictionary) {
 		}),
 		panics.Catch(func() (err error) {
 			s.Check, err = calibrationFigure(a)
+			return err
+		}),
+		panics.Catch(func() (err error) {
+			if learned := effects.Of(a); learned != nil {
+				s.Effects, err = learned.HTML(d)
+			}
 			return err
 		}),
 	)

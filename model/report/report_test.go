@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/base/words"
 	"consilium/model/analysis"
 	"consilium/model/table"
 )
@@ -120,11 +121,11 @@ func TestForeignText(t *testing.T) {
 		"\x1b\u009b\u202e") {
 		t.Errorf("%q", text)
 	}
-	text := (grid{{"Zürich", "-2+3", "-2.5", "@SUM(A1)"}}).csv()
+	text := words.CSV(grid{{"Zürich", "-2+3", "-2.5", "@SUM(A1)"}})
 	if want := "\ufeffZürich,'-2+3,-2.5,'@SUM(A1)\n"; text != want {
 		t.Errorf("got %q, want %q", text, want)
 	}
-	if text, want := (grid{{"a"}}).csv(), "a\n"; text != want {
+	if text, want := words.CSV(grid{{"a"}}), "a\n"; text != want {
 		t.Errorf("got %q, want %q", text, want)
 	}
 }

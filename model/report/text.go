@@ -422,9 +422,12 @@ func listGlance(a analysis.Answer) (list []string) {
 		if x, ok := a.Glance[g.name]; ok {
 			value := short(x, 5)
 			if a.Network != nil && g.name == "accuracy" { // like the AUC beside it
-				value = short(x, 2)
+				value = fixed(x, 2)
 			}
 			if g.name == "auc" {
+				if len(value) < len("0.70") {
+					value = fixed(x, 2)
+				}
 				value += aucLimits(a.Glance)
 			}
 			if g.name == "p.value" {

@@ -19,3 +19,9 @@ func TestTheHeadlineHasOneIntervalOfAnAUC(t *testing.T) {
 		t.Errorf("want only the confidence interval, and the answer unchanged: %s%v", text, a.Glance)
 	}
 }
+
+func TestAnAUCHasTwoDecimals(t *testing.T) {
+	if got := glance(analysis.Answer{Glance: map[string]analysis.Number{"auc": 0.7}}); got != "AUC 0.70" {
+		t.Errorf("got %q, want AUC 0.70", got)
+	}
+}

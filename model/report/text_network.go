@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/internal/model/effects"
 	"consilium/model/analysis"
 	"consilium/model/table"
 )
@@ -23,6 +24,9 @@ func networkText(a analysis.Answer, d *table.Dictionary) string {
 	text += heading(a, d)
 	if a.Event != "" {
 		text += event(a) + "\n"
+	}
+	if learned := effects.Of(a); learned != nil {
+		text += learned.Strongest()
 	}
 	if particular := a.NoteFacts.OnRun(a.Note); particular != "" {
 		text += "\n" + particular + "\n"

@@ -13,6 +13,7 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/base/panics"
 	"consilium/internal/model/curve"
+	"consilium/internal/model/effects"
 	"consilium/model/analysis"
 	"consilium/model/fitted"
 	"consilium/model/report"
@@ -77,7 +78,7 @@ func removeDerived(dir string, questions int) error {
 
 	names := []string{pageFile, errorsFile}
 	for i := 0; i < questions || exists(answerFile(i)); i++ {
-		names = append(names, answerFile(i), modelfile.FittedFile(i))
+		names = append(names, answerFile(i), effectsFile(i), modelfile.FittedFile(i))
 	}
 
 	for _, name := range names {
@@ -89,6 +90,8 @@ func removeDerived(dir string, questions int) error {
 }
 
 func answerFile(index int) string { return fmt.Sprintf("answer-%d.csv", index+1) }
+
+func effectsFile(index int) string { return fmt.Sprintf("effects-%d.csv", index+1) }
 
 type derivedFile struct {
 	name string
@@ -104,13 +107,16 @@ func derive(p report.Page) (files []derivedFile) {
 			fmt.Fprintf(&failures, "%s could not be made: %v. %s has all answers.\n", name, err, summaryFile)
 			return
 		}
-		files = append(files, derivedFile{name, data})
+		if data != nil {
+			files = append(files, derivedFile{name, data})
+		}
 	}
 
 	for i, answer := range p.Answers {
 		add(answerFile(i), func() ([]byte, error) { return []byte(report.CSV(answer)), nil })
 		if answer.Model != nil {
 			add(modelfile.FittedFile(i), func() ([]byte, error) { return modelfile.Fitted(answer, p).Text() })
+			add(effectsFile(i), func() ([]byte, error) { return effectsCSV(answer), nil })
 		}
 	}
 	add(pageFile, func() ([]byte, error) { return report.HTML(p) })
@@ -119,6 +125,14 @@ func derive(p report.Page) (files []derivedFile) {
 		files = slices.Insert(files, 0, derivedFile{errorsFile, failures.Bytes()})
 	}
 	return files
+}
+
+// effectsCSV returns nil for an answer without effects.
+func effectsCSV(a analysis.Answer) []byte {
+	if learned := effects.Of(a); learned != nil {
+		return []byte(learned.CSV())
+	}
+	return nil
 }
 
 // ForProgram is an answer with all that a program needs to show it and to use it.

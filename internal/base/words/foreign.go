@@ -1,9 +1,12 @@
 package words
 
 import (
+	"encoding/csv"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 )
 
 // These functions make text that another hospital has chosen safe to show in a terminal and to write into a CSV file.
@@ -29,4 +32,27 @@ func Cell(text string) string {
 		return text
 	}
 	return "'" + text
+}
+
+// CSV writes a table for a spreadsheet. It keeps cells from being read as formulas. A byte order mark makes the spreadsheet read
+// letters beyond ASCII correctly.
+func CSV(rows [][]string) string {
+	var b strings.Builder
+	if slices.ContainsFunc(rows, func(row []string) bool { return slices.ContainsFunc(row, isBeyondASCII) }) {
+		b.WriteString("\ufeff")
+	}
+	w := csv.NewWriter(&b)
+	for _, row := range rows {
+		safe := make([]string, len(row))
+		for i, cell := range row {
+			safe[i] = Cell(cell)
+		}
+		_ = w.Write(safe) // a strings.Builder takes all
+	}
+	w.Flush()
+	return b.String()
+}
+
+func isBeyondASCII(text string) bool {
+	return strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf })
 }

@@ -150,3 +150,12 @@ func Bytes(n int64) string {
 	}
 	return fmt.Sprintf("%.1f GB", float64(n)/(step*step*step))
 }
+
+// Significant rounds a number to so many digits, and writes it without an exponent or trailing zeros: 160 or 0.083 with two.
+func Significant(x float64, digits int) string {
+	if x == 0 { // of either sign
+		return "0"
+	}
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(x, 'e', digits-1, 64), 64)
+	return strconv.FormatFloat(rounded, 'f', -1, 64)
+}

@@ -43,10 +43,12 @@ var files = []File{
 	{Name: "index.html", Audience: Readers, Title: "Results as one page", What: "To send or print"},
 	{Name: "answer.csv", numbered: true, Audience: Readers, Title: "Table", What: "CSV, all digits"},
 	{Name: "model.json", numbered: true, Audience: Readers, Title: "Model", What: "To use with new patients"},
+	{Name: "effects.csv", numbered: true, Audience: Readers, Title: "Effects of the inputs", What: "CSV, the values of the plots"},
 	{Name: "results.json", Audience: Participants, Title: "Exact results", What: "Contains counts below 5"},
 	{Name: "errors.txt", Audience: Participants, Title: "Errors", What: "Files that could not be made"},
 	{Name: "predictions.json", Audience: Hospital, Title: "Predictions", What: "One for each of your test patients"},
 	{Name: "out-of-range.txt", Audience: Hospital, Title: "Values out of range", What: "How many of yours the study could not use"},
+	{Name: "local-fit.txt", Audience: Hospital, Title: "Fit of the model here", What: "Where your patients differ from it"},
 
 	{Name: "model.safetensors", numbered: true, Audience: Readers, Title: "Model", What: "The result, as safetensors"},
 	{Name: "other.safetensors", numbered: true, Audience: Readers, Title: "Other model", What: "A second choice, after a dropout"},
