@@ -341,5 +341,6 @@ func (p Place) Write(folder string, s *study.Study, state []byte) error {
 	if err := outofrange.Save(folder, sentences); err != nil {
 		return err
 	}
+	p.writeLocalFit(folder, s, state)
 	return kindOf(s).write(p, folder, s, state)
 }

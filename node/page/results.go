@@ -11,6 +11,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/internal/model/curve"
+	"consilium/internal/model/localfit"
 	"consilium/internal/model/outofrange"
 	"consilium/internal/node/catalogue"
 	"consilium/internal/node/resultdir"
@@ -27,7 +28,7 @@ type resultsView struct {
 	Stopped                      bool
 	Finished, Hospitals, Contact string
 	About                        string // where the study can be read
-	OutOfRange                   []string
+	OutOfRange, LocalFit         []string
 	Waited                       []string
 	Files                        []fileView
 }
@@ -67,6 +68,9 @@ func (p *Server) results(w http.ResponseWriter, r *http.Request, who visitor) er
 	}
 
 	if v.OutOfRange, err = outofrange.Read(f.Path); err != nil {
+		return err
+	}
+	if v.LocalFit, err = localfit.Read(f.Path); err != nil {
 		return err
 	}
 

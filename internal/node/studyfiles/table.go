@@ -52,7 +52,7 @@ var table = map[Class]*regexp.Regexp{
 		`result`, // which members that were offline fetch
 		`state`, `known`, `result\.json`, `ended\.json`, `stopped\.json`,
 		`(own|own-\d+|fixed)\.safetensors`,
-		`(history|here|metric-gaps)\.jsonl`, `(attendance|waits|left-out|remarks)\.json`, `(clipped|out-of-range)\.txt`,
+		`(history|here|metric-gaps)\.jsonl`, `(attendance|waits|left-out|remarks)\.json`, `(clipped|out-of-range|local-fit)\.txt`,
 	),
 	Guard: anyOf(
 		`paid`, `run`, `step\.json`, // the privacy budget

@@ -1,0 +1,128 @@
+// Package validation scores an nnet's predictions against the outcomes in the same file, as a hospital does to validate a model on new
+// patients.
+package validation
+
+import (
+	"errors"
+	"fmt"
+	"math"
+
+	"consilium/internal/base/words"
+	"consilium/model/analysis/result"
+	"consilium/model/fitted"
+	"consilium/model/table"
+)
+
+const caution = "Patients on whom the model was trained flatter these figures."
+
+// Score is the field score of predict --json. It has either a reason, or the figures of one kind of outcome.
+type Score struct {
+	Outcome string `json:"outcome"`
+	Reason  string `json:"reason,omitempty"` // why there are no figures
+	Rows    int    `json:"rows,omitempty"`   // with both an outcome and a prediction
+	*Binary
+	*Numeric
+	Caution string `json:"caution,omitempty"`
+}
+
+// Binary has the discrimination and the calibration of predicted risks.
+type Binary struct {
+	Event    string        `json:"event"` // the value that counts as the event
+	NonEvent string        `json:"non_event"`
+	AUC      float64       `json:"auc"`
+	Interval []float64     `json:"auc.conf.int,omitempty"` // at 95 %; nil if a patient has several rows
+	Observed int           `json:"observed"`
+	Expected float64       `json:"expected"`
+	Slope    result.Number `json:"calibration_slope"` // NaN if the risks are all equal, or separate the outcomes
+}
+
+// Numeric has the errors of predicted numbers.
+type Numeric struct {
+	MSE      result.Number `json:"mse"`
+	RMSE     result.Number `json:"rmse"`
+	RSquared result.Number `json:"r.squared"` // against the mean of these rows; not finite if they are all equal
+}
+
+// Of scores the predictions for the rows of a file. It returns nil if the file has no outcomes, or if the model is no nnet of a binary or
+// numeric outcome.
+func Of(m *fitted.Model, data []byte, mapping table.Mapping, predictions []float64) *Score {
+	if m.Network == nil || m.Scale != fitted.Probability && m.Scale != fitted.Value {
+		return nil
+	}
+
+	found, err := file{m, data, mapping}.readOutcomes()
+	if errors.Is(err, errAbsent) {
+		return nil
+	}
+	s := &Score{Outcome: m.Outcome.Variable}
+	if err == nil {
+		err = s.compute(found, predictions, m.Outcome)
+	}
+	if err != nil {
+		s.Reason = err.Error()
+	}
+	return s
+}
+
+func (s *Score) compute(found outcomes, predictions []float64, event fitted.Outcome) error {
+	if len(found.values) != len(predictions) {
+		return errors.New("its column changes which rows are read as patients")
+	}
+
+	var observed, predicted []float64
+	for row, y := range found.values {
+		if !math.IsNaN(y + predictions[row]) {
+			observed = append(observed, y)
+			predicted = append(predicted, predictions[row])
+		}
+	}
+
+	// The minimum also keeps a text that describes a single patient from being named as a class.
+	switch events := int(sum(observed)); {
+	case len(observed) < result.MinCount:
+		return fmt.Errorf("fewer than %d rows have both an outcome and a prediction", result.MinCount)
+	case found.event == "":
+		s.Numeric = measureErrors(observed, predicted)
+	case events == 0:
+		return fmt.Errorf("no row has the event (%s); if the file spells it otherwise, recode it in a table.toml", event)
+	case min(events, len(observed)-events) < result.MinCount:
+		return fmt.Errorf("it needs %d rows with the event, and as many without", result.MinCount)
+	default:
+		s.Binary = &Binary{Event: found.event, NonEvent: found.nonEvent, Observed: events, Expected: sum(predicted)}
+		s.Slope = result.Number(calibrationSlope(observed, predicted))
+		if s.AUC, s.Interval = deLong(observed, predicted); found.repeats {
+			s.Interval = nil
+		}
+	}
+
+	s.Rows = len(observed)
+	s.Caution = caution
+	return nil
+}
+
+// Text returns the score for a terminal.
+func (s *Score) Text() string {
+	outcome := words.Printable(s.Outcome)
+	if s.Reason != "" {
+		return fmt.Sprintf("The predictions are not scored against %s: %s.", outcome, words.Printable(s.Reason))
+	}
+
+	head := fmt.Sprintf("Scored against %s in %s", outcome, words.Count(s.Rows, "row"))
+	if s.Numeric != nil {
+		return fmt.Sprintf("%s: root mean squared error %s, R² %s.\n%s", head, words.Significant(float64(s.RMSE), 3), twoDecimals(s.RSquared), s.Caution)
+	}
+
+	interval := "no interval, since some patients have several rows"
+	if s.Interval != nil {
+		interval = fmt.Sprintf("95 %% interval %.2f to %.2f", s.Interval[0], s.Interval[1])
+	}
+	return fmt.Sprintf("%s, where %q counts as the event and %q as none:\nAUC %.2f (%s), %s observed and %.1f expected, calibration slope %s.\n%s",
+		head, s.Event, s.NonEvent, s.AUC, interval, words.Count(s.Observed, "event"), s.Expected, twoDecimals(s.Slope), s.Caution)
+}
+
+func twoDecimals(x result.Number) string {
+	if math.IsNaN(float64(x)) || math.IsInf(float64(x), 0) {
+		return "undefined"
+	}
+	return fmt.Sprintf("%.2f", float64(x))
+}
