@@ -8,6 +8,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/internal/model/curve"
+	"consilium/internal/model/localfit"
 	"consilium/model/analysis"
 	"consilium/model/report"
 	"consilium/model/table"
@@ -91,14 +92,38 @@ func (r *AskReport) modelText(d *table.Dictionary) string {
 	answer := r.Answers[0]
 	note := answer.NoteFacts.OnRun(answer.Note)
 	answer.Note = ""
-	text := r.checkText() + r.runText() + "\n" + curve.Annotate(report.Text(answer, d), 1, r.Training) + r.comparison
+	result := strings.Replace(report.Text(answer, d), answer.Question+"\n", "", 1)
+	text := r.checkText() + r.runText() + "\n" + curve.Annotate(r.withLocalFit(result), 1, r.Training) + r.comparison
 
 	cautions := []string{note}
 	for _, training := range r.Training {
 		cautions = slices.Concat(cautions, training.Unjudged, training.RemarkCautions())
 	}
-	if all := strings.TrimSpace(strings.Join(cautions, "\n")); all != "" {
-		text += "\n" + all + "\n"
+	return text + paragraph(strings.Join(cautions, "\n")) + paragraph(r.caveat)
+}
+
+// paragraph sets a text off by a blank line, unless it is empty.
+func paragraph(text string) string {
+	if text = strings.TrimSpace(text); text == "" {
+		return ""
 	}
-	return text
+	return "\n" + text + "\n"
+}
+
+// checkLocalFit returns what each hospital would find on comparing its patients with the networks.
+func (ask AskOptions) checkLocalFit(r *AskReport) (lines []string) {
+	for i, own := range ask.Tables {
+		for _, line := range localfit.Describe(r.Answers, own) {
+			lines = append(lines, "At "+ask.Names[i]+": "+line)
+		}
+	}
+
+	if lines == nil {
+		return nil
+	}
+	return append(lines, localfit.Advice(r.Noise)...)
+}
+
+func (r *AskReport) withLocalFit(answer string) string {
+	return localfit.Annotate(answer, "The model may not fit every hospital. In a study, each sees only its own findings.", r.localFit)
 }

@@ -12,6 +12,8 @@ import (
 
 // countRounds answers the questions in the clear, to learn in how many rounds faults can be injected.
 func (q *questions) countRounds() error {
+	defer q.progress.forgetLoss() // the nodes begin anew
+
 	q.rounds = 0
 	all := protocol.AllOf(len(q.Tables)).Parties()
 	work := q.work(1, nil)
@@ -19,7 +21,7 @@ func (q *questions) countRounds() error {
 	for ; err == nil; q.rounds++ {
 		step, more, err := work.Next(state)
 		if err != nil || !more {
-			q.unused = max(0, int(q.trainingRounds.Load())-len(q.trainingSteps()))
+			q.unused = max(0, q.traits().trainingRounds-len(q.trainingSteps()))
 			return err
 		}
 
@@ -47,7 +49,7 @@ func (q *questions) lastPossibleRound() uint64 {
 	if q.unused == 0 {
 		return q.lastRound()
 	}
-	return q.lastRound() + uint64(q.unused) + uint64(q.trainingRounds.Load())
+	return q.lastRound() + uint64(q.unused) + uint64(q.traits().trainingRounds)
 }
 
 // placeFault keeps the loss of a hospital out of the final test of a training that ends early, since that test could wait for it for

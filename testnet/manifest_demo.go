@@ -39,6 +39,7 @@ func (m Manifest) Rehearse(ctx context.Context, settings rehearsal.Demo, opt Opt
 	r.printNotes(ask.Cohort)
 	if err == nil {
 		report.Notes = ask.Notes
+		report.localFit = ask.checkLocalFit(report)
 	}
 	if err == nil && settings.EndsWithModel && report.Answers[0].Refused == "" {
 		report.endsWithModel = true
@@ -133,7 +134,7 @@ func (r *manifestReader) amendDraft(c *Cohort) error {
 		}
 	}
 
-	if c.Drafted != "" {
+	if c.Drafted != "" && !r.demo.IsBrief {
 		r.demo.Progressf("Without --dictionary, the variables were inferred from the tables: %s.\n"+
 			"`hospital-node data describe` drafts a file to edit.", c.Drafted)
 	}

@@ -26,6 +26,7 @@ type Event struct {
 	For      uint64 // rounds that a fault lasts; 0 for good, or for Seconds
 
 	// loss is that of the joint model on all test patients, after a training round of a demonstration. Otherwise it is nil.
+	// That of an nnet is the latest that the hospitals had summed before the round.
 	loss    *float64
 	hasLoss bool // of its training rounds
 
@@ -70,7 +71,7 @@ func (n *network) emit(e Event) {
 	e.trainingRounds = traits.trainingRounds
 	if e.What == RoundDone {
 		e.hospitals = s.names()
-		e.hasLoss = s.curve != nil
+		e.hasLoss = s.curve != nil || traits.isOneNetwork && traits.epsilon == 0
 	}
 
 	n.timeline = append(n.timeline, e)

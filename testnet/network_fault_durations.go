@@ -176,7 +176,9 @@ func (n *network) checkDurations(v *verdict) {
 		if deviation := n.deviation(in); deviation != "" {
 			wrong = append(wrong, fmt.Sprintf("%s %s", in.Fault, deviation))
 		}
-		if in.early {
+		if in.early && in.endRound == n.latestRound {
+			remarks = append(remarks, fmt.Sprintf("%s lasted into the last round", in.Fault))
+		} else if in.early {
 			remarks = append(remarks, fmt.Sprintf("%s was cut short in round %d", in.Fault, in.endRound))
 		}
 	}

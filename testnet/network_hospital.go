@@ -292,9 +292,14 @@ func (n *network) completeRound(number uint64, r *roundRecord, report *rounds.Ro
 
 	// The steps of nnet are named by whether they tolerate a dropout, which its first training round does not and its tests do.
 	shownStep := ""
-	if asks := n.scenario.workload.traits().asks; asks && report.Trains > 0 {
+	switch traits := n.scenario.workload.traits(); {
+	case traits.asks && report.Trains > 0:
 		shownStep = model.StepTrain
-	} else if asks && report.Step == model.StepTrain {
+		loss = traits.testLoss
+		n.hasTrained = true
+	case traits.isOneNetwork && !n.hasTrained:
+		shownStep = stepPrepare
+	case traits.isOneNetwork, traits.asks && report.Step == model.StepTrain:
 		shownStep = model.StepEvaluate
 	}
 

@@ -222,10 +222,10 @@ func sumText(included []string, unopened string) string {
 	return "sum of " + words.Listed(included, nil)
 }
 
-// remaining estimates the remaining time of a training from its pace so far. In a log it is left out unless it is long. Only
-// training rounds have it, since the evaluation may follow a training that has stopped early.
+// remaining estimates the remaining time of a training from its pace so far. In a log it is left out unless it is long. A
+// training that stops by itself has none, since it rarely comes near its limit.
 func (p *Progress) remaining(e Event) string {
-	if e.Step != model.StepTrain || p.trained < 2 || p.trained >= e.trainingRounds {
+	if e.Step != model.StepTrain || e.AtMost || p.trained < 2 || p.trained >= e.trainingRounds {
 		return ""
 	}
 
@@ -233,5 +233,5 @@ func (p *Progress) remaining(e Event) string {
 	if left < time.Second || left < 2*maxSilence && p.Status == nil {
 		return ""
 	}
-	return ", " + words.TimeLeft(left, e.AtMost)
+	return ", " + words.TimeLeft(left)
 }

@@ -261,10 +261,15 @@ func (b *demoText) caveat() string {
 		e = defaults.Exposure(protocol.Thresholds{Parties: len(b.Hospitals), Liars: b.Liars}, 0)
 	}
 
+	return describeSums(e, b.Key, len(b.Hospitals), b.Privacy != nil)
+}
+
+// describeSums says in two lines what the sums of a training reveal. key describes the Paillier key, if there is one.
+func describeSums(e study.Exposure, key string, hospitals int, isPrivate bool) string {
 	seen := "Each hospital saw only the sums and the model."
-	if strings.Contains(b.Key, "test key") {
+	if strings.Contains(key, "test key") {
 		seen += " The test key protects nothing."
-	} else if b.Key != "" {
+	} else if key != "" {
 		seen += " This process knows the key's factors."
 	}
 
@@ -276,7 +281,7 @@ func (b *demoText) caveat() string {
 	} else {
 		risk += " that collude"
 	}
-	if b.Privacy == nil && e.Aggregate < len(b.Hospitals) {
+	if !isPrivate && e.Aggregate < hospitals {
 		risk += ", and an absentee's estimated by any one"
 	}
 	return seen + "\n" + risk + " (SECURITY.md)."

@@ -97,6 +97,19 @@ func TestQuestionsGetTheSameDefaultsEverywhere(t *testing.T) {
 	}
 }
 
+func TestADemoOfANetworkGetsTheQuorumOfANewStudy(t *testing.T) {
+	const call = "nnet(sex ~ age)"
+	sweep := swept(t, write(t, fmt.Sprintf("away = 0\nhospitals = 10\n[study]\ncolluders = 3\nanalysis.q = %q\n", call), nil))
+	ask := AskOptions{Cohort: sweep.cohort, Questions: sweep.study.Questions(), Scheme: sweep.study.Scheme}
+	ask.keys.Colluders = 3
+
+	demo, err := newQuestions(ask)
+	require.NoError(t, err)
+	if demo.study.Quorum == "" || demo.study.Quorum != sweep.study.Quorum || demo.t != sweep.t {
+		t.Errorf("a demo has the quorum %q of %+v, want %q of %+v", demo.study.Quorum, demo.t, sweep.study.Quorum, sweep.t)
+	}
+}
+
 func TestTasksAndProgramsGetTheSameDefaultsEverywhere(t *testing.T) {
 	long.SkipIfShort(t)
 	compare := func(want, text string, demo, sweep *scenario) {

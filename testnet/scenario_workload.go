@@ -57,6 +57,8 @@ type traits struct {
 	trainingRounds int           // that are planned, without those that count or evaluate
 	trainsBySums   bool          // some rounds of secure aggregation train a model
 	asks           bool          // the study has questions
+	isOneNetwork   bool          // its only question is an nnet
+	testLoss       *float64      // the latest of that network, or nil
 	mayEndEarly    bool          // before lastRound
 	waitsForAll    bool          // no round passes while a hospital is away
 	solvesOnShares bool          // the nodes solve regressions on secret shares, without rounds

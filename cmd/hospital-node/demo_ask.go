@@ -31,6 +31,7 @@ func runAsk(ctx context.Context, a *app, d *design, m testnet.Manifest, v verdic
 
 	d.demo.Forecast = v.forecast
 	d.demo.EndsWithModel = d.kind == outcomeKind && !a.json
+	d.demo.IsBrief = d.kind == outcomeKind && !a.verbose
 	result, err := d.runDemo(ctx, a, m, a.testnetProgress().Event)
 	if err != nil {
 		return nil, err

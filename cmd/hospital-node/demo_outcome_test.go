@@ -56,7 +56,7 @@ func TestADemoEndsWithItsComparisonAndTheNextStep(t *testing.T) {
 
 	var document struct{ Answers []struct{ Note, Text string } }
 	require.NoError(t, json.Unmarshal([]byte(w.run(exitOK, demo+" --json --quiet")), &document))
-	if a := document.Answers[0]; !strings.Contains(a.Note, method) || !strings.Contains(printed, strings.Split(a.Text, "\n\n")[0]) {
+	if a := document.Answers[0]; !strings.Contains(a.Note, method) || !strings.Contains(printed, strings.Split(a.Text, "\n")[0]) {
 		t.Errorf("the JSON has %+v, want the whole note and the terminal's text", a)
 	}
 
@@ -64,6 +64,28 @@ func TestADemoEndsWithItsComparisonAndTheNextStep(t *testing.T) {
 	if printed := w.run(exitOK, demo+" --privacy 8"); strings.Contains(printed, "all together") {
 		t.Errorf("a model of DP-SGD is compared:\n%s", printed)
 	}
+}
+
+func TestADemoReadsLikeATraining(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	w := newWorkspace(t, "dropouts")
+	const demo = "demo patients.csv --outcome readmitted --model mlp --scheme shamir --rounds 12"
+	printed := w.run(exitOK, demo+" --drop 2@train4+1")
+	w.expect(printed, "Neural network with 8 hidden units", "Each hospital saw only the sums")
+
+	opening := regexp.MustCompile(`(?s)Training on patients.csv.*?\nprepare`).FindString(printed)
+	if count := len(strings.Fields(opening)); count == 0 || count > 130 || strings.Count(printed, "nnet(") != 1 {
+		t.Errorf("want at most 130 words before the first round, got %d, and the call once:\n%s", count, printed)
+	}
+	if unwanted := regexp.MustCompile(`question|\bask\b|(s|min) left|inferred`).FindString(printed); unwanted != "" {
+		t.Errorf("want no %q in:\n%s", unwanted, printed)
+	}
+	if losses := figuresAfter(t, printed, `(?s) 4/12 +test loss (\S+).*12/12 +test loss (\S+)`); !(losses[1] < losses[0]) {
+		t.Errorf("the test losses are %v, want them to fall", losses)
+	}
+	w.expect(w.run(exitOK, demo+" --rounds 1 --verbose"), "inferred from the tables: age (")
 }
 
 func TestAPrivateDemoEndsWithTheExactModelAndEachHospital(t *testing.T) {

@@ -140,7 +140,7 @@ func (a *app) sweepProgress(now func() time.Time) func(done, total int) {
 		filled := width * done / total
 		line := fmt.Sprintf("[%s%s] %d of %d", strings.Repeat("#", filled), strings.Repeat(".", width-filled), done, total)
 		if done > 0 && done < total {
-			line += ", " + words.TimeLeft(shown.Sub(began)*time.Duration(total-done)/time.Duration(done), false)
+			line += ", " + words.TimeLeft(shown.Sub(began)*time.Duration(total-done)/time.Duration(done))
 		}
 		a.statusf("%s", line)
 	}

@@ -20,7 +20,7 @@ func TestThePrintedEventCanBePasted(t *testing.T) {
 		if flag == nil {
 			t.Fatalf("no flag is printed for %q:\n%s", level, printed)
 		}
-		if _, printed = prepareDemo(t, line+flag[1]); !strings.Contains(printed, "--outcome stands for") {
+		if _, printed = prepareDemo(t, line+flag[1]); !strings.Contains(printed, "The dot stands for") {
 			t.Errorf("%s is refused:\n%s", flag[1], printed)
 		}
 	}

@@ -373,14 +373,13 @@ func (w *watcher) roundLine(r curve.Report, p curve.Point, metrics []string) str
 		took = fmt.Sprintf("%.1f s", own.Seconds())
 	}
 
-	// The time left is extrapolated from the remembered rounds. If the training may end early, it is only an upper bound.
+	// The time left is extrapolated from the remembered rounds. A training that stops by itself rarely comes near its limit.
 	first := w.pace[0]
 	latest := w.pace[len(w.pace)-1]
-	if latest.rounds > first.rounds && p.Round > 0 && r.End == curve.Running &&
-		!w.paused {
+	if latest.rounds > first.rounds && p.Round > 0 && r.End == curve.Running && !w.paused && !r.MayEndEarly() {
 		each := latest.at.Sub(first.at) / time.Duration(latest.rounds-first.rounds)
 		if rest := each * time.Duration(r.Rounds-r.Round()); rest >= time.Second {
-			left = words.TimeLeft(rest, r.MayEndEarly())
+			left = words.TimeLeft(rest)
 		}
 	}
 
@@ -397,8 +396,8 @@ func (w *watcher) roundLine(r curve.Report, p curve.Point, metrics []string) str
 	}
 
 	width := len("99 min left")
-	if r.Rule.Patience > 0 {
-		width += len("at most ")
+	if r.MayEndEarly() {
+		width = 0
 	}
 	head := fmt.Sprintf("round %*d of %d  %7s  %*s", len(fmt.Sprint(r.Rounds)), p.Round, r.Rounds, took, width, left)
 	return strings.Join(slices.Concat([]string{head}, metrics, []string{who}), "   ")

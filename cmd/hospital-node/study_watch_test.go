@@ -50,7 +50,7 @@ net: Waiting for Chur.
 	}
 }
 
-func TestWatchOnlyBoundsTheTimeOfATrainingThatMaySettle(t *testing.T) {
+func TestWatchPromisesNoTimeForATrainingThatMaySettle(t *testing.T) {
 	var line string
 	w := &watcher{tell: func(format string, args ...any) { line = fmt.Sprintf(format, args...) }}
 	r := curve.Report{Curve: curve.Curve{Rounds: 300, Points: []curve.Point{{}}}, MaySettle: true}
@@ -60,8 +60,8 @@ func TestWatchOnlyBoundsTheTimeOfATrainingThatMaySettle(t *testing.T) {
 		w.show(l, []curve.Report{r.Since(w.next)}, time.Unix(int64(round), 0))
 	}
 
-	if want := "at most 5 min left"; !strings.Contains(line, want) {
-		t.Errorf("got %q, want it to contain %q", line, want)
+	if !strings.Contains(line, "3 of 300") || strings.Contains(line, "left") {
+		t.Errorf("got %q, want round 3 without a time left", line)
 	}
 }
 

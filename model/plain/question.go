@@ -169,11 +169,33 @@ func Read(text string, d *table.Dictionary) (a Asked) {
 			}
 			a.Of = Labels(others, d)
 		}
-		if outcome.Text == "==" && outcome.Args[1].Kind == formula.Text { // first event: relapse
-			a.Outcome += ": " + outcome.Args[1].Text
-		}
+		a.Outcome += describeComparison(outcome)
 	}
 	return a
+}
+
+// comparisons has the words between an outcome's label and the constant with which it is compared.
+var comparisons = map[string]string{
+	"==": ": ", "!=": " other than ", ">": " above ", ">=": " of at least ", "<": " below ", "<=": " of at most ",
+}
+
+// describeComparison returns the end of "first event: relapse" or "stay above 7", or "" if an outcome is no such comparison.
+func describeComparison(e formula.Expr) string {
+	if e.Kind == formula.Call && e.Text == "I" && len(e.Args) == 1 {
+		e = e.Args[0]
+	}
+	relation, compares := comparisons[e.Text]
+	if e.Kind != formula.Operator || !compares || len(e.Args[1].Names()) > 0 {
+		return ""
+	}
+
+	if e.Args[1].Kind == formula.Text {
+		return relation + e.Args[1].Text
+	}
+	if e.Args[0].Kind != formula.Name { // the labels of its variables do not say what is compared
+		return ""
+	}
+	return relation + e.Args[1].String()
 }
 
 // subtractedFromDot returns a and b of the right side . - a - b. It returns nil for any other, whose terms may still use them.

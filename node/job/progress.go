@@ -97,9 +97,9 @@ func (p *Follower) showRound(s Progress) {
 	r := s.Finished
 	left := ""
 	p.ended++
-	if done := r.Round + 1; done <= s.Last { // rounds are numbered from 0; the estimate uses their mean duration in this run
+	if done := r.Round + 1; done <= s.Last && !s.Early { // rounds are numbered from 0; the estimate uses their mean duration in this run
 		each := time.Since(p.begun) / time.Duration(p.ended)
-		left = ", " + words.TimeLeft(each*time.Duration(s.Last+1-done), s.Early)
+		left = ", " + words.TimeLeft(each*time.Duration(s.Last+1-done))
 	}
 
 	all := protocol.AllOf(p.Hospital.Parties()).Parties()

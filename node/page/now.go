@@ -236,14 +236,13 @@ func (p *pace) left(study string, step, steps uint64, now time.Time) (time.Durat
 	return 0, false
 }
 
-// timeLeftText returns a sentence about the remaining time, which is only a bound if the study may end early.
+// timeLeftText returns a sentence about the remaining time, or "" if the study may end long before its limit.
 func timeLeftText(left time.Duration, mayEndEarly bool) string {
 	text := words.SpokenDuration(left.Seconds())
 	switch {
-	case text == words.LessThanAMinute:
 	case mayEndEarly:
-		text = "at most " + text
-	default:
+		return ""
+	case text != words.LessThanAMinute:
 		text = "about " + text
 	}
 	return words.Capital(text) + " left."

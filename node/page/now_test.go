@@ -66,8 +66,8 @@ func TestCeremonyShowsElapsedTimeAndChance(t *testing.T) {
 	}
 }
 
-func TestTheTimeLeftIsABoundIfATrainingMayEndEarly(t *testing.T) {
-	for mayEndEarly, want := range map[bool]string{false: "About 5 minutes left.", true: "At most 5 minutes left."} {
+func TestNoTimeIsPromisedIfATrainingMayEndEarly(t *testing.T) {
+	for mayEndEarly, want := range map[bool]string{false: "About 5 minutes left.", true: ""} {
 		if got := timeLeftText(5*time.Minute, mayEndEarly); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}

@@ -71,11 +71,5 @@ func SpokenDuration(seconds float64) string {
 	return Count(int(math.Round(seconds/hour)), "hour")
 }
 
-// TimeLeft writes an estimate of the remaining time. atMost marks a job that may end early.
-func TimeLeft(left time.Duration, atMost bool) string {
-	text := RoughDuration(left.Seconds()) + " left"
-	if atMost {
-		return "at most " + text
-	}
-	return text
-}
+// TimeLeft writes an estimate of the remaining time. A job that ends by itself should show none, since its limit says little.
+func TimeLeft(left time.Duration) string { return RoughDuration(left.Seconds()) + " left" }

@@ -66,11 +66,11 @@ func (r *Report) NameUnlearned(members []string) {
 // omissions names the hospitals that are missing from the training of the result, or from its test. Readers get these sentences
 // beside the first figure.
 func (r Report) omissions() (sentences []string) {
-	if len(r.Unlearned) > 0 {
-		sentences = append(sentences, fmt.Sprintf("The training ended before it had learned enough from %s.", listHospitals(r.Unlearned)))
-	}
-
 	underserved := r.Underserved()
+	unlearned := slices.DeleteFunc(slices.Clone(r.Unlearned), func(h string) bool { return slices.Contains(underserved, h) })
+	if len(unlearned) > 0 {
+		sentences = append(sentences, fmt.Sprintf("The training ended before it had learned enough from %s.", listHospitals(unlearned)))
+	}
 	if len(underserved) > 0 {
 		sentences = append(sentences, fmt.Sprintf("%s missed much of this model's training, so it may serve %s patients worse.",
 			listHospitals(underserved), words.Plural(len(underserved), "that hospital's", "those hospitals'")))

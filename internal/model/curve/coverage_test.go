@@ -60,3 +60,18 @@ func TestMissingHospitalsAreNamedBesideTheFirstFigure(t *testing.T) {
 		}
 	}
 }
+
+func TestATerminalDoesNotRepeatAnAbsence(t *testing.T) {
+	r := Report{
+		Curve:     Curve{Metrics: []string{"loss"}, Points: losses(9, 8, 7, 6, 5, 4, 3, 2, 1), Rounds: 8},
+		Chosen:    8,
+		End:       Finished,
+		Hospitals: []string{"ash", "birch", "cedar", "oak"},
+		Absences:  []Absence{{"oak", 3, 8}},
+		Untested:  []string{"oak"},
+		Unlearned: []string{"oak"},
+	}
+	if text := r.Text(); strings.Count(text, "Oak") != 3 {
+		t.Errorf("want Oak once each for the model, its figures and the rounds, in:\n%s", text)
+	}
+}

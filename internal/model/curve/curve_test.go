@@ -71,7 +71,6 @@ The joint model of round 2, on test examples
   test examples   200                200
 
 The round was chosen on the same test examples, so its loss is a little too good.
-Rounds without a hospital lack its test examples.
 The result was not compared with a constant prediction. That needs a finished training.
 An update was too long, and was shortened, in round 4.
 Updates were clipped in 20 % of the rounds, so the model may differ from pooled training.

@@ -222,7 +222,7 @@ func (r Report) cautions() (sentences []string) {
 		sentences = append(sentences, fmt.Sprintf("The round was chosen on the same test examples, so its %s is a little too good.",
 			r.Rule.Metric))
 	}
-	if r.isChosen() && len(r.absences()) > 0 {
+	if r.isChosen() && len(r.absences()) > 0 && !r.onTerminal { // it explains the curves
 		sentences = append(sentences, "Rounds without a hospital lack its test examples.")
 	}
 	if explainsChoice && !r.ByFullest && r.Votes > 0 {
@@ -265,7 +265,7 @@ func (r Report) attendance() (sentences []string) {
 			}
 			sentences = append(append(sentences, text+"."), r.partialCauses(hospital)...)
 		}
-		if untested {
+		if isStillAway := slices.Contains(r.Missing(r.Round()), hospital); untested && !(isStillAway && r.onTerminal) {
 			sentences = append(sentences, name+" was missing from the final test.")
 		}
 	}

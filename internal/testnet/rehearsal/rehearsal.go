@@ -24,8 +24,11 @@ type Demo struct {
 	// Forecast, unless it is nil, says what real nodes would make of the networks. Otherwise the rules are tried on the demo's own tables.
 	Forecast *Forecast
 
-	// EndsWithModel is for a single network. The report's text then ends with its figures, beside those of each hospital alone.
+	// EndsWithModel is for a single network. The report's text then ends with its figures, beside those of each hospital alone, and
+	// with what the sums reveal. It leaves the call to the command's first lines.
 	EndsWithModel bool
+	// IsBrief leaves out the names of the tables and their drafted dictionary.
+	IsBrief bool
 
 	// Levels, Ordered and Numeric amend a drafted dictionary, as [cohort.Cohort.SetLevels] and [cohort.Cohort.SetCoding] describe.
 	Levels, Ordered, Numeric []string

@@ -151,7 +151,7 @@ func (settings *Settings) Run(ctx context.Context, progress func(format string, 
 		if time.Since(shown) >= time.Second {
 			shown = time.Now()
 			left := time.Since(started) * time.Duration(f.Runs-done) / time.Duration(done)
-			progress("%d of %d runs, %s", done, f.Runs, words.TimeLeft(left, false))
+			progress("%d of %d runs, %s", done, f.Runs, words.TimeLeft(left))
 		}
 	})
 	if ctx.Err() != nil {

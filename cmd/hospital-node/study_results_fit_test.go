@@ -1,0 +1,71 @@
+package main
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/model"
+)
+
+// writeValley writes threeTables, whose risk is lowest at a sodium of 140. Glucose has no effect, and is in mmol/l at Chur.
+func (w *workspace) writeValley() {
+	random := rand.New(rand.NewPCG(1, 2))
+	for i, unit := range []float64{1, 1, 18} {
+		rows := "sodium,glucose,ill\n"
+		for range 500 {
+			sodium := 130 + random.IntN(21)
+			risk := model.Sigmoid(math.Pow(float64(sodium-140), 2)/20 - 2)
+			rows += fmt.Sprintf("%d,%.1f,%d\n", sodium, (60+200*random.Float64())/unit, int(risk+random.Float64()))
+		}
+		w.write(strings.Fields(threeTables)[i], rows)
+	}
+}
+
+func TestADemoShowsAValleyAndAnotherUnit(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	w := newWorkspace(t, "guide")
+	w.writeValley()
+	printed := w.run(exitOK, "demo "+threeTables+" --outcome ill --model mlp --scheme shamir --out model")
+	w.expect(printed, "Strongest inputs: sodium and glucose.", "At chur: Glucose is typically", "mix of patients")
+	w.expect(w.read("model/index.html"), "What the model has learned")
+	if strings.Contains(w.read("model/index.html")+w.read("model/report.json"), "typically") {
+		t.Error("a hospital's finding is in the shared files")
+	}
+
+	for sodium, truth := range map[int]float64{130: 0.95, 140: 0.12, 150: 0.95} {
+		w.write("new.csv", fmt.Sprintf("sodium,glucose\n%d,\n", sodium)) // a gap takes the centre
+		predicted := figuresAfter(t, w.run(exitOK, "predict new.csv --model model"), `\d,,([\d.]+)`)[0]
+		plotted := figuresAfter(t, w.read("model/effects-1.csv"), fmt.Sprintf(`sodium,%d,.*,(.*)`, sodium))[0]
+		if !(math.Abs(plotted-truth) <= 0.15 && math.Abs(plotted-predicted) <= 1e-5) {
+			t.Errorf("at %d the plot has %v and predict %v, want both near %v", sodium, plotted, predicted, truth)
+		}
+	}
+}
+
+func TestAFindingStandsBesideTheFirstFigureButNotOverSSH(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	w := newWorkspace(t, "guide")
+	w.writeValley()
+	w.startTestnet(threeTables + " --outcome ill --scheme shamir --rounds 2")
+	name := w.latestStudy("testnet/chur", 1)
+	w.run(exitOK, "study watch --home testnet/chur "+name)
+	figuresAfter(t, w.run(exitOK, "study results --home testnet/chur "+name), `AUC .*\nOnly for this hospital.*\n  Glucose is typically ([\d.]+) here`)
+
+	var printed strings.Builder
+	remote := &app{stdout: &printed, stderr: &printed, remote: true}
+	r, err := studyResults(t.Context(), remote, &studyFlags{home: filepath.Join(w.dir, "testnet/chur")}, name, false)
+	require.NoError(t, err)
+	if r.LocalFit != nil || strings.Contains(printed.String(), "typically") {
+		t.Errorf("over ssh there are the findings %q, and:\n%s", r.LocalFit, &printed)
+	}
+}
