@@ -8,3 +8,6 @@ func draftedAs090(release string) bool { return sharedOneDraw(release) || releas
 func draftedAs0110(release string) bool {
 	return draftedAs090(release) || release == "0.10.0" || release == "0.11.0"
 }
+
+// draftedAs0120 reports whether the sweeps of a release paired similar headers by position, and took every limit for its value.
+func draftedAs0120(release string) bool { return draftedAs0110(release) || release == "0.12.0" }

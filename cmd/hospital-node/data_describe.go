@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -120,6 +121,9 @@ func describeData(ctx context.Context, _ *app, f *dataDescribeFlags) (*dataDescr
 		return nil, &usageError{err}
 	}
 	if err := m.In(f.out); err != nil {
+		return nil, err
+	}
+	if err := withholdRefused(m, cmp.Or(f.home, f.out)); err != nil { // people also name their home with --out
 		return nil, err
 	}
 

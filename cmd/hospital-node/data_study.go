@@ -12,6 +12,8 @@ import (
 	"consilium/internal/base/account"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
+	"consilium/internal/model/outcome"
+	"consilium/internal/testnet/studytext"
 	"consilium/model/table"
 	"consilium/node/proposal"
 	"consilium/node/service"
@@ -81,6 +83,7 @@ func describeForStudy(ctx context.Context, a *app, f *dataDescribeFlags) (*dataD
 	if task := s.ModelTask(); task != nil {
 		m = task.Mapping(m)
 	}
+	m.Options.Training = outcome.TrainingOf(studytext.InOrder(s.Analysis), used)
 	draft, err := table.Describe(ctx, m, d)
 	if err != nil {
 		return nil, &usageError{err}

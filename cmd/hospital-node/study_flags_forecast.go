@@ -95,7 +95,7 @@ func (d *design) withNamedEvent(ctx context.Context, hospitals []*table.Mapping,
 
 	named := d.asProposal()
 	var binary *table.Variable
-	if binary, named.outcome = d.resolved.outcomeWithEvent(1); binary == nil {
+	if binary, named.term = d.resolved.outcomeWithEvent(1); binary == nil {
 		return f
 	}
 	if again := named.forecast(ctx, hospitals); again.Refusal == nil {

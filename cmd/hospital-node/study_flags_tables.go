@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"consilium/internal/model/outcome"
 	"consilium/internal/testnet/cohort"
 	"consilium/internal/testnet/studytext"
 	"consilium/model/table"
@@ -42,16 +43,39 @@ func (d *design) readTables(ctx context.Context, names []string) (c *cohort.Coho
 }
 
 func (d *design) asked(names []string) cohort.Asked {
-	return cohort.Asked{
+	asked := cohort.Asked{
 		Variables: names,
 		Questions: d.calls(),
 		Levels:    d.demo.Levels,
 		Complete:  studytext.Complete(d.complete),
 		Split:     d.split,
 		Seed:      d.seed,
+		Loaded:    d.loaded,
 
-		AsRelease0110: d.draftsAs0110,
+		// Stored calls of an inequality have the draft's own names.
+		KeepsNames: d.kind == outcomeKind && outcome.IsInequality(d.outcomeExpr()),
 	}
+	return d.askedAsReleased(asked)
+}
+
+// readOutcomeFromTables reads --outcome by the headers of a rehearsal's tables. Reading their cells reports what is wrong with the files.
+func (d *design) readOutcomeFromTables(ctx context.Context) {
+	if !d.needsHeaders() || len(d.tables) == 0 {
+		return
+	}
+
+	var headers []string
+	if given, err := table.ReadDictionary(d.keys.Dictionary); err == nil {
+		headers = headersOf(given)
+	}
+	d.loaded = map[string][]byte{}
+	for _, file := range d.tables {
+		if m, err := table.MappingOf(file); err == nil {
+			headers = append(headers, cohort.Headers(ctx, m)...)
+			d.loaded[file] = m.Options.Loaded
+		}
+	}
+	d.readOutcome(headers)
 }
 
 // unknownNames returns the names in the questions that may stand for columns, but are no variables of a dictionary.
@@ -75,7 +99,10 @@ func (d *design) respellColumns(ctx context.Context) error {
 		return nil
 	}
 
-	c, _, err := d.readTables(ctx, slices.DeleteFunc(names, isColumn))
+	c, data, err := d.readTables(ctx, slices.DeleteFunc(slices.Clone(names), isColumn))
+	if err == nil {
+		err = cohort.CheckTwins(c.Dictionary, data.leftOut, names)
+	}
 	if err != nil {
 		return err
 	}
@@ -84,7 +111,7 @@ func (d *design) respellColumns(ctx context.Context) error {
 	}
 	d.respellComplete(c.Dictionary)
 	if d.kind == outcomeKind {
-		d.outcome = studytext.Respell(d.outcomeTerm(), c.Dictionary, isColumn)
+		d.term = studytext.Respell(d.outcomeTerm(), c.Dictionary, isColumn)
 	}
 	return nil
 }

@@ -11,9 +11,11 @@ import (
 	"consilium/internal/base/words"
 	"consilium/internal/model/outcome"
 	"consilium/internal/node/catalogue"
+	"consilium/internal/node/mappings"
 	"consilium/internal/node/snapshot"
 	"consilium/internal/testnet/cohort"
 	"consilium/model/table"
+	"consilium/node/policy"
 	"consilium/node/service"
 	"consilium/node/tables"
 )
@@ -49,7 +51,14 @@ func readDictionaryFile(file string) ([]byte, error) {
 
 // draftDictionary drafts a dictionary from one hospital's table. Its names are in lower case, unless it keeps the columns' spelling.
 func (d *design) draftDictionary(ctx context.Context, own table.Mapping, keepsSpelling bool) (proposedDictionary, error) {
+	if d.needsHeaders() {
+		d.readOutcome(cohort.Headers(ctx, &own))
+	}
+
+	given := own.Options
 	own.Options = outcome.DraftOptions(d.calls())
+	own.Options.Loaded = given.Loaded
+	own.Options.Refuses = given.Refuses
 	own.Options.KeepsSpelling = keepsSpelling
 	own.Options.Named = cohort.NamesIn(d.calls())
 	own.Options.LeavesMargin = d.epsilon == 0
@@ -105,7 +114,20 @@ func (p *flagProposal) draftFromTable(ctx context.Context, keepsSpelling bool) (
 		err = fmt.Errorf("%s needs a dictionary, or a table to draft it from: %w", kindLabels[p.design.kind], err)
 		return proposedDictionary{}, &usageError{err}
 	}
+	if err := withholdRefused(own, p.home); err != nil {
+		return proposedDictionary{}, err
+	}
 	return p.design.draftDictionary(ctx, *own, keepsSpelling)
+}
+
+// withholdRefused keeps the columns that a home's policy.toml refuses out of a table's draft.
+func withholdRefused(m *table.Mapping, home string) error {
+	rules, err := policy.Of(home)
+	if err != nil {
+		return &usageError{err}
+	}
+	m.Options.Refuses = mappings.Refuses(m, rules.RefusedVariables)
+	return nil
 }
 
 // addOwnColumns returns the dictionary with a drafted variable for each column of the hospital's table that the questions name in vain. It

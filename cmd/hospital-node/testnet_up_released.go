@@ -5,16 +5,19 @@ import (
 	"context"
 	"path/filepath"
 	"slices"
+	"strings"
 
+	"consilium/internal/model/outcome"
 	"consilium/internal/node/catalogue"
 	"consilium/internal/testnet/cohort"
+	"consilium/internal/testnet/studytext"
 	"consilium/node"
 )
 
-// This file serves the testnets of releases up to 0.11.0, which took some codes for quantities and some people's names for levels. A
-// testnet recognises its command by the study's files, so the dictionary has to be drafted as it was then.
+// This file serves the testnets of releases up to 0.12.0, whose drafts differ for some tables. A testnet recognises its command by the
+// study's files, so the dictionary has to be drafted as it was then.
 
-// keepEarlierDraft makes the flags draft as those releases did, if the testnet has a study with the resulting dictionary.
+// keepEarlierDraft makes the flags draft as one of those releases did, if the testnet has a study with the resulting dictionary.
 func (f *upFlags) keepEarlierDraft(ctx context.Context) {
 	rosters, _ := filepath.Glob(filepath.Join(f.Dir, "*", node.RosterFile)) // a malformed pattern finds none
 	if rosters == nil || f.design.withoutDraft() != "" {
@@ -26,15 +29,42 @@ func (f *upFlags) keepEarlierDraft(ctx context.Context) {
 	if err != nil {
 		return
 	}
-	earlier := f.design
-	earlier.draftsAs0110 = true
-	c, _, err := earlier.readTables(ctx, cohort.NamesIn(earlier.calls()))
-	if err != nil {
-		return
+	for _, release := range []outcome.Release{outcome.Current, outcome.Release0120, outcome.Release0110} {
+		dictionary := f.design.draftAs(ctx, release)
+		hasDictionary := func(e *catalogue.Entry) bool {
+			return bytes.Equal(e.Study.Proposal.Files[e.Study.Spec.Dictionary], dictionary)
+		}
+		if dictionary != nil && slices.ContainsFunc(studies.Entries, hasDictionary) {
+			f.design.draftsAs = release
+			return
+		}
+	}
+}
+
+// draftAs returns the dictionary that a release has drafted for the flags, or nil.
+func (d design) draftAs(ctx context.Context, release outcome.Release) []byte {
+	d.draftsAs = release
+	d.questions = slices.Clone(d.questions)
+	d.complete = slices.Clone(d.complete)
+	if d.respellColumns(ctx) != nil {
+		return nil
 	}
 
-	dictionary, err := c.SourceDictionary()
-	f.design.draftsAs0110 = err == nil && slices.ContainsFunc(studies.Entries, func(e *catalogue.Entry) bool {
-		return bytes.Equal(e.Study.Proposal.Files[e.Study.Spec.Dictionary], dictionary)
-	})
+	c, _, err := d.readTables(ctx, cohort.NamesIn(d.calls()))
+	if err != nil {
+		return nil
+	}
+	dictionary, _ := c.SourceDictionary()
+	return dictionary
+}
+
+// askedAsReleased returns what the release of d.draftsAs has told the reader. It took an inequality for a name until the tables were read.
+func (d *design) askedAsReleased(asked cohort.Asked) cohort.Asked {
+	asked.AsRelease0110 = d.draftsAs == outcome.Release0110
+	asked.AsRelease0120 = d.draftsAs != outcome.Current
+	if asked.AsRelease0120 && asked.KeepsNames {
+		asked.Questions = []string{strings.Replace(asked.Questions[0], d.outcomeTerm(), studytext.Name(d.outcomeTerm()), 1)}
+		asked.Variables = cohort.NamesIn(asked.Questions)
+	}
+	return asked
 }

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"consilium/internal/model/outcome"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/testnet"
@@ -14,9 +15,14 @@ func TestATestnetKeepsTheDraftOfItsRelease(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
+	// Release 0.11.0 has made a number of the codes, and 0.12.0 a category although the outcome compares them.
+	line := writeTables(t, bySite("admission_type", func(_, row int) any { return 1 + row%6 })) + "--split site --rounds 2 --outcome "
+	checkResumedDraft(t, outcome.Release0110, line+"died")
+	checkResumedDraft(t, outcome.Release0120, line+"'admission_type != 1'")
+}
+
+func checkResumedDraft(t *testing.T, release outcome.Release, line string) {
 	w := newWorkspace(t, "guide")
-	tables := writeTables(t, bySite("admission_type", func(_, row int) any { return 1 + row%6 }))
-	line := tables + "--split site --outcome died --rounds 2"
 	draft := func(f *upFlags) string {
 		t.Helper()
 		dictionary, _, err := f.readDictionary(t.Context(), &app{stdout: io.Discard, stderr: io.Discard})
@@ -29,9 +35,8 @@ func TestATestnetKeepsTheDraftOfItsRelease(t *testing.T) {
 		return &upFlags{Playground: testnet.Playground{Dir: filepath.Join(w.dir, dir)}, design: *d}
 	}
 
-	// Release 0.11.0 has made a number of the codes.
 	earlier := flags("none")
-	earlier.design.draftsAs0110 = true
+	earlier.design.draftsAs = release
 	released := draft(earlier)
 	if draft(flags("none")) == released {
 		t.Fatalf("a new testnet gets the dictionary\n%s", released)

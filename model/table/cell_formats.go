@@ -21,6 +21,7 @@ type cellFormats struct {
 	ambiguousMark   byte      // the mark in the ambiguous numbers
 	ambiguousSample []float64 // the first of them, with that mark read as the decimal mark
 	belowThousand   int       // whole numbers below 1000, as they occur beside 1.200 and 12.300
+	isThousands     bool      // in a draft: the same column of another table has only whole numbers from 1000 on
 }
 
 // formatSampleSize is the number of cells that show how all are written. A later cell that is written differently does not fit.
@@ -233,18 +234,17 @@ func (l *cellFormats) decimalMarkFor(least, most float64, expected byte) byte {
 	return expected
 }
 
-// hasThreeDecimals reports whether numbers have three decimals, such as 7.380 and 7.412, and are not thousands. Thousands differ
-// more, and some numbers among them are below 1000.
-func (l *cellFormats) hasThreeDecimals() bool {
-	if len(l.ambiguousSample) == 0 || l.belowThousand > 0 {
+// hasThreeDecimals reports whether numbers have three decimals, such as 7.380 and 7.412, and are not thousands. Thousands differ by
+// a larger ratio than a pH or a specific gravity does, and some numbers among them are below 1000.
+func (l *cellFormats) hasThreeDecimals(maxRatio float64) bool {
+	if len(l.ambiguousSample) == 0 || l.belowThousand > 0 || l.isThousands {
 		return false
 	}
 	least, most := l.ambiguousSample[0], l.ambiguousSample[0]
 	for _, x := range l.ambiguousSample {
 		least, most = min(least, x), max(most, x)
 	}
-	// Values within a factor of 1.5 of each other are typical of a pH or a specific gravity.
-	return least > 0 && most < 1.5*least
+	return least > 0 && most < maxRatio*least
 }
 
 // dateOrder returns the order of dates, or 0 if no cell shows it.

@@ -65,6 +65,10 @@ var hyphen = strings.NewReplacer("\u2212", "-", "\u2013", "-", "\uff0d", "-")
 
 // parseLongNumber reads numbers that parseNumber cannot: with groups, exponents or many digits.
 func parseLongNumber(cell []byte, mark byte) (float64, bool) {
+	if !hasDigit(cell) {
+		return 0, false
+	}
+
 	text := hyphen.Replace(string(cell))
 	mantissa := text
 	exponent := ""

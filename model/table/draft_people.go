@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"consilium/internal/model/heading"
 )
 
 // This file recognises the columns of people's names. Many patients may share a family name or a physician, so the rule that 5 patients
@@ -56,7 +58,7 @@ func (p *profile) holdsNames(levels []string) bool {
 		return 2*len(others) < len(levels)
 	}
 	isFlag := !slices.ContainsFunc(levels, func(level string) bool { return !isWordOf(yesOrNo, []byte(level)) })
-	header := headerWords(p.name)
+	header := heading.Words(p.name)
 	plain := strings.Join(header, "")
 	separated := strings.Join(header, "_")
 

@@ -33,7 +33,7 @@ func (d *drafter) setRange(v *Variable, opened []*loader) bool {
 
 	// The values have been read already, so the codes that turn out to mean missing are blanked here.
 	values = append(values, d.limits[v.Name]...)
-	gone, asked := v.setRangeOf(values, d.unattended, d.options.LeavesMargin && !areCodes(values))
+	gone, asked := v.setRangeOf(spreadOf(values, d.magnitudeOf(values)), d.unattended, d.options.LeavesMargin && !areCodes(values))
 	for _, o := range opened {
 		for i, in := 0, o.byName[v.Name].plain; len(gone) > 0 && in != nil && i < len(in.values); i++ {
 			if slices.Contains(gone, in.values[i]) {
@@ -138,6 +138,7 @@ func (d *drafter) setDateRange(v *Variable, opened []*loader) bool {
 // must not stretch the range if they turn out to mean missing.
 type spread struct {
 	least, most float64
+	magnitude   float64         // a millionth of it is taken for an error of rounding
 	decimals    int             // that the values need; 7 stands for more than 6
 	some        []float64       // a sample of the values, for the median
 	codes       map[float64]int // how often 0 and each of missingCodes occur
@@ -145,13 +146,28 @@ type spread struct {
 
 func (s *spread) add(x float64) {
 	s.least, s.most = min(s.least, x), max(s.most, x)
-	for s.decimals < 7 && math.Abs(x*powersOfTen[s.decimals]-math.Round(x*powersOfTen[s.decimals])) > 1e-6 {
+	for s.decimals < 7 && math.Abs(x*powersOfTen[s.decimals]-math.Round(x*powersOfTen[s.decimals])) > 1e-6*s.magnitude {
 		s.decimals++
 	}
 }
 
-func spreadOf(values []float64) *spread {
-	s := &spread{least: math.Inf(1), most: math.Inf(-1), codes: map[float64]int{}}
+// magnitudeOf returns the power of ten above a column's values if they are all tiny, and otherwise 1.
+func (d *drafter) magnitudeOf(values []float64) float64 {
+	largest := 0.0
+	for _, x := range values {
+		if math.Abs(x) > largest && !slices.Contains(missingCodes, x) {
+			largest = math.Abs(x)
+		}
+	}
+
+	if largest == 0 || largest > 1e-3 || d.options.AsRelease0120 {
+		return 1
+	}
+	return math.Pow10(int(math.Ceil(math.Log10(largest))))
+}
+
+func spreadOf(values []float64, magnitude float64) *spread {
+	s := &spread{least: math.Inf(1), most: math.Inf(-1), magnitude: magnitude, codes: map[float64]int{}}
 	every := 1 + len(values)/10_000
 	for i, x := range values {
 		switch {
@@ -205,8 +221,7 @@ func areCodes(values []float64) bool {
 //
 // gone has the codes that are far from all other values and so mean missing. asked has such codes that stay values until a person
 // decides: always 0 and −1, and all of them if keeps is set, as it is for an unattended draft.
-func (v *Variable) setRangeOf(values []float64, keeps, leavesMargin bool) (gone []float64, asked []string) {
-	s := spreadOf(values)
+func (v *Variable) setRangeOf(s *spread, keeps, leavesMargin bool) (gone []float64, asked []string) {
 	least := s.least
 	most := s.most
 	decimals := s.decimals
@@ -242,6 +257,9 @@ func (v *Variable) setRangeOf(values []float64, keeps, leavesMargin bool) (gone 
 	}
 
 	step := 1 / powersOfTen[decimals]
+	if decimals == 7 {
+		step *= s.magnitude
+	}
 	v.Range = widen(least, most, 0, step)
 	if leavesMargin {
 		v.Range = withMargin(least, most, step, s.least >= 0)

@@ -7,11 +7,11 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"consilium/internal/base/strict"
+	"consilium/internal/model/heading"
 	"consilium/model/formula"
 )
 
-// This file has the vocabulary from which drafts and hints are made: words for missing values, synonyms of levels and of columns, and
+// This file has the vocabulary from which drafts and hints are made: words for missing values, synonyms of levels, and
 // conversions of units. No number or level is read by it until a suggestion stands in a dictionary or a table.toml.
 
 // missingWords are ways to write that a value was not measured. Some are also values, such as pain "none".
@@ -92,22 +92,8 @@ var valueSynonyms = [][]string{
 	strings.Fields("alive lebt lebend vivant living"),
 }
 
-// columnSynonyms lists names of columns with the same meaning.
-var columnSynonyms = [][]string{
-	strings.Fields("age alter âge eta età edad leeftijd lebensalter"),
-	strings.Fields("sex gender geschlecht sexe sesso sexo geslacht"),
-	strings.Fields("height größe groesse körpergröße taille altezza lengte"),
-	strings.Fields("weight gewicht körpergewicht poids peso"),
-	strings.Fields("diagnosis diagnose diagnostic diagnosi"),
-	strings.Fields("smoker smoking raucher rauchen fumeur fumatore roker"),
-	strings.Fields("days los stay liegedauer verweildauer liegetage aufenthaltsdauer"),
-	strings.Fields("readmitted readmission wiederaufnahme réadmission"),
-	strings.Fields("died dead death tod verstorben gestorben décès"),
-	strings.Fields("glucose glukose blutzucker glycémie"),
-}
-
-func areSynonyms(a, b string, same [][]string) bool {
-	return strings.EqualFold(a, b) || slices.ContainsFunc(same, func(words []string) bool {
+func areSynonyms(a, b string) bool {
+	return strings.EqualFold(a, b) || slices.ContainsFunc(valueSynonyms, func(words []string) bool {
 		return slices.Contains(words, strings.ToLower(a)) && slices.Contains(words, strings.ToLower(b))
 	})
 }
@@ -115,13 +101,13 @@ func areSynonyms(a, b string, same [][]string) bool {
 // likelyLevel returns the level that a text probably means, or "…".
 func likelyLevel(text string, levels []string) string {
 	for _, level := range levels {
-		if areSynonyms(text, level, valueSynonyms) {
+		if areSynonyms(text, level) {
 			return level
 		}
 	}
 	for _, word := range wordPattern.FindAllString(text, -1) {
 		// A text such as "sonstige Ursache" probably belongs to the level other.
-		if len(levels) > 2 && len(word) > 3 && slices.Contains(levels, "other") && areSynonyms(word, "other", valueSynonyms) {
+		if len(levels) > 2 && len(word) > 3 && slices.Contains(levels, "other") && areSynonyms(word, "other") {
 			return "other"
 		}
 	}
@@ -129,28 +115,6 @@ func likelyLevel(text string, levels []string) string {
 }
 
 var wordPattern = regexp.MustCompile(`[\pL\pM\pN]+`)
-
-// likelyColumn returns the column that probably belongs to a variable, or -1.
-func likelyColumn(name string, v *Variable, columns []string) int {
-	called := []string{name}
-	if v != nil && v.Label != "" {
-		called = append(called, v.Label)
-	}
-	for _, call := range called {
-		for at, column := range columns {
-			first := wordPattern.FindString(column)
-			if first != "" && (strings.EqualFold(call, column) || areSynonyms(first, call, columnSynonyms)) {
-				return at
-			}
-		}
-	}
-	for at, column := range columns {
-		if strict.Nearest(strings.ToLower(column), []string{strings.ToLower(name)}) != "" && len(name) > 3 {
-			return at
-		}
-	}
-	return -1
-}
 
 // unit is a conversion: to = from·times + plus.
 type unit struct {
@@ -190,11 +154,10 @@ var units = []unit{
 
 // likelyUnit returns the unit in which nine of ten values would be in range, or nil.
 func likelyUnit(v *Variable, values []float64) *unit {
-	name := strings.ToLower(v.Name + " " + v.Label)
 	values = slices.DeleteFunc(slices.Clone(values), func(x float64) bool { return slices.Contains(missingCodes, x) })
 	for i := range units {
 		u := &units[i]
-		if u.to != strings.ToLower(v.Unit) || !strings.Contains(name, u.of) {
+		if !u.gives(v) {
 			continue
 		}
 		fit := 0
@@ -208,6 +171,22 @@ func likelyUnit(v *Variable, values []float64) *unit {
 		}
 	}
 	return nil
+}
+
+// gives reports whether the conversion ends in a variable's unit.
+func (u *unit) gives(v *Variable) bool {
+	return u.to == strings.ToLower(v.Unit) && strings.Contains(strings.ToLower(v.Name+" "+v.Label), u.of)
+}
+
+// knownConversion returns the expression that converts a column from the unit in its header to that of a variable, or "".
+func knownConversion(v *Variable, header string) string {
+	_, from := heading.LabelAndUnit(header)
+	for _, u := range units {
+		if v != nil && u.gives(v) && heading.SameUnit(u.from, from) {
+			return u.convert(header)
+		}
+	}
+	return ""
 }
 
 // convert returns the expression for table.toml that converts a column, such as Glucose / 18.016.

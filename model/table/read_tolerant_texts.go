@@ -53,7 +53,7 @@ func (o *loader) tolerateFindings() {
 // hasSynonymOf reports whether one of the texts that five patients share is known to mean a level, as "ja" means "yes".
 func (p proposal) hasSynonymOf(levels []string) bool {
 	for text, level := range p.recode {
-		if slices.Contains(levels, level) && areSynonyms(text, level, valueSynonyms) {
+		if slices.Contains(levels, level) && areSynonyms(text, level) {
 			return true
 		}
 	}

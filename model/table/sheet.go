@@ -49,6 +49,8 @@ type sheet struct {
 	sharers  *patientIndex // counts the patients who share a text; it differs from patients only in a listing
 	findings []Finding     // about the file as a whole
 
+	recordNumbers []*recordNumber
+
 	classes  []*class        // of a listing
 	doubtful map[string]bool // folded names of those classes that could be patients
 	listing  *folder.Listing // nil unless a folder has just been listed

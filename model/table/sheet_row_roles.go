@@ -45,6 +45,7 @@ func (s *sheet) classifyRows(m *Mapping) error {
 	if err != nil {
 		return err
 	}
+	s.recordNumbers = s.recordNumberCandidates()
 
 	// Whether a row is a total or a remark shows only in comparison with the others. So this pass gives provisional roles, and keeps the
 	// suspects and the positions of the last rows for markSummaries.
@@ -69,6 +70,9 @@ func (s *sheet) classifyRows(m *Mapping) error {
 		s.roles = append(s.roles, role)
 		s.lines = append(s.lines, int32(line))
 		for _, c := range candidates {
+			c.add(cells)
+		}
+		for _, c := range s.recordNumbers {
 			c.add(cells)
 		}
 		if role != roleCounted {

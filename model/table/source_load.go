@@ -27,6 +27,9 @@ const (
 // Load returns the table's text from the file, or from the command's output. The command's standard error goes to that of this
 // program.
 func (m *Mapping) Load(ctx context.Context) ([]byte, error) {
+	if m.Options.Loaded != nil {
+		return m.Options.Loaded, nil
+	}
 	if len(m.Command) > 0 {
 		return m.run(ctx)
 	}

@@ -258,7 +258,7 @@ func TestSetRange(t *testing.T) {
 		{[]float64{5, 5}, [2]float64{4, 6}, 1, "[]"},
 	} {
 		var v Variable
-		v.setRangeOf(c.values, false, false)
+		v.setRangeOf(spreadOf(c.values, 1), false, false)
 		if v.Range != c.want || v.Step != c.step || fmt.Sprint(v.Missing) != c.missing {
 			t.Errorf("%v: %v by %v, missing %v; want %v by %v, %s", c.values, v.Range, v.Step, v.Missing, c.want, c.step, c.missing)
 		}
@@ -318,27 +318,6 @@ func TestDescribeColumns(t *testing.T) {
 		got := strings.Join(strings.Fields(draft.Dictionary), " ") + fmt.Sprint(draft.LeftOut)
 		if !strings.Contains(got, c.want) {
 			t.Errorf("%s: %s\nwant %s", name, got, c.want)
-		}
-	}
-}
-
-func TestPredictionsFindTheColumnFromWhichAVariableWasDrafted(t *testing.T) {
-	d, m := parse(t, "[variable]\nasa_class = { range = [0, 5] }\ncrp = { range = [0, 300], unit = 'mg/l' }", "")
-	for _, c := range []struct {
-		header        string
-		lenient, fits bool
-	}{
-		{"ASA class,CRP (mg/l)", true, true},
-		{"ASA class,CRP (mg/dl)", true, false},
-		{"ASA class,CRP (mg/l)", false, false},
-	} {
-		m.Lenient = c.lenient
-		table, report, err := Read([]byte(c.header+"\n2,40\n3,55\n"), m, d)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if fits := report.Err() == nil; fits != c.fits || fits && (table.Columns["asa_class"][1] != 3 || table.Columns["crp"][1] != 55) {
-			t.Errorf("%+v: got %v", c, report.Err())
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"consilium/internal/base/words"
+	"consilium/internal/model/heading"
 )
 
 // Parts that excelize looks for under these names only.
@@ -53,7 +54,7 @@ func openWorkbook(data []byte, m *Mapping, d *Dictionary) (s *sheet, err error) 
 	g.exactTexts = m.Stored == BegunEarlier
 
 	s = g.sheet()
-	s.encoding = "Excel workbook, sheet " + oneLine(name)
+	s.encoding = "Excel workbook, sheet " + heading.OneLine(name)
 	s.findings = findings
 	if err := s.readNames(m); err != nil && len(g.uncomputed) > 0 {
 		return nil, fmt.Errorf("%w; its formulas were never computed: %s", err, computeFormulas)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"consilium/internal/base/words"
 	"consilium/internal/model/holdout"
@@ -99,7 +100,7 @@ func (task) about(j *Job) (all []string) {
 	if j.Fit != nil {
 		for _, f := range j.Fit.Findings {
 			if f.Implausible {
-				all = append(all, fmt.Sprintf("WARNING: %s %s; %s", f.Variable, f.Message, f.Hint))
+				all = append(all, fmt.Sprintf("WARNING: %s; %s", strings.TrimSpace(f.Variable+" "+f.Message), f.Hint))
 			}
 		}
 	}

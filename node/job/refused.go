@@ -2,7 +2,6 @@ package job
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"consilium/internal/node/mappings"
@@ -25,10 +24,7 @@ func (j *Job) checkRefusedVariables() error {
 	if j.FindsData() {
 		return rules.Reads("its program finds its data by itself, and so could read a variable that is refused here")
 	}
-	refused := j.withMappedColumns(rules.RefusedVariables)
-	isRefused := func(name string) bool {
-		return slices.ContainsFunc(refused, func(r string) bool { return mappings.SameName(r, name) })
-	}
+	isRefused := mappings.Refuses(j.mappingRead(), rules.RefusedVariables)
 	for _, name := range j.namesRead() {
 		if isRefused(name) || slices.ContainsFunc(j.columnsOf(name), isRefused) {
 			return rules.Reads(fmt.Sprintf("it reads %s, which is refused here", name))
@@ -61,27 +57,11 @@ func (j *Job) columnsOf(name string) []string {
 	return j.Fit.ColumnsOf(name)
 }
 
-// withMappedColumns adds the column of each refused variable that table.toml takes from a single one. A study could otherwise read
-// that column under its own header.
-func (j *Job) withMappedColumns(refused []string) []string {
+// mappingRead returns the mapping of the table, or an empty one if the table could not be read.
+func (j *Job) mappingRead() *table.Mapping {
 	m, err := j.Table.Mapping()
 	if j.Fit == nil || err != nil {
-		return refused
+		return &table.Mapping{}
 	}
-
-	all := slices.Clone(refused)
-	for _, variable := range slices.Sorted(maps.Keys(m.Column)) {
-		if slices.ContainsFunc(refused, func(r string) bool { return mappings.SameName(r, variable) }) {
-			all = append(all, soleColumn(m, variable))
-		}
-	}
-	return all
-}
-
-// soleColumn returns the only name in a variable's entry in table.toml, or else the entry itself, which may be a header.
-func soleColumn(m *table.Mapping, variable string) string {
-	if inputs := mappings.Inputs(m, variable, nil); len(inputs) == 1 {
-		return inputs[0]
-	}
-	return m.Column[variable]
+	return m
 }

@@ -50,21 +50,38 @@ func countRepeated(j *job.Job) (used, all int) {
 	return j.Counts.Used, j.Counts.Patients
 }
 
-// describeImplausible names values in this hospital's table that look like a code for "not measured".
+// describeImplausible names values in this hospital's table that look like a code for "not measured", or like patients' numbers.
 func describeImplausible(j *job.Job) (sentences []string) {
 	if j.Fit == nil {
 		return nil
 	}
 
 	for _, f := range j.Fit.Findings {
-		if f.Implausible {
+		if f.Implausible && f.Variable != "" {
 			sentences = append(sentences, fmt.Sprintf("%s %s.", words.Capital(labelOf(j.Study, f.Variable)), f.Message))
 		}
 	}
 	if sentences != nil {
 		sentences = append(sentences, "If that means “not measured”, the results will be wrong. Ask your data team before you approve.")
 	}
-	return sentences
+	return append(sentences, describeRecordNumbers(j)...)
+}
+
+// describeRecordNumbers names the columns by which this hospital's table may have fewer patients than the study counts.
+func describeRecordNumbers(j *job.Job) (sentences []string) {
+	for _, f := range j.Fit.Findings {
+		if f.Implausible && f.Variable == "" {
+			sentences = append(sentences, words.Capital(f.Message)+".", words.Capital(f.Hint)+", and import the table again.")
+		}
+	}
+
+	switch {
+	case sentences == nil:
+		return nil
+	case j.Study.Privacy != nil:
+		return append(sentences, "Otherwise the noise (ε) protects each row, and not each person.")
+	}
+	return append(sentences, "Otherwise a person with several rows counts as several patients.")
 }
 
 // describeOutOfRange warns of this hospital's values outside a study's ranges, and says how to get wider ones.

@@ -36,6 +36,8 @@ type Table struct {
 	seen *table.Mapping // of a table that is only checked, of which there is no copy
 	// begunEarlier says that the table was found for a study that a release up to 0.2.0 began.
 	begunEarlier bool
+	// begunBy0120 says the same of a release up to 0.12.0.
+	begunBy0120 bool
 }
 
 // Rows returns the file with the rows, as they came. It returns "" for the output of a command or a folder of which no copy is kept.
@@ -61,6 +63,7 @@ func (t Table) Mapping() (*table.Mapping, error) {
 		return nil, err
 	}
 	m.Files = t.Cut.Files
+	m.Options.AsRelease0120 = t.begunBy0120
 	m.Stored = t.storage()
 	// The copy replaces the source that table.toml names. Release 0.1.0 wrote cutRows itself, and always in UTF-8.
 	m.File = t.File
@@ -267,6 +270,9 @@ const tableFile = "table"
 // readerFile, beside it, exists if a release after 0.2.0 began the study.
 const readerFile = "table-reader"
 
+// studyReader is the content of readerFile: the version of the rules by which columns are found. It was 1 up to release 0.12.0.
+const studyReader = "2"
+
 // For returns the snapshot that a study began with, given the study's folder. A study that has not begun gets a snapshot of file, or
 // else the home's current one.
 func For(ctx context.Context, home, study, file string) (t Table, began bool, err error) {
@@ -279,8 +285,9 @@ func For(ctx context.Context, home, study, file string) (t Table, began bool, er
 		} else if err != nil {
 			err = fmt.Errorf("the copy of the table that this study began with: %w", err)
 		}
-		_, absent := os.Stat(filepath.Join(study, readerFile))
+		reader, absent := os.ReadFile(filepath.Join(study, readerFile))
 		t.begunEarlier = absent != nil
+		t.begunBy0120 = t.begunEarlier || string(reader) == "1"
 		return t, true, err
 	case !errors.Is(err, fs.ErrNotExist):
 		return t, false, err
@@ -345,7 +352,7 @@ func (t Table) Begin(study string) error {
 
 	// Only a new study gets readerFile. One that an earlier release began has to stay recognisable by its absence.
 	if _, err := os.Stat(filepath.Join(study, tableFile)); errors.Is(err, fs.ErrNotExist) {
-		if err := durable.WriteFile(filepath.Join(study, readerFile), fmt.Append(nil, currentReader), 0o600); err != nil {
+		if err := durable.WriteFile(filepath.Join(study, readerFile), []byte(studyReader), 0o600); err != nil {
 			return err
 		}
 	}

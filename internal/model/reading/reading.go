@@ -5,6 +5,8 @@ package reading
 type Options struct {
 	// Clip replaces a value outside its variable's range by the nearer end, before other variables are computed from it.
 	Clip bool
+	// Loaded has the bytes of a pipe or a command that has been read already.
+	Loaded []byte
 
 	// HasDot tells a draft that a question takes every variable as an input, as y ~ . does.
 	HasDot bool
@@ -19,6 +21,11 @@ type Options struct {
 	// AsRelease0110 tells a draft to miss the codes and the people's names that releases up to 0.11.0 missed, so that their saved runs
 	// and testnets get the same dictionary again.
 	AsRelease0110 bool
+	// AsRelease0120 pairs columns and drafts tiny numbers as releases up to 0.12.0 did, and asks for no decision on limits and codings. It
+	// is for their saved runs and testnets, and for the studies that they began.
+	AsRelease0120 bool
+	// Refuses tells a draft which columns must leave no trace in it. It may be nil.
+	Refuses func(header string) bool
 	// KeepsSpelling tells a draft to name variables exactly as their columns, where formulas allow that.
 	KeepsSpelling bool
 

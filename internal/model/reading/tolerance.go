@@ -37,10 +37,11 @@ const (
 	Code                 // a code such as 999 has become a gap
 	Dropped              // it has become a gap because most of the column is out of range
 	Recorded             // a number out of range stays, since only its rank or a comparison is used
+	Miscoded             // among new patients: Unknown, in a flag that seems to have another coding
 )
 
 // IsGap reports whether the value has become a gap.
-func (f Fate) IsGap() bool { return f == Unknown || f == Code || f == Dropped }
+func (f Fate) IsGap() bool { return f == Unknown || f == Code || f == Dropped || f == Miscoded }
 
 // IsSuspect reports whether many values with this fate suggest another unit, language or column.
 func (f Fate) IsSuspect() bool { return f == Nearest || f == Unknown || f == Dropped }

@@ -3,6 +3,7 @@ package cohort
 import (
 	"context"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -27,25 +28,29 @@ type Asked struct {
 	Population string
 	Complete   any  // the study's key of that name
 	Strict     bool // what a hospital would have to decide stops the answer, also where few patients have it
+	KeepsNames bool // a draft's variables are not renamed as the questions call them
+
+	Loaded map[string][]byte // by file, as in [reading.Options]
 
 	Split string // of a single table: COLUMN by its values, COLUMN:ALPHA by a Dirichlet distribution over them; empty: evenly
 	Seed  uint64 // of the split
 
 	// AsRelease090 drafts and splits as releases up to 0.9.0 did, so that the runs which they saved compute as before.
 	AsRelease090 bool
-	// AsRelease0110 is as in [reading.Options].
-	AsRelease0110 bool
+	// These are as in [reading.Options].
+	AsRelease0110, AsRelease0120 bool
 }
 
 // draftOptions returns what a draft needs to know about the questions. An outcome whose levels the user lists is left to
 // [Cohort.SetLevels].
 func (a Asked) draftOptions() reading.Options {
 	if a.AsRelease090 {
-		return reading.Options{AsRelease0110: true}
+		return reading.Options{AsRelease0110: true, AsRelease0120: true}
 	}
 
 	options := outcome.DraftOptions(a.Questions)
 	options.AsRelease0110 = a.AsRelease0110
+	options.AsRelease0120 = a.AsRelease0120
 	if a.AsRelease0110 && options.Training != nil {
 		options.Training.Events = nil
 	}
@@ -194,6 +199,24 @@ func CheckSplit(text string, tables int) error {
 	return nil
 }
 
+// Headers returns the headers of a table and the names in its table.toml. It leaves the bytes of a pipe or a command in the mapping, and any
+// error to the reading of the cells.
+func Headers(ctx context.Context, m *table.Mapping) []string {
+	data, err := m.Load(ctx)
+	if err != nil {
+		return nil
+	}
+	if !isPlainFile(m) && !m.IsListing() {
+		m.Options.Loaded = data
+	}
+
+	_, report, err := table.Read(data, m, &table.Dictionary{})
+	if err != nil {
+		return nil
+	}
+	return slices.AppendSeq(report.Unused, maps.Keys(m.Column))
+}
+
 // readFiles reads each file as one hospital's table. It also returns the columns that are no variables.
 func readFiles(ctx context.Context, dictionary string, files []string, asked Asked) (*Cohort, []table.LeftOut, error) {
 	var d *table.Dictionary
@@ -216,6 +239,7 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 		}
 		m.Asked = asked.Variables
 		m.Options = options
+		m.Options.Loaded = asked.Loaded[file]
 		m.Clusters = clusters
 		m.Offsets = offsetsOf(asked.Questions)
 		m.Inspect = asked.Variables == nil // no question reads a file
@@ -235,7 +259,7 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 	if d == nil {
 		c.markNumbers()
 		c.Drafted = Describe(c.Dictionary)
-		if err := c.renameAsAsked(asked.Variables, left, reports); err != nil {
+		if err := c.renameAsAsked(asked, left, reports); err != nil {
 			return nil, nil, err
 		}
 	} else {
@@ -244,14 +268,21 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 
 	subtracted := outcome.Subtracted(asked.Questions)
 	used := slices.DeleteFunc(slices.Clone(asked.Variables), func(name string) bool { return slices.Contains(subtracted, name) })
-	for _, r := range reports {
+	for i, name := range used {
+		if v := c.Dictionary.Called(name); v != nil && name != "." && name != "hospital" {
+			used[i] = v.Name
+		}
+	}
+	for i, r := range reports {
 		if used != nil {
 			r.About(c.Dictionary, used, asked.Population)
 		}
 		if !asked.Strict {
 			r.Overlook()
 		}
-		if err := r.Err(); err != nil {
+		if err := r.Err(); err != nil && options.Training != nil && mappings[i].File == files[i] {
+			return nil, nil, fmt.Errorf("%w.\nA rehearsal takes a table.toml in place of the table, if it also has file = %q", err, files[i])
+		} else if err != nil {
 			return nil, nil, err
 		}
 	}
@@ -286,8 +317,12 @@ func notes(reports []*table.Report, variables []string) (lines []string) {
 
 // renameAsAsked renames the variables of a drafted dictionary as the questions call them. Questions may use the columns' names in any
 // letter case. For a column that is no variable, the error gives the reason.
-func (c *Cohort) renameAsAsked(asked []string, left []table.LeftOut, reports []*table.Report) error {
-	for _, name := range asked {
+func (c *Cohort) renameAsAsked(asked Asked, left []table.LeftOut, reports []*table.Report) error {
+	if err := CheckTwins(c.Dictionary, left, asked.Variables); err != nil {
+		return err
+	}
+
+	for _, name := range asked.Variables {
 		if name == "hospital" || name == "." { // of strata(hospital) and y ~ .
 			continue
 		}
@@ -300,7 +335,7 @@ func (c *Cohort) renameAsAsked(asked []string, left []table.LeftOut, reports []*
 			continue // the question names what was probably meant
 		}
 
-		if v.Name == name {
+		if v.Name == name || asked.KeepsNames {
 			continue
 		}
 
@@ -311,7 +346,7 @@ func (c *Cohort) renameAsAsked(asked []string, left []table.LeftOut, reports []*
 			}
 		}
 
-		if slices.Contains(asked, v.Name) { // both are asked about
+		if slices.Contains(asked.Variables, v.Name) { // both are asked about
 			also := *v
 			also.Name = name
 			c.Dictionary.Variables = append(c.Dictionary.Variables, also)

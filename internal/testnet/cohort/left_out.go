@@ -6,8 +6,12 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/internal/model/heading"
+	"consilium/internal/testnet/input"
 	"consilium/model/table"
 )
+
+const isUnused = "the dictionary has no such variable"
 
 // UnusedColumns returns the columns of some tables for which their dictionary has no variable.
 func UnusedColumns(reports ...*table.Report) (left []table.LeftOut) {
@@ -16,7 +20,7 @@ func UnusedColumns(reports ...*table.Report) (left []table.LeftOut) {
 		columns = words.Add(columns, r.Unused...)
 	}
 	for _, column := range columns {
-		left = append(left, table.LeftOut{Column: column, Why: "the dictionary has no such variable"})
+		left = append(left, table.LeftOut{Column: column, Why: isUnused})
 	}
 	return left
 }
@@ -27,6 +31,9 @@ func FindLeftOut(left []table.LeftOut, name string) *table.LeftOut {
 		return strings.EqualFold(l.Column, name) || table.PlainName(l.Column, "_") == table.PlainName(name, "_")
 	})
 	if at < 0 {
+		at = slices.IndexFunc(left, func(l table.LeftOut) bool { return heading.VariableName(l.Column) == strings.ToLower(name) })
+	}
+	if at < 0 {
 		return nil
 	}
 	return &left[at]
@@ -36,6 +43,30 @@ func FindLeftOut(left []table.LeftOut, name string) *table.LeftOut {
 func CheckUsable(left []table.LeftOut, name string) error {
 	if l := FindLeftOut(left, name); l != nil {
 		return fmt.Errorf("column %q cannot be used as a variable: %s", l.Column, l.Why)
+	}
+	return nil
+}
+
+// CheckTwins returns an error if one of some names is the header of a column that was left out, and would find the variable of a similar
+// column instead, as "Pain (walking)" finds that of "Pain (at rest)".
+func CheckTwins(d *table.Dictionary, left []table.LeftOut, names []string) error {
+	for _, l := range left {
+		if !slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, l.Column) }) {
+			continue
+		}
+
+		v := d.Called(l.Column)
+		if v == nil {
+			continue
+		}
+
+		// A given dictionary may compute the variable, or take it from another column.
+		own := heading.Variable{Label: v.Label, Unit: v.Unit}.Heading()
+		typed := heading.Parse(l.Column)
+		isOther := l.Why != isUnused && own.Signs+own.Unit != typed.Signs+typed.Unit && !slices.Contains(names, v.Name)
+		if isOther || own.Contradicts(typed) {
+			return &input.Error{Cause: CheckUsable([]table.LeftOut{l}, l.Column)}
+		}
 	}
 	return nil
 }

@@ -71,11 +71,12 @@ func Mappings(ctx context.Context, dictionary string, files []string, hospitals 
 // run only once.
 func isTransient(file string) bool {
 	m, err := table.MappingOf(file)
-	if err != nil || len(m.Command) > 0 {
-		return true
-	}
+	return err != nil || !isPlainFile(m)
+}
+
+func isPlainFile(m *table.Mapping) bool {
 	info, err := os.Stat(m.Path())
-	return err != nil || !info.Mode().IsRegular()
+	return len(m.Command) == 0 && err == nil && info.Mode().IsRegular()
 }
 
 func splitFile(ctx context.Context, dir, dictionary, file string, hospitals int, about Asked) (*Parts, error) {

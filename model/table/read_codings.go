@@ -1,0 +1,92 @@
+package table
+
+import (
+	"fmt"
+	"slices"
+
+	"consilium/internal/model/na"
+	"consilium/internal/model/reading"
+)
+
+// A hospital that codes a flag 1 and 2, where the dictionary has 0 and 1, seems to have only an unknown level. But its 1 means no, and is
+// read as yes. Only a person knows what the codes mean.
+
+// checkCodings rewrites the finding on the unknown texts of each flag that seems to have other codes.
+func (o *loader) checkCodings() {
+	options := o.mapping.Options
+	if options.AsRelease0120 {
+		return
+	}
+
+	for i := range o.report.Findings {
+		f := &o.report.Findings[i]
+		t := o.byName[f.Variable]
+		if !f.unknownTexts || t.variable == nil || t.plain == nil {
+			continue
+		}
+		absent, own := t.otherCoding()
+		if own == nil {
+			continue
+		}
+
+		f.Decide = !o.report.lenient
+		f.Message = fmt.Sprintf("no row has %s, but %s is common, so this table may have another coding", tomlText(absent), tomlText(own[0].text))
+
+		// The code that both have needs its meaning, too.
+		for _, code := range t.variable.codes() {
+			if code != absent {
+				own = append(own, &invalidText{text: code})
+			}
+		}
+		f.proposed = proposal{recode: map[string]string{}}
+		for _, one := range own {
+			f.proposed.recode[one.text] = "…"
+		}
+		f.Hint = fmt.Sprintf(`in table.toml, say whether each code means %s, %s or missing (""): %s`, tomlText(t.variable.Levels[0]),
+			tomlText(t.variable.Levels[1]), f.proposed.hint(t.name, own, 0))
+
+		if f.Decide {
+			clear(t.fates) // nothing is replaced, since the study waits
+		} else if options.Tolerance != nil && options.Tolerance.Predicts {
+			t.markMiscoded()
+		}
+	}
+}
+
+// codes returns the texts by which tables write a category's levels.
+func (v *Variable) codes() []string {
+	if v.Codes != nil {
+		return v.Codes
+	}
+	return v.Levels
+}
+
+// otherCoding returns, for a variable with two numbers as levels, the one that no row has, and the other numbers that five patients share.
+func (t *target) otherCoding() (absent string, own []*invalidText) {
+	isText := func(text string) bool {
+		_, isNumber := parseAnyNumber([]byte(text), '.')
+		return !isNumber
+	}
+	codes := t.variable.codes()
+	lacking := slices.IndexFunc([]float64{0, 1}, func(level float64) bool { return !slices.Contains(t.column.Values, level) })
+	if len(codes) != 2 || lacking < 0 || slices.ContainsFunc(codes, isText) {
+		return "", nil
+	}
+
+	for _, one := range t.plain.invalid.texts {
+		x, isNumber := parseAnyNumber([]byte(one.text), t.plain.mark)
+		isSigned := x == -1 && lacking == 0 && slices.Contains(t.column.Values, 1) // −1 and 1 are a usual coding
+		if isNumber && one.enough() && (isSigned || !slices.Contains(na.Codes, x)) {
+			own = append(own, one)
+		}
+	}
+	return codes[lacking], own
+}
+
+func (t *target) markMiscoded() {
+	for row, fate := range t.fates {
+		if fate == reading.Unknown {
+			t.fates[row] = reading.Miscoded
+		}
+	}
+}

@@ -1,0 +1,73 @@
+package table
+
+import (
+	"slices"
+	"strings"
+
+	"consilium/internal/model/heading"
+)
+
+// This file pairs columns as releases up to 0.12.0 did, for the studies that they began and the runs that they saved.
+
+// columnsOf0120 returns the columns with a target's name in any letter case, or else those from which its variable was drafted.
+func (o *loader) columnsOf0120(t *target) []int {
+	named := o.sheet.columns[t.name]
+	if named == nil {
+		named = o.sheet.columnsWhere(func(header string) bool { return heading.FoldCase(header) == heading.FoldCase(t.name) })
+	}
+	if t.variable == nil {
+		return named
+	}
+
+	isNamed := func(at int) bool { return slices.Contains(named, at) }
+	ownsNamed := func(twin Variable) bool {
+		return twin.Name != t.name && slices.ContainsFunc(o.sheet.originsOf0120(&twin), isNamed)
+	}
+	origins := o.sheet.originsOf0120(t.variable)
+	if origins != nil && !slices.Equal(origins, named) && (named == nil || slices.ContainsFunc(o.dictionary.Variables, ownsNamed)) {
+		return origins
+	}
+	return named
+}
+
+func (s *sheet) originsOf0120(v *Variable) []int {
+	name := heading.VariableName(v.Name)
+	firstWord, _, _ := strings.Cut(v.Label, " ")
+	where := func(fits func(heading.Heading) bool) []int {
+		return s.columnsWhere(func(header string) bool {
+			if v.Label == "" || !strings.Contains(header, firstWord) { // which saves parsing it
+				return false
+			}
+			h := heading.Parse(header)
+			return (h.Label == v.Label || header == v.Label) && fits(h)
+		})
+	}
+
+	exact := where(func(h heading.Heading) bool {
+		return (h.Name == name || h.Name == heading.WithoutTwinNumber(name)) && (h.Unit == v.Unit || v.File != nil)
+	})
+	if exact != nil {
+		return exact
+	}
+	return where(func(h heading.Heading) bool { return h.Name == name && h.Unit == "" })
+}
+
+func (s *sheet) columnsWhere(is func(header string) bool) (columns []int) {
+	for at, header := range s.names {
+		if is(header) {
+			columns = append(columns, at)
+		}
+	}
+	return columns
+}
+
+// joinAs0120 is [drafter.join] by position: the second header that gives a name is that name's second twin.
+func (d *drafter) joinAs0120(table int, columns []draftedColumn) {
+	for _, column := range columns {
+		name := freeName(column.sought.Name, func(name string) bool { return d.byName[name] != nil && d.byName[name].in[table] != nil })
+		if d.byName[name] == nil {
+			d.addCandidate(name, column)
+		}
+		d.byName[name].in[table] = column.profile
+	}
+}
