@@ -12,7 +12,7 @@ var inputTraits = map[string]trait{
 	"tinier":         normal("insulin", 6e-12, 1e-12, "%.2e"),
 	"huge":           normal("platelets", 2.5e11, 6e10, "%.0f"),
 	"thousands":      normal("birthweight", 3300, 500, "%.0f"),
-	"few-thousands":  normal("calories", 2200, 100, "%.0f"),
+	"few-thousands":  normal("calories", 2200, 150, "%.0f"),
 	"millions":       normal("erythrocytes", 4.8e6, 5e5, "%.0f"),
 	"distinct":       normal("income", 52000, 12000, "%.0f"),
 	"narrow":         normal("density", 1.018, 0.006, "%.3f"),

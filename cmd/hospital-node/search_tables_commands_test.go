@@ -1,0 +1,170 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"gonum.org/v1/gonum/mat"
+	"gonum.org/v1/gonum/stat"
+
+	"consilium/internal/base/words"
+	"consilium/internal/model/nnetcall"
+	"consilium/internal/test/drawn"
+	"consilium/model/table"
+)
+
+// This file runs whole commands on an episode's tables, and compares their model with an independent fit of the true values.
+
+// commandOutput has the fields of --json that the search reads, and all that the command has printed.
+type commandOutput struct {
+	Answers []struct {
+		Question, Refused string
+		Rows              struct{ Used int }
+		Model             *struct{ Dictionary *table.Dictionary }
+	}
+	Predicted     int
+	Predictions   []float64
+	Probabilities [][]float64
+
+	printed string
+	refusal error // of the input
+}
+
+func (e *episode) run(arguments ...string) (out commandOutput, err error) {
+	var stderr strings.Builder
+	cmd := exec.CommandContext(e.t.Context(), "hospital-node", append(slices.Clone(arguments), "--json")...)
+	cmd.Dir = e.dir
+	cmd.Stderr = &stderr
+	document, err := cmd.Output()
+	out.printed = stderr.String() + string(document)
+
+	var failure struct{ Error struct{ Message string } }
+	switch {
+	case err == nil:
+		err = json.Unmarshal(document, &out)
+	case cmd.ProcessState.ExitCode() == exitInput && json.Unmarshal(document, &failure) == nil:
+		out.refusal = errors.New(failure.Error.Message)
+		err = nil
+	default:
+		err = fmt.Errorf("%w: %s", err, stderr.String())
+	}
+	return out, onPath(arguments[0], err)
+}
+
+var advisedDemo = regexp.MustCompile(`(?m)^ *hospital-node (demo .*)$`)
+
+func (e *episode) checkCommands() error {
+	line := slices.Concat(e.files, []string{"--outcome", e.Term(), "--scheme", "shamir"}, e.Flags, e.dictionaryFlags())
+	further := []string{"--out", "model"}
+	if !e.has("--privacy") && !e.has("--model") {
+		further = append(further, "--test-fraction", "0")
+	}
+
+	demo, err := e.run(slices.Concat([]string{"demo"}, line, further)...)
+	if err != nil {
+		return err
+	}
+	sweep, err := e.run(slices.Concat([]string{"sim"}, line, []string{"--away", "0", "--runs", "1"})...)
+	switch {
+	case err != nil:
+		return err
+	case (demo.refusal == nil) != (sweep.refusal == nil):
+		return fmt.Errorf("only one of demo and sim refuses the tables: %w", cmp.Or(demo.refusal, sweep.refusal))
+	case demo.refusal != nil:
+		return e.judgeRefusal(demo.refusal)
+	}
+
+	// Where real nodes would refuse, the demo may have pooled what does not belong together.
+	if _, forecast, refuses := strings.Cut(demo.printed, "would refuse this study"); refuses {
+		reason, _, _ := strings.Cut(forecast, "\n")
+		return cmp.Or(e.judgeRefusal(errors.New(reason)), e.checkAdvice(demo))
+	}
+	return cmp.Or(e.checkSecrets(demo.printed), e.checkModel(demo), e.checkAdvice(demo))
+}
+
+// checkAdvice runs the first command that a demo has recommended.
+func (e *episode) checkAdvice(demo commandOutput) error {
+	advice := advisedDemo.FindStringSubmatch(demo.printed)
+	if advice == nil {
+		return nil
+	}
+	out, err := e.run(append(words.SplitCommand(advice[1]), "--out", "advised")...)
+	return onPath(advice[1], cmp.Or(err, out.refusal))
+}
+
+func (e *episode) checkModel(demo commandOutput) error {
+	answer := demo.Answers[0]
+	if answer.Model == nil {
+		return fmt.Errorf("there is no model: %s", answer.Refused)
+	}
+	if want := len(e.TrainingRows()); answer.Rows.Used != want && !e.has("--privacy") {
+		return fmt.Errorf("%d patients are counted as %d", want, answer.Rows.Used)
+	}
+
+	call, _ := nnetcall.Read(answer.Question)
+	decay, _ := strconv.ParseFloat(cmp.Or(call.Option("decay"), "1"), 64)
+	want := e.Fit(decay, func(c *drawn.Column, level string) bool {
+		return slices.ContainsFunc(answer.Model.Dictionary.Variables, func(v table.Variable) bool {
+			return e.columnOf(&v) == c && v.Levels != nil && strings.EqualFold(v.Levels[0], level)
+		})
+	})
+
+	// The first hospital's values lie in the model's ranges, so its predictions are those of the fit.
+	own, err := e.predict(0)
+	if err != nil {
+		return err
+	}
+	limit := 0.05
+	if e.IsApproximate {
+		limit = 0.9 // a constant has 1
+	}
+	if off := e.deviation(own, want); !(off <= limit) {
+		return fmt.Errorf("%s is off the pooled fit by %.2f standard deviations, want at most %v", answer.Question, off, limit)
+	}
+
+	_, err = e.predict(drawn.New)
+	return err
+}
+
+// predict returns the predictions for a site's patients, by output and row.
+func (e *episode) predict(site int) ([][]float64, error) {
+	rows := e.Rows(site)
+	out, err := e.run("predict", e.write("patients.csv", e.Export(site, rows)), "--model", "model")
+	switch {
+	case err != nil:
+		return nil, err
+	case out.refusal != nil:
+		return nil, e.judgeRefusal(out.refusal)
+	case out.Predicted != len(rows):
+		return nil, fmt.Errorf("%d of %d patients have a prediction", out.Predicted, len(rows))
+	case e.Kind == drawn.Classes:
+		return out.Probabilities, nil
+	}
+	return [][]float64{out.Predictions}, nil
+}
+
+// deviation returns the root mean squared error of the first hospital's predictions, in standard deviations of the right ones.
+func (e *episode) deviation(got [][]float64, want *mat.Dense) float64 {
+	var squares, variance float64
+	for output, predictions := range got {
+		right := mat.Col(nil, output, want)
+		variance += stat.Variance(right, nil)
+
+		for i, row := range e.Rows(0) {
+			x := predictions[i]
+			if e.Kind == drawn.Survival {
+				x = math.Log(x)
+			}
+			squares += (x - right[row]) * (x - right[row]) / float64(len(predictions))
+		}
+	}
+	return math.Sqrt(squares / variance)
+}

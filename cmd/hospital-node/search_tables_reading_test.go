@@ -1,0 +1,174 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"consilium/internal/model/outcome"
+	"consilium/internal/model/reading"
+	"consilium/internal/test/drawn"
+	"consilium/internal/testnet/cohort"
+	"consilium/model/table"
+	"consilium/node/job"
+	"consilium/node/study"
+)
+
+// This file takes an episode's tables along each path on which they are read, without any training.
+
+func (e *episode) checkReading() error {
+	pooled := e.write("pooled.csv", e.Pooled())
+	return cmp.Or(
+		onPath("demo", e.checkDemo(e.files...)),
+		onPath("demo of one table", e.checkDemo(pooled, "--split", drawn.SiteColumn)),
+		onPath("proposal", e.checkProposal(pooled)),
+	)
+}
+
+// dictionaryFlags returns the words that give a rehearsal the first hospital's draft, if the episode asks for that.
+func (e *episode) dictionaryFlags() []string {
+	if !e.HasDictionary {
+		return nil
+	}
+	draft, _ := e.design(proposeCommand).draftDictionary(e.t.Context(), table.Mapping{File: e.files[0]}, false) // the rehearsal then fails
+	return []string{"--dictionary", e.write("dictionary.toml", draft.text)}
+}
+
+func (e *episode) checkDemo(arguments ...string) error {
+	d := e.design(demoCommand, slices.Concat(arguments, e.dictionaryFlags())...)
+	if err := d.fitQuestions(e.t.Context()); err != nil {
+		return e.judgeRefusal(err)
+	}
+	m := d.resolved
+
+	// A demo pools the hospitals' texts, so only its forecast can notice that one of them has words or columns of its own.
+	warnings := func() string { return strings.Join(d.foretell(e.t.Context()).warnings, "\n") }
+	for site, rows := range m.tables {
+		if err := e.compare(rows, e.Rows(site), warnings); err != nil {
+			return onPath(fmt.Sprint("hospital ", site), err)
+		}
+	}
+	return cmp.Or(e.checkVariables(m), e.checkSecrets(cohort.Describe(m.dictionary)), onPath("predict", e.checkNewPatients(m)))
+}
+
+func (e *episode) checkProposal(pooled string) error {
+	d := e.design(proposeCommand)
+	s, err := d.studyAt(e.t.Context(), &table.Mapping{File: e.files[0]})
+	if err != nil {
+		return e.judgeRefusal(err)
+	}
+	if e.has("--privacy") && hasRanges(s.Variables()) {
+		return errors.New("a private draft has a range")
+	}
+
+	failures := []error{e.checkVariables(d.resolved), e.checkSecrets(cohort.Describe(s.Variables()))}
+	for site, file := range e.files {
+		failures = append(failures,
+			onPath(fmt.Sprint("node ", site), e.checkNode(s, site, fmt.Sprintf("file = %q\n", file))),
+			onPath(fmt.Sprint("drafted mapping ", site), e.checkDraftedMapping(d, s, site)))
+	}
+	return cmp.Or(cmp.Or(failures...), onPath("parts of one table", e.checkParts(s, pooled)), onPath("predict", e.checkNewPatients(d.resolved)))
+}
+
+// mappingLine matches a complete line of table.toml in a hint.
+var mappingLine = regexp.MustCompile(`recode\.\S+ = \{[^…]*?\}|decimal = ","|column\.\S+ = "[^…"]+"`)
+
+// checkNode reads a hospital's table by the text of a table.toml. It follows the advice of a refusal, which must give the true values too.
+func (e *episode) checkNode(s *study.Study, site int, mapping string) error {
+	m, err := table.ParseMapping([]byte(mapping))
+	if err != nil {
+		return err
+	}
+	rows, report, err := job.Read(e.t.Context(), m, s)
+	if err != nil {
+		return err
+	}
+	if report.Err() == nil {
+		return cmp.Or(checkColumnsAreDistinct(s, report), e.compare(rows, e.Rows(site), nil))
+	}
+
+	advised := mapping
+	for _, line := range mappingLine.FindAllString(report.Err().Error(), -1) {
+		if key, _, _ := strings.Cut(line, "="); !strings.Contains(advised, key) {
+			advised += line + "\n"
+		}
+	}
+	if err := e.judgeRefusal(report.Err()); err != nil || advised == mapping {
+		return err
+	}
+	return onPath("with "+strings.TrimSpace(advised[len(mapping):]), e.checkNode(s, site, advised))
+}
+
+func checkColumnsAreDistinct(s *study.Study, report *table.Report) error {
+	readers := map[string]string{}
+	for _, v := range s.Variables().Variables {
+		for _, column := range report.ColumnsOf(v.Name) {
+			if readers[column] != "" {
+				return fmt.Errorf("%s and %s both read the column %q", readers[column], v.Name, column)
+			}
+			readers[column] = v.Name
+		}
+	}
+	return nil
+}
+
+func (e *episode) checkDraftedMapping(d *design, s *study.Study, site int) error {
+	m := &table.Mapping{File: e.files[site], Options: reading.Options{Training: outcome.TrainingOf(d.calls(), nil)}}
+	draft, err := table.Describe(e.t.Context(), m, s.Variables())
+	switch {
+	case err != nil:
+		return err
+	case strings.Contains(draft.Table, "…"):
+		e.excuse("a drafted table.toml has a blank to fill in")
+		return nil
+	}
+	return e.checkNode(s, site, draft.Table)
+}
+
+// checkParts reads the files into which a testnet would divide one table.
+func (e *episode) checkParts(s *study.Study, pooled string) error {
+	parts, remove, err := cohort.Mappings(e.t.Context(), "", []string{pooled}, 0, cohort.Asked{Split: drawn.SiteColumn})
+	if err != nil {
+		return e.judgeRefusal(err)
+	}
+	defer remove()
+
+	for site, m := range parts {
+		rows, report, err := job.Read(e.t.Context(), m, s)
+		if err != nil {
+			return err
+		}
+		if report.Err() != nil {
+			return e.judgeRefusal(report.Err())
+		}
+		if err := e.compare(rows, e.Rows(site), nil); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkNewPatients reads them for a model with all inputs, or with a single one. A file's other rows must not matter.
+func (e *episode) checkNewPatients(m *outcomeModel) error {
+	read := func(inputs []string, patients []int) error {
+		mapping := &table.Mapping{File: "new.csv", Lenient: true, Options: reading.Options{Tolerance: &reading.Tolerance{Predicts: true}}}
+		rows, report, _, err := table.ReadWithLayout(e.Export(drawn.New, patients), mapping, m.dictionary.Only(inputs))
+		switch {
+		case err != nil:
+			return err
+		case report.Err() != nil:
+			return e.judgeRefusal(report.Err())
+		}
+		return onPath(fmt.Sprintf("%d rows of %q", len(patients), inputs), e.compare(rows, patients, nil))
+	}
+
+	all := e.Rows(drawn.New)
+	failures := []error{read(m.inputs(), all), read(m.inputs(), all[:1]), read(m.inputs(), all[1:5])}
+	for _, input := range m.inputs() {
+		failures = append(failures, read([]string{input}, all[:30]))
+	}
+	return cmp.Or(failures...)
+}

@@ -1,0 +1,164 @@
+package main
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"consilium/internal/model/na"
+	"consilium/internal/model/outofrange"
+	"consilium/internal/model/reading"
+	"consilium/internal/test/drawn"
+	"consilium/model/table"
+)
+
+// This file compares what was read with an episode's true values. Each departure that the manual allows is an excuse, and is counted.
+
+var withoutBrackets = strings.NewReplacer("(", "", ")", "", "[", "", "]", "", " ", "", "\n", "")
+
+// columnOf returns the column from whose header a variable was drafted, or nil.
+func (e *episode) columnOf(v *table.Variable) (found *drawn.Column) {
+	drafted := withoutBrackets.Replace(v.Label + v.Unit)
+	for _, c := range e.Columns {
+		if header := withoutBrackets.Replace(c.Header); header == drafted {
+			return c
+		} else if strings.EqualFold(header, drafted) {
+			found = c
+		}
+	}
+	return found
+}
+
+// namesColumn reports whether a message has a column's header or the name of its variable.
+func namesColumn(message string, c *drawn.Column) bool {
+	label, _, _ := strings.Cut(c.Header, "(")
+	return strings.Contains(" "+table.PlainName(message, " ")+" ", " "+table.PlainName(label, " ")+" ")
+}
+
+// warnsOf reports whether a forecast names a column. One that foretells a refusal gives only the first table's reason.
+func warnsOf(forecast string, c *drawn.Column) bool {
+	return namesColumn(forecast, c) || strings.Contains(forecast, "would refuse this study")
+}
+
+// checkVariables checks that a model has each column in its true role.
+func (e *episode) checkVariables(m *outcomeModel) error {
+	roles := map[*drawn.Column]drawn.Role{}
+	for role, names := range map[drawn.Role][]string{drawn.Input: m.inputs(), drawn.Outcome: m.design.outcomeExpr().Names()} {
+		for _, name := range names {
+			roles[e.columnOf(m.dictionary.Find(name))] = role
+		}
+	}
+
+	for _, c := range e.Columns {
+		switch role, isUsed := roles[c]; {
+		case isUsed && role == c.Role, !isUsed && c.Role == drawn.Other:
+		case isUsed && m.isGiven && c.Role == drawn.Other && !e.has("--without"):
+			e.excuse("a given dictionary keeps its dates")
+		case isUsed:
+			return fmt.Errorf("%q has another role in %s", c.Header, m.call.Text)
+		case c.Doubt != "" && namesColumn(fmt.Sprint(m.allLeftOut()), c):
+			e.excuse("left out: %s", c.Doubt)
+		case e.has("--privacy") && (len(c.Levels) > 6 || slices.ContainsFunc(c.Values, isHuge)) && namesColumn(fmt.Sprint(m.leftOut), c):
+			e.excuse("left out: too many levels or too large for a private draft")
+		default:
+			return fmt.Errorf("the model lacks %q: %v", c.Header, m.allLeftOut())
+		}
+	}
+	return nil
+}
+
+func isHuge(x float64) bool { return x > reading.NoRange[1] }
+
+// compare checks that a table has some patients' true values. warnings, unless it is nil, returns what a demo has warned of.
+func (e *episode) compare(t *table.Table, patients []int, warnings func() string) error {
+	if t.Rows != len(patients) {
+		return fmt.Errorf("%d patients are read as %d", len(patients), t.Rows)
+	}
+
+	for _, v := range t.Dictionary.Variables {
+		c := e.columnOf(&v)
+		if c == nil || c.Role == drawn.Other {
+			continue
+		}
+
+		err := e.compareColumn(t, &v, c, patients)
+		isUnread := na.Count(t.Columns[v.Name], math.IsNaN) == t.Rows
+		switch {
+		case err == nil:
+		case c.Doubt != "" && warnings != nil && (c.Levels != nil || isUnread) && warnsOf(warnings(), c):
+			e.excuse("a demo warns: %s", c.Doubt)
+		default:
+			return err
+		}
+	}
+	return nil
+}
+
+func (e *episode) compareColumn(t *table.Table, v *table.Variable, c *drawn.Column, patients []int) error {
+	if len(c.Levels) > 2 && v.Levels == nil {
+		return fmt.Errorf("the category %q is read as a quantity", c.Header)
+	}
+
+	isSuspect := outofrange.Suspects(t, []string{v.Name}) != nil
+	for row, patient := range patients {
+		got := cellOf(t.Columns[v.Name][row], v.Levels)
+		want := cellOf(c.Values[patient], c.Levels)
+		fate := reading.Valid
+		if fates := t.Replaced[v.Name]; fates != nil {
+			fate = fates[row]
+		}
+
+		isCompared := c.Role == drawn.Outcome && e.IsEvent != nil
+		isListed := slices.ContainsFunc(v.Levels, func(level string) bool { return cellOf(0, []string{level}).equals(want) })
+		isBeyond := want.number < v.Range[0] || want.number > v.Range[1]
+		switch {
+		case got.equals(want):
+		case isCompared && !got.isGap() && !want.isGap() && e.IsEvent(got.number) == e.IsEvent(want.number):
+		case fate == reading.Nearest && isBeyond && !isCompared && (!isSuspect || c.Doubt != ""):
+			e.excuse("a number beyond the range is replaced")
+		case fate == reading.Unknown && v.Levels != nil && !isListed:
+			e.excuse("an unlisted level is a gap")
+		case got.isGap() && isBeyond && slices.Contains(na.Codes, want.number):
+			e.excuse("a number beyond the range is taken for a missing code")
+		case fate.IsGap() && isSuspect && c.Doubt != "":
+			e.excuse("gaps with a warning: %s", c.Doubt)
+		default:
+			return fmt.Errorf("%s of %q is read as %s in %s, row %d", want, c.Header, got, v.Name, row+1)
+		}
+	}
+	return nil
+}
+
+// cellValue is a number, a text or a gap.
+type cellValue struct {
+	number float64 // NaN unless it is one
+	text   string
+}
+
+func cellOf(x float64, levels []string) cellValue {
+	if math.IsNaN(x) || levels == nil {
+		return cellValue{number: x}
+	}
+	if number, err := strconv.ParseFloat(strings.Replace(levels[int(x)], ",", ".", 1), 64); err == nil {
+		return cellValue{number: number}
+	}
+	return cellValue{math.NaN(), levels[int(x)]}
+}
+
+func (c cellValue) isGap() bool { return math.IsNaN(c.number) && c.text == "" }
+
+func (c cellValue) equals(other cellValue) bool {
+	if math.IsNaN(c.number) {
+		return math.IsNaN(other.number) && strings.EqualFold(c.text, other.text)
+	}
+	return math.Abs(c.number-other.number) <= 1e-12*math.Abs(other.number)
+}
+
+func (c cellValue) String() string {
+	if c.text != "" {
+		return strconv.Quote(c.text)
+	}
+	return fmt.Sprint(c.number)
+}
