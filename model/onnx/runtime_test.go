@@ -129,7 +129,12 @@ func first(predictions []*float64) float64 {
 // fit asks a question of some hospitals, as a study does, and returns the model.
 func fit(t *testing.T, d *table.Dictionary, hospitals []*table.Table, question string) *fitted.Model {
 	t.Helper()
-	q, err := analysis.Ask(question, analysis.Context{Dictionary: d, Exact: true})
+	return fitIn(t, analysis.Context{Dictionary: d, Exact: true}, hospitals, question)
+}
+
+func fitIn(t *testing.T, c analysis.Context, hospitals []*table.Table, question string) *fitted.Model {
+	t.Helper()
+	q, err := analysis.Ask(question, c)
 	require.NoError(t, err)
 	known := analysis.Known{}
 	for q.Next(known) > 0 {
@@ -236,6 +241,27 @@ func TestATolerantNetworkInAnotherRuntime(t *testing.T) {
 		isOutside := row == 7
 		if (got[row] == nil) != isOutside || math.IsNaN(want) != isOutside || !isOutside && !(math.Abs(*got[row]-want) <= 1e-9) {
 			t.Errorf("row %d: onnxruntime says %v, this program %v", row, first(got[row:row+1]), want)
+		}
+	}
+}
+
+func TestAJoinedNeighbourInAnotherRuntime(t *testing.T) {
+	d, err := table.ParseDictionary([]byte("[variable]\ndays = { range = [0, 99] }\nstage = { levels = ['I', 'II', 'III'] }"))
+	require.NoError(t, err)
+	text := "days,stage\n"
+	for row := range 60 {
+		text += fmt.Sprintf("%d,I\n%d,II\n", row, row+30)
+	}
+	rows, _, err := table.Read([]byte(text), &table.Mapping{}, d)
+	require.NoError(t, err)
+
+	m := fitIn(t, analysis.Context{Dictionary: d}, []*table.Table{rows, rows, rows}, "nnet(days ~ stage, hidden = 2, rounds = 5, "+
+		"missing = 'typical', simplify = TRUE, tolerant = TRUE, ordered = list(stage = c('I', 'II', 'III')))")
+	got := runOn(t, m, map[string][]any{"stage": {"I", "II", "III"}}).Predictions
+	want := m.Predict(rows)
+	for stage, row := range []int{0, 1, 1} {
+		if got[stage] == nil || !(math.Abs(*got[stage]-want[row]) <= 1e-9) {
+			t.Errorf("stage %d: onnxruntime says %v, want %v", stage+1, first(got[stage:stage+1]), want[row])
 		}
 	}
 }
