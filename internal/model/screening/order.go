@@ -166,12 +166,12 @@ var wordScales = [][]string{
 	{"none|no|absent|normal|asymptomatic", "minimal|trace", "mild|slight|minor|light", "moderate", "moderately severe",
 		"severe|major|marked|heavy", "very severe|critical|extreme|life threatening"},
 	{"none|no", "very low", "low", "normal|medium|middle|mid|moderate|intermediate|average", "elevated", "high", "very high"},
-	{"very poor|very bad", "poor|bad", "fair|average|moderate", "good", "very good", "excellent"},
+	{"very poor|very bad", "poor|bad", "fair|average|moderate", "good", "very good|vgood", "excellent"},
 	{"well", "moderate|moderately", "poor|poorly", "undifferentiated|anaplastic"},
 	{"never", "rarely|seldom", "sometimes|occasionally|monthly", "often|frequently|weekly", "always|daily"},
 	{"in situ", "local|localised|localized|early", "regional|locally advanced", "advanced", "distant|metastatic"},
 	{"small", "medium", "large", "very large"},
-	{"underweight", "normal|normal weight", "overweight", "obese", "severely obese|morbidly obese"},
+	{"underweight", "normal|normal weight|normweight|healthy|healthy weight", "overweight", "obese", "severely obese|morbidly obese"},
 	{"kein|keine", "leicht|gering|niedrig", "mittel|mäßig|mittelschwer", "schwer|stark|hoch", "sehr schwer|sehr stark|sehr hoch"},
 }
 

@@ -27,6 +27,8 @@ func TestOrder(t *testing.T) {
 		{"x", "0-999|1,000-9,999|10,000+", ""},
 		{"x", "0|1|2|3+", ""},
 		{"x", "None|Mild|Moderate|Severe", ""},
+		{"x", "UnderWeight|NormWeight|OverWeight|Obese", ""},
+		{"x", "Poor|Fair|Good|Vgood|Excellent", ""},
 		{"x", "low|middle|high", "not tested"},
 		{"x", "low-risk|intermediate-risk|high-risk|very_high-risk", ""},
 		{"x", "well differentiated|moderately differentiated|poorly differentiated", ""},
