@@ -67,7 +67,8 @@ func TestAPrivateSweepScoresTheStudysOwnMethod(t *testing.T) {
 
 	sweep := func(flags string) *workspace {
 		w := &workspace{t: t, dir: t.TempDir()}
-		typeCommand(t, exitOK, strings.Fields("sim "+privateSweepLine+"--privacy 3 --out "+w.dir+" "+flags)...)
+		printed := typeCommand(t, exitOK, strings.Fields("sim "+privateSweepLine+"--privacy 3 --out "+w.dir+" "+flags)...)
+		w.expect(printed, "of which 1 may be offline")
 		return w
 	}
 

@@ -24,6 +24,7 @@ const (
 type demand struct {
 	from      time.Duration
 	hospitals int
+	inRetry   int // fewer in a private training, whose first attempt at a step asks for nearly all of the last set
 }
 
 // wait is what a hospital of the running round, or of the one before, was waiting for after a silence.
@@ -36,10 +37,12 @@ type wait struct {
 
 func (s *simulation) demandOfRunning() demand {
 	needed := s.Thresholds.Parties - s.Thresholds.Missing()
+	d := demand{from: s.now, hospitals: needed, inRetry: needed}
 	if step := s.positions[s.running()].step; step.Contributors() == (protocol.Set{}) {
-		needed = max(needed, s.roundConfig(s.running()).Description.SmallestSet())
+		d.hospitals = max(needed, s.roundConfig(s.running()).Description.SmallestSet())
+		d.inRetry = max(needed, step.RoundConfig(s.Study, s.Thresholds, 1).Description.SmallestSet())
 	}
-	return demand{s.now, needed}
+	return d
 }
 
 // pauses returns the pauses up to now, and their total length by cause. The run must have its hospitals' absences.

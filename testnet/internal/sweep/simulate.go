@@ -372,7 +372,7 @@ func (s *simulation) setting() Setting {
 	// The last of the demands is that of the round that has not ended, or never begins.
 	demands := s.demands[:max(1, len(s.demands)-1)]
 	for _, d := range demands {
-		setting.Tolerated = max(setting.Tolerated, min(most, t.Parties-d.hospitals))
+		setting.Tolerated = max(setting.Tolerated, min(most, t.Parties-d.inRetry))
 		setting.NeedsAll = setting.NeedsAll || d.hospitals == t.Parties
 	}
 	return setting

@@ -140,7 +140,7 @@ func (p *Private) adaptivePosition(state engine.State, lastSet int) (number, _ i
 		return 0, 0, err
 	}
 
-	// The first sums of all studies must have the same hospitals, so one that missed the count would be barred from every later study.
+	// The first sums of all studies must have the same hospitals, so one that missed the count would be barred from all of them.
 	number = cmp.Or(p.sumNumber(state, f), p.Sums()+1)
 	if number == 1 && f.IsRevised {
 		return number, p.Hospitals, nil
