@@ -131,3 +131,19 @@ func TestAFaultThatDiffersFromItsPlanFailsTheCheck(t *testing.T) {
 		}
 	}
 }
+
+func TestAFaultInTheLastRoundIsNotCalledCutShort(t *testing.T) {
+	s, err := prepare(DemoOptions{Faults: []string{"kill:east@2+1"}})
+	require.NoError(t, err)
+	n := newNetwork(s, Options{Tell: quiet})
+	n.latestRound = 2
+	n.now = func() time.Time { return time.Unix(1, 0) }
+	n.hospitals[3].injectFault(&s.faults[0], 2)
+	n.endTemporaryFaults()
+
+	var v verdict
+	n.checkDurations(&v)
+	if got, want := v.checks[0].Detail, "lasted into the last round"; !strings.Contains(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
