@@ -31,8 +31,10 @@ func runAsk(ctx context.Context, a *app, d *design, m testnet.Manifest, v verdic
 
 	d.demo.Forecast = v.forecast
 	d.demo.EndsWithModel = d.kind == outcomeKind && !a.json
-	d.demo.IsBrief = d.kind == outcomeKind && !a.verbose
 	result, err := d.runDemo(ctx, a, m, a.testnetProgress().Event)
+	if d.demo.IsBrief {
+		d.resolved.remarkOnColumns(a)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -72,8 +72,8 @@ func TestADemoReadsLikeATraining(t *testing.T) {
 
 	w := newWorkspace(t, "dropouts")
 	const demo = "demo patients.csv --outcome readmitted --model mlp --scheme shamir --rounds 12"
-	printed := w.run(exitOK, demo+" --drop 2@train4+1")
-	w.expect(printed, "Neural network with 8 hidden units", "Each hospital saw only the sums")
+	printed := w.run(exitOK, demo+" --drop 2@train4+1 --without sex,smoker,systolic")
+	w.expect(printed, "Neural network with 8 hidden units", "The dot leaves out", "Each hospital saw only the sums")
 
 	opening := regexp.MustCompile(`(?s)Training on patients.csv.*?\nprepare`).FindString(printed)
 	if count := len(strings.Fields(opening)); count == 0 || count > 130 || strings.Count(printed, "nnet(") != 1 {
