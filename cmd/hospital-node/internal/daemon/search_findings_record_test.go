@@ -182,7 +182,7 @@ func TestAnApprovalThatComesBackIsRecordedOnce(t *testing.T) {
 		s.pass(time.Second)
 
 		h.stop()
-		h.tear(`"proposal"`, 10)
+		h.tear(`"by":2`, 10)
 		h.wasDamaged = true
 		h.start()
 		s.each(s.members, (*member).knows, "pilot")
