@@ -31,7 +31,7 @@ func stagedNetwork(options string) draft {
 // addStagedTables gives every hospital a table in which two inputs share a level. Only three patients of the first have stage III.
 func (d *desk) addStagedTables(s *schedule) {
 	d.put("dictionary.toml", []byte(stagedDictionary))
-	for at, m := range s.members {
+	for at, h := range s.hospitals {
 		rows := "patient_id,age,back,stage,receptor\n"
 		for i := range 80 {
 			levels := []string{"I,negative", "I,positive", "II,negative", "II,positive", "untested,untested"}[i%5]
@@ -41,8 +41,9 @@ func (d *desk) addStagedTables(s *schedule) {
 			rows += fmt.Sprintf("P%d,%d,%s,%s\n", i, 30+(7*i+at)%53, []string{"no", "yes"}[i%2], levels)
 		}
 
-		_, err := tables.Add(s.t.Context(), m.dir, d.put("table.csv", []byte(rows)))
+		added, err := tables.Add(s.t.Context(), h.dir, d.put("table.csv", []byte(rows)))
 		require.NoError(s.t, err)
+		h.useTable(export{hash: added.Table.Hash, rows: 80})
 	}
 }
 
@@ -101,7 +102,6 @@ func TestTrainingAgainWithAnOrderWarnsTheHospitalWithTheRareStage(t *testing.T) 
 		if strings.Contains(shown.Text, "Compared with") {
 			s.t.Errorf("a hospital without that stage is warned:\n%s", shown.Text)
 		}
-		s.studies = append(s.studies, "second")
 		s.settle()
 	})
 }
