@@ -10,6 +10,7 @@ import (
 	"consilium/internal/node/books"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/node/service"
 )
 
 // In these schedules the comparison with the ledger, which restore and settle make, is the assertion. Some also show that an excuse is
@@ -185,7 +186,7 @@ func TestAnApprovalThatComesBackIsRecordedOnce(t *testing.T) {
 		h.tear(`"by":2`, 10)
 		h.wasDamaged = true
 		h.start()
-		s.each(s.members, (*member).knows, "pilot")
+		s.until(func() error { return h.lists("pilot", func(l *service.Listed) bool { return l.Mine == "yes" }) })
 		s.settle()
 	})
 }
