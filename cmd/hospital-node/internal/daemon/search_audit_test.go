@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"consilium/internal/node/register"
@@ -113,10 +114,19 @@ func (a *audit) hasApproved(hospital string) bool {
 	return a.parts[hospital] != nil && a.parts[hospital].yes.typed > 0
 }
 
-// hasRefused reports whether a hospital's operator has said no, or has had a standing rule that may have.
+// hasRefused reports whether a hospital's operator has said no, or has had a standing rule that may have. If a study needs all hospitals,
+// a node that cannot compute it signs the same no as a person, with a reason that checkReasonToLeave judges.
 func (a *audit) hasRefused(hospital string) bool {
 	p := a.parts[hospital]
-	return p != nil && (p.no.typed > 0 || !a.schedule.named(hospital).strictUntil.Before(a.Proposal.Time))
+	if p == nil {
+		return false
+	}
+
+	hadRule := !a.schedule.named(hospital).strictUntil.Before(a.Proposal.Time)
+	isFailure := func(e record.Event) bool {
+		return e.Hospital == hospital && strings.Contains(e.Reason, "could not compute it: ")
+	}
+	return p.no.typed > 0 || hadRule || a.grant(nodeWithdrew, a.Whole && a.hasLine(isFailure))
 }
 
 // blame finds the hospital that the reason of an end names.

@@ -25,12 +25,13 @@ const (
 	admitsGap       excuse = "a record lacks a step, and says that it was restored"
 	lostAnswer      excuse = "a restore has erased an answer from the record"
 	lostStep        excuse = "a crash has cost the line of the running round"
+	nodeWithdrew    excuse = "a node's withdrawal from a study that needs all counts as its hospital's"
 	unwitnessed     excuse = "the witness cannot see a computation on shares"
 )
 
 var allExcuses = []excuse{
 	cannotCompute, waitsForGood, lostFile, otherTable, leftByRule, cannotApprove, unheardRefusal, secondSum, secondSet, isolatedRestore,
-	tornLines, admitsGap, lostAnswer, lostStep, unwitnessed,
+	tornLines, admitsGap, lostAnswer, lostStep, nodeWithdrew, unwitnessed,
 }
 
 // excuses is the set of those that one schedule has used.

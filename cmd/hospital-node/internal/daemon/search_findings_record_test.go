@@ -190,3 +190,18 @@ func TestAnApprovalThatComesBackIsRecordedOnce(t *testing.T) {
 		s.settle()
 	})
 }
+
+func TestANodeThatHasSignedTheNextRosterWithdrawsForItsHospital(t *testing.T) {
+	long.SkipIfShort(t)
+
+	newDesk(t).play(t, four, 1, func(s *schedule) {
+		signer := s.hospitals[1]
+		s.beginRemoval(signer, s.hospitals[3])
+		require.NoError(s.t, s.advanceChange([]*hospital{signer}))
+
+		s.begin(s.hospitals, "pilot", questionsKind, nil)
+		s.each(s.members[:1], recordsEnd("h2 withdrew"), "pilot")
+		s.settle()
+		s.expectExcuse(nodeWithdrew)
+	})
+}
