@@ -66,6 +66,23 @@ func (e *episode) checkVariables(m *outcomeModel) error {
 			return fmt.Errorf("the model lacks %q: %v", c.Header, m.allLeftOut())
 		}
 	}
+	return e.checkOrders(m)
+}
+
+// checkOrders checks that a tolerant call lists each ordered input's levels in their true order, by which a rare one finds its neighbour.
+func (e *episode) checkOrders(m *outcomeModel) error {
+	for _, name := range m.inputs() {
+		v := m.dictionary.Find(name)
+		c := e.columnOf(v)
+		if !c.IsOrdered || !m.call.IsTolerant() {
+			continue
+		}
+
+		want := `c("` + strings.Join(c.Levels[:len(v.Levels)], `", "`) + `")` // the last may be too rare to be drafted
+		if !strings.Contains(strings.ToLower(m.call.Text), strings.ToLower(want)) {
+			return fmt.Errorf("%s lacks the order %s", m.call.Text, want)
+		}
+	}
 	return nil
 }
 

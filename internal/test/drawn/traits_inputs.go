@@ -40,7 +40,7 @@ var inputTraits = map[string]trait{
 	"signs":         levels("protein", "-|+|++"),
 	"sign":          levels("receptor", "-|+"),
 	"blood-groups":  levels("blood", "A+|A-|0+|0-"),
-	"bands":         levels("band", "<50|50-69|>=70"),
+	"bands":         ordered(levels("band", "<50|50-69|>=70")),
 	"two-bands":     levels("size", "<=20|>20"),
 	"open-end":      levels("parity", "0|1|2|3+"),
 	"none":          levels("oedema", "None|mild|severe"),
@@ -58,7 +58,8 @@ var inputTraits = map[string]trait{
 	"alleles":       alleles,
 	"own-level":     ownLevel,
 	"rare-level":    rare("tobacco", "never|former|pipe", 3),
-	"rare-stage":    rare("stage", "I|II|III|IV", 6),
+	"rare-stage":    ordered(rare("stage", "I|II|III|IV", 6)),
+	"grades":        ordered(levels("frailty", "low|medium|high")),
 	"rare-flag":     doubtful(rare("dialysis", "no|yes", 3)),
 
 	"total":         total,
@@ -123,6 +124,13 @@ func doubtful(t trait) trait {
 	return func(w *World) {
 		t(w)
 		w.doubt(w.last())
+	}
+}
+
+func ordered(t trait) trait {
+	return func(w *World) {
+		t(w)
+		w.last().IsOrdered = true
 	}
 }
 

@@ -46,10 +46,11 @@ const (
 
 // Column has the true values of all patients.
 type Column struct {
-	Header string
-	Role   Role
-	Values []float64 // numbers, or indices into Levels; NaN for a gap
-	Levels []string
+	Header    string
+	Role      Role
+	Values    []float64 // numbers, or indices into Levels; NaN for a gap
+	Levels    []string
+	IsOrdered bool // the texts of its levels show their order
 
 	// Doubt names the trait for which a reader may refuse the column, or do without it, provided that it says so. No doubt excuses a
 	// wrong value.
