@@ -121,3 +121,24 @@ func TestPredictNamesAnInputFarFromTheModelsCentre(t *testing.T) {
 		t.Errorf("got %q, want %q", r.Warnings, want)
 	}
 }
+
+func TestPredictFindsAnOutcomeWhoseHeaderHasAUnit(t *testing.T) {
+	for _, c := range []struct{ outcome, level, headers, want string }{
+		{"y", "8", "Y (30 d),z", "AUC 0.78"},
+		{"y > 7", "TRUE", "Y (days),z", `(column "Y (days)") in 200 rows`},
+		{"y > 7", "TRUE", "Y (days),Y (hours)", `write column.y = "Y (days)"`},
+		{"y_2", "8", "Y (30 d),z", `write column.y_2 = "Y (30 d)"`},
+	} {
+		rows := strings.Replace(rowsWithOutcomes("8", "7"), "Y,z", c.headers, 1)
+		_, _, notes := scoreRows(t, modelOfOutcome(c.outcome, "probability", c.level), rows, false)
+		(&workspace{t: t}).expect(notes, c.want)
+	}
+}
+
+func TestNewPatientsNeedNoColumnThatIdentifiesThem(t *testing.T) {
+	w := &workspace{t: t, dir: t.TempDir()}
+	w.write("model.json", modelOfOutcome("ill", "probability", "yes"))
+	w.write("new.csv", "x\n3\n4\n")
+	w.write("table.toml", "file = 'new.csv'\npatient = 'MRD No.'")
+	w.expect(typeCommand(t, exitOK, "predict", w.dir+"/table.toml", "--model", w.dir+"/model.json"), "2 of 2 patients")
+}

@@ -36,6 +36,7 @@ func TestEarlierFindingsInTablesStayMended(t *testing.T) {
 	s.play(181, []string{"few-thousands", "german"})
 	s.play(407, []string{"capital-headers", "outcome-name"})
 	s.play(508, []string{"huge", "privacy"})
+	s.play(508, []string{"tinier", "privacy"})
 	s.play(642, []string{"thousands", "german", "tabs"})
 	s.play(649, []string{"header Weight (kg)|Weight"})
 }

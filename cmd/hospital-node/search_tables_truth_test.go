@@ -53,6 +53,8 @@ func (e *episode) checkVariables(m *outcomeModel) error {
 
 	for _, c := range e.Columns {
 		switch role, isUsed := roles[c]; {
+		case isUsed && e.has("--privacy") && isOutOfScale(c):
+			return fmt.Errorf("a private model cannot learn from %q", c.Header)
 		case isUsed && role == c.Role, !isUsed && c.Role == drawn.Other:
 		case isUsed && m.isGiven && c.Role == drawn.Other && !e.has("--without"):
 			e.excuse("a given dictionary keeps its dates")
@@ -60,8 +62,8 @@ func (e *episode) checkVariables(m *outcomeModel) error {
 			return fmt.Errorf("%q has another role in %s", c.Header, m.call.Text)
 		case c.Doubt != "" && namesColumn(fmt.Sprint(m.allLeftOut()), c):
 			e.excuse("left out: %s", c.Doubt)
-		case e.has("--privacy") && (len(c.Levels) > 6 || slices.ContainsFunc(c.Values, isHuge)) && namesColumn(fmt.Sprint(m.leftOut), c):
-			e.excuse("left out: too many levels or too large for a private draft")
+		case e.has("--privacy") && (len(c.Levels) > 6 || isOutOfScale(c)) && namesColumn(fmt.Sprint(m.leftOut), c):
+			e.excuse("left out: too many levels or out of scale for a private draft")
 		default:
 			return fmt.Errorf("the model lacks %q: %v", c.Header, m.allLeftOut())
 		}
@@ -86,7 +88,9 @@ func (e *episode) checkOrders(m *outcomeModel) error {
 	return nil
 }
 
-func isHuge(x float64) bool { return x > reading.NoRange[1] }
+func isOutOfScale(c *drawn.Column) bool {
+	return 3*na.Count(c.Values, func(x float64) bool { return x > 0 && x < 1e-6 || x > reading.NoRange[1] }) > len(c.Values)
+}
 
 // compare checks that a table has some patients' true values. warnings, unless it is nil, returns what a demo has warned of.
 func (e *episode) compare(t *table.Table, patients []int, warnings func() string) error {

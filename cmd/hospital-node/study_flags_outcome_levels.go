@@ -5,9 +5,12 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/internal/model/na"
 	"consilium/internal/model/nnetcall"
 	"consilium/internal/model/outcome"
+	"consilium/internal/model/reading"
 	"consilium/internal/model/screening"
+	"consilium/model/table"
 )
 
 // This file writes into the call of --outcome how its inputs and their levels are related.
@@ -69,4 +72,12 @@ func (m *outcomeModel) warnOfLevelFlaws(a *app) {
 	if flaws := describeLevelFlaws(call, m.latestCall); flaws != "" && m.design.older.release() == outcome.Release0120 {
 		a.warnf("Until an upgrade at %s, %s.", words.And(m.design.older.refinements), flaws)
 	}
+}
+
+// hasUnlistedStage reports whether an ordered input has an unknown text in the tables at hand. A draft lists no text of fewer than five
+// patients, and the highest stage is often that rare.
+func (m *outcomeModel) hasUnlistedStage(input string) bool {
+	return m.call.IsTolerant() && screening.Order(m.dictionary.Find(input)) != nil && slices.ContainsFunc(m.tables, func(t *table.Table) bool {
+		return slices.Contains(t.Replaced[input], reading.Unknown) || slices.ContainsFunc(t.Columns[input], na.IsInvalid)
+	})
 }

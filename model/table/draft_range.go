@@ -258,7 +258,7 @@ func (v *Variable) setRangeOf(s *spread, keeps, leavesMargin bool) (gone []float
 
 	step := 1 / powersOfTen[decimals]
 	if decimals == 7 {
-		step *= s.magnitude
+		step = tidy(step * s.magnitude)
 	}
 	v.Range = widen(least, most, 0, step)
 	if leavesMargin {

@@ -25,6 +25,7 @@ const (
 type Effects struct {
 	Inputs  []Input  // the strongest first
 	LeftOut []string // inputs that the call subtracts, or that the training has given up
+	Related []string // inputs that share a level, so that varying one alone describes no real patient
 
 	model *fitted.Model
 }
@@ -59,6 +60,7 @@ func Of(a analysis.Answer) *Effects {
 	if e.Inputs == nil {
 		return nil
 	}
+	e.Related = findRelated(a.Model.Variables(), call)
 
 	// Sizes are compared in single precision, lest a last digit that depends on the processor decide the order.
 	slices.SortStableFunc(e.Inputs, func(a, b Input) int { return cmp.Compare(float32(b.Size), float32(a.Size)) })
@@ -80,6 +82,18 @@ func findLeftOut(a analysis.Answer, call nnetcall.Call) []string {
 
 	used := slices.Concat(a.Model.Variables(), call.Outcome.Names(), []string{"."})
 	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(used, name) })
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+func findRelated(inputs []string, call nnetcall.Call) (names []string) {
+	for merged, by := range call.Lists()[nnetcall.MergedBy] {
+		for _, other := range by {
+			if slices.Contains(inputs, merged) && slices.Contains(inputs, other) {
+				names = append(names, merged, other)
+			}
+		}
+	}
 	slices.Sort(names)
 	return slices.Compact(names)
 }

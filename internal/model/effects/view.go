@@ -41,6 +41,7 @@ type view struct {
 	Classes       []series
 	Shown, Folded []plot
 	LeftOut       string
+	Related       string
 }
 
 type plot struct {
@@ -75,6 +76,7 @@ type dot struct {
 // lacks.
 func (e *Effects) HTML(d *table.Dictionary) (template.HTML, error) {
 	v := view{Predicts: e.describePrediction(d), LeftOut: words.And(plain.Labels(e.LeftOut, d))}
+	v.Related = words.And(plain.Labels(e.Related, d))
 	for class, name := range e.model.Network.Levels {
 		v.Classes = append(v.Classes, series{Name: name, Style: styleOf(class)})
 	}

@@ -27,11 +27,12 @@ type Finding struct {
 	Input string
 	Text  string // for lay readers, with the number here and the model's
 
-	strength float64 // orders the findings of one rule
+	strength   float64 // orders the findings of one rule
+	isReversed bool    // it is one of the rule on directions
 }
 
 func newFinding(input, text string, strength float64) Finding {
-	return Finding{input, words.Printable(text), math.Abs(strength)} // labels and levels come from another hospital
+	return Finding{Input: input, Text: words.Printable(text), strength: math.Abs(strength)} // labels and levels come from another hospital
 }
 
 // Check applies the rules on scales and on directions to a table that was read for the model's study. An input has at most one finding.
@@ -40,6 +41,7 @@ func Check(m *fitted.Model, t *table.Table) []Finding {
 	findings := Scales(m, t)
 	for _, f := range directions(m, t) {
 		if !slices.ContainsFunc(findings, func(earlier Finding) bool { return earlier.Input == f.Input }) {
+			f.isReversed = true
 			findings = append(findings, f)
 		}
 	}

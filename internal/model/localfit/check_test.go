@@ -118,3 +118,9 @@ func TestOnlyTheStudysPatientsCountAndEachOnce(t *testing.T) {
 	rows.Subjects = slices.Repeat([]uint64{1, 2, 3, 4}, 100)
 	expectLines(t, m, rows, "")
 }
+
+func TestAReversedOutcomeIsSuspected(t *testing.T) {
+	m, rows := drawHospital(t, 1, "glucose", 400)
+	recode(rows.Columns["ill"], 1, -1)
+	expectLines(t, m, rows, "(?s).*how the outcome is coded.")
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"consilium/internal/base/durable"
@@ -35,6 +36,9 @@ func Describe(answers []analysis.Answer, t *table.Table) (lines []string) {
 		}
 		if more := len(findings) - maxDescribed; more > 0 {
 			lines = append(lines, question+words.Count(more, "more input differs", "more inputs differ")+" too.")
+		}
+		if reversed := slices.DeleteFunc(findings, func(f Finding) bool { return !f.isReversed }); len(reversed) > 1 {
+			lines = append(lines, question+"Several inputs disagree with the model, so also check how the outcome is coded.")
 		}
 	}
 	return lines

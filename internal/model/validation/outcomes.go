@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/internal/model/heading"
 	"consilium/internal/model/na"
 	"consilium/internal/model/nnetcall"
 	"consilium/internal/model/reading"
@@ -62,6 +63,36 @@ func (f file) readOutcomes() (outcomes, error) {
 		return f.readClasses(e.Args[0].Text, e.Args[1].Text, (e.Text == "==") == IsTrue(f.model.Outcome.Level))
 	}
 	return f.readNumbers(e)
+}
+
+// findColumns maps the outcome's variables to headers such as "Stay (days)", and returns these. The model's file has no label of its
+// outcome, and no unit of a compared one, so the reader alone would not take them.
+func (f *file) findColumns() (headers []string, err error) {
+	_, report, _, err := table.ReadWithLayout(f.data, &f.mapping, f.model.Dictionary)
+	if err != nil {
+		return nil, err
+	}
+
+	mapped := map[string]string{}
+	maps.Copy(mapped, f.mapping.Column)
+	f.mapping.Column = mapped
+	for _, name := range OutcomeOf(f.model).Names() {
+		pair := func(name string) heading.Match {
+			return heading.Pair([]heading.Variable{{Name: name, Unit: f.model.Outcome.Unit}}, report.Unused, heading.OtherUnit)[0]
+		}
+		match := pair(name)
+		twin := pair(heading.WithoutTwinNumber(name))
+
+		switch _, isMapped := mapped[name]; {
+		case isMapped, match.Closeness <= heading.FoldedName && !match.IsAmbiguous:
+		case match.Closeness <= heading.Overqualified && !match.IsAmbiguous:
+			mapped[name] = report.Unused[match.Columns[0]]
+			headers = append(headers, mapped[name])
+		case twin.Closeness <= heading.Overqualified, twin.Closeness == heading.OtherUnit:
+			return nil, fmt.Errorf("%q may not be its column; if it is, write column.%s = %[1]q in a table.toml", report.Unused[twin.Columns[0]], name)
+		}
+	}
+	return headers, nil
 }
 
 // read reads one more variable beside the model's own, which keep their columns.

@@ -23,6 +23,8 @@ type Score struct {
 	*Binary
 	*Numeric
 	Caution string `json:"caution,omitempty"`
+
+	headers []string // of its columns, if they differ from its names
 }
 
 // Binary has the discrimination and the calibration of predicted risks.
@@ -50,11 +52,16 @@ func Of(m *fitted.Model, data []byte, mapping table.Mapping, predictions []float
 		return nil
 	}
 
-	found, err := file{m, data, mapping}.readOutcomes()
+	f := file{m, data, mapping}
+	var found outcomes
+	headers, err := f.findColumns()
+	if err == nil {
+		found, err = f.readOutcomes()
+	}
 	if errors.Is(err, errAbsent) {
 		return nil
 	}
-	s := &Score{Outcome: m.Outcome.Variable}
+	s := &Score{Outcome: m.Outcome.Variable, headers: headers}
 	if err == nil {
 		err = s.compute(found, predictions, m.Outcome)
 	}
@@ -103,6 +110,9 @@ func (s *Score) compute(found outcomes, predictions []float64, event fitted.Outc
 // Text returns the score for a terminal.
 func (s *Score) Text() string {
 	outcome := words.Printable(s.Outcome)
+	for _, header := range s.headers {
+		outcome += fmt.Sprintf(" (column %q)", header)
+	}
 	if s.Reason != "" {
 		return fmt.Sprintf("The predictions are not scored against %s: %s.", outcome, words.Printable(s.Reason))
 	}
