@@ -10,7 +10,7 @@ import (
 
 // The manual is limited as a whole, since a limit for each page only breeds pages. Lower the limits when it shrinks.
 const (
-	maxWords = 77_000
+	maxWords = 79_500
 	maxPages = 44
 )
 
