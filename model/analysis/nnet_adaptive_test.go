@@ -438,7 +438,7 @@ func TestAdaptiveRefusesWhatItCannotHonour(t *testing.T) {
 
 // TestSameBitsOfAdaptiveTrainings is [TestSameBits] for adaptive = TRUE. The hospitals' own parts are rounded to integers anyway.
 func TestSameBitsOfAdaptiveTrainings(t *testing.T) {
-	for want, calls := range map[string][]string{"a965fa0b61a8bd68": unrevised(adaptiveCalls...), "9454aaab31e229bb": adaptiveCalls} {
+	for want, calls := range map[string][]string{"a965fa0b61a8bd68": unrevised(adaptiveCalls...), "ea978a8a5ba3f8aa": adaptiveCalls} {
 		digest := sha256.New()
 		for _, call := range calls {
 			known := trainWithNoise(t, privateNetwork(t, rangeless, call, 3, 4), rangelessTables(1, 600, 1), 1, nil)
@@ -453,7 +453,7 @@ func TestSameBitsOfAdaptiveTrainings(t *testing.T) {
 }
 
 func TestAnAdaptiveCurveEndsWithItsEstimates(t *testing.T) {
-	for call, second := range map[string]string{adaptiveCalls[0]: "accuracy", unrevised(adaptiveCalls[2])[0]: "mse", adaptiveCalls[3]: "accuracy"} {
+	for call, second := range map[string]string{adaptiveCalls[0]: "accuracy", adaptiveCalls[2]: "mse", adaptiveCalls[3]: "accuracy"} {
 		n := privateNetwork(t, rangeless, call, 3, 4)
 		known := trainWithNoise(t, n, rangelessTables(1, 600, 1), 1, nil)
 		glance := n.questions.Answer(known)[0].Glance

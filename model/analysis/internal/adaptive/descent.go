@@ -15,14 +15,15 @@ const (
 	// clipped, which keeps the mean risk right.
 	interceptWeight = 0.5
 
-	// baseDecay is the penalty without noise.
-	baseDecay = 0.3
+	// The penalty is baseDecay, and grows by noiseDecay times the ratio of the noise's variance to that of sampling. A larger factor gains
+	// a little on most tables, but loses a signal that lies in the difference of two similar inputs.
+	baseDecay  = 0.3
+	noiseDecay = 10
 )
 
 // tuning has the constants in which the revisions differ.
 type tuning struct {
 	averaged    int     // the last iterates; each that is left out wastes some of its share of ρ
-	noiseDecay  float64 // the penalty grows by this times the ratio of the noise's variance to that of sampling
 	clipShare   float64 // the share of the commonest class, as the clip assumes it
 	scoresRidge float64 // is added to the features' variances when the check scales the scores
 }
@@ -32,11 +33,11 @@ func (f Fit) tuning() tuning {
 	if !f.IsRevised {
 		return f.firstTuning()
 	}
-	return tuning{averaged: Steps - 2, noiseDecay: 40, clipShare: max(slices.Max(f.classes)/f.Patients(), 0.5)}
+	return tuning{averaged: Steps - 2, clipShare: max(slices.Max(f.classes)/f.Patients(), 0.5)}
 }
 
 // decay returns the factor of the ridge penalty.
-func (f Fit) decay() float64 { return baseDecay + float64(f.tuning().noiseDecay*f.noiseRatio) }
+func (f Fit) decay() float64 { return baseDecay + float64(noiseDecay*f.noiseRatio) }
 
 // family has what the descent needs to know of a loss.
 type family struct {

@@ -4,7 +4,7 @@ package adaptive
 // almost to a constant. Its calls keep their bits, since stored studies and members with that release still compute them.
 
 func (f Fit) firstTuning() tuning {
-	return tuning{averaged: Steps / 2, noiseDecay: 10, clipShare: 0.5, scoresRidge: float64(f.ridge / 2)}
+	return tuning{averaged: Steps / 2, clipShare: 0.5, scoresRidge: float64(f.ridge / 2)}
 }
 
 // firstDegrees counts every slope in full, and takes the gradients' noise for further degrees of freedom.
