@@ -73,6 +73,11 @@ func (t *target) otherCoding() (absent string, own []*invalidText) {
 		return "", nil
 	}
 
+	// A table with neither level, as with a hospital's own numbers for its wards, has no value that could be misread.
+	if !slices.Contains(t.column.Values, float64(1-lacking)) {
+		return "", nil
+	}
+
 	for _, one := range t.plain.invalid.texts {
 		x, isNumber := parseAnyNumber([]byte(one.text), t.plain.mark)
 		isSigned := x == -1 && lacking == 0 && slices.Contains(t.column.Values, 1) // −1 and 1 are a usual coding

@@ -34,3 +34,17 @@ func TestAFlagInAnotherCodingNeedsADecision(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyASharedCodeNeedsADecision(t *testing.T) {
+	d, err := ParseDictionary([]byte("[variable]\nward = { levels = ['45', '46'] }\ny = { levels = ['no', 'yes'] }"))
+	require.NoError(t, err)
+	options := reading.Options{Tolerance: &reading.Tolerance{Outcome: []string{"y"}}}
+
+	for rows, needsDecision := range map[string]bool{"1,no\n2,yes\n": false, "46,no\n47,yes\n": true} {
+		_, report, err := Read([]byte("ward,y\n"+strings.Repeat(rows, 20)), &Mapping{Options: options}, d)
+		require.NoError(t, err)
+		if (report.Err() != nil) != needsDecision {
+			t.Errorf("%q: got %v, want a decision: %v", rows, report.Err(), needsDecision)
+		}
+	}
+}
