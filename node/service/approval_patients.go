@@ -11,7 +11,9 @@ import (
 	"consilium/internal/base/words"
 	"consilium/internal/model/outcome"
 	"consilium/model/table"
+	"consilium/node"
 	"consilium/node/budget"
+	"consilium/node/internal/charges"
 	"consilium/node/job"
 	"consilium/node/proposal"
 	"consilium/node/study"
@@ -163,6 +165,12 @@ func (c *countCache) put(study *proposal.Study, j *job.Job) {
 func describeNoise(j *job.Job) string {
 	if j.Study.Privacy == nil || j.Helps() {
 		return ""
+	}
+
+	// A bill would count a study that has been charged among the earlier ones.
+	if paid, _ := charges.Paid(j.Home, node.StudyDir(j.Home, j.Study.Hash())); paid { // the bill reports a damaged record
+		return fmt.Sprintf("This study has epsilon = %v. Its cost so far is in this hospital's record, and counts towards the budget.",
+			j.Study.Privacy.Epsilon)
 	}
 	text, err := budget.Bill{Charge: j.Study.Charge()}.Sentence(j.Home)
 	if err != nil {
