@@ -56,7 +56,7 @@ func (e *episode) checkVariables(m *outcomeModel) error {
 		case isUsed && e.has("--privacy") && isOutOfScale(c):
 			return fmt.Errorf("a private model cannot learn from %q", c.Header)
 		case isUsed && role == c.Role, !isUsed && c.Role == drawn.Other:
-		case isUsed && m.isGiven && c.Role == drawn.Other && !e.has("--without"):
+		case isUsed && m.isGiven && c.Role == drawn.Other && !e.has(c.Header):
 			e.excuse("a given dictionary keeps its dates")
 		case isUsed:
 			return fmt.Errorf("%q has another role in %s", c.Header, m.call.Text)
