@@ -13,6 +13,7 @@ type excuse string
 const (
 	cannotCompute   excuse = "a hospital cannot compute during a fault"
 	waitsForGood    excuse = "a study waits for a hospital that has left or lost its log"
+	forgottenSum    excuse = "a repetition stalls after two hospitals have forgotten the earlier sums"
 	lostFile        excuse = "a restore has erased the only copy of a study's file"
 	otherTable      excuse = "a restore has taken the table that a study began with"
 	leftByRule      excuse = "a node leaves for its budget, an earlier sum or a new roster"
@@ -31,7 +32,7 @@ const (
 
 var allExcuses = []excuse{
 	cannotCompute, waitsForGood, lostFile, otherTable, leftByRule, cannotApprove, unheardRefusal, secondSum, secondSet, isolatedRestore,
-	tornLines, admitsGap, lostAnswer, lostStep, nodeWithdrew, unwitnessed,
+	tornLines, admitsGap, lostAnswer, lostStep, nodeWithdrew, unwitnessed, forgottenSum,
 }
 
 // excuses is the set of those that one schedule has used.

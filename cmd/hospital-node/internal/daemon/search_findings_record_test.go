@@ -138,6 +138,30 @@ func TestRestoredHospitalsSumAModelAgainOverAnotherSet(t *testing.T) {
 	})
 }
 
+func TestARepetitionStallsIfTwoHospitalsAreRestoredWithinARound(t *testing.T) {
+	long.SkipIfShort(t)
+
+	newDesk(t).play(t, four, 1, func(s *schedule) {
+		forgetful, necessary := s.remaining[2], s.remaining[1]
+		s.backUp(forgetful)
+		s.backUp(necessary)
+		s.begin(s.remaining, "first", nnetKind, nil)
+		s.settle()
+
+		s.stepTime.Store(int64(time.Second))
+		s.begin(s.remaining, "second", nnetKind, nil)
+		s.pass(4600 * time.Millisecond)
+		for _, h := range []*hospital{forgetful, necessary} {
+			h.stop()
+			s.suffer(h, switchedOff, 16*time.Second, h.start)
+			s.restore(h)
+			s.pass(6 * time.Second)
+		}
+		s.settle()
+		s.expectExcuse(forgottenSum)
+	})
+}
+
 func TestAStudyOnSharesIsAuditedWithoutItsSums(t *testing.T) {
 	long.SkipIfShort(t)
 

@@ -119,7 +119,7 @@ func (s *schedule) closeStudies() (open error) {
 			if l.Mine == "" {
 				s.decide(h, f)
 			} else if l.Mine == "yes" && (s.excuses.grant(waitsForGood, s.mayWaitForGood(l.Paused, l.Decisions)) ||
-				s.excuses.grant(lostFile, s.awaitsLostFile(f, l))) {
+				s.excuses.grant(lostFile, s.awaitsLostFile(f, l)) || s.excuses.grant(forgottenSum, s.stallsOnForgottenSum(f, l))) {
 				s.log(h, "reads: "+l.Now, nil)
 				s.sayNo(h, f)
 			}
@@ -165,6 +165,16 @@ func (s *schedule) awaitsLostFile(f *facts, l service.Listed) bool {
 		}
 	}
 	return false
+}
+
+// stallsOnForgottenSum reports the stall of docs/dropouts.md in which one restored hospital accepts sets that an earlier study rules out,
+// while another, which that study makes necessary, has lost its log.
+func (s *schedule) stallsOnForgottenSum(f *facts, l service.Listed) bool {
+	restored := slices.DeleteFunc(slices.Clone(s.hospitals), func(h *hospital) bool {
+		return !slices.ContainsFunc(h.gaps, func(gap period) bool { return !gap.to.Before(f.Proposal.Time) })
+	})
+	isRepeated := func(earlier *facts) bool { return earlier != f && f.Spec.Repeats(earlier.Spec) != nil }
+	return l.Health.IsStalled() && len(restored) >= 2 && slices.ContainsFunc(s.ledger.studies, isRepeated)
 }
 
 // account is what the notices of some homes together say about a study.
