@@ -105,7 +105,7 @@ func TestADraftKeepsItsFlagsAndColumns(t *testing.T) {
 	w.expect(w.run(exitInput, propose+" --scheme paillier"), "keys make")
 	const private = propose + " --privacy 3 --scheme masked --name pilot --purpose Why --as Office"
 	printed := w.run(exitInput, private)
-	w.expect(printed, "nothing is proposed yet", "Epsilon does not cover", `missing = "typical" is left out`, "The dot stands for age,")
+	w.expect(printed, "nothing is proposed yet", "Epsilon does not cover", "drops incomplete patients", "The dot stands for age,")
 
 	w.followAdvice(printed)
 	w.expect(w.run(exitOK, "study show pilot --home testnet/bern --files shown"), "Office")
