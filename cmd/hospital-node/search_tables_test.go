@@ -56,6 +56,7 @@ func TestDrawnTablesGiveThePooledModel(t *testing.T) {
 	t.Parallel()
 
 	s := newTableSearch(t, (*episode).checkCommands)
+	s.play(33008, []string{"other-twins"}) // its advice names a variable that only a proposal has
 	for seed := range long.Seeds(t, 4, 15) {
 		s.play(seed, drawn.Draw(seed))
 	}
