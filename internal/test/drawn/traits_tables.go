@@ -172,6 +172,6 @@ func privacy(w *World) {
 func without(w *World) {
 	if c := pick(w, w.Having(Input)[1:]...); !strings.ContainsAny(c.Header, ",\n") {
 		c.Role = Other
-		w.Flags = []string{"--without", c.Header}
+		w.Flags = []string{"--without", w.Styles[0].header(c.Header, w.Columns)} // another spelling may be the name of a twin
 	}
 }
