@@ -12,7 +12,7 @@ import (
 
 // countRounds answers the questions in the clear, to learn in how many rounds faults can be injected.
 func (q *questions) countRounds() error {
-	defer q.progress.forgetLoss() // the nodes begin anew
+	defer q.progress.forgetLoss() // the nodes restart the training
 
 	q.rounds = 0
 	all := protocol.AllOf(len(q.Tables)).Parties()
