@@ -33,9 +33,12 @@ type sumEntry struct {
 // synced line, and those whose set only they listed. Any other line that cannot be read is an error.
 func decodeSums(file string, data []byte) ([]sumEntry, error) {
 	entries := splitSums(data)
+	if len(entries) == 1 && entries[0].err == errZeroed {
+		return nil, nil // the power failed during the home's first append
+	}
 	resolveSets(entries)
 
-	lastSynced := 0
+	lastSynced := 0 // a first line that others follow counts as synced
 	for i, e := range entries {
 		if e.isSynced() {
 			lastSynced = i

@@ -104,6 +104,18 @@ func TestZerosAfterTheLastFirstSumAreSkipped(t *testing.T) {
 	}
 }
 
+func TestAPowerCutDuringAnyAppendCostsOnlyThatLine(t *testing.T) {
+	sums := []string{"first abc", "2 ab", "first ac"}
+	for durable := range sums {
+		l := newLedger(t, sums[:durable+1]...)
+		l.overwrite(0, [2]int{durable + 1, 0}, [2]int{durable + 1, 30})
+		l.expect(sums[:durable]...)
+
+		l.add(sums[durable:]...)
+		l.expect(sums...)
+	}
+}
+
 // The zeros lie before the part of the file that an append reads, where later lines still name the set that they have covered.
 func TestASumAfterDistantZerosIsKept(t *testing.T) {
 	l := newLedger(t, "first abc", "2 ab")
