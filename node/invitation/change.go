@@ -182,7 +182,11 @@ func (s *State) mayChange() error {
 // propose replaces this hospital's offer by the roster that follows from its invitations and removals. There is no offer while an
 // invited hospital has not joined, or if nothing would change.
 func (s *State) propose() error {
+	if err := s.noteWithdrawal(); err != nil {
+		return err
+	}
 	delete(s.Offers, s.Name)
+
 	var joined []roster.Card
 	for _, i := range s.Invited {
 		if i.Card != nil && !s.isMember(i.Name) {

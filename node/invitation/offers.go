@@ -154,6 +154,10 @@ func (s *State) hearRosters(by string, texts []string) error {
 		switch {
 		// Nothing more to do: merge has taken the signatures of a known roster, and a guest cannot propose one.
 		case known || by == "":
+		case s.wasWithdrawnTooLate(r):
+			if err := s.reinstate(r); err != nil {
+				return err
+			}
 		case s.mayComeIntoForce(r):
 			s.Offers[by] = text
 		case s.Current == nil:
@@ -417,6 +421,7 @@ func (s *State) Adopt(r *roster.Roster) error {
 		return err
 	}
 	s.Current = r
+	s.withdrawn = nil
 	s.dropObsolete()
 	return s.propose()
 }

@@ -34,9 +34,19 @@ type State struct {
 	home string
 	id   *identity.Identity
 	card roster.Card
+
+	withdrawn []string // see noteWithdrawal
 }
 
-// saved is the part of State that File holds.
+// stored is the content of File.
+type stored struct {
+	*saved
+	Withdrawn []string `json:"withdrawn,omitempty"`
+}
+
+func (s *State) stored() *stored { return &stored{&s.saved, s.withdrawn} }
+
+// saved has the exported fields of State that File holds.
 type saved struct {
 	Invitation string     `json:"invitation,omitempty"` // this home's own, until it is a member
 	Refused    *Refused   `json:"refused,omitempty"`    // and why it is not accepted
@@ -99,7 +109,9 @@ func Read(home, name string, addresses []string) (*State, error) {
 	s := &State{home: home, Name: name}
 	data, err := os.ReadFile(filepath.Join(home, File))
 	if err == nil {
-		err = json.Unmarshal(data, &s.saved)
+		file := s.stored()
+		err = json.Unmarshal(data, file)
+		s.withdrawn = file.Withdrawn
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s: %w; remove it, and start over with `hospital-node invite` or `join`", filepath.Join(home, File), err)
@@ -154,7 +166,7 @@ func Update(home, name string, addresses []string, f func(*State) error) error {
 	if err != nil {
 		return err
 	}
-	before, err := json.Marshal(s.saved)
+	before, err := json.Marshal(s.stored())
 	if err != nil {
 		return err
 	}
@@ -163,10 +175,10 @@ func Update(home, name string, addresses []string, f func(*State) error) error {
 	}
 
 	// An unchanged state is not written: the node calls Update at every poll, and watches the file's modification time.
-	if compact, err := json.Marshal(s.saved); err != nil || string(compact) == string(before) {
+	if compact, err := json.Marshal(s.stored()); err != nil || string(compact) == string(before) {
 		return err
 	}
-	after, err := json.MarshalIndent(s.saved, "", "  ")
+	after, err := json.MarshalIndent(s.stored(), "", "  ")
 	if err != nil {
 		return err
 	}

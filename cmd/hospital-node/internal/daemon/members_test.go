@@ -119,34 +119,65 @@ func TestLostNamesakesOfTwoRostersGetTheirFoldersBack(t *testing.T) {
 	})
 }
 
+// reads returns an error unless what `status` says about a change of members begins with want, or is empty as want is.
+func (m *member) reads(want string) error {
+	if got := m.standing(); !strings.HasPrefix(got, want) || want == "" && got != "" {
+		return fmt.Errorf("its status is %q", got)
+	}
+	return nil
+}
+
 func TestARemovalCanBeTakenBackUntilSomebodyConfirmsIt(t *testing.T) {
 	long.SkipIfShort(t)
 
 	simulate(t, 4, func(t *testing.T, f *federation) {
 		proposer, absent, leaver := f.members[0], f.members[2], f.members[3]
-		reads := func(m *member, want string) error {
-			if got := m.standing(); !strings.HasPrefix(got, want) || want == "" && got != "" {
-				return fmt.Errorf("its status is %q", got)
-			}
-			return nil
-		}
 
 		_, err := proposer.remove(leaver)
 		require.NoError(t, err)
-		f.each(f.members[1:], reads, "h1 proposes")
+		f.each(f.members[1:], (*member).reads, "h1 proposes")
+		state, err := home.Membership(proposer.dir)
+		require.NoError(t, err)
+		withdrawn, err := state.Own()
+		require.NoError(t, err)
+
 		absent.stop()
 		require.NoError(t, home.CancelRemoval(proposer.dir, leaver.name))
 		absent.start()
-		f.each(f.members, reads, "")
+		f.each(f.members, (*member).reads, "")
+		if _, err := home.Confirm(t.Context(), absent.dir, withdrawn); err == nil {
+			t.Error("an operator who was slow to answer has confirmed the withdrawn removal")
+		}
 		f.run(f.members, "pilot", training)
 
 		code, err := proposer.remove(leaver)
 		require.NoError(t, err)
 		f.each(f.members[1:2], (*member).confirm, code)
-		f.each(f.members[:1], reads, "h2 has confirmed")
+		f.each(f.members[:1], (*member).reads, "h2 has confirmed")
 		if err := home.CancelRemoval(proposer.dir, leaver.name); err == nil {
 			t.Error("a removal was taken back after h2 had confirmed it")
 		}
+		f.each(f.members[:3], (*member).confirm, code)
+		f.each(f.members[:3], (*member).hasRoster, code)
+	})
+}
+
+func TestARemovalThatIsTakenBackTooLateIsProposedAgain(t *testing.T) {
+	long.SkipIfShort(t)
+
+	simulate(t, 4, func(t *testing.T, f *federation) {
+		proposer, early, leaver := f.members[0], f.members[1], f.members[3]
+		code, err := proposer.remove(leaver)
+		require.NoError(t, err)
+		f.each(f.members[1:], (*member).reads, "h1 proposes")
+
+		early.stop()
+		require.NoError(t, early.confirm(code))
+		require.NoError(t, home.CancelRemoval(proposer.dir, leaver.name))
+		f.each(f.members[2:], (*member).reads, "")
+
+		early.start()
+		f.each(f.members[:1], (*member).reads, "h2 has confirmed")
 		f.each(f.members[:3], (*member).confirm, code)
 		f.each(f.members[:3], (*member).hasRoster, code)
 	})

@@ -37,6 +37,11 @@ func (s *schedule) changeMembers(by *hospital) {
 		s.beginChange(by)
 	}
 	s.log(by, "advances the change of members", s.advanceChange(s.most()))
+
+	// The proposer has second thoughts, while confirmations may be on their way. It then proposes the removal again.
+	if c := s.change; c.leaver != nil && s.random.IntN(3) == 0 {
+		s.log(c.by, "takes the removal back", home.CancelRemoval(c.by.dir, c.leaver.name))
+	}
 }
 
 func (s *schedule) beginChange(by *hospital) {
