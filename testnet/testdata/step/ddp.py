@@ -13,6 +13,7 @@ model = runpy.run_path(sys.argv[1])["model"]
 rank, ranks, batch, side, steps, compression = map(int, sys.argv[3:])
 torch.distributed.init_process_group("gloo", init_method=f"file://{sys.argv[2]}", rank=rank, world_size=ranks)
 if compression:  # one bucket, since the hook's all-reduces of several may start in another order at each rank, which gloo does not allow
+    torch.distributed._DEFAULT_FIRST_BUCKET_BYTES = 1000 << 20  # the first bucket has a limit of its own
     parallel = torch.nn.parallel.DistributedDataParallel(model, bucket_cap_mb=1000)
     parallel.register_comm_hook(powerSGD_hook.PowerSGDState(None, compression, start_powerSGD_iter=2), powerSGD_hook.powerSGD_hook)
 else:
