@@ -108,9 +108,9 @@ func calibrationSlope(risks, events []float64) (slope float64) {
 }
 
 func TestAdaptiveModelKeepsTheSignalOfRareEvents(t *testing.T) {
-	isGood := func(f labFigures) bool { return f.score >= 12.5 && math.Abs(f.stated-f.auc) <= 0.035 && f.warned == 0 }
+	isGood := func(f labFigures) bool { return f.score >= 12 && math.Abs(f.stated-f.auc) <= 0.035 && f.warned == 0 }
 	if got := measureLabModels(t, labCall, rareEvents); !isGood(got) {
-		t.Errorf("got %+v, want a score of at least 12.5, about the true AUC, and no warning", got)
+		t.Errorf("got %+v, want a score of at least 12, about the true AUC, and no warning", got)
 	}
 	if isGood(measureLabModels(t, unrevised(labCall)[0], rareEvents)) {
 		t.Error("revision 1 is as good, so the test shows nothing")

@@ -438,7 +438,7 @@ func TestAdaptiveRefusesWhatItCannotHonour(t *testing.T) {
 
 // TestSameBitsOfAdaptiveTrainings is [TestSameBits] for adaptive = TRUE. The hospitals' own parts are rounded to integers anyway.
 func TestSameBitsOfAdaptiveTrainings(t *testing.T) {
-	for want, calls := range map[string][]string{"a965fa0b61a8bd68": unrevised(adaptiveCalls...), "ea978a8a5ba3f8aa": adaptiveCalls} {
+	for want, calls := range map[string][]string{"a965fa0b61a8bd68": unrevised(adaptiveCalls...), "bc4f3551958b549d": adaptiveCalls} {
 		digest := sha256.New()
 		for _, call := range calls {
 			known := trainWithNoise(t, privateNetwork(t, rangeless, call, 3, 4), rangelessTables(1, 600, 1), 1, nil)
@@ -473,4 +473,14 @@ func TestAnAdaptiveCurveEndsWithItsEstimates(t *testing.T) {
 			t.Errorf("%s has no test patients, but its report says:\n%s", call, report.Text())
 		}
 	}
+}
+
+func TestAnOverflowInAPeersStateDoesNotCostTheCurve(t *testing.T) {
+	n := privateNetwork(t, rangeless, adaptiveCalls[2], 3, 4)
+	known := trainWithNoise(t, n, rangelessTables(1, 600, 1), 1, nil)
+	numbers := known["0/adaptive numbers"]
+	numbers[len(numbers)-1] = 1e200 // the outcome's spread
+
+	report, _ := n.questions.Trainings(known)[0].Report()
+	require.NoError(t, curve.Write(t.TempDir(), "pilot", []curve.Report{report}))
 }

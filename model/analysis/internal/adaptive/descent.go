@@ -138,7 +138,8 @@ func (f Fit) gradient() Sum {
 		residuals := f.residuals(f.means(scores), row)
 
 		forIntercepts := interceptUnit * loss.largest / max(loss.largest, norm(residuals))
-		forSlopes := slopesBound / max(slopesBound, norm(residuals)*norm(white[1:]))
+		length := norm(white[1:])
+		forSlopes := min(f.rowWeight(length), slopesBound/max(slopesBound, norm(residuals)*length))
 		for output, residual := range residuals {
 			v[output*k] = forIntercepts * residual
 			for j := 1; j < k; j++ {
@@ -154,6 +155,16 @@ func (f Fit) gradient() Sum {
 		next.descend(whitening, ahead, r)
 	}
 	return Sum{Length: len(ahead), bound: slopesBound * math.Sqrt(1+interceptWeight*interceptWeight), vector: vector, learn: learn}
+}
+
+// rowWeight returns the weight of a whitened row of some length, which does not depend on its outcome (Mallows 1975). Clipping alone
+// would shorten the gradients of a rare level's events more than those of its other patients, and so erase or exaggerate its effect.
+// The residuals of a number are taken to be symmetric, so it needs no weights.
+func (f Fit) rowWeight(length float64) float64 {
+	if !f.IsRevised || f.isLinear() {
+		return 1
+	}
+	return f.usualNorm / max(f.usualNorm, length)
 }
 
 // descend takes a step of Nesterov's method. After the whitening, the Hessian is about the information times the identity.
