@@ -340,7 +340,8 @@ func cancelRemoval(a *app, dir, name string) (*removeReport, error) {
 		return nil, err
 	}
 
-	a.printf("The removal is taken back, and %s stays a member. If you have read out its code, tell the others not to type it.\n", name)
+	a.printf("The removal is taken back, and %s stays a member. If you have read out its code, tell the others not to type it.\n"+
+		"Should one of them have signed it already, the removal returns in `hospital-node status`, and has to be completed.\n", name)
 	return &removeReport{Name: name, Member: true, Cancelled: true}, nil
 }
 
