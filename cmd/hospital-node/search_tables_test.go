@@ -39,6 +39,7 @@ func TestEarlierFindingsInTablesStayMended(t *testing.T) {
 	s.play(508, []string{"tinier", "privacy"})
 	s.play(642, []string{"thousands", "german", "tabs"})
 	s.play(649, []string{"header Weight (kg)|Weight"})
+	s.play(812093611, []string{"other-unit", "german"})
 }
 
 func TestDrawnTablesAreRead(t *testing.T) {
