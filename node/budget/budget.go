@@ -64,7 +64,8 @@ func (b Bill) Sentence(home string) (string, error) {
 	rho := b.Charge.Rho
 	spent := asRho(l.charges)
 	return fmt.Sprintf("%s\nEarlier studies have used %.0f %% of the budget, this one uses %.0f %%. After it there is enough for %d more "+
-		"like it.", privacy.Sentence(rho, l.limit), 100*spent/l.limit, 100*rho/l.limit, int((l.limit-spent)/rho+1e-9)-1), nil
+		"like it. These figures do not cover studies without noise.",
+		privacy.Sentence(spent+rho, l.limit), 100*spent/l.limit, 100*rho/l.limit, int((l.limit-spent)/rho+1e-9)-1), nil
 }
 
 // PaidFile, in a study's folder in the home, begins with the hash of a study that was paid for. The ledger refuses a

@@ -70,6 +70,19 @@ func TestTheLastLineIsMissed(t *testing.T) {
 	}
 }
 
+func TestTheRiskAfterAStudyIncludesTheEarlierOnes(t *testing.T) {
+	home := t.TempDir()
+	for i := range 9 {
+		require.NoError(t, Pay(home, study(i)))
+	}
+
+	// Ten studies have ρ = 0.306, and Φ(√(2ρ)/2) = 0.65. One alone gives 0.55.
+	got, err := Bill{Charge: privacy.Charge{Rho: study(9).Rho}}.Sentence(home)
+	if want := "65 of 100 cases after this study"; err != nil || !strings.Contains(got, want) {
+		t.Errorf("got %q and %v, want %q", got, err, want)
+	}
+}
+
 func TestLimit(t *testing.T) {
 	home := t.TempDir()
 	for _, c := range []struct {
