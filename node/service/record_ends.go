@@ -12,12 +12,14 @@ import (
 )
 
 // A hospital that gets a study's result records the end with its own notice. This file records every other end: of a study that was
-// rejected or stopped, that went on without this hospital, that a new roster has interrupted, or whose proposal is lost.
+// rejected or stopped, that went on without this hospital, that a new roster has interrupted, or whose proposal is lost or
+// replaced.
 
 // recordEnds writes the ends that the audit record lacks.
 func (s *Service) recordEnds() {
 	for _, e := range s.epochs() {
 		for _, p := range e.book.Studies() {
+			s.facts.noteIfOpen(p, e.book)
 			if s.backlog.blocked != nil || !s.facts.lacksEnd(p) || !s.endsUnannounced(e, p) {
 				continue
 			}
@@ -41,6 +43,31 @@ func (s *Service) recordEnds() {
 func (f *facts) lacksEnd(p *proposal.Study) bool {
 	id := p.ID.String()
 	return f.unended[id] || f.unfinished[id] && p.State() == proposal.Finished
+}
+
+// noteIfOpen remembers an unended study for addReplacements.
+func (f *facts) noteIfOpen(p *proposal.Study, book *proposal.Book) {
+	if f.unended[p.ID.String()] {
+		f.open[p] = book
+	}
+}
+
+// addReplacements records the end of each open study that its book has dropped for a later proposal. All books drop its notices with it,
+// so a hospital that was offline never hears that it was stopped.
+func (f *facts) addReplacements() error {
+	for p, book := range f.open {
+		id := p.ID.String()
+		if f.unended[id] && book.Study(p.ID) == nil {
+			event := record.Event{Kind: record.Ended, Study: p.Name, Hash: id, Reason: "a later proposal replaced it", Follows: true}
+			if err := f.add(event); err != nil {
+				return err
+			}
+		}
+		if !f.unended[id] {
+			delete(f.open, p)
+		}
+	}
+	return nil
 }
 
 // recordLostProposals writes the end of each proposal that damage to the notices has destroyed before it reached a peer. That is known
@@ -139,13 +166,14 @@ func (s *Service) reasonForRecord(e *catalogue.Entry) string {
 }
 
 // skipEarlierEnds keeps recordEnds from dating to today the studies that were closed before this run, and whose end the record has in
-// the form of this hospital's no. Releases up to 0.11.0 wrote nothing else.
+// the form of this hospital's no. Releases up to 0.11.0 wrote nothing else. It notes the other unended studies as open.
 func (f *facts) skipEarlierEnds(epochs []*epoch) {
 	for _, e := range epochs {
 		for _, p := range e.book.Studies() {
 			if _, isRejected := f.rejection(p); isRejected && p.State().Closed() {
 				delete(f.unended, p.ID.String())
 			}
+			f.noteIfOpen(p, e.book)
 		}
 	}
 }

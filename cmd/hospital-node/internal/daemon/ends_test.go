@@ -60,6 +60,24 @@ func TestEveryStudyHasOneEndInTheRecord(t *testing.T) {
 	})
 }
 
+func TestAnAbsenteeRecordsTheEndOfAReplacedProposal(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		proposer, absent := f.members[0], f.members[2]
+		require.NoError(t, proposer.propose("mistaken", training))
+		f.each(f.members, (*member).knows, "mistaken")
+
+		absent.stop()
+		require.NoError(t, proposer.reject("mistaken"))
+		f.each(f.members[:2], recordsEnd("stopped by h1"), "mistaken")
+		require.NoError(t, proposer.propose("corrected", training))
+		f.each(f.members[:2], (*member).knows, "corrected")
+
+		absent.start()
+		f.each(f.members[2:], recordsEnd("a later proposal replaced it"), "mistaken")
+		f.each(f.members[:2], recordsEnd("stopped by h1"), "mistaken")
+	})
+}
+
 func TestAProposalEndsOnceItsLastCopyIsKnownToBeLost(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		m, witness, other := f.members[0], f.members[1], f.members[2]
