@@ -18,6 +18,16 @@ func (t Thresholds) overlap() int { return 2*t.Quorum() - t.Parties }
 // toleratesLostLog reports whether the agreement stays safe if an honest hospital forgets its votes.
 func (t Thresholds) toleratesLostLog() bool { return t.Liars == 0 && t.overlap() >= 2 }
 
+// leadersAfterLostLog returns how many others must describe a later round for a hospital that has lost its log to follow them. It cannot
+// complete a certificate that includes its own votes, and the next round may be waiting for its description. Where a lost log is
+// tolerated, one of q−1 others is honest, and has seen the round end.
+func (t Thresholds) leadersAfterLostLog() int {
+	if t.toleratesLostLog() {
+		return t.Quorum() - 1
+	}
+	return t.Quorum()
+}
+
 // GuardsRestores reports whether a hospital that was restored from a backup needs the word of a whole quorum of the others before it
 // signs again, and not just of q−1. It does wherever its lost log could otherwise complete a coalition that the quorum is meant to
 // withstand: where two quorums may share only two hospitals, and under the strict quorum.

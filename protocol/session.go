@@ -223,11 +223,9 @@ func (s *Session) catchUpTarget() *Description {
 
 // describedByQuorum returns a description of a later round that a quorum has signed, or nil. It prefers the peers' latest rounds.
 func (s *Session) describedByQuorum() *Message {
-	// A hospital that has lost its log cannot complete a certificate that includes its own votes, and the next round may be waiting for
-	// its description. One of q−1 others is honest, and has seen the round end.
 	needed := s.cfg.Thresholds.Quorum()
-	if r := s.current; r != nil && r.outcome == nil && r.own.lostLog && r.t.toleratesLostLog() {
-		needed--
+	if r := s.current; r != nil && r.outcome == nil && r.own.lostLog {
+		needed = r.t.leadersAfterLostLog()
 	}
 
 	votes := map[Hash]int{}

@@ -11,6 +11,7 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/service"
+	"consilium/protocol"
 )
 
 // In these schedules the comparison with the ledger, which restore and settle make, is the assertion. Some also show that an excuse is
@@ -159,6 +160,24 @@ func TestARepetitionStallsIfTwoHospitalsAreRestoredWithinARound(t *testing.T) {
 		}
 		s.settle()
 		s.expectExcuse(forgottenSum)
+	})
+}
+
+// The third hospital has the sum, and waits in the next round. The word of one is not enough for the others to follow it.
+func TestTwoRestoredHospitalsOfThreeSayThatWaitingIsUseless(t *testing.T) {
+	long.SkipIfShort(t)
+
+	newDesk(t).play(t, protocol.Thresholds{Parties: 3}, 1, func(s *schedule) {
+		s.backUp(s.remaining[0])
+		s.backUp(s.remaining[1])
+		s.stepTime.Store(int64(time.Second))
+		s.begin(s.remaining, "pilot", loopKind, nil)
+		s.pass(1240 * time.Millisecond)
+
+		s.restore(s.remaining[0])
+		s.restore(s.remaining[1])
+		s.settle()
+		s.expectExcuse(waitsForGood)
 	})
 }
 
