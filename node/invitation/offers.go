@@ -420,10 +420,28 @@ func (s *State) Adopt(r *roster.Roster) error {
 	if err := durable.WriteFile(filepath.Join(s.home, rosterFile), text, 0o600); err != nil {
 		return err
 	}
+	s.withdrawLeavers(r)
 	s.Current = r
 	s.withdrawn = nil
 	s.dropObsolete()
 	return s.propose()
+}
+
+// withdrawLeavers ends the invitations of the hospitals that leave on the way to a later roster. A restored home may still have the one
+// by which such a hospital came, and would propose to admit it again.
+func (s *State) withdrawLeavers(later *roster.Roster) {
+	if s.Current == nil {
+		return
+	}
+
+	staying := Names(later)
+	for r := later.Before; r != nil && r.Epoch >= s.Current.Epoch; r = r.Before {
+		for _, name := range Names(r) {
+			if !slices.Contains(staying, name) {
+				s.withdraw(name)
+			}
+		}
+	}
 }
 
 // dropObsolete drops what the current roster has made obsolete: the state of founding or joining, offers that do not succeed it,

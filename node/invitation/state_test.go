@@ -610,3 +610,25 @@ func TestAHomeCatchesUpThroughTheRosterThatItConsentedTo(t *testing.T) {
 		t.Error("erfurt cannot confirm the third")
 	}
 }
+
+// The inviter's backup has the invitation of a hospital that has since come and gone.
+func TestARestoredInviterDoesNotBringBackARemovedMember(t *testing.T) {
+	all := inForce(t, "bern", "aachen", "chur")
+	bern, erfurt := all[0], newHospital(t, "erfurt")
+	var list []*Invitation
+	bern.must(func(s *State) (err error) { list, err = s.Invite([]string{"erfurt"}); return err })
+	require.NoError(t, erfurt.join(list[0], bern))
+
+	with, err := bern.state().Own()
+	require.NoError(t, err)
+	for _, h := range append(all, erfurt) {
+		require.NoError(t, h.state().sign(with))
+	}
+	without, err := with.SuccessorOf(with.Before.Members, 0, 0)
+	require.NoError(t, err)
+
+	bern.must(func(s *State) error { return s.Adopt(without) })
+	if own, err := bern.state().Own(); own != nil || err != nil {
+		t.Errorf("bern proposes another roster (%v), want none", err)
+	}
+}
