@@ -6,6 +6,7 @@ import (
 
 	"consilium/internal/node/books"
 	"consilium/internal/node/catalogue"
+	"consilium/node/internal/restore"
 	"consilium/node/proposal"
 	"consilium/node/record"
 	"consilium/protocol"
@@ -77,8 +78,10 @@ func (s *Service) recordLostProposals() {
 		return
 	}
 
+	_, wasRestored := restore.Latest(s.hospital.Home) // a backup leaves out a torn last line, and so hides that damage
+	mayHaveLost := wasRestored || books.WasDamaged(s.hospital.Home)
 	for _, asked := range s.facts.unanswered {
-		if !s.facts.unended[asked.Hash] || s.holdsProposal(asked.Hash) || !books.WasDamaged(s.hospital.Home) {
+		if !s.facts.unended[asked.Hash] || s.holdsProposal(asked.Hash) || !mayHaveLost {
 			continue
 		}
 

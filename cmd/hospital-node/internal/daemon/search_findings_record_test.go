@@ -181,6 +181,28 @@ func TestTwoRestoredHospitalsOfThreeSayThatWaitingIsUseless(t *testing.T) {
 	})
 }
 
+func TestALostProposalEndsInARestoredHome(t *testing.T) {
+	long.SkipIfShort(t)
+
+	newDesk(t).play(t, protocol.Thresholds{Parties: 3}, 1, func(s *schedule) {
+		h, others := s.remaining[0], s.remaining[1:]
+		for _, other := range others {
+			other.stop()
+		}
+		require.NoError(s.t, h.propose("lost", question))
+		h.stop()
+		h.tear(`"proposal"`, 10)
+		h.tear(`"statement"`, 10) // its approval, so that the file ends within a line
+
+		s.backUp(h)
+		s.restore(h)
+		for _, other := range others {
+			other.start()
+		}
+		s.each(s.members[:1], recordsEnd("its proposal is lost"), "lost")
+	})
+}
+
 func TestAStudyOnSharesIsAuditedWithoutItsSums(t *testing.T) {
 	long.SkipIfShort(t)
 
