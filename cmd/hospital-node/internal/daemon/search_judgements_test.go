@@ -168,13 +168,33 @@ func (s *schedule) awaitsLostFile(f *facts, l service.Listed) bool {
 }
 
 // stallsOnForgottenSum reports the stall of docs/dropouts.md in which one restored hospital accepts sets that an earlier study rules out,
-// while another, which that study makes necessary, has lost its log.
+// while another, which that study makes necessary, has lost its log. A stall for which the node knows a cause is not that one.
 func (s *schedule) stallsOnForgottenSum(f *facts, l service.Listed) bool {
+	if !l.Health.IsStalled() || l.Health.Stage != health.Waiting || l.Health.Failure != "" || l.Paused != nil {
+		return false
+	}
+
 	restored := slices.DeleteFunc(slices.Clone(s.hospitals), func(h *hospital) bool {
 		return !slices.ContainsFunc(h.gaps, func(gap period) bool { return !gap.to.Before(f.Proposal.Time) })
 	})
-	isRepeated := func(earlier *facts) bool { return earlier != f && f.Spec.Repeats(earlier.Spec) != nil }
-	return l.Health.IsStalled() && len(restored) >= 2 && slices.ContainsFunc(s.ledger.studies, isRepeated)
+	return len(restored) >= 2 && slices.ContainsFunc(s.ledger.studies, func(earlier *facts) bool {
+		return earlier != f && f.Spec.Repeats(earlier.Spec) != nil && s.hasForgottenDeal(earlier)
+	})
+}
+
+// hasForgottenDeal reports whether a restore has erased some hospital's part in a sum of a study.
+func (s *schedule) hasForgottenDeal(f *facts) bool {
+	s.ledger.mu.Lock()
+	defer s.ledger.mu.Unlock()
+
+	for name, part := range f.parts {
+		for _, at := range part.dealt {
+			if s.named(name).hasForgotten(at) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // account is what the notices of some homes together say about a study.
