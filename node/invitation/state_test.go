@@ -632,3 +632,22 @@ func TestARestoredInviterDoesNotBringBackARemovedMember(t *testing.T) {
 		t.Errorf("bern proposes another roster (%v), want none", err)
 	}
 }
+
+func TestALateConsentDoesNotReviveAWithdrawnInvitation(t *testing.T) {
+	all := inForce(t, "bern", "aachen", "chur")
+	bern, aachen, erfurt := all[0], all[1], newHospital(t, "erfurt")
+	var list []*Invitation
+	bern.must(func(s *State) (err error) { list, err = s.Invite([]string{"erfurt"}); return err })
+	require.NoError(t, erfurt.join(list[0], bern))
+	bern.tellAll(aachen)
+
+	if !aachen.confirm(bern.code()) {
+		t.Fatal("aachen does not know the code")
+	}
+	bern.must(func(s *State) error { _, err := s.Remove("erfurt"); return err })
+	aachen.tellAll(bern)
+
+	if own, err := bern.state().Own(); own != nil || err != nil {
+		t.Errorf("bern proposes a roster again (%v), want none", err)
+	}
+}
