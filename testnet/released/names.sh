@@ -2,7 +2,7 @@
 # Compiles programs that use every exported Go name of a release against the project in the current folder.
 # Prints each name that no longer compiles, and last their number. Exit code 1 if there are any, 2 if nobody can tell.
 #
-#   testnet/released/names.sh [RELEASE...]     without any: the one that has a names.tar.gz, which is the newest
+#   testnet/released/names.sh [RELEASE...]     without any: the one that has a names.tar.gz
 #   testnet/released/names.sh --make RELEASE   in a checkout of that release: writes RELEASE/names.tar.gz
 set -uo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd) project=$PWD
