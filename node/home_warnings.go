@@ -16,11 +16,10 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
-	"consilium/internal/node/copied"
 	"consilium/internal/node/evidence"
+	"consilium/internal/node/health"
 	"consilium/node/identity"
 	"consilium/node/internal/disk"
-	"consilium/node/internal/warning"
 	"consilium/node/roster"
 	"consilium/protocol"
 )
@@ -67,7 +66,7 @@ func (h *Hospital) Warnings() []string {
 		}
 	}
 
-	found := append(slices.Clone(h.warnings.ofHome), warning.Of(h.Home)...)
+	found := append(slices.Clone(h.warnings.ofHome), health.Warnings(h.Home)...)
 	for _, w := range found {
 		if h.warnings.isNew(w) {
 			h.Logger.Warn(w)
@@ -89,7 +88,7 @@ func CheckHome(home string, r *roster.Roster, self protocol.Party) []string {
 	add(keyPermissionWarning(home))
 	add(ownershipWarning(home))
 	add(disk.Warning(home))
-	add(copied.Warning(home))
+	add(health.CopyWarning(home))
 	if settings, err := ReadSettings(home); err == nil && self != 0 {
 		add(AddressWarning(home, settings, r, self))
 	}

@@ -19,7 +19,6 @@ import (
 	"consilium/internal/node/health"
 	"consilium/node/backup"
 	"consilium/node/internal/disk"
-	"consilium/node/internal/warning"
 	"consilium/protocol"
 )
 
@@ -329,11 +328,11 @@ func (h *Hospital) serveMonitor(address string) {
 	listen := func() (net.Listener, error) {
 		l, err := net.Listen("tcp", address)
 		if err != nil {
-			warning.Set(h.Home, "metrics", NoMetrics(address, err))
+			health.SetWarning(h.Home, "metrics", NoMetrics(address, err))
 		}
 		return l, err
 	}
-	withdraw := func() { warning.Set(h.Home, "metrics", "") }
+	withdraw := func() { health.SetWarning(h.Home, "metrics", "") }
 
 	l, err := listen()
 	h.Go(func() {

@@ -19,14 +19,14 @@ import (
 	"consilium/internal/base/words"
 	"consilium/node/frame"
 	"consilium/node/identity"
-	"consilium/node/internal/moves"
+	"consilium/node/internal/addrbook"
 	"consilium/node/internal/streams"
 	"consilium/node/roster"
 	"consilium/protocol"
 )
 
 // A move is a hospital's signed, numbered announcement of new addresses, which the members gossip to each other. It overrides the
-// roster's addresses without changing the roster, so studies are not affected. Package moves stores them.
+// roster's addresses without changing the roster, so studies are not affected. Package addrbook stores them.
 const (
 	moveProtocol = libp2p.ID("/consilium/addresses/1")
 	moveTimeout  = 20 * time.Second
@@ -53,7 +53,7 @@ func KeepMove(home string, r *roster.Roster, addresses []string) error {
 
 	// The move with the highest number counts. Numbering by the clock keeps that order even if the home has lost its last move.
 	number := uint64(time.Now().UnixMilli())
-	if last, err := moves.Read(home, r, p); err != nil {
+	if last, err := addrbook.Read(home, r, p); err != nil {
 		return err
 	} else if last != nil { // the clock may have gone back
 		number = max(number, last.Number+1)
@@ -63,12 +63,12 @@ func KeepMove(home string, r *roster.Roster, addresses []string) error {
 	if err != nil {
 		return err
 	}
-	return moves.Write(home, r.Name(p), m)
+	return addrbook.Write(home, r.Name(p), m)
 }
 
 // AddressesIn returns a member's current addresses as a home knows them: those of its latest move, or else those of the roster.
 func AddressesIn(home string, r *roster.Roster, p protocol.Party) ([]string, error) {
-	return moves.Addresses(home, r, p)
+	return addrbook.Addresses(home, r, p)
 }
 
 // loadMoves reads the moves in the home.
@@ -76,7 +76,7 @@ func (h *Hospital) loadMoves() error {
 	h.moves.latest = make([]*roster.Move, h.Parties()+1)
 	h.moves.modified = make([]time.Time, h.Parties()+1)
 	for p := range h.Parties() {
-		m, err := moves.Read(h.Home, h.Roster, protocol.Party(p+1))
+		m, err := addrbook.Read(h.Home, h.Roster, protocol.Party(p+1))
 		if err != nil {
 			return err
 		}
@@ -188,15 +188,15 @@ func (h *Hospital) receiveMoves(s network.Stream, from protocol.Party) error {
 func (h *Hospital) applyMove(p protocol.Party, m *roster.Move) (isNew bool, err error) {
 	h.moves.Lock()
 	defer h.moves.Unlock()
-	if !moves.Supersedes(h.Roster, p, m, h.moves.latest[p]) {
+	if !addrbook.Supersedes(h.Roster, p, m, h.moves.latest[p]) {
 		return false, nil
 	}
 	// A newer move may have been pasted since the last reload. A damaged file is replaced.
-	if pasted, err := moves.Read(h.Home, h.Roster, p); err == nil && pasted != nil && pasted.Number > m.Number {
+	if pasted, err := addrbook.Read(h.Home, h.Roster, p); err == nil && pasted != nil && pasted.Number > m.Number {
 		return false, nil
 	}
 
-	if err := moves.Write(h.Home, h.Name(p), m); err != nil {
+	if err := addrbook.Write(h.Home, h.Name(p), m); err != nil {
 		return false, err
 	}
 	h.moves.latest[p] = m
@@ -241,20 +241,20 @@ func (h *Hospital) reloadMoves() {
 
 // reloadMove adopts and returns the move in a member's file if it is newer than the known one, and otherwise returns nil.
 func (h *Hospital) reloadMove(p protocol.Party) *roster.Move {
-	info, err := os.Stat(moves.File(h.Home, h.Name(p)))
+	info, err := os.Stat(addrbook.File(h.Home, h.Name(p)))
 	if err != nil || info.ModTime().Equal(h.moves.modified[p]) {
 		return nil
 	}
 	h.moves.modified[p] = info.ModTime()
 
-	m, err := moves.Read(h.Home, h.Roster, p)
+	m, err := addrbook.Read(h.Home, h.Roster, p)
 	if err != nil || m == nil {
 		return nil
 	}
 
 	h.moves.Lock()
 	defer h.moves.Unlock()
-	if !moves.Supersedes(h.Roster, p, m, h.moves.latest[p]) {
+	if !addrbook.Supersedes(h.Roster, p, m, h.moves.latest[p]) {
 		return nil
 	}
 	h.moves.latest[p] = m

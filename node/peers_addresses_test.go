@@ -14,7 +14,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/frame"
-	"consilium/node/internal/moves"
+	"consilium/node/internal/addrbook"
 	"consilium/node/nodetest"
 	"consilium/node/roster"
 )
@@ -108,7 +108,7 @@ func TestPastedAnnouncementOutlivesAnOlderOne(t *testing.T) {
 
 		s, err := second.NewStream(t.Context(), 1, "/consilium/addresses/1")
 		require.NoError(t, err)
-		require.NoError(t, moves.Write(first.Home, first.Name(3), pasted))
+		require.NoError(t, addrbook.Write(first.Home, first.Name(3), pasted))
 		require.NoError(t, frame.Write(s, list))
 		_ = s.Close() // it fails if the other side has closed first
 

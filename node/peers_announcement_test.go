@@ -8,7 +8,7 @@ import (
 
 	"consilium/internal/test/require"
 	"consilium/node"
-	"consilium/node/internal/moves"
+	"consilium/node/internal/addrbook"
 	"consilium/node/nodetest"
 	"consilium/node/roster"
 )
@@ -28,7 +28,7 @@ func TestPastedAnnouncementIsVerified(t *testing.T) {
 		if change != nil {
 			change(m)
 		}
-		text, err := moves.Line(m)
+		text, err := addrbook.Line(m)
 		require.NoError(t, err)
 		return text
 	}
@@ -42,7 +42,7 @@ func TestPastedAnnouncementIsVerified(t *testing.T) {
 			t.Fatalf("hospital %d has moved to %v", moved, known)
 		}
 	}
-	saved, err := os.ReadFile(moves.File(home, "h1"))
+	saved, err := os.ReadFile(addrbook.File(home, "h1"))
 	require.NoError(t, err)
 
 	earlier := *f.Roster // in which h1 had another address
@@ -66,7 +66,7 @@ func TestPastedAnnouncementIsVerified(t *testing.T) {
 			t.Errorf("%s: %v, want an error with %q", c.name, err, c.want)
 		}
 	}
-	if now, _ := os.ReadFile(moves.File(home, "h1")); !slices.Equal(now, saved) {
+	if now, _ := os.ReadFile(addrbook.File(home, "h1")); !slices.Equal(now, saved) {
 		t.Error("a refused line has changed the home")
 	}
 }

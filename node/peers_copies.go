@@ -14,7 +14,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	libp2p "github.com/libp2p/go-libp2p/core/protocol"
 
-	"consilium/internal/node/copied"
+	"consilium/internal/node/health"
 	"consilium/node/identity"
 	"consilium/node/internal/streams"
 	"consilium/protocol"
@@ -55,7 +55,7 @@ func (d *copyDetector) serve(s network.Stream, _ streams.Caller) {
 	_ = streams.WithDeadline(h.ctx, s, copyTimeout, func() error {
 		isCopied, err := d.answer(s)
 		if isCopied && !d.found.Load() {
-			h.Logger.Error(errors.Join(copied.Err, copied.Note(h.Home)).Error())
+			h.Logger.Error(errors.Join(health.ErrCopy, health.NoteCopy(h.Home)).Error())
 			d.found.Store(true) // last, since it stops the node
 		}
 		return err

@@ -14,7 +14,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
-	"consilium/internal/node/copied"
+	"consilium/internal/node/health"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/nodetest"
@@ -50,7 +50,7 @@ func TestTwoCopiesOfAHomeBothStop(t *testing.T) {
 		defer second.Close()
 		require.NoError(t, second.Listen())
 
-		for h, want := range map[*node.Hospital]error{original: copied.Err, second: copied.Err, witness: nil} {
+		for h, want := range map[*node.Hospital]error{original: health.ErrCopy, second: health.ErrCopy, witness: nil} {
 			if err := lossOf(t, h); !errors.Is(err, want) || warnsOfCopy(h) != (want != nil) {
 				t.Errorf("%s: got %v and the warning %v, want %v", h.Home, err, warnsOfCopy(h), want)
 			}

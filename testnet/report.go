@@ -11,7 +11,7 @@ import (
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/study"
-	"consilium/testnet/internal/page"
+	"consilium/testnet/internal/htmlreport"
 )
 
 // DemoReport has the results of a demonstration. Its fields are a contract of the command line.
@@ -93,7 +93,7 @@ type Dropped struct {
 }
 
 // Comparison has one metric of the joint model, of the pooled one, and of what each hospital learns alone.
-type Comparison = page.Comparison
+type Comparison = htmlreport.Comparison
 
 // Secure has metrics from securely summed counts, over the hospitals included in the evaluation.
 type Secure struct {
@@ -131,10 +131,10 @@ type Report struct {
 }
 
 // Check is a condition that must hold at the end.
-type Check = page.Check
+type Check = htmlreport.Check
 
 // Recovery says how long a hospital took, after its fault had ended, to catch up with the others.
-type Recovery = page.Recovery
+type Recovery = htmlreport.Recovery
 
 // report writes down what was seen, and the verifier's findings unless v is nil.
 func (n *network) report(v *verdict) *Report {

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"consilium/testnet/internal/page"
+	"consilium/testnet/internal/htmlreport"
 	"consilium/testnet/internal/standing"
 )
 
@@ -14,9 +14,9 @@ import (
 // Page returns the report as one HTML page without scripts, fonts or requests. failed is the error that ended the run, or nil.
 func (r *Report) Page(failed error) ([]byte, error) { return r.forPage(failed).Page(failed) }
 
-func (r *Report) forPage(failed error) *page.Run {
-	run := &page.Run{
-		Header: page.Header{Name: r.Name, Replay: r.Replay, Version: r.Version, Hospitals: r.Hospitals, Started: r.Started},
+func (r *Report) forPage(failed error) *htmlreport.Run {
+	run := &htmlreport.Run{
+		Header: htmlreport.Header{Name: r.Name, Replay: r.Replay, Version: r.Version, Hospitals: r.Hospitals, Started: r.Started},
 		Mode:   r.Mode, Dropouts: r.Dropouts, Liars: r.Liars, Seconds: r.Seconds, Private: r.Privacy != nil, Named: r.Named, Ended: r.Ended,
 		Accuracy: r.Accuracy, AUC: r.AUC, MSE: r.MSE, Recoveries: r.Recoveries, Phases: r.Phases, Checks: r.Checks,
 	}
@@ -25,20 +25,20 @@ func (r *Report) forPage(failed error) *page.Run {
 		run.SharesBytes = r.Shares.Bytes
 	}
 	if few := (*QuorumError)(nil); errors.As(failed, &few) {
-		run.NoQuorum = &page.NoQuorum{Round: few.Round, Missing: few.Missing}
+		run.NoQuorum = &htmlreport.NoQuorum{Round: few.Round, Missing: few.Missing}
 	}
 	for _, h := range r.Rows {
 		run.TestRows += h.Test
 	}
 
 	for _, x := range r.results() {
-		run.Rounds = append(run.Rounds, page.Round{Round: x.Round, Included: x.Included, Unopened: x.Unopened, Seconds: x.Seconds})
+		run.Rounds = append(run.Rounds, htmlreport.Round{Round: x.Round, Included: x.Included, Unopened: x.Unopened, Seconds: x.Seconds})
 	}
 
 	for _, h := range r.Timeline {
 		switch h.What {
 		case Strike:
-			f := page.Fault{Hospital: h.Hospital, Kind: h.Detail, Phase: h.Phase, Round: h.Round, For: h.For, Lasts: h.Lasts}
+			f := htmlreport.Fault{Hospital: h.Hospital, Kind: h.Detail, Phase: h.Phase, Round: h.Round, For: h.For, Lasts: h.Lasts}
 			run.Faults = append(run.Faults, f)
 		case Back: // the fault may have been cut short
 			for i, f := range slices.Backward(run.Faults) {
@@ -56,10 +56,10 @@ func (r *Report) forPage(failed error) *page.Run {
 
 // Page returns the report as one page, like that of a [Report].
 func (r *LivesReport) Page(failed error) ([]byte, error) {
-	series := page.Series{
-		Header: page.Header{Name: r.Name, Replay: r.Replay, Version: r.Version, Hospitals: r.Hospitals, Started: r.Started},
-		Studies: convert(r.Studies, func(s *StudyReport) page.Study {
-			return page.Study{Name: s.Name, State: string(s.State), OK: s.OK(), Seconds: s.Seconds, Faults: standing.FaultsOf(s)}
+	series := htmlreport.Series{
+		Header: htmlreport.Header{Name: r.Name, Replay: r.Replay, Version: r.Version, Hospitals: r.Hospitals, Started: r.Started},
+		Studies: convert(r.Studies, func(s *StudyReport) htmlreport.Study {
+			return htmlreport.Study{Name: s.Name, State: string(s.State), OK: s.OK(), Seconds: s.Seconds, Faults: standing.FaultsOf(s)}
 		}),
 	}
 	return series.Page(failed)

@@ -13,7 +13,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node/proposal"
 	"consilium/protocol/protocoltest"
-	"consilium/testnet/internal/page"
+	"consilium/testnet/internal/htmlreport"
 )
 
 // threeHospitals returns a report with every kind of event. One hospital is killed for a round, one is paused for good, and one
@@ -189,9 +189,9 @@ func TestVerdicts(t *testing.T) {
 
 // The page of studies says which hospitals were struck in which part of a study.
 func TestPageOfSeveralStudies(t *testing.T) {
-	series := page.Series{
-		Header: page.Header{Name: "lives", Hospitals: []string{"north", "south"}},
-		Studies: []page.Study{{Name: "pilot", State: string(proposal.Finished), OK: true, Faults: []protocoltest.Fault{
+	series := htmlreport.Series{
+		Header: htmlreport.Header{Name: "lives", Hospitals: []string{"north", "south"}},
+		Studies: []htmlreport.Study{{Name: "pilot", State: string(proposal.Finished), OK: true, Faults: []protocoltest.Fault{
 			{Kind: "kill", Party: 1, Moment: "waits", Lasts: 1000}, {Kind: "pause", Party: 2, Moment: "ended"},
 		}}},
 	}

@@ -2,11 +2,11 @@ package testnet
 
 import (
 	"consilium/protocol"
-	"consilium/testnet/internal/page"
+	"consilium/testnet/internal/htmlreport"
 )
 
 // PhaseCost is the cost of a phase, over all rounds together.
-type PhaseCost = page.PhaseCost
+type PhaseCost = htmlreport.PhaseCost
 
 // phaseCost is the cost of a phase for all hospitals. The network's lock guards it.
 type phaseCost struct {

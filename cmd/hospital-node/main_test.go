@@ -21,7 +21,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/stretch"
+	"consilium/internal/node/scryptcost"
 	"consilium/internal/test/golden"
 	"consilium/internal/test/long"
 	"consilium/internal/test/realdata"
@@ -36,8 +36,8 @@ func TestMain(m *testing.M) {
 	}
 
 	// The commands of these tests run in this binary. The gate's step demo runs the real program, which pays these costs in full.
-	stretch.Code = 4
-	stretch.Backup = 4
+	scryptcost.Code = 4
+	scryptcost.Backup = 4
 	durable.SkipFlush = true
 	long.RelaxGC()
 

@@ -13,7 +13,7 @@ import (
 
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/words"
-	"consilium/internal/node/books"
+	"consilium/internal/node/noticelog"
 	"consilium/node/invitation"
 	"consilium/node/roster"
 	"consilium/node/study"
@@ -242,7 +242,7 @@ func chosenTolerance(r *roster.Roster) string {
 // describeAwaitedStudy names the study that delays a change of members, or returns "" if none is known.
 func describeAwaitedStudy(dir string) string {
 	name, err := home.AwaitedStudy(dir) // confirm and the node report other errors
-	if errors.Is(err, books.ErrIncomplete) {
+	if errors.Is(err, noticelog.ErrIncomplete) {
 		return "The change waits until the other members have sent their copies of this hospital's damaged notices."
 	}
 	if name == "" {

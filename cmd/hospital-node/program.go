@@ -14,8 +14,8 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/internal/model/curve"
-	"consilium/internal/node/finding"
 	"consilium/internal/node/packcheck"
+	"consilium/internal/node/programcheck"
 	"consilium/model/table"
 	"consilium/node/study"
 	"consilium/node/trainer"
@@ -202,7 +202,7 @@ func checkProgram(ctx context.Context, a *app, f *programCheckFlags) (*programCh
 	}
 	a.printf("%s has the program and its model. To use it, add this to a study in the same folder:\n\n  [program]\n  file = %q\n", f.out, filepath.Base(f.out))
 	for _, warning := range r.Warnings {
-		if !strings.HasPrefix(warning, finding.Note) {
+		if !strings.HasPrefix(warning, programcheck.Note) {
 			warning = "Warning: " + warning
 		}
 		a.printf("\n%s\n", warning)
@@ -238,7 +238,7 @@ func (r *programCheckReport) advise(a *app, b *trainer.Bundle) {
 
 // programWarnings returns what consilium.fit has found in its own checks, and what the packed program shows.
 func programWarnings(b *trainer.Bundle) []string {
-	warnings := finding.Sentences(b.Faults)
+	warnings := programcheck.Sentences(b.Faults)
 	if !b.Fit() && slices.ContainsFunc(b.Tensors, func(t trainer.Tensor) bool { return strings.HasSuffix(t.Name, "running_var") }) {
 		warnings = append(warnings, "The model has BatchNorm, which learns worse than GroupNorm where the hospitals' patients differ.")
 	}

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/finding"
 	"consilium/internal/node/footprint"
+	"consilium/internal/node/programcheck"
 	"consilium/model/table"
 	"consilium/node/trainer"
 	"consilium/testnet"
@@ -166,6 +166,6 @@ func savePack(b *trainer.Bundle, out string) error {
 		return err
 	}
 
-	b.Faults = finding.ToPack(b.Faults)
+	b.Faults = programcheck.ToPack(b.Faults)
 	return durable.WriteThrough(out, b.Encode(), 0o644)
 }

@@ -12,7 +12,7 @@ import (
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/words"
 	"consilium/internal/model/curve"
-	"consilium/internal/node/finding"
+	"consilium/internal/node/programcheck"
 	"consilium/node"
 	"consilium/node/job"
 	"consilium/node/policy"
@@ -55,13 +55,13 @@ func checkStudyProgram(ctx context.Context, a *app, dir, name string) (*studyChe
 	r := &studyCheckReport{Study: j.Study.Name, Warnings: []string{}}
 	var remarks []string
 	for _, fault := range b.Faults {
-		text := finding.Sentence(fault)
-		if strings.HasPrefix(text, finding.Note) {
+		text := programcheck.Sentence(fault)
+		if strings.HasPrefix(text, programcheck.Note) {
 			continue
 		}
-		isKnown := slices.Contains(finding.Sentences(plan.Faults), text) || finding.IsInconclusive(text) && plan.Privacy == nil
-		if plan.Privacy != nil && finding.MixesPatients(fault) {
-			text += " " + finding.VoidsEpsilon
+		isKnown := slices.Contains(programcheck.Sentences(plan.Faults), text) || programcheck.IsInconclusive(text) && plan.Privacy == nil
+		if plan.Privacy != nil && programcheck.MixesPatients(fault) {
+			text += " " + programcheck.VoidsEpsilon
 		}
 		r.Warnings = append(r.Warnings, text)
 		if !isKnown {

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"consilium/internal/model/curve"
-	"consilium/internal/node/triallock"
+	"consilium/internal/node/ipc"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
@@ -76,7 +76,7 @@ func TestAHospitalChecksAStudysProgramOnItsOwnTable(t *testing.T) {
 		t.Errorf("the verdict is missing from the hospital's own results, or is in the joint ones: %v", r.Remarks)
 	}
 
-	release, err := triallock.ForTraining(t.Context(), dir)
+	release, err := ipc.LockForTraining(t.Context(), dir)
 	require.NoError(t, err)
 	defer release()
 	check(exitInput, "is running")

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/base/page"
+	"consilium/internal/base/htmlpage"
 	"consilium/internal/base/panics"
 	"consilium/internal/base/words"
 	learning "consilium/internal/model/curve"
@@ -41,7 +41,7 @@ var resultsText string
 // within renders the results inside the hospital's own page, and standalone as a file of its own.
 var (
 	within     = template.Must(template.New("within").Parse(resultsText + `{{template "results" .}}`))
-	standalone = page.Standalone(resultsText + `{{define "title"}}{{.Name}}: results{{end}}
+	standalone = htmlpage.Standalone(resultsText + `{{define "title"}}{{.Name}}: results{{end}}
 {{define "main"}}<h1>{{.Name}}: results</h1><p class="lead">{{.About}}</p>{{template "results" .}}{{end}}`)
 )
 
@@ -58,7 +58,7 @@ type resultsView struct {
 // nothing more.
 func HTML(p Page) ([]byte, error) { return p.write(standalone) }
 
-// Within returns the same for a page that has the style sheet of internal/base/page.
+// Within returns the same for a page that has the style sheet of internal/base/htmlpage.
 func Within(p Page) (template.HTML, error) {
 	text, err := p.write(within)
 	return template.HTML(text), err // the template has escaped it

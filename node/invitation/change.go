@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/node/internal/moves"
+	"consilium/node/internal/addrbook"
 	"consilium/node/roster"
 	"consilium/protocol"
 )
@@ -266,11 +266,11 @@ func (s *State) hearGuest(i *Invited, m *Message) (*Refused, error) {
 
 // holderOf returns the hospital of the next roster that is reached at one of these addresses, or "".
 func (s *State) holderOf(addresses []string) (string, error) {
-	if moves.Overlap(addresses, s.card.Addresses) {
+	if addrbook.Overlap(addresses, s.card.Addresses) {
 		return s.Name, nil
 	}
 	for _, i := range s.Invited {
-		if i.Card != nil && !s.isMember(i.Name) && moves.Overlap(addresses, i.Card.Addresses) {
+		if i.Card != nil && !s.isMember(i.Name) && addrbook.Overlap(addresses, i.Card.Addresses) {
 			return i.Name, nil
 		}
 	}
@@ -279,11 +279,11 @@ func (s *State) holderOf(addresses []string) (string, error) {
 	}
 
 	for i, member := range s.Current.Members {
-		current, err := moves.Addresses(s.home, s.Current, protocol.Party(i+1)) // the roster's may be vacant by now
+		current, err := addrbook.Addresses(s.home, s.Current, protocol.Party(i+1)) // the roster's may be vacant by now
 		if err != nil {
 			return "", err
 		}
-		if !slices.Contains(s.Removed, member.Name) && moves.Overlap(addresses, current) {
+		if !slices.Contains(s.Removed, member.Name) && addrbook.Overlap(addresses, current) {
 			return member.Name, nil
 		}
 	}

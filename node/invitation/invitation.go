@@ -12,7 +12,7 @@ import (
 
 	"github.com/multiformats/go-multiaddr"
 
-	"consilium/node/internal/pasted"
+	"consilium/node/internal/armor"
 	"consilium/node/roster"
 )
 
@@ -60,7 +60,7 @@ func (i *Invitation) String() string {
 	for _, part := range [][]byte{[]byte(i.By), []byte(i.Name), where} {
 		b = append(append(b, byte(len(part))), part...)
 	}
-	return pasted.Encode(prefix, b)
+	return armor.Encode(prefix, b)
 }
 
 var errAltered = errors.New("this invitation was cut off or altered on its way: copy the whole line again, from hn1- to its end, or ask " +
@@ -71,19 +71,19 @@ func Decode(text string) (*Invitation, error) {
 	if len(text) > maxText {
 		return nil, errAltered
 	}
-	b, err := pasted.Decode(prefix, text)
+	b, err := armor.Decode(prefix, text)
 	switch {
-	case errors.Is(err, pasted.ErrNoPrefix) && anyVersion.MatchString(pasted.Normalise(text)):
+	case errors.Is(err, armor.ErrNoPrefix) && anyVersion.MatchString(armor.Normalise(text)):
 		return nil, errors.New("this invitation comes from another version of the program: install the version that the inviting " +
 			"hospital runs")
-	case errors.Is(err, pasted.ErrNoPrefix):
+	case errors.Is(err, armor.ErrNoPrefix):
 		return nil, errors.New("this is not an invitation: expected one line that begins with hn1-")
 	case err != nil:
 		return nil, errAltered
 	}
 
 	i, err := parse(b)
-	if err == nil && i.String() != pasted.Encode(prefix, b) {
+	if err == nil && i.String() != armor.Encode(prefix, b) {
 		err = errors.New("its encoding is not canonical")
 	}
 	if err != nil {

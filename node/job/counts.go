@@ -4,9 +4,9 @@ import (
 	"math"
 	"slices"
 
+	"consilium/internal/node/auditlog"
 	"consilium/model"
 	"consilium/model/table"
-	"consilium/node/internal/events"
 	"consilium/node/rounds"
 	"consilium/node/study"
 )
@@ -65,7 +65,7 @@ func (j *Job) setUsed(rows *table.Table, isUsed func(row int) bool) {
 func everyRow(int) bool { return true }
 
 // recordedCounts returns what the record keeps of Counts.
-func (j *Job) recordedCounts() *events.Counts {
+func (j *Job) recordedCounts() *auditlog.Counts {
 	counts := j.Counts
 	counts.Program = j.Study.Kind() == study.Program && !j.Helps()
 	return &counts

@@ -12,13 +12,13 @@ import (
 	"consilium/internal/base/panics"
 	"consilium/internal/base/words"
 	"consilium/internal/model/outofrange"
+	"consilium/internal/node/auditlog"
 	"consilium/internal/node/keyrequest"
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/budget"
 	"consilium/node/identity"
 	"consilium/node/internal/charges"
-	"consilium/node/internal/events"
 	"consilium/node/policy"
 	"consilium/node/roster"
 	"consilium/node/rounds"
@@ -62,7 +62,7 @@ type Job struct {
 	Changed  bool            // the study keeps the rows that it began with, and the table has others by now
 	Rows     int             // of the table
 	Used     int             // by the study
-	Counts   events.Counts   // the patients behind Rows and Used
+	Counts   auditlog.Counts // the patients behind Rows and Used
 	Columns  int             // used by the study
 	Missing  []table.Missing // variables whose missing values leave rows out
 	Patients *table.Table    // patients that the questions are about; nil for other studies

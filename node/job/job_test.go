@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/node/auditlog"
 	"consilium/internal/test/require"
-	"consilium/node/internal/events"
 	"consilium/node/nodetest"
 	"consilium/node/policy"
 	"consilium/node/rounds"
@@ -98,7 +98,7 @@ func TestAJobCountsWhomItUses(t *testing.T) {
 	} {
 		j, err := jobOf(t, "", c.study)
 		require.NoError(t, err)
-		if want := (events.Counts{Patients: 60, Used: c.patients}); j.Rows != 120 || j.Used != c.rows || j.Counts != want {
+		if want := (auditlog.Counts{Patients: 60, Used: c.patients}); j.Rows != 120 || j.Used != c.rows || j.Counts != want {
 			t.Errorf("%s: %d of %d rows and %+v, want %d of 120 and %+v", c.study, j.Used, j.Rows, j.Counts, c.rows, want)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"io"
 
 	"consilium/node/frame"
-	"consilium/node/internal/moves"
+	"consilium/node/internal/addrbook"
 	"consilium/node/invitation"
 	"consilium/node/roster"
 )
@@ -19,7 +19,7 @@ func (j *joiner) writeMoves(w io.Writer, reply []byte) error {
 	if j.inForce == nil {
 		return nil
 	}
-	known, err := moves.ReadAll(j.home, j.inForce)
+	known, err := addrbook.ReadAll(j.home, j.inForce)
 	if err != nil || len(known) == 0 {
 		return err
 	}

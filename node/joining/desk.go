@@ -11,7 +11,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
-	"consilium/internal/node/wake"
+	"consilium/internal/node/ipc"
 	"consilium/node"
 	"consilium/node/frame"
 	"consilium/node/internal/streams"
@@ -43,7 +43,7 @@ type joiner struct {
 	Options
 	lastLine string
 	replies  replies
-	changed  wake.Signal // a command or a peer may have changed the state
+	changed  ipc.Signal // a command or a peer may have changed the state
 
 	inForce      *roster.Roster // nil unless the home is a member's
 	inviterMoves []*roster.Move // see readMoves
@@ -60,7 +60,7 @@ func newJoiner(home string, o Options) (*joiner, error) {
 		o.Listen = settings.Listen
 	}
 
-	return &joiner{home: home, settings: settings, Options: o, changed: wake.NewSignal()}, err
+	return &joiner{home: home, settings: settings, Options: o, changed: ipc.NewSignal()}, err
 }
 
 // serialised wraps a callback, which may be nil, in a mutex. The key ceremony and other changes of the roster run in separate
@@ -84,8 +84,8 @@ func (j *joiner) update(f func(*invitation.State) error) error {
 }
 
 // listenForCommands raises the signals whenever a command has changed the home, until stop is called.
-func (j *joiner) listenForCommands(signals ...wake.Signal) (stop func()) {
-	stop, err := wake.Listen(j.home, func() {
+func (j *joiner) listenForCommands(signals ...ipc.Signal) (stop func()) {
+	stop, err := ipc.ListenForWakeUps(j.home, func() {
 		for _, s := range signals {
 			s.Raise()
 		}

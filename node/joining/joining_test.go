@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/node/wake"
+	"consilium/internal/node/ipc"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -98,7 +98,7 @@ func newHospital(t *testing.T, name string, reachable bool) *hospital {
 func (h *hospital) update(f func(*invitation.State) error) {
 	h.t.Helper()
 	require.NoError(h.t, invitation.Update(h.home, h.settings.Name, h.settings.Addresses, f))
-	wake.Node(h.home)
+	ipc.WakeNode(h.home)
 }
 
 func (h *hospital) join(i *invitation.Invitation) error {

@@ -12,9 +12,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"consilium/internal/node/ipc"
 	"consilium/internal/node/keyrequest"
 	"consilium/internal/node/removal"
-	"consilium/internal/node/wake"
 	"consilium/internal/test/await"
 	"consilium/internal/test/require"
 	"consilium/node"
@@ -67,7 +67,7 @@ func TestAChangeOfMembersIsNoticed(t *testing.T) {
 				all := runIdleMembers(t, 3)
 				require.NoError(t, all[0].update(func(s *invitation.State) error { _, err := s.Remove(all[0].hospital.Name(3)); return err }))
 				if woken {
-					wake.Node(all[0].home)
+					ipc.WakeNode(all[0].home)
 				}
 
 				time.Sleep(idleInterval / 3)

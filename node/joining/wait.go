@@ -10,7 +10,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/identity"
-	"consilium/node/internal/moves"
+	"consilium/node/internal/addrbook"
 	"consilium/node/internal/streams"
 	"consilium/node/invitation"
 	"consilium/node/roster"
@@ -140,7 +140,7 @@ func (j *joiner) askUntilMember(ctx context.Context, i *invitation.Invitation) e
 			r, err := j.settle(s)
 			if member = signed && r != nil && askErr == nil; member {
 				// The moves come first, since a home with a roster never asks its inviter again.
-				if err := moves.WriteValid(j.home, r, j.inviterMoves); err != nil {
+				if err := addrbook.WriteValid(j.home, r, j.inviterMoves); err != nil {
 					return err
 				}
 				return s.Adopt(r)

@@ -13,8 +13,8 @@ import (
 	"syscall"
 	"time"
 
+	"consilium/internal/node/health"
 	"consilium/node"
-	"consilium/node/internal/warning"
 )
 
 const (
@@ -68,11 +68,11 @@ func hostOf(pageURL string) (string, error) {
 func (p *Server) bind() bool {
 	l, err := listen(p.settings.Listen)
 	if err != nil {
-		warning.Set(p.hospital.Home, warningSubject, describeUnbound(p.settings.Listen, err))
+		health.SetWarning(p.hospital.Home, warningSubject, describeUnbound(p.settings.Listen, err))
 		return false
 	}
 
-	warning.Set(p.hospital.Home, warningSubject, "")
+	health.SetWarning(p.hospital.Home, warningSubject, "")
 	p.listener = l
 	p.port.Store(int32(l.Addr().(*net.TCPAddr).Port))
 	return true
@@ -103,7 +103,7 @@ func (p *Server) awaitAddress(ctx context.Context) bool {
 	for p.listener == nil {
 		select {
 		case <-ctx.Done():
-			warning.Set(p.hospital.Home, warningSubject, "")
+			health.SetWarning(p.hospital.Home, warningSubject, "")
 			return false
 		case <-time.After(bindInterval):
 		}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/books"
+	"consilium/internal/node/noticelog"
 	"consilium/internal/test/require"
 	"consilium/internal/testnet/processor"
 	"consilium/node"
@@ -62,7 +62,7 @@ func newOldHouse(b *testing.B, studies int) (pages *Server, finished, open strin
 	require.NoError(b, os.WriteFile(filepath.Join(home, node.SettingsFile), []byte("name = 'h1'\ndata = 'table.csv'\n"), 0o600))
 	require.NoError(b, os.WriteFile(filepath.Join(home, "table.csv"), []byte(rows), 0o600))
 
-	log, err := books.Open(home, f.Roster, 1)
+	log, err := noticelog.Open(home, f.Roster, 1)
 	require.NoError(b, err)
 	publish := func(n proposal.Notice) *proposal.Notice {
 		id, err := identity.Load(f.Homes[n.By-1])

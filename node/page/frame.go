@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode"
 
-	"consilium/internal/base/page"
+	"consilium/internal/base/htmlpage"
 	"consilium/internal/base/words"
 	"consilium/internal/node/evidence"
 	"consilium/node/internal/disk"
@@ -21,7 +21,7 @@ import (
 //go:embed views/*.html.tmpl
 var viewFiles embed.FS
 
-var views = template.Must(template.New("").Funcs(page.Functions).ParseFS(viewFiles, "views/*.html.tmpl"))
+var views = template.Must(template.New("").Funcs(htmlpage.Functions).ParseFS(viewFiles, "views/*.html.tmpl"))
 
 // frame is the data of the layout that surrounds every view.
 type frame struct {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/base/page"
+	"consilium/internal/base/htmlpage"
 	"consilium/internal/base/words"
 	"consilium/internal/node/health"
 	"consilium/node/proposal"
@@ -100,20 +100,20 @@ func (p *Server) hospitals(w http.ResponseWriter, r *http.Request, who visitor) 
 }
 
 // ownView draws this hospital's connections. A node does not know those between the others.
-func ownView(own string, others []memberView) page.Graph {
-	g := page.Graph{
+func ownView(own string, others []memberView) htmlpage.Graph {
+	g := htmlpage.Graph{
 		Says:  "The connections of " + own + ". The table has the details.",
-		Peers: []page.Peer{{Name: own, Note: "this hospital", Condition: page.Online, Selected: true}},
+		Peers: []htmlpage.Peer{{Name: own, Note: "this hospital", Condition: htmlpage.Online, Selected: true}},
 	}
 	for i, m := range others {
-		peer := page.Peer{Name: m.Name, Note: "not connected", Condition: page.Offline}
+		peer := htmlpage.Peer{Name: m.Name, Note: "not connected", Condition: htmlpage.Offline}
 		if !m.Away {
 			peer.Note = cmp.Or(m.RoundTrip, "connected")
-			peer.Condition = page.Online
+			peer.Condition = htmlpage.Online
 			if m.Relayed {
 				peer.Note += ", relayed"
 			}
-			g.Links = append(g.Links, page.Link{A: 0, B: i + 1, Relayed: m.Relayed})
+			g.Links = append(g.Links, htmlpage.Link{A: 0, B: i + 1, Relayed: m.Relayed})
 		}
 		g.Peers = append(g.Peers, peer)
 	}

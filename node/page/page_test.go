@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/node/stretch"
+	"consilium/internal/node/scryptcost"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -25,10 +25,10 @@ import (
 	"consilium/node/service"
 )
 
-var fullWork = stretch.SignIn
+var fullWork = scryptcost.SignIn
 
 func TestMain(m *testing.M) {
-	stretch.SignIn = 4
+	scryptcost.SignIn = 4
 	nodetest.Main(m)
 }
 

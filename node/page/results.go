@@ -17,7 +17,6 @@ import (
 	"consilium/internal/node/resultdir"
 	"consilium/model/report"
 	"consilium/node/internal/attendance"
-	"consilium/node/internal/outlet"
 	"consilium/node/study"
 )
 
@@ -128,11 +127,11 @@ func (p *Server) answers(s *study.Study, folder string, hospitals []string, when
 
 // filesOf lists the files of the results that can be downloaded.
 func filesOf(f resultdir.Folder) (all []fileView) {
-	listed, _ := outlet.List(f.Path, outlet.Hospital) // a folder that cannot be read has none
+	listed, _ := resultdir.ListFiles(f.Path, resultdir.Hospital) // a folder that cannot be read has none
 	for _, file := range listed {
 		if file.Title != "" {
 			href := "/studies/" + f.Study + "/results/" + file.Name
-			all = append(all, fileView{Title: file.Title, Href: href, What: file.What, Secret: file.Audience != outlet.Readers})
+			all = append(all, fileView{Title: file.Title, Href: href, What: file.What, Secret: file.Audience != resultdir.Readers})
 		}
 	}
 	return all
@@ -142,7 +141,7 @@ func filesOf(f resultdir.Folder) (all []fileView) {
 func (p *Server) resultFile(w http.ResponseWriter, r *http.Request, _ visitor) error {
 	f, err := p.folderOf(r.PathValue("hash"))
 	name := r.PathValue("file")
-	if _, listed := outlet.Find(name); err != nil || !listed {
+	if _, listed := resultdir.FindFile(name); err != nil || !listed {
 		return errNotFound
 	}
 	file, err := os.OpenInRoot(f.Path, name)

@@ -12,7 +12,7 @@ import (
 	"time"
 	"unicode"
 
-	"consilium/node/internal/events"
+	"consilium/internal/node/auditlog"
 )
 
 // Kind says what happened.
@@ -40,7 +40,7 @@ const (
 
 var kinds = []Kind{
 	Started, Stopped, Asked, Answered, Lifted, Began, Cost, Round, Ended, Missing, Refused, Evidence, Exported, Removed, Page, Torn,
-	events.Adopted, events.Restored,
+	auditlog.Adopted, auditlog.Restored,
 }
 
 // Event is one line of the record. It never contains a cell of a table, an update or a key. A caller that copies an error into
@@ -64,7 +64,7 @@ type Event struct {
 	Table    string           `json:"table,omitempty"`     // SHA-256 of this hospital's table
 	Rows     int              `json:"rows,omitempty"`      // of the table
 	RowsUsed int              `json:"rows_used,omitempty"` // by the study
-	Counts   *events.Counts   `json:"counts,omitempty"`    // the patients behind Rows and RowsUsed
+	Counts   *auditlog.Counts `json:"counts,omitempty"`    // the patients behind Rows and RowsUsed
 	Columns  int              `json:"columns,omitempty"`   // used by the study
 	Rho      float64          `json:"rho,omitempty"`       // what it costs each patient
 	Epsilon  float64          `json:"epsilon,omitempty"`   // of the study's Rho so far, at the budget's δ, for people

@@ -11,9 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/node/gap"
+	"consilium/internal/node/auditlog"
 	"consilium/internal/node/resultdir"
-	"consilium/node/internal/outlet"
 	"consilium/node/internal/restore"
 )
 
@@ -107,9 +106,9 @@ func Export(home, hospital, study string, out io.Writer) (receipt string, err er
 // withLatestRestore adds the event of a home's latest restore if the record lacks it, as it does until the node has started.
 func withLatestRestore(home string, events []Event) (_ []Event, wasRestored bool) {
 	at, wasRestored := restore.Latest(home)
-	isRecorded := slices.ContainsFunc(events, func(e Event) bool { return e.Kind == gap.Restored && e.Time.Equal(at) })
+	isRecorded := slices.ContainsFunc(events, func(e Event) bool { return e.Kind == auditlog.Restored && e.Time.Equal(at) })
 	if wasRestored && !isRecorded {
-		events = append(slices.Clip(events), Event{Kind: gap.Restored, Time: at})
+		events = append(slices.Clip(events), Event{Kind: auditlog.Restored, Time: at})
 	}
 	return events, wasRestored
 }
@@ -186,7 +185,7 @@ func foldersOf(home string, studies []*studyEvents, byHand bool) (folders []resu
 // addResults adds the files in some folders that are for readers.
 func addResults(z *zip.Writer, folders []resultdir.Folder) error {
 	for i, folder := range folders {
-		files, err := outlet.List(folder.Path, outlet.Readers)
+		files, err := resultdir.ListFiles(folder.Path, resultdir.Readers)
 		if err != nil {
 			return err
 		}
@@ -204,7 +203,7 @@ func addResults(z *zip.Writer, folders []resultdir.Folder) error {
 	return nil
 }
 
-func addResult(z *zip.Writer, prefix, folder string, f outlet.File) error {
+func addResult(z *zip.Writer, prefix, folder string, f resultdir.File) error {
 	file, err := os.Open(filepath.Join(folder, f.Name))
 	if err != nil {
 		return err

@@ -9,8 +9,7 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/gap"
-	"consilium/node/internal/events"
+	"consilium/internal/node/auditlog"
 )
 
 // studyEvents collects the events of one study, for its receipt.
@@ -93,10 +92,10 @@ func groupByStudy(events []Event, hospital, name string) (all []*studyEvents) {
 }
 
 func (c *studyEvents) findGap(events []Event) time.Time {
-	var lines []gap.Line
+	var lines []auditlog.Line
 	for _, e := range events {
-		if e.Study == c.name && e.Hash == c.hash || e.Kind == gap.Restored {
-			lines = append(lines, gap.Line{
+		if e.Study == c.name && e.Hash == c.hash || e.Kind == auditlog.Restored {
+			lines = append(lines, auditlog.Line{
 				Time:     e.Time,
 				Kind:     string(e.Kind),
 				Hospital: e.Hospital,
@@ -106,7 +105,7 @@ func (c *studyEvents) findGap(events []Event) time.Time {
 			})
 		}
 	}
-	return gap.Find(lines, c.hospital)
+	return auditlog.FindGap(lines, c.hospital)
 }
 
 // endOfPart returns when this hospital's part in the study ended, or the zero time.
@@ -133,7 +132,7 @@ func (c *studyEvents) add(e Event) {
 	if e.Kind == Round && (e.Records || sharedRecordsUntil050(e)) {
 		c.records = true
 	}
-	c.trains = c.trains || e.Kind == Round && e.What == events.TrainingStep
+	c.trains = c.trains || e.Kind == Round && e.What == auditlog.TrainingStep
 	c.reveals = words.Add(c.reveals, e.Reveals...)
 
 	switch {

@@ -6,8 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/node/gap"
-	"consilium/node/internal/events"
+	"consilium/internal/node/auditlog"
 )
 
 func TestAHospitalsPartEndsWithItsNo(t *testing.T) {
@@ -53,10 +52,10 @@ func TestAReceiptSaysWhoSaidNoAndInWhatWay(t *testing.T) {
 
 func TestAReceiptDeniesNothingThatARestoreMayHaveLost(t *testing.T) {
 	whole := pilot()
-	restore := []Event{{Time: at(16, 0), Kind: events.Restored}}
+	restore := []Event{{Time: at(16, 0), Kind: auditlog.Restored}}
 	decided := pilot()
 	decided[4].Shown = "3e"
-	fetched := Event{Kind: Asked, Study: "los-pilot", Hash: "5d", Hospital: "bern", Reason: gap.Predates}
+	fetched := Event{Kind: Asked, Study: "los-pilot", Hash: "5d", Hospital: "bern", Reason: auditlog.PredatesRestore}
 	charged := Event{Kind: Cost, Study: "los-pilot", Hash: "5d", Rho: 0.3}
 
 	for backup, c := range map[string]struct {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"consilium/node/internal/events"
+	"consilium/internal/node/auditlog"
 	"consilium/node/internal/restore"
 )
 
@@ -56,7 +56,7 @@ func mentionRestore(home string, head Head) string {
 func restoresUpTo(home string, line int) (times []time.Time) {
 	all, _ := readPublic(home) // the lines before any damage suffice
 	for _, e := range all[:min(line, len(all))] {
-		if e.Kind == events.Restored {
+		if e.Kind == auditlog.Restored {
 			times = append(times, e.Time)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/node/internal/events"
+	"consilium/internal/node/auditlog"
 )
 
 // Sentence describes the event in plain English.
@@ -34,9 +34,9 @@ func (e Event) Sentence() string {
 			return fmt.Sprintf("%s stopped without results%s.", e.Study, prefixed(": ", e.Reason))
 		}
 		return fmt.Sprintf("%s finished.", e.Study)
-	case events.Adopted:
+	case auditlog.Adopted:
 		return fmt.Sprintf("This hospital fetched a later model of %s from %s%s.", e.Study, e.who(), prefixed(": ", e.What))
-	case events.Restored:
+	case auditlog.Restored:
 		return "This hospital's folder was restored from a backup. Any entries written after that backup are lost."
 	case Missing:
 		return fmt.Sprintf("%s was not connected%s%s.", e.who(), e.in(), prefixed(": ", e.Reason))

@@ -17,8 +17,8 @@ import (
 
 	"consilium/internal/base/socket"
 	"consilium/internal/base/words"
+	"consilium/internal/node/ipc"
 	"consilium/internal/node/removal"
-	"consilium/internal/node/serving"
 	"consilium/node"
 )
 
@@ -195,7 +195,7 @@ func (c *Client) send(r *http.Request) (_ *http.Response, err error) {
 // willAnswer reports whether a node serves the home and has a roster. Without one, it may wait for the other members for days.
 func (c *Client) willAnswer() bool {
 	_, err := os.Stat(filepath.Join(c.home, node.RosterFile))
-	return err == nil && serving.IsMarked(c.home)
+	return err == nil && ipc.IsServing(c.home)
 }
 
 // isDialError reports whether a request has failed because nothing listens on the socket.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"consilium/internal/base/socket"
-	"consilium/internal/node/serving"
+	"consilium/internal/node/ipc"
 	"consilium/internal/test/require"
 	"consilium/node"
 )
@@ -38,7 +38,7 @@ func TestANodeThatHangs(t *testing.T) {
 func TestACommandWaitsForANodeThatReopens(t *testing.T) {
 	home := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(home, node.RosterFile), nil, 0o600))
-	unmark := serving.Mark(home)
+	unmark := ipc.MarkServing(home)
 	client := NewClient(home)
 
 	// The server echoes the body of a request, but hangs up on the second and the third.

@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 
 	"consilium/internal/model/outofrange"
+	"consilium/internal/node/resultdir"
 	"consilium/internal/test/require"
-	"consilium/node/internal/outlet"
 	"consilium/node/job"
 	"consilium/node/proposal"
 	"consilium/node/tables"
@@ -52,13 +52,13 @@ func TestOnlyItsOwnHospitalLearnsOfValuesOutOfRange(t *testing.T) {
 			}
 
 			// These go to an auditor, and to somebody who asks over ssh.
-			shared, err := outlet.List(folder, outlet.Participants)
+			shared, err := resultdir.ListFiles(folder, resultdir.Participants)
 			require.NoError(t, err)
 			answers, err := NewClient(home).Results(t.Context(), shown.Hash, true)
 			require.NoError(t, err)
 			text, err := json.Marshal(answers)
 			require.NoError(t, err)
-			if strings.Contains(string(text), warning) || slices.ContainsFunc(shared, func(f outlet.File) bool { return f.Name == outofrange.File }) {
+			if strings.Contains(string(text), warning) || slices.ContainsFunc(shared, func(f resultdir.File) bool { return f.Name == outofrange.File }) {
 				t.Errorf("the count can leave hospital %d", i+1)
 			}
 		}

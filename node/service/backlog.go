@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"consilium/internal/node/books"
+	"consilium/internal/node/noticelog"
 	"consilium/node"
 	"consilium/node/internal/lifecycle"
 	"consilium/node/proposal"
@@ -52,8 +52,8 @@ func (b *backlog) checkLimit() error {
 }
 
 // openNotices opens the notices of a settled roster, and schedules their repair.
-func (b *backlog) openNotices(r *roster.Roster, self protocol.Party) (*books.Log, error) {
-	log, err := books.Open(b.hospital.Home, r, self)
+func (b *backlog) openNotices(r *roster.Roster, self protocol.Party) (*noticelog.Log, error) {
+	log, err := noticelog.Open(b.hospital.Home, r, self)
 	if err != nil {
 		return nil, err
 	}

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/turns"
+	"consilium/internal/node/newstudy"
 	"consilium/node/internal/feature"
 	"consilium/node/proposal"
 	"consilium/protocol"
@@ -95,7 +95,7 @@ func (s *Service) visitsOf(study *proposal.Study) (seen, overdue protocol.Set) {
 func (s *Service) absentApprovers(study *proposal.Study) []protocol.Party {
 	absent := study.Approved().Minus(s.peers.reachable())
 	t := study.Spec.RoundThresholds(s.hospital.Roster.Thresholds())
-	if !feature.QuietWaits.Everywhere(s.hospital) || !turns.Suffice(study.Spec, t) {
+	if !feature.QuietWaits.Everywhere(s.hospital) || !newstudy.CanStartInTurns(study.Spec, t) {
 		return absent.Parties()
 	}
 

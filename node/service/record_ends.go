@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"consilium/internal/node/books"
 	"consilium/internal/node/catalogue"
+	"consilium/internal/node/noticelog"
 	"consilium/node/internal/restore"
 	"consilium/node/proposal"
 	"consilium/node/record"
@@ -79,7 +79,7 @@ func (s *Service) recordLostProposals() {
 	}
 
 	_, wasRestored := restore.Latest(s.hospital.Home) // a backup leaves out a torn last line, and so hides that damage
-	mayHaveLost := wasRestored || books.WasDamaged(s.hospital.Home)
+	mayHaveLost := wasRestored || noticelog.WasDamaged(s.hospital.Home)
 	for _, asked := range s.facts.unanswered {
 		if !s.facts.unended[asked.Hash] || s.holdsProposal(asked.Hash) || !mayHaveLost {
 			continue

@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/books"
+	"consilium/internal/node/auditlog"
 	"consilium/internal/node/evidence"
+	"consilium/internal/node/noticelog"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/internal/events"
 	"consilium/node/proposal"
 	"consilium/node/record"
 	"consilium/node/store"
@@ -58,7 +58,7 @@ func TestACrashNeitherLosesNorDoublesALineOfTheRecord(t *testing.T) {
 		}
 
 		f.start(1)
-		makeRoom := durable.SimulateFull(f.Homes[1], func(name string) bool { return name == books.File(f.Homes[1], f.Roster) })
+		makeRoom := durable.SimulateFull(f.Homes[1], func(name string) bool { return name == noticelog.File(f.Homes[1], f.Roster) })
 		if receive() == nil {
 			t.Fatal("the notices were stored")
 		}
@@ -164,7 +164,7 @@ func TestARestoreExplainsLostLinesButDoesNotExcuseThem(t *testing.T) {
 			f.services[2].Note(record.Event{Kind: record.Page})
 		}
 		expectMention("once the record has grown again", true)
-		if got := f.lines(2, events.Restored, ""); got != 1 {
+		if got := f.lines(2, auditlog.Restored, ""); got != 1 {
 			t.Errorf("the record has %d lines on the restore, want 1", got)
 		}
 	})

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/books"
 	"consilium/internal/node/catalogue"
+	"consilium/internal/node/noticelog"
 	"consilium/internal/node/studyfiles"
 	"consilium/node"
 	"consilium/node/proposal"
@@ -61,7 +61,7 @@ func (s *Service) checkDeletable(e *catalogue.Entry) error {
 	if s.draftOf(e.Study.ID) != nil {
 		return fmt.Errorf("%s is a draft that was never sent, so it has no results to delete", e.Name)
 	}
-	if !e.State.Closed() && !books.IsOver(e.Study, e.Self) {
+	if !e.State.Closed() && !noticelog.IsOver(e.Study, e.Self) {
 		return fmt.Errorf("%s is not over, so nothing was deleted. Wait for its end, or leave it with "+
 			"`hospital-node study stop %[1]s`", e.Name)
 	}

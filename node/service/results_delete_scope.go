@@ -11,7 +11,6 @@ import (
 	"consilium/internal/node/studyfiles"
 	"consilium/node"
 	"consilium/node/internal/attachments"
-	"consilium/node/internal/outlet"
 	"consilium/node/job"
 	"consilium/node/proposal"
 	"consilium/node/results"
@@ -72,7 +71,7 @@ func (d deletion) scope() (studyfiles.Scope, error) {
 	}
 	scope.Files = append(scope.Files, replaced...)
 
-	files, err := outlet.List(folder, outlet.Hospital) // the AboutFile comes last
+	files, err := resultdir.ListFiles(folder, resultdir.Hospital) // the AboutFile comes last
 	for _, f := range files {
 		scope.Files = append(scope.Files, f.Name)
 	}

@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 
 	"consilium/internal/model/localfit"
+	"consilium/internal/node/resultdir"
 	"consilium/internal/test/require"
-	"consilium/node/internal/outlet"
 	"consilium/node/job"
 	"consilium/node/proposal"
 	"consilium/node/study"
@@ -65,9 +65,9 @@ func TestOnlyItsOwnHospitalLearnsThatAModelDoesNotFit(t *testing.T) {
 		}
 
 		// What may leave the hospital is the same as at one without a finding.
-		shared, err := outlet.List(folders[odd], outlet.Participants)
+		shared, err := resultdir.ListFiles(folders[odd], resultdir.Participants)
 		require.NoError(t, err)
-		for _, file := range append(shared, outlet.File{Name: "effects-1.csv"}) {
+		for _, file := range append(shared, resultdir.File{Name: "effects-1.csv"}) {
 			if own := read(folders[odd], file.Name); own == "" || file.Name != AboutFile && own != read(folders[0], file.Name) {
 				t.Errorf("%s is empty, or differs between hospitals", file.Name)
 			}

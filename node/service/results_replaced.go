@@ -8,8 +8,8 @@ import (
 	"strconv"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/node/resultdir"
 	"consilium/internal/node/studyfiles"
-	"consilium/node/internal/outlet"
 	"consilium/node/proposal"
 )
 
@@ -51,7 +51,7 @@ func (f *resultFolders) keepReplaced(p *proposal.Study) (name string, round int,
 
 // copyResults copies the results in a folder into a subfolder.
 func copyResults(folder, subfolder string) error {
-	files, err := outlet.List(folder, outlet.Hospital) // the AboutFile comes last
+	files, err := resultdir.ListFiles(folder, resultdir.Hospital) // the AboutFile comes last
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func listReplaced(folder string) (paths []string, err error) {
 		if !entry.IsDir() || !replacedName.MatchString(entry.Name()) {
 			continue
 		}
-		files, err := outlet.List(filepath.Join(folder, entry.Name()), outlet.Hospital)
+		files, err := resultdir.ListFiles(filepath.Join(folder, entry.Name()), resultdir.Hospital)
 		if err != nil {
 			return nil, err
 		}

@@ -13,9 +13,9 @@ import (
 
 	"consilium/internal/base/panics"
 	"consilium/internal/model/curve"
+	"consilium/internal/node/auditlog"
 	"consilium/internal/node/catalogue"
 	"consilium/node"
-	"consilium/node/internal/events"
 	"consilium/node/internal/feature"
 	"consilium/node/internal/lifecycle"
 	"consilium/node/internal/stopped"
@@ -143,7 +143,7 @@ func (x *stoppedTrainings) keepReplaced(ctx context.Context, p *proposal.Study, 
 	if folder != "" {
 		what += fmt.Sprintf(", in place of round %d, which is kept in the folder %s", replaced, folder)
 	}
-	event := record.Event{Kind: events.Adopted, Study: p.Name, Hash: p.ID.String(), Hospital: from, What: what}
+	event := record.Event{Kind: auditlog.Adopted, Study: p.Name, Hash: p.ID.String(), Hospital: from, What: what}
 	if err := x.owner.call(ctx, func() error { return x.facts.add(event) }); err != nil {
 		return err
 	}

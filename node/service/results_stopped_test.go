@@ -20,10 +20,10 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/model/curve"
+	"consilium/internal/node/auditlog"
 	"consilium/internal/node/resultdir"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/internal/events"
 	"consilium/node/internal/modelfile"
 	"consilium/node/internal/stopped"
 	"consilium/node/internal/streams"
@@ -318,7 +318,7 @@ func (e *ending) replaceState(i int, state string) {
 // adoptions returns the sentences of a hospital's record about models that it has fetched.
 func (e *ending) adoptions(i int) (sentences []string) {
 	for _, event := range readIntactEvents(e.Homes[i]) {
-		if event.Kind == events.Adopted {
+		if event.Kind == auditlog.Adopted {
 			sentences = append(sentences, event.Sentence())
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"consilium/internal/node/books"
+	"consilium/internal/node/noticelog"
 	"consilium/node/internal/lifecycle"
 	"consilium/node/proposal"
 )
@@ -30,7 +30,7 @@ func (s *Service) endStudies(ctx context.Context) {
 			if s.running != nil && s.running.study == p { // the next reconcile suspends it first
 				continue
 			}
-			if life := s.lifeOf(p); books.IsOver(p, e.self) || life.IsDeleted() {
+			if life := s.lifeOf(p); noticelog.IsOver(p, e.self) || life.IsDeleted() {
 				life.End(ctx, &s.tasks, func() lifecycle.Results { return s.resultsAtEnd(e, p) })
 			}
 		}

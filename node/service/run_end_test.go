@@ -17,7 +17,7 @@ import (
 	"filippo.io/age"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/books"
+	"consilium/internal/node/noticelog"
 	"consilium/internal/node/studyfiles"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
@@ -302,7 +302,7 @@ func TestAnErasedStudyIsNotResumed(t *testing.T) {
 		e := newEnding(t, newFederation(t, 4), small)
 		e.interrupt()
 		older := map[string]string{}
-		for _, name := range []string{filepath.Base(books.File(e.Homes[1], e.Roster)), record.File} {
+		for _, name := range []string{filepath.Base(noticelog.File(e.Homes[1], e.Roster)), record.File} {
 			older[name] = readResult(t, e.Homes[1], name)
 		}
 

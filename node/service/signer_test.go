@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/books"
+	"consilium/internal/node/noticelog"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/proposal"
@@ -34,7 +34,7 @@ func editLines(t testing.TB, file string, edit func(line []byte) []byte) {
 
 // loseStatements cuts the statements of some stages, which a hospital has signed, down to their first bytes.
 func (f *federation) loseStatements(i, keep int, stages ...proposal.Stage) {
-	editLines(f.t, books.File(f.Homes[i], f.Roster), func(line []byte) []byte {
+	editLines(f.t, noticelog.File(f.Homes[i], f.Roster), func(line []byte) []byte {
 		n, _ := proposal.Decode(bytes.TrimSpace(line))
 		if int(n.By) == i+1 && n.Statement != nil && slices.Contains(stages, n.Statement.Stage) {
 			return line[:keep]

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/books"
+	"consilium/internal/node/noticelog"
 	"consilium/node"
 	"consilium/node/internal/condition"
 	"consilium/node/proposal"
@@ -167,7 +167,7 @@ const strandedAdvice = "The members have changed, and the others have left the p
 	"This hospital gets any results once it has the new roster: `hospital-node status` says what is missing."
 
 // isStranded reports whether the other hospitals have moved on to a later roster.
-func isStranded(h *node.Hospital) bool { return books.IsStranded(h.Home, h.Name(h.Self)) }
+func isStranded(h *node.Hospital) bool { return noticelog.IsStranded(h.Home, h.Name(h.Self)) }
 
 // describeStop says how to end a paused study. Any hospital can end one that needs all of them, and the proposer any other.
 func (s *Service) describeStop(study *proposal.Study) string {

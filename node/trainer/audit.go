@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 
 	"consilium/internal/base/progress"
-	"consilium/internal/node/finding"
+	"consilium/internal/node/programcheck"
 )
 
 // Audit runs a program on altered copies of the hospitals' tables, and adds what it finds to the bundle's Faults. A check that gives
@@ -44,7 +44,7 @@ func Audit(ctx context.Context, b *Bundle, s Start, hospitals ...Config) error {
 
 	// A fault that is certain makes it pointless to say that another hospital's rows were not checked.
 	faults := slices.Concat(found...)
-	if slices.ContainsFunc(faults, finding.MixesPatients) {
+	if slices.ContainsFunc(faults, programcheck.MixesPatients) {
 		faults = slices.DeleteFunc(faults, func(fault string) bool { return strings.HasPrefix(fault, uncheckedPrefix) })
 	}
 	b.addFaults(faults)
@@ -78,7 +78,7 @@ func auditMetrics(ctx context.Context, cfg Config, b *Bundle, s Start) []string 
 
 	model, err := describe(ctx, trial, b, s)
 	if err != nil {
-		return []string{finding.Unchecked + "the metrics describe the joint model, because the client failed or took too long in a trial."}
+		return []string{programcheck.Unchecked + "the metrics describe the joint model, because the client failed or took too long in a trial."}
 	}
 	return model.printableFaults()
 }
@@ -123,7 +123,7 @@ func auditHospital(ctx context.Context, cfg Config, b *Bundle, s Start, isFirst 
 	// A loss can be a mean at one hospital and not at another, as one over the unpadded hours is where all stays have one length.
 	again := *b
 	if !isFirst && Inspect(ctx, cfg.renamedForTrial(0), &again, s) == nil {
-		faults = slices.DeleteFunc(again.Faults, func(fault string) bool { return !finding.IsCertain(fault) })
+		faults = slices.DeleteFunc(again.Faults, func(fault string) bool { return !programcheck.IsCertain(fault) })
 	}
 	if !b.preparesRows {
 		return faults

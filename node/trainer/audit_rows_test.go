@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/node/triallock"
+	"consilium/internal/node/ipc"
 	"consilium/internal/test/require"
 )
 
@@ -181,7 +181,7 @@ func TestTrialsAndTrainingExcludeEachOther(t *testing.T) {
 	state, err := h.Start()
 	require.NoError(t, err)
 
-	release, err := triallock.ForTrial(keep)
+	release, err := ipc.LockForTrial(keep)
 	require.NoError(t, err)
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -192,12 +192,12 @@ func TestTrialsAndTrainingExcludeEachOther(t *testing.T) {
 
 	_, err = h.Update(state)
 	require.NoError(t, err)
-	if _, err := triallock.ForTrial(keep); !errors.Is(err, triallock.ErrBusy) {
+	if _, err := ipc.LockForTrial(keep); !errors.Is(err, ipc.ErrProgramBusy) {
 		t.Errorf("a trial during the training: %v", err)
 	}
 
 	h.Close()
-	release, err = triallock.ForTrial(keep)
+	release, err = ipc.LockForTrial(keep)
 	require.NoError(t, err)
 	release()
 }

@@ -13,7 +13,7 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/figure"
-	"consilium/internal/base/page"
+	"consilium/internal/base/htmlpage"
 	"consilium/testnet"
 )
 
@@ -22,7 +22,7 @@ import (
 //go:embed all.html.tmpl
 var allText string
 
-var allPage = page.Standalone(allText)
+var allPage = htmlpage.Standalone(allText)
 
 // allReport has all experiments of the poster.
 type allReport struct {
@@ -46,7 +46,9 @@ type shown struct {
 }
 
 // Table returns the exhibit's rows.
-func (s shown) Table() page.Table { return page.Table{Name: s.Title, Head: s.Head, Rows: s.Rows} }
+func (s shown) Table() htmlpage.Table {
+	return htmlpage.Table{Name: s.Title, Head: s.Head, Rows: s.Rows}
+}
 
 // runAll runs one experiment after the other. An interrupted run leaves a page of the finished ones.
 func runAll(ctx context.Context, opt Options) (any, string, error) {

@@ -24,7 +24,7 @@ const (
 // layTexts are the folders and files that hold the text of the page and of `study show`. Only those two speak to lay readers;
 // everything else uses the field's terms, in sentences as long as the thought.
 var layTexts = []string{
-	"internal/base/page", "model/plain", "node/page", "node/service/approval_patients.go", "node/service/approval_text.go",
+	"internal/base/htmlpage", "model/plain", "node/page", "node/service/approval_patients.go", "node/service/approval_text.go",
 	"node/service/status_listing.go", "node/study/brief.go",
 	"node/study/brief_costs.go", "node/study/brief_network.go",
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/base/page"
+	"consilium/internal/base/htmlpage"
 	"consilium/internal/base/words"
 )
 
@@ -18,8 +18,8 @@ import (
 var viewText string
 
 var (
-	within     = template.Must(template.New("within").Funcs(page.Functions).Parse(viewText + `{{range .Views}}{{template "training" .}}{{end}}`))
-	standalone = page.Standalone(viewText + `{{define "title"}}{{.Study}}: training{{end}}
+	within     = template.Must(template.New("within").Funcs(htmlpage.Functions).Parse(viewText + `{{range .Views}}{{template "training" .}}{{end}}`))
+	standalone = htmlpage.Standalone(viewText + `{{define "title"}}{{.Study}}: training{{end}}
 {{define "main"}}<div class="report"><h1>{{.Study}}: training</h1>
 {{- .Preface}}{{range .Views}}{{template "training" .}}{{end}}</div>{{end}}`)
 )
@@ -43,7 +43,7 @@ type view struct {
 	Attendance      []string
 }
 
-// HTML shows the trainings of a study within a page that has the style sheet of internal/base/page.
+// HTML shows the trainings of a study within a page that has the style sheet of internal/base/htmlpage.
 func HTML(reports []Report) (template.HTML, error) {
 	text, err := render(within, "", "", reports)
 	return template.HTML(text), err // the template has escaped it

@@ -72,7 +72,7 @@ type dot struct {
 	IsJoined bool
 }
 
-// HTML returns a small plot of each input, for a page with the style sheet of internal/base/page. d labels the variables that the model
+// HTML returns a small plot of each input, for a page with the style sheet of internal/base/htmlpage. d labels the variables that the model
 // lacks.
 func (e *Effects) HTML(d *table.Dictionary) (template.HTML, error) {
 	v := view{Predicts: e.describePrediction(d), LeftOut: words.And(plain.Labels(e.LeftOut, d))}

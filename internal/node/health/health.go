@@ -1,5 +1,5 @@
 // Package health describes whether a study makes progress at one hospital, why it has paused, and who delays it. The status, the page,
-// `doctor`, the log and the metrics all show these same values.
+// `doctor`, the log and the metrics all show these same values. It also keeps the warnings about the node as a whole.
 package health
 
 import (

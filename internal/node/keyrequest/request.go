@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/wake"
+	"consilium/internal/node/ipc"
 )
 
 const requestFile = "keygen-request.json"
@@ -65,7 +65,7 @@ func Read(home, roster string) (*Request, error) {
 
 // Write replaces the home's request, and wakes its node.
 func (r *Request) Write(home string) error {
-	defer wake.Node(home)
+	defer ipc.WakeNode(home)
 	return durable.WriteJSON(filepath.Join(home, requestFile), r)
 }
 

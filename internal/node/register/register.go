@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/gap"
+	"consilium/internal/node/auditlog"
 	"consilium/node/record"
 )
 
@@ -87,10 +87,10 @@ func (entry Entry) DeniesSending() bool {
 }
 
 func mayLackSteps(events []record.Event, hospital, hash string) bool {
-	var lines []gap.Line
+	var lines []auditlog.Line
 	for _, e := range events {
-		if e.Hash == hash || e.Kind == gap.Restored {
-			lines = append(lines, gap.Line{
+		if e.Hash == hash || e.Kind == auditlog.Restored {
+			lines = append(lines, auditlog.Line{
 				Time:     e.Time,
 				Kind:     string(e.Kind),
 				Hospital: e.Hospital,
@@ -100,5 +100,5 @@ func mayLackSteps(events []record.Event, hospital, hash string) bool {
 			})
 		}
 	}
-	return !gap.Find(lines, hospital).IsZero()
+	return !auditlog.FindGap(lines, hospital).IsZero()
 }

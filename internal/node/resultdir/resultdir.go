@@ -1,7 +1,7 @@
 // Package resultdir names the folders under a home's results/, and finds the folder of a study by its hash.
 //
 // The first study of a name gets results/NAME, and later ones NAME-2, NAME-3 and so on. The numbers are local to a hospital, so only
-// the [AboutFile] says whose a folder is.
+// the [AboutFile] says whose a folder is. [ListFiles] decides which of a folder's files an audience gets.
 package resultdir
 
 import (

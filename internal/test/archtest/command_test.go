@@ -20,7 +20,7 @@ func TestTheCommandLeavesTheNodeAndTheHomeToItsPackages(t *testing.T) {
 		"invitation.Update":    "home",
 		"studyfiles.Erase":     "home",
 		"studyfiles.RemoveAll": "home",
-		"triallock.ForTrial":   "home",
+		"ipc.LockForTrial":     "home",
 		"durable.Erase":        "home",
 		"service.New":          "daemon",
 		"joining.Open":         "daemon",

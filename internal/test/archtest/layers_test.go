@@ -66,7 +66,7 @@ func TestAPrivatePartHasTheLayerOfItsSubject(t *testing.T) {
 		want        bool
 	}{
 		{"node/job", "internal/node/health", true},
-		{"internal/node/books", "node/record", true},
+		{"internal/node/noticelog", "node/record", true},
 		{"node/job", "internal/model/optimiser", true},
 		{"model/plain", "internal/node/health", false},
 		{"internal/base/words", "internal/model/na", false},

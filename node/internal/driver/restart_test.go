@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/node/copied"
+	"consilium/internal/node/health"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 
@@ -304,7 +304,7 @@ func TestCopiedHomeIsTold(t *testing.T) {
 	})
 	one := <-told
 	cancel()
-	if other := <-told; !errors.Is(one, copied.Err) && !errors.Is(other, copied.Err) {
+	if other := <-told; !errors.Is(one, health.ErrCopy) && !errors.Is(other, health.ErrCopy) {
 		t.Errorf("the copies end with %v and %v", one, other)
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"consilium/internal/node/auditlog"
 	"consilium/internal/node/evidence"
-	"consilium/node/internal/events"
 	"consilium/node/internal/restore"
 	"consilium/node/record"
 )
@@ -42,7 +42,7 @@ func NewIncidents(home string, r *record.Record, past []record.Event, refusals f
 	x := &Incidents{home: home, record: r, refusals: refusals, refused: map[string]tally{}}
 	for _, e := range past {
 		switch e.Kind {
-		case events.Restored:
+		case auditlog.Restored:
 			x.restored = e.Time
 		case record.Evidence:
 			if f, ok := evidence.Parse(e.What); ok {
@@ -60,7 +60,7 @@ func (x *Incidents) NoteRestore() error {
 		return nil
 	}
 
-	if err := x.record.Append(record.Event{Kind: events.Restored, Time: at}); err != nil {
+	if err := x.record.Append(record.Event{Kind: auditlog.Restored, Time: at}); err != nil {
 		return err
 	}
 	x.restored = at

@@ -18,7 +18,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"consilium/internal/base/page"
+	"consilium/internal/base/htmlpage"
 	"consilium/protocol/protocoltest"
 	"consilium/testnet/internal/standing"
 )
@@ -100,7 +100,7 @@ func (s *server) handler() http.Handler {
 	routes := http.NewServeMux()
 	routes.HandleFunc("GET /{$}", s.show)
 	routes.HandleFunc("GET /style.css", func(w http.ResponseWriter, r *http.Request) {
-		http.ServeContent(w, r, "style.css", time.Time{}, strings.NewReader(page.Style))
+		http.ServeContent(w, r, "style.css", time.Time{}, strings.NewReader(htmlpage.Style))
 	})
 	routes.Handle("GET /page.css", http.FileServerFS(files))
 	routes.Handle("GET /page.js", http.FileServerFS(files))

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strconv"
 
-	"consilium/internal/base/page"
+	"consilium/internal/base/htmlpage"
 	"consilium/internal/base/words"
 	"consilium/node/proposal"
 	"consilium/protocol"
@@ -87,7 +87,7 @@ type choice struct {
 // hospitalView is the selected hospital, with its buttons.
 type hospitalView struct {
 	Key, Name, State string
-	Condition        page.Condition
+	Condition        htmlpage.Condition
 	Faults, Aims     []choice
 	CanStrike        bool
 	Heal             string // the label of that button; empty if there is nothing to heal
@@ -228,14 +228,14 @@ func (s *state) activity(h *hospital) string {
 	return phaseLabels[h.phase]
 }
 
-func (h *hospital) condition() page.Condition {
+func (h *hospital) condition() htmlpage.Condition {
 	switch {
 	case h.state == standing.Running:
-		return page.Online
+		return htmlpage.Online
 	case h.isAway() && h.state != protocoltest.Partition:
-		return page.Offline
+		return htmlpage.Offline
 	}
-	return page.Impaired
+	return htmlpage.Impaired
 }
 
 func (s *state) hospitalView(h *hospital, c controls) hospitalView {
@@ -268,23 +268,23 @@ func (s *state) hospitalView(h *hospital, c controls) hospitalView {
 // compass is the clockwise order of the four synthetic hospitals.
 var compass = []string{"north", "east", "south", "west"}
 
-func (s *state) graph(chosen selection, selected *hospital) page.Graph {
+func (s *state) graph(chosen selection, selected *hospital) htmlpage.Graph {
 	order := slices.Clone(s.hospitals)
 	if !slices.ContainsFunc(order, func(h *hospital) bool { return !slices.Contains(compass, h.key) }) {
 		slices.SortFunc(order, func(a, b *hospital) int { return slices.Index(compass, a.key) - slices.Index(compass, b.key) })
 	}
 
-	g := page.Graph{Says: "The hospitals and their connections. Select one to inject a fault."}
+	g := htmlpage.Graph{Says: "The hospitals and their connections. Select one to inject a fault."}
 	for i, h := range order {
-		peer := page.Peer{Name: h.name, Note: s.activity(h), Condition: h.condition(), Selected: h == selected, Href: chosen.withHospital(h)}
-		if r := s.latest(); r != nil && peer.Condition != page.Offline {
+		peer := htmlpage.Peer{Name: h.name, Note: s.activity(h), Condition: h.condition(), Selected: h == selected, Href: chosen.withHospital(h)}
+		if r := s.latest(); r != nil && peer.Condition != htmlpage.Offline {
 			peer.Progress, peer.Post = r.progressOf(h.party)
 		}
 		g.Peers = append(g.Peers, peer)
 
 		for j, other := range order[:i] {
 			if isLinked(h, other) {
-				g.Links = append(g.Links, page.Link{A: j, B: i})
+				g.Links = append(g.Links, htmlpage.Link{A: j, B: i})
 			}
 		}
 	}

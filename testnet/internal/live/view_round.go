@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"consilium/internal/base/page"
+	"consilium/internal/base/htmlpage"
 	"consilium/internal/base/words"
 	"consilium/protocol"
 	"consilium/testnet/internal/standing"
@@ -33,7 +33,7 @@ type columnView struct {
 
 type rowView struct {
 	Key, Name, State, Href string
-	Condition              page.Condition
+	Condition              htmlpage.Condition
 	Selected, CanHeal      bool
 	InSet, LeftOut         bool // both false until the set is agreed
 	Cells                  []cell

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/node/turns"
+	"consilium/internal/node/newstudy"
 	"consilium/testnet/internal/availability"
 )
 
@@ -17,7 +17,7 @@ const (
 
 // fidelityCautions says where a run that has ended differs from a proposed study, or from the saved run that it repeats.
 func (s *simulation) fidelityCautions() (cautions []string) {
-	if !turns.Suffice(s.Study, s.Thresholds) && slices.ContainsFunc(s.schedules, s.beginsAway) {
+	if !newstudy.CanStartInTurns(s.Study, s.Thresholds) && slices.ContainsFunc(s.schedules, s.beginsAway) {
 		cautions = append(cautions, startCaution)
 	}
 	if s.SavedSets != nil && !slices.Equal(s.run.Sets(), s.SavedSets) {

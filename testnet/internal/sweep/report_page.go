@@ -6,22 +6,22 @@ import (
 	"html/template"
 	"sync"
 
-	"consilium/internal/base/page"
+	"consilium/internal/base/htmlpage"
 )
 
 //go:embed report.html.tmpl
 var pageText string
 
-var pageTemplate = sync.OnceValue(func() *template.Template { return page.Standalone(pageText) })
+var pageTemplate = sync.OnceValue(func() *template.Template { return htmlpage.Standalone(pageText) })
 
 // pageView is what the template shows.
 type pageView struct {
 	Conclusion   []string
 	Introduction string
-	Summary      page.Table
-	Durations    page.Table
-	Time         page.Table
-	Quorum       page.Table
+	Summary      htmlpage.Table
+	Durations    htmlpage.Table
+	Time         htmlpage.Table
+	Quorum       htmlpage.Table
 	Notes        []string
 	Sections     []section
 	Compares     bool // whether the figures have a line for each of several variants

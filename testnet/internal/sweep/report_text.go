@@ -10,7 +10,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"consilium/internal/base/page"
+	"consilium/internal/base/htmlpage"
 	"consilium/internal/base/words"
 	"consilium/internal/node/footprint"
 	"consilium/protocol"
@@ -95,7 +95,7 @@ func (g group) row(cells ...string) []string {
 }
 
 // summary has a row for each rate and variant, which describes its finished runs.
-func (r *Report) summary() page.Table {
+func (r *Report) summary() htmlpage.Table {
 	type column struct {
 		head   string
 		figure func(*Run) float64
@@ -118,7 +118,7 @@ func (r *Report) summary() page.Table {
 		columns = append(columns, column{"processor time (estimate)", processorSeconds, formatEstimate})
 	}
 
-	t := page.Table{Name: "Results by absence rate", Head: r.head("finished")}
+	t := htmlpage.Table{Name: "Results by absence rate", Head: r.head("finished")}
 	for _, c := range columns {
 		t.Head = append(t.Head, c.head)
 	}
@@ -145,8 +145,8 @@ func formatHospitals(s sample) string {
 }
 
 // quorumTable has the calculated share of the time without a quorum, for each number of tolerated dropouts and each rate.
-func (r *Report) quorumTable() page.Table {
-	t := page.Table{Name: "Time without a quorum", Head: []string{"tolerated dropouts"}}
+func (r *Report) quorumTable() htmlpage.Table {
+	t := htmlpage.Table{Name: "Time without a quorum", Head: []string{"tolerated dropouts"}}
 	for _, away := range r.sweptRates() {
 		t.Head = append(t.Head, "no quorum at "+percent(away))
 	}
@@ -186,8 +186,8 @@ func (r *Report) quorumTable() page.Table {
 }
 
 // durationTable answers how long a study will take.
-func (r *Report) durationTable() page.Table {
-	t := page.Table{Name: "Duration", Head: r.head("median duration", "95th percentile", "longest")}
+func (r *Report) durationTable() htmlpage.Table {
+	t := htmlpage.Table{Name: "Duration", Head: r.head("median duration", "95th percentile", "longest")}
 	for _, g := range r.groups() {
 		durations := g.sample(seconds)
 		if len(durations) == 0 {
@@ -207,8 +207,8 @@ func (r *Report) durationTable() page.Table {
 }
 
 // timeTable divides the time of the finished runs into progress and the causes of pauses. It has a row for each rate with a pause.
-func (r *Report) timeTable() page.Table {
-	t := page.Table{
+func (r *Report) timeTable() htmlpage.Table {
+	t := htmlpage.Table{
 		Name: "Where the time went",
 		Head: r.head("running", "waiting for a quorum", "in rounds that need more, or all", "for a hospital that holds shares"),
 	}
@@ -343,7 +343,7 @@ func (r *Report) stragglerNotes() (notes []string) {
 		"deadlines.training. hospitals.csv has the figures.", words.And(names))}
 }
 
-func aligned(t page.Table) string {
+func aligned(t htmlpage.Table) string {
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	for _, row := range slices.Insert(slices.Clone(t.Rows), 0, t.Head) {

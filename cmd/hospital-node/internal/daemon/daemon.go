@@ -11,7 +11,7 @@ import (
 
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/words"
-	"consilium/internal/node/serving"
+	"consilium/internal/node/ipc"
 	"consilium/node"
 	"consilium/node/page"
 	"consilium/node/proposal"
@@ -58,7 +58,7 @@ func Run(ctx context.Context, c Config) (*Report, error) {
 		d.StopMonitor = node.MonitorStart(d.Settings.Metrics)
 	}
 	defer func() { d.StopMonitor() }()
-	defer serving.Mark(d.Home)()
+	defer ipc.MarkServing(d.Home)()
 
 	// Each pass runs under one roster. When the home adopts the next, the node is closed and opened again.
 	for {

@@ -20,7 +20,7 @@ import (
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/durable"
 	"consilium/internal/node/lobbyhost"
-	"consilium/internal/node/stretch"
+	"consilium/internal/node/scryptcost"
 	"consilium/internal/node/studyfiles"
 	"consilium/internal/test/require"
 	"consilium/node"
@@ -34,7 +34,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	stretch.Code = 1
+	scryptcost.Code = 1
 	nodetest.Main(m)
 }
 

@@ -13,7 +13,7 @@ import (
 
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/durable"
-	"consilium/internal/node/books"
+	"consilium/internal/node/noticelog"
 	"consilium/internal/node/resultdir"
 	"consilium/internal/node/studyfiles"
 	"consilium/internal/test/require"
@@ -63,7 +63,7 @@ func (m *member) stored(name string) (*proposal.Study, protocol.Party) {
 	require.NoError(m.t, err)
 
 	for ; r != nil; r = r.Before {
-		book, err := books.Read(m.dir, r)
+		book, err := noticelog.Read(m.dir, r)
 		require.NoError(m.t, err)
 		for _, study := range book.Studies() {
 			if study.Name == name || study.ID.String() == name {
@@ -93,7 +93,7 @@ func (m *member) isClean(name string) error {
 		return errors.New("the results of a deleted study are left")
 	case studyfiles.IsDeleted(dir):
 		erased = []studyfiles.Class{studyfiles.Secret, studyfiles.Spent, studyfiles.Working, studyfiles.Result}
-	case books.IsOver(study, self):
+	case noticelog.IsOver(study, self):
 		erased = []studyfiles.Class{studyfiles.Secret}
 	}
 

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"consilium/cmd/hospital-node/internal/home"
-	"consilium/internal/node/copied"
+	"consilium/internal/node/health"
 	"consilium/node"
 	"consilium/node/invitation"
 	"consilium/node/joining"
@@ -65,7 +65,7 @@ func (d *daemon) serveMembership(ctx context.Context, h *node.Hospital, end cont
 // watchHome ends the studies if the home is lost, or a copy of it runs.
 func watchHome(ctx context.Context, h *node.Hospital, end context.CancelCauseFunc) {
 	err := h.AwaitLoss(ctx)
-	if errors.Is(err, copied.Err) { // systemd does not restart a node after such an error, so that a person chooses the copy
+	if errors.Is(err, health.ErrCopy) { // systemd does not restart a node after such an error, so that a person chooses the copy
 		err = &home.InputError{Err: err}
 	}
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/node/books"
+	"consilium/internal/node/noticelog"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/proposal"
@@ -18,7 +18,7 @@ import (
 
 // editNotices replaces the file of a stopped node's notices by a function of it.
 func (m *member) editNotices(edit func(text []byte) []byte) {
-	file := books.File(m.dir, m.network.Roster)
+	file := noticelog.File(m.dir, m.network.Roster)
 	text, err := os.ReadFile(file)
 	require.NoError(m.t, err)
 	require.NoError(m.t, os.WriteFile(file, edit(text), 0o600))

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/node/books"
+	"consilium/internal/node/noticelog"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/roster"
@@ -17,7 +17,7 @@ import (
 
 // tear cuts the notice that contains a text down to some bytes, and glues the next to it, as a full disk did up to release 0.7.0.
 func (m *member) tear(containing string, keep int) (torn []byte) {
-	file := books.File(m.dir, m.network.Roster)
+	file := noticelog.File(m.dir, m.network.Roster)
 	text, err := os.ReadFile(file)
 	require.NoError(m.t, err)
 

@@ -13,7 +13,7 @@ import (
 
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/durable"
-	"consilium/internal/node/books"
+	"consilium/internal/node/noticelog"
 	"consilium/internal/test/require"
 	"consilium/node/backup"
 	"consilium/node/policy"
@@ -141,7 +141,7 @@ func (s *schedule) damageNotices(h *hospital) {
 	defer s.bringBack(h)
 	r, err := home.Roster(h.dir)
 	require.NoError(s.t, err)
-	file := books.File(h.dir, r.Settled())
+	file := noticelog.File(h.dir, r.Settled())
 	text, err := durable.ReadFile(file)
 	require.NoError(s.t, err)
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"consilium/cmd/hospital-node/internal/home"
-	"consilium/internal/node/books"
+	"consilium/internal/node/noticelog"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/service"
@@ -61,7 +61,7 @@ func TestAFetchedProposalIsNotTakenForALostNotice(t *testing.T) {
 		h.stop()
 		r, err := home.Roster(h.dir)
 		require.NoError(s.t, err)
-		require.NoError(s.t, os.WriteFile(books.File(h.dir, r), []byte("\x00\x00\n\x00\x00"), 0o600))
+		require.NoError(s.t, os.WriteFile(noticelog.File(h.dir, r), []byte("\x00\x00\n\x00\x00"), 0o600))
 		h.wasDamaged = true
 
 		// After a real loss it would sign nothing until the absent member had sent its copies.

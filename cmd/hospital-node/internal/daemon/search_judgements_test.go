@@ -15,8 +15,8 @@ import (
 
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/model/curve"
-	"consilium/internal/node/books"
 	"consilium/internal/node/health"
+	"consilium/internal/node/noticelog"
 	"consilium/internal/test/require"
 	"consilium/node/invitation"
 	"consilium/node/proposal"
@@ -210,7 +210,7 @@ func readAccounts(hospitals []*hospital) map[string]*account {
 		r, err := home.Roster(h.dir)
 		require.NoError(h.t, err)
 		for ; r != nil; r = r.Before {
-			book, err := books.Read(h.dir, r)
+			book, err := noticelog.Read(h.dir, r)
 			require.NoError(h.t, err)
 			for _, study := range book.Studies() {
 				id := study.ID.String()

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"consilium/cmd/hospital-node/internal/home"
-	"consilium/internal/node/books"
+	"consilium/internal/node/noticelog"
 	"consilium/internal/test/require"
 	"consilium/node/proposal"
 	"consilium/node/roster"
@@ -81,7 +81,7 @@ func (m *member) submit(w service.Wanted) (*service.Shown, error) {
 	// A full disk may have refused only the approval, so the notices decide whether there is a study.
 	r, err := home.Roster(m.dir)
 	require.NoError(m.t, err)
-	book, err := books.Read(m.dir, r)
+	book, err := noticelog.Read(m.dir, r)
 	require.NoError(m.t, err)
 	for _, study := range book.Studies() {
 		if m.ledger.find(study.ID.String()) == nil {

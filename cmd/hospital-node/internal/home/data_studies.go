@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"slices"
 
-	"consilium/internal/node/books"
+	"consilium/internal/node/noticelog"
 	"consilium/internal/node/removal"
 	"consilium/internal/node/studyfiles"
 	"consilium/node"
@@ -52,7 +52,7 @@ func readStudies(ctx context.Context, dir string, abandon []string) ([]*recorded
 		if p, found := proposals[s.hash]; found {
 			s.folder = node.StudyDir(dir, p.Hash)
 			takesPart := s.approved || s.began || p.Approved().Has(p.self)
-			s.open = takesPart && !isRemoved && !books.IsOver(p.Study, p.self) && !studyfiles.IsDeleted(s.folder)
+			s.open = takesPart && !isRemoved && !noticelog.IsOver(p.Study, p.self) && !studyfiles.IsDeleted(s.folder)
 		} else {
 			s.judgeByRecord(dir, abandon)
 		}
@@ -61,7 +61,7 @@ func readStudies(ctx context.Context, dir string, abandon []string) ([]*recorded
 		// recorded but never published. After damage, a missing proposal may still come back from a peer.
 		if at := slices.IndexFunc(listed, func(l service.Listed) bool { return l.Hash == s.hash }); at >= 0 {
 			s.open = s.open && !listed[at].State.Closed()
-		} else if running && s.proposed && !(s.began && books.WasDamaged(dir)) {
+		} else if running && s.proposed && !(s.began && noticelog.WasDamaged(dir)) {
 			s.open = false
 		}
 	}
@@ -135,7 +135,7 @@ func readProposals(dir string) (map[string]proposedStudy, error) {
 			continue
 		}
 
-		book, err := books.Read(dir, members)
+		book, err := noticelog.Read(dir, members)
 		if err != nil {
 			return nil, err
 		}

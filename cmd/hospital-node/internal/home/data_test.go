@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/node/books"
+	"consilium/internal/node/noticelog"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/identity"
@@ -127,7 +127,7 @@ func TestRemovingAllDataErasesCopiesThatNoSnapshotLeadsTo(t *testing.T) {
 
 		id, err := identity.Load(f.Homes[1])
 		require.NoError(t, err)
-		book, err := books.Read(home, f.Roster)
+		book, err := noticelog.Read(home, f.Roster)
 		require.NoError(t, err)
 
 		files := map[string][]byte{proposal.StudyFile: []byte("name = 'stroke'\ntask = 'synthetic'\n")}
@@ -136,7 +136,7 @@ func TestRemovingAllDataErasesCopiesThatNoSnapshotLeadsTo(t *testing.T) {
 		require.NoError(t, errors.Join(errs...))
 		study := book.Proposed(notice)
 		left := book.Sign(proposal.Notice{By: 1, Statement: &proposal.Statement{Study: study.ID, Stage: proposal.No}}, f.Identities[0].Sign)
-		require.NoError(t, os.WriteFile(books.File(home, f.Roster), fmt.Appendf(nil, "%s\n%s\n", notice.Encode(), left.Encode()), 0o600))
+		require.NoError(t, os.WriteFile(noticelog.File(home, f.Roster), fmt.Appendf(nil, "%s\n%s\n", notice.Encode(), left.Encode()), 0o600))
 
 		r, err := record.Open(home)
 		require.NoError(t, err)

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"os"
 
+	"consilium/internal/node/ipc"
 	"consilium/internal/node/studyfiles"
-	"consilium/internal/node/triallock"
 	"consilium/node/proposal"
 	"consilium/node/service"
 	"consilium/node/tables"
@@ -42,7 +42,7 @@ func lockForTrials(ctx context.Context, dir, name, studyDir string) (release fun
 	if err := os.MkdirAll(studyDir, 0o700); err != nil {
 		return nil, err
 	}
-	if release, err = triallock.ForTrial(studyDir); errors.Is(err, triallock.ErrBusy) {
+	if release, err = ipc.LockForTrial(studyDir); errors.Is(err, ipc.ErrProgramBusy) {
 		return nil, running
 	}
 	return release, err

@@ -1,2 +1,0 @@
-// Package page holds the layout, the style sheet and the drawing of the network that all HTML pages share.
-package page

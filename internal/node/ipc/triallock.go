@@ -1,0 +1,63 @@
+package ipc
+
+import (
+	"context"
+	"errors"
+	"os"
+	"syscall"
+	"time"
+)
+
+// This file keeps the trial runs of a program apart in time from the study that trains with it. A trial works on altered tables, and
+// could overwrite files that the real program has prepared outside its working folder.
+//
+// The lock is a flock of the study's folder, so it ends with the process that holds it.
+
+// ErrProgramBusy reports that the study's program or another trial is running.
+var ErrProgramBusy = errors.New("the study's program is running")
+
+const pollInterval = 200 * time.Millisecond
+
+// LockForTrial locks a study's folder exclusively, or returns ErrProgramBusy.
+func LockForTrial(folder string) (release func(), err error) {
+	return lockStudy(folder, syscall.LOCK_EX)
+}
+
+// LockForTraining takes a shared lock, and waits for a trial that is under way. It fails only when ctx ends: a folder that cannot be
+// locked at all cannot be locked by a trial either.
+func LockForTraining(ctx context.Context, folder string) (release func(), err error) {
+	for {
+		release, err := lockStudy(folder, syscall.LOCK_SH)
+		if err == nil {
+			return release, nil
+		}
+		if !errors.Is(err, ErrProgramBusy) {
+			return func() {}, nil
+		}
+
+		select {
+		case <-ctx.Done():
+			return nil, errors.New("it cannot start until `hospital-node program check --study` has ended")
+		case <-time.After(pollInterval):
+		}
+	}
+}
+
+func lockStudy(folder string, how int) (release func(), err error) {
+	f, err := os.Open(folder)
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.Flock(int(f.Fd()), how|syscall.LOCK_NB); err != nil {
+		_ = f.Close()
+		if errors.Is(err, syscall.EWOULDBLOCK) {
+			return nil, ErrProgramBusy
+		}
+		return nil, err
+	}
+
+	return func() {
+		_ = syscall.Flock(int(f.Fd()), syscall.LOCK_UN) // a child that is being started may still share the descriptor
+		_ = f.Close()
+	}, nil
+}

@@ -1,0 +1,82 @@
+// Package programcheck classifies the sentences in which the checks of a training program report what they have found.
+//
+// Packed programs and homes store these sentences as plain text. The kind of finding that voids a study's differential privacy ends
+// with a code. The other kinds only decide who reads a sentence, and are recognised by fixed phrases.
+package programcheck
+
+import (
+	"slices"
+	"strings"
+)
+
+// Beginnings of findings. The Python library writes Unverified and Note itself.
+const (
+	// A member that still runs 0.9.0 knows no code, and would miss a void epsilon if these two were reworded.
+	MixedGradients = "One patient's gradient depends on the other rows of the hospital's table, "
+	MixedTests     = "One test patient's example depends on the other rows of the hospital's table, "
+
+	// Unchecked and Unverified are followed by a claim, ", because ", and the reason why a check gave no answer.
+	Unchecked  = "It could not be checked that "
+	Unverified = "It could not be verified that "
+
+	// Note is advice that concerns only the program's author.
+	Note = "For the author: "
+
+	leftOpen = "The author's trials left open whether "
+)
+
+// CodeMixesPatients ends a finding for which [MixesPatients] holds. It is part of the text, because nodes of earlier releases would
+// refuse a packed program with a further key.
+const CodeMixesPatients = " [mixes-patients]"
+
+// Sentence returns a finding without its code.
+func Sentence(text string) string { return strings.TrimSuffix(text, CodeMixesPatients) }
+
+// Sentences returns findings without their codes.
+func Sentences(all []string) (sentences []string) {
+	for _, text := range all {
+		sentences = append(sentences, Sentence(text))
+	}
+	return sentences
+}
+
+// VoidsEpsilon follows a finding of [MixesPatients] in a study with differential privacy.
+const VoidsEpsilon = "The study's epsilon does not hold for this program, because one patient can change the gradients of all."
+
+// MixesPatients reports whether a finding says that patients influence each other's gradients or metrics.
+func MixesPatients(text string) bool {
+	return strings.HasSuffix(text, CodeMixesPatients) || mixedPatientsUntil090(text)
+}
+
+// IsInconclusive reports whether a finding says that a check gave no answer.
+func IsInconclusive(text string) bool {
+	return strings.HasPrefix(text, Unchecked) || strings.HasPrefix(text, Unverified)
+}
+
+// IsCertain reports whether a finding at one hospital holds for the whole study. The others, such as a gradient of zero, may be due to
+// that hospital's few rows.
+func IsCertain(text string) bool {
+	differs := strings.Contains(text, "will differ from the pooled one") || strings.Contains(text, "differs from the pooled one")
+	return differs && !IsInconclusive(text)
+}
+
+// ToPack returns the findings that travel with a packed program. Notes are left out, and an inconclusive check loses its reason and
+// its remedy, which only the author can act on.
+func ToPack(all []string) (packed []string) {
+	for _, text := range all {
+		if IsInconclusive(text) {
+			claim, _, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(text, Unchecked), Unverified), ", because ")
+			text = leftOpen + claim + "."
+		}
+		if !strings.HasPrefix(text, Note) && !slices.Contains(packed, text) {
+			packed = append(packed, text)
+		}
+	}
+	return packed
+}
+
+// ToShow returns the findings that a study shows. An open question that was packed matters only to differential privacy, whose
+// guarantee depends on the answer.
+func ToShow(all []string, isPrivate bool) []string {
+	return slices.DeleteFunc(Sentences(all), func(text string) bool { return !isPrivate && strings.HasPrefix(text, leftOpen) })
+}
