@@ -11,16 +11,16 @@ import (
 
 // testnetParts lists the packages under testnet/internal, each with those of them that it may import.
 var testnetParts = map[string][]string{
-	"input":     nil,
-	"noisecost": nil,
-	"page":      nil,
-	"reference": nil,
-	"rig":       {"input"},
-	"sim":       {"input"},
-	"cohort":    {"input"},
-	"standing":  {"input", "rig", "cohort"},
-	"live":      {"rig", "reference", "standing"},
-	"scale":     {"rig"},
+	"input":      nil,
+	"noisecost":  nil,
+	"htmlreport": nil,
+	"reference":  nil,
+	"rig":        {"input"},
+	"sim":        {"input"},
+	"cohort":     {"input"},
+	"standing":   {"input", "rig", "cohort"},
+	"live":       {"rig", "reference", "standing"},
+	"scale":      {"rig"},
 
 	"availability": nil,
 	"sweep":        {"availability", "input", "reference", "rig"},
