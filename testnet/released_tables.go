@@ -11,3 +11,6 @@ func draftedAs0110(release string) bool {
 
 // draftedAs0120 reports whether the sweeps of a release paired similar headers by position, and took every limit for its value.
 func draftedAs0120(release string) bool { return draftedAs0110(release) || release == "0.12.0" }
+
+// draftedAs0130 reports whether the sweeps of a release read their tables by the rules of release 0.13.0 or earlier.
+func draftedAs0130(release string) bool { return draftedAs0120(release) || release == "0.13.0" }

@@ -58,6 +58,7 @@ func FileTables(ctx context.Context, dictionary string, files []string, hospital
 		AsRelease090:  draftedAs090(a.savedBy),
 		AsRelease0110: draftedAs0110(a.savedBy),
 		AsRelease0120: draftedAs0120(a.savedBy),
+		AsRelease0130: draftedAs0130(a.savedBy),
 	})
 	return (*Cohort)(c), err
 }

@@ -36,8 +36,8 @@ type Table struct {
 	seen *table.Mapping // of a table that is only checked, of which there is no copy
 	// begunEarlier says that the table was found for a study that a release up to 0.2.0 began.
 	begunEarlier bool
-	// begunBy0120 says the same of a release up to 0.12.0.
-	begunBy0120 bool
+	// These say the same of a release up to 0.12.0, and of one up to 0.13.0.
+	begunBy0120, begunBy0130 bool
 }
 
 // Rows returns the file with the rows, as they came. It returns "" for the output of a command or a folder of which no copy is kept.
@@ -64,6 +64,7 @@ func (t Table) Mapping() (*table.Mapping, error) {
 	}
 	m.Files = t.Cut.Files
 	m.Options.AsRelease0120 = t.begunBy0120
+	m.Options.AsRelease0130 = t.begunBy0130
 	m.Stored = t.storage()
 	// The copy replaces the source that table.toml names. Release 0.1.0 wrote cutRows itself, and always in UTF-8.
 	m.File = t.File
@@ -270,8 +271,9 @@ const tableFile = "table"
 // readerFile, beside it, exists if a release after 0.2.0 began the study.
 const readerFile = "table-reader"
 
-// studyReader is the content of readerFile: the version of the rules by which columns are found. It was 1 up to release 0.12.0.
-const studyReader = "2"
+// studyReader is the content of readerFile: the version of the rules by which a table is read. It was 1 up to release 0.12.0, and 2 in
+// release 0.13.0.
+const studyReader = "3"
 
 // For returns the snapshot that a study began with, given the study's folder. A study that has not begun gets a snapshot of file, or
 // else the home's current one.
@@ -288,6 +290,7 @@ func For(ctx context.Context, home, study, file string) (t Table, began bool, er
 		reader, absent := os.ReadFile(filepath.Join(study, readerFile))
 		t.begunEarlier = absent != nil
 		t.begunBy0120 = t.begunEarlier || string(reader) == "1"
+		t.begunBy0130 = t.begunBy0120 || string(reader) == "2"
 		return t, true, err
 	case !errors.Is(err, fs.ErrNotExist):
 		return t, false, err
