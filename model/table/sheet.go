@@ -33,7 +33,8 @@ type sheet struct {
 	grid      *grid  // of a workbook; nil for text
 	separator byte
 	encoding  string
-	damaged   int // characters that could not be decoded
+	isGuessed bool // the encoding is a code page that nobody has named
+	damaged   int  // characters that could not be decoded
 
 	names    []string         // of the columns; "" where a column has none
 	columns  map[string][]int // by name
@@ -145,7 +146,7 @@ func (s *sheet) eachPatientRow(visit func(line int, cells [][]byte), ragged func
 			cells = padded
 		}
 		if s.visited != nil {
-			s.visited(cells)
+			s.visited(s.formerCells(line, cells))
 		}
 		visit(line, cells)
 		rows++

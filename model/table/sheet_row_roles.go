@@ -69,8 +69,9 @@ func (s *sheet) classifyRows(m *Mapping) error {
 		role := s.plainRole(m, line, cells)
 		s.roles = append(s.roles, role)
 		s.lines = append(s.lines, int32(line))
+		identity := s.formerCells(line, cells)
 		for _, c := range candidates {
-			c.add(cells)
+			c.add(identity)
 		}
 		for _, c := range s.recordNumbers {
 			c.add(cells)

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"consilium/internal/model/heading"
 )
 
 // separators are the usual ones, in the order of preference. otherSeparators are tried if none of them fits.
@@ -44,6 +46,7 @@ func (s *sheet) decode(data []byte, m *Mapping, d *Dictionary) (err error) {
 	if m.Encoding != "" || s.encoding == "UTF-8" || s.encoding == "UTF-16" {
 		return nil
 	}
+	s.isGuessed = true
 
 	if better := matchingCodePage(data, s.encoding, expectedTexts(m, d)); better != s.encoding && m.Stored != BegunEarlier {
 		s.findings = append(s.findings, Finding{
@@ -58,6 +61,15 @@ func (s *sheet) decode(data []byte, m *Mapping, d *Dictionary) (err error) {
 		s.note(fmt.Sprintf("the file is decoded as %s; to change that, set encoding = \"…\" in table.toml", s.encoding))
 	}
 	return err
+}
+
+// encodingDoubt returns a clause for a message about a column that is not found, if a guessed encoding may have garbled its header.
+// Otherwise it returns "".
+func (s *sheet) encodingDoubt() string {
+	if !s.isGuessed {
+		return ""
+	}
+	return heading.EncodingDoubt(s.encoding, s.names)
 }
 
 // trimEOFMark drops the mark that ends a text in DOS.

@@ -51,7 +51,8 @@ func ReadLines(data []byte, m *Mapping) (*Lines, error) {
 		}
 		if role.isPatient() {
 			cells := pad(slices.Clone(reader.row()), len(s.names))
-			l.Rows = append(l.Rows, Line{s.textBetween(from, reader.position()), cells, disclosure.Patient(cells), from.line})
+			patient := disclosure.Patient(s.formerCells(from.line, cells))
+			l.Rows = append(l.Rows, Line{s.textBetween(from, reader.position()), cells, patient, from.line})
 		}
 	}
 	return l, nil

@@ -25,6 +25,7 @@ type workbook struct {
 	*workbookPackage
 	file          *excelize.File
 	sharedStrings int
+	isUncorrected bool // its cells are read as by releases up to 0.13.0
 }
 
 // openWorkbook reads a sheet of a workbook as far as the names of its columns. Dates look like 2026-05-31 and numbers have a decimal
@@ -42,6 +43,7 @@ func openWorkbook(data []byte, m *Mapping, d *Dictionary) (s *sheet, err error) 
 		return nil, err
 	}
 	defer book.file.Close()
+	book.isUncorrected = m.Options.AsRelease0130 || m.Stored == BegunEarlier
 
 	name, findings, err := book.chooseSheet(m, d)
 	if err != nil {
@@ -151,6 +153,9 @@ func (b *workbook) read(sheet string, limit int) (*grid, error) {
 		if size > MostBytes {
 			return nil, errTooLarge(0)
 		}
+		if !b.isUncorrected {
+			g.correct(i+1, cells)
+		}
 		g.rows[i].set(cells)
 		if len(cells) > 0 {
 			g.width = max(g.width, len(cells))
@@ -159,6 +164,7 @@ func (b *workbook) read(sheet string, limit int) (*grid, error) {
 	}
 
 	g.rows = g.rows[:end]
+	g.corrections = nil
 	return g, nil
 }
 

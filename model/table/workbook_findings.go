@@ -75,6 +75,7 @@ func (o *loader) reportWorkbook() {
 		variables[p.at] = []string{""}
 	}
 
+	o.reportRoundedPatients()
 	o.reportFormulas(variables)
 	o.reportHidden()
 	o.reportMerged(variables)

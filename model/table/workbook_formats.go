@@ -16,7 +16,7 @@ const (
 )
 
 // plainStyles returns a styles part with the same cell styles, in which dates look like 2026-05-31 and numbers have all their digits.
-// Only its format distinguishes a date from a number.
+// Only its format distinguishes a date from a number. It also fills p.formats.
 func (p *workbookPackage) plainStyles() ([]byte, error) {
 	type format struct {
 		ID   int    `xml:"numFmtId,attr"`
@@ -38,12 +38,13 @@ func (p *workbookPackage) plainStyles() ([]byte, error) {
 		codes[f.ID] = f.Code
 	}
 	for i, cell := range styles.Cells {
-		switch shownAs(cell.ID, codes[cell.ID]) {
+		p.formats = append(p.formats, shownAs(cell.ID, codes[cell.ID]))
+		switch p.formats[i] {
 		case asDate:
 			styles.Cells[i].ID = dateFormat
 		case asMoment:
 			styles.Cells[i].ID = momentFormat
-		case asNumber:
+		case asNumber, asInstant: // see correctText for the second
 			styles.Cells[i].ID = noFormat
 		}
 	}
@@ -63,13 +64,16 @@ type shown int
 const (
 	asNumber shown = iota
 	asDate
-	asMoment // a date with a time
-	asTime   // of the day, or a duration: these stay as they look
+	asMoment  // a date with a time
+	asInstant // the same with fractions of a second
+	asTime    // of the day, or a duration: these stay as they look
 )
 
 var (
 	literal = regexp.MustCompile(`"[^"]*"|\\.|_.|\*.|\[[^\]]*\]`) // parts of a format that stand for themselves, colours and languages
 	elapsed = regexp.MustCompile(`(?i)\[[hms]+\]`)
+
+	secondsWithFraction = regexp.MustCompile(`s[.,]?0+`)
 )
 
 // shownAs classifies a number format. A built-in format has no code, and is known by its identifier (ECMA-376, part 1, numFmt).
@@ -88,6 +92,8 @@ func shownAs(id int, code string) shown {
 	date := strings.ContainsAny(code, "yd") || strings.Contains(code, "mmm")
 	clock := strings.ContainsAny(code, "hs")
 	switch {
+	case date && secondsWithFraction.MatchString(code):
+		return asInstant
 	case strings.Contains(code, "general"), strings.ContainsAny(code, "0#?@"), !date && !clock:
 		return asNumber
 	case date && clock:

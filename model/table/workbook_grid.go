@@ -15,6 +15,9 @@ type grid struct {
 	// exactTexts reads every cell by its text alone, stored numbers too, as releases up to 0.2.0 did. They took a text such as 124.300 for
 	// a decimal.
 	exactTexts bool
+
+	corrections map[int][]correction   // by line, until the cells are read
+	former      map[int]map[int][]byte // by column and line, the texts that corrections have replaced
 }
 
 // gridRow ends with its last cell that has a value or a formula.

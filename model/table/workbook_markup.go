@@ -15,12 +15,14 @@ import (
 // markup reads the XML of a sheet for what excelize does not report: whether it is well-formed to its end, which cells are numbers,
 // which formulas have no result, and which rows are hidden or merged.
 type markup struct {
+	book    *workbookPackage
 	grid    *grid
 	strings int // shared by the workbook's cells
 	size    int // of the grid so far, in cells
 
 	at      cellPlace // of the current cell
 	kind    string    // its attribute t
+	style   int
 	formula bool
 	value   []byte // nil without an element v
 	inValue bool
@@ -40,7 +42,8 @@ func (p *workbookPackage) inspect(sheet string, sharedStrings, limit int) (*grid
 	}
 	defer r.Close()
 
-	m := &markup{grid: &grid{}, strings: sharedStrings, computed: map[int]bool{}}
+	g := &grid{corrections: map[int][]correction{}, former: map[int]map[int][]byte{}}
+	m := &markup{book: p, grid: g, strings: sharedStrings, computed: map[int]bool{}}
 	decoder := newDecoder(r)
 	begun := false
 	for limit == 0 || m.at.line <= limit {
@@ -150,20 +153,22 @@ func (m *markup) startCell(e xml.StartElement) error {
 	if place.line == 0 || m.at.line == 0 || place.column <= m.at.column || place.column >= excelize.MaxColumns {
 		return errMisplacedCell
 	}
-	if style := attribute(e, "s"); !allDigits(style) {
+	style := attribute(e, "s")
+	if !allDigits(style) {
 		return errMisplacedCell
 	}
 
 	m.size += place.column - m.at.column
 	m.at.column = place.column
 	m.kind = attribute(e, "t")
+	m.style, _ = strconv.Atoi(style) // 0 without one
 	m.formula = false
 	m.value = nil
 	return nil
 }
 
-// endCell notes whether a formula has a result, and whether the cell is a number. Its kind is s for a shared string, str for a
-// formula's text, and n or none for a number.
+// endCell notes whether a formula has a result, whether the cell is a number, and whether its text needs a correction. Its kind is s for
+// a shared string, str for a formula's text, d for an ISO date, and n or none for a number.
 func (m *markup) endCell() error {
 	value := bytes.TrimSpace(m.value)
 	switch {
@@ -186,6 +191,10 @@ func (m *markup) endCell() error {
 	case m.kind == "" || m.kind == "n":
 		row := &m.grid.rows[m.at.line-1]
 		row.stored = append(append(row.stored, make([]bool, m.at.column-len(row.stored))...), true)
+	}
+
+	if text := m.book.correctText(m.kind, m.style, value); text != "" {
+		m.grid.corrections[m.at.line] = append(m.grid.corrections[m.at.line], correction{m.at.column, text})
 	}
 	return nil
 }

@@ -26,6 +26,9 @@ type workbookPackage struct {
 	styles, strings string               // parts; "" if there is none
 	// recalculates says that the writer asked Excel to compute all formulas on opening, as libraries do that cannot compute them.
 	recalculates bool
+
+	is1904  bool    // its days count from 1904, and not from 1900
+	formats []shown // by cell style
 }
 
 func damagedWorkbook(format string, args ...any) error {
@@ -80,6 +83,9 @@ func openPackage(data []byte) (*workbookPackage, error) {
 		Calculation struct {
 			OnLoad string `xml:"fullCalcOnLoad,attr"`
 		} `xml:"calcPr"`
+		Properties struct {
+			Date1904 string `xml:"date1904,attr"`
+		} `xml:"workbookPr"`
 	}
 
 	name := p.workbookPart()
@@ -87,6 +93,7 @@ func openPackage(data []byte) (*workbookPackage, error) {
 		return nil, err
 	}
 	p.recalculates = isTrue(book.Calculation.OnLoad)
+	p.is1904 = isTrue(book.Properties.Date1904)
 
 	related, err := p.relationships(name)
 	if err != nil {

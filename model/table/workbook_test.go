@@ -37,6 +37,8 @@ func textCells(texts ...string) (cells []testCell) {
 type testBook struct {
 	sheets [][][]testCell
 	folder string // of the parts; xl if empty
+	format string // of style 2; style 1 is a date
+	is1904 bool
 
 	inline, noStyles, recalculates bool
 	hidden                         []int                   // lines
@@ -103,12 +105,13 @@ func (b testBook) bytes(t testing.TB) []byte {
 		related += relation("t", "sharedStrings", "sharedStrings.xml")
 	}
 	if !b.noStyles {
-		parts[folder+"/styles.xml"] = "<styleSheet" + main + `><cellXfs><xf numFmtId="0"/><xf numFmtId="14"/></cellXfs></styleSheet>`
+		parts[folder+"/styles.xml"] = fmt.Sprintf(`<styleSheet%s><numFmts><numFmt numFmtId="164" formatCode="%s"/></numFmts>`+
+			`<cellXfs><xf numFmtId="0"/><xf numFmtId="14"/><xf numFmtId="164"/></cellXfs></styleSheet>`, main, b.format)
 		related += relation("s", "styles", "styles.xml")
 	}
 	parts[folder+"/_rels/workbook.xml.rels"] = fmt.Sprintf(list, related)
-	parts[folder+"/workbook.xml"] = fmt.Sprintf(`<workbook%s xmlns:r="%s"><sheets>%s</sheets><calcPr fullCalcOnLoad="%t"/></workbook>`,
-		main, types, sheets, b.recalculates)
+	parts[folder+"/workbook.xml"] = fmt.Sprintf(`<workbook%s xmlns:r="%s"><workbookPr date1904="%t"/><sheets>%s</sheets>`+
+		`<calcPr fullCalcOnLoad="%t"/></workbook>`, main, types, b.is1904, sheets, b.recalculates)
 
 	var out bytes.Buffer
 	archive := zip.NewWriter(&out)
