@@ -139,3 +139,38 @@ func TestDealNameBindsRoundDealerAndParts(t *testing.T) {
 		t.Fatal("round, dealer or parts are not in the name of a deal")
 	}
 }
+
+// overwriting is a Source that uses the caller's buffer whenever it gets one.
+type overwriting struct{ chunks Chunks }
+
+func (s overwriting) Chunks() int                 { return len(s.chunks) }
+func (s overwriting) Chunk(i int) ([]byte, error) { return s.ChunkInto(i, nil) }
+
+func (s overwriting) ChunkInto(i int, buf []byte) ([]byte, error) {
+	return append(buf[:0], s.chunks[i]...), nil
+}
+
+// RefsOf hashes several chunks at once, and reuses their buffers. Each part must still get its own leaves, in their order.
+func TestRefsOfInterleavedPartsHaveTheirOwnLeaves(t *testing.T) {
+	var sources []Source
+	var want []Ref
+	for part, count := range []int{20, 0, 3, 9, 8, 17} {
+		var chunks Chunks
+		var leaves []Hash
+		var size uint64
+		for i := range count {
+			chunk := slices.Repeat([]byte{byte(part), byte(i)}, 500-i/16)
+			chunks = append(chunks, chunk)
+			leaves = append(leaves, Leaf(chunk))
+			size += uint64(len(chunk))
+		}
+		sources = append(sources, overwriting{chunks})
+		want = append(want, Ref{Root(leaves), uint32(count), size})
+	}
+
+	got, err := RefsOf(sources)
+	require.NoError(t, err)
+	if !slices.Equal(got, want) {
+		t.Errorf("the parts are named %v, want %v", got, want)
+	}
+}
