@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -13,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/test/long"
 	"consilium/internal/test/module"
 	"consilium/internal/test/require"
@@ -35,7 +37,7 @@ var (
 func TestRecommendedCommandsParse(t *testing.T) {
 	long.SkipIfShort(t)
 
-	names := commandNames(newRoot(&app{}))
+	names := cli.CommandNames(newRoot(&cli.App{}))
 	checked := 0
 	for position, text := range shippedTexts(t) {
 		text = strings.ReplaceAll(formatVerb.ReplaceAllString(text, unknownPart), "\\\n", "")
@@ -76,7 +78,7 @@ func TestWrongAdviceIsFound(t *testing.T) {
 func parseAdvice(line string) error {
 	line = commandEnd.Split(quotedWord.ReplaceAllString(line, unknownPart), 2)[0]
 	line = strings.TrimSuffix(line, unknownPart) // which may be further flags, with their leading space
-	root := newRoot(&app{})
+	root := newRoot(&cli.App{})
 	root.InitDefaultHelpCmd()
 	cmd, rest, err := root.Find(strings.Fields(line))
 	if err != nil || cmd.HasSubCommands() && slices.Index(rest, unknownPart) == 0 {
@@ -98,18 +100,16 @@ func parseAdvice(line string) error {
 		}
 	}
 
-	if cmd.CommandPath() == "hospital-node run" && !slices.Contains(rest, "--study") {
-		f := runFlags{serve: slices.Contains(rest, "--serve"), sitOut: slices.Contains(rest, "--sit-out")}
-		if err := f.withoutStudy(); err != nil {
-			return err
-		}
+	isForOneStudy := slices.Contains(rest, "--serve") || slices.Contains(rest, "--sit-out")
+	if cmd.CommandPath() == "hospital-node run" && isForOneStudy && !slices.Contains(rest, "--study") {
+		return errors.New("run refuses these flags without --study")
 	}
 
 	switch {
 	case len(args) == 0 || args[0] == unknownPart: // which may stand for any number of words
 		return nil
 	case cmd.HasSubCommands():
-		return unknownCommand(cmd, args[0])
+		return cli.UnknownCommand(cmd, args[0])
 	}
 	return cmd.ValidateArgs(args)
 }

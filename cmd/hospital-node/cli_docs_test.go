@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/test/golden"
 	"consilium/internal/test/require"
 	"consilium/node"
@@ -28,9 +29,9 @@ func TestCommandLineIsDocumented(t *testing.T) {
 		"error. A flag that is not given is taken from the environment: `--test-fraction` from `HOSPITAL_NODE_TEST_FRACTION`.\n" +
 		"Some flags ignore the environment, and must be given on the command line: in `testnet up` and `study propose`, most\n" +
 		"flags that describe the study, and in `demo` and `sim`, `--name`, `--purpose`, `--outcome` and `--file`.\n")
-	describeCommands(&b, documentedCommands(newRoot(&app{})))
+	describeCommands(&b, documentedCommands(newRoot(&cli.App{})))
 	describeSettings(t, &b)
-	everyFlag(newRoot(&app{}), func(c *cobra.Command, f *pflag.Flag) {
+	everyFlag(newRoot(&cli.App{}), func(c *cobra.Command, f *pflag.Flag) {
 		if value, _ := pflag.UnquoteUsage(f); strings.Contains(value, " ") { // what stands in backquotes in its text
 			t.Errorf("%s --help says --%s %s", c.CommandPath(), f.Name, value)
 		}

@@ -9,6 +9,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
 	"consilium/protocol"
 )
@@ -22,14 +24,6 @@ var (
 	wordsForShamir    = []string{"shares", "secret-shares", "secret-sharing"}
 	wordsForOutcome   = []string{"outcome", "target", "label"}
 )
-
-// commandsMeant has the commands that people look for at the top level.
-var commandsMeant = map[string]string{
-	"ask":     "study propose --ask QUESTION",
-	"propose": "study propose study.toml",
-	"approve": "study approve NAME",
-	"results": "study results NAME",
-}
 
 // acceptGuesses lets a command, and all below it, take other words for --hospitals, --values and the scheme shamir, and a list
 // for --drop.
@@ -147,4 +141,57 @@ func splitDrops(text string) []string {
 		}
 	}
 	return drops
+}
+
+// mistypedCommand returns the word that was meant as one of a group's commands, or "". It skips flags and their values.
+func mistypedCommand(group *cobra.Command, args []string) string {
+	if !group.HasSubCommands() {
+		return ""
+	}
+
+	above := len(strings.Fields(group.CommandPath())) - 1 // words that lead to the group
+	for i := 0; i < len(args); i++ {
+		switch name, isFlag := strings.CutPrefix(args[i], "--"); {
+		case isFlag:
+			// The next word is the flag's value, unless that follows "=" or the flag needs none. An unknown flag is taken to have
+			// one.
+			if known := group.Flags().Lookup(name); !strings.Contains(name, "=") && (known == nil || known.NoOptDefVal == "") {
+				i++
+			}
+		case strings.HasPrefix(args[i], "-"):
+		case above > 0:
+			above--
+		case !slices.Contains(cli.CommandNames(group), args[i]):
+			return args[i]
+		default:
+			return ""
+		}
+	}
+	return ""
+}
+
+// flagHint explains an error in the flags. After a mistyped command all its flags are unknown, so that is the fault to name.
+// Otherwise it adds the nearest flag to the complaint about an unknown one.
+func flagHint(cmd *cobra.Command, args []string, err error) error {
+	if word := mistypedCommand(cmd, args); word != "" {
+		return cli.UnknownCommand(cmd, word)
+	}
+
+	if advice := adviceForValue(err); advice != "" {
+		return errors.New(advice)
+	}
+
+	_, wrong, found := strings.Cut(err.Error(), "unknown flag: --")
+	if !found {
+		return err
+	}
+	if advice := adviceForFlag(cmd, wrong, args); advice != "" {
+		return fmt.Errorf("unknown flag --%s of %s; %s", wrong, cmd.CommandPath(), advice)
+	}
+	var known []string
+	cmd.Flags().VisitAll(func(f *pflag.Flag) { known = append(known, f.Name) })
+	if nearest := strict.Nearest(wrong, known); nearest != "" {
+		return fmt.Errorf("unknown flag --%s of %s; did you mean --%s?", wrong, cmd.CommandPath(), nearest)
+	}
+	return fmt.Errorf("unknown flag --%s of %s", wrong, cmd.CommandPath())
 }

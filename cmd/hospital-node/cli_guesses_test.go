@@ -6,12 +6,13 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/test/require"
 )
 
 func TestOtherWordsForHospitalsAndSharesAreAccepted(t *testing.T) {
 	for _, path := range []string{"demo", "sim", "testnet up"} {
-		cmd, _, err := newRoot(&app{stdout: io.Discard, stderr: io.Discard}).Find(strings.Fields(path))
+		cmd, _, err := newRoot(&cli.App{Stdout: io.Discard, Stderr: io.Discard}).Find(strings.Fields(path))
 		require.NoError(t, err)
 		require.NoError(t, cmd.ParseFlags([]string{"--nodes", "5", "--scheme", "shares"}))
 
@@ -30,7 +31,7 @@ func TestDropTakesAList(t *testing.T) {
 		"north@2,south":             {"north@2", "south"},
 		"0.1,0.3":                   {"0.1,0.3"},
 	} {
-		demo, _, err := newRoot(&app{stdout: io.Discard, stderr: io.Discard}).Find([]string{"demo"})
+		demo, _, err := newRoot(&cli.App{Stdout: io.Discard, Stderr: io.Discard}).Find([]string{"demo"})
 		require.NoError(t, err)
 		require.NoError(t, demo.ParseFlags([]string{"--drop", value}))
 

@@ -8,6 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"consilium/cmd/hospital-node/internal/cli"
 )
 
 // commandGroup is a heading of the help, with its commands in the order in which people need them.
@@ -38,7 +40,7 @@ func newHelp() *cobra.Command {
 
 			of, rest, err := cmd.Root().Find(args)
 			if err != nil || len(rest) > 0 {
-				return unknownCommand(of, rest[0])
+				return cli.UnknownCommand(of, rest[0])
 			}
 			if all {
 				of.SetHelpFunc(nil) // undoes setShortHelp
@@ -82,7 +84,7 @@ func groupHelp(root *cobra.Command) {
 func printRootHelp(w io.Writer, root *cobra.Command, all bool) {
 	groups := slices.Clone(commandGroups)
 	if all {
-		advanced := commandNames(root)
+		advanced := cli.CommandNames(root)
 		for _, g := range groups {
 			advanced = slices.DeleteFunc(advanced, func(name string) bool { return slices.Contains(g.commands, name) })
 		}

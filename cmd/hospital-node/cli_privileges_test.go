@@ -59,6 +59,12 @@ func (m *machine) run(uid uint32, succeeds bool, command string) string {
 	return string(said)
 }
 
+func ownerOf(t *testing.T, name string) uint32 {
+	info, err := os.Lstat(name)
+	require.NoError(t, err)
+	return info.Sys().(*syscall.Stat_t).Uid
+}
+
 func TestRootUsesItsOwnFolder(t *testing.T) {
 	m := newMachine(t)
 	m.run(0, true, "found heart --name bern --data bern.csv --address 127.0.0.1:443 --invite aachen,chur")
@@ -69,12 +75,12 @@ func TestRootUsesItsOwnFolder(t *testing.T) {
 
 	require.NoError(t, os.WriteFile(filepath.Join(m.private, "model.json"), modelOfAge(t), 0o600))
 	m.run(0, true, "predict chur.csv --model model.json --out scored.csv")
-	if _, owner := nearestOwner(filepath.Join(m.private, "scored.csv")); owner != 0 || !exists(filepath.Join(m.private, "scored.csv")) {
-		t.Errorf("the predictions are missing, or belong to %d", owner)
+	if owner := ownerOf(t, filepath.Join(m.private, "scored.csv")); owner != 0 {
+		t.Errorf("the predictions belong to %d", owner)
 	}
 
 	require.NoError(t, filepath.WalkDir(m.home, func(name string, _ fs.DirEntry, err error) error {
-		if _, owner := nearestOwner(name); owner != serviceID {
+		if owner := ownerOf(t, name); owner != serviceID {
 			t.Errorf("%s belongs to %d", name, owner)
 		}
 		return err

@@ -12,6 +12,8 @@ import (
 	"github.com/mattn/go-shellwords"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"consilium/cmd/hospital-node/internal/cli"
 )
 
 // This file has `client`, the forced command of an ssh key, through which an analyst without an account's rights proposes studies and reads
@@ -31,7 +33,7 @@ var remoteCommands = map[string][]string{
 // sshCommand is the variable in which sshd puts the command that a person typed after `ssh HOST`.
 const sshCommand = "SSH_ORIGINAL_COMMAND"
 
-func newClient(a *app) *cobra.Command {
+func newClient(a *cli.App) *cobra.Command {
 	var home, person string
 	cmd := &cobra.Command{
 		Use:   "client",
@@ -41,23 +43,23 @@ func newClient(a *app) *cobra.Command {
 			"which the other hospitals do not see until somebody else here approves it. docs/clients.md explains\n" +
 			"the line for authorized_keys.",
 		Example:     "  restrict,command=\"hospital-node client --home /var/lib/hospital-node --as 'Statistics Unit'\" ssh-ed25519 AAAA…",
-		Args:        noArgs,
-		Annotations: map[string]string{dropsRoot: "yes"},
+		Args:        cli.NoArgs,
+		Annotations: map[string]string{cli.DropsRoot: "yes"},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if person == "" {
-				return &usageError{errors.New("--as NAME is required: it names the owner of this key to those who approve that " +
-					"person's studies")}
+				return cli.BadInput(errors.New("--as NAME is required: it names the owner of this key to those who approve that " +
+					"person's studies"))
 			}
-			return a.runRemoteCommand(cmd.Context(), home, person, os.Getenv(sshCommand))
+			return runRemoteCommand(cmd.Context(), a, home, person, os.Getenv(sshCommand))
 		},
 	}
-	homeFlag(cmd, &home)
+	cli.HomeFlag(cmd, &home)
 	cmd.Flags().StringVar(&person, "as", "", "name of the person who owns the key")
 	return cmd
 }
 
 // runRemoteCommand runs the command line of a remote user, who may ask questions but not approve them.
-func (a *app) runRemoteCommand(ctx context.Context, home, person, typed string) error {
+func runRemoteCommand(ctx context.Context, a *cli.App, home, person, typed string) error {
 	for _, v := range os.Environ() { // sshd may let people set some, and they would act as flags
 		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "HOSPITAL_NODE_") {
 			if err := os.Unsetenv(name); err != nil {
@@ -66,10 +68,10 @@ func (a *app) runRemoteCommand(ctx context.Context, home, person, typed string) 
 		}
 	}
 
-	command, rest, err := a.parseRemoteCommand(typed)
+	command, rest, err := parseRemoteCommand(a, typed)
 	if err != nil {
-		a.json = wantsJSON(strings.Fields(typed))
-		return &notAllowedError{person, typed, err}
+		a.JSON = cli.WantsJSON(strings.Fields(typed))
+		return &cli.NotAllowedError{Person: person, Typed: typed, Why: err}
 	}
 
 	// The home and the person come from authorized_keys. parseRemoteCommand has refused the flags that would override them.
@@ -77,14 +79,14 @@ func (a *app) runRemoteCommand(ctx context.Context, home, person, typed string) 
 	if command == "study propose" {
 		args = append(args, "--draft", "--as="+person)
 	}
-	a.remote = true
+	a.Remote = true
 	root := newRoot(a)
 	root.SetArgs(append(args, rest...))
 	return root.ExecuteContext(ctx)
 }
 
 // parseRemoteCommand splits a command line into a command and its arguments, and refuses any that remoteCommands does not allow.
-func (a *app) parseRemoteCommand(typed string) (command string, rest []string, err error) {
+func parseRemoteCommand(a *cli.App, typed string) (command string, rest []string, err error) {
 	parser := shellwords.NewParser()
 	words, err := parser.Parse(typed)
 
@@ -104,7 +106,7 @@ func (a *app) parseRemoteCommand(typed string) (command string, rest []string, e
 	}
 
 	// A scratch copy of the command tree parses the line, so that the check reads it exactly as the real run will.
-	found, rest, err := newRoot(&app{stdout: a.stdout, stderr: a.stderr}).Find(words)
+	found, rest, err := newRoot(&cli.App{Stdout: a.Stdout, Stderr: a.Stderr}).Find(words)
 	if err != nil {
 		return "", nil, err
 	}
@@ -122,21 +124,8 @@ func (a *app) parseRemoteCommand(typed string) (command string, rest []string, e
 			err = fmt.Errorf("--%s is reserved for the hospital's own staff", f.Name)
 		}
 	})
-	if args := found.Flags().Args(); (command == "study propose" || command == "predict") && !slices.Equal(args, []string{stdinName}) {
+	if args := found.Flags().Args(); (command == "study propose" || command == "predict") && !slices.Equal(args, []string{cli.StdinName}) {
 		err = fmt.Errorf("%s reads only standard input here: pass - instead of a file", command)
 	}
 	return command, rest, err
-}
-
-// notAllowedError refuses a remote user's command.
-type notAllowedError struct {
-	person, typed string
-	why           error
-}
-
-func (e *notAllowedError) Error() string {
-	if e.typed == "" {
-		return fmt.Sprintf("%s may ask questions here: %v", e.person, e.why)
-	}
-	return fmt.Sprintf("%s may ask questions here, and not %q: %v", e.person, e.typed, e.why)
 }

@@ -6,6 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/cmd/hospital-node/internal/studycmd"
 	"consilium/node"
 )
 
@@ -18,18 +20,18 @@ type versionReport struct {
 	Questions []string `json:"questions"` // that can be asked, by R's names
 }
 
-func newVersion(a *app) *cobra.Command {
+func newVersion(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "Print the version",
-		Args:  noArgs,
-		RunE:  a.reports(func(*cobra.Command, []string) (any, error) { return showVersion(a), nil }),
+		Args:  cli.NoArgs,
+		RunE:  a.Reports(func(*cobra.Command, []string) (any, error) { return showVersion(a), nil }),
 	}
 }
 
-func showVersion(a *app) *versionReport {
+func showVersion(a *cli.App) *versionReport {
 	r := &versionReport{Version: node.Version, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH,
-		Questions: questionNames()}
+		Questions: studycmd.QuestionNames()}
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, dep := range info.Deps {
 			if dep.Path == "github.com/libp2p/go-libp2p" {
@@ -37,6 +39,6 @@ func showVersion(a *app) *versionReport {
 			}
 		}
 	}
-	a.printf("hospital-node %s (%s, %s, libp2p %s)\n", r.Version, r.Go, r.Platform, r.Libp2p)
+	a.Printf("hospital-node %s (%s, %s, libp2p %s)\n", r.Version, r.Go, r.Platform, r.Libp2p)
 	return r
 }

@@ -41,12 +41,6 @@ func (w *workspace) addData(file string) string {
 	return out.String()
 }
 
-func (w *workspace) notesOnTable() string {
-	var r doctorReport
-	r.examineTable(w.t.Context(), w.dir)
-	return strings.Join(r.Notes, "\n")
-}
-
 func TestARefreshKeepsTheNamedMapping(t *testing.T) {
 	w := newTableHome(t)
 	w.expect(w.addData("mapping.toml"), "export.csv, imported on ", "80 rows", ": 40 patients.")
@@ -188,52 +182,4 @@ func TestARefreshReadsTheMappingAsItNowStands(t *testing.T) {
 			w.expect(strings.ReplaceAll(out.String(), " ", ""), `"reused_mapping":true`, `"changed_mapping":true`)
 		})
 	}
-}
-
-func TestOnlyAChangedExportIsNoted(t *testing.T) {
-	w := newTableHome(t)
-	expectSilence := func(when string) {
-		if notes := w.notesOnTable(); notes != "" {
-			t.Errorf("%s: %s", when, notes)
-		}
-	}
-
-	w.export("march.csv", "id,alk.phos", 55)
-	w.addData("march.csv")
-	expectSilence("although the configured file was not imported last")
-
-	// A drafted mapping names the snapshot's copy of the rows.
-	copied, _ := snapshot.Current(w.dir)
-	w.write("draft.toml", fmt.Sprintf("file = %q\n", copied.Rows()))
-	w.addData("draft.toml")
-	w.export("march.csv", "id,alk.phos", 54)
-	w.expect(w.notesOnTable(), "march.csv has changed", "data add "+filepath.Join(w.dir, "march.csv"))
-	w.addData("march.csv")
-	expectSilence("after the import")
-
-	old, _ := snapshot.Current(w.dir)
-	want := snapshot.Describe(old) + old.Origin()
-	old.Cut.Rows = 0
-	old.Cut.Source = ""
-	if got := snapshot.Describe(old) + old.Origin(); got != want {
-		t.Errorf("a snapshot of 0.10.0 is %q, want %q", got, want)
-	}
-
-	w.write("query.toml", `command = ["sh", "-c", "echo >>runs; cat export.csv"]`)
-	w.addData("query.toml")
-	expectSilence("for a command")
-	if runs := len(w.read("runs")); runs != 1 {
-		t.Errorf("the command has run %d times, want once", runs)
-	}
-}
-
-func TestDoctorNotesAMissingTable(t *testing.T) {
-	w := newTableHome(t)
-	require.NoError(t, os.Rename(filepath.Join(w.dir, "export.csv"), filepath.Join(w.dir, "moved.csv")))
-	w.expect(w.notesOnTable(), "export.csv is missing")
-
-	w.addData("moved.csv")
-	current, _ := snapshot.Current(w.dir)
-	require.NoError(t, current.Remove(w.dir, "Office"))
-	w.expect(w.notesOnTable(), "snapshot has been removed", "data add")
 }

@@ -11,10 +11,11 @@ import (
 	"slices"
 	"time"
 
+	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/cmd/hospital-node/internal/studycmd"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/internal/model/curve"
-	"consilium/model/analysis"
 	reports "consilium/model/report"
 	"consilium/node/job"
 	"consilium/node/results"
@@ -22,16 +23,16 @@ import (
 )
 
 // runAsk puts questions to hospitals on this machine, and prints the verdict after their answers.
-func runAsk(ctx context.Context, a *app, d *design, m testnet.Manifest, v verdict) (any, error) {
+func runAsk(ctx context.Context, a *cli.App, d *design, m testnet.Manifest, v verdict) (any, error) {
 	page := reports.Page{Name: m.Study.Name, Population: m.Study.Population}
 	if d.kind != fileKind { // a study file is asked under the disclosure rules
 		page.Name = cmp.Or(d.keys.Name, "Demonstration")
-		a.printNoRulesNotice()
+		printNoRulesNotice(a)
 	}
 
 	d.demo.Forecast = v.forecast
-	d.demo.EndsWithModel = d.kind == outcomeKind && !a.json
-	result, err := d.runDemo(ctx, a, m, a.testnetProgress().Event)
+	d.demo.EndsWithModel = d.kind == outcomeKind && !a.JSON
+	result, err := d.runDemo(ctx, a, m, testnetProgress(a).Event)
 	if d.demo.IsBrief {
 		d.resolved.remarkOnColumns(a)
 	}
@@ -50,44 +51,21 @@ func runAsk(ctx context.Context, a *app, d *design, m testnet.Manifest, v verdic
 		err = saveAnswers(d.out, answers, page)
 	}
 	if err == nil {
-		a.printf("%s", answers.Text(page.Dictionary))
+		a.Printf("%s", answers.Text(page.Dictionary))
 		for _, answer := range answers.Answers {
-			a.printMethod(answer.NoteFacts.OnMethod(), answer.Glance)
+			studycmd.PrintMethod(a, answer.NoteFacts.OnMethod(), answer.Glance)
 		}
 		v.print(a)
 		if d.kind == outcomeKind && answers.Answers[0].Model != nil {
-			a.printf("\n%s", d.describeNextStep())
+			a.Printf("\n%s", d.describeNextStep())
 		}
 
 		// If some questions were refused, the command fails, although the other answers are printed and saved.
 		if without := job.Unanswered(answers.Answers); without != nil {
-			err = &kindError{without, kindRefused}
+			err = cli.WithKind(without, cli.KindRefused)
 		}
 	}
 	return &askedReport{answers, titledAnswers(page)}, err
-}
-
-// printMethod prints, with --verbose, what the text of an answer leaves out: a part of its note, and the bounds of its AUC.
-func (a *app) printMethod(method string, glance map[string]analysis.Number) {
-	if !a.verbose {
-		return
-	}
-	if method != "" {
-		a.printf("\n%s\n", method)
-	}
-
-	low, hasBounds := glance["auc.bound.low"]
-	if _, hasInterval := glance["auc.conf.low"]; hasBounds && hasInterval {
-		auc := curve.AUC{Metric: "auc", Bounds: [2]float64{float64(low), float64(glance["auc.bound.high"])}}
-		a.printf("\n%s\n", auc.DescribeBounds())
-	}
-}
-
-// printDetails prints, with --verbose, what the text of trainings leaves out.
-func (a *app) printDetails(reports []curve.Report) {
-	if a.verbose {
-		a.printf("%s", curve.Details(reports))
-	}
 }
 
 // describeNextStep gives the commands that lead from a demo's model to predictions.
@@ -126,7 +104,7 @@ func titledAnswers(page reports.Page) []results.ForProgram {
 
 // unpackStudy writes the files that a program has sent into a new folder.
 func unpackStudy(from io.Reader) (folder string, err error) {
-	files, err := sentFiles(from)
+	files, err := studycmd.SentFiles(from)
 	if err != nil {
 		return "", err
 	}
@@ -140,8 +118,8 @@ func writeTemporaryStudy(files map[string][]byte) (folder string, err error) {
 	}
 	for name, text := range files {
 		if filepath.Base(name) != name {
-			err = &usageError{fmt.Errorf("the file name %q has a folder in it: a study's files must be in the same folder as "+
-				"the study file", name)}
+			err = cli.BadInput(fmt.Errorf("the file name %q has a folder in it: a study's files must be in the same folder as "+
+				"the study file", name))
 		} else {
 			err = os.WriteFile(filepath.Join(folder, name), text, 0o600)
 		}
@@ -160,11 +138,4 @@ func saveAnswers(dir string, r *testnet.AskReport, page reports.Page) error {
 		return err
 	}
 	return durable.WriteJSON(filepath.Join(dir, "report.json"), r)
-}
-
-func quoteAll(args []string) (list []string) {
-	for _, w := range args {
-		list = append(list, words.Shell(w))
-	}
-	return list
 }

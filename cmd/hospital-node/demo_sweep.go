@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
 	"consilium/internal/model/curve"
 	"consilium/testnet"
@@ -72,7 +73,7 @@ func (d *design) checkSweep() error {
 		return fmt.Errorf("--runs %d: there must be at least 1 run", d.sweep.runs)
 	case d.given("mode") && mode != testnet.Sim && mode != testnet.Virtual:
 		return fmt.Errorf("--away needs simulated time, which --mode %s does not have: leave --mode out, or use --mode virtual for real nodes", mode)
-	case d.studyFile == stdinName:
+	case d.studyFile == cli.StdinName:
 		return errors.New("--away needs the study in a file, to which its saved runs refer")
 	}
 	return nil
@@ -82,14 +83,14 @@ func (d *design) checkSweep() error {
 func refuseRateAsDrop(drops []string) error {
 	for _, drop := range drops {
 		if strings.Trim(drop, "0123456789.,% ") == "" && strings.ContainsAny(drop, ".%") {
-			return &usageError{fmt.Errorf("--drop takes a hospital and a round, such as 2@train3; for a dropout rate, use --away %s", words.Shell(drop))}
+			return cli.BadInput(fmt.Errorf("--drop takes a hospital and a round, such as 2@train3; for a dropout rate, use --away %s", words.Shell(drop)))
 		}
 	}
 	return nil
 }
 
-func runDemoSweep(ctx context.Context, a *app, d *design, m testnet.Manifest) (*testnet.SweepReport, error) {
-	opt, err := a.sweepOptions(d.out, d.sweep.shard)
+func runDemoSweep(ctx context.Context, a *cli.App, d *design, m testnet.Manifest) (*testnet.SweepReport, error) {
+	opt, err := sweepOptions(a, d.out, d.sweep.shard)
 	if err != nil {
 		return nil, err
 	}
@@ -99,12 +100,12 @@ func runDemoSweep(ctx context.Context, a *app, d *design, m testnet.Manifest) (*
 	opt.Schemes = d.sweep.schemes
 	opt.Dropouts = d.sweep.dropouts
 	report, err := testnet.Sweep(ctx, m, opt)
-	return report, a.printSweep(ctx, report, d.out, err)
+	return report, printSweep(ctx, a, report, d.out, err)
 }
 
 // sweepOptions returns the options that demo and testnet run share.
-func (a *app) sweepOptions(out, shard string) (testnet.SweepOptions, error) {
-	opt := testnet.SweepOptions{Dir: out, Progress: a.sweepProgress(time.Now)}
+func sweepOptions(a *cli.App, out, shard string) (testnet.SweepOptions, error) {
+	opt := testnet.SweepOptions{Dir: out, Progress: sweepProgress(a, time.Now)}
 	if shard == "" {
 		return opt, nil
 	}
@@ -114,16 +115,16 @@ func (a *app) sweepOptions(out, shard string) (testnet.SweepOptions, error) {
 	opt.Shard, partErr = strconv.Atoi(part)
 	opt.Shards, partsErr = strconv.Atoi(parts)
 	if partErr != nil || partsErr != nil || opt.Shards < 1 || opt.Shard < 0 || opt.Shard > opt.Shards {
-		return opt, &usageError{fmt.Errorf("--shard %s: write the part and the number of parts, such as 3/10", shard)}
+		return opt, cli.BadInput(fmt.Errorf("--shard %s: write the part and the number of parts, such as 3/10", shard))
 	}
 	if out == "" {
-		return opt, &usageError{errors.New("--shard needs --out, the folder that all shards write to")}
+		return opt, cli.BadInput(errors.New("--shard needs --out, the folder that all shards write to"))
 	}
 	return opt, nil
 }
 
 // sweepProgress returns a function that shows a progress bar. Without a terminal it writes a line every few seconds.
-func (a *app) sweepProgress(now func() time.Time) func(done, total int) {
+func sweepProgress(a *cli.App, now func() time.Time) func(done, total int) {
 	const (
 		width    = 30
 		interval = 5 * time.Second
@@ -132,7 +133,7 @@ func (a *app) sweepProgress(now func() time.Time) func(done, total int) {
 	shown := began
 
 	return func(done, total int) {
-		if total == 0 || !a.live() && now().Sub(shown) < interval {
+		if total == 0 || !a.Live() && now().Sub(shown) < interval {
 			return
 		}
 		shown = now()
@@ -142,13 +143,13 @@ func (a *app) sweepProgress(now func() time.Time) func(done, total int) {
 		if done > 0 && done < total {
 			line += ", " + words.TimeLeft(shown.Sub(began)*time.Duration(total-done)/time.Duration(done))
 		}
-		a.statusf("%s", line)
+		a.Statusf("%s", line)
 	}
 }
 
 // printSweep prints the report of a sweep, if there is one, and returns the command's error.
-func (a *app) printSweep(ctx context.Context, report *testnet.SweepReport, out string, err error) error {
-	a.screen().Clear()
+func printSweep(ctx context.Context, a *cli.App, report *testnet.SweepReport, out string, err error) error {
+	a.Screen().Clear()
 	switch {
 	case ctx.Err() != nil && out != "":
 		return fmt.Errorf("interrupted; the finished runs are saved in %s, and the same command resumes from them", out)
@@ -158,12 +159,12 @@ func (a *app) printSweep(ctx context.Context, report *testnet.SweepReport, out s
 		return err
 	}
 
-	a.printf("%s", report.Text())
+	a.Printf("%s", report.Text())
 	if report.Reused > 0 {
-		a.printf("%s had been saved, and did not run again: the release, the settings and the input files are the same.\n", words.Count(report.Reused, "run"))
+		a.Printf("%s had been saved, and did not run again: the release, the settings and the input files are the same.\n", words.Count(report.Reused, "run"))
 	}
 	if out != "" {
-		a.printf("Everything is in %s; open %s in a browser.\n", out, filepath.Join(out, curve.PageFile))
+		a.Printf("Everything is in %s; open %s in a browser.\n", out, filepath.Join(out, curve.PageFile))
 	}
 	return err
 }

@@ -1,13 +1,10 @@
 package main
 
 import (
-	"fmt"
-	"io/fs"
 	"net"
 	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
 
 	"consilium/internal/test/long"
@@ -34,16 +31,5 @@ func TestDoctorWhileJoining(t *testing.T) {
 	typeCommand(t, exitOK, "join", regexp.MustCompile(`hn1-\w+`).FindString(invitations), "--home", chur)
 	if out := typeCommand(t, exitRefused, "doctor", "--home", chur); !strings.Contains(out, "bern cannot be reached: connection refused") {
 		t.Errorf("at the invited hospital: %s", out)
-	}
-}
-
-func TestANetworkShareIsNamed(t *testing.T) {
-	for _, err := range []error{
-		fmt.Errorf("lock home/lock: %w", syscall.EOPNOTSUPP),
-		fmt.Errorf("write home/config.toml: %w", &fs.PathError{Op: "sync", Path: "home", Err: syscall.EINVAL}),
-	} {
-		if hint := new(app).describe(err).Hint; !strings.Contains(hint, "local disk") {
-			t.Errorf("%v: hint %q", err, hint)
-		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/words"
 	"consilium/internal/node/keyrequest"
@@ -97,7 +98,7 @@ func (r *reader) checkFirstWeek(typed map[string]int) {
 	r.expect(r.path("scored.csv"), `prediction,replaced\n.*,0\.\d+,no\n`)
 	for _, home := range []string{"aachen", "chur", "dresden"} {
 		results := filepath.Join("results", "readmission", "results.json")
-		await.Until(t, home+" has the results", func() bool { return exists(r.path(home, results)) })
+		await.Until(t, home+" has the results", func() bool { return cli.Exists(r.path(home, results)) })
 		if r.read(r.path(home, results)) != r.read(r.path("bern", results)) {
 			t.Errorf("%s has other results than bern", home)
 		}
@@ -208,7 +209,7 @@ func (r *reader) interruptCeremony() {
 		require.NoError(r.t, err)
 		progress, err := keyrequest.ReadProgress(dir, current.Hash().String())
 		require.NoError(r.t, err)
-		return current.JointKey || strings.HasPrefix(progress.Line, "Making") && exists(filepath.Join(dir, "keygen.checkpoint"))
+		return current.JointKey || strings.HasPrefix(progress.Line, "Making") && cli.Exists(filepath.Join(dir, "keygen.checkpoint"))
 	})
 
 	r.kill("run dresden")

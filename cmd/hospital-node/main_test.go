@@ -6,6 +6,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -19,13 +20,30 @@ import (
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
+	"github.com/spf13/cobra"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/durable"
 	"consilium/internal/node/scryptcost"
 	"consilium/internal/test/golden"
 	"consilium/internal/test/long"
 	"consilium/internal/test/realdata"
 )
+
+// The exit codes, as docs/cli.md promises them.
+const (
+	exitOK      = 0
+	exitFailed  = 1
+	exitRefused = 2
+	exitTimeout = 3
+	exitInput   = 4
+	exitQuorum  = 6
+)
+
+// exitCode returns the code with which the program would exit after an error.
+func exitCode(err error) int {
+	return (&cli.App{Stdout: io.Discard, Stderr: io.Discard}).End(&cobra.Command{}, err)
+}
 
 // The scripts in testdata/script read like a manual: what people type, and what they see. A line `hospital-node …` runs in the script's
 // shell. `exec hospital-node …` starts a process, which a command needs for standard input or to run in the background.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/test/require"
 	"consilium/node"
 )
@@ -28,7 +29,7 @@ func TestAddressesThatCannotWork(t *testing.T) {
 			{"init", "--home", fresh, "--address", address},
 			{"address", "--home", old, address},
 		} {
-			if out := typeCommand(t, exitInput, command...); !strings.Contains(out, address) || exists(fresh) {
+			if out := typeCommand(t, exitInput, command...); !strings.Contains(out, address) || cli.Exists(fresh) {
 				t.Errorf("%q: %s", command, out)
 			}
 		}

@@ -8,13 +8,14 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/cmd/hospital-node/internal/datacmd"
 	"consilium/internal/model/curve"
 	"consilium/internal/node/ipc"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/secagg"
-	"consilium/node/trainer"
 )
 
 // centresOldPatients subtracts its own mean age from ages above 70, which its author's table does not have.
@@ -67,7 +68,7 @@ func TestAHospitalChecksAStudysProgramOnItsOwnTable(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join("north", "config.toml"), []byte("name = 'north'\nprogram = '"+python+"'\n"), 0o600))
 	check(exitOK, "epsilon does not hold")
 
-	s, _, err := findStudyIn(&app{}, "north", "study.toml")
+	s, _, err := datacmd.FindStudyIn(&cli.App{}, "north", "study.toml")
 	require.NoError(t, err)
 	dir := node.StudyDir("north", s.Hash())
 	var r curve.Report
@@ -80,13 +81,4 @@ func TestAHospitalChecksAStudysProgramOnItsOwnTable(t *testing.T) {
 	require.NoError(t, err)
 	defer release()
 	check(exitInput, "is running")
-}
-
-func TestALargeFrozenBodyIsAdvisedToStayLocal(t *testing.T) {
-	for values, isAdvised := range map[int]bool{4_000_000: false, 4_000_001: true} {
-		got := describeLocal(&trainer.Bundle{Local: []trainer.Tensor{{Kind: "fixed", Shape: []int{values}}}})
-		if !strings.Contains(got, "are sent") || strings.Contains(got, "--frozen local") != isAdvised {
-			t.Errorf("%d frozen values: %s", values, got)
-		}
-	}
 }

@@ -11,6 +11,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 	"github.com/spf13/cobra"
+
+	"consilium/cmd/hospital-node/internal/cli"
 )
 
 // shellArgument makes the test binary serve a shell.
@@ -40,8 +42,8 @@ var flagVariables = sync.OnceValue(func() (names []string) {
 		names = append(names, name)
 		return "", false
 	}
-	for commands := []*cobra.Command{newRoot(&app{})}; len(commands) > 0; commands = commands[1:] {
-		_ = fromEnvironment(commands[0].LocalFlags(), collect) // it sets nothing, so it cannot fail
+	for commands := []*cobra.Command{newRoot(&cli.App{})}; len(commands) > 0; commands = commands[1:] {
+		_ = cli.FromEnvironment(commands[0].LocalFlags(), collect) // it sets nothing, so it cannot fail
 		commands = append(commands, commands[0].Commands()...)
 	}
 	return names

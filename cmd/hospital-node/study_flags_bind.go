@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/testnet/rehearsal"
 	"consilium/internal/testnet/studytext"
 	"consilium/node/study"
@@ -56,7 +57,7 @@ func (d *design) bind(cmd *cobra.Command, command studyCommand) {
 		d.define(row)
 		d.flags.Lookup(row.name).Hidden = row.excused.of(command) != ""
 		if !readsEnvironment(command, row.name) {
-			_ = d.flags.SetAnnotation(row.name, typedOnlyAnnotation, []string{}) // it exists
+			_ = d.flags.SetAnnotation(row.name, cli.TypedOnlyAnnotation, []string{}) // it exists
 		}
 	}
 	d.flags.Lookup("complete").NoOptDefVal = studytext.AllComplete

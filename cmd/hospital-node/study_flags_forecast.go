@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
 	"consilium/internal/model/nnetcall"
 	"consilium/internal/testnet/cohort"
@@ -192,9 +193,9 @@ func (v verdict) forSweep(split string) verdict {
 	return v
 }
 
-func (v verdict) print(a *app) {
+func (v verdict) print(a *cli.App) {
 	for _, remark := range v.remarks {
-		a.progressf("%s", remark)
+		a.Progressf("%s", remark)
 	}
-	a.warnAll(v.warnings)
+	a.WarnAll(v.warnings)
 }

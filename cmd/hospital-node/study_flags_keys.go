@@ -6,10 +6,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 
-	"github.com/BurntSushi/toml"
-
+	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/cmd/hospital-node/internal/programcmd"
 	"consilium/internal/base/words"
 	"consilium/internal/model/nnetcall"
 	"consilium/internal/testnet/studytext"
@@ -68,8 +67,8 @@ func (d *design) programKeys() (_ *trainer.Settings, err error) {
 		s.NormKey = d.norm
 	}
 
-	if s.Settings, err = parseSettings(d.settings); err != nil {
-		return nil, &usageError{err}
+	if s.Settings, err = programcmd.ParseSettings(d.settings); err != nil {
+		return nil, cli.BadInput(err)
 	}
 	return &s, nil
 }
@@ -170,21 +169,4 @@ func (d *design) readStudyFile(flags study.Study) (study.Study, error) {
 	flags.Task = cmp.Or(s.Task, flags.Task)
 	err = studytext.Override(&s, flags)
 	return s, err
-}
-
-// parseSettings reads name=value as TOML does. A value that is not TOML is text.
-func parseSettings(list []string) (map[string]any, error) {
-	all := map[string]any{}
-	for _, text := range list {
-		name, value, ok := strings.Cut(text, "=")
-		if !ok {
-			return nil, fmt.Errorf("--setting %s has no value: write NAME=VALUE, such as lr=0.01", words.Shell(text))
-		}
-		var one struct{ Value any }
-		if _, err := toml.Decode("value = "+value, &one); err != nil {
-			one.Value = value
-		}
-		all[name] = one.Value
-	}
-	return all, nil
 }

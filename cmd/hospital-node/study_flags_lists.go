@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
 )
 
@@ -99,8 +100,8 @@ func parseLists(flags *pflag.FlagSet) (schemes []string, dropouts []int, err err
 	for _, text := range counts {
 		count, err := strconv.ParseInt(text, 0, strconv.IntSize)
 		if err != nil {
-			return nil, nil, &usageError{fmt.Errorf("--tolerate-dropouts: %q is not a number of hospitals: write one, or for a sweep a "+
-				"list such as 0,1,2", text)}
+			return nil, nil, cli.BadInput(fmt.Errorf("--tolerate-dropouts: %q is not a number of hospitals: write one, or for a sweep a "+
+				"list such as 0,1,2", text))
 		}
 		dropouts = append(dropouts, int(count))
 	}
@@ -113,7 +114,7 @@ func parseList(flags *pflag.FlagSet, name string) ([]string, error) {
 	}
 
 	text := flags.Lookup(name).Value.String()
-	refuse := func(why string) error { return &usageError{fmt.Errorf("--%s %s: %s", name, words.Shell(text), why)} }
+	refuse := func(why string) error { return cli.BadInput(fmt.Errorf("--%s %s: %s", name, words.Shell(text), why)) }
 	switch items := splitList(text); {
 	case len(items) == 1:
 		return items, nil

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
 	"consilium/internal/test/golden"
 	"consilium/internal/test/long"
@@ -161,7 +162,7 @@ func TestEverySpellingOfAnOutcomeKeepsItsCall(t *testing.T) {
 		require.NoError(t, err)
 		f := &upFlags{design: *d}
 		f.Dir = t.TempDir()
-		folder, err := f.writeStudy(t.Context(), &app{stdout: io.Discard, stderr: io.Discard})
+		folder, err := f.writeStudy(t.Context(), &cli.App{Stdout: io.Discard, Stderr: io.Discard})
 		if err != nil {
 			return nil, "", err
 		}

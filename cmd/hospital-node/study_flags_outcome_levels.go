@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
 	"consilium/internal/model/na"
 	"consilium/internal/model/nnetcall"
@@ -67,10 +68,10 @@ func describeLevelFlaws(earlier nnetcall.Call, currentText string) string {
 }
 
 // warnOfLevelFlaws says what the members with release 0.12.0 cost the model.
-func (m *outcomeModel) warnOfLevelFlaws(a *app) {
+func (m *outcomeModel) warnOfLevelFlaws(a *cli.App) {
 	call, _ := nnetcall.Read(m.call.Text)
 	if flaws := describeLevelFlaws(call, m.latestCall); flaws != "" && m.design.older.release() == outcome.Release0120 {
-		a.warnf("Until an upgrade at %s, %s.", words.And(m.design.older.refinements), flaws)
+		a.Warnf("Until an upgrade at %s, %s.", words.And(m.design.older.refinements), flaws)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/model/nnetcall"
 	"consilium/internal/model/outcome"
 	"consilium/internal/test/require"
@@ -107,7 +108,7 @@ func TestTheProposerReadsWhatAnEarlierCallGetsWrong(t *testing.T) {
 
 	for m, isFlawed := range map[*outcomeModel]bool{earlier: true, current: false} {
 		var out strings.Builder
-		m.design.explainOutcome(&app{stdout: &out, stderr: &out})
+		m.design.explainOutcome(&cli.App{Stdout: &out, Stderr: &out})
 		stored, _ := nnetcall.Read(m.call.Text)
 
 		for _, text := range []string{strings.Join(strings.Fields(out.String()), " "), current.design.describeLack(stored)} {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -59,7 +60,7 @@ func prepareDemo(t *testing.T, line string) (*design, string) {
 	}
 
 	var out strings.Builder
-	a := &app{stdout: &out, stderr: &out}
+	a := &cli.App{Stdout: &out, Stderr: &out}
 	d.explainOutcome(a)
 	d.foretell(t.Context()).withRules().print(a)
 	return d, out.String()

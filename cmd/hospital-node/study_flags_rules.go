@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
 	"consilium/internal/model/nnetcall"
 	"consilium/internal/testnet/input"
@@ -38,13 +39,13 @@ var kindLabels = map[studyKind]string{
 }
 
 // parse checks the command line, completes it, and prints its warnings.
-func (d *design) parse(a *app, tables []string) error {
+func (d *design) parse(a *cli.App, tables []string) error {
 	warnings, err := d.read(tables)
-	a.warnAll(warnings)
+	a.WarnAll(warnings)
 
 	// That variable has made the rehearsals private: see readsEnvironment.
 	if d.proposes() && d.kind != fileKind && !d.given("privacy") && os.Getenv("HOSPITAL_NODE_PRIVACY") != "" {
-		a.warnf("This study has no differential privacy, because %s does not read HOSPITAL_NODE_PRIVACY: type --privacy.", commandLabels[d.command])
+		a.Warnf("This study has no differential privacy, because %s does not read HOSPITAL_NODE_PRIVACY: type --privacy.", commandLabels[d.command])
 	}
 	return err
 }
@@ -60,7 +61,7 @@ func (d *design) read(tables []string) (warnings []string, err error) {
 
 	for _, check := range []func() error{d.checkExcused, d.readLists, d.checkSweep, d.checkValues, d.checkRefused, d.checkKind} {
 		if err := check(); err != nil {
-			return nil, &usageError{err}
+			return nil, cli.BadInput(err)
 		}
 	}
 

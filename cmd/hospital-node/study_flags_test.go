@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
 	"consilium/internal/test/require"
 )
@@ -32,7 +33,7 @@ func parseDesign(t *testing.T, command studyCommand, line string) (d *design, wa
 func effectOf(t *testing.T, d *design) string {
 	s, err := d.study()
 	require.NoError(t, err)
-	all := []any{d.kind, s, d.without, d.programCommand, d.frozen.isLocal, d.seed}
+	all := []any{d.kind, s, d.without, d.programCommand, d.frozen.IsLocal, d.seed}
 
 	switch d.command {
 	case proposeCommand:
@@ -56,7 +57,7 @@ func TestEveryCommandTakesOrExcusesEveryFlag(t *testing.T) {
 		upCommand:      {"testnet up", "dir interpreter"},
 		proposeCommand: {"study propose --home=" + t.TempDir(), "again as draft home reveals"},
 	} {
-		cmd, _, err := newRoot(&app{}).Find(strings.Fields(c.line))
+		cmd, _, err := newRoot(&cli.App{}).Find(strings.Fields(c.line))
 		require.NoError(t, err)
 
 		d := &design{}
@@ -186,8 +187,8 @@ func TestANodesEnvironmentDoesNotChangeAStudy(t *testing.T) {
 	lookup := func(name string) (string, bool) {
 		return "8", slices.Contains([]string{"NAME", "DATA", "BITS", "PROGRAM"}, strings.TrimPrefix(name, "HOSPITAL_NODE_"))
 	}
-	for _, cmd := range []*cobra.Command{newStudyPropose(&app{}), newTestnetUp(&app{})} {
-		require.NoError(t, fromEnvironment(cmd.Flags(), lookup))
+	for _, cmd := range []*cobra.Command{newStudyPropose(&cli.App{}), newTestnetUp(&cli.App{})} {
+		require.NoError(t, cli.FromEnvironment(cmd.Flags(), lookup))
 		if set := typedFlags(cmd.Flags()); set != nil {
 			t.Errorf("%s takes %v from the environment", cmd.Name(), set)
 		}

@@ -12,6 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/cmd/hospital-node/internal/studycmd"
 	"consilium/internal/base/account"
 	"consilium/internal/base/words"
 	"consilium/node/service"
@@ -35,8 +37,8 @@ const (
 	proposeCommonFlags = "home outcome without model program ask dictionary rounds scheme privacy name purpose as again draft reveals"
 )
 
-func newStudyPropose(a *app) *cobra.Command {
-	f := &studyFlags{}
+func newStudyPropose(a *cli.App) *cobra.Command {
+	f := &studycmd.Flags{}
 	d := &design{}
 	cmd := &cobra.Command{
 		Use:   "propose [FILE]",
@@ -57,25 +59,25 @@ func newStudyPropose(a *app) *cobra.Command {
 			}
 			return d.takeStudyFile(args)
 		},
-		RunE: a.reports(func(cmd *cobra.Command, _ []string) (any, error) {
+		RunE: a.Reports(func(cmd *cobra.Command, _ []string) (any, error) {
 			if err := d.parse(a, nil); err != nil {
 				return nil, err
 			}
 			if d.kind == fileKind {
 				return proposeStudy(cmd.Context(), a, f, d.studyFile)
 			}
-			d.keys.Reveals = slices.Compact(slices.Sorted(slices.Values(f.reveals))) // their order must not change the study
-			return (&flagProposal{app: a, design: d, studyFlags: f}).propose(cmd.Context())
+			d.keys.Reveals = slices.Compact(slices.Sorted(slices.Values(f.Reveals))) // their order must not change the study
+			return (&flagProposal{app: a, design: d, Flags: f}).propose(cmd.Context())
 		}),
 	}
 
 	d.bind(cmd, proposeCommand)
 	cmd.Flag("dictionary").Usage = "dictionary of the variables (default: the home's, the latest study's, or a draft)"
-	homeFlag(cmd, &f.home)
-	cmd.Flags().StringVar(&f.as, "as", "", "who proposes it, for the record and the other hospitals (default: your account's name)")
-	cmd.Flags().BoolVar(&f.again, "again", false, "with flags, - or [privacy]: propose a new study even if the same one exists")
-	cmd.Flags().BoolVar(&f.draft, "draft", false, "keep it local until somebody else at this hospital approves it")
-	f.defineReveals(cmd)
+	cli.HomeFlag(cmd, &f.Home)
+	cmd.Flags().StringVar(&f.As, "as", "", "who proposes it, for the record and the other hospitals (default: your account's name)")
+	cmd.Flags().BoolVar(&f.Again, "again", false, "with flags, - or [privacy]: propose a new study even if the same one exists")
+	cmd.Flags().BoolVar(&f.Draft, "draft", false, "keep it local until somebody else at this hospital approves it")
+	f.DefineReveals(cmd)
 	cmd.Flag("reveals").Usage = "consent to revealing the named hospital's own totals; with flags, also declare it; repeatable"
 	setShortHelp(cmd, proposeIntroduction, proposeExamples, proposeCommonFlags)
 	return cmd
@@ -83,50 +85,50 @@ func newStudyPropose(a *app) *cobra.Command {
 
 // takeStudyFile treats the argument of study propose as --study.
 func (d *design) takeStudyFile(args []string) error {
-	isTable := args[0] != stdinName && !strings.EqualFold(filepath.Ext(args[0]), ".toml")
+	isTable := args[0] != cli.StdinName && !strings.EqualFold(filepath.Ext(args[0]), ".toml")
 	switch {
 	case isTable && d.given("outcome", "ask", "program"):
-		return &usageError{fmt.Errorf("leave out %s: each hospital's node reads its own table, which `hospital-node data add` replaces",
-			strings.Join(args, " "))}
+		return cli.BadInput(fmt.Errorf("leave out %s: each hospital's node reads its own table, which `hospital-node data add` replaces",
+			strings.Join(args, " ")))
 	case len(args) > 1 || d.given("study"):
-		return &usageError{errors.New("name one study file")}
+		return cli.BadInput(errors.New("name one study file"))
 	}
 
-	_ = d.flags.SetAnnotation("ask", typedOnlyAnnotation, []string{}) // beside a file, that variable is meant for another command
+	_ = d.flags.SetAnnotation("ask", cli.TypedOnlyAnnotation, []string{}) // beside a file, that variable is meant for another command
 	return d.flags.Set("study", args[0])
 }
 
-func proposeStudy(ctx context.Context, a *app, f *studyFlags, file string) (*studyReport, error) {
-	if file == stdinName {
-		return proposeFromStdin(ctx, a, f)
+func proposeStudy(ctx context.Context, a *cli.App, f *studycmd.Flags, file string) (*studycmd.Report, error) {
+	if file == cli.StdinName {
+		return studycmd.ProposeFromStdin(ctx, a, f)
 	}
 	files, err := account.Access(file, service.ReadStudy)
 	if err != nil {
-		return nil, &usageError{err}
+		return nil, cli.BadInput(err)
 	}
 
 	// Documents and binary files are too large for the proposal, which names them by hash. The node must have them first.
-	client := service.NewClient(f.home)
+	client := service.NewClient(f.Home)
 	lacks, err := account.Access(file, func(file string) ([]string, error) { return client.SendDocuments(ctx, file) })
 	if err != nil {
 		return nil, err
 	}
 	if len(lacks) > 0 && !isDraftFile(file) { // no flag gives most of it
-		a.progressf("%s lacks information that approvers will expect. You can stop the study, add it, and propose again:\n  %s", file,
+		a.Progressf("%s lacks information that approvers will expect. You can stop the study, add it, and propose again:\n  %s", file,
 			strings.Join(lacks, "\n  "))
 	}
 
 	shown, err := client.Propose(ctx, service.Wanted{
-		Person: cmp.Or(f.as, personName()),
+		Person: cmp.Or(f.As, cli.PersonName()),
 		Files:  files,
-		Accept: f.accepts(),
-		Again:  f.again,
-		Draft:  f.draft,
+		Accept: f.Accepts(),
+		Again:  f.Again,
+		Draft:  f.Draft,
 	})
 	if err != nil {
 		return nil, unproposedError{err, file}
 	}
-	return a.reportProposal(shown), nil
+	return studycmd.ReportProposal(a, shown), nil
 }
 
 // unproposedError is a node's refusal of a study's file. The node knows only the study's name, by which no command could find it.

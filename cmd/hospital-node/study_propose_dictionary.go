@@ -7,15 +7,15 @@ import (
 	"path/filepath"
 	"slices"
 
+	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/cmd/hospital-node/internal/datacmd"
 	"consilium/internal/base/account"
 	"consilium/internal/base/words"
 	"consilium/internal/model/outcome"
 	"consilium/internal/node/catalogue"
-	"consilium/internal/node/mappings"
 	"consilium/internal/node/snapshot"
 	"consilium/internal/testnet/cohort"
 	"consilium/model/table"
-	"consilium/node/policy"
 	"consilium/node/service"
 	"consilium/node/tables"
 )
@@ -44,7 +44,7 @@ func readDictionaryFile(file string) ([]byte, error) {
 		_, err = table.ParseDictionary(text)
 	}
 	if err != nil {
-		return nil, &usageError{fmt.Errorf("--dictionary %s: %w", words.Shell(file), err)}
+		return nil, cli.BadInput(fmt.Errorf("--dictionary %s: %w", words.Shell(file), err))
 	}
 	return text, nil
 }
@@ -64,7 +64,7 @@ func (d *design) draftDictionary(ctx context.Context, own table.Mapping, keepsSp
 	own.Options.LeavesMargin = d.epsilon == 0
 	draft, err := table.Describe(ctx, &own, nil)
 	if err != nil {
-		return proposedDictionary{}, &usageError{err}
+		return proposedDictionary{}, cli.BadInput(err)
 	}
 	return proposedDictionary{text: []byte(draft.Dictionary), isDrafted: true, leftOut: draft.LeftOut}, nil
 }
@@ -95,39 +95,29 @@ func (p *flagProposal) findDictionary(ctx context.Context) (proposedDictionary, 
 		return givenDictionary(file)
 	}
 
-	isOwn := isRegularFile(filepath.Join(p.home, table.DictionaryFile))
-	known, err := service.NewClient(p.home).Dictionary(ctx)
+	isOwn := cli.IsRegularFile(filepath.Join(p.Home, table.DictionaryFile))
+	known, err := service.NewClient(p.Home).Dictionary(ctx)
 	if err == nil && !isOwn && p.design.isAdaptive() {
-		if studies, err := catalogue.Read(p.home); err == nil { // else the proposal gives the reason
+		if studies, err := catalogue.Read(p.Home); err == nil { // else the proposal gives the reason
 			known = studies.LatestDictionaryOfAnyKind()
 		}
 	}
-	if err != nil || len(known) > 0 || p.design.kind == programKind && tables.None(p.home) {
+	if err != nil || len(known) > 0 || p.design.kind == programKind && tables.None(p.Home) {
 		return proposedDictionary{text: known, isGiven: isOwn}, err
 	}
 	return p.draftFromTable(ctx, false)
 }
 
 func (p *flagProposal) draftFromTable(ctx context.Context, keepsSpelling bool) (proposedDictionary, error) {
-	own, err := snapshot.Mapping(ctx, p.home)
+	own, err := snapshot.Mapping(ctx, p.Home)
 	if err != nil {
 		err = fmt.Errorf("%s needs a dictionary, or a table to draft it from: %w", kindLabels[p.design.kind], err)
-		return proposedDictionary{}, &usageError{err}
+		return proposedDictionary{}, cli.BadInput(err)
 	}
-	if err := withholdRefused(own, p.home); err != nil {
+	if err := datacmd.WithholdRefused(own, p.Home); err != nil {
 		return proposedDictionary{}, err
 	}
 	return p.design.draftDictionary(ctx, *own, keepsSpelling)
-}
-
-// withholdRefused keeps the columns that a home's policy.toml refuses out of a table's draft.
-func withholdRefused(m *table.Mapping, home string) error {
-	rules, err := policy.Of(home)
-	if err != nil {
-		return &usageError{err}
-	}
-	m.Options.Refuses = mappings.Refuses(m, rules.RefusedVariables)
-	return nil
 }
 
 // addOwnColumns returns the dictionary with a drafted variable for each column of the hospital's table that the questions name in vain. It
@@ -157,9 +147,4 @@ func (p *flagProposal) addOwnColumns(ctx context.Context) (wider proposedDiction
 	text, err := (&cohort.Cohort{Dictionary: added}).SourceDictionary()
 	wider.text = slices.Concat(wider.text, []byte("\n"), text)
 	return wider, err == nil && wider.added != nil
-}
-
-func isRegularFile(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.Mode().IsRegular()
 }

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"slices"
 
+	"consilium/cmd/hospital-node/internal/studycmd"
 	"consilium/internal/base/words"
 	"consilium/internal/model/nnetcall"
 	"consilium/internal/node/catalogue"
@@ -24,10 +25,10 @@ import (
 // findRepeated returns the files of the latest study that the typed design has given, if that was before variables were added to the
 // dictionary, or if it was a private --outcome. Otherwise it returns nil.
 func (p *flagProposal) findRepeated(ctx context.Context, typed design) map[string][]byte {
-	if p.again || p.dictionary.isGiven || p.folder.dictionary == nil {
+	if p.Again || p.dictionary.isGiven || p.folder.dictionary == nil {
 		return nil
 	}
-	studies, err := catalogue.Read(p.home)
+	studies, err := catalogue.Read(p.Home)
 	if err != nil { // the proposal gives the reason
 		return nil
 	}
@@ -59,10 +60,10 @@ func (p *flagProposal) findRepeated(ctx context.Context, typed design) map[strin
 		case folder == p.folder:
 			return nil
 		case isExtended:
-			p.app.progressf("The dictionary has gained variables since this command was first given.")
+			p.app.Progressf("The dictionary has gained variables since this command was first given.")
 			return e.Study.Proposal.Files
 		default:
-			p.app.progressf("This command was first given with another dictionary.")
+			p.app.Progressf("This command was first given with another dictionary.")
 			return e.Study.Proposal.Files
 		}
 	}
@@ -84,12 +85,12 @@ func storedQuestions(home string) (all []string) {
 
 // send proposes the study's files. If that returns a study with the call of an earlier release, which may be stuck or refused for a reason
 // that the current call removes, it says how to get the current one.
-func (p *flagProposal) send(ctx context.Context, files map[string][]byte, equivalent ...[]byte) (*studyReport, error) {
-	r, err := proposeOnce(ctx, p.app, p.studyFlags, files, equivalent...)
+func (p *flagProposal) send(ctx context.Context, files map[string][]byte, equivalent ...[]byte) (*studycmd.Report, error) {
+	r, err := studycmd.ProposeOnce(ctx, p.app, p.Flags, files, equivalent...)
 	if err != nil || *r.Proposed || p.design.resolved == nil {
 		return r, err
 	}
-	studies, err := catalogue.Read(p.home)
+	studies, err := catalogue.Read(p.Home)
 	if err != nil { // the study has been returned all the same
 		return r, nil
 	}
@@ -104,7 +105,7 @@ func (p *flagProposal) send(ctx context.Context, files map[string][]byte, equiva
 		if !e.State.Closed() {
 			step = "end it with `hospital-node study stop`, and repeat this line with --again"
 		}
-		p.app.progressf("That study has the call of an earlier release, %s. For the current call, %s.", lack, step)
+		p.app.Progressf("That study has the call of an earlier release, %s. For the current call, %s.", lack, step)
 	}
 	return r, nil
 }
@@ -145,7 +146,7 @@ func (p *flagProposal) rewrite(ctx context.Context, typed design, dictionary []b
 	if folder.program = p.folder.program; folder.program != nil {
 		err = os.WriteFile(filepath.Join(folder.path, packedProgramFile), folder.program.Encode(), 0o600)
 	} else if typed.kind == outcomeKind {
-		own, _ = snapshot.Mapping(ctx, p.home) // as in assemble
+		own, _ = snapshot.Mapping(ctx, p.Home) // as in assemble
 	}
 	if err != nil || folder.writeStudy(&typed, proposedDictionary{text: dictionary}.read(ctx, folder, own)) != nil {
 		folder.remove()

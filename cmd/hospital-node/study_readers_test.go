@@ -23,6 +23,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
 	"consilium/internal/node/catalogue"
 	"consilium/internal/test/await"
@@ -68,7 +69,7 @@ func TestEveryReaderOfStudiesIsTested(t *testing.T) {
 		"demo", "sim", "run", "testnet up", "study propose", // take a file
 	}
 
-	for commands := []*cobra.Command{newRoot(&app{})}; len(commands) > 0; commands = commands[1:] {
+	for commands := []*cobra.Command{newRoot(&cli.App{})}; len(commands) > 0; commands = commands[1:] {
 		c := commands[0]
 		commands = append(commands, c.Commands()...)
 

@@ -8,6 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
+
+	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/cmd/hospital-node/internal/studycmd"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model"
@@ -61,11 +65,13 @@ func TestAFindingStandsBesideTheFirstFigureButNotOverSSH(t *testing.T) {
 	w.run(exitOK, "study watch --home testnet/chur "+name)
 	figuresAfter(t, w.run(exitOK, "study results --home testnet/chur "+name), `AUC .*\nOnly for this hospital.*\n  Glucose is typically ([\d.]+) here`)
 
-	var printed strings.Builder
-	remote := &app{stdout: &printed, stderr: &printed, remote: true}
-	r, err := studyResults(t.Context(), remote, &studyFlags{home: filepath.Join(w.dir, "testnet/chur")}, name, false)
-	require.NoError(t, err)
-	if r.LocalFit != nil || strings.Contains(printed.String(), "typically") {
-		t.Errorf("over ssh there are the findings %q, and:\n%s", r.LocalFit, &printed)
+	for _, isJSON := range []bool{false, true} {
+		var printed strings.Builder
+		remote := studycmd.New(&cli.App{Stdout: &printed, Stderr: &printed, Remote: true, JSON: isJSON}, &cobra.Command{})
+		remote.SetArgs([]string{"results", "--home", filepath.Join(w.dir, "testnet/chur"), name})
+		require.NoError(t, remote.ExecuteContext(t.Context()))
+		if text := printed.String(); text == "" || strings.Contains(text, "typically") || strings.Contains(text, "local_fit") {
+			t.Errorf("want the results without the findings over ssh, got:\n%s", text)
+		}
 	}
 }

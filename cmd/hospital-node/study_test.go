@@ -48,20 +48,6 @@ func TestWatchFollowsOneStudy(t *testing.T) {
 	}
 }
 
-// Results outlive the members of a federation. An empty list of studies says where they are.
-func TestNoStudiesYet(t *testing.T) {
-	home := t.TempDir()
-	if text, want := noStudies(home), "No studies yet."; text != want {
-		t.Errorf("got %q, want %q", text, want)
-	}
-	if err := os.MkdirAll(filepath.Join(home, "results", "pilot"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if text := noStudies(home); !strings.Contains(text, "Earlier results are in "+filepath.Join(home, "results")) {
-		t.Error(text)
-	}
-}
-
 // The files of a study go into a new folder, and never over others.
 func TestShowWritesFiles(t *testing.T) {
 	home := t.TempDir()

@@ -9,13 +9,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/testnet"
 )
 
-func newTestnet(a *app) *cobra.Command {
-	return a.group("testnet", "Run a federation on this machine and inject faults",
+func newTestnet(a *cli.App) *cobra.Command {
+	return a.Group("testnet", "Run a federation on this machine and inject faults",
 		append(newTestnetActions(a), newTestnetUp(a), newTestnetStatus(a), newTestnetExec(a), newTestnetLogs(a),
 			newTestnetRun(a), newTestnetMatrix(a), newTestnetExplore(a))...)
 }
@@ -30,7 +31,7 @@ type testnetFlags struct {
 	timeout  time.Duration
 }
 
-func newTestnetRun(a *app) *cobra.Command {
+func newTestnetRun(a *cli.App) *cobra.Command {
 	f := &testnetFlags{}
 	cmd := &cobra.Command{
 		Use:   "run MANIFEST",
@@ -43,8 +44,8 @@ func newTestnetRun(a *app) *cobra.Command {
 			"clear. No process is left running.",
 		Example: "  hospital-node testnet run examples/testnet-4.toml\n" +
 			"  hospital-node testnet run examples/testnet-7.toml --mode virtual --out seven",
-		Args: oneFile,
-		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
+		Args: cli.OneFile,
+		RunE: a.Reports(func(cmd *cobra.Command, args []string) (any, error) {
 			f.manifest = args[0]
 			return runTestnet(cmd.Context(), a, f, cmd.Flags().Changed)
 		}),
@@ -57,8 +58,8 @@ func newTestnetRun(a *app) *cobra.Command {
 	return cmd
 }
 
-func runTestnet(ctx context.Context, a *app, f *testnetFlags, given func(flag string) bool) (any, error) {
-	a.printNoRulesNotice()
+func runTestnet(ctx context.Context, a *cli.App, f *testnetFlags, given func(flag string) bool) (any, error) {
+	printNoRulesNotice(a)
 
 	// A manifest is of one of four kinds: a schedule that `explore` has saved, a series of [[studies]], a sweep, or a single study.
 	if schedule, err := testnet.ReadSchedule(f.manifest); err != nil {
@@ -76,11 +77,11 @@ func runTestnet(ctx context.Context, a *app, f *testnetFlags, given func(flag st
 		}
 	}
 	if f.shard != "" {
-		return nil, &usageError{errors.New("--shard divides a sweep: give the manifest a key such as away = [0, 0.1]")}
+		return nil, cli.BadInput(errors.New("--shard divides a sweep: give the manifest a key such as away = [0, 0.1]"))
 	}
 
-	show := a.testnetProgress()
-	opt, err := a.testnetOptions(f.out, show.Event)
+	show := testnetProgress(a)
+	opt, err := testnetOptions(a, f.out, show.Event)
 	if err != nil {
 		return nil, err
 	}
@@ -103,15 +104,15 @@ func runTestnet(ctx context.Context, a *app, f *testnetFlags, given func(flag st
 	}
 	printTestnet(a, report)
 	if f.out != "" {
-		a.printf("Everything is in %s; open %s in a browser.\n", f.out, filepath.Join(f.out, "report.html"))
+		a.Printf("Everything is in %s; open %s in a browser.\n", f.out, filepath.Join(f.out, "report.html"))
 	}
 	return report, err
 }
 
 // runManifestSweep runs a manifest with absences in time, and returns nil for any other. A sweep may take hours, so it has a time
 // limit only if one is given.
-func runManifestSweep(ctx context.Context, a *app, f *testnetFlags, limited bool) (*testnet.SweepReport, error) {
-	opt, err := a.sweepOptions(f.out, f.shard)
+func runManifestSweep(ctx context.Context, a *cli.App, f *testnetFlags, limited bool) (*testnet.SweepReport, error) {
+	opt, err := sweepOptions(a, f.out, f.shard)
 	if err != nil {
 		return nil, err
 	}
@@ -130,7 +131,7 @@ func runManifestSweep(ctx context.Context, a *app, f *testnetFlags, limited bool
 	if err != nil && errors.Is(within.Err(), context.DeadlineExceeded) {
 		err = fmt.Errorf("%w: not finished after %v (--timeout)", testnet.ErrTimeout, f.timeout)
 	}
-	return report, a.printSweep(ctx, report, f.out, err)
+	return report, printSweep(ctx, a, report, f.out, err)
 }
 
 // saveTestnet writes the files that a testnet leaves, also a failed one.
@@ -143,22 +144,22 @@ func saveTestnet(dir string, report *testnet.Report, failed error) error {
 		durable.WriteFile(filepath.Join(dir, "report.html"), page, 0o644))
 }
 
-func printTestnet(a *app, r *testnet.Report) {
-	a.printf("%s", r.ResultsText())
-	a.printf("%s in mode %s: %d hospitals, %d rounds, %.1f s", r.Name, r.Mode, len(r.Hospitals), len(r.Rounds), r.Seconds)
+func printTestnet(a *cli.App, r *testnet.Report) {
+	a.Printf("%s", r.ResultsText())
+	a.Printf("%s in mode %s: %d hospitals, %d rounds, %.1f s", r.Name, r.Mode, len(r.Hospitals), len(r.Rounds), r.Seconds)
 	if r.VirtualSeconds != nil {
-		a.printf(" for %.1f s of virtual time", *r.VirtualSeconds)
+		a.Printf(" for %.1f s of virtual time", *r.VirtualSeconds)
 	}
-	a.printf("\n")
-	a.printf("%s", r.Pauses.Text())
+	a.Printf("\n")
+	a.Printf("%s", r.Pauses.Text())
 	for _, back := range r.Recoveries {
-		a.printf("%s caught up with the others %.2f s after %s ended\n", back.Hospital, back.Seconds, back.Fault)
+		a.Printf("%s caught up with the others %.2f s after %s ended\n", back.Hospital, back.Seconds, back.Fault)
 	}
 	for _, check := range r.Checks {
 		mark := "ok    "
 		if !check.OK {
 			mark = "FAILED"
 		}
-		a.printf("%s %s: %s\n", mark, check.Name, check.Detail)
+		a.Printf("%s %s: %s\n", mark, check.Name, check.Detail)
 	}
 }

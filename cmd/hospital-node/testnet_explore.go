@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
 	"consilium/node/study"
 	"consilium/protocol"
@@ -23,7 +24,7 @@ type exploreReport struct {
 	Found []testnet.Finding `json:"found"`
 }
 
-func newTestnetExplore(a *app) *cobra.Command {
+func newTestnetExplore(a *cli.App) *cobra.Command {
 	e := &testnet.Exploration{}
 	minutes := 0.0
 	cmd := &cobra.Command{
@@ -32,10 +33,10 @@ func newTestnetExplore(a *app) *cobra.Command {
 		Long: "Simulates random federations with Byzantine hospitals, crashes, restarts and lossy links. A run that\n" +
 			"violates a check is shrunk and saved as a manifest, which `testnet run` replays.",
 		Example: "  hospital-node testnet explore --minutes 10",
-		Args:    noArgs,
-		RunE: a.reports(func(cmd *cobra.Command, _ []string) (any, error) {
+		Args:    cli.NoArgs,
+		RunE: a.Reports(func(cmd *cobra.Command, _ []string) (any, error) {
 			if !(minutes > 0) {
-				return nil, &usageError{fmt.Errorf("--minutes %v: the time must be more than 0", minutes)}
+				return nil, cli.BadInput(fmt.Errorf("--minutes %v: the time must be more than 0", minutes))
 			}
 			e.Time = time.Duration(minutes * float64(time.Minute))
 			return runExplore(cmd.Context(), a, e)
@@ -48,16 +49,16 @@ func newTestnetExplore(a *app) *cobra.Command {
 	return cmd
 }
 
-func runExplore(ctx context.Context, a *app, e *testnet.Exploration) (*exploreReport, error) {
+func runExplore(ctx context.Context, a *cli.App, e *testnet.Exploration) (*exploreReport, error) {
 	// The many short runs keep little memory alive, so the garbage is collected less often. The deferred call restores the setting.
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	started := time.Now()
 	e.Tell = func(runs int, found *testnet.Finding) {
 		if found != nil {
-			a.progressf("%s: %s", found.Kind, found.Manifest)
+			a.Progressf("%s: %s", found.Kind, found.Manifest)
 			return
 		}
-		a.statusf("%d runs in %.0f s", runs, time.Since(started).Seconds())
+		a.Statusf("%d runs in %.0f s", runs, time.Since(started).Seconds())
 	}
 
 	found, runs, err := e.Run(ctx)
@@ -68,9 +69,9 @@ func runExplore(ctx context.Context, a *app, e *testnet.Exploration) (*exploreRe
 		err = errors.New("a run has violated a check, although the federation tolerates its faults")
 	}
 
-	a.printf("%d runs: ", runs)
+	a.Printf("%d runs: ", runs)
 	if len(found) == 0 {
-		a.printf("nothing broke.\n")
+		a.Printf("nothing broke.\n")
 	}
 	var lines [][]string
 	for _, f := range found {
@@ -81,34 +82,34 @@ func runExplore(ctx context.Context, a *app, e *testnet.Exploration) (*exploreRe
 		)
 	}
 	if lines != nil {
-		a.printf("%d broke something.\n%s", len(found), aligned(lines))
+		a.Printf("%d broke something.\n%s", len(found), cli.Aligned(lines))
 	}
 	return &exploreReport{runs, append([]testnet.Finding{}, found...)}, err
 }
 
 // runSchedule replays, for `testnet run`, a manifest that explore has saved, and fails if the run violates an invariant again.
-func runSchedule(ctx context.Context, a *app, s *protocoltest.Schedule) (any, error) {
+func runSchedule(ctx context.Context, a *cli.App, s *protocoltest.Schedule) (any, error) {
 	what, err := s.Broke(ctx.Err)
 	if err == nil && what != protocoltest.BrokeNothing {
 		err = fmt.Errorf("the run violates a check: %s", protocoltest.Explain(what))
 	}
 	if err == nil {
-		a.printf("Nothing breaks.\n")
+		a.Printf("Nothing breaks.\n")
 	}
 	return map[string]any{"kind": what, "strikes": s.Strikes()}, err
 }
 
-func newTestnetMatrix(a *app) *cobra.Command {
+func newTestnetMatrix(a *cli.App) *cobra.Command {
 	schemes := ""
 	seeds := 0
 	cmd := &cobra.Command{
 		Use:   "matrix",
 		Short: "Simulate every fault in every phase and count the outcomes",
-		Args:  noArgs,
+		Args:  cli.NoArgs,
 		Long: "For each scheme, fault and phase, simulates the smallest federation that tolerates the fault. No run\n" +
 			"may end with a wrong sum, a disagreement or a hang.",
 		Example: "  hospital-node testnet matrix --scheme shamir --seeds 100",
-		RunE: a.reports(func(cmd *cobra.Command, _ []string) (any, error) {
+		RunE: a.Reports(func(cmd *cobra.Command, _ []string) (any, error) {
 			// The simulator runs rounds of secure aggregation, and training on shares has none.
 			names := slices.DeleteFunc(slices.Clone(study.Schemes), func(s string) bool { return s == study.SchemeShares })
 			if schemes != "" {
@@ -119,7 +120,7 @@ func newTestnetMatrix(a *app) *cobra.Command {
 				err = fmt.Errorf("--seeds %d: there must be at least 1 seed", seeds)
 			}
 			if err != nil {
-				return nil, &usageError{err}
+				return nil, cli.BadInput(err)
 			}
 			return runMatrix(cmd.Context(), a, cells, seeds)
 		}),
@@ -131,13 +132,13 @@ func newTestnetMatrix(a *app) *cobra.Command {
 	return cmd
 }
 
-func runMatrix(ctx context.Context, a *app, cells []protocoltest.Cell, seeds int) (any, error) {
-	rows, err := testnet.StrikeAll(ctx, cells, seeds, a.statusf)
+func runMatrix(ctx context.Context, a *cli.App, cells []protocoltest.Cell, seeds int) (any, error) {
+	rows, err := testnet.StrikeAll(ctx, cells, seeds, a.Statusf)
 	lines := [][]string{{"scheme", "fault", "phase", "runs", "completed", "aborted", "wrong", "split", "hung"}}
 	for _, r := range rows {
 		lines = append(lines, append([]string{r.Scheme, r.Fault, r.Phase},
 			strings.Fields(fmt.Sprint(r.Runs, r.Completed, r.Aborted, r.Wrong, r.Split, r.Hung))...))
 	}
-	a.printf("%s", aligned(lines))
+	a.Printf("%s", cli.Aligned(lines))
 	return map[string]any{"cells": rows}, err
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/testnet"
 	"consilium/testnet/poster"
 )
@@ -28,7 +29,7 @@ const reproduceLong = `Repeats one of the experiments that docs/poster.md descri
   all               all of the above, collected in report.html in --out
   noise             accuracy under differential privacy, beside FLamby's (docs/differential-privacy.md); not from the poster`
 
-func newReproduce(a *app) *cobra.Command {
+func newReproduce(a *cli.App) *cobra.Command {
 	f := &reproduceFlags{}
 	cmd := &cobra.Command{
 		Use:   "reproduce " + strings.Join(poster.Names(), "|"),
@@ -38,13 +39,13 @@ func newReproduce(a *app) *cobra.Command {
   hospital-node reproduce table2 --data data/diabetes442 --eta 0.005 --iterations 30
   hospital-node reproduce xor --quick
   hospital-node reproduce all --data data --out poster`,
-		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
+		RunE: a.Reports(func(cmd *cobra.Command, args []string) (any, error) {
 			if len(args) != 1 {
-				return nil, &usageError{fmt.Errorf("name one of the experiments %s", strings.Join(poster.Names(), ", "))}
+				return nil, cli.BadInput(fmt.Errorf("name one of the experiments %s", strings.Join(poster.Names(), ", ")))
 			}
 			f.name = args[0]
 			if err := f.check(a, cmd.Flags().Changed); err != nil {
-				return nil, &usageError{err}
+				return nil, cli.BadInput(err)
 			}
 			return runReproduce(cmd.Context(), a, f)
 		}),
@@ -77,7 +78,7 @@ func newReproduce(a *app) *cobra.Command {
 }
 
 // check refuses flags that make no sense, and says which have no effect on the experiment.
-func (f *reproduceFlags) check(a *app, given func(string) bool) error {
+func (f *reproduceFlags) check(a *cli.App, given func(string) bool) error {
 	switch table := strings.HasPrefix(f.name, "table"); {
 	case table && given("eta") != given("iterations"):
 		return errors.New("--eta and --iterations must be given together, since they select one column of a table")
@@ -91,17 +92,17 @@ func (f *reproduceFlags) check(a *app, given func(string) bool) error {
 	}
 	for _, flag := range []string{"as-published", "bits", "data", "eta", "iterations", "seed"} {
 		if given(flag) && slices.Contains(poster.Names(), f.name) && !poster.Takes(f.name, flag) {
-			a.progressf("--%s does not apply to %s", flag, f.name)
+			a.Progressf("--%s does not apply to %s", flag, f.name)
 		}
 	}
 	return nil
 }
 
-func runReproduce(ctx context.Context, a *app, f *reproduceFlags) (any, error) {
-	a.printNoRulesNotice()
-	f.Logger = a.logger()
-	f.Tell = a.progressf
+func runReproduce(ctx context.Context, a *cli.App, f *reproduceFlags) (any, error) {
+	printNoRulesNotice(a)
+	f.Logger = a.Logger()
+	f.Tell = a.Progressf
 	report, text, err := poster.Run(ctx, f.name, f.Options)
-	a.printf("%s", text)
+	a.Printf("%s", text)
 	return report, err
 }

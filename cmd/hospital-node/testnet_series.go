@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/testnet"
@@ -14,9 +15,9 @@ import (
 
 // runStudySeries runs a manifest with [[studies]], whose hospitals keep running while faults are injected during each study. lives
 // and err are what testnet.ReadLives has returned.
-func runStudySeries(ctx context.Context, a *app, f *testnetFlags, lives *testnet.Lives, err error) (*testnet.LivesReport, error) {
+func runStudySeries(ctx context.Context, a *cli.App, f *testnetFlags, lives *testnet.Lives, err error) (*testnet.LivesReport, error) {
 	if err == nil && f.mode != testnet.Process {
-		err = &usageError{fmt.Errorf("--mode %s: a manifest with [[studies]] runs only as processes; leave --mode out", f.mode)}
+		err = cli.BadInput(fmt.Errorf("--mode %s: a manifest with [[studies]] runs only as processes; leave --mode out", f.mode))
 	}
 	if err != nil {
 		return nil, err
@@ -33,12 +34,12 @@ func runStudySeries(ctx context.Context, a *app, f *testnetFlags, lives *testnet
 		defer os.RemoveAll(dir)
 	}
 	if err != nil {
-		return nil, &usageError{err}
+		return nil, cli.BadInput(err)
 	}
 
 	within, cancel := context.WithTimeout(ctx, f.timeout)
 	defer cancel()
-	r, err := lives.Play(within, dir, program, func(text string) { a.progressf("%s", text) })
+	r, err := lives.Play(within, dir, program, func(text string) { a.Progressf("%s", text) })
 	switch {
 	case ctx.Err() != nil:
 		err = errors.New("interrupted; all hospitals were stopped")
@@ -60,7 +61,7 @@ func runStudySeries(ctx context.Context, a *app, f *testnetFlags, lives *testnet
 		if !s.OK() {
 			same = s.Why
 		}
-		a.printf("%s: %s, %.1f s: %s\n", s.Name, s.State, s.Seconds, same)
+		a.Printf("%s: %s, %.1f s: %s\n", s.Name, s.State, s.Seconds, same)
 	}
 	return r, err
 }

@@ -2,13 +2,13 @@ package main
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 	"consilium/testnet"
@@ -28,7 +28,7 @@ const (
 	simCommonFlags = "away outage runs hospitals scheme tolerate-dropouts outcome model program ask rounds out"
 )
 
-func newSim(a *app) *cobra.Command {
+func newSim(a *cli.App) *cobra.Command {
 	f := &testnet.Simulation{}
 	d := &design{sweep: sweepFlags{asFounded: true}}
 	cmd := &cobra.Command{
@@ -47,7 +47,7 @@ func newSim(a *app) *cobra.Command {
 			"  hospital-node sim --hospitals 4 --tolerate-dropouts 1 --random-faults 0.3 --runs 1000\n" +
 			"  hospital-node sim --hospitals 7 --fault kill:3@1:open --fault pause:5@1:deal+1",
 		Args: cobra.ArbitraryArgs,
-		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
+		RunE: a.Reports(func(cmd *cobra.Command, args []string) (any, error) {
 			switch {
 			case d.given("away") || d.scriptsTraining(args):
 				return simulateStudy(a, cmd, d, args)
@@ -80,7 +80,7 @@ func newSim(a *app) *cobra.Command {
 }
 
 // testProtocol completes f from the flags that a test shares with a sweep, and runs it.
-func testProtocol(a *app, cmd *cobra.Command, d *design, f *testnet.Simulation) (any, error) {
+func testProtocol(a *cli.App, cmd *cobra.Command, d *design, f *testnet.Simulation) (any, error) {
 	shared := strings.Fields("hospitals scheme hybrid tolerate-dropouts drop fault seed runs")
 	isForSweeps := func(flag *pflag.Flag) bool { return d.hasRow(flag) && !slices.Contains(shared, flag.Name) }
 	misplaced := refuseFlags(cmd, isForSweeps, "only applies to a sweep: add --away, such as --away 0.1")
@@ -88,7 +88,7 @@ func testProtocol(a *app, cmd *cobra.Command, d *design, f *testnet.Simulation) 
 		return nil, err
 	}
 	for _, warning := range repeatedListFlags(cmd.Flags()) {
-		a.warnf("%s", warning)
+		a.Warnf("%s", warning)
 	}
 
 	for name, value := range map[string]string{"hospitals": "4", "scheme": protocol.SchemeShamir, "runs": "100"} {
@@ -105,11 +105,9 @@ func testProtocol(a *app, cmd *cobra.Command, d *design, f *testnet.Simulation) 
 	f.Seed = d.seed
 	f.Runs = d.sweep.runs
 
-	report, err := f.Run(cmd.Context(), a.statusf, a.logger())
+	report, err := f.Run(cmd.Context(), a.Statusf, a.Logger())
 	if report != nil {
-		a.printf("%s", report.Text())
+		a.Printf("%s", report.Text())
 	}
 	return report, err
 }
-
-func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

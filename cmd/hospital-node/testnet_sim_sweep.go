@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/testnet"
 )
 
@@ -17,7 +18,9 @@ import (
 
 // scriptsTraining reports whether the command line has a study and its faults, which make a sweep without drawn absences.
 func (d *design) scriptsTraining(args []string) bool {
-	isTyped := func(name string) bool { return d.given(name) && d.flags.Lookup(name).Annotations[envAnnotation] == nil }
+	isTyped := func(name string) bool {
+		return d.given(name) && d.flags.Lookup(name).Annotations[cli.EnvAnnotation] == nil
+	}
 	hasStudy := len(args) > 0 && !isManifest(args) || slices.ContainsFunc(strings.Fields("outcome model ask program study task"), isTyped)
 	return hasStudy && d.given("drop", "fault")
 }
@@ -27,7 +30,7 @@ func isManifest(args []string) bool {
 }
 
 // simulateStudy runs the sweep that the flags describe.
-func simulateStudy(a *app, sim *cobra.Command, d *design, tables []string) (any, error) {
+func simulateStudy(a *cli.App, sim *cobra.Command, d *design, tables []string) (any, error) {
 	isForTests := func(flag *pflag.Flag) bool { return !d.hasRow(flag) }
 	if err := refuseFlags(sim, isForTests, "does not apply to a sweep: leave it out, or leave out --away"); err != nil {
 		return nil, err
@@ -40,10 +43,10 @@ func simulateStudy(a *app, sim *cobra.Command, d *design, tables []string) (any,
 }
 
 // simulateManifest runs the sweep of a manifest.
-func simulateManifest(a *app, sim *cobra.Command, d *design, args []string) (any, error) {
+func simulateManifest(a *cli.App, sim *cobra.Command, d *design, args []string) (any, error) {
 	if !isManifest(args) {
-		return nil, &usageError{fmt.Errorf("sim takes no argument %q, only one manifest in a .toml file: to sweep a study on tables, add --away, such as "+
-			"--away 0.1, or --drop", strings.Join(args, " "))}
+		return nil, cli.BadInput(fmt.Errorf("sim takes no argument %q, only one manifest in a .toml file: to sweep a study on tables, add --away, such as "+
+			"--away 0.1, or --drop", strings.Join(args, " ")))
 	}
 	describesStudy := func(flag *pflag.Flag) bool { return !slices.Contains([]string{"out", "shard", "mode"}, flag.Name) }
 	if err := refuseFlags(sim, describesStudy, "does not apply to a manifest: set it there (docs/manifest.md)"); err != nil {
@@ -58,8 +61,8 @@ func simulateManifest(a *app, sim *cobra.Command, d *design, args []string) (any
 // another command, and is passed over.
 func refuseFlags(cmd *cobra.Command, matches func(*pflag.Flag) bool, why string) (err error) {
 	cmd.Flags().Visit(func(flag *pflag.Flag) {
-		if err == nil && cmd.InheritedFlags().Lookup(flag.Name) == nil && flag.Annotations[envAnnotation] == nil && matches(flag) {
-			err = &usageError{fmt.Errorf("--%s %s", flag.Name, why)}
+		if err == nil && cmd.InheritedFlags().Lookup(flag.Name) == nil && flag.Annotations[cli.EnvAnnotation] == nil && matches(flag) {
+			err = cli.BadInput(fmt.Errorf("--%s %s", flag.Name, why))
 		}
 	})
 	return err

@@ -22,7 +22,7 @@ import (
 // testnetDocument has the fields of `testnet run --json` that these tests read.
 type testnetDocument struct {
 	OK        bool `json:"ok"`
-	Error     *errorInfo
+	Error     *struct{ Message string }
 	Hospitals []string
 	Rounds    []struct {
 		Included []string

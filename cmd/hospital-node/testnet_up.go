@@ -11,11 +11,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
 	"consilium/node/proposal"
 	"consilium/node/service"
@@ -68,7 +68,7 @@ const (
 	upCommonFlags = "dir outcome without model program ask study interpreter hospitals split rounds scheme hybrid privacy tolerate-dropouts"
 )
 
-func newTestnetUp(a *app) *cobra.Command {
+func newTestnetUp(a *cli.App) *cobra.Command {
 	f := &upFlags{}
 	cmd := &cobra.Command{
 		Use:   "up [TABLE...]",
@@ -113,7 +113,7 @@ func newUpReport(dir string, hospitals []testnet.Standing) *upReport {
 	return &upReport{Folder: dir, FolderPath: absolute, Hospitals: hospitals}
 }
 
-func runTestnetUp(ctx context.Context, a *app, f *upFlags) error {
+func runTestnetUp(ctx context.Context, a *cli.App, f *upFlags) error {
 	if f.describesStudy() {
 		folder, err := f.writeStudy(ctx, a)
 		if err != nil {
@@ -121,13 +121,13 @@ func runTestnetUp(ctx context.Context, a *app, f *upFlags) error {
 		}
 		defer folder.remove()
 	}
-	f.Settings.Watched = f.watchedStudy(a.screen().IsTerminal() && !a.json)
+	f.Settings.Watched = f.watchedStudy(a.Screen().IsTerminal() && !a.JSON)
 
 	if f.Hybrid && f.Model == "" && f.Study == "" {
-		a.warnf("--hybrid has no effect without a large model: add --model mlp, or --study with one of your own.")
+		a.Warnf("--hybrid has no effect without a large model: add --model mlp, or --study with one of your own.")
 	}
 	if count := len(f.Tables); count > 1 && f.Hospitals != 0 && f.Hospitals != count {
-		a.warnf("--hospitals %d has no effect: each of the %d tables is one hospital. Only a single table is split.", f.Hospitals, count)
+		a.Warnf("--hospitals %d has no effect: each of the %d tables is one hospital. Only a single table is split.", f.Hospitals, count)
 	}
 
 	program, err := os.Executable()
@@ -154,7 +154,7 @@ func runTestnetUp(ctx context.Context, a *app, f *upFlags) error {
 	defer stopPage()
 
 	if count := len(federation.Members()); count >= slowToStart {
-		a.progressf("Starting %d nodes, one after the other. That takes a second or two for each.", count)
+		a.Progressf("Starting %d nodes, one after the other. That takes a second or two for each.", count)
 	}
 
 	r := newUpReport(f.Dir, nil)
@@ -164,7 +164,7 @@ func runTestnetUp(ctx context.Context, a *app, f *upFlags) error {
 		return err
 	}
 	printUp(a, f, r, links)
-	if err := a.finish("testnet-up", r, nil); err != nil {
+	if err := a.Finish("testnet-up", r, nil); err != nil {
 		return err
 	}
 
@@ -173,7 +173,7 @@ func runTestnetUp(ctx context.Context, a *app, f *upFlags) error {
 	for {
 		select {
 		case event := <-events:
-			a.progressf("%s", event)
+			a.Progressf("%s", event)
 		case err := <-served:
 			return err
 		}
@@ -233,7 +233,7 @@ func startTestnet(ctx context.Context, federation *testnet.Federation, f *upFlag
 }
 
 // printUp says how to look at a testnet, and what to try. Each command stands on a line of its own, ready to be pasted.
-func printUp(a *app, f *upFlags, r *upReport, links []string) {
+func printUp(a *cli.App, f *upFlags, r *upReport, links []string) {
 	var names []string
 	for _, h := range r.Hospitals {
 		names = append(names, h.Name)
@@ -243,20 +243,20 @@ func printUp(a *app, f *upFlags, r *upReport, links []string) {
 		dir = " --dir " + words.Shell(f.Dir)
 	}
 
-	a.printf("Watch the network, and inject faults, in a browser:\n\n  %s\n\n", r.Page)
-	a.printf("%s run on this machine, until Ctrl-C here or `hospital-node testnet down%s`.\n", words.And(names), dir)
-	a.progressf("%s Only the limit on the size of an nnet applies.", testnet.Unlimited)
+	a.Printf("Watch the network, and inject faults, in a browser:\n\n  %s\n\n", r.Page)
+	a.Printf("%s run on this machine, until Ctrl-C here or `hospital-node testnet down%s`.\n", words.And(names), dir)
+	a.Progressf("%s Only the limit on the size of an nnet applies.", testnet.Unlimited)
 	if r.TestKey {
-		a.printf("The Paillier key is the built-in test key, whose factors everybody knows: it protects nothing.\n")
+		a.Printf("The Paillier key is the built-in test key, whose factors everybody knows: it protects nothing.\n")
 	}
-	a.printf("\n")
+	a.Printf("\n")
 	printHospitalStates(a, f.Dir, r.Hospitals)
 
 	var pages [][]string
 	for i, link := range links {
 		pages = append(pages, []string{names[i], link})
 	}
-	a.printf("\nEach hospital's own page. A link works once, and you choose a passphrase there:\n\n%s", aligned(pages))
+	a.Printf("\nEach hospital's own page. A link works once, and you choose a passphrase there:\n\n%s", cli.Aligned(pages))
 
 	study := func(verb string, at testnet.Standing) string {
 		return fmt.Sprintf("  hospital-node study %s %s --home %s\n", verb, r.Study, words.Shell(at.Home))
@@ -266,30 +266,30 @@ func printUp(a *app, f *upFlags, r *upReport, links []string) {
 	fault := "pause"
 
 	if len(r.earlier) > 0 {
-		a.printf("\nThe testnet has resumed, with %s. In another terminal:\n\n  hospital-node study list --home %s\n",
+		a.Printf("\nThe testnet has resumed, with %s. In another terminal:\n\n  hospital-node study list --home %s\n",
 			words.Count(len(r.earlier), "study", "studies"), words.Shell(first.Home))
 	}
 	switch {
 	case r.Study == "" && len(r.earlier) == 0:
-		a.printf("\nNo study is proposed yet. Press Ctrl-C and repeat this command with --ask QUESTION, or with --outcome COLUMN to train a model.\n"+
+		a.Printf("\nNo study is proposed yet. Press Ctrl-C and repeat this command with --ask QUESTION, or with --outcome COLUMN to train a model.\n"+
 			"Or write a study (docs/studies.md), and propose it in another terminal:\n\n"+
 			"  hospital-node study propose study.toml --home %s\n", words.Shell(first.Home))
 	case r.Study == "":
 	case f.Model != "":
 		fault = "kill"
-		a.printf("\nThe network is training. Follow it on the page, or in another terminal:\n\n%s", study("watch", first))
+		a.Printf("\nThe network is training. Follow it on the page, or in another terminal:\n\n%s", study("watch", first))
 	case f.describesStudy():
-		a.printf("\nThe study is approved. Follow it on the page, or in another terminal, and read its results:\n\n%s",
+		a.Printf("\nThe study is approved. Follow it on the page, or in another terminal, and read its results:\n\n%s",
 			study("watch", first)+study("results", first))
 	default:
-		a.printf("\nIn another terminal, read the study, approve it at the two hospitals that have not, and follow it:\n\n%s",
+		a.Printf("\nIn another terminal, read the study, approve it at the two hospitals that have not, and follow it:\n\n%s",
 			study("show", last[0])+study("approve", last[0])+study("approve", last[1])+study("watch", first))
 	}
 	if r.Study != "" && r.Study == f.Settings.Watched {
-		a.printf("\nIts rounds are slowed down, so that you have time to kill a hospital. Choose another pace on the page.\n")
+		a.Printf("\nIts rounds are slowed down, so that you have time to kill a hospital. Choose another pace on the page.\n")
 	}
-	a.printf("\nInject a fault (kill, pause or disconnect), and end it:\n\n")
-	a.printf("  hospital-node testnet strike %s:%s%s\n  hospital-node testnet heal %[2]s%[3]s\n\n", fault, last[1].Name, dir)
+	a.Printf("\nInject a fault (kill, pause or disconnect), and end it:\n\n")
+	a.Printf("  hospital-node testnet strike %s:%s%s\n  hospital-node testnet heal %[2]s%[3]s\n\n", fault, last[1].Name, dir)
 }
 
 // faultStates turn the kinds of fault that are verbs into states.
@@ -298,24 +298,13 @@ var faultStates = map[string]string{
 }
 
 // printHospitalStates lists the hospitals of the testnet in dir. Their paths begin with dir, since `up` may have run in another folder.
-func printHospitalStates(a *app, dir string, all []testnet.Standing) {
+func printHospitalStates(a *cli.App, dir string, all []testnet.Standing) {
 	inDir := func(path string) string { return filepath.Join(dir, filepath.Base(path)) }
 	lines := [][]string{{"hospital", "is", "home", "log"}}
 	for _, h := range all {
 		lines = append(lines, []string{h.Name, cmp.Or(faultStates[h.State], h.State), inDir(h.Home), inDir(h.Log)})
 	}
-	a.printf("%s", aligned(lines))
-}
-
-// aligned returns lines with their columns aligned.
-func aligned(lines [][]string) string {
-	var b strings.Builder
-	w := tabwriter.NewWriter(&b, 0, 0, 3, ' ', 0)
-	for _, line := range lines {
-		fmt.Fprintf(w, "  %s\n", strings.Join(line, "\t"))
-	}
-	_ = w.Flush()
-	return b.String()
+	a.Printf("%s", cli.Aligned(lines))
 }
 
 // actions are the subcommands with which another terminal controls a running testnet, such as `testnet strike`.
@@ -328,7 +317,7 @@ var actions = []struct{ use, short string }{
 	{"down", "Stop the testnet and keep its directory"},
 }
 
-func newTestnetActions(a *app) (all []*cobra.Command) {
+func newTestnetActions(a *cli.App) (all []*cobra.Command) {
 	for _, action := range actions {
 		dir := ""
 		verb, argument, _ := strings.Cut(action.use, " ")
@@ -337,17 +326,17 @@ func newTestnetActions(a *app) (all []*cobra.Command) {
 			Short: action.short,
 			Args: func(_ *cobra.Command, args []string) error {
 				if (argument != "") != (len(args) == 1) || len(args) > 1 {
-					return &usageError{fmt.Errorf("usage: hospital-node testnet %s", action.use)}
+					return cli.BadInput(fmt.Errorf("usage: hospital-node testnet %s", action.use))
 				}
 				return nil
 			},
-			RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
+			RunE: a.Reports(func(cmd *cobra.Command, args []string) (any, error) {
 				kind := ""
 				name := strings.Join(args, "")
 				if verb == "strike" {
 					var found bool
 					if kind, name, found = strings.Cut(name, ":"); !found {
-						return nil, &usageError{errors.New("missing fault: write KIND:HOSPITAL, such as `testnet strike pause:east`")}
+						return nil, cli.BadInput(errors.New("missing fault: write KIND:HOSPITAL, such as `testnet strike pause:east`"))
 					}
 				}
 				return controlTestnet(cmd.Context(), a, dir, verb, name, kind)
@@ -364,7 +353,7 @@ func newTestnetActions(a *app) (all []*cobra.Command) {
 }
 
 // newStrikeShorthand accepts a fault as a verb: `testnet kill east` is `testnet strike kill:east`.
-func newStrikeShorthand(a *app, kind string) *cobra.Command {
+func newStrikeShorthand(a *cli.App, kind string) *cobra.Command {
 	dir := ""
 	cmd := &cobra.Command{
 		Use:    kind + " NAME",
@@ -372,11 +361,11 @@ func newStrikeShorthand(a *app, kind string) *cobra.Command {
 		Hidden: true,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return &usageError{fmt.Errorf("usage: hospital-node testnet strike %s:NAME", kind)}
+				return cli.BadInput(fmt.Errorf("usage: hospital-node testnet strike %s:NAME", kind))
 			}
 			return nil
 		},
-		RunE: a.reports(func(cmd *cobra.Command, args []string) (any, error) {
+		RunE: a.Reports(func(cmd *cobra.Command, args []string) (any, error) {
 			return controlTestnet(cmd.Context(), a, dir, "strike", args[0], kind)
 		}),
 	}
@@ -385,10 +374,10 @@ func newStrikeShorthand(a *app, kind string) *cobra.Command {
 }
 
 // controlTestnet tells a testnet to do something, and shows its hospitals afterwards.
-func controlTestnet(ctx context.Context, a *app, dir, action, name, kind string) (*upReport, error) {
+func controlTestnet(ctx context.Context, a *cli.App, dir, action, name, kind string) (*upReport, error) {
 	all, err := testnet.AskUp(ctx, dir, action, name, kind)
 	if errors.Is(err, testnet.ErrNotUp) {
-		err = &usageError{err}
+		err = cli.BadInput(err)
 	}
 	if err != nil {
 		return nil, err
@@ -397,13 +386,13 @@ func controlTestnet(ctx context.Context, a *app, dir, action, name, kind string)
 	return newUpReport(dir, all), nil
 }
 
-func newTestnetStatus(a *app) *cobra.Command {
+func newTestnetStatus(a *cli.App) *cobra.Command {
 	dir := ""
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show the state of a testnet's hospitals",
-		Args:  noArgs,
-		RunE: a.reports(func(cmd *cobra.Command, _ []string) (any, error) {
+		Args:  cli.NoArgs,
+		RunE: a.Reports(func(cmd *cobra.Command, _ []string) (any, error) {
 			// An empty action changes nothing, and only asks for the hospitals' states.
 			r, err := controlTestnet(cmd.Context(), a, dir, "", "", "")
 			if err == nil {
@@ -417,7 +406,7 @@ func newTestnetStatus(a *app) *cobra.Command {
 }
 
 // printPausedStudies names the studies that lack hospitals, as the first node without a fault sees them.
-func printPausedStudies(ctx context.Context, a *app, all []testnet.Standing) {
+func printPausedStudies(ctx context.Context, a *cli.App, all []testnet.Standing) {
 	for _, h := range all {
 		if h.State != "running" {
 			continue
@@ -428,26 +417,26 @@ func printPausedStudies(ctx context.Context, a *app, all []testnet.Standing) {
 		}
 		for _, s := range studies {
 			if s.Paused != nil {
-				a.printf("\n%s: %s\n", s.Name, s.Now)
+				a.Printf("\n%s: %s\n", s.Name, s.Now)
 			}
 		}
 		return
 	}
 }
 
-func newTestnetLogs(a *app) *cobra.Command {
+func newTestnetLogs(a *cli.App) *cobra.Command {
 	dir := ""
 	cmd := &cobra.Command{
 		Use:   "logs NAME",
 		Short: "Show a node's log",
 		Args:  cobra.ExactArgs(1),
-		RunE: a.reports(func(_ *cobra.Command, args []string) (any, error) {
+		RunE: a.Reports(func(_ *cobra.Command, args []string) (any, error) {
 			r, err := residentOf(dir, args[0])
 			if err != nil {
 				return nil, err
 			}
 			text, err := os.ReadFile(r.Log())
-			a.printVerbatim(string(text))
+			a.PrintVerbatim(string(text))
 			return map[string]string{"log": string(text)}, err
 		}),
 	}
@@ -455,7 +444,7 @@ func newTestnetLogs(a *app) *cobra.Command {
 	return cmd
 }
 
-func newTestnetExec(a *app) *cobra.Command {
+func newTestnetExec(a *cli.App) *cobra.Command {
 	dir := ""
 	cmd := &cobra.Command{
 		Use:     "exec NAME -- COMMAND...",
@@ -463,7 +452,7 @@ func newTestnetExec(a *app) *cobra.Command {
 		Example: "  hospital-node testnet exec east -- hospital-node study list",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) < 2 {
-				return &usageError{errors.New("a hospital and a command are needed, as in `testnet exec east -- hospital-node study list`")}
+				return cli.BadInput(errors.New("a hospital and a command are needed, as in `testnet exec east -- hospital-node study list`"))
 			}
 			r, err := residentOf(dir, args[0])
 			if err != nil {
@@ -482,8 +471,8 @@ func newTestnetExec(a *app) *cobra.Command {
 			}
 			run.Env = append(os.Environ(), "HOSPITAL_NODE_HOME="+r.Home)
 			run.Stdin = os.Stdin
-			run.Stdout = a.stdout
-			run.Stderr = a.stderr
+			run.Stdout = a.Stdout
+			run.Stderr = a.Stderr
 			return run.Run()
 		},
 	}
@@ -496,7 +485,7 @@ func residentOf(dir, name string) (*testnet.Resident, error) {
 	// No node is started here, so no program is named.
 	f, err := testnet.Reopen(dir, "")
 	if err == nil && f == nil {
-		err = &usageError{fmt.Errorf("%s has no testnet: `hospital-node testnet up` makes one, and --dir names another folder", dir)}
+		err = cli.BadInput(fmt.Errorf("%s has no testnet: `hospital-node testnet up` makes one, and --dir names another folder", dir))
 	}
 	if err != nil {
 		return nil, err

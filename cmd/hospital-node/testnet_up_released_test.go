@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/model/outcome"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -25,7 +26,7 @@ func checkResumedDraft(t *testing.T, release outcome.Release, line string) {
 	w := newWorkspace(t, "guide")
 	draft := func(f *upFlags) string {
 		t.Helper()
-		dictionary, _, err := f.readDictionary(t.Context(), &app{stdout: io.Discard, stderr: io.Discard})
+		dictionary, _, err := f.readDictionary(t.Context(), &cli.App{Stdout: io.Discard, Stderr: io.Discard})
 		require.NoError(t, err)
 		return string(dictionary)
 	}

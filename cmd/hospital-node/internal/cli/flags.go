@@ -1,0 +1,97 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// NoArgs refuses arguments and says which.
+func NoArgs(cmd *cobra.Command, args []string) error {
+	if len(args) > 0 {
+		return BadInput(fmt.Errorf("%s takes no argument %q", cmd.CommandPath(), args[0]))
+	}
+	return nil
+}
+
+// EnvAnnotation is the annotation of a flag that a variable has set. Its value is the variable's name.
+const EnvAnnotation = "environment"
+
+// TypedOnlyAnnotation marks a flag that no variable sets.
+const TypedOnlyAnnotation = "typed-only"
+
+// FromEnvironment sets flags that were not given from HOSPITAL_NODE_*: --home from HOSPITAL_NODE_HOME. Commas separate several
+// values of one flag.
+func FromEnvironment(flags *pflag.FlagSet, lookup func(string) (string, bool)) error {
+	var errs []error
+	flags.VisitAll(func(f *pflag.Flag) {
+		name := "HOSPITAL_NODE_" + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))
+		value, set := lookup(name)
+		if f.Changed || !set || f.Name == "help" || f.Name == "version" { // images often define a variable with their version
+			return
+		}
+
+		if f.Annotations[TypedOnlyAnnotation] != nil {
+			return
+		}
+
+		values := []string{value}
+		if _, several := f.Value.(pflag.SliceValue); several {
+			values = strings.Split(value, ",")
+		}
+		for _, v := range values {
+			if err := flags.Set(f.Name, v); err != nil {
+				errs = append(errs, BadInput(fmt.Errorf("environment %s: %w", name, err)))
+			}
+		}
+		_ = flags.SetAnnotation(f.Name, EnvAnnotation, []string{name}) // it exists
+	})
+	return errors.Join(errs...)
+}
+
+func OneFile(cmd *cobra.Command, args []string) error {
+	if len(args) != 1 {
+		return BadInput(fmt.Errorf("%s takes one file, got %d", cmd.CommandPath(), len(args)))
+	}
+	return nil
+}
+
+// requiredAnnotation is the annotation of a flag without which a command does nothing.
+const requiredAnnotation = "needed"
+
+// HomeFlag defines --home, which has to be given.
+func HomeFlag(cmd *cobra.Command, home *string) {
+	OptionalHomeFlag(cmd, home)
+	_ = cmd.Flags().SetAnnotation("home", requiredAnnotation, nil) // it exists
+}
+
+// OptionalHomeFlag defines --home for commands that also work without one.
+func OptionalHomeFlag(cmd *cobra.Command, home *string) {
+	cmd.Flags().StringVar(home, "home", "", "the node's home directory")
+}
+
+// CheckHome refuses a command without the home that it needs.
+func CheckHome(cmd *cobra.Command) error {
+	if flag := cmd.Flags().Lookup("home"); flag != nil && flag.Value.String() == "" {
+		if _, is := flag.Annotations[requiredAnnotation]; is {
+			return BadInput(errors.New("--home DIR is needed: the hospital's folder (or HOSPITAL_NODE_HOME)"))
+		}
+	}
+	return nil
+}
+
+// OneArg refuses anything but one argument.
+func OneArg(what string) cobra.PositionalArgs {
+	return func(_ *cobra.Command, args []string) error {
+		if len(args) != 1 {
+			return BadInput(errors.New("name " + what))
+		}
+		return nil
+	}
+}
+
+// StdinName stands for standard input in place of a file's name.
+const StdinName = "-"

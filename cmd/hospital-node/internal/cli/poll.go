@@ -1,0 +1,19 @@
+package cli
+
+import (
+	"context"
+	"time"
+)
+
+// pollEvery is how often a command reads what its node has written.
+const pollEvery = 200 * time.Millisecond
+
+// AwaitNextPoll waits for the next poll, and reports whether the context is still valid.
+func AwaitNextPoll(ctx context.Context) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(pollEvery):
+		return true
+	}
+}

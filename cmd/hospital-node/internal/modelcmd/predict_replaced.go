@@ -1,0 +1,100 @@
+package modelcmd
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"consilium/internal/base/words"
+	"consilium/internal/model/na"
+	"consilium/internal/model/outofrange"
+	"consilium/internal/model/reading"
+	"consilium/model/fitted"
+	"consilium/model/formula"
+	"consilium/model/table"
+)
+
+// This file scores the rows whose inputs a tolerant network replaces, and marks them.
+
+// readTolerantly reads the file again, as the network's training has read its tables.
+func (p *newPatients) readTolerantly(data []byte, m table.Mapping, model *fitted.Model) (err error) {
+	population, _ := formula.Parse(model.Population) // without one, it has no names
+	m.Options.Clip = p.unclipped != nil
+	m.Options.Tolerance = &reading.Tolerance{Selecting: population.Names(), Predicts: true}
+	if p.Table, p.report, p.layout, err = table.ReadWithLayout(data, &m, model.Dictionary); err != nil {
+		return err
+	}
+
+	p.replaced = map[string][]bool{}
+	for _, v := range p.inputs {
+		marks := make([]bool, p.Rows)
+		for row, fate := range p.Replaced[v.Name] {
+			marks[row] = fate != reading.Valid
+		}
+		for row, x := range p.Columns[v.Name] {
+			if v.Levels != nil && !math.IsNaN(x) && slices.Contains(model.Network.Joined[v.Name], v.Levels[int(x)]) {
+				marks[row] = true
+			}
+		}
+		p.replaced[v.Name] = marks
+	}
+	return nil
+}
+
+// replacedColumn marks the predictions that rest on a replaced value or a joined level.
+func (p *newPatients) replacedColumn(predictions []float64) table.NewColumn {
+	return markPredictions("replaced", predictions, func(row int) bool {
+		return slices.ContainsFunc(p.inputs, func(v table.Variable) bool { return p.replaced[v.Name][row] })
+	})
+}
+
+// describeReplaced counts these predictions, in all and for each input. It returns "" if there are none.
+func (p *newPatients) describeReplaced(predictions []float64) string {
+	countMarks := func(c table.NewColumn) int { return na.Count(c.Values, func(x float64) bool { return x == 1 }) }
+	if p.replaced == nil {
+		return ""
+	}
+
+	var counts []string
+	for _, v := range p.inputs {
+		if rows := countMarks(markPredictions(v.Name, predictions, func(row int) bool { return p.replaced[v.Name][row] })); rows > 0 {
+			counts = append(counts, fmt.Sprintf("%s in %s", v.Name, words.Thousands(rows)))
+		}
+	}
+	if counts == nil {
+		return ""
+	}
+
+	text := fmt.Sprintf("The column replaced marks %s of %s with a value that the model has not learned: %s. The true outcome may be "+
+		"more extreme than predicted.", words.Thousands(countMarks(p.replacedColumn(predictions))), words.Count(p.Rows, "row"), words.And(counts))
+
+	var suspects []string
+	for _, s := range outofrange.Suspects(p.Table, nil) {
+		suspects = append(suspects, s.Variable)
+	}
+	if suspects != nil {
+		text += fmt.Sprintf(" Check whether the file has another unit, language or column for %s.", words.And(suspects))
+	}
+	for _, v := range p.inputs {
+		if slices.Contains(p.Replaced[v.Name], reading.Miscoded) {
+			text += fmt.Sprintf(" The file seems to code %s otherwise than %s, which would make the unmarked predictions wrong, too.",
+				v.Name, words.And(v.Levels))
+		}
+	}
+	return text
+}
+
+// describeLargerUnits names a tolerant network's inputs that seem to have a larger unit, or returns "". A drafted range often reaches
+// down to zero, so none of their values is replaced.
+func (p *newPatients) describeLargerUnits() string {
+	var names []string
+	for _, v := range p.inputs {
+		if p.replaced != nil && outofrange.IsAtBottom(p.Table, v.Name) {
+			names = append(names, v.Name)
+		}
+	}
+	if names == nil {
+		return ""
+	}
+	return fmt.Sprintf("All values of %s lie at the very bottom of the model's range. Check whether the file has another unit.", words.And(names))
+}

@@ -1,0 +1,88 @@
+package nodecmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/cmd/hospital-node/internal/home"
+	"consilium/node"
+	"consilium/node/identity"
+	"consilium/node/invitation"
+	"consilium/node/joining"
+)
+
+// examineJoining checks a home whose federation is still being founded: the machine, the ports, and the hospital that has invited
+// it. If all that is well, the error says what the home waits for.
+func examineJoining(ctx context.Context, f *doctorFlags, settings node.Settings) (*doctorReport, error) {
+	state, err := home.Membership(f.home)
+	if err != nil {
+		return nil, err
+	}
+	// stand is a sentence that says what the founding waits for. invited is this home's invitation, and nil at the founder.
+	stand, err := state.Stand()
+	if err != nil {
+		return nil, cli.BadInput(err)
+	}
+	invited, err := state.Invitee()
+	if err != nil {
+		return nil, cli.BadInput(err)
+	}
+
+	r := &doctorReport{Name: settings.Name, Federation: cmp.Or(state.Federation, "a new federation"), Hospitals: []doctorHospital{},
+		Notes: []string{}}
+	if r.Settings, err = settingsOf(f, settings); err != nil {
+		return nil, err
+	}
+	if r.Running, err = node.IsRunning(f.home); err != nil {
+		return nil, err
+	}
+	stand = cmp.Or(stand, "No roster is in force yet: let the node run until all hospitals have joined.")
+	r.examineMachine(f.home, []string{stand})
+
+	if !r.Running {
+		if err := tryListening(f.home, settings.Listen); err != nil {
+			r.Problems = append(r.Problems, err.Error())
+		}
+	}
+
+	if invited != nil {
+		err := joining.Join(ctx, f.home) // repeats what `join` has sent
+		// A refusal is an answer, too, and so shows that the inviter can be reached.
+		inviter := doctorHospital{Name: invited.By, Connected: err == nil || cli.As[*invitation.RefusedError](err)}
+		if err != nil {
+			inviter.Why = err.Error()
+			r.Problems = append(r.Problems, err.Error())
+		}
+		r.Hospitals = append(r.Hospitals, inviter)
+		if !inviter.Connected {
+			return r, &cli.UnreachableError{Names: []string{invited.By}}
+		}
+	}
+	return r, cli.BadInput(errors.New(stand))
+}
+
+// examineRemoved completes the report on a hospital that was removed. It dials nobody, since the members admit it no longer.
+func (r *doctorReport) examineRemoved(dir, notice string) (err error) {
+	if r.Running, err = node.IsRunning(dir); err != nil {
+		return err
+	}
+	r.examineMachine(dir, []string{notice})
+	return &node.NotAdmittedError{Why: "this hospital was removed from " + r.Federation}
+}
+
+// tryListening checks that a node could listen on the home's addresses, by opening them for a moment.
+func tryListening(dir string, listen []string) error {
+	id, err := identity.Load(dir)
+	if err != nil {
+		return err
+	}
+	lobby, err := node.NewLobby(id.Private())
+	if err != nil {
+		return err
+	}
+	defer lobby.Close()
+
+	return lobby.Listen(listen)
+}

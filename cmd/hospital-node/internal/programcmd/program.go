@@ -1,0 +1,284 @@
+package programcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/internal/base/words"
+	"consilium/internal/model/curve"
+	"consilium/internal/node/packcheck"
+	"consilium/internal/node/programcheck"
+	"consilium/model/table"
+	"consilium/node/study"
+	"consilium/node/trainer"
+	"consilium/testnet"
+)
+
+func New(a *cli.App) *cobra.Command {
+	return a.Group("program", "Check, pack and serve training programs", newProgramCheck(a), newProgramServe())
+}
+
+type CheckFlags struct {
+	table      string
+	dictionary string
+	Out        string
+	Files      []string
+	Settings   []string
+	Command    []string
+	Frozen     FrozenFlag
+	estimate   estimateFlags
+	Seed       uint64 // of the untrained model
+
+	IsSentUnread bool // the pack is proposed at once, unless a check has doubts
+
+	home, study string
+}
+
+// CheckReport is the result of program check.
+type CheckReport struct {
+	Values  int      `json:"values"` // of the model
+	Tensors int      `json:"tensors"`
+	Metrics []string `json:"metrics"`
+	Seconds float64  `json:"seconds"`        // of a round of training
+	Change  float64  `json:"largest_change"` // of a value in a round: the study's range has to be larger
+	Norm    float64  `json:"norm"`           // the length of the whole change
+	Bytes   int      `json:"bytes"`          // that a hospital posts in a round, about
+	File    string   `json:"file"`
+	Packed  []string `json:"packed_files"`
+
+	Local    int `json:"local_values"` // that are frozen or a hospital's own, and are never summed
+	Examples int `json:"examples"`     // that the program learnt from
+
+	Warnings []string       `json:"warnings,omitempty"` // why the training will differ from the pooled one, or mislead
+	Costs    []trainingCost `json:"estimates"`          // of a whole training: with the stated settings, and with cheaper ones
+
+	Memory          int64   `json:"node_memory_bytes"` // an estimate, without the program's own
+	PaillierSeconds float64 `json:"paillier_seconds"`  // an estimate of the processor time that this scheme adds to a round
+
+	Encrypted []encryptedCost `json:"paillier_estimates"` // of a round under that scheme: plain, and hybrid where that applies
+
+	measured      map[string]float64 // the metrics that had a value
+	InitialVaries bool               `json:"-"` // see checkInitial
+}
+
+func newProgramCheck(a *cli.App) *cobra.Command {
+	f := &CheckFlags{}
+	cmd := &cobra.Command{
+		Use:   "check [flags] -- COMMAND...",
+		Short: "Test a training program and pack it for a study",
+		Long: "Copies the program's files to an empty folder and runs two rounds there, as a hospital would. It\n" +
+			"then packs the program and its model into one file, which accompanies the study for all hospitals to\n" +
+			"approve. The command's first word, the interpreter, is not packed: each hospital sets its own as\n" +
+			"`program` in config.toml. The packed files are listed, and one that contains rows or images of --table\n" +
+			"is refused, because every member would receive it.\n\n" +
+			"With --study, it instead tries the program of a proposed study on this hospital's table, through\n" +
+			"that setting and its sandbox. This runs the proposer's code, so read it first. Nothing is sent, and\n" +
+			"the check is refused while the study runs here.",
+		Example: "  hospital-node program check --table patients.csv -- python3 train.py\n" +
+			"  hospital-node program check --study readmission --home bern",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if f.study != "" {
+				return checkOnlyStudy(cmd, args)
+			}
+			if len(args) == 0 {
+				return cli.BadInput(errors.New("name the command that starts the program, as in `hospital-node program check -- " +
+					"python3 train.py`"))
+			}
+			// Packing uses no home. Flags that are set keep the environment from supplying one, whose owner root would then become.
+			return errors.Join(cmd.Flags().Set("home", ""), cmd.Flags().Set("study", ""))
+		},
+		RunE: a.Reports(func(cmd *cobra.Command, args []string) (any, error) {
+			if f.study != "" && f.home == "" {
+				return nil, cli.BadInput(errors.New("--study needs --home DIR, the hospital's folder (or HOSPITAL_NODE_HOME)"))
+			}
+			if f.study != "" {
+				return checkStudyProgram(cmd.Context(), a, f.home, f.study)
+			}
+			f.Command = args
+			return checkProgram(cmd.Context(), a, f)
+		}),
+	}
+	flags := cmd.Flags()
+	flags.StringVar(&f.table, "table", "", "table for the program: a CSV file, a table.toml, or a folder of images")
+	flags.StringVar(&f.dictionary, "dictionary", "", "dictionary of the table's variables (default: drafted from it)")
+	flags.StringArrayVar(&f.Files, "file", nil,
+		"a file or folder of the program, text or binary; repeatable (default: the files that the command names)")
+	flags.StringArrayVar(&f.Settings, "setting", nil, "a setting for the program, such as lr=0.01; repeatable")
+	flags.StringVar(&f.Out, "out", "program.toml", "file for the packed program")
+	flags.Var(&f.Frozen, "frozen", FrozenUsage)
+	f.estimate.define(flags)
+	flags.StringVar(&f.study, "study", "", "try the program of this study on the hospital's own table, instead of packing one")
+	cli.OptionalHomeFlag(cmd, &f.home)
+	return cmd
+}
+
+// checkOnlyStudy refuses the arguments that would have no effect beside --study.
+func checkOnlyStudy(cmd *cobra.Command, args []string) error {
+	if len(args) > 0 {
+		return cli.BadInput(errors.New("--study runs the study's own program: leave out the command"))
+	}
+	for _, name := range strings.Fields("table dictionary file setting out frozen rounds batch hospitals line") {
+		if cmd.Flags().Changed(name) {
+			return cli.BadInput(fmt.Errorf("--%s is for packing a program, and cannot be combined with --study", name))
+		}
+	}
+	return nil
+}
+
+// checkProgram bundles a program's files, runs it in a temporary folder as a federation of one hospital, and writes the bundle.
+func checkProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*CheckReport, error) {
+	if len(f.Files) == 0 {
+		f.Files = FilesAmong(f.Command[1:])
+	}
+	if err := f.estimate.check(); err != nil {
+		return nil, cli.BadInput(err)
+	}
+	b, err := f.BundleFiles()
+	if err != nil {
+		return nil, err
+	}
+	a.Printf("%s", packcheck.List(b))
+
+	var exports []string
+	var parsed []*table.Table
+	if f.table != "" {
+		exports = []string{f.table}
+		whole, err := testnet.FileTables(ctx, f.dictionary, exports, 1, testnet.Asked{Strict: true})
+		if err != nil {
+			return nil, err
+		}
+		for _, note := range whole.Notes {
+			a.Progressf("%s", note)
+		}
+		parsed = whole.Tables
+	}
+
+	found, packWarnings, err := searchPack(ctx, b, ".", exports, parsed)
+	if err := cmp.Or(err, found.Err()); err != nil {
+		return nil, cli.BadInput(err)
+	}
+	r, err := f.Try(ctx, a, b, cmp.Or(parsed...))
+	if err != nil {
+		return nil, err
+	}
+
+	stated, err := f.estimate.plan(b)
+	if err != nil {
+		return nil, cli.BadInput(err)
+	}
+	r.Costs = f.estimate.estimate(stated, r.Seconds, r.Examples)
+	encrypted := f.estimate.paillierSum(stated)
+	r.PaillierSeconds = encrypted.Seconds()
+	r.Encrypted = encryptedCosts(encrypted)
+
+	r.File = f.Out
+	r.Warnings = append(r.Warnings, packWarnings...)
+	if err := SavePack(b, f.Out); err != nil {
+		return nil, err
+	}
+
+	a.Printf("%s values in %d tensors; metrics: %s\nA round trains for %.1f s, and a hospital posts about %s.\n"+
+		"The largest change of a value is %.2g (range), the length of the whole change %.2g (norm).\n",
+		study.Thousands(r.Values), r.Tensors, cmp.Or(strings.Join(r.Metrics, ", "), "none"), r.Seconds, words.Bytes(int64(r.Bytes)),
+		r.Change, r.Norm)
+	r.advise(a, b)
+	a.Printf("%s", f.estimate.describe(b, r.Costs))
+	a.Printf("A node needs about %s of memory, in addition to the program's.\n%s\n", words.Bytes(r.Memory), describeEncryption(encrypted))
+	if b.Initial != nil {
+		a.Printf("%s (%s) has the untrained model. Keep it beside %s: hospitals fetch it when they have approved the study.\n",
+			b.Initial.Name, words.Bytes(b.Initial.Size), filepath.Base(f.Out))
+	}
+	for _, binary := range b.Blobs {
+		a.Printf("%s (%s) stays beside %s. Hospitals fetch it when they have approved the study.\n", binary.Name, words.Bytes(binary.Size),
+			filepath.Base(f.Out))
+	}
+	a.Printf("%s has the program and its model. To use it, add this to a study in the same folder:\n\n  [program]\n  file = %q\n", f.Out, filepath.Base(f.Out))
+	for _, warning := range r.Warnings {
+		if !strings.HasPrefix(warning, programcheck.Note) {
+			warning = "Warning: " + warning
+		}
+		a.Printf("\n%s\n", warning)
+	}
+	return r, nil
+}
+
+// fitBatch is the default batch of consilium.fit, with which a round is timed.
+const fitBatch = 256
+
+// advise prints what stays at the hospitals, and what would make the training better.
+func (r *CheckReport) advise(a *cli.App, b *trainer.Bundle) {
+	a.Printf("%s", describeLocal(b))
+
+	if refusal := b.LossRefusal(); refusal != nil {
+		a.Printf("For a study with differential privacy only: %v.\n", refusal)
+	}
+	if len(b.Pooled) > 0 {
+		a.Printf("The hospitals will sum the statistics of %s for consilium.pooled. This trial used placeholders.\n", words.And(b.Pooled))
+	}
+
+	for _, name := range b.Metrics {
+		if _, has := r.measured[name]; !has {
+			a.Printf("The metric %s had no value here. Check its name, and that there are test examples.\n", name)
+		}
+	}
+
+	if b.Fit() {
+		rounds := (r.Examples + fitBatch - 1) / fitBatch
+		a.Printf("A pass over these %s examples takes %s.\n", study.Thousands(r.Examples), words.Count(rounds, "round", "rounds"))
+	}
+}
+
+// programWarnings returns what consilium.fit has found in its own checks, and what the packed program shows.
+func programWarnings(b *trainer.Bundle) []string {
+	warnings := programcheck.Sentences(b.Faults)
+	if !b.Fit() && slices.ContainsFunc(b.Tensors, func(t trainer.Tensor) bool { return strings.HasSuffix(t.Name, "running_var") }) {
+		warnings = append(warnings, "The model has BatchNorm, which learns worse than GroupNorm where the hospitals' patients differ.")
+	}
+	if filepath.Base(b.CheckedWith) == "torchrun" && len(b.Run) > 0 && strings.HasPrefix(b.Run[0], "-") {
+		warnings = append(warnings, "The options of torchrun are packed with the program, so a hospital that runs python3 cannot start it. "+
+			"Check it with python3, and let each hospital name torchrun in its config.toml.")
+	}
+	return warnings
+}
+
+// tableWarnings returns what a hospital's own results would say about this table, such as the examples that were not used.
+func tableWarnings(keep string) []string {
+	var report curve.Report
+	_ = errors.Join(report.AddLeftOut(keep, "the trial"), report.AddRemarks(keep, "")) // the program is sound without these remarks
+
+	warnings := report.LeftOutCautions()
+	for _, remark := range report.Remarks {
+		warnings = append(warnings, remark.Text)
+	}
+	return warnings
+}
+
+func newProgramServe() *cobra.Command {
+	folder := ""
+	cmd := &cobra.Command{
+		Use:   "serve [flags] -- INTERPRETER...",
+		Short: "Run a node's training programs in a sandbox",
+		Long: "A service manager starts this command for each connection to a socket, which becomes its standard input\n" +
+			"and output (docs/programs.md has the systemd units). It unpacks the program below --folder, runs it,\n" +
+			"and kills it when the node disconnects.",
+		Example: "  hospital-node program serve --folder /tmp/program -- python3",
+		Args:    cobra.MinimumNArgs(1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			if err := trainer.Serve(args, folder); err != nil {
+				return fmt.Errorf("run a program: %w", err)
+			}
+			return nil
+		},
+	}
+	cmd.Flags().StringVar(&folder, "folder", os.TempDir(), "working directory for programs")
+	return cmd
+}

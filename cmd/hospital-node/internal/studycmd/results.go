@@ -1,0 +1,295 @@
+package studycmd
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/cmd/hospital-node/internal/modelcmd"
+	"consilium/internal/base/words"
+	"consilium/internal/model/curve"
+	"consilium/internal/model/localfit"
+	"consilium/internal/model/outofrange"
+	"consilium/internal/node/catalogue"
+	"consilium/model/analysis"
+	"consilium/model/table"
+	"consilium/node/proposal"
+	"consilium/node/results"
+	"consilium/node/service"
+)
+
+// resultsReport has the answers in the form that readers see.
+type resultsReport struct {
+	service.Results
+	Text string `json:"text,omitempty"` // people read it without --json
+
+	Training []curve.Report `json:"training,omitempty"` // also of a study that runs or was stopped
+
+	OutOfRange []string `json:"out_of_range,omitempty"` // sentences on this hospital's own values
+	LocalFit   []string `json:"local_fit,omitempty"`    // and on the inputs in which its patients differ from the model
+}
+
+func newStudyResults(a *cli.App) *cobra.Command {
+	f := &Flags{}
+	exact := false
+	cmd := &cobra.Command{
+		Use:   "results NAME",
+		Short: "Print the answers of a finished study",
+		Long: "Prints the answers with counts below 5 suppressed; --json adds each answer's model. The same results\n" +
+			"are files in the home's results folder.\n\n" +
+			"For a training it prints the chosen round, the joint and local metrics, and who was absent. It does\n" +
+			"so for a running or stopped training, too, but then exits with an error.",
+		Example: "  hospital-node study results readmission-30d --home bern",
+		Args:    cli.OneArg("the study: its name, or the beginning of its hash"),
+		RunE: a.Reports(func(cmd *cobra.Command, args []string) (any, error) {
+			return studyResults(cmd.Context(), a, f, args[0], exact)
+		}),
+	}
+	cli.HomeFlag(cmd, &f.Home)
+	cmd.Flags().BoolVar(&exact, "exact", false,
+		"with --json, include counts below 5, as in results.json; only for the hospitals that took part")
+	return cmd
+}
+
+func studyResults(ctx context.Context, a *cli.App, f *Flags, name string, exact bool) (*resultsReport, error) {
+	if m, err := catalogue.New(f.Home).Find(name, catalogue.Folder); err == nil { // the node may not answer yet
+		modelcmd.AwaitCatchUp(ctx, a, f.Home, m.Results)
+	}
+
+	client := service.NewClient(f.Home)
+	all, err := client.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	study, err := a.FindAnswered(f.Home, all, name)
+	if err == nil {
+		study, err = awaitResults(ctx, client, study)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if a.Remote {
+		// An ssh user sees nothing that depends on this hospital's patients.
+		*study = study.Outside()
+	}
+
+	r := &resultsReport{Results: service.Results{Study: study.Name, Hash: study.Hash, Answers: json.RawMessage("[]")}}
+	if study.Trains {
+		if r.Training, err = readTraining(ctx, a, client, study.Hash, 0); err != nil {
+			return nil, err
+		}
+	}
+	defer printWaits(a, study)
+	if err := unfinishedError(study); err != nil && len(r.Training) == 0 {
+		return nil, err
+	} else if err != nil {
+		a.Printf("%s", curve.Texts(r.Training))
+		return r, err
+	}
+
+	found, err := client.Results(ctx, study.Hash, exact)
+	if err != nil {
+		return nil, err
+	}
+	r.Results = *found
+
+	folder := filepath.Base(cmp.Or(study.Results, study.Name))
+	if !a.Remote {
+		if err := r.readLocal(filepath.Join(f.Home, "results", folder)); err != nil {
+			return nil, err
+		}
+	}
+
+	answers := decodeAnswers(found.Answers)
+	trainings := belowAnswers(r.Training, answers)
+	a.Printf("%s%s", withLocalFit(found.Text, answers, r.LocalFit), curve.Texts(trainings))
+	PrintDetails(a, trainings)
+	for _, answer := range answers {
+		PrintMethod(a, answer.MethodNote, answer.Glance)
+	}
+	if exact && found.Text != "" { // approvers were promised that printed results suppress them
+		a.Printf("Printed tables never show counts below 5. With --json, --exact includes them in the answers.\n")
+	}
+
+	if r.OutOfRange != nil {
+		a.Printf("\nOnly for this hospital:\n%s\n", strings.Join(r.OutOfRange, "\n"))
+	}
+
+	if r.Training != nil {
+		a.Printf("\nThe model and the curves are in results/%s of the home.\n", folder)
+		if len(answers) > 0 && !a.Verbose && !a.Remote {
+			a.Printf("Its index.html and --verbose add notes on the method.\n")
+		}
+		if len(answers) <= 1 && len(r.Training) == 1 && !a.Remote && hasModel(results.Folder(f.Home, folder)) {
+			a.Printf("To predict for the patients in new.csv:\n  hospital-node predict new.csv --home %s --study %.12s\n", words.Shell(f.Home), study.Hash)
+		}
+	} else if found.Text == "" {
+		a.Printf("%s asks no questions: its results are the files in results/%s of the home.\n", study.Name, folder)
+	}
+	return r, nil
+}
+
+// readLocal reads what a folder of results says about this hospital's own patients.
+func (r *resultsReport) readLocal(folder string) (err error) {
+	if r.OutOfRange, err = outofrange.Read(folder); err != nil {
+		return err
+	}
+	r.LocalFit, err = localfit.Read(folder)
+	return err
+}
+
+// withLocalFit returns the text of all answers, with the local findings below the figures of the first network.
+func withLocalFit(text string, answers []printedAnswer, findings []string) string {
+	at := slices.IndexFunc(answers, func(a printedAnswer) bool { return a.Network != nil })
+	if at < 0 {
+		return text
+	}
+	first := answers[at].Text
+	return strings.Replace(text, first, localfit.Annotate(first, "Only for this hospital: the model may not fit your patients.", findings), 1)
+}
+
+// hasModel reports whether `predict` can use a folder of results.
+func hasModel(folder string) bool {
+	return results.HasTrained(folder) || cli.IsRegularFile(filepath.Join(folder, "model-1.json"))
+}
+
+// printedAnswer is the part of a results.ForProgram that decides what follows its text.
+type printedAnswer struct {
+	Text, Refused string
+	MethodNote    string    `json:"method_note"`
+	Network       *struct{} // nil unless it is an nnet
+	Glance        map[string]analysis.Number
+}
+
+func decodeAnswers(encoded json.RawMessage) (answers []printedAnswer) {
+	_ = json.Unmarshal(encoded, &answers) // without them the reports stay whole
+	return answers
+}
+
+// belowAnswers shortens the report of each network that has an answer, so that nothing is said twice.
+func belowAnswers(reports []curve.Report, answers []printedAnswer) []curve.Report {
+	reports = slices.Clone(reports)
+	for i, r := range reports {
+		if at := r.Question - 1; at >= 0 && at < len(answers) && answers[at].Refused == "" {
+			reports[i] = r.BelowAnswer(answers[at].Text)
+		}
+	}
+	return reports
+}
+
+// unfinishedError returns why a study has no results, with the kind of error that clients tell apart, or nil if it has finished.
+func unfinishedError(study *service.Listed) error {
+	switch {
+	case study.Unwritten:
+		return errors.New(study.Now)
+	case study.State == proposal.Finished:
+		return nil
+	case study.State != proposal.Over:
+		return cli.WithKind(fmt.Errorf("%s has no results yet. %s", study.Name, study.Now), cli.KindUnfinished)
+	case study.Ended != nil && study.Ended.By != "":
+		return cli.WithKind(errors.New(study.Now), cli.KindRefused)
+	}
+	return cli.WithKind(errors.New(study.Now), cli.KindOver)
+}
+
+// variablesReport lists the variables that questions can use, and the kinds of questions.
+type variablesReport struct {
+	Variables   []table.Entry `json:"variables"`
+	Populations []string      `json:"populations"`
+	Questions   []string      `json:"questions"` // that this version knows, by R's names
+}
+
+func newStudyVariables(a *cli.App) *cobra.Command {
+	f := &Flags{}
+	cmd := &cobra.Command{
+		Use:   "variables",
+		Short: "List the variables that studies can use",
+		Long:  "Lists the variables of the home's dictionary.toml, or of the latest study.",
+		Args:  cli.NoArgs,
+		RunE:  a.Reports(func(cmd *cobra.Command, _ []string) (any, error) { return studyVariables(cmd.Context(), a, f) }),
+	}
+	cli.HomeFlag(cmd, &f.Home)
+	return cmd
+}
+
+func studyVariables(ctx context.Context, a *cli.App, f *Flags) (*variablesReport, error) {
+	text, err := service.NewClient(f.Home).Dictionary(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r := &variablesReport{Variables: []table.Entry{}, Populations: []string{}, Questions: QuestionNames()}
+	if len(text) == 0 {
+		a.Progressf("No study has named a dictionary yet, and %s has no %s.", f.Home, table.DictionaryFile)
+		return r, nil
+	}
+	d, err := table.ParseDictionary(text)
+	if err != nil {
+		return nil, cli.BadInput(fmt.Errorf("%s: %w", table.DictionaryFile, err))
+	}
+
+	r.Variables = d.Entries(nil)
+	for _, p := range d.Populations {
+		r.Populations = append(r.Populations, p.Name)
+	}
+
+	lines := [][]string{{"variable", "values", "label"}}
+	for _, v := range r.Variables {
+		lines = append(lines, []string{v.Name, v.Values(), v.Label})
+	}
+	a.Printf("%s", cli.Aligned(lines))
+	return r, nil
+}
+
+// QuestionNames returns the kinds of questions that this version knows.
+func QuestionNames() (names []string) {
+	for _, kind := range analysis.Kinds() {
+		names = append(names, kind.Name)
+	}
+	return names
+}
+
+// watchTimeoutError says how far a study is when the time for watching is over.
+type watchTimeoutError struct{ now string }
+
+func (e *watchTimeoutError) Error() string { return e.now }
+func (e *watchTimeoutError) Unwrap() error { return context.DeadlineExceeded }
+
+// deadline returns a channel that fires after --timeout, and without it never.
+func (f *Flags) deadline() <-chan time.Time {
+	if !f.timed {
+		return nil
+	}
+	return time.After(f.timeout)
+}
+
+// PrintMethod prints, with --verbose, what the text of an answer leaves out: a part of its note, and the bounds of its AUC.
+func PrintMethod(a *cli.App, method string, glance map[string]analysis.Number) {
+	if !a.Verbose {
+		return
+	}
+	if method != "" {
+		a.Printf("\n%s\n", method)
+	}
+
+	low, hasBounds := glance["auc.bound.low"]
+	if _, hasInterval := glance["auc.conf.low"]; hasBounds && hasInterval {
+		auc := curve.AUC{Metric: "auc", Bounds: [2]float64{float64(low), float64(glance["auc.bound.high"])}}
+		a.Printf("\n%s\n", auc.DescribeBounds())
+	}
+}
+
+// PrintDetails prints, with --verbose, what the text of trainings leaves out.
+func PrintDetails(a *cli.App, reports []curve.Report) {
+	if a.Verbose {
+		a.Printf("%s", curve.Details(reports))
+	}
+}

@@ -1,0 +1,301 @@
+package studycmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/internal/base/account"
+	"consilium/internal/base/words"
+	"consilium/internal/node/catalogue"
+	"consilium/node/proposal"
+	"consilium/node/service"
+	"consilium/node/study"
+)
+
+type Flags struct {
+	Home    string
+	As      string
+	reason  string
+	since   string
+	files   string
+	Reveals []string
+	Again   bool
+	Draft   bool
+	timeout time.Duration
+	timed   bool // --timeout was given
+}
+
+func (f *Flags) DefineReveals(c *cobra.Command) {
+	c.Flags().StringArrayVar(&f.Reveals, "reveals", nil, "consent to the study's revealing the named hospital's own totals; repeatable")
+}
+
+// Accepts returns the codes of the consents that the flags give.
+func (f *Flags) Accepts() (codes []string) {
+	for _, hospital := range f.Reveals {
+		codes = append(codes, service.Reveals(hospital))
+	}
+	return codes
+}
+
+// Report is the result of a command about one study.
+type Report struct {
+	service.Listed
+	Text     string `json:"text,omitempty"`     // what a person reads
+	Proposed *bool  `json:"proposed,omitempty"` // by this command; false: it was there already
+
+	Changes []string `json:"changes,omitempty"` // sentences on what has changed since a study that was there already
+}
+
+type studiesReport struct {
+	Studies []service.Listed `json:"studies"`
+}
+
+// New returns the command `study`. Its subcommand propose shares its flags with the rehearsals, and so is defined beside them.
+func New(a *cli.App, propose *cobra.Command) *cobra.Command {
+	// one builds a subcommand that takes the name of one study, with the flags that its verb needs.
+	one := func(use, short, long string, run func(context.Context, *cli.App, *Flags, string) (*Report, error)) *cobra.Command {
+		f := &Flags{}
+		c := &cobra.Command{
+			Use:   use + " NAME",
+			Short: short,
+			Long:  long,
+			Args:  cli.OneArg("the study: its name, or the beginning of its hash"),
+			RunE: a.Reports(func(cmd *cobra.Command, args []string) (any, error) {
+				f.timed = cmd.Flags().Changed("timeout")
+				return run(cmd.Context(), a, f, args[0])
+			}),
+		}
+		cli.HomeFlag(c, &f.Home)
+		switch use {
+		case "show":
+			c.Flags().StringVar(&f.since, "since", "", "show the differences from this earlier study")
+			c.Flags().StringVar(&f.files, "files", "",
+				"write the study's files, including its program, to this new folder for review")
+		case "approve", "reject", "stop":
+			c.Flags().StringVar(&f.As, "as", "", "who decides, for the record and the other hospitals (default: your account's name)")
+			c.Flags().StringVar(&f.reason, "reason", "", "a one-line reason, which the other hospitals see")
+		}
+		switch use {
+		case "approve":
+			f.DefineReveals(c)
+		case "watch":
+			c.Flags().DurationVar(&f.timeout, "timeout", 0,
+				"stop watching after this time, such as 20s, with exit code 3; the study continues")
+		}
+		return c
+	}
+
+	cmd := a.Group("study", "Propose, approve and follow studies",
+		propose, newStudyList(a), newStudyResults(a), newStudyVariables(a), newStudyDelete(a),
+		one("show", "Show what a study asks, what leaves the hospital, and who sees it", "", showStudy),
+		one("approve", "Approve a study for this hospital",
+			"Shows the study unless you have seen it, and approves it. It starts when enough hospitals have\n"+
+				"approved it and are connected.", approveStudy),
+		one("reject", "Reject a study; this is final", "", refuseStudy),
+		one("stop", "Withdraw from a study, or cancel one that this hospital proposed",
+			"This hospital sends nothing further. The others continue if they can, but a study that this hospital\n"+
+				"proposed ends everywhere.",
+			refuseStudy),
+		one("watch", "Follow a study until it has ended",
+			"Prints a line for each round, with its contributors and, for a training, the joint and local\n"+
+				"metrics.", watchStudy))
+	cmd.Long = "A running node (`hospital-node run --home DIR`) takes part in the studies that its hospital has\n" +
+		"approved. A study starts automatically when enough hospitals have approved it and are connected. A\n" +
+		"rejection is final."
+	return cmd
+}
+
+// howToApprove returns the command that approves a study together with the consents it needs, or "" if it needs none or is decided.
+func howToApprove(l *service.Listed) string {
+	if l.Mine != "" || l.State.Closed() || len(l.Consents) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("If you agree to all of it: hospital-node study approve %s%s\n", l.Name, service.Flags(l.Consents))
+}
+
+func newStudyList(a *cli.App) *cobra.Command {
+	f := &Flags{}
+	cmd := &cobra.Command{
+		Use:   "list [NAME]",
+		Short: "List the studies of the federation, or one of them",
+		Long: "With a name or hash prefix, lists that study alone. Among studies of one name it prefers an open or\n" +
+			"finished one, and then the latest. Scripts should use this command, because `study show` records\n" +
+			"that a person has read the study.",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 1 {
+				return cli.NoArgs(cmd, args[1:])
+			}
+			return nil
+		},
+		RunE: a.Reports(func(cmd *cobra.Command, args []string) (any, error) { return listStudies(cmd.Context(), a, f, args) }),
+	}
+	cli.HomeFlag(cmd, &f.Home)
+	return cmd
+}
+
+func listStudies(ctx context.Context, a *cli.App, f *Flags, name []string) (*studiesReport, error) {
+	all, err := service.NewClient(f.Home).List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	named := map[string]int{}
+	for _, l := range all {
+		named[l.Name]++
+	}
+
+	if len(name) > 0 {
+		one, err := a.FindAnswered(f.Home, all, name[0])
+		if err != nil {
+			return nil, err
+		}
+		all = []service.Listed{*one}
+	}
+	if len(all) == 0 {
+		all = []service.Listed{}
+		a.Printf("%s `hospital-node study propose FILE` proposes one.\n", noStudies(f.Home))
+	}
+
+	for i, l := range all {
+		if a.Remote {
+			// An ssh user sees nothing that depends on this hospital's patients.
+			l = l.Outside()
+			all[i] = l
+		}
+		rows := ""
+		if l.AllPatients > 0 {
+			rows = fmt.Sprintf("%s of your %s", study.Thousands(l.RowsUsed), words.RowsOf(l.Rows, l.AllPatients))
+		} else if l.Rows > 0 {
+			rows = fmt.Sprintf("%s of your %s patients", study.Thousands(l.RowsUsed), study.Thousands(l.Rows))
+		}
+		a.Printf("%-24s %-10s %s, %s  %s  %s\n", l.Name, l.State, l.AskedBy, l.Asked, rows, l.Now)
+
+		if named[l.Name] > 1 {
+			a.Printf("  (%s) %s\n", catalogue.Mark(l.Hash, l.Results), l.Summary)
+		} else if l.Summary != "" {
+			a.Printf("  %s\n", l.Summary)
+		}
+	}
+	return &studiesReport{all}, nil
+}
+
+// noStudies returns the sentence for an empty list. It points to the results folder if that has studies which the list omits, such as
+// those that were run by hand.
+func noStudies(home string) string {
+	results := filepath.Join(home, "results")
+	if list, err := os.ReadDir(results); err != nil || len(list) == 0 {
+		return "No studies yet."
+	}
+	return "No studies yet among these members. Earlier results are in " + results + "."
+}
+
+func showStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Report, error) {
+	hash, err := a.FindCurrent(ctx, f.Home, name)
+	if err == nil && f.since != "" {
+		f.since, err = a.FindCurrent(ctx, f.Home, f.since)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	shown, err := service.NewClient(f.Home).Show(ctx, hash, f.since)
+	if err != nil {
+		return nil, err
+	}
+	a.Printf("%s%s", shown.Text, howToApprove(&shown.Listed))
+	if f.files != "" {
+		err = writeStudyFiles(ctx, f, shown.Hash)
+	}
+	return &Report{Listed: shown.Listed, Text: shown.Text}, err
+}
+
+// writeStudyFiles writes the proposed files into a new folder.
+func writeStudyFiles(ctx context.Context, f *Flags, hash string) error {
+	files, err := service.NewClient(f.Home).Files(ctx, hash)
+	if err != nil {
+		return err
+	}
+	return writeNewFolder(f.files, files) // whose names node/proposal has checked
+}
+
+// approveStudy approves the study that the person read last under this name. If there is none, it shows the study first.
+func approveStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Report, error) {
+	// A decision goes by the typed word, so that the node can check it against what was read under that name.
+	if _, err := a.FindCurrent(ctx, f.Home, name); err != nil {
+		return nil, err
+	}
+
+	client := service.NewClient(f.Home)
+	reply := service.Reply{
+		Approve: true,
+		Accept:  f.Accepts(),
+		Person:  cmp.Or(f.As, cli.PersonName()),
+		Reason:  f.reason,
+	}
+	listed, err := client.Answer(ctx, name, reply)
+
+	// The node refuses the approval of a study that nobody has read. So it is shown, and approved by the hash of what was shown.
+	if unread := (*service.UnreadError)(nil); errors.As(err, &unread) && !unread.Other {
+		var shown *service.Shown
+		if shown, err = client.Show(ctx, name, ""); err != nil {
+			return nil, err
+		}
+		a.Printf("%s", strings.TrimSuffix(shown.Text, shown.Now+"\n")) // the state before the approval
+		reply.Hash = shown.Hash
+		listed, err = client.Answer(ctx, name, reply)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	if listed.State == proposal.Asked { // Now then names only those who have not decided
+		a.Printf("Approved. ")
+	}
+	a.Printf("%s\n", listed.Now)
+	return &Report{Listed: *listed}, nil
+}
+
+// refuseStudy serves both `study reject` and `study stop`, which send the same answer: a reply without approval.
+func refuseStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Report, error) {
+	if _, err := a.FindCurrent(ctx, f.Home, name); err != nil {
+		return nil, err
+	}
+
+	client := service.NewClient(f.Home)
+	listed, err := client.Answer(ctx, name, service.Reply{Person: cmp.Or(f.As, cli.PersonName()), Reason: f.reason})
+	if err == nil {
+		listed, err = awaitResults(ctx, client, listed)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	a.Printf("%s: %s\n", listed.Name, listed.Now)
+	if listed.StoppedAfter > 0 {
+		a.Printf("The model and the learning curve up to round %d are in %s.\n", listed.StoppedAfter, listed.Results)
+	}
+	return &Report{Listed: *listed}, nil
+}
+
+// writeNewFolder writes files, whose names have no folder, into a folder that must not exist yet.
+func writeNewFolder(folder string, files map[string][]byte) error {
+	return account.Do(folder, func() error {
+		if err := os.Mkdir(folder, 0o755); err != nil {
+			return err
+		}
+		for name, data := range files {
+			if err := os.WriteFile(filepath.Join(folder, name), data, 0o644); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}

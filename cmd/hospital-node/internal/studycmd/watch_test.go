@@ -1,0 +1,164 @@
+package studycmd
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"consilium/internal/model/curve"
+	"consilium/internal/node/health"
+	"consilium/node/proposal"
+	"consilium/node/service"
+)
+
+func TestWatchPrintsALineForEachRound(t *testing.T) {
+	var out strings.Builder
+	w := &watcher{tell: func(format string, args ...any) { fmt.Fprintf(&out, format+"\n", args...) }}
+	r := curve.Report{
+		Curve:     curve.Curve{Metrics: []string{"loss"}, Rounds: 24, Points: []curve.Point{{}}},
+		Hospitals: []string{"aachen", "bern", "chur", "dresden"},
+		Absences:  []curve.Absence{{Hospital: "chur", From: 2, To: 2}},
+		Own:       []curve.Own{{Hospital: "bern"}},
+	}
+	look := func(second int, now string, trainings ...curve.Report) {
+		l := &service.Listed{Name: "net", State: proposal.Running, Trains: true, Round: uint64(r.Round()), Now: now}
+		w.show(l, trainings, time.Unix(int64(second), 0))
+	}
+
+	look(0, "Round 0, waiting for Chur.")
+	for round := range 3 {
+		r.Points[round].Metrics = map[string]float64{"loss": 1 / float64(round+1)}
+		r.Own[0].Points = append(r.Own[0].Points, curve.Point{Round: round, Metrics: map[string]float64{"loss": 0.25}})
+		r.Points = append(r.Points, curve.Point{Round: round + 1})
+
+		look(round*round, "Round 1, waiting for Aachen, Chur and Dresden.", r.Since(w.next))
+		look(round*round, "Round 1, waiting for Chur.", r.Since(w.next))
+	}
+	look(15, "Round 4, waiting for Chur.", r.Since(w.next))
+	look(16, "Round 4, waiting for Chur.", r.Since(w.next))
+
+	want := `net: The training begins.
+round  0 of 24                         loss 1.000 (here 0.250)   at the start
+round  1 of 24             22 s left   loss 0.500 (here 0.250)   all four
+round  2 of 24    1.0 s    42 s left   loss 0.333 (here 0.250)   without Chur
+net: Waiting for Chur.
+`
+	if out.String() != want {
+		t.Errorf("watch prints\n%s", out.String())
+	}
+}
+
+func TestWatchPromisesNoTimeForATrainingThatMaySettle(t *testing.T) {
+	var line string
+	w := &watcher{tell: func(format string, args ...any) { line = fmt.Sprintf(format, args...) }}
+	r := curve.Report{Curve: curve.Curve{Rounds: 300, Points: []curve.Point{{}}}, MaySettle: true}
+	for round := 1; round <= 3; round++ {
+		r.Points = append(r.Points, curve.Point{Round: round})
+		l := &service.Listed{Name: "net", State: proposal.Running, Trains: true, Round: uint64(round)}
+		w.show(l, []curve.Report{r.Since(w.next)}, time.Unix(int64(round), 0))
+	}
+
+	if !strings.Contains(line, "3 of 300") || strings.Contains(line, "left") {
+		t.Errorf("got %q, want round 3 without a time left", line)
+	}
+}
+
+func TestWatchNamesHospitalsOnlyInASlowRound(t *testing.T) {
+	var lines []string
+	w := &watcher{tell: func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }}
+	bySecond := []string{"Round 1, waiting for Bern and Chur.", "Round 1, waiting for Chur.", 12: "Round 1, waiting for Chur."}
+	for second, now := range bySecond {
+		if now != "" {
+			w.show(&service.Listed{Name: "glm", State: proposal.Running, Round: 1, Now: now}, nil, time.Unix(int64(second), 0))
+		}
+	}
+
+	if got, want := strings.Join(lines, "|"), "glm: Round 1.|glm: Round 1, waiting for Chur."; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestWatchFollowsTheCodeAndNotTheWording(t *testing.T) {
+	var lines []string
+	w := &watcher{tell: func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }}
+	look := func(second int64, now string, activity health.Activity) {
+		w.show(&service.Listed{Name: "net", State: proposal.Running, Trains: true, Now: now, Activity: &activity}, nil, time.Unix(second, 0))
+	}
+
+	look(0, "Round tables have yet to meet.", health.Activity{Code: health.Otherwise})
+	look(20, "Somebody is late.", health.Activity{Code: health.InRound, Waiting: []string{"bern", "chur"}})
+	if want := []string{"net: Round tables have yet to meet.", "net: Waiting for Bern and Chur."}; !slices.Equal(lines, want) {
+		t.Errorf("got %q, want %q", lines, want)
+	}
+}
+
+func TestWatchShowsAPauseWithoutTimeLeft(t *testing.T) {
+	var lines []string
+	status := ""
+	w := &watcher{
+		tell:   func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) },
+		status: func(format string, args ...any) { status = fmt.Sprintf(format, args...) },
+	}
+	r := curve.Report{
+		Curve:     curve.Curve{Rounds: 500, Points: []curve.Point{{}}},
+		Hospitals: []string{"aachen", "bern", "chur", "dresden"},
+		Absences:  []curve.Absence{{Hospital: "chur", From: 2, To: 9}},
+	}
+	l := &service.Listed{Name: "net", State: proposal.Running, Trains: true, Decisions: []service.Decision{{Hospital: "chur"}}}
+	look := func(second int, now string, ends bool) {
+		l.Now = now
+		if ends {
+			l.Round++
+			r.Points = append(r.Points, curve.Point{Round: len(r.Points)})
+		}
+		w.show(l, []curve.Report{r}, time.Unix(int64(second), 0))
+	}
+
+	look(0, "Round 2.", true)
+	look(1, "Round 2, waiting for Chur.", false) // it is offline, so it is named at once
+	look(2, "Round 3.", true)
+	if !strings.HasPrefix(status, "round 2 of 500   without Chur   17 min left") {
+		t.Errorf("a narrow terminal would cut the hospitals from %q", status)
+	}
+
+	l.Paused = &health.Pause{Online: 2, Hospitals: 4, Needed: 3, Missing: []string{"chur", "dresden"}}
+	look(5, l.Paused.Sentences("Round 3"), false)
+	if strings.Contains(status, "left") {
+		t.Errorf("in a pause: %q", status)
+	}
+
+	l.Paused = nil
+	look(3600, "Round 4.", true)
+	look(3601, "Round 5.", true)
+	if !strings.Contains(status, "8 min left") {
+		t.Errorf("the pause counts towards the time left: %q", status)
+	}
+
+	want := []string{"net: Waiting for Chur.", "  ! Chur is missing from round 2",
+		"net: Paused: 2 of 4 hospitals are online, and 3 are needed. Round 3 is waiting for Chur and Dresden.", "net: It goes on."}
+	if !slices.Equal(lines, want) {
+		t.Errorf("got %q", lines)
+	}
+}
+
+func TestWatchNamesStragglers(t *testing.T) {
+	var lines []string
+	w := &watcher{tell: func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }}
+	for i, seconds := range []float64{9, 12, 20, 30} {
+		w.showLag(&service.Listed{
+			Waited:  &health.Waits{Total: 2 * seconds, For: map[string]float64{"bern": 1, "chur": seconds}},
+			LeftOut: []health.LeftOut{{Hospital: "dresden", Sums: 40 + i}},
+		})
+	}
+
+	want := []string{
+		"  ! Dresden is connected, and has been in none of the last 40 sums.",
+		"  ! The rounds have waited 12 s for Chur, 50 % of their time.",
+		"  ! The rounds have waited 30 s for Chur, 50 % of their time.",
+	}
+	if !slices.Equal(lines, want) {
+		t.Errorf("got %q, want %q", lines, want)
+	}
+}
