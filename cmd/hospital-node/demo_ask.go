@@ -34,7 +34,7 @@ func runAsk(ctx context.Context, a *cli.App, d *design, m testnet.Manifest, v ve
 	d.demo.EndsWithModel = d.kind == outcomeKind && !a.JSON
 	result, err := d.runDemo(ctx, a, m, testnetProgress(a).Event)
 	if d.demo.IsBrief {
-		d.resolved.remarkOnColumns(a)
+		d.remarkOnColumns(a)
 	}
 	if err != nil {
 		return nil, err

@@ -46,12 +46,12 @@ func (e *episode) checkDemo(arguments ...string) error {
 
 	// A demo pools the hospitals' texts, so only its forecast can notice that one of them has words or columns of its own.
 	warnings := func() string { return strings.Join(d.foretell(e.t.Context()).warnings, "\n") }
-	for site, rows := range m.tables {
+	for site, rows := range m.Tables {
 		if err := e.compare(rows, e.Rows(site), warnings); err != nil {
 			return onPath(fmt.Sprint("hospital ", site), err)
 		}
 	}
-	return cmp.Or(e.checkVariables(m), e.checkSecrets(cohort.Describe(m.dictionary)), onPath("predict", e.checkNewPatients(m)))
+	return cmp.Or(e.checkVariables(m), e.checkSecrets(cohort.Describe(m.Dictionary)), onPath("predict", e.checkNewPatients(m)))
 }
 
 func (e *episode) checkProposal(pooled string) error {
@@ -152,10 +152,10 @@ func (e *episode) checkParts(s *study.Study, pooled string) error {
 }
 
 // checkNewPatients reads them for a model with all inputs, or with a single one. A file's other rows must not matter.
-func (e *episode) checkNewPatients(m *outcomeModel) error {
+func (e *episode) checkNewPatients(m *outcome.Model) error {
 	read := func(inputs []string, patients []int) error {
 		mapping := &table.Mapping{File: "new.csv", Lenient: true, Options: reading.Options{Tolerance: &reading.Tolerance{Predicts: true}}}
-		rows, report, _, err := table.ReadWithLayout(e.Export(drawn.New, patients), mapping, m.dictionary.Only(inputs))
+		rows, report, _, err := table.ReadWithLayout(e.Export(drawn.New, patients), mapping, m.Dictionary.Only(inputs))
 		switch {
 		case err != nil:
 			return err
@@ -166,8 +166,8 @@ func (e *episode) checkNewPatients(m *outcomeModel) error {
 	}
 
 	all := e.Rows(drawn.New)
-	failures := []error{read(m.inputs(), all), read(m.inputs(), all[:1]), read(m.inputs(), all[1:5])}
-	for _, input := range m.inputs() {
+	failures := []error{read(m.Inputs(), all), read(m.Inputs(), all[:1]), read(m.Inputs(), all[1:5])}
+	for _, input := range m.Inputs() {
 		failures = append(failures, read([]string{input}, all[:30]))
 	}
 	return cmp.Or(failures...)

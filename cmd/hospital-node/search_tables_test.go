@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"consilium/internal/base/words"
+	"consilium/internal/model/outcome"
 	"consilium/internal/test/drawn"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -82,7 +83,7 @@ func newTableSearch(t *testing.T, check func(*episode) error) *tableSearch {
 }
 
 func (s *tableSearch) play(seed uint64, traits []string) {
-	if slices.ContainsFunc(s.causes, func(cause []string) bool { return len(except(cause, traits)) == 0 }) {
+	if slices.ContainsFunc(s.causes, func(cause []string) bool { return len(outcome.Except(cause, traits)) == 0 }) {
 		return
 	}
 
@@ -95,7 +96,7 @@ func (s *tableSearch) play(seed uint64, traits []string) {
 	}
 
 	for _, trait := range traits {
-		fewer := except(traits, []string{trait})
+		fewer := outcome.Except(traits, []string{trait})
 		if _, err := s.try(seed, fewer); err != nil {
 			traits, failure = fewer, err
 		}

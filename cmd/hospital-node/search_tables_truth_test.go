@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"consilium/internal/model/na"
+	"consilium/internal/model/outcome"
 	"consilium/internal/model/outofrange"
 	"consilium/internal/model/reading"
 	"consilium/internal/test/drawn"
@@ -43,11 +44,11 @@ func warnsOf(forecast string, c *drawn.Column) bool {
 }
 
 // checkVariables checks that a model has each column in its true role.
-func (e *episode) checkVariables(m *outcomeModel) error {
+func (e *episode) checkVariables(m *outcome.Model) error {
 	roles := map[*drawn.Column]drawn.Role{}
-	for role, names := range map[drawn.Role][]string{drawn.Input: m.inputs(), drawn.Outcome: m.design.outcomeExpr().Names()} {
+	for role, names := range map[drawn.Role][]string{drawn.Input: m.Inputs(), drawn.Outcome: m.Outcome.Names()} {
 		for _, name := range names {
-			roles[e.columnOf(m.dictionary.Find(name))] = role
+			roles[e.columnOf(m.Dictionary.Find(name))] = role
 		}
 	}
 
@@ -56,33 +57,33 @@ func (e *episode) checkVariables(m *outcomeModel) error {
 		case isUsed && e.has("--privacy") && isOutOfScale(c):
 			return fmt.Errorf("a private model cannot learn from %q", c.Header)
 		case isUsed && role == c.Role, !isUsed && c.Role == drawn.Other:
-		case isUsed && m.isGiven && c.Role == drawn.Other && !e.has(c.Header):
+		case isUsed && m.IsGiven && c.Role == drawn.Other && !e.has(c.Header):
 			e.excuse("a given dictionary keeps its dates")
 		case isUsed:
-			return fmt.Errorf("%q has another role in %s", c.Header, m.call.Text)
-		case c.Doubt != "" && namesColumn(fmt.Sprint(m.allLeftOut()), c):
+			return fmt.Errorf("%q has another role in %s", c.Header, m.Call.Text)
+		case c.Doubt != "" && namesColumn(fmt.Sprint(m.AllLeftOut()), c):
 			e.excuse("left out: %s", c.Doubt)
-		case e.has("--privacy") && (len(c.Levels) > 6 || isOutOfScale(c)) && namesColumn(fmt.Sprint(m.leftOut), c):
+		case e.has("--privacy") && (len(c.Levels) > 6 || isOutOfScale(c)) && namesColumn(fmt.Sprint(m.LeftOut), c):
 			e.excuse("left out: too many levels or out of scale for a private draft")
 		default:
-			return fmt.Errorf("the model lacks %q: %v", c.Header, m.allLeftOut())
+			return fmt.Errorf("the model lacks %q: %v", c.Header, m.AllLeftOut())
 		}
 	}
 	return e.checkOrders(m)
 }
 
 // checkOrders checks that a tolerant call lists each ordered input's levels in their true order, by which a rare one finds its neighbour.
-func (e *episode) checkOrders(m *outcomeModel) error {
-	for _, name := range m.inputs() {
-		v := m.dictionary.Find(name)
+func (e *episode) checkOrders(m *outcome.Model) error {
+	for _, name := range m.Inputs() {
+		v := m.Dictionary.Find(name)
 		c := e.columnOf(v)
-		if !c.IsOrdered || !m.call.IsTolerant() {
+		if !c.IsOrdered || !m.Call.IsTolerant() {
 			continue
 		}
 
 		want := `c("` + strings.Join(c.Levels[:len(v.Levels)], `", "`) + `")` // the last may be too rare to be drafted
-		if !strings.Contains(strings.ToLower(m.call.Text), strings.ToLower(want)) {
-			return fmt.Errorf("%s lacks the order %s", m.call.Text, want)
+		if !strings.Contains(strings.ToLower(m.Call.Text), strings.ToLower(want)) {
+			return fmt.Errorf("%s lacks the order %s", m.Call.Text, want)
 		}
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
 	"consilium/internal/model/nnetcall"
+	"consilium/internal/model/outcome"
 	"consilium/internal/testnet/cohort"
 	"consilium/internal/testnet/rehearsal"
 	"consilium/model/table"
@@ -90,13 +91,13 @@ func (d *design) forecast(ctx context.Context, hospitals []*table.Mapping) *rehe
 // withNamedEvent repeats a forecast that advises another call, with an outcome that names its event. A rehearsal of that call would
 // otherwise refuse to guess the event.
 func (d *design) withNamedEvent(ctx context.Context, hospitals []*table.Mapping, f *rehearsal.Forecast) *rehearsal.Forecast {
-	if d.resolved == nil || !d.resolved.isEventGuessed || f.Refusal != nil || f.Passes() {
+	if d.resolved == nil || !d.resolved.IsEventGuessed || f.Refusal != nil || f.Passes() {
 		return f
 	}
 
 	named := d.asProposal()
 	var binary *table.Variable
-	if binary, named.term = d.resolved.outcomeWithEvent(1); binary == nil {
+	if binary, named.term = d.resolved.WithEvent(1); binary == nil {
 		return f
 	}
 	if again := named.forecast(ctx, hospitals); again.Refusal == nil {
@@ -151,19 +152,19 @@ func (d *design) findLosses(proposed *design, f *rehearsal.Forecast) (losses []s
 	if d.resolved == nil {
 		return nil
 	}
-	for _, name := range d.resolved.inputs() {
-		if l := cohort.FindLeftOut(proposed.resolved.leftOut, d.resolved.dictionary.Find(name).Label); l != nil {
+	for _, name := range d.resolved.Inputs() {
+		if l := outcome.FindLeftOut(proposed.resolved.LeftOut, d.resolved.Dictionary.Find(name).Label); l != nil {
 			losses = append(losses, fmt.Sprintf("%s (%s)", name, l.Why))
 		}
 	}
 
-	rehearsed, err := d.resolved.ask(d.resolved.call.Text)
+	rehearsed, err := d.resolved.Ask(d.resolved.Call.Text)
 	if err != nil {
 		return losses
 	}
 	var here, there int
 	for i, rows := range f.Tables {
-		here += rehearsed.Uses(d.resolved.tables[i]).Rows
+		here += rehearsed.Uses(d.resolved.Tables[i]).Rows
 		there += f.Questions[0].Uses(rows).Rows
 	}
 	if float64(here-there) > notableLoss*float64(here) {

@@ -10,6 +10,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/internal/model/na"
+	"consilium/internal/model/outcome"
 	"consilium/internal/test/require"
 	"consilium/model/table"
 )
@@ -43,7 +44,7 @@ func proposalOf(t *testing.T, line, export string, earlier ...*design) (d *desig
 	for _, other := range earlier {
 		d.storedQuestions = append(d.storedQuestions, other.outcomeCall().Text)
 	}
-	require.NoError(t, folder.writeStudy(d, localData{dictionary: folder.dictionary, isGiven: true, tables: []*table.Table{rows}}))
+	require.NoError(t, folder.writeStudy(d, outcome.Data{Dictionary: folder.dictionary, IsGiven: true, Tables: []*table.Table{rows}}))
 
 	text, err := os.ReadFile(folder.studyFile())
 	require.NoError(t, err)
@@ -90,7 +91,7 @@ func TestADemoReadsAsNodesWouldWhereTheDictionaryComputesAnInput(t *testing.T) {
 		if d.resolved == nil {
 			t.Fatal(printed)
 		}
-		rehearsed := d.resolved.tables[0].Columns["a"][0]
+		rehearsed := d.resolved.Tables[0].Columns["a"][0]
 		real := d.foretell(t.Context()).forecast.Tables[0].Columns["a"][0]
 		if na.Bits(rehearsed) != na.Bits(real) || (real == 6) != isTolerant || strings.Contains(printed, "TRUE is left out") && isTolerant {
 			t.Errorf("with %q, a demo reads %v and a node %v:\n%s", computed, rehearsed, real, printed)

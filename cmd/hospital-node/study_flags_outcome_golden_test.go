@@ -12,6 +12,7 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
+	"consilium/internal/model/outcome"
 	"consilium/internal/test/golden"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -50,7 +51,7 @@ func combinations(lists ...[]string) (lines []string) {
 // callLegend has calls with their remarks, by a short hash.
 type callLegend map[string]string
 
-func (l callLegend) keyOf(c writtenCall) string {
+func (l callLegend) keyOf(c outcome.WrittenCall) string {
 	text := c.Text + strings.ReplaceAll(c.Remark, "\n", `\n`)
 	key := fmt.Sprintf("%x", sha256.Sum256([]byte(text)))[:6]
 	l[key] = text
@@ -68,7 +69,7 @@ func TestTheCallsOfOutcomeKeepTheirBytes(t *testing.T) {
 	export := strings.Replace(strings.ReplaceAll(scores(true), "\n", ",2020-05-05\n"), "2020-05-05", "day", 1)
 	rows, _, err := table.Read([]byte(export), &table.Mapping{}, folder.dictionary)
 	require.NoError(t, err)
-	data := localData{dictionary: folder.dictionary, tables: []*table.Table{rows}}
+	data := outcome.Data{Dictionary: folder.dictionary, Tables: []*table.Table{rows}}
 
 	var out strings.Builder
 	legend := callLegend{}
@@ -94,11 +95,11 @@ func TestTheCallsOfOutcomeKeepTheirBytes(t *testing.T) {
 			}
 
 			var others []string
-			for _, call := range d.resolved.otherCalls {
+			for _, call := range d.resolved.OtherCalls {
 				others = append(others, legend.keyOf(call))
 			}
 			slices.Sort(others)
-			accepted = append(accepted, fmt.Sprintln("   ", members.release, folder.generatedName, legend.keyOf(d.resolved.call), others))
+			accepted = append(accepted, fmt.Sprintln("   ", members.release, folder.generatedName, legend.keyOf(d.resolved.Call), others))
 		}
 		if accepted != nil {
 			fmt.Fprintf(&out, "%s\n%s", line, strings.Join(accepted, ""))

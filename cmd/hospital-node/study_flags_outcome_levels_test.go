@@ -14,7 +14,7 @@ import (
 )
 
 // biopsies returns a table in which a tenth of the patients have neither a receptor nor a grade. With a shift, these are different patients.
-func biopsies(untested string, shift int) localData {
+func biopsies(untested string, shift int) outcome.Data {
 	d := &table.Dictionary{Variables: []table.Variable{
 		{Name: "receptor", Levels: []string{"negative", "positive", untested}},
 		{Name: "grade", Levels: []string{"high", "low", "middle", untested}},
@@ -34,17 +34,22 @@ func biopsies(untested string, shift int) localData {
 			rows.Columns[name] = append(rows.Columns[name], float64(level))
 		}
 	}
-	return localData{dictionary: d, tables: []*table.Table{rows}}
+	return outcome.Data{Dictionary: d, Tables: []*table.Table{rows}}
 }
 
-func resolveAmong(t *testing.T, older olderMembers, flags string, data localData, stored ...string) *outcomeModel {
+func resolveAmong(t *testing.T, older olderMembers, flags string, data outcome.Data, stored ...string) *outcome.Model {
+	t.Helper()
+	return designAmong(t, older, flags, data, stored...).resolved
+}
+
+func designAmong(t *testing.T, older olderMembers, flags string, data outcome.Data, stored ...string) *design {
 	t.Helper()
 	d, _, err := parseDesign(t, proposeCommand, "--outcome y "+flags)
 	require.NoError(t, err)
 	d.older = older
 	d.storedQuestions = stored
 	require.NoError(t, d.resolveOutcome(data))
-	return d.resolved
+	return d
 }
 
 func TestOutcomeListsLevelsOnlyWhereTheyApply(t *testing.T) {
@@ -57,7 +62,7 @@ func TestOutcomeListsLevelsOnlyWhereTheyApply(t *testing.T) {
 
 	for name, c := range map[string]struct {
 		older                olderMembers
-		data                 localData
+		data                 outcome.Data
 		flags, inputs, lists string
 	}{
 		"a shared level":       {data: shared, inputs: ".", lists: ordered + merged},
@@ -66,14 +71,14 @@ func TestOutcomeListsLevelsOnlyWhereTheyApply(t *testing.T) {
 		"a member with 0.12.0": {data: shared, older: olderMembers{refinements: []string{"chur"}}, inputs: ". - receptor"},
 		"both kinds of quotes": {data: biopsies(`"didn't"`, 0), inputs: ". - receptor"},
 	} {
-		got := resolveAmong(t, c.older, c.flags, c.data).call.Text
+		got := resolveAmong(t, c.older, c.flags, c.data).Call.Text
 		if want := fmt.Sprintf(call, c.inputs, c.lists); got != want {
 			t.Errorf("%s: got\n%s, want\n%s", name, got, want)
 		}
 	}
 
 	for _, flags := range []string{"--privacy 3", "--privacy 3 --rounds 9", "--reveal answer"} {
-		if got := resolveAmong(t, olderMembers{}, flags, shared).call.Text; strings.Contains(got, "list(") {
+		if got := resolveAmong(t, olderMembers{}, flags, shared).Call.Text; strings.Contains(got, "list(") {
 			t.Errorf("%s cannot simplify, but stands for %s", flags, got)
 		}
 	}
@@ -81,14 +86,14 @@ func TestOutcomeListsLevelsOnlyWhereTheyApply(t *testing.T) {
 
 func TestARepeatedLineFindsItsCallWithOtherLists(t *testing.T) {
 	shared, changed := biopsies("not tested", 0), biopsies("not tested", 5)
-	of0120 := resolveAmong(t, olderMembers{refinements: []string{"chur"}}, "", shared).call
+	of0120 := resolveAmong(t, olderMembers{refinements: []string{"chur"}}, "", shared).Call
 	current := resolveAmong(t, olderMembers{}, "", shared)
 
-	if !slices.Contains(current.otherCalls, of0120) {
+	if !slices.Contains(current.OtherCalls, of0120) {
 		t.Errorf("%s is not among the equivalent calls", of0120.Text)
 	}
-	for _, stored := range []writtenCall{of0120, current.call} {
-		if again := resolveAmong(t, olderMembers{}, "", changed, stored.Text); !slices.Contains(again.otherCalls, stored) {
+	for _, stored := range []outcome.WrittenCall{of0120, current.Call} {
+		if again := resolveAmong(t, olderMembers{}, "", changed, stored.Text); !slices.Contains(again.OtherCalls, stored) {
 			t.Errorf("after a new export, %s is not among the equivalent calls", stored.Text)
 		}
 	}
@@ -103,17 +108,17 @@ func TestAListedInputToleratesUnknownTexts(t *testing.T) {
 
 func TestTheProposerReadsWhatAnEarlierCallGetsWrong(t *testing.T) {
 	const flaws = "a rare stage or band counts as the first level, and the model does without receptor"
-	earlier := resolveAmong(t, olderMembers{refinements: []string{"chur"}}, "", biopsies("not tested", 0))
-	current := resolveAmong(t, olderMembers{}, "", biopsies("not tested", 0))
+	earlier := designAmong(t, olderMembers{refinements: []string{"chur"}}, "", biopsies("not tested", 0))
+	current := designAmong(t, olderMembers{}, "", biopsies("not tested", 0))
 
-	for m, isFlawed := range map[*outcomeModel]bool{earlier: true, current: false} {
+	for d, isFlawed := range map[*design]bool{earlier: true, current: false} {
 		var out strings.Builder
-		m.design.explainOutcome(&cli.App{Stdout: &out, Stderr: &out})
-		stored, _ := nnetcall.Read(m.call.Text)
+		d.explainOutcome(&cli.App{Stdout: &out, Stderr: &out})
+		stored, _ := nnetcall.Read(d.resolved.Call.Text)
 
-		for _, text := range []string{strings.Join(strings.Fields(out.String()), " "), current.design.describeLack(stored)} {
+		for _, text := range []string{strings.Join(strings.Fields(out.String()), " "), current.describeLack(stored)} {
 			if strings.Contains(text, flaws) != isFlawed {
-				t.Errorf("%s: got %q, want its flaws named: %v", m.call.Text, text, isFlawed)
+				t.Errorf("%s: got %q, want its flaws named: %v", d.resolved.Call.Text, text, isFlawed)
 			}
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
+	"consilium/internal/model/outcome"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 )
@@ -153,7 +154,7 @@ func TestALineKeepsItsNameAndFindsItsEarlierCall(t *testing.T) {
 		d, _, err := parseDesign(t, proposeCommand, flags)
 		require.NoError(t, err)
 		d.older.options = older
-		require.NoError(t, folder.writeStudy(d, localData{dictionary: folder.dictionary, isGiven: isGiven}))
+		require.NoError(t, folder.writeStudy(d, outcome.Data{Dictionary: folder.dictionary, IsGiven: isGiven}))
 
 		written, err := os.ReadFile(folder.studyFile())
 		require.NoError(t, err)

@@ -13,32 +13,23 @@ import (
 
 // This file reads the tables that a command has at hand, and fits the questions' names to them.
 
-// localData is what a command knows about the patients before its study starts: all tables in a rehearsal, and at most its own hospital's
-// in a proposal.
-type localData struct {
-	dictionary *table.Dictionary
-	isGiven    bool // a person has chosen the dictionary, so all its variables are wanted
-	tables     []*table.Table
-	leftOut    []table.LeftOut // the columns that are no variables
-}
-
 // readTables reads the hospitals' tables for a rehearsal. Mistakes count only in the named variables, or in all if names is nil.
-func (d *design) readTables(ctx context.Context, names []string) (c *cohort.Cohort, data localData, err error) {
+func (d *design) readTables(ctx context.Context, names []string) (c *cohort.Cohort, data outcome.Data, err error) {
 	switch len(d.tables) {
 	case 0:
 		c, err = cohort.FromTask(ctx, d.keys.Task, d.data, d.hospitals, d.seed)
 	case 1:
-		c, data.leftOut, err = cohort.Read(ctx, d.keys.Dictionary, d.tables, d.hospitals, d.asked(names))
+		c, data.LeftOut, err = cohort.Read(ctx, d.keys.Dictionary, d.tables, d.hospitals, d.asked(names))
 	default: // the tables decide the number of hospitals
-		c, data.leftOut, err = cohort.Read(ctx, d.keys.Dictionary, d.tables, 0, d.asked(names))
+		c, data.LeftOut, err = cohort.Read(ctx, d.keys.Dictionary, d.tables, 0, d.asked(names))
 	}
 	if err != nil {
 		return nil, data, err
 	}
 
-	data.dictionary = c.Dictionary
-	data.isGiven = c.Drafted == ""
-	data.tables = c.Tables
+	data.Dictionary = c.Dictionary
+	data.IsGiven = c.Drafted == ""
+	data.Tables = c.Tables
 	return c, data, nil
 }
 
@@ -101,7 +92,7 @@ func (d *design) respellColumns(ctx context.Context) error {
 
 	c, data, err := d.readTables(ctx, slices.DeleteFunc(slices.Clone(names), isColumn))
 	if err == nil {
-		err = cohort.CheckTwins(c.Dictionary, data.leftOut, names)
+		err = cohort.CheckTwins(c.Dictionary, data.LeftOut, names)
 	}
 	if err != nil {
 		return err

@@ -13,6 +13,8 @@ import (
 )
 
 func TestTooManyInputsGetTheAdviceWithout(t *testing.T) {
+	const maxModelColumns = 200
+
 	random := rand.New(rand.NewPCG(1, 1))
 	text := "y"
 	for column := range maxModelColumns + 1 {

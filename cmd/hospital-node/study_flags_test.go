@@ -13,6 +13,7 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
+	"consilium/internal/model/outcome"
 	"consilium/internal/test/require"
 )
 
@@ -173,7 +174,7 @@ func TestEachStudyGetsANameOfItsOwn(t *testing.T) {
 	for _, flags := range []string{"", "--privacy 1", "--privacy 2", "--scheme masked", "--rounds 3", "--purpose p", "--dictionary d.toml"} {
 		d, _, err := parseDesign(t, proposeCommand, "--ask 'nnet(y ~ x)' "+flags)
 		require.NoError(t, err)
-		require.NoError(t, folder.writeStudy(d, localData{}))
+		require.NoError(t, folder.writeStudy(d, outcome.Data{}))
 
 		if other, taken := seen[folder.generatedName]; taken {
 			t.Errorf("%q and %q give the same name", flags, other)

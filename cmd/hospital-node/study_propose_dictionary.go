@@ -71,8 +71,8 @@ func (d *design) draftDictionary(ctx context.Context, own table.Mapping, keepsSp
 
 // read returns the proposer's own table under this dictionary, which is that of the folder. There is no table if own is nil or cannot be
 // read. The node reports that, and whatever a person has to decide.
-func (p proposedDictionary) read(ctx context.Context, f *studyFolder, own *table.Mapping) localData {
-	data := localData{dictionary: f.dictionary, isGiven: p.isGiven, leftOut: p.leftOut}
+func (p proposedDictionary) read(ctx context.Context, f *studyFolder, own *table.Mapping) outcome.Data {
+	data := outcome.Data{Dictionary: f.dictionary, IsGiven: p.isGiven, LeftOut: p.leftOut}
 	if own == nil {
 		return data
 	}
@@ -81,9 +81,9 @@ func (p proposedDictionary) read(ctx context.Context, f *studyFolder, own *table
 		return data
 	}
 
-	data.tables = []*table.Table{rows}
+	data.Tables = []*table.Table{rows}
 	if !p.isDrafted {
-		data.leftOut = cohort.UnusedColumns(report)
+		data.LeftOut = cohort.UnusedColumns(report)
 	}
 	return data
 }
@@ -142,7 +142,7 @@ func (p *flagProposal) addOwnColumns(ctx context.Context) (wider proposedDiction
 	// The dictionary's own spellings of a missing value stay as they are, so that its variables are read as before.
 	added := &table.Dictionary{Variables: all.Only(wider.added).Variables}
 	for i, v := range added.Variables {
-		added.Variables[i].Missing = slices.Concat(v.Missing, except(all.Missing, p.folder.dictionary.Missing))
+		added.Variables[i].Missing = slices.Concat(v.Missing, outcome.Except(all.Missing, p.folder.dictionary.Missing))
 	}
 	text, err := (&cohort.Cohort{Dictionary: added}).SourceDictionary()
 	wider.text = slices.Concat(wider.text, []byte("\n"), text)

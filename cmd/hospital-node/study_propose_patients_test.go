@@ -65,7 +65,7 @@ func TestTheCallThatARehearsalAdvisesWorks(t *testing.T) {
 	}
 	_, data, err := d.readTables(t.Context(), cohort.NamesIn(d.calls()))
 	require.NoError(t, err)
-	_, err = analysis.Ask(d.calls()[0], analysis.Context{Dictionary: data.dictionary})
+	_, err = analysis.Ask(d.calls()[0], analysis.Context{Dictionary: data.Dictionary})
 	require.NoError(t, err)
 }
 

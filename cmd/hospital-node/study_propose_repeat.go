@@ -11,6 +11,7 @@ import (
 	"consilium/cmd/hospital-node/internal/studycmd"
 	"consilium/internal/base/words"
 	"consilium/internal/model/nnetcall"
+	"consilium/internal/model/outcome"
 	"consilium/internal/node/catalogue"
 	"consilium/internal/node/newstudy"
 	"consilium/internal/node/snapshot"
@@ -122,7 +123,7 @@ func (d *design) describeLack(stored nnetcall.Call) string {
 		return "in which a value outside the dictionary costs its row"
 	}
 
-	if flaw := describeLevelFlaws(stored, d.outcomeCall().Text); flaw != "" {
+	if flaw := outcome.DescribeLevelFlaws(stored, d.outcomeCall().Text); flaw != "" {
 		return "in which " + flaw + ". Training again can reveal the patients who are then read differently"
 	}
 	return ""

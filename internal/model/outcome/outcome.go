@@ -1,4 +1,5 @@
-// Package outcome decides how a column of a table is predicted. [Write] chooses the method of --outcome, and writes its call.
+// Package outcome decides how a column of a table is predicted. [Resolve] chooses the inputs of --outcome for a dictionary and the tables
+// at hand, and [Write] chooses its method and writes its call.
 //
 // The rest tells the reader of a table what networks predict from it. A table often codes classes by numbers, and only the question shows
 // that such a column is an outcome. The package passes that on to drafts, and warns where a dictionary has decided otherwise. It also names

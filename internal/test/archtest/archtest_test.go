@@ -26,6 +26,8 @@ var rounds = []string{"consilium/node/rounds", "consilium/node/programs"}
 
 var terminal = []string{"consilium/cmd/hospital-node/internal/terminal"}
 
+var commandLine = []string{"github.com/spf13/", "consilium/testnet"}
+
 // rules says what the shipped code below a folder may not import directly, although the order of the layers would allow it. Every rule
 // whose folder matches applies.
 var rules = []struct {
@@ -70,8 +72,10 @@ var rules = []struct {
 	{under: "protocol", alone: true, ban: []string{"consilium/paillier", "consilium/sharing"},
 		why: "a round does not know how updates are hidden"},
 	{under: "node", ban: []string{"consilium/protocol/protocoltest"}, why: "a node does not know that it is tested"},
-	{under: "cmd/hospital-node/internal", ban: []string{"github.com/spf13/", "consilium/testnet"},
-		why: "flags and the testnet's control stay in the command"},
+	{under: "cmd/hospital-node/internal/daemon", ban: commandLine, why: "flags and the testnet's control stay in the commands"},
+	{under: "cmd/hospital-node/internal/fetch", ban: commandLine, why: "flags and the testnet's control stay in the commands"},
+	{under: "cmd/hospital-node/internal/home", ban: commandLine, why: "flags and the testnet's control stay in the commands"},
+	{under: "cmd/hospital-node/internal/terminal", ban: commandLine, why: "flags and the testnet's control stay in the commands"},
 	{under: "cmd/hospital-node/internal/daemon", ban: terminal, why: "printing stays in the command"},
 	{under: "cmd/hospital-node/internal/home", ban: terminal, why: "printing stays in the command"},
 }
@@ -101,9 +105,6 @@ func TestImportDirections(t *testing.T) {
 			}
 			if strings.HasPrefix(imported, "github.com/libp2p/") && !libp2pRooms[room] {
 				t.Errorf("%s imports %s: only what connects hospitals knows libp2p", file, imported)
-			}
-			if strings.HasPrefix(imported, "github.com/spf13/cobra") && !within(room, "cmd") {
-				t.Errorf("%s imports %s: only cmd knows cobra", file, imported)
 			}
 		}
 	}

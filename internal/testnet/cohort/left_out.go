@@ -7,6 +7,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/internal/model/heading"
+	"consilium/internal/model/outcome"
 	"consilium/internal/testnet/input"
 	"consilium/model/table"
 )
@@ -25,23 +26,9 @@ func UnusedColumns(reports ...*table.Report) (left []table.LeftOut) {
 	return left
 }
 
-// FindLeftOut returns the column that a person means by a name, or nil.
-func FindLeftOut(left []table.LeftOut, name string) *table.LeftOut {
-	at := slices.IndexFunc(left, func(l table.LeftOut) bool {
-		return strings.EqualFold(l.Column, name) || table.PlainName(l.Column, "_") == table.PlainName(name, "_")
-	})
-	if at < 0 {
-		at = slices.IndexFunc(left, func(l table.LeftOut) bool { return heading.VariableName(l.Column) == strings.ToLower(name) })
-	}
-	if at < 0 {
-		return nil
-	}
-	return &left[at]
-}
-
 // CheckUsable returns why a name is no variable, if it is that of a column which was left out.
 func CheckUsable(left []table.LeftOut, name string) error {
-	if l := FindLeftOut(left, name); l != nil {
+	if l := outcome.FindLeftOut(left, name); l != nil {
 		return fmt.Errorf("column %q cannot be used as a variable: %s", l.Column, l.Why)
 	}
 	return nil

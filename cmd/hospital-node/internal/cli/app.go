@@ -41,7 +41,7 @@ type App struct {
 	namesakes []catalogue.Namesake // of the studies that the command has found by name
 
 	screenOnce sync.Once
-	terminal   *terminal.Screen // see screen
+	terminal   *terminal.Screen // see Screen
 }
 
 // Group returns a command that only has others below it.
@@ -62,6 +62,7 @@ func (a *App) HelpOrFail(cmd *cobra.Command, args []string) error {
 	return cmd.Help()
 }
 
+// CommandNames returns the subcommands that help lists.
 func CommandNames(cmd *cobra.Command) []string {
 	var known []string
 	for _, c := range cmd.Commands() {
@@ -72,6 +73,7 @@ func CommandNames(cmd *cobra.Command) []string {
 	return known
 }
 
+// UnknownCommand returns the error for a name that is no subcommand of cmd, with the command that may be meant.
 func UnknownCommand(cmd *cobra.Command, name string) error {
 	if meant := commandsMeant[name]; meant != "" && !cmd.HasParent() {
 		return BadInput(fmt.Errorf("unknown command %q; did you mean `hospital-node %s`?", name, meant))

@@ -52,6 +52,7 @@ func FromEnvironment(flags *pflag.FlagSet, lookup func(string) (string, bool)) e
 	return errors.Join(errs...)
 }
 
+// OneFile accepts exactly one argument, which names a file.
 func OneFile(cmd *cobra.Command, args []string) error {
 	if len(args) != 1 {
 		return BadInput(fmt.Errorf("%s takes one file, got %d", cmd.CommandPath(), len(args)))

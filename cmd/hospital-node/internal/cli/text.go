@@ -14,6 +14,7 @@ import (
 	"consilium/internal/base/words"
 )
 
+// QuoteAll quotes each argument for a shell.
 func QuoteAll(args []string) (list []string) {
 	for _, w := range args {
 		list = append(list, words.Shell(w))
@@ -21,6 +22,7 @@ func QuoteAll(args []string) (list []string) {
 	return list
 }
 
+// HaveNot lists names as the subject of "has not" or "have not".
 func HaveNot(names []string) string {
 	return words.And(names) + " " + words.Plural(len(names), "has", "have") + " not"
 }
@@ -40,6 +42,7 @@ func PersonName() string {
 	return cmp.Or(name, "user "+strconv.Itoa(os.Getuid())) // as in a container
 }
 
+// SortedKeys returns the keys of a map in the order in which they are printed.
 func SortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
 // Aligned returns lines with their columns aligned.

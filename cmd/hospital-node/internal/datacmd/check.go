@@ -19,6 +19,7 @@ import (
 	"consilium/node/roster"
 )
 
+// CheckFlags are the flags of `data check`. Other commands use them to find a table's mapping.
 type CheckFlags struct {
 	Home       string
 	table      string

@@ -20,6 +20,7 @@ import (
 	"consilium/model"
 )
 
+// New returns the command `data`.
 func New(a *cli.App) *cobra.Command {
 	return a.Group("data", "Import and check a hospital's table, or "+
 		"download public data", newDataDescribe(a), newDataCheck(a), newDataAdd(a), newDataHeldOut(a), newDataRemove(a),

@@ -15,7 +15,7 @@ import (
 	"consilium/protocol"
 )
 
-// A member's new address normally spreads over the network (members_address.go). This file has the way by hand, for members that can no
+// A member's new address normally spreads over the network (address.go). This file has the way by hand, for members that can no
 // longer reach it: a signed line that `address` prints and `address --accept` reads.
 
 // printAnnouncement prints this hospital's new address as a command for the other members, says which of them must run it, and adds

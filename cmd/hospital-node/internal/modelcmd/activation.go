@@ -12,6 +12,7 @@ import (
 	"consilium/testnet/poster"
 )
 
+// New returns the command `model`.
 func New(a *cli.App) *cobra.Command {
 	return a.Group("model", "Export a fitted model, or approximate an activation function", newModelExport(a), newActivation(a))
 }

@@ -56,6 +56,7 @@ type predictReport struct {
 	Score *validation.Score `json:"score,omitempty"` // of a network, if the file has its outcome
 }
 
+// NewPredict returns the command `predict`.
 func NewPredict(a *cli.App) *cobra.Command {
 	f := &predictFlags{}
 	time := 0.

@@ -71,6 +71,7 @@ type setting struct {
 	Origin string `json:"origin"` // a flag, a variable of the environment, a file or the default
 }
 
+// NewDoctor returns the command `doctor`.
 func NewDoctor(a *cli.App) *cobra.Command {
 	f := &doctorFlags{}
 	cmd := &cobra.Command{

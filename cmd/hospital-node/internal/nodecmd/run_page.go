@@ -10,6 +10,7 @@ import (
 	"consilium/node/service"
 )
 
+// NewPage returns the command `page`.
 func NewPage(a *cli.App) *cobra.Command {
 	home := ""
 	link := page.Link{}

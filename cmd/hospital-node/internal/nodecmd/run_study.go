@@ -47,6 +47,7 @@ type runFlags struct {
 	control int
 }
 
+// NewRun returns the command `run`.
 func NewRun(a *cli.App) *cobra.Command {
 	f := &runFlags{}
 	cmd := &cobra.Command{

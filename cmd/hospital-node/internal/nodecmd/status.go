@@ -32,6 +32,7 @@ type statusReport struct {
 // nodeStartTimeout is how long status waits for a node that holds the home and has not written its first status, as after the founding.
 const nodeStartTimeout = 10 * time.Second
 
+// NewStatus returns the command `status`.
 func NewStatus(a *cli.App) *cobra.Command {
 	var home string
 	cmd := &cobra.Command{

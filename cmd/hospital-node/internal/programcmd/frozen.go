@@ -13,6 +13,7 @@ import (
 // FrozenFlag is --frozen, which says how hospitals get a model's frozen tensors.
 type FrozenFlag struct{ IsLocal bool }
 
+// FrozenUsage is the help of --frozen.
 const FrozenUsage = "frozen weights are sent with the study, or are local: each hospital's program loads them itself"
 
 func (f *FrozenFlag) Type() string { return "string" }

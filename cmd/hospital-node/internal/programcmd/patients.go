@@ -37,6 +37,7 @@ func searchPack(ctx context.Context, b *trainer.Bundle, dir string, files []stri
 	return found, append(warnings, found.Warnings()...), err
 }
 
+// PackedNames returns the names of the files that travel with a program.
 func PackedNames(b *trainer.Bundle) []string {
 	names := []string{}
 	for _, f := range b.Files {

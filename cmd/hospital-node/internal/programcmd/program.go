@@ -23,10 +23,12 @@ import (
 	"consilium/testnet"
 )
 
+// New returns the command `program`.
 func New(a *cli.App) *cobra.Command {
 	return a.Group("program", "Check, pack and serve training programs", newProgramCheck(a), newProgramServe())
 }
 
+// CheckFlags are the flags of `program check`. Rehearsals and proposals use them to try and pack a program.
 type CheckFlags struct {
 	table      string
 	dictionary string

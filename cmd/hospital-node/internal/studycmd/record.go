@@ -23,6 +23,7 @@ type recordFlags struct {
 	as      string
 }
 
+// NewRecord returns the command `record`.
 func NewRecord(a *cli.App) *cobra.Command {
 	return a.Group("record", "Show, verify and export the audit record", newRecordShow(a), newRecordVerify(a), newRecordExport(a))
 }

@@ -29,6 +29,7 @@ type evidenceReport struct {
 
 type evidenceFlags struct{ roster, file string }
 
+// NewEvidence returns the command `evidence`.
 func NewEvidence(a *cli.App) *cobra.Command {
 	return a.Group("evidence", "Inspect signed evidence of misbehaviour", newEvidenceVerify(a))
 }

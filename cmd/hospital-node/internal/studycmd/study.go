@@ -21,6 +21,7 @@ import (
 	"consilium/node/study"
 )
 
+// Flags are the flags of the subcommands of `study`, each of which defines those that it needs.
 type Flags struct {
 	Home    string
 	As      string

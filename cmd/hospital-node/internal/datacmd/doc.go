@@ -1,0 +1,2 @@
+// Package datacmd has the command `data`, which imports, describes, checks and removes a hospital's table.
+package datacmd

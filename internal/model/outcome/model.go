@@ -1,0 +1,129 @@
+package outcome
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"consilium/internal/base/words"
+	"consilium/model/analysis"
+	"consilium/model/formula"
+	"consilium/model/table"
+)
+
+// Data is what a command knows about the patients before its study starts: all tables in a rehearsal, and at most its own hospital's
+// in a proposal.
+type Data struct {
+	Dictionary *table.Dictionary
+	IsGiven    bool // a person has chosen the dictionary, so all its variables are wanted
+	Tables     []*table.Table
+	LeftOut    []table.LeftOut // the columns that are no variables
+}
+
+// Spec is what the command line and the members decide about a model.
+type Spec struct {
+	Request     Request  // for the latest release whose call all members can run
+	Typed       string   // --outcome, for errors
+	Without     []string // --without
+	Stored      []string // the questions of the home's studies
+	IsNamed     bool     // a person has named the study
+	WhyUnfilled string   // why the flags or the members keep the call from filling gaps, or ""
+}
+
+// Model is --outcome, resolved against a dictionary and the tables at hand.
+type Model struct {
+	Data
+	spec Spec
+
+	Outcome formula.Expr // the left side of the formula
+
+	dot      []string        // the variables for which a bare dot stands, in the order of the dictionary
+	without  []string        // those that --without names, sorted
+	unsuited []table.LeftOut // those that are left out by default
+
+	Determined     []string // those of unsuited that other inputs determine
+	IsEventGuessed bool     // only the alphabet has made a level the event
+
+	Call WrittenCall
+
+	// FirstCall is what release 0.10.0 made of the command. A generated name hashes that call for ever, so that a repeated command finds
+	// its draft and its study. OtherCalls has every other call that the command has stood for, or can stand for among other members.
+	FirstCall  string
+	OtherCalls []WrittenCall
+	LatestCall string // what the command stands for once all members have upgraded
+}
+
+// Resolve chooses a model's inputs, and writes its calls. Its errors are mistakes in the flags.
+func Resolve(data Data, spec Spec) (*Model, error) {
+	m := &Model{Data: data, spec: spec}
+	m.Outcome, _ = formula.Parse(spec.Request.Term) // reading the call reports a name that cannot be parsed
+
+	// Of two words, nodes take the second as the event. A question would refuse that guess, but this flag prints it instead.
+	for _, name := range m.Outcome.Names() {
+		if v := data.Dictionary.Find(name); v != nil && len(v.Levels) == 2 {
+			m.IsEventGuessed = m.IsEventGuessed || v.Guessed
+			v.Guessed = false
+		}
+	}
+
+	if err := m.readWithout(); err != nil {
+		return nil, err
+	}
+	if err := m.chooseInputs(); err != nil {
+		if e := m.Outcome; e.Kind == formula.Name && data.Dictionary.Find(e.Text) == nil && strings.ContainsAny(e.Text, "<>=") {
+			err = fmt.Errorf("%w\nA comparison needs backticks around a header with blanks, as in '`Length of stay` > 7'", err)
+		}
+		return nil, fmt.Errorf("--outcome %s: %w", words.Shell(spec.Typed), err)
+	}
+
+	m.writeCalls()
+	return m, nil
+}
+
+// request returns what the flags and the members decide about a release's call.
+func (m *Model) request(release Release) Request {
+	r := m.spec.Request
+	r.Release = release
+	return r
+}
+
+// Ask reads a call as the study would. Its error has no position, because nobody has typed the call.
+func (m *Model) Ask(call string) (*analysis.Question, error) {
+	q, err := analysis.Ask(call, analysis.Context{
+		Dictionary:   m.Dictionary,
+		Private:      m.spec.Request.IsPrivate,
+		Coefficients: m.spec.Request.IsOnShares,
+		Closed:       m.spec.Request.IsClosed,
+	})
+	if placed, ok := errors.AsType[*formula.Error](err); ok {
+		err = placed.Err
+	}
+	return q, err
+}
+
+// WithEvent returns the variable of a binary outcome, and the outcome that names one of its levels as the event. The variable is
+// nil for any other outcome, and if the person has named the event.
+func (m *Model) WithEvent(level int) (_ *table.Variable, term string) {
+	event := m.Outcome
+	before, after := "", ""
+	if event.Text == "Surv" && len(event.Args) == 2 {
+		before, after = "Surv("+event.Args[0].String()+", ", ")"
+		event = event.Args[1]
+	} else if event.Text == "factor" && len(event.Args) == 1 {
+		event = event.Args[0]
+	}
+
+	v := m.Dictionary.Find(event.Text)
+	if event.Kind != formula.Name || v == nil || len(v.Levels) != 2 {
+		return nil, ""
+	}
+
+	// A level that no formula can spell is named as the opposite of the other.
+	for _, comparison := range []string{" == " + words.Literal(v.Levels[level]), " != " + words.Literal(v.Levels[1-level])} {
+		if e, err := formula.Parse(event.String() + comparison); err == nil && slices.Contains(v.Levels, e.Args[1].Text) {
+			return v, before + event.String() + comparison + after
+		}
+	}
+	return nil, ""
+}
