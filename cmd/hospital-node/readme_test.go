@@ -14,11 +14,16 @@ import (
 
 // readmeSection returns the text of the README from a heading to the next.
 func readmeSection(t *testing.T, heading string) string {
-	text, err := os.ReadFile(filepath.Join("..", "..", "README.md"))
+	return sectionOf(t, "README.md", heading)
+}
+
+// sectionOf is readmeSection for any document of the project.
+func sectionOf(t *testing.T, file, heading string) string {
+	text, err := os.ReadFile(filepath.Join("..", "..", file))
 	require.NoError(t, err)
 	_, rest, found := strings.Cut(string(text), heading+"\n")
 	if !found {
-		t.Fatalf("the README has no heading %q", heading)
+		t.Fatalf("%s has no heading %q", file, heading)
 	}
 	section, _, _ := strings.Cut(rest, "\n## ")
 	return section
@@ -48,15 +53,25 @@ func TestTheReadmesFirstDemoPrintsWhatItShows(t *testing.T) {
 	w.expect(w.run(exitOK, commandsIn(section)[0]), shown, "Round 2: east dropped out", "Rounds 3 to 5: east was away", "all totals are exact")
 }
 
-// Every scheme sums exactly, so the fastest one gives the same table.
+// The README quotes two AUCs from the table in docs/outcome.md. Every scheme sums exactly, so the fastest one gives the same table.
 func TestTheReadmesComparisonIsThatOfItsDemo(t *testing.T) {
 	long.SkipUnlessSlow(t)
 	t.Parallel()
 
-	blocks := strings.Split(readmeSection(t, "## From a table to a federation"), "```")
-	line := strings.Replace(readmeCommand.FindStringSubmatch(blocks[1])[1], "paillier", "shamir", 1)
+	section := readmeSection(t, "## From a table to a federation")
+	line := readmeCommand.FindStringSubmatch(section)[1]
+	blocks := strings.Split(sectionOf(t, "docs/outcome.md", "## The result of a demo"), "```")
+	command, table := blocks[1], blocks[3]
+
 	w := newWorkspace(t, "dropouts")
-	w.expect(w.run(exitOK, line), blocks[3])
+	w.expect(command, line)
+	w.expect(w.run(exitOK, strings.Replace(line, "paillier", "shamir", 1)), table)
+
+	quoted := regexp.MustCompile(`AUC of (0\.\d+).* at most (0\.\d+)`).FindStringSubmatch(section)
+	if quoted == nil {
+		t.Fatal("the README does not compare the joint AUC with the best one of a single hospital")
+	}
+	w.expect(table, quoted[1:]...)
 }
 
 // The commands run as they stand, except for the founder's address and a short key. Each line of Chur is typed at the others, too.
@@ -75,7 +90,8 @@ func TestTheReadmeLeadsFromATableToAFederation(t *testing.T) {
 	}
 
 	var name string
-	for _, line := range commandsIn(readmeSection(t, "## From a table to a federation")) {
+	sections := readmeSection(t, "## From a table to a federation") + readmeSection(t, "## Differential privacy")
+	for _, line := range commandsIn(sections) {
 		switch regexp.MustCompile(`^(study )?\w+`).FindString(line) {
 		case "testnet":
 			up := w.startTestnet(strings.TrimPrefix(line, "testnet up "))
