@@ -12,10 +12,10 @@ import (
 
 var (
 	quoted    = regexp.MustCompile("`([^`]+)`")
-	station   = regexp.MustCompile("(?m)^\\| `([a-z_/]+\\.go)` \\| ([^|]+) \\|")
+	station   = regexp.MustCompile("(?m)^\\| `([a-z_/-]+\\.go)` \\| ([^|]+) \\|")
 	codeName  = regexp.MustCompile(`^(?:\w+\.)?(\w*[A-Z]\w*)$`) // exported, or of several words
 	declared  = regexp.MustCompile(`(?m)^(?:func (?:\([^)]*\) )?|type |var |const |\t)(\w+)`)
-	inFile    = regexp.MustCompile("`(\\w+)` (?:in |\\()`([a-z_/]+/[a-z_]+\\.go)`")
+	inFile    = regexp.MustCompile("`(\\w+)` (?:in |\\()`([a-z_/-]+/[a-z_]+\\.go)`")
 	codeOfOld = filepath.Join(root, "testnet", "released") // programs of users
 )
 
