@@ -27,7 +27,7 @@ var (
 // Start returns a state in which nothing is known.
 func (w PrivateNetwork) Start() ([]byte, error) { return analysis.Known{}.MarshalBinary() }
 
-// Next returns the sum that the training needs. Any hospital may be missing from it, except from the count of revision = 2.
+// Next returns the sum that the training needs. Any hospital may be missing from it, except from the count of revision 2 or 3.
 func (w PrivateNetwork) Next(state []byte) (Step, bool, error) {
 	var known analysis.Known
 	if err := known.UnmarshalBinary(state); err != nil {

@@ -1,7 +1,6 @@
 package study
 
 import (
-	"reflect"
 	"slices"
 
 	"consilium/model/analysis"
@@ -133,40 +132,4 @@ func (s *Study) populationNames(d *table.Dictionary) []string {
 		}
 	}
 	return nil
-}
-
-// Repeats returns what a study asks that an earlier one asked too: the same questions about the same population with the same
-// definitions, or the model of the same task.
-func (s *Study) Repeats(earlier *Study) (same []string) {
-	if s.task != nil && reflect.DeepEqual(s.task, earlier.task) {
-		return []string{"a model of " + s.task.Name}
-	}
-	if !s.Asks() || !earlier.Asks() {
-		return nil
-	}
-
-	for _, q := range s.Questions() {
-		if slices.ContainsFunc(earlier.Questions(), func(other *analysis.Question) bool {
-			return other.Text == q.Text && slices.Equal(s.definitionsOf(q), earlier.definitionsOf(other))
-		}) {
-			same = append(same, q.Text)
-		}
-	}
-	return same
-}
-
-// definitionsOf lists the population's condition and the definitions on which a question depends.
-func (s *Study) definitionsOf(q *analysis.Question) (lines []string) {
-	d := s.Variables()
-	for _, p := range d.Populations {
-		if p.Name == s.Population {
-			lines = append(lines, p.Condition.String())
-		}
-	}
-	for _, v := range d.Only(append(slices.Clone(q.Variables()), s.populationNames(d)...)).Variables {
-		// A label is only wording, and must not make two definitions differ.
-		v.Label = ""
-		lines = append(lines, definition(&v))
-	}
-	return lines
 }
