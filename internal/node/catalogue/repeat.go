@@ -68,3 +68,6 @@ func (e *Entry) completions(written []byte, unreadable newstudy.Keys) (texts [][
 	}
 	return texts
 }
+
+// SpendsAgain ends the lines of an approval text on the studies that a private one repeats. The proposer's command warns if it finds it.
+const SpendsAgain = "Asking again draws new noise, and uses the budget again."

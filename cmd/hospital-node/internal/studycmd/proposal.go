@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/internal/node/catalogue"
 	"consilium/node/proposal"
 	"consilium/node/service"
 )
@@ -54,6 +55,10 @@ func ReportProposal(a *cli.App, shown *service.Shown) *Report {
 		a.Printf("%s%s", cmp.Or(shown.Text, r.Name+": "+r.Now+"\n"), howToApprove(&shown.Listed))
 	}
 	if !shown.Known {
+		if slices.Contains(shown.Repeats, catalogue.SpendsAgain) {
+			a.Warnf("Another study asks the same, and this one would spend the privacy budget again. If you do not mean that, stop this "+
+				"study before the others approve: `hospital-node study stop %.12s`.", shown.Hash)
+		}
 		return r
 	}
 
