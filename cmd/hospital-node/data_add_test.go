@@ -183,3 +183,40 @@ func TestARefreshReadsTheMappingAsItNowStands(t *testing.T) {
 		})
 	}
 }
+
+func TestPredictReadsByTheMappingOfTheLastImport(t *testing.T) {
+	const model = `{"question": "lm(y ~ weight)", "scale": "value", "outcome": {"variable": "y"},
+		"coefficients": [{"name": "weight", "factors": [{"variable": "weight"}], "estimate": 1}],
+		"dictionary": {"variables": [{"name": "weight", "range": [0, 500]}]}}`
+	const mapping = "file = 'export.csv'\npatient = 'id'\n[column]\nweight = 'weight * pounds'\ny = 'Result'\n"
+
+	for _, c := range []struct {
+		name, own, patients string
+		code                int
+		want                []string
+	}{
+		{"all columns", "", "id,weight,pounds,Result\n1,160,0.5,3", exitOK, []string{",80\n", "by the mapping ", "named.toml"}},
+		{"only the inputs", "", "weight,pounds\n160,0.5", exitOK, []string{",80\n", "named.toml"}},
+		{"a conversion would be lost", "", "id,weight\n1,160", exitInput, []string{`lacks the column "pounds"`, "standard input"}},
+		{"the home's own", "row = 'all'", "id,weight\n1,160", exitOK, []string{",160\n", "no longer applies", "read by the home's table.toml"}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			w := newTableHome(t)
+			w.write("model.json", model)
+			w.write("named.toml", mapping)
+			w.write("export.csv", "id,weight,pounds,Result\n1,150,0.5,2\n2,170,0.5,4\n")
+			w.addData("named.toml")
+			if c.own != "" {
+				w.write(table.MappingFile, c.own)
+			}
+			w.write("new.csv", c.patients+"\n")
+
+			var out strings.Builder
+			args := []string{"predict", filepath.Join(w.dir, "new.csv"), "--home", w.dir, "--model", filepath.Join(w.dir, "model.json")}
+			if code := execute(t.Context(), args, &out, &out); code != c.code {
+				t.Errorf("exit code %d, want %d", code, c.code)
+			}
+			w.expect(out.String(), c.want...)
+		})
+	}
+}

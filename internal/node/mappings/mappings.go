@@ -1,4 +1,5 @@
-// Package mappings decides by which table.toml a hospital's export is read, for imports and checks alike. The first of these applies:
+// Package mappings decides by which table.toml a hospital's export is read, for imports, checks and predictions alike. The first
+// of these applies:
 //
 //  1. the mapping that the command names;
 //  2. the home's own table.toml, while it exists;
@@ -49,7 +50,7 @@ type Choice struct {
 func NameOf(home, path string) string {
 	own, errOwn := os.Stat(filepath.Join(home, Own))
 	named, errNamed := os.Stat(path)
-	if errOwn == nil && errNamed == nil && os.SameFile(own, named) {
+	if home != "" && errOwn == nil && errNamed == nil && os.SameFile(own, named) {
 		return Own
 	}
 
@@ -59,15 +60,23 @@ func NameOf(home, path string) string {
 	return path
 }
 
-// String returns a sentence that names the mapping.
+// String is [Choice.Describe] for an import.
 func (c Choice) String() string {
+	if c.Reused && !c.Changed {
+		return c.Describe() + " `data add --plain` uses none."
+	}
+	return c.Describe()
+}
+
+// Describe returns a sentence that names the mapping.
+func (c Choice) Describe() string {
 	switch {
 	case c.Changed:
 		return fmt.Sprintf("The columns are read by %s, which has changed since the last import.", describe(c.Name))
 	case c.Reused && !c.IsCopy:
-		return fmt.Sprintf("The columns are read as in the last import, by %s. `data add --plain` uses none.", describe(c.Name))
+		return fmt.Sprintf("The columns are read as in the last import, by %s.", describe(c.Name))
 	case c.Reused:
-		return fmt.Sprintf("The columns are read as in the last import, by its copy of %s. `data add --plain` uses none.", describe(c.Name))
+		return fmt.Sprintf("The columns are read as in the last import, by its copy of %s.", describe(c.Name))
 	case c.Name != "":
 		return fmt.Sprintf("The columns are read by %s.", describe(c.Name))
 	}
@@ -84,28 +93,57 @@ func describe(name string) string {
 	return "the mapping " + name
 }
 
-// Last is the snapshot that an import replaces.
+// Last is a home's current snapshot, which an import replaces.
 type Last struct {
 	Home    string
-	Mapping *table.Mapping // it names the snapshot's rows, and its Folder has the copy of table.toml
+	Mapping *table.Mapping // it names the snapshot's rows, and its Folder has the copy of table.toml; nil without a snapshot
 	Name    string         // see Choice
 }
 
-// Inherit applies the rules 3 and 4 to an export, which plain names and whose content is rows. It fails if the last mapping's file is
-// unreadable or invalid. It also fails if that mapping no longer fits, and a remaining column would silently change its meaning without it.
-func (l Last) Inherit(plain *table.Mapping, rows []byte) (Choice, error) {
-	none := Choice{Mapping: plain}
+// Export is a file for which a mapping is chosen.
+type Export struct {
+	Found Choice // by the rules 1 and 2. If neither applies, its Name is empty, and its Mapping only names the file.
+	Rows  []byte
+
+	// Needed is nil for an import. For new patients it has a model's variables, since they need no other columns.
+	Needed []string
+}
+
+// Choose returns the mapping of an export. It fails if the rule 3 applies, but the last mapping's file is unreadable or invalid. It also
+// fails if that mapping no longer fits, and a remaining column would silently change its meaning without it.
+func (l Last) Choose(e Export) (Choice, error) {
+	c := e.Found
+	switch {
+	case l.Mapping == nil:
+	case c.Name == "":
+		return l.inherit(e)
+	case c.Name == Own && l.Name != "" && l.Name != Own && !bytes.Equal(l.readCopy().Text, c.Text):
+		c.Warning = describe(l.Name) + " of the last import no longer applies, because the home's table.toml comes first"
+	}
+	return c, nil
+}
+
+// inherit applies the rules 3 and 4.
+func (l Last) inherit(e Export) (Choice, error) {
+	none := e.Found
+	plain := none.Mapping
 	if plain.IsListing() {
 		return none, nil
 	}
-	importPlain := fmt.Sprintf("import the values as they are:\n  hospital-node data add %s --plain --home %s", words.Shell(plain.Path()),
+
+	command := "data add"
+	readPlain := fmt.Sprintf("import the values as they are:\n  hospital-node data add %s --plain --home %s", words.Shell(plain.Path()),
 		words.Shell(l.Home))
+	if e.Needed != nil {
+		command = "predict"
+		readPlain = "score the values as they are, by naming - as the file and giving it on standard input"
+	}
 
 	c, err := l.reread()
 	switch {
 	case err != nil:
 		return none, fmt.Errorf("%s of the last import cannot be used: %w\nCorrect it, name another one, or %s", describe(l.Name), err,
-			importPlain)
+			readPlain)
 	case c.Mapping == nil:
 		return none, nil
 	case l.Name == Own:
@@ -120,18 +158,36 @@ func (l Last) Inherit(plain *table.Mapping, rows []byte) (Choice, error) {
 
 	stored, _ := os.ReadFile(l.Mapping.Path()) // a damaged snapshot must not keep its replacement out
 	before := linesOf(stored, *l.Mapping).Names
-	now := linesOf(rows, *m).Names
-	misfit := describeMisfit(m, before, now)
+	now := linesOf(e.Rows, *m).Names
+	used := onlyFor(m, e.Needed)
+	misfit := describeMisfit(used, before, now)
 	if misfit == "" || c.Changed && isRewrittenFor(now, m, l.Mapping) {
 		return c, nil
 	}
 
 	none.Warning = fmt.Sprintf("%s of the last import no longer applies, because %s %s", describe(l.Name), plain.Source(), misfit)
-	if changed := changedColumns(m, before, linesOf(rows, *plain)); changed != nil {
-		return none, fmt.Errorf("%s. Without it, %s would no longer be converted or recoded. Name a corrected mapping to `data add` (the "+
-			"last one is in %s), or %s", none.Warning, quoteAll(changed), l.copyPath(), importPlain)
+	if changed := changedColumns(used, before, linesOf(e.Rows, *plain)); changed != nil {
+		return none, fmt.Errorf("%s. Without it, %s would no longer be converted or recoded. Name a corrected mapping to `%s` (the "+
+			"last one is in %s), or %s", none.Warning, quoteAll(changed), command, l.copyPath(), readPlain)
 	}
 	return none, nil
+}
+
+// onlyFor returns the part of a mapping that new patients need for some variables. If those are nil, that is the whole mapping.
+func onlyFor(m *table.Mapping, variables []string) *table.Mapping {
+	if variables == nil {
+		return m
+	}
+
+	part := *m
+	part.Column = maps.Clone(m.Column)
+	part.Recode = maps.Clone(m.Recode)
+	maps.DeleteFunc(part.Column, func(name, _ string) bool { return !slices.Contains(variables, name) })
+	maps.DeleteFunc(part.Recode, func(name string, _ map[string]any) bool { return !slices.Contains(variables, name) })
+	if m.Row != "merge" { // each row is scored by itself
+		part.Patient = ""
+	}
+	return &part
 }
 
 func (l Last) copyPath() string { return filepath.Join(l.Mapping.Folder, table.MappingFile) }

@@ -89,23 +89,14 @@ func Check(ctx context.Context, t tables.Table, d *table.Dictionary) (*table.Rep
 	return report, err
 }
 
-// Inherit returns the mapping that an import of a file would inherit from the current snapshot. plain names the file.
-func Inherit(ctx context.Context, home string, plain *table.Mapping) (mappings.Choice, error) {
-	none := mappings.Choice{Mapping: plain}
+// Last returns the current snapshot, which decides by what mapping a further export is read.
+func Last(home string) mappings.Last {
 	last, found := Current(home)
-	if info, err := os.Stat(plain.Path()); !found || err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
-		return none, nil
+	if home == "" || !found {
+		return mappings.Last{}
 	}
-	m, err := last.Mapping()
-	if err != nil { // an import would replace the damaged snapshot
-		return none, nil
-	}
-
-	rows, err := plain.Load(ctx)
-	if err != nil {
-		return none, err
-	}
-	return mappings.Last{Home: home, Mapping: m, Name: last.Cut.Mapping}.Inherit(plain, rows)
+	m, _ := last.Mapping() // nil if it is damaged, and then an import would replace it
+	return mappings.Last{Home: home, Mapping: m, Name: last.Cut.Mapping}
 }
 
 // HasChanged reports whether a snapshot has other rows than the earlier one with a hash. Another mapping alone is no change.

@@ -6,12 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
 
 	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/internal/base/account"
 	"consilium/internal/base/words"
+	"consilium/internal/node/mappings"
 	"consilium/internal/node/snapshot"
 	"consilium/model/table"
 	"consilium/node"
@@ -172,14 +175,42 @@ func FindMapping(f *CheckFlags) (*table.Mapping, error) {
 	return m, err
 }
 
-// chooseMapping is findMapping, but a home without a table.toml inherits the mapping of its last import, as in `data add`.
-func chooseMapping(ctx context.Context, a *cli.App, f *CheckFlags) (*table.Mapping, error) {
-	m, err := FindMapping(f)
-	if err != nil || f.Home == "" || f.table != "" || cli.Exists(filepath.Join(f.Home, table.MappingFile)) {
-		return m, err
+// FindChoice is [FindMapping] with the mapping's name and text. [mappings.Last.Choose] has to complete it.
+func FindChoice(f *CheckFlags) (c mappings.Choice, err error) {
+	if c.Mapping, err = FindMapping(f); err != nil {
+		return c, err
 	}
 
-	choice, err := snapshot.Inherit(ctx, f.Home, m)
+	path := cmp.Or(f.table, filepath.Join(f.Home, table.MappingFile))
+	if f.table == "" && !cli.Exists(path) {
+		return c, nil
+	}
+	c.Name = mappings.NameOf(f.Home, path)
+	if c.Name == mappings.Own {
+		c.Text, err = account.ReadFile(path)
+	}
+	return c, err
+}
+
+// chooseMapping returns the mapping by which `data add` would read the table, and says so if that is not evident.
+func chooseMapping(ctx context.Context, a *cli.App, f *CheckFlags) (*table.Mapping, error) {
+	found, err := FindChoice(f)
+	if err != nil {
+		return nil, err
+	}
+
+	last := snapshot.Last(f.Home)
+	export := mappings.Export{Found: found}
+	if found.Name == "" && last.Mapping != nil {
+		if info, err := os.Stat(found.Mapping.Path()); err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
+			return found.Mapping, nil
+		}
+		if export.Rows, err = found.Mapping.Load(ctx); err != nil {
+			return nil, err
+		}
+	}
+
+	choice, err := last.Choose(export)
 	if err == nil && (choice.Reused || choice.Warning != "") {
 		printMapping(a, choice)
 	}

@@ -4,16 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"consilium/cmd/hospital-node/internal/cli"
-	"consilium/cmd/hospital-node/internal/datacmd"
 	"consilium/internal/model/localfit"
 	"consilium/internal/model/na"
 	"consilium/internal/model/outofrange"
@@ -31,6 +27,8 @@ type predictFlags struct {
 	program  string   // the command that trained the model in a demo
 	time     *float64 // nil: the hazard ratio, and not a risk
 	clip     bool
+
+	mappingWarning string // that the mapping of the last import does not apply
 }
 
 // predictReport is the result of predict.
@@ -65,7 +63,7 @@ func NewPredict(a *cli.App) *cobra.Command {
 		Short: "Apply a fitted model to new patients",
 		Long: "Writes the rows of FILE with a further column, prediction: a probability, an expected value, a\n" +
 			"hazard ratio against the average patient, or a class with the probability of each. The file is read\n" +
-			"as the home's table.toml describes, and needs only the model's variables. A row with a value out\n" +
+			"by the home's mapping, as in `data add`, and needs only the model's variables. A row with a value out\n" +
 			"of range, an unknown level or a text such as >10 gets no prediction, and is counted. The same holds\n" +
 			"for a missing value, unless the model was trained to accept those. A model of --outcome replaces\n" +
 			"such values instead, and marks their rows in a column replaced. Nothing leaves this machine.\n" +
@@ -106,6 +104,9 @@ func NewPredict(a *cli.App) *cobra.Command {
 
 func runPredict(ctx context.Context, a *cli.App, f *predictFlags) (*predictReport, error) {
 	r, rows, err := predict(ctx, a, f)
+	if err == nil && f.mappingWarning != "" {
+		r.Warnings = append(r.Warnings, f.mappingWarning)
+	}
 	if err == nil && f.out != "" {
 		r.File = f.out
 		err = cli.WriteOutput(f.out, rows, 0o600)
@@ -132,7 +133,7 @@ func predict(ctx context.Context, a *cli.App, f *predictFlags) (*predictReport, 
 	if err != nil {
 		return nil, nil, cli.BadInput(err)
 	}
-	mapping, data, err := f.load(ctx, a.Stdin)
+	mapping, data, err := f.load(ctx, a, m.Dictionary, neededVariables(m))
 	if err != nil {
 		return nil, nil, cli.BadInput(err)
 	}
@@ -306,38 +307,6 @@ func (r *predictReport) warnOfInvalidValues(a *cli.App, patients *newPatients, p
 			r.Warnings = append(r.Warnings, warning)
 		}
 	}
-}
-
-// load reads the file of the new patients. On standard input the columns have the dictionary's names, whatever the home's own
-// table calls them.
-func (f *predictFlags) load(ctx context.Context, in io.Reader) (*table.Mapping, []byte, error) {
-	if f.patients == cli.StdinName {
-		data, err := table.LoadFrom(in)
-		if err != nil {
-			return nil, nil, fmt.Errorf("standard input: %w", err)
-		}
-		// A client often asks about a patient with average values, who must not be taken for a row of means.
-		return &table.Mapping{File: "standard input", Lenient: true, Totals: "keep"}, data, nil
-	}
-	m, err := f.mapping()
-	if err != nil {
-		return nil, nil, err
-	}
-	data, err := m.Load(ctx)
-	return m, data, err
-}
-
-// mapping returns how to read the new patients: as the home's table is read.
-func (f *predictFlags) mapping() (m *table.Mapping, err error) {
-	if strings.EqualFold(filepath.Ext(f.patients), ".toml") {
-		m, err = table.ReadMapping(f.patients)
-	} else {
-		m, err = datacmd.FindMapping(&datacmd.CheckFlags{Home: f.home, Data: f.patients})
-	}
-	if err == nil {
-		m.Lenient = true
-	}
-	return m, err
 }
 
 // printSummary prints how the patients were read, and how many have no prediction. It shows no patient's value. whoBelongs says that

@@ -120,7 +120,7 @@ func predictByProgram(ctx context.Context, a *cli.App, f *predictFlags, folder s
 		return nil, nil, cli.BadInput(errors.New("the program of this study does not read a table, so it cannot predict from one"))
 	}
 
-	mapping, data, err := f.load(ctx, a.Stdin)
+	mapping, data, err := f.load(ctx, a, m.Dictionary, programInputs(m))
 	if err != nil {
 		return nil, nil, cli.BadInput(err)
 	}

@@ -1,0 +1,82 @@
+package modelcmd
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/cmd/hospital-node/internal/datacmd"
+	"consilium/internal/node/mappings"
+	"consilium/internal/node/snapshot"
+	"consilium/model/table"
+)
+
+// load reads the file of the new patients for a model with some inputs, and names the mapping that applies to it.
+func (f *predictFlags) load(ctx context.Context, a *cli.App, d *table.Dictionary, inputs []string) (*table.Mapping, []byte, error) {
+	last := snapshot.Last(f.home)
+	if f.patients == cli.StdinName {
+		return loadFromStdin(a, last)
+	}
+
+	found, err := f.findMapping()
+	if err != nil {
+		return nil, nil, err
+	}
+	found.Mapping.Lenient = true
+	data, err := found.Mapping.Load(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	choice, err := last.Choose(mappings.Export{Found: found, Rows: data, Needed: namesRead(d, inputs)})
+	if err != nil {
+		return nil, nil, err
+	}
+	if choice.Warning != "" {
+		f.mappingWarning = "Check the units and codes: " + choice.Warning + "."
+		a.Warnf("%s", f.mappingWarning)
+	}
+	if choice.Text != nil || choice.Name != "" {
+		a.Progressf("%s", choice.Describe())
+	}
+
+	choice.Mapping.Lenient = true
+	return choice.Mapping, data, nil
+}
+
+// findMapping returns the mapping that is named in place of a file, or else the home's own.
+func (f *predictFlags) findMapping() (mappings.Choice, error) {
+	if !strings.EqualFold(filepath.Ext(f.patients), ".toml") {
+		return datacmd.FindChoice(&datacmd.CheckFlags{Home: f.home, Data: f.patients})
+	}
+	m, err := table.ReadMapping(f.patients)
+	return mappings.Choice{Mapping: m, Name: mappings.NameOf("", f.patients)}, err
+}
+
+// loadFromStdin reads patients whose columns have the dictionary's names and units, whatever the home's own table has.
+func loadFromStdin(a *cli.App, last mappings.Last) (*table.Mapping, []byte, error) {
+	data, err := table.LoadFrom(a.Stdin)
+	if err != nil {
+		return nil, nil, fmt.Errorf("standard input: %w", err)
+	}
+	if own := last.Mapping; own != nil && len(own.Column)+len(own.Recode) > 0 {
+		a.Progressf("Standard input is read without the home's mapping, so it needs the dictionary's names, units and levels.")
+	}
+
+	// A client often asks about a patient with average values, who must not be taken for a row of means.
+	return &table.Mapping{File: "standard input", Lenient: true, Totals: "keep"}, data, nil
+}
+
+// namesRead returns the names that a mapping may define for some inputs: those of their variables, and those in the variables' expressions.
+func namesRead(d *table.Dictionary, inputs []string) []string {
+	names := []string{}
+	for _, v := range d.Only(inputs).Variables {
+		names = append(names, v.Name)
+		if v.Value != nil {
+			names = append(names, v.Value.Names()...)
+		}
+	}
+	return names
+}
