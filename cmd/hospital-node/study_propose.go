@@ -67,7 +67,8 @@ func newStudyPropose(a *cli.App) *cobra.Command {
 				return proposeStudy(cmd.Context(), a, f, d.studyFile)
 			}
 			d.keys.Reveals = slices.Compact(slices.Sorted(slices.Values(f.Reveals))) // their order must not change the study
-			return (&flagProposal{app: a, design: d, Flags: f}).propose(cmd.Context())
+			r, err := (&flagProposal{app: a, design: d, Flags: f}).propose(cmd.Context())
+			return r, blameOwnEncoding(cmd.Context(), f.Home, err)
 		}),
 	}
 

@@ -50,7 +50,8 @@ func newSim(a *cli.App) *cobra.Command {
 		RunE: a.Reports(func(cmd *cobra.Command, args []string) (any, error) {
 			switch {
 			case d.given("away") || d.scriptsTraining(args):
-				return simulateStudy(a, cmd, d, args)
+				r, err := simulateStudy(a, cmd, d, args)
+				return r, d.blameEncoding(cmd.Context(), err)
 			case len(args) > 0:
 				return simulateManifest(a, cmd, d, args)
 			}

@@ -63,13 +63,13 @@ func (s *sheet) decode(data []byte, m *Mapping, d *Dictionary) (err error) {
 	return err
 }
 
-// encodingDoubt returns a clause for a message about a column that is not found, if a guessed encoding may have garbled its header.
+// encodingDoubt returns the end of a message about a column that is not found, if a guessed encoding may have garbled its header.
 // Otherwise it returns "".
 func (s *sheet) encodingDoubt() string {
-	if !s.isGuessed {
-		return ""
+	if doubt := heading.EncodingDoubt(s.encoding, s.names); s.isGuessed && doubt != "" {
+		return "; " + doubt
 	}
-	return heading.EncodingDoubt(s.encoding, s.names)
+	return ""
 }
 
 // trimEOFMark drops the mark that ends a text in DOS.
