@@ -13,7 +13,8 @@ type olderMembers struct {
 	imputation  []string // missing = "mean"
 	options     []string // missing = "typical", simplify and optimiser = "lbfgs"
 	tolerance   []string // the options of 0.12.0
-	refinements []string // the options that only the current call has
+	refinements []string // the options of 0.13.0
+	heapBound   []string // revision = 3
 
 	// barred members have missed an earlier first sum, so the count of the current private call would wait for them in vain.
 	barred []string
@@ -28,6 +29,8 @@ func (o olderMembers) release() outcome.Release {
 		return outcome.Release0110
 	case len(o.refinements) > 0, len(o.barred) > 0:
 		return outcome.Release0120
+	case len(o.heapBound) > 0:
+		return outcome.Release0130
 	}
 	return outcome.Current
 }

@@ -32,7 +32,8 @@ var memberships = []struct {
 	{"0.10", olderMembers{options: []string{"chur"}, tolerance: []string{"chur"}}},
 	{"0.11", olderMembers{tolerance: []string{"chur"}}},
 	{"0.12", olderMembers{refinements: []string{"chur"}}},
-	{"0.13", olderMembers{}},
+	{"0.13", olderMembers{heapBound: []string{"chur"}}},
+	{"0.14", olderMembers{}},
 }
 
 // combinations returns every command line with one choice from each list.
@@ -178,7 +179,7 @@ func TestEverySpellingOfAnOutcomeKeepsItsCall(t *testing.T) {
 			for i, prepare := range []func(string) (*design, string, error){demo, propose, up} {
 				if d, name, err := prepare(line); err == nil {
 					model, _, _ := strings.Cut(d.outcomeCall().Text, ", missing") // the other test has the options
-					model = strings.Replace(model, ", revision = 2", "", 1)
+					model = strings.Replace(model, ", revision = 3", "", 1)
 					fmt.Fprintln(&out, "   ", []string{"demo", "propose", "up"}[i], name, model)
 				}
 			}

@@ -26,6 +26,7 @@ func TestAPrivateOutcomeSaysWhyItIsNotTheRegression(t *testing.T) {
 		{flags: "--rate 0.1 --decay 2", want: "Because of --rate and --decay, "},
 		{flags: "--model mlp", want: "^With a few thousand patients, .* rarely beats the regression"},
 		{older: olderMembers{tolerance: chur, refinements: chur}, want: "upgrade at chur, .* DP-SGD"},
+		{older: olderMembers{heapBound: chur}, want: "upgrade at chur, .* 0.13.0, .* most patients share"},
 		{older: olderMembers{refinements: chur}, want: "upgrade at chur, .* 0.12.0, .* understate the AUC"},
 		{older: olderMembers{barred: chur}, want: "without chur, .* 0.12.0"},
 	} {
@@ -127,7 +128,7 @@ func TestABarredHospitalSelectsTheEarlierPrivateCallAndNoLinePaysTwice(t *testin
 
 	barred := count.Missing[0].Name
 	f.expect(f.run(exitOK, "study propose --home bern "+line+"1"), "adaptive = TRUE)", "An earlier count went on without "+barred)
-	f.expect(f.run(exitOK, "study propose --home bern "+line+"1 --reveals "+barred), "revision = 2)")
+	f.expect(f.run(exitOK, "study propose --home bern "+line+"1 --reveals "+barred), "revision = 3)")
 	f.repeats = map[string]string{line + "3": revised, line + "1": f.propose(line + "1")}
 	f.checkRepeats()
 

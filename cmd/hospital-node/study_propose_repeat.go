@@ -117,8 +117,10 @@ func (d *design) describeLack(stored nnetcall.Call) string {
 	switch {
 	case d.isAdaptive() && !stored.IsTrue("adaptive"):
 		return "which trains by DP-SGD" + cost
-	case d.isRevised() && !stored.Has("revision") && d.model != "mlp": // a hidden layer is trained alike in both revisions
+	case d.isRevised() && !stored.Has("revision") && d.model != "mlp": // a hidden layer is trained alike in revisions 1 and 2
 		return d.unrevisedFlaw() + cost
+	case d.lacksHeapBound(stored):
+		return heapFlaw + cost
 	case d.outcomeCall().IsTolerant() && !stored.IsTrue("tolerant"):
 		return "in which a value outside the dictionary costs its row"
 	}

@@ -81,12 +81,16 @@ func TestAPrivateLinePaysOnceAndLendsNoDictionary(t *testing.T) {
 	// A draft that an earlier release has left under the same name is not passed off as the new one.
 	file := regexp.MustCompile(`ask-\w{6}/study.toml`).FindString(printed)
 	draft := f.read(file)
-	f.write(file, strings.Replace(draft, "adaptive = TRUE, revision = 2", "decay = 1", 1))
+	f.write(file, strings.Replace(draft, "adaptive = TRUE, revision = 3", "decay = 1", 1))
 	f.expect(f.run(exitInput, "study propose --home bern "+line), "delete that folder, and repeat")
-	f.write(file, strings.Replace(draft, ", revision = 2", "", 1))
+	f.write(file, strings.Replace(draft, ", revision = 3", "", 1))
 	f.expect(f.run(exitInput, "study propose --home bern "+line), "That draft has the call of release 0.12.0")
-	f.write(file, draft)
+
+	// The study gets the call of release 0.13.0, which the line must still find.
+	f.write(file, strings.Replace(draft, "revision = 3", "revision = 2", 1))
+	f.expect(f.run(exitInput, "study propose --home bern "+line), "That draft has the call of release 0.13.0")
 	f.followAdvice(printed)
+	f.expect(f.run(exitOK, "study propose --home bern "+line), "Nothing was proposed", "an earlier release, which can flatten the effect")
 
 	hash := f.propose(line)
 	f.expect(f.until("study show --home chur "+hash, "(?s).*"), "there is no model below about", "does not hide which items")
@@ -116,4 +120,22 @@ func TestALineOfDPSGDPaysOnceAfterAStudyWithAnotherDictionary(t *testing.T) {
 	f.write("narrow.toml", regexp.MustCompile(`(?m)^bmi .*\n`).ReplaceAllString(f.read("dictionary.toml"), ""))
 	f.propose("--ask 'table1(sex)' --dictionary narrow.toml")
 	f.checkRepeats()
+}
+
+func TestTheProposerOfARespelledPrivateLineIsWarned(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	f := newAgeingFederation(t)
+	const flags = " --privacy 3 --scheme shamir --dictionary dictionary.toml"
+	const warning = "stop this study before the others approve"
+	first := f.propose("--outcome 'age > 70'" + flags)
+	f.expect(f.run(exitOK, "study propose --home bern --outcome '(age>70)'"+flags), "which is still open, asks the same", warning)
+
+	f.approve(first)
+	f.awaitEnd(first)
+	f.expect(f.run(exitOK, "study propose --home bern --outcome 'age > 70.0'"+flags), "asked the same", warning)
+	if printed := f.run(exitOK, "study propose --home bern --outcome 'age > 71'"+flags); strings.Contains(printed, "the same:") {
+		t.Errorf("another threshold counts as asked before: %s", printed)
+	}
 }

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	labCall   = "nnet(died ~ ., adaptive = TRUE, revision = 2)"
+	labCall   = "nnet(died ~ ., adaptive = TRUE, revision = 3)"
 	labInputs = 24
 	labSeeds  = 6
 )

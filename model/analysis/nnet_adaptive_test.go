@@ -39,7 +39,7 @@ cost = { range = [-4294967296, 4294967296] }
 
 var rangeless, _ = table.ParseDictionary([]byte(rangelessText))
 
-const adaptiveInputs = " ~ age + marker + smoker + dialysis, adaptive = TRUE, revision = 2"
+const adaptiveInputs = " ~ age + marker + smoker + dialysis, adaptive = TRUE, revision = 3"
 
 // adaptiveCalls have each kind of sum. The last has no number, and so skips the sums of the scales.
 var adaptiveCalls = []string{
@@ -48,15 +48,23 @@ var adaptiveCalls = []string{
 	"nnet(cost" + adaptiveInputs + ")",
 	"nnet(died" + adaptiveInputs + ", hidden = 3)",
 	"nnet(cost" + adaptiveInputs + ", hidden = 3)",
-	"nnet(died ~ smoker, adaptive = TRUE, revision = 2)",
+	"nnet(died ~ smoker, adaptive = TRUE, revision = 3)",
 }
 
 // unrevised returns some calls as release 0.12.0 wrote them.
 func unrevised(calls ...string) (first []string) {
 	for _, call := range calls {
-		first = append(first, strings.Replace(call, ", revision = 2", "", 1))
+		first = append(first, strings.Replace(call, ", revision = 3", "", 1))
 	}
 	return first
+}
+
+// ofSecondRevision returns some calls as release 0.13.0 wrote them.
+func ofSecondRevision(calls ...string) (second []string) {
+	for _, call := range calls {
+		second = append(second, strings.Replace(call, "revision = 3", "revision = 2", 1))
+	}
+	return second
 }
 
 // rangelessTables returns four hospitals. The marker is tiny and missing for a fifth of the patients, who are sicker, and hardly anybody
@@ -294,7 +302,7 @@ died = { levels = ["no", "yes"] }`))
 		}
 		without, with := read(export), read(export+"100,5000,never,yes\n")
 
-		n := privateNetwork(t, d, "nnet(died ~ ., adaptive = TRUE, revision = 2)", 8, 4)
+		n := privateNetwork(t, d, "nnet(died ~ ., adaptive = TRUE, revision = 3)", 8, 4)
 		trainWithNoise(t, n, slices.Repeat([]*table.Table{without}, 4), 1, func(known Known, _ [32]byte) {
 			f, err := n.training.Adaptive.Load(n.state(known))
 			require.NoError(t, err)
@@ -423,7 +431,7 @@ func TestAdaptiveRefusesWhatItCannotHonour(t *testing.T) {
 		"nnet(died ~ age, adaptive = TRUE, rounds = 5)":   "leave out rounds",
 		"nnet(died ~ age, adaptive = TRUE, test = 0.2)":   "leave out test",
 		"nnet(died ~ age, revision = 2)":                  "revision is for adaptive",
-		"nnet(died ~ age, adaptive = TRUE, revision = 3)": "from 1 to 2",
+		"nnet(died ~ age, adaptive = TRUE, revision = 4)": "from 1 to 3",
 		"nnet(died ~ age*smoker, adaptive = TRUE)":        "plain variables",
 		"nnet(died ~ I(age + marker), adaptive = TRUE)":   "plain variables",
 	} {
@@ -438,7 +446,11 @@ func TestAdaptiveRefusesWhatItCannotHonour(t *testing.T) {
 
 // TestSameBitsOfAdaptiveTrainings is [TestSameBits] for adaptive = TRUE. The hospitals' own parts are rounded to integers anyway.
 func TestSameBitsOfAdaptiveTrainings(t *testing.T) {
-	for want, calls := range map[string][]string{"a965fa0b61a8bd68": unrevised(adaptiveCalls...), "bc4f3551958b549d": adaptiveCalls} {
+	for want, calls := range map[string][]string{
+		"a965fa0b61a8bd68": unrevised(adaptiveCalls...),
+		"bc4f3551958b549d": ofSecondRevision(adaptiveCalls...),
+		"6ef232bae430e108": adaptiveCalls,
+	} {
 		digest := sha256.New()
 		for _, call := range calls {
 			known := trainWithNoise(t, privateNetwork(t, rangeless, call, 3, 4), rangelessTables(1, 600, 1), 1, nil)

@@ -80,7 +80,7 @@ func (n *PrivateNetwork) AddWithSurplus(known Known, rows *table.Table, seed [32
 
 // PrivateStep returns the number, from 1, of the coming sum among those that the training is charged for, and the number of hospitals
 // in the sum before it, or 0 if that is unknown. The first sum has none before it: there lastSet is the number of hospitals that it must
-// await, which is all of them under revision = 2, and otherwise 0.
+// await, which is all of them from revision = 2 on, and otherwise 0.
 func (n *PrivateNetwork) PrivateStep(known Known) (number, lastSet int, err error) {
 	return n.training.Position(n.state(known))
 }

@@ -15,7 +15,7 @@ import (
 type Evaluation struct {
 	Round int
 
-	// Metrics were measured on Tested test patients. They are empty where the network has not been evaluated. With revision = 2
+	// Metrics were measured on Tested test patients. They are empty where the network has not been evaluated. From revision = 2 on
 	// only the finished network has them, as noisy estimates from the training patients.
 	Metrics map[string]float64
 	Tested  int

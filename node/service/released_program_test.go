@@ -1,6 +1,7 @@
 package service
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -100,14 +101,17 @@ func TestCarriedLBFGSAndItsSafeguardsNeedTheirRelease(t *testing.T) {
 }
 
 func TestTheRevisionOfAnAdaptiveCallNeedsItsRelease(t *testing.T) {
-	for option, needs := range map[string]bool{"seed = 1": false, "revision = 1": true, "revision = 2": true} {
+	for option, needs := range map[string]int{"seed = 1": 12, "revision = 1": 13, "revision = 2": 13, "revision = 3": 14, "revision = 3.0": 14} {
 		text := "name = 'pilot'\ndictionary = 'd.toml'\nprivacy.epsilon = 3\n[analysis]\nQ = 'nnet(age ~ bmi, adaptive = TRUE, " + option + ")'\n"
 		spec, err := study.Parse([]byte(text), func(string) ([]byte, error) {
 			return []byte("[variable]\nage = { range = [0, 110] }\nbmi = { range = [0, 99] }\n"), nil
 		})
 		require.NoError(t, err)
-		if got := slices.ContainsFunc(featuresOf(spec), func(u usage) bool { return !u.feature.In("0.12.0") }); got != needs {
-			t.Errorf("%s: needs a release after 0.12.0: %v, want %v", option, got, needs)
+		for minor := 12; minor <= 14; minor++ {
+			release := fmt.Sprintf("0.%d.0", minor)
+			if isUnreadable := slices.ContainsFunc(featuresOf(spec), func(u usage) bool { return !u.feature.In(release) }); isUnreadable != (minor < needs) {
+				t.Errorf("%s: release %s cannot read it: %v", option, release, isUnreadable)
+			}
 		}
 	}
 }

@@ -45,7 +45,7 @@ func (m *Model) writeCalls() {
 // storedCalls returns those calls of the home's studies that this command may have written for an earlier table, in which it found other
 // columns to leave out or levels to merge.
 func (m *Model) storedCalls() (calls []WrittenCall) {
-	releases := []Release{Current, Release0120}
+	releases := []Release{Current, Release0130, Release0120}
 	if !m.spec.IsNamed { // an older call has no remark, so only a generated name shows what was typed
 		releases = append(releases, Release0110)
 	}
@@ -106,7 +106,7 @@ func (m *Model) write(further []string, lists nnetcall.Lists, release Release) W
 func (m *Model) writeScreened(release Release) (_ WrittenCall, determined []string) {
 	unsuited := columnsOf(m.unsuited)
 	plain := m.write(unsuited, nil, release)
-	if release != Current {
+	if !release.IsAtLeast0130() {
 		if !plain.IsTolerant() {
 			return plain, nil
 		}

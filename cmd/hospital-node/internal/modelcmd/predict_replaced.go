@@ -38,7 +38,28 @@ func (p *newPatients) readTolerantly(data []byte, m table.Mapping, model *fitted
 		}
 		p.replaced[v.Name] = marks
 	}
+	p.markFarValues(model.Network)
 	return nil
+}
+
+// farCutoffs is the multiple of a private network's cutoff beyond which a value is marked. Many sound values of a skewed input lie just
+// beyond the cutoff itself.
+const farCutoffs = 2
+
+// markFarValues marks the numbers that a private network cuts off by far. Its dictionary has no ranges that would catch them.
+func (p *newPatients) markFarValues(n *fitted.Network) {
+	for _, c := range n.Columns {
+		name := c.Factors[0].Variable
+		if n.Cutoff == 0 || c.Factors[0] != (fitted.Factor{Variable: name}) {
+			continue
+		}
+
+		for row, x := range p.Columns[name] {
+			if math.Abs(x-c.Mean) > farCutoffs*n.Cutoff*c.SD {
+				p.replaced[name][row] = true
+			}
+		}
+	}
 }
 
 // replacedColumn marks the predictions that rest on a replaced value or a joined level.

@@ -50,3 +50,19 @@ func TestPredictNamesALargerUnitWithinTheRange(t *testing.T) {
 		}
 	}
 }
+
+func TestAPrivateModelMarksValuesFarBeyondItsCutoff(t *testing.T) {
+	const model = `{"question": "nnet(y ~ ., adaptive = TRUE)", "scale": "value", "outcome": {"variable": "y"},
+		"network": {"columns": [{"name": "ph", "factors": [{"variable": "ph"}], "mean": 7.3, "sd": 0.1}],
+			"weights": [0, 1], "missing": "mean", "tolerant": true, "cutoff": 4},
+		"dictionary": {"variables": [{"name": "ph", "range": [-4294967296, 4294967296]}]}}`
+	const rows = "id,ph\na,7.3\nb,6.8\nc,\nd,7105\ne,999\nf,0\n"
+
+	r, _, notes := scoreRows(t, model, rows, false)
+	if want := []bool{false, false, false, true, true, true}; !slices.Equal(r.Replaced, want) || !strings.Contains(notes, "ph in 3") {
+		t.Errorf("it marks %v, want %v:\n%s", r.Replaced, want, notes)
+	}
+	if r, _, _ = scoreRows(t, strings.Replace(model, `, "cutoff": 4`, "", 1), rows, false); slices.Contains(r.Replaced[:4], true) {
+		t.Errorf("a model without a cutoff marks %v", r.Replaced)
+	}
+}

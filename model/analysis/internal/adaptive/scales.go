@@ -23,24 +23,41 @@ func (f Fit) refineScales() Sum {
 
 	learn := func(next *Fit, r revealed) {
 		next.numbers = slices.Clone(f.numbers)
+		next.windows = slices.Clone(f.windows)
 		for i, n := range f.numbers {
 			patients := n.share * r.patients
-			next.numbers[i] = n.refined(r.values[2*i]/patients, r.values[2*i+1]/patients, r.noise/patients)
+			w := n.window(r.values[2*i]/patients, r.values[2*i+1]/patients)
+			refined := n.refined(w, r.noise/patients)
+
+			if f.BoundsHeaps && f.Number < ScalingSums {
+				next.windows = append(next.windows, w.centre, w.reach, w.mean, w.distance)
+			} else if f.BoundsHeaps {
+				refined.spread = max(refined.spread, refined.minSpread(append(f.windowsOf(i), w), r.noise/patients))
+			}
+			next.numbers[i] = refined
 		}
 	}
 	return Sum{Length: 2 * len(f.numbers), bound: math.Sqrt(float64(len(f.numbers))), vector: vector, learn: learn}
 }
 
-// refined moves the centre and the spread to the mean and the deviation within the window, given the means of u and 2|u| − 1.
-func (n number) refined(first, second, noise float64) number {
-	mean := clip(first, 1)
-	distance := max(0, min(1, (second+1)/2))
-	deviation := math.Sqrt(max(square(distance)-square(mean), 0))
+// window is what one such sum has shown of a number.
+type window struct {
+	centre, reach  float64 // it extends by the reach to either side
+	mean, distance float64 // of u and of |u|
+}
+
+// window returns the number's window, given the noisy means of u and 2|u| − 1.
+func (n number) window(first, second float64) window {
+	return window{centre: n.centre, reach: windowSpreads * n.spread, mean: clip(first, 1), distance: max(0, min(1, (second+1)/2))}
+}
+
+// refined moves the centre and the spread to the mean and the deviation within the window.
+func (n number) refined(w window, noise float64) number {
+	deviation := math.Sqrt(max(square(w.distance)-square(w.mean), 0))
 
 	// 1.25 converts an absolute deviation to a normal standard deviation, and the cubic term makes up for the window. The window must not
 	// shrink below the noise, nor while most values lie on one side of it.
-	window := windowSpreads * n.spread
-	n.centre += float64(window * mean)
-	n.spread = window * max(1.25*(deviation+float64(square(deviation)*deviation)), min(noise, 0.5), square(mean*square(mean)))
+	n.centre += float64(w.reach * w.mean)
+	n.spread = w.reach * max(1.25*(deviation+float64(square(deviation)*deviation)), min(noise, 0.5), square(w.mean*square(w.mean)))
 	return n
 }

@@ -38,7 +38,7 @@ const (
 func (n *Network) readAdaptive(c rcall.Call) error {
 	o := rcall.Options{Call: c, Example: nnetExample}
 	isAdaptive := o.Flag("adaptive")
-	revision := o.Number("revision", 1, 1, 2, 1)
+	revision := o.Number("revision", 1, 1, 3, 1)
 	if o.Has("revision") && !isAdaptive {
 		o.Fail(c.Expr, "revision is for adaptive = TRUE: leave it out")
 	}
@@ -60,7 +60,7 @@ func (n *Network) readAdaptive(c rcall.Call) error {
 		return c.Errorf("adaptive = TRUE takes an intercept and plain variables: define other terms in the dictionary, or leave adaptive out")
 	}
 
-	n.Adaptive = &adaptive.Problem{Outcome: n.Outcome, Classes: max(1, n.countedClasses()), IsRevised: revision == 2}
+	n.Adaptive = &adaptive.Problem{Outcome: n.Outcome, Classes: max(1, n.countedClasses()), IsRevised: revision >= 2, BoundsHeaps: revision >= 3}
 	for _, name := range n.Inputs() {
 		n.Adaptive.Inputs = append(n.Adaptive.Inputs, c.Dictionary.Find(name))
 	}
