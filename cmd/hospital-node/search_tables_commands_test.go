@@ -16,9 +16,12 @@ import (
 	"gonum.org/v1/gonum/stat"
 
 	"consilium/internal/base/words"
+	"consilium/internal/model/na"
 	"consilium/internal/model/nnetcall"
 	"consilium/internal/test/drawn"
+	"consilium/model/fitted"
 	"consilium/model/table"
+	"consilium/node"
 )
 
 // This file runs whole commands on an episode's tables, and compares their model with an independent fit of the true values.
@@ -28,11 +31,15 @@ type commandOutput struct {
 	Answers []struct {
 		Question, Refused string
 		Rows              struct{ Used int }
-		Model             *struct{ Dictionary *table.Dictionary }
+		Model             *struct {
+			Dictionary *table.Dictionary
+			Network    *fitted.Network
+		}
 	}
 	Predicted     int
 	Predictions   []float64
 	Probabilities [][]float64
+	Replaced      []bool
 
 	printed string
 	refusal error // of the input
@@ -131,7 +138,52 @@ func (e *episode) checkModel(demo commandOutput) error {
 	}
 
 	_, err = e.predict(drawn.New)
-	return err
+	return cmp.Or(err, e.checkNamedMapping(), e.checkCutoffs(answer.Model.Dictionary, answer.Model.Network))
+}
+
+// checkNamedMapping imports the first hospital's table with the age in quarters, by a mapping that converts it. Its home must then predict
+// for that file what the model predicts for the true values.
+func (e *episode) checkNamedMapping() error {
+	age := e.Columns[0]
+	rows := e.Rows(0)
+	file := e.write("quarters.csv", e.ExportScaled(0, rows, age, 4))
+	mapping := e.write("quarters.toml", fmt.Appendf(nil, "file = %q\n[column]\n%s = '%[2]s / 4'\n", file, e.HeaderAt(0, age)))
+	e.write(node.SettingsFile, []byte("name = 'bern'\n"))
+
+	want, errOfTruth := e.run("predict", e.files[0], "--model", "model")
+	added, errOfImport := e.run("data", "add", mapping, "--home", e.dir)
+	got, err := e.run("predict", file, "--model", "model", "--home", e.dir)
+	if err := cmp.Or(errOfTruth, errOfImport, added.refusal, err, got.refusal); err != nil {
+		return onPath("with a named mapping", err)
+	}
+	if !slices.Equal(got.Predictions, want.Predictions) {
+		return errors.New("a home does not predict by the mapping of its last import")
+	}
+	return nil
+}
+
+// checkCutoffs checks that a private model marks absurd ages and, if noise cannot excuse it, that it cuts off few values of any number.
+func (e *episode) checkCutoffs(d *table.Dictionary, n *fitted.Network) error {
+	if !e.has("--privacy") {
+		return nil
+	}
+
+	absurd := e.write("absurd.csv", e.ExportScaled(0, e.Rows(0), e.Columns[0], 1e6))
+	if out, err := e.run("predict", absurd, "--model", "model"); err != nil || out.refusal != nil || slices.Contains(out.Replaced, false) {
+		return cmp.Or(err, out.refusal, errors.New("a private model marks no absurd age"))
+	}
+
+	for _, feature := range n.Columns {
+		name := feature.Factors[0].Variable
+		if !e.IsLarge || feature.Factors[0] != (fitted.Factor{Variable: name}) {
+			continue
+		}
+		values := e.columnOf(d.Find(name)).Values
+		if cut := na.Count(values, func(x float64) bool { return math.Abs(x-feature.Mean) > n.Cutoff*feature.SD }); 100*cut > 3*len(values) {
+			return fmt.Errorf("a private model cuts off %d of %d values of %s", cut, len(values), name)
+		}
+	}
+	return nil
 }
 
 // predict returns the predictions for a site's patients, by output and row.

@@ -64,7 +64,7 @@ func (e *episode) checkProposal(pooled string) error {
 		return errors.New("a private draft has a range")
 	}
 
-	failures := []error{e.checkVariables(d.resolved), e.checkSecrets(cohort.Describe(s.Variables()))}
+	failures := []error{e.checkVariables(d.resolved), e.checkSecrets(cohort.Describe(s.Variables())), e.checkRespelling(s)}
 	for site, file := range e.files {
 		failures = append(failures,
 			onPath(fmt.Sprint("node ", site), e.checkNode(s, site, fmt.Sprintf("file = %q\n", file))),
@@ -72,6 +72,22 @@ func (e *episode) checkProposal(pooled string) error {
 	}
 	return cmp.Or(cmp.Or(failures...), onPath("parts of one table", e.checkParts(s, pooled)), onPath("predict", e.checkNewPatients(d.resolved)))
 }
+
+// checkRespelling checks that a comparison asks the same with other blanks, brackets and decimals.
+func (e *episode) checkRespelling(s *study.Study) error {
+	if e.IsEvent == nil {
+		return nil
+	}
+
+	term := "(" + wholeAtEnd.ReplaceAllString(e.Term(), " $1.0") + " )"
+	again, err := e.design(proposeCommand, "--outcome", term).studyAt(e.t.Context(), &table.Mapping{File: e.files[0]})
+	if err == nil && again.Repeats(s) == nil {
+		err = fmt.Errorf("%s does not count as asked before", again.Questions()[0].Text)
+	}
+	return onPath(term, err)
+}
+
+var wholeAtEnd = regexp.MustCompile(` (\d+)$`)
 
 // mappingLine matches a complete line of table.toml in a hint.
 var mappingLine = regexp.MustCompile(`recode\.\S+ = \{[^…]*?\}|decimal = ","|column\.\S+ = "[^…"]+"`)
@@ -85,6 +101,9 @@ func (e *episode) checkNode(s *study.Study, site int, mapping string) error {
 	rows, report, err := job.Read(e.t.Context(), m, s)
 	if err != nil {
 		return err
+	}
+	if patients := rows.CountPatients(nil); report.Err() == nil && patients != rows.Rows {
+		return fmt.Errorf("%d patients count as %d", rows.Rows, patients)
 	}
 	if report.Err() == nil {
 		return cmp.Or(checkColumnsAreDistinct(s, report), e.compare(rows, e.Rows(site), nil))

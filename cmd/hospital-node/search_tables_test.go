@@ -40,6 +40,9 @@ func TestEarlierFindingsInTablesStayMended(t *testing.T) {
 	s.play(508, []string{"tinier", "privacy"})
 	s.play(642, []string{"thousands", "german", "tabs"})
 	s.play(649, []string{"header Weight (kg)|Weight"})
+	s.play(0, []string{"workbook"})
+	s.play(3, []string{"workbook"})
+	s.play(1, []string{"long-numbers"})
 	s.play(812093611, []string{"other-unit", "german"})
 }
 
@@ -59,6 +62,7 @@ func TestDrawnTablesGiveThePooledModel(t *testing.T) {
 
 	s := newTableSearch(t, (*episode).checkCommands)
 	s.play(33008, []string{"other-twins"}) // its advice names a variable that only a proposal has
+	s.play(1, []string{"heap", drawn.Large, "privacy"})
 	for seed := range long.Seeds(t, 4, 15) {
 		s.play(seed, drawn.Draw(seed))
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"consilium/internal/model/na"
 	"consilium/internal/model/outcome"
@@ -101,6 +102,11 @@ func (e *episode) compare(t *table.Table, patients []int, warnings func() string
 
 	for _, v := range t.Dictionary.Variables {
 		c := e.columnOf(&v)
+		if c != nil && v.Date {
+			if err := compareDates(t, v.Name, c, patients); err != nil {
+				return err
+			}
+		}
 		if c == nil || c.Role == drawn.Other {
 			continue
 		}
@@ -113,6 +119,19 @@ func (e *episode) compare(t *table.Table, patients []int, warnings func() string
 			e.excuse("a demo warns: %s", c.Doubt)
 		default:
 			return err
+		}
+	}
+	return nil
+}
+
+// compareDates checks the dates that lie in their variable's range.
+func compareDates(t *table.Table, name string, c *drawn.Column, patients []int) error {
+	for row, patient := range patients {
+		days := t.Columns[name][row]
+		isReplaced := math.IsNaN(days) || t.Replaced[name] != nil && t.Replaced[name][row] != reading.Valid
+		got := time.Unix(int64(days)*24*60*60, 0).UTC().Format(time.DateOnly)
+		if want := c.Levels[int(c.Values[patient])]; !isReplaced && got != want {
+			return fmt.Errorf("%s of %q is read as %s", want, c.Header, got)
 		}
 	}
 	return nil

@@ -17,6 +17,7 @@ type Style struct {
 	separator string // "" for a comma
 	gap       string
 
+	isWorkbook                          bool
 	isUTF16, hasByteOrderMark, isQuoted bool
 	isReversed, hasCapitalHeaders       bool
 	hasCapitalLevels, isPadded          bool
@@ -56,6 +57,11 @@ func (w *World) write(columns []*Column, site int, rows []int) []byte {
 		slices.Reverse(columns)
 	}
 
+	header := func(c *Column) string { return s.header(cmp.Or(c.headerAt[site], c.Header), columns) }
+	if s.isWorkbook {
+		return s.workbook(columns, header, site, rows)
+	}
+
 	var text strings.Builder
 	writeLine := func(cell func(c *Column) string) {
 		var cells []string
@@ -65,7 +71,7 @@ func (w *World) write(columns []*Column, site int, rows []int) []byte {
 		text.WriteString(strings.Join(cells, cmp.Or(s.separator, ",")) + "\n")
 	}
 
-	writeLine(func(c *Column) string { return s.header(cmp.Or(c.headerAt[site], c.Header), columns) })
+	writeLine(header)
 	for _, row := range rows {
 		writeLine(func(c *Column) string { return s.cell(c, site, c.Values[row]) })
 	}
@@ -141,4 +147,21 @@ func (s Style) encode(text string) (data []byte) {
 		data = binary.LittleEndian.AppendUint16(data, unit)
 	}
 	return data
+}
+
+// ExportScaled is [World.Export] with the values of a numeric column multiplied by a whole factor.
+func (w *World) ExportScaled(site int, rows []int, c *Column, factor int) []byte {
+	values := c.Values
+	defer func() { c.Values = values }()
+
+	c.Values = nil
+	for _, x := range values {
+		c.Values = append(c.Values, x*float64(factor))
+	}
+	return w.Export(site, rows)
+}
+
+// HeaderAt returns the header of a column in a site's file.
+func (w *World) HeaderAt(site int, c *Column) string {
+	return w.Styles[site].header(cmp.Or(c.headerAt[site], c.Header), w.Columns)
 }

@@ -27,6 +27,7 @@ var inputTraits = map[string]trait{
 	"flag":        choice("diabetes", "%.0f", 0, 1),
 	"halves":      choice("tablets", "%.1f", 0.5, 1, 1, 1, 2, 2, 3),
 	"two-doses":   choice("strength", "%.1f", 2.5, 5),
+	"heap":        numbers("coma", "%.0f", func(w *World, _ int) float64 { return float64(min(15, 3+w.random.IntN(200))) }),
 	"outlier":     outlier,
 	"limit":       limitOfDetection,
 

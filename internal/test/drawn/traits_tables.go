@@ -30,9 +30,9 @@ var tableTraits = map[string]trait{
 	"row-numbers":  other("id", func(_ *World, row int) string { return fmt.Sprint(row + 1) }),
 	"row-names":    other("", func(_ *World, row int) string { return fmt.Sprint(row + 1) }),
 	"empty-column": other("comment", func(*World, int) string { return "" }),
-	"dates": other("admitted", func(w *World, _ int) string {
-		return time.Date(2021, 1, w.random.IntN(900), 0, 0, 0, 0, time.UTC).Format(time.DateOnly)
-	}),
+	"dates":        dates("admitted"),
+	"workbook":     workbook,
+	"long-numbers": longPatientNumbers,
 
 	"semicolons":      style(func(s *Style) { s.separator, s.hasDecimalComma = ";", true }),
 	"german":          style(func(s *Style) { s.separator, s.hasDecimalComma, s.groupsThousands = ";", true, true }),
@@ -139,6 +139,26 @@ func other(header string, cell func(w *World, row int) string) trait {
 		}
 		w.addLevels(header, Other, texts, func(row int) int { return row })
 	}
+}
+
+func dates(header string) trait {
+	return other(header, func(w *World, _ int) string {
+		return time.Date(2021, 1, w.random.IntN(900), 0, 0, 0, 0, time.UTC).Format(time.DateOnly)
+	})
+}
+
+var asWorkbook = style(func(s *Style) { s.isWorkbook = true })
+
+func workbook(w *World) {
+	dates("sampled")(w)
+	asWorkbook(w)
+}
+
+// longPatientNumbers adds numbers that differ only in digits which a workbook need not keep.
+func longPatientNumbers(w *World) {
+	identifiers("subject_id", "202601010%d")(w)
+	w.doubt(w.last())
+	asWorkbook(w)
 }
 
 func identifiers(header, format string) trait {

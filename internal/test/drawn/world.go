@@ -66,6 +66,7 @@ type Column struct {
 type World struct {
 	Columns []*Column
 	Styles  [New + 1]Style
+	IsLarge bool
 	Kind    Kind
 	IsEvent func(x float64) bool // for an outcome that is a comparison, and otherwise nil
 
@@ -112,6 +113,9 @@ func Draw(seed uint64) (names []string) {
 	return names
 }
 
+// Large is a trait that is never drawn. It gives enough patients for the noise of a private model not to matter.
+const Large = "large"
+
 // Build returns the world of an episode. Without traits it has the inputs age, marker and sex, and the outcome result.
 func Build(seed uint64, traits []string) *World {
 	w := &World{term: "%s"}
@@ -121,6 +125,7 @@ func Build(seed uint64, traits []string) *World {
 		t(w)
 	}
 
+	w.IsLarge = slices.Contains(traits, Large)
 	apply("patients", (*World).admit)
 	for i, group := range groups {
 		for _, name := range traits {
@@ -137,7 +142,11 @@ func Build(seed uint64, traits []string) *World {
 
 func (w *World) admit() {
 	for site := range w.Styles {
-		w.sites = append(w.sites, slices.Repeat([]int{site}, 130+w.random.IntN(90))...)
+		patients := 130 + w.random.IntN(90)
+		if w.IsLarge {
+			patients *= 10
+		}
+		w.sites = append(w.sites, slices.Repeat([]int{site}, patients)...)
 	}
 	w.risk = make([]float64, len(w.sites))
 
