@@ -80,3 +80,15 @@ func TestAStandstillIsNeverReassuring(t *testing.T) {
 		}
 	}
 }
+
+func TestTheFrontPageNamesTheMembersThatCannotBeReached(t *testing.T) {
+	h := newHouse(t, Settings{}) // in which only the first two of four members run
+	cookie := h.signIn(h.invite("Anna Weber", true))
+
+	text, err := io.ReadAll(h.ask("/", nil, func(r *http.Request) { r.AddCookie(cookie) }).Body)
+	require.NoError(t, err)
+	away := words.Names([]string{h.pages.hospital.Name(3), h.pages.hospital.Name(4)})
+	if want := "<p>" + words.And(away) + " cannot be reached."; !strings.Contains(string(text), want) {
+		t.Errorf("%q is not in %s", want, text)
+	}
+}

@@ -26,6 +26,7 @@ type nowView struct {
 	Finished []studyLine
 	Team     []studyLine // studies that the table does not fit yet, which the data team has to mend
 	Ceremony []string    // how far the making of a joint key is
+	Away     string      // the members that this node cannot reach
 	Any      bool
 }
 
@@ -46,7 +47,7 @@ func (p *Server) now(w http.ResponseWriter, r *http.Request, who visitor) error 
 	if err != nil {
 		return err
 	}
-	v := nowView{Hospital: p.ownName(), ReadOnly: who.ReadOnly, Any: len(all) > 0, Ceremony: p.ceremony()}
+	v := nowView{Hospital: p.ownName(), ReadOnly: who.ReadOnly, Any: len(all) > 0, Ceremony: p.ceremony(), Away: words.And(p.unreachable())}
 	for i, line := range linesOf(all) {
 		l := all[i]
 		switch {
@@ -78,6 +79,16 @@ func (p *Server) now(w http.ResponseWriter, r *http.Request, who visitor) error 
 		}
 	}
 	return p.write(w, "now", frame{Title: v.sentence(), Tab: "now", Who: who}, v)
+}
+
+// unreachable returns the names of the members that are not connected.
+func (p *Server) unreachable() (names []string) {
+	for _, party := range p.hospital.Others() {
+		if !p.hospital.IsConnected(party) {
+			names = append(names, words.Name(p.hospital.Name(party)))
+		}
+	}
+	return names
 }
 
 func sameMonth(a, b time.Time) bool {

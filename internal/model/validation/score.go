@@ -126,8 +126,22 @@ func (s *Score) Text() string {
 	if s.Interval != nil {
 		interval = fmt.Sprintf("95 %% interval %.2f to %.2f", s.Interval[0], s.Interval[1])
 	}
-	return fmt.Sprintf("%s, where %q counts as the event and %q as none:\nAUC %.2f (%s), %s observed and %.1f expected, calibration slope %s.\n%s",
-		head, s.Event, s.NonEvent, s.AUC, interval, words.Count(s.Observed, "event"), s.Expected, twoDecimals(s.Slope), s.Caution)
+	return fmt.Sprintf("%s, where %q counts as the event and %q as none:\nAUC %.2f (%s), %s observed and %.1f expected, calibration slope %s%s.\n%s",
+		head, s.Event, s.NonEvent, s.AUC, interval, words.Count(s.Observed, "event"), s.Expected, twoDecimals(s.Slope),
+		explainSlope(float64(s.Slope)), s.Caution)
+}
+
+// explainSlope says what a calibration slope means if it is far from 1, and returns "" otherwise.
+func explainSlope(slope float64) string {
+	switch {
+	case slope > 1.25:
+		return " (the risks are too moderate)"
+	case slope <= 0:
+		return " (higher risks do not have more events)"
+	case slope < 0.8:
+		return " (the risks are too extreme)"
+	}
+	return ""
 }
 
 func twoDecimals(x result.Number) string {
