@@ -45,8 +45,8 @@ func TestDemoPageNamesTheTestKeyAndComparesTheModels(t *testing.T) {
 	require.NoError(t, err)
 
 	for _, want := range []string{
-		"The test key protects nothing", "On the 147 test patients of all hospitals",
-		"west alone</th><td>86</td><td>0.7400</td>", "all together</th><td>243</td><td>0.8500</td>",
+		"The test key is public, so it protects nothing", "On the 147 test patients of all hospitals",
+		"west alone</th><td>86</td><td>0.740</td>", "all together</th><td>243</td><td>0.850</td>",
 	} {
 		if !strings.Contains(string(page), want) {
 			t.Errorf("the page lacks %q", want)

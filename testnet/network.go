@@ -64,7 +64,7 @@ type network struct {
 	lies          []protocoltest.Fault // the scenario's faults, in which each timed lie gets a last round when it ends
 	lastReturn    time.Time            // when a hospital last came back
 	latestStep    string               // of the latest round that a hospital has entered
-	hasTrained    bool                 // an nnet has taken a step
+	trainingSums  int                  // the rounds that were steps of an nnet
 	fatal         error
 	steps         map[int]*roundRecord // by the program's number of a round
 	accused       map[string]int       // by hospital: evidence that honest hospitals keep

@@ -1,7 +1,6 @@
 package testnet
 
 import (
-	"cmp"
 	"context"
 
 	"consilium/internal/model/curve"
@@ -26,8 +25,10 @@ func (x *programTraining) trainAlone(ctx context.Context, final []byte) {
 		party := protocol.Party(i + 1)
 		cfg := x.config(party, nil)
 		cfg.Secrets = x.secrets(party)
-		cfg.Command = x.Command
-		cfg.Folder = cmp.Or(x.workDir, ".") // of which it gets a copy
+		if err := x.placeForTrials(&cfg); err != nil {
+			x.alone[name] = aloneResult{err: err}
+			continue
+		}
 
 		hospital := trainer.New(ctx, x.plan, cfg)
 		found, err := hospital.TrainAlone(final)

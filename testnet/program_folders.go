@@ -2,13 +2,17 @@ package testnet
 
 import (
 	"cmp"
+	"context"
 	"errors"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/internal/base/workdir"
+	"consilium/internal/testnet/rehearsal"
 	"consilium/node/trainer"
 	"consilium/protocol"
 )
@@ -21,8 +25,8 @@ func (x *programTraining) makeFolders() (err error) {
 	changes := x.source.Watch()
 	x.sharingWarnings = func() []string { return slices.Concat(x.packWarnings, changes()) }
 
-	for range x.Names {
-		folder, err := x.source.Clone(x.dir)
+	for i := range x.Names {
+		folder, err := x.cloneFor(protocol.Party(i + 1))
 		if err != nil {
 			return err
 		}
@@ -31,10 +35,36 @@ func (x *programTraining) makeFolders() (err error) {
 	return nil
 }
 
+// cloneFor returns a new working folder for a hospital. If a table was divided, it has the hospital's part under that table's name.
+func (x *programTraining) cloneFor(p protocol.Party) (*workdir.Folder, error) {
+	folder, err := x.source.Clone(x.dir)
+	if err != nil || x.parts == nil {
+		return folder, err
+	}
+	return folder, folder.Substitute(x.parts.Original, x.parts.Files[p-1])
+}
+
+// placeForTrials moves a hospital's configuration to a folder that the training has not touched. Each trial gets a copy of it.
+func (x *programTraining) placeForTrials(cfg *trainer.Config) error {
+	cfg.Command = x.Command
+	cfg.Folder = cmp.Or(x.workDir, ".")
+	if x.parts == nil {
+		return nil
+	}
+
+	folder, err := x.cloneFor(protocol.Party(cfg.Number))
+	if err != nil {
+		return err
+	}
+	cfg.Command = folder.Command(x.Command)
+	cfg.Folder = folder.Path
+	return nil
+}
+
 // scratchConfig returns a hospital's configuration with a new working folder and TMPDIR, for a run whose files must not reach the
 // training.
 func (x *programTraining) scratchConfig(p protocol.Party) (trainer.Config, error) {
-	folder, err := x.source.Clone(x.dir)
+	folder, err := x.cloneFor(p)
 	if err != nil {
 		return trainer.Config{}, err
 	}
@@ -50,14 +80,32 @@ func (x *programTraining) nodeCommands() []string {
 	})
 }
 
-// saveFiles keeps what each hospital's program has written, below the hospital's name in dir. An empty dir keeps nothing.
+// saveFiles keeps what each hospital's program has written and printed, below the hospital's name in dir. An empty dir keeps nothing.
 func (x *programTraining) saveFiles(dir string) (err error) {
 	if dir == "" {
 		return nil
 	}
 
 	for i, folder := range x.folders {
-		err = errors.Join(err, folder.Save(filepath.Join(dir, x.Names[i])))
+		own := filepath.Join(dir, x.Names[i])
+		err = errors.Join(err, folder.Save(own))
+		if output := x.outputOf(protocol.Party(i + 1)); len(output) > 0 {
+			err = errors.Join(err, os.MkdirAll(own, 0o700), durable.WriteFile(filepath.Join(own, rehearsal.OutputFile), output, 0o600))
+		}
 	}
 	return err
+}
+
+// reportOutput passes on what the hospitals' programs have printed.
+func (x *programTraining) reportOutput(ctx context.Context) {
+	for i, name := range x.Names {
+		if output := x.outputOf(protocol.Party(i + 1)); len(output) > 0 {
+			rehearsal.ReportOutput(ctx, name, string(output))
+		}
+	}
+}
+
+func (x *programTraining) outputOf(p protocol.Party) []byte {
+	output, _ := os.ReadFile(x.log(p)) // a program that has not started has none
+	return output
 }

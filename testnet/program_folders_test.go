@@ -70,12 +70,17 @@ for task in consilium.rounds([("w", np.zeros(1, "f4"))], ["loss", "dice"]):
     task.answer([task.arrays()[0] + 0.1], 100, 50, {"loss": n, "dice": None if n == 1 else 1}, denominators={"loss": n / 50})
 `
 
-func TestASweepKeepsScratchFilesApartAndPoolsMetricsAsNodesDo(t *testing.T) {
-	long.SkipIfShort(t)
+func numpyPython(t *testing.T) string {
 	python := cmp.Or(os.Getenv("CONSILIUM_PYTHON"), "/usr/bin/python3")
 	if exec.Command(python, "-c", "import numpy").Run() != nil {
 		t.Skip("no Python with numpy here")
 	}
+	return python
+}
+
+func TestASweepKeepsScratchFilesApartAndPoolsMetricsAsNodesDo(t *testing.T) {
+	long.SkipIfShort(t)
+	python := numpyPython(t)
 	t.Setenv("SCRATCH", t.TempDir())
 
 	dir := t.TempDir()

@@ -26,6 +26,7 @@ type Progress struct {
 	latest     uint64    // number of the last round that has ended, of any step
 	shown      Event     // the last round that was printed
 	pending    string    // the line of a later round that Tell has not had yet
+	labelWidth int       // of the first column
 }
 
 const (
@@ -188,7 +189,13 @@ func (p *Progress) line(e Event) string {
 		label = fmt.Sprintf("round %d", number)
 	}
 
-	columns := []string{fmt.Sprintf("%-*s", max(len(model.StepStandardise), len("round /")+2*len(total)), label)}
+	// A network plans its rounds only after the sums that prepare it, whose lines must leave room for them.
+	if p.labelWidth == 0 && e.Step == stepPrepare {
+		p.labelWidth = len("round 300/300")
+	}
+	p.labelWidth = max(p.labelWidth, len(model.StepStandardise), len("round /")+2*len(total))
+
+	columns := []string{fmt.Sprintf("%-*s", p.labelWidth, label)}
 	if e.loss != nil {
 		columns = append(columns, fmt.Sprintf("test loss %-#7.4g", *e.loss))
 	} else if e.hasLoss {

@@ -109,3 +109,12 @@ func TestTheEvaluationAfterAnEarlyStopHasNoTimeLeft(t *testing.T) {
 		t.Errorf("only the second round has an estimate, but the lines are %q", lines)
 	}
 }
+
+func TestTheSumsThatPrepareANetworkAreAlignedWithItsRounds(t *testing.T) {
+	var p Progress
+	prepare := p.line(Event{Step: stepPrepare, hasLoss: true})
+	train := p.line(Event{Step: model.StepTrain, hasLoss: true, loss: new(0.5), trainingRounds: 300})
+	if strings.Index(prepare, " ms") != strings.Index(train, " ms") {
+		t.Errorf("the lines are not aligned:\n%s\n%s", prepare, train)
+	}
+}

@@ -132,7 +132,7 @@ func (b *demoText) comparisonTable() (caption string, rows [][]string) {
 	add := func(name string, patients int, value func(*Comparison) *float64) {
 		row := []string{name, strconv.Itoa(patients)}
 		for _, c := range columns {
-			row = append(row, results.Number(value(c)))
+			row = append(row, formatFigure(value(c), c != b.MSE))
 		}
 		rows = append(rows, row)
 	}
@@ -147,6 +147,14 @@ func (b *demoText) comparisonTable() (caption string, rows [][]string) {
 		caption += fmt.Sprintf(" (a round of training had %d of the %d patients, on average)", joint, all)
 	}
 	return caption, rows
+}
+
+// formatFigure writes a metric. A share of some hundred test patients has no more than three decimals.
+func formatFigure(x *float64, isShare bool) string {
+	if x == nil || !isShare {
+		return results.Number(x)
+	}
+	return fmt.Sprintf("%.3f", *x)
 }
 
 // patientsInARound returns the mean number of patients in the sums of the training. On secret shares all rows are dealt at the start.
@@ -268,21 +276,20 @@ func (b *demoText) caveat() string {
 func describeSums(e study.Exposure, key string, hospitals int, isPrivate bool) string {
 	seen := "Each hospital saw only the sums and the model."
 	if strings.Contains(key, "test key") {
-		seen += " The test key protects nothing."
+		seen += " The test key is public, so it protects nothing."
 	} else if key != "" {
 		seen += " This process knows the key's factors."
 	}
 
-	risk := "An update can be read by " + words.Number(newstudy.Coalition(e))
+	coalition := words.Capital(words.Number(newstudy.Coalition(e))) + words.Plural(newstudy.Coalition(e), " hospital", " hospitals")
+	risk := coalition + " that collude could read another's update"
 	if e.Equivocating > 0 {
-		risk += words.Plural(e.Equivocating, " that cheats", " that cheat")
+		risk = coalition + words.Plural(e.Equivocating, " that cheats", " that cheat") + " could read another's update"
 	} else if e.Coalition == 1 {
-		risk += " if messages are lost"
-	} else {
-		risk += " that collude"
+		risk = "If messages are lost, one hospital could read another's update"
 	}
 	if !isPrivate && e.Aggregate < hospitals {
-		risk += ", and an absentee's estimated by any one"
+		risk += ". If a hospital misses a round, any other can estimate its update"
 	}
 	return seen + "\n" + risk + " (SECURITY.md)."
 }

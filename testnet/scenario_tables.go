@@ -45,7 +45,12 @@ type Asked struct {
 func FileTables(ctx context.Context, dictionary string, files []string, hospitals int, asked ...Asked) (*Cohort, error) {
 	// asked is an optional argument: the first counts, and without one the zero value.
 	a := append(asked, Asked{})[0]
-	c, err := cohort.FromFiles(ctx, dictionary, files, hospitals, cohort.Asked{
+	c, err := cohort.FromFiles(ctx, dictionary, files, hospitals, a.forCohort())
+	return (*Cohort)(c), err
+}
+
+func (a Asked) forCohort() cohort.Asked {
+	return cohort.Asked{
 		Variables:  a.Variables,
 		Questions:  a.questions,
 		Levels:     a.levels,
@@ -59,8 +64,7 @@ func FileTables(ctx context.Context, dictionary string, files []string, hospital
 		AsRelease0110: draftedAs0110(a.savedBy),
 		AsRelease0120: draftedAs0120(a.savedBy),
 		AsRelease0130: draftedAs0130(a.savedBy),
-	})
-	return (*Cohort)(c), err
+	}
 }
 
 // TaskTables returns the rows of a built-in task, from its files in a folder.

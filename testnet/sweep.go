@@ -329,6 +329,7 @@ func (x *programTraining) learner(ctx context.Context, studySuffix string, withC
 	}
 	run.workDir = x.workDir
 	run.draw = x.draw
+	run.parts = x.parts
 	run.packWarnings = x.packWarnings
 
 	// Party 0 trains on the pooled rows, so it must not find what the first hospital has prepared.
@@ -347,9 +348,12 @@ func (x *programTraining) learner(ctx context.Context, studySuffix string, withC
 		Tables:    x.Tables,
 		Variables: x.Program.Variables,
 		WithCurve: withCurve,
-		SaveFiles: run.saveFiles,
-		Warnings:  run.sharingWarnings,
-		Cleanup:   func() { os.RemoveAll(run.dir) },
+		SaveFiles: func(dir string) error {
+			run.reportOutput(ctx)
+			return run.saveFiles(dir)
+		},
+		Warnings: run.sharingWarnings,
+		Cleanup:  func() { os.RemoveAll(run.dir) },
 		Config: func(party protocol.Party) trainer.Config {
 			hospital := max(party, 1)
 			cfg := run.configIn(folders[party], hospital, nil)

@@ -22,6 +22,7 @@ var (
 	wordsForHospitals = []string{"nodes", "peers", "parties", "clients", "sites"}
 	wordsForValues    = []string{"parameters", "weights"}
 	wordsForShamir    = []string{"shares", "secret-shares", "secret-sharing"}
+	wordsForQuorum    = []string{"threshold", "quorum"}
 	wordsForOutcome   = []string{"outcome", "target", "label"}
 )
 
@@ -72,6 +73,10 @@ func adviceForFlag(cmd *cobra.Command, name string, args []string) string {
 	switch {
 	case has("away") && (strings.HasPrefix(name, "dropout") || strings.HasPrefix(name, "drop-")):
 		return "for a dropout rate, use --away, such as --away 0.3"
+	case slices.Contains(wordsForQuorum, name) && has("tolerate-dropouts"):
+		return "say how many hospitals may be offline with --tolerate-dropouts: for five of seven, that is --tolerate-dropouts 2"
+	case slices.Contains(wordsForQuorum, name) && cmd.Flag("tolerate-dropouts") != nil:
+		return "the members have agreed on that with `hospital-node found --tolerate-dropouts`"
 	case !slices.Contains(wordsForOutcome, name):
 		return ""
 	case has("outcome"):
@@ -190,8 +195,19 @@ func flagHint(cmd *cobra.Command, args []string, err error) error {
 	}
 	var known []string
 	cmd.Flags().VisitAll(func(f *pflag.Flag) { known = append(known, f.Name) })
-	if nearest := strict.Nearest(wrong, known); nearest != "" {
+	if nearest := strict.Nearest(wrong, known); isMeant(wrong, nearest) {
 		return fmt.Errorf("unknown flag --%s of %s; did you mean --%s?", wrong, cmd.CommandPath(), nearest)
 	}
 	return fmt.Errorf("unknown flag --%s of %s", wrong, cmd.CommandPath())
+}
+
+// isMeant reports whether an unknown flag is a slip for the nearest known one, or a longer form of it. Nearness alone means little, since
+// one of so many flags is within a few edits of any short word.
+func isMeant(typed, known string) bool {
+	if known == "" || typed[0] != known[0] {
+		return false
+	}
+
+	foreign := slices.DeleteFunc([]rune(typed), func(letter rune) bool { return strings.ContainsRune(known, letter) })
+	return strings.HasPrefix(typed, known) || len(foreign) <= max(1, len(typed)/4)
 }

@@ -73,11 +73,11 @@ func TestADemoReadsLikeATraining(t *testing.T) {
 	w := newWorkspace(t, "dropouts")
 	const demo = "demo patients.csv --outcome readmitted --model mlp --scheme shamir --rounds 12"
 	printed := w.run(exitOK, demo+" --drop 2@train4+1 --without sex,smoker,systolic")
-	w.expect(printed, "Neural network with 8 hidden units", "The dot leaves out", "Each hospital saw only the sums")
+	w.expect(printed, "Neural network with 8 hidden units", "The model leaves out", "Each hospital saw only the sums")
 
-	opening := regexp.MustCompile(`(?s)Training on patients.csv.*?\nprepare`).FindString(printed)
-	if count := len(strings.Fields(opening)); count == 0 || count > 130 || strings.Count(printed, "nnet(") != 1 {
-		t.Errorf("want at most 130 words before the first round, got %d, and the call once:\n%s", count, printed)
+	opening := regexp.MustCompile(`(?s)Training a neural network on patients.csv.*?\nprepare`).FindString(printed)
+	if count := len(strings.Fields(opening)); count == 0 || count > 130 || strings.Contains(printed, "nnet(") {
+		t.Errorf("want at most 130 words before the first round, got %d, and no call:\n%s", count, printed)
 	}
 	if unwanted := regexp.MustCompile(`question|\bask\b|(s|min) left|inferred`).FindString(printed); unwanted != "" {
 		t.Errorf("want no %q in:\n%s", unwanted, printed)
@@ -85,7 +85,7 @@ func TestADemoReadsLikeATraining(t *testing.T) {
 	if losses := figuresAfter(t, printed, `(?s) 4/12 +test loss (\S+).*12/12 +test loss (\S+)`); !(losses[1] < losses[0]) {
 		t.Errorf("the test losses are %v, want them to fall", losses)
 	}
-	w.expect(w.run(exitOK, demo+" --rounds 1 --verbose"), "inferred from the tables: age (")
+	w.expect(w.run(exitOK, demo+" --rounds 1 --verbose"), "inferred from the tables: age (", "nnet(readmitted ~ .")
 }
 
 func TestAPrivateDemoEndsWithTheExactModelAndEachHospital(t *testing.T) {
@@ -94,7 +94,7 @@ func TestAPrivateDemoEndsWithTheExactModelAndEachHospital(t *testing.T) {
 
 	w := newWorkspace(t, "guide")
 	printed := w.run(exitOK, "demo "+threeTables+" dresden.csv --outcome readmitted --privacy 8 --scheme shamir --out model")
-	w.expect(printed, "adaptive = TRUE", "30 rounds", "estimated through noise", "bern alone", "The saved one has learned from all")
+	w.expect(printed, "Training a regression", "30 sums", "22 were training steps", "estimated through noise", "bern alone", "The saved one has learned from all")
 	w.expect(w.read("model/index.html"), "estimated through noise from the training patients")
 	for _, ofExactStudies := range []string{"The remedies are", "All other rounds wait"} {
 		if strings.Contains(printed, ofExactStudies) {

@@ -65,3 +65,28 @@ func TestADemoHasItsResultsBeforeTheCopies(t *testing.T) {
 		t.Errorf("the report has %d copies, want 3", copies)
 	}
 }
+
+func TestATestnetProposesNoTable(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	w := newWorkspace(t, "dropouts")
+	w.write("train.py", `open("patients.csv")`)
+	for _, program := range []string{"'python3 train.py patients.csv'", "'python3 train.py' --file ./patients.csv"} {
+		w.expect(w.run(exitInput, "testnet up patients.csv --program "+program), "patients.csv would be packed", `consilium.start()["rows"]`)
+	}
+
+	// Without the file the program fails, as it would at a real node.
+	w.expect(w.run(exitFailed, "testnet up patients.csv --program '/usr/bin/python3 train.py'"), `consilium.start()["rows"]`)
+}
+
+func TestAPlainScriptIsToldHowToJoin(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	w := newWorkspace(t, "dropouts")
+	w.write("plain.py", "echo epoch 1") // sh stands in for Python
+	for command, code := range map[string]int{"demo": exitInput, "sim --away 0": exitInput, "testnet up": exitFailed} {
+		w.expect(w.run(code, command+" patients.csv --program 'sh plain.py'"), "plain.py does not mention consilium", "consilium.fit(")
+	}
+}

@@ -100,7 +100,7 @@ func runDemoSweep(ctx context.Context, a *cli.App, d *design, m testnet.Manifest
 	opt.Schemes = d.sweep.schemes
 	opt.Dropouts = d.sweep.dropouts
 	report, err := testnet.Sweep(ctx, m, opt)
-	return report, printSweep(ctx, a, report, d.out, err)
+	return report, printSweep(ctx, a, report, d.out, d.adviseOnPlainScript(err))
 }
 
 // sweepOptions returns the options that demo and testnet run share.

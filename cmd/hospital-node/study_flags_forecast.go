@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
@@ -16,7 +18,7 @@ import (
 	"consilium/node/study"
 )
 
-// This file tells a rehearsal of networks what would happen if its first hospital typed the same flags after `study propose`.
+// This file tells a rehearsal of networks what would happen if one of its hospitals typed the same flags after `study propose`.
 
 // verdict is a forecast, with what the person should know about the reading of the tables.
 type verdict struct {
@@ -36,11 +38,12 @@ func (d *design) foretell(ctx context.Context) (v verdict) {
 	}
 	defer remove()
 
-	proposed := d.asProposal()
-	v.forecast = d.withNamedEvent(ctx, hospitals, proposed.forecast(ctx, hospitals))
+	proposed, forecast := d.findProposer(ctx, hospitals)
+	d.proposer = proposed.proposer
+	v.forecast = d.withNamedEvent(ctx, hospitals, forecast)
 	nodes := "Real nodes"
 	if d.keys.Dictionary == "" {
-		nodes = fmt.Sprintf("With a dictionary drafted from %s alone, real nodes", hospitals[0].Source())
+		nodes = fmt.Sprintf("With a dictionary drafted from %s alone, real nodes", hospitals[d.proposer].Source())
 	}
 
 	if v.forecast.Refusal != nil {
@@ -51,6 +54,12 @@ func (d *design) foretell(ctx context.Context) (v verdict) {
 		v.warnings = []string{fmt.Sprintf("%s would refuse this study: %v.%s", nodes, v.forecast.Refusal, advice)}
 	} else if losses := d.findLosses(proposed, v.forecast); losses != nil {
 		v.remarks = []string{fmt.Sprintf("%s would do without %s.", nodes, words.And(losses))}
+	}
+
+	// Hospitals that are named after a column exist, so it matters which of them can propose.
+	if isBySite := d.split != "" && !strings.Contains(d.split, ":"); isBySite && d.proposer > 0 {
+		v.remarks = append(v.remarks, fmt.Sprintf("On real nodes, this study can be proposed from %s, but not from %s.",
+			hospitals[d.proposer].Source(), hospitals[0].Source()))
 	}
 
 	if suspects := v.forecast.Suspects; suspects != nil && v.forecast.Refusal == nil {
@@ -79,9 +88,38 @@ func (d *design) asProposal() *design {
 	return &proposed
 }
 
-// forecast proposes the study at the first of some hospitals, and reads it at all.
+// findProposer returns the proposal of the first hospital, and its forecast. If the command has divided the table, that hospital is first
+// by chance, so after a refusal the others try, from the largest on. If all are refused, the first one's reason counts.
+func (d *design) findProposer(ctx context.Context, hospitals []*table.Mapping) (*design, *rehearsal.Forecast) {
+	first := d.asProposal()
+	refused := first.forecast(ctx, hospitals)
+	if refused.Refusal == nil || len(d.tables) > 1 {
+		return first, refused
+	}
+
+	var others []int
+	sizes := map[int]int64{}
+	for i := 1; i < len(hospitals); i++ {
+		if info, err := os.Stat(hospitals[i].Path()); err == nil {
+			others = append(others, i)
+			sizes[i] = info.Size()
+		}
+	}
+	slices.SortStableFunc(others, func(a, b int) int { return cmp.Compare(sizes[b], sizes[a]) })
+
+	for _, i := range others {
+		other := d.asProposal()
+		other.proposer = i
+		if f := other.forecast(ctx, hospitals); f.Refusal == nil {
+			return other, f
+		}
+	}
+	return first, refused
+}
+
+// forecast proposes the study at one of some hospitals, and reads it at all.
 func (d *design) forecast(ctx context.Context, hospitals []*table.Mapping) *rehearsal.Forecast {
-	s, err := d.studyAt(ctx, hospitals[0])
+	s, err := d.studyAt(ctx, hospitals[d.proposer])
 	if err != nil {
 		return &rehearsal.Forecast{Refusal: err}
 	}

@@ -98,7 +98,7 @@ func TestADraftKeepsItsFlagsAndColumns(t *testing.T) {
 		w.write(file, strings.Replace(w.read(file), "readmitted", "Came back", 1))
 	}
 	const flags = " --outcome 'Came back' --rounds 3"
-	w.expect(w.run(exitOK, "sim bern.csv --runs 1 --drop 2@train2 --complete='Came back'"+flags), "nnet(came_back ~ .", "1 of 1")
+	w.expect(w.run(exitOK, "sim bern.csv --verbose --runs 1 --drop 2@train2 --complete='Came back'"+flags), "nnet(came_back ~ .", "1 of 1")
 
 	w.startTestnet(threeTables + " --scheme auto --tolerate-dropouts 0")
 	const propose = "study propose --home testnet/bern" + flags

@@ -61,7 +61,7 @@ func prepareDemo(t *testing.T, line string) (*design, string) {
 	}
 
 	var out strings.Builder
-	a := &cli.App{Stdout: &out, Stderr: &out}
+	a := &cli.App{Stdout: &out, Stderr: &out, Verbose: true}
 	d.explainOutcome(a)
 	d.foretell(t.Context()).withRules().print(a)
 	return d, out.String()
@@ -123,7 +123,8 @@ func TestARehearsalForetellsWhatTheFirstDraftDoes(t *testing.T) {
 		{bySite("hospital", func(site, row int) any { return row % 3 }), "--outcome 'hospital > 0'", "nnet(v_hospital > 0 ~ ."},
 		{bySite("stay>7", func(site, row int) any { return row % 2 }), "--outcome 'stay>7'", "nnet(`stay>7` ~ ."},
 		{bySite("copd", func(site, row int) any { return min(site, row%2) }), outcome, `would do without copd (all rows have "0")`},
-		{bySite("y", func(site, row int) any { return min(site, row%2) }), "--split site --outcome y", `refuse this study: column "y" cannot`},
+		{bySite("y", func(site, row int) any { return min(site, row%2) }), "--split site --outcome y", "can be proposed from"},
+		{bySite("y", func(site, row int) any { return site % 2 }), "--split site --outcome y", `refuse this study: column "y" cannot`},
 		{bySite("patient_id", func(site, row int) any { return 1000*site + row/12 }), outcome, "which row counts?"},
 	} {
 		if _, printed := prepareDemo(t, writeTables(t, c.table)+c.flags); !strings.Contains(printed, c.want) {
@@ -141,6 +142,14 @@ func TestARehearsalForetellsWhatTheFirstDraftDoes(t *testing.T) {
 	}
 	if _, printed = prepareDemo(t, demo+advice); printed != "" {
 		t.Errorf("the advice draws:\n%s", printed)
+	}
+}
+
+// The first of these hospitals happens to have 30 patients, and hardly an event.
+func TestNoRefusalIsForetoldWhileAMadeUpHospitalCouldPropose(t *testing.T) {
+	d, printed := prepareDemo(t, "../../examples/dropouts/patients.csv --outcome readmitted --hospitals 8 --split readmitted:0.3")
+	if d.proposer == 0 || strings.Contains(printed, "eal nodes") {
+		t.Errorf("hospital %d proposes, want another than the first, and no word of real nodes in:\n%s", d.proposer+1, printed)
 	}
 }
 

@@ -16,9 +16,12 @@ import (
 )
 
 func newTestnet(a *cli.App) *cobra.Command {
-	return a.Group("testnet", "Run a federation on this machine and inject faults",
-		append(newTestnetActions(a), newTestnetUp(a), newTestnetStatus(a), newTestnetExec(a), newTestnetLogs(a),
+	up := newTestnetUp(a)
+	cmd := a.Group("testnet", "Run a federation on this machine and inject faults",
+		append(newTestnetActions(a), up, newTestnetStatus(a), newTestnetExec(a), newTestnetLogs(a),
 			newTestnetRun(a), newTestnetMatrix(a), newTestnetExplore(a))...)
+	cli.ListFirst(cmd, up)
+	return cmd
 }
 
 const testnetTimeout = 10 * time.Minute

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/node/proposal"
 	"consilium/node/service"
@@ -101,9 +102,8 @@ type upReport struct {
 	Hospitals  []testnet.Standing `json:"hospitals"`
 	Study      string             `json:"study,omitempty"` // that was proposed
 
-	// Only `up` reports these.
-	Page    string `json:"page,omitempty"`     // the address of the testnet's page, with its secret
-	TestKey bool   `json:"test_key,omitempty"` // the Paillier key protects nothing
+	Page    string `json:"page,omitempty"`     // of `up` and `status`: the address of the testnet's page, with its secret
+	TestKey bool   `json:"test_key,omitempty"` // of `up`: the Paillier key protects nothing
 
 	earlier []service.Listed // the studies that a resumed testnet already had
 }
@@ -152,6 +152,10 @@ func runTestnetUp(ctx context.Context, a *cli.App, f *upFlags) error {
 		return err
 	}
 	defer stopPage()
+	if err := durable.WriteFile(filepath.Join(f.Dir, pageFile), []byte(page), 0o600); err != nil {
+		return err
+	}
+	defer os.Remove(filepath.Join(f.Dir, pageFile))
 
 	if count := len(federation.Members()); count >= slowToStart {
 		a.Progressf("Starting %d nodes, one after the other. That takes a second or two for each.", count)
@@ -238,10 +242,7 @@ func printUp(a *cli.App, f *upFlags, r *upReport, links []string) {
 	for _, h := range r.Hospitals {
 		names = append(names, h.Name)
 	}
-	dir := ""
-	if f.Dir != defaultTestnet {
-		dir = " --dir " + words.Shell(f.Dir)
-	}
+	dir := dirArgument(f.Dir)
 
 	a.Printf("Watch the network, and inject faults, in a browser:\n\n  %s\n\n", r.Page)
 	a.Printf("%s run on this machine, until Ctrl-C here or `hospital-node testnet down%s`.\n", words.And(names), dir)
@@ -313,7 +314,7 @@ var actions = []struct{ use, short string }{
 	{"start NAME", "Restart a stopped node"},
 	{"strike KIND:NAME",
 		"Inject a fault until it is healed: kill, pause, disconnect, slow, lossy, corrupt, duplicate, or partition:NAME,NAME"},
-	{"heal NAME", "End the fault injected at a hospital"},
+	{"heal [NAME]", "End the fault injected at a hospital, or without a name all faults"},
 	{"down", "Stop the testnet and keep its directory"},
 }
 
@@ -325,12 +326,20 @@ func newTestnetActions(a *cli.App) (all []*cobra.Command) {
 			Use:   action.use,
 			Short: action.short,
 			Args: func(_ *cobra.Command, args []string) error {
-				if (argument != "") != (len(args) == 1) || len(args) > 1 {
+				isOptional := strings.HasPrefix(argument, "[")
+				if (argument != "") != (len(args) == 1) && !isOptional || len(args) > 1 {
 					return cli.BadInput(fmt.Errorf("usage: hospital-node testnet %s", action.use))
 				}
 				return nil
 			},
 			RunE: a.Reports(func(cmd *cobra.Command, args []string) (any, error) {
+				if verb == "heal" && len(args) == 0 {
+					if err := healAll(cmd.Context(), dir); err != nil {
+						return nil, err
+					}
+					return controlTestnet(cmd.Context(), a, dir, "", "", "")
+				}
+
 				kind := ""
 				name := strings.Join(args, "")
 				if verb == "strike" {
@@ -373,75 +382,45 @@ func newStrikeShorthand(a *cli.App, kind string) *cobra.Command {
 	return cmd
 }
 
-// controlTestnet tells a testnet to do something, and shows its hospitals afterwards.
-func controlTestnet(ctx context.Context, a *cli.App, dir, action, name, kind string) (*upReport, error) {
+// askTestnet is [testnet.AskUp] with the exit code of a mistake if no testnet runs. An empty action only asks for the hospitals' states.
+func askTestnet(ctx context.Context, dir, action, name, kind string) ([]testnet.Standing, error) {
 	all, err := testnet.AskUp(ctx, dir, action, name, kind)
 	if errors.Is(err, testnet.ErrNotUp) {
 		err = cli.BadInput(err)
 	}
+	return all, err
+}
+
+// healAll ends every fault, and restarts the nodes that are stopped. It reads the states anew after each, since a partition ends at once
+// on all its side.
+func healAll(ctx context.Context, dir string) error {
+	all, err := askTestnet(ctx, dir, "", "", "")
+	for i := 0; err == nil && i < len(all); i++ {
+		if hasFault(all[i]) {
+			all, err = askTestnet(ctx, dir, "heal", all[i].Name, "")
+		}
+	}
+	return err
+}
+
+func hasFault(h testnet.Standing) bool { return h.State != "running" }
+
+// dirArgument returns the words that another testnet command needs to find dir.
+func dirArgument(dir string) string {
+	if dir == defaultTestnet {
+		return ""
+	}
+	return " --dir " + words.Shell(dir)
+}
+
+// controlTestnet tells a testnet to do something, and shows its hospitals afterwards.
+func controlTestnet(ctx context.Context, a *cli.App, dir, action, name, kind string) (*upReport, error) {
+	all, err := askTestnet(ctx, dir, action, name, kind)
 	if err != nil {
 		return nil, err
 	}
 	printHospitalStates(a, dir, all)
 	return newUpReport(dir, all), nil
-}
-
-func newTestnetStatus(a *cli.App) *cobra.Command {
-	dir := ""
-	cmd := &cobra.Command{
-		Use:   "status",
-		Short: "Show the state of a testnet's hospitals",
-		Args:  cli.NoArgs,
-		RunE: a.Reports(func(cmd *cobra.Command, _ []string) (any, error) {
-			// An empty action changes nothing, and only asks for the hospitals' states.
-			r, err := controlTestnet(cmd.Context(), a, dir, "", "", "")
-			if err == nil {
-				printPausedStudies(cmd.Context(), a, r.Hospitals)
-			}
-			return r, err
-		}),
-	}
-	dirFlag(cmd, &dir)
-	return cmd
-}
-
-// printPausedStudies names the studies that lack hospitals, as the first node without a fault sees them.
-func printPausedStudies(ctx context.Context, a *cli.App, all []testnet.Standing) {
-	for _, h := range all {
-		if h.State != "running" {
-			continue
-		}
-		studies, err := service.NewClient(cmp.Or(h.HomePath, h.Home)).List(ctx)
-		if err != nil { // it is starting or stopping
-			continue
-		}
-		for _, s := range studies {
-			if s.Paused != nil {
-				a.Printf("\n%s: %s\n", s.Name, s.Now)
-			}
-		}
-		return
-	}
-}
-
-func newTestnetLogs(a *cli.App) *cobra.Command {
-	dir := ""
-	cmd := &cobra.Command{
-		Use:   "logs NAME",
-		Short: "Show a node's log",
-		Args:  cobra.ExactArgs(1),
-		RunE: a.Reports(func(_ *cobra.Command, args []string) (any, error) {
-			r, err := residentOf(dir, args[0])
-			if err != nil {
-				return nil, err
-			}
-			text, err := os.ReadFile(r.Log())
-			a.PrintVerbatim(string(text))
-			return map[string]string{"log": string(text)}, err
-		}),
-	}
-	dirFlag(cmd, &dir)
-	return cmd
 }
 
 func newTestnetExec(a *cli.App) *cobra.Command {

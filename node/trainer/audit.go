@@ -1,15 +1,14 @@
 package trainer
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 
-	"consilium/internal/base/progress"
 	"consilium/internal/node/programcheck"
 )
 
@@ -27,14 +26,29 @@ func Audit(ctx context.Context, b *Bundle, s Start, hospitals ...Config) error {
 		}
 	}
 
-	hospitals = reportingTrials(ctx, hospitals)
 	if b.triesMetrics {
 		b.addFaults(auditMetrics(ctx, hospitals[0], b, s))
 	}
-	if !b.isCustom { // the library prepares the rows, and knows that its loss is a mean
-		return nil
+
+	var faults []string
+	if b.isCustom { // otherwise the library prepares the rows, and knows that its loss is a mean
+		faults = auditHospitals(ctx, b, s, hospitals)
 	}
 
+	// If consilium.fit is known to take its examples from the table, they can be the same only if the tables are.
+	followsTable := b.Fit() && !slices.ContainsFunc(faults, programcheck.IsInconclusive)
+	if len(hospitals) > 1 && (!followsTable || bytes.Equal(hospitals[0].Rows, hospitals[1].Rows)) && trainAlike(ctx, b, s, hospitals) {
+		faults = slices.DeleteFunc(faults, isUnchecked)
+		faults = slices.Insert(faults, 0, programcheck.SameExamples)
+	}
+	b.addFaults(faults)
+	return nil
+}
+
+func isUnchecked(fault string) bool { return strings.HasPrefix(fault, uncheckedPrefix) }
+
+// auditHospitals returns the faults that show at any of the hospitals.
+func auditHospitals(ctx context.Context, b *Bundle, s Start, hospitals []Config) []string {
 	found := make([][]string, len(hospitals))
 	var group sync.WaitGroup
 	for i, cfg := range hospitals {
@@ -45,20 +59,9 @@ func Audit(ctx context.Context, b *Bundle, s Start, hospitals ...Config) error {
 	// A fault that is certain makes it pointless to say that another hospital's rows were not checked.
 	faults := slices.Concat(found...)
 	if slices.ContainsFunc(faults, programcheck.MixesPatients) {
-		faults = slices.DeleteFunc(faults, func(fault string) bool { return strings.HasPrefix(fault, uncheckedPrefix) })
+		faults = slices.DeleteFunc(faults, isUnchecked)
 	}
-	b.addFaults(faults)
-	return nil
-}
-
-// reportingTrials returns configurations that count their trials as progress. How many are needed depends on what they find.
-func reportingTrials(ctx context.Context, hospitals []Config) []Config {
-	var started atomic.Int64
-	hospitals = slices.Clone(hospitals)
-	for i := range hospitals {
-		hospitals[i].onTrial = func() { progress.Report(ctx, "of the program's trial runs started", int(started.Add(1)), 0) }
-	}
-	return hospitals
+	return faults
 }
 
 func (b *Bundle) addFaults(faults []string) {
@@ -129,8 +132,7 @@ func auditHospital(ctx context.Context, cfg Config, b *Bundle, s Start, isFirst 
 		return faults
 	}
 
-	plan, err := NewPlan(Plan{Bundle: b, Study: s.Study, Parties: s.Parties, Rounds: s.Rounds, Seed: s.Seed,
-		Settings: Settings{Settings: s.Settings}})
+	plan, err := trialPlan(b, s)
 	if err != nil { // the caller's own plan is refused for the same reason
 		return faults
 	}
@@ -139,4 +141,10 @@ func auditHospital(ctx context.Context, cfg Config, b *Bundle, s Start, isFirst 
 		faults = append(faults, fault)
 	}
 	return faults
+}
+
+// trialPlan returns a plan with the program's own settings, and otherwise the defaults.
+func trialPlan(b *Bundle, s Start) (*Plan, error) {
+	return NewPlan(Plan{Bundle: b, Study: s.Study, Parties: s.Parties, Rounds: s.Rounds, Seed: s.Seed,
+		Settings: Settings{Settings: s.Settings}})
 }

@@ -111,7 +111,7 @@ func TestJudgeRows(t *testing.T) {
 		"too many windows":                 {all, labelledBy(fixed(diagnoses...), 100, most), uncheckedTooMany},
 		"too few patients":                 {diagnosisTable(5, "copd"), dictionary, uncheckedFewPatients},
 		"a program that fails":             {all, labelledBy(fixed(), 1, most), uncheckedFails},
-		"a program that ignores the table": {all, func(trialTable) (examples, error) { return dictionary(all) }, uncheckedNoTable},
+		"a program that ignores the table": {all, func(trialTable) (examples, error) { return dictionary(all) }, uncheckedIgnoresTable},
 		"no gradients":                     {all, func(trialTable) (examples, error) { return examples{count: 9}, nil }, uncheckedNoGradients},
 	} {
 		if got := judgeRows(c.table, most, c.run); got != c.want {

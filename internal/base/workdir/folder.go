@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 )
@@ -17,8 +18,11 @@ type Folder struct {
 	Path string // in which the program starts
 
 	source *Source
+	mirror string // stands for the root of the file system, so that Path is source.root below it
 	temp   string
 	given  map[string]fs.FileInfo // the files that the program has not written itself
+
+	substituted []string // the paths below mirror that Substitute has written
 
 	scripts *Folder // the clone of source.scripts, if there is one
 }
@@ -38,7 +42,8 @@ func (s *Source) Clone(parent string) (*Folder, error) {
 		return nil, err
 	}
 
-	f := &Folder{Path: filepath.Join(top, "root", s.root), source: s, temp: filepath.Join(top, "tmp"), given: map[string]fs.FileInfo{}}
+	f := &Folder{source: s, mirror: filepath.Join(top, "root"), temp: filepath.Join(top, "tmp"), given: map[string]fs.FileInfo{}}
+	f.Path = filepath.Join(f.mirror, s.root)
 	if err := f.fill(); err != nil {
 		return nil, fmt.Errorf("make a working folder for the program: %w", err)
 	}
@@ -77,12 +82,20 @@ func (f *Folder) fill() error {
 func (f *Folder) linkSurroundings() error {
 	for original, clone := f.source.root, f.Path; original != filepath.Dir(original); {
 		original, clone = filepath.Dir(original), filepath.Dir(clone)
-		siblings, _ := os.ReadDir(original) // one that cannot be listed stays empty
-		for _, sibling := range siblings {
-			err := os.Symlink(filepath.Join(original, sibling.Name()), filepath.Join(clone, sibling.Name()))
-			if err != nil && !errors.Is(err, fs.ErrExist) {
-				return err
-			}
+		if err := linkEntries(original, clone); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// linkEntries gives a folder a link to each entry of the original that it lacks. If the original cannot be listed, it adds none.
+func linkEntries(original, folder string) error {
+	entries, _ := os.ReadDir(original)
+	for _, e := range entries {
+		err := os.Symlink(filepath.Join(original, e.Name()), filepath.Join(folder, e.Name()))
+		if err != nil && !errors.Is(err, fs.ErrExist) {
+			return err
 		}
 	}
 	return nil
@@ -158,6 +171,9 @@ func (f *Folder) Save(parent string) error {
 func (f *Folder) saveInto(target string) error {
 	return walkFiles(f.Path, func(name string, info fs.FileInfo) error {
 		if given := f.given[name]; given != nil && isUnchanged(given, info) {
+			return nil
+		}
+		if slices.Contains(f.substituted, filepath.Join(f.Path, name)) { // it has patients, even if the program has rewritten it
 			return nil
 		}
 		if err := os.MkdirAll(target, 0o700); err != nil {

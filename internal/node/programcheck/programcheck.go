@@ -40,6 +40,14 @@ func Sentences(all []string) (sentences []string) {
 	return sentences
 }
 
+// ReadNodesTable is the advice for a Python program that opens the table's file.
+const ReadNodesTable = `A real node gives a program no file of its table: in place of the file's name, ` +
+	`read io.StringIO(consilium.start()["rows"]), which is that hospital's table as CSV.`
+
+// SameExamples is the finding of a rehearsal whose hospitals do not have patients of their own.
+const SameExamples = "Warning: all hospitals have trained on the same examples, so these figures say nothing about a federation or its " +
+	"dropouts. The program probably reads one file at all of them. Let it take each hospital's rows from consilium.patients()."
+
 // VoidsEpsilon follows a finding of [MixesPatients] in a study with differential privacy.
 const VoidsEpsilon = "The study's epsilon does not hold for this program, because one patient can change the gradients of all."
 

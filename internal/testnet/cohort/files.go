@@ -137,7 +137,7 @@ func offsetsOf(questions []string) (only []string) {
 func FromFiles(ctx context.Context, dictionary string, files []string, hospitals int, about Asked) (*Cohort, error) {
 	c, left, err := Read(ctx, dictionary, files, hospitals, about)
 	if err == nil && left != nil && slices.Contains(about.Variables, ".") {
-		c.Notes = append(c.Notes, DescribeLeftOut(left))
+		c.Notes = append(c.Notes, DescribeLeftOut("The dot", left))
 	}
 	return c, err
 }

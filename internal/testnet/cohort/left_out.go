@@ -58,8 +58,8 @@ func CheckTwins(d *table.Dictionary, left []table.LeftOut, names []string) error
 	return nil
 }
 
-// DescribeLeftOut names the columns for which a dot does not stand, on a line for each reason.
-func DescribeLeftOut(left []table.LeftOut) string {
+// DescribeLeftOut names the columns that are no inputs, on a line for each reason. subject begins each line, as "The dot" does.
+func DescribeLeftOut(subject string, left []table.LeftOut) string {
 	var reasons []string
 	columns := map[string][]string{}
 	for _, l := range left {
@@ -73,7 +73,7 @@ func DescribeLeftOut(left []table.LeftOut) string {
 		if len(columns[why]) > 1 {
 			each = "each of "
 		}
-		lines = append(lines, fmt.Sprintf("The dot leaves out %s%s: %s.", each, words.And(columns[why]), why))
+		lines = append(lines, fmt.Sprintf("%s leaves out %s%s: %s.", subject, each, words.And(columns[why]), why))
 	}
 	return strings.Join(lines, "\n")
 }

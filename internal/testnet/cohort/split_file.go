@@ -130,13 +130,36 @@ func splitFile(ctx context.Context, dir, dictionary, file string, hospitals int,
 // divideRows returns the text of each hospital's part of a source, below the columns' names. owners has the hospital of each row of
 // read, which is that source as a table. Rows that are no patients, such as totals, are left out.
 func divideRows(ctx context.Context, m *table.Mapping, d *table.Dictionary, read *table.Table, owners []int, hospitals int) ([][]byte, error) {
-	data, _, err := m.LoadWithSummary(ctx)
+	records, ownerOfRecord, err := assignRecords(ctx, m, d, read, owners)
 	if err != nil {
 		return nil, err
 	}
+
+	texts := make([][]byte, hospitals)
+	for i, owner := range ownerOfRecord {
+		if !math.IsNaN(owner) {
+			texts[int(owner)] = append(texts[int(owner)], records[1+i]...)
+		}
+	}
+	for h, rows := range texts {
+		if rows == nil {
+			return nil, fmt.Errorf("%s has too few patients for %d hospitals: use fewer hospitals", m.Source(), hospitals)
+		}
+		texts[h] = slices.Concat(records[0], rows)
+	}
+	return texts, nil
+}
+
+// assignRecords returns a source as records of CSV, of which the first has the columns' names, and the hospital of each further one.
+// That is NaN for a record that is no patient's.
+func assignRecords(ctx context.Context, m *table.Mapping, d *table.Dictionary, read *table.Table, owners []int) ([][]byte, []float64, error) {
+	data, _, err := m.LoadWithSummary(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
 	all, _, layout, err := table.ReadWithLayout(data, m, d)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 
 	// all also has the rows that row = "first" or "last" has left out of read. They go where their patient goes.
@@ -152,33 +175,16 @@ func divideRows(ctx context.Context, m *table.Mapping, d *table.Dictionary, read
 		case all.Subjects != nil && read.Subjects != nil:
 			ownerOfRow[row] = float64(ownerOfSubject[all.Subjects[row]])
 		default:
-			return nil, fmt.Errorf("%s has changed while it was being split: try again", m.Source())
+			return nil, nil, fmt.Errorf("%s has changed while it was being split: try again", m.Source())
 		}
 	}
 
 	ownerOfRecord, err := layout.Spread(ownerOfRow)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	text, err := layout.Extend()
-	if err != nil {
-		return nil, err
-	}
-
-	records := splitRecords(text)
-	texts := make([][]byte, hospitals)
-	for i, owner := range ownerOfRecord {
-		if !math.IsNaN(owner) {
-			texts[int(owner)] = append(texts[int(owner)], records[1+i]...)
-		}
-	}
-	for h, rows := range texts {
-		if rows == nil {
-			return nil, fmt.Errorf("%s has too few patients for %d hospitals: use fewer hospitals", m.Source(), hospitals)
-		}
-		texts[h] = slices.Concat(records[0], rows)
-	}
-	return texts, nil
+	return splitRecords(text), ownerOfRecord, err
 }
 
 // splitRecords splits what package csv has written into its records, with their line ends. A quoted cell may span lines.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/internal/node/programcheck"
 )
 
 // conclusion returns the paragraphs with which a report begins: what each variant shows, and what limits that. It states figures and
@@ -15,6 +16,10 @@ func (r *Report) conclusion() (paragraphs []string) {
 	metric := ""
 	if metrics := r.metrics(); len(metrics) > 0 {
 		metric = metrics[0]
+	}
+
+	if slices.ContainsFunc(r.runs, func(run *Run) bool { return slices.Contains(run.Setting.Warnings, programcheck.SameExamples) }) {
+		paragraphs = append(paragraphs, programcheck.SameExamples)
 	}
 
 	for _, choice := range r.choices() {

@@ -13,6 +13,7 @@ import (
 	"consilium/internal/base/htmlpage"
 	"consilium/internal/base/words"
 	"consilium/internal/node/footprint"
+	"consilium/internal/node/programcheck"
 	"consilium/protocol"
 )
 
@@ -292,7 +293,9 @@ func (r *Report) notes() (notes []string) {
 
 	for _, setting := range r.settings() {
 		for _, warning := range setting.Warnings {
-			notes = words.Add(notes, warning)
+			if warning != programcheck.SameExamples { // the conclusion begins with it
+				notes = words.Add(notes, warning)
+			}
 		}
 	}
 	notes = append(notes, r.cautionNotes()...)

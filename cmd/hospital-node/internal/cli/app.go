@@ -51,6 +51,12 @@ func (a *App) Group(name, short string, below ...*cobra.Command) *cobra.Command 
 	return cmd
 }
 
+// ListFirst makes the help of a group begin with one of its commands, which the alphabet would bury among the others.
+func ListFirst(group, first *cobra.Command) {
+	group.AddGroup(&cobra.Group{ID: first.Name(), Title: "Begin with:"})
+	first.GroupID = first.Name()
+}
+
 // HelpOrFail shows the help of a group of commands. With --json it fails, since a group has no document.
 func (a *App) HelpOrFail(cmd *cobra.Command, args []string) error {
 	switch {

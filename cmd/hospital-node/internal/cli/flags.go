@@ -71,7 +71,7 @@ func HomeFlag(cmd *cobra.Command, home *string) {
 
 // OptionalHomeFlag defines --home for commands that also work without one.
 func OptionalHomeFlag(cmd *cobra.Command, home *string) {
-	cmd.Flags().StringVar(home, "home", "", "the node's home directory")
+	cmd.Flags().StringVar(home, "home", "", "the node's home directory (or set HOSPITAL_NODE_HOME)")
 }
 
 // CheckHome refuses a command without the home that it needs.

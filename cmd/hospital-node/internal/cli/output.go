@@ -164,9 +164,9 @@ func (a *App) fail(cmd *cobra.Command, args []string, err error) int {
 		}
 	}
 
-	a.Screen().Note("hospital-node: " + info.Message)
+	a.Screen().Note("hospital-node: " + a.completeAdvice(info.Message))
 	if info.Hint != "" && !strings.Contains(info.Message, info.Hint) {
-		a.Screen().Note("hint: " + info.Hint)
+		a.Screen().Note("hint: " + a.completeAdvice(info.Hint))
 	}
 	return info.Code
 }

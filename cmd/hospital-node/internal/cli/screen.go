@@ -36,7 +36,7 @@ func (a *App) Logger() *slog.Logger {
 // Printf writes a result for people. With --json it writes nothing: there is only the document.
 func (a *App) Printf(format string, args ...any) {
 	if !a.JSON {
-		a.Screen().Print(fmt.Sprintf(format, args...))
+		a.Screen().Print(a.completeAdvice(fmt.Sprintf(format, args...)))
 	}
 }
 
@@ -55,7 +55,7 @@ func (a *App) Progressf(format string, args ...any) {
 	case a.Stays:
 		a.Logger().Info(text)
 	default:
-		a.Screen().Note(text)
+		a.Screen().Note(a.completeAdvice(text))
 	}
 }
 

@@ -257,7 +257,7 @@ func newJoin(a *cli.App) *cobra.Command {
 		}),
 	}
 	cmd.Flags().StringVar(&f.home, "home", "",
-		"the node's home directory (default: that of the installed service, or else a folder here with the hospital's name)")
+		"the node's home directory (default: HOSPITAL_NODE_HOME, that of the installed service, or else a folder here with the hospital's name)")
 	memberFlags(cmd, f)
 	return cmd
 }

@@ -109,6 +109,7 @@ func New(a *cli.App, propose *cobra.Command) *cobra.Command {
 		one("watch", "Follow a study until it has ended",
 			"Prints a line for each round, with its contributors and, for a training, the joint and local\n"+
 				"metrics.", watchStudy))
+	cli.ListFirst(cmd, propose)
 	cmd.Long = "A running node (`hospital-node run --home DIR`) takes part in the studies that its hospital has\n" +
 		"approved. A study starts automatically when enough hospitals have approved it and are connected. A\n" +
 		"rejection is final."
@@ -266,12 +267,19 @@ func approveStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Repo
 
 // refuseStudy serves both `study reject` and `study stop`, which send the same answer: a reply without approval.
 func refuseStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Report, error) {
-	if _, err := a.FindCurrent(ctx, f.Home, name); err != nil {
+	hash, err := a.FindCurrent(ctx, f.Home, name)
+	if err != nil {
 		return nil, err
 	}
 
 	client := service.NewClient(f.Home)
-	listed, err := client.Answer(ctx, name, service.Reply{Person: cmp.Or(f.As, cli.PersonName()), Reason: f.reason})
+	reply := service.Reply{Person: cmp.Or(f.As, cli.PersonName()), Reason: f.reason}
+	listed, err := client.Answer(ctx, name, reply)
+
+	// A study that nobody has read is rejected by its hash. As with an approval, the name is refused if another study was read under it.
+	if unread := (*service.UnreadError)(nil); errors.As(err, &unread) && !unread.Other {
+		listed, err = client.Answer(ctx, hash, reply)
+	}
 	if err == nil {
 		listed, err = awaitResults(ctx, client, listed)
 	}

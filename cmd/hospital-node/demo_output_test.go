@@ -1,0 +1,29 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"consilium/cmd/hospital-node/internal/cli"
+)
+
+func TestAProgramsOutputIsShownOnlyOnRequest(t *testing.T) {
+	for _, c := range []struct {
+		isVerbose bool
+		out, want string
+	}{
+		{true, "", "bern | age 71\nbern | done\n"},
+		{false, "", "The program has printed something: --verbose shows it, and --out DIR keeps it.\n"},
+		{false, "out", "What the program has printed is in out/HOSPITAL/program.log.\n"},
+	} {
+		var stdout, stderr strings.Builder
+		o := &programOutput{app: &cli.App{Stdout: &stdout, Stderr: &stderr, Verbose: c.isVerbose}}
+		o.printWhereItIs(&design{out: c.out}) // a silent program gets no line
+		o.show("bern", "age 71\ndone\n")
+		o.printWhereItIs(&design{out: c.out})
+
+		if stderr.String() != c.want || stdout.Len() > 0 {
+			t.Errorf("%+v: got %q on standard error, and %q as the result", c, &stderr, &stdout)
+		}
+	}
+}

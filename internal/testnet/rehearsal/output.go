@@ -1,0 +1,24 @@
+package rehearsal
+
+import "context"
+
+// OutputFile, in a hospital's folder of the results, has what its program has printed.
+const OutputFile = "program.log"
+
+// Output receives what a hospital's program has printed in one training, which may include patients' values. That is why no report has
+// it. The runs of a sweep call it concurrently.
+type Output func(hospital, text string)
+
+type outputKey struct{}
+
+// WithOutput returns a context whose rehearsals report to f.
+func WithOutput(ctx context.Context, f Output) context.Context {
+	return context.WithValue(ctx, outputKey{}, f)
+}
+
+// ReportOutput calls the context's Output, if it has one.
+func ReportOutput(ctx context.Context, hospital, text string) {
+	if f, ok := ctx.Value(outputKey{}).(Output); ok {
+		f(hospital, text)
+	}
+}
