@@ -9,7 +9,7 @@ import (
 	"consilium/node/store"
 )
 
-// This file compares networks that code a category differently: see package recoding.
+// This file compares networks that code an input differently: see package recoding.
 
 // question has the groups of one question.
 type question []store.Used
@@ -38,14 +38,28 @@ func (q question) patients(condition string) []byte {
 	return nil
 }
 
-// coding returns how the question codes a variable, or "" for the plain coding.
-func (q question) coding(variable string) string {
+// described returns the text of a variable's condition that cut recognises, or "" if the question has none.
+func (q question) described(variable string, cut func(condition string) (variable, text string, found bool)) string {
 	for _, u := range q {
-		if name, coding, found := recoding.CutCoded(u.Condition); found && strings.EqualFold(name, variable) {
-			return coding
+		if name, text, found := cut(u.Condition); found && strings.EqualFold(name, variable) {
+			return text
 		}
 	}
 	return ""
+}
+
+// exposes returns the variable of one of the question's conditions, and reports whether that is a small group which another network
+// may read differently.
+func (q question) exposes(condition string, other question) (variable string, isExposed bool) {
+	if name, found := recoding.CutExposed(condition); found {
+		isInput := other.patients(na.Recorded(name)) != nil
+		return name, isInput && q.described(name, recoding.CutCoded) != other.described(name, recoding.CutCoded)
+	}
+	if name, found := recoding.CutRare(condition); found {
+		levels := other.described(name, recoding.CutListed)
+		return name, levels != "" && levels != q.described(name, recoding.CutListed)
+	}
+	return "", false
 }
 
 // compareCodings returns a warning for each question of the new study that may read a few patients differently than an earlier one. The
@@ -80,8 +94,8 @@ func (m *Memory) compareCodings(groups []store.Used) (found []Near) {
 // findExposed returns the variable and the size of the smallest exposed group of q that another network has under another coding.
 func (m *Memory) findExposed(q, other question) (variable string, patients int) {
 	for _, u := range q {
-		name, isExposed := recoding.CutExposed(u.Condition)
-		if !isExposed || other.patients(na.Recorded(name)) == nil || q.coding(name) == other.coding(name) {
+		name, isExposed := q.exposes(u.Condition, other)
+		if !isExposed {
 			continue
 		}
 

@@ -1,21 +1,34 @@
-// Package recoding names the groups by which a hospital remembers how a network has coded its categories. Two networks on the same
-// patients that code a category differently reveal the totals of the patients who change columns.
+// Package recoding names the groups by which a hospital remembers how a network has coded its inputs. Two networks on the same patients
+// that code an input differently reveal the totals of the patients who change columns.
 //
 // The names are stored in every home's memory of earlier studies, so they never change.
 package recoding
 
-import "strings"
+import (
+	"fmt"
+	"strings"
+)
 
 const (
 	coded   = " is coded as "
 	exposed = " may be read differently"
+	listed  = " is listed with the levels "
+	rare    = " may be read differently under other levels"
 )
 
-// Coded returns the condition that records a variable's coding. Equal texts of coding stand for equal columns.
+// Coded returns the condition that records what a call says about a variable's levels. Equal texts of coding stand for equal columns.
 func Coded(variable, coding string) string { return variable + coded + coding }
 
-// Exposed returns the condition of a few patients whom another coding of the variable could set apart.
+// Exposed returns the condition of a few patients whom a call with another coding of the variable could set apart.
 func Exposed(variable string) string { return variable + exposed }
+
+// Listed returns the condition that records a variable's levels in the dictionary. A number has none.
+func Listed(variable string, levels []string) string {
+	return variable + listed + fmt.Sprintf("%q", levels)
+}
+
+// Rare returns the condition of a few patients whom a dictionary with other levels of the variable, or with none, could set apart.
+func Rare(variable string) string { return variable + rare }
 
 // CutCoded is the inverse of [Coded].
 func CutCoded(condition string) (variable, coding string, found bool) {
@@ -27,7 +40,20 @@ func CutExposed(condition string) (variable string, found bool) {
 	return strings.CutSuffix(condition, exposed)
 }
 
+// CutListed is the inverse of [Listed], but returns the levels as one text.
+func CutListed(condition string) (variable, levels string, found bool) {
+	return strings.Cut(condition, listed)
+}
+
+// CutRare is the inverse of [Rare].
+func CutRare(condition string) (variable string, found bool) {
+	return strings.CutSuffix(condition, rare)
+}
+
+// IsListing reports whether a condition is one of [Listed]. Releases up to 0.13.0 stored none.
+func IsListing(condition string) bool { return strings.Contains(condition, listed) }
+
 // IsCondition reports whether this package has named a condition.
 func IsCondition(condition string) bool {
-	return strings.Contains(condition, coded) || strings.HasSuffix(condition, exposed)
+	return strings.Contains(condition, coded) || strings.Contains(condition, exposed) || IsListing(condition)
 }

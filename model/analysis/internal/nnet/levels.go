@@ -13,10 +13,12 @@ import (
 // This file decides which levels of an input share a column. The stored weights of a running study depend on that, so a later release
 // must decide alike.
 
-// Coding has what the options ordered and merged say about the levels of one input. Both lists may be nil.
+// Coding has what the options ordered, merged and merged_by say about the levels of one input. Each list may be nil.
 type Coding struct {
 	Order  []int // a rare one of these levels joins the nearest that has enough patients
 	Merged []int // the reference level, and then those that count as it
+
+	MergedBy []string // the inputs that tell the merged levels apart
 }
 
 // IsPlain reports whether neither option names the input.
@@ -57,7 +59,7 @@ func (c Coding) Joins(level int, kept []bool) int {
 
 // Coding returns what the call says about the levels of an input.
 func (n Network) Coding(input string) Coding {
-	return Coding{Order: n.ordered[input], Merged: n.merged[input]}
+	return Coding{Order: n.ordered[input], Merged: n.merged[input], MergedBy: n.mergedBy[input]}
 }
 
 // Recoded returns the network with columns only for what is kept of its inputs. keptOf marks the levels that have enough patients. A
