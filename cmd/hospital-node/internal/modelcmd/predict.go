@@ -199,6 +199,8 @@ func predict(ctx context.Context, a *cli.App, f *predictFlags) (*predictReport, 
 	}
 	if m.Network != nil && !m.Network.Tolerant {
 		r.Warnings = append(r.Warnings, patients.joinedWarnings(m.Network.Joined)...)
+	} else if m.Network != nil {
+		r.Warnings = append(r.Warnings, patients.receivingWarnings(m.Network)...)
 	}
 	r.printSummary(a, m, patients, values, outside != nil)
 	r.warnOfInvalidValues(a, patients, values)

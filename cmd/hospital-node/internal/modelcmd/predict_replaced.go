@@ -39,6 +39,7 @@ func (p *newPatients) readTolerantly(data []byte, m table.Mapping, model *fitted
 		p.replaced[v.Name] = marks
 	}
 	p.markFarValues(model.Network)
+	p.markUntoldLevels(model)
 	return nil
 }
 
