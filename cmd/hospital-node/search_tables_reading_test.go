@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"consilium/internal/model/outcome"
+	"consilium/internal/model/outofrange"
 	"consilium/internal/model/reading"
 	"consilium/internal/test/drawn"
 	"consilium/internal/testnet/cohort"
@@ -104,6 +105,9 @@ func (e *episode) checkNode(s *study.Study, site int, mapping string) error {
 	}
 	if patients := rows.CountPatients(nil); report.Err() == nil && patients != rows.Rows {
 		return fmt.Errorf("%d patients count as %d", rows.Rows, patients)
+	}
+	for i, f := range report.Findings { // a careful person follows such a warning, too
+		report.Findings[i].Decide = f.Decide || outofrange.IsLoneLevel(f)
 	}
 	if report.Err() == nil {
 		return cmp.Or(checkColumnsAreDistinct(s, report), e.compare(rows, e.Rows(site), nil))

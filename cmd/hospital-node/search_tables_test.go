@@ -63,6 +63,7 @@ func TestDrawnTablesGiveThePooledModel(t *testing.T) {
 	s := newTableSearch(t, (*episode).checkCommands)
 	s.play(33008, []string{"other-twins"}) // its advice names a variable that only a proposal has
 	s.play(1, []string{"heap", drawn.Large, "privacy"})
+	s.play(1, []string{"nine-unknown", "short-codes", "both-limits", "floats"})
 	for seed := range long.Seeds(t, 4, 15) {
 		s.play(seed, drawn.Draw(seed))
 	}

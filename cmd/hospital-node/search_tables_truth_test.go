@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"consilium/internal/model/na"
+	"consilium/internal/model/nnetcall"
 	"consilium/internal/model/outcome"
 	"consilium/internal/model/outofrange"
 	"consilium/internal/model/reading"
@@ -82,7 +83,15 @@ func (e *episode) checkOrders(m *outcome.Model) error {
 			continue
 		}
 
-		want := `c("` + strings.Join(c.Levels[:len(v.Levels)], `", "`) + `")` // the last may be too rare to be drafted
+		call, _ := nnetcall.Read(m.Call.Text)
+		for _, other := range call.Lists()[nnetcall.MergedBy][name] {
+			if len(m.Dictionary.Find(other).Levels) == 2 {
+				return fmt.Errorf("in %s only the flag %s tells some levels of %s apart", m.Call.Text, other, name)
+			}
+		}
+
+		ranked := c.Levels[:min(len(v.Levels), len(c.Levels)-c.Unranked)] // the last may be too rare to be drafted
+		want := `c("` + strings.Join(ranked, `", "`) + `")`
 		if !strings.Contains(strings.ToLower(m.Call.Text), strings.ToLower(want)) {
 			return fmt.Errorf("%s lacks the order %s", m.Call.Text, want)
 		}
@@ -139,6 +148,10 @@ func compareDates(t *table.Table, name string, c *drawn.Column, patients []int) 
 
 func (e *episode) compareColumn(t *table.Table, v *table.Variable, c *drawn.Column, patients []int) error {
 	if len(c.Levels) > 2 && v.Levels == nil {
+		if e.has("--privacy") && e.hasRareLevel(c) {
+			e.excuse("codes that are too rare for a private draft stay numbers")
+			return nil
+		}
 		return fmt.Errorf("the category %q is read as a quantity", c.Header)
 	}
 
@@ -170,6 +183,17 @@ func (e *episode) compareColumn(t *table.Table, v *table.Variable, c *drawn.Colu
 		}
 	}
 	return nil
+}
+
+// hasRareLevel reports whether fewer than 20 of the proposer's patients have one of a column's levels.
+func (e *episode) hasRareLevel(c *drawn.Column) bool {
+	counts := make([]int, len(c.Levels))
+	for _, row := range e.Rows(0) {
+		if x := c.Values[row]; !math.IsNaN(x) {
+			counts[int(x)]++
+		}
+	}
+	return slices.Min(counts) < 20
 }
 
 // cellValue is a number, a text or a gap.

@@ -66,6 +66,7 @@ func (d *design) foretell(ctx context.Context) (v verdict) {
 		v.warnings = append(v.warnings, fmt.Sprintf("%s would replace %s. Check whether these tables have another unit, language or "+
 			"column there.", nodes, words.And(suspects)))
 	}
+	v.warnings = append(v.warnings, v.forecast.Doubts...)
 	return v
 }
 

@@ -17,10 +17,15 @@ import (
 // This file serves the testnets of releases up to 0.13.0, whose drafts differ for some tables. A testnet recognises its command by the
 // study's files, so the dictionary has to be drafted as it was then.
 
-// keepEarlierDraft makes the flags draft as one of those releases did, if the testnet has a study with the resulting dictionary.
+// keepEarlierDraft makes the flags draft as one of those releases did, if the testnet has a study with the resulting dictionary. It
+// also notes the testnet's calls, for which an earlier release may have chosen other inputs and levels.
 func (f *upFlags) keepEarlierDraft(ctx context.Context) {
 	rosters, _ := filepath.Glob(filepath.Join(f.Dir, "*", node.RosterFile)) // a malformed pattern finds none
-	if rosters == nil || f.design.withoutDraft() != "" {
+	if rosters == nil {
+		return
+	}
+	f.design.storedQuestions = storedQuestions(filepath.Dir(rosters[0]))
+	if f.design.withoutDraft() != "" {
 		return
 	}
 

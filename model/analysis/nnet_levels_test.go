@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"consilium/internal/model/recoding"
+	"consilium/model/analysis/internal/num"
 	"consilium/model/analysis/internal/rcall"
 	"consilium/model/table"
 )
@@ -190,6 +191,48 @@ func TestWrongListsOfLevelsAreRefused(t *testing.T) {
 	} {
 		if _, err := Ask(call, Context{Dictionary: smokersDictionary}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", call, err, want)
+		}
+	}
+}
+
+func TestALoneExceptionIsExposedWithoutTheRelation(t *testing.T) {
+	rows := smokers(func(_, row int, p patient) {
+		p["smoking"], p["stage"] = float64(row%2), float64(row/2%2)
+		if row == 7 {
+			p["smoking"] = 2
+		}
+	})[0]
+
+	got := exposedRows(t, tolerating("days ~ smoking + stage, test = 0"+mergedStages), rows)
+	if want := [][]uint64{{7}}; !reflect.DeepEqual(got, want) {
+		t.Errorf("got the exposed rows %v, want %v", got, want)
+	}
+}
+
+func TestEachSideOfALevelIsExposedByItself(t *testing.T) {
+	for options, want := range map[string][][]uint64{"": {{10, 11, 12}}, ", test = 0": nil} {
+		rows := smokers(func(_, row int, p patient) { p["stage"] = 2 * num.Indicator(row < 13) })[0]
+		for row := range rows.Rows {
+			rows.HeldBack = append(rows.HeldBack[:row], row >= 10 && row < 30)
+		}
+
+		if got := exposedRows(t, tolerating("days ~ stage"+options+orderedStages), rows); !reflect.DeepEqual(got, want) {
+			t.Errorf("%q: got the exposed rows %v, want %v", options, got, want)
+		}
+	}
+}
+
+func TestTheResultsNameALostStageAndTheSubtractedFlag(t *testing.T) {
+	for hospitals, want := range map[int]bool{2: true, 3: false} {
+		tables := smokers(func(hospital, _ int, p patient) {
+			if hospital >= hospitals {
+				p["stage"] = math.NaN()
+			}
+		})
+
+		note := trainSmokers(t, tolerating("died ~ age + stage + ever - ever, rounds = 2"+orderedStages), tables, undisturbed).answer.Note
+		if strings.Contains(note, "neither stage nor ever") != want {
+			t.Errorf("with a stage at %d hospitals, got the note %q", hospitals, note)
 		}
 	}
 }

@@ -51,6 +51,10 @@ func (q *Question) noteSimplification(a *Answer) {
 		engine.AddNote(a, fmt.Sprintf("An input needs usable values at %d hospitals, so ask whether a partner lacks it, or has another "+
 			"unit or language for it.", FewestHospitals))
 	}
+	if stages, flags := q.lostStages(), q.subtractedFlags(); len(stages) > 0 && len(flags) > 0 {
+		engine.AddNote(a, fmt.Sprintf("The model thus has neither %s nor %s, which the call subtracts. If --outcome has left out a flag "+
+			"because %s determines it, --without %s keeps that flag.", words.Or(stages), words.Or(flags), words.Or(stages), strings.Join(stages, ",")))
+	}
 }
 
 // adviseCall returns the clause of a study's refusal that recommends another call, or "".

@@ -147,6 +147,23 @@ func (q *Question) describeSimplification() string {
 	return strings.Join(changes, "; ")
 }
 
+// lostStages returns the ordered inputs that a result of simplified has given up.
+func (q *Question) lostStages() []string {
+	return slices.DeleteFunc(q.approved.Inputs(), func(name string) bool {
+		return q.approved.Coding(name).Order == nil || slices.Contains(q.network().Inputs(), name)
+	})
+}
+
+// subtractedFlags returns the binary variables that the formula of a result of simplified subtracts.
+func (q *Question) subtractedFlags() (flags []string) {
+	for _, name := range q.approved.Design.Variables() {
+		if v := q.context.Dictionary.Find(name); v != nil && len(v.Levels) == 2 && !slices.Contains(q.approved.Inputs(), name) {
+			flags = append(flags, name)
+		}
+	}
+	return flags
+}
+
 // describeJoining returns a clause for each level of a remaining input that rare levels have joined.
 func (q *Question) describeJoining(v *table.Variable) (clauses []string) {
 	kept := q.unused.kept(v)

@@ -152,3 +152,52 @@ func TestRangesLeaveAMargin(t *testing.T) {
 		}
 	}
 }
+
+func TestFewCodesBecomeLevelsForATolerantNetwork(t *testing.T) {
+	listing := networkOptions
+	listing.ListsCodes = true
+	private, released, named := listing, listing, listing
+	private.WithoutRanges = true
+	released.AsRelease0130 = true
+	named.Named = []string{"y", "x"}
+
+	withFirst := func(rows int, text, others string) func(int) string {
+		return func(row int) string {
+			if row < rows {
+				return text
+			}
+			return inTurn(others)(row)
+		}
+	}
+	for i, c := range []struct {
+		options reading.Options
+		cell    func(int) string
+		want    string // the levels, or "" for a number
+	}{
+		{listing, inTurn("0|1|9"), "0|1|9"},
+		{listing, inTurn("0.0|1.0|9.0|"), "0|1|9"},
+		{listing, inTurn("1|2|3|4|5|9|NA"), "1|2|3|4|5|9"},
+		{listing, inTurn("0|<20|>=20"), "0|<20|>=20"},
+		{listing, withFirst(5, "9", "0|1"), "0|1|9"},
+		{private, withFirst(20, "9", "0|1"), "0|1|9"},
+		{private, inTurn("0|<=20|>20"), "0|<=20|>20"},
+
+		{listing, withFirst(4, "9", "0|1|2"), ""},
+		{private, withFirst(19, "9", "0|1"), ""},
+		{listing, withFirst(4, "1", "0|<20|>=20"), ""},
+		{private, withFirst(19, "0", "<20|>=20"), ""},
+		{listing, inTurn("0|1|2|3"), ""},
+		{listing, inTurn("0|2|9"), ""},
+		{listing, inTurn("2|3|9"), ""},
+		{listing, inTurn("1|2|3|4|5|6|9"), ""},
+		{listing, inTurn("<1|2|3|>4"), ""},
+		{networkOptions, inTurn("0|1|9"), ""},
+		{released, inTurn("0|1|9"), ""},
+		{released, inTurn("0|<20|>=20"), ""},
+		{named, inTurn("0|1|9"), ""},
+	} {
+		if v := draftColumn(t, c.options, "x", c.cell); v == nil || strings.Join(v.Levels, "|") != c.want {
+			t.Errorf("case %d: got %+v, want the levels %q", i, v, c.want)
+		}
+	}
+}

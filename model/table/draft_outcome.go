@@ -31,6 +31,11 @@ func (d *drafter) draftOutcome(v *Variable, o reading.Outcome, opened []*loader)
 		return
 	}
 
+	makeCategory(v, codes, opened)
+}
+
+// makeCategory turns a drafted number into a category with some of its values as levels.
+func makeCategory(v *Variable, codes []float64, opened []*loader) {
 	v.Range = [2]float64{}
 	v.Step = 0
 	for _, code := range codes {

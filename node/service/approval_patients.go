@@ -10,6 +10,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/internal/model/outcome"
+	"consilium/internal/model/outofrange"
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/budget"
@@ -59,14 +60,28 @@ func describeImplausible(j *job.Job) (sentences []string) {
 	}
 
 	for _, f := range j.Fit.Findings {
-		if f.Implausible && f.Variable != "" {
+		if f.Implausible && f.Variable != "" && !outofrange.IsLoneLevel(f) {
 			sentences = append(sentences, fmt.Sprintf("%s %s.", words.Capital(labelOf(j.Study, f.Variable)), f.Message))
 		}
 	}
 	if sentences != nil {
 		sentences = append(sentences, "If that means “not measured”, the results will be wrong. Ask your data team before you approve.")
 	}
-	return append(sentences, describeRecordNumbers(j)...)
+	return slices.Concat(sentences, describeLoneLevels(j), describeRecordNumbers(j))
+}
+
+// describeLoneLevels names the inputs that this hospital's table may write as "yes" or nothing, with the lines that say what is meant.
+func describeLoneLevels(j *job.Job) (sentences []string) {
+	for _, f := range j.Fit.Findings {
+		if outofrange.IsLoneLevel(f) {
+			sentences = append(sentences, fmt.Sprintf("%s %s.", words.Capital(labelOf(j.Study, f.Variable)), f.Message), words.Capital(f.Hint)+".")
+		}
+	}
+
+	if sentences == nil {
+		return nil
+	}
+	return append(sentences, "Then import the table again. Otherwise the study takes empty for unknown, which can make the model wrong.")
 }
 
 // describeRecordNumbers names the columns by which this hospital's table may have fewer patients than the study counts.

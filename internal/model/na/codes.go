@@ -3,6 +3,7 @@ package na
 import (
 	"math"
 	"slices"
+	"strconv"
 )
 
 // Codes are numbers that often mean missing, and probably do so where they are far from all other values.
@@ -22,4 +23,39 @@ func CodesBeyond(low, high float64) []float64 {
 		}
 		return low < 0 && (code > -99 || code >= factor*low)
 	})
+}
+
+// MaxShortCode is the highest code of a scale on which 9 usually means unknown.
+const MaxShortCode = 5
+
+// AreShortCodes reports whether some distinct numbers are consecutive codes from 0 or 1 to at most [MaxShortCode], and 9.
+func AreShortCodes(values []float64) bool {
+	sorted := slices.Sorted(slices.Values(values))
+	last := len(sorted) - 1
+	if last < 2 || sorted[last] != 9 || sorted[0] != 0 && sorted[0] != 1 {
+		return false
+	}
+
+	for i, code := range sorted[:last] {
+		if code != sorted[0]+float64(i) || code > MaxShortCode {
+			return false
+		}
+	}
+	return true
+}
+
+// ShortCodes returns the numbers of a category's levels if they pass [AreShortCodes], and otherwise nil.
+func ShortCodes(levels []string) (codes []float64) {
+	for _, level := range levels {
+		code, err := strconv.ParseFloat(level, 64)
+		if err != nil {
+			return nil
+		}
+		codes = append(codes, code)
+	}
+
+	if !AreShortCodes(codes) {
+		return nil
+	}
+	return codes
 }

@@ -2,6 +2,7 @@ package outcome
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -49,6 +50,11 @@ func DescribeLevelFlaws(earlier nnetcall.Call, currentText string) string {
 
 	before, _ := earlier.Subtracted()
 	now, _ := current.Subtracted()
+	for _, input := range slices.Sorted(maps.Keys(earlier.Lists()[nnetcall.Merged])) {
+		if lists := current.Lists(); lists[nnetcall.Ordered][input] != nil && lists[nnetcall.Merged][input] == nil {
+			flaws = append(flaws, "only other inputs tell some levels of "+input+" apart")
+		}
+	}
 	if lost := Except(before, now); len(lost) > 0 && current.Has(nnetcall.Merged) && !earlier.Has(nnetcall.Merged) {
 		flaws = append(flaws, "the model does without "+words.And(lost))
 	}

@@ -34,6 +34,7 @@ func DraftOptions(questions []string) reading.Options {
 	}
 	call, _ := nnetcall.Only(questions)
 	options.WithoutRanges = call.IsTrue("adaptive")
+	options.ListsCodes = call.IsTrue("adaptive") || call.IsTrue("tolerant")
 	options.Training = TrainingOf(questions, nil)
 	return options
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/internal/model/na"
 	"consilium/internal/model/reading"
 	"consilium/model/analysis/result"
 	"consilium/model/table"
@@ -76,6 +77,8 @@ func describeReplaced(t *table.Table, variables []string) (sentences []string) {
 		sentences = append(sentences, "Your table may have another unit, language or column there. That would make the model wrong, so ask your data team.")
 	}
 
+	sentences = append(sentences, describeUnlistedCodes(t, entries)...)
+
 	for _, f := range fateSentences {
 		var counts []string
 		for _, v := range entries {
@@ -88,6 +91,28 @@ func describeReplaced(t *table.Table, variables []string) (sentences []string) {
 		}
 	}
 	return sentences
+}
+
+// describeUnlistedCodes warns of further codes beside listed ones such as 0, 1, 2 and 9. They may be the highest grades, and so matter
+// however few patients have them.
+func describeUnlistedCodes(t *table.Table, entries []table.Entry) (sentences []string) {
+	for _, v := range entries {
+		unlisted := countFates(t, v.Name, func(fate reading.Fate) bool { return fate == reading.Unknown })
+		if levels := t.Dictionary.Find(v.Name).Levels; unlisted > 0 && na.ShortCodes(levels) != nil {
+			sentences = append(sentences, fmt.Sprintf("%s: the study lists only the codes %s. Your table has others for %s.",
+				label(v), words.And(levels), words.Count(unlisted, "patient")))
+		}
+	}
+
+	if sentences == nil {
+		return nil
+	}
+	return append(sentences, "If these are higher grades, the model would be wrong for them. The proposer can list them in the dictionary.")
+}
+
+// IsLoneLevel reports whether a finding warns of a binary input that a table may write as "yes" or nothing.
+func IsLoneLevel(f table.Finding) bool {
+	return f.Implausible && strings.HasPrefix(f.Message, reading.LoneLevel)
 }
 
 func label(v table.Entry) string { return words.Capital(cmp.Or(v.Label, v.Name)) }

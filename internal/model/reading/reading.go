@@ -10,6 +10,9 @@ type Options struct {
 
 	// HasDot tells a draft that a question takes every variable as an input, as y ~ . does.
 	HasDot bool
+	// ListsCodes tells a draft to make categories of the inputs whose few numbers may be no quantity, such as 0, 1 and 9. It is for the
+	// networks that cope with rare and unlisted levels.
+	ListsCodes bool
 	// Outcomes tells a draft which columns networks predict.
 	Outcomes []Outcome
 	// Named tells a draft which columns the questions name, if it goes to other hospitals. Other drafts have them in Mapping.Asked.
@@ -61,3 +64,6 @@ type Outcome struct {
 	IsFactor bool   // it is written factor(y)
 	IsShared bool   // a question also uses it in another way, for which a number has to stay a number
 }
+
+// LoneLevel begins the message of a finding on a binary variable that has only one of its levels, and many gaps.
+const LoneLevel = "has only the value "

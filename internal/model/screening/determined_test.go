@@ -96,3 +96,31 @@ func TestDeterminedLevels(t *testing.T) {
 		}
 	}
 }
+
+func TestAFlagYieldsOnlyToAnOrderedInput(t *testing.T) {
+	stages := []string{"I", "II", "III", "IV"}
+	for name, c := range map[string]struct {
+		levels []string
+		f, g   string // patterns of flags beside the levels 0, 0, 1, 2, 3, 3
+		want   string
+	}{
+		"the last stage":       {stages, "000011", "01010", "{[f] map[] map[]}"},
+		"two flags":            {stages, "000011", "000111", "{[f g] map[] map[]}"},
+		"two parts of a stage": {stages, "000010", "000001", "{[g] map[] map[]}"},
+		"unrelated flags":      {stages, "0000011", "01010", "{[] map[] map[]}"},
+		"no order":             {[]string{"a", "b", "c", "d"}, "000011", "01010", "{[] map[x:[a d]] map[x:[f]]}"},
+	} {
+		flag := []string{"no", "yes"}
+		d := &table.Dictionary{Variables: []table.Variable{{Name: "x", Levels: c.levels}, {Name: "f", Levels: flag}, {Name: "g", Levels: flag}}}
+		rows := &table.Table{Dictionary: d, Rows: 840, Columns: map[string][]float64{}}
+		for input, pattern := range map[string]string{"x": "001233", "f": c.f, "g": c.g} {
+			for row := range rows.Rows {
+				rows.Columns[input] = append(rows.Columns[input], float64(pattern[row%len(pattern)]-'0'))
+			}
+		}
+
+		if got := fmt.Sprint(Determined([]string{"x", "f", "g"}, []*table.Table{rows})); got != c.want {
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		}
+	}
+}

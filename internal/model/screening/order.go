@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"consilium/internal/model/na"
 	"consilium/model/table"
 )
 
@@ -21,11 +22,11 @@ func Order(v *table.Variable) []string {
 		return nil
 	}
 
-	readings := [][]rung{readBands(v.Levels), readStages(v, numberedStage), readStages(v, letteredStage)}
+	readings := [][]rung{readCodes(v.Levels), readBands(v.Levels), readStages(v, numberedStage), readStages(v, letteredStage)}
 	for _, scale := range wordScales {
 		readings = append(readings, readWords(v.Levels, scale))
 	}
-	longest := slices.MaxFunc(readings, func(a, b []rung) int { return len(a) - len(b) })
+	longest := withoutUnknownCodes(slices.MaxFunc(readings, func(a, b []rung) int { return len(a) - len(b) }))
 	if len(longest) < minOrdered || 2*len(longest) < len(v.Levels) {
 		return nil
 	}
@@ -46,6 +47,24 @@ type rung struct {
 
 func compareRungs(a, b rung) int {
 	return cmp.Or(cmp.Compare(a.low, b.low), cmp.Compare(a.high, b.high), strings.Compare(a.substage, b.substage))
+}
+
+// withoutUnknownCodes removes the ranks 9 and 99 from a short scale, in which they mean unknown. A Gleason score keeps its 9.
+func withoutUnknownCodes(rungs []rung) []rung {
+	known := slices.DeleteFunc(slices.Clone(rungs), func(r rung) bool { return (r.low == 9 || r.low == 99) && r.high <= r.low })
+	if slices.ContainsFunc(known, func(r rung) bool { return max(r.low, r.high) > na.MaxShortCode }) {
+		return rungs
+	}
+	return known
+}
+
+// readCodes returns all levels if they are codes such as 0, 1, 2 and 9. A draft makes a category of these whatever its name, although
+// they may be a quantity.
+func readCodes(levels []string) (rungs []rung) {
+	for i, code := range na.ShortCodes(levels) {
+		rungs = append(rungs, rung{level: levels[i], low: code})
+	}
+	return rungs
 }
 
 // plainText returns a text in lower case, with single blanks for underscores and spaces.
@@ -119,7 +138,13 @@ func readBands(levels []string) (rungs []rung) {
 		rungs = append(rungs, band)
 	}
 
+	// Beside a level 0, the band "<20" has what lies above it.
 	slices.SortStableFunc(rungs, compareRungs)
+	if len(rungs) > 1 && math.IsInf(rungs[0].low, -1) && rungs[1].low == rungs[1].high && rungs[1].high < rungs[0].high {
+		rungs[0].low = rungs[1].high
+		rungs[0], rungs[1] = rungs[1], rungs[0]
+	}
+
 	for i := 1; i < len(rungs); i++ {
 		if rungs[i].low < rungs[i-1].high {
 			return nil

@@ -61,14 +61,21 @@ var inputTraits = map[string]trait{
 	"rare-level":    rare("tobacco", "never|former|pipe", 3),
 	"rare-stage":    ordered(rare("stage", "I|II|III|IV", 6)),
 	"grades":        ordered(levels("frailty", "low|medium|high")),
+	"nine-unknown":  levels("sepsis", "0|1|9"),
+	"short-codes":   unknownLast(levels("mobility", "0|1|2|9")),
+	"unknown-grade": unknownLast(levels("grading", "1 - low|2 - medium|3 - high|9 - unknown")),
+	"gleason":       ordered(levels("gleason", "6 - low|7 - medium|8 - high|9 - very high")),
+	"both-limits":   ordered(levels("pack_years", "0|<20|>=20")),
 	"rare-flag":     doubtful(rare("dialysis", "no|yes", 3)),
 
-	"total":         total,
-	"indicators":    indicators,
-	"shared-level":  sharedLevel,
-	"other-coding":  doubtful(otherCoding),
-	"known-wording": doubtful(wording("insured", "no|yes", "nein|ja")),
-	"local-wording": doubtful(wording("arrival", "walking|ambulance|helicopter", "walking|by ambulance|by air")),
+	"total":          total,
+	"indicators":     indicators,
+	"shared-level":   sharedLevel,
+	"flag-of-stage":  flagOfStage,
+	"yes-or-nothing": yesOrNothing(levels("intubated", "no|yes")),
+	"other-coding":   doubtful(otherCoding),
+	"known-wording":  doubtful(wording("insured", "no|yes", "nein|ja")),
+	"local-wording":  doubtful(wording("arrival", "walking|ambulance|helicopter", "walking|by ambulance|by air")),
 
 	"other-case":        renamed("Heart rate", "Heart Rate"),
 	"other-punctuation": renamed("Resp. rate", "resp_rate"),
@@ -132,6 +139,14 @@ func ordered(t trait) trait {
 	return func(w *World) {
 		t(w)
 		w.last().IsOrdered = true
+	}
+}
+
+// unknownLast returns an ordered category whose last level means unknown.
+func unknownLast(t trait) trait {
+	return func(w *World) {
+		ordered(t)(w)
+		w.last().Unranked = 1
 	}
 }
 
@@ -215,6 +230,22 @@ func sharedLevel(w *World) {
 		}))
 	}
 	w.IsApproximate = true
+}
+
+// flagOfStage adds a stage, and a flag for its highest level. A model may do without the flag.
+func flagOfStage(w *World) {
+	ordered(levels("uicc", "I|II|III|IV"))(w)
+	stages := w.last().Values
+	w.doubt(w.addLevels("metastases", Input, []string{"no", "yes"}, func(row int) int { return indicator(stages[row] == 3) }))
+}
+
+// yesOrNothing lets a partner write the first of a trait's two levels as an empty cell.
+func yesOrNothing(t trait) trait {
+	return func(w *World) {
+		doubtful(t)(w)
+		w.last().isComplete = true
+		w.last().cellAt[w.partner()] = textWhere(" ", func(x float64) bool { return x == 0 })
+	}
 }
 
 // otherCoding adds a flag that a partner codes 1 and 2 instead of 0 and 1, or the other way round.

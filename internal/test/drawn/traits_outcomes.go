@@ -9,14 +9,15 @@ import (
 
 // outcomeTraits draw the outcome from the patients' risks.
 var outcomeTraits = map[string]trait{
-	"event-0-1":     codedClasses("%s", []float64{0, 1}, 0.6),
-	"event-1-2":     codedClasses("%s", []float64{1, 2}, 0.6),
-	"event-logical": classes("False|True", 0.6),
-	"event-words":   classes("alive|dead", 0.6),
-	"event-rare":    doubtful(classes("no|yes", 0.93)),
-	"event-coding":  doubtful(eventInOtherCoding),
-	"classes":       classes("home|rehab|ward", 0.4, 0.7),
-	"factor":        codedClasses("factor(%s)", []float64{1, 2, 4}, 0.4, 0.7),
+	"event-0-1":        codedClasses("%s", []float64{0, 1}, 0.6),
+	"event-1-2":        codedClasses("%s", []float64{1, 2}, 0.6),
+	"event-logical":    classes("False|True", 0.6),
+	"event-words":      classes("alive|dead", 0.6),
+	"event-rare":       doubtful(classes("no|yes", 0.93)),
+	"event-coding":     doubtful(eventInOtherCoding),
+	"event-or-nothing": yesOrNothing(classes("no|yes", 0.6)),
+	"classes":          classes("home|rehab|ward", 0.4, 0.7),
+	"factor":           codedClasses("factor(%s)", []float64{1, 2, 4}, 0.4, 0.7),
 
 	"quantity":       quantity("%.0f", func(score float64) float64 { return 120 + 8*score }),
 	"quantity-cost":  quantity("%.2f", func(score float64) float64 { return 9000 * math.Exp(score/4) }),

@@ -63,7 +63,7 @@ func gaps(role Role, share float64) trait {
 	return func(w *World) {
 		for _, c := range w.Columns[1:] {
 			for row := range c.Values {
-				if c.Role == role && w.chance(share) {
+				if c.Role == role && w.chance(share) && !c.isComplete {
 					c.Values[row] = math.NaN()
 				}
 			}

@@ -51,6 +51,7 @@ type Column struct {
 	Values    []float64 // numbers, or indices into Levels; NaN for a gap
 	Levels    []string
 	IsOrdered bool // the texts of its levels show their order
+	Unranked  int  // the number of its last levels that have no place in that order
 
 	// Doubt names the trait for which a reader may refuse the column, or do without it, provided that it says so. No doubt excuses a
 	// wrong value.
@@ -60,6 +61,8 @@ type Column struct {
 	headerAt map[int]string                  // by site, if it differs
 	cellAt   [New + 1]func(x float64) string // by site; nil or "" for the usual spelling
 	isAbsent [New + 1]bool
+
+	isComplete bool // it gets no gaps, since a site writes a level as nothing
 }
 
 // World has the patients of all sites, and the flags of the command that trains on them.

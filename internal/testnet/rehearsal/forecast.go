@@ -22,6 +22,7 @@ type Forecast struct {
 	Questions analysis.Together
 	Tables    []*table.Table
 	Suspects  []string // the inputs that a tolerant network replaces for many patients, each with their number and its table
+	Doubts    []string // the findings on inputs that a table may write as "yes" or nothing, each with its table
 }
 
 // NewForecast reads each hospital's table as its node would.
@@ -60,6 +61,8 @@ func (f *Forecast) read(ctx context.Context, s *study.Study, m *table.Mapping) e
 	for _, finding := range report.Findings {
 		if finding.Decide {
 			f.Misfits = words.Add(f.Misfits, finding.Variable)
+		} else if outofrange.IsLoneLevel(finding) {
+			f.Doubts = append(f.Doubts, fmt.Sprintf("In %s, %s %s: %s.", m.Source(), finding.Variable, finding.Message, finding.Hint))
 		}
 	}
 	return report.Err()

@@ -1,0 +1,127 @@
+package table
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"consilium/internal/base/words"
+	"consilium/internal/model/na"
+	"consilium/internal/model/reading"
+	"consilium/model/formula"
+)
+
+// Some exports have "yes" or nothing. A network would then learn only from that hospital's events, or fill its gaps with the commonest
+// level, which may well be "yes". Only a person knows what the gaps mean.
+
+// checkLoneLevels reports each binary variable of a network that has only one of its levels, and many gaps. For an outcome that needs a
+// decision. An input's gaps are often filled with the right level, so it gets a warning, and none if its lone level is "no".
+func (o *loader) checkLoneLevels() {
+	options := o.mapping.Options
+	if options.Training == nil || options.Training.Events == nil || options.AsRelease0130 {
+		return
+	}
+
+	outcomes := o.outcomeSources()
+	for _, t := range o.targets {
+		isUsed := options.Training.Used == nil || slices.Contains(options.Training.Used, t.name)
+		isOutcome := slices.Contains(outcomes, t.name)
+		if t.variable == nil || t.plain == nil || !isUsed && !isOutcome {
+			continue
+		}
+
+		gaps := t.countRecordedGaps()
+		if gaps < minSharers || !isNotable(gaps, len(t.column.Values)) {
+			continue
+		}
+		lone, other := t.loneLevel()
+		texts := t.plain.gapTexts()
+		isSettled := slices.ContainsFunc(texts, func(text string) bool { return o.mapping.Recode[t.name][text] != nil })
+		if lone == "" || texts == nil || isSettled || !isOutcome && areSynonyms(lone, "no") {
+			continue
+		}
+
+		decide := isOutcome && !o.report.lenient
+		o.report.add(Finding{
+			Decide:      decide,
+			Implausible: !decide,
+			Variable:    t.name,
+			Message: fmt.Sprintf("%s%s, and is empty in %s of %s", reading.LoneLevel, tomlText(lone), words.Thousands(gaps),
+				words.Count(len(t.column.Values), "row")),
+			Hint: fmt.Sprintf("if empty means %s, write %s in table.toml. If it means unknown, write %s", tomlText(other),
+				o.recodeLine(t.name, texts, other), o.recodeLine(t.name, texts, "")),
+		})
+	}
+}
+
+// outcomeSources returns the variables in the outcomes of networks, and those from which the dictionary computes them.
+func (o *loader) outcomeSources() []string {
+	var variables []string
+	for _, text := range o.mapping.Options.Training.Events {
+		event, _ := formula.Parse(text) // the question reports a mistake
+		for _, t := range o.called(event.Names()) {
+			variables = append(variables, t.name)
+		}
+	}
+	return o.dictionary.Only(variables).names()
+}
+
+// countRecordedGaps counts the rows that the export leaves without a value, and so not those in which one was replaced.
+func (t *target) countRecordedGaps() (gaps int) {
+	for row, x := range t.column.Values {
+		if na.IsGap(x) && (t.fates == nil || t.fates[row] == reading.Valid) {
+			gaps++
+		}
+	}
+	return gaps
+}
+
+// loneLevel returns the only level of a binary variable that any row has, and the other. Both are "" for any other variable. A draft makes
+// a number of 0.0 and 1.0, with a wider range, so any number that is always 1 counts as binary.
+func (t *target) loneLevel() (lone, other string) {
+	v := t.variable
+	low, high, _, _, present := extremes(t.column.Values)
+	switch {
+	case present == 0 || low != high || v.Date:
+		return "", ""
+	case len(v.Levels) == 2, slices.Equal(v.Levels, []string{"0", "1", "9"}) && low < 2:
+		return v.Levels[int(low)], v.Levels[1-int(low)]
+	case v.Levels == nil && (low == 1 && !v.excludes(0) || v.Range == [2]float64{0, 1} && v.Step == 1):
+		return plainNumber(low), plainNumber(1 - low)
+	}
+	return "", ""
+}
+
+// gapTexts returns the ways in which a column writes nothing: an empty cell, or a word such as NA, which programs write for one.
+func (in *input) gapTexts() (texts []string) {
+	if in.hasEmpty {
+		texts = append(texts, "")
+	}
+	for text, x := range in.known {
+		if math.IsNaN(x) && surelyMissing(text) {
+			texts = append(texts, text)
+		}
+	}
+	for _, one := range in.invalid.texts {
+		if surelyMissing(one.text) {
+			texts = append(texts, one.text)
+		}
+	}
+
+	slices.Sort(texts)
+	return texts
+}
+
+// recodeLine returns a variable's line for table.toml with a meaning for some further texts. The file can have only one such line.
+func (o *loader) recodeLine(variable string, texts []string, meaning string) string {
+	var pairs []string
+	for _, from := range sortedKeys(o.mapping.Recode[variable]) {
+		to, _ := plainText(o.mapping.Recode[variable][from]) // was checked when it was read
+		pairs = append(pairs, tomlKey(from)+" = "+tomlText(to))
+	}
+	for _, text := range texts {
+		pairs = append(pairs, tomlKey(text)+" = "+tomlText(meaning))
+	}
+	return fmt.Sprintf("recode.%s = { %s }", tomlKey(variable), strings.Join(pairs, ", "))
+}

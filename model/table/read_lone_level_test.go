@@ -1,0 +1,60 @@
+package table
+
+import (
+	"strings"
+	"testing"
+
+	"consilium/internal/model/reading"
+	"consilium/internal/test/require"
+)
+
+func TestYesOrNothingIsAskedAbout(t *testing.T) {
+	const flag = "levels = ['no', 'yes']"
+	input := reading.Options{Training: &reading.Training{Events: []string{"age"}}}
+	outcome := reading.Options{Training: &reading.Training{Events: []string{"x"}}}
+	unused := reading.Options{Training: &reading.Training{Events: []string{"age"}, Used: []string{"age"}}}
+	begun := reading.Options{Training: &reading.Training{}}
+	saved := outcome
+	saved.AsRelease0130 = true
+
+	for name, c := range map[string]struct {
+		options                  reading.Options
+		variable, cells, mapping string
+		line                     string // the first of the hint, or "" for no finding
+		isDecided                bool
+	}{
+		"an outcome":          {outcome, flag, "yes|", "", `recode.x = { "" = "no" }`, true},
+		"an outcome's no":     {outcome, flag, "no|", "", `recode.x = { "" = "yes" }`, true},
+		"an input":            {input, flag, "yes|", "", `recode.x = { "" = "no" }`, false},
+		"R's gaps":            {input, flag, "yes|NA", "missing = ['NA']", `recode.x = { NA = "no" }`, false},
+		"a number":            {input, "range = [0, 2], step = 1", "1.0|", "", `recode.x = { "" = "0" }`, false},
+		"beside another line": {input, flag, "ja|", "recode.x = { ja = 'yes' }", `recode.x = { ja = "yes", "" = "no" }`, false},
+
+		"an input's no":     {options: input, variable: flag, cells: "no|"},
+		"both levels":       {options: outcome, variable: flag, cells: "yes|no||"},
+		"few gaps":          {options: outcome, variable: flag, cells: strings.Repeat("yes|", 9)},
+		"no value":          {options: input, variable: flag, cells: ""},
+		"a word":            {options: outcome, variable: flag + ", missing = ['unknown']", cells: "yes|unknown"},
+		"settled as no":     {options: outcome, variable: flag, cells: "yes|", mapping: `recode.x = { "" = "no" }`},
+		"settled as a gap":  {options: outcome, variable: flag, cells: "yes|", mapping: `recode.x = { "" = "" }`},
+		"an unused input":   {options: unused, variable: flag, cells: "yes|"},
+		"a study has begun": {options: begun, variable: flag, cells: "yes|"},
+		"a saved run":       {options: saved, variable: flag, cells: "yes|"},
+		"no network":        {variable: flag, cells: "yes|"},
+	} {
+		d, m := parse(t, "[variable]\nage = { range = [0, 100] }\nx = {"+c.variable+"}", c.mapping)
+		m.Options = c.options
+		rows := "age,x\n"
+		for row := range 100 {
+			rows += plainNumber(float64(row)) + "," + inTurn(c.cells)(row) + "\n"
+		}
+		_, report, err := Read([]byte(rows), m, d)
+		require.NoError(t, err)
+
+		notes := strings.Join(report.Notes(nil), "\n")
+		isFound := strings.Contains(notes, reading.LoneLevel)
+		if isFound != (c.line != "") || !strings.Contains(notes, c.line) || (report.Err() != nil) != c.isDecided {
+			t.Errorf("%s: got %q and the error %v, want %q and a decision: %v", name, notes, report.Err(), c.line, c.isDecided)
+		}
+	}
+}
