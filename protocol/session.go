@@ -323,13 +323,13 @@ func (s *Session) Answer(q Query, recipients Set) ([]Message, error) {
 		return s.current.index.missingFrom(q.Digest, recipients)
 	}
 
-	var answer []Message
+	answer := s.bufferedFrom(q, recipients)
 	if q.Round == s.previous.round {
 		missing, err := s.previous.posts.missingFrom(q.Digest, recipients)
 		if err != nil {
 			return nil, err
 		}
-		answer = missing
+		answer = append(answer, missing...)
 	} else if q.Round < s.previous.round && s.showsPrevious() {
 		answer = s.previous.posts.descriptions()
 	}
@@ -343,6 +343,23 @@ func (s *Session) Answer(q Query, recipients Set) ([]Message, error) {
 		}
 	}
 	return answer, nil
+}
+
+// bufferedFrom returns the buffered messages that the recipients have signed, if the sender of the query has not begun their round either.
+// It may have been restored since it sent them. Otherwise it would sign again, and the buffer would become evidence against it.
+func (s *Session) bufferedFrom(q Query, recipients Set) (own []Message) {
+	if q.Round != s.next || len(q.Digest) > 0 {
+		return nil
+	}
+
+	for party, peer := range s.future {
+		for _, m := range peer.buffered {
+			if recipients.Has(Party(party)) && (m.For() == 0 || recipients.Has(m.For())) {
+				own = append(own, m)
+			}
+		}
+	}
+	return own
 }
 
 // showsPrevious reports whether a hospital that is far behind gets the descriptions of the previous round, with which it can catch up

@@ -27,3 +27,16 @@ func TestARestartedRoundDoesNotShowTheRoundBefore(t *testing.T) {
 		}
 	}
 }
+
+// The hospital has not begun the round either, as during its own recall.
+func TestARestoredHospitalGetsItsBufferedMessagesBack(t *testing.T) {
+	description := Message{Round: 5, From: 3, Slot: Slot{Phase: Describe}}
+	s := NewSession(SessionConfig{Self: 1, Thresholds: Thresholds{Parties: 4, Dropouts: 1}}, 5)
+	s.future[3].buffered = []Message{description, {Round: 5, From: 3, Slot: Slot{Phase: Deal, Step: 1, Subject: 2}}}
+
+	for asker, want := range map[Party]int{3: 1, 4: 0} { // the box is for a third hospital
+		if answer, err := s.Answer(Query{Round: 5}, NewSet(asker)); len(answer) != want {
+			t.Errorf("hospital %d gets %d messages (%v), want %d", asker, len(answer), err, want)
+		}
+	}
+}
