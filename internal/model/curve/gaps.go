@@ -37,9 +37,16 @@ func NoteGap(dir string, gap Gap) error {
 		return err
 	}
 
-	// The newline comes first, so that it also ends a line that a crash has cut short.
+	file := filepath.Join(dir, gapsFile)
+	text, err := durable.ReadFile(file)
+	if err != nil {
+		return err
+	}
+
+	// The file is replaced as a whole, since a line that a power cut tears would take a caution out of the report. The newline comes
+	// first, as in the files of earlier releases.
 	line, _ := json.Marshal(gap) // it has only integers and text
-	return durable.AppendFile(filepath.Join(dir, gapsFile), fmt.Appendf(nil, "\n%s", line), 0)
+	return durable.WriteFile(file, fmt.Appendf(text, "\n%s", line), 0o600)
 }
 
 // addGaps completes Uncovered and the reason for a withheld AUC. It leaves out the hospitals that were offline, which the report names already.
