@@ -13,6 +13,7 @@ import (
 	"filippo.io/age"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/node/wishes"
 	"consilium/node/identity"
 	"consilium/node/store"
 )
@@ -25,6 +26,8 @@ var ErrNotEmpty = errors.New("is not empty")
 
 // Restore puts a home back into a folder that is empty or missing, and returns when it is durable. A restore that was interrupted
 // leaves no home. It can be repeated in the same folder, unless it had begun to move files into place.
+//
+// The home loses its invitations and removals that nobody has signed, since they may have been taken back after the backup.
 func Restore(from io.Reader, home string, identities ...age.Identity) (about About, files int, err error) {
 	if err := prepare(home); err != nil {
 		return about, 0, err
@@ -54,6 +57,9 @@ func Restore(from io.Reader, home string, identities ...age.Identity) (about Abo
 	}
 	defer func() { err = errors.Join(err, lock.Unlock()) }()
 	if err := store.MarkRestored(half, time.Now()); err != nil {
+		return about, 0, err
+	}
+	if err := wishes.DropUnsigned(half); err != nil {
 		return about, 0, err
 	}
 	return about, files, moveIntoHome(half, home)

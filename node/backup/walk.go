@@ -12,6 +12,7 @@ import (
 
 	"consilium/internal/base/account"
 	"consilium/internal/node/studyfiles"
+	"consilium/internal/node/wishes"
 )
 
 // authorizedKeys lists the people who may ask over ssh. It is the only hidden file that a backup includes.
@@ -100,7 +101,7 @@ func isTransient(inside string) bool {
 	switch inside {
 	case path.Dir(authorizedKeys), authorizedKeys:
 		return false
-	case "lock", "joining.lock", "status.json", "doctor.tmp", "lost+found", aboutFile:
+	case "lock", "joining.lock", "status.json", "doctor.tmp", "lost+found", aboutFile, wishes.File:
 		return true
 	}
 

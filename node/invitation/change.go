@@ -75,7 +75,10 @@ func Founders(federation, name string, invited []string) error {
 // Invite makes an invitation for each name. A hospital that was invited before has to use the new one. Without names, Invite
 // only brings this hospital's proposed roster up to date.
 func (s *State) Invite(names []string) ([]*Invitation, error) {
-	if err := s.mayChange(); err != nil {
+	// A newcomer of a signed change may need another invitation to fetch and sign it, since a restore has dropped the first.
+	final := s.finalOffer()
+	changesFinal := func(name string) bool { return !slices.Contains(Names(final), name) }
+	if err := s.mayChange(); err != nil && (final == nil || len(names) == 0 || slices.ContainsFunc(names, changesFinal)) {
 		return nil, err
 	}
 	if len(names) > 0 && len(s.card.Addresses) == 0 {
@@ -108,11 +111,14 @@ func (s *State) Invite(names []string) ([]*Invitation, error) {
 
 // Remove proposes a roster without a member, or withdraws an invitation.
 func (s *State) Remove(name string) (member bool, err error) {
+	member = s.isMember(name)
+	if final := s.finalOffer(); member && name != s.Name && final != nil && !slices.Contains(Names(final), name) {
+		return true, nil // the command repeats a removal that is signed already
+	}
 	if err := s.mayChange(); err != nil {
 		return false, err
 	}
 
-	member = s.isMember(name)
 	switch {
 	case name == s.Name:
 		return false, errors.New("a hospital cannot remove itself: ask another member to do so, or stop its node")
@@ -132,7 +138,11 @@ func (s *State) Remove(name string) (member bool, err error) {
 	return member, s.propose()
 }
 
+// withdraw ends the invitation of a hospital at an operator's request, and reports whether there was one.
 func (s *State) withdraw(name string) bool {
+	if slices.ContainsFunc(s.joined(), func(c roster.Card) bool { return c.Name == name }) {
+		s.withdrawals.revoke()
+	}
 	return s.void(func(i *Invited) bool { return i.Name == name }, asWithdrawn)
 }
 
@@ -179,29 +189,51 @@ func (s *State) mayChange() error {
 	return nil
 }
 
-// propose replaces this hospital's offer by the roster that follows from its invitations and removals. There is no offer while an
-// invited hospital has not joined, or if nothing would change.
+// propose replaces this hospital's offer by the roster that follows from its invitations and removals, unless a change is final.
 func (s *State) propose() error {
-	if err := s.noteWithdrawal(); err != nil {
-		return err
-	}
-	delete(s.Offers, s.Name)
-
-	var joined []roster.Card
-	for _, i := range s.Invited {
-		if i.Card != nil && !s.isMember(i.Name) {
-			joined = append(joined, *i.Card)
-		}
-	}
-	if len(s.Missing()) > 0 || len(joined)+len(s.Removed) == 0 {
+	if s.finalOffer() != nil {
 		return nil
 	}
-
-	next, err := s.next(joined)
+	next, err := s.wanted()
 	if err != nil {
 		return err
 	}
+	if _, returned := s.findOffer(s.wasWithdrawnTooLate); returned != nil {
+		return s.reinstate()
+	}
+
+	if err := s.withdrawOwn(next); err != nil {
+		return err
+	}
+	if next == nil || s.Offers[s.Name] != "" || !s.withdrawals.permit(next) {
+		return nil
+	}
 	return s.setOffer(s.Name, next)
+}
+
+// wanted returns the roster that follows from this hospital's invitations and removals. There is none while an invited hospital has not
+// joined, or if nothing would change.
+func (s *State) wanted() (*roster.Roster, error) {
+	joined := s.joined()
+	if len(s.Missing()) > 0 || len(joined)+len(s.Removed) == 0 || s.lacksFounders() {
+		return nil, nil
+	}
+	return s.next(joined)
+}
+
+// joined returns the hospitals that have used their invitations, and are no members yet.
+func (s *State) joined() (cards []roster.Card) {
+	for _, i := range s.Invited {
+		if i.Card != nil && !s.isMember(i.Name) {
+			cards = append(cards, *i.Card)
+		}
+	}
+	return cards
+}
+
+// lacksFounders reports whether a founding has too few invitations for its thresholds, as it does after a restore.
+func (s *State) lacksFounders() bool {
+	return s.Federation != "" && s.Faults.thresholds(1+len(s.Invited)).ValidateFederation() != nil
 }
 
 // next returns the first roster of a new federation, or the successor of the current one, with the hospitals that have joined.

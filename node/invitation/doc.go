@@ -12,6 +12,7 @@
 //   - state.go: the [State] of a home, and its file.
 //   - change.go: what operators ask for: founding, inviting, joining and removing.
 //   - offers.go: receiving ([State.Hear]), sending ([State.Say]), signing and adopting offers.
+//   - consent.go, withdrawn.go: a consent is final, also if the offer was withdrawn meanwhile.
 //   - key.go: offers that bring a jointly generated Paillier key, which nodes sign without a call.
 //   - invitation.go, code.go, message.go: what people paste, what they read out, and what nodes send.
 //   - texts.go: rosters that were parsed or encoded lately.

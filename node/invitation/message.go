@@ -27,7 +27,7 @@ type Message struct {
 	Card    *roster.Card `json:"card,omitempty"`    // of a guest that wants to join
 	Proof   []byte       `json:"proof,omitempty"`   // that the card belongs to the guest: its signature under the invitation's public key
 	Rosters []string     `json:"rosters,omitempty"` // as TOML, with the signatures that the sender knows
-	Waiting []string     `json:"waiting,omitempty"` // hospitals that are invited and have not joined yet
+	Waiting []string     `json:"waiting,omitempty"` // invited hospitals that have not joined yet, or a member that is asked to answer
 	Refused *Refused     `json:"refused,omitempty"` // why the guest is not admitted
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
 	"consilium/node/roster"
 )
 
@@ -108,7 +109,13 @@ func (s *State) Hear(from ed25519.PublicKey, m *Message) (refused *Refused, err 
 		s.Refused = m.Refused
 		s.Waiting = m.Waiting
 	}
-	return nil, s.hearRosters(by, m.Rosters)
+	if err := s.hearWithdrawal(by, m); err != nil {
+		return nil, err
+	}
+	if err := s.hearRosters(by, m.Rosters); err != nil {
+		return nil, err
+	}
+	return nil, s.noteAnswer(by)
 }
 
 // nameOf returns the name of a member, or of the hospital that has invited this home.
@@ -154,11 +161,10 @@ func (s *State) hearRosters(by string, texts []string) error {
 		switch {
 		// Nothing more to do: merge has taken the signatures of a known roster, and a guest cannot propose one.
 		case known || by == "":
-		case s.wasWithdrawnTooLate(r):
-			if err := s.reinstate(r); err != nil {
+		case s.mayComeIntoForce(r):
+			if err := s.takeOverIfSigned(by); err != nil {
 				return err
 			}
-		case s.mayComeIntoForce(r):
 			s.Offers[by] = text
 		case s.Current == nil:
 			return fmt.Errorf("%s proposes a roster in which this hospital has a different identity, or different addresses from "+
@@ -255,7 +261,8 @@ func (s *State) containsSelf(r *roster.Roster) bool {
 	return m.Name == s.card.Name && slices.Equal(m.Addresses, s.card.Addresses)
 }
 
-// Say returns the message for another hospital, identified by its key as in Hear.
+// Say returns the message for another hospital, identified by its key as in Hear. It notes who gets this hospital's offer, so call it
+// within Update.
 func (s *State) Say(to ed25519.PublicKey) (*Message, error) {
 	m := &Message{}
 
@@ -266,6 +273,9 @@ func (s *State) Say(to ed25519.PublicKey) (*Message, error) {
 			if _, member := s.Current.Find(keyOf(*card)); member {
 				return m, m.add(s.Current)
 			}
+		}
+		if final := s.finalOffer(); final != nil {
+			return m, m.add(final)
 		}
 		own, err := s.Own()
 		if err != nil || own == nil {
@@ -286,18 +296,17 @@ func (s *State) Say(to ed25519.PublicKey) (*Message, error) {
 		m.Proof = prove(s.id, i.Public())
 	}
 
-	// It gets this hospital's offer, and its own offer back once that has this hospital's signatures.
-	for _, proposer := range []string{s.Name, by} {
-		r, err := s.offer(proposer)
-		if err != nil {
-			return nil, err
-		}
-		if r == nil || proposer == by && !s.signed(r) {
-			continue
-		}
-		if err := m.add(r); err != nil {
-			return nil, err
-		}
+	if err := s.addOwn(m, by); err != nil {
+		return nil, err
+	}
+
+	// It gets its own offer back once that has this hospital's signatures.
+	theirs, err := s.offer(by)
+	if theirs != nil && s.signed(theirs) {
+		err = m.add(theirs)
+	}
+	if err != nil {
+		return nil, err
 	}
 
 	// The roster in force lets a member catch up that has missed a change.
@@ -305,6 +314,30 @@ func (s *State) Say(to ed25519.PublicKey) (*Message, error) {
 		err = m.add(s.Current)
 	}
 	return m, err
+}
+
+// addOwn adds this hospital's offer to the message for a member. One that may have signed a withdrawn offer is first asked to answer,
+// since releases up to 0.13.0 would overwrite their only copy of it.
+func (s *State) addOwn(m *Message, to string) error {
+	own, err := s.Own()
+	if err != nil {
+		return err
+	}
+
+	if slices.Contains(s.withdrawals.Unheard, to) && (own == nil || !hasQuorumOfConsents(own)) {
+		m.Waiting = []string{to}
+		return nil
+	}
+	if own == nil {
+		if to == s.withdrawals.lastHeard {
+			m.Waiting = []string{to}
+		}
+		return nil
+	}
+	if len(own.Consents) == 0 { // a signed offer is never withdrawn
+		s.withdrawals.Recipients = words.Add(s.withdrawals.Recipients, to)
+	}
+	return m.add(own)
 }
 
 func (m *Message) add(r *roster.Roster) error {
@@ -320,9 +353,9 @@ func (s *State) signed(r *roster.Roster) bool {
 			return true
 		}
 		p, member := members.Find(s.id.Public())
-		return !member || slices.ContainsFunc(list, func(g roster.Signature) bool { return g.Member == members.Name(p) })
+		return !member || hasSigned(list, members.Name(p))
 	}
-	return by(r.Signatures, r) && by(r.Consents, r.Before)
+	return by(r.Signatures, r) && (by(r.Consents, r.Before) || s.isExemptFromConsent(r))
 }
 
 // Settle signs the offer that an operator here has confirmed, and returns an offer that is ready for Adopt, or nil. Such a roster has
@@ -347,7 +380,7 @@ func (s *State) Settle(studying bool) (*roster.Roster, error) {
 		}
 
 		// A hospital consents to only one successor of a roster.
-		another := consented != "" && consented != r.Hash().String()
+		another := consented != "" && consented != r.Hash().String() && !s.isOvertakenBy(r)
 		if s.Confirmed == r.Hash().String() && !s.signed(r) && !(studying && r.Before != nil) && !another {
 			if err := s.sign(r); err != nil {
 				return nil, err
@@ -366,19 +399,11 @@ func (s *State) Settle(studying bool) (*roster.Roster, error) {
 	return nil, nil
 }
 
-// consented returns the hash of the next roster that this hospital has signed for, or "".
-func (s *State) consented() (string, error) {
-	if s.Current == nil {
-		return "", nil
-	}
-	return roster.Consented(s.home, s.Current)
-}
-
 // Confirm records that people here have confirmed a roster, which Settle signs when it can. A roster has only one successor, so a
 // second change waits for the first.
 func (s *State) Confirm(r *roster.Roster) error {
 	consented, err := s.consented()
-	if err == nil && consented != "" && consented != r.Hash().String() {
+	if err == nil && consented != "" && consented != r.Hash().String() && !s.isOvertakenBy(r) {
 		err = errors.New("this hospital has confirmed another change of the members already: let the others confirm that one, too, and " +
 			"then propose this one again")
 	}
@@ -390,7 +415,7 @@ func (s *State) Confirm(r *roster.Roster) error {
 
 // sign consents to a roster as a member of the epoch before, and signs it as a member of its own, as far as this hospital is either.
 func (s *State) sign(r *roster.Roster) error {
-	if r.Before != nil {
+	if r.Before != nil && !s.isExemptFromConsent(r) {
 		if _, was := r.Before.Find(s.id.Public()); was {
 			if err := r.TookPart(s.home); err != nil {
 				return err
@@ -420,32 +445,42 @@ func (s *State) Adopt(r *roster.Roster) error {
 	if err := durable.WriteFile(filepath.Join(s.home, rosterFile), text, 0o600); err != nil {
 		return err
 	}
-	s.withdrawLeavers(r)
+	s.endFulfilledWishes(r)
 	s.Current = r
-	s.withdrawn = nil
 	s.dropObsolete()
+	s.withdrawals = withdrawals{}
+	if _, err := s.wanted(); err != nil { // too few members would remain, now that others have left
+		s.Removed = nil
+	}
 	return s.propose()
 }
 
-// withdrawLeavers ends the invitations of the hospitals that leave on the way to a later roster. A restored home may still have the one
-// by which such a hospital came, and would propose to admit it again.
-func (s *State) withdrawLeavers(later *roster.Roster) {
+// endFulfilledWishes ends the invitations and removals that some roster on the way to a later one has carried out. Another member may
+// have proposed it while this hospital was offline, or release 0.13.0 may have restored this home with them.
+func (s *State) endFulfilledWishes(later *roster.Roster) {
 	if s.Current == nil {
 		return
 	}
 
-	staying := Names(later)
-	for r := later.Before; r != nil && r.Epoch >= s.Current.Epoch; r = r.Before {
-		for _, name := range Names(r) {
-			if !slices.Contains(staying, name) {
-				s.withdraw(name)
-			}
-		}
+	for r := later; r != nil && r.Epoch >= s.Current.Epoch; r = r.Before {
+		members := Names(r)
+		s.Removed = slices.DeleteFunc(s.Removed, func(name string) bool { return !slices.Contains(members, name) })
+		s.void(func(i *Invited) bool {
+			return slices.Contains(members, i.Name) && !slices.Contains(Names(later), i.Name)
+		}, asWithdrawn)
 	}
 }
 
+// endSignedWishes ends the invitations and removals of a signed offer whose time has passed, whether or not it ever came into force. A
+// newcomer that is a member now keeps its invitation until it has arrived.
+func (s *State) endSignedWishes(offer *roster.Roster) {
+	s.Removed = slices.DeleteFunc(s.Removed, func(name string) bool { return !slices.Contains(Names(offer), name) })
+	s.void(func(i *Invited) bool { return slices.Contains(Names(offer), i.Name) && !s.isMember(i.Name) }, asWithdrawn)
+}
+
 // dropObsolete drops what the current roster has made obsolete: the state of founding or joining, offers that do not succeed it,
-// removals that have happened, and unused invitations of members.
+// the invitations and removals that belonged to such an offer or have happened, and unused invitations of members. Read calls it too,
+// since an operator may have copied the roster into the home.
 func (s *State) dropObsolete() {
 	if s.Current == nil {
 		return
@@ -455,6 +490,9 @@ func (s *State) dropObsolete() {
 	s.Faults = nil
 	s.Refused = nil
 	s.Waiting = nil
+	if own, _ := s.Own(); own != nil && len(own.Consents) > 0 && !s.mayComeIntoForce(own) {
+		s.endSignedWishes(own)
+	}
 	maps.DeleteFunc(s.Offers, func(by, _ string) bool {
 		r, err := s.offer(by)
 		return err != nil || !s.mayComeIntoForce(r)
@@ -463,8 +501,9 @@ func (s *State) dropObsolete() {
 		s.Confirmed = ""
 	}
 	s.Removed = slices.DeleteFunc(s.Removed, func(name string) bool { return !s.isMember(name) })
+	s.withdrawals.Unheard = slices.DeleteFunc(s.withdrawals.Unheard, func(name string) bool { return !s.isMember(name) })
 
-	// A restore may have undone the use of an invitation, and no roster is proposed while one is unused.
+	// The hospital has come by another invitation, and no roster is proposed while one is unused.
 	for _, m := range s.Current.Members {
 		s.void(
 			func(i *Invited) bool { return i.Name == m.Name && i.Card == nil },
@@ -484,19 +523,4 @@ func (s *State) NotIn(i *Invitation) error {
 		return nil
 	}
 	return &RefusedError{Refused: *s.Refused, By: i.By, Name: i.Name}
-}
-
-// Consented reports whether this hospital has consented to a roster that may come into force here.
-func (s *State) Consented() (bool, error) {
-	hash, err := roster.Consented(s.home, s.Current)
-	if err != nil || hash == "" {
-		return false, err
-	}
-	for by := range s.Offers {
-		r, err := s.offer(by)
-		if err != nil || r.Hash().String() == hash {
-			return err == nil, err
-		}
-	}
-	return false, nil
 }

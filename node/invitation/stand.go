@@ -16,10 +16,20 @@ func (s *State) Stand() (string, error) {
 		return fmt.Sprintf("Waiting for %s to join. They need this node: let it run.", words.And(missing)), nil
 	}
 
+	if s.lacksFounders() {
+		return fmt.Sprintf("%s has too few hospitals to be founded. Invite the others: hospital-node invite NAME", s.Federation), nil
+	}
+
+	// Once a quorum has consented to another change than this hospital, only that one matters.
+	proposers := slices.Sorted(maps.Keys(s.Offers))
 	own, err := s.Own()
 	if err != nil {
 		return "", err
 	}
+	if by, r := s.findOffer(s.isOvertakenBy); r != nil {
+		proposers, own = []string{by}, nil
+	}
+
 	if own != nil && !bringsKey(own) && own.Hash().String() != s.Confirmed {
 		if others := confirmedBy(own); len(others) > 0 { // so the call has taken place
 			return fmt.Sprintf("%s %s confirmed %s, and this hospital has not. Type the code here, too: hospital-node confirm CODE "+
@@ -29,7 +39,7 @@ func (s *State) Stand() (string, error) {
 			words.And(Names(own))), nil
 	}
 
-	for _, by := range slices.Sorted(maps.Keys(s.Offers)) {
+	for _, by := range proposers {
 		r, err := s.offer(by)
 		switch {
 		case err != nil:
@@ -47,6 +57,11 @@ func (s *State) Stand() (string, error) {
 			}
 			return s.describeUnsigned(r, missing), err
 		}
+	}
+
+	if unheard := s.withdrawals.Unheard; len(unheard) > 0 && len(s.joined())+len(s.Removed) > 0 {
+		return fmt.Sprintf("Waiting to hear from %s, which may have signed the change that was taken back. Let this node run: the next "+
+			"change is proposed when enough members have answered.", words.And(unheard)), nil
 	}
 
 	// Without any offer, a home that has joined can only say whom its inviter still waits for.

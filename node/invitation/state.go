@@ -35,16 +35,16 @@ type State struct {
 	id   *identity.Identity
 	card roster.Card
 
-	withdrawn []string // see noteWithdrawal
+	withdrawals withdrawals
 }
 
 // stored is the content of File.
 type stored struct {
 	*saved
-	Withdrawn []string `json:"withdrawn,omitempty"`
+	*withdrawals
 }
 
-func (s *State) stored() *stored { return &stored{&s.saved, s.withdrawn} }
+func (s *State) stored() *stored { return &stored{&s.saved, &s.withdrawals} }
 
 // saved has the exported fields of State that File holds.
 type saved struct {
@@ -109,9 +109,7 @@ func Read(home, name string, addresses []string) (*State, error) {
 	s := &State{home: home, Name: name}
 	data, err := os.ReadFile(filepath.Join(home, File))
 	if err == nil {
-		file := s.stored()
-		err = json.Unmarshal(data, file)
-		s.withdrawn = file.Withdrawn
+		err = json.Unmarshal(data, s.stored())
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s: %w; remove it, and start over with `hospital-node invite` or `join`", filepath.Join(home, File), err)
@@ -199,8 +197,12 @@ func (s *State) Invitee() (*Invitation, error) {
 	return Decode(s.Invitation)
 }
 
-// Missing returns the invited hospitals that have not joined.
+// Missing returns the invited hospitals that have not joined. A change that somebody has signed waits for none of them.
 func (s *State) Missing() []string {
+	if len(s.Invited) == 0 || s.finalOffer() != nil {
+		return nil
+	}
+
 	var names []string
 	for _, i := range s.Invited {
 		if i.Card == nil {

@@ -57,8 +57,8 @@ func (h *hospital) state() *State {
 
 // tell sends a hospital's message under a key of its own, and takes in the answer.
 func (h *hospital) tell(key ed25519.PublicKey, to *hospital) error {
-	m, err := h.state().Say(to.id.Public())
-	require.NoError(h.t, err)
+	var m *Message
+	h.must(func(s *State) (err error) { m, err = s.Say(to.id.Public()); return err })
 	return h.send(key, to, m)
 }
 

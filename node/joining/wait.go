@@ -165,17 +165,15 @@ func (j *joiner) askUntilMember(ctx context.Context, i *invitation.Invitation) e
 	}
 }
 
-// askAsMember repeats a request under the home's own key if its invitation has been forgotten, or was used by this very home, and
-// reports whether the inviter has answered. It does once a roster with this hospital is in force. A restore of the inviter or of this
-// home would otherwise keep the new member from ever fetching that roster.
+// askAsMember repeats a request under the home's own key if its invitation has been forgotten or is refused, and reports whether the
+// inviter has answered. It does once a roster with this hospital is in force. A restore, or an invitation that was withdrawn too late,
+// would otherwise keep the new member from ever fetching that roster.
 func (j *joiner) askAsMember(ctx context.Context, i *invitation.Invitation, failure error) bool {
-	id, err := identity.Load(j.home)
-	if err != nil {
+	if _, isRefused := errors.AsType[*invitation.RefusedError](failure); !isRefused && !errors.Is(failure, node.ErrNotInvited) {
 		return false
 	}
-	refused, isRefused := errors.AsType[*invitation.RefusedError](failure)
-	isUsedHere := isRefused && refused.Why == invitation.Used && refused.Key == identity.Fingerprint(id.Public())
-	if !isUsedHere && !errors.Is(failure, node.ErrNotInvited) {
+	id, err := identity.Load(j.home)
+	if err != nil {
 		return false
 	}
 

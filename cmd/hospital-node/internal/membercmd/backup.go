@@ -15,6 +15,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/internal/node/snapshot"
 	"consilium/internal/node/studyfiles"
+	"consilium/internal/node/wishes"
 	"consilium/node"
 	"consilium/node/backup"
 	"consilium/node/identity"
@@ -34,6 +35,8 @@ type backupReport struct {
 
 	Previous string   `json:"previous,omitempty"` // where a file that this home did not write is kept
 	Mounts   []string `json:"mounts,omitempty"`   // in the working folders of programs, which are left out
+
+	wishes.Report // of a restore
 }
 
 func newBackup(a *cli.App) *cobra.Command {
@@ -144,7 +147,8 @@ func newRestore(a *cli.App) *cobra.Command {
 		Short: "Restore a home from a backup",
 		Long: "Restores into an empty or missing directory. After `run`, the node fetches newer results from the\n" +
 			"other hospitals. Never run the old home beside it, because two nodes with one key sign contradictory\n" +
-			"messages.",
+			"messages. Invitations and removals that nobody has signed are dropped, and listed with the commands\n" +
+			"that repeat them.",
 		Example:     "  hospital-node restore /mnt/backup/dresden.age --home dresden --identity key.txt",
 		Args:        cli.OneArg("the backup"),
 		Annotations: map[string]string{cli.KeepsRoot: "yes"},
@@ -199,12 +203,37 @@ func runRestore(a *cli.App, f *backupFlags) (*backupReport, error) {
 	}
 	a.Printf("Before you start the node, repeat any later imports (`data add`), changes of rules (policy.toml) and deletions\n" +
 		"(`data remove`). Once it runs, repeat any later `study delete`.\n")
+	if r.Report, err = wishes.ReadReport(f.home); err != nil {
+		return nil, err
+	}
+	printWishes(a, f.home, r.Report)
 	a.Printf("Make sure that no node is running on the old home. Then: %s\n", installed.startCommand(f.home))
 	if settings, err := node.ReadSettings(f.home); err == nil && settings.Data != "" && !cli.Exists(settings.Data) {
 		a.Printf("Its table %s is not on this machine. Studies use the copies in the home until `data add` brings a newer one.\n",
 			settings.Data)
 	}
 	return r, nil
+}
+
+// printWishes names each invitation and removal that the backup had.
+func printWishes(a *cli.App, dir string, r wishes.Report) {
+	if !r.Dropped.IsEmpty() {
+		a.Printf("These changes of members are dropped, since they may have been taken back or completed after the backup. Let the node\n" +
+			"catch up, look at `status`, and repeat those that you still want:\n")
+	}
+	for _, name := range r.Dropped.Invitations {
+		a.Printf("  the invitation of %s: hospital-node invite %[1]s --home %s\n", name, words.Shell(dir))
+	}
+	for _, name := range r.Dropped.Removals {
+		a.Printf("  the removal of %s: hospital-node remove %[1]s --home %s\n", name, words.Shell(dir))
+	}
+
+	for _, name := range r.Signed.Invitations {
+		a.Printf("The admission of %s has been signed, so it stays proposed unless the members have changed since.\n", name)
+	}
+	for _, name := range r.Signed.Removals {
+		a.Printf("The removal of %s has been signed, so it stays proposed unless the members have changed since.\n", name)
+	}
 }
 
 // explainFullDisk adds what to do to the error of a full disk. It returns other errors unchanged.

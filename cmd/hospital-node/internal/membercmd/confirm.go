@@ -13,6 +13,7 @@ import (
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/words"
 	"consilium/internal/node/noticelog"
+	"consilium/internal/node/wishes"
 	"consilium/node/invitation"
 	"consilium/node/roster"
 	"consilium/node/study"
@@ -43,9 +44,12 @@ func newCode(a *cli.App) *cobra.Command {
 }
 
 func showCode(a *cli.App, dir string) (*codeReport, error) {
-	s, err := home.Membership(dir)
+	s, isHeld, err := home.AwaitOffer(dir)
 	if err != nil {
 		return nil, err
+	}
+	if line, _ := s.Stand(); isHeld && line != "" {
+		return nil, cli.BadInput(fmt.Errorf("there is no code yet. %s", line))
 	}
 	if missing := s.Missing(); len(missing) > 0 {
 		return nil, &cli.NotJoinedError{Names: missing}
@@ -306,6 +310,9 @@ func cancelRemoval(a *cli.App, dir, name string) (*removeReport, error) {
 
 	a.Printf("The removal is taken back, and %s stays a member. If you have read out its code, tell the others not to type it.\n"+
 		"Should one of them have signed it already, the removal returns in `hospital-node status`, and has to be completed.\n", name)
+	if s, err := home.Membership(dir); err == nil && !wishes.Of(s).IsEmpty() {
+		a.Printf("The rest of the change gets a new code, once enough members have answered this node that they have not signed.\n")
+	}
 	return &removeReport{Name: name, Member: true, Cancelled: true}, nil
 }
 

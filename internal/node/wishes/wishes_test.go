@@ -1,0 +1,181 @@
+package wishes
+
+import (
+	"crypto/ed25519"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"consilium/internal/test/require"
+	"consilium/node/identity"
+	"consilium/node/invitation"
+	"consilium/node/roster"
+)
+
+// hospital is a home without a network.
+type hospital struct {
+	t          *testing.T
+	name, home string
+	key        ed25519.PublicKey // under which it connects
+}
+
+func newHospital(t *testing.T, name string) *hospital {
+	h := &hospital{t: t, name: name, home: t.TempDir()}
+	id, err := identity.Generate(h.home)
+	require.NoError(t, err)
+	h.key = id.Public()
+	require.NoError(t, os.WriteFile(filepath.Join(h.home, "config.toml"), fmt.Appendf(nil, "name = %q\n", name), 0o600))
+	return h
+}
+
+func (h *hospital) update(f func(*invitation.State) error) {
+	h.t.Helper()
+	require.NoError(h.t, invitation.Update(h.home, h.name, []string{"/dns4/" + h.name + ".example/tcp/443"}, f))
+}
+
+// ask sends a message to another hospital, and hears the reply.
+func (h *hospital) ask(other *hospital) {
+	h.t.Helper()
+	var m *invitation.Message
+	h.update(func(s *invitation.State) (err error) { m, err = s.Say(other.key); return err })
+	other.update(func(s *invitation.State) (err error) {
+		if _, err = s.Hear(h.key, m); err == nil {
+			m, err = s.Say(h.key)
+		}
+		return err
+	})
+	h.update(func(s *invitation.State) error { _, err := s.Hear(other.key, m); return err })
+}
+
+// invite has a guest join with a new invitation.
+func (h *hospital) invite(guest *hospital) {
+	h.t.Helper()
+	var list []*invitation.Invitation
+	h.update(func(s *invitation.State) (err error) { list, err = s.Invite([]string{guest.name}); return err })
+	guest.update(func(s *invitation.State) error { return s.Join(list[0]) })
+	guest.key = list[0].Public()
+	guest.ask(h)
+}
+
+// sign confirms the offer of hospital a.
+func (h *hospital) sign() {
+	h.t.Helper()
+	h.update(func(s *invitation.State) error {
+		offer, err := roster.Parse([]byte(s.Offers["a"]))
+		require.NoError(h.t, err)
+		require.NoError(h.t, s.Confirm(offer))
+		_, err = s.Settle(false)
+		return err
+	})
+}
+
+// adopt puts a complete roster with so many members into force.
+func (h *hospital) adopt(members int) {
+	h.t.Helper()
+	h.update(func(s *invitation.State) error {
+		r, err := s.Settle(false)
+		if r == nil || len(r.Members) != members {
+			return fmt.Errorf("%s has no complete roster of %d (%v)", h.name, members, err)
+		}
+		return s.Adopt(r)
+	})
+
+	id, err := identity.Load(h.home)
+	require.NoError(h.t, err)
+	h.key = id.Public()
+}
+
+func (h *hospital) restore(want Report, wantsOffer bool) {
+	h.t.Helper()
+	require.NoError(h.t, DropUnsigned(h.home))
+	if got, err := ReadReport(h.home); fmt.Sprint(got) != fmt.Sprint(want) {
+		h.t.Errorf("the report is %+v (%v), want %+v", got, err, want)
+	}
+
+	h.update(func(s *invitation.State) error {
+		if own, _ := s.Own(); fmt.Sprint(Of(s)) != fmt.Sprint(want.Signed) || (own != nil) != wantsOffer {
+			h.t.Errorf("the wishes are %+v, want %+v; an offer is left: %t", Of(s), want.Signed, own != nil)
+		}
+		return nil
+	})
+}
+
+// beginFounding returns a founder, and two hospitals that have joined it.
+func beginFounding(t *testing.T) (founder *hospital, guests []*hospital) {
+	founder = newHospital(t, "a")
+	founder.update(func(s *invitation.State) error {
+		_, err := s.Found("heart", []string{"b", "c"})
+		require.NoError(t, err)
+		return s.Tolerate(0, 0)
+	})
+
+	guests = []*hospital{newHospital(t, "b"), newHospital(t, "c")}
+	for _, guest := range guests {
+		founder.invite(guest)
+	}
+	return founder, guests
+}
+
+// finish has all sign and adopt the roster of an inviter.
+func finish(inviter *hospital, others []*hospital, members int) {
+	inviter.t.Helper()
+	inviter.sign()
+	for _, h := range others {
+		h.ask(inviter)
+		h.sign()
+		h.ask(inviter)
+	}
+	for _, h := range others {
+		h.ask(inviter)
+		h.adopt(members)
+	}
+	inviter.adopt(members)
+}
+
+func TestAFoundingIsFinishedWithNewInvitations(t *testing.T) {
+	founder, guests := beginFounding(t)
+	founder.restore(Report{Dropped: Wishes{Invitations: []string{"b", "c"}}}, false)
+
+	for _, guest := range guests {
+		founder.invite(guest)
+	}
+	finish(founder, guests, 3)
+}
+
+func TestAFoundingThatItsFounderHasSignedNeedsNoNewInvitations(t *testing.T) {
+	founder, guests := beginFounding(t)
+	founder.sign()
+	founder.restore(Report{Signed: Wishes{Invitations: []string{"b", "c"}}}, true)
+	finish(founder, guests, 3)
+}
+
+// Two members leave as one joins, so the next roster needs the newcomer's signature.
+func TestANewcomerOfAChangeThatHasReturnedCanBeInvitedAgain(t *testing.T) {
+	a, members := beginFounding(t)
+	finish(a, members, 3)
+	d := newHospital(t, "d")
+	a.invite(d)
+	for _, name := range []string{"b", "c"} {
+		a.update(func(s *invitation.State) error { _, err := s.Remove(name); return err })
+	}
+	members[0].ask(a)
+	members[0].sign()
+
+	a.restore(Report{Dropped: Wishes{Invitations: []string{"d"}, Removals: []string{"b", "c"}}}, false)
+	members[0].ask(a)
+	a.invite(d)
+	a.sign()
+	for _, h := range []*hospital{members[1], d} {
+		h.ask(a)
+		h.sign()
+		h.ask(a)
+	}
+	a.adopt(2)
+}
+
+func TestADamagedStateFailsNoRestore(t *testing.T) {
+	h := newHospital(t, "a")
+	require.NoError(t, os.WriteFile(filepath.Join(h.home, invitation.File), []byte("{"), 0o600))
+	require.NoError(t, DropUnsigned(h.home))
+}
