@@ -40,7 +40,7 @@ const (
 
 var kinds = []Kind{
 	Started, Stopped, Asked, Answered, Lifted, Began, Cost, Round, Ended, Missing, Refused, Evidence, Exported, Removed, Page, Torn,
-	auditlog.Adopted, auditlog.Restored,
+	auditlog.Adopted, auditlog.Restored, auditlog.Members,
 }
 
 // Event is one line of the record. It never contains a cell of a table, an update or a key. A caller that copies an error into
@@ -80,7 +80,7 @@ type Event struct {
 	Result   string           `json:"result,omitempty"`   // hash
 	Salted   bool             `json:"salted,omitempty"`   // Result is salted with a secret of the participants, and so the same in their exports
 	Note     string           `json:"note,omitempty"`     // a person's own file number; it leaves this hospital only with a receipt
-	Count    int              `json:"count,omitempty"`    // of messages refused
+	Count    int              `json:"count,omitempty"`    // of messages refused, or of members
 }
 
 // Sampled describes Gaussian sums over Poisson samples of the patients, from which their curve of Rényi differential privacy follows.

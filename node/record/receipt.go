@@ -32,7 +32,8 @@ type studyEvents struct {
 	trains   bool    // a round has summed updates of a model
 	isSummed bool    // a total includes this hospital's numbers
 
-	restored time.Time // when the home was restored, if that may have lost lines of this study
+	restored    time.Time // when the home was restored, if that may have lost lines of this study
+	interrupted time.Time // when the node started after a crash or a full disk, if that may have cost the line of a round
 }
 
 // traffic totals the numbers that this hospital sent in some rounds of a study.
@@ -86,26 +87,28 @@ func groupByStudy(events []Event, hospital, name string) (all []*studyEvents) {
 	}
 
 	for _, c := range all {
-		c.restored = c.findGap(events)
+		c.findGaps(events)
 	}
 	return all
 }
 
-func (c *studyEvents) findGap(events []Event) time.Time {
+func (c *studyEvents) findGaps(events []Event) {
 	var lines []auditlog.Line
 	for _, e := range events {
-		if e.Study == c.name && e.Hash == c.hash || e.Kind == auditlog.Restored {
+		if e.Study == c.name && e.Hash == c.hash || auditlog.IsOfNode(string(e.Kind)) {
 			lines = append(lines, auditlog.Line{
 				Time:     e.Time,
 				Kind:     string(e.Kind),
 				Hospital: e.Hospital,
 				Answer:   e.Answer,
 				Reason:   e.Reason,
+				Round:    e.Round,
 				WasRead:  e.Shown != "" || e.Counts != nil,
 			})
 		}
 	}
-	return auditlog.FindGap(lines, c.hospital)
+	c.restored = auditlog.FindGap(lines, c.hospital)
+	c.interrupted = auditlog.FindInterruption(lines, c.hospital)
 }
 
 // endOfPart returns when this hospital's part in the study ended, or the zero time.
@@ -318,6 +321,9 @@ func (c *studyEvents) describeSent() string {
 	}
 
 	switch {
+	case len(texts) > 0 && !c.interrupted.IsZero():
+		return fmt.Sprintf("%s After a crash or a full disk, the program started again on %s. %s may also have sent protected numbers "+
+			"in a step that was interrupted, and that the record lacks.", strings.Join(texts, " "), day(c.interrupted), hospital)
 	case len(texts) > 0:
 		return strings.Join(texts, " ")
 	case !c.restored.IsZero():

@@ -38,6 +38,8 @@ func (e Event) Sentence() string {
 		return fmt.Sprintf("This hospital fetched a later model of %s from %s%s.", e.Study, e.who(), prefixed(": ", e.What))
 	case auditlog.Restored:
 		return "This hospital's folder was restored from a backup. Any entries written after that backup are lost."
+	case auditlog.Members:
+		return fmt.Sprintf("The members changed%s. There are now %d.", prefixed(": ", e.What), e.Count)
 	case Missing:
 		return fmt.Sprintf("%s was not connected%s%s.", e.who(), e.in(), prefixed(": ", e.Reason))
 	case Refused:

@@ -2,6 +2,7 @@ package service
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"consilium/internal/node/catalogue"
@@ -18,9 +19,12 @@ import (
 
 // recordEnds writes the ends that the audit record lacks.
 func (s *Service) recordEnds() {
+	if err := s.backlog.unlessBlocked(func() error { return s.facts.addDropped(s.epochs(), s.hasCopiesOfAll()) }); err != nil {
+		s.hospital.Logger.Debug("write the record", "error", err) // the next pass tries again
+	}
+
 	for _, e := range s.epochs() {
 		for _, p := range e.book.Studies() {
-			s.facts.noteIfOpen(p, e.book)
 			if s.backlog.blocked != nil || !s.facts.lacksEnd(p) || !s.endsUnannounced(e, p) {
 				continue
 			}
@@ -43,87 +47,78 @@ func (s *Service) recordEnds() {
 // arrive after a stop or a change of members.
 func (f *facts) lacksEnd(p *proposal.Study) bool {
 	id := p.ID.String()
-	return f.unended[id] || f.unfinished[id] && p.State() == proposal.Finished
+	return f.unended[id] != nil || f.unfinished[id] && p.State() == proposal.Finished
 }
 
-// noteIfOpen remembers an unended study for addReplacements.
-func (f *facts) noteIfOpen(p *proposal.Study, book *proposal.Book) {
-	if f.unended[p.ID.String()] {
-		f.open[p] = book
+// unendedStudy is a study of which the record has the proposal, and no end.
+type unendedStudy struct {
+	name         string
+	wasHeld      bool // by a book, during this run
+	isUnanswered bool // this hospital proposed it before this run, has not stopped it, and no other member has answered it
+}
+
+// addDropped records the end of each unended study that no book holds.
+//
+// If a book has held it, a later proposal has replaced it. All books drop its notices with it, so a hospital that was offline never hears
+// that it was stopped. Otherwise damage to the notices may have destroyed it before it reached a peer, which is known only once the books
+// have the copies of all members.
+func (f *facts) addDropped(epochs []*epoch, hasAllCopies bool) error {
+	if len(f.unended) == 0 {
+		return nil
 	}
-}
 
-// addReplacements records the end of each open study that its book has dropped for a later proposal. All books drop its notices with it,
-// so a hospital that was offline never hears that it was stopped.
-func (f *facts) addReplacements() error {
-	for p, book := range f.open {
-		id := p.ID.String()
-		if f.unended[id] && book.Study(p.ID) == nil {
-			event := record.Event{Kind: record.Ended, Study: p.Name, Hash: id, Reason: "a later proposal replaced it", Follows: true}
-			if err := f.add(event); err != nil {
-				return err
-			}
+	held := map[string]bool{}
+	for _, e := range epochs {
+		for _, p := range e.book.Studies() {
+			held[p.ID.String()] = true
 		}
-		if !f.unended[id] {
-			delete(f.open, p)
+	}
+
+	for _, id := range slices.Sorted(maps.Keys(f.unended)) {
+		study := f.unended[id]
+		end := record.Event{Kind: record.Ended, Study: study.name, Hash: id, Follows: true}
+		switch {
+		case held[id]:
+			study.wasHeld = true
+			continue
+		case study.wasHeld:
+			end.Reason = "a later proposal replaced it"
+		case study.isUnanswered && hasAllCopies && mayHaveLostNotices(f.hospital.Home):
+			end.Reason = "its proposal is lost, and no member has sent a copy"
+		default:
+			continue
+		}
+
+		if err := f.add(end); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// recordLostProposals writes the end of each proposal that damage to the notices has destroyed before it reached a peer. That is known
-// only once every member has sent its copies.
-func (s *Service) recordLostProposals() {
-	if len(s.facts.unanswered) == 0 || s.backlog.blocked != nil || !s.hasCopiesOfAll() {
-		return
-	}
+func mayHaveLostNotices(home string) bool {
+	_, wasRestored := restore.Latest(home) // a backup leaves out a torn last line, and so hides that damage
+	return wasRestored || noticelog.WasDamaged(home)
+}
 
-	_, wasRestored := restore.Latest(s.hospital.Home) // a backup leaves out a torn last line, and so hides that damage
-	mayHaveLost := wasRestored || noticelog.WasDamaged(s.hospital.Home)
-	for _, asked := range s.facts.unanswered {
-		if !s.facts.unended[asked.Hash] || s.holdsProposal(asked.Hash) || !mayHaveLost {
-			continue
-		}
-
-		event := record.Event{
-			Kind:    record.Ended,
-			Study:   asked.Study,
-			Hash:    asked.Hash,
-			Reason:  "its proposal is lost, and no member has sent a copy",
-			Follows: true,
-		}
-		if err := s.backlog.unlessBlocked(func() error { return s.facts.add(event) }); err != nil || s.backlog.blocked != nil {
-			s.hospital.Logger.Debug("write the record", "error", err) // the next pass tries again
-			return
+// noteUnanswered sets isUnanswered from the events of earlier runs.
+func (f *facts) noteUnanswered(past []record.Event) {
+	for _, e := range past {
+		isOwn := e.Hospital == f.hospital.Name(f.hospital.Self)
+		switch study := f.unended[e.Hash]; {
+		case study == nil:
+		case e.Kind == record.Asked:
+			study.isUnanswered = isOwn
+		case e.Kind == record.Answered && (!isOwn || e.Answer == "no"):
+			study.isUnanswered = false
 		}
 	}
-	s.facts.unanswered = nil
 }
 
 // hasCopiesOfAll reports whether every other member has been asked for its notices, in all epochs.
 func (s *Service) hasCopiesOfAll() bool {
 	others := protocol.NewSet(s.hospital.Others()...)
 	return others.Within(s.peers.presence.everSynced()) && (len(s.history) == 0 || others.Within(s.historyAsked))
-}
-
-// holdsProposal reports whether the book of any epoch has the study with an ID in hexadecimal.
-func (s *Service) holdsProposal(id string) bool {
-	return slices.ContainsFunc(s.epochs(), func(e *epoch) bool {
-		return slices.ContainsFunc(e.book.Studies(), func(p *proposal.Study) bool { return p.ID.String() == id })
-	})
-}
-
-// unansweredProposals returns the recorded proposals of a hospital that it has not stopped, and that no other has answered.
-func unansweredProposals(past []record.Event, hospital string) (asked []record.Event) {
-	for _, e := range past {
-		switch {
-		case e.Kind == record.Asked && e.Hospital == hospital:
-			asked = append(asked, e)
-		case e.Kind == record.Answered && (e.Hospital != hospital || e.Answer == "no"):
-			asked = slices.DeleteFunc(asked, func(a record.Event) bool { return a.Hash == e.Hash })
-		}
-	}
-	return asked
 }
 
 // endsUnannounced reports whether a study has ended, and this hospital will sign no further notice of that.
@@ -169,14 +164,16 @@ func (s *Service) reasonForRecord(e *catalogue.Entry) string {
 }
 
 // skipEarlierEnds keeps recordEnds from dating to today the studies that were closed before this run, and whose end the record has in
-// the form of this hospital's no. Releases up to 0.11.0 wrote nothing else. It notes the other unended studies as open.
+// the form of this hospital's no. Releases up to 0.11.0 wrote nothing else. It notes that the other unended studies are held.
 func (f *facts) skipEarlierEnds(epochs []*epoch) {
 	for _, e := range epochs {
 		for _, p := range e.book.Studies() {
 			if _, isRejected := f.rejection(p); isRejected && p.State().Closed() {
 				delete(f.unended, p.ID.String())
 			}
-			f.noteIfOpen(p, e.book)
+			if study := f.unended[p.ID.String()]; study != nil {
+				study.wasHeld = true
+			}
 		}
 	}
 }

@@ -12,11 +12,16 @@ type Line struct {
 	Kind             string
 	Hospital, Answer string
 	Reason           string
+	Round            *uint64
 	WasRead          bool // an approval names the text or the table that its approver saw
 }
 
+// IsOfNode reports whether a kind of line shows a break in the record, which may concern any study.
+func IsOfNode(kind string) bool { return kind == Restored || kind == "started" || kind == "stopped" }
+
 // FindGap returns the time of the latest restore that may have erased lines of a study, or the zero time. lines has those of the study and
-// of all restores, in the order of a hospital's record. After such a restore, neither a receipt nor the register may deny anything.
+// those for which IsOfNode holds, in the order of a hospital's record. After such a restore, neither a receipt nor the register may deny
+// anything.
 func FindGap(lines []Line, hospital string) (found time.Time) {
 	var restored time.Time // the latest so far
 	var isKnown, isProposed, isOver bool
@@ -29,6 +34,8 @@ func FindGap(lines []Line, hospital string) (found time.Time) {
 			if isKnown && !isOver {
 				found = restored
 			}
+			continue
+		case l.Kind == "started", l.Kind == "stopped":
 			continue
 		case l.Kind == "cost", l.Kind == "adopted", l.Kind == "removed": // a home also writes these about a study that it has forgotten
 			continue

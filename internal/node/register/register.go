@@ -14,9 +14,10 @@ import (
 
 // Entry has what a record shows of its hospital's part in a study.
 type Entry struct {
-	HasBegun     bool
-	MayLackSteps bool // a restore may have lost some
-	HasOpenStep  bool // numbers have left in a step whose total the record does not name
+	HasBegun      bool
+	MayLackSteps  bool // a restore may have lost some
+	IsInterrupted bool // a crash or a full disk may have cost the line of a step
+	HasOpenStep   bool // numbers have left in a step whose total the record does not name
 
 	Recipients []string // the hospitals of all recorded totals
 	Smallest   int      // hospitals in the smallest of these totals, or 0
@@ -43,7 +44,11 @@ const (
 
 // Read returns the entry of the study with a hash, given the whole record of a hospital.
 func Read(events []record.Event, hospital, hash string) Entry {
-	entry := Entry{MayLackSteps: mayLackSteps(events, hospital, hash)}
+	lines := linesOf(events, hash)
+	entry := Entry{
+		MayLackSteps:  !auditlog.FindGap(lines, hospital).IsZero(),
+		IsInterrupted: !auditlog.FindInterruption(lines, hospital).IsZero(),
+	}
 	refusal := Rejected
 	open := map[uint64]bool{} // by round; one that was resumed has several lines
 
@@ -86,19 +91,19 @@ func (entry Entry) DeniesSending() bool {
 	return !entry.HasBegun && !entry.MayLackSteps && !entry.HasOpenStep && entry.Smallest == 0
 }
 
-func mayLackSteps(events []record.Event, hospital, hash string) bool {
-	var lines []auditlog.Line
+func linesOf(events []record.Event, hash string) (lines []auditlog.Line) {
 	for _, e := range events {
-		if e.Hash == hash || e.Kind == auditlog.Restored {
+		if e.Hash == hash || auditlog.IsOfNode(string(e.Kind)) {
 			lines = append(lines, auditlog.Line{
 				Time:     e.Time,
 				Kind:     string(e.Kind),
 				Hospital: e.Hospital,
 				Answer:   e.Answer,
 				Reason:   e.Reason,
+				Round:    e.Round,
 				WasRead:  e.Shown != "" || e.Counts != nil,
 			})
 		}
 	}
-	return !auditlog.FindGap(lines, hospital).IsZero()
+	return lines
 }
