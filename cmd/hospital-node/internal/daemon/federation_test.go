@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -58,6 +59,7 @@ type federation struct {
 	opening chan struct{} // hosts must not begin to listen on the simulated network concurrently
 	lobbies int           // how many have been opened; opening guards it
 	onPoll  func()        // is called while the test waits
+	watched time.Time     // the latest end of a wait that the search has chosen, which no timeout counts
 
 	ledger  *ledger // nil outside the search
 	excuses excuses
@@ -75,6 +77,7 @@ type member struct {
 
 	cancel context.CancelFunc // nil while the node is off
 	done   chan struct{}
+	starts atomic.Int32 // of its node, also with a new roster
 }
 
 // simulate runs a test on n running hospitals with tables.
@@ -156,7 +159,7 @@ func (m *member) start() {
 		Settings:  node.Settings{Listen: addressOf(m.name), Page: "off"},
 		Logger:    slog.New(slog.NewTextHandler(m.t.Output(), nil)).With("node", m.name),
 		Progressf: func(format string, args ...any) { fmt.Fprintf(m.t.Output(), m.name+": "+format+"\n", args...) },
-		Ready:     func(*node.Hospital) { opened() },
+		Ready:     func(*node.Hospital) { m.starts.Add(1); opened() },
 		Rounds: func(ctx context.Context, study string, cfg *rounds.Config) context.Context {
 			if m.onStudy != nil {
 				m.onStudy(m, study, cfg)
@@ -206,7 +209,7 @@ func (f *federation) until(step func() error) {
 		if err == nil {
 			return
 		}
-		if time.Since(begun) > 5*time.Minute || f.t.Failed() {
+		if min(time.Since(begun), time.Since(f.watched)) > 5*time.Minute || f.t.Failed() {
 			f.t.Fatal(err)
 		}
 	}

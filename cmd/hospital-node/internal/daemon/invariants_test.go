@@ -137,7 +137,8 @@ func (f *federation) checkHomes() {
 	for _, m := range f.members {
 		m.stop()
 		m.checkRecord()
-		m.checkLines()
+		m.checkNothingSetAside()
+		m.checkLines(func(string) bool { return false })
 	}
 }
 
@@ -154,18 +155,22 @@ func (m *member) checkRecord() {
 	}
 }
 
-func (m *member) checkLines() {
+func (m *member) checkNothingSetAside() {
 	m.t.Helper()
 	if files := m.files("*.damaged-*"); len(files) > 0 {
 		m.t.Errorf("%s has %v", m.name, files)
 	}
+}
 
+// checkLines fails the test if a file of lines has a torn one, unless mayBeTorn excuses that file.
+func (m *member) checkLines(mayBeTorn func(file string) bool) {
+	m.t.Helper()
 	for _, file := range m.files("*.jsonl", "studies/*/*.jsonl") {
 		text, err := os.ReadFile(file)
 		require.NoError(m.t, err)
 		for line := range bytes.Lines(text) {
-			if len(bytes.TrimSpace(line)) > 0 && !json.Valid(line) {
-				m.t.Errorf("%s has the line %s", file, line)
+			if len(bytes.TrimSpace(line)) > 0 && !json.Valid(line) && !mayBeTorn(file) {
+				m.t.Errorf("%s has the line %q", file, line)
 			}
 		}
 	}

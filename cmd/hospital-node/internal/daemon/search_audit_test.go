@@ -44,8 +44,9 @@ func (s *schedule) auditHome(h *hospital) error {
 		return err
 	}
 
-	return s.auditStudies(h, func(a *audit, documents []claims) {
+	return errors.Join(s.auditBudget(h), s.auditMembers(h), s.auditStudies(h, func(a *audit, documents []claims) {
 		a.checkLines()
+		a.checkCharges()
 		a.checkCompleteness()
 		for _, c := range documents {
 			a.checkClaims(c)
@@ -54,7 +55,7 @@ func (s *schedule) auditHome(h *hospital) error {
 		if at := slices.IndexFunc(listed, func(l service.Listed) bool { return l.Hash == a.id }); at >= 0 {
 			a.checkListing(listed[at])
 		}
-	})
+	}))
 }
 
 // auditReceipts checks what has to hold at any time, even at a hospital that is off or has left.
@@ -197,6 +198,8 @@ func (a *audit) checkClaims(c claims) {
 	wasRestoredSince := a.hospital.wasRestored() && !a.hospital.gaps[len(a.hospital.gaps)-1].to.Before(a.Proposal.Time.Truncate(time.Second))
 	a.expect(!c.admitsGap || wasRestoredSince || len(a.lines) == 0, "no restore has followed the proposal, against %s", c.source)
 
+	a.expect(!c.admitsBreak || c.smallest == 0 || len(a.hospital.crashes) > 0, "the node has never lost a line, against %s", c.source)
+
 	approvals := 0
 	for _, d := range c.decisions {
 		a.expect(a.hasDecided(d), "%s has not %s it, against %s", d.hospital, d.act, c.source)
@@ -235,7 +238,8 @@ func (a *audit) checkTotals(c claims) {
 
 		isRecorded := a.hasLine(func(e record.Event) bool { return e.Kind == record.Round && *e.Round == round })
 		isCovered := c.hasOpenStep || c.smallest > 0 && c.smallest <= len(set) && !slices.ContainsFunc(set, isUnnamed)
-		a.expect(isRecorded && isCovered || a.grant(admitsGap, c.admitsGap) || a.grant(lostStep, !isRecorded && a.hasCrashedIn(round)),
+		a.expect(isRecorded && isCovered || a.grant(admitsGap, c.admitsGap) ||
+			a.grant(lostStep, !isRecorded && c.admitsBreak && a.hasCrashedIn(round)),
 			"round %d has summed %v (recorded: %t), against %s", round, set, isRecorded, c.source)
 	}
 

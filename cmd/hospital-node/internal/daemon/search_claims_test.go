@@ -19,6 +19,7 @@ type claims struct {
 	deniesSending bool
 	tookPart      bool
 	admitsGap     bool // since the home was restored
+	admitsBreak   bool // a crash or a full disk may have cost a line
 	hasOpenStep   bool // numbers have left, or may have, in a step whose total it does not know
 
 	partners []string // in all totals, perhaps with the hospital itself
@@ -39,6 +40,7 @@ func readRegister(h *hospital, events []record.Event, f *facts) claims {
 		deniesSending: entry.DeniesSending(),
 		tookPart:      entry.HasBegun,
 		admitsGap:     entry.MayLackSteps,
+		admitsBreak:   entry.IsInterrupted,
 		hasOpenStep:   entry.HasOpenStep || entry.HasBegun && entry.Smallest == 0,
 		partners:      entry.Recipients,
 		smallest:      entry.Smallest,
@@ -54,7 +56,7 @@ func readRegister(h *hospital, events []record.Event, f *facts) claims {
 var (
 	receiptDenial   = regexp.MustCompile(`has not taken part|sent no number`)
 	receiptPart     = regexp.MustCompile(`^H\d took part in \S+( with .*?)? (?:on|from) \d`)
-	receiptOpenStep = regexp.MustCompile(`names no total|a step that was interrupted`)
+	receiptOpenStep = regexp.MustCompile(`names no total|a step that was interrupted\.`)
 	receiptSmallest = regexp.MustCompile(`totals over (?:at least )?(\d+) hospital`)
 	receiptUsed     = regexp.MustCompile(`(?:study used|program was given) (?:all )?(\d+)`)
 	receiptDecision = regexp.MustCompile(`(\S+) (approved|rejected|stopped|withdrew) (?:it|the approval)( on \d)?`)
@@ -83,6 +85,7 @@ func readReceipt(h *hospital, f *facts) (*claims, error) {
 		deniesSending: receiptDenial.MatchString(text),
 		tookPart:      receiptPart.MatchString(text),
 		admitsGap:     strings.Contains(text, "restored from a backup on"),
+		admitsBreak:   strings.Contains(text, "a step that was interrupted"),
 		hasOpenStep:   receiptOpenStep.MatchString(text),
 		partners:      hospitalName.FindAllString(field(receiptPart), -1),
 	}

@@ -22,10 +22,10 @@ const (
 	secondSum       excuse = "restored hospitals open a second sum of a step"
 	secondSet       excuse = "restored hospitals sum an earlier study's model over another set"
 	isolatedRestore excuse = "a restored home needs a copy of the roster"
-	tornLines       excuse = "a damaged home is not checked for torn lines"
+	tornLines       excuse = "a power cut has torn a line of history.jsonl or here.jsonl"
 	admitsGap       excuse = "a record lacks a step, and says that it was restored"
 	lostAnswer      excuse = "a restore has erased an answer from the record"
-	lostStep        excuse = "a crash has cost the line of the running round"
+	lostStep        excuse = "a record lacks the round of a crash or a full disk, and says so"
 	nodeWithdrew    excuse = "a node's withdrawal from a study that needs all counts as its hospital's"
 	unwitnessed     excuse = "the witness cannot see a computation on shares"
 )

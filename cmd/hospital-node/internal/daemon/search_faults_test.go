@@ -131,8 +131,17 @@ func (s *schedule) fillDisk(h *hospital) {
 		}
 	}
 
+	// A node that stops with a full disk, as it also does for a new roster, loses its unwritten lines as in a crash.
 	h.hasExcuse = true
-	s.suffer(h, fullDisk, pick(s.random, []time.Duration{s.drawDuration(), 100 * time.Second}), durable.SimulateFull(h.dir, isFull))
+	lasts := pick(s.random, []time.Duration{s.drawDuration(), 100 * time.Second})
+	begun, starts := time.Now(), h.starts.Load()
+	makeRoom := durable.SimulateFull(h.dir, isFull)
+	s.suffer(h, fullDisk, lasts, func() {
+		makeRoom()
+		if h.starts.Load() > starts || h.cancel == nil {
+			h.crashes = append(h.crashes, period{begun, time.Now()})
+		}
+	})
 }
 
 // damageNotices adds zeros to the notices of a stopped node, or destroys their end from somewhere in the last two.

@@ -116,9 +116,10 @@ func (s *schedule) closeStudies() (open error) {
 
 			open = errors.Join(open, fmt.Errorf("%s is %s at %s: %s", l.Name, l.State, h.name, l.Now))
 			f := s.ledger.find(l.Hash)
+			isHopeless := s.hasLasted(answerer{h.name, f.id}, s.mayWaitForGood(l.Paused, l.Decisions))
 			if l.Mine == "" {
 				s.decide(h, f)
-			} else if l.Mine == "yes" && (s.excuses.grant(waitsForGood, s.mayWaitForGood(l.Paused, l.Decisions)) ||
+			} else if l.Mine == "yes" && (s.excuses.grant(waitsForGood, isHopeless) ||
 				s.excuses.grant(lostFile, s.awaitsLostFile(f, l)) || s.excuses.grant(forgottenSum, s.stallsOnForgottenSum(f, l))) {
 				s.log(h, "reads: "+l.Now, nil)
 				s.sayNo(h, f)
@@ -151,6 +152,28 @@ func (s *schedule) mayWaitForGood(p *health.Pause, decisions []service.Decision)
 		hasLeft := slices.ContainsFunc(decisions, func(d service.Decision) bool { return d.Hospital == h.name && d.Stage == proposal.No })
 		return slices.Contains(slices.Concat(p.Missing, p.Lost), h.name) && (h.wasRestored() || hasLeft)
 	})
+}
+
+// minHopelessPause is how long a pause has to last before it counts as one for good. Most of those that look so end by themselves.
+const minHopelessPause = 3 * time.Minute
+
+// hasLasted notes whether a hospital reports a pause now, and reports whether it has done so at every look for minHopelessPause.
+func (s *schedule) hasLasted(at answerer, isPaused bool) bool {
+	if !isPaused {
+		delete(s.pausedSince, at)
+		return false
+	}
+
+	since, isKnown := s.pausedSince[at]
+	if !isKnown {
+		s.pausedSince[at] = time.Now()
+		return false
+	}
+	if time.Since(since) < minHopelessPause {
+		return false
+	}
+	s.watched = time.Now()
+	return true
 }
 
 // awaitsLostFile reports whether a hospital is advised to stop a study, of whose files a restore of the proposer has erased the only copy.
@@ -356,13 +379,21 @@ func (s *schedule) checkEnd() {
 	}
 
 	for _, h := range s.hospitals {
+		if h == s.stranger {
+			continue
+		}
+
 		h.stop()
 		h.checkRecord()
 		if !slices.Contains(s.remaining, h) {
 			s.auditReceipts(h)
 		}
-		if !s.excuses.grant(tornLines, h.wasDamaged) {
-			h.checkLines()
+		if !h.wasDamaged {
+			h.checkNothingSetAside()
 		}
+		h.checkLines(func(file string) bool {
+			isUnsynced := slices.Contains([]string{"history.jsonl", "here.jsonl"}, filepath.Base(file))
+			return s.excuses.grant(tornLines, isUnsynced && len(h.crashes) > 0)
+		})
 	}
 }

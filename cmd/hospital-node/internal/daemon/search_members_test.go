@@ -17,10 +17,14 @@ import (
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/socket"
 	"consilium/internal/base/words"
+	"consilium/internal/node/auditlog"
+	"consilium/internal/node/wishes"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/invitation"
+	"consilium/node/joining"
+	"consilium/node/record"
 )
 
 // change is a change of members: one hospital leaves, or one joins.
@@ -65,25 +69,87 @@ func (s *schedule) removeByMistake(by *hospital) {
 		return
 	}
 
-	name := pick(s.random, s.remaining).name
-	_, err := home.Remove(by.dir, name)
-	s.log(by, "removes "+name+" by mistake", err)
+	takeBack, err := s.removeAnybody(by)
+	s.log(by, "removes a member by mistake", err)
 	if err == nil {
 		s.pass(2 * time.Second)
-		require.NoError(s.t, home.CancelRemoval(by.dir, name))
+		require.NoError(s.t, takeBack())
 	}
 }
 
-func (s *schedule) beginInvitation(by *hospital) {
+// takeBackMistake invites a stranger, which may join, or proposes a removal. A backup may be made before the operator takes that back.
+func (s *schedule) takeBackMistake(by *hospital) {
+	if s.change != nil || !s.hasLatestRoster(by) {
+		return
+	}
+
+	takeBack, err := pick(s.random, []func(*hospital) (func() error, error){s.inviteStranger, s.inviteStranger, s.removeAnybody})(by)
+	s.log(by, "makes a mistake", err)
+	if err != nil {
+		return
+	}
+	s.pass(2 * time.Second)
+	if s.random.IntN(4) > 0 {
+		s.backUp(by)
+	}
+
+	s.log(by, "takes its mistake back", nil)
+	require.NoError(s.t, takeBack())
+	if s.random.IntN(2) == 0 {
+		s.restore(by)
+	}
+}
+
+func (s *schedule) removeAnybody(by *hospital) (takeBack func() error, err error) {
+	name := pick(s.random, s.remaining).name
+	_, err = home.Remove(by.dir, name)
+	return func() error { return home.CancelRemoval(by.dir, name) }, err
+}
+
+func (s *schedule) inviteStranger(by *hospital) (takeBack func() error, err error) {
+	if s.stranger == nil {
+		s.stranger = s.newGuest()
+	}
+	list, err := home.Invite(by.dir, []string{s.stranger.name})
+	if err != nil {
+		return nil, err
+	}
+
+	if s.random.IntN(2) == 0 {
+		require.NoError(s.t, home.Join(s.stranger.dir, list[0]))
+		s.log(s.stranger, "joins", joining.Join(s.t.Context(), s.stranger.dir))
+	}
+	return func() error { _, err := home.Remove(by.dir, s.stranger.name); return err }, nil
+}
+
+func (s *schedule) newGuest() *hospital {
 	dir := s.t.TempDir()
 	s.t.Cleanup(socket.InMemory(dir))
 	_, err := identity.Generate(dir)
 	require.NoError(s.t, err)
-	guest := s.admit(s.addMember(dir))
+	return s.admit(s.addMember(dir))
+}
+
+func (s *schedule) beginInvitation(by *hospital) { s.beginAdmission(by, s.newGuest()) }
+
+func (s *schedule) beginAdmission(by, guest *hospital) {
 	s.log(by, "invites "+guest.name, nil)
 	s.change = &change{by: by, guest: guest}
 	s.changed = append(s.changed, guest.name)
 	s.remaining = append(s.remaining, guest)
+}
+
+// readmitMember lets a removed member return with its home, as the manual describes, unless another change is under way.
+func (s *schedule) readmitMember(by *hospital) {
+	former := slices.DeleteFunc(slices.Clone(s.hospitals), func(h *hospital) bool { return h == s.stranger || slices.Contains(s.remaining, h) })
+	if s.change != nil || len(former) == 0 {
+		return
+	}
+
+	guest := pick(s.random, former)
+	require.NoError(s.t, os.Rename(filepath.Join(guest.dir, node.RosterFile), filepath.Join(guest.dir, "roster.old")))
+	s.beginAdmission(by, guest)
+	s.changeMembers(by)
 }
 
 // advanceChange does what the operators of some hospitals can do for the change, and returns an error if one of them has to try again.
@@ -238,7 +304,7 @@ func (s *schedule) completeChange() (err error) {
 		if !s.hasLatestRoster(h) {
 			s.copyRosterIfIsolated(h)
 			err = errors.Join(err, h.confirmOffer(s.codes), fmt.Errorf("%s lacks the roster of epoch %d: %s", h.name, s.latestEpoch(), h.standing()))
-		} else if line := h.standing(); strings.Contains(line, " proposes ") {
+		} else if line := h.standing(); line != "" { // as after a restore that has revived a wish
 			err = errors.Join(err, fmt.Errorf("%s still reads: %s", h.name, line))
 		}
 	}
@@ -250,5 +316,37 @@ func (s *schedule) completeChange() (err error) {
 		s.change.leaver.stop()
 	}
 	s.change = nil
+	return nil
+}
+
+// auditMembers returns an error if a home still wants a change, or if its record does not show each change since its first roster once.
+func (s *schedule) auditMembers(h *hospital) error {
+	state, err := home.Membership(h.dir)
+	require.NoError(s.t, err)
+	if w := wishes.Of(state); !w.IsEmpty() {
+		return fmt.Errorf("%s still has the wishes %+v", h.name, w)
+	}
+
+	events, err := record.Read(h.dir)
+	require.NoError(s.t, err)
+	first := slices.IndexFunc(events, func(e record.Event) bool { return e.Kind == record.Started })
+	var want, got []string
+	for r := state.Current; r.Before != nil && r.Hash().String() != events[first].Roster; r = r.Before {
+		name := s.changed[r.Before.Epoch-s.network.Roster.Epoch]
+		verb := " left"
+		if slices.Contains(invitation.Names(r), name) {
+			verb = " joined"
+		}
+		want = slices.Insert(want, 0, words.Name(name)+verb)
+	}
+
+	for _, e := range events {
+		if e.Kind == auditlog.Members {
+			got = append(got, e.What)
+		}
+	}
+	if !slices.Equal(got, want) {
+		return fmt.Errorf("the record of %s has the changes %q, want %q", h.name, got, want)
+	}
 	return nil
 }

@@ -39,6 +39,7 @@ var actions = []namedAction{
 	{"settle", 0, func(s *schedule, _ *hospital) { s.settle() }},
 
 	{"propose", 2, (*schedule).proposeStudy},
+	{"propose-private", 2, (*schedule).proposePrivateStudy},
 	{"repeat", 2, (*schedule).repeatProposal},
 	{"approve", 1, (*schedule).approveStudies},
 	{"leave", 3, (*schedule).leaveStudy},
@@ -46,6 +47,8 @@ var actions = []namedAction{
 	{"delete", 1, (*schedule).deleteStudy},
 	{"change-members", 3, (*schedule).changeMembers},
 	{"cancel-removal", 1, (*schedule).removeByMistake},
+	{"take-back", 2, (*schedule).takeBackMistake},
+	{"readmit", 2, (*schedule).readmitMember},
 	{"decide-unheard", 3, (*schedule).decideUnheard},
 
 	{"restart", 2, (*schedule).restartNode},
@@ -121,7 +124,7 @@ func (p *planner) addEpisode() {
 // episode, a change of members is rarely complete before the last event.
 func (p *planner) addAftermath() {
 	h := p.anybody()
-	for _, action := range shuffled(p.random, []string{"change-members", "restore", "damage-notices", "delete"}) {
+	for _, action := range shuffled(p.random, []string{"change-members", "readmit", "restore", "damage-notices", "delete"}) {
 		p.add(action, h)
 		p.add("settle", h)
 	}

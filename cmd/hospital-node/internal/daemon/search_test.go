@@ -31,7 +31,7 @@ const (
 	episodes       = 2
 	episodeSteps   = 12
 	trainingRounds = 6
-	maxHospitals   = 5 + episodes + 1 // each episode and the aftermath may bring a guest
+	maxHospitals   = 5 + episodes + 2 // each episode and the aftermath may bring a guest, and there may be a stranger
 )
 
 // federations are taken in turn. Four hospitals are the cheapest, and their restores are guarded.
@@ -42,6 +42,8 @@ var federations = []protocol.Thresholds{
 	{Parties: 5, Dropouts: 1},
 	{Parties: 4, Dropouts: 1},
 }
+
+func federationOf(seed uint64) protocol.Thresholds { return federations[seed%uint64(len(federations))] }
 
 var (
 	schedulesFlag = flag.Int("schedules", 4, "how many schedules the search plays")
@@ -59,7 +61,7 @@ func TestSchedulesOfWholeNodes(t *testing.T) {
 
 	d := newDesk(t)
 	for seed := range long.Search(t, count) {
-		thresholds := federations[seed%uint64(len(federations))]
+		thresholds := federationOf(seed)
 		p := given
 		if p == nil {
 			p = drawPlan(seed, thresholds.Parties)
@@ -89,6 +91,10 @@ type schedule struct {
 	changed   []string    // those that have joined or left
 	codes     []string    // of the rosters that have been offered
 	change    *change     // nil unless one is under way
+	stranger  *hospital   // nil until it is invited by mistake; it never becomes a member
+
+	commonKeys  draft                  // of the studies that are drawn now
+	pausedSince map[answerer]time.Time // see hasLasted
 
 	whenSettled []func() // commands that operators have been told to repeat
 	faults      []fault  // that have not ended
@@ -143,6 +149,7 @@ func (d *desk) play(t *testing.T, thresholds protocol.Thresholds, seed uint64, s
 	synctest.Test(t, func(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		s := &schedule{federation: d.found(t, thresholds), desk: d, random: random, world: drawWorld(seed)}
+		s.pausedSince = map[answerer]time.Time{}
 		d.put(drawnDictionary, writeDictionary(s.world))
 		s.witness = newWitness(t, &s.excuses)
 		s.ledger = &ledger{}
@@ -268,6 +275,9 @@ func (s *schedule) drawStudy(o occasion) string {
 	}
 
 	keys := draft{}
+	if s.commonKeys != nil && s.desk.check(kind.with(s.commonKeys).text(o)) == nil {
+		maps.Copy(keys, s.commonKeys)
+	}
 	add := func(key string) {
 		keys[key] = pick(s.random, values[key])
 		if s.desk.check(kind.with(keys).text(o)) != nil {
