@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"crypto/rand"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -16,7 +17,11 @@ import (
 	"consilium/protocol/interactive"
 )
 
-func TestMain(m *testing.M) { nodetest.Main(m) }
+func TestMain(m *testing.M) {
+	systemRandom.source = rand.Reader
+	rand.Reader = &systemRandom
+	nodetest.Main(m)
+}
 
 // parties holds the hospitals of a federation, with a mesh each.
 type parties struct {

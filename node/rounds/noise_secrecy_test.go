@@ -1,0 +1,118 @@
+package rounds
+
+import (
+	"fmt"
+	"math"
+	"os"
+	"testing"
+
+	"consilium/internal/test/cases"
+	"consilium/internal/test/require"
+	"consilium/internal/test/secrecy"
+	"consilium/model/privacy"
+	"consilium/node/internal/driver"
+	"consilium/node/study"
+	"consilium/protocol"
+)
+
+// zeroSums is a Work that draws no samples, and whose updates are zero.
+type zeroSums struct{ Work }
+
+func (zeroSums) Update([]byte) (protocol.Vector, error) {
+	return make(protocol.Vector, zeroLength), nil
+}
+
+// What the driver gets for a noisy step is the noise alone. It has the full variance, and is unrelated to that of any other step.
+func TestEveryNoisyStepGetsItsNoise(t *testing.T) {
+	f := newFederation(t, 3, study.Study{Rounds: 3})
+	h, err := f.Open(0, f.Options(0))
+	require.NoError(t, err)
+	defer h.Close()
+
+	const variance = privacy.Width * privacy.Width
+	earlier := map[string]protocol.Vector{}
+	for _, c := range []struct {
+		name    string
+		work    Work
+		state   string
+		surplus int
+	}{
+		{"a sum", zeroSums{}, "a", 0},
+		{"the next sum", zeroSums{}, "b", 0},
+		{"a sample", &zeroGradients{}, "a", 0},
+		{"a sample for a larger set", &zeroGradients{}, "a", 1},
+	} {
+		work := drivenWork{&part{hospital: h, Config: Config{Study: f.study, Work: c.work}}}
+		noise, err := work.Update(driver.Attempt{Step: driver.Step{Noisy: true}, State: []byte(c.state), Surplus: c.surplus})
+		require.NoError(t, err)
+
+		if ratio := meanProduct(noise, noise) / variance; !(math.Abs(ratio-1) <= 7*math.Sqrt(2./zeroLength)) {
+			t.Errorf("%s has %v times the variance that is charged, want 1", c.name, ratio)
+		}
+		for name, other := range earlier {
+			if r := meanProduct(noise, other) / variance; !(math.Abs(r) <= 7/math.Sqrt(zeroLength)) {
+				t.Errorf("the noises of %s and of %s have the correlation %v, want 0", c.name, name, r)
+			}
+		}
+		earlier[c.name] = noise
+	}
+}
+
+// askingPrivately returns a federation whose study asks a question about the ward with differential privacy, and its tables.
+func askingPrivately(t *testing.T, question string) (*federation, []string) {
+	t.Helper()
+	file, files := cases.Ward(t, t.TempDir())
+	dictionary, err := os.ReadFile(file)
+	require.NoError(t, err)
+	text := fmt.Sprintf("name = \"private\"\ndictionary = \"d.toml\"\n[privacy]\nepsilon = 8\n[analysis]\nQ = %q\n", question)
+	return asking(t, text, string(dictionary), files), files
+}
+
+// A question takes another path, on which its noise is named and charged.
+func TestTheSumOfAPrivateQuestionGetsItsNoise(t *testing.T) {
+	f, files := askingPrivately(t, "table(sex, died)")
+	noisy, err := f.study.Noisy(f.Roster.Thresholds())
+	require.NoError(t, err)
+	h, err := f.Open(0, f.Options(0))
+	require.NoError(t, err)
+	defer h.Close()
+	sums, err := OpenSums(f.Homes[0], files[0], files[0], f.Roster, f.study)
+	require.NoError(t, err)
+
+	work := NoisyQuestions{Ask: noisy, Rows: f.work[0].(Questions).Rows}
+	p := &part{hospital: h, Config: Config{Study: f.study, Work: work, Sums: sums}}
+	require.NoError(t, os.MkdirAll(p.dir(), 0o700))
+	state, err := work.Start()
+	require.NoError(t, err)
+
+	noise := make(protocol.Vector, zeroLength)
+	require.NoError(t, p.addNoise(state, noise))
+	if ratio := meanProduct(noise, noise) / (privacy.Width * privacy.Width); !(math.Abs(ratio-1) <= 7*math.Sqrt(2./zeroLength)) {
+		t.Errorf("the noise has %v times the variance that is charged, want 1", ratio)
+	}
+}
+
+func TestANetworksBatchDependsOnTheSeed(t *testing.T) {
+	f, _ := askingPrivately(t, "nnet(died ~ age, rounds = 2, sampling = 0.5)")
+	network, err := f.study.WithSampling(f.study.Questions(), f.Roster.Thresholds())
+	require.NoError(t, err)
+	work := PrivateNetwork{Network: network, Rows: f.work[0].(Questions).Rows}
+
+	// The first sum is over all patients, and the second over a batch.
+	state, err := work.Start()
+	require.NoError(t, err)
+	setup, err := work.UpdateSampled(state, secrecy.Seed())
+	require.NoError(t, err)
+	state, err = work.Apply(state, setup)
+	require.NoError(t, err)
+
+	gradients := map[string]bool{}
+	for i := range 4 {
+		gradient, err := work.UpdateSampled(state, secrecy.Seed(i))
+		require.NoError(t, err)
+		gradients[fmt.Sprint(gradient)] = true
+	}
+	if len(gradients) != 4 {
+		t.Errorf("four seeds give %d different gradients, want 4", len(gradients))
+	}
+}
