@@ -182,7 +182,8 @@ func fetchConcurrently(t *testing.T, readers *sync.WaitGroup, part protocol.Sour
 }
 
 // specifiedShares returns the shares of a deal by recipient and block.
-func specifiedShares(t *testing.T, dealer protocol.Party, update protocol.Vector, seed protocol.Seed) map[protocol.Party][][]sharing.Element {
+func specifiedShares(t *testing.T, dealer protocol.Party, update protocol.Vector,
+	seed protocol.Seed) map[protocol.Party][][]sharing.Element {
 	polynomials, err := sharing.NewDealer(sharesParties, sharesThreshold, 1, int(dealer))
 	require.NoError(t, err)
 
