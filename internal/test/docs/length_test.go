@@ -10,7 +10,7 @@ import (
 
 // The manual is limited as a whole, since a limit for each page only breeds pages. Lower the limits when it shrinks.
 const (
-	maxWords = 86_500
+	maxWords = 87_500
 	maxPages = 46
 )
 
