@@ -24,7 +24,7 @@ func DescribeLostFlags(t *table.Table, questions []string) (sentences []string) 
 
 		var flags []string
 		for _, name := range subtracted {
-			if v := t.Dictionary.Find(name); v != nil && len(v.Levels) == 2 && mostlyLacks(t, stage.Name, name) {
+			if v := t.Dictionary.Find(name); v != nil && len(v.Levels) == 2 && mayStandIn(t, name, stage.Name) {
 				flags = append(flags, label(t.Dictionary.Entries([]string{name})[0]))
 			}
 		}
@@ -36,18 +36,27 @@ func DescribeLostFlags(t *table.Table, questions []string) (sentences []string) 
 	return sentences
 }
 
-// mostlyLacks reports whether most of the rows with a value of a flag have none of an input.
-func mostlyLacks(t *table.Table, input, flag string) bool {
-	var recorded, lacking int
+// mayStandIn reports whether most of the rows with a value of a flag have none of a stage, and the others do not show that the two are
+// unrelated: their stage gives at least nine in ten of them their flag.
+func mayStandIn(t *table.Table, flag, stage string) bool {
+	lacking := 0
+	flagsByStage := map[float64][2]int{}
 	for row, x := range t.Columns[flag] {
-		if math.IsNaN(x) {
-			continue
-		}
-
-		recorded++
-		if math.IsNaN(t.Columns[input][row]) {
+		switch level := t.Columns[stage][row]; {
+		case math.IsNaN(x):
+		case math.IsNaN(level):
 			lacking++
+		default:
+			flags := flagsByStage[level]
+			flags[int(x)]++
+			flagsByStage[level] = flags
 		}
 	}
-	return 2*lacking > recorded
+
+	var both, exceptions int
+	for _, flags := range flagsByStage {
+		both += flags[0] + flags[1]
+		exceptions += min(flags[0], flags[1])
+	}
+	return lacking > both && 10*exceptions <= both
 }

@@ -30,6 +30,7 @@ func TestAHospitalWithTheFlagButNoStageIsWarned(t *testing.T) {
 		{",no\n,yes\n1,no\n", ". - spread", true},
 		{"B,no\nC,yes\n", ". - spread", true},
 		{",no\n2,yes\n1,no\n", ". - spread", false},
+		{",no\n,no\n,yes\n1,no\n1,yes\n", ". - spread", false},
 		{",no\n,yes\n", ".", false},
 		{",no\n,yes\n", ". - spread - stage", false},
 	} {
