@@ -231,7 +231,7 @@ func TestTheResultsNameALostStageAndTheSubtractedFlag(t *testing.T) {
 		})
 
 		note := trainSmokers(t, tolerating("died ~ age + stage + ever - ever, rounds = 2"+orderedStages), tables, undisturbed).answer.Note
-		if strings.Contains(note, "neither stage nor ever") != want {
+		if strings.Contains(note, "Besides stage, the model lacks ever,") != want {
 			t.Errorf("with a stage at %d hospitals, got the note %q", hospitals, note)
 		}
 	}

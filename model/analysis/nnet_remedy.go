@@ -52,8 +52,8 @@ func (q *Question) noteSimplification(a *Answer) {
 			"unit or language for it.", FewestHospitals))
 	}
 	if stages, flags := q.lostStages(), q.subtractedFlags(); len(stages) > 0 && len(flags) > 0 {
-		engine.AddNote(a, fmt.Sprintf("The model thus has neither %s nor %s, which the call subtracts. If --outcome has left out a flag "+
-			"because %s determines it, --without %s keeps that flag.", words.Or(stages), words.Or(flags), words.Or(stages), strings.Join(stages, ",")))
+		engine.AddNote(a, fmt.Sprintf("Besides %s, the model lacks %s, which the call subtracts. If --outcome has left out a flag "+
+			"because an ordered input determines it, --without %s keeps that flag.", words.And(stages), words.And(flags), strings.Join(stages, ",")))
 	}
 }
 
