@@ -124,3 +124,25 @@ func TestAFlagYieldsOnlyToAnOrderedInput(t *testing.T) {
 		}
 	}
 }
+
+func TestAFlagStaysBesideAStageWithManyMoreGaps(t *testing.T) {
+	const merged, yielded = "{[] map[x:[I IV]] map[x:[f]]}", "{[f] map[] map[]}"
+	for _, c := range []struct {
+		stageGaps, flagGaps int // among 600 rows
+		want                string
+	}{{30, 0, yielded}, {180, 0, merged}, {180, 150, yielded}, {0, 180, yielded}} {
+		d := &table.Dictionary{Variables: []table.Variable{
+			{Name: "x", Levels: []string{"I", "II", "III", "IV"}},
+			{Name: "f", Levels: []string{"no", "yes"}},
+		}}
+		stage := slices.Repeat([]float64{0, 0, 0, 1, 2, 3}, 100)
+		flag := slices.Repeat([]float64{0, 0, 0, 0, 0, 1}, 100)
+		copy(stage, slices.Repeat([]float64{math.NaN()}, c.stageGaps))
+		copy(flag, slices.Repeat([]float64{math.NaN()}, c.flagGaps))
+
+		rows := &table.Table{Dictionary: d, Rows: len(stage), Columns: map[string][]float64{"x": stage, "f": flag}}
+		if got := fmt.Sprint(Determined([]string{"x", "f"}, []*table.Table{rows})); got != c.want {
+			t.Errorf("%d and %d gaps: got %s, want %s", c.stageGaps, c.flagGaps, got, c.want)
+		}
+	}
+}
