@@ -27,6 +27,21 @@ func TestAProgramsSeedsDependOnThePrivateKey(t *testing.T) {
 	})
 }
 
+// The short seed can be found by search, so it must not determine the long one. Among some 60,000 secrets, two have the same short seed.
+func TestAProgramsLongSeedDoesNotFollowFromItsShortOne(t *testing.T) {
+	longByShort := map[uint64]string{}
+	for i := 0; ; i++ {
+		short, long := Secrets{seed: fmt.Append(nil, i)}.roundSeeds(1)
+		if earlier, collides := longByShort[short]; collides {
+			if long == earlier {
+				t.Errorf("two secrets with the short seed %d have the same long seed", short)
+			}
+			return
+		}
+		longByShort[short] = long
+	}
+}
+
 // The program gives every patient the same gradient, so an update shows the size of its batch.
 func TestAProgramsBatchDependsOnTheSeed(t *testing.T) {
 	plan := privatePlan(t, func(p *Plan) {

@@ -108,6 +108,30 @@ func TestNoRecipientGetsTheDealersSeed(t *testing.T) {
 	}
 }
 
+// Seeds that were derived one from another would look independent, so a recipient tries the derivation of docs/round-format.md on its own.
+func TestNoRecipientDerivesAnothersSeed(t *testing.T) {
+	derive := func(from protocol.Seed, index int) protocol.Seed {
+		return protocol.Seed(protocol.Digest("consilium/shares/1", from[:], protocol.Party(index+1).Append(nil)))
+	}
+
+	for _, c := range sharingCases {
+		seed := secrecy.Seed(c)
+		s, deal := c.dealZeros(t, 1, 2, seed)
+		seeds := deal.Body.Parts[s.self].(shamirPart).deal.seeds
+		if derive(seed, 0) != seeds[0] {
+			t.Fatal("the shares have other seeds than this test derives")
+		}
+
+		for holder, own := range seeds {
+			for index := range c.n {
+				if other := slices.Index(seeds, derive(own, index)); other >= 0 {
+					t.Fatalf("%+v: the seed of hospital %d gives that of hospital %d", c, holder+1, other+1)
+				}
+			}
+		}
+	}
+}
+
 // The deal outgrows its cache, and its blocks outnumber a byte.
 func TestNoShareOrMaskRepeatsAlongAnUpdate(t *testing.T) {
 	const length = 257*blockLength + 5

@@ -139,6 +139,38 @@ func TestMasksAreLongerThanWhatTheyHide(t *testing.T) {
 	}
 }
 
+// An AND gate opens its cross terms under a fresh sharing, which becomes that of the result. Without it, zero summands would stay zero.
+// The stock of random bits is taken in uneven parts, and beyond its end.
+func TestSharedBitsAreFreshInEveryGateAndConversion(t *testing.T) {
+	summands := make([][]bitShare, 4) // by party
+	run(t, 3, Config{Threshold: 1, Passive: true}, 1, func(e *Engine) error {
+		if err := e.Prepare(0, 0, 4*64); err != nil {
+			return err
+		}
+
+		for _, words := range []int{1, 2, 1, 1, 2} {
+			product, err := e.and(e.newBitShare(words), e.newBitShare(words))
+			if err != nil {
+				return err
+			}
+			coins, err := e.takeDaBits(words)
+			if err != nil {
+				return err
+			}
+			summands[e.self] = append(summands[e.self], product, coins.bits)
+		}
+		return nil
+	})
+
+	for party, shares := range summands {
+		var pool secrecy.Pool
+		for i, share := range shares {
+			kind := []string{"AND gate", "conversion"}[i%2]
+			pool.Add(t, fmt.Sprintf("party %d's share in %s %d", party, kind, i/2), appendWords(slices.Concat(share...)))
+		}
+	}
+}
+
 // The zero test opens a random multiple of its value, and a conversion opens a bit under a random one.
 func TestZeroTestsAndConversionsAreMasked(t *testing.T) {
 	const count = 256
