@@ -21,5 +21,6 @@
 // short tests of the package. They should check the property itself, because a vector can be regenerated along with a fault.
 //
 // To try a new break, leave out tests. The command then runs the short tests of the package up to the first failure and prints its
-// name, or reports that the break has survived.
+// name, or reports that the break has survived. If that test compares with a vector, leave it out by GOFLAGS=-skip=NAME. In breaks.toml
+// every break must name its tests in the end.
 package main
