@@ -94,8 +94,20 @@ func (e *episode) checkCommands() error {
 		reason, _, _ := strings.Cut(forecast, "\n")
 		return cmp.Or(e.judgeRefusal(errors.New(reason)), e.checkAdvice(demo))
 	}
-	return cmp.Or(e.checkSecrets(demo.printed), e.checkModel(demo), e.checkAdvice(demo))
+	return cmp.Or(e.checkSecrets(demo.printed), e.checkUnits(demo), e.checkModel(demo), e.checkAdvice(demo))
 }
+
+// checkUnits checks that only a column in doubt is suspected of another unit.
+func (e *episode) checkUnits(demo commandOutput) error {
+	for _, alarm := range unitAlarm.FindAllString(demo.printed, -1) {
+		if !slices.ContainsFunc(e.Columns, func(c *drawn.Column) bool { return c.Doubt != "" && namesColumn(alarm, c) }) {
+			return fmt.Errorf("a false alarm: %s", alarm)
+		}
+	}
+	return nil
+}
+
+var unitAlarm = regexp.MustCompile(`.* is typically .* Check its unit`)
 
 // checkAdvice runs the first command that a demo has recommended.
 func (e *episode) checkAdvice(demo commandOutput) error {

@@ -40,6 +40,7 @@ func TestEarlierFindingsInTablesStayMended(t *testing.T) {
 	s.play(508, []string{"tinier", "privacy"})
 	s.play(642, []string{"thousands", "german", "tabs"})
 	s.play(649, []string{"header Weight (kg)|Weight"})
+	s.play(0, []string{"shock-liver"})
 	s.play(0, []string{"workbook"})
 	s.play(3, []string{"workbook"})
 	s.play(1, []string{"long-numbers"})
@@ -62,6 +63,7 @@ func TestDrawnTablesGiveThePooledModel(t *testing.T) {
 
 	s := newTableSearch(t, (*episode).checkCommands)
 	s.play(33008, []string{"other-twins"}) // its advice names a variable that only a proposal has
+	s.play(1, []string{"carriers"})
 	s.play(1, []string{"heap", drawn.Large, "privacy"})
 	s.play(1, []string{"nine-unknown", "short-codes", "both-limits", "floats"})
 	for seed := range long.Seeds(t, 4, 15) {

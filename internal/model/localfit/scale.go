@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 
+	"gonum.org/v1/gonum/floats"
+
 	"consilium/internal/model/reading"
 	"consilium/model/fitted"
 	"consilium/model/table"
@@ -23,7 +25,7 @@ func Scales(m *fitted.Model, t *table.Table) (findings []Finding) {
 		}
 
 		values := recorded(t.Columns[v.Name])
-		if !hasOtherScale(v, values, c.Mean) || !isMeasurement(v, t) {
+		if !hasOtherScale(v, values, c) || !isMeasurement(v, t) {
 			continue
 		}
 		median := quantile(values, 0.5)
@@ -35,21 +37,31 @@ func Scales(m *fitted.Model, t *table.Table) (findings []Finding) {
 	return findings
 }
 
-func hasOtherScale(v *table.Variable, sorted []float64, centre float64) bool {
+func hasOtherScale(v *table.Variable, sorted []float64, c fitted.Standardised) bool {
+	centre := c.Mean
 	if len(sorted) < minValues || centre <= 0 {
 		return false
 	}
 
 	low, median, high := quantile(sorted, 0.05), quantile(sorted, 0.5), quantile(sorted, 0.95)
 	if low > 0 && countDistinct(sorted) >= minDistinct {
-		return high < centre && minRatio*median < centre || low > centre && median > minRatio*centre
+		return high < centre && minRatio*median < centre && hasLowerMean(sorted, c) || low > centre && median > minRatio*centre
 	}
 
 	// Rounding to the dictionary's step leaves few values of a larger unit: creatinine in mg/dl becomes 0, 1 or 2 µmol/l. The step then
 	// has to show that the input is a measurement, and no value at all may reach the centre.
 	isFine := v.Range != reading.NoRange && centre >= minDistinct*v.Step
 	largest := sorted[len(sorted)-1]
-	return isFine && low >= 0 && sorted[0] < largest && largest < centre && minRatio*median < centre
+	return isFine && low >= 0 && sorted[0] < largest && largest < centre && minRatio*median < centre && hasLowerMean(sorted, c)
+}
+
+// hasLowerMean reports whether the mean of some values lies far below a column's centre, and by more than chance explains. A few large
+// values put nearly all of a skewed marker's below its centre at every hospital, and a small hospital may have none of them.
+func hasLowerMean(values []float64, c fitted.Standardised) bool {
+	const minStandardErrors = 3
+	n := float64(len(values))
+	mean := floats.Sum(values) / n
+	return minRatio*mean < c.Mean && c.Mean-mean > minStandardErrors*c.SD/math.Sqrt(n)
 }
 
 // quantile interpolates as R does by default. p is less than 1.

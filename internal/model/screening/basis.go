@@ -2,6 +2,7 @@ package screening
 
 import (
 	"math"
+	"slices"
 
 	"gonum.org/v1/gonum/floats"
 )
@@ -45,6 +46,37 @@ func (b basis) explains(r residual) bool {
 		}
 	}
 	return r.isNegligible(largest)
+}
+
+// restsOnOneRow reports whether a number is explained only because one row has most of its variance, as two enzymes seem related after one
+// patient's shock liver. It tests the relation again without that row. Clipping or ranks would also hide a true total.
+func (b basis) restsOnOneRow(r residual) bool {
+	values := centre(slices.Clone(r.input.values))
+	row := floats.MaxIdx(values)
+	if lowest := floats.MinIdx(values); -values[lowest] > values[row] {
+		row = lowest
+	}
+	if 2*values[row]*values[row] < r.total {
+		return false
+	}
+
+	others := slices.Clone(r.input.values)
+	others[row] = math.NaN()
+	centre(others)
+	total := floats.Dot(others, others)
+
+	// Deleting a row with the residual e and the leverage h lowers the residual sum of squares by e²/(1 − h).
+	leverage := 1 / float64(len(values))
+	for _, v := range b {
+		leverage += v.values[row] * v.values[row]
+	}
+	remainder := floats.Dot(r.values, r.values)
+	if 1-leverage > 1e-12 { // else the row is fitted exactly, and e is a rounding error
+		remainder -= r.values[row] * r.values[row] / (1 - leverage)
+	}
+
+	const roundingError = 1e-24 // as a share of a sum of squares
+	return remainder > (1-maxExplained)*total+roundingError*r.total
 }
 
 // explainers returns the other inputs that have a part in the relation of an explained column.

@@ -146,3 +146,25 @@ func TestAFlagStaysBesideAStageWithManyMoreGaps(t *testing.T) {
 		}
 	}
 }
+
+func TestOneExtremePatientDeterminesNoInput(t *testing.T) {
+	d := &table.Dictionary{Variables: []table.Variable{{Name: "ast"}, {Name: "alt"}, {Name: "sum"}, {Name: "rounded"}}}
+	for _, extreme := range [][2]float64{{9200, 6100}, {-9200, 6100}, {9e7, -6e7}} {
+		random := rand.New(rand.NewPCG(1, 2))
+		rows := &table.Table{Dictionary: d, Rows: 600, Columns: map[string][]float64{}}
+		for row := range rows.Rows {
+			ast, alt := 20+20*random.Float64(), 20+20*random.Float64()
+			if row == 5 {
+				ast, alt = extreme[0], extreme[1]
+			}
+			for name, x := range map[string]float64{"ast": ast, "alt": alt, "sum": ast + alt, "rounded": math.Round(2 * ast)} {
+				rows.Columns[name] = append(rows.Columns[name], x)
+			}
+		}
+
+		got := Determined([]string{"ast", "alt", "sum", "rounded"}, []*table.Table{rows}).Inputs
+		if want := []string{"sum", "rounded"}; !slices.Equal(got, want) {
+			t.Errorf("with one patient at %v, %q are determined, want %q", extreme, got, want)
+		}
+	}
+}

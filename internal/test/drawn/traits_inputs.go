@@ -28,6 +28,8 @@ var inputTraits = map[string]trait{
 	"halves":      choice("tablets", "%.1f", 0.5, 1, 1, 1, 2, 2, 3),
 	"two-doses":   choice("strength", "%.1f", 2.5, 5),
 	"heap":        numbers("coma", "%.0f", func(w *World, _ int) float64 { return float64(min(15, 3+w.random.IntN(200))) }),
+	"carriers":    carriers,
+	"shock-liver": shockLiver,
 	"outlier":     outlier,
 	"limit":       limitOfDetection,
 
@@ -183,6 +185,25 @@ func alleles(w *World) {
 func outlier(w *World) {
 	numbers("lactate", "%.1f", func(w *World, _ int) float64 { return w.logNormal(0.5, 0.4) })(w)
 	w.last().Values[w.random.IntN(len(w.sites))] = pick(w, 180., 25000)
+}
+
+// carriers adds a marker that is tiny in all but 3 % of the patients.
+func carriers(w *World) {
+	w.addEffect(w.addNumbers("antigen", Input, "%.2f", func(row int) float64 {
+		if row%33 == 0 {
+			return 25 + 20*w.random.Float64()
+		}
+		return 0.01 + w.logNormal(-3, 0.6)
+	}))
+}
+
+// shockLiver adds two unrelated enzymes, both of which are extreme in one of the proposer's patients.
+func shockLiver(w *World) {
+	row := w.random.IntN(30)
+	for _, header := range []string{"ast", "alt"} {
+		numbers(header, "%.1f", func(w *World, _ int) float64 { return w.logNormal(3.4, 0.4) })(w)
+		w.last().Values[row] = pick(w, 6100., 9200)
+	}
 }
 
 // limitOfDetection adds an input that is written <5 below that limit, which counts as its true value.
