@@ -40,6 +40,7 @@ func TestEarlierFindingsInTablesStayMended(t *testing.T) {
 	s.play(508, []string{"tinier", "privacy"})
 	s.play(642, []string{"thousands", "german", "tabs"})
 	s.play(649, []string{"header Weight (kg)|Weight"})
+	s.play(14, []string{"other-coding", "gap NA"})
 	s.play(0, []string{"shock-liver"})
 	s.play(0, []string{"workbook"})
 	s.play(3, []string{"workbook"})

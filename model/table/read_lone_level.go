@@ -31,6 +31,11 @@ func (o *loader) checkLoneLevels() {
 			continue
 		}
 
+		// A flag in another coding seems to have one level, too. Recoding its gaps would hide that it is inverted.
+		if _, ownCodes := t.otherCoding(); ownCodes != nil {
+			continue
+		}
+
 		gaps := t.countRecordedGaps()
 		if gaps < minSharers || !isNotable(gaps, len(t.column.Values)) {
 			continue
