@@ -58,3 +58,13 @@ func TestYesOrNothingIsAskedAbout(t *testing.T) {
 		}
 	}
 }
+
+func TestADraftSaysHowToKeepAColumnOfYesOrNothing(t *testing.T) {
+	m := fileWith(t, "ward.csv", invent("age;x", 100, func(i int) string { return plainNumber(float64(i%40)) + ";" + inTurn("yes|")(i) }))
+	draft, err := Describe(t.Context(), m, nil)
+	require.NoError(t, err)
+
+	if len(draft.LeftOut) != 1 || !strings.Contains(draft.LeftOut[0].Why, "list both levels in a dictionary") {
+		t.Errorf("left out: %v, want x with the next step", draft.LeftOut)
+	}
+}
