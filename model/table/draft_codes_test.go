@@ -201,3 +201,26 @@ func TestFewCodesBecomeLevelsForATolerantNetwork(t *testing.T) {
 		}
 	}
 }
+
+func TestBandsThatAMappingMakesNumbersStayAQuantity(t *testing.T) {
+	for _, c := range []struct {
+		recoding map[string]any
+		want     string
+	}{
+		{map[string]any{"<20": int64(10), ">=20": int64(30)}, "number"},
+		{map[string]any{"≥20": ">=20", "?": ""}, "category"},
+	} {
+		m := fileWith(t, "ward.csv", invent("y;x", 300, func(i int) string { return fmt.Sprint(i%2, ";", inTurn("0|<20|>=20")(i)) }))
+		m.Options = networkOptions
+		m.Options.ListsCodes = true
+		m.Recode = map[string]map[string]any{"x": c.recoding}
+
+		draft, err := Describe(t.Context(), m, nil)
+		require.NoError(t, err)
+		d, err := ParseDictionary([]byte(draft.Dictionary))
+		require.NoError(t, err)
+		if got := typeOf(d.Find("x")); got != c.want {
+			t.Errorf("with %v: got a %s, want a %s", c.recoding, got, c.want)
+		}
+	}
+}
