@@ -115,6 +115,9 @@ func (s *State) Hear(from ed25519.PublicKey, m *Message) (refused *Refused, err 
 	if err := s.hearRosters(by, m.Rosters); err != nil {
 		return nil, err
 	}
+	if err := s.hearReinstatement(by, m); err != nil {
+		return nil, err
+	}
 	return nil, s.noteAnswer(by)
 }
 

@@ -60,8 +60,8 @@ func (s *State) Stand() (string, error) {
 	}
 
 	if unheard := s.withdrawals.Unheard; len(unheard) > 0 && len(s.joined())+len(s.Removed) > 0 {
-		return fmt.Sprintf("Waiting to hear from %s, which may have signed the change that was taken back. Let this node run: the next "+
-			"change is proposed when enough members have answered.", words.And(unheard)), nil
+		return fmt.Sprintf("Waiting to hear from %s, since a member may have signed the change that was taken back. Let this node run: "+
+			"the next change is proposed when enough members have answered.", words.And(unheard)), nil
 	}
 
 	// Without any offer, a home that has joined can only say whom its inviter still waits for.

@@ -19,19 +19,22 @@ import (
 type withdrawals struct {
 	Withdrawn  []string `json:"withdrawn,omitempty"`  // hashes of the offers that may be reinstated
 	Recipients []string `json:"recipients,omitempty"` // members that have been sent the present offer
-	Unheard    []string `json:"unheard,omitempty"`    // members that may have signed a withdrawn one
+	Unheard    []string `json:"unheard,omitempty"`    // members that have not answered since one was withdrawn, or have signed it
 	HasRevoked bool     `json:"revoked,omitempty"`    // Withdrawn lacks some offers: see revoke
 
 	isRevoking bool   // in this update
 	lastHeard  string // the member that has answered in this update, and still has to drop the offer
 }
 
-// add notes that an offer is no longer made.
-func (w *withdrawals) add(r *roster.Roster) {
+// add notes that an offer is no longer made. If anybody has received it, all others have to answer: one that has not received it may be
+// gone for good, and the next offer would then need the consent of a member that has signed this one.
+func (w *withdrawals) add(r *roster.Roster, others []string) {
 	if !w.isRevoking {
 		w.Withdrawn = words.Add(w.Withdrawn, r.Hash().String())
 	}
-	w.Unheard = words.Add(w.Unheard, w.Recipients...)
+	if len(w.Recipients) > 0 {
+		w.Unheard = others
+	}
 	w.Recipients = nil
 }
 
@@ -41,8 +44,8 @@ func (w *withdrawals) revoke() {
 	w.HasRevoked, w.isRevoking = true, true
 }
 
-// permit reports whether a successor of the current roster may be offered, since the members that may have signed another are too few to
-// keep it from a quorum.
+// permit reports whether a successor of the current roster may be offered, since enough members for a quorum have answered, and have signed
+// no other.
 func (w *withdrawals) permit(r *roster.Roster) bool {
 	unheard := slices.DeleteFunc(slices.Clone(w.Unheard), func(name string) bool { return hasSigned(r.Consents, name) })
 	if slices.Equal(w.Withdrawn, []string{r.Hash().String()}) && !w.HasRevoked { // there has been no other
@@ -64,7 +67,7 @@ func (s *State) withdrawOwn(next *roster.Roster) error {
 
 	delete(s.Offers, s.Name)
 	if s.Current != nil { // the signatures of a founding are not final
-		s.withdrawals.add(own)
+		s.withdrawals.add(own, slices.DeleteFunc(Names(s.Current), func(name string) bool { return name == s.Name }))
 	}
 	if s.Confirmed == own.Hash().String() {
 		s.Confirmed = ""
@@ -119,6 +122,25 @@ func (s *State) hearWithdrawal(by string, m *Message) error {
 		}
 	}
 	return s.takeOverIfSigned(by)
+}
+
+// hearReinstatement stores a signed offer as a member's, although another member has brought it first. Signatures go only to those that
+// make an offer, so the change would otherwise wait whenever that other member is offline.
+func (s *State) hearReinstatement(by string, m *Message) error {
+	_, r := s.findOffer(func(r *roster.Roster) bool { return len(r.Consents) > 0 && !hasQuorumOfConsents(r) && m.has(r) })
+	if r == nil || bringsKey(r) || s.isOfferOf(by, r) || s.isOfferOf(s.Name, r) {
+		return nil
+	}
+
+	if err := s.takeOverIfSigned(by); err != nil {
+		return err
+	}
+	return s.setOffer(by, r)
+}
+
+func (s *State) isOfferOf(by string, r *roster.Roster) bool {
+	held, _ := s.offer(by) // Settle reports the error
+	return held != nil && held.Hash() == r.Hash()
 }
 
 // takeOverIfSigned makes a member's offer this hospital's own, if this hospital has consented to it.

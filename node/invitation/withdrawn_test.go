@@ -114,6 +114,42 @@ func TestASignerFollowsTheRosterThatAQuorumHasConsentedTo(t *testing.T) {
 	}
 }
 
+// Hospital d is gone for good, so every roster needs the consents of all three others.
+func TestAMemberThatNeverAnswersCountsForNoQuorum(t *testing.T) {
+	all := inForce(t, "a", "b", "c", "d")
+	a, signer, other := all[0], all[1], all[2]
+	require.NoError(t, a.remove("c"))
+	require.NoError(t, a.remove("d"))
+	a.tellAll(signer, other)
+	require.NoError(t, signer.sign(signer.offerOf("a")))
+	require.NoError(t, a.cancel("c"))
+
+	a.tellAll(other)
+	a.expectOffer()
+	a.tellAll(signer)
+	a.expectOffer("a", "b")
+}
+
+// The others get the roster from its signer first, which then goes offline.
+func TestAReinstatedOfferIsCompletedWithoutItsSigner(t *testing.T) {
+	all := cancelTooLate(t)
+	a, signer, others := all[0], all[1], all[2:]
+	a.tellAll(others...)
+	a.tellAll(signer)
+	signer.tellAll(others...)
+	a.tellAll(others...)
+	a.tellAll(others...)
+
+	next := a.offerOf("a")
+	for _, h := range append(others, a) {
+		require.NoError(t, h.sign(next))
+	}
+	a.tellAll(others...)
+	if a.settle() != 2 {
+		t.Error("the consents of the others have not reached a")
+	}
+}
+
 // A proposer of release 0.13.0 sends its next offer at once.
 func TestASignedOfferOutlivesItsReplacement(t *testing.T) {
 	all := cancelTooLate(t)

@@ -6,6 +6,7 @@ package wishes
 
 import (
 	"encoding/json"
+	"maps"
 	"path/filepath"
 	"slices"
 
@@ -121,6 +122,9 @@ func drop(home string, s *invitation.State) (Report, error) {
 	kept := Of(s)
 	report := Report{Signed: kept, Dropped: Wishes{without(before.Invitations, kept.Invitations), without(before.Removals, kept.Removals)}}
 
+	if s.Current != nil {
+		dropUnsignedOffers(s, consented)
+	}
 	switch {
 	case own == nil || signed != nil:
 	case consented != "": // to another member's offer
@@ -129,6 +133,15 @@ func drop(home string, s *invitation.State) (Report, error) {
 		_, err = s.Invite(nil)
 	}
 	return report, err
+}
+
+// dropUnsignedOffers drops the offers of other members that nobody has signed. The node would sign one that was confirmed before the
+// backup, although it may have been cancelled since. A member that still makes its offer sends it again.
+func dropUnsignedOffers(s *invitation.State, consented string) {
+	maps.DeleteFunc(s.Offers, func(by, text string) bool {
+		r, err := roster.Parse([]byte(text))
+		return by != s.Name && err == nil && len(r.Consents) == 0 && r.Hash().String() != consented
+	})
 }
 
 func without(names, others []string) []string {

@@ -174,6 +174,38 @@ func TestANewcomerOfAChangeThatHasReturnedCanBeInvitedAgain(t *testing.T) {
 	a.adopt(2)
 }
 
+// People have confirmed a removal during a study, so the backup has no signature yet.
+func TestAConfirmedOfferIsSignedOnlyIfItIsStillMade(t *testing.T) {
+	a, members := beginFounding(t)
+	finish(a, members, 3)
+	a.update(func(s *invitation.State) error { _, err := s.Remove("c"); return err })
+	b := members[0]
+	b.ask(a)
+	b.update(func(s *invitation.State) error {
+		offer, err := roster.Parse([]byte(s.Offers["a"]))
+		require.NoError(t, err)
+		return s.Confirm(offer)
+	})
+	signs := func() (hasSigned bool) {
+		b.update(func(s *invitation.State) error {
+			_, err := s.Settle(false)
+			require.NoError(t, err)
+			hasSigned, err = s.Consented()
+			return err
+		})
+		return hasSigned
+	}
+
+	b.restore(Report{}, false)
+	if signs() {
+		t.Fatal("b has signed a removal that may have been cancelled since the backup")
+	}
+	b.ask(a)
+	if !signs() {
+		t.Error("b has not signed the removal that a still offers")
+	}
+}
+
 func TestADamagedStateFailsNoRestore(t *testing.T) {
 	h := newHospital(t, "a")
 	require.NoError(t, os.WriteFile(filepath.Join(h.home, invitation.File), []byte("{"), 0o600))
