@@ -56,12 +56,18 @@ func hasOtherScale(v *table.Variable, sorted []float64, c fitted.Standardised) b
 }
 
 // hasLowerMean reports whether the mean of some values lies far below a column's centre, and by more than chance explains. A few large
-// values put nearly all of a skewed marker's below its centre at every hospital, and a small hospital may have none of them.
+// values put nearly all of a skewed marker's below its centre at every hospital, and a small hospital may have none of them. The
+// standard error of such a marker can exceed any difference, so a hundredfold one counts regardless.
 func hasLowerMean(values []float64, c fitted.Standardised) bool {
-	const minStandardErrors = 3
+	const (
+		minStandardErrors = 3
+		sureRatio         = 100
+	)
+
 	n := float64(len(values))
 	mean := floats.Sum(values) / n
-	return minRatio*mean < c.Mean && c.Mean-mean > minStandardErrors*c.SD/math.Sqrt(n)
+	isBeyondChance := c.Mean-mean > minStandardErrors*c.SD/math.Sqrt(n)
+	return minRatio*mean < c.Mean && isBeyondChance || sureRatio*mean < c.Mean
 }
 
 // quantile interpolates as R does by default. p is less than 1.

@@ -26,6 +26,7 @@ func TestASkewedMarkerAloneIsNoOtherUnit(t *testing.T) {
 		"fewer carriers":       {2000, 25, 1, false},
 		"small, with none":     {60, 0, 1, false},
 		"a unit 100 times off": {600, 18, 0.01, true},
+		"small, in grams":      {100, 3, 0.001, true},
 	} {
 		random := rand.New(rand.NewPCG(1, 2))
 		rows := &table.Table{Dictionary: m.Dictionary, Rows: c.patients, Columns: map[string][]float64{}}
