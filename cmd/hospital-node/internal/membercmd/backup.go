@@ -207,6 +207,10 @@ func runRestore(a *cli.App, f *backupFlags) (*backupReport, error) {
 		return nil, err
 	}
 	printWishes(a, f.home, r.Report)
+	if !r.Dropped.IsEmpty() && !cli.Exists(filepath.Join(f.home, node.RosterFile)) {
+		a.Printf("This backup is older than the founding. If that has been completed, invite nobody: copy a member's %s into\n"+
+			"the home instead.\n", node.RosterFile)
+	}
 	a.Printf("Make sure that no node is running on the old home. Then: %s\n", installed.startCommand(f.home))
 	if settings, err := node.ReadSettings(f.home); err == nil && settings.Data != "" && !cli.Exists(settings.Data) {
 		a.Printf("Its table %s is not on this machine. Studies use the copies in the home until `data add` brings a newer one.\n",
