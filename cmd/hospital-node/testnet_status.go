@@ -113,7 +113,12 @@ func newTestnetLogs(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "logs NAME",
 		Short: "Show a node's log",
-		Args:  cobra.ExactArgs(1),
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) != 1 {
+				return errors.New("name one hospital, of those that `hospital-node testnet status` lists")
+			}
+			return nil
+		},
 		RunE: a.Reports(func(cmd *cobra.Command, args []string) (any, error) {
 			if follows && a.JSON {
 				return nil, cli.BadInput(errors.New("--follow never ends, and --json writes one document: leave out one of them"))

@@ -345,7 +345,7 @@ func newTestnetActions(a *cli.App) (all []*cobra.Command) {
 				if verb == "strike" {
 					var found bool
 					if kind, name, found = strings.Cut(name, ":"); !found {
-						return nil, cli.BadInput(errors.New("missing fault: write KIND:HOSPITAL, such as `testnet strike pause:east`"))
+						return nil, cli.BadInput(fmt.Errorf("missing fault: write KIND:HOSPITAL, such as %s", exampleStrike(args[0])))
 					}
 				}
 				return controlTestnet(cmd.Context(), a, dir, verb, name, kind)
@@ -359,6 +359,14 @@ func newTestnetActions(a *cli.App) (all []*cobra.Command) {
 		all = append(all, newStrikeShorthand(a, kind))
 	}
 	return all
+}
+
+// exampleStrike completes the argument of `testnet strike`, which is only a fault or only a hospital.
+func exampleStrike(half string) string {
+	if _, isFault := faultStates[half]; isFault {
+		return half + ":NAME"
+	}
+	return "pause:" + half
 }
 
 // newStrikeShorthand accepts a fault as a verb: `testnet kill east` is `testnet strike kill:east`.

@@ -20,6 +20,7 @@ import (
 	"consilium/internal/node/ipc"
 	"consilium/internal/node/removal"
 	"consilium/node"
+	"consilium/node/invitation"
 )
 
 // Client calls the API of a home's running node over its Unix socket.
@@ -144,7 +145,7 @@ func (c *Client) do(ctx context.Context, method, path string, body, result any) 
 		}
 
 		next := "`hospital-node status --home %s` says who has to join or to confirm"
-		if _, err := node.ReadStatus(c.home); err != nil {
+		if _, err := node.ReadStatus(c.home); err != nil && !invitation.Begun(c.home) {
 			next = "found a federation, or join one with `hospital-node join INVITATION --home %s`, and let the node run"
 		}
 		return &node.NotAdmittedError{Why: fmt.Sprintf("no roster is in force on %s yet: "+next, c.home, words.Shell(c.home))}

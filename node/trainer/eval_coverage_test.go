@@ -40,6 +40,9 @@ for task in consilium.rounds([("w", np.zeros(1, "f4"))], ["loss", "dice"]):
 	if !strings.Contains(text, "The joint dice leaves out West.") || strings.Contains(text, "all hospitals") || !strings.Contains(text, "loss was still improving") {
 		t.Error(text)
 	}
+	if want := fmt.Sprintf("a higher rate than this study's %g (--rate)", s.plan.Rate); s.plan.Rate == 0 || !strings.Contains(text, want) {
+		t.Errorf("want %q in:\n%s", want, text)
+	}
 }
 
 func TestATableOfFewDistinctRowsIsWarnedOf(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/internal/model/curve"
+	"consilium/internal/node/modeluse"
 	"consilium/node/results"
 	"consilium/node/service"
 	"consilium/testnet/internal/standing"
@@ -59,7 +60,9 @@ func fetchResult(ctx context.Context, node *standing.Resident, study *service.Li
 		}
 	}
 	folder = results.Folder(node.Home, folder)
-	if results.HasTrained(folder) {
+	if advice := modeluse.InPython(folder); advice != "" {
+		r.Text = strings.TrimSpace(r.Text) + "\n\n" + advice
+	} else if results.HasTrained(folder) {
 		r.Commands = []string{predict}
 	}
 

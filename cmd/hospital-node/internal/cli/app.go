@@ -95,7 +95,11 @@ func UnknownCommand(cmd *cobra.Command, name string) error {
 // AskYes asks a question on the terminal. The end of the input is a no.
 func (a *App) AskYes(question string) bool {
 	fmt.Fprintf(a.Stderr, "%s [y/N] ", question)
-	answer, _ := bufio.NewReader(os.Stdin).ReadString('\n')
+	answer, err := bufio.NewReader(os.Stdin).ReadString('\n')
+	if err != nil && answer == "" {
+		fmt.Fprintln(a.Stderr, "\nStandard input has ended without an answer. Run the command in a terminal.")
+	}
+
 	answer = strings.ToLower(strings.TrimSpace(answer))
 	return answer == "y" || answer == "yes"
 }

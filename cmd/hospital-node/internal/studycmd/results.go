@@ -20,6 +20,7 @@ import (
 	"consilium/internal/model/localfit"
 	"consilium/internal/model/outofrange"
 	"consilium/internal/node/catalogue"
+	"consilium/internal/node/modeluse"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/node/proposal"
@@ -129,8 +130,8 @@ func studyResults(ctx context.Context, a *cli.App, f *Flags, name string, exact 
 		if len(answers) > 0 && !a.Verbose && !a.Remote {
 			a.Printf("Its index.html and --verbose add notes on the method.\n")
 		}
-		if len(answers) <= 1 && len(r.Training) == 1 && !a.Remote && hasModel(results.Folder(f.Home, folder)) {
-			a.Printf("To predict for the patients in new.csv:\n  hospital-node predict new.csv --home %s --study %.12s\n", words.Shell(f.Home), study.Hash)
+		if len(answers) <= 1 && len(r.Training) == 1 && !a.Remote {
+			adviseOnModel(a, f.Home, results.Folder(f.Home, folder), study.Hash)
 		}
 	} else if found.Text == "" {
 		a.Printf("%s asks no questions: its results are the files in results/%s of the home.\n", study.Name, folder)
@@ -157,7 +158,16 @@ func withLocalFit(text string, answers []printedAnswer, findings []string) strin
 	return strings.Replace(text, first, localfit.Annotate(first, "Only for this hospital: the model may not fit your patients.", findings), 1)
 }
 
-// hasModel reports whether `predict` can use a folder of results.
+// adviseOnModel says how to use the model in a folder of results, if it has one.
+func adviseOnModel(a *cli.App, home, folder, hash string) {
+	if advice := modeluse.InPython(folder); advice != "" {
+		a.Printf("%s\n", advice)
+	} else if hasModel(folder) {
+		a.Printf("To predict for the patients in new.csv:\n  hospital-node predict new.csv --home %s --study %.12s\n", words.Shell(home), hash)
+	}
+}
+
+// hasModel reports whether a folder of results has a model of a program or a question.
 func hasModel(folder string) bool {
 	return results.HasTrained(folder) || cli.IsRegularFile(filepath.Join(folder, "model-1.json"))
 }
