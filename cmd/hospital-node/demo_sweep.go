@@ -83,7 +83,8 @@ func (d *design) checkSweep() error {
 func refuseRateAsDrop(drops []string) error {
 	for _, drop := range drops {
 		if strings.Trim(drop, "0123456789.,% ") == "" && strings.ContainsAny(drop, ".%") {
-			return cli.BadInput(fmt.Errorf("--drop takes a hospital and a round, such as 2@train3; for a dropout rate, use --away %s", words.Shell(drop)))
+			return cli.BadInput(fmt.Errorf("--drop takes a hospital and a round, such as 2@train3; for a dropout rate, use --away %s",
+				words.Shell(drop)))
 		}
 	}
 	return nil
@@ -161,7 +162,8 @@ func printSweep(ctx context.Context, a *cli.App, report *testnet.SweepReport, ou
 
 	a.Printf("%s", report.Text())
 	if report.Reused > 0 {
-		a.Printf("%s had been saved, and did not run again: the release, the settings and the input files are the same.\n", words.Count(report.Reused, "run"))
+		a.Printf("%s had been saved, and did not run again: the release, the settings and the input files are the same.\n",
+			words.Count(report.Reused, "run"))
 	}
 	if out != "" {
 		a.Printf("Everything is in %s; open %s in a browser.\n", out, filepath.Join(out, curve.PageFile))

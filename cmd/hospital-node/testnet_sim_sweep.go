@@ -45,8 +45,8 @@ func simulateStudy(a *cli.App, sim *cobra.Command, d *design, tables []string) (
 // simulateManifest runs the sweep of a manifest.
 func simulateManifest(a *cli.App, sim *cobra.Command, d *design, args []string) (any, error) {
 	if !isManifest(args) {
-		return nil, cli.BadInput(fmt.Errorf("sim takes no argument %q, only one manifest in a .toml file: to sweep a study on tables, add --away, such as "+
-			"--away 0.1, or --drop", strings.Join(args, " ")))
+		return nil, cli.BadInput(fmt.Errorf("sim takes no argument %q, only one manifest in a .toml file: to sweep a study on tables, "+
+			"add --away, such as --away 0.1, or --drop", strings.Join(args, " ")))
 	}
 	describesStudy := func(flag *pflag.Flag) bool { return !slices.Contains([]string{"out", "shard", "mode"}, flag.Name) }
 	if err := refuseFlags(sim, describesStudy, "does not apply to a manifest: set it there (docs/manifest.md)"); err != nil {

@@ -54,7 +54,7 @@ func (a *App) ActAsOwner(cmd *cobra.Command, args []string) error {
 			"itself with --home", a.home))
 	}
 	// The process stays as it is without a home, in a command that keeps root, and where the switch fails. Unless the command drops
-	// root for good, switchTo keeps root as the saved user ID, with which package account opens the paths that are allowed below.
+	// root for good, SwitchTo keeps root as the saved user ID, with which package account opens the paths that are allowed below.
 	if err != nil || cmd.Annotations[KeepsRoot] != "" || !a.SwitchTo(owner, cmd.Annotations[DropsRoot] == "") {
 		return nil // a missing home is made, or reported, by the command
 	}

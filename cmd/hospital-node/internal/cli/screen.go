@@ -40,7 +40,7 @@ func (a *App) Printf(format string, args ...any) {
 	}
 }
 
-// PrintVerbatim is printf for a result that people copy or programs read, which a terminal must not wrap.
+// PrintVerbatim is Printf for a result that people copy or programs read, which a terminal must not wrap.
 func (a *App) PrintVerbatim(text string) {
 	if !a.JSON {
 		a.Screen().PrintVerbatim(text)

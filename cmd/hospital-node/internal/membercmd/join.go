@@ -238,7 +238,7 @@ func newJoin(a *cli.App) *cobra.Command {
 			"(`confirm`).",
 		Example: "  hospital-node join hn1-… --home dresden --data dresden.csv",
 
-		// Without --home, the home follows from the name in the invitation. The root command's actAsOwner ran before that was known,
+		// Without --home, the home follows from the name in the invitation. The root command's ActAsOwner ran before that was known,
 		// so it is called again.
 		PreRunE: func(cmd *cobra.Command, args []string) error {
 			if f.home != "" {

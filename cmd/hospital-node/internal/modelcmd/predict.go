@@ -323,7 +323,8 @@ func (r *predictReport) printSummary(a *cli.App, m *fitted.Model, patients *newP
 	case whoBelongs:
 		a.Progressf("The model is for patients with %s, which does not hold for %d of the new patients.", m.Population, r.Outside)
 	case m.Population != "":
-		a.Progressf("The model is for patients with %s. Check that the new patients meet that condition, which cannot be seen from the model's variables.", m.Population)
+		a.Progressf("The model is for patients with %s. Check that the new patients meet that condition, which cannot be seen "+
+			"from the model's variables.", m.Population)
 	}
 	for _, c := range m.Coefficients {
 		switch {
@@ -336,7 +337,8 @@ func (r *predictReport) printSummary(a *cli.App, m *fitted.Model, patients *newP
 	}
 	a.Progressf("%d of %d patients have a prediction: %s.", r.Predicted, r.Patients, r.Predicts)
 	if r.Low != nil {
-		a.Progressf("The risks are approximate, since the baseline hazard is known in intervals: bound_low and bound_high say how far they can be off.")
+		a.Progressf("The risks are approximate, since the baseline hazard is known in intervals: bound_low and bound_high say how " +
+			"far they can be off.")
 	}
 	for _, warning := range r.Warnings {
 		a.Progressf("%s", warning)

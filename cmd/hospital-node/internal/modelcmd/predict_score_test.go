@@ -123,7 +123,8 @@ func expectThroughMapping(t *testing.T, model, rows, mapping, want string) {
 
 func TestPredictScoresTheOutcomeOfATableToml(t *testing.T) {
 	for _, lines := range []string{`recode.ill = { ja = "yes", nein = "no" }` + "\ncolumn.ill = 'Y'", `column.ill = 'Y == "ja"'`} {
-		expectThroughMapping(t, modelOfOutcome("ill", "probability", "yes"), rowsWithOutcomes("ja", "nein"), "file = 'new.csv'\nmissing = ['NA']\n"+lines, "AUC 0.78")
+		expectThroughMapping(t, modelOfOutcome("ill", "probability", "yes"), rowsWithOutcomes("ja", "nein"),
+			"file = 'new.csv'\nmissing = ['NA']\n"+lines, "AUC 0.78")
 	}
 }
 

@@ -22,7 +22,8 @@ const initialFromTable = "the untrained model depends on the patients in the tab
 // then differs, once more with the same rows, since a program may draw from a generator without a seed. Of such a program it can tell
 // nothing. A small model only gets a warning, because earlier releases have packed it. varies is false only if the
 // model has stayed the same.
-func (f *CheckFlags) checkInitial(ctx context.Context, a *cli.App, cfg trainer.Config, b *trainer.Bundle, start trainer.Start) (varies bool, err error) {
+func (f *CheckFlags) checkInitial(ctx context.Context, a *cli.App, cfg trainer.Config, b *trainer.Bundle,
+	start trainer.Start) (varies bool, err error) {
 	cfg.Log = nil
 	trials := 0
 	inspect := func(rows []byte) *trainer.Bundle {

@@ -203,7 +203,8 @@ func checkProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*CheckReport,
 		a.Printf("%s (%s) stays beside %s. Hospitals fetch it when they have approved the study.\n", binary.Name, words.Bytes(binary.Size),
 			filepath.Base(f.Out))
 	}
-	a.Printf("%s has the program and its model. To use it, add this to a study in the same folder:\n\n  [program]\n  file = %q\n", f.Out, filepath.Base(f.Out))
+	a.Printf("%s has the program and its model. To use it, add this to a study in the same folder:\n\n  [program]\n  file = %q\n",
+		f.Out, filepath.Base(f.Out))
 	for _, warning := range r.Warnings {
 		if !strings.HasPrefix(warning, programcheck.Note) {
 			warning = "Warning: " + warning
