@@ -180,6 +180,19 @@ func TestAProposedProgramGetsTheSpellingThatItReads(t *testing.T) {
 	w.expect(refused.output(), "such as Age as age")
 }
 
+func TestAProposerReadsBeforeTheTrialThatItsNodeRunsNoPrograms(t *testing.T) {
+	for settings, isWarned := range map[string]bool{"data = 'own.csv'": true, "data = 'own.csv'\nprogram = 'python3'": false, "": false} {
+		w := &workspace{t: t, dir: t.TempDir()}
+		w.write("config.toml", "name = 'bern'\n"+settings)
+
+		var out strings.Builder
+		execute(t.Context(), []string{"study", "propose", "--home", w.dir, "--program", "false"}, &out, &out)
+		if strings.Contains(out.String(), "runs no programs yet") != isWarned {
+			t.Errorf("with %q, want the warning: %v\n%s", settings, isWarned, &out)
+		}
+	}
+}
+
 func TestASweepFindsATaskInAnotherFolder(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "own.toml")
 	task, _ := model.EmbeddedFile("synthetic")
