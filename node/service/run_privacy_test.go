@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"filippo.io/age"
 
@@ -140,6 +141,61 @@ func TestQuestionsWithNoise(t *testing.T) {
 		f.start(3)
 		checkSpent(3, "the restored home has charged both studies")
 	})
+}
+
+// A rejection replaces the hospital's earlier statements at all members, so they cannot remind it of a study that it has computed.
+func TestARestoredHomeChargesAStudyThatItRejectsInDoubt(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	for name, hasTakenPart := range map[string]bool{
+		"it has forgotten the study, and rejects it alone": true,
+		"it has heard the others before it rejects":        false,
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f := newFederation(t, 4)
+				for i := range f.Homes {
+					f.addTable(i, 80)
+				}
+				_, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: map[string][]byte{
+					proposal.StudyFile: []byte("name = 'age'\ndictionary = 'd.toml'\n[privacy]\nepsilon = 4\n[analysis]\nAge = 'table1(age)'\n"),
+					"d.toml":           []byte(askedDictionary),
+				}})
+				require.NoError(t, err)
+				f.wait(3, "age", proposal.Asked)
+				restore := f.backUp(3)
+
+				if hasTakenPart {
+					f.answerAll("age", 3, 1, 2)
+					f.wait(3, "age", proposal.Finished)
+					for i := range 3 {
+						f.wait(i, "age", proposal.Finished)
+						f.end(i)
+					}
+					restore()
+					f.answer(3, "age", false)
+					for i := range 3 {
+						f.start(i)
+					}
+				} else {
+					restore()
+					time.Sleep(time.Minute)
+					f.answer(3, "age", false)
+				}
+
+				time.Sleep(time.Minute)
+				if marks, _ := filepath.Glob(filepath.Join(f.Homes[3], "studies", "*", doubtFile)); (marks != nil) != hasTakenPart {
+					t.Errorf("it has the marks %q, want one: %v", marks, hasTakenPart)
+				}
+				spent, err := budget.Spent(f.Homes[3])
+				require.NoError(t, err)
+				if isCharged := math.Abs(spent-privacy.Rho(4, budget.Delta)) < 1e-9; isCharged != hasTakenPart || !isCharged && spent != 0 {
+					t.Errorf("it has spent ρ = %g, want the whole study charged: %v", spent, hasTakenPart)
+				}
+			})
+		})
+	}
 }
 
 // The bound on one row's contribution is no bound for a patient with several rows.

@@ -55,7 +55,7 @@ var table = map[Class]*regexp.Regexp{
 		`(history|here|metric-gaps)\.jsonl`, `(attendance|waits|left-out|remarks)\.json`, `(clipped|out-of-range|local-fit)\.txt`,
 	),
 	Guard: anyOf(
-		`paid`, `run`, `step\.json`, // the privacy budget
+		`paid`, `in-doubt`, `run`, `step\.json`, // the privacy budget
 		`begun`, `roster`, `restarted\.json`, `input`, `recall`, // against computing the study a second time
 		`table`, `table-reader`, `binding-\d+`, // later snapshots are compared with those that studies have used
 		overFile, deletedFile, completeFile,

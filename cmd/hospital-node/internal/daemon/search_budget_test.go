@@ -30,7 +30,13 @@ type bill struct {
 func (f *facts) billOf(h *hospital) (b bill) {
 	own := f.parts[h.name]
 	isInvented := f.Spec.Task == "synthetic"
-	if f.Spec.Privacy == nil || isInvented || f.Spec.Helps(h.name) || own == nil || own.yes.typed == 0 {
+	if f.Spec.Privacy == nil || isInvented || f.Spec.Helps(h.name) || own == nil {
+		return b
+	}
+
+	// A restored home that rejects a study may not know that it has never approved it.
+	mayDoubt := own.no.typed > 0 && slices.ContainsFunc(h.gaps, func(gap period) bool { return !gap.to.Before(f.Proposal.Time) })
+	if own.yes.typed == 0 && !mayDoubt {
 		return b
 	}
 	b.most = f.Spec.Charge()
