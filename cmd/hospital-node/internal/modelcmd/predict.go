@@ -303,7 +303,7 @@ func (r *predictReport) warnOfInvalidValues(a *cli.App, patients *newPatients, p
 		a.Progressf("%s", warning)
 		r.Warnings = append(r.Warnings, warning)
 	}
-	for _, warning := range []string{patients.describeReplaced(predictions), patients.describeLargerUnits()} {
+	for _, warning := range []string{patients.describeReplaced(predictions), patients.describeUnmarkedFar(), patients.describeLargerUnits()} {
 		if warning != "" {
 			a.Warnf("%s", warning)
 			r.Warnings = append(r.Warnings, warning)

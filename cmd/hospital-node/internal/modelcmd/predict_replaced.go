@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 
 	"consilium/internal/base/words"
 	"consilium/internal/model/na"
+	"consilium/internal/model/nnetcall"
 	"consilium/internal/model/outofrange"
 	"consilium/internal/model/reading"
 	"consilium/model/fitted"
@@ -38,7 +40,7 @@ func (p *newPatients) readTolerantly(data []byte, m table.Mapping, model *fitted
 		}
 		p.replaced[v.Name] = marks
 	}
-	p.markFarValues(model.Network)
+	p.markFarValues(model)
 	p.markUntoldLevels(model)
 	return nil
 }
@@ -47,20 +49,39 @@ func (p *newPatients) readTolerantly(data []byte, m table.Mapping, model *fitted
 // beyond the cutoff itself.
 const farCutoffs = 2
 
-// markFarValues marks the numbers that a private network cuts off by far. Its dictionary has no ranges that would catch them.
-func (p *newPatients) markFarValues(n *fitted.Network) {
+// markFarValues marks the numbers that a private network cuts off by far. Its dictionary has no ranges that would catch them. The models
+// of earlier releases keep the marks that scripts have seen, and only list such inputs in unmarkedFar.
+func (p *newPatients) markFarValues(model *fitted.Model) {
+	call, _ := nnetcall.Read(model.Question)
+	revision, _ := strconv.Atoi(call.Option("revision")) // 0 without the option
+
+	n := model.Network
 	for _, c := range n.Columns {
 		name := c.Factors[0].Variable
 		if n.Cutoff == 0 || c.Factors[0] != (fitted.Factor{Variable: name}) {
 			continue
 		}
 
+		rows := 0
 		for row, x := range p.Columns[name] {
 			if math.Abs(x-c.Mean) > farCutoffs*n.Cutoff*c.SD {
-				p.replaced[name][row] = true
+				p.replaced[name][row] = p.replaced[name][row] || revision >= 3
+				rows++
 			}
 		}
+		if rows > 0 && revision < 3 {
+			p.unmarkedFar = append(p.unmarkedFar, fmt.Sprintf("%s in %s", name, words.Count(rows, "row")))
+		}
 	}
+}
+
+// describeUnmarkedFar warns of the far values that markFarValues has not marked, or returns "".
+func (p *newPatients) describeUnmarkedFar() string {
+	if p.unmarkedFar == nil {
+		return ""
+	}
+	return fmt.Sprintf("Some values lie far beyond those that the model has learned: %s. It cuts them off, and the column replaced does not "+
+		"show that. Check them for codes such as 999, and for another unit or decimal mark.", words.And(p.unmarkedFar))
 }
 
 // replacedColumn marks the predictions that rest on a replaced value or a joined level.

@@ -52,7 +52,7 @@ func TestPredictNamesALargerUnitWithinTheRange(t *testing.T) {
 }
 
 func TestAPrivateModelMarksValuesFarBeyondItsCutoff(t *testing.T) {
-	const model = `{"question": "nnet(y ~ ., adaptive = TRUE)", "scale": "value", "outcome": {"variable": "y"},
+	const model = `{"question": "nnet(y ~ ., adaptive = TRUE, revision = 3)", "scale": "value", "outcome": {"variable": "y"},
 		"network": {"columns": [{"name": "ph", "factors": [{"variable": "ph"}], "mean": 7.3, "sd": 0.1}],
 			"weights": [0, 1], "missing": "mean", "tolerant": true, "cutoff": 4},
 		"dictionary": {"variables": [{"name": "ph", "range": [-4294967296, 4294967296]}]}}`
@@ -64,5 +64,10 @@ func TestAPrivateModelMarksValuesFarBeyondItsCutoff(t *testing.T) {
 	}
 	if r, _, _ = scoreRows(t, strings.Replace(model, `, "cutoff": 4`, "", 1), rows, false); slices.Contains(r.Replaced[:4], true) {
 		t.Errorf("a model without a cutoff marks %v", r.Replaced)
+	}
+
+	r, _, notes = scoreRows(t, strings.Replace(model, ", revision = 3", "", 1), rows, false)
+	if slices.Contains(r.Replaced, true) || !strings.Contains(notes, "ph in 3 rows") {
+		t.Errorf("a model of an earlier release marks %v, want only a warning:\n%s", r.Replaced, notes)
 	}
 }
