@@ -74,7 +74,9 @@ func TestRootUsesItsOwnFolder(t *testing.T) {
 	m.run(0, true, "data add drafts/table.toml")
 
 	require.NoError(t, os.WriteFile(filepath.Join(m.private, "model.json"), modelOfAge(t), 0o600))
-	m.run(0, true, "predict chur.csv --model model.json --out scored.csv")
+	if said := m.run(0, true, "predict chur.csv --model model.json --out scored.csv"); !strings.Contains(said, "by its copy of") {
+		t.Errorf("predict does not fall back on the home's copy of the mapping:\n%s", said)
+	}
 	if owner := ownerOf(t, filepath.Join(m.private, "scored.csv")); owner != 0 {
 		t.Errorf("the predictions belong to %d", owner)
 	}

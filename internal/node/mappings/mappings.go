@@ -140,6 +140,9 @@ func (l Last) inherit(e Export) (Choice, error) {
 	}
 
 	c, err := l.reread()
+	if copied := l.readCopy(); e.Needed != nil && errors.Is(err, fs.ErrPermission) && copied.Mapping != nil {
+		c, err = copied, nil // root may have named a file that the home's account cannot read, and the model was trained by the copy
+	}
 	switch {
 	case err != nil:
 		return none, fmt.Errorf("%s of the last import cannot be used: %w\nCorrect it, name another one, or %s", describe(l.Name), err,
