@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"slices"
 	"testing"
 
 	"consilium/internal/test/require"
@@ -138,5 +139,37 @@ func TestAPackedRoundIsGivenUpOnlyBeforeWitnesses(t *testing.T) {
 		if got := b.viewAt(1).backers[stepPrevote][empty.id].Has(1); got != want {
 			t.Errorf("after the votes of %d others it supports the empty choice: %v, want %v", voters, got, want)
 		}
+	}
+}
+
+// Hospital 3 has attested all deals, and so votes for no other choice. Hospital 1 lacks the deal of hospital 2, which has lost its log, and
+// attests no set that is too small.
+func TestALockOnTheFastPathThatNeedsALostDealIsReported(t *testing.T) {
+	d := testDescription(3)
+	d.Deadlines.Stall = 100
+	d.Deadlines.Patient = true
+	w := newWorldOf(t, d)
+	w.train()
+	isLost := func(to Party, m Message) bool {
+		return m.From == 2 && (m.Slot.Phase >= Attest || to == 1 && m.Slot.Phase >= Deal)
+	}
+	w.among(AllOf(3), 4, isLost)
+
+	for tick := range 200 {
+		for _, to := range []Party{1, 3} {
+			require.NoError(t, w.step(to, Ticked{SittingOut: NewSet(2)}))
+			for _, m := range slices.Clone(w.sent) {
+				if (m.For() == 0 || m.For() == to) && !isLost(to, m) && !w.rounds[to].hasMessage(&m) {
+					require.NoError(t, w.step(to, Received{m}))
+				}
+			}
+		}
+		if lost := w.rounds[3].Status().Lost; tick < 10 && lost != (Set{}) {
+			t.Fatalf("after only %d ticks it gives up on %v", tick, lost)
+		}
+	}
+
+	if r := w.rounds[3]; r.Outcome() != nil || r.Status().Lost != NewSet(2) {
+		t.Errorf("it has the outcome %+v in %+v, want a pause that names hospital 2 as lost", r.Outcome(), r.Status())
 	}
 }
