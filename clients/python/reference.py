@@ -39,6 +39,8 @@ def signature(name: str, function: ast.FunctionDef) -> str:
         return name
     arguments = function.args
     arguments.args = [argument for argument in arguments.args if argument.arg != "self"]
+    if arguments.kwarg and arguments.kwarg.arg == "refused":  # it only collects mistaken arguments, to explain them
+        arguments.kwarg = None
     for argument in ast.walk(arguments):
         if isinstance(argument, ast.arg):
             argument.annotation = None
