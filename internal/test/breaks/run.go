@@ -113,6 +113,7 @@ func runOnly(tests []string) string { return "-run=^(" + strings.Join(tests, "|"
 func (r *runner) test(pkg string, flags ...string) (verdicts, error) {
 	command := exec.Command("go", slices.Concat([]string{"test", "-short", "-vet=off", "-count=1", "-json"}, flags, []string{pkg})...)
 	command.Dir = r.root
+	command.Env = append(os.Environ(), "RAPID_NOFAILFILE=1") // or a property test that catches a break leaves its input in testdata
 	output, exit := command.CombinedOutput()
 
 	v := verdicts{}
