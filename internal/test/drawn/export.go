@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf16"
+
+	"golang.org/x/text/encoding/simplifiedchinese"
 )
 
 // Style is how a site spells its table. No field changes what the table means.
@@ -17,7 +19,7 @@ type Style struct {
 	separator string // "" for a comma
 	gap       string
 
-	isWorkbook                          bool
+	isWorkbook, isGBK                   bool
 	isUTF16, hasByteOrderMark, isQuoted bool
 	isReversed, hasCapitalHeaders       bool
 	hasCapitalLevels, isPadded          bool
@@ -138,6 +140,12 @@ func (s Style) quote(cell string) string {
 func (s Style) encode(text string) (data []byte) {
 	if s.hasByteOrderMark || s.isUTF16 {
 		text = "\ufeff" + text
+	}
+	if s.isGBK {
+		// A text with a byte order mark, or another character that GBK lacks, stays in Unicode.
+		if encoded, err := simplifiedchinese.GBK.NewEncoder().String(text); err == nil {
+			return []byte(encoded)
+		}
 	}
 	if !s.isUTF16 {
 		return []byte(text)

@@ -86,6 +86,7 @@ var inputTraits = map[string]trait{
 	"other-unit":        doubtful(otherQuantity("Bilirubin (mg/l)", "Bilirubin (mg/dl)", 0.1)),
 	"other-sign":        doubtful(otherQuantity("MONO#", "MONO%", 1.1)),
 	"other-twins":       otherTwins,
+	"other-encoding":    doubtful(otherEncoding),
 }
 
 // oddHeaders become a trait each. The headers in one string resemble each other.
@@ -310,4 +311,10 @@ func otherTwins(w *World) {
 		doubtful(normal(header, 100, 15, "%.0f"))(w)
 		w.last().headerAt[site] = own[i]
 	}
+}
+
+// otherEncoding adds a number with a Chinese header, and lets a partner write its file in an encoding that is never guessed.
+func otherEncoding(w *World) {
+	normal("收缩压", 130, 15, "%.0f")(w)
+	w.Styles[w.partner()].isGBK = true
 }
