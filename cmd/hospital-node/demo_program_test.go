@@ -12,6 +12,14 @@ import (
 	"consilium/internal/test/require"
 )
 
+const systemPython = "/usr/bin/python3"
+
+func skipWithoutNumPy(t *testing.T) {
+	if exec.Command(systemPython, "-c", "import numpy").Run() != nil {
+		t.Skip("no Python with numpy here")
+	}
+}
+
 // The trial of this program has a finding only if the model has been written by then.
 const looksForResults = `
 import consilium, os, numpy as np
@@ -24,15 +32,12 @@ for task in consilium.rounds([("w", np.zeros(1, "f4"))], faults=faults, tries_me
 // demoOf runs a program, whose setting model names the file of its result. It returns what the demo prints, and its report.json.
 func demoOf(t *testing.T, program string) (printed string, report []byte) {
 	long.SkipIfShort(t)
-	const python = "/usr/bin/python3"
-	if exec.Command(python, "-c", "import numpy").Run() != nil {
-		t.Skip("no Python with numpy here")
-	}
+	skipWithoutNumPy(t)
 	script := filepath.Join(t.TempDir(), "train.py")
 	require.NoError(t, os.WriteFile(script, []byte(program), 0o600))
 
 	out := filepath.Join(t.TempDir(), "out")
-	printed = typeCommand(t, exitOK, "demo", "--hospitals", "3", "--rounds", "1", "--program", python+" "+script, "--out", out,
+	printed = typeCommand(t, exitOK, "demo", "--hospitals", "3", "--rounds", "1", "--program", systemPython+" "+script, "--out", out,
 		"--setting", "model="+filepath.Join(out, "model.safetensors"))
 	report, err := os.ReadFile(filepath.Join(out, "report.json"))
 	require.NoError(t, err)
@@ -78,6 +83,25 @@ func TestATestnetProposesNoTable(t *testing.T) {
 
 	// Without the file the program fails, as it would at a real node.
 	w.expect(w.run(exitFailed, "testnet up patients.csv --program '/usr/bin/python3 train.py'"), `consilium.start()["rows"]`)
+}
+
+const reportsAFault = `
+import consilium, numpy as np
+for task in consilium.rounds([("w", np.zeros(1, "f4"))], faults=["This program learns nothing."]):
+    task.answer([task.arrays()[0] + 1], 100)
+`
+
+func TestATestnetWarnsOnceOfAProgramsFault(t *testing.T) {
+	long.SkipIfShort(t)
+	skipWithoutNumPy(t)
+	t.Parallel()
+
+	w := newWorkspace(t, "dropouts")
+	w.write("train.py", reportsAFault)
+	printed := w.startTestnet("patients.csv --rounds 1 --program '" + systemPython + " train.py'").output()
+	if count := strings.Count(printed, "Warning: This program learns nothing."); count != 1 {
+		t.Errorf("the warning is printed %d times, want once:\n%s", count, printed)
+	}
 }
 
 func TestAPlainScriptIsToldHowToJoin(t *testing.T) {

@@ -206,7 +206,7 @@ func unfinishedError(study *service.Listed) error {
 	case study.State != proposal.Over:
 		return cli.WithKind(fmt.Errorf("%s has no results yet. %s", study.Name, study.Now), cli.KindUnfinished)
 	case study.Ended != nil && study.Ended.By != "":
-		return cli.WithKind(errors.New(study.Now), cli.KindRefused)
+		return cli.WithKind(fmt.Errorf("%s\nThat is final. To try again, settle the reason and make a new proposal", study.Now), cli.KindRefused)
 	}
 	return cli.WithKind(errors.New(study.Now), cli.KindOver)
 }
