@@ -46,6 +46,7 @@ func TestEarlierFindingsInTablesStayMended(t *testing.T) {
 	s.play(3, []string{"workbook"})
 	s.play(1, []string{"long-numbers"})
 	s.play(1, []string{"other-encoding"})
+	s.play(621791269, []string{"script", "other-encoding"})
 	s.play(812093611, []string{"other-unit", "german"})
 }
 

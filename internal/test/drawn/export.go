@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf16"
+	"unicode/utf8"
 
 	"golang.org/x/text/encoding/simplifiedchinese"
 )
@@ -18,8 +19,9 @@ import (
 type Style struct {
 	separator string // "" for a comma
 	gap       string
+	gbkHeader string // the file is in GBK, provided that a wrong guess garbles only this header
 
-	isWorkbook, isGBK                   bool
+	isWorkbook                          bool
 	isUTF16, hasByteOrderMark, isQuoted bool
 	isReversed, hasCapitalHeaders       bool
 	hasCapitalLevels, isPadded          bool
@@ -141,11 +143,8 @@ func (s Style) encode(text string) (data []byte) {
 	if s.hasByteOrderMark || s.isUTF16 {
 		text = "\ufeff" + text
 	}
-	if s.isGBK {
-		// A text with a byte order mark, or another character that GBK lacks, stays in Unicode.
-		if encoded, err := simplifiedchinese.GBK.NewEncoder().String(text); err == nil {
-			return []byte(encoded)
-		}
+	if rest := strings.ReplaceAll(text, s.gbkHeader, ""); utf8.RuneCountInString(rest) == len(rest) {
+		text, _ = simplifiedchinese.GBK.NewEncoder().String(text) // which leaves ASCII as it is
 	}
 	if !s.isUTF16 {
 		return []byte(text)

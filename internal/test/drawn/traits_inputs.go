@@ -316,5 +316,5 @@ func otherTwins(w *World) {
 // otherEncoding adds a number with a Chinese header, and lets a partner write its file in an encoding that is never guessed.
 func otherEncoding(w *World) {
 	normal("收缩压", 130, 15, "%.0f")(w)
-	w.Styles[w.partner()].isGBK = true
+	w.Styles[w.partner()].gbkHeader = w.last().Header
 }
