@@ -47,6 +47,7 @@ func TestEarlierFindingsInTablesStayMended(t *testing.T) {
 	s.play(1, []string{"long-numbers"})
 	s.play(1, []string{"other-encoding"})
 	s.play(621791269, []string{"script", "other-encoding"})
+	s.play(242, []string{"many-levels", "many-gaps", "privacy"})
 	s.play(812093611, []string{"other-unit", "german"})
 }
 

@@ -16,7 +16,7 @@ import (
 // level, which may well be "yes". Only a person knows what the gaps mean.
 
 // checkLoneLevels reports each binary variable of a network that has only one of its levels, and many gaps. For an outcome that needs a
-// decision. An input's gaps are often filled with the right level, so it gets a warning, and none if its lone level is "no".
+// decision. An input's gaps are often filled with the right level, so it gets a warning at most.
 func (o *loader) checkLoneLevels() {
 	options := o.mapping.Options
 	if options.Training == nil || options.Training.Events == nil || options.AsRelease0130 {
@@ -43,21 +43,52 @@ func (o *loader) checkLoneLevels() {
 		lone, other := t.loneLevel()
 		texts := t.plain.gapTexts()
 		isSettled := slices.ContainsFunc(texts, func(text string) bool { return o.mapping.Recode[t.name][text] != nil })
-		if lone == "" || texts == nil || isSettled || !isOutcome && areSynonyms(lone, "no") {
+		if lone == "" || texts == nil || isSettled || !isOutcome && !t.deservesLoneLevelWarning(lone, gaps) {
 			continue
 		}
 
+		found := reading.LoneLevel + tomlText(lone)
+		if t.countUnlisted() > 0 {
+			found += " among the dictionary's levels"
+		}
 		decide := isOutcome && !o.report.lenient
 		o.report.add(Finding{
 			Decide:      decide,
 			Implausible: !decide,
 			Variable:    t.name,
-			Message: fmt.Sprintf("%s%s, and is empty in %s of %s", reading.LoneLevel, tomlText(lone), words.Thousands(gaps),
-				words.Count(len(t.column.Values), "row")),
+			Message:     fmt.Sprintf("%s, and is empty in %s of %s", found, words.Thousands(gaps), words.Count(len(t.column.Values), "row")),
 			Hint: fmt.Sprintf("if empty means %s, write %s in table.toml. If it means unknown, write %s", tomlText(other),
 				o.recodeLine(t.name, texts, other), o.recodeLine(t.name, texts, "")),
 		})
 	}
+}
+
+// deservesLoneLevelWarning reports whether an input may be "yes" or nothing. A category also seems to have a lone level if the
+// dictionary lacks its others, as a private draft does when they are rare. Recoding its gaps would then invent values.
+func (t *target) deservesLoneLevelWarning(lone string, gaps int) bool {
+	switch {
+	case areSynonyms(lone, "no"):
+		return false
+	case areSynonyms(lone, "yes"):
+		return true
+	}
+
+	unlisted := t.countUnlisted()
+	return unlisted < minSharers || !isNotable(unlisted, len(t.column.Values)-gaps)
+}
+
+// countUnlisted counts a category's rows whose text is neither a level nor a word for a missing value.
+func (t *target) countUnlisted() (rows int) {
+	if t.variable.Levels == nil {
+		return 0
+	}
+
+	for _, one := range t.plain.invalid.texts {
+		if !meansMissing(one.text) {
+			rows += one.rows
+		}
+	}
+	return rows
 }
 
 // outcomeSources returns the variables in the outcomes of networks, and those from which the dictionary computes them.

@@ -59,6 +59,36 @@ func TestYesOrNothingIsAskedAbout(t *testing.T) {
 	}
 }
 
+func TestUnlistedLevelsAreNotYesOrNothing(t *testing.T) {
+	const category = "levels = ['D', 'other']"
+	const alone, among = `"D", and is empty`, `"D" among the dictionary's levels, and is empty`
+
+	for name, c := range map[string]struct {
+		outcome, variable, cells string
+		want                     string // after reading.LoneLevel, or "" for no finding
+	}{
+		"many unlisted":       {"age", category, "A|B|C|D||", ""},
+		"a tenth at most":     {"age", category, strings.Repeat("D|", 12) + "A|||||", among},
+		"fewer than five":     {"age", category, "D|D|A" + strings.Repeat("|", 30), among},
+		"a word for missing":  {"age", category, "D|D|unknown||", alone},
+		"yes, with many more": {"age", "levels = ['no', 'yes']", "yes|yes|maybe||", `"yes" among`},
+		"a number's texts":    {"age", "range = [0, 2], step = 1", "1|1|maybe||", `"1", and is empty`},
+		"an outcome":          {"x", category, "A|B|C|D||", among},
+	} {
+		d, m := parse(t, "[variable]\nage = { range = [0, 100] }\nx = {"+c.variable+"}", "")
+		m.Options.Training = &reading.Training{Events: []string{c.outcome}}
+		m.Options.Tolerance = &reading.Tolerance{Outcome: []string{c.outcome}}
+		rows := invent("age;x", 100, func(row int) string { return plainNumber(float64(row)) + ";" + inTurn(c.cells)(row) })
+		_, report, err := Read([]byte(rows), m, d)
+		require.NoError(t, err)
+
+		notes := strings.Join(report.Notes(nil), "\n")
+		if strings.Contains(notes, reading.LoneLevel+c.want) != (c.want != "") {
+			t.Errorf("%s: got %q, want %q", name, notes, c.want)
+		}
+	}
+}
+
 func TestADraftSaysHowToKeepAColumnOfYesOrNothing(t *testing.T) {
 	m := fileWith(t, "ward.csv", invent("age;x", 100, func(i int) string { return plainNumber(float64(i%40)) + ";" + inTurn("yes|")(i) }))
 	draft, err := Describe(t.Context(), m, nil)
