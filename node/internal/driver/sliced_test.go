@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"consilium/internal/test/long"
@@ -65,6 +66,12 @@ func slicedFederation(t *testing.T, n, f, c, rounds, length int) (*federation, f
 	}
 }
 
+// runVirtually runs a subtest in virtual time.
+func runVirtually(t *testing.T, name string, test func(t *testing.T)) {
+	t.Helper()
+	t.Run(name, func(t *testing.T) { synctest.Test(t, test) })
+}
+
 func everybody(n int) (list []int) {
 	for p := 1; p <= n; p++ {
 		list = append(list, p)
@@ -72,6 +79,8 @@ func everybody(n int) (list []int) {
 	return list
 }
 
+// TestSlicedRounds runs over TCP. The other tests run in virtual time, since on a busy machine a deadline would change who is
+// included, what is sent, and whether anybody still waits for a hospital that returns.
 func TestSlicedRounds(t *testing.T) {
 	long.SkipIfShort(t)
 
@@ -87,8 +96,9 @@ func TestSlicedRoundAfterACrash(t *testing.T) {
 	t.Parallel()
 
 	for _, phase := range nodetest.Sample(t, protocol.Mask, protocol.Agree, protocol.Open, protocol.Combine) {
-		t.Run(phase.String(), func(t *testing.T) {
+		runVirtually(t, phase.String(), func(t *testing.T) {
 			f, check := slicedFederation(t, 5, 0, 1, 1, 30_000)
+			defer f.Simulate().Close()
 			f.runAll(func(ctx context.Context, i int) ([]byte, error) {
 				if i == 1 {
 					cfg := f.config(i)
@@ -111,8 +121,9 @@ func TestSlicedRoundWithoutOne(t *testing.T) {
 	t.Parallel()
 
 	for _, phase := range nodetest.Sample(t, protocol.Agree, protocol.Mask, protocol.Combine) {
-		t.Run(phase.String(), func(t *testing.T) {
+		runVirtually(t, phase.String(), func(t *testing.T) {
 			f, check := slicedFederation(t, 6, 0, 1, 2, 30_000)
+			defer f.Simulate().Close()
 			var finished sync.WaitGroup
 			finished.Add(5)
 			f.runAll(func(ctx context.Context, i int) ([]byte, error) {
@@ -149,9 +160,13 @@ func (f *federation) addsFirst() {
 // Without a dropout each slice of an update travels once, and then the masked sum: 2(n−1)/n vectors from each hospital.
 func TestAddFirstTraffic(t *testing.T) {
 	long.SkipIfShort(t)
+	synctest.Test(t, checkAddFirstTraffic)
+}
 
+func checkAddFirstTraffic(t *testing.T) {
 	const n, length = 5, 400_000
 	f, check := slicedFederation(t, n, 0, 2, 1, length)
+	defer f.Simulate().Close()
 	f.addsFirst()
 	f.runAll(f.once)
 	check(everybody(n)...)
@@ -171,8 +186,9 @@ func TestAddFirstAfterACrash(t *testing.T) {
 	t.Parallel()
 
 	for _, phase := range nodetest.Sample(t, protocol.Agree, protocol.Mask, protocol.Open) {
-		t.Run(phase.String(), func(t *testing.T) {
+		runVirtually(t, phase.String(), func(t *testing.T) {
 			f, check := slicedFederation(t, 4, 0, 1, 1, 300_000)
+			defer f.Simulate().Close()
 			f.addsFirst()
 			f.runAll(func(ctx context.Context, i int) ([]byte, error) {
 				if i == 1 {
@@ -193,13 +209,17 @@ func TestAddFirstAfterACrash(t *testing.T) {
 // lie and two drop out, five and not nineteen. By default they are eight.
 func TestSlicedTraffic(t *testing.T) {
 	long.SkipIfShort(t)
+	synctest.Test(t, checkSlicedTraffic)
+}
 
+func checkSlicedTraffic(t *testing.T) {
 	const length, vector = 200_000, 4 * 200_000
 	n := 8
 	if long.Run() {
 		n = 20
 	}
 	f, check := slicedFederation(t, n, 1, 2, 1, length)
+	defer f.Simulate().Close()
 	began := time.Now()
 	f.runAll(f.once)
 	check(everybody(n)...)
