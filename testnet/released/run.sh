@@ -22,7 +22,8 @@ cf02d8b1 homes cli sweeps clients library secagg
 1e151482 homes cli sweeps sharing
 33c0b2eb homes cli sweeps
 88bedf9d names homes cli sweeps
-3daeb08f homes cli sweeps"
+3daeb08f homes cli sweeps
+d09786e6 homes cli"
 
 refuse() { echo "run.sh: $*" >&2; exit 2; }
 [ "$(sed -n 's/^module //p' go.mod 2>/dev/null)" = consilium ] || refuse "run this in the project's root"
