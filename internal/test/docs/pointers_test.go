@@ -14,7 +14,7 @@ import (
 var (
 	// pointer matches a page with the heading that stands before or after it: “Heading” in docs/a.md, docs/a.md, "Heading" or docs/a.md#heading.
 	pointer = regexp.MustCompile(`(?:\\?["“]([^"“”\n]+?)\\?["”] in (?:/\S+/)?)?` +
-		`(docs/[a-z-]+\.md|SECURITY\.md)` +
+		`(docs/(?:[a-z]+/)?[a-z-]+\.md|SECURITY\.md)` +
 		`(?:#([a-z0-9-]+)|, "([A-Z][^"\n]+)"\))?`)
 	sourceFile = regexp.MustCompile(`\.(go|py|R|sh|toml|tmpl|html|js|ya?ml)$|^postinst$`)
 )
