@@ -12,7 +12,7 @@
 //     and package fitted predicts from them.
 //   - The model of hospital-node's --outcome is an nnet of package analysis. Network.Gradient in internal/neural backpropagates,
 //     analysis.Encode turns the gradient into integers for the secure sum, and takeStep and move in analysis/internal/nnet compute
-//     the next weights. See "The path of a gradient" in docs/architecture.md.
+//     the next weights. See "The path of a gradient" in docs/design/architecture.md.
 //   - This package trains regressions and multilayer perceptrons on a [Task], by [FedSGD], [FedAvg] or [Newton]. [Replay] runs
 //     such a training in the clear. Tasks are the built-in examples of the demo and the poster, and --outcome does not use them.
 //

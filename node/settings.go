@@ -52,7 +52,7 @@ type Settings struct {
 	TechnicalContact      string `toml:"technical_contact,omitempty"`
 }
 
-// Explanation documents one setting for operators: in a home's config.toml, in docs/cli.md and in `doctor`.
+// Explanation documents one setting for operators: in a home's config.toml, in docs/reference/cli.md and in `doctor`.
 type Explanation struct {
 	Key     string
 	Meaning string

@@ -1,6 +1,6 @@
 // Package paillier implements the additively homomorphic Paillier cryptosystem and its threshold variant, in which k of n key
 // holders decrypt together and prove their partial decryptions. It contains the arithmetic only; the secure aggregation that
-// uses it is in package protocol. docs/paillier.md says what is proved, with which sizes and under which assumptions.
+// uses it is in package protocol. docs/design/paillier.md says what is proved, with which sizes and under which assumptions.
 //
 // Start with [GenerateKey], [PublicKey.Encrypt] and [PrivateKey.Decrypt]:
 //

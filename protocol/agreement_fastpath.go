@@ -5,7 +5,7 @@ import "slices"
 // This file implements the fast path. If the first attestations of all n hospitals list the same n deals, they form a certificate
 // by themselves, and a hospital that holds them opens without the three steps of a vote. This is one-step consensus (Brasileiro,
 // Greve, Mostefaoui and Raynal, "Consensus in one communication step", 2001), except that it needs all n hospitals instead of n−f.
-// "The fast path" in docs/optimisations.md explains why no other set can then be certified.
+// "The fast path" in docs/design/optimisations.md explains why no other set can then be certified.
 //
 // If one hospital attests twice, as a cloned home does, only some see the certificate. The second attestation then counts if a majority
 // attests the same, and is passed on. The others vote meanwhile and reach the same set, because they ask a dealer before excluding it on

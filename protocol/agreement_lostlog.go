@@ -6,7 +6,7 @@ import "slices"
 // others could then neither finish the round nor give it up. Where that is safe, it therefore seconds their votes for nil and for the
 // empty choice, but never a vote for a set.
 //
-// It may have forgotten a lock, so it counts as one equivocator. "A lost log" in docs/protocol.md has the argument.
+// It may have forgotten a lock, so it counts as one equivocator. "A lost log" in docs/design/protocol.md has the argument.
 
 // maxSecondedViews limits the views in which a hospital seconds. If the others have not given the round up by then, they are locked on a
 // set, and further views would only use up maxPosts while they wait for a member to return.

@@ -7,7 +7,7 @@ import (
 )
 
 // A hospital refuses a second set at a model once it has recorded the first, which it does when it opens it. These tests measure the gap
-// that this leaves between two studies, and the price of closing it by a record before PRECOMMIT (docs/protocol.md, A second study).
+// that this leaves between two studies, and the price of closing it by a record before PRECOMMIT (docs/design/protocol.md, A second study).
 
 // recorder returns the set that a hospital remembers of a round, or the empty set.
 type recorder func(*Round) Set

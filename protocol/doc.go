@@ -5,7 +5,7 @@
 //
 // Start with [NewRound] and [Round.Step], and a [Scheme] from package scheme. A [Round] sums the updates of one round, and a
 // [Session] runs the rounds of a study in sequence. Both change only in Step, and neither is safe for concurrent use.
-// docs/protocol.md gives the thresholds and the phases. The scripts in testdata/rounds trace rounds with dropouts.
+// docs/design/protocol.md gives the thresholds and the phases. The scripts in testdata/rounds trace rounds with dropouts.
 //
 // [Forge], [Resigned], [WithoutHospital], [FalseUpdate] and [Corruptions] build the messages of Byzantine parties. They are for
 // simulators, and no honest node calls them.

@@ -2,7 +2,7 @@ package protocol
 
 import "fmt"
 
-// Phase is a step of the round, in the order of docs/protocol.md.
+// Phase is a step of the round, in the order of docs/design/protocol.md.
 type Phase uint8
 
 // The phases of a round. In Check, dealers answer complaints about missing or invalid shares. Only scheme masked uses Mask.

@@ -116,7 +116,7 @@ func (s Set) String() string {
 	return "{" + strings.Join(names, " ") + "}"
 }
 
-// Thresholds is the fault model that a federation fixes when it is founded (docs/protocol.md, Thresholds).
+// Thresholds is the fault model that a federation fixes when it is founded (docs/design/protocol.md, Thresholds).
 type Thresholds struct {
 	Parties  int // n: hospitals in the roster
 	Liars    int // f: Byzantine hospitals, which may deviate in any way

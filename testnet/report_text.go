@@ -258,7 +258,7 @@ func (b *demoText) caveat() string {
 			deviation = "can make the model wrong"
 		}
 		return fmt.Sprintf("Each hospital saw the model, the range checks, the numbers of patients, and %s means and standard deviations.\n"+
-			"From the shares any %s nothing, and a deviation from the protocol %s (docs/spdz.md).",
+			"From the shares any %s nothing, and a deviation from the protocol %s (docs/design/spdz.md).",
 			moments, coalitionLearns(s.Threshold), deviation)
 	}
 

@@ -48,7 +48,7 @@ common() {
   "$program" completion bash >"$work/completions/hospital-node"
   "$program" completion zsh >"$work/completions/_hospital-node"
   "$program" completion fish >"$work/completions/hospital-node.fish"
-  awk -v version="$version" -v program="$program" -f $package/manual.awk docs/cli.md >"$work/hospital-node.1"
+  awk -v version="$version" -v program="$program" -f $package/manual.awk docs/reference/cli.md >"$work/hospital-node.1"
   manual "$work/manual"
 }
 

@@ -1,15 +1,15 @@
-"""Writes docs/python.md from the library's signatures and docstrings: `python3 reference.py`. It imports neither numpy nor torch."""
+"""Writes docs/reference/python.md from the library's signatures and docstrings: `python3 reference.py`. It imports neither numpy nor torch."""
 import ast, pathlib, textwrap
 from collections.abc import Iterator
 from typing import Any
 
 HERE = pathlib.Path(__file__).parent
-PAGE = HERE / "../../docs/python.md"
+PAGE = HERE / "../../docs/reference/python.md"
 
 INTRODUCTION = """# The Python library
 
 A reference of the package `consilium`, generated from its docstrings by `python3 clients/python/reference.py`. \
-[Training](training.md), [programs](programs.md) and [clients](clients.md) explain its use.
+[Training](../training.md), [programs](programs.md) and [clients](clients.md) explain its use.
 """
 
 # The names of each section, as module.name.
@@ -21,8 +21,8 @@ SECTIONS = {
 }
 # Where the manual explains a function in full, the reference has only its signature, its summary and this link.
 EXPLAINED_IN = {
-    "fit": "[Training a model](training.md#a-pytorch-model) explains every argument.",
-    "pooled": "[Pooled statistics](training.md#pooled-statistics) explains its use.",
+    "fit": "[Training a model](../training.md#a-pytorch-model) explains every argument.",
+    "pooled": "[Pooled statistics](../training.md#pooled-statistics) explains its use.",
 }
 FOR_FIT_ONLY = ("answer_clipped", "answer_fingerprints")
 

@@ -17,7 +17,7 @@ import (
 	"consilium/node"
 )
 
-// docs/cli.md is generated from the commands. Write it again with -update.
+// docs/reference/cli.md is generated from the commands. Write it again with -update.
 func TestCommandLineIsDocumented(t *testing.T) {
 	var b strings.Builder
 	b.WriteString("# Command line\n\nMade from the program by `go test ./cmd/hospital-node -run Documented -update`; do not edit.\n\n" +
@@ -36,7 +36,7 @@ func TestCommandLineIsDocumented(t *testing.T) {
 			t.Errorf("%s --help says --%s %s", c.CommandPath(), f.Name, value)
 		}
 	})
-	golden.Compare(t, filepath.Join("..", "..", "docs", "cli.md"), b.String())
+	golden.Compare(t, filepath.Join("..", "..", "docs", "reference", "cli.md"), b.String())
 }
 
 func everyFlag(c *cobra.Command, look func(*cobra.Command, *pflag.Flag)) {

@@ -17,7 +17,7 @@ import (
 )
 
 // This file has `client`, the forced command of an ssh key, through which an analyst without an account's rights proposes studies and reads
-// their results (docs/clients.md).
+// their results (docs/reference/clients.md).
 
 // remoteCommands lists the commands and flags that are allowed over ssh. None of the flags names a file, so that a remote user can
 // neither read nor write one.
@@ -40,7 +40,7 @@ func newClient(a *cli.App) *cobra.Command {
 		Short: "Serve a restricted set of commands over ssh",
 		Long: "Runs as the forced command of one person's ssh key, and accepts only study list, study variables,\n" +
 			"study propose -, study watch, study results and predict -. A study proposed this way is a draft,\n" +
-			"which the other hospitals do not see until somebody else here approves it. docs/clients.md explains\n" +
+			"which the other hospitals do not see until somebody else here approves it. docs/reference/clients.md explains\n" +
 			"the line for authorized_keys.",
 		Example:     "  restrict,command=\"hospital-node client --home /var/lib/hospital-node --as 'Statistics Unit'\" ssh-ed25519 AAAA…",
 		Args:        cli.NoArgs,

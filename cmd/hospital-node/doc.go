@@ -1,5 +1,5 @@
 // Command hospital-node runs one hospital of a federation for federated learning and statistics without a central server, and
-// simulates whole federations on one machine (`hospital-node demo`). docs/cli.md lists its commands.
+// simulates whole federations on one machine (`hospital-node demo`). docs/reference/cli.md lists its commands.
 //
 // Start with newRoot (cli_root.go), which assembles the commands. A command `x` consists of newX or NewX, which defines its flags, a
 // function that does the work, and an xReport, which is its result under --json and whose fields never change between releases.

@@ -30,7 +30,7 @@ import (
 	"consilium/internal/test/realdata"
 )
 
-// The exit codes, as docs/cli.md promises them.
+// The exit codes, as docs/reference/cli.md promises them.
 const (
 	exitOK      = 0
 	exitFailed  = 1

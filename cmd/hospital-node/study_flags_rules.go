@@ -203,7 +203,7 @@ func (d *design) checkFile() error {
 		return errors.New("--study and --ask both give questions: leave one of them out")
 	case d.proposes() && d.firstKeyFlag() != "":
 		return fmt.Errorf("--%s cannot be combined with a study file, which is proposed as it stands: write the setting into the file "+
-			"(docs/study-file.md)", d.firstKeyFlag())
+			"(docs/reference/study-file.md)", d.firstKeyFlag())
 	case d.keys.Dictionary != "":
 		return errors.New("--dictionary cannot be combined with --study: name the dictionary in the study file")
 	case d.given("privacy") && !sweepsTraining:

@@ -19,7 +19,7 @@ type reproduceFlags struct {
 	name string
 }
 
-const reproduceLong = `Repeats one of the experiments that docs/poster.md describes:
+const reproduceLong = `Repeats one of the experiments that docs/design/poster.md describes:
 
   table1, table2    linear regression on diabetes442 at three nodes, first alone and then with Paillier-encrypted gradients
   xor               a network whose weights stay encrypted under a threshold key throughout its training

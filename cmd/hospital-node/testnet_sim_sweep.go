@@ -49,7 +49,7 @@ func simulateManifest(a *cli.App, sim *cobra.Command, d *design, args []string) 
 			"add --away, such as --away 0.1, or --drop", strings.Join(args, " ")))
 	}
 	describesStudy := func(flag *pflag.Flag) bool { return !slices.Contains([]string{"out", "shard", "mode"}, flag.Name) }
-	if err := refuseFlags(sim, describesStudy, "does not apply to a manifest: set it there (docs/manifest.md)"); err != nil {
+	if err := refuseFlags(sim, describesStudy, "does not apply to a manifest: set it there (docs/reference/manifest.md)"); err != nil {
 		return nil, err
 	}
 

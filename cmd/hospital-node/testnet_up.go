@@ -273,7 +273,7 @@ func printUp(a *cli.App, f *upFlags, r *upReport, links []string) {
 	switch {
 	case r.Study == "" && len(r.earlier) == 0:
 		a.Printf("\nNo study is proposed yet. Press Ctrl-C and repeat this command with --ask QUESTION, or with --outcome COLUMN to train a model.\n"+
-			"Or write a study (docs/studies.md), and propose it in another terminal:\n\n"+
+			"Or write a study (docs/reference/studies.md), and propose it in another terminal:\n\n"+
 			"  hospital-node study propose study.toml --home %s\n", words.Shell(first.Home))
 	case r.Study == "":
 	case f.Model != "":

@@ -90,7 +90,7 @@ func FuzzPolicy(f *testing.F) {
 }
 
 func TestEveryKeyIsListed(t *testing.T) {
-	page, err := os.ReadFile("../../docs/disclosure-rules.md")
+	page, err := os.ReadFile("../../docs/reference/disclosure-rules.md")
 	require.NoError(t, err)
 
 	for _, table := range reflect.VisibleFields(reflect.TypeFor[content]()) {

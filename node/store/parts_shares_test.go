@@ -19,7 +19,7 @@ import (
 )
 
 // Shares pass through buffers that the scheme, the boxes and the store all reuse. These tests compare what comes out with shares that
-// are computed in fresh memory, as docs/round-format.md says.
+// are computed in fresh memory, as docs/design/round-format.md says.
 
 // Among seven, hospital 1 sends seeds to hospitals 2 to 4, and whole shares to 5 to 7. A deal caches 18 blocks, so this one outgrows
 // its cache, and it ends in a short block.

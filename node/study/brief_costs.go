@@ -30,7 +30,7 @@ func describeAggregate(smallest int) string {
 const BetweenTwo = `Two hospitals can fit regressions together: lm(…) and glm(…, binomial), in studies with reveal = "coefficients"; and train
 models of a few hundred patients, in studies with scheme = "spdz". Both have to be there. Neither sees the other's patients or
 totals; each learns the coefficients, or the model. One that cheats in its own numbers can learn single patients' values from
-them: do this with a partner whom you trust not to (docs/two-hospitals.md).
+them: do this with a partner whom you trust not to (docs/reference/two-hospitals.md).
 A third member without patients, such as a university, makes a regression a hundred times cheaper.
 They cannot make tables or survival curves together: these need totals over all hospitals, and from a total of two each could
 subtract its own. For that, invite a third hospital.

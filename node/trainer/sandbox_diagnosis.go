@@ -41,7 +41,7 @@ var (
 	rPackage        = regexp.MustCompile(`there is no package called ['‘]([\w.]{1,100})['’]`)
 )
 
-// libraryMessages are constant parts of the messages with which the Python library ends a program. docs/fit-messages.md explains each.
+// libraryMessages are constant parts of the messages with which the Python library ends a program. docs/reference/fit-messages.md explains each.
 var libraryMessages = []string{
 	"a compressed image needs a decoder that is not installed",
 	"examples cannot be read",
@@ -72,7 +72,7 @@ func diagnose(failure error, stderr string) string {
 			continue
 		}
 		if i := slices.IndexFunc(libraryMessages, func(part string) bool { return strings.Contains(line, part) }); i >= 0 {
-			return fmt.Sprintf("%s, and consilium said “%s”: see “When fit fails” in docs/fit-messages.md", text, libraryMessages[i])
+			return fmt.Sprintf("%s, and consilium said “%s”: see “When fit fails” in docs/reference/fit-messages.md", text, libraryMessages[i])
 		}
 	}
 

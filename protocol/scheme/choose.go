@@ -98,7 +98,7 @@ func Modulus(scheme string, t protocol.Thresholds, limit uint64) uint32 {
 	return 64
 }
 
-// Constants of the cost model: computation in nanoseconds of one core, as measured on the machine of docs/performance.md, and the
+// Constants of the cost model: computation in nanoseconds of one core, as measured on the machine of docs/reference/performance.md, and the
 // assumed network.
 const (
 	costWeigh  = 0.9    // one share, times one coefficient

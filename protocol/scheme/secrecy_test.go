@@ -108,7 +108,7 @@ func TestNoRecipientGetsTheDealersSeed(t *testing.T) {
 	}
 }
 
-// Seeds that were derived one from another would look independent, so a recipient tries the derivation of docs/round-format.md on its own.
+// Seeds that were derived one from another would look independent, so a recipient tries the derivation of docs/design/round-format.md on its own.
 func TestNoRecipientDerivesAnothersSeed(t *testing.T) {
 	derive := func(from protocol.Seed, index int) protocol.Seed {
 		return protocol.Seed(protocol.Digest("consilium/shares/1", from[:], protocol.Party(index+1).Append(nil)))

@@ -54,7 +54,7 @@ range = 1e6
 file = "visits.csv"
 hospitals = 4
 """
-# A training program without the Python library, which speaks the node's frames itself (docs/programs.md): a line of JSON, then bytes.
+# A training program without the Python library, which speaks the node's frames itself (docs/reference/programs.md): a line of JSON, then bytes.
 TRAINER = '''"""The mean age, found in steps."""
 import array, csv, io, json, sys
 

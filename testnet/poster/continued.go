@@ -7,7 +7,7 @@ import (
 	"consilium/model"
 )
 
-// continued is the training of the poster's tables 1.0 and 2.0 (docs/poster.md). Every hospital first takes gradient steps of
+// continued is the training of the poster's tables 1.0 and 2.0 (docs/design/poster.md). Every hospital first takes gradient steps of
 // linear regression on its own rows. It continues from its own weights with as many more steps. In these, all hospitals subtract
 // rate/hospitals times the summed gradient, and each computes its part at its own weights. Gradients are Xᵀ(Xw − y), not divided
 // by the rows.

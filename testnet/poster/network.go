@@ -15,7 +15,7 @@ import (
 
 // network is gradient descent, full batch, on the squared error. All its units, including the output, have one activation a. It
 // is computed as on shares: by sums, products, public factors, and comparisons if it clips. The poster trained such a network on
-// shares with a polynomial for the sigmoid, which exploded (docs/poster.md).
+// shares with a polynomial for the sigmoid, which exploded (docs/design/poster.md).
 type network struct {
 	hidden     []int            // units of each hidden layer
 	activation model.Activation // stands for the sigmoid

@@ -1,4 +1,4 @@
-"""Recompute the test vectors of docs/hybrid-format.md, decrypt a sum, and repeat the security estimate."""
+"""Recompute the test vectors of docs/design/hybrid-format.md, decrypt a sum, and repeat the security estimate."""
 
 import argparse
 import json

@@ -1,4 +1,4 @@
-"""What a dealer computes: steps 1 to 6 of docs/hybrid-format.md, in that page's notation."""
+"""What a dealer computes: steps 1 to 6 of docs/design/hybrid-format.md, in that page's notation."""
 
 from typing import NamedTuple
 

@@ -1,4 +1,4 @@
-"""The cost of the primal lattice attack: docs/hybrid-format.md."""
+"""The cost of the primal lattice attack: docs/design/hybrid-format.md."""
 
 from math import e, log2, pi, sqrt
 

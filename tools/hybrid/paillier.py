@@ -1,4 +1,4 @@
-"""Paillier encryption and the proof of plaintext knowledge: steps 5 to 8 of docs/hybrid-format.md."""
+"""Paillier encryption and the proof of plaintext knowledge: steps 5 to 8 of docs/design/hybrid-format.md."""
 
 import math
 from typing import NamedTuple

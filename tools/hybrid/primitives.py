@@ -1,4 +1,4 @@
-"""Encodings, hashes and samplers: "Notation and primitives" in docs/hybrid-format.md."""
+"""Encodings, hashes and samplers: "Notation and primitives" in docs/design/hybrid-format.md."""
 
 import bisect
 import decimal

@@ -1,4 +1,4 @@
-"""Checking posted deals and decrypting their sum: steps 7 and 8 of docs/hybrid-format.md."""
+"""Checking posted deals and decrypting their sum: steps 7 and 8 of docs/design/hybrid-format.md."""
 
 import math
 import struct

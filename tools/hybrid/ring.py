@@ -1,4 +1,4 @@
-"""Arithmetic in Z_Q[X]/(X^D + 1): "The ring" in docs/hybrid-format.md."""
+"""Arithmetic in Z_Q[X]/(X^D + 1): "The ring" in docs/design/hybrid-format.md."""
 
 import functools
 import itertools

@@ -1,4 +1,4 @@
-# docs/cli.md as a manual page, with each command's description and examples from the help of the program in the variable `program`.
+# docs/reference/cli.md as a manual page, with each command's description and examples from the help of the program in the variable `program`.
 function plain(s) {
   gsub(/\\/, "\\e", s)
   gsub(/\\e\|/, "|", s) # in a table

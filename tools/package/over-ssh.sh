@@ -33,7 +33,7 @@ hospital-node cluster sign --home "${home[bern]}" "${home[bern]}/roster.toml" >/
 for n in aachen chur; do cp "${home[bern]}/roster.toml" "${home[$n]}/"; done
 for n in bern aachen chur; do hospital-node run --home "${home[$n]}" 2>$n.log & done
 
-# The line of docs/clients.md, and Debian's own settings for sshd.
+# The line of docs/reference/clients.md, and Debian's own settings for sshd.
 ssh-keygen -q -t ed25519 -N '' -f statistics
 ssh-keygen -q -t ed25519 -N '' -f host
 install -d -o hospital-node -g hospital-node -m 700 "${home[bern]}/.ssh"

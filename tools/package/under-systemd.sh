@@ -56,7 +56,7 @@ mkdir /etc/systemd/system/consilium-program@.service.d
 printf '[Service]\nBindReadOnlyPaths=/data/xrays\nSupplementaryGroups=radiology\n' >/etc/systemd/system/consilium-program@.service.d/override.conf
 systemctl daemon-reload
 approve granted 'readable = ["/data/xrays/1.png", "/opt/library.py"]'
-at bern study watch granted --timeout 3m >/dev/null 2>&1 || fail "the grant of docs/programs.md does not show that folder alone"
+at bern study watch granted --timeout 3m >/dev/null 2>&1 || fail "the grant of docs/reference/programs.md does not show that folder alone"
 at aachen record export granted >/dev/null && [ -s granted.zip ] || fail "root gets no export in its own folder"
 
 approve lacking 'module = "monai"'

@@ -1,4 +1,4 @@
-"""The key of a box, with and without the ratchet: step 5 of docs/round-format.md.
+"""The key of a box, with and without the ratchet: step 5 of docs/design/round-format.md.
 
 The KEM is not implemented. Its public keys, encapsulations and secrets are inputs, which Exchanges hands out.
 """

@@ -1,4 +1,4 @@
-"""Private parts and the boxes that carry them: step 4 of docs/round-format.md."""
+"""Private parts and the boxes that carry them: step 4 of docs/design/round-format.md."""
 
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM

@@ -1,4 +1,4 @@
-"""Recompute the test vectors of docs/round-format.md from their inputs, and verify each message as its recipients do.
+"""Recompute the test vectors of docs/design/round-format.md from their inputs, and verify each message as its recipients do.
 
 The KEM is not recomputed: its public keys, encapsulations and secrets are inputs, and its private keys are not read.
 """

@@ -1,4 +1,4 @@
-"""The description of a round: step 1 of docs/round-format.md."""
+"""The description of a round: step 1 of docs/design/round-format.md."""
 
 from typing import Any
 

@@ -1,4 +1,4 @@
-"""Scheme masked: step 7 of docs/round-format.md."""
+"""Scheme masked: step 7 of docs/design/round-format.md."""
 
 import functools
 from typing import NamedTuple

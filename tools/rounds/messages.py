@@ -1,4 +1,4 @@
-"""Signed messages, and the hashes that they carry: step 3 of docs/round-format.md."""
+"""Signed messages, and the hashes that they carry: step 3 of docs/design/round-format.md."""
 
 from enum import Enum
 

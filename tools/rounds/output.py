@@ -1,4 +1,4 @@
-"""The object "output" of a round that has been played: "The format of a file" in docs/round-format.md."""
+"""The object "output" of a round that has been played: "The format of a file" in docs/design/round-format.md."""
 
 from hospital import Hospital
 from messages import Kind

@@ -1,4 +1,4 @@
-"""Scheme paillier: step 8 of docs/round-format.md."""
+"""Scheme paillier: step 8 of docs/design/round-format.md."""
 
 import math
 

@@ -1,4 +1,4 @@
-"""The threshold Paillier key and its residues: "The key" in step 8 of docs/round-format.md."""
+"""The threshold Paillier key and its residues: "The key" in step 8 of docs/design/round-format.md."""
 
 import functools
 import math

@@ -1,4 +1,4 @@
-"""The proofs of plaintext knowledge and of decryption in step 8 of docs/round-format.md."""
+"""The proofs of plaintext knowledge and of decryption in step 8 of docs/design/round-format.md."""
 
 from paillier_key import DOMAIN, KeyShare, PublicKey
 from primitives import XOF, Reader, Stream, be, ceil_div, integer, require, split_be

@@ -1,4 +1,4 @@
-"""Parts, their hash trees, and the bodies that name them: step 2 of docs/round-format.md."""
+"""Parts, their hash trees, and the bodies that name them: step 2 of docs/design/round-format.md."""
 
 from typing import NamedTuple
 

@@ -1,4 +1,4 @@
-"""Encodings, hashes and streams: "Notation and primitives" in docs/round-format.md."""
+"""Encodings, hashes and streams: "Notation and primitives" in docs/design/round-format.md."""
 
 import hashlib
 import io

@@ -1,4 +1,4 @@
-"""Playing the rounds of a file of vectors from their inputs alone: "The format of a file" in docs/round-format.md."""
+"""Playing the rounds of a file of vectors from their inputs alone: "The format of a file" in docs/design/round-format.md."""
 
 from typing import Any
 

@@ -1,4 +1,4 @@
-"""Scheme shamir: step 6 of docs/round-format.md."""
+"""Scheme shamir: step 6 of docs/design/round-format.md."""
 
 from description import Description
 from lagrange import consistent_quorum, interpolate

@@ -4,7 +4,7 @@
     study = fed.ask({"Readmission": "glm(readmitted ~ age + sex, binomial)"}, purpose="Who comes back?")
     study.wait()["Readmission"].coefficients
 
-All numbers are the program's. docs/clients.md explains the rest.
+All numbers are the program's. docs/reference/clients.md explains the rest.
 """
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _POLL_SECONDS = 10.0  # that one command waits, so that an interrupted wait() le
 
 
 class ConsiliumError(Exception):
-    """An error that the node has reported. `kind` distinguishes errors (docs/results.md), and `answer` is its whole document."""
+    """An error that the node has reported. `kind` distinguishes errors (docs/reference/results.md), and `answer` is its whole document."""
 
     def __init__(self, message: str, answer: Optional[dict[str, Any]] = None) -> None:
         super().__init__(message)

@@ -22,7 +22,7 @@ func randomChunks(lengths []int) (chunks [][]byte) {
 	return chunks
 }
 
-// appendSpecified hashes chunks as docs/round-format.md says. The tests of package protocol compare its Leaf with this package.
+// appendSpecified hashes chunks as docs/design/round-format.md says. The tests of package protocol compare its Leaf with this package.
 func appendSpecified(leaves []hash, chunks [][]byte) []hash {
 	for _, chunk := range chunks {
 		prefix := binary.BigEndian.AppendUint32([]byte("\x00\x00\x00\x11consilium/chunk/1"), uint32(len(chunk)))

@@ -47,7 +47,7 @@ const (
 	encryptorMemory = 20e6 // bytes of the precomputed table with a key of 2048 bits
 )
 
-// partialSeconds is the processor time of a partial decryption with a key of 2048 bits, by paillier.Kernel (docs/performance.md).
+// partialSeconds is the processor time of a partial decryption with a key of 2048 bits, by paillier.Kernel (docs/reference/performance.md).
 var partialSeconds = map[string]float64{"ifma": 2.3e-3, "fma": 3.7e-3, "adx": 11.6e-3, "portable": 15.8e-3}
 
 // kernel is paillier.Kernel, except in tests.

@@ -44,7 +44,7 @@ func TestAnalysisImportsPointDown(t *testing.T) {
 	for file, imports := range analysisFiles(t) {
 		layer := slices.Index(analysisLayers, path.Base(path.Dir(file)))
 		if layer < 0 {
-			t.Errorf("%s is in no layer: add its package to analysisLayers and to docs/architecture.md", file)
+			t.Errorf("%s is in no layer: add its package to analysisLayers and to docs/design/architecture.md", file)
 			continue
 		}
 

@@ -110,7 +110,7 @@ func TestImportDirections(t *testing.T) {
 	}
 }
 
-// A new file or folder in the root needs a reason in docs/architecture.md, and then an entry here.
+// A new file or folder in the root needs a reason in docs/design/architecture.md, and then an entry here.
 func TestTopLevel(t *testing.T) {
 	known := []string{
 		"clients", "cmd", "docs", "examples", "internal", "model", "node", "paillier", "protocol", "sharing", "testnet", "tools",
@@ -122,7 +122,7 @@ func TestTopLevel(t *testing.T) {
 	require.NoError(t, err)
 	for _, e := range entries {
 		if !strings.HasPrefix(e.Name(), ".") && !slices.Contains(known, e.Name()) {
-			t.Errorf("%s does not belong in the root: move it, or give the reason in docs/architecture.md", e.Name())
+			t.Errorf("%s does not belong in the root: move it, or give the reason in docs/design/architecture.md", e.Name())
 		}
 	}
 }

@@ -15,13 +15,13 @@ import (
 
 var testName = regexp.MustCompile(`\bTest[A-Z]\w+`)
 
-// Claims and their tests stand in docs/claims.md, or among the invariants of docs/protocol.md, and each test exists.
+// Claims and their tests stand in docs/design/claims.md, or among the invariants of docs/design/protocol.md, and each test exists.
 func TestClaimsHaveTests(t *testing.T) {
 	code := testsOfProject(t)
 	for file, text := range written(t) {
 		names := testName.FindAllString(text, -1)
 		if page := filepath.Base(file); page != "claims.md" && page != "protocol.md" && len(names) > 0 {
-			t.Errorf("%s names %s: tests stand in docs/claims.md", file, names[0])
+			t.Errorf("%s names %s: tests stand in docs/design/claims.md", file, names[0])
 		}
 		for _, name := range names {
 			if !code[name] {
@@ -33,7 +33,7 @@ func TestClaimsHaveTests(t *testing.T) {
 
 var claimedTest = regexp.MustCompile("`(Test\\w+)`(†?)")
 
-// Exactly those tests of docs/claims.md have a dagger which `go test ./...` leaves out, at least on a machine with nothing but Go.
+// Exactly those tests of docs/design/claims.md have a dagger which `go test ./...` leaves out, at least on a machine with nothing but Go.
 func TestClaimsMarkTestsThatDoNotRunByDefault(t *testing.T) {
 	folders, err := mentions.ReadFolders(os.DirFS(root))
 	require.NoError(t, err)
@@ -50,14 +50,14 @@ func TestClaimsMarkTestsThatDoNotRunByDefault(t *testing.T) {
 		}
 	}
 
-	for _, m := range claimedTest.FindAllStringSubmatch(read(t, filepath.Join(root, "docs", "claims.md")), -1) {
+	for _, m := range claimedTest.FindAllStringSubmatch(read(t, filepath.Join(root, "docs", "design", "claims.md")), -1) {
 		name := m[1]
 		marked := m[2] != ""
 		switch {
 		case marked && runs[name]:
-			t.Errorf("docs/claims.md: `go test ./...` runs %s: remove its †", name)
+			t.Errorf("docs/design/claims.md: `go test ./...` runs %s: remove its †", name)
 		case !marked && !runs[name]:
-			t.Errorf("docs/claims.md: `go test ./...` leaves out %s: write † after it", name)
+			t.Errorf("docs/design/claims.md: `go test ./...` leaves out %s: write † after it", name)
 		}
 	}
 }

@@ -19,7 +19,7 @@ func TestCommandsAreExplained(t *testing.T) {
 		}
 	}
 	text := all.String()
-	commands := commandHeading.FindAllStringSubmatch(read(t, filepath.Join(root, "docs", "cli.md")), -1)
+	commands := commandHeading.FindAllStringSubmatch(read(t, filepath.Join(root, "docs", "reference", "cli.md")), -1)
 	if len(commands) < 40 {
 		t.Fatalf("only %d commands", len(commands))
 	}
@@ -43,7 +43,7 @@ var (
 // What documents tell people to type is there, with its flags.
 func TestCommandsCanBeTyped(t *testing.T) {
 	flags := map[string][]string{}
-	for _, section := range strings.Split(read(t, filepath.Join(root, "docs", "cli.md")), "\n## ")[1:] {
+	for _, section := range strings.Split(read(t, filepath.Join(root, "docs", "reference", "cli.md")), "\n## ")[1:] {
 		heading := commandHeading.FindStringSubmatch("## " + section)
 		if heading == nil {
 			continue // of a file

@@ -12,7 +12,7 @@ import (
 	"consilium/internal/test/require"
 )
 
-// drawings are the figures of docs/performance.md: which metric of which benchmark's
+// drawings are the figures of docs/reference/performance.md: which metric of which benchmark's
 // output, over what, and with what fixed. Run with -update to draw them anew.
 var drawings = []struct {
 	file      string

@@ -41,11 +41,11 @@ func TestGeneratedKeysOfAStudy(t *testing.T) {
 		rows = append(rows, "| `"+k.Name+"` | "+k.Meaning+" | "+k.Default+" |\n")
 	}
 
-	generated(t, "study-file.md", "keys", "| key | meaning | default |", rows)
+	generated(t, "reference/study-file.md", "keys", "| key | meaning | default |", rows)
 }
 
 func TestFaultsAreListed(t *testing.T) {
-	page := read(t, filepath.Join(root, "docs", "manifest.md"))
+	page := read(t, filepath.Join(root, "docs", "reference", "manifest.md"))
 	for _, k := range protocoltest.All {
 		modes := "all"
 		if k.SimOnly != "" {
@@ -55,7 +55,7 @@ func TestFaultsAreListed(t *testing.T) {
 		}
 
 		if !regexp.MustCompile(`(?m)^\| .` + k.Name + `. \| .+ \| ` + modes + ` \|$`).MatchString(page) {
-			t.Errorf("docs/manifest.md has no row for fault %s with the modes %s", k.Name, modes)
+			t.Errorf("docs/reference/manifest.md has no row for fault %s with the modes %s", k.Name, modes)
 		}
 	}
 }
@@ -117,11 +117,11 @@ func TestKeysAreExplained(t *testing.T) {
 		code  string
 		pages []string
 	}{
-		{"node/settings.go", []string{"docs/cli.md"}},
-		{"node/policy/*.go", []string{"docs/disclosure-rules.md"}},
+		{"node/settings.go", []string{"docs/reference/cli.md"}},
+		{"node/policy/*.go", []string{"docs/reference/disclosure-rules.md"}},
 		{"model/table/*.go", []string{"docs/tables.md"}},
-		{"testnet/manifest*.go", []string{"docs/manifest.md"}},
-		{"model/task*.go", []string{"docs/tasks.md", "examples/task.toml"}},
+		{"testnet/manifest*.go", []string{"docs/reference/manifest.md"}},
+		{"model/task*.go", []string{"docs/reference/tasks.md", "examples/task.toml"}},
 	} {
 		files, err := filepath.Glob(filepath.Join(root, of.code))
 		require.NoError(t, err)

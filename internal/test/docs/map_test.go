@@ -19,11 +19,11 @@ var (
 	codeOfOld = filepath.Join(root, "testnet", "released") // programs of users
 )
 
-// TestTheMapLeadsToCode: docs/architecture.md and docs/operations.md name what is declared. Where a row begins with a file, it goes on with
+// TestTheMapLeadsToCode: docs/design/architecture.md and docs/operations.md name what is declared. Where a row begins with a file, it goes on with
 // functions there.
 func TestTheMapLeadsToCode(t *testing.T) {
 	_, homeFiles, _ := strings.Cut(read(t, filepath.Join(root, "docs", "operations.md")), "## The files of a home")
-	text := read(t, filepath.Join(root, "docs", "architecture.md")) + homeFiles
+	text := read(t, filepath.Join(root, "docs", "design", "architecture.md")) + homeFiles
 	names := map[string]bool{}
 	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		switch {
@@ -41,12 +41,12 @@ func TestTheMapLeadsToCode(t *testing.T) {
 	require.NoError(t, err)
 	for _, m := range quoted.FindAllStringSubmatch(text, -1) {
 		if name := codeName.FindStringSubmatch(m[1]); name != nil && !names[name[1]] {
-			t.Errorf("docs/architecture.md or docs/operations.md names %s, which is not declared", m[1])
+			t.Errorf("docs/design/architecture.md or docs/operations.md names %s, which is not declared", m[1])
 		}
 	}
 	has := func(file, name string) {
 		if !regexp.MustCompile(`(?m)^(func (\([^)]*\) )?|type |var |const )` + name + `\b`).MatchString(read(t, filepath.Join(root, file))) {
-			t.Errorf("docs/architecture.md looks for %s in %s, where it is not: write there where it is", name, file)
+			t.Errorf("docs/design/architecture.md looks for %s in %s, where it is not: write there where it is", name, file)
 		}
 	}
 	for _, m := range inFile.FindAllStringSubmatch(text, -1) {

@@ -21,7 +21,7 @@ func (w *World) TrainingRows() (rows []int) {
 	return rows
 }
 
-// Fit returns the predictions of the ridge regression that docs/nnet.md promises, fitted to the true values. Each patient has a row, with
+// Fit returns the predictions of the ridge regression that docs/reference/nnet.md promises, fitted to the true values. Each patient has a row, with
 // the risk, the classes' probabilities, the expected value or the log hazard ratio. The penalty depends on the reference levels, which
 // isReference names.
 func (w *World) Fit(decay float64, isReference func(c *Column, level string) bool) *mat.Dense {

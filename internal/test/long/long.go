@@ -42,7 +42,7 @@ func IsFresh() bool {
 }
 
 // Tolerance returns the limit of a random error that has no bound. The fixed seeds are held to its usual size. Fresh seeds would exceed
-// that now and then by chance, so they are held to a limit beyond the worst case that docs/claims.md reports.
+// that now and then by chance, so they are held to a limit beyond the worst case that docs/design/claims.md reports.
 func Tolerance(usual, extreme float64) float64 {
 	if IsFresh() {
 		return extreme

@@ -9,7 +9,7 @@ import (
 	"consilium/protocol"
 )
 
-// These types are the JSON of a file of vectors. docs/round-format.md describes each field.
+// These types are the JSON of a file of vectors. docs/design/round-format.md describes each field.
 
 type file struct {
 	Signers  []signer     `json:"signers"`

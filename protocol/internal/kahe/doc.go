@@ -1,6 +1,6 @@
 // Package kahe is the key-additive homomorphic encryption of Willow (CRYPTO 2025, eprint 2024/936), which hybrid rounds of scheme
 // paillier use. Every party calls [Cipher.Encrypt], which draws a fresh key. Whoever learns the sum of some parties' keys gets the
-// sum of their vectors from [Cipher.Decrypt]. docs/hybrid-format.md specifies the bytes.
+// sum of their vectors from [Cipher.Decrypt]. docs/design/hybrid-format.md specifies the bytes.
 //
 // Polynomial j of a vector is encrypted as
 //

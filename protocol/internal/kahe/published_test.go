@@ -25,7 +25,7 @@ import (
 	"consilium/sharing"
 )
 
-// This file pins the test vectors of docs/hybrid-format.md, which must never change. The deals are those of package scheme. Where
+// This file pins the test vectors of docs/design/hybrid-format.md, which must never change. The deals are those of package scheme. Where
 // it keeps an intermediate value to itself, the test derives that value, and checks that it leads to the bytes of the deal.
 
 const (

@@ -22,7 +22,7 @@ func primalBlockSize(secret, noise float64) int {
 	}
 }
 
-// TestSecurityEstimate repeats the calculation of docs/hybrid-format.md.
+// TestSecurityEstimate repeats the calculation of docs/design/hybrid-format.md.
 func TestSecurityEstimate(t *testing.T) {
 	for _, c := range []struct {
 		secret, noise   float64

@@ -77,7 +77,7 @@ func parseAway(value any) (rates []float64, pattern *availability.Pattern, err e
 	case string:
 		if own := ownRate.FindStringSubmatch(value); own != nil {
 			return nil, nil, fmt.Errorf("a rate applies to all hospitals: for %s alone, write away = %q in its [[hospital]] of a manifest, and "+
-				"run that with `hospital-node sim FILE.toml` (docs/manifest.md)", own[1], own[2])
+				"run that with `hospital-node sim FILE.toml` (docs/reference/manifest.md)", own[1], own[2])
 		}
 
 		// A pattern names hours or begins with a day.

@@ -31,7 +31,7 @@ var programs = []program{
 	{name: "large", rows: 64, columns: 130, isFit: true}, // enough values for hybrid rounds, a rank and 8 bits
 }
 
-// servePrograms plays the sandbox of docs/programs.md until the test ends, and returns the setting `program` for it. It must be called
+// servePrograms plays the sandbox of docs/reference/programs.md until the test ends, and returns the setting `program` for it. It must be called
 // outside virtual time: the clock would stand still for as long as a goroutine of the bubble waited for a connection or a child process.
 func servePrograms(t *testing.T) (setting string) {
 	folder, err := os.MkdirTemp("", "") // the path of t.TempDir may be too long for a socket

@@ -74,7 +74,7 @@ func newFound(a *cli.App) *cobra.Command {
 		&f.invite,
 		"invite",
 		nil,
-		"names of the other hospitals; docs/two-hospitals.md says what only two can do",
+		"names of the other hospitals; docs/reference/two-hospitals.md says what only two can do",
 	)
 	cmd.Flags().IntVar(&f.liars, "tolerate-liars", 0, "how many hospitals may deviate from the protocol in any way (Byzantine)")
 	cmd.Flags().IntVar(&f.dropouts, "tolerate-dropouts", 0,

@@ -19,7 +19,7 @@ import (
 
 func init() { trainertest.Serve() }
 
-// The bytes and the seconds on the line are those that docs/performance.md reports of real nodes.
+// The bytes and the seconds on the line are those that docs/reference/performance.md reports of real nodes.
 func TestTheEstimateAgreesWithMeasuredRounds(t *testing.T) {
 	b := &trainer.Bundle{Tensors: []trainer.Tensor{{Name: "w", DType: "F32", Shape: []int{1_000_000}}}}
 	for hospitals, measured := range map[int][2]struct{ megabytes, seconds float64 }{

@@ -51,7 +51,7 @@ type trainingCost struct {
 	Written  int64   `json:"bytes_written"`
 }
 
-// The constants of the estimate are fitted to docs/performance.md, which assumes a delay of 20 ms.
+// The constants of the estimate are fitted to docs/reference/performance.md, which assumes a delay of 20 ms.
 const (
 	roundDelay      = 0.1     // seconds of a round's messages
 	slicingDelay    = 0.3     // seconds that a sliced sum adds
@@ -199,7 +199,7 @@ func describeEncryption(plain footprint.Sum) string {
 	text := fmt.Sprintf("Under scheme paillier with a key of %d bits, a round would cost each node about\n  %s.\n",
 		footprint.UsualKeyBits, plain.Cost())
 	if hybrid, isCheaper := plain.AsHybrid(); isCheaper && plain.Seconds() > footprint.SlowSeconds {
-		text += fmt.Sprintf("With hybrid = true in the study, under which secrecy also rests on ring-LWE (docs/paillier.md), about\n  %s.\n",
+		text += fmt.Sprintf("With hybrid = true in the study, under which secrecy also rests on ring-LWE (docs/design/paillier.md), about\n  %s.\n",
 			hybrid.Cost())
 	}
 	return text

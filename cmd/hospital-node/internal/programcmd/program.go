@@ -271,7 +271,7 @@ func newProgramServe() *cobra.Command {
 		Use:   "serve [flags] -- INTERPRETER...",
 		Short: "Run a node's training programs in a sandbox",
 		Long: "A service manager starts this command for each connection to a socket, which becomes its standard input\n" +
-			"and output (docs/programs.md has the systemd units). It unpacks the program below --folder, runs it,\n" +
+			"and output (docs/reference/programs.md has the systemd units). It unpacks the program below --folder, runs it,\n" +
 			"and kills it when the node disconnects.",
 		Example: "  hospital-node program serve --folder /tmp/program -- python3",
 		Args:    cobra.MinimumNArgs(1),

@@ -95,7 +95,7 @@ func newRecordVerify(a *cli.App) *cobra.Command {
 		Args:  cli.NoArgs,
 		Long: "Reports the first line that was altered. A truncated or rewritten record is detected by the heads\n" +
 			"that other hospitals have signed; --against compares it with another hospital's copy of them\n" +
-			"(docs/record.md).",
+			"(docs/reference/record.md).",
 		Example: "  hospital-node record verify --home dresden\n" +
 			"  hospital-node record verify --home dresden --against aachen/record-heads.jsonl",
 		RunE: a.Reports(func(*cobra.Command, []string) (any, error) { return verifyRecord(a, f) }),

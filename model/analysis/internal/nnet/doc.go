@@ -1,6 +1,6 @@
 // Package nnet answers nnet: a multilayer perceptron for a numeric, binary, categorical or survival outcome, trained by federated
 // Adam, L-BFGS, gradient descent or federated averaging, with early stopping on patients that each hospital holds back. The flag
-// --outcome stands for a call of it, and docs/nnet.md describes its options.
+// --outcome stands for a call of it, and docs/reference/nnet.md describes its options.
 //
 // Start with [Network.Step] in train.go. In a round of the training, it gets this hospital's gradient from package neural, and hands
 // the sum over the hospitals to takeStep and move, which compute the next weights.
@@ -9,7 +9,7 @@
 //
 // It reveals the moments of the columns and the sizes of the classes, in each round the summed gradient with the test metrics, and
 // finally the counts for the AUC. With the option missing it fills gaps in the inputs, and reveals how many training rows have each
-// input. docs/nnet-leaks.md says what a member can compute from these sums.
+// input. docs/design/nnet-leaks.md says what a member can compute from these sums.
 //
 // With reveal = "answer" the rounds run on secret shares, and neither gradients nor intermediate weights are revealed. With
 // differential privacy, [Private] trains by DP-SGD, and reveals noisy sums only.
