@@ -5,9 +5,10 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"time"
+
+	"consilium/internal/base/durable"
 )
 
 // Options say how a testnet runs, independently of its scenario.
@@ -33,9 +34,8 @@ func (opt *Options) provideDir() (remove func(), err error) {
 	if opt.Dir != "" {
 		return func() {}, nil
 	}
-	dir, err := os.MkdirTemp("", "consilium-testnet-*")
-	opt.Dir = dir
-	return func() { os.RemoveAll(dir) }, err
+	opt.Dir, remove, err = durable.ScratchDir("consilium-testnet-*")
+	return remove, err
 }
 
 // runAndVerify runs a scenario to its end and verifies it. Once the hospitals have started it also returns a report with an error, as far

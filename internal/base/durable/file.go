@@ -84,12 +84,12 @@ var Synced func()
 // before anything is written.
 var SkipFlush bool
 
-// Sync returns when what was written to a file is on the disk.
+// Sync returns when what was written to a file is on the disk, unless the file is in a [ScratchDir].
 func Sync(f *os.File) error {
 	reportSync(f)
 
 	var err error
-	if !SkipFlush {
+	if !SkipFlush && !isScratch(f) {
 		err = f.Sync()
 	}
 	if Synced != nil {

@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"slices"
 	"sync"
 	"time"
 
+	"consilium/internal/base/durable"
 	"consilium/internal/node/simhost"
 	"consilium/node"
 	"consilium/node/roster"
@@ -54,11 +54,11 @@ func RunNodes(ctx context.Context, f *Federation) (*Run, error) {
 	}
 	s.run.OnNodes = true
 
-	dir, err := os.MkdirTemp("", "consilium-testnet-*")
+	dir, remove, err := durable.ScratchDir("consilium-testnet-*")
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(dir)
+	defer remove()
 
 	n := &nodeRun{simulation: s, realTime: rig.NewRealTime()}
 	defer n.realTime.Stop()
