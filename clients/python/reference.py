@@ -21,8 +21,8 @@ SECTIONS = {
 }
 # Where the manual explains a function in full, the reference has only its signature, its summary and this link.
 EXPLAINED_IN = {
-    "fit": "[Training a model](../training.md#a-pytorch-model) explains every argument.",
-    "pooled": "[Pooled statistics](../training.md#pooled-statistics) explains its use.",
+    "fit": "[Training a model](fit.md#a-pytorch-model) explains every argument.",
+    "pooled": "[Pooled statistics](fit.md#pooled-statistics) explains its use.",
 }
 FOR_FIT_ONLY = ("answer_clipped", "answer_fingerprints")
 

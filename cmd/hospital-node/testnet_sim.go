@@ -18,7 +18,7 @@ import (
 const (
 	simIntroduction = "With --away, or with a MANIFEST, runs a sweep: it simulates a training in which each hospital is\n" +
 		"offline for a fraction of the time, for several rates and seeds, and reports the model's quality and\n" +
-		"the study's duration (docs/sweeps.md).\n\n" +
+		"the study's duration (docs/dropouts.md).\n\n" +
 		"Otherwise, tests the protocol in simulated time with seeded delays, losses, crashes and restarts."
 
 	simExamples = "  hospital-node sim --away 0,0.1,0.3 --hospitals 8 --runs 5 --out sweep\n" +

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestDocumentedFiles checks that both files of docs/tables.md can be read, and fit together.
+// TestDocumentedFiles checks that both files of docs/reference/table-files.md can be read, and fit together.
 func TestDocumentedFiles(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "tables.md"))
+	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "reference", "table-files.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-// Package liveness judges a study that stands still by the exceptions to the promise of progress, which docs/dropouts.md lists. It sees
+// Package liveness judges a study that stands still by the exceptions to the promise of progress (docs/reference/absences.md). It sees
 // only the posted messages and the faults, and never asks a round why it waits, so a round cannot excuse its own stall.
 package liveness
 

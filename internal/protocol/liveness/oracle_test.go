@@ -12,12 +12,12 @@ import (
 )
 
 func TestTheManualListsEveryException(t *testing.T) {
-	manual, err := os.ReadFile(filepath.Join(module.Root(t), "docs", "dropouts.md"))
+	manual, err := os.ReadFile(filepath.Join(module.Root(t), "docs", "reference", "absences.md"))
 	require.NoError(t, err)
 
 	for _, e := range []Exception{TooFew, HolderLeft, LostAfterVote, RestoreGuarded, TooManyLost} {
 		if !strings.Contains(string(manual), "| "+string(e)+" |") {
-			t.Errorf("docs/dropouts.md lacks the exception %q", e)
+			t.Errorf("docs/reference/absences.md lacks the exception %q", e)
 		}
 	}
 }

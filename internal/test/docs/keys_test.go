@@ -93,7 +93,7 @@ func TestGeneratedModesOfQuestions(t *testing.T) {
 		}
 		rows = append(rows, "| "+strings.Join(cells, " | ")+" |\n")
 	}
-	generated(t, "questions.md", "modes", "| question | by sums | with noise | with `reveal` | two hospitals |", rows)
+	generated(t, "reference/methods.md", "modes", "| question | by sums | with noise | with `reveal` | two hospitals |", rows)
 }
 
 // Every example of the manual is a question.
@@ -119,7 +119,7 @@ func TestKeysAreExplained(t *testing.T) {
 	}{
 		{"node/settings.go", []string{"docs/reference/cli.md"}},
 		{"node/policy/*.go", []string{"docs/reference/disclosure-rules.md"}},
-		{"model/table/*.go", []string{"docs/tables.md"}},
+		{"model/table/*.go", []string{"docs/reference/table-files.md"}},
 		{"testnet/manifest*.go", []string{"docs/reference/manifest.md"}},
 		{"model/task*.go", []string{"docs/reference/tasks.md", "examples/task.toml"}},
 	} {

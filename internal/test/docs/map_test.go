@@ -19,10 +19,10 @@ var (
 	codeOfOld = filepath.Join(root, "testnet", "released") // programs of users
 )
 
-// TestTheMapLeadsToCode: docs/design/architecture.md and docs/operations.md name what is declared. Where a row begins with a file, it goes on with
+// TestTheMapLeadsToCode: the architecture and the files of a home name what is declared. Where a row begins with a file, it goes on with
 // functions there.
 func TestTheMapLeadsToCode(t *testing.T) {
-	_, homeFiles, _ := strings.Cut(read(t, filepath.Join(root, "docs", "operations.md")), "## The files of a home")
+	_, homeFiles, _ := strings.Cut(read(t, filepath.Join(root, "docs", "reference", "administration.md")), "## The files of a home")
 	text := read(t, filepath.Join(root, "docs", "design", "architecture.md")) + homeFiles
 	names := map[string]bool{}
 	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
@@ -41,7 +41,7 @@ func TestTheMapLeadsToCode(t *testing.T) {
 	require.NoError(t, err)
 	for _, m := range quoted.FindAllStringSubmatch(text, -1) {
 		if name := codeName.FindStringSubmatch(m[1]); name != nil && !names[name[1]] {
-			t.Errorf("docs/design/architecture.md or docs/operations.md names %s, which is not declared", m[1])
+			t.Errorf("docs/design/architecture.md or docs/reference/administration.md names %s, which is not declared", m[1])
 		}
 	}
 	has := func(file, name string) {
