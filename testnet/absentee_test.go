@@ -25,7 +25,8 @@ import (
 	"consilium/testnet/internal/sweep"
 )
 
-// This file measures what one member reads of an absent hospital's update, from the sums alone. SECURITY.md has the figures.
+// This file measures what one member reads of an absent hospital's update, from the sums alone.
+// docs/design/leaks.md has the figures.
 
 const absentee = protocol.Party(2)
 

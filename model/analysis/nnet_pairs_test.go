@@ -17,7 +17,7 @@ import (
 )
 
 // These tests compute what a member can learn from the ordinary sums of one or two studies with the call of --outcome. Most show a limit
-// that docs/design/nnet-leaks.md states.
+// that docs/design/leaks.md states.
 
 func outcomeCall(arguments string) string {
 	return "nnet(" + arguments + ", decay = 1, missing = 'typical', simplify = TRUE, optimiser = 'lbfgs')"

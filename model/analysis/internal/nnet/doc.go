@@ -9,7 +9,7 @@
 //
 // It reveals the moments of the columns and the sizes of the classes, in each round the summed gradient with the test metrics, and
 // finally the counts for the AUC. With the option missing it fills gaps in the inputs, and reveals how many training rows have each
-// input. docs/design/nnet-leaks.md says what a member can compute from these sums.
+// input. docs/design/leaks.md says what a member can compute from these sums.
 //
 // With reveal = "answer" the rounds run on secret shares, and neither gradients nor intermediate weights are revealed. With
 // differential privacy, [Private] trains by DP-SGD, and reveals noisy sums only.
