@@ -15,8 +15,9 @@ import (
 // Some exports have "yes" or nothing. A network would then learn only from that hospital's events, or fill its gaps with the commonest
 // level, which may well be "yes". Only a person knows what the gaps mean.
 
-// checkLoneLevels reports each binary variable of a network that has only one of its levels, and many gaps. For an outcome that needs a
-// decision. An input's gaps are often filled with the right level, so it gets a warning at most.
+// checkLoneLevels reports each binary variable of a network that has only one of its levels, and many gaps. An outcome with only events
+// needs a decision. A small hospital may well have no event, and an input's gaps are often filled with the right level, so these get a
+// warning at most.
 func (o *loader) checkLoneLevels() {
 	options := o.mapping.Options
 	if options.Training == nil || options.Training.Events == nil || options.AsRelease0130 {
@@ -51,7 +52,7 @@ func (o *loader) checkLoneLevels() {
 		if t.countUnlisted() > 0 {
 			found += " among the dictionary's levels"
 		}
-		decide := isOutcome && !o.report.lenient
+		decide := isOutcome && !o.report.lenient && !t.isNonEvent(lone, options.Training.Events)
 		o.report.add(Finding{
 			Decide:      decide,
 			Implausible: !decide,
@@ -61,6 +62,17 @@ func (o *loader) checkLoneLevels() {
 				o.recodeLine(t.name, texts, other), o.recodeLine(t.name, texts, "")),
 		})
 	}
+}
+
+// isNonEvent reports whether a level of an outcome says that nothing has happened: by its meaning, or else as the reference level.
+func (t *target) isNonEvent(level string, events []string) bool {
+	switch {
+	case areSynonyms(level, "no"), areSynonyms(level, "alive"):
+		return true
+	case areSynonyms(level, "yes"), areSynonyms(level, "dead"):
+		return false
+	}
+	return slices.Index(t.variable.Levels, level) == 0 && slices.Contains(events, t.name)
 }
 
 // deservesLoneLevelWarning reports whether an input may be "yes" or nothing. A category also seems to have a lone level if the

@@ -24,7 +24,11 @@ func TestYesOrNothingIsAskedAbout(t *testing.T) {
 		isDecided                bool
 	}{
 		"an outcome":          {outcome, flag, "yes|", "", `recode.x = { "" = "no" }`, true},
-		"an outcome's no":     {outcome, flag, "no|", "", `recode.x = { "" = "yes" }`, true},
+		"an outcome's no":     {outcome, flag, "no|", "", `recode.x = { "" = "yes" }`, false},
+		"an outcome's 0":      {outcome, "range = [0, 1], step = 1", "0|", "", `recode.x = { "" = "1" }`, false},
+		"its reference":       {outcome, "levels = ['mild', 'severe']", "mild|", "", `recode.x = { "" = "severe" }`, false},
+		"its event":           {outcome, "levels = ['mild', 'severe']", "severe|", "", `recode.x = { "" = "mild" }`, true},
+		"deaths come first":   {outcome, "levels = ['dead', 'home']", "dead|", "", `recode.x = { "" = "home" }`, true},
 		"an input":            {input, flag, "yes|", "", `recode.x = { "" = "no" }`, false},
 		"R's gaps":            {input, flag, "yes|NA", "missing = ['NA']", `recode.x = { NA = "no" }`, false},
 		"a number":            {input, "range = [0, 2], step = 1", "1.0|", "", `recode.x = { "" = "0" }`, false},
