@@ -45,6 +45,9 @@ func (s *sheet) classifyRows(m *Mapping) error {
 	if err != nil {
 		return err
 	}
+	for _, c := range candidates {
+		c.isRounded = s.roundsPatients(m, c.at)
+	}
 	s.recordNumbers = s.recordNumberCandidates()
 
 	// Whether a row is a total or a remark shows only in comparison with the others. So this pass gives provisional roles, and keeps the
@@ -69,9 +72,12 @@ func (s *sheet) classifyRows(m *Mapping) error {
 		role := s.plainRole(m, line, cells)
 		s.roles = append(s.roles, role)
 		s.lines = append(s.lines, int32(line))
-		identity := s.formerCells(line, cells)
 		for _, c := range candidates {
-			c.add(identity)
+			if c.isRounded {
+				c.add(s.formerCells(line, cells))
+			} else {
+				c.add(cells)
+			}
 		}
 		for _, c := range s.recordNumbers {
 			c.add(cells)

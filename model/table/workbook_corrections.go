@@ -136,7 +136,25 @@ func (s *sheet) formerCells(line int, cells [][]byte) [][]byte {
 	return cells
 }
 
-// reportRoundedPatients refuses a table whose patients' numbers differ only beyond maxDigits. It warns if such long numbers repeat,
+// roundsPatients reports whether a column identifies patients by its former texts. A home decides that once for all of its tables, since
+// a later export may be the first in which rounding merges two patients.
+func (s *sheet) roundsPatients(m *Mapping, column int) bool {
+	switch {
+	case s.grid == nil || s.grid.former[column] == nil:
+		return false
+	case m.Options.RoundsPatients != nil:
+		return m.Options.RoundsPatients()
+	}
+
+	rounded, exact := map[string]bool{}, map[string]bool{}
+	for line, former := range s.grid.former[column] {
+		rounded[string(former)] = true
+		exact[string(s.grid.rows[line-1].cell(column))] = true
+	}
+	return len(rounded) >= len(exact)
+}
+
+// reportRoundedPatients refuses a table in which a home's rounding merges patients. It warns if numbers beyond maxDigits repeat,
 // since Excel may have rounded them before they were stored.
 func (o *loader) reportRoundedPatients() {
 	s := o.sheet
@@ -165,7 +183,7 @@ func (o *loader) reportRoundedPatients() {
 	case o.report.lenient && !o.drafting && p.which != rowMerge: // each new patient's row is scored by itself
 	case merges:
 		f.Decide = true
-		f.Message += ", so different patients count as one"
+		f.Message += ", so different patients count as one, as they would have in this home's earlier studies"
 		o.report.add(f)
 	case repeats:
 		f.Implausible = true

@@ -79,7 +79,10 @@ func TestPatientsWhomRoundingMergesAreRefused(t *testing.T) {
 		}
 		book := testBook{sheets: [][][]testCell{rows}}.bytes(t)
 
-		now, report, err := Read(book, &Mapping{Row: rowFirst}, d)
+		inHome := func(rounds bool) *Mapping {
+			return &Mapping{Row: rowFirst, Options: reading.Options{RoundsPatients: func() bool { return rounds }}}
+		}
+		now, report, err := Read(book, inHome(true), d)
 		require.NoError(t, err)
 		if text := report.Text(false); strings.Contains(text, "15 digits") != c.isNamed || (report.Err() != nil) != c.refuses {
 			t.Errorf("%s: %s", name, text)
@@ -92,6 +95,18 @@ func TestPatientsWhomRoundingMergesAreRefused(t *testing.T) {
 		require.NoError(t, report.Err())
 		if !slices.Equal(now.Subjects, before.Subjects) || !slices.Equal(now.Patients, before.Patients) {
 			t.Errorf("%s: the patients have other identities than in 0.13.0", name)
+		}
+
+		for _, m := range []*Mapping{inHome(false), {Row: rowFirst}} {
+			fresh, report, err := Read(book, m, d)
+			require.NoError(t, err)
+			require.NoError(t, report.Err())
+			if c.refuses && fresh.Rows != 60 {
+				t.Errorf("%s: %d patients without an earlier study, want 60", name, fresh.Rows)
+			}
+			if !c.refuses && m.Options.RoundsPatients == nil && !slices.Equal(fresh.Subjects, before.Subjects) {
+				t.Errorf("%s: a demo would draw other test patients than before", name)
+			}
 		}
 	}
 }

@@ -38,6 +38,9 @@ type Table struct {
 	begunEarlier bool
 	// These say the same of a release up to 0.12.0, and of one up to 0.13.0.
 	begunBy0120, begunBy0130 bool
+
+	home   string
+	reader string // the readerFile of the study for which the table was found, or ""
 }
 
 // Rows returns the file with the rows, as they came. It returns "" for the output of a command or a folder of which no copy is kept.
@@ -56,6 +59,7 @@ func (t Table) Mapping() (*table.Mapping, error) {
 	if t.seen != nil {
 		m := *t.seen
 		m.Stored = t.storage()
+		m.Options.RoundsPatients = t.roundsPatients
 		return &m, nil
 	}
 	m, err := table.ReadMapping(filepath.Join(t.Folder, table.MappingFile))
@@ -65,6 +69,7 @@ func (t Table) Mapping() (*table.Mapping, error) {
 	m.Files = t.Cut.Files
 	m.Options.AsRelease0120 = t.begunBy0120
 	m.Options.AsRelease0130 = t.begunBy0130
+	m.Options.RoundsPatients = t.roundsPatients
 	m.Stored = t.storage()
 	// The copy replaces the source that table.toml names. Release 0.1.0 wrote cutRows itself, and always in UTF-8.
 	m.File = t.File
@@ -116,6 +121,7 @@ func writeTable(home, file string, how, rows []byte, c Cut) (t Table, err error)
 		Folder: filepath.Join(home, Folder, hash),
 		File:   file,
 		Cut:    c,
+		home:   home,
 	}
 
 	// The folder is filled under another name and then renamed, so that a crash leaves no partial snapshot under the hash.
@@ -245,7 +251,7 @@ func Current(ctx context.Context, home string) (Table, error) {
 
 // openSnapshot finds the copy with a hash.
 func openSnapshot(home, hash string) (Table, error) {
-	t := Table{Hash: hash, Folder: filepath.Join(home, Folder, hash)}
+	t := Table{Hash: hash, Folder: filepath.Join(home, Folder, hash), home: home}
 	text, err := os.ReadFile(filepath.Join(t.Folder, cutFile))
 	if err != nil {
 		return t, err
@@ -271,9 +277,9 @@ const tableFile = "table"
 // readerFile, beside it, exists if a release after 0.2.0 began the study.
 const readerFile = "table-reader"
 
-// studyReader is the content of readerFile: the version of the rules by which a table is read. It was 1 up to release 0.12.0, and 2 in
-// release 0.13.0.
-const studyReader = "3"
+// studyReader is the content of readerFile: the version of the rules by which a table is read. It was 1 up to release 0.12.0, 2 in
+// release 0.13.0, and roundingReader in release 0.14.0.
+const studyReader = "4"
 
 // For returns the snapshot that a study began with, given the study's folder. A study that has not begun gets a snapshot of file, or
 // else the home's current one.
@@ -288,6 +294,7 @@ func For(ctx context.Context, home, study, file string) (t Table, began bool, er
 			err = fmt.Errorf("the copy of the table that this study began with: %w", err)
 		}
 		reader, absent := os.ReadFile(filepath.Join(study, readerFile))
+		t.reader = string(reader)
 		t.begunEarlier = absent != nil
 		t.begunBy0120 = t.begunEarlier || string(reader) == "1"
 		t.begunBy0130 = t.begunBy0120 || string(reader) == "2"
@@ -331,6 +338,7 @@ func Look(ctx context.Context, home, study string, m *table.Mapping) (t Table, b
 		a.Table.Cut.Reader = latest.Cut.Reader
 	}
 	a.Table.seen = m
+	a.Table.home = home
 	a.Table.File = m.Source()
 	return a.Table, Begun(study), err
 }
@@ -355,7 +363,11 @@ func (t Table) Begin(study string) error {
 
 	// Only a new study gets readerFile. One that an earlier release began has to stay recognisable by its absence.
 	if _, err := os.Stat(filepath.Join(study, tableFile)); errors.Is(err, fs.ErrNotExist) {
-		if err := durable.WriteFile(filepath.Join(study, readerFile), []byte(studyReader), 0o600); err != nil {
+		reader := studyReader
+		if t.roundsPatients() {
+			reader = roundingReader
+		}
+		if err := durable.WriteFile(filepath.Join(study, readerFile), []byte(reader), 0o600); err != nil {
 			return err
 		}
 	}

@@ -7,6 +7,9 @@ type Options struct {
 	Clip bool
 	// Loaded has the bytes of a pipe or a command that has been read already.
 	Loaded []byte
+	// RoundsPatients reports whether a home identifies a workbook's patients by 15 digits of their numbers. It is called only for longer
+	// numbers. If it is nil, they are rounded unless that merges patients.
+	RoundsPatients func() bool
 
 	// HasDot tells a draft that a question takes every variable as an input, as y ~ . does.
 	HasDot bool
