@@ -220,3 +220,25 @@ func TestPredictReadsByTheMappingOfTheLastImport(t *testing.T) {
 		})
 	}
 }
+
+func TestPredictPrintsACommandForEachReading(t *testing.T) {
+	w := newTableHome(t)
+	w.write("model.json", `{"question": "lm(y ~ weight)", "scale": "value", "outcome": {"variable": "y"},
+		"coefficients": [{"name": "weight", "factors": [{"variable": "weight"}], "estimate": 1}],
+		"dictionary": {"variables": [{"name": "weight", "range": [40, 120]}]}}`)
+	w.write("named.toml", "file = 'export.csv'\ncolumn.weight = 'weight / 2'\n")
+	w.write("export.csv", "weight,y\n150,2\n170,4\n")
+	w.addData("named.toml")
+	w.write("new.csv", "weight,y\n100,1\n"+strings.Repeat("70,1\n", 10))
+
+	var refusal, scored strings.Builder
+	args := []string{"predict", filepath.Join(w.dir, "new.csv"), "--home", w.dir, "--model", filepath.Join(w.dir, "model.json")}
+	if code := execute(t.Context(), args, &refusal, &refusal); code != exitInput {
+		t.Fatalf("exit code %d, want %d", code, exitInput)
+	}
+	w.expect(refusal.String(), "10 of its 11 rows", "hospital-node predict - --home=")
+
+	_, command, _ := strings.Cut(refusal.String(), "like the export:\n  hospital-node ")
+	execute(t.Context(), strings.Fields(command), &scored, &scored)
+	w.expect(scored.String(), "100,1,50\n")
+}

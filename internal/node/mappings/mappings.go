@@ -6,6 +6,8 @@
 //  3. the mapping that was named to the last import, as its file now stands, while the columns that it reads exist. The snapshot's
 //     copy serves only if that file is gone;
 //  4. none.
+//
+// New patients skip the rule 3 if their file shows that it is in the dictionary's terms already.
 package mappings
 
 import (
@@ -107,6 +109,8 @@ type Export struct {
 
 	// Needed is nil for an import. For new patients it has a model's variables, since they need no other columns.
 	Needed []string
+	// Dictionary defines these variables.
+	Dictionary *table.Dictionary
 }
 
 // Choose returns the mapping of an export. It fails if the rule 3 applies, but the last mapping's file is unreadable or invalid. It also
@@ -160,16 +164,25 @@ func (l Last) inherit(e Export) (Choice, error) {
 	m.Command = nil
 
 	stored, _ := os.ReadFile(l.Mapping.Path()) // a damaged snapshot must not keep its replacement out
-	before := linesOf(stored, *l.Mapping).Names
+	imported := linesOf(stored, *l.Mapping)
+	before := imported.Names
 	now := linesOf(e.Rows, *m).Names
 	used := onlyFor(m, e.Needed)
 	misfit := describeMisfit(used, before, now)
 	if misfit == "" || c.Changed && isRewrittenFor(now, m, l.Mapping) {
-		return c, nil
+		if e.Dictionary == nil {
+			return c, nil
+		}
+		return l.chooseTerms(e, c, imported)
 	}
 
 	none.Warning = fmt.Sprintf("%s of the last import no longer applies, because %s %s", describe(l.Name), plain.Source(), misfit)
 	if changed := changedColumns(used, before, linesOf(e.Rows, *plain)); changed != nil {
+		if e.Dictionary != nil {
+			if s := e.findSigns(used, *plain, imported); s.showDictionary() {
+				return l.takeAsItIs(e, c, *plain, s)
+			}
+		}
 		return none, fmt.Errorf("%s. Without it, %s would no longer be converted or recoded. Name a corrected mapping to `%s` (the "+
 			"last one is in %s), or %s", none.Warning, quoteAll(changed), command, l.copyPath(), readPlain)
 	}

@@ -25,7 +25,7 @@ import (
 // CheckFlags are the flags of `data check`. Other commands use them to find a table's mapping.
 type CheckFlags struct {
 	Home       string
-	table      string
+	Table      string
 	dictionary string
 	study      string
 	Data       string
@@ -47,7 +47,7 @@ func newDataCheck(a *cli.App) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	cli.OptionalHomeFlag(cmd, &f.Home)
-	flags.StringVar(&f.table, "table", "", "the table.toml to use (default: the one in the home or the current directory)")
+	flags.StringVar(&f.Table, "table", "", "the table.toml to use (default: the one in the home or the current directory)")
 	flags.StringVar(&f.dictionary, "dictionary", "", "the study's dictionary (default: dictionary.toml beside table.toml, or here)")
 	flags.StringVar(&f.study, "study", "",
 		"a proposed study or a study file: check that it can run here, and which rows it uses")
@@ -162,9 +162,9 @@ type noTableError struct{ error }
 // FindMapping returns the table.toml that is named, or that of the home, or the one in this folder. --data replaces its file. A
 // home without a table.toml names its table in config.toml.
 func FindMapping(f *CheckFlags) (*table.Mapping, error) {
-	path := cmp.Or(f.table, filepath.Join(f.Home, table.MappingFile))
+	path := cmp.Or(f.Table, filepath.Join(f.Home, table.MappingFile))
 	m, err := table.ReadMapping(path)
-	if errors.Is(err, fs.ErrNotExist) && f.table == "" {
+	if errors.Is(err, fs.ErrNotExist) && f.Table == "" {
 		m, err = withoutMapping(f)
 	}
 	if err != nil || f.Data == "" {
@@ -181,8 +181,8 @@ func FindChoice(f *CheckFlags) (c mappings.Choice, err error) {
 		return c, err
 	}
 
-	path := cmp.Or(f.table, filepath.Join(f.Home, table.MappingFile))
-	if f.table == "" && !cli.Exists(path) {
+	path := cmp.Or(f.Table, filepath.Join(f.Home, table.MappingFile))
+	if f.Table == "" && !cli.Exists(path) {
 		return c, nil
 	}
 	c.Name = mappings.NameOf(f.Home, path)
@@ -213,6 +213,9 @@ func chooseMapping(ctx context.Context, a *cli.App, f *CheckFlags) (*table.Mappi
 	choice, err := last.Choose(export)
 	if err == nil && (choice.Reused || choice.Warning != "") {
 		printMapping(a, choice)
+	}
+	if err == nil && last.Mapping != nil {
+		choice.Mapping.Options.RoundsPatients = last.Mapping.Options.RoundsPatients
 	}
 	return choice.Mapping, err
 }

@@ -86,7 +86,7 @@ func runDataDescribe(ctx context.Context, a *cli.App, f *dataDescribeFlags) (*da
 		for _, file := range r.Files {
 			a.Printf("%s is drafted: read each line.\n", file)
 		}
-		check := &CheckFlags{table: filepath.Join(f.out, table.MappingFile), dictionary: f.dictionary}
+		check := &CheckFlags{Table: filepath.Join(f.out, table.MappingFile), dictionary: f.dictionary}
 		if f.home != "" {
 			check = &CheckFlags{Home: f.home, dictionary: f.dictionary, study: f.study}
 		}

@@ -107,7 +107,7 @@ func describeForStudy(ctx context.Context, a *cli.App, f *dataDescribeFlags) (*d
 func (f *CheckFlags) nextAfterCheck() string {
 	if f.Home != "" {
 		next := "hospital-node data add --home " + words.Shell(f.Home)
-		if file := cmp.Or(f.Data, f.table); file != "" {
+		if file := cmp.Or(f.Data, f.Table); file != "" {
 			next += " " + words.Shell(file)
 		}
 		if f.study != "" && !isFile(f.study) {
@@ -165,16 +165,16 @@ func (f *CheckFlags) rehearsalCommand(m *table.Mapping) string {
 
 // source returns the table as an argument of demo.
 func (f *CheckFlags) source() string {
-	if f.Data != "" && f.table == "" && !cli.Exists(table.MappingFile) {
+	if f.Data != "" && f.Table == "" && !cli.Exists(table.MappingFile) {
 		return f.Data
 	}
-	return cmp.Or(f.table, table.MappingFile)
+	return cmp.Or(f.Table, table.MappingFile)
 }
 
 // repeatCommand returns the command that repeats the check.
 func (f *CheckFlags) repeatCommand() string {
 	text := "hospital-node data check"
-	for _, flag := range [][2]string{{"home", f.Home}, {"table", f.table}, {"dictionary", f.dictionary}, {"study", f.study},
+	for _, flag := range [][2]string{{"home", f.Home}, {"table", f.Table}, {"dictionary", f.dictionary}, {"study", f.study},
 		{"data", f.Data}} {
 		if flag[1] != "" {
 			text += " --" + flag[0] + " " + words.Shell(flag[1])

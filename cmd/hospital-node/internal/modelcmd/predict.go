@@ -8,8 +8,10 @@ import (
 	"slices"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/internal/base/words"
 	"consilium/internal/model/localfit"
 	"consilium/internal/model/na"
 	"consilium/internal/model/outofrange"
@@ -27,6 +29,8 @@ type predictFlags struct {
 	program  string   // the command that trained the model in a demo
 	time     *float64 // nil: the hazard ratio, and not a risk
 	clip     bool
+	mapping  string
+	typed    string // the flags, each after a blank
 
 	mappingWarning string // that the mapping of the last import does not apply
 }
@@ -68,6 +72,7 @@ func NewPredict(a *cli.App) *cobra.Command {
 			"for a missing value, unless the model was trained to accept those. A model of --outcome replaces\n" +
 			"such values instead, and marks their rows in a column replaced. Nothing leaves this machine.\n" +
 			"If FILE also has the binary or numeric outcome of an nnet, the predictions are scored against it.\n" +
+			"The last import's mapping is skipped if FILE's names, levels or decimal marks show that it needs none.\n" +
 			"With - as FILE, the rows come from standard input under the dictionary's names.",
 		Example: "  hospital-node predict --home north --study readmission-30d new.csv --out scored.csv\n" +
 			"  hospital-node predict --model readmission.json new.csv\n" +
@@ -81,6 +86,7 @@ func NewPredict(a *cli.App) *cobra.Command {
 		},
 		RunE: a.Reports(func(cmd *cobra.Command, args []string) (any, error) {
 			f.patients = args[0]
+			cmd.Flags().Visit(func(flag *pflag.Flag) { f.typed += " --" + flag.Name + "=" + words.Shell(flag.Value.String()) })
 			if cmd.Flags().Changed("time") {
 				f.time = &time
 			}
@@ -97,6 +103,7 @@ func NewPredict(a *cli.App) *cobra.Command {
 	cmd.Flags().Lookup("model").Usage = "a model's JSON file from model export, or the folder of demo --out"
 	cmd.Flags().StringVar(&f.program, "program", "", "with the folder of a program's demo: the command that trained the model, as for demo")
 	cmd.Flags().StringVar(&f.out, "out", "", "file for the rows with their predictions (default: standard output)")
+	cmd.Flags().StringVar(&f.mapping, "mapping", "", "the table.toml by which FILE is read, instead of the home's mapping")
 	cmd.Flags().Float64Var(&time, "time", 0, "for a Cox model without strata: predict the risk of the event up to this time")
 	cmd.Flags().BoolVar(&f.clip, "clip", false, "score a value out of range as the nearer end of the range, and mark its row in a column clipped")
 	return cmd

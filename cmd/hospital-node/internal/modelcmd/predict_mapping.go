@@ -2,12 +2,14 @@ package modelcmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/cmd/hospital-node/internal/datacmd"
+	"consilium/internal/base/words"
 	"consilium/internal/node/mappings"
 	"consilium/internal/node/snapshot"
 	"consilium/model/table"
@@ -15,6 +17,10 @@ import (
 
 // load reads the file of the new patients for a model with some inputs, and names the mapping that applies to it.
 func (f *predictFlags) load(ctx context.Context, a *cli.App, d *table.Dictionary, inputs []string) (*table.Mapping, []byte, error) {
+	if f.mapping != "" && (f.patients == cli.StdinName || f.namesMapping()) {
+		return nil, nil, errors.New("--mapping needs the name of a file with rows, and neither - nor a second mapping")
+	}
+
 	last := snapshot.Last(f.home)
 	if f.patients == cli.StdinName {
 		return loadFromStdin(a, last)
@@ -30,7 +36,12 @@ func (f *predictFlags) load(ctx context.Context, a *cli.App, d *table.Dictionary
 		return nil, nil, err
 	}
 
-	choice, err := last.Choose(mappings.Export{Found: found, Rows: data, Needed: namesRead(d, inputs)})
+	choice, err := last.Choose(mappings.Export{Found: found, Rows: data, Needed: namesRead(d, inputs), Dictionary: d.Only(inputs)})
+	if ambiguous, is := errors.AsType[*mappings.AmbiguousError](err); is {
+		return nil, nil, fmt.Errorf("%w. If the file is in the dictionary's units:\n  hospital-node predict -%s < %s\n"+
+			"If it is written like the export:\n  hospital-node predict %[3]s%[2]s --mapping %[4]s",
+			err, f.typed, words.Shell(f.patients), words.Shell(ambiguous.Path))
+	}
 	if err != nil {
 		return nil, nil, err
 	}
@@ -46,10 +57,14 @@ func (f *predictFlags) load(ctx context.Context, a *cli.App, d *table.Dictionary
 	return choice.Mapping, data, nil
 }
 
-// findMapping returns the mapping that is named in place of a file, or else the home's own.
+func (f *predictFlags) namesMapping() bool {
+	return strings.EqualFold(filepath.Ext(f.patients), ".toml")
+}
+
+// findMapping returns the mapping that is named by the flag or in place of a file, or else the home's own.
 func (f *predictFlags) findMapping() (mappings.Choice, error) {
-	if !strings.EqualFold(filepath.Ext(f.patients), ".toml") {
-		return datacmd.FindChoice(&datacmd.CheckFlags{Home: f.home, Data: f.patients})
+	if !f.namesMapping() {
+		return datacmd.FindChoice(&datacmd.CheckFlags{Home: f.home, Data: f.patients, Table: f.mapping})
 	}
 	m, err := table.ReadMapping(f.patients)
 	return mappings.Choice{Mapping: m, Name: mappings.NameOf("", f.patients)}, err
