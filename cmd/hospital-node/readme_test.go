@@ -53,19 +53,16 @@ func TestTheReadmesFirstDemoPrintsWhatItShows(t *testing.T) {
 	w.expect(w.run(exitOK, commandsIn(section)[0]), shown, "Round 2: east dropped out", "Rounds 3 to 5: east was away", "all totals are exact")
 }
 
-// The README quotes two AUCs from the table in docs/outcome.md. Every scheme sums exactly, so the fastest one gives the same table.
+// The README quotes two AUCs from the table in docs/outcome.md. TestManual runs that demo under a faster scheme with equal sums.
 func TestTheReadmesComparisonIsThatOfItsDemo(t *testing.T) {
-	long.SkipUnlessSlow(t)
 	t.Parallel()
 
 	section := readmeSection(t, "## From a table to a federation")
 	line := readmeCommand.FindStringSubmatch(section)[1]
-	blocks := strings.Split(sectionOf(t, "docs/outcome.md", "## The result of a demo"), "```")
-	command, table := blocks[1], blocks[3]
+	table := strings.Split(sectionOf(t, "docs/outcome.md", "## The result of a demo"), "```console\n")[1]
 
 	w := newWorkspace(t, "dropouts")
-	w.expect(command, line)
-	w.expect(w.run(exitOK, strings.Replace(line, "paillier", "shamir", 1)), table)
+	w.expect(table, strings.Replace(line, "paillier", "shamir", 1))
 
 	quoted := regexp.MustCompile(`AUC of (0\.\d+).* at most (0\.\d+)`).FindStringSubmatch(section)
 	if quoted == nil {

@@ -27,7 +27,7 @@ const reproduceLong = `Repeats one of the experiments that docs/design/poster.md
   garbled           a private prediction by a garbled circuit, compared with secret sharing
   reference1        a key-recovery attack on the encryption of the poster's first reference
   all               all of the above, collected in report.html in --out
-  noise             accuracy under differential privacy, beside FLamby's (docs/differential-privacy.md); not from the poster`
+  noise             accuracy under differential privacy, beside FLamby's (docs/reference/private-studies.md); not from the poster`
 
 func newReproduce(a *cli.App) *cobra.Command {
 	f := &reproduceFlags{}

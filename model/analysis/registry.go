@@ -15,7 +15,7 @@ import (
 	"consilium/model/table"
 )
 
-// Kind is a kind of question. docs/questions.md is made from it, and so are the words by
+// Kind is a kind of question. A table of docs/reference/methods.md is made from it, and so are the words by
 // which people decide.
 type Kind struct {
 	Name     string   // as R's function

@@ -4,6 +4,9 @@
 //
 // What it finds depends on single patients, so it is only for the person who holds the tables. No node calls it.
 //
+// A column is determined if the others explain 99 % of its variance, given three rows for each column. If one row has most of a number's
+// variance, the relation must also hold without that row. [Determined] says which of the related inputs stays.
+//
 // The signs of leakage, and when each counts:
 //
 //   - A name such as futime or os_months, or time beside a status: the outcome has at most four classes.

@@ -32,7 +32,7 @@ const (
 
 // Rate returns the learning rate of a new private training with Adam that sets none, or 0 if the rate of 0.001 that stored studies have
 // is to stay. At that rate a small model spends its budget before it has learnt anything. The noise carries the model a distance of
-// rate·√(weights·rounds), so the rate falls as the root of both. docs/differential-privacy.md has the measurements.
+// rate·√(weights·rounds), so the rate falls as the root of both. docs/reference/private-studies.md has the measurements.
 func Rate(m Model, rounds int) float64 {
 	const defaultRounds = 200
 	switch size := float64(m.Weights) * float64(max(rounds, defaultRounds)) / defaultRounds; {

@@ -63,7 +63,7 @@ func TestFaultsAreListed(t *testing.T) {
 func TestEveryKindOfQuestionHasAnExample(t *testing.T) {
 	page := read(t, filepath.Join(root, "docs", "questions.md"))
 	for _, k := range analysis.Kinds() {
-		if !regexp.MustCompile("[`\n]" + regexp.QuoteMeta(k.Name) + `\(\w`).MatchString(page) {
+		if !regexp.MustCompile("[`'\n]" + regexp.QuoteMeta(k.Name) + `\(\w`).MatchString(page) {
 			t.Errorf("docs/questions.md has no call of %s, such as %s", k.Name, k.Examples[0])
 		}
 	}

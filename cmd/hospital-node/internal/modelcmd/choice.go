@@ -116,7 +116,7 @@ func (c *modelChoice) ofStudy(dir string) (*fitted.Model, error) {
 func readModel(file string) (*fitted.Model, error) {
 	if filepath.Ext(file) == ".safetensors" {
 		return nil, fmt.Errorf("%s has only the weights of a program's model: name its study with --study, or the folder of its demo "+
-			"with --model, or load it in Python with consilium.load (docs/evaluation.md)", file)
+			"with --model, or load it in Python with consilium.load (docs/training.md)", file)
 	}
 
 	if info, err := os.Stat(file); err == nil && info.IsDir() {

@@ -57,7 +57,7 @@ func exportModel(ctx context.Context, a *cli.App, f *modelExportFlags) (*modelEx
 	f.resolve(ctx, a)
 	if folder, isProgram := f.trainedFolder(); isProgram {
 		return nil, cli.BadInput(fmt.Errorf("a program trained this model, so only the program can export it: its weights are in %s, which "+
-			"consilium.load reads in Python (docs/evaluation.md)", filepath.Join(folder, results.TensorsFile)))
+			"consilium.load reads in Python (docs/training.md)", filepath.Join(folder, results.TensorsFile)))
 	}
 	m, err := f.read()
 	if err != nil {
