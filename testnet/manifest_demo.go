@@ -21,6 +21,10 @@ import (
 //
 // It is the entry of that command. Other programs use [Demo], [Ask] and [Train], which take the same path.
 func (m Manifest) Rehearse(ctx context.Context, settings rehearsal.Demo, opt Options) (rehearsal.Result, error) {
+	if settings.WarnOfLength != nil && settings.Mode != Virtual { // virtual time says nothing about the wait
+		opt.Tell = watchLength(opt.withDefaults().Tell, settings.WarnOfLength)
+	}
+
 	r := newDemoReader(m, settings)
 	switch {
 	case m.trainsTask():

@@ -36,6 +36,9 @@ type Demo struct {
 	LocalFrozen bool   // the nodes get only the hashes of a program's frozen tensors
 	OwnDir      string // gets each hospital's own tensors and the files that its program wrote; empty: they are discarded
 
+	// WarnOfLength, if set, is called once after the first rounds of a training that will take over two minutes.
+	WarnOfLength func(Length)
+
 	// Progress, if set, gets remarks on the tables.
 	Progress func(format string, args ...any)
 
