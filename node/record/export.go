@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"consilium/internal/node/auditlog"
+	"consilium/internal/node/recordfile"
 	"consilium/internal/node/resultdir"
 	"consilium/node/internal/restore"
 )
@@ -133,7 +134,7 @@ func proof(home string, covers func(Event) bool, events []Event, first, last int
 	previous := ""
 	_, err := readFile(home, func(line []byte) error {
 		number++
-		body, hash := split(line)
+		body, hash := recordfile.Split(line)
 		switch {
 		case number == first:
 			fmt.Fprintf(&b, "%d %s\n", number-1, previous)
@@ -141,7 +142,7 @@ func proof(home string, covers func(Event) bool, events []Event, first, last int
 		case number > first && number <= last && covers(events[number-1]):
 			fmt.Fprintf(&b, "%s\n", line)
 		case number > first && number <= last:
-			fmt.Fprintln(&b, digest(body))
+			fmt.Fprintln(&b, recordfile.Digest(body))
 		}
 		previous = hash
 		return nil

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"consilium/internal/node/recordfile"
 	"consilium/internal/test/require"
 )
 
@@ -28,7 +29,7 @@ func FuzzRecord(f *testing.F) {
 		require.NoError(t, err)
 		events, err := Read(home)
 		for _, e := range events {
-			if !utf8.ValidString(e.Sentence()) || !reflect.DeepEqual(e.clean(), e) {
+			if !utf8.ValidString(e.Sentence()) || !reflect.DeepEqual(Event(recordfile.Event(e).Clean()), e) {
 				t.Errorf("%+v cannot be shown", e)
 			}
 		}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/node/recordfile"
 	"consilium/node/identity"
 )
 
@@ -84,7 +85,7 @@ func (h Head) Check(record, witness ed25519.PublicKey) error {
 func (h Head) valid() error {
 	raw, err := hex.DecodeString(h.Hash)
 	switch {
-	case h.Lines < 1 || err != nil || len(raw) != hashLen/2:
+	case h.Lines < 1 || err != nil || len(raw) != recordfile.HashLen/2:
 		return errors.New("the head of a record lacks its line number or hash")
 	case !identity.Verify(h.Record, headDomain, h.signed(), h.Signature):
 		return errors.New("the head of a record is not signed by its hospital")
@@ -124,7 +125,7 @@ func Confirm(home string, heads ...Head) error {
 		return err
 	}
 	defer file.Close()
-	return locked(file, syscall.LOCK_EX, func() error {
+	return recordfile.Locked(file, syscall.LOCK_EX, func() error {
 		if err := durable.Append(file, text, durable.Flush|durable.Lines); err != nil {
 			return err
 		}

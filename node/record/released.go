@@ -3,6 +3,8 @@ package record
 import (
 	"bytes"
 	"strings"
+
+	"consilium/internal/node/recordfile"
 )
 
 // sharedRecordsUntil050 recognises the rounds in which releases up to 0.5.0, which lack Event.Records, sent secret shares of records:
@@ -21,13 +23,13 @@ func withholdUnsaltedEnds(home, study string, events []Event) (lines []int, err 
 			return nil
 		}
 		e := &events[number-1]
-		if e.Kind != Ended || e.Study != study || bytes.Contains(line, []byte(saltKey)) {
+		if e.Kind != Ended || e.Study != study || bytes.Contains(line, []byte(recordfile.SaltKey)) {
 			return nil
 		}
 
 		e.Result = ""
 		if e.Reason != "" {
-			e.Reason = onlyParticipantsKnow
+			e.Reason = recordfile.OnlyParticipantsKnow
 		}
 		lines = append(lines, number)
 		return nil

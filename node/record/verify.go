@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"consilium/internal/node/auditlog"
+	"consilium/internal/node/recordfile"
 	"consilium/node/internal/restore"
 )
 
@@ -79,8 +80,8 @@ type checker struct {
 
 func (c *checker) next(line []byte) {
 	c.Lines++
-	body, hash := split(line)
-	if hash == "" || hash != chain(c.previous, digest(body)) {
+	body, hash := recordfile.Split(line)
+	if hash == "" || hash != recordfile.Chain(c.previous, recordfile.Digest(body)) {
 		c.setFault("line %d was changed", c.Lines)
 	}
 

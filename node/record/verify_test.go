@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/node/recordfile"
 	"consilium/internal/test/require"
 	"consilium/node/identity"
 )
@@ -56,7 +57,7 @@ func expect(t *testing.T, c checker, text, changed []byte) {
 		return // the change left the same text
 	}
 	want := c.Lines + 1 + bytes.Count(text[:first], []byte("\n"))
-	rest, err := eachLine(bytes.NewReader(changed), func(line []byte) error {
+	rest, err := recordfile.EachLine(bytes.NewReader(changed), func(line []byte) error {
 		c.next(line)
 		if c.FirstBad > 0 {
 			return io.EOF // one fault is enough

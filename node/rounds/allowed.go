@@ -19,7 +19,7 @@ func (s *Sums) Allowed(w Work) error {
 	if s.study.Kind().OnShares() {
 		return s.checkFullSet()
 	}
-	if err := s.loadPast(); err != nil {
+	if err := s.loadFirstSums(); err != nil {
 		return err
 	}
 
@@ -61,7 +61,7 @@ func EarlierSets(home, name, file string) (all []EarlierSet, err error) {
 		return nil, err
 	}
 	s.content = sync.OnceValues(func() (string, error) { return hashOf(file) })
-	if err := s.loadPast(); err != nil {
+	if err := s.loadFirstSums(); err != nil {
 		return nil, err
 	}
 

@@ -40,3 +40,19 @@ func TestIndexSharesOnlyEqualSets(t *testing.T) {
 		t.Errorf("the last sum has %v and lacks %v, want north and south", last.Members, last.Missing)
 	}
 }
+
+// A sum that the index claims to have is not recorded again.
+func TestIndexHasOnlyEqualSums(t *testing.T) {
+	var index sumIndex
+	index.add(store.Sum{Study: "one", At: "a b"})
+
+	if !index.has(store.Sum{Study: "two", Round: 9, At: "a b"}) {
+		t.Error("it lacks the same sum of another study")
+	}
+	north := []store.Member{{Key: "1", Name: "north"}}
+	for _, other := range []store.Sum{{At: "a c"}, {At: "a b", Table: "t"}, {At: "a b", Content: "c"}, {At: "a b", Members: north}} {
+		if index.has(other) {
+			t.Errorf("it claims to have %+v", other)
+		}
+	}
+}

@@ -1,11 +1,13 @@
 package store
 
 import (
+	"bufio"
 	"bytes"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"slices"
@@ -123,11 +125,15 @@ func unreadableLines(entries []sumEntry) (lines []int) {
 // repairSums removes the lines that decodeSums skips, and keeps a copy of the file as it was. On return all lines are durable, so that
 // a power cut during the next append leaves no zeros before that line.
 func repairSums(file string) error {
+	if isFreeOfZeros(file) {
+		return syncFile(file)
+	}
+
 	data, err := durable.ReadFile(file)
 	if err != nil {
 		return err
 	}
-	if !slices.Contains(wholeLines(data), 0) {
+	if !slices.Contains(wholeLines(data), 0) { // the next append cuts a torn line off
 		return syncFile(file)
 	}
 
@@ -143,6 +149,21 @@ func repairSums(file string) error {
 	hash := sha256.Sum256(data)
 	aside := fmt.Sprintf("%s.damaged-%x", file, hash[:6])
 	return durable.WriteFiles(0o600, durable.File{Name: aside, Data: data}, durable.File{Name: file, Data: intact})
+}
+
+// isFreeOfZeros reports whether a file can be read to its end without meeting a zero. It holds little of a large file in memory.
+func isFreeOfZeros(name string) bool {
+	f, err := os.Open(name)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+
+	for blocks := bufio.NewReaderSize(f, 64<<10); ; {
+		if _, err := blocks.ReadSlice(0); err != bufio.ErrBufferFull {
+			return err == io.EOF
+		}
+	}
 }
 
 // syncFile makes a file durable, if it exists.

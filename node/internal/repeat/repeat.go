@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/internal/node/outline"
 	"consilium/model/analysis"
 	"consilium/node/internal/attendance"
 	"consilium/node/roster"
@@ -88,15 +89,14 @@ func absentees(home string, s *study.Study) map[string]bool {
 		return missed
 	}
 
-	sums, _ := store.ReadSums(home) // the guard itself refuses a damaged ledger
-	for _, sum := range sums {
+	_ = outline.EachSum(home, func(sum store.Sum) { // the guard itself refuses a damaged ledger
 		// Sums of metrics have a slash in their names, and hospitals abstain from them without being absent.
 		if sum.Study == s.Name && !strings.Contains(sum.At, "/") {
 			for _, m := range sum.Missing {
 				missed[m.Name] = true
 			}
 		}
-	}
+	})
 	return missed
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"consilium/internal/node/noticelog"
+	"consilium/internal/node/outline"
 	"consilium/internal/node/removal"
 	"consilium/internal/node/studyfiles"
 	"consilium/node"
@@ -32,7 +33,7 @@ func readStudies(ctx context.Context, dir string, abandon []string) ([]*recorded
 	if err != nil {
 		return nil, &InputError{err}
 	}
-	events, err := record.Read(dir)
+	events, err := outline.Record(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}

@@ -1,0 +1,65 @@
+package recordfile
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+)
+
+// Name is the name of the record in a home.
+const Name = "record.jsonl"
+
+// View calls read with the record of a home, to which nobody appends meanwhile.
+func View(home string, read func(*os.File) error) error {
+	file, err := os.Open(filepath.Join(home, Name))
+	if errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%s has no record: no node has run there, or somebody removed %s: %w", home, Name, err)
+	}
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	return Locked(file, syscall.LOCK_SH, func() error { return read(file) })
+}
+
+// EachLine calls do with every line, without its break, and returns what follows the last break. A last line with zeros is incomplete too,
+// since its end may reach the disk before its beginning.
+func EachLine(from io.Reader, do func(line []byte) error) (rest []byte, err error) {
+	lines := bufio.NewReaderSize(from, 64<<10)
+	for {
+		line, err := lines.ReadBytes('\n')
+		if errors.Is(err, io.EOF) {
+			return line, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		if _, err := lines.Peek(1); errors.Is(err, io.EOF) && bytes.IndexByte(line, 0) >= 0 {
+			return line, nil
+		}
+		if err := do(line[:len(line)-1]); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// Locked runs do under a flock of the file, which is LOCK_EX for writers and LOCK_SH for readers, so that nobody sees half a line.
+func Locked(file *os.File, how int, do func() error) error {
+	for {
+		err := syscall.Flock(int(file.Fd()), how)
+		if err == nil {
+			break
+		}
+		if !errors.Is(err, syscall.EINTR) {
+			return fmt.Errorf("lock %s: %w", file.Name(), err)
+		}
+	}
+	defer syscall.Flock(int(file.Fd()), syscall.LOCK_UN) //nolint:errcheck // the lock ends with the file, too
+	return do()
+}
