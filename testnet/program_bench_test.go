@@ -54,6 +54,15 @@ func BenchmarkFitStep(b *testing.B) {
 	b.Run("resnet18/ddp", func(b *testing.B) { resnet.measureDDP(b, 0) })
 }
 
+// BenchmarkSmallStep is BenchmarkFitStep for 3,115 weights under shamir, where the fixed costs of a round outweigh those of the model.
+func BenchmarkSmallStep(b *testing.B) {
+	c := fitCase{program: "testdata/step/small.py", scheme: protocol.SchemeShamir, hospitals: 4, side: 14, batch: 64, warmUp: 20, steps: 400}
+	for _, build := range filepath.SplitList(os.Getenv("HOSPITAL_NODE")) {
+		b.Run(filepath.Base(build), func(b *testing.B) { c.measureNodes(b, build, "") })
+	}
+	b.Run("ddp", func(b *testing.B) { c.measureDDP(b, 0) })
+}
+
 // BenchmarkFitMemory shows whether the peaks of memory grow between steps 200 and 2,000, with low-rank gradients and a log of sums.
 func BenchmarkFitMemory(b *testing.B) {
 	c := fitCase{program: "testdata/step/perceptron.py", hospitals: 4, side: 14, batch: 64, warmUp: 200, steps: 1800}
@@ -65,6 +74,7 @@ func BenchmarkFitMemory(b *testing.B) {
 // fitCase is a training on 3,000 random pictures.
 type fitCase struct {
 	program         string
+	scheme          string // empty: the default
 	hospitals, side int
 	batch           int
 	warmUp, steps   int // the first ones start the programs and evaluate the untrained model, and are not measured
@@ -201,6 +211,9 @@ func (c fitCase) prepare(b *testing.B, dir, build, keys string) []Member {
 	const patientDeadlines = "[deadlines]\ncommit = 3000\ndeal = 3000\nattest = 3000\nview = 500\n" // leave nobody out of a sum
 	study := fmt.Sprintf("name = \"bench\"\ndictionary = \"dictionary.toml\"\nrounds = %d\n%s[program]\nfile = \"program.toml\"\n"+
 		"batch = %d\n%s\n", c.rounds(), patientDeadlines, c.batch, keys)
+	if c.scheme != "" {
+		study = fmt.Sprintf("scheme = %q\n%s", c.scheme, study)
+	}
 	require.NoError(b, os.WriteFile(filepath.Join(dir, "study.toml"), []byte(study), 0o600))
 
 	check := exec.Command(build, "program", "check", "--table", "pictures0", "--dictionary", "dictionary.toml", "--",
