@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"consilium/internal/base/headroom"
 	"consilium/internal/base/panics"
 	"consilium/internal/base/words"
 	"consilium/internal/model/curve"
@@ -74,6 +75,8 @@ func Track(h *node.Hospital, cfg *rounds.Config, write func(Snapshot) error) *Tr
 
 	go func() {
 		defer close(t.done)
+		release := headroom.Reserve() // for as long as the training runs
+		defer release()
 		t.keepWriting(ctx, write)
 	}()
 	return t

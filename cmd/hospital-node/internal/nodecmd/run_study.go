@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/cmd/hospital-node/internal/membercmd"
+	"consilium/internal/base/headroom"
 	"consilium/internal/base/words"
 	"consilium/internal/node/health"
 	"consilium/internal/testnet/processor"
@@ -304,7 +304,7 @@ const minMembersForSlack = 20
 // vectors of a round are cheap to scan and expensive to keep twice. Each member adds goroutines and small objects, which are the opposite.
 func tuneRuntime(members int) {
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(50 + min(members, 100))
+		headroom.SetPercent(50 + min(members, 100))
 	}
 	if members >= minMembersForSlack {
 		processor.SetTimerSlack(time.Millisecond)
