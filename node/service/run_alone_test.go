@@ -92,6 +92,7 @@ func TestAnEarlierReleaseGetsNoConstantAndRefusesAlone(t *testing.T) {
 			"corrections = ['raw_outcome']\n": "the Poisson loss",
 			"class_auc = true\n":              "class_auc=True",
 			"missing = 'indicator'\n":         "missing=",
+			"scalers = [['age']]\n":           "consilium.StandardScaler",
 		} {
 			want := "H3 runs a version that does not know " + what
 			if _, err := propose("refused", keys); err == nil || !strings.Contains(err.Error(), want) {

@@ -36,6 +36,13 @@ func (program) brief(s *Study, m Members) Brief {
 	return b
 }
 
+// hasScaler reports whether a program fits a consilium.StandardScaler.
+func hasScaler(plan *trainer.Plan) bool {
+	packed := *plan.Bundle
+	packed.Files = nil // a script may have such a line, too
+	return bytes.Contains(packed.Encode(), []byte("\nscalers = "))
+}
+
 // briefPlan adds what the rounds of a program reveal, and the warnings about its settings.
 func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 	warnings := plan.Warnings()
@@ -60,6 +67,12 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 	if d := s.Variables(); d != nil && len(plan.Pooled) > 0 && !plan.Validate {
 		b.Seen = append(b.Seen, "For some items: the average and spread, or how many patients have each answer.")
 		b.Exact = append(b.Exact, Fact{"Averages of", plain.Labels(plan.Pooled, d)})
+	}
+	if hasScaler(plan) && !plan.Validate {
+		b.Seen = append(b.Seen, "For each column that the program scales: the number of values, their exact average and their spread.",
+			"How many hospitals have patients who stand out in such a column. With too few patients, the study stops.")
+		b.Possible = append(b.Possible, "The program chooses the patients of these averages. "+
+			"Two averages over nearly the same patients can reveal one patient's values.")
 	}
 
 	if plan.Validate {

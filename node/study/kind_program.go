@@ -125,8 +125,8 @@ func (s *Study) findExternal(text []byte, read func(name string) ([]byte, error)
 	if err := plan.CheckPooled(); err != nil {
 		return at(err, "program", "file")
 	}
-	if f := s.TestFraction; len(plan.Pooled) > 0 && s.Privacy == nil && f != nil && *f != 0 && *f != DefaultTestFraction {
-		return at(fmt.Errorf("test_fraction must be %v or 0 for a program that calls consilium.pooled. That function reveals exact "+
+	if f := s.TestFraction; s.Privacy == nil && f != nil && *f != 0 && *f != DefaultTestFraction && (len(plan.Pooled) > 0 || hasScaler(plan)) {
+		return at(fmt.Errorf("test_fraction must be %v or 0 for a program that calls consilium.pooled or StandardScaler. These reveal exact "+
 			"means over the training patients, so two studies with slightly different fractions could reveal one patient's values; "+
 			"leave out test_fraction", DefaultTestFraction), "test_fraction")
 	}

@@ -43,3 +43,26 @@ func namesPooled(s *Study) bool {
 	}
 	return strings.Contains(strings.ToLower(fmt.Sprint(b.Exact)), "averages of [age")
 }
+
+func TestAScalerIsCheckedWithTheStudyAndShownToApprovers(t *testing.T) {
+	files := func(name string) ([]byte, error) {
+		if name == "d.toml" {
+			return []byte("[variable]\nage = { range = [0, 100], step = 1 }\n"), nil
+		}
+		return []byte("scalers = [['age']]\n" + clippingProgram), nil
+	}
+	for text, want := range map[string]string{
+		withProgram:                            "their exact average",
+		withProgram + withEpsilon:              "cannot be combined with consilium.StandardScaler",
+		"test_fraction = 0.33\n" + withProgram: "leave out test_fraction",
+	} {
+		s, err := Parse([]byte("name = 'a'\ndictionary = 'd.toml'\n"+text), files)
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = fmt.Sprint(s.Brief(Members{Self: "Dresden", Thresholds: protocol.Thresholds{Parties: 4}}).Seen)
+		}
+		if !strings.Contains(got, want) {
+			t.Errorf("%q gives %s, want %q", text, got, want)
+		}
+	}
+}

@@ -41,6 +41,11 @@ func Audit(ctx context.Context, b *Bundle, s Start, hospitals ...Config) error {
 		faults = slices.DeleteFunc(faults, isUnchecked)
 		faults = slices.Insert(faults, 0, programcheck.SameExamples)
 	}
+
+	// The values alone are weaker evidence than the trials, since a table may have come standardised.
+	if b.looksScaled && (!b.Fit() || slices.ContainsFunc(faults, isUnchecked)) {
+		faults = append(faults, faultOfOwnScale)
+	}
 	b.addFaults(faults)
 	return nil
 }
@@ -98,7 +103,7 @@ func reinspect(ctx context.Context, cfg Config, b *Bundle, s Start) error {
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(b.compareFrozen(model), b.compareShapes(model)); err != nil {
+	if err := cmp.Or(b.options.Scalers.compare(model.Scalers.names()), b.compareFrozen(model), b.compareShapes(model)); err != nil {
 		return fmt.Errorf("the program: %w", err)
 	}
 	return b.takeModel(model, s.Seed)

@@ -36,7 +36,9 @@ func fingerprints(ctx context.Context, p *Plan, cfg Config, most int) (found exa
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
-	t.launchedWith = t.initialPreprocessing(nil).encode()
+	prepared := t.initialPreprocessing(nil)
+	prepared.Scalers = p.scalerInputs.standIns() // the same for every table, as the joint figures will be
+	t.launchedWith = prepared.encode()
 	model, err := t.launch(t.ctx)
 	if err != nil {
 		return found, err
@@ -102,6 +104,9 @@ func decodeFingerprints(values []byte) (finite []fingerprint) {
 
 // tests returns the test examples in place of the training examples.
 func (e examples) tests() examples { return examples{count: len(e.ofTests), fingerprints: e.ofTests} }
+
+// withTests returns all examples, however the program has split them.
+func (e examples) withTests() examples { return e.join(e.tests()) }
 
 func (e examples) hasGradients() bool {
 	return slices.ContainsFunc(e.fingerprints, func(f fingerprint) bool { return f[0] > 0 })

@@ -68,6 +68,8 @@ func (p *Plan) CheckPooled() error {
 // checkPooledAtStart refuses a training that would never get its statistics. A trial at one hospital keeps the stand-ins.
 func (p *Plan) checkPooledAtStart(recorded preprocessing) error {
 	switch {
+	case p.Validate && !p.options.Scalers.match(recorded.Scalers):
+		return errNoScalers
 	case len(p.Pooled) == 0 || recorded.Pooled != nil:
 		return nil
 	case p.Validate:
@@ -146,22 +148,33 @@ func (s state) setPooled(all map[string]analysis.Statistics) error {
 	return nil
 }
 
-// poolingBlock is a whole round of exact figures: a flag for each hospital, and the sums that the questions need next.
+// poolingBlock is a whole round of exact figures, with the sums that the questions need next.
 func (p *Plan) poolingBlock(s state) block {
 	questions := p.pooling.Questions()
 	known := s.poolingKnown()
+	return p.overPoolingSet(s, block{
+		length: 2 * questions.Next(known), // analysis.Encode takes two words for a number
+		encode: func(t *update, v protocol.Vector) error {
+			encoded, err := analysis.Encode(questions.Add(known, t.trainingRows))
+			copy(v, encoded)
+			return err
+		},
+		apply: func(next state, sum protocol.Vector) error { return p.takePooling(next, known, sum) },
+	})
+}
+
+// overPoolingSet puts a flag for each hospital before a block, and holds its sum to the hospitals of the first such sum.
+func (p *Plan) overPoolingSet(s state, figures block) block {
 	set := s.sectionFloats(sectionPoolingSet)
 	return block{
-		length: p.Parties + 2*questions.Next(known), // analysis.Encode takes two words for a number
+		length: p.Parties + figures.length,
 		encode: func(t *update, v protocol.Vector) error {
 			// A hospital that was not in the first sum adds nothing, since the disclosure rules were checked without its patients.
 			if set != nil && !slices.Contains(set, float64(t.party())) {
 				return nil
 			}
-			encoded, err := analysis.Encode(questions.Add(known, t.trainingRows))
 			v[t.party()-1] = 1
-			copy(v[p.Parties:], encoded)
-			return err
+			return figures.encode(t, v[p.Parties:])
 		},
 		apply: func(next state, sum protocol.Vector) error {
 			hospitals, err := p.readFlags(sum[:p.Parties])
@@ -173,10 +186,10 @@ func (p *Plan) poolingBlock(s state) block {
 				present = append(present, float64(party))
 			}
 			if set != nil && !slices.Equal(present, set) {
-				return errors.New("the sums for consilium.pooled cover different hospitals, so they do not fit together")
+				return errors.New("the sums for the pooled statistics cover different hospitals, so they do not fit together")
 			}
 			next.setSectionFloats(sectionPoolingSet, present...)
-			return p.takePooling(next, known, sum[p.Parties:])
+			return figures.apply(next, sum[p.Parties:])
 		},
 	}
 }

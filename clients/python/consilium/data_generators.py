@@ -12,14 +12,14 @@ MAX_DEPTH = 7  # references from the Dataset, as through a Subset, a composition
 MAX_OBJECTS = 10_000
 
 
-def find(dataset: Any) -> list[Any]:
-    """The generators that a Dataset reaches through its attributes and through the variables that its methods use."""
+def find(dataset: Any, kinds: tuple[type, ...] = KINDS) -> list[Any]:
+    """The generators, or objects of other kinds, that a Dataset reaches through its attributes and through the variables that its methods use."""
     seen, level = {id(dataset): dataset}, [dataset]
     for _ in range(MAX_DEPTH):
         new = {id(value): value for parent in level for value in _referents(parent) if id(value) not in seen}
         level = list(new.values())[:MAX_OBJECTS]
         seen.update(new)
-    return [value for value in seen.values() if isinstance(value, KINDS)]
+    return [value for value in seen.values() if isinstance(value, kinds)]
 
 
 def _referents(value: Any) -> list[Any]:
