@@ -88,7 +88,7 @@ func (x *programTraining) saveFiles(dir string) (err error) {
 
 	for i, folder := range x.folders {
 		own := filepath.Join(dir, x.Names[i])
-		err = errors.Join(err, folder.Save(own))
+		err = errors.Join(err, folder.Save(own), x.saveLastRun(protocol.Party(i+1), dir))
 		if output := x.outputOf(protocol.Party(i + 1)); len(output) > 0 {
 			err = errors.Join(err, os.MkdirAll(own, 0o700), durable.WriteFile(filepath.Join(own, rehearsal.OutputFile), output, 0o600))
 		}

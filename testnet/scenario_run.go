@@ -55,6 +55,7 @@ func runAndVerify(ctx context.Context, s *scenario, opt Options) (*Report, error
 		return nil, err
 	}
 	if x, isProgram := s.workload.(*programTraining); isProgram && err == nil {
+		x.conclude(ctx, n.trainings.Reached.State, "")
 		x.audit(ctx)
 	}
 	var v *verdict

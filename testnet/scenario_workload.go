@@ -55,6 +55,7 @@ type workload interface {
 // traits are the ways in which a workload departs from plain rounds of secure aggregation.
 type traits struct {
 	trainingRounds int           // that are planned, without those that count or evaluate
+	countsRounds   bool          // these are known only once the examples are counted
 	trainsBySums   bool          // some rounds of secure aggregation train a model
 	asks           bool          // the study has questions
 	isOneNetwork   bool          // its only question is an nnet
@@ -98,6 +99,9 @@ func (a aggregation) checkFault(f protocoltest.Fault) error {
 
 // checkRound refuses a fault after the last round.
 func (a aggregation) checkRound(f protocoltest.Fault) error {
+	if a.workload.traits().countsRounds { // a fault that is never reached is reported at the end
+		return nil
+	}
 	if last := a.workload.traits().trainingRounds; f.Training && f.Round > uint64(last) {
 		return fmt.Errorf("fault %s: the training has rounds 1 to %d", f, last)
 	}

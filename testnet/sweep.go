@@ -328,6 +328,7 @@ func (x *programTraining) learner(ctx context.Context, studySuffix string, withC
 		return nil, err
 	}
 	run.workDir = x.workDir
+	run.plan = x.plan
 	run.draw = x.draw
 	run.parts = x.parts
 	run.packWarnings = x.packWarnings
@@ -348,7 +349,8 @@ func (x *programTraining) learner(ctx context.Context, studySuffix string, withC
 		Tables:    x.Tables,
 		Variables: x.Program.Variables,
 		WithCurve: withCurve,
-		SaveFiles: func(dir string) error {
+		SaveFiles: func(final []byte, dir string) error {
+			run.conclude(ctx, final, studySuffix)
 			run.reportOutput(ctx)
 			return run.saveFiles(dir)
 		},

@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
+	"consilium/internal/node/lastrun"
 	"consilium/internal/testnet/rehearsal"
 )
 
@@ -15,6 +17,23 @@ import (
 type programOutput struct {
 	app    *cli.App
 	exists atomic.Bool
+
+	described sync.Once
+	hasRun    atomic.Bool            // a script has had its last run
+	failure   atomic.Pointer[string] // of the first such run that has failed
+}
+
+// Read implements [rehearsal.Script]. All runs of a sweep have the same script.
+func (o *programOutput) Read(description string) {
+	o.described.Do(func() { o.app.Progressf("%s", description) })
+}
+
+// Ran implements [rehearsal.Script].
+func (o *programOutput) Ran(failure string) {
+	o.hasRun.Store(true)
+	if failure != "" {
+		o.failure.CompareAndSwap(nil, &failure)
+	}
 }
 
 // show is a [rehearsal.Output]. With --verbose it prints the text, with the hospital's name on each line.
@@ -31,18 +50,27 @@ func (o *programOutput) show(hospital, text string) {
 	o.app.Screen().Note(strings.Join(lines, "\n"))
 }
 
-// printWhereItIs prints one line, if a program has printed anything that the person has not seen.
+// printWhereItIs says where a script's files are, and any output that the person has not seen.
 func (o *programOutput) printWhereItIs(d *design) {
 	folder := d.out
 	if d.command == sweepCommand {
 		folder = filepath.Join(folder, "runs", "RUN")
 	}
 
-	switch {
+	if failure := o.failure.Load(); failure != nil {
+		o.app.Warnf("%s", *failure)
+	}
+
+	switch own := filepath.Join(folder, "HOSPITAL"); {
+	case o.hasRun.Load() && d.out == "":
+		o.app.Progressf("Each hospital has run the script's lines after consilium.fit: --out DIR keeps their files and their output.")
+	case o.hasRun.Load():
+		o.app.Progressf("Each hospital has run the script's lines after consilium.fit, on its own patients.\n"+
+			"Its files are in %s, and its output is in %s.", filepath.Join(own, lastrun.FilesFolder), filepath.Join(own, lastrun.OutputFile))
 	case !o.exists.Load() || o.app.Verbose:
 	case d.out == "":
 		o.app.Progressf("The program has printed something: --verbose shows it, and --out DIR keeps it.")
 	default:
-		o.app.Progressf("What the program has printed is in %s.", filepath.Join(folder, "HOSPITAL", rehearsal.OutputFile))
+		o.app.Progressf("What the program has printed is in %s.", filepath.Join(own, rehearsal.OutputFile))
 	}
 }

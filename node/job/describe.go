@@ -126,7 +126,7 @@ func (k sharedTask) about(j *Job) []string {
 
 // Takes says how long the study takes, if that is long. Otherwise it returns "".
 func (j *Job) Takes() string {
-	if j.Work == nil {
+	if j.Work == nil && j.Study.Kind() != study.Program || j.Study.Refusal() != nil {
 		return ""
 	}
 	return j.kind.takes(j)

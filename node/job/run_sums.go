@@ -35,12 +35,16 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 		if err != nil {
 			return nil, err
 		}
+		if err := r.markLastRun(work); err != nil {
+			return nil, err
+		}
 		cfg.Work = work
 	}
 
 	o := &Outcome{}
 	last, early := r.kind.last(r.Job)
 	planned := r.trainingRounds()
+	program, isProgram := cfg.Work.(rounds.External)
 	var ended *node.AbortedError
 	var tracker *training.Tracker // of a training that a person runs by hand
 
@@ -50,6 +54,9 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 
 	cfg.Progress = func(p rounds.Progress) {
 		o.Rounds = int(p.Round)
+		if isProgram && program.Loop != nil { // its rounds may follow from the count
+			last = uint64(program.LastRound())
+		}
 		r.stopUnlessRecorded(r.recording.Observe(p))
 		// Only the report that completes the study has absences. For all others this is nil, and Save stores nothing.
 		missing := attendance.Of(r.Roster, p.Round, p.Absences)
@@ -88,7 +95,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 	}
 	o.Finished = o.Finished || err == nil
 	if o.Finished && r.Person != "" && r.Record != nil { // the service schedules that for a proposed study
-		return o, r.trainAlone(ctx, o.State)
+		return o, errors.Join(r.runScript(ctx, o.State), r.trainAlone(ctx, o.State))
 	}
 	return o, nil
 }

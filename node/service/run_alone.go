@@ -3,10 +3,12 @@ package service
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"os"
 
 	"consilium/internal/base/panics"
 	"consilium/internal/model/curve"
+	"consilium/internal/node/lastrun"
 	"consilium/internal/node/studyfiles"
 	"consilium/node/job"
 	"consilium/node/proposal"
@@ -15,14 +17,15 @@ import (
 	"consilium/protocol"
 )
 
-// aloneQueue schedules the copies that programs ask for by alone=True, one at a time. Only the main loop touches it.
+// aloneQueue schedules what this hospital's program does alone after a training, one study at a time: a script's last run, and the copy
+// of alone=True. Only the main loop touches it.
 type aloneQueue struct {
 	settled map[protocol.Hash]bool // studies that need no further attempt while this node runs
-	current *proposal.Study        // whose copy is training, or nil
+	current *proposal.Study        // whose program is running, or nil
 	cancel  context.CancelFunc
 }
 
-// scheduleAlone starts the next copy that is due. A copy gives way to the program of a study, which may need all memory of the GPU, and
+// scheduleAlone starts the next run that is due. It gives way to the program of a study, which may need all memory of the GPU, and
 // starts again afterwards.
 func (s *Service) scheduleAlone(ctx context.Context) {
 	q := &s.alone
@@ -39,7 +42,7 @@ func (s *Service) scheduleAlone(ctx context.Context) {
 			if mine := p.Said(e.self); q.settled[p.ID] || mine == nil || mine.Stage != proposal.Ended {
 				continue
 			}
-			if keys := programKeys(p.Spec); !keys.IsDefined("alone") || s.lifeOf(p).IsDeleted() {
+			if keys := programKeys(p.Spec); !keys.IsDefined("alone") && !keys.IsDefined("loop") || s.lifeOf(p).IsDeleted() {
 				q.settled[p.ID] = true
 			} else if resultsOf(s.hospital.Home, p) != "" {
 				s.startAlone(ctx, e, p)
@@ -59,8 +62,8 @@ func (s *Service) startAlone(ctx context.Context, e *epoch, p *proposal.Study) {
 	s.alone.cancel = cancel
 	s.tasks.Go(func() {
 		defer cancel()
-		if err := panics.Catch(func() error { return s.trainAlone(training, place, p) }); err != nil {
-			s.hospital.Logger.Error("add the model of this hospital alone to the results", "study", p.Name, "error", err)
+		if err := panics.Catch(func() error { return s.runAlone(training, place, p) }); err != nil {
+			s.hospital.Logger.Error("add this hospital's own run of the program to the results", "study", p.Name, "error", err)
 		}
 
 		isSettled := training.Err() == nil
@@ -71,10 +74,11 @@ func (s *Service) startAlone(ctx context.Context, e *epoch, p *proposal.Study) {
 	})
 }
 
-// trainAlone trains the copy of a study if its results still await one, and writes these again.
-func (s *Service) trainAlone(ctx context.Context, place job.Place, p *proposal.Study) error {
+// runAlone runs what is still due of a study, and writes its results again.
+func (s *Service) runAlone(ctx context.Context, place job.Place, p *proposal.Study) error {
 	folder := resultsOf(place.Home, p)
-	if reports, err := curve.Read(folder); err != nil || len(reports) == 0 || !reports[0].AwaitsAlone {
+	dir := s.hospital.StudyDir(p.Hash)
+	if reports, err := curve.Read(folder); err != nil || len(reports) == 0 || !reports[0].AwaitsAlone && !lastrun.IsDue(dir) {
 		return err
 	}
 
@@ -83,28 +87,36 @@ func (s *Service) trainAlone(ctx context.Context, place job.Place, p *proposal.S
 	if err == nil {
 		err = json.Unmarshal(data, &r)
 	}
-	if err != nil {
+	if err != nil || r.Ended != nil {
 		return err
 	}
 
 	source := sourceOf(s.hospital, p, place.Roster)
-	found := source.TrainAlone(ctx, r.State, func(ctx context.Context) (rounds.Work, error) {
+	start := func(ctx context.Context) (rounds.Work, error) {
 		j, err := job.New(ctx, place, p.Spec, "")
 		if err != nil {
 			return nil, err
 		}
 		return j.StartWork(ctx)
-	}, place.Logger)
+	}
+	hasRun := source.RunScript(ctx, r.State, start, place.Logger)
+	found := source.TrainAlone(ctx, r.State, start, place.Logger)
 
 	s.folders.Lock()
 	defer s.folders.Unlock()
-	if ctx.Err() != nil || studyfiles.IsDeleted(s.hospital.StudyDir(p.Hash)) {
+	if studyfiles.IsDeleted(dir) { // the script may have left its files since
+		return studyfiles.Erase(dir, studyfiles.Working, studyfiles.Result)
+	}
+	if ctx.Err() != nil && !hasRun {
 		return nil
 	}
-	if found != nil { // otherwise it was recorded just before a crash
-		if err := source.RecordAlone(found); err != nil {
-			return err
-		}
+
+	if found != nil { // otherwise it may have been recorded just before a crash
+		err = source.RecordAlone(found)
 	}
-	return s.writeResults(place, folder, p.Spec, r.State)
+	err = errors.Join(err, s.writeResults(place, folder, p.Spec, r.State))
+	if hasRun {
+		err = errors.Join(err, source.RecordLastRun())
+	}
+	return err
 }

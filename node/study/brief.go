@@ -270,8 +270,12 @@ func (sharedTask) brief(s *Study, m Members) Brief {
 
 // describeReconstruction says what members can do with the exact steps of a training, each of which is computed from a batch.
 func describeReconstruction(rounds int, batch string) string {
+	seen := "up to " + words.Count(rounds, "round")
+	if rounds == 0 { // they follow from a script's epochs
+		seen = "all rounds"
+	}
 	return "This training has no differential privacy. So other members may reconstruct the data of individual patients from it. " +
-		fmt.Sprintf("They see up to %s, each computed from %s.", words.Count(rounds, "round"), batch)
+		fmt.Sprintf("They see %s, each computed from %s.", seen, batch)
 }
 
 // briefTraining adds to b what holds for all studies that train a model.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"consilium/internal/base/words"
+	"consilium/internal/model/loop"
 	"consilium/internal/node/footprint"
 	"consilium/model/plain"
 	"consilium/node/trainer"
@@ -46,7 +47,7 @@ func hasScaler(plan *trainer.Plan) bool {
 // briefPlan adds what the rounds of a program reveal, and the warnings about its settings.
 func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 	warnings := plan.Warnings()
-	if s.Rounds == 0 && s.lineOf("rounds") > 0 && !plan.Validate {
+	if s.Rounds == 0 && s.lineOf("rounds") > 0 && plan.Rounds > 0 {
 		warnings = append(warnings, fmt.Sprintf("rounds = 0 stands for the default, so this study trains for %d rounds.", plan.Rounds),
 			"To evaluate a model without training it, write validate = true below [program].")
 	}
@@ -62,6 +63,7 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 		b.Exact = append(b.Exact, Fact{"Warning", warnings})
 	}
 
+	s.briefLoop(plan, b)
 	s.briefPreparation(plan, b)
 
 	if d := s.Variables(); d != nil && len(plan.Pooled) > 0 && !plan.Validate {
@@ -151,6 +153,8 @@ func (s *Study) briefPreparation(plan *trainer.Plan, b *Brief) {
 // describeBatch says which examples are behind one round of a program.
 func describeBatch(plan *trainer.Plan) string {
 	switch {
+	case plan.Loop != nil && plan.Batch == loop.AllExamples:
+		return "all examples"
 	case plan.SumsGradients():
 		return fmt.Sprintf("a batch of about %s examples", words.Thousands(plan.Batch))
 	case plan.Fit():

@@ -104,8 +104,10 @@ func NameStart(files map[string][]byte, ref blob.Ref) { files[startOfStudy] = en
 func (s *Study) selectionRule() (curve.Rule, error) {
 	best := s.Best
 	metrics := s.external.bundle.Metrics
+	loop := s.external.bundle.Loop
 	switch {
 	case best == "" && s.Privacy != nil && s.Patience == 0: // a noisy loss would choose by chance
+	case best == "" && loop != nil && loop.Epochs > 0 && s.Patience == 0: // a script ends with its last model
 	case best == "" && s.external.bundle.Fit() && !s.External.Validate && slices.Contains(metrics, "loss"):
 		best = "loss"
 	case best == "last" && !slices.Contains(metrics, best): // unless a metric has that name, it means no selection

@@ -15,7 +15,9 @@ const (
 	rawOutcome          = "raw_outcome"
 )
 
-var knownCorrections = append(slices.Clone(correctionsOf080), rawOutcome)
+var knownCorrections = append(slices.Clone(correctionsOf0140), "training_step")
+
+var correctionsOf0140 = append(slices.Clone(correctionsOf080), rawOutcome)
 
 var correctionsOf080 = []string{
 	standardisedOutcome,
@@ -37,6 +39,8 @@ func (b *Bundle) offeredCorrections(s Start) []string {
 		return b.options.Corrections
 	case s.AsRelease080:
 		return correctionsOf080
+	case s.AsRelease0140:
+		return correctionsOf0140
 	}
 	return knownCorrections
 }

@@ -20,6 +20,9 @@ func (s state) fullestModel() []byte {
 
 // choice says which of the two models is the result.
 func (s state) choice() curve.Choice {
+	if tests := s.sectionFloats(sectionTests); len(tests) == 2 {
+		return s.fullest().BesideLast(int(tests[1]), int(tests[0]))
+	}
 	return s.fullest().Choose(curve.SearchOf(s.sectionFloats(sectionBest)))
 }
 

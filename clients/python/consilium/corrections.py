@@ -15,9 +15,10 @@ FLOAT_NUMBERS = "float_numbers"  # numbers stay floats, although the model begin
 FROZEN_ENTRIES = "frozen_entries"  # entries of the state_dict that are neither parameters nor buffers are frozen
 SCRIPTED_PARAMETERS = "scripted_parameters"  # the parameters of a module from torch.jit.load are not taken for buffers
 RAW_OUTCOME = "raw_outcome"  # the Poisson loss gets a numeric outcome in its own unit
+TRAINING_STEP = "training_step"  # the short form takes its loss from that method of the model
 
 ALL = (STANDARDISED_OUTCOME, *PROBABILITIES.values(), BATCH_HOOKS, EXACT_BATCH, EXACT_ARGUMENTS, FLOAT_NUMBERS, FROZEN_ENTRIES,
-       SCRIPTED_PARAMETERS, RAW_OUTCOME)
+       SCRIPTED_PARAMETERS, RAW_OUTCOME, TRAINING_STEP)
 
 
 def request(study: dict[str, Any], name: str) -> bool:

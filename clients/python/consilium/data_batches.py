@@ -22,12 +22,14 @@ class Examples:
     """A Dataset, of which each rank loads its part. patients has a number for each example, if it is known whose they are."""
 
     def __init__(self, data: Any, device: torch.device, dtype: torch.dtype, collate: Optional[Callable[[list[Any]], Any]] = None,
-                 workers: int = 0, patients: Optional[list[int]] = None, hooks: Optional[BatchHooks] = None) -> None:
+                 workers: int = 0, patients: Optional[list[int]] = None, hooks: Optional[BatchHooks] = None,
+                 max_batch: Optional[int] = None) -> None:
         # A Dataset of another length does not follow the table row by row, so it is unknown whose its examples are.
         self.patients = patients if patients is not None and len(patients) == len(data) else None
         self.unreadable: set[int] = set()  # as far as they have been tried
         self._source, self._device, self.dtype = _Source(data, collate or default_collate), device, dtype
         self.hooks = hooks
+        self.max_batch = max_batch  # that of the script's loader, whose examples may be too large or too unequal for more
 
         # This list is the loader's sampler, and batches refills it in place. One request is a whole batch, so the loader neither batches
         # nor collates.
@@ -64,6 +66,7 @@ class Examples:
     def batches(self, indices: Sequence[int], seed: int, size: Optional[int]) -> Iterator[Batch]:
         """This rank's part of the examples, in batches of at most size. All ranks have to exhaust the iterator."""
         mine = list(indices[torchrun.RANK::torchrun.COUNT])
+        size = min(filter(None, (size, self.max_batch)), default=None)
         # The number of batches is rounded up, and the examples are divided evenly among them. Without a size there is one batch.
         count = -(-len(mine) // (size or len(mine) or 1))
         self._requests[:] = [(mine[i * len(mine) // count:(i + 1) * len(mine) // count], seed) for i in range(count)]

@@ -19,6 +19,7 @@ def patients() -> tuple[list[Row], list[Row]]:
     columns = [[_value(study, name, cell) for cell in column] for name, column in cells.items()]
     rows = [dict(zip(cells, values)) for values in zip(*columns)]
     learn, test = divide(len(rows))
+    study["has_divided_patients"] = True
     return [rows[i] for i in learn], [rows[i] for i in test]
 
 

@@ -35,7 +35,7 @@ class Constant:
         if not len(examples):
             return ""
 
-        indices = fit_checks.sample_readable(examples, min(learner.micro_batch or 2, 2))
+        indices = fit_checks.sample_readable(examples, min(learner.micro_batch or 2, examples.max_batch or 2, 2))
         batch = examples.load(indices, 0)
         learner.model.eval()
         metrics = learner.measure(batch, len(indices))

@@ -1,12 +1,13 @@
 """What a LightningModule expects of Lightning's Trainer, which consilium.fit replaces."""
-import inspect, textwrap
+import inspect
+from collections.abc import Iterator
 from typing import Any
 
 import torch
-from torch.utils._pytree import tree_flatten
 
-from . import model_tensors
+from . import fit_loop_schedule
 from .fit_lightning_hooks import defines
+from .refusal import CannotHonour
 
 NOTE = "For the author: "  # the node shows a finding that begins so, and does not pack it
 
@@ -18,6 +19,7 @@ class Progress:
         self.step = 0  # of the optimiser, from 0
         self.steps_per_epoch = 1
         self.is_followed = False
+        self._classes: list[tuple[torch.nn.Module, type]] = []  # that the modules had
 
     def drive(self, model: torch.nn.Module) -> None:
         """Makes current_epoch and global_step of the model's LightningModules follow the training.
@@ -30,7 +32,13 @@ class Progress:
             kind = type(module)
             if isinstance(getattr(kind, "current_epoch", None), property):
                 module.__class__ = type(kind.__name__, (kind,), {**properties, "__module__": kind.__module__})
+                self._classes.append((module, kind))
                 self.is_followed = True
+
+    def release(self) -> None:
+        """Undoes drive, since such a subclass cannot be pickled."""
+        for module, kind in self._classes:
+            module.__class__ = kind
 
     def training_step(self, model: Any, batch: Any) -> Any:
         if not getattr(model, "automatic_optimization", True):
@@ -41,21 +49,16 @@ class Progress:
         return model.training_step(*(batch, index)[:len(inspect.signature(model.training_step).parameters)])
 
 
-def describe_ignored(model: torch.nn.Module, has_measure: bool) -> list[str]:
+def describe_ignored(model: torch.nn.Module, has_measure: bool, has_optimiser: bool, has_loader: bool) -> list[str]:
     """Notes on the module's optimiser, loader and evaluation, with what takes their place."""
     notes = []
-    if defines(model, "configure_optimizers"):
-        try:
-            with model_tensors.unchanged(model):
-                advice = _equivalent_flags(model)
-        except Exception:  # it may need a Trainer, or return an optimiser of an unknown form
-            advice = "Set it with --optimiser, --rate, --decay, --warmup and --schedule, and with rates= of consilium.fit."
-        notes.append(f"{NOTE}configure_optimizers is ignored, because the nodes take the step. {advice} In a study, these flags are keys "
-                     "below [program].")
+    if defines(model, "configure_optimizers") and not has_optimiser:
+        notes.append(f"{NOTE}configure_optimizers is ignored, and the study's flags decide on the steps. To train with the module's "
+                     "optimiser and scheduler, pass consilium.fit epochs=.")
 
-    if defines(model, "train_dataloader"):
-        notes.append(f"{NOTE}train_dataloader is ignored, and so are its sampler and its transforms. Pass consilium.fit its Dataset, and "
-                     "its collate_fn as collate. In place of a weighted sampler, use class weights from consilium.pooled.")
+    if defines(model, "train_dataloader") and not has_loader:
+        notes.append(f"{NOTE}train_dataloader is ignored, and so are its sampler and its transforms. To train on it, write "
+                     "consilium.fit(model, model.train_dataloader(), epochs=…).")
 
     if not has_measure:
         notes += [f"{NOTE}{name} is ignored, and so is self.log. To report metrics, pass consilium.fit a function measure(model, batch) "
@@ -63,54 +66,36 @@ def describe_ignored(model: torch.nn.Module, has_measure: bool) -> list[str]:
     return notes
 
 
-def _equivalent_flags(model: Any) -> str:
-    """Translates the module's optimiser into the flags of demo, and its parameter groups into the argument rates."""
-    needs_gradient = [(value, value.requires_grad) for value in model.parameters()]
+def configure_optimizers(model: Any) -> tuple[Any, Any]:
+    """The module's optimiser and scheduler, from any of the forms that Lightning accepts. Either may be None."""
+    if not defines(model, "configure_optimizers"):
+        return None, None
     try:
-        optimiser = model.configure_optimizers()
-    finally:  # it may freeze layers, which it will not do in the training
-        for value, needed in needs_gradient:
-            value.requires_grad_(needed)
+        parts = list(_flatten(model.configure_optimizers()))
+    except (RuntimeError, AttributeError) as error:
+        raise CannotHonour(f"configure_optimizers, which fails without a Trainer ({error})",
+                           "write the number of epochs in place of what it asks self.trainer") from None
 
-    cycles = [part.max_lrs for part in tree_flatten(optimiser)[0] if isinstance(part, torch.optim.lr_scheduler.CyclicLR)]
-    while not isinstance(optimiser, torch.optim.Optimizer):
-        optimiser = optimiser["optimizer"] if isinstance(optimiser, dict) else optimiser[0]
-
-    # --rate is the peak of a schedule. OneCycleLR and CyclicLR begin far below theirs.
-    groups = optimiser.param_groups
-    peaks = cycles[0] if cycles else [group.get("max_lr", group.get("initial_lr", group["lr"])) for group in groups]
-    rate_of = {id(value): float(peak) for group, peak in zip(groups, peaks) for value in group["params"]}
-    rate = max(rate_of.values())
-    flags = f"--rate {rate:g}"
-    if isinstance(optimiser, torch.optim.SGD):
-        flags += " --optimiser " + ("momentum" if groups[0]["momentum"] else "sgd")
-    if isinstance(optimiser, torch.optim.AdamW) and (decay := max(group["weight_decay"] for group in groups)):
-        flags += f" --decay {decay:g}"
-
-    advice = f"The closest flags are {flags}" + (", with --warmup and --schedule for its scheduler." if "initial_lr" in groups[0] else ".")
-    patterns = _patterns({name: rate_of.get(id(value), 0) / rate for name, value in model.named_parameters() if value.requires_grad})
-    if slower := [f'"{pattern}": {factor:g}' for pattern, factor in patterns.items() if 0 < factor < 1]:
-        advice += f" For its parameter groups, pass consilium.fit rates={{{_abridged(slower)}}}."
-    if omitted := [pattern for pattern, factor in patterns.items() if factor == 0]:
-        advice += f" It omits {_abridged(omitted)}, which will train unless frozen."
-    return advice
+    optimisers = [part for part in parts if isinstance(part, torch.optim.Optimizer)]
+    schedulers = [part for part in parts if part not in optimisers]
+    if len(optimisers) != 1:
+        raise CannotHonour(f"{len(optimisers)} optimisers from configure_optimizers", "return one, with a group for each part of the model")
+    return optimisers[0], schedulers if len(schedulers) > 1 else next(iter(schedulers), None)
 
 
-def _patterns(factors: dict[str, float], depth: int = 1) -> dict[str, float]:
-    """The shortest prefixes under which all names have one factor."""
-    groups: dict[str, dict[str, float]] = {}
-    for name, factor in factors.items():
-        groups.setdefault(".".join(name.split(".")[:depth]), {})[name] = factor
+def _flatten(value: Any) -> Iterator[Any]:
+    if isinstance(value, dict):
+        for key, honoured in dict(interval="epoch", frequency=1).items():
+            if value.get(key, honoured) != honoured:
+                raise CannotHonour(f"a scheduler with {key}={value[key]!r}", fit_loop_schedule.BY_EPOCH)
 
-    patterns: dict[str, float] = {}
-    for prefix, members in groups.items():
-        if len(set(members.values())) > 1:
-            patterns.update(_patterns(members, depth + 1))
-        else:
-            patterns[prefix if prefix in members else prefix + ".*"] = next(iter(members.values()))
-    return patterns
+        monitor = value.get("monitor") or "loss"
+        value = list(_flatten([value.get(key) for key in ("optimizer", "lr_scheduler", "scheduler")]))
+        if any(map(fit_loop_schedule.describe_plateau, value)) and ("loss" not in monitor.lower() or "train" in monitor.lower()):
+            raise CannotHonour(f"monitor={monitor!r}", 'write monitor="val_loss", since the nodes follow the joint loss on test=')
 
-
-def _abridged(items: list[str]) -> str:
-    """Keeps a note within the node's limit on its length."""
-    return textwrap.shorten(", ".join(items), 100, placeholder=" …")
+    if isinstance(value, (list, tuple)):
+        for part in value:
+            yield from _flatten(part)
+    elif value is not None:
+        yield value

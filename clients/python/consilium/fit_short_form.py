@@ -20,6 +20,7 @@ class Supervised:
     def __init__(self, loss: Any, table: Optional[Table], dtype: torch.dtype, assume_logits: bool = False) -> None:
         self.loss, self._table = loss, table
         self.dtype = dtype  # of the model's arguments that have floats
+        self.own_step: Optional[Callable[[Any, Any], Any]] = None  # the module's training_step, if that takes the place of loss
         self._fit_target: Optional[Callable[[Any, Any], Any]] = None
         self.seen: Optional[list[tuple[Any, Any]]] = None  # unless it is None, measure adds each output and target
 
@@ -30,13 +31,13 @@ class Supervised:
             self.is_probability = dict.fromkeys((False, True), not assume_logits)
 
     def step(self, model: torch.nn.Module, batch: Any) -> Any:
-        return self.loss_of(model, *self.forward(model, batch))
+        return self.own_step(model, batch) if self.own_step else self.loss_of(model, *self.forward(model, batch))
 
     def measure(self, model: torch.nn.Module, batch: Any) -> dict[str, Any]:
         """The metrics that suit the outcome. It refuses a model whose output does not fit the outcome."""
         output, target = self.forward(model, batch)
         if not isinstance(output, torch.Tensor):
-            return {"loss": self.loss_of(model, output, target)}
+            return {"loss": self.own_step(model, batch) if self.own_step else self.loss_of(model, output, target)}
 
         if self.seen is not None:
             self.seen.append((output.detach(), target))
@@ -48,7 +49,8 @@ class Supervised:
         poisson = fit_poisson.Calls()
         watching: Any = poisson if self._table and self._table.has_raw_outcome else contextlib.nullcontext()
         with torch.enable_grad(), watching:
-            found = {"loss": self.loss_of(model, output.detach().requires_grad_(output.is_floating_point()), target)}
+            detached = output.detach().requires_grad_(output.is_floating_point())
+            found = {"loss": self.own_step(model, batch) if self.own_step else self.loss_of(model, detached, target)}
 
         if has_one_target and not target.is_floating_point():
             found.update(_classification_metrics(self._probabilities(model, output, len(target)), target))

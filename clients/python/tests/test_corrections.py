@@ -172,16 +172,6 @@ class Hooks(unittest.TestCase):
 
         self.assertRegex(faults(Loads()), "^For the author: train_dataloader is ignored[^|]*$")
 
-    def test_the_advised_rate_is_the_peak_of_a_cycle(self):
-        schedulers = torch.optim.lr_scheduler
-        for schedule in lambda sgd: schedulers.OneCycleLR(sgd, 0.05, 100), lambda sgd: schedulers.CyclicLR(sgd, 0.001, 0.05):
-            class Cycles(Regression):
-                def configure_optimizers(self):
-                    sgd = torch.optim.SGD(self.parameters(), 0.01)
-                    return {"optimizer": sgd, "lr_scheduler": {"scheduler": schedule(sgd)}}
-
-            self.assertIn("--rate 0.05 ", faults(Cycles()))
-
 
 class Quantised(nn.Module):
     def __init__(self):

@@ -5,23 +5,23 @@ import torch
 from torch.utils.data import DataLoader, TensorDataset
 
 import consilium
-from test_fit import X, Y, line
+from test_fit import X, Y, line, run
 
 DATA = TensorDataset(X, Y)
 
 
 class FirstRun(unittest.TestCase):
-    def test_a_loader_is_asked_for_its_dataset(self):
+    def test_an_older_node_is_not_left_to_ignore_a_loader(self):
         for arguments in ({"data": DataLoader(DATA)}, {"data": DATA, "test": DataLoader(DATA)}):
-            with self.assertRaisesRegex(TypeError, list(arguments)[-1] + " is a DataLoader: pass its dataset"):
-                consilium.fit(line(), **arguments)
+            with self.assertRaisesRegex(SystemExit, "0.15.0 or later"):
+                run(lambda: consilium.fit(line(), **arguments))
 
     def test_all_settings_of_a_loop_get_their_flags_at_once(self):
         model = line()
         optimizer = torch.optim.Adam(model.parameters())
-        with self.assertRaisesRegex(TypeError, "(?s)optimizer=.*--optimizer.*lr=.*--rate.*batch_size=.*--batch.*epochs=.*--rounds"):
-            consilium.fit(model, DATA, optimizer=optimizer, lr=0.1, batch_size=8, epochs=2)
-        with self.assertRaisesRegex(TypeError, "--optimizer"):
+        with self.assertRaisesRegex(TypeError, "(?s)lr: .*--rate.*batch_size: .*--batch.*max_epochs: write epochs="):
+            consilium.fit(model, DATA, optimizer=optimizer, lr=0.1, batch_size=8, max_epochs=2)
+        with self.assertRaisesRegex(TypeError, "optimizer="):
             consilium.fit(model, DATA, optimizer)
         with self.assertRaisesRegex(TypeError, "unexpected keyword argument 'outcom'"):
             consilium.fit(model, inputs="marker", outcom="ill")

@@ -34,6 +34,9 @@ func readRemarks(dir string) (map[string]string, error) {
 // TopicRows is the topic of what a check of the program on this hospital's table has found.
 const TopicRows = "rows"
 
+// TopicLastRun is the topic of a script's run after its training.
+const TopicLastRun = "last run"
+
 // NoteRemark records the warning about a topic in a hospital's private folder, or with "" that there is none.
 func NoteRemark(dir, topic, text string) error {
 	all := map[string]string{}

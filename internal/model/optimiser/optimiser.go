@@ -16,6 +16,11 @@ const (
 	Average  = "average"  // plain gradient descent; on changes of weights, FedAvg (McMahan et al., 2017)
 	Momentum = "momentum" // the heavy ball; on changes of weights, FedAvgM (Hsu et al., 2019)
 	Adam     = "adam"     // Kingma and Ba (2015); on changes of weights, FedAdam (Reddi et al., 2021)
+
+	// Only a script's own optimiser selects these, which follow torch.optim.
+	Nesterov = "nesterov" // in the form of Sutskever et al. (2013)
+	RMSprop  = "rmsprop"  // Tieleman and Hinton (2012), with optional momentum
+	Adadelta = "adadelta" // Zeiler (2012)
 )
 
 // Method is an update rule.
@@ -31,8 +36,19 @@ var methods = []Method{
 	{Name: Adam, Moments: 2},
 }
 
-// Find returns the method with that name or alias.
-func Find(name string) (Method, bool) {
+var scriptMethods = []Method{
+	{Name: Nesterov, Moments: 1},
+	{Name: RMSprop, Moments: 2},
+	{Name: Adadelta, Moments: 2},
+}
+
+// Find returns the method with that name or alias, among those that a study may name.
+func Find(name string) (Method, bool) { return findIn(methods, name) }
+
+// FindAny is Find among all methods.
+func FindAny(name string) (Method, bool) { return findIn(slices.Concat(methods, scriptMethods), name) }
+
+func findIn(methods []Method, name string) (Method, bool) {
 	i := slices.IndexFunc(methods, func(m Method) bool { return name == m.Name || name != "" && name == m.Alias })
 	if i < 0 {
 		return Method{}, false
@@ -53,8 +69,8 @@ type Config struct {
 	Method
 	Rate    float64
 	Beta1   float64 // decay of the first moment
-	Beta2   float64 // decay of Adam's second moment
-	Epsilon float64 // added to Adam's denominator
+	Beta2   float64 // decay of the mean square of the gradient
+	Epsilon float64 // keeps the root of that mean square from being 0
 
 	// Unbiased corrects Adam's moments for having started at zero, as Kingma and Ba do and FedAdam does not.
 	Unbiased bool
@@ -62,6 +78,7 @@ type Config struct {
 
 // Step holds the constants of one step.
 type Step struct {
+	method        string
 	moments       int
 	rate, epsilon float64
 	beta1, gain1  float64 // gain is 1 − beta
@@ -70,7 +87,7 @@ type Step struct {
 
 // Step returns step number n, counted from 1.
 func (c Config) Step(n int) Step {
-	s := Step{c.Moments, c.Rate, c.Epsilon, c.Beta1, complement(c.Beta1), c.Beta2, complement(c.Beta2)}
+	s := Step{c.Name, c.Moments, c.Rate, c.Epsilon, c.Beta1, complement(c.Beta1), c.Beta2, complement(c.Beta2)}
 
 	if c.Name == Adam && c.Unbiased { // folded into the rate and ε, as at the end of section 2 of Kingma and Ba
 		root := math.Sqrt(1 - Power(c.Beta2, n))
@@ -97,14 +114,30 @@ func complement(beta float64) float64 {
 // Move returns what is added to one weight, and that weight's next moments m and v. The direction is the negative gradient, or the
 // hospitals' mean change of the weight. Moments that the method does not keep are ignored.
 func (s *Step) Move(direction, m, v float64) (delta, nextM, nextV float64) {
-	switch s.moments {
-	case 0:
-		return float64(s.rate * direction), 0, 0
-	case 1:
+	switch s.method {
+	case Adam:
+		return s.adam(direction, m, v)
+	case Momentum:
 		m = float64(s.beta1*m) + direction
 		return float64(s.rate * m), m, 0
+	case Nesterov:
+		m = float64(s.beta1*m) + direction
+		return float64(s.rate * (direction + float64(s.beta1*m))), m, 0
+	case RMSprop:
+		v = s.meanSquare(v, direction)
+		m = float64(s.beta1*m) + direction/(math.Sqrt(v)+s.epsilon)
+		return float64(s.rate * m), m, v
+	case Adadelta: // m is the mean square of its steps
+		v = s.meanSquare(v, direction)
+		step := float64(math.Sqrt(m+s.epsilon) / math.Sqrt(v+s.epsilon) * direction)
+		return float64(s.rate * step), s.meanSquare(m, step), v
 	}
-	return s.adam(direction, m, v)
+	return float64(s.rate * direction), 0, 0
+}
+
+// meanSquare adds x to an exponential moving average of squares.
+func (s *Step) meanSquare(mean, x float64) float64 {
+	return float64(s.beta2*mean) + float64(s.gain2*float64(x*x))
 }
 
 func (s *Step) adam(direction, m, v float64) (delta, nextM, nextV float64) {
@@ -122,21 +155,22 @@ type Stored struct {
 // MoveAll is Move for many weights, each of which is first multiplied by retain, the share that weight decay leaves of it. It reads and
 // writes every value once, and to may be the same as from.
 func (s Step) MoveAll(to, from Stored, directions []float64, retain float64) {
-	if s.moments == 2 {
+	if s.method == Adam {
 		s.moveAllAdam(to, from, directions, retain)
 		return
 	}
 
 	for i, direction := range directions {
-		var m float64
-		if s.moments == 1 {
-			m = load(from.Moments[0], i)
+		var moments [2]float64
+		for k := range s.moments {
+			moments[k] = load(from.Moments[k], i)
 		}
 
-		delta, m, _ := s.Move(direction, m, 0)
+		var delta float64
+		delta, moments[0], moments[1] = s.Move(direction, moments[0], moments[1])
 		store(to.Weights, i, float64(load(from.Weights, i)*retain)+delta)
-		if s.moments == 1 {
-			store(to.Moments[0], i, m)
+		for k := range s.moments {
+			store(to.Moments[k], i, moments[k])
 		}
 	}
 }

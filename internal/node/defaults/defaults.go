@@ -19,6 +19,7 @@ const Clip = 3
 type Model struct {
 	Weights int
 	Inputs  Inputs
+	HasRate bool // the program brings its own optimiser
 }
 
 // Inputs says how large a model's inputs tend to be together. The smaller they are, the larger its weights have to grow.
@@ -87,7 +88,7 @@ func Record(text []byte, m Model) []byte {
 	}
 
 	recorded := text
-	if rate := Rate(m, k.Rounds); rate != 0 && k.takesDefaultRate() {
+	if rate := Rate(m, k.Rounds); rate != 0 && !m.HasRate && k.takesDefaultRate() {
 		recorded = setProgramKey(recorded, "rate", rate)
 	}
 	if k.Program["clip"] == nil {

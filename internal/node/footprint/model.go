@@ -12,7 +12,7 @@ const maxColumns = 32
 
 // Model describes a program's model for the choice of defaults.
 func Model(b *trainer.Bundle) defaults.Model {
-	m := defaults.Model{Weights: b.Size()}
+	m := defaults.Model{Weights: b.Size(), HasRate: b.Loop != nil && b.Loop.Groups != nil}
 	first := slices.IndexFunc(b.Tensors, func(t trainer.Tensor) bool { return t.IsWeight() && len(t.Shape) > 1 })
 	isWide := first >= 0 && (len(b.Tensors[first].Shape) > 2 || b.Tensors[first].Shape[1] > maxColumns)
 	isPooled := func(input string) bool { return slices.Contains(b.Pooled, input) }

@@ -46,6 +46,7 @@ var table = map[Class]*regexp.Regexp{
 	Working: anyOf(
 		`program`, // `predict` runs the program there again
 		`program\.log`,
+		`program-files`, `printed\.txt`, `last-run-due`, `split`, // of a script's last run
 		`trials-\d+`, // left by a `program check --study` that was killed
 	),
 	Result: anyOf(

@@ -22,3 +22,24 @@ func ReportOutput(ctx context.Context, hospital, text string) {
 		f(hospital, text)
 	}
 }
+
+// Script receives what a person should know of a script whose loop consilium.fit has replaced. The runs of a sweep call it concurrently.
+type Script interface {
+	// Read gets what was read from the script, before each training.
+	Read(description string)
+	// Ran is called after the scripts' last runs, with "" or with why one has failed. That may include patients' values.
+	Ran(failure string)
+}
+
+type scriptKey struct{}
+
+// WithScript returns a context whose rehearsals report to s.
+func WithScript(ctx context.Context, s Script) context.Context {
+	return context.WithValue(ctx, scriptKey{}, s)
+}
+
+// ScriptOf returns the context's Script, or nil.
+func ScriptOf(ctx context.Context) Script {
+	s, _ := ctx.Value(scriptKey{}).(Script)
+	return s
+}

@@ -152,7 +152,7 @@ func programRecipe(s *study.Study) []any {
 	if start := s.StartModel(); start != nil { // its name may refer to another model by now
 		recipe = append(recipe, start.SHA256)
 	}
-	if settings.Schedule == "cosine" { // every step's rate then depends on the number of rounds
+	if settings.Schedule == "cosine" || plan.Loop != nil && plan.Loop.HasSchedule() { // every step's rate then depends on the number of rounds
 		recipe = append(recipe, plan.Rounds)
 	}
 	return recipe

@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -26,14 +27,17 @@ type Program struct {
 	WithCurve bool     // score the models of some rounds, and not only the kept one
 	// Output returns the end of what a hospital's program has written, for errors.
 	Output func(protocol.Party) string
-	// SaveFiles keeps what the programs have written in a folder, and Warnings reports writes to files that they share.
-	SaveFiles func(dir string) error
+	// SaveFiles lets scripts run to their end with the last state, and keeps what the programs have written in a folder.
+	// Warnings reports writes to files that they share.
+	SaveFiles func(final []byte, dir string) error
 	Warnings  func() []string
 	Cleanup   func()
 
 	ctx       context.Context
 	trainers  map[protocol.Party]*trainer.Trainer
 	snapshots map[int][]byte // states, by the round of training that led to them
+	final     []byte         // the state that Result has scored
+	rounds    int            // of training, once they are known
 }
 
 // Open prepares the hospitals' programs. Each starts when it is first needed, and ends with ctx or Close.
@@ -79,8 +83,9 @@ func (p *Program) Observe(state []byte) *Scores {
 
 	const modelsInState = 5 // the latest, two kept ones, and the moments of Adam
 	count := max(1, min(maxSnapshots, maxSnapshotBytes/(modelsInState*len(result.Model))))
-	every := (p.Plan.Rounds + count - 1) / count
-	if round := result.Round; round > 0 && p.snapshots[round] == nil && (round == 1 || round%every == 0 || round == p.Plan.Rounds) {
+	p.rounds = cmp.Or(p.rounds, p.Plan.RoundsFor(result.Examples))
+	every := (p.rounds + count - 1) / count
+	if round := result.Round; round > 0 && p.snapshots[round] == nil && (round == 1 || round%every == 0 || round == p.rounds) {
 		p.snapshots[round] = state
 	}
 	return nil
@@ -106,7 +111,10 @@ func (p *Program) scoreRounds(all []Round) error {
 }
 
 // Result lets every hospital's program evaluate the kept model.
-func (p *Program) Result(state []byte) (*Scores, error) { return p.score(state, p.trainer) }
+func (p *Program) Result(state []byte) (*Scores, error) {
+	p.final = state
+	return p.score(state, p.trainer)
+}
 
 func (p *Program) score(state []byte, trainerOf func(protocol.Party) *trainer.Trainer) (*Scores, error) {
 	if len(p.Plan.Metrics) == 0 {
@@ -244,5 +252,5 @@ func (p *Program) finish(run *Run, dir string) error {
 	for _, warning := range p.Warnings() {
 		run.Cautions = append(run.Cautions, strings.TrimSuffix(warning, "."))
 	}
-	return p.SaveFiles(dir)
+	return p.SaveFiles(p.final, dir)
 }

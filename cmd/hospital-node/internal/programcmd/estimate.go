@@ -53,19 +53,10 @@ type trainingCost struct {
 
 // The constants of the estimate are fitted to docs/reference/performance.md, which assumes a delay of 20 ms.
 const (
-	roundDelay      = 0.1     // seconds of a round's messages
 	slicingDelay    = 0.3     // seconds that a sliced sum adds
 	slicingSaves    = 1 << 20 // bytes of a hospital, from which the node slices a sum
 	lineOverhead    = 1.1     // factor by which a shared line is slower
 	secondsPerValue = 0.1e-6  // of the node's processor time
-	bytesPerPeer    = 10e3    // of signatures and keys in a round
-)
-
-// Those for the disk are fitted to within a factor of 1.6, to models of 200 to 600,000 weights at four hospitals.
-const (
-	writtenPerSent  = 2.5   // a round keeps what it sends and receives, for restarts
-	writtenPerWord  = 6     // bytes of the log of sums, and of its checkpoints
-	writtenPerRound = 100e3 // bytes of small messages and of the status
 )
 
 // estimatedRank is listed for a model whose traffic it at least halves.
@@ -81,6 +72,14 @@ func (f *estimateFlags) plan(b *trainer.Bundle) (*trainer.Plan, error) {
 func (f *estimateFlags) estimate(stated *trainer.Plan, seconds float64, examples int) (costs []trainingCost) {
 	b := stated.Bundle
 
+	// A script's epochs and its full batch depend on the examples, of which each hospital is taken to have as many as the trial.
+	if b.Loop != nil {
+		all := max(examples, 1) * f.hospitals
+		stated = new(*stated)
+		stated.Rounds = stated.RoundsFor(all)
+		stated.Batch = min(stated.Batch, all)
+	}
+
 	// The cheaper variants are updates quantised to 8 bits, low-rank gradients, and a larger batch.
 	plans := []*trainer.Plan{stated}
 	eight := *stated
@@ -93,7 +92,7 @@ func (f *estimateFlags) estimate(stated *trainer.Plan, seconds float64, examples
 	if plan, err := trainer.NewPlan(low); err == nil && 2*plan.Longest() < stated.Longest() {
 		plans = append(plans, plan)
 	}
-	if b.Fit() { // at twice the rate, four times the batch needs about half the rounds
+	if b.Fit() && b.Loop == nil { // at twice the rate, four times the batch needs about half the rounds
 		larger := *stated
 		larger.Batch = 4 * stated.Batch
 		larger.Rounds = (stated.Rounds + 1) / 2
@@ -105,7 +104,7 @@ func (f *estimateFlags) estimate(stated *trainer.Plan, seconds float64, examples
 		if b.Fit() {
 			// The time is taken to be proportional to the examples: a hospital's share of the batch, over the batch that was
 			// measured.
-			computing *= float64(plan.Batch) / float64(f.hospitals) / float64(cmp.Or(min(examples, fitBatch), fitBatch))
+			computing *= float64(plan.Batch) / float64(f.hospitals) / float64(cmp.Or(min(examples, timedBatch(b)), timedBatch(b)))
 		}
 		costs = append(costs, f.costOf(plan, computing))
 	}
@@ -123,17 +122,17 @@ func (f *estimateFlags) costOf(plan *trainer.Plan, computing float64) trainingCo
 	// perWord is what a hospital sends for each word of its update, in bytes: 4 to each peer for a masked update, and 8 with scheme
 	// shamir. A masked update is summed in slices instead if that saves slicingSaves.
 	perWord := 4 * peers
-	delay := roundDelay
+	delay := footprint.RoundDelay
 	inSlices := 2 * perWord / float64(f.hospitals) // a slice to each adder, and its own slice's sum to each peer
 	if choice, err := scheme.ChooseFirst(t, length, uint64(plan.Limit()), 0); err == nil && choice.Scheme == protocol.SchemeShamir {
 		perWord = 8 * peers
 	} else if (perWord-inSlices)*float64(length) >= slicingSaves {
 		perWord = inSlices
-		delay = roundDelay + slicingDelay
+		delay = footprint.RoundDelay + slicingDelay
 	}
 
 	// A round takes the program's time, the node's, the latency of its messages, and the time to send its bytes at 8 bits each.
-	sent := perWord*float64(length) + bytesPerPeer*peers
+	sent := perWord*float64(length) + footprint.BytesPerPeer*peers
 	seconds := computing + secondsPerValue*float64(plan.Size()) + delay + lineOverhead*8*sent/(f.line*1e6)
 
 	settings := fmt.Sprintf("rounds = %d", plan.Rounds)
@@ -147,7 +146,7 @@ func (f *estimateFlags) costOf(plan *trainer.Plan, computing float64) trainingCo
 		settings += fmt.Sprint(", rank = ", plan.Rank)
 	}
 	rounds := float64(plan.Rounds)
-	written := writtenPerSent*sent + writtenPerWord*float64(length) + writtenPerRound
+	written := footprint.Written(sent, length)
 	return trainingCost{settings, rounds * seconds, int64(rounds * sent), int64(rounds * written)}
 }
 
@@ -163,7 +162,7 @@ func (f *estimateFlags) describe(b *trainer.Bundle, costs []trainingCost) string
 	}
 	_ = w.Flush() // into memory
 
-	if b.Fit() {
+	if b.Fit() && b.Loop == nil {
 		text.WriteString("The last row assumes twice the rate, at which the larger batch tends to need half the rounds.\n")
 	}
 	return text.String() + "\n"

@@ -214,8 +214,16 @@ func checkProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*CheckReport,
 	return r, nil
 }
 
-// fitBatch is the default batch of consilium.fit, with which a round is timed.
+// fitBatch is the default batch of consilium.fit.
 const fitBatch = 256
+
+// timedBatch returns the size of the batch with which a round is timed.
+func timedBatch(b *trainer.Bundle) int {
+	if b.Loop == nil {
+		return fitBatch
+	}
+	return cmp.Or(b.Loop.BatchSize(), fitBatch)
+}
 
 // advise prints what stays at the hospitals, and what would make the training better.
 func (r *CheckReport) advise(a *cli.App, b *trainer.Bundle) {
@@ -235,7 +243,7 @@ func (r *CheckReport) advise(a *cli.App, b *trainer.Bundle) {
 	}
 
 	if b.Fit() {
-		rounds := (r.Examples + fitBatch - 1) / fitBatch
+		rounds := (r.Examples + timedBatch(b) - 1) / timedBatch(b)
 		a.Printf("A pass over these %s examples takes %s.\n", study.Thousands(r.Examples), words.Count(rounds, "round", "rounds"))
 	}
 }

@@ -1,0 +1,115 @@
+"""Describes a program of consilium.fit to the node, and runs the checks of fit_checks* while the program is packed."""
+import contextlib
+from collections.abc import Iterator
+from typing import Any
+
+import torch
+
+from . import data_split, fit_checks, fit_checks_inputs, fit_checks_loss, fit_checks_metrics, fit_checks_output, fit_checks_random
+from . import fit_checks_script, fit_checks_weights, fit_device, fit_dpsgd_trial, fit_lightning, fit_precision, model_tensors
+from .fit_setup import Setup
+
+
+def describe(setup: Setup) -> dict[str, Any]:
+    """The arguments of training.rounds that describe the program, apart from its tensors."""
+    arguments, study, table = setup.arguments, setup.study, setup.table
+    description: dict[str, Any] = {}
+    if setup.loop:
+        description["loop"] = setup.loop.describe()
+        description["split"] = "" if table else data_split.digest(setup.loop.data.dataset)
+
+    if study.get("inspect"):
+        description |= _inspect(setup)
+    else:
+        description |= dict(metrics=study.get("metrics", []), scores=study.get("scores", False), classes=study.get("confusion", 0))
+
+    return description | setup.clipper.description | dict(
+        method="fit",
+        device=fit_device.describe(setup.device),
+        inputs=table.inputs if table else [],
+        outcome=arguments.outcome or "",
+        standardised=list(table.standardised) if table else [],
+        missing=arguments.missing or "",
+        alone=bool(arguments.alone),
+        class_auc=bool(arguments.class_auc),
+        freezes_norm=arguments.norm == "freeze",
+        rates=setup.learner.rates,
+        own_loss=setup.has_own_loss,
+        loss_buffers=model_tensors.loss_buffers(setup.model),
+        epochs=setup.progress.is_followed,
+        # The node audits a program that prepares its own rows or brings a loss, for statistics of one hospital's rows and the like.
+        prepares_rows=setup.prepares_rows,
+        custom=setup.prepares_rows or any(own is not None for own in (arguments.loss, arguments.step, setup.supervised.own_step)))
+
+
+def _inspect(setup: Setup) -> dict[str, Any]:
+    """Runs all checks, and returns what they add to the description."""
+    learner, faults = setup.learner, setup.faults
+    learner.learn.seed_own_generators()
+    learner.test.seed_own_generators()
+
+    _check_output(setup)
+    if not setup.study.get("as_earlier"):
+        _check_model(setup)
+        faults += fit_checks_script.find_faults(setup.model, setup.loop)
+    faults += fit_checks.find_norm_faults(learner, setup.replaced_norms)
+    faults += fit_checks.find_mode_faults(learner)
+    faults += fit_lightning.describe_ignored(setup.model, has_measure=setup.arguments.measure is not None,
+                                             has_optimiser=bool(setup.loop and setup.loop.optimizer),
+                                             has_loader=bool(setup.loop and setup.loop.data.loader is not None))
+
+    with fit_device.autocast(setup.device.type, None), _trying(setup):  # the learner enters autocast for forward passes only
+        metrics, scores, classes = fit_checks.choose_metrics(learner)
+        constant_kind = setup.constant.kind()
+        _check_training(setup)
+    return dict(metrics=metrics, scores=scores, classes=classes, constant_kind=constant_kind, outputs=setup.constant.outputs,
+                faults=faults, matrices=model_tensors.matrices(setup.model, learner.kinds))
+
+
+@contextlib.contextmanager
+def _trying(setup: Setup) -> Iterator[None]:
+    """For checks that run the model, and must leave it as it was."""
+    with model_tensors.unchanged(setup.model), fit_checks.noting_reduced_depth(setup.faults), fit_device.for_checks(setup.model):
+        yield
+
+
+def _check_output(setup: Setup) -> None:
+    """Finds out what the model takes and returns, and whether it can be clipped for each patient."""
+    learner, table = setup.learner, setup.table
+    with _trying(setup):
+        fit_dpsgd_trial.try_patients(learner, setup.clipper, setup.modules)  # before any other forward pass
+        setup.faults += fit_precision.try_float32(learner, setup.short_form)
+        if setup.short_form and table and table.standardised_outcome:
+            setup.faults += fit_checks_output.find_bounded_regression(learner, setup.supervised)
+        elif (setup.short_form or table) and not isinstance(setup.arguments.loss, torch.nn.BCELoss):
+            fit_checks_output.find_probabilities(learner, setup.supervised)
+
+
+def _check_model(setup: Setup) -> None:
+    """Looks for what would make the model wrong in plain PyTorch too, or because fit scales the outcome."""
+    learner, table, faults = setup.learner, setup.table, setup.faults
+    by_name = table.find_faults() if table else []
+    faults += by_name
+    if not len(learner.learn):
+        return
+
+    with _trying(setup):
+        indices = fit_checks.sample_readable(learner.learn, min(learner.micro_batch or 8, 8))
+        of_loss = None if setup.supervised.own_step else setup.short_form
+        faults += fit_checks_loss.find_faults(learner, of_loss, table, learner.learn.load(indices, 0), len(indices))
+        if setup.short_form and not by_name and learner.learn.max_batch != 1:  # examples that come singly may differ in shape
+            faults += fit_checks_inputs.find_faults(learner.learn.load(fit_checks.trial_batch(learner), 0))
+
+        learner.model.eval()
+        with fit_checks_random.noting_random_output(learner.model, faults), contextlib.suppress(Exception):  # choose_metrics reports it
+            learner.measure(learner.learn.load(indices, 0), len(indices))
+
+
+def _check_training(setup: Setup) -> None:
+    """Looks for what would make the training or its metrics differ from the pooled ones."""
+    learner = setup.learner
+    if setup.arguments.measure is not None:
+        setup.faults += fit_checks_metrics.find_faults(learner)
+    setup.faults += fit_checks.find_faults(learner, setup.arguments.norm == "freeze")
+    if len(learner.learn):
+        setup.faults += fit_checks_weights.find_faults(learner, fit_checks.trial_batch(learner)[:learner.micro_batch])

@@ -1,0 +1,17 @@
+package loop
+
+import "testing"
+
+func TestTheAuthorReadsTheRatesByEpoch(t *testing.T) {
+	const first = "Read from the script: 8 epochs; batches of 16 over all hospitals; SGD, momentum 0.9, weight decay 0.01.\nLearning rate: "
+	for want, rates := range map[string][]float64{
+		"0.1 in every epoch.":                  {0.1},
+		"0.1 from epoch 1, 0.01 from epoch 4.": {0.1, 0.1, 0.1, 0.01},
+		"8 in epoch 1, 7 in epoch 2, 6 in epoch 3, 4 in epoch 5, 1 in epoch 8.": {8, 7, 6, 5, 4, 3, 2, 1},
+	} {
+		l := Loop{Epochs: 8, Batch: 16, Optimiser: "momentum", Momentum: 0.9, Groups: []Group{{Rates: rates, L2: 0.01}}}
+		if got := l.Describe(); got != first+want {
+			t.Errorf("got %q, want %q", got, first+want)
+		}
+	}
+}
