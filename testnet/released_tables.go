@@ -14,3 +14,6 @@ func draftedAs0120(release string) bool { return draftedAs0110(release) || relea
 
 // draftedAs0130 reports whether the sweeps of a release read their tables by the rules of release 0.13.0 or earlier.
 func draftedAs0130(release string) bool { return draftedAs0120(release) || release == "0.13.0" }
+
+// draftedAs0140 reports whether the sweeps of a release took a flag with a rare 9 for a quantity.
+func draftedAs0140(release string) bool { return draftedAs0130(release) || release == "0.14.0" }

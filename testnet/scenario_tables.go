@@ -64,6 +64,7 @@ func (a Asked) forCohort() cohort.Asked {
 		AsRelease0110: draftedAs0110(a.savedBy),
 		AsRelease0120: draftedAs0120(a.savedBy),
 		AsRelease0130: draftedAs0130(a.savedBy),
+		AsRelease0140: draftedAs0140(a.savedBy),
 	}
 }
 

@@ -85,7 +85,7 @@ func (e *episode) checkOrders(m *outcome.Model) error {
 
 		call, _ := nnetcall.Read(m.Call.Text)
 		for _, other := range call.Lists()[nnetcall.MergedBy][name] {
-			if len(m.Dictionary.Find(other).Levels) == 2 {
+			if len(m.Dictionary.Find(other).Levels) == 2 && !isKnownWithout(m.Tables, other, name) {
 				return fmt.Errorf("in %s only the flag %s tells some levels of %s apart", m.Call.Text, other, name)
 			}
 		}
@@ -97,6 +97,13 @@ func (e *episode) checkOrders(m *outcome.Model) error {
 		}
 	}
 	return nil
+}
+
+// isKnownWithout reports whether any patient has a flag, but no stage.
+func isKnownWithout(tables []*table.Table, flag, stage string) bool {
+	return slices.ContainsFunc(tables, func(t *table.Table) bool {
+		return t.CountPatients(func(row int) bool { return !math.IsNaN(t.Columns[flag][row]) && math.IsNaN(t.Columns[stage][row]) }) > 0
+	})
 }
 
 func isOutOfScale(c *drawn.Column) bool {
@@ -148,7 +155,7 @@ func compareDates(t *table.Table, name string, c *drawn.Column, patients []int) 
 
 func (e *episode) compareColumn(t *table.Table, v *table.Variable, c *drawn.Column, patients []int) error {
 	if len(c.Levels) > 2 && v.Levels == nil {
-		if e.has("--privacy") && e.hasRareLevel(c) {
+		if e.has("--privacy") && e.hasRareLevel(c) && c.Header != "stroke" { // a flag does without its rare 9
 			e.excuse("codes that are too rare for a private draft stay numbers")
 			return nil
 		}

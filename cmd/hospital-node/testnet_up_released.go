@@ -14,7 +14,7 @@ import (
 	"consilium/node"
 )
 
-// This file serves the testnets of releases up to 0.13.0, whose drafts differ for some tables. A testnet recognises its command by the
+// This file serves the testnets of releases up to 0.14.0, whose drafts differ for some tables. A testnet recognises its command by the
 // study's files, so the dictionary has to be drafted as it was then.
 
 // keepEarlierDraft makes the flags draft as one of those releases did, if the testnet has a study with the resulting dictionary. It
@@ -34,7 +34,7 @@ func (f *upFlags) keepEarlierDraft(ctx context.Context) {
 	if err != nil {
 		return
 	}
-	for _, release := range []outcome.Release{outcome.Current, outcome.Release0130, outcome.Release0120, outcome.Release0110} {
+	for release := outcome.Current; release <= outcome.Release0110; release++ {
 		dictionary := f.design.draftAs(ctx, release)
 		hasDictionary := func(e *catalogue.Entry) bool {
 			return bytes.Equal(e.Study.Proposal.Files[e.Study.Spec.Dictionary], dictionary)
@@ -67,7 +67,8 @@ func (d design) draftAs(ctx context.Context, release outcome.Release) []byte {
 func (d *design) askedAsReleased(asked cohort.Asked) cohort.Asked {
 	asked.AsRelease0110 = d.draftsAs == outcome.Release0110
 	asked.AsRelease0120 = !d.draftsAs.IsAtLeast0130()
-	asked.AsRelease0130 = d.draftsAs != outcome.Current
+	asked.AsRelease0130 = d.draftsAs >= outcome.Release0130
+	asked.AsRelease0140 = d.draftsAs != outcome.Current
 	if asked.AsRelease0120 && asked.KeepsNames {
 		asked.Questions = []string{strings.Replace(asked.Questions[0], d.outcomeTerm(), studytext.Name(d.outcomeTerm()), 1)}
 		asked.Variables = cohort.NamesIn(asked.Questions)

@@ -20,6 +20,14 @@ func TestATestnetKeepsTheDraftOfItsRelease(t *testing.T) {
 	line := writeTables(t, bySite("admission_type", func(_, row int) any { return 1 + row%6 })) + "--split site --rounds 2 --outcome "
 	checkResumedDraft(t, outcome.Release0110, line+"died")
 	checkResumedDraft(t, outcome.Release0120, line+"'admission_type != 1'")
+
+	withNine := bySite("shock", func(site, row int) any {
+		if site+row == 0 {
+			return 9
+		}
+		return row / 3 % 2
+	})
+	checkResumedDraft(t, outcome.Release0140, writeTables(t, withNine)+"--split site --rounds 2 --outcome died")
 }
 
 func checkResumedDraft(t *testing.T, release outcome.Release, line string) {

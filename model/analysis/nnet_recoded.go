@@ -14,7 +14,7 @@ import (
 // merged, or by its dictionary. A hospital approves before any sum has shown which levels are rare, so it goes by its own table.
 
 // recodedPatients lists how a network that simplifies codes each input, and the small groups that another coding would expose.
-func (q *Question) recodedPatients(title string, usable *table.Table) (all []Used) {
+func (q *Question) recodedPatients(title string, read, usable *table.Table) (all []Used) {
 	if !q.simplifies() {
 		return nil
 	}
@@ -38,7 +38,7 @@ func (q *Question) recodedPatients(title string, usable *table.Table) (all []Use
 
 		all = append(all, Used{title, recoding.Listed(name, v.Levels), usable.Patients})
 		if v.Levels != nil {
-			addFew(recoding.Rare(name), rowsByValue(v, usable.Columns[name]))
+			addFew(recoding.Rare(name), append(rowsByValue(v, usable.Columns[name]), unlistedRows(read, usable, name)))
 		}
 
 		if coding := q.network().Coding(name); !coding.IsPlain() {
@@ -173,6 +173,23 @@ func rowsByValue(v *table.Variable, values []float64) [][]int {
 		}
 	}
 	return append(rowsByLevel(v, values), gaps)
+}
+
+// unlistedRows returns the usable rows whose gap in a category is a value in the export, which another dictionary may have read.
+func unlistedRows(read, usable *table.Table, variable string) (rows []int) {
+	isUnlisted := map[uint64]bool{}
+	for row, fate := range read.Replaced[variable] {
+		if fate.IsGap() && read.Patients != nil {
+			isUnlisted[read.Patients[row]] = true
+		}
+	}
+
+	for row, patient := range usable.Patients {
+		if isUnlisted[patient] {
+			rows = append(rows, row)
+		}
+	}
+	return rows
 }
 
 // areFewPatients reports whether some rows belong to 1 to 9 patients.

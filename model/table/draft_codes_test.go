@@ -160,6 +160,9 @@ func TestFewCodesBecomeLevelsForATolerantNetwork(t *testing.T) {
 	private.WithoutRanges = true
 	released.AsRelease0130 = true
 	named.Named = []string{"y", "x"}
+	of0140, privateOf0140 := listing, private
+	of0140.AsRelease0140 = true
+	privateOf0140.AsRelease0140 = true
 
 	withFirst := func(rows int, text, others string) func(int) string {
 		return func(row int) string {
@@ -179,11 +182,17 @@ func TestFewCodesBecomeLevelsForATolerantNetwork(t *testing.T) {
 		{listing, inTurn("1|2|3|4|5|9|NA"), "1|2|3|4|5|9"},
 		{listing, inTurn("0|<20|>=20"), "0|<20|>=20"},
 		{listing, withFirst(5, "9", "0|1"), "0|1|9"},
+		{listing, withFirst(1, "9", "0|1"), "0|1"},
+		{listing, withFirst(4, "9", "1|2|"), "1|2"},
+		{private, withFirst(4, "9", "0|1"), "0|1"},
+		{private, withFirst(19, "9", "0|1"), "0|1"},
 		{private, withFirst(20, "9", "0|1"), "0|1|9"},
 		{private, inTurn("0|<=20|>20"), "0|<=20|>20"},
 
 		{listing, withFirst(4, "9", "0|1|2"), ""},
-		{private, withFirst(19, "9", "0|1"), ""},
+		{private, withFirst(19, "9", "0|1|2"), ""},
+		{of0140, withFirst(4, "9", "0|1"), ""},
+		{privateOf0140, withFirst(19, "9", "0|1"), ""},
 		{listing, withFirst(4, "1", "0|<20|>=20"), ""},
 		{private, withFirst(19, "0", "<20|>=20"), ""},
 		{listing, inTurn("0|1|2|3"), ""},

@@ -32,12 +32,20 @@ func (m *Memory) wasBegunWithoutListings(hash string) bool {
 	return slices.ContainsFunc(m.before, isOwn) && !slices.ContainsFunc(m.before, isOwnListing)
 }
 
-// withoutLateCodings keeps such a study recognisable.
+// withoutLateCodings keeps such a study recognisable. Nor does a study that release 0.14.0 has begun gain the groups of unlisted values.
 func (m *Memory) withoutLateCodings(hash string, groups []Group) []Group {
-	if !m.wasBegunWithoutListings(hash) {
-		return groups
+	if m.wasBegunWithoutListings(hash) {
+		return slices.DeleteFunc(slices.Clone(groups), func(g Group) bool { return recoding.IsCondition(g.Condition) })
 	}
-	return slices.DeleteFunc(slices.Clone(groups), func(g Group) bool { return recoding.IsCondition(g.Condition) })
+
+	stored := slices.DeleteFunc(slices.Clone(m.before), func(u store.Used) bool { return u.Hash != hash })
+	return slices.DeleteFunc(slices.Clone(groups), func(g Group) bool {
+		_, isRare := recoding.CutRare(g.Condition)
+		isSame := func(u store.Used) bool {
+			return u.Condition == g.Condition && slices.Equal(u.Patients, m.bitmapOf(g.Patients))
+		}
+		return isRare && len(stored) > 0 && !slices.ContainsFunc(stored, isSame)
+	})
 }
 
 // withReleasedCodings adds the groups that the networks of those releases would store today, if they share patients with a network of

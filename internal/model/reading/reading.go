@@ -33,6 +33,9 @@ type Options struct {
 	// AsRelease0130 reads and drafts a table as releases up to 0.13.0 did, and asks for no decision that was added since. It is for their
 	// saved runs and testnets, and for the studies that they began.
 	AsRelease0130 bool
+	// AsRelease0140 tells a draft to leave a flag with a rare 9 a quantity, as release 0.14.0 did in its saved runs and testnets. It is the
+	// last of these options: the reader's guesses are frozen, and a new fault gets a message or a mark.
+	AsRelease0140 bool
 	// Refuses tells a draft which columns must leave no trace in it. It may be nil.
 	Refuses func(header string) bool
 	// KeepsSpelling tells a draft to name variables exactly as their columns, where formulas allow that.
@@ -70,3 +73,6 @@ type Outcome struct {
 
 // LoneLevel begins the message of a finding on a binary variable that has only one of its levels, and many gaps.
 const LoneLevel = "has only the value "
+
+// Constant begins the reason for leaving out a column that has one value in all rows.
+const Constant = "all rows have "

@@ -125,12 +125,12 @@ func TestAFlagYieldsOnlyToAnOrderedInput(t *testing.T) {
 	}
 }
 
-func TestAFlagStaysBesideAStageWithManyMoreGaps(t *testing.T) {
+func TestAFlagStaysIfAnyPatientHasItWithoutTheStage(t *testing.T) {
 	const merged, yielded = "{[] map[x:[I IV]] map[x:[f]]}", "{[f] map[] map[]}"
 	for _, c := range []struct {
 		stageGaps, flagGaps int // among 600 rows
 		want                string
-	}{{30, 0, yielded}, {180, 0, merged}, {180, 150, yielded}, {0, 180, yielded}} {
+	}{{1, 0, merged}, {30, 0, merged}, {180, 150, merged}, {150, 150, yielded}, {0, 180, yielded}} {
 		d := &table.Dictionary{Variables: []table.Variable{
 			{Name: "x", Levels: []string{"I", "II", "III", "IV"}},
 			{Name: "f", Levels: []string{"no", "yes"}},

@@ -64,6 +64,7 @@ var inputTraits = map[string]trait{
 	"rare-stage":    ordered(rare("stage", "I|II|III|IV", 6)),
 	"grades":        ordered(levels("frailty", "low|medium|high")),
 	"nine-unknown":  levels("sepsis", "0|1|9"),
+	"rare-nine":     rare("stroke", "0|1|9", 3),
 	"short-codes":   unknownLast(levels("mobility", "0|1|2|9")),
 	"unknown-grade": unknownLast(levels("grading", "1 - low|2 - medium|3 - high|9 - unknown")),
 	"gleason":       ordered(levels("gleason", "6 - low|7 - medium|8 - high|9 - very high")),
@@ -74,6 +75,7 @@ var inputTraits = map[string]trait{
 	"indicators":     indicators,
 	"shared-level":   sharedLevel,
 	"flag-of-stage":  flagOfStage,
+	"unstaged":       unstaged,
 	"yes-or-nothing": yesOrNothing(levels("intubated", "no|yes")),
 	"other-coding":   doubtful(otherCoding),
 	"known-wording":  doubtful(wording("insured", "no|yes", "nein|ja")),
@@ -259,6 +261,19 @@ func flagOfStage(w *World) {
 	ordered(levels("uicc", "I|II|III|IV"))(w)
 	stages := w.last().Values
 	w.doubt(w.addLevels("metastases", Input, []string{"no", "yes"}, func(row int) int { return indicator(stages[row] == 3) }))
+}
+
+// unstaged adds a stage, and a flag for its highest level, at which some patients have only the flag. A model needs both.
+func unstaged(w *World) {
+	ordered(levels("figo", "I|II|III|IV"))(w)
+	stages := w.last().Values
+	w.addLevels("spread", Input, []string{"no", "yes"}, func(row int) int { return indicator(stages[row] == 3) })
+	for row, stage := range stages {
+		if stage == 3 && row%3 == 0 {
+			stages[row] = math.NaN()
+		}
+	}
+	w.IsApproximate = true
 }
 
 // yesOrNothing lets a partner write the first of a trait's two levels as an empty cell.

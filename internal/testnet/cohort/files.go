@@ -38,7 +38,7 @@ type Asked struct {
 	// AsRelease090 drafts and splits as releases up to 0.9.0 did, so that the runs which they saved compute as before.
 	AsRelease090 bool
 	// These are as in [reading.Options].
-	AsRelease0110, AsRelease0120, AsRelease0130 bool
+	AsRelease0110, AsRelease0120, AsRelease0130, AsRelease0140 bool
 }
 
 // draftOptions returns what a draft needs to know about the questions. An outcome whose levels the user lists is left to
@@ -52,6 +52,7 @@ func (a Asked) draftOptions() reading.Options {
 	options.AsRelease0110 = a.AsRelease0110
 	options.AsRelease0120 = a.AsRelease0120
 	options.AsRelease0130 = a.AsRelease0130 || a.AsRelease0120
+	options.AsRelease0140 = a.AsRelease0140
 	if a.AsRelease0110 && options.Training != nil {
 		options.Training.Events = nil
 	}

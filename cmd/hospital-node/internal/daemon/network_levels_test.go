@@ -130,6 +130,7 @@ func TestTrainingAgainIsComparedWithTheCallAndDictionaryOfAnEarlierRelease(t *te
 		staged   = shared + "stage = { levels = ['I', 'II', 'III'] }\nspread = { levels = ['no', 'yes'] }\n"
 		numeric  = shared + "shock = { range = [0, 10], step = 1 }\n"
 		listed   = shared + "shock = { levels = ['0', '1', '9'] }\n"
+		flag     = shared + "shock = { levels = ['0', '1'] }\n"
 		call     = "{ net = 'nnet(back ~ %s, missing = \"typical\", simplify = TRUE, tolerant = TRUE, rounds = 2, test = 0)' }"
 		ordering = `, ordered = list(stage = c("I", "II", "III"))`
 		merging  = `, merged = list(stage = c("I", "III")), merged_by = list(stage = c("spread"))`
@@ -138,13 +139,15 @@ func TestTrainingAgainIsComparedWithTheCallAndDictionaryOfAnEarlierRelease(t *te
 	for _, c := range []struct{ dictionaryBefore, before, dictionaryNow, now, want string }{
 		{staged, "." + ordering + merging, staged, ". - spread" + ordering, "may read stage differently for 1 of your patients"},
 		{numeric, ".", listed, ".", "may read shock differently for 2 of your patients"},
+		{staged, ". - spread" + ordering, staged, "." + ordering + merging, "may read stage differently for 1 of your patients"},
+		{numeric, ".", flag, ".", "may read shock differently for 2 of your patients"},
 	} {
 		d.play(t, four, 1, func(s *schedule) {
 			// Only the first hospital has exceptions: one flag without its stage, and two unknown codes.
 			for at, h := range s.hospitals {
 				rows := "patient_id,age,back,stage,spread,shock\n"
 				for i := range 80 {
-					values := []string{"I,no,0", "II,no,1", "III,yes,0", "I,no,1", "II,no,0"}[i%5]
+					values := []string{"I,no,0", "II,no,1", "III,yes,0", "I,no,1", "II,no,"}[i%5]
 					if at == 0 && i < 2 {
 						values = []string{"I,yes,9", "II,no,9"}[i]
 					}
