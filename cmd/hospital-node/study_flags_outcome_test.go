@@ -118,6 +118,7 @@ func TestARehearsalForetellsWhatTheFirstDraftDoes(t *testing.T) {
 		{bySite("dose", func(site, row int) any { return (2 + min(site, 1)) * (row % 49) }), outcome + " --complete", "rows, which are outside its ranges"},
 		{bySite("race", func(site, row int) any { return 1 + row%5 }), outcome, "race has few whole values"},
 		{bySite("stage", func(site, row int) any { return []string{"I", "II", "III", "IV"}[max(row%3, row/119*3)] }), outcome, "a further stage"},
+		{bySite("visits", func(site, row int) any { return fmt.Sprintf("%02d", row%4+row/119*15) }), outcome, "leading zeros, as in 00"},
 		{bySite("eGFR 1y", func(site, row int) any { return row % 50 }), "--outcome 'eGFR 1y < 30'", "needs backticks"},
 		{bySite("year", func(site, row int) any { return 2010 + row%5 }), outcome, "--without year leaves it out"},
 		{bySite("hospital", func(site, row int) any { return row % 3 }), "--outcome 'hospital > 0'", "nnet(v_hospital > 0 ~ ."},

@@ -31,7 +31,7 @@ func (q *Question) adviseOnNetwork(a *Answer, state engine.State) {
 	case q.network() == nil:
 	case a.Refused == "":
 		q.noteIncomplete(a, state)
-		q.noteSimplification(a)
+		q.noteSimplification(a, state)
 		q.noteMerged(a)
 	case q.brokenRule(state) != "":
 		a.Refused = q.explainRefusal(state, state[keyMissing]) + q.adviseCall(state)
@@ -40,13 +40,19 @@ func (q *Question) adviseOnNetwork(a *Answer, state engine.State) {
 
 // noteSimplification says what a network has given up. A tolerant one may have lost an input through one hospital's wrong column, which
 // only that hospital's own results can show.
-func (q *Question) noteSimplification(a *Answer) {
-	changes := q.describeSimplification()
-	if changes == "" {
+func (q *Question) noteSimplification(a *Answer, state engine.State) {
+	if q.describeSimplification() == "" {
 		return
 	}
 
-	engine.AddNote(a, "The patients were too few for the whole model, so "+changes+".")
+	unshared := q.unsharedInputs(state)
+	if changes := q.describeSimplification(unshared...); changes != "" {
+		engine.AddNote(a, "The patients were too few for the whole model, so "+changes+".")
+	}
+	if unshared != nil {
+		engine.AddNote(a, fmt.Sprintf("The hospitals do not share enough of the values that the dictionary allows, so %s %s left out.",
+			words.And(unshared), words.Plural(len(unshared), "is", "are")))
+	}
 	if q.tolerates() && len(q.network().Inputs()) < len(q.approved.Inputs()) {
 		engine.AddNote(a, fmt.Sprintf("An input needs usable values at %d hospitals, so ask whether a partner lacks it, or has another "+
 			"unit or language for it.", FewestHospitals))

@@ -117,8 +117,8 @@ func (q *Question) simplified(state engine.State) *Question {
 	return &own
 }
 
-// describeSimplification says what a result of simplified has given up, or returns "".
-func (q *Question) describeSimplification() string {
+// describeSimplification says what a result of simplified has given up, apart from some inputs, or returns "".
+func (q *Question) describeSimplification(apart ...string) string {
 	if q.approved == nil {
 		return ""
 	}
@@ -126,6 +126,9 @@ func (q *Question) describeSimplification() string {
 	var changes []string
 	remaining := q.network().Inputs()
 	for _, name := range q.approved.Inputs() {
+		if slices.Contains(apart, name) {
+			continue
+		}
 		if !slices.Contains(remaining, name) {
 			changes = append(changes, name+" is left out")
 		} else if v := q.context.Dictionary.Find(name); v != nil {
@@ -145,6 +148,19 @@ func (q *Question) describeSimplification() string {
 		changes = append(changes, fmt.Sprintf("it is untested, since fewer than %d hospitals have %d test patients", FewestHospitals, engine.MinRows))
 	}
 	return strings.Join(changes, "; ")
+}
+
+// unsharedInputs returns the inputs that a result of simplified has given up for a group with enough patients, but at too few hospitals.
+func (q *Question) unsharedInputs(state engine.State) (names []string) {
+	for i, g := range q.spec.Groups {
+		if !isUnused(state, i) || slices.Contains(q.network().Inputs(), g.Variable().Name) {
+			continue
+		}
+		if size := q.spec.Size(state, i); size.Hospitals() < FewestHospitals && num.Sum(size) >= FewestPatients {
+			names = words.Add(names, g.Variable().Name)
+		}
+	}
+	return names
 }
 
 // lostStages returns the ordered inputs that a result of simplified has given up.

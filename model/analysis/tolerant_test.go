@@ -217,3 +217,15 @@ func TestTooFewTestPatientsLeaveATolerantNetworkUntested(t *testing.T) {
 		}
 	}
 }
+
+func TestAnInputThatPartnersLackIsNotBlamedOnFewPatients(t *testing.T) {
+	read := readTolerantly(t, smokers(nil), smokersDictionary, reading.Tolerance{Outcome: []string{"died"}})
+	for _, partner := range read[2:] {
+		partner.Columns["smoking"] = slices.Repeat([]float64{math.NaN()}, partner.Rows)
+	}
+
+	note := trainSmokers(t, tolerating("died ~ age + smoking, rounds = 2"), read, undisturbed).answer.Note
+	if !strings.Contains(note, "that the dictionary allows, so smoking is left out") || strings.Contains(note, "patients were too few") {
+		t.Errorf("want the hospitals' values as the only cause: %s", note)
+	}
+}

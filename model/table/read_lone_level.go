@@ -59,7 +59,7 @@ func (o *loader) checkLoneLevels() {
 			Variable:    t.name,
 			Message:     fmt.Sprintf("%s, and is empty in %s of %s", found, words.Thousands(gaps), words.Count(len(t.column.Values), "row")),
 			Hint: fmt.Sprintf("if empty means %s, write %s in table.toml. If it means unknown, write %s", tomlText(other),
-				o.recodeLine(t.name, texts, other), o.recodeLine(t.name, texts, "")),
+				o.mapping.recodeLine(t.name, texts, other), o.mapping.recodeLine(t.name, texts, "")),
 		})
 	}
 }
@@ -162,10 +162,10 @@ func (in *input) gapTexts() (texts []string) {
 }
 
 // recodeLine returns a variable's line for table.toml with a meaning for some further texts. The file can have only one such line.
-func (o *loader) recodeLine(variable string, texts []string, meaning string) string {
+func (m *Mapping) recodeLine(variable string, texts []string, meaning string) string {
 	var pairs []string
-	for _, from := range sortedKeys(o.mapping.Recode[variable]) {
-		to, _ := plainText(o.mapping.Recode[variable][from]) // was checked when it was read
+	for _, from := range sortedKeys(m.Recode[variable]) {
+		to, _ := plainText(m.Recode[variable][from]) // was checked when it was read
 		pairs = append(pairs, tomlKey(from)+" = "+tomlText(to))
 	}
 	for _, text := range texts {

@@ -102,3 +102,28 @@ func TestADraftSaysHowToKeepAColumnOfYesOrNothing(t *testing.T) {
 		t.Errorf("left out: %v, want x with the next step", draft.LeftOut)
 	}
 }
+
+func TestADraftAsksAboutAnOutcomeOfYesOrNothing(t *testing.T) {
+	for _, c := range []struct{ cells, line, levels string }{
+		{"yes|", `recode.x = { "" = "no" }`, `["no", "yes"]`},
+		{"1|NA", `recode.x = { NA = "0" }`, `["0", "1"]`},
+		{"X|NA|", `recode.x = { NA = "no", "" = "no" }`, `["no", "X"]`},
+	} {
+		m := fileWith(t, "ward.csv", invent("age;X", 100, func(i int) string { return plainNumber(float64(i%40)) + ";" + inTurn(c.cells)(i) }))
+		m.Options.Training = &reading.Training{Decisive: []string{"X"}}
+		draft, err := Describe(t.Context(), m, nil)
+		require.NoError(t, err)
+		if len(draft.LeftOut) != 1 || !strings.Contains(draft.LeftOut[0].Why, c.line) {
+			t.Errorf("%s: left out %v, want the line %s", c.cells, draft.LeftOut, c.line)
+		}
+
+		answer, err := ParseMapping([]byte(c.line))
+		require.NoError(t, err)
+		m.Recode = answer.Recode
+		draft, err = Describe(t.Context(), m, nil)
+		require.NoError(t, err)
+		if !strings.Contains(draft.Dictionary, "levels = "+c.levels) || len(draft.Report.Missing) > 0 {
+			t.Errorf("%s: want the levels %s and no gap, got %v and\n%s", c.cells, c.levels, draft.Report.Missing, draft.Dictionary)
+		}
+	}
+}

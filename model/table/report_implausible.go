@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"consilium/internal/base/words"
+	"consilium/internal/model/reading"
 )
 
 // minToJudge is the number of values from which on a pattern in them is unlikely to be chance.
@@ -15,17 +16,21 @@ const minToJudge = 20
 // Implausible returns a note for each of the named variables, or for each of all if names is nil, whose numbers are within range
 // and yet look like a code for "not measured": one value in all rows, or a heap at one end that is far from all other values.
 // Such values bias every estimate without any error. A note quotes only a value that at least minSharers rows have.
+// It also notes such a heap beyond the range, if a tolerant reading has replaced it. Only that note has Rows.
 func (t *Table) Implausible(names []string) (notes []Finding) {
 	for _, v := range t.Dictionary.Variables {
 		measured := v.Levels == nil && v.File == nil && !v.Date && !v.Identifier && v.Value == nil
 		if !measured || names != nil && !slices.Contains(names, v.Name) {
 			continue
 		}
+		if f := t.heaps[v.Name]; f != nil {
+			notes = append(notes, *f)
+		}
 		if v.Step > 0 && v.Range[1]-v.Range[0] < minToJudge*v.Step { // a score or an indicator, in which ties are normal
 			continue
 		}
 
-		if value, rows, all := heap(t.Columns[v.Name]); rows > 0 {
+		if value, rows, all := heap(t.withoutClipped(v.Name)); rows > 0 {
 			text := strconv.FormatFloat(value, 'f', -1, 64)
 			message := fmt.Sprintf("is %s in %s, far from all other values", text, words.Count(rows, "row"))
 			if all {
@@ -40,6 +45,78 @@ func (t *Table) Implausible(names []string) (notes []Finding) {
 		}
 	}
 	return notes
+}
+
+// withoutClipped returns a variable's values with a gap for each that was clipped, since these form a heap which the export lacks.
+func (t *Table) withoutClipped(variable string) []float64 {
+	values := slices.Clone(t.Columns[variable])
+	for row, fate := range t.Replaced[variable] {
+		if fate == reading.Nearest {
+			values[row] = math.NaN()
+		}
+	}
+	return values
+}
+
+// recordedNumbers returns a tolerated number as its only column has it, before any conversion, rounding or clipping, or else nil.
+func (t *target) recordedNumbers() []float64 {
+	in := t.plain
+	if len(t.inputs) == 1 {
+		in = t.inputs[t.columns()[0]]
+	}
+	if in == nil || in.kind != numbers || !t.toleratesNumbers() {
+		return nil
+	}
+	return slices.Clone(in.values)
+}
+
+// findReplacedHeap returns a note on the commonest of the recorded numbers that were replaced for their range, if it stands apart.
+func (o *loader) findReplacedHeap(t *target, recorded []float64) *Finding {
+	if recorded == nil {
+		return nil
+	}
+
+	var value float64
+	rowsOf := map[float64][]int{}
+	for row, fate := range t.fates {
+		if x := recorded[row]; fate == reading.Nearest || fate == reading.Dropped {
+			rowsOf[x] = append(rowsOf[x], row)
+			if len(rowsOf[x]) > len(rowsOf[value]) {
+				value = x
+			}
+		}
+	}
+
+	var patients sharers
+	for _, row := range rowsOf[value] {
+		patients.add(o.sheet.patients.patientAt(o.lines[row]))
+	}
+	if !patients.enough() {
+		return nil
+	}
+
+	// A few true outliers near the heap must not hide it.
+	inRange := slices.Clone(recorded)
+	clipped := 0
+	for row, fate := range t.fates {
+		if fate == reading.Nearest {
+			inRange[row] = math.NaN()
+			clipped++
+		}
+	}
+	rows := len(rowsOf[value])
+	if !standsApart(value, recorded) && (2*rows <= clipped || !standsApart(value, inRange)) {
+		return nil
+	}
+
+	text := plainNumber(value)
+	return &Finding{
+		Variable:    t.name,
+		Message:     fmt.Sprintf("is %s in %s, far from the other values", text, words.Count(rows, "row")),
+		Hint:        fmt.Sprintf(`if that means "not measured", write %s in table.toml`, o.mapping.recodeLine(t.name, []string{text}, "")),
+		Rows:        rows,
+		Implausible: true,
+	}
 }
 
 // heap finds a value that all rows have, or a smallest or largest value that many rows share and that stands apart. rows is 0 if

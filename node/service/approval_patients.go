@@ -60,7 +60,7 @@ func describeImplausible(j *job.Job) (sentences []string) {
 	}
 
 	for _, f := range j.Fit.Findings {
-		if f.Implausible && f.Variable != "" && !outofrange.IsLoneLevel(f) {
+		if f.Implausible && f.Variable != "" && !outofrange.IsLoneLevel(f) && !outofrange.IsReplacedHeap(f) {
 			sentences = append(sentences, fmt.Sprintf("%s %s.", words.Capital(labelOf(j.Study, f.Variable)), f.Message))
 		}
 	}
@@ -107,7 +107,7 @@ func describeOutOfRange(p *proposal.Study, j *job.Job) []string {
 		return nil
 	}
 	if j.Patients != nil && j.Patients.Replaced != nil { // a second study with other ranges could reveal the replaced patients
-		return append(slices.Clone(j.OutOfRange), "Only your hospital sees this warning.")
+		return append(slices.Clone(j.OutOfRange), outofrange.OnlyHere)
 	}
 
 	action := "propose"
@@ -115,7 +115,7 @@ func describeOutOfRange(p *proposal.Study, j *job.Job) []string {
 		action = "ask " + words.Name(j.Roster.Name(p.By)) + " to propose"
 	}
 	advice := "If the values are right, " + action + " the study again with a wider range or more levels."
-	return slices.Concat(j.OutOfRange, []string{advice, "Only your hospital sees this warning."})
+	return slices.Concat(j.OutOfRange, []string{advice, outofrange.OnlyHere})
 }
 
 // describeOutcomes warns of a network whose numeric outcome looks like classes in this hospital's table.

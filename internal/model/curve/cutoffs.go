@@ -98,7 +98,7 @@ func (r Report) cutoffCautions() []string {
 	if outcomes != nil {
 		missing += " for " + words.Plural(len(outcomes), "outcome ", "outcomes ") + words.And(outcomes)
 	}
-	return []string{missing + ", because all test examples form one group of scores."}
+	return []string{missing + ". The disclosure rules need more test examples of each outcome on both sides of a threshold."}
 }
 
 // cutoffRules follows cutoffCautions on a page, and with --verbose.

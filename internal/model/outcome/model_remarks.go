@@ -55,7 +55,7 @@ func DescribeLevelFlaws(earlier nnetcall.Call, currentText string) string {
 			flaws = append(flaws, "only other inputs tell some levels of "+input+" apart")
 		}
 	}
-	if lost := Except(before, now); len(lost) > 0 && current.Has(nnetcall.Merged) && !earlier.Has(nnetcall.Merged) {
+	if lost := Except(before, now); len(lost) > 0 && len(current.Lists()[nnetcall.Merged]) > len(earlier.Lists()[nnetcall.Merged]) {
 		flaws = append(flaws, "the model does without "+words.And(lost))
 	}
 	return strings.Join(flaws, ", and ")
@@ -64,7 +64,29 @@ func DescribeLevelFlaws(earlier nnetcall.Call, currentText string) string {
 // HasUnlistedStage reports whether an ordered input has an unknown text in the tables at hand. A draft lists no text of fewer than five
 // patients, and the highest stage is often that rare.
 func (m *Model) HasUnlistedStage(input string) bool {
-	return m.Call.IsTolerant() && screening.Order(m.Dictionary.Find(input)) != nil && slices.ContainsFunc(m.Tables, func(t *table.Table) bool {
+	return m.Call.IsTolerant() && screening.Order(m.Dictionary.Find(input)) != nil && m.hasUnlisted(input)
+}
+
+// DescribePaddedCodes returns a remark on an input that leading zeros have made a category, if that leaves values unlisted, or "".
+func (m *Model) DescribePaddedCodes(input string) string {
+	levels := m.Dictionary.Find(input).Levels
+	padded := slices.IndexFunc(levels, func(level string) bool {
+		return len(level) > 1 && level[0] == '0' && strings.Trim(level, "0123456789") == ""
+	})
+	if m.IsGiven || padded < 0 || !m.hasUnlisted(input) {
+		return ""
+	}
+
+	fate := "count as missing"
+	if m.Call.IsTolerant() {
+		fate = "count as its commonest level"
+	}
+	return fmt.Sprintf("%s is taken for a category, because it has leading zeros, as in %s. Its rare values are not listed, and %s. If "+
+		"it is a number, give it range = [LOW, HIGH] instead of levels in the dictionary.", input, levels[padded], fate)
+}
+
+func (m *Model) hasUnlisted(input string) bool {
+	return slices.ContainsFunc(m.Tables, func(t *table.Table) bool {
 		return slices.Contains(t.Replaced[input], reading.Unknown) || slices.ContainsFunc(t.Columns[input], na.IsInvalid)
 	})
 }

@@ -47,3 +47,50 @@ sex   = { levels = ["female", "male"] }`))
 		}
 	}
 }
+
+func TestEachColumnIsNamedOnceWithItsCause(t *testing.T) {
+	const number, category = "{ range = [0, 30], step = 1 }", "{ levels = ['10', '11', '12'] }"
+	const line = `X is 99.9 in 20 rows, far from the other values. If that means "not measured", write recode.x = { "99.9" = "" }`
+	for name, c := range map[string]struct {
+		column, variable, mapping string
+		further                   string // cells beside 90 that fit
+		isPrivate, isMinor        bool
+		want, inSummary           string
+	}{
+		"a code":           {column: "x", variable: number, further: strings.Repeat("99.9 ", 20), want: line},
+		"below an outlier": {column: "x", variable: number, further: strings.Repeat("99.9 ", 20) + "120", want: line},
+		"in most rows":     {column: "x", variable: number, further: strings.Repeat("99.9 ", 99), want: "X is 99.9 in 99 rows"},
+		"a converted code": {column: "x", variable: number, mapping: "column.x = 'x * 2'", further: strings.Repeat("99.9 ", 20), want: line},
+		"too rare to name": {column: "x", variable: number, further: strings.Repeat("99.9 ", 4), want: "number. X: 4 patients."},
+		"two outliers":     {column: "x", variable: number, further: "31 32", isMinor: true, want: "X: 2 patients."},
+		"other levels": {column: "site", variable: category, further: strings.Repeat("b ", 20), want: adviceOnColumns,
+			inSummary: "site is not a listed level in 20 rows"},
+		"a private draft": {column: "x", variable: category, further: strings.Repeat("b ", 20), isPrivate: true, want: RareLevels},
+		"its own wards":   {column: "ward", variable: category, further: strings.Repeat("b ", 20), isMinor: true, want: ownCentre},
+	} {
+		d, err := table.ParseDictionary([]byte("[variable]\n" + c.column + " = " + c.variable))
+		require.NoError(t, err)
+		if c.isPrivate {
+			d.Missing = reading.FixedMissing
+		}
+		m, err := table.ParseMapping([]byte(c.mapping))
+		require.NoError(t, err)
+		m.Options.Tolerance = &reading.Tolerance{}
+		cells := strings.Fields(c.column + strings.Repeat(" 10 11 12 ", 30) + c.further)
+		rows, report, err := table.Read([]byte(strings.Join(cells, "\n")+"\n"), m, d)
+		require.NoError(t, err)
+
+		lines := Describe(rows, nil)
+		text := strings.Join(lines, "\n")
+		isNamedOnce := strings.Count(text, label(d.Entries(nil)[0])) == 1
+		if !strings.Contains(text, c.want) || !isNamedOnce || strings.Contains(text, adviceOnColumns) != (c.want == adviceOnColumns) {
+			t.Errorf("%s: got\n%s\nwant only %q", name, text, c.want)
+		}
+		if brief := Brief(append(lines, OnlyHere)); (len(brief) == 0) != c.isMinor {
+			t.Errorf("%s: without --verbose, got %q", name, brief)
+		}
+		if summary := report.Text(false); !strings.Contains(summary, c.inSummary) {
+			t.Errorf("%s: want %q in\n%s", name, c.inSummary, summary)
+		}
+	}
+}

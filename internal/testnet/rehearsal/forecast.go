@@ -54,14 +54,24 @@ func (f *Forecast) read(ctx context.Context, s *study.Study, m *table.Mapping) e
 	}
 
 	f.Tables = append(f.Tables, rows)
+	var rare []string
 	for _, suspect := range outofrange.Suspects(rows, s.VariablesRead()) {
-		f.Suspects = append(f.Suspects, fmt.Sprintf("%s for %s of the %s in %s", suspect.Variable, words.Thousands(suspect.Patients),
-			words.Count(rows.CountPatients(nil), "patient"), m.Source()))
+		text := fmt.Sprintf("%s for %s of the %s in %s", suspect.Variable, words.Thousands(suspect.Patients),
+			words.Count(rows.CountPatients(nil), "patient"), m.Source())
+		if suspect.MayBeRare {
+			rare = append(rare, text)
+		} else {
+			f.Suspects = append(f.Suspects, text)
+		}
 	}
+	if rare != nil {
+		f.Doubts = append(f.Doubts, fmt.Sprintf("Real nodes would replace %s. %s", words.And(rare), outofrange.RareLevels))
+	}
+
 	for _, finding := range report.Findings {
 		if finding.Decide {
 			f.Misfits = words.Add(f.Misfits, finding.Variable)
-		} else if outofrange.IsLoneLevel(finding) {
+		} else if outofrange.IsLoneLevel(finding) || outofrange.IsReplacedHeap(finding) {
 			f.Doubts = append(f.Doubts, fmt.Sprintf("In %s, %s %s: %s.", m.Source(), finding.Variable, finding.Message, finding.Hint))
 		}
 	}

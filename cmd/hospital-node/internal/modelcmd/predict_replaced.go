@@ -111,9 +111,16 @@ func (p *newPatients) describeReplaced(predictions []float64) string {
 	text := fmt.Sprintf("The column replaced marks %s of %s with a value that the model has not learned: %s. The true outcome may be "+
 		"more extreme than predicted.", words.Thousands(countMarks(p.replacedColumn(predictions))), words.Count(p.Rows, "row"), words.And(counts))
 
-	var suspects []string
+	var suspects, rare []string
 	for _, s := range outofrange.Suspects(p.Table, nil) {
-		suspects = append(suspects, s.Variable)
+		if s.MayBeRare {
+			rare = append(rare, s.Variable)
+		} else {
+			suspects = append(suspects, s.Variable)
+		}
+	}
+	if rare != nil {
+		text += fmt.Sprintf(" %s Check whether the file has other words for those of %s.", outofrange.RareLevels, words.And(rare))
 	}
 	if suspects != nil {
 		text += fmt.Sprintf(" Check whether the file has another unit, language or column for %s.", words.And(suspects))

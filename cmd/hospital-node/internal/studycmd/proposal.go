@@ -52,7 +52,7 @@ func ReportProposal(a *cli.App, shown *service.Shown) *Report {
 		r.Text = ""
 		a.Printf("%s: %s\n", r.Name, r.Now)
 	} else {
-		a.Printf("%s%s", cmp.Or(shown.Text, r.Name+": "+r.Now+"\n"), howToApprove(&shown.Listed))
+		a.Printf("%s%s", cmp.Or(approvalText(a, shown), r.Name+": "+r.Now+"\n"), howToApprove(&shown.Listed))
 	}
 	if !shown.Known {
 		if slices.Contains(shown.Repeats, catalogue.SpendsAgain) {

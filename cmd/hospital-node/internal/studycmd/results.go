@@ -123,8 +123,8 @@ func studyResults(ctx context.Context, a *cli.App, f *Flags, name string, exact 
 		a.Printf("Printed tables never show counts below 5. With --json, --exact includes them in the answers.\n")
 	}
 
-	if r.OutOfRange != nil {
-		a.Printf("\nOnly for this hospital:\n%s\n", strings.Join(r.OutOfRange, "\n"))
+	if remarks := remarksOnTable(a, r.OutOfRange); len(remarks) > 0 {
+		a.Printf("\nOnly for this hospital:\n%s\n", strings.Join(remarks, "\n"))
 	}
 
 	if r.Training != nil {

@@ -212,7 +212,7 @@ func showStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Report,
 	if err != nil {
 		return nil, err
 	}
-	a.Printf("%s%s", shown.Text, howToApprove(&shown.Listed))
+	a.Printf("%s%s", approvalText(a, shown), howToApprove(&shown.Listed))
 	if f.files != "" {
 		err = writeStudyFiles(ctx, f, shown.Hash)
 	}
@@ -250,7 +250,7 @@ func approveStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Repo
 		if shown, err = client.Show(ctx, name, ""); err != nil {
 			return nil, err
 		}
-		a.Printf("%s", strings.TrimSuffix(shown.Text, shown.Now+"\n")) // the state before the approval
+		a.Printf("%s", strings.TrimSuffix(approvalText(a, shown), shown.Now+"\n")) // the state before the approval
 		reply.Hash = shown.Hash
 		listed, err = client.Answer(ctx, name, reply)
 	}

@@ -1,0 +1,31 @@
+package studycmd
+
+import (
+	"fmt"
+	"strings"
+
+	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/internal/model/outofrange"
+	"consilium/node/service"
+)
+
+// remarksOnTable returns those remarks on a hospital's own table that a command prints.
+func remarksOnTable(a *cli.App, all []string) []string {
+	if a.Verbose {
+		return all
+	}
+	return outofrange.Brief(all)
+}
+
+// approvalText returns a study's text with only these remarks. --json and the record keep the whole text.
+func approvalText(a *cli.App, shown *service.Shown) string {
+	render := func(remarks []string) (text string) {
+		title := "Your table"
+		for _, remark := range remarks {
+			text += fmt.Sprintf("  %-14s %s\n", title, remark)
+			title = ""
+		}
+		return text
+	}
+	return strings.Replace(shown.Text, render(shown.Implausible), render(remarksOnTable(a, shown.Implausible)), 1)
+}

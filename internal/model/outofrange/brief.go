@@ -1,0 +1,50 @@
+package outofrange
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"consilium/internal/model/reading"
+	"consilium/model/table"
+)
+
+// This file recognises the remarks that call for no action, which commands print only with --verbose.
+
+// These sentences begin such lines.
+const (
+	singleNumbers = "Single numbers outside the study's range are replaced by the nearest permitted number."
+	ownCentre     = "Each hospital has its own values of an item that names a centre or a ward."
+)
+
+// maxSingle is the number of a variable's patients up to which clipped values count as single.
+const maxSingle = 2
+
+// OnlyHere follows the lines of [Describe] in an approval text.
+const OnlyHere = "Only your hospital sees this warning."
+
+// Brief returns the lines that are printed without --verbose, of some that begin with those of [Describe].
+func Brief(lines []string) []string {
+	brief := slices.DeleteFunc(slices.Clone(lines), func(line string) bool {
+		return strings.HasPrefix(line, singleNumbers) || strings.HasPrefix(line, ownCentre)
+	})
+	if len(brief) > 0 && brief[0] == OnlyHere {
+		return brief[1:]
+	}
+	return brief
+}
+
+// centreName matches a header in lower case and without punctuation.
+var centreName = regexp.MustCompile(`^(study|trial)?(site|region|country|cohort|cent(re|er)|hosp(ital)?|clinic|facility|institution|` +
+	`prov(ider)?|ward|klinik|zentrum|standort)(id|no|nr|num|number|code|name)?$`)
+
+// namesOnlyCentres reports whether a name can mean nothing else. A site or a region may be a tumour's, and a country that of birth.
+func namesOnlyCentres(name string) bool {
+	plain := table.PlainName(name, "")
+	return centreName.MatchString(plain) && !slices.Contains([]string{"site", "region", "country", "cohort"}, plain)
+}
+
+// IsOwnCentre reports whether a draft has left out a column because all its rows name the drafting hospital.
+func IsOwnCentre(l table.LeftOut) bool {
+	return strings.HasPrefix(l.Why, reading.Constant) && centreName.MatchString(table.PlainName(l.Column, ""))
+}
