@@ -131,7 +131,7 @@ func TestTheReadmesProgramTrainsAndPredicts(t *testing.T) {
 
 	section := readmeSection(t, "## Train your own model")
 	w := newWorkspace(t, "dropouts")
-	w.write("train.py", strings.TrimPrefix(strings.Split(section, "```")[1], "python"))
+	w.write("train.py", strings.TrimPrefix(strings.Split(section, "```")[3], "python")) // the second block; TestManual runs a script
 
 	var printed string
 	for _, line := range commandsIn(section) {

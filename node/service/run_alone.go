@@ -78,7 +78,7 @@ func (s *Service) startAlone(ctx context.Context, e *epoch, p *proposal.Study) {
 func (s *Service) runAlone(ctx context.Context, place job.Place, p *proposal.Study) error {
 	folder := resultsOf(place.Home, p)
 	dir := s.hospital.StudyDir(p.Hash)
-	if reports, err := curve.Read(folder); err != nil || len(reports) == 0 || !reports[0].AwaitsAlone && !lastrun.IsDue(dir) {
+	if reports, err := curve.Read(folder); !lastrun.IsDue(dir) && (err != nil || len(reports) == 0 || !reports[0].AwaitsAlone) {
 		return err
 	}
 

@@ -89,10 +89,12 @@ func TestAnEarlierReleaseGetsNoConstantAndRefusesAlone(t *testing.T) {
 			t.Errorf("with a member of 0.8.0: %q, %v", got, err)
 		}
 		for keys, what := range map[string]string{
-			"corrections = ['raw_outcome']\n": "the Poisson loss",
-			"class_auc = true\n":              "class_auc=True",
-			"missing = 'indicator'\n":         "missing=",
-			"scalers = [['age']]\n":           "consilium.StandardScaler",
+			"corrections = ['raw_outcome']\n":      "the Poisson loss",
+			"method = 'fit'\n[loop]\nepochs = 2\n": "a script's own loader",
+			"corrections = ['training_step']\n":    "training_step",
+			"class_auc = true\n":                   "class_auc=True",
+			"missing = 'indicator'\n":              "missing=",
+			"scalers = [['age']]\n":                "consilium.StandardScaler",
 		} {
 			want := "H3 runs a version that does not know " + what
 			if _, err := propose("refused", keys); err == nil || !strings.Contains(err.Error(), want) {

@@ -45,6 +45,7 @@ var (
 var libraryMessages = []string{
 	"a compressed image needs a decoder that is not installed",
 	"examples cannot be read",
+	"consilium.fit cannot honour",
 	"the variable mixes pictures with arrays or volumes on another scale",
 	"the program gets no table",
 	"the table has no variable",

@@ -35,6 +35,9 @@ type start struct {
 		Alone          bool // only At has examples
 		Clips          bool // it stands for consilium.fit, which can train with differential privacy
 		OldLibrary     bool // with Clips, it names no release
+
+		Script string // it stands for a script with a loop, which "saves", "fails" after fit, or "reshuffles" at each launch
+		Awaits string // a file without which a script does not start
 	}
 }
 
@@ -43,6 +46,7 @@ type round struct {
 	Bytes   int
 	Train   bool
 	Predict bool
+	Result  bool
 	Private *struct {
 		Sample []int
 		Clip   float64
@@ -82,6 +86,9 @@ func Serve() {
 			metrics += `,"library":"0.6.0"`
 		}
 	}
+	if s.Settings.Script != "" {
+		metrics += s.beginScript(table)
+	}
 	sides := fmt.Sprint(shape)
 	if rows := s.Settings.Rows; rows > 0 {
 		metrics += `,"method":"fit","matrices":["w"]`
@@ -99,6 +106,9 @@ func Serve() {
 		model := make([]byte, r.Bytes)
 		if _, err := io.ReadFull(in, model); err != nil {
 			os.Exit(0)
+		}
+		if r.Result {
+			s.endScript(model)
 		}
 		if r.Predict { // the number of each row
 			for i := range bytes.Count(table, []byte("\n")) - 1 {
