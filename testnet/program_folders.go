@@ -22,6 +22,11 @@ func (x *programTraining) makeFolders() (err error) {
 	if x.source, err = workdir.Scan(cmp.Or(x.workDir, "."), x.Command...); err != nil {
 		return err
 	}
+	if x.parts != nil {
+		if err := x.source.AddNeighbours(x.parts.Original, x.Command); err != nil {
+			return err
+		}
+	}
 	changes := x.source.Watch()
 	x.sharingWarnings = func() []string { return slices.Concat(x.packWarnings, changes()) }
 
@@ -72,10 +77,13 @@ func (x *programTraining) scratchConfig(p protocol.Party) (trainer.Config, error
 }
 
 // nodeCommands returns the setting program of each node that runs in a process of its own. Such a node starts the program in its
-// home, so the command first changes to the working folder.
+// home, so the command of one that is not packed first changes to the working folder.
 func (x *programTraining) nodeCommands() []string {
 	return convert(x.folders, func(f *workdir.Folder) string {
-		command := append([]string{"sh", "-c", `cd "$0" && exec "$@"`, f.Path}, f.Command(x.Command)...)
+		command := f.Command(x.Command)
+		if x.script == nil {
+			command = append([]string{"sh", "-c", `cd "$0" && exec "$@"`, f.Path}, command...)
+		}
 		return strings.Join(convert(command, words.Shell), " ")
 	})
 }

@@ -67,7 +67,7 @@ func (s *scenario) writeHomes(dir string) (*folder, error) {
 			return nil, err
 		}
 	}
-	return f, nil
+	return f, s.provideScript(f)
 }
 
 // Member is a hospital with a home on this machine.

@@ -331,6 +331,7 @@ func (x *programTraining) learner(ctx context.Context, studySuffix string, withC
 	run.plan = x.plan
 	run.draw = x.draw
 	run.parts = x.parts
+	run.script = x.script
 	run.packWarnings = x.packWarnings
 
 	// Party 0 trains on the pooled rows, so it must not find what the first hospital has prepared.

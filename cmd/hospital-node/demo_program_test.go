@@ -77,12 +77,11 @@ func TestATestnetProposesNoTable(t *testing.T) {
 
 	w := newWorkspace(t, "dropouts")
 	w.write("train.py", `open("patients.csv")`)
-	for _, program := range []string{"'python3 train.py patients.csv'", "'python3 train.py' --file ./patients.csv"} {
-		w.expect(w.run(exitInput, "testnet up patients.csv --program "+program), "patients.csv would be packed", `consilium.start()["rows"]`)
-	}
+	w.expect(w.run(exitInput, "testnet up patients.csv --program 'python3 train.py patients.csv'"), "patients.csv would be packed", "--reads")
 
 	// Without the file the program fails, as it would at a real node.
-	w.expect(w.run(exitFailed, "testnet up patients.csv --program '/usr/bin/python3 train.py'"), `consilium.start()["rows"]`)
+	w.expect(w.run(exitFailed, "testnet up patients.csv --program '/usr/bin/python3 train.py' --file ./patients.csv"),
+		"The pack leaves out patients.csv", "--reads PATH")
 }
 
 const reportsAFault = `

@@ -100,7 +100,7 @@ func readsEnvironment(command studyCommand, name string) bool {
 	case proposeCommand:
 		return name == "ask"
 	}
-	return !slices.Contains([]string{"name", "purpose", "outcome", "without", "file"}, name)
+	return !slices.Contains([]string{"name", "purpose", "outcome", "without", "file", "reads"}, name)
 }
 
 // given reports whether any of the flags was set.

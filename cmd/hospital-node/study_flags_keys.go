@@ -145,6 +145,8 @@ func (d *design) manifest() (m testnet.Manifest, err error) {
 		m.Data = cmp.Or(m.Data, filepath.Dir(m.Study.Task))
 	}
 	m.Program = d.programCommand
+	m.Reads = d.reads
+	m.Files = d.programFiles
 	return m, err
 }
 

@@ -50,7 +50,7 @@ func (d *design) parse(a *cli.App, tables []string) error {
 	return err
 }
 
-// read is parse, but returns the warnings. It reads no file.
+// read is parse, but returns the warnings. It reads no file but a program's source.
 func (d *design) read(tables []string) (warnings []string, err error) {
 	d.tables = tables
 	d.typed = typedFlags(d.flags, "json", "quiet", "verbose", "out")
@@ -294,7 +294,7 @@ func (d *design) withoutHelpers() string {
 }
 
 func (d *design) withoutPack() string {
-	return reasonIf(!d.proposes(), "this rehearsal packs nothing, and gives the program a copy of the whole folder")
+	return reasonIf(!d.proposes() && !d.script().IsScript(), "this rehearsal packs nothing, and gives the program a copy of the whole folder")
 }
 
 func (d *design) withoutPaillier() string {

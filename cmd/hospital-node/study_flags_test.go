@@ -38,9 +38,9 @@ func effectOf(t *testing.T, d *design) string {
 
 	switch d.command {
 	case proposeCommand:
-		all = append(all, d.programFiles)
+		all = append(all, d.script())
 	case upCommand:
-		all = append(all, d.programFiles, d.hospitals, d.split, d.dropouts)
+		all = append(all, d.script(), d.hospitals, d.split, d.dropouts)
 	default:
 		m, _ := d.manifest() // a study's file may be missing
 		all = append(all, m, fmt.Sprint(d.demo), d.out, d.sweep.shard)
@@ -56,7 +56,7 @@ func TestEveryCommandTakesOrExcusesEveryFlag(t *testing.T) {
 		demoCommand:    {"demo", ""},
 		sweepCommand:   {"sim --away=0", "adaptive colluders crypto modulus random-faults sliced tolerate-liars values"},
 		upCommand:      {"testnet up", "dir interpreter"},
-		proposeCommand: {"study propose --home=" + t.TempDir(), "again as draft home reveals"},
+		proposeCommand: {"study propose --home=" + t.TempDir(), "again as draft folder home reveals"},
 	} {
 		cmd, _, err := newRoot(&cli.App{}).Find(strings.Fields(c.line))
 		require.NoError(t, err)

@@ -79,6 +79,7 @@ func newStudyPropose(a *cli.App) *cobra.Command {
 	cmd.Flags().BoolVar(&f.Again, "again", false, "with flags, - or [privacy]: propose a new study even if the same one exists")
 	cmd.Flags().BoolVar(&f.Draft, "draft", false, "keep it local until somebody else at this hospital approves it")
 	f.DefineReveals(cmd)
+	f.DefineFolder(cmd)
 	cmd.Flag("reveals").Usage = "consent to revealing the named hospital's own totals; with flags, also declare it; repeatable"
 	setShortHelp(cmd, proposeIntroduction, proposeExamples, proposeCommonFlags)
 	return cmd
@@ -125,10 +126,12 @@ func proposeStudy(ctx context.Context, a *cli.App, f *studycmd.Flags, file strin
 		Accept: f.Accepts(),
 		Again:  f.Again,
 		Draft:  f.Draft,
+		Folder: f.Folder(),
 	})
 	if err != nil {
 		return nil, unproposedError{err, file}
 	}
+	f.WarnOfOuterFolder(a, shown.Provenance.ReadsAt)
 	return studycmd.ReportProposal(a, shown), nil
 }
 

@@ -89,10 +89,14 @@ func (p proposedDictionary) read(ctx context.Context, f *studyFolder, own *table
 }
 
 // findDictionary returns the dictionary of the flag, of the home or of its latest study, or else drafts one. A program at a hospital
-// without a table gets none.
+// without a table gets none, nor does one that reads a folder.
 func (p *flagProposal) findDictionary(ctx context.Context) (proposedDictionary, error) {
 	if file := p.design.keys.Dictionary; file != "" {
 		return givenDictionary(file)
+	}
+
+	if p.design.kind == programKind && p.Folder() != "" {
+		return proposedDictionary{}, nil
 	}
 
 	isOwn := cli.IsRegularFile(filepath.Join(p.Home, table.DictionaryFile))

@@ -33,6 +33,7 @@ func (p *Server) decide(w http.ResponseWriter, r *http.Request, who visitor) err
 	reply := service.Reply{
 		Approve: answer == "yes", Person: who.Name, Reason: reason, Hash: hash, Text: r.PostFormValue("text"),
 		Accept: r.PostForm["accept"], Note: strings.Join(strings.Fields(r.PostFormValue("note")), " "),
+		Folder: strings.TrimSpace(r.PostFormValue("folder")),
 	}
 	if _, err := p.service.Answer(r.Context(), hash, reply); err != nil {
 		return err

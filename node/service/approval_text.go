@@ -112,6 +112,7 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 	}
 	shown.Implausible = slices.Concat(describeOutOfRange(p, j), describeImplausible(j), describeOutcomes(j), describeEqualRows(j))
 
+	folderChoice{j.Place, p.Spec}.describe(&shown.Provenance)
 	patients := shown.describeTable(ctx, j)
 	if shown.State != proposal.Running { // its page is read every second, and a model can be large
 		shown.Provenance.Start = describeStart(e)
@@ -132,6 +133,7 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 		{"Documents", documentsText(shown.Documents)},
 		{"Patients", patients},
 		{"Table", joinLines(shown.Provenance.Table, shown.Provenance.Replaced, shown.Provenance.Stale)},
+		{"Your folder", joinLines(shown.Provenance.Folder...)},
 		{"Limits", strings.Join(j.Limits(), "\n")},
 		{"Earlier", strings.Join(j.Earlier(), "\n")},
 		{"Asked before", strings.Join(shown.Repeats, "\n")},

@@ -33,6 +33,7 @@ func (program) brief(s *Study, m Members) Brief {
 		b.Items = plain.Labels(s.VariablesRead(), d)
 		b.Exact = append(b.Exact, s.definitions()...)
 	}
+	s.briefReads(&b)
 	s.briefFiles(&b)
 	return b
 }

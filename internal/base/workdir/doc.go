@@ -10,6 +10,8 @@
 // entries, and for virtual environments. The hospitals share whatever is linked, and the results warn if a linked file changes, or if
 // an entry is added or removed at the top level of a linked folder other than a virtual environment.
 //
+// [Source.AddNeighbours] extends the copies and the warnings to the files near a table that lies outside the folder.
+//
 // If the command names a script outside the user's folder, each hospital also gets a copy of the script's folder, and what it writes
 // there is kept in program-files/beside-script. Every run of a sweep has a study name of its own, so scratch files elsewhere do not
 // collide if their paths contain the names of the study and the hospital.

@@ -48,9 +48,11 @@ func (s *Source) Clone(parent string) (*Folder, error) {
 		return nil, fmt.Errorf("make a working folder for the program: %w", err)
 	}
 	if s.scripts != nil {
-		f.scripts, err = s.scripts.Clone(parent)
+		if f.scripts, err = s.scripts.Clone(parent); err != nil {
+			return nil, err
+		}
 	}
-	return f, err
+	return f, f.copyNeighbours(s.near)
 }
 
 func (f *Folder) fill() error {
@@ -162,7 +164,8 @@ func (f *Folder) Save(parent string) error {
 		return err
 	}
 
-	if err := f.saveInto(target); err != nil || f.scripts == nil {
+	err := errors.Join(f.saveInto(target), f.saveNeighbours(f.source.near, filepath.Join(target, besideTable)))
+	if err != nil || f.scripts == nil {
 		return err
 	}
 	return f.scripts.saveInto(filepath.Join(target, besideScript))

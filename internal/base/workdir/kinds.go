@@ -26,7 +26,9 @@ func hasExtension(name string, extensions []string) bool {
 }
 
 // isDerived reports whether a folder belongs neither in a clone nor among the results.
-func isDerived(name string) bool { return name == "__pycache__" || strings.HasPrefix(name, TempPrefix) }
+func isDerived(name string) bool {
+	return name == "__pycache__" || strings.HasPrefix(strings.TrimPrefix(name, "."), TempPrefix)
+}
 
 func isExecutable(info fs.FileInfo) bool { return info.Mode()&0o111 != 0 }
 

@@ -23,7 +23,8 @@ type Source struct {
 	root    string  // absolute, and without symbolic links
 	entries []entry // a folder comes before its contents
 
-	scripts *Source // the folder of the program's script, if that lies outside root
+	scripts *Source        // the folder of the program's script, if that lies outside root
+	near    *neighbourhood // nil without AddNeighbours
 }
 
 type entry struct {
@@ -119,8 +120,9 @@ func (s *Source) Watch() (warnings func() []string) {
 		maps.Copy(before, s.scripts.shared())
 	}
 
+	changedNeighbours := s.watchNeighbours()
 	return func() []string {
-		var changed []string
+		changed := changedNeighbours()
 		for path, info := range before {
 			if now, err := os.Stat(path); err == nil && !isUnchanged(info, now) {
 				name, _ := s.nameOf(path)
@@ -131,7 +133,7 @@ func (s *Source) Watch() (warnings func() []string) {
 			return nil
 		}
 		return []string{fmt.Sprintf("All hospitals share %s, which changed during the training. If the program writes there, one "+
-			"hospital may have trained on another's patients: let it write to a new file or folder instead.", words.Printable(slices.Min(changed)))}
+			"hospital may have trained on another's patients: let it write to a new file or folder below its own instead.", words.Printable(slices.Min(changed)))}
 	}
 }
 

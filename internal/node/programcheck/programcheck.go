@@ -41,8 +41,7 @@ func Sentences(all []string) (sentences []string) {
 }
 
 // ReadNodesTable is the advice for a Python program that opens the table's file.
-const ReadNodesTable = `A real node gives a program no file of its table: in place of the file's name, ` +
-	`read io.StringIO(consilium.start()["rows"]), which is that hospital's table as CSV.`
+const ReadNodesTable = `Name the relative path at which the program opens its table with --reads PATH, and each node puts its own there.`
 
 // SameExamples is the finding of a rehearsal whose hospitals do not have patients of their own.
 const SameExamples = "Warning: all hospitals have trained on the same examples, so these figures say nothing about a federation or its " +

@@ -138,6 +138,13 @@ func (f Playground) members(ctx context.Context) (all []Table, err error) {
 		}
 	}
 
+	if s != nil && s.ExternalReads().IsFolder() {
+		names, err := cohort.FolderNames(f.Tables)
+		for _, name := range names {
+			all = append(all, Table{Name: name})
+		}
+		return all, err
+	}
 	if len(f.Tables) == 1 {
 		return f.splitTable(ctx, s)
 	}
@@ -274,7 +281,11 @@ func (f *Federation) ProposeHalf(ctx context.Context, file string) (name string,
 		return "", err
 	}
 
-	shown, err := all[0].Client().Propose(ctx, service.Wanted{Person: "testnet", Files: files})
+	wanted := service.Wanted{Person: "testnet", Files: files}
+	if s, err := study.Read(file); err == nil && s.ExternalReads().IsFolder() { // else the node says what is wrong
+		wanted.Folder = f.opener.folderOf(all[0].Name, s.ExternalReads().Path)
+	}
+	shown, err := all[0].Client().Propose(ctx, wanted)
 	if err != nil {
 		return "", err
 	}

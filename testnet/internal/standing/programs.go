@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"consilium/internal/node/reads"
+	"consilium/internal/testnet/cohort"
 	"consilium/internal/testnet/input"
 	"consilium/node"
 	"consilium/node/study"
@@ -67,6 +69,25 @@ func findInterpreter(checkedWith string, run []string) string {
 		return "python3"
 	case has(".r"):
 		return "Rscript"
+	}
+	return ""
+}
+
+// tableNames returns the names of the hospitals that Tables stand for.
+func (f Playground) tableNames() []string {
+	names, err := cohort.FolderNames(f.Tables)
+	if err != nil {
+		for _, t := range Tables(f.Tables) {
+			names = append(names, t.Name)
+		}
+	}
+	return names
+}
+
+// folderOf returns the folder with which a hospital approves a program that reads one at a path. It is "" if the path is.
+func (f Playground) folderOf(hospital, at string) string {
+	if i := slices.Index(f.tableNames(), hospital); i >= 0 && at != "" {
+		return reads.Locate(f.Tables[i], at)
 	}
 	return ""
 }

@@ -185,7 +185,8 @@ func (r *Resident) Approve(ctx context.Context, hash string) error {
 	for {
 		shown, err := r.Client().Show(ctx, hash[:min(16, len(hash))], "")
 		if err == nil && shown.Mine == "" {
-			_, err = r.Client().Answer(ctx, shown.Hash, service.Reply{Approve: true, Person: "testnet", Hash: shown.Hash})
+			folder := r.federation.opener.folderOf(r.Name, shown.Provenance.ReadsAt)
+			_, err = r.Client().Answer(ctx, shown.Hash, service.Reply{Approve: true, Person: "testnet", Hash: shown.Hash, Folder: folder})
 		}
 		if err == nil {
 			return nil

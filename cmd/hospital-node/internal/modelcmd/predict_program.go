@@ -49,6 +49,7 @@ func (f *predictFlags) programConfig(m *results.Trained, scratch string) (traine
 		m.Plan.Run = nil
 		m.Plan.Files = nil
 		m.Plan.Blobs = nil
+		m.Plan.Reads = nil
 		return cfg, nil
 	}
 

@@ -23,7 +23,8 @@ func TestProgramCheckRefusesToPackPatients(t *testing.T) {
 	require.NoError(t, os.WriteFile("code/train.py", []byte("pass\n"), 0o600))
 
 	for culprit, files := range map[string][]string{"patients.csv": nil, "code/sample.txt": {"code"}} {
-		f := &CheckFlags{table: "patients.csv", Out: "program.toml", Files: files}
+		f := &CheckFlags{table: "patients.csv", Out: "program.toml"}
+		f.Files = files
 		f.Command = []string{"interpreter", "code/train.py", "patients.csv"}
 		f.estimate = estimateFlags{hospitals: 4, line: 100}
 		var out strings.Builder

@@ -17,6 +17,7 @@ import (
 	"consilium/internal/model/curve"
 	"consilium/internal/node/packcheck"
 	"consilium/internal/node/programcheck"
+	"consilium/internal/node/scriptpack"
 	"consilium/model/table"
 	"consilium/node/study"
 	"consilium/node/trainer"
@@ -30,12 +31,13 @@ func New(a *cli.App) *cobra.Command {
 
 // CheckFlags are the flags of `program check`. Rehearsals and proposals use them to try and pack a program.
 type CheckFlags struct {
+	scriptpack.Request
+
 	table      string
+	folder     string
 	dictionary string
 	Out        string
-	Files      []string
 	Settings   []string
-	Command    []string
 	Frozen     FrozenFlag
 	estimate   estimateFlags
 	Seed       uint64 // of the untrained model
@@ -103,7 +105,7 @@ func newProgramCheck(a *cli.App) *cobra.Command {
 				return nil, cli.BadInput(errors.New("--study needs --home DIR, the hospital's folder (or HOSPITAL_NODE_HOME)"))
 			}
 			if f.study != "" {
-				return checkStudyProgram(cmd.Context(), a, f.home, f.study)
+				return checkStudyProgram(cmd.Context(), a, f)
 			}
 			f.Command = args
 			return checkProgram(cmd.Context(), a, f)
@@ -112,6 +114,11 @@ func newProgramCheck(a *cli.App) *cobra.Command {
 	flags := cmd.Flags()
 	flags.StringVar(&f.table, "table", "", "table for the program: a CSV file, a table.toml, or a folder of images")
 	flags.StringVar(&f.dictionary, "dictionary", "", "dictionary of the table's variables (default: drafted from it)")
+	flags.StringVar(&f.Reads, "reads", "", "the relative path at which the program opens its table, or its folder of data")
+	flags.StringVar(&f.folder, "folder", "", "folder of data for the program (default: the one at --reads, or that of the study's approval)")
+	for _, name := range []string{"reads", "folder"} { // `program serve` has a --folder with another meaning
+		_ = flags.SetAnnotation(name, cli.TypedOnlyAnnotation, []string{})
+	}
 	flags.StringArrayVar(&f.Files, "file", nil,
 		"a file or folder of the program, text or binary; repeatable (default: the files that the command names)")
 	flags.StringArrayVar(&f.Settings, "setting", nil, "a setting for the program, such as lr=0.01; repeatable")
@@ -128,7 +135,7 @@ func checkOnlyStudy(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 {
 		return cli.BadInput(errors.New("--study runs the study's own program: leave out the command"))
 	}
-	for _, name := range strings.Fields("table dictionary file setting out frozen rounds batch hospitals line") {
+	for _, name := range strings.Fields("table dictionary reads file setting out frozen rounds batch hospitals line") {
 		if cmd.Flags().Changed(name) {
 			return cli.BadInput(fmt.Errorf("--%s is for packing a program, and cannot be combined with --study", name))
 		}
@@ -144,11 +151,9 @@ func checkProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*CheckReport,
 	if err := f.estimate.check(); err != nil {
 		return nil, cli.BadInput(err)
 	}
-	b, err := f.BundleFiles()
-	if err != nil {
-		return nil, err
+	if f.folder != "" && (f.Reads == "" || f.table != "") {
+		return nil, cli.BadInput(errors.New("--folder takes the place of --table, and needs --reads PATH, where the program opens it"))
 	}
-	a.Printf("%s", packcheck.List(b))
 
 	var exports []string
 	var parsed []*table.Table
@@ -162,7 +167,18 @@ func checkProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*CheckReport,
 			a.Progressf("%s", note)
 		}
 		parsed = whole.Tables
+		f.Dictionary = whole.Dictionary
 	}
+
+	f.Dir = "."
+	if data := cmp.Or(f.table, f.folder, f.Reads); data != "" {
+		f.Tables = []string{data}
+	}
+	b, err := f.BundleFiles(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+	a.Printf("%s", packcheck.List(b))
 
 	found, packWarnings, err := searchPack(ctx, b, ".", exports, parsed)
 	if err := cmp.Or(err, found.Err()); err != nil {

@@ -15,6 +15,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/internal/model/curve"
 	"consilium/internal/node/programcheck"
+	"consilium/internal/node/reads"
 	"consilium/node"
 	"consilium/node/job"
 	"consilium/node/policy"
@@ -29,7 +30,8 @@ type studyCheckReport struct {
 }
 
 // checkStudyProgram tries the program of a study on this hospital's table, through the hospital's own setting program.
-func checkStudyProgram(ctx context.Context, a *cli.App, dir, name string) (*studyCheckReport, error) {
+func checkStudyProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*studyCheckReport, error) {
+	dir, name := f.home, f.study
 	j, plan, err := openProgramStudy(ctx, a, dir, name)
 	if err != nil {
 		return nil, cli.BadInput(err)
@@ -41,6 +43,11 @@ func checkStudyProgram(ctx context.Context, a *cli.App, dir, name string) (*stud
 	cfg.Log = a.Stderr
 
 	studyDir := node.StudyDir(dir, j.Study.Hash())
+	if plan.Reads.IsFolder() {
+		if cfg.DataFolder, err = f.trialFolder(studyDir, cfg.Command); err != nil {
+			return nil, cli.BadInput(err)
+		}
+	}
 	var end func()
 	if cfg.Folder, end, err = home.BeginTrials(ctx, dir, name, studyDir); err != nil {
 		return nil, err
@@ -73,6 +80,21 @@ func checkStudyProgram(ctx context.Context, a *cli.App, dir, name string) (*stud
 
 	r.print(a, b.Fit())
 	return r, curve.NoteRemark(studyDir, curve.TopicRows, strings.Join(remarks, " "))
+}
+
+// trialFolder returns the folder of --folder, or else that of the study's approval.
+func (f *CheckFlags) trialFolder(studyDir string, command []string) (string, error) {
+	folder, err := reads.Granted(studyDir)
+	if f.folder != "" {
+		folder, err = filepath.Abs(f.folder)
+	}
+	if err != nil {
+		return "", err
+	}
+	if folder == "" {
+		return "", fmt.Errorf("the program of %s reads a folder: name this hospital's with --folder DIR", f.study)
+	}
+	return folder, reads.CheckFolder(folder, f.home, command)
 }
 
 func (r *studyCheckReport) print(a *cli.App, isFit bool) {

@@ -34,6 +34,7 @@ func ProposeOnce(ctx context.Context, a *cli.App, f *Flags, files map[string][]b
 		Ask:    true,
 		Again:  f.Again,
 		Draft:  f.Draft,
+		Folder: f.Folder(),
 
 		Equivalent: equivalent,
 	})
@@ -52,7 +53,7 @@ func ReportProposal(a *cli.App, shown *service.Shown) *Report {
 		r.Text = ""
 		a.Printf("%s: %s\n", r.Name, r.Now)
 	} else {
-		a.Printf("%s%s", cmp.Or(approvalText(a, shown), r.Name+": "+r.Now+"\n"), howToApprove(&shown.Listed))
+		a.Printf("%s%s", cmp.Or(approvalText(a, shown), r.Name+": "+r.Now+"\n"), howToApproveShown(shown))
 	}
 	if !shown.Known {
 		if slices.Contains(shown.Repeats, catalogue.SpendsAgain) {

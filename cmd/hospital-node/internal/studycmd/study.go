@@ -28,6 +28,7 @@ type Flags struct {
 	reason  string
 	since   string
 	files   string
+	folder  string
 	Reveals []string
 	Again   bool
 	Draft   bool
@@ -88,6 +89,7 @@ func New(a *cli.App, propose *cobra.Command) *cobra.Command {
 		switch use {
 		case "approve":
 			f.DefineReveals(c)
+			f.DefineFolder(c)
 		case "watch":
 			c.Flags().DurationVar(&f.timeout, "timeout", 0,
 				"stop watching after this time, such as 20s, with exit code 3; the study continues")
@@ -212,7 +214,7 @@ func showStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Report,
 	if err != nil {
 		return nil, err
 	}
-	a.Printf("%s%s", approvalText(a, shown), howToApprove(&shown.Listed))
+	a.Printf("%s%s", approvalText(a, shown), howToApproveShown(shown))
 	if f.files != "" {
 		err = writeStudyFiles(ctx, f, shown.Hash)
 	}
@@ -241,6 +243,7 @@ func approveStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Repo
 		Accept:  f.Accepts(),
 		Person:  cmp.Or(f.As, cli.PersonName()),
 		Reason:  f.reason,
+		Folder:  f.Folder(),
 	}
 	listed, err := client.Answer(ctx, name, reply)
 
@@ -258,6 +261,11 @@ func approveStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Repo
 		return nil, err
 	}
 
+	if f.folder != "" {
+		if shown, err := client.Show(ctx, listed.Hash, ""); err == nil { // the approval stands in any case
+			f.WarnOfOuterFolder(a, shown.Provenance.ReadsAt)
+		}
+	}
 	if listed.State == proposal.Asked { // Now then names only those who have not decided
 		a.Printf("Approved. ")
 	}

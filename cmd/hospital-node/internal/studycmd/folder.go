@@ -1,0 +1,44 @@
+package studycmd
+
+import (
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/internal/node/reads"
+	"consilium/node/service"
+)
+
+// DefineFolder adds --folder. No variable of the environment sets it, since it holds for one study.
+func (f *Flags) DefineFolder(c *cobra.Command) {
+	c.Flags().StringVar(&f.folder, "folder", "", "this hospital's folder of data, which the study's program finds at the path of --reads")
+	_ = c.Flags().SetAnnotation("folder", cli.TypedOnlyAnnotation, []string{}) // it exists
+}
+
+// Folder returns the absolute path of --folder, or "".
+func (f *Flags) Folder() string {
+	if absolute, err := filepath.Abs(f.folder); f.folder != "" && err == nil {
+		return absolute
+	}
+	return f.folder
+}
+
+// LocateFolder treats --folder as a rehearsal does, for a proposer who has typed the path too.
+func (f *Flags) LocateFolder(at string) { f.folder = reads.Locate(f.folder, at) }
+
+// WarnOfOuterFolder points out a folder that is laid out like the author's project. A rehearsal looks into such a one, but a node does
+// not, because the proposer's path must select nothing.
+func (f *Flags) WarnOfOuterFolder(a *cli.App, at string) {
+	if inner := reads.Locate(f.folder, at); f.folder != "" && inner != f.Folder() {
+		a.Warnf("The program finds the contents of %s at %s/. If you meant %s, approve again with that folder.", f.Folder(), at, inner)
+	}
+}
+
+// howToApproveShown is howToApprove, with the flag for a folder if the study needs one.
+func howToApproveShown(shown *service.Shown) string {
+	if shown.Provenance.ReadsAt == "" || shown.Mine != "" || shown.State.Closed() {
+		return howToApprove(&shown.Listed)
+	}
+	return "If you agree: hospital-node study approve " + shown.Name + " --folder DIR" + service.Flags(shown.Consents) + "\n"
+}

@@ -1,0 +1,90 @@
+package service
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+
+	"consilium/internal/base/words"
+	"consilium/internal/node/catalogue"
+	"consilium/internal/node/reads"
+	"consilium/node"
+	"consilium/node/job"
+	"consilium/node/proposal"
+	"consilium/node/study"
+)
+
+// folderChoice is a hospital's choice of the folder that a study's program reads. Nothing in a proposal can make that choice.
+type folderChoice struct {
+	job.Place
+	spec *study.Study
+}
+
+func (c folderChoice) isNeeded() bool {
+	return c.spec.ExternalReads().IsFolder() && !c.spec.Helps(c.Roster.Name(c.Self))
+}
+
+func (c folderChoice) dir() string { return node.StudyDir(c.Home, c.spec.Hash()) }
+
+// check refuses an approval with this folder, where "" stands for none.
+func (c folderChoice) check(folder string) error {
+	switch {
+	case !c.isNeeded() && folder != "":
+		return fmt.Errorf("%s reads no folder at this hospital: leave out --folder", c.spec.Name)
+	case !c.isNeeded():
+		return nil
+	case folder == "":
+		return fmt.Errorf("the program of %s reads a folder, which it finds at %s/: name this hospital's with --folder DIR", c.spec.Name,
+			c.spec.ExternalReads().Path)
+	}
+
+	settings, err := node.ReadSettings(c.Home)
+	if err != nil {
+		return err
+	}
+	return reads.CheckFolder(folder, c.Home, words.SplitCommand(settings.Program))
+}
+
+// checkReply is check for a study that may have been approved already. Its folder can then be corrected until it starts, and later only
+// if the earlier one is lost, as after a restore.
+func (c folderChoice) checkReply(reply Reply, isDecided bool, state proposal.State) error {
+	if !reply.Approve || isDecided && reply.Folder == "" {
+		return nil
+	}
+	if err := c.check(reply.Folder); err != nil || !isDecided || state != proposal.Running {
+		return err
+	}
+
+	earlier, _ := reads.Granted(c.dir()) // one that cannot be read is lost
+	if named, _ := filepath.EvalSymlinks(reply.Folder); named != earlier && c.check(earlier) == nil {
+		return fmt.Errorf("%s is running on %s: to use another folder, stop the study and have it proposed again", c.spec.Name, earlier)
+	}
+	return nil
+}
+
+// grant stores a folder that check has accepted. Links are resolved, so that none can redirect the study later.
+func (c folderChoice) grant(folder string) error {
+	if folder == "" {
+		return nil
+	}
+	resolved, err := filepath.EvalSymlinks(folder)
+	if err != nil {
+		return err
+	}
+	return reads.Grant(c.dir(), resolved)
+}
+
+// describe adds what approvers read about the folder.
+func (c folderChoice) describe(p *catalogue.Provenance) {
+	if !c.isNeeded() {
+		return
+	}
+
+	granted, _ := reads.Granted(c.dir()) // the study reports that when it starts
+	p.ReadsAt = c.spec.ExternalReads().Path
+	p.Folder = []string{
+		fmt.Sprintf("The program reads everything in %s.", cmp.Or(words.Printable(granted), "the folder that you name when you approve")),
+		"No dictionary or disclosure rule applies to a folder. Remove patients who objected.",
+		fmt.Sprintf("The program finds the folder's contents at %s/. Leave them unchanged until the study has ended.", p.ReadsAt),
+	}
+}

@@ -1,0 +1,84 @@
+package service
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"consilium/internal/node/reads"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/node/proposal"
+	"consilium/node/trainer"
+	"consilium/node/trainer/trainertest"
+)
+
+// folderStudy returns a study whose program copies ../data/name, and a folder for each hospital in which that file has its own path.
+func (f *federation) folderStudy() (files map[string][]byte, folders []string) {
+	bundle := &trainer.Bundle{}
+	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: f.t.TempDir()}}
+	require.NoError(f.t, trainer.Inspect(f.t.Context(), cfg, bundle, trainer.Start{}))
+	bundle.Reads = &reads.Spec{Path: "../data"}
+	bundle.Run = append([]string{"-c", `cp ../data/name "$(cat ../data/name).seen" && exec "$0" "$@"`}, trainertest.Command()...)
+
+	for _, home := range f.Homes {
+		folder := f.t.TempDir()
+		folders = append(folders, folder)
+		require.NoError(f.t, os.WriteFile(filepath.Join(folder, "name"), []byte(folder), 0o600))
+		require.NoError(f.t, os.WriteFile(filepath.Join(home, "config.toml"), []byte("name = \"x\"\nprogram = \"sh\"\n"), 0o600))
+	}
+	text := "name = \"ecg\"\nrounds = 1\ntick = \"20ms\"\n[program]\nfile = \"program.toml\"\n"
+	return map[string][]byte{proposal.StudyFile: []byte(text), "program.toml": bundle.Encode()}, folders
+}
+
+func TestAHospitalNamesItsFolderForOneStudy(t *testing.T) {
+	long.SkipIfShort(t)
+
+	f := newFederation(t, 3)
+	files, folders := f.folderStudy()
+	expect := func(got any, want string) {
+		t.Helper()
+		if !strings.Contains(fmt.Sprint(got), want) {
+			t.Fatalf("got %v, want %q", got, want)
+		}
+	}
+	approve := func(i int, hash, folder string) error {
+		f.look(i, hash, func(*Listed) bool { return true })
+		_, err := f.services[i].Answer(t.Context(), hash, Reply{Approve: true, Hash: hash, Folder: folder})
+		return err
+	}
+
+	_, err := f.services[0].Propose(t.Context(), Wanted{Files: files})
+	expect(err, "--folder DIR")
+	shown, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Folder: folders[0]})
+	require.NoError(t, err)
+	expect(approve(1, shown.Hash, ""), "--folder DIR")
+	expect(approve(1, shown.Hash, f.Homes[1]), "overlaps the node's home")
+	expect(f.read(1, shown.Hash).Text, "No dictionary or disclosure rule applies")
+
+	// The second hospital's first folder is gone when it restarts, so it names another while the study runs.
+	require.NoError(t, os.CopyFS(folders[1]+"-old", os.DirFS(folders[1])))
+	require.NoError(t, approve(1, shown.Hash, folders[1]+"-old"))
+	f.end(1)
+	require.NoError(t, os.RemoveAll(folders[1]+"-old"))
+	f.start(1)
+	expect(f.read(1, shown.Hash).Text, folders[1]+"-old")
+	require.NoError(t, approve(2, shown.Hash, folders[2]))
+	f.wait(2, "ecg", proposal.Running)
+	expect(approve(2, shown.Hash, folders[0]), "is running on")
+	require.NoError(t, approve(1, shown.Hash, folders[1]))
+	f.end(1) // in place of waiting for its next attempt
+	f.start(1)
+
+	for i, folder := range folders {
+		f.wait(i, "ecg", proposal.Finished)
+		expect(readResult(t, "/", folder+".seen"), folder)
+	}
+
+	// A study of the same name and files inherits nothing.
+	again, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Folder: folders[0]})
+	require.NoError(t, err)
+	expect(approve(1, again.Hash, ""), "--folder DIR")
+}

@@ -1,0 +1,64 @@
+package trainer
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"consilium/internal/node/reads"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/model/table"
+	"consilium/node/trainer/trainertest"
+)
+
+func TestEveryLaunchFindsItsOwnRowsInTheFile(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Setenv("SERVE_WITH", "sh")
+	socket, served, ended := serviceManager(t)
+
+	seen := filepath.Join(t.TempDir(), "seen")
+	b := &Bundle{
+		Run:   append([]string{"run.sh"}, trainertest.Command()...),
+		Files: []File{{"run.sh", fmt.Sprintf(`cp ../all.csv '%s' && exec "$@"`, seen)}},
+		Reads: &reads.Spec{Path: "../all.csv", Delimiter: ";", Columns: []reads.Column{{Header: "Name"}, {Header: "Age", Variable: "age"}}},
+	}
+	cfg := Config{Place: Place{Folder: t.TempDir()}}
+	cfg.SetTable(table.Empty(&table.Dictionary{Variables: []table.Variable{{Name: "age"}}}), []string{"age"}, nil)
+
+	for i, command := range []string{"sh", "sh", socket} {
+		cfg.Command = []string{command}
+		cfg.isTrial = i == 1
+		cfg.Rows = fmt.Appendf(nil, "age\n5%d\n", i)
+		p, model, err := cfg.handshake(t.Context(), b, Start{})
+		require.NoError(t, err)
+		require.NoError(t, b.takeModel(model, 0)) // a sandbox takes only a complete bundle
+		p.kill()
+		<-p.exited
+
+		if got, _ := os.ReadFile(seen); string(got) != fmt.Sprintf("Name;Age\n;5%d\n", i) {
+			t.Errorf("launch %d has read %q, want the age 5%[1]d", i, got)
+		}
+	}
+
+	<-ended
+	for _, folder := range []string{cfg.Folder, served} {
+		if left, _ := os.ReadDir(folder); len(left) > 0 {
+			t.Errorf("%v is left after the program, want nothing", left)
+		}
+	}
+}
+
+func TestAFolderThatTheSandboxShowsToAllIsRefused(t *testing.T) {
+	long.SkipIfShort(t)
+
+	socket, _, _ := serviceManager(t) // it hides nothing that exists
+	cfg := Config{Place: Place{Command: []string{socket}, DataFolder: t.TempDir()}}
+	_, err := cfg.launchWithData(&Bundle{Reads: &reads.Spec{Path: "data"}})
+	if err == nil || !strings.Contains(err.Error(), "BindReadOnlyPaths") {
+		t.Errorf("got %v, want a refusal with advice for the administrator", err)
+	}
+	require.NoError(t, reads.CheckHidden(cfg.Command, filepath.Join(cfg.DataFolder, "out of reach")))
+}

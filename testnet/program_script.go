@@ -1,0 +1,148 @@
+package testnet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"consilium/internal/base/words"
+	"consilium/internal/node/reads"
+	"consilium/internal/node/scriptpack"
+	"consilium/internal/testnet/cohort"
+	"consilium/node"
+	"consilium/node/trainer"
+)
+
+// This file rehearses a program that opens its hospital's data at a path. It runs from its packed files alone, as on real nodes.
+
+// packedScript is such a program before it has been inspected.
+type packedScript struct {
+	bundle  trainer.Bundle
+	blobs   string   // the folder with its binary files
+	folders []string // of the hospitals' data; nil for tables
+}
+
+// readsFolders reports whether the hospitals' data are folders for the program to read.
+func (r *manifestReader) readsFolders() bool {
+	if r.Study.External == nil || r.Study.External.File == "" {
+		return r.hasProgram() && scriptpack.Request{Reads: r.Reads, Tables: r.tableFiles()}.ReadsFolders()
+	}
+
+	text, _ := os.ReadFile(r.file.Path(r.Study.External.File)) // unpack reports what is wrong with it
+	packed, err := trainer.ParseBundle(text)
+	return err == nil && packed.Reads.IsFolder()
+}
+
+// folderCohort returns hospitals that have folders in place of tables.
+func (r *manifestReader) folderCohort() (*Cohort, error) {
+	switch {
+	case r.Study.Privacy != nil:
+		return nil, errors.New("differential privacy has to know each example's patient, and a folder does not say that: use a table")
+	case r.Study.Dictionary != "" || r.Split != "":
+		return nil, errors.New("the program reads folders, to which no dictionary or split applies: leave that out")
+	}
+	names, err := cohort.FolderNames(r.tableFiles())
+	return &Cohort{Names: names}, err
+}
+
+// prepareCommand packs the program of a command if it is such a script. Any other runs in clones of its folder.
+func (r *manifestReader) prepareCommand(ctx context.Context, x *programTraining) (err error) {
+	if x.workDir, err = filepath.Abs(r.file.Path(".")); err != nil {
+		return err
+	}
+	request := scriptpack.Request{
+		Dir:        x.workDir,
+		Command:    x.Command,
+		Files:      r.Files,
+		Reads:      r.Reads,
+		Tables:     r.tableFiles(),
+		Dictionary: x.Dictionary,
+	}
+	if !request.IsScript() {
+		r.tell(x, request.NoteMissingColumns(ctx))
+		x.parts, err = r.splitForProgram(ctx, x.dir, len(x.Names))
+		return err
+	}
+
+	pack, err := request.Pack(ctx)
+	if err != nil {
+		return err
+	}
+	for _, note := range pack.Notes {
+		r.demo.Progressf("%s", note)
+	}
+	r.tell(x, pack.Warnings)
+
+	x.Command = []string{pack.CheckedWith}
+	return x.useScript(pack.Bundle, x.workDir, request.Tables)
+}
+
+// tell prints warnings at once, since they may explain a failure. A run that prints no progress has them in its report.
+func (r *manifestReader) tell(x *programTraining, warnings []string) {
+	if r.demo.Progress == nil {
+		x.packWarnings = append(x.packWarnings, warnings...)
+	}
+	for _, warning := range warnings {
+		r.demo.Progressf("Warning: %s", warning)
+	}
+}
+
+// useScript makes the hospitals run a packed program in empty folders. data names their tables or folders.
+func (x *programTraining) useScript(b *trainer.Bundle, blobs string, data []string) error {
+	x.script = &packedScript{bundle: trainer.Bundle{Run: b.Run, Files: b.Files, Blobs: b.Blobs, Reads: b.Reads}, blobs: blobs}
+	if b.Reads.IsFolder() {
+		for _, folder := range data {
+			x.script.folders = append(x.script.folders, reads.Locate(folder, b.Reads.Path))
+		}
+	}
+
+	x.workDir = filepath.Join(x.dir, "program")
+	return errors.Join(os.Mkdir(x.workDir, 0o700), x.searchPack(b, blobs))
+}
+
+// newBundle returns the bundle to inspect. Like the other methods, it takes nil for a program that is not packed.
+func (s *packedScript) newBundle() *trainer.Bundle {
+	if s == nil {
+		return &trainer.Bundle{}
+	}
+	return new(s.bundle)
+}
+
+func (s *packedScript) configure(cfg *trainer.Config) {
+	if s == nil {
+		return
+	}
+	cfg.Blobs = s.blobs
+	if s.folders != nil {
+		cfg.DataFolder = s.folders[cfg.Number-1]
+	}
+}
+
+// advise returns the lines that follow the program's last output, if that speaks of a missing file or module.
+func (s *packedScript) advise(output string) string {
+	if s == nil || !scriptpack.LacksFile(output) {
+		return ""
+	}
+
+	var names []string
+	for _, f := range s.bundle.Files {
+		names = append(names, f.Name)
+	}
+	return fmt.Sprintf("\n%s\nThe packed source is %s.", scriptpack.OnlyPacked, words.And(names))
+}
+
+// provideScript gives nodes in separate processes what real ones get from a proposal and its approval.
+func (s *scenario) provideScript(f *folder) error {
+	x, isProgram := s.workload.(*programTraining)
+	if !isProgram || x.script == nil || s.mode != Process {
+		return nil
+	}
+
+	err := x.script.bundle.CopyBlobs(f.dir, x.script.blobs)
+	for i, data := range x.script.folders {
+		err = errors.Join(err, reads.Grant(node.StudyDir(f.homes[i], s.study.Hash()), data))
+	}
+	return err
+}
