@@ -6,7 +6,8 @@ from typing import Any
 import torch
 
 from . import data_split, fit_checks, fit_checks_inputs, fit_checks_loss, fit_checks_metrics, fit_checks_output, fit_checks_random
-from . import fit_checks_script, fit_checks_weights, fit_device, fit_dpsgd_trial, fit_lightning, fit_precision, model_tensors
+from . import fit_checks_scaling, fit_checks_script, fit_checks_weights, fit_device, fit_dpsgd_trial, fit_lightning, fit_precision
+from . import model_tensors
 from .fit_setup import Setup
 
 
@@ -62,8 +63,9 @@ def _inspect(setup: Setup) -> dict[str, Any]:
         metrics, scores, classes = fit_checks.choose_metrics(learner)
         constant_kind = setup.constant.kind()
         _check_training(setup)
+        looks_scaled = not setup.table and fit_checks_scaling.shows_in_examples(learner.learn, learner.test)
     return dict(metrics=metrics, scores=scores, classes=classes, constant_kind=constant_kind, outputs=setup.constant.outputs,
-                faults=faults, matrices=model_tensors.matrices(setup.model, learner.kinds))
+                faults=faults, matrices=model_tensors.matrices(setup.model, learner.kinds), looks_scaled=looks_scaled)
 
 
 @contextlib.contextmanager

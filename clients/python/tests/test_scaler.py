@@ -83,7 +83,7 @@ class Checks(unittest.TestCase):
                 (False, lambda x: (x - x.mean(1, keepdims=True)) / x.std(1, keepdims=True)),
                 (False, lambda x: np.clip((x - [60, 140, 2]) / [12, 4, 1], 0, 1)),
                 (False, consilium.StandardScaler().fit_transform)]):
-            for train in by_loop,:
+            for train in by_loop, by_fit:
                 self.assertEqual(with_figures(program)[0][0]["looks_scaled"], want, (number, train))
 
     def test_a_silent_start_hides_no_cox_loss_and_accuses_no_mean(self):
