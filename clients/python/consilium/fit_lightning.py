@@ -80,7 +80,7 @@ def configure_optimizers(model: Any) -> tuple[Any, Any]:
     schedulers = [part for part in parts if part not in optimisers]
     if len(optimisers) != 1:
         raise CannotHonour(f"{len(optimisers)} optimisers from configure_optimizers", "return one, with a group for each part of the model")
-    return optimisers[0], schedulers if len(schedulers) > 1 else next(iter(schedulers), None)
+    return optimisers[0], schedulers[0] if len(schedulers) == 1 else schedulers or None
 
 
 def _flatten(value: Any) -> Iterator[Any]:
