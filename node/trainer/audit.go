@@ -126,12 +126,18 @@ func (b *Bundle) compareShapes(model *initialModel) error {
 	return nil
 }
 
+const faultOfOwnClassWeights = "The class weights of the loss differ between the hospitals, " + differsFromPooled +
+	". Write them as fixed numbers, in place of counting each hospital's own examples." + programcheck.CodeMixesPatients
+
 // auditHospital returns the faults that show at one hospital, beyond those that Inspect has found at the first.
 func auditHospital(ctx context.Context, cfg Config, b *Bundle, s Start, isFirst bool) (faults []string) {
 	// A loss can be a mean at one hospital and not at another, as one over the unpadded hours is where all stays have one length.
 	again := *b
 	if !isFirst && Inspect(ctx, cfg.renamedForTrial(0), &again, s) == nil {
 		faults = slices.DeleteFunc(again.Faults, func(fault string) bool { return !programcheck.IsCertain(fault) })
+	}
+	if again.classWeights != b.classWeights && cfg.table == nil { // with a table, auditRows finds that and more
+		return append(faults, faultOfOwnClassWeights)
 	}
 	if !b.preparesRows {
 		return faults

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -60,6 +61,20 @@ func TestAScriptsLastRunLeavesItsFilesAndItsOutput(t *testing.T) {
 			if got := strings.Join(report.RemarkCautions(), " "); !strings.Contains(got, remark) || remark == "" && got != "" {
 				t.Errorf("%s, by %s: the remarks are %q, want %q", script, command[0], got, remark)
 			}
+		}
+	}
+}
+
+func TestARehearsalNoticesEachHospitalsOwnClassWeights(t *testing.T) {
+	long.SkipIfShort(t)
+
+	for script, want := range map[string]bool{"saves": false, "reshuffles": true} {
+		start := Start{Parties: 2, Settings: map[string]any{"script": script}}
+		cfg := Config{Hospital: "a1", Place: Place{Command: trainertest.Command(), Folder: t.TempDir()}}
+		b := &Bundle{}
+		require.NoError(t, Inspect(t.Context(), cfg, b, start))
+		if faults := auditHospital(t.Context(), cfg, b, start, false); slices.Contains(faults, faultOfOwnClassWeights) != want {
+			t.Errorf("%s: the faults are %q", script, faults)
 		}
 	}
 }

@@ -237,6 +237,9 @@ func TestAScriptMustHaveThePackedLoop(t *testing.T) {
 	rounded.FullBatch = true // this hospital happens to have 30 examples
 	require.NoError(t, p.compareLoop(&rounded))
 
+	rounded.Classes = "of a hospital that lacks one"
+	wantError(t, p.compareLoop(&rounded), "other classes")
+
 	for _, other := range []loop.Loop{sgdLoop(4, 30, 1, 0.5), sgdLoop(3, 31, 1, 0.5), sgdLoop(3, 30, 1), sgdLoop(3, 30)} {
 		wantError(t, p.compareLoop(&other), "packed")
 	}

@@ -1,4 +1,5 @@
 """Takes a script's DataLoader apart, since the nodes decide when a batch is drawn, and how large each hospital's share is."""
+import hashlib
 from typing import Any, NamedTuple
 
 import numpy as np
@@ -40,6 +41,21 @@ def unwrap(data: Any, name: str) -> Source:
 
     _check_loader(data, name)
     return Source(dataset, data, data.batch_size == len(dataset))
+
+
+def digest_classes(*datasets: Any) -> str:
+    """A digest of how Datasets such as ImageFolder have numbered the classes that they found, or "" if they do not say."""
+    numberings = sorted({numbering for dataset in datasets for numbering in _numberings(dataset)})
+    return hashlib.sha256(repr(numberings).encode()).hexdigest() if numberings else ""
+
+
+def _numberings(dataset: Any, depth: int = 3) -> list[str]:
+    """Those of a Dataset, or of the ones that it wraps, as a Subset does."""
+    if isinstance(getattr(dataset, "class_to_idx", None), dict):
+        return [repr(sorted((str(name), str(number)) for name, number in dataset.class_to_idx.items()))]
+
+    parts = dataset.datasets if isinstance(dataset, torch.utils.data.ConcatDataset) else getattr(dataset, "__dict__", {}).values()
+    return [found for part in parts if depth and isinstance(part, torch.utils.data.Dataset) for found in _numberings(part, depth - 1)]
 
 
 def _check_loader(loader: Any, name: str) -> None:

@@ -8,6 +8,7 @@ import torch
 from . import data_split, fit_checks, fit_checks_inputs, fit_checks_loss, fit_checks_metrics, fit_checks_output, fit_checks_random
 from . import fit_checks_scaling, fit_checks_script, fit_checks_weights, fit_device, fit_dpsgd_trial, fit_lightning, fit_precision
 from . import model_tensors
+from . import model_loss
 from .fit_setup import Setup
 
 
@@ -18,6 +19,7 @@ def describe(setup: Setup) -> dict[str, Any]:
     if setup.loop:
         description["loop"] = setup.loop.describe()
         description["split"] = "" if table else data_split.digest(setup.loop.data.dataset)
+        description["class_weights"] = model_loss.digest_class_weights(setup.modules[1:])  # the first is the model
 
     if study.get("inspect"):
         description |= _inspect(setup)

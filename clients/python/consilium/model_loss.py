@@ -1,5 +1,5 @@
 """Finds the modules of a loss, and their parameters, such as a learnt variance, the centres of ArcFace or the transitions of a CRF."""
-import functools, inspect, types
+import functools, hashlib, inspect, types
 from collections.abc import Iterable, Iterator
 from typing import Any
 
@@ -58,3 +58,9 @@ def parameters(model: torch.nn.Module, modules: Iterable[torch.nn.Module]) -> di
         seen.update(map(id, new.values()))
         number += bool(new)
     return found
+
+
+def digest_class_weights(modules: Iterable[torch.nn.Module]) -> str:
+    """A digest of weight and pos_weight in PyTorch's losses, by which a rehearsal sees that each hospital has counted its own classes."""
+    losses = [part for module in modules for part in module.modules() if isinstance(part, torch.nn.modules.loss._Loss)]
+    return hashlib.sha256(repr([value.tolist() for loss in losses for value in loss.buffers(recurse=False)]).encode()).hexdigest()

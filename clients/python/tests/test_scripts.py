@@ -52,7 +52,7 @@ class Reading(unittest.TestCase):
                                   "moved = model[1].bias - before", [{"result": True, "shift": 1}])
         self.assertEqual(packed["loop"], dict(
             epochs=3, batch=16, full_batch=False, drop_last=False, max_grad_norm=0, optimiser="nesterov", momentum=0.9, plateau=None,
-            groups=[dict(tensors=["1.weight", "1.bias"], l2=0.01, rates=[0.1, 0.1, 0.05])]))
+            classes="", groups=[dict(tensors=["1.weight", "1.bias"], l2=0.01, rates=[0.1, 0.1, 0.05])]))
         self.assertEqual(([t["kind"] for t in packed["tensors"]], packed["faults"]), (["fixed", "fixed", "weight", "weight"], []))
 
         np.testing.assert_allclose(names["moved"].detach(), 1, atol=1e-6)
@@ -74,6 +74,18 @@ class Reading(unittest.TestCase):
         (packed,), names = script("model = Module()\nconsilium.fit(model, loader, epochs=2, test=loader)", [{"result": True}])
         self.assertEqual((packed["loop"]["groups"], packed["faults"]), ([dict(tensors=["weight", "bias"], decay=0.01, rates=[0.5, 0.25])], []))
         self.assertIsInstance(pickle.loads(pickle.dumps(names["model"])), Module)
+
+    def test_the_numbering_of_classes_is_announced(self):
+        def announced(classes):
+            return script(f"folder = data.TensorDataset(X, Y)\nfolder.class_to_idx = {classes}\n"
+                          "consilium.fit(model, data.Subset(folder, range(30)), epochs=1)")[0][0]["loop"]["classes"]
+
+        self.assertEqual(announced(dict(benign=0, cancer=1)), announced(dict(cancer=1, benign=0)))
+        self.assertNotEqual(announced(dict(benign=0, cancer=1)), announced(dict(cancer=0, normal=1)))
+
+    def test_class_weights_are_announced(self):
+        call = "consilium.fit(model, loader, nn.CrossEntropyLoss(torch.tensor([1, %.1f])), epochs=1)"
+        self.assertEqual(len({script(call % weight)[0][0]["class_weights"] for weight in (2, 2, 3)}), 2)
 
     def test_an_own_split_is_not_taken_for_the_nodes(self):
         call = "consilium.fit(model, (X[20:], Y[20:]), criterion, epochs=2, test=(X[:20], Y[:20]))"

@@ -20,6 +20,9 @@ type Loop struct {
 	FullBatch bool `toml:"full_batch,omitempty" json:"full_batch"` // every step takes all examples, whatever Batch says
 	DropLast  bool `toml:"drop_last,omitempty" json:"drop_last"`   // an incomplete batch does not count towards an epoch
 
+	// Classes is a digest of the numbers that a Dataset such as ImageFolder has given its classes, on which all hospitals must agree.
+	Classes string `toml:"classes,omitempty" json:"classes"`
+
 	Optimiser   string  `toml:"optimiser,omitempty" json:"optimiser"` // a name for optimiser.FindAny
 	Momentum    float64 `toml:"momentum,omitzero" json:"momentum"`    // of Adam, β₁
 	Beta2       float64 `toml:"beta2,omitzero" json:"beta2"`          // decay of the mean square: β₂, RMSprop's α, or Adadelta's ρ
