@@ -14,12 +14,14 @@ import (
 	"consilium/node"
 	"consilium/node/study"
 	"consilium/protocol"
+	"consilium/sharing"
 )
 
 // Sum adds a vector to those of the other members of h's federation by secure aggregation with Shamir shares. All members call it
 // with the same name, the same length of vector, and the same limit on the magnitude of a value. It returns the sum and the
 // members whose vectors are in it: at least three, and fewer than all if some were offline. Sum waits for a quorum until ctx
-// ends, and a hospital computes one sum at a time.
+// ends, and a hospital computes one sum at a time. Whatever the limit, a value beyond (2⁶⁰−1)/n among n members is refused, since the
+// sum could overflow.
 //
 // A name stands for one sum. After a crash, a call with the same arguments resumes it or returns the stored result; another
 // vector under that name is refused.
@@ -46,7 +48,7 @@ func Sum(ctx context.Context, h *node.Hospital, name string, vector []int64, lim
 	// One indicator for each member follows the values, so that the sum itself says who is in it.
 	work := vectorSum{update: slices.Concat(vector, make([]int64, h.Parties())), limit: limit}
 	work.update[len(vector)+int(h.Self)-1] = 1
-	if err := work.bind(h.StudyDir(s.Hash())); err != nil {
+	if err := work.bind(h.StudyDir(s.Hash()), h.Parties()); err != nil {
 		return nil, nil, fmt.Errorf("sum %s: %w", name, err)
 	}
 
@@ -91,7 +93,7 @@ func (vectorSum) Apply(_ []byte, sum protocol.Vector) ([]byte, error) {
 
 // bind ties the sum in dir to this input, or fails if it began with another one. Without that, a reused name would silently
 // return the earlier result.
-func (v vectorSum) bind(dir string) error {
+func (v vectorSum) bind(dir string, members int) error {
 	input, err := binary.Append(nil, binary.BigEndian, append([]int64{v.limit}, v.update...))
 	if err != nil {
 		return err
@@ -104,6 +106,12 @@ func (v vectorSum) bind(dir string) error {
 		return err
 	case stored != nil:
 		return fmt.Errorf("this hospital has used the name for another vector or limit (%s): choose a new name", file)
+	}
+
+	// The scheme refuses such a value too, but only once the others have come and the name is used up.
+	most := sharing.MaxInt / int64(members)
+	if i := slices.IndexFunc(v.update, func(x int64) bool { return x > most || x < -most }); i >= 0 {
+		return fmt.Errorf("value %d could overflow a sum over %d members: scale the values down to ±%d", i, members, most)
 	}
 
 	if err := os.MkdirAll(dir, 0o700); err != nil {

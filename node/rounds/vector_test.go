@@ -52,3 +52,34 @@ func TestSumOfVectors(t *testing.T) {
 		}
 	})
 }
+
+func TestSumRefusesAValueThatCouldOverflowAndKeepsTheNameFree(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := nodetest.Honest(t, 3)
+		defer f.Simulate().Close()
+
+		const limit, largest = 1 << 60, (1<<60 - 1) / 3
+		var hospitals []*node.Hospital
+		for i := range 3 {
+			h, err := f.Open(i, f.Options(i))
+			require.NoError(t, err)
+			defer h.Close()
+			hospitals = append(hospitals, h)
+		}
+
+		var all sync.WaitGroup
+		for _, h := range hospitals {
+			all.Go(func() {
+				if got, _, err := Sum(t.Context(), h, "totals", []int64{1 << 59}, limit); err == nil || !strings.Contains(err.Error(), "overflow") {
+					t.Errorf("three values of 2⁵⁹ give %v, %v; want a refusal", got, err)
+				}
+
+				got, _, err := Sum(t.Context(), h, "totals", []int64{largest, -largest, 1}, limit)
+				if want := []int64{3 * largest, -3 * largest, 3}; err != nil || !slices.Equal(got, want) {
+					t.Errorf("got %v, %v; want %v", got, err, want)
+				}
+			})
+		}
+		all.Wait()
+	})
+}

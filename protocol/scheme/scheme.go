@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"consilium/protocol"
+	"consilium/sharing"
 )
 
 // Phases lists the phases of a round with the scheme of that name, in order.
@@ -24,7 +25,14 @@ func Phases(name string) ([]protocol.Phase, error) {
 func New(self protocol.Party, d protocol.Description, key *PaillierKey) (protocol.Scheme, error) {
 	switch d.Scheme {
 	case protocol.SchemeShamir:
-		return newShamir(self, d.Thresholds, int(d.Length), max(1, int(d.Packing)))
+		s, err := newShamir(self, d.Thresholds, int(d.Length), max(1, int(d.Packing)))
+
+		// Values within such a limit cannot overflow, and a simulated Byzantine hospital must be able to exceed it: see
+		// protocol.FalseUpdate.
+		if err == nil && 0 < d.Limit && d.Limit <= uint64(s.maxValue) {
+			s.maxValue = min(max(s.maxValue, protocol.FalseUpdate(protocol.Vector{0}, d)[0]), sharing.MaxInt)
+		}
+		return s, err
 	case protocol.SchemeMasked:
 		return newMasked(self, d)
 	case protocol.SchemePaillier:
