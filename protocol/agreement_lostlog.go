@@ -108,6 +108,18 @@ func (b *byzantineAgreement) isEmptyChoice(v *viewState, id Hash) bool {
 	return id == choice{}.id(b.r.hash) || slices.ContainsFunc(v.proposals, proposesIt)
 }
 
+// earlierBackersOfEmptyChoice returns the hospitals that have prevoted an empty choice before the current view.
+func (b *byzantineAgreement) earlierBackersOfEmptyChoice() (all Set) {
+	for view, v := range b.views {
+		for id, backers := range v.backers[stepPrevote] {
+			if view < b.view && b.isEmptyChoice(v, id) {
+				all = all.Or(backers)
+			}
+		}
+	}
+	return all
+}
+
 // second casts the votes of a hospital that has lost its log. It votes in a step once q−1 witnesses have.
 func (b *byzantineAgreement) second() error {
 	r := b.r

@@ -227,6 +227,11 @@ func TestAQuorumAdvances(t *testing.T) {
 	searchForStalls(t, churn.Draw, 16)
 }
 
+func TestThreeHospitalsAdvanceAfterARestore(t *testing.T) {
+	long.SkipIfShort(t)
+	searchForStalls(t, churn.DrawThree, 16)
+}
+
 func TestAQuorumAdvancesAfterWeeksOfWaiting(t *testing.T) {
 	long.SkipIfShort(t)
 	searchForStalls(t, churn.DrawWithWaits, 2)

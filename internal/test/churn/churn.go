@@ -58,6 +58,15 @@ func Draw(seed uint64, slowStep time.Duration) Schedule {
 	return s
 }
 
+// DrawThree returns a schedule of three hospitals, of which one loses its log. Every sum needs all three, but two are a quorum. Two may be
+// away at once, so that one can leave with a deal that only the third holds.
+func DrawThree(seed uint64, slowStep time.Duration) Schedule {
+	longest := []time.Duration{500 * time.Millisecond, slowStep}[seed%2]
+	s := Schedule{Thresholds: protocol.Thresholds{Parties: 3}}
+	s.drawEvents(rand.New(rand.NewPCG(seed, 2)), longest, 0, true)
+	return s
+}
+
 // DrawWithWaits returns a schedule of four to ten hospitals that tolerate any number of dropouts. In every other one the sums need all
 // hospitals. While too few are online, the next event may be weeks away, so only a simulator that skips idle time can run it.
 func DrawWithWaits(seed uint64, slowStep time.Duration) Schedule {
@@ -96,6 +105,9 @@ func (s *Schedule) drawEvents(random *rand.Rand, maxStep, maxWait time.Duration,
 	// Something changes every round or two, and between n−c−1 and n−c+1 hospitals are online once the spare ones have left.
 	all := protocol.AllOf(n)
 	bare := n - s.Thresholds.Dropouts
+	if n == 3 { // see DrawThree
+		bare = s.Thresholds.Quorum()
+	}
 	threeRounds := 3 * (maxStep + 300*time.Millisecond)
 	online := all
 	now := upTo(threeRounds)
