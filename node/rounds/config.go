@@ -99,7 +99,7 @@ func (p *part) description(t protocol.Thresholds) driver.Description {
 		Sliced:      s.Sliced,
 		Hybrid:      s.Hybrid,
 		SmallestSet: s.MinMembers(t),
-		SafeQuorum:  s.Quorum == study.QuorumSafe,
+		Thresholds:  s.RoundThresholds,
 		Tick:        s.TickLength(),
 		Deadlines:   s.RoundDeadlines(),
 		LogsSums:    logs,
@@ -107,8 +107,9 @@ func (p *part) description(t protocol.Thresholds) driver.Description {
 		TrainingStep: model.StepTrain, // no sum that answers a question has this name
 	}
 
-	if s.RoundThresholds(t).StrictQuorum {
-		d.Colluders = max(1, s.Colluders)
+	// A study on secret shares has no rounds, so RoundThresholds disregards its quorum. A caller of New can still run some.
+	if s.Kind().OnShares() && s.Quorum == study.QuorumSafe {
+		d.Thresholds = protocol.Thresholds.WithSafeQuorum
 	}
 
 	switch s.Kind() {

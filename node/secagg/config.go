@@ -73,10 +73,10 @@ func (c Config) withDefaults() (Config, error) {
 // description returns the driver's description of the series with that name.
 func (c Config) description(name string) driver.Description {
 	text := fmt.Sprintf("name=%q scheme=%s length=%d limit=%d timeout=%v", name, c.Scheme, c.Length, c.Limit, c.Timeout)
-	colluders := 0
+	thresholds := protocol.Thresholds.WithSafeQuorum
 	if c.Colluders > 1 { // the safe quorum holds against one, and such a series keeps the hash of earlier releases
-		colluders = c.Colluders
-		text += fmt.Sprint(" colluders=", colluders)
+		thresholds = func(t protocol.Thresholds) protocol.Thresholds { return t.WithStrictQuorum(c.Colluders) }
+		text += fmt.Sprint(" colluders=", c.Colluders)
 	}
 	if c.Hybrid { // likewise, a series without it keeps its hash
 		text += " hybrid=true"
@@ -91,8 +91,7 @@ func (c Config) description(name string) driver.Description {
 		Differences: func(theirs []byte) string { return fmt.Sprintf("%#q here, %#.300q at the others", text, theirs) },
 		Scheme:      c.Scheme,
 		Hybrid:      c.Hybrid,
-		SafeQuorum:  true,
-		Colluders:   colluders,
+		Thresholds:  thresholds,
 		Tick:        tick,
 		Deadlines:   protocol.Deadlines{Commit: timeout, Training: timeout, Deal: 100, Attest: 100, View: 20},
 	}

@@ -49,6 +49,31 @@ func TestFiveWithTheSafeQuorumGoOnWithoutOneAndPauseWithoutTwo(t *testing.T) {
 	})
 }
 
+// The roster and the safe quorum would both go on without two of six.
+func TestSixWithTwoColludersGoOnWithoutOneAndPauseWithoutTwo(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		homes := nodetest.New(t, protocol.Thresholds{Parties: 6, Dropouts: 2})
+		homes.Simulate()
+		f := startFederation(t, homes)
+		f.slowDown(0, time.Second)
+		name := f.propose(0, "colluders = 2\n"+endless)
+		f.answerAll(name, 1, 2, 3, 4, 5)
+		f.until(0, name, "trains", func(l Listed) bool { return l.Round > 0 })
+
+		f.end(5)
+		lost := f.wait(0, name, proposal.Running).Round
+		f.until(0, name, "goes on without one", func(l Listed) bool { return l.Round > lost+1 && len(l.Included) == 5 })
+
+		f.end(4)
+		last := f.wait(0, name, proposal.Running).Round + 1
+		time.Sleep(20 * time.Second) // several times the deadline for a missing hospital
+		l := f.wait(0, name, proposal.Running)
+		if l.Round > last || !strings.HasPrefix(l.Now, "Paused: 4 of 6 hospitals are online, and 5 are needed.") {
+			t.Errorf("it is in round %d, want a pause by round %d: %s", l.Round, last, l.Now)
+		}
+	})
+}
+
 func TestAProposalGetsTheSafeQuorumUnlessAMemberDoesNotKnowIt(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()

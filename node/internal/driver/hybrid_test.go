@@ -61,7 +61,9 @@ func (c hybridCase) run(t *testing.T, test func(t *testing.T, f *hybridFederatio
 		f := &hybridFederation{federation: newFederationWith(t, c.thresholds, study)}
 		defer f.Simulate().Close()
 		f.study.Hybrid = true
-		f.study.Colluders = c.colluders
+		if c.colluders > 0 {
+			f.study.Thresholds = strictQuorum(c.colluders)
+		}
 		f.wait = 10 * time.Minute
 
 		for i := range f.work {

@@ -36,6 +36,7 @@ func (p plan) description() Description {
 		Differences: func([]byte) string { return "another plan" },
 		Scheme:      cmp.Or(p.Scheme, protocol.SchemeShamir),
 		Sliced:      p.Sliced,
+		Thresholds:  func(t protocol.Thresholds) protocol.Thresholds { return t },
 		Tick:        cmp.Or(p.Tick, 20*time.Millisecond),
 		Deadlines:   deadlines,
 		Released:    Released{FirstSlicing: true, ReplicatesSlices: true, LocalAbsences: true},
@@ -72,4 +73,9 @@ func (training) Close() {}
 func replayerOf(w Work) Replayer {
 	apply := func(state []byte, sum protocol.Vector) ([]byte, error) { return w.Apply(state, sum, nil) }
 	return Replayer{Computation: computation, Apply: apply}
+}
+
+// strictQuorum returns the Description.Thresholds that hold against that many colluders.
+func strictQuorum(colluders int) func(protocol.Thresholds) protocol.Thresholds {
+	return func(t protocol.Thresholds) protocol.Thresholds { return t.WithStrictQuorum(colluders) }
 }

@@ -63,9 +63,9 @@ func withChurn(t *testing.T, s churn.Schedule, schemeName string, test func(*chu
 	synctest.Test(t, func(t *testing.T) {
 		study := plan{Rounds: 250, Scheme: schemeName, Tick: 100 * time.Millisecond, Deadlines: defaultDeadlines}
 		c.federation = newFederationWith(t, s.Thresholds, study)
-		c.study.SafeQuorum = true
+		c.study.Thresholds = protocol.Thresholds.WithSafeQuorum
 		if s.Thresholds.StrictQuorum {
-			c.study.Colluders = 2*s.Thresholds.Quorum() - n - 1
+			c.study.Thresholds = strictQuorum(2*s.Thresholds.Quorum() - n - 1)
 		}
 		defer c.Simulate().Close()
 		c.Delay(c.delay)
