@@ -129,6 +129,9 @@ func (p *Server) describeRejection(f *service.Shown, v rejectView, ends bool) (l
 		}
 	}
 	lines = append(lines, "You cannot take this back.")
+	if v.Withdraw && len(p.hospital.Connected()) == 0 {
+		lines = append(lines, "No other hospital is connected, so an older backup could undo this. Ask your IT department for a new backup.")
+	}
 	if ends {
 		lines = append(lines, fmt.Sprintf("%s can change the study and propose it again. Then all hospitals decide again.", v.By))
 	}

@@ -52,7 +52,7 @@ func (c *screening) run(ctx context.Context, s *Service) {
 }
 
 func (c *screening) reject(s *Service, study *proposal.Study, limit *policy.LimitError) {
-	if !isUnanswered(study, s.hospital.Self) {
+	if !isUnanswered(study, s.hospital.Self) || s.signer.owesNo(study) {
 		return
 	}
 

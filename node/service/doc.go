@@ -12,7 +12,7 @@
 //
 //   - api*: the routes on the Unix socket, and their client.
 //   - catalogue: the studies of all rosters, and which of them a name means.
-//   - signer, record, backlog: this hospital's notices, their lines in the audit record, and the writes that a full disk has put off.
+//   - signer*, record*, backlog: this hospital's notices, their lines in the audit record, and the writes that a full disk has put off.
 //   - proposal_*: drafts, repeated requests, and the initial model of a study that is about to be proposed.
 //   - approval_*: the text that an approver reads, and the consents and checks that an approval needs.
 //   - peer_*: the streams between nodes, for notices, documents, binary files, earlier epochs and heads of the audit record.

@@ -53,7 +53,7 @@ func (v *visits) isInformed() bool {
 func (s *Service) view() proposal.Sight {
 	sight := proposal.Sight{
 		Here:   s.peers.reachable(),
-		Apart:  s.peers.incompatible,
+		Apart:  s.signer.unfitPartners,
 		Name:   func(p protocol.Party) string { return words.Name(s.hospital.Name(p)) },
 		Waited: s.hasWaited,
 	}

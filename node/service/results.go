@@ -137,6 +137,9 @@ func (s *Service) fetchResults(ctx context.Context) {
 		if !ended || !study.MayRead(s.hospital.Self) || mine.Stage == proposal.Ended && s.isStored(study) {
 			continue
 		}
+		if s.signer.owesNo(study) {
+			continue
+		}
 		if life := s.lifeOf(study); life.IsDeleted() || life.Failure().Unwritten && !life.Failure().MayRetry(time.Now()) {
 			continue
 		}

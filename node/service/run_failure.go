@@ -122,28 +122,6 @@ func (h failureHandler) withdraw(study *proposal.Study, cause error, reason stri
 	}
 }
 
-// leaveFutileStudy withdraws from the running study if that blocks another, and its sum requires a hospital that has left it for good.
-func (s *Service) leaveFutileStudy() {
-	if s.running == nil {
-		return
-	}
-	study := s.running.study
-	at := s.running.life.Progress()
-	if at == nil || at.Missed == nil {
-		return
-	}
-
-	isLost := func(p protocol.Party) bool {
-		said := study.Said(p)
-		return said != nil && said.Stage == proposal.No && slices.Contains(at.Missed.Hospitals, s.hospital.Name(p))
-	}
-	handler := failureHandler{s.hospital, s.book, s.signer}
-	if slices.ContainsFunc(s.hospital.Others(), isLost) && handler.blocksAnother(study) {
-		s.suspendStudy()
-		handler.withdraw(study, at.Missed, "it needs a hospital that takes no further part, and another study was waiting")
-	}
-}
-
 // recordWriteOutcome records whether the results of an ended study could be written. After a failure fetchResults tries again.
 func (s *Service) recordWriteOutcome(study *proposal.Study, err error) {
 	life := s.lifeOf(study)

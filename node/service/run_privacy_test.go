@@ -148,10 +148,12 @@ func TestARestoredHomeChargesAStudyThatItRejectsInDoubt(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	for name, hasTakenPart := range map[string]bool{
-		"it has forgotten the study, and rejects it alone": true,
-		"it has heard the others before it rejects":        false,
+	for name, c := range map[string]struct{ hasTakenPart, signsAtOnce bool }{
+		"it has forgotten the study, and rejects it alone": {true, false},
+		"it signs that rejection at once, as 0.14.0 did":   {true, true},
+		"it has heard the others before it rejects":        {false, false},
 	} {
+		hasTakenPart := c.hasTakenPart
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := newFederation(t, 4)
@@ -164,7 +166,7 @@ func TestARestoredHomeChargesAStudyThatItRejectsInDoubt(t *testing.T) {
 				}})
 				require.NoError(t, err)
 				f.wait(3, "age", proposal.Asked)
-				restore := f.backUp(3)
+				restore, restoreAgain := f.backUp(3), f.backUp(3)
 
 				if hasTakenPart {
 					f.answerAll("age", 3, 1, 2)
@@ -175,9 +177,19 @@ func TestARestoredHomeChargesAStudyThatItRejectsInDoubt(t *testing.T) {
 					}
 					restore()
 					f.answer(3, "age", false)
+					if c.signsAtOnce {
+						f.alter(3, func(s *Service) {
+							no := proposal.Statement{Study: s.book.Studies()[0].ID, Stage: proposal.No}
+							if err := s.signer.send(s.book.Sign(proposal.Notice{By: 4, Statement: &no}, s.hospital.Sign)); err != nil {
+								t.Error(err)
+							}
+						})
+					}
 					for i := range 3 {
 						f.start(i)
 					}
+					time.Sleep(time.Minute)
+					restoreAgain()
 				} else {
 					restore()
 					time.Sleep(time.Minute)
@@ -185,8 +197,8 @@ func TestARestoredHomeChargesAStudyThatItRejectsInDoubt(t *testing.T) {
 				}
 
 				time.Sleep(time.Minute)
-				if marks, _ := filepath.Glob(filepath.Join(f.Homes[3], "studies", "*", doubtFile)); (marks != nil) != hasTakenPart {
-					t.Errorf("it has the marks %q, want one: %v", marks, hasTakenPart)
+				if marks, _ := filepath.Glob(filepath.Join(f.Homes[3], "studies", "*", doubtFile)); (marks != nil) != c.signsAtOnce {
+					t.Errorf("it has the marks %q, want one: %v", marks, c.signsAtOnce)
 				}
 				spent, err := budget.Spent(f.Homes[3])
 				require.NoError(t, err)

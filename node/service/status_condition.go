@@ -19,7 +19,7 @@ import (
 // returns the zero value. It runs in the main loop.
 func (s *Service) conditionOf(study *proposal.Study) condition.Condition {
 	state := study.State()
-	if state != proposal.Running && state != proposal.Waiting || !study.Approved().Has(s.hospital.Self) {
+	if state != proposal.Running && state != proposal.Waiting || !study.Approved().Has(s.hospital.Self) || s.signer.owesNo(study) {
 		return condition.Condition{}
 	}
 
@@ -120,6 +120,9 @@ func (s *Service) describeProgress(study *proposal.Study, c condition.Condition)
 	if c.Paused != nil {
 		if isStranded(s.hospital) {
 			return strandedAdvice
+		}
+		if futile := s.describeFutility(study); futile != "" {
+			return futile
 		}
 		if !known {
 			round = "It"

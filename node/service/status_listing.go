@@ -189,6 +189,9 @@ func (s *Service) listDecisions(e *catalogue.Entry, l *Listed) {
 		l.Decisions = append(l.Decisions, d)
 	}
 
+	if s.signer.owesNo(study) {
+		l.Answers[e.Roster.Name(e.Self)] = new("no")
+	}
 	if mine := l.Answers[e.Roster.Name(e.Self)]; mine != nil {
 		l.Mine = *mine
 	}

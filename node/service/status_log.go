@@ -207,6 +207,8 @@ func (s *Service) logWaiting(study *proposal.Study, logged *loggedStudy, now tim
 func (s *Service) describeWait(study *proposal.Study, c condition.Condition) string {
 	names := strings.Join(s.hospital.Roster.Names(c.Waiting), ", ")
 	switch {
+	case c.Paused != nil && s.describeFutility(study) != "":
+		return strings.TrimSuffix(s.describeFutility(study), ".")
 	case c.Paused != nil && c.Paused.Exhausted:
 		return strings.TrimSuffix(c.Paused.String(), ".")
 	case c.Paused != nil:

@@ -63,8 +63,14 @@ func (s *Service) describeState(study *proposal.Study, l Listed, c condition.Con
 		return fmt.Sprintf("Stopped after round %d: %s", l.StoppedAfter, l.Ended.Reason)
 	case l.State == proposal.Over && end.Reason != "":
 		return "Stopped without results: " + l.Ended.Reason
+	case l.State == proposal.Over && l.Ended.By != "":
+		return strings.TrimSpace(describeEnd(study, l.AskedBy, l.Ended) + " " + describeFutileEnd(l.Decisions))
 	case l.State == proposal.Over:
 		return describeEnd(study, l.AskedBy, l.Ended)
+	case s.signer.owesNo(study) && s.signer.awaitsCopies(study):
+		return self + " has said no, and sends nothing. After the restore, it tells the others once enough of them are connected."
+	case s.signer.owesNo(study):
+		return self + " has said no, and sends nothing. It cannot tell the others yet."
 	case l.Mine == "":
 		return "Waits for your decision."
 	case l.Mine == "no" && study.Said(s.hospital.Self).Follows:

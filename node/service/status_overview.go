@@ -60,10 +60,10 @@ func (s *Service) publishOverview() {
 		case state == proposal.Over:
 			o.ended[study.Name] = describeEnd(study, s.hospital.Name(study.By), s.describeEnding(s.entryOf(study)))
 		case state == proposal.Finished:
+		case s.signer.owesNo(study), mine != nil && mine.Stage == proposal.No:
+			o.ended[study.Name] = "this hospital has withdrawn from the study"
 		case mine == nil:
 			o.undecided = append(o.undecided, study.Name)
-		case mine.Stage == proposal.No:
-			o.ended[study.Name] = "this hospital has withdrawn from the study"
 		case state == proposal.Waiting:
 			o.health = cmp.Or(o.health, s.conditionOf(study).Health)
 		case state == proposal.Running && (s.running == nil || s.running.study.ID == study.ID):

@@ -108,9 +108,9 @@ func (n *Node) awaitSum() error {
 	return err
 }
 
-// missed returns Progress.Missed.
+// missed returns Progress.Missed. An optional step needs nobody, since it may end without a sum.
 func (n *Node) missed(status protocol.Status) error {
-	if n.cfg.Guard == nil {
+	if n.cfg.Guard == nil || n.step.IsOptional() {
 		return nil
 	}
 	return n.cfg.Guard.Missed(status)

@@ -35,7 +35,8 @@ func (f *facts) billOf(h *hospital) (b bill) {
 	}
 
 	// A restored home that rejects a study may not know that it has never approved it.
-	mayDoubt := own.no.typed > 0 && slices.ContainsFunc(h.gaps, func(gap period) bool { return !gap.to.Before(f.Proposal.Time) })
+	mayHaveRejected := own.no.typed > 0 || !h.strictUntil.Before(f.Proposal.Time)
+	mayDoubt := mayHaveRejected && slices.ContainsFunc(h.gaps, func(gap period) bool { return !gap.to.Before(f.Proposal.Time) })
 	if own.yes.typed == 0 && !mayDoubt {
 		return b
 	}

@@ -12,13 +12,13 @@ type excuse string
 
 const (
 	cannotCompute   excuse = "a hospital cannot compute during a fault"
-	waitsForGood    excuse = "a study waits for a hospital that has left or lost its log"
+	waitsForGood    excuse = "a study waits for a hospital that has lost its log"
 	forgottenSum    excuse = "a repetition stalls after two hospitals have forgotten the earlier sums"
 	lostFile        excuse = "a restore has erased the only copy of a study's file"
 	otherTable      excuse = "a restore has taken the table that a study began with"
 	leftByRule      excuse = "a node leaves for its budget, an earlier sum or a new roster"
 	cannotApprove   excuse = "a node refuses an approval after the faults"
-	unheardRefusal  excuse = "a restore has erased the only copy of a refusal"
+	unheardRefusal  excuse = "a restore has erased the only copy of a refusal, and has listed the study"
 	secondSum       excuse = "restored hospitals open a second sum of a step"
 	secondSet       excuse = "restored hospitals sum an earlier study's model over another set"
 	isolatedRestore excuse = "a restored home needs a copy of the roster"

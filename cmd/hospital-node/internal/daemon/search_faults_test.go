@@ -169,7 +169,7 @@ func (s *schedule) damageNotices(h *hospital) {
 	require.NoError(s.t, os.WriteFile(file, text, 0o600))
 	h.disk.syncAll()
 	h.wasDamaged = true
-	s.pardonUnheardRefusals()
+	s.repeatUnheardRefusals()
 }
 
 func (s *schedule) tightenPolicy(h *hospital) {
@@ -225,8 +225,9 @@ func (s *schedule) restore(h *hospital) {
 	h.useTable(h.backup.table)
 	h.hasOtherTable = h.hasOtherTable || !h.imported.Before(h.backup.time)
 	h.hasExcuse = true
+	h.listed = s.readApprovals(h)
 	s.witness.noteRestore(h.name, h.backup.time)
-	s.pardonUnheardRefusals()
+	s.repeatUnheardRefusals()
 	s.auditReceipts(h)
 	s.bringBack(h)
 }

@@ -37,9 +37,18 @@ func TestAStudyNamesTheHospitalThatHasRejectedItAndThatItsSumNeeds(t *testing.T)
 
 		s.until(func() error {
 			return s.members[0].lists("second", func(l *service.Listed) bool {
-				return l.Paused != nil && l.Paused.EarlierStudy == "first" && slices.Equal(l.Paused.Missing, []string{"h4"})
+				return l.Paused != nil && l.Paused.EarlierStudy == "first" && slices.Equal(l.Paused.Missing, []string{"h4"}) &&
+					strings.Contains(l.Now, "needs H4, which takes no further part")
 			})
 		})
+
+		// No operator does anything.
+		s.pass(30 * time.Second)
+		for _, m := range s.members {
+			require.NoError(s.t, m.lists("second", func(l *service.Listed) bool {
+				return l.Ended != nil && l.Ended.By == "h4" && strings.Contains(l.Now, "An earlier sum included H4. Propose it again")
+			}))
+		}
 		s.settle()
 	})
 }

@@ -142,7 +142,7 @@ func (s *schedule) decide(h *hospital, f *facts) {
 }
 
 // mayWaitForGood reports whether a pause is one of the exceptions to the promise of progress (docs/dropouts.md), and names a hospital
-// that has lost its log or will never come back to the study.
+// that has lost its log. No study may wait for one that has said no.
 func (s *schedule) mayWaitForGood(p *health.Pause, decisions []service.Decision) bool {
 	if p == nil || !p.Indispensable && p.EarlierStudy == "" && len(p.Lost) == 0 {
 		return false
@@ -150,7 +150,7 @@ func (s *schedule) mayWaitForGood(p *health.Pause, decisions []service.Decision)
 
 	return slices.ContainsFunc(s.hospitals, func(h *hospital) bool {
 		hasLeft := slices.ContainsFunc(decisions, func(d service.Decision) bool { return d.Hospital == h.name && d.Stage == proposal.No })
-		return slices.Contains(slices.Concat(p.Missing, p.Lost), h.name) && (h.wasRestored() || hasLeft)
+		return slices.Contains(slices.Concat(p.Missing, p.Lost), h.name) && h.wasRestored() && !hasLeft
 	})
 }
 
@@ -275,22 +275,6 @@ func (a *account) hasEnded(hospital string) bool {
 func (a *account) isEntitled(hospital string) bool {
 	takesPart := func(s *proposal.Statement) bool { return a.isFinished || s.Begun || s.Stage == proposal.Began }
 	return slices.ContainsFunc(a.statements[hospital], takesPart) && !a.hasRefused(hospital)
-}
-
-// pardonUnheardRefusals releases restored hospitals from the refusals of which no home knows any more.
-func (s *schedule) pardonUnheardRefusals() {
-	var accounts map[string]*account
-	for by, isForgotten := range s.witness.refusers() {
-		if !isForgotten {
-			continue
-		}
-		if accounts == nil {
-			accounts = readAccounts(s.present())
-		}
-		if a := accounts[by.study]; s.excuses.grant(unheardRefusal, a == nil || !a.hasRefused(by.hospital)) {
-			s.witness.pardon(by)
-		}
-	}
 }
 
 // checkStudies judges the studies when all are closed.

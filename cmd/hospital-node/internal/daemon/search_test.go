@@ -108,6 +108,7 @@ type hospital struct {
 	*member
 	disk   *disk
 	backup *savedHome // the latest, or nil
+	listed []string   // the IDs of the studies that its latest restore has listed
 
 	finalModels map[string][sha256.Size]byte // by the ID of the study
 

@@ -16,6 +16,7 @@ import (
 	"consilium/internal/node/snapshot"
 	"consilium/internal/node/studyfiles"
 	"consilium/internal/node/wishes"
+	"consilium/internal/node/withdrawal"
 	"consilium/node"
 	"consilium/node/backup"
 	"consilium/node/identity"
@@ -36,7 +37,9 @@ type backupReport struct {
 	Previous string   `json:"previous,omitempty"` // where a file that this home did not write is kept
 	Mounts   []string `json:"mounts,omitempty"`   // in the working folders of programs, which are left out
 
-	wishes.Report // of a restore
+	// These are of a restore.
+	wishes.Report
+	Approved []string `json:"approved,omitempty"` // the hashes of the open studies that the home has approved
 }
 
 func newBackup(a *cli.App) *cobra.Command {
@@ -148,7 +151,7 @@ func newRestore(a *cli.App) *cobra.Command {
 		Long: "Restores into an empty or missing directory. After `run`, the node fetches newer results from the\n" +
 			"other hospitals. Never run the old home beside it, because two nodes with one key sign contradictory\n" +
 			"messages. Invitations and removals that nobody has signed are dropped, and listed with the commands\n" +
-			"that repeat them.",
+			"that repeat them. Open studies that the home has approved are listed with the commands that withdraw.",
 		Example:     "  hospital-node restore /mnt/backup/dresden.age --home dresden --identity key.txt",
 		Args:        cli.OneArg("the backup"),
 		Annotations: map[string]string{cli.KeepsRoot: "yes"},
@@ -206,6 +209,7 @@ func runRestore(a *cli.App, f *backupFlags) (*backupReport, error) {
 	if r.Report, err = wishes.ReadReport(f.home); err != nil {
 		return nil, err
 	}
+	r.Approved = printApprovals(a, f.home)
 	printWishes(a, f.home, r.Report)
 	if !r.Dropped.IsEmpty() && !cli.Exists(filepath.Join(f.home, node.RosterFile)) {
 		a.Printf("This backup is older than the founding. If that has been completed, invite nobody: copy a member's %s into\n"+
@@ -217,6 +221,29 @@ func runRestore(a *cli.App, f *backupFlags) (*backupReport, error) {
 			settings.Data)
 	}
 	return r, nil
+}
+
+// printApprovals lists the studies that the node will take part in without asking, and returns their hashes.
+func printApprovals(a *cli.App, dir string) (hashes []string) {
+	studies, err := withdrawal.Approvals(dir)
+	if err != nil { // the home is restored all the same
+		a.Printf("Its approvals of open studies cannot be listed: %v\n", err)
+	}
+
+	if len(studies) > 0 {
+		a.Printf("It has approved these open studies, and will take part in them. A later withdrawal is lost unless a member has\n" +
+			"heard of it, so repeat it before you start the node:\n")
+	}
+	for _, e := range studies {
+		a.Printf("  %s: hospital-node study stop %.12s --home %s\n", e.Name, e.Hash, words.Shell(dir))
+		hashes = append(hashes, e.Hash)
+	}
+
+	if cli.Exists(filepath.Join(dir, node.RosterFile)) {
+		a.Printf("The members will send back any approval given after the backup. If you have taken one back, first stop that study\n" +
+			"by its hash, which `study list --json` prints at any member.\n")
+	}
+	return hashes
 }
 
 // printWishes names each invitation and removal that the backup had.

@@ -55,6 +55,7 @@ type Report struct {
 	Proposed *bool  `json:"proposed,omitempty"` // by this command; false: it was there already
 
 	Changes []string `json:"changes,omitempty"` // sentences on what has changed since a study that was there already
+	Unheard bool     `json:"unheard,omitempty"` // of a no: no other member has confirmed that it has a copy
 }
 
 type studiesReport struct {
@@ -106,7 +107,7 @@ func New(a *cli.App, propose *cobra.Command) *cobra.Command {
 		one("reject", "Reject a study; this is final", "", refuseStudy),
 		one("stop", "Withdraw from a study, or cancel one that this hospital proposed",
 			"This hospital sends nothing further. The others continue if they can, but a study that this hospital\n"+
-				"proposed ends everywhere.",
+				"proposed ends everywhere. After a restore, the command also works before the node is started.",
 			refuseStudy),
 		one("watch", "Follow a study until it has ended",
 			"Prints a line for each round, with its contributors and, for a training, the joint and local\n"+
@@ -270,35 +271,6 @@ func approveStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Repo
 		a.Printf("Approved. ")
 	}
 	a.Printf("%s\n", listed.Now)
-	return &Report{Listed: *listed}, nil
-}
-
-// refuseStudy serves both `study reject` and `study stop`, which send the same answer: a reply without approval.
-func refuseStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Report, error) {
-	hash, err := a.FindCurrent(ctx, f.Home, name)
-	if err != nil {
-		return nil, err
-	}
-
-	client := service.NewClient(f.Home)
-	reply := service.Reply{Person: cmp.Or(f.As, cli.PersonName()), Reason: f.reason}
-	listed, err := client.Answer(ctx, name, reply)
-
-	// A study that nobody has read is rejected by its hash. As with an approval, the name is refused if another study was read under it.
-	if unread := (*service.UnreadError)(nil); errors.As(err, &unread) && !unread.Other {
-		listed, err = client.Answer(ctx, hash, reply)
-	}
-	if err == nil {
-		listed, err = awaitResults(ctx, client, listed)
-	}
-	if err != nil {
-		return nil, err
-	}
-
-	a.Printf("%s: %s\n", listed.Name, listed.Now)
-	if listed.StoppedAfter > 0 {
-		a.Printf("The model and the learning curve up to round %d are in %s.\n", listed.StoppedAfter, listed.Results)
-	}
 	return &Report{Listed: *listed}, nil
 }
 
