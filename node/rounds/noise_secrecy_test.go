@@ -116,3 +116,30 @@ func TestANetworksBatchDependsOnTheSeed(t *testing.T) {
 		t.Errorf("four seeds give %d different gradients, want 4", len(gradients))
 	}
 }
+
+// sizedGradients keeps the surplus for which it was asked to size its noise.
+type sizedGradients struct {
+	zeroGradients
+	surplus int
+}
+
+func (w *sizedGradients) UpdateWithSurplus(state []byte, seed [32]byte, surplus int) (protocol.Vector, error) {
+	w.surplus = surplus
+	return w.UpdateSampled(state, seed)
+}
+
+func TestNoiseIsSizedForTheSetThatItsRoundDemands(t *testing.T) {
+	f := newFederation(t, 3, study.Study{Rounds: 3})
+	h, err := f.Open(0, f.Options(0))
+	require.NoError(t, err)
+	defer h.Close()
+
+	for surplus := range 3 {
+		w := &sizedGradients{}
+		attempt := driver.Attempt{Step: Step{Noisy: true}.forDriver(), Surplus: surplus}
+		_, err := drivenWork{&part{hospital: h, Config: Config{Study: f.study, Work: w}}}.Update(attempt)
+		if err != nil || w.surplus != surplus {
+			t.Errorf("the noise counts on %d further hospitals, want %d: %v", w.surplus, surplus, err)
+		}
+	}
+}

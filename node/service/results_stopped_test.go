@@ -148,8 +148,6 @@ func TestAStoppedTrainingLeavesOneModel(t *testing.T) {
 }
 
 func TestAWithdrawnHospitalGetsNoLaterModel(t *testing.T) {
-	long.SkipIfShort(t)
-
 	synctest.Test(t, func(t *testing.T) {
 		e := missedStop(t, newFederation(t, 4))
 		e.start(3)

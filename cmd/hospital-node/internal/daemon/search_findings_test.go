@@ -27,8 +27,6 @@ func (s *schedule) begin(hospitals []*hospital, name string, kind, keys draft) {
 }
 
 func TestAStudyNamesTheHospitalThatHasRejectedItAndThatItsSumNeeds(t *testing.T) {
-	long.SkipIfShort(t)
-
 	newDesk(t).play(t, four, 1, func(s *schedule) {
 		s.begin(s.remaining, "first", loopKind, draft{"rounds": "1"})
 		s.settle()
